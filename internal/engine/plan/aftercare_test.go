@@ -23,12 +23,12 @@ import (
 func TestAftercareOfOldData(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
 	if p := kubePlan(t, w); p.Stale() || slices.Contains(p.Checks(), plan.CheckDataPlane) {
-		t.Error("a survivor that knows of no loss is taken for old")
+		t.Error("a survivor without known loss is treated as old data")
 	} else if _, waits := p.Step("await-quarantine@hm1"); waits {
-		t.Error("it waits for a quarantine, and there is none")
+		t.Error("the plan waits for a quarantine, but there is none")
 	}
 	if p, _ := build(t, "all-lost"); p.Stale() {
-		t.Error("an etcd alone has no Kubernetes that knew more")
+		t.Error("etcd without Kubernetes is treated as a restore of old data")
 	}
 	d, c := diagnose.Diagnose(w.Facts), choices()
 	for i := range d.Candidates {
@@ -37,33 +37,33 @@ func TestAftercareOfOldData(t *testing.T) {
 	c.Quarantine = quarantine.Proposal{Holds: true, Edits: quarantine.HoldEvictions("case", time.Time{}), Policies: quarantine.Waves(), Restart: map[string][]string{"worker": {"a/b"}}}
 	p, err := plan.Build(w.Facts, d, c)
 	if err != nil || !p.Stale() || len(p.Edits()) != 2 || !slices.Contains(p.Checks(), plan.CheckDataPlane) {
-		t.Fatalf("%v: %+v", err, p.Expect)
+		t.Fatalf("got error %v and %+v, want a restore of old data with 2 edits and a canary", err, p.Expect)
 	}
 	inOrder(t, p, "record-pods@worker", "release-component@kube-apiserver.hm1", "await-quarantine@hm1", "release-component@kube-controller-manager.hm2",
 		"await-nodes@hm1", "restart-pods@worker", "start-canary@hm1", "walk-canary@worker", "end-canary@hm1")
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.BuildMember); ok && len(a.Edits) != 2 {
-			t.Errorf("%s would differ from the others", s.ID)
+			t.Errorf("%s does not apply both edits, so its data would differ from the other members'", s.ID)
 		}
 	}
 	c.Quarantine.Incomplete = true
 	incomplete, err := plan.Build(w.Facts, d, c)
 	if text := fmt.Sprint(incomplete.Warnings); err != nil || !strings.Contains(text, "INCOMPLETE") || strings.Contains(text, "all that deletes are held") {
-		t.Errorf("an incomplete quarantine: %v: %s", err, text)
+		t.Errorf("got error %v and warnings %s, want a warning of an incomplete quarantine", err, text)
 	}
 	for _, id := range []plan.StepID{"record-pods@hm1", "restart-pods@hm1"} {
 		if _, ok := p.Step(id); ok {
-			t.Errorf("%s has no pods to work on", id)
+			t.Errorf("the plan has step %s, although that host has no affected pods", id)
 		}
 	}
 	var read plan.Plan
 	text, err := json.Marshal(p)
 	if err = errors.Join(err, json.Unmarshal(text, &read)); err != nil || read.Intact() != nil {
-		t.Errorf("read again it is another plan: %v", err)
+		t.Errorf("the plan's ID does not match after a JSON round trip: %v", err)
 	}
 	c.NoCanary = true
 	if p, _ := plan.Build(w.Facts, d, c); slices.Contains(p.Checks(), plan.CheckDataPlane) {
-		t.Error("a canary that nobody wants")
+		t.Error("the plan has a canary despite NoCanary")
 	}
 }
 
@@ -83,7 +83,7 @@ func TestOrderOfNewKeys(t *testing.T) {
 	made := func(p plan.Plan, err error) plan.Plan {
 		t.Helper()
 		if err != nil || slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.Spare }) {
-			t.Fatalf("%v, or it would go on past a failure", err)
+			t.Fatalf("got error %v or an optional step, want neither", err)
 		}
 		return p
 	}
@@ -91,7 +91,7 @@ func TestOrderOfNewKeys(t *testing.T) {
 	inOrder(t, p, "replace-files@hm2-1", "restart-component@hm1-1", "await-api@hm1-1", "restart-component@hm2-1", "await-api@hm3-1", "replace-files@hm1-2", "await-api@hm3-2", "restart-kubelet@worker")
 	for _, s := range p.Steps {
 		if had[s.ID] = plan.EffectHad; s.Action.Kind() == action.KindReplaceFiles && s.Action.Traits().Lasts == (s.ID == "replace-files@hm1-1") {
-			t.Errorf("%s lasts: %v", s.ID, s.Action.Traits().Lasts)
+			t.Errorf("%s: Persists = %v, want the opposite", s.ID, s.Action.Traits().Lasts)
 		}
 	}
 	inOrder(t, made(plan.Rollback(p, cluster.Facts{}, had, choices())), "take-files-back@worker-2", "await-api@hm1-2", "restart-component@hm2-2", "take-files-back@hm2-1", "await-api@hm3-1")
@@ -117,15 +117,15 @@ func TestNoReleaseWithoutAProof(t *testing.T) {
 		var kinds []action.Kind
 		for i, s := range p.Steps {
 			if kinds = append(kinds, s.Action.Kind()); s.Spare || s.Action.Traits().Whole == "" || len(s.Needs) != min(i, 1) {
-				t.Errorf("%s can be done without", s.ID)
+				t.Errorf("%s is optional, outside the fencing group, or out of order", s.ID)
 			}
 		}
 		if fmt.Sprint(kinds) != x.want || errors.Is(err, plan.ErrRefused) != (kinds == nil) {
-			t.Errorf("%+v: %v, %v", x, kinds, err)
+			t.Errorf("%+v: got steps %v and error %v", x, kinds, err)
 		}
 	}
 	back := plan.Down{Machine: nodehealth.Machine{State: nodehealth.Ready, Released: true, Strays: []string{"shop/db"}}, Through: "hm1"}
 	if _, err := plan.Return(cfg, back, "case"); !errors.Is(err, plan.ErrRefused) {
-		t.Errorf("a node with a pod from before returns: %v", err)
+		t.Errorf("Return of a node that still runs an old pod: got %v, want ErrRefused", err)
 	}
 }

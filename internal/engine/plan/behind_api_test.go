@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// silent makes members that run say nothing to Salvor, for a reason.
+// silent makes running members fail to respond to Salvor, for the given reason.
 func silent(w *stories.World, why cluster.Reason, ns ...string) {
 	for _, n := range ns {
 		w.M(n).Live = cluster.Unknown[cluster.LiveMember]("some words").For(why)
@@ -23,9 +23,8 @@ func outcome(f cluster.Facts) (diagnose.Diagnosis, error) {
 	return d, err
 }
 
-// TestOnlySilenceIsHanging: members that run are restarted only when nobody listens
-// at their port or nothing answers. Whatever else kept them from being asked, they
-// may be serving.
+// Running members are restarted only if their port refuses connections or does not respond. After any
+// other query failure, they may still be serving.
 func TestOnlySilenceIsHanging(t *testing.T) {
 	for why, hangs := range map[cluster.Reason]bool{
 		cluster.ReasonRefused: true, cluster.ReasonSilent: true,
@@ -35,14 +34,13 @@ func TestOnlySilenceIsHanging(t *testing.T) {
 		silent(w, why, "m1", "m2", "m3")
 		w.NoEtcd()
 		if d, err := outcome(w.Facts); hangs != (err == nil) || !hangs && !errors.Is(err, plan.ErrUnseen) && !errors.Is(err, plan.ErrRefused) {
-			t.Errorf("reason %q: %s, %v", why, d.Scenario, err)
+			t.Errorf("reason %q: got scenario %s and error %v, want a plan: %t", why, d.Scenario, err, hangs)
 		}
 	}
 }
 
-// TestAReadyAPIServerVouches: an API server is ready only while etcd serves it.
-// Members behind one are neither started nor stopped, whatever they seem to be, and
-// one of another cluster is replaced all the same.
+// An API server is ready only while etcd is serving it, so the members behind it are neither started
+// nor stopped, whatever they look like. A member of another cluster is still replaced.
 func TestAReadyAPIServerVouches(t *testing.T) {
 	servers := func(w *stories.World, n, list string) {
 		seen := w.Kube(n).Running.Value["kube-apiserver"]
@@ -69,12 +67,12 @@ func TestAReadyAPIServerVouches(t *testing.T) {
 		}, false},
 		"none is ready":      {func(w *stories.World) { silent(w, cluster.ReasonSilent, "m1", "m2", "m3"); w.NoEtcd() }, true},
 		"one of three hangs": {func(w *stories.World) { silent(w, cluster.ReasonSilent, "m3") }, true},
-		"it serves its master": {func(w *stories.World) {
+		"it hangs but serves its local API server": {func(w *stories.World) {
 			silent(w, cluster.ReasonSilent, "m3")
 			servers(w, "m3", "https://127.0.0.1:2379")
 		}, false},
-		"it stands, and serves its master": {func(w *stories.World) { stopped(w, "m3"); servers(w, "m3", "https://m3:2379") }, false},
-		"its master uses the others": {func(w *stories.World) {
+		"it seems stopped but serves its API server": {func(w *stories.World) { stopped(w, "m3"); servers(w, "m3", "https://m3:2379") }, false},
+		"its API server also uses the others": {func(w *stories.World) {
 			stopped(w, "m3")
 			servers(w, "m3", "https://m1:2379,https://m2:2379,https://m3:2379")
 		}, true},
@@ -87,7 +85,7 @@ func TestAReadyAPIServerVouches(t *testing.T) {
 		w := stories.Control()
 		x.change(w)
 		if d, err := outcome(w.Facts); x.plans != (err == nil) {
-			t.Errorf("%s: %s %s: %v", name, d.Scenario, d.Level, err)
+			t.Errorf("%s: got %s %s and error %v, want a plan: %t", name, d.Scenario, d.Level, err, x.plans)
 		}
 	}
 }

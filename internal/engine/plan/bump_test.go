@@ -12,9 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// TestBumpFollowsWhatWasSeen: a rebuilt cluster is ahead of every revision that
-// anybody saw, also where the source is far behind; what counts are revisions,
-// never entries of the log.
+// A rebuilt cluster is ahead of every revision that was observed, even if the source is far behind. The
+// bump depends on revisions, never on raft indexes.
 func TestBumpFollowsWhatWasSeen(t *testing.T) {
 	for _, c := range []struct {
 		seen, index int64
@@ -52,13 +51,12 @@ func TestBumpFollowsWhatWasSeen(t *testing.T) {
 			}
 		}
 		if builds == 0 || p.Expect.MinRevision < c.seen {
-			t.Errorf("seen %d: %d builds, at least revision %d is expected", c.seen, builds, p.Expect.MinRevision)
+			t.Errorf("seen %d: got %d builds and MinRevision %d, want at least one build and the seen revision", c.seen, builds, p.Expect.MinRevision)
 		}
 	}
 }
 
-// TestQuotaIsLookedAt: data that may not fit a member's quota is told before,
-// not by the alarm after.
+// The plan warns about data that may exceed a member's quota, before etcd raises an alarm.
 func TestQuotaIsLookedAt(t *testing.T) {
 	for _, c := range []struct {
 		size  int64
@@ -82,7 +80,7 @@ func TestQuotaIsLookedAt(t *testing.T) {
 			t.Fatal(err)
 		}
 		if warned := strings.Contains(fmt.Sprint(p.Warnings), "may not fit the quota of m1"); warned != c.warns {
-			t.Errorf("%d MiB, %s: %v", c.size>>20, c.flag, p.Warnings)
+			t.Errorf("%d MiB, %s: got warnings %v, want a quota warning: %t", c.size>>20, c.flag, p.Warnings, c.warns)
 		}
 	}
 }

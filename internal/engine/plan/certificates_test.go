@@ -14,10 +14,10 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-func everybody() []string { return []string{"cp-1", "cp-2", "cp-3", "worker-1"} }
+func allHosts() []string { return []string{"cp-1", "cp-2", "cp-3", "worker-1"} }
 
-// planes is a control plane of three machines and a worker, all static pods.
-func planes() (cluster.Config, []certs.Task) {
+// renewalFixture returns three control plane hosts with static pods and a worker, with their renewal tasks.
+func renewalFixture() (cluster.Config, []certs.Task) {
 	pod := func(name string) cluster.Component {
 		return cluster.Component{StaticPod: "/etc/kubernetes/manifests/" + name + ".yaml"}
 	}
@@ -34,23 +34,23 @@ func planes() (cluster.Config, []certs.Task) {
 	return c, append(tasks, certs.Task{Host: "worker-1", From: "cp-1", Files: []certs.Renewal{{Path: "/etc/kubernetes/kubelet.conf"}}, Restart: []string{"kubelet"}})
 }
 
-// before lists what comes before a step, directly or not.
-func before(p plan.Plan, id plan.StepID) []plan.StepID {
+// dependencies returns the steps that a step depends on, directly or indirectly.
+func dependencies(p plan.Plan, id plan.StepID) []plan.StepID {
 	s, _ := p.Step(id)
 	out := slices.Clone(s.Needs)
 	for _, n := range s.Needs {
-		out = append(out, before(p, n)...)
+		out = append(out, dependencies(p, n)...)
 	}
 	return out
 }
 
-// TestRenewCertificates: nothing is restarted before all machines have their new files;
-// while an API server serves, one machine comes after the other, and only what has to.
+// Nothing is restarted until all hosts have their new files. While the API is serving, hosts are restarted
+// one at a time, and only the components that need it.
 func TestRenewCertificates(t *testing.T) {
-	cfg, tasks := planes()
+	cfg, tasks := renewalFixture()
 	for _, how := range []plan.Restarts{plan.OneByOne, plan.Together} {
 		serving := how == plan.OneByOne
-		p, err := plan.RenewCertificates(cfg, tasks, everybody(), how, "case-1")
+		p, err := plan.RenewCertificates(cfg, tasks, allHosts(), how, "case-1")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,7 +59,7 @@ func TestRenewCertificates(t *testing.T) {
 				continue
 			}
 			for _, file := range []plan.StepID{"renew-certificates@cp-1", "renew-certificates@cp-3", "renew-certificates@worker-1-from-cp-1"} {
-				if !slices.Contains(before(p, s.ID), file) {
+				if !slices.Contains(dependencies(p, s.ID), file) {
 					t.Errorf("serving %v: %s does not wait for %s", serving, s.ID, file)
 				}
 			}
@@ -67,44 +67,43 @@ func TestRenewCertificates(t *testing.T) {
 		if _, api := p.Step("restart-component@kube-apiserver.cp-2"); api == serving {
 			t.Errorf("serving %v: the API server is restarted: %v", serving, api)
 		}
-		if waits := slices.Contains(before(p, "restart-component@kube-controller-manager.cp-2"), "restart-kubelet@cp-1"); waits != serving {
+		if waits := slices.Contains(dependencies(p, "restart-component@kube-controller-manager.cp-2"), "restart-kubelet@cp-1"); waits != serving {
 			t.Errorf("serving %v: cp-2 waits for cp-1: %v", serving, waits)
 		}
-		if !slices.Contains(before(p, "await-nodes@cp-1"), "restart-kubelet@worker-1") {
-			t.Errorf("serving %v: the nodes are judged before the worker's kubelet has its certificate", serving)
+		if !slices.Contains(dependencies(p, "await-nodes@cp-1"), "restart-kubelet@worker-1") {
+			t.Errorf("serving %v: the nodes are checked before the worker's kubelet has its certificate", serving)
 		}
 		var read plan.Plan
 		if b, err := json.Marshal(p); err != nil || json.Unmarshal(b, &read) != nil || read.Intact() != nil {
-			t.Errorf("it is not read as it was written: %v", err)
+			t.Errorf("the plan does not survive a JSON round trip: %v", err)
 		}
 	}
-	if _, err := plan.RenewCertificates(cfg, nil, everybody(), plan.OneByOne, "case-1"); !errors.Is(err, plan.ErrNothingToDo) {
-		t.Errorf("nothing to renew: %v", err)
+	if _, err := plan.RenewCertificates(cfg, nil, allHosts(), plan.OneByOne, "case-1"); !errors.Is(err, plan.ErrNothingToDo) {
+		t.Errorf("nothing to renew: got %v, want ErrNothingToDo", err)
 	}
 }
 
-// TestARenewalThatStartsNothing: where more is wrong than certificates, a renewal replaces
-// them and leaves every program as it is.
+// If more than the certificates is wrong, a renewal replaces them and restarts nothing.
 func TestARenewalThatStartsNothing(t *testing.T) {
-	cfg, tasks := planes()
+	cfg, tasks := renewalFixture()
 	p, err := plan.RenewCertificates(cfg, tasks, []string{"cp-1", "cp-2", "worker-1"}, plan.None, "case-1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range p.Steps {
 		if k := string(s.Action.Kind()); !strings.HasSuffix(k, "-certificates") && k != "copy-files" {
-			t.Errorf("%s is done", s.ID)
+			t.Errorf("unexpected step %s", s.ID)
 		}
 	}
 	if len(p.Warnings) != 2 || !strings.Contains(p.Warnings[0].String(), "cp-3") || !strings.Contains(p.Warnings[1].String(), "salvor recover") {
-		t.Errorf("warned of %v", p.Warnings)
+		t.Errorf("got warnings %v, want one about cp-3 and one about salvor recover", p.Warnings)
 	}
 }
 
-// TestARenewalIsTakenBack: the old files return, and nothing is started with them.
+// A rollback restores the old files, and restarts nothing with them.
 func TestARenewalIsTakenBack(t *testing.T) {
-	cfg, tasks := planes()
-	p, err := plan.RenewCertificates(cfg, tasks[:1], everybody()[:1], plan.OneByOne, "case-1")
+	cfg, tasks := renewalFixture()
+	p, err := plan.RenewCertificates(cfg, tasks[:1], allHosts()[:1], plan.OneByOne, "case-1")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,6 +123,6 @@ func TestARenewalIsTakenBack(t *testing.T) {
 		t.Error(d)
 	}
 	if _, err := plan.Rollback(p, cluster.Facts{}, nil, plan.Choices{Case: "case-2"}); !errors.Is(err, plan.ErrNoWayBack) {
-		t.Errorf("nothing was done: %v", err)
+		t.Errorf("rollback without effects: got %v, want ErrIrreversible", err)
 	}
 }

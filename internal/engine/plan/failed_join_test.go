@@ -20,7 +20,7 @@ func TestFailedJoinIsRemoved(t *testing.T) {
 		d := diagnose.Diagnose(w.Facts)
 		p, err := plan.Build(w.Facts, d, choices())
 		if err != nil || d.Next != "salvor recover" {
-			t.Fatalf("learner %v: next is %q, and the plan: %v", learner, d.Next, err)
+			t.Fatalf("learner %v: got next %q and error %v, want salvor recover and a plan", learner, d.Next, err)
 		}
 		var removed []cluster.ID
 		for _, s := range p.Steps {

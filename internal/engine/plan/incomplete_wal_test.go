@@ -18,7 +18,7 @@ func TestNoMemberJoinsFromAnIncompleteWAL(t *testing.T) {
 		want       error
 	}{
 		"a member is lost":              {stories.Serving().Gone("m3"), "m2", ErrRefused},
-		"a learner awaits its vote":     {learner, "m2", ErrRefused},
+		"a learner needs promotion":     {learner, "m2", ErrRefused},
 		"a member only has to start":    {stories.Serving().Dead("m3"), "m2", nil},
 		"the WAL of the one to replace": {hashed(1, 1, 2), "m3", nil},
 	} {
@@ -41,7 +41,7 @@ func TestRefusalAndDiagnosisNameTheSameRebuildSource(t *testing.T) {
 		incomplete, want string
 	}{
 		"a member is lost":          {stories.Serving().Gone("m3"), "m2", "salvor restore survivor:m1"},
-		"a learner awaits its vote": {learner, "m2", "salvor restore survivor:m1"},
+		"a learner needs promotion": {learner, "m2", "salvor restore survivor:m1"},
 		"m2 has more writes":        {diverged, "m1", "salvor restore survivor:m2"},
 	} {
 		c.world.M(c.incomplete).Disk.Value.Log.Value.Incomplete = true

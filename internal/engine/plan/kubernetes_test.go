@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// kubeadm puts a whole control plane of static pods, and a worker, on a world.
+// kubeadm adds a control plane of static pods, and a worker, to a world.
 func kubeadm(w *stories.World) *stories.World {
 	k := &w.Facts.Config.Kubernetes
 	k.LoadBalancer = "https://10.0.0.100:6443"
@@ -42,7 +42,7 @@ func kubePlan(t *testing.T, w *stories.World) plan.Plan {
 	return p
 }
 
-// comesAfter tells whether a step needs another, directly or not.
+// comesAfter reports whether a step depends on another, directly or indirectly.
 func comesAfter(p plan.Plan, later, earlier plan.StepID) bool {
 	s, ok := p.Step(later)
 	if !ok {
@@ -51,7 +51,7 @@ func comesAfter(p plan.Plan, later, earlier plan.StepID) bool {
 	return slices.ContainsFunc(s.Needs, func(n plan.StepID) bool { return n == earlier || comesAfter(p, n, earlier) })
 }
 
-// TestOrderOfAWholeControlPlane: failures.md, safe restore order.
+// The steps follow the safe restore order in docs/design/recovery.md.
 func TestOrderOfAWholeControlPlane(t *testing.T) {
 	p := kubePlan(t, kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3")))
 	ids := func(prefix string) []plan.StepID {
@@ -89,12 +89,12 @@ func TestOrderOfAWholeControlPlane(t *testing.T) {
 	order("release-component", "restart-kubelet@worker")
 	for _, id := range ids("restart-kubelet") {
 		if held := strings.HasSuffix(string(id), "-pods"); held != comesAfter(p, id, "await-nodes@hm1") || held == comesAfter(p, "await-nodes@hm1", id) {
-			t.Errorf("%s is not on its side of the wait for nodes", id)
+			t.Errorf("%s is on the wrong side of the wait for nodes", id)
 		}
 	}
 	order("release-component", "await-balancer")
 	if n := len(ids("fence-component")); n != 9 {
-		t.Errorf("%d components are held back, want 9", n)
+		t.Errorf("%d components are disabled, want 9", n)
 	}
 	always, held := 0, 0
 	for _, id := range ids("restart-kubelet") {
@@ -105,44 +105,43 @@ func TestOrderOfAWholeControlPlane(t *testing.T) {
 		}
 	}
 	if always != 4 || held != 4 {
-		t.Errorf("%d kubelets are started anew and %d if pods are held up, want each once", always, held)
+		t.Errorf("got %d kubelet restarts and %d restarts for stuck pods, want 4 of each", always, held)
 	}
 	if a, _ := p.Step("await-api@hm1"); a.Action != (action.AwaitAPI{Canary: "case-1"}) {
-		t.Errorf("the first API server does not prove a write: %+v", a.Action)
+		t.Errorf("the first API server gets no test write: %+v", a.Action)
 	}
 	if len(p.Expect.APIServers) != 3 || len(p.Expect.Nodes) != 4 {
-		t.Errorf("expected are %v and %v", p.Expect.APIServers, p.Expect.Nodes)
+		t.Errorf("the plan expects %v and %v, want 3 API servers and 4 nodes", p.Expect.APIServers, p.Expect.Nodes)
 	}
 }
 
-// TestALivingQuorumKeepsItsAPI: only the API server of the machine whose member
-// is replaced is held back.
+// Only the API server on the host of the replaced member is disabled.
 func TestALivingQuorumKeepsItsAPI(t *testing.T) {
 	p := kubePlan(t, kubeadm(stories.Serving().Gone("m2")))
 	for _, s := range p.Steps {
 		if _, ok := s.Action.(action.DisableComponent); ok && s.Host != "hm2" {
-			t.Errorf("%s holds back what serves", s.ID)
+			t.Errorf("%s disables a component on a healthy host", s.ID)
 		}
 	}
 	if !comesAfter(p, "start-member@m2", "fence-component@kube-apiserver.hm2") {
 		t.Error("the kubelet of hm2 would wait for an API server that hangs")
 	}
 	if !comesAfter(p, "release-component@kube-apiserver.hm2", "promote-learner@m2") {
-		t.Error("the API server returns before its member")
+		t.Error("the API server is enabled before its member is promoted")
 	}
 }
 
-// TestAMachineThatIsDeadIsLeftOut: nothing is planned on it.
+// No step runs on a dead host.
 func TestAMachineThatIsDeadIsLeftOut(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2").Unreached("m3").GivenUp("m3"))
 	p := kubePlan(t, w)
 	for _, s := range p.Steps {
 		if s.Host == "hm3" {
-			t.Errorf("%s is planned on a dead machine", s.ID)
+			t.Errorf("%s is planned on a dead host", s.ID)
 		}
 	}
 	if len(p.Expect.APIServers) != 2 || slices.Contains(p.Expect.Nodes, "hm3") {
-		t.Errorf("expected are %v and %v", p.Expect.APIServers, p.Expect.Nodes)
+		t.Errorf("the plan expects %v and %v, want 2 API servers and no hm3", p.Expect.APIServers, p.Expect.Nodes)
 	}
 	var warned []string
 	for _, w := range p.Warnings {
@@ -155,26 +154,25 @@ func TestAMachineThatIsDeadIsLeftOut(t *testing.T) {
 	}
 }
 
-// TestUnsafePlansOfAControlPlaneAreRefused breaks a good plan in every way that
-// Check knows.
+// The test breaks a valid plan in each way that Check detects.
 func TestUnsafePlansOfAControlPlaneAreRefused(t *testing.T) {
 	good := kubePlan(t, kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3")))
 	for name, breakIt := range map[string]func(*plan.Plan){
-		"an API server runs on": func(p *plan.Plan) {
+		"an API server keeps running": func(p *plan.Plan) {
 			p.Steps = slices.DeleteFunc(p.Steps, func(s plan.Step) bool { return s.ID == "fence-component@kube-apiserver.hm2" })
 			for i := range p.Steps {
 				p.Steps[i].Needs = slices.DeleteFunc(p.Steps[i].Needs, func(n plan.StepID) bool { return n == "fence-component@kube-apiserver.hm2" })
 			}
 		},
-		"a member is stopped first":      func(p *plan.Plan) { needs(p, "stop-member@m1", "fence-component@kube-apiserver.hm1") },
-		"released before etcd is proven": func(p *plan.Plan) { needs(p, "release-component@kube-apiserver.hm1", "start-member@m3") },
-		"never released": func(p *plan.Plan) {
+		"a member is stopped first":       func(p *plan.Plan) { setNeeds(p, "stop-member@m1", "fence-component@kube-apiserver.hm1") },
+		"enabled before etcd is verified": func(p *plan.Plan) { setNeeds(p, "release-component@kube-apiserver.hm1", "start-member@m3") },
+		"never enabled": func(p *plan.Plan) {
 			p.Steps = slices.DeleteFunc(p.Steps, func(s plan.Step) bool { return s.ID == "release-component@kube-scheduler.hm3" })
 			for i := range p.Steps {
 				p.Steps[i].Needs = slices.DeleteFunc(p.Steps[i].Needs, func(n plan.StepID) bool { return n == "release-component@kube-scheduler.hm3" })
 			}
 		},
-		"controllers before an API": func(p *plan.Plan) { needs(p, "release-component@kube-controller-manager.hm1", "canary@m1") },
+		"controllers before an API": func(p *plan.Plan) { setNeeds(p, "release-component@kube-controller-manager.hm1", "canary@m1") },
 	} {
 		b, err := json.Marshal(good)
 		if err != nil {
@@ -189,12 +187,12 @@ func TestUnsafePlansOfAControlPlaneAreRefused(t *testing.T) {
 		}
 		breakIt(&p)
 		if err := p.Check(); err == nil {
-			t.Errorf("%s: the plan passed", name)
+			t.Errorf("%s: Check passed, want an error", name)
 		}
 	}
 }
 
-func needs(p *plan.Plan, id plan.StepID, want ...plan.StepID) {
+func setNeeds(p *plan.Plan, id plan.StepID, want ...plan.StepID) {
 	for i := range p.Steps {
 		if p.Steps[i].ID == id {
 			p.Steps[i].Needs = want
@@ -202,7 +200,7 @@ func needs(p *plan.Plan, id plan.StepID, want ...plan.StepID) {
 	}
 }
 
-// TestRollbackHoldsTheAPIBack: the old files return while no API server looks.
+// No API server runs while the old files are restored.
 func TestRollbackHoldsTheAPIBack(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
 	p := kubePlan(t, w)
@@ -211,12 +209,11 @@ func TestRollbackHoldsTheAPIBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !comesAfter(back, "stop-member@m1", "fence-component@kube-apiserver.hm3") || !comesAfter(back, "release-component@kube-apiserver.hm1", "put-in-place@m1") {
-		t.Error("the API is not held back, or not let go")
+		t.Error("the API servers are not disabled first, or not enabled last")
 	}
 }
 
-// TestALearnerThatWaitsGetsItsVote: an attempt was interrupted before the last
-// step.
+// An earlier attempt was interrupted before its last step.
 func TestALearnerThatWaitsGetsItsVote(t *testing.T) {
 	w := stories.Serving()
 	w.M("m3").Live.Value.Learner = true
@@ -237,20 +234,18 @@ func TestALearnerThatWaitsGetsItsVote(t *testing.T) {
 	}
 }
 
-// TestARebuildCorrectsManifests: kubeadm's first member would make a cluster of
-// its own on the day its disk is lost.
+// Otherwise kubeadm's first member would bootstrap a separate cluster if it ever lost its disk.
 func TestARebuildCorrectsManifests(t *testing.T) {
 	p := kubePlan(t, kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3")))
 	for _, m := range p.Config.Members {
 		s, _ := p.Step(plan.StepID("start-member@" + m.Name))
 		if a, ok := s.Action.(action.StartMember); !ok || a.InitialCluster != cluster.InitialCluster(p.Config.Members) {
-			t.Errorf("%s is started with %+v", m.Name, s.Action)
+			t.Errorf("%s is started with %+v, want the full initial cluster", m.Name, s.Action)
 		}
 	}
 }
 
-// TestAKubeletThatOnlyHasToBeStartedKeepsNobodyFromStarting: one that fails or
-// is masked does.
+// A stopped kubelet does not block a recovery, but a failed or masked one does.
 func TestAKubeletThatOnlyHasToBeStartedKeepsNobodyFromStarting(t *testing.T) {
 	for state, want := range map[string]diagnose.Scenario{"inactive loaded": diagnose.Stopped, "failed loaded": diagnose.Blocked, "inactive masked": diagnose.Blocked} {
 		w := stories.Control().Dead("m1", "m2", "m3")
@@ -265,21 +260,19 @@ func TestAKubeletThatOnlyHasToBeStartedKeepsNobodyFromStarting(t *testing.T) {
 	}
 }
 
-// TestConsequencesDoNotAgeAPlan: an API server without etcd is not ready, then
-// hangs, then is down; the plan stays the same.
+// Without etcd, an API server becomes unready, then hangs, and then exits. The plan stays valid.
 func TestConsequencesDoNotAgeAPlan(t *testing.T) {
-	look := func(health cluster.APIHealth) string {
+	fingerprint := func(health cluster.APIHealth) string {
 		w := stories.Control().Alone("m1").Gone("m2", "m3")
 		w.API("m1").Ready = cluster.Is(health)
 		return diagnose.Diagnose(w.Facts).Fingerprint()
 	}
-	if a, b := look(cluster.APIHealth{OK: true, Status: 200, Passed: 40}), look(cluster.APIHealth{Status: 500, Failed: []string{"etcd"}}); a != b {
+	if a, b := fingerprint(cluster.APIHealth{OK: true, Status: 200, Passed: 40}), fingerprint(cluster.APIHealth{Status: 500, Failed: []string{"etcd"}}); a != b {
 		t.Errorf("the plan is stale as soon as the API server notices: %s, %s", a, b)
 	}
 }
 
-// TestAMemberThatEtcdRefusesIsReplaced: its files look sound, and differ from
-// the peers'.
+// The member's files look intact, but its data differs from its peers'.
 func TestAMemberThatEtcdRefusesIsReplaced(t *testing.T) {
 	w := stories.Control().Dead("m3").Said("m3", "etcd", cluster.SaidCorrupt, 3)
 	p := kubePlan(t, w)
@@ -287,12 +280,11 @@ func TestAMemberThatEtcdRefusesIsReplaced(t *testing.T) {
 		t.Errorf("m3 is not replaced: %+v", p.Steps)
 	}
 	if s, ok := p.Step("start-member@m3"); !ok || !comesAfter(p, s.ID, "set-aside@m3") {
-		t.Error("m3 is started with the files that it was refused with")
+		t.Error("m3 is started on the data that failed the corruption check")
 	}
 }
 
-// TestRollbackWithoutADeadMachine: it died after the run; its member and its
-// API server are left out, and the plan says so.
+// The host died after the run. Its member and API server are left out, with warnings.
 func TestRollbackWithoutADeadMachine(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
 	p := kubePlan(t, w)
@@ -304,22 +296,22 @@ func TestRollbackWithoutADeadMachine(t *testing.T) {
 	}
 	for _, s := range back.Steps {
 		if s.Host == "hm3" {
-			t.Errorf("%s is planned on a dead machine", s.ID)
+			t.Errorf("%s is planned on a dead host", s.ID)
 		}
 	}
 	if _, ok := back.Step("put-in-place@m1"); !ok {
-		t.Error("m1 does not get its files back")
+		t.Error("the files of m1 are not restored")
 	}
 	if !warns(back, "warning.undo-left-out") || !warns(back, "warning.api-unreached") {
-		t.Errorf("the warnings say nothing of it: %v", back.Warnings)
+		t.Errorf("got warnings %v, want undo-left-out and api-unreached", back.Warnings)
 	}
 	w.Unreached("m1", "m2")
 	if _, err := plan.Rollback(p, w.Facts, effects, plan.Choices{Case: "case-2"}); err == nil {
-		t.Error("a rollback of nothing was planned")
+		t.Error("got a rollback although no host is reachable, want an error")
 	}
 }
 
-// TestRollbackLeavesWhatThePlanHasNotTouched: a machine that was dead before.
+// The host was already dead before the recovery.
 func TestRollbackLeavesWhatThePlanHasNotTouched(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2").Unreached("m3").GivenUp("m3"))
 	p := kubePlan(t, w)
@@ -329,7 +321,7 @@ func TestRollbackLeavesWhatThePlanHasNotTouched(t *testing.T) {
 	}
 	for _, s := range back.Steps {
 		if s.Host == "hm3" {
-			t.Errorf("%s is planned on a machine that was dead before", s.ID)
+			t.Errorf("%s is planned on a host that was dead before", s.ID)
 		}
 	}
 }
@@ -343,9 +335,8 @@ func warns(p plan.Plan, key string) bool {
 	return false
 }
 
-// TestRollbackStartsWhatCrashed: between two crashes a static pod does not run,
-// and nobody but the rollback would bring its manifest back. One whose data was
-// gone would make itself an empty cluster.
+// A crashing static pod is not running between two crashes, and only the rollback can enable its manifest
+// again. A member that had no data stays stopped, because it would bootstrap an empty cluster.
 func TestRollbackStartsWhatCrashed(t *testing.T) {
 	w := kubeadm(stories.Serving().Dead("m1", "m2").Gone("m3"))
 	w.Damaged("m2", cluster.DamageDB)
@@ -360,20 +351,20 @@ func TestRollbackStartsWhatCrashed(t *testing.T) {
 	}
 	for id, want := range map[plan.StepID]bool{"start-member@m1": true, "start-member@m2": true, "start-member@m3": false} {
 		if s, ok := back.Step(id); ok != want || (ok && !s.Spare) {
-			t.Errorf("%s: planned %v, want %v; spare %v", id, ok, want, s.Spare)
+			t.Errorf("%s: planned %v, want %v; optional %v", id, ok, want, s.Spare)
 		}
 	}
 	if s, _ := back.Step("start-member@m2"); s.Action.(action.StartMember).Original != p.Case {
-		t.Errorf("m2 does not get its manifest back: %+v", s.Action)
+		t.Errorf("the manifest of m2 is not restored: %+v", s.Action)
 	}
 	if !comesAfter(back, "start-member@m2", "start-member@m1") || !comesAfter(back, "start-member@m1", "put-in-place@m1") {
-		t.Error("members are not started in turn, after their files are back")
+		t.Error("members are not started one at a time after their files are restored")
 	}
 	if s, _ := back.Step("release-component@kube-apiserver.hm3"); !s.Spare || !comesAfter(back, s.ID, "start-member@m2") {
-		t.Errorf("an API server is let go too early, or may stay parked: %+v", s)
+		t.Errorf("an API server is enabled too early, or its step is not optional: %+v", s)
 	}
 	if !warns(back, "warning.undo-no-data") {
-		t.Errorf("nobody is told that m3 stays stopped: %v", back.Warnings)
+		t.Errorf("no warning says that m3 stays stopped: %v", back.Warnings)
 	}
 	back, err = plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{
 		"stop-member@m2": plan.EffectHad, "set-aside@m2": plan.EffectEmpty}, plan.Choices{Case: "case-2"})
@@ -382,11 +373,11 @@ func TestRollbackStartsWhatCrashed(t *testing.T) {
 	}
 	_, starts := back.Step("start-member@m2")
 	if _, puts := back.Step("put-in-place@m2"); starts || !puts || !warns(back, "warning.undo-no-data") {
-		t.Errorf("an empty folder: started %v, put back %v, %v", starts, puts, back.Warnings)
+		t.Errorf("empty data dir: got started %v, restored %v, warnings %v; want false, true and undo-no-data", starts, puts, back.Warnings)
 	}
 }
 
-// TestRollbackStartsUnits: one that was down before stays down.
+// A unit that was down before the recovery stays down.
 func TestRollbackStartsUnits(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2").Gone("m3")
 	w.Damaged("m2", cluster.DamageDB)
@@ -408,12 +399,12 @@ func TestRollbackStartsUnits(t *testing.T) {
 		}
 	}
 	if !comesAfter(back, "stop-member@m2-loose", "put-in-place@m2") {
-		t.Error("a unit is let loose before its files are back")
+		t.Error("a unit is enabled before its files are restored")
 	}
 }
 
-// TestRollbackLetsTheLivingLive: the replacement of one member has not come far.
-// What serves beside it is neither stopped nor held back for the way back.
+// The replacement of one member has only just begun. The rollback does not stop or disable anything on the
+// other hosts.
 func TestRollbackLetsTheLivingLive(t *testing.T) {
 	w := kubeadm(stories.Serving().Gone("m3"))
 	p := kubePlan(t, w)
@@ -427,28 +418,28 @@ func TestRollbackLetsTheLivingLive(t *testing.T) {
 	}
 	for _, s := range back.Steps {
 		if s.Host != "hm3" {
-			t.Errorf("%s is done on %s", s.ID, s.Host)
+			t.Errorf("%s runs on %s, want hm3", s.ID, s.Host)
 		}
 	}
 	if _, ok := back.Step("release-component@kube-apiserver.hm3"); !ok {
-		t.Error("the API server stays held back")
+		t.Error("the API server stays disabled")
 	}
 }
 
-// TestKubeletsOfControlPlanesComeFirst: before their static pods are started, or else before the workers'.
+// A control plane kubelet is restarted before it starts a member, or else before the workers' kubelets.
 func TestKubeletsOfControlPlanesComeFirst(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
 	w.Facts.Config.Members[1].Run = cluster.Supervisor{Systemd: "etcd"}
 	inOrder(t, kubePlan(t, w), "restart-kubelet@hm1", "start-member@m1", "await-api@hm1", "restart-kubelet@hm2", "restart-kubelet@worker")
 }
 
-// TestAManifestThatTakesNoListIsLeftAsItIs: a rebuilt member has its data, and needs none.
+// A rebuilt member has its data, so it needs no initial cluster.
 func TestAManifestThatTakesNoListIsLeftAsItIs(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
 	w.M("m2").Start = cluster.Is(cluster.NextStart{Refuses: "its command sets a variable"})
 	for id, want := range map[plan.StepID]bool{"start-member@m1": true, "start-member@m2": false} {
 		if s, _ := kubePlan(t, w).Step(id); (s.Action.(action.StartMember).InitialCluster != "") != want {
-			t.Errorf("%s: %+v", id, s.Action)
+			t.Errorf("%s: got %+v, want an initial cluster: %t", id, s.Action, want)
 		}
 	}
 }

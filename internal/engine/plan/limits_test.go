@@ -32,7 +32,7 @@ func TestAQuotaIsKnownOnlyWhereAllSettingsAreSeen(t *testing.T) {
 		{process("--name=m1", "OTHER=1", "ETCD_QUOTA_BACKEND_BYTES=7"), 7},
 	} {
 		if got := b.quota(cluster.Member{Name: "m1", Host: "hm1", Run: x.run}); got != x.want {
-			t.Errorf("case %d: %d, want %d", i, got, x.want)
+			t.Errorf("case %d: got %d, want %d", i, got, x.want)
 		}
 	}
 }
@@ -41,7 +41,7 @@ func TestAGapOfMoreThanHalfTheBumpIsAdded(t *testing.T) {
 	for gap, want := range map[int64]int64{50: 100, 51: 151} {
 		b := builder{choices: Choices{Bump: 100}, diag: diagnose.Diagnosis{HighestRevision: cluster.Is(gap)}}
 		if got := b.bump(); got != want {
-			t.Errorf("a gap of %d: %d, want %d", gap, got, want)
+			t.Errorf("a gap of %d: got %d, want %d", gap, got, want)
 		}
 	}
 }
@@ -64,7 +64,7 @@ func TestOnlyItsOwnInvalidCertificateExplainsAMembersSilence(t *testing.T) {
 func TestASnapshotIsRelatedByAnIDOnADisk(t *testing.T) {
 	f := stories.Serving().Facts
 	if !sharesMember(f, []cluster.MemberEntry{{ID: '1'}}) || sharesMember(f, []cluster.MemberEntry{{ID: 9}}) {
-		t.Error("m1's ID has to count, and a stranger's must not")
+		t.Error("want sharesMember to be true for m1's ID, and false for an unknown ID")
 	}
 }
 
@@ -72,16 +72,16 @@ func TestChoicesThatMakeNoPlan(t *testing.T) {
 	f := stories.Serving().Gone("m3").Facts
 	for _, c := range []Choices{{Case: "c"}, {Token: "t"}} {
 		if _, err := Build(f, diagnose.Diagnose(f), c); err == nil {
-			t.Errorf("%+v are enough", c)
+			t.Errorf("Build with %+v succeeded, want an error", c)
 		}
 	}
 	if err := checkScenario(cluster.Facts{}, diagnose.Diagnosis{Scenario: diagnose.Degraded}, Choices{Source: "quorum"}); !errors.Is(err, ErrRefused) {
-		t.Errorf("the quorum is named where no member has strayed: %v", err)
+		t.Errorf("source quorum without a diverged member: got %v, want ErrRefused", err)
 	}
 	for path, fetched := range map[string]bool{"/state/" + cluster.FetchedDir + "/c": true, "/backups/c": false} {
 		p, err := Forget(f.Config, "c", diagnose.AllLost, map[string]string{"hm1": path}, Choices{Case: "forget"})
 		if strings.HasPrefix(stepsOf(p), "discard@") != fetched || (err == nil) != fetched {
-			t.Errorf("forget %s: %s, %v", path, stepsOf(p), err)
+			t.Errorf("DiscardFetched(%s): got %s, %v; want a plan: %t", path, stepsOf(p), err, fetched)
 		}
 	}
 }
@@ -101,6 +101,6 @@ func TestTheVersionIsTheSourcesOwn(t *testing.T) {
 
 func TestAPlanThatNamesNoChecksHasThoseOfItsKind(t *testing.T) {
 	if task, recovery := (Plan{Task: TaskPutBack}).Checks(), (Plan{}).Checks(); !slices.Equal(task, taskChecks()) || !slices.Equal(recovery, recoveryChecks()) {
-		t.Errorf("a task has %v, a recovery %v", task, recovery)
+		t.Errorf("got %v for a task and %v for a recovery, want the defaults", task, recovery)
 	}
 }

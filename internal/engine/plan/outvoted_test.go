@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// hashed is a serving cluster with these hashes at one revision; 0 was not read.
+// hashed returns a serving cluster with these hashes at one revision. 0 means that a hash is unknown.
 func hashed(hashes ...uint32) *stories.World {
 	w := stories.Serving()
 	for i, name := range []string{"m1", "m2", "m3"} {
@@ -25,7 +25,7 @@ func TestAnOutvotedMemberIsReplacedThroughAnother(t *testing.T) {
 	w := hashed(1, 2, 2)
 	d := diagnose.Diagnose(w.Facts)
 	if _, err := Build(w.Facts, d, Choices{Case: "c", Token: "t"}); !errors.Is(err, ErrRefused) {
-		t.Errorf("nobody has said which data counts: %v", err)
+		t.Errorf("without a source: got %v, want ErrRefused", err)
 	}
 	p, err := Build(w.Facts, d, Choices{Case: "c", Token: "t", Source: "quorum"})
 	if err != nil {
@@ -42,19 +42,19 @@ func TestAnOutvotedMemberIsReplacedThroughAnother(t *testing.T) {
 		}
 	}
 	if saved.Member != "m2" || removed.Name != "m1" || removed.Through != "m2" || p.Loss.None() {
-		t.Errorf("%+v, %+v, losing %+v", saved, removed, p.Loss)
+		t.Errorf("got %+v, %+v, loss %+v; want a snapshot of m2, and m1 removed through m2 with a loss", saved, removed, p.Loss)
 	}
 	if other := diagnose.Diagnose(hashed(2, 1, 2).Facts); other.Fingerprint() == d.Fingerprint() {
-		t.Error("the plan would hold although another member differs")
+		t.Error("the plan would stay valid although another member differs")
 	}
 }
 
 func TestNobodyIsOutvotedWithoutAQuorumThatAgrees(t *testing.T) {
 	alarm := hashed(1, 2, 2)
 	alarm.M("m2").Live.Value.Alarms = cluster.Is([]cluster.Alarm{{MemberID: '1', Type: "CORRUPT"}})
-	for name, w := range map[string]*stories.World{"all differ": hashed(1, 2, 3), "one is unread": hashed(1, 2, 0), "no write is taken": alarm} {
+	for name, w := range map[string]*stories.World{"all differ": hashed(1, 2, 3), "one is unread": hashed(1, 2, 0), "writes are rejected": alarm} {
 		if _, err := Build(w.Facts, diagnose.Diagnose(w.Facts), Choices{Case: "c", Token: "t", Source: "quorum"}); !errors.Is(err, ErrRefused) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want ErrRefused", name, err)
 		}
 	}
 }

@@ -23,8 +23,8 @@ func build(t *testing.T, name string) (plan.Plan, error) {
 	return plan.Build(f, diagnose.Diagnose(f), choices())
 }
 
-// TestEveryStory builds the plan of every story: it is safe, the same each
-// time, and survives its own JSON; or it is refused for the right reason.
+// The plan for every story is safe and deterministic, and survives a JSON round trip. Otherwise it is
+// refused for the expected reason.
 func TestEveryStory(t *testing.T) {
 	refused := map[string]error{
 		"healthy": plan.ErrHealthy, "given-up-alive": plan.ErrHealthy, "given-up-spare": plan.ErrRefused, "certs-expired": plan.ErrRefused, "one-barred": plan.ErrRefused, "rewound": plan.ErrRefused, "twin": plan.ErrRefused, "auth": plan.ErrRefused, "not-configured": plan.ErrUnseen, "disk-full": plan.ErrRefused, "partition": plan.ErrRefused,
@@ -55,7 +55,7 @@ func TestEveryStory(t *testing.T) {
 				t.Fatal(err)
 			}
 			if diff := cmp.Diff(p.Steps, back.Steps); diff != "" {
-				t.Fatalf("the plan does not survive its JSON:\n%s", diff)
+				t.Fatalf("the plan does not survive a JSON round trip:\n%s", diff)
 			}
 			if err := back.Intact(); err != nil {
 				t.Fatal(err)
@@ -64,7 +64,7 @@ func TestEveryStory(t *testing.T) {
 	}
 }
 
-// TestSteps pins the order of what is done.
+// TestSteps pins the order of the steps.
 func TestSteps(t *testing.T) {
 	want := map[string]string{
 		"stopped":     "start-member@m1 start-member@m2 start-member@m3 await-quorum@m1 canary@m1",
@@ -92,7 +92,7 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-// TestUnsafePlansAreRefused breaks a good plan in every way that Check knows.
+// The test breaks a valid plan in each way that Check detects.
 func TestUnsafePlansAreRefused(t *testing.T) {
 	find := func(p plan.Plan, id plan.StepID) *plan.Step {
 		for i := range p.Steps {
@@ -116,10 +116,10 @@ func TestUnsafePlansAreRefused(t *testing.T) {
 		}
 		breakIt(&p)
 		if err := p.Check(); err == nil {
-			t.Errorf("%s: the plan passed", name)
+			t.Errorf("%s: Check passed, want an error", name)
 		}
 		if err := p.Intact(); err == nil {
-			t.Errorf("%s: the plan's ID still fits", name)
+			t.Errorf("%s: the plan's ID still matches", name)
 		}
 	}
 	p, err := build(t, "no-space")
@@ -132,8 +132,7 @@ func TestUnsafePlansAreRefused(t *testing.T) {
 	}
 }
 
-// TestRemainsBesideUnreadPlaces: a place of backups that nobody can read takes the
-// last resort from nobody who names it.
+// An unreadable backup location does not prevent page recovery if the operator asks for it.
 func TestRemainsBesideUnreadPlaces(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3")
 	for _, m := range []string{"m1", "m2", "m3"} {
@@ -147,12 +146,11 @@ func TestRemainsBesideUnreadPlaces(t *testing.T) {
 	c := choices()
 	c.Source = "remains:m1"
 	if p, err := plan.Build(w.Facts, d, c); err != nil || d.Level.Data != diagnose.DUnknown {
-		t.Errorf("%s: %v, %d steps", d.Level, err, len(p.Steps))
+		t.Errorf("got level %s, error %v, %d steps; want unknown data and a plan", d.Level, err, len(p.Steps))
 	}
 }
 
-// TestNoDefragmentationWithoutRoom: it writes a second db, and would take a serving
-// member's last room.
+// Defragmentation writes a second db, which would use up a serving member's last free space.
 func TestNoDefragmentationWithoutRoom(t *testing.T) {
 	w := stories.Named("no-space").World
 	w.M("m2").Space = cluster.Is(cluster.Space{Path: "/", TotalBytes: 8 << 30, FreeBytes: 4096})
@@ -185,24 +183,23 @@ func TestRollbackPutsBackOnlyWhatWasMoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := plan.Rollback(p, f, map[plan.StepID]plan.Effect{"remove-member@m3": plan.EffectHad}, plan.Choices{Case: "case-3"}); !errors.Is(err, plan.ErrNoWayBack) {
-		t.Errorf("got %v, want ErrNoWayBack", err)
+		t.Errorf("got %v, want ErrIrreversible", err)
 	}
 }
 
-// TestSilentMembersOfALivingQuorum: a quorum serves, so at least one of the
-// members that do not answer Salvor is well. None may be stopped.
+// A quorum is serving, so at least one of the members that do not respond is healthy. Neither may be stopped.
 func TestSilentMembersOfALivingQuorum(t *testing.T) {
 	w := stories.Serving()
 	for _, n := range []string{"m2", "m3"} {
 		w.M(n).Live = cluster.Unknown[cluster.LiveMember]("no answer in time")
 	}
 	if _, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); !errors.Is(err, plan.ErrUnseen) {
-		t.Fatalf("got %v, want ErrUnseen", err)
+		t.Fatalf("got %v, want ErrInsufficientFacts", err)
 	}
 }
 
-// TestCrossedNames: salvor.yaml has two names the wrong way round. The member
-// that is removed must be the one whose disk is lost, not its namesake.
+// salvor.yaml has two member names swapped. The plan must remove the member whose disk is lost, not the one
+// with its name.
 func TestCrossedNames(t *testing.T) {
 	w := stories.Serving().Gone("m3")
 	w.Facts.Config.Members[2].Name, w.Facts.Config.Members[1].Name = "m2", "m3"
@@ -219,8 +216,8 @@ func TestCrossedNames(t *testing.T) {
 	}
 }
 
-// TestQuorumIsNeverBroken: m1 is stopped, m2 serves, m3 serves on deleted
-// files. m3 may be stopped only after m1 has been started.
+// m1 is stopped, m2 is serving, and m3 is serving from deleted files. m3 may be stopped only after m1 has
+// been started.
 func TestQuorumIsNeverBroken(t *testing.T) {
 	w := stories.Serving().Dead("m1")
 	w.M("m3").Disk = cluster.Is(cluster.DataDir{Path: "/d/m3", State: cluster.DirAbsent})
@@ -229,7 +226,7 @@ func TestQuorumIsNeverBroken(t *testing.T) {
 		t.Fatal(err)
 	}
 	if p.Steps[0].ID != "start-member@m1" {
-		t.Fatalf("begins with %s, not with the start of m1", p.Steps[0].ID)
+		t.Fatalf("the first step is %s, want start-member@m1", p.Steps[0].ID)
 	}
 	w = stories.Serving().Gone("m1")
 	w.M("m3").Disk = cluster.Is(cluster.DataDir{Path: "/d/m3", State: cluster.DirAbsent})

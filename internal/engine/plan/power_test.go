@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// order writes a plan's steps with a bar between those that wait for each other.
+// order formats a plan's steps, with a bar before each step that depends on the previous one.
 func order(p plan.Plan, err error) (text string) {
 	if err != nil {
 		return err.Error()
@@ -39,20 +39,20 @@ func TestOrderOfPower(t *testing.T) {
 		order(plan.Fence(cfg, []string{"c"}, map[string]action.RunHook{"e": {}}, "w", "x")): "run-hook@e | fence-component@kube-apiserver.c fence-component@kube-scheduler.c stop-member@c",
 	} {
 		if !strings.HasSuffix(got, want) {
-			t.Errorf("got %s\nwant at its end %s", got, want)
+			t.Errorf("got %s\nwant suffix %s", got, want)
 		}
 	}
 	for _, o.Force = range []bool{true, false} {
 		p, _ := plan.PowerOff(cfg, o, "x")
 		for wave, want := range map[plan.StepID]string{"stateless": "[db csi]", "stateful": "[csi]", "system": "[]"} {
 			if s, _ := p.Step("halt-pods@" + wave + ".w"); fmt.Sprint(s.Action.(action.HaltPods).Except) != want || s.Spare != o.Force || p.Forced() != o.Force {
-				t.Errorf("forced %t: %+v", o.Force, s)
+				t.Errorf("forced %t: got %+v, want Except %s", o.Force, s, want)
 			}
 		}
 	}
 }
 
-// TestNothingHoldsUpAStart: not a machine that stays away, nor a full disk; only a missing quorum.
+// Only a missing quorum stops a power-on. A host that stays down or a full disk does not.
 func TestNothingHoldsUpAStart(t *testing.T) {
 	cfg := kubeadm(stories.Serving()).Facts.Config
 	on, _ := plan.PowerOn(cfg, nil, "", "x")
@@ -60,6 +60,6 @@ func TestNothingHoldsUpAStart(t *testing.T) {
 	quorum, _ := on.Step("await-quorum@m1.after")
 	off, _ := plan.PowerOff(cfg, plan.Stop{Lives: map[string]action.Life{"hm1": {}}}, "x")
 	if !boot.Spare || quorum.Spare || !on.DespiteFullDisks() || off.DespiteFullDisks() {
-		t.Errorf("%+v\n%+v", boot, quorum)
+		t.Errorf("want an optional boot, a required quorum, and full disks tolerated only by power-on; got\n%+v\n%+v", boot, quorum)
 	}
 }

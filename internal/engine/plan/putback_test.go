@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 )
 
-// TestManifestsArePutBackLast: a kubelet that finds one starts it at once, and what it
-// needs has to lie there. One machine waits for the other.
+// A kubelet starts a manifest as soon as it appears, so the pod's other files must already be there. Hosts
+// are restored one at a time.
 func TestManifestsArePutBackLast(t *testing.T) {
 	files := []hostfiles.Entry{
 		{Path: "/etc/kubernetes/manifests/etcd.yaml"}, {Path: "/etc/kubernetes/pki/etcd/ca.crt"},
@@ -34,15 +34,15 @@ func TestManifestsArePutBackLast(t *testing.T) {
 		}
 		puts++
 		if want := []hostfiles.Entry{files[1], files[3], files[0], files[2]}; !slices.Equal(put.Files, want) {
-			t.Errorf("%s: %v", s.ID, put.Files)
+			t.Errorf("%s: got %v, want %v", s.ID, put.Files, want)
 		}
 	}
 	if puts != 2 || len(p.Steps) != 3 || !slices.Equal(files, given) {
-		t.Errorf("%d steps, %d of them write files; given %v", len(p.Steps), puts, files)
+		t.Errorf("got %d steps, %d of which write files, and the input %v; want 3, 2 and an unchanged input", len(p.Steps), puts, files)
 	}
 }
 
-// TestAMachineIsHeldBackWhole, and nothing else is touched.
+// HoldBack disables everything on one host, and touches no other.
 func TestAMachineIsHeldBackWhole(t *testing.T) {
 	cfg := stories.Serving().Facts.Config
 	pod := cluster.Component{StaticPod: "/etc/kubernetes/manifests/pod.yaml"}
@@ -53,6 +53,6 @@ func TestAMachineIsHeldBackWhole(t *testing.T) {
 		steps = append(steps, s.ID)
 	}
 	if want := []plan.StepID{"fence-component@kube-apiserver.hm3", "stop-member@m3"}; err != nil || !slices.Equal(steps, want) {
-		t.Errorf("%v, %v; want %v", steps, err, want)
+		t.Errorf("got %v, %v; want %v", steps, err, want)
 	}
 }

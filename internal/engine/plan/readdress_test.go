@@ -42,7 +42,7 @@ func TestMovedMembers(t *testing.T) {
 	}
 }
 
-// A member answers no client until it hears from a leader, which may need its new address first.
+// A member serves no client until it hears from a leader, which may need its new address first.
 func TestMovedMemberThatDoesNotAnswerYet(t *testing.T) {
 	w := moved(stories.Serving().Dead("m3"), "m2", "m3")
 	w.M("m3").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 7, Since: w.Facts.At.Add(-time.Second)})
@@ -151,8 +151,8 @@ func TestReaddressWarningsAndRefusals(t *testing.T) {
 		w := readdressed()
 		worker := &w.Facts.Hosts[3]
 		worker.Node.AddressUse, worker.Reached.OK = c.worker, !c.unreached
-		p, err := from(w, "")
-		refused(t, name, err, c.refusal)
+		p, err := planFrom(w, "")
+		wantError(t, name, err, c.refusal)
 		var got []string
 		for _, text := range p.Warnings {
 			if key, ok := strings.CutPrefix(text.Key, "warning.readdress-"); ok {
@@ -227,7 +227,7 @@ func TestRollbackOfAMemberUpdateStopsNothing(t *testing.T) {
 	}
 	p, _ := build(t, "no-space") // neither stops nor readdresses anything
 	_, err := plan.Rollback(p, w.Facts, nil, plan.Choices{Case: "case-2"})
-	refused(t, "no-space", err, "cannot be rolled back")
+	wantError(t, "no-space", err, "cannot be rolled back")
 }
 
 // A member must be stopped if either its URLs or its manifest change.

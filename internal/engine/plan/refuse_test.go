@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// from is the plan of a world from a source that the operator has named.
-func from(w *stories.World, source string, more ...func(*plan.Choices)) (plan.Plan, error) {
+// planFrom returns the plan for a world, with a source that the operator has chosen.
+func planFrom(w *stories.World, source string, more ...func(*plan.Choices)) (plan.Plan, error) {
 	c := choices()
 	c.Source = source
 	for _, change := range more {
@@ -22,8 +22,8 @@ func from(w *stories.World, source string, more ...func(*plan.Choices)) (plan.Pl
 	return plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c)
 }
 
-// refused wants an error with some words; without words, none.
-func refused(t *testing.T, name string, err error, says string) {
+// wantError checks that err contains says. If says is empty, it checks that err is nil.
+func wantError(t *testing.T, name string, err error, says string) {
 	t.Helper()
 	if (err == nil) != (says == "") || !strings.Contains(fmt.Sprint(err), says) {
 		t.Errorf("%s: got %v, want %q", name, err, says)
@@ -35,20 +35,20 @@ func TestAMemberThatCannotBeAskedSaysWhatToMend(t *testing.T) {
 		why        cluster.Reason
 		user, says string
 	}{
-		{cluster.ReasonLogin, "salvor", "refuses the user salvor"},
-		{cluster.ReasonLogin, "", "wants a user"},
-		{"", "salvor", "mend `client`"},
+		{cluster.ReasonLogin, "salvor", "rejects the etcd user salvor"},
+		{cluster.ReasonLogin, "", "requires authentication"},
+		{"", "salvor", "fix `client`"},
 	} {
 		w := stories.Serving()
 		w.Facts.Config.Client.User, w.M("m2").Live = c.user, cluster.Unknown[cluster.LiveMember]("no").For(c.why)
-		_, err := from(w, "")
-		refused(t, c.says, err, c.says)
+		_, err := planFrom(w, "")
+		wantError(t, c.says, err, c.says)
 	}
 }
 
-// TestNoEtcdIsStartedThatWouldLockSalvorOut: of stopped members the db that has come furthest decides.
+// Among stopped members, the db with the highest consistent index decides whether authentication is on.
 func TestNoEtcdIsStartedThatWouldLockSalvorOut(t *testing.T) {
-	const locked = "would refuse Salvor"
+	const locked = "Salvor has no credentials"
 	certificate := func(use, subject string) func(*stories.World) {
 		return func(w *stories.World) {
 			for _, m := range []string{"m1", "m2", "m3"} {
@@ -63,10 +63,10 @@ func TestNoEtcdIsStartedThatWouldLockSalvorOut(t *testing.T) {
 		"no user":                    {func(*stories.World) {}, locked},
 		"a user":                     {func(w *stories.World) { w.Facts.Config.Client.User = "root" }, ""},
 		"root's certificate":         {certificate("client", "O=x,CN=admin"), ""},
-		"somebody else's":            {certificate("client", "CN=administrator"), locked},
+		"another user's":             {certificate("client", "CN=administrator"), locked},
 		"root's name for the server": {certificate("server", "CN=admin"), locked},
-		"switched off since":         {func(w *stories.World) { w.M("m3").Disk.Value.DB.Value.ConsistentIndex = 99 }, ""},
-		"off in a db that is given up": {func(w *stories.World) {
+		"disabled in a newer db":     {func(w *stories.World) { w.M("m3").Disk.Value.DB.Value.ConsistentIndex = 99 }, ""},
+		"disabled in a discarded db": {func(w *stories.World) {
 			w.Damaged("m3", cluster.DamageWALMissing).M("m3").Disk.Value.DB.Value.ConsistentIndex = 99
 		}, locked},
 	} {
@@ -74,30 +74,30 @@ func TestNoEtcdIsStartedThatWouldLockSalvorOut(t *testing.T) {
 		db := &w.M("m2").Disk.Value.DB.Value
 		db.ConsistentIndex, db.AuthEnabled, db.RootUsers = 95, true, []string{"admin"}
 		c.change(w)
-		_, err := from(w, "")
-		refused(t, name, err, c.says)
+		_, err := planFrom(w, "")
+		wantError(t, name, err, c.says)
 	}
 }
 
-// TestADataDirThatIsNamedOneLevelTooHigh is not emptied for a new member.
+// A configured data dir that contains the real one is not moved aside for a new member.
 func TestADataDirThatIsNamedOneLevelTooHigh(t *testing.T) {
 	for name, c := range map[string]struct {
 		inner    cluster.CopyFacts
 		startsOn string
 		says     string
 	}{
-		"a data dir in it":        {cluster.CopyFacts{Path: "/d/m3/default.etcd"}, "", "correct dataDir"},
-		"etcd uses the outer one": {cluster.CopyFacts{Path: "/d/m3/default.etcd"}, "/d/m3", ""},
-		"a member folder, moved":  {cluster.CopyFacts{Path: "/d/m3/member.bak", Bare: true}, "", ""},
+		"a data dir in it":         {cluster.CopyFacts{Path: "/d/m3/default.etcd"}, "", "correct dataDir"},
+		"etcd uses the outer one":  {cluster.CopyFacts{Path: "/d/m3/default.etcd"}, "/d/m3", ""},
+		"a moved member directory": {cluster.CopyFacts{Path: "/d/m3/member.bak", Bare: true}, "", ""},
 	} {
 		w := stories.Serving().Gone("m3")
 		w.M("m3").Disk.Value.State, w.M("m3").Start.Value.DataDir, w.Facts.Hosts[2].Copies = cluster.DirForeign, c.startsOn, []cluster.CopyFacts{c.inner}
-		_, err := from(w, "")
-		refused(t, name, err, c.says)
+		_, err := planFrom(w, "")
+		wantError(t, name, err, c.says)
 	}
 }
 
-// TestWhichOfTwoHistoriesCounts is for the operator to say. The one that lives is not raised above the other.
+// The operator chooses between two histories. If the chosen one continues, its revision is not raised.
 func TestWhichOfTwoHistoriesCounts(t *testing.T) {
 	const two = "two histories"
 	for name, c := range map[string]struct {
@@ -105,17 +105,17 @@ func TestWhichOfTwoHistoriesCounts(t *testing.T) {
 		source, says string
 		own          bool
 	}{
-		"all serve":            {stories.Serving(), "quorum", "nothing to replace", false},
-		"a quorum serves":      {stories.Serving().Gone("m3"), "quorum", "", true},
-		"nothing was named":    {stories.Serving().Gone("m3"), "", two, false},
-		"a backup beside life": {stories.Serving().Gone("m3"), "snapshot:hm1:/b/s.db", "", false},
-		"the disks":            {stories.Serving().Dead("m1", "m2", "m3"), "disks", "", true},
-		"a backup":             {stories.Serving().Dead("m1", "m2", "m3"), "snapshot:hm1:/b/s.db", "", false},
+		"all serve":                 {stories.Serving(), "quorum", "nothing to replace", false},
+		"a quorum serves":           {stories.Serving().Gone("m3"), "quorum", "", true},
+		"nothing was named":         {stories.Serving().Gone("m3"), "", two, false},
+		"a backup despite a quorum": {stories.Serving().Gone("m3"), "snapshot:hm1:/b/s.db", "", false},
+		"the disks":                 {stories.Serving().Dead("m1", "m2", "m3"), "disks", "", true},
+		"a backup":                  {stories.Serving().Dead("m1", "m2", "m3"), "snapshot:hm1:/b/s.db", "", false},
 	} {
-		p, err := from(c.w.Snapshot(5_000_000), c.source)
-		refused(t, name, err, c.says)
+		p, err := planFrom(c.w.Snapshot(5_000_000), c.source)
+		wantError(t, name, err, c.says)
 		if err == nil && (p.KeepsOwnCount() != c.own || c.own == (p.Expect.MinRevision >= 5_000_000)) {
-			t.Errorf("%s: it expects revision %d", name, p.Expect.MinRevision)
+			t.Errorf("%s: got MinRevision %d, want the revision kept: %t", name, p.Expect.MinRevision, c.own)
 		}
 	}
 }
@@ -123,10 +123,10 @@ func TestWhichOfTwoHistoriesCounts(t *testing.T) {
 func TestASurvivorThatWaitsCanBeNamed(t *testing.T) {
 	w := stories.Serving().Gone("m2", "m3").Dead("m1")
 	w.Facts.Hosts[0].Snapshots = []cluster.SnapshotFacts{{Path: "/b/s.db.gz", Packed: "gzip", Modified: w.Facts.At.Add(time.Minute)}}
-	_, err := from(w, "")
-	refused(t, "by itself", err, "--source survivor:m1")
-	_, err = from(w, "survivor:m1")
-	refused(t, "named", err, "")
+	_, err := planFrom(w, "")
+	wantError(t, "without a source", err, "--source survivor:m1")
+	_, err = planFrom(w, "survivor:m1")
+	wantError(t, "named", err, "")
 }
 
 func TestWhatTheNextStartWouldSpoil(t *testing.T) {
@@ -136,7 +136,7 @@ func TestWhatTheNextStartWouldSpoil(t *testing.T) {
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3")
 		w.M("m2").Start = cluster.Is(start)
-		_, err := from(w, "")
-		refused(t, says, err, says)
+		_, err := planFrom(w, "")
+		wantError(t, says, err, says)
 	}
 }

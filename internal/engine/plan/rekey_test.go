@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// rekeying changes a file on hm1, twice, in a control plane of some machines.
+// rekeying returns a change that writes a file on hm1 twice, in a control plane with that many API servers.
 func rekeying(servers int) plan.Rekeying {
 	file := []bundle.File{{Path: "/key"}}
 	r := plan.Rekeying{Config: kubeadm(stories.Serving()).Facts.Config, Case: "case", Through: "hm1", Restarts: plan.Together}
@@ -30,7 +30,7 @@ func TestARotationAwaitsEveryAPIServerAndWarnsOfTheOnlyOne(t *testing.T) {
 		}
 		said := slices.DeleteFunc(p.Warnings, func(w i18n.Text) bool { return w.Key != "warning.one-api-server" })
 		if last := p.Steps[len(p.Steps)-1].Action.(action.AwaitNodes); len(said) != want || last.APIServers != servers || strings.Count(order(p, nil), "replace-files") != 2 {
-			t.Errorf("%d API servers: %v, %s", servers, said, order(p, nil))
+			t.Errorf("%d API servers: got warnings %v and steps %s, want %d warnings", servers, said, order(p, nil), want)
 		}
 	}
 }
@@ -40,7 +40,7 @@ func TestAPIServersAreRestartedOnlyForTheCAOfKubelets(t *testing.T) {
 		r := rekeying(3)
 		r.ChecksKubelets, r.Completes = c.checks, c.completes
 		if got := order(plan.RotateCA(r)); strings.Contains(got, "restart-component@hm1-1") != c.want {
-			t.Errorf("%+v: %s", c, got)
+			t.Errorf("%+v: got steps %s", c, got)
 		}
 	}
 }
@@ -49,18 +49,18 @@ func TestTheWayBackFromNewKeys(t *testing.T) {
 	r := rekeying(3)
 	p, _ := plan.NewCA(r)
 	inOrder(t, p, "start-member@m3", "await-quorum@m1", "restart-component@hm1.kube-apiserver")
-	if back := takenBack(t, p); strings.Contains(order(back, nil), "restart-") || !warns(back, "warning.undo-certificates") {
-		t.Errorf("programs are started with certificates that may have ended: %s", order(back, nil))
+	if back := fullRollback(t, p); strings.Contains(order(back, nil), "restart-") || !warns(back, "warning.undo-certificates") {
+		t.Errorf("the rollback restarts components with certificates that may have expired, or does not warn: %s", order(back, nil))
 	}
 	r.Edits = quarantine.HoldEvictions("case", stories.Serving().Facts.At)
 	p, _ = plan.RotateCA(r)
-	back := takenBack(t, p)
+	back := fullRollback(t, p)
 	inOrder(t, back, "take-files-back@hm1-1", "restart-component@hm2.kube-scheduler", back.Steps[len(back.Steps)-1].ID)
 	if last := back.Steps[len(back.Steps)-1].ID; !strings.HasSuffix(string(last), "@trust") || warns(back, "warning.undo-certificates") {
-		t.Errorf("%s: %v", order(back, nil), back.Warnings)
+		t.Errorf("got steps %s and warnings %v, want the trust edit last and no certificate warning", order(back, nil), back.Warnings)
 	}
 	only, err := plan.Rollback(p, stories.Serving().Facts, map[plan.StepID]plan.Effect{"edit-objects@trust": plan.EffectHad}, choices())
 	if len(only.Steps) != 1 {
-		t.Errorf("no file was changed: %s", order(only, err))
+		t.Errorf("no file was changed: got %s, want one step", order(only, err))
 	}
 }

@@ -88,7 +88,7 @@ func TestRepairNodeKeepsAnEmptyMemberDown(t *testing.T) {
 			t.Errorf("%s: got %v, %v; want it kept down: %t, a warning of an empty start: %t", name, p.Warnings, err, c.down, c.startsEmpty)
 		}
 		if got := len(files) == 2; got != c.down {
-			t.Errorf("%s: KeepsDown = %t, want %t", name, got, c.down)
+			t.Errorf("%s: PreventsEmptyStart = %t, want %t", name, got, c.down)
 		}
 	}
 }
@@ -112,5 +112,5 @@ func TestRepairNodeRollbackStartsTheStoppedMember(t *testing.T) {
 	}
 	r.Stages = []rotate.Stage{{}}
 	_, err = plan.RepairNode(r, f, diagnose.Diagnose(f), "hm2", "hm1")
-	refused(t, "without missing files", err, "nothing to do")
+	wantError(t, "without missing files", err, "nothing to do")
 }

@@ -27,12 +27,12 @@ func TestAReplacementIsDiscardedUnaskedOnlyIfNew(t *testing.T) {
 			live := &w.M(n).Live.Value
 			live.KubeSystemUID, live.Revision = cluster.Is(c.uid), c.revision
 		}
-		_, err := from(w, "")
-		refused(t, name, err, c.says)
+		_, err := planFrom(w, "")
+		wantError(t, name, err, c.says)
 		if c.uid == "real" {
 			continue
 		}
-		if p, err := from(w, theSnapshot); err != nil || p.Loss.Revisions.OK {
+		if p, err := planFrom(w, theSnapshot); err != nil || p.Loss.Revisions.OK {
 			t.Errorf("%s, with a named source: error %v, loss %+v; want a plan with an unknown loss", name, err, p.Loss)
 		}
 	}
@@ -108,7 +108,7 @@ func TestEvidenceOfAReplacement(t *testing.T) {
 		for _, change := range c.changes {
 			change(w)
 		}
-		_, err := from(w, "")
-		refused(t, name, err, c.says)
+		_, err := planFrom(w, "")
+		wantError(t, name, err, c.says)
 	}
 }

@@ -12,25 +12,25 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// TestAMachineThatWasReset: the others are repaired without it, it leaves the list, and
-// nobody is told to mend salvor.yaml.
+// The other members are repaired without the reset host, its member is removed from the list, and the
+// operator is not told to fix salvor.yaml.
 func TestAMachineThatWasReset(t *testing.T) {
 	w := kubeadm(stories.Serving().Gone("m2").Reset("m2"))
 	d := diagnose.Diagnose(w.Facts)
 	if d.Cause == nil || d.Cause.Code != diagnose.NodeReset || d.Next != "salvor nodes repair hm2" || len(d.Unknown) > 0 {
-		t.Errorf("cause %+v, next %q, unknown %v", d.Cause, d.Next, d.Unknown)
+		t.Errorf("got cause %+v, next %q, unknown %v; want a node reset and nodes repair", d.Cause, d.Next, d.Unknown)
 	}
 	p, err := plan.Build(w.Facts, d, choices())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, ok := p.Step("remove-member@m2"); !ok || !slices.Equal(p.Expect.Members, []string{"m1", "m3"}) || !warns(p, "warning.reset") || !p.Loss.None() {
-		t.Errorf("%v: %+v, loss %+v, warnings %v", p.Expect.Members, p.Steps, p.Loss, p.Warnings)
+		t.Errorf("got members %v, steps %+v, loss %+v, warnings %v; want m2 removed with a warning and no loss", p.Expect.Members, p.Steps, p.Loss, p.Warnings)
 	}
 	inOrder(t, p, "save-snapshot@m1", "remove-member@m2")
 	for _, s := range p.Steps {
 		if s.Host == "hm2" {
-			t.Errorf("%s is planned on the machine that was reset", s.ID)
+			t.Errorf("%s is planned on the host that was reset", s.ID)
 		}
 	}
 
@@ -40,27 +40,26 @@ func TestAMachineThatWasReset(t *testing.T) {
 	}
 	d = diagnose.Diagnose(w.Facts)
 	if _, err := plan.Build(w.Facts, d, choices()); !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), "was reset") || d.Next != "salvor nodes repair hm2" {
-		t.Errorf("once it is out of the list: %v, next %q", err, d.Next)
+		t.Errorf("after its removal: got %v and next %q, want a refusal and nodes repair", err, d.Next)
 	}
 
 	w = kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3").Reset("m2"))
 	if p = kubePlan(t, w); !slices.Equal(p.Expect.Members, []string{"m1", "m3"}) || !warns(p, "warning.reset") {
-		t.Errorf("without a quorum %v are rebuilt, warnings %v", p.Expect.Members, p.Warnings)
+		t.Errorf("without a quorum: got members %v and warnings %v, want m1, m3 and a reset warning", p.Expect.Members, p.Warnings)
 	}
 }
 
-// TestNobodyIsRemovedWhoCannotJoin: what starts a member is looked at before the list is
-// changed.
+// A member's startup configuration is checked before the member list is changed.
 func TestNobodyIsRemovedWhoCannotJoin(t *testing.T) {
 	for want, start := range map[string]cluster.NextStart{
-		"put /etc/kubernetes/manifests/etcd.yaml back first": {Gone: []string{"/etc/kubernetes/manifests/etcd.yaml"}},
-		"`rm -rf /d/m2`":       {Deletes: []string{"rm -rf /d/m2"}},
-		"cannot be told to: x": {Refuses: "x"},
+		"cannot start without /etc/kubernetes/manifests/etcd.yaml": {Gone: []string{"/etc/kubernetes/manifests/etcd.yaml"}},
+		"`rm -rf /d/m2`":                 {Deletes: []string{"rm -rf /d/m2"}},
+		"cannot configure it to join: x": {Refuses: "x"},
 	} {
 		w := stories.Serving().Gone("m2")
 		w.M("m2").Start = cluster.Is(start)
 		if _, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%+v: %v", start, err)
+			t.Errorf("%+v: got %v, want a refusal with %q", start, err, want)
 		}
 	}
 }

@@ -13,35 +13,35 @@ const theSnapshot = "snapshot:hm1:/b/s.db"
 
 func TestGoingBackInTime(t *testing.T) {
 	for story, says := range map[string]string{"healthy": "", "stopped": "", "given-up-spare": "", "certs-expired": "refuses", "disk-full": "refuses"} {
-		p, err := from(stories.Named(story).World.Snapshot(70), theSnapshot, func(c *plan.Choices) { c.Rewind = true })
-		refused(t, story, err, says)
+		p, err := planFrom(stories.Named(story).World.Snapshot(70), theSnapshot, func(c *plan.Choices) { c.Rewind = true })
+		wantError(t, story, err, says)
 		if err == nil && (!warns(p, "warning.rewind") || p.Loss.Revisions.OK != (story == "stopped") || p.TakesOver()) {
-			t.Errorf("%s: it loses %+v: %v", story, p.Loss.Revisions, p.Warnings)
+			t.Errorf("%s: got loss %+v and warnings %v, want a rewind warning, and a known loss only if stopped", story, p.Loss.Revisions, p.Warnings)
 		}
 	}
 	w := stories.Serving().Unreached("m3").Snapshot(70)
-	_, err := from(w, theSnapshot, func(c *plan.Choices) { c.Rewind = true })
-	refused(t, "a member out of sight", err, "m3 cannot be seen")
+	_, err := planFrom(w, theSnapshot, func(c *plan.Choices) { c.Rewind = true })
+	wantError(t, "an unreachable member", err, "m3 is unreachable")
 	w.GivenUp("m3").Facts.Hosts[2].Heard = []string{"m3:2380"}
-	_, err = from(w, theSnapshot, func(c *plan.Choices) { c.Rewind = true })
-	refused(t, "one that is given up and answers", err, "m3 cannot be seen")
+	_, err = planFrom(w, theSnapshot, func(c *plan.Choices) { c.Rewind = true })
+	wantError(t, "a member marked as gone that still responds", err, "m3 is unreachable")
 }
 
-// TestATakeoverSendsNodesOnlyToItsNewData: a kubelet ends every pod that its API server does not know.
+// A kubelet terminates every pod that its API server does not know, so the data must be replaced first.
 func TestATakeoverSendsNodesOnlyToItsNewData(t *testing.T) {
 	w := kubeadm(stories.Serving().Snapshot(70))
 	takeover := plan.Takeover{At: w.Facts.At.Add(-time.Minute), Pools: plan.Pools{"worker": action.SetPool{To: []string{"standby"}}}}
 	take := func(c *plan.Choices) { c.Takeover = &takeover }
-	p, err := from(w, theSnapshot, take)
+	p, err := planFrom(w, theSnapshot, take)
 	if err != nil || !p.TakesOver() || p.Loss.Revisions.OK || p.Loss.Since != takeover.At || warns(p, "warning.redirect") {
-		t.Fatalf("%v; from %+v: %v", err, p.Source, p.Warnings)
+		t.Fatalf("got error %v, source %+v, warnings %v; want a takeover with an unknown loss", err, p.Source, p.Warnings)
 	}
 	inOrder(t, p, "canary@m1", "set-pool@worker", "release-component@kube-apiserver.hm1")
 	if p.Undoes = "case-0"; p.TakesOver() {
-		t.Error("its rollback is taken for a takeover")
+		t.Error("its rollback is reported as a takeover")
 	}
 	takeover.Pools = nil
-	if p, _ := from(w, theSnapshot, take); !warns(p, "warning.redirect") {
-		t.Errorf("nobody is told to send the nodes here: %v", p.Warnings)
+	if p, _ := planFrom(w, theSnapshot, take); !warns(p, "warning.redirect") {
+		t.Errorf("got warnings %v, want one about redirecting the nodes", p.Warnings)
 	}
 }

@@ -17,9 +17,8 @@ import (
 	"github.com/salvor-project/salvor/test/captured"
 )
 
-// TestNoTextDecides says everything that was seen in other words: the diagnosis and
-// the plan stay what they were. Libraries, kernels and releases of etcd and
-// Kubernetes call the same thing by new names every few months.
+// The test rewords every message in the facts, and checks that the diagnosis and the plan do not change.
+// Libraries, kernels, etcd and Kubernetes reword their messages every few months.
 func TestNoTextDecides(t *testing.T) {
 	worlds := map[string]cluster.Facts{}
 	for name, s := range stories.All() {
@@ -39,18 +38,18 @@ func TestNoTextDecides(t *testing.T) {
 	}
 	texts := 0
 	for name, f := range worlds {
-		before := decided(f)
+		before := decisions(f)
 		texts += reword(reflect.ValueOf(&f).Elem(), "")
-		if diff := cmp.Diff(before, decided(f)); diff != "" {
-			t.Errorf("%s: other words, another answer:\n%s", name, diff)
+		if diff := cmp.Diff(before, decisions(f)); diff != "" {
+			t.Errorf("%s: rewording changed a decision:\n%s", name, diff)
 		}
 	}
 	if texts < 1000 {
-		t.Errorf("only %d texts were written anew", texts)
+		t.Errorf("only %d texts were reworded, want at least 1000", texts)
 	}
 }
 
-// reword writes every text that is for people anew, in place, and counts them.
+// reword changes every human-readable string in place, and returns their number.
 func reword(v reflect.Value, field string) int {
 	n := 0
 	switch v.Kind() {
@@ -73,8 +72,8 @@ func reword(v reflect.Value, field string) int {
 	return n
 }
 
-// decided is what a diagnosis and its plan decide, without the sentences that tell it.
-func decided(f cluster.Facts) []string {
+// decisions returns what a diagnosis and its plan decide, without any rendered text.
+func decisions(f cluster.Facts) []string {
 	d := diagnose.Diagnose(f)
 	out := []string{string(d.Scenario), d.Level.String(), d.Summary.Key, d.Next, d.Fingerprint()}
 	for _, x := range d.Findings {

@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// fromSnapshot is the plan of a cluster whose disks are gone, with a sound snapshot
-// on hm1 and others that lie at the same path elsewhere, or elsewhere on hm1.
+// fromSnapshot returns the plan for a cluster whose disks are gone, from an intact snapshot on hm1. Other
+// snapshots are stored at the same path on another host, and at another path on hm1.
 func fromSnapshot(t *testing.T, chosen, others cluster.DB) plan.Plan {
 	t.Helper()
 	w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(80)
@@ -45,7 +45,7 @@ func fromSnapshot(t *testing.T, chosen, others cluster.DB) plan.Plan {
 	return p
 }
 
-// TestTheSnapshotThatIsUsedIsMeasured against the quota, and no other.
+// Only the chosen snapshot is compared with the quota.
 func TestTheSnapshotThatIsUsedIsMeasured(t *testing.T) {
 	big, small := cluster.DB{Size: 3 << 30, InUse: 3 << 30}, cluster.DB{Size: 3 << 30, InUse: 1 << 30}
 	for _, c := range []struct {
@@ -54,25 +54,25 @@ func TestTheSnapshotThatIsUsedIsMeasured(t *testing.T) {
 	}{{big, small, true}, {small, big, false}, {cluster.DB{Size: 3 << 30}, small, true}} {
 		p := fromSnapshot(t, c.chosen, c.others)
 		if got := strings.Contains(fmt.Sprint(p.Warnings), "may not fit the quota of m1"); got != c.warns {
-			t.Errorf("%d of %d MiB in use: %v", c.chosen.InUse>>20, c.chosen.Size>>20, p.Warnings)
+			t.Errorf("%d of %d MiB in use: got %v, want a quota warning: %t", c.chosen.InUse>>20, c.chosen.Size>>20, p.Warnings, c.warns)
 		}
 	}
 }
 
-// TestASnapshotOfAnotherClusterProvesNothing: members have the same names in many
-// clusters, and what is missing from another's cannot be counted by its revision.
+// Many clusters use the same member names, and the revision of another cluster's snapshot says nothing
+// about the loss.
 func TestASnapshotOfAnotherClusterProvesNothing(t *testing.T) {
 	strangers := []cluster.MemberEntry{{ID: 99, Name: "m1", PeerURLs: []string{"https://x:2380"}}}
 	ours := []cluster.MemberEntry{{ID: 98, Name: "renamed", PeerURLs: []string{"https://m1:2380"}}}
 	if p := fromSnapshot(t, cluster.DB{Members: strangers}, cluster.DB{Members: ours}); p.Loss.Revisions.OK || p.Loss.Proven || !strings.Contains(p.Loss.Revisions.Why, "another cluster") {
-		t.Errorf("strangers: %+v", p.Loss)
+		t.Errorf("another cluster's members: got %+v, want an unknown loss", p.Loss)
 	}
 	if p := fromSnapshot(t, cluster.DB{Members: ours}, cluster.DB{Members: strangers}); strings.Contains(p.Loss.Revisions.Why, "another cluster") {
-		t.Errorf("ours: %+v", p.Loss)
+		t.Errorf("our members: got %+v, want no mention of another cluster", p.Loss)
 	}
 }
 
-// TestWhatCannotBeTheSource is said by its own reason, and which exit code follows.
+// Each unusable source has its own message, and the sentinel error that selects the exit code.
 func TestWhatCannotBeTheSource(t *testing.T) {
 	w := stories.Serving().Alone("m1").Gone("m2", "m3").Snapshot(10)
 	bad := diagnose.Candidate{ID: "snapshot:hm1:/b/bad.db", Kind: diagnose.FromSnapshot, Integrity: diagnose.Unusable, Why: i18n.New("candidate.digest-wrong")}
@@ -83,13 +83,13 @@ func TestWhatCannotBeTheSource(t *testing.T) {
 		change             func(*diagnose.Diagnosis)
 	}{
 		{"an unusable candidate", bad.ID, "unusable", plan.ErrNoCandidate, nil},
-		{"one that nobody knows", "snapshot:hm1:/b/typo.db", "no candidate is called", nil, nil},
+		{"an unknown one", "snapshot:hm1:/b/typo.db", "unknown candidate", nil, nil},
 		{"one that was not fetched", vault.ID, "has not been fetched", plan.ErrNoCandidate, nil},
 		{"nothing is recommended", "", "", plan.ErrNoCandidate, func(d *diagnose.Diagnosis) { d.Candidates = []diagnose.Candidate{bad} }},
 		{"too little was seen to recommend", "", "", plan.ErrUnseen, func(d *diagnose.Diagnosis) {
 			d.Candidates, d.Level.Data = []diagnose.Candidate{bad}, diagnose.DUnknown
 		}},
-		{"only remains are there", "", "--source remains:m1", plan.ErrNoCandidate, func(d *diagnose.Diagnosis) {
+		{"only page recovery is possible", "", "--source remains:m1", plan.ErrNoCandidate, func(d *diagnose.Diagnosis) {
 			doubt := i18n.New("candidate.digest-wrong")
 			d.Candidates = []diagnose.Candidate{bad, {ID: "remains:m1", Kind: diagnose.FromPages, Integrity: diagnose.Sound, Loss: diagnose.Loss{Doubt: &doubt}}}
 		}},
@@ -108,7 +108,7 @@ func TestWhatCannotBeTheSource(t *testing.T) {
 	}
 }
 
-// TestADBFromAnotherMachineIsBroughtToItsLog, after both were stopped.
+// The db is copied only after both members are stopped.
 func TestADBFromAnotherMachineIsBroughtToItsLog(t *testing.T) {
 	w := stories.Serving().Alone("m1", "m2").Gone("m3").Dead("m1", "m2")
 	w.Damaged("m1", cluster.DamageDB)
@@ -117,11 +117,11 @@ func TestADBFromAnotherMachineIsBroughtToItsLog(t *testing.T) {
 	s, ok := p.Step("salvage@m1")
 	a, is := s.Action.(action.Salvage)
 	if !ok || !is || p.Source.DB != "m2" || p.Source.Log != "m1" {
-		t.Fatalf("%+v from %+v", s, p.Source)
+		t.Fatalf("got %+v from %+v, want a salvage of m2's db with m1's WAL", s, p.Source)
 	}
 	c, ok := p.Step("copy-files@m2-db")
 	if copied, is := c.Action.(action.CopyFiles); !ok || !is || c.Host != "hm1" || copied.FromHost != "hm2" || copied.To != a.DB || copied.From != "/d/m2/member/snap/db" || a.WALDir != "/d/m1/member/wal" {
-		t.Errorf("%+v, then %+v", c, a)
+		t.Errorf("got %+v and then %+v, want m2's db copied to hm1 and salvaged there", c, a)
 	}
 	for _, stop := range []plan.StepID{"stop-member@m1", "stop-member@m2"} {
 		if !comesAfter(p, c.ID, stop) || !comesAfter(p, s.ID, c.ID) {
@@ -130,8 +130,8 @@ func TestADBFromAnotherMachineIsBroughtToItsLog(t *testing.T) {
 	}
 }
 
-// TestWhoseSnapshotItIs: members that share only a name with ours make the loss
-// unknown, for many clusters have an m1; a list that is missing accuses nobody.
+// A snapshot whose members share only their names with ours has an unknown loss, because many clusters have
+// an m1. A snapshot without a member list is not considered foreign.
 func TestWhoseSnapshotItIs(t *testing.T) {
 	stranger := []cluster.MemberEntry{{ID: 77, Name: "m1", PeerURLs: []string{"https://x:2380"}}}
 	for name, c := range map[string]struct {
@@ -139,8 +139,8 @@ func TestWhoseSnapshotItIs(t *testing.T) {
 		another bool
 	}{"ours": {nil, false}, "another's": {stranger, true}, "without a list": {[]cluster.MemberEntry{}, false}} {
 		loss := fromSnapshot(t, cluster.DB{Members: c.members}, cluster.DB{}).Loss
-		if got := strings.Contains(loss.Revisions.Why, "another cluster's"); got != c.another {
-			t.Errorf("%s: %+v", name, loss)
+		if got := strings.Contains(loss.Revisions.Why, "from another cluster"); got != c.another {
+			t.Errorf("%s: got %+v, want another cluster: %t", name, loss, c.another)
 		}
 	}
 }
@@ -155,7 +155,7 @@ func TestTheNewLogOfARunningMemberIsNotReplayed(t *testing.T) {
 		}
 		step, _ := p.Step("salvage@m1")
 		if a, ok := step.Action.(action.Salvage); !ok || a.WALDir != want || a.DB == "" {
-			t.Errorf("running is %v: the salvage is %+v, want the log %q", running, step.Action, want)
+			t.Errorf("running is %v: the salvage is %+v, want the WAL %q", running, step.Action, want)
 		}
 	}
 }

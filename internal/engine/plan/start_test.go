@@ -13,8 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// TestNoPlanLeavesForceNewClusterBehind: whatever is wrong, and however the member is
-// started, a plan that does anything takes the flag out before it starts a member.
+// For every failure and supervisor, a plan removes the flag before it starts any member.
 func TestNoPlanLeavesForceNewClusterBehind(t *testing.T) {
 	made := 0
 	for name, s := range stories.All() {
@@ -34,48 +33,48 @@ func TestNoPlanLeavesForceNewClusterBehind(t *testing.T) {
 			p, err := plan.Build(f, diagnose.Diagnose(f), choices())
 			*m = was
 			if err != nil {
-				continue // a refusal leaves everything as it is, and the finding says it
+				continue // a refusal changes nothing, and the finding reports the flag
 			}
 			made++
-			mended, started := -1, -1
+			corrected, started := -1, -1
 			for i, x := range p.Steps {
 				switch a := x.Action.(type) {
 				case action.CorrectStartup:
-					mended = i
+					corrected = i
 				case action.StartMember:
 					if started < 0 {
 						started = i
 					}
 					if a.Member == forced && run.StaticPod != "" && len(a.Clients) > 0 {
-						mended = max(mended, 0) // it joins with a manifest that was written anew
+						corrected = max(corrected, 0) // it joins with a rewritten manifest
 					}
 				}
 			}
-			if mended < 0 || started >= 0 && mended > started {
-				t.Errorf("%s, %+v: taken out at step %d, the first member is started at step %d", name, run, mended, started)
+			if corrected < 0 || started >= 0 && corrected > started {
+				t.Errorf("%s, %+v: the flag is removed at step %d, but the first member is started at step %d", name, run, corrected, started)
 			}
 		}
 	}
 	if made < 10 {
-		t.Errorf("only %d plans were made", made)
+		t.Errorf("only %d plans were built, want at least 10", made)
 	}
 }
 
-// TestAForgottenFlagIsAllThatIsWrong: all members serve, and there is a plan.
+// There is a plan although all members are serving.
 func TestAForgottenFlagIsAllThatIsWrong(t *testing.T) {
 	w := stories.Serving()
 	w.M("m2").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}})
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.Degraded || d.Next != "salvor recover" {
-		t.Errorf("%s, next %q", d.Scenario, d.Next)
+		t.Errorf("got %s and next %q, want degraded and salvor recover", d.Scenario, d.Next)
 	}
 	p, err := plan.Build(w.Facts, d, choices())
 	if err != nil || p.Steps[0].Action.Kind() != action.KindCorrectStartup || !p.Loss.None() {
-		t.Fatalf("%v, loss %+v, %+v", err, p.Loss, p.Steps)
+		t.Fatalf("got error %v, loss %+v, steps %+v; want a lossless plan that removes the flag first", err, p.Loss, p.Steps)
 	}
 }
 
-// forcedAlone is m1 serving by itself after --force-new-cluster.
+// forcedAlone makes m1 serve alone, after --force-new-cluster.
 func forcedAlone(w *stories.World) *stories.World {
 	m := w.M("m1")
 	m.Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}})
@@ -83,12 +82,11 @@ func forcedAlone(w *stories.World) *stories.World {
 	return w
 }
 
-// TestOneServingMemberProvesNothing while it was made by force: what the others have
-// acknowledged lies on their disks.
+// A member that was forced into a new cluster says nothing about the writes on the other members' disks.
 func TestOneServingMemberProvesNothing(t *testing.T) {
 	w := forcedAlone(stories.Serving().Gone("m2", "m3"))
 	if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); err != nil || !p.Loss.None() {
-		t.Errorf("the others have nothing: %v, loss %+v", err, p.Loss)
+		t.Errorf("the others have no data: got error %v and loss %+v, want no loss", err, p.Loss)
 	}
 	w = forcedAlone(stories.Serving().Dead("m2", "m3"))
 	w.M("m1").Live.Value.Revision = 200
@@ -97,23 +95,22 @@ func TestOneServingMemberProvesNothing(t *testing.T) {
 	}
 	w.M("m1").Live.Value.Revision, w.M("m1").Disk.Value.DB.Value.Revision = 50, 50
 	if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); !errors.Is(err, plan.ErrRefused) {
-		t.Errorf("the others have seen more, and there is a plan: %v, %+v", err, p.Steps)
+		t.Errorf("the others have more writes: got error %v and steps %+v, want ErrRefused", err, p.Steps)
 	}
 }
 
-// TestNothingIsPutWhereNobodyLooks: a member that would start on other data, or in
-// its container, or that could not join, is not touched.
+// A member is not touched if it would start on another data dir, write inside its container, or fail to join.
 func TestNothingIsPutWhereNobodyLooks(t *testing.T) {
 	for want, start := range map[string]cluster.NextStart{
-		"container":                 {DataDir: "/x", Unmounted: true},
-		"not what salvor.yaml says": {Other: "/x"},
-		"cannot be told to":         {Refuses: "a script"},
+		"container":                   {DataDir: "/x", Unmounted: true},
+		"does not match salvor.yaml":  {Other: "/x"},
+		"cannot configure it to join": {Refuses: "a script"},
 	} {
 		w := stories.Serving().Gone("m3")
 		w.M("m3").Start = cluster.Is(start)
 		p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
 		if !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%+v: %v, %d steps", start, err, len(p.Steps))
+			t.Errorf("%+v: got %v and %d steps, want a refusal with %q", start, err, len(p.Steps), want)
 		}
 	}
 }

@@ -9,8 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// TestTarget: a cluster is rebuilt for the etcd that will run it, not for the
-// newest one.
+// A cluster is rebuilt for the etcd version that will run it, not for the newest one.
 func TestTarget(t *testing.T) {
 	recorded := func(w *stories.World, version string) {
 		for _, m := range []string{"m1", "m2", "m3"} {
@@ -24,7 +23,7 @@ func TestTarget(t *testing.T) {
 			}
 		}
 	}
-	program := func(w *stories.World, versions ...string) {
+	binaries := func(w *stories.World, versions ...string) {
 		for i, v := range versions {
 			w.M([]string{"m1", "m2", "m3"}[i]).Process.Value.Version = v
 		}
@@ -37,15 +36,15 @@ func TestTarget(t *testing.T) {
 		{"nothing is known", "majority-lost", "", nil, ""},
 		{"what the db says", "majority-lost", "3.5.0", nil, "3.5"},
 		{"what the snapshot says", "all-lost", "3.4.0", nil, "3.4"},
-		{"the programs are newer than the data", "majority-lost", "3.5.0", []string{"3.6.16", "3.6.16", "3.6.16"}, "3.6"},
+		{"the binaries are newer than the data", "majority-lost", "3.5.0", []string{"3.6.16", "3.6.16", "3.6.16"}, "3.6"},
 		{"an upgrade was under way", "majority-lost", "3.5.0", []string{"3.5.21", "3.6.16", "3.6.16"}, "3.5"},
-		{"one program is not known", "majority-lost", "3.5.0", []string{"3.6.16", "", "3.6.16"}, "3.5"},
-		{"older programs were put in", "majority-lost", "3.6.0", []string{"3.5.21", "3.5.21", "3.5.21"}, "3.5"},
+		{"one binary is unknown", "majority-lost", "3.5.0", []string{"3.6.16", "", "3.6.16"}, "3.5"},
+		{"the binaries were downgraded", "majority-lost", "3.6.0", []string{"3.5.21", "3.5.21", "3.5.21"}, "3.5"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := stories.Named(c.story).World
 			recorded(w, c.recorded)
-			program(w, c.programs...)
+			binaries(w, c.programs...)
 			p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
 			if err != nil {
 				t.Fatal(err)
@@ -60,18 +59,18 @@ func TestTarget(t *testing.T) {
 				}
 			}
 			if builds == 0 {
-				t.Error("nothing is built")
+				t.Error("the plan builds no member")
 			}
 		})
 	}
 }
 
-// TestASnapshotThatNamesNoVersion is not taken for one of the version of a member's db.
+// A snapshot without a version does not get the version of a member's db.
 func TestASnapshotThatNamesNoVersion(t *testing.T) {
 	w := stories.Named("majority-lost").World
 	w.M("m1").Disk.Value.DB.Value.ClusterVersion = "3.6.0"
-	p, err := from(w, theSnapshot)
+	p, err := planFrom(w, theSnapshot)
 	if s, _ := p.Step("build-member@m1"); err != nil || s.Action.(action.BuildMember).Target != "" {
-		t.Errorf("%v: %+v", err, s.Action)
+		t.Errorf("got error %v and %+v, want no target version", err, s.Action)
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
-// takenBack is the rollback of a plan all of whose steps have happened.
-func takenBack(t *testing.T, p plan.Plan) plan.Plan {
+// fullRollback returns the rollback of a plan whose steps have all taken effect.
+func fullRollback(t *testing.T, p plan.Plan) plan.Plan {
 	t.Helper()
 	had := map[plan.StepID]plan.Effect{}
 	for _, s := range p.Steps {
@@ -36,27 +36,27 @@ func TestOnlyAReleasedNodeReturnsOrIsReplaced(t *testing.T) {
 		return plan.Down{Machine: nodehealth.Machine{Name: "w", State: s, Released: released}, Through: "hm1"}
 	}
 	_, err := plan.Replace(cfg, node(nodehealth.Dead, true), "c")
-	refused(t, "without a hook", err, "hooks.replace")
+	wantError(t, "without a hook", err, "hooks.replace")
 	cfg.Hooks.Replace = []string{"order", "{node}"}
 	for _, c := range []struct {
 		node              plan.Down
 		returns, replaces string
 	}{
-		{node(nodehealth.Ready, true), "", "comes first"},
-		{node(nodehealth.Dead, true), "not ready", ""},
-		{node(nodehealth.Dead, false), "in service", "comes first"},
+		{node(nodehealth.Ready, true), "", "run `salvor nodes release w` first"},
+		{node(nodehealth.Dead, true), "not Ready", ""},
+		{node(nodehealth.Dead, false), "in service", "run `salvor nodes release w` first"},
 	} {
 		_, err := plan.Return(cfg, c.node, "c")
-		refused(t, "return", err, c.returns)
+		wantError(t, "return", err, c.returns)
 		p, err := plan.Replace(cfg, c.node, "c")
-		refused(t, "replace", err, c.replaces)
+		wantError(t, "replace", err, c.replaces)
 		if err == nil && (len(p.Steps) != 1 || fmt.Sprint(p.Steps[0].Action.(action.RunHook).Command) != "[order w]") {
-			t.Errorf("%+v", p.Steps)
+			t.Errorf("got %+v, want only the replace hook", p.Steps)
 		}
 	}
 }
 
-// TestControllersAreRestartedOnlyWhereTheyWait after they were refused for long.
+// Controllers are restarted only after lifting a wave that has kept them in a long backoff.
 func TestControllersAreRestartedOnlyWhereTheyWait(t *testing.T) {
 	cfg := kubeadm(stories.Serving()).Facts.Config
 	for _, wave := range quarantine.Waves() {
@@ -91,8 +91,8 @@ func TestOperatorsAreNamedWhoseObjectsAreRemovedAgain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if said := takenBack(t, p).Warnings; len(said) > 0 != c.named || c.named && !strings.Contains(said[0].String(), "Database.example.com") {
-			t.Errorf("%+v: %v", c.object, said)
+		if said := fullRollback(t, p).Warnings; len(said) > 0 != c.named || c.named && !strings.Contains(said[0].String(), "Database.example.com") {
+			t.Errorf("%+v: got warnings %v, want the kind named: %t", c.object, said, c.named)
 		}
 	}
 }
@@ -114,7 +114,7 @@ func TestWhatIsCheckedFollowsFromThePlan(t *testing.T) {
 		"applications": {plan.Living(cfg), plan.CheckApplications, true}, "none": {without, plan.CheckApplications, false}, "a task": {task, plan.CheckApplications, false},
 	} {
 		if slices.Contains(c.p.Checks(), c.check) != c.want {
-			t.Errorf("%s: %v", name, c.p.Checks())
+			t.Errorf("%s: got %v, want %s included: %t", name, c.p.Checks(), c.check, c.want)
 		}
 	}
 }

@@ -13,8 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// TestEachRuleRefusesItsOwnPlan: every rule of Check has a plan in which nothing
-// else is wrong.
+// For every rule of Check, there is a plan that violates only that rule.
 func TestEachRuleRefusesItsOwnPlan(t *testing.T) {
 	first := func(p *plan.Plan, id plan.StepID) *plan.Step {
 		i := slices.IndexFunc(p.Steps, func(s plan.Step) bool { return s.ID == id })
@@ -25,23 +24,23 @@ func TestEachRuleRefusesItsOwnPlan(t *testing.T) {
 	}
 	for _, c := range []struct {
 		name, story, want string
-		wreck             func(*plan.Plan)
+		breakIt           func(*plan.Plan)
 	}{
 		{"a member is removed while another is added", "member-lost", "at the same time", func(p *plan.Plan) {
-			needs(p, "add-learner@m3", "set-aside@m3")
-			needs(p, "set-aside@m3", "stop-member@m3")
+			setNeeds(p, "add-learner@m3", "set-aside@m3")
+			setNeeds(p, "set-aside@m3", "stop-member@m3")
 		}},
-		{"a vote is given while a member is added", "member-lost", "at the same time", func(p *plan.Plan) { needs(p, "promote-learner@m3", "remove-member@m3") }},
-		{"revisions are dropped while a db is rewritten", "no-space", "at the same time", func(p *plan.Plan) { needs(p, "defragment@m2", "save-snapshot@m1") }},
-		{"two dbs are rewritten at once", "no-space", "at the same time", func(p *plan.Plan) { needs(p, "defragment@m3", "compact@m1") }},
-		{"the files of a running member are read", "majority-lost", "salvage@m1 works on files", func(p *plan.Plan) { needs(p, "salvage@m1") }},
-		{"the files of a running member are moved", "member-lost", "set-aside@m3 works on files", func(p *plan.Plan) { needs(p, "set-aside@m3", "save-snapshot@m1") }},
-		{"data is moved before its successor is there", "majority-lost", "would move data before", func(p *plan.Plan) { needs(p, "set-aside@m1", "build-member@m1") }},
-		{"one folder is set aside over another", "majority-lost", "set two folders aside as", func(p *plan.Plan) {
+		{"a learner is promoted while a member is added", "member-lost", "at the same time", func(p *plan.Plan) { setNeeds(p, "promote-learner@m3", "remove-member@m3") }},
+		{"revisions are dropped while a db is rewritten", "no-space", "at the same time", func(p *plan.Plan) { setNeeds(p, "defragment@m2", "save-snapshot@m1") }},
+		{"two dbs are rewritten at once", "no-space", "at the same time", func(p *plan.Plan) { setNeeds(p, "defragment@m3", "compact@m1") }},
+		{"the files of a running member are read", "majority-lost", "salvage@m1 uses a member's files", func(p *plan.Plan) { setNeeds(p, "salvage@m1") }},
+		{"the files of a running member are moved", "member-lost", "set-aside@m3 uses a member's files", func(p *plan.Plan) { setNeeds(p, "set-aside@m3", "save-snapshot@m1") }},
+		{"data is moved before its replacement is built", "majority-lost", "would move data before", func(p *plan.Plan) { setNeeds(p, "set-aside@m1", "build-member@m1") }},
+		{"two directories are moved to one path", "majority-lost", "both move a directory to", func(p *plan.Plan) {
 			m1, m2 := first(p, "set-aside@m1"), first(p, "set-aside@m2")
 			m2.Host, m2.Action = m1.Host, m1.Action
 		}},
-		{"the loss is hidden", "all-lost", "hides the loss", func(p *plan.Plan) {
+		{"the loss is hidden", "all-lost", "does not declare the data loss", func(p *plan.Plan) {
 			p.Loss = diagnose.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
 		}},
 	} {
@@ -49,14 +48,13 @@ func TestEachRuleRefusesItsOwnPlan(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c.wreck(&p); p.Check() == nil || !strings.Contains(p.Check().Error(), c.want) {
+		if c.breakIt(&p); p.Check() == nil || !strings.Contains(p.Check().Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", c.name, p.Check(), c.want)
 		}
 	}
 }
 
-// TestAnAPIServerReturnsAfterItWasHeldBack: a step that lets one go and does not
-// wait for the one that holds it back might come first.
+// A step that enables an API server must wait for the step that disables it, or it could run first.
 func TestAnAPIServerReturnsAfterItWasHeldBack(t *testing.T) {
 	pod := cluster.Component{StaticPod: "/etc/kubernetes/manifests/kube-apiserver.yaml"}
 	p := plan.Plan{
@@ -73,12 +71,11 @@ func TestAnAPIServerReturnsAfterItWasHeldBack(t *testing.T) {
 	}
 	p.Steps[2].Needs = nil
 	if err := p.Check(); err == nil || !strings.Contains(err.Error(), "release does not wait for fence") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error about the missing dependency", err)
 	}
 }
 
-// TestARebuildIsProvenByOldWatches: whatever watched before must be told so, from
-// the highest revision that anybody has seen.
+// After a rebuild, a watch from the highest observed revision must fail as compacted.
 func TestARebuildIsProvenByOldWatches(t *testing.T) {
 	for name, want := range map[string]bool{"majority-lost": true, "all-lost": true, "member-lost": false, "stopped": false} {
 		p, err := build(t, name)
@@ -87,13 +84,12 @@ func TestARebuildIsProvenByOldWatches(t *testing.T) {
 		}
 		e := p.Expect
 		if (e.WatchRefusedFrom > 0) != want || want && (e.WatchRefusedFrom != e.MinRevision || e.BuiltBy == "" || e.ContentFrom == "") {
-			t.Errorf("%s: expects %+v", name, e)
+			t.Errorf("%s: got %+v, want old watches refused: %t", name, e, want)
 		}
 	}
 }
 
-// TestCleanupLeavesTheOperatorsFiles: what a case has fetched goes, a snapshot that
-// was there before stays, and so does everything without the case's name.
+// A cleanup deletes what the case fetched. It keeps existing snapshots, and any path without the case name.
 func TestCleanupLeavesTheOperatorsFiles(t *testing.T) {
 	for path, gone := range map[string]bool{"/backups/s.db": false, "/case-1/s.db": false, "/state/fetched/case-1/snapshot.db": true, "/state/fetched/case-2/snapshot.db": false} {
 		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(80)
@@ -110,7 +106,7 @@ func TestCleanupLeavesTheOperatorsFiles(t *testing.T) {
 		for _, s := range clean.Steps {
 			d, ok := s.Action.(action.Discard)
 			if !ok || d.Case != "case-1" || !strings.Contains(d.Path, "case-1") {
-				t.Errorf("%s: the clean-up would do %+v", path, s)
+				t.Errorf("%s: the cleanup would do %+v", path, s)
 			}
 			found = found || d.Path == filepath.Dir(path) || d.Path == path
 		}

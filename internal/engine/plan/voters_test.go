@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// builderOf is a builder that has diagnosed a world and counted its voters.
+// builderOf returns a builder that has diagnosed a world and counted its voters.
 func builderOf(w *stories.World) *builder {
 	b := &builder{facts: w.Facts, diag: diagnose.Diagnose(w.Facts), choices: Choices{Case: "c", Token: "t"}}
 	b.countVoters()
@@ -37,12 +37,12 @@ func TestOnlyAVoterOfThisClusterWithALeaderAnswers(t *testing.T) {
 	home := b.diag.ClusterID.Value
 	for i, live := range []cluster.LiveMember{{ClusterID: home, Leader: 1}, {ClusterID: home}, {ClusterID: home, Leader: 1, Learner: true}, {ClusterID: 9, Leader: 1}} {
 		if got := b.isServingVoter(cluster.MemberFacts{Live: cluster.Is(live)}); got != (i == 0) {
-			t.Errorf("%+v answers: %v", live, got)
+			t.Errorf("isServingVoter(%+v) = %v, want %v", live, got, i == 0)
 		}
 	}
 }
 
-// TestAStrangersListAndIDDoNotCount: by them a sound member would be removed.
+// Using another cluster's member list or member ID could remove a healthy member.
 func TestAStrangersListAndIDDoNotCount(t *testing.T) {
 	w := stories.Serving().Dead("m2", "m3")
 	b := builderOf(w)
@@ -55,11 +55,11 @@ func TestAStrangersListAndIDDoNotCount(t *testing.T) {
 	}
 	m1.Name, m1.PeerURLs, b.facts.Config.Members = "renamed", nil, nil
 	if e, ok := b.entryOf(m1, *f); ok {
-		t.Errorf("a stranger's disk names %+v", e)
+		t.Errorf("another cluster's disk: got entry %+v, want none", e)
 	}
 	f.Disk = stories.Serving().M("m1").Disk
 	if e, _ := b.entryOf(m1, *f); e.Name != "m1" {
-		t.Errorf("its own disk names %+v", e)
+		t.Errorf("its own disk: got entry %+v, want m1", e)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestAForcedPodIsRestartedOnlyWhileAQuorumIsLeft(t *testing.T) {
 	}{
 		{stories.Serving(), 3, 3, restart},
 		{stories.Serving(), 1, 1, restart},
-		{stories.Serving(), 3, 2, "leave 1 of 3"},
+		{stories.Serving(), 3, 2, "leave only 1 of 3"},
 		{stories.Serving().Dead("m1"), 3, 2, "mend-start@m1"},
 		{stories.Serving().Gone("m1"), 3, 2, ""},
 	} {
@@ -80,13 +80,13 @@ func TestAForcedPodIsRestartedOnlyWhileAQuorumIsLeft(t *testing.T) {
 		b.voters, b.votersUp = x.voters, x.answering
 		b.correctStartups()
 		if got := stepsOf(b.plan); b.err == nil && got != x.want || b.err != nil && !strings.Contains(b.err.Error(), "would "+x.want+" voters") {
-			t.Errorf("%d of %d answer: %q, %v; want %q", x.answering, x.voters, got, b.err, x.want)
+			t.Errorf("%d of %d up: got %q, %v; want %q", x.answering, x.voters, got, b.err, x.want)
 		}
 	}
 	b := builderOf(forcedPod(stories.Named("no-space").World.Dead("m3")))
 	b.voters, b.votersUp = 0, 0
 	if b.clearQuotaAlarm(); b.err == nil {
-		t.Errorf("a plan against the quota stops one of the last two voters: %s", stepsOf(b.plan))
+		t.Errorf("the plan for a quota alarm stops one of the last two voters: %s", stepsOf(b.plan))
 	}
 }
 
@@ -103,13 +103,13 @@ func TestAHangingMemberIsBackInAQuorumBeforeAnotherIsReplaced(t *testing.T) {
 	b.snapshotFirst(b.startAll(nil))
 	s, _ := b.plan.Step("await-quorum@m2-quorum")
 	if s.Action != (action.AwaitQuorum{Member: "m2", Voters: 2}) || b.votersUp != 2 {
-		t.Errorf("it awaits %+v, and %d answer then (%v)", s.Action, b.votersUp, b.err)
+		t.Errorf("got %+v with %d voters up (%v), want 2 for both", s.Action, b.votersUp, b.err)
 	}
 	if b.removeResetMembers(b.facts.Config.Members[2:], nil); b.voters != 2 {
-		t.Errorf("%d voters are left after one of three was removed", b.voters)
+		t.Errorf("%d voters are left after one of three was removed, want 2", b.voters)
 	}
 	if got := builderOf(stories.Serving()).startAll([]StepID{"before"}); !slices.Equal(got, []StepID{"before"}) {
-		t.Errorf("with nobody to start, later steps wait for %v", got)
+		t.Errorf("with no member to start, got dependencies %v, want them unchanged", got)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestOnlyItsOwnLogCondemnsAMember(t *testing.T) {
 		b := builderOf(stories.Serving().Dead("m1"))
 		b.facts.Hosts[0].Node.Logs = []cluster.LogFacts{{Component: who[0], Member: who[1], Signs: cluster.Is([]cluster.Sign{{Cause: cluster.SaidCorrupt}})}}
 		if got := b.isKnownCorrupt(b.facts.Config.Members[0]); got != want {
-			t.Errorf("the log of %v: %v", who, got)
+			t.Errorf("the log of %v: got %v, want %v", who, got, want)
 		}
 	}
 }
@@ -134,26 +134,26 @@ func TestOnlyCriticalRootCausesAreReasons(t *testing.T) {
 		t.Error("a warning or an effect keeps the flag from being removed")
 	}
 	if b.diag.Candidates[0].Kind = diagnose.FromDisks; onlyForceFlagLeft(b.diag) {
-		t.Error("the flag is all that is wrong with a cluster that does not serve")
+		t.Error("onlyForceFlagLeft = true for a cluster that is not serving")
 	}
 	b.diag.Findings = append(b.diag.Findings, diagnose.Finding{Code: diagnose.SameIDOtherHistory, Subject: "m2", Severity: diagnose.Critical})
 	for subject, want := range map[string][]diagnose.Code{"m1": {diagnose.ForceLeft}, "m3": {diagnose.ForceLeft, diagnose.SameIDOtherHistory}} {
 		if got := b.why(subject); !slices.Equal(got, want) {
-			t.Errorf("a step on %s answers %v, want %v", subject, got, want)
+			t.Errorf("why(%s) = %v, want %v", subject, got, want)
 		}
 	}
 	if got := fmt.Sprint(membersWithExtraWrites(b.diag)); got != "[m2]" {
-		t.Errorf("%s have another history", got)
+		t.Errorf("membersWithExtraWrites = %s, want [m2]", got)
 	}
 }
 
-// TestTheListOfMembersComesFromTheDiskThatHasAppliedMost of this cluster's: m1's still has m3.
+// Only this cluster's disks count. The db of m1 still lists m3.
 func TestTheListOfMembersComesFromTheDiskThatHasAppliedMost(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*cluster.DataDir)
 		want   int
 	}{
-		"further":            {func(*cluster.DataDir) {}, 2},
+		"ahead":              {func(*cluster.DataDir) {}, 2},
 		"behind":             {func(d *cluster.DataDir) { d.DB.Value.ConsistentIndex = 89 }, 3},
 		"without a list":     {func(d *cluster.DataDir) { d.DB.Value.Members = nil }, 3},
 		"of another cluster": {func(d *cluster.DataDir) { d.ClusterID.Value++ }, 3},
@@ -163,12 +163,12 @@ func TestTheListOfMembersComesFromTheDiskThatHasAppliedMost(t *testing.T) {
 		d.DB.Value.ConsistentIndex, d.DB.Value.Members = 95, d.DB.Value.Members[:2]
 		c.change(d)
 		if got := builderOf(w).memberList(); len(got) != c.want {
-			t.Errorf("m2's is %s: %v", name, got)
+			t.Errorf("m2's db %s: got %v, want %d members", name, got, c.want)
 		}
 	}
 }
 
-// TestWhatIsKeptInADataDirStaysWhereItIs: only the folder member moves.
+// Only the member directory is moved.
 func TestWhatIsKeptInADataDirStaysWhereItIs(t *testing.T) {
 	db := cluster.Is(cluster.DB{})
 	for name, c := range map[string]struct {
@@ -184,7 +184,7 @@ func TestWhatIsKeptInADataDirStaysWhereItIs(t *testing.T) {
 		w := stories.Serving()
 		w.Facts.Hosts[0].Snapshots, w.Facts.Hosts[0].Copies = c.there.Snapshots, c.there.Copies
 		if got, _ := builderOf(w).dirSwaps(w.Facts.Config.Members[0]); got.live != c.moves {
-			t.Errorf("%s: %s moves", name, got.live)
+			t.Errorf("%s: %s is moved, want %s", name, got.live, c.moves)
 		}
 	}
 }
@@ -205,7 +205,7 @@ func TestWhatAStartNeedsStaysInTheDataDir(t *testing.T) {
 	for want, w := range map[string]*stories.World{"/d/m1/member": stories.Serving(), "/d/m1": stories.Serving().Gone("m1")} {
 		w.M("m1").Start.Value.Uses = []string{"/d/m1/tls.key"}
 		if got, _ := builderOf(w).dirSwaps(w.Facts.Config.Members[0]); got.live != want {
-			t.Errorf("%s moves, want %s", got.live, want)
+			t.Errorf("%s is moved, want %s", got.live, want)
 		}
 	}
 }

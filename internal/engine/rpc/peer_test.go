@@ -31,10 +31,10 @@ func TestPeersGoByTheirOwnConfiguration(t *testing.T) {
 		}
 	}
 	if fmt.Sprint(got) != "[remove-member add-learner promote-learner await-quorum canary await-api await-nodes await-balancer]" || some[methodBundle] != nil || some[methodKeys] != nil {
-		t.Errorf("a peer may %v, and ask %v", got, some)
+		t.Errorf("a peer may run %v and call %v, want only the member actions and no secrets", got, some)
 	}
 	dir := own.Hosts[0].StateDir
 	if !lets("c", action.SaveSnapshot{Out: dir + "/cases/c/before.db"}) || lets("..", action.SaveSnapshot{Out: dir + "/before.db"}) || lets("c", action.SaveSnapshot{Out: "/other/cases/c/before.db"}) {
-		t.Error("a snapshot belongs into the case's folder, and only there")
+		t.Error("want a snapshot to be allowed in the case directory, and nowhere else")
 	}
 }

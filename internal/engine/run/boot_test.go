@@ -15,19 +15,19 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// booting has the plan wait for b to start, after a's folder was moved.
-func (x *two) booting(life action.Life) {
-	x.p.Steps = []plan.Step{x.p.Steps[0], {ID: "await-boot@b", Host: "b", Action: action.AwaitBoot{Life: life}, Needs: []plan.StepID{"set-aside@a"}}, x.p.Steps[1]}
+// booting makes the plan wait for b to boot, after a's directory has been moved.
+func (x *fixture) booting(boot action.Life) {
+	x.p.Steps = []plan.Step{x.p.Steps[0], {ID: "await-boot@b", Host: "b", Action: action.AwaitBoot{Life: boot}, Needs: []plan.StepID{"set-aside@a"}}, x.p.Steps[1]}
 	x.p.Steps[2].Needs = []plan.StepID{"await-boot@b"}
 }
 
-// TestAMachineThatIsToStartMayBeOff at first. It is locked as soon as it is there.
+// A host that the plan waits for may be off at first. It is locked as soon as it is up.
 func TestAMachineThatIsToStartMayBeOff(t *testing.T) {
 	x := twoHosts(t)
 	x.booting(action.Life{})
 	x.dead["a"] = true
 	if err := x.runner().Run(t.Context(), x.p); !errors.Is(err, errNoRoute) {
-		t.Errorf("nobody waits for a to start: %v", err)
+		t.Errorf("a is off and no step waits for it: got %v, want errNoRoute", err)
 	}
 
 	x = twoHosts(t)
@@ -40,10 +40,10 @@ func TestAMachineThatIsToStartMayBeOff(t *testing.T) {
 		}
 	}
 	if err := r.Run(t.Context(), x.p); err != nil || x.moved() != "ab" {
-		t.Fatalf("%v, moved %q", err, x.moved())
+		t.Fatalf("got %v and moved %q, want success and ab", err, x.moved())
 	}
 	if b, err := x.runner().Fleet.Host("b"); err != nil || !errors.Is(b.Lock(t.Context(), transport.NewOwner("case-2")), transport.ErrLocked) {
-		t.Errorf("b was worked on without its lock (%v)", err)
+		t.Errorf("b was changed without its lock (%v)", err)
 	}
 }
 
@@ -63,11 +63,11 @@ func TestAMachineThatNeverWentDownIsWaitedFor(t *testing.T) {
 		}
 	}
 	if err := r.Run(ctx, x.p); !errors.Is(err, context.Canceled) || x.moved() != "a" {
-		t.Errorf("%v, moved %q", err, x.moved())
+		t.Errorf("got %v and moved %q, want context.Canceled and a", err, x.moved())
 	}
 }
 
-// TestOnlyPowerDoesWithoutALockThatCannotBeWritten, and not even that without one that is held.
+// Even a power-on fails if another case holds the lock.
 func TestOnlyPowerDoesWithoutALockThatCannotBeWritten(t *testing.T) {
 	for task, want := range map[plan.Task]string{plan.TaskPowerOn: "ab", plan.TaskReboot: ""} {
 		x := twoHosts(t)
@@ -76,7 +76,7 @@ func TestOnlyPowerDoesWithoutALockThatCannotBeWritten(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := x.runner().Run(t.Context(), x.p); x.moved() != want {
-			t.Errorf("%s: %v, moved %q", task, err, x.moved())
+			t.Errorf("%s: got %v and moved %q, want %q", task, err, x.moved(), want)
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -87,7 +87,7 @@ func TestOnlyPowerDoesWithoutALockThatCannotBeWritten(t *testing.T) {
 		}
 		begin := time.Now()
 		if err := x.runner().Run(t.Context(), x.p); !errors.Is(err, transport.ErrLocked) || time.Since(begin) >= orphanTimeout {
-			t.Errorf("another case's lock is refused at once: %v after %s", err, time.Since(begin))
+			t.Errorf("got %v after %s, want ErrLocked immediately", err, time.Since(begin))
 		}
 	})
 }
@@ -97,7 +97,7 @@ func TestAStoppedTaskNamesItsOwnWayBack(t *testing.T) {
 		r := &Runner{plan: plan.Plan{Task: task}}
 		var s *Stopped
 		if !errors.As(r.stopped(plan.Step{}, errTest), &s) || !strings.Contains(s.Hint().String(), want) {
-			t.Errorf("%q: %+v", task, s)
+			t.Errorf("%q: got %+v, want a hint with %q", task, s, want)
 		}
 	}
 }

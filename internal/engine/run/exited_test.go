@@ -17,13 +17,13 @@ import (
 func TestAdviceWhenAStartedMemberExits(t *testing.T) {
 	for name, tc := range map[string]struct {
 		exits       bool
-		change      func(*two)
+		change      func(*fixture)
 		wantRecover bool
 	}{
-		"it exits":         {true, func(*two) {}, true},
-		"it keeps running": {false, func(*two) {}, false},
-		"in a rollback":    {true, func(x *two) { x.p.Undoes = "plan-0" }, false},
-		"the plan has data to move": {true, func(x *two) {
+		"it exits":         {true, func(*fixture) {}, true},
+		"it keeps running": {false, func(*fixture) {}, false},
+		"in a rollback":    {true, func(x *fixture) { x.p.Undoes = "plan-0" }, false},
+		"the plan has data to move": {true, func(x *fixture) {
 			x.p.Steps = append(x.p.Steps, plan.Step{ID: "set-aside@b", Host: "b", Needs: []plan.StepID{"fails"},
 				Action: action.SetAside{From: x.at("b", "data"), To: x.at("b", "aside")}})
 		}, false},
@@ -46,7 +46,7 @@ func TestAdviceWhenAStartedMemberExits(t *testing.T) {
 			}
 			defer stop()
 			r := x.runner()
-			x.agreed(r)
+			x.asResume(r)
 			r.Watch = func(u Update) {
 				if tc.exits && u.Event == casefile.EventDone && u.Step.ID == "start" {
 					stop()

@@ -13,8 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// rebuild is the plan of a control plane of three machines and two workers
-// whose etcd is rebuilt from m1.
+// rebuild returns a runner whose plan rebuilds etcd from m1, on three control plane hosts and two workers.
 func rebuild(t *testing.T) *Runner {
 	t.Helper()
 	w := stories.Serving().Alone("m1").Gone("m2", "m3")
@@ -48,19 +47,17 @@ func (r *Runner) get(t *testing.T, id plan.StepID) plan.Step {
 
 var errTest = errors.New("no route to host")
 
-// TestWhereOnlyAKubeletIsRestarted: a dead worker keeps no first run from
-// beginning, a dead machine of the control plane does.
+// A dead worker does not prevent a new run, but a dead control plane host does.
 func TestWhereOnlyAKubeletIsRestarted(t *testing.T) {
 	r := rebuild(t)
 	for host, want := range map[string]bool{"w1": true, "w2": true, "hm1": false, "hm3": false} {
 		if got := r.hasOnlyMinorSteps(host); got != want {
-			t.Errorf("%s: got %v", host, got)
+			t.Errorf("%s: got %v, want %v", host, got, want)
 		}
 	}
 }
 
-// TestWhatWaitsForAllWaitsForThoseThatAreLeft with hm1, which everything goes
-// through, a worker and one API server missing.
+// Three things are missing: hm1, which all steps go through, one worker, and one more API server.
 func TestWhatWaitsForAllWaitsForThoseThatAreLeft(t *testing.T) {
 	r := rebuild(t)
 	for _, id := range []plan.StepID{"await-quorum@m1", "canary@m1", "await-nodes@hm1", "await-api@hm2"} {
@@ -86,12 +83,11 @@ func TestWhatWaitsForAllWaitsForThoseThatAreLeft(t *testing.T) {
 		t.Errorf("load balancer: %+v", s)
 	}
 	if s := r.adapted(r.get(t, "await-api@hm2")); s.Action != action.Action(action.AwaitAPI{Canary: "case-1"}) {
-		t.Errorf("the first API server that is left proves no write: %+v", s)
+		t.Errorf("the first API server that remains gets no test write: %+v", s)
 	}
 }
 
-// TestWhatTheRunMayDoWithout of a machine that is away, and of one on which a
-// step failed.
+// Each step is tested with an unreachable host, and with a failure on a reachable one.
 func TestWhatTheRunMayDoWithout(t *testing.T) {
 	all := map[plan.StepID]bool{"stop-member@m1": true, "stop-member@m2": true, "stop-member@m3": true}
 	for id, want := range map[plan.StepID][2]string{
@@ -121,17 +117,16 @@ func TestWhatTheRunMayDoWithout(t *testing.T) {
 	r := rebuild(t)
 	r.skipped["start-member@m3"] = errTest
 	if err := r.mayGoOnWithout(r.get(t, "start-member@m2"), all, errTest); err == nil || !strings.Contains(err.Error(), "only 1 of 3") {
-		t.Errorf("a quorum is given up: %v", err)
+		t.Errorf("got %v, want an error about the lost quorum", err)
 	}
 	r = rebuild(t)
 	r.unreachable["hm1"] = errTest
 	if s := r.get(t, "copy-files@hm2-image"); r.mayGoOnWithout(s, all, r.blocked(s)) == nil {
-		t.Error("a copy from a machine that is away is taken for granted")
+		t.Error("the run continues without a copy from an unreachable host")
 	}
 }
 
-// TestNobodyIsWaitedForWithoutAnAPI: when no API server comes up, nodes and load
-// balancer are not waited for in vain; as long as one may, they are.
+// The run waits for the nodes and the load balancer only as long as an API server may still come up.
 func TestNobodyIsWaitedForWithoutAnAPI(t *testing.T) {
 	r := rebuild(t)
 	for i, id := range []plan.StepID{"await-api@hm1", "await-api@hm2", "await-api@hm3"} {
@@ -153,15 +148,14 @@ func TestNoAPIServerIsWaitedForWithoutItsMember(t *testing.T) {
 	r := rebuild(t)
 	r.skipped[r.get(t, "start-member@m1").ID] = errTest
 	if own, other := r.blocked(r.get(t, "await-api@hm1")), r.blocked(r.get(t, "await-api@hm2")); own == nil || other != nil {
-		t.Errorf("beside that member: %v; beside another: %v", own, other)
+		t.Errorf("got %v on the member's host and %v on another, want only the first blocked", own, other)
 	}
 	if first := r.remaining().First; first != "hm2" {
-		t.Errorf("the write is tried on %q", first)
+		t.Errorf("the write is tried on %q, want hm2", first)
 	}
 }
 
-// TestNobodyServesTheOldDataOn: members that were not seen to stop must not be
-// a quorum of the old cluster.
+// The members that were not seen to stop must not form a quorum of the old cluster.
 func TestNobodyServesTheOldDataOn(t *testing.T) {
 	r := rebuild(t)
 	r.unreachable["hm3"] = errTest
@@ -176,38 +170,36 @@ func TestNobodyServesTheOldDataOn(t *testing.T) {
 	}
 }
 
-// TestWhatHasToHoldOn: fences and stops, until the plan itself starts what they
-// hold back.
+// Stopped members and disabled components are rechecked until the plan itself starts them.
 func TestWhatHasToHoldOn(t *testing.T) {
 	r := rebuild(t)
 	stop, fence := r.get(t, "stop-member@m1"), r.get(t, "fence-component@kube-apiserver.hm1")
 	none := map[plan.StepID]bool{}
 	for _, s := range []plan.Step{stop, fence} {
 		if r.needNotStayDown(s, none, none) {
-			t.Errorf("%s is not asked again", s.ID)
+			t.Errorf("%s is not rechecked", s.ID)
 		}
 	}
 	for id, of := range map[plan.StepID]plan.Step{"start-member@m1": stop, "release-component@kube-apiserver.hm1": fence} {
 		if !r.needNotStayDown(of, map[plan.StepID]bool{id: true}, none) {
-			t.Errorf("%s is asked again although %s began", of.ID, id)
+			t.Errorf("%s is rechecked although %s began", of.ID, id)
 		}
 	}
 	if r.needNotStayDown(stop, map[plan.StepID]bool{"start-member@m2": true}, none) || r.needNotStayDown(fence, map[plan.StepID]bool{"release-component@kube-apiserver.hm2": true}, none) {
-		t.Error("what began elsewhere counts")
+		t.Error("a start on another host ends the recheck")
 	}
 	if !r.needNotStayDown(stop, none, map[plan.StepID]bool{"put-in-place@m1": true}) {
 		t.Error("a member that runs on its new files is stopped again")
 	}
 	if !r.needNotStayDown(r.get(t, "salvage@m1"), none, none) {
-		t.Error("a salvage is asked again")
+		t.Error("a salvage is rechecked")
 	}
 	if got := r.readAfter(stop.ID, map[plan.StepID]bool{"salvage@m1": true}); got != "salvage@m1" {
-		t.Errorf("read by %q", got)
+		t.Errorf("readAfter = %q, want salvage@m1", got)
 	}
 }
 
-// TestWhatIsWaitedForAgain after something had to be started again: its quorum
-// and its readiness, and nobody else's.
+// If a process is started again, only the waits for that process are repeated.
 func TestWhatIsWaitedForAgain(t *testing.T) {
 	r := rebuild(t)
 	for start, want := range map[plan.StepID][]plan.StepID{
@@ -232,12 +224,12 @@ func TestWhatIsWaitedForAgain(t *testing.T) {
 		t.Error("the stop before the start counts")
 	}
 	if begun := map[plan.StepID]bool{stop.ID: true}; !r.stoppedLater(start, begun) {
-		t.Error("what the plan stops later is started again")
+		t.Error("a process that the plan stops later is started again")
 	}
 }
 
-// TestACompletionNeedsItsBeginning: what only completes another step of its machine is not
-// tried without that one; what failed elsewhere, or was something else, does not matter.
+// A step is skipped if the step that it completes on the same host was skipped. Other hosts and other kinds of
+// steps do not matter.
 func TestACompletionNeedsItsBeginning(t *testing.T) {
 	for gone, want := range map[plan.StepID]bool{
 		"release-component@kube-apiserver.hm2": true, "release-component@kube-apiserver.hm3": false, "fence-component@kube-apiserver.hm2": false,
@@ -251,18 +243,17 @@ func TestACompletionNeedsItsBeginning(t *testing.T) {
 	}
 }
 
-// TestWhatMayStartByItselfIsStoppedFirst: a member whose start could not be corrected is gone
-// on without only where this plan has stopped it.
+// The run continues without correcting a member's startup files only if the plan has stopped that member.
 func TestWhatMayStartByItselfIsStoppedFirst(t *testing.T) {
 	r := rebuild(t)
 	s := plan.Step{ID: "x", Host: "hm2", Action: action.CorrectStartup{Member: "m2"}, Spare: true}
 	for stopped, want := range map[plan.StepID]bool{"stop-member@m2": true, "stop-member@m3": false, "salvage@m1": false} {
 		if err := r.mayGoOnWithout(s, map[plan.StepID]bool{stopped: true}, errTest); (err == nil) != want {
-			t.Errorf("after %s: %v", stopped, err)
+			t.Errorf("after %s: got %v, want to continue: %t", stopped, err, want)
 		}
 	}
-	s.Host = "hm3" // m2 was stopped on another machine than this one
-	if err := r.mayGoOnWithout(s, map[plan.StepID]bool{"stop-member@m2": true}, errTest); err == nil || !strings.Contains(err.Error(), "may start there by itself") {
-		t.Errorf("on another machine: %v", err)
+	s.Host = "hm3" // m2 was stopped on a different host
+	if err := r.mayGoOnWithout(s, map[plan.StepID]bool{"stop-member@m2": true}, errTest); err == nil || !strings.Contains(err.Error(), "could start there on its own") {
+		t.Errorf("on another host: got %v, want a refusal", err)
 	}
 }

@@ -26,9 +26,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// two are two hosts, each with a folder that a plan sets aside, one after the
-// other.
-type two struct {
+// fixture has two hosts, each with a directory, and a plan that moves the directories aside one after the other.
+type fixture struct {
 	*testing.T
 	dir string
 	cfg cluster.Config
@@ -41,8 +40,8 @@ type two struct {
 
 var errNoRoute = errors.New("no route to host")
 
-// agreed makes a runner go on with a plan that an operator has agreed to before.
-func (x *two) agreed(r *Runner) {
+// asResume makes the runner resume a plan that an operator has already approved.
+func (x *fixture) asResume(r *Runner) {
 	x.Helper()
 	r.Accepted = ""
 	j, entries, err := casefile.OpenJournal(r.Case.Path(casefile.JournalFile))
@@ -57,12 +56,12 @@ func (x *two) agreed(r *Runner) {
 	}
 }
 
-func twoHosts(t *testing.T) *two {
+func twoHosts(t *testing.T) *fixture {
 	t.Helper()
-	x := &two{T: t, dir: t.TempDir(), dead: map[string]bool{}}
+	x := &fixture{T: t, dir: t.TempDir(), dead: map[string]bool{}}
 	for _, name := range []string{"a", "b"} {
 		x.cfg.Hosts = append(x.cfg.Hosts, cluster.Host{Name: name, Via: cluster.ViaLocal, StateDir: filepath.Join(x.dir, name, "state")})
-		x.folder(name, "data")
+		x.makeDir(name, "data")
 	}
 	x.p = plan.Plan{ID: "plan-1", Case: "case-1", Config: x.cfg, Steps: []plan.Step{
 		{ID: "set-aside@a", Host: "a", Action: action.SetAside{From: x.at("a", "data"), To: x.at("a", "aside")}},
@@ -71,22 +70,22 @@ func twoHosts(t *testing.T) *two {
 	return x
 }
 
-func (x *two) at(host, name string) string { return filepath.Join(x.dir, host, name) }
+func (x *fixture) at(host, name string) string { return filepath.Join(x.dir, host, name) }
 
-// folder makes a folder with a file in it.
-func (x *two) folder(host, name string) {
+// makeDir creates a directory with a file in it.
+func (x *fixture) makeDir(host, name string) {
 	x.Helper()
 	if err := errors.Join(os.MkdirAll(x.at(host, name), 0o700), os.WriteFile(filepath.Join(x.at(host, name), "db"), []byte(host), 0o600)); err != nil {
 		x.Fatal(err)
 	}
 }
 
-// runner is what a process of salvor has; the case folder is on the coordinator.
-func (x *two) runner() *Runner {
+// runner returns a new Runner, as a new Salvor process would create it. The case is on the coordinator.
+func (x *fixture) runner() *Runner {
 	x.Helper()
 	side := transport.Command{Version: "test", Methods: func(string) transport.Methods { return Methods("test") }}
 	fleet, err := rpc.NewFleet(x.cfg, "test", func(h cluster.Host) (transport.Transport, error) {
-		return way{x, h.Name, transport.Local{Name: h.Name, Run: side.Run}}, nil
+		return switchableTransport{x, h.Name, transport.Local{Name: h.Name, Run: side.Run}}, nil
 	})
 	if err != nil {
 		x.Fatal(err)
@@ -99,16 +98,16 @@ func (x *two) runner() *Runner {
 	return &Runner{Fleet: fleet, Case: casefile.Folder{Dir: dir}, By: "test", Accepted: "everything"}
 }
 
-// way leads to a machine that may be switched off.
-type way struct {
-	*two
+// switchableTransport connects to a host that the test can make unreachable.
+type switchableTransport struct {
+	*fixture
 	to string
 	transport.Local
 }
 
-func (w way) String() string { return w.Local.String() }
+func (w switchableTransport) String() string { return w.Local.String() }
 
-func (w way) Start(ctx context.Context, args ...string) (transport.Stream, error) {
+func (w switchableTransport) Start(ctx context.Context, args ...string) (transport.Stream, error) {
 	if w.dead[w.to] {
 		return nil, errNoRoute
 	}
@@ -117,8 +116,8 @@ func (w way) Start(ctx context.Context, args ...string) (transport.Stream, error
 	return s, err
 }
 
-// moved tells which folders were set aside.
-func (x *two) moved() string {
+// moved returns the names of the hosts whose directory was moved aside.
+func (x *fixture) moved() string {
 	out := ""
 	for _, h := range []string{"a", "b"} {
 		if _, err := os.Stat(x.at(h, "aside")); err == nil {
@@ -128,24 +127,23 @@ func (x *two) moved() string {
 	return out
 }
 
-// TestAStalePlanTouchesNothing: the last look is taken with all locks held, and
-// when it says that the plan no longer holds nothing is done and nothing noted.
-// Once a step has changed something the look says nothing any more.
+// Recheck runs with all locks held. If it fails, nothing is changed or journaled. Once a step has changed
+// something, Recheck is skipped.
 func TestAStalePlanTouchesNothing(t *testing.T) {
 	x := twoHosts(t)
 	stale := errors.New("stale")
 	r := x.runner()
 	r.Recheck = func(ctx context.Context) error {
 		if err := x.runner().Fleet.Lock(ctx, transport.NewOwner("somebody-else")); !errors.Is(err, transport.ErrLocked) {
-			t.Errorf("the look was taken without the locks: %v", err)
+			t.Errorf("Recheck ran without the locks: %v", err)
 		}
 		return stale
 	}
 	if err := r.Run(t.Context(), x.p); !errors.Is(err, stale) || x.moved() != "" {
-		t.Fatalf("got %v, moved %q", err, x.moved())
+		t.Fatalf("got %v, moved %q; want the stale error and no change", err, x.moved())
 	}
 	if entries, err := casefile.ReadJournal(r.Case.Path(casefile.JournalFile)); err != nil || len(entries) > 0 {
-		t.Errorf("%d lines, %v", len(entries), err)
+		t.Errorf("the journal has %d lines, %v; want none", len(entries), err)
 	}
 	_ = r.Fleet.Close()
 
@@ -161,15 +159,14 @@ func TestAStalePlanTouchesNothing(t *testing.T) {
 	}
 	_ = r.Fleet.Close()
 	r = x.runner()
-	x.agreed(r)
+	x.asResume(r)
 	r.Recheck = func(context.Context) error { return stale }
 	if err := r.Run(t.Context(), x.p); err != nil || x.moved() != "ab" {
-		t.Errorf("a resume was held against the facts that it has changed itself: %v, moved %q", err, x.moved())
+		t.Errorf("a resume was rechecked although the plan had already changed something: %v, moved %q", err, x.moved())
 	}
 }
 
-// TestNoRunBeginsWithoutAMachine, but one that has begun goes on to where it needs
-// it; a lock that somebody else holds stops both.
+// A resume continues until it needs the unreachable host. A lock held by another case stops both.
 func TestNoRunBeginsWithoutAMachine(t *testing.T) {
 	x := twoHosts(t)
 	x.dead["b"] = true
@@ -180,9 +177,9 @@ func TestNoRunBeginsWithoutAMachine(t *testing.T) {
 	_ = r.Fleet.Close()
 	r = x.runner()
 	if r.Accepted = ""; !errors.Is(r.Run(t.Context(), x.p), ErrNotAccepted) || x.moved() != "" {
-		t.Errorf("a plan that nobody has agreed to was begun: moved %q", x.moved())
+		t.Errorf("an unapproved plan was started: moved %q", x.moved())
 	}
-	x.agreed(r)
+	x.asResume(r)
 	var stopped *Stopped
 	if err := r.Run(t.Context(), x.p); !errors.As(err, &stopped) || stopped.Host != "b" || x.moved() != "a" {
 		t.Errorf("a resume: got %v, moved %q", err, x.moved())
@@ -200,7 +197,7 @@ func TestNoRunBeginsWithoutAMachine(t *testing.T) {
 	for _, accepted := range []string{"everything", ""} {
 		r := x.runner()
 		if r.Accepted = accepted; accepted == "" {
-			x.agreed(r)
+			x.asResume(r)
 		}
 		if err := r.Run(t.Context(), x.p); !errors.Is(err, transport.ErrLocked) || x.moved() != "" {
 			t.Errorf("accepted %q: got %v, moved %q", accepted, err, x.moved())
@@ -209,7 +206,7 @@ func TestNoRunBeginsWithoutAMachine(t *testing.T) {
 	}
 }
 
-// TestAnotherPlansJournalIsNotTakenUp: its steps have the same names.
+// The steps of another plan can have the same IDs.
 func TestAnotherPlansJournalIsNotTakenUp(t *testing.T) {
 	x := twoHosts(t)
 	r := x.runner()
@@ -221,20 +218,19 @@ func TestAnotherPlansJournalIsNotTakenUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = j.Close()
-	if err := r.Run(t.Context(), x.p); err == nil || !strings.Contains(err.Error(), "mixed up") || x.moved() != "" {
-		t.Errorf("got %v, moved %q", err, x.moved())
+	if err := r.Run(t.Context(), x.p); err == nil || !strings.Contains(err.Error(), "belongs to plan plan-2") || x.moved() != "" {
+		t.Errorf("got %v, moved %q; want a refusal", err, x.moved())
 	}
 }
 
-// TestWhatCannotBeToldIsForAPerson: both folders exist, so that neither "done"
-// nor "to do" is true.
+// Both directories exist, so the step is neither done nor safe to run.
 func TestWhatCannotBeToldIsForAPerson(t *testing.T) {
 	x := twoHosts(t)
-	x.folder("b", "built")
+	x.makeDir("b", "built")
 	x.p.Steps[1].Action = action.PutInPlace{From: x.at("b", "built"), To: x.at("b", "data")}
 	r := x.runner()
 	if err := r.Run(t.Context(), x.p); !errors.Is(err, ErrUnsure) || !strings.Contains(err.Error(), "both") {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want ErrUnsure", err)
 	}
 	entries, err := casefile.ReadJournal(r.Case.Path(casefile.JournalFile))
 	if err != nil {
@@ -243,7 +239,7 @@ func TestWhatCannotBeToldIsForAPerson(t *testing.T) {
 	if slices.ContainsFunc(entries, func(e casefile.Entry) bool {
 		return e.Step == "set-aside@b" && (e.Event == casefile.EventStarted || e.Event == casefile.EventDone)
 	}) {
-		t.Errorf("the step was begun: %+v", entries)
+		t.Errorf("the step was started: %+v", entries)
 	}
 	for _, name := range []string{"built", "data"} {
 		if _, err := os.Stat(x.at("b", name)); err != nil {
@@ -252,8 +248,8 @@ func TestWhatCannotBeToldIsForAPerson(t *testing.T) {
 	}
 }
 
-// TestAMirrorHasNoHole: a host that missed a line gets the whole journal with the
-// next one, since a resume from its mirror would take the missing step for undone.
+// A host that missed a line gets the whole journal with the next one. Otherwise a resume from its mirror would
+// treat the missing step as not done.
 func TestAMirrorHasNoHole(t *testing.T) {
 	x := twoHosts(t)
 	r := x.runner()
@@ -298,8 +294,7 @@ func TestAMirrorHasNoHole(t *testing.T) {
 	same("six")
 }
 
-// TestWhatFollowsAStepThatIsDoneAgainWaits for it, although everything between the
-// two was done before.
+// This holds even if all steps between the two are already done.
 func TestWhatFollowsAStepThatIsDoneAgainWaits(t *testing.T) {
 	r := &Runner{plan: plan.Plan{Steps: []plan.Step{{ID: "stop"}, {ID: "read", Needs: []plan.StepID{"stop"}}, {ID: "build", Needs: []plan.StepID{"read"}}}}}
 	for done, want := range map[plan.StepID]string{"read": "stop", "stop": "read", "": "stop"} {
@@ -310,8 +305,8 @@ func TestWhatFollowsAStepThatIsDoneAgainWaits(t *testing.T) {
 	}
 }
 
-// serves starts a real etcd as m1 on host a, and gives its data dir.
-func (x *two) serves() string {
+// serves starts a real etcd as m1 on host a, and returns its data dir.
+func (x *fixture) serves() string {
 	x.Helper()
 	dir, at := x.at("a", "etcd"), func() string { return "http://127.0.0.1:" + strconv.Itoa(ports.Free(x)) }
 	client, peer := at(), at()
@@ -335,8 +330,7 @@ func (x *two) serves() string {
 	return dir
 }
 
-// TestAMemberThatCameBackIsStoppedAgain on a resume, unless its files were read
-// already: an older image must not replace what it has taken since.
+// If its files were already read, the resume fails instead, because the image would lack its newer writes.
 func TestAMemberThatCameBackIsStoppedAgain(t *testing.T) {
 	for _, read := range []bool{true, false} {
 		x := twoHosts(t)
@@ -360,7 +354,7 @@ func TestAMemberThatCameBackIsStoppedAgain(t *testing.T) {
 			}
 		}
 		_ = j.Close()
-		x.agreed(r)
+		x.asResume(r)
 		err = r.Run(t.Context(), x.p)
 		if read {
 			var stopped *Stopped
@@ -374,7 +368,7 @@ func TestAMemberThatCameBackIsStoppedAgain(t *testing.T) {
 	}
 }
 
-// TestAMemberThatDiedSinceIsStartedAgain on a resume, and waited for again.
+// A resume starts the member again, and waits for it again.
 func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
 	x := twoHosts(t)
 	x.cfg.Members = nil
@@ -396,7 +390,7 @@ func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
 		t.Helper()
 		r := x.runner()
 		defer r.Fleet.Close()
-		x.agreed(r)
+		x.asResume(r)
 		r.Watch = func(u Update) {
 			if u.Event == casefile.EventDone {
 				out = append(out, string(u.Step.ID))
@@ -409,18 +403,18 @@ func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
 	}
 	defer stop()
 	if got := again(); len(got) != 3 {
-		t.Fatalf("the first run did %v", got)
+		t.Fatalf("the first run did %v, want 3 steps", got)
 	}
 	if got := again(); len(got) != 0 {
 		t.Errorf("nothing has changed, and a resume did %v", got)
 	}
 	stop()
 	if got := strings.Join(again(), " "); got != "start-member@m1 await-quorum@m1" {
-		t.Errorf("after the member's end a resume did %q", got)
+		t.Errorf("after the member exited, a resume did %q, want the start and the wait", got)
 	}
 }
 
-// TestFilesAreCopiedFromHostToHost, and their digest is noted.
+// The journal records the digest of the copy.
 func TestFilesAreCopiedFromHostToHost(t *testing.T) {
 	x := twoHosts(t)
 	x.p.Steps = []plan.Step{{ID: "copy-files@b", Host: "b", Action: action.CopyFiles{FromHost: "a", From: filepath.Join(x.at("a", "data"), "db"), To: x.at("b", "copy.db")}}}
@@ -429,17 +423,17 @@ func TestFilesAreCopiedFromHostToHost(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b, err := os.ReadFile(x.at("b", "copy.db")); err != nil || string(b) != "a" {
-		t.Errorf("%q, %v", b, err)
+		t.Errorf("the copy has %q, %v; want a", b, err)
 	}
 	entries, err := casefile.ReadJournal(r.Case.Path(casefile.JournalFile))
 	if err != nil || !slices.ContainsFunc(entries, func(e casefile.Entry) bool {
 		return e.Event == casefile.EventDone && strings.Contains(string(e.Result), `"bytes":1,"sha256":"ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb"`)
 	}) {
-		t.Errorf("%+v, %v", entries, err)
+		t.Errorf("got journal %+v, %v; want the size and digest", entries, err)
 	}
 }
 
-// TestAnInterruptionIsNoFault: a step that was broken off is journaled as interrupted.
+// A canceled step is journaled as interrupted.
 func TestAnInterruptionIsNoFault(t *testing.T) {
 	x := twoHosts(t)
 	ctx, stop := context.WithCancel(t.Context())
@@ -462,21 +456,21 @@ func TestAnInterruptionIsNoFault(t *testing.T) {
 		if e.Event == casefile.EventFailed {
 			failed++
 			if !strings.HasPrefix(e.Error, "interrupted: ") {
-				t.Errorf("%s: %s", e.Step, e.Error)
+				t.Errorf("%s: got %s, want an interruption", e.Step, e.Error)
 			}
 		}
 	}
 	if failed == 0 {
-		t.Error("no step was broken off")
+		t.Error("no step was interrupted")
 	}
 	x = twoHosts(t)
 	x.p.Steps[0].Action = action.Salvage{DB: x.at("a", "no-such-db"), Out: x.at("a", "image.db")}
 	if err := x.runner().Run(t.Context(), x.p); err == nil || strings.Contains(err.Error(), "interrupted") {
-		t.Errorf("a fault is taken for an interruption: %v", err)
+		t.Errorf("a failure is reported as an interruption: %v", err)
 	}
 }
 
-// TestWhatIsLeftOfARunIsWaitedFor: the lock that a killed run of the same case still holds.
+// A killed run of the same case still holds a lock for a while.
 func TestWhatIsLeftOfARunIsWaitedFor(t *testing.T) {
 	x := twoHosts(t)
 	r, left := x.runner(), x.runner()
@@ -492,9 +486,9 @@ func TestWhatIsLeftOfARunIsWaitedFor(t *testing.T) {
 	time.AfterFunc(held, func() { _ = left.Fleet.Close() })
 	begin := time.Now()
 	if err := r.Run(t.Context(), x.p); err != nil || x.moved() != "ab" {
-		t.Errorf("%v, moved %q", err, x.moved())
+		t.Errorf("got %v and moved %q, want success and ab", err, x.moved())
 	}
 	if took := time.Since(begin); took < held {
-		t.Errorf("it began after %s, while the lock was held", took)
+		t.Errorf("the run began after %s, while the lock was held", took)
 	}
 }

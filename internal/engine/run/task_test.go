@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// TestATaskGoesOnWithoutOneMachine: a full disk on one keeps no other from its new
-// certificates; a member of etcd is stopped only while the others hold a quorum.
+// A full disk on one host does not keep the others from getting new certificates. The run continues without a
+// member only while the others have a quorum.
 func TestATaskGoesOnWithoutOneMachine(t *testing.T) {
 	var cfg cluster.Config
 	var tasks []certs.Task
@@ -28,13 +28,13 @@ func TestATaskGoesOnWithoutOneMachine(t *testing.T) {
 	r := &Runner{plan: p, unreachable: map[string]error{}, skipped: map[plan.StepID]error{}}
 	full := errors.New("no space left on device")
 	if err := r.mayGoOnWithout(r.get(t, "renew-certificates@a"), nil, full); err != nil {
-		t.Errorf("one machine stops all: %v", err)
+		t.Errorf("a failure on one host stops the run: %v", err)
 	}
 	if err := r.mayGoOnWithout(r.get(t, "start-member@a"), nil, full); err != nil {
 		t.Errorf("two of three are a quorum: %v", err)
 	}
 	r.skipped["start-member@a"] = full
 	if err := r.mayGoOnWithout(r.get(t, "start-member@b"), nil, full); err == nil {
-		t.Error("a quorum is given up")
+		t.Error("the run continues without a quorum")
 	}
 }

@@ -14,21 +14,21 @@ import (
 
 func TestNothingIsDoneWithoutAPermit(t *testing.T) {
 	path := nodetest.Write(t, filepath.Join(t.TempDir(), "left-by-c1"), "data")
-	if _, err := Do(t.Context(), permit.Permit{}, Env{}, Discard{Path: path, Case: "c1"}, nil); err == nil || !strings.Contains(err.Error(), "only a run") {
-		t.Errorf("got %v", err)
+	if _, err := Do(t.Context(), permit.Permit{}, Env{}, Discard{Path: path, Case: "c1"}, nil); err == nil || !strings.Contains(err.Error(), "only be performed by a plan runner") {
+		t.Errorf("got %v, want a refusal", err)
 	}
-	holds(t, path, "data")
+	wantContent(t, path, "data")
 }
 
 func TestAnActionThatCannotBeReadIsRefused(t *testing.T) {
-	for kind, want := range map[Kind]string{"of-tomorrow": "not known to this version", KindDiscard: "read action discard"} {
+	for kind, want := range map[Kind]string{"of-tomorrow": "does not support action", KindDiscard: "decode action discard"} {
 		if a, err := Decode(kind, []byte(`{"path":1}`)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %+v, %v; want %q", kind, a, err, want)
 		}
 	}
 }
 
-// TestEveryActionHasASentence, and another one where its fields make it do something else.
+// Every action has a description, and a different one where its fields change what it does.
 func TestEveryActionHasASentence(t *testing.T) {
 	seen := map[string]Action{}
 	for _, a := range append(Each(), AwaitAPI{Canary: "case"}, AwaitQuarantine{Lifted: true}, Cordon{Lift: true}, CorrectStartup{Original: "case"},
@@ -39,28 +39,28 @@ func TestEveryActionHasASentence(t *testing.T) {
 			t.Errorf("%T%+[1]v and %T%+[2]v both say %s", a, other, text.Key)
 		}
 		if seen[text.Key] = a; strings.HasPrefix(text.In(i18n.English), text.Key) {
-			t.Errorf("the catalogue lacks %s", text.Key)
+			t.Errorf("the catalog lacks %s", text.Key)
 		}
 	}
 }
 
-// TestWhatHoldsOnlyAtTheTimeIsNeverFoundDone: a resume must not pass over a proof.
+// A resume must not skip a check whose result holds only at one point in time.
 func TestWhatHoldsOnlyAtTheTimeIsNeverFoundDone(t *testing.T) {
 	for _, a := range []Action{AwaitAPI{}, AwaitBalancer{}, AwaitNodes{}, AwaitNotReady{}, AwaitPods{}, AwaitQuarantine{}, Canary{}, CheckImage{}, Cordon{},
 		EndCanary{}, ProveIdle{}, RestartComponent{}, RestartKubelet{}, RestartPods{}, RunHook{}, StartCanary{}, SwitchServer{}, Wake{}, WalkCanary{}} {
-		machine{T: t}.is(a, No)
+		testHost{T: t}.is(a, No)
 	}
 }
 
-// TestAHostThatIsNoNodeRefuses what only a node can do, and does not call it done.
+// Actions that need a node fail on any other host, and are not reported as done.
 func TestAHostThatIsNoNodeRefuses(t *testing.T) {
-	m := machine{t, Env{Host: "stranger", Config: cluster.Config{Members: []cluster.Member{{Name: "m1", Host: "stranger", Run: cluster.Supervisor{StaticPod: "etcd.yaml"}}}}}}
+	m := testHost{t, Env{Host: "stranger", Config: cluster.Config{Members: []cluster.Member{{Name: "m1", Host: "stranger", Run: cluster.Supervisor{StaticPod: "etcd.yaml"}}}}}}
 	for _, a := range []Action{AwaitAPI{}, AwaitBalancer{}, AwaitField{}, AwaitNodes{}, AwaitNotReady{}, AwaitPods{}, AwaitQuarantine{}, Cordon{},
 		DisableComponent{}, EditObjects{}, EnableComponent{}, EndCanary{}, MakeObjects{}, ProveIdle{}, RecordPods{}, ReleaseNode{}, RestartComponent{},
 		RestartKubelet{}, RestartKubelet{HeldUp: true}, RestartPods{}, StartCanary{}, StartKubelet{}, StopKubelet{}, StopMember{Member: "m1"}, TakeObjectsBack{}, WalkCanary{}} {
-		m.refuses(a, "host stranger is no node in salvor.yaml")
+		m.refuses(a, "host stranger is not a node in salvor.yaml")
 		if state, _, err := Done(t.Context(), m.env, a); state == Yes || (state == Unsure) != (err != nil) {
-			t.Errorf("%s is done: %s, %v", a.Kind(), state, err)
+			t.Errorf("Done(%s) = %s, %v; want No, or Unsure with an error", a.Kind(), state, err)
 		}
 	}
 }
@@ -75,14 +75,14 @@ func TestWhatAMachineDoesForAnothersHealer(t *testing.T) {
 				t.Errorf("%s where %s is approved: got %v, want %v", a.Kind(), repair, got, want)
 			}
 			if ForPeers(a, nil) {
-				t.Errorf("%s is done where nothing is approved", a.Kind())
+				t.Errorf("%s is allowed although no repair is approved", a.Kind())
 			}
 		}
 	}
 }
 
 func TestAMemberThatIsLeftEnabledIsNotHeldBack(t *testing.T) {
-	m, m1 := machine{T: t}, Process{Role: RoleEtcd, Member: "m1"}
-	m.same("held back", StopMember{Member: "m1"}.Traits(), Traits{Stops: m1, Spare: NeededForQuorum})
+	m, m1 := testHost{T: t}, Process{Role: RoleEtcd, Member: "m1"}
+	m.same("disabled", StopMember{Member: "m1"}.Traits(), Traits{Stops: m1, Spare: NeededForQuorum})
 	m.same("left enabled", StopMember{Member: "m1", Enabled: true}.Traits(), Traits{Frees: m1, Spare: NeededForQuorum})
 }

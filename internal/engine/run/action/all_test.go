@@ -10,14 +10,13 @@ import (
 	"testing"
 )
 
-// TestAllAreKnown wants every type of this package that can be done in the list by which
-// plans are read, and no name twice.
+// Every action type must be in the list that Decode uses, with a unique kind.
 func TestAllAreKnown(t *testing.T) {
 	known, names := map[string]bool{}, map[Kind]bool{}
 	for _, a := range all() {
 		known[reflect.TypeOf(a).Name()] = true
 		if names[a.Kind()] {
-			t.Errorf("two actions are called %s", a.Kind())
+			t.Errorf("two actions have the kind %s", a.Kind())
 		}
 		names[a.Kind()] = true
 	}
@@ -46,6 +45,6 @@ func TestAllAreKnown(t *testing.T) {
 		}
 	}
 	if found != len(known) {
-		t.Errorf("%d actions are listed, %d are there", len(known), found)
+		t.Errorf("all() lists %d actions, but the package has %d", len(known), found)
 	}
 }

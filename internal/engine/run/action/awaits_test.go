@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// aWriteIsProven: a cluster that does not want the write has an API server that works.
-func (r realAPI) aWriteIsProven() {
+// testAwaitAPIWrite checks that an API server that rejects the write by policy still counts as working.
+func (r realAPI) testAwaitAPIWrite() {
 	r.same("without a write", r.do(AwaitAPI{}), APIServed{URL: r.server.URL})
 	if got := r.do(AwaitAPI{Canary: "Case"}).(APIServed); got.Written.IsZero() || got.Note != "" {
 		r.Errorf("got %+v, want a write", got)
@@ -28,7 +28,7 @@ func (r realAPI) aWriteIsProven() {
 			r.Errorf("got %+v, want no write and a note with %q", got, why)
 		}
 	}
-	r.own().API = "https://" + r.closedPort()
+	r.localNode().API = "https://" + r.closedPort()
 	r.waitsFor(AwaitAPI{}, "connection refused")
 }
 
@@ -43,7 +43,7 @@ func TestWhichRefusalsAreTheClustersOwnBusiness(t *testing.T) {
 
 func TestAnAPIServerNeedsItsAddressAndAKubeconfig(t *testing.T) {
 	for _, n := range []cluster.Node{{API: "https://127.0.0.1:1"}, {Kubeconfig: filepath.Join(t.TempDir(), "admin.conf")}} {
-		machineOf(t, n).refuses(AwaitAPI{}, "names no API server")
+		newTestHost(t, n).refuses(AwaitAPI{}, "has no API server")
 	}
 }
 
@@ -52,14 +52,14 @@ func TestTriesEndWithASuccessOrWithTheirTime(t *testing.T) {
 		tries := 0
 		err := retry(t.Context(), limit, func(context.Context) error {
 			if tries++; tries > 2 {
-				t.Fatal("it goes on after a success")
+				t.Fatal("retry continued after a success")
 			} else if tries == 1 {
 				return errors.New("not yet")
 			}
 			return nil
 		})
 		if tries != want || (err == nil) != (want == 2) {
-			t.Errorf("within %s: %d tries, %v", limit, tries, err)
+			t.Errorf("within %s: got %d tries and %v, want %d", limit, tries, err, want)
 		}
 	}
 }
@@ -68,10 +68,10 @@ func TestWhatIsWrongWithEndpointsAndPods(t *testing.T) {
 	one := []string{"a"}
 	for _, e := range []JudgedEndpoints{{Addresses: one}, {Missing: one}, {Stale: one}} {
 		if err := e.err(); (err == nil) != (e.Addresses != nil) {
-			t.Errorf("%+v: %v", e, err)
+			t.Errorf("%+v: got %v, want an error only for missing or stale endpoints", e, err)
 		}
 	}
 	if held := HeldUp([]kube.Pod{{Well: true, Ready: true}, {Well: true}, {}}); len(held) != 1 {
-		t.Errorf("%d are held up, want only the one whose containers are ready", len(held))
+		t.Errorf("%d pods are stuck, want only the one whose containers are ready", len(held))
 	}
 }

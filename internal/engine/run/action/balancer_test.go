@@ -21,8 +21,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// relay is a load balancer that passes TLS through, to each of some servers in turn.
-func (m machine) relay(urls ...string) string {
+// relay starts a round-robin load balancer with TLS passthrough, and returns its URL.
+func (m testHost) relay(urls ...string) string {
 	l := m.listens()
 	go func() {
 		for turn := 0; ; turn++ {
@@ -44,10 +44,10 @@ func (m machine) relay(urls ...string) string {
 	return "https://" + l.Addr().String()
 }
 
-// serve runs a server until the test ends; with TLS it shows a certificate of another authority.
-func (m machine) serve(h http.Handler, start func(*httptest.Server)) *httptest.Server {
+// serve runs a server until the test ends. With TLS, its certificate is from a different CA.
+func (m testHost) serve(h http.Handler, start func(*httptest.Server)) *httptest.Server {
 	s := httptest.NewUnstartedServer(h)
-	s.Config.ErrorLog = log.New(io.Discard, "", 0) // handshakes that are broken off
+	s.Config.ErrorLog = log.New(io.Discard, "", 0) // aborted handshakes
 	start(s)
 	m.Cleanup(s.Close)
 	return s
@@ -57,25 +57,25 @@ func answering(status int) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
 }
 
-func (r realAPI) aBalancerLeadsToAll() {
+func (r realAPI) testAwaitBalancer() {
 	api := r.server.URL
 	target, err := url.Parse(api)
 	r.must(err)
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.Transport = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
-	// The same API behind another certificate is a second server, or a balancer that ends TLS.
+	// Behind another certificate, the same API looks like a second server, or a balancer that terminates TLS.
 	second, plain := r.serve(proxy, (*httptest.Server).StartTLS).URL, r.serve(proxy, (*httptest.Server).Start).URL
 	empty, dead := r.serve(answering(http.StatusServiceUnavailable), (*httptest.Server).StartTLS).URL, "https://"+r.closedPort()
-	const untold = "it answers with a certificate that is none of the API servers': which of them it leads to cannot be told"
+	const untold = "the load balancer terminates TLS, so the API servers behind it cannot be identified"
 	for name, x := range map[string]struct {
 		a    AwaitBalancer
 		want Balanced
 	}{
-		"both in turn":       {AwaitBalancer{r.relay(api, second), []string{api, second}}, Balanced{Seen: 2, Of: 2}},
-		"one of them seldom": {AwaitBalancer{r.relay(api, api, api, second), []string{api, second}}, Balanced{Seen: 2, Of: 2}},
+		"round robin":        {AwaitBalancer{r.relay(api, second), []string{api, second}}, Balanced{Seen: 2, Of: 2}},
+		"one of them rarely": {AwaitBalancer{r.relay(api, api, api, second), []string{api, second}}, Balanced{Seen: 2, Of: 2}},
 		"one is down":        {AwaitBalancer{r.relay(api), []string{api, dead}}, Balanced{Seen: 1, Of: 1}},
-		"always the same":    {AwaitBalancer{r.relay(api), []string{api, second}}, Balanced{Seen: 1, Of: 2, Note: "it answers, and leads this machine always to the same API servers"}},
-		"it ends TLS":        {AwaitBalancer{second, []string{api}}, Balanced{Of: 1, EndsTLS: true, Note: untold}},
+		"always the same":    {AwaitBalancer{r.relay(api), []string{api, second}}, Balanced{Seen: 1, Of: 2, Note: "the load balancer responds, but always routes this host to the same API servers"}},
+		"it terminates TLS":  {AwaitBalancer{second, []string{api}}, Balanced{Of: 1, EndsTLS: true, Note: untold}},
 		"it has no TLS":      {AwaitBalancer{plain, []string{api}}, Balanced{Of: 1, EndsTLS: true, Note: untold}},
 	} {
 		got, err := r.env.checkBalancer(r.Context(), x.a, -time.Second)
@@ -85,19 +85,18 @@ func (r realAPI) aBalancerLeadsToAll() {
 	r.same("the step", r.do(AwaitBalancer{r.relay(api), []string{api}}), Balanced{Seen: 1, Of: 1})
 	r.waitsFor(AwaitBalancer{dead, []string{api}}, "connection refused")
 	if got, err := r.env.checkBalancer(r.Context(), AwaitBalancer{r.relay(dead, api), []string{api}}, -time.Second); err == nil {
-		r.Errorf("one that has led to no API server, and answers afterwards: %+v", got)
+		r.Errorf("a balancer that reached no API server, but responds later: got %+v, want an error", got)
 	}
 	for _, a := range []AwaitBalancer{{empty, []string{api}}, {r.relay(empty), []string{empty}}} {
 		if got, err := r.env.checkBalancer(r.Context(), a, -time.Second); err == nil || !strings.Contains(err.Error(), "503") {
-			r.Errorf("with nothing that is ready behind it: %+v, %v", got, err)
+			r.Errorf("without a ready backend: got %+v, %v; want a 503 error", got, err)
 		}
 	}
 }
 
-// TestWhichAnswersThroughABalancerAreEnough: a refusal is one, since a client's certificate
-// ends where TLS does.
+// 401 and 403 count as ready, because a client certificate does not get past TLS termination.
 func TestWhichAnswersThroughABalancerAreEnough(t *testing.T) {
-	m := machine{T: t}
+	m := testHost{T: t}
 	for status, want := range map[int]bool{http.StatusOK: true, http.StatusUnauthorized: true, http.StatusForbidden: true, http.StatusBadGateway: false} {
 		s := m.serve(answering(status), (*httptest.Server).StartTLS)
 		authority := base64.StdEncoding.EncodeToString(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))
@@ -109,7 +108,7 @@ users: [{name: u, user: {token: none}}]
 		m.must(err)
 		trusted, untrusted := checkReadyVia(t.Context(), c, s.URL), checkReadyAnonymously(t.Context(), s.URL)
 		if c.Close(); (trusted == nil) != want || (untrusted == nil) != want {
-			t.Errorf("status %d: %v, and without credentials %v; want it to be enough: %v", status, trusted, untrusted, want)
+			t.Errorf("status %d: got %v, and without credentials %v; want ready: %v", status, trusted, untrusted, want)
 		}
 	}
 }

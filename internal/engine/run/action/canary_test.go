@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/canary"
@@ -21,7 +22,7 @@ import (
 
 func canaryService(name string) edit.Ref { return canary.Way{Name: name}.AddService().Object }
 
-// canaryObjects gives all that carry a canary's label.
+// canaryObjects returns all objects with a canary's label.
 func (r realAPI) canaryObjects(name string) (out []string) {
 	for _, of := range canary.Resources() {
 		for _, o := range r.names(of.Collection() + "?labelSelector=" + canary.Label + "%3D" + name) {
@@ -31,7 +32,7 @@ func (r realAPI) canaryObjects(name string) (out []string) {
 	return out
 }
 
-func (r realAPI) aCanaryComesAndGoes() {
+func (r realAPI) testStartAndEndCanary() {
 	a := StartCanary{Name: "bird", Programs: map[string]string{"w-2": "/two/salvor", "w-1": "/one/salvor"}}
 	r.refuses(a, "ask container runtime")
 	r.same("objects after a refusal", r.canaryObjects(a.Name), []string(nil))
@@ -45,9 +46,9 @@ func (r realAPI) aCanaryComesAndGoes() {
 	r.same("program and image", []string{edit.Text(pod, "volumes", "name=salvor", "hostPath", "path"), edit.Text(pod, "containers", "name=canary", "image")},
 		[]string{"/two/salvor", "salvor.test/pause:1"})
 	if told, ip := fmt.Sprint(edit.Get(pod, "containers", "name=canary", "command")), r.get(canaryService(a.Name), "spec", "clusterIP"); !strings.Contains(told, fmt.Sprint(ip, ":80")) {
-		r.Errorf("the pod is told %s, and its service is at %s", told, ip)
+		r.Errorf("the pod's command is %s, want it to have the Service's address %s", told, ip)
 	}
-	r.canaryPod(a.Name, "") // no kubelet ends it, and nobody collects garbage
+	r.canaryPod(a.Name, "") // there is no kubelet and no garbage collector to remove it
 	for range 2 {
 		r.passes(Undo(a)[0])
 		r.same("objects at the end", r.canaryObjects(a.Name), []string(nil))
@@ -55,8 +56,8 @@ func (r realAPI) aCanaryComesAndGoes() {
 	r.same("objects of another canary", r.canaryObjects("another-bird"), []string{"services/another-bird", "networkpolicies/another-bird"})
 }
 
-// aCanaryThatIsNotAdmitted by a policy is not tried; a webhook that is dead is a fault.
-func (r realAPI) aCanaryThatIsNotAdmitted() {
+// testCanaryNotAdmitted checks that a policy rejection skips the canary, while a dead webhook fails it.
+func (r realAPI) testCanaryNotAdmitted() {
 	const spec = `{"containers":[{"name":"c","image":"i"}]}`
 	r.runtime()
 	r.node(r.name, "True", time.Now(), time.Now())
@@ -64,14 +65,14 @@ func (r realAPI) aCanaryThatIsNotAdmitted() {
 	r.passes(StartCanary{Name: "forbidden", Programs: map[string]string{r.name: "/salvor"}})
 	r.same("objects", r.canaryObjects("forbidden"), []string{"services/forbidden"})
 	if got := r.do(WalkCanary{Name: "forbidden"}).(CanaryWalked); !strings.Contains(got.Untried, "not here") {
-		r.Errorf("got %+v, want the policy's words", got)
+		r.Errorf("got %+v, want the policy's message", got)
 	}
 	r.deadWebhook(edit.Ref{Resource: "pods", Namespace: canary.Namespace, Name: "hooked"}, spec)
 	r.waitsFor(StartCanary{Name: "hooked"}, "failed calling webhook")
 	r.same("objects", r.canaryObjects("hooked"), []string(nil))
 }
 
-// canaryPod is a canary's on this node, with what its kubelet says.
+// canaryPod creates a canary pod on this node, with the given status.
 func (r realAPI) canaryPod(name, status string) edit.Ref {
 	at := edit.Ref{Resource: "pods", Namespace: canary.Namespace, Name: name}
 	r.send(http.MethodPost, at.Collection(), `{"metadata":{"name":%q,"labels":{%q:%[1]q}},"spec":{"nodeName":%[3]q,"containers":[{"name":"canary","image":"i"}]}}`, name, canary.Label, r.name)
@@ -79,21 +80,21 @@ func (r realAPI) canaryPod(name, status string) edit.Ref {
 	return at
 }
 
-// startedCanary has its service, and a node that is Ready.
+// startedCanary creates the canary's Service and a Ready node.
 func (r realAPI) startedCanary() WalkCanary {
 	r.node(r.name, "True", time.Now(), time.Now())
 	r.do(editing(canary.Way{Name: r.name}.AddService()))
 	return WalkCanary{Name: r.name, Program: filepath.Join(r.TempDir(), "bin", "salvor")}
 }
 
-// runningCanary has a pod too, which does what the real one does, at an address of its own.
+// runningCanary also creates a pod, which behaves like the real one and has its own address.
 func (r realAPI) runningCanary(ip string, w canary.Way) WalkCanary {
 	a := r.startedCanary()
 	l, err := net.Listen("tcp", fmt.Sprint(ip, ":", canary.Port))
 	r.must(err)
 	s := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(out http.ResponseWriter, q *http.Request) {
 		if _, err := os.Stat(a.Program); err != nil {
-			http.Error(out, "a pod does not run without its program", http.StatusInternalServerError)
+			http.Error(out, "a pod does not run without its binary", http.StatusInternalServerError)
 			return
 		}
 		canary.Handler(w).ServeHTTP(out, q)
@@ -104,8 +105,8 @@ func (r realAPI) runningCanary(ip string, w canary.Way) WalkCanary {
 	return a
 }
 
-// leg gives an address that leads to the canary whenever it works.
-func (r realAPI) leg(works func() bool) string {
+// fakeLayer returns an address that routes to the canary whenever works returns true.
+func (r realAPI) fakeLayer(works func() bool) string {
 	s := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
 		if works() {
 			fmt.Fprint(out, r.name)
@@ -115,42 +116,42 @@ func (r realAPI) leg(works func() bool) string {
 	return s.Listener.Addr().String()
 }
 
-func (r realAPI) aCanaryThatCannotBeTried() {
+func (r realAPI) testCanarySkipped() {
 	a := WalkCanary{Name: r.name, Program: filepath.Join(r.TempDir(), "salvor")}
 	r.waitsFor(a, "the canary was not started")
 	r.do(editing(canary.Way{Name: r.name}.AddService()))
 	r.deadNode(r.name)
-	r.same("result", r.do(a), CanaryWalked{Untried: "the node is not Ready"})
+	r.same("result", r.do(a), CanaryWalked{Untried: "the node is not Ready", UntriedText: i18n.Textf("the node is not Ready")})
 }
 
-func (r realAPI) aCanaryWithoutAPod() {
+func (r realAPI) testCanaryWithoutPod() {
 	a := r.startedCanary()
-	r.waitsFor(a, "do the controller manager and the scheduler work?")
+	r.waitsFor(a, "check the controller manager and the scheduler")
 	status := r.canaryPod(r.name, "").Path() + "/status"
-	r.waitsFor(a, "the canary's pod does not run")
+	r.waitsFor(a, "the canary pod is not running")
 	r.send(http.MethodPatch, status, `{"status":{"containerStatuses":[{"name":"canary","state":{"waiting":{"reason":"ContainerCreating"}}}]}}`)
-	r.waitsFor(a, "stuck at network: its pod gets no address")
+	r.waitsFor(a, "stuck at network: the pod has no IP address")
 	r.send(http.MethodPatch, status, `{"status":{"podIP":%q}}`, lostAddress)
-	r.waitsFor(a, "does not run: map[waiting:map[reason:ContainerCreating]]")
+	r.waitsFor(a, "is not running: map[waiting:map[reason:ContainerCreating]]")
 }
 
-func (r realAPI) aCanaryWalks() {
+func (r realAPI) testWalkCanary() {
 	var works atomic.Bool
-	way, runtime := canary.Way{Name: r.name, Service: r.leg(works.Load)}, r.runtime(sandbox{name: "kube-system/kube-proxy-x"})
+	way, runtime := canary.Way{Name: r.name, Service: r.fakeLayer(works.Load)}, r.runtime(sandbox{name: "kube-system/kube-proxy-x"})
 	a := r.runningCanary("127.0.0.2", way)
 	r.waitsFor(a, "the canary is stuck at proxy")
 	works.Store(true)
 	r.same("result", r.do(a), CanaryWalked{Way: way})
-	r.same("restarted before its time", runtime.stopped(), []string(nil))
+	r.same("restarted before the timeout", runtime.stopped(), []string(nil))
 	if left, err := exists(a.Program); left || err != nil {
-		r.Errorf("the program is left: %v", err)
+		r.Errorf("the binary was left behind: %v", err)
 	}
 }
 
-// aStuckLayerIsRestartedOnce. A turn before the first one spares the test the wait.
-func (r realAPI) aStuckLayerIsRestartedOnce() {
+// testStuckLayerRestartedOnce uses a negative Turn to skip the wait.
+func (r realAPI) testStuckLayerRestartedOnce() {
 	var asked atomic.Int32
-	way := canary.Way{Name: r.name, Ingress: r.leg(func() bool { return asked.Add(1) > 18 }), IngressNamespace: "edge"} // in the fourth walk
+	way := canary.Way{Name: r.name, Ingress: r.fakeLayer(func() bool { return asked.Add(1) > 18 }), IngressNamespace: "edge"} // in the fourth walk
 	runtime := r.runtime(sandbox{name: "edge/ingress-nginx"}, sandbox{name: "shop/ingress-nginx"}, sandbox{name: "edge/web"})
 	a := r.runningCanary("127.0.0.3", way)
 	a.Turn = -int(layerTimeout / restartStagger)
@@ -159,25 +160,25 @@ func (r realAPI) aStuckLayerIsRestartedOnce() {
 	r.same("restarted", runtime.stopped(), want)
 }
 
-// aLayerThatFailsNowAndThenIsRestarted: only of a proxy does that show that the fault lies
-// with another node.
-func (r realAPI) aLayerThatFailsNowAndThenIsRestarted() {
+// testFlakyLayerRestarted checks that intermittent failures cause a restart. Only for the proxy do they mean
+// that the fault is on another node.
+func (r realAPI) testFlakyLayerRestarted() {
 	var asked atomic.Int32
-	var mended atomic.Bool
-	way := canary.Way{Name: r.name, DNS: r.leg(func() bool { return asked.Add(1)%2 == 0 || mended.Load() })}
+	var fixed atomic.Bool
+	way := canary.Way{Name: r.name, DNS: r.fakeLayer(func() bool { return asked.Add(1)%2 == 0 || fixed.Load() })}
 	runtime := r.runtime(sandbox{name: "kube-system/coredns-x"})
 	runtime.mu.Lock()
-	runtime.onStop = func() { mended.Store(true) }
+	runtime.onStop = func() { fixed.Store(true) }
 	runtime.mu.Unlock()
 	a, begin := r.runningCanary("127.0.0.4", way), time.Now()
 	a.Turn = 1 - int(layerTimeout/restartStagger)
 	r.same("result", r.do(a), CanaryWalked{Way: way, Restarted: []string{"kube-system/coredns-x"}})
 	if took := time.Since(begin); took < restartStagger {
-		r.Errorf("it was restarted after %s, before its turn", took)
+		r.Errorf("it was restarted after %s, before its stagger delay", took)
 	}
 }
 
-func (r realAPI) podsWithoutANetworkAreRestarted() {
+func (r realAPI) testPodsWithoutNetworkRestarted() {
 	pod := func(name, spec, ip string) sandbox {
 		return sandbox{name: r.name + "/" + name, uid: r.uid(r.pod(name, r.name, spec, "")), ip: ip}
 	}
@@ -211,7 +212,7 @@ func TestWhichLayerIsSuspectedWhen(t *testing.T) {
 }
 
 func TestOnlyThisNodesPartOfALayerIsRestarted(t *testing.T) {
-	m := machineOf(t, cluster.Node{})
+	m := newTestHost(t, cluster.Node{})
 	runtime := m.runtime(sandbox{name: "kube-system/kube-proxy-x"}, sandbox{name: "kube-system/kube-proxy-static", static: true},
 		sandbox{name: "kube-system/calico-node-x"}, sandbox{name: "kube-system/calico-typha-x"}, sandbox{name: "kube-system/coredns-x"},
 		sandbox{name: "edge/ingress-controller"}, sandbox{name: "shop/ingress-controller"}, sandbox{name: "shop/db"})
@@ -220,12 +221,12 @@ func TestOnlyThisNodesPartOfALayerIsRestarted(t *testing.T) {
 		named, err := m.env.restartLayer(t.Context(), layer, "edge")
 		m.must(err)
 		m.same("named", named, []string{want})
-		m.same("stopped", runtime.given(), map[string][]int64{want: {10}})
+		m.same("stopped", runtime.gracePeriods(), map[string][]int64{want: {10}})
 	}
 }
 
-// theProgramIsPlaced by a link, and by a copy on another file system, as /run is here.
-func (r realAPI) theProgramIsPlaced() {
+// testPlaceBinary checks the hard link, and the copy to another file system, which /run is here.
+func (r realAPI) testPlaceBinary() {
 	own, err := os.Executable()
 	r.must(err)
 	for _, dir := range []string{r.TempDir(), "/run"} {
@@ -238,7 +239,7 @@ func (r realAPI) theProgramIsPlaced() {
 			r.Errorf("%s was replaced under its pod: %v", path, err)
 		}
 		if placeBinary(filepath.Join(path, "below")) == nil {
-			r.Error("it was placed below a file")
+			r.Error("placeBinary succeeded under a regular file, want an error")
 		}
 	}
 }

@@ -32,8 +32,8 @@ import (
 	"github.com/salvor-project/salvor/test/integration"
 )
 
-// expired is a machine with a CA, and with certificates that ended yesterday: a file with
-// its key beside it, and one with both in it behind a link, as a kubelet has it.
+// expired is a host with a CA and two certificates that expired yesterday. One has a separate key file. The
+// other has both in one file behind a symbolic link, like a kubelet's.
 type expired struct {
 	*testing.T
 	dir string
@@ -103,7 +103,7 @@ func newExpired(t *testing.T) expired {
 			Command: []string{"/bin/etcd", "--cert-file=" + x.at("pki/server.crt"), "--key-file=" + x.at("pki/server.key"), "--trusted-ca-file=" + x.at("pki/ca.crt")}}}}}}
 	d := x.decide()
 	if len(d.Tasks) != 1 || len(d.Tasks[0].Files) != 2 || len(d.Refusals) > 0 {
-		t.Fatalf("to be renewed: %+v", d)
+		t.Fatalf("got %+v, want one task with two files", d)
 	}
 	x.do = RenewCertificates{Files: d.Tasks[0].Files, Made: x.at("case/made"), Aside: x.at("aside")}
 	return x
@@ -126,19 +126,19 @@ func (x expired) read(name string) string {
 func (x expired) state(a Action, want State) {
 	x.Helper()
 	if got, _, err := a.done(x.Context(), Env{}); got != want {
-		x.Errorf("%s is done: %s (%v), want %s", a.Kind(), got, err, want)
+		x.Errorf("Done(%s) = %s (%v), want %s", a.Kind(), got, err, want)
 	}
 }
 
-func (x expired) carryOut(a Action) {
+func (x expired) run(a Action) {
 	x.Helper()
 	if _, err := Do(x.Context(), permit.Give(), Env{}, a, nil); err != nil {
 		x.Fatal(err)
 	}
 }
 
-// renewed holds the machine against what it is to be.
-func (x expired) renewed() {
+// checkRenewed checks the host's files after a renewal.
+func (x expired) checkRenewed() {
 	x.Helper()
 	x.state(x.do, Yes)
 	for _, p := range [][2]string{{"pki/server.crt", "pki/server.key"}, {"client.pem", "client.pem"}} {
@@ -158,7 +158,7 @@ func (x expired) renewed() {
 		}
 	}
 	if to, err := os.Readlink(x.at("client.pem")); err != nil || to != "client-2026.pem" {
-		x.Errorf("the link leads to %q, %v", to, err)
+		x.Errorf("the link points to %q, %v; want client-2026.pem", to, err)
 	}
 	err := filepath.WalkDir(x.at("case"), func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() && filepath.Base(path) != "files.json" {
@@ -174,7 +174,7 @@ func (x expired) renewed() {
 	}
 }
 
-// TestRenewCertificates: done, done twice, taken back.
+// The test runs the renewal twice, and then undoes it.
 func TestRenewCertificates(t *testing.T) {
 	t.Parallel()
 	x := newExpired(t)
@@ -183,12 +183,12 @@ func TestRenewCertificates(t *testing.T) {
 		old[name] = x.read(name)
 	}
 	x.state(x.do, No)
-	x.carryOut(x.do)
-	x.renewed()
+	x.run(x.do)
+	x.checkRenewed()
 	now := x.read("pki/server.crt")
-	x.carryOut(x.do)
+	x.run(x.do)
 	if x.read("pki/server.crt") != now {
-		t.Error("the second time, it was renewed again")
+		t.Error("the second run renewed the certificate again")
 	}
 	for name, want := range old {
 		if x.read(filepath.Join("aside", x.at(name))) != want {
@@ -197,20 +197,19 @@ func TestRenewCertificates(t *testing.T) {
 	}
 	back := Undo(x.do)
 	if len(back) != 1 {
-		t.Fatalf("it is undone by %v", back)
+		t.Fatalf("Undo returned %v, want one action", back)
 	}
 	x.state(back[0], No)
-	x.carryOut(back[0])
+	x.run(back[0])
 	x.state(back[0], Yes)
 	for name, want := range old {
 		if x.read(name) != want {
-			t.Errorf("%s is not the old one again", name)
+			t.Errorf("%s was not restored", name)
 		}
 	}
 }
 
-// TestRenewalKilledBetweenAKeyAndItsCertificate goes on with the pair that was made, and
-// keeps the old key, not the new one.
+// The renewal continues with the pair that it generated, and the saved key is the old one.
 func TestRenewalKilledBetweenAKeyAndItsCertificate(t *testing.T) {
 	t.Parallel()
 	x := newExpired(t)
@@ -226,7 +225,7 @@ func TestRenewalKilledBetweenAKeyAndItsCertificate(t *testing.T) {
 		return slices.IndexFunc(files, func(f hostfiles.Entry) bool { return f.Path == x.at(name) })
 	}
 	if k, c := at("pki/server.key"), at("pki/server.crt"); k < 0 || c < k {
-		t.Fatalf("the key is written as number %d, its certificate as %d", k, c)
+		t.Fatalf("the key has index %d and its certificate %d, want the key first", k, c)
 	}
 	for i, f := range files {
 		if f.Path == x.at("pki/server.key") {
@@ -236,18 +235,17 @@ func TestRenewalKilledBetweenAKeyAndItsCertificate(t *testing.T) {
 		}
 	}
 	if x.read("pki/server.key") == key || x.read("pki/server.crt") != cert {
-		t.Fatal("this is not the middle")
+		t.Fatal("want a new key with the old certificate")
 	}
 	x.state(x.do, No)
-	x.carryOut(x.do)
-	x.renewed()
+	x.run(x.do)
+	x.checkRenewed()
 	if x.read(filepath.Join("aside", x.at("pki/server.key"))) != key {
 		t.Error("the old key is not kept")
 	}
 }
 
-// TestRenewalOfWhatSomebodyChanged: a valid certificate from another hand is left, and an
-// invalid one is nobody's to replace unseen.
+// A certificate that was replaced since the plan was made is not overwritten.
 func TestRenewalOfWhatSomebodyChanged(t *testing.T) {
 	t.Parallel()
 	x := newExpired(t)
@@ -258,14 +256,14 @@ func TestRenewalOfWhatSomebodyChanged(t *testing.T) {
 	}
 	x.state(x.do, Unsure)
 	if _, err := Do(t.Context(), permit.Give(), Env{}, x.do, nil); !errors.Is(err, certs.ErrChanged) {
-		t.Errorf("renewed all the same: %v", err)
+		t.Errorf("got %v, want ErrChanged", err)
 	}
 	if x.read("pki/server.crt") != other.read("pki/server.crt") {
-		t.Error("it was replaced")
+		t.Error("the certificate was replaced")
 	}
 }
 
-// TestAnotherCASignsNothing: the file of the CA was replaced since the plan was made.
+// The CA file was replaced after the plan was made.
 func TestAnotherCASignsNothing(t *testing.T) {
 	t.Parallel()
 	x, other := newExpired(t), newExpired(t)
@@ -274,12 +272,11 @@ func TestAnotherCASignsNothing(t *testing.T) {
 		x.do.Files[i].Signer, x.do.Files[i].SignerKey = other.at("pki/ca.crt"), other.at("pki/ca.key")
 	}
 	if _, err := Do(t.Context(), permit.Give(), Env{}, x.do, nil); err == nil || x.read("pki/server.crt") != old {
-		t.Errorf("renewed by another CA: %v", err)
+		t.Errorf("got %v, want an error and no renewal by another CA", err)
 	}
 }
 
-// TestCertificatesFromAnotherMachine: a worker without the CA's key gets its own signed
-// elsewhere.
+// A worker without the CA key has its certificates issued on another host.
 func TestCertificatesFromAnotherMachine(t *testing.T) {
 	t.Parallel()
 	x := newExpired(t)
@@ -289,20 +286,20 @@ func TestCertificatesFromAnotherMachine(t *testing.T) {
 	}
 	issue := IssueCertificates{For: "w", Files: x.do.Files, To: x.at("issued")}
 	x.state(issue, No)
-	x.carryOut(issue)
+	x.run(issue)
 	x.state(issue, Yes)
 	for i := range x.do.Files {
 		x.do.Files[i].SignerKey = "/nowhere" // as on the worker
 	}
 	x.do.Issued = issue.To
-	x.carryOut(x.do)
-	x.renewed()
+	x.run(x.do)
+	x.checkRenewed()
 	if there, err := exists(issue.To); err != nil || there {
 		t.Errorf("the issued keys are left behind (%v)", err)
 	}
 }
 
-// TestIntegrationKubeadmAgrees renews what kubeadm has made, and asks kubeadm what it sees.
+// The test renews certificates that kubeadm has generated, and checks the result with kubeadm.
 func TestIntegrationKubeadmAgrees(t *testing.T) {
 	t.Parallel()
 	program := integration.Program(t, "kubeadm")
@@ -337,7 +334,7 @@ nodeRegistration: {name: cp-1, criSocket: "unix:///nowhere"}
 	list := certs.Read(t.Context(), cfg, "h", "")
 	d := certs.Decide([]certs.Machine{{Host: "h", List: &list}}, 24*time.Hour)
 	if len(d.Tasks) != 1 || len(d.Refusals)+len(d.Left) > 0 || len(d.Tasks[0].Files) != 7 {
-		t.Fatalf("to be renewed: %+v", d)
+		t.Fatalf("got %+v, want one task with seven files", d)
 	}
 	admin, err := os.ReadFile(dir + "/admin.conf")
 	if err != nil {
@@ -349,7 +346,7 @@ nodeRegistration: {name: cp-1, criSocket: "unix:///nowhere"}
 		t.Fatal(err)
 	}
 	if now, err := os.ReadFile(dir + "/admin.conf"); err != nil || len(strings.Split(string(now), "\n")) != len(strings.Split(string(admin), "\n")) {
-		t.Errorf("admin.conf has another form: %v", err)
+		t.Errorf("admin.conf has a different number of lines: %v", err)
 	} else if a, err := kube.ReadKubeconfig("admin.conf", now); err != nil {
 		t.Error(err)
 	} else if c, err := pki.Parse(a.Client, "admin.conf", "client"); err != nil || c[0].Subject != "CN=kubernetes-admin,O=kubeadm:cluster-admins" || time.Until(c[0].NotAfter) < 364*24*time.Hour {

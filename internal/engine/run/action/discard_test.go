@@ -9,8 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
 )
 
-// TestOnlyWhatACaseHasMadeIsDeleted: the one action that deletes leaves alone
-// what does not carry the case's name, however it is asked.
+// Discard refuses every path that does not contain the case name.
 func TestOnlyWhatACaseHasMadeIsDeleted(t *testing.T) {
 	dir := t.TempDir()
 	make := func(name string) string {
@@ -30,8 +29,8 @@ func TestOnlyWhatACaseHasMadeIsDeleted(t *testing.T) {
 		{Path: "etcd.salvor-case-1", Case: "case-1"},
 	} {
 		t.Chdir(dir)
-		if _, err := Do(t.Context(), permit.Give(), Env{}, a, nil); err == nil || !strings.Contains(err.Error(), "left alone") {
-			t.Errorf("%+v: got %v", a, err)
+		if _, err := Do(t.Context(), permit.Give(), Env{}, a, nil); err == nil || !strings.Contains(err.Error(), "refusing to delete") {
+			t.Errorf("%+v: got %v, want a refusal", a, err)
 		}
 		for _, path := range []string{live, aside, other} {
 			if _, err := os.Stat(path); err != nil {

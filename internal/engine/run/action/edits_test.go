@@ -20,12 +20,12 @@ func adding(at edit.Ref) edit.Edit {
 	return edit.Edit{Op: edit.Add, Object: at, Body: edit.Object{"metadata": edit.Object{"name": at.Name}, "data": edit.Object{"a": "added"}}}
 }
 
-func (r realAPI) editsAreMadeAndTakenBack() {
+func (r realAPI) testEditAndUndo() {
 	added := configMap(r.name, "added")
 	changed, parked := r.create(configMap(r.name, "changed"), `"data":{"a":"old"}`), r.create(configMap(r.name, "parked"), `"data":{"a":"kept"}`)
 	a := editing(adding(added), change(changed, edit.Set("old", "new", "data", "a")), edit.Edit{Op: edit.Park, Object: parked, Body: r.get(parked).(edit.Object)})
 	r.is(a, No)
-	r.do(editing(a.Edits[:2]...)) // and is killed
+	r.do(editing(a.Edits[:2]...)) // as if killed after two edits
 	r.is(a, No)
 	versions := func() []any {
 		return []any{r.get(added, "metadata", "resourceVersion"), r.get(changed, "metadata", "resourceVersion")}
@@ -40,18 +40,18 @@ func (r realAPI) editsAreMadeAndTakenBack() {
 	r.gone(parked)
 
 	r.once(Undo(a)[0])
-	r.same("values after the way back", []any{r.get(changed, "data", "a"), r.get(parked, "data", "a")}, []any{"old", "kept"})
+	r.same("values after the undo", []any{r.get(changed, "data", "a"), r.get(parked, "data", "a")}, []any{"old", "kept"})
 	r.gone(added)
-	r.same("the way back of what is set for good", Undo(editing(change(changed, edit.Force("x", "data", "a")))), []Action(nil))
+	r.same("the undo of a forced edit", Undo(editing(change(changed, edit.Force("x", "data", "a")))), []Action(nil))
 	r.waitsFor(editing(adding(configMap("no-namespace", "x"))), "add configmaps/no-namespace/x: ")
 }
 
-func (r realAPI) whatOthersChangedStays() {
+func (r realAPI) testEditKeepsForeignChanges() {
 	at := r.create(configMap(r.name, "shared"), `"data":{"a":"old","b":"theirs"}`)
 	a := editing(change(at, edit.Set("old", "new", "data", "a"), edit.Set("old", "new", "data", "b")))
 	left := Edited{Left: []string{"configmaps/others/shared data.b"}}
 	r.same("result", r.once(a), left)
-	r.same("result of a look", r.is(a, Yes), left)
+	r.same("result of Done", r.is(a, Yes), left)
 
 	another := []edit.Field{edit.Set(nil, "another", "metadata", "uid")}
 	for _, e := range []edit.Edit{
@@ -67,11 +67,11 @@ func (r realAPI) whatOthersChangedStays() {
 	r.gone(configMap(r.name, "absent"))
 }
 
-func (r realAPI) whatIsBeingDeletedIsWaitedFor() {
+func (r realAPI) testEditWaitsForFinalizers() {
 	at := r.create(configMap(r.name, "held"), `"data":{}`)
 	r.send(http.MethodPatch, at.Path(), `{"metadata":{"finalizers":["example.com/hold"]}}`)
 	park, add := editing(edit.Edit{Op: edit.Park, Object: at}), editing(adding(at))
-	r.waitsFor(park, "it is still as it was (finalizers: [example.com/hold])")
+	r.waitsFor(park, "the edit has not taken effect (finalizers: [example.com/hold])")
 	r.is(park, No)
 	r.is(add, No)
 	r.is(editing(edit.Edit{Op: edit.Park, Object: at, If: []edit.Field{edit.Set(nil, "another", "metadata", "uid")}}), Yes)
@@ -81,38 +81,38 @@ func (r realAPI) whatIsBeingDeletedIsWaitedFor() {
 	r.once(add)
 }
 
-// claim makes one without the finalizer that no controller takes away here.
-func (r realAPI) claim(name string) edit.Ref {
+// pvc creates a PVC and removes its finalizer, because no controller would do that here.
+func (r realAPI) pvc(name string) edit.Ref {
 	at := r.create(edit.Ref{Resource: "persistentvolumeclaims", Namespace: r.name, Name: name}, `"spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}`)
 	r.send(http.MethodPatch, at.Path(), `{"metadata":{"finalizers":null}}`)
 	return at
 }
 
-func (r realAPI) aClaimInUseIsNotParked() {
-	used, free, namesake := r.claim("data"), r.claim("free"), r.create(configMap(r.name, "data"), `"data":{}`)
+func (r realAPI) testPVCInUseNotParked() {
+	used, free, namesake := r.pvc("data"), r.pvc("free"), r.create(configMap(r.name, "data"), `"data":{}`)
 	r.pod("db", r.name, `"volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"data"}}],`, "")
-	r.refuses(editing(edit.Edit{Op: edit.Park, Object: used}, edit.Edit{Op: edit.Park, Object: free}), "pod db has the claim data: scale its workload to 0")
+	r.refuses(editing(edit.Edit{Op: edit.Park, Object: used}, edit.Edit{Op: edit.Park, Object: free}), "pod db uses the PVC data; scale its workload to 0")
 	r.same("claims after the refusal", r.names(used.Collection()), []string{"data", "free"})
 	r.once(editing(edit.Edit{Op: edit.Park, Object: free}, edit.Edit{Op: edit.Park, Object: namesake}, change(used, edit.Set(nil, "yes", "metadata", "labels", "seen"))))
 	r.same("claims", r.names(used.Collection()), []string{"data"})
 }
 
-// aRefusedRebindIsTakenBack while the pod runs on: the way back has nothing to do to its claim.
-func (r realAPI) aRefusedRebindIsTakenBack() {
-	claim, first := r.claim("data"), configMap(r.name, "made-first")
+// testRefusedRebindUndo checks that the undo works while the pod is running, because it leaves the PVC alone.
+func (r realAPI) testRefusedRebindUndo() {
+	claim, first := r.pvc("data"), configMap(r.name, "made-first")
 	r.send(http.MethodPatch, claim.Path(), `{"spec":{"volumeName":"old"}}`)
 	r.pod("db", r.name, `"volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"data"}}],`, "")
 	on := func(volume string) []edit.Field { return []edit.Field{edit.Force(volume, "spec", "volumeName")} }
 	body, uid := r.get(claim).(edit.Object), r.uid(claim)
 	a := editing(adding(first), edit.Edit{Op: edit.Park, Object: claim, Body: body, If: on("old")}, edit.Edit{Op: edit.Add, Object: claim, Body: body, If: on("new")})
-	r.refuses(a, "pod db has the claim data")
+	r.refuses(a, "pod db uses the PVC data")
 	r.is(Undo(a)[0], No)
 	r.do(Undo(a)[0])
 	r.gone(first)
 	r.same("the claim", r.uid(claim), uid)
 }
 
-func (r realAPI) aFieldIsAwaited() {
+func (r realAPI) testAwaitField() {
 	at := r.create(configMap(r.name, "state"), `"data":{"phase":"Pending"}`)
 	a := AwaitField{Object: at, Path: []string{"data", "phase"}, Value: "Bound"}
 	r.is(a, No)
@@ -120,12 +120,12 @@ func (r realAPI) aFieldIsAwaited() {
 	r.send(http.MethodPatch, at.Path(), `{"data":{"phase":"Bound"}}`)
 	r.passes(a)
 	r.is(a, Yes)
-	r.own().API = "https://" + r.closedPort()
+	r.localNode().API = "https://" + r.closedPort()
 	r.is(a, No)
 	r.waitsFor(a, "connection refused")
 }
 
-func (r realAPI) objectsAreMadeAndTakenBack() {
+func (r realAPI) testMakeObjectsAndUndo() {
 	dir, at := r.TempDir(), configMap(r.name, "deleted")
 	content, err := recreate.Encode(edit.Object{"apiVersion": "v1", "kind": "ConfigMap", "metadata": edit.Object{"name": at.Name, "namespace": at.Namespace}, "data": edit.Object{"a": "back"}})
 	r.must(err)
@@ -137,9 +137,9 @@ func (r realAPI) objectsAreMadeAndTakenBack() {
 	r.is(back, Yes)
 	for range 2 {
 		bring()
-		r.is(a, No) // contents may be secrets: it is not done while they lie about
+		r.is(a, No) // not done while the staged contents, which may be secrets, still exist
 		r.same("result", r.counts(a, "1/1 objects"), apiwrite.Made{Made: 1})
-		r.same("result of a look", r.is(a, Yes), apiwrite.Made{Made: 1})
+		r.same("result of Done", r.is(a, Yes), apiwrite.Made{Made: 1})
 	}
 	r.same("value", r.get(at, "data", "a"), "back")
 	r.is(back, No)

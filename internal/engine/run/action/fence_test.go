@@ -23,20 +23,20 @@ func (r realAPI) outOfService(node edit.Ref) bool {
 	return r.get(node, "spec", "taints", "key="+nodehealth.OutOfService, "effect") == "NoExecute"
 }
 
-// aNodeThatLivesIsNotFenced: its pods would run twice, on one volume.
-func (r realAPI) aNodeThatLivesIsNotFenced() {
+// testLiveNodeNotFenced checks that a live node is not released, because its pods would run twice on one volume.
+func (r realAPI) testLiveNodeNotFenced() {
 	old := time.Now().Add(-time.Hour)
 	ready, unwell, cutOff := r.node("alive-ready", "True", old, old), r.node("alive-unwell", "False", old, time.Now().Add(time.Hour)), r.deadNode("alive-cut-off")
 	for _, n := range []edit.Ref{ready, unwell, cutOff} {
 		r.pod(n.Name, n.Name, "", "")
 	}
 	r.waitsFor(AwaitNotReady{Node: ready.Name}, "node alive-ready is Ready")
-	r.waitsFor(AwaitNotReady{Node: "alive-absent"}, "or no node any more")
+	r.waitsFor(AwaitNotReady{Node: "alive-absent"}, "or no longer exists")
 	r.passes(AwaitNotReady{Node: cutOff.Name})
-	r.waitsFor(ReleaseNode{Node: ready.Name}, "is Ready, or renews its lease")
-	r.waitsFor(ReleaseNode{Node: unwell.Name}, "is Ready, or renews its lease")
-	for _, address := range []string{r.listens().Addr().String(), r.closedPort()} { // only a kernel that runs refuses
-		r.refuses(ReleaseNode{Node: cutOff.Name, Silent: []string{address}}, "the machine is not off: "+address+" answers")
+	r.waitsFor(ReleaseNode{Node: ready.Name}, "is Ready, or is still renewing its lease")
+	r.waitsFor(ReleaseNode{Node: unwell.Name}, "is Ready, or is still renewing its lease")
+	for _, address := range []string{r.listens().Addr().String(), r.closedPort()} { // only a running kernel refuses connections
+		r.refuses(ReleaseNode{Node: cutOff.Name, Silent: []string{address}}, "the host is not powered off: "+address+" still responds")
 	}
 	for _, n := range []edit.Ref{ready, unwell, cutOff} {
 		r.is(ReleaseNode{Node: n.Name}, No)
@@ -46,7 +46,7 @@ func (r realAPI) aNodeThatLivesIsNotFenced() {
 	}
 }
 
-func (r realAPI) aDeadNodeIsReleased() {
+func (r realAPI) testReleaseDeadNode() {
 	node, a := r.deadNode(r.name), ReleaseNode{Node: r.name}
 	r.node("release-neighbour", "True", time.Now(), time.Now())
 	r.is(a, No)
@@ -78,11 +78,11 @@ func (r realAPI) aDeadNodeIsReleased() {
 		r.is(a, Yes)
 	}
 	if !r.outOfService(node) {
-		r.Errorf("its taints are %v", r.get(node, "spec", "taints"))
+		r.Errorf("got taints %v, want out-of-service", r.get(node, "spec", "taints"))
 	}
 }
 
-func (r realAPI) aPodsSuccessorIsNotDeleted() {
+func (r realAPI) testReplacementPodNotDeleted() {
 	first := r.get(r.pod("db-0", r.name, "", "")).(edit.Object)
 	r.must(forceDelete(r.Context(), r.Client, first))
 	next := r.pod("db-0", "another", "", "")
@@ -91,21 +91,21 @@ func (r realAPI) aPodsSuccessorIsNotDeleted() {
 	}
 }
 
-func (r realAPI) aSilentMachineIsFenced() {
+func (r realAPI) testFenceSilentHost() {
 	silent, node := []string{lostAddress + ":22"}, r.deadNode(r.name)
 	r.same("result", r.do(RunHook{Command: []string{"echo", "off"}, Silences: silent}), note{"off"})
 	if r.passes(ReleaseNode{Node: r.name, Silent: silent}); !r.outOfService(node) {
-		r.Error("it is not out of service")
+		r.Error("the node is not tainted as out of service")
 	}
 }
 
-// TestAFenceHasToSilenceItsMachine, in ten seconds that take no time here.
+// synctest skips the ten-second timeout.
 func TestAFenceHasToSilenceItsMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m, ran := machineOf(t, cluster.Node{}), filepath.Join(t.TempDir(), "ran")
+		m, ran := newTestHost(t, cluster.Node{}), filepath.Join(t.TempDir(), "ran")
 		m.refuses(RunHook{Command: []string{"sh", "-c", "echo no controller; exit 3"}}, "exit status 3: no controller")
-		m.refuses(RunHook{Command: []string{"sh", "-c", "echo once >>" + ran}, Silences: []string{m.listens().Addr().String()}}, "not after 10s: the machine is not off")
-		holds(t, ran, "once\n")
+		m.refuses(RunHook{Command: []string{"sh", "-c", "echo once >>" + ran}, Silences: []string{m.listens().Addr().String()}}, "timed out after 10s: the host is not powered off")
+		wantContent(t, ran, "once\n")
 	})
 }
 
@@ -114,8 +114,8 @@ func TestAMachineIsIdleWithoutKubeletAndPods(t *testing.T) {
 		return
 	}
 	systemd.Service(t, "kubelet", "ExecStart=/bin/sleep 300")
-	m := machineOf(t, cluster.Node{CRI: filepath.Join(t.TempDir(), "none.sock")})
-	m.refuses(ProveIdle{}, "ask container runtime") // containers outlive it
+	m := newTestHost(t, cluster.Node{CRI: filepath.Join(t.TempDir(), "none.sock")})
+	m.refuses(ProveIdle{}, "ask container runtime") // containers outlive the runtime
 	m.runtime(sandbox{name: "shop/db"})
 	m.refuses(ProveIdle{}, "1 pods run there")
 	m.runtime(sandbox{name: "kube-system/etcd", static: true})

@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// putting is an action that puts one key in its place, over another one.
+// putting returns an action that installs a key over an existing one.
 func putting(t *testing.T) (a PutFiles, key string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -29,21 +29,21 @@ func putting(t *testing.T) (a PutFiles, key string) {
 	return a, key
 }
 
-func holds(t *testing.T, path, want string) {
+func wantContent(t *testing.T, path, want string) {
 	t.Helper()
 	if b, err := os.ReadFile(path); err != nil || string(b) != want {
-		t.Errorf("%s holds %q, %v; want %q", path, b, err, want)
+		t.Errorf("%s contains %q, %v; want %q", path, b, err, want)
 	}
 }
 
-// TestFilesArePutAndTakenBack: twice, and with what a run that was killed leaves: no key
-// stays where it was brought to, and the first copy of what was there is never replaced.
+// Both actions run twice, and also after a killed run. No key stays in the staging directory, and the first
+// copy of a replaced file is never overwritten.
 func TestFilesArePutAndTakenBack(t *testing.T) {
 	a, key := putting(t)
 	state := func(x Action, want State) {
 		t.Helper()
 		if got, _, err := Done(t.Context(), Env{}, x); got != want || err != nil {
-			t.Errorf("%s is done: %s, %v; want %s", x.Kind(), got, err, want)
+			t.Errorf("Done(%s) = %s, %v; want %s", x.Kind(), got, err, want)
 		}
 	}
 	do := func(x Action) {
@@ -53,7 +53,7 @@ func TestFilesArePutAndTakenBack(t *testing.T) {
 		}
 	}
 	state(a, No)
-	if _, err := install.Put(a.Files, a.From, a.Aside, func(int) {}); err != nil { // and killed
+	if _, err := install.Put(a.Files, a.From, a.Aside, func(int) {}); err != nil { // as if killed before the cleanup
 		t.Fatal(err)
 	}
 	state(a, No)
@@ -62,7 +62,7 @@ func TestFilesArePutAndTakenBack(t *testing.T) {
 	if left, err := exists(a.From); left || err != nil {
 		t.Errorf("the keys are left in %s: %v", a.From, err)
 	}
-	holds(t, key, "of the backup")
+	wantContent(t, key, "of the backup")
 	if err := os.WriteFile(key, []byte("changed since"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -70,37 +70,37 @@ func TestFilesArePutAndTakenBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	do(a)
-	holds(t, filepath.Join(a.Aside, key), "theirs")
-	holds(t, filepath.Join(a.Aside, key)+".2", "changed since")
+	wantContent(t, filepath.Join(a.Aside, key), "theirs")
+	wantContent(t, filepath.Join(a.Aside, key)+".2", "changed since")
 	back := Undo(a)[0]
 	state(back, No)
 	for range 2 {
 		do(back)
 		state(back, Yes)
-		holds(t, key, "theirs")
+		wantContent(t, key, "theirs")
 	}
-	holds(t, filepath.Join(a.Aside+".undone", key), "of the backup")
+	wantContent(t, filepath.Join(a.Aside+".undone", key), "of the backup")
 }
 
-// TestNoFileIsMovedUnderARunningEtcd: neither by putting files nor by taking them back.
+// This applies to both PutFiles and TakeFilesBack.
 func TestNoFileIsMovedUnderARunningEtcd(t *testing.T) {
 	s := newStory(t)
 	a, key := putting(t)
 	for _, x := range []Action{a, Undo(a)[0]} {
-		if _, err := Do(s.ctx, permit.Give(), s.env(s.cfg.Members[0].Host), x, nil); err == nil || !strings.Contains(err.Error(), "runs member") {
-			t.Errorf("%s: %v", x.Kind(), err)
+		if _, err := Do(s.ctx, permit.Give(), s.env(s.cfg.Members[0].Host), x, nil); err == nil || !strings.Contains(err.Error(), "is running etcd member") {
+			t.Errorf("%s: got %v, want a refusal", x.Kind(), err)
 		}
 	}
-	holds(t, key, "theirs")
+	wantContent(t, key, "theirs")
 }
 
 func TestFilesThatAreNotAsTheyShouldBeAreNoSuccess(t *testing.T) {
-	m := machine{T: t}
+	m := testHost{T: t}
 	a, key := putting(t)
 	m.once(a)
 	nodetest.Write(t, a.Aside+".undone", "in the way")
 	m.refuses(Undo(a)[0], a.Aside+".undone")
-	holds(t, key, "of the backup")
+	wantContent(t, key, "of the backup")
 	nodetest.Write(t, key, "changed since")
 	m.is(a, No)
 }

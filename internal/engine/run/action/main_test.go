@@ -22,7 +22,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestMain lets this test binary be an etcd member: the processes are real.
+// TestMain lets the test binary act as an etcd member, so that the tests use real processes.
 func TestMain(m *testing.M) {
 	wal.SegmentSizeBytes = 2 << 20 // instead of 64 MB, which every observation would read
 	if len(os.Args) > 1 && os.Args[1] == "demo-member" {
@@ -36,8 +36,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// story is a real cluster of three processes with TLS, each on a host of its
-// own, and what is done to it.
+// story is a real cluster of three processes with TLS, each on its own simulated host.
 type story struct {
 	*testing.T
 	ctx context.Context
@@ -65,7 +64,7 @@ func newStory(t *testing.T) story {
 			t.Fatal(err)
 		}
 	}
-	ctx := t.Context() // every action has a timeout of its own
+	ctx := t.Context() // every action has its own timeout
 	if err := c.Start(ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +75,7 @@ func (s story) env(host string) Env {
 	return Env{Config: s.cfg, Host: host, CaseDir: s.file(host, "")}
 }
 
-// file is a file of the case on a host.
+// file returns a path in the case directory on a host.
 func (s story) file(host, name string) string {
 	return filepath.Join(s.c.Dir(), "hosts", host, "state", "cases", "c1", name)
 }
@@ -85,17 +84,17 @@ func (s story) is(host string, a Action, want State) json.RawMessage {
 	s.Helper()
 	var got State
 	var raw json.RawMessage
-	err := s.patiently(func() (err error) {
+	err := s.retryTimeouts(func() (err error) {
 		got, raw, err = Done(s.ctx, s.env(host), a)
 		return err
 	})
 	if err != nil || got != want {
-		s.Fatalf("%s on %s is done: %s, want %s (%s, %v)", a.Kind(), host, got, want, raw, err)
+		s.Fatalf("Done(%s) on %s = %s, want %s (%s, %v)", a.Kind(), host, got, want, raw, err)
 	}
 	return raw
 }
 
-// twice carries an action out that has not happened, looks, and repeats it.
+// twice runs an action that is not done yet, checks that it is done, and runs it again.
 func (s story) twice(host string, a Action) json.RawMessage {
 	s.Helper()
 	begin := time.Now()
@@ -111,7 +110,7 @@ func (s story) twice(host string, a Action) json.RawMessage {
 func (s story) do(host string, a Action) json.RawMessage {
 	s.Helper()
 	var raw json.RawMessage
-	err := s.patiently(func() (err error) {
+	err := s.retryTimeouts(func() (err error) {
 		raw, err = Do(s.ctx, permit.Give(), s.env(host), a, nil)
 		return err
 	})
@@ -121,9 +120,9 @@ func (s story) do(host string, a Action) json.RawMessage {
 	return raw
 }
 
-// patiently retries when etcd timed out, which on a busy machine says nothing about
-// the code under test. Any other error is returned at once.
-func (s story) patiently(ask func() error) (err error) {
+// retryTimeouts retries when etcd timed out, which on a busy machine says nothing about the code under test.
+// Any other error is returned immediately.
+func (s story) retryTimeouts(ask func() error) (err error) {
 	for range wait.Attempts() {
 		err = ask()
 		if err == nil || !slices.ContainsFunc([]string{"no answer in time", "request timed out", "leader changed", "no leader"},
@@ -134,7 +133,7 @@ func (s story) patiently(ask func() error) (err error) {
 	return err
 }
 
-// all carries one action out on every member's host at the same time.
+// all runs one action on every member's host in parallel.
 func (s story) all(a func(cluster.Member) Action) {
 	s.Helper()
 	var wait sync.WaitGroup

@@ -12,54 +12,54 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// readiness is what a kubelet says of a pod's containers, and of the pod.
+// readiness returns a pod status with the given ContainersReady and Ready conditions.
 func readiness(containers, pod string) string {
 	return `"phase":"Running","conditions":[{"type":"ContainersReady","status":"` + containers + `"},{"type":"Ready","status":"` + pod + `"}]`
 }
 
-// heldUpPods: a kubelet is started anew for them, and for no others. The machine has no API
-// server, so that it asks as its kubelet does.
-func (r realAPI) heldUpPods() {
+// testStuckPods checks that the kubelet is restarted for stuck pods, and for no others. The host has no API
+// server, so it uses the kubelet's kubeconfig.
+func (r realAPI) testStuckPods() {
 	systemd.Service(r.T, r.name, `ExecStart=/bin/sh -c "sleep 300; :" kubelet --kubeconfig=`+r.server.Kubeconfig)
 	nodetest.KubeletHealth(r.T, func() int { return http.StatusOK })
-	r.own().Kubelet, r.own().API, r.own().Kubeconfig = r.name, "", r.server.Kubeconfig+".absent"
+	r.localNode().Kubelet, r.localNode().API, r.localNode().Kubeconfig = r.name, "", r.server.Kubeconfig+".absent"
 	first := r.do(RestartKubelet{}).(Running)
-	r.soon("the kubelet runs", func() bool { return kubeconfigFlag(first.PID, "") != "" })
+	r.eventually("the kubelet runs", func() bool { return kubeconfigFlag(first.PID, "") != "" })
 	r.pod("ready", r.name, "", readiness("True", "True"))
 	r.pod("starts", r.name, "", readiness("False", "False"))
 	r.pod("gated", r.name, `"readinessGates":[{"conditionType":"example.com/lb"}],`, readiness("True", "False"))
 	r.pod("elsewhere", "another", "", readiness("True", "False"))
-	r.same("with none held up", r.do(RestartKubelet{HeldUp: true}), note{"no pod is held up, so that the kubelet runs on"})
+	r.same("without stuck pods", r.do(RestartKubelet{HeldUp: true}), note{"no pod is stuck, so the kubelet was not restarted"})
 
 	held := r.pod("held", r.name, "", readiness("True", "False"))
-	r.waitsFor(RestartKubelet{HeldUp: true}, "ask for the pods of "+r.name+": their containers are ready, and they are not: "+r.name+"/held")
+	r.waitsFor(RestartKubelet{HeldUp: true}, "list the pods on "+r.name+": pods are not ready although their containers are: "+r.name+"/held")
 	ctx := wait.Context(r)
 	looks := 0
 	got, err := r.env.restartIfPodsStuck(ctx, -time.Second, func(done, total int64, _ string) {
-		r.same("pods that are not held up, and all", []int64{done, total}, []int64{3, 4})
+		r.same("pods that are not stuck, and all pods", []int64{done, total}, []int64{3, 4})
 		if looks++; looks == 2 { // the new kubelet has seen it
 			r.send(http.MethodPatch, held.Path()+"/status", `{"status":{%s}}`, readiness("True", "True"))
 		}
 	})
 	freed, _ := got.(Freed)
 	if err != nil || freed.PID == 0 || freed.PID == first.PID || strings.Join(freed.Pods, " ") != r.name+"/held" {
-		r.Fatalf("got %+v, %v; want another kubelet than %d for one pod", got, err, first.PID)
+		r.Fatalf("got %+v, %v; want a kubelet other than PID %d for one pod", got, err, first.PID)
 	}
 
-	r.own().API, r.own().Kubeconfig = "https://"+r.closedPort(), r.server.Kubeconfig
-	if _, err := r.env.restartIfPodsStuck(ctx, -time.Second, unwatched); err == nil || !strings.HasPrefix(err.Error(), "ask for the pods") {
+	r.localNode().API, r.localNode().Kubeconfig = "https://"+r.closedPort(), r.server.Kubeconfig
+	if _, err := r.env.restartIfPodsStuck(ctx, -time.Second, ignoreProgress); err == nil || !strings.HasPrefix(err.Error(), "list the pods") {
 		r.Errorf("without an API server: got %v, want the kubelet left alone", err)
 	}
 }
 
-// TestToldConfig: a kubelet's kubeconfig is read from its own command line.
+// A kubelet's kubeconfig is read from its command line.
 func TestToldConfig(t *testing.T) {
 	for want, args := range map[string][]string{
 		"/etc/rancher/k": {"--v=2", "--kubeconfig=/etc/rancher/k"},
 		"/var/lib/k":     {"--kubeconfig", "/var/lib/k", "--v=2"},
 		"/otherwise":     {"--v=2", "--kubeconfig"},
 	} {
-		// The shell waits for a line, and keeps its words meanwhile.
+		// The shell blocks on its input, so that its command line stays readable.
 		cmd := exec.Command("sh", append([]string{"-c", "echo; read x; :", "sh"}, args...)...)
 		in, err := cmd.StdinPipe()
 		if err != nil {

@@ -20,7 +20,7 @@ import (
 
 func TestIntegrationOnlyASilentServerIsDisabled(t *testing.T) {
 	integration.Installed(t, "/usr/sbin/haproxy")
-	m, dir := machineOf(t, cluster.Node{}), t.TempDir()
+	m, dir := newTestHost(t, cluster.Node{}), t.TempDir()
 	file, loaded := filepath.Join(dir, "haproxy.cfg"), filepath.Join(dir, "loaded")
 	m.env.Config.Balancer = cluster.Balancer{Backend: "api", File: file, Reload: []string{"cp", file, loaded}}
 	server, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", ports.Free(t)))
@@ -28,7 +28,7 @@ func TestIntegrationOnlyASilentServerIsDisabled(t *testing.T) {
 	off := SwitchServer{Address: server.Addr().String()}
 	before := "listen api\n  bind 127.0.0.1:4\n  server a " + off.Address + " check\n"
 	m.must(os.WriteFile(file, []byte(before), 0o600))
-	m.refuses(off, "answers the load balancer")
+	m.refuses(off, "is reachable from the load balancer")
 	m.do(SwitchServer{Address: off.Address, On: true})
 	m.must(server.Close())
 	m.refuses(SwitchServer{Address: "127.0.0.1:5", On: true}, "has no server")
@@ -39,20 +39,20 @@ func TestIntegrationOnlyASilentServerIsDisabled(t *testing.T) {
 		}
 	}
 	if p, _ := m.is(SetPool{}, No).(Pool); p.Refused != "" {
-		t.Errorf("a sound file: %s", p.Refused)
+		t.Errorf("a valid file was rejected: %s", p.Refused)
 	}
 	m.must(os.WriteFile(file, []byte(before+"nonsense\n"), 0o600))
 	if p, _ := m.is(SetPool{}, No).(Pool); !strings.Contains(p.Refused, "unknown keyword") {
-		t.Errorf("a broken file: %q", p.Refused)
+		t.Errorf("an invalid file: got %q, want an unknown keyword", p.Refused)
 	}
 }
 
-// TestIntegrationAPoolIsSetInARunningHAProxy, which systemd reloads, and set back.
+// systemd reloads HAProxy. The change is then undone.
 func TestIntegrationAPoolIsSetInARunningHAProxy(t *testing.T) {
 	if integration.Installed(t, "/usr/sbin/haproxy"); !systemd.Inside(t) {
 		return
 	}
-	m := machineOf(t, cluster.Node{})
+	m := newTestHost(t, cluster.Node{})
 	server := func(name string, status int) []string {
 		return []string{"  server " + name + " " + m.serve(answering(status), (*httptest.Server).Start).Listener.Addr().String()}
 	}
@@ -65,7 +65,7 @@ func TestIntegrationAPoolIsSetInARunningHAProxy(t *testing.T) {
 	client := http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	leadsTo := func(status int) {
 		t.Helper()
-		m.soon(fmt.Sprint("it leads to the server that answers ", status), func() bool {
+		m.eventually(fmt.Sprint("HAProxy routes to the server that returns ", status), func() bool {
 			res, err := client.Get("http://" + front)
 			return err == nil && res.Body.Close() == nil && res.StatusCode == status
 		})
@@ -76,34 +76,34 @@ func TestIntegrationAPoolIsSetInARunningHAProxy(t *testing.T) {
 	m.same("servers", m.is(a, No).(Pool).Servers, a.To)
 	m.do(Undo(a)[0])
 	leadsTo(http.StatusOK)
-	holds(t, file, before)
+	wantContent(t, file, before)
 }
 
 func TestIntegrationAPoolThatCannotBeSetStaysAsItWas(t *testing.T) {
 	integration.Installed(t, "/usr/sbin/haproxy")
-	m, dir := machineOf(t, cluster.Node{}), t.TempDir()
+	m, dir := newTestHost(t, cluster.Node{}), t.TempDir()
 	a := SetPool{From: []string{"  server a " + m.closedPort()}, To: []string{"  server b " + m.closedPort()}}
 	before := "listen api\n  bind " + m.closedPort() + "\n" + a.From[0] + "\n"
 	file, reloads := nodetest.Write(t, filepath.Join(dir, "haproxy.cfg"), before), filepath.Join(dir, "reloads")
-	sound := cluster.Balancer{Backend: "api", File: file, Reload: []string{"sh", "-c", "echo reload >>" + reloads}}
+	valid := cluster.Balancer{Backend: "api", File: file, Reload: []string{"sh", "-c", "echo reload >>" + reloads}}
 	for words, x := range map[string]struct {
 		a SetPool
 		b cluster.Balancer
 	}{
-		"somebody has changed the servers": {SetPool{From: []string{"  server c " + m.closedPort()}, To: a.To}, sound},
-		"unknown keyword":                  {SetPool{From: a.From, To: []string{a.To[0] + " nonsense"}}, sound},
-		"run false: exit status 1":         {a, cluster.Balancer{Backend: "api", File: file, Reload: []string{"false"}}},
-		file + ": ":                        {a, cluster.Balancer{Backend: "another", File: file, Reload: sound.Reload}},
-		"no such file":                     {a, cluster.Balancer{Backend: "api", File: file + ".absent", Reload: sound.Reload}},
+		"have changed since the plan was made": {SetPool{From: []string{"  server c " + m.closedPort()}, To: a.To}, valid},
+		"unknown keyword":                      {SetPool{From: a.From, To: []string{a.To[0] + " nonsense"}}, valid},
+		"run false: exit status 1":             {a, cluster.Balancer{Backend: "api", File: file, Reload: []string{"false"}}},
+		file + ": ":                            {a, cluster.Balancer{Backend: "another", File: file, Reload: valid.Reload}},
+		"no such file":                         {a, cluster.Balancer{Backend: "api", File: file + ".absent", Reload: valid.Reload}},
 	} {
 		m.env.Config.Balancer = x.b
 		m.refuses(x.a, words)
-		holds(t, file, before)
+		wantContent(t, file, before)
 	}
-	// The file does not tell whether the first time got as far as the reload.
-	m.env.Config.Balancer = sound
+	// The file does not show whether the first run reached the reload, so the second reloads again.
+	m.env.Config.Balancer = valid
 	m.do(a)
 	m.do(a)
-	holds(t, file, strings.Replace(before, a.From[0], a.To[0], 1))
-	holds(t, reloads, "reload\nreload\n")
+	wantContent(t, file, strings.Replace(before, a.From[0], a.To[0], 1))
+	wantContent(t, reloads, "reload\nreload\n")
 }

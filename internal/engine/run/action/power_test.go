@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/test/systemd"
 )
 
-func (r realAPI) onlyOwnCordonsAreLifted() {
+func (r realAPI) testCordon() {
 	nodes := []edit.Ref{r.create(edit.Ref{Resource: "nodes", Name: "cordon-open"}, `"spec":{}`),
 		r.create(edit.Ref{Resource: "nodes", Name: "cordon-theirs"}, `"spec":{"unschedulable":true}`),
 		r.create(edit.Ref{Resource: "nodes", Name: "cordon-unnamed"}, `"spec":{}`)}
@@ -37,11 +37,11 @@ func (r realAPI) onlyOwnCordonsAreLifted() {
 		r.passes(a)
 		r.same("after the lift", state(), []string{"false <nil>", "true <nil>", "false <nil>"})
 	}
-	r.own().API = "https://" + r.closedPort()
+	r.localNode().API = "https://" + r.closedPort()
 	r.waitsFor(Cordon{Nodes: a.Nodes}, "connection refused")
 }
 
-func (r realAPI) podsAreAwaitedFromSinceTheStart() {
+func (r realAPI) testAwaitPods() {
 	since := time.Now().Truncate(time.Second)
 	status := func(ready string, started time.Time) string {
 		return fmt.Sprintf(`%s,"containerStatuses":[{"name":"canary","state":{"running":{"startedAt":%q}}}]`, readiness(ready, ready), started.UTC().Format(time.RFC3339))
@@ -56,23 +56,23 @@ func (r realAPI) podsAreAwaitedFromSinceTheStart() {
 	r.passes(await(r.uid(stale)))
 }
 
-// TestAMachineThatHasComeBackIsNotStoppedAgain, and one that has not is waited for.
+// A host that has not rebooted yet is waited for.
 func TestAMachineThatHasComeBackIsNotStoppedAgain(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
-	m := machineOf(t, cluster.Node{})
+	m := newTestHost(t, cluster.Node{})
 	this := m.is(AwaitBoot{}, Yes).(Life)
-	m.same("this life", this.Boot, m.shell("cat /proc/sys/kernel/random/boot_id"))
-	for life, want := range map[Life]State{this: No, {Boot: "an earlier one"}: Yes} {
-		for _, a := range []Action{Halt{Life: life}, HaltPods{Life: life}, SwitchOff{Life: life}, AwaitBoot{life}} {
+	m.same("boot ID", this.Boot, m.shell("cat /proc/sys/kernel/random/boot_id"))
+	for boot, want := range map[Life]State{this: No, {Boot: "an earlier one"}: Yes} {
+		for _, a := range []Action{Halt{Life: boot}, HaltPods{Life: boot}, SwitchOff{Life: boot}, AwaitBoot{boot}} {
 			m.is(a, want)
 		}
 	}
-	m.refuses(AwaitBoot{this}, "has not started anew")
+	m.refuses(AwaitBoot{this}, "has not rebooted")
 }
 
-// TestUnitsAreHaltedAndWoken. This systemd has no target that would switch anything off.
+// The test's systemd has no target that would power anything off.
 func TestUnitsAreHaltedAndWoken(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
@@ -80,7 +80,7 @@ func TestUnitsAreHaltedAndWoken(t *testing.T) {
 	for _, unit := range []string{"etcd", "kubelet", "api", "theirs"} {
 		systemd.Service(t, unit, "ExecStart=/bin/sleep 300")
 	}
-	m := machineOf(t, cluster.Node{APIServer: cluster.Component{Systemd: "api"}, Scheduler: cluster.Component{StaticPod: filepath.Join(t.TempDir(), "scheduler.yaml")}},
+	m := newTestHost(t, cluster.Node{APIServer: cluster.Component{Systemd: "api"}, Scheduler: cluster.Component{StaticPod: filepath.Join(t.TempDir(), "scheduler.yaml")}},
 		cluster.Member{Name: "m1", Run: cluster.Supervisor{Systemd: "etcd"}}, cluster.Member{Name: "m2", Host: "another", Run: cluster.Supervisor{Systemd: "theirs"}})
 	active := func() string {
 		return m.shell("for u in etcd kubelet api theirs salvor-power.timer; do ! systemctl -q is-active $u || printf '%s ' $u; done")
@@ -96,37 +96,37 @@ func TestUnitsAreHaltedAndWoken(t *testing.T) {
 	m.shell("systemctl stop theirs")
 	for target, a := range map[string]SwitchOff{"poweroff.target": {}, "reboot.target": {Reboot: true}} {
 		if m.passes(a); !strings.Contains(m.shell("systemctl cat salvor-power.service"), target) {
-			t.Errorf("%s is not what is due", target)
+			t.Errorf("%s is not scheduled", target)
 		}
 		m.passes(Wake{})
 		if strings.Contains(active(), "timer") {
-			t.Error("it is still to be switched off")
+			t.Error("the power-off is still scheduled")
 		}
 	}
-	m.soon("all that was halted runs", func() bool { return active() == "etcd kubelet api" })
+	m.eventually("all halted units are running", func() bool { return active() == "etcd kubelet api" })
 
 	m.env.Config.Kubernetes = cluster.ControlPlane{}
 	m.passes(Halt{Role: RoleKubelet})
-	m.same("active on a machine that is no node", active(), "etcd kubelet api")
+	m.same("active on a host that is not a node", active(), "etcd kubelet api")
 }
 
 func TestStaticPodsAreHaltedInTheirPlace(t *testing.T) {
 	api := strings.ReplaceAll(nodetest.Etcd, "etcd", "kube-apiserver")
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd, "api.yaml": api})
 	at := func(name string) string { return filepath.Join(dir, name) }
-	m := machineOf(t, cluster.Node{Name: "cp-1", CRI: at("none.sock"), APIServer: cluster.Component{StaticPod: at("api.yaml")}},
+	m := newTestHost(t, cluster.Node{Name: "cp-1", CRI: at("none.sock"), APIServer: cluster.Component{StaticPod: at("api.yaml")}},
 		cluster.Member{Name: "m1", Run: cluster.Supervisor{StaticPod: at("etcd.yaml")}})
 	m.refuses(Halt{Role: RoleEtcd}, "ask container runtime")
 	runtime := m.runtime(sandbox{name: "kube-system/etcd-cp-1", static: true}, sandbox{name: "kube-system/kube-apiserver-cp-1", static: true})
 	m.passes(Halt{Role: cluster.RoleAPIServer})
-	m.same("stopped", runtime.given(), map[string][]int64{"kube-system/kube-apiserver-cp-1": {5}})
+	m.same("stopped", runtime.gracePeriods(), map[string][]int64{"kube-system/kube-apiserver-cp-1": {5}})
 	m.passes(Halt{Role: RoleEtcd})
-	m.same("stopped", runtime.given(), map[string][]int64{"kube-system/etcd-cp-1": {20}})
-	holds(t, at("etcd.yaml"), nodetest.Etcd)
+	m.same("stopped", runtime.gracePeriods(), map[string][]int64{"kube-system/etcd-cp-1": {20}})
+	wantContent(t, at("etcd.yaml"), nodetest.Etcd)
 }
 
 func TestPodsAreHaltedInWaves(t *testing.T) {
-	m := machineOf(t, cluster.Node{})
+	m := newTestHost(t, cluster.Node{})
 	runtime := m.runtime(sandbox{name: "shop/web"}, sandbox{name: "shop/worker", stubborn: true}, sandbox{name: "shop/db", uid: "later"}, sandbox{name: "kube-system/etcd", static: true})
 	a := HaltPods{Wave: "stateless", Except: []string{"later"}, Grace: cluster.Duration(time.Minute)}
 	m.same("result", m.do(a), Killed{Pods: []string{"shop/worker"}})
@@ -136,8 +136,7 @@ func TestPodsAreHaltedInWaves(t *testing.T) {
 	m.same("stopped beside one that hangs", runtime.stopped(), []string{"shop/web"})
 }
 
-// TestAMachineIsSwitchedOnUntilItAnswers, with real commands and ports, and a clock that
-// does not wait.
+// The commands and ports are real. synctest skips the waits.
 func TestAMachineIsSwitchedOnUntilItAnswers(t *testing.T) {
 	const never = 0
 	for name, x := range map[string]struct {
@@ -151,12 +150,12 @@ func TestAMachineIsSwitchedOnUntilItAnswers(t *testing.T) {
 		"it boots":                       {boots: 5 * time.Second, within: 6 * time.Second, runs: 1, want: "{sent} <nil>"},
 		"it was still shutting down":     {boots: 40 * time.Second, within: 41 * time.Second, runs: 3, want: "{sent} <nil>"},
 		"its controller starts too":      {failures: 2, noAddress: true, within: 20 * time.Second, runs: 3, want: "{sent} <nil>"},
-		"it comes up without a command":  {failures: 99, boots: 15 * time.Second, within: 20 * time.Second, runs: 2, want: "{it is on} <nil>"},
+		"it comes up without a command":  {failures: 99, boots: 15 * time.Second, within: 20 * time.Second, runs: 2, want: "{the host is on} <nil>"},
 		"its controller does not answer": {failures: 99, within: 2 * time.Minute, runs: 13, want: "exit status 1"},
-		"it stays off":                   {within: BootLimit + time.Second, runs: 40, want: "does not answer"},
+		"it stays off":                   {within: BootLimit + time.Second, runs: 40, want: "does not respond"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			m, log := machine{T: t}, filepath.Join(t.TempDir(), "log")
+			m, log := testHost{T: t}, filepath.Join(t.TempDir(), "log")
 			a := SwitchOn{Command: []string{"sh", "-c", fmt.Sprintf(`echo >>%s; [ $(wc -l <%[1]s) -gt %d ] && echo sent`, log, x.failures)}}
 			if !x.noAddress {
 				a.Address = m.closedPort()
@@ -173,7 +172,7 @@ func TestAMachineIsSwitchedOnUntilItAnswers(t *testing.T) {
 			result, err := m.try(a, time.Hour)
 			runs, _ := os.ReadFile(log)
 			if got, took := fmt.Sprint(result, " ", err), time.Since(begin); !strings.Contains(got, x.want) || len(runs) != x.runs || took > x.within {
-				t.Errorf("%s: %s after %d commands and %s; want %s after %d within %s", name, got, len(runs), took, x.want, x.runs, x.within)
+				t.Errorf("%s: got %s after %d commands and %s; want %s after %d within %s", name, got, len(runs), took, x.want, x.runs, x.within)
 			}
 			m.is(a, stateOf(x.boots != never))
 		})

@@ -11,10 +11,10 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
-func (r realAPI) aQuarantineIsProven() {
+func (r realAPI) testAwaitQuarantine() {
 	waves := []quarantine.Wave{quarantine.Evictions}
 	held, lifted, hold := AwaitQuarantine{Waves: waves}, AwaitQuarantine{Waves: waves, Lifted: true}, EditObjects{quarantine.HoldEvictions("case", time.Now())}
-	r.waitsFor(held, "is not enforced: is the admission plugin")
+	r.waitsFor(held, "is not enforced; check that the admission plugin")
 	r.passes(lifted)
 	r.do(hold)
 	r.passes(held)
@@ -23,16 +23,16 @@ func (r realAPI) aQuarantineIsProven() {
 	r.do(Undo(hold)[0])
 	r.passes(lifted)
 
-	// What others refuse proves no quarantine, and does not keep one from being lifted.
+	// A rejection by another policy does not count as a quarantine, and does not block lifting one.
 	r.forbid(configMap("kube-system", quarantine.Evictions.Name()), "{}")
 	r.waitsFor(held, "not here")
 	r.passes(lifted)
-	r.own().API = "https://" + r.closedPort()
+	r.localNode().API = "https://" + r.closedPort()
 	r.waitsFor(lifted, "connection refused")
 }
 
 func TestPodsAreRecordedForRootAlone(t *testing.T) {
-	m := machineOf(t, cluster.Node{CRI: filepath.Join(t.TempDir(), "none.sock")})
+	m := newTestHost(t, cluster.Node{CRI: filepath.Join(t.TempDir(), "none.sock")})
 	a := RecordPods{UIDs: []string{"lost"}, Out: filepath.Join(m.env.CaseDir, "pods.json")}
 	m.refuses(a, "ask container runtime")
 	m.is(a, No)
@@ -44,9 +44,9 @@ func TestPodsAreRecordedForRootAlone(t *testing.T) {
 		t.Errorf("recorded %s, %v; want one pod", record, err)
 	}
 	if info, err := os.Stat(a.Out); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("others may read it: %v, %v", info, err)
+		t.Errorf("got %v, %v; want mode 0600", info, err)
 	}
-	m.runtime() // the kubelet has ended them since
+	m.runtime() // the kubelet has terminated the pods since
 	m.passes(a)
-	holds(t, a.Out, string(record))
+	wantContent(t, a.Out, string(record))
 }

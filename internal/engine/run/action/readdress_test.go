@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/test/systemd"
 )
 
-// The steps reload systemd's units, so the test has a systemd of its own. They also read the
-// machine's real files, so it changes a name that none of those can have.
+// The steps reload systemd's units, so the test has its own systemd. They also read the host's real files,
+// so the test changes a name that none of those can contain.
 func TestIntegrationFilesAreReaddressedAndRestored(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
@@ -20,7 +20,7 @@ func TestIntegrationFilesAreReaddressedAndRestored(t *testing.T) {
 	const before, after = "- --etcd-servers=https://old.salvor.invalid:2379\n", "- --etcd-servers=https://new.salvor.invalid:2379\n"
 	dir := t.TempDir()
 	listed, unlisted := filepath.Join(dir, "kube-apiserver.yaml"), filepath.Join(dir, "etcd.yaml")
-	m := machineOf(t, cluster.Node{APIServer: cluster.Component{StaticPod: listed}}, cluster.Member{Name: "m1", Run: cluster.Supervisor{StaticPod: unlisted}})
+	m := newTestHost(t, cluster.Node{APIServer: cluster.Component{StaticPod: listed}}, cluster.Member{Name: "m1", Run: cluster.Supervisor{StaticPod: unlisted}})
 	m.env.Config.Moves = cluster.Moves{{From: "old.salvor.invalid", To: "new.salvor.invalid"}}
 	m.must(os.WriteFile(listed, []byte(before), 0o400))
 	m.must(os.WriteFile(unlisted, []byte(before), 0o600))
@@ -33,16 +33,16 @@ func TestIntegrationFilesAreReaddressedAndRestored(t *testing.T) {
 		m.passes(change)
 		m.is(change, Yes)
 	}
-	holds(t, listed, after)
-	holds(t, unlisted, before)
-	holds(t, filepath.Join(change.Aside, listed), before)
+	wantContent(t, listed, after)
+	wantContent(t, unlisted, before)
+	wantContent(t, filepath.Join(change.Aside, listed), before)
 	m.same("mode", m.shell("stat -c %a "+listed), "400")
 
 	m.is(undo, No)
 	m.passes(undo)
 	m.is(undo, Yes)
-	holds(t, listed, before)
-	holds(t, filepath.Join(change.Aside+".undone", listed), after)
+	wantContent(t, listed, before)
+	wantContent(t, filepath.Join(change.Aside+".undone", listed), after)
 
 	// Of two deleted files, the manifest comes back disabled.
 	kubeconfig := filepath.Join(dir, "admin.conf")
@@ -52,8 +52,8 @@ func TestIntegrationFilesAreReaddressedAndRestored(t *testing.T) {
 	m.is(undo, No)
 	m.passes(undo)
 	m.is(undo, Yes)
-	holds(t, filepath.Join(dir+".salvor", "kube-apiserver.yaml"), before)
-	holds(t, kubeconfig, before)
+	wantContent(t, filepath.Join(dir+".salvor", "kube-apiserver.yaml"), before)
+	wantContent(t, kubeconfig, before)
 	m.same("mode of the deleted file", m.shell("stat -c %a "+kubeconfig), "400")
 }
 
@@ -76,7 +76,7 @@ func TestUpdateMember(t *testing.T) {
 	m.waitsFor(UpdateMember{ID: 1, PeerURLs: update.PeerURLs}, "find a quorum that lists member")
 }
 
-func (r realAPI) objectsAreReaddressed() {
+func (r realAPI) testReaddressObjects() {
 	pods := edit.Ref{Resource: "pods", Namespace: "kube-system"}
 	addPod := func(name, app, hostIP string) edit.Ref {
 		pod := pods

@@ -14,11 +14,11 @@ import (
 	runtime "k8s.io/cri-api/pkg/apis/runtime/v1"
 )
 
-// sandbox is a pod with one container, as a runtime knows it.
+// sandbox is a pod with one container in the fake runtime.
 type sandbox struct {
-	// name is NAMESPACE/NAME, and the uid too where there is none.
+	// name is NAMESPACE/NAME. It is also the UID if uid is empty.
 	name, uid, ip string
-	// A stubborn one ends only by SIGKILL, a stuck one never.
+	// A stubborn pod exits only on SIGKILL, and a stuck one never does.
 	static, stubborn, stuck bool
 }
 
@@ -30,10 +30,9 @@ func (s sandbox) labels() map[string]string {
 	return l
 }
 
-// notingRuntime speaks a container runtime's protocol on a socket and notes what it is told
-// to stop: which pods, is what actions decide. What was stopped runs again at once, as
-// under a kubelet.
-type notingRuntime struct {
+// fakeRuntime serves the CRI on a socket, and records which pods it is asked to stop. A stopped pod is
+// running again immediately, as it would be under a kubelet.
+type fakeRuntime struct {
 	runtime.UnimplementedRuntimeServiceServer
 	pods   []sandbox
 	mu     sync.Mutex
@@ -42,32 +41,32 @@ type notingRuntime struct {
 	onStop func()
 }
 
-// runtime gives the machine one with these pods.
-func (m machine) runtime(pods ...sandbox) *notingRuntime {
+// runtime starts a fake runtime with these pods for the host.
+func (m testHost) runtime(pods ...sandbox) *fakeRuntime {
 	m.Helper()
 	dir, err := os.MkdirTemp("", "cri") // the path of a socket has to be short
 	m.must(err)
-	m.own().CRI = filepath.Join(dir, "sock")
-	l, err := net.Listen("unix", m.own().CRI)
+	m.localNode().CRI = filepath.Join(dir, "sock")
+	l, err := net.Listen("unix", m.localNode().CRI)
 	m.must(err)
-	r, s := &notingRuntime{pods: pods, graces: map[string][]int64{}}, grpc.NewServer()
+	r, s := &fakeRuntime{pods: pods, graces: map[string][]int64{}}, grpc.NewServer()
 	runtime.RegisterRuntimeServiceServer(s, r)
 	go func() { _ = s.Serve(l) }()
 	m.Cleanup(func() { s.Stop(); _ = os.RemoveAll(dir) })
 	return r
 }
 
-// stopped gives the pods that were stopped since the last question, as often as they were.
-func (r *notingRuntime) stopped() (names []string) {
-	for name, graces := range r.given() {
+// stopped returns the pods that were stopped since the last call, once per stop.
+func (r *fakeRuntime) stopped() (names []string) {
+	for name, graces := range r.gracePeriods() {
 		names = append(names, slices.Repeat([]string{name}, len(graces))...)
 	}
 	slices.Sort(names)
 	return names
 }
 
-// given is stopped with the seconds that each was given.
-func (r *notingRuntime) given() map[string][]int64 {
+// gracePeriods is like stopped, but returns the grace period of each stop in seconds.
+func (r *fakeRuntime) gracePeriods() map[string][]int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := r.graces
@@ -75,7 +74,7 @@ func (r *notingRuntime) given() map[string][]int64 {
 	return out
 }
 
-func (r *notingRuntime) having(labels map[string]string) []sandbox {
+func (r *fakeRuntime) having(labels map[string]string) []sandbox {
 	return slices.DeleteFunc(slices.Clone(r.pods), func(s sandbox) bool {
 		for name, value := range labels {
 			if s.labels()[name] != value {
@@ -86,19 +85,19 @@ func (r *notingRuntime) having(labels map[string]string) []sandbox {
 	})
 }
 
-func (r *notingRuntime) named(id string) sandbox {
+func (r *fakeRuntime) named(id string) sandbox {
 	return r.pods[slices.IndexFunc(r.pods, func(s sandbox) bool { return s.name == id })]
 }
 
-func (*notingRuntime) Version(context.Context, *runtime.VersionRequest) (*runtime.VersionResponse, error) {
+func (*fakeRuntime) Version(context.Context, *runtime.VersionRequest) (*runtime.VersionResponse, error) {
 	return &runtime.VersionResponse{}, nil
 }
 
-func (*notingRuntime) Status(context.Context, *runtime.StatusRequest) (*runtime.StatusResponse, error) {
+func (*fakeRuntime) Status(context.Context, *runtime.StatusRequest) (*runtime.StatusResponse, error) {
 	return &runtime.StatusResponse{Info: map[string]string{"config": `{"sandboxImage":"salvor.test/pause:1"}`}}, nil
 }
 
-func (r *notingRuntime) ListPodSandbox(_ context.Context, q *runtime.ListPodSandboxRequest) (*runtime.ListPodSandboxResponse, error) {
+func (r *fakeRuntime) ListPodSandbox(_ context.Context, q *runtime.ListPodSandboxRequest) (*runtime.ListPodSandboxResponse, error) {
 	out := &runtime.ListPodSandboxResponse{}
 	for _, s := range r.having(q.GetFilter().GetLabelSelector()) {
 		source := map[bool]string{true: "file", false: "api"}[s.static]
@@ -107,11 +106,11 @@ func (r *notingRuntime) ListPodSandbox(_ context.Context, q *runtime.ListPodSand
 	return out, nil
 }
 
-func (r *notingRuntime) PodSandboxStatus(_ context.Context, q *runtime.PodSandboxStatusRequest) (*runtime.PodSandboxStatusResponse, error) {
+func (r *fakeRuntime) PodSandboxStatus(_ context.Context, q *runtime.PodSandboxStatusRequest) (*runtime.PodSandboxStatusResponse, error) {
 	return &runtime.PodSandboxStatusResponse{Status: &runtime.PodSandboxStatus{Id: q.PodSandboxId, Network: &runtime.PodSandboxNetworkStatus{Ip: r.named(q.PodSandboxId).ip}}}, nil
 }
 
-func (r *notingRuntime) ListContainers(_ context.Context, q *runtime.ListContainersRequest) (*runtime.ListContainersResponse, error) {
+func (r *fakeRuntime) ListContainers(_ context.Context, q *runtime.ListContainersRequest) (*runtime.ListContainersResponse, error) {
 	out := &runtime.ListContainersResponse{}
 	for _, s := range r.having(q.GetFilter().GetLabelSelector()) {
 		out.Containers = append(out.Containers, &runtime.Container{Id: s.name, Labels: s.labels(), State: runtime.ContainerState_CONTAINER_RUNNING})
@@ -119,11 +118,11 @@ func (r *notingRuntime) ListContainers(_ context.Context, q *runtime.ListContain
 	return out, nil
 }
 
-func (r *notingRuntime) ContainerStatus(_ context.Context, q *runtime.ContainerStatusRequest) (*runtime.ContainerStatusResponse, error) {
+func (r *fakeRuntime) ContainerStatus(_ context.Context, q *runtime.ContainerStatusRequest) (*runtime.ContainerStatusResponse, error) {
 	return &runtime.ContainerStatusResponse{Status: &runtime.ContainerStatus{Id: q.ContainerId, ExitCode: map[bool]int32{true: 137}[r.named(q.ContainerId).stubborn]}}, nil
 }
 
-func (r *notingRuntime) StopContainer(_ context.Context, q *runtime.StopContainerRequest) (*runtime.StopContainerResponse, error) {
+func (r *fakeRuntime) StopContainer(_ context.Context, q *runtime.StopContainerRequest) (*runtime.StopContainerResponse, error) {
 	if r.named(q.ContainerId).stuck {
 		return nil, fmt.Errorf("%s hangs on a disk", q.ContainerId)
 	}
@@ -135,6 +134,6 @@ func (r *notingRuntime) StopContainer(_ context.Context, q *runtime.StopContaine
 	return &runtime.StopContainerResponse{}, nil
 }
 
-func (*notingRuntime) StopPodSandbox(context.Context, *runtime.StopPodSandboxRequest) (*runtime.StopPodSandboxResponse, error) {
+func (*fakeRuntime) StopPodSandbox(context.Context, *runtime.StopPodSandboxRequest) (*runtime.StopPodSandboxResponse, error) {
 	return &runtime.StopPodSandboxResponse{}, nil
 }

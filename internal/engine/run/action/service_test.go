@@ -13,8 +13,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestWhoseFaultANodeIs: what was broken before is told apart from what is not
-// back.
+// Nodes that were down before the recovery are distinguished from those that have not come back.
 func TestWhoseFaultANodeIs(t *testing.T) {
 	now := time.Now()
 	old, fresh := now.Add(-time.Hour), now.Add(-5*time.Second)
@@ -27,10 +26,10 @@ func TestWhoseFaultANodeIs(t *testing.T) {
 	}
 	begin := now.Add(-10 * time.Minute)
 	for want, by := range map[string][2][]string{
-		"ready,broken-before,stranger": {{"broken-before is not Ready since", "stranger is no node"}, nil},
+		"ready,broken-before,stranger": {{"broken-before has not been Ready since", "stranger is not a node"}, nil},
 		"ready,broken-since":           {nil, {"broken-since is not Ready (Kubelet"}},
 		"ready,silent,mute":            {nil, {"silent has not renewed", "mute is not Ready"}},
-		"broken-before":                {nil, {"broken-before is not Ready since"}}, // nobody is Ready: that excuses nothing
+		"broken-before":                {nil, {"broken-before has not been Ready since"}}, // without any Ready node, none is excused
 	} {
 		j := classifyNodes(list, strings.Split(want, ","), now.Add(-40*time.Second), begin)
 		for i, got := range [][]string{j.Before, j.Missing} {
@@ -41,12 +40,12 @@ func TestWhoseFaultANodeIs(t *testing.T) {
 	}
 }
 
-// endpoints are what the service "kubernetes" leads to from now on, at the API server's port.
+// endpoints sets the endpoints of the "kubernetes" Service to these addresses, with the API server's port.
 func (r realAPI) endpoints(addresses ...string) {
 	r.Helper()
-	const folder = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
-	r.send(http.MethodDelete, folder, "{}")
-	r.send(http.MethodPost, folder, `{"metadata":{"name":"kubernetes","labels":{"kubernetes.io/service-name":"kubernetes"}},
+	const collection = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
+	r.send(http.MethodDelete, collection, "{}")
+	r.send(http.MethodPost, collection, `{"metadata":{"name":"kubernetes","labels":{"kubernetes.io/service-name":"kubernetes"}},
 "addressType":"IPv4","ports":[{"name":"https","port":%s,"protocol":"TCP"}],"endpoints":[{"addresses":["%s"]}]}`, r.port(), strings.Join(addresses, `"]},{"addresses":["`))
 }
 
@@ -63,15 +62,15 @@ func (r realAPI) service(w ServiceWanted) Service {
 	return s
 }
 
-// theService has its steps in a row: there is one service "kubernetes".
-func (r realAPI) theService() {
+// testService runs its parts in sequence, because there is only one "kubernetes" Service.
+func (r realAPI) testService() {
 	r.endpoints(ownAddress)
-	r.aWholeService()
-	r.nodesAreAwaited()
-	r.brokenEndpoints()
+	r.testCheckService()
+	r.testAwaitNodes()
+	r.testBrokenEndpoints()
 }
 
-func (r realAPI) aWholeService() {
+func (r realAPI) testCheckService() {
 	now := time.Now()
 	r.node("cp-1", "True", now.Add(-time.Hour), now.Add(time.Hour))
 	r.node("w-old", "Unknown", now.Add(-time.Hour), now.Add(-time.Hour))
@@ -81,12 +80,11 @@ func (r realAPI) aWholeService() {
 	if n := s.Nodes.Value; !slices.Equal(n.Ready, []string{"cp-1"}) || len(n.Before) != 1 || len(n.Missing) != 1 {
 		r.Errorf("nodes: %+v (%s), want one of each kind", n, s.Nodes.Why)
 	}
-	// The API server advertises another address than salvor.yaml names: it is
-	// known by its certificate.
+	// The API server advertises a different address than salvor.yaml has, and is recognized by its certificate.
 	r.same("endpoints", s.Endpoints.Value, JudgedEndpoints{Addresses: []string{ownAddress}})
 	r.same("balancer", s.Balancer.Value, Balanced{Seen: 1, Of: 1})
 	w.Balancer = ""
-	r.same("without a balancer", r.service(w).Balancer.Why, "there is none")
+	r.same("without a balancer", r.service(w).Balancer.Why, "no load balancer is configured")
 
 	names, err := r.Names(r.Context(), "/api/v1/nodes")
 	if i := slices.IndexFunc(names, func(n kube.Name) bool { return n.Name == "cp-1" }); err != nil || i < 0 || time.Since(names[i].Created) > 5*time.Minute {
@@ -97,8 +95,8 @@ func (r realAPI) aWholeService() {
 	}
 }
 
-// nodesAreAwaited does what the step does: a lease that is renewed meanwhile is enough.
-func (r realAPI) nodesAreAwaited() {
+// testAwaitNodes checks that a lease that is renewed during the wait is enough.
+func (r realAPI) testAwaitNodes() {
 	r.node("w-new", "True", time.Now(), time.Now().Add(-10*time.Second))
 	a := AwaitNodes{Nodes: []string{"cp-1", "w-new"}, APIServers: 3, URLs: []string{r.server.URL}}
 	ctx := wait.Context(r)
@@ -114,20 +112,20 @@ func (r realAPI) nodesAreAwaited() {
 	r.waitsFor(AwaitNodes{Nodes: a.Nodes, APIServers: 2}, "there are 2 API servers")
 	r.waitsFor(AwaitNodes{Nodes: []string{"cp-1", "w-silent"}, APIServers: 1}, "w-silent has not renewed")
 	for _, all := range []bool{false, true} {
-		r.waitsFor(AwaitNodes{Nodes: []string{"cp-1", "w-old"}, APIServers: 1, All: all}, "w-old is not Ready since")
+		r.waitsFor(AwaitNodes{Nodes: []string{"cp-1", "w-old"}, APIServers: 1, All: all}, "w-old has not been Ready since")
 	}
 }
 
-func (r realAPI) brokenEndpoints() {
+func (r realAPI) testBrokenEndpoints() {
 	stale, live, dead := []string{lostAddress + ":" + r.port()}, r.server.URL, "https://"+r.closedPort()
 	r.endpoints(ownAddress, lostAddress)
 	r.same("a stale endpoint", r.service(ServiceWanted{APIServers: []string{live}}).Endpoints.Value,
 		JudgedEndpoints{Addresses: []string{ownAddress, lostAddress}, Stale: stale})
-	r.waitsFor(AwaitNodes{Nodes: []string{"cp-1"}, APIServers: 2}, "at which nobody answers")
-	// As many as there ought to be, and not the right ones. Two that show no certificate are
-	// not the same for that; one whose address is there has its endpoint, answer or not.
+	r.waitsFor(AwaitNodes{Nodes: []string{"cp-1"}, APIServers: 2}, "that do not respond")
+	// The number of endpoints is right, but the addresses are not. Two addresses without a certificate do not
+	// match each other. An API server whose address is listed has its endpoint, even if it does not respond.
 	r.endpoints(lostAddress)
 	r.same("missing endpoints", r.service(ServiceWanted{APIServers: []string{live, dead, "https://" + stale[0]}}).Endpoints.Value,
 		JudgedEndpoints{Addresses: []string{lostAddress}, Missing: []string{live, dead}, Stale: stale})
-	r.waitsFor(AwaitNodes{Nodes: []string{"cp-1"}, URLs: []string{live}}, "none leads to "+live)
+	r.waitsFor(AwaitNodes{Nodes: []string{"cp-1"}, URLs: []string{live}}, "but none for "+live)
 }

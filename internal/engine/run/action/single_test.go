@@ -20,7 +20,7 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// oneEtcd describes a real etcd that is a cluster by itself.
+// oneEtcd returns the configuration of a real single-member etcd.
 func oneEtcd(t *testing.T) cluster.Member {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "etcd")
@@ -30,11 +30,11 @@ func oneEtcd(t *testing.T) cluster.Member {
 			"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=m1=" + peer, "--unsafe-no-fsync"}}}}
 }
 
-// serving is a machine on which such an etcd has taken two writes.
-func serving(t *testing.T) machine {
+// serving returns a host on which such an etcd is running and has accepted two writes.
+func serving(t *testing.T) testHost {
 	t.Helper()
 	e := oneEtcd(t)
-	m := machineOf(t, cluster.Node{}, e)
+	m := newTestHost(t, cluster.Node{}, e)
 	cmd := exec.CommandContext(t.Context(), e.Run.Process.Command[0], e.Run.Process.Command[1:]...)
 	m.must(cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() })
@@ -71,7 +71,7 @@ func TestALearnerIsNoVoterAndIsNotAddedBesideItsOldSelf(t *testing.T) {
 	m.do(remove)
 }
 
-// After a restore with only --data-dir, the member list has another peer URL than salvor.yaml.
+// After a restore with only --data-dir, the member list has a different peer URL from salvor.yaml.
 func TestSoleMemberIsReachedUnderAnyPeerURL(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
@@ -80,7 +80,7 @@ func TestSoleMemberIsReachedUnderAnyPeerURL(t *testing.T) {
 	m.is(RemoveMember{Through: "m1", ID: 1}, Yes)
 }
 
-// TestALearnerThatRunsNeitherCountsNorLeads until it is promoted.
+// A running learner is not counted as a voter, and does not become the leader, until it is promoted.
 func TestALearnerThatRunsNeitherCountsNorLeads(t *testing.T) {
 	t.Parallel()
 	m, e := serving(t), oneEtcd(t)
@@ -93,7 +93,7 @@ func TestALearnerThatRunsNeitherCountsNorLeads(t *testing.T) {
 	m.must(child.Start(t, cmd))
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 	var leader cluster.LiveMember
-	m.soon("the learner has caught up", func() bool {
+	m.eventually("the learner has caught up", func() bool {
 		leader, _ = m.env.statusOf(t.Context(), m.env.Config.Members[0])
 		s, err := m.env.statusOf(t.Context(), e)
 		return err == nil && s.Leader == leader.MemberID && s.AppliedIndex >= leader.AppliedIndex
@@ -114,7 +114,7 @@ func TestUpkeepOfOneMember(t *testing.T) {
 	m.is(Defragment{Member: "m1"}, Yes)
 	begin := time.Now()
 	if m.do(Defragment{Member: "m1"}); time.Since(begin) < 500*time.Millisecond {
-		t.Error("it did not wait to see whether a compaction still frees pages")
+		t.Error("Defragment did not wait to see whether a compaction still frees pages")
 	}
 	m.is(DisarmAlarm{Through: "m1", Type: "NOSPACE"}, Yes)
 	m.do(DisarmAlarm{Through: "m1", Type: "NOSPACE"})
@@ -124,7 +124,7 @@ func TestUpkeepOfOneMember(t *testing.T) {
 	m.must(retry(t.Context(), leaderTimeout, func(ctx context.Context) error {
 		told := int64(0)
 		if at := m.env.learnerIndex(ctx, c, "m1", func(done, _ int64, _ string) { told = done }); at == 0 || told != int64(at) {
-			return fmt.Errorf("it has caught up to entry %d, and %d was told", at, told)
+			return fmt.Errorf("got index %d and progress %d, want the same nonzero index", at, told)
 		}
 		return nil
 	}))
@@ -142,8 +142,8 @@ func TestCanaryIsReadOnce(t *testing.T) {
 	}
 }
 
-// rangeRequests returns the number of reads that the machine's etcd has served to clients.
-func (m machine) rangeRequests() (n int) {
+// rangeRequests returns the number of reads that the host's etcd has served to clients.
+func (m testHost) rangeRequests() (n int) {
 	m.Helper()
 	req, err := http.NewRequestWithContext(m.Context(), http.MethodGet, m.env.Config.Members[0].ClientURLs[0]+"/metrics", nil)
 	m.must(err)
@@ -164,23 +164,23 @@ func TestACanaryIsNotHeardInAnotherCluster(t *testing.T) {
 	other.Name = "m2"
 	m.env.Config.Members = append(m.env.Config.Members, other)
 	m.waits(Canary{Through: "m1", Members: []string{"m2"}, Case: "case"})
-	m.do(Defragment{Member: "m1"}) // nor is the leadership handed over to one
+	m.do(Defragment{Member: "m1"}) // leadership is not transferred to another cluster either
 	m.env.Config.Members[0].ClientURLs = other.ClientURLs
 	m.waits(Compact{Through: "m1", Revision: 2})
 }
 
-// TestAClusterThatDoesNotAnswerIsGivenUp after its time, by a clock that does not wait.
+// synctest skips the timeouts.
 func TestAClusterThatDoesNotAnswerIsGivenUp(t *testing.T) {
 	for words, x := range map[string]struct {
 		a     Action
 		limit time.Duration
 	}{
-		"await quorum through m1":          {AwaitQuorum{Member: "m1"}, quorumTimeout},
-		"compact: reach the cluster of m1": {Compact{Through: "m1", Revision: 2}, leaderTimeout},
-		"NOSPACE: reach the cluster of m1": {DisarmAlarm{Through: "m1", Type: "NOSPACE"}, leaderTimeout},
+		"wait for quorum through m1":            {AwaitQuorum{Member: "m1"}, quorumTimeout},
+		"compact: connect to the cluster of m1": {Compact{Through: "m1", Revision: 2}, leaderTimeout},
+		"NOSPACE: connect to the cluster of m1": {DisarmAlarm{Through: "m1", Type: "NOSPACE"}, leaderTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			m, begin := machineOf(t, cluster.Node{}, oneEtcd(t)), time.Now()
+			m, begin := newTestHost(t, cluster.Node{}, oneEtcd(t)), time.Now()
 			_, err := m.try(x.a, 10*time.Minute)
 			if took := time.Since(begin); err == nil || !strings.Contains(err.Error(), words) || took < x.limit || took > x.limit+10*time.Second {
 				t.Errorf("got %v after %s, want %q after %s", err, took, words, x.limit)
@@ -194,7 +194,7 @@ func TestAClusterThatDoesNotAnswerIsGivenUp(t *testing.T) {
 
 func TestAMemberThatDoesNotHearTheCanaryIsGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m, begin := machineOf(t, cluster.Node{}, oneEtcd(t)), time.Now()
+		m, begin := newTestHost(t, cluster.Node{}, oneEtcd(t)), time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 		defer cancel()
 		if err, took := m.env.awaitCanary(ctx, "m1", "key", "value"), time.Since(begin); err == nil || took < 15*time.Second || took > 25*time.Second {
@@ -218,7 +218,7 @@ func TestABuiltMemberIsKnownByItsIdentityAndOwner(t *testing.T) {
 		PeerURLs: e.PeerURLs, InitialCluster: "m1=" + e.PeerURLs[0], Token: "one", Bump: 100}
 	want := m.once(b).(Built)
 	if info, err := os.Stat(b.WALDir); err != nil || info.Mode().Perm() != 0o750 {
-		t.Errorf("the log's folder has not the mode of the old data dir: %v, %v", info, err)
+		t.Errorf("the WAL dir is %v, %v; want the mode of the old data dir", info, err)
 	}
 	for _, owner := range [][2]int{{4711, -1}, {-1, 4711}} {
 		if os.Chown(b.Dir, owner[0], owner[1]) == nil { // only root can
@@ -232,11 +232,11 @@ func TestABuiltMemberIsKnownByItsIdentityAndOwner(t *testing.T) {
 	m.once(PutInPlace{From: b.WALDir, To: e.WALDir})
 	m.is(another, No)
 	if got := m.is(b, Yes).(Built); got.Revision != want.Revision || got.Dir != e.DataDir {
-		t.Errorf("in its place it is %+v, was built as %+v", got, want)
+		t.Errorf("after the rename got %+v, but built %+v", got, want)
 	}
 	for _, stranger := range []Built{{ClusterID: want.ClusterID}, {MemberID: want.MemberID}} {
 		if r := builtRevision(stranger, b); r != 0 {
-			t.Errorf("the note gives %+v the revision %d", stranger, r)
+			t.Errorf("builtRevision(%+v) = %d, want 0", stranger, r)
 		}
 	}
 	m.must(os.Remove(b.Dir + ".salvor.json"))
@@ -256,7 +256,7 @@ func TestWhichDBIsWorthDefragmenting(t *testing.T) {
 		{2 * mb, mb + 1, 0, false}, {2 * mb, mb, 0, true},
 	} {
 		if got := worthDefragmenting(cluster.LiveMember{DBSize: x.size, DBInUse: x.used, DBQuota: x.quota}); got != x.want {
-			t.Errorf("%+v: got %v", x, got)
+			t.Errorf("%+v: got %v, want %v", x, got, x.want)
 		}
 	}
 }

@@ -22,24 +22,23 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestStory runs every action on one cluster, each of them twice: a lost
-// member is replaced, a full db is emptied, and the cluster is rebuilt from
-// one survivor. Starting a cluster is what costs time, so it is one story.
+// The test runs each action twice on one cluster: it replaces a lost member, clears a quota alarm, and
+// rebuilds the cluster from one survivor. It is a single test because starting a cluster is slow.
 func TestStory(t *testing.T) {
 	s := newStory(t)
 	s.replaceLost()
-	s.makeRoom()
+	s.clearQuotaAlarm()
 	s.rebuild()
 }
 
-// put writes, again where a machine under load had no answer in time.
+// put writes a key, and retries after a timeout.
 func (s story) put(key, value string) error {
 	kv, err := s.c.Client("m1")
 	if err != nil {
 		s.Fatal(err)
 	}
 	defer kv.Close()
-	return s.patiently(func() error {
+	return s.retryTimeouts(func() error {
 		_, err := kv.Put(s.ctx, key, value)
 		return err
 	})
@@ -56,7 +55,7 @@ func (s story) member(name string) cluster.Member {
 func (s story) status(name string) cluster.LiveMember {
 	s.Helper()
 	var v cluster.LiveMember
-	err := s.patiently(func() (err error) {
+	err := s.retryTimeouts(func() (err error) {
 		v, err = s.env(name).statusOf(s.ctx, s.member(name))
 		return err
 	})
@@ -66,7 +65,7 @@ func (s story) status(name string) cluster.LiveMember {
 	return v
 }
 
-// replaceLost takes m3's data dir away and brings it back through a learner.
+// replaceLost removes m3's data dir, and adds m3 again as a learner.
 func (s story) replaceLost() {
 	m3 := s.member("m3")
 	for i := range 50 {
@@ -78,14 +77,14 @@ func (s story) replaceLost() {
 	s.twice("m3", StopMember{Member: "m3"})
 	aside := SetAside{From: m3.DataDir, To: m3.DataDir + ".aside"}
 	s.twice("m3", aside)
-	s.strangers(old)
+	s.checkUnknownMember(old)
 	s.twice("m1", RemoveMember{Through: "m2", ID: old, Name: "m3"})
 	if _, err := Do(s.ctx, permit.Give(), s.env("m1"), PromoteLearner{Through: "m1", Name: "m3", PeerURLs: m3.PeerURLs}, nil); err == nil {
 		s.Error("a member that does not exist was promoted")
 	}
 	e := into[cluster.MemberEntry](s, s.twice("m1", AddLearner{Through: "m1", Name: "m3", PeerURLs: m3.PeerURLs, NotID: old}))
 	if e.ID == old || !e.Learner {
-		s.Fatalf("learner %+v", e)
+		s.Fatalf("got %+v, want a learner with a new ID", e)
 	}
 	var clients []string
 	for _, m := range []string{"m3", "m1", "m2"} {
@@ -93,43 +92,43 @@ func (s story) replaceLost() {
 	}
 	st := into[Started](s, s.twice("m3", StartMember{Member: "m3", Clients: clients}))
 	if !strings.Contains(st.InitialCluster, "m3="+m3.PeerURLs[0]) || strings.Count(st.InitialCluster, "=") != 3 {
-		s.Errorf("told %s", st.InitialCluster)
+		s.Errorf("got initial cluster %s, want three members including m3", st.InitialCluster)
 	}
 	s.twice("m1", PromoteLearner{Through: "m1", Name: "m3", PeerURLs: m3.PeerURLs})
 	s.do("m1", AwaitQuorum{Member: "m3", Voters: 3})
 	canary := Canary{Through: "m1", Members: []string{"m1", "m2", "m3"}, Case: "c1"}
 	first, again := into[Sung](s, s.do("m1", canary)), into[Sung](s, s.do("m1", canary))
 	if first.Revision == 0 || again.Revision <= first.Revision {
-		s.Errorf("canaries at %d and %d", first.Revision, again.Revision)
+		s.Errorf("got canary revisions %d and %d, want them to increase", first.Revision, again.Revision)
 	}
-	s.unheard(first.Key)
+	s.checkWrongCanary(first.Key)
 }
 
-// unheard: a member that finds another value, or no key, has not heard the canary.
-func (s story) unheard(key string) {
+// checkWrongCanary checks that a different value or a missing key fails the canary.
+func (s story) checkWrongCanary(key string) {
 	s.Helper()
 	c, err := s.env("m2").dial(s.ctx, "m2")
 	if err != nil {
 		s.Fatal(err)
 	}
 	defer c.Close()
-	for at, want := range map[string]string{key: "another value", key + "-gone": "does not find"} {
-		if err := s.patiently(func() error { return readCanary(s.ctx, c, at, "a value from elsewhere") }); err == nil || !strings.Contains(err.Error(), want) {
+	for at, want := range map[string]string{key: "the value differs", key + "-gone": "is missing"} {
+		if err := s.retryTimeouts(func() error { return readCanary(s.ctx, c, at, "a value from elsewhere") }); err == nil || !strings.Contains(err.Error(), want) {
 			s.Errorf("%s: got %v, want %q", at, err, want)
 		}
 	}
 }
 
-// strangers asks through a member that does not answer and that the cluster of
-// the others does not know: nothing may be concluded from them.
-func (s story) strangers(id cluster.ID) {
+// checkUnknownMember sends requests through a member that does not respond and that the other members' cluster
+// does not list. Their responses must not be used.
+func (s story) checkUnknownMember(id cluster.ID) {
 	s.Helper()
 	env := s.env("m1")
 	env.Config.Members = slices.Clone(env.Config.Members)
 	m3 := &env.Config.Members[2]
 	m3.PeerURLs = []string{"https://127.0.0.1:1"}
 	ask := func(a RemoveMember) (st State, err error) {
-		err = s.patiently(func() error {
+		err = s.retryTimeouts(func() error {
 			ctx, cancel := context.WithTimeout(s.ctx, wait.StallLimit)
 			defer cancel()
 			st, _, err = Done(ctx, env, a)
@@ -137,27 +136,27 @@ func (s story) strangers(id cluster.ID) {
 		})
 		return st, err
 	}
-	if st, err := ask(RemoveMember{Through: "m3", ID: id + 1, Name: "m3"}); st != Unsure || err == nil || !strings.Contains(err.Error(), "does not know m3") {
-		s.Errorf("another cluster was asked: %s, %v", st, err)
+	if st, err := ask(RemoveMember{Through: "m3", ID: id + 1, Name: "m3"}); st != Unsure || err == nil || !strings.Contains(err.Error(), "has no member m3") {
+		s.Errorf("through an unknown member: got %s, %v; want Unsure", st, err)
 	}
-	// m2 cannot be reached from here, but the quorum knows it.
+	// m2 is unreachable from here, but the quorum lists it.
 	env.Config.Members[1].ClientURLs = m3.ClientURLs
 	if st, err := ask(RemoveMember{Through: "m2", ID: id, Name: "m3"}); st != No || err != nil {
-		s.Errorf("no other member was asked: %s, %v", st, err)
+		s.Errorf("through an unreachable member: got %s, %v; want No from another member", st, err)
 	}
 }
 
-// makeRoom fills the cluster until it raises NOSPACE and empties it again.
-func (s story) makeRoom() {
+// clearQuotaAlarm fills the cluster until it raises NOSPACE, and then frees the space.
+func (s story) clearQuotaAlarm() {
 	big := strings.Repeat("x", 1<<20)
 	var err error
 	for i := 0; err == nil; i++ {
 		if err = s.put("/fill", big); i > 40 {
-			s.Fatal("the quota does not hold")
+			s.Fatal("the quota is not enforced")
 		}
 	}
 	if !strings.Contains(err.Error(), "database space exceeded") {
-		s.Fatalf("the db was filled until %v", err)
+		s.Fatalf("filling the db failed with %v, want a quota error", err)
 	}
 	s.is("m1", DisarmAlarm{Through: "m1", Type: "NOSPACE"}, No)
 	s.twice("m2", SaveSnapshot{Member: "m2", Out: s.file("m2", "before.db")})
@@ -166,23 +165,21 @@ func (s story) makeRoom() {
 	before := s.status(order[0]).Term
 	for i, name := range order {
 		d := into[Defragmented](s, s.twice(name, Defragment{Member: name}))
-		if d.BytesAfter > 4<<20 || d.BytesBefore < 8<<20 { // half the quota: the files grow by more than what is put
-			s.Errorf("%s: %+v", name, d)
+		if d.BytesAfter > 4<<20 || d.BytesBefore < 8<<20 { // half the quota, because the file grows faster than the data
+			s.Errorf("%s: got %+v, want at least 8 MiB before and at most 4 MiB after", name, d)
 		}
-		// Whoever leads after a leader has handed its office over, the old one
-		// perhaps: it is another term.
+		// The old leader may be elected again after the transfer, so compare the term.
 		if i == 0 && s.status(name).Term == before {
-			s.Errorf("the leader %s was defragmented in office", name)
+			s.Errorf("the leader %s was defragmented without transferring its leadership", name)
 		}
 	}
 	s.twice("m1", DisarmAlarm{Through: "m1", Type: "NOSPACE"})
 	if err := s.put("/fill", "small"); err != nil {
-		s.Errorf("a write after all that: %v", err)
+		s.Errorf("write after clearing the alarm: %v", err)
 	}
 }
 
-// leaderFirst are the members in the order in which they are defragmented here:
-// the leader has to hand its office over, whoever it is by now.
+// leaderFirst returns the members with the current leader first, so that it has to transfer its leadership.
 func (s story) leaderFirst() []string {
 	for range wait.Attempts() {
 		for i, name := range []string{"m1", "m2", "m3"} {
@@ -195,15 +192,15 @@ func (s story) leaderFirst() []string {
 	return nil
 }
 
-// refuses checks an image that is not the one that was planned.
+// refuses checks that an image other than the planned one is rejected.
 func (s story) refuses(a CheckImage) {
 	s.Helper()
 	if _, err := Do(s.ctx, permit.Give(), s.env("m1"), a, nil); err == nil {
-		s.Error("another file than planned was accepted")
+		s.Error("a file other than the planned one was accepted")
 	}
 }
 
-// rebuild makes a new cluster from m1's files.
+// rebuild builds a new cluster from m1's files.
 func (s story) rebuild() {
 	before := s.content("m1")
 	initial := cluster.InitialCluster(s.cfg.Members)
@@ -217,15 +214,15 @@ func (s story) rebuild() {
 	}
 	checked := into[Image](s, s.do("m1", CheckImage{Path: salvage.Out, SHA256: image.SHA256}))
 	if checked.Content != before || checked.Revision != image.Revision {
-		s.Errorf("checked %+v", checked)
+		s.Errorf("CheckImage returned %+v, want the salvaged content and revision", checked)
 	}
 	s.refuses(CheckImage{Path: salvage.Out, SHA256: "00"})
 	if landed, err := datadir.Land(s.ctx, salvage.Out, datadir.Arrived{}, func(_, _ []byte) {}); err != nil || landed.Keep() != nil {
 		s.Fatal(err)
 	}
-	checked.Landed = true // all else is as it was read
+	checked.Landed = true // the other fields are unchanged
 	if again := into[Image](s, s.do("m1", CheckImage{Path: salvage.Out, SHA256: image.SHA256})); again != checked {
-		s.Errorf("checked %+v, and as it has landed %+v", checked, again)
+		s.Errorf("got %+v from the file, but %+v from the stored result", checked, again)
 	}
 	s.refuses(CheckImage{Path: salvage.Out, SHA256: "00"})
 	builds := map[string]BuildMember{}
@@ -233,7 +230,7 @@ func (s story) rebuild() {
 		b := BuildMember{Member: m.Name, Image: salvage.Out, Dir: m.DataDir + ".new", Name: m.Name, PeerURLs: m.PeerURLs,
 			InitialCluster: initial, Token: "fresh", Bump: 1000, Like: m.DataDir}
 		builds[m.Name] = b
-		s.belongs(m, b)
+		s.buildAndCheckOwner(m, b)
 		s.twice(m.Name, SetAside{From: m.DataDir, To: m.DataDir + ".old"})
 		s.twice(m.Name, PutInPlace{From: b.Dir, To: m.DataDir})
 		s.is(m.Name, b, Yes)
@@ -245,7 +242,7 @@ func (s story) rebuild() {
 	}
 	s.is("m1", StartMember{Member: "m1"}, Yes)
 	if _, err := Do(s.ctx, permit.Give(), s.env("m1"), SetAside{From: m1.DataDir, To: m1.DataDir + ".x"}, nil); err == nil {
-		s.Error("the data dir of a running member was set aside")
+		s.Error("the data dir of a running member was moved aside")
 	}
 	s.do("m1", AwaitQuorum{Member: "m1", Voters: 3})
 	s.is("m1", AwaitQuorum{Member: "m1", Voters: 3}, Yes)
@@ -265,9 +262,8 @@ func (s story) rebuild() {
 	s.do("m2", Canary{Through: "m2", Members: []string{"m1", "m2", "m3"}, Case: "c1"})
 }
 
-// belongs builds a member and looks whether the files took the old owner, which
-// only root can give them.
-func (s story) belongs(m cluster.Member, b BuildMember) {
+// buildAndCheckOwner builds a member and, if run as root, checks that the files have the old owner.
+func (s story) buildAndCheckOwner(m cluster.Member, b BuildMember) {
 	s.Helper()
 	if os.Geteuid() != 0 {
 		s.twice(m.Name, b)
@@ -282,18 +278,18 @@ func (s story) belongs(m cluster.Member, b BuildMember) {
 	}
 	s.twice(m.Name, b)
 	if got := labelOf(filepath.Join(b.Dir, "member", "wal")); !bytes.Equal(got, labelOf(m.DataDir)) {
-		s.Errorf("the SELinux context of the log is %q, that of the old folder %q", got, labelOf(m.DataDir))
+		s.Errorf("the SELinux context of the WAL is %q, want %q", got, labelOf(m.DataDir))
 	}
 	info, err := os.Stat(filepath.Join(b.Dir, "member", "snap", "db"))
 	if err != nil {
 		s.Fatal(err)
 	}
 	if st := info.Sys().(*syscall.Stat_t); st.Uid != 4711 || st.Gid != 4712 {
-		s.Errorf("the db belongs to %d:%d", st.Uid, st.Gid)
+		s.Errorf("the db belongs to %d:%d, want 4711:4712", st.Uid, st.Gid)
 	}
 }
 
-// content is what one member holds.
+// content returns the content fingerprint of one member.
 func (s story) content(name string) cluster.Content {
 	s.Helper()
 	c, err := etcd.Dial(s.ctx, s.member(name).ClientURLs, s.cfg.Client)
@@ -308,7 +304,7 @@ func (s story) content(name string) cluster.Content {
 	return got
 }
 
-// TestFolders moves folders without any etcd.
+// The test moves directories without any etcd.
 func TestFolders(t *testing.T) {
 	dir := t.TempDir()
 	from, to := filepath.Join(dir, "a"), filepath.Join(dir, "b")
@@ -326,10 +322,10 @@ func TestFolders(t *testing.T) {
 		}
 	}
 	aside, place := SetAside{From: from, To: to}, PutInPlace{From: from, To: to}
-	expect("neither", aside, No) // it has to be noted
+	expect("neither", aside, No) // the absence still has to be recorded
 	expect("neither", place, Unsure)
 	if do(place) == nil {
-		t.Error("nothing was put in place")
+		t.Error("PutInPlace succeeded without a source, want an error")
 	}
 	mustWrite(t, filepath.Join(from, "f"))
 	expect("only from", aside, No)
@@ -347,10 +343,10 @@ func TestFolders(t *testing.T) {
 	expect("both", place, Unsure)
 	expect("both", aside, Yes)
 	if do(place) == nil {
-		t.Error("an existing folder was replaced")
+		t.Error("an existing directory was replaced")
 	}
 	if err := durable.Rename(from, to); err == nil {
-		t.Error("rename replaced a folder that is not empty")
+		t.Error("rename replaced a directory that is not empty")
 	}
 	for _, f := range []string{filepath.Join(from, "g"), filepath.Join(to, "f")} {
 		if _, err := os.Stat(f); err != nil {
@@ -359,25 +355,24 @@ func TestFolders(t *testing.T) {
 	}
 }
 
-// TestNothingThere: once nothing was there to set aside, nothing that comes
-// later is taken for it, whoever asks again.
+// Once SetAside has found nothing to move, it never moves a directory that appears later.
 func TestNothingThere(t *testing.T) {
 	dir := t.TempDir()
 	env := Env{Config: cluster.Config{}, Host: "h", CaseDir: filepath.Join(dir, "case")}
 	a := SetAside{From: filepath.Join(dir, "a"), To: filepath.Join(dir, "b")}
-	for _, when := range []string{"first", "again", "with a later folder"} {
+	for _, when := range []string{"first", "again", "with a later directory"} {
 		raw, err := Do(t.Context(), permit.Give(), env, a, nil)
 		var m Moved
 		if err != nil || json.Unmarshal(raw, &m) != nil || !m.NothingThere() {
-			t.Errorf("%s: %s, %v", when, raw, err)
+			t.Errorf("%s: got %s, %v; want NothingThere", when, raw, err)
 		}
 		if st, _, err := Done(t.Context(), env, a); st != Yes || err != nil {
-			t.Errorf("%s: done is %s, %v", when, st, err)
+			t.Errorf("%s: done is %s, %v; want Yes", when, st, err)
 		}
 		mustWrite(t, filepath.Join(a.From, "f"))
 	}
 	if _, err := os.Stat(filepath.Join(a.From, "f")); err != nil {
-		t.Errorf("a later folder was set aside: %v", err)
+		t.Errorf("a later directory was moved aside: %v", err)
 	}
 }
 
@@ -391,12 +386,12 @@ func mustWrite(t *testing.T, path string) {
 	}
 }
 
-// TestWrongHost refuses to act for another machine, and on what is unknown.
+// Actions refuse members on another host, and unknown members.
 func TestWrongHost(t *testing.T) {
 	env := Env{Config: cluster.Config{Members: []cluster.Member{{Name: "m", Host: "other"}}}, Host: "h"}
 	for _, a := range []Action{StopMember{Member: "m"}, StopMember{Member: "x"}, CopyFiles{}} {
 		if st, _, err := Done(t.Context(), env, a); err == nil || st != Unsure {
-			t.Errorf("done %+v: %s, %v", a, st, err)
+			t.Errorf("Done(%+v) = %s, %v; want Unsure and an error", a, st, err)
 		}
 		synctest.Test(t, func(t *testing.T) {
 			begin := time.Now()
@@ -407,8 +402,7 @@ func TestWrongHost(t *testing.T) {
 	}
 }
 
-// TestEmptyAside: what is set aside and holds no file is said to be empty, by
-// who does it and by who asks later.
+// Both Do and Done report that a directory without files is empty.
 func TestEmptyAside(t *testing.T) {
 	for name, empty := range map[string]bool{"wiped": true, "filled": false} {
 		dir := filepath.Join(t.TempDir(), "etcd")
@@ -423,10 +417,10 @@ func TestEmptyAside(t *testing.T) {
 		raw, err := Do(t.Context(), permit.Give(), env, a, nil)
 		var m Moved
 		if err != nil || json.Unmarshal(raw, &m) != nil || m.Empty != empty {
-			t.Errorf("%s: %s, %v", name, raw, err)
+			t.Errorf("%s: Do returned %s, %v; want Empty = %t", name, raw, err, empty)
 		}
 		if _, raw, err = Done(t.Context(), env, a); err != nil || json.Unmarshal(raw, &m) != nil || m.Empty != empty {
-			t.Errorf("%s, asked later: %s, %v", name, raw, err)
+			t.Errorf("%s: Done returned %s, %v; want Empty = %t", name, raw, err, empty)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func read(t *testing.T, path string) string {
 	return string(b)
 }
 
-// TestPutBack meets every way in which a file can stand, and repeats itself.
+// The test covers every status that an existing file can have, and checks that Put is idempotent.
 func TestPutBack(t *testing.T) {
 	dir, aside := t.TempDir(), filepath.Join(t.TempDir(), "replaced", "one")
 	at := func(name string) string { return filepath.Join(dir, name) }
@@ -85,16 +85,16 @@ func TestPutBack(t *testing.T) {
 	}
 	compare("ca.key same, same same, hosts differs, mode same, unit same, folder differs, link same, bent same")
 	if read(t, at("hosts")) != "theirs" || read(t, at("unit")) != "ours" || read(t, filepath.Join(aside, at("unit"))) != "theirs" {
-		t.Error("what was there is lost, or was not replaced")
+		t.Error("an existing file was lost, or was not replaced")
 	}
 	if to, err := os.Readlink(filepath.Join(aside, at("bent"))); err != nil || to != "hosts" {
-		t.Errorf("the link that was there: %q, %v", to, err)
+		t.Errorf("the saved link points to %q, %v; want hosts", to, err)
 	}
 	info, err := os.Stat(at("kubernetes/pki/ca.key"))
 	if err != nil || info.Mode().Perm() != 0o600 || !info.ModTime().Equal(time.Unix(1_700_000_000, 0)) {
-		t.Errorf("the key: %v, %v", info, err)
+		t.Errorf("the key is %v, %v; want mode 0600 and the original time", info, err)
 	}
-	left := filepath.Join(dir, ".salvor-"+fmt.Sprintf("%x", sha256.Sum256([]byte(at("unit"))))[:16]) // of a run that was killed
+	left := filepath.Join(dir, ".salvor-"+fmt.Sprintf("%x", sha256.Sum256([]byte(at("unit"))))[:16]) // left by a killed run
 	if err := errors.Join(os.Remove(at("unit")), os.WriteFile(left, []byte("half"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
@@ -102,24 +102,24 @@ func TestPutBack(t *testing.T) {
 		t.Errorf("after a kill: %v", err)
 	}
 	if again, err := put(aside+"2", replace...); err != nil || strings.Contains(standings(again), "written") || strings.Contains(standings(again), "replaced") {
-		t.Errorf("again: %s, %v", standings(again), err)
+		t.Errorf("second run: got %s, %v; want nothing written or replaced", standings(again), err)
 	}
-	if _, err := put(aside+"3", dir); err == nil || !strings.Contains(err.Error(), "move it away by hand") {
-		t.Errorf("a folder in the place of a file: %v", err)
+	if _, err := put(aside+"3", dir); err == nil || !strings.Contains(err.Error(), "move it away manually") {
+		t.Errorf("a directory in place of a file: got %v, want a refusal", err)
 	}
 	all, err := filepath.Glob(at(".salvor-*"))
 	if err != nil || len(all) > 0 {
-		t.Errorf("left: %v, %v", all, err)
+		t.Errorf("temporary files left behind: %v, %v", all, err)
 	}
 	for _, path := range []string{"etc/x", "/etc/../x", "/", "/a//b", "/a\x00"} {
 		if _, err := Put([]hostfiles.Entry{{Path: path}}, from, aside, func(int) {}); err == nil {
-			t.Errorf("%q was put back", path)
+			t.Errorf("the invalid path %q was accepted", path)
 		}
 	}
 }
 
-// TestTakeBack: what was replaced returns, what was missing is missing again, what
-// somebody has changed since stays, and all that was put is kept.
+// Replaced files are restored, created files are removed, and files that were modified since stay. Copies of
+// all installed files are kept.
 func TestTakeBack(t *testing.T) {
 	dir, from := t.TempDir(), t.TempDir()
 	aside, undone := filepath.Join(t.TempDir(), "aside"), filepath.Join(t.TempDir(), "undone")
@@ -136,29 +136,28 @@ func TestTakeBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Put(all, from, aside, func(int) {}); err != nil || hostfiles.TakenBack(all) {
-		t.Fatalf("%v, taken back: %v", err, hostfiles.TakenBack(all))
+		t.Fatalf("Put: %v; undone: %v, want false", err, hostfiles.TakenBack(all))
 	}
 	if err := os.WriteFile(at("changed"), []byte("by somebody"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
 		if _, err := TakeBack(all, aside, undone); err != nil || !hostfiles.TakenBack(all) {
-			t.Fatalf("%v, taken back: %v", err, hostfiles.TakenBack(all))
+			t.Fatalf("Undo: %v; undone: %v, want true", err, hostfiles.TakenBack(all))
 		}
 		if _, err := os.Stat(at("new")); !errors.Is(err, os.ErrNotExist) {
-			t.Errorf("what was missing before: %v", err)
+			t.Errorf("the created file: got %v, want ErrNotExist", err)
 		}
 		if info, err := os.Stat(at("old")); err != nil || info.Mode().Perm() != 0o640 || read(t, at("old")) != "theirs" || read(t, at("changed")) != "by somebody" {
-			t.Errorf("%v, %v: %q, %q", info, err, read(t, at("old")), read(t, at("changed")))
+			t.Errorf("got %v, %v, %q, %q; want the old file restored and the modified one kept", info, err, read(t, at("old")), read(t, at("changed")))
 		}
 		if read(t, filepath.Join(undone, at("new"))) != "of the backup: new" || read(t, filepath.Join(undone, at("old"))) != "of the backup: old" {
-			t.Error("what was put is lost")
+			t.Error("the installed files were not kept")
 		}
 	}
 }
 
-// TestWhatWasThereAlreadyStays: who puts a file that is as it should be has put nothing, and
-// takes nothing back, although another run has.
+// If Put finds a file that already matches, Undo leaves it, even though an earlier run installed it.
 func TestWhatWasThereAlreadyStays(t *testing.T) {
 	dir, from, asides := t.TempDir(), t.TempDir(), t.TempDir()
 	key := filepath.Join(dir, "ca.key")
@@ -177,7 +176,7 @@ func TestWhatWasThereAlreadyStays(t *testing.T) {
 	for i, want := range []string{"of the backup", "theirs"} {
 		aside := runs[1-i]
 		if _, err := TakeBack([]hostfiles.Entry{e}, aside, aside+".undone"); err != nil || read(t, key) != want {
-			t.Errorf("after %s was taken back it is %q, want %q (%v)", filepath.Base(aside), read(t, key), want, err)
+			t.Errorf("after undoing %s, the file is %q, want %q (%v)", filepath.Base(aside), read(t, key), want, err)
 		}
 	}
 }

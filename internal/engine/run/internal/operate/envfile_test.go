@@ -8,8 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
 
-// TestEnvironmentFileOfKubespray: only the two lines change, the file stays what
-// it was otherwise, and the old one is kept.
+// Only the two initial cluster lines change, and the old file is kept.
 func TestEnvironmentFileOfKubespray(t *testing.T) {
 	const was = "# Environment file for etcd v3.5.21\nETCD_DATA_DIR=/var/lib/etcd\nETCD_INITIAL_CLUSTER_STATE=new\nETCD_INITIAL_CLUSTER_TOKEN=k8s_etcd\n\n" +
 		"ETCD_INITIAL_CLUSTER=\"etcd1=https://10.0.0.1:2380\"\nETCD_NAME=etcd1\n"
@@ -32,14 +31,14 @@ func TestEnvironmentFileOfKubespray(t *testing.T) {
 		}
 		b, err := os.ReadFile(path)
 		if err != nil || string(b) != want {
-			t.Fatalf("%v\n%s", err, b)
+			t.Fatalf("unexpected content (%v):\n%s", err, b)
 		}
 	}
 	if b, err := os.ReadFile(path + ".salvor-case-1"); err != nil || string(b) != was {
 		t.Errorf("the old file is not kept: %v", err)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o640 {
-		t.Errorf("mode %v, %v", info.Mode(), err)
+		t.Errorf("got mode %v, %v; want 0640", info.Mode(), err)
 	}
 	if list, err := os.ReadDir(dir); err != nil || len(list) != 3 {
 		t.Errorf("left behind: %v, %v", list, err)

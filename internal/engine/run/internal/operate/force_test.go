@@ -15,8 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
 
-// TestForceNewClusterIsTakenOut wherever it was left: the file says all else that it
-// said, and the one from before is kept.
+// The flag is removed wherever it is set. The rest of the file is unchanged, and the original is kept.
 func TestForceNewClusterIsTakenOut(t *testing.T) {
 	const exec = "ExecStart=/usr/bin/etcd --data-dir /d"
 	for what, c := range map[string]struct{ unit, env, conf, want string }{
@@ -48,7 +47,7 @@ func TestForceNewClusterIsTakenOut(t *testing.T) {
 			}
 			s, err := g.Next(m)
 			if err != nil || (len(s.Forced) == 1) != (i == 0) || s.Other != "" {
-				t.Fatalf("%s, look %d: %+v, %v", what, i, s, err)
+				t.Fatalf("%s, pass %d: got %+v, %v", what, i, s, err)
 			}
 			changed, err := removeForce(g, m, "/cases/case-1")
 			if err != nil || len(changed) != len(s.Forced) {
@@ -71,8 +70,7 @@ func TestForceNewClusterIsTakenOut(t *testing.T) {
 	}
 }
 
-// TestManifestsLoseForceNewCluster: a kubelet finds the whole new one, and a
-// rollback the old one.
+// The manifest is replaced atomically, and a rollback restores the original.
 func TestManifestsLoseForceNewCluster(t *testing.T) {
 	for what, with := range map[string]string{
 		"flag":  strings.Replace(nodetest.Etcd, "    - etcd\n", "    - etcd\n    - --force-new-cluster\n", 1),
@@ -93,7 +91,7 @@ func TestManifestsLoseForceNewCluster(t *testing.T) {
 				}
 			}
 			if was, err := startup.Next(t.Context(), m); err != nil || len(was.Forced) != 1 || !was.Unmounted {
-				t.Fatalf("%s: %+v, %v", what, was, err)
+				t.Fatalf("%s: before the change: got %+v, %v", what, was, err)
 			}
 			for i := range 2 {
 				changed, err := RemoveForce(t.Context(), m, "/cases/case-1")
@@ -108,13 +106,13 @@ func TestManifestsLoseForceNewCluster(t *testing.T) {
 				t.Fatal(err)
 			}
 			if b, err := os.ReadFile(s.Enabled()); err != nil || string(b) != with {
-				t.Errorf("%s: a rollback does not bring the old one back (%v):\n%s", what, err, b)
+				t.Errorf("%s: a rollback does not restore the original (%v):\n%s", what, err, b)
 			}
 		}
 	}
 }
 
-// TestForceInScripts: a script that stands between systemd and etcd loses the flag too.
+// The flag is also removed from a wrapper script between systemd and etcd.
 func TestForceInScripts(t *testing.T) {
 	for text, forced := range map[string]bool{
 		"#!/bin/sh\nexec /usr/bin/etcd --force-new-cluster --name a\n":                 true,
@@ -144,35 +142,33 @@ func TestForceInScripts(t *testing.T) {
 				t.Error(err)
 			}
 			if s, err := g.Next(m); err != nil || len(s.Forced) > 0 {
-				t.Errorf("%q as %q stays: %+v, %v", text, exec, s, err)
+				t.Errorf("%q as %q still has the flag: %+v, %v", text, exec, s, err)
 			}
 			info, err := os.Stat(script)
 			if err != nil || info.Mode().Perm() != 0o755 {
-				t.Errorf("the script is no program any more: %v, %v", info.Mode(), err)
+				t.Errorf("the script is no longer executable: %v, %v", info.Mode(), err)
 			}
 		}
 	}
 }
 
-// TestAnotherFileForTheSamePod counts as much as the manifest itself: which of them the
-// kubelet starts is chance.
+// A second file that defines the pod counts like the manifest, because the kubelet could start either.
 func TestAnotherFileForTheSamePod(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd, "etcd.yaml.bak": strings.Replace(nodetest.Etcd, "    - etcd\n", "    - etcd\n    - --force-new-cluster\n", 1)})
 	m := cluster.Member{Name: "cp-1", DataDir: "/var/lib/etcd", Run: cluster.Supervisor{StaticPod: filepath.Join(dir, "etcd.yaml")}}
 	bak := filepath.Join(dir, "etcd.yaml.bak")
 	if s, err := startup.Next(t.Context(), m); err != nil || !cmp.Equal(s.Forced, []string{bak}) {
-		t.Fatalf("%+v, %v", s, err)
+		t.Fatalf("got %+v, %v; want the flag found in the second file", s, err)
 	}
 	if changed, err := RemoveForce(t.Context(), m, "case-1"); err != nil || !cmp.Equal(changed, []string{bak}) {
-		t.Fatalf("%v, %v", changed, err)
+		t.Fatalf("RemoveForce = %v, %v; want only the second file", changed, err)
 	}
 	if exists(bak) || !exists(m.Run.StaticPod) {
-		t.Error("the wrong one was taken out of the folder")
+		t.Error("the wrong file was moved out of the directory")
 	}
 }
 
-// TestConfigurationBesideManifests: etcd's own file may lie in the kubelet's folder. It is
-// changed there: without it etcd does not start.
+// etcd's configuration file may be in the kubelet's directory. It is edited in place, because etcd needs it.
 func TestConfigurationBesideManifests(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": "", ".etcd.conf.yml": "name: cp-1\nforce-new-cluster: true\n"})
 	conf := filepath.Join(dir, ".etcd.conf.yml")
@@ -181,18 +177,18 @@ func TestConfigurationBesideManifests(t *testing.T) {
 	pod = strings.Replace(pod, "  volumes:\n", "  volumes:\n  - {name: conf, hostPath: {path: "+dir+"}}\n", 1)
 	m := cluster.Member{Name: "cp-1", DataDir: "/var/lib/etcd", Run: cluster.Supervisor{StaticPod: nodetest.Write(t, filepath.Join(dir, "etcd.yaml"), pod)}}
 	if changed, err := RemoveForce(t.Context(), m, "case-1"); err != nil || !cmp.Equal(changed, []string{conf}) {
-		t.Fatalf("%v, %v", changed, err)
+		t.Fatalf("RemoveForce = %v, %v; want only the configuration file", changed, err)
 	}
 	if b, err := os.ReadFile(conf); err != nil || string(b) != "name: cp-1\n" {
-		t.Errorf("%q, %v", b, err)
+		t.Errorf("got %q, %v; want only the name", b, err)
 	}
 }
 
-// TestForceThatStaysIsAnError: the member must not be started next.
+// The error keeps the plan from starting the member.
 func TestForceThatStaysIsAnError(t *testing.T) {
 	conf := nodetest.Write(t, filepath.Join(t.TempDir(), "etcd.yaml"), "force-new-cluster:\n  true\n")
 	m := cluster.Member{Name: "a", Run: cluster.Supervisor{Process: &cluster.Process{Command: []string{"etcd", "--config-file", conf}}}}
-	if _, err := RemoveForce(t.Context(), m, "/cases/case-1"); err == nil || !strings.Contains(err.Error(), "by hand") {
-		t.Errorf("got %v, want that it is to be taken out by hand", err)
+	if _, err := RemoveForce(t.Context(), m, "/cases/case-1"); err == nil || !strings.Contains(err.Error(), "remove it manually") {
+		t.Errorf("got %v, want an error that asks to remove the flag manually", err)
 	}
 }

@@ -24,12 +24,12 @@ func TestAKubeletIsAwaitedUntilItIsWell(t *testing.T) {
 		return
 	}
 	n := cluster.Node{}
-	says(t, StartKubelet(t.Context(), n), "is not-found")
-	says(t, StopKubelet(t.Context(), n), "stop kubelet")
+	wantError(t, StartKubelet(t.Context(), n), "is not-found")
+	wantError(t, StopKubelet(t.Context(), n), "stop kubelet")
 	systemd.Service(t, "kubelet", "ExecStart=/bin/sleep 300")
 	must(t, nudgeKubelet(t.Context(), n))
 	if p, err := AwaitKubelet(within(t, time.Second), n); err == nil && time.Since(p.Since) < kubeletUptimeWithoutHealthz {
-		t.Fatal("a young kubelet that says nothing counts as well")
+		t.Fatal("a new kubelet without a health endpoint counts as healthy")
 	}
 	var asked atomic.Int32
 	nodetest.KubeletHealth(t, func() int {
@@ -40,19 +40,19 @@ func TestAKubeletIsAwaitedUntilItIsWell(t *testing.T) {
 	})
 	p, err := AwaitKubelet(t.Context(), n)
 	if err != nil || !p.Running || asked.Load() < 3 {
-		t.Fatalf("%+v after %d answers, %v", p, asked.Load(), err)
+		t.Fatalf("got %+v after %d health checks, %v; want it running after at least 3", p, asked.Load(), err)
 	}
 	must(t, nudgeKubelet(t.Context(), n))
 	if now, err := AwaitKubelet(t.Context(), n); err != nil || now.PID != p.PID && time.Since(p.Since) < kubeletMinUptime {
-		t.Fatalf("a young kubelet was not left alone: %+v, %v", now, err)
+		t.Fatalf("a new kubelet was restarted: %+v, %v", now, err)
 	}
 	if must(t, StopKubelet(t.Context(), n)); node.Alive(p) {
-		t.Error("it runs on")
+		t.Error("the kubelet is still running")
 	}
 }
 
-// podMember is a member whose manifest is disabled. The unit kubelet, which does not run,
-// is a script in which $manifest and $etcd stand for that file and its command.
+// podMember returns a member whose manifest is disabled. The stopped kubelet unit runs script, in which
+// $manifest is the manifest's path and $etcd is its command.
 func podMember(t *testing.T, script string) node.Component {
 	t.Helper()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))
@@ -73,14 +73,14 @@ func TestAStaticPodIsAwaitedUntilItsPortAccepts(t *testing.T) {
 	c := podMember(t, "test -e $manifest && $etcd")
 	p, err := Enable(wait.Context(t), c, Override{})
 	if err != nil || !node.Alive(p) || time.Since(p.Since) < startStableTime {
-		t.Fatalf("enabled %+v, %v", p, err)
+		t.Fatalf("Enable = %+v, %v; want a process that has been running for a second", p, err)
 	}
 	c.Member.ClientURLs = []string{"http://127.0.0.1:1"}
 	_, err = awaitPod(within(t, 300*time.Millisecond), c, cri.Pod{})
-	says(t, err, "does not answer, for")
+	wantError(t, err, "did not respond within")
 	c.Member = &cluster.Member{DataDir: t.TempDir()}
 	_, err = awaitPod(within(t, 0), c, cri.Pod{})
-	says(t, err, "the container runtime does not answer")
+	wantError(t, err, "the container runtime does not respond")
 }
 
 func TestAKubeletThatEndsIsStartedAgainAfterAWhile(t *testing.T) {
@@ -91,7 +91,7 @@ func TestAKubeletThatEndsIsStartedAgainAfterAWhile(t *testing.T) {
 	begin := time.Now()
 	p, err := Enable(wait.Context(t), c, Override{})
 	if err != nil || !p.Running || time.Since(begin) < manifestPickupTimeout {
-		t.Errorf("enabled %+v after %s, %v", p, time.Since(begin), err)
+		t.Errorf("Enable = %+v after %s, %v; want it running after the pickup timeout", p, time.Since(begin), err)
 	}
 }
 
@@ -102,7 +102,7 @@ func TestAStaticPodThatKeepsEndingIsGivenUp(t *testing.T) {
 	c := podMember(t, "while :; do $etcd & sleep 0.5; kill $!; wait; done")
 	c.Member.ClientURLs = []string{"http://127.0.0.1:1"}
 	_, err := Enable(wait.Context(t), c, Override{})
-	says(t, err, "again and again")
+	wantError(t, err, "keeps crashing")
 }
 
 func TestAStaticPodThatRefusesItsDataIsNotWaitedFor(t *testing.T) {
@@ -116,10 +116,10 @@ func TestAStaticPodThatRefusesItsDataIsNotWaitedFor(t *testing.T) {
 		`2026-01-01T00:00:00Z stderr F {"level":"fatal","msg":"discovery failed","error":"96bd2d8a2865fd42 found data inconsistency with peers"}`+"\n")
 	must(t, StartKubelet(wait.Context(t), c.Node))
 	_, err := awaitPod(wait.Context(t), c, cri.Pod{Namespace: "kube-system", Name: "etcd-cp-1"})
-	says(t, err, "it has ended: discovery failed")
+	wantError(t, err, "the process exited: discovery failed")
 }
 
-// TestOnlyTheProcessOfTheManifestIsKilled where no container runtime tells whose it is.
+// Without a container runtime, only the command line identifies the pod's process.
 func TestOnlyTheProcessOfTheManifestIsKilled(t *testing.T) {
 	t.Parallel()
 	name := fmt.Sprint("component-", time.Now().UnixNano())
@@ -137,13 +137,13 @@ func TestOnlyTheProcessOfTheManifestIsKilled(t *testing.T) {
 		c := node.Component{Program: name, Run: cluster.Component{StaticPod: filepath.Join(dir, "pod.yaml")}, Node: cluster.Node{CRI: dir + ".sock"}}
 		err := stopStaticPod(t.Context(), c, cri.Pod{})
 		if p, _ := c.Process(); p.Running != (more != "") || p.Running != (err != nil) {
-			t.Fatalf("with %q more in the manifest it runs: %v, %v", more, p.Running, err)
+			t.Fatalf("with %q added to the manifest: running: %v, %v", more, p.Running, err)
 		}
 	}
 }
 
 func TestAMemberHasLongerToEndThanOthers(t *testing.T) {
 	if member, other := grace(node.Component{Member: &cluster.Member{}}), grace(node.Component{}); member <= other {
-		t.Errorf("a member has %s, others have %s", member, other)
+		t.Errorf("got a grace period of %s for a member and %s for others, want the first longer", member, other)
 	}
 }

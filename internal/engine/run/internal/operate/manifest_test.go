@@ -29,8 +29,7 @@ func names(t *testing.T, dir string) string {
 	return strings.Join(out, " ")
 }
 
-// TestEverythingThatDefinesThePodIsTakenOut: a kubelet reads every file of the
-// folder, a backup in place too.
+// A kubelet reads every file in its directory, including backup copies.
 func TestEverythingThatDefinesThePodIsTakenOut(t *testing.T) {
 	other := strings.Replace(nodetest.Etcd, "name: etcd\n  namespace", "name: other\n  namespace", 1)
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd, "etcd.yaml.bak": nodetest.Etcd, "other.yaml": other, ".etcd.swp": nodetest.Etcd, "broken.yaml": "{"})
@@ -39,34 +38,33 @@ func TestEverythingThatDefinesThePodIsTakenOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // again is harmless
+	for range 2 { // moveOut is idempotent
 		if err := moveOut(s, pod); err != nil {
 			t.Fatal(err)
 		}
 		if got := names(t, dir); got != ".etcd.swp broken.yaml other.yaml" {
-			t.Errorf("the kubelet's folder holds %q", got)
+			t.Errorf("the kubelet's directory contains %q", got)
 		}
 		if got := names(t, dir+".salvor"); got != "etcd.yaml etcd.yaml.bak" {
-			t.Errorf("the folder beside it holds %q", got)
+			t.Errorf("the directory for disabled manifests contains %q", got)
 		}
 	}
 	if is, err := c.Disabled(); !is || err != nil {
-		t.Errorf("disabled: %v, %v", is, err)
+		t.Errorf("Disabled = %v, %v; want true", is, err)
 	}
 	if err := enableManifest(s, pod, Override{}); err != nil {
 		t.Fatal(err)
 	}
 	if got := names(t, dir); got != ".etcd.swp broken.yaml etcd.yaml other.yaml" {
-		t.Errorf("afterwards the kubelet's folder holds %q", got)
+		t.Errorf("afterwards the kubelet's directory contains %q", got)
 	}
 	b, err := os.ReadFile(filepath.Join(dir, "etcd.yaml"))
 	if err != nil || string(b) != nodetest.Etcd {
-		t.Errorf("the manifest is not what it was: %v\n%s", err, b)
+		t.Errorf("the manifest has changed: %v\n%s", err, b)
 	}
 }
 
-// TestNoDisabledManifestIsReplaced: somebody writes a new one while an older one is
-// out.
+// An operator writes a new manifest while an older one is disabled.
 func TestNoDisabledManifestIsReplaced(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}
@@ -84,11 +82,11 @@ func TestNoDisabledManifestIsReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := names(t, s.Kept); got != "etcd.yaml etcd.yaml" {
-		t.Errorf("kept are %q, want both", got)
+		t.Errorf("got %q, want both", got)
 	}
 	b, err := os.ReadFile(s.Disabled())
 	if err != nil || !strings.HasSuffix(string(b), "# newer\n") {
-		t.Errorf("the newest is not the one that returns: %v", err)
+		t.Errorf("the disabled manifest is not the newest one: %v", err)
 	}
 }
 
@@ -111,35 +109,34 @@ func TestAnOverrideMakesANewManifest(t *testing.T) {
 		text := string(b)
 		for _, want := range []string{"# kubeadm wrote this", "--initial-cluster=" + o.InitialCluster, "--initial-cluster-state=existing", "--data-dir=/var/lib/etcd", "image: etcd:3"} {
 			if strings.Count(text, want) != 1 {
-				t.Errorf("%q stands there %d times:\n%s", want, strings.Count(text, want), text)
+				t.Errorf("%q appears %d times:\n%s", want, strings.Count(text, want), text)
 			}
 		}
 		for line := range strings.Lines(nodetest.Etcd) {
 			if !strings.Contains(line, "--initial-cluster=") && !strings.Contains(text, line) {
-				t.Errorf("%q is not as it was:\n%s", line, text)
+				t.Errorf("%q is missing:\n%s", line, text)
 			}
 		}
 		if strings.Contains(text, "cp-1=https://10.0.0.1:2380 #") {
 			t.Errorf("the old list is still there:\n%s", text)
 		}
 		if got := names(t, s.Kept); got != "etcd.yaml" {
-			t.Errorf("kept are %q, want the old one", got)
+			t.Errorf("got %q, want the old one", got)
 		}
 	}
 	old, err := filepath.Glob(s.Disabled() + ".older-*")
 	if err != nil || len(old) != 1 {
-		t.Fatalf("%v, %v", old, err)
+		t.Fatalf("got %v, %v; want one saved manifest", old, err)
 	}
 	if b, err := os.ReadFile(old[0]); err != nil || string(b) != nodetest.Etcd {
-		t.Errorf("the old manifest is not what it was: %v", err)
+		t.Errorf("the old manifest has changed: %v", err)
 	}
 	if info, err := os.Stat(s.Enabled()); err != nil || info.Mode().Perm() != 0o640 {
 		t.Errorf("mode %v, %v; want that of the old one", info.Mode(), err)
 	}
 }
 
-// TestARewrittenManifestReturns: a rollback brings back the manifest from before
-// the case, whatever was written since and however often it is tried.
+// A rollback restores the manifest from before the case, whatever was written since, and is idempotent.
 func TestARewrittenManifestReturns(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}
@@ -167,7 +164,7 @@ func TestARewrittenManifestReturns(t *testing.T) {
 		}
 		b, err := os.ReadFile(s.Enabled())
 		if err != nil || (string(b) == nodetest.Etcd) != step.want || exists(s.Disabled()) {
-			t.Errorf("%s: the old one is back: %v, want %v (%v); one is out: %v", step.of, string(b) == nodetest.Etcd, step.want, err, exists(s.Disabled()))
+			t.Errorf("%s: restored: %v, want %v (%v); a disabled manifest exists: %v", step.of, string(b) == nodetest.Etcd, step.want, err, exists(s.Disabled()))
 		}
 	}
 }
@@ -184,8 +181,7 @@ func TestAManifestThatIsNowhereIsAnError(t *testing.T) {
 	}
 }
 
-// TestDisableWithADeadRuntime: nobody can be asked to stop the pod, so the process
-// itself is ended after its manifest is out.
+// The runtime cannot stop the pod, so the process is killed after the manifest is moved out.
 func TestDisableWithADeadRuntime(t *testing.T) {
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))
 	if _, err := Start(t.Context(), m, Override{}); err != nil {
@@ -195,7 +191,7 @@ func TestDisableWithADeadRuntime(t *testing.T) {
 	m.Run.StaticPod = filepath.Join(dir, "etcd.yaml")
 	c := node.OfMember(m, cluster.Node{Host: "cp-1", CRI: filepath.Join(dir, "none.sock")})
 	if held, err := c.Down(t.Context()); held || err != nil {
-		t.Errorf("held %v, %v before it was", held, err)
+		t.Errorf("Down before Disable = %v, %v; want false", held, err)
 	}
 	for range 2 {
 		if err := Disable(t.Context(), c); err != nil {
@@ -205,12 +201,12 @@ func TestDisableWithADeadRuntime(t *testing.T) {
 			t.Errorf("process %d runs, %v", f.PID, err)
 		}
 		if held, err := c.Down(t.Context()); !held || err != nil {
-			t.Errorf("held %v, %v", held, err)
+			t.Errorf("Down = %v, %v; want true", held, err)
 		}
 	}
 }
 
-// TestDisableLeavesStrangersAlone: a backup job has the member's files open.
+// An unrelated process, such as a backup job, has the member's files open.
 func TestDisableLeavesStrangersAlone(t *testing.T) {
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))
 	p, err := Start(t.Context(), m, Override{})
@@ -222,11 +218,11 @@ func TestDisableLeavesStrangersAlone(t *testing.T) {
 	c := node.OfMember(m, cluster.Node{Host: "cp-1", CRI: filepath.Join(dir, "none.sock")})
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
-	if err := Disable(ctx, c); err == nil || !strings.Contains(err.Error(), "left alone") {
+	if err := Disable(ctx, c); err == nil || !strings.Contains(err.Error(), "will not kill it") {
 		t.Errorf("got %v, want an error that says that the process is left alone", err)
 	}
 	if !node.Alive(p) {
-		t.Error("the stranger was killed")
+		t.Error("the unrelated process was killed")
 	}
 	_ = syscall.Kill(p.PID, syscall.SIGKILL)
 }

@@ -16,10 +16,10 @@ func TestAHaltedUnitMayBeStartedByAnybody(t *testing.T) {
 	systemd.Service(t, "store", "ExecStart=/bin/sleep 300", `ExecStopPost=/bin/sh -c "sleep 0.5; touch /run/clean"`)
 	must(t, systemctl(t.Context(), "start", "store"))
 	if must(t, HaltUnit(t.Context(), "store")); !exists("/run/clean") || node.UnitDisabled("store") {
-		t.Error("it was not left to end by itself, or would stay down when the machine comes up")
+		t.Error("the unit did not stop gracefully, or would stay down after a reboot")
 	}
 	must(t, WakeUnit(t.Context(), "store"))
-	says(t, WakeUnit(t.Context(), "absent"), "absent.service")
+	wantError(t, WakeUnit(t.Context(), "absent"), "absent.service")
 }
 
 func TestSwitchingOffWaitsAndCanBeTakenBack(t *testing.T) {
@@ -29,15 +29,15 @@ func TestSwitchingOffWaitsAndCanBeTakenBack(t *testing.T) {
 	due := func() bool { return systemctl(t.Context(), "is-active", powerTimer) == nil }
 	for range 2 {
 		if must(t, SwitchOff(t.Context(), "nothing")); !due() || ShuttingDown(t.Context()) {
-			t.Fatalf("it is due: %v, and under way: %v", due(), ShuttingDown(t.Context()))
+			t.Fatalf("scheduled: %v, shutting down: %v; want true and false", due(), ShuttingDown(t.Context()))
 		}
 	}
 	if out, err := exec.Command("systemctl", "cat", "salvor-power.service").Output(); err != nil || !strings.Contains(string(out), "nothing.target") {
-		t.Errorf("what is due: %s, %v", out, err)
+		t.Errorf("got unit %s, %v; want nothing.target", out, err)
 	}
 	for range 2 {
 		if must(t, StayOn(t.Context())); due() {
-			t.Error("it is still due")
+			t.Error("the power-off is still scheduled")
 		}
 	}
 }
@@ -51,6 +51,6 @@ func TestUnitsAreReadAnew(t *testing.T) {
 	must(t, writeDisableDropIn(node.DisablePaths("store")))
 	must(t, ReloadUnits(t.Context()))
 	if u, err := node.AskUnit(t.Context(), "store"); err != nil || len(u.DropIns) != 1 {
-		t.Errorf("systemd knows the drop-ins %v, %v", u.DropIns, err)
+		t.Errorf("systemd has the drop-ins %v, %v; want one", u.DropIns, err)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestStartStop runs a member twice over.
+// Both Start and Stop are idempotent.
 func TestStartStop(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"))
@@ -44,7 +44,7 @@ func TestStartStop(t *testing.T) {
 		t.Errorf("log: %v, %v", info.Mode(), err)
 	}
 	if sid, err := getsid(first.PID); err != nil || sid != first.PID {
-		t.Errorf("session %d of process %d, %v", sid, first.PID, err)
+		t.Errorf("got session %d for process %d, %v; want its own session", sid, first.PID, err)
 	}
 	for range 2 {
 		if err := Stop(t.Context(), m); err != nil {
@@ -64,7 +64,7 @@ func getsid(pid int) (int, error) {
 	return int(sid), nil
 }
 
-// TestStubborn ends a member that does not listen to SIGTERM.
+// The member ignores SIGTERM.
 func TestStubborn(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"), "--stubborn=yes")
@@ -77,14 +77,14 @@ func TestStubborn(t *testing.T) {
 		t.Fatal(err)
 	}
 	if node.Alive(f) {
-		t.Error("it is alive")
+		t.Error("the process is still alive")
 	}
 	if d := time.Since(begin); d < 300*time.Millisecond {
-		t.Errorf("it ended after %s: it was not stubborn", d)
+		t.Errorf("the process exited after %s, before the grace period ended", d)
 	}
 }
 
-// TestWrapper finds the member within its wrapper, and stops both.
+// Start finds the member inside its wrapper, and Stop stops both.
 func TestWrapper(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"))
@@ -94,18 +94,17 @@ func TestWrapper(t *testing.T) {
 		t.Fatal(err)
 	}
 	if f.Command[1] != "member" {
-		t.Errorf("the wrapper was taken for the member: %q", f.Command)
+		t.Errorf("the wrapper was mistaken for the member: %q", f.Command)
 	}
 	if all, err := node.Processes(m); err != nil || len(all) != 2 {
-		t.Errorf("processes %+v, %v", all, err)
+		t.Errorf("got processes %+v, %v; want 2", all, err)
 	}
 	if err := Stop(t.Context(), m); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestInherit starts a member from a process that has a file open which its
-// children would get.
+// The parent has a file open without close-on-exec, which the member must not inherit.
 func TestInherit(t *testing.T) {
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"))
 	fd, err := syscall.Open(os.DevNull, syscall.O_RDONLY, 0) // without O_CLOEXEC
@@ -128,12 +127,11 @@ func TestInherit(t *testing.T) {
 		}
 	}
 	if nulls != 1 { // standard input
-		t.Errorf("%s is open %d times in the member", os.DevNull, nulls)
+		t.Errorf("%s is open %d times in the member, want 1", os.DevNull, nulls)
 	}
 }
 
-// TestStartFails reads the reason from the log, past what an earlier start
-// left there.
+// The error has the reason from the log, and ignores the lines of an earlier start.
 func TestStartFails(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"), "--fail", "member count is unequal")
@@ -145,15 +143,15 @@ func TestStartFails(t *testing.T) {
 	}
 	_, err := Start(t.Context(), m, Override{})
 	if err == nil || !strings.Contains(err.Error(), "exit status 1: discovery failed: member count is unequal") {
-		t.Errorf("error: %v", err)
+		t.Errorf("got %v, want the exit status and the fatal log line", err)
 	}
 	m.Run.Process.Command[0] = "/nonexistent/etcd"
 	if _, err = Start(t.Context(), m, Override{}); err == nil || !strings.Contains(err.Error(), "no such file") {
-		t.Errorf("no program: %v", err)
+		t.Errorf("missing binary: got %v, want no such file", err)
 	}
 }
 
-// TestNanny stops a member that something else starts again.
+// Stop fails if a supervisor restarts the member.
 func TestNanny(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"))
@@ -164,12 +162,12 @@ func TestNanny(t *testing.T) {
 	t.Cleanup(func() { _ = nanny.Process.Kill(); _ = nanny.Wait() })
 	wait.For(t, "the supervisor to restart the member", func() bool { return node.Accepts(t.Context(), m) })
 	err := Stop(t.Context(), m)
-	if err == nil || !strings.Contains(err.Error(), "does not stay down") || !strings.Contains(err.Error(), " nanny ") {
-		t.Errorf("error: %v", err)
+	if err == nil || !strings.Contains(err.Error(), "it was restarted as") || !strings.Contains(err.Error(), " nanny ") {
+		t.Errorf("got %v, want an error that names the supervisor", err)
 	}
 }
 
-// TestOverride starts a member with other flags than its own, once.
+// An override replaces the member's flags for one start.
 func TestOverride(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"), "--initial-cluster=old", "-initial-cluster-state", "new")

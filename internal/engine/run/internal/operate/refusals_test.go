@@ -21,17 +21,17 @@ func TestWithoutAKubeletNoPodIsWaitedFor(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	c := node.Component{Program: "none", Run: cluster.Component{StaticPod: dir + "/etcd.yaml"}, Node: cluster.Node{CRI: dir + ".sock"}}
 	_, err := Enable(within(t, manifestPickupTimeout), c, Override{})
-	says(t, err, "is not-found")
+	wantError(t, err, "is not-found")
 }
 
 func TestAForceThatCannotBeTakenOutIsTold(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
-	// The flag is put together when the unit starts: no line has it.
+	// The flag is assembled when the unit starts, so no line contains it.
 	m := unitMember(t, "--force-new-cluster ${MORE}-new-cluster", "Environment=MORE=--force")
 	_, err := RemoveForce(t.Context(), m, "case")
-	says(t, err, "take it out by hand")
+	wantError(t, err, "remove it manually")
 }
 
 func TestAManifestThatHasReturnedIsLeftInPlace(t *testing.T) {
@@ -40,7 +40,7 @@ func TestAManifestThatHasReturnedIsLeftInPlace(t *testing.T) {
 	must(t, err)
 	must(t, saveOriginal(m, "case"))
 	if must(t, restoreManifest(m, pod, "case")); !exists(m.Enabled()) {
-		t.Error("it was taken out, which ends its pod")
+		t.Error("the manifest was moved out, which stops its pod")
 	}
 }
 
@@ -49,7 +49,7 @@ func TestOnesOwnUserNeedsNoChange(t *testing.T) {
 	must(t, err)
 	cmd, dir := exec.Command("true"), filepath.Join(t.TempDir(), "etcd")
 	if must(t, runAs(cmd, dir, me.Username)); exists(dir) || cmd.SysProcAttr != nil {
-		t.Errorf("as user %d it is run with %+v", os.Geteuid(), cmd.SysProcAttr)
+		t.Errorf("as user %d got %+v, want no credential and no data dir", os.Geteuid(), cmd.SysProcAttr)
 	}
 }
 
@@ -59,7 +59,7 @@ func TestAStubbornProcessIsKilledWhenItsGraceIsOver(t *testing.T) {
 	must(t, err)
 	ctx := &pollCounter{Context: t.Context()}
 	if err := terminate(ctx, p, pollInterval); err != nil || node.Alive(p) {
-		t.Errorf("it lives: %v, %v", node.Alive(p), err)
+		t.Errorf("still alive: %v, %v", node.Alive(p), err)
 	}
 	if ctx.polls > int(killTimeout/pollInterval)/2 {
 		t.Errorf("it was polled %d times after a grace period of one poll", ctx.polls)

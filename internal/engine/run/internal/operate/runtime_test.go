@@ -22,20 +22,20 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 )
 
-// notingRuntime is a container runtime that notes what it is told to do. It has a ready
-// sandbox and an old one. The container "stubborn" ends only by SIGKILL, "stuck" never.
-type notingRuntime struct {
+// fakeRuntime is a container runtime that records its requests. It has one ready sandbox and one old one. The
+// container "stubborn" exits only on SIGKILL, and "stuck" never does.
+type fakeRuntime struct {
 	runtime.UnimplementedRuntimeServiceServer
 	containers []*runtime.Container
 	socket     string
 	mu         sync.Mutex
-	told       []string
-	left       time.Duration // until the caller gives up, at the last order
+	requests   []string
+	left       time.Duration // time until the caller's deadline, at the last request
 }
 
-func serveRuntime(t *testing.T, containers ...*runtime.Container) (*notingRuntime, *cri.Client) {
+func serveRuntime(t *testing.T, containers ...*runtime.Container) (*fakeRuntime, *cri.Client) {
 	t.Helper()
-	r := &notingRuntime{containers: containers, socket: filepath.Join(openFolder(t), "cri")}
+	r := &fakeRuntime{containers: containers, socket: filepath.Join(openDir(t), "cri")}
 	l, err := net.Listen("unix", r.socket)
 	must(t, err)
 	s := grpc.NewServer()
@@ -48,7 +48,7 @@ func serveRuntime(t *testing.T, containers ...*runtime.Container) (*notingRuntim
 	return r, c
 }
 
-// running is a container of the pod with this uid; notes are the kubelet's, name and value.
+// running returns a container of the pod with this UID. notes are kubelet annotations, as name and value.
 func running(id, uid string, notes ...string) *runtime.Container {
 	k := &runtime.Container{Id: id, State: runtime.ContainerState_CONTAINER_RUNNING, Annotations: map[string]string{},
 		Labels: map[string]string{"io.kubernetes.pod.uid": uid, "io.kubernetes.pod.namespace": "shop", "io.kubernetes.pod.name": "pod-" + uid}}
@@ -64,48 +64,48 @@ func exited(id, uid string) *runtime.Container {
 	return k
 }
 
-func (r *notingRuntime) note(ctx context.Context, format string, args ...any) {
+func (r *fakeRuntime) record(ctx context.Context, format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	end, _ := ctx.Deadline()
-	r.told, r.left = append(r.told, fmt.Sprintf(format, args...)), time.Until(end)
+	r.requests, r.left = append(r.requests, fmt.Sprintf(format, args...)), time.Until(end)
 }
 
-func (*notingRuntime) Version(context.Context, *runtime.VersionRequest) (*runtime.VersionResponse, error) {
+func (*fakeRuntime) Version(context.Context, *runtime.VersionRequest) (*runtime.VersionResponse, error) {
 	return &runtime.VersionResponse{}, nil
 }
 
-func (r *notingRuntime) ListContainers(context.Context, *runtime.ListContainersRequest) (*runtime.ListContainersResponse, error) {
+func (r *fakeRuntime) ListContainers(context.Context, *runtime.ListContainersRequest) (*runtime.ListContainersResponse, error) {
 	return &runtime.ListContainersResponse{Containers: r.containers}, nil
 }
 
-func (*notingRuntime) ListPodSandbox(context.Context, *runtime.ListPodSandboxRequest) (*runtime.ListPodSandboxResponse, error) {
+func (*fakeRuntime) ListPodSandbox(context.Context, *runtime.ListPodSandboxRequest) (*runtime.ListPodSandboxResponse, error) {
 	return &runtime.ListPodSandboxResponse{Items: []*runtime.PodSandbox{{Id: "old", State: runtime.PodSandboxState_SANDBOX_NOTREADY}, {Id: "ready"}}}, nil
 }
 
-func (r *notingRuntime) StopPodSandbox(ctx context.Context, q *runtime.StopPodSandboxRequest) (*runtime.StopPodSandboxResponse, error) {
-	r.note(ctx, "stop sandbox %s", q.PodSandboxId)
+func (r *fakeRuntime) StopPodSandbox(ctx context.Context, q *runtime.StopPodSandboxRequest) (*runtime.StopPodSandboxResponse, error) {
+	r.record(ctx, "stop sandbox %s", q.PodSandboxId)
 	return &runtime.StopPodSandboxResponse{}, nil
 }
 
-func (r *notingRuntime) StopContainer(ctx context.Context, q *runtime.StopContainerRequest) (*runtime.StopContainerResponse, error) {
+func (r *fakeRuntime) StopContainer(ctx context.Context, q *runtime.StopContainerRequest) (*runtime.StopContainerResponse, error) {
 	if q.ContainerId == "stuck" {
 		return nil, errors.New("it hangs on a disk")
 	}
-	r.note(ctx, "stop %s within %s", q.ContainerId, about(q.Timeout))
+	r.record(ctx, "stop %s within %s", q.ContainerId, about(q.Timeout))
 	return &runtime.StopContainerResponse{}, nil
 }
 
-func (r *notingRuntime) ExecSync(ctx context.Context, q *runtime.ExecSyncRequest) (*runtime.ExecSyncResponse, error) {
-	r.note(ctx, "run %v in %s", q.Cmd, q.ContainerId)
+func (r *fakeRuntime) ExecSync(ctx context.Context, q *runtime.ExecSyncRequest) (*runtime.ExecSyncResponse, error) {
+	r.record(ctx, "run %v in %s", q.Cmd, q.ContainerId)
 	return nil, errors.New("the command fails")
 }
 
-func (*notingRuntime) ContainerStatus(_ context.Context, q *runtime.ContainerStatusRequest) (*runtime.ContainerStatusResponse, error) {
+func (*fakeRuntime) ContainerStatus(_ context.Context, q *runtime.ContainerStatusRequest) (*runtime.ContainerStatusResponse, error) {
 	return &runtime.ContainerStatusResponse{Status: &runtime.ContainerStatus{ExitCode: map[string]int32{"stubborn": 137, "web": 143}[q.ContainerId]}}, nil
 }
 
-// about rounds what is left of minutes, which shrinks while the test runs.
+// about rounds long timeouts to minutes, because they shrink while the test runs.
 func about(seconds int64) time.Duration {
 	d := time.Duration(seconds) * time.Second
 	if d > 30*time.Second {
@@ -118,16 +118,16 @@ func TestAPodIsStoppedContainersFirst(t *testing.T) {
 	for grace, want := range map[time.Duration]string{time.Minute: "1m0s", 0: "1s"} {
 		r, c := serveRuntime(t, exited("init", "a"), running("etcd", "a"))
 		must(t, StopPod(t.Context(), c, cri.Pod{}, grace))
-		if diff := cmp.Diff([]string{"stop etcd within " + want, "stop sandbox ready"}, r.told); diff != "" {
+		if diff := cmp.Diff([]string{"stop etcd within " + want, "stop sandbox ready"}, r.requests); diff != "" {
 			t.Error(diff)
 		}
 		if r.left <= grace {
-			t.Errorf("the runtime is given up after %s, before a grace of %s is over", r.left, grace)
+			t.Errorf("the request times out after %s, before the grace period of %s ends", r.left, grace)
 		}
 	}
 	r, c := serveRuntime(t, running("stuck", "a"))
-	if says(t, StopPod(t.Context(), c, cri.Pod{}, 0), "hangs on a disk"); r.told != nil {
-		t.Errorf("its container runs, and the runtime was told: %q", r.told)
+	if wantError(t, StopPod(t.Context(), c, cri.Pod{}, 0), "hangs on a disk"); r.requests != nil {
+		t.Errorf("the container is still running, but the runtime received %q", r.requests)
 	}
 }
 
@@ -137,23 +137,23 @@ func TestPodsAreHaltedAsAKubeletWould(t *testing.T) {
 		container    *runtime.Container
 		told, killed string
 	}{
-		"another pod's":         {running("web", "other"), "", ""},
-		"one that has ended":    {exited("web", "a"), "", ""},
-		"without a period":      {running("web", "a"), "stop web within 5m0s", ""},
-		"with a shorter period": {running("web", "a", period, "120"), "stop web within 2m0s", ""},
-		"with a longer period":  {running("web", "a", period, "3600"), "stop web within 5m0s", ""},
-		"with no time":          {running("web", "a", period, "0"), "stop web within 2s", ""},
-		"with a last command":   {running("web", "a", preStop, `{"exec":{"command":["drain"]}}`), "run [drain] in web, stop web within 5m0s", ""},
-		"with a last request":   {running("web", "a", preStop, `{"httpGet":{"port":80}}`), "stop web within 5m0s", ""},
-		"one that is killed":    {running("stubborn", "a"), "stop stubborn within 5m0s", "shop/pod-a"},
+		"another pod's":          {running("web", "other"), "", ""},
+		"one that has ended":     {exited("web", "a"), "", ""},
+		"without a period":       {running("web", "a"), "stop web within 5m0s", ""},
+		"with a shorter period":  {running("web", "a", period, "120"), "stop web within 2m0s", ""},
+		"with a longer period":   {running("web", "a", period, "3600"), "stop web within 5m0s", ""},
+		"with no time":           {running("web", "a", period, "0"), "stop web within 2s", ""},
+		"with a preStop command": {running("web", "a", preStop, `{"exec":{"command":["drain"]}}`), "run [drain] in web, stop web within 5m0s", ""},
+		"with a preStop request": {running("web", "a", preStop, `{"httpGet":{"port":80}}`), "stop web within 5m0s", ""},
+		"one that is killed":     {running("stubborn", "a"), "stop stubborn within 5m0s", "shop/pod-a"},
 	} {
 		r, c := serveRuntime(t, x.container)
 		killed, err := HaltPods(t.Context(), c, []string{"a"}, 5*time.Minute)
-		if told := strings.Join(r.told, ", "); err != nil || told != x.told || strings.Join(killed, " ") != x.killed {
-			t.Errorf("%s: told %q and killed %q, %v; want %q and %q", name, told, killed, err, x.told, x.killed)
+		if told := strings.Join(r.requests, ", "); err != nil || told != x.told || strings.Join(killed, " ") != x.killed {
+			t.Errorf("%s: got requests %q and killed %q, %v; want %q and %q", name, told, killed, err, x.told, x.killed)
 		}
-		if r.told != nil && r.left <= 5*time.Minute {
-			t.Errorf("%s: the runtime is given up after %s, before the grace is over", name, r.left)
+		if r.requests != nil && r.left <= 5*time.Minute {
+			t.Errorf("%s: the request times out after %s, before the grace period ends", name, r.left)
 		}
 	}
 }
@@ -161,13 +161,13 @@ func TestPodsAreHaltedAsAKubeletWould(t *testing.T) {
 func TestAContainerThatHangsKeepsNoOtherRunning(t *testing.T) {
 	r, c := serveRuntime(t, running("stuck", "a"), running("web", "b"))
 	_, err := HaltPods(t.Context(), c, []string{"a", "b"}, time.Minute)
-	if says(t, err, "hangs on a disk"); len(r.told) != 1 {
-		t.Errorf("the runtime was told %q, want the other one stopped", r.told)
+	if wantError(t, err, "hangs on a disk"); len(r.requests) != 1 {
+		t.Errorf("the runtime received %q, want the other one stopped", r.requests)
 	}
 }
 
-// TestAMemberThatTheRuntimeDoesNotKnowIsEnded: it holds the files. Any other process that
-// is left when the runtime has stopped the pod is somebody else's.
+// A member is killed because it has the data dir open. Any other process that is left after the runtime has
+// stopped the pod is unrelated.
 func TestAMemberThatTheRuntimeDoesNotKnowIsEnded(t *testing.T) {
 	t.Parallel()
 	r, _ := serveRuntime(t)
@@ -178,14 +178,14 @@ func TestAMemberThatTheRuntimeDoesNotKnowIsEnded(t *testing.T) {
 	must(t, err)
 	n := cluster.Node{CRI: r.socket}
 	if must(t, stopStaticPod(t.Context(), node.Component{Program: name, Node: n}, cri.Pod{})); !node.Alive(p) {
-		t.Fatal("a process was ended for its name alone")
+		t.Fatal("a process was killed only because of its name")
 	}
 	if must(t, stopStaticPod(t.Context(), node.OfMember(m, n), cri.Pod{})); node.Alive(p) {
-		t.Error("the member runs on")
+		t.Error("the member is still running")
 	}
 }
 
 func TestAPodThatNeverCameIsLaidToTheKubeletIfTheRuntimeAnswers(t *testing.T) {
 	r, _ := serveRuntime(t)
-	says(t, explainStartTimeout(cluster.Node{CRI: r.socket}, cri.Pod{}, 0), "its kubelet has not started it: ")
+	wantError(t, explainStartTimeout(cluster.Node{CRI: r.socket}, cri.Pod{}, 0), "the kubelet did not start the pod within "+enableTimeout.String()+": ")
 }

@@ -37,7 +37,7 @@ func TestSystemd(t *testing.T) {
 	m.Run = cluster.Supervisor{Systemd: name}
 	f, err := Start(t.Context(), m, Override{InitialCluster: "a=http://x"})
 	if err != nil || f.Unit != "active" {
-		t.Fatalf("%+v, %v", f, err)
+		t.Fatalf("Start = %+v, %v; want an active unit", f, err)
 	}
 	if _, err := os.Stat(filepath.Join(node.RunUnits, name+".d")); !os.IsNotExist(err) {
 		t.Errorf("the drop-in is still there: %v", err)
@@ -45,10 +45,10 @@ func TestSystemd(t *testing.T) {
 	if err := Stop(t.Context(), m); err != nil {
 		t.Fatal(err)
 	}
-	// Nobody starts it now, until it is let go.
+	// The unit cannot start until it is enabled again.
 	for range 2 {
 		if err := systemctl(t.Context(), "start", name); err == nil || !node.MemberDisabled(m) {
-			t.Fatalf("a unit that is held back was started (%v)", err)
+			t.Fatalf("a disabled unit was started (%v)", err)
 		}
 		if err := systemctl(t.Context(), "daemon-reload"); err != nil {
 			t.Fatal(err)
@@ -68,7 +68,7 @@ func TestSystemd(t *testing.T) {
 		t.Fatal(held, err)
 	}
 	if _, err := Start(t.Context(), m, Override{}); err != nil || node.MemberDisabled(m) {
-		t.Fatalf("a start does not let it go: %v", err)
+		t.Fatalf("Start did not enable the unit: %v", err)
 	}
 	if err := errors.Join(Stop(t.Context(), m), EnableMember(t.Context(), m)); err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 )
 
-// TestDisabledUnitsNameTheFile that disables them; it lasts, and goes without a trace.
+// The drop-in names itself, is written to the persistent path, and is removed without a trace.
 func TestDisabledUnitsNameTheFile(t *testing.T) {
 	root := t.TempDir()
 	paths := func(unit string) []string {
@@ -23,7 +23,7 @@ func TestDisabledUnitsNameTheFile(t *testing.T) {
 	}
 	b, err := os.ReadFile(etcd[0])
 	if err != nil || !strings.Contains(string(b), "\n[Unit]\nAssertPathExists=!"+etcd[0]+"\n") || exists(etcd[1]) {
-		t.Errorf("%q, %v", b, err)
+		t.Errorf("got %q, %v; want one drop-in that asserts its own absence", b, err)
 	}
 	if had, err := removeDisableDropIn(etcd); !had || err != nil || exists(filepath.Dir(etcd[0])) {
 		t.Errorf("removed: %v, %v", had, err)
@@ -31,8 +31,7 @@ func TestDisabledUnitsNameTheFile(t *testing.T) {
 	if had, err := removeDisableDropIn(etcd); had || err != nil {
 		t.Errorf("removed twice: %v, %v", had, err)
 	}
-	// /etc cannot be written: the machine's memory has to do. What others put
-	// beside it stays.
+	// If /etc is not writable, the drop-in goes to /run. Other drop-ins next to it stay.
 	if err := os.RemoveAll(filepath.Join(root, "etc")); err != nil {
 		t.Fatal(err)
 	}
@@ -46,6 +45,6 @@ func TestDisabledUnitsNameTheFile(t *testing.T) {
 		t.Errorf("removed: %v, %v, and the other drop-in is there: %v", had, err, exists(own))
 	}
 	if got := disableDropIn("/etc/systemd/system/etcd@50%.service.d/x"); !strings.Contains(got, "50%%.service.d") {
-		t.Errorf("a percent sign is no specifier: %s", got)
+		t.Errorf("the percent sign is not escaped: %s", got)
 	}
 }

@@ -23,22 +23,22 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// says wants an error with certain words.
-func says(t *testing.T, err error, words string) {
+// wantError checks that err contains words.
+func wantError(t *testing.T, err error, words string) {
 	t.Helper()
 	if err == nil || !strings.Contains(err.Error(), words) {
 		t.Fatalf("got %v, want an error with %q", err, words)
 	}
 }
 
-// within is a context for what is expected to wait in vain.
+// within returns a context for a call that is expected to time out.
 func within(t *testing.T, d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// unitMember is a member that the unit etcd starts, with more flags and lines.
+// unitMember returns a member that runs as the unit etcd, with extra flags and unit lines.
 func unitMember(t *testing.T, flags string, lines ...string) cluster.Member {
 	t.Helper()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))
@@ -60,12 +60,12 @@ func TestAUnitJoinsOnceAndIsKilledIfItDoesNotStop(t *testing.T) {
 	}
 	u, err := node.AskUnit(t.Context(), "etcd")
 	if err != nil || len(u.DropIns) > 0 {
-		t.Fatalf("the next start is not the unit's own: %v, %v", u.DropIns, err)
+		t.Fatalf("the override was not removed: %v, %v", u.DropIns, err)
 	}
 	begin = time.Now()
 	must(t, stopUnit(t.Context(), u.Name, time.Second))
 	if took := time.Since(begin); node.Alive(p) || took < time.Second {
-		t.Errorf("after %s it lives: %v; want it killed after a second", took, node.Alive(p))
+		t.Errorf("after %s it is alive: %v; want it killed after a second", took, node.Alive(p))
 	}
 }
 
@@ -81,21 +81,21 @@ func TestAUnitThatCannotStartSaysWhy(t *testing.T) {
 	} {
 		systemd.Service(t, "etcd", unit)
 		_, err := Start(t.Context(), m, Override{})
-		says(t, err, state+" (")
+		wantError(t, err, state+" (")
 		_, err = Enable(wait.Context(t), c, Override{})
-		says(t, err, state+" (")
+		wantError(t, err, state+" (")
 		must(t, stopUnit(t.Context(), "etcd", time.Second))
 	}
 	systemd.Service(t, "etcd", "ExecStart=/bin/true")
 	begin := time.Now()
 	_, err := Start(t.Context(), m, Override{})
-	if says(t, err, "is inactive"); time.Since(begin) < startStableTime {
-		t.Error("it was given up before systemd had the time to start it")
+	if wantError(t, err, "is inactive"); time.Since(begin) < startStableTime {
+		t.Error("Start failed before systemd had time to start the unit")
 	}
 	m.Run.Systemd = "absent"
 	_, err = Start(t.Context(), m, Override{})
-	says(t, err, "is not-found")
-	says(t, systemctl(t.Context(), "start", "absent"), "absent.service")
+	wantError(t, err, "is not-found")
+	wantError(t, systemctl(t.Context(), "start", "absent"), "absent.service")
 }
 
 func TestAUnitIsNotStartedUntilItsPortAccepts(t *testing.T) {
@@ -124,7 +124,7 @@ func TestAComponentsUnitIsDisabledAndEnabled(t *testing.T) {
 	begin := time.Now()
 	must(t, Disable(t.Context(), c))
 	if time.Since(begin) < disableStableTime || node.Alive(p) || systemctl(t.Context(), "start", "scheduler") == nil {
-		t.Error("it was not watched, runs on, or can be started")
+		t.Error("Disable returned too early, the process is still running, or the unit can be started")
 	}
 }
 
@@ -134,7 +134,7 @@ func TestTheFilesOfAUnitChangeAndSystemdKnows(t *testing.T) {
 	}
 	env := nodetest.Write(t, filepath.Join(t.TempDir(), "etcd.env"), "ETCD_INITIAL_CLUSTER=old=http://a\n")
 	m := unitMember(t, "--force-new-cluster", "EnvironmentFile=-"+env+".absent", "EnvironmentFile="+env)
-	// systemd reads a unit that does not run anew whenever it is asked.
+	// systemd rereads an inactive unit on every query, so start it first.
 	must(t, systemctl(t.Context(), "start", "etcd"))
 	forced := func() bool {
 		u, err := node.AskUnit(t.Context(), "etcd")
@@ -147,7 +147,7 @@ func TestTheFilesOfAUnitChangeAndSystemdKnows(t *testing.T) {
 		t.Errorf("removed from %v, %v; still forced: %v", files, err, forced())
 	}
 	if files, err := ReturnFiles(t.Context(), m, "case"); err != nil || len(files) != 1 || !forced() {
-		t.Errorf("returned %v, %v; as before: %v", files, err, forced())
+		t.Errorf("restored %v, %v; forced again: %v", files, err, forced())
 	}
 	if files, err := KeepInitialCluster(t.Context(), m, Override{Case: "case"}); err != nil || files != nil {
 		t.Errorf("without a new list: changed %v, %v", files, err)
@@ -165,18 +165,18 @@ func TestAUnitIsNotStoppedWhileItCleansUp(t *testing.T) {
 	systemd.Service(t, "kubelet", "ExecStart=/bin/sleep 300", `ExecStopPost=/bin/sh -c "sleep 1; touch /run/clean"`)
 	must(t, systemctl(t.Context(), "start", "kubelet"))
 	if must(t, StopKubelet(t.Context(), cluster.Node{})); !exists("/run/clean") {
-		t.Error("it was killed at once, or not waited for")
+		t.Error("the unit was killed immediately, or not waited for")
 	}
 }
 
-// TestAUnitJoinsWithoutItsFolder, which its user may not make and in which it works.
+// The data dir is the unit's working directory, and its user lacks the permission to create it.
 func TestAUnitJoinsWithoutItsFolder(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
-	dir := openFolder(t)
+	dir := openDir(t)
 	m := nodetest.Member(t, filepath.Join(dir, "m1"))
-	command := append([]string{copyProgram(t, m.Run.Process.Command[0], dir)}, m.Run.Process.Command[1:]...)
+	command := append([]string{copyBinary(t, m.Run.Process.Command[0], dir)}, m.Run.Process.Command[1:]...)
 	systemd.Service(t, "etcd", "User=nobody", "WorkingDirectory="+m.DataDir, "ExecStart="+strings.Join(command, " "))
 	m.Run = cluster.Supervisor{Systemd: "etcd"}
 	if _, err := Start(t.Context(), m, Override{InitialCluster: "new=http://b"}); err != nil {

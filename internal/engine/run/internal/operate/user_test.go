@@ -16,21 +16,20 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 )
 
-// TestOtherUser starts a member as somebody else, in a folder where that user
-// could not have made its data dir.
+// The member runs as another user, who could not have created the data dir.
 func TestOtherUser(t *testing.T) {
 	t.Parallel()
-	dir := openFolder(t)
+	dir := openDir(t)
 	m := nodetest.Member(t, filepath.Join(dir, "etcd"))
-	m.Run.Process.Command[0] = copyProgram(t, m.Run.Process.Command[0], dir)
+	m.Run.Process.Command[0] = copyBinary(t, m.Run.Process.Command[0], dir)
 	m.Run.Process.User = "no-such-user"
 	if _, err := Start(t.Context(), m, Override{}); err == nil || !strings.Contains(err.Error(), `no user "no-such-user"`) {
 		t.Fatalf("unknown user: %v", err)
 	}
 	if os.Geteuid() != 0 {
 		m.Run.Process.User = "root"
-		if _, err := Start(t.Context(), m, Override{}); err == nil || !strings.Contains(err.Error(), "only root can") {
-			t.Errorf("as root, without being it: %v", err)
+		if _, err := Start(t.Context(), m, Override{}); err == nil || !strings.Contains(err.Error(), "this requires root") {
+			t.Errorf("starting as root without being root: got %v, want a refusal", err)
 		}
 		t.Skip("starting a process as another user needs root")
 	}
@@ -57,8 +56,8 @@ func TestOtherUser(t *testing.T) {
 	}
 }
 
-// openFolder is a folder that every user may enter.
-func openFolder(t *testing.T) string {
+// openDir returns a directory that every user may enter.
+func openDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "salvor-user-")
 	if err != nil {
@@ -71,7 +70,7 @@ func openFolder(t *testing.T) string {
 	return dir
 }
 
-func copyProgram(t *testing.T, from, dir string) string {
+func copyBinary(t *testing.T, from, dir string) string {
 	t.Helper()
 	in, err := os.Open(from)
 	if err != nil {
@@ -90,7 +89,7 @@ func copyProgram(t *testing.T, from, dir string) string {
 	return to
 }
 
-// TestANewDataDirBelongsToWhoHadTheOld, where only the command itself changes the user.
+// This applies if no user is configured, because the command switches users itself.
 func TestANewDataDirBelongsToWhoHadTheOld(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("starting a process as another user needs root")
@@ -101,12 +100,12 @@ func TestANewDataDirBelongsToWhoHadTheOld(t *testing.T) {
 	interrupted, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := makeDataDir(interrupted, cluster.Member{DataDir: dir + "/kept"}, "c"); err == nil || exists(dir+"/kept") {
-		t.Errorf("an interrupted start leaves a folder of root's in its place (%v)", err)
+		t.Errorf("an interrupted start leaves a data dir that root owns (%v)", err)
 	}
 	for name, want := range map[string]uint32{"kept": 9, "lost": 7} {
 		must(t, makeDataDir(t.Context(), cluster.Member{DataDir: filepath.Join(dir, name)}, "c"))
 		if info, err := os.Stat(filepath.Join(dir, name)); err != nil || info.Sys().(*syscall.Stat_t).Uid != want {
-			t.Errorf("%s: %+v, %v", name, info, err)
+			t.Errorf("%s: got %+v, %v; want UID %d", name, info, err, want)
 		}
 	}
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestAnyAnswerOnAPeerPortCounts, a refusal too; a port that is merely open does not.
+// A rejection counts as a response. A port that is merely open does not.
 func TestAnyAnswerOnAPeerPortCounts(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))
@@ -40,7 +40,7 @@ func TestAnyAnswerOnAPeerPortCounts(t *testing.T) {
 	}
 	silent := cluster.Member{DataDir: t.TempDir(), PeerURLs: []string{m.ClientURLs[0], strings.Replace(m.ClientURLs[0], "http", "https", 1)}}
 	if ctx := wait.Context(t); AwaitPeers(ctx, silent, time.Hour) || ctx.Err() != nil {
-		t.Error("a port that nobody reads counts, or a member without a process is waited for")
+		t.Error("a port that never responds counts, or a member without a process is waited for")
 	}
 }
 
@@ -61,8 +61,8 @@ func TestAProcessStartsInItsFolderAndHasToAccept(t *testing.T) {
 	for _, none := range []*cluster.Process{nil, {}} {
 		m := cluster.Member{DataDir: t.TempDir(), Run: cluster.Supervisor{Process: none}}
 		_, err := Start(t.Context(), m, Override{})
-		if says(t, err, "neither a systemd unit nor a command"); isMember(m, []string{"rsync"}) {
-			t.Error("without a command any process is the member")
+		if wantError(t, err, "neither a systemd unit nor a command"); isMember(m, []string{"rsync"}) {
+			t.Error("without a command any process counts as the member")
 		}
 	}
 }
@@ -71,11 +71,11 @@ func TestAConfigurationForOneStartComesAndGoes(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "join.yaml")
 	must(t, writeConfig(startup.Joining{File: file}))
 	must(t, endOverride(file))
-	says(t, endOverride(file), "no such file")
+	wantError(t, endOverride(file), "no such file")
 }
 
 func TestAnUnknownUserIsNotRoot(t *testing.T) {
-	says(t, runAs(exec.Command("true"), t.TempDir(), "nobody-of-this-name"), "nobody-of-this-name")
+	wantError(t, runAs(exec.Command("true"), t.TempDir(), "nobody-of-this-name"), "nobody-of-this-name")
 }
 
 func TestWhatIsGoneIsWatchedAWhile(t *testing.T) {
@@ -84,7 +84,7 @@ func TestWhatIsGoneIsWatchedAWhile(t *testing.T) {
 	c := node.Component{Program: "none", Run: cluster.Component{StaticPod: dir + "/none.yaml"}, Node: cluster.Node{CRI: dir + ".sock"}}
 	begin := time.Now()
 	if must(t, Disable(t.Context(), c)); time.Since(begin) < disableStableTime {
-		t.Errorf("it was watched for %s only", time.Since(begin))
+		t.Errorf("Disable watched for only %s", time.Since(begin))
 	}
 	c.Member = &cluster.Member{DataDir: t.TempDir()}
 	must(t, kill(t.Context(), c, nil))

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// TestOnlyStaticPodsGetManifestsBack: a member that is a process has none.
+// A member that runs as a plain process has no manifest to restore.
 func TestOnlyStaticPodsGetManifestsBack(t *testing.T) {
 	for name, w := range map[string]*stories.World{"case-1": kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3")), "": stories.Serving().Alone("m1").Gone("m2", "m3")} {
 		p := kubePlan(t, w)
@@ -19,13 +19,13 @@ func TestOnlyStaticPodsGetManifestsBack(t *testing.T) {
 		}
 		s, _ := back.Step("start-member@m1")
 		if a, ok := s.Action.(action.StartMember); !ok || a.Original != name {
-			t.Errorf("%q: %+v", name, s.Action)
+			t.Errorf("got %+v, want Original %q", s.Action, name)
 		}
 	}
 }
 
-// TestWhoseDataWasGoneStaysStopped, also where the data dir is a mount point, so
-// that what is set aside is the folder in it; the WAL dir says nothing.
+// This also applies if the data dir is a mount point, so that its member directory was moved aside. An empty
+// WAL dir alone does not count.
 func TestWhoseDataWasGoneStaysStopped(t *testing.T) {
 	w := stories.Serving().Alone("m1", "m2").Gone("m3")
 	w.Damaged("m2", cluster.DamageDB)
@@ -63,17 +63,17 @@ func TestWhoseDataWasGoneStaysStopped(t *testing.T) {
 	}
 	for _, path := range []string{"/d/m1/member.salvor-case-1", "/d/m1/.salvor-case-1.new", "/d/m1/.salvor-case-1.new.salvor.json", "/wal/m1.salvor-case-1", "/wal/m1.salvor-case-1.new"} {
 		if !found[path] {
-			t.Errorf("the clean-up leaves %s behind: %v", path, found)
+			t.Errorf("the cleanup leaves %s behind: %v", path, found)
 		}
 	}
 	delete(found, "")
 	if len(found) == 0 || found["/d/m1"] || found["/wal/m1"] {
-		t.Errorf("the clean-up would remove %v", found)
+		t.Errorf("the cleanup would remove %v", found)
 	}
 }
 
-// TestWhoIsNamedAsOutOfReach: the API server of a machine that nobody reaches, and
-// on a rollback only where the undone plan has worked.
+// A plan warns about an API server on an unreachable host. A rollback does so only for hosts that the undone
+// plan affected.
 func TestWhoIsNamedAsOutOfReach(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2").Unreached("m3").GivenUp("m3"))
 	named := func(p plan.Plan) (out []string) {
@@ -86,16 +86,15 @@ func TestWhoIsNamedAsOutOfReach(t *testing.T) {
 	}
 	p := kubePlan(t, w)
 	if got := named(p); len(got) != 1 {
-		t.Errorf("the plan names %q", got)
+		t.Errorf("got warnings %q, want one", got)
 	}
 	back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{"set-aside@m1": plan.EffectHad}, plan.Choices{Case: "case-2"})
 	if err != nil || len(named(back)) != 0 {
-		t.Errorf("the rollback names %q, %v", named(back), err)
+		t.Errorf("the rollback has warnings %q and error %v, want neither", named(back), err)
 	}
 }
 
-// TestNoRollbackForcesANewClusterAgain: what a case has taken out of the files from which
-// a member is started does not return with its old data.
+// A rollback restores the old data, but not the --force-new-cluster flag that the case removed.
 func TestNoRollbackForcesANewClusterAgain(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
 	w.M("m1").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/kubernetes/manifests/etcd.yaml"}})
@@ -115,14 +114,14 @@ func TestNoRollbackForcesANewClusterAgain(t *testing.T) {
 	}
 	s, _ := back.Step("start-member@m1")
 	if a, ok := s.Action.(action.StartMember); !ok || a.Original != "" {
-		t.Errorf("it is started as %+v", s.Action)
+		t.Errorf("got %+v, want a start without the original manifest", s.Action)
 	}
 	for _, s := range back.Steps {
 		if s.Action.Kind() == action.KindCorrectStartup {
-			t.Errorf("%s: %+v", s.ID, s.Action)
+			t.Errorf("unexpected step %s: %+v", s.ID, s.Action)
 		}
 	}
 	if len(back.Warnings) == 0 {
-		t.Error("nobody is told")
+		t.Error("got no warning, want one")
 	}
 }

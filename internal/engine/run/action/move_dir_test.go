@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
 )
 
-// lay makes folders: a name that ends in "/" stays empty, others hold a file.
-func lay(t *testing.T, dir string, names ...string) {
+// makeDirs creates directories. Those whose name ends in "/" are empty, and the others contain a file.
+func makeDirs(t *testing.T, dir string, names ...string) {
 	t.Helper()
 	for _, name := range names {
 		err := os.MkdirAll(filepath.Join(dir, name), 0o700)
@@ -25,38 +25,37 @@ func lay(t *testing.T, dir string, names ...string) {
 	}
 }
 
-// TestWhenAFolderIsInItsPlace: by what is there, whatever has happened before. What
-// fits neither is for a person, and stays as it is.
+// The state depends only on which directories exist. An ambiguous state is Unsure, and nothing is changed.
 func TestWhenAFolderIsInItsPlace(t *testing.T) {
 	for _, c := range []struct {
 		there []string
 		want  State
-		after string // what lies in place in the end
+		after string // the content of the live directory afterwards
 		says  string
 	}{
 		{[]string{"new"}, No, "new", ""},
 		{[]string{"live"}, Yes, "live", ""},
-		{[]string{"new", "live/"}, No, "new", ""}, // a service manager has made it
+		{[]string{"new", "live/"}, No, "new", ""}, // a service manager has created it
 		{[]string{"new", "live"}, Unsure, "live", "both"},
 		{nil, Unsure, "", "neither"},
 	} {
 		dir := t.TempDir()
-		lay(t, dir, c.there...)
+		makeDirs(t, dir, c.there...)
 		a := PutInPlace{From: filepath.Join(dir, "new"), To: filepath.Join(dir, "live")}
 		if got, raw, err := Done(t.Context(), Env{}, a); got != c.want || err != nil || !strings.Contains(string(raw), c.says) {
 			t.Errorf("%v: done is %s (%s, %v), want %s", c.there, got, raw, err, c.want)
 		}
 		_, err := Do(t.Context(), permit.Give(), Env{}, a, nil)
 		if (err == nil) != (c.want != Unsure) || err != nil && !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%v: got %v", c.there, err)
+			t.Errorf("%v: got %v, want an error only if unsure", c.there, err)
 		}
 		if b, _ := os.ReadFile(filepath.Join(dir, "live", "db")); string(b) != c.after {
-			t.Errorf("%v: %q lies in place, want %q", c.there, b, c.after)
+			t.Errorf("%v: %q is in place, want %q", c.there, b, c.after)
 		}
 	}
 }
 
-// TestNothingToSetAsideIsRemembered: what stands there later came of the recovery.
+// A directory that appears there later was created by the recovery.
 func TestNothingToSetAsideIsRemembered(t *testing.T) {
 	dir := t.TempDir()
 	env := Env{CaseDir: filepath.Join(dir, "case")}
@@ -69,54 +68,53 @@ func TestNothingToSetAsideIsRemembered(t *testing.T) {
 		return m
 	}
 	if m := moved(Do(t.Context(), permit.Give(), env, a, nil)); !m.NothingThere() || m.Empty {
-		t.Errorf("%+v", m)
+		t.Errorf("got %+v, want NothingThere", m)
 	}
-	lay(t, dir, "live")
+	makeDirs(t, dir, "live")
 	state, raw, err := Done(t.Context(), env, a)
 	if m := moved(raw, err); state != Yes || !m.NothingThere() {
-		t.Errorf("%s %+v", state, m)
+		t.Errorf("got %s, %+v; want Yes and NothingThere", state, m)
 	}
 	if m := moved(Do(t.Context(), permit.Give(), env, a, nil)); !m.NothingThere() {
-		t.Errorf("a second time: %+v", m)
+		t.Errorf("second run: got %+v, want NothingThere", m)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "live", "db")); err != nil {
-		t.Errorf("what came of the recovery was moved: %v", err)
+		t.Errorf("the recovered directory was moved: %v", err)
 	}
 	for name, empty := range map[string]bool{"wiped/": true, "old": false} {
-		lay(t, dir, name, "wiped/member/")
+		makeDirs(t, dir, name, "wiped/member/")
 		a := SetAside{From: filepath.Join(dir, name), To: filepath.Join(dir, "aside-"+strings.Trim(name, "/"))}
 		for range 2 {
 			if m := moved(Do(t.Context(), permit.Give(), env, a, nil)); m.Empty != empty || m.NothingThere() {
-				t.Errorf("%s: %+v", name, m)
+				t.Errorf("%s: got %+v, want Empty = %t", name, m, empty)
 			}
 		}
 	}
 }
 
-// TestWhoseFoldersAreMoved: the data dir, the folder in it and the WAL dir belong to
-// the member, and nothing beside them does.
+// The data dir, its member directory and the WAL dir belong to the member. No other path does.
 func TestWhoseFoldersAreMoved(t *testing.T) {
 	for path, want := range map[string]bool{"/d/m1": true, "/d/m1/": true, "/d/m1/member": true, "/wal/m1": true, "/d": false, "/d/m10": false, "/d/m1/other": false, ".": false} {
 		if got := usesAnyPath("/d/m1", "/wal/m1/", []string{"/elsewhere", path}); got != want {
-			t.Errorf("%s: %v", path, got)
+			t.Errorf("%s: got %v, want %v", path, got, want)
 		}
 	}
 	if usesAnyPath("/d/m1", "", []string{"."}) {
-		t.Error("a member without a WAL dir has none")
+		t.Error("an empty WAL dir matches the current directory")
 	}
 }
 
-// TestNothingIsMovedUnderARunningMember, on its own machine.
+// The check covers the members on the action's own host.
 func TestNothingIsMovedUnderARunningMember(t *testing.T) {
 	s := newStory(t)
 	m := s.member("m1")
 	a := SetAside{From: m.DataDir, To: m.DataDir + ".aside"}
-	if _, err := Do(s.ctx, permit.Give(), s.env(m.Host), a, nil); err == nil || !strings.Contains(err.Error(), "still runs member m1") {
-		t.Errorf("got %v", err)
+	if _, err := Do(s.ctx, permit.Give(), s.env(m.Host), a, nil); err == nil || !strings.Contains(err.Error(), "is still running member m1") {
+		t.Errorf("got %v, want a refusal", err)
 	}
 	if _, err := os.Stat(m.DataDir); err != nil {
 		t.Error(err)
 	}
-	lay(t, filepath.Dir(m.DataDir), "beside")
+	makeDirs(t, filepath.Dir(m.DataDir), "beside")
 	s.twice(m.Host, SetAside{From: filepath.Join(filepath.Dir(m.DataDir), "beside"), To: a.To})
 }

@@ -9,9 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// TestOneSickMachineKeepsNobodyDown: the first API server is that of the machine
-// that looks best. All that stands on etcd is spare, and of etcd as much as a
-// quorum lasts.
+// The first API server is on the healthiest host. All Kubernetes steps after the rebuild are optional, and
+// so is starting a member as long as a quorum remains.
 func TestOneSickMachineKeepsNobodyDown(t *testing.T) {
 	p := kubePlan(t, kubeadm(stories.Serving().Alone("m2").Gone("m1", "m3")))
 	if s, _ := p.Step("await-api@hm2"); s.Action != (action.AwaitAPI{Canary: "case-1"}) {
@@ -21,12 +20,12 @@ func TestOneSickMachineKeepsNobodyDown(t *testing.T) {
 		"await-nodes@hm2", "await-balancer@load-balancer",
 		"release-component@kube-scheduler.hm2", "restart-kubelet@worker"} {
 		if s, ok := p.Step(id); !ok || !s.Spare {
-			t.Errorf("the run would end at %s (there: %v)", id, ok)
+			t.Errorf("want %s to be optional (exists: %v)", id, ok)
 		}
 	}
 	for _, id := range []plan.StepID{"fence-component@kube-apiserver.hm1", "stop-member@m1", "build-member@m3", "put-in-place@m3", "await-quorum@m1", "canary@m1"} {
 		if s, ok := p.Step(id); !ok || s.Spare {
-			t.Errorf("%s may fail (there: %v)", id, ok)
+			t.Errorf("want %s to be required (exists: %v)", id, ok)
 		}
 	}
 	for _, id := range []plan.StepID{"release-component@kube-controller-manager.hm1", "release-component@kube-scheduler.hm3"} {
@@ -36,8 +35,7 @@ func TestOneSickMachineKeepsNobodyDown(t *testing.T) {
 	}
 }
 
-// TestSpareBelongsToThePlan: it survives JSON, and whoever changes it changes
-// the plan.
+// Step.Optional survives a JSON round trip, and is part of the plan's ID.
 func TestSpareBelongsToThePlan(t *testing.T) {
 	b, err := json.Marshal(kubePlan(t, stories.Serving().Alone("m1").Gone("m2", "m3")))
 	if err != nil {
@@ -56,6 +54,6 @@ func TestSpareBelongsToThePlan(t *testing.T) {
 		}
 	}
 	if p.Intact() == nil {
-		t.Error("a step was made spare, and the plan's ID still fits")
+		t.Error("a step was made optional, but the plan's ID still matches")
 	}
 }

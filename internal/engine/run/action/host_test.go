@@ -23,42 +23,42 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// machine is one host on which actions are carried out.
-type machine struct {
+// testHost is one host on which actions run.
+type testHost struct {
 	*testing.T
 	env Env
 }
 
-func machineOf(t *testing.T, n cluster.Node, members ...cluster.Member) machine {
-	return machine{t, Env{CaseDir: filepath.Join(t.TempDir(), "case"), Config: cluster.Config{Members: members, Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{n}}}}}
+func newTestHost(t *testing.T, n cluster.Node, members ...cluster.Member) testHost {
+	return testHost{t, Env{CaseDir: filepath.Join(t.TempDir(), "case"), Config: cluster.Config{Members: members, Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{n}}}}}
 }
 
-func unwatched(int64, int64, string) {}
+func ignoreProgress(int64, int64, string) {}
 
-func (m machine) must(err error) {
+func (m testHost) must(err error) {
 	m.Helper()
 	if err != nil {
 		m.Fatal(err)
 	}
 }
 
-func (m machine) is(a Action, want State) any {
+func (m testHost) is(a Action, want State) any {
 	m.Helper()
 	got, result, err := a.done(m.Context(), m.env)
 	if got != want || err != nil {
-		m.Fatalf("%s %+v is done: %s (%v), want %s", a.Kind(), a, got, err, want)
+		m.Fatalf("Done(%s %+v) = %s (%v), want %s", a.Kind(), a, got, err, want)
 	}
 	return result
 }
 
-func (m machine) try(a Action, limit time.Duration) (any, error) {
+func (m testHost) try(a Action, limit time.Duration) (any, error) {
 	ctx, cancel := context.WithTimeout(m.Context(), limit)
 	defer cancel()
-	return a.do(ctx, m.env, unwatched)
+	return a.do(ctx, m.env, ignoreProgress)
 }
 
-// do carries an action out; it has to give the journal a result.
-func (m machine) do(a Action) any {
+// do runs an action, which must succeed and return a result for the journal.
+func (m testHost) do(a Action) any {
 	m.Helper()
 	result, err := m.try(a, wait.StallLimit)
 	if err != nil || result == nil {
@@ -67,34 +67,36 @@ func (m machine) do(a Action) any {
 	return result
 }
 
-// passes carries an action out that need have no result.
-func (m machine) passes(a Action) {
+// passes runs an action, which must succeed but need not return a result.
+func (m testHost) passes(a Action) {
 	m.Helper()
 	if _, err := m.try(a, wait.StallLimit); err != nil {
 		m.Fatalf("%s %+v: %v", a.Kind(), a, err)
 	}
 }
 
-// counts carries an action out and wants its progress to be told as this.
-func (m machine) counts(a Action, want string) any {
+// counts runs an action and checks its progress reports.
+func (m testHost) counts(a Action, want string) any {
 	m.Helper()
 	ctx := wait.Context(m)
-	var told []string
-	result, err := a.do(ctx, m.env, func(done, total int64, unit string) { told = append(told, fmt.Sprintf("%d/%d %s", done, total, unit)) })
+	var reported []string
+	result, err := a.do(ctx, m.env, func(done, total int64, unit string) {
+		reported = append(reported, fmt.Sprintf("%d/%d %s", done, total, unit))
+	})
 	m.must(err)
-	m.same("progress", strings.Join(told, ", "), want)
+	m.same("progress", strings.Join(reported, ", "), want)
 	return result
 }
 
-func (m machine) same(what string, got, want any) {
+func (m testHost) same(what string, got, want any) {
 	m.Helper()
 	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
 		m.Fatalf("%s (-want +got):\n%s", what, diff)
 	}
 }
 
-// shell runs a command that has to succeed.
-func (m machine) shell(command string) string {
+// shell runs a command that must succeed.
+func (m testHost) shell(command string) string {
 	m.Helper()
 	out, err := exec.CommandContext(m.Context(), "sh", "-ec", command).CombinedOutput()
 	if err != nil {
@@ -103,14 +105,14 @@ func (m machine) shell(command string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// soon waits for a condition.
-func (m machine) soon(what string, holds func() bool) {
+// eventually waits for a condition.
+func (m testHost) eventually(what string, holds func() bool) {
 	m.Helper()
 	wait.For(m, what, holds)
 }
 
-// listens gives a port of the test's own that accepts connections.
-func (m machine) listens() net.Listener {
+// listens returns a new listener on a reserved port.
+func (m testHost) listens() net.Listener {
 	m.Helper()
 	l, err := net.Listen("tcp", m.closedPort())
 	m.must(err)
@@ -118,38 +120,38 @@ func (m machine) listens() net.Listener {
 	return l
 }
 
-// closedPort gives one that refuses them.
-func (m machine) closedPort() string { return fmt.Sprint("127.0.0.1:", ports.Free(m.T)) }
+// closedPort returns the address of a reserved port that refuses connections.
+func (m testHost) closedPort() string { return fmt.Sprint("127.0.0.1:", ports.Free(m.T)) }
 
-// once carries an action out that is not done before, and done afterwards.
-func (m machine) once(a Action) any {
+// once runs an action, and checks that it is not done before and done afterwards.
+func (m testHost) once(a Action) any {
 	m.Helper()
 	m.is(a, No)
 	defer m.is(a, Yes)
 	return m.do(a)
 }
 
-func (m machine) refuses(a Action, words string) {
+func (m testHost) refuses(a Action, words string) {
 	m.Helper()
 	if _, err := m.try(a, wait.StallLimit); err == nil || !strings.Contains(err.Error(), words) {
 		m.Fatalf("%s %+v: got %v, want an error with %q", a.Kind(), a, err, words)
 	}
 }
 
-// waits wants an action to keep trying until it is interrupted.
-func (m machine) waits(a Action) {
+// waits checks that an action keeps retrying until it is interrupted.
+func (m testHost) waits(a Action) {
 	m.Helper()
 	ctx, cancel := context.WithTimeout(m.Context(), 700*time.Millisecond)
 	defer cancel()
 	end, _ := ctx.Deadline()
-	if result, err := a.do(ctx, m.env, unwatched); err == nil || time.Until(end) > 50*time.Millisecond {
+	if result, err := a.do(ctx, m.env, ignoreProgress); err == nil || time.Until(end) > 50*time.Millisecond {
 		m.Fatalf("%s %+v did not wait: %+v, %v", a.Kind(), a, result, err)
 	}
 }
 
-// waitsFor is waits with the reason that it has to give. An action that is interrupted
-// in the middle of a try has none, and gets more time.
-func (m machine) waitsFor(a Action, reason string) {
+// waitsFor is like waits, and also checks the reason in the error. An action that is interrupted during its
+// first attempt has no reason yet, so it is run again with more time.
+func (m testHost) waitsFor(a Action, reason string) {
 	m.Helper()
 	for limit := 150 * time.Millisecond; ; limit += limit / 2 {
 		begin := time.Now()
@@ -165,7 +167,7 @@ func (m machine) waitsFor(a Action, reason string) {
 	}
 }
 
-func (m machine) becomesDone(a Action) {
+func (m testHost) becomesDone(a Action) {
 	m.Helper()
 	for range wait.Attempts() {
 		if state, _, err := a.done(m.Context(), m.env); state != No || err != nil {
@@ -181,22 +183,22 @@ func TestAComponentIsEnabledRestartedAndDisabled(t *testing.T) {
 	}
 	const role = cluster.RoleScheduler
 	systemd.Service(t, "scheduler", "ExecStart="+strings.Join(nodetest.Program(t, string(role)), " "))
-	m := machineOf(t, cluster.Node{Scheduler: cluster.Component{Systemd: "scheduler"}})
-	m.refuses(DisableComponent{Role: cluster.RoleAPIServer}, "names no kube-apiserver")
+	m := newTestHost(t, cluster.Node{Scheduler: cluster.Component{Systemd: "scheduler"}})
+	m.refuses(DisableComponent{Role: cluster.RoleAPIServer}, "has no kube-apiserver")
 	m.is(EnableComponent{Role: role}, No)
 	m.once(DisableComponent{Role: role})
 	first := m.do(EnableComponent{Role: role}).(Running)
 	if m.becomesDone(EnableComponent{Role: role}); time.Since(first.Since) < 4*time.Second {
-		t.Error("a process that has only just begun counts as running")
+		t.Error("a process that has only just started counts as running")
 	}
 	if next := m.do(RestartComponent{Role: role}).(Running); next.PID == first.PID || next.PID == 0 {
-		t.Errorf("process %d became %d", first.PID, next.PID)
+		t.Errorf("got PID %d before the restart and %d after, want a new one", first.PID, next.PID)
 	}
 }
 
 func TestOnlyTheAPIServersManifestHasToExist(t *testing.T) {
 	gone := cluster.Component{StaticPod: filepath.Join(nodetest.Manifests(t, nil), "gone.yaml")}
-	m := machineOf(t, cluster.Node{APIServer: gone, Scheduler: gone})
+	m := newTestHost(t, cluster.Node{APIServer: gone, Scheduler: gone})
 	m.do(EnableComponent{Role: cluster.RoleScheduler})
 	m.refuses(EnableComponent{Role: cluster.RoleAPIServer}, "nowhere")
 }
@@ -207,10 +209,10 @@ func TestAKubeletIsStoppedBeforeFilesArePut(t *testing.T) {
 	}
 	systemd.Service(t, "kubelet", "ExecStart=/bin/sleep 300")
 	nodetest.KubeletHealth(t, func() int { return http.StatusOK })
-	m := machineOf(t, cluster.Node{})
+	m := newTestHost(t, cluster.Node{})
 	m.is(StartKubelet{}, No)
 	if p := m.do(RestartKubelet{}).(Running); p.PID == 0 {
-		t.Errorf("restarted %+v", p)
+		t.Errorf("got %+v, want a PID", p)
 	}
 	m.once(StopKubelet{})
 	m.do(StartKubelet{})
@@ -228,7 +230,7 @@ func TestAMembersUnitIsCorrectedStartedAndHeldBack(t *testing.T) {
 	e := oneEtcd(t)
 	systemd.Service(t, "etcd", "ExecStart="+strings.Join(e.Run.Process.Command, " ")+" --force-new-cluster")
 	e.Run = cluster.Supervisor{Systemd: "etcd"}
-	m := machineOf(t, cluster.Node{}, e)
+	m := newTestHost(t, cluster.Node{}, e)
 	correct, start, stop := CorrectStartup{Member: e.Name}, StartMember{Member: e.Name}, StopMember{Member: e.Name}
 	m.once(correct)
 	m.once(start)
@@ -238,10 +240,10 @@ func TestAMembersUnitIsCorrectedStartedAndHeldBack(t *testing.T) {
 		m.must(os.Remove(left))
 	}
 	if m.once(stop).(Stopped).Idle {
-		t.Error("it ran, and a rollback would not start it")
+		t.Error("Idle = true for a running member, so a rollback would not start it")
 	}
 	if !m.once(StopMember{Member: e.Name, Enabled: true}).(Stopped).Idle {
-		t.Error("it did not run, and a rollback would start it")
+		t.Error("Idle = false for a stopped member, so a rollback would start it")
 	}
 	m.is(stop, No)
 	back := CorrectStartup{Member: e.Name, Original: "case"}
@@ -254,10 +256,10 @@ func TestAStaticPodIsStoppedWhenItsManifestIsOut(t *testing.T) {
 	t.Parallel()
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	e := cluster.Member{Name: "m1", DataDir: t.TempDir(), Run: cluster.Supervisor{StaticPod: filepath.Join(dir, "etcd.yaml")}}
-	machineOf(t, cluster.Node{CRI: dir + ".sock"}, e).once(StopMember{Member: "m1"})
+	newTestHost(t, cluster.Node{CRI: dir + ".sock"}, e).once(StopMember{Member: "m1"})
 	for unit, want := range map[string]bool{"active": true, "activating": true, "failed": false} {
 		if isRunning(cluster.ProcessFacts{Unit: unit}) != want {
-			t.Errorf("a unit that is %s runs: want %v", unit, want)
+			t.Errorf("isRunning for a unit that is %s: want %v", unit, want)
 		}
 	}
 }

@@ -9,26 +9,24 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// TestWhatTheQuorumLacksIsNotStarted: a member that stands still with writes of
-// another life is not started beside the living quorum; the operator may give its
-// writes up, and it joins anew.
+// A stopped member with writes from another history is not started next to the live quorum. The operator
+// can discard those writes, and the member then rejoins.
 func TestWhatTheQuorumLacksIsNotStarted(t *testing.T) {
 	w := stories.Serving().Dead("m3")
 	w.M("m3").Disk.Value.Log.Value.Commit = 5000
 	d := diagnose.Diagnose(w.Facts)
 	c := choices()
 	if _, err := plan.Build(w.Facts, d, c); !errors.Is(err, plan.ErrRefused) {
-		t.Errorf("%s has a plan that nobody asked for: %v", d.Scenario, err)
+		t.Errorf("%s without a source: got %v, want ErrRefused", d.Scenario, err)
 	}
 	c.Source = "quorum"
 	p, err := plan.Build(w.Facts, d, c)
-	if _, anew := p.Step("remove-member@m3"); err != nil || !anew || p.Loss.NoneKnown() {
-		t.Errorf("%v, loss %+v, steps %+v", err, p.Loss, p.Steps)
+	if _, replaced := p.Step("remove-member@m3"); err != nil || !replaced || p.Loss.NoneKnown() {
+		t.Errorf("got error %v, loss %+v, steps %+v; want m3 replaced with a loss", err, p.Loss, p.Steps)
 	}
 }
 
-// TestEntriesThatMayBeDroppedAreNotExpected: what stands in one log alone was never
-// acknowledged. Members that start without it are no failure.
+// An entry that is in only one WAL was never acknowledged, so members may start without it.
 func TestEntriesThatMayBeDroppedAreNotExpected(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3")
 	for n, beyond := range map[string]int64{"m1": 9, "m2": 4, "m3": 2} {
@@ -38,6 +36,6 @@ func TestEntriesThatMayBeDroppedAreNotExpected(t *testing.T) {
 	}
 	p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
 	if err != nil || p.Source.Kind != diagnose.FromDisks || p.Expect.MinRevision != 84 {
-		t.Errorf("%v: from %s, revision %d is expected, not the 84 that two logs lead to", err, p.Source.ID, p.Expect.MinRevision)
+		t.Errorf("got error %v, source %s, MinRevision %d; want 84, which two WALs reach", err, p.Source.ID, p.Expect.MinRevision)
 	}
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// TestAPortHasToShowTheCertificateThatLiesOnDisk, and a valid one.
+// A port must serve the certificate that is on disk, and it must be valid.
 func TestAPortHasToShowTheCertificateThatLiesOnDisk(t *testing.T) {
 	x := newExpired(t)
-	m := machine{t, Env{Config: x.cfg, Host: "h"}}
+	m := testHost{t, Env{Config: x.cfg, Host: "h"}}
 	var loaded atomic.Pointer[tls.Config]
 	load := func() {
 		pair, err := tls.LoadX509KeyPair(x.at("pki/server.crt"), x.at("pki/server.key"))
@@ -31,47 +31,47 @@ func TestAPortHasToShowTheCertificateThatLiesOnDisk(t *testing.T) {
 	p.Command = append(p.Command, "--listen-client-urls="+s.URL)
 	a, expiredServer, expiredKey := AwaitCertificates{}, x.read("pki/server.crt"), x.read("pki/server.key")
 	m.is(a, No)
-	m.waitsFor(a, "shows a certificate that is not valid at "+s.URL)
+	m.waitsFor(a, "serves an expired or not yet valid certificate at "+s.URL)
 	m.counts(x.do, "1/2 files, 2/2 files")
 	m.is(a, No)
 	load()
 	if shown := m.do(a).(Shown); len(shown.Ports) != 1 || shown.Ports[0].URL != s.URL {
-		t.Errorf("shown: %+v", shown)
+		t.Errorf("got %+v, want only the test server's port", shown)
 	}
 	m.is(a, Yes)
 
 	m.must(os.WriteFile(x.at("pki/server.crt"), []byte(expiredServer), 0o600))
 	m.must(os.WriteFile(x.at("pki/server.key"), []byte(expiredKey), 0o600))
-	m.must(os.Chtimes(x.at("pki/server.crt"), time.Time{}, time.Now().Add(-time.Hour))) // programs get a while to read it
+	m.must(os.Chtimes(x.at("pki/server.crt"), time.Time{}, time.Now().Add(-time.Hour))) // components get some time to load it
 	m.is(a, No)
-	m.waitsFor(a, "etcd still works with a former certificate")
+	m.waitsFor(a, "still using an old certificate: etcd")
 }
 
-// TestAKeyThatWasLostIsForItsOwnerAlone, whoever may read its certificate.
+// The mode of the certificate does not matter.
 func TestAKeyThatWasLostIsForItsOwnerAlone(t *testing.T) {
 	x := newExpired(t)
 	if f, err := withOwnerOfExisting(certs.File{Path: x.at("pki/lost.key")}, x.at("pki/server.crt")); err != nil || f.Mode != 0o600 || f.UID != os.Getuid() {
-		t.Errorf("got %+v, %v", f, err)
+		t.Errorf("got %+v, %v; want mode 0600 and the current user", f, err)
 	}
 }
 
 func TestCertificatesAreIssuedOnce(t *testing.T) {
 	x := newExpired(t)
-	m, a := machine{T: t}, IssueCertificates{Files: x.do.Files, To: x.at("issued")}
+	m, a := testHost{T: t}, IssueCertificates{Files: x.do.Files, To: x.at("issued")}
 	m.counts(a, "1/2 files, 2/2 files")
 	first, err := os.ReadFile(a.path(a.Files[0]))
 	m.must(err)
-	m.must(os.Remove(a.path(a.Files[1]))) // it was killed before that one
+	m.must(os.Remove(a.path(a.Files[1]))) // as if killed before writing this one
 	m.is(a, No)
 	m.counts(a, "2/2 files")
 	m.is(a, Yes)
-	holds(t, a.path(a.Files[0]), string(first))
+	wantContent(t, a.path(a.Files[0]), string(first))
 }
 
 func TestARenewalThatNeverBeganNeedsNoWayBack(t *testing.T) {
 	x := newExpired(t)
-	m, a, before := machine{T: t}, ReturnCertificates{Made: x.do.Made, Aside: x.do.Aside}, x.read("pki/server.crt")
+	m, a, before := testHost{T: t}, ReturnCertificates{Made: x.do.Made, Aside: x.do.Aside}, x.read("pki/server.crt")
 	m.is(a, Yes)
-	m.same("result", m.do(a), note{"no new certificate was made"})
-	holds(t, x.at("pki/server.crt"), before)
+	m.same("result", m.do(a), note{"no new certificate was generated"})
+	wantContent(t, x.at("pki/server.crt"), before)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// TestTwoLivesAreNotStartedTogether: m1 and m2 were put back to entry 1000 and went on in
-// term 4 while m3 has committed more in term 3. The operator names one of them.
+// m1 and m2 were reverted to entry 1000 and continued in term 4, while m3 has committed more in term 3.
+// The operator has to choose one history.
 func TestTwoLivesAreNotStartedTogether(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3")
 	for n, last := range map[string]cluster.TermStart{"m1": {Term: 4, From: 1001}, "m2": {Term: 4, From: 1001}, "m3": {Term: 3, From: 900}} {
@@ -27,24 +27,24 @@ func TestTwoLivesAreNotStartedTogether(t *testing.T) {
 	}
 	for _, source := range []string{"", "disks"} {
 		if p, err := build(source); err == nil {
-			t.Errorf("source %q: a plan of %d steps, loss %+v", source, len(p.Steps), p.Loss)
+			t.Errorf("source %q: got a plan of %d steps with loss %+v, want an error", source, len(p.Steps), p.Loss)
 		}
 	}
 	if _, err := build(""); !errors.Is(err, plan.ErrRefused) {
-		t.Errorf("without a source: %v", err)
+		t.Errorf("without a source: got %v, want ErrRefused", err)
 	}
 	for _, source := range []string{"survivor:m1", "survivor:m3"} {
 		if p, err := build(source); err != nil || p.Source.ID != source || p.Loss.NoneKnown() {
-			t.Errorf("%s: %v, from %s, loss %+v", source, err, p.Source.ID, p.Loss)
+			t.Errorf("%s: got error %v, source %s, loss %+v; want that source with a loss", source, err, p.Source.ID, p.Loss)
 		}
 	}
 
-	// A log is not replayed on the db of the other life.
+	// A WAL is not replayed on a db from the other history.
 	w.Damaged("m3", cluster.DamageDB)
 	for _, n := range []string{"m1", "m2"} {
 		w.M(n).Disk.Value.DB.Value.ConsistentIndex = 1100
 	}
 	if p, err := build("survivor:m3"); err == nil {
-		t.Errorf("the log of m3 is replayed on the db of %s", p.Source.DB)
+		t.Errorf("the WAL of m3 is replayed on the db of %s", p.Source.DB)
 	}
 }

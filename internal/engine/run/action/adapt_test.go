@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestActionsMakeDoWithThoseThatAreLeft, and stay on their host while that is among them.
+// An action stays on its host as long as that host remains.
 func TestActionsMakeDoWithThoseThatAreLeft(t *testing.T) {
 	left := Left{Case: "case", Quorum: 2, First: "b", Lost: map[string]bool{"a": true},
 		Members:    []cluster.Member{{Name: "m2", Host: "b"}, {Name: "m3", Host: "c"}},
@@ -30,15 +30,15 @@ func TestActionsMakeDoWithThoseThatAreLeft(t *testing.T) {
 		{AwaitAPI{}, AwaitAPI{Canary: "case"}, "b", "b"},
 	} {
 		if got, host := With(x.planned, x.from, left); !cmp.Equal(got, x.want) || host != x.to {
-			t.Errorf("%+v on %s became %+v on %s", x.planned, x.from, got, host)
+			t.Errorf("%+v on %s became %+v on %s, want %+v on %s", x.planned, x.from, got, host, x.want, x.to)
 		}
 		if got, host := With(x.planned, x.from, Left{}); !cmp.Equal(got, x.planned) || host != x.from {
-			t.Errorf("with nobody missing, %+v on %s became %+v on %s", x.planned, x.from, got, host)
+			t.Errorf("with nothing missing, %+v on %s became %+v on %s", x.planned, x.from, got, host)
 		}
 	}
 }
 
-// TestAnActionIsReadBackAndSaysWhatItDoes, where that depends on its fields.
+// The message ID depends on the action's fields, and survives a JSON round trip.
 func TestAnActionIsReadBackAndSaysWhatItDoes(t *testing.T) {
 	for key, a := range map[string]Action{
 		"action.await-api-write":   AwaitAPI{Canary: "case"},
@@ -51,7 +51,7 @@ func TestAnActionIsReadBackAndSaysWhatItDoes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := Decode(a.Kind(), b); err != nil || !cmp.Equal(got, a) || got.Text().Key != key {
-			t.Errorf("%s: %+v, %v", key, got, err)
+			t.Errorf("%s: got %+v, %v; want %+v", key, got, err, a)
 		}
 	}
 }

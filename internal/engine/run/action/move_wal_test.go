@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
 )
 
-// TestALogMovesWholeWhereverItWasInterrupted, and what is not etcd's stays.
+// The WAL is moved completely after an interruption at any point. Files that are not etcd's stay.
 func TestALogMovesWholeWhereverItWasInterrupted(t *testing.T) {
 	aside, place := SetAside{From: ".", To: "old", LogFiles: true}, PutInPlace{From: "new", To: ".", LogFiles: true}
 	for _, x := range []struct {
@@ -41,15 +41,15 @@ func TestALogMovesWholeWhereverItWasInterrupted(t *testing.T) {
 		_, err := Do(t.Context(), permit.Give(), Env{}, x.action, nil)
 		state, _, _ := Done(t.Context(), Env{}, x.action)
 		if got := filesHere(t); got != x.after || (err != nil) != (x.state == Unsure) || (state == Yes) != (err == nil) {
-			t.Errorf("%s with %s: %s (%s, %v), want %s", x.action.Kind(), x.before, got, state, err, x.after)
+			t.Errorf("%s with %s: got %s (%s, %v), want %s", x.action.Kind(), x.before, got, state, err, x.after)
 		}
 	}
 }
 
-// TestAStrangersFileInANewLogIsKept, and told of: its folder still says that it is unfinished.
+// The file is kept and reported, and its directory keeps the suffix for an unfinished move.
 func TestAStrangersFileInANewLogIsKept(t *testing.T) {
 	t.Chdir(t.TempDir())
-	m, a := machine{T: t}, PutInPlace{From: "new", To: ".", LogFiles: true}
+	m, a := testHost{T: t}, PutInPlace{From: "new", To: ".", LogFiles: true}
 	m.shell("mkdir new; touch new/1.wal new/notes")
 	m.refuses(a, "new.placing")
 	m.same("files", filesHere(t), "1.wal new.placing/notes")

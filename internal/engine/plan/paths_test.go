@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// fixedWAL gives all members the same WAL dir, which is a mount point on one machine.
+// fixedWAL gives all members the same WAL dir, which is a mount point on one member's host.
 func fixedWAL(w *stories.World, member string) *stories.World {
 	for i := range w.Facts.Config.Members {
 		w.Facts.Config.Members[i].WALDir = "/wal"
@@ -38,7 +38,7 @@ func TestAFolderThatCannotBeRenamedStays(t *testing.T) {
 		}
 	}
 	if got := p.Hosts(); !slices.Equal(got, []string{"hm1", "hm2", "hm3"}) {
-		t.Errorf("it works on %q", got)
+		t.Errorf("got hosts %q, want hm1, hm2 and hm3", got)
 	}
 	for _, x := range []struct {
 		step                    StepID
@@ -53,16 +53,16 @@ func TestAFolderThatCannotBeRenamedStays(t *testing.T) {
 	} {
 		r, err := Rollback(p, w.Facts, map[StepID]Effect{x.step: x.effect}, Choices{Case: "undo"})
 		if got := stepsOf(r); err != nil || strings.Contains(got, "start-member@m1") != x.started || strings.Contains(got, "put-in-place") != x.back || r.Loss.None() != x.lossless {
-			t.Errorf("%+v: %s, loss %+v, %v", x, got, r.Loss, err)
+			t.Errorf("%+v: got steps %s, loss %+v, error %v", x, got, r.Loss, err)
 		}
 	}
 }
 
-// TestOnlyTheFoldersOfAMemberThatJoinsStandInItsWay, not those of the same name elsewhere.
+// A directory with the same path on another member's host does not block the join.
 func TestOnlyTheFoldersOfAMemberThatJoinsStandInItsWay(t *testing.T) {
 	for member, refused := range map[string]bool{"m1": false, "m3": true} {
 		if _, err := planOf(fixedWAL(stories.Serving().Gone("m3"), member)); errors.Is(err, ErrRefused) != refused {
-			t.Errorf("the WAL dir of %s is a mount point: %v", member, err)
+			t.Errorf("the WAL dir of %s is a mount point: got %v, want a refusal: %t", member, err, refused)
 		}
 		w := stories.Serving().Gone("m3")
 		p, err := planOf(w)
@@ -71,10 +71,10 @@ func TestOnlyTheFoldersOfAMemberThatJoinsStandInItsWay(t *testing.T) {
 		}
 		w.M(member).Disk.Value.State = cluster.DirForeign
 		if err := p.checkMovedDirs(w.Facts); (err != nil) != refused {
-			t.Errorf("the data dir of %s holds other files: %v", member, err)
+			t.Errorf("the data dir of %s holds other files: got %v, want a refusal: %t", member, err, refused)
 		}
 		if err := p.checkWritable(diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: diagnose.DiskFull, Subject: member}}}); (err != nil) != refused {
-			t.Errorf("the disk of %s is full: %v", member, err)
+			t.Errorf("the disk of %s is full: got %v, want a refusal: %t", member, err, refused)
 		}
 	}
 }
@@ -86,7 +86,7 @@ func TestWhatKeepsAMemberFromJoiningLetsItStart(t *testing.T) {
 		for _, clients := range [][]string{nil, {"https://m2:2379"}} {
 			p := Plan{Steps: []Step{{Action: action.StartMember{Member: "m1", Clients: clients}}}}
 			if err := p.checkStartup(w.Facts); (err != nil) != (clients != nil) {
-				t.Errorf("%+v, joining %v: %v", start, clients, err)
+				t.Errorf("%+v, joining %v: got %v, want a refusal only for a join", start, clients, err)
 			}
 		}
 	}
@@ -98,7 +98,7 @@ func TestOnlyTheSourcesPathHasToBeUTF8(t *testing.T) {
 		s := &w.Facts.Hosts[0].Snapshots[i]
 		s.Path, s.PathBytes = "/b/\ufffd.db", []byte("/b/\xe9.db")
 		if _, err := planOf(w); errors.Is(err, ErrRefused) != refused {
-			t.Errorf("that of revision %d is not: %v", s.DB.Value.Revision, err)
+			t.Errorf("invalid path for revision %d: got %v, want a refusal: %t", s.DB.Value.Revision, err, refused)
 		}
 	}
 }
@@ -110,6 +110,6 @@ func TestACopiedDataDirIsReadInsteadOfTheMembers(t *testing.T) {
 	b.plan.Source = diagnose.Candidate{Kind: diagnose.FromCopy, Host: "hm1", Path: "/old"}
 	s, _ := b.plan.Step(b.salvage(nil))
 	if a, _ := s.Action.(action.Salvage); a.DB != "/old/member/snap/db" || b.sourceBytes() != 7 {
-		t.Errorf("%+v reads %d bytes", a, b.sourceBytes())
+		t.Errorf("got %+v with %d bytes, want the copy's db with 7", a, b.sourceBytes())
 	}
 }

@@ -54,7 +54,7 @@ func TestHolds(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := p.Holds(c.before.Facts, c.now.Facts, diagnose.Diagnose(c.now.Facts)); got != c.holds {
-				t.Errorf("holds is %v, want %v", got, c.holds)
+				t.Errorf("StillValid = %v, want %v", got, c.holds)
 			}
 		})
 	}

@@ -18,7 +18,7 @@ import (
 
 type fields = map[string]any
 
-// cluster is a real API server, and the work that is to be done through it.
+// cluster is a real API server, and the objects to write through it.
 type cluster struct {
 	*testing.T
 	*kube.Client
@@ -55,7 +55,7 @@ func (c *cluster) there(r recreate.Ref) (fields, bool) {
 	c.Helper()
 	o, there, err := c.Object(c.Context(), r.Path())
 	c.must(err)
-	if there && recreate.Ending(o) { // nobody ends a namespace here
+	if there && recreate.Ending(o) { // no controller finalizes a namespace here
 		there = false
 	}
 	return o, there
@@ -69,14 +69,14 @@ func conf(name string) recreate.Ref { return ref("", "v1", "configmaps", "Config
 
 func shop() recreate.Ref { return ref("", "v1", "namespaces", "Namespace", "", "shop") }
 
-func definition() (recreate.Ref, fields) {
+func widgetCRD() (recreate.Ref, fields) {
 	return ref("apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition", "", "widgets.example.com"),
 		fields{"spec": fields{"group": "example.com", "scope": "Namespaced", "names": fields{"plural": "widgets", "singular": "widget", "kind": "Widget", "listKind": "WidgetList"},
 			"versions": []any{fields{"name": "v1", "served": true, "storage": true, "schema": fields{"openAPIV3Schema": fields{"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}}}}
 }
 
-// TestIntegrationMakeAndTakeBack makes a definition, a namespace, an owner and what it owns, and changes
-// what is there; it is interrupted and goes on; and takes back what nobody has changed.
+// The test creates a CRD, a namespace, an owner and its dependent, and changes an existing object. It is
+// interrupted and resumed. It then undoes everything that no other client has changed.
 func TestIntegrationMakeAndTakeBack(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
@@ -87,7 +87,7 @@ func TestIntegrationMakeAndTakeBack(t *testing.T) {
 	before, _, err := c.Create(ctx, inDefault.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}, "data": fields{"a": "before", "b": "stays"}}, kube.Written{Manager: "people"})
 	c.must(err)
 
-	crd, body := definition()
+	crd, body := widgetCRD()
 	widget := ref("example.com", "v1", "widgets", "Widget", "shop", "main")
 	owned := fields{"metadata": fields{"ownerReferences": []any{fields{"apiVersion": "example.com/v1", "kind": "Widget", "name": "main", "uid": "old", "controller": true}}}, "data": fields{"p": "1"}}
 	c.add(recreate.Created, crd, body)
@@ -97,29 +97,29 @@ func TestIntegrationMakeAndTakeBack(t *testing.T) {
 	c.add(recreate.Created, conf("alone"), fields{"data": fields{"x": "y"}})
 	c.add(recreate.Merged, inDefault, fields{"data": fields{"a": "old"}})
 
-	// It is interrupted after the fourth object.
+	// Interrupt after the fourth object.
 	cut, stop := context.WithCancel(ctx)
 	if _, err := Make(cut, c.Client, c.Work, func(n int) {
 		if n == 4 {
 			stop()
 		}
 	}); !errors.Is(err, context.Canceled) {
-		t.Fatalf("interrupted: %v", err)
+		t.Fatalf("got %v, want context.Canceled", err)
 	}
 	if all, err := There(ctx, c.Client, c.Work); err != nil || all {
-		t.Errorf("half of it counts as all: %v, %v", all, err)
+		t.Errorf("AllPresent after an interruption = %v, %v; want false", all, err)
 	}
-	c.must(os.Truncate(writeLogPath(c.Aside), 0)) // as after a power cut
+	c.must(os.Truncate(writeLogPath(c.Aside), 0)) // as after a power failure
 	made, err := Make(ctx, c.Client, c.Work, func(int) {})
 	c.must(err)
 	if made.Made != 6 || len(made.There) > 0 {
-		t.Errorf("made: %+v", made)
+		t.Errorf("got %+v, want 6 objects written", made)
 	}
 	if _, err := os.Stat(c.From); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the contents are still there: %v", err)
+		t.Errorf("the contents were not deleted: %v", err)
 	}
 	if all, err := There(ctx, c.Client, c.Work); err != nil || !all {
-		t.Errorf("not all are there: %v, %v", all, err)
+		t.Errorf("AllPresent = %v, %v; want true", all, err)
 	}
 	w, _ := c.there(widget)
 	uid, _ := recreate.Identity(w)
@@ -129,17 +129,17 @@ func TestIntegrationMakeAndTakeBack(t *testing.T) {
 		t.Errorf("the owner is %v, want %s", refs, uid)
 	}
 	if now, _ := c.there(inDefault); cmp.Diff(fields{"a": "old", "b": "stays"}, now["data"]) != "" {
-		t.Errorf("merged: %v", now["data"])
+		t.Errorf("got merged data %v, want a: old and b: stays", now["data"])
 	}
 
-	// Without its notes nothing is touched.
+	// Without the write log, nothing is touched.
 	lost := c.Work
 	lost.Aside = filepath.Join(dir, "cleaned-up")
 	if taken, err := TakeBack(ctx, c.Client, lost, func(int) {}); err != nil || taken.Removed+taken.Restored > 0 || len(taken.Left) != 1 {
-		t.Errorf("taken back without notes: %+v, %v", taken, err)
+		t.Errorf("Undo without the log = %+v, %v; want no change and one note", taken, err)
 	}
 
-	// Somebody changes one of them, and makes something else in the namespace.
+	// Another client changes one object, which also keeps its namespace from being deleted.
 	alone, _ := c.there(conf("alone"))
 	alone["data"] = fields{"x": "changed"}
 	_, _, err = c.Replace(ctx, conf("alone").Path(), alone, kube.Written{Manager: "people"})
@@ -147,27 +147,27 @@ func TestIntegrationMakeAndTakeBack(t *testing.T) {
 	taken, err := TakeBack(ctx, c.Client, c.Work, func(int) {})
 	c.must(err)
 	if taken.Removed != 3 || taken.Restored != 1 || len(taken.Left) != 2 {
-		t.Errorf("taken back: %+v", taken)
+		t.Errorf("Undo = %+v, want 3 removed, 1 restored and 2 left", taken)
 	}
 	for r, want := range map[recreate.Ref]bool{crd: false, shop(): true, widget: false, conf("owned"): false, conf("alone"): true} {
 		if _, there := c.there(r); there != want {
-			t.Errorf("%s is there: %v", r, there)
+			t.Errorf("%s exists: %v, want %v", r, there, want)
 		}
 	}
 	now, _ := c.there(inDefault)
 	if d := cmp.Diff(recreate.Bare(inDefault, before), recreate.Bare(inDefault, now)); d != "" {
-		t.Errorf("put back: %s", d)
+		t.Errorf("the restored object differs: %s", d)
 	}
 	if some, err := Standing(ctx, c.Client, c.Work); err != nil || some {
-		t.Errorf("something is left to take back: %v, %v", some, err)
+		t.Errorf("NeedsUndo = %v, %v; want false", some, err)
 	}
 	again, err := TakeBack(ctx, c.Client, c.Work, func(int) {})
 	if err != nil || again.Removed+again.Restored > 0 {
-		t.Errorf("taken back once more: %+v, %v", again, err)
+		t.Errorf("second Undo = %+v, %v; want no change", again, err)
 	}
 }
 
-// TestIntegrationRefused: what the API server refuses is named, and all else is made.
+// The error names the rejected object, and all other objects are created.
 func TestIntegrationRefused(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
@@ -184,24 +184,23 @@ func TestIntegrationRefused(t *testing.T) {
 	c.must(err)
 	c.add(recreate.Created, good, service()) // its address and port were taken since the plan was made
 	_, err = Make(t.Context(), c.Client, c.Work, func(int) {})
-	if err == nil || !strings.Contains(err.Error(), "1 of 2 objects could not be made") || !strings.Contains(err.Error(), `"shop" not found`) {
-		t.Errorf("refused: %v", err)
+	if err == nil || !strings.Contains(err.Error(), "1 of 2 objects could not be created") || !strings.Contains(err.Error(), `"shop" not found`) {
+		t.Errorf("got %v, want an error about the missing namespace", err)
 	}
 	if _, there := c.there(good); !there {
-		t.Error("the other one was not made")
+		t.Error("the other object was not created")
 	}
 	if _, err := os.Stat(c.From); err != nil {
-		t.Errorf("its content is gone, and it cannot be tried again: %v", err)
+		t.Errorf("the contents were deleted, so a retry is impossible: %v", err)
 	}
 	_, _, err = c.Create(t.Context(), shop().Collection(), fields{"apiVersion": "v1", "kind": "Namespace", "metadata": fields{"name": "shop"}}, kube.Written{Manager: "people"})
 	c.must(err)
 	if made, err := Make(t.Context(), c.Client, c.Work, func(int) {}); err != nil || made.Made != 2 {
-		t.Errorf("once its cause is mended: %+v, %v", made, err)
+		t.Errorf("after the fix: got %+v, %v; want 2 objects written", made, err)
 	}
 }
 
-// TestIntegrationAdopted: an object that was changed after an interruption, before anything was noted
-// of it, is not taken back.
+// An object that was changed after an interruption, before its write was recorded, is not undone.
 func TestIntegrationAdopted(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
@@ -215,42 +214,41 @@ func TestIntegrationAdopted(t *testing.T) {
 	changed := c.Objects[0].Ref
 	o, _ := c.there(changed)
 	o["data"] = fields{"a": "changed"}
-	time.Sleep(1100 * time.Millisecond) // the API server's record has whole seconds
+	time.Sleep(1100 * time.Millisecond) // managed fields have timestamps in whole seconds
 	_, _, err = c.Replace(t.Context(), changed.Path(), o, kube.Written{Manager: "people"})
 	c.must(err)
 	c.must(os.Truncate(writeLogPath(c.Aside), 0))
 	taken, err := TakeBack(t.Context(), c.Client, c.Work, func(int) {})
 	if err != nil || taken.Removed != 1 || len(taken.Left) != 1 || !strings.Contains(taken.Left[0], "default/changed") {
-		t.Errorf("taken back: %+v, %v", taken, err)
+		t.Errorf("Undo = %+v, %v; want one removed and the changed one left", taken, err)
 	}
 }
 
-// TestIntegrationWrittenDataStays: a claim that is taken back leaves its volume, which may hold more
-// than it did.
+// Undoing a PVC keeps its volume, which may have new data.
 func TestIntegrationWrittenDataStays(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
 	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
 	volume := ref("", "v1", "persistentvolumes", "PersistentVolume", "", "disk")
-	room := fields{"storage": "1Gi"}
+	capacity := fields{"storage": "1Gi"}
 	_, _, err := c.Create(t.Context(), volume.Collection(), fields{"apiVersion": "v1", "kind": "PersistentVolume", "metadata": fields{"name": "disk"},
-		"spec": fields{"capacity": room, "accessModes": []any{"ReadWriteOnce"}, "persistentVolumeReclaimPolicy": "Delete", "hostPath": fields{"path": "/data"}}}, kube.Written{Manager: "people"})
+		"spec": fields{"capacity": capacity, "accessModes": []any{"ReadWriteOnce"}, "persistentVolumeReclaimPolicy": "Delete", "hostPath": fields{"path": "/data"}}}, kube.Written{Manager: "people"})
 	c.must(err)
 	claim := ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "default", "data")
-	c.add(recreate.Created, claim, fields{"spec": fields{"volumeName": "disk", "accessModes": []any{"ReadWriteOnce"}, "resources": fields{"requests": room}}})
+	c.add(recreate.Created, claim, fields{"spec": fields{"volumeName": "disk", "accessModes": []any{"ReadWriteOnce"}, "resources": fields{"requests": capacity}}})
 	_, err = Make(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
 	taken, err := TakeBack(t.Context(), c.Client, c.Work, func(int) {})
 	if err != nil || taken.Removed != 1 {
-		t.Errorf("taken back: %+v, %v", taken, err)
+		t.Errorf("Undo = %+v, %v; want one removed", taken, err)
 	}
 	if v, there := c.there(volume); !there || v["spec"].(fields)["persistentVolumeReclaimPolicy"] != "Retain" {
-		t.Errorf("the volume goes with its claim: %v", v["spec"])
+		t.Errorf("got volume spec %v, want the Retain policy", v["spec"])
 	}
 }
 
-// TestIntegrationUnchangedIsNotDone: an object that was there before proves nothing.
+// An object that existed before does not count as done until it is changed.
 func TestIntegrationUnchangedIsNotDone(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
@@ -262,21 +260,21 @@ func TestIntegrationUnchangedIsNotDone(t *testing.T) {
 	c.add(recreate.Merged, there, fields{"data": fields{"a": "old"}})
 	c.must(os.Rename(c.From, c.From+".lost"))
 	if _, err := Make(t.Context(), c.Client, c.Work, func(int) {}); err == nil {
-		t.Error("made without contents")
+		t.Error("Create succeeded without contents, want an error")
 	}
 	if all, err := There(t.Context(), c.Client, c.Work); err != nil || all {
-		t.Errorf("nothing was changed, and it counts as done: %v, %v", all, err)
+		t.Errorf("AllPresent before the change = %v, %v; want false", all, err)
 	}
 	c.must(os.Rename(c.From+".lost", c.From))
 	_, err = Make(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
 	if all, err := There(t.Context(), c.Client, c.Work); err != nil || !all {
-		t.Errorf("it does not count as done: %v, %v", all, err)
+		t.Errorf("AllPresent after the change = %v, %v; want true", all, err)
 	}
 }
 
-// TestIntegrationWhatIsRefusedHoldsOthersBack: a stateful set would make an empty claim in the place of
-// its own, and an object would lose its owner for good.
+// Otherwise a StatefulSet would create an empty PVC in place of its own, and a dependent would permanently lose
+// its owner.
 func TestIntegrationWhatIsRefusedHoldsOthersBack(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -292,15 +290,15 @@ func TestIntegrationWhatIsRefusedHoldsOthersBack(t *testing.T) {
 	c.add(recreate.Created, set, body)
 	c.add(recreate.Created, conf("owned"), fields{"metadata": fields{"ownerReferences": []any{fields{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "old"}}}})
 	c.add(recreate.Created, conf("alone"), fields{})
-	if _, err := Make(t.Context(), c.Client, c.Work, func(int) {}); err == nil || !strings.Contains(err.Error(), "waits for PersistentVolumeClaim data-db-0") {
-		t.Errorf("it is not said what the set waits for: %v", err)
+	if _, err := Make(t.Context(), c.Client, c.Work, func(int) {}); err == nil || !strings.Contains(err.Error(), "depends on PersistentVolumeClaim data-db-0") {
+		t.Errorf("got %v, want an error that names the PVC", err)
 	}
 	for r, want := range map[recreate.Ref]bool{set: false, conf("owned"): false, conf("alone"): true} {
 		if _, there := c.there(r); there != want {
-			t.Errorf("%s is there: %v, want %v", r, there, want)
+			t.Errorf("%s exists: %v, want %v", r, there, want)
 		}
 	}
-	// Now that the namespace is there, a dry run knows it beforehand.
+	// Now that the namespace exists, a dry run predicts the same result.
 	a, err := recreate.Ask(c.Client).Try(t.Context(), recreate.Question{Objects: []recreate.Object{claim, {Ref: set, Body: body}}, Manager: c.Manager})
 	if err != nil || len(a.Tried) != 2 || a.Tried[1].Why != recreate.WhyClaim {
 		t.Errorf("the dry run does not leave the set alone: %+v, %v", a.Tried, err)

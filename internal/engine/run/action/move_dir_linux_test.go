@@ -8,18 +8,18 @@ import (
 	"testing"
 )
 
-// TestARenameThatMayNotLastIsNoSuccess: both folders have to reach the disk. One
-// that cannot be opened can be renamed into and not be synced.
+// Both parent directories must be synced. A directory without read permission allows the rename, but cannot
+// be opened for the sync.
 func TestARenameThatMayNotLastIsNoSuccess(t *testing.T) {
-	const somebody = 65534
+	const otherUID = 65534
 	for _, c := range []struct {
 		name     string
 		from, to os.FileMode
 		lasts    bool
 	}{
 		{"both are synced", 0o700, 0o700, true},
-		{"where it was is not", 0o300, 0o700, false},
-		{"where it goes is not", 0o700, 0o300, false},
+		{"the source is not synced", 0o300, 0o700, false},
+		{"the destination is not synced", 0o700, 0o300, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			top, err := os.MkdirTemp("", "salvor-move-")
@@ -39,22 +39,22 @@ func TestARenameThatMayNotLastIsNoSuccess(t *testing.T) {
 				}
 			}
 			if os.Getuid() == 0 {
-				// Root may open everything: for this thread somebody else asks.
+				// Root can open everything, so switch this thread to another user.
 				for _, path := range []string{from, to, filepath.Join(from, "etcd")} {
-					if err := os.Chown(path, somebody, somebody); err != nil {
+					if err := os.Chown(path, otherUID, otherUID); err != nil {
 						t.Fatal(err)
 					}
 				}
 				runtime.LockOSThread()
 				defer runtime.UnlockOSThread()
-				if err := syscall.Setfsuid(somebody); err != nil {
+				if err := syscall.Setfsuid(otherUID); err != nil {
 					t.Fatal(err)
 				}
 				defer func() { _ = syscall.Setfsuid(0) }()
 			}
 			err = Env{}.move(t.Context(), filepath.Join(from, "etcd"), filepath.Join(to, "etcd"))
 			if (err == nil) != c.lasts {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want success: %t", err, c.lasts)
 			}
 			if _, err := os.Stat(filepath.Join(to, "etcd")); err != nil {
 				t.Errorf("it was not renamed: %v", err)

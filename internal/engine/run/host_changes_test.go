@@ -12,9 +12,8 @@ import (
 	"testing"
 )
 
-// TestNobodyElseActs: what changes a machine lies in run/internal, which Go lets nobody
-// import from elsewhere. What is left to everybody are the means that it uses itself: to stop
-// a process of somebody else, a container or a unit.
+// The code that changes a host is in run/internal, which no other package can import. This test checks that
+// no other package stops a process, container or unit directly.
 func TestNobodyElseActs(t *testing.T) {
 	root := filepath.Join("..", "..", "..")
 	looked, acting := 0, 0
@@ -27,14 +26,14 @@ func TestNobodyElseActs(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			found, err := acts(path)
+			found, err := hostChanges(path)
 			switch looked++; {
 			case err != nil:
 				return err
 			case strings.HasPrefix(rel, "internal/engine/run/internal/"):
 				acting += len(found)
-			case !besideTheProduct(rel) && len(found) > 0:
-				t.Errorf("%s: %s: that belongs below internal/engine/run", rel, strings.Join(found, ", "))
+			case !isTestSupport(rel) && len(found) > 0:
+				t.Errorf("%s: %s: this must be under internal/engine/run", rel, strings.Join(found, ", "))
 			}
 			return nil
 		})
@@ -43,17 +42,17 @@ func TestNobodyElseActs(t *testing.T) {
 		}
 	}
 	if looked < 200 || acting < 4 {
-		t.Errorf("%d files were looked at, and run itself acts at %d places: the search is broken", looked, acting)
+		t.Errorf("checked %d files, and found %d such calls in run itself: the search is broken", looked, acting)
 	}
 }
 
-// besideTheProduct tells what wrecks, measures and tests clusters of its own.
-func besideTheProduct(path string) bool {
+// isTestSupport reports whether a path is demo or test code, which manages its own clusters.
+func isTestSupport(path string) bool {
 	return slices.ContainsFunc([]string{"internal/demo/", "test/", "sshtest/"}, func(part string) bool { return strings.Contains(path, part) })
 }
 
-// acts finds the places of a file that could change a machine by themselves.
-func acts(path string) ([]string, error) {
+// hostChanges returns the imports and calls in a file that could change a host directly.
+func hostChanges(path string) ([]string, error) {
 	f, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
 	if err != nil {
 		return nil, err
@@ -78,7 +77,7 @@ func acts(path string) ([]string, error) {
 		case name == "FindProcess", name == "Kill" && of != nil && (of.Name == "syscall" || of.Name == "unix"),
 			slices.Contains([]string{"StopContainer", "RemoveContainer", "StopPodSandbox", "RemovePodSandbox"}, name):
 			out = append(out, name)
-		case strings.HasPrefix(name, "Command") && of != nil && of.Name == "exec" && controls(call):
+		case strings.HasPrefix(name, "Command") && of != nil && of.Name == "exec" && isSystemctlWrite(call):
 			out = append(out, "systemctl")
 		}
 		return true
@@ -86,8 +85,8 @@ func acts(path string) ([]string, error) {
 	return out, nil
 }
 
-// controls tells a systemctl that does more than show.
-func controls(call *ast.CallExpr) bool {
+// isSystemctlWrite reports whether a call runs a systemctl command other than show.
+func isSystemctlWrite(call *ast.CallExpr) bool {
 	var words []string
 	ast.Inspect(call, func(n ast.Node) bool {
 		if l, ok := n.(*ast.BasicLit); ok && l.Kind == token.STRING {

@@ -12,6 +12,6 @@ func TestAResumeFencesAgain(t *testing.T) {
 		{ID: "canary", Action: action.StartCanary{Name: "c"}}, {ID: "other", Action: action.AwaitAPI{}}}}}
 	done := map[plan.StepID]bool{"hold": true, "fence": true, "canary": true}
 	if r.repeatIncompleteGroups(done); len(done) != 2 || done["fence"] {
-		t.Errorf("done are %v", done)
+		t.Errorf("got done steps %v, want hold and canary", done)
 	}
 }

@@ -23,7 +23,7 @@ func TestApprovalDoesNotCoverALargerLoss(t *testing.T) {
 		now := shown
 		tc.change(&now)
 		if got := losesNoMore(shown, now); got != tc.want {
-			t.Errorf("%s: keepsAsMuch = %t, want %t", name, got, tc.want)
+			t.Errorf("%s: losesNoMore = %t, want %t", name, got, tc.want)
 		}
 	}
 }

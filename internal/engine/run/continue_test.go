@@ -26,11 +26,11 @@ func TestFilesOfAnySizeAreAllBrought(t *testing.T) {
 	}
 	files := []bundle.File{{Data: []byte("a")}, {Data: make([]byte, maxBatchBytes+1)}, {Data: []byte("b")}, {Data: []byte("c")}}
 	if err := Bring(t.Context(), h, "not/a-name", files[:1]); err == nil {
-		t.Fatal("a path passes for the name of a case")
+		t.Fatal("a path was accepted as a case name")
 	}
 	err = Bring(t.Context(), h, "case-1", files)
 	if kept, _ := os.ReadDir(plan.BroughtTo(h.Host, "case-1")); err != nil || len(kept) != len(files) {
-		t.Errorf("%d of %d were brought, %v", len(kept), len(files), err)
+		t.Errorf("%d of %d files were staged, %v", len(kept), len(files), err)
 	}
 }
 
@@ -38,13 +38,13 @@ func TestAsManyFilesTravelTogetherAsFit(t *testing.T) {
 	one, most, all := bundle.File{Data: []byte("a")}, bundle.File{Data: make([]byte, maxBatchBytes-1)}, bundle.File{Data: make([]byte, maxBatchBytes+1)}
 	for want, files := range map[int][]bundle.File{1: {all, one}, 2: {most, one, one}, 3: {one, one, one}} {
 		if got := batchLen(files); got != want {
-			t.Errorf("%d travel together, want %d", got, want)
+			t.Errorf("batchLen = %d, want %d", got, want)
 		}
 	}
 }
 
-// TestARunGoesOnPastASpareStep that fails or whose machine is away. A rollback then ends
-// with an error, since no verdict follows it.
+// The step fails, or its host is unreachable. A rollback then ends with an error, because no verification
+// follows it.
 func TestARunGoesOnPastASpareStep(t *testing.T) {
 	for _, c := range []struct {
 		undoes string
@@ -52,15 +52,15 @@ func TestARunGoesOnPastASpareStep(t *testing.T) {
 	}{{"", false}, {"", true}, {"case-0", false}} {
 		x := twoHosts(t)
 		x.p.Undoes, x.dead["a"] = c.undoes, c.away
-		x.p.Steps[0].Action, x.p.Steps[0].Spare = action.RestartKubelet{}, true // a is no node
+		x.p.Steps[0].Action, x.p.Steps[0].Spare = action.RestartKubelet{}, true // fails, because a is not a node
 		r := x.runner()
 		err := r.Run(t.Context(), x.p)
 		var stopped *Stopped
 		if x.moved() != "b" || (err == nil) != (c.undoes == "") || errors.As(err, &stopped) && (stopped.Host != "a" || strings.Contains(stopped.Hint().String(), "rollback")) {
-			t.Errorf("%+v: moved %q, %v", c, x.moved(), err)
+			t.Errorf("%+v: got moved %q and error %v, want b, and an error only for a rollback", c, x.moved(), err)
 		}
 		if entries, err := casefile.ReadJournal(r.Case.Path(casefile.JournalFile)); err != nil || !casefile.Accepted(entries) {
-			t.Errorf("%+v: the journal lacks the operator's consent (%v)", c, err)
+			t.Errorf("%+v: the journal lacks the operator's approval (%v)", c, err)
 		}
 	}
 }
@@ -78,22 +78,21 @@ func TestEveryHostGetsThePlan(t *testing.T) {
 	}
 	x.dead["b"] = true
 	if errs := x.runner().connectAll(t.Context(), []string{"a", "b"}); errs[0] != nil || errs[1] == nil {
-		t.Errorf("b is off: %v", errs)
+		t.Errorf("got %v, want an error only for b", errs)
 	}
 }
 
 func TestAResumeLooksAgainWhileNothingWasTouched(t *testing.T) {
 	x, stale := twoHosts(t), errors.New("stale")
 	r := x.runner()
-	x.agreed(r)
+	x.asResume(r)
 	r.Recheck = func(context.Context) error { return stale }
 	if err := r.Run(t.Context(), x.p); !errors.Is(err, stale) {
-		t.Errorf("got %v, moved %q", err, x.moved())
+		t.Errorf("got %v and moved %q, want the error of Recheck", err, x.moved())
 	}
 }
 
-// TestWhenMembersThatCameBackMayHaveTakenWrites: one alone may, until the rebuilt cluster
-// was started; from then on only a quorum of them.
+// A single member may have accepted writes until the rebuilt cluster is started. After that, only a quorum can.
 func TestWhenMembersThatCameBackMayHaveTakenWrites(t *testing.T) {
 	for _, c := range []struct {
 		back                   int
@@ -103,7 +102,7 @@ func TestWhenMembersThatCameBackMayHaveTakenWrites(t *testing.T) {
 		done, begun := map[plan.StepID]bool{"read": c.read}, map[plan.StepID]bool{"read": true, "start": c.started}
 		var steps []plan.Step
 		for i, name := range []string{"m1", "m2", "m3"} {
-			manifest := filepath.Join(t.TempDir(), "etcd.yaml") // back in the kubelet's folder
+			manifest := filepath.Join(t.TempDir(), "etcd.yaml") // back in the kubelet's directory
 			if err := os.WriteFile(manifest, nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -118,7 +117,7 @@ func TestWhenMembersThatCameBackMayHaveTakenWrites(t *testing.T) {
 			plan.Step{ID: "start", Host: "a", Action: action.StartMember{Member: "m3"}})}
 		err := r.recheckDoneSteps(t.Context(), begun, done)
 		if errors.Is(err, errRanAgain) != c.refused || done["m1"] != c.refused || done["read"] != c.read {
-			t.Errorf("%+v: %v, done are %v", c, err, done)
+			t.Errorf("%+v: got error %v and done steps %v", c, err, done)
 		}
 	}
 }
@@ -128,16 +127,16 @@ func TestOneMissingThingIsEnoughToAdaptAStep(t *testing.T) {
 	away.unreachable["hm1"], failed.skipped["await-api@hm1"] = errTest, errTest
 	for _, r := range []*Runner{away, failed} {
 		if s := r.adapted(plan.Step{Host: "hm1", Action: action.AwaitNodes{}}); s.Host != "hm2" || !s.Spare || r.remaining().First != "hm2" {
-			t.Errorf("nodes are awaited by %+v, the first API server is %s", s, r.remaining().First)
+			t.Errorf("got step %+v and first API server %s, want an optional step and hm2 for both", s, r.remaining().First)
 		}
 	}
 	if s := failed.adapted(plan.Step{Action: action.AwaitQuorum{Member: "m1", Voters: 3}}); s.Spare || s.Action != (action.AwaitQuorum{Member: "m1", Voters: 3}) {
-		t.Errorf("no member is missing, and the quorum is awaited by %+v", s)
+		t.Errorf("no member is missing: got %+v, want the step unchanged", s)
 	}
-	away.recheckStarted(t.Context(), nil, map[plan.StepID]bool{"start-member@m1": true}) // without a fleet: nobody may be asked
+	away.recheckStarted(t.Context(), nil, map[plan.StepID]bool{"start-member@m1": true}) // there is no fleet, so this panics if it queries a host
 }
 
-// TestAStepOutlivesABrokenConnection: it is tried again, with the lock taken anew.
+// The step is retried, and the host is locked again.
 func TestAStepOutlivesABrokenConnection(t *testing.T) {
 	x := twoHosts(t)
 	x.p.Steps = slices.Insert(x.p.Steps, 0, plan.Step{ID: "hook", Host: "a", Action: action.RunHook{Command: []string{"sh", "-c",
@@ -153,6 +152,6 @@ func TestAStepOutlivesABrokenConnection(t *testing.T) {
 		}
 	}()
 	if err := x.runner().Run(t.Context(), x.p); err != nil || x.moved() != "ab" {
-		t.Errorf("%v, moved %q", err, x.moved())
+		t.Errorf("got %v and moved %q, want success and ab", err, x.moved())
 	}
 }
