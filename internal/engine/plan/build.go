@@ -134,8 +134,8 @@ func hasQuorum(d diagnose.Diagnosis) bool {
 	return slices.ContainsFunc(d.Candidates, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromQuorum })
 }
 
-// membersWithExtraWrites returns the stopped or stuck members with committed writes that the quorum lacks.
-// No plan starts them on that data, but the operator can have them replaced.
+// membersWithExtraWrites returns the stopped or stuck members with committed writes that the quorum
+// lacks. No plan starts them on that data, but the operator can have them replaced.
 func membersWithExtraWrites(d diagnose.Diagnosis) []string {
 	var out []string
 	for _, f := range d.Findings {

@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// A rebuilt cluster is ahead of every revision that was observed, even if the source is far behind. The
-// bump depends on revisions, never on raft indexes.
+// A rebuilt cluster is ahead of every revision that was observed, even if the source is far behind.
+// The bump depends on revisions, never on raft indexes.
 func TestBumpFollowsWhatWasSeen(t *testing.T) {
 	for _, c := range []struct {
 		seen, index int64

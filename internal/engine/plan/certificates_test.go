@@ -16,7 +16,8 @@ import (
 
 func allHosts() []string { return []string{"cp-1", "cp-2", "cp-3", "worker-1"} }
 
-// renewalFixture returns three control plane hosts with static pods and a worker, with their renewal tasks.
+// renewalFixture returns three control plane hosts with static pods and a worker, with their
+// renewal tasks.
 func renewalFixture() (cluster.Config, []certs.Task) {
 	pod := func(name string) cluster.Component {
 		return cluster.Component{StaticPod: "/etc/kubernetes/manifests/" + name + ".yaml"}
@@ -44,8 +45,8 @@ func dependencies(p plan.Plan, id plan.StepID) []plan.StepID {
 	return out
 }
 
-// Nothing is restarted until all hosts have their new files. While the API is serving, hosts are restarted
-// one at a time, and only the components that need it.
+// Nothing is restarted until all hosts have their new files. While the API is serving, hosts are
+// restarted one at a time, and only the components that need it.
 func TestRenewCertificates(t *testing.T) {
 	cfg, tasks := renewalFixture()
 	for _, how := range []plan.Restarts{plan.OneByOne, plan.Together} {

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// A stopped member with writes from another history is not started next to the live quorum. The operator
-// can discard those writes, and the member then rejoins.
+// A stopped member with writes from another history is not started next to the live quorum. The
+// operator can discard those writes, and the member then rejoins.
 func TestWhatTheQuorumLacksIsNotStarted(t *testing.T) {
 	w := stories.Serving().Dead("m3")
 	w.M("m3").Disk.Value.Log.Value.Commit = 5000

@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// m1 and m2 were reverted to entry 1000 and continued in term 4, while m3 has committed more in term 3.
-// The operator has to choose one history.
+// m1 and m2 were reverted to entry 1000 and continued in term 4, while m3 has committed more in
+// term 3. The operator has to choose one history.
 func TestTwoLivesAreNotStartedTogether(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3")
 	for n, last := range map[string]cluster.TermStart{"m1": {Term: 4, From: 1001}, "m2": {Term: 4, From: 1001}, "m3": {Term: 3, From: 900}} {

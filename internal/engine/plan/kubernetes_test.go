@@ -335,8 +335,9 @@ func warns(p plan.Plan, key string) bool {
 	return false
 }
 
-// A crashing static pod is not running between two crashes, and only the rollback can enable its manifest
-// again. A member that had no data stays stopped, because it would bootstrap an empty cluster.
+// A crashing static pod is not running between two crashes, and only the rollback can enable its
+// manifest again. A member that had no data stays stopped, because it would bootstrap an empty
+// cluster.
 func TestRollbackStartsWhatCrashed(t *testing.T) {
 	w := kubeadm(stories.Serving().Dead("m1", "m2").Gone("m3"))
 	w.Damaged("m2", cluster.DamageDB)
@@ -403,8 +404,8 @@ func TestRollbackStartsUnits(t *testing.T) {
 	}
 }
 
-// The replacement of one member has only just begun. The rollback does not stop or disable anything on the
-// other hosts.
+// The replacement of one member has only just begun. The rollback does not stop or disable anything
+// on the other hosts.
 func TestRollbackLetsTheLivingLive(t *testing.T) {
 	w := kubeadm(stories.Serving().Gone("m3"))
 	p := kubePlan(t, w)
@@ -426,7 +427,8 @@ func TestRollbackLetsTheLivingLive(t *testing.T) {
 	}
 }
 
-// A control plane kubelet is restarted before it starts a member, or else before the workers' kubelets.
+// A control plane kubelet is restarted before it starts a member, or else before the workers'
+// kubelets.
 func TestKubeletsOfControlPlanesComeFirst(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
 	w.Facts.Config.Members[1].Run = cluster.Supervisor{Systemd: "etcd"}

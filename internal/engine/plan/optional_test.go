@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// The first API server is on the healthiest host. All Kubernetes steps after the rebuild are optional, and
-// so is starting a member as long as a quorum remains.
+// The first API server is on the healthiest host. All Kubernetes steps after the rebuild are
+// optional, and so is starting a member as long as a quorum remains.
 func TestOneSickMachineKeepsNobodyDown(t *testing.T) {
 	p := kubePlan(t, kubeadm(stories.Serving().Alone("m2").Gone("m1", "m3")))
 	if s, _ := p.Step("await-api@hm2"); s.Action != (action.AwaitAPI{Canary: "case-1"}) {

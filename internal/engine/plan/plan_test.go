@@ -187,7 +187,8 @@ func TestRollbackPutsBackOnlyWhatWasMoved(t *testing.T) {
 	}
 }
 
-// A quorum is serving, so at least one of the members that do not respond is healthy. Neither may be stopped.
+// A quorum is serving, so at least one of the members that do not respond is healthy. Neither may
+// be stopped.
 func TestSilentMembersOfALivingQuorum(t *testing.T) {
 	w := stories.Serving()
 	for _, n := range []string{"m2", "m3"} {
@@ -198,8 +199,8 @@ func TestSilentMembersOfALivingQuorum(t *testing.T) {
 	}
 }
 
-// salvor.yaml has two member names swapped. The plan must remove the member whose disk is lost, not the one
-// with its name.
+// salvor.yaml has two member names swapped. The plan must remove the member whose disk is lost, not
+// the one with its name.
 func TestCrossedNames(t *testing.T) {
 	w := stories.Serving().Gone("m3")
 	w.Facts.Config.Members[2].Name, w.Facts.Config.Members[1].Name = "m2", "m3"
@@ -216,8 +217,8 @@ func TestCrossedNames(t *testing.T) {
 	}
 }
 
-// m1 is stopped, m2 is serving, and m3 is serving from deleted files. m3 may be stopped only after m1 has
-// been started.
+// m1 is stopped, m2 is serving, and m3 is serving from deleted files. m3 may be stopped only after
+// m1 has been started.
 func TestQuorumIsNeverBroken(t *testing.T) {
 	w := stories.Serving().Dead("m1")
 	w.M("m3").Disk = cluster.Is(cluster.DataDir{Path: "/d/m3", State: cluster.DirAbsent})

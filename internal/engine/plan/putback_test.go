@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 )
 
-// A kubelet starts a manifest as soon as it appears, so the pod's other files must already be there. Hosts
-// are restored one at a time.
+// A kubelet starts a manifest as soon as it appears, so the pod's other files must already be
+// there. Hosts are restored one at a time.
 func TestManifestsArePutBackLast(t *testing.T) {
 	files := []hostfiles.Entry{
 		{Path: "/etc/kubernetes/manifests/etcd.yaml"}, {Path: "/etc/kubernetes/pki/etcd/ca.crt"},

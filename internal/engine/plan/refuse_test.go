@@ -46,7 +46,8 @@ func TestAMemberThatCannotBeAskedSaysWhatToMend(t *testing.T) {
 	}
 }
 
-// Among stopped members, the db with the highest consistent index decides whether authentication is on.
+// Among stopped members, the db with the highest consistent index decides whether authentication is
+// on.
 func TestNoEtcdIsStartedThatWouldLockSalvorOut(t *testing.T) {
 	const locked = "Salvor has no credentials"
 	certificate := func(use, subject string) func(*stories.World) {

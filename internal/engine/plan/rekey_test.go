@@ -14,7 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// rekeying returns a change that writes a file on hm1 twice, in a control plane with that many API servers.
+// rekeying returns a change that writes a file on hm1 twice, in a control plane with that many API
+// servers.
 func rekeying(servers int) plan.Rekeying {
 	file := []bundle.File{{Path: "/key"}}
 	r := plan.Rekeying{Config: kubeadm(stories.Serving()).Facts.Config, Case: "case", Through: "hm1", Restarts: plan.Together}

@@ -21,7 +21,8 @@ func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source 
 	if r.writeFiles(0); len(r.steps) == 0 {
 		return Compose(TaskRepairNode, r.Config, r.Case, nil)
 	}
-	// A kubelet starts nothing while its API server hangs, so the API server stops first and starts last.
+	// A kubelet starts nothing while its API server hangs, so the API server stops first and starts
+	// last.
 	n, _ := r.Config.Node(host)
 	r.then(host, apiServerOf(n), action.DisableComponent{Role: cluster.RoleAPIServer})
 	r.then(host, host, action.RestartKubelet{})

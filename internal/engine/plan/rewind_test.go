@@ -27,7 +27,8 @@ func TestGoingBackInTime(t *testing.T) {
 	wantError(t, "a member marked as gone that still responds", err, "m3 is unreachable")
 }
 
-// A kubelet terminates every pod that its API server does not know, so the data must be replaced first.
+// A kubelet terminates every pod that its API server does not know, so the data must be replaced
+// first.
 func TestATakeoverSendsNodesOnlyToItsNewData(t *testing.T) {
 	w := kubeadm(stories.Serving().Snapshot(70))
 	takeover := plan.Takeover{At: w.Facts.At.Add(-time.Minute), Pools: plan.Pools{"worker": action.SetPool{To: []string{"standby"}}}}

@@ -17,8 +17,8 @@ import (
 	"github.com/salvor-project/salvor/test/captured"
 )
 
-// The test rewords every message in the facts, and checks that the diagnosis and the plan do not change.
-// Libraries, kernels, etcd and Kubernetes reword their messages every few months.
+// The test rewords every message in the facts, and checks that the diagnosis and the plan do not
+// change. Libraries, kernels, etcd and Kubernetes reword their messages every few months.
 func TestNoTextDecides(t *testing.T) {
 	worlds := map[string]cluster.Facts{}
 	for name, s := range stories.All() {

@@ -24,8 +24,8 @@ func TestOnlyStaticPodsGetManifestsBack(t *testing.T) {
 	}
 }
 
-// This also applies if the data dir is a mount point, so that its member directory was moved aside. An empty
-// WAL dir alone does not count.
+// This also applies if the data dir is a mount point, so that its member directory was moved aside.
+// An empty WAL dir alone does not count.
 func TestWhoseDataWasGoneStaysStopped(t *testing.T) {
 	w := stories.Serving().Alone("m1", "m2").Gone("m3")
 	w.Damaged("m2", cluster.DamageDB)
@@ -72,8 +72,8 @@ func TestWhoseDataWasGoneStaysStopped(t *testing.T) {
 	}
 }
 
-// A plan warns about an API server on an unreachable host. A rollback does so only for hosts that the undone
-// plan affected.
+// A plan warns about an API server on an unreachable host. A rollback does so only for hosts that
+// the undone plan affected.
 func TestWhoIsNamedAsOutOfReach(t *testing.T) {
 	w := kubeadm(stories.Serving().Alone("m1").Gone("m2").Unreached("m3").GivenUp("m3"))
 	named := func(p plan.Plan) (out []string) {

@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// fromSnapshot returns the plan for a cluster whose disks are gone, from an intact snapshot on hm1. Other
-// snapshots are stored at the same path on another host, and at another path on hm1.
+// fromSnapshot returns the plan for a cluster whose disks are gone, from an intact snapshot on hm1.
+// Other snapshots are stored at the same path on another host, and at another path on hm1.
 func fromSnapshot(t *testing.T, chosen, others cluster.DB) plan.Plan {
 	t.Helper()
 	w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(80)
@@ -130,8 +130,8 @@ func TestADBFromAnotherMachineIsBroughtToItsLog(t *testing.T) {
 	}
 }
 
-// A snapshot whose members share only their names with ours has an unknown loss, because many clusters have
-// an m1. A snapshot without a member list is not considered foreign.
+// A snapshot whose members share only their names with ours has an unknown loss, because many
+// clusters have an m1. A snapshot without a member list is not considered foreign.
 func TestWhoseSnapshotItIs(t *testing.T) {
 	stranger := []cluster.MemberEntry{{ID: 77, Name: "m1", PeerURLs: []string{"https://x:2380"}}}
 	for name, c := range map[string]struct {

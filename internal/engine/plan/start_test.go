@@ -82,7 +82,8 @@ func forcedAlone(w *stories.World) *stories.World {
 	return w
 }
 
-// A member that was forced into a new cluster says nothing about the writes on the other members' disks.
+// A member that was forced into a new cluster says nothing about the writes on the other members'
+// disks.
 func TestOneServingMemberProvesNothing(t *testing.T) {
 	w := forcedAlone(stories.Serving().Gone("m2", "m3"))
 	if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); err != nil || !p.Loss.None() {
@@ -99,7 +100,8 @@ func TestOneServingMemberProvesNothing(t *testing.T) {
 	}
 }
 
-// A member is not touched if it would start on another data dir, write inside its container, or fail to join.
+// A member is not touched if it would start on another data dir, write inside its container, or
+// fail to join.
 func TestNothingIsPutWhereNobodyLooks(t *testing.T) {
 	for want, start := range map[string]cluster.NextStart{
 		"container":                   {DataDir: "/x", Unmounted: true},

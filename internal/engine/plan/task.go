@@ -77,9 +77,10 @@ func OneAfterAnother(host string, all ...action.Action) []Step {
 	return out
 }
 
-// rollbackTask returns the rollback plan for a task. On each host it undoes the steps that took effect,
-// last first, and then repeats the restarts. Nothing is restarted after undoing a renewal or a new CA,
-// because the old certificates may have expired and the components would fail to start.
+// rollbackTask returns the rollback plan for a task. On each host it undoes the steps that took
+// effect, last first, and then repeats the restarts. Nothing is restarted after undoing a renewal
+// or a new CA, because the old certificates may have expired and the components would fail to
+// start.
 func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	var steps []Step
 	last := map[string]StepID{}

@@ -89,7 +89,8 @@ func TestARebuildIsProvenByOldWatches(t *testing.T) {
 	}
 }
 
-// A cleanup deletes what the case fetched. It keeps existing snapshots, and any path without the case name.
+// A cleanup deletes what the case fetched. It keeps existing snapshots, and any path without the
+// case name.
 func TestCleanupLeavesTheOperatorsFiles(t *testing.T) {
 	for path, gone := range map[string]bool{"/backups/s.db": false, "/case-1/s.db": false, "/state/fetched/case-1/snapshot.db": true, "/state/fetched/case-2/snapshot.db": false} {
 		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(80)

@@ -135,9 +135,9 @@ func (h *Host) Snapshot(ctx context.Context, cfg cluster.Config, member string) 
 	return h.stream(ctx, snapshotSource, sourceParams{request: h.request(cfg), Member: member})
 }
 
-// Salvaged builds a snapshot from a stopped member's files in the host's state directory, and streams
-// it. The member's files are only read. If wal is not empty, it is a directory on the host with another
-// member's WAL to use instead. A copy made by CopyWAL is deleted afterwards.
+// Salvaged builds a snapshot from a stopped member's files in the host's state directory, and
+// streams it. The member's files are only read. If wal is not empty, it is a directory on the host
+// with another member's WAL to use instead. A copy made by CopyWAL is deleted afterwards.
 func (h *Host) Salvaged(ctx context.Context, cfg cluster.Config, member, wal string) (Source, error) {
 	return h.stream(ctx, salvageSource, sourceParams{h.request(cfg), member, wal})
 }

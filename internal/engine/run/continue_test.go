@@ -43,8 +43,8 @@ func TestAsManyFilesTravelTogetherAsFit(t *testing.T) {
 	}
 }
 
-// The step fails, or its host is unreachable. A rollback then ends with an error, because no verification
-// follows it.
+// The step fails, or its host is unreachable. A rollback then ends with an error, because no
+// verification follows it.
 func TestARunGoesOnPastASpareStep(t *testing.T) {
 	for _, c := range []struct {
 		undoes string
@@ -92,7 +92,8 @@ func TestAResumeLooksAgainWhileNothingWasTouched(t *testing.T) {
 	}
 }
 
-// A single member may have accepted writes until the rebuilt cluster is started. After that, only a quorum can.
+// A single member may have accepted writes until the rebuilt cluster is started. After that, only a
+// quorum can.
 func TestWhenMembersThatCameBackMayHaveTakenWrites(t *testing.T) {
 	for _, c := range []struct {
 		back                   int

@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// The code that changes a host is in run/internal, which no other package can import. This test checks that
-// no other package stops a process, container or unit directly.
+// The code that changes a host is in run/internal, which no other package can import. This test
+// checks that no other package stops a process, container or unit directly.
 func TestNobodyElseActs(t *testing.T) {
 	root := filepath.Join("..", "..", "..")
 	looked, acting := 0, 0

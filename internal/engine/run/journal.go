@@ -15,8 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// mirrorTimeout is how long a host may take to store one line. After a timeout its mirror lacks the last
-// lines, which a resume tolerates.
+// mirrorTimeout is how long a host may take to store one line. After a timeout its mirror lacks the
+// last lines, which a resume tolerates.
 const mirrorTimeout = 5 * time.Second
 
 // mirroredJournal is the local journal together with its mirrors on the hosts.
@@ -32,8 +32,8 @@ type mirroredJournal struct {
 // mirror is the journal on one host.
 type mirror struct {
 	*rpc.Host
-	// behind is true if the mirror lacks a line, so the whole journal must be sent again. A mirror with
-	// a gap would show a step as not done although its successors are.
+	// behind is true if the mirror lacks a line, so the whole journal must be sent again. A mirror
+	// with a gap would show a step as not done although its successors are.
 	behind bool
 }
 
@@ -75,8 +75,8 @@ func (r *Runner) openJournal() (l *mirroredJournal, done, begun map[plan.StepID]
 	return l, done, begun, nil
 }
 
-// mirrorDocuments sends every host the files that a resume needs. It sends the whole journal, because a
-// mirror may lack lines, or have lines from a run that this journal does not know.
+// mirrorDocuments sends every host the files that a resume needs. It sends the whole journal,
+// because a mirror may lack lines, or have lines from a run that this journal does not know.
 func (l *mirroredJournal) mirrorDocuments(ctx context.Context) error {
 	for _, name := range []string{casefile.FormatFile, casefile.FactsFile, casefile.DiagnosisFile, casefile.PlanFile, casefile.JournalFile} {
 		b, err := os.ReadFile(l.caseDir.Path(name))

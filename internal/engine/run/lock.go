@@ -11,9 +11,10 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// lock locks every host, always in the plan's order. An unreachable host prevents a new run, unless it has
-// only minor steps such as a kubelet restart. A resume continues without it as far as the plan allows,
-// because the host may have died during the first run. A lock held by another process is always an error.
+// lock locks every host, always in the plan's order. An unreachable host prevents a new run, unless
+// it has only minor steps such as a kubelet restart. A resume continues without it as far as the
+// plan allows, because the host may have died during the first run. A lock held by another process
+// is always an error.
 func (r *Runner) lock(ctx context.Context) error {
 	names := r.plan.Hosts()
 	reached := r.connectAll(ctx, names)
@@ -41,7 +42,8 @@ func (r *Runner) lock(ctx context.Context) error {
 	return nil
 }
 
-// connectAll connects to all hosts in parallel, because many may be down and each takes a while to time out.
+// connectAll connects to all hosts in parallel, because many may be down and each takes a while to
+// time out.
 func (r *Runner) connectAll(ctx context.Context, names []string) []error {
 	errs := make([]error, len(names))
 	var wg sync.WaitGroup
@@ -58,8 +60,8 @@ func (r *Runner) connectAll(ctx context.Context, names []string) []error {
 	return errs
 }
 
-// Unreachable reports whether err means that a host could not be reached, as opposed to an error that the
-// host returned.
+// Unreachable reports whether err means that a host could not be reached, as opposed to an error
+// that the host returned.
 func Unreachable(err error) bool {
 	var answered *transport.RemoteError
 	return !errors.As(err, &answered) && !errors.Is(err, transport.ErrLocked) && !errors.Is(err, transport.ErrVersion)
@@ -77,13 +79,14 @@ func (r *Runner) hasOnlyMinorSteps(name string) bool {
 	return true
 }
 
-// orphanTimeout is how long the server of a killed run may hold its lock on the local host, until it has
-// noticed and stopped its work. A remote host first has to detect the lost connection (transport.Vanished).
+// orphanTimeout is how long the server of a killed run may hold its lock on the local host, until
+// it has noticed and stopped its work. A remote host first has to detect the lost connection
+// (transport.Vanished).
 const orphanTimeout = 10 * time.Second
 
-// lockOne locks one host. It waits for a while if the lock is held by this same case, or by a process that
-// has not recorded its identity yet, because that is probably a leftover of the run being resumed. It
-// fails immediately for any other holder.
+// lockOne locks one host. It waits for a while if the lock is held by this same case, or by a
+// process that has not recorded its identity yet, because that is probably a leftover of the run
+// being resumed. It fails immediately for any other holder.
 func (r *Runner) lockOne(ctx context.Context, h *rpc.Host) error {
 	limit := orphanTimeout
 	if h.Distant() {

@@ -24,8 +24,8 @@ func (e unreachableError) Text() i18n.Text {
 func (e unreachableError) Error() string { return e.Text().String() }
 func (e unreachableError) Unwrap() error { return e.err }
 
-// blocked returns why a step cannot be attempted, or nil. Its host may be unreachable, or something that it
-// relies on may have failed.
+// blocked returns why a step cannot be attempted, or nil. Its host may be unreachable, or something
+// that it relies on may have failed.
 func (r *Runner) blocked(s plan.Step) error {
 	if err, away := r.unreachable[s.Host]; away {
 		return unreachableError{s.Host, err}
@@ -49,8 +49,8 @@ func (r *Runner) blocked(s plan.Step) error {
 	return nil
 }
 
-// unstarted returns the static pod member on a host whose start failed, or "". With kubeadm, the API server
-// on that host connects to no other member.
+// unstarted returns the static pod member on a host whose start failed, or "". With kubeadm, the
+// API server on that host connects to no other member.
 func (r *Runner) unstarted(host string) string {
 	for _, s := range r.plan.Steps {
 		if m, ok := r.plan.Config.Member(startsMember(s.Action)); ok && m.Host == host && m.Run.StaticPod != "" && r.skipped[s.ID] != nil {
@@ -60,8 +60,8 @@ func (r *Runner) unstarted(host string) string {
 	return ""
 }
 
-// anyAvailable reports whether a process with the role is up or still to be started. It is also true if
-// the plan does not wait for any.
+// anyAvailable reports whether a process with the role is up or still to be started. It is also
+// true if the plan does not wait for any.
 func (r *Runner) anyAvailable(role cluster.Role) bool {
 	some := false
 	for _, x := range r.plan.Steps {
@@ -76,7 +76,8 @@ func (r *Runner) anyAvailable(role cluster.Role) bool {
 	return !some
 }
 
-// mayGoOnWithout returns nil if the run may continue without a step, and otherwise an error that says why not.
+// mayGoOnWithout returns nil if the run may continue without a step, and otherwise an error that
+// says why not.
 func (r *Runner) mayGoOnWithout(s plan.Step, done map[plan.StepID]bool, why error) error {
 	var away unreachableError
 	switch {
@@ -116,8 +117,8 @@ func (r *Runner) stoppedBefore(host string, p action.Process, done map[plan.Step
 	})
 }
 
-// quorumWithout checks that a quorum remains without the step's member. It also checks that the members that
-// were not seen to stop are too few to keep serving the old data as a quorum.
+// quorumWithout checks that a quorum remains without the step's member. It also checks that the
+// members that were not seen to stop are too few to keep serving the old data as a quorum.
 func (r *Runner) quorumWithout(s plan.Step, done map[plan.StepID]bool, why error) error {
 	voters := len(r.plan.Expect.Members)
 	if r.plan.Expect.BuiltBy == "" {
@@ -152,8 +153,8 @@ func (r *Runner) stopOf(member string) (plan.StepID, bool) {
 	return "", false
 }
 
-// missing returns the expected members that the run continues without, because their host is unreachable or
-// their start failed. also is a step that is about to be skipped, or the zero Step.
+// missing returns the expected members that the run continues without, because their host is
+// unreachable or their start failed. also is a step that is about to be skipped, or the zero Step.
 func (r *Runner) missing(also plan.Step) []string {
 	var out []string
 	for _, name := range r.plan.Expect.Members {
@@ -169,9 +170,10 @@ func (r *Runner) missing(also plan.Step) []string {
 	return out
 }
 
-// adapted returns a step adjusted for the hosts and steps that were skipped. A step that waits for all
-// members, API servers or nodes then waits for the remaining ones, through one of them. A step that queries
-// any API server becomes optional, because a missing host may come back and upset its counts.
+// adapted returns a step adjusted for the hosts and steps that were skipped. A step that waits for
+// all members, API servers or nodes then waits for the remaining ones, through one of them. A step
+// that queries any API server becomes optional, because a missing host may come back and upset its
+// counts.
 func (r *Runner) adapted(s plan.Step) plan.Step {
 	if len(r.unreachable) == 0 && len(r.skipped) == 0 {
 		return s

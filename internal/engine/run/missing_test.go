@@ -13,7 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// rebuild returns a runner whose plan rebuilds etcd from m1, on three control plane hosts and two workers.
+// rebuild returns a runner whose plan rebuilds etcd from m1, on three control plane hosts and two
+// workers.
 func rebuild(t *testing.T) *Runner {
 	t.Helper()
 	w := stories.Serving().Alone("m1").Gone("m2", "m3")
@@ -228,8 +229,8 @@ func TestWhatIsWaitedForAgain(t *testing.T) {
 	}
 }
 
-// A step is skipped if the step that it completes on the same host was skipped. Other hosts and other kinds of
-// steps do not matter.
+// A step is skipped if the step that it completes on the same host was skipped. Other hosts and
+// other kinds of steps do not matter.
 func TestACompletionNeedsItsBeginning(t *testing.T) {
 	for gone, want := range map[plan.StepID]bool{
 		"release-component@kube-apiserver.hm2": true, "release-component@kube-apiserver.hm3": false, "fence-component@kube-apiserver.hm2": false,
@@ -243,7 +244,8 @@ func TestACompletionNeedsItsBeginning(t *testing.T) {
 	}
 }
 
-// The run continues without correcting a member's startup files only if the plan has stopped that member.
+// The run continues without correcting a member's startup files only if the plan has stopped that
+// member.
 func TestWhatMayStartByItselfIsStoppedFirst(t *testing.T) {
 	r := rebuild(t)
 	s := plan.Step{ID: "x", Host: "hm2", Action: action.CorrectStartup{Member: "m2"}, Spare: true}

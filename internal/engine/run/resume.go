@@ -10,14 +10,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// errRanAgain is returned when a resume finds a member running whose files were already read. The image
-// is then older than the member's data, and must not replace it.
+// errRanAgain is returned when a resume finds a member running whose files were already read. The
+// image is then older than the member's data, and must not replace it.
 var errRanAgain = i18n.Errorf("the member ran again after its files were read, and may have accepted writes that the image lacks")
 
-// recheckDoneSteps checks that the processes that were stopped or disabled are still down, because a
-// reboot may have brought them back. It removes those steps from done, so that they run again. It fails
-// instead if a member's files were already read and may now hold newer data. Processes that the plan
-// itself has begun to start are left alone.
+// recheckDoneSteps checks that the processes that were stopped or disabled are still down, because
+// a reboot may have brought them back. It removes those steps from done, so that they run again. It
+// fails instead if a member's files were already read and may now hold newer data. Processes that
+// the plan itself has begun to start are left alone.
 func (r *Runner) recheckDoneSteps(ctx context.Context, begun, done map[plan.StepID]bool) error {
 	var restarted, risky []plan.Step
 	for _, s := range r.plan.Steps {
@@ -69,9 +69,10 @@ func (r *Runner) repeatIncompleteGroups(done map[plan.StepID]bool) {
 	}
 }
 
-// recheckStarted checks that the processes that the plan has started are still running, because one may
-// have crashed or its host rebooted. If not, the start and the steps that wait for it run again. If the
-// check fails, the step also runs again, and the usual rules decide whether the run can do without it.
+// recheckStarted checks that the processes that the plan has started are still running, because one
+// may have crashed or its host rebooted. If not, the start and the steps that wait for it run
+// again. If the check fails, the step also runs again, and the usual rules decide whether the run
+// can do without it.
 func (r *Runner) recheckStarted(ctx context.Context, begun, done map[plan.StepID]bool) {
 	for _, s := range r.plan.Steps {
 		if _, away := r.unreachable[s.Host]; !done[s.ID] || away || r.stoppedLater(s, begun) {
@@ -146,8 +147,8 @@ func startsMember(a action.Action) string {
 	return ""
 }
 
-// needNotStayDown reports whether a step needs no recheck: it stops nothing, the plan has since enabled
-// the process again, or the member's new directories are already in place.
+// needNotStayDown reports whether a step needs no recheck: it stops nothing, the plan has since
+// enabled the process again, or the member's new directories are already in place.
 func (r *Runner) needNotStayDown(s plan.Step, begun, done map[plan.StepID]bool) bool {
 	stopped := s.Action.Traits().Stops
 	if stopped == (action.Process{}) {

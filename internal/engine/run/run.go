@@ -59,8 +59,8 @@ type Update struct {
 	Err      error
 }
 
-// Stopped is the error for a run that ended before its plan was complete. Nothing is lost, and the case
-// can be resumed.
+// Stopped is the error for a run that ended before its plan was complete. Nothing is lost, and the
+// case can be resumed.
 type Stopped struct {
 	// Case is the path of the case directory.
 	Case string
@@ -101,8 +101,9 @@ var ErrUnsure = i18n.Errorf("cannot tell whether this step was done; inspect the
 // ErrNotAccepted is returned for a plan that no operator has approved.
 var ErrNotAccepted = i18n.Errorf("this plan has not been approved")
 
-// Run locks the plan's hosts, mirrors the case to them, and runs every step that the journal does not show
-// as done. Independent steps run in parallel. Each step first checks whether it has already taken effect.
+// Run locks the plan's hosts, mirrors the case to them, and runs every step that the journal does
+// not show as done. Independent steps run in parallel. Each step first checks whether it has
+// already taken effect.
 func (r *Runner) Run(ctx context.Context, p plan.Plan) error {
 	if r.Accepted == "" { // a resume
 		if entries, err := casefile.ReadJournal(r.Case.Path(casefile.JournalFile)); err != nil || !casefile.Accepted(entries) {
@@ -151,8 +152,8 @@ type stepResult struct {
 	err  error
 }
 
-// runSteps runs the steps as their dependencies allow. After a failure that the plan cannot tolerate, it
-// starts no new step and waits for the running ones.
+// runSteps runs the steps as their dependencies allow. After a failure that the plan cannot
+// tolerate, it starts no new step and waits for the running ones.
 func (r *Runner) runSteps(ctx context.Context, done map[plan.StepID]bool) error {
 	results := make(chan stepResult)
 	begun := map[plan.StepID]bool{}
@@ -192,8 +193,8 @@ func (r *Runner) runSteps(ctx context.Context, done map[plan.StepID]bool) error 
 	}
 }
 
-// next returns the steps to start now. It skips those that cannot be attempted, if the plan can do without
-// them.
+// next returns the steps to start now. It skips those that cannot be attempted, if the plan can do
+// without them.
 func (r *Runner) next(ctx context.Context, done, begun map[plan.StepID]bool) ([]plan.Step, error) {
 	var out []plan.Step
 	for again := true; again; {
@@ -229,8 +230,8 @@ func (r *Runner) stopped(s plan.Step, err error) error {
 	return &Stopped{Case: r.Case.Dir, Undo: r.plan.Undoes != "", Step: s.ID, Host: at, Err: err, advice: r.plan.Task.Advice()}
 }
 
-// checkUndoComplete returns an error if a rollback or cleanup finished without some of its steps, because no
-// verification follows that would report them.
+// checkUndoComplete returns an error if a rollback or cleanup finished without some of its steps,
+// because no verification follows that would report them.
 func (r *Runner) checkUndoComplete(failure error) error {
 	if r.plan.Undoes == "" || failure != nil {
 		return nil
@@ -243,8 +244,8 @@ func (r *Runner) checkUndoComplete(failure error) error {
 	return nil
 }
 
-// ready returns, in plan order, the steps whose dependencies are all done or skipped. It checks indirect
-// dependencies too, because a resume may have to repeat a step whose successors are done.
+// ready returns, in plan order, the steps whose dependencies are all done or skipped. It checks
+// indirect dependencies too, because a resume may have to repeat a step whose successors are done.
 func (r *Runner) ready(done, begun map[plan.StepID]bool) []plan.Step {
 	var out []plan.Step
 	settled := map[plan.StepID]bool{}

@@ -26,7 +26,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// fixture has two hosts, each with a directory, and a plan that moves the directories aside one after the other.
+// fixture has two hosts, each with a directory, and a plan that moves the directories aside one
+// after the other.
 type fixture struct {
 	*testing.T
 	dir string
@@ -80,7 +81,8 @@ func (x *fixture) makeDir(host, name string) {
 	}
 }
 
-// runner returns a new Runner, as a new Salvor process would create it. The case is on the coordinator.
+// runner returns a new Runner, as a new Salvor process would create it. The case is on the
+// coordinator.
 func (x *fixture) runner() *Runner {
 	x.Helper()
 	side := transport.Command{Version: "test", Methods: func(string) transport.Methods { return Methods("test") }}
@@ -127,8 +129,8 @@ func (x *fixture) moved() string {
 	return out
 }
 
-// Recheck runs with all locks held. If it fails, nothing is changed or journaled. Once a step has changed
-// something, Recheck is skipped.
+// Recheck runs with all locks held. If it fails, nothing is changed or journaled. Once a step has
+// changed something, Recheck is skipped.
 func TestAStalePlanTouchesNothing(t *testing.T) {
 	x := twoHosts(t)
 	stale := errors.New("stale")
@@ -248,8 +250,8 @@ func TestWhatCannotBeToldIsForAPerson(t *testing.T) {
 	}
 }
 
-// A host that missed a line gets the whole journal with the next one. Otherwise a resume from its mirror would
-// treat the missing step as not done.
+// A host that missed a line gets the whole journal with the next one. Otherwise a resume from its
+// mirror would treat the missing step as not done.
 func TestAMirrorHasNoHole(t *testing.T) {
 	x := twoHosts(t)
 	r := x.runner()
@@ -330,7 +332,8 @@ func (x *fixture) serves() string {
 	return dir
 }
 
-// If its files were already read, the resume fails instead, because the image would lack its newer writes.
+// If its files were already read, the resume fails instead, because the image would lack its newer
+// writes.
 func TestAMemberThatCameBackIsStoppedAgain(t *testing.T) {
 	for _, read := range []bool{true, false} {
 		x := twoHosts(t)

@@ -13,8 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// maxAttempts is how often a step is tried if the connection to its host breaks. Each attempt first checks
-// whether the previous one took effect.
+// maxAttempts is how often a step is tried if the connection to its host breaks. Each attempt first
+// checks whether the previous one took effect.
 const maxAttempts = 4
 
 // step runs one step, and journals its failure.

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// A full disk on one host does not keep the others from getting new certificates. The run continues without a
-// member only while the others have a quorum.
+// A full disk on one host does not keep the others from getting new certificates. The run continues
+// without a member only while the others have a quorum.
 func TestATaskGoesOnWithoutOneMachine(t *testing.T) {
 	var cfg cluster.Config
 	var tasks []certs.Task

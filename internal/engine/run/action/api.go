@@ -124,9 +124,10 @@ func (a AwaitAPI) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return out, nil
 }
 
-// refusedByPolicy reports whether err comes from a working API server that rejects the write through
-// authentication, authorization or admission. That is not a failure of the recovery: etcd has already
-// accepted a write, and a webhook's pods may be waiting for the controller manager, which starts later.
+// refusedByPolicy reports whether err comes from a working API server that rejects the write
+// through authentication, authorization or admission. That is not a failure of the recovery: etcd
+// has already accepted a write, and a webhook's pods may be waiting for the controller manager,
+// which starts later.
 func refusedByPolicy(err error) bool {
 	var status *kube.StatusError
 	if !errors.As(err, &status) {

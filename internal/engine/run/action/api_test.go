@@ -72,8 +72,8 @@ func TestIntegrationOnANodeOfItsOwn(t *testing.T) {
 	})
 }
 
-// realAPI is a test host with a real API server that other subtests share. Its node and its namespace are
-// both called name.
+// realAPI is a test host with a real API server that other subtests share. Its node and its
+// namespace are both called name.
 type realAPI struct {
 	testHost
 	*kube.Client
@@ -151,7 +151,8 @@ func lease(node string) edit.Ref {
 	return edit.Ref{Group: "coordination.k8s.io", Resource: "leases", Namespace: "kube-node-lease", Name: node}
 }
 
-// node creates a Node and its lease. The Ready condition has had the given status since the given time.
+// node creates a Node and its lease. The Ready condition has had the given status since the given
+// time.
 func (r realAPI) node(name, ready string, since, renewed time.Time) edit.Ref {
 	r.Helper()
 	r.create(lease(name), `"spec":{}`)

@@ -14,7 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// testAwaitAPIWrite checks that an API server that rejects the write by policy still counts as working.
+// testAwaitAPIWrite checks that an API server that rejects the write by policy still counts as
+// working.
 func (r realAPI) testAwaitAPIWrite() {
 	r.same("without a write", r.do(AwaitAPI{}), APIServed{URL: r.server.URL})
 	if got := r.do(AwaitAPI{Canary: "Case"}).(APIServed); got.Written.IsZero() || got.Note != "" {

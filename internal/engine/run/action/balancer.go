@@ -35,9 +35,9 @@ type Balanced struct {
 // KindAwaitBalancer is the Kind of AwaitBalancer.
 const KindAwaitBalancer Kind = "await-balancer"
 
-// AwaitBalancer waits, on the step's host, until the load balancer responds and has routed to each of
-// the API servers, which are identified by their certificates. A load balancer that terminates TLS only
-// has to respond.
+// AwaitBalancer waits, on the step's host, until the load balancer responds and has routed to each
+// of the API servers, which are identified by their certificates. A load balancer that terminates
+// TLS only has to respond.
 type AwaitBalancer struct {
 	URL        string   `json:"url"`
 	APIServers []string `json:"apiServers"`
@@ -126,8 +126,8 @@ func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Du
 	return out, nil
 }
 
-// checkReadyVia checks that the API is ready behind a load balancer. If the load balancer's certificate
-// cannot be verified, the check is repeated without credentials.
+// checkReadyVia checks that the API is ready behind a load balancer. If the load balancer's
+// certificate cannot be verified, the check is repeated without credentials.
 func checkReadyVia(ctx context.Context, c *kube.Client, address string) error {
 	err := c.Ready(ctx)
 	var authority x509.UnknownAuthorityError

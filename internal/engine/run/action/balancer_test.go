@@ -63,7 +63,8 @@ func (r realAPI) testAwaitBalancer() {
 	r.must(err)
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.Transport = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
-	// Behind another certificate, the same API looks like a second server, or a balancer that terminates TLS.
+	// Behind another certificate, the same API looks like a second server, or a balancer that
+	// terminates TLS.
 	second, plain := r.serve(proxy, (*httptest.Server).StartTLS).URL, r.serve(proxy, (*httptest.Server).Start).URL
 	empty, dead := r.serve(answering(http.StatusServiceUnavailable), (*httptest.Server).StartTLS).URL, "https://"+r.closedPort()
 	const untold = "the load balancer terminates TLS, so the API servers behind it cannot be identified"

@@ -39,8 +39,8 @@ func (m testHost) db(dir string) cluster.DB {
 	return d.DB.Value
 }
 
-// checkBuiltRevision checks that only a bump compacts the history, and that the revision of a data dir that
-// has never run is known without the file next to it.
+// checkBuiltRevision checks that only a bump compacts the history, and that the revision of a data
+// dir that has never run is known without the file next to it.
 func (m testHost) checkBuiltRevision(a BuildMember) {
 	plain := m.once(a).(Built)
 	if db := m.db(a.Dir); db.CompactRevision > 0 {
@@ -53,7 +53,8 @@ func (m testHost) checkBuiltRevision(a BuildMember) {
 	m.same("without the build report", m.is(a, Yes), bumped)
 }
 
-// checkBuiltEdits checks that edits come on top, because verification compares the revision before them.
+// checkBuiltEdits checks that edits come on top, because verification compares the revision before
+// them.
 func (m testHost) checkBuiltEdits(a BuildMember) {
 	a.Bump, a.Edits = 100, []edit.Edit{adding(configMap("shop", "one")), adding(configMap("shop", "two"))}
 	built := m.once(a).(Built)
@@ -102,7 +103,8 @@ func (m testHost) checkBuiltOwner(a BuildMember) {
 	is(4711, 4712)
 }
 
-// checkBuiltLabel checks that the SELinux context is copied, without which a confined etcd cannot read the data.
+// checkBuiltLabel checks that the SELinux context is copied, without which a confined etcd cannot
+// read the data.
 func (m testHost) checkBuiltLabel(a BuildMember) {
 	const label = "system_u:object_r:container_file_t:s0\x00"
 	a.Like = m.TempDir()

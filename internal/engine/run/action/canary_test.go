@@ -56,7 +56,8 @@ func (r realAPI) testStartAndEndCanary() {
 	r.same("objects of another canary", r.canaryObjects("another-bird"), []string{"services/another-bird", "networkpolicies/another-bird"})
 }
 
-// testCanaryNotAdmitted checks that a policy rejection skips the canary, while a dead webhook fails it.
+// testCanaryNotAdmitted checks that a policy rejection skips the canary, while a dead webhook fails
+// it.
 func (r realAPI) testCanaryNotAdmitted() {
 	const spec = `{"containers":[{"name":"c","image":"i"}]}`
 	r.runtime()
@@ -160,8 +161,8 @@ func (r realAPI) testStuckLayerRestartedOnce() {
 	r.same("restarted", runtime.stopped(), want)
 }
 
-// testFlakyLayerRestarted checks that intermittent failures cause a restart. Only for the proxy do they mean
-// that the fault is on another node.
+// testFlakyLayerRestarted checks that intermittent failures cause a restart. Only for the proxy do
+// they mean that the fault is on another node.
 func (r realAPI) testFlakyLayerRestarted() {
 	var asked atomic.Int32
 	var fixed atomic.Bool

@@ -16,8 +16,8 @@ import (
 // KindIssueCertificates is the Kind of IssueCertificates.
 const KindIssueCertificates Kind = "issue-certificates"
 
-// IssueCertificates issues certificates and keys for another host that lacks the CA key. It writes them
-// to a directory that only root can read, and a later step copies them from there.
+// IssueCertificates issues certificates and keys for another host that lacks the CA key. It writes
+// them to a directory that only root can read, and a later step copies them from there.
 type IssueCertificates struct {
 	// For is the host that the certificates are for.
 	For   string          `json:"for"`

@@ -32,8 +32,8 @@ import (
 	"github.com/salvor-project/salvor/test/integration"
 )
 
-// expired is a host with a CA and two certificates that expired yesterday. One has a separate key file. The
-// other has both in one file behind a symbolic link, like a kubelet's.
+// expired is a host with a CA and two certificates that expired yesterday. One has a separate key
+// file. The other has both in one file behind a symbolic link, like a kubelet's.
 type expired struct {
 	*testing.T
 	dir string

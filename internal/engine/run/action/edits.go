@@ -102,8 +102,8 @@ func (a EditObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 	return out, nil
 }
 
-// checkPVCUnused refuses to park a PVC that a pod uses, because it would stay Terminating until the pod
-// is gone. A PVC that the edit leaves alone may be in use.
+// checkPVCUnused refuses to park a PVC that a pod uses, because it would stay Terminating until the
+// pod is gone. A PVC that the edit leaves alone may be in use.
 func checkPVCUnused(ctx context.Context, c *kube.Client, e edit.Edit) error {
 	if e.Op != edit.Park || e.Object.Resource != "persistentvolumeclaims" {
 		return nil

@@ -97,7 +97,8 @@ func (r realAPI) testPVCInUseNotParked() {
 	r.same("claims", r.names(used.Collection()), []string{"data"})
 }
 
-// testRefusedRebindUndo checks that the undo works while the pod is running, because it leaves the PVC alone.
+// testRefusedRebindUndo checks that the undo works while the pod is running, because it leaves the
+// PVC alone.
 func (r realAPI) testRefusedRebindUndo() {
 	claim, first := r.pvc("data"), configMap(r.name, "made-first")
 	r.send(http.MethodPatch, claim.Path(), `{"spec":{"volumeName":"old"}}`)

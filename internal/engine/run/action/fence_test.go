@@ -23,7 +23,8 @@ func (r realAPI) outOfService(node edit.Ref) bool {
 	return r.get(node, "spec", "taints", "key="+nodehealth.OutOfService, "effect") == "NoExecute"
 }
 
-// testLiveNodeNotFenced checks that a live node is not released, because its pods would run twice on one volume.
+// testLiveNodeNotFenced checks that a live node is not released, because its pods would run twice
+// on one volume.
 func (r realAPI) testLiveNodeNotFenced() {
 	old := time.Now().Add(-time.Hour)
 	ready, unwell, cutOff := r.node("alive-ready", "True", old, old), r.node("alive-unwell", "False", old, time.Now().Add(time.Hour)), r.deadNode("alive-cut-off")

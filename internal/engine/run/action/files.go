@@ -110,7 +110,8 @@ func (env Env) prepareToWrite(ctx context.Context) error {
 // KindTakeFilesBack is the Kind of TakeFilesBack.
 const KindTakeFilesBack Kind = "take-files-back"
 
-// TakeFilesBack undoes PutFiles. It restores the replaced files, and keeps copies of the installed ones.
+// TakeFilesBack undoes PutFiles. It restores the replaced files, and keeps copies of the installed
+// ones.
 type TakeFilesBack struct {
 	Files []hostfiles.Entry `json:"files"`
 	Aside string            `json:"aside"`
@@ -158,8 +159,8 @@ func (a TakeFilesBack) do(ctx context.Context, env Env, _ Progress) (any, error)
 // KindStopKubelet is the Kind of StopKubelet.
 const KindStopKubelet Kind = "stop-kubelet"
 
-// StopKubelet stops the kubelet on the step's host. Its pods keep running. The kubelet is not disabled,
-// so it starts again after a reboot.
+// StopKubelet stops the kubelet on the step's host. Its pods keep running. The kubelet is not
+// disabled, so it starts again after a reboot.
 type StopKubelet struct{}
 
 // Kind implements Action.

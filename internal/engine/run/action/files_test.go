@@ -36,8 +36,8 @@ func wantContent(t *testing.T, path, want string) {
 	}
 }
 
-// Both actions run twice, and also after a killed run. No key stays in the staging directory, and the first
-// copy of a replaced file is never overwritten.
+// Both actions run twice, and also after a killed run. No key stays in the staging directory, and
+// the first copy of a replaced file is never overwritten.
 func TestFilesArePutAndTakenBack(t *testing.T) {
 	a, key := putting(t)
 	state := func(x Action, want State) {

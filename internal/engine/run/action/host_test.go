@@ -149,8 +149,8 @@ func (m testHost) waits(a Action) {
 	}
 }
 
-// waitsFor is like waits, and also checks the reason in the error. An action that is interrupted during its
-// first attempt has no reason yet, so it is run again with more time.
+// waitsFor is like waits, and also checks the reason in the error. An action that is interrupted
+// during its first attempt has no reason yet, so it is run again with more time.
 func (m testHost) waitsFor(a Action, reason string) {
 	m.Helper()
 	for limit := 150 * time.Millisecond; ; limit += limit / 2 {

@@ -18,8 +18,8 @@ import (
 // KindSalvage is the Kind of Salvage.
 const KindSalvage Kind = "salvage"
 
-// Salvage replays a stopped member's WAL on a db, and writes the newest state that can be verified as a
-// clean snapshot. The source files are not changed.
+// Salvage replays a stopped member's WAL on a db, and writes the newest state that can be verified
+// as a clean snapshot. The source files are not changed.
 type Salvage struct {
 	// DB is empty if the state is built from the WAL alone.
 	DB string `json:"db"`
@@ -221,8 +221,8 @@ func (a SaveSnapshot) done(ctx context.Context, _ Env) (State, any, error) {
 	return Yes, s, nil
 }
 
-// reservedBytes is the space that a snapshot must leave free: enough for a few WAL segments of a member
-// on the same disk.
+// reservedBytes is the space that a snapshot must leave free: enough for a few WAL segments of a
+// member on the same disk.
 const reservedBytes = 256 << 20
 
 // do connects only to this member, because the snapshot must have this member's state.

@@ -67,8 +67,8 @@ func TestWhatIsNoWholeImageIsNeitherTakenNorReplaced(t *testing.T) {
 	}
 }
 
-// testSmallDisk checks that a snapshot does not fill a disk, which a member may share. It also checks that no
-// directory is moved onto that disk, and that its mount point is not moved.
+// testSmallDisk checks that a snapshot does not fill a disk, which a member may share. It also
+// checks that no directory is moved onto that disk, and that its mount point is not moved.
 func (r realAPI) testSmallDisk() {
 	const disk = "/run/disk"
 	r.shell("mkdir " + disk + "; mount -t tmpfs -o size=128m none " + disk)

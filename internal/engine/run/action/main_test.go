@@ -120,8 +120,8 @@ func (s story) do(host string, a Action) json.RawMessage {
 	return raw
 }
 
-// retryTimeouts retries when etcd timed out, which on a busy machine says nothing about the code under test.
-// Any other error is returned immediately.
+// retryTimeouts retries when etcd timed out, which on a busy machine says nothing about the code
+// under test. Any other error is returned immediately.
 func (s story) retryTimeouts(ask func() error) (err error) {
 	for range wait.Attempts() {
 		err = ask()

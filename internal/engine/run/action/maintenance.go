@@ -95,8 +95,8 @@ func (Defragment) Traits() Traits { return Traits{Changes: true} }
 // Text implements Action.
 func (a Defragment) Text() i18n.Text { return i18n.New("action.defragment", a.Member) }
 
-// done checks that few free pages are left. A db close to its quota is never done, because a compaction
-// may not have freed its pages yet, and defragmenting again is harmless.
+// done checks that few free pages are left. A db close to its quota is never done, because a
+// compaction may not have freed its pages yet, and defragmenting again is harmless.
 func (a Defragment) done(ctx context.Context, env Env) (State, any, error) {
 	c, err := env.dial(ctx, a.Member)
 	if err != nil {
@@ -119,8 +119,8 @@ func worthDefragmenting(s cluster.LiveMember) bool {
 	return full || !dense && s.DBSize-s.DBInUse >= 1<<20
 }
 
-// do defragments one member. A leader transfers its leadership first, so that the cluster is leaderless
-// only during the transfer.
+// do defragments one member. A leader transfers its leadership first, so that the cluster is
+// leaderless only during the transfer.
 func (a Defragment) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	c, err := env.dial(ctx, a.Member)
 	if err != nil {
@@ -170,8 +170,8 @@ func awaitCompaction(ctx context.Context, c *etcd.Client) (cluster.LiveMember, e
 	return last, nil
 }
 
-// transferLeadership moves the leadership to the running voter with the highest applied index. If there
-// is none, as in a single-member cluster, it does nothing.
+// transferLeadership moves the leadership to the running voter with the highest applied index. If
+// there is none, as in a single-member cluster, it does nothing.
 func (env Env) transferLeadership(ctx context.Context, c *etcd.Client, leader cluster.LiveMember) error {
 	var best cluster.LiveMember
 	for _, m := range env.Config.Members {

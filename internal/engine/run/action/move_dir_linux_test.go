@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Both parent directories must be synced. A directory without read permission allows the rename, but cannot
-// be opened for the sync.
+// Both parent directories must be synced. A directory without read permission allows the rename,
+// but cannot be opened for the sync.
 func TestARenameThatMayNotLastIsNoSuccess(t *testing.T) {
 	const otherUID = 65534
 	for _, c := range []struct {

@@ -25,7 +25,8 @@ func makeDirs(t *testing.T, dir string, names ...string) {
 	}
 }
 
-// The state depends only on which directories exist. An ambiguous state is Unsure, and nothing is changed.
+// The state depends only on which directories exist. An ambiguous state is Unsure, and nothing is
+// changed.
 func TestWhenAFolderIsInItsPlace(t *testing.T) {
 	for _, c := range []struct {
 		there []string

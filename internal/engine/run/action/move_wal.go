@@ -11,8 +11,8 @@ import (
 )
 
 // A WAL dir that is a mount point or a symbolic link cannot be renamed, so the WAL is moved file by
-// file between it and a subdirectory. Until the last file has moved, the subdirectory's name has one of
-// these suffixes, so that a partial WAL is never mistaken for a complete one.
+// file between it and a subdirectory. Until the last file has moved, the subdirectory's name has
+// one of these suffixes, so that a partial WAL is never mistaken for a complete one.
 const (
 	movingOutSuffix = ".gathering"
 	movingInSuffix  = ".placing"
@@ -56,8 +56,8 @@ func (env Env) moveWALIn(ctx context.Context, from, walDir string) error {
 	return durable.SyncDir(filepath.Dir(from))
 }
 
-// walPlaced checks whether all WAL files are in the WAL dir. fromExists says whether From still exists.
-// The files of two WALs are never mixed.
+// walPlaced checks whether all WAL files are in the WAL dir. fromExists says whether From still
+// exists. The files of two WALs are never mixed.
 func (a PutInPlace) walPlaced(fromExists bool) (State, any, error) {
 	begun, err := exists(a.From + movingInSuffix)
 	if err != nil {

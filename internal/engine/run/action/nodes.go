@@ -22,7 +22,8 @@ const (
 	// waited for, but only for longDownTimeout.
 	longDownAge     = 2 * time.Minute
 	longDownTimeout = 30 * time.Second
-	// leaseDuration is the maximum age of a node lease (KubeletConfiguration, nodeLeaseDurationSeconds).
+	// leaseDuration is the maximum age of a node lease (KubeletConfiguration,
+	// nodeLeaseDurationSeconds).
 	leaseDuration = 40 * time.Second
 )
 
@@ -129,9 +130,9 @@ type JudgedNodes struct {
 	MissingText []i18n.Text `json:"missingText,omitempty"`
 }
 
-// classifyNodes sorts the wanted nodes by status. A node is ready if it is Ready and has renewed its
-// lease after since. One that is unknown to the cluster, or became NotReady earlier than before, is not
-// blamed on the recovery, unless no node is ready at all.
+// classifyNodes sorts the wanted nodes by status. A node is ready if it is Ready and has renewed
+// its lease after since. One that is unknown to the cluster, or became NotReady earlier than
+// before, is not blamed on the recovery, unless no node is ready at all.
 func classifyNodes(list []kube.Node, want []string, since, before time.Time) JudgedNodes {
 	byName := map[string]kube.Node{}
 	for _, n := range list {
@@ -170,7 +171,8 @@ func inEnglish(texts []i18n.Text) (out []string) {
 // EndpointStatus describes the endpoints of the "kubernetes" Service.
 type JudgedEndpoints struct {
 	Addresses []string `json:"addresses,omitempty"`
-	// Missing lists the API servers that have no endpoint, and Stale the endpoints that do not respond.
+	// Missing lists the API servers that have no endpoint, and Stale the endpoints that do not
+	// respond.
 	Missing []string `json:"missing,omitempty"`
 	Stale   []string `json:"stale,omitempty"`
 }

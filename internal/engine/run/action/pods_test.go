@@ -17,8 +17,8 @@ func readiness(containers, pod string) string {
 	return `"phase":"Running","conditions":[{"type":"ContainersReady","status":"` + containers + `"},{"type":"Ready","status":"` + pod + `"}]`
 }
 
-// testStuckPods checks that the kubelet is restarted for stuck pods, and for no others. The host has no API
-// server, so it uses the kubelet's kubeconfig.
+// testStuckPods checks that the kubelet is restarted for stuck pods, and for no others. The host
+// has no API server, so it uses the kubelet's kubeconfig.
 func (r realAPI) testStuckPods() {
 	systemd.Service(r.T, r.name, `ExecStart=/bin/sh -c "sleep 300; :" kubelet --kubeconfig=`+r.server.Kubeconfig)
 	nodetest.KubeletHealth(r.T, func() int { return http.StatusOK })

@@ -219,9 +219,9 @@ func (a StartMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 // After a timeout, both still start, only more slowly.
 const peerTimeout = 20 * time.Second
 
-// initialClusterToJoin returns the --initial-cluster for a member that joins a live cluster. It uses the
-// member list from the first client URL whose cluster has the member's peer URLs, and skips any other
-// cluster that responds.
+// initialClusterToJoin returns the --initial-cluster for a member that joins a live cluster. It
+// uses the member list from the first client URL whose cluster has the member's peer URLs, and
+// skips any other cluster that responds.
 func (env Env) initialClusterToJoin(ctx context.Context, m cluster.Member, urls []string) (string, error) {
 	var why []error
 	for _, url := range urls {
@@ -251,8 +251,9 @@ func (env Env) memberListAt(ctx context.Context, url string) ([]cluster.MemberEn
 	return c.MemberList(ctx)
 }
 
-// formatInitialCluster formats a member list as --initial-cluster. etcd matches the entries by peer URL.
-// A member that has not started has no name yet, so it gets its configured name or one based on its ID.
+// formatInitialCluster formats a member list as --initial-cluster. etcd matches the entries by peer
+// URL. A member that has not started has no name yet, so it gets its configured name or one based
+// on its ID.
 func (env Env) formatInitialCluster(list []cluster.MemberEntry, own cluster.ID, name string) string {
 	var parts []string
 	for _, e := range list {

@@ -62,9 +62,9 @@ func (a AwaitQuarantine) do(ctx context.Context, env Env, _ Progress) (any, erro
 // KindRecordPods is the Kind of RecordPods.
 const KindRecordPods Kind = "record-pods"
 
-// RecordPods saves what the container runtime knows about pods that the restored data lacks: images,
-// commands, environment, mounts and labels. That may include secrets, so the file stays on the host and
-// only root can read it.
+// RecordPods saves what the container runtime knows about pods that the restored data lacks:
+// images, commands, environment, mounts and labels. That may include secrets, so the file stays on
+// the host and only root can read it.
 type RecordPods struct {
 	// UIDs identify the pods.
 	UIDs []string `json:"uids"`

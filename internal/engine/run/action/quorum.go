@@ -81,8 +81,8 @@ func (a AwaitQuorum) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	}
 }
 
-// quorum queries the named member and counts the started voters. A member has a name in the member list
-// only once it has started.
+// quorum queries the named member and counts the started voters. A member has a name in the member
+// list only once it has started.
 func (env Env) quorum(ctx context.Context, a AwaitQuorum) (Quorum, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -127,8 +127,8 @@ const canaryTTL = 60 * time.Second
 // KindCanary is the Kind of Canary.
 const KindCanary Kind = "canary"
 
-// Canary verifies that the cluster is serving. It writes a key under /salvor/canary/, observes the write
-// in a watch, and reads the key back linearizably through every member.
+// Canary verifies that the cluster is serving. It writes a key under /salvor/canary/, observes the
+// write in a watch, and reads the key back linearizably through every member.
 type Canary struct {
 	// Through is the member that receives the write.
 	Through string   `json:"through"`

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/test/systemd"
 )
 
-// The steps reload systemd's units, so the test has its own systemd. They also read the host's real files,
-// so the test changes a name that none of those can contain.
+// The steps reload systemd's units, so the test has its own systemd. They also read the host's real
+// files, so the test changes a name that none of those can contain.
 func TestIntegrationFilesAreReaddressedAndRestored(t *testing.T) {
 	if !systemd.Inside(t) {
 		return

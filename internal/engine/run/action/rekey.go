@@ -54,8 +54,8 @@ func (a ReplaceFiles) do(context.Context, Env, Progress) (any, error) {
 // KindRestartPods is the Kind of RestartPods.
 const KindRestartPods Kind = "restart-pods"
 
-// RestartPods stops the containers of pods on the step's host, so that the kubelet restarts them. It is
-// for pods that still trust a CA that has been replaced.
+// RestartPods stops the containers of pods on the step's host, so that the kubelet restarts them.
+// It is for pods that still trust a CA that has been replaced.
 type RestartPods struct {
 	// Pods lists the pods as NAMESPACE/NAME.
 	Pods []string `json:"pods"`

@@ -40,7 +40,8 @@ func TestWhoseFaultANodeIs(t *testing.T) {
 	}
 }
 
-// endpoints sets the endpoints of the "kubernetes" Service to these addresses, with the API server's port.
+// endpoints sets the endpoints of the "kubernetes" Service to these addresses, with the API
+// server's port.
 func (r realAPI) endpoints(addresses ...string) {
 	r.Helper()
 	const collection = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
@@ -80,7 +81,8 @@ func (r realAPI) testCheckService() {
 	if n := s.Nodes.Value; !slices.Equal(n.Ready, []string{"cp-1"}) || len(n.Before) != 1 || len(n.Missing) != 1 {
 		r.Errorf("nodes: %+v (%s), want one of each kind", n, s.Nodes.Why)
 	}
-	// The API server advertises a different address than salvor.yaml has, and is recognized by its certificate.
+	// The API server advertises a different address than salvor.yaml has, and is recognized by its
+	// certificate.
 	r.same("endpoints", s.Endpoints.Value, JudgedEndpoints{Addresses: []string{ownAddress}})
 	r.same("balancer", s.Balancer.Value, Balanced{Seen: 1, Of: 1})
 	w.Balancer = ""
@@ -122,8 +124,9 @@ func (r realAPI) testBrokenEndpoints() {
 	r.same("a stale endpoint", r.service(ServiceWanted{APIServers: []string{live}}).Endpoints.Value,
 		JudgedEndpoints{Addresses: []string{ownAddress, lostAddress}, Stale: stale})
 	r.waitsFor(AwaitNodes{Nodes: []string{"cp-1"}, APIServers: 2}, "that do not respond")
-	// The number of endpoints is right, but the addresses are not. Two addresses without a certificate do not
-	// match each other. An API server whose address is listed has its endpoint, even if it does not respond.
+	// The number of endpoints is right, but the addresses are not. Two addresses without a
+	// certificate do not match each other. An API server whose address is listed has its endpoint,
+	// even if it does not respond.
 	r.endpoints(lostAddress)
 	r.same("missing endpoints", r.service(ServiceWanted{APIServers: []string{live, dead, "https://" + stale[0]}}).Endpoints.Value,
 		JudgedEndpoints{Addresses: []string{lostAddress}, Missing: []string{live, dead}, Stale: stale})

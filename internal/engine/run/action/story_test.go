@@ -119,8 +119,8 @@ func (s story) checkWrongCanary(key string) {
 	}
 }
 
-// checkUnknownMember sends requests through a member that does not respond and that the other members' cluster
-// does not list. Their responses must not be used.
+// checkUnknownMember sends requests through a member that does not respond and that the other
+// members' cluster does not list. Their responses must not be used.
 func (s story) checkUnknownMember(id cluster.ID) {
 	s.Helper()
 	env := s.env("m1")
@@ -179,7 +179,8 @@ func (s story) clearQuotaAlarm() {
 	}
 }
 
-// leaderFirst returns the members with the current leader first, so that it has to transfer its leadership.
+// leaderFirst returns the members with the current leader first, so that it has to transfer its
+// leadership.
 func (s story) leaderFirst() []string {
 	for range wait.Attempts() {
 		for i, name := range []string{"m1", "m2", "m3"} {

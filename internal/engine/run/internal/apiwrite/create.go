@@ -1,6 +1,6 @@
-// Package apiwrite recreates deleted objects through this host's API server, and undoes that. The API
-// server records which field manager wrote each object, so both can be interrupted at any point. Objects
-// that other clients have created or changed since are not touched.
+// Package apiwrite recreates deleted objects through this host's API server, and undoes that. The
+// API server records which field manager wrote each object, so both can be interrupted at any
+// point. Objects that other clients have created or changed since are not touched.
 package apiwrite
 
 import (
@@ -90,8 +90,8 @@ func (e *rejection) Text() i18n.Text { return e.text }
 func (e *rejection) Error() string   { return e.Text().String() }
 func (e *rejection) Unwrap() error   { return &kube.StatusError{Code: e.code, Message: e.Error()} }
 
-// pass tries to create each object once, and returns the rejected ones with the reasons. It stops at any
-// other error, such as an API server that does not respond.
+// pass tries to create each object once, and returns the rejected ones with the reasons. It stops
+// at any other error, such as an API server that does not respond.
 func (m *creator) pass(ctx context.Context, all []recreate.Item, progress func()) (left []recreate.Item, refused []error, err error) {
 	m.refused, m.denied = map[recreate.Need]bool{}, 0
 	for _, i := range all {
@@ -116,8 +116,8 @@ func (m *creator) pass(ctx context.Context, all []recreate.Item, progress func()
 	return left, refused, nil
 }
 
-// createOne writes one object. It creates a new object without reading it first, because the API server
-// reports a conflict if it exists.
+// createOne writes one object. It creates a new object without reading it first, because the API
+// server reports a conflict if it exists.
 func (m *creator) createOne(ctx context.Context, i recreate.Item) error {
 	if _, done := m.log.all[i.Ref]; done {
 		m.result.Made++

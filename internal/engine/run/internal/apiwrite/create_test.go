@@ -75,8 +75,8 @@ func widgetCRD() (recreate.Ref, fields) {
 			"versions": []any{fields{"name": "v1", "served": true, "storage": true, "schema": fields{"openAPIV3Schema": fields{"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}}}}
 }
 
-// The test creates a CRD, a namespace, an owner and its dependent, and changes an existing object. It is
-// interrupted and resumed. It then undoes everything that no other client has changed.
+// The test creates a CRD, a namespace, an owner and its dependent, and changes an existing object.
+// It is interrupted and resumed. It then undoes everything that no other client has changed.
 func TestIntegrationMakeAndTakeBack(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
@@ -273,8 +273,8 @@ func TestIntegrationUnchangedIsNotDone(t *testing.T) {
 	}
 }
 
-// Otherwise a StatefulSet would create an empty PVC in place of its own, and a dependent would permanently lose
-// its owner.
+// Otherwise a StatefulSet would create an empty PVC in place of its own, and a dependent would
+// permanently lose its owner.
 func TestIntegrationWhatIsRefusedHoldsOthersBack(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

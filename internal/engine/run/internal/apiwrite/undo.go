@@ -26,9 +26,9 @@ func (t *Taken) leave(why i18n.Text) {
 	t.Left, t.LeftText = append(t.Left, why.String()), append(t.LeftText, why)
 }
 
-// Undo deletes the objects that Create created and restores those that it replaced, in reverse order.
-// It leaves an object that another client has changed since, and a namespace or CRD that contains other
-// objects. It is idempotent.
+// Undo deletes the objects that Create created and restores those that it replaced, in reverse
+// order. It leaves an object that another client has changed since, and a namespace or CRD that
+// contains other objects. It is idempotent.
 func TakeBack(ctx context.Context, c *kube.Client, w recreate.Work, count func(int)) (Taken, error) {
 	n, err := readWriteLog(w.Aside)
 	if err != nil {

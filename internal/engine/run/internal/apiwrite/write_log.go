@@ -25,8 +25,8 @@ type Note struct {
 	Before bool `json:"before,omitempty"`
 }
 
-// writeLog is the file of Records, in a directory that only its owner can read. A line that is lost in a
-// power failure is written again, because the API server also knows who wrote each object.
+// writeLog is the file of Records, in a directory that only its owner can read. A line that is lost
+// in a power failure is written again, because the API server also knows who wrote each object.
 type writeLog struct {
 	dir   string
 	all   map[recreate.Ref]Note
@@ -138,8 +138,8 @@ func decode(b []byte) (map[string]any, error) {
 	return out, nil
 }
 
-// readContents returns the object contents in a directory, keyed by digest. Content that was modified on
-// disk has a different digest, so it is never used.
+// readContents returns the object contents in a directory, keyed by digest. Content that was
+// modified on disk has a different digest, so it is never used.
 func readContents(dir string) (map[string][]byte, error) {
 	out := map[string][]byte{}
 	files, err := os.ReadDir(dir)

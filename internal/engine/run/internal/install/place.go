@@ -1,6 +1,7 @@
-// Package install writes files on this host, such as those of a backup's bundle and new certificates. It
-// creates missing files, and replaces a file only on request, after copying it aside. It deletes nothing
-// that it did not create, and does not follow a path out of the one that it was given.
+// Package install writes files on this host, such as those of a backup's bundle and new
+// certificates. It creates missing files, and replaces a file only on request, after copying it
+// aside. It deletes nothing that it did not create, and does not follow a path out of the one that
+// it was given.
 package install
 
 import (
@@ -36,10 +37,10 @@ func Keep(files []bundle.File, dir string) error {
 	return nil
 }
 
-// Put writes the missing files, and replaces those that differ and have Replace set. The contents come
-// from a directory that Stage has filled. A replaced file is first copied, with its full path, under
-// aside, which only its owner can read. Put stops at the first error, and is idempotent. It calls count
-// with the number of files processed so far.
+// Put writes the missing files, and replaces those that differ and have Replace set. The contents
+// come from a directory that Stage has filled. A replaced file is first copied, with its full path,
+// under aside, which only its owner can read. Put stops at the first error, and is idempotent. It
+// calls count with the number of files processed so far.
 func Put(files []hostfiles.Entry, from, aside string, count func(int)) ([]hostfiles.State, error) {
 	var done []hostfiles.State
 	for i, e := range files {
@@ -79,8 +80,9 @@ func put(e hostfiles.Entry, from, aside string) (hostfiles.State, error) {
 	return s, write(e, from)
 }
 
-// Undo undoes Put. It restores the replaced files from aside, and keeps the installed ones under undone.
-// It leaves a file that already matched before Put, or that has been modified since. It is idempotent.
+// Undo undoes Put. It restores the replaced files from aside, and keeps the installed ones under
+// undone. It leaves a file that already matched before Put, or that has been modified since. It is
+// idempotent.
 func TakeBack(files []hostfiles.Entry, aside, undone string) ([]hostfiles.State, error) {
 	var done []hostfiles.State
 	for _, e := range slices.Backward(files) {
@@ -134,8 +136,8 @@ func markMissing(p, aside string) error {
 	return durable.WriteFile(note, nil, 0o600)
 }
 
-// copyAside durably copies the file at p into a directory, under its full path. The original stays until
-// the new file replaces it.
+// copyAside durably copies the file at p into a directory, under its full path. The original stays
+// until the new file replaces it.
 func copyAside(p, dir string) (string, error) {
 	info, err := os.Lstat(p)
 	if err != nil {

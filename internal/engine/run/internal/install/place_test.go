@@ -118,8 +118,8 @@ func TestPutBack(t *testing.T) {
 	}
 }
 
-// Replaced files are restored, created files are removed, and files that were modified since stay. Copies of
-// all installed files are kept.
+// Replaced files are restored, created files are removed, and files that were modified since stay.
+// Copies of all installed files are kept.
 func TestTakeBack(t *testing.T) {
 	dir, from := t.TempDir(), t.TempDir()
 	aside, undone := filepath.Join(t.TempDir(), "aside"), filepath.Join(t.TempDir(), "undone")

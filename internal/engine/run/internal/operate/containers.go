@@ -10,8 +10,9 @@ import (
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
-// StopPod stops a pod's containers, with SIGTERM and then SIGKILL after grace, and then its sandboxes. It
-// also succeeds if they have already stopped. The kubelet restarts them unless the manifest is gone.
+// StopPod stops a pod's containers, with SIGTERM and then SIGKILL after grace, and then its
+// sandboxes. It also succeeds if they have already stopped. The kubelet restarts them unless the
+// manifest is gone.
 func StopPod(ctx context.Context, c *cri.Client, p cri.Pod, grace time.Duration) error {
 	containers, err := c.Containers(ctx, p)
 	if err != nil {

@@ -22,10 +22,11 @@ const (
 	disableTimeout = 60 * time.Second
 )
 
-// Disable stops a component and prevents it from starting again, even after a reboot. It first moves the
-// manifest out of the kubelet's directory, or gives the unit a drop-in that makes every start fail. It
-// then stops the containers through the runtime, or signals the process if the runtime does not respond.
-// It returns once the process, port and sandbox have been gone for a second. It is idempotent.
+// Disable stops a component and prevents it from starting again, even after a reboot. It first
+// moves the manifest out of the kubelet's directory, or gives the unit a drop-in that makes every
+// start fail. It then stops the containers through the runtime, or signals the process if the
+// runtime does not respond. It returns once the process, port and sandbox have been gone for a
+// second. It is idempotent.
 func Disable(ctx context.Context, c node.Component) error {
 	ctx, cancel := context.WithTimeout(ctx, disableTimeout)
 	defer cancel()

@@ -30,10 +30,10 @@ const (
 	kubeletMinUptime = 45 * time.Second
 )
 
-// Enable enables a component, and waits until its process has been running for a second and, for an etcd
-// member, a client port accepts connections. The manifest is renamed back; an override rewrites it and
-// keeps the old one. The kubelet is started if it is stopped, and restarted if it ignores the manifest.
-// If the component is already running, Enable only waits for it.
+// Enable enables a component, and waits until its process has been running for a second and, for an
+// etcd member, a client port accepts connections. The manifest is renamed back; an override
+// rewrites it and keeps the old one. The kubelet is started if it is stopped, and restarted if it
+// ignores the manifest. If the component is already running, Enable only waits for it.
 func Enable(ctx context.Context, c node.Component, o Override) (cluster.ProcessFacts, error) {
 	ctx, cancel := context.WithTimeout(ctx, enableTimeout)
 	defer cancel()

@@ -12,11 +12,11 @@ import (
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
 
-// PersistInitialCluster writes a member's initial cluster, with the state "existing", to those of its
-// unit's environment files that already set one, such as kubespray's /etc/etcd.env. With the original
-// values, a member that later loses its disk would bootstrap a separate cluster. Each file is replaced
-// atomically, and the old one is kept next to it under the case's name. A running member is not affected.
-// It returns the changed files.
+// PersistInitialCluster writes a member's initial cluster, with the state "existing", to those of
+// its unit's environment files that already set one, such as kubespray's /etc/etcd.env. With the
+// original values, a member that later loses its disk would bootstrap a separate cluster. Each file
+// is replaced atomically, and the old one is kept next to it under the case's name. A running
+// member is not affected. It returns the changed files.
 func KeepInitialCluster(ctx context.Context, m cluster.Member, o Override) ([]string, error) {
 	if m.Run.Systemd == "" || o.InitialCluster == "" {
 		return nil, nil

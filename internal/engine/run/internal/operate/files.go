@@ -11,8 +11,8 @@ import (
 
 func savedPath(path, caseName string) string { return path + ".salvor-" + filepath.Base(caseName) }
 
-// editFile applies edit to a file's content, and reports whether it changed. The old file is kept next to
-// it under the case's name.
+// editFile applies edit to a file's content, and reports whether it changed. The old file is kept
+// next to it under the case's name.
 func editFile(path, caseName string, edit func(string) string) (bool, error) {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {

@@ -16,9 +16,9 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// RemoveForce removes --force-new-cluster from the member's startup files, and returns the files that it
-// changed. The originals are kept for the case. A running member is not affected, unless it is a static
-// pod with an enabled manifest, which the kubelet restarts.
+// RemoveForce removes --force-new-cluster from the member's startup files, and returns the files
+// that it changed. The originals are kept for the case. A running member is not affected, unless it
+// is a static pod with an enabled manifest, which the kubelet restarts.
 func RemoveForce(ctx context.Context, m cluster.Member, caseName string) ([]string, error) {
 	s, err := startup.Read(ctx, m)
 	if err != nil {

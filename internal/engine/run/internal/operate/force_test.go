@@ -168,7 +168,8 @@ func TestAnotherFileForTheSamePod(t *testing.T) {
 	}
 }
 
-// etcd's configuration file may be in the kubelet's directory. It is edited in place, because etcd needs it.
+// etcd's configuration file may be in the kubelet's directory. It is edited in place, because etcd
+// needs it.
 func TestConfigurationBesideManifests(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": "", ".etcd.conf.yml": "name: cp-1\nforce-new-cluster: true\n"})
 	conf := filepath.Join(dir, ".etcd.conf.yml")

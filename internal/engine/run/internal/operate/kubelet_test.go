@@ -51,8 +51,8 @@ func TestAKubeletIsAwaitedUntilItIsWell(t *testing.T) {
 	}
 }
 
-// podMember returns a member whose manifest is disabled. The stopped kubelet unit runs script, in which
-// $manifest is the manifest's path and $etcd is its command.
+// podMember returns a member whose manifest is disabled. The stopped kubelet unit runs script, in
+// which $manifest is the manifest's path and $etcd is its command.
 func podMember(t *testing.T, script string) node.Component {
 	t.Helper()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))

@@ -61,8 +61,8 @@ func originalPath(m node.Manifest, caseName string) string {
 	return m.Disabled() + ".older-case-" + filepath.Base(caseName)
 }
 
-// saveOriginal saves the manifest, enabled or not, as the original from before a case. It never replaces
-// an original that was saved earlier.
+// saveOriginal saves the manifest, enabled or not, as the original from before a case. It never
+// replaces an original that was saved earlier.
 func saveOriginal(m node.Manifest, caseName string) error {
 	if caseName == "" || exists(originalPath(m, caseName)) {
 		return nil
@@ -76,8 +76,8 @@ func saveOriginal(m node.Manifest, caseName string) error {
 	return durable.SyncDir(m.Kept)
 }
 
-// replaceManifest atomically replaces the manifest at its current path, so that the kubelet never reads a
-// partial file. The old one is kept under another name.
+// replaceManifest atomically replaces the manifest at its current path, so that the kubelet never
+// reads a partial file. The old one is kept under another name.
 func replaceManifest(m node.Manifest, content []byte) error {
 	if err := durable.MakeDir(m.Kept); err != nil {
 		return err

@@ -136,7 +136,8 @@ func TestAnOverrideMakesANewManifest(t *testing.T) {
 	}
 }
 
-// A rollback restores the manifest from before the case, whatever was written since, and is idempotent.
+// A rollback restores the manifest from before the case, whatever was written since, and is
+// idempotent.
 func TestARewrittenManifestReturns(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}

@@ -12,9 +12,10 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// AwaitPeers waits until the member responds on a peer port, its process exits, or limit has passed. It
-// reports whether the port responds. etcd opens the port long before it responds there, which it does
-// only after it has loaded its data and, with --initial-corrupt-check, asked every peer for its hash.
+// AwaitPeers waits until the member responds on a peer port, its process exits, or limit has
+// passed. It reports whether the port responds. etcd opens the port long before it responds there,
+// which it does only after it has loaded its data and, with --initial-corrupt-check, asked every
+// peer for its hash.
 func AwaitPeers(ctx context.Context, m cluster.Member, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -33,8 +34,8 @@ func AwaitPeers(ctx context.Context, m cluster.Member, limit time.Duration) bool
 	}
 }
 
-// answersPeers reports whether a peer port responds. Any response counts, including a TLS alert about the
-// missing client certificate.
+// answersPeers reports whether a peer port responds. Any response counts, including a TLS alert
+// about the missing client certificate.
 func answersPeers(ctx context.Context, e endpoint.Endpoint) bool {
 	dialer := net.Dialer{Timeout: time.Second}
 	conn, err := dialer.DialContext(ctx, e.Network, e.Address)

@@ -30,9 +30,9 @@ func WakeUnit(ctx context.Context, unit string) error {
 	return systemctl(ctx, "start", "--no-block", node.UnitName(unit))
 }
 
-// HaltPods stops the containers of the given pods in parallel: it runs the preStop command, sends the stop
-// signal, and sends SIGKILL after the pod's grace period or maxGrace, whichever is shorter. It returns the
-// pods that were killed.
+// HaltPods stops the containers of the given pods in parallel: it runs the preStop command, sends
+// the stop signal, and sends SIGKILL after the pod's grace period or maxGrace, whichever is
+// shorter. It returns the pods that were killed.
 func HaltPods(ctx context.Context, c *cri.Client, uids []string, maxGrace time.Duration) (killed []string, err error) {
 	act := runtime.NewRuntimeServiceClient(c.Connection())
 	ctx, cancel := context.WithTimeout(ctx, maxGrace+15*time.Second)
@@ -90,8 +90,8 @@ func Flush(ctx context.Context, limit time.Duration) error {
 
 const powerTimer = "salvor-power.timer"
 
-// SwitchOff schedules a poweroff or reboot with systemd. The delay leaves time to return the step's result
-// and journal it.
+// SwitchOff schedules a poweroff or reboot with systemd. The delay leaves time to return the step's
+// result and journal it.
 func SwitchOff(ctx context.Context, verb string) error {
 	if err := StayOn(ctx); err != nil {
 		return err

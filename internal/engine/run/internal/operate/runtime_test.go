@@ -22,8 +22,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 )
 
-// fakeRuntime is a container runtime that records its requests. It has one ready sandbox and one old one. The
-// container "stubborn" exits only on SIGKILL, and "stuck" never does.
+// fakeRuntime is a container runtime that records its requests. It has one ready sandbox and one
+// old one. The container "stubborn" exits only on SIGKILL, and "stuck" never does.
 type fakeRuntime struct {
 	runtime.UnimplementedRuntimeServiceServer
 	containers []*runtime.Container
@@ -48,7 +48,8 @@ func serveRuntime(t *testing.T, containers ...*runtime.Container) (*fakeRuntime,
 	return r, c
 }
 
-// running returns a container of the pod with this UID. notes are kubelet annotations, as name and value.
+// running returns a container of the pod with this UID. notes are kubelet annotations, as name and
+// value.
 func running(id, uid string, notes ...string) *runtime.Container {
 	k := &runtime.Container{Id: id, State: runtime.ContainerState_CONTAINER_RUNNING, Annotations: map[string]string{},
 		Labels: map[string]string{"io.kubernetes.pod.uid": uid, "io.kubernetes.pod.namespace": "shop", "io.kubernetes.pod.name": "pod-" + uid}}
@@ -166,8 +167,8 @@ func TestAContainerThatHangsKeepsNoOtherRunning(t *testing.T) {
 	}
 }
 
-// A member is killed because it has the data dir open. Any other process that is left after the runtime has
-// stopped the pod is unrelated.
+// A member is killed because it has the data dir open. Any other process that is left after the
+// runtime has stopped the pod is unrelated.
 func TestAMemberThatTheRuntimeDoesNotKnowIsEnded(t *testing.T) {
 	t.Parallel()
 	r, _ := serveRuntime(t)

@@ -24,7 +24,8 @@ const (
 	pollInterval    = 50 * time.Millisecond
 )
 
-// Override replaces the member's own flags for one start. etcd uses these flags only while it has no data.
+// Override replaces the member's own flags for one start. etcd uses these flags only while it has
+// no data.
 type Override struct {
 	// InitialCluster is etcd's name=peerURL list, used with the cluster state "existing". If it is
 	// empty, nothing is overridden.
@@ -174,8 +175,8 @@ func openLog(path string) (*os.File, error) {
 	return f, nil
 }
 
-// await waits until the process has been running for settle and its port accepts connections. The command
-// may start another process and exit.
+// await waits until the process has been running for settle and its port accepts connections. The
+// command may start another process and exit.
 func await(ctx context.Context, m cluster.Member, facts cluster.ProcessFacts, settle time.Duration, why func() i18n.Text) (cluster.ProcessFacts, error) {
 	for begin := time.Now(); ; {
 		if !node.Alive(facts) {

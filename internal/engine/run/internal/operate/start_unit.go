@@ -44,8 +44,8 @@ func startUnit(ctx context.Context, m cluster.Member, o Override) (started clust
 			return fail(err)
 		}
 	}
-	// A unit that has failed too often refuses to start. The reset fails harmlessly if there is nothing
-	// to reset.
+	// A unit that has failed too often refuses to start. The reset fails harmlessly if there is
+	// nothing to reset.
 	_ = systemctl(ctx, "reset-failed", name)
 	begin := time.Now()
 	if err := systemctl(ctx, "start", "--no-block", name); err != nil {
@@ -78,8 +78,8 @@ func awaitUnit(ctx context.Context, m cluster.Member, name string, begin time.Ti
 	}
 }
 
-// writeUnitOverride writes a drop-in that makes the unit's next start join an existing cluster. file is
-// the temporary etcd configuration file that was written for that, or "".
+// writeUnitOverride writes a drop-in that makes the unit's next start join an existing cluster.
+// file is the temporary etcd configuration file that was written for that, or "".
 func writeUnitOverride(ctx context.Context, u node.Unit, initialCluster, dataDir string) (file string, err error) {
 	s, err := startup.OfUnit(u)
 	if err != nil {

@@ -26,10 +26,10 @@ const (
 	stopStableTime = 1500 * time.Millisecond
 )
 
-// Stop stops the member and checks that it stays down. It sends SIGTERM, or disables and stops the unit,
-// and sends SIGKILL after stopTimeout. A unit stays disabled until Start or EnableMember. If something
-// restarts the member within stopStableTime, it is left running, and the error names the process and its
-// parent. Stop also succeeds if the member is not running.
+// Stop stops the member and checks that it stays down. It sends SIGTERM, or disables and stops the
+// unit, and sends SIGKILL after stopTimeout. A unit stays disabled until Start or EnableMember. If
+// something restarts the member within stopStableTime, it is left running, and the error names the
+// process and its parent. Stop also succeeds if the member is not running.
 func Stop(ctx context.Context, m cluster.Member) error {
 	if m.Run.Systemd != "" {
 		if err := disableUnit(ctx, m.Run.Systemd); err != nil {
@@ -80,8 +80,9 @@ func EnableMember(ctx context.Context, m cluster.Member) error {
 	return enableUnit(ctx, m.Run.Systemd)
 }
 
-// isMember reports whether a process may be signaled as the member: its binary is etcd, or the one in
-// salvor.yaml. A backup job or an operator's copy command also has the files open, but must not be killed.
+// isMember reports whether a process may be signaled as the member: its binary is etcd, or the one
+// in salvor.yaml. A backup job or an operator's copy command also has the files open, but must not
+// be killed.
 func isMember(m cluster.Member, command []string) bool {
 	if len(command) == 0 {
 		return false
@@ -124,7 +125,8 @@ func terminate(ctx context.Context, old cluster.ProcessFacts, limit time.Duratio
 	return i18n.Errorf("process %d survived SIGKILL: it is stuck in the kernel, probably on disk I/O; reboot the host", old.PID)
 }
 
-// checkStaysDown checks for stopStableTime that no process runs the member, other than the known wrappers.
+// checkStaysDown checks for stopStableTime that no process runs the member, other than the known
+// wrappers.
 func checkStaysDown(ctx context.Context, m cluster.Member, wrappers []cluster.ProcessFacts) error {
 	for end := time.Now().Add(stopStableTime); ; {
 		all, err := node.Processes(m)

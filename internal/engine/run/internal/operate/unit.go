@@ -61,9 +61,9 @@ func writeDisableDropIn(paths []string) error {
 	return errors.Join(why...)
 }
 
-// disableDropIn returns a drop-in that asserts its own absence (systemd.unit(5), AssertPathExists). Every
-// start then fails with a message that names the file, and succeeds as soon as the file is gone, even
-// without daemon-reload.
+// disableDropIn returns a drop-in that asserts its own absence (systemd.unit(5), AssertPathExists).
+// Every start then fails with a message that names the file, and succeeds as soon as the file is
+// gone, even without daemon-reload.
 func disableDropIn(path string) string {
 	return "# Salvor has disabled this unit while a case is in progress.\n" +
 		"# `salvor resume` continues the case and `salvor rollback` undoes it; both\n" +
@@ -105,8 +105,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// stopUnit stops a unit, and kills it after grace. It does not wait for the unit's own timeout, which is
-// 90s by default and can be infinite.
+// stopUnit stops a unit, and kills it after grace. It does not wait for the unit's own timeout,
+// which is 90s by default and can be infinite.
 func stopUnit(ctx context.Context, name string, grace time.Duration) error {
 	if err := systemctl(ctx, "stop", "--no-block", name); err != nil {
 		return err

@@ -15,8 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// runAs makes a command run as the named user. It creates a missing data dir for that user, who usually
-// lacks the permission to create it.
+// runAs makes a command run as the named user. It creates a missing data dir for that user, who
+// usually lacks the permission to create it.
 func runAs(cmd *exec.Cmd, dataDir, name string) error {
 	if name == "" {
 		return nil
@@ -37,9 +37,10 @@ func runAs(cmd *exec.Cmd, dataDir, name string) error {
 	return os.Chown(dataDir, uid, gid)
 }
 
-// makeDataDir creates an empty data dir for a joining member, in place of the one that was moved aside.
-// etcd would create it, but its user may lack the permission, and systemd may need to enter it first. The
-// rename comes last, because a resume would not correct the owner of an existing data dir.
+// makeDataDir creates an empty data dir for a joining member, in place of the one that was moved
+// aside. etcd would create it, but its user may lack the permission, and systemd may need to enter
+// it first. The rename comes last, because a resume would not correct the owner of an existing data
+// dir.
 func makeDataDir(ctx context.Context, m cluster.Member, caseName string) error {
 	if _, err := os.Lstat(m.DataDir); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -55,8 +56,9 @@ func makeDataDir(ctx context.Context, m cluster.Member, caseName string) error {
 	return durable.Rename(next, m.DataDir)
 }
 
-// chownToEtcd makes the member's user the owner of dir. If the user is unknown or root, the command may
-// switch users itself, so it uses the owner of the old data dir, or else of the parent directory.
+// chownToEtcd makes the member's user the owner of dir. If the user is unknown or root, the command
+// may switch users itself, so it uses the owner of the old data dir, or else of the parent
+// directory.
 func chownToEtcd(ctx context.Context, m cluster.Member, dir, old string) error {
 	if os.Geteuid() != 0 {
 		return nil

@@ -1,5 +1,5 @@
-// Package permit defines the token that every call that changes a host requires. Only package run and its
-// subpackages can import it, so no other code can make such a call.
+// Package permit defines the token that every call that changes a host requires. Only package run
+// and its subpackages can import it, so no other code can make such a call.
 package permit
 
 // Permit authorizes a call that changes a host.
