@@ -14,29 +14,28 @@ import (
 // device is a network interface with its addresses.
 type device struct {
 	name string
-	// mute devices ask nobody for addresses and answer nobody: loopback, and those
-	// with IFF_NOARP (netdevice(7)), such as kube-ipvs0.
-	mute bool
-	own  []*net.IPNet
-	// ignores tells a device that answers for its own addresses alone (arp_ignore
-	// of the kernel's Documentation/networking/ip-sysctl.rst).
-	ignores bool
+	// noARP is set for devices that neither send nor answer ARP requests: loopback, and those with
+	// IFF_NOARP (netdevice(7)), such as kube-ipvs0.
+	noARP     bool
+	addresses []*net.IPNet
+	// arpIgnore is set if the device answers ARP requests only for its own addresses (arp_ignore in
+	// the kernel's Documentation/networking/ip-sysctl.rst).
+	arpIgnore bool
 }
 
-// ownAddresses gives a machine's addresses, and those of them for which it does not
-// answer its neighbours: they are on a mute device, and no other device of the
-// machine would speak for them. With BGP, IPVS or direct routing many machines have
-// the same.
+// ownAddresses returns a host's addresses, and the quiet ones among them, for which it answers no ARP
+// requests. A quiet address is on a no-ARP device, and no other device answers for it. With BGP, IPVS
+// or direct routing, many hosts share such an address.
 func ownAddresses(devices []device) (all, quiet []string) {
 	all = []string{}
 	for _, d := range devices {
-		for _, ip := range d.own {
+		for _, ip := range d.addresses {
 			a := ip.IP.String()
 			if ip.IP.IsLoopback() || slices.Contains(all, a) {
 				continue
 			}
 			all = append(all, a)
-			if d.mute && !slices.ContainsFunc(devices, func(o device) bool { return o.speaksFor(ip.IP) }) {
+			if d.noARP && !slices.ContainsFunc(devices, func(o device) bool { return o.answersFor(ip.IP) }) {
 				quiet = append(quiet, a)
 			}
 		}
@@ -44,30 +43,30 @@ func ownAddresses(devices []device) (all, quiet []string) {
 	return all, quiet
 }
 
-// speaksFor tells a device whose neighbours take an address for one of their own
-// network, and which answers them whatever device the address is on.
-func (d device) speaksFor(ip net.IP) bool {
-	return !d.mute && !d.ignores && slices.ContainsFunc(d.own, func(n *net.IPNet) bool { return n.Contains(ip) })
+// answersFor reports whether d would answer an ARP request for ip, even if ip is assigned to another
+// device. That requires ip to be in one of d's subnets.
+func (d device) answersFor(ip net.IP) bool {
+	return !d.noARP && !d.arpIgnore && slices.ContainsFunc(d.addresses, func(n *net.IPNet) bool { return n.Contains(ip) })
 }
 
-// devices are the machine's own.
+// devices returns the host's network interfaces.
 func devices() ([]device, error) {
 	list, err := net.Interfaces()
 	if err != nil {
 		return nil, err
 	}
-	ignoresAll := setting("/proc/sys/net/ipv4/conf/all/arp_ignore") > 0
+	ignoresAll := readKernelSetting("/proc/sys/net/ipv4/conf/all/arp_ignore") > 0
 	var out []device
 	for _, i := range list {
-		d := device{name: i.Name, mute: i.Flags&net.FlagLoopback != 0 || setting(filepath.Join("/sys/class/net", i.Name, "flags"))&0x80 != 0,
-			ignores: ignoresAll || setting(filepath.Join("/proc/sys/net/ipv4/conf", i.Name, "arp_ignore")) > 0}
+		d := device{name: i.Name, noARP: i.Flags&net.FlagLoopback != 0 || readKernelSetting(filepath.Join("/sys/class/net", i.Name, "flags"))&0x80 != 0,
+			arpIgnore: ignoresAll || readKernelSetting(filepath.Join("/proc/sys/net/ipv4/conf", i.Name, "arp_ignore")) > 0}
 		addresses, err := i.Addrs()
 		if err != nil {
-			continue // it went away meanwhile
+			continue // the interface was removed in the meantime
 		}
 		for _, a := range addresses {
 			if ip, ok := a.(*net.IPNet); ok {
-				d.own = append(d.own, ip)
+				d.addresses = append(d.addresses, ip)
 			}
 		}
 		out = append(out, d)
@@ -75,8 +74,8 @@ func devices() ([]device, error) {
 	return out, nil
 }
 
-// setting reads a number of the kernel's; 0 when it cannot be read.
-func setting(path string) uint64 {
+// readKernelSetting reads a number from /proc or /sys. It returns 0 if the file is unreadable.
+func readKernelSetting(path string) uint64 {
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return 0
@@ -85,8 +84,8 @@ func setting(path string) uint64 {
 	return n
 }
 
-// addresses are the machine's own, and those of them that are quiet.
-func (m machine) addresses() (cluster.Known[[]string], []string) {
+// addresses returns the host's addresses, and the quiet ones among them. See ownAddresses.
+func (m localHost) addresses() (cluster.Known[[]string], []string) {
 	list, err := devices()
 	if err != nil {
 		return cluster.Unknown[[]string]("%v", err), nil

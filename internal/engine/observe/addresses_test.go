@@ -17,11 +17,11 @@ func TestQuietAddresses(t *testing.T) {
 		return &net.IPNet{IP: ip, Mask: n.Mask}
 	}
 	lo := func(cidr string) device {
-		return device{name: "lo", mute: true, own: []*net.IPNet{at("127.0.0.1/8"), at(cidr)}}
+		return device{name: "lo", noARP: true, addresses: []*net.IPNet{at("127.0.0.1/8"), at(cidr)}}
 	}
-	eth := device{name: "eth0", own: []*net.IPNet{at("10.0.0.1/24")}}
+	eth := device{name: "eth0", addresses: []*net.IPNet{at("10.0.0.1/24")}}
 	strict := eth
-	strict.ignores = true
+	strict.arpIgnore = true
 	for _, c := range []struct {
 		name    string
 		devices []device
@@ -30,8 +30,8 @@ func TestQuietAddresses(t *testing.T) {
 		{"of another network, for BGP", []device{lo("10.9.9.9/32"), eth}, []string{"10.9.9.9"}},
 		{"of this network, and it answers", []device{lo("10.0.0.100/32"), eth}, nil},
 		{"of this network, and it does not answer", []device{lo("10.0.0.100/32"), strict}, []string{"10.0.0.100"}},
-		{"a real device's", []device{{name: "eth0", own: []*net.IPNet{at("10.0.0.1/24"), at("10.0.0.100/32")}}}, nil},
-		{"a service's, of IPVS", []device{eth, {name: "kube-ipvs0", mute: true, own: []*net.IPNet{at("10.96.0.1/32")}}}, []string{"10.96.0.1"}},
+		{"a real device's", []device{{name: "eth0", addresses: []*net.IPNet{at("10.0.0.1/24"), at("10.0.0.100/32")}}}, nil},
+		{"a service's, of IPVS", []device{eth, {name: "kube-ipvs0", noARP: true, addresses: []*net.IPNet{at("10.96.0.1/32")}}}, []string{"10.96.0.1"}},
 	} {
 		all, quiet := ownAddresses(c.devices)
 		if !slices.Equal(quiet, c.quiet) || slices.Contains(all, "127.0.0.1") || !slices.Contains(all, "10.0.0.1") {
@@ -47,7 +47,7 @@ func TestOwnDevices(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, d := range list {
-		if d.name == "lo" && (!d.mute || len(d.own) == 0) {
+		if d.name == "lo" && (!d.noARP || len(d.addresses) == 0) {
 			t.Errorf("%+v", d)
 		}
 	}

@@ -38,7 +38,7 @@ type control struct {
 func newControl(t *testing.T) *control {
 	t.Helper()
 	c := &control{program: apiserver.Program(t), token: "test-token", master: newMaster(t, authority(t)), port: ports.Free(t), etcdPort: ports.Free(t), peer: "http://localhost:2380", procs: map[string]*exec.Cmd{}}
-	c.asks = true
+	c.probeAPI = true
 	c.cfg.Members = nil
 	c.write("/etc/kubernetes/tokens.csv", []byte(c.token+`,admin,1,"system:masters"`+"\n"+schedulerToken+",system:kube-scheduler,2\n"))
 	t.Cleanup(func() {

@@ -34,14 +34,14 @@ func TestBarred(t *testing.T) {
 			must(os.Chown(p, stranger, stranger))
 		}
 	}
-	if got := barred(t.Context(), m); got != "" {
+	if got := permissionProblem(t.Context(), m); got != "" {
 		t.Errorf("all is its user's: %s", got)
 	}
 	for _, p := range every {
 		info, err := os.Stat(p)
 		must(err)
 		must(os.Chmod(p, 0))
-		got := barred(t.Context(), m)
+		got := permissionProblem(t.Context(), m)
 		must(os.Chmod(p, info.Mode()))
 		if want := p + " is "; !strings.HasPrefix(got, want) && os.Geteuid() == 0 || got == "" {
 			t.Errorf("closed: %q, want %s…", got, want)
@@ -52,16 +52,16 @@ func TestBarred(t *testing.T) {
 		return
 	}
 	must(os.Chown(wal, 0, 0))
-	if got, want := barred(t.Context(), m), wal+" is drwx------ of root, and etcd runs as "; !strings.HasPrefix(got, want) {
+	if got, want := permissionProblem(t.Context(), m), wal+" is drwx------ of root, and etcd runs as "; !strings.HasPrefix(got, want) {
 		t.Errorf("%q, want %s…", got, want)
 	}
 	must(os.Chmod(wal, 0o770))
-	if got := barred(t.Context(), m); got != "" {
+	if got := permissionProblem(t.Context(), m); got != "" {
 		t.Errorf("open to a group that may be its user's: %s", got)
 	}
 	must(os.Chmod(wal, 0o700))
 	m.Run.Process.User = "0"
-	if got := barred(t.Context(), m); got != "" {
+	if got := permissionProblem(t.Context(), m); got != "" {
 		t.Errorf("root may everything: %s", got)
 	}
 }

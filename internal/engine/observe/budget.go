@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// Traveller is an Asker to which salvor itself may have to travel first. Moved grows
-// as long as it gets on.
+// Uploader is an Asker that may first have to upload the salvor binary to its host. The byte count
+// grows as long as the upload makes progress.
 type Traveller interface {
 	Travels() (moved int64, travels bool)
 }
 
-// standstill is how long a journey may make no progress before its time counts.
-const standstill = 5 * time.Second
+// uploadStallLimit is how long an upload may make no progress before it counts against the timeout.
+const uploadStallLimit = 5 * time.Second
 
-// budgeted is a context that ends when a look has used up its time. The time in which
-// salvor travels to a machine that never had it does not count: the first look has as
-// much for looking as any other. Its deadline moves meanwhile.
-type budgeted struct {
+// observationContext is a context that expires when an observation has used up its time. Time spent
+// uploading the binary does not count, so the first observation of a host gets as much time as any
+// later one. The deadline moves forward during an upload.
+type observationContext struct {
 	context.Context
 	done chan struct{}
 
@@ -27,16 +27,16 @@ type budgeted struct {
 	err  error
 }
 
-// withBudget gives a context that ends after a time of looking, or with its parent.
-func withBudget(parent context.Context, budget time.Duration, hosts []Reached) (ctx *budgeted, cancel func()) {
-	b := &budgeted{Context: parent, done: make(chan struct{}), left: budget}
+// withObservationTimeout returns a context that is done after budget of observing, or with its parent.
+func withObservationTimeout(parent context.Context, budget time.Duration, hosts []Reached) (ctx *observationContext, cancel func()) {
+	b := &observationContext{Context: parent, done: make(chan struct{}), left: budget}
 	over := make(chan struct{})
-	go b.run(over, journeys(hosts))
+	go b.run(over, uploadMonitor(hosts))
 	return b, sync.OnceFunc(func() { close(over); b.end(context.Canceled) })
 }
 
-// run counts the time that is not spent on the way.
-func (b *budgeted) run(over <-chan struct{}, travelling func() bool) {
+// run counts down the time that is not spent uploading.
+func (b *observationContext) run(over <-chan struct{}, uploading func() bool) {
 	last := time.Now()
 	for {
 		b.mu.Lock()
@@ -51,7 +51,7 @@ func (b *budgeted) run(over <-chan struct{}, travelling func() bool) {
 		case <-time.After(next):
 		}
 		now := time.Now()
-		if !travelling() {
+		if !uploading() {
 			b.mu.Lock()
 			b.left -= now.Sub(last)
 			used := b.left <= 0
@@ -65,7 +65,7 @@ func (b *budgeted) run(over <-chan struct{}, travelling func() bool) {
 	}
 }
 
-func (b *budgeted) end(err error) {
+func (b *observationContext) end(err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.err == nil {
@@ -74,18 +74,18 @@ func (b *budgeted) end(err error) {
 	}
 }
 
-// Done is closed when the time is used up.
-func (b *budgeted) Done() <-chan struct{} { return b.done }
+// Done returns a channel that is closed when the time is used up.
+func (b *observationContext) Done() <-chan struct{} { return b.done }
 
-// Err says why the context has ended.
-func (b *budgeted) Err() error {
+// Err returns the reason why the context is done.
+func (b *observationContext) Err() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.err
 }
 
-// Deadline is when the time is used up if nobody travels from now on.
-func (b *budgeted) Deadline() (time.Time, bool) {
+// Deadline returns when the time will be used up if there are no further uploads.
+func (b *observationContext) Deadline() (time.Time, bool) {
 	b.mu.Lock()
 	end := time.Now().Add(max(0, b.left))
 	b.mu.Unlock()
@@ -95,26 +95,26 @@ func (b *budgeted) Deadline() (time.Time, bool) {
 	return end, true
 }
 
-// journeys tells, each time it is asked, whether salvor gets on to any machine.
-func journeys(hosts []Reached) func() bool {
+// uploadMonitor returns a function that reports whether an upload to any host is making progress.
+func uploadMonitor(hosts []Reached) func() bool {
 	type progress struct {
 		moved int64
 		at    time.Time
 	}
 	seen := make([]progress, len(hosts))
 	return func() bool {
-		any := false
+		progressing := false
 		for i, h := range hosts {
 			t, is := h.Asker.(Traveller)
 			if !is {
 				continue
 			}
-			moved, travels := t.Travels()
-			if moved != seen[i].moved || seen[i].at.IsZero() || !travels {
+			moved, uploading := t.Travels()
+			if moved != seen[i].moved || seen[i].at.IsZero() || !uploading {
 				seen[i] = progress{moved, time.Now()}
 			}
-			any = any || travels && time.Since(seen[i].at) < standstill
+			progressing = progressing || uploading && time.Since(seen[i].at) < uploadStallLimit
 		}
-		return any
+		return progressing
 	}
 }

@@ -58,10 +58,10 @@ func testTheWayThereIsNoLook(t *testing.T) {
 		t.Errorf("after a long way %s are left to look: %s", far.within, f.Reached.Why)
 	}
 	stuck, began := &traveller{takes: time.Minute}, time.Now()
-	if f := look(stuck, time.Second); f.Reached.OK || time.Since(began) > standstill+5*time.Second {
+	if f := look(stuck, time.Second); f.Reached.OK || time.Since(began) > uploadStallLimit+5*time.Second {
 		t.Errorf("a way that leads nowhere took %s: %+v", time.Since(began), f.Reached)
 	}
-	ctx, cancel := withBudget(t.Context(), 50*time.Millisecond, nil)
+	ctx, cancel := withObservationTimeout(t.Context(), 50*time.Millisecond, nil)
 	defer cancel()
 	child, end := context.WithTimeout(ctx, time.Hour)
 	defer end()

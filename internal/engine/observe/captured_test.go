@@ -37,10 +37,10 @@ func (c *control) whole(place string, beside ...master) cluster.Facts {
 	for i := range h.Node.Places {
 		h.Node.Places[i].Path = filepath.Join(c.root, h.Node.Places[i].Path)
 	}
-	h.Members = []cluster.MemberFacts{c.member(ctx, m, cluster.TLS{}, &running{known: make(chan struct{})})}
-	here := c.machine
+	h.Members = []cluster.MemberFacts{c.member(ctx, m, cluster.TLS{}, &memberState{known: make(chan struct{})})}
+	here := c.localHost
 	here.cfg.Members, here.cfg.Snapshots = cfg.Members, cfg.Snapshots
-	h.Snapshots = here.kept(ctx, func() bool { return false }).snapshots
+	h.Snapshots = here.findBackups(ctx, func() bool { return false }).snapshots
 	f := cluster.Facts{At: time.Now(), Hosts: []cluster.HostFacts{h}, Config: cfg}
 	for _, b := range beside {
 		f.Config.Hosts = append(f.Config.Hosts, cluster.Host{Name: b.host, Via: cluster.ViaSSH})
@@ -55,10 +55,10 @@ func (c *control) asConfigured(cfg cluster.Config) master {
 	m := c.master
 	m.cfg.Members, m.cfg.Snapshots = slices.Clone(cfg.Members), slices.Clone(cfg.Snapshots)
 	for i := range m.cfg.Members {
-		m.cfg.Members[i].DataDir = c.outside(m.cfg.Members[i].DataDir)
+		m.cfg.Members[i].DataDir = c.hostPath(m.cfg.Members[i].DataDir)
 	}
 	for i := range m.cfg.Snapshots {
-		m.cfg.Snapshots[i].Path = c.outside(m.cfg.Snapshots[i].Path)
+		m.cfg.Snapshots[i].Path = c.hostPath(m.cfg.Snapshots[i].Path)
 	}
 	return m
 }
@@ -166,15 +166,15 @@ func TestIntegrationRealHazards(t *testing.T) {
 // lands looks at a snapshot as one that has just come: the same is found, and the
 // objects are read again once the machine has another key.
 func (c *control) lands(want cluster.SnapshotFacts) {
-	if err := c.land(context.Background(), want.Path, datadir.Arrived{}); err != nil {
+	if err := c.checkReceivedSnapshot(context.Background(), want.Path, datadir.Arrived{}); err != nil {
 		c.t.Fatal(err)
 	}
-	got, ok := c.landed(want.Path)
+	got, ok := c.cachedSnapshot(want.Path)
 	if diff := cmp.Diff(want, got); !ok || diff != "" {
 		c.t.Errorf("landed %v: %s", ok, diff)
 	}
 	c.write("/etc/kubernetes/enc/encryption.yaml", []byte(strings.Replace(otherEncryption, "YmJi", "Y2Nj", 1)))
-	if got, ok := c.landed(want.Path); !ok || got.Hazards.OK || got.SHA256 != want.SHA256 {
+	if got, ok := c.cachedSnapshot(want.Path); !ok || got.Hazards.OK || got.SHA256 != want.SHA256 {
 		c.t.Errorf("with another key: landed %v, %+v", ok, got)
 	}
 }

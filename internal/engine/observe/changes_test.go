@@ -27,7 +27,7 @@ func TestWhatChangedObjectsTell(t *testing.T) {
 			t.Fatal(err)
 		}
 		var o cluster.ChangedObject
-		tell(&o, value)
+		describeChange(&o, value)
 		return o
 	}
 	if diff := cmp.Diff(cluster.ChangedObject{Written: born, Images: []string{"web:2"}}, told()); diff != "" {
@@ -39,7 +39,7 @@ func TestWhatChangedObjectsTell(t *testing.T) {
 		t.Errorf("written at %s: %s", later, got)
 	}
 	var o cluster.ChangedObject
-	if tell(&o, []byte("k8s:enc:aescbc:v1:key1:x")); !o.Written.IsZero() || o.Images != nil {
+	if describeChange(&o, []byte("k8s:enc:aescbc:v1:key1:x")); !o.Written.IsZero() || o.Images != nil {
 		t.Errorf("encrypted, and yet %+v", o)
 	}
 }

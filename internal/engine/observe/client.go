@@ -14,10 +14,9 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
-// clientProblem tells whether the files with which Salvor asks etcd fit
-// together and fit to the members of this host, as far as the files can tell.
-// A member that refuses Salvor's own certificate must not be taken for one
-// that does not answer. Nothing that was found is nil.
+// clientProblem checks that Salvor's etcd client files are consistent with each other and with the
+// members on this host, as far as the files alone can show. This keeps a member that rejects Salvor's
+// certificate from being mistaken for one that is down. It returns nil if it finds no problem.
 func clientProblem(cfg cluster.Config, host string, now time.Time) error {
 	files := cfg.Client
 	mine := slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == host })
@@ -30,7 +29,7 @@ func clientProblem(cfg cluster.Config, host string, now time.Time) error {
 	var trusted []*x509.Certificate
 	if files.CA != "" {
 		var err error
-		if trusted, err = authorities(files.CA); err != nil {
+		if trusted, err = readCAs(files.CA); err != nil {
 			return err
 		}
 	}
@@ -42,7 +41,7 @@ func clientProblem(cfg cluster.Config, host string, now time.Time) error {
 		}
 		own = &pair
 		if leaf := pair.Leaf; now.After(leaf.NotAfter) || now.Before(leaf.NotBefore) {
-			return i18n.Errorf("the client certificate %s is valid from %s to %s, and it is %s", files.Cert,
+			return i18n.Errorf("client certificate %s is valid from %s to %s, but the current time is %s", files.Cert,
 				leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 		}
 	}
@@ -57,18 +56,17 @@ func clientProblem(cfg cluster.Config, host string, now time.Time) error {
 	return nil
 }
 
-// mismatch holds the client's files against one member's. What the
-// configuration does not name, or cannot be read, is no mismatch. Validity in
-// time is judged elsewhere.
+// mismatch checks the client's certificate and CA against those of one member. A file that is not
+// configured or cannot be read is not a mismatch. Validity periods are checked elsewhere.
 func mismatch(files cluster.TLS, own *tls.Certificate, trusted []*x509.Certificate, m cluster.Member) error {
-	if theirs, err := authorities(m.Certificates.CA); err == nil && own != nil {
+	if theirs, err := readCAs(m.Certificates.CA); err == nil && own != nil {
 		if err := verify(own.Certificate, theirs, x509.ExtKeyUsageClientAuth); err != nil {
 			return i18n.Errorf("%s trusts %s, which did not issue the client certificate %s: %w", m.Name, m.Certificates.CA, files.Cert, err)
 		}
 	}
 	if chain, err := chainOf(m.Certificates.Server); err == nil && trusted != nil {
 		if err := verify(chain, trusted, x509.ExtKeyUsageServerAuth); err != nil {
-			return i18n.Errorf("the client authority %s did not issue the server certificate %s of %s: %w", files.CA, m.Certificates.Server, m.Name, err)
+			return i18n.Errorf("the client's CA %s did not issue the server certificate %s of %s: %w", files.CA, m.Certificates.Server, m.Name, err)
 		}
 	}
 	return nil
@@ -87,33 +85,33 @@ func verify(chain [][]byte, roots []*x509.Certificate, use x509.ExtKeyUsage) err
 	}
 	switch {
 	case !pki.SignedBy(all, roots):
-		return i18n.Errorf("it did not sign it")
+		return i18n.Errorf("the signature does not match the CA")
 	case !pki.MadeFor(leaf, use):
-		return i18n.Errorf("it is not made for that use")
+		return i18n.Errorf("the certificate's extended key usage does not allow this use")
 	}
 	return nil
 }
 
-func authorities(path string) ([]*x509.Certificate, error) {
+func readCAs(path string) ([]*x509.Certificate, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, i18n.Errorf("read certificate authority: %w", err)
+		return nil, i18n.Errorf("read CA certificate: %w", err)
 	}
 	all, err := pki.ParsePEM(b)
 	if err != nil {
-		return nil, i18n.Errorf("read certificate authority %s: %w", path, err)
+		return nil, i18n.Errorf("read CA certificate %s: %w", path, err)
 	}
 	return all, nil
 }
 
-func pool(path string) (*x509.CertPool, error) {
+func readCertPool(path string) (*x509.CertPool, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, i18n.Errorf("read certificate authority: %w", err)
+		return nil, i18n.Errorf("read CA certificate: %w", err)
 	}
 	p := x509.NewCertPool()
 	if !p.AppendCertsFromPEM(b) {
-		return nil, i18n.Errorf("read certificate authority %s: it holds no PEM certificate", path)
+		return nil, i18n.Errorf("read CA certificate %s: no PEM certificate found", path)
 	}
 	return p, nil
 }
@@ -130,7 +128,7 @@ func chainOf(path string) ([][]byte, error) {
 		}
 	}
 	if len(chain) == 0 {
-		return nil, i18n.Errorf("%s holds no PEM certificate", path)
+		return nil, i18n.Errorf("no PEM certificate found in %s", path)
 	}
 	return chain, nil
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// staUnsync is STA_UNSYNC of adjtimex(2): nobody keeps the clock right.
+// staUnsync is STA_UNSYNC from adjtimex(2): the clock is not synchronized.
 const staUnsync = 0x40
 
-// clock reads what the machine says of its own clock.
-func (m machine) clock() (cluster.ClockFacts, error) {
+// clock reads the host's system clock, hardware clock and synchronization status.
+func (m localHost) clock() (cluster.ClockFacts, error) {
 	now := time.Now()
-	c := cluster.ClockFacts{System: now.UTC(), RTC: cluster.Unknown[time.Time]("these are the files of a machine that does not run"),
-		Synchronized: cluster.Unknown[bool]("these are the files of a machine that does not run")}
-	if !m.real() {
+	c := cluster.ClockFacts{System: now.UTC(), RTC: cluster.Unknown[time.Time]("%v", errOffline),
+		Synchronized: cluster.Unknown[bool]("%v", errOffline)}
+	if !m.isLive() {
 		return c, nil
 	}
 	var t unix.Timex
@@ -36,7 +36,7 @@ func (m machine) clock() (cluster.ClockFacts, error) {
 	return c, nil
 }
 
-// rtc reads the hardware clock, which most machines keep in UTC.
+// rtc reads the hardware clock, which most hosts keep in UTC.
 func rtc() (time.Time, error) {
 	date, err := os.ReadFile("/sys/class/rtc/rtc0/date")
 	if err != nil {

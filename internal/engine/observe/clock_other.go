@@ -8,8 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// clock is all that can be told where the kernel is not Linux.
-func (machine) clock() (cluster.ClockFacts, error) {
-	return cluster.ClockFacts{System: time.Now().UTC(), RTC: cluster.Unknown[time.Time]("not read on this system"),
-		Synchronized: cluster.Unknown[bool]("not read on this system")}, nil
+// clock reads only the system clock on systems other than Linux.
+func (localHost) clock() (cluster.ClockFacts, error) {
+	return cluster.ClockFacts{System: time.Now().UTC(), RTC: cluster.Unknown[time.Time]("supported only on Linux"),
+		Synchronized: cluster.Unknown[bool]("supported only on Linux")}, nil
 }

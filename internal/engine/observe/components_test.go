@@ -40,7 +40,7 @@ func TestServedByComponents(t *testing.T) {
 			_ = c.Close()
 		}
 	}()
-	served := machine{}.servedByComponents(context.Background())
+	served := localHost{}.servedByComponents(context.Background())
 	at := slices.IndexFunc(served, func(c cluster.KubeCertificate) bool { return c.Role == "kube-scheduler" })
 	if at < 0 || !served[at].Certificate.OK || !served[at].Certificate.Value.NotAfter.Before(time.Now()) {
 		t.Fatalf("served: %+v", served)
@@ -71,7 +71,7 @@ func TestRunningCommand(t *testing.T) {
 		if len(seen.Command) >= 2 {
 			break
 		}
-		all, err := machine{}.running()
+		all, err := localHost{}.running()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -62,7 +62,7 @@ func TestIntegrationContainersOfARuntime(t *testing.T) {
 	}
 	manifests := []cluster.Manifest{{Pod: cluster.Is(cluster.StaticPod{Name: "etcd", Image: c.image})},
 		{Pod: cluster.Is(cluster.StaticPod{Name: "kube-apiserver", Image: "salvor.test/absent:1"})}, {Pod: cluster.Unknown[cluster.StaticPod]("broken")}}
-	images, err := machine{root: c.dir}.imagesAt(t.Context(), c.socket, manifests)
+	images, err := localHost{root: c.dir}.imagesAt(t.Context(), c.socket, manifests)
 	if err != nil || fmt.Sprint(images) != fmt.Sprintf("[{%s [etcd sandbox] true} {salvor.test/absent:1 [kube-apiserver] false}]", c.image) {
 		t.Errorf("images %v, %v", images, err)
 	}
@@ -271,9 +271,9 @@ func (c *containerd) removeAll() {
 func TestIntegrationARuntimeWithoutCRI(t *testing.T) {
 	bin, _ := programs(t)
 	for name, config := range map[string]string{"switched off": "disabled_plugins = ['io.containerd.grpc.v1.cri']\n", "damaged": ""} {
-		m := machine{root: t.TempDir(), host: "cp-1"}
+		m := localHost{root: t.TempDir(), host: "cp-1"}
 		write := func(path, text string) {
-			if err := errors.Join(os.MkdirAll(filepath.Dir(m.at(path)), 0o700), os.WriteFile(m.at(path), []byte(text), 0o600)); err != nil {
+			if err := errors.Join(os.MkdirAll(filepath.Dir(m.underRoot(path)), 0o700), os.WriteFile(m.underRoot(path), []byte(text), 0o600)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -281,12 +281,12 @@ func TestIntegrationARuntimeWithoutCRI(t *testing.T) {
 		if config == "" {
 			write("/root/io.containerd.metadata.v1.bolt/meta.db", strings.Repeat("rubbish!", 4096))
 		}
-		cmd := exec.Command(filepath.Join(bin, "containerd"), "-c", m.at("/config.toml"), "--root", m.at("/root"), "--state", m.at("/state"), "-a", m.at("/s"))
+		cmd := exec.Command(filepath.Join(bin, "containerd"), "-c", m.underRoot("/config.toml"), "--root", m.underRoot("/root"), "--state", m.underRoot("/state"), "-a", m.underRoot("/s"))
 		if err := child.Start(t, cmd); err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-		answers := func() cluster.Known[bool] { return m.speaksCRI(t.Context(), m.at("/s")) }
+		answers := func() cluster.Known[bool] { return m.servesCRI(t.Context(), m.underRoot("/s")) }
 		for last := range wait.Attempts() {
 			if answers().Value {
 				break

@@ -8,20 +8,20 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// copiesTold is how many data dirs that are no member's are looked at, the newest.
-const copiesTold = 12
+// maxCopies is how many copies of data dirs are inspected, newest first.
+const maxCopies = 12
 
-// readCopies reads the data dirs that somebody has copied or moved away: a glance at
-// each, then all of them, the most advanced first, as long as there is time.
-func (m machine) readCopies(ctx context.Context, all []copied) []cluster.CopyFacts {
-	all = all[:min(len(all), copiesTold)]
+// readCopies reads data dirs that an operator has copied or moved aside. It first peeks at each, and
+// then reads them in full, the most advanced first, until time runs out.
+func (m localHost) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyFacts {
+	all = all[:min(len(all), maxCopies)]
 	out := make([]cluster.CopyFacts, len(all))
 	for i, c := range all {
-		d, ok := patiently(ctx, func() (cluster.Known[cluster.DataDir], bool) {
+		d, ok := withFileTimeout(ctx, func() (cluster.Known[cluster.DataDir], bool) {
 			return cluster.From(datadir.InspectFolder(ctx, c.path, "", true)), true
 		})
 		if !ok {
-			d = tooLate[cluster.DataDir]()
+			d = timedOut[cluster.DataDir]()
 		}
 		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.Inexact(c.path), Disk: d, Stray: c.stray, Bare: c.bare}
 	}
@@ -39,8 +39,8 @@ func (m machine) readCopies(ctx context.Context, all []copied) []cluster.CopyFac
 			break
 		}
 		c := &out[i]
-		whole := gently(ctx, tooLate[cluster.DataDir](), func() cluster.Known[cluster.DataDir] {
-			return plainly(ctx, cluster.From(datadir.InspectFolder(ctx, c.Path, "", false)))
+		whole := atLowPriority(ctx, timedOut[cluster.DataDir](), func() cluster.Known[cluster.DataDir] {
+			return explainTimeout(ctx, cluster.From(datadir.InspectFolder(ctx, c.Path, "", false)))
 		})
 		if whole.OK {
 			c.Disk = whole
@@ -52,8 +52,8 @@ func (m machine) readCopies(ctx context.Context, all []copied) []cluster.CopyFac
 
 // scanCopies reads the objects of the copies. Only they show how old a copy is, because copying
 // changes the times of its files. All copies share the time that one scan may take.
-func (m machine) scanCopies(ctx context.Context, copies []cluster.CopyFacts) {
-	ctx, cancel := context.WithTimeout(ctx, hazardBudget)
+func (m localHost) scanCopies(ctx context.Context, copies []cluster.CopyFacts) {
+	ctx, cancel := context.WithTimeout(ctx, hazardTimeout)
 	defer cancel()
 	for i, c := range copies {
 		if c.Disk.Value.DB.OK && len(c.Disk.Value.Damage) == 0 {

@@ -12,15 +12,15 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// running is what tells whether a member is at rest: its parts are there once
-// known is closed.
-type running struct {
+// memberState tells other goroutines whether a member is running. Its fields are valid once known is
+// closed.
+type memberState struct {
 	known   chan struct{}
 	process cluster.Known[cluster.ProcessFacts]
 	live    cluster.Known[cluster.LiveMember]
 }
 
-func (r *running) isKnown() bool {
+func (r *memberState) isKnown() bool {
 	select {
 	case <-r.known:
 		return true
@@ -29,14 +29,14 @@ func (r *running) isKnown() bool {
 	}
 }
 
-// runs waits for what is known, and tells whether the member's etcd runs.
-func (r *running) runs() bool {
+// runs waits for the state, and reports whether the member's etcd is running.
+func (r *memberState) runs() bool {
 	<-r.known
 	return r.live.OK || r.process.OK && r.process.Value.Running
 }
 
-// serves waits for what is known, and tells whether the member reaches a quorum.
-func (r *running) serves() bool {
+// serves waits for the state, and reports whether the member has quorum.
+func (r *memberState) serves() bool {
 	<-r.known
 	return serving(r.live)
 }
@@ -44,16 +44,16 @@ func (r *running) serves() bool {
 // young waits for the member's status, and reports whether its cluster has recently started
 // empty or was restored by hand. A restore keeps the revision, but restarts the raft index.
 // built lists the clusters that Salvor restored.
-func (r *running) young(built []cluster.ID) bool {
+func (r *memberState) young(built []cluster.ID) bool {
 	<-r.known
 	live := r.live.Value
 	newLog := live.Index < cluster.Young && !slices.Contains(built, live.ClusterID)
 	return r.live.OK && (live.Revision < cluster.Young || newLog)
 }
 
-// allServe waits until it is known whether every member reaches a quorum; false when
-// there is none, or no time to find out.
-func allServe(ctx context.Context, all []*running) bool {
+// allServe waits for the members' states, and reports whether all of them have quorum. It returns
+// false if there are no members or ctx is done first.
+func allServe(ctx context.Context, all []*memberState) bool {
 	for _, r := range all {
 		select {
 		case <-r.known:
@@ -67,34 +67,32 @@ func allServe(ctx context.Context, all []*running) bool {
 	return len(all) > 0
 }
 
-// lockedPatience is how long a member with a db in use may take to show that it
-// serves, before the db is read all the same. One that serves shows it in
-// milliseconds, on a machine without a free CPU in a second or two: it must not be
-// given that reading as well. What has no quorum says so after readLimit of package
-// etcd, or says nothing.
-const lockedPatience = 2500 * time.Millisecond
+// lockedDBWait is how long to wait for a member with a locked db to prove that it is serving, before
+// the db is read anyway. A serving member must be spared that load. It responds within milliseconds,
+// or a second or two on a host without free CPU. A member without quorum fails after package etcd's
+// read timeout, or does not respond at all.
+const lockedDBWait = 2500 * time.Millisecond
 
-// look is what one reading of a data dir gave; its objects have to be closed.
-type look struct {
+// inspection is the result of reading a data dir. Its objects must be closed.
+type inspection struct {
 	disk    cluster.Known[cluster.DataDir]
 	objects *datadir.Objects
 	err     error
 }
 
-func (l look) close() {
+func (l inspection) close() {
 	if l.objects != nil {
 		l.objects.Close()
 	}
 }
 
-// data reads the files of a member once: for what they are, and for what in
-// their objects would hurt after a rebuild from them. Of a member that serves
-// only the head is read; of one that runs without a quorum everything, without
-// its lock.
-func (m machine) data(ctx context.Context, c cluster.Member, state *running) (cluster.Known[cluster.DataDir], cluster.Known[cluster.Hazards]) {
-	l := lookAt(ctx, c, datadir.InspectObjects)
+// data reads a member's files once, both to check them and to find the hazards that a rebuild from
+// them would bring back. If the member is serving, only the db's header is read. If it is running
+// without quorum, everything is read without taking the db's lock.
+func (m localHost) data(ctx context.Context, c cluster.Member, state *memberState) (cluster.Known[cluster.DataDir], cluster.Known[cluster.Hazards]) {
+	l := inspectDataDir(ctx, c, datadir.InspectObjects)
 	switch {
-	case !l.disk.OK || !l.disk.Value.DB.OK: // that is what is wrong with it
+	case !l.disk.OK || !l.disk.Value.DB.OK: // the disk facts already describe the problem
 		l.close()
 		return l.disk, cluster.Known[cluster.Hazards]{}
 	case l.objects.InUse():
@@ -105,17 +103,17 @@ func (m machine) data(ctx context.Context, c cluster.Member, state *running) (cl
 		return l.disk, cluster.Known[cluster.Hazards]{}
 	case state.runs():
 		l.close()
-		return l.disk, cluster.Unknown[cluster.Hazards]("its etcd runs and holds the db: stop it, or save a snapshot of it and look at that")
+		return l.disk, cluster.Unknown[cluster.Hazards]("the db is locked by a running etcd: stop it, or save a snapshot and inspect that")
 	}
 	return l.disk, m.readHazards(ctx, l.objects).hazards
 }
 
-// dataInUse reads the files of a member whose etcd holds the db, if it does not
-// serve. head is what is known of them without reading everything.
-func (m machine) dataInUse(ctx context.Context, c cluster.Member, state *running, head cluster.Known[cluster.DataDir]) (cluster.Known[cluster.DataDir], cluster.Known[cluster.Hazards]) {
+// dataInUse reads the files of a member whose etcd has locked the db, unless the member is serving.
+// head holds the facts that were available without a full read.
+func (m localHost) dataInUse(ctx context.Context, c cluster.Member, state *memberState, head cluster.Known[cluster.DataDir]) (cluster.Known[cluster.DataDir], cluster.Known[cluster.Hazards]) {
 	select {
 	case <-state.known:
-	case <-time.After(lockedPatience):
+	case <-time.After(lockedDBWait):
 	}
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
@@ -125,25 +123,25 @@ func (m machine) dataInUse(ctx context.Context, c cluster.Member, state *running
 		}
 	}()
 	disk, hazards := head, cluster.Known[cluster.Hazards]{}
-	for range 2 { // what was committed meanwhile was perhaps the last
+	for range 2 { // retry once if a commit interfered, since it may have been the last one
 		if state.isKnown() && state.serves() {
 			break
 		}
-		l := lookAt(reading, c, datadir.InspectUnlocked)
-		var s scanned
+		l := inspectDataDir(reading, c, datadir.InspectUnlocked)
+		var s scanResult
 		switch {
 		case l.disk.OK && l.disk.Value.DB.OK:
 			disk = l.disk
 			s = m.readHazards(reading, l.objects)
 		case reading.Err() != nil:
 			l.close()
-			s.hazards = tooLate[cluster.Hazards]()
+			s.hazards = timedOut[cluster.Hazards]()
 		case l.disk.OK:
 			l.close()
 			s.hazards = cluster.Unknown[cluster.Hazards]("%s", l.disk.Value.DB.Explain())
 		default:
 			l.close()
-			s = scanned{cluster.Unknown[cluster.Hazards]("%s", l.disk.Explain()), l.err}
+			s = scanResult{cluster.Unknown[cluster.Hazards]("%s", l.disk.Explain()), l.err}
 		}
 		if hazards = s.hazards; !errors.Is(s.err, datadir.ErrCommits) {
 			break
@@ -155,24 +153,24 @@ func (m machine) dataInUse(ctx context.Context, c cluster.Member, state *running
 	return disk, hazards
 }
 
-// lookAt inspects the data dir, and says where it really is.
-func lookAt(ctx context.Context, m cluster.Member, inspect func(ctx context.Context, dataDir, walDir string) (cluster.DataDir, *datadir.Objects, error)) look {
-	return gently(ctx, look{disk: tooLate[cluster.DataDir]()}, func() look {
+// inspectDataDir inspects the data dir at low priority, and adds its location and permissions.
+func inspectDataDir(ctx context.Context, m cluster.Member, inspect func(ctx context.Context, dataDir, walDir string) (cluster.DataDir, *datadir.Objects, error)) inspection {
+	return atLowPriority(ctx, inspection{disk: timedOut[cluster.DataDir]()}, func() inspection {
 		d, objects, err := inspect(ctx, m.DataDir, m.WALDir)
 		if err == nil {
-			place(&d, m)
-			d.Barred = barred(ctx, m)
+			recordLocation(&d, m)
+			d.Barred = permissionProblem(ctx, m)
 		}
 		if ctx.Err() != nil {
-			objects.Close() // nobody may be there any more to do it
+			objects.Close() // the caller may have given up, and would never close them
 		}
-		return look{disk: plainly(ctx, cluster.From(d, err)), objects: objects, err: err}
+		return inspection{disk: explainTimeout(ctx, cluster.From(d, err)), objects: objects, err: err}
 	})
 }
 
-// place says where a data dir really is.
-func place(d *cluster.DataDir, m cluster.Member) {
-	d.WALFixed = m.WALDir != "" && fixed(m.WALDir)
+// recordLocation records whether the data dir is a symbolic link, and whether the WAL dir is fixed.
+func recordLocation(d *cluster.DataDir, m cluster.Member) {
+	d.WALFixed = m.WALDir != "" && isMountOrLink(m.WALDir)
 	if _, err := os.Readlink(m.DataDir); err != nil {
 		return
 	}
@@ -183,8 +181,8 @@ func place(d *cluster.DataDir, m cluster.Member) {
 	}
 }
 
-// fixed tells whether a folder is a mount point, or a symbolic link that leads somewhere.
-func fixed(dir string) bool {
+// isMountOrLink reports whether a directory is a mount point, or a symbolic link whose target exists.
+func isMountOrLink(dir string) bool {
 	if _, err := os.Readlink(dir); err != nil {
 		return datadir.MountPoint(dir)
 	}

@@ -12,14 +12,14 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// parked reads the manifests that Salvor took out of the kubelet's folders in
-// the middle of a case (node.Manifest): they lie beside the folder,
-// or in a hidden one inside of it where it is a mount point. Older versions of
-// one, and what lies live again, are not held back.
-func (m machine) parked(live cluster.Known[[]cluster.Manifest]) cluster.Known[[]cluster.Manifest] {
+// disabledManifests reads the manifests that Salvor moved out of the kubelet's directories during a
+// case (see node.Manifest). They are in a sibling directory, or in a hidden subdirectory if the
+// manifest directory is a mount point. Older versions of a manifest, and pods that have an enabled
+// manifest again, are omitted.
+func (m localHost) disabledManifests(live cluster.Known[[]cluster.Manifest]) cluster.Known[[]cluster.Manifest] {
 	out := []cluster.Manifest{}
-	for _, dir := range m.disabledFolders() {
-		entries, err := os.ReadDir(m.at(dir))
+	for _, dir := range m.disabledDirs() {
+		entries, err := os.ReadDir(m.underRoot(dir))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -31,7 +31,7 @@ func (m machine) parked(live cluster.Known[[]cluster.Manifest]) cluster.Known[[]
 				continue
 			}
 			f := m.manifest(dir, e)
-			if f.Pod.OK && !names(live.Value, f.Pod.Value) {
+			if f.Pod.OK && !definesPod(live.Value, f.Pod.Value) {
 				out = append(out, f)
 			}
 		}
@@ -39,13 +39,11 @@ func (m machine) parked(live cluster.Known[[]cluster.Manifest]) cluster.Known[[]
 	return cluster.Is(out)
 }
 
-// fences are the drop-ins by which Salvor keeps units of this machine from being
-// started in the middle of a case.
-func (m machine) fences() ([]string, error) { return node.DisabledUnits(m.at("/")) }
+// disabledUnits returns the drop-ins with which Salvor has disabled this host's units during a case.
+func (m localHost) disabledUnits() ([]string, error) { return node.DisabledUnits(m.underRoot("/")) }
 
-// disabledFolders are the folders in which Salvor keeps manifests of this
-// machine.
-func (m machine) disabledFolders() []string {
+// disabledDirs returns the directories in which Salvor keeps this host's disabled manifests.
+func (m localHost) disabledDirs() []string {
 	dirs := []string{m.staticPodPath()}
 	add := func(manifest string) {
 		if manifest != "" {
@@ -65,7 +63,7 @@ func (m machine) disabledFolders() []string {
 	seen := map[string]bool{}
 	var out []string
 	for _, d := range dirs {
-		if m.real() {
+		if m.isLive() {
 			if to, err := filepath.EvalSymlinks(d); err == nil {
 				d = to
 			}
@@ -78,7 +76,7 @@ func (m machine) disabledFolders() []string {
 	return out
 }
 
-func names(manifests []cluster.Manifest, p cluster.StaticPod) bool {
+func definesPod(manifests []cluster.Manifest, p cluster.StaticPod) bool {
 	for _, f := range manifests {
 		if f.Pod.OK && f.Pod.Value.Name == p.Name && f.Pod.Value.Namespace == p.Namespace {
 			return true
@@ -87,15 +85,14 @@ func names(manifests []cluster.Manifest, p cluster.StaticPod) bool {
 	return false
 }
 
-// journalLine is what of a case's journal tells who holds a pod back (package
-// casefile writes it; the step of a plan is ACTION@… on a host).
+// journalLine holds the fields of a journal entry that show which case disabled a pod. Package
+// casefile writes the journal. Step is a step ID of the form ACTION@….
 type journalLine struct {
 	Event string `json:"event"`
 	Step  string `json:"step"`
 }
 
-// plannedStep is what of a step of a mirrored plan tells which pod it holds
-// back or lets go.
+// plannedStep holds the fields of a mirrored plan's step that show which pod it disables or enables.
 type plannedStep struct {
 	ID   string `json:"id"`
 	Host string `json:"host"`
@@ -105,7 +102,7 @@ type plannedStep struct {
 	} `json:"do"`
 }
 
-// podsOf are the names of the pods that manifests define.
+// podsOf returns the names of the pods that the manifests define.
 func podsOf(all []cluster.Manifest) []string {
 	var out []string
 	for _, f := range all {
@@ -116,9 +113,9 @@ func podsOf(all []cluster.Manifest) []string {
 	return out
 }
 
-// fenced gives what runs in the units that drop-ins keep from being started,
-// called as static pods are.
-func (m machine) fenced(dropIns []string) []string {
+// componentsOfDropIns returns the components in the units that the drop-ins disable, under the names
+// that they would have as static pods.
+func (m localHost) componentsOfDropIns(dropIns []string) []string {
 	as := map[string]string{}
 	for _, c := range m.cfg.Members {
 		if c.Host == m.host {
@@ -141,13 +138,12 @@ func (m machine) fenced(dropIns []string) []string {
 	return out
 }
 
-// heldBy names the case that holds pods or units of this machine back: its
-// mirrored plan and journal say that a step did so here, and that nothing since
-// let it go. Empty when no case says so; the newest of several.
-func (m machine) heldBy(kept []string) string {
-	released := map[string]bool{} // by a newer case: older ones do not count
+// disabledBy returns the newest case that disabled one of the given pods or units on this host and
+// has not enabled it since, according to the mirrored plans and journals. It returns "" if there is none.
+func (m localHost) disabledBy(kept []string) string {
+	released := map[string]bool{} // enabled by a newer case, so older cases do not count
 	for _, journal := range m.journals() {
-		held := m.heldIn(filepath.Dir(journal))
+		held := m.disabledIn(filepath.Dir(journal))
 		for _, pod := range kept {
 			if held[pod] && !released[pod] {
 				return filepath.Base(filepath.Dir(journal))
@@ -160,9 +156,9 @@ func (m machine) heldBy(kept []string) string {
 	return ""
 }
 
-// heldIn gives the pods that a case took out on this machine: true while it
-// holds them back, false once it let them go.
-func (m machine) heldIn(dir string) map[string]bool {
+// disabledIn returns the pods that a case acted on, on this host. The value is true if the pod is
+// still disabled, and false if the case enabled it again.
+func (m localHost) disabledIn(dir string) map[string]bool {
 	var plan struct {
 		Steps []plannedStep `json:"steps"`
 	}
@@ -184,15 +180,15 @@ func (m machine) heldIn(dir string) map[string]bool {
 	for line := range strings.Lines(string(journal)) {
 		var e journalLine
 		if json.Unmarshal([]byte(line), &e) == nil {
-			steps[e.Step].note(e.Event, held)
+			steps[e.Step].apply(e.Event, held)
 		}
 	}
 	return held
 }
 
-// note applies a step: what was begun to be held back may be out already; what
-// was let go is in again only when that was done.
-func (s plannedStep) note(event string, held map[string]bool) {
+// apply records a step's event. A pod counts as disabled as soon as that step has started, but as
+// enabled only when that step is done.
+func (s plannedStep) apply(event string, held map[string]bool) {
 	pod := s.Do.Role
 	switch s.Kind {
 	case "stop-member", "start-member":

@@ -50,9 +50,9 @@ func TestWhoNeedsCRI(t *testing.T) {
 		{"/var/run/dockershim.sock", "--v=2", false},
 		{"/var/run/dockershim.sock", "--container-runtime-endpoint=unix:///run/containerd/containerd.sock", true},
 	} {
-		m := machine{root: t.TempDir(), host: "cp-1"}
+		m := localHost{root: t.TempDir(), host: "cp-1"}
 		for path, text := range map[string]string{c.left: "", "/var/lib/kubelet/kubeadm-flags.env": `KUBELET_KUBEADM_ARGS="` + c.flags + `"`} {
-			if err := errors.Join(os.MkdirAll(filepath.Dir(m.at(path)), 0o700), os.WriteFile(m.at(path), []byte(text), 0o600)); err != nil {
+			if err := errors.Join(os.MkdirAll(filepath.Dir(m.underRoot(path)), 0o700), os.WriteFile(m.underRoot(path), []byte(text), 0o600)); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -21,39 +21,38 @@ import (
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
-// logTail is how much of a log is preserved, in bytes.
+// logTail is how many bytes from the end of a log are preserved.
 const logTail = 512 << 10
 
-// digestLimit is up to which size a file of a data dir is digested: a db of
-// gigabytes would take longer than the evidence may.
+// digestLimit is the size of the largest data dir file that is hashed. Hashing a db of several
+// gigabytes would take longer than evidence collection is allowed to.
 const digestLimit = 128 << 20
 
-// EvidenceFile is one file to be preserved in the case folder.
+// EvidenceFile is one file to preserve in the case directory.
 type EvidenceFile struct {
 	Name string `json:"name"`
 	Data []byte `json:"data"`
 }
 
-// Evidence collects what would be gone or overwritten later: the ends of logs,
-// listings of data dirs with digests, manifests, unit files, the public parts
-// of certificates, the kernel's messages. It reads no values of etcd; keys,
-// tokens and passwords are cut out before anything leaves this function.
+// Evidence collects what could later be lost or overwritten: the ends of logs, data dir listings with
+// digests, manifests, unit files, certificates and kernel messages. It reads no etcd values. Keys,
+// tokens and passwords are redacted before it returns.
 func Evidence(ctx context.Context, cfg cluster.Config, host string) []EvidenceFile {
-	ctx, cancel := sooner(ctx)
+	ctx, cancel := withEarlierDeadline(ctx)
 	defer cancel()
 	var out []EvidenceFile
 	for _, m := range cfg.Members {
 		if m.Host != host {
 			continue
 		}
-		half, done := context.WithTimeout(ctx, hostBudget/2)
-		out = append(out, inTime(half, EvidenceFile{m.Name + "-files.json", []byte(late + "\n")}, func() EvidenceFile { return listing(half, m) }))
+		half, done := context.WithTimeout(ctx, defaultHostTimeout/2)
+		out = append(out, inTime(half, EvidenceFile{m.Name + "-files.json", []byte(notFinished + "\n")}, func() EvidenceFile { return listing(half, m) }))
 		done()
 		if p := m.Run.Process; p != nil && p.Log != "" {
 			out = append(out, textFile(m.Name+"-log.txt", func() ([]byte, error) { return tailBytes(p.Log, logTail) }))
 		}
 	}
-	if m, ok := machineOf(cfg, host); ok {
+	if m, ok := localHostOf(cfg, host); ok {
 		out = append(out, m.evidence(ctx)...)
 	}
 	for i := range out {
@@ -70,9 +69,9 @@ func textFile(name string, read func() ([]byte, error)) EvidenceFile {
 	return EvidenceFile{name, b}
 }
 
-// fileLimit is how long one file may take: a disk that hangs must not cost the
-// evidence of all others.
-func fileLimit(ctx context.Context) time.Duration {
+// fileTimeout returns how long reading one file may take, so that one hung disk does not cost all
+// the other evidence.
+func fileTimeout(ctx context.Context) time.Duration {
 	const most = 5 * time.Second
 	if end, ok := ctx.Deadline(); ok {
 		return min(most, time.Until(end)/3)
@@ -80,19 +79,19 @@ func fileLimit(ctx context.Context) time.Duration {
 	return most
 }
 
-// evidence is what the machine itself can show.
-func (m machine) evidence(ctx context.Context) []EvidenceFile {
+// evidence collects the evidence that belongs to the host rather than to a member.
+func (m localHost) evidence(ctx context.Context) []EvidenceFile {
 	var out []EvidenceFile
 	add := func(name string, read func() ([]byte, error)) {
 		if ctx.Err() != nil {
-			out = append(out, EvidenceFile{name, []byte(late + "\n")})
+			out = append(out, EvidenceFile{name, []byte(notFinished + "\n")})
 			return
 		}
-		ctx, cancel := context.WithTimeout(ctx, fileLimit(ctx))
+		ctx, cancel := context.WithTimeout(ctx, fileTimeout(ctx))
 		defer cancel()
-		out = append(out, inTime(ctx, EvidenceFile{name, []byte(late + "\n")}, func() EvidenceFile { return textFile(name, read) }))
+		out = append(out, inTime(ctx, EvidenceFile{name, []byte(notFinished + "\n")}, func() EvidenceFile { return textFile(name, read) }))
 	}
-	if m.real() {
+	if m.isLive() {
 		units := []string{"kubelet"}
 		_, runtime := m.runtimeSocket()
 		units = append(units, runtime)
@@ -108,7 +107,7 @@ func (m machine) evidence(ctx context.Context) []EvidenceFile {
 			add("journal-"+u+".txt", func() ([]byte, error) { return journalctl(ctx, "--unit="+u) })
 		}
 		add("units.txt", func() ([]byte, error) {
-			out, err := showUnits(ctx, m.unitsHere())
+			out, err := showUnits(ctx, m.serviceUnits())
 			return []byte(out), err
 		})
 		add("containers.json", func() ([]byte, error) {
@@ -117,12 +116,12 @@ func (m machine) evidence(ctx context.Context) []EvidenceFile {
 		})
 		add("kernel.txt", func() ([]byte, error) { return journalctl(ctx, kernelLines) })
 	}
-	add("mounts.txt", func() ([]byte, error) { return os.ReadFile(m.at("/proc/self/mountinfo")) })
-	add("fstab.txt", func() ([]byte, error) { return os.ReadFile(m.at("/etc/fstab")) })
+	add("mounts.txt", func() ([]byte, error) { return os.ReadFile(m.underRoot("/proc/self/mountinfo")) })
+	add("fstab.txt", func() ([]byte, error) { return os.ReadFile(m.underRoot("/etc/fstab")) })
 	for _, f := range m.smallFiles() {
 		add("files"+f, func() ([]byte, error) { return m.read(f) })
 	}
-	for _, f := range m.publicParts() {
+	for _, f := range m.certificateFiles() {
 		add("certificates"+f, func() ([]byte, error) {
 			b, err := m.read(f)
 			return onlyCertificates(b), err
@@ -130,27 +129,27 @@ func (m machine) evidence(ctx context.Context) []EvidenceFile {
 	}
 	for _, f := range m.podLogFiles() {
 		add("pods/"+strings.TrimPrefix(f, podLogDir+"/"), func() ([]byte, error) {
-			b, err := tailBytes(m.at(f), logTail)
+			b, err := tailBytes(m.underRoot(f), logTail)
 			return cri.Lines(b), err
 		})
 	}
 	return out
 }
 
-// smallFiles are manifests and unit files. No kubeconfig and no encryption
-// configuration is among them.
-func (m machine) smallFiles() []string {
+// smallFiles returns the manifests, unit files and kubelet settings. It never includes a kubeconfig
+// or an encryption configuration.
+func (m localHost) smallFiles() []string {
 	var out []string
 	k := m.kubeletSettings()
 	for _, pattern := range append(k.Files, m.staticPodPath()+"/*", m.staticPodPath()+".salvor/*", "/etc/systemd/system/etcd*.service", "/etc/systemd/system/kubelet.service.d/*.conf",
 		"/etc/systemd/system/*.mount", "/usr/lib/systemd/system/kubelet.service.d/*.conf", kubeletDir+"/kubeadm-flags.env", "/etc/sysconfig/kubelet", "/etc/default/kubelet") {
-		found, err := filepath.Glob(m.at(pattern))
+		found, err := filepath.Glob(m.underRoot(pattern))
 		if err != nil {
 			continue
 		}
 		for _, f := range found {
 			if info, err := os.Stat(f); err == nil && info.Mode().IsRegular() && info.Size() < 256<<10 {
-				out = append(out, m.outside(f))
+				out = append(out, m.hostPath(f))
 			}
 		}
 	}
@@ -158,17 +157,17 @@ func (m machine) smallFiles() []string {
 	return out
 }
 
-// publicParts are the certificate files of the control plane.
-func (m machine) publicParts() []string {
+// certificateFiles returns the control plane's certificate files.
+func (m localHost) certificateFiles() []string {
 	var out []string
 	for _, dir := range append(m.pkiDirs(), kubeletDir+"/pki") {
 		for _, pattern := range []string{"/*.crt", "/etcd/*.crt", "/*.pem"} {
-			found, err := filepath.Glob(m.at(dir + pattern))
+			found, err := filepath.Glob(m.underRoot(dir + pattern))
 			if err != nil {
 				continue
 			}
 			for _, f := range found {
-				out = append(out, m.outside(f))
+				out = append(out, m.hostPath(f))
 			}
 		}
 	}
@@ -176,19 +175,19 @@ func (m machine) publicParts() []string {
 	return out
 }
 
-// onlyCertificates keeps the certificates of a PEM file and nothing else.
+// onlyCertificates returns the CERTIFICATE blocks of a PEM file and drops everything else.
 func onlyCertificates(b []byte) []byte {
 	var out bytes.Buffer
 	for block, rest := pem.Decode(b); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == "CERTIFICATE" {
-			_ = pem.Encode(&out, &pem.Block{Type: block.Type, Bytes: block.Bytes}) // into memory: it cannot fail
+			_ = pem.Encode(&out, &pem.Block{Type: block.Type, Bytes: block.Bytes}) // writing to a buffer cannot fail
 		}
 	}
 	return out.Bytes()
 }
 
-// podLogFiles are the last two logs of each control plane container.
-func (m machine) podLogFiles() []string {
+// podLogFiles returns the last two log files of each control plane container.
+func (m localHost) podLogFiles() []string {
 	var out []string
 	for _, l := range m.podLogs() {
 		if strings.HasSuffix(l.Source, ".log") {
@@ -198,8 +197,8 @@ func (m machine) podLogFiles() []string {
 	return out
 }
 
-// listed is one line of a data dir's listing.
-type listed struct {
+// listingEntry is one entry in the listing of a data dir.
+type listingEntry struct {
 	Path     string    `json:"path"`
 	Size     int64     `json:"size"`
 	Mode     string    `json:"mode"`
@@ -208,7 +207,7 @@ type listed struct {
 }
 
 func listing(ctx context.Context, m cluster.Member) EvidenceFile {
-	var all []listed
+	var all []listingEntry
 	roots := []string{m.DataDir}
 	if m.WALDir != "" {
 		roots = append(roots, m.WALDir)
@@ -219,7 +218,7 @@ func listing(ctx context.Context, m cluster.Member) EvidenceFile {
 				return fs.SkipDir
 			}
 			if info, err := d.Info(); err == nil {
-				l := listed{Path: path, Size: info.Size(), Mode: info.Mode().String(), Modified: info.ModTime()}
+				l := listingEntry{Path: path, Size: info.Size(), Mode: info.Mode().String(), Modified: info.ModTime()}
 				if info.Mode().IsRegular() && info.Size() <= digestLimit {
 					l.SHA256 = digestOf(ctx, path)
 				}
@@ -228,7 +227,7 @@ func listing(ctx context.Context, m cluster.Member) EvidenceFile {
 			return nil
 		})
 		if err != nil && !errors.Is(err, fs.SkipDir) {
-			all = append(all, listed{Path: fmt.Sprintf("%s: %v", root, err)})
+			all = append(all, listingEntry{Path: fmt.Sprintf("%s: %v", root, err)})
 		}
 	}
 	b, err := json.MarshalIndent(all, "", " ")
@@ -238,7 +237,7 @@ func listing(ctx context.Context, m cluster.Member) EvidenceFile {
 	return EvidenceFile{m.Name + "-files.json", b}
 }
 
-// digestOf is a file's sha256; empty when it cannot be read or time is up.
+// digestOf returns a file's SHA-256, or "" if it is unreadable or ctx is done.
 func digestOf(ctx context.Context, path string) string {
 	if ctx.Err() != nil {
 		return ""

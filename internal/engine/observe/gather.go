@@ -11,58 +11,55 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Asker asks one host; package remote's Host is one. Where has none for a host
-// that cannot be reached, and says why.
+// Asker queries one host. It is implemented by rpc.Host.
 type Asker interface {
 	Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error)
 	Changes(ctx context.Context, cfg cluster.Config, since []int64) (map[string][]cluster.Changes, error)
 	HashAt(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error)
-	// Live asks a member what it says of itself now.
+	// Live returns a member's current status.
 	Live(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.LiveMember], error)
-	// Glance looks at a member's files again, without reading all of them.
+	// Glance inspects a member's files again, without reading them in full.
 	Glance(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.DataDir], error)
 }
 
-// Reacher is an Asker of which the way to the host can be opened before it is
-// asked: one that cannot counts as reached.
+// Reacher is an Asker that can connect to its host before the first query. An Asker that does not
+// implement it counts as connected.
 type Reacher interface {
 	Reach(ctx context.Context) error
 }
 
-// Reached is a host of the configuration with the way to ask it, or the reason
-// why it cannot be asked.
+// Target is a configured host with the Asker that queries it, or the error that prevents that.
 type Reached struct {
 	Host  cluster.Host
 	Asker Asker
 	Err   error
 }
 
-// Gather asks all hosts at the same time. A host that does not answer within
-// the budget is an unreached one. What salvor's own way to a new machine takes is not
-// part of it. Members are asked for hashes as far as
-// wanted.
+// Gather observes all hosts concurrently. A host that does not respond within budget is reported as
+// unreachable. Time spent uploading the binary to a new host does not count. wanted selects when the
+// members are asked for hashes.
 func Gather(ctx context.Context, cfg cluster.Config, hosts []Reached, now time.Time, budget time.Duration, wanted Hashes) cluster.Facts {
-	look, cancel := withBudget(ctx, budget, hosts)
+	observation, cancel := withObservationTimeout(ctx, budget, hosts)
 	defer cancel()
-	ctx = look
+	ctx = observation
 	f := cluster.Facts{Format: cluster.FactsFormat, At: now.Round(0), Config: cfg, Hosts: make([]cluster.HostFacts, len(hosts))}
-	p := newPatience(len(hosts))
+	p := newConnectTracker(len(hosts))
 	var wg sync.WaitGroup
 	for i, h := range hosts {
 		wg.Go(func() { f.Hosts[i] = ask(ctx, cfg, h, p) })
 	}
 	wg.Wait()
 	settle(ctx, cfg, hosts, &f)
-	readAgain(ctx, cfg, hosts, &f)
+	rereadLaggingWALs(ctx, cfg, hosts, &f)
 	var more sync.WaitGroup
-	more.Go(func() { compare(ctx, cfg, hosts, &f) })
-	more.Go(func() { hashes(ctx, cfg, hosts, &f, wanted) })
+	more.Go(func() { countChanges(ctx, cfg, hosts, &f) })
+	more.Go(func() { collectHashes(ctx, cfg, hosts, &f, wanted) })
 	more.Wait()
 	compareStoppedHashes(ctx, cfg, hosts, &f)
 	return f
 }
 
-func ask(ctx context.Context, cfg cluster.Config, h Reached, p *patience) cluster.HostFacts {
+func ask(ctx context.Context, cfg cluster.Config, h Reached, p *connectTracker) cluster.HostFacts {
 	err := h.Err
 	if err == nil {
 		err = p.reach(ctx, h.Asker)
@@ -81,9 +78,9 @@ func ask(ctx context.Context, cfg cluster.Config, h Reached, p *patience) cluste
 	return cluster.HostFacts{Name: h.Host.Name, Reached: cluster.Unknown[cluster.HostInfo]("%v", err)}
 }
 
-// compare asks every host what its members hold above the revision of each
-// snapshot, so that the loss of a restore can be counted in objects.
-func compare(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
+// countChanges asks each host which changes its members have beyond the revision of each snapshot,
+// so that the loss from a restore can be stated in objects.
+func countChanges(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
 	revisions := snapshotRevisions(*f)
 	if len(revisions) == 0 {
 		return
@@ -96,7 +93,7 @@ func compare(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluste
 		wg.Go(func() {
 			changes, err := h.Asker.Changes(ctx, cfg, revisions)
 			if err != nil {
-				return // then the loss stays unknown in objects
+				return // the number of lost objects stays unknown
 			}
 			for j := range f.Hosts[i].Members {
 				m := &f.Hosts[i].Members[j]
@@ -107,9 +104,9 @@ func compare(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluste
 	wg.Wait()
 }
 
-// tell adds to a changed object what helps to make it good: which version ran, and when
-// it was written.
-func tell(o *cluster.ChangedObject, value []byte) {
+// describeChange adds the details that help to redo a lost change: the object's images, and when it
+// was written.
+func describeChange(o *cluster.ChangedObject, value []byte) {
 	if said, err := kube.Decode(o.Key, value); err == nil {
 		o.Written, o.Images = said.Written, kube.Images(value)
 		if o.Written.IsZero() {
@@ -118,8 +115,8 @@ func tell(o *cluster.ChangedObject, value []byte) {
 	}
 }
 
-// each visits the facts of every member of a reached host.
-func each(f *cluster.Facts, visit func(host int, m *cluster.MemberFacts)) {
+// eachMember calls visit with the facts of every member on a reachable host.
+func eachMember(f *cluster.Facts, visit func(host int, m *cluster.MemberFacts)) {
 	for i := range f.Hosts {
 		for j := range f.Hosts[i].Members {
 			visit(i, &f.Hosts[i].Members[j])
@@ -127,11 +124,11 @@ func each(f *cluster.Facts, visit func(host int, m *cluster.MemberFacts)) {
 	}
 }
 
-// comparedMost is how many snapshots are held against what the members have: a
-// member reads its db for each.
-const comparedMost = 8
+// maxComparedSnapshots limits how many snapshots are compared with the members' data, because each
+// comparison reads the member's db.
+const maxComparedSnapshots = 8
 
-// snapshotRevisions are those of the newest snapshots that could be restored.
+// snapshotRevisions returns the revisions of the newest restorable snapshots.
 func snapshotRevisions(f cluster.Facts) []int64 {
 	var out []int64
 	for _, h := range f.Hosts {
@@ -143,11 +140,11 @@ func snapshotRevisions(f cluster.Facts) []int64 {
 	}
 	slices.Sort(out)
 	out = slices.Compact(out)
-	return out[max(0, len(out)-comparedMost):]
+	return out[max(0, len(out)-maxComparedSnapshots):]
 }
 
-// Changes counts, for each member of this host whose db can be read, what lies
-// above each revision.
+// Changes counts the changes after each of the given revisions, for every member on this host whose
+// db is readable.
 func Changes(ctx context.Context, cfg cluster.Config, host string, since []int64) map[string][]cluster.Changes {
 	out := map[string][]cluster.Changes{}
 	for _, m := range cfg.Members {
@@ -155,7 +152,7 @@ func Changes(ctx context.Context, cfg cluster.Config, host string, since []int64
 			continue
 		}
 		for _, rev := range since {
-			if c, err := datadir.ChangesSince(ctx, m.DB(), rev, datadir.Naming{Routine: kube.Routine, Tell: tell}); err == nil {
+			if c, err := datadir.ChangesSince(ctx, m.DB(), rev, datadir.Naming{Routine: kube.Routine, Tell: describeChange}); err == nil {
 				out[m.Name] = append(out[m.Name], c)
 			}
 		}

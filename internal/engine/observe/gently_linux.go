@@ -8,43 +8,41 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lessUrgent is by how much reading files is less urgent than an ordinary process:
-// a third of its CPU time where both want all, and nearly none of its delay.
-const lessUrgent = 5
+// niceIncrement is added to the nice value of a thread that reads files. When the CPU is contended,
+// the thread gets a third of an ordinary process's share, and adds almost no latency to it.
+const niceIncrement = 5
 
-// lastInLine is the lowest priority of best effort (ioprio_set(2): class 2, level 7).
-const lastInLine = 2<<13 | 7
+// lowestIOPriority is the lowest best-effort I/O priority (ioprio_set(2): class 2, level 7).
+const lowestIOPriority = 2<<13 | 7
 
-// atOnce is how much of a CPU's time reading may take before it makes way. The look at
-// a member that serves needs less, and on a machine without a free CPU it would come
-// to no end behind everybody else.
-const atOnce = 300 * time.Millisecond
+// cpuAllowance is how much CPU time a read may use before its CPU priority is lowered. Inspecting a
+// serving member takes less than that. At a low priority, it might never finish on a saturated host.
+const cpuAllowance = 300 * time.Millisecond
 
-// makeWay lets the machine's own work go first for what the calling goroutine does
-// from now on: at the disks at once, at the CPUs when it has taken much. The goroutine
-// must end with the work, after it has called done: its thread may have the lower
-// priority for ever, and ends with it. On Linux a priority is a thread's own
-// (setpriority(2)).
-func makeWay() (done func()) {
+// lowerPriority makes the calling goroutine yield to the host's own work. It lowers the I/O priority
+// immediately, and the CPU priority after cpuAllowance. The goroutine must call done and then exit:
+// on Linux, priorities are per thread (setpriority(2)), and the thread keeps its low priority until
+// it is terminated along with the goroutine.
+func lowerPriority() (done func()) {
 	runtime.LockOSThread()
 	thread := unix.Gettid()
-	_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, 1, uintptr(thread), lastInLine) // IOPRIO_WHO_PROCESS
+	_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, 1, uintptr(thread), lowestIOPriority) // IOPRIO_WHO_PROCESS
 	var mu sync.Mutex
 	ended := false
 	later := func() (again bool) {
 		mu.Lock()
 		defer mu.Unlock()
-		if ended || taken(thread) < atOnce {
+		if ended || threadCPUTime(thread) < cpuAllowance {
 			return !ended
 		}
 		if now, err := unix.Getpriority(unix.PRIO_PROCESS, thread); err == nil {
-			_ = unix.Setpriority(unix.PRIO_PROCESS, thread, min(20-now+lessUrgent, 19)) // the system call gives 20 minus the priority
+			_ = unix.Setpriority(unix.PRIO_PROCESS, thread, min(20-now+niceIncrement, 19)) // the system call returns 20 minus the nice value
 		}
 		return false
 	}
 	go func() {
 		for later() {
-			time.Sleep(atOnce / 3)
+			time.Sleep(cpuAllowance / 3)
 		}
 	}()
 	return func() {
@@ -54,9 +52,9 @@ func makeWay() (done func()) {
 	}
 }
 
-// taken is the time that a thread of this process has had of the CPUs: the clock of a
-// thread is named by its number (CPUCLOCK_PERTHREAD_MASK in the kernel).
-func taken(thread int) time.Duration {
+// threadCPUTime returns the CPU time that a thread of this process has used. The clock ID is derived
+// from the thread ID (CPUCLOCK_PERTHREAD_MASK in the kernel).
+func threadCPUTime(thread int) time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(int32(^thread<<3|6), &t); err != nil {
 		return 0

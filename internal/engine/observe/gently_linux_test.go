@@ -38,7 +38,7 @@ func TestReadingMakesWay(t *testing.T) {
 		}
 		return nice()
 	}
-	if during := gently(t.Context(), 0, much); during != min(before+lessUrgent, 19) {
+	if during := atLowPriority(t.Context(), 0, much); during != min(before+niceIncrement, 19) {
 		t.Errorf("nice %d while reading much, %d before", during, before)
 	}
 	for range 100 {

@@ -2,5 +2,5 @@
 
 package observe
 
-// makeWay does nothing where a thread has no priority of its own.
-func makeWay() (done func()) { return func() {} }
+// lowerPriority does nothing on systems without per-thread priorities.
+func lowerPriority() (done func()) { return func() {} }

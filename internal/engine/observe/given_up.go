@@ -10,13 +10,14 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/endpoint"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// listenLimit is how long a connection to a host that was given up may take.
-const listenLimit = 2 * time.Second
+// goneDialTimeout is how long to wait for a connection to a host that is declared gone.
+const goneDialTimeout = 2 * time.Second
 
-// Listen holds hosts that were given up against the network: one whose etcd or API
-// server accepts connections is cut off from Salvor and not gone.
+// ProbeGoneHosts checks the hosts that the operator has declared gone. If a host's etcd or API server
+// accepts connections, the host is not gone, but only unreachable for Salvor.
 func Listen(ctx context.Context, facts *cluster.Facts) {
 	var wg sync.WaitGroup
 	for i := range facts.Hosts {
@@ -26,7 +27,7 @@ func Listen(ctx context.Context, facts *cluster.Facts) {
 		}
 		wg.Go(func() {
 			if h.Heard = accepting(ctx, EndpointsOn(facts.Config, h.Name)); len(h.Heard) > 0 {
-				h.Reached.Why += "; yet it is not gone: " + strings.Join(h.Heard, ", ") + " accepts connections"
+				h.Reached = withWhy(h.Reached, i18n.Textf("%s; but the host is not gone: %s accepts connections", h.Reached.Explain(), strings.Join(h.Heard, ", ")))
 			}
 		})
 	}
@@ -54,12 +55,12 @@ func EndpointsOn(cfg cluster.Config, host string) []endpoint.Endpoint {
 	return out
 }
 
-// accepting gives the addresses that accept a connection.
+// accepting returns the addresses that accept a connection.
 func accepting(ctx context.Context, all []endpoint.Endpoint) []string {
 	accepts := make([]bool, len(all))
 	var wg sync.WaitGroup
 	for i, e := range all {
-		wg.Go(func() { accepts[i] = e.Accepts(ctx, listenLimit) })
+		wg.Go(func() { accepts[i] = e.Accepts(ctx, goneDialTimeout) })
 	}
 	wg.Wait()
 	var out []string

@@ -8,39 +8,36 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// Hashes tells whether members are asked for the hash of their data, which
-// shows whether they hold the same. While a member computes it, it takes no
-// writes.
+// Hashes selects when members are asked for the hash of their data, which shows whether they all have
+// the same data. A member accepts no writes while it computes the hash.
 type Hashes string
 
-// The choices.
+// The values of Hashes.
 const (
-	// HashSmall asks when the data of every member is small enough for nobody
-	// to notice, or when a member has failed etcd's corruption check. The zero value means the same.
+	// HashSmall asks if every member's data is small enough for the pause to go unnoticed, or if a
+	// member has failed etcd's corruption check. The zero value means the same.
 	HashSmall Hashes = "small"
-	// HashAll asks in any case.
+	// HashAll always asks.
 	HashAll Hashes = "all"
-	// HashNone never asks: for who looks again and again.
+	// HashNone never asks. It is for callers that observe repeatedly.
 	HashNone Hashes = "none"
 )
 
-// hashSize is the size of data in bytes that a member scans in a fraction of a
-// second.
-const hashSize = 256 << 20
+// maxQuickHashSize is how many bytes a member can hash in a fraction of a second.
+const maxQuickHashSize = 256 << 20
 
-// hashBudget is how long one member may take, unless the operator asked for the hashes.
-const hashBudget = 5 * time.Second
+// hashTimeout is how long one member may take, unless the operator asked for the hashes.
+const hashTimeout = 5 * time.Second
 
-// hashes asks every member that answers for its hash at the lowest revision of
-// them all: at their newest revisions they can only be compared when nobody
-// writes. One member is asked after the other, so that never more than one of
-// them is slow.
-func hashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts, wanted Hashes) {
+// collectHashes asks every responding member for its hash at the lowest of their revisions. Hashes at
+// each member's latest revision would be comparable only if there were no writes. The members are
+// asked one at a time, so that at most one of them is slowed down.
+func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts, wanted Hashes) {
 	lowest, members, largest := int64(0), 0, int64(0)
 	comparable := func(host int, m *cluster.MemberFacts) bool {
 		return hosts[host].Asker != nil && m.Live.OK && !m.Live.Value.Learner && m.Live.Value.Revision > 0
 	}
-	each(f, func(host int, m *cluster.MemberFacts) {
+	eachMember(f, func(host int, m *cluster.MemberFacts) {
 		if !comparable(host, m) {
 			return
 		}
@@ -56,21 +53,21 @@ func hashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster
 	if wanted != HashNone && anyStoppedByCorruptionCheck(f) {
 		wanted = HashAll // the repair depends on whether the serving members agree
 	}
-	skipped := wanted.skipped(largest)
+	skipped := wanted.skipReason(largest)
 	ctx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
-	each(f, func(host int, m *cluster.MemberFacts) {
+	eachMember(f, func(host int, m *cluster.MemberFacts) {
 		switch {
 		case !comparable(host, m):
 		case skipped != "":
 			m.Live.Value.HashSkipped = skipped
-		case ctx.Err() != nil: // a scan may still go on elsewhere: none is begun beside it
-			m.Live.Value.CommonHash = cluster.Unknown[cluster.HashKV]("no time was left to ask for it")
+		case ctx.Err() != nil: // the previous member may still be hashing, so do not start another
+			m.Live.Value.CommonHash = cluster.Unknown[cluster.HashKV]("no time left to request the hash")
 		default:
 			one := ctx
 			if wanted != HashAll {
 				var cancel context.CancelFunc
-				one, cancel = context.WithTimeout(ctx, hashBudget)
+				one, cancel = context.WithTimeout(ctx, hashTimeout)
 				defer cancel()
 			}
 			m.Live.Value.CommonHash = cluster.From(hosts[host].Asker.HashAt(one, cfg, m.Name, lowest))
@@ -81,20 +78,20 @@ func hashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster
 	})
 }
 
-// skipped is the reason not to ask members of which the largest holds so many
-// bytes; empty when they are to be asked.
-func (h Hashes) skipped(largest int64) string {
+// skipReason returns why the members are not asked, given the size of the largest in bytes. It
+// returns "" if they are to be asked.
+func (h Hashes) skipReason(largest int64) string {
 	switch {
 	case h == HashNone:
-		return "not asked while looking again and again: the question stalls writes"
-	case h == HashAll || largest <= hashSize:
+		return "skipped during repeated observation, because hashing blocks writes"
+	case h == HashAll || largest <= maxQuickHashSize:
 		return ""
 	}
-	return fmt.Sprintf("not asked: a member holds %d MiB, and takes no writes while it hashes them (diagnose --hash asks)", largest>>20)
+	return fmt.Sprintf("skipped because a member has %d MiB of data, and hashing it blocks writes (use diagnose --hash to force it)", largest>>20)
 }
 
-// inUse is how many bytes a member has to scan, its whole db where an old etcd
-// does not tell.
+// inUse returns how many bytes a member has to hash. For an old etcd that does not report the size in
+// use, it returns the size of the whole db.
 func inUse(l cluster.LiveMember) int64 {
 	if l.DBInUse > 0 {
 		return l.DBInUse

@@ -15,36 +15,36 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/hazard"
 )
 
-// hazardBudget bounds the reading of one candidate's objects.
-const hazardBudget = 8 * time.Second
+// hazardTimeout limits the time to scan the objects of one candidate.
+const hazardTimeout = 8 * time.Second
 
-// hazardLeast is the time with which it is not worth to begin.
-const hazardLeast = 500 * time.Millisecond
+// minHazardTime is the least remaining time for which a scan is worth starting.
+const minHazardTime = 500 * time.Millisecond
 
-// scanned is what a reading of objects gave; err tells why it gave nothing.
-type scanned struct {
+// scanResult is the result of scanning a db's objects. err is set if the scan failed.
+type scanResult struct {
 	hazards cluster.Known[cluster.Hazards]
 	err     error
 }
 
-// readHazards reads the objects of one db, if there is time, and closes them.
-func (m machine) readHazards(ctx context.Context, objects *datadir.Objects) scanned {
-	if end, ok := ctx.Deadline(); ok && time.Until(end) < hazardLeast {
+// readHazards scans the objects of one db if there is enough time, and closes them.
+func (m localHost) readHazards(ctx context.Context, objects *datadir.Objects) scanResult {
+	if end, ok := ctx.Deadline(); ok && time.Until(end) < minHazardTime {
 		objects.Close()
-		return scanned{hazards: cluster.Unknown[cluster.Hazards]("no time was left to read its objects: look again with a larger --budget")}
+		return scanResult{hazards: cluster.Unknown[cluster.Hazards]("no time left to scan its objects: retry with a larger --budget")}
 	}
-	ctx, cancel := context.WithTimeout(ctx, hazardBudget)
+	ctx, cancel := context.WithTimeout(ctx, hazardTimeout)
 	defer cancel()
-	return gently(ctx, scanned{hazards: tooLate[cluster.Hazards]()}, func() scanned {
+	return atLowPriority(ctx, scanResult{hazards: timedOut[cluster.Hazards]()}, func() scanResult {
 		defer objects.Close()
 		h, err := m.scan(ctx, objects)
-		return scanned{cluster.From(h, err), err}
+		return scanResult{cluster.From(h, err), err}
 	})
 }
 
 // scan reads all objects of a db.
-func (m machine) scan(ctx context.Context, objects *datadir.Objects) (cluster.Hazards, error) {
-	scan := hazard.New(m.inputs())
+func (m localHost) scan(ctx context.Context, objects *datadir.Objects) (cluster.Hazards, error) {
+	scan := hazard.New(m.hazardInputs())
 	err := objects.Each(ctx, func(key, value []byte) error {
 		scan.Add(string(key), value)
 		return nil
@@ -55,15 +55,15 @@ func (m machine) scan(ctx context.Context, objects *datadir.Objects) (cluster.Ha
 	return scan.Done(), nil
 }
 
-// inputs is what lies on this machine that data is held against.
-func (m machine) inputs() hazard.Inputs {
+// hazardInputs returns the host's settings and keys that the objects are checked against.
+func (m localHost) hazardInputs() hazard.Inputs {
 	in := hazard.Inputs{Encryption: cluster.Unknown[kube.Encryption]("no encryption configuration is known on this host"),
 		TokenKey: cluster.Unknown[[]byte]("there is no sa.pub on this host"), Now: time.Now()}
 	for _, node := range m.cfg.Kubernetes.Nodes {
 		in.Inventory = append(in.Inventory, node.NodeName())
 	}
 	if h, ok := m.cfg.Host(m.host); !ok || h.Via == cluster.ViaChild {
-		return in // what lies in /etc here is not its own
+		return in // a child host does not own the files in /etc
 	}
 	manifests := cluster.From(m.manifests())
 	for _, f := range manifests.Value {
@@ -74,12 +74,12 @@ func (m machine) inputs() hazard.Inputs {
 		if o, ok := f.Pod.Value.Flag("etcd-servers-overrides"); ok {
 			in.Stores = append(in.Stores, "API server: "+f.Path+", --etcd-servers-overrides="+o)
 		}
-		if _, sealed := f.Pod.Value.Flag("encryption-provider-config"); !sealed {
+		if _, encrypted := f.Pod.Value.Flag("encryption-provider-config"); !encrypted {
 			in.Encryption = cluster.Is(kube.Encryption{Identity: true})
 		}
 	}
-	if s, seen := m.serverCommand(); seen && !hasServer(manifests.Value) {
-		if _, sealed := s.Flag("encryption-provider-config"); !sealed {
+	if s, seen := m.apiServerCommand(); seen && !hasAPIServerManifest(manifests.Value) {
+		if _, encrypted := s.Flag("encryption-provider-config"); !encrypted {
 			in.Encryption = cluster.Is(kube.Encryption{Identity: true})
 		}
 	}
@@ -102,8 +102,7 @@ func (m machine) inputs() hazard.Inputs {
 	return in
 }
 
-// minorOf reads the minor version from an image's tag ("…:v1.34.2"); 0 when it
-// has none.
+// minorOf returns the Kubernetes minor version in an image tag ("…:v1.34.2"), or 0 if there is none.
 func minorOf(image string) int {
 	_, tag, ok := strings.Cut(image[strings.LastIndexByte(image, '/')+1:], ":")
 	if !ok {
@@ -120,7 +119,7 @@ func minorOf(image string) int {
 	return n
 }
 
-// deviceOf is the file system that a file lies on; 0 when it cannot be told.
+// deviceOf returns the device number of a file's file system, or 0 if it is unknown.
 func deviceOf(path string) uint64 {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -19,18 +19,18 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// healthBudget bounds what one member's health endpoints are asked, all at the
-// same time. Without a quorum etcd itself takes longer for the read that it tries.
-const healthBudget = 2 * time.Second
+// healthTimeout limits the concurrent requests to one member's health endpoints. Without quorum,
+// etcd's own read check takes longer than this to fail.
+const healthTimeout = 2 * time.Second
 
-// etcdHealth asks a member for its health where monitoring and the kubelet do: at
-// its metrics URLs, which ask for no certificate, and at its client URLs. A member
-// that does not run is not asked.
+// etcdHealth queries the health endpoints that monitoring and the kubelet use: on the member's metrics
+// URLs, which require no client certificate, and on its client URLs. It skips a member that is not
+// running.
 func etcdHealth(ctx context.Context, m cluster.Member, p cluster.Known[cluster.ProcessFacts], files cluster.TLS) []cluster.EtcdHealth {
 	if !p.OK || !p.Value.Running {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, healthBudget)
+	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
 	var urls []string
 	for _, u := range slices.Concat(metricsURLs(p.Value), m.ClientURLs) {
@@ -47,8 +47,8 @@ func etcdHealth(ctx context.Context, m cluster.Member, p cluster.Known[cluster.P
 	return out
 }
 
-// metricsURLs are those of a running etcd, from its own command line or
-// environment; what listens on all addresses is asked on this machine's own.
+// metricsURLs returns the metrics URLs of a running etcd, from its command line or environment. A
+// wildcard address is replaced with 127.0.0.1.
 func metricsURLs(p cluster.ProcessFacts) []string {
 	value, _ := cluster.StaticPod{Command: p.Command}.Flag("listen-metrics-urls")
 	if value == "" {
@@ -70,8 +70,8 @@ func metricsURLs(p cluster.ProcessFacts) []string {
 	return out
 }
 
-// environment is one variable of a process; empty when it cannot be read. Nothing
-// else of the environment is kept.
+// environment returns one environment variable of a process, or "" if it is unreadable. The rest of
+// the environment is discarded.
 func environment(pid int, name string) string {
 	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
 	if err != nil {
@@ -85,11 +85,10 @@ func environment(pid int, name string) string {
 	return ""
 }
 
-// healthAt asks one URL. Etcds of before livez and readyz, and the client URLs of
-// those with --enable-v2, answer them with 404 (etcd server/etcdserver/api/etcdhttp/
-// health.go, HandleHealth and HandleHealthForV2). The same would try a write of
-// their old API for /health, and a look leaves nothing in anybody's log: they are
-// not asked for it.
+// healthAt queries the health endpoints at one URL. /livez and /readyz return 404 on older versions
+// of etcd, and on client URLs with --enable-v2 (etcd server/etcdserver/api/etcdhttp/health.go,
+// HandleHealth and HandleHealthForV2). Those servers would handle /health with a v2 request that goes
+// through raft. An observation must not add to the raft log, so they are not asked for /health.
 func healthAt(ctx context.Context, base string, files cluster.TLS) cluster.EtcdHealth {
 	h := cluster.EtcdHealth{URL: base}
 	transport, err := transportWith(files)
@@ -113,40 +112,39 @@ func healthAt(ctx context.Context, base string, files cluster.TLS) cluster.EtcdH
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		h.Live = got(ctx, func() (cluster.APIHealth, error) { return healthChecks(ask("/livez?verbose")) })
+		h.Live = probeValue(ctx, func() (cluster.APIHealth, error) { return healthChecks(ask("/livez?verbose")) })
 		if !h.Live.OK {
-			h.Health = cluster.Unknown[cluster.HealthAnswer]("not asked, because /livez is not served: %s", h.Live.Explain())
+			h.Health = cluster.Unknown[cluster.HealthAnswer]("skipped because /livez is not served: %s", h.Live.Explain())
 			return
 		}
-		h.Health = got(ctx, func() (cluster.HealthAnswer, error) { return healthAnswer(ask("/health")) })
+		h.Health = probeValue(ctx, func() (cluster.HealthAnswer, error) { return healthAnswer(ask("/health")) })
 	})
 	wg.Go(func() {
-		h.Ready = got(ctx, func() (cluster.APIHealth, error) { return healthChecks(ask("/readyz?verbose")) })
+		h.Ready = probeValue(ctx, func() (cluster.APIHealth, error) { return healthChecks(ask("/readyz?verbose")) })
 	})
 	local := cluster.Known[cluster.APIHealth]{}
 	wg.Go(func() {
-		local = got(ctx, func() (cluster.APIHealth, error) {
-			return healthChecks(ask("/readyz?verbose&exclude=" + throughQuorum))
+		local = probeValue(ctx, func() (cluster.APIHealth, error) {
+			return healthChecks(ask("/readyz?verbose&exclude=" + quorumCheck))
 		})
 	})
 	wg.Wait()
 	if !h.Ready.OK && local.OK {
 		h.Ready = local
-		h.Ready.Value.OK, h.Ready.Value.Failed = false, append(h.Ready.Value.Failed, throughQuorum+noAnswer)
+		h.Ready.Value.OK, h.Ready.Value.Failed = false, append(h.Ready.Value.Failed, quorumCheck+noAnswer)
 	}
 	return h
 }
 
-// throughQuorum is the check of /readyz that needs a quorum. Without one it takes
-// seven seconds to fail, and the answer to all checks waits for it; so the others
-// are asked for by themselves, too.
-const throughQuorum = "linearizable_read"
+// quorumCheck is the /readyz check that needs quorum. Without quorum it takes seven seconds to fail
+// and delays the whole response, so the other checks are also requested without it.
+const quorumCheck = "linearizable_read"
 
-// noAnswer follows the name of a check that did not answer within healthBudget.
+// noAnswer is appended to the name of a check that did not finish within healthTimeout.
 const noAnswer = " (no answer)"
 
-// healthAnswer reads {"health":"false","reason":"ALARM NOSPACE"}; before 3.5 there
-// is no reason.
+// healthAnswer parses a response such as {"health":"false","reason":"ALARM NOSPACE"}. Before etcd
+// 3.5, it has no reason.
 func healthAnswer(status int, body []byte, err error) (cluster.HealthAnswer, error) {
 	if err != nil {
 		return cluster.HealthAnswer{}, err
@@ -155,19 +153,19 @@ func healthAnswer(status int, body []byte, err error) (cluster.HealthAnswer, err
 		Health, Reason string
 	}
 	if err := json.Unmarshal(body, &said); err != nil || said.Health == "" {
-		return cluster.HealthAnswer{}, i18n.Errorf("it answers with status %d and does not say", status)
+		return cluster.HealthAnswer{}, i18n.Errorf("unexpected health response with HTTP status %d", status)
 	}
 	return cluster.HealthAnswer{OK: status == http.StatusOK && said.Health == "true", Status: status, Reason: said.Reason}, nil
 }
 
-// healthChecks reads lines such as "[-]linearizable_read failed: …" and
+// healthChecks parses lines such as "[-]linearizable_read failed: …" and
 // "[+]data_corruption ok".
 func healthChecks(status int, body []byte, err error) (cluster.APIHealth, error) {
 	if err != nil {
 		return cluster.APIHealth{}, err
 	}
 	if status != http.StatusOK && status != http.StatusServiceUnavailable {
-		return cluster.APIHealth{}, i18n.Errorf("it answers with status %d and does not say", status)
+		return cluster.APIHealth{}, i18n.Errorf("unexpected health response with HTTP status %d", status)
 	}
 	h := cluster.APIHealth{Status: status}
 	for line := range strings.Lines(string(body)) {

@@ -21,14 +21,13 @@ import (
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
 
-// liveBudget is how long a member may take to answer everything it is asked.
-const liveBudget = 6 * time.Second
+// liveTimeout is how long a member may take to answer all status requests.
+const liveTimeout = 6 * time.Second
 
-// Host observes the machine that this process runs on, as the configuration
-// calls it. It answers before ctx ends, whatever hangs: what has no answer by
-// then is unknown by itself.
+// Host observes the local host, which the configuration calls host. It returns before ctx is done,
+// even if a probe hangs. Only the facts whose probes did not finish are then unknown.
 func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster.HostFacts {
-	ctx, cancel := sooner(ctx)
+	ctx, cancel := withEarlierDeadline(ctx)
 	defer cancel()
 	cfg = cfg.On(host)
 	name, err := os.Hostname()
@@ -37,23 +36,23 @@ func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster
 	}
 	f := cluster.HostFacts{Name: host, Reached: cluster.Is(cluster.HostInfo{
 		Hostname: name, OS: runtime.GOOS + "/" + runtime.GOARCH, Clock: time.Now(), Version: version})}
-	here, whole := machineOf(cfg, host)
+	here, isRealHost := localHostOf(cfg, host)
 	var wg sync.WaitGroup
 	for _, m := range cfg.Members {
 		if m.Host == host {
 			f.Members = append(f.Members, cluster.MemberFacts{Name: m.Name})
 		}
 	}
-	states := make([]*running, len(f.Members))
+	states := make([]*memberState, len(f.Members))
 	for i := range f.Members {
 		m, _ := cfg.Member(f.Members[i].Name)
-		states[i] = &running{known: make(chan struct{})}
+		states[i] = &memberState{known: make(chan struct{})}
 		wg.Go(func() { f.Members[i] = here.member(ctx, m, cfg.Client, states[i]) })
 	}
-	built := sync.OnceValue(func() []cluster.ID { return inTime(ctx, nil, here.built) })
+	built := sync.OnceValue(func() []cluster.ID { return inTime(ctx, nil, here.builtClusters) })
 	wg.Go(func() {
-		young := func(r *running) bool { return r.young(built()) }
-		k := here.kept(ctx, func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, young) })
+		young := func(r *memberState) bool { return r.young(built()) }
+		k := here.findBackups(ctx, func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, young) })
 		f.Snapshots, f.Copies = k.snapshots, k.copies
 	})
 	wg.Go(func() { f.Built = built() })
@@ -63,26 +62,26 @@ func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster
 			f.ClientProblem, f.ClientReason = err.Error(), cluster.ReasonOf(err)
 		}
 	})
-	if whole {
+	if isRealHost {
 		wg.Go(func() { f.Node = here.node(ctx) })
 	}
 	wg.Wait()
 	for i := range f.Members {
 		m, _ := cfg.Member(f.Members[i].Name)
 		if m.Run.Process != nil && m.Run.Process.Log != "" {
-			f.Node.Logs = append(f.Node.Logs, gently(ctx, lateLog("etcd", m.Name, m.Run.Process.Log), func() cluster.LogFacts { return memberLog(m) }))
+			f.Node.Logs = append(f.Node.Logs, atLowPriority(ctx, timedOutLog("etcd", m.Name, m.Run.Process.Log), func() cluster.LogFacts { return memberLog(m) }))
 		}
 	}
-	relateAll(ctx, cfg, f)
+	compareAllHistories(ctx, cfg, f)
 	return f
 }
 
-// member observes one member; state tells others whether it runs.
-func (h machine) member(ctx context.Context, m cluster.Member, tls cluster.TLS, state *running) cluster.MemberFacts {
+// member observes one member, and publishes in state whether it is running.
+func (h localHost) member(ctx context.Context, m cluster.Member, tls cluster.TLS, state *memberState) cluster.MemberFacts {
 	f := cluster.MemberFacts{Name: m.Name}
 	var wg, runs sync.WaitGroup
 	runs.Go(func() {
-		p := fact(ctx, func() cluster.Known[cluster.ProcessFacts] { return process(ctx, m) })
+		p := probeFact(ctx, func() cluster.Known[cluster.ProcessFacts] { return process(ctx, m) })
 		f.Process = p
 		wg.Go(func() {
 			f.Health = inTime(ctx, nil, func() []cluster.EtcdHealth { return etcdHealth(ctx, m, p, tls) })
@@ -90,30 +89,30 @@ func (h machine) member(ctx context.Context, m cluster.Member, tls cluster.TLS, 
 	})
 	wg.Go(func() { f.Disk, f.Hazards = h.data(ctx, m, state) })
 	runs.Go(func() {
-		live, cancel := context.WithTimeout(ctx, liveBudget)
+		live, cancel := context.WithTimeout(ctx, liveTimeout)
 		defer cancel()
-		f.Live = fact(live, func() cluster.Known[cluster.LiveMember] {
+		f.Live = probeFact(live, func() cluster.Known[cluster.LiveMember] {
 			return etcd.Live(live, h.beforeMove(live, m), tls, h.cfg.Members...)
 		})
 	})
 	wg.Go(func() {
-		f.Certificates = inTime(ctx, []cluster.Known[cluster.Certificate]{tooLate[cluster.Certificate]()},
+		f.Certificates = inTime(ctx, []cluster.Known[cluster.Certificate]{timedOut[cluster.Certificate]()},
 			func() []cluster.Known[cluster.Certificate] { return certificates(ctx, m, tls) })
 	})
 	wg.Go(func() {
-		f.Space = got(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.DataDir, state) })
+		f.Space = probeValue(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.DataDir, state) })
 	})
 	wg.Go(func() {
-		f.Start = got(ctx, func() (cluster.NextStart, error) { return startup.Next(ctx, m) })
+		f.Start = probeValue(ctx, func() (cluster.NextStart, error) { return startup.Next(ctx, m) })
 	})
-	wg.Go(func() { f.Mount = fact(ctx, func() cluster.Known[cluster.FileSystem] { return mountOf(m) }) })
+	wg.Go(func() { f.Mount = probeFact(ctx, func() cluster.Known[cluster.FileSystem] { return mountOf(m) }) })
 	if m.WALDir != "" {
 		wg.Go(func() {
-			f.WALSpace = got(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.WALDir, state) })
+			f.WALSpace = probeValue(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.WALDir, state) })
 		})
 	}
 	wg.Go(func() {
-		f.Metrics = got(ctx, func() (cluster.EtcdMetrics, error) { return metrics(ctx, m, tls) })
+		f.Metrics = probeValue(ctx, func() (cluster.EtcdMetrics, error) { return metrics(ctx, m, tls) })
 	})
 	runs.Wait()
 	state.process, state.live = f.Process, f.Live
@@ -122,12 +121,12 @@ func (h machine) member(ctx context.Context, m cluster.Member, tls cluster.TLS, 
 	return f
 }
 
-// syncBudget is how long a file system may take to say whether it takes writes: one
-// that hangs says nothing.
-const syncBudget = 2 * time.Second
+// syncTimeout is how long the fsync probe of a file system may take. A file system that hangs is not
+// reported as read-only.
+const syncTimeout = 2 * time.Second
 
 // memberSpace measures the file system of a member's directory.
-func (h machine) memberSpace(ctx context.Context, dir string, state *running) (cluster.Space, error) {
+func (h localHost) memberSpace(ctx context.Context, dir string, state *memberState) (cluster.Space, error) {
 	s, err := space(dir)
 	if err != nil {
 		return s, err
@@ -140,7 +139,7 @@ func (h machine) memberSpace(ctx context.Context, dir string, state *running) (c
 // read-write is probed with fsync, unless the member serves: such an etcd exits when its
 // writes fail, and the probe would delay it on a slow disk. One without a quorum writes
 // nothing, and would not notice.
-func (h machine) refusesWrites(ctx context.Context, s cluster.Space, state *running) bool {
+func (h localHost) refusesWrites(ctx context.Context, s cluster.Space, state *memberState) bool {
 	serves := func() bool {
 		select {
 		case <-state.known:
@@ -155,13 +154,12 @@ func (h machine) refusesWrites(ctx context.Context, s cluster.Space, state *runn
 	if serves() || ctx.Err() != nil {
 		return false
 	}
-	probe, cancel := context.WithTimeout(ctx, syncBudget)
+	probe, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	return inTime(probe, false, func() bool { return refusesSync(s.Path) })
 }
 
-// process finds the member's process. A secret on its command line stays
-// there.
+// process finds the member's process, and redacts any secrets in its command line.
 func process(ctx context.Context, m cluster.Member) cluster.Known[cluster.ProcessFacts] {
 	f := cluster.From(node.Find(ctx, m))
 	if !f.OK {
@@ -175,21 +173,21 @@ func process(ctx context.Context, m cluster.Member) cluster.Known[cluster.Proces
 	return f
 }
 
-// frozen tells a process that a signal (state T) or a debugger (t) has stopped, as
-// /proc/PID/stat says (proc_pid_stat(5)).
+// frozen reports whether a process is stopped by a signal (state T) or a debugger (state t),
+// according to /proc/PID/stat (proc_pid_stat(5)).
 func frozen(pid int) bool {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return false
 	}
-	end := bytes.LastIndex(b, []byte(") ")) // the program's name stands in brackets, and may hold some
+	end := bytes.LastIndex(b, []byte(") ")) // the process name is in parentheses, and can itself contain some
 	if end < 0 || end+2 >= len(b) {
 		return false
 	}
 	return b[end+2] == 'T' || b[end+2] == 't'
 }
 
-// certificates reads what lies on disk and what is being served.
+// certificates reads the member's certificates, both on disk and as served on its ports.
 func certificates(ctx context.Context, m cluster.Member, client cluster.TLS) []cluster.Known[cluster.Certificate] {
 	var out []cluster.Known[cluster.Certificate]
 	for _, f := range []struct{ path, use, authority string }{
@@ -203,25 +201,25 @@ func certificates(ctx context.Context, m cluster.Member, client cluster.TLS) []c
 		if err != nil {
 			out = append(out, cluster.Unknown[cluster.Certificate]("%v", err))
 		}
-		for _, c := range deciding(certs, f.use) {
-			c.Stranger = stranger(f.path, f.authority)
+		for _, c := range relevantCertificates(certs, f.use) {
+			c.Stranger = notIssuedBy(f.path, f.authority)
 			out = append(out, cluster.Is(c))
 		}
 	}
-	return append(out, served(ctx, m)...)
+	return append(out, servedCertificates(ctx, m)...)
 }
 
-// stranger tells whether the authority certainly did not issue a certificate.
-// Without both files nothing is certain.
-func stranger(path, authority string) bool {
+// notIssuedBy reports whether a certificate was definitely not issued by the CA. It returns false if
+// either file is unreadable.
+func notIssuedBy(path, authority string) bool {
 	if authority == "" {
 		return false
 	}
-	leaf, err := machine{}.read(path)
+	leaf, err := localHost{}.read(path)
 	if err != nil {
 		return false
 	}
-	ca, err := machine{}.read(authority)
+	ca, err := localHost{}.read(authority)
 	if err != nil {
 		return false
 	}
@@ -229,19 +227,19 @@ func stranger(path, authority string) bool {
 	return err == nil && !issued
 }
 
-// deciding leaves out what cannot decide: of a bundle of authorities only the
-// one that ends last counts, since an old one beside a valid one does no harm.
-func deciding(certs []cluster.Certificate, use string) []cluster.Certificate {
+// relevantCertificates reduces a CA bundle to the certificate that expires last, because an expired
+// CA next to a valid one is harmless. Other files are returned unchanged.
+func relevantCertificates(certs []cluster.Certificate, use string) []cluster.Certificate {
 	if use != "ca" || len(certs) < 2 {
 		return certs
 	}
 	return []cluster.Certificate{bestOf(use, certs)}
 }
 
-// mountOf is the file system that holds a member's data dir, and the one that
-// the machine's configuration wants there, or at its WAL dir.
+// mountOf returns the file system that holds a member's data dir, and any mount that the host's
+// configuration expects there or at the WAL dir.
 func mountOf(m cluster.Member) cluster.Known[cluster.FileSystem] {
-	here := machine{host: m.Host, cfg: cluster.Config{Members: []cluster.Member{m}}}
+	here := localHost{host: m.Host, cfg: cluster.Config{Members: []cluster.Member{m}}}
 	table, err := here.mountTable()
 	if err != nil {
 		return cluster.Unknown[cluster.FileSystem]("%v", err)
@@ -254,15 +252,15 @@ func mountOf(m cluster.Member) cluster.Known[cluster.FileSystem] {
 		return f, err
 	}
 	f, err := of("etcd-data", m.DataDir)
-	if wal, _ := of("etcd-wal", m.WAL()); f.Expected == "" && wal.Expected != "" { // the facts of the disk say why not
+	if wal, _ := of("etcd-wal", m.WAL()); f.Expected == "" && wal.Expected != "" { // the disk facts report any error for the WAL dir
 		f.Expected, f.ExpectedBy, f.ExpectedFor = wal.Expected, wal.ExpectedBy, m.WAL()
 	}
 	return cluster.From(f, err)
 }
 
-// served asks each TLS port for the certificate it shows. A port that does not
-// answer shows none; that is told by the process and live facts.
-func served(ctx context.Context, m cluster.Member) []cluster.Known[cluster.Certificate] {
+// servedCertificates returns the certificate that each TLS port presents. It skips ports that do not
+// respond, which the process and live facts already show.
+func servedCertificates(ctx context.Context, m cluster.Member) []cluster.Known[cluster.Certificate] {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	var out []cluster.Known[cluster.Certificate]
@@ -279,8 +277,8 @@ func served(ctx context.Context, m cluster.Member) []cluster.Known[cluster.Certi
 	return out
 }
 
-// files gives the path itself or, for a folder, its regular files in order.
-func files(path string) []string {
+// regularFiles returns path itself or, for a directory, its sorted regular files except *.part.
+func regularFiles(path string) []string {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil
@@ -306,7 +304,7 @@ func witnesses(ctx context.Context, cfg cluster.Config, host string) []cluster.W
 	var out []cluster.WitnessFacts
 	for _, p := range cfg.Witnesses {
 		if p.Host == host {
-			out = append(out, inTime(ctx, cluster.WitnessFacts{Path: p.Path, Revision: tooLate[int64]()},
+			out = append(out, inTime(ctx, cluster.WitnessFacts{Path: p.Path, Revision: timedOut[int64]()},
 				func() cluster.WitnessFacts { return witness(p.Path) }))
 		}
 	}
@@ -324,7 +322,7 @@ func witness(path string) cluster.WitnessFacts {
 		err = json.Unmarshal(b, &w)
 	}
 	if err == nil && w.Revision <= 0 {
-		err = i18n.Errorf("it names no revision")
+		err = i18n.Errorf("the file contains no revision")
 	}
 	if err != nil {
 		f.Revision = cluster.Unknown[int64]("read witness: %v", err)

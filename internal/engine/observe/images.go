@@ -10,18 +10,17 @@ import (
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
-// images asks the runtime, as the kubelet does before it pulls, for the image of
-// each static pod here and for that of their sandboxes. Without manifests there is
-// nothing to ask for.
-func (m machine) images(ctx context.Context, manifests cluster.Known[[]cluster.Manifest]) cluster.Known[[]cluster.Image] {
-	if !m.real() || len(manifests.Value) == 0 {
+// images checks whether the runtime has the image of each static pod on this host, and the sandbox
+// image. It makes the same request as the kubelet does before a pull. Without manifests, it checks nothing.
+func (m localHost) images(ctx context.Context, manifests cluster.Known[[]cluster.Manifest]) cluster.Known[[]cluster.Image] {
+	if !m.isLive() || len(manifests.Value) == 0 {
 		return cluster.Known[[]cluster.Image]{}
 	}
 	socket, _ := m.runtimeSocket()
 	return cluster.From(m.imagesAt(ctx, socket, manifests.Value))
 }
 
-func (m machine) imagesAt(ctx context.Context, socket string, manifests []cluster.Manifest) ([]cluster.Image, error) {
+func (m localHost) imagesAt(ctx context.Context, socket string, manifests []cluster.Manifest) ([]cluster.Image, error) {
 	c, err := cri.Dial(ctx, socket)
 	if err != nil {
 		return nil, err
@@ -51,23 +50,23 @@ func (m machine) imagesAt(ctx context.Context, socket string, manifests []cluste
 	return out, nil
 }
 
-// sandboxForm finds the image of sandboxes in the configuration of containerd 2
+// sandboxImageSetting matches the sandbox image in the configuration of containerd 2
 // ("sandbox" among the pinned images), containerd 1 ("sandbox_image") and CRI-O
 // ("pause_image").
-var sandboxForm = regexp.MustCompile(`(?m)^\s*(?:sandbox|sandbox_image|pause_image)\s*=\s*["']([^"'\s]+)["']`)
+var sandboxImageSetting = regexp.MustCompile(`(?m)^\s*(?:sandbox|sandbox_image|pause_image)\s*=\s*["']([^"'\s]+)["']`)
 
-// configuredSandbox is what the runtime's own files name; empty when they leave it
-// to the runtime, whose default nobody else knows.
-func (m machine) configuredSandbox() string {
+// configuredSandbox returns the sandbox image in the runtime's configuration files. It returns "" if
+// they leave it at the runtime's built-in default, which is unknown.
+func (m localHost) configuredSandbox() string {
 	found := ""
 	for _, pattern := range []string{"/etc/containerd/config.toml", "/etc/containerd/conf.d/*.toml", "/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*.conf"} {
-		files, err := filepath.Glob(m.at(pattern))
+		files, err := filepath.Glob(m.underRoot(pattern))
 		if err != nil {
 			continue
 		}
 		for _, f := range files {
-			if b, err := m.read(m.outside(f)); err == nil {
-				if at := sandboxForm.FindSubmatch(b); at != nil {
+			if b, err := m.read(m.hostPath(f)); err == nil {
+				if at := sandboxImageSetting.FindSubmatch(b); at != nil {
 					found = string(at[1])
 				}
 			}

@@ -3,37 +3,44 @@ package observe
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// late is what is said of a fact whose probe had no answer in time.
-const late = "not finished in time"
+// notFinished explains a fact whose probe timed out.
+const notFinished = "not finished in time"
 
-// tooLate is such a fact.
-func tooLate[T any]() cluster.Known[T] { return cluster.Unknown[T](late).For(cluster.ReasonSilent) }
+// timedOut returns the unknown fact for a probe that timed out.
+func timedOut[T any]() cluster.Known[T] {
+	return cluster.Unknown[T]("%s", notFinishedText()).For(cluster.ReasonSilent)
+}
 
-// hostBudget bounds a look at one machine where the caller sets no limit.
-const hostBudget = 18 * time.Second
+// notFinishedText returns notFinished as a translatable message.
+func notFinishedText() i18n.Text { return i18n.Textf(notFinished) }
 
-// grace is how long a probe that heeds its context may take to say so itself.
+// defaultHostTimeout limits the observation of one host if the caller sets no deadline.
+const defaultHostTimeout = 18 * time.Second
+
+// grace is how long a probe gets after its context is done to return its own, more specific result.
 const grace = 200 * time.Millisecond
 
-// sooner gives a context that ends a bit before ctx does, so that what was
-// found until then still reaches the caller.
-func sooner(ctx context.Context) (context.Context, context.CancelFunc) {
+// withEarlierDeadline returns a context that expires shortly before ctx, so that partial results still
+// reach the caller.
+func withEarlierDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	end, ok := ctx.Deadline()
 	if !ok {
-		return context.WithTimeout(ctx, hostBudget)
+		return context.WithTimeout(ctx, defaultHostTimeout)
 	}
 	return context.WithDeadline(ctx, end.Add(-max(time.Until(end)/10, 3*grace)))
 }
 
-// inTime runs a probe and gives otherwise when it has no answer in time. A
-// system call on a disk that hangs cannot be ended: the probe is then left
-// behind, and writes nowhere.
+// inTime runs a probe, and returns otherwise if it does not finish in time. A system call on a hung
+// disk cannot be interrupted, so the probe is then abandoned and its result is discarded.
 func inTime[T any](ctx context.Context, otherwise T, probe func() T) T {
 	answer := make(chan T, 1)
 	go func() { answer <- probe() }()
@@ -50,30 +57,66 @@ func inTime[T any](ctx context.Context, otherwise T, probe func() T) T {
 	}
 }
 
-// gently is inTime for what reads much: it makes way for the machine's own work, of
-// which a living etcd is the first to suffer.
-func gently[T any](ctx context.Context, otherwise T, probe func() T) T {
+// atLowPriority is inTime for probes that read a lot of data. It lowers their priority, because a
+// running etcd is the first to suffer from the extra load.
+func atLowPriority[T any](ctx context.Context, otherwise T, probe func() T) T {
 	return inTime(ctx, otherwise, func() T {
-		defer makeWay()()
+		defer lowerPriority()()
 		return probe()
 	})
 }
 
-// fact is inTime for one fact.
-func fact[T any](ctx context.Context, probe func() cluster.Known[T]) cluster.Known[T] {
-	return plainly(ctx, inTime(ctx, tooLate[T](), probe))
+// probeFact is inTime for one fact.
+func probeFact[T any](ctx context.Context, probe func() cluster.Known[T]) cluster.Known[T] {
+	return explainTimeout(ctx, inTime(ctx, timedOut[T](), probe))
 }
 
-// plainly says in words why a context ended before a fact was known.
-func plainly[T any](ctx context.Context, k cluster.Known[T]) cluster.Known[T] {
+// explainTimeout replaces the context package's error messages in k with an explanation for operators.
+func explainTimeout[T any](ctx context.Context, k cluster.Known[T]) cluster.Known[T] {
 	if k.Reason == cluster.ReasonCutOff || k.Reason == cluster.ReasonSilent && errors.Is(ctx.Err(), context.Canceled) {
-		k.Why, k.Reason = cluster.CutOff, cluster.ReasonCutOff
+		k = withWhy(k, i18n.Textf(cluster.CutOff)).For(cluster.ReasonCutOff)
 	}
-	k.Why = strings.ReplaceAll(k.Why, context.DeadlineExceeded.Error(), "no answer in time")
+	if strings.Contains(k.Why, context.DeadlineExceeded.Error()) {
+		k = withWhy(k, replaceInText(k.Explain(), context.DeadlineExceeded.Error(), i18n.Textf("no answer in time")))
+	}
 	return k
 }
 
-// got is fact for a probe that gives an error.
-func got[T any](ctx context.Context, probe func() (T, error)) cluster.Known[T] {
-	return fact(ctx, func() cluster.Known[T] { return cluster.From(probe()) })
+// replaceInText replaces old with replacement in the arguments of t, including nested messages.
+func replaceInText(t i18n.Text, old string, replacement i18n.Text) i18n.Text {
+	out := i18n.Text{Key: t.Key, Args: slices.Clone(t.Args), Nested: maps.Clone(t.Nested)}
+	for i, arg := range t.Args {
+		if !strings.Contains(arg, old) {
+			continue
+		}
+		nested, ok := t.Nested[i]
+		if ok {
+			nested = replaceInText(nested, old, replacement)
+		} else {
+			var parts []i18n.Text
+			for part := range strings.SplitSeq(arg, old) {
+				parts = append(parts, replacement, i18n.Verbatim(part))
+			}
+			nested = i18n.Join(parts[1:], "")
+		}
+		if out.Nested == nil {
+			out.Nested = map[int]i18n.Text{}
+		}
+		out.Args[i], out.Nested[i] = strings.ReplaceAll(arg, old, replacement.String()), nested
+	}
+	return out
+}
+
+// withWhy returns k with its explanation replaced. It keeps Why and WhyText consistent.
+func withWhy[T any](k cluster.Known[T], why i18n.Text) cluster.Known[T] {
+	k.Why, k.WhyText = why.String(), i18n.Text{}
+	if why.IsTranslatable() {
+		k.WhyText = why
+	}
+	return k
+}
+
+// probeValue is probeFact for a probe that returns a value and an error.
+func probeValue[T any](ctx context.Context, probe func() (T, error)) cluster.Known[T] {
+	return probeFact(ctx, func() cluster.Known[T] { return cluster.From(probe()) })
 }

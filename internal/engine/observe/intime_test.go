@@ -83,9 +83,9 @@ func TestAHangingDiskHidesOnlyItself(t *testing.T) {
 		got := f.Members[0]
 		is(f.Reached.OK && got.Disk.OK && got.Process.OK && got.Space.OK,
 			"what does not hang is lost: disk %+v, process %+v, space %+v", got.Disk, got.Process, got.Space)
-		is(len(got.Certificates) == 1 && !got.Certificates[0].OK && got.Certificates[0].Why == late, "certificates: %+v", got.Certificates)
-		is(len(f.Witnesses) == 1 && f.Witnesses[0].Revision.Why == late, "witnesses: %+v", f.Witnesses)
-		is(len(f.Node.Logs) == 1 && f.Node.Logs[0].Signs.Why == late, "logs: %+v", f.Node.Logs)
+		is(len(got.Certificates) == 1 && !got.Certificates[0].OK && got.Certificates[0].Why == notFinished, "certificates: %+v", got.Certificates)
+		is(len(f.Witnesses) == 1 && f.Witnesses[0].Revision.Why == notFinished, "witnesses: %+v", f.Witnesses)
+		is(len(f.Node.Logs) == 1 && f.Node.Logs[0].Signs.Why == notFinished, "logs: %+v", f.Node.Logs)
 		is(len(f.Snapshots) == 1 && !f.Snapshots[0].DB.OK && f.Snapshots[0].DB.Why != "", "snapshots: %+v", f.Snapshots)
 		return wrong
 	})
@@ -95,16 +95,16 @@ func TestAHangingDiskHidesOnlyItself(t *testing.T) {
 // other.
 func TestEvidenceWithoutTheFileThatHangs(t *testing.T) {
 	m := newMaster(t, authority(t))
-	if err := os.RemoveAll(m.at("/etc/fstab")); err != nil {
+	if err := os.RemoveAll(m.underRoot("/etc/fstab")); err != nil {
 		t.Fatal(err)
 	}
-	hanging(t, m.at("/etc/fstab"))
+	hanging(t, m.underRoot("/etc/fstab"))
 	inSomeTime(t, func(ctx context.Context) (wrong []string) {
 		got := map[string]string{}
 		for _, f := range m.evidence(ctx) {
 			got[f.Name] = string(f.Data)
 		}
-		if got["fstab.txt"] != late+"\n" || got["mounts.txt"] == "" || len(got["files/etc/kubernetes/manifests/kube-apiserver.yaml"]) < 20 {
+		if got["fstab.txt"] != notFinished+"\n" || got["mounts.txt"] == "" || len(got["files/etc/kubernetes/manifests/kube-apiserver.yaml"]) < 20 {
 			wrong = append(wrong, fmt.Sprintf("fstab %q, mounts %q, of %d files", got["fstab.txt"], got["mounts.txt"], len(got)))
 		}
 		return wrong

@@ -27,7 +27,7 @@ esac
 	if f := journal(context.Background(), "etcd", "m", "etcd.service"); !f.Signs.OK || len(f.Signs.Value) != 1 {
 		t.Errorf("an old incident: %+v", f.Signs)
 	}
-	if f := (machine{}).kernel(context.Background()); !f.OK || len(f.Value) != 1 {
+	if f := (localHost{}).kernel(context.Background()); !f.OK || len(f.Value) != 1 {
 		t.Errorf("the kernel's words of another boot: %+v", f)
 	}
 	if f := journal(context.Background(), "kubelet", "", "kubelet"); f.Signs.OK || !strings.Contains(f.Signs.Why, "holds nothing") {

@@ -10,21 +10,21 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// journals are those of the cases that are mirrored on this machine, the newest first.
-func (m machine) journals() []string {
+// journals returns the journal paths of the cases mirrored on this host, newest first.
+func (m localHost) journals() []string {
 	h, ok := m.cfg.Host(m.host)
 	if !ok {
 		return nil
 	}
-	all, _ := filepath.Glob(filepath.Join(m.at(h.State()), "cases", "*", "journal.jsonl"))
-	slices.Reverse(all) // they come sorted, and a case's name begins with its time
+	all, _ := filepath.Glob(filepath.Join(m.underRoot(h.State()), "cases", "*", "journal.jsonl"))
+	slices.Reverse(all) // Glob sorts by name, and a case's name starts with its time
 	return all
 }
 
-// built gives the IDs of the clusters that the cases which are mirrored here have built.
-func (m machine) built() (ids []cluster.ID) {
+// builtClusters returns the IDs of the clusters that were built by the cases mirrored on this host.
+func (m localHost) builtClusters() (ids []cluster.ID) {
 	for _, path := range m.journals() {
-		journal, _ := os.ReadFile(path) // one that cannot be read vouches for nothing
+		journal, _ := os.ReadFile(path) // an unreadable journal contributes no IDs
 		for line := range bytes.Lines(journal) {
 			var e struct {
 				Result struct {

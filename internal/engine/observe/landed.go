@@ -12,18 +12,17 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/hazard"
 )
 
-// Land checks a snapshot that has just come to this machine, which the
-// configuration calls host, for all that a recovery asks of it, and keeps what it
-// found beside the file: as long as that is not touched, no later look reads it
-// again. There is no other limit to its time than ctx. What is wrong with the
-// snapshot is the error, and for later looks to say.
+// CheckReceivedSnapshot runs every check that a recovery needs on a snapshot that has just been copied
+// to the local host, which the configuration calls host. It caches the result next to the file, so
+// that later observations do not read it again unless it changes. Only ctx limits its time. A problem
+// with the snapshot is returned as an error, and later observations report it.
 func Land(ctx context.Context, cfg cluster.Config, host, path string, a datadir.Arrived) error {
-	m, _ := machineOf(cfg.On(host), host)
-	return m.land(ctx, path, a)
+	m, _ := localHostOf(cfg.On(host), host)
+	return m.checkReceivedSnapshot(ctx, path, a)
 }
 
-func (m machine) land(ctx context.Context, path string, a datadir.Arrived) error {
-	in := m.inputs()
+func (m localHost) checkReceivedSnapshot(ctx context.Context, path string, a datadir.Arrived) error {
+	in := m.hazardInputs()
 	scan := hazard.New(in)
 	l, err := datadir.Land(ctx, path, a, func(key, value []byte) { scan.Add(string(key), value) })
 	if err != nil {
@@ -34,17 +33,17 @@ func (m machine) land(ctx context.Context, path string, a datadir.Arrived) error
 	return l.Keep()
 }
 
-// landed gives what was found of a snapshot when it landed. What was held
-// against something that is different now is left out.
-func (m machine) landed(path string) (cluster.SnapshotFacts, bool) {
+// cachedSnapshot returns the facts that CheckReceivedSnapshot cached for a snapshot. The hazards are
+// omitted if their inputs have changed since.
+func (m localHost) cachedSnapshot(path string) (cluster.SnapshotFacts, bool) {
 	l, ok := datadir.LandedAt(path)
-	if ok && l.Inputs != fingerprint(m.inputs()) {
+	if ok && l.Inputs != fingerprint(m.hazardInputs()) {
 		l.Snapshot.Hazards = cluster.Known[cluster.Hazards]{}
 	}
 	return l.Snapshot, ok
 }
 
-// fingerprint is a digest of what data is held against.
+// fingerprint returns a digest of the inputs of a hazard scan.
 func fingerprint(in hazard.Inputs) string {
 	in.Now = time.Time{}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%+v", in))

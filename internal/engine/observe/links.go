@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// danglingLink finds the symbolic link on the way to a path that leads to nothing, and
-// where it points. That is how a data dir looks whose disk is not mounted.
+// danglingLink returns the dangling symbolic link in path or one of its parents, and its target. This
+// is what a data dir looks like when its disk is not mounted.
 func danglingLink(path string) (link, target string, ok bool) {
 	for link = filepath.Clean(path); link != filepath.Dir(link); link = filepath.Dir(link) {
 		if _, err := os.Stat(link); !errors.Is(err, fs.ErrNotExist) {
@@ -28,11 +28,11 @@ func danglingLink(path string) (link, target string, ok bool) {
 	return "", "", false
 }
 
-// unreached says why a path could not be looked at, with the target of a link that is
-// the cause: the system's own error names only the path.
-func unreached[T any](path string, err error) cluster.Known[T] {
+// inaccessible returns the unknown fact for a path that could not be read. If a dangling link is the
+// cause, it names the link's target, which the system's error does not.
+func inaccessible[T any](path string, err error) cluster.Known[T] {
 	if _, target, ok := danglingLink(path); ok {
-		return cluster.Unknown[T]("a link leads to %s, which is not there: mount its volume, or remove the link", target).For(cluster.ReasonDangling)
+		return cluster.Unknown[T]("a symbolic link points to %s, which does not exist: mount its volume, or remove the link", target).For(cluster.ReasonDangling)
 	}
 	return cluster.Unknown[T]("%v", err)
 }

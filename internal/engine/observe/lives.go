@@ -9,22 +9,23 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// relatedMost limits how many snapshots are compared with a WAL, because each is read again.
-const relatedMost = 2
+// maxHistoryComparisons limits how many snapshots are compared with a WAL, because each is read again.
+const maxHistoryComparisons = 2
 
-// relateAll compares snapshots with the WALs of the members that do not serve, in half the time that is left.
-func relateAll(ctx context.Context, cfg cluster.Config, f cluster.HostFacts) {
-	ctx, cancel := partOf(ctx, 2)
+// compareAllHistories compares snapshots with the WALs of the members that are not serving. It uses at
+// most half of the remaining time.
+func compareAllHistories(ctx context.Context, cfg cluster.Config, f cluster.HostFacts) {
+	ctx, cancel := withFractionOfTime(ctx, 2)
 	defer cancel()
 	for _, facts := range f.Members {
 		if m, _ := cfg.Member(facts.Name); !serving(facts.Live) {
-			relate(ctx, m, facts.Disk.Value, f.Snapshots)
+			compareHistories(ctx, m, facts.Disk.Value, f.Snapshots)
 		}
 	}
 }
 
-// relate compares a member's WAL with the snapshots that could change the choice of a source.
-func relate(ctx context.Context, m cluster.Member, disk cluster.DataDir, all []cluster.SnapshotFacts) {
+// compareHistories compares a member's WAL with the snapshots that could change the choice of a source.
+func compareHistories(ctx context.Context, m cluster.Member, disk cluster.DataDir, all []cluster.SnapshotFacts) {
 	if !disk.Log.OK {
 		return
 	}
@@ -39,10 +40,10 @@ func relate(ctx context.Context, m cluster.Member, disk cluster.DataDir, all []c
 	}
 	slices.SortStableFunc(asked, func(a, b int) int { return cmp.Compare(all[b].DB.Value.Revision, all[a].DB.Value.Revision) })
 	var files []cluster.SnapshotFacts
-	for _, i := range asked[:min(len(asked), relatedMost)] {
+	for _, i := range asked[:min(len(asked), maxHistoryComparisons)] {
 		files = append(files, all[i])
 	}
-	for n, relation := range gently(ctx, nil, func() []datadir.Relation { return datadir.CompareHistories(ctx, m.WAL(), files) }) {
+	for n, relation := range atLowPriority(ctx, nil, func() []datadir.Relation { return datadir.CompareHistories(ctx, m.WAL(), files) }) {
 		switch s := &all[asked[n]]; relation {
 		case datadir.SameHistory:
 			s.OfLogs = append(slices.Clone(s.OfLogs), m.Name)

@@ -20,23 +20,23 @@ import (
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
-// scanTail is how much of a log's end is looked at, in bytes.
+// scanTail is how many bytes from the end of a log are scanned.
 const scanTail = 1 << 20
 
-// sampleLength bounds the sample of a sign.
+// sampleLength is the maximum length of the sample line of a sign.
 const sampleLength = 300
 
-// logs reads the end of every log there is: the members' own, the services'
-// journals, and the pods' files with those of their previous runs.
-func (m machine) logs(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.LogFacts {
+// logs scans the end of every relevant log: the journals of the members and services, and the log
+// files of the static pods, including their previous runs.
+func (m localHost) logs(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.LogFacts {
 	var out []cluster.LogFacts
 	for _, c := range m.cfg.Members {
-		if c.Host == m.host && c.Run.Systemd != "" && m.real() {
+		if c.Host == m.host && c.Run.Systemd != "" && m.isLive() {
 			out = append(out, journal(ctx, "etcd", c.Name, c.Run.Systemd))
 		}
 	}
 	if k.OK && k.Value.Present {
-		if m.real() {
+		if m.isLive() {
 			_, unit := m.runtimeSocket()
 			out = append(out, journal(ctx, "kubelet", "", "kubelet"), journal(ctx, "containerd", "", unit))
 		}
@@ -45,7 +45,7 @@ func (m machine) logs(ctx context.Context, k cluster.Known[cluster.KubernetesFac
 	return out
 }
 
-// memberLog reads the log of a member that is an ordinary process.
+// memberLog scans the log of a member that runs as a plain process.
 func memberLog(m cluster.Member) cluster.LogFacts {
 	f := cluster.LogFacts{Component: "etcd", Member: m.Name, Source: m.Run.Process.Log}
 	b, err := tailBytes(f.Source, scanTail)
@@ -57,9 +57,9 @@ func memberLog(m cluster.Member) cluster.LogFacts {
 	return f
 }
 
-// lateLog is a log that could not be read in time.
-func lateLog(component, member, source string) cluster.LogFacts {
-	return cluster.LogFacts{Component: component, Member: member, Source: source, Signs: tooLate[[]cluster.Sign]()}
+// timedOutLog returns the facts for a log that could not be read in time.
+func timedOutLog(component, member, source string) cluster.LogFacts {
+	return cluster.LogFacts{Component: component, Member: member, Source: source, Signs: timedOut[[]cluster.Sign]()}
 }
 
 func tailBytes(path string, n int64) ([]byte, error) {
@@ -76,8 +76,7 @@ func tailBytes(path string, n int64) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, n))
 }
 
-// journal asks journald for the end of a unit's log, with an argument list and
-// no shell.
+// journal scans the end of a unit's journal.
 func journal(ctx context.Context, component, member, unit string) cluster.LogFacts {
 	f := cluster.LogFacts{Component: component, Member: member, Source: "journal:" + unit}
 	b, err := journalctl(ctx, "--unit="+unit)
@@ -89,12 +88,11 @@ func journal(ctx context.Context, component, member, unit string) cluster.LogFac
 	return f
 }
 
-// journalTail bounds what is taken of a journal, in bytes: lines can be long.
+// journalTail limits how many bytes of a journal are kept, because its lines can be long.
 const journalTail = 4 << 20
 
-// journalctl gives the last lines of the journal, however old they are: who
-// looks at noon wants to see what happened at three in the morning. An empty
-// journal is an error, since nothing is known then.
+// journalctl returns the last lines of the journal regardless of their age, because an incident may
+// be investigated hours later. It runs no shell. An empty journal is an error, since it proves nothing.
 func journalctl(ctx context.Context, args ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
 	defer cancel()
@@ -110,19 +108,18 @@ func journalctl(ctx context.Context, args ...string) ([]byte, error) {
 		return nil, i18n.Errorf("journalctl: %w", err)
 	}
 	if len(bytes.TrimSpace(out)) == 0 {
-		return nil, i18n.Errorf("journalctl: the journal holds nothing for %s", strings.Join(args, " "))
+		return nil, i18n.Errorf("journalctl: no entries for %s", strings.Join(args, " "))
 	}
 	return out[max(0, len(out)-journalTail):], nil
 }
 
-// kernelLines picks the kernel's messages, of earlier boots too; --dmesg would
-// only give the current one's.
+// kernelLines selects kernel messages from all boots. --dmesg would return only the current boot.
 const kernelLines = "_TRANSPORT=kernel"
 
-// kernel reads the kernel's messages: the journal's, else a log file.
-func (m machine) kernel(ctx context.Context) cluster.Known[[]cluster.Sign] {
+// kernel scans the kernel messages in the journal, or else in a log file.
+func (m localHost) kernel(ctx context.Context) cluster.Known[[]cluster.Sign] {
 	f := cluster.LogFacts{Component: "kernel"}
-	if m.real() {
+	if m.isLive() {
 		b, err := journalctl(ctx, kernelLines)
 		if err == nil {
 			scan(&f, b)
@@ -131,20 +128,20 @@ func (m machine) kernel(ctx context.Context) cluster.Known[[]cluster.Sign] {
 	}
 	var last error
 	for _, path := range []string{"/var/log/kern.log", "/var/log/messages"} {
-		b, err := tailBytes(m.at(path), scanTail)
+		b, err := tailBytes(m.underRoot(path), scanTail)
 		if err == nil {
 			scan(&f, b)
 			return f.Signs
 		}
 		last = err
 	}
-	return cluster.Unknown[[]cluster.Sign]("neither the journal nor a file: %v", last)
+	return cluster.Unknown[[]cluster.Sign]("no kernel messages in the journal or in a log file: %v", last)
 }
 
 // podLogs reads the last two logs of every static pod's container
 // (k8s.io/kubernetes pkg/kubelet/kuberuntime: /var/log/pods/NAMESPACE_NAME_UID/CONTAINER/N.log).
-func (m machine) podLogs() []cluster.LogFacts {
-	pods, err := os.ReadDir(m.at(podLogDir))
+func (m localHost) podLogs() []cluster.LogFacts {
+	pods, err := os.ReadDir(m.underRoot(podLogDir))
 	if err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
@@ -157,7 +154,7 @@ func (m machine) podLogs() []cluster.LogFacts {
 		if len(parts) != 3 || parts[0] != "kube-system" {
 			continue
 		}
-		containers, err := os.ReadDir(filepath.Join(m.at(podLogDir), p.Name()))
+		containers, err := os.ReadDir(filepath.Join(m.underRoot(podLogDir), p.Name()))
 		if err != nil {
 			continue
 		}
@@ -180,8 +177,8 @@ func componentOf(container string) (string, bool) {
 	return "", false
 }
 
-func (m machine) containerLogs(component, dir string) []cluster.LogFacts {
-	entries, err := os.ReadDir(m.at(dir))
+func (m localHost) containerLogs(component, dir string) []cluster.LogFacts {
+	entries, err := os.ReadDir(m.underRoot(dir))
 	if err != nil {
 		return []cluster.LogFacts{{Component: component, Source: dir, Signs: cluster.Unknown[[]cluster.Sign]("%v", err)}}
 	}
@@ -191,7 +188,7 @@ func (m machine) containerLogs(component, dir string) []cluster.LogFacts {
 	}
 	var all []log
 	for _, e := range entries {
-		if info, err := os.Stat(filepath.Join(m.at(dir), e.Name())); err == nil && strings.HasSuffix(e.Name(), ".log") {
+		if info, err := os.Stat(filepath.Join(m.underRoot(dir), e.Name())); err == nil && strings.HasSuffix(e.Name(), ".log") {
 			all = append(all, log{filepath.Join(dir, e.Name()), info.ModTime()})
 		}
 	}
@@ -204,7 +201,7 @@ func (m machine) containerLogs(component, dir string) []cluster.LogFacts {
 				f.Member = c.Name
 			}
 		}
-		b, err := tailBytes(m.at(l.path), scanTail)
+		b, err := tailBytes(m.underRoot(l.path), scanTail)
 		if err != nil {
 			f.Signs = cluster.Unknown[[]cluster.Sign]("%v", err)
 		} else {
@@ -215,9 +212,9 @@ func (m machine) containerLogs(component, dir string) []cluster.LogFacts {
 	return out
 }
 
-// begins are the first lines of a component's life: what stands before the
-// last of them belongs to an earlier run.
-func begins(line string) bool {
+// isStartLine reports whether line is one that a component logs at startup. Everything before the
+// last such line belongs to an earlier run.
+func isStartLine(line string) bool {
 	for _, s := range []string{"starting etcd\"", "\"msg\":\"Running: \"", "etcd Version:", "Starting kubelet.", "starting containerd", "Started kubelet", "Started kubelet.service"} {
 		if strings.Contains(line, s) {
 			return true
@@ -238,7 +235,7 @@ func lastRun(component string, lines []string, now time.Time) []string {
 	const serves = "ready to serve client requests"
 	last, crashed := 0, -1
 	for i, l := range lines {
-		if begins(l) {
+		if isStartLine(l) {
 			// A run has several first lines, so the fatal one decides where the crashed run began.
 			if slices.ContainsFunc(lines[last:i], fatal) {
 				crashed = last
@@ -255,7 +252,7 @@ func lastRun(component string, lines []string, now time.Time) []string {
 	return lines[last:]
 }
 
-// scan counts the causes that the last run of a log names.
+// scan counts the known causes in the last run of a log, and stores them in f.
 func scan(f *cluster.LogFacts, b []byte) {
 	lines := lastRun(f.Component, strings.Split(strings.ToValidUTF8(string(b), "?"), "\n"), time.Now())
 	counts := map[cluster.Cause]*cluster.Sign{}
@@ -274,7 +271,7 @@ func scan(f *cluster.LogFacts, b []byte) {
 			f.Newest = at
 		}
 		if at.IsZero() {
-			at = f.Newest // as a panic's: it is as old as what stands before it
+			at = f.Newest // a line without a timestamp, as in a panic, is as old as the lines before it
 		}
 		if fatal(l) {
 			last = l
@@ -325,12 +322,12 @@ func sample(line string) string {
 	return line
 }
 
-// stampForm matches the times at the beginning of CRI, zap and journal lines.
-var stampForm = regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?`)
+// timestampPattern matches the timestamps at the start of CRI, zap and journal lines.
+var timestampPattern = regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?`)
 
-// timeOf reads the first time in a line; zero when there is none.
+// timeOf returns the first timestamp in a line, or the zero time if there is none.
 func timeOf(line string) time.Time {
-	text := stampForm.FindString(line[:min(len(line), 120)])
+	text := timestampPattern.FindString(line[:min(len(line), 120)])
 	if text == "" {
 		return time.Time{}
 	}

@@ -20,7 +20,7 @@ import (
 
 // master is the files of one kubeadm control plane machine that does not run.
 type master struct {
-	machine
+	localHost
 	t  *testing.T
 	ca *pki.Authority
 }
@@ -32,12 +32,12 @@ const year = 365 * 24 * time.Hour
 // logs, mount table.
 func newMaster(t *testing.T, ca *pki.Authority) master {
 	t.Helper()
-	m := master{machine: machine{root: t.TempDir(), host: "cp-1", cfg: cluster.Config{
+	m := master{localHost: localHost{root: t.TempDir(), host: "cp-1", cfg: cluster.Config{
 		Hosts:   []cluster.Host{{Name: "cp-1", Via: cluster.ViaSSH}},
 		Members: []cluster.Member{{Name: "cp-1", Host: "cp-1", DataDir: "/var/lib/etcd"}}}}, t: t, ca: ca}
 	now := time.Now()
 	pkiDir := "/etc/kubernetes/pki/"
-	for _, l := range leaves() {
+	for _, l := range kubeadmCertificates() {
 		if l.authority == "" {
 			m.write(pkiDir+l.file, ca.Certificate())
 			continue

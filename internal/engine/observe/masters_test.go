@@ -37,7 +37,7 @@ func (c *control) stands() {
 func (c *control) elsewhere() {
 	c.t.Helper()
 	now, port := time.Now(), ports.Free(c.t)
-	stranger := master{machine: c.machine, t: c.t, ca: authority(c.t)}
+	stranger := master{localHost: c.localHost, t: c.t, ca: authority(c.t)}
 	p := stranger.issue("kube-apiserver", now.Add(-time.Hour), now.Add(year))
 	c.write("/etc/kubernetes/other/apiserver.crt", p.Cert)
 	c.write("/etc/kubernetes/other/apiserver.key", p.Key)
@@ -90,7 +90,7 @@ func (c *control) files() {
 	own := c.content("pki/sa.key")
 	c.serviceAccount(key, &key.PublicKey)
 	c.write("/etc/kubernetes/pki/sa.key", own)
-	stranger := master{machine: c.machine, t: c.t, ca: authorityNamed(c.t, "kubernetes")}
+	stranger := master{localHost: c.localHost, t: c.t, ca: authorityNamed(c.t, "kubernetes")}
 	stranger.kubeconfig("scheduler", "https://10.0.0.100:6443", stranger.issue("scheduler", now.Add(-time.Hour), now.Add(365*24*time.Hour)))
 	show(diagnose.SAKeyPairBroken, diagnose.KubeconfigOtherCA)
 	c.write("/etc/kubernetes/pki/sa.pub", pub)
@@ -148,7 +148,7 @@ func (c *control) content(path string) []byte {
 func (c *control) twin(name string) master {
 	c.t.Helper()
 	b := newMaster(c.t, c.ca)
-	b.host, b.asks = name, true
+	b.host, b.probeAPI = name, true
 	b.cfg.Hosts, b.cfg.Members = []cluster.Host{{Name: name, Via: cluster.ViaSSH}}, nil
 	for _, f := range []string{"pki/sa.pub", "pki/sa.key", "manifests/kube-apiserver.yaml", "admin.conf", "controller-manager.conf", "scheduler.conf"} {
 		b.write("/etc/kubernetes/"+f, c.content(f))

@@ -15,16 +15,16 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// metricsBudget bounds the reading of one member's metrics.
-const metricsBudget = 2 * time.Second
+// metricsTimeout limits the time to read one member's metrics.
+const metricsTimeout = 2 * time.Second
 
-// metrics reads the member's own numbers over its client URL: the passive way
-// to know how fast its disk is.
+// metrics reads the member's metrics from its client URL. They show how fast its disk is without
+// putting load on it.
 func metrics(ctx context.Context, m cluster.Member, files cluster.TLS) (cluster.EtcdMetrics, error) {
 	if len(m.ClientURLs) == 0 {
 		return cluster.EtcdMetrics{}, i18n.Errorf("the member has no client URL")
 	}
-	ctx, cancel := context.WithTimeout(ctx, metricsBudget)
+	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
 	defer cancel()
 	transport, err := transportWith(files)
 	if err != nil {
@@ -41,16 +41,16 @@ func metrics(ctx context.Context, m cluster.Member, files cluster.TLS) (cluster.
 	}
 	defer res.Body.Close()
 	if res.StatusCode != http.StatusOK {
-		return cluster.EtcdMetrics{}, i18n.Errorf("ask metrics: status %d", res.StatusCode)
+		return cluster.EtcdMetrics{}, i18n.Errorf("get metrics: HTTP status %d", res.StatusCode)
 	}
 	return parseMetrics(io.LimitReader(res.Body, 8<<20))
 }
 
-// transportWith speaks HTTP with the files that Salvor has for etcd.
+// transportWith returns an HTTP transport that uses Salvor's etcd client certificates.
 func transportWith(files cluster.TLS) (*http.Transport, error) {
 	conf := &tls.Config{MinVersion: tls.VersionTLS12}
 	if files.CA != "" {
-		roots, err := pool(files.CA)
+		roots, err := readCertPool(files.CA)
 		if err != nil {
 			return nil, err
 		}
@@ -66,11 +66,10 @@ func transportWith(files cluster.TLS) (*http.Transport, error) {
 	return &http.Transport{TLSClientConfig: conf, DisableKeepAlives: true}, nil
 }
 
-// histogram is a Prometheus histogram of one name over all its labels.
+// histogram maps the bucket bounds of a Prometheus histogram to their counts, summed over all labels.
 type histogram map[float64]float64
 
-// p99 is the upper bound of the bucket that holds the 99th per cent; 0 without
-// observations.
+// p99 returns the upper bound of the bucket that holds the 99th percentile, or 0 if it is empty.
 func (h histogram) p99() float64 {
 	total := h[math.Inf(1)]
 	best := math.Inf(1)
@@ -93,8 +92,7 @@ func (h histogram) p99() float64 {
 	return best
 }
 
-// parseMetrics reads the text format of Prometheus 0.0.4 as far as etcd's own
-// names need it.
+// parseMetrics parses the Prometheus text format 0.0.4, as far as etcd's metrics require.
 func parseMetrics(r io.Reader) (cluster.EtcdMetrics, error) {
 	hists := map[string]histogram{"etcd_disk_wal_fsync_duration_seconds_bucket": {}, "etcd_disk_backend_commit_duration_seconds_bucket": {},
 		"etcd_network_peer_round_trip_time_seconds_bucket": {}}
@@ -139,7 +137,7 @@ func parseMetrics(r io.Reader) (cluster.EtcdMetrics, error) {
 		return m, i18n.Errorf("read metrics: %w", err)
 	}
 	if !seen {
-		return m, i18n.Errorf("read metrics: these are not an etcd's")
+		return m, i18n.Errorf("read metrics: the response contains no etcd metrics")
 	}
 	m.FsyncP99 = hists["etcd_disk_wal_fsync_duration_seconds_bucket"].p99()
 	m.CommitP99 = hists["etcd_disk_backend_commit_duration_seconds_bucket"].p99()

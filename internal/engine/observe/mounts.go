@@ -22,13 +22,12 @@ type mount struct {
 	readOnly, superReadOnly bool
 }
 
-// mountTable reads /proc/self/mountinfo (proc(5)); the last mount on a point
-// is the one that is seen.
-func (m machine) mountTable() ([]mount, error) { return m.mountTableOf("self") }
+// mountTable reads /proc/self/mountinfo (proc(5)). The last mount on a mount point is the visible one.
+func (m localHost) mountTable() ([]mount, error) { return m.mountTableOf("self") }
 
 // mountTableOf reads the mount table of a process, given by its name in /proc.
-func (m machine) mountTableOf(process string) ([]mount, error) {
-	b, err := os.ReadFile(m.at("/proc/" + process + "/mountinfo"))
+func (m localHost) mountTableOf(process string) ([]mount, error) {
+	b, err := os.ReadFile(m.underRoot("/proc/" + process + "/mountinfo"))
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +52,7 @@ func hasReadOnlyOption(options string) bool {
 }
 
 // mountSeenBy returns the mount that holds path for a process, and whether it is known.
-func (m machine) mountSeenBy(process, path string) (found mount, ok bool) {
+func (m localHost) mountSeenBy(process, path string) (found mount, ok bool) {
 	table, err := m.mountTableOf(process)
 	if err != nil {
 		return mount{}, false
@@ -69,7 +68,7 @@ func (m machine) mountSeenBy(process, path string) (found mount, ok bool) {
 // readOnlyForEtcd reports whether a directory that is read-only for this process is also
 // read-only for etcd. Salvor's own sandbox (ProtectSystem=strict, or a read-only volume of
 // its pod) mounts writable file systems read-only. Without evidence of that, it returns true.
-func (m machine) readOnlyForEtcd(dir string, serves func() bool) bool {
+func (m localHost) readOnlyForEtcd(dir string, serves func() bool) bool {
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
 		dir = resolved
 	}
@@ -105,23 +104,23 @@ func unescape(s string) string {
 	return b.String()
 }
 
-// wanted is a mount point that the machine's configuration names.
-type wanted struct{ point, by string }
+// expectedMount is a mount point in the host's configuration, and the file that defines it.
+type expectedMount struct{ point, by string }
 
-// wantedMounts reads /etc/fstab (fstab(5)) and the mount units below
+// expectedMounts reads /etc/fstab (fstab(5)) and the mount units in
 // /etc/systemd/system (systemd.mount(5)).
-func (m machine) wantedMounts() []wanted {
-	var out []wanted
-	if b, err := os.ReadFile(m.at("/etc/fstab")); err == nil {
+func (m localHost) expectedMounts() []expectedMount {
+	var out []expectedMount
+	if b, err := os.ReadFile(m.underRoot("/etc/fstab")); err == nil {
 		for line := range strings.Lines(string(b)) {
 			f := strings.Fields(line)
 			if len(f) < 3 || strings.HasPrefix(f[0], "#") || f[2] == "swap" || !filepath.IsAbs(f[1]) {
 				continue
 			}
-			out = append(out, wanted{filepath.Clean(unescape(f[1])), "/etc/fstab"})
+			out = append(out, expectedMount{filepath.Clean(unescape(f[1])), "/etc/fstab"})
 		}
 	}
-	units, err := filepath.Glob(m.at("/etc/systemd/system/*.mount"))
+	units, err := filepath.Glob(m.underRoot("/etc/systemd/system/*.mount"))
 	if err != nil {
 		return out
 	}
@@ -132,24 +131,24 @@ func (m machine) wantedMounts() []wanted {
 		}
 		for line := range strings.Lines(string(b)) {
 			if v, ok := strings.CutPrefix(strings.TrimSpace(line), "Where="); ok && filepath.IsAbs(v) {
-				out = append(out, wanted{filepath.Clean(v), m.outside(u)})
+				out = append(out, expectedMount{filepath.Clean(v), m.hostPath(u)})
 			}
 		}
 	}
 	return out
 }
 
-// required reads RequiresMountsFor of the unit of the member whose folder a
-// path is. Other units say nothing of it: the setting only asks for mounts that
-// are configured (systemd.unit(5)), and many name /var/lib.
-func (m machine) required(path string) []wanted {
+// requiredMounts reads RequiresMountsFor from the unit of the member that owns path. Other units are
+// ignored: the setting requires only those mounts that are configured (systemd.unit(5)), and many
+// units list /var/lib.
+func (m localHost) requiredMounts(path string) []expectedMount {
 	unit := m.unitOf(path)
 	if unit == "" {
 		return nil
 	}
-	var out []wanted
+	var out []expectedMount
 	for _, pattern := range []string{"/etc/systemd/system/" + unit, "/etc/systemd/system/" + unit + ".d/*.conf", "/lib/systemd/system/" + unit} {
-		files, err := filepath.Glob(m.at(pattern))
+		files, err := filepath.Glob(m.underRoot(pattern))
 		if err != nil {
 			continue
 		}
@@ -162,7 +161,7 @@ func (m machine) required(path string) []wanted {
 				v, ok := strings.CutPrefix(strings.TrimSpace(line), "RequiresMountsFor=")
 				for _, p := range strings.Fields(v) {
 					if ok && filepath.IsAbs(p) {
-						out = append(out, wanted{filepath.Clean(p), m.outside(f)})
+						out = append(out, expectedMount{filepath.Clean(p), m.hostPath(f)})
 					}
 				}
 			}
@@ -171,9 +170,8 @@ func (m machine) required(path string) []wanted {
 	return out
 }
 
-// unitOf is the systemd unit of the member of this machine whose data or WAL
-// dir a path is; empty where there is none.
-func (m machine) unitOf(path string) string {
+// unitOf returns the systemd unit of the local member whose data dir or WAL dir is path, or "".
+func (m localHost) unitOf(path string) string {
 	for _, c := range m.cfg.Members {
 		if c.Host != m.host || path != c.DataDir && path != c.WALDir || c.Run.StaticPod != "" || c.Run.Process != nil {
 			continue
@@ -190,15 +188,14 @@ func (m machine) unitOf(path string) string {
 	return ""
 }
 
-// within tells whether path is dir or lies below it.
+// within reports whether path is dir or is inside it.
 func within(path, dir string) bool {
 	return path == dir || dir == "/" || strings.HasPrefix(path, dir+"/")
 }
 
-// fileSystem measures the file system of a path and holds it against what
-// ought to be mounted there.
-func (m machine) fileSystem(role, path string, table []mount) (cluster.FileSystem, error) {
-	s, err := space(m.at(path))
+// fileSystem measures the file system of a path, and checks whether an expected mount is missing.
+func (m localHost) fileSystem(role, path string, table []mount) (cluster.FileSystem, error) {
+	s, err := space(m.underRoot(path))
 	if err != nil {
 		return cluster.FileSystem{}, err
 	}
@@ -208,7 +205,7 @@ func (m machine) fileSystem(role, path string, table []mount) (cluster.FileSyste
 			out.Device = uint64(st.Dev)
 		}
 	}
-	out.Path = m.outside(s.Path)
+	out.Path = m.hostPath(s.Path)
 	for _, t := range table {
 		if within(path, t.point) && len(t.point) >= len(out.MountPoint) {
 			out.MountPoint, out.Type, out.Source = t.point, t.kind, t.source
@@ -217,12 +214,12 @@ func (m machine) fileSystem(role, path string, table []mount) (cluster.FileSyste
 	if len(table) == 0 {
 		return out, nil
 	}
-	for _, w := range m.wantedMounts() {
+	for _, w := range m.expectedMounts() {
 		if w.point != "/" && within(path, w.point) && len(w.point) > len(out.MountPoint) {
 			out.Expected, out.ExpectedBy = w.point, w.by
 		}
 	}
-	for _, w := range m.required(path) {
+	for _, w := range m.requiredMounts(path) {
 		if out.Expected == "" && out.MountPoint == "/" && within(path, w.point) && w.point != "/" {
 			out.Expected, out.ExpectedBy = w.point, w.by+" (RequiresMountsFor)"
 		}
@@ -230,8 +227,8 @@ func (m machine) fileSystem(role, path string, table []mount) (cluster.FileSyste
 	return out, nil
 }
 
-// fileSystems measures every file system with something on it that matters.
-func (m machine) fileSystems() []cluster.Known[cluster.FileSystem] {
+// fileSystems measures every file system that the control plane depends on.
+func (m localHost) fileSystems() []cluster.Known[cluster.FileSystem] {
 	type one struct{ role, path string }
 	all := []one{{"root", "/"}, {"kubelet", kubeletDir}, {"runtime", "/var/lib/containerd"}, {"logs", "/var/log"}, {"kubernetes", kubeDir}}
 	for _, c := range m.cfg.Members {
@@ -249,11 +246,11 @@ func (m machine) fileSystems() []cluster.Known[cluster.FileSystem] {
 	}
 	table, err := m.mountTable()
 	if err != nil {
-		table = nil // a file system is then told without its mount point
+		table = nil // report the file systems without their mount points
 	}
 	var out []cluster.Known[cluster.FileSystem]
 	for _, o := range all {
-		if _, err := os.Stat(m.at(o.path)); errors.Is(err, fs.ErrNotExist) && o.role != "etcd-data" && o.role != "etcd-wal" && o.role != "snapshots" {
+		if _, err := os.Stat(m.underRoot(o.path)); errors.Is(err, fs.ErrNotExist) && o.role != "etcd-data" && o.role != "etcd-wal" && o.role != "snapshots" {
 			continue
 		}
 		f, err := m.fileSystem(o.role, o.path, table)
@@ -266,37 +263,37 @@ func (m machine) fileSystems() []cluster.Known[cluster.FileSystem] {
 	return out
 }
 
-// latePlaces are the places of snapshots when they could not be read in time.
-func (m machine) latePlaces() []cluster.BackupPlace {
+// timedOutLocations returns the facts for snapshot locations that could not be read in time.
+func (m localHost) timedOutLocations() []cluster.BackupPlace {
 	var out []cluster.BackupPlace
 	for _, p := range m.cfg.Snapshots {
 		if p.Host == m.host {
-			out = append(out, cluster.BackupPlace{Path: p.Path, Files: tooLate[int](), Parts: tooLate[[]string]()})
+			out = append(out, cluster.BackupPlace{Path: p.Path, Files: timedOut[int](), Parts: timedOut[[]string]()})
 		}
 	}
 	return out
 }
 
-// places tells what the places of snapshots hold.
-func (m machine) places(ctx context.Context) []cluster.BackupPlace {
+// snapshotLocations reports what each configured snapshot location contains.
+func (m localHost) snapshotLocations(ctx context.Context) []cluster.BackupPlace {
 	var out []cluster.BackupPlace
 	for _, p := range m.cfg.Snapshots {
 		if p.Host != m.host {
 			continue
 		}
-		b := cluster.BackupPlace{Path: p.Path, Parts: cluster.Unknown[[]string]("it is no folder that can be read")}
-		info, err := os.Stat(m.at(p.Path))
+		b := cluster.BackupPlace{Path: p.Path, Parts: cluster.Unknown[[]string]("not a readable directory")}
+		info, err := os.Stat(m.underRoot(p.Path))
 		switch {
 		case err != nil:
-			b.Files = unreached[int](m.at(p.Path), err)
+			b.Files = inaccessible[int](m.underRoot(p.Path), err)
 		case !info.IsDir():
 			b.Files = cluster.Is(1)
 		default:
-			if _, err := os.ReadDir(m.at(p.Path)); err != nil {
+			if _, err := os.ReadDir(m.underRoot(p.Path)); err != nil {
 				b.Files = cluster.Unknown[int]("%v", err)
 			} else {
-				b.Files = cluster.Is(len(files(m.at(p.Path))))
-				b.Parts = got(ctx, func() ([]string, error) { return m.parts(ctx, m.at(p.Path)) })
+				b.Files = cluster.Is(len(regularFiles(m.underRoot(p.Path))))
+				b.Parts = probeValue(ctx, func() ([]string, error) { return m.parts(ctx, m.underRoot(p.Path)) })
 			}
 		}
 		out = append(out, b)

@@ -34,9 +34,9 @@ func TestSandboxIsNotAReadOnlyDisk(t *testing.T) {
 		{"empty mount tables, member stopped", "", "", false, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			m := machine{root: t.TempDir(), container: strings.HasPrefix(c.name, "pod")}
+			m := localHost{root: t.TempDir(), container: strings.HasPrefix(c.name, "pod")}
 			for process, table := range map[string]string{"self": c.self, "1": c.pid1} {
-				dir := m.at("/proc/" + process)
+				dir := m.underRoot("/proc/" + process)
 				if err := os.MkdirAll(dir, 0o700); err != nil {
 					t.Fatal(err)
 				}
@@ -44,7 +44,7 @@ func TestSandboxIsNotAReadOnlyDisk(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			state := &running{known: make(chan struct{}), live: cluster.Is(cluster.LiveMember{Linearizable: cluster.Is(c.serves)})}
+			state := &memberState{known: make(chan struct{}), live: cluster.Is(cluster.LiveMember{Linearizable: cluster.Is(c.serves)})}
 			close(state.known)
 			if got := m.refusesWrites(t.Context(), cluster.Space{Path: "/salvor-test/etcd", ReadOnly: true}, state); got != c.want {
 				t.Errorf("read-only: %v, want %v", got, c.want)

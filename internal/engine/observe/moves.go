@@ -11,15 +11,15 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/readdress"
 )
 
-// addressUse reads what the machine's files say of its addresses and its name.
-func (m machine) addressUse(ctx context.Context) (cluster.AddressFacts, error) {
+// addressUse reads where the host's files refer to its addresses and its name.
+func (m localHost) addressUse(ctx context.Context) (cluster.AddressFacts, error) {
 	facts, _, err := readdress.Host{Config: m.cfg, Name: m.host}.Look(ctx)
 	return facts, err
 }
 
 // beforeMove returns a member with the client URL at which it answers while it still runs
 // with its old address. It may be serving, and a plan has to know that.
-func (m machine) beforeMove(ctx context.Context, member cluster.Member) cluster.Member {
+func (m localHost) beforeMove(ctx context.Context, member cluster.Member) cluster.Member {
 	if len(m.cfg.Moves) == 0 || len(member.ClientURLs) == 0 {
 		return member
 	}

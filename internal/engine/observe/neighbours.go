@@ -10,10 +10,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// neighbours are this machine's entries for the addresses of the cluster: those of
-// its hosts, members and API servers and of what kubeconfigs name. A name that is
-// no address is not looked up.
-func (m machine) neighbours(k cluster.KubernetesFacts) ([]cluster.Neighbour, error) {
+// neighbours returns the host's neighbor table (ARP and NDP) entries for the cluster's addresses: those
+// of its hosts, members and API servers, and those in kubeconfigs. Host names are not resolved.
+func (m localHost) neighbours(k cluster.KubernetesFacts) ([]cluster.Neighbour, error) {
 	all, err := neighbourTable()
 	if err != nil {
 		return nil, err
@@ -26,7 +25,7 @@ func (m machine) neighbours(k cluster.KubernetesFacts) ([]cluster.Neighbour, err
 	return out, nil
 }
 
-func (m machine) addressesOfCluster(k cluster.KubernetesFacts) map[string]bool {
+func (m localHost) addressesOfCluster(k cluster.KubernetesFacts) map[string]bool {
 	out := map[string]bool{}
 	add := func(host string) {
 		if a, err := netip.ParseAddr(host); err == nil && !a.IsLoopback() {
@@ -58,9 +57,8 @@ func (m machine) addressesOfCluster(k cluster.KubernetesFacts) map[string]bool {
 	return out
 }
 
-// hardware are the addresses of the machine's own interfaces, those without one
-// left out.
-func hardware() ([]string, error) {
+// hardwareAddresses returns the MAC addresses of the host's interfaces.
+func hardwareAddresses() ([]string, error) {
 	all, err := net.Interfaces()
 	if err != nil {
 		return nil, err

@@ -13,13 +13,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// ticks is how many a second the kernel counts in what it tells programs
-// (USER_HZ, 100 on every platform that Linux runs on).
+// ticks is the number of clock ticks per second that the kernel reports to user space (USER_HZ).
 const ticks = 100
 
-// neighbourTable reads the kernel's neighbour table over netlink: unlike
-// /proc/net/arp it tells whether an entry is valid now, and since when, and has
-// IPv6 (rtnetlink(7); linux/neighbour.h: struct ndmsg, nda_cacheinfo).
+// neighbourTable reads the kernel's neighbor table over netlink. Unlike /proc/net/arp, it includes
+// IPv6, and shows whether an entry is currently valid and since when (rtnetlink(7); struct ndmsg and
+// nda_cacheinfo in linux/neighbour.h).
 func neighbourTable() ([]cluster.Neighbour, error) {
 	b, err := syscall.NetlinkRIB(syscall.RTM_GETNEIGH, syscall.AF_UNSPEC)
 	if err != nil {
@@ -50,8 +49,8 @@ func neighbourTable() ([]cluster.Neighbour, error) {
 	return out, nil
 }
 
-// parseNeighbour reads one entry: struct ndmsg and its attributes. Entries that
-// were never answered, have failed, or have no hardware address are left out.
+// parseNeighbour parses one entry: a struct ndmsg and its attributes. It returns false for entries
+// that are incomplete, have failed, or have no hardware address.
 func parseNeighbour(b []byte) (n cluster.Neighbour, index int, ok bool) {
 	if len(b) < unix.SizeofNdMsg {
 		return n, 0, false

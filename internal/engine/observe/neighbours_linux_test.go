@@ -73,7 +73,7 @@ func TestNeighbours(t *testing.T) {
 	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "h2", Address: "root@10.77.0.2"}, {Name: "h3", Address: "10.77.0.3"}},
 		Members:    []cluster.Member{{Name: "m4", PeerURLs: []string{"https://10.77.0.4:2380"}}},
 		Kubernetes: cluster.ControlPlane{LoadBalancer: "https://10.77.0.9:6443"}}
-	got, err := machine{cfg: cfg}.neighbours(cluster.KubernetesFacts{})
+	got, err := localHost{cfg: cfg}.neighbours(cluster.KubernetesFacts{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,10 +81,10 @@ func TestNeighbours(t *testing.T) {
 		got[1].Address != "10.77.0.4" || got[1].Hardware != "02:00:00:00:00:04" || got[1].Confirmed {
 		t.Errorf("%+v", got)
 	}
-	if other, err := (machine{}).neighbours(cluster.KubernetesFacts{}); err != nil || len(other) > 0 {
+	if other, err := (localHost{}).neighbours(cluster.KubernetesFacts{}); err != nil || len(other) > 0 {
 		t.Errorf("what is no address of the cluster is told: %+v %v", other, err)
 	}
-	own, err := hardware()
+	own, err := hardwareAddresses()
 	if err != nil || len(own) != 1 || slices.Contains(own, "02:00:00:00:00:07") {
 		t.Errorf("own interfaces %v %v", own, err)
 	}

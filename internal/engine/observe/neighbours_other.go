@@ -3,11 +3,10 @@
 package observe
 
 import (
-	"errors"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 func neighbourTable() ([]cluster.Neighbour, error) {
-	return nil, errors.New("the neighbour table is read on Linux only")
+	return nil, i18n.Errorf("supported only on Linux")
 }

@@ -14,12 +14,12 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// probeBudget bounds one way to an API server, all layers together.
-const probeBudget = 5 * time.Second
+// probeTimeout limits the probe of one API server address, including TCP, TLS and HTTP.
+const probeTimeout = 5 * time.Second
 
-// apiServers tries the machine's own API server, as its manifest describes it,
-// and every address that its kubeconfigs name.
-func (m machine) apiServers(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.APIServer {
+// apiServers probes the host's own API server, as its manifest describes it, the load balancer, and
+// every address in the host's kubeconfigs.
+func (m localHost) apiServers(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.APIServer {
 	var out []cluster.APIServer
 	direct := map[string]bool{}
 	for _, f := range k.Value.Manifests.Value {
@@ -65,23 +65,23 @@ func (m machine) apiServers(ctx context.Context, k cluster.Known[cluster.Kuberne
 	return out
 }
 
-func (m machine) probe(ctx context.Context, a *cluster.APIServer) {
-	if !m.real() && !m.asks {
-		a.Layer, a.Why = "", "these are the files of a machine that does not run"
+func (m localHost) probe(ctx context.Context, a *cluster.APIServer) {
+	if !m.isLive() && !m.probeAPI {
+		a.Layer, a.Why = "", errOffline.Error()
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeBudget)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	p := kube.Probe(ctx, a.URL)
 	fillAPI(a, p)
-	a.Certificate.Value.Stranger = p.Served != nil && m.strange(p.Served)
+	a.Certificate.Value.Stranger = p.Served != nil && m.notIssuedByClusterCA(p.Served)
 	a.At = time.Now().UTC()
 }
 
-// strange tells whether the machine's own authority certainly did not issue a
-// certificate: those of all kubeadm clusters have the same name.
-func (m machine) strange(c *x509.Certificate) bool {
-	ca, err := m.read(m.authority())
+// notIssuedByClusterCA reports whether the host's cluster CA definitely did not issue a certificate.
+// It checks the signature, because the CAs of all kubeadm clusters have the same name.
+func (m localHost) notIssuedByClusterCA(c *x509.Certificate) bool {
+	ca, err := m.read(m.clusterCA())
 	if err != nil {
 		return false
 	}
@@ -102,7 +102,7 @@ func fillAPI(a *cluster.APIServer, p kube.Probed) {
 	if p.Err != nil {
 		a.Why = p.Err.Error()
 	}
-	a.Certificate = cluster.Unknown[cluster.Certificate]("none was shown")
+	a.Certificate = cluster.Unknown[cluster.Certificate]("no certificate was presented")
 	if p.Served != nil {
 		a.Certificate = cluster.Is(pki.Describe(p.Served, "served:"+a.URL, "apiserver"))
 	}
@@ -117,5 +117,5 @@ func apiHealth(h *kube.Health, err error) cluster.Known[cluster.APIHealth] {
 	case err != nil:
 		return cluster.Unknown[cluster.APIHealth]("%v", err)
 	}
-	return cluster.Unknown[cluster.APIHealth]("it was not reached")
+	return cluster.Unknown[cluster.APIHealth]("the API server was not reached")
 }

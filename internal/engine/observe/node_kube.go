@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Where kubeadm and the kubelet keep what is read here.
+// The default locations that kubeadm and the kubelet use.
 const (
 	kubeDir      = "/etc/kubernetes"
 	manifestDir  = "/etc/kubernetes/manifests"
@@ -39,9 +39,9 @@ func readLimited(r io.Reader, path string) ([]byte, error) {
 	return b, nil
 }
 
-func (m machine) kubernetes(ctx context.Context) cluster.Known[cluster.KubernetesFacts] {
+func (m localHost) kubernetes(ctx context.Context) cluster.Known[cluster.KubernetesFacts] {
 	var k cluster.KubernetesFacts
-	present := got(ctx, m.present)
+	present := probeValue(ctx, m.hasKubernetes)
 	if !present.OK {
 		return cluster.Unknown[cluster.KubernetesFacts]("%s", present.Explain())
 	}
@@ -49,38 +49,38 @@ func (m machine) kubernetes(ctx context.Context) cluster.Known[cluster.Kubernete
 		return cluster.Is(k)
 	}
 	var wg sync.WaitGroup
-	wg.Go(func() { k.Manifests = got(ctx, m.manifests) })
+	wg.Go(func() { k.Manifests = probeValue(ctx, m.manifests) })
 	wg.Go(func() {
-		c := inTime(ctx, credentials{certs: []cluster.KubeCertificate{{Path: kubeDir, Certificate: tooLate[cluster.Certificate]()}}}, m.credentials)
+		c := inTime(ctx, credentials{certs: []cluster.KubeCertificate{{Path: kubeDir, Certificate: timedOut[cluster.Certificate]()}}}, m.credentials)
 		k.Certs, k.Configs = c.certs, c.configs
 	})
 	wg.Go(func() {
-		k.Identity = inTime(ctx, []cluster.Fingerprint{{Path: kubeDir, Digest: tooLate[string]()}}, m.identity)
+		k.Identity = inTime(ctx, []cluster.Fingerprint{{Path: kubeDir, Digest: timedOut[string]()}}, m.identity)
 	})
 	wg.Go(func() {
-		k.Kubelet = fact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.kubelet(ctx) })
+		k.Kubelet = probeFact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.kubelet(ctx) })
 	})
 	wg.Go(func() {
-		k.Runtime = fact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.runtime(ctx) })
+		k.Runtime = probeFact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.runtime(ctx) })
 	})
-	wg.Go(func() { k.Running = got(ctx, m.running) })
+	wg.Go(func() { k.Running = probeValue(ctx, m.running) })
 	wg.Go(func() { k.Served = m.servedByComponents(ctx) })
-	wg.Go(func() { k.Restarts = got(ctx, m.restarts) })
+	wg.Go(func() { k.Restarts = probeValue(ctx, m.restarts) })
 	wg.Wait()
-	k.Images = fact(ctx, func() cluster.Known[[]cluster.Image] { return m.images(ctx, k.Manifests) })
-	k.Encrypt = fact(ctx, func() cluster.Known[cluster.EncryptionFacts] { return m.encryption(k.Manifests) })
-	k.DisabledManifests = fact(ctx, func() cluster.Known[[]cluster.Manifest] { return m.parked(k.Manifests) })
+	k.Images = probeFact(ctx, func() cluster.Known[[]cluster.Image] { return m.images(ctx, k.Manifests) })
+	k.Encrypt = probeFact(ctx, func() cluster.Known[cluster.EncryptionFacts] { return m.encryption(k.Manifests) })
+	k.DisabledManifests = probeFact(ctx, func() cluster.Known[[]cluster.Manifest] { return m.disabledManifests(k.Manifests) })
 	if len(k.DisabledManifests.Value) > 0 {
-		k.ManifestsDisabledBy = inTime(ctx, "", func() string { return m.heldBy(podsOf(k.DisabledManifests.Value)) })
+		k.ManifestsDisabledBy = inTime(ctx, "", func() string { return m.disabledBy(podsOf(k.DisabledManifests.Value)) })
 	}
 	return cluster.Is(k)
 }
 
-// present tells whether anything of Kubernetes lies on the machine.
-func (m machine) present() (bool, error) {
+// hasKubernetes reports whether the host has any Kubernetes files.
+func (m localHost) hasKubernetes() (bool, error) {
 	is := false
 	for _, dir := range []string{kubeDir, kubeletDir} {
-		_, err := os.Stat(m.at(dir))
+		_, err := os.Stat(m.underRoot(dir))
 		switch {
 		case err == nil:
 			is = true
@@ -91,24 +91,24 @@ func (m machine) present() (bool, error) {
 	return is, nil
 }
 
-// credentials are the certificates and kubeconfigs of a machine.
+// credentials holds the certificates and kubeconfigs of a host.
 type credentials struct {
 	certs   []cluster.KubeCertificate
 	configs []cluster.KubeConfig
 }
 
-func (m machine) credentials() credentials {
+func (m localHost) credentials() credentials {
 	certs, configs := m.kubeCertificates()
 	return credentials{certs, configs}
 }
 
 // manifests reads every file that the kubelet would load.
-func (m machine) manifests() ([]cluster.Manifest, error) {
+func (m localHost) manifests() ([]cluster.Manifest, error) {
 	dir := m.staticPodPath()
-	entries, err := os.ReadDir(m.at(dir))
+	entries, err := os.ReadDir(m.underRoot(dir))
 	out := []cluster.Manifest{}
 	if errors.Is(err, fs.ErrNotExist) {
-		return out, nil // a worker has no such folder, and so no static pods
+		return out, nil // a worker may have no manifest directory, and so no static pods
 	}
 	if err != nil {
 		return nil, err
@@ -122,7 +122,7 @@ func (m machine) manifests() ([]cluster.Manifest, error) {
 	return out, nil
 }
 
-func (m machine) manifest(dir string, e fs.DirEntry) cluster.Manifest {
+func (m localHost) manifest(dir string, e fs.DirEntry) cluster.Manifest {
 	f := cluster.Manifest{Path: filepath.Join(dir, e.Name())}
 	if info, err := e.Info(); err == nil {
 		f.Size, f.Modified = info.Size(), info.ModTime().UTC()
@@ -136,21 +136,21 @@ func (m machine) manifest(dir string, e fs.DirEntry) cluster.Manifest {
 	return f
 }
 
-// staticPodPath is where the kubelet's configuration says its manifests are.
-func (m machine) staticPodPath() string {
+// staticPodPath returns the manifest directory from the kubelet's configuration, or the default.
+func (m localHost) staticPodPath() string {
 	if p := m.kubeletSettings().StaticPodPath; filepath.IsAbs(p) {
 		return p
 	}
 	return manifestDir
 }
 
-// kubeletSettings reads what the machine's kubelet is told.
-func (m machine) kubeletSettings() node.KubeletSettings {
+// kubeletSettings reads the settings of the host's kubelet.
+func (m localHost) kubeletSettings() node.KubeletSettings {
 	n, _ := m.cfg.Node(m.host)
-	return node.ReadKubelet(m.at("/"), m.host, n.Kubelet)
+	return node.ReadKubelet(m.underRoot("/"), m.host, n.Kubelet)
 }
 
-func (m machine) staticPod(b []byte) cluster.Known[cluster.StaticPod] {
+func (m localHost) staticPod(b []byte) cluster.Known[cluster.StaticPod] {
 	p, err := staticpod.Read(b)
 	if err != nil {
 		return cluster.Unknown[cluster.StaticPod]("%v", err)
@@ -160,20 +160,20 @@ func (m machine) staticPod(b []byte) cluster.Known[cluster.StaticPod] {
 	for _, f := range c.FileFlags() {
 		host, ok := c.OnHost(f)
 		if !ok {
-			continue // inside the image: nothing can be said
+			continue // the file is inside the image, so it cannot be checked
 		}
-		if _, err := os.Stat(m.at(host)); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(m.underRoot(host)); errors.Is(err, fs.ErrNotExist) {
 			out.Missing = append(out.Missing, host)
 		}
 	}
 	return cluster.Is(out)
 }
 
-// leaf is a certificate file of a control plane with its authority.
-type leaf struct{ role, file, key, authority string }
+// certificateFile is a control plane certificate, with its key and its CA.
+type certificateFile struct{ role, file, key, authority string }
 
-func leaves() []leaf {
-	return []leaf{
+func kubeadmCertificates() []certificateFile {
+	return []certificateFile{
 		{"ca", "ca.crt", "ca.key", ""},
 		{"etcd-ca", "etcd/ca.crt", "etcd/ca.key", ""},
 		{"front-proxy-ca", "front-proxy-ca.crt", "front-proxy-ca.key", ""},
@@ -187,14 +187,14 @@ func leaves() []leaf {
 	}
 }
 
-// kubeCertificates reads what lies below the PKI folders, what the kubelet
-// holds, and what is embedded in kubeconfigs.
-func (m machine) kubeCertificates() ([]cluster.KubeCertificate, []cluster.KubeConfig) {
+// kubeCertificates reads the certificates in the PKI directories, the kubelet's certificates, and
+// those embedded in kubeconfigs.
+func (m localHost) kubeCertificates() ([]cluster.KubeCertificate, []cluster.KubeConfig) {
 	var out []cluster.KubeCertificate
 	for _, dir := range m.pkiDirs() {
-		for _, l := range leaves() {
+		for _, l := range kubeadmCertificates() {
 			path := filepath.Join(dir, l.file)
-			if _, err := os.Lstat(m.at(path)); errors.Is(err, fs.ErrNotExist) {
+			if _, err := os.Lstat(m.underRoot(path)); errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
 			c := cluster.KubeCertificate{Role: l.role, Path: path}
@@ -202,19 +202,19 @@ func (m machine) kubeCertificates() ([]cluster.KubeCertificate, []cluster.KubeCo
 			if l.authority != "" {
 				authority = filepath.Join(dir, l.authority)
 			}
-			out = append(out, m.fill(c, authority, filepath.Join(dir, l.key)))
+			out = append(out, m.checkCertificateFile(c, authority, filepath.Join(dir, l.key)))
 		}
 	}
 	for role, file := range map[string]string{"kubelet-client": "kubelet-client-current.pem", "kubelet-server": "kubelet.crt"} {
 		path := filepath.Join(kubeletDir, "pki", file)
-		if _, err := os.Lstat(m.at(path)); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Lstat(m.underRoot(path)); errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		key, authority := path, m.authority()
+		key, authority := path, m.clusterCA()
 		if role == "kubelet-server" {
 			key, authority = strings.TrimSuffix(path, ".crt")+".key", ""
 		}
-		out = append(out, m.fill(cluster.KubeCertificate{Role: role, Path: path}, authority, key))
+		out = append(out, m.checkCertificateFile(cluster.KubeCertificate{Role: role, Path: path}, authority, key))
 	}
 	configs, embedded := m.kubeconfigs()
 	out = append(out, embedded...)
@@ -222,28 +222,28 @@ func (m machine) kubeCertificates() ([]cluster.KubeCertificate, []cluster.KubeCo
 	return out, configs
 }
 
-// authority is the cluster's CA file.
-func (m machine) authority() string {
+// clusterCA returns the path of the cluster's CA certificate, or "" if there is none.
+func (m localHost) clusterCA() string {
 	for _, dir := range m.pkiDirs() {
 		path := filepath.Join(dir, "ca.crt")
-		if _, err := os.Stat(m.at(path)); err == nil {
+		if _, err := os.Stat(m.underRoot(path)); err == nil {
 			return path
 		}
 	}
 	return ""
 }
 
-// fill reads a certificate file and holds it against authority and key.
-func (m machine) fill(c cluster.KubeCertificate, authority, key string) cluster.KubeCertificate {
+// checkCertificateFile reads a certificate file, and checks it against its CA and its key.
+func (m localHost) checkCertificateFile(c cluster.KubeCertificate, authority, key string) cluster.KubeCertificate {
 	data, err := m.read(c.Path)
 	if err != nil {
 		c.Certificate = cluster.Unknown[cluster.Certificate]("%v", err)
 		return c
 	}
-	return m.fillFrom(c, data, authority, key)
+	return m.checkCertificate(c, data, authority, key)
 }
 
-func (m machine) fillFrom(c cluster.KubeCertificate, data []byte, authority, key string) cluster.KubeCertificate {
+func (m localHost) checkCertificate(c cluster.KubeCertificate, data []byte, authority, key string) cluster.KubeCertificate {
 	certs, err := pki.Parse(data, c.Path, c.Role)
 	if err != nil {
 		c.Certificate = cluster.Unknown[cluster.Certificate]("%v", err)
@@ -263,7 +263,7 @@ func (m machine) fillFrom(c cluster.KubeCertificate, data []byte, authority, key
 		k, err := m.read(key)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-			// a CA's key may well be kept elsewhere
+			// a CA's key is often kept elsewhere
 		case err != nil:
 			c.KeyFits = cluster.Unknown[bool]("%v", err)
 		default:
@@ -273,9 +273,8 @@ func (m machine) fillFrom(c cluster.KubeCertificate, data []byte, authority, key
 	return c
 }
 
-// bestOf picks the certificate that decides: the first of a leaf's file; of a
-// bundle of authorities the one that ends last, since an old one beside a
-// valid one does no harm.
+// bestOf picks the certificate that matters in a file. For a leaf, that is the first one. For a CA
+// bundle, it is the one that expires last, because an expired CA next to a valid one is harmless.
 func bestOf(role string, certs []cluster.Certificate) cluster.Certificate {
 	best := certs[0]
 	if !strings.HasSuffix(role, "ca") {
@@ -289,7 +288,7 @@ func bestOf(role string, certs []cluster.Certificate) cluster.Certificate {
 	return best
 }
 
-func (m machine) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificate) {
+func (m localHost) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificate) {
 	var configs []cluster.KubeConfig
 	var certs []cluster.KubeCertificate
 	for _, name := range []string{"admin.conf", "super-admin.conf", "controller-manager.conf", "scheduler.conf", "kubelet.conf", "bootstrap-kubelet.conf"} {
@@ -320,14 +319,14 @@ func (m machine) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificate)
 		}
 		configs = append(configs, c)
 		if len(a.Client) > 0 {
-			certs = append(certs, m.fillFrom(cluster.KubeCertificate{Role: "kubeconfig", Path: path}, a.Client, m.authority(), ""))
+			certs = append(certs, m.checkCertificate(cluster.KubeCertificate{Role: "kubeconfig", Path: path}, a.Client, m.clusterCA(), ""))
 		}
 	}
 	return configs, certs
 }
 
-// identity takes the fingerprints that all machines of a control plane share.
-func (m machine) identity() []cluster.Fingerprint {
+// identity returns the fingerprints that must match on all hosts of a control plane.
+func (m localHost) identity() []cluster.Fingerprint {
 	var out []cluster.Fingerprint
 	for _, dir := range m.pkiDirs() {
 		for _, f := range []struct{ name, file string }{
@@ -362,8 +361,8 @@ func (m machine) identity() []cluster.Fingerprint {
 	return out
 }
 
-// encryptionPath is the file that the API server's flag leads to on the host.
-func (m machine) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
+// encryptionPath returns the host path of the API server's --encryption-provider-config, or "".
+func (m localHost) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
 	for _, f := range ms.Value {
 		if !f.Pod.OK || !strings.HasPrefix(f.Pod.Value.Name, "kube-apiserver") {
 			continue
@@ -383,8 +382,8 @@ func (m machine) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
 		}
 		return inside
 	}
-	if !hasServer(ms.Value) {
-		if s, ok := m.serverCommand(); ok {
+	if !hasAPIServerManifest(ms.Value) {
+		if s, ok := m.apiServerCommand(); ok {
 			path, _ := s.Flag("encryption-provider-config")
 			return path
 		}
@@ -392,13 +391,13 @@ func (m machine) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
 	return ""
 }
 
-func (m machine) encryption(ms cluster.Known[[]cluster.Manifest]) cluster.Known[cluster.EncryptionFacts] {
+func (m localHost) encryption(ms cluster.Known[[]cluster.Manifest]) cluster.Known[cluster.EncryptionFacts] {
 	if !ms.OK {
 		return cluster.Unknown[cluster.EncryptionFacts]("%s", ms.Explain())
 	}
 	path := m.encryptionPath(ms)
 	if path == "" {
-		if why := m.unseenServer(ms); why != "" {
+		if why := m.unknownAPIServerFlags(ms); !why.IsZero() {
 			return cluster.Unknown[cluster.EncryptionFacts]("%s", why)
 		}
 		return cluster.Is(cluster.EncryptionFacts{Keys: []string{}, Identity: true})

@@ -20,48 +20,49 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// kubelet tells the state of the kubelet: its unit, its process, and whether
-// its health port answers.
-func (m machine) kubelet(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
+// kubelet returns the state of the kubelet: its unit, its process, and whether its health port
+// accepts connections.
+func (m localHost) kubelet(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
 	unit := "kubelet"
 	if n, ok := m.cfg.Node(m.host); ok {
 		unit = strings.TrimSuffix(n.Unit(), ".service")
 	}
 	s := m.service(ctx, unit, "kubelet")
 	s.Endpoint = "127.0.0.1:10248"
-	s.Answers = m.answers(ctx, "tcp", s.Endpoint)
+	s.Answers = m.acceptsConnections(ctx, "tcp", s.Endpoint)
 	return cluster.Is(s)
 }
 
-// runtime tells the state of the container runtime.
-func (m machine) runtime(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
+// runtime returns the state of the container runtime.
+func (m localHost) runtime(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
 	socket, unit := m.runtimeSocket()
 	s := m.service(ctx, unit, processOf(unit))
 	s.Endpoint = socket
-	if s.Answers = m.answers(ctx, "unix", m.at(socket)); s.Answers.OK && s.Answers.Value {
-		s.Answers = m.speaksCRI(ctx, m.at(socket))
+	if s.Answers = m.acceptsConnections(ctx, "unix", m.underRoot(socket)); s.Answers.OK && s.Answers.Value {
+		s.Answers = m.servesCRI(ctx, m.underRoot(socket))
 	}
 	return cluster.Is(s)
 }
 
-// speaksCRI tells whether a runtime answers a kubelet's first question: one whose
-// database is damaged, or whose CRI is switched off, accepts connections, and its service is active.
-func (m machine) speaksCRI(ctx context.Context, socket string) cluster.Known[bool] {
+// servesCRI reports whether a runtime answers the CRI version request. A runtime with a damaged
+// database or a disabled CRI plugin does not, although its unit is active and it accepts connections.
+func (m localHost) servesCRI(ctx context.Context, socket string) cluster.Known[bool] {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	c, err := cri.Dial(ctx, socket)
 	if errors.Is(err, cri.ErrNoCRI) && !m.needsCRI() {
-		return cluster.Known[bool]{OK: true, Value: true, Why: err.Error()} // it is Docker's
+		return withWhy(cluster.Is(true), i18n.ErrorText(err)) // this containerd only serves Docker
 	}
 	if err != nil {
-		return cluster.Known[bool]{OK: true, Why: err.Error()}
+		return withWhy(cluster.Is(false), i18n.ErrorText(err))
 	}
 	_ = c.Close()
 	return cluster.Is(true)
 }
 
-// runtimeSocket is what the kubelet is told to use, or containerd's default.
-func (m machine) runtimeSocket() (socket, unit string) {
+// runtimeSocket returns the runtime socket that the kubelet is configured to use, or containerd's
+// default, and the unit that serves it.
+func (m localHost) runtimeSocket() (socket, unit string) {
 	socket = cluster.DefaultCRI
 	if n, ok := m.cfg.Node(m.host); ok && n.CRI != "" {
 		return n.Socket(), unitOf(n.Socket())
@@ -72,20 +73,20 @@ func (m machine) runtimeSocket() (socket, unit string) {
 	return socket, unitOf(socket)
 }
 
-// unitOf is the service that listens on a runtime's socket.
+// unitOf returns the systemd unit that listens on a runtime's socket.
 func unitOf(socket string) string {
 	switch {
 	case strings.Contains(socket, "crio"):
 		return "crio"
 	case strings.Contains(socket, "cri-docker"):
-		return "cri-docker" // cri-dockerd's own name for its unit (packaging/systemd)
+		return "cri-docker" // the name of cri-dockerd's unit (packaging/systemd)
 	case strings.Contains(socket, "docker"):
 		return "docker"
 	}
 	return "containerd"
 }
 
-// processOf is the program that a runtime's unit starts.
+// processOf returns the name of the process that a runtime's unit starts.
 func processOf(unit string) string {
 	switch unit {
 	case "docker", "cri-docker":
@@ -94,9 +95,9 @@ func processOf(unit string) string {
 	return unit
 }
 
-func (m machine) answers(ctx context.Context, network, address string) cluster.Known[bool] {
-	if !m.real() {
-		return cluster.Unknown[bool]("these are the files of a machine that does not run")
+func (m localHost) acceptsConnections(ctx context.Context, network, address string) cluster.Known[bool] {
+	if !m.isLive() {
+		return cluster.Unknown[bool]("%v", errOffline)
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -110,10 +111,10 @@ func (m machine) answers(ctx context.Context, network, address string) cluster.K
 	case errors.Is(err, fs.ErrNotExist) && m.container:
 		return cluster.Unknown[bool]("%v", errContainer)
 	}
-	return cluster.Known[bool]{OK: true, Why: err.Error()}
+	return withWhy(cluster.Is(false), i18n.ErrorText(err))
 }
 
-func (m machine) service(ctx context.Context, unit, process string) cluster.ServiceFacts {
+func (m localHost) service(ctx context.Context, unit, process string) cluster.ServiceFacts {
 	s := cluster.ServiceFacts{Unit: unit}
 	if running, err := m.running(); err != nil {
 		s.Process = cluster.Unknown[bool]("%v", err)
@@ -121,20 +122,20 @@ func (m machine) service(ctx context.Context, unit, process string) cluster.Serv
 		_, is := running[process]
 		s.Process = cluster.Is(is)
 	}
-	if !m.real() {
+	if !m.isLive() {
 		return s
 	}
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	// Without systemd the process tells.
+	// Without systemd, only the process state is reported.
 	if u, err := node.AskUnit(ctx, unit); err == nil {
 		s.Load, s.Active, s.Sub = u.Load, u.Active, u.Sub
 	}
 	return s
 }
 
-// known are the processes of a control plane.
-func known(name string) bool {
+// isControlPlaneProcess reports whether name is a process that a control plane depends on.
+func isControlPlaneProcess(name string) bool {
 	switch name {
 	case "kubelet", "containerd", "crio", "dockerd", "cri-dockerd", "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler",
 		"haproxy", "keepalived", "kube-vip", "kube-controller", "nginx":
@@ -143,15 +144,15 @@ func known(name string) bool {
 	return false
 }
 
-// running finds the processes of a control plane in /proc.
-func (m machine) running() (map[string]cluster.Seen, error) {
-	if !m.real() {
-		return nil, i18n.Errorf("these are the files of a machine that does not run")
+// running finds the control plane's processes in /proc.
+func (m localHost) running() (map[string]cluster.Seen, error) {
+	if !m.isLive() {
+		return nil, errOffline
 	}
 	if m.container {
 		return nil, errContainer
 	}
-	proc := m.at("/proc")
+	proc := m.underRoot("/proc")
 	entries, err := os.ReadDir(proc)
 	if err != nil {
 		return nil, err
@@ -168,7 +169,7 @@ func (m machine) running() (map[string]cluster.Seen, error) {
 		}
 		first, _, _ := strings.Cut(string(b), "\x00")
 		name := filepath.Base(first)
-		if _, seen := out[name]; !known(name) || seen {
+		if _, seen := out[name]; !isControlPlaneProcess(name) || seen {
 			continue
 		}
 		p := cluster.Seen{PID: pid}
@@ -183,10 +184,10 @@ func (m machine) running() (map[string]cluster.Seen, error) {
 	return out, nil
 }
 
-// restarts gives, for each static pod's container, the highest number of its
-// log files: the kubelet names them by the count of restarts.
-func (m machine) restarts() (map[string]string, error) {
-	pods, err := os.ReadDir(m.at(podLogDir))
+// restarts returns the highest log file number of each static pod's container. The kubelet names the
+// log files after the restart count.
+func (m localHost) restarts() (map[string]string, error) {
+	pods, err := os.ReadDir(m.underRoot(podLogDir))
 	if err != nil {
 		return nil, err
 	}
@@ -196,12 +197,12 @@ func (m machine) restarts() (map[string]string, error) {
 		if len(parts) != 3 || parts[0] != "kube-system" {
 			continue
 		}
-		containers, err := os.ReadDir(filepath.Join(m.at(podLogDir), p.Name()))
+		containers, err := os.ReadDir(filepath.Join(m.underRoot(podLogDir), p.Name()))
 		if err != nil {
 			continue
 		}
 		for _, c := range containers {
-			if n, ok := newestLog(filepath.Join(m.at(podLogDir), p.Name(), c.Name())); ok && known(c.Name()) {
+			if n, ok := newestLog(filepath.Join(m.underRoot(podLogDir), p.Name(), c.Name())); ok && isControlPlaneProcess(c.Name()) {
 				out[c.Name()] = strconv.Itoa(n)
 			}
 		}
@@ -209,7 +210,7 @@ func (m machine) restarts() (map[string]string, error) {
 	return out, nil
 }
 
-// newestLog is the highest N of the files N.log in a container's log folder.
+// newestLog returns the highest N among the files N.log in a container's log directory.
 func newestLog(dir string) (int, bool) {
 	files, err := os.ReadDir(dir)
 	if err != nil {
@@ -224,11 +225,10 @@ func newestLog(dir string) (int, bool) {
 	return best, found
 }
 
-// servedByComponents asks the ports of the machine's own components for the
-// certificate that they show. A port that does not answer shows none: whether its
-// component runs is told elsewhere.
-func (m machine) servedByComponents(ctx context.Context) []cluster.KubeCertificate {
-	if !m.real() {
+// servedByComponents returns the certificates that the host's components present on their ports. It
+// skips ports that do not respond. Other facts show whether each component is running.
+func (m localHost) servedByComponents(ctx context.Context) []cluster.KubeCertificate {
+	if !m.isLive() {
 		return nil
 	}
 	ports := []struct{ role, url string }{{"kubelet", "https://127.0.0.1:10250"}, {"kube-controller-manager", "https://127.0.0.1:10257"}, {"kube-scheduler", "https://127.0.0.1:10259"}}
@@ -236,7 +236,7 @@ func (m machine) servedByComponents(ctx context.Context) []cluster.KubeCertifica
 	var wg sync.WaitGroup
 	for i, p := range ports {
 		wg.Go(func() {
-			found[i] = got(ctx, func() (cluster.Certificate, error) { return pki.Served(ctx, p.url, p.role) })
+			found[i] = probeValue(ctx, func() (cluster.Certificate, error) { return pki.Served(ctx, p.url, p.role) })
 		})
 	}
 	wg.Wait()
@@ -249,16 +249,16 @@ func (m machine) servedByComponents(ctx context.Context) []cluster.KubeCertifica
 	return out
 }
 
-// needsCRI tells a machine with a kubelet, unless that is from before 1.24 and asks Docker itself.
-// The shim's socket is gone after a reboot, and its folder stays even after an upgrade: that
-// counts only with one of the flags that went with the shim.
-func (m machine) needsCRI() bool {
+// needsCRI reports whether the host has a kubelet that uses the CRI, rather than the dockershim of
+// versions before 1.24. The shim's socket disappears on reboot, and its directory remains even after
+// an upgrade, so the directory counts only together with a flag that was removed with the shim.
+func (m localHost) needsCRI() bool {
 	k := m.kubeletSettings()
 	if k.Runtime != "" || k.Flags["container-runtime"] == "remote" {
 		return !strings.Contains(k.Runtime, "dockershim")
 	}
-	_, noSocket := os.Stat(m.at("/var/run/dockershim.sock"))
-	_, noState := os.Stat(m.at("/var/lib/dockershim"))
+	_, noSocket := os.Stat(m.underRoot("/var/run/dockershim.sock"))
+	_, noState := os.Stat(m.underRoot("/var/lib/dockershim"))
 	old := slices.ContainsFunc([]string{"container-runtime", "network-plugin", "docker-endpoint", "cni-conf-dir", "cni-bin-dir"},
 		func(flag string) bool { return k.Flags[flag] != "" })
 	return k.Found && noSocket != nil && (noState != nil || !old)

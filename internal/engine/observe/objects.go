@@ -17,18 +17,18 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// objectsBudget bounds all questions to an API server's objects together, cachedBudget
-// those to one without etcd; endingLong is how long a namespace may be ending before it is told.
+// objectsTimeout limits all object requests to an API server together, and cachedTimeout does so for
+// an API server that has lost etcd. A namespace is reported once it has been terminating for
+// terminatingLimit.
 const (
-	objectsBudget = 4 * time.Second
-	cachedBudget  = 300 * time.Millisecond
-	endingLong    = 5 * time.Minute
+	objectsTimeout   = 4 * time.Second
+	cachedTimeout    = 300 * time.Millisecond
+	terminatingLimit = 5 * time.Minute
 )
 
-// runningPods asks the container runtime for its pods. A machine without
-// Kubernetes is not asked.
-func (m machine) runningPods(ctx context.Context) cluster.Known[[]cluster.RunningPod] {
-	if is, err := m.present(); err != nil || !is || !m.real() {
+// runningPods asks the container runtime for its pods. It skips a host without Kubernetes.
+func (m localHost) runningPods(ctx context.Context) cluster.Known[[]cluster.RunningPod] {
+	if is, err := m.hasKubernetes(); err != nil || !is || !m.isLive() {
 		return cluster.Known[[]cluster.RunningPod]{}
 	}
 	socket, _ := m.runtimeSocket()
@@ -41,7 +41,7 @@ func (m machine) runningPods(ctx context.Context) cluster.Known[[]cluster.Runnin
 	if err != nil {
 		return cluster.Unknown[[]cluster.RunningPod]("%v", err)
 	}
-	images, _ := c.RunningImages(ctx) // the pods are known without them
+	images, _ := c.RunningImages(ctx) // images and volumes are optional
 	written, _ := c.Volumes(ctx)
 	out := []cluster.RunningPod{}
 	for _, p := range all {
@@ -53,19 +53,18 @@ func (m machine) runningPods(ctx context.Context) cluster.Known[[]cluster.Runnin
 	return cluster.Is(out)
 }
 
-// objects asks an API server from this machine for what decides whether the
-// cluster works although its API answers. A machine without credentials is not
-// asked.
-func (m machine) objects(ctx context.Context, k cluster.Known[cluster.KubernetesFacts], apis []cluster.APIServer) cluster.Known[cluster.APIObjects] {
+// objects reads the API objects that show whether the cluster works, beyond its API responding. It
+// skips a host without credentials.
+func (m localHost) objects(ctx context.Context, k cluster.Known[cluster.KubernetesFacts], apis []cluster.APIServer) cluster.Known[cluster.APIObjects] {
 	conf, control := m.credentialFile(k.Value)
-	if conf == "" || !m.real() && !m.asks {
+	if conf == "" || !m.isLive() && !m.probeAPI {
 		return cluster.Known[cluster.APIObjects]{}
 	}
 	server := bestServer(apis)
 	if server == "" {
-		return cluster.Unknown[cluster.APIObjects]("no API server answers from here")
+		return cluster.Unknown[cluster.APIObjects]("no API server is reachable from this host")
 	}
-	c, err := kube.Open(m.at(conf), server)
+	c, err := kube.Open(m.underRoot(conf), server)
 	if err != nil {
 		return cluster.Unknown[cluster.APIObjects]("%v", err)
 	}
@@ -75,20 +74,20 @@ func (m machine) objects(ctx context.Context, k cluster.Known[cluster.Kubernetes
 	return cluster.Is(m.askObjects(ctx, c, server, control))
 }
 
-// objectsLimit is how long the API server at a URL may take for its objects. One that has
-// just reported its etcd as failed answers from its caches, at once, or not at all.
+// objectsLimit returns the timeout for the object requests to an API server. One that has just
+// reported a failed etcd check responds from its caches, either immediately or not at all.
 func objectsLimit(apis []cluster.APIServer, server string) time.Duration {
 	for _, a := range apis {
 		if a.URL == server && slices.Contains(a.Ready.Value.Failed, "etcd") {
-			return cachedBudget
+			return cachedTimeout
 		}
 	}
-	return objectsBudget
+	return objectsTimeout
 }
 
-// bestServer is the API server to ask: one that says how it is, before one that wants
-// to know who asks, before one that has turned a question away; and the server
-// itself before a balancer.
+// bestServer picks the API server to query. It prefers one that reports its readiness, then one that
+// requires authentication, then one that is rate limiting. Within each group, it prefers a direct
+// address to a load balancer.
 func bestServer(apis []cluster.APIServer) string {
 	server, best := "", 0
 	for _, a := range apis {
@@ -112,9 +111,9 @@ func bestServer(apis []cluster.APIServer) string {
 	return server
 }
 
-// credentialFile picks a kubeconfig of this machine: an administrator's on a
-// control plane, the kubelet's own elsewhere.
-func (m machine) credentialFile(k cluster.KubernetesFacts) (path string, control bool) {
+// credentialFile picks one of the host's kubeconfigs: an administrator's on a control plane host, and
+// the kubelet's elsewhere.
+func (m localHost) credentialFile(k cluster.KubernetesFacts) (path string, control bool) {
 	if n, ok := m.cfg.Node(m.host); ok && n.Kubeconfig != "" {
 		return n.Kubeconfig, true
 	}
@@ -128,50 +127,54 @@ func (m machine) credentialFile(k cluster.KubernetesFacts) (path string, control
 	return "", false
 }
 
-// askObjects asks everything at the same time.
-func (m machine) askObjects(ctx context.Context, c *kube.Client, server string, control bool) cluster.APIObjects {
+// askObjects sends all object requests concurrently.
+func (m localHost) askObjects(ctx context.Context, c *kube.Client, server string, control bool) cluster.APIObjects {
 	o := cluster.APIObjects{URL: server}
 	var wg sync.WaitGroup
 	names := func(into *cluster.Known[cluster.Names], ask func(context.Context) ([]string, error)) {
 		wg.Go(func() {
-			*into = got(ctx, func() (cluster.Names, error) {
+			*into = probeValue(ctx, func() (cluster.Names, error) {
 				list, err := ask(ctx)
 				return namesOf(list), err
 			})
 		})
 	}
-	wg.Go(func() { o.Pods = got(ctx, func() ([]string, error) { return c.PodsOn(ctx, m.nodeName()) }) })
+	wg.Go(func() { o.Pods = probeValue(ctx, func() ([]string, error) { return c.PodsOn(ctx, m.nodeName()) }) })
 	if control {
-		wg.Go(func() { o.Nodes = got(ctx, func() ([]cluster.NodeState, error) { return nodeStates(ctx, c) }) })
-		wg.Go(func() { o.Endpoints = got(ctx, func() ([]string, error) { return endpoints(ctx, c) }) })
-		wg.Go(func() { o.Closed = got(ctx, func() ([]cluster.Webhook, error) { return closedHooks(ctx, c) }) })
+		wg.Go(func() { o.Nodes = probeValue(ctx, func() ([]cluster.NodeState, error) { return nodeStates(ctx, c) }) })
+		wg.Go(func() { o.Endpoints = probeValue(ctx, func() ([]string, error) { return endpoints(ctx, c) }) })
+		wg.Go(func() { o.Closed = probeValue(ctx, func() ([]cluster.Webhook, error) { return closedHooks(ctx, c) }) })
 		wg.Go(func() {
-			o.Leases = got(ctx, func() ([]cluster.LeaseState, error) { return leases(ctx, c) })
+			o.Leases = probeValue(ctx, func() ([]cluster.LeaseState, error) { return leases(ctx, c) })
 			o.LeasesAt = time.Now().UTC()
 		})
 		wg.Go(func() { o.Namespaces, o.System = namespaces(ctx, c) })
-		wg.Go(func() { o.Definitions = got(ctx, func() ([]string, error) { return c.Definitions(ctx) }) })
-		wg.Go(func() { o.Hooks = got(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
+		wg.Go(func() { o.Definitions = probeValue(ctx, func() ([]string, error) { return c.Definitions(ctx) }) })
+		wg.Go(func() { o.Hooks = probeValue(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
 		if m.byKubeadm() {
-			names(&o.Missing, func(ctx context.Context) ([]string, error) { return missing(ctx, c) })
-			wg.Go(func() { o.KubeadmForces = got(ctx, func() (bool, error) { return c.KubeadmForcesNewCluster(ctx) }) })
+			names(&o.Missing, func(ctx context.Context) ([]string, error) { return missingKubeadmObjects(ctx, c) })
+			wg.Go(func() {
+				o.KubeadmForces = probeValue(ctx, func() (bool, error) { return c.KubeadmForcesNewCluster(ctx) })
+			})
 		}
 		names(&o.Quarantine, c.LongQuarantine)
 		names(&o.LostClaims, c.LostClaims)
 		names(&o.Unavailable, c.Unavailable)
-		names(&o.Terminating, func(ctx context.Context) ([]string, error) { return c.Terminating(ctx, time.Now().Add(-endingLong)) })
+		names(&o.Terminating, func(ctx context.Context) ([]string, error) {
+			return c.Terminating(ctx, time.Now().Add(-terminatingLimit))
+		})
 	}
 	wg.Wait()
 	return o
 }
 
-// namespaces are all that an API server has, and the identity of its cluster.
+// namespaces returns all namespaces, and the UID of kube-system, which identifies the cluster.
 func namespaces(ctx context.Context, c *kube.Client) (cluster.Known[[]string], cluster.Known[string]) {
 	type answer struct {
 		names  []string
 		system string
 	}
-	a := got(ctx, func() (answer, error) {
+	a := probeValue(ctx, func() (answer, error) {
 		names, system, err := c.Namespaces(ctx)
 		return answer{names, system}, err
 	})
@@ -179,13 +182,13 @@ func namespaces(ctx context.Context, c *kube.Client) (cluster.Known[[]string], c
 	case !a.OK:
 		return cluster.Unknown[[]string]("%s", a.Explain()).For(a.Reason), cluster.Unknown[string]("%s", a.Explain()).For(a.Reason)
 	case a.Value.system == "":
-		return cluster.Is(a.Value.names), cluster.Unknown[string]("it has no namespace kube-system")
+		return cluster.Is(a.Value.names), cluster.Unknown[string]("the kube-system namespace does not exist")
 	}
 	return cluster.Is(a.Value.names), cluster.Is(a.Value.system)
 }
 
-// nodeName is what this machine's node is called in Kubernetes.
-func (m machine) nodeName() string {
+// nodeName returns the name of this host's Kubernetes Node.
+func (m localHost) nodeName() string {
 	if n, ok := m.cfg.Node(m.host); ok {
 		return n.NodeName()
 	}
@@ -201,8 +204,7 @@ func namesOf(list []string) cluster.Names {
 	return n
 }
 
-// endpoints are the addresses behind the service "kubernetes", each once and
-// without its port.
+// endpoints returns the distinct addresses of the "kubernetes" Service's endpoints, without ports.
 func endpoints(ctx context.Context, c *kube.Client) ([]string, error) {
 	list, err := c.Endpoints(ctx)
 	out := []string{}
@@ -242,7 +244,7 @@ func closedHooks(ctx context.Context, c *kube.Client) ([]cluster.Webhook, error)
 	return out, err
 }
 
-// leases are those of the controllers of the control plane.
+// leases returns the leader election leases of the controller manager and the scheduler.
 func leases(ctx context.Context, c *kube.Client) ([]cluster.LeaseState, error) {
 	out := []cluster.LeaseState{}
 	for _, name := range []string{"kube-controller-manager", "kube-scheduler"} {
@@ -257,15 +259,15 @@ func leases(ctx context.Context, c *kube.Client) ([]cluster.LeaseState, error) {
 	return out, nil
 }
 
-// byKubeadm tells a machine that kubeadm has made a node, or kubespray with it.
-func (m machine) byKubeadm() bool {
-	_, err := os.Stat(m.at(kubeletDir + "/kubeadm-flags.env"))
+// byKubeadm reports whether the host was set up by kubeadm, directly or through kubespray.
+func (m localHost) byKubeadm() bool {
+	_, err := os.Stat(m.underRoot(kubeletDir + "/kubeadm-flags.env"))
 	return err == nil
 }
 
-// missing names what kubeadm puts into kube-system, nothing else brings back, and
-// the next join, upgrade, or pod needs.
-func missing(ctx context.Context, c *kube.Client) ([]string, error) {
+// missingKubeadmObjects lists the missing objects that kubeadm creates in kube-system. Nothing
+// recreates them, and the next join, upgrade or pod needs them.
+func missingKubeadmObjects(ctx context.Context, c *kube.Client) ([]string, error) {
 	list, err := c.MissingOfKubeadm(ctx)
 	for i, p := range list {
 		list[i] = strings.TrimPrefix(p, "/api/v1/namespaces/")

@@ -11,37 +11,35 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// maxTries bounds how often a load balancer is asked: each answer may be
-// another API server's.
+// maxTries limits how many times a load balancer is probed. Each probe may reach another API server.
 const maxTries = 5
 
-// Outside asks the load balancer and every API server that the configuration
-// names from this machine, the coordinator's, layer by layer and all at the same
-// time. Without credentials: it only looks. What has no answer when ctx ends
-// says so.
+// Outside probes the load balancer and every configured API server from the coordinator, concurrently
+// and one protocol layer at a time. It uses no credentials. A probe that has not finished when ctx is
+// done is reported as timed out.
 func Outside(ctx context.Context, cfg cluster.Config) []cluster.APIServer {
-	var ways []cluster.APIServer
+	var targets []cluster.APIServer
 	for _, n := range cfg.Kubernetes.Nodes {
 		if n.API != "" && reachable(cfg, n) {
-			ways = append(ways, cluster.APIServer{URL: strings.TrimSuffix(n.API, "/"), Direct: true, Named: "salvor.yaml"})
+			targets = append(targets, cluster.APIServer{URL: strings.TrimSuffix(n.API, "/"), Direct: true, Named: "salvor.yaml"})
 		}
 	}
 	if u := strings.TrimSuffix(cfg.Kubernetes.LoadBalancer, "/"); u != "" {
 		for range min(len(cfg.APIServers())+1, maxTries) {
-			ways = append(ways, cluster.APIServer{URL: u, Named: "salvor.yaml"})
+			targets = append(targets, cluster.APIServer{URL: u, Named: "salvor.yaml"})
 		}
 	}
-	return probeOutside(ctx, ways)
+	return probeOutside(ctx, targets)
 }
 
-// reachable tells whether an API server's address means its machine here, too: a
-// loopback address of another machine does not.
+// reachable reports whether an API server's address is meaningful on the coordinator. A loopback
+// address of a remote host is not.
 func reachable(cfg cluster.Config, n cluster.Node) bool {
 	return !cfg.Distant(n.Host) || !strings.Contains(n.API, "//127.") && !strings.Contains(n.API, "//localhost") && !strings.Contains(n.API, "//[::1]")
 }
 
-// OutsideNamed asks the addresses that are no API server's own and that only
-// kubeconfigs on the machines name.
+// OutsideNamed probes, from the coordinator, the addresses that appear only in the hosts' kubeconfigs
+// and are not an API server's direct address.
 func OutsideNamed(ctx context.Context, f cluster.Facts) []cluster.APIServer {
 	seen := map[string]bool{}
 	for _, a := range f.Outside {
@@ -54,29 +52,29 @@ func OutsideNamed(ctx context.Context, f cluster.Facts) []cluster.APIServer {
 			}
 		}
 	}
-	var ways []cluster.APIServer
+	var targets []cluster.APIServer
 	for _, h := range f.Hosts {
 		for _, a := range h.Node.APIServers {
 			local := strings.Contains(a.URL, "//127.") || strings.Contains(a.URL, "//localhost") || strings.Contains(a.URL, "//[::1]")
 			if !seen[a.URL] && !(local && f.Config.Distant(h.Name)) && a.URL != "" {
 				seen[a.URL] = true
-				ways = append(ways, cluster.APIServer{URL: a.URL, Named: h.Name + ":" + a.Named})
+				targets = append(targets, cluster.APIServer{URL: a.URL, Named: h.Name + ":" + a.Named})
 			}
 		}
 	}
-	return probeOutside(ctx, ways)
+	return probeOutside(ctx, targets)
 }
 
-// probeOutside asks all ways at the same time and tells equal answers once.
-func probeOutside(ctx context.Context, ways []cluster.APIServer) []cluster.APIServer {
-	ctx, cancel := context.WithTimeout(ctx, probeBudget)
+// probeOutside probes all addresses concurrently, and drops duplicate results.
+func probeOutside(ctx context.Context, targets []cluster.APIServer) []cluster.APIServer {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
-	for i, a := range ways {
+	for i, a := range targets {
 		wg.Go(func() {
 			missed := a
-			missed.Why, missed.At = late, time.Now().UTC()
-			ways[i] = inTime(ctx, missed, func() cluster.APIServer {
+			missed.Why, missed.At = notFinished, time.Now().UTC()
+			targets[i] = inTime(ctx, missed, func() cluster.APIServer {
 				fillAPI(&a, kube.Probe(ctx, a.URL))
 				a.At = time.Now().UTC()
 				return a
@@ -85,11 +83,11 @@ func probeOutside(ctx context.Context, ways []cluster.APIServer) []cluster.APISe
 	}
 	wg.Wait()
 	var out []cluster.APIServer
-	told := map[string]bool{}
-	for _, a := range ways {
+	seen := map[string]bool{}
+	for _, a := range targets {
 		same := fmt.Sprint(a.URL, a.Layer, a.Certificate.Value.SHA256, a.Ready.OK, a.Ready.Value.Status, a.Ready.Value.Failed)
-		if !told[same] {
-			told[same] = true
+		if !seen[same] {
+			seen[same] = true
 			out = append(out, a)
 		}
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// unpack names how a file is packed that is no db, and looks for a snapshot in it.
-// One that is there, or may be, is as good as unread: nobody has seen what it holds.
-// The commit is that of the db in it, where there is one.
-func unpack(ctx context.Context, s *cluster.SnapshotFacts) (commit string) {
+// inspectArchive checks whether a file that is not a db is an archive, and searches it for a snapshot.
+// A snapshot that is or may be inside is reported as unread, because its contents have not been
+// checked. It returns the last commit of the db in the archive, if there is one.
+func inspectArchive(ctx context.Context, s *cluster.SnapshotFacts) (commit string) {
 	var in []string
 	var written time.Time
 	kind, err := archive.Walk(ctx, s.Path, func(f archive.File, r *bufio.Reader) error {
@@ -33,26 +33,25 @@ func unpack(ctx context.Context, s *cluster.SnapshotFacts) (commit string) {
 	switch {
 	case kind == "":
 		return ""
-	case commit == "" && (err == nil || tellsOther(s.Path)):
-		s.Packed, s.DB = kind, cluster.Unknown[cluster.DB]("it is packed with %s, and no db is in it", kind)
+	case commit == "" && (err == nil || nameSuggestsOtherContent(s.Path)):
+		s.Packed, s.DB = kind, cluster.Unknown[cluster.DB]("it is a %s archive that contains no db", kind)
 		return ""
 	case commit == "":
-		s.DB = cluster.Unknown[cluster.DB]("it is packed with %s: %v", kind, err)
+		s.DB = cluster.Unknown[cluster.DB]("it is a %s archive that cannot be read: %v", kind, err)
 		in = []string{kind}
 	default:
-		s.DB = cluster.Unknown[cluster.DB]("it is packed with %s", kind)
+		s.DB = cluster.Unknown[cluster.DB]("it is a %s archive", kind)
 	}
 	s.Packed, s.Trailer, s.Damage = strings.Join(in, " + "), "", nil
 	s.Unpack = archive.Command(s.Path, kind, slices.Contains(in, "tar") || strings.Contains(strings.ToLower(s.Path), ".tar") || strings.HasSuffix(s.Path, "tgz"))
-	if !written.IsZero() && written.Add(2*time.Second).Before(s.Modified) { // archives round their times down
+	if !written.IsZero() && written.Add(2*time.Second).Before(s.Modified) { // archives round modification times down
 		s.Modified = written
 	}
 	return commit
 }
 
-// tellsOther tells by its name that what could not be looked into is something else
-// than a snapshot.
-func tellsOther(file string) bool {
+// nameSuggestsOtherContent reports whether an archive's name indicates something other than a snapshot.
+func nameSuggestsOtherContent(file string) bool {
 	name := strings.ToLower(filepath.Base(file))
 	has := func(parts ...string) bool {
 		return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(name, p) })
@@ -60,14 +59,14 @@ func tellsOther(file string) bool {
 	return has("pki", "cert", "key", "secret", "manifest", "conf", "log") && !has(".db", "snap")
 }
 
-// commitOf names the last commit of a db that lies in one file or in pieces; empty when it
-// cannot be read.
+// commitOf identifies the last commit of a db that is stored in one file or in several pieces. It
+// returns "" if the db is unreadable.
 func commitOf(paths ...string) string {
 	commit, _ := datadir.Commit(headOf(paths...))
 	return commit
 }
 
-// headOf is the beginning of files, one after the other, as far as it can be read.
+// headOf returns the first bytes of the concatenated files, as far as they can be read.
 func headOf(paths ...string) (head []byte) {
 	for _, path := range paths {
 		f, err := os.Open(path)

@@ -17,34 +17,33 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The bounds of the look into a place of snapshots: how deep, how many entries,
-// how much of all archives together, and how large a file that may be a configuration.
+// The limits on searching a snapshot location for control plane files: the directory depth, the
+// number of entries, the total bytes read from archives, and the bytes read from a configuration file.
 const (
-	partsDeep    = 5
-	partsMany    = 5000
-	partsArchive = 64 << 20
-	partsConfig  = 64 << 10
+	maxPartsDepth   = 5
+	maxPartsEntries = 5000
+	maxArchiveBytes = 64 << 20
+	maxConfigBytes  = 64 << 10
 )
 
-// errDeep ends a look that has become too long.
-var errDeep = i18n.Errorf("it holds too much to look through")
+// errSearchLimit indicates that a search has exceeded one of its limits.
+var errSearchLimit = i18n.Errorf("too many files to search")
 
-// partSearch is one look into a place: what was found, and how much of archives
-// may still be read.
+// partSearch is the state of one search: what it has found, and how many more archive bytes it may read.
 type partSearch struct {
 	found map[string]bool
 	left  int64
 }
 
-// parts tells what of a control plane lies in a place of snapshots, by name and,
-// of an encryption configuration, by its kind. Nothing of a file is kept.
-func (m machine) parts(ctx context.Context, place string) ([]string, error) {
-	s := &partSearch{found: map[string]bool{}, left: partsArchive}
+// parts reports which of the control plane's keys and configuration a snapshot location contains. Keys
+// are recognized by file name, and the encryption configuration by its kind. No contents are kept.
+func (m localHost) parts(ctx context.Context, place string) ([]string, error) {
+	s := &partSearch{found: map[string]bool{}, left: maxArchiveBytes}
 	var unread error
 	entries := 0
 	err := filepath.WalkDir(place, func(p string, d fs.DirEntry, err error) error {
-		if entries++; err == nil && entries > partsMany {
-			err = errDeep
+		if entries++; err == nil && entries > maxPartsEntries {
+			err = errSearchLimit
 		}
 		if err == nil {
 			err = ctx.Err()
@@ -54,7 +53,7 @@ func (m machine) parts(ctx context.Context, place string) ([]string, error) {
 		}
 		rel, _ := filepath.Rel(place, p)
 		if d.IsDir() {
-			if strings.Count(rel, string(filepath.Separator)) >= partsDeep {
+			if strings.Count(rel, string(filepath.Separator)) >= maxPartsDepth {
 				return fs.SkipDir
 			}
 			return nil
@@ -62,13 +61,13 @@ func (m machine) parts(ctx context.Context, place string) ([]string, error) {
 		if !d.Type().IsRegular() {
 			return nil
 		}
-		if err := s.lookAt(p); err != nil && unread == nil {
+		if err := s.checkFile(p); err != nil && unread == nil {
 			unread = i18n.Errorf("%s: %w", rel, err)
 		}
 		return nil
 	})
 	if err == nil && len(s.found) < 4 {
-		err = unread // what was not read may hold what is missing
+		err = unread // an unreadable file may contain the missing parts
 	}
 	out := []string{}
 	for _, p := range []string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption} {
@@ -79,16 +78,16 @@ func (m machine) parts(ctx context.Context, place string) ([]string, error) {
 	return out, err
 }
 
-// lookAt notes what one file is, or what an archive holds.
-func (s *partSearch) lookAt(file string) error {
+// checkFile records what a file is, or what an archive contains.
+func (s *partSearch) checkFile(file string) error {
 	name := filepath.ToSlash(file)
-	if s.note(name) {
+	if s.noteKey(name) {
 		return nil
 	}
-	configures, archive, sealed := kindOf(name)
+	configures, archive, opaque := kindOf(name)
 	switch {
-	case sealed:
-		return i18n.Errorf("this archive cannot be looked into")
+	case opaque:
+		return i18n.Errorf("cannot inspect this type of archive")
 	case !configures && archive == "":
 		return nil
 	}
@@ -103,9 +102,9 @@ func (s *partSearch) lookAt(file string) error {
 	return s.inArchive(f, archive == "gz")
 }
 
-// kindOf tells by its name what a file may be. Archives that are encrypted or
-// packed in another way may hold everything.
-func kindOf(name string) (configures bool, archive string, sealed bool) {
+// kindOf classifies a file by its name. An archive that is encrypted or in an unsupported format is
+// opaque, and could contain anything.
+func kindOf(name string) (configures bool, archive string, opaque bool) {
 	switch strings.ToLower(path.Ext(name)) {
 	case ".yaml", ".yml", ".json", ".conf":
 		return true, "", false
@@ -124,9 +123,9 @@ func kindOf(name string) (configures bool, archive string, sealed bool) {
 	return false, "", false
 }
 
-// note notes a key by its name, as kubeadm, or somebody who copied it beside
-// others, calls it.
-func (s *partSearch) note(name string) bool {
+// noteKey records a private key by its file name, as kubeadm or a typical manual backup names it. It
+// reports whether the name was recognized.
+func (s *partSearch) noteKey(name string) bool {
 	base := strings.ToLower(path.Base(name))
 	ofEtcd := strings.Contains(strings.ToLower(path.Base(path.Dir(name))), "etcd")
 	part := ""
@@ -147,7 +146,7 @@ func (s *partSearch) note(name string) bool {
 }
 
 func (s *partSearch) noteConfig(r io.Reader) error {
-	b, err := io.ReadAll(io.LimitReader(r, partsConfig))
+	b, err := io.ReadAll(io.LimitReader(r, maxConfigBytes))
 	if bytes.Contains(b, []byte(cluster.PartEncryption)) {
 		s.found[cluster.PartEncryption] = true
 	}
@@ -166,23 +165,23 @@ func (s *partSearch) inArchive(r io.Reader, packed bool) error {
 	limited := &io.LimitedReader{R: r, N: s.left}
 	defer func() { s.left = limited.N }()
 	in := tar.NewReader(limited)
-	for n := 0; n < partsMany; n++ {
+	for n := 0; n < maxPartsEntries; n++ {
 		h, err := in.Next()
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil && limited.N <= 0:
-			return errDeep
+			return errSearchLimit
 		case err != nil:
 			return err
 		}
 		configures, _, _ := kindOf(h.Name)
-		if h.Typeflag != tar.TypeReg || s.note(h.Name) || !configures {
+		if h.Typeflag != tar.TypeReg || s.noteKey(h.Name) || !configures {
 			continue
 		}
 		if err := s.noteConfig(in); err != nil {
 			return err
 		}
 	}
-	return errDeep
+	return errSearchLimit
 }

@@ -8,32 +8,32 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// A machine that accepts connections and then says no word must not hold up
-// what all others have told. It is given up when the others have answered and it
-// has been silent for patienceLeast, and for patienceTimes as long as the slowest
-// of the others took to be reached.
+// A host that accepts connections but never responds must not delay the results of all the others.
+// It is abandoned once the others have answered, and it has been silent both for minSilence and for
+// silenceFactor times as long as the slowest of the others took to connect.
 const (
-	patienceLeast = 2 * time.Second
-	patienceTimes = 5
+	minSilence    = 2 * time.Second
+	silenceFactor = 5
 )
 
-// patience is how long to wait for machines that were not reached yet.
-type patience struct {
+// connectTracker decides how long to wait for the hosts that have not connected yet.
+type connectTracker struct {
 	mu    sync.Mutex
 	began time.Time
-	// silent were not reached yet, asked were, and have not answered yet.
+	// silent counts the hosts that have not connected yet, asked those that have connected but not
+	// answered yet, and reached all that have connected.
 	silent, asked, reached int
 	slowest                time.Duration
 	timer                  *time.Timer
 	over                   chan struct{}
 }
 
-func newPatience(hosts int) *patience {
-	return &patience{began: time.Now(), silent: hosts, over: make(chan struct{})}
+func newConnectTracker(hosts int) *connectTracker {
+	return &connectTracker{began: time.Now(), silent: hosts, over: make(chan struct{})}
 }
 
-// reach opens the way to a host, as long as there is patience.
-func (p *patience) reach(ctx context.Context, a Asker) error {
+// reach connects to a host, and gives up if the host stays silent for too long.
+func (p *connectTracker) reach(ctx context.Context, a Asker) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	done := make(chan error, 1)
@@ -46,14 +46,14 @@ func (p *patience) reach(ctx context.Context, a Asker) error {
 	select {
 	case err = <-done:
 	case <-p.over:
-		if spoke(a) {
-			err = <-done // it is on its way: salvor itself may have to travel there first
+		if hasResponded(a) {
+			err = <-done // the host is responding, and may be receiving the binary
 			break
 		}
 		select {
-		case err = <-done: // at the last moment
+		case err = <-done: // it connected just in time
 		default:
-			cancel(i18n.Errorf("it was silent for %s, while all others had answered", time.Since(p.began).Round(100*time.Millisecond)))
+			cancel(i18n.Errorf("no response for %s, while all other hosts had responded", time.Since(p.began).Round(100*time.Millisecond)))
 			err = <-done
 			if err == nil {
 				err = context.Cause(ctx)
@@ -71,27 +71,26 @@ func (p *patience) reach(ctx context.Context, a Asker) error {
 	return err
 }
 
-// spoke tells whether anything was heard from a host's machine, as far as its
-// Asker knows.
-func spoke(a Asker) bool {
+// hasResponded reports whether any data has been received from the host, if its Asker tracks that.
+func hasResponded(a Asker) bool {
 	s, ok := a.(interface{ Spoke() bool })
 	return ok && s.Spoke()
 }
 
-// answered notes that a host that was reached has told what it knows.
-func (p *patience) answered() { p.change(func() { p.asked-- }) }
+// answered records that a connected host has returned its facts.
+func (p *connectTracker) answered() { p.change(func() { p.asked-- }) }
 
-// failed notes a host that cannot be reached at all.
-func (p *patience) failed() { p.change(func() { p.silent-- }) }
+// failed records a host that cannot be reached at all.
+func (p *connectTracker) failed() { p.change(func() { p.silent-- }) }
 
-// change notes something and begins to count once only silent hosts are waited
-// for, and another one has answered.
-func (p *patience) change(note func()) {
+// change applies an update. It starts the timer once only silent hosts remain, provided that at least
+// one other host has connected.
+func (p *connectTracker) change(note func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	note()
 	if p.silent > 0 && p.asked == 0 && p.reached > 0 && p.timer == nil {
-		left := max(patienceLeast, patienceTimes*p.slowest) - time.Since(p.began)
+		left := max(minSilence, silenceFactor*p.slowest) - time.Since(p.began)
 		p.timer = time.AfterFunc(max(left, 0), func() { close(p.over) })
 	}
 }

@@ -59,10 +59,10 @@ func TestPatience(t *testing.T) {
 		others []caller
 		want   time.Duration
 	}{
-		"others answered at once":    {[]caller{{reach: quick}, {reach: quick}}, patienceLeast},
+		"others answered at once":    {[]caller{{reach: quick}, {reach: quick}}, minSilence},
 		"another one answers later":  {[]caller{{reach: quick, takes: 3 * time.Second}}, quick + 3*time.Second},
-		"all connections are slow":   {[]caller{{reach: 700 * time.Millisecond}}, patienceTimes * 700 * time.Millisecond},
-		"one is slow, and not dead":  {[]caller{{reach: quick}, {reach: 1200 * time.Millisecond}}, patienceLeast},
+		"all connections are slow":   {[]caller{{reach: 700 * time.Millisecond}}, silenceFactor * 700 * time.Millisecond},
+		"one is slow, and not dead":  {[]caller{{reach: quick}, {reach: 1200 * time.Millisecond}}, minSilence},
 		"nobody else, until the end": {nil, budget},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -97,7 +97,7 @@ func (talker) Spoke() bool { return true }
 // while all others have it already.
 func TestPatienceWithATalker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		hosts := []Reached{{Asker: caller{reach: time.Millisecond}}, {Asker: talker{caller{reach: patienceLeast + time.Second}}}}
+		hosts := []Reached{{Asker: caller{reach: time.Millisecond}}, {Asker: talker{caller{reach: minSilence + time.Second}}}}
 		f := Gather(t.Context(), cluster.Config{}, hosts, time.Now(), 6*time.Second, HashNone)
 		if !f.Hosts[0].Reached.OK || !f.Hosts[1].Reached.OK {
 			t.Errorf("given up: %v", f.Hosts)

@@ -15,12 +15,12 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// firstPiece is how split(1) and 7-Zip end the name of a first piece.
+// firstPiece matches the suffix that split(1) and 7-Zip give the first piece of a file.
 var firstPiece = regexp.MustCompile(`(aa+|00+|0+1)$`)
 
-// gatherPieces makes one of the files into which a snapshot was split, and none where the
-// whole lies beside them.
-func gatherPieces(ctx context.Context, files []shelved) []shelved {
+// gatherPieces merges the pieces of a split snapshot into one entry. It drops them if the complete
+// file is in the same directory.
+func gatherPieces(ctx context.Context, files []snapshotFile) []snapshotFile {
 	sizes := map[string]int64{}
 	for _, f := range files {
 		sizes[f.path] = f.size
@@ -34,24 +34,24 @@ func gatherPieces(ctx context.Context, files []shelved) []shelved {
 		if len(pieces) < 2 {
 			continue
 		}
-		if cut, _ := patiently(ctx, func() (bool, bool) { return cutApart(pieces), true }); !cut {
+		if cut, _ := withFileTimeout(ctx, func() (bool, bool) { return isSplitFile(pieces), true }); !cut {
 			continue
 		}
 		for _, p := range pieces[1:] {
 			taken[p] = true
 		}
 		files[i].pieces, files[i].size = pieces, total
-		taken[f.path], _ = patiently(ctx, func() (bool, bool) {
-			return slices.ContainsFunc(wholeNames(f.path), func(name string) bool {
+		taken[f.path], _ = withFileTimeout(ctx, func() (bool, bool) {
+			return slices.ContainsFunc(joinedNames(f.path), func(name string) bool {
 				return sizes[name] == total && bytes.Equal(headOf(name), headOf(pieces...))
 			}), true
 		})
 	}
-	return slices.DeleteFunc(files, func(f shelved) bool { return taken[f.path] })
+	return slices.DeleteFunc(files, func(f snapshotFile) bool { return taken[f.path] })
 }
 
-// piecesFrom are the files whose names count on from the first, as long as their sizes are
-// those of pieces: all alike, and the last no larger.
+// piecesFrom returns the consecutively named files starting at first, as long as their sizes fit a
+// split file: all equal, except that the last may be smaller.
 func piecesFrom(first string, sizes map[string]int64) (pieces []string, total int64) {
 	for name := first; sizes[name] > 0 && sizes[name] <= sizes[first]; name = nextName(name) {
 		pieces, total = append(pieces, name), total+sizes[name]
@@ -62,7 +62,7 @@ func piecesFrom(first string, sizes map[string]int64) (pieces []string, total in
 	return pieces, total
 }
 
-// nextName counts the letters or digits at the end of a name one up.
+// nextName increments the letters or digits at the end of a name.
 func nextName(name string) string {
 	b := []byte(name)
 	for i := len(b) - 1; i >= 0; i-- {
@@ -79,9 +79,9 @@ func nextName(name string) string {
 	return ""
 }
 
-// cutApart tells pieces from whole files with numbers: only the first has a beginning, and it
-// is that of a db, or of something packed that may hold one.
-func cutApart(pieces []string) bool {
+// isSplitFile distinguishes the pieces of one file from numbered complete files. Only the first piece
+// has a file header, and it is that of a db or of an archive that may contain one.
+func isSplitFile(pieces []string) bool {
 	begins := func(paths ...string) (db, other bool) {
 		head := headOf(paths...)
 		_, db = datadir.Commit(head)
@@ -89,11 +89,11 @@ func cutApart(pieces []string) bool {
 	}
 	db, other := begins(pieces...)
 	nextDB, nextOther := begins(pieces[1])
-	return (db || other && !tellsOther(pieces[0])) && !nextDB && !nextOther
+	return (db || other && !nameSuggestsOtherContent(pieces[0])) && !nextDB && !nextOther
 }
 
-// wholeNames are the name that the pieces were cut from, and one for where that is taken.
-func wholeNames(first string) []string {
+// joinedNames returns the likely name of the original file, and an alternative in case it is taken.
+func joinedNames(first string) []string {
 	dir, name := filepath.Split(firstPiece.ReplaceAllString(first, ""))
 	const joints = "-_."
 	name = strings.TrimRight(strings.TrimSuffix(strings.TrimRight(name, joints), "part"), joints)
@@ -103,9 +103,9 @@ func wholeNames(first string) []string {
 	return []string{dir + name, dir + "joined-" + name}
 }
 
-// split are the facts of a snapshot in pieces: it is as good as unread until they are joined.
-func (f shelved) split() cluster.SnapshotFacts {
-	names := wholeNames(f.path)
+// splitFacts returns the facts of a split snapshot, which counts as unread until it is joined.
+func (f snapshotFile) splitFacts() cluster.SnapshotFacts {
+	names := joinedNames(f.path)
 	if _, err := os.Lstat(names[0]); err == nil {
 		names = names[1:]
 	}

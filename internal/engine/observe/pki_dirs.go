@@ -9,10 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// pkiDirs are the places of a control plane's certificates. Those that its own
-// files name come first, since kubeadm's certificatesDir is free; then kubeadm's
-// and kubespray's usual ones.
-func (m machine) pkiDirs() []string {
+// pkiDirs returns the directories that may hold the control plane's certificates. Those that the host's
+// own configuration refers to come first, because kubeadm's certificatesDir can be anywhere. The
+// defaults of kubeadm and kubespray follow.
+func (m localHost) pkiDirs() []string {
 	var dirs []string
 	add := func(file string) {
 		if dir := filepath.Dir(file); filepath.IsAbs(file) && !slices.Contains(dirs, dir) {
@@ -20,9 +20,9 @@ func (m machine) pkiDirs() []string {
 		}
 	}
 	folder := m.staticPodPath()
-	entries, err := os.ReadDir(m.at(folder))
+	entries, err := os.ReadDir(m.underRoot(folder))
 	if err != nil {
-		entries = nil // a worker, or held back: the kubelet's configuration names the CA too
+		entries = nil // a worker, or the manifests are disabled; the kubelet's configuration also names the CA
 	}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), ".") || e.IsDir() {

@@ -16,29 +16,28 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// stealWindow is how long the CPUs' time is watched to see what of it goes to
-// other machines.
+// stealWindow is how long CPU time is sampled to measure the steal time.
 const stealWindow = 400 * time.Millisecond
 
-// pressure reads how much of the machine's work waits. The folder's tests read
-// it of files; a machine that is only files has no steal to be watched.
-func (m machine) pressure(ctx context.Context) cluster.Known[cluster.PressureFacts] {
+// pressure reads the host's pressure stall information, steal time and CPU throttling. Steal time is
+// unknown if only the host's files are available, as in tests.
+func (m localHost) pressure(ctx context.Context) cluster.Known[cluster.PressureFacts] {
 	p := cluster.PressureFacts{CPU: m.psi("cpu"), IO: m.psi("io"), Memory: m.psi("memory")}
-	p.Steal = got(ctx, func() (float64, error) { return m.steal(ctx) })
+	p.Steal = probeValue(ctx, func() (float64, error) { return m.steal(ctx) })
 	if running, err := m.running(); err == nil {
 		if e, ok := running["etcd"]; ok {
-			p.Throttled = got(ctx, func() (float64, error) { return m.throttled(e.PID) })
+			p.Throttled = probeValue(ctx, func() (float64, error) { return m.throttled(e.PID) })
 		}
 	}
 	return cluster.Is(p)
 }
 
 // psi reads one file of /proc/pressure.
-func (m machine) psi(what string) cluster.Known[cluster.Pressure] {
+func (m localHost) psi(what string) cluster.Known[cluster.Pressure] {
 	b, err := m.read("/proc/pressure/" + what)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return cluster.Unknown[cluster.Pressure]("this kernel does not measure pressure (psi=1 at its start turns it on)")
+		return cluster.Unknown[cluster.Pressure]("the kernel does not report pressure stall information (enable it with the boot parameter psi=1)")
 	case err != nil:
 		return cluster.Unknown[cluster.Pressure]("%v", err)
 	}
@@ -49,7 +48,7 @@ func (m machine) psi(what string) cluster.Known[cluster.Pressure] {
 	return cluster.Is(p)
 }
 
-// parsePressure reads lines as "some avg10=0.00 avg60=1.50 avg300=0.30 total=7"
+// parsePressure parses lines such as "some avg10=0.00 avg60=1.50 avg300=0.30 total=7"
 // (Linux, Documentation/accounting/psi.rst).
 func parsePressure(text string) (cluster.Pressure, error) {
 	var p cluster.Pressure
@@ -75,15 +74,15 @@ func parsePressure(text string) (cluster.Pressure, error) {
 		}
 	}
 	if !seen {
-		return p, i18n.Errorf("it has no line of the last minute")
+		return p, i18n.Errorf("no avg60 value found")
 	}
 	return p, nil
 }
 
-// steal watches the first line of /proc/stat for a moment.
-func (m machine) steal(ctx context.Context) (float64, error) {
-	if !m.real() {
-		return 0, i18n.Errorf("these are the files of a machine that does not run")
+// steal returns the percentage of CPU time that the hypervisor took during stealWindow.
+func (m localHost) steal(ctx context.Context) (float64, error) {
+	if !m.isLive() {
+		return 0, errOffline
 	}
 	all, stolen, err := m.cpuTimes()
 	if err != nil {
@@ -99,14 +98,14 @@ func (m machine) steal(ctx context.Context) (float64, error) {
 		return 0, err
 	}
 	if allThen <= all || stolenThen < stolen {
-		return 0, i18n.Errorf("the CPUs' time did not pass")
+		return 0, i18n.Errorf("the CPU time counters did not advance")
 	}
 	return 100 * (stolenThen - stolen) / (allThen - all), nil
 }
 
-// cpuTimes gives the time of all CPUs and what of it was stolen, in ticks
+// cpuTimes returns the total and the stolen time of all CPUs, in ticks
 // (proc_stat(5): user nice system idle iowait irq softirq steal).
-func (m machine) cpuTimes() (all, stolen float64, err error) {
+func (m localHost) cpuTimes() (all, stolen float64, err error) {
 	b, err := m.read("/proc/stat")
 	if err != nil {
 		return 0, 0, err
@@ -114,9 +113,9 @@ func (m machine) cpuTimes() (all, stolen float64, err error) {
 	line, _, _ := strings.Cut(string(b), "\n")
 	words := strings.Fields(line)
 	if len(words) < 9 || words[0] != "cpu" {
-		return 0, 0, i18n.Errorf("read /proc/stat: its first line is %q", line)
+		return 0, 0, i18n.Errorf("read /proc/stat: unexpected first line %q", line)
 	}
-	for i, w := range words[1:9] { // guest time is in user time already
+	for i, w := range words[1:9] { // guest time is already included in user time
 		ticks, err := strconv.ParseFloat(w, 64)
 		if err != nil {
 			return 0, 0, i18n.Errorf("read /proc/stat: %w", err)
@@ -129,9 +128,9 @@ func (m machine) cpuTimes() (all, stolen float64, err error) {
 	return all, stolen, nil
 }
 
-// throttled gives the share of scheduling periods in which a process's control
-// group had no quota left, in per cent since the group began.
-func (m machine) throttled(pid int) (float64, error) {
+// throttled returns the percentage of scheduling periods in which a process's cgroup was throttled,
+// since the cgroup was created.
+func (m localHost) throttled(pid int) (float64, error) {
 	b, err := m.read(fmt.Sprintf("/proc/%d/cgroup", pid))
 	if err != nil {
 		return 0, err
@@ -149,14 +148,13 @@ func (m machine) throttled(pid int) (float64, error) {
 		}
 	}
 	if !seen {
-		return 0, i18n.Errorf("no control group of it tells of its CPU quota")
+		return 0, i18n.Errorf("none of the process's cgroups reports CPU throttling")
 	}
 	return worst, nil
 }
 
-// cpuGroups are the folders that a line of /proc/PID/cgroup may mean and all
-// above: any of them may have a quota. Of version 1 only the controller cpu
-// counts (cgroups(7)).
+// cpuGroups returns the cgroup directory for a line of /proc/PID/cgroup, and all its parents, since any
+// of them can have a quota. In cgroup v1, only the cpu controller counts (cgroups(7)).
 func cpuGroups(controllers, group string) []string {
 	root := ""
 	switch {
@@ -176,9 +174,9 @@ func cpuGroups(controllers, group string) []string {
 	}
 }
 
-// throttledIn reads one group's cpu.stat.
-func (m machine) throttledIn(dir string) (float64, error) {
-	b, err := os.ReadFile(m.at(filepath.Join(dir, "cpu.stat")))
+// throttledIn reads one cgroup's cpu.stat.
+func (m localHost) throttledIn(dir string) (float64, error) {
+	b, err := os.ReadFile(m.underRoot(filepath.Join(dir, "cpu.stat")))
 	if err != nil {
 		return 0, err
 	}

@@ -16,7 +16,7 @@ import (
 
 // TestPressureOfThisMachine reads what the kernel says here.
 func TestPressureOfThisMachine(t *testing.T) {
-	p := machine{}.pressure(context.Background())
+	p := localHost{}.pressure(context.Background())
 	if !p.OK {
 		t.Fatal(p.Why)
 	}
@@ -37,9 +37,9 @@ func TestPressureOfThisMachine(t *testing.T) {
 // TestPressureOfFiles reads what kernels wrote: with psi and without, and control
 // groups of both versions.
 func TestPressureOfFiles(t *testing.T) {
-	m := machine{root: t.TempDir()}
+	m := localHost{root: t.TempDir()}
 	write := func(name, text string) {
-		path := m.at(name)
+		path := m.underRoot(name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -133,8 +133,8 @@ func TestParts(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		m := machine{host: "h", cfg: cluster.Config{Snapshots: []cluster.SnapshotPlace{{Host: "h", Path: dir}}}}
-		got := m.places(context.Background())[0].Parts
+		m := localHost{host: "h", cfg: cluster.Config{Snapshots: []cluster.SnapshotPlace{{Host: "h", Path: dir}}}}
+		got := m.snapshotLocations(context.Background())[0].Parts
 		if got.OK == c.fails || !c.fails && !reflect.DeepEqual(got.Value, c.want) {
 			t.Errorf("%s: %+v", name, got)
 		}

@@ -70,7 +70,7 @@ func (c *trio) kill(i int) {
 
 // look observes the third member's host.
 func (c *trio) look() cluster.MemberFacts {
-	ctx, cancel := context.WithTimeout(context.Background(), hostBudget)
+	ctx, cancel := context.WithTimeout(context.Background(), defaultHostTimeout)
 	defer cancel()
 	return Host(ctx, c.cfg, "h3", "test").Members[0]
 }

@@ -11,10 +11,10 @@ const stRdonly = 1
 
 func readOnly(st syscall.Statfs_t) bool { return st.Flags&stRdonly != 0 }
 
-// refusesSync tells that a folder's file system takes no writes although it is
-// mounted read-write: what ext4 does after an error since Linux 6.12, and what a
-// layer above it hides (fs/ext4/fsync.c). Nothing of ours is written by asking; what
-// others have written goes to the disk, as it would some seconds later.
+// refusesSync reports whether a directory's file system rejects writes although it is mounted
+// read-write. ext4 does that after an error since Linux 6.12, and a layer above it can hide the state
+// (fs/ext4/fsync.c). The probe writes no data of its own. It only flushes what others have written,
+// which would happen a few seconds later anyway.
 func refusesSync(dir string) bool {
 	f, err := os.Open(dir)
 	if err != nil {

@@ -4,7 +4,7 @@ package observe
 
 import "syscall"
 
-// readOnly is not told by statfs in one way on all systems; a write will tell.
+// readOnly returns false, because the statfs flags are not portable. A failed write will show it.
 func readOnly(syscall.Statfs_t) bool { return false }
 
 func refusesSync(string) bool { return false }

@@ -9,18 +9,18 @@ import (
 	"unicode/utf8"
 )
 
-// cut stands where something secret was.
-const cut = "«cut out»"
+// redacted replaces a secret.
+const redacted = "«cut out»"
 
-// wasCut tells a value that was cut out before: redacting twice changes nothing.
-func wasCut(value string) bool { return strings.HasPrefix(value, "«cut") }
+// isRedacted reports whether a value has already been redacted. It makes Redact idempotent.
+func isRedacted(value string) bool { return strings.HasPrefix(value, "«cut") }
 
-// Redact cuts keys, tokens and passwords out of a text: by their own forms (PEM,
-// JSON Web Tokens, hashes of passwords), by the place where they stand (URLs,
-// headers, user:password) and by the names before them. Paths of files that hold
-// them stay, and what an error says about them. Of a JSON document the rest stays
-// as it was, byte for byte.
+// Redact removes keys, tokens and passwords from a text. It recognizes them by their format (PEM, JSON
+// Web Tokens, password hashes), by their position (URLs, headers, user:password), and by the name that
+// precedes them. It keeps the paths of files that hold secrets, and error messages about them. In a
+// JSON document, everything else is preserved byte for byte.
 func Redact(b []byte) []byte {
+	b = redactMessages(b)
 	if out, ok := redactJSON(b); ok {
 		return out
 	}
@@ -29,23 +29,23 @@ func Redact(b []byte) []byte {
 
 func redactText(s string) string {
 	lower := strings.ToLower(s)
-	for _, f := range forms() {
+	for _, f := range secretPatterns() {
 		if f.hinted(lower) {
-			s = f.cutOut(s)
+			s = f.redact(s)
 		}
 	}
-	return cutNamed(cutSecretObjects(s))
+	return redactNamed(redactSecretObjects(s))
 }
 
-// form is one shape of secrets that is known without a name before it.
-type form struct {
-	// hints are in lower case, with | between them. One is in every text that the
-	// expression matches: looking for them is much faster than running it.
+// secretPattern matches one kind of secret that is recognizable without a preceding name.
+type secretPattern struct {
+	// hints are lower-case substrings, separated by "|". Every match of find contains one of them, and
+	// searching for them is much faster than running the expression.
 	hints string
-	// find has one group: what is secret. Without a group everything is.
+	// find captures the secret in its only group. Without a group, the whole match is the secret.
 	find *regexp.Regexp
-	// is tells whether a match is a secret; nil for always.
-	is func(string) bool
+	// isSecret filters the matches. If it is nil, every match is a secret.
+	isSecret func(string) bool
 }
 
 var (
@@ -92,18 +92,18 @@ var (
 	xmlForm    = regexp.MustCompile(`(?i)<[a-z0-9_.:-]*(?:password|passwd|token|secret)>([^<]+)</`)
 )
 
-// What stands between a program and the short flag by which it takes a password, and after it.
+// upToFlag matches the text between a command and its password flag, and flagValue the flag's value.
 const (
 	upToFlag  = `\s(?:(?:[^\n|;]|\\\r?\n)*?\s)?`
 	flagValue = `[ \t]*(?:\\\r?\n[ \t]*)?("[^"\n]*"|'[^'\n]*'|[^\s"']+)`
 )
 
-// takesInput are the commands that read a password from their standard input.
+// takesInput matches the commands that read a password from standard input.
 const takesInput = `(?:passwd|--password-stdin|\buser add\b|\bsudo -S|\b(?:vault|bao) login\b)`
 
-func forms() []form {
-	return []form{
-		// before the names: these would take "token" for the value
+func secretPatterns() []secretPattern {
+	return []secretPattern{
+		// Must run before redactNamed, which would mistake the word "token" for the value.
 		{"authorization", tokenHead, nil},
 		{"private key", pemKey, nil}, {"private key", pemBegin, nil}, {"private key", pemEnd, nil},
 		{"ls0tls1crudjti", pem64, holdsKey},
@@ -111,8 +111,8 @@ func forms() []form {
 		{".", bootstrap, nil}, {"age-", ageKey, nil}, {"akia|asia", awsKey, nil},
 		{"ghp_|gho_|ghu_|ghs_|ghr_|_pat_|glpat-|npm_|xox|hvs.|hvb.|hvr.|sk_live_|aiza|ya29.|sg.", vendorKey, nil},
 		{"hooks.slack.com", slackHook, nil}, {"sig=|signature=|credential=|security-token=", signedURL, nil},
-		{"bearer", bearerForm, notAWord}, {"basic", basicForm, isPair64},
-		{"://", urlPair, isNoPort}, {"://", urlToken, nil}, {"@", dsnPair, isNoPort},
+		{"bearer", bearerForm, notAWord}, {"basic", basicForm, isBase64UserPassword},
+		{"://", urlPair, isNotPort}, {"://", urlToken, nil}, {"@", dsnPair, isNotPort},
 		{"$", hashForm, nil}, {"{", ldapHash, nil},
 		{"user |user\t|user\n|user\r|user\f", userAdd, nil}, {"sshpass", sshpass, nil}, {"login", loginP, nil}, {"mysql|maria|xtrabackup", mysqlP, nil}, {"redis-cli", redisA, nil},
 		{"fence_|mongo|7z|racadm", lowerP, nil}, {"ipmitool|zip|sqlcmd", upperP, nil}, {"ldap", ldapW, nil}, {"openssl|ossutil|obsutil", opensslK, nil},
@@ -120,11 +120,11 @@ func forms() []form {
 		{"<<<", hereString, nil}, {"vault|bao", vaultLogin, isToken},
 		{"mysqladmin|redis-cli|configure set", afterWord, nil}, {"rediscli_auth", redisEnv, nil},
 		{"hook|telegram", chatHook, nil}, {"密码|口令|密钥|令牌", chinese, nil},
-		{"</", xmlForm, nil}, {":", pgpass, isNoAddress},
+		{"</", xmlForm, nil}, {":", pgpass, isNotIPv6Suffix},
 	}
 }
 
-func (f form) hinted(lower string) bool {
+func (f secretPattern) hinted(lower string) bool {
 	for hint := range strings.SplitSeq(f.hints, "|") {
 		if strings.Contains(lower, hint) {
 			return true
@@ -133,16 +133,16 @@ func (f form) hinted(lower string) bool {
 	return false
 }
 
-func (f form) cutOut(s string) string {
+func (f secretPattern) redact(s string) string {
 	var out strings.Builder
 	done := 0
 	for _, at := range f.find.FindAllStringSubmatchIndex(s, -1) {
 		from, to := at[len(at)-2], at[len(at)-1]
-		if value := s[from:to]; wasCut(value) || f.is != nil && !f.is(value) {
+		if value := s[from:to]; isRedacted(value) || f.isSecret != nil && !f.isSecret(value) {
 			continue
 		}
 		out.WriteString(s[done:from])
-		out.WriteString(cut)
+		out.WriteString(redacted)
 		done = to
 	}
 	if done == 0 {
@@ -152,9 +152,8 @@ func (f form) cutOut(s string) string {
 	return out.String()
 }
 
-// decoded reads base64 of either alphabet, padded or not, also where its end is
-// missing.
-func decoded(s string) string {
+// decodeBase64 decodes base64 in either alphabet, with or without padding, even if it is truncated.
+func decodeBase64(s string) string {
 	s = strings.TrimRight(strings.NewReplacer("-", "+", "_", "/").Replace(s), "=")
 	b, err := base64.RawStdEncoding.DecodeString(s[:len(s)-len(s)%4])
 	if err != nil {
@@ -166,60 +165,59 @@ func decoded(s string) string {
 	return string(b)
 }
 
-// holdsKey tells a private key from a certificate, both as base64 of PEM.
-func holdsKey(s string) bool { return !strings.HasPrefix(decoded(s), "-----BEGIN CERT") }
+// holdsKey reports whether base64-encoded PEM is something other than a certificate.
+func holdsKey(s string) bool { return !strings.HasPrefix(decodeBase64(s), "-----BEGIN CERT") }
 
-// holdsLogin tells whether base64 of JSON is a docker configuration or the like.
+// holdsLogin reports whether base64-encoded JSON contains credentials, as a Docker config does.
 func holdsLogin(s string) bool {
-	text := decoded(s)
+	text := decodeBase64(s)
 	return strings.Contains(text, `"auth`) || redactText(text) != text
 }
 
-// isPair64 tells a Basic header's user:password from the word behind "basic".
-func isPair64(s string) bool {
-	text := decoded(s)
+// isBase64UserPassword distinguishes the user:password of a Basic header from a word after "basic".
+func isBase64UserPassword(s string) bool {
+	text := decodeBase64(s)
 	if !strings.Contains(text, ":") || !utf8.ValidString(text) {
 		return false
 	}
 	return !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' })
 }
 
-// notAWord tells a token from the word behind "bearer", as in "bearer token".
+// notAWord distinguishes a token from an ordinary word after "bearer", as in "bearer token".
 func notAWord(s string) bool {
 	s = strings.TrimRight(s, ".")
 	return s != "" && strings.ContainsFunc(s[1:], func(r rune) bool { return r < 'a' || r > 'z' })
 }
 
-// isToken tells a token from the word behind "vault login", and from a setting, which
-// its name decides.
+// isToken distinguishes a token from an ordinary word after "vault login", and from a name=value
+// setting, which is redacted according to its name.
 func isToken(s string) bool {
 	name, value, _ := strings.Cut(s, "=")
 	return notAWord(strings.TrimRight(s, ":,;")) && (strings.Trim(value, "=") == "" || !isName(name)) && !strings.HasPrefix(s, "<")
 }
 
-// isNoPort tells a password from the port of an address before an @ further on,
-// and from the tag of an image before its digest.
-func isNoPort(s string) bool {
+// isNotPort distinguishes a password from a port that is followed by a path with an "@", such as an
+// image reference with a digest.
+func isNotPort(s string) bool {
 	port, _, more := strings.Cut(s, "/")
 	return !more || strings.Trim(port, "0123456789") != ""
 }
 
-// isNoAddress tells a password from the last groups of an IPv6 address.
-func isNoAddress(s string) bool {
+// isNotIPv6Suffix distinguishes a password from the last groups of an IPv6 address.
+func isNotIPv6Suffix(s string) bool {
 	return !strings.Contains(s, ":") || strings.Trim(s, "0123456789abcdef:/") != ""
 }
 
-// RedactArgs is Redact for a command line: a flag and its value may be two
-// arguments.
+// RedactArgs is Redact for a command line, where a flag and its value can be separate arguments.
 func RedactArgs(args []string) []string {
 	var out []string
 	for i, a := range args {
 		if i > 1 && len(args[i-1]) == 2 && args[i-1][0] == '-' && takesPassword(args[:i]) {
-			out = append(out, cut)
+			out = append(out, redacted)
 			continue
 		}
 		if i > 0 && strings.HasPrefix(args[i-1], "-") && !strings.ContainsAny(args[i-1], "= \n") && !strings.HasPrefix(a, "-") {
-			out = append(out, valueOf(args[i-1], a))
+			out = append(out, redactValue(args[i-1], a))
 			continue
 		}
 		out = append(out, redactWord(a))
@@ -227,8 +225,8 @@ func RedactArgs(args []string) []string {
 	return out
 }
 
-// takesPassword tells whether the short flag with which a command line ends takes a
-// password, as one of the programs in it would have it.
+// takesPassword reports whether the short flag at the end of args takes a password, for any of the
+// programs named in args.
 func takesPassword(args []string) bool {
 	last := len(args) - 1
 	return slices.ContainsFunc(args[:last], func(program string) bool {
@@ -238,25 +236,25 @@ func takesPassword(args []string) bool {
 	})
 }
 
-// redactWord is Redact for a text that is one word, whatever blanks it holds: an
-// argument, a variable of an environment, a value in JSON.
+// redactWord is Redact for a single value, which may contain spaces: an argument, an environment
+// variable or a JSON string.
 func redactWord(s string) string {
 	if name, value, ok := strings.Cut(s, "="); ok && isName(name) {
-		return name + "=" + valueOf(name, value)
+		return name + "=" + redactValue(name, value)
 	}
 	return string(Redact([]byte(s)))
 }
 
-// valueOf is what may be seen of a value that stands under a name.
-func valueOf(name, value string) string {
+// redactValue redacts a value according to its name and its content.
+func redactValue(name, value string) string {
 	switch {
 	case namesSecret(name, false) && !harmless(name, value):
-		return cut
+		return redacted
 	case namesLogin(name) && isLogin(value):
-		return cut
+		return redacted
 	case namesUser(name):
 		if at := passwordIn(value); at > 0 {
-			return value[:at] + cut
+			return value[:at] + redacted
 		}
 	}
 	return string(Redact([]byte(value)))

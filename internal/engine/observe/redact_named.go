@@ -5,13 +5,12 @@ import (
 	"strings"
 )
 
-// cutNamed cuts out the values that stand under the names of secrets, in all the
-// ways in which names and values stand in logs, manifests, unit files, command
-// lines and configurations.
-func cutNamed(s string) string {
+// redactNamed redacts the values that follow the name of a secret, in the syntaxes used by logs,
+// manifests, unit files, command lines and configuration files.
+func redactNamed(s string) string {
 	var out strings.Builder
 	done := 0
-	names := map[string]bool{} // a log repeats its words, and judging one takes long
+	names := map[string]bool{} // a cache, because logs repeat their words and classifying one is slow
 	for i := 0; i < len(s); {
 		if !wordByte(s[i]) {
 			i++
@@ -26,14 +25,14 @@ func cutNamed(s string) string {
 		}
 		var from, to int
 		if names[s[i:end]] {
-			from, to = secretOf(s, word{i, end})
+			from, to = secretOf(s, span{i, end})
 		}
 		if to <= from {
 			i = end
 			continue
 		}
 		out.WriteString(s[done:from])
-		out.WriteString(cut)
+		out.WriteString(redacted)
 		i, done = to, to
 	}
 	if done == 0 {
@@ -52,8 +51,8 @@ func namesPair(name string) bool {
 	return half != ""
 }
 
-// halfOfPair tells "name" and "value" with what stands before them: nothing in a pod's
-// environment, "variable-" in etcd's log (pkg/flags/flag.go).
+// halfOfPair splits a name that ends in "name" or "value" into its prefix and that suffix. The prefix
+// is empty in a pod's env, and "variable-" in etcd's log (pkg/flags/flag.go).
 func halfOfPair(name string) (stem, half string) {
 	name = strings.ToLower(name)
 	for _, half := range []string{"name", "value"} {
@@ -64,15 +63,14 @@ func halfOfPair(name string) (stem, half string) {
 	return "", ""
 }
 
-// word is where a word of a text begins and ends.
-type word struct{ from, to int }
+// span is the start and end offset of a part of a text.
+type span struct{ from, to int }
 
-// secretOf gives the place of the secret that stands under a name; nothing when
-// the word names none.
-func secretOf(s string, w word) (from, to int) {
+// secretOf returns the offsets of the secret that follows the name at w, or 0, 0 if there is none.
+func secretOf(s string, w span) (from, to int) {
 	name := s[w.from:w.to]
 	if w.from > 0 && s[w.from-1] == '*' && strings.Contains(name, ".") {
-		return 0, 0 // a type of Go in an error, *core.Secret: what follows decides diagnoses
+		return 0, 0 // a Go type in an error, such as *core.Secret; the text after it matters for the diagnosis
 	}
 	if namesPair(name) {
 		if from, to = pairedValue(s, w); to > from {
@@ -101,9 +99,9 @@ func secretOf(s string, w word) (from, to int) {
 	return 0, 0
 }
 
-// pairedValue finds a secret in a variable of an environment, where name and
-// value are two entries, in either order.
-func pairedValue(s string, w word) (from, to int) {
+// pairedValue finds the secret in an environment variable whose name and value are separate entries,
+// in either order.
+func pairedValue(s string, w span) (from, to int) {
 	first, ok := valueAfter(s, w)
 	if !ok {
 		return 0, 0
@@ -117,7 +115,7 @@ func pairedValue(s string, w word) (from, to int) {
 	if otherStem, other := halfOfPair(s[next:end]); otherStem != stem || other == "" || other == half {
 		return 0, 0
 	}
-	second, ok := valueAfter(s, word{next, end})
+	second, ok := valueAfter(s, span{next, end})
 	if !ok {
 		return 0, 0
 	}
@@ -136,10 +134,10 @@ func pairedValue(s string, w word) (from, to int) {
 }
 
 // valueAfter finds the value that belongs to a name.
-func valueAfter(s string, w word) (word, bool) {
+func valueAfter(s string, w span) (span, bool) {
 	before, at := quoteBefore(s, w.from), w.to
 	if before != "" && strings.HasPrefix(s[at:], before) {
-		at += len(before) // the name has quotes of its own
+		at += len(before) // the name is quoted separately
 		before = ""
 	}
 	flag := s[w.from] == '-'
@@ -152,10 +150,10 @@ func valueAfter(s string, w word) (word, bool) {
 			sep++
 		}
 		if colon && strings.HasPrefix(s[sep:], "//") {
-			return word{}, false
+			return span{}, false
 		}
 		sep += blanks(s[sep:])
-		sep += len(goesOn.FindString(s[sep:]))
+		sep += len(lineContinuation.FindString(s[sep:]))
 		if open := listOpen.FindString(s[sep:]); open != "" {
 			sep += len(open)
 		}
@@ -163,7 +161,7 @@ func valueAfter(s string, w word) (word, bool) {
 	case flag:
 		gap := flagGap.FindString(s[at:])
 		if gap == "" || at+len(gap) >= len(s) || s[at+len(gap)] == '-' {
-			return word{}, false
+			return span{}, false
 		}
 		return valueAt(s, w, at+len(gap), "", true)
 	case sep > at && (lineBegins(s, w.from) || isDirective(s[w.from:w.to])):
@@ -174,28 +172,28 @@ func valueAfter(s string, w word) (word, bool) {
 	case sep > at && (afterLogin.MatchString(s[max(0, w.from-120):w.from]) || s[w.from:w.to] == "auth"):
 		return valueAt(s, w, sep, "", true)
 	}
-	return word{}, false
+	return span{}, false
 }
 
 var (
-	// listOpen is the beginning of a list in JSON, or in YAML's flow style.
+	// listOpen matches the start of a list in JSON or in YAML's flow style.
 	listOpen = regexp.MustCompile(`^\[\s*`)
-	// goesOn is the backslash by which a command goes on in the next line.
-	goesOn = regexp.MustCompile(`^\\\r?\n[ \t]*`)
-	// flagGap stands between a flag and its value: such a backslash, blanks, or what
-	// separates two elements of a list.
+	// lineContinuation matches a backslash that continues a command on the next line.
+	lineContinuation = regexp.MustCompile(`^\\\r?\n[ \t]*`)
+	// flagGap matches what separates a flag from its value: a line continuation, spaces, or the
+	// separator between two list elements.
 	flagGap = regexp.MustCompile(`^(?:["']?[ \t]*\\\r?\n[ \t]*|["']?\s*,\s*|["']?[ \t]+|["']?\s*\n\s*-[ \t]+)`)
-	// pairGap stands between a name and its value, comments too.
+	// pairGap matches what separates a name entry from its value entry, including comments.
 	pairGap = regexp.MustCompile(`^(?:["'\\,\s]|#.*)*`)
-	// afterLogin is how a .netrc and haproxy's users go on before a password.
+	// afterLogin matches what precedes a password in a .netrc file or an HAProxy userlist.
 	afterLogin = regexp.MustCompile(`\b(?:login|user|account)\s+\S+\s+$`)
-	// lineHead is what may stand in a line before its first name: the stamp of a
-	// container's log or a journal, the dash of a list, a shell's export.
+	// lineHead matches what can precede the first name on a line: the timestamp of a container log or
+	// a journal, the dash of a list item, or a shell's export.
 	lineHead = regexp.MustCompile(`^(?:\d{4}-\d\d-\d\d\S* (?:std(?:out|err) [FP] |\S+ \S+: )?)?[ \t]*(?:- +)*(?:(?:export|set|declare -x) +)?["']?$`)
 )
 
-// isDirective tells names that only configurations have, as auth_pass and
-// requirepass: one value follows them, after a blank.
+// isDirective reports whether name is a configuration directive, such as auth_pass or requirepass,
+// that is followed by a space and one value.
 func isDirective(name string) bool {
 	words := wordsOf(name)
 	if len(words) == 0 {
@@ -211,53 +209,53 @@ func lineBegins(s string, at int) bool {
 
 func blanks(s string) int { return len(s) - len(strings.TrimLeft(s, " \t")) }
 
-// valueAt gives the extent of the value that begins at a place. Around is the
-// quote that opened before the name and ends after the value; prose is true where
-// an error may go on instead of a value.
-func valueAt(s string, w word, at int, around string, prose bool) (word, bool) {
+// valueAt returns the span of the value that starts at offset at. around is a quote that was opened
+// before the name and closes after the value. prose is true if the name might be followed by an error
+// message instead of a value.
+func valueAt(s string, w span, at int, around string, prose bool) (span, bool) {
 	if at >= len(s) {
-		return word{}, false
+		return span{}, false
 	}
 	if q := quoteAt(s, at); q != "" {
 		if v, ok := tripleQuoted(s, at, q); ok {
 			return v, true
 		}
 		from := at + len(q)
-		return word{from, closing(s, from, q, lineBegins(s, w.from))}, true
+		return span{from, closingQuote(s, from, q, lineBegins(s, w.from))}, true
 	}
-	bare := word{at, at + bareEnd(s[at:])}
+	bare := span{at, at + bareEnd(s[at:])}
 	head := lineBegins(s, w.from)
 	switch {
 	case prose && !head && startsError(s[bare.from:bare.to]):
-		return word{}, false
+		return span{}, false
 	case around != "":
-		return word{at, closing(s, at, around, false)}, true
+		return span{at, closingQuote(s, at, around, false)}, true
 	case head && (s[at] == '|' || s[at] == '>'):
-		return word{at, blockEnd(s, w.from, at)}, true
+		return span{at, blockEnd(s, w.from, at)}, true
 	case head && (s[w.from] != '-' || strings.HasSuffix(s[:w.from], "- ")) && !inFlow(s[at:]):
-		return word{at, at + lineEnd(s[at:])}, true
+		return span{at, at + lineEnd(s[at:])}, true
 	}
 	return bare, bare.to > bare.from
 }
 
-// tripleQuoted finds a text of TOML or Python, which may have quotes and several lines.
-// One without an end has the rest of its line.
-func tripleQuoted(s string, at int, quote string) (word, bool) {
+// tripleQuoted finds a TOML or Python triple-quoted string, which can contain quotes and newlines. An
+// unterminated one extends to the end of its line.
+func tripleQuoted(s string, at int, quote string) (span, bool) {
 	three := strings.Repeat(quote, 3)
 	if !strings.HasPrefix(s[at:], three) {
-		return word{}, false
+		return span{}, false
 	}
 	from := at + len(three)
 	if n := strings.Index(s[from:], three); n >= 0 && strings.Count(s[from:from+n], "\n") <= 60 {
-		return word{from, from + n}, true
+		return span{from, from + n}, true
 	}
-	return word{from, from + lineEnd(s[from:])}, true
+	return span{from, from + lineEnd(s[from:])}, true
 }
 
-// inFlow tells a line that goes on with other names after the value.
-var flowOn = regexp.MustCompile(`^[^\s,]+,\s*["']?[A-Za-z_.-]+["']?\s*[:=]`)
+// flowContinues matches a value that is followed by more names on the same line.
+var flowContinues = regexp.MustCompile(`^[^\s,]+,\s*["']?[A-Za-z_.-]+["']?\s*[:=]`)
 
-func inFlow(s string) bool { return flowOn.MatchString(s) }
+func inFlow(s string) bool { return flowContinues.MatchString(s) }
 
 func lineEnd(s string) int {
 	if end := strings.IndexAny(s, "\r\n"); end >= 0 {
@@ -266,8 +264,8 @@ func lineEnd(s string) int {
 	return len(s)
 }
 
-// bareEnd is where a value without quotes ends: at a blank, a quote, the next
-// option of a mount or the next part of a URL's query.
+// bareEnd returns where an unquoted value ends: at white space, a quote, the next mount option or the
+// next URL query parameter.
 func bareEnd(s string) int {
 	end := strings.IndexAny(s, " \t\r\n\"'`<")
 	if end < 0 {
@@ -281,8 +279,8 @@ func bareEnd(s string) int {
 
 var nextOption = regexp.MustCompile(`[,&;][A-Za-z_][A-Za-z0-9_.-]*[=:]|\\n`)
 
-// blockEnd is where YAML's block scalar ends: before the first line that is not
-// further in than its name.
+// blockEnd returns where a YAML block scalar ends: before the first line that is not indented more
+// than its key.
 func blockEnd(s string, name, at int) int {
 	indent := name - (strings.LastIndexByte(s[:name], '\n') + 1)
 	end := at + lineEnd(s[at:])
@@ -297,7 +295,7 @@ func blockEnd(s string, name, at int) int {
 	return min(end, len(s))
 }
 
-// quoteAt is the quote that begins here, with the backslashes of the texts around.
+// quoteAt returns the quote that starts at the offset, including the backslashes that escape it.
 func quoteAt(s string, at int) string {
 	i := at
 	for i < len(s) && s[i] == '\\' {
@@ -309,7 +307,7 @@ func quoteAt(s string, at int) string {
 	return ""
 }
 
-// quoteBefore is the quote that ends here, with its backslashes.
+// quoteBefore returns the quote that ends at the offset, including the backslashes that escape it.
 func quoteBefore(s string, at int) string {
 	if at == 0 || strings.IndexByte("\"'`", s[at-1]) < 0 {
 		return ""
@@ -321,9 +319,9 @@ func quoteBefore(s string, at int) string {
 	return s[i:at]
 }
 
-// closing is where a quoted value ends: before the same quote behind as many
-// backslashes, or with the line. In a configuration it may have several lines.
-func closing(s string, from int, quote string, lines bool) int {
+// closingQuote returns where a quoted value ends: at the same quote with the same level of escaping,
+// or at the end of the line. If lines is true, as in a configuration file, it can span several lines.
+func closingQuote(s string, from int, quote string, lines bool) int {
 	c, deep := quote[len(quote)-1], len(quote)-1
 	slashes := 0
 	for i := from; i < len(s); i++ {
@@ -337,7 +335,7 @@ func closing(s string, from int, quote string, lines bool) int {
 		case deep > 0 && slashes <= deep:
 			return i - slashes
 		case deep == 0 && c == '\'' && i+1 < len(s) && s[i+1] == '\'' && i > from:
-			i++ // YAML's way to write one
+			i++ // an escaped single quote in YAML
 		case deep == 0 && (slashes%2 == 0 || c != '"'):
 			return i
 		}
@@ -352,9 +350,9 @@ var (
 	dataEntry  = regexp.MustCompile(`^(\s*[^\s:]+:\s*)\S`)
 )
 
-// cutSecretObjects cuts the values out of Kubernetes' Secrets in YAML: there any
-// name stands before a secret.
-func cutSecretObjects(s string) string {
+// redactSecretObjects redacts the data of Kubernetes Secrets in YAML, where every value is secret
+// regardless of its key.
+func redactSecretObjects(s string) string {
 	if !strings.Contains(s, "kind:") || !secretKind.MatchString(s) {
 		return s
 	}
@@ -373,9 +371,9 @@ func cutSecretObjects(s string) string {
 			if m := dataBegins.FindStringSubmatch(line); m != nil {
 				indent = len(m[1])
 			} else if m := dataEntry.FindStringSubmatch(line); m != nil && indent >= 0 {
-				line = m[1] + cut
+				line = m[1] + redacted
 			} else if indent >= 0 {
-				continue // a value's further lines
+				continue // a continuation line of a value
 			}
 			out = append(out, line)
 		}

@@ -6,16 +6,15 @@ import (
 	"unicode"
 )
 
-// namesSecret tells whether what stands under this name is a secret, whichever
-// way the name is written: DB_PASS, dbPassword, --db-password. In an environment
-// every key is one: STRIPE_KEY.
+// namesSecret reports whether name is the name of a secret, in any style: DB_PASS, dbPassword or
+// --db-password. In an environment, every kind of key counts, such as STRIPE_KEY.
 func namesSecret(name string, environment bool) bool {
 	words := wordsOf(name)
 	if len(words) == 0 || aboutSecret(words[len(words)-1]) {
 		return false
 	}
 	if strings.Contains(strings.Join(words, " "), "initial cluster token") {
-		return false // etcd only mixes it into its cluster's ID
+		return false // not a secret: etcd only mixes it into the cluster ID
 	}
 	environment = environment || len(words) > 1 && strings.ToUpper(name) == name && strings.Contains(name, "_")
 	for i, w := range words {
@@ -26,8 +25,8 @@ func namesSecret(name string, environment bool) bool {
 	return false
 }
 
-// wordsOf splits a name at punctuation and at capitals, in lower case and without
-// numbers at the ends.
+// wordsOf splits a name at punctuation and capital letters. The words are in lower case, without
+// trailing digits.
 func wordsOf(name string) []string {
 	var out []string
 	var word []rune
@@ -80,8 +79,8 @@ func isSecretWord(w string) bool {
 	return false
 }
 
-// aboutSecret are the last words of names that hold something about a secret:
-// where it lies, how long it is good for, which one it is.
+// aboutSecret reports whether a name that ends in w holds metadata about a secret, such as its
+// location, lifetime or identity, rather than the secret itself.
 func aboutSecret(w string) bool {
 	for _, s := range []string{"file", "path", "dir", "directory", "folder"} {
 		if strings.HasSuffix(w, s) || strings.HasSuffix(w, s+"s") {
@@ -94,23 +93,23 @@ func aboutSecret(w string) bool {
 		"timeout", "total", "ttl", "type", "uri", "url", "version", "volume"}, w)
 }
 
-// harmless tells values that are no secrets even where one is expected: switches,
-// paths, references to a variable, what was cut out before.
+// harmless reports whether a value is not a secret even though its name suggests one: a boolean, a
+// path, a variable reference, or a value that is already redacted.
 func harmless(name, value string) bool {
 	value = strings.TrimSpace(value)
 	switch strings.ToLower(value) {
 	case "", "true", "false", "null", "nil", "<nil>", "none", "yes", "no", "on", "off", "~", "simple", "{}", "[]", "{", "[", "|", ">", "-", "#":
 		return true
 	}
-	whereAShellIs := (name == "PWD" || name == "OLDPWD") && strings.HasPrefix(value, "/")
-	if wasCut(value) || isReference(value) || isFile(value) || whereAShellIs {
+	isWorkingDir := (name == "PWD" || name == "OLDPWD") && strings.HasPrefix(value, "/")
+	if isRedacted(value) || isReference(value) || isFile(value) || isWorkingDir {
 		return true
 	}
-	// how many there are
+	// A short number under a plural name is a count.
 	return strings.HasSuffix(strings.ToLower(name), "s") && !strings.HasSuffix(strings.ToLower(name), "pass") && len(value) < 8 && strings.Trim(value, "0123456789") == ""
 }
 
-// isReference tells $(NAME), ${NAME} and {{ .Name }}.
+// isReference reports whether value has the form $(NAME), ${NAME} or {{ .Name }}.
 func isReference(value string) bool {
 	for _, p := range [][2]string{{"$(", ")"}, {"${", "}"}, {"{{", "}}"}} {
 		if inner, ok := strings.CutPrefix(value, p[0]); ok {
@@ -122,15 +121,15 @@ func isReference(value string) bool {
 	return false
 }
 
-// isFile tells paths: --tls-private-key-file=/etc/… decides diagnoses. A secret
-// may begin with a slash, too, so the folder has to be one that machines have.
+// isFile reports whether value is a path, such as that of --tls-private-key-file, which matters for
+// the diagnosis. A secret can also start with a slash, so the top directory must be a standard one.
 func isFile(value string) bool {
 	first, rest, ok := strings.Cut(strings.TrimPrefix(value, "/"), "/")
 	return strings.HasPrefix(value, "/") && ok && rest != "" &&
 		slices.Contains([]string{"boot", "data", "dev", "etc", "home", "media", "mnt", "opt", "proc", "root", "run", "srv", "tmp", "usr", "var"}, first)
 }
 
-// namesUser tells names under which user:password may stand.
+// namesUser reports whether the value of name could have the form user:password.
 func namesUser(name string) bool {
 	if name == "-u" || name == "-U" {
 		return true
@@ -139,16 +138,15 @@ func namesUser(name string) bool {
 	return len(words) > 0 && slices.Contains([]string{"auth", "login", "user", "username", "userpwd", "usr"}, words[len(words)-1])
 }
 
-// namesLogin tells docker's and npm's name for user:password in base64.
+// namesLogin reports whether name is the one that Docker and npm use for base64 user:password.
 func namesLogin(name string) bool { return strings.Trim(name, "_") == "auth" }
 
 func isLogin(value string) bool {
-	return !strings.ContainsAny(value, " :/") && !wasCut(value) && notAWord(value)
+	return !strings.ContainsAny(value, " :/") && !isRedacted(value) && notAWord(value)
 }
 
-// passwordIn gives where the password of user:password or user%password begins;
-// 0 when it is none. Kubernetes' own users have colons in their names, an address
-// has a port, and a user may stand beside a group.
+// passwordIn returns the offset of the password in user:password or user%password, or 0 if value is
+// something else, such as a Kubernetes user name with colons, host:port, or uid:gid.
 func passwordIn(value string) int {
 	at := strings.IndexAny(value, ":%")
 	if at < 0 || at == len(value)-1 {
@@ -157,7 +155,7 @@ func passwordIn(value string) int {
 	user, rest := value[:at], value[at+1:]
 	numeric := strings.Trim(rest, "0123456789") == ""
 	switch {
-	case strings.ContainsAny(user, " /@\"'\\") || strings.HasPrefix(rest, "//") || wasCut(rest):
+	case strings.ContainsAny(user, " /@\"'\\") || strings.HasPrefix(rest, "//") || isRedacted(rest):
 		return 0
 	case user == "system" || user == "kubeadm" || user == "oidc":
 		return 0
@@ -167,7 +165,7 @@ func passwordIn(value string) int {
 	return at + 1
 }
 
-// startsError are the words with which an error goes on after "token: ".
+// startsError reports whether w is a word that typically continues an error message after "token: ".
 func startsError(w string) bool {
 	return slices.Contains([]string{"a", "an", "and", "are", "authentication", "authorization", "but", "can", "can't", "cannot", "connection", "context", "could", "couldn't",
 		"crypto/rsa", "dial", "did", "does", "error", "expired", "failed", "failure", "for", "from", "get", "has", "have", "http", "illegal", "in", "invalid", "is", "lookup",
@@ -176,7 +174,7 @@ func startsError(w string) bool {
 		"unknown", "unsupported", "was", "when", "while", "will", "with", "write", "wrong", "x509"}, strings.ToLower(strings.TrimRight(w, ":,.;")))
 }
 
-// isName tells whether a text could be the name of a variable or a flag.
+// isName reports whether s could be the name of a variable or a flag.
 func isName(s string) bool {
 	for i := range len(s) {
 		if !wordByte(s[i]) {

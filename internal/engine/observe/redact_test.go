@@ -137,7 +137,7 @@ func TestRedact(t *testing.T) {
 		`<property><password>SECRETqz8</password></property>`,
 	} {
 		got := string(Redact([]byte(text)))
-		if strings.Contains(got, "SECRETqz8") || !strings.Contains(got, cut) {
+		if strings.Contains(got, "SECRETqz8") || !strings.Contains(got, redacted) {
 			t.Errorf("%s\nbecomes %s", text, got)
 		}
 		if again := string(Redact([]byte(got))); again != got {
@@ -189,7 +189,7 @@ func TestRedact(t *testing.T) {
 // TestRedactArgs: a flag's value may be an argument of its own.
 func TestRedactArgs(t *testing.T) {
 	got := strings.Join(RedactArgs([]string{"etcd", "--auth-token", "SECRETqz8", "--root-password=SECRETqz8", "--tls-private-key-file", "/k", "--name", "m"}), " ")
-	if want := "etcd --auth-token " + cut + " --root-password=" + cut + " --tls-private-key-file /k --name m"; got != want {
+	if want := "etcd --auth-token " + redacted + " --root-password=" + redacted + " --tls-private-key-file /k --name m"; got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 }

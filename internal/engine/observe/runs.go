@@ -15,12 +15,12 @@ import (
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
-// asked is one unit that is looked at, and the program that it runs.
-type asked struct{ unit, component, member string }
+// serviceUnit is a systemd unit to query, and the component that it runs.
+type serviceUnit struct{ unit, component, member string }
 
-// unitsHere are the services of a control plane that this machine may have.
-func (m machine) unitsHere() []asked {
-	var out []asked
+// serviceUnits returns the control plane services that this host may have.
+func (m localHost) serviceUnits() []serviceUnit {
+	var out []serviceUnit
 	add := func(unit, component, member string) {
 		if unit == "" {
 			return
@@ -28,8 +28,8 @@ func (m machine) unitsHere() []asked {
 		if !strings.HasSuffix(unit, ".service") {
 			unit += ".service"
 		}
-		if !slices.ContainsFunc(out, func(a asked) bool { return a.unit == unit }) {
-			out = append(out, asked{unit, component, member})
+		if !slices.ContainsFunc(out, func(a serviceUnit) bool { return a.unit == unit }) {
+			out = append(out, serviceUnit{unit, component, member})
 		}
 	}
 	for _, c := range m.cfg.Members {
@@ -41,7 +41,7 @@ func (m machine) unitsHere() []asked {
 	for _, r := range cluster.Roles() {
 		add(n.Component(r).Systemd, string(r), "")
 	}
-	if is, err := m.present(); ok || is && err == nil {
+	if is, err := m.hasKubernetes(); ok || is && err == nil {
 		_, runtime := m.runtimeSocket()
 		add(n.Unit(), "kubelet", "")
 		add(runtime, runtime, "")
@@ -51,13 +51,13 @@ func (m machine) unitsHere() []asked {
 	return out
 }
 
-// units asks systemd how the last runs of this machine's services ended. Where
-// systemd does not run there is nothing to ask (sd_booted(3)).
-func (m machine) units(ctx context.Context) cluster.Known[[]cluster.Run] {
-	if _, err := os.Stat("/run/systemd/system"); err != nil || !m.real() {
+// units asks systemd how the last run of each service ended. It returns nothing on a host without
+// systemd (sd_booted(3)).
+func (m localHost) units(ctx context.Context) cluster.Known[[]cluster.Run] {
+	if _, err := os.Stat("/run/systemd/system"); err != nil || !m.isLive() {
 		return cluster.Known[[]cluster.Run]{}
 	}
-	here := m.unitsHere()
+	here := m.serviceUnits()
 	out, err := showUnits(ctx, here)
 	if err != nil {
 		return cluster.Unknown[[]cluster.Run]("%v", err)
@@ -65,9 +65,8 @@ func (m machine) units(ctx context.Context) cluster.Known[[]cluster.Run] {
 	return cluster.Is(parseUnits(here, out))
 }
 
-// showUnits is what "systemctl show" says of units, in a form that depends on no
-// language and no time zone.
-func showUnits(ctx context.Context, units []asked) (string, error) {
+// showUnits returns the output of "systemctl show", independent of the locale and time zone.
+func showUnits(ctx context.Context, units []serviceUnit) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	args := []string{"--no-pager", "--property=Id,LoadState,ActiveState,SubState,UnitFileState,Result,NRestarts,ExecMainCode,ExecMainStatus," +
@@ -84,10 +83,9 @@ func showUnits(ctx context.Context, units []asked) (string, error) {
 	return string(out), nil
 }
 
-// parseUnits reads the blocks of "systemctl show"; units that are not there are
-// left out. systemd prints ExecMainCode as the number of waitid(2): 1 for an exit,
-// 2 and 3 for a signal (without and with a core).
-func parseUnits(units []asked, show string) []cluster.Run {
+// parseUnits parses the blocks that "systemctl show" prints, and omits units that are not loaded.
+// ExecMainCode is the code from waitid(2): 1 for an exit, 2 for a signal, and 3 for a core dump.
+func parseUnits(units []serviceUnit, show string) []cluster.Run {
 	out := []cluster.Run{}
 	for block := range strings.SplitSeq(show, "\n\n") {
 		v := map[string]string{}
@@ -96,7 +94,7 @@ func parseUnits(units []asked, show string) []cluster.Run {
 				v[key] = value
 			}
 		}
-		i := slices.IndexFunc(units, func(a asked) bool { return a.unit == v["Id"] })
+		i := slices.IndexFunc(units, func(a serviceUnit) bool { return a.unit == v["Id"] })
 		if i < 0 || v["LoadState"] != "loaded" {
 			continue
 		}
@@ -111,8 +109,8 @@ func parseUnits(units []asked, show string) []cluster.Run {
 	return out
 }
 
-// unitEnd is how a unit's main process ended; false when it runs, never ran, or
-// systemd does not say.
+// unitEnd returns how a unit's main process ended. It returns false if the process is running, has
+// never run, or systemd does not report it.
 func unitEnd(v map[string]string) (cluster.RunEnd, bool) {
 	code, err := strconv.Atoi(v["ExecMainCode"])
 	status, serr := strconv.Atoi(v["ExecMainStatus"])
@@ -133,18 +131,18 @@ func unitEnd(v map[string]string) (cluster.RunEnd, bool) {
 	return e, true
 }
 
-// unitTime reads systemd's form of a time with TZ=UTC: "Sun 2026-11-22 00:19:10 UTC".
+// unitTime parses a systemd timestamp with TZ=UTC: "Sun 2026-11-22 00:19:10 UTC".
 func unitTime(s string) (time.Time, error) { return time.Parse("Mon 2006-01-02 15:04:05 MST", s) }
 
-// seconds is a duration as it is told: in hundredths.
+// seconds converts a duration to seconds, rounded to hundredths.
 func seconds(d time.Duration) float64 {
 	return float64(d.Round(10*time.Millisecond)) / float64(time.Second)
 }
 
 // containers asks the runtime how the last runs of the control plane's static
 // pods ended.
-func (m machine) containers(ctx context.Context) cluster.Known[[]cluster.Run] {
-	if is, err := m.present(); err != nil || !is || !m.real() {
+func (m localHost) containers(ctx context.Context) cluster.Known[[]cluster.Run] {
+	if is, err := m.hasKubernetes(); err != nil || !is || !m.isLive() {
 		return cluster.Known[[]cluster.Run]{}
 	}
 	socket, _ := m.runtimeSocket()
@@ -164,7 +162,7 @@ func containerRuns(ctx context.Context, socket string) ([]cluster.Run, error) {
 	sort.Slice(all, func(i, j int) bool { return all[i].Created.After(all[j].Created) })
 	out := []cluster.Run{}
 	ended := map[string]bool{}
-	for _, k := range all { // the newest first
+	for _, k := range all { // newest first
 		if _, ok := componentOf(k.Name); !ok {
 			continue
 		}

@@ -18,9 +18,9 @@ func TestUnits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var here []asked
+	var here []serviceUnit
 	for _, n := range []string{"exit1", "panic", "killed", "runs", "rested", "oom", "done", "absent"} {
-		here = append(here, asked{"t-" + n + ".service", "etcd", n})
+		here = append(here, serviceUnit{"t-" + n + ".service", "etcd", n})
 	}
 	at := func(second int) time.Time { return time.Date(2026, 11, 22, 0, 19, second, 0, time.UTC) }
 	run := func(name, state string, restarts int, end cluster.Known[cluster.RunEnd]) cluster.Run {
@@ -49,9 +49,9 @@ func TestUnitsHere(t *testing.T) {
 		Members:    []cluster.Member{{Name: "m1", Host: "h1", Run: cluster.Supervisor{Systemd: "etcd1"}}, {Name: "m2", Host: "h2", Run: cluster.Supervisor{Systemd: "etcd"}}},
 		Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{{Host: "h1", Kubelet: "k3s.service", CRI: "/run/crio/crio.sock", Scheduler: cluster.Component{Systemd: "kube-scheduler.service"}}}},
 	}
-	want := []asked{{"etcd1.service", "etcd", "m1"}, {"kube-scheduler.service", "kube-scheduler", ""}, {"k3s.service", "kubelet", ""}, {"crio.service", "crio", ""},
+	want := []serviceUnit{{"etcd1.service", "etcd", "m1"}, {"kube-scheduler.service", "kube-scheduler", ""}, {"k3s.service", "kubelet", ""}, {"crio.service", "crio", ""},
 		{"haproxy.service", "haproxy", ""}, {"keepalived.service", "keepalived", ""}}
-	if d := cmp.Diff(want, machine{cfg: cfg, host: "h1"}.unitsHere(), cmp.AllowUnexported(asked{})); d != "" {
+	if d := cmp.Diff(want, localHost{cfg: cfg, host: "h1"}.serviceUnits(), cmp.AllowUnexported(serviceUnit{})); d != "" {
 		t.Error(d)
 	}
 }

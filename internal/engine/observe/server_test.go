@@ -39,10 +39,10 @@ func TestOnlyAServerWithoutEtcdIsNotWaitedFor(t *testing.T) {
 		return cluster.APIServer{URL: check, Ready: cluster.Is(cluster.APIHealth{Failed: []string{check}})}
 	}
 	all := []cluster.APIServer{failing("etcd"), failing("informer-sync")}
-	if got := objectsLimit(all, "etcd"); got != cachedBudget {
-		t.Errorf("without etcd it gets %s, want %s", got, cachedBudget)
+	if got := objectsLimit(all, "etcd"); got != cachedTimeout {
+		t.Errorf("without etcd it gets %s, want %s", got, cachedTimeout)
 	}
-	if got := objectsLimit(all, "informer-sync"); got != objectsBudget {
-		t.Errorf("with etcd it gets %s, want %s", got, objectsBudget)
+	if got := objectsLimit(all, "informer-sync"); got != objectsTimeout {
+		t.Errorf("with etcd it gets %s, want %s", got, objectsTimeout)
 	}
 }

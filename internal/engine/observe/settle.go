@@ -8,30 +8,32 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// One answer is one moment: an election, a busy machine or a write between two
-// readings look like a fault in it. What the answers accuse a living member of is
-// therefore asked again after everything else was read, with a pause that is longer
-// than an election; on machines without time for their etcd more often.
+// A status is a single sample: an election, a busy host or a write between two reads can look like a
+// failure. A running member that appears unhealthy is therefore queried again after everything else
+// has been read, following a pause that is longer than an election. Overloaded hosts get more retries.
 const (
 	settlePause     = 1500 * time.Millisecond
 	settleRounds    = 1
 	settleWhileBusy = 6
-	// settleLimit bounds one question, where the machines have time for an answer.
-	settleLimit = 3 * time.Second
-	// settleLeast is the time without which no other question is begun.
-	settleLeast = time.Second
+	// settleTimeout limits one round of queries, unless a host is overloaded.
+	settleTimeout = 3 * time.Second
+	// minRetryTime is the least remaining time for which another round is started.
+	minRetryTime = time.Second
 )
 
-// busy is the share of the last minute, in per cent, in which tasks waited for a
-// CPU, from which on an etcd may be late for that alone.
-const busy = 50
+// overloadThreshold is the percentage of the last minute that tasks spent stalled, at which the load
+// alone can make etcd miss its deadlines.
+const overloadThreshold = 50
 
-// settle asks members again until what they say accuses nobody, or has done so every
-// time.
+// settle queries the members again until none appears unhealthy, or the retries are used up.
 func settle(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
 	for round := 1; ; round++ {
-		doubted, ahead := doubts(cfg, *f)
-		if !doubted && (!ahead || f.AskedLast) || round > settleRounds && !(doubted && round <= settleWhileBusy && starved(*f) && !undecidable(cfg, *f)) {
+		doubted, ahead := reasonsToRetry(cfg, *f)
+		// Files that are ahead of the serving members are explained by a status taken after they were read.
+		settled := !doubted && (!ahead || f.AskedLast)
+		// An overloaded host gets extra rounds, unless no plan could follow whatever it answers.
+		extraRound := doubted && round <= settleWhileBusy && overloaded(*f) && !undecidable(cfg, *f)
+		if settled || round > settleRounds && !extraRound {
 			return
 		}
 		if doubted {
@@ -40,25 +42,25 @@ func settle(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster
 			case <-time.After(settlePause):
 			}
 		}
-		if end, ok := ctx.Deadline(); ctx.Err() != nil || ok && time.Until(end) < settleLeast {
+		if end, ok := ctx.Deadline(); ctx.Err() != nil || ok && time.Until(end) < minRetryTime {
 			return
 		}
 		askAgain(ctx, cfg, hosts, f)
 	}
 }
 
-// askAgain asks every member whose etcd may run, all at the same time. What it said
-// before counts where it has nothing better to say now.
+// askAgain concurrently queries every member whose etcd may be running. The earlier status is kept
+// unless the new one is better.
 func askAgain(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
-	limit := settleLimit
-	if starved(*f) {
-		limit = liveBudget
+	limit := settleTimeout
+	if overloaded(*f) {
+		limit = liveTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var wg sync.WaitGroup
 	var mu sync.Mutex
-	each(f, func(host int, m *cluster.MemberFacts) {
+	eachMember(f, func(host int, m *cluster.MemberFacts) {
 		if hosts[host].Asker == nil || !mayRun(*m) {
 			return
 		}
@@ -76,8 +78,8 @@ func askAgain(ctx context.Context, cfg cluster.Config, hosts []Reached, f *clust
 	wg.Wait()
 }
 
-// better tells whether a later answer counts in the place of an earlier one: one that
-// serves, and any answer before none. A quorum that was there a moment ago is there.
+// better reports whether a later status replaces an earlier one. A serving status always does, and any
+// response replaces one that was not serving. A quorum that was seen a moment ago is trusted.
 func better(later, earlier cluster.Known[cluster.LiveMember]) bool {
 	return serving(later) || later.OK && !serving(earlier)
 }
@@ -86,15 +88,15 @@ func serving(l cluster.Known[cluster.LiveMember]) bool {
 	return l.OK && l.Value.Linearizable.OK && l.Value.Linearizable.Value
 }
 
-// mayRun tells whether a member's etcd runs, or may do so.
+// mayRun reports whether a member's etcd is running or might be.
 func mayRun(m cluster.MemberFacts) bool {
 	return m.Live.OK || !m.Process.OK || m.Process.Value.Running
 }
 
-// doubts tells whether a member that runs does not serve although a quorum could be
-// up, and whether something at rest seems to know more than the members that serve:
-// it was perhaps only read later.
-func doubts(cfg cluster.Config, f cluster.Facts) (doubted, ahead bool) {
+// reasonsToRetry returns doubted if a running member is not serving although a quorum could be up. It
+// returns ahead if a file on disk appears newer than the serving members, which may only mean that it
+// was read later.
+func reasonsToRetry(cfg cluster.Config, f cluster.Facts) (doubted, ahead bool) {
 	up, silent := 0, false
 	var index uint64
 	var revision int64
@@ -106,7 +108,7 @@ func doubts(cfg cluster.Config, f cluster.Facts) (doubted, ahead bool) {
 		}
 		if known && serving(m.Live) {
 			index, revision = max(index, m.Live.Value.Index), max(revision, m.Live.Value.Revision)
-		} else if known && mayRun(m) && asksBack(m.Live) {
+		} else if known && mayRun(m) && worthRetrying(m.Live) {
 			silent = true
 		}
 	}
@@ -131,8 +133,8 @@ func doubts(cfg cluster.Config, f cluster.Facts) (doubted, ahead bool) {
 // index in another member's WAL. Only a later status shows whether they have different logs.
 func restoredMemberIsFarBehind(f cluster.Facts) (behind bool) {
 	var commit uint64
-	each(&f, func(_ int, m *cluster.MemberFacts) { commit = max(commit, m.Disk.Value.Log.Value.Commit) })
-	each(&f, func(_ int, m *cluster.MemberFacts) {
+	eachMember(&f, func(_ int, m *cluster.MemberFacts) { commit = max(commit, m.Disk.Value.Log.Value.Commit) })
+	eachMember(&f, func(_ int, m *cluster.MemberFacts) {
 		if serving(m.Live) && m.Disk.Value.Log.Value.Restored > 0 && commit > 2*m.Live.Value.Index {
 			behind = true
 		}
@@ -140,9 +142,9 @@ func restoredMemberIsFarBehind(f cluster.Facts) (behind bool) {
 	return behind
 }
 
-// undecidable tells that nobody serves, and that there is no quorum without machines that were
-// not reached: no plan follows from that, however often the others are asked. It does where
-// the operator has given those up.
+// undecidable reports whether no member is serving and a quorum would need hosts that were not reached.
+// No plan can follow from that, however often the others are queried. Hosts that the operator has
+// declared gone do not count as unreached.
 func undecidable(cfg cluster.Config, f cluster.Facts) bool {
 	up := 0
 	for _, c := range cfg.Members {
@@ -158,19 +160,19 @@ func undecidable(cfg cluster.Config, f cluster.Facts) bool {
 	return up <= len(cfg.Members)/2
 }
 
-// asksBack tells whether another answer may come of the same question. A learner, and
-// who wants a certificate or a user, say the same again.
-func asksBack(l cluster.Known[cluster.LiveMember]) bool {
+// worthRetrying reports whether querying a member again could give a different result. A learner, or a
+// member that requires other credentials, would respond in the same way.
+func worthRetrying(l cluster.Known[cluster.LiveMember]) bool {
 	if l.OK {
 		return l.Value.Linearizable.OK
 	}
 	return l.Reason != cluster.ReasonLogin && l.Reason != cluster.ReasonDenied
 }
 
-// starved tells whether a machine with a member has no time for it.
-func starved(f cluster.Facts) bool {
+// overloaded reports whether a host with a member is under heavy CPU or I/O pressure.
+func overloaded(f cluster.Facts) bool {
 	for _, h := range f.Hosts {
-		if p := h.Node.Pressure.Value; len(h.Members) > 0 && (p.CPU.Value.Some >= busy || p.IO.Value.Full >= busy) {
+		if p := h.Node.Pressure.Value; len(h.Members) > 0 && (p.CPU.Value.Some >= overloadThreshold || p.IO.Value.Full >= overloadThreshold) {
 			return true
 		}
 	}

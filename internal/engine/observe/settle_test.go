@@ -125,7 +125,7 @@ func TestRestoredMemberFarBehindIsAskedAgain(t *testing.T) {
 		w := stories.Serving()
 		w.M("m1").Disk.Value.Log.Value.Restored = c.restored
 		w.M("m2").Disk.Value.Log.Value.Commit, w.M("m2").Live.Value.Index = c.otherIndex, c.otherIndex
-		if _, got := doubts(w.Facts.Config, w.Facts); got != c.want {
+		if _, got := reasonsToRetry(w.Facts.Config, w.Facts); got != c.want {
 			t.Errorf("%+v: asked again: %t", c, got)
 		}
 	}

@@ -16,40 +16,41 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// The bounds of the search for snapshots: how deep below a place, how many folders,
-// and how many files are kept in mind, the newest of them.
+// The limits on the search for snapshots: the depth below a location, the number of directories, and
+// the number of files that are kept, newest first.
 const (
-	shelfDeep    = 10
-	shelfFolders = 5000
-	shelfFiles   = 10_000
+	maxSearchDepth = 10
+	maxSearchDirs  = 5000
+	maxSearchFiles = 10_000
 )
 
-// shelfLinks is how many links that lead nowhere are named: a volume that is not mounted
-// may leave one for every hour.
-const shelfLinks = 20
+// maxDanglingLinks limits how many dangling links are reported. An unmounted volume can leave one for
+// every hourly snapshot.
+const maxDanglingLinks = 20
 
-// shelfPatience is how long one folder or one file may take before it is left
-// behind: one that hangs must not hide the others.
-const shelfPatience = 2 * time.Second
+// fileProbeTimeout is how long one directory or file may take before it is abandoned, so that one that
+// hangs does not hide the others.
+const fileProbeTimeout = 2 * time.Second
 
-// shelved is a file that may be a snapshot.
-type shelved struct {
+// snapshotFile is a file that may be a snapshot.
+type snapshotFile struct {
 	path     string
 	modified time.Time
 	size     int64
-	// pieces are the files, this one first, into which a snapshot was split.
+	// pieces are the files of a split snapshot, starting with this one.
 	pieces []string
-	// id tells two names of one file; zero when it is not known.
+	// id detects two names for the same file. It is zero if it is unknown.
 	id fileID
-	// named tells that salvor.yaml names the file itself, or the folder that it
-	// lies in: then it is told of even if it is no snapshot.
+	// named is set if salvor.yaml lists the file or its directory. Such a file is reported even if it
+	// is not a snapshot. stray is set if it was found outside the configured locations.
 	named, stray bool
 }
 
-// fileID tells a file from all others of its machine.
+// fileID identifies a file on its host.
 type fileID struct{ device, inode uint64 }
 
 func idOf(info fs.FileInfo) fileID {
@@ -59,35 +60,34 @@ func idOf(info fs.FileInfo) fileID {
 	return fileID{}
 }
 
-// shelves is one search through places of snapshots. What it has found so far can
-// be taken at any time.
-type shelves struct {
+// snapshotSearch is one search of the snapshot locations. Its partial results can be read at any time.
+type snapshotSearch struct {
 	mu     sync.Mutex
-	files  []shelved
-	copies []copied
-	// unread are folders that could not be read, with the reason.
-	unread map[string]string
-	// links are those that could not be followed.
+	files  []snapshotFile
+	copies []dataDirCopy
+	// unread maps the paths that could not be read to the reason.
+	unread map[string]i18n.Text
+	// links are the symbolic links that could not be followed.
 	links []cluster.SnapshotFacts
-	// seen are folders that were visited: links may lead in circles. own are the
-	// members' data dirs, which are visited only where salvor.yaml names them.
+	// seen holds the visited directories, because links can form cycles. own holds the members' data
+	// dirs, which are visited only if salvor.yaml lists them.
 	seen, own map[fileID]bool
-	folders   int
-	// entries grows while a folder is listed.
+	dirs      int
+	// entries counts the directory entries read, and shows whether a listing is making progress.
 	entries atomic.Int64
 }
 
-// copied is a folder that looks like a data dir and is no member's.
-type copied struct {
+// dataDirCopy is a directory that looks like a data dir but does not belong to a member.
+type dataDirCopy struct {
 	path     string
 	modified time.Time
-	// bare tells the folder member itself, under whatever name.
+	// bare is set if path is the "member" directory itself, under any name.
 	stray, bare bool
 }
 
-// newShelves begins a search that goes round the members' own data.
-func (m machine) newShelves() *shelves {
-	s := &shelves{seen: map[fileID]bool{}, own: map[fileID]bool{}, unread: map[string]string{}}
+// newSnapshotSearch starts a search that skips the members' own data.
+func (m localHost) newSnapshotSearch() *snapshotSearch {
+	s := &snapshotSearch{seen: map[fileID]bool{}, own: map[fileID]bool{}, unread: map[string]i18n.Text{}}
 	for _, c := range m.cfg.Members {
 		if c.Host != m.host {
 			continue
@@ -101,152 +101,152 @@ func (m machine) newShelves() *shelves {
 	return s
 }
 
-// found gives what was found until now, the newest first.
-func (s *shelves) found() (files []shelved, copies []copied, unread map[string]string) {
+// found returns the results so far, newest first.
+func (s *snapshotSearch) found() (files []snapshotFile, copies []dataDirCopy, unread map[string]i18n.Text) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.keepNewest(shelfFiles)
+	s.keepNewest(maxSearchFiles)
 	copies = slices.Clone(s.copies)
-	slices.SortStableFunc(copies, func(a, b copied) int { return b.modified.Compare(a.modified) })
-	unread = map[string]string{}
+	slices.SortStableFunc(copies, func(a, b dataDirCopy) int { return b.modified.Compare(a.modified) })
+	unread = map[string]i18n.Text{}
 	for path, why := range s.unread {
 		unread[path] = why
 	}
 	return slices.Clone(s.files), copies, unread
 }
 
-// keepNewest forgets the oldest files beyond a number; s.mu is held.
-func (s *shelves) keepNewest(most int) {
-	slices.SortStableFunc(s.files, func(a, b shelved) int {
+// keepNewest drops all but the newest most files. s.mu must be held.
+func (s *snapshotSearch) keepNewest(most int) {
+	slices.SortStableFunc(s.files, func(a, b snapshotFile) int {
 		if c := b.modified.Compare(a.modified); c != 0 {
 			return c
 		}
-		return strings.Compare(b.path, a.path) // of one moment: names tend to count upwards
+		return strings.Compare(b.path, a.path) // for equal times, a later name is usually a newer file
 	})
 	s.files = s.files[:min(len(s.files), most)]
 }
 
-func (s *shelves) add(f shelved) {
+func (s *snapshotSearch) add(f snapshotFile) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.files = append(s.files, f); len(s.files) >= 2*shelfFiles {
-		s.keepNewest(shelfFiles)
+	if s.files = append(s.files, f); len(s.files) >= 2*maxSearchFiles {
+		s.keepNewest(maxSearchFiles)
 	}
 }
 
-func (s *shelves) fail(path, why string) {
+func (s *snapshotSearch) fail(path string, why i18n.Text) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.unread[path] = why
 }
 
-// noteLink keeps a link that may have led to snapshots. Its time is its own: by
-// that a dead one is told from the newest.
-func (s *shelves) noteLink(f shelved, cause error) {
+// noteLink records a dangling link that may have pointed to snapshots. It uses the link's own
+// modification time, which distinguishes a stale link from one to the newest snapshot.
+func (s *snapshotSearch) noteLink(f snapshotFile, cause error) {
 	own, err := os.Lstat(f.path)
-	if err != nil || own.Mode()&fs.ModeSymlink == 0 || !f.claims(cluster.SnapshotFacts{}) {
-		return // removed meanwhile, or nothing that anybody takes for snapshots
+	if err != nil || own.Mode()&fs.ModeSymlink == 0 || !f.looksLikeSnapshot(cluster.SnapshotFacts{}) {
+		return // removed in the meantime, or not something that would be taken for a snapshot
 	}
-	db := unreached[cluster.DB](f.path, cause).For(cluster.ReasonDangling)
+	db := inaccessible[cluster.DB](f.path, cause).For(cluster.ReasonDangling)
 	facts := cluster.SnapshotFacts{Path: f.path, PathBytes: cluster.Inexact(f.path), Modified: own.ModTime(), DB: db}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.links = append(s.links, facts)
 }
 
-// deadLinks gives the links that could not be followed, the newest first.
-func (s *shelves) deadLinks() []cluster.SnapshotFacts {
+// deadLinks returns the dangling links, newest first.
+func (s *snapshotSearch) deadLinks() []cluster.SnapshotFacts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	slices.SortFunc(s.links, func(a, b cluster.SnapshotFacts) int {
 		return cmp.Or(b.Modified.Compare(a.Modified), strings.Compare(a.Path, b.Path))
 	})
-	return slices.Clone(s.links[:min(len(s.links), shelfLinks)])
+	return slices.Clone(s.links[:min(len(s.links), maxDanglingLinks)])
 }
 
-// enter tells whether a folder is to be visited, which it is once.
-func (s *shelves) enter(info fs.FileInfo, named bool) bool {
+// enter reports whether to visit a directory, and marks it as visited.
+func (s *snapshotSearch) enter(info fs.FileInfo, named bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	id := idOf(info)
-	if s.seen[id] || s.own[id] && !named || s.folders >= shelfFolders {
+	if s.seen[id] || s.own[id] && !named || s.dirs >= maxSearchDirs {
 		return false
 	}
 	s.seen[id] = true
-	s.folders++
+	s.dirs++
 	return true
 }
 
-// folder is one that is still to be visited.
-type folder struct {
+// pendingDir is a directory that has yet to be visited.
+type pendingDir struct {
 	path     string
 	modified time.Time
-	deep     int
+	depth    int
 }
 
-// search looks through a place: the files that lie in it first, then the folders
-// below, the newest first, and what links lead to.
-func (s *shelves) search(ctx context.Context, place string, stray bool) {
+// search searches one location breadth first: its files, then its subdirectories, newest first. It
+// follows symbolic links.
+func (s *snapshotSearch) search(ctx context.Context, place string, stray bool) {
 	info, err := os.Stat(place)
 	if err != nil {
-		return // the facts of places say it
+		return // the facts of the location report the error
 	}
 	if !info.IsDir() {
-		s.add(shelved{path: place, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: !stray, stray: stray})
+		s.add(snapshotFile{path: place, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: !stray, stray: stray})
 		return
 	}
-	if isBare(place) {
-		s.addCopy(copied{path: place, stray: stray, bare: true}, info)
+	if isBareMemberDir(place) {
+		s.addCopy(dataDirCopy{path: place, stray: stray, bare: true}, info)
 		return
 	}
 	if !s.enter(info, true) {
 		return
 	}
 	hung := 0
-	for next := []folder{{path: place}}; len(next) > 0 && ctx.Err() == nil; {
+	for next := []pendingDir{{path: place}}; len(next) > 0 && ctx.Err() == nil; {
 		f := next[0]
 		next = next[1:]
-		var below []folder
-		others, ok := s.listing(ctx, f, stray)
+		var below []pendingDir
+		others, ok := s.listWithTimeout(ctx, f, stray)
 		if !ok {
-			s.fail(f.path, late)
+			s.fail(f.path, notFinishedText())
 			hung++
 		}
 		for _, path := range others {
-			info, ok := patiently(ctx, func() (fs.FileInfo, bool) {
-				info, err := os.Stat(path) // of what a link leads to
+			info, ok := withFileTimeout(ctx, func() (fs.FileInfo, bool) {
+				info, err := os.Stat(path) // follows links
 				if err != nil {
-					s.noteLink(shelved{path: path, stray: stray}, err)
+					s.noteLink(snapshotFile{path: path, stray: stray}, err)
 					return nil, true
 				}
 				return info, true
 			})
 			switch {
 			case !ok:
-				s.fail(path, late)
+				s.fail(path, notFinishedText())
 				hung++
 			case info == nil:
 			case info.Mode().IsRegular():
-				s.add(shelved{path: path, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: f.deep == 0 && !stray, stray: stray})
-			case info.IsDir() && filepath.Base(path) == "member" && isMember(path):
-				s.addCopy(copied{path: f.path, stray: stray}, info)
-			case info.IsDir() && isBare(path):
-				s.addCopy(copied{path: path, stray: stray, bare: true}, info)
-			case info.IsDir() && f.deep < shelfDeep && s.enter(info, false):
-				below = append(below, folder{path, info.ModTime(), f.deep + 1})
+				s.add(snapshotFile{path: path, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: f.depth == 0 && !stray, stray: stray})
+			case info.IsDir() && filepath.Base(path) == "member" && isMemberDir(path):
+				s.addCopy(dataDirCopy{path: f.path, stray: stray}, info)
+			case info.IsDir() && isBareMemberDir(path):
+				s.addCopy(dataDirCopy{path: path, stray: stray, bare: true}, info)
+			case info.IsDir() && f.depth < maxSearchDepth && s.enter(info, false):
+				below = append(below, pendingDir{path, info.ModTime(), f.depth + 1})
 			}
 			if hung > 2 {
-				s.fail(place, late)
+				s.fail(place, notFinishedText())
 				return
 			}
 		}
-		slices.SortStableFunc(below, func(a, b folder) int { return b.modified.Compare(a.modified) })
+		slices.SortStableFunc(below, func(a, b pendingDir) int { return b.modified.Compare(a.modified) })
 		next = append(next, below...)
 	}
 }
 
-// listing is list for a folder that may hang: it has time as long as it gets on.
-func (s *shelves) listing(ctx context.Context, in folder, stray bool) (others []string, ok bool) {
+// listWithTimeout calls list, and gives up if it makes no progress for fileProbeTimeout.
+func (s *snapshotSearch) listWithTimeout(ctx context.Context, in pendingDir, stray bool) (others []string, ok bool) {
 	answer := make(chan []string, 1)
 	go func() { answer <- s.list(ctx, in, stray) }()
 	for {
@@ -256,7 +256,7 @@ func (s *shelves) listing(ctx context.Context, in folder, stray bool) (others []
 			return others, ctx.Err() == nil
 		case <-ctx.Done():
 			return nil, false
-		case <-time.After(shelfPatience):
+		case <-time.After(fileProbeTimeout):
 			if s.entries.Load() == before {
 				return nil, false
 			}
@@ -264,14 +264,14 @@ func (s *shelves) listing(ctx context.Context, in folder, stray bool) (others []
 	}
 }
 
-// patiently runs what may hang on a dead network mount; ok is false when it has no
-// answer in shelfPatience.
-func patiently[T any](ctx context.Context, probe func() (T, bool)) (answer T, ok bool) {
+// withFileTimeout runs a probe that could hang on a dead network mount. ok is false if it does not
+// finish within fileProbeTimeout.
+func withFileTimeout[T any](ctx context.Context, probe func() (T, bool)) (answer T, ok bool) {
 	type result struct {
 		value T
 		ok    bool
 	}
-	ctx, cancel := context.WithTimeout(ctx, shelfPatience)
+	ctx, cancel := context.WithTimeout(ctx, fileProbeTimeout)
 	defer cancel()
 	r := inTime(ctx, result{}, func() result {
 		v, ok := probe()
@@ -280,12 +280,12 @@ func patiently[T any](ctx context.Context, probe func() (T, bool)) (answer T, ok
 	return r.value, r.ok
 }
 
-// list notes the plain files of a folder, and gives its folders and links: to ask
-// what those are may hang.
-func (s *shelves) list(ctx context.Context, in folder, stray bool) (others []string) {
+// list records the regular files in a directory. It returns the subdirectories and links, because
+// calling stat on those could hang.
+func (s *snapshotSearch) list(ctx context.Context, in pendingDir, stray bool) (others []string) {
 	dir, err := os.Open(in.path)
 	if err != nil {
-		s.fail(in.path, err.Error())
+		s.fail(in.path, i18n.ErrorText(err))
 		return nil
 	}
 	defer dir.Close()
@@ -301,7 +301,7 @@ func (s *shelves) list(ctx context.Context, in folder, stray bool) (others []str
 				others = append(others, path)
 			case kind.IsRegular():
 				if info, err := e.Info(); err == nil {
-					s.add(shelved{path: path, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: in.deep == 0 && !stray, stray: stray})
+					s.add(snapshotFile{path: path, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: in.depth == 0 && !stray, stray: stray})
 				}
 			}
 		}
@@ -309,9 +309,9 @@ func (s *shelves) list(ctx context.Context, in folder, stray bool) (others []str
 	return others
 }
 
-// isMember tells the folder in a data dir that holds everything
+// isMemberDir reports whether dir has the layout of a data dir's "member" directory
 // (etcd: server/storage/datadir).
-func isMember(dir string) bool {
+func isMemberDir(dir string) bool {
 	for _, name := range []string{"snap", "wal"} {
 		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && info.IsDir() {
 			return true
@@ -320,14 +320,14 @@ func isMember(dir string) bool {
 	return false
 }
 
-// isBare tells such a folder by what it holds, whatever it is called.
-func isBare(dir string) bool {
+// isBareMemberDir recognizes a "member" directory by its contents, whatever its name is.
+func isBareMemberDir(dir string) bool {
 	db, err := os.Stat(filepath.Join(dir, "snap", "db"))
 	return err == nil && db.Mode().IsRegular() && datadir.MemberOf(dir) == dir
 }
 
-// addCopy notes a data dir that is no member's; info is of its member folder.
-func (s *shelves) addCopy(c copied, info fs.FileInfo) {
+// addCopy records a copy of a data dir. info describes its "member" directory.
+func (s *snapshotSearch) addCopy(c dataDirCopy, info fs.FileInfo) {
 	if !s.enter(info, false) {
 		return
 	}
@@ -340,10 +340,10 @@ func (s *shelves) addCopy(c copied, info fs.FileInfo) {
 	s.copies = append(s.copies, c)
 }
 
-// strayPlaces are where people put snapshots and data dirs without a word in
-// salvor.yaml: beside a member's data dir, under its name and more, in it, and, on a
-// machine of its own, where kubeadm and others keep them.
-func (m machine) strayPlaces() []string {
+// strayLocations returns the places where operators commonly leave snapshots and data dirs without
+// listing them in salvor.yaml: next to a data dir under a similar name, inside it, and, on a real host,
+// the backup directories of kubeadm and other tools.
+func (m localHost) strayLocations() []string {
 	var out []string
 	for _, c := range m.cfg.Members {
 		if c.Host != m.host || c.DataDir == "" {
@@ -358,32 +358,32 @@ func (m machine) strayPlaces() []string {
 				out = append(out, filepath.Join(filepath.Dir(c.DataDir), e.Name()))
 			}
 		}
-		inside, _ := os.ReadDir(c.DataDir) // the facts of the member say why not
+		inside, _ := os.ReadDir(c.DataDir) // the member's facts report any error
 		for _, e := range inside {
 			path := filepath.Join(c.DataDir, e.Name())
 			if e.Name() != "member" && e.Name() != "lost+found" && path != c.WAL() && !strings.Contains(e.Name(), ".salvor") {
 				out = append(out, path)
 			}
 		}
-		out = append(out, besideDB(c)...)
+		out = append(out, filesNextToDB(c)...)
 	}
 	if h, ok := m.cfg.Host(m.host); ok && h.Via != cluster.ViaChild {
 		for _, dir := range []string{"/etc/kubernetes/tmp", "/var/backups", "/var/lib/etcd-backup", "/opt/etcd-backup", "/backup"} {
-			out = append(out, m.at(dir))
+			out = append(out, m.underRoot(dir))
 		}
 	}
 	slices.Sort(out)
 	return slices.Compact(out)
 }
 
-// besideDB are the files that somebody has put beside a member's db or its folder. What
-// etcd keeps there itself is left out: snapshots of raft, dbs that a leader has sent, and
-// those that it is receiving or defragmenting (server/etcdserver/api/snap).
-func besideDB(c cluster.Member) (out []string) {
+// filesNextToDB returns the files that an operator has left next to a member's db or its snap directory.
+// It omits etcd's own files: raft snapshots, dbs sent by a leader, and those that are being received or
+// defragmented (server/etcdserver/api/snap).
+func filesNextToDB(c cluster.Member) (out []string) {
 	own := regexp.MustCompile(`^(db|db\.tmp\..*|tmp\d+|.*\.snap(\.db|\.broken)?|.*\.salvor.*)$`)
 	snap := filepath.Dir(c.DB())
 	for _, dir := range []string{snap, filepath.Dir(snap)} {
-		entries, _ := os.ReadDir(dir) // the facts of the member say why not
+		entries, _ := os.ReadDir(dir) // the member's facts report any error
 		for _, e := range entries {
 			path := filepath.Join(dir, e.Name())
 			if dir == snap && !own.MatchString(e.Name()) || dir != snap && (!e.IsDir() || namedAfter(e.Name(), "snap")) {
@@ -394,9 +394,9 @@ func besideDB(c cluster.Member) (out []string) {
 	return out
 }
 
-// namedAfter tells a name that somebody made of a data dir's own: etcd.old,
-// etcd-backup, etcd_2026-12-17, etcdbak, old-etcd. What Salvor has set aside belongs to
-// its cases.
+// namedAfter reports whether name is derived from a data dir's own name, such as etcd.old, etcd-backup,
+// etcd_2026-12-17, etcdbak or old-etcd. Directories that Salvor moved aside belong to its cases and
+// do not count.
 func namedAfter(name, own string) bool {
 	name, own = strings.ToLower(name), strings.ToLower(own)
 	if name == own || strings.Contains(name, ".salvor") || strings.HasSuffix(name, ".log") {

@@ -7,21 +7,21 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// pattern is one text that proves a cause. All of its parts have to stand in
-// the line, none of the parts in not.
+// pattern describes a log line that proves a cause. The line must contain every string in all, and
+// none of the strings in not.
 type pattern struct {
 	cause cluster.Cause
 	all   []string
 	not   []string
-	// of names the components whose logs can say it; empty means all.
+	// of lists the components whose logs the pattern applies to. Empty means all of them.
 	of []string
 }
 
 func on(components ...string) []string { return components }
 
-// patterns are the exact texts of etcd 3.4 to 3.7, kube-apiserver, kubelet,
-// containerd and the kernel. What a text claims without proof ("discovery
-// failed", "likely from slow disk") stands for nothing.
+// patterns returns the exact messages of etcd 3.4 to 3.7, kube-apiserver, the kubelet, containerd and
+// the kernel. Messages that only guess at a cause ("discovery failed", "likely from slow disk") are not
+// treated as proof.
 func patterns() []pattern {
 	return append(append(etcdPatterns(), tlsPatterns()...), append(apiPatterns(), nodePatterns()...)...)
 }
@@ -63,7 +63,7 @@ func etcdPatterns() []pattern {
 		{cluster.SaidDowngrade, []string{"invalid downgrade; server version is lower"}, nil, e},
 		{cluster.SaidDowngrade, []string{"cluster cannot be downgraded"}, nil, e},
 		{cluster.SaidOldStore, []string{"detected disallowed", "v2store"}, nil, e},
-		// One that serves answers so to who adds a learner.
+		// A serving member logs this as a warning when a client tries to add a learner.
 		{cluster.SaidTooManyLearners, []string{"too many learner members in cluster"}, []string{`"level":"warn"`, `"level":"info"`}, nil},
 		{cluster.SaidLearnerBehind, []string{"can only promote a learner member which is in sync"}, nil, nil},
 		{cluster.SaidClockDrift, []string{"prober found high clock drift"}, nil, e},
@@ -127,18 +127,18 @@ func apiPatterns() []pattern {
 		{cluster.SaidWebhook, []string{"failed calling webhook"}, []string{"failing open"}, nil},
 		{cluster.SaidAPIService, []string{"failing or missing response from"}, nil, a},
 		{cluster.SaidAPIService, []string{"FailedDiscoveryCheck"}, nil, a},
-		// "Error getting keys" is an API server's own count, before its cache is there.
+		// "Error getting keys" comes from the API server's own object count, before its cache is ready.
 		{cluster.SaidRVTooLarge, []string{"Too large resource version"}, []string{"Error getting keys"}, nil},
 		{cluster.SaidObjectModified, []string{"the object has been modified"}, nil, a},
-		// What clients make of an answer without an object: that of the filters before
-		// the API (k8s.io/apiserver pkg/server/filters). Aggregated APIs have their own.
+		// Clients log this for a 429 response without a Status object, which the API server's filters
+		// send (k8s.io/apiserver pkg/server/filters). Aggregated APIs have their own filters.
 		{cluster.SaidTooManyRequests, []string{"the server has received too many requests and has asked us to try again later"}, []string{".metrics.k8s.io"},
 			on("kubelet", "kube-controller-manager", "kube-scheduler")},
 		{cluster.SaidLeaseLost, []string{"leaderelection lost"}, nil, a},
-		{cluster.SaidLeaseLost, []string{"Leaderelection lost"}, nil, a}, // schedulers of today
+		{cluster.SaidLeaseLost, []string{"Leaderelection lost"}, nil, a}, // the spelling in recent schedulers
 		{cluster.SaidUnauthorized, []string{"error retrieving resource lock", "Unauthorized"}, nil, a},
 		{cluster.SaidUnauthorized, []string{"Error retrieving lease lock", "Unauthorized"}, nil, a},
-		// Of today they list what there is before they try to lead.
+		// Recent versions list objects before they try to acquire the lease.
 		{cluster.SaidUnauthorized, []string{"failed to list", "Unauthorized"}, nil, on("kube-controller-manager", "kube-scheduler")},
 		{cluster.SaidForbiddenRBAC, []string{"RBAC: ", "not found"}, nil, a},
 		{cluster.SaidBackendDown, []string{"Server kube-apiserver/", "is DOWN"}, nil, on("load-balancer")},
@@ -148,7 +148,7 @@ func apiPatterns() []pattern {
 
 func nodePatterns() []pattern {
 	k := on("kubelet")
-	// Virtual machines have floppy and CD drives without a medium, which fail at every boot.
+	// Virtual machines have empty floppy and CD drives, which report errors at every boot.
 	drives := []string{"dev fd0", "dev fd1", "dev sr0", "dev sr1", "device fd0", "device sr0"}
 	return []pattern{
 		{cluster.SaidKubeletCert, []string{"part of the existing bootstrap client certificate", "is expired"}, nil, k},
@@ -180,14 +180,14 @@ func nodePatterns() []pattern {
 		{cluster.SaidIOError, []string{"metadata I/O error"}, nil, on("kernel")},
 		{cluster.SaidOOM, []string{"Out of memory: Killed process"}, nil, on("kernel")},
 		{cluster.SaidOOM, []string{"Memory cgroup out of memory: Killed process"}, nil, on("kernel")},
-		// etcd's own users are refused with the same words.
+		// etcd's authentication rejects its own users with the same words.
 		{cluster.SaidPermission, []string{"permission denied"}, []string{"auth: permission denied", "etcdserver: permission denied"}, on("etcd", "kube-apiserver")},
 		{cluster.SaidTooManyFiles, []string{"too many open files"}, nil, nil},
 		{cluster.SaidTooManyFiles, []string{"file descriptor limit of etcd process is too low"}, nil, on("etcd")},
 	}
 }
 
-// signsOf gives the causes that a line of a component's log proves, each once.
+// signsOf returns the causes that a line of a component's log proves, without duplicates.
 func signsOf(table []pattern, component, line string) []cluster.Cause {
 	var out []cluster.Cause
 	for _, p := range table {
@@ -218,24 +218,23 @@ func (p pattern) matches(component, line string) bool {
 			return false
 		}
 	}
-	return p.exact(line)
+	return p.concernsControlPlane(line)
 }
 
-// controlPod is how the kubelet names a static pod of the control plane: as
-// namespace/name, and before 1.20 as name_namespace(uid). What users run is
-// theirs, and its lines stand in the same log.
+// controlPod matches the kubelet's name for a control plane static pod: namespace/name, or
+// name_namespace(uid) before 1.20. The same log also has lines about user workloads, which are ignored.
 var controlPod = regexp.MustCompile(`kube-system/(?:etcd|kube-apiserver|kube-controller-manager|kube-scheduler)-|\b(?:etcd|kube-apiserver|kube-controller-manager|kube-scheduler)-[a-z0-9.-]+_kube-system\(`)
 
-// systemRole is a role without which the control plane itself does not work.
+// systemRole matches an error about a role that the control plane itself needs.
 var systemRole = regexp.MustCompile(`RBAC: .*role\.rbac\.authorization\.k8s\.io \\?"(?:system|kubeadm):`)
 
-// bareHookError is the line with which an API server follows each "failing open": the
-// request has passed (k8s.io/apiserver pkg/admission/plugin/webhook, dispatcher.go).
+// bareHookError matches the line that an API server logs after each "failing open", when the request
+// was admitted anyway (k8s.io/apiserver pkg/admission/plugin/webhook, dispatcher.go).
 var bareHookError = regexp.MustCompile(`dispatcher\.go:\d+\] (?:"Unhandled Error" err=")?failed calling webhook`)
 
-// exact tells of a line with a pattern's texts whether it is about the control
-// plane, where others say the same of their own.
-func (p pattern) exact(line string) bool {
+// concernsControlPlane reports whether a matching line is about the control plane, for the messages
+// that can also be about workloads.
+func (p pattern) concernsControlPlane(line string) bool {
 	switch p.cause {
 	case cluster.SaidImage:
 		return controlPod.MatchString(line)

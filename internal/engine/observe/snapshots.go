@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,116 +13,106 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// How much of the snapshots is read from end to end, the newest first: as many as
-// could be restored, and beyond them a little more, so that a look costs a machine
-// that serves no more than that. A small file costs more than its bytes: it counts
-// as bytesLeast.
+// These limits keep the load of an observation low on a serving host. Snapshots are read in full,
+// newest first, until enoughIntact intact ones are found, and then up to maxExtraBytes more. A small
+// file costs more than its size suggests, so it counts as minFileCost.
 const (
-	soundEnough = 4
-	bytesBeside = 512 << 20
-	bytesLeast  = 4 << 20
+	enoughIntact  = 4
+	maxExtraBytes = 512 << 20
+	minFileCost   = 4 << 20
 )
 
-// partSuffix ends the name of a snapshot while it is saved (etcd: client/v3/snapshot).
+// partSuffix ends the name of a snapshot while it is being saved (etcd: client/v3/snapshot).
 const partSuffix = ".part"
 
-// kept is what lies on a machine beside its members: snapshots, the newest first,
-// and data dirs that somebody has copied or moved away.
-type kept struct {
+// localBackups holds the data on a host other than its members': snapshots, newest first, and data dirs
+// that an operator has copied or moved aside.
+type localBackups struct {
 	snapshots []cluster.SnapshotFacts
 	copies    []cluster.CopyFacts
 }
 
-// kept looks through the places of snapshots, and through others, too, if strays
-// tells that there is need of more. It takes a part of the time for the search and
-// for a glance at each file, and the rest for those that count most.
-func (m machine) kept(ctx context.Context, strays func() bool) kept {
-	s := inTime(ctx, &shelves{}, m.newShelves)
+// findBackups searches the configured snapshot locations, and the stray locations too if strays returns
+// true. It spends part of the time on the search and on peeking at each file, and the rest on reading
+// the most relevant files in full.
+func (m localHost) findBackups(ctx context.Context, strays func() bool) localBackups {
+	s := inTime(ctx, &snapshotSearch{}, m.newSnapshotSearch)
 	m.searchAll(ctx, s, strays)
 	files, copies, unread := s.found()
-	var k kept
+	var k localBackups
 	var wg sync.WaitGroup
 	wg.Go(func() { k.copies = m.readCopies(ctx, copies) })
 	k.snapshots = m.readSnapshots(ctx, files)
 	wg.Wait()
-	for _, place := range sortedKeys(unread) {
+	for _, place := range slices.Sorted(maps.Keys(unread)) {
 		k.snapshots = append(k.snapshots, cluster.SnapshotFacts{Path: place, DB: cluster.Unknown[cluster.DB]("%s", unread[place])})
 	}
 	k.snapshots = append(k.snapshots, s.deadLinks()...)
 	return k
 }
 
-// searchAll goes through all places at the same time, each time for a part of what
-// time there is at most.
-func (m machine) searchAll(ctx context.Context, s *shelves, strays func() bool) {
+// searchAll searches the configured locations concurrently, and then the stray ones. Each pass gets
+// only a fraction of the remaining time.
+func (m localHost) searchAll(ctx context.Context, s *snapshotSearch, strays func() bool) {
 	var named []string
 	for _, p := range m.cfg.Snapshots {
 		if p.Host == m.host {
 			named = append(named, p.Path)
 		}
 	}
-	s.searchPlaces(ctx, named, false)
+	s.searchLocations(ctx, named, false)
 	if strays() {
-		s.searchPlaces(ctx, inTime(ctx, nil, m.strayPlaces), true)
+		s.searchLocations(ctx, inTime(ctx, nil, m.strayLocations), true)
 	}
 }
 
-func (s *shelves) searchPlaces(ctx context.Context, places []string, stray bool) {
-	ctx, cancel := partOf(ctx, 4)
+func (s *snapshotSearch) searchLocations(ctx context.Context, places []string, stray bool) {
+	ctx, cancel := withFractionOfTime(ctx, 4)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, p := range places {
 		wg.Go(func() {
 			if !inTime(ctx, false, func() bool { s.search(ctx, p, stray); return true }) && !stray {
-				s.fail(p, late)
+				s.fail(p, notFinishedText())
 			}
 		})
 	}
 	wg.Wait()
 }
 
-// partOf gives a context that ends after a part of the time that ctx has.
-func partOf(ctx context.Context, parts int) (context.Context, context.CancelFunc) {
+// withFractionOfTime returns a context that expires after 1/parts of the time that ctx has left.
+func withFractionOfTime(ctx context.Context, parts int) (context.Context, context.CancelFunc) {
 	end, ok := ctx.Deadline()
 	if !ok {
-		return context.WithTimeout(ctx, hostBudget/time.Duration(parts))
+		return context.WithTimeout(ctx, defaultHostTimeout/time.Duration(parts))
 	}
 	return context.WithTimeout(ctx, time.Until(end)/time.Duration(parts))
 }
 
-func sortedKeys(m map[string]string) []string {
-	var out []string
-	for k := range m {
-		out = append(out, k)
-	}
-	slices.Sort(out)
-	return out
-}
-
-// readSnapshots glances at every file, and reads those that count most.
-func (m machine) readSnapshots(ctx context.Context, files []shelved) []cluster.SnapshotFacts {
+// readSnapshots peeks at every file, and reads the most relevant ones in full.
+func (m localHost) readSnapshots(ctx context.Context, files []snapshotFile) []cluster.SnapshotFacts {
 	files = gatherPieces(ctx, files)
-	r := reading{m: m, files: files, facts: make([]cluster.SnapshotFacts, len(files)), packed: map[int]string{}}
-	r.glance(ctx)
-	r.whole(ctx)
-	plain := r.plain(ctx)
+	r := snapshotReader{m: m, files: files, facts: make([]cluster.SnapshotFacts, len(files)), packed: map[int]string{}}
+	r.peekAll(ctx)
+	r.readBest(ctx)
+	plain := r.unpackedCommits(ctx)
 	var out []cluster.SnapshotFacts
 	for i, f := range r.facts {
 		f.Stray, f.PathBytes = files[i].stray, cluster.Inexact(files[i].path)
 		if f.Unfinished && f.Trailer == "" {
-			continue // it got its name meanwhile
+			continue // the save finished and the file was renamed in the meantime
 		}
-		if !f.DB.OK && !files[i].claims(f) || plain[r.packed[i]] {
-			continue // something else that lies there, or the same as a plain file
+		if !f.DB.OK && !files[i].looksLikeSnapshot(f) || plain[r.packed[i]] {
+			continue // not a snapshot, or an archive of a snapshot that is also present unpacked
 		}
 		out = append(out, f)
 	}
 	return out
 }
 
-// claims tells whether a file is to be told of although it is no snapshot, or was not
-// read: by its place and its name somebody may take it for one.
-func (f shelved) claims(s cluster.SnapshotFacts) bool {
+// looksLikeSnapshot reports whether a file must be reported even though it is not a snapshot or was not
+// read, because an operator might take it for one from its location and name.
+func (f snapshotFile) looksLikeSnapshot(s cluster.SnapshotFacts) bool {
 	unread := s.Trailer == ""
 	if s.Packed != "" && unread {
 		return true
@@ -133,24 +124,24 @@ func (f shelved) claims(s cluster.SnapshotFacts) bool {
 		return false
 	}
 	if s.Unfinished {
-		return len(s.Damage) > 0 // it begins as a db
+		return len(s.Damage) > 0 // it starts like a db
 	}
 	return s.Packed == "" && (f.named || unread && !f.stray)
 }
 
-// reading is one reading of many snapshots; facts are those of files, in their order.
-type reading struct {
-	m     machine
-	files []shelved
+// snapshotReader reads a set of snapshots. facts[i] describes files[i].
+type snapshotReader struct {
+	m     localHost
+	files []snapshotFile
 	facts []cluster.SnapshotFacts
-	// packed are the last commits of the dbs in packed files.
+	// packed holds the last commit of the db in each archive, by index in files.
 	packed map[int]string
 	hung   int
 }
 
-// plain tells of the last commits in packed files which lie there unpacked, too, and
-// sound as far as they were read.
-func (r *reading) plain(ctx context.Context) map[string]bool {
+// unpackedCommits returns the last commits of the unpacked snapshots that are intact as far as they were
+// read. An archive with one of these commits is a duplicate.
+func (r *snapshotReader) unpackedCommits(ctx context.Context) map[string]bool {
 	out := map[string]bool{}
 	if len(r.packed) == 0 {
 		return out
@@ -160,21 +151,20 @@ func (r *reading) plain(ctx context.Context) map[string]bool {
 			break
 		}
 		if s.DB.OK && len(s.Damage) == 0 && (s.Trailer == cluster.TrailerGood || s.Trailer == cluster.TrailerUnread) {
-			commit, _ := patiently(ctx, func() (string, bool) { return commitOf(r.files[i].path), true })
+			commit, _ := withFileTimeout(ctx, func() (string, bool) { return commitOf(r.files[i].path), true })
 			out[commit] = commit != ""
 		}
 	}
 	return out
 }
 
-// glance reads a few pages of every file, the newest first, for half of the time at
-// most.
-func (r *reading) glance(ctx context.Context) {
-	ctx, cancel := partOf(ctx, 2)
+// peekAll reads a few pages of every file, newest first, using at most half of the remaining time.
+func (r *snapshotReader) peekAll(ctx context.Context) {
+	ctx, cancel := withFractionOfTime(ctx, 2)
 	defer cancel()
 	first := map[fileID]int{}
 	for i, f := range r.files {
-		r.facts[i] = cluster.SnapshotFacts{Path: f.path, Modified: f.modified, DB: tooLate[cluster.DB]()}
+		r.facts[i] = cluster.SnapshotFacts{Path: f.path, Modified: f.modified, DB: timedOut[cluster.DB]()}
 		if ctx.Err() != nil || r.hung > 2 {
 			continue
 		}
@@ -187,15 +177,15 @@ func (r *reading) glance(ctx context.Context) {
 			facts  cluster.SnapshotFacts
 			commit string
 		}
-		l, ok := patiently(ctx, func() (look, bool) {
+		l, ok := withFileTimeout(ctx, func() (look, bool) {
 			if len(f.pieces) > 0 {
-				return look{f.split(), commitOf(f.pieces...)}, true
+				return look{f.splitFacts(), commitOf(f.pieces...)}, true
 			}
 			facts := r.m.peek(ctx, f.path)
 			commit := ""
 			facts.Unfinished = strings.HasSuffix(f.path, partSuffix) && (!facts.DB.OK || len(facts.Damage) > 0 || facts.Trailer == cluster.TrailerMissing)
 			if !facts.DB.OK && facts.Trailer != "" && !facts.Unfinished {
-				commit = unpack(ctx, &facts)
+				commit = inspectArchive(ctx, &facts)
 			}
 			return look{facts, commit}, true
 		})
@@ -209,7 +199,7 @@ func (r *reading) glance(ctx context.Context) {
 	}
 }
 
-// renamed are the facts of a file under another of its names.
+// renamed returns the facts of a file under another of its names.
 func renamed(s cluster.SnapshotFacts, path string) cluster.SnapshotFacts {
 	old := s.Path
 	s.Path, s.Damage = path, slices.Clone(s.Damage)
@@ -221,8 +211,8 @@ func renamed(s cluster.SnapshotFacts, path string) cluster.SnapshotFacts {
 	return s
 }
 
-func (m machine) peek(ctx context.Context, path string) cluster.SnapshotFacts {
-	if f, ok := m.landed(path); ok {
+func (m localHost) peek(ctx context.Context, path string) cluster.SnapshotFacts {
+	if f, ok := m.cachedSnapshot(path); ok {
 		return f
 	}
 	f, err := datadir.PeekSnapshot(ctx, path)
@@ -233,12 +223,12 @@ func (m machine) peek(ctx context.Context, path string) cluster.SnapshotFacts {
 	return f
 }
 
-// whole reads from end to end what a recovery would take first, with its objects.
-func (r *reading) whole(ctx context.Context) {
-	sound, beside := 0, int64(0)
-	extra, cancel := partOf(ctx, 3)
+// readBest reads in full, and scans for hazards, the snapshots that a recovery would prefer.
+func (r *snapshotReader) readBest(ctx context.Context) {
+	intact, extraBytes := 0, int64(0)
+	extra, cancel := withFractionOfTime(ctx, 3)
 	defer cancel()
-	read := map[fileID]int{} // one name of each file that was read
+	read := map[fileID]int{} // the index of one name of each file that was read
 	for _, i := range r.order() {
 		if ctx.Err() != nil {
 			return
@@ -246,41 +236,41 @@ func (r *reading) whole(ctx context.Context) {
 		s, id := &r.facts[i], r.files[i].id
 		if o, known := read[id]; known && id != (fileID{}) {
 			*s = renamed(r.facts[o], s.Path)
-		} else if !s.ReadWhole() || !s.Hazards.OK && sound < soundEnough {
-			if sound >= soundEnough {
-				if beside += max(s.Size, bytesLeast); beside > bytesBeside || extra.Err() != nil {
+		} else if !s.ReadWhole() || !s.Hazards.OK && intact < enoughIntact {
+			if intact >= enoughIntact {
+				if extraBytes += max(s.Size, minFileCost); extraBytes > maxExtraBytes || extra.Err() != nil {
 					return
 				}
 			}
-			r.read(ctx, s, sound < soundEnough)
+			r.read(ctx, s, intact < enoughIntact)
 		}
 		if s.SHA256 != "" {
 			read[id] = i
 		}
 		if s.Trailer == cluster.TrailerGood && len(s.Damage) == 0 {
-			sound++
+			intact++
 		}
 	}
 }
 
-// read reads one snapshot, and what in its objects would hurt.
-func (r *reading) read(ctx context.Context, s *cluster.SnapshotFacts, hazards bool) {
+// read reads one snapshot in full and, if hazards is set, scans its objects.
+func (r *snapshotReader) read(ctx context.Context, s *cluster.SnapshotFacts, hazards bool) {
 	type look struct {
 		facts   cluster.SnapshotFacts
 		objects *datadir.Objects
 		ok      bool
 	}
 	path, device := s.Path, s.Device
-	l := gently(ctx, look{}, func() look {
+	l := atLowPriority(ctx, look{}, func() look {
 		f, objects, err := datadir.InspectSnapshotObjects(ctx, path)
 		if err != nil || ctx.Err() != nil || !hazards {
-			objects.Close() // nobody may be there any more to do it
+			objects.Close() // the caller may have given up, and would never close them
 			objects = nil
 		}
 		return look{f, objects, err == nil}
 	})
 	if !l.ok {
-		return // what the glance has seen stands
+		return // keep the facts from peeking
 	}
 	known := s.Hazards
 	*s = l.facts
@@ -294,9 +284,9 @@ func (r *reading) read(ctx context.Context, s *cluster.SnapshotFacts, hazards bo
 	}
 }
 
-// order gives the snapshots that are worth to be read: the one that was written
-// last, then by revision, the highest first, this cluster's before others.
-func (r *reading) order() []int {
+// order returns the snapshots that are worth reading. This cluster's come before others. Within each
+// group, the most recently written one is first, followed by the rest in descending order of revision.
+func (r *snapshotReader) order() []int {
 	var out []int
 	for i, s := range r.facts {
 		if s.DB.OK && len(s.Damage) == 0 && s.Trailer != cluster.TrailerMissing {
@@ -309,7 +299,7 @@ func (r *reading) order() []int {
 	newest := out[0]
 	slices.SortStableFunc(out, func(a, b int) int {
 		x, y := r.facts[a].DB.Value, r.facts[b].DB.Value
-		if ours := r.m.ours(x.Members); ours != r.m.ours(y.Members) {
+		if ours := r.m.isThisCluster(x.Members); ours != r.m.isThisCluster(y.Members) {
 			if ours {
 				return -1
 			}
@@ -326,9 +316,9 @@ func (r *reading) order() []int {
 	return out
 }
 
-// ours tells whether a member list shares a name or a peer URL with the configured
-// members, or names nobody.
-func (m machine) ours(list []cluster.MemberEntry) bool {
+// isThisCluster reports whether a member list is empty, or shares a name or a peer URL with the
+// configured members.
+func (m localHost) isThisCluster(list []cluster.MemberEntry) bool {
 	for _, e := range list {
 		for _, c := range m.cfg.Members {
 			if e.Name == c.Name || cluster.SharesURL(e.PeerURLs, c.PeerURLs) {

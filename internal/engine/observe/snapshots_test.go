@@ -134,7 +134,7 @@ func TestWhereSnapshotsLie(t *testing.T) {
 	if x := got["b/nowhere.db"]; x.DB.Reason != cluster.ReasonDangling || !strings.Contains(x.DB.Why, filepath.Join(s.dir, "gone")) || x.Modified.IsZero() {
 		t.Errorf("want the link into nothing with its target and its time, got %+v", x)
 	}
-	if p := (machine{root: "/", cfg: s.cfg, host: "h"}).places(t.Context()); len(p) != 2 || !strings.Contains(p[1].Files.Why, filepath.Join(s.dir, "unmounted")) {
+	if p := (localHost{root: "/", cfg: s.cfg, host: "h"}).snapshotLocations(t.Context()); len(p) != 2 || !strings.Contains(p[1].Files.Why, filepath.Join(s.dir, "unmounted")) {
 		t.Errorf("want the place behind a link into nothing with its target, got %+v", p)
 	}
 	for _, name := range []string{"b/latest.db", "b/2026-12-17/snapshot.db", "b/elsewhere/prod/cp-1/2026/12/17/03/c.db"} {

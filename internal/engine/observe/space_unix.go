@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// space measures the file system that holds path or, where path is gone, the
-// nearest folder above it.
+// space measures the file system that holds path or, if path does not exist, its closest existing
+// parent.
 func space(path string) (cluster.Space, error) {
 	dir := path
 	for {

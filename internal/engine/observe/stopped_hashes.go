@@ -20,7 +20,7 @@ type DBHasher interface {
 // members, if those differ from each other. The result shows which of them is damaged.
 func compareStoppedHashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
 	differ, failure := servingHashesDiffer(f)
-	each(f, func(host int, stopped *cluster.MemberFacts) {
+	eachMember(f, func(host int, stopped *cluster.MemberFacts) {
 		hasher, ok := hosts[host].Asker.(DBHasher)
 		switch {
 		case !ok || !stoppedByCorruptionCheck(f, stopped):
@@ -44,7 +44,7 @@ func compareWithServing(ctx context.Context, hosts []Reached, f *cluster.Facts, 
 		return &cluster.HashComparison{Error: "hash the stopped member's db: " + db.Why}
 	}
 	var c cluster.HashComparison
-	each(f, func(host int, m *cluster.MemberFacts) {
+	eachMember(f, func(host int, m *cluster.MemberFacts) {
 		if !m.Live.Value.CommonHash.OK {
 			return
 		}
@@ -69,7 +69,7 @@ func isRevisionUnavailable(err error) bool {
 // servingHashesDiffer reports whether the serving members differ, or why their comparison failed.
 func servingHashesDiffer(f *cluster.Facts) (differ bool, failure string) {
 	var first cluster.Known[cluster.HashKV]
-	each(f, func(_ int, m *cluster.MemberFacts) {
+	eachMember(f, func(_ int, m *cluster.MemberFacts) {
 		switch h := m.Live.Value.CommonHash; {
 		case h.Why != "":
 			failure = cmp.Or(failure, fmt.Sprintf("hash %s: %s", m.Name, h.Why))
@@ -90,7 +90,7 @@ func servingHashesDiffer(f *cluster.Facts) (differ bool, failure string) {
 
 func majorityHasOneHash(f *cluster.Facts) (found bool) {
 	count := map[cluster.HashKV]int{}
-	each(f, func(_ int, m *cluster.MemberFacts) {
+	eachMember(f, func(_ int, m *cluster.MemberFacts) {
 		if h := m.Live.Value.CommonHash; h.OK {
 			count[h.Value]++
 			found = found || count[h.Value] > len(f.Config.Members)/2
@@ -105,6 +105,6 @@ func stoppedByCorruptionCheck(f *cluster.Facts, facts *cluster.MemberFacts) bool
 }
 
 func anyStoppedByCorruptionCheck(f *cluster.Facts) (found bool) {
-	each(f, func(_ int, m *cluster.MemberFacts) { found = found || stoppedByCorruptionCheck(f, m) })
+	eachMember(f, func(_ int, m *cluster.MemberFacts) { found = found || stoppedByCorruptionCheck(f, m) })
 	return found
 }

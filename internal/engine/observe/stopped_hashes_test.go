@@ -88,13 +88,13 @@ func TestFailedHashDoesNotMatterIfAMajorityAgrees(t *testing.T) {
 // compareM3 observes two large serving members, and m3, which has failed the corruption check.
 func compareM3(t *testing.T, answers memberHashes, wanted Hashes) *cluster.HashComparison {
 	t.Helper()
-	large := cluster.Is(cluster.LiveMember{Revision: 9, DBSize: 2 * hashSize})
+	large := cluster.Is(cluster.LiveMember{Revision: 9, DBSize: 2 * maxQuickHashSize})
 	host := cluster.HostFacts{Name: "h", Members: []cluster.MemberFacts{{Name: "m1", Live: large}, {Name: "m2", Live: large}, {Name: "m3"}}}
 	host.Node.Logs = []cluster.LogFacts{{Component: "etcd", Member: "m3", Signs: cluster.Is([]cluster.Sign{{Cause: cluster.SaidCorrupt}})}}
 	f := cluster.Facts{Config: cluster.Config{Members: []cluster.Member{{Name: "m1"}, {Name: "m2"}, {Name: "m3", Host: "h"}}}, Hosts: []cluster.HostFacts{host}}
 	hosts := []Reached{{Asker: answers}}
 
-	hashes(t.Context(), f.Config, hosts, &f, wanted)
+	collectHashes(t.Context(), f.Config, hosts, &f, wanted)
 	compareStoppedHashes(t.Context(), f.Config, hosts, &f)
 	if c := f.Hosts[0].Members[0].HashComparison; c != nil {
 		t.Errorf("the serving m1 was compared as a stopped member: %+v", c)

@@ -126,7 +126,7 @@ func TestIntegrationRealStoredHazards(t *testing.T) {
 	}
 	_ = c.procs["etcd"].Wait()
 	delete(c.procs, "etcd")
-	rests := &running{known: make(chan struct{})}
+	rests := &memberState{known: make(chan struct{})}
 	close(rests.known)
 	_, h := c.data(t.Context(), cluster.Member{Name: "cp-1", Host: "cp-1", DataDir: filepath.Join(c.root, "var/lib/etcd")}, rests)
 	if !h.OK {

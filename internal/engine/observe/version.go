@@ -8,9 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// imageVersion is the version of etcd that a member's manifest asks for, by the
-// tag of its image ("registry.k8s.io/etcd:3.5.21-0"); empty when there is no
-// manifest or no such tag.
+// imageVersion returns the etcd version in the image tag of a member's manifest, such as
+// "registry.k8s.io/etcd:3.5.21-0". It returns "" if there is no manifest or no such tag.
 func imageVersion(m cluster.Member) string {
 	if m.Run.StaticPod == "" {
 		return ""
@@ -26,7 +25,7 @@ func imageVersion(m cluster.Member) string {
 	return tagVersion(pod.Main().Image)
 }
 
-// tagVersion reads an image's tag as a version of etcd.
+// tagVersion parses an image's tag as an etcd version.
 func tagVersion(image string) string {
 	image, _, _ = strings.Cut(image, "@")
 	_, tag, ok := strings.Cut(image[strings.LastIndex(image, "/")+1:], ":")

@@ -1,5 +1,5 @@
-// Package cri asks a machine's container runtime about pods, over its socket, in the
-// protocol that kubelets speak. It starts nothing and stops nothing.
+// Package cri queries a host's container runtime through the Container Runtime Interface (CRI), as
+// the kubelet does. It never starts or stops anything.
 package cri
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The labels that a kubelet gives to sandboxes and containers
+// The labels that the kubelet sets on sandboxes and containers
 // (k8s.io/kubelet/pkg/types/labels.go).
 const (
 	labelPod       = "io.kubernetes.pod.name"
@@ -25,76 +25,73 @@ const (
 	labelUID       = "io.kubernetes.pod.uid"
 )
 
-// answerLimit is how long a runtime may take to answer a question. One whose
-// database is damaged accepts connections and never answers.
-const answerLimit = 4 * time.Second
+// requestTimeout is how long a runtime may take to respond. A runtime with a damaged database
+// accepts connections but never responds.
+const requestTimeout = 4 * time.Second
 
 // Client is a connection to one runtime.
 type Client struct {
 	conn    *grpc.ClientConn
 	runtime cri.RuntimeServiceClient
 	socket  string
-	// Name and Version are what the runtime calls itself.
+	// Name and Version are the values that the runtime reports.
 	Name, Version string
 }
 
-// ErrNoCRI is a runtime that lives and answers, and serves no version of the
-// kubelets' protocol that is known here.
-var ErrNoCRI = i18n.Errorf("it answers, but serves no CRI: its log says why, unless disabled_plugins in its configuration does")
+// ErrNoCRI indicates that the runtime responds, but serves no supported version of the CRI.
+var ErrNoCRI = i18n.Errorf("the runtime responds but does not serve the CRI: check disabled_plugins in its configuration, and its log")
 
-// Dial connects to a runtime's socket and makes sure that it answers: an
-// active service is not enough.
+// Dial connects to a runtime's socket and checks that it responds. An active systemd unit does not
+// prove that.
 func Dial(ctx context.Context, socket string) (*Client, error) {
 	socket = strings.TrimPrefix(socket, "unix://")
 	p := &protocol{}
-	conn, err := grpc.NewClient("unix://"+socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithUnaryInterceptor(p.speak),
+	conn, err := grpc.NewClient("unix://"+socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithUnaryInterceptor(p.intercept),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(16<<20)))
 	if err != nil {
-		return nil, i18n.Errorf("ask container runtime at %s: %w", socket, err)
+		return nil, i18n.Errorf("connect to container runtime at %s: %w", socket, err)
 	}
 	c := &Client{conn: conn, runtime: cri.NewRuntimeServiceClient(conn), socket: socket}
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	v, err := c.runtime.Version(ctx, &cri.VersionRequest{})
 	if status.Code(err) == codes.Unimplemented {
-		p.old = true
+		p.v1alpha2 = true
 		if v, err = c.runtime.Version(ctx, &cri.VersionRequest{}); status.Code(err) == codes.Unimplemented {
 			err = ErrNoCRI
 		}
 	}
 	if err != nil {
 		_ = conn.Close()
-		return nil, i18n.Errorf("ask container runtime at %s for its version: %w", socket, err)
+		return nil, i18n.Errorf("get the version of the container runtime at %s: %w", socket, err)
 	}
 	c.Name, c.Version = v.RuntimeName, v.RuntimeVersion
 	return c, nil
 }
 
-// protocol is the version of the CRI that a runtime speaks. Containerd has v1 since
-// 1.6; older ones and old cri-dockerds have v1alpha2 alone, whose messages are the
-// same on the wire (containerd pkg/cri/server/instrumented_service.go hands them
-// over as they are).
-type protocol struct{ old bool }
+// protocol selects the CRI version. containerd has served v1 since 1.6. Older versions, and old
+// versions of cri-dockerd, serve only v1alpha2, whose messages are identical on the wire (see
+// containerd's pkg/cri/server/instrumented_service.go).
+type protocol struct{ v1alpha2 bool }
 
-func (p *protocol) speak(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, next grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-	if p.old {
+func (p *protocol) intercept(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, next grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+	if p.v1alpha2 {
 		method = strings.Replace(method, "/runtime.v1.", "/runtime.v1alpha2.", 1)
 	}
 	return next(ctx, method, req, reply, conn, opts...)
 }
 
-// Close ends the connection.
+// Close closes the connection.
 func (c *Client) Close() error { return c.conn.Close() }
 
-// Connection is for who does more than ask: that takes the protocol's own package, which
-// only cri and what lies below run may import.
+// Connection returns the gRPC connection, for callers that change the runtime's state. Using it
+// requires k8s.io/cri-api, which only this package and the packages under engine/run may import.
 func (c *Client) Connection() grpc.ClientConnInterface { return c.conn }
 
-// Pod names a pod as a kubelet does. A static pod's name ends in that of its
-// node.
+// Pod identifies a pod as the kubelet does. A static pod's name ends with its node's name.
 type Pod struct{ Namespace, Name string }
 
-// Sandbox is what a pod runs in: one for each time that it was started.
+// Sandbox is a pod sandbox. A pod gets a new one each time it is started.
 type Sandbox struct {
 	ID      string
 	Ready   bool
@@ -106,23 +103,23 @@ type Container struct {
 	ID, Name string
 	Running  bool
 	Created  time.Time
-	// Attempt counts how often the kubelet has started it.
+	// Attempt is the container's restart count.
 	Attempt uint32
 	Image   string
 	// Pod is the name of its pod; State is "created", "running", Exited or "unknown".
 	Pod, State string
 }
 
-// Exited is the State of a container that has ended.
+// Exited is the State of a container that has exited.
 const Exited = "exited"
 
 func (p Pod) labels() map[string]string {
 	return map[string]string{labelPod: p.Name, labelNamespace: p.Namespace}
 }
 
-// Sandboxes lists all sandboxes of a pod, also those that have ended.
+// Sandboxes lists all sandboxes of a pod, including stopped ones.
 func (c *Client) Sandboxes(ctx context.Context, p Pod) ([]Sandbox, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	r, err := c.runtime.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{Filter: &cri.PodSandboxFilter{LabelSelector: p.labels()}})
 	if err != nil {
@@ -135,9 +132,9 @@ func (c *Client) Sandboxes(ctx context.Context, p Pod) ([]Sandbox, error) {
 	return out, nil
 }
 
-// Containers lists all containers of a pod, also those that have ended.
+// Containers lists all containers of a pod, including exited ones.
 func (c *Client) Containers(ctx context.Context, p Pod) ([]Container, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	out, err := c.list(ctx, p.labels())
 	if err != nil {
@@ -160,8 +157,7 @@ func (c *Client) list(ctx context.Context, labels map[string]string) ([]Containe
 	return out, nil
 }
 
-// Runs tells whether anything of a pod runs: a container, or a sandbox that is
-// ready to have one.
+// IsRunning reports whether a pod has a running container or a ready sandbox.
 func (c *Client) Runs(ctx context.Context, p Pod) (bool, error) {
 	containers, err := c.Containers(ctx, p)
 	if err != nil {
@@ -181,22 +177,22 @@ func (c *Client) Runs(ctx context.Context, p Pod) (bool, error) {
 	return false, err
 }
 
-// annotationSource tells how a kubelet came to know a pod
+// annotationSource records where the kubelet got a pod's definition from
 // (k8s.io/kubernetes pkg/kubelet/types/pod_update.go).
 const annotationSource = "kubernetes.io/config.source"
 
-// Running is one pod that runs here.
+// RunningPod is a pod that runs on this host.
 type Running struct {
 	Pod
 	UID string
-	// Static tells a pod from a manifest: the API has a mirror of it at most.
+	// Static is true for a static pod. The API server has at most a mirror pod for it.
 	Static  bool
 	Created time.Time
 }
 
-// Pods lists the pods with a sandbox that is ready.
+// Pods lists the pods that have a ready sandbox.
 func (c *Client) Pods(ctx context.Context) ([]Running, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	ready := &cri.PodSandboxFilter{State: &cri.PodSandboxStateValue{State: cri.PodSandboxState_SANDBOX_READY}}
 	r, err := c.runtime.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{Filter: ready})

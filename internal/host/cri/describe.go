@@ -13,25 +13,25 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// described is a sandbox or a container as `crictl inspect` shows it.
-type described struct {
+// description is a sandbox or a container in the format of `crictl inspect`.
+type description struct {
 	Status any             `json:"status"`
 	Info   json.RawMessage `json:"info,omitempty"`
 }
 
-func describe(status any, info map[string]string) described {
+func describe(status any, info map[string]string) description {
 	if b := []byte(info["info"]); json.Valid(b) {
-		return described{status, b}
+		return description{status, b}
 	}
-	return described{Status: status}
+	return description{Status: status}
 }
 
-// Describe gives all that the runtime knows of some pods as JSON, by their uids. What
-// vanishes meanwhile is left out.
+// Describe returns everything that the runtime knows about the pods with the given UIDs, as JSON.
+// Sandboxes and containers that disappear in the meantime are omitted.
 func (c *Client) Describe(ctx context.Context, uids []string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	out := map[string][]described{}
+	out := map[string][]description{}
 	for _, uid := range uids {
 		of := map[string]string{labelUID: uid}
 		sandboxes, err := c.runtime.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{Filter: &cri.PodSandboxFilter{LabelSelector: of}})
@@ -54,16 +54,16 @@ func (c *Client) Describe(ctx context.Context, uids []string) ([]byte, error) {
 	return b, errors.Join(err, ctx.Err())
 }
 
-// Volumes gives what containers may write to, by the uids of their pods: names of volumes,
-// and paths of the machine.
+// Volumes returns the writable mounts of each pod's containers, by pod UID. Each is a volume name
+// or a host path.
 func (c *Client) Volumes(ctx context.Context) (map[string][]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	all, err := c.runtime.ListContainers(ctx, &cri.ListContainersRequest{})
 	out := map[string][]string{}
 	for _, k := range all.GetContainers() {
 		uid := k.Labels[labelUID]
-		r, _ := c.runtime.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: k.Id}) // it may be gone
+		r, _ := c.runtime.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: k.Id}) // the container may have been removed
 		for _, m := range r.GetStatus().GetMounts() {
 			if name := volumeAt(m.HostPath, uid); name != "" && !m.Readonly && !slices.Contains(out[uid], name) {
 				out[uid] = append(out[uid], name)
@@ -73,7 +73,9 @@ func (c *Client) Volumes(ctx context.Context) (map[string][]string, error) {
 	return out, errors.Join(err, ctx.Err())
 }
 
-// volumeAt reads a kubelet's pods/UID/volumes/PLUGIN/NAME and pods/UID/volume-subpaths/NAME.
+// volumeAt returns the volume name in a path of the form pods/UID/volumes/PLUGIN/NAME or
+// pods/UID/volume-subpaths/NAME. It returns a path outside the pod's directory unchanged, and ""
+// for an emptyDir volume or any other file of the pod.
 func volumeAt(path, uid string) string {
 	_, below, own := strings.Cut(path, "/pods/"+uid+"/")
 	switch parts := strings.Split(below, "/"); {
@@ -87,12 +89,12 @@ func volumeAt(path, uid string) string {
 	return ""
 }
 
-// PauseImage names the image of sandboxes, which every node has.
+// PauseImage returns the name of the sandbox image, which every node has.
 func (c *Client) PauseImage(ctx context.Context) (string, error) {
 	if name := c.SandboxImage(ctx); name != "" {
 		return name, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	r, err := cri.NewImageServiceClient(c.conn).ListImages(ctx, &cri.ListImagesRequest{})
 	found := ""
@@ -104,19 +106,19 @@ func (c *Client) PauseImage(ctx context.Context) (string, error) {
 		}
 	}
 	if found == "" {
-		return "", errors.Join(i18n.Errorf("the container runtime names no pause image"), err)
+		return "", errors.Join(i18n.Errorf("no pause image found in the container runtime"), err)
 	}
 	return found, nil
 }
 
-// Addresses gives those of the pods with a network of their own, by uid.
+// Addresses returns the IP addresses of the ready pods that have their own network, by pod UID.
 func (c *Client) Addresses(ctx context.Context) (map[string]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	all, err := c.runtime.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{})
 	out := map[string]string{}
 	for _, s := range all.GetItems() {
-		r, _ := c.runtime.PodSandboxStatus(ctx, &cri.PodSandboxStatusRequest{PodSandboxId: s.Id}) // it may be gone
+		r, _ := c.runtime.PodSandboxStatus(ctx, &cri.PodSandboxStatusRequest{PodSandboxId: s.Id}) // the sandbox may have been removed
 		if ip := r.GetStatus().GetNetwork().GetIp(); ip != "" && s.State == cri.PodSandboxState_SANDBOX_READY {
 			out[s.Labels[labelUID]] = ip
 		}

@@ -10,10 +10,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// RunningImages gives the images of the containers that run, sorted, by the uids of their
-// pods.
+// RunningImages returns the sorted images of the running containers, by pod UID.
 func (c *Client) RunningImages(ctx context.Context) (map[string][]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	running := &cri.ContainerFilter{State: &cri.ContainerStateValue{State: cri.ContainerState_CONTAINER_RUNNING}}
 	r, err := c.runtime.ListContainers(ctx, &cri.ListContainersRequest{Filter: running})
@@ -30,12 +29,12 @@ func (c *Client) RunningImages(ctx context.Context) (map[string][]string, error)
 	return out, nil
 }
 
-// imageName is a container's image as its pod names it. Kubelets before 1.28 hand the
-// runtime a digest only; then the container's status has a name for it.
+// imageName returns a container's image as it is named in the pod spec. Before 1.28, the kubelet
+// passes only a digest to the runtime, so the name is taken from the container's status.
 func (c *Client) imageName(ctx context.Context, k *cri.Container) string {
 	if name := k.GetImage().GetUserSpecifiedImage(); name != "" {
 		return name
 	}
-	r, _ := c.runtime.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: k.Id}) // without an answer the digest has to do
+	r, _ := c.runtime.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: k.Id}) // on failure, fall back to the digest
 	return cmp.Or(r.GetStatus().GetImage().GetImage(), k.GetImage().GetImage())
 }

@@ -6,10 +6,9 @@ import (
 	"strings"
 )
 
-// Lines gives the log of a container in the form that the CRI prescribes, "TIME
-// STREAM TAG TEXT". Under cri-dockerd the files in /var/log/pods are links to
-// Docker's own, with a JSON object a line (moby daemon/logger/jsonfilelog); those
-// are written anew. All other lines stay.
+// NormalizeLog converts a container log to the CRI format, "TIME STREAM TAG TEXT". With cri-dockerd,
+// the files in /var/log/pods are links to Docker's logs, which have one JSON object per line (moby
+// daemon/logger/jsonfilelog). Those lines are converted, and all others are left unchanged.
 func Lines(log []byte) []byte {
 	if !bytes.Contains(log, []byte(`{"log":"`)) {
 		return log

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,39 +13,43 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// Component is one process of a control plane on this machine: a static pod or a systemd
-// unit, which can be disabled and enabled.
+// Component is one control plane process on this host. It runs as a static pod or a systemd unit,
+// and can be disabled and enabled.
 type Component struct {
-	// Name is what people read: "kube-apiserver of cp-1".
+	// Name is the display name in English, such as "kube-apiserver of cp-1".
 	Name string
-	// Program is the process's name.
+	// NameText is Name as a translatable message.
+	NameText i18n.Text
+	// Program is the name of the executable.
 	Program string
 	Run     cluster.Component
 	Node    cluster.Node
-	// URLs are where it accepts connections while it runs.
+	// URLs are the addresses that it listens on while it runs.
 	URLs []string
-	// Member is the etcd member that it is, nil for Kubernetes's own.
+	// Member is set if the component is an etcd member, and nil for a Kubernetes component.
 	Member *cluster.Member
 }
 
-// OfNode describes a node's component.
+// OfNode returns the component that has the given role on a node.
 func OfNode(n cluster.Node, r cluster.Role) Component {
-	c := Component{Name: string(r) + " of " + n.Host, Program: string(r), Run: n.Component(r), Node: n}
+	name := i18n.Textf("%s of %s", string(r), n.Host)
+	c := Component{Name: name.String(), NameText: name, Program: string(r), Run: n.Component(r), Node: n}
 	if r == cluster.RoleAPIServer && n.API != "" {
 		c.URLs = []string{n.API}
 	}
 	return c
 }
 
-// OfMember describes an etcd member that is a static pod.
+// OfMember returns the component for an etcd member that runs as a static pod.
 func OfMember(m cluster.Member, n cluster.Node) Component {
-	return Component{Name: "etcd member " + m.Name, Program: "etcd", Run: cluster.Component{StaticPod: m.Run.StaticPod}, Node: n,
+	name := i18n.Textf("etcd member %s", m.Name)
+	return Component{Name: name.String(), NameText: name, Program: "etcd", Run: cluster.Component{StaticPod: m.Run.StaticPod}, Node: n,
 		URLs: append(append([]string{}, m.ClientURLs...), m.PeerURLs...), Member: &m}
 }
 
-// Process finds the component's process, whoever started it. A process of the
-// same program in a network of its own is somebody else's: a second scheduler, or
-// the API server of a cluster that runs inside this one.
+// Process finds the component's process, regardless of what started it. It ignores processes of the
+// same executable in another network namespace, such as a second scheduler or the API server of a
+// cluster that runs inside this one.
 func (c Component) Process() (cluster.ProcessFacts, error) {
 	if c.Member != nil {
 		return Process(*c.Member)
@@ -71,8 +74,8 @@ func (c Component) Process() (cluster.ProcessFacts, error) {
 	return cluster.ProcessFacts{Running: true, PID: named[0].pid, Since: named[0].since, Command: named[0].command}, nil
 }
 
-// Command is what the manifest says that the process is called: another cluster's, in
-// containers of its own, may run on this machine, too. Nil where it does not say.
+// Command returns the command line in the manifest, or nil if there is none. It distinguishes the
+// component from that of another cluster that runs in containers on this host.
 func (c Component) Command() []string {
 	m, err := FindManifest(c.Run.StaticPod)
 	if c.Run.StaticPod == "" || err != nil {
@@ -84,7 +87,7 @@ func (c Component) Command() []string {
 	return nil
 }
 
-// Manifest finds a static pod's manifest, and what it calls the pod.
+// Manifest returns a static pod's manifest and the pod that it defines.
 func (c Component) Manifest() (Manifest, staticpod.Pod, error) {
 	m, err := FindManifest(c.Run.StaticPod)
 	if err != nil {
@@ -96,12 +99,12 @@ func (c Component) Manifest() (Manifest, staticpod.Pod, error) {
 	return m, m.identify(c.Program), nil
 }
 
-// InRuntime names a static pod as the container runtime knows it.
+// InRuntime returns the name of a static pod in the container runtime.
 func (c Component) InRuntime(p staticpod.Pod) cri.Pod {
 	return cri.Pod{Namespace: p.Namespace, Name: p.Name + "-" + strings.ToLower(c.Node.NodeName())}
 }
 
-// Disabled tells whether Salvor keeps the component from being started.
+// Disabled reports whether Salvor has disabled the component, so that nothing can start it.
 func (c Component) Disabled() (bool, error) {
 	if c.Run.StaticPod == "" {
 		return UnitDisabled(c.Run.Systemd), nil
@@ -110,7 +113,7 @@ func (c Component) Disabled() (bool, error) {
 	return err == nil && !exists(m.Enabled()) && exists(m.Disabled()), err
 }
 
-// Down tells whether nothing is left of the component, and nothing would start it.
+// Down reports whether the component has stopped completely and nothing can start it again.
 func (c Component) Down(ctx context.Context) (bool, error) {
 	t, err := c.Traces(ctx)
 	if err != nil || !t.Gone() {
@@ -127,51 +130,55 @@ func (c Component) Down(ctx context.Context) (bool, error) {
 	return err == nil && len(doubles) == 0 && !exists(m.Enabled()), err
 }
 
-// Traces are what there is of a component on its machine.
+// Traces are the signs that a component is still running on its host.
 type Traces struct {
 	Process cluster.ProcessFacts
-	// Port is an address that accepts connections although it ought not to.
+	// Port is one of its addresses that still accepts connections.
 	Port string
-	// Sandbox tells that the runtime has a container or a ready sandbox of it.
+	// Sandbox reports whether the runtime has a running container or a ready sandbox for it.
 	Sandbox cluster.Known[bool]
 	// Unit is the state of its systemd unit.
 	Unit string
 }
 
-// Gone tells that nothing is left of the component. A runtime that does not
-// answer proves nothing: then process and port decide.
+// Gone reports whether the component has stopped completely. If the runtime did not respond, only
+// the process, the port and the unit are considered.
 func (t Traces) Gone() bool {
 	return !t.Process.Running && t.Port == "" && !t.Sandbox.Value && t.Unit != "active" && t.Unit != "activating"
 }
 
-func (t Traces) String() string {
-	var left []string
+// Text lists the remaining traces.
+func (t Traces) Text() i18n.Text {
+	var left []i18n.Text
 	if t.Process.Running {
-		left = append(left, fmt.Sprintf("process %d runs", t.Process.PID))
+		left = append(left, i18n.Textf("process %d is still running", t.Process.PID))
 	}
 	if t.Port != "" {
-		left = append(left, t.Port+" accepts connections")
+		left = append(left, i18n.Textf("%s accepts connections", t.Port))
 	}
 	if t.Sandbox.Value {
-		left = append(left, "the container runtime still has its sandbox")
+		left = append(left, i18n.Textf("the container runtime still has its sandbox"))
 	}
 	if t.Unit == "active" || t.Unit == "activating" {
-		left = append(left, "its unit is "+t.Unit)
+		left = append(left, i18n.Textf("its unit is %s", t.Unit))
 	}
 	if len(left) == 0 {
-		return "nothing is left of it"
+		return i18n.Textf("it has stopped completely")
 	}
-	return strings.Join(left, ", ")
+	return i18n.Join(left, ", ")
 }
 
-// Traces looks for what there is of the component; it changes nothing.
+// String returns Text in English.
+func (t Traces) String() string { return t.Text().String() }
+
+// Traces checks for signs that the component is running. It changes nothing.
 func (c Component) Traces(ctx context.Context) (Traces, error) {
 	var t Traces
 	var err error
 	if t.Process, err = c.Process(); err != nil {
 		return t, err
 	}
-	t.Port = endpoint.Accepting(ctx, c.URLs, answerLimit)
+	t.Port = endpoint.Accepting(ctx, c.URLs, dialTimeout)
 	if c.Run.StaticPod == "" {
 		u, err := AskUnit(ctx, c.Run.Systemd)
 		t.Unit = u.Active
@@ -183,8 +190,8 @@ func (c Component) Traces(ctx context.Context) (Traces, error) {
 	}
 	t.Sandbox = sandboxOf(ctx, c.Node.Socket(), c.InRuntime(pod))
 	if t.Sandbox.OK && !t.Sandbox.Value && c.Member == nil {
-		// The runtime knows what it runs. A process of that name is another
-		// cluster's; the port tells of an API server that nobody looks after.
+		// Trust the runtime: a process with the same name belongs to another cluster. An orphaned API
+		// server is still detected by its port.
 		t.Process = cluster.ProcessFacts{}
 	}
 	return t, nil
@@ -199,6 +206,6 @@ func sandboxOf(ctx context.Context, socket string, p cri.Pod) cluster.Known[bool
 	return cluster.From(runtime.Runs(ctx, p))
 }
 
-// ErrNoManifest is returned where neither the kubelet's folder nor the one
-// beside it holds the manifest of what is to be started.
-var ErrNoManifest = i18n.Errorf("its manifest is nowhere")
+// ErrNoManifest indicates that a manifest is neither in the kubelet's manifest directory nor in the
+// directory of disabled manifests.
+var ErrNoManifest = i18n.Errorf("static pod manifest not found")

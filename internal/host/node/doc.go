@@ -1,4 +1,4 @@
-// Package node looks at what a machine has of a control plane: processes, whoever started
-// them, units, static pods and the kubelet. It touches nothing, and does not know etcd's
-// protocol. What it finds is started and stopped below package run alone.
+// Package node inspects the control plane on the local host: its processes, systemd units, static
+// pods and kubelet. It changes nothing, and does not use etcd's protocol. Only the packages under
+// engine/run start and stop what it finds.
 package node

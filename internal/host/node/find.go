@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -16,8 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// process is one entry of the process table; what costs more to learn is
-// asked for by its number when it is needed.
+// process is one entry of the process table. Details that are expensive to read are looked up by
+// PID when they are needed.
 type process struct {
 	pid, parent int
 	since       time.Time
@@ -25,14 +24,14 @@ type process struct {
 	command []string
 }
 
-// fileID names a file whatever path leads to it.
+// fileID identifies a file independently of its path.
 type fileID struct{ dev, ino uint64 }
 
-// Find tells whether a process runs the member, whoever started it: one that
-// holds files in <data dir>/member open for writing, or else one whose command
-// line or environment names exactly this data dir, or that is the member's own
-// command and not a neighbour's. It changes nothing. If another user's etcd may be
-// using the data dir and its open files cannot be read, Find returns an error.
+// Find looks for the member's process, regardless of what started it. It prefers a process that has
+// files in <data dir>/member open for writing. Otherwise it accepts one whose command line or
+// environment names exactly this data dir, or one that has the member's configured command and does
+// not belong to another member. Find changes nothing. It returns an error if another user's etcd may
+// be using the data dir and its open files cannot be read.
 func Find(ctx context.Context, m cluster.Member) (cluster.ProcessFacts, error) {
 	facts, err := Process(m)
 	if m.Run.Systemd == "" {
@@ -46,7 +45,7 @@ func Find(ctx context.Context, m cluster.Member) (cluster.ProcessFacts, error) {
 	return facts, nil
 }
 
-// Process is Find by the process table alone.
+// Process is like Find, but does not query systemd.
 func Process(m cluster.Member) (cluster.ProcessFacts, error) {
 	all, err := Processes(m)
 	if err != nil || len(all) == 0 {
@@ -55,14 +54,14 @@ func Process(m cluster.Member) (cluster.ProcessFacts, error) {
 	return all[0], nil
 }
 
-// Processes gives every process of the member, the one that counts first; there
-// is more than one where a wrapper is called like the member.
+// Processes returns all processes of the member, with the best match first. There is more than one
+// if a wrapper has the same arguments as the member.
 func Processes(m cluster.Member) ([]cluster.ProcessFacts, error) {
 	table, err := processes()
 	if err != nil {
 		return nil, i18n.Errorf("find process of %s: %w", m.Name, err)
 	}
-	matched, err := newMarks(m).match(table)
+	matched, err := newMatcher(m).match(table)
 	if err != nil {
 		return nil, i18n.Errorf("find process of %s: %w", m.Name, err)
 	}
@@ -73,21 +72,21 @@ func Processes(m cluster.Member) ([]cluster.ProcessFacts, error) {
 	return all, nil
 }
 
-// marks are what a member's process can be known by.
-type marks struct {
+// matcher recognizes a member's process.
+type matcher struct {
 	member cluster.Member
-	// dirs are the data dir as configured and as the kernel names it.
+	// dirs holds the data dir as configured, and with symbolic links resolved.
 	dirs []string
-	// db is the db file, for a process that sees it under another path: in a
-	// container, or after a folder above it was renamed.
+	// db identifies the db file, for a process that sees it under another path: in a container, or
+	// after a parent directory was renamed.
 	db      fileID
 	command []string
-	// env is what of the command's environment tells it from its like.
+	// env holds the environment variables that distinguish the member from others with its command.
 	env []string
 }
 
-func newMarks(m cluster.Member) marks {
-	k := marks{member: m, dirs: []string{filepath.Clean(m.DataDir)}}
+func newMatcher(m cluster.Member) matcher {
+	k := matcher{member: m, dirs: []string{filepath.Clean(m.DataDir)}}
 	if real := Resolve(m.DataDir); real != k.dirs[0] {
 		k.dirs = append(k.dirs, real)
 	}
@@ -116,16 +115,16 @@ func Resolve(path string) string {
 	}
 }
 
-// match finds the member's processes: who writes its files before who only
-// looks like it.
-func (k marks) match(table []process) ([]process, error) {
+// match returns the member's processes: first those that write its files, then those that match
+// only by their command line or environment.
+func (k matcher) match(table []process) ([]process, error) {
 	var holders, named, hidden []process
 	for _, p := range table {
-		writes, err := writesAny(p.pid, k.holds)
+		writes, err := writesAny(p.pid, k.ownsFile)
 		switch {
 		case writes:
 			holders = append(holders, p)
-		case k.named(p):
+		case k.matchesArguments(p):
 			named = append(named, p)
 		case err != nil && len(p.command) > 0 && filepath.Base(p.command[0]) == "etcd":
 			hidden = append(hidden, p)
@@ -142,15 +141,15 @@ func (k marks) match(table []process) ([]process, error) {
 		return unrelated || exiting(p.pid)
 	})
 	if len(hidden) > 0 {
-		return nil, i18n.Errorf("process %d is an etcd whose files may not be looked at (%w): run salvor as root or as its user", hidden[0].pid, fs.ErrPermission)
+		return nil, i18n.Errorf("cannot inspect the open files of etcd process %d (%w): run salvor as root or as etcd's user", hidden[0].pid, fs.ErrPermission)
 	}
 	return nil, nil
 }
 
-// holds tells whether a path that a process has open is the member's. The
-// folder "member" ends the comparison, so that /var/lib/etcd is not taken for
-// /var/lib/etcd-2. Only what may be the db is looked at more closely.
-func (k marks) holds(path string, id func() (fileID, error)) bool {
+// ownsFile reports whether a file that a process has open belongs to the member. The prefix includes
+// the "member" directory, so that /var/lib/etcd does not match /var/lib/etcd-2. The inode is compared
+// only for a file that could be the db.
+func (k matcher) ownsFile(path string, id func() (fileID, error)) bool {
 	for _, d := range k.dirs {
 		if strings.HasPrefix(path, filepath.Join(d, "member")+"/") {
 			return true
@@ -163,24 +162,24 @@ func (k marks) holds(path string, id func() (fileID, error)) bool {
 	return err == nil && f == k.db
 }
 
-// notMembers are programs that name a data dir without being a member.
+// notMembers returns the executables that can have a data dir argument without being etcd.
 func notMembers() []string {
 	return []string{"etcdutl", "etcdctl", "sudo", "su", "env", "nohup", "setsid", "timeout", "strace", "runuser", "setpriv", "sh", "bash", "dash"}
 }
 
-// named tells whether a process is called as the member would be.
-func (k marks) named(p process) bool {
+// matchesArguments reports whether a process's command line or environment identifies the member.
+func (k matcher) matchesArguments(p process) bool {
 	if len(p.command) == 0 || slices.Contains(notMembers(), filepath.Base(p.command[0])) {
 		return false
 	}
 	if len(p.command) > 1 && p.command[1] == "snapshot" {
-		return false // a restore by salvor itself takes --data-dir too
+		return false // salvor's own snapshot restore also takes --data-dir
 	}
-	if k.commands(p) {
+	if k.matchesCommand(p) {
 		return true
 	}
 	dir, ok := cmdline.Flags(p.command[1:])["data-dir"]
-	if !ok && filepath.Base(p.command[0]) == "etcd" { // many a script sources etcd's environment
+	if !ok && filepath.Base(p.command[0]) == "etcd" { // only for etcd itself, because many scripts source etcd's environment file
 		dir, ok = environment(p.pid, "ETCD_DATA_DIR")
 	}
 	if !ok {
@@ -192,9 +191,10 @@ func (k marks) named(p process) bool {
 	return slices.Contains(k.dirs, filepath.Clean(dir)) || slices.Contains(k.dirs, Resolve(dir))
 }
 
-// commands tells whether a process has the member's own command. Neighbours may have that too,
-// and differ by their environment, their working folder, or only by the data that they hold.
-func (k marks) commands(p process) bool {
+// matchesCommand reports whether a process runs the member's configured command. Other members on the
+// host can have the same command, and differ only in their environment, their working directory or
+// the files that they have open.
+func (k matcher) matchesCommand(p process) bool {
 	if own, _ := cmdline.Without(p.command, cmdline.Joins); len(k.command) == 0 || !slices.Equal(own, k.command) {
 		return false
 	}
@@ -211,17 +211,18 @@ func (k marks) commands(p process) bool {
 	return len(k.env) > 0 || !others
 }
 
-// Alive tells whether a process that was found still is the same one.
+// Alive reports whether a process that was found earlier is still running, and its PID has not been
+// reused.
 func Alive(f cluster.ProcessFacts) bool { return alive(f.PID, f.Since) }
 
-// StartOf tells when a process of this machine was started; zero when there is none.
+// StartOf returns the start time of a local process, or the zero time if it does not exist.
 func StartOf(pid int) time.Time { return startOf(pid) }
 
-// Parent describes the parent of a process, for people.
-func Parent(pid int) string {
+// Parent describes the parent of a process, for use in messages.
+func Parent(pid int) i18n.Text {
 	table, err := processes()
 	if err != nil {
-		return "an unknown process"
+		return i18n.Textf("an unknown process")
 	}
 	parent := 0
 	for _, p := range table {
@@ -230,12 +231,12 @@ func Parent(pid int) string {
 		}
 	}
 	if parent == os.Getpid() {
-		return fmt.Sprintf("process %d (this one)", parent)
+		return i18n.Textf("process %d (this one)", parent)
 	}
 	for _, p := range table {
 		if p.pid == parent {
-			return fmt.Sprintf("process %d (%s)", parent, cut(strings.Join(p.command, " "), 200))
+			return i18n.Textf("process %d (%s)", parent, truncate(strings.Join(p.command, " "), 200))
 		}
 	}
-	return fmt.Sprintf("process %d", parent)
+	return i18n.Textf("process %d", parent)
 }

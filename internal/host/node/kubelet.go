@@ -9,23 +9,22 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// KubeletUnit says how the node's kubelet stands with systemd: "active",
-// "activating" (also one that dies and is started again and again), "inactive",
-// "failed"; empty where there is no systemd or no such unit.
+// KubeletUnit returns the systemd state of the node's kubelet: "active", "activating" (which includes
+// a crash loop), "inactive" or "failed". It returns "" if there is no systemd or no such unit.
 func KubeletUnit(ctx context.Context, n cluster.Node) (string, error) {
 	u, err := AskUnit(ctx, n.Unit())
 	switch {
 	case errors.Is(err, exec.ErrNotFound) || err != nil && !HasSystemd():
 		return "", nil
 	case err != nil:
-		return "", i18n.Errorf("ask for the kubelet: %w", err)
+		return "", i18n.Errorf("get the kubelet's status: %w", err)
 	case u.Load == "not-found":
 		return "", nil
 	}
 	return u.Active, nil
 }
 
-// Kubelet tells whether the node's kubelet runs, and since when.
+// Kubelet reports whether the node's kubelet is running, and since when.
 func Kubelet(ctx context.Context, n cluster.Node) (cluster.ProcessFacts, error) {
 	u, err := AskUnit(ctx, n.Unit())
 	if err != nil {

@@ -14,25 +14,24 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 )
 
-// KubeletSettings are what a machine's kubelet is told that decides where its pods
-// come from and who it is.
+// KubeletSettings holds the kubelet settings that determine its identity and the source of its pods.
 type KubeletSettings struct {
-	// StaticPodPath is the folder of its manifests; empty where nothing says so.
+	// StaticPodPath is the manifest directory. It is empty if none is configured.
 	StaticPodPath string
 	// Runtime is the runtime's endpoint, as in unix:///run/containerd/containerd.sock.
 	Runtime string
-	// ClientCA is the authority of those that it lets in.
+	// ClientCA is the CA file that authenticates its clients.
 	ClientCA string
-	// Certificate and Key are the files that it serves with, where it does not make its
-	// own, and Port is where it serves.
+	// Certificate and Key are its serving certificate and key, unless it generates its own. Port is
+	// the port that it serves on.
 	Certificate, Key, Port string
-	// Flags are those of its command line, without dashes.
+	// Flags are its command line flags, without the leading dashes.
 	Flags map[string]string
-	// Name is the node's, where a flag gives it one.
+	// Name is the node name from --hostname-override, if set.
 	Name string
-	// Files are those of its configuration that were read.
+	// Files are the configuration files that were read.
 	Files []string
-	// Found tells that the machine has a kubelet's settings at all.
+	// Found reports whether the host has any kubelet settings.
 	Found bool
 }
 
@@ -51,11 +50,10 @@ type kubeletConfiguration struct {
 	} `yaml:"authentication"`
 }
 
-// ReadKubelet reads the settings of the kubelet below root as it does itself: its
-// configuration file, the drop-ins of --config-dir in the order of their names, and its
-// flags, which win (k8s.io/kubernetes/cmd/kubelet/app/server.go). Unit is its service;
-// empty means the usual one. Without a unit the files count that kubeadm and kubespray
-// write.
+// ReadKubelet reads the kubelet's settings from the file system at root, in the same order as the
+// kubelet (k8s.io/kubernetes/cmd/kubelet/app/server.go): its configuration file, the drop-ins in
+// --config-dir sorted by name, and finally its flags. unit is its systemd unit, or "" for the default.
+// If there is no unit, ReadKubelet reads the files that kubeadm and kubespray write.
 func ReadKubelet(root, hostname, unit string) KubeletSettings {
 	if unit == "" {
 		unit = cluster.DefaultKubelet
@@ -97,7 +95,7 @@ func ReadKubelet(root, hostname, unit string) KubeletSettings {
 	return k
 }
 
-// kubeletDropIns are the files below --config-dir that count.
+// kubeletDropIns returns the .conf files under --config-dir.
 func kubeletDropIns(root, dir string) []string {
 	var out []string
 	if dir == "" {
@@ -109,9 +107,9 @@ func kubeletDropIns(root, dir string) []string {
 				out = append(out, filepath.Join(dir, rel))
 			}
 		}
-		return nil // what cannot be read cannot be counted
+		return nil // skip what cannot be read
 	})
-	return out // in the order of their names
+	return out // sorted by name
 }
 
 func kubeletFlags(root, hostname, unit string) map[string]string {
@@ -151,22 +149,22 @@ func kubeletFlags(root, hostname, unit string) map[string]string {
 	return cmdline.Flags(words)
 }
 
-// UnitFolders are those of unit files; an earlier one wins.
+// UnitDirs returns the directories that hold unit files, in order of precedence.
 func UnitFolders() []string {
 	return []string{"/etc/systemd/system", "/run/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"}
 }
 
-// DropIns lists NAME.service.d/*.conf of every folder below root in the order in which
-// systemd reads them: by file name, an earlier folder hiding the same name.
+// DropIns lists NAME.service.d/*.conf in all unit directories under root, in the order that systemd
+// reads them. They are sorted by file name, and a file hides one of the same name in a later directory.
 func DropIns(root, name string) []string {
 	byName := map[string]string{}
-	folders := []string{name + ".d"}
+	dropInDirs := []string{name + ".d"}
 	if prefix, instance, ok := strings.Cut(name, "@"); ok && instance != ".service" {
-		folders = append(folders, prefix+"@.service.d")
+		dropInDirs = append(dropInDirs, prefix+"@.service.d")
 	}
 	for _, dir := range UnitFolders() {
-		for _, folder := range folders {
-			found, _ := filepath.Glob(filepath.Join(root, dir, folder, "*.conf"))
+		for _, sub := range dropInDirs {
+			found, _ := filepath.Glob(filepath.Join(root, dir, sub, "*.conf"))
 			for _, f := range found {
 				if _, hidden := byName[filepath.Base(f)]; !hidden {
 					byName[filepath.Base(f)] = f

@@ -15,25 +15,25 @@ import (
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
-// LastWords gives the line of a log that says why its etcd died, out of what was written
-// since an offset.
-func LastWords(path string, from int64) string { return lastWords(tail(path, from)) }
+// FatalLogLine returns the line that best explains why etcd exited, from the part of a log file that
+// starts at the given offset.
+func LastWords(path string, from int64) string { return fatalLogLine(tail(path, from)) }
 
-// UnitLastWords does the same for what a unit has said since a time.
+// UnitFatalLogLine is like FatalLogLine, for a unit's journal since the given time.
 func UnitLastWords(ctx context.Context, unit string, since time.Time) string {
-	// One that cannot be read says nothing.
+	// An unreadable journal yields an empty result.
 	out, _ := exec.CommandContext(ctx, "journalctl", journalArgs(UnitName(unit), since)...).Output()
-	return lastWords(string(out))
+	return fatalLogLine(string(out))
 }
 
 func journalArgs(name string, since time.Time) []string {
 	return []string{"--no-pager", "--output=cat", "--lines=200", "--since=@" + strconv.FormatInt(since.Unix(), 10), "--unit=" + name}
 }
 
-// PodLastWords does the same for the newest log of a static pod's container.
-func PodLastWords(p cri.Pod) string { return lastWords(podLog(p)) }
+// PodFatalLogLine is like FatalLogLine, for the newest container log of a static pod.
+func PodLastWords(p cri.Pod) string { return fatalLogLine(podLog(p)) }
 
-// podLog reads that log without the prefix of the runtime (k8s.io/cri-client/pkg/logs:
+// podLog reads a pod's newest log without the runtime's prefix (k8s.io/cri-client/pkg/logs:
 // TIME STREAM TAG LINE).
 func podLog(p cri.Pod) string {
 	files, err := filepath.Glob(filepath.Join("/var/log/pods", p.Namespace+"_"+p.Name+"_*", "*", "*.log"))
@@ -55,7 +55,7 @@ func podLog(p cri.Pod) string {
 	return b.String()
 }
 
-// tail reads what a log has got since offset, at most its last 64 KiB.
+// tail reads a log from offset, but at most its last 64 KiB.
 func tail(path string, offset int64) string {
 	f, err := os.Open(path)
 	if err != nil {
@@ -74,16 +74,16 @@ func tail(path string, offset int64) string {
 	return string(b)
 }
 
-// lastWords picks the line that says why etcd died: the last one that is fatal
-// or a panic, else the last error, else the last line.
-func lastWords(log string) string {
+// fatalLogLine picks the line that explains why etcd exited: the last fatal or panic line, or else
+// the last error, or else the last line.
+func fatalLogLine(log string) string {
 	var fatal, errors, last string
 	for line := range strings.Lines(log) {
 		line = strings.TrimSpace(line)
 		if line == "" {
 			continue
 		}
-		text, level := reading(line)
+		text, level := parseLogLine(line)
 		last = text
 		switch level {
 		case "fatal", "panic", "dpanic":
@@ -94,15 +94,15 @@ func lastWords(log string) string {
 	}
 	for _, s := range []string{fatal, errors, last} {
 		if s != "" {
-			return cut(s, 600)
+			return truncate(s, 600)
 		}
 	}
 	return ""
 }
 
-// reading gives a line's text and level. etcd writes JSON objects; Go itself
-// and programs that refuse their flags write plain lines.
-func reading(line string) (text, level string) {
+// parseLogLine returns a line's text and level. etcd logs JSON objects, but the Go runtime and flag
+// parsing errors produce plain lines.
+func parseLogLine(line string) (text, level string) {
 	var entry struct {
 		Level, Msg, Error string
 	}
@@ -111,7 +111,7 @@ func reading(line string) (text, level string) {
 		if entry.Error != "" {
 			text += ": " + entry.Error
 		}
-		if more := fields(line); more != "" {
+		if more := extraFields(line); more != "" {
 			text += " (" + more + ")"
 		}
 		return text, strings.ToLower(entry.Level)
@@ -125,9 +125,9 @@ func reading(line string) (text, level string) {
 	return line, ""
 }
 
-// fields are what a line of etcd says beside its message: which address, which
-// file, which member. Often only they tell what is wrong.
-func fields(line string) string {
+// extraFields formats the fields of an etcd log line other than its message, such as an address, a
+// file or a member ID. They are often the only clue to the cause.
+func extraFields(line string) string {
 	in := json.NewDecoder(strings.NewReader(line))
 	if _, err := in.Token(); err != nil {
 		return ""
@@ -155,7 +155,7 @@ func fields(line string) string {
 	return strings.Join(out, ", ")
 }
 
-func cut(s string, n int) string {
+func truncate(s string, n int) string {
 	if len(s) <= n {
 		return s
 	}

@@ -12,7 +12,7 @@ func TestLastWords(t *testing.T) {
 		{"2026-01-01\tfatal\tetcdmain\tno\nmore", "2026-01-01\tfatal\tetcdmain\tno"},
 		{"panic: runtime error\n\ngoroutine 1 [running]:\n", "panic: runtime error"},
 	} {
-		if got := lastWords(c.log); got != c.want {
+		if got := fatalLogLine(c.log); got != c.want {
 			t.Errorf("%q: %q, want %q", c.log, got, c.want)
 		}
 	}

@@ -12,41 +12,41 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// Manifest is where a static pod's manifest lies: in the kubelet's folder, or, while its pod
-// must not run, in one beside it on the same file system.
+// Manifest locates a static pod's manifest. It is in the kubelet's manifest directory or, while the
+// pod is disabled, in another directory on the same file system.
 type Manifest struct {
-	// Dir is the kubelet's folder, Kept the other one.
+	// Dir is the kubelet's manifest directory. DisabledDir holds the disabled manifests.
 	Dir, Kept string
-	// Name is the file's.
+	// Name is the file name.
 	Name string
 }
 
-// FindManifest finds the folders of a manifest; it need not exist.
+// FindManifest determines the directories for a manifest. The file does not have to exist.
 func FindManifest(path string) (Manifest, error) {
 	dir, err := filepath.EvalSymlinks(filepath.Dir(path))
 	if err != nil {
-		return Manifest{}, i18n.Errorf("find folder of manifests: %w", err)
+		return Manifest{}, i18n.Errorf("resolve manifest directory: %w", err)
 	}
 	m := Manifest{Dir: dir, Name: filepath.Base(path), Kept: dir + ".salvor"}
 	var own, parent unix.Stat_t
 	if err := errors.Join(unix.Stat(dir, &own), unix.Stat(filepath.Dir(dir), &parent)); err != nil {
-		return Manifest{}, i18n.Errorf("look at folder of manifests: %w", err)
+		return Manifest{}, i18n.Errorf("stat manifest directory: %w", err)
 	}
 	if own.Dev != parent.Dev {
-		// A mount point. The kubelet reads neither names that begin with a dot
-		// nor folders (pkg/kubelet/config/file.go).
+		// The directory is a mount point, so a sibling would be on another file system. The kubelet ignores
+		// subdirectories and names that start with a dot (pkg/kubelet/config/file.go).
 		m.Kept = filepath.Join(dir, ".salvor")
 	}
 	return m, nil
 }
 
-// Enabled is the manifest's path while a kubelet starts its pod.
+// Enabled returns the manifest's path while the pod is enabled.
 func (m Manifest) Enabled() string { return filepath.Join(m.Dir, m.Name) }
 
-// Disabled is its path while none does.
+// Disabled returns the manifest's path while the pod is disabled.
 func (m Manifest) Disabled() string { return filepath.Join(m.Kept, m.Name) }
 
-// Path is where it lies; Disabled where it does not exist.
+// Path returns Enabled if that file exists, and Disabled otherwise.
 func (m Manifest) Path() string {
 	if exists(m.Enabled()) {
 		return m.Enabled()
@@ -54,7 +54,7 @@ func (m Manifest) Path() string {
 	return m.Disabled()
 }
 
-// Pod reads the manifest, wherever it lies.
+// Pod reads the manifest, whether it is enabled or disabled.
 func (m Manifest) Pod() (staticpod.Pod, error) {
 	p, err := readPod(m.Enabled())
 	if err != nil {
@@ -65,9 +65,9 @@ func (m Manifest) Pod() (staticpod.Pod, error) {
 	return p, err
 }
 
-// identify names the pod of a manifest that no kubelet would start as it stands. Where even
-// the name cannot be read, the file's says it: kubeadm and kubespray call a file as its pod,
-// and a second etcd beside the first must not be taken for it.
+// identify returns the pod name for a manifest that the kubelet would reject. If even the name is
+// unreadable, it is derived from the file name. kubeadm and kubespray name each file after its pod,
+// and a second etcd on the same host must not be mistaken for the first.
 func (m Manifest) identify(program string) staticpod.Pod {
 	for _, path := range []string{m.Enabled(), m.Disabled()} {
 		if b, err := staticpod.ReadFile(path); err == nil {
@@ -91,19 +91,19 @@ func readPod(path string) (staticpod.Pod, error) {
 	return staticpod.Read(b)
 }
 
-// Doubles are the other files in the kubelet's folder that define a pod, by name: the
-// kubelet reads every one that does not begin with a dot, and which of two wins is chance.
+// Duplicates returns the other files in the manifest directory that define the same pod, by file name.
+// The kubelet reads every file that does not start with a dot, and which duplicate wins is undefined.
 func (m Manifest) Doubles(of staticpod.Pod) (map[string]staticpod.Pod, error) {
 	entries, err := os.ReadDir(m.Dir)
 	if err != nil {
-		return nil, i18n.Errorf("read folder of manifests: %w", err)
+		return nil, i18n.Errorf("read manifest directory: %w", err)
 	}
 	out := map[string]staticpod.Pod{}
 	for _, e := range entries {
 		if e.IsDir() || e.Name() == m.Name || strings.HasPrefix(e.Name(), ".") {
 			continue
 		}
-		// One that is gone meanwhile is none.
+		// Skip files that are invalid or have just been removed.
 		if p, err := readPod(filepath.Join(m.Dir, e.Name())); err == nil && p.Is(of) {
 			out[e.Name()] = p
 		}

@@ -45,7 +45,7 @@ func mayServeFromContainer(pid int, m cluster.Member) bool {
 
 // unusedByOthers reports whether the etcds of other users, whose open files uid cannot
 // see, can be ruled out as the member's process. Without this, any etcd on a developer's
-// machine would make every stopped member's state unknown.
+// workstation would make every stopped member's state unknown.
 //
 // The data dir must belong to uid, and its db must not be locked. The db may have been
 // deleted under a running etcd, so no other user may listen on the member's ports either.

@@ -87,11 +87,11 @@ func TestHiddenEtcdWithDeletedDataDir(t *testing.T) {
 	}
 	m := cluster.Member{DataDir: filepath.Join(t.TempDir(), "deleted")}
 	table := []process{{pid: 1, command: []string{"etcd"}}} // init stands in: its open files are hidden too
-	if found, err := newMarks(m).match(table); len(found) > 0 || err != nil {
+	if found, err := newMatcher(m).match(table); len(found) > 0 || err != nil {
 		t.Errorf("an unrelated etcd: found %v, %v", found, err)
 	}
 	m.PeerURLs = []string{"unix://etcd:0"}
-	if _, err := newMarks(m).match(table); !errors.Is(err, fs.ErrPermission) {
+	if _, err := newMatcher(m).match(table); !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("an etcd that may be the member: got %v, want a permission error", err)
 	}
 }
@@ -120,11 +120,11 @@ func TestHiddenEtcdInContainer(t *testing.T) {
 	defer listener.Close()
 	m := cluster.Member{DataDir: t.TempDir()}
 	table := []process{{pid: pid, command: []string{"etcd"}}}
-	if found, err := newMarks(m).match(table); len(found) > 0 || err != nil {
+	if found, err := newMatcher(m).match(table); len(found) > 0 || err != nil {
 		t.Errorf("nothing answers for the member: found %v, %v", found, err)
 	}
 	m.ClientURLs = []string{"http://" + listener.Addr().String()}
-	if _, err := newMarks(m).match(table); !errors.Is(err, fs.ErrPermission) {
+	if _, err := newMatcher(m).match(table); !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("the member's address answers: got %v, want a permission error", err)
 	}
 }

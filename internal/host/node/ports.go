@@ -8,10 +8,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/endpoint"
 )
 
-// answerLimit is how long a port may take to accept a connection.
-const answerLimit = time.Second
+// dialTimeout is how long a port may take to accept a connection.
+const dialTimeout = time.Second
 
-// Accepts tells whether one of the member's client ports accepts connections.
+// Accepts reports whether one of the member's client ports accepts connections.
 func Accepts(ctx context.Context, m cluster.Member) bool {
-	return endpoint.Accepting(ctx, m.ClientURLs, answerLimit) != ""
+	return endpoint.Accepting(ctx, m.ClientURLs, dialTimeout) != ""
 }

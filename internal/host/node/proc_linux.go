@@ -13,8 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// processes reads the process table from /proc (proc(5)), without this process
-// itself. What ends meanwhile is left out.
+// processes reads the process table from /proc (proc(5)). It omits this process, and any that exit
+// while it is reading.
 func processes() ([]process, error) {
 	dir, err := os.ReadDir("/proc")
 	if err != nil {
@@ -41,17 +41,16 @@ func processes() ([]process, error) {
 // clockTick is USER_HZ, 100 on every architecture that Go runs on.
 const clockTick = 100
 
-// readProcess reads what /proc/PID/stat says; a process that has ended with all
-// its threads but was not collected is none.
+// readProcess parses /proc/PID/stat. It returns false for a zombie whose threads have all exited.
 func readProcess(pid int, boot time.Time) (process, bool) {
 	stat, err := os.ReadFile(procFile(pid, "stat"))
 	if err != nil {
 		return process{}, false
 	}
-	// The name in parentheses may hold blanks and parentheses itself.
+	// The name in parentheses can itself contain spaces and parentheses.
 	_, after, ok := bytesCutLast(stat, ')')
 	f := strings.Fields(after)
-	if !ok || len(f) < 20 || ended(f[0], f[17]) {
+	if !ok || len(f) < 20 || hasExited(f[0], f[17]) {
 		return process{}, false
 	}
 	p := process{pid: pid}
@@ -61,16 +60,15 @@ func readProcess(pid int, boot time.Time) (process, bool) {
 	return p, true
 }
 
-// ended tells from a process's state and its number of threads whether all of it
-// is gone. A first thread that has ended ("Z") leaves the process's files and
-// ports open until its last thread ends too; /proc/PID/task is no substitute,
-// its listing breaks off where a thread ends meanwhile.
-func ended(state, threads string) bool {
+// hasExited reports, from a process's state and thread count, whether all of its threads are gone.
+// If only the main thread has exited (state "Z"), the files and ports stay open until the last thread
+// exits. /proc/PID/task cannot be used instead: its listing is cut short when a thread exits.
+func hasExited(state, threads string) bool {
 	n, err := strconv.Atoi(threads)
 	return (state == "Z" || state == "X") && err == nil && n <= 1
 }
 
-// alive tells whether a process that was found still is the same one.
+// alive reports whether the process with this PID and start time is still running.
 func alive(pid int, since time.Time) bool {
 	boot, err := bootTime()
 	if err != nil {
@@ -80,7 +78,7 @@ func alive(pid int, since time.Time) bool {
 	return ok && p.since.Equal(since)
 }
 
-// startOf is when a process started; zero when it is gone.
+// startOf returns a process's start time, or the zero time if it does not exist.
 func startOf(pid int) time.Time {
 	boot, err := bootTime()
 	if err != nil {
@@ -110,8 +108,8 @@ func nullSeparated(path string) []string {
 	return strings.Split(strings.TrimSuffix(string(b), "\x00"), "\x00")
 }
 
-// environment gives a variable with which a process was started; a process
-// that may not be looked at has none.
+// environment returns a variable from a process's initial environment. It returns false if the
+// variable is unset or the environment is unreadable.
 func environment(pid int, name string) (string, bool) {
 	for _, e := range nullSeparated(procFile(pid, "environ")) {
 		if v, ok := strings.CutPrefix(e, name+"="); ok {
@@ -121,8 +119,8 @@ func environment(pid int, name string) (string, bool) {
 	return "", false
 }
 
-// onHostNetwork tells whether a process is in the network namespace of process
-// 1; true where that cannot be seen.
+// onHostNetwork reports whether a process is in the network namespace of PID 1. It returns true if
+// that cannot be determined.
 func onHostNetwork(pid int) bool {
 	own, err := os.Readlink(procFile(pid, "ns", "net"))
 	first, ferr := os.Readlink(procFile(1, "ns", "net"))
@@ -137,10 +135,9 @@ func workingDir(pid int) string {
 	return dir
 }
 
-// writesAny tells whether a process has a file open for writing that holds
-// accepts: somebody who only reads a member's files (a backup, another salvor)
-// does not run it. The error says that it may not be looked at; a process that
-// ended writes nothing.
+// writesAny reports whether a process has a file open for writing for which holds returns true.
+// Read-only access is ignored, because a backup or another salvor process is not the member. It
+// returns an error only if permission is denied. A process that has exited writes nothing.
 func writesAny(pid int, holds func(path string, id func() (fileID, error)) bool) (bool, error) {
 	fds, err := os.ReadDir(procFile(pid, "fd"))
 	if errors.Is(err, os.ErrPermission) {
@@ -177,7 +174,7 @@ func writable(info string) bool {
 	return false
 }
 
-// identify gives a file's device and inode.
+// identify returns a file's device and inode.
 func identify(path string) (fileID, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -185,7 +182,7 @@ func identify(path string) (fileID, error) {
 	}
 	st, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
-		return fileID{}, i18n.Errorf("identify %s: the file system gives no inode", path)
+		return fileID{}, i18n.Errorf("identify %s: the file system reports no inode number", path)
 	}
 	return fileID{dev: uint64(st.Dev), ino: st.Ino}, nil
 }

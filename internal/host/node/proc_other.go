@@ -3,17 +3,18 @@
 package node
 
 import (
-	"fmt"
 	"runtime"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 func processes() ([]process, error) {
-	return nil, fmt.Errorf("read process table: salvor finds processes on Linux only, this is %s", runtime.GOOS)
+	return nil, i18n.Errorf("read process table: supported only on Linux, not on %s", runtime.GOOS)
 }
 
 func identify(path string) (fileID, error) {
-	return fileID{}, fmt.Errorf("identify %s: only on Linux", path)
+	return fileID{}, i18n.Errorf("identify %s: supported only on Linux", path)
 }
 
 func writesAny(int, func(string, func() (fileID, error)) bool) (bool, error) { return false, nil }

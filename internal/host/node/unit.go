@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// UnitName completes a unit's name as systemctl does.
+// UnitName adds the ".service" suffix if it is missing, as systemctl does.
 func UnitName(name string) string {
 	if strings.Contains(filepath.Ext(name), ".service") {
 		return name
@@ -20,22 +20,22 @@ func UnitName(name string) string {
 	return name + ".service"
 }
 
-// Unit is what systemd says of a service.
+// Unit holds the systemd properties of a service.
 type Unit struct {
-	// Name is complete.
+	// Name includes the ".service" suffix.
 	Name string
-	// Load, Active, Sub and Result are systemd's own words for how it stands.
+	// Load, Active, Sub and Result are systemd's LoadState, ActiveState, SubState and Result.
 	Load, Active, Sub, Result string
 	MainPID                   int
-	// File and DropIns are what describes it, EnvFiles what gives it more environment.
+	// File and DropIns define the unit. EnvFiles are its environment files.
 	File     string
 	DropIns  []string
 	EnvFiles []string
-	// Environment and Dir are those of its process; exec is the property ExecStart.
+	// Environment and Dir apply to its process. exec is the raw ExecStart property.
 	Environment, Dir, exec string
 }
 
-// AskUnit asks systemd for a unit.
+// ShowUnit queries systemd for a unit's properties.
 func AskUnit(ctx context.Context, name string) (Unit, error) {
 	out, err := show(ctx, name, "LoadState,ActiveState,SubState,Result,MainPID,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,FragmentPath,DropInPaths")
 	if err != nil {
@@ -46,7 +46,7 @@ func AskUnit(ctx context.Context, name string) (Unit, error) {
 	return u, nil
 }
 
-// show gives properties of a unit, one a line.
+// show returns the given properties of a unit, one per line.
 func show(ctx context.Context, name, properties string) (string, error) {
 	out, err := exec.CommandContext(ctx, "systemctl", "show", "--no-pager", "--property="+properties, UnitName(name)).Output()
 	if err != nil {
@@ -93,37 +93,37 @@ func parseUnit(out string) Unit {
 	return u
 }
 
-// Argv is the unit's command as systemd tells it: the arguments joined by blanks, without
-// quotes ({ path=/usr/bin/etcd ; argv[]=/usr/bin/etcd --name a ; ignore_errors=no ; … }).
-// etcd's flags hold none.
+// Argv returns the unit's command as systemd reports it. systemd joins the arguments with spaces and
+// does not quote them ({ path=/usr/bin/etcd ; argv[]=/usr/bin/etcd --name a ; ignore_errors=no ; … }).
+// Splitting on spaces works because etcd's flags contain none.
 func (u Unit) Argv() ([]string, error) {
 	_, after, ok := strings.Cut(u.exec, "argv[]=")
 	if !ok {
-		return nil, i18n.Errorf("systemd does not say how the unit starts etcd")
+		return nil, i18n.Errorf("systemd reports no ExecStart for the unit")
 	}
 	if strings.Contains(after, "argv[]=") {
 		return nil, i18n.Errorf("the unit has more than one ExecStart")
 	}
 	line, _, ok := strings.Cut(after, " ; ")
 	if !ok {
-		return nil, i18n.Errorf("systemd describes the unit's command in a form that is not understood: %.200q", u.exec)
+		return nil, i18n.Errorf("cannot parse the unit's ExecStart: %.200q", u.exec)
 	}
 	return strings.Fields(line), nil
 }
 
-// The files by which Salvor starts a unit once with other settings. They lie in RunUnits,
-// which a restart of the machine empties.
+// OnceConf and OnceEnv are the files that override a unit's settings for a single start. They are
+// stored under RunUnits, which is cleared on reboot.
 const (
 	RunUnits = "/run/systemd/system"
 	OnceConf = "90-salvor.conf"
 	OnceEnv  = "90-salvor.env"
 )
 
-// Overridden tells that the settings for one start of the member's unit are still there:
-// whoever wrote them was killed before it could take them away.
+// Overridden reports whether the member's unit still has an override for a single start. That happens
+// if the process that wrote it was killed before it could remove it.
 func Overridden(m cluster.Member) bool {
 	return m.Run.Systemd != "" && exists(filepath.Join(RunUnits, UnitName(m.Run.Systemd)+".d", OnceConf))
 }
 
-// HasSystemd is sd_booted(3).
+// HasSystemd reports whether the host was booted with systemd, as sd_booted(3) does.
 func HasSystemd() bool { return exists(RunUnits) }

@@ -7,14 +7,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// disableConf is the drop-in that keeps a unit from being started. A mask would not do:
-// "systemctl mask --runtime" has no effect on a unit whose file lies in
-// /etc/systemd/system, and neither form can be taken back without knowing whether a
-// person had masked the unit before.
+// disableConf is the drop-in that prevents a unit from starting. Masking the unit would not work:
+// "systemctl mask --runtime" has no effect on a unit file in /etc/systemd/system, and a mask cannot
+// be undone without knowing whether the operator had already masked the unit.
 const disableConf = "90-salvor-fence.conf"
 
-// DisablePaths are where that drop-in may lie: the first place lasts over a restart of the
-// machine, the second is for one whose /etc cannot be written.
+// DisablePaths returns the possible locations of the disabling drop-in. The first survives a reboot.
+// The second is for hosts where /etc is not writable.
 func DisablePaths(unit string) []string { return disablePaths("/", unit) }
 
 func disablePaths(root, unit string) []string {
@@ -25,16 +24,16 @@ func disablePaths(root, unit string) []string {
 	return out
 }
 
-// UnitDisabled tells whether a unit is kept from being started so.
+// UnitDisabled reports whether a unit has the disabling drop-in.
 func UnitDisabled(unit string) bool {
 	paths := DisablePaths(unit)
 	return exists(paths[0]) || exists(paths[1])
 }
 
-// MemberDisabled tells whether the member's unit is.
+// MemberDisabled reports whether the member's unit has the disabling drop-in.
 func MemberDisabled(m cluster.Member) bool { return m.Run.Systemd != "" && UnitDisabled(m.Run.Systemd) }
 
-// DisabledUnits gives those drop-ins of a machine whose files lie below root.
+// DisabledUnits returns all disabling drop-ins in the file system at root.
 func DisabledUnits(root string) ([]string, error) {
 	out := []string{}
 	for _, pattern := range disablePaths(root, "*.service") {

@@ -11,12 +11,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// LookUp finds a user by name or number.
+// LookupUser finds a user by name or numeric ID.
 func LookUp(name string) (uid, gid int, err error) {
 	u, err := user.Lookup(name)
 	if err != nil {
 		if u, err = user.LookupId(name); err != nil {
-			return 0, 0, i18n.Errorf("run.process.user: this machine has no user %q", name)
+			return 0, 0, i18n.Errorf("run.process.user: user %q does not exist on this host", name)
 		}
 	}
 	uid, uerr := strconv.Atoi(u.Uid)
@@ -24,8 +24,8 @@ func LookUp(name string) (uid, gid int, err error) {
 	return uid, gid, errors.Join(uerr, gerr)
 }
 
-// User gives the user and group that a member's systemd unit or process runs
-// as; ok is false when nothing says it.
+// User returns the user and group that a member's systemd unit or process runs as. ok is false if
+// they cannot be determined.
 func User(ctx context.Context, m cluster.Member) (uid, gid int, ok bool) {
 	if p := m.Run.Process; p != nil && p.User != "" {
 		uid, gid, err := LookUp(p.User)

@@ -10,18 +10,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// etcdModule is the module that every etcd since 3.5 is linked with, in etcd's
-// own version.
+// etcdModule is linked into every etcd since 3.5, and has the same version as etcd.
 const etcdModule = "go.etcd.io/etcd/api/v3"
 
-// Version tells the version of the etcd that runs as the member, or that would
-// be started for it, from what Go's linker wrote into the program's file;
-// nothing is started. It is empty when the program cannot be found (it lies in
-// a container), is no etcd itself (a script that starts one) or does not say,
-// as those before 3.5.
+// Version returns the version of the member's etcd binary, whether or not it is running. It reads the
+// Go build information and does not execute the binary. It returns "" if the binary is not found (for
+// example, because it is in a container image), is a wrapper script, or is older than 3.5.
 func Version(ctx context.Context, m cluster.Member, f cluster.ProcessFacts) string {
 	if f.Running {
-		return builtFrom(filepath.Join("/proc", strconv.Itoa(f.PID), "exe"))
+		return binaryVersion(filepath.Join("/proc", strconv.Itoa(f.PID), "exe"))
 	}
 	var argv []string
 	switch {
@@ -39,12 +36,11 @@ func Version(ctx context.Context, m cluster.Member, f cluster.ProcessFacts) stri
 	if err != nil {
 		return ""
 	}
-	return builtFrom(path)
+	return binaryVersion(path)
 }
 
-// builtFrom reads the version of etcd's modules in a program; empty when there
-// are none.
-func builtFrom(path string) string {
+// binaryVersion returns the version of etcdModule in a binary, or "" if it is not linked in.
+func binaryVersion(path string) string {
 	info, err := buildinfo.ReadFile(path)
 	if err != nil {
 		return ""

@@ -13,11 +13,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Accept makes the host keys known that are not known yet, of the machine and
-// of those on the way to it: ask is shown each, and the ones that it agrees to
-// are appended to the first of Options.KnownHosts. A key that differs from a
-// known one is never accepted. ErrAuth in the error means that the host keys
-// are in order, but the machine named in it lets nobody in.
+// Accept records the unknown keys of the host and its jump hosts. It calls ask for each one, and
+// appends the approved keys to the first file in Options.KnownHosts. It never accepts a key that
+// conflicts with a known one. An error that matches ErrAuth means that the host keys are fine, but
+// that authentication failed on the host named in the error.
 func (t *Transport) Accept(ctx context.Context, ask func(*HostKeyError) (bool, error)) (accepted []*HostKeyError, err error) {
 	for range len(t.opts.Jump) + 2 {
 		c, err := t.opts.dial(ctx, &t.traffic)
@@ -36,17 +35,17 @@ func (t *Transport) Accept(ctx context.Context, ask func(*HostKeyError) (bool, e
 		if !yes {
 			return accepted, i18n.Errorf("%s: %w", t, err)
 		}
-		if err := remember(t.opts.KnownHosts[0], unknown); err != nil {
+		if err := appendKnownHost(t.opts.KnownHosts[0], unknown); err != nil {
 			return accepted, err
 		}
 		accepted = append(accepted, unknown)
 	}
-	return accepted, i18n.Errorf("%s: %w: it shows another host key each time", t, ErrHostKey)
+	return accepted, i18n.Errorf("%s: %w: the host presents a different key on every connection", t, ErrHostKey)
 }
 
-// remember appends a key to a file of known hosts. It is not replaced by
-// rename: it may be a link, and ssh appends to it too.
-func remember(file string, e *HostKeyError) (err error) {
+// appendKnownHost appends a key to a known_hosts file. It does not replace the file by renaming,
+// because the file may be a symbolic link and ssh also appends to it.
+func appendKnownHost(file string, e *HostKeyError) (err error) {
 	defer func() {
 		if err != nil {
 			err = i18n.Errorf("add the host key of %s to %s: %w", e.Address, file, err)

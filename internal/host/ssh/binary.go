@@ -15,8 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Binary is the program that runs on the machines. Hosts share it: it is read
-// and compressed once.
+// Binary is the executable that runs on the hosts. All hosts share it, so it is hashed and compressed
+// only once.
 type Binary struct {
 	path string
 	// compressed counts the bytes that pack has read, so that compressing counts as progress.
@@ -25,17 +25,16 @@ type Binary struct {
 	mu     sync.Mutex
 	sha    string
 	size   int64
-	packed map[string][]byte // whole, by codec
+	packed map[string][]byte // the whole binary, compressed, by codec
 }
 
-// ThisBinary is the program that runs now, even if its file has been replaced
-// since it started.
+// ThisBinary returns the running executable, even if its file has been replaced since it started.
 func ThisBinary() *Binary { return NewBinary("/proc/self/exe") }
 
-// NewBinary is the program in a file.
+// NewBinary returns the executable at path.
 func NewBinary(path string) *Binary { return &Binary{path: path} }
 
-// digest gives the SHA-256 in hexadecimal, and the size in bytes.
+// digest returns the hexadecimal SHA-256 and the size in bytes.
 func (b *Binary) digest() (sha string, size int64, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -44,33 +43,33 @@ func (b *Binary) digest() (sha string, size int64, err error) {
 	}
 	f, err := os.Open(b.path)
 	if err != nil {
-		return "", 0, i18n.Errorf("read salvor's own binary: %w", err)
+		return "", 0, i18n.Errorf("read the salvor binary: %w", err)
 	}
 	defer f.Close()
 	h := sha256.New()
 	n, err := io.Copy(h, f)
 	if err != nil {
-		return "", 0, i18n.Errorf("read salvor's own binary: %w", err)
+		return "", 0, i18n.Errorf("read the salvor binary: %w", err)
 	}
 	b.sha, b.size = hex.EncodeToString(h.Sum(nil)), n
 	return b.sha, b.size, nil
 }
 
-// prefix gives the SHA-256 of the first n bytes.
-func (b *Binary) prefix(n int64) (string, error) {
+// prefixDigest returns the SHA-256 of the first n bytes.
+func (b *Binary) prefixDigest(n int64) (string, error) {
 	f, err := os.Open(b.path)
 	if err != nil {
-		return "", i18n.Errorf("read salvor's own binary: %w", err)
+		return "", i18n.Errorf("read the salvor binary: %w", err)
 	}
 	defer f.Close()
 	h := sha256.New()
 	if _, err := io.CopyN(h, f, n); err != nil {
-		return "", i18n.Errorf("read salvor's own binary: %w", err)
+		return "", i18n.Errorf("read the salvor binary: %w", err)
 	}
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// pack gives the bytes from a place on, compressed.
+// pack returns the binary from the given offset, compressed with codec.
 func (b *Binary) pack(codec string, from int64) ([]byte, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -79,15 +78,15 @@ func (b *Binary) pack(codec string, from int64) ([]byte, error) {
 	}
 	f, err := os.Open(b.path)
 	if err != nil {
-		return nil, i18n.Errorf("read salvor's own binary: %w", err)
+		return nil, i18n.Errorf("read the salvor binary: %w", err)
 	}
 	defer f.Close()
 	if _, err := f.Seek(from, io.SeekStart); err != nil {
-		return nil, i18n.Errorf("read salvor's own binary: %w", err)
+		return nil, i18n.Errorf("read the salvor binary: %w", err)
 	}
 	var out bytes.Buffer
 	if err := compress(&out, io.TeeReader(f, &b.compressed), codec); err != nil {
-		return nil, i18n.Errorf("compress salvor's own binary: %w", err)
+		return nil, i18n.Errorf("compress the salvor binary: %w", err)
 	}
 	if from == 0 {
 		if b.packed == nil {
@@ -106,7 +105,7 @@ func (c *byteCounter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// The codecs that the far side may be able to read.
+// The codecs that a host may support.
 const (
 	codecZstd  = "zstd"
 	codecGzip  = "gzip"
@@ -125,7 +124,7 @@ func compress(out io.Writer, in io.Reader, codec string) error {
 		_, err = io.Copy(out, in)
 		return err
 	default:
-		err = i18n.Errorf("the codec %q is not known", codec)
+		err = i18n.Errorf("unknown codec %q", codec)
 	}
 	if err != nil {
 		return err

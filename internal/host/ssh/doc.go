@@ -1,15 +1,13 @@
-// Package ssh reaches machines over SSH: a host.Transport of the same protocol
-// that the child process speaks.
+// Package ssh implements transport.Transport over SSH.
 //
-// One connection to a machine carries all of its sessions. It is made when the
-// first session starts, verified against known_hosts without exception, kept
-// alive, made anew after a break, and given up a moment after its last session.
+// One connection carries all sessions to a host. It is opened when the first session starts, always
+// verified against known_hosts, kept alive, reopened after a failure, and closed shortly after the
+// last session ends.
 //
-// What the far side is asked to run is one constant text (launch.go), in which
-// nothing is ever inserted: the words of a command line travel as lines of
-// standard input. So there is nothing to quote and nothing to inject, whatever
-// shell the user has there, and sudo's log shows the words as they are.
+// The remote shell always runs the same constant command (launch.go). The real arguments are sent as
+// lines on standard input. Nothing has to be quoted and nothing can be injected, whichever login
+// shell the user has, and sudo logs the arguments unchanged.
 //
-// The binary that answers there is this one: place.go puts it there once for a
-// version and checks it before it is run, every time.
+// The host runs a copy of this binary. upload.go uploads it once per version, and verifies it on
+// every connection before it is run.
 package ssh

@@ -2,7 +2,6 @@ package ssh
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
@@ -10,92 +9,94 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Errors that callers tell apart with errors.Is.
+// Errors that callers check with errors.Is.
 var (
-	// ErrHostKey says that a machine could not prove that it is the known one.
-	ErrHostKey = i18n.Errorf("the machine is not proven to be the one that is meant")
-	// ErrAuth says that the machine accepted none of the keys.
-	ErrAuth = i18n.Errorf("the machine accepted no key")
-	// ErrDead says that the machine fell silent.
-	ErrDead = i18n.Errorf("the machine fell silent")
-	// ErrSudo says that sudo there does not let the user in without more.
-	ErrSudo = i18n.Errorf("sudo refused")
-	// ErrMachine says that this binary is not made for the machine.
-	ErrMachine = i18n.Errorf("the machine is of another kind")
-	// ErrPlace says that the binary could not be put there, or is not what was
-	// sent.
-	ErrPlace = i18n.Errorf("salvor could not be placed on the machine")
+	// ErrHostKey indicates that a host's key is unknown, has changed or is revoked.
+	ErrHostKey = i18n.Errorf("host key verification failed")
+	// ErrAuth indicates that the host accepted none of the offered keys.
+	ErrAuth = i18n.Errorf("SSH authentication failed")
+	// ErrDead indicates that the host stopped responding.
+	ErrDead = i18n.Errorf("the host stopped responding")
+	// ErrSudo indicates that the user cannot run sudo without a password.
+	ErrSudo = i18n.Errorf("sudo failed")
+	// ErrPlatform indicates that this binary is not built for the host's OS or architecture.
+	ErrMachine = i18n.Errorf("unsupported platform")
+	// ErrUpload indicates that the binary could not be uploaded, or arrived damaged.
+	ErrPlace = i18n.Errorf("cannot install salvor on the host")
 )
 
-// advised is an error with what to do about it. The advice is part of its
-// text too: observed facts keep the text only.
-type advised struct {
+// hintedError is an error with a hint. The hint is also part of the message, because observed facts
+// keep only the message.
+type hintedError struct {
 	err    error
 	advice i18n.Text
 }
 
-func (a *advised) Error() string { return a.err.Error() + ": " + a.advice.String() }
-func (a *advised) Unwrap() error { return a.err }
+func (a *hintedError) Text() i18n.Text { return i18n.Textf("%v: %s", a.err, a.advice) }
+func (a *hintedError) Error() string   { return a.Text().String() }
+func (a *hintedError) Unwrap() error   { return a.err }
 
 // Hint tells the operator what to do.
-func (a *advised) Hint() i18n.Text { return a.advice }
+func (a *hintedError) Hint() i18n.Text { return a.advice }
 
-func advise(err error, format string, args ...any) error {
-	return &advised{err, i18n.Textf(format, args...)}
+func withHint(err error, format string, args ...any) error {
+	return &hintedError{err, i18n.Textf(format, args...)}
 }
 
-// HostKeyError is a host key that was not accepted.
+// HostKeyError reports a host key that was rejected.
 type HostKeyError struct {
-	// Machine is the name under which "salvor known-hosts accept" knows the
-	// machine; Address is the host and port that showed the key.
+	// Host is the name to pass to "salvor known-hosts accept". Address is the host and port that
+	// presented the key.
 	Machine, Address string
-	// Type and Fingerprint are the key's, as "ssh-keygen -l" shows them.
+	// Type and Fingerprint describe the key, as "ssh-keygen -l" prints them.
 	Type, Fingerprint string
-	// File and Line say where another key is known, or this one revoked; 0
-	// when none is known at all.
+	// File and Line locate the conflicting key, or the revocation of this one. Line is 0 if no key is
+	// known for the host.
 	File    string
 	Line    int
 	Revoked bool
-	// Certificate says why the host certificate that came with the key does not
-	// count; empty without one.
-	Certificate string
+	// Certificate explains why the host certificate was rejected. It is zero if there was none.
+	Certificate i18n.Text
 
 	key ssh.PublicKey
 }
 
-// Error says what was shown and what to do now.
-func (e *HostKeyError) Error() string {
-	shown := fmt.Sprintf("%s showed the host key %s %s", e.Address, e.Type, e.Fingerprint)
-	if e.Certificate != "" {
-		shown += fmt.Sprintf(" (with a certificate that does not count: %s)", e.Certificate)
+// Text describes the key that the host presented, and what to do about it.
+func (e *HostKeyError) Text() i18n.Text {
+	key := i18n.Verbatim(e.Type + " " + e.Fingerprint)
+	if !e.Certificate.IsZero() {
+		key = i18n.Textf("%s (its certificate was rejected: %s)", key, e.Certificate)
 	}
 	switch {
 	case e.Revoked:
-		return fmt.Sprintf("%s, which is revoked at %s:%d: %s", shown, e.File, e.Line, e.Hint())
+		return i18n.Textf("%s presented the host key %s, which is revoked at %s:%d: %s", e.Address, key, e.File, e.Line, e.Hint())
 	case e.Line > 0:
-		return fmt.Sprintf("%s, but another one is known for it at %s:%d: %s", shown, e.File, e.Line, e.Hint())
+		return i18n.Textf("%s presented the host key %s, which does not match the known key at %s:%d: %s", e.Address, key, e.File, e.Line, e.Hint())
 	}
-	return fmt.Sprintf("%s, which is not known: %s", shown, e.Hint())
+	return i18n.Textf("%s presented the host key %s, which is not known: %s", e.Address, key, e.Hint())
 }
+
+// Error returns Text in English.
+func (e *HostKeyError) Error() string { return e.Text().String() }
 
 // Hint tells the operator what to do.
 func (e *HostKeyError) Hint() i18n.Text {
 	switch {
 	case e.Revoked:
-		return i18n.Textf("nothing was sent; give the machine a new host key")
+		return i18n.Textf("nothing was sent; generate a new host key on the host")
 	case e.Line > 0:
-		return i18n.Textf("nothing was sent; either the machine was installed anew or somebody stands in between: "+
+		return i18n.Textf("nothing was sent; either the host was reinstalled or this is a man-in-the-middle attack: "+
 			"find out which, and only then delete that line and run `salvor known-hosts accept %s`", e.Machine)
 	}
-	return i18n.Textf("compare it with what `ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub` says on the machine itself, then run `salvor known-hosts accept %s`",
-		keyFile(e.Type), e.Machine)
+	return i18n.Textf("compare it with the output of `ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub` on the host, then run `salvor known-hosts accept %s`",
+		keyFileType(e.Type), e.Machine)
 }
 
-// Unwrap gives ErrHostKey.
+// Unwrap returns ErrHostKey.
 func (e *HostKeyError) Unwrap() error { return ErrHostKey }
 
-// keyFile gives the middle of a host key file's name.
-func keyFile(keyType string) string {
+// keyFileType returns the key type as it appears in the name of a host key file.
+func keyFileType(keyType string) string {
 	for _, k := range []string{"ed25519", "ecdsa", "rsa"} {
 		if strings.Contains(keyType, k) {
 			return k
@@ -104,7 +105,7 @@ func keyFile(keyType string) string {
 	return "*"
 }
 
-// exitError is how a session's command ended, in the words of os/exec.
+// exitError converts a session's exit status to an error with the same wording as os/exec.
 func exitError(err error, why error) error {
 	var exit *ssh.ExitError
 	var missing *ssh.ExitMissingError
@@ -120,22 +121,22 @@ func exitError(err error, why error) error {
 	case errors.As(err, &missing) && why != nil:
 		return why
 	case errors.As(err, &missing):
-		return i18n.Errorf("the session ended without saying how")
+		return i18n.Errorf("the session ended without an exit status")
 	}
 	return err
 }
 
-// explain adds what a command's last words mean, where Salvor knows it.
-func (o Options) explain(err error, said string) error {
+// explain adds a command's standard error to err, with a hint if it shows that sudo failed.
+func (o Options) explain(err error, stderr string) error {
 	switch {
 	case err == nil:
 		return nil
-	case o.Sudo && (strings.Contains(said, "sudo:") || strings.Contains(said, "sudo: not found")):
-		return advise(i18n.Errorf("%w: %q", ErrSudo, lastLine(said)),
-			"let %s run commands without a password (a file in /etc/sudoers.d: `%s ALL=(root) NOPASSWD: ALL`), or log in as root",
+	case o.Sudo && (strings.Contains(stderr, "sudo:") || strings.Contains(stderr, "sudo: not found")):
+		return withHint(i18n.Errorf("%w: %q", ErrSudo, lastLine(stderr)),
+			"allow %s to use sudo without a password (add `%s ALL=(root) NOPASSWD: ALL` to a file in /etc/sudoers.d), or log in as root",
 			o.Address.login(), o.Address.login())
-	case said != "" && !strings.Contains(err.Error(), said):
-		return i18n.Errorf("%w: it said %q", err, said)
+	case stderr != "" && !strings.Contains(err.Error(), stderr):
+		return i18n.Errorf("%w: output: %q", err, stderr)
 	}
 	return err
 }

@@ -13,17 +13,17 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/trust"
 )
 
-// judge decides on the host keys of one handshake.
-type judge struct {
-	machine string
+// hostKeyChecker verifies the host key in one handshake.
+type hostKeyChecker struct {
+	host    string
 	address string
 	hosts   *trust.Hosts
-	// refused is why a key was not accepted: x/crypto wraps it out of sight.
+	// refused is why the key was rejected. It is kept here because x/crypto hides the callback's error.
 	refused error
 }
 
-// newJudge reads the known host keys of one address.
-func newJudge(machine, address string, files []string) (*judge, error) {
+// newHostKeyChecker reads the known_hosts files for a connection to address.
+func newHostKeyChecker(host, address string, files []string) (*hostKeyChecker, error) {
 	var there []string
 	for _, f := range files {
 		switch _, err := os.Stat(f); {
@@ -35,13 +35,13 @@ func newJudge(machine, address string, files []string) (*judge, error) {
 	}
 	hosts, err := trust.Read(there...)
 	if err != nil {
-		return nil, advise(err, "correct that line, or name another file in knownHosts")
+		return nil, withHint(err, "fix that line, or set knownHosts to another file")
 	}
-	return &judge{machine: machine, address: address, hosts: hosts}, nil
+	return &hostKeyChecker{host: host, address: address, hosts: hosts}, nil
 }
 
-// callback is the handshake's question. There is no way around it.
-func (j *judge) callback(address string, remote net.Addr, key ssh.PublicKey) error {
+// callback is the ssh.HostKeyCallback. The check cannot be disabled.
+func (j *hostKeyChecker) callback(address string, remote net.Addr, key ssh.PublicKey) error {
 	err := j.hosts.Check(address, remote, key)
 	if err == nil {
 		return nil
@@ -50,12 +50,12 @@ func (j *judge) callback(address string, remote net.Addr, key ssh.PublicKey) err
 	return j.refused
 }
 
-func (j *judge) refuse(key ssh.PublicKey, err error) error {
+func (j *hostKeyChecker) refuse(key ssh.PublicKey, err error) error {
 	key = trust.Plain(key)
-	e := &HostKeyError{Machine: j.machine, Address: j.address, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), key: key}
+	e := &HostKeyError{Machine: j.host, Address: j.address, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), key: key}
 	var bare *trust.UncertifiedError
 	if errors.As(err, &bare) {
-		e.Certificate = bare.Why.Error()
+		e.Certificate = i18n.ErrorText(bare.Why)
 	}
 	var other *knownhosts.KeyError
 	var revoked *knownhosts.RevokedError
@@ -64,7 +64,7 @@ func (j *judge) refuse(key ssh.PublicKey, err error) error {
 		e.Revoked, e.File, e.Line = true, revoked.Revoked.Filename, revoked.Revoked.Line
 	case errors.As(err, &other) && len(other.Want) > 0:
 		e.File, e.Line = other.Want[0].Filename, other.Want[0].Line
-		for _, w := range other.Want { // better: the line of the same kind
+		for _, w := range other.Want { // prefer the line with the same key type
 			if w.Key.Type() == key.Type() {
 				e.File, e.Line = w.Filename, w.Line
 				break

@@ -133,7 +133,7 @@ func TestRememberKeepsWhatIsThere(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range 2 {
-		if err := remember(file, &HostKeyError{Address: fmt.Sprintf("10.0.0.%d:22", i), key: key}); err != nil {
+		if err := appendKnownHost(file, &HostKeyError{Address: fmt.Sprintf("10.0.0.%d:22", i), key: key}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -150,7 +150,7 @@ func TestBrokenKnownHostsFileIsNamed(t *testing.T) {
 	if err := os.WriteFile(file, []byte("\n@revoked x y z\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err := newJudge("cp-1", "10.0.0.1:22", []string{file})
+	_, err := newHostKeyChecker("cp-1", "10.0.0.1:22", []string{file})
 	wants(t, "a revocation that cannot be read", err, nil, file+":2")
 }
 
@@ -161,7 +161,7 @@ func TestOtherBrokenLinesArePassedOver(t *testing.T) {
 	if err := os.WriteFile(file, append([]byte("half a\nold 1024 35 1234567\n10.0.0.1 "), ssh.MarshalAuthorizedKey(own)...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	j, err := newJudge("cp-1", "10.0.0.1:22", []string{file})
+	j, err := newHostKeyChecker("cp-1", "10.0.0.1:22", []string{file})
 	if err != nil {
 		t.Fatal(err)
 	}

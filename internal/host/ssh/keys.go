@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"net"
@@ -19,44 +18,45 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/trust"
 )
 
-// Keys are the private keys of the operator: what the agent holds, and the
-// files that were read. A passphrase is asked for once, and only when a
-// machine would accept the key. It is safe for use by many goroutines.
+// Keys holds the operator's private keys, from the SSH agent and from files. It asks for a
+// passphrase once, and only when a host would accept the key. It is safe for concurrent use.
 type Keys struct {
-	// Agent is the agent's socket; none when empty.
+	// Agent is the path of the agent's socket. If it is empty, no agent is used.
 	Agent string
-	// Home is the folder whose DefaultIdentities are tried; none when empty.
+	// Home is the directory whose DefaultIdentities are tried. If it is empty, none are tried.
 	Home string
-	// Ask reads a passphrase without showing it; nil when nobody can be asked.
+	// Ask reads a passphrase without echoing it. It is nil if there is no terminal.
 	Ask func(prompt string) ([]byte, error)
+	// Language is the language of the prompt that is passed to Ask.
+	Language i18n.Language
 
-	asking sync.Mutex // one question at a time
+	asking sync.Mutex // one prompt at a time
 	mu     sync.Mutex
 	open   map[string]ssh.Signer
 }
 
-// offer is what one handshake can show.
+// offer holds the keys to offer in one handshake.
 type offer struct {
 	signers []ssh.Signer
-	// notes say what was there and what could not be used, for messages.
-	notes []string
+	// notes describe the keys that were found and those that were unusable, for error messages.
+	notes []i18n.Text
 	close func()
 }
 
-// agentTime is how long the agent may take to list its keys and, with the
-// touch of a token, to sign.
-const agentTime = 30 * time.Second
+// agentTimeout is how long the agent may take to list its keys and to sign, which can require a
+// touch of a hardware token.
+const agentTimeout = 30 * time.Second
 
-// offer collects keys: of the files when there are any, and otherwise of the
-// agent and the usual files. Only the key of an encrypted file that is needed
-// is asked for, with pause stopping the handshake's clock meanwhile.
+// offer collects the keys in files or, if there are no files, the keys of the agent and the default
+// identities. The passphrase of an encrypted file is requested only when its key is needed, and
+// pause suspends the handshake timeout during the prompt.
 func (k *Keys) offer(files []string, pause func() (resume func())) offer {
 	o := offer{close: func() {}}
 	held := k.agent(&o)
 	explicit := len(files) > 0
 	if !explicit {
 		for _, s := range held {
-			o.add(s, "from the agent")
+			o.add(s, i18n.Textf("from the agent"))
 		}
 		if k.Home != "" {
 			files = DefaultIdentities(k.Home)
@@ -68,19 +68,19 @@ func (k *Keys) offer(files []string, pause func() (resume func())) offer {
 		case err == nil:
 			all, err := trust.Certified(s, f, held)
 			if err != nil {
-				o.notes = append(o.notes, err.Error())
+				o.notes = append(o.notes, i18n.ErrorText(err))
 			}
 			for _, s := range all {
-				o.add(s, f)
+				o.add(s, i18n.Verbatim(f))
 			}
 		case explicit || !errors.Is(err, fs.ErrNotExist):
-			o.notes = append(o.notes, err.Error())
+			o.notes = append(o.notes, i18n.ErrorText(err))
 		}
 	}
 	return o
 }
 
-func (o *offer) add(s ssh.Signer, from string) {
+func (o *offer) add(s ssh.Signer, from i18n.Text) {
 	fingerprint := ssh.FingerprintSHA256(s.PublicKey())
 	for _, other := range o.signers {
 		if ssh.FingerprintSHA256(other.PublicKey()) == fingerprint {
@@ -88,65 +88,65 @@ func (o *offer) add(s ssh.Signer, from string) {
 		}
 	}
 	o.signers = append(o.signers, s)
-	if until, ends := trust.Ends(s.PublicKey()); ends && time.Now().After(until) {
-		from += "; its certificate ended on " + until.UTC().Format(time.RFC3339)
+	if until, expires := trust.Ends(s.PublicKey()); expires && time.Now().After(until) {
+		from = i18n.Textf("%s; its certificate expired at %s", from, until.UTC().Format(time.RFC3339))
 	}
-	o.notes = append(o.notes, fmt.Sprintf("%s %s (%s)", s.PublicKey().Type(), fingerprint, from))
+	o.notes = append(o.notes, i18n.Textf("%s %s (%s)", s.PublicKey().Type(), fingerprint, from))
 }
 
-// agent gives the agent's keys; the agent stays open until the offer is closed.
+// agent returns the agent's keys. The connection to the agent stays open until the offer is closed.
 func (k *Keys) agent(o *offer) []ssh.Signer {
 	if k.Agent == "" {
 		return nil
 	}
-	c, err := net.DialTimeout("unix", k.Agent, agentTime)
+	c, err := net.DialTimeout("unix", k.Agent, agentTimeout)
 	if err == nil {
-		err = c.SetDeadline(time.Now().Add(agentTime))
+		err = c.SetDeadline(time.Now().Add(agentTimeout))
 	}
 	if err != nil {
-		o.notes = append(o.notes, fmt.Sprintf("the agent cannot be asked: %v", err))
+		o.notes = append(o.notes, i18n.Textf("cannot connect to the SSH agent: %v", err))
 		return nil
 	}
 	o.close = func() { _ = c.Close() }
 	held, err := agent.NewClient(c).Signers()
 	if err != nil {
-		o.notes = append(o.notes, fmt.Sprintf("the agent %s does not answer: %v", k.Agent, err))
+		o.notes = append(o.notes, i18n.Textf("the SSH agent at %s did not respond: %v", k.Agent, err))
 	}
 	return held
 }
 
-// file reads a private key, or finds the one that the agent holds for it.
+// file loads a private key. For an encrypted file, it returns the agent's copy of the key, if any.
 func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Signer, error) {
-	if s := k.kept(path); s != nil {
+	if s := k.cached(path); s != nil {
 		return s, nil
 	}
 	st, err := os.Stat(path)
 	if err != nil {
-		return nil, i18n.Errorf("read the key: %w", err)
+		return nil, i18n.Errorf("read SSH key: %w", err)
 	}
 	if st.Mode().Perm()&0o077 != 0 {
-		return nil, i18n.Errorf("the key %s can be read by others: run `chmod 600 %s`", path, path)
+		return nil, i18n.Errorf("SSH key %s is accessible by other users: run `chmod 600 %s`", path, path)
 	}
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, i18n.Errorf("read the key: %w", err)
+		return nil, i18n.Errorf("read SSH key: %w", err)
 	}
 	s, err := ssh.ParsePrivateKey(b)
 	var locked *ssh.PassphraseMissingError
-	onlyByAgent := bytes.Contains(b, []byte("BEGIN ENCRYPTED PRIVATE KEY")) // PKCS #8, which package ssh cannot open
+	onlyByAgent := bytes.Contains(b, []byte("BEGIN ENCRYPTED PRIVATE KEY")) // PKCS #8, which package ssh cannot decrypt
 	if onlyByAgent {
 		locked = &ssh.PassphraseMissingError{}
 	} else if !errors.As(err, &locked) {
 		if err != nil {
-			return nil, i18n.Errorf("read the key %s: %w", path, err)
+			return nil, i18n.Errorf("read SSH key %s: %w", path, err)
 		}
-		k.keep(path, s)
+		k.cache(path, s)
 		return s, nil
 	}
 	pub := locked.PublicKey
-	if pub == nil { // an older form, which does not hold it
+	if pub == nil { // older formats do not include the public key
 		if pub, err = publicFile(path + ".pub"); err != nil {
-			return nil, i18n.Errorf("the key %s needs a passphrase, and %w: add it to the agent with `ssh-add %s`", path, err, path)
+			return nil, i18n.Errorf("SSH key %s needs a passphrase and its public key is unavailable (%w): add it to the agent with `ssh-add %s`", path, err, path)
 		}
 	}
 	for _, h := range held {
@@ -155,10 +155,10 @@ func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Si
 		}
 	}
 	if onlyByAgent {
-		return nil, i18n.Errorf("the key %s needs a passphrase, in a form that only the agent opens: `ssh-add %s`", path, path)
+		return nil, i18n.Errorf("SSH key %s needs a passphrase and is in a format that Salvor cannot decrypt: add it to the agent with `ssh-add %s`", path, path)
 	}
 	if k.Ask == nil {
-		return nil, i18n.Errorf("the key %s needs a passphrase, and there is no terminal to ask on: add it to the agent with `ssh-add %s`", path, path)
+		return nil, i18n.Errorf("SSH key %s needs a passphrase, but there is no terminal to prompt on: add it to the agent with `ssh-add %s`", path, path)
 	}
 	return &lockedKey{keys: k, path: path, pem: b, pub: pub, pause: pause}, nil
 }
@@ -175,13 +175,13 @@ func publicFile(path string) (ssh.PublicKey, error) {
 	return pub, nil
 }
 
-func (k *Keys) kept(path string) ssh.Signer {
+func (k *Keys) cached(path string) ssh.Signer {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.open[path]
 }
 
-func (k *Keys) keep(path string, s ssh.Signer) {
+func (k *Keys) cache(path string, s ssh.Signer) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.open == nil {
@@ -190,8 +190,8 @@ func (k *Keys) keep(path string, s ssh.Signer) {
 	k.open[path] = s
 }
 
-// lockedKey is the key of an encrypted file. It asks for the passphrase when
-// it has to sign: then the machine has said that it would accept it.
+// lockedKey is a key in an encrypted file. It asks for the passphrase only when it has to sign, which
+// happens after the host has confirmed that it would accept the key.
 type lockedKey struct {
 	keys  *Keys
 	path  string
@@ -218,29 +218,29 @@ func (l *lockedKey) SignWithAlgorithm(rand io.Reader, data []byte, algorithm str
 	return s.Sign(rand, data)
 }
 
-// tries is how often a passphrase is asked for.
-const tries = 3
+// passphraseAttempts is how many times a passphrase is requested.
+const passphraseAttempts = 3
 
 func (k *Keys) unlock(l *lockedKey) (ssh.Signer, error) {
 	k.asking.Lock()
 	defer k.asking.Unlock()
-	if s := k.kept(l.path); s != nil {
+	if s := k.cached(l.path); s != nil {
 		return s, nil
 	}
-	for range tries {
-		word, err := k.Ask("Passphrase of " + l.path + ": ")
+	for range passphraseAttempts {
+		passphrase, err := k.Ask(i18n.Textf("Enter passphrase for %s: ", l.path).In(k.Language))
 		if err != nil {
-			return nil, i18n.Errorf("ask for the passphrase of %s: %w", l.path, err)
+			return nil, i18n.Errorf("read the passphrase for %s: %w", l.path, err)
 		}
-		s, err := ssh.ParsePrivateKeyWithPassphrase(l.pem, word)
-		clear(word)
+		s, err := ssh.ParsePrivateKeyWithPassphrase(l.pem, passphrase)
+		clear(passphrase)
 		switch {
 		case err == nil:
-			k.keep(l.path, s)
+			k.cache(l.path, s)
 			return s, nil
 		case !errors.Is(err, x509.IncorrectPasswordError):
-			return nil, i18n.Errorf("read the key %s: %w", l.path, err)
+			return nil, i18n.Errorf("read SSH key %s: %w", l.path, err)
 		}
 	}
-	return nil, i18n.Errorf("the passphrase of %s was wrong %d times", l.path, tries)
+	return nil, i18n.Errorf("incorrect passphrase for %s after %d attempts", l.path, passphraseAttempts)
 }

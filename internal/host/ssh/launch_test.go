@@ -10,7 +10,7 @@ import (
 // The launcher's constant text must mean the same to every login shell.
 func TestLauncherInEveryShell(t *testing.T) {
 	args := []string{"printf", "<%s>", "", "a b", "'", `"`, `\`, "$(touch x)", "`id`", "*", "!!", "-n", "+", ".", "ä\xff", "  two  ", "#", ";", "\t"}
-	head, err := words(args)
+	head, err := encodeArgs(args)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func TestLauncherInEveryShell(t *testing.T) {
 		c.Stdin = bytes.NewReader(head)
 		out, err := c.Output()
 		_, got, found := strings.Cut(string(out), "\n")
-		if err != nil || !found || got != want || !strings.HasPrefix(string(out), begins) {
+		if err != nil || !found || got != want || !strings.HasPrefix(string(out), startMarker) {
 			t.Errorf("%s: %q, %v; want %q", shell, out, err, want)
 		}
 	}
@@ -38,7 +38,7 @@ func TestLauncherInEveryShell(t *testing.T) {
 
 // What follows the command line belongs to the command, to the byte.
 func TestLauncherLeavesTheInput(t *testing.T) {
-	head, err := words([]string{"cat"})
+	head, err := encodeArgs([]string{"cat"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func TestLauncherLeavesTheInput(t *testing.T) {
 
 func TestWordsThatCannotTravel(t *testing.T) {
 	for _, args := range [][]string{{}, {"a\nb"}, {"a", "\x00"}} {
-		if _, err := words(args); err == nil {
+		if _, err := encodeArgs(args); err == nil {
 			t.Errorf("%q was taken", args)
 		}
 	}
@@ -65,8 +65,8 @@ func TestWordsThatCannotTravel(t *testing.T) {
 
 // The scripts are one word for the launcher, and hold together as such.
 func TestScriptsAreOneLine(t *testing.T) {
-	for _, script := range []string{placeScript, removeScript} {
-		if _, err := words([]string{oneLine(script)}); err != nil {
+	for _, script := range []string{uploadScript, removeScript} {
+		if _, err := encodeArgs([]string{oneLine(script)}); err != nil {
 			t.Error(err)
 		}
 		if out, err := exec.Command("/bin/sh", "-n", "-c", oneLine(script)).CombinedOutput(); err != nil {

@@ -9,25 +9,25 @@ import (
 	"time"
 )
 
-// Address is one machine's sshd, and who to be there.
+// Address is the address of an SSH server, and the user to log in as.
 type Address struct {
-	// User is the user there; the one who runs this process when empty.
+	// User is the remote user. It defaults to the user who runs this process.
 	User string
 	Host string
-	// Port is 22 when 0.
+	// Port defaults to 22.
 	Port int
 }
 
-// String gives user@host:port.
+// String returns user@host:port.
 func (a Address) String() string {
 	if a.User == "" {
-		return a.dial()
+		return a.hostPort()
 	}
-	return a.User + "@" + a.dial()
+	return a.User + "@" + a.hostPort()
 }
 
-// dial gives host:port.
-func (a Address) dial() string {
+// hostPort returns host:port.
+func (a Address) hostPort() string {
 	port := a.Port
 	if port == 0 {
 		port = 22
@@ -35,7 +35,7 @@ func (a Address) dial() string {
 	return net.JoinHostPort(a.Host, strconv.Itoa(port))
 }
 
-// login gives the user to be.
+// login returns the user to log in as.
 func (a Address) login() string {
 	if a.User != "" {
 		return a.User
@@ -46,51 +46,50 @@ func (a Address) login() string {
 	return os.Getenv("USER")
 }
 
-// Options say how to reach one machine.
+// Options configures the connection to one host.
 type Options struct {
-	// Forced tells that the machine runs a salvor of its own, whatever it is asked for (Greet).
+	// Forced indicates that the key has a forced command, so the host runs its own salvor binary
+	// whatever is requested. See ServeLauncher.
 	Forced bool
-	// Name names the machine in messages and in the commands that they
-	// propose; the address when empty.
+	// Name is the host's name in messages and suggested commands. It defaults to the address.
 	Name    string
 	Address Address
-	// Jump are the machines to go through, in order.
+	// Jump lists the jump hosts, in order.
 	Jump []Address
-	// Identities are private key files. When there are some, nothing else is
-	// offered; otherwise the agent's keys and then DefaultIdentities are.
+	// Identities are private key files. If any are given, only they are offered. Otherwise the agent's
+	// keys are offered, followed by DefaultIdentities.
 	Identities []string
-	// KnownHosts are the files of known host keys; those that do not exist are
-	// empty. Accept writes to the first.
+	// KnownHosts are the known_hosts files. A missing file counts as empty. Accept writes to the
+	// first one.
 	KnownHosts []string
-	// Keys are the identities that this process has read, and its agent; hosts
-	// share them, so that a passphrase is asked for once.
+	// Keys holds the agent and the keys that this process has loaded. Hosts share it, so that each
+	// passphrase is requested only once.
 	Keys *Keys
-	// Sudo runs everything there through "sudo -n --".
+	// Sudo runs every remote command through "sudo -n --".
 	Sudo bool
-	// StateDir is Salvor's folder there; the binary lies in its folder bin.
+	// StateDir is Salvor's directory on the host. The binary is stored in its bin subdirectory.
 	StateDir string
-	// Binary is what runs there.
+	// Binary is the binary to run on the host.
 	Binary *Binary
-	// Placed, unless nil, is told when the binary has travelled. It may be
-	// called from several goroutines, each for another machine.
-	Placed func(machine string, p Placement)
+	// Uploaded, if not nil, is called after the binary has been uploaded. It may be called
+	// concurrently for different hosts.
+	Placed func(host string, p Placement)
 	Limits Limits
 }
 
-// Limits say how long things may take; the zero value has good ones.
+// Limits holds the timeouts. A zero field selects its default.
 type Limits struct {
-	// Connect is how long each machine on the way may take to accept a
-	// connection, and again to complete the handshake; 10 s when 0.
+	// Connect is how long the host and each jump host may take to accept a connection, and as long
+	// again to complete the handshake. The default is 10s.
 	Connect time.Duration
-	// Alive is how long a machine may be silent, with a question open, until
-	// it counts as dead; 15 s when 0.
+	// Alive is how long a host may send nothing, despite keepalive requests, before it is considered
+	// dead. The default is 15s.
 	Alive time.Duration
-	// Step is how long the binary's placement may stand still; 60 s when 0.
+	// Step is how long the upload of the binary may make no progress. The default is 60s.
 	Step time.Duration
-	// Linger is how long a connection without sessions is kept; 5 s when 0.
+	// Linger is how long a connection without sessions stays open. The default is 5s.
 	Linger time.Duration
-	// Grace is how long a closed session may take to stop its work;
-	// host.DefaultGrace when 0.
+	// Grace is how long a closed session may take to stop. The default is transport.DefaultGrace.
 	Grace time.Duration
 }
 
@@ -101,8 +100,7 @@ func orDefault(v, d time.Duration) time.Duration {
 	return v
 }
 
-// DefaultIdentities are the key files that ssh itself looks for, below a
-// user's home.
+// DefaultIdentities returns the key files that ssh looks for in a user's home directory.
 func DefaultIdentities(home string) []string {
 	var all []string
 	for _, n := range []string{"id_ed25519", "id_ecdsa", "id_rsa"} {
@@ -111,35 +109,33 @@ func DefaultIdentities(home string) []string {
 	return all
 }
 
-// DefaultKnownHosts are the files that ssh itself looks into.
+// DefaultKnownHosts returns the known_hosts files that ssh reads.
 func DefaultKnownHosts(home string) []string {
 	return []string{filepath.Join(home, ".ssh", "known_hosts"), "/etc/ssh/ssh_known_hosts"}
 }
 
-// Stats are what one machine has cost so far.
+// Stats holds the connection statistics of one host.
 type Stats struct {
-	// Connections counts those that were made; Connect is how long the last
-	// one took, from the first packet to the accepted key.
+	// Connections counts the connections made. Connect is how long the last one took, from the first
+	// packet to successful authentication.
 	Connections int
 	Connect     time.Duration
-	// Sent and Received count bytes of SSH, with all that it adds.
+	// Sent and Received count bytes, including SSH's overhead.
 	Sent, Received int64
-	// Placement is the last time that the binary was looked for.
+	// Upload describes the most recent check or upload of the binary.
 	Placement Placement
 }
 
-// Placement is how the binary came to lie there.
+// Upload describes how the binary was installed on a host.
 type Placement struct {
 	Path   string
 	SHA256 string
-	// Size is the binary's size in bytes; Sent is how many bytes travelled,
-	// compressed by Codec; Resumed is how many of Size an earlier attempt had
-	// brought already.
+	// Size is the binary's size in bytes. Sent is how many bytes were transferred, after compression
+	// with Codec. Resumed is how many bytes of Size an earlier attempt had already uploaded.
 	Size, Sent, Resumed int64
 	Codec               string
-	// Replaced says that something else lay under its name; that was kept
-	// beside it.
+	// Replaced indicates that a different file had the binary's name. That file was moved aside.
 	Replaced bool
-	// Took is the whole time, with looking and verifying.
+	// Took is the total time, including the checks before and after the upload.
 	Took time.Duration
 }

@@ -12,57 +12,56 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// folder is where the binaries lie.
-func (o Options) folder() string { return path.Join(o.StateDir, "bin") }
+// binDir returns the directory on the host that holds the binaries.
+func (o Options) binDir() string { return path.Join(o.StateDir, "bin") }
 
-// place makes sure that the binary lies on the machine, whole and unchanged.
-func (o Options) place(ctx context.Context, c *conn) (Placement, error) {
+// upload ensures that the host has an intact copy of the binary.
+func (o Options) upload(ctx context.Context, c *conn) (Placement, error) {
 	if o.Binary == nil || !path.IsAbs(o.StateDir) {
-		return Placement{}, i18n.Errorf("%w: a binary and an absolute state folder are needed", ErrPlace)
+		return Placement{}, i18n.Errorf("%w: a binary and an absolute state directory are required", ErrPlace)
 	}
 	sha, size, err := o.Binary.digest()
 	if err != nil {
 		return Placement{}, err
 	}
 	name := "salvor-" + sha[:12]
-	p := Placement{Path: path.Join(o.folder(), name), SHA256: sha, Size: size}
-	w, err := o.newWorker(ctx, c, placeScript, o.folder(), name, sha, rand.Text()[:8])
+	p := Placement{Path: path.Join(o.binDir(), name), SHA256: sha, Size: size}
+	w, err := o.startScript(ctx, c, uploadScript, o.binDir(), name, sha, rand.Text()[:8])
 	if err != nil {
 		return p, err
 	}
-	err = w.explain(w.place(o, &p))
+	err = w.finish(w.upload(o, &p))
 	if err == nil && p.Codec != "" {
 		err = o.verify(ctx, c, p)
 	}
 	return p, err
 }
 
-// verify has the new binary say what it is: that also proves that the machine
-// can run it there.
+// verify runs the uploaded binary to print its own digest. This also proves that the host can
+// execute it from that path.
 func (o Options) verify(ctx context.Context, c *conn, p Placement) error {
 	got, err := c.output(ctx, o, o.privileged(p.Path, "host", "digest"))
 	switch {
 	case err != nil && (strings.Contains(err.Error(), "ermission denied")):
-		return advise(i18n.Errorf("%w: %s cannot be run: %w", ErrPlace, p.Path, err),
-			"its file system may be mounted noexec: name a stateDir on another one")
+		return withHint(i18n.Errorf("%w: cannot execute %s: %w", ErrPlace, p.Path, err),
+			"the file system may be mounted noexec; set stateDir to a directory on another file system")
 	case err != nil:
 		return i18n.Errorf("%w: run %s: %w", ErrPlace, p.Path, err)
 	case got != p.SHA256:
-		return i18n.Errorf("%w: %s says of itself that it is %.80q, not %s", ErrPlace, p.Path, got, p.SHA256)
+		return i18n.Errorf("%w: %s reports the digest %.80q, want %s", ErrPlace, p.Path, got, p.SHA256)
 	}
 	return nil
 }
 
-// Remove removes every version of salvor from the machine, but nothing else of
-// its state folder. Sessions that run go on; the next one places the binary
-// again.
+// Remove removes every version of the salvor binary from the host, and leaves the rest of the state
+// directory alone. Running sessions continue, and the next session uploads the binary again.
 func (t *Transport) Remove(ctx context.Context) error {
 	err := t.remove(ctx)
-	if full(err) { // the connection was passed over: again, over another one
+	if isSessionLimit(err) { // the connection has been retired; retry on a new one
 		err = t.remove(ctx)
 	}
 	if err != nil {
-		return i18n.Errorf("%s: remove salvor's binary: %w", t, err)
+		return i18n.Errorf("%s: remove the salvor binary: %w", t, err)
 	}
 	return nil
 }
@@ -72,17 +71,17 @@ func (t *Transport) remove(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer func() { <-t.turn }()
+	defer func() { <-t.setupLock }()
 	defer t.release(c)
-	w, err := t.opts.newWorker(ctx, c, removeScript, t.opts.folder())
-	if full(err) {
-		t.pass(c)
+	w, err := t.opts.startScript(ctx, c, removeScript, t.opts.binDir())
+	if isSessionLimit(err) {
+		t.retire(c)
 	}
 	if err != nil {
 		return err
 	}
 	_, err = w.expect("removed")
-	if err = w.explain(err); err != nil {
+	if err = w.finish(err); err != nil {
 		return err
 	}
 	t.mu.Lock()
@@ -93,9 +92,9 @@ func (t *Transport) remove(ctx context.Context) error {
 	return nil
 }
 
-// place is the coordinator's half of placeScript.
-func (w *worker) place(o Options, p *Placement) error {
-	if err := w.system(); err != nil {
+// upload is the coordinator's side of uploadScript.
+func (w *scriptSession) upload(o Options, p *Placement) error {
+	if err := w.checkPlatform(); err != nil {
 		return err
 	}
 	have, err := w.expect("have")
@@ -107,13 +106,13 @@ func (w *worker) place(o Options, p *Placement) error {
 		return nil
 	}
 	p.Replaced = state == "bad"
-	if err := w.say("go"); err != nil {
+	if err := w.writeLine("go"); err != nil {
 		return err
 	}
-	if err := w.room(p.Size); err != nil {
+	if err := w.checkFreeSpace(p.Size); err != nil {
 		return err
 	}
-	if err := w.claim(o.Binary, p); err != nil {
+	if err := w.negotiateResume(o.Binary, p); err != nil {
 		return err
 	}
 	packed, err := o.Binary.pack(p.Codec, p.Resumed)
@@ -125,13 +124,14 @@ func (w *worker) place(o Options, p *Placement) error {
 	}
 	placed, err := w.expect("placed")
 	if err == nil && strings.Join(placed, " ") != p.SHA256 {
-		err = i18n.Errorf("it placed %q", placed)
+		err = i18n.Errorf("the host reported the wrong digest %q", placed)
 	}
 	return err
 }
 
-// claim learns what is there already, and says whether it can be used.
-func (w *worker) claim(b *Binary, p *Placement) error {
+// negotiateResume reads the codec and the state of any partial upload, and tells the script whether
+// to keep the partial file.
+func (w *scriptSession) negotiateResume(b *Binary, p *Placement) error {
 	part, err := w.expect("part")
 	if err != nil {
 		return err
@@ -144,34 +144,34 @@ func (w *worker) claim(b *Binary, p *Placement) error {
 	if len(part) == 2 {
 		n, err := strconv.ParseInt(part[0], 10, 64)
 		if err == nil && n > 0 && n <= p.Size {
-			sha, err := b.prefix(n)
+			sha, err := b.prefixDigest(n)
 			if err != nil {
 				return err
 			}
 			if sha == part[1] {
 				p.Resumed = n
-				return w.say("keep")
+				return w.writeLine("keep")
 			}
 		}
 	}
-	return w.say("anew")
+	return w.writeLine("anew")
 }
 
-// send sends the compressed bytes, and the end of the input.
-func (w *worker) send(packed []byte, p *Placement) error {
+// send sends the compressed bytes and closes standard input.
+func (w *scriptSession) send(packed []byte, p *Placement) error {
 	for len(packed) > 0 {
 		n, err := w.s.Write(packed[:min(len(packed), 64<<10)])
 		p.Sent += int64(n)
 		packed = packed[n:]
-		w.guard.Reset(w.limit)
+		w.idleTimer.Reset(w.limit)
 		if err != nil {
-			// The machine's own words are better.
+			// Prefer the host's own error message.
 			if _, why := w.expect("placed"); why != nil && !errors.Is(why, io.ErrUnexpectedEOF) {
 				return why
 			}
 			return io.ErrUnexpectedEOF
 		}
 	}
-	w.s.endInput()
+	w.s.closeStdin()
 	return nil
 }

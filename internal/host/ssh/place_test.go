@@ -117,14 +117,14 @@ func TestPlacementResumes(t *testing.T) {
 	o.Address, o.KnownHosts = cut, []string{cutKnown}
 	wants(t, "a placement that is cut", start(t, machine(t, o)), ErrPlace)
 
-	part := filepath.Join(o.folder(), "salvor-"+sha[:12]+".part")
+	part := filepath.Join(o.binDir(), "salvor-"+sha[:12]+".part")
 	var st fs.FileInfo
 	for last := range wait.Attempts() { // the far side learns of it a moment later
 		if st, err = os.Stat(part); err == nil {
 			break
 		}
 		if last {
-			t.Fatalf("no part is left: %v; %s", err, names(t, o.folder()))
+			t.Fatalf("no part is left: %v; %s", err, names(t, o.binDir()))
 		}
 	}
 	o.Address, o.KnownHosts = direct, known
@@ -137,7 +137,7 @@ func TestPlacementResumes(t *testing.T) {
 	if p.Resumed != st.Size() || p.Resumed < 1<<20 || p.Sent > size-p.Resumed {
 		t.Errorf("%+v, the part held %d", p, st.Size())
 	}
-	if n := names(t, o.folder()); n != "salvor-"+sha[:12] {
+	if n := names(t, o.binDir()); n != "salvor-"+sha[:12] {
 		t.Errorf("the folder holds %s", n)
 	}
 }
@@ -157,7 +157,7 @@ func TestPlacementIgnoresASpoiledPart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(os.Mkdir(o.folder(), 0o700), os.WriteFile(o.folder()+"/salvor-"+sha[:12]+".part", part, 0o600)); err != nil {
+		if err := errors.Join(os.Mkdir(o.binDir(), 0o700), os.WriteFile(o.binDir()+"/salvor-"+sha[:12]+".part", part, 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		m := machine(t, o)

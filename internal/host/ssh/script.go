@@ -1,19 +1,23 @@
 package ssh
 
-import "strings"
+import (
+	"errors"
+	"strings"
 
-// The scripts that run before the binary is there, with POSIX's own tools, and
-// sha256sum, gzip or zstd of the machine. They are constants; what differs
-// comes in as arguments ($1 …) and over standard input. SFTP would need a
-// second protocol's parser on both sides, is switched off or locked into a
-// folder on some machines, and cannot write where only root may.
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
 
-// common defines what all scripts use.
+// These scripts run before the binary is installed. They need only POSIX tools and sha256sum, and use
+// gzip or zstd if available. They are constants, and all variable data arrives as arguments or on
+// standard input. SFTP is not used because it needs another protocol parser on both sides, is
+// disabled or chrooted on some hosts, and cannot write where only root can.
+
+// common defines the functions that all scripts use.
 //
-//	say, die   one line to the coordinator; die also ends
-//	digest     the SHA-256 of a file
-//	safe       fails unless nobody but root and this user can replace what
-//	           lies in the working folder, or a folder above it
+//	say, die   send one line to the coordinator; die also exits
+//	digest     prints the SHA-256 of a file
+//	safe       fails if anyone but root and this user can replace files in
+//	           the working directory or in any of its parents
 const common = `
 umask 077;
 trap "" PIPE;
@@ -25,7 +29,7 @@ safe() {
   p=$(pwd -P);
   while :; do
     if [ -n "$(find "$p" -prune \( ! -user 0 ! -user "$me" -o \( -perm -0002 -o -perm -0020 ! -group 0 \) ! -perm -1000 \) -print)" ]; then
-      die "others can write to $p";
+      die "$p is writable by other users";
     fi;
     if [ "$p" = / ]; then return; fi;
     p=$(dirname "$p");
@@ -33,26 +37,26 @@ safe() {
 };
 `
 
-// placeScript puts a binary into place.
+// uploadScript installs the binary.
 //
-//	$1 folder   $2 name   $3 SHA-256   $4 a word that is used once
+//	$1 directory   $2 name   $3 SHA-256   $4 a random suffix
 //
-// It only looks until it is told to go on:
+// It changes nothing until it receives "go". Lines marked ← come from the coordinator:
 //
 //	system OS MACHINE
 //	have good | have bad | have none
 //	← go
-//	free LINE                   df's last, in KiB
-//	part SIZE SHA256            what an earlier attempt left
+//	free LINE                   the last line of df, in KiB
+//	part SIZE SHA256            the partial file from an earlier attempt
 //	codec zstd | gzip | cat
 //	← keep | anew
-//	← the rest, compressed, to the end of standard input
+//	← the remaining bytes, compressed, until the end of standard input
 //	placed SHA256 | fail WHY
 //
-// An attempt claims the part by renaming it, so that two coordinators never
-// write to one file, and gives it back when it fails. Nothing is fsynced:
-// what a power cut leaves is verified before it is run, as everything is.
-const placeScript = common + `
+// An attempt claims the partial file by renaming it, so that two coordinators never write to the
+// same file, and renames it back on failure. Nothing is fsynced, because the binary is always
+// verified before it is run. That also catches damage from a power failure.
+const uploadScript = common + `
 d=$1 n=$2 sum=$3 mine=$2.part.$4 have=none;
 if ! command -v sha256sum >/dev/null; then die "sha256sum is not installed"; fi;
 say "system $(uname -s) $(uname -m)";
@@ -67,10 +71,10 @@ fi;
 say "have $have";
 read -r go || exit 0;
 if [ "$go" != go ]; then exit 0; fi;
-mkdir -p "$d" || die "cannot make $d";
+mkdir -p "$d" || die "cannot create $d";
 cd "$d" || die "cannot enter $d";
 safe;
-chmod 0700 . || die "cannot protect $d";
+chmod 0700 . || die "cannot set the permissions of $d";
 say "free $(df -P -k . | tail -n 1)";
 find . -type f -name "salvor-*.part.*" -mtime +0 -exec rm -f {} +;
 mv -f "./$n.part" "./$mine" 2>/dev/null || : >"./$mine" || die "cannot write to $d";
@@ -86,16 +90,16 @@ case $c in cat) cat;; *) "$c" -d -q -c;; esac >>"./$mine";
 got=$(digest "./$mine");
 if [ "$got" != "$sum" ]; then
   back;
-  die "what arrived has the digest $got";
+  die "the uploaded file has the wrong digest $got";
 fi;
-chmod 0700 "./$mine" || die "cannot make it executable";
-if [ "$have" = bad ]; then mv -f "./$n" "./$n.bad.$4" || die "cannot set aside what lay there"; fi;
-mv -f "./$mine" "./$n" || die "cannot rename it";
+chmod 0700 "./$mine" || die "cannot make the binary executable";
+if [ "$have" = bad ]; then mv -f "./$n" "./$n.bad.$4" || die "cannot move the existing file aside"; fi;
+mv -f "./$mine" "./$n" || die "cannot rename the uploaded file";
 say "placed $got";
 `
 
-// removeScript removes every binary of salvor, and parts of some, from the
-// folder $1, and the folder if nothing else lies in it.
+// removeScript removes all complete and partial salvor binaries from the directory $1, and the
+// directory itself if it is then empty.
 const removeScript = common + `
 if [ ! -d "$1" ]; then say removed; exit 0; fi;
 cd "$1" || die "cannot enter $1";
@@ -105,6 +109,37 @@ cd / && rmdir "$1" 2>/dev/null;
 say removed;
 `
 
-// oneLine makes a script one word for the launcher, which takes no line break:
-// each line ends where a blank may follow, and no blanks stand in a row.
+// oneLine joins a script into one line, because the launcher accepts no newlines in an argument.
+// The script must therefore be valid when every run of white space becomes one space.
 func oneLine(script string) string { return strings.Join(strings.Fields(script), " ") }
+
+// scriptError converts the message of a script's "fail" line to a translatable error with the same
+// English text.
+func scriptError(message string) error {
+	if dir, ok := strings.CutSuffix(message, " is writable by other users"); ok {
+		return i18n.Errorf("%s is writable by other users", dir)
+	}
+	for _, withArgument := range []func(string) i18n.Text{
+		func(s string) i18n.Text { return i18n.Textf("cannot enter %s", s) },
+		func(s string) i18n.Text { return i18n.Textf("cannot create %s", s) },
+		func(s string) i18n.Text { return i18n.Textf("cannot set the permissions of %s", s) },
+		func(s string) i18n.Text { return i18n.Textf("cannot write to %s", s) },
+		func(s string) i18n.Text { return i18n.Textf("cannot remove salvor from %s", s) },
+		func(s string) i18n.Text { return i18n.Textf("the uploaded file has the wrong digest %s", s) },
+	} {
+		if argument, ok := strings.CutPrefix(message, withArgument("").String()); ok {
+			return withArgument(argument).Err()
+		}
+	}
+	for _, text := range []i18n.Text{
+		i18n.Textf("sha256sum is not installed"),
+		i18n.Textf("cannot make the binary executable"),
+		i18n.Textf("cannot move the existing file aside"),
+		i18n.Textf("cannot rename the uploaded file"),
+	} {
+		if message == text.String() {
+			return text.Err()
+		}
+	}
+	return errors.New(message)
+}

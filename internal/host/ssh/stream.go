@@ -18,8 +18,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// stream is one session. Two goroutines carry its bytes, so that Close frees
-// Read and Write whatever the machine does.
+// stream is one session. Two goroutines copy its data through pipes, so that Close unblocks Read and
+// Write even if the host hangs.
 type stream struct {
 	conn    *conn
 	opts    Options
@@ -27,27 +27,26 @@ type stream struct {
 	in      *io.PipeWriter
 	out     *io.PipeReader
 	tail    transport.Tail // standard error
-	noise   transport.Tail // what came before the launcher's word
+	noise   transport.Tail // output that preceded the launcher's start marker
 	pid     atomic.Int64
 	done    chan struct{}
 	err     error // written before done is closed
 	release func()
-	// killer kills the process group of this session's process from beside
-	// it; nil for what need not be killed.
+	// killer kills the session's process group from another session. It is nil for commands that
+	// never need to be killed.
 	killer func(pid int64) error
 
 	once     sync.Once
 	closeErr error
 }
 
-// start runs a command line on the machine. Once it has succeeded, release is
-// called when the session is over, perhaps more than once. When the machine
-// opens no more sessions, it is asked again for a moment: sshd may still have
-// to sweep up one that has just ended.
+// start runs a command on the host. If it succeeds, release is called when the session ends, possibly
+// more than once. If the host refuses the session, start retries briefly, because sshd may still be
+// cleaning up a session that has just ended.
 func (c *conn) start(ctx context.Context, o Options, args []string, release func()) (*stream, error) {
 	for wait := 10 * time.Millisecond; ; wait *= 2 {
 		s, err := c.tryStart(ctx, o, args, release)
-		if err == nil || !full(err) || wait > 200*time.Millisecond {
+		if err == nil || !isSessionLimit(err) || wait > 200*time.Millisecond {
 			return s, err
 		}
 		select {
@@ -58,14 +57,14 @@ func (c *conn) start(ctx context.Context, o Options, args []string, release func
 	}
 }
 
-// full tells whether a connection takes no more sessions.
-func full(err error) bool {
+// isSessionLimit reports whether err means that the connection accepts no more sessions.
+func isSessionLimit(err error) bool {
 	var refused *ssh.OpenChannelError
 	return errors.As(err, &refused)
 }
 
 func (c *conn) tryStart(ctx context.Context, o Options, args []string, release func()) (*stream, error) {
-	head, err := words(args)
+	head, err := encodeArgs(args)
 	if err != nil {
 		return nil, err
 	}
@@ -77,12 +76,12 @@ func (c *conn) tryStart(ctx context.Context, o Options, args []string, release f
 	inR, inW := io.Pipe()
 	outR, outW := io.Pipe()
 	s.in, s.out = inW, outR
-	go s.carryIn(stdin, head, inR)
-	go s.carryOut(stdout, outW)
+	go s.copyStdin(stdin, head, inR)
+	go s.copyStdout(stdout, outW)
 	go func() {
 		err := s.session.Wait()
 		var missing *ssh.ExitMissingError
-		if errors.As(err, &missing) { // most likely the connection broke: learn why
+		if errors.As(err, &missing) { // the connection probably broke; wait for the reason
 			select {
 			case <-c.done:
 			case <-time.After(200 * time.Millisecond):
@@ -98,8 +97,8 @@ func (c *conn) tryStart(ctx context.Context, o Options, args []string, release f
 	return s, nil
 }
 
-// open opens the session, within the limit: a machine may accept a connection
-// and then be unable to start anything.
+// open opens the session with a timeout, because a host can accept a connection and then be unable
+// to start any process.
 func (s *stream) open(ctx context.Context) (stdin io.WriteCloser, stdout io.Reader, err error) {
 	opened := make(chan error, 1)
 	var session *ssh.Session
@@ -119,7 +118,7 @@ func (s *stream) open(ctx context.Context) (stdin io.WriteCloser, stdout io.Read
 	case <-ctx.Done():
 		err = context.Cause(ctx)
 	case <-time.After(limit):
-		err = i18n.Errorf("it started no session within %s", limit)
+		err = i18n.Errorf("the host did not start a session within %s", limit)
 	}
 	var refused *ssh.OpenChannelError
 	switch {
@@ -127,11 +126,11 @@ func (s *stream) open(ctx context.Context) (stdin io.WriteCloser, stdout io.Read
 		s.session = session
 		return stdin, stdout, nil
 	case errors.As(err, &refused):
-		return nil, nil, advise(i18n.Errorf("the machine opens no more sessions: %w", err), "raise MaxSessions in its sshd_config (10 is the default)")
+		return nil, nil, withHint(i18n.Errorf("the host refused another session: %w", err), "increase MaxSessions in its sshd_config (the default is 10)")
 	case s.conn.ended() && s.conn.reason() != nil:
 		err = s.conn.reason()
 	}
-	go func() { // given up: end it should it come about after all
+	go func() { // close the session if it opens after all
 		if <-opened == nil {
 			_ = session.Close()
 		}
@@ -139,9 +138,9 @@ func (s *stream) open(ctx context.Context) (stdin io.WriteCloser, stdout io.Read
 	return nil, nil, err
 }
 
-// carryIn sends the command line and then what is written. The end of its
-// source becomes the end of the far side's standard input.
-func (s *stream) carryIn(stdin io.WriteCloser, head []byte, from *io.PipeReader) {
+// copyStdin sends the command line, followed by everything written to the stream. It then closes the
+// remote standard input.
+func (s *stream) copyStdin(stdin io.WriteCloser, head []byte, from *io.PipeReader) {
 	_, err := stdin.Write(head)
 	if err == nil {
 		_, err = io.Copy(stdin, from)
@@ -153,11 +152,11 @@ func (s *stream) carryIn(stdin io.WriteCloser, head []byte, from *io.PipeReader)
 	_ = from.CloseWithError(err)
 }
 
-// carryOut delivers what comes after the launcher's word. When nobody reads
-// any more, it goes on reading: a far side that cannot write cannot end.
-func (s *stream) carryOut(stdout io.Reader, to *io.PipeWriter) {
+// copyStdout delivers the output that follows the launcher's start marker. It keeps draining after
+// the reader is closed, because a remote command that is blocked in a write cannot exit.
+func (s *stream) copyStdout(stdout io.Reader, to *io.PipeWriter) {
 	r := bufio.NewReaderSize(stdout, 64<<10)
-	err := s.begin(r)
+	err := s.readStartMarker(r)
 	if err == nil {
 		_, err = io.Copy(to, r)
 	}
@@ -165,14 +164,14 @@ func (s *stream) carryOut(stdout io.Reader, to *io.PipeWriter) {
 	_, _ = io.Copy(io.Discard, r)
 }
 
-// begin reads up to the launcher's word.
-func (s *stream) begin(r *bufio.Reader) error {
+// readStartMarker reads up to and including the launcher's start marker.
+func (s *stream) readStartMarker(r *bufio.Reader) error {
 	for n := 0; n < maxNoise; {
 		line, err := r.ReadSlice('\n')
 		n += len(line)
-		// A greeting need not end with a line break.
-		if i := bytes.LastIndex(line, []byte(begins)); err == nil && i >= 0 {
-			if pid, perr := strconv.ParseInt(string(bytes.TrimSpace(line[i+len(begins):])), 10, 64); perr == nil && pid > 1 {
+		// A login greeting may not end with a newline.
+		if i := bytes.LastIndex(line, []byte(startMarker)); err == nil && i >= 0 {
+			if pid, perr := strconv.ParseInt(string(bytes.TrimSpace(line[i+len(startMarker):])), 10, 64); perr == nil && pid > 1 {
 				_, _ = s.noise.Write(line[:i])
 				s.pid.Store(pid)
 				return nil
@@ -183,23 +182,23 @@ func (s *stream) begin(r *bufio.Reader) error {
 			return err
 		}
 	}
-	return i18n.Errorf("the login shell there says too much before it runs anything")
+	return i18n.Errorf("the remote login shell prints too much output before running the command")
 }
 
 func (s *stream) Read(p []byte) (int, error)  { return s.out.Read(p) }
 func (s *stream) Write(p []byte) (int, error) { return s.in.Write(p) }
 
-// endInput ends the far side's standard input; reading goes on.
-func (s *stream) endInput() { _ = s.in.Close() }
+// closeStdin closes the remote standard input. The output can still be read.
+func (s *stream) closeStdin() { _ = s.in.Close() }
 
-// Stderr gives the last of what was said, with what the login shell said when
-// it never ran the command.
+// Stderr returns the end of the standard error. If the command never started, it includes the
+// output of the login shell.
 func (s *stream) Stderr() string {
-	said := s.tail.String()
+	output := s.tail.String()
 	if s.pid.Load() == 0 {
-		said = strings.TrimSpace(s.noise.String() + "\n" + said)
+		output = strings.TrimSpace(s.noise.String() + "\n" + output)
 	}
-	return said
+	return output
 }
 
 func (s *stream) Wait() error {
@@ -222,12 +221,11 @@ func (s *stream) Close() error {
 	return s.closeErr
 }
 
-// kill ends a session whose work does not stop. sshd sends no signals to
-// root's sessions, so another session does; the launcher leads a process group
-// of its own.
+// kill ends a session whose command does not stop. sshd does not deliver signals to root's sessions,
+// so a second session kills it. The launcher is the leader of its own process group.
 func (s *stream) kill(grace time.Duration) error {
 	pid := s.pid.Load()
-	err := i18n.Errorf("its process is not known")
+	err := i18n.Errorf("its process ID is unknown")
 	if pid > 0 && s.killer != nil {
 		err = s.killer(pid)
 	}
@@ -235,22 +233,22 @@ func (s *stream) kill(grace time.Duration) error {
 	if err == nil {
 		select {
 		case <-s.done:
-			return i18n.Errorf("close the session on %s: process %d did not stop its work within %s and was killed", s.opts.Name, pid, grace)
+			return i18n.Errorf("close the session on %s: process %d did not stop within %s and was killed", s.opts.Name, pid, grace)
 		case <-time.After(time.Second):
-			err = i18n.Errorf("it was killed and does not end")
+			err = i18n.Errorf("the process did not exit after SIGKILL")
 		}
 	}
-	return i18n.Errorf("close the session on %s: its work did not stop within %s and may still run: %w", s.opts.Name, grace, err)
+	return i18n.Errorf("close the session on %s: the command did not stop within %s and may still be running: %w", s.opts.Name, grace, err)
 }
 
-// output gives what a command line wrote, without surrounding space.
+// output runs a command and returns its output without leading and trailing white space.
 func (c *conn) output(ctx context.Context, o Options, args []string) (string, error) {
 	s, err := c.start(ctx, o, args, func() {})
 	if err != nil {
 		return "", err
 	}
 	defer s.Close()
-	s.endInput()
+	s.closeStdin()
 	b, err := io.ReadAll(io.LimitReader(s, 64<<10))
 	if werr := s.Wait(); werr != nil {
 		err = werr

@@ -11,30 +11,29 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// Transport is one machine, reached over SSH. It is safe for use by many
-// goroutines.
+// Transport connects to one host over SSH. It is safe for concurrent use.
 type Transport struct {
-	opts    Options
-	traffic traffic
-	turn    chan struct{} // held while connecting and placing
-	placing atomic.Bool
+	opts      Options
+	traffic   traffic
+	setupLock chan struct{} // held while connecting and uploading the binary
+	uploading atomic.Bool
 
 	mu    sync.Mutex
-	conn  *conn          // for the next session
-	all   map[*conn]*use // that live, with those that take no more sessions
+	conn  *conn                // the connection for the next session
+	all   map[*conn]*connUsage // all open connections, including those that accept no more sessions
 	stats Stats
 }
 
-// use is what a connection is used for.
-type use struct {
+// connUsage tracks the sessions of a connection.
+type connUsage struct {
 	sessions int
 	idle     *time.Timer
-	path     string // of the binary, once it was verified on this connection
+	path     string // the binary's path, once it has been verified on this connection
 }
 
 var _ transport.Transport = (*Transport)(nil)
 
-// New prepares a machine; nothing is dialled yet.
+// New returns a Transport for a host. It does not connect yet.
 func New(o Options) (*Transport, error) {
 	if o.Name == "" {
 		o.Name = o.Address.String()
@@ -43,16 +42,16 @@ func New(o Options) (*Transport, error) {
 		o.Keys = &Keys{}
 	}
 	if o.Address.Host == "" || len(o.KnownHosts) == 0 {
-		return nil, i18n.Errorf("prepare a machine: an address and a file of known host keys are needed")
+		return nil, i18n.Errorf("configure SSH: an address and a known_hosts file are required")
 	}
-	return &Transport{opts: o, turn: make(chan struct{}, 1), all: map[*conn]*use{}}, nil
+	return &Transport{opts: o, setupLock: make(chan struct{}, 1), all: map[*conn]*connUsage{}}, nil
 }
 
-// String names the machine.
+// String returns the host's name.
 func (t *Transport) String() string { return t.opts.Name }
 
-// Start runs salvor there, after it has connected and placed the binary where
-// that is still to be done. ctx bounds that too.
+// Start runs salvor on the host. It first connects and uploads the binary if necessary. ctx also
+// applies to those steps.
 func (t *Transport) Start(ctx context.Context, args ...string) (transport.Stream, error) {
 	for first := true; ; first = false {
 		c, path, err := t.ready(ctx)
@@ -60,8 +59,8 @@ func (t *Transport) Start(ctx context.Context, args ...string) (transport.Stream
 			return nil, i18n.Errorf("%s: %w", t, err)
 		}
 		s, err := t.session(ctx, c, append([]string{path}, args...))
-		if first && full(err) {
-			t.pass(c)
+		if first && isSessionLimit(err) {
+			t.retire(c)
 			continue
 		}
 		if err != nil {
@@ -71,7 +70,7 @@ func (t *Transport) Start(ctx context.Context, args ...string) (transport.Stream
 	}
 }
 
-// session runs a command line on a connection whose use was counted.
+// session runs a command on a connection that the caller has acquired.
 func (t *Transport) session(ctx context.Context, c *conn, args []string) (*stream, error) {
 	release := sync.OnceFunc(func() { t.release(c) })
 	s, err := c.start(ctx, t.opts, t.opts.privileged(args...), release)
@@ -84,8 +83,8 @@ func (t *Transport) session(ctx context.Context, c *conn, args []string) (*strea
 	return s, nil
 }
 
-// pass makes the next session use another connection.
-func (t *Transport) pass(c *conn) {
+// retire makes the next session use a new connection.
+func (t *Transport) retire(c *conn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.conn == c {
@@ -93,44 +92,44 @@ func (t *Transport) pass(c *conn) {
 	}
 }
 
-// kill kills a process group, perhaps over another connection.
+// kill kills a process group, possibly over another connection.
 func (t *Transport) kill(ctx context.Context, pid int64) error {
 	ctx, cancel := context.WithTimeout(ctx, orDefault(t.opts.Limits.Connect, 10*time.Second))
 	defer cancel()
 	return t.command(ctx, []string{"/bin/sh", "-c", `kill -s KILL -- "-$1"`, "sh", strconv.FormatInt(pid, 10)})
 }
 
-// command runs a command line that reads and writes nothing to its end.
+// command runs a command that has no input or output, and waits for it to exit.
 func (t *Transport) command(ctx context.Context, args []string) error {
 	for first := true; ; first = false {
 		c, err := t.connect(ctx)
 		if err != nil {
 			return err
 		}
-		<-t.turn
+		<-t.setupLock
 		s, err := t.session(ctx, c, args)
-		if first && full(err) {
-			t.pass(c)
+		if first && isSessionLimit(err) {
+			t.retire(c)
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		s.endInput()
+		s.closeStdin()
 		err = s.Wait()
 		_ = s.Close()
 		return t.opts.explain(err, s.Stderr())
 	}
 }
 
-// ready gives a connection on which the binary is verified, and counts its
-// use, which release ends.
+// ready acquires a connection on which the binary has been verified, and returns the binary's path.
+// The caller must call release.
 func (t *Transport) ready(ctx context.Context) (*conn, string, error) {
 	c, err := t.connect(ctx)
 	if err != nil {
 		return nil, "", err
 	}
-	defer func() { <-t.turn }()
+	defer func() { <-t.setupLock }()
 	t.mu.Lock()
 	path := t.pathOf(c)
 	t.mu.Unlock()
@@ -138,9 +137,9 @@ func (t *Transport) ready(ctx context.Context) (*conn, string, error) {
 		return c, path, nil
 	}
 	began := time.Now()
-	t.placing.Store(true)
-	defer t.placing.Store(false)
-	p, err := t.opts.place(ctx, c)
+	t.uploading.Store(true)
+	defer t.uploading.Store(false)
+	p, err := t.opts.upload(ctx, c)
 	if err != nil {
 		t.release(c)
 		return nil, "", err
@@ -165,33 +164,33 @@ func (t *Transport) pathOf(c *conn) string {
 	return ""
 }
 
-// connect gives the living connection or makes one, and counts its use. It
-// holds the turn when it returns without error.
+// connect acquires the current connection, or dials a new one. On success, the caller holds
+// t.setupLock and must release it.
 func (t *Transport) connect(ctx context.Context) (*conn, error) {
 	select {
-	case t.turn <- struct{}{}:
+	case t.setupLock <- struct{}{}:
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	if c := t.take(); c != nil {
+	if c := t.acquire(); c != nil {
 		return c, nil
 	}
 	began := time.Now()
 	c, err := t.opts.dial(ctx, &t.traffic)
 	if err != nil {
-		<-t.turn
+		<-t.setupLock
 		return nil, err
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.conn, t.all[c] = c, &use{sessions: 1}
+	t.conn, t.all[c] = c, &connUsage{sessions: 1}
 	t.stats.Connections++
 	t.stats.Connect = time.Since(began)
 	return c, nil
 }
 
-// take gives the connection if it lives.
-func (t *Transport) take() *conn {
+// acquire returns the current connection and counts one more session, or nil if it has ended.
+func (t *Transport) acquire() *conn {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	c := t.conn
@@ -209,7 +208,7 @@ func (t *Transport) take() *conn {
 	return c
 }
 
-// release ends one use; the last one's connection is kept for a moment.
+// release ends one session. After the last one, the connection stays open for Limits.Linger.
 func (t *Transport) release(c *conn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -233,7 +232,7 @@ func (t *Transport) release(c *conn) {
 	})
 }
 
-// drop forgets a connection; t.mu is held.
+// drop forgets a connection. t.mu must be held.
 func (t *Transport) drop(c *conn) {
 	if u := t.all[c]; u != nil && u.idle != nil {
 		u.idle.Stop()
@@ -260,21 +259,21 @@ func (t *Transport) Close() error {
 	return nil
 }
 
-// Spoke tells whether anything came from the machine, or from one on the way to
-// it, since this Transport was made.
+// Spoke reports whether any data has been received from the host, or from a jump host, since
+// the Transport was created.
 func (t *Transport) Spoke() bool { return t.traffic.received.Load() > 0 }
 
-// Travels reports whether the binary is being placed, and how many bytes have been compressed
-// or transferred.
+// Travels returns how many bytes have been compressed or transferred, and reports whether
+// the binary is being uploaded.
 func (t *Transport) Travels() (moved int64, travels bool) {
 	moved = t.traffic.sent.Load() + t.traffic.received.Load()
 	if b := t.opts.Binary; b != nil {
 		moved += b.compressed.Load()
 	}
-	return moved, t.placing.Load()
+	return moved, t.uploading.Load()
 }
 
-// Stats tells what the machine has cost so far.
+// Stats returns the connection statistics so far.
 func (t *Transport) Stats() Stats {
 	t.mu.Lock()
 	defer t.mu.Unlock()

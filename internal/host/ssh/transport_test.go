@@ -385,7 +385,7 @@ func cutter(t *testing.T, s *sshtest.Server, limit int64) (Address, string) {
 	})
 	a.User = s.User
 	known := filepath.Join(t.TempDir(), "known_hosts")
-	if err := os.WriteFile(known, []byte(knownhosts.Line([]string{a.dial()}, s.HostKey)+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(known, []byte(knownhosts.Line([]string{a.hostPort()}, s.HostKey)+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return a, known

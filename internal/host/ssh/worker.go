@@ -13,18 +13,18 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// worker is a script that runs and is spoken with.
-type worker struct {
-	ctx   context.Context
-	opts  Options
-	s     *stream
-	r     *bufio.Reader
-	limit time.Duration
-	guard *time.Timer
-	stuck context.CancelCauseFunc
+// scriptSession is a running script that the coordinator exchanges lines with.
+type scriptSession struct {
+	ctx       context.Context
+	opts      Options
+	s         *stream
+	r         *bufio.Reader
+	limit     time.Duration
+	idleTimer *time.Timer
+	cancel    context.CancelCauseFunc
 }
 
-func (o Options) newWorker(ctx context.Context, c *conn, script string, args ...string) (*worker, error) {
+func (o Options) startScript(ctx context.Context, c *conn, script string, args ...string) (*scriptSession, error) {
 	ctx, stuck := context.WithCancelCause(ctx)
 	command := append([]string{"/bin/sh", "-c", oneLine(script), "salvor"}, args...)
 	s, err := c.start(ctx, o, o.privileged(command...), func() {})
@@ -32,18 +32,18 @@ func (o Options) newWorker(ctx context.Context, c *conn, script string, args ...
 		stuck(nil)
 		return nil, i18n.Errorf("%w: %w", ErrPlace, err)
 	}
-	w := &worker{ctx: ctx, opts: o, s: s, r: bufio.NewReader(s), limit: orDefault(o.Limits.Step, time.Minute), stuck: stuck}
-	w.guard = time.AfterFunc(w.limit, func() { stuck(i18n.Errorf("nothing moved for %s", w.limit)) })
+	w := &scriptSession{ctx: ctx, opts: o, s: s, r: bufio.NewReader(s), limit: orDefault(o.Limits.Step, time.Minute), cancel: stuck}
+	w.idleTimer = time.AfterFunc(w.limit, func() { stuck(i18n.Errorf("no progress for %s", w.limit)) })
 	return w, nil
 }
 
-// explain ends the worker and says why it failed, in the machine's own words.
-func (w *worker) explain(err error) error {
-	w.guard.Stop()
-	w.s.endInput()
+// finish ends the session. If err is not nil, it adds the host's own error output.
+func (w *scriptSession) finish(err error) error {
+	w.idleTimer.Stop()
+	w.s.closeStdin()
 	if err == nil {
 		err = w.s.Close()
-		w.stuck(nil)
+		w.cancel(nil)
 		return err
 	}
 	cause := context.Cause(w.ctx)
@@ -60,18 +60,18 @@ func (w *worker) explain(err error) error {
 		err = cause
 	}
 	_ = w.s.Close()
-	w.stuck(nil)
-	var known *advised
+	w.cancel(nil)
+	var known *hintedError
 	if errors.As(err, &known) {
 		return i18n.Errorf("%w: %w", ErrPlace, err)
 	}
 	return i18n.Errorf("%w: %w", ErrPlace, w.opts.explain(err, w.s.Stderr()))
 }
 
-// expect reads a line that begins with this word, and gives the others.
-func (w *worker) expect(word string) ([]string, error) {
+// expect reads a line that starts with word, and returns the remaining fields.
+func (w *scriptSession) expect(word string) ([]string, error) {
 	line, err := w.r.ReadSlice('\n')
-	w.guard.Reset(w.limit)
+	w.idleTimer.Reset(w.limit)
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
@@ -84,33 +84,33 @@ func (w *worker) expect(word string) ([]string, error) {
 	case len(fields) > 0 && fields[0] == word:
 		return fields[1:], nil
 	case len(fields) > 1 && fields[0] == "fail":
-		return nil, errors.New(strings.TrimPrefix(text, "fail "))
+		return nil, scriptError(strings.TrimPrefix(text, "fail "))
 	}
-	return nil, i18n.Errorf("it said %.80q in the place of %q", text, word)
+	return nil, i18n.Errorf("unexpected output %.80q, want %q", text, word)
 }
 
-func (w *worker) say(word string) error {
+func (w *scriptSession) writeLine(word string) error {
 	_, err := io.WriteString(w.s, word+"\n")
 	return err
 }
 
-// system refuses a machine for which this binary is not made.
-func (w *worker) system() error {
+// checkPlatform returns an error if this binary cannot run on the host.
+func (w *scriptSession) checkPlatform() error {
 	f, err := w.expect("system")
 	if err != nil {
 		return err
 	}
 	if len(f) != 2 || f[0] != "Linux" {
-		return i18n.Errorf("%w: it runs %.80q, and Salvor recovers Linux machines", ErrMachine, strings.Join(f, " "))
+		return i18n.Errorf("%w: the host runs %.80q, but Salvor supports only Linux", ErrMachine, strings.Join(f, " "))
 	}
 	if arch := goArch(f[1]); arch != runtime.GOARCH {
-		return advise(i18n.Errorf("%w: it is %s, and this salvor is made for %s", ErrMachine, f[1], runtime.GOARCH),
-			"run a salvor that is made for it, from a machine of its kind")
+		return withHint(i18n.Errorf("%w: the host is %s, but this salvor binary is built for %s", ErrMachine, f[1], runtime.GOARCH),
+			"run Salvor from a host with the same architecture")
 	}
 	return nil
 }
 
-// goArch gives Go's name for what uname says of a machine.
+// goArch converts the output of "uname -m" to a GOARCH value.
 func goArch(machine string) string {
 	switch machine {
 	case "x86_64", "amd64":
@@ -128,9 +128,9 @@ func goArch(machine string) string {
 	return machine // ppc64le, s390x, riscv64 are the same
 }
 
-// room refuses a file system that cannot hold the binary: filling up the disk
-// of a sick etcd would be the last thing it needs.
-func (w *worker) room(size int64) error {
+// checkFreeSpace returns an error if the file system has no space for the binary. Filling the disk
+// of an unhealthy etcd member would make things worse.
+func (w *scriptSession) checkFreeSpace(size int64) error {
 	f, err := w.expect("free")
 	if err != nil {
 		return err
@@ -144,10 +144,10 @@ func (w *worker) room(size int64) error {
 		}
 	}
 	if free < 0 || err != nil {
-		return nil // df says it in another way: the digest tells in the end
+		return nil // unknown df format; the digest check will catch a truncated upload
 	}
 	if need := size/1024 + 1024; free < need {
-		return advise(i18n.Errorf("%d KiB are needed and %d KiB are free", need, free), "make room, or name a stateDir on another file system")
+		return withHint(i18n.Errorf("not enough free space: %d KiB needed, %d KiB available", need, free), "free up space, or set stateDir to a directory on another file system")
 	}
 	return nil
 }

@@ -10,15 +10,15 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// command is one that runs at every start or stop of a member beside etcd: from
-// ExecStartPre= and the like, an init container, or a shell's script.
+// command is a command other than etcd that runs whenever a member starts or stops. It comes from
+// ExecStartPre= or a similar setting, an init container, or a shell script.
 type command struct {
 	words []string
-	// host gives the host's path of one that the command names.
+	// host converts a path in the command to the path on the host.
 	host func(string) (string, bool)
 }
 
-// unitCommands are what a unit runs before its program and after it
+// unitCommands returns the commands that a unit runs before and after its main process
 // (systemd.service(5)).
 func unitCommands(lines [][2]string, spec *strings.Replacer, env []string) []command {
 	by := map[string][]command{}
@@ -35,15 +35,15 @@ func unitCommands(lines [][2]string, spec *strings.Replacer, env []string) []com
 			words = append(words, spec.Replace(w))
 		}
 		words[0] = strings.TrimLeft(words[0], "@-:+!|")
-		by[l[0]] = append(by[l[0]], commandsOf(cmdline.Expand(words, env), env, own)...)
+		by[l[0]] = append(by[l[0]], commandsOf(cmdline.Expand(words, env), env, samePath)...)
 	}
 	return slices.Concat(by["ExecStartPre"], by["ExecStop"], by["ExecStopPost"])
 }
 
-// own is the path of who sees the machine's own files.
-func own(path string) (string, bool) { return path, true }
+// samePath is the path conversion for a command that runs directly on the host.
+func samePath(path string) (string, bool) { return path, true }
 
-// commandsOf are the commands of a command line: those of a shell's script, or itself.
+// commandsOf returns the commands in a shell's inline script, or argv itself if it is not one.
 func commandsOf(argv, env []string, host func(string) (string, bool)) []command {
 	all := [][]string{argv}
 	if at := cmdline.Script(argv); at >= 0 {
@@ -56,10 +56,10 @@ func commandsOf(argv, env []string, host func(string) (string, bool)) []command 
 	return out
 }
 
-// deletions are the commands that take the member's data away at every start.
+// deletions returns the commands that delete or move the member's data at every start.
 func (s Start) deletions(m cluster.Member) []string {
 	var out []string
-	for _, c := range s.beside {
+	for _, c := range s.sideCommands {
 		if len(c.words) < 2 || !slices.Contains([]string{"rm", "mv", "shred"}, filepath.Base(c.words[0])) {
 			continue
 		}
@@ -73,8 +73,8 @@ func (s Start) deletions(m cluster.Member) []string {
 	return out
 }
 
-// holdsData tells whether a path is the member's data, a part without which it is
-// none, or a folder around it.
+// holdsData reports whether path is the member's data dir, an essential part of it, or one of its
+// parent directories.
 func holdsData(path string, m cluster.Member) bool {
 	path, dir := node.Resolve(path), node.Resolve(m.DataDir)
 	return strings.HasPrefix(dir+"/", strings.TrimSuffix(path, "/")+"/") ||

@@ -22,7 +22,7 @@ func (s Start) lastChange(m cluster.Member) (last time.Time) {
 			continue
 		}
 		paths = append(paths, cert)
-		entries, _ := os.ReadDir(filepath.Dir(cert)) // the keys are usually beside it
+		entries, _ := os.ReadDir(filepath.Dir(cert)) // the keys are usually in the same directory
 		for _, e := range entries {
 			if slices.Contains([]string{".key", ".crt", ".pem"}, filepath.Ext(e.Name())) {
 				paths = append(paths, filepath.Join(filepath.Dir(cert), e.Name()))

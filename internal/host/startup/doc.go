@@ -1,5 +1,5 @@
-// Package startup reads what a member of etcd is started with, wherever that is written: in
-// a unit with its drop-ins and environment files, a static pod's manifest, a shell's script
-// or etcd's own configuration file. It tells what the next start would do, and how one looks
-// that joins another cluster. It starts and writes nothing.
+// Package startup reads the settings that an etcd member is started with, wherever they are defined:
+// a systemd unit with its drop-ins and environment files, a static pod manifest, a shell script, or
+// etcd's configuration file. It predicts what the next start would do, and computes the settings
+// that make the member join another cluster. It never starts a process or writes a file.
 package startup

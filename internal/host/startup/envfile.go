@@ -2,9 +2,9 @@ package startup
 
 import "strings"
 
-// JoinEnvFile gives an environment file's text with another initial cluster, whose state
-// is "existing"; everything else stays. A file that names none is left alone: flags do,
-// and those are in the unit.
+// JoinEnvFile returns an environment file with ETCD_INITIAL_CLUSTER replaced and the cluster state set
+// to "existing". All other lines are unchanged. A file without ETCD_INITIAL_CLUSTER is returned as it
+// is, because the setting is then a flag in the unit.
 func JoinEnvFile(text, initialCluster string) string {
 	var b strings.Builder
 	named, state := false, false

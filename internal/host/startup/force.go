@@ -7,12 +7,12 @@ import (
 	"strings"
 )
 
-// forcedBy are the files in which --force-new-cluster stands, and all of them where
-// it cannot be found.
+// forcedBy returns the files that set --force-new-cluster, or all of the member's files if the
+// setting cannot be located.
 func (s Start) forcedBy() []string {
 	all, says := s.Files(), regexp.MustCompile(`(?i)force[-_]new[-_]cluster`)
-	if s.unwritten != "" && slices.ContainsFunc(slices.Concat(s.argv, s.env), says.MatchString) {
-		return []string{s.unwritten}
+	if s.commandSource != "" && slices.ContainsFunc(slices.Concat(s.argv, s.env), says.MatchString) {
+		return []string{s.commandSource}
 	}
 	if found := slices.DeleteFunc(slices.Clone(all), func(f string) bool {
 		b, err := os.ReadFile(f)
@@ -23,12 +23,12 @@ func (s Start) forcedBy() []string {
 	return all
 }
 
-// WithoutForce takes --force-new-cluster out of the text of a unit, an environment
-// file or etcd's configuration file, in every form that counts there.
+// WithoutForce removes --force-new-cluster, in every form that takes effect, from the text of a unit,
+// an environment file or etcd's configuration file.
 func WithoutForce(text string) string {
 	const value = `(?:"[^"\s]*"|'[^'\s]*'|\$\{[^}]*\}|\$?\w*)`
 	whole := regexp.MustCompile(`^\s*(?:(?:export\s+)?["']?ETCD_FORCE_NEW_CLUSTER\s*=\s*` + value + `["']?|(?i:force-new-cluster)\s*:\s*\w+)\s*(?:#.*)?\s*$`)
-	field := regexp.MustCompile(`((?i:force-new-cluster)["']?\s*:\s*)\w+`) // of JSON, whose commas have to stay right
+	field := regexp.MustCompile(`((?i:force-new-cluster)["']?\s*:\s*)\w+`) // set to false: removing it could leave a stray comma in JSON
 	part := regexp.MustCompile(`(--?force-new-cluster|ETCD_FORCE_NEW_CLUSTER)(=` + value + `)?`)
 	assigned := regexp.MustCompile(`ETCD_FORCE_NEW_CLUSTER=(?:"?\$\([^)]*\)"?|` + "`[^`]*`|" + value + `)`)
 	var out strings.Builder
@@ -40,7 +40,7 @@ func WithoutForce(text string) string {
 		case assigned.MatchString(line) && inShellSyntax(out.String(), line):
 			out.WriteString(assigned.ReplaceAllString(line, "ETCD_FORCE_NEW_CLUSTER=false"))
 		case whole.MatchString(line):
-			out.WriteString(ending(out.String()))
+			out.WriteString(removedLine(out.String()))
 		case !part.MatchString(line):
 			out.WriteString(field.ReplaceAllString(line, "${1}false"))
 		default:
@@ -52,7 +52,7 @@ func WithoutForce(text string) string {
 				}
 				a, b := from+at[0], from+at[1]
 				if a > 0 && (wordByte(next[a-1]) || next[a-1] == '$' || next[a-1] == '{') || b < len(next) && wordByte(next[b]) {
-					from = b // another flag that is called alike, or a look at the variable
+					from = b // a flag with a similar name, or a reference to the variable
 					continue
 				}
 				next, from = cutWord(next, a, b)
@@ -60,23 +60,23 @@ func WithoutForce(text string) string {
 			if key := strings.TrimSpace(next); key != "Environment=" && key != "" {
 				out.WriteString(next)
 			} else {
-				out.WriteString(ending(out.String()))
+				out.WriteString(removedLine(out.String()))
 			}
 		}
 	}
 	return out.String()
 }
 
-// inShellSyntax tells a line from which a shell would miss an assignment: it is one command of
-// several, or may be the only one of a block.
+// inShellSyntax reports whether removing the assignment in line could break a shell script, because
+// it is one of several commands on the line or may be the only command in a block.
 func inShellSyntax(before, line string) bool {
 	opens := regexp.MustCompile(`(?:\b(?:then|else|do)|[{()|&])(?:\s+#.*)*\s*$`)
 	return strings.ContainsAny(line, ";|&(`") || opens.MatchString(before)
 }
 
-// ending is what stands for a line that is taken out: nothing, or an empty one where the
-// line before would go on into the next.
-func ending(before string) string {
+// removedLine returns the replacement for a removed line. That is nothing, unless the previous line
+// ends in a backslash and needs an empty line to terminate it.
+func removedLine(before string) string {
 	if strings.HasSuffix(strings.TrimRight(before, "\r\n"), `\`) {
 		return "\n"
 	}
@@ -87,15 +87,15 @@ func wordByte(c byte) bool {
 	return c == '-' || c == '_' || c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
 }
 
-// cutWord takes a word out of a line, with quotes that hold nothing else and the
-// blanks before it.
+// cutWord removes line[a:b], along with any quotes that enclose only that word and the spaces before
+// it. It returns the new line and the position of the cut.
 func cutWord(line string, a, b int) (string, int) {
 	if a > 0 && b < len(line) && line[a-1] == line[b] && (line[b] == '"' || line[b] == '\'') &&
 		(!strings.HasSuffix(line[:a-1], "=") || strings.TrimSpace(line[:a-1]) == "Environment=") {
 		a, b = a-1, b+1
 	}
 	before := strings.TrimRight(line[:a], " \t")
-	if len(before) == a { // the first of its value
+	if len(before) == a { // the word is the first in its value
 		return line[:a] + strings.TrimLeft(line[b:], " \t"), a
 	}
 	return before + line[b:], len(before)

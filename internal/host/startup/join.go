@@ -17,25 +17,25 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// Joining is a start at which a member is told which cluster it joins, whatever told it
-// before. etcd reads that only while it has no data.
+// JoinSettings override the cluster that a member joins at its next start. etcd reads these settings
+// only if it has no data.
 type Joining struct {
-	// Argv is the command, and Prefix what stands before it in a unit. Changed tells that
-	// Argv is not the member's own: etcd prefers flags to its environment.
+	// Argv is the command, and Prefix is its ExecStart prefix in a unit. Changed reports whether Argv
+	// differs from the member's own command. That can be necessary because flags override variables.
 	Argv    []string
 	Prefix  string
 	Changed bool
-	// Env is set, and Unset is taken out of its environment: etcd refuses to start
-	// with a variable beside the flag that says the same (pkg/flags, verifyEnv).
+	// Env lists the variables to set, and Unset those to remove. etcd refuses to start if a setting
+	// is given both as a flag and as a variable (pkg/flags, verifyEnv).
 	Env, Unset []string
-	// File is where etcd looks for its configuration at this start, and Config what has to
-	// be written there; empty where it has no such file.
+	// File is the path of etcd's configuration file for this start, and Config is the content to
+	// write there. Both are empty if the member uses no configuration file.
 	File   string
 	Config []byte
 }
 
-// Join composes a start with another initial cluster, which is etcd's list of name=peerURL;
-// its state is "existing". What could keep etcd from taking it is an error.
+// Join returns the settings that start the member with the given initial cluster (etcd's list of
+// name=peerURL) and the state "existing". It returns an error if etcd might not receive them.
 func (s Start) Join(initialCluster, dataDir string) (j Joining, err error) {
 	j.Argv, j.Prefix = s.argv, s.prefix
 	for _, e := range s.env {
@@ -64,34 +64,34 @@ func (s Start) Join(initialCluster, dataDir string) (j Joining, err error) {
 	return j, j.command(s, flags)
 }
 
-// takesEnvironment tells that etcd gets the variables with which it is started. A program that
-// embeds an etcd reads none for it, a launcher may not hand them on, and a script's own win.
+// takesEnvironment reports whether etcd reads the variables that the command is started with. A
+// program that embeds etcd ignores them, a launcher may drop them, and a script can override them.
 func (s Start) takesEnvironment() bool {
 	return cmdline.IsEtcd(s.etcd[0]) && (cmdline.IsEtcd(s.argv[0]) || cmdline.IsShell(s.argv[0])) && len(s.joinVariables()) == 0
 }
 
-// command puts the flags into what is started.
+// command adds the flags to the command line, or returns an error if that is not possible.
 func (j *Joining) command(s Start, flags []string) error {
 	switch at := cmdline.Script(s.argv); {
 	case s.script != "":
-		return scriptTakes(s.script)
+		return checkScriptUsesEnvironment(s.script)
 	case at < 0 && len(s.joinVariables()) > 0 && s.exports():
-		return i18n.Errorf("a script that starts it (%s) itself sets %s: take that out there", strings.Join(append(s.sourced(), s.wrapper), ", "), s.joinVariables()[0])
+		return i18n.Errorf("its start script (%s) sets %s: remove that setting from the script", strings.Join(append(s.sourced(), s.wrapper), ", "), s.joinVariables()[0])
 	case s.configFile() == "" && strings.Contains(s.shellText(), "ETCD_CONFIG_FILE="):
-		return i18n.Errorf("a script sets its ETCD_CONFIG_FILE: give etcd --config-file in the place of that")
+		return i18n.Errorf("its start script sets ETCD_CONFIG_FILE: pass --config-file to etcd instead")
 	case at < 0 && j.Changed:
 		own, _ := cmdline.Without(s.etcd, cmdline.Joins)
 		j.Argv = slices.Concat(slices.DeleteFunc(slices.Clone(s.launcher()), assignsJoin), own, flags)
 	case at >= 0 && len(s.etcd) == 0:
-		return i18n.Errorf("it is started by a shell's script in which no etcd can be found: %.200q", s.argv[at])
+		return i18n.Errorf("no etcd command found in its start script: %.200q", s.argv[at])
 	case at >= 0 && j.Changed:
 		return j.shell(s, at, flags)
 	}
 	return nil
 }
 
-// shell adds flags to those in a shell's script. What a variable of it holds
-// cannot be taken out, only outdone.
+// shell adds flags to the etcd command in an inline shell script. A flag that comes from one of the
+// script's variables cannot be removed, only overridden.
 func (j *Joining) shell(s Start, at int, flags []string) error {
 	var more []string
 	for _, w := range s.etcd[1:] {
@@ -100,7 +100,7 @@ func (j *Joining) shell(s Start, at int, flags []string) error {
 			more = append(more, "--"+name+"=")
 		case "discovery-endpoints":
 			if !strings.Contains(s.argv[at], w) {
-				return i18n.Errorf("it is told %s by a variable of a shell's script, and etcd takes no other way to its cluster beside it: take it out there", w)
+				return i18n.Errorf("a variable in its start script sets %s, which etcd does not accept together with --initial-cluster: remove it from the script", w)
 			}
 		}
 	}
@@ -113,7 +113,7 @@ func (j *Joining) shell(s Start, at int, flags []string) error {
 	return nil
 }
 
-// joinVariables are those that a script sets, of the ones that say which cluster is joined.
+// joinVariables returns the variables that a script sets and that select the cluster to join.
 func (s Start) joinVariables() (names []string) {
 	for _, set := range regexp.MustCompile(`\bETCD_\w+=`).FindAllString(s.shellText(), -1) {
 		if name := strings.TrimSuffix(set, "="); joinsByVariable(set) && !slices.Contains(names, name) {
@@ -123,27 +123,27 @@ func (s Start) joinVariables() (names []string) {
 	return names
 }
 
-// exports tells that a script may hand its own variables on to etcd.
+// exports reports whether a script might export its variables to etcd.
 func (s Start) exports() bool {
 	return regexp.MustCompile(`\b(export|allexport|set -\w*a)\b|\bETCD_\w+=[^\s;]*[ \t]+[^\s#]`).MatchString(s.shellText())
 }
 
-// scriptTakes tells whether a script of its own leaves it to the environment
-// which cluster etcd is a member of.
-func scriptTakes(path string) error {
+// checkScriptUsesEnvironment returns an error if a start script sets etcd's cluster membership itself,
+// instead of leaving it to the environment.
+func checkScriptUsesEnvironment(path string) error {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return i18n.Errorf("read the script that starts it: %w", err)
+		return i18n.Errorf("read its start script: %w", err)
 	}
 	for _, flag := range []string{"--initial-cluster", "--discovery", "--config-file", "ETCD_INITIAL_CLUSTER=", "ETCD_DISCOVERY"} {
 		if strings.Contains(string(b), flag) {
-			return i18n.Errorf("it is started by %s, which itself says %s: start etcd from the unit, or leave that to ETCD_INITIAL_CLUSTER in its environment", path, strings.TrimSuffix(flag, "="))
+			return i18n.Errorf("its start script %s sets %s: start etcd directly from the unit, or set ETCD_INITIAL_CLUSTER in its environment instead", path, strings.TrimSuffix(flag, "="))
 		}
 	}
 	return nil
 }
 
-// Process gives the command of an ordinary process as it is for this start.
+// Process returns p with the settings applied, for a member that runs as a plain process.
 func (j Joining) Process(p cluster.Process) cluster.Process {
 	p.Command, p.Env = j.Argv, slices.DeleteFunc(slices.Clone(p.Env), func(e string) bool {
 		name, _, _ := strings.Cut(e, "=")
@@ -153,9 +153,9 @@ func (j Joining) Process(p cluster.Process) cluster.Process {
 	return p
 }
 
-// DropIn gives the content of the two files, in the folder of a unit's drop-ins, that start
-// it once so. The environment file comes last and therefore wins over the unit's own; where ExecStart itself
-// holds the flags, which win over the environment, ExecStart is written anew.
+// DropIn returns the contents of the drop-in and the environment file, both stored in dir, that apply
+// the settings to a unit. The environment file is read last, so it overrides the unit's own. If
+// ExecStart contains the flags, which take precedence over the environment, it is replaced.
 func (j Joining) DropIn(dir string) (conf, env string) {
 	for _, e := range j.Env {
 		name, value, _ := strings.Cut(e, "=")
@@ -175,7 +175,7 @@ func (j Joining) DropIn(dir string) (conf, env string) {
 	return conf, env
 }
 
-// joinConfig gives the text of etcd's configuration file with another initial cluster.
+// joinConfig returns etcd's configuration file with the initial cluster replaced.
 func joinConfig(from, initialCluster string) ([]byte, error) {
 	b, err := os.ReadFile(from)
 	if err != nil {
@@ -191,7 +191,7 @@ func joinConfig(from, initialCluster string) ([]byte, error) {
 	return yaml.Marshal(conf)
 }
 
-// joinable tries whether such a start can be made of what starts the member.
+// joinable returns an error if the member's start cannot be changed to join another cluster.
 func (s Start) joinable(m cluster.Member) error {
 	const list = "a=http://a"
 	if m.Run.StaticPod == "" {

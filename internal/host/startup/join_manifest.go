@@ -8,8 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// JoinManifest gives a manifest with another initial cluster; all else, comments
-// included, stays. same is true when it says that already.
+// JoinManifest returns the manifest with the initial cluster replaced. Everything else is preserved,
+// including comments. same is true if the manifest already has these settings.
 func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool, err error) {
 	p, err := staticpod.Read(manifest)
 	if err != nil {
@@ -25,11 +25,11 @@ func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool
 		return manifest, true, nil
 	}
 	if set := start.joinVariables(); len(set) > 0 && start.exports() {
-		return nil, false, i18n.Errorf("read manifest: its script sets %s, beside which etcd takes no flag: move that into the container's env", set[0])
+		return nil, false, i18n.Errorf("read manifest: its script sets %s, which would conflict with etcd's flag: move the variable to the container's env", set[0])
 	}
 	if at := cmdline.Script(start.argv); at >= 0 {
 		if len(start.etcd) == 0 {
-			return nil, false, i18n.Errorf("read manifest: a shell's script starts its container, in which no etcd can be found: %.200q", start.argv[at])
+			return nil, false, i18n.Errorf("read manifest: no etcd command found in its script: %.200q", start.argv[at])
 		}
 		if err := new(Joining).shell(start, at, nil); err != nil {
 			return nil, false, err
@@ -38,8 +38,8 @@ func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool
 	return staticpod.WithFlags(manifest, cmdline.Joins, []string{"--initial-cluster=" + initialCluster, "--initial-cluster-state=existing"})
 }
 
-// joinsByVariable tells an entry of an environment that says what those flags say.
+// joinsByVariable reports whether an environment entry selects the cluster to join.
 func joinsByVariable(e string) bool { return cmdline.Joins(cmdline.FlagOf(e)) }
 
-// assignsJoin tells a word of a command that sets such a variable.
+// assignsJoin reports whether a word in a command assigns a variable that selects the cluster.
 func assignsJoin(word string) bool { return cmdline.Assigns(word) && joinsByVariable(word) }

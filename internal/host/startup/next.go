@@ -18,11 +18,11 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// Next tells what the member's next start would do.
+// Next predicts what the member's next start would do.
 func Next(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
 	s, err := Read(ctx, m)
 	if errors.Is(err, node.ErrNoManifest) || errors.Is(err, fs.ErrNotExist) {
-		return bare(m), nil
+		return withoutStartFiles(m), nil
 	}
 	if err != nil {
 		return cluster.NextStart{}, i18n.Errorf("read what starts %s: %w", m.Name, err)
@@ -32,9 +32,9 @@ func Next(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
 	return next, err
 }
 
-// bare tells of a member that nothing starts. A machine from which its certificates
-// are gone too was reset: nobody can make a member there from what is left.
-func bare(m cluster.Member) cluster.NextStart {
+// withoutStartFiles describes a member whose unit or manifest is missing. If all of its certificates
+// are missing too, the host was reset, and the member cannot be recreated from what is left.
+func withoutStartFiles(m cluster.Member) cluster.NextStart {
 	out := cluster.NextStart{Gone: []string{m.Run.StaticPod + m.Run.Systemd}}
 	named, gone := 0, 0
 	for _, f := range []string{m.Certificates.Server, m.Certificates.Peer, m.Certificates.CA, m.Certificates.PeerCA} {
@@ -53,15 +53,15 @@ func bare(m cluster.Member) cluster.NextStart {
 	return out
 }
 
-// Next tells what this start would do.
+// Next predicts what this start would do.
 func (s Start) Next(m cluster.Member) (cluster.NextStart, error) {
 	set, err := s.settings()
 	if err != nil {
 		return cluster.NextStart{}, i18n.Errorf("read what starts %s: %w", m.Name, err)
 	}
-	if set["data-dir"] == "" && s.plain() && m.Run.Systemd != "" { // the unit may have outlasted its settings
+	if set["data-dir"] == "" && s.startsEtcdDirectly() && m.Run.Systemd != "" { // the unit may still exist although its settings were deleted
 		_, err := os.Stat(filepath.Join(m.DataDir, "member"))
-		if left := bare(m); left.Reset && errors.Is(err, fs.ErrNotExist) {
+		if left := withoutStartFiles(m); left.Reset && errors.Is(err, fs.ErrNotExist) {
 			return cluster.NextStart{Gone: left.Gone[1:], Reset: true}, nil
 		}
 	}
@@ -69,12 +69,12 @@ func (s Start) Next(m cluster.Member) (cluster.NextStart, error) {
 	if truthy(set[cmdline.ForceNewCluster]) || s.scriptForces() || slices.ContainsFunc(s.written, forceWord) {
 		out.Forced = s.forcedBy()
 	}
-	out.Forced = append(out.Forced, s.doubles...)
+	out.Forced = append(out.Forced, s.forcingDuplicates...)
 	out.Deletes, out.Uses = s.deletions(m), s.uses(m)
 	if err := s.joinable(m); err != nil {
 		out.Refuses = err.Error()
 	}
-	s.folders(m, set, &out)
+	s.checkDirs(m, set, &out)
 	out.PeerURLs, out.ListenURLs = urls(set["initial-advertise-peer-urls"]), urls(set["listen-client-urls"]+","+set["listen-peer-urls"])
 	return out, nil
 }
@@ -84,11 +84,11 @@ func urls(list string) []string {
 	return slices.Collect(strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || r == ' ' }))
 }
 
-// folders tells where etcd would look for its data and its log. Where a script decides,
-// nothing is said.
-func (s Start) folders(m cluster.Member, set map[string]string, out *cluster.NextStart) {
+// checkDirs records where etcd would look for its data and its WAL. It records nothing that a script
+// could override.
+func (s Start) checkDirs(m cluster.Member, set map[string]string, out *cluster.NextStart) {
 	dir := set["data-dir"]
-	if dir == "" && s.plain() && m.Run.Process == nil {
+	if dir == "" && s.startsEtcdDirectly() && m.Run.Process == nil {
 		dir = cmp.Or(set["name"], "default") + ".etcd" // server/embed/config.go, Validate
 	}
 	if dir == "" {
@@ -108,7 +108,7 @@ func (s Start) folders(m cluster.Member, set map[string]string, out *cluster.Nex
 	}
 	wal := set["wal-dir"]
 	switch {
-	case wal == "" && s.plain():
+	case wal == "" && s.startsEtcdDirectly():
 		wal = filepath.Join(out.DataDir, "member", "wal")
 	case wal == "" || !filepath.IsAbs(wal):
 		return
@@ -123,9 +123,8 @@ func (s Start) folders(m cluster.Member, set map[string]string, out *cluster.Nex
 	}
 }
 
-// plain tells that etcd is started with what stands in the files: no script adds to
-// it.
-func (s Start) plain() bool {
+// startsEtcdDirectly reports whether etcd is started without a script that could add settings.
+func (s Start) startsEtcdDirectly() bool {
 	return s.wrapper == "" && len(s.argv) > 0 && cmdline.IsEtcd(s.argv[0])
 }
 
@@ -139,8 +138,7 @@ func forceWord(word string) bool {
 	return name == cmdline.ForceNewCluster && (!has || truthy(value))
 }
 
-// scriptForces tells whether a script between systemd and etcd says
-// --force-new-cluster.
+// scriptForces reports whether a start script sets --force-new-cluster.
 func (s Start) scriptForces() bool {
 	says := regexp.MustCompile(`(^|[\s"'])(--?force-new-cluster(=["']?(?i:true|t|1))?|ETCD_FORCE_NEW_CLUSTER=["']?(?i:true|t|1))($|[\s"';)\\])`)
 	return says.MatchString(s.shellText())

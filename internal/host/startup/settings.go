@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// Files are those in which a setting of the member may stand.
+// Files returns the files that can contain the member's settings.
 func (s Start) Files() []string {
 	all := slices.Clone(s.files)
 	for _, f := range []string{s.configFile(), s.wrapper} {
@@ -30,19 +30,19 @@ func (s Start) Files() []string {
 	return all
 }
 
-// scripts is the text of what a shell runs between systemd and etcd.
+// scripts returns the text of the shell scripts that run before etcd.
 func (s Start) scripts() string {
 	text := ""
 	if at := cmdline.Script(s.argv); at >= 0 {
-		text = strings.Join(s.argv[:at+1], "\n") // with the variables of a launcher
+		text = strings.Join(s.argv[:at+1], "\n") // includes a launcher's variable assignments
 	}
-	if b, err := os.ReadFile(s.wrapper); err == nil { // else the program itself cannot be read either
+	if b, err := os.ReadFile(s.wrapper); err == nil { // an unreadable wrapper is skipped
 		text += "\n" + string(b)
 	}
 	return text
 }
 
-// shellText is that with the files that it reads, and without comments.
+// shellText returns the scripts and the files that they source, without comments.
 func (s Start) shellText() string {
 	text := s.scripts()
 	for _, f := range s.sourced() {
@@ -53,7 +53,7 @@ func (s Start) shellText() string {
 	return regexp.MustCompile(`(?m)^\s*#.*$`).ReplaceAllString(text, "")
 }
 
-// sourced are the files that those scripts read as a part of themselves.
+// sourced returns the files that the scripts source.
 func (s Start) sourced() []string {
 	var out []string
 	for _, m := range regexp.MustCompile(`(?m)^(?:[^#\n]*[\s;&])?(?:\.|source)[ \t]+["']?(/[^\s"';&]+)`).FindAllStringSubmatch(s.scripts(), -1) {
@@ -64,8 +64,8 @@ func (s Start) sourced() []string {
 	return out
 }
 
-// configFile is the host's path of etcd's configuration file; empty without one.
-// Beside it, etcd itself takes neither flags nor its environment.
+// configFile returns the host path of etcd's configuration file, or "" if there is none. When it has
+// one, etcd ignores its other flags and its environment.
 func (s Start) configFile() string {
 	file := ""
 	if len(s.etcd) > 0 {
@@ -84,7 +84,7 @@ func (s Start) configFile() string {
 	return file
 }
 
-// settings gives the value that each flag would have, as far as the files say.
+// settings returns the effective value of each flag, as far as the files determine it.
 func (s Start) settings() (map[string]string, error) {
 	out := map[string]string{}
 	file := s.configFile()

@@ -15,38 +15,37 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// Start is what a member's next start is given, as the files say from which it is started.
+// Start holds the settings of a member's next start, as read from the files that define it.
 type Start struct {
-	// argv is the command as it is written, variables replaced; etcd are the words of it that
-	// etcd gets, out of a shell's script if there is one, and empty where a script of its own
-	// starts etcd.
+	// argv is the full command, with variables expanded. etcd is etcd's own part of it, which is
+	// extracted from an inline shell script if necessary. It is empty if a script file starts etcd.
 	argv, etcd []string
-	// prefix is what systemd found before the program.
+	// prefix holds the special characters before the executable in ExecStart.
 	prefix string
 	env    []string
 	dir    string
-	// files are those that say all this, but for etcd's configuration file.
+	// files are the files that define the above, except for etcd's configuration file.
 	files []string
-	// unwritten names what holds a command that stands in none of them.
-	unwritten string
-	// script is the file of a script that is started in etcd's place, and of which
-	// nobody knows what it gives to etcd; wrapper is every script that is.
+	// commandSource names the source of a command that is not in any of the files.
+	commandSource string
+	// script is set if a script file is started instead of etcd and the flags that it passes are
+	// unknown. wrapper is set for any script file that is started instead of etcd.
 	script, wrapper string
-	// written is the command as a unit's files have it, where systemd knows another one:
-	// the machine's next start reads them.
+	// written is the command in the unit's files, if it differs from the one that systemd has loaded.
+	// It takes effect after the next reboot.
 	written []string
-	// beside is what runs beside etcd at every start.
-	beside []command
-	// doubles are other files in the kubelet's folder that define the same pod, with
+	// sideCommands are the other commands that run at every start.
+	sideCommands []command
+	// forcingDuplicates are other files in the manifest directory that define the same pod with
 	// --force-new-cluster.
-	doubles []string
-	// onHost gives the host's path of a path that etcd is told; false where no
-	// mount of its pod carries it.
+	forcingDuplicates []string
+	// onHost converts a path in etcd's settings to the path on the host. It returns false if the path
+	// is not on one of the pod's hostPath volumes.
 	onHost func(string) (string, bool)
 }
 
 func newStart(argv, env []string, dir string) Start {
-	s := Start{argv: argv, etcd: argv, env: env, dir: dir, onHost: own}
+	s := Start{argv: argv, etcd: argv, env: env, dir: dir, onHost: samePath}
 	if s.dir == "" {
 		s.dir = "/"
 	}
@@ -57,17 +56,17 @@ func newStart(argv, env []string, dir string) Start {
 		s.etcd = argv[cmdline.Launched(argv):]
 		s.env = slices.Concat(env, slices.DeleteFunc(slices.Clone(s.launcher()), func(w string) bool { return !cmdline.Assigns(w) }))
 	case len(argv) == 1 && isScript(argv[0]):
-		s.etcd, s.script, s.wrapper = nil, argv[0], argv[0] // which flags it gives to etcd is its own affair
+		s.etcd, s.script, s.wrapper = nil, argv[0], argv[0] // the flags that the script passes to etcd are unknown
 	case len(argv) == 2 && cmdline.IsShell(argv[0]) && exists(argv[1]):
 		s.etcd, s.script, s.wrapper = nil, argv[1], argv[1]
 	case len(argv) > 1 && isScript(argv[0]):
 		s.wrapper = argv[0]
 	}
-	s.beside = commandsOf(argv, env, own)
+	s.sideCommands = commandsOf(argv, env, samePath)
 	return s
 }
 
-// launcher are the words before etcd's own, as `ionice -c2` or `env A=b`.
+// launcher returns the words before the etcd command, such as `ionice -c2` or `env A=b`.
 func (s Start) launcher() []string { return s.argv[:cmdline.Launched(s.argv)] }
 
 func exists(path string) bool {
@@ -75,7 +74,7 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// isScript tells a file that an interpreter runs.
+// isScript reports whether a file starts with "#!".
 func isScript(path string) bool {
 	f, err := os.Open(path)
 	if err != nil {
@@ -87,7 +86,7 @@ func isScript(path string) bool {
 	return string(b[:n]) == "#!"
 }
 
-// Read reads what the member's next start is given.
+// Read reads the settings of the member's next start.
 func Read(ctx context.Context, m cluster.Member) (Start, error) {
 	switch {
 	case m.Run.StaticPod != "":
@@ -104,23 +103,23 @@ func Read(ctx context.Context, m cluster.Member) (Start, error) {
 	case m.Run.Process != nil && len(m.Run.Process.Command) > 0:
 		return OfProcess(*m.Run.Process), nil
 	}
-	return Start{}, i18n.Errorf("salvor.yaml does not say how %s is started", m.Name)
+	return Start{}, i18n.Errorf("salvor.yaml does not specify how %s is started", m.Name)
 }
 
-// OfProcess is the start of a member that is an ordinary process.
+// OfProcess returns the start settings of a member that runs as a plain process.
 func OfProcess(p cluster.Process) Start {
 	s := newStart(p.Command, p.Env, p.Dir)
-	s.unwritten = cluster.OwnCommand
+	s.commandSource = cluster.OwnCommand
 	return s
 }
 
-// OfUnit reads a unit's own files: systemctl joins the arguments with blanks and
-// quotes none.
+// OfUnit returns the start settings of a unit. It reads the unit's files, because systemctl joins the
+// arguments with spaces and does not quote them.
 func OfUnit(u node.Unit) (Start, error) {
 	if u.File == "" {
 		argv, err := u.Argv()
 		s := newStart(argv, cmdline.Words(u.Environment), u.Dir)
-		s.unwritten = u.Name
+		s.commandSource = u.Name
 		return s, err
 	}
 	var lines [][2]string
@@ -140,10 +139,10 @@ func OfUnit(u node.Unit) (Start, error) {
 	start := cmdline.ReadStart(lines, spec)
 	argv := start.Argv
 	var written []string
-	if told, err := u.Argv(); err == nil && strings.Join(argv, " ") != strings.Join(told, " ") {
-		// A specifier that is not known here, or files that systemd has not read yet.
-		if argv, written = told, start.Argv; cmdline.Script(told) >= 0 {
-			return Start{}, i18n.Errorf("unit %s does not run as its files say: `systemctl daemon-reload`, then look again", u.Name)
+	if loaded, err := u.Argv(); err == nil && strings.Join(argv, " ") != strings.Join(loaded, " ") {
+		// The unit uses a specifier that is not supported here, or systemd has not reloaded its files.
+		if argv, written = loaded, start.Argv; cmdline.Script(loaded) >= 0 {
+			return Start{}, i18n.Errorf("the loaded unit %s differs from its files: run `systemctl daemon-reload` and try again", u.Name)
 		}
 	}
 	env, more, err := environment(start)
@@ -152,14 +151,14 @@ func OfUnit(u node.Unit) (Start, error) {
 	}
 	s := newStart(cmdline.Expand(argv, env), env, start.Dir)
 	s.prefix, s.written = start.Prefix, cmdline.Expand(written, env)
-	s.beside = append(s.beside, unitCommands(lines, spec, env)...)
+	s.sideCommands = append(s.sideCommands, unitCommands(lines, spec, env)...)
 	s.files = slices.DeleteFunc(append(files, more...), func(f string) bool {
 		return filepath.Base(f) == node.OnceConf || filepath.Base(f) == node.OnceEnv
 	})
 	return s, nil
 }
 
-// environment gives that of a unit's process, and the files in which a part of it stands.
+// environment returns the environment of a unit's process, and the environment files that were read.
 func environment(start cmdline.Start) (env, files []string, err error) {
 	env = start.Env
 	for _, f := range start.EnvFiles {
@@ -176,7 +175,7 @@ func environment(start cmdline.Start) (env, files []string, err error) {
 	return start.Environment(env), files, nil
 }
 
-// ofManifest reads a static pod's manifest, wherever it lies.
+// ofManifest returns the start settings in a static pod's manifest, whether it is enabled or disabled.
 func ofManifest(path string) (Start, error) {
 	m, err := node.FindManifest(path)
 	if err != nil {
@@ -194,28 +193,28 @@ func ofManifest(path string) (Start, error) {
 		return Start{}, i18n.Errorf("%s: %w", m.Path(), err)
 	}
 	s := ofPod(p)
-	s.files, s.doubles = []string{m.Path()}, forcing(m, p)
+	s.files, s.forcingDuplicates = []string{m.Path()}, forcingDuplicates(m, p)
 	return s, nil
 }
 
-// ofPod is what a pod's main container is started with.
+// ofPod returns the start settings of a pod's main container.
 func ofPod(p staticpod.Pod) Start {
 	c := p.Main()
 	s := newStart(c.Argv(), c.Env, c.Dir)
 	if s.wrapper != "" {
-		s.etcd, s.script, s.wrapper = s.argv, "", "" // the program lies in the image
+		s.etcd, s.script, s.wrapper = s.argv, "", "" // the executable is in the image, not on the host
 	}
 	s.onHost = c.OnHost
-	s.beside = commandsOf(s.argv, c.Env, c.OnHost)
+	s.sideCommands = commandsOf(s.argv, c.Env, c.OnHost)
 	for _, c := range p.Init {
-		s.beside = append(s.beside, commandsOf(c.Argv(), c.Env, c.OnHost)...)
+		s.sideCommands = append(s.sideCommands, commandsOf(c.Argv(), c.Env, c.OnHost)...)
 	}
 	return s
 }
 
-// forcing are the other files in the kubelet's folder that define the manifest's pod
-// and have it start with --force-new-cluster.
-func forcing(m node.Manifest, pod staticpod.Pod) []string {
+// forcingDuplicates returns the other files in the manifest directory that define the same pod with
+// --force-new-cluster.
+func forcingDuplicates(m node.Manifest, pod staticpod.Pod) []string {
 	doubles, err := m.Doubles(pod)
 	if err != nil {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// uses finds what a start needs of the data dir beside etcd's data: keys, settings, or a place
-// to work in or for its messages.
+// uses returns the paths in the data dir, other than etcd's data, that a start depends on: keys,
+// configuration files, the working directory or a log file.
 func (s Start) uses(m cluster.Member) (out []string) {
 	config, _ := os.ReadFile(s.configFile()) // there may be none
 	text := strings.Join(slices.Concat(s.argv, s.env, []string{s.shellText(), string(config)}), "\n")

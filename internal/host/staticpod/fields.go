@@ -7,17 +7,17 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Fields reads a mapping as the library of a kubelet does, with which etcd reads its
-// configuration file too (sigs.k8s.io/yaml): of a key that stands twice the last counts,
-// in whatever case, and yes, on, no and off are booleans. The keys are in lower case.
+// Fields decodes a YAML mapping as sigs.k8s.io/yaml does, which both the kubelet and etcd use. Keys are
+// case-insensitive, the last of duplicate keys wins, and yes, on, no and off are booleans. The
+// returned keys are in lower case.
 func Fields(text []byte) (map[string]any, error) {
 	var doc yaml.Node
 	fields := map[string]any{}
 	if err := yaml.Unmarshal(text, &doc); err != nil || doc.IsZero() {
 		return fields, err
 	}
-	plain(&doc)
-	lastCounts(&doc)
+	normalize(&doc)
+	dropDuplicateKeys(&doc)
 	err := doc.Decode(&fields)
 	if fields == nil {
 		fields = map[string]any{}
@@ -25,14 +25,14 @@ func Fields(text []byte) (map[string]any, error) {
 	return fields, err
 }
 
-// plain puts keys into lower case, and spells the booleans of YAML 1.1 as 1.2 does.
-func plain(n *yaml.Node) {
+// normalize converts keys to lower case, and YAML 1.1 booleans to their YAML 1.2 spelling.
+func normalize(n *yaml.Node) {
 	for i, c := range n.Content {
 		switch word := strings.ToLower(c.Value); {
 		case n.Kind == yaml.MappingNode && i%2 == 0:
 			c.Value = word
 		case c.Kind != yaml.ScalarNode || c.Style != 0:
-			plain(c)
+			normalize(c)
 		case slices.Contains([]string{"y", "yes", "on"}, word):
 			c.Tag, c.Value = "!!bool", "true"
 		case slices.Contains([]string{"n", "no", "off"}, word):

@@ -12,15 +12,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// WithFlags gives a manifest in which flags of etcd, and the variables that stand for
-// them, are taken out of the first container and others are added. All else stays,
-// comments included. same is true when it was so.
+// WithFlags edits etcd's flags in the first container of a manifest. It removes the flags for which
+// drop returns true, along with their environment variables, and appends more. Everything else is
+// preserved, including comments. same is true if nothing had to change.
 func WithFlags(manifest []byte, drop func(flag string) bool, more []string) (out []byte, same bool, err error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(manifest, &doc); err != nil {
 		return nil, false, i18n.Errorf("read manifest: %w", err)
 	}
-	lastCounts(&doc)
+	dropDuplicateKeys(&doc)
 	c := firstContainer(&doc)
 	if c == nil {
 		return nil, false, i18n.Errorf("read manifest: it has no container")
@@ -35,15 +35,16 @@ func WithFlags(manifest []byte, drop func(flag string) bool, more []string) (out
 	var b bytes.Buffer
 	e := yaml.NewEncoder(&b)
 	e.SetIndent(2)
-	e.CompactSeqIndent() // as kubeadm writes it: who compares the two sees what changed
+	e.CompactSeqIndent() // match kubeadm's formatting, so that a diff shows only the real changes
 	if err := errors.Join(e.Encode(&doc), e.Close()); err != nil {
 		return nil, false, i18n.Errorf("write manifest: %w", err)
 	}
-	return append(b.Bytes(), behindFirst(manifest, doc.Content[0].Line)...), false, nil
+	return append(b.Bytes(), laterDocuments(manifest, doc.Content[0].Line)...), false, nil
 }
 
-// behindFirst is what follows the document that begins in a line; a kubelet does not read it.
-func behindFirst(manifest []byte, begins int) []byte {
+// laterDocuments returns the YAML documents after the one that starts at the given line. The kubelet
+// ignores them.
+func laterDocuments(manifest []byte, begins int) []byte {
 	n, at := 0, 0
 	for line := range bytes.Lines(manifest) {
 		if words := bytes.Fields(line); n >= begins && line[0] == '-' && string(words[0]) == "---" {
@@ -54,8 +55,7 @@ func behindFirst(manifest []byte, begins int) []byte {
 	return nil
 }
 
-// changeCommand changes the flags in a container's command and arguments, or in the
-// script that a shell runs there.
+// changeCommand edits the flags in a container's command and args, or in its inline shell script.
 func changeCommand(c *yaml.Node, drop func(flag string) bool, more []string) (changed bool, err error) {
 	var words []*yaml.Node
 	var last *yaml.Node
@@ -75,7 +75,7 @@ func changeCommand(c *yaml.Node, drop func(flag string) bool, more []string) (ch
 	if at := cmdline.Script(argv); at >= 0 {
 		next, ok := cmdline.EditShell(argv[at], variables(c), drop, more)
 		if !ok && len(more) > 0 {
-			return false, i18n.Errorf("read manifest: no etcd can be found in its script: %.200q", argv[at])
+			return false, i18n.Errorf("read manifest: no etcd command found in its script: %.200q", argv[at])
 		}
 		words[at].Value = next
 		return changed || len(more) > 0 || next != argv[at], nil
@@ -102,8 +102,8 @@ func firstContainer(doc *yaml.Node) *yaml.Node {
 	return containers.Content[0]
 }
 
-// dropWords takes flags out of a list of words, each with its value. A command's
-// first word is the program; args may begin with a flag.
+// dropWords removes flags and their values from a list of words. If program is true, the first word
+// is the executable and is kept.
 func dropWords(list *yaml.Node, program bool, drop func(string) bool) bool {
 	var kept []*yaml.Node
 	for i := 0; i < len(list.Content); i++ {
@@ -122,16 +122,16 @@ func dropWords(list *yaml.Node, program bool, drop func(string) bool) bool {
 	return had
 }
 
-// dropAssignments takes the variables of flags out of a list of words, as env is given them.
+// dropAssignments removes the NAME=value words, as passed to env(1), that stand for dropped flags.
 func dropAssignments(list *yaml.Node, drop func(string) bool) bool {
 	all := len(list.Content)
 	list.Content = slices.DeleteFunc(list.Content, func(w *yaml.Node) bool {
-		return cmdline.Assigns(w.Value) && len(strings.Fields(w.Value)) == 1 && drop(cmdline.FlagOf(w.Value)) // and no script
+		return cmdline.Assigns(w.Value) && len(strings.Fields(w.Value)) == 1 && drop(cmdline.FlagOf(w.Value)) // a single word, not a script
 	})
 	return len(list.Content) < all
 }
 
-// variables gives a container's environment as far as the manifest has it.
+// variables returns the container's environment variables that have a literal value.
 func variables(container *yaml.Node) []string {
 	var out []string
 	if l := child(container, "env"); l != nil {

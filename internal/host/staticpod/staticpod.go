@@ -1,5 +1,5 @@
-// Package staticpod reads the manifests of static pods as a kubelet does, and gives the
-// text of one with other flags for etcd. It writes none.
+// Package staticpod parses static pod manifests as the kubelet does, and edits etcd's flags in their
+// text. It does not write files.
 package staticpod
 
 import (
@@ -14,41 +14,40 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Pod is what a manifest says of the processes that it starts and of their files.
+// Pod holds the parts of a manifest that describe its processes and their files.
 type Pod struct {
 	Namespace, Name string
-	// Init are the containers that run before the others at every start.
+	// Init are the init containers.
 	Init []Container
-	// Containers has at least one.
+	// Containers has at least one element.
 	Containers []Container
 }
 
-// Container is one program of a pod.
+// Container is one container of a pod.
 type Container struct {
 	Image string
-	// Command and Args are as they are written; without a command the image has its own.
+	// Command and Args are unexpanded. If Command is empty, the image's entrypoint is used.
 	Command, Args []string
-	// Env holds NAME=value; what comes from elsewhere in the cluster is empty.
+	// Env holds NAME=value entries. The value is empty for a variable that uses valueFrom.
 	Env []string
 	Dir string
-	// mounts lead from paths inside to the host's, which are empty where the volume is
-	// none of the host's folders.
+	// mounts map container paths to host paths. The host path is empty unless the volume is a hostPath.
 	mounts []mount
 }
 
 type mount struct{ inside, host string }
 
-// maxSize is more than any manifest has.
+// maxSize is larger than any real manifest.
 const maxSize = 1 << 20
 
-// ReadFile gives the text of a manifest.
+// ReadFile returns the contents of a manifest file.
 func ReadFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxSize {
-		return nil, i18n.Errorf("read manifest: %s is no manifest", path)
+		return nil, i18n.Errorf("read manifest: %s is not a regular file, or is too large", path)
 	}
 	return os.ReadFile(path)
 }
@@ -91,7 +90,7 @@ type volume struct {
 	} `yaml:"hostPath"`
 }
 
-// Read reads a manifest, YAML or JSON. What a kubelet would not start is an error
+// Read parses a YAML or JSON manifest. It returns an error if the kubelet would reject it
 // (k8s.io/kubernetes pkg/kubelet/config/common.go, tryDecodeSinglePod).
 func Read(text []byte) (Pod, error) {
 	m, err := decode(text)
@@ -102,11 +101,11 @@ func Read(text []byte) (Pod, error) {
 	case len(strings.TrimSpace(string(text))) == 0:
 		return Pod{}, i18n.Errorf("read static pod: the file is empty")
 	case m.Kind != "Pod" || m.APIVersion != "v1":
-		return Pod{}, i18n.Errorf("read static pod: it is a %q of %q, not a v1 Pod", m.Kind, m.APIVersion)
+		return Pod{}, i18n.Errorf("read static pod: got kind %q with apiVersion %q, want a v1 Pod", m.Kind, m.APIVersion)
 	case m.Metadata.Name == "":
-		return Pod{}, i18n.Errorf("read static pod: it has no name")
+		return Pod{}, i18n.Errorf("read static pod: the pod has no name")
 	case len(m.Spec.Containers) == 0:
-		return Pod{}, i18n.Errorf("read static pod: it has no container")
+		return Pod{}, i18n.Errorf("read static pod: the pod has no container")
 	}
 	p := Pod{Namespace: m.Metadata.Namespace, Name: m.Metadata.Name}
 	if p.Namespace == "" {
@@ -121,8 +120,8 @@ func Read(text []byte) (Pod, error) {
 	return p, nil
 }
 
-// Identify gives the name and namespace of a pod, also of one that no kubelet would start any
-// more: it may run since before its manifest was changed.
+// Identify returns the name and namespace of the pod in a manifest, even if the kubelet would reject
+// the manifest. The pod may still be running from before the file was changed.
 func Identify(text []byte) (Pod, bool) {
 	m, err := decode(text)
 	if m.Metadata.Namespace == "" {
@@ -131,7 +130,7 @@ func Identify(text []byte) (Pod, bool) {
 	return Pod{Namespace: m.Metadata.Namespace, Name: m.Metadata.Name}, err == nil && m.Kind == "Pod" && m.Metadata.Name != ""
 }
 
-// decode takes a key that stands twice as the kubelet does: the last one counts.
+// decode parses a manifest. As in the kubelet, the last of duplicate keys wins.
 func decode(text []byte) (m manifest, err error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {
@@ -140,14 +139,14 @@ func decode(text []byte) (m manifest, err error) {
 	if doc.IsZero() {
 		return m, nil
 	}
-	lastCounts(&doc)
+	dropDuplicateKeys(&doc)
 	if err := doc.Decode(&m); err != nil {
 		return m, i18n.Errorf("read static pod: %w", err)
 	}
 	return m, nil
 }
 
-func lastCounts(n *yaml.Node) {
+func dropDuplicateKeys(n *yaml.Node) {
 	if n.Kind == yaml.MappingNode {
 		seen := map[string]bool{}
 		for i := len(n.Content) - 2; i >= 0; i -= 2 {
@@ -159,7 +158,7 @@ func lastCounts(n *yaml.Node) {
 		}
 	}
 	for _, c := range n.Content {
-		lastCounts(c)
+		dropDuplicateKeys(c)
 	}
 }
 
@@ -180,21 +179,20 @@ func (c container) with(volumes []volume) Container {
 	return out
 }
 
-// Is tells whether two manifests define the same pod: a kubelet that reads both runs
-// either of them.
+// Is reports whether two manifests define the same pod. A kubelet that reads both can run either.
 func (p Pod) Is(other Pod) bool { return p.Namespace == other.Namespace && p.Name == other.Name }
 
-// Main is the container that the pod is there for.
+// Main returns the pod's first container.
 func (p Pod) Main() Container { return p.Containers[0] }
 
-// Words are the command and its arguments as they are written.
+// Words returns the command and its arguments, unexpanded.
 func (c Container) Words() []string { return slices.Concat(c.Command, c.Args) }
 
-// Argv is what is started: the words with the variables in them replaced.
+// Argv returns the command and its arguments, with variables expanded.
 func (c Container) Argv() []string { return cmdline.PodVariables(c.Words(), c.Env) }
 
-// OnHost gives the host's path of one inside. Where no folder of the host carries it, ok
-// is false and the path what it was.
+// OnHost converts a path in the container to the path on the host. If the path is not on a hostPath
+// volume, it returns the path unchanged and false.
 func (c Container) OnHost(path string) (on string, ok bool) {
 	path = filepath.Clean(path)
 	var best mount
@@ -209,7 +207,7 @@ func (c Container) OnHost(path string) (on string, ok bool) {
 	return filepath.Join(best.host, strings.TrimPrefix(path, best.inside)), true
 }
 
-// FileFlags are the values of flags that name a file to be read, such as
+// FileFlags returns the values of the flags that name an input file, such as
 // --client-ca-file, --etcd-certfile and --kubeconfig.
 func (c Container) FileFlags() []string {
 	var out []string

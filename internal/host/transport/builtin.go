@@ -12,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// builtin are the methods that every host has.
+// builtin returns the methods that every host provides.
 func (s *server) builtin() Methods {
-	if s.opts.Peer { // a plan that it left here could be resumed by root
+	if s.opts.Peer { // discard a peer's case files: root could later resume a plan that it stored here
 		drop := typed(func(context.Context, json.RawMessage) (any, error) { return struct{}{}, nil })
 		return Methods{methodHello: typed(s.hello), methodLock: typed(s.takeLock), methodCasePut: drop, methodCaseAppend: drop}
 	}
@@ -59,7 +59,7 @@ type (
 	}
 )
 
-// FileInfo is what lies at a path of a host.
+// FileInfo describes a file on a host.
 type FileInfo struct {
 	Size int64 `json:"size"`
 	// Mode holds the permission bits only.
@@ -68,7 +68,7 @@ type FileInfo struct {
 	Modified time.Time `json:"modified"`
 }
 
-// typed makes a Method of a function that takes its parameters decoded.
+// typed adapts a function that takes decoded parameters to a Method.
 func typed[P any](f func(context.Context, P) (any, error)) Method {
 	return func(ctx context.Context, raw json.RawMessage, _ func(Progress)) (any, error) {
 		p, err := Params[P](raw)
@@ -79,8 +79,8 @@ func typed[P any](f func(context.Context, P) (any, error)) Method {
 	}
 }
 
-// Params decodes a method's parameters strictly: the two sides are the same
-// binary, so that a field which is not known is a defect.
+// Params decodes a method's parameters. It rejects unknown fields: both sides run the same binary,
+// so an unknown field is a bug.
 func Params[P any](raw json.RawMessage) (P, error) {
 	var p P
 	if len(raw) == 0 || string(raw) == "null" {
@@ -89,47 +89,47 @@ func Params[P any](raw json.RawMessage) (P, error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&p); err != nil {
-		return p, &Failure{Code: CodeBadRequest, Err: i18n.Errorf("read the parameters: %w", err)}
+		return p, &Failure{Code: CodeBadRequest, Err: i18n.Errorf("decode parameters: %w", err)}
 	}
 	return p, nil
 }
 
-// hello compares protocol and version.
+// hello handles the handshake, and rejects a different protocol or version.
 func (s *server) hello(_ context.Context, p helloParams) (any, error) {
 	if err := sameVersion(p.Protocol, p.Version, s.opts.Version); err != nil {
 		return nil, err
 	}
 	hostname, err := os.Hostname()
 	if err != nil {
-		return nil, i18n.Errorf("read the host's name: %w", err)
+		return nil, i18n.Errorf("read hostname: %w", err)
 	}
 	s.mu.Lock()
 	if !s.greeted && p.Silence > 0 {
-		s.listen(p.Silence)
+		s.watchSilence(p.Silence)
 	}
 	s.greeted = true
 	s.mu.Unlock()
 	return Hello{Protocol: Protocol, Version: s.opts.Version, Hostname: hostname, OS: runtime.GOOS + "/" + runtime.GOARCH, PID: os.Getpid()}, nil
 }
 
-// sameVersion compares the other side's protocol and version with ours.
+// sameVersion returns an error unless the other side has the same protocol and version.
 func sameVersion(protocol int, theirs, ours string) error {
 	if protocol == Protocol && theirs == ours {
 		return nil
 	}
-	return &Failure{
-		Code: CodeVersion,
-		Hint: "use the same salvor binary on both sides",
-		Err:  i18n.Errorf("%w: protocol %d, version %q there; protocol %d, version %q here", ErrVersion, protocol, theirs, Protocol, ours),
-	}
+	return versionMismatch(i18n.Errorf("%w: the remote side has protocol %d, version %q; this side has protocol %d, version %q", ErrVersion, protocol, theirs, Protocol, ours))
+}
+
+func versionMismatch(err error) error {
+	return &Failure{Code: CodeVersion, Hint: i18n.Textf("use the same salvor binary on both sides"), Err: err}
 }
 
 // takeLock locks the host for this connection.
 func (s *server) takeLock(_ context.Context, owner Owner) (any, error) {
-	return nil, s.lock.take(s.opts.StateDir, owner)
+	return nil, s.lock.acquire(s.opts.StateDir, owner)
 }
 
-// fileStat tells what lies at a path; symbolic links are followed.
+// fileStat describes the file at a path. It follows symbolic links.
 func fileStat(_ context.Context, p statParams) (any, error) {
 	if !filepath.IsAbs(p.Path) {
 		return nil, &Failure{Code: CodeBadRequest, Err: i18n.Errorf("stat %q: the path must be absolute", p.Path)}

@@ -11,23 +11,22 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Child is the machine that this process runs on, reached through child
-// processes. They get a process group of their own, so that an interrupt from
-// the terminal reaches the coordinator alone, and end when their standard
-// input ends, so that they do not outlive it.
+// Child is the Transport for the local host that runs commands as child processes. Each child has
+// its own process group, so an interrupt from the terminal reaches only the coordinator. A child
+// exits when its standard input is closed, so it does not outlive the coordinator.
 type Child struct {
-	// Binary is the path of salvor; this process's own when empty.
+	// Binary is the path of the salvor binary. It defaults to this process's executable.
 	Binary string
 	// Env is added to this process's environment, as NAME=VALUE.
 	Env []string
-	// Name is what String gives, "child" when empty.
+	// Name is the result of String. It defaults to "child".
 	Name string
-	// Grace is how long a closed session may take before it is killed;
-	// DefaultGrace when 0.
+	// Grace is how long a closed session may take to stop before it is killed. It defaults to
+	// DefaultGrace.
 	Grace time.Duration
 }
 
-// String names the machine.
+// String returns the host's name.
 func (c Child) String() string {
 	if c.Name == "" {
 		return "child"
@@ -41,7 +40,7 @@ func (c Child) Start(ctx context.Context, args ...string) (Stream, error) {
 	if binary == "" {
 		self, err := os.Executable()
 		if err != nil {
-			return nil, i18n.Errorf("find salvor's own binary for %s: %w", c, err)
+			return nil, i18n.Errorf("find the salvor binary for %s: %w", c, err)
 		}
 		binary = self
 	}
@@ -101,9 +100,8 @@ func (s *childStream) Read(p []byte) (int, error)  { return s.out.Read(p) }
 func (s *childStream) Write(p []byte) (int, error) { return s.in.Write(p) }
 func (s *childStream) Stderr() string              { return s.tail.String() }
 
-// disconnect breaks both pipes; exec.Cmd kills the process when it has not
-// ended WaitDelay later. The returned error tells exec.Cmd not to report the
-// context's end as the process's own error.
+// disconnect closes both pipes. exec.Cmd kills the process if it is still running after WaitDelay.
+// Returning os.ErrProcessDone keeps exec.Cmd from reporting the context's error as the process's.
 func (s *childStream) disconnect() error {
 	_, _ = s.in.Close(), s.out.Close()
 	return os.ErrProcessDone
@@ -126,13 +124,13 @@ func (s *childStream) Close() error {
 		s.cancel() // starts the grace period
 		<-s.done
 		if !ended && s.killed() {
-			s.closeErr = i18n.Errorf("close the session on %s: process %d did not stop its work within %s and was killed", s.name, s.cmd.Process.Pid, s.grace)
+			s.closeErr = i18n.Errorf("close the session on %s: process %d did not stop within %s and was killed", s.name, s.cmd.Process.Pid, s.grace)
 		}
 	})
 	return s.closeErr
 }
 
-// killed tells whether SIGKILL ended the process.
+// killed reports whether the process was terminated by SIGKILL.
 func (s *childStream) killed() bool {
 	status, ok := s.cmd.ProcessState.Sys().(syscall.WaitStatus)
 	return ok && status.Signaled() && status.Signal() == syscall.SIGKILL

@@ -11,30 +11,26 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// DialOptions says how to talk to a host.
+// DialOptions configures a connection to a host.
 type DialOptions struct {
-	// Host names the machine in errors; the transport's name when empty.
+	// Host is the host's name in errors. It defaults to the transport's name.
 	Host string
-	// Version is this binary's; the host must have the same.
+	// Version is this binary's version. The host's must match.
 	Version string
-	// StateDir is the folder of the host's lock and cases, on that machine.
+	// StateDir is the directory on the host that holds its lock and cases.
 	StateDir string
-	// HelloTimeout is how long the host may take to answer the first call;
-	// 30 s when 0.
+	// HelloTimeout is how long the host may take to answer the first call. The default is 30s.
 	HelloTimeout time.Duration
-	// CancelGrace is how long Call waits for a cancelled method to stop; 5 s
-	// when 0.
+	// CancelGrace is how long Call waits for a canceled method to stop. The default is 5s.
 	CancelGrace time.Duration
-	// IdleTimeout is how long a transfer may stand still; 60 s when 0.
+	// IdleTimeout is how long a transfer may make no progress. The default is 60s.
 	IdleTimeout time.Duration
-	// Heartbeat is how often the host hears of this side; 5 s when 0. Silence
-	// is how long it may hear nothing before it takes this side for gone; 30 s
-	// when 0.
+	// Heartbeat is how often the client sends a heartbeat. The default is 5s. Silence is how long the
+	// host waits without receiving anything before it assumes the client is gone. The default is 30s.
 	Heartbeat, Silence time.Duration
 }
 
-// Client is the coordinator's side of one connection. It is safe for use by
-// many goroutines.
+// Client is the coordinator's side of one connection. It is safe for concurrent use.
 type Client struct {
 	host      string
 	transport Transport
@@ -45,70 +41,70 @@ type Client struct {
 	broken    chan struct{} // closed when the connection has ended
 	end       context.CancelFunc
 
-	mu    sync.Mutex
-	next  int64
-	boxes map[int64]chan Progress
-	cause error // why the connection ended
+	mu       sync.Mutex
+	next     int64
+	progress map[int64]chan Progress
+	cause    error // why the connection ended
 }
 
-// Dial starts a server on the machine and greets it. ctx bounds only the
-// dialling; the connection lasts until Close.
+// Dial starts a server on the host and performs the handshake. ctx applies only to dialing. The
+// connection lasts until Close.
 func Dial(ctx context.Context, t Transport, opts DialOptions) (*Client, error) {
 	if opts.Host == "" {
 		opts.Host = t.String()
 	}
-	life, end := context.WithCancelCause(context.WithoutCancel(ctx))
-	// Starting may take long: a machine that is far away, a binary to place.
+	connCtx, end := context.WithCancelCause(context.WithoutCancel(ctx))
+	// Start can be slow if the host is far away or the binary must be uploaded.
 	bound := context.AfterFunc(ctx, func() { end(context.Cause(ctx)) })
-	stream, err := t.Start(life, "host", "serve", "--state-dir", opts.StateDir)
+	stream, err := t.Start(connCtx, "host", "serve", "--state-dir", opts.StateDir)
 	bound()
 	if err != nil {
 		end(nil)
-		return nil, i18n.Errorf("reach %s: %w", opts.Host, err)
+		return nil, i18n.Errorf("connect to host %s: %w", opts.Host, err)
 	}
 	c := &Client{
 		host: opts.Host, transport: t, opts: opts, stream: stream, end: func() { end(nil) },
-		broken: make(chan struct{}), boxes: map[int64]chan Progress{},
+		broken: make(chan struct{}), progress: map[int64]chan Progress{},
 	}
-	l := newLines(stream, stream)
-	l.take = c.takeProgress
+	l := newLineChannel(stream, stream)
+	l.intercept = c.takeProgress
 	c.rpc = jrpc2.NewClient(l, &jrpc2.ClientOptions{OnStop: func(_ *jrpc2.Client, err error) {
 		c.mu.Lock()
 		c.cause = err
 		c.mu.Unlock()
 		close(c.broken)
 	}})
-	if err := c.greet(ctx); err != nil {
-		return nil, errors.Join(i18n.Errorf("greet %s: %w", opts.Host, err), c.Close())
+	if err := c.handshake(ctx); err != nil {
+		return nil, errors.Join(i18n.Errorf("handshake with %s: %w", opts.Host, err), c.Close())
 	}
-	go c.beat(orDefault(opts.Heartbeat, heartbeat))
+	go c.sendHeartbeats(orDefault(opts.Heartbeat, heartbeatInterval))
 	return c, nil
 }
 
-// greet compares versions from both sides: an older host may not refuse us.
-func (c *Client) greet(ctx context.Context) error {
+// handshake checks the version on this side too, because an older host may not reject a mismatch.
+func (c *Client) handshake(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, orDefault(c.opts.HelloTimeout, 30*time.Second))
 	defer cancel()
-	if err := c.Call(ctx, methodHello, helloParams{Protocol: Protocol, Version: c.opts.Version, Silence: orDefault(c.opts.Silence, silence)}, &c.hello, nil); err != nil {
+	if err := c.Call(ctx, methodHello, helloParams{Protocol: Protocol, Version: c.opts.Version, Silence: orDefault(c.opts.Silence, silenceTimeout)}, &c.hello, nil); err != nil {
 		return err
 	}
 	return sameVersion(c.hello.Protocol, c.hello.Version, c.opts.Version)
 }
 
-// Host gives the name under which errors speak of this machine.
+// Host returns the host's name as it appears in errors.
 func (c *Client) Host() string { return c.host }
 
-// Hello gives what the host introduced itself with.
+// Hello returns the host's handshake response.
 func (c *Client) Hello() Hello { return c.hello }
 
-// Broken is closed when the connection has ended, for whatever reason.
+// Broken returns a channel that is closed when the connection ends, for any reason.
 func (c *Client) Broken() <-chan struct{} { return c.broken }
 
-// Close ends the connection: the host cancels what still runs there, waits for
-// it and frees the lock. Calls that are pending fail with ErrDisconnected.
+// Close ends the connection. The host cancels its running methods, waits for them and releases the
+// lock. Pending calls fail with ErrDisconnected.
 func (c *Client) Close() error {
-	err := c.stream.Close() // first: it frees writes that block jrpc2
-	_ = c.rpc.Close()       // gives the reason why reading ended
+	err := c.stream.Close() // first, to unblock jrpc2's writes
+	_ = c.rpc.Close()       // its error only says why reading ended
 	c.end()
 	return err
 }

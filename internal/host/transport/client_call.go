@@ -14,30 +14,30 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Call runs a method on the host and decodes its result into result, unless
-// that is nil. Progress, unless nil, is called from this goroutine with the
-// latest report; reports that come while it runs are skipped, except the last.
+// Call runs a method on the host and decodes its result into result, unless result is nil. If
+// progress is not nil, it is called from this goroutine with the latest report. Reports that arrive
+// while it runs are dropped, except for the last one.
 //
-// When ctx ends, the method is cancelled and Call waits up to CancelGrace for
-// it to stop: a nil error then means that it was done nevertheless, an error
-// that wraps ctx's says that it stopped, or that it may still run.
+// When ctx is done, Call cancels the method and waits up to CancelGrace for it to stop. A nil error
+// then means that the method completed anyway. An error that wraps ctx.Err() means that the method
+// stopped, or that it may still be running.
 //
-// An error of the method is a *RemoteError. ErrDisconnected means that nobody
-// knows whether the method did its work.
+// An error from the method is a *RemoteError. After ErrDisconnected, it is unknown whether the
+// method did its work.
 func (c *Client) Call(ctx context.Context, method string, params, result any, progress func(Progress)) error {
 	if err := ctx.Err(); err != nil {
-		return i18n.Errorf("%s: %s: not begun: %w", c.host, method, err)
+		return i18n.Errorf("%s: %s: not started: %w", c.host, method, err)
 	}
 	raw, err := json.Marshal(params)
 	if err != nil {
-		return i18n.Errorf("%s: %s: encode the parameters: %w", c.host, method, err)
+		return i18n.Errorf("%s: %s: encode parameters: %w", c.host, method, err)
 	}
 	call, box := c.register()
 	defer c.forget(call)
-	answers := make(chan answer, 1)
+	answers := make(chan response, 1)
 	go func() {
 		rsp, err := c.rpc.Call(context.WithoutCancel(ctx), method, envelope{Call: call, Params: raw})
-		answers <- answer{rsp, err}
+		answers <- response{rsp, err}
 	}()
 	if progress == nil {
 		progress = func(Progress) {}
@@ -49,9 +49,9 @@ func (c *Client) Call(ctx context.Context, method string, params, result any, pr
 	return c.outcome(ctx, method, a, result)
 }
 
-// await passes progress on until the answer is there, or until a cancelled
-// call's grace has passed.
-func (c *Client) await(ctx context.Context, call int64, box chan Progress, answers chan answer, progress func(Progress)) (answer, error) {
+// await forwards progress until the response arrives, or until the grace period of a canceled call
+// expires.
+func (c *Client) await(ctx context.Context, call int64, box chan Progress, answers chan response, progress func(Progress)) (response, error) {
 	cancelled := ctx.Done()
 	var grace <-chan time.Time
 	for {
@@ -69,41 +69,42 @@ func (c *Client) await(ctx context.Context, call int64, box chan Progress, answe
 			cancelled = nil
 			limit := orDefault(c.opts.CancelGrace, 5*time.Second)
 			grace = time.After(limit)
-			// In a goroutine: writing may block on a host that hangs.
+			// Notify in a goroutine, because the write can block if the host hangs.
 			go func() {
-				// Not the call's own context: that has just ended.
+				// The call's own context is already canceled.
 				_ = c.rpc.Notify(context.Background(), methodCancel, envelope{Call: call})
 			}()
 		case <-grace:
-			return answer{}, i18n.Errorf("cancelled, but it has not stopped and may still run: %w", ctx.Err())
+			return response{}, i18n.Errorf("canceled, but the call has not stopped and may still be running: %w", ctx.Err())
 		}
 	}
 }
 
-// outcome turns an answer into Call's error.
-func (c *Client) outcome(ctx context.Context, method string, a answer, result any) error {
+// outcome decodes a response into result, or converts it to the error that Call returns.
+func (c *Client) outcome(ctx context.Context, method string, a response, result any) error {
 	var rpc *jrpc2.Error
 	switch {
 	case a.err == nil:
 	case errors.As(a.err, &rpc) && rpc.Code == appCode:
-		err := decodeFault(rpc).on(c.host, method)
+		err := decodeFault(rpc).remoteError(c.host, method)
 		if ctx.Err() != nil && !errors.Is(err, ctx.Err()) {
 			return i18n.Errorf("%w: %w", ctx.Err(), err)
 		}
 		return err
 	case errors.As(a.err, &rpc) && rpc.Code == jrpc2.MethodNotFound:
-		return fault{Code: CodeUnknownMethod, Message: "the host does not know this method"}.on(c.host, method)
+		text := i18n.Textf("the host does not support this method")
+		return fault{Code: CodeUnknownMethod, Message: text.String(), MessageText: text}.remoteError(c.host, method)
 	case c.rpc.IsStopped() || errors.Is(a.err, errWrite):
 		return c.disconnected(method, a.err)
 	default:
-		// Only a request that is too long.
+		// The only remaining cause is a request that is too large.
 		return i18n.Errorf("%s: %s: %w", c.host, method, a.err)
 	}
 	if result == nil {
 		return nil
 	}
 	if err := a.rsp.UnmarshalResult(result); err != nil {
-		return i18n.Errorf("%s: %s: decode the result: %w", c.host, method, err)
+		return i18n.Errorf("%s: %s: decode result: %w", c.host, method, err)
 	}
 	return nil
 }
@@ -117,8 +118,8 @@ func decodeFault(e *jrpc2.Error) fault {
 	return f
 }
 
-// disconnected explains how the connection ended; why reading ended is better
-// than what the call itself knows.
+// disconnected returns the error for a lost connection. It prefers the reader's error, which is
+// more specific than the call's.
 func (c *Client) disconnected(method string, cause error) error {
 	select {
 	case <-c.broken:
@@ -130,8 +131,8 @@ func (c *Client) disconnected(method string, cause error) error {
 	return brokenSession(c.host, method, c.stream, cause)
 }
 
-// brokenSession makes the error of a session that ended too early, with all
-// that is known about why.
+// brokenSession returns the error for a session that ended early, including the remote command's
+// exit status and standard error if they are available.
 func brokenSession(host, what string, s Stream, cause error) error {
 	ended := make(chan error, 1)
 	go func() { ended <- s.Wait() }()
@@ -144,46 +145,46 @@ func brokenSession(host, what string, s Stream, cause error) error {
 		default:
 			cause = i18n.Errorf("%w; %w", cause, err)
 		}
-	case <-time.After(endWait): // it has closed its output and still runs
+	case <-time.After(endWait): // the command closed its output but is still running
 	}
 	err := i18n.Errorf("%s: %s: %w: %w", host, what, ErrDisconnected, cause)
-	if said := s.Stderr(); said != "" && !strings.Contains(err.Error(), said) {
-		err = i18n.Errorf("%w; it said last: %q", err, said)
+	if stderr := s.Stderr(); stderr != "" && !strings.Contains(err.Error(), stderr) {
+		err = i18n.Errorf("%w; last output: %q", err, stderr)
 	}
 	return err
 }
 
-// register gives a new call its number and the box of its latest progress.
+// register returns the ID of a new call, and a channel that holds its latest progress.
 func (c *Client) register() (int64, chan Progress) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.next++
 	box := make(chan Progress, 1)
-	c.boxes[c.next] = box
+	c.progress[c.next] = box
 	return c.next, box
 }
 
 func (c *Client) forget(call int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.boxes, call)
+	delete(c.progress, call)
 }
 
-// takeProgress puts a progress notification into its call's box, in the place
-// of an older one. It is called in the order of arrival and never blocks.
+// takeProgress delivers a progress notification to its call, replacing any undelivered one. It is
+// called in order of arrival and never blocks.
 func (c *Client) takeProgress(line []byte) bool {
 	if !bytes.Contains(line[:min(len(line), 64)], []byte(`"method"`)) {
-		return false // an answer: do not decode it twice
+		return false // a response; avoid decoding it twice
 	}
 	var msg struct {
-		Method string       `json:"method"`
-		Params progressNote `json:"params"`
+		Method string               `json:"method"`
+		Params progressNotification `json:"params"`
 	}
-	if err := json.Unmarshal(line, &msg); err != nil || msg.Method != noteProgress {
+	if err := json.Unmarshal(line, &msg); err != nil || msg.Method != methodProgress {
 		return false
 	}
 	c.mu.Lock()
-	box := c.boxes[msg.Params.Call]
+	box := c.progress[msg.Params.Call]
 	c.mu.Unlock()
 	if box == nil {
 		return true
@@ -196,11 +197,11 @@ func (c *Client) takeProgress(line []byte) bool {
 	return true
 }
 
-// answer is what came of a call.
-type answer struct {
+// response is the result of a call.
+type response struct {
 	rsp *jrpc2.Response
 	err error
 }
 
-// endWait is how long an error waits for a better explanation of itself.
+// endWait is how long to wait for a more specific cause of a lost connection.
 const endWait = 500 * time.Millisecond

@@ -12,29 +12,29 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Command is "salvor host …", the side that runs on the machines: serve, send,
+// Command implements "salvor host", which runs on the hosts. Its subcommands are serve, send,
 // receive, pour and digest.
 type Command struct {
-	// Version is this binary's.
+	// Version is this binary's version.
 	Version string
-	// Methods gives the methods of a server beside the built-in ones.
+	// Methods returns the server's methods, in addition to the built-in ones.
 	Methods func(stateDir string) Methods
-	// Sources give what "host pour" can make, by name; none when nil.
+	// Sources are the streams that "host pour" can generate. It may be nil.
 	Sources Sources
 }
 
 // errUsage explains the command line.
 var errUsage = i18n.Errorf("usage: salvor host serve --state-dir DIR | salvor host send PATH | salvor host receive PATH | salvor host pour NAME | salvor host digest")
 
-// Run runs one command line, which begins with "host", over the given streams.
-// It is what Local runs.
+// Run runs one command line, which starts with "host", on the given streams. It is the RunFunc of
+// Local.
 func (c Command) Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
 	if len(args) < 2 || args[0] != "host" {
 		return errUsage
 	}
 	flags := flag.NewFlagSet("host "+args[1], flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
-	stateDir := flags.String("state-dir", "", "the folder of the host's lock and cases")
+	stateDir := flags.String("state-dir", "", "directory for the host's lock and cases")
 	if err := flags.Parse(args[2:]); err != nil {
 		return i18n.Errorf("%w: %w", err, errUsage)
 	}
@@ -50,22 +50,22 @@ func (c Command) Run(ctx context.Context, args []string, stdin io.Reader, stdout
 	case args[1] == "receive" && flags.NArg() == 1:
 		return receive(ctx, filepath.Clean(flags.Arg(0)), stdin, stdout)
 	case args[1] == "pour" && flags.NArg() == 1:
-		return c.pour(ctx, flags.Arg(0), stdin, stdout)
+		return c.serveDownload(ctx, flags.Arg(0), stdin, stdout)
 	case args[1] == "digest" && flags.NArg() == 0:
 		return digest(stdout)
 	}
 	return errUsage
 }
 
-// Main is Run for a whole process and its standard streams. From then on a
-// write to a broken standard output is an error instead of the process's end:
-// when the coordinator is gone, running work is stopped in order.
+// Main calls Run with the standard streams of the process. It ignores SIGPIPE, so a write to a
+// closed standard output returns an error instead of killing the process. Running work can then
+// stop cleanly when the coordinator is gone.
 func (c Command) Main(ctx context.Context, args []string) error {
 	signal.Ignore(syscall.SIGPIPE)
 	return c.Run(ctx, args, os.Stdin, os.Stdout, os.Stderr)
 }
 
-// stdio makes one stream of two.
+// stdio combines a reader and a writer into an io.ReadWriter.
 type stdio struct {
 	io.Reader
 	io.Writer

@@ -9,37 +9,36 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Content is a file that is made while it is sent: nothing of it is stored here.
+// Content is a file that is generated while it is sent, without being stored on the coordinator.
 type Content struct {
-	// Size and SHA256 (hexadecimal) are known beforehand. The receiving side
-	// digests what it stores and holds it against them.
+	// Size and SHA256 (hexadecimal) must be known in advance. The receiver verifies what it stores
+	// against them.
 	Size   int64
 	SHA256 string
-	// Open begins the stream; a stream that is an io.WriterTo is asked to write
-	// itself. It is not called where the host has the file already.
+	// Open starts the stream. If the stream is an io.WriterTo, its WriteTo method is used. Open is
+	// not called if the host already has the file.
 	Open func(ctx context.Context) (io.ReadCloser, error)
 
-	pulse time.Duration // how often a source that gives nothing is heard
+	keepalive time.Duration // how often to send a keepalive while the source produces no data
 }
 
-// PutContent writes content to a file of the host, mode 0600. It appears whole,
-// under its final name, durable, or not at all; a target that exists with the
-// same content is success, with other content ErrExists. What an interrupted
-// attempt left is written anew: half a stream cannot be skipped. Progress is
-// as of Relay.
+// PutContent writes content to a file on the host, with mode 0600. The file appears atomically and
+// durably under its final name. If it already exists, PutContent succeeds if the content is the same
+// and returns ErrExists otherwise. An interrupted transfer restarts from the beginning, because a
+// stream cannot seek. Progress is reported as in Relay.
 func (c *Client) PutContent(ctx context.Context, from Content, remotePath string, progress func(Progress)) (Stored, error) {
-	from.pulse = min(pulse, c.idle()/4)
-	_, near := c.transport.(Local)
+	from.keepalive = min(keepaliveInterval, c.idle()/4)
+	_, isLocal := c.transport.(Local)
 	send := func(ctx context.Context, _ []string, stdin io.Reader, stdout, _ io.Writer) error {
 		w := &frameWriter{w: stdout}
-		err := from.send(ctx, newFrameReader(stdin), w, !near)
+		err := from.send(ctx, newFrameReader(stdin), w, !isLocal)
 		if err != nil {
-			_ = w.json(frameTrouble, faultOf(err)) // the other side may be gone
+			_ = w.json(frameError, faultOf(err)) // the other side may be gone
 			return i18n.Errorf("send the content of %s: %w", remotePath, err)
 		}
 		return nil
 	}
-	t, err := relay(ctx, place{"here", Local{Run: send}, remotePath}, c.place(remotePath), c.idle(), progress)
+	t, err := relay(ctx, location{"coordinator", Local{Run: send}, remotePath}, c.location(remotePath), c.idle(), progress)
 	if err != nil {
 		return Stored{}, err
 	}
@@ -47,21 +46,21 @@ func (c *Client) PutContent(ctx context.Context, from Content, remotePath string
 	return Stored{File: t.stored.File, SHA256: sum, Sealed: t.stored.Sealed}, nil
 }
 
-// Stored is what the receiving side found out of a file while it wrote it.
+// Stored is what the receiver learned about a file while writing it.
 type Stored struct {
-	// File is the state in which it was left; zero when it was there already,
-	// and nothing else is known of it then.
+	// File identifies the file as it was written. It is zero if the file already existed, and
+	// nothing else is known about the file in that case.
 	File   durable.FileID `json:"file,omitzero"`
 	SHA256 string         `json:"sha256"`
-	// Sealed tells that it ends in the SHA-256 of all before, as etcd's
-	// snapshots do.
+	// Sealed reports whether the file ends in the SHA-256 of everything before it, as an etcd
+	// snapshot does.
 	Sealed bool `json:"sealed"`
 }
 
 func (s Content) send(ctx context.Context, r *frameReader, w *frameWriter, compress bool) error {
 	var o offer
 	if err := r.expect(frameOffer, &o); err != nil {
-		return i18n.Errorf("read what the receiver has: %w", err)
+		return i18n.Errorf("read the receiver's file list: %w", err)
 	}
 	if err := o.check(); err != nil {
 		return err
@@ -69,7 +68,7 @@ func (s Content) send(ctx context.Context, r *frameReader, w *frameWriter, compr
 	if err := w.json(frameStart, start{Protocol: bulkProtocol, Files: 1, Bytes: s.Size}); err != nil {
 		return err
 	}
-	whole := held{Size: s.Size, SHA256: s.SHA256}
+	whole := fileDigest{Size: s.Size, SHA256: s.SHA256}
 	h := header{Size: s.Size, Mode: 0o600}
 	if o.Complete && len(o.Files) == 1 && o.Files[0] == whole {
 		h.From = s.Size
@@ -77,8 +76,8 @@ func (s Content) send(ctx context.Context, r *frameReader, w *frameWriter, compr
 	if err := w.json(frameHeader, h); err != nil {
 		return err
 	}
-	if !o.Complete { // else it is the receiver's to say that this is not the same
-		if err := s.pour(ctx, w, compress); err != nil {
+	if !o.Complete { // if the file exists, the receiver compares it and reports any difference
+		if err := s.sendData(ctx, w, compress); err != nil {
 			return err
 		}
 	}
@@ -88,17 +87,17 @@ func (s Content) send(ctx context.Context, r *frameReader, w *frameWriter, compr
 	return w.write(frameEnd, nil)
 }
 
-// pour sends the bytes.
-func (s Content) pour(ctx context.Context, w *frameWriter, compress bool) error {
-	to := &pourWriter{w: w}
+// sendData sends the content's bytes.
+func (s Content) sendData(ctx context.Context, w *frameWriter, compress bool) error {
+	to := &dataWriter{w: w}
 	if compress {
-		z, err := newPacker()
+		z, err := newCompressor()
 		if err != nil {
 			return err
 		}
 		to.z = z
 	}
-	defer to.beat(ctx, s.pulse)() // a source that is slow, or has to be given up, is not an idle line
+	defer to.keepAlive(ctx, s.keepalive)() // a slow or stalled source must not count as an idle connection
 	in, err := s.Open(ctx)
 	if err != nil {
 		return err
@@ -106,7 +105,7 @@ func (s Content) pour(ctx context.Context, w *frameWriter, compress bool) error 
 	defer in.Close()
 	n, err := io.CopyBuffer(to, in, make([]byte, chunkSize))
 	if err == nil && n != s.Size {
-		err = i18n.Errorf("%d bytes came instead of %d", n, s.Size)
+		err = i18n.Errorf("read %d bytes, want %d", n, s.Size)
 	}
 	return err
 }

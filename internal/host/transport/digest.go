@@ -9,10 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// digest is the command "host digest": the running binary says its own
-// SHA-256, so that the coordinator learns what it is that runs there.
+// digest implements "host digest". It prints the SHA-256 of the running binary, so that the
+// coordinator can verify what runs on the host.
 func digest(stdout io.Writer) error {
-	f, err := os.Open("/proc/self/exe") // not a path: that could lead elsewhere by now
+	f, err := os.Open("/proc/self/exe") // the binary's path may refer to another file by now
 	if err != nil {
 		return i18n.Errorf("read the running binary: %w", err)
 	}

@@ -4,31 +4,28 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
-	"strings"
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Errors that callers tell apart with errors.Is.
+// Errors that callers check with errors.Is.
 var (
-	// ErrDisconnected says that the connection broke before an answer came:
-	// whether the method did its work is unknown.
-	ErrDisconnected = i18n.Errorf("the connection broke")
-	// ErrLocked says that another run holds the host's lock.
+	// ErrDisconnected indicates that the connection was lost before the response arrived. The
+	// method may or may not have done its work.
+	ErrDisconnected = i18n.Errorf("connection lost")
+	// ErrLocked indicates that another run holds the host's lock.
 	ErrLocked = i18n.Errorf("locked by another run")
-	// ErrVersion says that the two sides are not the same salvor.
-	ErrVersion = i18n.Errorf("another version of salvor")
-	// ErrExists says that a transfer's target exists with other content.
-	ErrExists = i18n.Errorf("the target exists with other content")
-	// ErrIdle says that nothing moved for too long.
-	ErrIdle = i18n.Errorf("nothing moved for too long")
+	// ErrVersion indicates that the two sides run different versions of Salvor.
+	ErrVersion = i18n.Errorf("salvor version mismatch")
+	// ErrExists indicates that the destination of a transfer exists and has different content.
+	ErrExists = i18n.Errorf("destination already exists with different content")
+	// ErrIdle indicates that a transfer made no progress within the idle timeout.
+	ErrIdle = i18n.Errorf("idle timeout exceeded")
 )
 
-// The codes of errors on the wire. Methods of other packages may use their
-// own.
+// Error codes on the wire. Methods in other packages may define their own.
 const (
 	CodeError         = "error"
 	CodeCancelled     = "cancelled"
@@ -48,7 +45,7 @@ const (
 	CodePanic         = "panic"
 )
 
-// sentinels are the errors that a code stands for on either side.
+// sentinels maps error codes to the errors that they represent on both sides.
 func sentinels() []sentinel {
 	return []sentinel{
 		{CodeLocked, ErrLocked}, {CodeVersion, ErrVersion}, {CodeExists, ErrExists},
@@ -63,41 +60,43 @@ type sentinel struct {
 	err  error
 }
 
-// Failure is an error with what a method wants to tell the coordinator beside
-// its text.
+// Failure is an error that a method returns to send the coordinator a code, a hint or details
+// along with the message.
 type Failure struct {
 	Code string
-	// Hint tells the operator what to do about it.
-	Hint string
+	// Hint tells the operator what to do about the error.
+	Hint i18n.Text
 	// Detail is any JSON value.
 	Detail any
 	Err    error
 }
 
-// Error gives the text of the error within.
+// Error returns the message of the wrapped error.
 func (f *Failure) Error() string { return f.Err.Error() }
 
-// Unwrap gives the error within.
+// Unwrap returns the wrapped error.
 func (f *Failure) Unwrap() error { return f.Err }
 
-// RemoteError is an error that a method on a host returned: the connection is
-// in order.
+// RemoteError is an error that a method on a host returned. The connection itself is intact.
 type RemoteError struct {
-	Host, Method, Code, Message, Hint string
-	Detail                            json.RawMessage
+	Host, Method, Code string
+	// Message and Hint are translatable, unless the host runs a version that sends only English.
+	Message, Hint i18n.Text
+	Detail        json.RawMessage
 }
 
-// Error names host and method, and ends with the hint.
-func (e *RemoteError) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s: %s", e.Host, e.Method, e.Message)
-	if e.Hint != "" {
-		fmt.Fprintf(&b, " (%s)", e.Hint)
+// Text returns the host, the method and the message, followed by the hint if there is one.
+func (e *RemoteError) Text() i18n.Text {
+	if e.Hint.IsZero() {
+		return i18n.Textf("%s: %s: %s", e.Host, e.Method, e.Message)
 	}
-	return b.String()
+	return i18n.Textf("%s: %s: %s (%s)", e.Host, e.Method, e.Message, e.Hint)
 }
 
-// Is matches the error that the code stands for: ErrLocked, ErrVersion,
+// Error returns Text in English.
+func (e *RemoteError) Error() string { return e.Text().String() }
+
+// Is matches the error that the code represents: ErrLocked, ErrVersion,
 // ErrExists, fs.ErrNotExist, fs.ErrPermission, syscall.ENOSPC, syscall.EROFS,
 // context.Canceled or context.DeadlineExceeded.
 func (e *RemoteError) Is(target error) bool {
@@ -109,29 +108,33 @@ func (e *RemoteError) Is(target error) bool {
 	return false
 }
 
-// fault is an error on the wire.
+// fault is the wire form of an error. The message and the hint are sent twice: in English, which
+// every version understands, and in translatable form, which older versions omit and ignore.
 type fault struct {
-	Code    string          `json:"code"`
-	Message string          `json:"message,omitempty"`
-	Hint    string          `json:"hint,omitempty"`
-	Detail  json.RawMessage `json:"detail,omitempty"`
+	Code        string          `json:"code"`
+	Message     string          `json:"message,omitempty"`
+	MessageText i18n.Text       `json:"messageText,omitzero"`
+	Hint        string          `json:"hint,omitempty"`
+	HintText    i18n.Text       `json:"hintText,omitzero"`
+	Detail      json.RawMessage `json:"detail,omitempty"`
 }
 
-// faultOf makes the wire form of an error; code and hint come from the first
-// Failure or RemoteError in its chain, or else from what the error is.
+// faultOf returns the wire form of err. The code and the hint come from the first Failure or
+// RemoteError in its chain. Without one, the code is derived from the sentinel that err matches.
 func faultOf(err error) fault {
-	f := fault{Code: codeOf(err), Message: err.Error()}
+	f := fault{Code: codeOf(err), Message: err.Error(), MessageText: i18n.ErrorText(err)}
 	var failure *Failure
 	var remote *RemoteError
 	switch {
 	case errors.As(err, &failure):
-		f.Code, f.Hint = failure.Code, failure.Hint
+		f.Code, f.HintText = failure.Code, failure.Hint
 		if b, jerr := json.Marshal(failure.Detail); jerr == nil && failure.Detail != nil {
 			f.Detail = b
 		}
 	case errors.As(err, &remote):
-		f.Code, f.Hint, f.Detail = remote.Code, remote.Hint, remote.Detail
+		f.Code, f.HintText, f.Detail = remote.Code, remote.Hint, remote.Detail
 	}
+	f.Hint = f.HintText.String()
 	if f.Code == "" {
 		f.Code = CodeError
 	}
@@ -147,7 +150,19 @@ func codeOf(err error) string {
 	return CodeError
 }
 
-// on makes a fault an error of a host's method.
-func (f fault) on(host, method string) error {
-	return &RemoteError{Host: host, Method: method, Code: f.Code, Message: f.Message, Hint: f.Hint, Detail: f.Detail}
+// remoteError converts f to the error of a method on a host.
+func (f fault) remoteError(host, method string) error {
+	return &RemoteError{
+		Host: host, Method: method, Code: f.Code, Detail: f.Detail,
+		Message: matchingText(f.MessageText, f.Message), Hint: matchingText(f.HintText, f.Hint),
+	}
+}
+
+// matchingText returns text if it renders as english, and english itself otherwise. They differ
+// if the other side sent no text, or used a message ID that this version does not know.
+func matchingText(text i18n.Text, english string) i18n.Text {
+	if text.String() == english {
+		return text
+	}
+	return i18n.Verbatim(english)
 }

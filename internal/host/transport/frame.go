@@ -13,59 +13,57 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// A bulk session is a sequence of frames in each direction: one byte of type,
-// four bytes of payload length (big endian), the payload.
+// frameType is the first byte of a frame. A bulk session is a sequence of frames in each direction.
+// A frame has one byte of type, four bytes of payload length (big endian), and the payload.
 //
 //	receiver → sender   alive* offer
 //	sender → receiver   alive* start (header (data | raw)* trailer)* end
 //	receiver → sender   alive* stored
 //
-// Either side may send trouble in the place of any frame and is then done. A
-// pour has frames of its own: see pour.go.
+// Either side may send an error frame instead of any other frame, and then stops. A download uses
+// different frames: see download.go.
 type frameType byte
 
 const (
 	frameOffer   frameType = 'O' // JSON offer
 	frameStart   frameType = 'S' // JSON start
 	frameHeader  frameType = 'H' // JSON header
-	frameData    frameType = 'D' // four bytes of plain length, one zstd frame
-	frameTrailer frameType = 'T' // JSON held
+	frameData    frameType = 'D' // four bytes of uncompressed length, then one zstd frame
+	frameTrailer frameType = 'T' // JSON fileDigest
 	frameEnd     frameType = 'E' // empty
 	frameStored  frameType = 'R' // JSON stored
-	frameTrouble frameType = 'X' // JSON fault
-	frameAlive   frameType = 'K' // empty: work goes on that moves no bytes
-	framePour    frameType = 'P' // JSON pourRequest
-	frameRaw     frameType = 'B' // plain bytes
-	frameResult  frameType = 'Q' // JSON: what a pour gave beside its bytes
+	frameError   frameType = 'X' // JSON fault
+	frameAlive   frameType = 'K' // empty: a keepalive during work that sends no data
+	frameRequest frameType = 'P' // JSON downloadRequest
+	frameRaw     frameType = 'B' // uncompressed bytes
+	frameResult  frameType = 'Q' // JSON: the metadata of a download
 )
 
 const (
-	// chunkSize is the plain length of a full data frame, in bytes.
+	// chunkSize is the uncompressed length of a full data frame, in bytes.
 	chunkSize = 1 << 20
-	// maxFrame bounds a payload, in bytes; offers of many files are the
-	// largest.
+	// maxFrame is the maximum payload size, in bytes. The largest payloads are offers of many files.
 	maxFrame = 16 << 20
-	// bulkProtocol changes with the frames.
+	// bulkProtocol is the version of the frame format.
 	bulkProtocol = 1
 )
 
-// held is a file, or the first part of one, that lies at one side.
-type held struct {
+// fileDigest describes a file, or a prefix of a file, that one side has.
+type fileDigest struct {
 	Name   string `json:"name"` // empty when the transfer is one file
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256"`
 }
 
-// offer is what the receiver already has.
+// offer lists what the receiver already has.
 type offer struct {
 	Protocol int `json:"protocol"`
-	// Complete says that the target itself exists: it is compared and never
-	// written.
-	Complete bool   `json:"complete"`
-	Files    []held `json:"files"`
+	// Complete indicates that the destination itself exists. It is compared and never written.
+	Complete bool         `json:"complete"`
+	Files    []fileDigest `json:"files"`
 }
 
-// start is what the sender is about to send.
+// start announces what the sender is about to send.
 type start struct {
 	Protocol int   `json:"protocol"`
 	Dir      bool  `json:"dir"`
@@ -73,7 +71,7 @@ type start struct {
 	Bytes    int64 `json:"bytes"`
 }
 
-// header begins one file; its data begin at byte From.
+// header starts one file. Its data begins at byte From.
 type header struct {
 	Name string `json:"name"`
 	Size int64  `json:"size"`
@@ -81,16 +79,16 @@ type header struct {
 	Mode uint32 `json:"mode"`
 }
 
-// stored is what the receiver has now, durably.
+// stored lists what the receiver has durably stored.
 type stored struct {
-	Files []held `json:"files"`
-	// File is the state of a single file that was written, and Sealed tells
-	// that it ends in the SHA-256 of all before.
+	Files []fileDigest `json:"files"`
+	// File identifies the written file if the transfer is a single file. Sealed reports whether that
+	// file ends in the SHA-256 of everything before it.
 	File   durable.FileID `json:"file,omitzero"`
 	Sealed bool           `json:"sealed,omitempty"`
 }
 
-// frame is one frame as it was read; its payload is valid until the next read.
+// frame is a frame that was read. Its payload is valid until the next read.
 type frame struct {
 	kind    frameType
 	payload []byte
@@ -106,8 +104,8 @@ func newFrameReader(r io.Reader) *frameReader {
 	return &frameReader{r: bufio.NewReaderSize(r, 256<<10)}
 }
 
-// next reads one frame. The end of the stream is io.ErrUnexpectedEOF: a whole
-// transfer ends with a frame.
+// next reads one frame. It reports the end of the stream as io.ErrUnexpectedEOF, because a complete
+// transfer always ends with a frame.
 func (f *frameReader) next() (frame, error) {
 	var head [5]byte
 	if _, err := io.ReadFull(f.r, head[:]); err != nil {
@@ -115,13 +113,13 @@ func (f *frameReader) next() (frame, error) {
 	}
 	size := binary.BigEndian.Uint32(head[1:])
 	switch frameType(head[0]) {
-	case frameOffer, frameStart, frameHeader, frameData, frameTrailer, frameEnd, frameStored, frameTrouble, frameAlive, framePour, frameRaw, frameResult:
+	case frameOffer, frameStart, frameHeader, frameData, frameTrailer, frameEnd, frameStored, frameError, frameAlive, frameRequest, frameRaw, frameResult:
 	default:
 		rest, _ := f.r.Peek(min(f.r.Buffered(), 60))
-		return frame{}, i18n.Errorf("the other side said %q, which is no frame of salvor: something else writes to its standard output", append(head[:], rest...))
+		return frame{}, i18n.Errorf("unexpected output %q: another program is writing to the remote side's standard output", append(head[:], rest...))
 	}
 	if size > maxFrame {
-		return frame{}, i18n.Errorf("a frame of %d bytes is too long", size)
+		return frame{}, i18n.Errorf("frame too large: %d bytes", size)
 	}
 	if cap(f.buf) < int(size) {
 		f.buf = make([]byte, size)
@@ -140,8 +138,7 @@ func unexpected(err error) error {
 	return err
 }
 
-// expect reads the next frame that is not alive, which must be of this kind,
-// and decodes its JSON into v.
+// expect skips keepalive frames and decodes the next frame, which must be of the given kind, into v.
 func (f *frameReader) expect(kind frameType, v any) error {
 	for {
 		fr, err := f.next()
@@ -152,28 +149,28 @@ func (f *frameReader) expect(kind frameType, v any) error {
 			continue
 		}
 		if fr.kind != kind {
-			return i18n.Errorf("a frame %q came in the place of %q", fr.kind, kind)
+			return i18n.Errorf("unexpected frame %q, want %q", fr.kind, kind)
 		}
 		return fr.decode(v)
 	}
 }
 
-// decode reads a frame's JSON.
+// decode decodes the frame's JSON payload into v.
 func (f frame) decode(v any) error {
 	if err := json.Unmarshal(f.payload, v); err != nil {
-		return i18n.Errorf("decode a frame %q: %w", f.kind, err)
+		return i18n.Errorf("decode frame %q: %w", f.kind, err)
 	}
 	return nil
 }
 
-// plain gives the plain length that a data frame claims, in bytes.
-func (f frame) plain() (int64, error) {
+// uncompressedSize returns the uncompressed length that a data frame declares, in bytes.
+func (f frame) uncompressedSize() (int64, error) {
 	if len(f.payload) < 4 {
-		return 0, i18n.Errorf("a data frame is too short")
+		return 0, i18n.Errorf("data frame too short")
 	}
 	n := binary.BigEndian.Uint32(f.payload)
 	if n == 0 || n > chunkSize {
-		return 0, i18n.Errorf("a data frame claims %d bytes", n)
+		return 0, i18n.Errorf("data frame has an invalid length of %d bytes", n)
 	}
 	return int64(n), nil
 }
@@ -186,7 +183,7 @@ type frameWriter struct {
 
 func (f *frameWriter) write(kind frameType, payload []byte) error {
 	if len(payload) > maxFrame {
-		return i18n.Errorf("write a frame %q: %d bytes are too many", kind, len(payload))
+		return i18n.Errorf("write frame %q: %d bytes is too large", kind, len(payload))
 	}
 	f.buf = append(f.buf[:0], byte(kind))
 	f.buf = binary.BigEndian.AppendUint32(f.buf, uint32(len(payload)))
@@ -203,48 +200,48 @@ func (f *frameWriter) json(kind frameType, v any) error {
 	return f.write(kind, b)
 }
 
-// alive tells the other side not to give up.
+// alive sends a keepalive frame.
 func (f *frameWriter) alive() error { return f.write(frameAlive, nil) }
 
-// packer makes data frames' payloads; every frame is compressed by itself.
-type packer struct {
+// compressor builds the payloads of data frames. Each frame is compressed independently.
+type compressor struct {
 	z   *zstd.Encoder
 	buf []byte
 }
 
-func newPacker() (*packer, error) {
+func newCompressor() (*compressor, error) {
 	z, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
-	return &packer{z: z}, err
+	return &compressor{z: z}, err
 }
 
-func (p *packer) pack(plain []byte) []byte {
+func (p *compressor) compress(plain []byte) []byte {
 	p.buf = binary.BigEndian.AppendUint32(p.buf[:0], uint32(len(plain)))
 	p.buf = p.z.EncodeAll(plain, p.buf)
 	return p.buf
 }
 
-// unpacker reads them; a frame that unpacks to more than chunkSize is refused.
-type unpacker struct {
+// decompressor decodes data frames. It rejects a frame that expands to more than chunkSize.
+type decompressor struct {
 	z   *zstd.Decoder
 	buf []byte
 }
 
-func newUnpacker() (*unpacker, error) {
+func newDecompressor() (*decompressor, error) {
 	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(chunkSize))
-	return &unpacker{z: z}, err
+	return &decompressor{z: z}, err
 }
 
-func (u *unpacker) unpack(f frame) ([]byte, error) {
-	want, err := f.plain()
+func (u *decompressor) decompress(f frame) ([]byte, error) {
+	want, err := f.uncompressedSize()
 	if err != nil {
 		return nil, err
 	}
 	u.buf, err = u.z.DecodeAll(f.payload[4:], u.buf[:0])
 	if err != nil {
-		return nil, i18n.Errorf("unpack a data frame: %w", err)
+		return nil, i18n.Errorf("decompress data frame: %w", err)
 	}
 	if int64(len(u.buf)) != want {
-		return nil, i18n.Errorf("unpack a data frame: %d bytes instead of %d", len(u.buf), want)
+		return nil, i18n.Errorf("decompress data frame: got %d bytes, want %d", len(u.buf), want)
 	}
 	return u.buf, nil
 }

@@ -7,27 +7,25 @@ import (
 	"time"
 )
 
-// methodAlive is the notification that a coordinator is still there. A machine
-// that vanishes, its power gone or its network cut, closes no connection: its
-// silence is all that a host notices.
+// methodAlive is the coordinator's heartbeat notification. A coordinator that loses power or its
+// network does not close the connection, so a host can detect that only by missing heartbeats.
 const methodAlive = "alive"
 
-// Vanished is how long a host may keep the lock of a coordinator that is gone:
-// until it has noticed the silence, and stopped what it was doing.
-const Vanished = silence + 10*time.Second
+// StaleLockTimeout is how long a host may keep the lock of a coordinator that has disappeared: the
+// time to detect the missing heartbeats, plus the time to stop the running work.
+const Vanished = silenceTimeout + 10*time.Second
 
 const (
-	// heartbeat is how often a coordinator lets itself be heard.
-	heartbeat = 5 * time.Second
-	// silence is how long a host listens in vain before it takes the
-	// coordinator for gone: it stops what it does and frees its lock.
-	silence = 30 * time.Second
+	// heartbeatInterval is how often a coordinator sends a heartbeat.
+	heartbeatInterval = 5 * time.Second
+	// silenceTimeout is how long a host waits without receiving anything before it assumes that the
+	// coordinator is gone. It then stops its work and releases the lock.
+	silenceTimeout = 30 * time.Second
 )
 
-// beat lets the host hear of this coordinator until the connection ends. A
-// notification that blocks, because bulk data fills the pipe, is a sign of life
-// by itself.
-func (c *Client) beat(every time.Duration) {
+// sendHeartbeats sends heartbeats until the connection ends. A heartbeat may block while bulk data
+// fills the pipe. That is harmless, because any data proves that the coordinator is alive.
+func (c *Client) sendHeartbeats(every time.Duration) {
 	t := time.NewTicker(every)
 	defer t.Stop()
 	for {
@@ -35,7 +33,7 @@ func (c *Client) beat(every time.Duration) {
 		case <-c.broken:
 			return
 		case <-t.C:
-			// Bounded by the connection, whose end is what is noticed.
+			// No timeout is needed: the call fails when the connection ends.
 			if err := c.rpc.Notify(context.Background(), methodAlive, envelope{}); err != nil {
 				return
 			}
@@ -43,19 +41,18 @@ func (c *Client) beat(every time.Duration) {
 	}
 }
 
-// hearing notes when something was last heard.
-type hearing struct {
+// activityReader records when data was last received.
+type activityReader struct {
 	r    io.Reader
 	last atomic.Int64 // nanoseconds since begin
-	// begin carries the monotonic clock: a clock that is set must not look like
-	// silence.
+	// begin has a monotonic clock reading, so a change of the system time is not mistaken for silence.
 	begin time.Time
 }
 
-func newHearing(r io.Reader) *hearing { return &hearing{r: r, begin: time.Now()} }
+func newActivityReader(r io.Reader) *activityReader { return &activityReader{r: r, begin: time.Now()} }
 
-// Read passes on what arrives.
-func (h *hearing) Read(p []byte) (int, error) {
+// Read reads from the underlying reader and records the time.
+func (h *activityReader) Read(p []byte) (int, error) {
 	n, err := h.r.Read(p)
 	if n > 0 {
 		h.last.Store(int64(time.Since(h.begin)))
@@ -63,9 +60,8 @@ func (h *hearing) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// watch calls gone when nothing was heard for limit; it returns then, or when
-// ctx ends.
-func (h *hearing) watch(ctx context.Context, limit time.Duration, gone func()) {
+// watch calls gone and returns if nothing is received for limit. It also returns when ctx is done.
+func (h *activityReader) watch(ctx context.Context, limit time.Duration, gone func()) {
 	t := time.NewTicker(limit / 10)
 	defer t.Stop()
 	for {

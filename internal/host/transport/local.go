@@ -10,22 +10,21 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// RunFunc runs one command line of salvor, as a process would: args begin with
-// "host". Command.Run is one.
+// RunFunc runs a salvor command line in this process. The first argument is "host". Command.Run is
+// a RunFunc.
 type RunFunc func(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) error
 
-// Local is the machine that this process runs on, reached without leaving the
-// process.
+// Local is the Transport for the local host that runs commands in this process.
 type Local struct {
-	// Run answers a session's command line.
+	// Run runs the command line of a session.
 	Run RunFunc
-	// Name is what String gives, "local" when empty.
+	// Name is the result of String. It defaults to "local".
 	Name string
-	// Grace is how long a closed session may take; DefaultGrace when 0.
+	// Grace is how long a closed session may take to stop. It defaults to DefaultGrace.
 	Grace time.Duration
 }
 
-// String names the machine.
+// String returns the host's name.
 func (l Local) String() string {
 	if l.Name == "" {
 		return "local"
@@ -36,7 +35,7 @@ func (l Local) String() string {
 // Start runs the command line in a goroutine.
 func (l Local) Start(ctx context.Context, args ...string) (Stream, error) {
 	if l.Run == nil {
-		return nil, i18n.Errorf("start a session on %s: no command is wired to it", l)
+		return nil, i18n.Errorf("start a session on %s: no command is configured", l)
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, i18n.Errorf("start a session on %s: %w", l, err)
@@ -82,9 +81,8 @@ func (s *localStream) Read(p []byte) (int, error)  { return s.out.Read(p) }
 func (s *localStream) Write(p []byte) (int, error) { return s.in.Write(p) }
 func (s *localStream) Stderr() string              { return s.tail.String() }
 
-// disconnect breaks both pipes. It runs when the session's context ends,
-// which is also the case after its command has returned; then what the command
-// wrote has been read or is of no interest.
+// disconnect closes both pipes. It runs when the session's context is done, which also happens
+// after the command returns. By then, its output has been read or is no longer needed.
 func (s *localStream) disconnect() {
 	_ = s.in.Close()
 	select {
@@ -104,7 +102,7 @@ func (s *localStream) Close() error {
 		defer s.stop()
 		_ = s.in.Close()
 		_ = s.out.Close()
-		for range 2 { // first politely, then by its context
+		for range 2 { // wait once after closing the pipes, and once more after canceling the context
 			select {
 			case <-s.done:
 				return
@@ -112,7 +110,7 @@ func (s *localStream) Close() error {
 				s.cancel()
 			}
 		}
-		s.closeErr = i18n.Errorf("close the session on %s: its work did not stop within %s and goes on in the background", s.name, 2*s.grace)
+		s.closeErr = i18n.Errorf("close the session on %s: the command did not stop within %s and is still running in the background", s.name, 2*s.grace)
 	})
 	return s.closeErr
 }

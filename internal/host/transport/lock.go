@@ -3,7 +3,6 @@ package transport
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/user"
@@ -16,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Owner is who holds a host's lock: the coordinator, not the server.
+// Owner identifies the holder of a host's lock: the coordinator process, not the server.
 type Owner struct {
 	PID      int       `json:"pid"`
 	Hostname string    `json:"hostname"`
@@ -25,7 +24,7 @@ type Owner struct {
 	Since    time.Time `json:"since"`
 }
 
-// NewOwner describes this process as the owner of a case.
+// NewOwner returns the Owner for this process and the given case.
 func NewOwner(caseName string) Owner {
 	o := Owner{PID: os.Getpid(), Hostname: "unknown", User: "unknown", Case: caseName, Since: time.Now().UTC()}
 	if name, err := os.Hostname(); err == nil {
@@ -37,39 +36,47 @@ func NewOwner(caseName string) Owner {
 	return o
 }
 
-// String names the owner for people.
-func (o Owner) String() string {
+// Text describes the owner.
+func (o Owner) Text() i18n.Text {
 	if o.PID == 0 {
-		return "somebody who has not signed yet"
+		return i18n.Textf("owner not recorded yet")
 	}
-	return fmt.Sprintf("%s@%s, process %d, case %q, since %s", o.User, o.Hostname, o.PID, o.Case, o.Since.Format(time.RFC3339))
+	return i18n.Textf("%s@%s, process %d, case %q, since %s", o.User, o.Hostname, o.PID, o.Case, o.Since.Format(time.RFC3339))
 }
 
-// LockedError says who holds a host's lock. errors.Is(err, ErrLocked) holds.
+// String returns Text in English.
+func (o Owner) String() string { return o.Text().String() }
+
+// LockedError reports who holds a host's lock. It matches ErrLocked.
 type LockedError struct {
 	Host  string
 	Owner Owner
 }
 
-// Error names host and owner.
-func (e *LockedError) Error() string { return fmt.Sprintf("%s: %v: %s", e.Host, ErrLocked, e.Owner) }
+// Text names the host and the owner.
+func (e *LockedError) Text() i18n.Text {
+	return i18n.Textf("%s: %v: %s", e.Host, ErrLocked, e.Owner.Text())
+}
 
-// Unwrap gives ErrLocked.
+// Error returns Text in English.
+func (e *LockedError) Error() string { return e.Text().String() }
+
+// Unwrap returns ErrLocked.
 func (e *LockedError) Unwrap() error { return ErrLocked }
 
-// hostLock is the flock(2) of one connection. The kernel frees it with the
-// process that holds it, however that ends; the file itself stays.
+// hostLock is the flock(2) of one connection. The kernel releases it when the process exits, for
+// any reason. The lock file is never deleted.
 type hostLock struct {
 	mu   sync.Mutex
 	file *os.File
 }
 
-// lockPath gives the lock file of a state folder.
+// lockPath returns the path of the lock file in a state directory.
 func lockPath(stateDir string) string { return filepath.Join(stateDir, "lock") }
 
-// take locks the state folder, or fails with CodeLocked and the Owner as
-// detail. Taking it again on the same connection succeeds.
-func (l *hostLock) take(stateDir string, owner Owner) error {
+// acquire locks the state directory, or fails with CodeLocked and the Owner as the detail.
+// Acquiring it again on the same connection succeeds.
+func (l *hostLock) acquire(stateDir string, owner Owner) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.file != nil {
@@ -80,15 +87,15 @@ func (l *hostLock) take(stateDir string, owner Owner) error {
 	}
 	f, err := os.OpenFile(lockPath(stateDir), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
-		return i18n.Errorf("open the host's lock: %w", err)
+		return i18n.Errorf("open the host's lock file: %w", err)
 	}
 	err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		defer f.Close()
-		return refusal(f)
+		return lockedFailure(f)
 	}
 	if err == nil {
-		err = sign(f, owner)
+		err = writeOwner(f, owner)
 	}
 	if err != nil {
 		_ = f.Close()
@@ -98,20 +105,20 @@ func (l *hostLock) take(stateDir string, owner Owner) error {
 	return nil
 }
 
-// free gives the lock back.
-func (l *hostLock) free() {
+// release releases the lock.
+func (l *hostLock) release() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.file == nil {
 		return
 	}
-	_ = l.file.Truncate(0) // only a courtesy: the flock is what counts
+	_ = l.file.Truncate(0) // best effort: only the flock matters
 	_ = l.file.Close()
 	l.file = nil
 }
 
-// sign writes the owner's name into the lock file.
-func sign(f *os.File, owner Owner) error {
+// writeOwner records the owner in the lock file.
+func writeOwner(f *os.File, owner Owner) error {
 	b, err := json.Marshal(owner)
 	if err != nil {
 		return err
@@ -125,8 +132,9 @@ func sign(f *os.File, owner Owner) error {
 	return f.Sync()
 }
 
-// refusal names the lock's owner, who may be about to sign.
-func refusal(f *os.File) error {
+// lockedFailure returns an error that names the lock's owner. It retries briefly, because the owner
+// may not have written its name yet.
+func lockedFailure(f *os.File) error {
 	var owner Owner
 	for range 10 {
 		b, err := io.ReadAll(io.NewSectionReader(f, 0, 64<<10))
@@ -137,8 +145,8 @@ func refusal(f *os.File) error {
 	}
 	return &Failure{
 		Code:   CodeLocked,
-		Hint:   "wait until that run ends, or stop it; the lock goes with its process",
+		Hint:   i18n.Textf("wait for that run to finish, or stop it; the lock is released when its process exits"),
 		Detail: owner,
-		Err:    i18n.Errorf("%w: %s", ErrLocked, owner),
+		Err:    i18n.Errorf("%w: %s", ErrLocked, owner.Text()),
 	}
 }

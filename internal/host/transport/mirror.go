@@ -18,10 +18,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Mirror keeps case files below one folder: Dir/<case>/<name>. What Put and
-// Append have returned for survives a power cut.
+// Mirror stores copies of case files as Dir/<case>/<name>. Once Put or Append has returned, the
+// data survives a power failure.
 type Mirror struct {
-	// Dir is made with mode 0700 when it is missing.
+	// Dir is created with mode 0700 if it does not exist.
 	Dir string
 }
 
@@ -32,18 +32,18 @@ type CaseFile struct {
 	Modified time.Time `json:"modified"`
 }
 
-// CaseInfo is one case folder.
+// CaseInfo describes one case directory.
 type CaseInfo struct {
 	Case  string     `json:"case"`
 	Files []CaseFile `json:"files"`
 }
 
-// CasesDir gives the folder of all cases in a state folder.
+// CasesDir returns the directory that holds all cases in a state directory.
 func CasesDir(stateDir string) string { return filepath.Join(stateDir, "cases") }
 
 // Put replaces a file of a case atomically.
 func (m Mirror) Put(caseName, name string, data []byte) error {
-	dir, err := m.folder(caseName, name)
+	dir, err := m.makeCaseDir(caseName, name)
 	if err != nil {
 		return err
 	}
@@ -53,16 +53,15 @@ func (m Mirror) Put(caseName, name string, data []byte) error {
 	return nil
 }
 
-// Append adds one line, a JSON object without its line end whose "seq" is seq,
-// to a file of such lines in ascending order. A line that is already there is
-// ignored, so that a call may be repeated; another line with the same seq, or
-// one that comes too late, is refused with CodeConflict. What a crash left of
-// an unfinished last line is cut off first.
+// Append adds one line to a file of JSON lines with ascending "seq" fields. The line must be a JSON
+// object whose "seq" equals seq, without a line break. An identical line is ignored, so the call is
+// safe to retry. A different line with the same seq, or a line out of order, fails with
+// CodeConflict. An incomplete last line left by a crash is removed first.
 func (m Mirror) Append(caseName, name string, line []byte, seq int64) error {
 	if got, err := seqOf(line); err != nil || got != seq || bytes.ContainsAny(line, "\r\n") {
-		return &Failure{Code: CodeBadRequest, Err: i18n.Errorf("append to %s: the line is not one JSON object with seq %d", name, seq)}
+		return &Failure{Code: CodeBadRequest, Err: i18n.Errorf("append to %s: the line is not a single JSON object with seq %d", name, seq)}
 	}
-	dir, err := m.folder(caseName, name)
+	dir, err := m.makeCaseDir(caseName, name)
 	if err != nil {
 		return err
 	}
@@ -72,7 +71,7 @@ func (m Mirror) Append(caseName, name string, line []byte, seq int64) error {
 	return nil
 }
 
-// Get reads a file of a case; fs.ErrNotExist when there is none.
+// Get reads a file of a case. It returns fs.ErrNotExist if the file does not exist.
 func (m Mirror) Get(caseName, name string) ([]byte, error) {
 	if err := validNames(caseName, name); err != nil {
 		return nil, err
@@ -80,8 +79,7 @@ func (m Mirror) Get(caseName, name string) ([]byte, error) {
 	return os.ReadFile(filepath.Join(m.Dir, caseName, name)) // the error names the path
 }
 
-// List gives all cases with their files, in order of name; none when the
-// folder is missing.
+// List returns all cases and their files, sorted by name. It returns nil if Dir does not exist.
 func (m Mirror) List() ([]CaseInfo, error) {
 	dirs, err := os.ReadDir(m.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -123,8 +121,8 @@ func caseFiles(dir string) ([]CaseFile, error) {
 	return files, nil
 }
 
-// folder makes the case's folder.
-func (m Mirror) folder(caseName, name string) (string, error) {
+// makeCaseDir validates both names, then creates and returns the case's directory.
+func (m Mirror) makeCaseDir(caseName, name string) (string, error) {
 	if err := validNames(caseName, name); err != nil {
 		return "", err
 	}
@@ -141,13 +139,13 @@ func validNames(names ...string) error {
 	return nil
 }
 
-// ValidName refuses what is not the plain name of one file: empty, longer than
-// 200 bytes, beginning with a dot, with a separator or a control character.
+// ValidName returns an error unless name is a plain file name: 1 to 200 bytes of valid UTF-8, with
+// no leading dot, path separator or control character.
 func ValidName(name string) error {
 	bad := name == "" || len(name) > 200 || name[0] == '.' || !utf8.ValidString(name) ||
 		strings.ContainsAny(name, `/\`) || strings.ContainsFunc(name, unicode.IsControl)
 	if bad {
-		return i18n.Errorf("name %q is not allowed: use a plain file name of 1 to 200 bytes that does not begin with a dot", name)
+		return i18n.Errorf("invalid name %q: use a plain file name of 1 to 200 bytes that does not begin with a dot", name)
 	}
 	return nil
 }
@@ -166,7 +164,7 @@ func seqOf(line []byte) (int64, error) {
 	return *v.Seq, nil
 }
 
-// appendLine does the work of Append under the file's own flock.
+// appendLine implements Append while holding an flock on the file.
 func appendLine(dir, name string, line []byte, seq int64) (err error) {
 	f, err := os.OpenFile(filepath.Join(dir, name), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
@@ -174,20 +172,20 @@ func appendLine(dir, name string, line []byte, seq int64) (err error) {
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err != nil {
-		return i18n.Errorf("lock the file: %w", err)
+		return i18n.Errorf("lock file: %w", err)
 	}
 	old, err := io.ReadAll(f)
 	if err != nil {
 		return err
 	}
-	whole := wholeLines(old)
-	present, err := fit(old[:whole], line, seq)
+	whole := completeLength(old)
+	present, err := checkAppend(old[:whole], line, seq)
 	if err != nil {
 		return err
 	}
 	if whole < len(old) {
 		if err := f.Truncate(int64(whole)); err != nil {
-			return i18n.Errorf("cut off the unfinished last line: %w", err)
+			return i18n.Errorf("truncate incomplete last line: %w", err)
 		}
 	}
 	if !present {
@@ -195,18 +193,18 @@ func appendLine(dir, name string, line []byte, seq int64) (err error) {
 			return errors.Join(err, f.Truncate(int64(whole)))
 		}
 	}
-	// Also when the line is there: the caller may repeat it because the
-	// process was killed between the write and the sync.
+	// Sync even if the line was already present: the caller may be retrying because the process was
+	// killed between the write and the sync.
 	if err := f.Sync(); err != nil {
 		return err
 	}
 	return durable.SyncDir(dir)
 }
 
-// wholeLines gives the length of data without its unfinished last line. A last
-// line that is no JSON object is unfinished too: a crash can write a line's
-// end and not its middle.
-func wholeLines(data []byte) int {
+// completeLength returns the length of data without an incomplete last line. A last line that is
+// not a valid entry also counts as incomplete, because a crash can persist the end of a line
+// without its middle.
+func completeLength(data []byte) int {
 	n := bytes.LastIndexByte(data, '\n') + 1
 	if n == 0 {
 		return 0
@@ -218,27 +216,27 @@ func wholeLines(data []byte) int {
 	return n
 }
 
-// fit tells whether the line is already among the whole lines, and refuses
-// one that does not fit behind them.
-func fit(lines, line []byte, seq int64) (present bool, err error) {
+// checkAppend reports whether line is already one of lines. It returns an error if line conflicts
+// with them or is out of order.
+func checkAppend(lines, line []byte, seq int64) (present bool, err error) {
 	last, number := int64(0), 0
 	for l := range bytes.Lines(lines) {
 		number++
 		l = bytes.TrimSuffix(l, []byte("\n"))
 		got, err := seqOf(l)
 		if err != nil {
-			return false, &Failure{Code: CodeCorrupt, Hint: "replace the mirrored file by the coordinator's own", Err: i18n.Errorf("line %d is damaged: %w", number, err)}
+			return false, &Failure{Code: CodeCorrupt, Hint: i18n.Textf("replace the mirrored file with the coordinator's copy"), Err: i18n.Errorf("line %d is damaged: %w", number, err)}
 		}
 		if got == seq && bytes.Equal(l, line) {
 			return true, nil
 		}
 		if got == seq {
-			return false, &Failure{Code: CodeConflict, Hint: "another coordinator has written to this case; resume from the longest journal", Err: i18n.Errorf("line %d has seq %d and other content", number, seq)}
+			return false, &Failure{Code: CodeConflict, Hint: i18n.Textf("another coordinator has written to this case; resume from the longest journal"), Err: i18n.Errorf("line %d already has seq %d with different content", number, seq)}
 		}
 		last = got
 	}
 	if number > 0 && seq < last {
-		return false, &Failure{Code: CodeConflict, Hint: "replace the mirrored file by the coordinator's own", Err: i18n.Errorf("the file already ends with seq %d", last)}
+		return false, &Failure{Code: CodeConflict, Hint: i18n.Textf("replace the mirrored file with the coordinator's copy"), Err: i18n.Errorf("the file already ends with seq %d", last)}
 	}
 	return false, nil
 }

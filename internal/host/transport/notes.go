@@ -8,12 +8,12 @@ import (
 	"github.com/creachadair/jrpc2"
 )
 
-// noteEvery is the shortest time between two progress notifications of a call.
-const noteEvery = 100 * time.Millisecond
+// progressInterval is the minimum time between two progress notifications of a call.
+const progressInterval = 100 * time.Millisecond
 
-// notes sends a call's progress: the first at once, then not more often than
-// noteEvery, and the last before the call's answer.
-type notes struct {
+// progressSender rate-limits the progress of a call. It sends the first report immediately, then
+// at most one per progressInterval, and the last one before the call's response.
+type progressSender struct {
 	call int64
 	rpc  *jrpc2.Server
 
@@ -23,34 +23,36 @@ type notes struct {
 	ended   bool
 }
 
-func newNotes(call int64, rpc *jrpc2.Server) *notes { return &notes{call: call, rpc: rpc} }
+func newProgressSender(call int64, rpc *jrpc2.Server) *progressSender {
+	return &progressSender{call: call, rpc: rpc}
+}
 
-// add takes one progress report; after finish it does nothing.
-func (n *notes) add(p Progress) {
+// add records a progress report. It does nothing after finish.
+func (n *progressSender) add(p Progress) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.ended {
 		return
 	}
 	n.pending = &p
-	if time.Since(n.sent) >= noteEvery {
+	if time.Since(n.sent) >= progressInterval {
 		n.sendLocked()
 	}
 }
 
-// finish sends what was held back.
-func (n *notes) finish() {
+// finish sends the pending report, if any.
+func (n *progressSender) finish() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.sendLocked()
 	n.ended = true
 }
 
-func (n *notes) sendLocked() {
+func (n *progressSender) sendLocked() {
 	if n.pending == nil {
 		return
 	}
-	// A broken connection ends the call by its context, not here.
-	_ = n.rpc.Notify(context.Background(), noteProgress, progressNote{Call: n.call, Progress: *n.pending})
+	// The error is ignored because a lost connection cancels the call's context.
+	_ = n.rpc.Notify(context.Background(), methodProgress, progressNotification{Call: n.call, Progress: *n.pending})
 	n.pending, n.sent = nil, time.Now()
 }

@@ -11,59 +11,59 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// A pour is a stream that a machine makes while it is read, such as an etcd
-// snapshot: nothing of it is stored there. Frames:
+// A download is a stream that a host generates while it is read, such as an etcd snapshot. It is
+// not stored on the host. The remote command is "host pour", and the frames are:
 //
-//	reader → maker   pour
-//	maker → reader   (alive | data | raw)* result
+//	reader → host   request
+//	host → reader   (alive | data | raw)* result
 //
-// Either may send trouble instead. The end of the stream without a result is
-// an error: what was read is not whole then.
+// Either side may send an error frame instead. If the stream ends without a result, the data is
+// incomplete, which is an error.
 
-// Source makes one kind of stream: it writes into w and gives what is known
-// of it afterwards. It returns soon after ctx ends.
+// Source generates one kind of stream. It writes the stream to w and returns metadata about it.
+// It must return soon after ctx is done.
 type Source func(ctx context.Context, params json.RawMessage, w io.Writer) (any, error)
 
-// Sources are the streams that a machine can make, by name.
+// Sources maps names to the streams that a host can generate.
 type Sources map[string]Source
 
-type pourRequest struct {
+type downloadRequest struct {
 	Protocol int             `json:"protocol"`
 	Version  string          `json:"version"`
 	Compress bool            `json:"compress"`
 	Params   json.RawMessage `json:"params"`
 }
 
-// pulse is how often a maker that has nothing to send says that it works.
-const pulse = 5 * time.Second
+// keepaliveInterval is how often a source with no data to send reports that it is still working.
+const keepaliveInterval = 5 * time.Second
 
-// pour is the command "host pour NAME".
-func (c Command) pour(ctx context.Context, name string, stdin io.Reader, stdout io.Writer) error {
-	w := &pourWriter{w: &frameWriter{w: stdout}}
-	err := c.pourAll(ctx, name, newFrameReader(stdin), stdin, w)
+// serveDownload implements "host pour NAME".
+func (c Command) serveDownload(ctx context.Context, name string, stdin io.Reader, stdout io.Writer) error {
+	w := &dataWriter{w: &frameWriter{w: stdout}}
+	err := c.runSource(ctx, name, newFrameReader(stdin), stdin, w)
 	if err != nil {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		_ = w.w.json(frameTrouble, faultOf(err)) // the other side may be gone
-		return i18n.Errorf("pour %s: %w", name, err)
+		_ = w.w.json(frameError, faultOf(err)) // the other side may be gone
+		return i18n.Errorf("stream %s: %w", name, err)
 	}
 	return nil
 }
 
-func (c Command) pourAll(ctx context.Context, name string, r *frameReader, rest io.Reader, w *pourWriter) error {
-	var req pourRequest
-	if err := r.expect(framePour, &req); err != nil {
-		return i18n.Errorf("read what is wanted: %w", err)
+func (c Command) runSource(ctx context.Context, name string, r *frameReader, rest io.Reader, w *dataWriter) error {
+	var req downloadRequest
+	if err := r.expect(frameRequest, &req); err != nil {
+		return i18n.Errorf("read request: %w", err)
 	}
 	if err := sameVersion(req.Protocol, req.Version, c.Version); err != nil {
 		return err
 	}
 	source, ok := c.Sources[name]
 	if !ok {
-		return &Failure{Code: CodeUnknownMethod, Err: i18n.Errorf("this machine cannot make %q", name)}
+		return &Failure{Code: CodeUnknownMethod, Err: i18n.Errorf("this host has no stream named %q", name)}
 	}
 	if req.Compress {
-		z, err := newPacker()
+		z, err := newCompressor()
 		if err != nil {
 			return err
 		}
@@ -71,11 +71,11 @@ func (c Command) pourAll(ctx context.Context, name string, r *frameReader, rest 
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go func() { // the reader is gone: stop
+	go func() { // stop when the reader disconnects
 		_, _ = io.Copy(io.Discard, rest)
 		cancel()
 	}()
-	stop := w.beat(ctx, pulse)
+	stop := w.keepAlive(ctx, keepaliveInterval)
 	result, err := source(ctx, req.Params, w)
 	stop()
 	if err != nil {
@@ -86,15 +86,15 @@ func (c Command) pourAll(ctx context.Context, name string, r *frameReader, rest 
 	return w.w.json(frameResult, result)
 }
 
-// pourWriter makes frames of what a source writes.
-type pourWriter struct {
+// dataWriter splits a source's output into data frames.
+type dataWriter struct {
 	mu sync.Mutex
 	w  *frameWriter
-	z  *packer // nil: not compressed
+	z  *compressor // nil if the stream is not compressed
 }
 
-// Write sends p at once.
-func (p *pourWriter) Write(b []byte) (int, error) {
+// Write sends b without buffering.
+func (p *dataWriter) Write(b []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	done := 0
@@ -102,7 +102,7 @@ func (p *pourWriter) Write(b []byte) (int, error) {
 		part := b[done:min(len(b), done+chunkSize)]
 		kind, payload := frameRaw, part
 		if p.z != nil {
-			kind, payload = frameData, p.z.pack(part)
+			kind, payload = frameData, p.z.compress(part)
 		}
 		if err := p.w.write(kind, payload); err != nil {
 			return done, err
@@ -112,8 +112,8 @@ func (p *pourWriter) Write(b []byte) (int, error) {
 	return done, nil
 }
 
-// beat tells the reader again and again that work goes on, until stopped.
-func (p *pourWriter) beat(ctx context.Context, every time.Duration) (stop func()) {
+// keepAlive sends keepalive frames until the returned function is called.
+func (p *dataWriter) keepAlive(ctx context.Context, every time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() {
@@ -137,8 +137,8 @@ func (p *pourWriter) beat(ctx context.Context, every time.Duration) (stop func()
 	return func() { cancel(); <-done }
 }
 
-// Poured is a stream that a host makes. It has to be read to io.EOF: only then
-// is it whole, and Result known.
+// Download is a stream that a host generates. It is complete, and Result is available, only after
+// Read has returned io.EOF.
 type Poured struct {
 	ctx    context.Context
 	host   string
@@ -146,28 +146,28 @@ type Poured struct {
 	stream Stream
 	stop   func() bool
 	r      *frameReader
-	z      *unpacker
+	z      *decompressor
 	idle   time.Duration
 	cur    []byte
 	err    error
 	result json.RawMessage
 }
 
-// Pour has the host make a stream, compressed on the way if so asked. The
-// caller closes it.
+// Download starts the named stream on the host, optionally compressed in transit. The caller must
+// close it.
 func (c *Client) Pour(ctx context.Context, name string, params any, compress bool) (*Poured, error) {
 	raw, err := json.Marshal(params)
 	if err != nil {
-		return nil, i18n.Errorf("pour %s: encode parameters: %w", name, err)
+		return nil, i18n.Errorf("stream %s: encode parameters: %w", name, err)
 	}
 	s, err := c.transport.Start(ctx, "host", "pour", "--", name)
 	if err != nil {
-		return nil, i18n.Errorf("pour %s from %s: %w", name, c.host, err)
+		return nil, i18n.Errorf("stream %s from %s: %w", name, c.host, err)
 	}
-	p := &Poured{ctx: ctx, host: c.host, what: "pour " + name, stream: s, r: newFrameReader(s), idle: c.idle()}
+	p := &Poured{ctx: ctx, host: c.host, what: "stream " + name, stream: s, r: newFrameReader(s), idle: c.idle()}
 	p.stop = context.AfterFunc(ctx, func() { _ = s.Close() })
-	if p.z, err = newUnpacker(); err == nil {
-		err = (&frameWriter{w: s}).json(framePour, pourRequest{Protocol, c.opts.Version, compress, raw})
+	if p.z, err = newDecompressor(); err == nil {
+		err = (&frameWriter{w: s}).json(frameRequest, downloadRequest{Protocol, c.opts.Version, compress, raw})
 	}
 	if err != nil {
 		return nil, errors.Join(brokenSession(c.host, p.what, s, err), p.Close())
@@ -175,8 +175,7 @@ func (c *Client) Pour(ctx context.Context, name string, params any, compress boo
 	return p, nil
 }
 
-// Read gives the stream; an error other than io.EOF means that what was read
-// is not whole.
+// Read reads from the stream. Any error other than io.EOF means that the data is incomplete.
 func (p *Poured) Read(b []byte) (int, error) {
 	for len(p.cur) == 0 && p.err == nil {
 		p.cur, p.err = p.next()
@@ -189,13 +188,13 @@ func (p *Poured) Read(b []byte) (int, error) {
 	return 0, p.err
 }
 
-// next reads one frame; nothing may come for no longer than the idle time.
+// next reads one frame. It fails if none arrives within the idle timeout.
 func (p *Poured) next() ([]byte, error) {
 	watch := newWatchdog(p.idle, func() { _ = p.stream.Close() })
 	f, err := p.r.next()
-	barked := !watch.timer.Stop()
+	timedOut := !watch.timer.Stop()
 	switch {
-	case err != nil && barked:
+	case err != nil && timedOut:
 		return nil, i18n.Errorf("%s: %s: %w: %s", p.host, p.what, ErrIdle, p.idle)
 	case err != nil && p.ctx.Err() != nil:
 		return nil, i18n.Errorf("%s: %s: %w", p.host, p.what, context.Cause(p.ctx))
@@ -208,32 +207,32 @@ func (p *Poured) next() ([]byte, error) {
 	case frameRaw:
 		return f.payload, nil
 	case frameData:
-		return p.z.unpack(f)
+		return p.z.decompress(f)
 	case frameResult:
 		p.result = append(json.RawMessage(nil), f.payload...)
 		return nil, io.EOF
-	case frameTrouble:
+	case frameError:
 		var trouble fault
 		if err := f.decode(&trouble); err != nil {
 			return nil, err
 		}
-		return nil, trouble.on(p.host, p.what)
+		return nil, trouble.remoteError(p.host, p.what)
 	}
-	return nil, i18n.Errorf("%s: %s: a frame %q came in the place of data", p.host, p.what, f.kind)
+	return nil, i18n.Errorf("%s: %s: unexpected frame %q, want data", p.host, p.what, f.kind)
 }
 
-// Result decodes what the host knows of the stream, after io.EOF.
+// Result decodes the stream's metadata into v. Call it after Read has returned io.EOF.
 func (p *Poured) Result(v any) error {
 	if p.result == nil {
-		return i18n.Errorf("%s: %s: it was not read to its end", p.host, p.what)
+		return i18n.Errorf("%s: %s: the stream was not read to the end", p.host, p.what)
 	}
 	if err := json.Unmarshal(p.result, v); err != nil {
-		return i18n.Errorf("%s: %s: decode the result: %w", p.host, p.what, err)
+		return i18n.Errorf("%s: %s: decode result: %w", p.host, p.what, err)
 	}
 	return nil
 }
 
-// Close ends the making, finished or not.
+// Close stops the stream, whether or not it is complete.
 func (p *Poured) Close() error {
 	p.stop()
 	return p.stream.Close()

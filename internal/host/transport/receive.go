@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"hash"
 	"io"
 	"io/fs"
@@ -15,32 +14,31 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// receiver is the command "host receive PATH". It writes to PATH.part, a file
-// or a folder of files, which it keeps when anything goes wrong, so that the
-// next attempt can go on there; PATH itself appears whole or not at all. A PATH
-// that exists is compared with what is sent and never written.
+// receiver implements "host receive PATH". It writes to PATH.part, which is a file or a directory
+// of files, and keeps it after a failure so that the next attempt can resume. PATH itself appears
+// atomically. If PATH already exists, it is compared with the data sent and is never written.
 type receiver struct {
 	path string
 	r    *frameReader
 	w    *frameWriter
-	z    *unpacker
+	z    *decompressor
 
-	complete bool // path exists
-	exists   bool // path, or else path.part, exists
-	dir      bool // what exists is a folder
-	root     *os.File
-	have     map[string]*prefix
-	got      []held
-	sealed   bool // the file that was written last is
+	complete        bool // path exists
+	exists          bool // path, or else path.part, exists
+	dir             bool // the existing path is a directory
+	root            *os.File
+	have            map[string]*prefix
+	got             []fileDigest
+	hasTrailingHash bool // the last file written ends in its own SHA-256
 }
 
-// prefix is what lies here of one file already.
+// prefix is the part of one file that the receiver already has.
 type prefix struct {
 	size int64
 	sum  hash.Hash
 }
 
-// syncEvery is how many bytes are written before they are made durable.
+// syncEvery is how many bytes are written between syncs.
 const syncEvery = 64 << 20
 
 func receive(ctx context.Context, path string, stdin io.Reader, stdout io.Writer) error {
@@ -53,19 +51,19 @@ func receive(ctx context.Context, path string, stdin io.Reader, stdout io.Writer
 		err = r.w.json(frameStored, r.stored())
 	}
 	if err != nil {
-		// The other side may be gone; then this is for nobody.
-		_ = r.w.json(frameTrouble, faultOf(err))
+		// The other side may be gone, so a failure to report the error is ignored.
+		_ = r.w.json(frameError, faultOf(err))
 		return i18n.Errorf("receive %s: %w", path, err)
 	}
 	return nil
 }
 
-// stored tells what lies here.
+// stored describes the received files.
 func (r *receiver) stored() stored {
 	s := stored{Files: r.got}
 	if !r.dir && !r.complete {
-		s.File, _ = durable.Identify(r.path) // without it nobody believes what is said of the file
-		s.Sealed = r.sealed
+		s.File, _ = durable.Identify(r.path) // on failure the ID is zero, and callers do not trust the other fields
+		s.Sealed = r.hasTrailingHash
 	}
 	return s
 }
@@ -73,7 +71,7 @@ func (r *receiver) stored() stored {
 func (r *receiver) part() string { return r.path + ".part" }
 
 func (r *receiver) run(ctx context.Context) error {
-	if err := r.look(ctx); err != nil {
+	if err := r.inspect(ctx); err != nil {
 		return err
 	}
 	if err := r.w.json(frameOffer, r.offer()); err != nil {
@@ -81,13 +79,13 @@ func (r *receiver) run(ctx context.Context) error {
 	}
 	var s start
 	if err := r.r.expect(frameStart, &s); err != nil {
-		return i18n.Errorf("read what is to come: %w", err)
+		return i18n.Errorf("read the transfer header: %w", err)
 	}
 	if s.Protocol != bulkProtocol {
-		return &Failure{Code: CodeVersion, Hint: "use the same salvor binary on both sides", Err: i18n.Errorf("%w: transfer protocol %d there, %d here", ErrVersion, s.Protocol, bulkProtocol)}
+		return transferProtocolMismatch(s.Protocol)
 	}
 	if r.exists && r.dir != s.Dir {
-		return r.other("a file and a folder are not the same thing")
+		return r.existsError(i18n.Textf("one is a file and the other is a directory"))
 	}
 	r.dir = s.Dir
 	if !r.exists {
@@ -96,34 +94,34 @@ func (r *receiver) run(ctx context.Context) error {
 		}
 	}
 	var err error
-	if r.z, err = newUnpacker(); err != nil {
+	if r.z, err = newDecompressor(); err != nil {
 		return err
 	}
 	if err := r.files(ctx); err != nil {
 		return err
 	}
 	if len(r.got) != s.Files {
-		return i18n.Errorf("%d files came instead of %d", len(r.got), s.Files)
+		return i18n.Errorf("received %d files, want %d", len(r.got), s.Files)
 	}
 	return r.finish()
 }
 
-// offer tells the sender what lies here.
+// offer lists what the receiver already has, for the sender.
 func (r *receiver) offer() offer {
 	o := offer{Protocol: bulkProtocol, Complete: r.complete}
 	for name, p := range r.have {
-		o.Files = append(o.Files, held{Name: name, Size: p.size, SHA256: hexSum(p.sum)})
+		o.Files = append(o.Files, fileDigest{Name: name, Size: p.size, SHA256: hexSum(p.sum)})
 	}
 	return o
 }
 
-// other refuses a target that exists and is something else.
-func (r *receiver) other(why string) error {
+// existsError returns the error for a destination that exists and differs from the source.
+func (r *receiver) existsError(why i18n.Text) error {
 	what := r.part()
 	if r.complete {
 		what = r.path
 	}
-	return &Failure{Code: CodeExists, Hint: "move it away, or choose another path", Err: i18n.Errorf("%w: %s: %s", ErrExists, what, why)}
+	return &Failure{Code: CodeExists, Hint: i18n.Textf("move it aside, or choose another path"), Err: i18n.Errorf("%w: %s: %s", ErrExists, what, why)}
 }
 
 // files receives all files up to the end frame.
@@ -141,14 +139,14 @@ func (r *receiver) files(ctx context.Context) error {
 			return nil
 		case frameHeader:
 		default:
-			return i18n.Errorf("a frame %q came in the place of a file", f.kind)
+			return i18n.Errorf("unexpected frame %q, want a file header", f.kind)
 		}
 		var h header
 		if err := f.decode(&h); err != nil {
 			return err
 		}
-		if seen[h.Name] || !r.fits(h.Name) {
-			return i18n.Errorf("a file named %q cannot come here", h.Name)
+		if seen[h.Name] || !r.acceptsName(h.Name) {
+			return i18n.Errorf("invalid or duplicate file name %q", h.Name)
 		}
 		seen[h.Name] = true
 		if err := r.file(ctx, h); err != nil {
@@ -177,12 +175,12 @@ func (r *receiver) file(ctx context.Context, h header) error {
 	case p != nil && p.size == h.From && h.From <= h.Size:
 		sum = p.sum
 	default:
-		return i18n.Errorf("the sender goes on at byte %d, which was not offered", h.From)
+		return i18n.Errorf("the sender resumed at byte %d, which the receiver did not offer", h.From)
 	}
 	if err != nil {
 		return err
 	}
-	if err := durable.Room(filepath.Dir(r.part()), h.Size-h.From); err != nil { // before etcd's disk is full
+	if err := durable.Room(filepath.Dir(r.part()), h.Size-h.From); err != nil { // fail early rather than fill etcd's disk
 		return &Failure{Code: CodeNoSpace, Err: err}
 	}
 	if err := r.data(ctx, f, h, sum); err != nil {
@@ -194,12 +192,12 @@ func (r *receiver) file(ctx context.Context, h header) error {
 	return f.Sync()
 }
 
-// data writes a file's data frames and judges the whole by its trailer.
+// data writes the data frames of one file and verifies the file against its trailer.
 func (r *receiver) data(ctx context.Context, f *os.File, h header, sum hash.Hash) (err error) {
 	at, unsynced := h.From, int64(0)
 	s := syncer{f: f}
 	defer func() { err = errors.Join(err, s.wait()) }()
-	end := ending{sum: sum, from: h.Size - sha256.Size}
+	end := trailingHashCheck{sum: sum, from: h.Size - sha256.Size}
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -212,20 +210,20 @@ func (r *receiver) data(ctx context.Context, f *os.File, h header, sum hash.Hash
 		case frameAlive:
 			continue
 		case frameTrailer:
-			r.sealed = end.sealed()
-			return r.judge(fr, held{Name: h.Name, Size: at, SHA256: hexSum(sum)}, h.Size)
+			r.hasTrailingHash = end.matches()
+			return r.verifyTrailer(fr, fileDigest{Name: h.Name, Size: at, SHA256: hexSum(sum)}, h.Size)
 		case frameData, frameRaw:
 		default:
-			return i18n.Errorf("a frame %q came in the place of data", fr.kind)
+			return i18n.Errorf("unexpected frame %q, want data", fr.kind)
 		}
 		plain := fr.payload
 		if fr.kind == frameData {
-			if plain, err = r.z.unpack(fr); err != nil {
+			if plain, err = r.z.decompress(fr); err != nil {
 				return err
 			}
 		}
 		if at+int64(len(plain)) > h.Size {
-			return i18n.Errorf("more data came than the %d bytes that were announced", h.Size)
+			return i18n.Errorf("received more than the announced %d bytes", h.Size)
 		}
 		digested := make(chan struct{})
 		go func() {
@@ -247,39 +245,39 @@ func (r *receiver) data(ctx context.Context, f *os.File, h header, sum hash.Hash
 	}
 }
 
-// judge compares what lies here with what the sender has read.
-func (r *receiver) judge(fr frame, here held, size int64) error {
-	var there held
+// verifyTrailer compares the received file with the size and digest that the sender reported.
+func (r *receiver) verifyTrailer(fr frame, here fileDigest, size int64) error {
+	var there fileDigest
 	if err := fr.decode(&there); err != nil {
 		return err
 	}
 	if here.Size != size || there != here {
-		return &Failure{Code: CodeCorrupt, Hint: "repeat the transfer", Err: i18n.Errorf("what arrived is not what was sent: %d bytes %s here, %d bytes %s there", here.Size, here.SHA256, there.Size, there.SHA256)}
+		return &Failure{Code: CodeCorrupt, Hint: i18n.Textf("retry the transfer"), Err: i18n.Errorf("checksum mismatch: received %d bytes with SHA-256 %s, but %d bytes with SHA-256 %s were sent", here.Size, here.SHA256, there.Size, there.SHA256)}
 	}
 	r.got = append(r.got, here)
 	return nil
 }
 
-// compare checks a file of a target that exists.
+// compare checks that a file in an existing destination matches the sender's.
 func (r *receiver) compare(h header, p *prefix) error {
 	if p == nil || h.From != h.Size || p.size != h.Size {
-		return r.other(fmt.Sprintf("the file %q differs", h.Name))
+		return r.existsError(i18n.Textf("file %q differs", h.Name))
 	}
-	var there held
+	var there fileDigest
 	if err := r.r.expect(frameTrailer, &there); err != nil {
 		return err
 	}
-	here := held{Name: h.Name, Size: p.size, SHA256: hexSum(p.sum)}
+	here := fileDigest{Name: h.Name, Size: p.size, SHA256: hexSum(p.sum)}
 	if there != here {
-		return r.other(fmt.Sprintf("the file %q differs", h.Name))
+		return r.existsError(i18n.Textf("file %q differs", h.Name))
 	}
 	r.got = append(r.got, here)
 	return nil
 }
 
-// fits tells whether a file of this name can be part of what comes: a single
-// file has none, and one in a folder may begin with a dot.
-func (r *receiver) fits(name string) bool {
+// acceptsName reports whether name is valid in this transfer. A single file has no name, and a file
+// in a directory may start with a dot.
+func (r *receiver) acceptsName(name string) bool {
 	if !r.dir {
 		return name == ""
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -15,12 +14,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// busyWait is how long a receiver waits for an earlier one of the same path:
-// it may not have noticed yet that its coordinator is gone.
+// busyWait is how long a receiver waits for an earlier receiver of the same path, which may not
+// have noticed yet that its coordinator is gone.
 const busyWait = 5 * time.Second
 
-// look finds what lies at the target or at its part, and locks the part.
-func (r *receiver) look(ctx context.Context) error {
+// inspect hashes the destination if it exists. Otherwise it locks and hashes PATH.part, if any.
+func (r *receiver) inspect(ctx context.Context) error {
 	for deadline := time.Now().Add(busyWait); ; {
 		if _, err := os.Lstat(r.path); err == nil {
 			r.exists, r.complete = true, true
@@ -38,7 +37,7 @@ func (r *receiver) look(ctx context.Context) error {
 		case !errors.Is(err, syscall.EWOULDBLOCK):
 			return err
 		case time.Now().After(deadline):
-			return &Failure{Code: CodeBusy, Hint: "wait until the other transfer to this path ends", Err: i18n.Errorf("another transfer writes to %s", r.part())}
+			return &Failure{Code: CodeBusy, Hint: i18n.Textf("wait for the other transfer to finish"), Err: i18n.Errorf("another transfer is writing to %s", r.part())}
 		}
 		select {
 		case <-ctx.Done():
@@ -48,8 +47,8 @@ func (r *receiver) look(ctx context.Context) error {
 	}
 }
 
-// openPart opens and locks an existing part. EWOULDBLOCK says that another
-// receiver has it, or just had it.
+// openPart opens and locks an existing PATH.part. EWOULDBLOCK means that another receiver holds
+// the lock, or has just renamed the file.
 func openPart(path string) (*os.File, error) {
 	st, err := os.Lstat(path)
 	if err != nil {
@@ -59,7 +58,7 @@ func openPart(path string) (*os.File, error) {
 	if st.IsDir() {
 		flags = os.O_RDONLY
 	} else if !st.Mode().IsRegular() {
-		return nil, i18n.Errorf("%s is neither a regular file nor a folder: move it away", path)
+		return nil, i18n.Errorf("%s is not a regular file or directory: move it aside", path)
 	}
 	f, err := os.OpenFile(path, flags|syscall.O_NOFOLLOW, 0)
 	if err != nil {
@@ -71,7 +70,7 @@ func openPart(path string) (*os.File, error) {
 	return f, nil
 }
 
-// lockPart locks an open part and makes sure that it still has its name.
+// lockPart locks an open PATH.part and checks that its name still refers to the same file.
 func lockPart(f *os.File) error {
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		return i18n.Errorf("lock %s: %w", f.Name(), err)
@@ -87,7 +86,7 @@ func lockPart(f *os.File) error {
 	return err
 }
 
-// create makes and locks a new part.
+// create creates and locks a new PATH.part.
 func (r *receiver) create() error {
 	if err := durable.MakeDir(filepath.Dir(r.path)); err != nil {
 		return err
@@ -108,7 +107,7 @@ func (r *receiver) create() error {
 	return lockPart(f)
 }
 
-// open opens one file of the part for writing.
+// open opens one file of the transfer for writing.
 func (r *receiver) open(name string) (*os.File, error) {
 	if !r.dir {
 		return r.root, nil
@@ -116,9 +115,9 @@ func (r *receiver) open(name string) (*os.File, error) {
 	return os.OpenFile(filepath.Join(r.part(), name), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 }
 
-// scan hashes what lies at path.
+// scan hashes the file at path, or the files in it.
 func (r *receiver) scan(ctx context.Context, path string) error {
-	files, dir, err := sources(path)
+	files, dir, err := listSourceFiles(path)
 	if err != nil {
 		return err
 	}
@@ -138,17 +137,17 @@ func (r *receiver) scan(ctx context.Context, path string) error {
 	return nil
 }
 
-// finish gives the part its final name.
+// finish renames PATH.part to its final name.
 func (r *receiver) finish() error {
 	extra := r.extra()
 	if r.complete {
 		if len(extra) > 0 {
-			return r.other(fmt.Sprintf("it also holds the file %q", extra[0]))
+			return r.existsError(i18n.Textf("it contains the extra file %q", extra[0]))
 		}
 		return nil
 	}
 	if r.dir {
-		// Scratch of an earlier attempt, of files that the source lost since.
+		// Remove files from an earlier attempt that the source no longer has.
 		for _, name := range extra {
 			if err := os.Remove(filepath.Join(r.part(), name)); err != nil {
 				return err
@@ -161,7 +160,7 @@ func (r *receiver) finish() error {
 	if _, err := os.Lstat(r.path); !errors.Is(err, fs.ErrNotExist) {
 		if err == nil {
 			r.complete = true
-			err = r.other("it appeared during the transfer")
+			err = r.existsError(i18n.Textf("it was created during the transfer"))
 		}
 		return err
 	}
@@ -171,7 +170,7 @@ func (r *receiver) finish() error {
 	return durable.SyncDir(filepath.Dir(r.path))
 }
 
-// extra names the files that lie here and were not sent.
+// extra returns the names of the files that exist here but were not sent.
 func (r *receiver) extra() []string {
 	sent := map[string]bool{}
 	for _, h := range r.got {

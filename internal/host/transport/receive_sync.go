@@ -6,35 +6,37 @@ import (
 	"os"
 )
 
-// ending digests a file that may end in the digest of all before, as etcd's
-// snapshots do.
-type ending struct {
-	sum  hash.Hash
-	from int64 // where such a digest begins
-	own  []byte
-	last []byte
+// trailingHashCheck hashes a file, and checks whether its last bytes are the SHA-256 of everything
+// before them, as in an etcd snapshot.
+type trailingHashCheck struct {
+	sum      hash.Hash
+	from     int64 // the offset at which a trailing hash would start
+	computed []byte
+	trailer  []byte
 }
 
-// add takes in what lies at a place.
-func (e *ending) add(b []byte, at int64) {
+// add hashes b, which starts at offset at in the file.
+func (e *trailingHashCheck) add(b []byte, at int64) {
 	head := b[:min(max(e.from-at, 0), int64(len(b)))]
 	e.sum.Write(head)
 	if at <= e.from && at+int64(len(head)) == e.from {
-		e.own = e.sum.Sum(nil)
+		e.computed = e.sum.Sum(nil)
 	}
-	e.last = append(e.last, b[len(head):]...)
+	e.trailer = append(e.trailer, b[len(head):]...)
 	e.sum.Write(b[len(head):])
 }
 
-func (e *ending) sealed() bool { return len(e.own) > 0 && bytes.Equal(e.own, e.last) }
+func (e *trailingHashCheck) matches() bool {
+	return len(e.computed) > 0 && bytes.Equal(e.computed, e.trailer)
+}
 
-// syncer makes what was written durable beside what is being written.
+// syncer syncs a file in the background while writing continues.
 type syncer struct {
 	f       *os.File
 	running chan error
 }
 
-// begin waits for the one before, and gives its error.
+// begin waits for the previous sync and returns its error, or else starts the next one.
 func (s *syncer) begin() error {
 	if err := s.wait(); err != nil {
 		return err

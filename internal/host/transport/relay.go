@@ -10,20 +10,19 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Relay copies a file, or all regular files that lie directly in a folder,
-// from one host to another, through this process and without storing anything
-// here. The target appears whole, under its final name, durable, or not at
-// all; what an interrupted attempt left is used by the next one. A target that
-// exists with the same content is success, with other content ErrExists.
-// Missing parent folders of the target are made, mode 0700; files keep their
-// permission bits, not their owner.
+// Relay copies a file, or all regular files directly in a directory, from one host to another. The
+// data passes through this process but is not stored here. The destination appears atomically and
+// durably under its final name, and the next attempt resumes an interrupted one. If the destination
+// already exists, Relay succeeds if the content is the same and returns ErrExists otherwise.
+// Missing parent directories are created with mode 0700. Files keep their permission bits, but not
+// their owner.
 //
-// It gives the SHA-256 of the content in hexadecimal and its size in bytes;
-// for a folder, the SHA-256 of its files' "<digest>  <name>\n" lines in order
-// of name, as sha256sum prints them, and the sum of their sizes. Progress,
-// unless nil, counts plain bytes; its note is the file's name in the folder.
+// Relay returns the hexadecimal SHA-256 of the content and its size in bytes. For a directory, it
+// returns the SHA-256 of the "<digest>  <name>\n" lines of its files, sorted by name as sha256sum
+// prints them, and their total size. If progress is not nil, it receives the count of uncompressed
+// bytes, with the current file's name as the note.
 func Relay(ctx context.Context, from *Client, path string, to *Client, toPath string, progress func(Progress)) (sha string, n int64, err error) {
-	t, err := relay(ctx, from.place(path), to.place(toPath), min(from.idle(), to.idle()), progress)
+	t, err := relay(ctx, from.location(path), to.location(toPath), min(from.idle(), to.idle()), progress)
 	if err != nil {
 		return "", 0, err
 	}
@@ -31,35 +30,37 @@ func Relay(ctx context.Context, from *Client, path string, to *Client, toPath st
 	return sha, n, nil
 }
 
-// Fetch copies a file or folder of the host to this machine, as Relay does.
+// Fetch copies a file or directory from the host to the coordinator, as Relay does.
 func (c *Client) Fetch(ctx context.Context, remotePath, localPath string, progress func(Progress)) error {
-	_, err := relay(ctx, c.place(remotePath), here(localPath), c.idle(), progress)
+	_, err := relay(ctx, c.location(remotePath), localLocation(localPath), c.idle(), progress)
 	return err
 }
 
-// Put copies a file or folder of this machine to the host, as Relay does.
+// Put copies a file or directory from the coordinator to the host, as Relay does.
 func (c *Client) Put(ctx context.Context, localPath, remotePath string, progress func(Progress)) error {
-	_, err := relay(ctx, here(localPath), c.place(remotePath), c.idle(), progress)
+	_, err := relay(ctx, localLocation(localPath), c.location(remotePath), c.idle(), progress)
 	return err
 }
 
 func (c *Client) idle() time.Duration { return orDefault(c.opts.IdleTimeout, time.Minute) }
 
-// place is one end of a transfer.
-type place struct {
+// location is the source or the destination of a transfer.
+type location struct {
 	host      string
 	transport Transport
 	path      string
 }
 
-func (c *Client) place(path string) place { return place{c.host, c.transport, path} }
+func (c *Client) location(path string) location { return location{c.host, c.transport, path} }
 
-// here is a path of the coordinator's own machine.
-func here(path string) place { return place{"here", Local{Run: Command{}.Run}, path} }
+// localLocation returns the location of a path on the coordinator's own host.
+func localLocation(path string) location {
+	return location{"coordinator", Local{Run: Command{}.Run}, path}
+}
 
-// end is the session at one place.
-type end struct {
-	place
+// relaySession is the session with the sender or the receiver of a transfer.
+type relaySession struct {
+	location
 	what   string // "send" or "receive"
 	stream Stream
 	r      *frameReader
@@ -67,16 +68,16 @@ type end struct {
 	watch  *watchdog
 }
 
-func (p place) start(ctx context.Context, what string, watch *watchdog) (*end, error) {
+func (p location) start(ctx context.Context, what string, watch *watchdog) (*relaySession, error) {
 	s, err := p.transport.Start(ctx, "host", what, "--", p.path)
 	if err != nil {
 		return nil, i18n.Errorf("%s %s on %s: %w", what, p.path, p.host, err)
 	}
-	return &end{place: p, what: what, stream: s, r: newFrameReader(s), w: &frameWriter{w: s}, watch: watch}, nil
+	return &relaySession{location: p, what: what, stream: s, r: newFrameReader(s), w: &frameWriter{w: s}, watch: watch}, nil
 }
 
-// broken explains why a session could not go on. The transfer is over then.
-func (e *end) broken(err error) error {
+// broken stops the watchdog and returns an error that explains why the session failed.
+func (e *relaySession) broken(err error) error {
 	e.watch.stop()
 	var remote *RemoteError
 	if errors.As(err, &remote) {
@@ -85,9 +86,9 @@ func (e *end) broken(err error) error {
 	return brokenSession(e.host, e.what+" "+e.path, e.stream, err)
 }
 
-// next reads a frame that is neither alive nor trouble; the watchdog is told
-// of every one.
-func (e *end) next() (frame, error) {
+// next returns the next frame. It skips keepalive frames and converts an error frame to an error.
+// Every frame resets the watchdog.
+func (e *relaySession) next() (frame, error) {
 	for {
 		f, err := e.r.next()
 		if err != nil {
@@ -97,22 +98,22 @@ func (e *end) next() (frame, error) {
 		switch f.kind {
 		case frameAlive:
 			continue
-		case frameTrouble:
+		case frameError:
 			var trouble fault
 			if err := f.decode(&trouble); err != nil {
 				return f, e.broken(err)
 			}
-			return f, trouble.on(e.host, e.what+" "+e.path)
+			return f, trouble.remoteError(e.host, e.what+" "+e.path)
 		}
 		return f, nil
 	}
 }
 
-// nextOf reads a frame of one kind and decodes it.
-func (e *end) nextOf(kind frameType, v any) (frame, error) {
+// nextOf reads a frame of the given kind and decodes it into v.
+func (e *relaySession) nextOf(kind frameType, v any) (frame, error) {
 	f, err := e.next()
 	if err == nil && f.kind != kind {
-		err = e.broken(i18n.Errorf("a frame %q came in the place of %q", f.kind, kind))
+		err = e.broken(i18n.Errorf("unexpected frame %q, want %q", f.kind, kind))
 	}
 	if err == nil {
 		if derr := f.decode(v); derr != nil {
@@ -123,7 +124,7 @@ func (e *end) nextOf(kind frameType, v any) (frame, error) {
 }
 
 // relay runs one transfer.
-func relay(ctx context.Context, from, to place, idle time.Duration, progress func(Progress)) (*transfer, error) {
+func relay(ctx context.Context, from, to location, idle time.Duration, progress func(Progress)) (*transfer, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	watch := newWatchdog(idle, func() {
@@ -140,7 +141,7 @@ func relay(ctx context.Context, from, to place, idle time.Duration, progress fun
 		return nil, err
 	}
 	defer dst.stream.Close()
-	// Closing frees reads and writes whatever the other sides do.
+	// Closing the streams unblocks reads and writes, even if the remote sides hang.
 	stop := context.AfterFunc(ctx, func() {
 		go func() { _ = src.stream.Close() }()
 		_ = dst.stream.Close()
@@ -164,21 +165,21 @@ func relay(ctx context.Context, from, to place, idle time.Duration, progress fun
 	return &t, nil
 }
 
-// transfer is a relay that runs.
+// transfer is the state of a running relay.
 type transfer struct {
-	src, dst *end
+	src, dst *relaySession
 	progress func(Progress)
 	stop     context.CancelCauseFunc
 	total    int64
 	done     int64
 	dir      bool
 	name     string
-	sent     []held
+	sent     []fileDigest
 	stored   stored
 }
 
-// verdict is how the receiving side ended.
-type verdict struct {
+// receiveResult is the outcome that the receiver reported.
+type receiveResult struct {
 	stored stored
 	err    error
 }
@@ -191,16 +192,16 @@ func (t *transfer) run() error {
 	}
 	if err := t.src.w.write(f.kind, f.payload); err != nil {
 		if _, why := t.src.next(); why != nil {
-			return why // the sender's own words, if it had any
+			return why // prefer the sender's own error
 		}
 		return t.src.broken(err)
 	}
-	verdicts := make(chan verdict, 1)
+	verdicts := make(chan receiveResult, 1)
 	go func() {
-		var v verdict
+		var v receiveResult
 		_, v.err = t.dst.nextOf(frameStored, &v.stored)
 		if v.err != nil {
-			t.stop(v.err) // also when the sender stands still
+			t.stop(v.err) // ends the transfer even if the sender is stalled
 		}
 		verdicts <- v
 	}()
@@ -209,7 +210,7 @@ func (t *transfer) run() error {
 		if err != nil {
 			return err
 		}
-		if ended, err = t.note(f); err != nil {
+		if ended, err = t.track(f); err != nil {
 			return t.src.broken(err)
 		}
 		if err := t.dst.w.write(f.kind, f.payload); err != nil {
@@ -225,11 +226,11 @@ func (t *transfer) run() error {
 		return v.err
 	}
 	t.stored = v.stored
-	return t.agree(v.stored)
+	return t.checkStored(v.stored)
 }
 
-// note follows the frames that pass.
-func (t *transfer) note(f frame) (ended bool, err error) {
+// track updates the progress from a relayed frame, and reports whether it was the last frame.
+func (t *transfer) track(f frame) (ended bool, err error) {
 	switch f.kind {
 	case frameStart:
 		var s start
@@ -241,18 +242,18 @@ func (t *transfer) note(f frame) (ended bool, err error) {
 		t.name, t.done = h.Name, t.done+h.From
 	case frameData:
 		var n int64
-		n, err = f.plain()
+		n, err = f.uncompressedSize()
 		t.done += n
 	case frameRaw:
 		t.done += int64(len(f.payload))
 	case frameTrailer:
-		var h held
+		var h fileDigest
 		err = f.decode(&h)
 		t.sent = append(t.sent, h)
 	case frameEnd:
 		return true, nil
 	default:
-		err = i18n.Errorf("a frame %q cannot come from the sender", f.kind)
+		err = i18n.Errorf("unexpected frame %q from the sender", f.kind)
 	}
 	if err == nil {
 		t.progress(Progress{Done: t.done, Total: t.total, Unit: "bytes", Note: t.name})
@@ -260,25 +261,25 @@ func (t *transfer) note(f frame) (ended bool, err error) {
 	return false, err
 }
 
-// agree compares what was sent with what was stored.
-func (t *transfer) agree(s stored) error {
+// checkStored returns an error if the stored files differ from the sent ones.
+func (t *transfer) checkStored(s stored) error {
 	same := len(s.Files) == len(t.sent)
 	for i := 0; same && i < len(t.sent); i++ {
 		same = s.Files[i] == t.sent[i]
 	}
 	if !same {
-		return t.dst.broken(i18n.Errorf("it stored %v, but %v was sent", s.Files, t.sent))
+		return t.dst.broken(i18n.Errorf("the receiver stored %v, but %v was sent", s.Files, t.sent))
 	}
 	return nil
 }
 
-// sum gives the digest and size of everything.
+// sum returns the digest and the size of the whole transfer.
 func (t *transfer) sum() (sha string, n int64) {
 	if !t.dir && len(t.sent) == 1 {
 		return t.sent[0].SHA256, t.sent[0].Size
 	}
 	h := sha256.New()
-	for _, f := range t.sent { // in order of name: see os.ReadDir
+	for _, f := range t.sent { // sorted by name, as os.ReadDir returns them
 		fmt.Fprintf(h, "%s  %s\n", f.SHA256, f.Name)
 		n += f.Size
 	}

@@ -13,38 +13,38 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// source is one file to send.
-type source struct {
+// sourceFile is one file to send.
+type sourceFile struct {
 	name, path string
-	size       int64 // when it was listed
+	size       int64 // at the time it was listed
 }
 
-// send is the command "host send PATH": it sends a file, or every regular file
-// that lies directly in a folder, to the receiver behind the streams.
+// send implements "host send PATH". It sends a file, or every regular file directly in a directory,
+// to the receiver at the other end of the streams.
 func send(ctx context.Context, path string, stdin io.Reader, stdout io.Writer) error {
 	w := &frameWriter{w: stdout}
 	err := sendAll(ctx, path, newFrameReader(stdin), w)
 	if err != nil {
-		// The other side may be gone; then this is for nobody.
-		_ = w.json(frameTrouble, faultOf(err))
+		// The other side may be gone, so a failure to report the error is ignored.
+		_ = w.json(frameError, faultOf(err))
 		return i18n.Errorf("send %s: %w", path, err)
 	}
 	return nil
 }
 
 func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) error {
-	var o offer // first of all: nobody reads our trouble before it is written
+	var o offer // read it first: the relay does not read our errors until it has written the offer
 	if err := r.expect(frameOffer, &o); err != nil {
-		return i18n.Errorf("read what the receiver has: %w", err)
+		return i18n.Errorf("read the receiver's file list: %w", err)
 	}
-	files, dir, err := sources(path)
+	files, dir, err := listSourceFiles(path)
 	if err != nil {
 		return err
 	}
 	if err := o.check(); err != nil {
 		return err
 	}
-	there := map[string]held{}
+	there := map[string]fileDigest{}
 	for _, h := range o.Files {
 		there[h.Name] = h
 	}
@@ -55,7 +55,7 @@ func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) e
 	if err := w.json(frameStart, s); err != nil {
 		return err
 	}
-	z, err := newPacker()
+	z, err := newCompressor()
 	if err != nil {
 		return err
 	}
@@ -67,26 +67,30 @@ func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) e
 	return w.write(frameEnd, nil)
 }
 
-// check refuses a receiver of another version.
+// check returns an error if the receiver uses a different protocol version.
 func (o offer) check() error {
 	if o.Protocol != bulkProtocol {
-		return &Failure{Code: CodeVersion, Hint: "use the same salvor binary on both sides", Err: i18n.Errorf("%w: transfer protocol %d there, %d here", ErrVersion, o.Protocol, bulkProtocol)}
+		return transferProtocolMismatch(o.Protocol)
 	}
 	return nil
 }
 
-// sources lists what is to be sent. Symbolic links in a folder, sub-folders
-// and special files are left out.
-func sources(path string) (files []source, dir bool, err error) {
+func transferProtocolMismatch(remote int) error {
+	return versionMismatch(i18n.Errorf("%w: transfer protocol is %d on the remote side and %d on this side", ErrVersion, remote, bulkProtocol))
+}
+
+// listSourceFiles lists the files to send. In a directory, it skips symbolic links, subdirectories
+// and special files.
+func listSourceFiles(path string) (files []sourceFile, dir bool, err error) {
 	st, err := os.Stat(path)
 	if err != nil {
 		return nil, false, err
 	}
 	if st.Mode().IsRegular() {
-		return []source{{path: path, size: st.Size()}}, false, nil
+		return []sourceFile{{path: path, size: st.Size()}}, false, nil
 	}
 	if !st.IsDir() {
-		return nil, false, i18n.Errorf("it is neither a regular file nor a folder")
+		return nil, false, i18n.Errorf("not a regular file or directory")
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {
@@ -100,14 +104,14 @@ func sources(path string) (files []source, dir bool, err error) {
 		if err != nil {
 			return nil, true, err
 		}
-		files = append(files, source{name: e.Name(), path: filepath.Join(path, e.Name()), size: st.Size()})
+		files = append(files, sourceFile{name: e.Name(), path: filepath.Join(path, e.Name()), size: st.Size()})
 	}
 	return files, true, nil
 }
 
-// sendFile sends one file from where the receiver's own part ends, when that
-// part is the beginning of this file, and from byte 0 otherwise.
-func sendFile(ctx context.Context, src source, there held, w *frameWriter, z *packer) error {
+// sendFile sends one file. If the receiver already has a prefix of the file, it resumes after that
+// prefix. Otherwise it starts at byte 0.
+func sendFile(ctx context.Context, src sourceFile, there fileDigest, w *frameWriter, z *compressor) error {
 	f, err := os.Open(src.path)
 	if err != nil {
 		return err
@@ -138,12 +142,12 @@ func sendFile(ctx context.Context, src source, there held, w *frameWriter, z *pa
 	if err := sendData(ctx, f, h.Size-h.From, sum, w, z); err != nil {
 		return i18n.Errorf("%s: %w", src.path, err)
 	}
-	return w.json(frameTrailer, held{Name: h.Name, Size: h.Size, SHA256: hexSum(sum)})
+	return w.json(frameTrailer, fileDigest{Name: h.Name, Size: h.Size, SHA256: hexSum(sum)})
 }
 
-// sendData sends exactly n bytes of f: what is appended meanwhile is left out,
-// and a file that shrinks is an error.
-func sendData(ctx context.Context, f io.Reader, n int64, sum hash.Hash, w *frameWriter, z *packer) error {
+// sendData sends exactly n bytes of f. Data appended in the meantime is not sent, and a file that
+// shrinks is an error.
+func sendData(ctx context.Context, f io.Reader, n int64, sum hash.Hash, w *frameWriter, z *compressor) error {
 	buf := make([]byte, min(n, chunkSize))
 	for n > 0 {
 		if err := ctx.Err(); err != nil {
@@ -152,12 +156,12 @@ func sendData(ctx context.Context, f io.Reader, n int64, sum hash.Hash, w *frame
 		part := buf[:min(n, int64(len(buf)))]
 		if _, err := io.ReadFull(f, part); err != nil {
 			if errors.Is(unexpected(err), io.ErrUnexpectedEOF) {
-				return i18n.Errorf("the file shrank while it was sent")
+				return i18n.Errorf("file was truncated during the transfer")
 			}
 			return err
 		}
 		sum.Write(part)
-		if err := w.write(frameData, z.pack(part)); err != nil {
+		if err := w.write(frameData, z.compress(part)); err != nil {
 			return err
 		}
 		n -= int64(len(part))
@@ -173,7 +177,7 @@ func hashPrefix(ctx context.Context, sum hash.Hash, r io.Reader, n int64, alive 
 		}
 		part := min(n, 32<<20)
 		if _, err := io.CopyN(sum, r, part); err != nil {
-			return i18n.Errorf("read the part that is already there: %w", unexpected(err))
+			return i18n.Errorf("hash the part already transferred: %w", unexpected(err))
 		}
 		if err := alive(); err != nil {
 			return err

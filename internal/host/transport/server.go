@@ -14,56 +14,55 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Method does one thing on this machine. It returns soon after ctx ends, and
-// may call progress as often as it likes, from one goroutine at a time.
+// Method handles one kind of call on this host. It must return soon after ctx is done. It may call
+// progress any number of times, from one goroutine at a time.
 type Method func(ctx context.Context, params json.RawMessage, progress func(Progress)) (any, error)
 
-// Methods are the methods of a server by name.
+// Methods maps method names to their handlers.
 type Methods map[string]Method
 
-// ServeOptions says what a server answers with.
+// ServeOptions configures a server.
 type ServeOptions struct {
-	// Version is this binary's; the coordinator must have the same.
+	// Version is this binary's version. The coordinator's must match.
 	Version string
-	// StateDir is the folder of the host's lock and cases.
+	// StateDir is the directory that holds the host's lock and cases.
 	StateDir string
-	// Log takes what an engineer wants to see: panics of methods. Discarded
-	// when nil.
+	// Log receives the stack traces of methods that panic. If it is nil, they are discarded.
 	Log io.Writer
-	// Peer lets the other side take the lock, but neither read nor leave files.
+	// Peer restricts the built-in methods: the caller can take the lock, but cannot read or store
+	// files.
 	Peer bool
 }
 
-// appCode is the JSON-RPC code of every error that a method returns; the code
-// that matters is in the error's data.
+// appCode is the JSON-RPC code of every error that a method returns. The specific code is in the
+// error's data.
 const appCode jrpc2.Code = 1
 
-// Serve answers a coordinator over rw until its side of rw ends or ctx does.
-// Then it cancels the methods that run, waits until they have returned, and
-// frees the host's lock. It does not close rw; a goroutine reads from it until
-// a read fails.
+// Serve handles a coordinator's calls over rw until the coordinator disconnects or ctx is done.
+// It then cancels the running methods, waits for them to return, and releases the host's lock.
+// It does not close rw, and a goroutine keeps reading from rw until a read fails.
 func Serve(ctx context.Context, rw io.ReadWriter, methods Methods, opts ServeOptions) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s := &server{opts: opts, calls: map[int64]context.CancelFunc{}, early: map[int64]bool{}}
+	s := &server{opts: opts, calls: map[int64]context.CancelFunc{}, canceledEarly: map[int64]bool{}}
 	if opts.Log == nil {
 		s.opts.Log = io.Discard
 	}
-	defer s.lock.free()
+	defer s.lock.release()
 	var err error
 	if s.methods, err = s.withBuiltin(methods); err != nil {
 		return err
 	}
 
-	// The copy lets ctx end a read of standard input, which cannot be closed.
+	// Standard input cannot be closed. Reading it through a pipe lets ctx interrupt the read.
 	in, feed := io.Pipe()
 	defer in.Close()
-	ears := newHearing(rw)
-	s.listen = func(limit time.Duration) { go ears.watch(ctx, limit, cancel) }
+	activity := newActivityReader(rw)
+	s.watchSilence = func(limit time.Duration) { go activity.watch(ctx, limit, cancel) }
 	go func() {
-		_, err := io.Copy(feed, ears)
+		_, err := io.Copy(feed, activity)
 		_ = feed.CloseWithError(err) // nil is io.EOF
-		cancel()                     // at once, even while a write blocks jrpc2
+		cancel()                     // immediately, even if jrpc2 is blocked in a write
 	}()
 	stop := context.AfterFunc(ctx, func() { _ = feed.Close() })
 	defer stop()
@@ -71,10 +70,10 @@ func Serve(ctx context.Context, rw io.ReadWriter, methods Methods, opts ServeOpt
 	rpc := jrpc2.NewServer(s, &jrpc2.ServerOptions{
 		AllowPush:      true,
 		DisableBuiltin: true,
-		Concurrency:    1 << 20, // a call never waits for another's end
+		Concurrency:    1 << 20, // calls never wait for each other
 		NewContext:     func() context.Context { return ctx },
 	})
-	status := rpc.Start(newLines(in, rw)).WaitStatus()
+	status := rpc.Start(newLineChannel(in, rw)).WaitStatus()
 	if status.Err != nil {
 		return i18n.Errorf("serve the coordinator: %w", status.Err)
 	}
@@ -86,28 +85,28 @@ type server struct {
 	opts    ServeOptions
 	methods Methods
 	lock    hostLock
-	// listen ends the connection when the coordinator is silent for so long.
-	listen func(time.Duration)
+	// watchSilence ends the connection if the coordinator sends nothing for the given duration.
+	watchSilence func(time.Duration)
 
-	mu      sync.Mutex
-	greeted bool
-	calls   map[int64]context.CancelFunc
-	early   map[int64]bool // cancelled before they began
+	mu            sync.Mutex
+	greeted       bool
+	calls         map[int64]context.CancelFunc
+	canceledEarly map[int64]bool // calls that were canceled before they started
 }
 
-// withBuiltin adds the methods that every host has.
+// withBuiltin returns methods combined with the built-in methods.
 func (s *server) withBuiltin(methods Methods) (Methods, error) {
 	all := s.builtin()
 	for name, m := range methods {
 		if _, taken := all[name]; taken || name == methodCancel || name == methodAlive || m == nil {
-			return nil, i18n.Errorf("serve: method %q is nil or built in", name)
+			return nil, i18n.Errorf("serve: method %q is nil or has the name of a built-in method", name)
 		}
 		all[name] = m
 	}
 	return all, nil
 }
 
-// Assign finds a method for jrpc2.
+// Assign implements jrpc2.Assigner.
 func (s *server) Assign(_ context.Context, name string) jrpc2.Handler {
 	switch name {
 	case methodCancel:
@@ -129,34 +128,34 @@ func (s *server) Assign(_ context.Context, name string) jrpc2.Handler {
 	}
 }
 
-// run runs one call from its envelope to its encoded result.
+// run decodes the envelope of one call, runs the method and encodes its result.
 func (s *server) run(ctx context.Context, name string, m Method, req *jrpc2.Request) (json.RawMessage, error) {
 	var e envelope
 	if err := req.UnmarshalParams(&e); err != nil {
-		return nil, &Failure{Code: CodeBadRequest, Err: i18n.Errorf("read the parameters: %w", err)}
+		return nil, &Failure{Code: CodeBadRequest, Err: i18n.Errorf("decode parameters: %w", err)}
 	}
 	ctx, end, err := s.begin(ctx, name, e.Call)
 	if err != nil {
 		return nil, err
 	}
 	defer end()
-	notes := newNotes(e.Call, jrpc2.ServerFromContext(ctx))
-	value, err := s.safely(ctx, m, e.Params, notes.add)
+	notes := newProgressSender(e.Call, jrpc2.ServerFromContext(ctx))
+	value, err := s.callRecovering(ctx, m, e.Params, notes.add)
 	notes.finish()
 	if err != nil {
 		return nil, err
 	}
 	b, err := json.Marshal(value)
 	if err != nil {
-		return nil, i18n.Errorf("encode the result: %w", err)
+		return nil, i18n.Errorf("encode result: %w", err)
 	}
 	if len(b) > maxMessage/2 {
-		return nil, i18n.Errorf("encode the result: %d bytes are too many for one message", len(b))
+		return nil, i18n.Errorf("encode result: %d bytes is too large for one message", len(b))
 	}
 	return b, nil
 }
 
-// begin registers a call, so that it can be cancelled.
+// begin registers a call so that it can be canceled.
 func (s *server) begin(ctx context.Context, name string, call int64) (context.Context, func(), error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -165,8 +164,8 @@ func (s *server) begin(ctx context.Context, name string, call int64) (context.Co
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	s.calls[call] = cancel
-	if s.early[call] {
-		delete(s.early, call)
+	if s.canceledEarly[call] {
+		delete(s.canceledEarly, call)
 		cancel()
 	}
 	return ctx, func() {
@@ -177,8 +176,8 @@ func (s *server) begin(ctx context.Context, name string, call int64) (context.Co
 	}, nil
 }
 
-// cancelCall is the notification that the coordinator gave a call up. The call
-// still answers, when it has stopped.
+// cancelCall handles the notification that the coordinator has canceled a call. The call still
+// sends a response once it has stopped.
 func (s *server) cancelCall(_ context.Context, req *jrpc2.Request) (any, error) {
 	var e envelope
 	if err := req.UnmarshalParams(&e); err != nil {
@@ -189,18 +188,18 @@ func (s *server) cancelCall(_ context.Context, req *jrpc2.Request) (any, error) 
 	if cancel, ok := s.calls[e.Call]; ok {
 		cancel()
 	} else {
-		s.early[e.Call] = true
+		s.canceledEarly[e.Call] = true
 	}
 	return nil, nil
 }
 
-// safely runs a method; its panic becomes an error, since the other methods
-// that run on this host must not die of it half way.
-func (s *server) safely(ctx context.Context, m Method, params json.RawMessage, progress func(Progress)) (v any, err error) {
+// callRecovering runs a method and converts a panic to an error, so that the other methods running
+// on this host are not killed halfway through their work.
+func (s *server) callRecovering(ctx context.Context, m Method, params json.RawMessage, progress func(Progress)) (v any, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			fmt.Fprintf(s.opts.Log, "panic: %v\n%s", p, debug.Stack())
-			err = &Failure{Code: CodePanic, Hint: "this is a defect of salvor: please report it", Err: i18n.Errorf("panic: %v", p)}
+			err = &Failure{Code: CodePanic, Hint: i18n.Textf("this is a bug in Salvor; please report it"), Err: i18n.Errorf("panic: %v", p)}
 		}
 	}()
 	return m(ctx, params, progress)

@@ -8,41 +8,39 @@ import (
 	"time"
 )
 
-// Transport is a way to run the salvor binary on a machine.
+// Transport runs the salvor binary on a host.
 type Transport interface {
-	// Start runs the binary there with these arguments and connects its
-	// standard streams. The session lasts until it ends by itself, is closed,
-	// or ctx ends, which has the effect of Close.
+	// Start runs the binary with the given arguments and connects to its standard streams. The
+	// session lasts until the command exits or the stream is closed. Canceling ctx has the same
+	// effect as Close.
 	Start(ctx context.Context, args ...string) (Stream, error)
-	// String names the machine in messages.
+	// String returns the host's name for use in messages.
 	String() string
 }
 
-// Stream is one session: Read reads the other side's standard output, Write
-// writes its standard input. Read and Write may run at the same time.
+// Stream is one session. Read reads the remote command's standard output, and Write writes to its
+// standard input. They may be called concurrently.
 type Stream interface {
 	io.Reader
 	io.Writer
-	// Close ends the other side's standard input, unblocks Read and Write,
-	// and waits until the other side has stopped its work and ended. After a
-	// grace period the other side is killed, which is an error. Closing twice
-	// is harmless.
+	// Close closes the command's standard input, unblocks Read and Write, and waits for the command
+	// to stop its work and exit. After a grace period, Close kills the command and returns an
+	// error. It is safe to call Close more than once.
 	Close() error
-	// Wait waits for the other side's end and gives its error.
+	// Wait waits for the command to exit and returns its error.
 	Wait() error
-	// Stderr gives the last lines that the other side wrote to its standard
-	// error, for messages.
+	// Stderr returns the end of the command's standard error, for use in messages.
 	Stderr() string
 }
 
 // DefaultGrace is how long a closed session may take to stop its work.
 const DefaultGrace = 10 * time.Second
 
-// tailSize is how much of a session's standard error is kept, in bytes.
+// tailSize is how many bytes of a session's standard error are kept.
 const tailSize = 4 << 10
 
-// Tail keeps the last 4 KiB that were written to it: what a program said before
-// it failed, for messages. Its zero value is ready, also for several writers.
+// Tail keeps the last 4 KiB written to it, so that an error can quote what a command printed before
+// it failed. The zero value is ready to use, and it is safe for concurrent writers.
 type Tail struct {
 	mu  sync.Mutex
 	buf []byte
@@ -59,14 +57,14 @@ func (t *Tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// String gives what was kept, without surrounding space.
+// String returns the kept output without leading and trailing white space.
 func (t *Tail) String() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return strings.TrimSpace(string(t.buf))
 }
 
-// orDefault gives d when v is not positive.
+// orDefault returns v if it is positive, and d otherwise.
 func orDefault(v, d time.Duration) time.Duration {
 	if v <= 0 {
 		return d

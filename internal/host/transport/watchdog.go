@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// watchdog calls a function once when it is not touched for too long.
+// watchdog calls a function once if touch is not called within the time limit.
 type watchdog struct {
 	mu    sync.Mutex
 	timer *time.Timer
 	limit time.Duration
 }
 
-func newWatchdog(limit time.Duration, bark func()) *watchdog {
-	return &watchdog{limit: limit, timer: time.AfterFunc(limit, bark)}
+func newWatchdog(limit time.Duration, expired func()) *watchdog {
+	return &watchdog{limit: limit, timer: time.AfterFunc(limit, expired)}
 }
 
 func (w *watchdog) touch() {

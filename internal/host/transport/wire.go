@@ -11,33 +11,33 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// maxMessage is the largest JSON-RPC message, in bytes. Larger things travel
-// as bulk data.
+// maxMessage is the maximum size of a JSON-RPC message, in bytes. Anything larger must be sent as
+// a bulk transfer.
 const maxMessage = 64 << 20
 
-// lines is a jrpc2 channel.Channel of one JSON value a line. Unlike the
-// framings of jrpc2 it bounds what it reads, and names what the other side
-// says when that is not the protocol: a login shell's greeting, for instance.
-type lines struct {
+// lineChannel is a jrpc2 channel.Channel with one JSON value per line. Unlike jrpc2's own
+// framings, it limits the message size and quotes unexpected output, such as a login shell's
+// greeting, in its errors.
+type lineChannel struct {
 	r      *bufio.Reader
 	w      io.Writer
 	closed atomic.Bool
-	// take may keep a message for itself, in the order of arrival; jrpc2's
-	// client hands notifications out in any order.
-	take func([]byte) bool
+	// intercept sees each message in order of arrival, and returns true to consume it. It exists
+	// because jrpc2's client delivers notifications in any order.
+	intercept func([]byte) bool
 }
 
-func newLines(r io.Reader, w io.Writer) *lines {
-	return &lines{r: bufio.NewReaderSize(r, 64<<10), w: w}
+func newLineChannel(r io.Reader, w io.Writer) *lineChannel {
+	return &lineChannel{r: bufio.NewReaderSize(r, 64<<10), w: w}
 }
 
 // Send writes one message.
-func (l *lines) Send(msg []byte) error {
+func (l *lineChannel) Send(msg []byte) error {
 	if l.closed.Load() {
 		return i18n.Errorf("%w: %w", errWrite, io.ErrClosedPipe)
 	}
 	if len(msg) > maxMessage {
-		return i18n.Errorf("send a message of %d bytes: the limit is %d", len(msg), maxMessage)
+		return i18n.Errorf("send message: %d bytes exceed the limit of %d", len(msg), maxMessage)
 	}
 	if _, err := l.w.Write(append(msg, '\n')); err != nil {
 		return i18n.Errorf("%w: %w", errWrite, err)
@@ -45,27 +45,26 @@ func (l *lines) Send(msg []byte) error {
 	return nil
 }
 
-// errWrite says that a message could not be written, or only in part: the
-// connection cannot be used any more.
-var errWrite = i18n.Errorf("write a message")
+// errWrite indicates that a message was not written completely. The connection is then unusable.
+var errWrite = i18n.Errorf("write message")
 
-// Recv reads the next message that take leaves.
-func (l *lines) Recv() ([]byte, error) {
+// Recv returns the next message that intercept does not consume.
+func (l *lineChannel) Recv() ([]byte, error) {
 	for {
 		line, err := l.readLine()
 		if err != nil {
 			return nil, err
 		}
 		if len(line) == 0 || (line[0] != '{' && line[0] != '[') {
-			return nil, i18n.Errorf("read a message: the other side said %.80q, which is not the protocol of salvor: something else writes to its standard output", line)
+			return nil, i18n.Errorf("read message: unexpected output %.80q: another program is writing to the remote side's standard output", line)
 		}
-		if l.take == nil || !l.take(line) {
+		if l.intercept == nil || !l.intercept(line) {
 			return line, nil
 		}
 	}
 }
 
-func (l *lines) readLine() ([]byte, error) {
+func (l *lineChannel) readLine() ([]byte, error) {
 	var line []byte
 	for {
 		part, err := l.r.ReadSlice('\n')
@@ -74,27 +73,27 @@ func (l *lines) readLine() ([]byte, error) {
 		case err == nil:
 			return line[:len(line)-1], nil
 		case len(line) > maxMessage:
-			return nil, i18n.Errorf("read a message: longer than %d bytes", maxMessage)
+			return nil, i18n.Errorf("read message: longer than %d bytes", maxMessage)
 		case errors.Is(err, io.EOF) && len(line) > 0:
-			return nil, i18n.Errorf("read a message: cut off after %d bytes (%.80q): %w", len(line), line, io.ErrUnexpectedEOF)
+			return nil, i18n.Errorf("read message: truncated after %d bytes (%.80q): %w", len(line), line, io.ErrUnexpectedEOF)
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return nil, err
 		}
 	}
 }
 
-// Close only marks the channel: the streams below it belong to others, who
-// close them without holding jrpc2's locks.
-func (l *lines) Close() error {
+// Close only marks the channel as closed. The owners of the underlying streams close them, without
+// holding jrpc2's locks.
+func (l *lineChannel) Close() error {
 	l.closed.Store(true)
 	return nil
 }
 
-// Protocol is the number of the protocol between coordinator and hosts; it
-// changes whenever the two could misunderstand each other.
+// Protocol is the version of the protocol between the coordinator and the hosts. It changes with
+// every incompatible change.
 const Protocol = 1
 
-// The names of the methods that every host has.
+// The names of the built-in methods.
 const (
 	methodHello      = "hello"
 	methodCancel     = "cancel" // a notification: {"call":N}
@@ -104,46 +103,46 @@ const (
 	methodCaseList   = "case.list"
 	methodCaseGet    = "case.get"
 	methodFileStat   = "file.stat"
-	noteProgress     = "progress" // a notification to the coordinator
+	methodProgress   = "progress" // a notification to the coordinator
 )
 
-// Progress says how far a call or a transfer is.
+// Progress reports how far a call or a transfer has advanced.
 type Progress struct {
 	Done int64 `json:"done"`
-	// Total is 0 when it is not known.
+	// Total is 0 if it is unknown.
 	Total int64 `json:"total,omitempty"`
 	// Unit is what Done and Total count: "bytes" or "entries".
 	Unit string `json:"unit,omitempty"`
 	Note string `json:"note,omitempty"`
 }
 
-// envelope is what every call's parameters look like on the wire.
+// envelope wraps the parameters of every call on the wire.
 type envelope struct {
 	Call   int64           `json:"call"`
 	Params json.RawMessage `json:"params,omitempty"`
 }
 
-// progressNote is the notification of a call's progress.
-type progressNote struct {
+// progressNotification carries the progress of one call.
+type progressNotification struct {
 	Call int64 `json:"call"`
 	Progress
 }
 
-// helloParams is what the coordinator introduces itself with.
+// helloParams is the coordinator's half of the handshake.
 type helloParams struct {
 	Protocol int    `json:"protocol"`
 	Version  string `json:"version"`
-	// Silence is after how long without a word the coordinator is gone, in
-	// nanoseconds.
+	// Silence is how long the host waits without receiving anything before it assumes that the
+	// coordinator is gone, in nanoseconds.
 	Silence time.Duration `json:"silence"`
 }
 
-// Hello is what a host introduces itself with.
+// Hello is the host's half of the handshake.
 type Hello struct {
 	Protocol int    `json:"protocol"`
 	Version  string `json:"version"`
 	Hostname string `json:"hostname"`
 	OS       string `json:"os"`
-	// PID is the server's process on that machine.
+	// PID is the process ID of the server on the host.
 	PID int `json:"pid"`
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Program gives a command that runs under a name, and does nothing else.
+// Program returns the command line of an idle process with the given executable name.
 func Program(t *testing.T, name string) []string {
 	t.Helper()
 	dir := t.TempDir()
@@ -23,7 +23,7 @@ func Program(t *testing.T, name string) []string {
 	return []string{filepath.Join(dir, name), "member", "--data-dir", dir}
 }
 
-// KubeletHealth answers on a kubelet's port of health, for a test with a network of its own.
+// KubeletHealth serves the kubelet's healthz port. The test must have its own network namespace.
 func KubeletHealth(t *testing.T, status func() int) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:10248")

@@ -1,5 +1,5 @@
-// Package nodetest has processes that look like members of etcd, and manifests of static
-// pods, for the tests of who finds, starts and stops them.
+// Package nodetest provides fake etcd processes and static pod manifests, for testing the code that
+// finds, starts and stops them.
 package nodetest
 
 import (
@@ -22,45 +22,45 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// orphanLife ends a fake process whose test was killed before it could do so.
-const orphanLife = 2 * wait.StallLimit
+// maxLifetime limits how long a fake process runs if its test is killed before it can clean up.
+const maxLifetime = 2 * wait.StallLimit
 
-// Main lets a test binary be the processes that are looked after; TestMain calls it first:
+// Main lets the test binary act as a fake process. TestMain must call it first. The modes are:
 //
 //	member --data-dir D [--port P] [--stubborn] [--fail WHY]
-//	wrapper --data-dir D …  runs a member, and outlives it
-//	nanny  COMMAND…      starts the command again whenever it ends
+//	wrapper --data-dir D …  runs a member, and keeps running after it exits
+//	nanny  COMMAND…      restarts the command whenever it exits
 func Main() {
 	if len(os.Args) < 2 {
 		return
 	}
 	switch os.Args[1] {
 	case "member":
-		fmt.Fprintln(os.Stderr, beMember(os.Args[2:]))
+		fmt.Fprintln(os.Stderr, runFakeMember(os.Args[2:]))
 		os.Exit(1)
 	case "nanny":
-		for end := time.Now().Add(orphanLife); time.Now().Before(end); {
+		for end := time.Now().Add(maxLifetime); time.Now().Before(end); {
 			_ = exec.Command(os.Args[2], os.Args[3:]...).Run()
 		}
 		os.Exit(0)
 	case "wrapper":
 		_ = exec.Command(os.Args[0], append([]string{"member"}, os.Args[2:]...)...).Run()
-		time.Sleep(orphanLife)
+		time.Sleep(maxLifetime)
 		os.Exit(0)
 	}
 }
 
-// beMember holds a db open for writing and its port open, as etcd does.
-func beMember(args []string) error {
+// runFakeMember keeps a db open for writing and listens on a port, as etcd does.
+func runFakeMember(args []string) error {
 	flags := cmdline.Flags(args)
 	if why := flags["fail"]; why != "" {
-		say(`{"level":"error","msg":"first"}`)
-		say(`{"level":"fatal","msg":"discovery failed","error":"` + why + `"}`)
-		say(`{"level":"info","msg":"bye"}`)
+		printLine(`{"level":"error","msg":"first"}`)
+		printLine(`{"level":"fatal","msg":"discovery failed","error":"` + why + `"}`)
+		printLine(`{"level":"info","msg":"bye"}`)
 		os.Exit(1)
 	}
 	if list := flags["initial-cluster"]; list != "" {
-		say("told", list)
+		printLine("told", list)
 	}
 	snap := filepath.Join(flags["data-dir"], "member", "snap")
 	if err := os.MkdirAll(snap, 0o700); err != nil {
@@ -85,14 +85,14 @@ func beMember(args []string) error {
 	if err != nil {
 		return err
 	}
-	say("files", len(fds), "env", len(os.Environ()), os.Environ())
-	time.Sleep(orphanLife)
+	printLine("files", len(fds), "env", len(os.Environ()), os.Environ())
+	time.Sleep(maxLifetime)
 	return nil
 }
 
-func say(words ...any) { fmt.Fprintln(os.Stdout, words...) }
+func printLine(words ...any) { fmt.Fprintln(os.Stdout, words...) }
 
-// Member describes a process of this test binary, which Main lets be a member.
+// Member returns a member that runs as a fake process of this test binary. See Main.
 func Member(t *testing.T, dir string, extra ...string) cluster.Member {
 	t.Helper()
 	exe, err := os.Executable()
@@ -110,9 +110,9 @@ func Member(t *testing.T, dir string, extra ...string) cluster.Member {
 	return m
 }
 
-// kill ends what runs with a data dir.
+// kill kills every process that has dir as an argument.
 func kill(dir string) {
-	all, _ := filepath.Glob("/proc/[0-9]*/cmdline") // the pattern is a good one
+	all, _ := filepath.Glob("/proc/[0-9]*/cmdline") // the pattern is valid
 	for _, f := range all {
 		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(f)))
 		if b, rerr := os.ReadFile(f); err == nil && rerr == nil && bytes.Contains(b, []byte("\x00"+dir+"\x00")) {
@@ -121,7 +121,7 @@ func kill(dir string) {
 	}
 }
 
-// Log is what a member has said.
+// Log returns a member's log.
 func Log(t *testing.T, m cluster.Member) string {
 	t.Helper()
 	b, err := os.ReadFile(m.Run.Process.Log)
@@ -131,7 +131,7 @@ func Log(t *testing.T, m cluster.Member) string {
 	return strings.TrimSpace(string(b))
 }
 
-// Write writes a file and the folders above it, and gives its path.
+// Write writes a file, creating its parent directories, and returns its path.
 func Write(t *testing.T, path, text string) string {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -161,7 +161,7 @@ spec:
     name: etcd
 `
 
-// Manifests makes a kubelet's folder with these files.
+// Manifests creates a manifest directory with the given files.
 func Manifests(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "manifests")

@@ -14,7 +14,7 @@ import (
 // CA signs certificates for tests.
 type CA struct{ signer ssh.Signer }
 
-// NewCA makes one.
+// NewCA returns a CA with a new key.
 func NewCA(t testing.TB) CA {
 	t.Helper()
 	_, private, err := ed25519.GenerateKey(rand.Reader)
@@ -28,12 +28,11 @@ func NewCA(t testing.TB) CA {
 	return CA{s}
 }
 
-// Key is its public key, as a line of authorized_keys.
+// Key returns the CA's public key in authorized_keys format.
 func (ca CA) Key() string { return string(ssh.MarshalAuthorizedKey(ca.signer.PublicKey())) }
 
-// Certify certifies a key for names until a time, and puts the certificate where
-// ssh looks for it: FILE-cert.pub beside the key FILE. Kind is ssh.HostCert or
-// ssh.UserCert.
+// Certify signs key for the given principals and expiry. It writes the certificate to
+// FILE-cert.pub, where ssh looks for it. Kind is ssh.HostCert or ssh.UserCert.
 func (ca CA) Certify(t testing.TB, file string, key ssh.PublicKey, kind uint32, until time.Time, names ...string) *ssh.Certificate {
 	t.Helper()
 	c := &ssh.Certificate{Key: key, CertType: kind, KeyId: filepath.Base(file), ValidPrincipals: names,

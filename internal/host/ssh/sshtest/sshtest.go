@@ -1,6 +1,5 @@
-// Package sshtest runs a real sshd for tests: a process of its own on a
-// loopback port, with its own configuration, host key and authorized keys, in
-// a temporary folder.
+// Package sshtest runs a real sshd for tests. It listens on a loopback port, and keeps its
+// configuration, host key and authorized keys in a temporary directory.
 package sshtest
 
 import (
@@ -29,7 +28,7 @@ import (
 
 // Server is an sshd that runs until the test ends.
 type Server struct {
-	// User is who may log in: the user who runs the test.
+	// User is the user who can log in: the one who runs the test.
 	User string
 	// Host and Port are where it listens.
 	Host string
@@ -40,15 +39,15 @@ type Server struct {
 	Identity string
 	// HostKey is its host key.
 	HostKey ssh.PublicKey
-	// Dir is its folder.
+	// Dir is its temporary directory.
 	Dir string
 
 	cmd *exec.Cmd
 	log *log
 }
 
-// Start starts an sshd with further lines of sshd_config. The test is skipped
-// where sshd is not installed.
+// Start starts an sshd with the given additional sshd_config lines. It skips the test if sshd is not
+// installed.
 func Start(t testing.TB, lines ...string) *Server {
 	t.Helper()
 	binary, err := exec.LookPath("sshd")
@@ -72,8 +71,8 @@ func Start(t testing.TB, lines ...string) *Server {
 		"AuthorizedKeysFile " + filepath.Join(s.Dir, "authorized_keys"), "PidFile none", "StrictModes no", "UsePAM no",
 		"PasswordAuthentication no", "KbdInteractiveAuthentication no", "PermitRootLogin yes", "LogLevel VERBOSE", "UseDNS no",
 	}
-	// The first line of a keyword is the one that counts. The home is an empty
-	// one: what the user's shell does at its start is not to be tested.
+	// sshd uses the first occurrence of each keyword. HOME is set to the temporary directory, so that
+	// the user's shell startup files do not affect the test.
 	lines, home := slices.Clone(lines), "SetEnv HOME="+s.Dir
 	for i, l := range lines {
 		if strings.HasPrefix(l, "SetEnv ") {
@@ -82,7 +81,7 @@ func Start(t testing.TB, lines ...string) *Server {
 	}
 	config = append(config, home)
 	s.write(t, "sshd_config", strings.Join(append(lines, config...), "\n")+"\n")
-	if os.Geteuid() == 0 { // as the package's own service does
+	if os.Geteuid() == 0 { // the sshd service would create this directory
 		if err := os.MkdirAll("/run/sshd", 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -104,7 +103,7 @@ func Start(t testing.TB, lines ...string) *Server {
 	return s
 }
 
-// await waits until it listens.
+// await waits until sshd is listening.
 func (s *Server) await(t testing.TB) {
 	t.Helper()
 	for range wait.Attempts() {
@@ -112,7 +111,7 @@ func (s *Server) await(t testing.TB) {
 			return
 		}
 	}
-	t.Fatalf("sshd does not listen:\n%s", s.Log())
+	t.Fatalf("sshd is not listening:\n%s", s.Log())
 }
 
 func (s *Server) write(t testing.TB, name, text string) {
@@ -122,10 +121,10 @@ func (s *Server) write(t testing.TB, name, text string) {
 	}
 }
 
-// Address gives host:port.
+// Address returns host:port.
 func (s *Server) Address() string { return net.JoinHostPort(s.Host, strconv.Itoa(s.Port)) }
 
-// Authorize lets these keys in, and no others.
+// Authorize replaces the authorized keys.
 func (s *Server) Authorize(t testing.TB, keys ...ssh.PublicKey) {
 	t.Helper()
 	text := ""
@@ -135,10 +134,10 @@ func (s *Server) Authorize(t testing.TB, keys ...ssh.PublicKey) {
 	s.write(t, "authorized_keys", text)
 }
 
-// Log gives what it has logged.
+// Log returns sshd's log.
 func (s *Server) Log() string { return s.log.String() }
 
-// Sessions gives the processes that serve its connections now.
+// Sessions returns the IDs of the processes that currently serve its connections.
 func (s *Server) Sessions() []int { return children(s.cmd.Process.Pid) }
 
 // sessionDaemons returns the sshd processes that serve its connections. For a user
@@ -154,7 +153,7 @@ func (s *Server) sessionDaemons() (pids []int) {
 	return pids
 }
 
-// KillSessions kills what serves its connections, but not itself.
+// KillSessions kills the processes that serve its connections, but not the listener.
 func (s *Server) KillSessions(t testing.TB) {
 	for _, pid := range s.sessionDaemons() {
 		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && err != syscall.ESRCH {
@@ -163,7 +162,7 @@ func (s *Server) KillSessions(t testing.TB) {
 	}
 }
 
-// Freeze stops what serves its connections, as if the machine hung.
+// Freeze stops the processes that serve its connections, to simulate a hung host.
 func (s *Server) Freeze(t testing.TB) {
 	t.Helper()
 	for _, pid := range s.sessionDaemons() {
@@ -171,7 +170,7 @@ func (s *Server) Freeze(t testing.TB) {
 	}
 }
 
-// Stop stops a process, and waits until all of its threads stand.
+// Stop sends SIGSTOP to a process and waits until all of its threads have stopped.
 func Stop(t testing.TB, pid int) {
 	t.Helper()
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
@@ -179,28 +178,27 @@ func Stop(t testing.TB, pid int) {
 	}
 	for last := range wait.Attempts() {
 		tasks, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
-		standing := len(tasks) > 0
+		stopped := len(tasks) > 0
 		for _, f := range tasks {
 			state, _ := stat(f)
-			standing = standing && state == "T"
+			stopped = stopped && state == "T"
 		}
-		if standing {
+		if stopped {
 			return
 		}
 		if last {
-			t.Fatalf("process %d does not stop", pid)
+			t.Fatalf("process %d did not stop", pid)
 		}
 	}
 }
 
-// Gone tells whether a process has ended, also when nobody has asked how.
+// Gone reports whether a process has exited, even if it has not been reaped.
 func Gone(pid int) bool {
 	state, _ := stat(fmt.Sprintf("/proc/%d/stat", pid))
 	return state == "" || state == "Z"
 }
 
-// stat reads a process's state and its parent; the state is empty when there
-// is no such process.
+// stat returns a process's state and parent. The state is empty if the process does not exist.
 func stat(file string) (state string, parent int) {
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -214,7 +212,7 @@ func stat(file string) (state string, parent int) {
 	return fields[0], parent
 }
 
-// children gives the processes whose parent is pid.
+// children returns the processes whose parent is pid.
 func children(pid int) []int {
 	all, _ := filepath.Glob("/proc/[0-9]*/stat")
 	var out []int
@@ -227,8 +225,8 @@ func children(pid int) []int {
 	return out
 }
 
-// WriteKey makes an ed25519 key, with a passphrase unless that is empty, in a
-// file with mode 0600, and gives its public half.
+// WriteKey generates an ed25519 key, writes it to path with mode 0600, and returns the public key.
+// The file is encrypted unless passphrase is empty.
 func WriteKey(t testing.TB, path, passphrase string) ssh.PublicKey {
 	t.Helper()
 	pub, private, err := ed25519.GenerateKey(rand.Reader)
@@ -238,7 +236,7 @@ func WriteKey(t testing.TB, path, passphrase string) ssh.PublicKey {
 	return Write(t, path, private, pub, passphrase)
 }
 
-// Write is WriteKey for a key that exists, of any kind.
+// Write is like WriteKey, for an existing key of any type.
 func Write(t testing.TB, path string, private, public any, passphrase string) ssh.PublicKey {
 	t.Helper()
 	var block *pem.Block
@@ -261,7 +259,7 @@ func Write(t testing.TB, path string, private, public any, passphrase string) ss
 	return key
 }
 
-// log keeps what sshd says.
+// log collects sshd's output.
 type log struct {
 	mu   sync.Mutex
 	text strings.Builder

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/crypto/ssh/knownhosts"
 )
 
-// readLeniently passes over lines that cannot be read, as ssh does: old files have keys of SSH 1,
-// and halves of lines. Package knownhosts reads only files, so it gets copies.
+// readLeniently skips lines that cannot be parsed, as ssh does. Old files can contain SSH 1 keys and
+// truncated lines. Package knownhosts reads only files, so it is given cleaned temporary copies.
 func readLeniently(files []string) (ssh.HostKeyCallback, error) {
 	dir, err := os.MkdirTemp("", "salvor-known-hosts-")
 	if err != nil {
@@ -25,19 +25,20 @@ func readLeniently(files []string) (ssh.HostKeyCallback, error) {
 	for i, name := range files {
 		b, err := os.ReadFile(name)
 		to := filepath.Join(dir, strconv.Itoa(i))
-		if err := errors.Join(err, os.WriteFile(to, readable(b), 0o600)); err != nil {
+		if err := errors.Join(err, os.WriteFile(to, blankInvalidLines(b), 0o600)); err != nil {
 			return nil, err
 		}
 		copies, original[to] = append(copies, to), name
 	}
 	check, err := knownhosts.New(copies...)
 	return func(address string, remote net.Addr, key ssh.PublicKey) error {
-		return renamed(check(address, remote, key), original)
+		return withOriginalNames(check(address, remote, key), original)
 	}, err
 }
 
-// readable empties the lines that cannot be read. One that revokes a key stays an error.
-func readable(b []byte) (out []byte) {
+// blankInvalidLines blanks the lines that cannot be parsed. An invalid @revoked line is kept, so
+// that it remains an error.
+func blankInvalidLines(b []byte) (out []byte) {
 	for line := range bytes.Lines(b) {
 		if _, _, _, _, _, err := ssh.ParseKnownHosts(line); err != nil && !bytes.Contains(line, []byte("@revoked")) {
 			line = []byte("\n")
@@ -47,8 +48,8 @@ func readable(b []byte) (out []byte) {
 	return out
 }
 
-// renamed has an answer name the files that people know.
-func renamed(err error, original map[string]string) error {
+// withOriginalNames replaces the names of the temporary copies in err with the original file names.
+func withOriginalNames(err error, original map[string]string) error {
 	var other *knownhosts.KeyError
 	var revoked *knownhosts.RevokedError
 	switch {

@@ -1,6 +1,5 @@
-// Package trust is what the keys and certificates of SSH prove: of a machine, by
-// the files of known hosts; of a user, by the certificate beside his key. It reads
-// files and talks to nobody.
+// Package trust verifies SSH host keys and certificates against known_hosts files, and finds the
+// certificates that belong to a user's key. It reads files but opens no connections.
 package trust
 
 import (
@@ -18,14 +17,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Hosts are the host keys, and the CAs of host certificates, that files of known
-// hosts list.
+// Hosts holds the host keys and the certificate authorities listed in known_hosts files.
 type Hosts struct {
 	check ssh.HostKeyCallback
-	cas   map[string]bool // "FILE:LINE" of the lines that name a CA
+	cas   map[string]bool // "FILE:LINE" of each @cert-authority line
 }
 
-// Read reads files of known hosts; they have to exist.
+// Read reads known_hosts files, which must exist.
 func Read(files ...string) (*Hosts, error) {
 	check, err := knownhosts.New(files...)
 	if err != nil {
@@ -38,16 +36,16 @@ func Read(files ...string) (*Hosts, error) {
 	}
 	h := &Hosts{check: check, cas: map[string]bool{}}
 	for _, name := range files {
-		if err := h.mark(name); err != nil {
+		if err := h.recordCALines(name); err != nil {
 			return nil, i18n.Errorf("read known host keys: %w", err)
 		}
 	}
 	return h, nil
 }
 
-// mark notes the lines of CAs: package knownhosts does not tell them from those of
-// host keys.
-func (h *Hosts) mark(name string) error {
+// recordCALines records which lines list a CA. Package knownhosts does not distinguish them from
+// host keys in its errors.
+func (h *Hosts) recordCALines(name string) error {
 	f, err := os.Open(name)
 	if err != nil {
 		return err
@@ -66,23 +64,25 @@ func (h *Hosts) isCA(k knownhosts.KnownKey) bool {
 	return h.cas[fmt.Sprintf("%s:%d", k.Filename, k.Line)]
 }
 
-// UncertifiedError is a host certificate that does not count, of a key that is not
-// known by itself either.
+// UncertifiedError reports a host certificate that was rejected, when its plain key is not trusted
+// either.
 type UncertifiedError struct {
-	Why error // what is wrong with the certificate
-	Err error // what the plain key is
+	Why error // why the certificate was rejected
+	Err error // why the plain key was rejected
 }
 
-// Error says both.
-func (e *UncertifiedError) Error() string { return fmt.Sprintf("%v; %v", e.Why, e.Err) }
+// Text returns both reasons.
+func (e *UncertifiedError) Text() i18n.Text { return i18n.Textf("%v; %v", e.Why, e.Err) }
 
-// Unwrap gives what the plain key is.
+// Error returns Text in English.
+func (e *UncertifiedError) Error() string { return e.Text().String() }
+
+// Unwrap returns the error for the plain key.
 func (e *UncertifiedError) Unwrap() error { return e.Err }
 
-// Check judges what a machine has shown, as ssh does: a certificate by the CAs that
-// are known for the address, and where that fails its plain key. What comes back is
-// knownhosts' RevokedError, or its KeyError with the host keys that are known
-// instead: none for a machine that is not known.
+// Check verifies a host key as ssh does. It checks a certificate against the CAs known for the
+// address, and falls back to the certificate's plain key. The error matches knownhosts.RevokedError,
+// or knownhosts.KeyError with the expected host keys. That list is empty for an unknown host.
 func (h *Hosts) Check(address string, remote net.Addr, key ssh.PublicKey) error {
 	cert, certified := key.(*ssh.Certificate)
 	why := h.find(address, remote, key)
@@ -102,8 +102,8 @@ func (h *Hosts) Check(address string, remote net.Addr, key ssh.PublicKey) error 
 	return &UncertifiedError{Why: why, Err: plain}
 }
 
-// find looks for an address, and like ssh then for the host without its port: most
-// lines of CAs name none.
+// find checks key for address. Like ssh, it falls back to the host without its port, because most
+// @cert-authority lines have no port.
 func (h *Hosts) find(address string, remote net.Addr, key ssh.PublicKey) error {
 	err := h.check(address, remote, key)
 	var revoked *knownhosts.RevokedError
@@ -120,7 +120,7 @@ func (h *Hosts) find(address string, remote net.Addr, key ssh.PublicKey) error {
 	}
 	if _, certified := key.(*ssh.Certificate); certified {
 		if cas, _ := h.known(address); !cas {
-			return atUsual // of the CA that is known, if one is
+			return atUsual // the error from the known CA, if there is one
 		}
 	}
 	return err
@@ -131,7 +131,7 @@ func withoutPort(address string) (usual string, other bool) {
 	return net.JoinHostPort(host, "22"), err == nil && port != "22"
 }
 
-// keysOnly takes CAs out of the keys that a machine might have shown instead.
+// keysOnly removes the CAs from the expected keys in a knownhosts.KeyError.
 func (h *Hosts) keysOnly(err error) error {
 	var other *knownhosts.KeyError
 	if !errors.As(err, &other) {
@@ -140,10 +140,9 @@ func (h *Hosts) keysOnly(err error) error {
 	return &knownhosts.KeyError{Want: slices.DeleteFunc(slices.Clone(other.Want), h.isCA)}
 }
 
-// Algorithms are what to ask a machine for. It has keys of several kinds, and has to
-// show the one that can be compared: a certificate where a CA is known for it, else
-// the kinds that are known. A machine that is not known is asked for a plain key,
-// which a person can compare.
+// Algorithms returns the host key algorithms to request. A host has several types of key, and must
+// present one that can be verified: a certificate if a CA is known for it, and otherwise a known key
+// type. An unknown host is asked for a plain key, whose fingerprint the operator can compare.
 func (h *Hosts) Algorithms(address string) []string {
 	cas, kinds := h.known(address)
 	if usual, other := withoutPort(address); other {
@@ -163,10 +162,10 @@ func (h *Hosts) Algorithms(address string) []string {
 		ssh.CertAlgoRSASHA512v01, ssh.CertAlgoRSASHA256v01}, kinds...)
 }
 
-// known tells whether a CA is known for an address, and the kinds of plain keys.
+// known reports whether a CA is known for address, and returns the algorithms of its known keys.
 func (h *Hosts) known(address string) (cas bool, kinds []string) {
 	var missing *knownhosts.KeyError
-	// A key that nobody has gets all the known ones named.
+	// Checking a key that matches nothing returns an error that lists all known keys.
 	if err := h.check(address, &net.TCPAddr{}, noKey{}); !errors.As(err, &missing) {
 		return false, nil
 	}
@@ -188,7 +187,7 @@ func (h *Hosts) known(address string) (cas bool, kinds []string) {
 	return cas, kinds
 }
 
-// Plain gives the key that a certificate is of; any other key as it is.
+// Plain returns the key inside a certificate, or key itself if it is not a certificate.
 func Plain(key ssh.PublicKey) ssh.PublicKey {
 	if cert, ok := key.(*ssh.Certificate); ok {
 		return cert.Key
@@ -196,7 +195,7 @@ func Plain(key ssh.PublicKey) ssh.PublicKey {
 	return key
 }
 
-// noKey is a public key that no machine has.
+// noKey is a public key that matches no host.
 type noKey struct{}
 
 func (noKey) Type() string                        { return "none" }

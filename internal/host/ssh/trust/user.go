@@ -12,10 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Certified gives what a user can show for a private key: the certificate in
-// FILE-cert.pub, as ssh finds it, and those of the same key that an agent holds,
-// before the key itself. The error is of a certificate file that cannot be used; the
-// rest counts all the same.
+// Certified returns the signers to offer for a private key, in order: the certificate in
+// FILE-cert.pub (where ssh looks for it), the agent's certificates for the same key, and the key
+// itself. An error means that the certificate file is unusable. The other signers are still valid.
 func Certified(key ssh.Signer, file string, held []ssh.Signer) ([]ssh.Signer, error) {
 	var all []ssh.Signer
 	name := file + "-cert.pub"
@@ -28,7 +27,7 @@ func Certified(key ssh.Signer, file string, held []ssh.Signer) ([]ssh.Signer, er
 		if s, err = ssh.NewCertSigner(cert, key); err == nil {
 			all = append(all, s)
 		} else {
-			err = i18n.Errorf("use the certificate %s with the key %s: %w", name, file, err)
+			err = i18n.Errorf("use certificate %s with key %s: %w", name, file, err)
 		}
 	}
 	for _, h := range held {
@@ -42,20 +41,20 @@ func Certified(key ssh.Signer, file string, held []ssh.Signer) ([]ssh.Signer, er
 func read(name string) (*ssh.Certificate, error) {
 	b, err := os.ReadFile(name)
 	if err != nil {
-		return nil, i18n.Errorf("read the certificate: %w", err)
+		return nil, i18n.Errorf("read certificate: %w", err)
 	}
 	key, _, _, _, err := ssh.ParseAuthorizedKey(b)
 	if err != nil {
-		return nil, i18n.Errorf("read the certificate %s: %w", name, err)
+		return nil, i18n.Errorf("read certificate %s: %w", name, err)
 	}
 	if cert, ok := key.(*ssh.Certificate); ok {
 		return cert, nil
 	}
-	return nil, i18n.Errorf("read the certificate %s: it is a plain key", name)
+	return nil, i18n.Errorf("read certificate %s: the file contains a plain key, not a certificate", name)
 }
 
-// certificate gives a key as a certificate, if it is one: an agent's keys are only
-// bytes with a name.
+// certificate returns key as a certificate, or nil if it is not one. It parses the key again,
+// because the agent returns keys as opaque blobs.
 func certificate(key ssh.PublicKey) *ssh.Certificate {
 	parsed, err := ssh.ParsePublicKey(key.Marshal())
 	if err != nil {
@@ -68,8 +67,8 @@ func certificate(key ssh.PublicKey) *ssh.Certificate {
 	return cert
 }
 
-// Ends gives until when a user's certificate counts; false for a plain key, and for a
-// certificate without an end.
+// Expiry returns when a user certificate expires. It returns false for a plain key, and for a
+// certificate that never expires.
 func Ends(key ssh.PublicKey) (time.Time, bool) {
 	c := certificate(key)
 	if c == nil || c.ValidBefore == ssh.CertTimeInfinity || c.ValidBefore > 1<<40 {

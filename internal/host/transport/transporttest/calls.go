@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
@@ -81,12 +82,12 @@ func testProgress(t *testing.T, f fixture) {
 		}
 	}
 	if len(seen) > 1000 {
-		t.Errorf("%d reports: they are not held back", len(seen))
+		t.Errorf("got %d progress reports, want them rate-limited to at most 1000", len(seen))
 	}
 }
 
-// begin starts a "block" call and waits until it runs.
-func begin(ctx context.Context, t *testing.T, c *transport.Client, b block) <-chan error {
+// startBlockingCall starts a "block" call and waits until it is running.
+func startBlockingCall(ctx context.Context, t *testing.T, c *transport.Client, b blockParams) <-chan error {
 	t.Helper()
 	begun, done := make(chan struct{}), make(chan error, 1)
 	go func() {
@@ -103,8 +104,8 @@ func begin(ctx context.Context, t *testing.T, c *transport.Client, b block) <-ch
 func testCancel(t *testing.T, f fixture) {
 	c := f.dial(t)
 	ctx, cancel := context.WithCancel(f.ctx)
-	b := block{Stopped: f.dir + "/stopped", Linger: 20 * time.Millisecond}
-	done := begin(ctx, t, c, b)
+	b := blockParams{Stopped: f.dir + "/stopped", Linger: 20 * time.Millisecond}
+	done := startBlockingCall(ctx, t, c, b)
 	cancel()
 	err := <-done
 	var remote *transport.RemoteError
@@ -126,10 +127,10 @@ func testCancelStubborn(t *testing.T, f fixture) {
 	}
 	defer c.Close()
 	ctx, cancel := context.WithCancel(f.ctx)
-	done := begin(ctx, t, c, block{Stopped: f.dir + "/stopped", Linger: 300 * time.Millisecond})
+	done := startBlockingCall(ctx, t, c, blockParams{Stopped: f.dir + "/stopped", Linger: 300 * time.Millisecond})
 	cancel()
-	if err := <-done; !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "may still run") {
-		t.Errorf("a cancelled call that goes on: %v", err)
+	if err := <-done; !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "may still be running") {
+		t.Errorf("canceled call that keeps running: got %v, want an error that says so", err)
 	}
 }
 
@@ -140,7 +141,7 @@ func testRemoteError(t *testing.T, f fixture) {
 	if !errors.As(err, &got) {
 		t.Fatalf("fail: %v", err)
 	}
-	want := &transport.RemoteError{Host: c.Host(), Method: "fail", Code: "teapot", Message: "brew: no coffee", Hint: "use the kettle"}
+	want := &transport.RemoteError{Host: c.Host(), Method: "fail", Code: "teapot", Message: i18n.Verbatim("brew: no coffee"), Hint: i18n.Verbatim("use the kettle")}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
@@ -158,10 +159,32 @@ func testRemoteError(t *testing.T, f fixture) {
 	}
 }
 
+// testRemoteErrorText checks that the message of a remote error, the messages nested in it and its
+// hint can still be translated after they have crossed the connection.
+func testRemoteErrorText(t *testing.T, f fixture) {
+	err := f.dial(t).Call(f.ctx, "fail-nested", nil, nil, nil)
+	var got *transport.RemoteError
+	if !errors.As(err, &got) {
+		t.Fatalf("Call() = %v, want a RemoteError", err)
+	}
+	sent := nestedFailure()
+	if d := cmp.Diff(i18n.ErrorText(sent.Err), got.Message); d != "" {
+		t.Errorf("message (-sent +received):\n%s", d)
+	}
+	if d := cmp.Diff(sent.Hint, got.Hint); d != "" {
+		t.Errorf("hint (-sent +received):\n%s", d)
+	}
+	chinese := i18n.ErrorText(err).In(i18n.Chinese)
+	for _, part := range []i18n.Text{i18n.ErrorText(transport.ErrLocked), sent.Hint} {
+		if want := part.In(i18n.Chinese); want == part.String() || !strings.Contains(chinese, want) {
+			t.Errorf("error in Chinese = %q, want it to contain a translation of %q", chinese, part)
+		}
+	}
+}
 func testCloseStopsWork(t *testing.T, f fixture) {
 	c := f.dial(t)
-	b := block{Stopped: f.dir + "/stopped", Linger: 100 * time.Millisecond}
-	done := begin(f.ctx, t, c, b)
+	b := blockParams{Stopped: f.dir + "/stopped", Linger: 100 * time.Millisecond}
+	done := startBlockingCall(f.ctx, t, c, b)
 	if err := c.Close(); err != nil {
 		t.Error(err)
 	}
@@ -179,7 +202,7 @@ func testCloseStopsWork(t *testing.T, f fixture) {
 func testLock(t *testing.T, f fixture) {
 	a, b := f.dial(t), f.dial(t)
 	owner := transport.NewOwner("case-1")
-	for range 2 { // again on the same connection is harmless
+	for range 2 { // locking again on the same connection succeeds
 		if err := a.Lock(f.ctx, owner); err != nil {
 			t.Fatal(err)
 		}
@@ -190,16 +213,16 @@ func testLock(t *testing.T, f fixture) {
 		t.Fatalf("a second lock: %v", err)
 	}
 	if d := cmp.Diff(owner, locked.Owner); d != "" {
-		t.Errorf("the refusal names another owner: %s", d)
+		t.Errorf("LockedError has the wrong owner (-want +got): %s", d)
 	}
 	if st, err := os.Stat(f.dir + "/state"); err != nil || st.Mode().Perm() != 0o700 {
-		t.Errorf("state folder: %v, %v", st, err)
+		t.Errorf("state directory: %v, %v; want mode 0700", st, err)
 	}
 	if err := a.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if err := b.Lock(f.ctx, transport.NewOwner("case-2")); err != nil {
-		t.Errorf("the lock is not freed with its connection: %v", err)
+		t.Errorf("the lock was not released when its connection closed: %v", err)
 	}
 	if _, err := os.Stat(f.dir + "/state/lock"); err != nil {
 		t.Error(err)
@@ -212,17 +235,17 @@ func testLockUntilStopped(t *testing.T, f fixture) {
 		t.Fatal(err)
 	}
 	stopped := f.dir + "/stopped"
-	done := begin(f.ctx, t, a, block{Stopped: stopped, Linger: 200 * time.Millisecond})
+	done := startBlockingCall(f.ctx, t, a, blockParams{Stopped: stopped, Linger: 200 * time.Millisecond})
 	closed := make(chan error, 1)
 	go func() { closed <- a.Close() }()
 	for b.Lock(f.ctx, transport.NewOwner("case-2")) != nil {
 		if f.ctx.Err() != nil {
-			t.Fatal("the lock was never freed")
+			t.Fatal("the lock was never released")
 		}
 		time.Sleep(time.Millisecond)
 	}
 	if _, err := os.Stat(stopped); err != nil {
-		t.Errorf("the lock was free while work still ran: %v", err)
+		t.Errorf("the lock was released while work was still running: %v", err)
 	}
 	if err := <-done; err == nil {
 		t.Error("the call succeeded though its connection was closed")
@@ -234,13 +257,13 @@ func testLockUntilStopped(t *testing.T, f fixture) {
 
 func testServerKilled(t *testing.T, f fixture) {
 	a := f.dial(t)
-	if !separate(a) {
+	if !isSeparateProcess(a) {
 		t.Skip("the server is this process")
 	}
 	if err := a.Lock(f.ctx, transport.NewOwner("case-1")); err != nil {
 		t.Fatal(err)
 	}
-	done := begin(f.ctx, t, a, block{Stopped: f.dir + "/stopped"})
+	done := startBlockingCall(f.ctx, t, a, blockParams{Stopped: f.dir + "/stopped"})
 	killErr := a.Call(f.ctx, "kill", nil, nil, nil)
 	for _, err := range []error{killErr, <-done} {
 		if !errors.Is(err, transport.ErrDisconnected) || !strings.Contains(err.Error(), "killed") {
@@ -253,7 +276,7 @@ func testServerKilled(t *testing.T, f fixture) {
 		t.Error("Broken is not closed")
 	}
 	if err := f.dial(t).Lock(f.ctx, transport.NewOwner("case-2")); err != nil {
-		t.Errorf("the lock outlives its killed holder: %v", err)
+		t.Errorf("the lock was not released when its holder was killed: %v", err)
 	}
 }
 
@@ -268,6 +291,6 @@ func testStat(t *testing.T, f fixture) {
 		t.Errorf("stat: %+v, %v", got, err)
 	}
 	if _, err := c.Stat(f.ctx, f.dir+"/none"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("stat of nothing: %v", err)
+		t.Errorf("stat of a missing file: got %v, want fs.ErrNotExist", err)
 	}
 }

@@ -16,11 +16,11 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// testPutContent puts what is no file: once, again, over another file, and
-// three that are not what they are said to be.
+// testPutContent uploads a stream: three times with content that does not match its declared size
+// or digest, then correctly, then again, and finally over a different file.
 func testPutContent(t *testing.T, f fixture) {
 	c := f.dial(t)
-	data, sum := random(t, f.dir+"/a", 3<<20+5)
+	data, sum := writeRandomFile(t, f.dir+"/a", 3<<20+5)
 	opened := 0
 	content := func(b []byte) transport.Content {
 		return transport.Content{Size: int64(len(data)), SHA256: sum, Open: func(context.Context) (io.ReadCloser, error) {
@@ -32,7 +32,7 @@ func testPutContent(t *testing.T, f fixture) {
 		if _, err := c.PutContent(f.ctx, content(b), f.dir+"/got", nil); err == nil {
 			t.Errorf("%s content was stored", name)
 		}
-		absent(t, f.dir+"/got")
+		checkAbsent(t, f.dir+"/got")
 	}
 	gone := errors.New("the source is gone")
 	broken := content(nil)
@@ -40,35 +40,34 @@ func testPutContent(t *testing.T, f fixture) {
 	if _, err := c.PutContent(f.ctx, broken, f.dir+"/got", nil); err == nil || !strings.Contains(err.Error(), gone.Error()) {
 		t.Errorf("got %v", err)
 	}
-	absent(t, f.dir+"/got")
+	checkAbsent(t, f.dir+"/got")
 	var last transport.Progress
 	opened = 0
-	for i := range 2 { // the second time it is there
+	for i := range 2 { // the second time, the file already exists
 		got, err := c.PutContent(f.ctx, content(data), f.dir+"/got", func(p transport.Progress) { last = p })
 		if err != nil || last.Done != int64(len(data)) || got.SHA256 != sum || got.Sealed {
 			t.Errorf("%v, %+v, %+v", err, last, got)
 		}
 		if id, err := durable.Identify(f.dir + "/got"); err != nil || (got.File == id) != (i == 0) || (got.File == durable.FileID{}) != (i > 0) {
-			t.Errorf("it lies there as %+v, %v, and was said to be %+v", id, err, got.File)
+			t.Errorf("file ID on disk = %+v, %v; PutContent reported %+v", id, err, got.File)
 		}
-		same(t, f.dir+"/got", data)
+		checkContent(t, f.dir+"/got", data)
 	}
 	if opened != 1 {
 		t.Errorf("the source was opened %d times", opened)
 	}
-	other, _ := random(t, f.dir+"/other", 1000)
+	other, _ := writeRandomFile(t, f.dir+"/other", 1000)
 	if _, err := c.PutContent(f.ctx, content(data), f.dir+"/other", nil); !errors.Is(err, transport.ErrExists) {
 		t.Errorf("over another file: %v", err)
 	}
-	same(t, f.dir+"/other", other)
+	checkContent(t, f.dir+"/other", other)
 }
 
-// testPutSealed puts what ends in the digest of all before, and what ends in
-// that of something else.
-func testPutSealed(t *testing.T, f fixture) {
+// testPutTrailingHash checks that the receiver detects whether a file ends in its own SHA-256.
+func testPutTrailingHash(t *testing.T, f fixture) {
 	c := f.dial(t)
-	for _, n := range []int{0, 1, 1 << 20, 1<<20 - 10, 2<<20 + 7} { // digests in one frame, at its beginning, over two
-		data, _ := random(t, f.dir+"/a", n)
+	for _, n := range []int{0, 1, 1 << 20, 1<<20 - 10, 2<<20 + 7} { // the hash falls within a frame, at its start, or across two
+		data, _ := writeRandomFile(t, f.dir+"/a", n)
 		own := sha256.Sum256(data)
 		right := append(data, own[:]...)
 		wrong := bytes.Clone(right)
@@ -86,8 +85,7 @@ func testPutSealed(t *testing.T, f fixture) {
 	}
 }
 
-// testPutContentSlow puts what comes after a long silence: the source works, and
-// the line is not idle.
+// testPutContentSlow checks that a source that pauses does not trigger the idle timeout.
 func testPutContentSlow(t *testing.T, f fixture) {
 	const idle = 2 * time.Second
 	c, err := transport.Dial(f.ctx, f.open, transport.DialOptions{Version: Version, StateDir: f.dir + "/state", IdleTimeout: idle})
@@ -95,27 +93,27 @@ func testPutContentSlow(t *testing.T, f fixture) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	data, sum := random(t, f.dir+"/a", 1<<20)
+	data, sum := writeRandomFile(t, f.dir+"/a", 1<<20)
 	content := transport.Content{Size: int64(len(data)), SHA256: sum, Open: func(context.Context) (io.ReadCloser, error) {
 		late := func() io.Reader {
 			time.Sleep(idle + idle/4)
 			return bytes.NewReader(data[1<<19:])
 		}
-		return io.NopCloser(io.MultiReader(bytes.NewReader(data[:1<<19]), &lazy{open: late})), nil
+		return io.NopCloser(io.MultiReader(bytes.NewReader(data[:1<<19]), &lazyReader{open: late})), nil
 	}}
 	if _, err := c.PutContent(f.ctx, content, f.dir+"/got", nil); err != nil {
-		t.Fatalf("a source that is slow: %v", err)
+		t.Fatalf("PutContent from a slow source: %v", err)
 	}
-	same(t, f.dir+"/got", data)
+	checkContent(t, f.dir+"/got", data)
 }
 
-// lazy is a reader that is made when it is read.
-type lazy struct {
+// lazyReader opens its reader on the first Read.
+type lazyReader struct {
 	open func() io.Reader
 	r    io.Reader
 }
 
-func (l *lazy) Read(b []byte) (int, error) {
+func (l *lazyReader) Read(b []byte) (int, error) {
 	if l.r == nil {
 		l.r = l.open()
 	}

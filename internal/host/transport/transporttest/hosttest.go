@@ -1,5 +1,5 @@
-// Package transporttest is the conformance suite of host's transports: each of them
-// must pass Run.
+// Package transporttest is the conformance suite for implementations of transport.Transport.
+// Every implementation must pass Run.
 package transporttest
 
 import (
@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -20,8 +21,8 @@ import (
 // Version is the version of Command.
 const Version = "1.2.3-test"
 
-// Run tries the transport that open makes. Its sessions must run Command, on
-// a machine that shares this one's files; open is called once a test.
+// Run tests the transport that open returns. Its sessions must run Command on a host that shares
+// the local file system. Run calls open once per test.
 func Run(t *testing.T, open func(t *testing.T) transport.Transport) {
 	for _, c := range []struct {
 		name string
@@ -35,6 +36,7 @@ func Run(t *testing.T, open func(t *testing.T) transport.Transport) {
 		{"Cancel", testCancel},
 		{"CancelStubborn", testCancelStubborn},
 		{"RemoteError", testRemoteError},
+		{"RemoteErrorStaysTranslatable", testRemoteErrorText},
 		{"CloseStopsWork", testCloseStopsWork},
 		{"Lock", testLock},
 		{"LockOutlivesTheConnectionUntilWorkStops", testLockUntilStopped},
@@ -46,16 +48,16 @@ func Run(t *testing.T, open func(t *testing.T) transport.Transport) {
 		{"Relay", testRelay},
 		{"RelayResumes", testRelayResumes},
 		{"RelayCorruptPart", testRelayCorruptPart},
-		{"RelayFolder", testRelayFolder},
+		{"RelayDirectory", testRelayDirectory},
 		{"RelayRefusesOtherContent", testRelayRefuses},
 		{"RelayErrors", testRelayErrors},
 		{"FetchAndPut", testFetchAndPut},
 		{"PutContent", testPutContent},
-		{"PutSealed", testPutSealed},
-		{"PutContentOfASlowSource", testPutContentSlow},
-		{"Pour", testPour},
-		{"PourFails", testPourFails},
-		{"PourStops", testPourStops},
+		{"PutDetectsTrailingHash", testPutTrailingHash},
+		{"PutContentFromSlowSource", testPutContentSlow},
+		{"Download", testDownload},
+		{"DownloadFails", testDownloadFails},
+		{"DownloadStops", testDownloadStops},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			checkGoroutines(t)
@@ -66,15 +68,15 @@ func Run(t *testing.T, open func(t *testing.T) transport.Transport) {
 	}
 }
 
-// fixture is what one test works with.
+// fixture is the environment of one test.
 type fixture struct {
 	ctx  context.Context
 	open transport.Transport
 	dir  string
 }
 
-// dial connects, and closes at the test's end; it also checks that the
-// server's process is gone then.
+// dial connects to the server. When the test ends, it closes the connection and checks that the
+// server process has exited.
 func (f fixture) dial(t *testing.T) *transport.Client {
 	t.Helper()
 	c, err := transport.Dial(f.ctx, f.open, transport.DialOptions{Version: Version, StateDir: f.dir + "/state"})
@@ -87,39 +89,41 @@ func (f fixture) dial(t *testing.T) *transport.Client {
 		}
 		pid := c.Hello().PID
 		if pid != os.Getpid() && !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) {
-			t.Errorf("process %d outlives its connection", pid)
+			t.Errorf("process %d is still running after its connection was closed", pid)
 		}
 	})
 	return c
 }
 
-// separate tells whether the server is a process of its own.
-func separate(c *transport.Client) bool { return c.Hello().PID != os.Getpid() }
+// isSeparateProcess reports whether the server runs in its own process.
+func isSeparateProcess(c *transport.Client) bool { return c.Hello().PID != os.Getpid() }
 
-// Command is salvor's command line with the methods that the suite calls.
+// Command returns the host command with the methods that the suite calls.
 func Command() transport.Command {
-	return transport.Command{Version: Version, Methods: methods, Sources: springs()}
+	return transport.Command{Version: Version, Methods: methods, Sources: sources()}
 }
 
-// block is the parameter of the method "block".
-type block struct {
-	// Stopped is a file that is written when the method has been cancelled
-	// and has stopped.
+// blockParams are the parameters of the "block" method.
+type blockParams struct {
+	// Stopped is a file that the method creates after it has been canceled and has stopped.
 	Stopped string
-	// Linger is how long stopping takes.
+	// Linger is how long the method takes to stop.
 	Linger time.Duration
 }
 
 func methods(string) transport.Methods {
-	m := meeting{all: make(chan struct{})}
+	m := barrier{all: make(chan struct{})}
 	return transport.Methods{
 		"echo":  func(_ context.Context, p json.RawMessage, _ func(transport.Progress)) (any, error) { return p, nil },
-		"meet":  m.meet,
+		"meet":  m.wait,
 		"count": count,
 		"block": blockUntilCancelled,
 		"fail": func(context.Context, json.RawMessage, func(transport.Progress)) (any, error) {
-			f := &transport.Failure{Code: "teapot", Hint: "use the kettle", Err: errors.New("no coffee")}
+			f := &transport.Failure{Code: "teapot", Hint: i18n.Verbatim("use the kettle"), Err: errors.New("no coffee")}
 			return nil, fmt.Errorf("brew: %w", f)
+		},
+		"fail-nested": func(context.Context, json.RawMessage, func(transport.Progress)) (any, error) {
+			return nil, nestedFailure()
 		},
 		"missing": func(context.Context, json.RawMessage, func(transport.Progress)) (any, error) {
 			return os.ReadFile("/no/such/file")
@@ -134,15 +138,24 @@ func methods(string) transport.Methods {
 	}
 }
 
-// meeting lets calls wait for each other.
-type meeting struct {
+// nestedFailure returns an error whose message wraps another translatable message.
+func nestedFailure() *transport.Failure {
+	return &transport.Failure{
+		Code: transport.CodeLocked,
+		Hint: i18n.Textf("retry the transfer"),
+		Err:  i18n.Errorf("lock %s: %w", "/some/file", transport.ErrLocked),
+	}
+}
+
+// barrier makes calls wait for each other.
+type barrier struct {
 	mu   sync.Mutex
 	here int
 	all  chan struct{}
 }
 
-// meet returns when as many calls as its parameter says are in it.
-func (m *meeting) meet(ctx context.Context, p json.RawMessage, progress func(transport.Progress)) (any, error) {
+// wait returns once the number of calls given in its parameters are running concurrently.
+func (m *barrier) wait(ctx context.Context, p json.RawMessage, progress func(transport.Progress)) (any, error) {
 	n, err := transport.Params[[]int](p)
 	if err != nil {
 		return nil, err
@@ -175,7 +188,7 @@ func count(_ context.Context, p json.RawMessage, progress func(transport.Progres
 }
 
 func blockUntilCancelled(ctx context.Context, p json.RawMessage, progress func(transport.Progress)) (any, error) {
-	b, err := transport.Params[block](p)
+	b, err := transport.Params[blockParams](p)
 	if err != nil {
 		return nil, err
 	}

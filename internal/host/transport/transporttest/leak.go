@@ -7,8 +7,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// checkGoroutines fails the test when, after everything else has been cleaned
-// up, more goroutines run than before it.
+// checkGoroutines fails the test if it has leaked goroutines after all other cleanup has run.
 func checkGoroutines(t *testing.T) {
 	before := runtime.NumGoroutine()
 	t.Cleanup(func() {

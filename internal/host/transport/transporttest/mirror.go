@@ -33,17 +33,17 @@ func testMirror(t *testing.T, f fixture) {
 	}
 	want := "{\"seq\":1,\"note\":\"x\"}\n{\"seq\":2,\"note\":\"x\"}\n{\"seq\":3,\"note\":\"x\"}\n"
 	path := transport.CasesDir(f.dir+"/state") + "/c1/" + name
-	// What a crash can leave behind the last whole line.
+	// Data that a crash can leave after the last complete line.
 	for _, torn := range []string{"", `{"seq":4,"no`, "{\"seq\":4,\x00\x00\x00\n", "\x00\x00\n", `{"seq":4,"note":"whole but not ended"}`} {
 		if err := os.WriteFile(path, []byte(want+torn), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if err := c.AppendCase(f.ctx, "c1", name, line(4, "y"), 4); err != nil {
-			t.Errorf("append behind %q: %v", torn, err)
+			t.Errorf("append after %q: %v", torn, err)
 		}
 		got, err := c.GetCase(f.ctx, "c1", name)
 		if d := cmp.Diff(want+"{\"seq\":4,\"note\":\"y\"}\n", string(got)); d != "" || err != nil {
-			t.Errorf("append behind %q: %s %v", torn, d, err)
+			t.Errorf("append after %q: %s %v", torn, d, err)
 		}
 	}
 	testMirrorRefusals(t, f, c, name)
@@ -57,7 +57,7 @@ func testMirror(t *testing.T, f fixture) {
 func testMirrorRefusals(t *testing.T, f fixture, c *transport.Client, name string) {
 	var remote *transport.RemoteError
 	if err := c.AppendCase(f.ctx, "c1", name, line(4, "other"), 4); !errors.As(err, &remote) || remote.Code != transport.CodeConflict {
-		t.Errorf("another line 4: %v", err)
+		t.Errorf("append a different line 4: got %v, want a conflict", err)
 	}
 	for _, l := range []string{`{"seq":5}`, `{"note":"no seq"}`, "{\"seq\":6,\n\"a\":1}", `6`, ``} {
 		if err := c.AppendCase(f.ctx, "c1", name, []byte(l), 6); !errors.As(err, &remote) || remote.Code != transport.CodeBadRequest {
@@ -73,6 +73,6 @@ func testMirrorRefusals(t *testing.T, f fixture, c *transport.Client, name strin
 		}
 	}
 	if _, err := c.GetCase(f.ctx, "c2", name); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("get what is not there: %v", err)
+		t.Errorf("get a missing file: got %v, want fs.ErrNotExist", err)
 	}
 }

@@ -14,30 +14,30 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// pourWish is the parameter of the springs.
-type pourWish struct {
+// sourceParams are the parameters of the test source.
+type sourceParams struct {
 	Bytes   int
-	Fail    bool   // after the bytes
-	Stopped string // a file that is written when the spring was cancelled
+	Fail    bool   // fail after writing the bytes
+	Stopped string // a file to create when the source is canceled
 }
 
-func springs() transport.Sources {
+func sources() transport.Sources {
 	return transport.Sources{"bytes": func(ctx context.Context, raw json.RawMessage, w io.Writer) (any, error) {
-		wish, err := transport.Params[pourWish](raw)
+		params, err := transport.Params[sourceParams](raw)
 		if err != nil {
 			return nil, err
 		}
-		if _, err := w.Write(pattern(wish.Bytes)); err != nil {
+		if _, err := w.Write(pattern(params.Bytes)); err != nil {
 			return nil, err
 		}
-		if wish.Stopped != "" {
+		if params.Stopped != "" {
 			<-ctx.Done()
-			return nil, errors.Join(ctx.Err(), os.WriteFile(wish.Stopped, nil, 0o600))
+			return nil, errors.Join(ctx.Err(), os.WriteFile(params.Stopped, nil, 0o600))
 		}
-		if wish.Fail {
-			return nil, &transport.Failure{Code: transport.CodeNoSpace, Err: errors.New("the spring ran dry")}
+		if params.Fail {
+			return nil, &transport.Failure{Code: transport.CodeNoSpace, Err: errors.New("source failed")}
 		}
-		return map[string]int{"bytes": wish.Bytes}, nil
+		return map[string]int{"bytes": params.Bytes}, nil
 	}}
 }
 
@@ -49,15 +49,15 @@ func pattern(n int) []byte {
 	return b
 }
 
-func testPour(t *testing.T, f fixture) {
+func testDownload(t *testing.T, f fixture) {
 	c := f.dial(t)
 	for _, compress := range []bool{false, true} {
-		p, err := c.Pour(f.ctx, "bytes", pourWish{Bytes: 3_500_000}, compress)
+		p, err := c.Pour(f.ctx, "bytes", sourceParams{Bytes: 3_500_000}, compress)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if err := p.Result(nil); err == nil {
-			t.Error("a result before the end")
+			t.Error("Result() succeeded before the end of the stream, want an error")
 		}
 		got, err := io.ReadAll(p)
 		if err != nil || !bytes.Equal(got, pattern(3_500_000)) {
@@ -73,19 +73,19 @@ func testPour(t *testing.T, f fixture) {
 	}
 }
 
-func testPourFails(t *testing.T, f fixture) {
+func testDownloadFails(t *testing.T, f fixture) {
 	c := f.dial(t)
-	p, err := c.Pour(f.ctx, "bytes", pourWish{Bytes: 100_000, Fail: true}, false)
+	p, err := c.Pour(f.ctx, "bytes", sourceParams{Bytes: 100_000, Fail: true}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	n, err := io.Copy(io.Discard, p)
 	var remote *transport.RemoteError
 	if n != 100_000 || !errors.As(err, &remote) || remote.Code != transport.CodeNoSpace {
-		t.Errorf("%d bytes, %v; want the spring's own error", n, err)
+		t.Errorf("%d bytes, %v; want the source's error", n, err)
 	}
-	_ = p.Close() // its error is the spring's, which is known
-	p, err = c.Pour(f.ctx, "wine", nil, false)
+	_ = p.Close() // returns the source's error, which is checked above
+	p, err = c.Pour(f.ctx, "no-such-source", nil, false)
 	if err == nil {
 		_, err = io.ReadAll(p)
 		_ = p.Close()
@@ -95,23 +95,23 @@ func testPourFails(t *testing.T, f fixture) {
 	}
 }
 
-func testPourStops(t *testing.T, f fixture) {
+func testDownloadStops(t *testing.T, f fixture) {
 	c := f.dial(t)
 	stopped := filepath.Join(f.dir, "stopped")
-	p, err := c.Pour(f.ctx, "bytes", pourWish{Bytes: 10, Stopped: stopped}, false)
+	p, err := c.Pour(f.ctx, "bytes", sourceParams{Bytes: 10, Stopped: stopped}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := io.ReadFull(p, make([]byte, 10)); err != nil {
 		t.Fatal(err)
 	}
-	_ = p.Close() // the spring's end is an error there
+	_ = p.Close() // returns the error of the canceled source
 	for last := range wait.Attempts() {
 		if _, err := os.Stat(stopped); err == nil {
 			return
 		}
 		if last {
-			t.Fatal("the spring goes on after its reader has left")
+			t.Fatal("the source is still running after the reader closed the stream")
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// testSilence: a coordinator vanishes without closing anything. Its work is
-// stopped, and then its lock is free.
+// testSilence checks that when a coordinator disappears without closing the connection, its work is
+// stopped first and its lock is released afterwards.
 func testSilence(t *testing.T, f fixture) {
 	quiet, err := transport.Dial(f.ctx, f.open, transport.DialOptions{Version: Version, StateDir: f.dir + "/state", Heartbeat: time.Hour, Silence: 500 * time.Millisecond})
 	if err != nil {
@@ -21,7 +21,7 @@ func testSilence(t *testing.T, f fixture) {
 		t.Fatal(err)
 	}
 	stopped := f.dir + "/stopped"
-	done := begin(f.ctx, t, quiet, block{Stopped: stopped})
+	done := startBlockingCall(f.ctx, t, quiet, blockParams{Stopped: stopped})
 	other := f.dial(t)
 	for {
 		err := other.Lock(f.ctx, transport.NewOwner("case-2"))
@@ -29,19 +29,19 @@ func testSilence(t *testing.T, f fixture) {
 			break
 		}
 		if !errors.Is(err, transport.ErrLocked) || f.ctx.Err() != nil {
-			t.Fatalf("the lock of a coordinator that has gone: %v", err)
+			t.Fatalf("Lock() = %v, want the silent coordinator's lock to be released", err)
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
 	if _, err := os.Stat(stopped); err != nil {
-		t.Errorf("the lock was free while work still ran: %v", err)
+		t.Errorf("the lock was released while work was still running: %v", err)
 	}
 	if err := <-done; err == nil {
-		t.Error("the call of a coordinator that was taken for gone succeeded")
+		t.Error("the silent coordinator's call succeeded, want an error")
 	}
 }
 
-// testHeartbeat: a coordinator that only waits is not taken for gone.
+// testHeartbeat checks that heartbeats keep an idle connection open.
 func testHeartbeat(t *testing.T, f fixture) {
 	c, err := transport.Dial(f.ctx, f.open, transport.DialOptions{Version: Version, StateDir: f.dir + "/state", Heartbeat: 50 * time.Millisecond, Silence: 500 * time.Millisecond})
 	if err != nil {
@@ -50,7 +50,7 @@ func testHeartbeat(t *testing.T, f fixture) {
 	defer c.Close()
 	select {
 	case <-c.Broken():
-		t.Fatal("the connection ended although the coordinator was heard")
+		t.Fatal("the connection ended despite heartbeats")
 	case <-time.After(1200 * time.Millisecond):
 	}
 	if err := c.Lock(f.ctx, transport.NewOwner("case-1")); err != nil {
