@@ -16,7 +16,7 @@ import (
 // Component is one control plane process on this host. It runs as a static pod or a systemd unit,
 // and can be disabled and enabled.
 type Component struct {
-	// Name is the display name in English, such as "kube-apiserver of cp-1".
+	// Name is the display name in English, such as "kube-apiserver on host cp-1".
 	Name string
 	// NameText is Name as a translatable message.
 	NameText i18n.Text
@@ -32,7 +32,7 @@ type Component struct {
 
 // OfNode returns the component that has the given role on a node.
 func OfNode(n cluster.Node, r cluster.Role) Component {
-	name := i18n.Textf("%s of %s", string(r), n.Host)
+	name := i18n.Textf("%s on host %s", string(r), n.Host)
 	c := Component{Name: name.String(), NameText: name, Program: string(r), Run: n.Component(r), Node: n}
 	if r == cluster.RoleAPIServer && n.API != "" {
 		c.URLs = []string{n.API}

@@ -52,7 +52,7 @@ func show(ctx context.Context, name, properties string) (string, error) {
 	if err != nil {
 		var ended *exec.ExitError
 		if errors.As(err, &ended) && len(ended.Stderr) > 0 {
-			err = errors.New(strings.TrimSpace(string(ended.Stderr)))
+			err = i18n.Verbatim(strings.TrimSpace(string(ended.Stderr))).Err()
 		}
 		return "", i18n.Errorf("systemctl show %s: %w", UnitName(name), err)
 	}

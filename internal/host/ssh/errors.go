@@ -115,7 +115,7 @@ func exitError(err error, why error) error {
 	case errors.As(err, &exit) && exit.Signal() == "KILL":
 		return i18n.Errorf("signal: killed")
 	case errors.As(err, &exit) && exit.Signal() != "":
-		return errors.New("signal: " + exit.Signal())
+		return i18n.Verbatim("signal: " + exit.Signal()).Err()
 	case errors.As(err, &exit):
 		return i18n.Errorf("exit status %d", exit.ExitStatus())
 	case errors.As(err, &missing) && why != nil:

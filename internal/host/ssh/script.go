@@ -1,7 +1,6 @@
 package ssh
 
 import (
-	"errors"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -141,5 +140,5 @@ func scriptError(message string) error {
 			return text.Err()
 		}
 	}
-	return errors.New(message)
+	return i18n.Verbatim(message).Err()
 }

@@ -25,7 +25,7 @@ func Next(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
 		return withoutStartFiles(m), nil
 	}
 	if err != nil {
-		return cluster.NextStart{}, i18n.Errorf("read what starts %s: %w", m.Name, err)
+		return cluster.NextStart{}, i18n.Errorf("read the start settings of %s: %w", m.Name, err)
 	}
 	next, err := s.Next(m)
 	next.Changed = s.lastChange(m)
@@ -57,7 +57,7 @@ func withoutStartFiles(m cluster.Member) cluster.NextStart {
 func (s Start) Next(m cluster.Member) (cluster.NextStart, error) {
 	set, err := s.settings()
 	if err != nil {
-		return cluster.NextStart{}, i18n.Errorf("read what starts %s: %w", m.Name, err)
+		return cluster.NextStart{}, i18n.Errorf("read the start settings of %s: %w", m.Name, err)
 	}
 	if set["data-dir"] == "" && s.startsEtcdDirectly() && m.Run.Systemd != "" { // the unit may still exist although its settings were deleted
 		_, err := os.Stat(filepath.Join(m.DataDir, "member"))
