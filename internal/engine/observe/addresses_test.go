@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestQuietAddresses: an address on lo or on a dummy device is everybody's only where
-// the machine does not answer for it on the network that it is of.
+// TestQuietAddresses checks that an address on lo or a dummy device counts as quiet only if the host
+// does not answer ARP requests for it on its subnet.
 func TestQuietAddresses(t *testing.T) {
 	at := func(cidr string) *net.IPNet {
 		ip, n, err := net.ParseCIDR(cidr)
@@ -27,20 +27,20 @@ func TestQuietAddresses(t *testing.T) {
 		devices []device
 		quiet   []string
 	}{
-		{"of another network, for BGP", []device{lo("10.9.9.9/32"), eth}, []string{"10.9.9.9"}},
-		{"of this network, and it answers", []device{lo("10.0.0.100/32"), eth}, nil},
-		{"of this network, and it does not answer", []device{lo("10.0.0.100/32"), strict}, []string{"10.0.0.100"}},
-		{"a real device's", []device{{name: "eth0", addresses: []*net.IPNet{at("10.0.0.1/24"), at("10.0.0.100/32")}}}, nil},
-		{"a service's, of IPVS", []device{eth, {name: "kube-ipvs0", noARP: true, addresses: []*net.IPNet{at("10.96.0.1/32")}}}, []string{"10.96.0.1"}},
+		{"in another subnet, for BGP", []device{lo("10.9.9.9/32"), eth}, []string{"10.9.9.9"}},
+		{"in this subnet, answered", []device{lo("10.0.0.100/32"), eth}, nil},
+		{"in this subnet, with arp_ignore", []device{lo("10.0.0.100/32"), strict}, []string{"10.0.0.100"}},
+		{"on a physical device", []device{{name: "eth0", addresses: []*net.IPNet{at("10.0.0.1/24"), at("10.0.0.100/32")}}}, nil},
+		{"an IPVS service address", []device{eth, {name: "kube-ipvs0", noARP: true, addresses: []*net.IPNet{at("10.96.0.1/32")}}}, []string{"10.96.0.1"}},
 	} {
 		all, quiet := ownAddresses(c.devices)
 		if !slices.Equal(quiet, c.quiet) || slices.Contains(all, "127.0.0.1") || !slices.Contains(all, "10.0.0.1") {
-			t.Errorf("%s: %v, quiet %v", c.name, all, quiet)
+			t.Errorf("%s: got addresses %v, quiet %v; want quiet %v", c.name, all, quiet, c.quiet)
 		}
 	}
 }
 
-// TestOwnDevices: this machine's own can be asked, and loopback is mute.
+// TestDevices checks that the host's interfaces can be listed, and that loopback is a no-ARP device.
 func TestOwnDevices(t *testing.T) {
 	list, err := devices()
 	if err != nil {
@@ -48,10 +48,10 @@ func TestOwnDevices(t *testing.T) {
 	}
 	for _, d := range list {
 		if d.name == "lo" && (!d.noARP || len(d.addresses) == 0) {
-			t.Errorf("%+v", d)
+			t.Errorf("lo = %+v, want a no-ARP device with addresses", d)
 		}
 	}
 	if len(list) == 0 {
-		t.Error("no device")
+		t.Error("got no devices")
 	}
 }

@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// TestEncryptionOfAnAPIServerThatIsAUnit: without a manifest nothing is known of its
-// flags, and "no encryption" would be a guess. A worker has no API server to ask of.
+// TestEncryptionOfStoppedAPIServerUnitIsUnknown checks that "no encryption" is not assumed when the API
+// server's flags are unknown. A worker, which has no API server, is not affected.
 func TestEncryptionOfAnAPIServerThatIsAUnit(t *testing.T) {
-	m := newMaster(t, authority(t))
+	m := newFakeHost(t, newCA(t))
 	if e := m.facts().Node.Kubernetes.Value.Encrypt; !e.OK || len(e.Value.Keys) == 0 {
 		t.Fatalf("with a manifest: %+v", e)
 	}
@@ -21,6 +21,6 @@ func TestEncryptionOfAnAPIServerThatIsAUnit(t *testing.T) {
 	}
 	m.write("/etc/systemd/system/kube-apiserver.service", []byte("[Service]\nExecStart=/usr/local/bin/kube-apiserver $ARGS\n"))
 	if e := m.facts().Node.Kubernetes.Value.Encrypt; e.OK || e.Why == "" {
-		t.Errorf("as a unit that does not run: %+v", e)
+		t.Errorf("stopped unit: got %+v, want unknown with a reason", e)
 	}
 }

@@ -24,20 +24,20 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// control is one machine with a real etcd and a real kube-apiserver.
-type control struct {
-	master
+// controlPlane is one host with a real etcd and a real kube-apiserver.
+type controlPlane struct {
+	fakeHost
 	program, token string
 	port, etcdPort int
-	beside         []master
-	// peer is what the etcd is known by to others.
+	otherHosts     []fakeHost
+	// peer is etcd's peer URL.
 	peer  string
 	procs map[string]*exec.Cmd
 }
 
-func newControl(t *testing.T) *control {
+func newControlPlane(t *testing.T) *controlPlane {
 	t.Helper()
-	c := &control{program: apiserver.Program(t), token: "test-token", master: newMaster(t, authority(t)), port: ports.Free(t), etcdPort: ports.Free(t), peer: "http://localhost:2380", procs: map[string]*exec.Cmd{}}
+	c := &controlPlane{program: apiserver.Program(t), token: "test-token", fakeHost: newFakeHost(t, newCA(t)), port: ports.Free(t), etcdPort: ports.Free(t), peer: "http://localhost:2380", procs: map[string]*exec.Cmd{}}
 	c.probeAPI = true
 	c.cfg.Members = nil
 	c.write("/etc/kubernetes/tokens.csv", []byte(c.token+`,admin,1,"system:masters"`+"\n"+schedulerToken+",system:kube-scheduler,2\n"))
@@ -53,7 +53,7 @@ func newControl(t *testing.T) *control {
 	return c
 }
 
-func (c *control) run(name, log, program string, args ...string) {
+func (c *controlPlane) run(name, log, program string, args ...string) {
 	c.t.Helper()
 	c.write(log, nil)
 	f, err := os.OpenFile(filepath.Join(c.root, log), os.O_WRONLY|os.O_APPEND, 0)
@@ -70,8 +70,8 @@ func (c *control) run(name, log, program string, args ...string) {
 	c.procs[name] = cmd
 }
 
-// criLog writes lines as a container runtime does: time, stream, whole or in
-// parts, text (k8s.io/cri-client pkg/logs).
+// criLog writes lines in the container runtime's format: time, stream, tag and text
+// (k8s.io/cri-client pkg/logs).
 type criLog struct {
 	f    *os.File
 	rest []byte
@@ -91,7 +91,7 @@ func (l *criLog) Write(b []byte) (int, error) {
 	}
 }
 
-func (c *control) kill(name string) {
+func (c *controlPlane) kill(name string) {
 	if p := c.procs[name]; p != nil {
 		_ = p.Process.Kill()
 		_ = p.Wait()
@@ -99,22 +99,22 @@ func (c *control) kill(name string) {
 	}
 }
 
-func (c *control) etcd() {
+func (c *controlPlane) etcd() {
 	url := "http://127.0.0.1:" + strconv.Itoa(c.etcdPort)
 	c.run("etcd", "/var/log/etcd.log", etcds.Path(c.t, etcds.V3_7), "--data-dir="+filepath.Join(c.root, "var/lib/etcd"), "--listen-client-urls="+url, "--advertise-client-urls="+url,
 		"--listen-peer-urls=http://127.0.0.1:"+strconv.Itoa(ports.Free(c.t)))
 }
 
 // serve starts the API server and writes the manifest that describes it.
-func (c *control) serve(flags ...string) {
+func (c *controlPlane) serve(flags ...string) {
 	c.t.Helper()
 	c.kill("kube-apiserver")
 	c.manifest("kube-apiserver", "kube-apiserver", append([]string{"--secure-port=" + strconv.Itoa(c.port)}, flags...)...)
 	c.run("kube-apiserver", "/var/log/pods/kube-system_kube-apiserver-cp-1_0/kube-apiserver/0.log", c.program, c.flags(c.port, flags...)...)
 }
 
-// flags are those of an API server over the machine's etcd.
-func (c *control) flags(port int, more ...string) []string {
+// flags returns the flags of an API server that uses the host's etcd.
+func (c *controlPlane) flags(port int, more ...string) []string {
 	at := func(p string) string { return filepath.Join(c.root, "etc/kubernetes", p) }
 	args := []string{"--etcd-servers=http://127.0.0.1:" + strconv.Itoa(c.etcdPort), "--secure-port=" + strconv.Itoa(port), "--bind-address=127.0.0.1", "--advertise-address=10.0.0.11",
 		"--service-cluster-ip-range=10.96.0.0/16", "--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=" + at("pki/sa.pub"),
@@ -126,7 +126,7 @@ func (c *control) flags(port int, more ...string) []string {
 	return args
 }
 
-func (c *control) api() cluster.APIServer {
+func (c *controlPlane) api() cluster.APIServer {
 	for _, a := range c.node(context.Background()).APIServers {
 		if a.Direct {
 			return a
@@ -135,8 +135,8 @@ func (c *control) api() cluster.APIServer {
 	return cluster.APIServer{}
 }
 
-// until waits for a state of the API server as it is observed.
-func (c *control) until(what string, ok func(cluster.APIServer) bool) cluster.APIServer {
+// waitForAPI waits until the observed API server satisfies ok.
+func (c *controlPlane) waitForAPI(what string, ok func(cluster.APIServer) bool) cluster.APIServer {
 	c.t.Helper()
 	var a cluster.APIServer
 	for range wait.Attempts() {
@@ -151,24 +151,24 @@ func (c *control) until(what string, ok func(cluster.APIServer) bool) cluster.AP
 
 func isReady(a cluster.APIServer) bool { return a.Ready.OK && a.Ready.Value.OK }
 
-func (c *control) post(path, body string) error { return c.ask(http.MethodPost, path, body) }
+func (c *controlPlane) post(path, body string) error { return c.ask(http.MethodPost, path, body) }
 
-func (c *control) ask(method, path, body string) error {
-	_, err := c.answer(method, path, body)
+func (c *controlPlane) ask(method, path, body string) error {
+	_, err := c.request(method, path, body)
 	return err
 }
 
-// body is the answer to what must be done.
-func (c *control) body(method, path, body string) []byte {
+// mustRequest sends a request that must succeed, and returns the response body.
+func (c *controlPlane) mustRequest(method, path, body string) []byte {
 	c.t.Helper()
-	b, err := c.answer(method, path, body)
+	b, err := c.request(method, path, body)
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	return b
 }
 
-func (c *control) answer(method, path, body string) ([]byte, error) {
+func (c *controlPlane) request(method, path, body string) ([]byte, error) {
 	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	req, err := http.NewRequest(method, fmt.Sprintf("https://127.0.0.1:%d%s", c.port, path), bytes.NewBufferString(body))
 	if err != nil {
@@ -188,17 +188,17 @@ func (c *control) answer(method, path, body string) ([]byte, error) {
 	return said, err
 }
 
-// leases lets a controller manager hold its lease, then vanish.
-func (c *control) leases() {
+// checkLeases simulates a controller manager that holds its lease and then stops renewing it.
+func (c *controlPlane) checkLeases() {
 	c.t.Helper()
-	// The kubeconfigs' certificates are of no authority that this server knows.
+	// The API server does not trust the CA of the kubeconfigs, so their requests are anonymous.
 	reader := `"roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"ClusterRole","name":"cluster-admin"},"subjects":[{"kind":"User","name":"system:anonymous","apiGroup":"rbac.authorization.k8s.io"}]}`
 	const bindings = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"
 	if err := c.post(bindings, `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRoleBinding","metadata":{"name":"reader"},`+reader); err != nil {
 		c.t.Fatal(err)
 	}
 	if o := c.node(context.Background()).Objects.Value; !o.Leases.OK || len(o.Leases.Value) != 0 || o.LeasesAt.IsZero() {
-		c.t.Errorf("nobody has held a lease yet: %+v at %s", o.Leases, o.LeasesAt)
+		c.t.Errorf("before any lease exists: got %+v at %s, want an empty list", o.Leases, o.LeasesAt)
 	}
 	lease := func(renewed time.Time) string {
 		return `{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"kube-controller-manager","namespace":"kube-system"},"spec":{"holderIdentity":"cp-1_x","leaseDurationSeconds":15,"renewTime":"` +
@@ -206,7 +206,7 @@ func (c *control) leases() {
 	}
 	const path = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 	if o := c.node(context.Background()).Objects.Value; o.Missing.OK || o.Missing.Why != "" {
-		c.t.Errorf("kubeadm did not make this machine: %+v", o.Missing)
+		c.t.Errorf("host not set up by kubeadm: Missing = %+v, want it unchecked", o.Missing)
 	}
 	c.write("/var/lib/kubelet/kubeadm-flags.env", nil)
 	config := func(name string) string {
@@ -218,15 +218,15 @@ func (c *control) leases() {
 	if n := c.node(context.Background()).Objects.Value.Missing; n.Value.Count != 3 || n.Value.First[1] != "kube-system/configmaps/kubeadm-config" {
 		c.t.Errorf("missing: %+v", n)
 	}
-	if f := diagnosed(c.master)[diagnose.EssentialsMissing]; len(f.Evidence) != 3 {
+	if f := diagnosed(c.fakeHost)[diagnose.EssentialsMissing]; len(f.Evidence) != 3 {
 		c.t.Errorf("missing: %+v", f)
 	}
-	c.keep(diagnose.EssentialsMissing, diagnose.EssentialsMissing)
-	c.kubeadmForces()
+	c.capture(diagnose.EssentialsMissing, diagnose.EssentialsMissing)
+	c.checkKubeadmForce()
 	if err := os.Remove(filepath.Join(c.root, "var/lib/kubelet/kubeadm-flags.env")); err != nil {
 		c.t.Fatal(err)
 	}
-	c.quarantineForgotten()
+	c.checkForgottenQuarantine()
 	if err := c.post(path, lease(time.Now())); err != nil {
 		c.t.Fatal(err)
 	}
@@ -234,8 +234,8 @@ func (c *control) leases() {
 	if l := o.Leases.Value; len(l) != 1 || l[0].Holder != "cp-1_x" || o.LeasesAt.Sub(l[0].Renewed).Abs() > time.Minute {
 		c.t.Errorf("held: %+v at %s", o.Leases, o.LeasesAt)
 	}
-	if f, ok := diagnosed(c.master)[diagnose.LeaseUnrenewed]; ok {
-		c.t.Errorf("renewed now, and yet %v", f.Evidence)
+	if f, ok := diagnosed(c.fakeHost)[diagnose.LeaseUnrenewed]; ok {
+		c.t.Errorf("a lease that was just renewed is reported as unrenewed: %v", f.Evidence)
 	}
 	if err := c.ask(http.MethodDelete, path+"/kube-controller-manager", ""); err != nil {
 		c.t.Fatal(err)
@@ -243,8 +243,8 @@ func (c *control) leases() {
 	if err := c.post(path, lease(time.Now().Add(-time.Hour))); err != nil {
 		c.t.Fatal(err)
 	}
-	if f, ok := diagnosed(c.master)[diagnose.LeaseUnrenewed]; !ok || f.Subject != "kube-controller-manager" {
-		c.t.Error("nobody renews, and nothing is found")
+	if f, ok := diagnosed(c.fakeHost)[diagnose.LeaseUnrenewed]; !ok || f.Subject != "kube-controller-manager" {
+		c.t.Error("an expired lease was not reported")
 	}
 	for _, p := range []string{path + "/kube-controller-manager", bindings + "/reader"} {
 		if err := c.ask(http.MethodDelete, p, ""); err != nil {
@@ -253,77 +253,77 @@ func (c *control) leases() {
 	}
 }
 
-// TestIntegrationRealAPIServer breaks a real API server over a real etcd and wants each
-// fault told apart: flag, etcd, key, certificate.
+// TestIntegrationRealAPIServer breaks a real API server in several ways, and checks that each cause is
+// identified: a flag, etcd, the encryption key and the certificate.
 func TestIntegrationRealAPIServer(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("takes half a minute")
 	}
-	c := newControl(t)
+	c := newControlPlane(t)
 	const encryption = "--encryption-provider-config=/etc/kubernetes/enc/encryption.yaml"
 	c.serve(encryption)
-	a := c.until("an API server that is ready", isReady)
+	a := c.waitForAPI("an API server that is ready", isReady)
 	if a.Layer != cluster.LayerHTTP || a.Ready.Value.Passed < 20 || !a.Certificate.OK || !strings.HasPrefix(a.Version, "v1.") {
 		t.Errorf("healthy: %+v", a)
 	}
-	found := diagnosed(c.master)
+	found := diagnosed(c.fakeHost)
 	for _, not := range []diagnose.Code{diagnose.APIDown, diagnose.APINotReady, diagnose.APIHangs, diagnose.APIServesOldCert, diagnose.APIBadFlag} {
 		if f, ok := found[not]; ok {
-			t.Errorf("healthy, and yet %s: %v", not, f.Evidence)
+			t.Errorf("a healthy API server has the finding %s: %v", not, f.Evidence)
 		}
 	}
-	c.leases()
-	c.keep("", "")
+	c.checkLeases()
+	c.capture("", "")
 	c.write("/backups/.part", nil) // a backup that was never finished
-	c.keepAs(captured.Fixture{Code: diagnose.BackupNone, Cause: diagnose.BackupNone, Also: []diagnose.Code{diagnose.BackupSameDisk}, Facts: c.whole(filepath.Join(c.root, "backups"))})
-	c.deleted()
+	c.captureAs(captured.Fixture{Code: diagnose.BackupNone, Cause: diagnose.BackupNone, Also: []diagnose.Code{diagnose.BackupSameDisk}, Facts: c.clusterFacts(filepath.Join(c.root, "backups"))})
+	c.checkDeletions()
 	if err := c.post("/api/v1/namespaces/default/secrets", `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"sealed"},"data":{"a":"Yg=="}}`); err != nil {
 		t.Fatal(err)
 	}
-	c.stands()
-	// The key of the encryption is lost: never ready, and the log says why.
+	c.checkHangAndDown()
+	// Without the encryption key, it never becomes ready, and its log shows why.
 	c.serve()
-	c.until("an API server that cannot decrypt", func(a cluster.APIServer) bool {
-		_, said := diagnosed(c.master)[diagnose.APICannotDecrypt]
+	c.waitForAPI("an API server that cannot decrypt", func(a cluster.APIServer) bool {
+		_, said := diagnosed(c.fakeHost)[diagnose.APICannotDecrypt]
 		return said && a.Ready.OK && !a.Ready.Value.OK
 	})
-	c.keepAs(captured.Fixture{Code: diagnose.APICannotDecrypt, Cause: diagnose.APICannotDecrypt, Also: []diagnose.Code{diagnose.APINotReady}, Facts: c.whole("")})
-	if f := diagnosed(c.master)[diagnose.APINotReady]; len(f.CausedBy) == 0 {
+	c.captureAs(captured.Fixture{Code: diagnose.APICannotDecrypt, Cause: diagnose.APICannotDecrypt, Also: []diagnose.Code{diagnose.APINotReady}, Facts: c.clusterFacts("")})
+	if f := diagnosed(c.fakeHost)[diagnose.APINotReady]; len(f.CausedBy) == 0 {
 		t.Errorf("not ready without its cause: %+v", f)
 	}
-	// A bad flag ends it at once; etcd is not blamed.
+	// A bad flag makes it exit immediately, and etcd must not be blamed.
 	c.serve("--insecure-port=0")
-	c.until("an API server with a bad flag", func(a cluster.APIServer) bool {
-		return a.Layer == cluster.LayerNone && diagnosed(c.master)[diagnose.APIBadFlag].Code != ""
+	c.waitForAPI("an API server with a bad flag", func(a cluster.APIServer) bool {
+		return a.Layer == cluster.LayerNone && diagnosed(c.fakeHost)[diagnose.APIBadFlag].Code != ""
 	})
-	c.keep(diagnose.APIBadFlag, diagnose.APIBadFlag)
-	found = diagnosed(c.master)
+	c.capture(diagnose.APIBadFlag, diagnose.APIBadFlag)
+	found = diagnosed(c.fakeHost)
 	if f := found[diagnose.APIDown]; len(f.CausedBy) == 0 || found[diagnose.APIEtcdUnreachable].Code != "" {
 		t.Errorf("down: %+v", f)
 	}
-	// An expired certificate is served as it is, and seen as it is.
+	// An expired certificate is reported.
 	c.serve(encryption)
-	c.until("an API server that is ready again", isReady)
+	c.waitForAPI("an API server that is ready again", isReady)
 	q := c.issue("ended", time.Now().Add(-2*time.Hour), time.Now().Add(-time.Hour))
 	c.write("/etc/kubernetes/pki/apiserver.crt", q.Cert)
 	c.write("/etc/kubernetes/pki/apiserver.key", q.Key)
-	if found = diagnosed(c.master); found[diagnose.APICertExpired].Code == "" {
-		t.Errorf("an expired certificate is not seen: %v", found)
+	if found = diagnosed(c.fakeHost); found[diagnose.APICertExpired].Code == "" {
+		t.Errorf("an expired certificate was not reported: %v", found)
 	}
-	c.keep(diagnose.APICertExpired, diagnose.APICertExpired)
+	c.capture(diagnose.APICertExpired, diagnose.APICertExpired)
 	q = c.issue("kube-apiserver", time.Now().Add(-time.Hour), time.Now().Add(year))
 	c.write("/etc/kubernetes/pki/apiserver.crt", q.Cert)
 	c.write("/etc/kubernetes/pki/apiserver.key", q.Key)
-	c.elsewhere()
-	c.files()
-	// Its etcd goes away under it.
+	c.checkWrongBackend()
+	c.checkBrokenFiles()
+	// etcd dies while the API server is running.
 	c.kill("etcd")
-	a = c.until("an API server without etcd", func(a cluster.APIServer) bool {
+	a = c.waitForAPI("an API server without etcd", func(a cluster.APIServer) bool {
 		return a.Ready.OK && !a.Ready.Value.OK || a.Layer == cluster.LayerNone
 	})
 	if a.Ready.OK && !strings.Contains(strings.Join(a.Ready.Value.Failed, " "), "etcd") {
 		t.Errorf("the failed checks do not name etcd: %+v", a.Ready.Value)
 	}
-	c.keep(diagnose.APIEtcdUnreachable, diagnose.MemberStopped)
+	c.capture(diagnose.APIEtcdUnreachable, diagnose.MemberStopped)
 }

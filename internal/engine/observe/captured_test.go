@@ -23,9 +23,9 @@ import (
 	"github.com/salvor-project/salvor/test/etcds"
 )
 
-// whole are the facts of the machine with its etcd, of snapshots in a folder when
-// one is named, and of other machines beside it.
-func (c *control) whole(place string, beside ...master) cluster.Facts {
+// clusterFacts returns the facts of the host and its etcd, of the snapshots in place if it is not empty,
+// and of any additional hosts.
+func (c *controlPlane) clusterFacts(place string, beside ...fakeHost) cluster.Facts {
 	ctx := context.Background()
 	m := cluster.Member{Name: "default", Host: c.host, DataDir: filepath.Join(c.root, "var/lib/etcd"), ClientURLs: []string{"http://127.0.0.1:" + strconv.Itoa(c.etcdPort)},
 		PeerURLs: []string{c.peer}, Run: cluster.Supervisor{Process: &cluster.Process{Command: []string{"etcd"}}}}
@@ -49,10 +49,9 @@ func (c *control) whole(place string, beside ...master) cluster.Facts {
 	return f
 }
 
-// asConfigured is the machine as a configuration has it whose paths are those of
-// this machine.
-func (c *control) asConfigured(cfg cluster.Config) master {
-	m := c.master
+// asConfigured returns the host with cfg's members and snapshot locations, converted to host paths.
+func (c *controlPlane) asConfigured(cfg cluster.Config) fakeHost {
+	m := c.fakeHost
 	m.cfg.Members, m.cfg.Snapshots = slices.Clone(cfg.Members), slices.Clone(cfg.Snapshots)
 	for i := range m.cfg.Members {
 		m.cfg.Members[i].DataDir = c.hostPath(m.cfg.Members[i].DataDir)
@@ -63,45 +62,45 @@ func (c *control) asConfigured(cfg cluster.Config) master {
 	return m
 }
 
-// keep makes a fixture of what is there now, and wants its root cause; no code
-// stands for nothing wrong.
-func (c *control) keep(code, cause diagnose.Code) {
+// capture records the current state as a fixture, and checks its root cause. An empty code means that
+// nothing should be wrong.
+func (c *controlPlane) capture(code, cause diagnose.Code) {
 	c.t.Helper()
-	c.keepAs(captured.Fixture{Code: code, Cause: cause, Facts: c.whole("")})
+	c.captureAs(captured.Fixture{Code: code, Cause: cause, Facts: c.clusterFacts("")})
 }
 
-func (c *control) keepAs(x captured.Fixture) {
+func (c *controlPlane) captureAs(x captured.Fixture) {
 	c.t.Helper()
 	d := diagnose.Diagnose(x.Facts)
 	if x.Code != "" {
 		for _, code := range append([]diagnose.Code{x.Code}, x.Also...) {
-			if !shown(d, code) {
-				c.t.Errorf("%s is not found: %v", code, codesOf(d))
+			if !hasFinding(d, code) {
+				c.t.Errorf("missing finding %s, got: %v", code, codesOf(d))
 			}
 		}
 	}
 	if x.Code != "" && (d.Cause == nil || d.Cause.Code != x.Cause) || x.Code == "" && d.Cause != nil {
-		c.t.Errorf("the root cause of %q is %+v, not %q: %v", x.Code, d.Cause, x.Cause, codesOf(d))
+		c.t.Errorf("the root cause of %q is %+v, want %q: %v", x.Code, d.Cause, x.Cause, codesOf(d))
 	}
 	if x.Code == "" {
-		return // no kubelet, no runtime: not the picture of health
+		return // without a kubelet and a runtime, this is not a useful fixture of a healthy host
 	}
 	host, err := os.Hostname()
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	names := map[string]string{c.root: "", "(of " + host + ")": "(of machine)", filepath.Dir(c.program): "/usr/local/bin", filepath.Dir(etcds.Path(c.t, etcds.V3_7)): "/usr/local/bin"}
-	for _, m := range c.beside {
+	for _, m := range c.otherHosts {
 		names[m.root] = ""
 	}
 	captured.Keep(c.t, x, captured.Where{Variant: "apiserver", Redact: Redact, Names: names})
 }
 
-func shown(d diagnose.Diagnosis, code diagnose.Code) bool {
+func hasFinding(d diagnose.Diagnosis, code diagnose.Code) bool {
 	return slices.ContainsFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == code && len(f.Evidence) > 0 })
 }
 
-// codesOf tells the findings of a diagnosis in short.
+// codesOf summarizes the findings of a diagnosis.
 func codesOf(d diagnose.Diagnosis) []string {
 	var out []string
 	for _, f := range d.Findings {
@@ -110,17 +109,17 @@ func codesOf(d diagnose.Diagnosis) []string {
 	return out
 }
 
-// TestIntegrationRealHazards writes objects through a real API server that hurt when they
-// are put back, takes a snapshot, and loses everything else.
+// TestIntegrationRealHazards creates objects through a real API server that cause harm after a restore,
+// takes a snapshot, and then destroys everything else.
 func TestIntegrationRealHazards(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("takes half a minute")
 	}
-	c := newControl(t)
+	c := newControlPlane(t)
 	c.serve("--encryption-provider-config=/etc/kubernetes/enc/encryption.yaml", "--endpoint-reconciler-type=lease")
-	c.until("an API server that is ready", isReady)
-	for _, o := range hurting(authority(t).Certificate()) {
+	c.waitForAPI("an API server that is ready", isReady)
+	for _, o := range harmfulObjects(newCA(t).Certificate()) {
 		if err := c.post(o.path, o.body); err != nil {
 			t.Fatalf("%s: %v", o.path, err)
 		}
@@ -128,24 +127,24 @@ func TestIntegrationRealHazards(t *testing.T) {
 	if err := c.ask(http.MethodDelete, "/api/v1/namespaces/default/configmaps/held", ""); err != nil {
 		t.Fatal(err)
 	}
-	// What kubeadm gives an administrator, and nothing in the data that knows of it.
+	// The administrator has kubeadm's group, but the data contains no binding for it.
 	if err := c.ask(http.MethodDelete, "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/cluster-admin", ""); err != nil {
 		t.Fatal(err)
 	}
 	c.administrator("kubeadm:cluster-admins")
 	place := c.snapshot("first.db")
-	// The namespace that every cluster has once for all its life, of another.
+	// Recreate kube-system, so that its UID belongs to a different cluster.
 	c.ctl("del", "/registry/namespaces/kube-system")
 	if err := c.post("/api/v1/namespaces", `{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"kube-system"}}`); err != nil {
 		t.Fatal(err)
 	}
 	c.snapshot("second.db")
-	c.lose()
-	// Another key under the same name.
+	c.destroy()
+	// Use a different key with the same name.
 	c.write("/etc/kubernetes/enc/encryption.yaml", []byte(otherEncryption))
 	want := []diagnose.Code{diagnose.HazardEncryption, diagnose.HazardCA, diagnose.HazardLeases, diagnose.HazardVolumes,
 		diagnose.HazardJobs, diagnose.HazardDeleting, diagnose.HazardEssentials, diagnose.HazardAdmin, diagnose.HazardSystem, diagnose.BackupSameDisk, diagnose.BackupIncomplete}
-	f := c.whole(place)
+	f := c.clusterFacts(place)
 	got := map[diagnose.Code]bool{}
 	d := diagnose.Diagnose(f)
 	for _, x := range d.Findings {
@@ -153,34 +152,34 @@ func TestIntegrationRealHazards(t *testing.T) {
 	}
 	for _, code := range append(want, diagnose.HazardWebhook) {
 		if !got[code] {
-			t.Errorf("%s is not found: %+v", code, f.Hosts[0].Snapshots)
+			t.Errorf("missing finding %s; snapshots: %+v", code, f.Hosts[0].Snapshots)
 		}
 	}
 	if d.Scenario != diagnose.AllLost || d.Level.Data != diagnose.D2 {
 		t.Errorf("%s %s", d.Scenario, d.Level)
 	}
-	c.keepAs(captured.Fixture{Code: diagnose.HazardWebhook, Cause: diagnose.DataDirLost, Also: want, Facts: f})
-	c.lands(f.Hosts[0].Snapshots[0])
+	c.captureAs(captured.Fixture{Code: diagnose.HazardWebhook, Cause: diagnose.DataDirLost, Also: want, Facts: f})
+	c.checkCachedFacts(f.Hosts[0].Snapshots[0])
 }
 
-// lands looks at a snapshot as one that has just come: the same is found, and the
-// objects are read again once the machine has another key.
-func (c *control) lands(want cluster.SnapshotFacts) {
+// checkCachedFacts checks that a received snapshot yields the same facts, and that its cached hazards are
+// dropped once the host has a different encryption key.
+func (c *controlPlane) checkCachedFacts(want cluster.SnapshotFacts) {
 	if err := c.checkReceivedSnapshot(context.Background(), want.Path, datadir.Arrived{}); err != nil {
 		c.t.Fatal(err)
 	}
 	got, ok := c.cachedSnapshot(want.Path)
 	if diff := cmp.Diff(want, got); !ok || diff != "" {
-		c.t.Errorf("landed %v: %s", ok, diff)
+		c.t.Errorf("cached = %v, facts (-want +got): %s", ok, diff)
 	}
 	c.write("/etc/kubernetes/enc/encryption.yaml", []byte(strings.Replace(otherEncryption, "YmJi", "Y2Nj", 1)))
 	if got, ok := c.cachedSnapshot(want.Path); !ok || got.Hazards.OK || got.SHA256 != want.SHA256 {
-		c.t.Errorf("with another key: landed %v, %+v", ok, got)
+		c.t.Errorf("with another key: cached = %v, %+v", ok, got)
 	}
 }
 
-// ctl runs etcdctl, and gives what it says.
-func (c *control) ctl(args ...string) string {
+// ctl runs etcdctl and returns its output.
+func (c *controlPlane) ctl(args ...string) string {
 	c.t.Helper()
 	out, err := exec.Command(etcds.Program(c.t, etcds.V3_7, "etcdctl"), append([]string{"--endpoints=http://127.0.0.1:" + strconv.Itoa(c.etcdPort)}, args...)...).CombinedOutput()
 	if err != nil {
@@ -189,8 +188,8 @@ func (c *control) ctl(args ...string) string {
 	return string(out)
 }
 
-// snapshot saves one of the living etcd in the machine's place for them.
-func (c *control) snapshot(name string) (place string) {
+// snapshot saves a snapshot of the running etcd in the host's backup directory.
+func (c *controlPlane) snapshot(name string) (place string) {
 	c.t.Helper()
 	place = filepath.Join(c.root, "backups")
 	if err := os.MkdirAll(place, 0o700); err != nil {
@@ -200,8 +199,8 @@ func (c *control) snapshot(name string) (place string) {
 	return place
 }
 
-// lose ends everything that runs and takes the data away.
-func (c *control) lose() {
+// destroy kills all processes and deletes the data dir.
+func (c *controlPlane) destroy() {
 	c.t.Helper()
 	c.kill("kube-apiserver")
 	c.kill("etcd")
@@ -210,8 +209,8 @@ func (c *control) lose() {
 	}
 }
 
-// administrator makes the kubeconfig of a group.
-func (c *control) administrator(group string) {
+// administrator writes an admin.conf for the given group.
+func (c *controlPlane) administrator(group string) {
 	c.t.Helper()
 	p, err := c.ca.Issue(pki.Request{Use: pki.Client, CommonName: "kubernetes-admin", Organizations: []string{group}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(year)})
 	if err != nil {
@@ -228,11 +227,11 @@ resources:
   - aescbc: {keys: [{name: key1, secret: YmJiYmJiYmJiYmJiYmJiYmJiYmJiYmJiYmJiYmJiYmI=}]}
 `
 
-// posted is an object with where it is posted.
+// posted is an object and the path to post it to.
 type posted struct{ path, body string }
 
-// hurting are objects that hurt after a restore.
-func hurting(otherCA []byte) []posted {
+// harmfulObjects returns objects that cause harm after a restore.
+func harmfulObjects(otherCA []byte) []posted {
 	ca, err := json.Marshal(string(otherCA))
 	if err != nil {
 		return nil

@@ -31,15 +31,15 @@ func TestWhatChangedObjectsTell(t *testing.T) {
 		return o
 	}
 	if diff := cmp.Diff(cluster.ChangedObject{Written: born, Images: []string{"web:2"}}, told()); diff != "" {
-		t.Errorf("nothing but its creation is known (-want +got):\n%s", diff)
+		t.Errorf("without managed fields (-want +got):\n%s", diff)
 	}
 	later := metav1.NewTime(born.Add(time.Hour))
 	d.ManagedFields = []metav1.ManagedFieldsEntry{{Time: &later}}
 	if got := told().Written; !got.Equal(later.Time) {
-		t.Errorf("written at %s: %s", later, got)
+		t.Errorf("Written = %s, want %s", got, later)
 	}
 	var o cluster.ChangedObject
 	if describeChange(&o, []byte("k8s:enc:aescbc:v1:key1:x")); !o.Written.IsZero() || o.Images != nil {
-		t.Errorf("encrypted, and yet %+v", o)
+		t.Errorf("encrypted value: got %+v, want no details", o)
 	}
 }

@@ -15,10 +15,10 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestServedByComponents reads what the scheduler's port shows: a certificate that
-// has ended, whatever lies on disk.
+// TestServedByComponents checks that an expired certificate on the scheduler's port is reported,
+// regardless of the files on disk.
 func TestServedByComponents(t *testing.T) {
-	m := newMaster(t, authority(t))
+	m := newFakeHost(t, newCA(t))
 	p := m.issue("scheduler", time.Now().Add(-2*time.Hour), time.Now().Add(-time.Hour))
 	pair, err := tls.X509KeyPair(p.Cert, p.Key)
 	if err != nil {
@@ -49,12 +49,11 @@ func TestServedByComponents(t *testing.T) {
 	h.Node.Kubernetes.Value.Served = served
 	f := cluster.Facts{At: time.Now(), Config: cluster.Config{Hosts: []cluster.Host{{Name: m.host, Via: cluster.ViaSSH}}}, Hosts: []cluster.HostFacts{h}}
 	if !slices.ContainsFunc(diagnose.Diagnose(f).Findings, func(x diagnose.Finding) bool { return x.Code == diagnose.ComponentCertExpired }) {
-		t.Error("a certificate that has ended is shown, and not told")
+		t.Error("an expired serving certificate was not reported")
 	}
 }
 
-// TestRunningCommand reads a component's own command line, without secrets; of
-// other programs none is kept.
+// TestRunningCommand checks that a component's command line is recorded with its secrets redacted.
 func TestRunningCommand(t *testing.T) {
 	cmd := exec.Command("/bin/sh")
 	cmd.Args = []string{"/usr/local/bin/kube-scheduler", "-c", "read x", "--leader-elect=true", "--api-token=SECRETqz8"}

@@ -26,9 +26,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestIntegrationContainersOfARuntime asks a real containerd how real containers ended: by an
-// exit code after a time, by the kernel for want of memory, and one that runs again
-// after it has ended; and for images that it has and has not.
+// TestIntegrationContainerExitStatus asks a real containerd how containers exited: with an exit code, by
+// the OOM killer, and before a restart. It also checks for present and missing images.
 func TestIntegrationContainersOfARuntime(t *testing.T) {
 	c, start := startContainerd(t), time.Now()
 	pod := c.sandbox("etcd-h1")
@@ -57,7 +56,7 @@ func TestIntegrationContainersOfARuntime(t *testing.T) {
 		e := r.Last.Value
 		if r.Component != want.component || r.Source != want.source || r.State != want.state || r.Restarts != want.restarts || !r.Last.OK ||
 			e.Exit != want.exit || e.Reason != want.reason || e.Seconds < want.least || e.Seconds > time.Since(start).Seconds() || e.Ended.Before(start) || !e.Ended.After(e.Started) {
-			t.Errorf("%+v, not %+v", r, want)
+			t.Errorf("got %+v, want %+v", r, want)
 		}
 	}
 	manifests := []cluster.Manifest{{Pod: cluster.Is(cluster.StaticPod{Name: "etcd", Image: c.image})},
@@ -68,7 +67,7 @@ func TestIntegrationContainersOfARuntime(t *testing.T) {
 	}
 }
 
-// containerd is a real one in a folder of its own, with one image.
+// containerd is a real containerd in a temporary directory, with one image.
 type containerd struct {
 	t                  *testing.T
 	dir, socket, image string
@@ -195,14 +194,14 @@ func (c *containerd) tar(files map[string][]byte) []byte {
 	return b
 }
 
-// limit bounds one question to the runtime, also of the cleaning up.
+// limit returns the context for one request to the runtime. It also works during cleanup.
 func (c *containerd) limit() context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), wait.StallLimit)
 	time.AfterFunc(wait.StallLimit, cancel)
 	return ctx
 }
 
-// sandbox starts a static pod of kube-system, in the machine's own network.
+// sandbox starts a kube-system pod sandbox on the host network.
 func (c *containerd) sandbox(name string) string {
 	c.t.Helper()
 	conf := &cri.PodSandboxConfig{Metadata: &cri.PodSandboxMetadata{Name: name, Namespace: "kube-system", Uid: name}, LogDirectory: c.dir,
@@ -217,7 +216,7 @@ func (c *containerd) sandbox(name string) string {
 	return r.PodSandboxId
 }
 
-// group is a control group of this test's own, so that what it leaves can be found.
+// group returns this test's own cgroup, so that its leftovers can be found.
 func (c *containerd) group() string { return fmt.Sprintf("/salvor-test-%d", os.Getpid()) }
 
 // run starts a container; memory is its limit in bytes, 0 for none.
@@ -244,7 +243,7 @@ func (c *containerd) await(id string) {
 			return
 		}
 		if err != nil || last {
-			c.t.Fatalf("container %s does not end: %v", id, err)
+			c.t.Fatalf("container %s did not exit: %v", id, err)
 		}
 	}
 }
@@ -266,8 +265,8 @@ func (c *containerd) removeAll() {
 	}
 }
 
-// TestIntegrationARuntimeWithoutCRI: containerd lives on with a damaged database, as it does with the
-// configuration that Docker's package brings.
+// TestIntegrationRuntimeWithoutCRI checks a containerd that keeps running without the CRI, either
+// because its database is damaged or because it has the configuration of Docker's package.
 func TestIntegrationARuntimeWithoutCRI(t *testing.T) {
 	bin, _ := programs(t)
 	for name, config := range map[string]string{"switched off": "disabled_plugins = ['io.containerd.grpc.v1.cri']\n", "damaged": ""} {
@@ -296,13 +295,13 @@ func TestIntegrationARuntimeWithoutCRI(t *testing.T) {
 			}
 		}
 		write("/var/lib/kubelet/config.yaml", "kind: KubeletConfiguration\n")
-		if got := answers(); !got.OK || got.Value || !strings.Contains(got.Why, "no CRI") {
-			t.Errorf("%s, beside a kubelet: %+v", name, got)
+		if got := answers(); !got.OK || got.Value || !strings.Contains(got.Why, "does not serve the CRI") {
+			t.Errorf("%s, with a kubelet: %+v", name, got)
 		}
 		write("/var/lib/kubelet/kubeadm-flags.env", "KUBELET_KUBEADM_ARGS=--network-plugin=cni\n")
 		write(map[bool]string{true: "/var/run/dockershim.sock", false: "/var/lib/dockershim/sandbox"}[config == ""], "")
 		if got := answers(); !got.Value {
-			t.Errorf("%s, and the kubelet asks Docker: %+v", name, got)
+			t.Errorf("%s, and the kubelet uses dockershim: %+v", name, got)
 		}
 	}
 }

@@ -15,19 +15,18 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestMovedAsideIsFound: a data dir that somebody has moved out of the way, or that
-// kubeadm has copied, is what a recovery starts from when no member's is left; the
-// most advanced of them, also where salvor.yaml names no place.
+// TestDataDirCopiesAreFound checks that, when no member has its data dir, a recovery uses the most
+// advanced copy that an operator moved aside or kubeadm made, even if salvor.yaml lists no location.
 func TestMovedAsideIsFound(t *testing.T) {
 	t.Parallel()
-	s := newSaver(t)
+	s := newSnapshotSource(t)
 	data := s.cfg.Members[0].DataDir
 	s.save("x.db", time.Hour)
 	early := filepath.Join(s.dir, "tmp", "kubeadm-backup-etcd-2026-12-17-10-00-00", "etcd")
 	if err := os.MkdirAll(filepath.Dir(early), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.CopyFS(early, os.DirFS(data)); err != nil { // as kubeadm does, beside a running etcd
+	if err := os.CopyFS(early, os.DirFS(data)); err != nil { // as kubeadm does, while etcd is running
 		t.Fatal(err)
 	}
 	s.save("x.db", time.Hour)
@@ -37,13 +36,13 @@ func TestMovedAsideIsFound(t *testing.T) {
 		return cluster.Facts{At: time.Now(), Config: s.cfg, Hosts: []cluster.HostFacts{h}}
 	}
 	if f := look(); len(f.Hosts[0].Copies) != 0 {
-		t.Errorf("a member's own data dir, and what lies where nobody has said: %+v", f.Hosts[0].Copies)
+		t.Errorf("got copies %+v, want neither the member's own data dir nor an unlisted location", f.Hosts[0].Copies)
 	}
 	old := data + ".old-2026-12-18"
 	if err := os.Rename(data, old); err != nil {
 		t.Fatal(err)
 	}
-	s.place("tmp")
+	s.addLocation("tmp")
 	for _, want := range []string{old, early} {
 		f := look()
 		d := diagnose.Diagnose(f)
@@ -61,7 +60,7 @@ func TestMovedAsideIsFound(t *testing.T) {
 			read = read || is && a.DB == filepath.Join(want, "member", "snap", "db") && a.WALDir == filepath.Join(want, "member", "wal")
 		}
 		if !read {
-			t.Errorf("%s is not what the plan reads: %+v", want, p.Steps)
+			t.Errorf("the plan does not read %s: %+v", want, p.Steps)
 		}
 		if err := os.RemoveAll(old); err != nil {
 			t.Fatal(err)
@@ -78,7 +77,7 @@ func TestMovedAsideIsFound(t *testing.T) {
 
 func TestACopyIsDatedByItsData(t *testing.T) {
 	t.Parallel()
-	s := newSaver(t)
+	s := newSnapshotSource(t)
 	renewed := time.Now().Add(-30 * 24 * time.Hour).Truncate(time.Second)
 	lease := `{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"kube-scheduler","namespace":"kube-system"},` +
 		`"spec":{"holderIdentity":"h","renewTime":"` + renewed.UTC().Format("2006-01-02T15:04:05.000000Z") + `"}}`
@@ -99,24 +98,23 @@ func TestACopyIsDatedByItsData(t *testing.T) {
 	}
 }
 
-// TestNamedAfter: what stands beside a data dir is looked at only where its name
-// comes from it.
+// TestNamedAfter checks that a sibling of a data dir is inspected only if its name is derived from it.
 func TestNamedAfter(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]bool{"etcd.old": true, "etcd.bak": true, "etcd-backup": true, "etcd_2026-12-17": true, "old-etcd": true, "ETCD.old": true, "etcd~": true,
 		"etcdbak": true, "oldetcd": true, "etcd20261217": true,
 		"etcd": false, "etcd2": false, "etcdkeeper": false, "kubelet": false, "etcd.salvor-20261218-1": false, "etcd.log": false} {
 		if got := namedAfter(name, "etcd"); got != want {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("namedAfter(%q) = %v, want %v", name, got, want)
 		}
 	}
 }
 
-// TestTheFolderMemberIsFoundUnderAnyName: where the data dir is a mount, people move what
-// lies in it.
+// TestRenamedMemberDirIsFound covers a data dir that is a mount point, where operators move the "member"
+// directory instead.
 func TestTheFolderMemberIsFoundUnderAnyName(t *testing.T) {
 	t.Parallel()
-	s := newSaver(t)
+	s := newSnapshotSource(t)
 	s.save("x.db", time.Hour)
 	s.stop()
 	data := s.cfg.Members[0].DataDir
@@ -131,7 +129,7 @@ func TestTheFolderMemberIsFoundUnderAnyName(t *testing.T) {
 			a, is := step.Action.(action.Salvage)
 			return is && a.DB == filepath.Join(to, "snap", "db") && a.WALDir == filepath.Join(to, "wal")
 		}) {
-			t.Errorf("%s is not what the plan reads: %+v, %v", to, p.Source, err)
+			t.Errorf("the plan does not read %s: %+v, %v", to, p.Source, err)
 		}
 	}
 }

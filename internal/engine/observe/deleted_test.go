@@ -12,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// deleted takes a namespace and a custom resource definition away that a backup
-// has, through the API as people do, and wants both told once they are gone.
-func (c *control) deleted() {
+// checkDeletions deletes a namespace and a CRD that a backup contains, through the API, and checks that
+// both are reported once they are gone.
+func (c *controlPlane) checkDeletions() {
 	c.t.Helper()
 	const namespaces, definitions = "/api/v1/namespaces", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 	conf := filepath.Join(c.root, "etc/kubernetes/super-admin.conf")
@@ -26,12 +26,12 @@ func (c *control) deleted() {
 	}()
 	namespace := func(name string) {
 		c.t.Helper()
-		c.body(http.MethodPost, namespaces, `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"`+name+`"}}`)
+		c.mustRequest(http.MethodPost, namespaces, `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"`+name+`"}}`)
 	}
 	namespace("shop")
 	namespace("ending") // and already being deleted when the backup is made
-	c.body(http.MethodDelete, namespaces+"/ending", "")
-	c.body(http.MethodPost, definitions, `{"kind":"CustomResourceDefinition","apiVersion":"apiextensions.k8s.io/v1","metadata":{"name":"orders.example.com"},
+	c.mustRequest(http.MethodDelete, namespaces+"/ending", "")
+	c.mustRequest(http.MethodPost, definitions, `{"kind":"CustomResourceDefinition","apiVersion":"apiextensions.k8s.io/v1","metadata":{"name":"orders.example.com"},
 		"spec":{"group":"example.com","scope":"Namespaced","names":{"kind":"Order","plural":"orders"},"versions":[{"name":"v1","served":true,"storage":true,
 		"schema":{"openAPIV3Schema":{"type":"object"}}}]}}`)
 	place := c.snapshot("kept.db")
@@ -40,20 +40,20 @@ func (c *control) deleted() {
 	none := func(when string) {
 		c.t.Helper()
 		for _, code := range both {
-			if d := diagnose.Diagnose(c.whole(place)); shown(d, code) {
-				c.t.Errorf("%s: %s is told: %v", when, code, codesOf(d))
+			if d := diagnose.Diagnose(c.clusterFacts(place)); hasFinding(d, code) {
+				c.t.Errorf("%s: unexpected finding %s in: %v", when, code, codesOf(d))
 			}
 		}
 	}
 	none("nothing is gone")
-	c.body(http.MethodDelete, namespaces+"/shop", "")
-	none("the namespace is still ending")
+	c.mustRequest(http.MethodDelete, namespaces+"/shop", "")
+	none("the namespace is still terminating")
 	for _, name := range []string{"shop", "ending"} { // as the namespace controller does at the end
-		c.body(http.MethodPut, namespaces+"/"+name+"/finalize", `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"`+name+`"},"spec":{"finalizers":[]}}`)
+		c.mustRequest(http.MethodPut, namespaces+"/"+name+"/finalize", `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"`+name+`"},"spec":{"finalizers":[]}}`)
 	}
-	c.body(http.MethodDelete, definitions+"/orders.example.com", "")
+	c.mustRequest(http.MethodDelete, definitions+"/orders.example.com", "")
 	wait.For(c.t, "the CRD to be deleted", func() bool { return c.ask(http.MethodGet, definitions+"/orders.example.com", "") != nil })
-	f := c.whole(place)
+	f := c.clusterFacts(place)
 	d := diagnose.Diagnose(f)
 	for code, want := range map[diagnose.Code]string{diagnose.NamespaceDeleted: "the namespace shop;", diagnose.DefinitionDeleted: "the custom resource definition orders.example.com;"} {
 		i := slices.IndexFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == code })
@@ -64,5 +64,5 @@ func (c *control) deleted() {
 	if !slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActExtract }) {
 		c.t.Errorf("allowed: %+v", d.Allowed)
 	}
-	c.keepAs(captured.Fixture{Code: diagnose.NamespaceDeleted, Cause: diagnose.BackupIncomplete, Also: []diagnose.Code{diagnose.DefinitionDeleted, diagnose.BackupSameDisk, diagnose.BackupNeverProven}, Facts: f})
+	c.captureAs(captured.Fixture{Code: diagnose.NamespaceDeleted, Cause: diagnose.BackupIncomplete, Also: []diagnose.Code{diagnose.DefinitionDeleted, diagnose.BackupSameDisk, diagnose.BackupNeverProven}, Facts: f})
 }

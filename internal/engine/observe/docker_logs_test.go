@@ -9,10 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestLogsUnderCRIDockerd: there a pod's log is a link to Docker's own file, whose
-// lines are JSON around etcd's JSON.
+// TestLogsUnderCRIDockerd reads a pod log that is a link to Docker's log file, in which each of etcd's
+// JSON lines is wrapped in another JSON object.
 func TestLogsUnderCRIDockerd(t *testing.T) {
-	m := newMaster(t, authority(t))
+	m := newFakeHost(t, newCA(t))
 	docker := filepath.Join(m.root, "var/lib/docker/containers/1/1-json.log")
 	m.write("/var/lib/docker/containers/1/1-json.log", []byte(
 		`{"log":"{\"level\":\"info\",\"ts\":\"2026-01-02T03:04:05Z\",\"msg\":\"defragmenting\"}\n","stream":"stderr","time":"2026-01-02T03:04:05.1Z"}`+"\n"+
@@ -38,7 +38,7 @@ func TestLogsUnderCRIDockerd(t *testing.T) {
 	}
 }
 
-// TestWhoNeedsCRI: what the shim of a former kubelet has left says nothing of today's.
+// TestNeedsCRI checks that leftovers of an old dockershim do not determine the result.
 func TestWhoNeedsCRI(t *testing.T) {
 	for _, c := range []struct {
 		left, flags string

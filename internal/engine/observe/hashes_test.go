@@ -11,21 +11,21 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// hashed is a host with one member that counts the questions for its hash.
-type hashed struct {
+// hashCounter is a host with one member that counts the hash requests.
+type hashCounter struct {
 	inUse        int64
 	asked, alone *atomic.Int32
 }
 
-func (h hashed) Observe(_ context.Context, _ cluster.Config) (cluster.HostFacts, error) {
+func (h hashCounter) Observe(_ context.Context, _ cluster.Config) (cluster.HostFacts, error) {
 	return cluster.HostFacts{Reached: cluster.Is(cluster.HostInfo{}), Members: []cluster.MemberFacts{{Name: "m", Live: cluster.Is(cluster.LiveMember{Revision: 9, DBInUse: h.inUse})}}}, nil
 }
 
-func (h hashed) Changes(context.Context, cluster.Config, []int64) (map[string][]cluster.Changes, error) {
+func (h hashCounter) Changes(context.Context, cluster.Config, []int64) (map[string][]cluster.Changes, error) {
 	return nil, nil
 }
 
-func (h hashed) HashAt(_ context.Context, _ cluster.Config, _ string, revision int64) (cluster.HashKV, error) {
+func (h hashCounter) HashAt(_ context.Context, _ cluster.Config, _ string, revision int64) (cluster.HashKV, error) {
 	if h.alone.Add(1) > 1 {
 		h.asked.Add(100)
 	}
@@ -35,16 +35,16 @@ func (h hashed) HashAt(_ context.Context, _ cluster.Config, _ string, revision i
 	return cluster.HashKV{Revision: revision, Hash: 7}, nil
 }
 
-func (h hashed) Live(context.Context, cluster.Config, string) (cluster.Known[cluster.LiveMember], error) {
+func (h hashCounter) Live(context.Context, cluster.Config, string) (cluster.Known[cluster.LiveMember], error) {
 	return cluster.Known[cluster.LiveMember]{}, errors.New("asked once")
 }
 
-func (h hashed) Glance(context.Context, cluster.Config, string) (cluster.Known[cluster.DataDir], error) {
+func (h hashCounter) Glance(context.Context, cluster.Config, string) (cluster.Known[cluster.DataDir], error) {
 	return cluster.Known[cluster.DataDir]{}, errors.New("no files")
 }
 
-// TestHashesAreNotAskedOfLargeMembers: the question stalls writes. It is put
-// where nobody notices or somebody wants it, to one member after the other.
+// TestLargeMembersAreNotHashed checks that hashes, which block writes, are requested only for small
+// members or on demand, and from one member at a time.
 func TestHashesAreNotAskedOfLargeMembers(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -56,17 +56,17 @@ func TestHashesAreNotAskedOfLargeMembers(t *testing.T) {
 		{"small", 1 << 20, HashSmall, 3, ""},
 		{"large", 3 << 30, HashSmall, 0, "3072 MiB"},
 		{"large, asked for", 3 << 30, HashAll, 3, ""},
-		{"small, again and again", 1 << 20, HashNone, 0, "again and again"},
+		{"small, repeated observation", 1 << 20, HashNone, 0, "repeated observation"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var asked, alone atomic.Int32
 			var hosts []Reached
 			for _, size := range []int64{1 << 20, c.largest, 1 << 20} {
-				hosts = append(hosts, Reached{Asker: hashed{size, &asked, &alone}})
+				hosts = append(hosts, Reached{Asker: hashCounter{size, &asked, &alone}})
 			}
 			f := Gather(t.Context(), cluster.Config{}, hosts, time.Now(), 5*time.Second, c.wanted)
 			if asked.Load() != c.asked {
-				t.Errorf("asked %d times (100 more for each two at once), want %d", asked.Load(), c.asked)
+				t.Errorf("asked %d times (plus 100 for each overlap), want %d", asked.Load(), c.asked)
 			}
 			for _, h := range f.Hosts {
 				l := h.Members[0].Live.Value

@@ -22,9 +22,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestIntegrationHealthEndpoints asks real etcds of four versions for their health, at the
-// metrics URL that is found by their command line or environment and at their
-// client URL: while they are well, with an alarm CORRUPT, and with one for space.
+// TestIntegrationHealthEndpoints queries four versions of etcd at their client URL and at the metrics
+// URL from their command line or environment: while healthy, and with the NOSPACE and CORRUPT alarms.
 func TestIntegrationHealthEndpoints(t *testing.T) {
 	for i, version := range []string{etcds.V3_4, etcds.V3_5, etcds.V3_6, etcds.V3_7} {
 		t.Run(version, func(t *testing.T) {
@@ -33,13 +32,13 @@ func TestIntegrationHealthEndpoints(t *testing.T) {
 			checks, stops := version != etcds.V3_4, func(h cluster.EtcdHealth) bool { return !h.Health.Value.OK }
 			want := func(when string, ok func(cluster.EtcdHealth) bool) {
 				t.Helper()
-				for _, h := range e.look(t) {
+				for _, h := range e.observe(t) {
 					if h.Health.OK != checks || h.Live.OK != checks || h.Ready.OK != checks || checks && !ok(h) {
 						t.Errorf("%s: %s: %+v", when, h.URL, h)
 					}
 				}
 			}
-			want("well", func(h cluster.EtcdHealth) bool {
+			want("healthy", func(h cluster.EtcdHealth) bool {
 				return h.Health.Value.OK && h.Live.Value.OK && h.Ready.Value.OK && len(h.Ready.Value.Failed) == 0
 			})
 			e.alarm(t, pb.AlarmType_NOSPACE)
@@ -54,9 +53,9 @@ func TestIntegrationHealthEndpoints(t *testing.T) {
 	}
 }
 
-// TestIntegrationALookLeavesNothingInTheLog: an etcd with --enable-v2 (kubespray's default for
-// years) and an etcd 3.4 answer /health through a request in their log, which whoever
-// reads that log later must then know how to pass over. A look does not ask.
+// TestIntegrationObservationAddsNoRaftEntries covers etcd 3.4, and etcd with --enable-v2 (long the
+// default in kubespray), which handle /health with a raft entry. Every later reader of the WAL would
+// have to skip that entry, so an observation must not request /health from them.
 func TestIntegrationALookLeavesNothingInTheLog(t *testing.T) {
 	for _, c := range []struct {
 		version string
@@ -66,18 +65,18 @@ func TestIntegrationALookLeavesNothingInTheLog(t *testing.T) {
 			t.Parallel()
 			e := startHealthy(t, c.version, false, c.more...)
 			var log []uint64
-			for range 4 { // a new leader writes the cluster's version by itself, once
+			for range 4 { // a new leader writes the cluster version once
 				log = append(log, e.raftIndex(t))
-				e.look(t)
+				e.observe(t)
 			}
 			if log[len(log)-1] > log[0]+1 {
-				t.Errorf("the log grew with the looks: its last entries were %d", log)
+				t.Errorf("the raft log grew during the observations: last indexes %d", log)
 			}
 		})
 	}
 }
 
-// oneEtcd is a running etcd that serves its health at two URLs.
+// oneEtcd is a running etcd that serves its health endpoints at two URLs.
 type oneEtcd struct {
 	member  cluster.Member
 	metrics string
@@ -122,7 +121,7 @@ func (e oneEtcd) client(t *testing.T) *clientv3.Client {
 	return c
 }
 
-// raftIndex is the last entry of the log.
+// raftIndex returns the index of the last raft log entry.
 func (e oneEtcd) raftIndex(t *testing.T) uint64 {
 	t.Helper()
 	ctx := wait.Context(t)
@@ -146,18 +145,18 @@ func (e oneEtcd) alarm(t *testing.T, kind pb.AlarmType) {
 	}
 }
 
-// look asks as a look at the machine does, and wants both URLs answered.
-func (e oneEtcd) look(t *testing.T) []cluster.EtcdHealth {
+// observe queries the health endpoints as an observation does, and checks that both URLs were used.
+func (e oneEtcd) observe(t *testing.T) []cluster.EtcdHealth {
 	t.Helper()
 	out := etcdHealth(t.Context(), e.member, process(t.Context(), e.member), cluster.TLS{})
 	if len(out) != 2 || out[0].URL != e.metrics || out[1].URL != e.member.ClientURLs[0] {
-		t.Fatalf("asked %+v, not %s and %s", out, e.metrics, e.member.ClientURLs[0])
+		t.Fatalf("queried %+v, want %s and %s", out, e.metrics, e.member.ClientURLs[0])
 	}
 	return out
 }
 
-// TestNotAnEtcd: what is no etcd's answer makes nobody healthy, and a port that
-// hangs costs no more than its budget.
+// TestHealthOfNonEtcdServerIsUnknown checks that an unrecognized response does not count as healthy, and
+// that a hanging port takes no longer than the timeout.
 func TestNotAnEtcd(t *testing.T) {
 	t.Parallel()
 	hang := make(chan struct{})
@@ -176,6 +175,6 @@ func TestNotAnEtcd(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
 	if h := healthAt(ctx, s.URL, cluster.TLS{}); h.Health.OK || h.Live.OK || h.Ready.OK || h.Health.Why == "" || h.Live.Why == "" || h.Ready.Why == "" {
-		t.Errorf("%+v", h)
+		t.Errorf("got %+v, want all three unknown, with reasons", h)
 	}
 }

@@ -8,9 +8,8 @@ import (
 	"testing"
 )
 
-// TestTheJournalIsReadHoweverOld runs a program in journalctl's place that
-// knows old lines of one unit only: they are found, and an empty journal is
-// unknown instead of a log without causes.
+// TestOldJournalEntriesAreRead uses a fake journalctl that has only old lines, for one unit. They must
+// be found, and an empty journal must be unknown rather than a log without errors.
 func TestTheJournalIsReadHoweverOld(t *testing.T) {
 	dir := t.TempDir()
 	script := `#!/bin/sh
@@ -28,9 +27,9 @@ esac
 		t.Errorf("an old incident: %+v", f.Signs)
 	}
 	if f := (localHost{}).kernel(context.Background()); !f.OK || len(f.Value) != 1 {
-		t.Errorf("the kernel's words of another boot: %+v", f)
+		t.Errorf("kernel messages from an earlier boot: %+v", f)
 	}
-	if f := journal(context.Background(), "kubelet", "", "kubelet"); f.Signs.OK || !strings.Contains(f.Signs.Why, "holds nothing") {
+	if f := journal(context.Background(), "kubelet", "", "kubelet"); f.Signs.OK || !strings.Contains(f.Signs.Why, "no entries") {
 		t.Errorf("an empty journal: %+v", f.Signs)
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// kubeadmForces uploads kubeadm's configuration as a repair by hand leaves it.
-func (c *control) kubeadmForces() {
+// checkKubeadmForce uploads a kubeadm configuration with force-new-cluster, as a manual repair leaves it.
+func (c *controlPlane) checkKubeadmForce() {
 	c.t.Helper()
 	if got := c.node(c.t.Context()).Objects.Value.KubeadmForces; !cluster.Equal(got, cluster.Is(false)) {
 		c.t.Errorf("without a kubeadm-config: %+v", got)
@@ -16,5 +16,5 @@ func (c *control) kubeadmForces() {
 	if err := c.post("/api/v1/namespaces/kube-system/configmaps", config); err != nil {
 		c.t.Fatal(err)
 	}
-	c.keep(diagnose.ForceInKubeadm, diagnose.ForceInKubeadm)
+	c.capture(diagnose.ForceInKubeadm, diagnose.ForceInKubeadm)
 }

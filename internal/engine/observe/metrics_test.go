@@ -26,6 +26,6 @@ etcd_network_peer_round_trip_time_seconds_bucket{To="a",le="+Inf"} 4
 		t.Errorf("read %+v", m)
 	}
 	if _, err := parseMetrics(strings.NewReader("go_goroutines 5\n")); err == nil {
-		t.Error("metrics of something else are taken for an etcd's")
+		t.Error("metrics from another program were accepted as etcd's")
 	}
 }

@@ -17,9 +17,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestNeighbours reads the table of a network of its own, in which one neighbour
-// answers, one has just not answered, and one was entered by hand: against a pair
-// of veth devices in two network namespaces.
+// TestNeighbours reads the neighbor table of a veth pair between two network namespaces. One neighbor
+// responds, one does not, and one was added manually.
 func TestNeighbours(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root may make a network namespace")
@@ -27,7 +26,7 @@ func TestNeighbours(t *testing.T) {
 	if _, err := exec.LookPath("ip"); err != nil {
 		t.Skip("there is no program ip")
 	}
-	runtime.LockOSThread() // ends with the test, and its namespace with it
+	runtime.LockOSThread() // the thread exits with the test, and its namespace with it
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		t.Skipf("a network namespace cannot be made here: %v", err)
 	}
@@ -49,7 +48,7 @@ func TestNeighbours(t *testing.T) {
 			break
 		}
 		if last {
-			t.Fatal("the other namespace is not made")
+			t.Fatal("the other namespace was not created")
 		}
 	}
 	ip("link", "add", "here", "type", "veth", "peer", "name", "there", "address", "02:00:00:00:00:07", "netns", strconv.Itoa(other.Process.Pid))
@@ -65,7 +64,7 @@ func TestNeighbours(t *testing.T) {
 	in("link", "set", "lo", "up")
 	in("link", "set", "there", "up")
 	ip("neigh", "add", "10.77.0.4", "lladdr", "02:00:00:00:00:04", "dev", "here", "nud", "stale")
-	for _, a := range []string{"10.77.0.2:9", "10.77.0.3:9"} { // nothing listens; 10.77.0.3 is nobody
+	for _, a := range []string{"10.77.0.2:9", "10.77.0.3:9"} { // nothing listens, and no host has 10.77.0.3
 		if c, err := net.DialTimeout("tcp", a, 300*time.Millisecond); err == nil {
 			_ = c.Close()
 		}
@@ -82,7 +81,7 @@ func TestNeighbours(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	if other, err := (localHost{}).neighbours(cluster.KubernetesFacts{}); err != nil || len(other) > 0 {
-		t.Errorf("what is no address of the cluster is told: %+v %v", other, err)
+		t.Errorf("got %+v, %v; want no entries for addresses outside the cluster", other, err)
 	}
 	own, err := hardwareAddresses()
 	if err != nil || len(own) != 1 || slices.Contains(own, "02:00:00:00:00:07") {
@@ -90,14 +89,14 @@ func TestNeighbours(t *testing.T) {
 	}
 }
 
-// TestBrokenNeighbours: what the kernel does not send is not read.
+// TestParseTruncatedNeighbour checks that incomplete netlink messages are rejected.
 func TestBrokenNeighbours(t *testing.T) {
 	whole := make([]byte, unix.SizeofNdMsg+8)
 	whole[8] = unix.NUD_REACHABLE
 	whole[unix.SizeofNdMsg], whole[unix.SizeofNdMsg+2] = 8, unix.NDA_DST
 	for n := range len(whole) + 1 {
 		if _, _, ok := parseNeighbour(whole[:n]); ok {
-			t.Errorf("%d bytes make a neighbour without a hardware address", n)
+			t.Errorf("%d bytes were parsed as a neighbor without a hardware address", n)
 		}
 	}
 }

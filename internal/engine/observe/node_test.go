@@ -16,8 +16,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// diagnosed gives the codes that the files of machines lead to.
-func diagnosed(ms ...master) map[diagnose.Code]diagnose.Finding {
+// diagnosed returns the findings for the files of the given hosts, by code.
+func diagnosed(ms ...fakeHost) map[diagnose.Code]diagnose.Finding {
 	f := cluster.Facts{At: time.Now()}
 	for _, m := range ms {
 		h := m.facts()
@@ -31,9 +31,9 @@ func diagnosed(ms ...master) map[diagnose.Code]diagnose.Finding {
 	return out
 }
 
-// TestHealthyFiles wants nothing found on a machine whose files are in order.
+// TestHealthyFiles checks that a host with valid files has no findings.
 func TestHealthyFiles(t *testing.T) {
-	m := newMaster(t, authority(t))
+	m := newFakeHost(t, newCA(t))
 	k := m.node(context.Background()).Kubernetes
 	if !k.OK || !k.Value.Present || len(k.Value.Manifests.Value) != 4 || len(k.Value.Certs) != 14 || len(k.Value.Identity) != 6 || len(k.Value.Configs) != 3 {
 		t.Fatalf("read %d manifests, %d certificates, %d fingerprints, %d kubeconfigs: %+v", len(k.Value.Manifests.Value), len(k.Value.Certs), len(k.Value.Identity), len(k.Value.Configs), k)
@@ -55,11 +55,11 @@ func TestHealthyFiles(t *testing.T) {
 	}
 }
 
-// TestBrokenFiles breaks one file after the other and wants it named.
+// TestBrokenFiles breaks one file at a time, and checks that each problem is reported.
 func TestBrokenFiles(t *testing.T) {
-	ca := authority(t)
+	ca := newCA(t)
 	now := time.Now()
-	old := func(m master, role, path, key string) {
+	old := func(m fakeHost, role, path, key string) {
 		p := m.issue(role, now.Add(-2*time.Hour), now.Add(-time.Hour))
 		m.write(path, p.Cert)
 		if key != "" {
@@ -67,97 +67,97 @@ func TestBrokenFiles(t *testing.T) {
 		}
 	}
 	for _, c := range []struct {
-		code  diagnose.Code
-		wreck func(master)
+		code   diagnose.Code
+		damage func(fakeHost)
 	}{
-		{diagnose.APIEtcdClientExpired, func(m master) {
+		{diagnose.APIEtcdClientExpired, func(m fakeHost) {
 			old(m, "x", "/etc/kubernetes/pki/apiserver-etcd-client.crt", "/etc/kubernetes/pki/apiserver-etcd-client.key")
 		}},
-		{diagnose.APICertExpired, func(m master) {
+		{diagnose.APICertExpired, func(m fakeHost) {
 			old(m, "x", "/etc/kubernetes/pki/apiserver.crt", "/etc/kubernetes/pki/apiserver.key")
 		}},
-		{diagnose.KubeletCertExpired, func(m master) {
+		{diagnose.KubeletCertExpired, func(m fakeHost) {
 			p := m.issue("system:node:cp-1", now.Add(-2*time.Hour), now.Add(-time.Hour))
 			m.write("/var/lib/kubelet/pki/kubelet-client-current.pem", append(append([]byte{}, p.Cert...), p.Key...))
 		}},
-		{diagnose.KubeconfigExpired, func(m master) {
+		{diagnose.KubeconfigExpired, func(m fakeHost) {
 			m.kubeconfig("controller-manager", "https://10.0.0.100:6443", m.issue("x", now.Add(-2*time.Hour), now.Add(-time.Hour)))
 		}},
-		{diagnose.KubeCertNotYetValid, func(m master) {
+		{diagnose.KubeCertNotYetValid, func(m fakeHost) {
 			p := m.issue("x", now.Add(time.Hour), now.Add(year))
 			m.write("/etc/kubernetes/pki/apiserver.crt", p.Cert)
 			m.write("/etc/kubernetes/pki/apiserver.key", p.Key)
 		}},
-		{diagnose.KubeCertExpiring, func(m master) {
+		{diagnose.KubeCertExpiring, func(m fakeHost) {
 			p := m.issue("x", now.Add(-time.Hour), now.Add(24*time.Hour))
 			m.write("/etc/kubernetes/pki/apiserver.crt", p.Cert)
 			m.write("/etc/kubernetes/pki/apiserver.key", p.Key)
 		}},
-		{diagnose.CertKeyMismatch, func(m master) {
+		{diagnose.CertKeyMismatch, func(m fakeHost) {
 			m.write("/etc/kubernetes/pki/apiserver.key", m.issue("x", now, now.Add(year)).Key)
 		}},
-		{diagnose.CertNotIssuedByCA, func(m master) {
-			m.write("/etc/kubernetes/pki/etcd/ca.crt", authority(m.t).Certificate())
+		{diagnose.CertNotIssuedByCA, func(m fakeHost) {
+			m.write("/etc/kubernetes/pki/etcd/ca.crt", newCA(m.t).Certificate())
 		}},
-		{diagnose.SAKeyPairBroken, func(m master) {
+		{diagnose.SAKeyPairBroken, func(m fakeHost) {
 			a, _ := rsa.GenerateKey(rand.Reader, 2048)
 			b, _ := rsa.GenerateKey(rand.Reader, 2048)
 			m.serviceAccount(a, &b.PublicKey)
 		}},
-		{diagnose.KubeconfigOtherCA, func(m master) {
-			m.write("/etc/kubernetes/pki/ca.crt", authority(m.t).Certificate())
+		{diagnose.KubeconfigOtherCA, func(m fakeHost) {
+			m.write("/etc/kubernetes/pki/ca.crt", newCA(m.t).Certificate())
 		}},
-		{diagnose.ManifestBroken, func(m master) {
+		{diagnose.ManifestBroken, func(m fakeHost) {
 			m.write("/etc/kubernetes/manifests/kube-apiserver.yaml", []byte("apiVersion: v1\nkind: Pod\n\tmetadata: {"))
 		}},
-		{diagnose.ManifestBroken, func(m master) { m.write("/etc/kubernetes/manifests/etcd.yaml", nil) }},
-		{diagnose.ManifestDuplicate, func(m master) { // any name is loaded that does not begin with a dot
+		{diagnose.ManifestBroken, func(m fakeHost) { m.write("/etc/kubernetes/manifests/etcd.yaml", nil) }},
+		{diagnose.ManifestDuplicate, func(m fakeHost) { // the kubelet loads any file whose name does not start with a dot
 			m.manifest("kube-apiserver.yaml.bak", "kube-apiserver")
 		}},
-		{diagnose.ManifestMissing, func(m master) {
+		{diagnose.ManifestMissing, func(m fakeHost) {
 			m.rename("/etc/kubernetes/manifests/kube-scheduler.yaml", "/etc/kubernetes/kube-scheduler.yaml")
 		}},
-		{diagnose.LeftDisabled, func(m master) {
+		{diagnose.LeftDisabled, func(m fakeHost) {
 			m.write("/etc/kubernetes/manifests.salvor/.kube-scheduler.yaml.new", nil)
 			m.rename("/etc/kubernetes/manifests/kube-scheduler.yaml", "/etc/kubernetes/manifests.salvor/kube-scheduler.yaml")
 		}},
-		{diagnose.ManifestFiles, func(m master) {
+		{diagnose.ManifestFiles, func(m fakeHost) {
 			m.rename("/etc/kubernetes/enc/encryption.yaml", "/etc/kubernetes/enc/gone")
 		}},
 	} {
 		t.Run(string(c.code), func(t *testing.T) {
-			m := newMaster(t, ca)
+			m := newFakeHost(t, ca)
 			m.t = t
 			if _, before := diagnosed(m)[c.code]; before {
-				t.Fatal("it is found before anything is broken")
+				t.Fatal("the finding is present before anything is broken")
 			}
-			c.wreck(m)
+			c.damage(m)
 			f, ok := diagnosed(m)[c.code]
 			if !ok || len(f.Evidence) == 0 {
-				t.Errorf("not found: %v", diagnosed(m))
+				t.Errorf("missing finding, got %v", diagnosed(m))
 			}
 		})
 	}
 }
 
-func (m master) rename(from, to string) {
+func (m fakeHost) rename(from, to string) {
 	m.t.Helper()
 	if err := os.Rename(filepath.Join(m.root, from), filepath.Join(m.root, to)); err != nil {
 		m.t.Fatal(err)
 	}
 }
 
-// TestDifferentMasters compares what has to be the same on two machines.
+// TestFilesThatDifferBetweenHosts compares the files that must be identical on two hosts.
 func TestDifferentMasters(t *testing.T) {
-	ca := authority(t)
-	a, b := newMaster(t, ca), newMaster(t, ca)
+	ca := newCA(t)
+	a, b := newFakeHost(t, ca), newFakeHost(t, ca)
 	b.host = "cp-2"
 	key, err := os.ReadFile(filepath.Join(a.root, "etc/kubernetes/pki/sa.pub"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if f := diagnosed(a, b); f[diagnose.SAKeyDiffers].Code == "" || f[diagnose.CADiffers].Code != "" {
-		t.Errorf("different sa keys and one authority give %v", f)
+		t.Errorf("different service account keys with the same CA: got %v, want only SAKeyDiffers", f)
 	}
 	b.write("/etc/kubernetes/pki/sa.pub", key)
 	if f := diagnosed(a, b); f[diagnose.SAKeyDiffers].Code != "" {
@@ -165,52 +165,51 @@ func TestDifferentMasters(t *testing.T) {
 	}
 	b.write("/etc/kubernetes/enc/encryption.yaml", []byte("# the same, said otherwise\n"+encryptionYAML))
 	if f := diagnosed(a, b); f[diagnose.EncryptionDiffers].Code != "" {
-		t.Error("a comment makes a different encryption configuration")
+		t.Error("a comment counts as a different encryption configuration")
 	}
 	b.write("/etc/kubernetes/enc/encryption.yaml", []byte(strings.Replace(encryptionYAML, "YWFh", "YmFh", 1)))
 	if f := diagnosed(a, b); f[diagnose.EncryptionDiffers].Code == "" {
 		t.Error("another key is not noticed")
 	}
-	b.write("/etc/kubernetes/pki/front-proxy-ca.crt", authority(t).Certificate())
-	b.write("/etc/kubernetes/pki/etcd/ca.crt", authority(t).Certificate())
-	b.write("/etc/kubernetes/pki/ca.crt", authority(t).Certificate())
+	b.write("/etc/kubernetes/pki/front-proxy-ca.crt", newCA(t).Certificate())
+	b.write("/etc/kubernetes/pki/etcd/ca.crt", newCA(t).Certificate())
+	b.write("/etc/kubernetes/pki/ca.crt", newCA(t).Certificate())
 	f := diagnosed(a, b)
 	for _, c := range []diagnose.Code{diagnose.CADiffers, diagnose.EtcdCADiffers, diagnose.FrontProxyDiffers} {
 		if f[c].Code == "" {
-			t.Errorf("%s is not found", c)
+			t.Errorf("missing finding %s", c)
 		}
 	}
 }
 
-// TestUnreadable takes rights away: what cannot be read is unknown, and the
-// classes that rest on it are said not to be judged.
+// TestUnreadable checks that unreadable files become unknown facts, and that the checks that depend on
+// them are reported as not evaluated.
 func TestUnreadable(t *testing.T) {
-	m := newMaster(t, authority(t))
+	m := newFakeHost(t, newCA(t))
 	for _, path := range []string{"/etc/kubernetes/pki/apiserver.crt", "/etc/kubernetes/manifests"} {
 		if err := os.RemoveAll(filepath.Join(m.root, path)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	m.write("/etc/kubernetes/pki/apiserver.crt", []byte("no certificate"))
-	m.write("/etc/kubernetes/manifests", []byte("a file, not a folder"))
+	m.write("/etc/kubernetes/manifests", []byte("a file, not a directory"))
 	h := m.facts()
 	d := diagnose.Diagnose(cluster.Facts{At: time.Now(), Hosts: []cluster.HostFacts{h}, Config: cluster.Config{Hosts: []cluster.Host{{Name: "cp-1"}}}})
 	want := map[diagnose.Need]bool{diagnose.NeedKubeCerts: true, diagnose.NeedManifests: true}
 	for _, u := range d.Unjudged {
 		delete(want, u.Fact)
 		if u.Why == "" || len(u.Codes) == 0 {
-			t.Errorf("%+v says too little", u)
+			t.Errorf("%+v lacks a reason or finding codes", u)
 		}
 	}
 	if len(want) > 0 {
-		t.Errorf("not said to be unknown: %v", want)
+		t.Errorf("not reported as unknown: %v", want)
 	}
 }
 
-// TestNoSecretLeaves plants secrets everywhere and looks for them in the facts
-// and in the evidence.
+// TestNoSecretLeavesTheHost plants secrets everywhere, and searches the facts and the evidence for them.
 func TestNoSecretLeaves(t *testing.T) {
-	m := newMaster(t, authority(t))
+	m := newFakeHost(t, newCA(t))
 	token := "eyJhbGciOiJSUzI1NiJ9.eyJwbGFudGVkIjoiandtLXBsYW50ZWQifQ.c2lnbmF0dXJlcGxhbnRlZA"
 	m.manifest("kube-apiserver", "kube-apiserver", "--basic-auth-password=plantedpassword1", "--token=plantedtoken2")
 	m.write("/etc/kubernetes/manifests/extra.yaml", []byte("apiVersion: v1\nkind: Pod\nmetadata: {name: extra}\nspec:\n  containers:\n  - name: c\n    env:\n    - name: DB_PASSWORD\n      value: plantedvalue3\n"))
@@ -242,7 +241,7 @@ func TestNoSecretLeaves(t *testing.T) {
 	}
 	for _, s := range planted {
 		if at := strings.Index(all.String(), s); at >= 0 {
-			t.Errorf("%q leaves the machine: …%s…", s, all.String()[max(0, at-80):min(all.Len(), at+60)])
+			t.Errorf("%q was not redacted: …%s…", s, all.String()[max(0, at-80):min(all.Len(), at+60)])
 		}
 	}
 	for _, want := range []string{"files/etc/kubernetes/manifests/kube-apiserver.yaml", "files/etc/systemd/system/etcd.service", "certificates/etc/kubernetes/pki/ca.crt",
@@ -252,14 +251,13 @@ func TestNoSecretLeaves(t *testing.T) {
 		}
 	}
 	if !strings.Contains(all.String(), "--encryption-provider-config") && !strings.Contains(all.String(), "BEGIN CERTIFICATE") {
-		t.Error("too much was cut out")
+		t.Error("too much was redacted")
 	}
 }
 
-// TestMounts finds the mount that the configuration wants and that is not
-// there.
+// TestMounts checks that a configured mount that is not mounted is detected.
 func TestMounts(t *testing.T) {
-	m := newMaster(t, authority(t))
+	m := newFakeHost(t, newCA(t))
 	m.write("/var/lib/etcd/.keep", nil)
 	m.write("/etc/fstab", []byte("UUID=1 / ext4 defaults 0 1\nUUID=2 /var/lib/etcd\\040data xfs noauto 0 2\nUUID=3 /var/lib/etcd xfs defaults 0 2\nUUID=4 none swap sw 0 0\n"))
 	table, err := m.mountTable()
@@ -271,30 +269,30 @@ func TestMounts(t *testing.T) {
 		t.Fatalf("got %+v, %v", f, err)
 	}
 	if f, _ := m.fileSystem("x", "/var/lib/etcd data", table); f.Expected != "/var/lib/etcd data" {
-		t.Errorf("a blank in fstab is not understood: %+v", f)
+		t.Errorf("an escaped space in fstab was not parsed: %+v", f)
 	}
 	m.write("/proc/self/mountinfo", []byte("22 1 8:1 / / rw - ext4 /dev/sda1 rw\n23 22 8:2 / /var/lib/etcd rw,relatime shared:1 - xfs /dev/sdb1 rw\n"))
 	if table, err = m.mountTable(); err != nil {
 		t.Fatal(err)
 	}
 	if f, _ := m.fileSystem("etcd-data", "/var/lib/etcd", table); f.Expected != "" || f.MountPoint != "/var/lib/etcd" || f.Source != "/dev/sdb1" {
-		t.Errorf("what is mounted counts as missing: %+v", f)
+		t.Errorf("a mounted file system is reported as missing: %+v", f)
 	}
 	m.write("/etc/fstab", nil)
 	m.write("/proc/self/mountinfo", []byte("22 1 8:1 / / rw - ext4 /dev/sda1 rw\n"))
 	m.write("/etc/systemd/system/docker.service", []byte("[Unit]\nRequiresMountsFor=/var/lib /var/lib/etcd\n"))
 	if f, err := m.fileSystem("etcd-data", "/var/lib/etcd", []mount{{point: "/", kind: "ext4", source: "/dev/sda1"}}); err != nil || f.Expected != "" {
-		t.Errorf("another unit's wish makes a mount: %+v, %v", f, err)
+		t.Errorf("another unit's RequiresMountsFor was applied: %+v, %v", f, err)
 	}
 	m.write("/etc/systemd/system/etcd.service", []byte("[Unit]\nRequiresMountsFor=/var/lib/etcd\n"))
 	if table, err = m.mountTable(); err != nil {
 		t.Fatal(err)
 	}
 	if f, _ := m.fileSystem("etcd-data", "/var/lib/etcd", table); !strings.Contains(f.ExpectedBy, "RequiresMountsFor") {
-		t.Errorf("the unit's wish is not seen: %+v", f)
+		t.Errorf("the unit's RequiresMountsFor was ignored: %+v", f)
 	}
 	m.write("/etc/systemd/system/var-lib-etcd.mount", []byte("[Mount]\nWhat=/dev/sdb1\nWhere=/var/lib/etcd\n"))
 	if f, _ := m.fileSystem("etcd-data", "/var/lib/etcd", table); f.ExpectedBy != "/etc/systemd/system/var-lib-etcd.mount" {
-		t.Errorf("the mount unit is not seen: %+v", f)
+		t.Errorf("the mount unit was ignored: %+v", f)
 	}
 }

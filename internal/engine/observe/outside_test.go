@@ -13,9 +13,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestOutside asks, as the coordinator does, a load balancer that leads to two
-// API servers in turn, of which one is not ready, each API server itself, and
-// one that hangs; and an address that only a machine's kubeconfig names.
+// TestOutside probes, as the coordinator does, a load balancer that alternates between a ready and an
+// unready API server, each API server directly, one that hangs, and an address that appears only in a
+// host's kubeconfig.
 func TestOutside(t *testing.T) {
 	t.Parallel()
 	var turn atomic.Int32
@@ -36,7 +36,7 @@ func TestOutside(t *testing.T) {
 	}
 	well, ill := serve(func() bool { return true }), serve(func() bool { return false })
 	balancer := serve(func() bool { return turn.Add(1)%4 < 2 })
-	silent, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts, and nobody answers
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts connections, but nothing responds
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,17 +55,17 @@ func TestOutside(t *testing.T) {
 	for _, a := range f.Outside {
 		seen[a.URL] = append(seen[a.URL], a)
 		if a.At.IsZero() {
-			t.Errorf("%s: when is not told", a.URL)
+			t.Errorf("%s: the probe has no time", a.URL)
 		}
 	}
 	if a := seen[well][0]; !a.Direct || a.Layer != cluster.LayerHTTP || !a.Ready.Value.OK || a.Version != "v1.36.3" || !a.Certificate.OK {
-		t.Errorf("the one that is well: %+v", a)
+		t.Errorf("healthy server: %+v", a)
 	}
 	if a := seen[ill][0]; a.Ready.Value.OK || strings.Join(a.Ready.Value.Failed, "") != "etcd" {
-		t.Errorf("the one that is ill: %+v", a)
+		t.Errorf("unready server: %+v", a)
 	}
 	if a := seen[hangs][0]; a.Layer != cluster.LayerTCP || a.Why == "" {
-		t.Errorf("the one that hangs: %+v", a)
+		t.Errorf("hanging server: %+v", a)
 	}
 	states := map[bool]bool{}
 	for _, a := range seen[balancer] {
@@ -75,9 +75,9 @@ func TestOutside(t *testing.T) {
 		}
 	}
 	if len(states) != 2 {
-		t.Errorf("the load balancer leads to one that is not ready, too: %+v", seen[balancer])
+		t.Errorf("load balancer: got %+v, want both a ready and an unready result", seen[balancer])
 	}
-	// What nobody had time for is unknown, and says so.
+	// A probe that had no time reports why it has no result.
 	gone, end := context.WithCancel(t.Context())
 	end()
 	for _, a := range Outside(gone, cfg) {
@@ -88,6 +88,6 @@ func TestOutside(t *testing.T) {
 	f.Hosts = []cluster.HostFacts{{Name: "a", Node: cluster.NodeFacts{APIServers: []cluster.APIServer{{URL: ill, Direct: true}, {URL: balancer, Named: "admin.conf"},
 		{URL: "https://127.0.0.1:1", Named: "kubelet.conf"}}}}}
 	if named := OutsideNamed(t.Context(), f); len(named) != 1 || named[0].Layer != cluster.LayerNone || named[0].Named != "a:kubelet.conf" {
-		t.Errorf("named by a machine: %+v", named)
+		t.Errorf("address from a kubeconfig: %+v", named)
 	}
 }

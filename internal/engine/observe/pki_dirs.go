@@ -19,8 +19,8 @@ func (m localHost) pkiDirs() []string {
 			dirs = append(dirs, dir)
 		}
 	}
-	folder := m.staticPodPath()
-	entries, err := os.ReadDir(m.underRoot(folder))
+	manifests := m.staticPodPath()
+	entries, err := os.ReadDir(m.underRoot(manifests))
 	if err != nil {
 		entries = nil // a worker, or the manifests are disabled; the kubelet's configuration also names the CA
 	}
@@ -28,7 +28,7 @@ func (m localHost) pkiDirs() []string {
 		if strings.HasPrefix(e.Name(), ".") || e.IsDir() {
 			continue
 		}
-		b, err := m.read(filepath.Join(folder, e.Name()))
+		b, err := m.read(filepath.Join(manifests, e.Name()))
 		if err != nil {
 			continue
 		}

@@ -8,15 +8,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// TestCertificatesElsewhere: kubeadm's certificatesDir is free. An expired
-// certificate is found wherever the control plane's own files say that its CA
-// lies, on the host's path of it.
+// TestCustomCertificatesDir checks that an expired certificate is found in whichever host directory the
+// control plane's configuration names for its CA, because kubeadm's certificatesDir can be anywhere.
 func TestCertificatesElsewhere(t *testing.T) {
-	for name, tell := range map[string]func(m master){
-		"named by the kubelet's configuration": func(m master) {
+	for name, tell := range map[string]func(m fakeHost){
+		"named by the kubelet's configuration": func(m fakeHost) {
 			m.write("/var/lib/kubelet/config.yaml", []byte("authentication:\n  x509:\n    clientCAFile: /srv/pki/ca.crt\n"))
 		},
-		"named by the API server's manifest, mounted elsewhere": func(m master) {
+		"named by the API server's manifest, mounted elsewhere": func(m fakeHost) {
 			m.write("/etc/kubernetes/manifests/kube-apiserver.yaml", []byte(`apiVersion: v1
 kind: Pod
 metadata: {name: kube-apiserver, namespace: kube-system}
@@ -30,7 +29,7 @@ spec:
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := newMaster(t, authority(t))
+			m := newFakeHost(t, newCA(t))
 			m.write("/srv/beside", nil)
 			m.rename("/etc/kubernetes/pki", "/srv/pki")
 			old := m.issue("x", time.Now().Add(-2*time.Hour), time.Now().Add(-time.Hour))

@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestPressureOfThisMachine reads what the kernel says here.
+// TestPressureOfLocalHost reads the values of the running kernel.
 func TestPressureOfThisMachine(t *testing.T) {
 	p := localHost{}.pressure(context.Background())
 	if !p.OK {
@@ -34,8 +34,7 @@ func TestPressureOfThisMachine(t *testing.T) {
 	}
 }
 
-// TestPressureOfFiles reads what kernels wrote: with psi and without, and control
-// groups of both versions.
+// TestPressureOfFiles reads recorded kernel files, with and without PSI, and for both cgroup versions.
 func TestPressureOfFiles(t *testing.T) {
 	m := localHost{root: t.TempDir()}
 	write := func(name, text string) {
@@ -58,7 +57,7 @@ func TestPressureOfFiles(t *testing.T) {
 	if p := m.psi("io"); p.OK {
 		t.Errorf("nonsense: %+v", p)
 	}
-	// The quota stands at the pod's group, above the container's own.
+	// The quota is on the pod's cgroup, which is the parent of the container's.
 	write("/proc/7/cgroup", "0::/kubepods/pod1/etcd\n")
 	write("/sys/fs/cgroup/kubepods/pod1/etcd/cpu.stat", "usage_usec 10\nnr_periods 0\nnr_throttled 0\nthrottled_usec 0\n")
 	write("/sys/fs/cgroup/kubepods/pod1/cpu.stat", "usage_usec 10\nnr_periods 200\nnr_throttled 90\nthrottled_usec 4000000\n")
@@ -72,12 +71,12 @@ func TestPressureOfFiles(t *testing.T) {
 	}
 	write("/proc/9/cgroup", "4:memory:/x\n")
 	if _, err := m.throttled(9); err == nil {
-		t.Error("no group of CPU time, and yet known")
+		t.Error("got a result for a process without a CPU cgroup, want an error")
 	}
 }
 
-// TestParts finds keys beside snapshots: as files, in other names, in archives;
-// what cannot be looked into is not taken for nothing.
+// TestParts finds keys next to snapshots: as files, under other names and in archives. An archive that
+// cannot be inspected makes the result unknown.
 func TestParts(t *testing.T) {
 	all := []string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption}
 	config := "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\n"
@@ -114,14 +113,14 @@ func TestParts(t *testing.T) {
 		want  []string
 		fails bool
 	}{
-		"snapshots alone":           {map[string]string{"s.db": "x", "old/s.db.gz": "x"}, []string{}, false},
-		"files":                     {pki, all, false},
-		"flat names":                {map[string]string{"ca.key": "k", "etcd-ca.key": "k", "sa.key": "k"}, all[:3], false},
-		"a tar":                     {map[string]string{"kubernetes.tar": archive(false)}, all, false},
-		"a packed tar":              {map[string]string{"2026/kubernetes.tar.gz": archive(true)}, all, false},
-		"a packed tar cut off":      {map[string]string{"k.tgz": archive(true)[:60]}, nil, true},
-		"an archive that is sealed": {map[string]string{"ca.key": "k", "rest.tar.age": "age-encryption.org/v1"}, nil, true},
-		"certificates only":         {map[string]string{"pki/ca.crt": "c", "admin.yaml": "kind: Config"}, []string{}, false},
+		"snapshots alone":      {map[string]string{"s.db": "x", "old/s.db.gz": "x"}, []string{}, false},
+		"files":                {pki, all, false},
+		"flat names":           {map[string]string{"ca.key": "k", "etcd-ca.key": "k", "sa.key": "k"}, all[:3], false},
+		"a tar":                {map[string]string{"kubernetes.tar": archive(false)}, all, false},
+		"a packed tar":         {map[string]string{"2026/kubernetes.tar.gz": archive(true)}, all, false},
+		"a packed tar cut off": {map[string]string{"k.tgz": archive(true)[:60]}, nil, true},
+		"an encrypted archive": {map[string]string{"ca.key": "k", "rest.tar.age": "age-encryption.org/v1"}, nil, true},
+		"certificates only":    {map[string]string{"pki/ca.crt": "c", "admin.yaml": "kind: Config"}, []string{}, false},
 	} {
 		dir := t.TempDir()
 		for file, text := range c.files {

@@ -10,14 +10,14 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// quarantineForgotten has a wave held for a minute, and another for a day.
-func (c *control) quarantineForgotten() {
+// checkForgottenQuarantine simulates one wave that has been suspended for a minute, and one for a day.
+func (c *controlPlane) checkForgottenQuarantine() {
 	c.t.Helper()
 	const path = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations"
 	for wave, age := range map[string]time.Duration{"jobs": time.Minute, "webhooks": 24 * time.Hour} {
-		c.body(http.MethodPost, path, fmt.Sprintf(`{"metadata":{"name":%q,"labels":{"salvor-quarantine":%[1]q},"annotations":{"salvor-quarantine/since":%q}}}`,
+		c.mustRequest(http.MethodPost, path, fmt.Sprintf(`{"metadata":{"name":%q,"labels":{"salvor-quarantine":%[1]q},"annotations":{"salvor-quarantine/since":%q}}}`,
 			wave, time.Now().Add(-age).Format(time.RFC3339)))
-		defer c.body(http.MethodDelete, path+"/"+wave, "")
+		defer c.mustRequest(http.MethodDelete, path+"/"+wave, "")
 	}
 	var got []string
 	for range wait.Attempts() {
@@ -27,7 +27,7 @@ func (c *control) quarantineForgotten() {
 		got = c.node(c.t.Context()).Objects.Value.Quarantine.Value.First
 	}
 	if !slices.Equal(got, []string{"webhooks"}) {
-		c.t.Errorf("held for long: %v", got)
+		c.t.Errorf("long quarantines = %v, want [webhooks]", got)
 	}
-	c.keep(diagnose.QuarantineLong, diagnose.QuarantineLong)
+	c.capture(diagnose.QuarantineLong, diagnose.QuarantineLong)
 }

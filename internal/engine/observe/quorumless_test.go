@@ -20,8 +20,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// trio is a cluster of three etcd processes, each on a host of its own.
-type trio struct {
+// threeMembers is a cluster of three etcd processes, each on its own host.
+type threeMembers struct {
 	t       *testing.T
 	cfg     cluster.Config
 	program string
@@ -29,9 +29,9 @@ type trio struct {
 	procs   [3]*exec.Cmd
 }
 
-func newTrio(t *testing.T) *trio {
+func newThreeMembers(t *testing.T) *threeMembers {
 	t.Helper()
-	c := &trio{t: t, program: etcds.Path(t, etcds.V3_7)}
+	c := &threeMembers{t: t, program: etcds.Path(t, etcds.V3_7)}
 	dir := t.TempDir()
 	var initial []string
 	for i := range c.procs {
@@ -50,7 +50,7 @@ func newTrio(t *testing.T) *trio {
 	return c
 }
 
-func (c *trio) start(i int) {
+func (c *threeMembers) start(i int) {
 	c.t.Helper()
 	m := c.cfg.Members[i]
 	c.procs[i] = exec.Command(c.program, "--name="+m.Name, "--data-dir="+m.DataDir, "--listen-client-urls="+m.ClientURLs[0], "--advertise-client-urls="+m.ClientURLs[0],
@@ -60,7 +60,7 @@ func (c *trio) start(i int) {
 	}
 }
 
-func (c *trio) kill(i int) {
+func (c *threeMembers) kill(i int) {
 	if p := c.procs[i]; p != nil {
 		_ = p.Process.Signal(syscall.SIGKILL)
 		_ = p.Wait()
@@ -68,19 +68,18 @@ func (c *trio) kill(i int) {
 	}
 }
 
-// look observes the third member's host.
-func (c *trio) look() cluster.MemberFacts {
+// observe observes the third member's host.
+func (c *threeMembers) observe() cluster.MemberFacts {
 	ctx, cancel := context.WithTimeout(context.Background(), defaultHostTimeout)
 	defer cancel()
 	return Host(ctx, c.cfg, "h3", "test").Members[0]
 }
 
-// TestRunningWithoutQuorum: of a member that serves, nothing but the head of its
-// db is read; of one that lost its quorum and runs on, or that was started and
-// finds none, the db is looked at for damage and hazards as if it were at rest.
+// TestRunningWithoutQuorum checks that only the db header of a serving member is read. If a running
+// member has lost quorum or never found one, its db is checked for damage and hazards as if it were stopped.
 func TestRunningWithoutQuorum(t *testing.T) {
 	t.Parallel()
-	c := newTrio(t)
+	c := newThreeMembers(t)
 	client, err := clientv3.New(clientv3.Config{Endpoints: c.cfg.Members[2].ClientURLs, Logger: zap.NewNop()})
 	if err != nil {
 		t.Fatal(err)
@@ -93,18 +92,18 @@ func TestRunningWithoutQuorum(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for last := range wait.Attempts() { // the last batch comes to the disk
-		f := c.look()
+	for last := range wait.Attempts() { // wait for the last batch to be committed to disk
+		f := c.observe()
 		if !f.Live.OK || !f.Disk.OK || !f.Disk.Value.DB.OK {
 			t.Fatalf("live %+v, disk %+v", f.Live, f.Disk)
 		}
 		if db := f.Disk.Value.DB.Value; db.InUse != 0 || f.Hazards.OK || f.Hazards.Why != "" {
-			t.Fatalf("the db of a member that serves is read whole: %+v, hazards %+v", db, f.Hazards)
+			t.Fatalf("the db of a serving member was read in full: %+v, hazards %+v", db, f.Hazards)
 		} else if db.Revision == 1+objects {
 			break
 		}
 		if last {
-			t.Fatal("what was acknowledged does not come to the disk")
+			t.Fatal("the acknowledged writes never reached the db")
 		}
 	}
 	c.kill(0)
@@ -112,12 +111,12 @@ func TestRunningWithoutQuorum(t *testing.T) {
 	want := func(what string, live bool) {
 		t.Helper()
 		began := time.Now()
-		f := c.look()
+		f := c.observe()
 		if f.Live.OK != live || !f.Process.OK || !f.Process.Value.Running {
 			t.Fatalf("%s: live %+v, process %+v", what, f.Live, f.Process)
 		}
 		if !f.Disk.OK || !f.Disk.Value.DB.OK || f.Disk.Value.DB.Value.InUse == 0 || len(f.Disk.Value.Damage) > 0 {
-			t.Errorf("%s: its pages are not read: %+v", what, f.Disk)
+			t.Errorf("%s: the db's pages were not read: %+v", what, f.Disk)
 		}
 		if !f.Hazards.OK || f.Hazards.Value.Objects != objects {
 			t.Errorf("%s: hazards %+v", what, f.Hazards)
@@ -127,15 +126,15 @@ func TestRunningWithoutQuorum(t *testing.T) {
 		}
 		t.Logf("%s: %.1f s", what, time.Since(began).Seconds())
 	}
-	want("runs on without a quorum", true)
+	want("lost quorum", true)
 	c.kill(2)
 	c.start(2)
-	wait.For(t, "the member to start", func() bool { return process(ctx, c.cfg.Members[2]).Value.Running && held(c.cfg.Members[2].DB()) })
+	wait.For(t, "the member to start", func() bool { return process(ctx, c.cfg.Members[2]).Value.Running && isLocked(c.cfg.Members[2].DB()) })
 	want("was started without a quorum", false)
 }
 
-// held tells whether a process holds a db.
-func held(path string) bool {
+// isLocked reports whether a process has locked a db.
+func isLocked(path string) bool {
 	fd, err := syscall.Open(path, syscall.O_RDONLY, 0)
 	if err != nil {
 		return false
@@ -144,12 +143,12 @@ func held(path string) bool {
 	return syscall.Flock(fd, syscall.LOCK_SH|syscall.LOCK_NB) == syscall.EWOULDBLOCK
 }
 
-// freeze lets a member stand still, thaw lets it go on.
-func (c *trio) freeze(i int) { _ = c.procs[i].Process.Signal(syscall.SIGSTOP) }
-func (c *trio) thaw(i int)   { _ = c.procs[i].Process.Signal(syscall.SIGCONT) }
+// freeze stops a member with SIGSTOP, and thaw resumes it.
+func (c *threeMembers) freeze(i int) { _ = c.procs[i].Process.Signal(syscall.SIGSTOP) }
+func (c *threeMembers) thaw(i int)   { _ = c.procs[i].Process.Signal(syscall.SIGCONT) }
 
 // ready waits until every member serves.
-func (c *trio) ready() {
+func (c *threeMembers) ready() {
 	c.t.Helper()
 	for last := range wait.Attempts() {
 		all := true
@@ -163,7 +162,7 @@ func (c *trio) ready() {
 			return
 		}
 		if last {
-			c.t.Fatal("no three members serve")
+			c.t.Fatal("not all three members are serving")
 		}
 	}
 }

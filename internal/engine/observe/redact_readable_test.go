@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/observe"
 )
 
-// TestDiagnosesStayReadable: what real machines showed in all the failures that
-// were captured has no secrets any more, so nothing else may be cut out of it.
+// TestDiagnosesStayReadable checks that Redact changes nothing in the captured failures, whose secrets
+// have already been removed.
 func TestDiagnosesStayReadable(t *testing.T) {
 	files, err := filepath.Glob("../diagnose/testdata/captured/*.json")
 	if err != nil || len(files) < 50 {
@@ -25,7 +25,7 @@ func TestDiagnosesStayReadable(t *testing.T) {
 		}
 		got := observe.Redact(b)
 		if !json.Valid(got) {
-			t.Errorf("%s is no JSON any more", f)
+			t.Errorf("%s is no longer valid JSON", f)
 		}
 		if bytes.Equal(got, b) {
 			continue
@@ -39,7 +39,7 @@ func TestDiagnosesStayReadable(t *testing.T) {
 	}
 }
 
-// TestPagesStayReadable: words about passwords and tokens are no secrets.
+// TestPagesStayReadable checks that prose about passwords and tokens is not redacted.
 func TestPagesStayReadable(t *testing.T) {
 	for _, f := range []string{"../../../docs/FAILURES.md", "../../../docs/PITFALLS.md", "../../../README.md", "../../../ARCHITECTURE.md"} {
 		b, err := os.ReadFile(f)

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestRedact: what is secret goes, in every form in which it stands in packs;
-// what names a file stays.
+// TestRedact checks that secrets are removed in every form in which they occur in evidence packs, and
+// that file paths and error messages are kept.
 func TestRedact(t *testing.T) {
 	for _, text := range []string{
 		`secret: /SECRETqz8b64==`,
@@ -144,7 +144,7 @@ func TestRedact(t *testing.T) {
 			t.Errorf("%s\nbecomes %s\nand then %s", text, got, again)
 		}
 		if json.Valid([]byte(text)) && !json.Valid([]byte(got)) {
-			t.Errorf("%s\nis no JSON any more: %s", text, got)
+			t.Errorf("%s\nis no longer valid JSON: %s", text, got)
 		}
 	}
 	for _, text := range []string{
@@ -186,7 +186,7 @@ func TestRedact(t *testing.T) {
 	}
 }
 
-// TestRedactArgs: a flag's value may be an argument of its own.
+// TestRedactArgs covers a flag whose value is a separate argument.
 func TestRedactArgs(t *testing.T) {
 	got := strings.Join(RedactArgs([]string{"etcd", "--auth-token", "SECRETqz8", "--root-password=SECRETqz8", "--tls-private-key-file", "/k", "--name", "m"}), " ")
 	if want := "etcd --auth-token " + redacted + " --root-password=" + redacted + " --tls-private-key-file /k --name m"; got != want {

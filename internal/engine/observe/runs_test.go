@@ -10,9 +10,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestUnits reads what a real systemd said of units that ended in every way
-// (testdata/units/capture.sh). The memory of t-oom was bounded by a control group
-// of version 1, of which systemd learns nothing: a SIGKILL, and no word of why.
+// TestUnits parses real systemd output for units that ended in every possible way
+// (testdata/units/capture.sh). The memory of t-oom was limited by cgroup v1, so systemd sees only a
+// SIGKILL and not its cause.
 func TestUnits(t *testing.T) {
 	show, err := os.ReadFile("testdata/units/show.txt")
 	if err != nil {
@@ -41,8 +41,8 @@ func TestUnits(t *testing.T) {
 	}
 }
 
-// TestUnitsHere: the units of members and components that the configuration
-// names, and of a machine with Kubernetes its kubelet's and runtime's.
+// TestServiceUnits expects the configured units of members and components and, on a Kubernetes host,
+// those of the kubelet and the runtime.
 func TestUnitsHere(t *testing.T) {
 	cfg := cluster.Config{
 		Hosts:      []cluster.Host{{Name: "h1", Via: cluster.ViaLocal}},

@@ -6,7 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestBestServer: whoever says how it is comes before who turns questions away.
+// TestBestServer checks that a server that reports its readiness is preferred to one that rejects requests.
 func TestBestServer(t *testing.T) {
 	api := func(url string, direct bool, refused int) cluster.APIServer {
 		a := cluster.APIServer{URL: url, Direct: direct, Layer: cluster.LayerHTTP, Refused: refused}
@@ -28,12 +28,12 @@ func TestBestServer(t *testing.T) {
 		{"itself", []cluster.APIServer{api("balancer", false, 0), api("itself", true, 0), api("other", true, 0)}},
 	} {
 		if got := bestServer(c.all); got != c.want {
-			t.Errorf("asked %q, not %q of %+v", got, c.want, c.all)
+			t.Errorf("got %q, want %q, from %+v", got, c.want, c.all)
 		}
 	}
 }
 
-// TestOnlyAServerWithoutEtcdIsNotWaitedFor: any other failed check leaves it able to answer.
+// TestShortTimeoutOnlyWithoutEtcd checks that other failed checks do not shorten the timeout.
 func TestOnlyAServerWithoutEtcdIsNotWaitedFor(t *testing.T) {
 	failing := func(check string) cluster.APIServer {
 		return cluster.APIServer{URL: check, Ready: cluster.Is(cluster.APIHealth{Failed: []string{check}})}

@@ -13,15 +13,14 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// here asks a host that is this machine, as package remote's does, and may do
-// something between the first question and the next.
-type here struct {
+// localAsker queries the local host, as rpc.Host does. It calls after, if set, once it has observed.
+type localAsker struct {
 	host  string
 	after func()
 	asked *atomic.Int32
 }
 
-func (h here) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
+func (h localAsker) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
 	f := Host(ctx, cfg, h.host, "test")
 	f.Node = cluster.NodeFacts{}
 	if h.after != nil {
@@ -30,11 +29,11 @@ func (h here) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFact
 	return f, nil
 }
 
-func (h here) Changes(context.Context, cluster.Config, []int64) (map[string][]cluster.Changes, error) {
+func (h localAsker) Changes(context.Context, cluster.Config, []int64) (map[string][]cluster.Changes, error) {
 	return nil, nil
 }
 
-func (h here) HashAt(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error) {
+func (h localAsker) HashAt(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error) {
 	m, _ := cfg.Member(member)
 	c, err := etcd.Dial(ctx, m.ClientURLs, cfg.Client)
 	if err != nil {
@@ -44,33 +43,33 @@ func (h here) HashAt(ctx context.Context, cfg cluster.Config, member string, rev
 	return c.HashKV(ctx, revision)
 }
 
-func (h here) Live(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.LiveMember], error) {
+func (h localAsker) Live(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.LiveMember], error) {
 	h.asked.Add(1)
 	m, _ := cfg.Member(member)
 	return etcd.Live(ctx, m, cfg.Client), nil
 }
 
-func (h here) Glance(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.DataDir], error) {
+func (h localAsker) Glance(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.DataDir], error) {
 	m, _ := cfg.Member(member)
 	return cluster.From(datadir.Glance(ctx, m.DataDir, m.WALDir)), nil
 }
 
-// TestOneMomentAccusesNobody: members that did not answer for a moment, or had no
-// leader, and logs that grew between two readings are no faults; what lasts is found.
+// TestTransientFailureIsNotReported checks that a member that briefly does not respond or has no leader,
+// and a WAL that grows between two reads, are not failures. A lasting problem is still found.
 func TestOneMomentAccusesNobody(t *testing.T) {
 	t.Parallel()
 	for name, x := range map[string]struct {
-		before, between func(*trio)
+		before, between func(*threeMembers)
 		want            diagnose.Scenario
 	}{
-		"an etcd stood still for a moment": {func(c *trio) { c.freeze(2) }, func(c *trio) { c.thaw(2) }, diagnose.Healthy},
-		"there was no leader for a moment": {func(c *trio) { c.freeze(0); c.freeze(1) }, func(c *trio) { c.thaw(0); c.thaw(1) }, diagnose.Healthy},
-		"it lasts":                         {func(c *trio) { c.freeze(2) }, func(*trio) {}, diagnose.Stopped},
-		"nothing":                          {func(*trio) {}, func(*trio) {}, diagnose.Healthy},
+		"an etcd froze briefly":       {func(c *threeMembers) { c.freeze(2) }, func(c *threeMembers) { c.thaw(2) }, diagnose.Healthy},
+		"there was no leader briefly": {func(c *threeMembers) { c.freeze(0); c.freeze(1) }, func(c *threeMembers) { c.thaw(0); c.thaw(1) }, diagnose.Healthy},
+		"an etcd stays frozen":        {func(c *threeMembers) { c.freeze(2) }, func(*threeMembers) {}, diagnose.Stopped},
+		"nothing":                     {func(*threeMembers) {}, func(*threeMembers) {}, diagnose.Healthy},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := newTrio(t)
+			c := newThreeMembers(t)
 			c.ready()
 			x.before(c)
 			d, asked := c.diagnosed(func() { x.between(c) })
@@ -78,19 +77,19 @@ func TestOneMomentAccusesNobody(t *testing.T) {
 				t.Errorf("%s %s: %v", d.Scenario, d.Level, codesOf(d))
 			}
 			if name == "nothing" && asked > 0 {
-				t.Errorf("a healthy cluster was asked %d times more", asked)
+				t.Errorf("a healthy cluster was queried %d more times, want 0", asked)
 			}
 		})
 	}
 }
 
-// diagnosed looks at all hosts, with something done once all were asked.
-func (c *trio) diagnosed(between func()) (diagnose.Diagnosis, int32) {
+// diagnosed observes all hosts, and calls between once all of them have answered.
+func (c *threeMembers) diagnosed(between func()) (diagnose.Diagnosis, int32) {
 	c.t.Helper()
 	var asked, seen atomic.Int32
 	var hosts []Reached
 	for _, h := range c.cfg.Hosts {
-		hosts = append(hosts, Reached{Host: h, Asker: here{h.Name, func() {
+		hosts = append(hosts, Reached{Host: h, Asker: localAsker{h.Name, func() {
 			if seen.Add(1) == int32(len(c.cfg.Hosts)) {
 				between()
 			}
@@ -100,19 +99,19 @@ func (c *trio) diagnosed(between func()) (diagnose.Diagnosis, int32) {
 	return diagnose.Diagnose(f), asked.Load()
 }
 
-// TestWhoIsAskedAgainAndAgain on a busy machine: m1 has no leader, and m3's machine is away.
+// TestUndecidable checks when an overloaded host gets extra rounds. m1 has no leader, and m3 is unreachable.
 func TestWhoIsAskedAgainAndAgain(t *testing.T) {
 	for name, x := range map[string]struct {
 		w    *stories.World
 		more bool
 	}{
-		"m2 runs too":      {stories.Serving().Alone("m1", "m2").Unreached("m3"), true},
-		"m2 is stopped":    {stories.Serving().Dead("m2").Alone("m1").Unreached("m3"), false},
-		"m3 is given up":   {stories.Serving().Dead("m2").Alone("m1").Unreached("m3").GivenUp("m3"), true},
-		"m1 serves at all": {stories.Serving().Unreached("m2", "m3"), true},
+		"m2 runs too":         {stories.Serving().Alone("m1", "m2").Unreached("m3"), true},
+		"m2 is stopped":       {stories.Serving().Dead("m2").Alone("m1").Unreached("m3"), false},
+		"m3 is declared gone": {stories.Serving().Dead("m2").Alone("m1").Unreached("m3").GivenUp("m3"), true},
+		"m1 serves at all":    {stories.Serving().Unreached("m2", "m3"), true},
 	} {
 		if undecidable(x.w.Facts.Config, x.w.Facts) == x.more {
-			t.Errorf("%s: asked more than twice: %v", name, !x.more)
+			t.Errorf("%s: extra rounds = %v, want %v", name, !x.more, x.more)
 		}
 	}
 }

@@ -8,9 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestSigns holds the exact texts of etcd, kube-apiserver, kubelet, containerd
-// and the kernel against the table: each names its cause, and those that
-// mislead name none.
+// TestSigns checks the patterns against real messages from etcd, kube-apiserver, the kubelet, containerd
+// and the kernel. Each must match its cause, and misleading ones must match none.
 func TestSigns(t *testing.T) {
 	for _, c := range []struct {
 		component, line string
@@ -52,14 +51,14 @@ func TestSigns(t *testing.T) {
 		{"kube-apiserver", `RBAC: clusterrole.rbac.authorization.k8s.io \"system:node-bootstrapper\" not found`, cluster.SaidForbiddenRBAC},
 		{"kubelet", `"Error syncing pod, skipping" err="failed to \"StartContainer\" for \"etcd\" with ErrImagePull" pod="kube-system/etcd-cp-1" podUID="x"`, cluster.SaidImage},
 		{"kubelet", `Error syncing pod 1 ("kube-apiserver-cp-1_kube-system(1)"), skipping: failed to "StartContainer" with ImagePullBackOff`, cluster.SaidImage},
-		// What users run is theirs.
+		// Messages about user workloads are ignored.
 		{"kubelet", `"Error syncing pod, skipping" err="… with ImagePullBackOff" pod="shop/etcd-0" podUID="x"`, ""},
 		{"kubelet", `"Error syncing pod, skipping" err="… with ErrImagePull" pod="kube-system/coredns-7f9" podUID="x"`, ""},
 		{"kube-apiserver", `Failed calling webhook, failing open v.example.com: failed calling webhook "v.example.com": no endpoints available`, ""},
 		{"kube-apiserver", `User "system:serviceaccount:shop:web" cannot list pods: RBAC: clusterrole.rbac.authorization.k8s.io "web" not found`, ""},
 		{"kube-apiserver", `Timeout: Too large resource version: 247, current: 220`, cluster.SaidRVTooLarge},
 		{"kube-controller-manager", `"leaderelection lost"`, cluster.SaidLeaseLost},
-		// Of Kubernetes 1.36, as test fixtures have them.
+		// From Kubernetes 1.36, as in the test fixtures.
 		{"kube-scheduler", `E1121 21:20:19.312127 1258 server.go:328] "Leaderelection lost"`, cluster.SaidLeaseLost},
 		{"kube-scheduler", `"Failed to watch" err="failed to list *v1.Pod: Unauthorized" logger="UnhandledError"`, cluster.SaidUnauthorized},
 		{"kube-apiserver", `"Failed to watch" err="failed to list *v1.Pod: Unauthorized" logger="UnhandledError"`, ""},
@@ -73,11 +72,11 @@ func TestSigns(t *testing.T) {
 		{"kubelet", `Could not process manifest file" path="/etc/kubernetes/manifests/x"`, cluster.SaidManifest},
 		{"kernel", `Out of memory: Killed process 123 (kube-apiserver)`, cluster.SaidOOM},
 		{"kernel", `blk_update_request: I/O error, dev sda, sector 12`, cluster.SaidIOError},
-		// The same text, another process: containerd's own db.
+		// The same text from containerd refers to its own db.
 		{"containerd", `panic: freepages: failed to get all reachable pages (page 2: multiple references)`, cluster.SaidRuntimeDB},
 		{"kube-scheduler", `"Failed to watch" err="failed to list *v1.Node: the server has received too many requests and has asked us to try again later (get nodes)" logger="UnhandledError"`, cluster.SaidTooManyRequests},
 		{"kubelet", `"Unable to update node status" err="the server has received too many requests and has asked us to try again later (get nodes cp-1)"`, cluster.SaidTooManyRequests},
-		// Other things are too many, or ask to wait, too.
+		// Other messages about rate limits or retries.
 		{"kube-controller-manager", `"failed to list *v1.Secret: storage is (re)initializing"`, ""},
 		{"kube-controller-manager", `failed to list *core.Secret: unable to transform key "/registry/secrets/a/b": no`, ""},
 		{"kube-apiserver", `etcdserver: too many requests`, ""},
@@ -86,7 +85,7 @@ func TestSigns(t *testing.T) {
 		{"kubelet", `failed to pull image "x": 429 Too Many Requests - Server message: toomanyrequests: You have reached your pull rate limit`, ""},
 		{"kube-controller-manager", `Cannot evict pod as it would violate the pod's disruption budget.`, ""},
 		{"kube-scheduler", `the server is currently unable to handle the request`, ""},
-		// What a healthy machine says.
+		// Messages from a healthy host.
 		{"kernel", `I/O error, dev fd0, sector 0 op 0x0:(READ) flags 0x0 phys_seg 1 prio class 0`, ""},
 		{"kernel", `Buffer I/O error on dev sr0, logical block 0, async page read`, ""},
 		{"etcd", `{"level":"warn","msg":"failed to apply request","error":"auth: permission denied"}`, ""},
@@ -94,7 +93,7 @@ func TestSigns(t *testing.T) {
 		{"kube-apiserver", `E0102 03:04:05.0 1 dispatcher.go:214] "Unhandled Error" err="failed calling webhook \"a.kb.io\": failed to call webhook"`, ""},
 		{"kube-apiserver", `E0102 03:04:05.0 1 dispatcher.go:184] failed calling webhook "a.kb.io": failed to call webhook`, ""},
 		{"kube-apiserver", `W0102 03:04:05.0 1 dispatcher.go:225] Failed calling webhook, failing closed a.kb.io: failed calling webhook "a.kb.io"`, cluster.SaidWebhook},
-		// Texts that mislead name nothing.
+		// Misleading messages match nothing.
 		{"etcd", `{"level":"fatal","msg":"discovery failed"}`, ""},
 		{"kube-apiserver", `discovery failed`, ""},
 		{"etcd", `127.0.0.1:2379 is healthy: successfully committed proposal: took = 2ms`, ""},
@@ -104,9 +103,9 @@ func TestSigns(t *testing.T) {
 		got := signsOf(patterns(), c.component, c.line)
 		switch {
 		case c.want == "" && len(got) > 0:
-			t.Errorf("%s: %q names %v, want nothing", c.component, c.line, got)
+			t.Errorf("%s: %q matches %v, want nothing", c.component, c.line, got)
 		case c.want != "" && (len(got) != 1 || got[0] != c.want):
-			t.Errorf("%s: %q names %v, want %s", c.component, c.line, got, c.want)
+			t.Errorf("%s: %q matches %v, want %s", c.component, c.line, got, c.want)
 		}
 	}
 }
@@ -138,10 +137,9 @@ func TestScan(t *testing.T) {
 	}
 }
 
-// TestPodLogs reads current and previous logs of a static pod, and leaves
-// other namespaces alone.
+// TestPodLogs reads the current and previous logs of a static pod, and ignores other namespaces.
 func TestPodLogs(t *testing.T) {
-	m := newMaster(t, authority(t))
+	m := newFakeHost(t, newCA(t))
 	dir := "/var/log/pods/kube-system_kube-apiserver-cp-1_0/kube-apiserver/"
 	m.write(dir+"3.log", []byte("2026-01-02T04:00:03Z stderr F Error: unknown flag: --insecure-port\n"))
 	m.write(dir+"2.log", []byte("2026-01-02T04:00:02Z stderr F error creating storage factory: context deadline exceeded\n"))
@@ -162,7 +160,7 @@ func TestPodLogs(t *testing.T) {
 	}
 }
 
-// TestScanTellsEarlierLines: what adds up over days is no complaint of now.
+// TestScanCountsEarlierLines checks that old lines are counted separately from recent ones.
 func TestScanTellsEarlierLines(t *testing.T) {
 	f, log := cluster.LogFacts{Component: "kube-controller-manager"}, ""
 	for _, at := range []string{"01T04:00:00", "02T03:57:59", "02T03:58:00", "02T04:00:00"} {

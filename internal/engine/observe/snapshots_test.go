@@ -20,8 +20,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// saver is a single etcd of which snapshots are saved.
-type saver struct {
+// snapshotSource is a single etcd from which snapshots are saved.
+type snapshotSource struct {
 	t      *testing.T
 	dir    string
 	client *clientv3.Client
@@ -29,9 +29,9 @@ type saver struct {
 	stop   func()
 }
 
-func newSaver(t *testing.T) *saver {
+func newSnapshotSource(t *testing.T) *snapshotSource {
 	t.Helper()
-	s := &saver{t: t, dir: t.TempDir()}
+	s := &snapshotSource{t: t, dir: t.TempDir()}
 	client, peer := fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t)), fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t))
 	s.cfg = cluster.Config{Hosts: []cluster.Host{{Name: "h", Via: cluster.ViaChild}}, Members: []cluster.Member{{Name: "m", Host: "h",
 		DataDir: filepath.Join(s.dir, "etcd"), ClientURLs: []string{client}, PeerURLs: []string{peer}, Run: cluster.Supervisor{Process: &cluster.Process{Command: []string{"etcd"}}}}}}
@@ -57,8 +57,8 @@ func newSaver(t *testing.T) *saver {
 	return s
 }
 
-// save writes once and saves a snapshot, whose time is that of its age.
-func (s *saver) save(path string, age time.Duration) string {
+// save writes one key and saves a snapshot, with a modification time that is age in the past.
+func (s *snapshotSource) save(path string, age time.Duration) string {
 	s.t.Helper()
 	ctx := wait.Context(s.t)
 	if _, err := s.client.Put(ctx, "/registry/configmaps/default/c", `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"c"}}`); err != nil {
@@ -85,20 +85,20 @@ func (s *saver) save(path string, age time.Duration) string {
 	return path
 }
 
-func (s *saver) age(path string, age time.Duration) {
+func (s *snapshotSource) age(path string, age time.Duration) {
 	at := time.Now().Add(-age)
 	if err := os.Chtimes(path, at, at); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-// place names a folder of snapshots.
-func (s *saver) place(path string) {
+// addLocation configures a snapshot directory.
+func (s *snapshotSource) addLocation(path string) {
 	s.cfg.Snapshots = append(s.cfg.Snapshots, cluster.SnapshotPlace{Host: "h", Path: filepath.Join(s.dir, path)})
 }
 
-// facts are those of a look with so much time, by the path below the folder.
-func (s *saver) facts(budget time.Duration) (cluster.HostFacts, map[string]cluster.SnapshotFacts) {
+// facts observes the host with the given timeout. It also returns the snapshots by relative path.
+func (s *snapshotSource) facts(budget time.Duration) (cluster.HostFacts, map[string]cluster.SnapshotFacts) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), budget)
 	defer cancel()
 	f := Host(ctx, s.cfg, "h", "test")
@@ -110,11 +110,11 @@ func (s *saver) facts(budget time.Duration) (cluster.HostFacts, map[string]clust
 	return f, out
 }
 
-// TestWhereSnapshotsLie: snapshots are found behind links, in folders by date and in
-// circles of links, each once, and what only lies beside them is no broken one.
+// TestSnapshotSearch checks that each snapshot is found once, behind links, in dated directories and in
+// link cycles, and that unrelated files are not reported as broken snapshots.
 func TestWhereSnapshotsLie(t *testing.T) {
 	t.Parallel()
-	s := newSaver(t)
+	s := newSnapshotSource(t)
 	s.save("volume/a.db", time.Hour)
 	s.save("b/2026-12-17/snapshot.db", time.Minute)
 	s.save("other/prod/cp-1/2026/12/17/03/c.db", time.Minute)
@@ -128,14 +128,14 @@ func TestWhereSnapshotsLie(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.place("b")
-	s.place("named/etcd")
+	s.addLocation("b")
+	s.addLocation("named/etcd")
 	f, got := s.facts(20 * time.Second)
 	if x := got["b/nowhere.db"]; x.DB.Reason != cluster.ReasonDangling || !strings.Contains(x.DB.Why, filepath.Join(s.dir, "gone")) || x.Modified.IsZero() {
-		t.Errorf("want the link into nothing with its target and its time, got %+v", x)
+		t.Errorf("want the dangling link with its target and its time, got %+v", x)
 	}
 	if p := (localHost{root: "/", cfg: s.cfg, host: "h"}).snapshotLocations(t.Context()); len(p) != 2 || !strings.Contains(p[1].Files.Why, filepath.Join(s.dir, "unmounted")) {
-		t.Errorf("want the place behind a link into nothing with its target, got %+v", p)
+		t.Errorf("want the location behind a dangling link with its target, got %+v", p)
 	}
 	for _, name := range []string{"b/latest.db", "b/2026-12-17/snapshot.db", "b/elsewhere/prod/cp-1/2026/12/17/03/c.db"} {
 		if x := got[name]; x.Trailer != cluster.TrailerGood || !x.DB.OK || x.DB.Value.Revision < 2 || x.Hazards.Value.Objects != 1 {
@@ -143,20 +143,20 @@ func TestWhereSnapshotsLie(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"b/broken.db", "b/2026-12-17/broken.db"} {
-		if x, told := got[name]; !told || x.DB.OK {
-			t.Errorf("%s: told %v, %+v", name, told, x)
+		if x, reported := got[name]; !reported || x.DB.OK {
+			t.Errorf("%s: reported %v, %+v", name, reported, x)
 		}
 	}
 	if len(f.Snapshots) != 6 {
-		t.Errorf("%d files are told of, want 6: %+v", len(f.Snapshots), f.Snapshots)
+		t.Errorf("got %d files, want 6: %+v", len(f.Snapshots), f.Snapshots)
 	}
 }
 
-// TestTheNewestIsReadFirst: however many snapshots lie there, and whatever hangs
-// beside them, the answer comes in time and has read the newest.
+// TestNewestSnapshotIsReadFirst checks that the observation finishes in time and has read the newest
+// snapshot, even with many snapshots and a file that hangs.
 func TestTheNewestIsReadFirst(t *testing.T) {
 	t.Parallel()
-	s := newSaver(t)
+	s := newSnapshotSource(t)
 	old := s.save("b/old.db", 3*time.Hour)
 	b, err := os.ReadFile(old)
 	if err != nil {
@@ -172,19 +172,19 @@ func TestTheNewestIsReadFirst(t *testing.T) {
 	}
 	s.save("b/zz-by-name.db", time.Hour)
 	s.save("b/newest/s.db", time.Minute)
-	hanging(t, filepath.Join(s.dir, "b", "hanging.db"))
-	s.place("b")
-	inSomeTime(t, func(ctx context.Context) (wrong []string) {
+	hangingFile(t, filepath.Join(s.dir, "b", "hanging.db"))
+	s.addLocation("b")
+	withGrowingTimeouts(t, func(ctx context.Context) (wrong []string) {
 		end, _ := ctx.Deadline()
 		f, got := s.facts(time.Until(end) - 200*time.Millisecond)
 		if x := got["b/newest/s.db"]; x.Trailer != cluster.TrailerGood || !x.Hazards.OK {
 			wrong = append(wrong, fmt.Sprintf("the newest of %d: %+v", len(got), x))
 		}
 		if len(f.Members) != 1 || !f.Members[0].Live.OK {
-			wrong = append(wrong, fmt.Sprintf("the member beside them: %+v", f.Members))
+			wrong = append(wrong, fmt.Sprintf("the member: %+v", f.Members))
 		}
 		if len(f.Snapshots) != many+3 {
-			wrong = append(wrong, fmt.Sprintf("%d snapshots are told of, want %d", len(f.Snapshots), many+3))
+			wrong = append(wrong, fmt.Sprintf("got %d snapshots, want %d", len(f.Snapshots), many+3))
 		}
 		return wrong
 	})

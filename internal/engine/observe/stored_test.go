@@ -24,12 +24,11 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// object is one thing to be stored: where it is posted, and what.
+// object is an object and the path to post it to.
 type object struct{ path, body string }
 
-// hazardousObjects are what an API server is given to store, by its own
-// defaults and in its own encoding. What stands in the way of the others comes
-// last.
+// hazardousObjects returns objects for an API server to store with its own defaults and encoding. Those
+// that would block the creation of others come last.
 func hazardousObjects() []object {
 	meta := func(name string) string { return `"metadata":{"name":"` + name + `"}` }
 	crd := func(group, kind, plural, more string) object {
@@ -65,7 +64,7 @@ func hazardousObjects() []object {
 		crd("argoproj.io", "Application", "applications", ""),
 		crd("example.com", "Gadget", "gadgets", ""),
 		{"/api/v1/namespaces/default/configmaps", `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"orphan","ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"gone","uid":"0b7c7c0e-0000-4000-8000-000000000002"}]}}`},
-		{"/apis/certificates.k8s.io/v1beta1/clustertrustbundles", `{"kind":"ClusterTrustBundle","apiVersion":"certificates.k8s.io/v1beta1",` + meta("bundle") + `,"spec":{"trustBundle":` + trusted() + `}}`},
+		{"/apis/certificates.k8s.io/v1beta1/clustertrustbundles", `{"kind":"ClusterTrustBundle","apiVersion":"certificates.k8s.io/v1beta1",` + meta("bundle") + `,"spec":{"trustBundle":` + trustBundle() + `}}`},
 		crd("example.com", "Widget", "widgets", `,"conversion":{"strategy":"Webhook","webhook":{"conversionReviewVersions":["v1"],"clientConfig":{"service":{"namespace":"kruise","name":"convert"}}}}`),
 		{"/apis/argoproj.io/v1alpha1/namespaces/default/applications", `{"kind":"Application","apiVersion":"argoproj.io/v1alpha1",` + meta("site") + `,"spec":{"syncPolicy":{"automated":{}}}}`},
 		{"/apis/argoproj.io/v1alpha1/namespaces/default/applications", `{"kind":"Application","apiVersion":"argoproj.io/v1alpha1",` + meta("by-hand") + `,"spec":{"syncPolicy":{}}}`},
@@ -77,8 +76,8 @@ func hazardousObjects() []object {
 	}
 }
 
-// trusted is a certificate as JSON.
-func trusted() string {
+// trustBundle returns a CA certificate as a JSON string.
+func trustBundle() string {
 	ca, err := pki.NewAuthority("bundle", time.Now())
 	if err != nil {
 		return "null"
@@ -90,24 +89,23 @@ func trusted() string {
 	return string(b)
 }
 
-// TestIntegrationRealStoredHazards lets a real API server store what hurts after a restore and
-// finds it in the db of its etcd at rest, and, while both live, what the API
-// itself tells.
+// TestIntegrationRealStoredHazards has a real API server store objects that cause harm after a restore.
+// It checks what the API reports while it runs, and then finds the hazards in the stopped etcd's db.
 func TestIntegrationRealStoredHazards(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("takes half a minute")
 	}
-	c := newControl(t)
+	c := newControlPlane(t)
 	c.cfg.Kubernetes.Nodes = []cluster.Node{{Host: "cp-1"}}
 	c.write("/etc/kubernetes/super-admin.conf", []byte(c.tokenConfig(c.token)))
 	c.frontProxy()
 	c.serve("--endpoint-reconciler-type=lease", "--requestheader-client-ca-file=/etc/kubernetes/pki/front-proxy-ca.crt", "--feature-gates=ClusterTrustBundle=true",
 		"--runtime-config=certificates.k8s.io/v1beta1/clustertrustbundles=true")
-	c.until("an API server that is ready", isReady)
+	c.waitForAPI("an API server that is ready", isReady)
 	for _, o := range hazardousObjects() {
 		var err error
-		for last := range wait.Attempts() { // a definition is served after a moment
+		for last := range wait.Attempts() { // a new CRD takes a moment to be served
 			if err = c.post(o.path, o.body); err == nil || last {
 				break
 			}
@@ -116,12 +114,12 @@ func TestIntegrationRealStoredHazards(t *testing.T) {
 			t.Fatalf("store %s: %v", o.body, err)
 		}
 	}
-	c.live()
+	c.checkLiveObjects()
 	serving := c.node(context.Background())
-	c.complaints()
-	place := c.past()
+	c.provokeLogErrors()
+	place := c.storeLegacyObjects()
 	c.kill("kube-apiserver")
-	if err := c.procs["etcd"].Process.Signal(syscall.SIGTERM); err != nil { // so that the db has everything
+	if err := c.procs["etcd"].Process.Signal(syscall.SIGTERM); err != nil { // a clean stop commits everything to the db
 		t.Fatal(err)
 	}
 	_ = c.procs["etcd"].Wait()
@@ -157,28 +155,28 @@ func TestIntegrationRealStoredHazards(t *testing.T) {
 		len(h.Value.Pods["cp-1"]) != 1 || !slices.Equal(h.Value.Nodes, []string{"cp-1", "ghost"}) {
 		t.Errorf("%+v", h.Value)
 	}
-	c.remember(serving, h)
-	c.lose()
+	c.checkClientCacheHazards(serving, h)
+	c.destroy()
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.serviceAccount(key, &key.PublicKey)
-	c.keepAs(captured.Fixture{Code: diagnose.HazardConverters, Cause: diagnose.DataDirLost, Also: []diagnose.Code{diagnose.HazardTokens, diagnose.HazardPolicies, diagnose.HazardUnserved,
+	c.captureAs(captured.Fixture{Code: diagnose.HazardConverters, Cause: diagnose.DataDirLost, Also: []diagnose.Code{diagnose.HazardTokens, diagnose.HazardPolicies, diagnose.HazardUnserved,
 		diagnose.HazardAggregated, diagnose.HazardHolders, diagnose.HazardNodes, diagnose.HazardAttachments, diagnose.HazardAutoscalers, diagnose.HazardGitOps, diagnose.HazardStores,
-		diagnose.HazardExternal, diagnose.HazardPlane, diagnose.HazardDangling, diagnose.HazardKubelets}, Facts: c.whole(place)})
+		diagnose.HazardExternal, diagnose.HazardPlane, diagnose.HazardDangling, diagnose.HazardKubelets}, Facts: c.clusterFacts(place)})
 }
 
-// past stores what an API server of today would not, and saves everything.
-func (c *control) past() (place string) {
+// storeLegacyObjects stores objects that a current API server would not create, and saves a snapshot.
+func (c *controlPlane) storeLegacyObjects() (place string) {
 	c.t.Helper()
 	c.store("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/gadgets.example.com", "/registry/apiextensions.k8s.io/customresourcedefinitions/gadgets.example.com",
 		`"storedVersions":["v1alpha1"]`, `"storedVersions":["v1alpha0","v1alpha1"]`)
 	const lease = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
-	c.body(http.MethodDelete, lease+"/kube-scheduler", "") // a scheduler of this machine has taken it over
+	c.mustRequest(http.MethodDelete, lease+"/kube-scheduler", "") // the test's scheduler has taken over the lease
 	for _, o := range hazardousObjects() {
 		if o.path == lease {
-			c.body(http.MethodPost, o.path, o.body)
+			c.mustRequest(http.MethodPost, o.path, o.body)
 		}
 	}
 	secret, err := json.Marshal(c.tokenOf("default", "default"))
@@ -192,26 +190,25 @@ func (c *control) past() (place string) {
 	return c.snapshot("s.db")
 }
 
-// store puts an object that the API server gave back into etcd past it, with one
-// text replaced.
-func (c *control) store(path, key, from, to string) {
+// store reads an object from the API server, replaces one string, and writes it directly to etcd.
+func (c *controlPlane) store(path, key, from, to string) {
 	c.t.Helper()
-	b := string(c.body(http.MethodGet, path, ""))
+	b := string(c.mustRequest(http.MethodGet, path, ""))
 	if !strings.Contains(b, from) {
 		c.t.Fatalf("%s has no %s: %s", path, from, b)
 	}
 	c.ctl("put", key, "--", strings.Replace(b, from, to, 1))
 }
 
-// remember wants the three hazards of what clients remember told of a candidate:
-// its db and objects, and the machine as it was while its API server served.
-func (c *control) remember(serving cluster.NodeFacts, h cluster.Known[cluster.Hazards]) {
+// checkClientCacheHazards checks the three hazards that come from clients remembering newer state. It
+// uses the db and its objects, and the host's facts from when its API server was serving.
+func (c *controlPlane) checkClientCacheHazards(serving cluster.NodeFacts, h cluster.Known[cluster.Hazards]) {
 	c.t.Helper()
 	s, err := datadir.InspectSnapshot(c.t.Context(), filepath.Join(c.root, "var/lib/etcd/member/snap/db"))
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	s.Trailer, s.Hazards, s.Modified = cluster.TrailerGood, h, time.Now() // as a saved one
+	s.Trailer, s.Hazards, s.Modified = cluster.TrailerGood, h, time.Now() // as for a saved snapshot
 	m := cluster.Member{Name: "cp-1", Host: "cp-1", DataDir: "/var/lib/etcd", PeerURLs: s.DB.Value.Members[0].PeerURLs}
 	f := cluster.Facts{At: time.Now(), Config: c.cfg}
 	f.Config.Hosts, f.Config.Members = []cluster.Host{{Name: "cp-1", Via: cluster.ViaSSH}}, []cluster.Member{m}
@@ -235,14 +232,14 @@ func (c *control) remember(serving cluster.NodeFacts, h cluster.Known[cluster.Ha
 		}
 	}
 	wants(diagnose.HazardRevision, diagnose.HazardCaches, diagnose.HazardKubelets)
-	// Nothing is newer, no API server runs, every node is at hand and stopped.
+	// Now nothing is newer, no API server runs, and every node is configured and stopped.
 	f.Hosts[0].Witnesses, f.Hosts[0].Node.APIServers = nil, nil
 	f.Config.Kubernetes.Nodes = append(f.Config.Kubernetes.Nodes, cluster.Node{Host: "ghost"})
 	wants()
 }
 
-// live wants what the API tells while it serves.
-func (c *control) live() {
+// checkLiveObjects checks what the API reports while it is serving.
+func (c *controlPlane) checkLiveObjects() {
 	c.t.Helper()
 	var o cluster.APIObjects
 	for range wait.Attempts() {
@@ -275,16 +272,16 @@ func (c *control) live() {
 	}
 	for _, e := range o.Endpoints.Value {
 		if net.ParseIP(e) == nil {
-			c.t.Errorf("the endpoint %q is no address", e)
+			c.t.Errorf("the endpoint %q is not an IP address", e)
 		}
 	}
-	found := diagnosed(c.master)
+	found := diagnosed(c.fakeHost)
 	for _, code := range []diagnose.Code{diagnose.NodesNotReady, diagnose.AggregatedAPIDown, diagnose.HookBackendDown} {
 		if f := found[code]; len(f.Evidence) == 0 || f.Confidence != diagnose.Certain {
 			c.t.Errorf("%s: %+v", code, f)
 		}
 	}
-	// What only time brings about: a claim that is lost, a namespace that ends.
+	// Simulate states that take time to develop: a lost PVC and a terminating namespace.
 	client, err := kube.Open(filepath.Join(c.root, "etc/kubernetes/super-admin.conf"), "")
 	if err != nil {
 		c.t.Fatal(err)
@@ -308,31 +305,31 @@ func (c *control) live() {
 		c.t.Errorf("lost claims: %v %v", lost, err)
 	}
 	if ending, err := client.Terminating(ctx, time.Now().Add(time.Hour)); err != nil || !slices.Equal(ending, []string{"kruise"}) {
-		c.t.Errorf("ending: %v %v", ending, err)
+		c.t.Errorf("terminating: %v %v", ending, err)
 	}
-	c.since("kruise", 10*time.Minute)
-	c.keepAs(captured.Fixture{Code: diagnose.ClaimsLost, Cause: diagnose.LeaseUnrenewed, Also: []diagnose.Code{diagnose.LeaseUnrenewed, diagnose.NodesNotReady, diagnose.EndpointsStale, diagnose.NamespaceStuck,
-		diagnose.HookBackendDown, diagnose.AggregatedAPIDown}, Facts: c.whole("")})
-	// All nodes but one machine's: something they have in common.
+	c.backdateDeletion("kruise", 10*time.Minute)
+	c.captureAs(captured.Fixture{Code: diagnose.ClaimsLost, Cause: diagnose.LeaseUnrenewed, Also: []diagnose.Code{diagnose.LeaseUnrenewed, diagnose.NodesNotReady, diagnose.EndpointsStale, diagnose.NamespaceStuck,
+		diagnose.HookBackendDown, diagnose.AggregatedAPIDown}, Facts: c.clusterFacts("")})
+	// With all but one node down, they are reported as having a common cause.
 	for _, n := range []string{"worker-1", "worker-2", "worker-3"} {
 		do("POST", "/api/v1/nodes", `{"kind":"Node","apiVersion":"v1","metadata":{"name":"`+n+`"}}`)
 	}
 	do("PATCH", "/api/v1/namespaces/default/persistentvolumeclaims/data/status", `{"status":{"phase":"Bound"}}`)
-	c.keep(diagnose.NodesDown, diagnose.LeaseUnrenewed)
+	c.capture(diagnose.NodesDown, diagnose.LeaseUnrenewed)
 	for _, n := range []string{"worker-1", "worker-2", "worker-3"} {
 		do("DELETE", "/api/v1/nodes/"+n, "")
 	}
 }
 
-// since has a namespace be ending for longer than it is.
-func (c *control) since(namespace string, more time.Duration) {
+// backdateDeletion moves a namespace's deletion timestamp into the past.
+func (c *controlPlane) backdateDeletion(namespace string, more time.Duration) {
 	c.t.Helper()
 	var o struct {
 		Metadata struct {
 			Deleted time.Time `json:"deletionTimestamp"`
 		} `json:"metadata"`
 	}
-	if err := json.Unmarshal(c.body(http.MethodGet, "/api/v1/namespaces/"+namespace, ""), &o); err != nil {
+	if err := json.Unmarshal(c.mustRequest(http.MethodGet, "/api/v1/namespaces/"+namespace, ""), &o); err != nil {
 		c.t.Fatal(err)
 	}
 	stamp := func(t time.Time) string { return `"deletionTimestamp":"` + t.UTC().Format(time.RFC3339) + `"` }

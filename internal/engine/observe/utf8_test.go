@@ -14,14 +14,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// TestABackupWhosePathIsNotUTF8 is not passed over for an older one, and the command in
-// the refusal makes it a source that a plan can name.
+// TestBackupPathThatIsNotUTF8 checks that such a backup is not skipped in favor of an older one, and that
+// the command in the refusal renames it to a path that a plan can use.
 func TestABackupWhosePathIsNotUTF8(t *testing.T) {
 	t.Parallel()
-	s := newSaver(t)
+	s := newSnapshotSource(t)
 	s.save("b/older.db", time.Hour)
 	s.save("b/\xb1\xb8\xb7\xdd/l'\xe9t\xe9 100%.db", time.Minute)
-	s.place("b")
+	s.addLocation("b")
 	s.stop()
 	data := s.cfg.Members[0].DataDir
 	if err := os.Rename(data, data+".\xe9t\xe9"); err != nil {
@@ -50,8 +50,8 @@ func TestABackupWhosePathIsNotUTF8(t *testing.T) {
 	}
 }
 
-// plan plans with facts that have come from the machine as JSON.
-func (s *saver) plan() (plan.Plan, error) {
+// plan builds a plan from facts that went through JSON, as they do between hosts.
+func (s *snapshotSource) plan() (plan.Plan, error) {
 	s.t.Helper()
 	h, _ := s.facts(time.Minute)
 	b, err := json.Marshal(cluster.Facts{Format: cluster.FactsFormat, At: time.Now(), Config: s.cfg, Hosts: []cluster.HostFacts{h}})

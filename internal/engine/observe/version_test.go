@@ -23,7 +23,7 @@ func TestImageVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := imageVersion(cluster.Member{Run: cluster.Supervisor{StaticPod: path}}); got != "3.5.21" {
-		t.Errorf("the manifest asks for %q", got)
+		t.Errorf("got %q, want 3.5.21", got)
 	}
 	if got := imageVersion(cluster.Member{}); got != "" {
 		t.Errorf("without a manifest: %q", got)

@@ -8,8 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
-// TestASilentRuntimeIsNoAnswer: with a damaged database containerd accepts
-// connections and never answers.
+// TestUnresponsiveRuntimeIsUnknown simulates a containerd with a damaged database, which accepts
+// connections but never responds.
 func TestASilentRuntimeIsNoAnswer(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "c.sock")
 	l, err := net.Listen("unix", socket)
@@ -18,6 +18,6 @@ func TestASilentRuntimeIsNoAnswer(t *testing.T) {
 	}
 	defer l.Close()
 	if k := sandboxOf(t.Context(), socket, cri.Pod{Name: "etcd-cp-1"}); k.OK {
-		t.Errorf("a silent runtime was taken for an answer: %+v", k)
+		t.Errorf("got %+v, want unknown", k)
 	}
 }

@@ -27,8 +27,8 @@ func run(t *testing.T, m cluster.Member) (cluster.ProcessFacts, error) {
 	return Process(m)
 }
 
-// TestPrefix holds two members apart whose folders begin alike, finds one
-// through a symbolic link, and after its folder was renamed.
+// TestFindByDataDir distinguishes two members whose data dirs share a prefix, and finds one through a
+// symbolic link and after its data dir was renamed.
 func TestPrefix(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -38,7 +38,7 @@ func TestPrefix(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := Find(t.Context(), one); err != nil || got.Running {
-		t.Errorf("etcd is taken for etcd-2: %+v, %v", got, err)
+		t.Errorf("the process of etcd-2 was matched for etcd: %+v, %v", got, err)
 	}
 	link := filepath.Join(dir, "link")
 	if err := os.Symlink(filepath.Join(dir, "etcd-2"), link); err != nil {
@@ -59,7 +59,7 @@ func TestPrefix(t *testing.T) {
 	}
 }
 
-// TestReader does not take somebody who reads the db for the member.
+// TestFindIgnoresReaders checks that a process that only reads the db is not the member.
 func TestReader(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"))
@@ -77,11 +77,11 @@ func TestReader(t *testing.T) {
 	defer func() { _ = tail.Process.Kill(); _ = tail.Wait() }()
 	time.Sleep(100 * time.Millisecond)
 	if f, err := Find(t.Context(), m); err != nil || f.Running {
-		t.Errorf("%+v, %v", f, err)
+		t.Errorf("Find() = %+v, %v, want no process", f, err)
 	}
 }
 
-// TestNeighboursWithOneCommand are told apart by their environment, or by the data that they hold.
+// TestMembersWithSameCommand checks that members are distinguished by their environment or open files.
 func TestNeighboursWithOneCommand(t *testing.T) {
 	t.Parallel()
 	running := nodetest.Member(t, filepath.Join(t.TempDir(), "data"))
@@ -97,7 +97,7 @@ func TestNeighboursWithOneCommand(t *testing.T) {
 		m := cluster.Member{Name: "b", DataDir: filepath.Join(t.TempDir(), "data")}
 		m.Run.Process = &cluster.Process{Command: running.Run.Process.Command, Env: []string{env}}
 		if got, err := Process(m); err != nil || got.Running != want {
-			t.Errorf("with %s: %+v, %v", env, got, err)
+			t.Errorf("with %s: got %+v, %v, want Running = %v", env, got, err, want)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 )
 
-// TestWhatAKubeletIsTold: by its unit's flags, wherever they stand, its configuration,
-// and the drop-ins beside that.
+// TestReadKubelet reads settings from the unit's flags and environment files, the configuration file
+// and its drop-ins.
 func TestWhatAKubeletIsTold(t *testing.T) {
 	const unit = "[Service]\nExecStart=/usr/bin/kubelet\n"
 	const dropIn = "[Service]\nEnvironment=\"KUBELET_CONFIG_ARGS=--config=/var/lib/kubelet/config.yaml\"\nEnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env\n" +

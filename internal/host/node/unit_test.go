@@ -39,7 +39,7 @@ func TestParseShow(t *testing.T) {
 	}
 	twice := parseUnit(shown + strings.Split(shown, "\n")[5] + "\n")
 	if _, err := twice.Argv(); err == nil {
-		t.Error("two commands were taken for one")
+		t.Error("Argv() accepted two ExecStart commands, want an error")
 	}
 }
 
@@ -71,6 +71,6 @@ func TestDisabledUnits(t *testing.T) {
 		t.Errorf("found %v, %v; want %v", found, err, want)
 	}
 	if found, err := DisabledUnits(t.TempDir()); err != nil || found == nil || len(found) > 0 {
-		t.Errorf("found %v, %v on a machine without any", found, err)
+		t.Errorf("found %v, %v on a host without any, want an empty list", found, err)
 	}
 }

@@ -15,9 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
-// certified is a machine that shows a host certificate for its address, and the key
-// that it is of.
-func certified(t *testing.T, ca sshtest.CA, until time.Time, names ...string) (*sshtest.Server, ssh.PublicKey) {
+// serverWithCertificate starts a server that presents a host certificate. It also returns the certified key.
+func serverWithCertificate(t *testing.T, ca sshtest.CA, until time.Time, names ...string) (*sshtest.Server, ssh.PublicKey) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "host")
 	key := sshtest.WriteKey(t, file, "")
@@ -25,7 +24,7 @@ func certified(t *testing.T, ca sshtest.CA, until time.Time, names ...string) (*
 	return sshtest.Start(t, "HostKey "+file, "HostCertificate "+file+"-cert.pub"), key
 }
 
-func knows(t *testing.T, o *Options, lines ...string) {
+func writeKnownHosts(t *testing.T, o *Options, lines ...string) {
 	t.Helper()
 	o.KnownHosts = []string{filepath.Join(t.TempDir(), "known_hosts")}
 	if err := os.WriteFile(o.KnownHosts[0], []byte(strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
@@ -33,41 +32,40 @@ func knows(t *testing.T, o *Options, lines ...string) {
 	}
 }
 
-// TestHostCertificates: a machine is known by the CA that signed its key. What is
-// not proven so is judged by the plain key, as ssh does, and a line of a CA never
-// makes a machine look like another one.
+// TestHostCertificates checks that a host is trusted through the CA that signed its key. Otherwise its
+// plain key is checked, as ssh does. A CA line must never make a host's key appear to have changed.
 func TestHostCertificates(t *testing.T) {
 	t.Parallel()
 	ca, stranger := sshtest.NewCA(t), sshtest.NewCA(t)
 	tomorrow := time.Now().Add(24 * time.Hour)
-	good, key := certified(t, ca, tomorrow, "127.0.0.1")
-	ended, endedKey := certified(t, ca, time.Now().Add(-time.Hour), "127.0.0.1")
-	named, _ := certified(t, ca, tomorrow, "another.example.com")
+	good, key := serverWithCertificate(t, ca, tomorrow, "127.0.0.1")
+	ended, endedKey := serverWithCertificate(t, ca, time.Now().Add(-time.Hour), "127.0.0.1")
+	named, _ := serverWithCertificate(t, ca, tomorrow, "another.example.com")
 	bare := sshtest.Start(t)
 	for name, c := range map[string]struct {
 		s     *sshtest.Server
 		lines []string
-		is    string // what the error says; empty: it connects
+		is    string // a substring of the error, or empty if the connection succeeds
 	}{
-		"by the CA, with the port": {good, []string{"@cert-authority [127.0.0.1]:PORT " + ca.Key()}, ""},
-		"by the CA of all":         {good, []string{"@cert-authority * " + ca.Key()}, ""},
-		"by the CA and a key":      {good, []string{knownhosts.Line([]string{good.Address()}, good.HostKey), "@cert-authority 127.0.0.1 " + ca.Key()}, ""},
-		"by its plain key alone":   {good, []string{knownhosts.Line([]string{good.Address()}, key)}, ""},
-		"not at all":               {good, nil, "which is not known"},
-		"another CA":               {good, []string{"@cert-authority * " + stranger.Key()}, "which is not known"},
-		"a revoked CA":             {good, []string{"@cert-authority * " + ca.Key(), "@revoked * " + ca.Key()}, "is revoked"},
-		"a revoked key":            {good, []string{"@cert-authority * " + ca.Key(), "@revoked * " + string(ssh.MarshalAuthorizedKey(key))}, "is revoked"},
-		"an ended one":             {ended, []string{"@cert-authority * " + ca.Key()}, "expired"},
-		"an ended one, known key":  {ended, []string{"@cert-authority * " + ca.Key(), knownhosts.Line([]string{ended.Address()}, endedKey)}, ""},
-		"of another machine":       {named, []string{"@cert-authority * " + ca.Key()}, "another.example.com"},
-		"no certificate at all":    {bare, []string{"@cert-authority * " + ca.Key()}, "which is not known"},
+		"by the CA, with the port":  {good, []string{"@cert-authority [127.0.0.1]:PORT " + ca.Key()}, ""},
+		"by the CA of all":          {good, []string{"@cert-authority * " + ca.Key()}, ""},
+		"by the CA and a key":       {good, []string{knownhosts.Line([]string{good.Address()}, good.HostKey), "@cert-authority 127.0.0.1 " + ca.Key()}, ""},
+		"by its plain key alone":    {good, []string{knownhosts.Line([]string{good.Address()}, key)}, ""},
+		"not at all":                {good, nil, "which is not known"},
+		"another CA":                {good, []string{"@cert-authority * " + stranger.Key()}, "which is not known"},
+		"a revoked CA":              {good, []string{"@cert-authority * " + ca.Key(), "@revoked * " + ca.Key()}, "is revoked"},
+		"a revoked key":             {good, []string{"@cert-authority * " + ca.Key(), "@revoked * " + string(ssh.MarshalAuthorizedKey(key))}, "is revoked"},
+		"an expired one":            {ended, []string{"@cert-authority * " + ca.Key()}, "expired"},
+		"an expired one, known key": {ended, []string{"@cert-authority * " + ca.Key(), knownhosts.Line([]string{ended.Address()}, endedKey)}, ""},
+		"for another host":          {named, []string{"@cert-authority * " + ca.Key()}, "another.example.com"},
+		"no certificate at all":     {bare, []string{"@cert-authority * " + ca.Key()}, "which is not known"},
 	} {
-		o := to(c.s, t.TempDir())
+		o := optionsFor(c.s, t.TempDir())
 		o.Keys = &Keys{}
 		for i, l := range c.lines {
 			c.lines[i] = strings.TrimSpace(strings.Replace(l, "PORT", c.s.Address()[strings.LastIndex(c.s.Address(), ":")+1:], 1))
 		}
-		knows(t, &o, c.lines...)
+		writeKnownHosts(t, &o, c.lines...)
 		err := connects(t, o)
 		if c.is == "" {
 			if err != nil {
@@ -75,12 +73,12 @@ func TestHostCertificates(t *testing.T) {
 			}
 			continue
 		}
-		wants(t, name, err, ErrHostKey, c.is)
-		if strings.Contains(err.Error(), "somebody stands in between") {
-			t.Errorf("%s: it accuses somebody: %v", name, err)
+		checkError(t, name, err, ErrHostKey, c.is)
+		if strings.Contains(err.Error(), "man-in-the-middle") {
+			t.Errorf("%s: the error suggests an attack: %v", name, err)
 		}
 		yes := func(*HostKeyError) (bool, error) { return true, nil }
-		_, err = machine(t, o).Accept(t.Context(), yes)
+		_, err = newTransport(t, o).Accept(t.Context(), yes)
 		if revoked := c.is == "is revoked"; revoked != errors.Is(err, ErrHostKey) {
 			t.Errorf("%s: accept: %v", name, err)
 		} else if !revoked && connects(t, o) != nil {
@@ -89,7 +87,7 @@ func TestHostCertificates(t *testing.T) {
 	}
 }
 
-// TestUserCertificates: the certificate beside a key is shown, and the agent's.
+// TestUserCertificates checks that the certificate next to a key is offered, and those in the agent.
 func TestUserCertificates(t *testing.T) {
 	t.Parallel()
 	ca := sshtest.NewCA(t)
@@ -99,7 +97,7 @@ func TestUserCertificates(t *testing.T) {
 	}
 	s := sshtest.Start(t, "TrustedUserCAKeys "+trusted)
 	s.Authorize(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	home := t.TempDir()
 	if err := os.Mkdir(filepath.Join(home, ".ssh"), 0o700); err != nil {
 		t.Fatal(err)
@@ -145,7 +143,7 @@ func TestUserCertificates(t *testing.T) {
 
 	o.Identities, o.Keys = []string{plain}, &Keys{}
 	ca.Certify(t, plain, sshtest.WriteKey(t, plain, ""), ssh.UserCert, time.Now().Add(-time.Hour), s.User)
-	wants(t, "a certificate that has ended", connects(t, o), ErrAuth, "its certificate ended")
+	checkError(t, "an expired certificate", connects(t, o), ErrAuth, "its certificate expired")
 	ca.Certify(t, plain, sshtest.WriteKey(t, filepath.Join(home, "other"), ""), ssh.UserCert, tomorrow, s.User)
-	wants(t, "another key's certificate", connects(t, o), ErrAuth, plain+"-cert.pub")
+	checkError(t, "another key's certificate", connects(t, o), ErrAuth, plain+"-cert.pub")
 }

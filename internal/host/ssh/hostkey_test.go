@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
-// start tries to start a session and gives the error.
+// start runs one session and returns its error.
 func start(t *testing.T, m *Transport) error {
 	t.Helper()
 	s, err := m.Start(t.Context(), "host", "digest")
@@ -26,16 +26,16 @@ func start(t *testing.T, m *Transport) error {
 	return errors.Join(s.Wait(), s.Close())
 }
 
-// wants checks an error's kind and words.
-func wants(t *testing.T, what string, err, kind error, words ...string) {
+// checkError checks that err matches kind and contains all the given substrings.
+func checkError(t *testing.T, what string, err, kind error, words ...string) {
 	t.Helper()
 	if err == nil || (kind != nil && !errors.Is(err, kind)) {
-		t.Errorf("%s: %v, want %v", what, err, kind)
+		t.Errorf("%s: got %v, want %v", what, err, kind)
 		return
 	}
 	for _, w := range words {
 		if !strings.Contains(err.Error(), w) {
-			t.Errorf("%s: %v, want the words %q", what, err, w)
+			t.Errorf("%s: got %v, want it to contain %q", what, err, w)
 		}
 	}
 }
@@ -43,12 +43,12 @@ func wants(t *testing.T, what string, err, kind error, words ...string) {
 func TestUnknownHostKeyIsRefusedAndAccepted(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	known := filepath.Join(t.TempDir(), "deep", "known_hosts")
 	o.KnownHosts = []string{known}
-	m := machine(t, o)
+	m := newTransport(t, o)
 	fingerprint := ssh.FingerprintSHA256(s.HostKey)
-	wants(t, "an unknown key", start(t, m), ErrHostKey, fingerprint, "ssh-ed25519", "salvor known-hosts accept cp-1", s.Address())
+	checkError(t, "an unknown key", start(t, m), ErrHostKey, fingerprint, "ssh-ed25519", "salvor known-hosts accept cp-1", s.Address())
 	if _, err := os.Stat(known); err == nil {
 		t.Error("the file was written without consent")
 	}
@@ -76,11 +76,11 @@ func TestUnknownHostKeyIsRefusedAndAccepted(t *testing.T) {
 func TestChangedHostKeyIsRefused(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	other := sshtest.WriteKey(t, filepath.Join(t.TempDir(), "other"), "")
 	file := filepath.Join(t.TempDir(), "known_hosts")
 	o.KnownHosts = []string{file}
-	m := machine(t, o)
+	m := newTransport(t, o)
 	yes := func(*HostKeyError) (bool, error) { return true, nil }
 	for name, c := range map[string]struct{ line, word string }{
 		"changed": {knownhosts.Line([]string{s.Address()}, other), "find out which"},
@@ -91,7 +91,7 @@ func TestChangedHostKeyIsRefused(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		wants(t, name, start(t, m), ErrHostKey, file+":2", ssh.FingerprintSHA256(s.HostKey), c.word)
+		checkError(t, name, start(t, m), ErrHostKey, file+":2", ssh.FingerprintSHA256(s.HostKey), c.word)
 		if _, err := m.Accept(t.Context(), yes); !errors.Is(err, ErrHostKey) {
 			t.Errorf("%s: accepted: %v", name, err)
 		}
@@ -100,25 +100,24 @@ func TestChangedHostKeyIsRefused(t *testing.T) {
 		}
 	}
 	if got := len(s.Sessions()); got != 0 && strings.Contains(s.Log(), "Accepted publickey") {
-		t.Error("a key was shown to a machine that is not the known one")
+		t.Error("a user key was offered to an unverified host")
 	}
 }
 
-// A machine has keys of several kinds; the one that is known has to be asked
-// for, or it would look changed.
+// A host has several types of key. The known type must be requested, or the key would appear changed.
 func TestTheKnownKindOfHostKeyIsAskedFor(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	private, public := ecdsaKey(t)
 	second := sshtest.Write(t, filepath.Join(dir, "ecdsa"), private, public, "")
 	s := sshtest.Start(t, "HostKey "+filepath.Join(dir, "ecdsa"))
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	o.KnownHosts = []string{filepath.Join(dir, "absent"), filepath.Join(dir, "known_hosts")}
 	for _, k := range []ssh.PublicKey{second, s.HostKey} {
 		if err := os.WriteFile(o.KnownHosts[1], []byte(knownhosts.Line([]string{s.Address()}, k)+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := start(t, machine(t, o)); err != nil {
+		if err := start(t, newTransport(t, o)); err != nil {
 			t.Errorf("known by its %s key: %v", k.Type(), err)
 		}
 	}
@@ -151,7 +150,7 @@ func TestBrokenKnownHostsFileIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := newHostKeyChecker("cp-1", "10.0.0.1:22", []string{file})
-	wants(t, "a revocation that cannot be read", err, nil, file+":2")
+	checkError(t, "a revocation that cannot be read", err, nil, file+":2")
 }
 
 func TestOtherBrokenLinesArePassedOver(t *testing.T) {
@@ -168,13 +167,13 @@ func TestOtherBrokenLinesArePassedOver(t *testing.T) {
 	if err := j.callback("10.0.0.1:22", &net.TCPAddr{}, own); err != nil {
 		t.Error(err)
 	}
-	wants(t, "another key", j.callback("10.0.0.1:22", &net.TCPAddr{}, other), nil, file+":3")
+	checkError(t, "another key", j.callback("10.0.0.1:22", &net.TCPAddr{}, other), nil, file+":3")
 }
 
 func TestCancelledWhileConnecting(t *testing.T) {
 	t.Parallel()
 	l := listen(t, nil)
-	m := machine(t, Options{Address: l, KnownHosts: []string{"/none"}, Limits: Limits{Connect: time10}})
+	m := newTransport(t, Options{Address: l, KnownHosts: []string{"/none"}, Limits: Limits{Connect: time10}})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { _, err := m.Start(ctx, "host", "digest"); done <- err }()

@@ -37,7 +37,7 @@ func rsaKey(t *testing.T) (private, public any) {
 	return k, k.Public()
 }
 
-// connects tells whether a machine lets us in, without placing anything.
+// connects authenticates to a host without uploading the binary.
 func connects(t *testing.T, o Options) error {
 	t.Helper()
 	c, err := o.dial(t.Context(), &traffic{})
@@ -51,7 +51,7 @@ func connects(t *testing.T, o Options) error {
 func TestKeysOfEveryKind(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	dir := t.TempDir()
 	ec, ecPub := ecdsaKey(t)
 	rs, rsPub := rsaKey(t)
@@ -76,20 +76,20 @@ func TestKeysOfEveryKind(t *testing.T) {
 func TestWrongKey(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t, "Banner "+banner(t))
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	wrong := filepath.Join(t.TempDir(), "wrong")
 	pub := sshtest.WriteKey(t, wrong, "")
 	o.Identities = []string{wrong, "/no/such/key"}
 	o.Keys = &Keys{}
-	wants(t, "a wrong key", connects(t, o), ErrAuth, "user "+s.User, ssh.FingerprintSHA256(pub), wrong,
+	checkError(t, "a wrong key", connects(t, o), ErrAuth, "user "+s.User, ssh.FingerprintSHA256(pub), wrong,
 		"/no/such/key", "authorized_keys", "Property of the harbour")
 	o.Identities = nil
-	wants(t, "no key", connects(t, o), ErrAuth, "there is no agent and no key file")
+	checkError(t, "no key", connects(t, o), ErrAuth, "no SSH agent and no key file")
 	o.Identities = []string{s.Identity}
 	if err := os.Chmod(s.Identity, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	wants(t, "an open key file", connects(t, o), ErrAuth, "chmod 600 "+s.Identity)
+	checkError(t, "an open key file", connects(t, o), ErrAuth, "chmod 600 "+s.Identity)
 }
 
 func banner(t *testing.T) string {
@@ -104,12 +104,12 @@ func banner(t *testing.T) string {
 func TestEncryptedKey(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	path := filepath.Join(t.TempDir(), "locked")
 	s.Authorize(t, sshtest.WriteKey(t, path, "secret"))
 	o.Identities = []string{path}
 	o.Keys = &Keys{}
-	wants(t, "nobody to ask", connects(t, o), ErrAuth, "there is no terminal", "ssh-add "+path)
+	checkError(t, "no terminal", connects(t, o), ErrAuth, "there is no terminal", "ssh-add "+path)
 
 	var answers []string
 	asked := 0
@@ -125,9 +125,9 @@ func TestEncryptedKey(t *testing.T) {
 	}
 	o.Keys = &Keys{Ask: ask}
 	answers = []string{"a", "b", "c"}
-	wants(t, "three wrong answers", connects(t, o), nil, "wrong 3 times")
+	checkError(t, "three wrong answers", connects(t, o), nil, "incorrect passphrase", "after 3 attempts")
 	answers = []string{"wrong", "secret"}
-	for range 2 { // the second time nobody is asked
+	for range 2 { // the second connection does not prompt
 		if err := connects(t, o); err != nil {
 			t.Error(err)
 		}
@@ -135,7 +135,7 @@ func TestEncryptedKey(t *testing.T) {
 	if asked != 5 {
 		t.Errorf("asked %d times, want 3 and then 2", asked)
 	}
-	// A key that the machine does not accept is not worth a question.
+	// There is no prompt for a key that the host would not accept.
 	s.Authorize(t)
 	o.Keys, asked = &Keys{Ask: ask}, 0
 	if err := connects(t, o); !errors.Is(err, ErrAuth) || asked != 0 {
@@ -143,11 +143,11 @@ func TestEncryptedKey(t *testing.T) {
 	}
 }
 
-// A person who types is not a machine that hangs.
+// The time spent typing a passphrase does not count against the handshake timeout.
 func TestThePassphraseMayTakeTime(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	path := filepath.Join(t.TempDir(), "locked")
 	s.Authorize(t, sshtest.WriteKey(t, path, "secret"))
 	o.Identities, o.Limits.Connect = []string{path}, 2*time.Second
@@ -160,7 +160,7 @@ func TestThePassphraseMayTakeTime(t *testing.T) {
 func TestAgent(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	path := filepath.Join(t.TempDir(), "locked")
 	s.Authorize(t, sshtest.WriteKey(t, path, "secret"))
 	b, err := os.ReadFile(path)
@@ -176,7 +176,7 @@ func TestAgent(t *testing.T) {
 		t.Fatal(err)
 	}
 	socket := serveAgent(t, ring)
-	pkcs8 := filepath.Join(t.TempDir(), "pkcs8") // only the agent's key and the file beside it count
+	pkcs8 := filepath.Join(t.TempDir(), "pkcs8") // only the agent's key and the .pub file are used
 	held, _ := ring.Signers()
 	if err := errors.Join(os.WriteFile(pkcs8, pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: b}), 0o600),
 		os.WriteFile(pkcs8+".pub", ssh.MarshalAuthorizedKey(held[0].PublicKey()), 0o600)); err != nil {
@@ -188,12 +188,12 @@ func TestAgent(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	// With keys named, the agent's other keys are not shown to the machine.
+	// If identities are configured, the agent's other keys are not offered.
 	o.Identities = []string{filepath.Join(t.TempDir(), "other")}
 	sshtest.WriteKey(t, o.Identities[0], "")
-	wants(t, "another key", connects(t, o), ErrAuth)
+	checkError(t, "another key", connects(t, o), ErrAuth)
 	o.Identities, o.Keys = nil, &Keys{Agent: "/no/such/agent"}
-	wants(t, "no agent", connects(t, o), ErrAuth, "the agent cannot be asked")
+	checkError(t, "no agent", connects(t, o), ErrAuth, "cannot connect to the SSH agent")
 }
 
 func serveAgent(t *testing.T, ring agent.Agent) string {

@@ -3,11 +3,14 @@ package ssh
 import (
 	"bytes"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The launcher's constant text must mean the same to every login shell.
+// Every login shell must interpret the launcher in the same way.
 func TestLauncherInEveryShell(t *testing.T) {
 	args := []string{"printf", "<%s>", "", "a b", "'", `"`, `\`, "$(touch x)", "`id`", "*", "!!", "-n", "+", ".", "ä\xff", "  two  ", "#", ";", "\t"}
 	head, err := encodeArgs(args)
@@ -36,7 +39,7 @@ func TestLauncherInEveryShell(t *testing.T) {
 	}
 }
 
-// What follows the command line belongs to the command, to the byte.
+// All input after the command line must reach the command unchanged.
 func TestLauncherLeavesTheInput(t *testing.T) {
 	head, err := encodeArgs([]string{"cat"})
 	if err != nil {
@@ -58,12 +61,12 @@ func TestLauncherLeavesTheInput(t *testing.T) {
 func TestWordsThatCannotTravel(t *testing.T) {
 	for _, args := range [][]string{{}, {"a\nb"}, {"a", "\x00"}} {
 		if _, err := encodeArgs(args); err == nil {
-			t.Errorf("%q was taken", args)
+			t.Errorf("encodeArgs(%q) succeeded, want an error", args)
 		}
 	}
 }
 
-// The scripts are one word for the launcher, and hold together as such.
+// The scripts must remain valid when they are joined into a single argument.
 func TestScriptsAreOneLine(t *testing.T) {
 	for _, script := range []string{uploadScript, removeScript} {
 		if _, err := encodeArgs([]string{oneLine(script)}); err != nil {
@@ -71,6 +74,16 @@ func TestScriptsAreOneLine(t *testing.T) {
 		}
 		if out, err := exec.Command("/bin/sh", "-n", "-c", oneLine(script)).CombinedOutput(); err != nil {
 			t.Errorf("%v: %s", err, out)
+		}
+	}
+}
+
+// Every failure message in the scripts must have a translatable form.
+func TestScriptErrorsAreTranslatable(t *testing.T) {
+	for _, m := range regexp.MustCompile(`die "([^"]+)"`).FindAllStringSubmatch(uploadScript+removeScript, -1) {
+		text := i18n.ErrorText(scriptError(m[1]))
+		if !text.IsTranslatable() || text.String() != m[1] {
+			t.Errorf("scriptError(%q) = %#v, want a translatable message with the same English", m[1], text)
 		}
 	}
 }

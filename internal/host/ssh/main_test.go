@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport/transporttest"
 )
 
-// TestMain makes the test binary the salvor that is placed on the machines.
+// TestMain lets the test binary act as the salvor binary that is uploaded to the hosts.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "host" {
 		if err := transporttest.Command().Main(context.Background(), os.Args[1:]); err != nil {
@@ -24,20 +24,20 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// this is read and compressed once for all tests.
-var this = ThisBinary()
+// testBinary is shared by all tests, so that it is hashed and compressed only once.
+var testBinary = ThisBinary()
 
-// to gives the options that reach a server.
-func to(s *sshtest.Server, stateDir string) Options {
+// optionsFor returns the options for connecting to a server.
+func optionsFor(s *sshtest.Server, stateDir string) Options {
 	return Options{
 		Name: "cp-1", Address: Address{User: s.User, Host: s.Host, Port: s.Port},
 		Identities: []string{s.Identity}, KnownHosts: []string{s.KnownHosts},
-		StateDir: stateDir, Binary: this, Limits: Limits{Connect: 5 * time.Second},
+		StateDir: stateDir, Binary: testBinary, Limits: Limits{Connect: 5 * time.Second},
 	}
 }
 
-// machine makes a transport that is closed at the test's end.
-func machine(t *testing.T, o Options) *Transport {
+// newTransport returns a transport that is closed when the test ends.
+func newTransport(t *testing.T, o Options) *Transport {
 	t.Helper()
 	m, err := New(o)
 	if err != nil {
@@ -51,7 +51,7 @@ func machine(t *testing.T, o Options) *Transport {
 	return m
 }
 
-// dial connects to a machine's salvor.
+// dial connects to the salvor server on a host.
 func dial(t *testing.T, m *Transport, dir string) *transport.Client {
 	t.Helper()
 	c, err := transport.Dial(t.Context(), m, transport.DialOptions{Version: transporttest.Version, StateDir: dir})
@@ -66,9 +66,9 @@ func dial(t *testing.T, m *Transport, dir string) *transport.Client {
 // sessions of all its tests.
 func TestConformance(t *testing.T) {
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	o.Limits.Linger = time.Minute
-	m := machine(t, o)
+	m := newTransport(t, o)
 	dial(t, m, t.TempDir())
 	transporttest.Run(t, func(*testing.T) transport.Transport { return m })
 	if n := m.Stats().Connections; n != 1 {

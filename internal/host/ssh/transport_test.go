@@ -23,8 +23,7 @@ import (
 
 const time10 = 10 * time.Second
 
-// listen is a machine that accepts connections and hands them to serve, or
-// leaves them alone.
+// listen accepts connections and passes them to serve. If serve is nil, they are left idle.
 func listen(t *testing.T, serve func(net.Conn)) Address {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -40,7 +39,7 @@ func listen(t *testing.T, serve func(net.Conn)) Address {
 			if err != nil {
 				return
 			}
-			defer c.Close() // and not before: what nobody holds is closed
+			defer c.Close() // keep it referenced until the end, or the garbage collector would close it
 			if serve != nil {
 				go serve(c)
 			}
@@ -66,11 +65,11 @@ func TestMachinesThatDoNotAnswer(t *testing.T) {
 		want string
 	}{
 		"refuses":                   {closed, "connection refused"},
-		"hangs after accept":        {listen(t, nil), "did not complete SSH's handshake within 300ms"},
-		"half a version":            {listen(t, say("SSH-2.0-Op", false)), "did not complete SSH's handshake within 300ms"},
-		"half a version, then ends": {listen(t, say("SSH-2.0-Op", true)), "in the middle of SSH's handshake"},
+		"hangs after accept":        {listen(t, nil), "did not complete the SSH handshake within 300ms"},
+		"half a version":            {listen(t, say("SSH-2.0-Op", false)), "did not complete the SSH handshake within 300ms"},
+		"half a version, then ends": {listen(t, say("SSH-2.0-Op", true)), "during the SSH handshake"},
 		"a version, then ends":      {listen(t, say("SSH-2.0-OpenSSH_9.2\r\n", true)), "handshake"},
-		"half a packet":             {listen(t, say("SSH-2.0-OpenSSH_9.2\r\n\x00\x00\x01", false)), "did not complete SSH's handshake within 300ms"},
+		"half a packet":             {listen(t, say("SSH-2.0-OpenSSH_9.2\r\n\x00\x00\x01", false)), "did not complete the SSH handshake within 300ms"},
 		"speaks HTTP":               {listen(t, say("HTTP/1.1 400 Bad Request\r\n\r\n", true)), "handshake"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -79,9 +78,9 @@ func TestMachinesThatDoNotAnswer(t *testing.T) {
 			if strings.HasSuffix(c.want, "within 300ms") { // in the other cases it must not expire first
 				limit = 300 * time.Millisecond
 			}
-			m := machine(t, Options{Name: "cp-1", Address: c.to, KnownHosts: []string{"/no/such/file"}, Limits: Limits{Connect: limit}})
+			m := newTransport(t, Options{Name: "cp-1", Address: c.to, KnownHosts: []string{"/no/such/file"}, Limits: Limits{Connect: limit}})
 			_, err := m.Start(t.Context(), "host", "digest")
-			wants(t, name, err, nil, "cp-1", c.want)
+			checkError(t, name, err, nil, "cp-1", c.want)
 		})
 	}
 }
@@ -89,9 +88,9 @@ func TestMachinesThatDoNotAnswer(t *testing.T) {
 func TestSilentMachineIsFoundDead(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
-	o.Limits.Alive = 2 * time.Second // a busy machine pauses a process for half a second
-	m := machine(t, o)
+	o := optionsFor(s, t.TempDir())
+	o.Limits.Alive = 2 * time.Second // a busy host can pause a process for half a second
+	m := newTransport(t, o)
 	c := dial(t, m, t.TempDir())
 	time.Sleep(2500 * time.Millisecond) // an idle connection is not a dead one
 	if err := c.Call(t.Context(), "echo", nil, nil, nil); err != nil {
@@ -99,7 +98,7 @@ func TestSilentMachineIsFoundDead(t *testing.T) {
 	}
 	s.Freeze(t)
 	err := c.Call(t.Context(), "echo", nil, nil, nil)
-	wants(t, "a call to a frozen machine", err, transport.ErrDisconnected, "fell silent")
+	checkError(t, "a call to a frozen host", err, transport.ErrDisconnected, "stopped responding")
 	if !errors.Is(err, ErrDead) {
 		t.Errorf("%v is not ErrDead", err)
 	}
@@ -113,7 +112,7 @@ func TestSilentMachineIsFoundDead(t *testing.T) {
 func TestCutInTheMiddleOfACall(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	m := machine(t, to(s, t.TempDir()))
+	m := newTransport(t, optionsFor(s, t.TempDir()))
 	dir := t.TempDir()
 	c := dial(t, m, dir)
 	if err := c.Lock(t.Context(), transport.NewOwner("one")); err != nil {
@@ -121,12 +120,12 @@ func TestCutInTheMiddleOfACall(t *testing.T) {
 	}
 	block := map[string]any{"Stopped": dir + "/stopped", "Linger": 0}
 	err := c.Call(t.Context(), "block", block, nil, func(transport.Progress) { s.KillSessions(t) })
-	wants(t, "a call whose connection is cut", err, transport.ErrDisconnected)
+	checkError(t, "a call whose connection is cut", err, transport.ErrDisconnected)
 	if err := c.Close(); err != nil {
 		t.Errorf("close after the break: %v", err)
 	}
 	next := dial(t, m, dir)
-	// The far side has stopped its work and freed the lock by itself.
+	// The host has stopped its work and released the lock by itself.
 	for last := range wait.Attempts() {
 		err := next.Lock(t.Context(), transport.NewOwner("two"))
 		if err == nil {
@@ -145,7 +144,7 @@ func TestBulkTransferResumesAfterACut(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	dir := t.TempDir()
-	m := machine(t, to(s, dir))
+	m := newTransport(t, optionsFor(s, dir))
 	c := dial(t, m, dir)
 	const size = 24 << 20
 	data := make([]byte, size)
@@ -162,9 +161,9 @@ func TestBulkTransferResumesAfterACut(t *testing.T) {
 			s.KillSessions(t)
 		}
 	})
-	wants(t, "a transfer that is cut", err, transport.ErrDisconnected)
+	checkError(t, "a transfer that is cut", err, transport.ErrDisconnected)
 	if _, err := os.Stat(dir + "/dst"); err == nil {
-		t.Fatal("a half file stands under its final name")
+		t.Fatal("a partial file exists under its final name")
 	}
 	first := int64(-1)
 	err = dial(t, m, dir).Put(t.Context(), dir+"/src", dir+"/dst", func(p transport.Progress) {
@@ -185,15 +184,15 @@ func TestJumpHosts(t *testing.T) {
 	last := sshtest.Start(t)
 	first, second := sshtest.Start(t), sshtest.Start(t)
 	known := filepath.Join(t.TempDir(), "known_hosts")
-	o := to(last, t.TempDir())
+	o := optionsFor(last, t.TempDir())
 	o.KnownHosts = []string{known}
 	o.Limits.Alive = 2 * time.Second
 	for _, s := range []*sshtest.Server{first, second} {
 		o.Jump = append(o.Jump, Address{User: s.User, Host: s.Host, Port: s.Port})
 		o.Identities = append(o.Identities, s.Identity)
 	}
-	m := machine(t, o)
-	// All three host keys are asked for, each through the ones before it.
+	m := newTransport(t, o)
+	// All three host keys are confirmed, each through the preceding hops.
 	var seen []string
 	if _, err := m.Accept(t.Context(), func(e *HostKeyError) (bool, error) { seen = append(seen, e.Address); return true, nil }); err != nil {
 		t.Fatal(err)
@@ -205,21 +204,21 @@ func TestJumpHosts(t *testing.T) {
 	if err := c.Call(t.Context(), "echo", nil, nil, nil); err != nil {
 		t.Error(err)
 	}
-	first.Freeze(t) // the way there dies, not the machine
-	wants(t, "a call through a frozen machine", c.Call(t.Context(), "echo", nil, nil, nil), ErrDead)
+	first.Freeze(t) // the jump host hangs, not the destination
+	checkError(t, "a call through a frozen jump host", c.Call(t.Context(), "echo", nil, nil, nil), ErrDead)
 
 	o.Jump = o.Jump[:1]
 	closed := sshtest.Start(t, "AllowTcpForwarding no")
 	closed.Authorize(t, last.HostKey)
 	o.Jump = []Address{{User: closed.User, Host: closed.Host, Port: closed.Port}}
 	o.KnownHosts = append(o.KnownHosts, closed.KnownHosts)
-	wants(t, "the wrong key on the way", start(t, machine(t, o)), ErrAuth, closed.Address())
+	checkError(t, "the wrong key for a jump host", start(t, newTransport(t, o)), ErrAuth, closed.Address())
 	o.Identities = append(o.Identities, closed.Identity)
 	authorize(t, closed)
-	wants(t, "no forwarding", start(t, machine(t, o)), nil, "AllowTcpForwarding")
+	checkError(t, "no forwarding", start(t, newTransport(t, o)), nil, "AllowTcpForwarding")
 }
 
-// authorize lets a server's own identity in again.
+// authorize authorizes a server's own identity again.
 func authorize(t *testing.T, s *sshtest.Server) {
 	t.Helper()
 	keys := &Keys{}
@@ -227,13 +226,13 @@ func authorize(t *testing.T, s *sshtest.Server) {
 	s.Authorize(t, o.signers[0].PublicKey())
 }
 
-// A machine that allows one session a connection gets more connections.
+// If a host allows only one session per connection, more connections are opened.
 func TestOneSessionPerConnection(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t, "MaxSessions 1")
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	o.Limits.Grace, o.Limits.Linger = 200*time.Millisecond, 100*time.Millisecond
-	m := machine(t, o)
+	m := newTransport(t, o)
 	dir := t.TempDir()
 	c := dial(t, m, dir)
 	if err := os.WriteFile(dir+"/a", []byte("data"), 0o600); err != nil {
@@ -249,24 +248,24 @@ func TestOneSessionPerConnection(t *testing.T) {
 		t.Error(err)
 	}
 	sshtest.Stop(t, c.Hello().PID)
-	wants(t, "close", c.Close(), nil, "was killed")
+	checkError(t, "close", c.Close(), nil, "was killed")
 	if n := m.Stats().Connections; n < 2 {
 		t.Errorf("%d connections", n)
 	}
 	none := sshtest.Start(t, "MaxSessions 0")
-	wants(t, "no session at all", start(t, machine(t, to(none, dir))), nil, "raise MaxSessions")
+	checkError(t, "no session at all", start(t, newTransport(t, optionsFor(none, dir))), nil, "increase MaxSessions")
 }
 
 func TestFrozenSessionIsKilled(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	o.Limits.Grace = 200 * time.Millisecond
-	m := machine(t, o)
+	m := newTransport(t, o)
 	c, other := dial(t, m, t.TempDir()), dial(t, m, t.TempDir())
 	pid := c.Hello().PID
 	sshtest.Stop(t, pid)
-	wants(t, "close", c.Close(), nil, "killed", strconv.Itoa(pid))
+	checkError(t, "close", c.Close(), nil, "killed", strconv.Itoa(pid))
 	if !sshtest.Gone(pid) {
 		t.Error("the frozen process is still there")
 	}
@@ -278,9 +277,9 @@ func TestFrozenSessionIsKilled(t *testing.T) {
 func TestIdleConnectionIsGivenUp(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	o.Limits.Linger = 50 * time.Millisecond
-	m := machine(t, o)
+	m := newTransport(t, o)
 	if err := dial(t, m, t.TempDir()).Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -297,10 +296,10 @@ func TestSudo(t *testing.T) {
 	}
 	s := sshtest.Start(t)
 	dir := t.TempDir()
-	o := to(s, dir)
+	o := optionsFor(s, dir)
 	o.Sudo = true
 	o.Limits.Grace = 300 * time.Millisecond
-	m := machine(t, o)
+	m := newTransport(t, o)
 	c := dial(t, m, dir)
 	if err := os.WriteFile(dir+"/src", []byte("with sudo"), 0o600); err != nil {
 		t.Fatal(err)
@@ -313,11 +312,11 @@ func TestSudo(t *testing.T) {
 	}
 	pid := c.Hello().PID
 	sshtest.Stop(t, pid)
-	wants(t, "close", c.Close(), nil, "killed")
+	checkError(t, "close", c.Close(), nil, "killed")
 	wait.For(t, "the process to end", func() bool { return sshtest.Gone(pid) })
 }
 
-// A user's sudo that asks for a password, or that is not there.
+// sudo asks for a password, refuses the user, or is not installed.
 func TestSudoThatRefuses(t *testing.T) {
 	t.Parallel()
 	for said, program := range map[string]string{
@@ -336,30 +335,30 @@ func TestSudoThatRefuses(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := sshtest.Start(t, "SetEnv PATH="+dir)
-		o := to(s, t.TempDir())
+		o := optionsFor(s, t.TempDir())
 		o.Sudo = true
-		wants(t, said, start(t, machine(t, o)), ErrSudo, said, "NOPASSWD", "log in as root")
+		checkError(t, said, start(t, newTransport(t, o)), ErrSudo, said, "NOPASSWD", "log in as root")
 	}
 }
 
 func TestTheLoginShellMaySpeak(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t, `ForceCommand echo "Welcome aboard"; printf "no line break: "; sh -c "$SSH_ORIGINAL_COMMAND"`)
-	m := machine(t, to(s, t.TempDir()))
+	m := newTransport(t, optionsFor(s, t.TempDir()))
 	c := dial(t, m, t.TempDir())
 	if err := c.Call(t.Context(), "echo", nil, nil, nil); err != nil {
 		t.Error(err)
 	}
 	shut := sshtest.Start(t, `ForceCommand echo "This account is closed"; exit 1`)
-	wants(t, "an account without a shell", start(t, machine(t, to(shut, t.TempDir()))), ErrPlace, "This account is closed")
+	checkError(t, "an account without a shell", start(t, newTransport(t, optionsFor(shut, t.TempDir()))), ErrPlace, "This account is closed")
 	endless := sshtest.Start(t, `ForceCommand yes`)
-	o := to(endless, t.TempDir())
+	o := optionsFor(endless, t.TempDir())
 	o.Limits.Grace = 100 * time.Millisecond
-	wants(t, "an endless greeting", start(t, machine(t, o)), ErrPlace, "says too much")
+	checkError(t, "an endless greeting", start(t, newTransport(t, o)), ErrPlace, "prints too much output")
 }
 
-// cutter is a way to a machine that ends after so many bytes towards it.
-func cutter(t *testing.T, s *sshtest.Server, limit int64) (Address, string) {
+// cuttingProxy starts a proxy to a server that disconnects after forwarding limit bytes to it.
+func cuttingProxy(t *testing.T, s *sshtest.Server, limit int64) (Address, string) {
 	t.Helper()
 	var left atomic.Int64
 	left.Store(limit)
@@ -375,7 +374,7 @@ func cutter(t *testing.T, s *sshtest.Server, limit int64) (Address, string) {
 		for {
 			n, err := c.Read(buf)
 			if err != nil || left.Add(-int64(n)) < 0 {
-				time.Sleep(100 * time.Millisecond) // until what has come is taken
+				time.Sleep(100 * time.Millisecond) // let the server process what it has received
 				return
 			}
 			if _, err := there.Write(buf[:n]); err != nil {

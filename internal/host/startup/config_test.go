@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestJoinByConfigurationFile: beside its configuration file etcd ignores flags.
+// TestJoinByConfigurationFile covers an etcd with a configuration file, which makes it ignore its flags.
 func TestJoinByConfigurationFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

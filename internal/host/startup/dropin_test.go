@@ -33,7 +33,7 @@ ExecStart="/usr/bin/etcd" "--name=a" "--x=50%%" "--initial-cluster" "a=http://x,
 		t.Error(diff)
 	}
 	if env != "" {
-		t.Errorf("etcd refuses a variable beside its flag: %q", env)
+		t.Errorf("environment file = %q, want it empty because etcd rejects a variable together with its flag", env)
 	}
 	conf, env = drop("/usr/bin/etcd --name=a")
 	if conf != "[Service]\nEnvironmentFile=/run/d/90-salvor.env\n" || env != "ETCD_INITIAL_CLUSTER=a=http://x,b=http://y\nETCD_INITIAL_CLUSTER_STATE=existing\n" {

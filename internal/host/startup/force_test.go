@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-func written(t *testing.T, name, text string) string {
+func writeTemp(t *testing.T, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
 	if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
@@ -19,7 +19,7 @@ func written(t *testing.T, name, text string) string {
 	return path
 }
 
-// TestAConfigurationFileIsReadAsEtcdDoes: each of these makes etcd throw the others out.
+// TestForceInConfigurationFile covers every spelling that makes etcd remove the other members.
 func TestAConfigurationFileIsReadAsEtcdDoes(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
@@ -28,24 +28,24 @@ func TestAConfigurationFileIsReadAsEtcdDoes(t *testing.T) {
 		`{"name":"a","force-new-cluster":true}`, "{\n  \"name\": \"a\",\n  \"force-new-cluster\": true\n}\n",
 	} {
 		for forced, text := range map[bool]string{true: text, false: WithoutForce(text)} {
-			s := OfProcess(cluster.Process{Command: []string{"etcd", "--config-file", written(t, "etcd.yaml", text)}})
+			s := OfProcess(cluster.Process{Command: []string{"etcd", "--config-file", writeTemp(t, "etcd.yaml", text)}})
 			if next, err := s.Next(cluster.Member{}); err != nil || (len(next.Forced) > 0) != forced {
 				t.Errorf("%q: forced by %v (%v), want %v", text, next.Forced, err, forced)
 			}
 		}
 	}
-	b, err := joinConfig(written(t, "etcd.yaml", "name: 'no'\nname: 'on'\npeer-transport-security: {client-cert-auth: yes}\n"), "a=b")
+	b, err := joinConfig(writeTemp(t, "etcd.yaml", "name: 'no'\nname: 'on'\npeer-transport-security: {client-cert-auth: yes}\n"), "a=b")
 	if err != nil || !strings.Contains(string(b), "client-cert-auth: true") || !strings.Contains(string(b), `name: "on"`) {
 		t.Errorf("a member would join with\n%s(%v)", b, err)
 	}
 }
 
-// TestForceInAFileThatAScriptReads is found there.
+// TestForceInSourcedFile checks that the setting is found in a file that a script sources.
 func TestForceInAFileThatAScriptReads(t *testing.T) {
 	t.Parallel()
-	env := written(t, "etcd.env", "export ETCD_FORCE_NEW_CLUSTER=true\n")
+	env := writeTemp(t, "etcd.env", "export ETCD_FORCE_NEW_CLUSTER=true\n")
 	for script, forced := range map[string]bool{". " + env + "\nexec etcd": true, "set -a; source '" + env + "'; exec etcd": true, "# . " + env + "\nexec etcd": false} {
-		for _, command := range [][]string{{"/bin/sh", "-c", script}, {written(t, "start", "#!/bin/sh\n"+script)}} {
+		for _, command := range [][]string{{"/bin/sh", "-c", script}, {writeTemp(t, "start", "#!/bin/sh\n"+script)}} {
 			next, err := OfProcess(cluster.Process{Command: command}).Next(cluster.Member{})
 			if err != nil || (len(next.Forced) == 1 && next.Forced[0] == env) != forced {
 				t.Errorf("%q: forced by %v (%v), want %v", script, next.Forced, err, forced)
@@ -54,7 +54,7 @@ func TestForceInAFileThatAScriptReads(t *testing.T) {
 	}
 }
 
-// TestNothingButForceIsTakenOut: what is left starts etcd as before.
+// TestWithoutForceKeepsOtherSettings checks that the remaining text starts etcd as before.
 func TestNothingButForceIsTakenOut(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
@@ -73,7 +73,7 @@ func TestNothingButForceIsTakenOut(t *testing.T) {
 	}
 }
 
-// TestAScriptStillRuns, and its etcd is not forced.
+// TestWithoutForceKeepsScriptsValid checks that an edited script still runs, without the setting.
 func TestAScriptStillRuns(t *testing.T) {
 	t.Parallel()
 	for _, script := range []string{

@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestMain lets this test binary be an etcd where it is called so.
+// TestMain lets the test binary act as etcd when it is run under that name.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "etcd" {
 		etcdmain.Main(os.Args)
@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// etcd makes a folder with a real etcd in it, and gives its path.
+// etcd returns the path of a real etcd executable in a temporary directory.
 func etcd(t *testing.T) string {
 	t.Helper()
 	exe, err := os.Executable()
@@ -41,9 +41,9 @@ func etcd(t *testing.T) string {
 	return path
 }
 
-// joins runs a command and wants an etcd that has taken its flags, and tries to
-// join the cluster that the override names: nobody answers there.
-func joins(t *testing.T, what string, argv, env []string) {
+// checkJoins runs a command, and checks that etcd accepts its flags and tries to join the cluster in the
+// override. Nothing listens at those addresses.
+func checkJoins(t *testing.T, what string, argv, env []string) {
 	t.Helper()
 	ctx := wait.Context(t)
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
@@ -59,9 +59,8 @@ func joins(t *testing.T, what string, argv, env []string) {
 
 const joinList = "a=http://127.0.0.1:1,b=http://127.0.0.1:2"
 
-// TestEtcdJoinsHoweverItWasBorn: a member that has lost its data is told its
-// cluster, whatever told it before, and by whatever it is started. etcd takes one
-// such way only.
+// TestJoinOverridesEveryBootstrapMethod checks that a member without data joins the given cluster,
+// however it was bootstrapped and however it is started. etcd accepts only one bootstrap method.
 func TestEtcdJoinsHoweverItWasBorn(t *testing.T) {
 	t.Parallel()
 	bin, dir := etcd(t), filepath.Join(t.TempDir(), "a dir 50% $X")
@@ -107,7 +106,7 @@ func TestEtcdJoinsHoweverItWasBorn(t *testing.T) {
 			t.Errorf("%s: %v", c.what, err)
 			continue
 		}
-		// What systemd makes of the unit with its drop-in.
+		// Read the unit again with its drop-in, as systemd would.
 		if joining.File != "" {
 			nodetest.Write(t, joining.File, string(joining.Config))
 		}
@@ -118,7 +117,7 @@ func TestEtcdJoinsHoweverItWasBorn(t *testing.T) {
 		if err != nil {
 			t.Fatal(c.what, err)
 		}
-		joins(t, c.what, after.argv, after.env)
+		checkJoins(t, c.what, after.argv, after.env)
 	}
 	m := cluster.Member{Name: "a", DataDir: filepath.Join(dir, "data")}
 	m.Run.Process = &cluster.Process{Command: append(strings.Fields(bin+" "+own), data), Env: []string{"ETCD_DISCOVERY=http://127.0.0.1:3", "ETCD_DISCOVERY_SRV=cluster.invalid"}}
@@ -127,10 +126,10 @@ func TestEtcdJoinsHoweverItWasBorn(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := j.Process(*m.Run.Process)
-	joins(t, "a process", p.Command, p.Env)
+	checkJoins(t, "a process", p.Command, p.Env)
 }
 
-// TestManifestsJoinHoweverTheyWereWritten does the same for static pods.
+// TestJoinManifestOverridesEveryBootstrapMethod does the same for static pods.
 func TestManifestsJoinHoweverTheyWereWritten(t *testing.T) {
 	t.Parallel()
 	bin, dir := etcd(t), t.TempDir()
@@ -154,19 +153,19 @@ func TestManifestsJoinHoweverTheyWereWritten(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		joins(t, what, g.argv, g.env)
+		checkJoins(t, what, g.argv, g.env)
 		if again, same, err := JoinManifest(next, joinList); !same || err != nil {
-			t.Errorf("%s: the second time it is written anew (%v):\n%s", what, err, again)
+			t.Errorf("%s: the second call changed the manifest again (%v):\n%s", what, err, again)
 		}
 	}
 }
 
-// TestWhatCannotBeOutdoneIsRefused before the member is taken out of its cluster.
+// TestJoinRejectsSettingsItCannotOverride checks for an error before the member is removed from its cluster.
 func TestWhatCannotBeOutdoneIsRefused(t *testing.T) {
 	wrapper := nodetest.Write(t, filepath.Join(t.TempDir(), "start"), "#!/bin/sh\nexport ETCD_INITIAL_CLUSTER_STATE=new\nexec etcd \"$@\"\n")
 	for says, argv := range map[string][]string{
-		"itself sets ETCD_INITIAL_CLUSTER_STATE": {wrapper, "--name=a"},
-		"sets its ETCD_CONFIG_FILE":              {"sh", "-c", "ETCD_CONFIG_FILE=/etc/etcd.yaml exec etcd"},
+		") sets ETCD_INITIAL_CLUSTER_STATE": {wrapper, "--name=a"},
+		"sets ETCD_CONFIG_FILE":             {"sh", "-c", "ETCD_CONFIG_FILE=/etc/etcd.yaml exec etcd"},
 	} {
 		if _, err := OfProcess(cluster.Process{Command: argv}).Join(joinList, "/d"); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %v", argv, err)
@@ -178,7 +177,8 @@ func TestWhatCannotBeOutdoneIsRefused(t *testing.T) {
 	}
 }
 
-// TestAUserCalledEtcdIsNotTheProgram, and a variable that is not exported is no matter.
+// TestJoinWithUserNamedEtcd checks that a user named etcd is not mistaken for the executable, and that a
+// variable that is not exported is ignored.
 func TestAUserCalledEtcdIsNotTheProgram(t *testing.T) {
 	env := nodetest.Write(t, filepath.Join(t.TempDir(), "etcd.env"), "ETCD_INITIAL_CLUSTER=a=http://a\n")
 	wrapper := nodetest.Write(t, filepath.Join(t.TempDir(), "start"), "#!/bin/sh\n. "+env+"\nexec etcd \"$@\"\n")

@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 )
 
-// TestWhatRunsBesideEtcd: a command that takes the data away at each start is told,
-// wherever it stands, and one that does not is no matter.
+// TestCommandsThatDeleteData checks that a command that removes the data at every start is reported
+// wherever it is defined, and that other commands are not.
 func TestWhatRunsBesideEtcd(t *testing.T) {
 	const exec = "ExecStart=/usr/bin/etcd --data-dir /srv/etcd\n"
 	for text, want := range map[string]string{
@@ -46,8 +46,7 @@ func TestWhatRunsBesideEtcd(t *testing.T) {
 	}
 }
 
-// TestNothingIsLeftToStart tells a machine that was reset from one that only lacks a
-// manifest.
+// TestMissingManifestOrResetHost distinguishes a host that was reset from one that only lacks a manifest.
 func TestNothingIsLeftToStart(t *testing.T) {
 	dir := nodetest.Manifests(t, nil)
 	ca := nodetest.Write(t, filepath.Join(t.TempDir(), "ca.crt"), "")
@@ -65,7 +64,7 @@ func TestNothingIsLeftToStart(t *testing.T) {
 	}
 }
 
-// TestAUnitThatOutlastsItsMember: with settings, certificates and data gone, it starts nothing of the cluster.
+// TestUnitLeftAfterReset checks that a unit without settings, certificates or data counts as a reset host.
 func TestAUnitThatOutlastsItsMember(t *testing.T) {
 	for left, reset := range map[string]bool{"other": true, "etcd.env": false, "server.crt": false, "data/member/x": false} {
 		dir := t.TempDir()
@@ -82,8 +81,7 @@ func TestAUnitThatOutlastsItsMember(t *testing.T) {
 	}
 }
 
-// TestTheLogOfTheNextStart: a log dir that was dropped from what starts the member, or
-// a data dir, leads it to other files.
+// TestNextStartUsesOtherDirs checks that a dropped or changed WAL dir or data dir setting is detected.
 func TestTheLogOfTheNextStart(t *testing.T) {
 	for text, want := range map[string]string{
 		"ExecStart=/usr/bin/etcd --data-dir /d --wal-dir /w":                "",
@@ -103,8 +101,8 @@ func TestTheLogOfTheNextStart(t *testing.T) {
 	}
 }
 
-// TestForceThatDoesNotCount accuses nobody: false, a comment, another flag that is
-// called alike, a command that was replaced.
+// TestIneffectiveForceIsIgnored covers a false value, a comment, a flag with a similar name, and a
+// command that was replaced.
 func TestForceThatDoesNotCount(t *testing.T) {
 	for _, text := range []string{
 		"ExecStart=/usr/bin/etcd --force-new-cluster=false\n",
@@ -128,8 +126,8 @@ func TestForceThatDoesNotCount(t *testing.T) {
 	}
 }
 
-// TestWhereTheNextStartLooks: a manifest whose mounts and flags do not fit, and
-// folders that are not those of salvor.yaml.
+// TestNextStartOfManifest covers a manifest whose mounts and flags do not match, and directories that
+// differ from those in salvor.yaml.
 func TestWhereTheNextStartLooks(t *testing.T) {
 	mounts := "    volumeMounts:\n    - {mountPath: /var/lib/etcd, name: data}\n  volumes:\n  - {name: data, hostPath: {path: /srv/etcd}}\n"
 	for _, c := range []struct {
@@ -157,7 +155,7 @@ func TestWhereTheNextStartLooks(t *testing.T) {
 	}
 }
 
-// TestForceByAVariableInTheCommand: in a unit its file is named, of a process salvor.yaml.
+// TestForceByVariableInCommand checks that the source is the unit's file, or salvor.yaml for a process.
 func TestForceByAVariableInTheCommand(t *testing.T) {
 	for _, command := range []string{
 		"/usr/bin/env ETCD_FORCE_NEW_CLUSTER=true /usr/bin/etcd",
@@ -180,7 +178,7 @@ func TestForceByAVariableInTheCommand(t *testing.T) {
 	}
 }
 
-// TestWhatAStartNeedsOfTheDataDir, which therefore cannot be renamed as a whole.
+// TestStartUsesFilesInDataDir finds the files that prevent renaming the data dir as a whole.
 func TestWhatAStartNeedsOfTheDataDir(t *testing.T) {
 	dir := t.TempDir()
 	nodetest.Write(t, dir+"/etcd.yaml", "data-dir: "+dir+"\npeer-transport-security: {key-file: '"+dir+"/peer.key'}\n")

@@ -34,7 +34,7 @@ spec:
     name: data
 `
 
-// TestManifestsAsPeopleWriteThem: what a kubelet starts is read, and nothing else.
+// TestRead checks that Read accepts exactly the manifests that a kubelet would start.
 func TestManifestsAsPeopleWriteThem(t *testing.T) {
 	const pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: etcd}\nspec: {containers: [{command: [etcd]}]}\n"
 	for text, want := range map[string]string{
@@ -46,10 +46,10 @@ func TestManifestsAsPeopleWriteThem(t *testing.T) {
 		strings.Replace(pod, "[etcd]", "[etcd, --name=$(NAME), $(NONE)], args: [-x], env: [{name: NAME, value: a}, {name: IP, valueFrom: {fieldRef: {}}}]", 1): "default/etcd etcd --name=a $(NONE) -x",
 		strings.Replace(pod, "[etcd]", "[old], command: [etcd]", 1): "default/etcd etcd", // the last one counts
 		"":                                     "the file is empty",
-		"# \n":                                 "not a v1 Pod",
+		"# \n":                                 "want a v1 Pod",
 		"{":                                    "did not find",
-		strings.Replace(pod, "Pod", "List", 1): "not a v1 Pod",
-		strings.Replace(pod, "apiVersion: v1\n", "", 1):      "not a v1 Pod",
+		strings.Replace(pod, "Pod", "List", 1): "want a v1 Pod",
+		strings.Replace(pod, "apiVersion: v1\n", "", 1):      "want a v1 Pod",
 		strings.Replace(pod, "{name: etcd}", "{}", 1):        "no name",
 		strings.Replace(pod, "[{command: [etcd]}]", "[]", 1): "no container",
 	} {
@@ -66,8 +66,8 @@ func TestManifestsAsPeopleWriteThem(t *testing.T) {
 	}
 }
 
-// TestPathsOnTheHost: the deepest mount carries a path, and one that is no folder of the
-// host hides what lies below it.
+// TestOnHost checks that the deepest mount determines a path, and that a mount that is not a hostPath
+// hides everything below it.
 func TestPathsOnTheHost(t *testing.T) {
 	p, err := Read([]byte(`apiVersion: v1
 kind: Pod
@@ -101,7 +101,7 @@ spec:
 	}
 }
 
-// TestFlagsAreChangedAlone: who compares the two manifests sees what changed.
+// TestWithFlagsChangesOnlyFlags checks that a diff of the two manifests shows only the changed flags.
 func TestFlagsAreChangedAlone(t *testing.T) {
 	drop := func(flag string) bool { return flag == "data-dir" }
 	out, same, err := WithFlags([]byte(kubeadm), drop, []string{"--name=a"})
@@ -114,7 +114,7 @@ func TestFlagsAreChangedAlone(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if out, same, err := WithFlags(out, drop, nil); err != nil || !same || string(out) != want {
-		t.Errorf("nothing to take out: same %v, %v", same, err)
+		t.Errorf("nothing to remove: same %v, %v", same, err)
 	}
 }
 
@@ -126,12 +126,12 @@ func TestOnlyManifestsAreRead(t *testing.T) {
 	}
 	for _, path := range []string{dir, large, filepath.Join(dir, "none")} {
 		if _, err := ReadFile(path); err == nil {
-			t.Errorf("%s was read", path)
+			t.Errorf("ReadFile(%s) succeeded, want an error", path)
 		}
 	}
 }
 
-// TestTheCommandThatCountsIsChanged: where a key stands twice, a kubelet takes the last one.
+// TestWithFlagsEditsLastDuplicateKey covers a duplicate key, of which the kubelet uses the last.
 func TestTheCommandThatCountsIsChanged(t *testing.T) {
 	twice := strings.Replace(kubeadm, "  - command:\n", "  - command: [old]\n    command:\n", 1)
 	next, _, err := WithFlags([]byte(twice), func(flag string) bool { return flag == "cert-file" }, []string{"--name=b"})
@@ -147,7 +147,7 @@ func TestTheCommandThatCountsIsChanged(t *testing.T) {
 	}
 }
 
-// TestASecondDocumentStays: a kubelet reads the first alone, and the rest is somebody's.
+// TestWithFlagsKeepsLaterDocuments checks that documents that the kubelet ignores are preserved.
 func TestASecondDocumentStays(t *testing.T) {
 	const (
 		first  = "apiVersion: v1\nkind: Pod\nmetadata: {name: etcd}\nspec:\n  containers:\n  - command: [etcd, --force-new-cluster]\n"

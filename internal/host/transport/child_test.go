@@ -18,8 +18,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// coordinate is a coordinator in a process of its own: it locks the state
-// folder dir through a child, has it work, and waits to be killed.
+// coordinate acts as a coordinator in its own process. It locks the state directory dir through a child,
+// starts a call, and waits to be killed.
 func coordinate(dir string) {
 	ctx := context.Background()
 	c, err := transport.Dial(ctx, transport.Child{}, transport.DialOptions{Version: transporttest.Version, StateDir: dir})
@@ -72,7 +72,7 @@ func TestCoordinatorKilled(t *testing.T) {
 		time.Sleep(5 * time.Millisecond)
 	}
 	if _, err := os.Stat(dir + "/stopped"); err != nil {
-		t.Errorf("the child gave the lock back before its work had stopped: %v", err)
+		t.Errorf("the child released the lock before its work had stopped: %v", err)
 	}
 	for syscall.Kill(child, 0) == nil && !zombie(child) {
 		if ctx.Err() != nil {
@@ -82,7 +82,7 @@ func TestCoordinatorKilled(t *testing.T) {
 	}
 }
 
-// zombie tells whether a process has ended and nobody has asked how.
+// zombie reports whether a process has exited, even if it has not been reaped.
 func zombie(pid int) bool {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	return err != nil || strings.Contains(string(b), ") Z ")

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport/transporttest"
 )
 
-// TestMain makes the test binary the salvor of the child processes.
+// TestMain lets the test binary act as salvor in the child processes.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 {
 		switch os.Args[1] {

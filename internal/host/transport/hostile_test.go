@@ -15,10 +15,10 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// saying is a machine whose sessions say something and then end, or wait.
-func saying(what string, wait bool) transport.Transport {
+// printing returns a transport whose sessions print something, and then exit or wait.
+func printing(what string, wait bool) transport.Transport {
 	return transport.Local{Grace: 50 * time.Millisecond, Run: func(ctx context.Context, _ []string, stdin io.Reader, stdout, stderr io.Writer) error {
-		if strings.HasPrefix(what, "{") { // an answer: there must be a question first
+		if strings.HasPrefix(what, "{") { // a response must follow a request
 			if _, err := stdin.Read(make([]byte, 1)); err != nil {
 				return err
 			}
@@ -30,7 +30,7 @@ func saying(what string, wait bool) transport.Transport {
 		if wait {
 			<-ctx.Done()
 		}
-		return errors.New("said what I had to say")
+		return errors.New("fake session ended")
 	}}
 }
 
@@ -41,10 +41,10 @@ func TestDialHostile(t *testing.T) {
 		want string
 	}{
 		"greeting":     {"Welcome to this machine\n", true, "Welcome"},
-		"ended":        {"", false, "said what I had to say"},
+		"ended":        {"", false, "fake session ended"},
 		"silent":       {"", true, "deadline"},
-		"half a line":  {`{"jsonrpc":"2.0","id":1,"res`, false, "cut off"},
-		"wrong answer": {`{"jsonrpc":"2.0","id":1,"result":{"protocol":99}}` + "\n", true, "another version"},
+		"half a line":  {`{"jsonrpc":"2.0","id":1,"res`, false, "truncated"},
+		"wrong answer": {`{"jsonrpc":"2.0","id":1,"result":{"protocol":99}}` + "\n", true, "version mismatch"},
 		"not JSON":     {"{{{{\n", true, ""},
 		"other shape":  {`{"jsonrpc":"2.0","id":1,"result":"x"}` + "\n", true, "decode"},
 	} {
@@ -54,29 +54,29 @@ func TestDialHostile(t *testing.T) {
 			if c.want == "deadline" { // in the other cases it must not expire first
 				timeout = 300 * time.Millisecond
 			}
-			_, err := transport.Dial(t.Context(), saying(c.what, c.wait), transport.DialOptions{
+			_, err := transport.Dial(t.Context(), printing(c.what, c.wait), transport.DialOptions{
 				Version: transporttest.Version, StateDir: "/x", HelloTimeout: timeout, CancelGrace: 10 * time.Millisecond,
 			})
 			if err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Error(err)
+				t.Errorf("Dial() = %v, want an error that contains %q", err, c.want)
 			}
 		})
 	}
 }
 
-// say makes a frame.
-func say(kind byte, payload string) string {
+// rawFrame encodes a frame.
+func rawFrame(kind byte, payload string) string {
 	return string(binary.BigEndian.AppendUint32([]byte{kind}, uint32(len(payload)))) + payload
 }
 
-// instead is a good machine whose sessions for one command are replaced.
-type instead struct {
+// overriding is a working transport that uses another one for a single command.
+type overriding struct {
 	transport.Transport
 	command string
 	other   transport.Transport
 }
 
-func (i instead) Start(ctx context.Context, args ...string) (transport.Stream, error) {
+func (i overriding) Start(ctx context.Context, args ...string) (transport.Stream, error) {
 	if args[1] == i.command {
 		return i.other.Start(ctx, args...)
 	}
@@ -84,7 +84,7 @@ func (i instead) Start(ctx context.Context, args ...string) (transport.Stream, e
 }
 
 func TestRelayHostile(t *testing.T) {
-	start := say('S', `{"protocol":1,"dir":false,"files":1,"bytes":4}`)
+	start := rawFrame('S', `{"protocol":1,"dir":false,"files":1,"bytes":4}`)
 	for name, c := range map[string]struct {
 		command, what string
 		wait          bool
@@ -92,19 +92,19 @@ func TestRelayHostile(t *testing.T) {
 	}{
 		"sender silent":        {"send", "", true, transport.ErrIdle.Error()},
 		"sender greets":        {"send", "Welcome to this machine", true, "Welcome"},
-		"sender ends":          {"send", start, false, "said what I had to say"},
-		"sender ends early":    {"send", start + say('E', ""), false, "0 files came instead of 1"},
-		"sender escapes":       {"send", start + say('H', `{"name":"../x","size":0}`), true, "cannot come here"},
-		"sender sends garbage": {"send", start + say('H', `{"size":4}`) + say('D', "\x00\x00\x00\x04abcd"), true, "unpack"},
-		"sender is huge":       {"send", "S\xff\xff\xff\xff", true, "too long"},
+		"sender ends":          {"send", start, false, "fake session ended"},
+		"sender ends early":    {"send", start + rawFrame('E', ""), false, "received 0 files, want 1"},
+		"sender escapes":       {"send", start + rawFrame('H', `{"name":"../x","size":0}`), true, "invalid or duplicate file name"},
+		"sender sends garbage": {"send", start + rawFrame('H', `{"size":4}`) + rawFrame('D', "\x00\x00\x00\x04abcd"), true, "decompress"},
+		"sender is huge":       {"send", "S\xff\xff\xff\xff", true, "too large"},
 		"receiver silent":      {"receive", "", true, transport.ErrIdle.Error()},
-		"receiver ends":        {"receive", "", false, "said what I had to say"},
-		"receiver lies":        {"receive", say('O', `{"protocol":1}`) + say('R', "{}"), true, "it stored"},
-		"receiver's other day": {"receive", say('O', `{"protocol":2}`), true, "another version"},
+		"receiver ends":        {"receive", "", false, "fake session ended"},
+		"receiver lies":        {"receive", rawFrame('O', `{"protocol":1}`) + rawFrame('R', "{}"), true, "the receiver stored"},
+		"receiver's protocol":  {"receive", rawFrame('O', `{"protocol":2}`), true, "version mismatch"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			relayHostile(t, instead{transport.Local{Run: transporttest.Command().Run}, c.command, saying(c.what, c.wait)}, c.want)
+			relayHostile(t, overriding{transport.Local{Run: transporttest.Command().Run}, c.command, printing(c.what, c.wait)}, c.want)
 		})
 	}
 }
@@ -124,9 +124,9 @@ func relayHostile(t *testing.T, odd transport.Transport, want string) {
 	}
 	defer c.Close()
 	if _, _, err := transport.Relay(t.Context(), c, dir+"/src", c, dir+"/dst", nil); err == nil || !strings.Contains(err.Error(), want) {
-		t.Error(err)
+		t.Errorf("Relay() = %v, want an error that contains %q", err, want)
 	}
 	if _, err := os.Lstat(dir + "/dst"); err == nil {
-		t.Error("the target exists")
+		t.Error("the destination exists after a failed transfer")
 	}
 }

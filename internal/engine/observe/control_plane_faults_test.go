@@ -19,69 +19,68 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// stands has the API server stand still, and then not be there.
-func (c *control) stands() {
+// checkHangAndDown freezes the API server, and then kills it.
+func (c *controlPlane) checkHangAndDown() {
 	c.t.Helper()
 	if err := c.procs["kube-apiserver"].Process.Signal(syscall.SIGSTOP); err != nil {
 		c.t.Fatal(err)
 	}
-	c.until("an API server that stands still", func(a cluster.APIServer) bool { return a.Layer == cluster.LayerTCP })
-	c.keep(diagnose.APIHangs, diagnose.APIHangs)
+	c.waitForAPI("an API server that hangs", func(a cluster.APIServer) bool { return a.Layer == cluster.LayerTCP })
+	c.capture(diagnose.APIHangs, diagnose.APIHangs)
 	c.kill("kube-apiserver")
-	c.until("no API server", func(a cluster.APIServer) bool { return a.Layer == cluster.LayerNone })
-	c.keep(diagnose.APIDown, diagnose.APIDown)
+	c.waitForAPI("no API server", func(a cluster.APIServer) bool { return a.Layer == cluster.LayerNone })
+	c.capture(diagnose.APIDown, diagnose.APIDown)
 }
 
-// elsewhere has the address that a kubeconfig names lead to another API server: of
-// an authority of the same name, and not ready.
-func (c *control) elsewhere() {
+// checkWrongBackend points a kubeconfig at another API server, which is not ready and whose CA has the
+// same name.
+func (c *controlPlane) checkWrongBackend() {
 	c.t.Helper()
 	now, port := time.Now(), ports.Free(c.t)
-	stranger := master{localHost: c.localHost, t: c.t, ca: authority(c.t)}
+	stranger := fakeHost{localHost: c.localHost, t: c.t, ca: newCA(c.t)}
 	p := stranger.issue("kube-apiserver", now.Add(-time.Hour), now.Add(year))
 	c.write("/etc/kubernetes/other/apiserver.crt", p.Cert)
 	c.write("/etc/kubernetes/other/apiserver.key", p.Key)
 	c.run("other", "/tmp/other.log", c.program, c.flags(port, "--tls-cert-file=/etc/kubernetes/other/apiserver.crt", "--tls-private-key-file=/etc/kubernetes/other/apiserver.key")...)
 	c.kubeconfig("controller-manager", fmt.Sprintf("https://127.0.0.1:%d", port), c.issue("controller-manager", now.Add(-time.Hour), now.Add(year)))
-	c.until("an API server behind the address", func(cluster.APIServer) bool {
+	c.waitForAPI("an API server behind the address", func(cluster.APIServer) bool {
 		return slices.ContainsFunc(c.node(context.Background()).APIServers, func(a cluster.APIServer) bool { return !a.Direct && a.Ready.OK && !a.Ready.Value.OK })
 	})
-	c.keepAs(captured.Fixture{Code: diagnose.BalancerUnready, Cause: diagnose.BalancerUnready, Also: []diagnose.Code{diagnose.BalancerOther}, Facts: c.whole("")})
+	c.captureAs(captured.Fixture{Code: diagnose.BalancerUnready, Cause: diagnose.BalancerUnready, Also: []diagnose.Code{diagnose.BalancerOther}, Facts: c.clusterFacts("")})
 	c.kill("other")
 	c.kubeconfig("controller-manager", fmt.Sprintf("https://127.0.0.1:%d", c.port), c.issue("controller-manager", now.Add(-time.Hour), now.Add(year)))
 }
 
-// files breaks what lies on a machine whose API server runs, as people do it:
-// each part is put right again.
-func (c *control) files() {
+// checkBrokenFiles breaks the files of a host with a running API server in ways that operators do, and
+// repairs each one afterwards.
+func (c *controlPlane) checkBrokenFiles() {
 	c.t.Helper()
 	now := time.Now()
 	until := func(role string, end time.Time) pki.Pair { return c.issue(role, now.Add(-2*time.Hour), end) }
 	show := func(code diagnose.Code, also ...diagnose.Code) {
 		c.t.Helper()
-		c.keepAs(captured.Fixture{Code: code, Cause: code, Also: also, Facts: c.whole("")})
+		c.captureAs(captured.Fixture{Code: code, Cause: code, Also: also, Facts: c.clusterFacts("")})
 	}
-	// What kubeadm has made ends after a year, all on one day; the other master
-	// was renewed.
-	other := c.twin("cp-2")
-	undo := c.put(map[string]pki.Pair{"apiserver-etcd-client": until("x", now.Add(-time.Hour)), "apiserver-kubelet-client": until("x", now.Add(-time.Hour)), "front-proxy-client": until("x", now.Add(-time.Hour))})
+	// kubeadm's certificates all expire on the same day. Those on the other host were renewed.
+	other := c.addHost("cp-2")
+	undo := c.replaceCertificates(map[string]pki.Pair{"apiserver-etcd-client": until("x", now.Add(-time.Hour)), "apiserver-kubelet-client": until("x", now.Add(-time.Hour)), "front-proxy-client": until("x", now.Add(-time.Hour))})
 	for _, name := range []string{"controller-manager", "scheduler"} {
 		c.kubeconfig(name, "https://10.0.0.100:6443", until(name, now.Add(-time.Hour)))
 	}
-	c.keepAs(captured.Fixture{Code: diagnose.APIEtcdClientExpired, Cause: diagnose.APIEtcdClientExpired,
-		Also: []diagnose.Code{diagnose.APIClientExpired, diagnose.FrontProxyExpired, diagnose.KubeconfigExpired, diagnose.RenewalPartial}, Facts: c.whole("", other)})
+	c.captureAs(captured.Fixture{Code: diagnose.APIEtcdClientExpired, Cause: diagnose.APIEtcdClientExpired,
+		Also: []diagnose.Code{diagnose.APIClientExpired, diagnose.FrontProxyExpired, diagnose.KubeconfigExpired, diagnose.RenewalPartial}, Facts: c.clusterFacts("", other)})
 	undo()
 	for _, name := range []string{"controller-manager", "scheduler"} {
 		c.kubeconfig(name, "https://10.0.0.100:6443", until(name, now.Add(365*24*time.Hour)))
 	}
-	undo = c.put(map[string]pki.Pair{"front-proxy-client": until("x", now.Add(10*24*time.Hour)), "apiserver-kubelet-client": c.issue("x", now.Add(time.Hour), now.Add(24*365*time.Hour))})
+	undo = c.replaceCertificates(map[string]pki.Pair{"front-proxy-client": until("x", now.Add(10*24*time.Hour)), "apiserver-kubelet-client": c.issue("x", now.Add(time.Hour), now.Add(24*365*time.Hour))})
 	show(diagnose.KubeCertNotYetValid, diagnose.KubeCertExpiring)
 	undo()
-	// A certificate was copied without its key: the API server goes on with the old one.
-	undo = c.put(map[string]pki.Pair{"apiserver": {Cert: until("kube-apiserver", now.Add(365*24*time.Hour)).Cert}})
+	// A certificate was copied without its key, so the API server keeps serving the old one.
+	undo = c.replaceCertificates(map[string]pki.Pair{"apiserver": {Cert: until("kube-apiserver", now.Add(365*24*time.Hour)).Cert}})
 	show(diagnose.CertKeyMismatch, diagnose.APIServesOldCert)
 	undo()
-	// Half of a pair of keys, and a kubeconfig of another cluster.
+	// A mismatched key pair, and a kubeconfig from another cluster.
 	pub := c.content("pki/sa.pub")
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
@@ -90,20 +89,20 @@ func (c *control) files() {
 	own := c.content("pki/sa.key")
 	c.serviceAccount(key, &key.PublicKey)
 	c.write("/etc/kubernetes/pki/sa.key", own)
-	stranger := master{localHost: c.localHost, t: c.t, ca: authorityNamed(c.t, "kubernetes")}
+	stranger := fakeHost{localHost: c.localHost, t: c.t, ca: newNamedCA(c.t, "kubernetes")}
 	stranger.kubeconfig("scheduler", "https://10.0.0.100:6443", stranger.issue("scheduler", now.Add(-time.Hour), now.Add(365*24*time.Hour)))
 	show(diagnose.SAKeyPairBroken, diagnose.KubeconfigOtherCA)
 	c.write("/etc/kubernetes/pki/sa.pub", pub)
 	c.kubeconfig("scheduler", "https://10.0.0.100:6443", until("scheduler", now.Add(365*24*time.Hour)))
-	// Masters that were set up apart from one another.
+	// Control plane hosts that were set up independently.
 	other.write("/etc/kubernetes/enc/encryption.yaml", []byte(strings.Replace(encryptionYAML, "YWFh", "YmFh", 1)))
 	other.write("/etc/kubernetes/pki/etcd/ca.crt", stranger.ca.Certificate())
-	c.keepAs(captured.Fixture{Code: diagnose.EtcdCADiffers, Cause: diagnose.EtcdCADiffers, Also: []diagnose.Code{diagnose.EncryptionDiffers}, Facts: c.whole("", other)})
-	c.missing(show)
+	c.captureAs(captured.Fixture{Code: diagnose.EtcdCADiffers, Cause: diagnose.EtcdCADiffers, Also: []diagnose.Code{diagnose.EncryptionDiffers}, Facts: c.clusterFacts("", other)})
+	c.checkMissingFiles(show)
 }
 
-// missing takes away what a manifest names, and holds a pod back as Salvor does.
-func (c *control) missing(show func(diagnose.Code, ...diagnose.Code)) {
+// checkMissingFiles removes a file that a manifest refers to, and disables a pod as Salvor does.
+func (c *controlPlane) checkMissingFiles(show func(diagnose.Code, ...diagnose.Code)) {
 	c.t.Helper()
 	c.rename("/etc/kubernetes/enc/encryption.yaml", "/etc/kubernetes/enc/gone")
 	show(diagnose.ManifestFiles)
@@ -114,9 +113,9 @@ func (c *control) missing(show func(diagnose.Code, ...diagnose.Code)) {
 	c.rename("/etc/kubernetes/manifests.salvor/kube-scheduler.yaml", "/etc/kubernetes/manifests/kube-scheduler.yaml")
 }
 
-// put lays certificates and, where there is one, their keys over those that are
-// there, and gives how to take them off again.
-func (c *control) put(all map[string]pki.Pair) (undo func()) {
+// replaceCertificates overwrites certificates, and their keys if given. It returns a function that
+// restores the old files.
+func (c *controlPlane) replaceCertificates(all map[string]pki.Pair) (undo func()) {
 	c.t.Helper()
 	old := map[string][]byte{}
 	for name, p := range all {
@@ -134,7 +133,7 @@ func (c *control) put(all map[string]pki.Pair) (undo func()) {
 	}
 }
 
-func (c *control) content(path string) []byte {
+func (c *controlPlane) content(path string) []byte {
 	c.t.Helper()
 	b, err := os.ReadFile(filepath.Join(c.root, "etc/kubernetes", path))
 	if err != nil {
@@ -143,16 +142,15 @@ func (c *control) content(path string) []byte {
 	return b
 }
 
-// twin is another master of the same cluster, whose API server this machine's is,
-// too.
-func (c *control) twin(name string) master {
+// addHost returns another control plane host of the same cluster, which uses this host's API server.
+func (c *controlPlane) addHost(name string) fakeHost {
 	c.t.Helper()
-	b := newMaster(c.t, c.ca)
+	b := newFakeHost(c.t, c.ca)
 	b.host, b.probeAPI = name, true
 	b.cfg.Hosts, b.cfg.Members = []cluster.Host{{Name: name, Via: cluster.ViaSSH}}, nil
 	for _, f := range []string{"pki/sa.pub", "pki/sa.key", "manifests/kube-apiserver.yaml", "admin.conf", "controller-manager.conf", "scheduler.conf"} {
 		b.write("/etc/kubernetes/"+f, c.content(f))
 	}
-	c.beside = append(c.beside, b)
+	c.otherHosts = append(c.otherHosts, b)
 	return b
 }

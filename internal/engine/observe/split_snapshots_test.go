@@ -11,18 +11,18 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// lostWithTwoSnapshots gives a function that fills the place b with old.db and with what a
-// line of a shell makes of the newer snap.db, and one that diagnoses.
+// lostWithTwoSnapshots returns two functions. fill puts old.db in the location b, along with whatever a
+// shell command makes of the newer snap.db. look runs a diagnosis.
 func lostWithTwoSnapshots(t *testing.T) (fill func(line string), look func() (diagnose.Diagnosis, []cluster.SnapshotFacts)) {
 	t.Helper()
-	s := newSaver(t)
+	s := newSnapshotSource(t)
 	s.save("old.db", 48*time.Hour)
 	s.save("snap.db", time.Hour)
 	s.stop()
 	if err := os.RemoveAll(s.cfg.Members[0].DataDir); err != nil {
 		t.Fatal(err)
 	}
-	s.place("b")
+	s.addLocation("b")
 	fill = func(line string) { sh(t, s.dir, "rm -rf b; mkdir b; cp -p old.db b; "+line) }
 	return fill, func() (diagnose.Diagnosis, []cluster.SnapshotFacts) {
 		h, _ := s.facts(time.Minute)
@@ -30,8 +30,8 @@ func lostWithTwoSnapshots(t *testing.T) (fill func(line string), look func() (di
 	}
 }
 
-// TestSplitSnapshots: pieces are told of as one snapshot, nothing older is taken in its
-// place, and the commands that Salvor gives lead to it.
+// TestSplitSnapshots checks that the pieces of a snapshot are reported as one, that no older snapshot is
+// chosen instead, and that the suggested commands reassemble it.
 func TestSplitSnapshots(t *testing.T) {
 	t.Parallel()
 	fill, look := lostWithTwoSnapshots(t)
@@ -63,8 +63,8 @@ func TestSplitSnapshots(t *testing.T) {
 	}
 }
 
-// TestSnapshotsNamedPart: a whole one is a snapshot like any other. One that is not holds up
-// nothing and alarms nobody, since it may be growing.
+// TestSnapshotsNamedPart checks that a complete *.part file is an ordinary snapshot. An incomplete one
+// neither blocks a recovery nor causes a finding, because it may still be being written.
 func TestSnapshotsNamedPart(t *testing.T) {
 	t.Parallel()
 	fill, look := lostWithTwoSnapshots(t)

@@ -11,7 +11,7 @@ import (
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 )
 
-// runtime answers as an old containerd does.
+// runtime responds as an old containerd does.
 type runtime struct {
 	cri.UnimplementedRuntimeServiceServer
 }
@@ -24,8 +24,7 @@ func (runtime) ListContainers(context.Context, *cri.ListContainersRequest) (*cri
 	return &cri.ListContainersResponse{Containers: []*cri.Container{{Id: "1", Labels: map[string]string{labelContainer: "etcd"}, State: cri.ContainerState_CONTAINER_RUNNING}}}, nil
 }
 
-// TestRuntimesBeforeV1: one that speaks v1alpha2 alone is spoken to in it; one that
-// serves no CRI lives all the same.
+// TestRuntimesBeforeV1 checks the fallback to v1alpha2, and that a runtime without any CRI yields ErrNoCRI.
 func TestRuntimesBeforeV1(t *testing.T) {
 	serve := func(services ...string) string {
 		socket := filepath.Join(t.TempDir(), "s")
@@ -54,6 +53,6 @@ func TestRuntimesBeforeV1(t *testing.T) {
 		}
 	}
 	if _, err := Dial(t.Context(), serve()); !errors.Is(err, ErrNoCRI) {
-		t.Errorf("without a CRI: %v", err)
+		t.Errorf("without a CRI: got %v, want ErrNoCRI", err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// sh runs a line of a shell in a folder.
+// sh runs a shell command in a directory.
 func sh(t *testing.T, dir, line string) {
 	t.Helper()
 	c := exec.Command("sh", "-ec", line)
@@ -22,18 +22,18 @@ func sh(t *testing.T, dir, line string) {
 	}
 }
 
-// TestPackedSnapshots: a packed snapshot is named for what it is, nothing older is
-// taken in its place, and after the command that Salvor gives it is what is restored.
+// TestArchivedSnapshots checks that a snapshot in an archive is reported as such, that no older one is
+// chosen instead, and that it is chosen after the suggested command has extracted it.
 func TestPackedSnapshots(t *testing.T) {
 	t.Parallel()
-	s := newSaver(t)
+	s := newSnapshotSource(t)
 	s.save("old/old.db", 48*time.Hour)
 	s.save("new/snap.db", time.Hour)
 	s.stop()
 	if err := os.RemoveAll(s.cfg.Members[0].DataDir); err != nil {
 		t.Fatal(err)
 	}
-	s.place("b")
+	s.addLocation("b")
 	look := func() cluster.Facts {
 		h, _ := s.facts(20 * time.Second)
 		return cluster.Facts{At: time.Now(), Config: s.cfg, Hosts: []cluster.HostFacts{h}}
@@ -83,21 +83,21 @@ func TestPackedSnapshots(t *testing.T) {
 	}
 }
 
-// TestPackedBesides: what is packed and no snapshot, or packed beside the snapshot that
-// is in it, holds up nothing.
+// TestIrrelevantArchivesAreIgnored checks that an archive does not block a recovery if it contains no
+// snapshot, or one that is also present unpacked.
 func TestPackedBesides(t *testing.T) {
 	t.Parallel()
-	s := newSaver(t)
+	s := newSnapshotSource(t)
 	s.save("b/snap.db", time.Hour)
 	s.stop()
 	if err := os.RemoveAll(s.cfg.Members[0].DataDir); err != nil {
 		t.Fatal(err)
 	}
-	s.place("b")
+	s.addLocation("b")
 	sh(t, filepath.Join(s.dir, "b"), "gzip -nc snap.db >copy.gz; echo x >ca.crt; tar -czf pki.tgz ca.crt; gzip -nc ca.crt >ca.gz; printf 'age-encryption.org/v1\n' >pki.tar.age")
 	h, got := s.facts(20 * time.Second)
 	c, ok := diagnose.Diagnose(cluster.Facts{At: time.Now(), Config: s.cfg, Hosts: []cluster.HostFacts{h}}).Chosen()
 	if !ok || filepath.Base(c.Path) != "snap.db" || len(got) != 1 {
-		t.Errorf("chosen %q, told of %+v", c.ID, got)
+		t.Errorf("chose %q and reported %+v, want only snap.db", c.ID, got)
 	}
 }

@@ -14,14 +14,13 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// hanging makes a file of which nobody can open an end until the test is over,
-// as on a disk that does not answer.
-func hanging(t *testing.T, path string) string {
+// hangingFile creates a FIFO that blocks open until the test ends, like a file on a hung disk.
+func hangingFile(t *testing.T, path string) string {
 	t.Helper()
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { // lets the readers go
+	t.Cleanup(func() { // unblock the readers
 		if fd, err := syscall.Open(path, syscall.O_RDWR|syscall.O_NONBLOCK, 0); err == nil {
 			_ = syscall.Close(fd)
 		}
@@ -29,11 +28,10 @@ func hanging(t *testing.T, path string) string {
 	return path
 }
 
-// inSomeTime holds a look that always takes all of its time against what is
-// wanted of it, with more time where a machine under load had too little: only
-// what fails with much of it, too, is a fault. A look that has no end is one at
-// once.
-func inSomeTime(t *testing.T, look func(ctx context.Context) (wrong []string)) {
+// withGrowingTimeouts runs an observation that always uses all of its time, and retries with more time
+// if it reports problems, because the test host may be under load. Only a failure with the longest
+// timeout counts. An observation that never returns fails immediately.
+func withGrowingTimeouts(t *testing.T, look func(ctx context.Context) (wrong []string)) {
 	t.Helper()
 	var wrong []string
 	for _, budget := range []time.Duration{3 * time.Second, 10 * time.Second, 40 * time.Second} {
@@ -42,14 +40,14 @@ func inSomeTime(t *testing.T, look func(ctx context.Context) (wrong []string)) {
 		go func() {
 			wrong := look(ctx)
 			if ctx.Err() != nil {
-				wrong = append(wrong, "the answer comes after its time")
+				wrong = append(wrong, "the observation returned after its deadline")
 			}
 			done <- wrong
 		}()
 		select {
 		case wrong = <-done:
 		case <-time.After(budget + wait.StallLimit):
-			t.Fatal("the answer hangs with the disk")
+			t.Fatal("the observation hangs along with the disk")
 		}
 		cancel()
 		if len(wrong) == 0 {
@@ -59,8 +57,8 @@ func inSomeTime(t *testing.T, look func(ctx context.Context) (wrong []string)) {
 	t.Error(strings.Join(wrong, "\n"))
 }
 
-// TestAHangingDiskHidesOnlyItself: a look at a machine ends in time, with all
-// that could be seen.
+// TestHungDiskHidesOnlyItsOwnFacts checks that an observation finishes in time, with every fact that
+// could be read.
 func TestAHangingDiskHidesOnlyItself(t *testing.T) {
 	dir := t.TempDir()
 	places := filepath.Join(dir, "b")
@@ -68,12 +66,12 @@ func TestAHangingDiskHidesOnlyItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := cluster.Member{Name: "m", Host: "h", DataDir: filepath.Join(dir, "d"), ClientURLs: []string{"http://127.0.0.1:1"},
-		Certificates: cluster.MemberCertificates{Server: hanging(t, filepath.Join(dir, "server.crt"))},
-		Run:          cluster.Supervisor{Process: &cluster.Process{Log: hanging(t, filepath.Join(dir, "log"))}}}
+		Certificates: cluster.MemberCertificates{Server: hangingFile(t, filepath.Join(dir, "server.crt"))},
+		Run:          cluster.Supervisor{Process: &cluster.Process{Log: hangingFile(t, filepath.Join(dir, "log"))}}}
 	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "h", Via: cluster.ViaChild}}, Members: []cluster.Member{m},
-		Snapshots: []cluster.SnapshotPlace{{Host: "h", Path: hanging(t, filepath.Join(places, "s.db"))}},
-		Witnesses: []cluster.WitnessPlace{{Host: "h", Path: hanging(t, filepath.Join(dir, "witness"))}}}
-	inSomeTime(t, func(ctx context.Context) (wrong []string) {
+		Snapshots: []cluster.SnapshotPlace{{Host: "h", Path: hangingFile(t, filepath.Join(places, "s.db"))}},
+		Witnesses: []cluster.WitnessPlace{{Host: "h", Path: hangingFile(t, filepath.Join(dir, "witness"))}}}
+	withGrowingTimeouts(t, func(ctx context.Context) (wrong []string) {
 		f := Host(ctx, cfg, "h", "test")
 		is := func(ok bool, format string, args ...any) {
 			if !ok {
@@ -82,7 +80,7 @@ func TestAHangingDiskHidesOnlyItself(t *testing.T) {
 		}
 		got := f.Members[0]
 		is(f.Reached.OK && got.Disk.OK && got.Process.OK && got.Space.OK,
-			"what does not hang is lost: disk %+v, process %+v, space %+v", got.Disk, got.Process, got.Space)
+			"facts that do not hang are missing: disk %+v, process %+v, space %+v", got.Disk, got.Process, got.Space)
 		is(len(got.Certificates) == 1 && !got.Certificates[0].OK && got.Certificates[0].Why == notFinished, "certificates: %+v", got.Certificates)
 		is(len(f.Witnesses) == 1 && f.Witnesses[0].Revision.Why == notFinished, "witnesses: %+v", f.Witnesses)
 		is(len(f.Node.Logs) == 1 && f.Node.Logs[0].Signs.Why == notFinished, "logs: %+v", f.Node.Logs)
@@ -91,15 +89,14 @@ func TestAHangingDiskHidesOnlyItself(t *testing.T) {
 	})
 }
 
-// TestEvidenceWithoutTheFileThatHangs: one file that cannot be read costs no
-// other.
+// TestEvidenceSkipsHangingFile checks that one unreadable file does not prevent collecting the others.
 func TestEvidenceWithoutTheFileThatHangs(t *testing.T) {
-	m := newMaster(t, authority(t))
+	m := newFakeHost(t, newCA(t))
 	if err := os.RemoveAll(m.underRoot("/etc/fstab")); err != nil {
 		t.Fatal(err)
 	}
-	hanging(t, m.underRoot("/etc/fstab"))
-	inSomeTime(t, func(ctx context.Context) (wrong []string) {
+	hangingFile(t, m.underRoot("/etc/fstab"))
+	withGrowingTimeouts(t, func(ctx context.Context) (wrong []string) {
 		got := map[string]string{}
 		for _, f := range m.evidence(ctx) {
 			got[f.Name] = string(f.Data)
@@ -111,7 +108,7 @@ func TestEvidenceWithoutTheFileThatHangs(t *testing.T) {
 	})
 }
 
-// TestCutOff: what had no time to answer says so, and not that it failed.
+// TestCutOff checks that a probe with no time left is reported as cut off, not as failed.
 func TestCutOff(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

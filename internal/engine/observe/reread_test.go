@@ -10,23 +10,22 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// delayed asks a host only once something has happened.
+// delayed calls first before it observes its host.
 type delayed struct {
-	here
+	localAsker
 	first func()
 }
 
 func (l delayed) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
 	l.first()
-	return l.here.Observe(ctx, cfg)
+	return l.localAsker.Observe(ctx, cfg)
 }
 
-// TestReadWhileItWasDown: members that end and are started again all the time are read
-// at moments of their own. What one had not yet when it was read is no sign that its disk
-// was put back in time.
+// TestCrashLoopIsNotMistakenForRevertedDisks reads crash-looping members at different times. Entries
+// that one member did not have yet when it was read are no sign of a reverted disk.
 func TestReadWhileItWasDown(t *testing.T) {
 	t.Parallel()
-	c := newTrio(t)
+	c := newThreeMembers(t)
 	goOn := func() {
 		for i := range c.procs {
 			c.start(i)
@@ -44,7 +43,7 @@ func TestReadWhileItWasDown(t *testing.T) {
 	read := make(chan struct{}, 2)
 	var hosts []Reached
 	for i, h := range c.cfg.Hosts {
-		l := delayed{here{h.Name, func() { read <- struct{}{} }, &asked}, func() {}}
+		l := delayed{localAsker{h.Name, func() { read <- struct{}{} }, &asked}, func() {}}
 		if i == 2 {
 			l.after, l.first = nil, func() { <-read; <-read; goOn(); stop() }
 		}
@@ -52,6 +51,6 @@ func TestReadWhileItWasDown(t *testing.T) {
 	}
 	d := diagnose.Diagnose(Gather(context.Background(), c.cfg, hosts, time.Now(), 90*time.Second, HashNone))
 	if s, ok := d.Chosen(); d.Scenario != diagnose.Stopped || !ok || s.ID != "disks" || !s.Loss.None() {
-		t.Errorf("%s %s from %s, loss %+v, %v", d.Scenario, d.Level, s.ID, s.Loss, codesOf(d))
+		t.Errorf("got %s %s from %s, loss %+v, findings %v; want a stopped cluster that restarts from its disks without loss", d.Scenario, d.Level, s.ID, s.Loss, codesOf(d))
 	}
 }

@@ -15,11 +15,10 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestIntegrationRealFullRuntime fills the file system below a machine's containers: no API
-// server is started there.
+// TestIntegrationRealFullRuntime fills the container runtime's file system, and starts no API server.
 func TestIntegrationRealFullRuntime(t *testing.T) {
 	t.Parallel()
-	c := newControl(t)
+	c := newControlPlane(t)
 	c.manifest("kube-apiserver", "kube-apiserver", "--secure-port="+strconv.Itoa(c.port))
 	dir := filepath.Join(c.root, "var/lib/containerd")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -30,37 +29,36 @@ func TestIntegrationRealFullRuntime(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })
 	c.write("/var/lib/containerd/layer", make([]byte, 12<<20))
-	c.whenEtcd(func(m cluster.MemberFacts) bool { return m.Live.OK && m.Live.Value.Linearizable.Value })
-	c.keepAs(captured.Fixture{Code: diagnose.NodeDiskFull, Cause: diagnose.NodeDiskFull, Also: []diagnose.Code{diagnose.APIDown}, Facts: c.whole("")})
+	c.waitForEtcd(func(m cluster.MemberFacts) bool { return m.Live.OK && m.Live.Value.Linearizable.Value })
+	c.captureAs(captured.Fixture{Code: diagnose.NodeDiskFull, Cause: diagnose.NodeDiskFull, Also: []diagnose.Code{diagnose.APIDown}, Facts: c.clusterFacts("")})
 }
 
-// TestIntegrationRealAddress starts an etcd at an address that the machine does not have any
-// more.
+// TestIntegrationRealAddress starts an etcd on an address that the host no longer has.
 func TestIntegrationRealAddress(t *testing.T) {
 	t.Parallel()
-	c := newControl(t)
+	c := newControlPlane(t)
 	c.manifest("kube-apiserver", "kube-apiserver", "--secure-port="+strconv.Itoa(c.port))
-	c.whenEtcd(func(m cluster.MemberFacts) bool { return m.Live.OK && m.Live.Value.Linearizable.Value })
+	c.waitForEtcd(func(m cluster.MemberFacts) bool { return m.Live.OK && m.Live.Value.Linearizable.Value })
 	c.kill("etcd")
 	c.peer = "http://203.0.113.9:2380"
 	c.run("etcd", "/var/log/etcd.log", etcds.Path(t, etcds.V3_7), "--data-dir="+filepath.Join(c.root, "var/lib/etcd"), "--listen-peer-urls="+c.peer)
 	if err := c.procs["etcd"].Wait(); err == nil {
-		t.Fatal("etcd listens at an address of another machine")
+		t.Fatal("etcd started on an address that the host does not have")
 	}
 	delete(c.procs, "etcd")
 	log, err := os.ReadFile(filepath.Join(c.root, "var/log/etcd.log"))
 	if err != nil || !strings.Contains(string(log), "cannot assign requested address") {
 		t.Fatalf("%v: %s", err, log)
 	}
-	c.keep(diagnose.AddressNotHere, diagnose.AddressNotHere)
+	c.capture(diagnose.AddressNotHere, diagnose.AddressNotHere)
 }
 
-// whenEtcd waits for a state of the etcd as it is observed.
-func (c *control) whenEtcd(ok func(cluster.MemberFacts) bool) {
+// waitForEtcd waits until the observed member satisfies ok.
+func (c *controlPlane) waitForEtcd(ok func(cluster.MemberFacts) bool) {
 	c.t.Helper()
 	var m cluster.MemberFacts
 	for range wait.Attempts() {
-		if m = c.whole("").Hosts[0].Members[0]; ok(m) {
+		if m = c.clusterFacts("").Hosts[0].Members[0]; ok(m) {
 			return
 		}
 	}

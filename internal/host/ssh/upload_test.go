@@ -13,8 +13,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// names gives what lies in a folder.
-func names(t *testing.T, dir string) string {
+// fileNames returns the names in a directory, separated by spaces.
+func fileNames(t *testing.T, dir string) string {
 	t.Helper()
 	all, err := os.ReadDir(dir)
 	if err != nil {
@@ -31,21 +31,21 @@ func TestPlacement(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	state := filepath.Join(t.TempDir(), "new", "state")
-	o := to(s, state)
+	o := optionsFor(s, state)
 	var told []Placement
 	var m *Transport
 	o.Placed = func(_ string, p Placement) {
 		if moved, travels := m.Travels(); len(told) == 0 && (!travels || moved < p.Size+p.Sent) {
-			t.Errorf("while it is placed: on its way %v, %d of %d bytes", travels, moved, p.Size+p.Sent)
+			t.Errorf("during the upload: uploading = %v, %d of %d bytes", travels, moved, p.Size+p.Sent)
 		}
 		told = append(told, p)
 	}
-	m = machine(t, o)
+	m = newTransport(t, o)
 	if err := start(t, m); err != nil {
 		t.Fatal(err)
 	}
 	if _, travels := m.Travels(); travels {
-		t.Error("it is still on its way after it was placed")
+		t.Error("the upload is still reported as running after it finished")
 	}
 	p := m.Stats().Placement
 	t.Logf("first: %d of %d bytes by %s, %s; connect %s", p.Sent, p.Size, p.Codec, p.Took, m.Stats().Connect)
@@ -54,7 +54,7 @@ func TestPlacement(t *testing.T) {
 		t.Errorf("%+v, %v", p, err)
 	}
 	if p.Sent == 0 || p.Sent > p.Size*6/10 || p.Replaced || p.Resumed != 0 || len(told) != 1 || m.Stats().Sent < p.Sent {
-		t.Errorf("%+v, told %v, %+v", p, told, m.Stats())
+		t.Errorf("%+v, callbacks %v, %+v", p, told, m.Stats())
 	}
 	for _, path := range []string{state, filepath.Dir(p.Path), p.Path} {
 		if st, err := os.Stat(path); err != nil || st.Mode().Perm() != 0o700 {
@@ -62,8 +62,8 @@ func TestPlacement(t *testing.T) {
 		}
 	}
 
-	// The second time nothing travels, not even when the folder can only be read.
-	second := machine(t, o)
+	// The second connection uploads nothing.
+	second := newTransport(t, o)
 	if err := start(t, second); err != nil {
 		t.Fatal(err)
 	}
@@ -73,18 +73,18 @@ func TestPlacement(t *testing.T) {
 		t.Errorf("%+v", st)
 	}
 
-	// What is not what it should be is set aside and replaced.
+	// A different file under the binary's name is moved aside and replaced.
 	if err := os.WriteFile(p.Path, []byte("#!/bin/sh\necho "+sha+"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	third := machine(t, o)
+	third := newTransport(t, o)
 	if err := start(t, third); err != nil {
 		t.Fatal(err)
 	}
 	if got := third.Stats().Placement; !got.Replaced || got.Sent == 0 {
 		t.Errorf("%+v", got)
 	}
-	if n := names(t, filepath.Dir(p.Path)); !strings.Contains(n, ".bad.") {
+	if n := fileNames(t, filepath.Dir(p.Path)); !strings.Contains(n, ".bad.") {
 		t.Errorf("the other binary is not kept: %s", n)
 	}
 
@@ -96,10 +96,10 @@ func TestPlacement(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if n := names(t, filepath.Dir(p.Path)); n != "mine" {
+	if n := fileNames(t, filepath.Dir(p.Path)); n != "mine" {
 		t.Errorf("after Remove: %s", n)
 	}
-	if err := start(t, third); err != nil { // placed again
+	if err := start(t, third); err != nil { // uploads the binary again
 		t.Error(err)
 	}
 }
@@ -107,38 +107,38 @@ func TestPlacement(t *testing.T) {
 func TestPlacementResumes(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	sha, size, err := o.Binary.digest()
 	if err != nil {
 		t.Fatal(err)
 	}
 	direct, known := o.Address, o.KnownHosts
-	cut, cutKnown := cutter(t, s, 3<<20)
+	cut, cutKnown := cuttingProxy(t, s, 3<<20)
 	o.Address, o.KnownHosts = cut, []string{cutKnown}
-	wants(t, "a placement that is cut", start(t, machine(t, o)), ErrPlace)
+	checkError(t, "an interrupted upload", start(t, newTransport(t, o)), ErrPlace)
 
 	part := filepath.Join(o.binDir(), "salvor-"+sha[:12]+".part")
 	var st fs.FileInfo
-	for last := range wait.Attempts() { // the far side learns of it a moment later
+	for last := range wait.Attempts() { // the host notices the interruption a moment later
 		if st, err = os.Stat(part); err == nil {
 			break
 		}
 		if last {
-			t.Fatalf("no part is left: %v; %s", err, names(t, o.binDir()))
+			t.Fatalf("no part is left: %v; %s", err, fileNames(t, o.binDir()))
 		}
 	}
 	o.Address, o.KnownHosts = direct, known
-	m := machine(t, o)
+	m := newTransport(t, o)
 	if err := start(t, m); err != nil {
 		t.Fatal(err)
 	}
 	p := m.Stats().Placement
-	t.Logf("resumed at %d of %d: %d bytes travelled", p.Resumed, size, p.Sent)
+	t.Logf("resumed at %d of %d: %d bytes uploaded", p.Resumed, size, p.Sent)
 	if p.Resumed != st.Size() || p.Resumed < 1<<20 || p.Sent > size-p.Resumed {
 		t.Errorf("%+v, the part held %d", p, st.Size())
 	}
-	if n := names(t, o.binDir()); n != "salvor-"+sha[:12] {
-		t.Errorf("the folder holds %s", n)
+	if n := fileNames(t, o.binDir()); n != "salvor-"+sha[:12] {
+		t.Errorf("the directory contains %s", n)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestPlacementIgnoresASpoiledPart(t *testing.T) {
 	flipped := bytes.Clone(whole[:1<<20])
 	flipped[777] ^= 1
 	for name, part := range map[string][]byte{"flipped": flipped, "longer": append(bytes.Clone(whole), 1), "whole": whole} {
-		o := to(s, t.TempDir())
+		o := optionsFor(s, t.TempDir())
 		sha, _, err := o.Binary.digest()
 		if err != nil {
 			t.Fatal(err)
@@ -160,7 +160,7 @@ func TestPlacementIgnoresASpoiledPart(t *testing.T) {
 		if err := errors.Join(os.Mkdir(o.binDir(), 0o700), os.WriteFile(o.binDir()+"/salvor-"+sha[:12]+".part", part, 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		m := machine(t, o)
+		m := newTransport(t, o)
 		if err := start(t, m); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -178,16 +178,16 @@ func TestPlacementRefusesAFolderThatOthersCanWrite(t *testing.T) {
 		if err := errors.Join(os.MkdirAll(dir+"/state", 0o700), os.Chmod(dir, mode)); err != nil {
 			t.Fatal(err)
 		}
-		err := start(t, machine(t, to(s, dir+"/state")))
+		err := start(t, newTransport(t, optionsFor(s, dir+"/state")))
 		if mode&fs.ModeSticky != 0 {
 			if err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 			continue
 		}
-		wants(t, name, err, ErrPlace, "others can write to "+dir)
+		checkError(t, name, err, ErrPlace, dir+" is writable by other users")
 		if _, err := os.Stat(dir + "/state/bin/salvor"); err == nil {
-			t.Error("something was placed")
+			t.Error("the binary was uploaded anyway")
 		}
 	}
 }
@@ -195,20 +195,20 @@ func TestPlacementRefusesAFolderThatOthersCanWrite(t *testing.T) {
 func TestPlacementErrors(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
-	o := to(s, t.TempDir())
+	o := optionsFor(s, t.TempDir())
 	if err := os.WriteFile(o.StateDir+"/bin", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	wants(t, "a file in the way", start(t, machine(t, o)), ErrPlace, "mkdir")
+	checkError(t, "a file in the way", start(t, newTransport(t, o)), ErrPlace, "mkdir")
 
-	// A program that is not salvor is placed, and then says the wrong thing.
+	// A program that is not salvor is uploaded, and then reports the wrong digest.
 	other := filepath.Join(t.TempDir(), "other")
 	if err := os.WriteFile(other, []byte("#!/bin/sh\necho 1234\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	o = to(s, t.TempDir())
+	o = optionsFor(s, t.TempDir())
 	o.Binary = NewBinary(other)
-	wants(t, "a program that lies", start(t, machine(t, o)), ErrPlace, `"1234"`)
+	checkError(t, "a wrong digest", start(t, newTransport(t, o)), ErrPlace, `"1234"`)
 
 	tools := t.TempDir()
 	for _, name := range []string{"sh", "id", "find", "dirname", "cut", "mkdir", "chmod", "mv", "df", "tail", "wc", "rm", "sha256sum", "cat"} {
@@ -217,30 +217,30 @@ func TestPlacementErrors(t *testing.T) {
 		}
 	}
 	for what, machineSays := range map[string]string{"aarch64": "Linux aarch64", "FreeBSD": "FreeBSD amd64"} {
-		fake(t, tools+"/uname", `case $1 in -s) echo `+strings.Fields(machineSays)[0]+`;; *) echo `+strings.Fields(machineSays)[1]+`;; esac`)
+		fakeProgram(t, tools+"/uname", `case $1 in -s) echo `+strings.Fields(machineSays)[0]+`;; *) echo `+strings.Fields(machineSays)[1]+`;; esac`)
 		odd := sshtest.Start(t, "SetEnv PATH="+tools)
-		o = to(odd, t.TempDir()+"/s")
-		wants(t, what, start(t, machine(t, o)), ErrMachine, what)
+		o = optionsFor(odd, t.TempDir()+"/s")
+		checkError(t, what, start(t, newTransport(t, o)), ErrMachine, what)
 		if _, err := os.Stat(o.StateDir); err == nil {
-			t.Errorf("%s: something was made there", what)
+			t.Errorf("%s: the state directory was created anyway", what)
 		}
 	}
-	// Neither gzip nor zstd; and a disk that is full.
-	fake(t, tools+"/uname", `exec /usr/bin/uname "$@"`)
+	// A host with neither gzip nor zstd, and then with a full disk.
+	fakeProgram(t, tools+"/uname", `exec /usr/bin/uname "$@"`)
 	bare := sshtest.Start(t, "SetEnv PATH="+tools)
-	m := machine(t, to(bare, t.TempDir()))
+	m := newTransport(t, optionsFor(bare, t.TempDir()))
 	if err := start(t, m); err != nil || m.Stats().Placement.Codec != codecPlain {
 		t.Errorf("without gzip: %v, %+v", err, m.Stats().Placement)
 	}
 	if err := os.Remove(tools + "/df"); err != nil {
 		t.Fatal(err)
 	}
-	fake(t, tools+"/df", `echo; echo /dev/x 100000 99000 1000 99% /var`)
-	wants(t, "a full disk", start(t, machine(t, to(bare, t.TempDir()))), ErrPlace, "1000 KiB are free", "stateDir")
+	fakeProgram(t, tools+"/df", `echo; echo /dev/x 100000 99000 1000 99% /var`)
+	checkError(t, "a full disk", start(t, newTransport(t, optionsFor(bare, t.TempDir()))), ErrPlace, "1000 KiB available", "stateDir")
 }
 
-// fake makes a program of a shell script.
-func fake(t *testing.T, path, script string) {
+// fakeProgram writes an executable shell script.
+func fakeProgram(t *testing.T, path, script string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+script+"\n"), 0o700); err != nil {
 		t.Fatal(err)

@@ -12,9 +12,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestReadingMakesWay: what reads much has a lower priority than an etcd, and what
-// runs in the same process afterwards has not: a member that Salvor starts would
-// inherit it.
+// TestLowPriorityIsTemporary checks that heavy reads run at a lower priority, and that later work in the
+// same process does not. A member that Salvor starts would inherit the low priority.
 func TestReadingMakesWay(t *testing.T) {
 	nice := func() int {
 		b, err := os.ReadFile(fmt.Sprintf("/proc/self/task/%d/stat", unix.Gettid()))
@@ -32,18 +31,18 @@ func TestReadingMakesWay(t *testing.T) {
 	before := nice()
 	much := func() int {
 		if n := nice(); n != before {
-			t.Errorf("nice %d from the first moment, %d before", n, before)
+			t.Errorf("nice = %d at the start of the read, want %d", n, before)
 		}
 		for end := time.Now().Add(wait.StallLimit); nice() == before && time.Now().Before(end); {
 		}
 		return nice()
 	}
 	if during := atLowPriority(t.Context(), 0, much); during != min(before+niceIncrement, 19) {
-		t.Errorf("nice %d while reading much, %d before", during, before)
+		t.Errorf("nice = %d during a long read, want it raised from %d", during, before)
 	}
 	for range 100 {
 		if after := inTime(t.Context(), before, nice); after != before {
-			t.Fatalf("nice %d afterwards, %d before", after, before)
+			t.Fatalf("nice = %d after the read, want %d", after, before)
 		}
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestReceiveAsksForRoomFirst is sent a file of an exabyte: it is refused
-// before the first byte, and not when the disk that etcd needs is full.
+// TestReceiveChecksFreeSpaceFirst announces a file of one exabyte. It must be rejected before the first
+// byte is written, not after etcd's disk is full.
 func TestReceiveAsksForRoomFirst(t *testing.T) {
 	r := &receiver{path: filepath.Join(t.TempDir(), "x"), have: map[string]*prefix{}}
 	if err := r.create(); err != nil {
@@ -18,7 +18,7 @@ func TestReceiveAsksForRoomFirst(t *testing.T) {
 	err := r.file(t.Context(), header{Size: 1 << 60, Mode: 0o600})
 	var f *Failure
 	if !errors.As(err, &f) || f.Code != CodeNoSpace {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want CodeNoSpace", err)
 	}
 	if info, err := os.Stat(r.part()); err != nil || info.Size() != 0 {
 		t.Errorf("%v, %v", info, err)

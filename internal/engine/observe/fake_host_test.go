@@ -18,21 +18,20 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// master is the files of one kubeadm control plane machine that does not run.
-type master struct {
+// fakeHost holds the files of one kubeadm control plane host that is not running.
+type fakeHost struct {
 	localHost
 	t  *testing.T
 	ca *pki.Authority
 }
 
-// year is how long the leaves of a test master hold.
+// year is the validity of the leaf certificates of a fakeHost.
 const year = 365 * 24 * time.Hour
 
-// newMaster lays a whole machine out: PKI, kubeconfigs, manifests, kubelet,
-// logs, mount table.
-func newMaster(t *testing.T, ca *pki.Authority) master {
+// newFakeHost writes all files of a host: PKI, kubeconfigs, manifests, kubelet settings and mount table.
+func newFakeHost(t *testing.T, ca *pki.Authority) fakeHost {
 	t.Helper()
-	m := master{localHost: localHost{root: t.TempDir(), host: "cp-1", cfg: cluster.Config{
+	m := fakeHost{localHost: localHost{root: t.TempDir(), host: "cp-1", cfg: cluster.Config{
 		Hosts:   []cluster.Host{{Name: "cp-1", Via: cluster.ViaSSH}},
 		Members: []cluster.Member{{Name: "cp-1", Host: "cp-1", DataDir: "/var/lib/etcd"}}}}, t: t, ca: ca}
 	now := time.Now()
@@ -80,7 +79,7 @@ resources:
   - identity: {}
 `
 
-func (m master) write(path string, b []byte) {
+func (m fakeHost) write(path string, b []byte) {
 	m.t.Helper()
 	to := filepath.Join(m.root, path)
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
@@ -91,7 +90,7 @@ func (m master) write(path string, b []byte) {
 	}
 }
 
-func (m master) issue(name string, from, to time.Time) pki.Pair {
+func (m fakeHost) issue(name string, from, to time.Time) pki.Pair {
 	m.t.Helper()
 	p, err := m.ca.Issue(pki.Request{Use: pki.Server, CommonName: name, Hosts: []string{"cp-1", "127.0.0.1"}, NotBefore: from, NotAfter: to})
 	if err != nil {
@@ -100,7 +99,7 @@ func (m master) issue(name string, from, to time.Time) pki.Pair {
 	return p
 }
 
-func (m master) serviceAccount(key *rsa.PrivateKey, pub *rsa.PublicKey) {
+func (m fakeHost) serviceAccount(key *rsa.PrivateKey, pub *rsa.PublicKey) {
 	m.t.Helper()
 	der, err := x509.MarshalPKIXPublicKey(pub)
 	if err != nil {
@@ -110,7 +109,7 @@ func (m master) serviceAccount(key *rsa.PrivateKey, pub *rsa.PublicKey) {
 	m.write("/etc/kubernetes/pki/sa.pub", pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))
 }
 
-func (m master) kubeconfig(name, server string, p pki.Pair) {
+func (m fakeHost) kubeconfig(name, server string, p pki.Pair) {
 	b64 := base64.StdEncoding.EncodeToString
 	m.write("/etc/kubernetes/"+name+".conf", []byte(fmt.Sprintf(`apiVersion: v1
 kind: Config
@@ -127,7 +126,7 @@ users:
 `, server, b64(m.ca.Certificate()), b64(p.Cert), b64(p.Key))))
 }
 
-func (m master) manifest(file, pod string, flags ...string) {
+func (m fakeHost) manifest(file, pod string, flags ...string) {
 	m.write("/etc/kubernetes/manifests/"+file+".yaml", []byte(fmt.Sprintf(`apiVersion: v1
 kind: Pod
 metadata: {name: %s, namespace: kube-system}
@@ -145,9 +144,9 @@ spec:
 `, pod, pod, pod, pod, strings.Join(flags, `", "`))))
 }
 
-func authority(t *testing.T) *pki.Authority { return authorityNamed(t, "kubernetes") }
+func newCA(t *testing.T) *pki.Authority { return newNamedCA(t, "kubernetes") }
 
-func authorityNamed(t *testing.T, name string) *pki.Authority {
+func newNamedCA(t *testing.T, name string) *pki.Authority {
 	t.Helper()
 	ca, err := pki.NewAuthority(name, time.Now())
 	if err != nil {
@@ -156,9 +155,8 @@ func authorityNamed(t *testing.T, name string) *pki.Authority {
 	return ca
 }
 
-// facts are those of a machine in a cluster of one host, as a diagnosis takes
-// them.
-func (m master) facts() cluster.HostFacts {
+// facts returns the host's facts, as the input of a diagnosis.
+func (m fakeHost) facts() cluster.HostFacts {
 	return cluster.HostFacts{Name: m.host, Node: m.node(context.Background()),
 		Reached: cluster.Is(cluster.HostInfo{Hostname: m.host, Clock: time.Now()})}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestBarred: what etcd's user may not use is named with its owner and mode; an
-// etcd that may not list its log says nothing of that itself.
+// TestPermissionProblem checks that a path that etcd's user cannot access is reported with its owner and
+// mode. etcd itself logs nothing if it cannot list its WAL directory.
 func TestBarred(t *testing.T) {
 	const stranger = 65534
 	m := cluster.Member{Name: "m", DataDir: filepath.Join(t.TempDir(), "etcd"), Run: cluster.Supervisor{Process: &cluster.Process{User: strconv.Itoa(os.Geteuid())}}}
@@ -35,7 +35,7 @@ func TestBarred(t *testing.T) {
 		}
 	}
 	if got := permissionProblem(t.Context(), m); got != "" {
-		t.Errorf("all is its user's: %s", got)
+		t.Errorf("everything belongs to etcd's user: got %q, want no problem", got)
 	}
 	for _, p := range every {
 		info, err := os.Stat(p)
@@ -43,25 +43,25 @@ func TestBarred(t *testing.T) {
 		must(os.Chmod(p, 0))
 		got := permissionProblem(t.Context(), m)
 		must(os.Chmod(p, info.Mode()))
-		if want := p + " is "; !strings.HasPrefix(got, want) && os.Geteuid() == 0 || got == "" {
-			t.Errorf("closed: %q, want %s…", got, want)
+		if want := p + " has mode "; !strings.HasPrefix(got, want) && os.Geteuid() == 0 || got == "" {
+			t.Errorf("mode 0: got %q, want %s…", got, want)
 		}
 	}
 	if os.Geteuid() != 0 {
-		t.Log("only root can give files to others")
+		t.Log("only root can change the owner of a file")
 		return
 	}
 	must(os.Chown(wal, 0, 0))
-	if got, want := permissionProblem(t.Context(), m), wal+" is drwx------ of root, and etcd runs as "; !strings.HasPrefix(got, want) {
-		t.Errorf("%q, want %s…", got, want)
+	if got, want := permissionProblem(t.Context(), m), wal+" has mode drwx------ and is owned by root, but etcd runs as "; !strings.HasPrefix(got, want) {
+		t.Errorf("got %q, want %s…", got, want)
 	}
 	must(os.Chmod(wal, 0o770))
 	if got := permissionProblem(t.Context(), m); got != "" {
-		t.Errorf("open to a group that may be its user's: %s", got)
+		t.Errorf("group has access: got %q, want no problem", got)
 	}
 	must(os.Chmod(wal, 0o700))
 	m.Run.Process.User = "0"
 	if got := permissionProblem(t.Context(), m); got != "" {
-		t.Errorf("root may everything: %s", got)
+		t.Errorf("etcd runs as root: got %q, want no problem", got)
 	}
 }
