@@ -121,7 +121,7 @@ func TestObjectivesAndPolicy(t *testing.T) {
 // TestPace sends 100 MB at 10 MB a second, by four senders.
 func TestPace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &pace{rate: 10e6}
+		p := &rateLimiter{rate: 10e6}
 		begin := time.Now()
 		done := make(chan bool)
 		for range 4 {
@@ -182,7 +182,7 @@ func TestNothingIsAskedOfWorkers(t *testing.T) {
 		Members: []cluster.Member{{Name: "m", Host: "etcd"}}}
 	cfg.Kubernetes.Nodes = []cluster.Node{{Host: "cp", APIServer: cluster.Component{StaticPod: "/etc/kubernetes/manifests/kube-apiserver.yaml"}}, {Host: "w"}}
 	for host, want := range map[string]bool{"cp": false, "etcd": false, "w": true, "lb": false} {
-		if worker(cfg, host) != want {
+		if isWorker(cfg, host) != want {
 			t.Errorf("%s: worker is %v", host, !want)
 		}
 	}
@@ -240,7 +240,7 @@ func TestSalvagePrefersWritesToTheTermOfARevertedMember(t *testing.T) {
 	dirs := []source{stopped("a", 9, 50, 40), stopped("b", 2, 100, 90), stopped("c", 9, 50, 40)}
 	dirs[2].disk.Log.Value.Whole = false
 	all, warnings := rankStopped(pairs(dirs), cluster.Config{})
-	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "data dir of a:") {
+	if len(warnings) != 1 || !strings.HasPrefix(warnings[0].String(), "data dir of a:") {
 		t.Errorf("got the warnings %q, want one about a", warnings)
 	}
 	if got := all[0]; got.member.Name != "b" || got.log != nil {
@@ -251,12 +251,12 @@ func TestSalvagePrefersWritesToTheTermOfARevertedMember(t *testing.T) {
 func TestAnotherClusterUnderTheNameIsNoted(t *testing.T) {
 	old := catalog.Cluster{Name: "c", ID: "1", KubeSystemUID: "u"}
 	for _, is := range []catalog.Cluster{{Name: "c", ID: "2", KubeSystemUID: "v"}, {Name: "c", ID: "2"}} {
-		if n := strange(is, old); len(n) != 1 || n[0].Code != OtherCluster {
+		if n := otherClusterNote(is, old); len(n) != 1 || n[0].Code != OtherCluster {
 			t.Errorf("%+v after %+v: %+v", is, old, n)
 		}
 	}
 	for _, was := range []catalog.Cluster{{}, {Name: "c"}, old, {ID: "3", KubeSystemUID: "u"}} {
-		if n := strange(catalog.Cluster{Name: "c", ID: "1", KubeSystemUID: "u"}, was); len(n) != 0 {
+		if n := otherClusterNote(catalog.Cluster{Name: "c", ID: "1", KubeSystemUID: "u"}, was); len(n) != 0 {
 			t.Errorf("after %+v: %+v", was, n)
 		}
 	}

@@ -3,7 +3,6 @@ package backup
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -20,23 +19,23 @@ type source struct {
 	member cluster.Member
 	live   cluster.LiveMember // zero if salvaged
 	disk   cluster.DataDir    // zero if live
-	// log is the member whose log is replayed on this one's db; nil: its own, if
-	// it is salvaged.
+	// log is the member whose WAL is replayed on this member's db. If it is nil, a salvage uses the
+	// member's own WAL.
 	log *source
 	salvage,
 	quorum bool
-	highest int64 // that any member of the cluster says
-	said    []string
+	highest  int64       // the highest revision reported by any member of the cluster
+	problems []i18n.Text // problems with the other members
 }
 
-// ErrNoSource says that there is nothing to back up.
-var ErrNoSource = i18n.Errorf("no member answers, and no data dir can be salvaged")
+// ErrNoSource reports that there is nothing to back up.
+var ErrNoSource = i18n.Errorf("no member responded, and no data dir can be salvaged")
 
-// Identity reads from the data, living or not, which cluster a backup made now
-// would be of. The UID of kube-system is read where a member lives.
+// Identity returns the identity of the cluster that a backup taken now would belong to. It works on
+// stopped members too, but reads the kube-system UID only from a running one.
 func Identity(ctx context.Context, fleet *rpc.Fleet) (catalog.Cluster, error) {
 	of := catalog.Cluster{Name: fleet.Config.Cluster}
-	sources, err := choose(ctx, fleet)
+	sources, err := chooseSources(ctx, fleet)
 	if err != nil {
 		return of, err
 	}
@@ -55,12 +54,12 @@ func Identity(ctx context.Context, fleet *rpc.Fleet) (catalog.Cluster, error) {
 	return of, nil
 }
 
-// Living finds the most advanced healthy member, the one that a backup would be made
-// of, and its host. The error is ErrNotLiving where none answers.
+// BestLiveMember returns the most advanced healthy member, from which a backup would be taken, and
+// its host. It returns ErrNoLiveMember if no healthy member responds.
 func Living(ctx context.Context, fleet *rpc.Fleet) (host *rpc.Host, member string, live cluster.LiveMember, err error) {
-	best, said, err := answering(ctx, fleet)
+	best, problems, err := liveSources(ctx, fleet)
 	if err == nil && len(best) == 0 {
-		err = i18n.Errorf("%w: %s", ErrNotLiving, strings.Join(said, "; "))
+		err = i18n.Errorf("%w: %s", ErrNotLiving, i18n.Join(problems, "; "))
 	}
 	if err != nil {
 		return nil, "", cluster.LiveMember{}, err
@@ -68,10 +67,10 @@ func Living(ctx context.Context, fleet *rpc.Fleet) (host *rpc.Host, member strin
 	return best[0].host, best[0].member.Name, best[0].live, nil
 }
 
-// ErrNotLiving says that no member answers that is fit to be asked.
-var ErrNotLiving = i18n.Errorf("no healthy etcd member answers")
+// ErrNoLiveMember reports that no healthy member responded.
+var ErrNotLiving = i18n.Errorf("no healthy etcd member responded")
 
-// clusterID is etcd's; zero: the data does not tell.
+// clusterID returns the etcd cluster ID, or zero if the data does not record it.
 func (s source) clusterID() cluster.ID {
 	if s.salvage {
 		return s.disk.ClusterID.Value
@@ -79,20 +78,20 @@ func (s source) clusterID() cluster.ID {
 	return s.live.ClusterID
 }
 
-// choose lists what can be backed up, the best first: the living healthy
-// members, the most advanced first; with none alive, the stopped ones, whose
-// log leads furthest first.
-func choose(ctx context.Context, fleet *rpc.Fleet) ([]source, error) {
-	best, said, err := answering(ctx, fleet)
+// chooseSources lists the possible sources of a backup, best first. These are the healthy running
+// members, most advanced first. If there are none, they are the stopped members, starting with the
+// one whose WAL reaches furthest.
+func chooseSources(ctx context.Context, fleet *rpc.Fleet) ([]source, error) {
+	best, problems, err := liveSources(ctx, fleet)
 	if err != nil || len(best) > 0 {
 		return best, err
 	}
-	return stopped(ctx, fleet, said)
+	return stoppedSources(ctx, fleet, problems)
 }
 
-// answering lists the fit members that answer, the most advanced first, and what the
-// others said.
-func answering(ctx context.Context, fleet *rpc.Fleet) (best []source, said []string, err error) {
+// liveSources lists the healthy members that respond, most advanced first, and the problems of the
+// others.
+func liveSources(ctx context.Context, fleet *rpc.Fleet) (best []source, problems []i18n.Text, err error) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var alive []source
@@ -102,11 +101,11 @@ func answering(ctx context.Context, fleet *rpc.Fleet) (best []source, said []str
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				said = append(said, fmt.Sprintf("host %s: %v", h.Name, err))
+				problems = append(problems, i18n.Textf("host %s: %v", h.Name, err))
 			}
 			for _, s := range all {
 				if !s.Live.OK {
-					said = append(said, fmt.Sprintf("member %s: %s", s.Member, s.Live.Why))
+					problems = append(problems, i18n.Textf("member %s: %s", s.Member, s.Live.Explain()))
 					continue
 				}
 				m, _ := fleet.Config.Member(s.Member)
@@ -119,67 +118,70 @@ func answering(ctx context.Context, fleet *rpc.Fleet) (best []source, said []str
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
-	slices.Sort(said)
+	sortTexts(problems)
 	if best := mostAdvanced(alive, fleet.Config); len(best) > 0 {
-		best[0].said = said
-		return best, said, nil
+		best[0].problems = problems
+		return best, problems, nil
 	}
 	for _, s := range alive {
-		said = append(said, fmt.Sprintf("member %s: %s", s.member.Name, unfit(s.live)))
+		problems = append(problems, i18n.Textf("member %s: %s", s.member.Name, unfitReason(s.live)))
 	}
-	return nil, said, nil
+	return nil, problems, nil
 }
 
-// withMembers gives the hosts that run members: a worker is not asked, nor
-// waited for.
+// sortTexts sorts messages by their English text.
+func sortTexts(all []i18n.Text) {
+	slices.SortFunc(all, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
+}
+
+// withMembers returns the hosts that run etcd members, so that workers are not waited for.
 func withMembers(fleet *rpc.Fleet) []*rpc.Host {
 	return slices.DeleteFunc(slices.Clone(fleet.Hosts()), func(h *rpc.Host) bool {
 		return !slices.ContainsFunc(fleet.Config.Members, func(m cluster.Member) bool { return m.Host == h.Name })
 	})
 }
 
-// unfit says why a living member's data must not be backed up as the
-// cluster's; empty: it may.
-func unfit(m cluster.LiveMember) string {
+// unfitReason returns why a running member must not be the source of a backup, or the zero Text if
+// it may be.
+func unfitReason(m cluster.LiveMember) i18n.Text {
 	switch {
 	case m.Learner:
-		return "it is a learner"
+		return i18n.Textf("it is a learner")
 	case m.Revision == 0:
-		return "it knows no revision"
+		return i18n.Textf("it reports no revision")
 	}
 	if m.Alarms.OK {
 		for _, a := range m.Alarms.Value {
 			if a.Type == "CORRUPT" && a.MemberID == m.MemberID {
-				return "it has the alarm CORRUPT"
+				return i18n.Textf("it has a CORRUPT alarm")
 			}
 		}
 	}
-	return ""
+	return i18n.Text{}
 }
 
-// standing is what speaks for one cluster among those that members are of. A
-// member that was started anew, alone, is healthy and has a quorum of itself:
-// that a cluster knows the configured members comes before how it does, as in
-// package diagnose.
-type standing struct {
-	serves        bool // a quorum answers, and more than one configured member is in it
-	listed        int  // configured members that its member list names
-	votes         int  // members that were found of it
+// clusterScore ranks the etcd clusters that the members belong to, if they disagree. A member that
+// was bootstrapped again on its own is healthy and forms a quorum of one. As in package diagnose,
+// knowing the configured members therefore counts for more than being healthy.
+type clusterScore struct {
+	serves        bool // it has a quorum, and more than one configured member
+	listed        int  // configured members in its member list
+	votes         int  // members found to belong to it
 	highest       int64
 	term, reached uint64
 }
 
-func (a standing) compare(b standing) int {
-	return cmp.Or(cmp.Compare(yes(a.serves), yes(b.serves)), cmp.Compare(a.listed, b.listed), cmp.Compare(a.votes, b.votes),
+func (a clusterScore) compare(b clusterScore) int {
+	return cmp.Or(cmp.Compare(boolToInt(a.serves), boolToInt(b.serves)), cmp.Compare(a.listed, b.listed), cmp.Compare(a.votes, b.votes),
 		cmp.Compare(a.term, b.term), cmp.Compare(a.reached, b.reached), cmp.Compare(a.highest, b.highest))
 }
 
-// standings weighs the clusters of all sources.
-func standings(all []source, cfg cluster.Config) map[cluster.ID]standing {
-	out := map[cluster.ID]standing{}
+// scoreClusters scores the cluster of each source.
+func scoreClusters(all []source, cfg cluster.Config) map[cluster.ID]clusterScore {
+	out := map[cluster.ID]clusterScore{}
 	for _, s := range all {
 		x, listed := out[s.clusterID()], s.listed(cfg)
-		if s.log == nil { // each member once
+		if s.log == nil { // count each member once
 			x.votes++
 		}
 		x.listed = max(x.listed, listed)
@@ -195,7 +197,7 @@ func standings(all []source, cfg cluster.Config) map[cluster.ID]standing {
 	return out
 }
 
-// listed counts the configured members in the list that a source holds.
+// listed counts the configured members in a source's member list.
 func (s source) listed(cfg cluster.Config) int {
 	list := s.live.Members.Value
 	if s.salvage {
@@ -210,10 +212,9 @@ func (s source) listed(cfg cluster.Config) int {
 	return n
 }
 
-// ofOne sorts sources by the standing of their clusters and then by less, and
-// keeps those of the first cluster.
-func ofOne(all []source, cfg cluster.Config, order func(a, b source) int) []source {
-	of := standings(all, cfg)
+// ofBestCluster returns the sources of the cluster with the best score, in descending order.
+func ofBestCluster(all []source, cfg cluster.Config, order func(a, b source) int) []source {
+	of := scoreClusters(all, cfg)
 	slices.SortFunc(all, func(b, a source) int {
 		x, y := a.clusterID(), b.clusterID()
 		if x != y {
@@ -230,19 +231,19 @@ func ofOne(all []source, cfg cluster.Config, order func(a, b source) int) []sour
 	return all
 }
 
-// mostAdvanced lists the fit members of the cluster with the best standing:
-// with a quorum before those without, and the highest revision first.
+// mostAdvanced lists the healthy members of the best cluster. Members with a quorum come first, and
+// then those with the highest revision.
 func mostAdvanced(all []source, cfg cluster.Config) []source {
-	all = slices.DeleteFunc(slices.Clone(all), func(s source) bool { return unfit(s.live) != "" })
-	return ofOne(all, cfg, func(a, b source) int {
-		return cmp.Or(cmp.Compare(yes(a.quorum), yes(b.quorum)),
+	all = slices.DeleteFunc(slices.Clone(all), func(s source) bool { return !unfitReason(s.live).IsZero() })
+	return ofBestCluster(all, cfg, func(a, b source) int {
+		return cmp.Or(cmp.Compare(boolToInt(a.quorum), boolToInt(b.quorum)),
 			cmp.Compare(a.live.Revision, b.live.Revision), cmp.Compare(a.live.AppliedIndex, b.live.AppliedIndex),
-			cmp.Compare(yes(a.live.Leader != a.live.MemberID), yes(b.live.Leader != b.live.MemberID)), // spare the leader
+			cmp.Compare(boolToInt(a.live.Leader != a.live.MemberID), boolToInt(b.live.Leader != b.live.MemberID)), // prefer a follower, to spare the leader
 			strings.Compare(b.member.Name, a.member.Name))
 	})
 }
 
-func yes(b bool) int {
+func boolToInt(b bool) int {
 	if b {
 		return 1
 	}

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// describeLimit is how long API servers may take to describe themselves, all together. A
-// backup does not wait longer for what only makes it easier to look into.
+// describeLimit is the total timeout for fetching API discovery data. The data only makes a backup
+// easier to browse, so it must not delay the backup for long.
 const describeLimit = 20 * time.Second
 
-// describe gives what the first API server that answers says of itself; nil: none did.
+// describe returns the discovery data of the first API server that responds, or nil.
 func (j Job) describe(ctx context.Context) []byte {
 	ctx, cancel := context.WithTimeout(ctx, describeLimit)
 	defer cancel()
@@ -21,7 +21,7 @@ func (j Job) describe(ctx context.Context) []byte {
 		if err == nil {
 			return b
 		}
-		j.Say("host %s: the API is not described in the backup: %v", h.Name, err)
+		j.Say("host %s: cannot include API discovery data in the backup: %v", h.Name, err)
 	}
 	return nil
 }

@@ -29,20 +29,19 @@ type Candidate struct {
 	Age      time.Duration   `json:"age_ns"`
 	Cluster  catalog.Cluster `json:"cluster"`
 	Revision int64           `json:"revision"`
-	Highest  int64           `json:"highest,omitempty"` // revision that any member had when it was made
+	Highest  int64           `json:"highest,omitempty"` // the highest revision of any member when it was taken
 	Salvaged bool            `json:"salvaged,omitempty"`
-	// Proven is the newest proof that passed with an etcd that served it; absent when it
-	// was never proven, or the last proof failed.
+	// Proven is the newest successful test restore in which etcd served the backup. It is absent if
+	// there was none, or if the last test restore failed.
 	Proven *catalog.Proof `json:"proven,omitempty"`
-	// Failed says that its last proof did not pass.
+	// Failed is true if the last test restore did not pass.
 	Failed bool `json:"failed,omitempty"`
-	// Here are targets that can be asked now and hold it whole.
+	// Here lists the reachable targets that have a copy.
 	Here []string `json:"here"`
-	// Away are targets and media that hold it and are not there now.
+	// Away lists the targets and removable media that have a copy but are currently unavailable.
 	Away []string `json:"away,omitempty"`
-	// Fetch is how many sealed bytes have to come; Bytes is the snapshot's own
-	// size; Time is how long fetching takes at the speed that was measured,
-	// zero if none was.
+	// Fetch is the number of encrypted bytes to download, and Bytes the size of the snapshot. Time is
+	// the download time at the measured speed, or zero if the speed was not measured.
 	Fetch   int64          `json:"fetch"`
 	Bytes   int64          `json:"bytes"`
 	SHA256  string         `json:"sha256"` // of the snapshot file
@@ -55,24 +54,23 @@ type Candidate struct {
 	superseded bool
 }
 
-// Entry is all that the vault knows of it.
+// Entry returns the backup's catalog entry.
 func (c Candidate) Entry() catalog.Entry { return c.entry }
 
-// Foreign is a backup that is refused: of another cluster.
+// Foreign is a backup that was rejected because it belongs to another cluster.
 type Foreign struct {
 	ID  string
 	Err error
 }
 
-// Candidates lists the backups of a cluster that can be fetched now, the best
-// first: proven before unproven, of each the newest. Of the cluster whose
-// identity is not known (zero), all are given. Those of another cluster are
-// given apart.
+// Candidates lists the backups of a cluster, best first: proven before unproven, and then newest
+// first. Backups of other clusters are returned separately. If of has no identity, every backup
+// matches.
 func (v *Vault) Candidates(ctx context.Context, of catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
 	return v.Named(ctx, "", of, now)
 }
 
-// Named is Candidates for the one backup with an ID, and for all where that is empty.
+// Named is Candidates limited to the backup with an ID, unless id is empty.
 func (v *Vault) Named(ctx context.Context, id string, of catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
 	cat, err := v.ListOne(ctx, id)
 	if err != nil {
@@ -115,9 +113,8 @@ func rank(entries []catalog.Entry, origins map[string]policy.Origin, proofLevel 
 	return slices.Concat(proven, unproven, foreign)
 }
 
-// Choose finds a backup by its ID, or, as "newest", the one that a recovery would take:
-// the newest that is proven, else the newest. Where the vault holds backups of several
-// clusters, those under the given name count.
+// Choose returns the backup with an ID. For "newest" it returns the one that a recovery would use:
+// the newest proven backup under the given cluster name, or else the newest one.
 func (v *Vault) Choose(ctx context.Context, id, cluster string, now time.Time) (Candidate, error) {
 	all, _, _, err := v.Candidates(ctx, catalog.Cluster{}, now)
 	if err != nil {
@@ -137,7 +134,7 @@ func (v *Vault) Choose(ctx context.Context, id, cluster string, now time.Time) (
 		of[c.Cluster.Key()] = true
 	}
 	if len(of) > 1 {
-		return Candidate{}, i18n.Errorf("the vault holds backups of several clusters: name one; `salvor vault ls` lists them")
+		return Candidate{}, i18n.Errorf("the vault holds backups of several clusters: specify a backup ID; `salvor vault ls` lists them")
 	}
 	for _, c := range fit {
 		if len(c.Here) > 0 {
@@ -145,12 +142,12 @@ func (v *Vault) Choose(ctx context.Context, id, cluster string, now time.Time) (
 		}
 	}
 	if len(fit) > 0 {
-		return Candidate{}, i18n.Errorf("backup %s lies on media that are not in: %v; put one in", fit[0].ID, fit[0].Away)
+		return Candidate{}, i18n.Errorf("backup %s is on removable media that are not inserted: %v; insert one of them", fit[0].ID, fit[0].Away)
 	}
 	if id == "newest" {
-		return Candidate{}, i18n.Errorf("there is no backup of this cluster in the vault; `salvor vault ls` lists what there is")
+		return Candidate{}, i18n.Errorf("there is no backup of this cluster in the vault; `salvor vault ls` lists the backups")
 	}
-	return Candidate{}, i18n.Errorf("there is no backup %q in the vault; `salvor vault ls` lists what there is", id)
+	return Candidate{}, i18n.Errorf("there is no backup %q in the vault; `salvor vault ls` lists the backups", id)
 }
 
 func candidate(e catalog.Entry, level int, now time.Time) Candidate {
@@ -167,7 +164,7 @@ func candidate(e catalog.Entry, level int, now time.Time) Candidate {
 	}
 	for _, copy := range e.Copies {
 		switch copy.State {
-		case catalog.Whole, catalog.Damaged: // what is right of a damaged one helps
+		case catalog.Whole, catalog.Damaged: // the intact parts of a damaged copy are still useful
 			c.Here = append(c.Here, copy.Target)
 		case catalog.Away:
 			c.Away = append(c.Away, copy.Target)
@@ -176,8 +173,7 @@ func candidate(e catalog.Entry, level int, now time.Time) Candidate {
 	return c
 }
 
-// Measure fetches the first megabytes of a candidate and sets how long all of
-// it would take.
+// Measure downloads up to 16 MiB of a candidate and sets c.Time to the estimate for all of it.
 func (v *Vault) Measure(ctx context.Context, c *Candidate) error {
 	opened, err := v.Vault.Open(c.entry, nil)
 	if err != nil {
@@ -209,10 +205,9 @@ type Fetched struct {
 	Took    time.Duration   `json:"took_ns"`
 }
 
-// Fetch writes a candidate's etcd snapshot to path, which must not exist: in
-// parallel ranges from the fastest copies, from another copy where a byte is
-// wrong, unsealed and verified as it streams, in one pass over the data. The
-// file appears whole, with mode 0600, or not at all.
+// Fetch writes a candidate's etcd snapshot to path, which must not exist. It downloads ranges in
+// parallel from the fastest copies, and falls back on another copy for a damaged range. The data is
+// decrypted and verified in a single pass. The file is created atomically, with mode 0600.
 func (v *Vault) Fetch(ctx context.Context, c Candidate, path string) (Fetched, error) {
 	begin := time.Now()
 	keys, err := v.Identities()
@@ -229,7 +224,7 @@ func (v *Vault) Fetch(ctx context.Context, c Candidate, path string) (Fetched, e
 	return Fetched{Path: path, Backup: c.ID, Bytes: c.Bytes, SHA256: c.SHA256, Targets: opened.Fetched(), Took: time.Since(begin)}, nil
 }
 
-// Bundle fetches a candidate's bundle. It holds secrets.
+// Bundle fetches a candidate's bundle. The bundle contains secrets.
 func (v *Vault) Bundle(ctx context.Context, c Candidate) (bundle.Bundle, error) {
 	keys, err := v.Identities()
 	if err != nil {
@@ -250,8 +245,7 @@ func (v *Vault) Bundle(ctx context.Context, c Candidate) (bundle.Bundle, error) 
 	return b, nil
 }
 
-// fetchPart writes a part beside path and gives it its name when every byte is
-// right.
+// fetchPart downloads a part to a temporary file, and renames it to path once it is verified.
 func fetchPart(ctx context.Context, o *vault.Opened, part, path string) (err error) {
 	if _, err := os.Lstat(path); err == nil {
 		return i18n.Errorf("%s: %w: choose another name", path, fs.ErrExist)
@@ -271,13 +265,13 @@ func fetchPart(ctx context.Context, o *vault.Opened, part, path string) (err err
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, os.Remove(temp)) // our own, half a file
+		return errors.Join(err, os.Remove(temp)) // remove the partial file
 	}
-	if err := os.Link(temp, path); err != nil { // unlike a rename it replaces nothing
+	if err := os.Link(temp, path); err != nil { // unlike a rename, this never overwrites
 		if errors.Is(err, fs.ErrExist) {
 			return err
 		}
-		if err := os.Rename(temp, path); err != nil { // a file system without links
+		if err := os.Rename(temp, path); err != nil { // the file system has no hard links
 			return err
 		}
 	} else if err := os.Remove(temp); err != nil {
@@ -286,18 +280,17 @@ func fetchPart(ctx context.Context, o *vault.Opened, part, path string) (err err
 	return durable.SyncDir(filepath.Dir(path))
 }
 
-// damaged tells what is wrong with a backup from what is wrong with the way to
-// it.
-func damaged(err error) bool {
+// isDamage reports whether err is caused by a damaged backup, rather than by an unreachable target.
+func isDamage(err error) bool {
 	return errors.Is(err, vault.ErrChunk) || errors.Is(err, crypt.ErrDigest)
 }
 
-// outside tells errors of this machine from those of the data.
-func outside(err error) bool {
+// isLocalError reports whether err is caused by this host, rather than by the data.
+func isLocalError(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS)
 }
 
-// APIServer gives the command line of the first one in a bundle.
+// APIServer returns the command line of the first API server in a bundle.
 func APIServer(b bundle.Bundle) (bundle.Command, error) {
 	cfg, err := config.Parse("the backup's salvor.yaml", b.Config)
 	for _, h := range b.Hosts {
@@ -306,5 +299,5 @@ func APIServer(b bundle.Bundle) (bundle.Command, error) {
 			return c, nil
 		}
 	}
-	return bundle.Command{}, cmp.Or(err, i18n.Errorf("the backup holds no manifest or unit of a kube-apiserver"))
+	return bundle.Command{}, cmp.Or(err, i18n.Errorf("the backup has no static pod manifest or systemd unit for kube-apiserver"))
 }

@@ -19,25 +19,25 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/media"
 )
 
-// NewIdentity makes an age identity in a new file of mode 0600, as age-keygen
-// does, and gives its recipient.
+// NewIdentity generates an age identity in a new file with mode 0600, as age-keygen does, and
+// returns its recipient.
 func NewIdentity(file string, now time.Time) (string, error) {
 	id, err := age.GenerateX25519Identity()
 	if err != nil {
-		return "", i18n.Errorf("make identity: %w", err)
+		return "", i18n.Errorf("generate identity: %w", err)
 	}
 	to := id.Recipient().String()
 	text := fmt.Sprintf("# created: %s\n# public key: %s\n%s\n", now.UTC().Format(time.RFC3339), to, id)
-	return to, newSecret(file, text)
+	return to, writeNewSecret(file, text)
 }
 
-// SigningKey reads the signing key of a file, and makes it if it is not there.
-// It gives the verification key.
+// SigningKey reads a signing key from a file, generating it if the file does not exist, and returns
+// the public key.
 func SigningKey(file string) (public string, made bool, err error) {
 	key, err := signer(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		if key, err = vault.NewKey(); err == nil {
-			made, err = true, newSecret(file, catalog.FormatPrivate(key)+"\n")
+			made, err = true, writeNewSecret(file, catalog.FormatPrivate(key)+"\n")
 		}
 	}
 	if err != nil {
@@ -46,8 +46,8 @@ func SigningKey(file string) (public string, made bool, err error) {
 	return catalog.FormatPublic(key.Public().(ed25519.PublicKey)), made, nil
 }
 
-// newSecret writes a file that must not exist.
-func newSecret(file, text string) error {
+// writeNewSecret writes a file with mode 0600. It fails if the file exists.
+func writeNewSecret(file, text string) error {
 	file = Expand(file)
 	if err := durable.MakeDir(filepath.Dir(file)); err != nil {
 		return err
@@ -63,30 +63,30 @@ func newSecret(file, text string) error {
 	return durable.SyncDir(filepath.Dir(file))
 }
 
-// Prepare tries every target and writes to it what every one holds beside
-// backups. It gives an entry per target, nil if it is ready.
+// Prepare writes the vault's metadata to every target and tests the target. The result has an entry
+// per target, which is nil if the target is ready.
 func (v *Vault) Prepare(ctx context.Context) map[string]error {
-	said := v.Init(ctx)
+	results := v.Init(ctx)
 	for _, t := range v.Targets {
-		if said[t.Name()] != nil {
+		if results[t.Name()] != nil {
 			continue
 		}
 		var err error
 		if p, can := t.(interface{ Probe(context.Context) error }); can {
 			err = p.Probe(ctx)
 		}
-		said[t.Name()] = err
+		results[t.Name()] = err
 	}
 	for name, err := range v.Try(ctx) {
-		if said[name] == nil {
-			said[name] = err
+		if results[name] == nil {
+			results[name] = err
 		}
 	}
-	return said
+	return results
 }
 
-// Label makes the medium that is in a removable target one of the vault's. An
-// empty name is the only such target.
+// Label labels the medium in a removable target as belonging to the vault. name may be empty if
+// there is only one removable target.
 func (v *Vault) Label(name, label string, now time.Time) error {
 	var found *media.Target
 	for _, t := range v.Targets {
@@ -95,7 +95,7 @@ func (v *Vault) Label(name, label string, now time.Time) error {
 			continue
 		}
 		if found != nil {
-			return i18n.Errorf("label medium: there are several removable targets: name one")
+			return i18n.Errorf("label medium: there are several removable targets: specify one")
 		}
 		found = m
 	}

@@ -20,7 +20,7 @@ type Listing struct {
 	// Catalogue has the backups of all names.
 	Catalogue vault.Catalogue
 	Name      string
-	// Down names the targets that did not answer. They may hold more.
+	// Down names the targets that did not respond. They may hold more.
 	Down []string
 	// Store and Segments are nil if no backup belongs to a timeline.
 	Store    *raftlog.Store
@@ -31,7 +31,7 @@ type Listing struct {
 	at         time.Time
 }
 
-// ListCluster lists the backups and the log under a name. It fails if no target answers.
+// ListCluster lists the backups and the log under a name. It fails if no target responds.
 func (v *Vault) ListCluster(ctx context.Context, name string) (Listing, error) {
 	cat, err := v.List(ctx)
 	if err != nil {

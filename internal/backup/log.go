@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// Log gives the raft log that was shipped of a cluster.
+// Log returns the store for a cluster's shipped log.
 func (v *Vault) Log(ctx context.Context, cluster string) (*raftlog.Store, error) {
 	s, err := v.Vault.Log(ctx, cluster)
 	if err == nil {
@@ -24,7 +24,7 @@ func (v *Vault) Log(ctx context.Context, cluster string) (*raftlog.Store, error)
 	return s, err
 }
 
-// LogOpener opens the log's entries; it needs the private key.
+// LogOpener returns a decrypter for the log's entries. It needs the private key.
 func (v *Vault) LogOpener() (*crypt.Opener, error) {
 	keys, err := v.Identities()
 	if err != nil {
@@ -33,15 +33,15 @@ func (v *Vault) LogOpener() (*crypt.Opener, error) {
 	return crypt.NewOpener(keys)
 }
 
-// Timeline is that of the log which was shipped when a backup was made, if any was.
+// Timeline returns the timeline that was being shipped when the backup was taken, or "".
 func (c Candidate) Timeline() raftlog.Timeline {
 	return raftlog.Timeline(c.entry.Manifest.Log.Timeline)
 }
 
-// Index is the entry that a backup holds at least.
+// Index returns the index of a raft entry that the backup is known to include.
 func (c Candidate) Index() uint64 { return c.entry.Manifest.Log.Index }
 
-// Bases are the backups at hand on which a timeline can be replayed, the newest first.
+// Bases returns the reachable backups on which a timeline can be replayed, newest first.
 func Bases(all []Candidate, t raftlog.Timeline) []Candidate {
 	bases := slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool {
 		return t == "" || c.Timeline() != t || c.Failed || len(c.Here) == 0
@@ -65,9 +65,9 @@ func (c Candidate) Beyond(t raftlog.Timeline, last uint64, end time.Time) bool {
 	return c.entry.Manifest.TookWrites() && c.Created.After(end) && !catalog.Misdated(c.Created, time.Now())
 }
 
-// PruneLog drops the segments that no moment within vault.log.keep needs, unless dry,
-// and counts them. Whatever its age, the log behind the last proven backup stays. While a target
-// does not answer nothing is dropped: the backup that needs a segment may lie there.
+// PruneLog deletes the segments that no recovery point within vault.log.keep needs, and returns their
+// number. If dry is set, it only counts them. The log after the last proven backup is kept whatever
+// its age. Nothing is deleted while a target is down, because it may hold a backup that needs them.
 func (v *Vault) PruneLog(ctx context.Context, cluster string, now time.Time, dry bool) (dropped int, err error) {
 	all, _, cat, err := v.Candidates(ctx, catalog.Cluster{}, now)
 	if err != nil || slices.ContainsFunc(cat.Targets, func(t vault.TargetState) bool { return t.Err != nil && !t.Properties.Absent }) {
@@ -105,9 +105,9 @@ func (v *Vault) PruneLog(ctx context.Context, cluster string, now time.Time, dry
 	return dropped, err
 }
 
-// neededFrom gives the first entry that is needed of each timeline, for all moments
-// since a time and for the best backup, which is the first of all. The backups are those of
-// one retention group, and only their timelines are considered.
+// neededFrom returns the first entry to keep of each timeline. It covers all recovery points after
+// since, and the best backup, all[0]. The backups belong to one retention group, and only their
+// timelines are considered.
 func neededFrom(all []Candidate, segments raftlog.Segments, since time.Time) map[raftlog.Timeline]uint64 {
 	from := map[raftlog.Timeline]uint64{}
 	if len(all) == 0 {

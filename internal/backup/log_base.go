@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// relistAfter is how long a BaseFinder keeps to one backup before it looks for newer ones.
+// relistAfter is how long a BaseFinder sticks with one backup before it looks for newer ones.
 const relistAfter = 15 * time.Minute
 
 // BaseFinder finds the backup that the log is replayed on. It is cheap to call often,
@@ -34,7 +34,7 @@ func (f *BaseFinder) Find(ctx context.Context, t raftlog.Timeline, need uint64) 
 	return f.list(ctx, "", t)
 }
 
-// list looks at the backup with an ID, or at all if id is empty.
+// list checks the backup with an ID, or all backups if id is empty.
 func (f *BaseFinder) list(ctx context.Context, id string, t raftlog.Timeline) (uint64, error) {
 	all, _, cat, err := f.Vault.Named(ctx, id, catalog.Cluster{}, time.Now())
 	if err == nil {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
@@ -26,18 +27,26 @@ type LogCheck struct {
 	OK    bool   `json:"ok"`
 	// Problems describe the entries that cannot be replayed from this target.
 	Problems []string `json:"problems,omitempty"`
+	// ProblemTexts are the Problems as translatable messages.
+	ProblemTexts []i18n.Text `json:"-"`
 }
 
-// LogCheckOptions say how CheckLog reads the log.
+// withProblem returns c with one more problem.
+func (c LogCheck) withProblem(t i18n.Text) LogCheck {
+	c.Problems, c.ProblemTexts = append(c.Problems, t.String()), append(c.ProblemTexts, t)
+	return c
+}
+
+// LogCheckOptions configure how CheckLog reads the log.
 type LogCheckOptions struct {
 	// Targets limits the check to these targets. Empty means all.
 	Targets []string
-	// Decrypt also opens every entry with the private key.
+	// Decrypt also decrypts every entry with the private key.
 	Decrypt bool
 }
 
 // CheckLog reads the log that follows some backups, up to the next backup or the end. It
-// returns nothing for a target that does not answer at all, or whose log may have been pruned.
+// returns nothing for a target that is down, or whose log may have been pruned.
 func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogCheckOptions) (results []LogCheck, err error) {
 	byTimeline := map[raftlog.Timeline][]catalog.Manifest{}
 	for _, e := range backups {
@@ -124,7 +133,7 @@ type logChecker struct {
 func (c logChecker) check(ctx context.Context, t target.Target) LogCheck {
 	all, err := c.store.List(ctx, t)
 	if err != nil {
-		return LogCheck{Target: t.Name(), Timeline: c.timeline, First: c.span.First, Last: c.span.First, Problems: []string{err.Error()}}
+		return LogCheck{Target: t.Name(), Timeline: c.timeline, First: c.span.First, Last: c.span.First}.withProblem(i18n.ErrorText(err))
 	}
 	own, timelines := all.Of(c.timeline), withoutOtherClusters(all, c.backups, "").Timelines()
 	current := len(c.bases) > 0 && (len(timelines) == 0 || timelines[0] <= c.timeline)
@@ -133,8 +142,8 @@ func (c logChecker) check(ctx context.Context, t target.Target) LogCheck {
 			return LogCheck{}
 		}
 		first := c.bases[0].Index()
-		return LogCheck{Target: t.Name(), Timeline: c.timeline, First: first, Last: first,
-			Problems: []string{"the target has none of it: check that `salvor agent` is running"}}
+		result := LogCheck{Target: t.Name(), Timeline: c.timeline, First: first, Last: first}
+		return result.withProblem(i18n.Textf("the target has no shipped log: check that `salvor agent` is running"))
 	}
 	// A recovery needs every entry from the newest backup on. Before that, entries may have
 	// been pruned or never shipped.
@@ -149,7 +158,7 @@ func (c logChecker) check(ctx context.Context, t target.Target) LogCheck {
 	result := LogCheck{Target: t.Name(), Timeline: c.timeline, First: span.First, Last: span.Last}
 	for _, f := range c.store.Check(ctx, t, own, c.timeline, span, c.keys) {
 		if f.Kind != raftlog.NotShipped || f.Last >= needed {
-			result.Problems = append(result.Problems, f.String())
+			result = result.withProblem(i18n.Verbatim(f.String()))
 		}
 	}
 	result.OK = len(result.Problems) == 0
@@ -162,15 +171,15 @@ func (v *Vault) LogKeys() (keys raftlog.Keys) {
 	if all, err := recipients(v.Config); err == nil {
 		keys.Recipients = crypt.Fingerprints(all)
 	}
-	if v.Config.PassphraseFile != "" || len(v.Config.Recipients) == 0 { // no fingerprint tells these apart
+	if v.Config.PassphraseFile != "" || len(v.Config.Recipients) == 0 { // these cases have no fingerprint to compare
 		keys.Opener, _ = v.LogOpener()
 	}
 	return keys
 }
 
-// verify reads the log from the newest backup to its end, and corrects a standing that
-// was judged by the names of the segments.
-func (j logJudge) verify(ctx context.Context, t target.Target, s *raftlog.Standing) {
+// verify reads the log from the newest backup to its end, and corrects a status that was derived
+// from the segment names alone.
+func (j logEvaluator) verify(ctx context.Context, t target.Target, s *raftlog.Standing) {
 	bases := Bases(j.backups, s.Timeline)
 	if len(bases) == 0 || s.Last == 0 {
 		return

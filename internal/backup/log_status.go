@@ -13,10 +13,10 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// LogStatus judges a cluster's log on each target by what lies there; no agent is asked.
-// It reads the log from the newest backup on, and decrypts it if the private key is here.
-// live is what a member said just before. Without it only the clock can tell, and a
-// cluster that writes nothing looks as if it were behind.
+// LogStatus returns the status of a cluster's shipped log on each target, from the target's contents
+// and without asking an agent. It reads the log from the newest backup on, and decrypts it if this
+// host has the private key. live is a member's current state. If it is unknown, the status relies on
+// the clock, so an idle cluster appears to be behind.
 func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[cluster.LiveMember]) ([]raftlog.Standing, error) {
 	backups, _, _, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
 	if err != nil {
@@ -26,7 +26,7 @@ func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[c
 	if err != nil {
 		return nil, err
 	}
-	j := logJudge{store, backups, live, time.Duration(v.Config.Log.Every), v.LogKeys()}
+	j := logEvaluator{store, backups, live, time.Duration(v.Config.Log.Every), v.LogKeys()}
 	if j.keys.Opener == nil && v.Config.Identity != "" {
 		j.keys.Opener, _ = v.LogOpener() // the key may be kept elsewhere
 	}
@@ -42,7 +42,7 @@ func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[c
 	return all, ctx.Err()
 }
 
-type logJudge struct {
+type logEvaluator struct {
 	store   *raftlog.Store
 	backups []Candidate
 	live    cluster.Known[cluster.LiveMember]
@@ -50,13 +50,15 @@ type logJudge struct {
 	keys    raftlog.Keys
 }
 
-// await judges a target, and gives entries that may be on their way the time to come.
-func (j logJudge) await(ctx context.Context, t target.Target) raftlog.Standing {
+// await returns a target's status, after giving entries that are in flight time to arrive.
+func (j logEvaluator) await(ctx context.Context, t target.Target) raftlog.Standing {
 	for begin := time.Now(); ; {
-		s, err := j.judge(ctx, t, time.Since(begin))
+		s, err := j.evaluate(ctx, t, time.Since(begin))
 		if err != nil {
 			s.State, s.Why = raftlog.Stopped, err.Error()
 		}
+		// Wait if the member has applied more than the target holds, or if a segment vanished while
+		// it was being read.
 		coming := err == nil && j.live.OK && s.Last < j.live.Value.AppliedIndex || errors.Is(err, target.ErrNotFound)
 		if !coming || time.Since(begin) > j.every+raftlog.Slack+time.Second {
 			return s
@@ -69,7 +71,7 @@ func (j logJudge) await(ctx context.Context, t target.Target) raftlog.Standing {
 	}
 }
 
-func (j logJudge) judge(ctx context.Context, t target.Target, waited time.Duration) (raftlog.Standing, error) {
+func (j logEvaluator) evaluate(ctx context.Context, t target.Target, waited time.Duration) (raftlog.Standing, error) {
 	s := raftlog.Standing{Target: t.Name()}
 	all, err := j.store.List(ctx, t)
 	if err != nil {
@@ -77,7 +79,7 @@ func (j logJudge) judge(ctx context.Context, t target.Target, waited time.Durati
 	}
 	all = withoutOtherClusters(all, j.backups, j.live.Value.ClusterID.String())
 	if len(all) == 0 || j.live.OK && !all.Timelines()[0].Of(j.live.Value.ClusterID.String()) {
-		return s, i18n.Errorf("nothing of this cluster's log lies there: does `salvor agent` run on the members' machines?")
+		return s, i18n.Errorf("the target has no shipped log of this cluster: check that `salvor agent` is running on the etcd hosts")
 	}
 	s.Timeline = all.Timelines()[0]
 	all = all.Of(s.Timeline)
@@ -90,9 +92,9 @@ func (j logJudge) judge(ctx context.Context, t target.Target, waited time.Durati
 	age := time.Since(end.At)
 	switch {
 	case !j.live.OK:
-		s.Why = "no member answers: " + j.live.Why
+		s.Why = i18n.Textf("no member responded: %s", j.live.Explain()).String()
 	case end.Index > j.live.Value.AppliedIndex && age > waited+j.every+time.Minute:
-		return s, i18n.Errorf("it ended %s ago with entry %d, and the cluster is at %d: it was restored since, or a clock is wrong", i18n.Ago(age), end.Index, j.live.Value.AppliedIndex)
+		return s, i18n.Errorf("the log ended %s ago at entry %d, but the cluster is at entry %d: the cluster has been restored since, or a clock is wrong", i18n.Ago(age), end.Index, j.live.Value.AppliedIndex)
 	case end.Index >= j.live.Value.AppliedIndex:
 		age, waited = 0, 0
 	}
@@ -111,7 +113,7 @@ func withoutOtherClusters(all raftlog.Segments, backups []Candidate, keep string
 	return all.Where(func(s raftlog.Segment) bool { return !other[s.Timeline] })
 }
 
-// LogText puts a standing into words.
+// LogText describes the status of a target's log.
 func LogText(s raftlog.Standing) []i18n.Text {
 	var all []i18n.Text
 	switch behind := i18n.Ago(time.Duration(s.BehindSeconds * float64(time.Second))); {
@@ -131,27 +133,27 @@ func LogText(s raftlog.Standing) []i18n.Text {
 	return all
 }
 
-// LogMetrics writes standings in the text format of Prometheus.
+// LogMetrics renders log statuses in the Prometheus text format.
 func LogMetrics(all []raftlog.Standing) string {
 	var m metrics
 	for _, s := range all {
-		m.add("salvor_log_unshipped_seconds", "age of the oldest entry that was not seen on the target", s.BehindSeconds, "target", s.Target)
-		m.add("salvor_log_last_index", "last entry that was seen on the target", float64(s.Last), "target", s.Target)
+		m.add("salvor_log_unshipped_seconds", "Age of the oldest entry that is not on the target yet.", s.BehindSeconds, "target", s.Target)
+		m.add("salvor_log_last_index", "Index of the last entry on the target.", float64(s.Last), "target", s.Target)
 		for _, state := range []raftlog.State{raftlog.UpToDate, raftlog.Behind, raftlog.Gapped, raftlog.Stopped, raftlog.Unreadable} {
-			m.add("salvor_log_state", "1 for the state in which the target's log is", number(s.State == state), "target", s.Target, "state", string(state))
+			m.add("salvor_log_state", "1 for the current state of the shipped log on the target.", boolToFloat(s.State == state), "target", s.Target, "state", string(state))
 		}
 		if s.Gap != nil {
-			m.add("salvor_log_gap_from_index", "first entry of the newest gap", float64(s.Gap.From), "target", s.Target)
-			m.add("salvor_log_gap_to_index", "last entry of the newest gap", float64(s.Gap.To), "target", s.Target)
+			m.add("salvor_log_gap_from_index", "Index of the first entry of the newest gap.", float64(s.Gap.From), "target", s.Target)
+			m.add("salvor_log_gap_to_index", "Index of the last entry of the newest gap.", float64(s.Gap.To), "target", s.Target)
 		}
 	}
 	return m.String()
 }
 
-// ShipperMetrics writes what only an agent knows of its shipping.
+// ShipperMetrics renders the shipping metrics that only an agent knows.
 func ShipperMetrics(shipping bool, spooled int64) string {
 	var m metrics
-	m.add("salvor_log_shipping", "1 while this agent has the turn to ship", number(shipping))
-	m.add("salvor_log_spool_bytes", "size of the files that are kept for targets which lack them", float64(spooled))
+	m.add("salvor_log_shipping", "1 while this agent holds the lease to ship the WAL.", boolToFloat(shipping))
+	m.add("salvor_log_spool_bytes", "Size of the WAL files that are kept until all targets have them.", float64(spooled))
 	return m.String()
 }

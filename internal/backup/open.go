@@ -1,7 +1,6 @@
-// Package backup makes one backup of a control plane and everything around it:
-// it opens the vault that salvor.yaml describes, takes the snapshot of the most
-// advanced healthy member and the bundle in one pass, proves a backup by
-// restoring it, and finds backups again on the worst day. It recovers nothing.
+// Package backup takes, test-restores and fetches backups of a control plane. A backup consists of a
+// snapshot from the most advanced healthy member and a bundle of the hosts' files. It is stored in
+// the vault that salvor.yaml describes. Recovering a cluster from a backup is left to other packages.
 package backup
 
 import (
@@ -25,7 +24,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Vault is the vault of a configuration with what is needed to use it.
+// Vault is a configured vault, with its targets, keys and retention policy.
 type Vault struct {
 	*vault.Vault
 	Config     cluster.Vault
@@ -38,35 +37,35 @@ type Vault struct {
 	listWithin time.Duration
 	keys       []age.Identity
 	keysError  error
-	later      map[string]bool // targets that get their copies when backups move on
+	laterTier  map[string]bool // targets that only receive backups once those reach a later tier
 }
 
-// Options say how a vault is opened.
+// Options configure Open.
 type Options struct {
-	// Write needs the signing key.
+	// Write opens the vault for writing, which needs the signing key.
 	Write bool
-	// Seal needs the recipients too.
+	// Encrypt opens the vault for writing backups, which also needs the recipients.
 	Seal bool
-	// RPO is the age that the newest backup may have; zero: the rule's.
+	// RPO is the maximum age of the newest backup. Zero selects the default.
 	RPO time.Duration
-	// Bandwidth bounds what is written, in bytes per second; zero: nothing.
+	// Bandwidth limits uploads, in bytes per second. Zero means no limit.
 	Bandwidth int64
-	// Believe is how long a prune takes what was read as still right.
+	// CacheFor is how long pruning relies on an earlier read of a copy, instead of reading it again.
 	Believe time.Duration
-	// ListWithin is how long a target may take for its list; zero: five minutes.
+	// ListWithin is the timeout for listing a target. Zero means five minutes.
 	ListWithin time.Duration
 	// Home becomes Vault.Home.
 	Home policy.Home
-	// Progress and Now are the vault's.
+	// Progress and Now are passed to vault.Config.
 	Progress func(target, object string, bytes int64)
 	Now      func() time.Time
 }
 
-// ErrNoVault says that a configuration describes no vault.
-var ErrNoVault = i18n.Errorf("no vault is configured: describe one in salvor.yaml under vault; recover and the vault commands also take --target")
+// ErrNoVault reports that the configuration has no vault.
+var ErrNoVault = i18n.Errorf("no vault is configured: add a vault section to salvor.yaml, or pass --target to recover and the vault commands")
 
-// Open opens a vault; nothing is asked of a target yet. A private key that is
-// not there is no error before it is needed.
+// Open opens a vault without contacting any target. A missing private key is not an error until it
+// is needed.
 func Open(c *cluster.Vault, o Options) (*Vault, error) {
 	if c == nil || len(c.Targets) == 0 {
 		return nil, ErrNoVault
@@ -74,7 +73,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 	v := &Vault{Config: *c, Policy: Policy(*c), Objectives: Objectives(*c, o.RPO), Home: o.Home, listWithin: o.ListWithin}
 	cfg := vault.Config{Plain: c.Plain, Prepared: true, Believe: o.Believe, Quiet: o.ListWithin / 5, Progress: o.Progress, Now: o.Now}
 	if o.Bandwidth > 0 {
-		cfg.Throttle = (&pace{rate: o.Bandwidth}).wait
+		cfg.Throttle = (&rateLimiter{rate: o.Bandwidth}).wait
 	}
 	var err error
 	for _, t := range c.Targets {
@@ -88,7 +87,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 	for _, t := range c.Targets {
 		cfg.Later[t.Name] = len(t.Tiers) > 0 && len(v.Policy.Tiers) > 0 && !slices.Contains(t.Tiers, v.Policy.Tiers[0].Name)
 	}
-	v.later = cfg.Later
+	v.laterTier = cfg.Later
 	for _, text := range c.Trusted {
 		key, err := catalog.ParsePublic(text)
 		if err != nil {
@@ -100,11 +99,11 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 		if cfg.Signer, err = signer(c.SigningKey); err != nil {
 			return nil, err
 		}
-		cfg.Trusted = append(cfg.Trusted, cfg.Signer.Public().(ed25519.PublicKey)) // what we sign has to be believed by us
+		cfg.Trusted = append(cfg.Trusted, cfg.Signer.Public().(ed25519.PublicKey)) // trust our own signatures
 	}
 	if len(cfg.Trusted) == 0 && c.SigningKey != "" {
-		// The key that lies here is a better root than those that lie in the
-		// vault, where whoever can write there can put his own.
+		// The local key is a better root of trust than the keys stored in the vault, where anyone
+		// with write access can add their own.
 		if own, err := signer(c.SigningKey); err == nil {
 			cfg.Trusted = append(cfg.Trusted, own.Public().(ed25519.PublicKey))
 		}
@@ -119,7 +118,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 	return v, err
 }
 
-// Close ends the connections of targets.
+// Close closes the connections to the targets.
 func (v *Vault) Close() error {
 	var errs []error
 	for _, t := range v.Targets {
@@ -130,10 +129,10 @@ func (v *Vault) Close() error {
 	return errors.Join(errs...)
 }
 
-// Identities gives the private keys that open backups, or why there are none.
+// Identities returns the private keys that decrypt backups, or the reason why there are none.
 func (v *Vault) Identities() ([]age.Identity, error) { return v.keys, v.keysError }
 
-// Expand makes a path of this machine of one that begins with ~/.
+// Expand replaces a leading ~/ in a path with the user's home directory.
 func Expand(p string) string {
 	rest, ok := strings.CutPrefix(p, "~/")
 	if !ok {
@@ -146,26 +145,26 @@ func Expand(p string) string {
 	return filepath.Join(home, rest)
 }
 
-// secret reads a small file that others should not be able to read.
-func secret(p string) ([]byte, error) {
+// readSecret reads a file, and fails if other users have access to it.
+func readSecret(p string) ([]byte, error) {
 	b, err := os.ReadFile(Expand(p))
 	if err != nil {
 		return nil, err
 	}
 	info, err := os.Stat(Expand(p))
 	if err == nil && info.Mode().Perm()&0o077 != 0 {
-		return nil, i18n.Errorf("%s can be read by others (mode %04o): chmod 600 it", p, info.Mode().Perm())
+		return nil, i18n.Errorf("%s is accessible to other users (mode %04o): run chmod 600 on it", p, info.Mode().Perm())
 	}
 	return b, err
 }
 
 func signer(file string) (ed25519.PrivateKey, error) {
 	if file == "" {
-		return nil, i18n.Errorf("no signing key: name its file under vault.signingKey; `salvor vault init` makes it")
+		return nil, i18n.Errorf("no signing key: set vault.signingKey to a file path, and run `salvor vault init` to generate the key")
 	}
-	b, err := secret(file)
+	b, err := readSecret(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, i18n.Errorf("read signing key: %w; `salvor vault init` makes it", err)
+		return nil, i18n.Errorf("read signing key: %w; run `salvor vault init` to generate it", err)
 	}
 	if err != nil {
 		return nil, i18n.Errorf("read signing key: %w", err)
@@ -179,7 +178,7 @@ func signer(file string) (ed25519.PrivateKey, error) {
 
 func recipients(c cluster.Vault) ([]crypt.Recipient, error) {
 	if c.PassphraseFile != "" {
-		b, err := secret(c.PassphraseFile)
+		b, err := readSecret(c.PassphraseFile)
 		if err != nil {
 			return nil, i18n.Errorf("read passphrase: %w", err)
 		}
@@ -195,14 +194,14 @@ func recipients(c cluster.Vault) ([]crypt.Recipient, error) {
 		all = append(all, r)
 	}
 	if len(all) == 0 && !c.Plain {
-		return nil, i18n.Errorf("nobody could open the backups: name recipients under vault.recipients (age-keygen makes a key), or say plain: true")
+		return nil, i18n.Errorf("no encryption key: add one to vault.recipients (age-keygen generates one), or set plain: true to store backups unencrypted")
 	}
 	return all, nil
 }
 
 func identities(c cluster.Vault) ([]age.Identity, error) {
 	if c.PassphraseFile != "" {
-		b, err := secret(c.PassphraseFile)
+		b, err := readSecret(c.PassphraseFile)
 		if err != nil {
 			return nil, i18n.Errorf("read passphrase: %w", err)
 		}
@@ -213,9 +212,9 @@ func identities(c cluster.Vault) ([]age.Identity, error) {
 		if c.Plain {
 			return nil, nil
 		}
-		return nil, i18n.Errorf("no private key: name its file with --identity, or under vault.identity")
+		return nil, i18n.Errorf("no private key: specify its file with --identity or vault.identity")
 	}
-	b, err := secret(c.Identity)
+	b, err := readSecret(c.Identity)
 	if err != nil {
 		return nil, i18n.Errorf("read identity: %w", err)
 	}
@@ -226,7 +225,7 @@ func identities(c cluster.Vault) ([]age.Identity, error) {
 	return ids, nil
 }
 
-// Policy is how long a configuration keeps backups.
+// Policy returns the configured retention policy.
 func Policy(c cluster.Vault) policy.Policy {
 	p := policy.Default()
 	if len(c.Tiers) == 0 {
@@ -239,7 +238,7 @@ func Policy(c cluster.Vault) policy.Policy {
 	return p
 }
 
-// Objectives are what a configuration asks of its vault.
+// Objectives returns the configured objectives, with the 3-2-1 rule as the default.
 func Objectives(c cluster.Vault, rpo time.Duration) policy.Objectives {
 	o := policy.ThreeTwoOne()
 	for _, f := range []struct {

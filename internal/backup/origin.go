@@ -16,7 +16,7 @@ import (
 // HomeOf describes the configured cluster to policy.Origins.
 func HomeOf(cfg cluster.Config) policy.Home { return policy.Home{PeerURLs: cfg.KnownPeerURLs()} }
 
-// Origin says whether the backup is of the cluster that listed it. It is policy.Own for a
+// Origin reports whether the backup is of the cluster that listed it. It is policy.Own for a
 // backup that was listed by its ID.
 func (c Candidate) Origin() policy.Origin { return c.origin }
 
@@ -50,7 +50,7 @@ func Own(all []Candidate) ([]Candidate, error) {
 		for _, c := range contenders {
 			list = append(list, fmt.Sprintf("%s (%s)", c.ID, c.Machines()))
 		}
-		return nil, i18n.Errorf("several clusters have written backups under this name: name one of %s, or run `salvor backup --new-cluster` on the cluster that counts", strings.Join(list, ", "))
+		return nil, i18n.Errorf("several clusters have written backups under this name: specify one of %s, or run `salvor backup --new-cluster` on the correct cluster", strings.Join(list, ", "))
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return c.origin.Excluded() }), nil
 }
@@ -66,7 +66,7 @@ func Contenders(all []Candidate) (newest []Candidate) {
 	return newest
 }
 
-// Machines says where the backup was taken: at which peer URLs, or else of which etcd cluster.
+// Location returns the peer URLs at which the backup was taken, or else its etcd cluster ID.
 func (c Candidate) Machines() string {
 	if urls := c.entry.Manifest.PeerURLs(); len(urls) > 0 {
 		return strings.Join(urls, " ")

@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// pace lets bytes through at a rate; who comes waits for who came before.
-type pace struct {
+// rateLimiter limits throughput to a number of bytes per second. Callers are served in order.
+type rateLimiter struct {
 	rate int64 // bytes per second
 	mu   sync.Mutex
 	next time.Time
 }
 
-func (p *pace) wait(ctx context.Context, n int64) {
+func (p *rateLimiter) wait(ctx context.Context, n int64) {
 	p.mu.Lock()
 	now := time.Now()
 	if p.next.Before(now) {

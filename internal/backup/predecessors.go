@@ -15,9 +15,9 @@ import (
 type predecessors struct {
 	Listing
 	// expected is the newest backup of the cluster that the new one should be of. It is zero
-	// if any cluster will do.
+	// if any cluster is acceptable.
 	expected catalog.Manifest
-	// unchecked is true if that backup may be on a target that did not answer.
+	// unchecked is true if that backup may be on a target that did not respond.
 	unchecked bool
 }
 
@@ -25,7 +25,7 @@ func (j Job) predecessors(ctx context.Context) (p predecessors) {
 	name := j.Fleet.Config.Cluster
 	var err error
 	if p.Listing, err = j.Vault.ListCluster(ctx, name); err != nil {
-		j.Say("what is in the vault is not known: %v", err)
+		j.Say("cannot list the vault: %v", err)
 	}
 	if j.NewCluster {
 		return p
@@ -36,7 +36,7 @@ func (j Job) predecessors(ctx context.Context) (p predecessors) {
 		return p
 	}
 	p.unchecked = err != nil || len(p.Down) > 0
-	// If a target is down, it may hold a backup that has outdated salvor.yaml.
+	// If a target is down, it may hold a backup that is more recent than the identity in salvor.yaml.
 	if uid := j.Fleet.Config.Identity.KubeSystemUID; uid != "" && !p.unchecked {
 		p.expected.Cluster = catalog.Cluster{Name: name, KubeSystemUID: uid}
 		return p
@@ -47,9 +47,9 @@ func (j Job) predecessors(ctx context.Context) (p predecessors) {
 	return p
 }
 
-// strange notes that this is another cluster than before: one that was built or
-// bootstrapped anew, whose backups must not pass for those of the old one.
-func strange(is, was catalog.Cluster) []catalog.Note {
+// otherClusterNote returns a note if the cluster differs from the one backed up before. A cluster
+// that was rebuilt or bootstrapped again must not pass its backups off as the old cluster's.
+func otherClusterNote(is, was catalog.Cluster) []catalog.Note {
 	if was.KubeSystemUID == "" && was.ID == "" || is.Match(was) == nil {
 		return nil
 	}
@@ -86,8 +86,8 @@ func (p predecessors) history(of catalog.Cluster, now time.Time, accept bool) (h
 	return h
 }
 
-// otherMachines returns the peer URLs of the expected cluster if a new etcd cluster has none of them.
-func (p predecessors) otherMachines(of catalog.Cluster, members []catalog.Member) string {
+// previousHosts returns the peer URLs of the expected cluster if a new etcd cluster has none of them.
+func (p predecessors) previousHosts(of catalog.Cluster, members []catalog.Member) string {
 	was, is := p.expected.PeerURLs(), catalog.Manifest{Members: members}.PeerURLs()
 	if p.expected.Cluster.ID == of.ID || cluster.SharesURL(was, is) {
 		return ""
@@ -95,7 +95,7 @@ func (p predecessors) otherMachines(of catalog.Cluster, members []catalog.Member
 	return strings.Join(was, " ")
 }
 
-// position is how far a cluster has got.
+// position is a cluster's raft index and revision.
 type position struct {
 	index    uint64
 	revision int64

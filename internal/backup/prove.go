@@ -24,40 +24,40 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// ErrProof says that a backup failed its proof. It is attested beside the
-// backup.
-var ErrProof = i18n.Errorf("the backup did not pass its proof")
+// ErrProof reports that a backup failed its test restore. The failure is recorded in the vault.
+var ErrProof = i18n.Errorf("the backup failed its test restore")
 
-// The codes of what a proof finds; package say has the sentences.
+// The codes of the notes in a test-restore record, each with its arguments. Package i18n has their
+// messages.
 const (
 	ProofFetch    = "proof-fetch"    // why
 	ProofDamage   = "proof-damage"   // rung, what
-	ProofBundle   = "proof-bundle"   // code, what: lacks what the manifest does not admit
+	ProofBundle   = "proof-bundle"   // code, what: something is missing that the manifest does not list as missing
 	ProofCluster  = "proof-cluster"  // manifest, data
 	ProofRevision = "proof-revision" // manifest, data
 	ProofRestore  = "proof-restore"  // why
-	ProofContent  = "proof-content"  // revision, keys, hash: what was served; no fault
+	ProofContent  = "proof-content"  // revision, keys, hash: what etcd served; informational
 )
 
-// Proving says how a backup is proven.
+// ProveOptions configure a test restore.
 type Proving struct {
-	Targets []string // fetched from these only; none: from all
-	Scratch string   // a folder for copies; empty: the temporary one
+	Targets []string // the targets to fetch from; empty means all
+	Scratch string   // directory for temporary copies; empty means the system's
 	Who     string
 	Now     func() time.Time
 	Say     func(format string, args ...any)
-	// Unsigned leaves the attestation out, where no signing key is at hand.
+	// Unsigned skips recording the result in the vault, for a host without the signing key.
 	Unsigned bool
 }
 
-// proofRoom is how many times a snapshot's size a proof needs at once: the
-// snapshot, the data dir made of it, and the log that etcd preallocates.
-const proofRoom = 3
+// proofSpaceFactor is the free space that a test restore needs, as a multiple of the snapshot size:
+// the snapshot, the restored data dir, and the WAL that etcd preallocates.
+const proofSpaceFactor = 3
 
-// Prove fetches a backup, unseals it, restores it, starts an etcd on it, and
-// holds its bundle against its data. The result is attested in the vault,
-// passed or not; one that did not pass is ErrProof. What stood in the way of
-// trying, such as a target that is down, is another error and attests nothing.
+// Prove test-restores a backup. It fetches and decrypts the backup, restores it, starts etcd on it,
+// and compares the bundle with the data. The signed result is stored in the vault whether or not it
+// passed, and a failure is returned as ErrProof. Any other error, such as a target that is down,
+// means that the test could not run and nothing was recorded.
 func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o Proving) (catalog.Proof, error) {
 	if o.Say == nil {
 		o.Say = func(string, ...any) {}
@@ -67,7 +67,7 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o Proving) (catalog.
 	}
 	keys, err := v.Identities()
 	if err != nil {
-		return catalog.Proof{}, i18n.Errorf("prove backup %s: %w", e.Manifest.ID, err)
+		return catalog.Proof{}, i18n.Errorf("test-restore backup %s: %w", e.Manifest.ID, err)
 	}
 	opened, err := v.OpenFrom(e, keys, o.Targets)
 	if err != nil {
@@ -77,19 +77,19 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o Proving) (catalog.
 		o.Scratch = os.TempDir()
 	}
 	if part, ok := e.Manifest.Part(SnapshotPart); ok {
-		if err := durable.Room(o.Scratch, proofRoom*part.Plain.Size); err != nil {
-			return catalog.Proof{}, i18n.Errorf("prove backup %s: %w (backup.scratch in salvor.yaml, or --scratch)", e.Manifest.ID, err)
+		if err := durable.Room(o.Scratch, proofSpaceFactor*part.Plain.Size); err != nil {
+			return catalog.Proof{}, i18n.Errorf("test-restore backup %s: %w (choose another directory with --scratch, or backup.scratch in salvor.yaml)", e.Manifest.ID, err)
 		}
 	}
-	folder, done, err := tempdir.Make(o.Scratch, "salvor-prove-")
+	scratch, done, err := tempdir.Make(o.Scratch, "salvor-prove-")
 	if err != nil {
-		return catalog.Proof{}, i18n.Errorf("prove backup %s: %w", e.Manifest.ID, err)
+		return catalog.Proof{}, i18n.Errorf("test-restore backup %s: %w", e.Manifest.ID, err)
 	}
-	defer func() { _ = done() }() // what stays is swept by the next proof
-	t := trial{v: v, o: o, e: e, opened: opened, scratch: folder,
+	defer func() { _ = done() }() // the next test restore removes any leftovers
+	t := testRestore{v: v, o: o, e: e, opened: opened, scratch: scratch,
 		proof: catalog.Proof{Backup: e.Manifest.ID, Who: o.Who, Passed: true, Level: -1}}
 	if err := t.run(ctx); err != nil {
-		return t.proof, i18n.Errorf("prove backup %s: %w", e.Manifest.ID, err)
+		return t.proof, i18n.Errorf("test-restore backup %s: %w", e.Manifest.ID, err)
 	}
 	t.proof.When = o.Now().UTC()
 	t.proof.From = t.from()
@@ -104,8 +104,8 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o Proving) (catalog.
 	return t.proof, nil
 }
 
-// trial is a proof under way.
-type trial struct {
+// testRestore is a test restore in progress.
+type testRestore struct {
 	v       *Vault
 	o       Proving
 	e       catalog.Entry
@@ -114,12 +114,12 @@ type trial struct {
 	proof   catalog.Proof
 }
 
-func (t *trial) fail(code string, args ...string) {
+func (t *testRestore) fail(code string, args ...string) {
 	t.proof.Passed = false
 	t.note(code, args...)
 }
 
-func (t *trial) note(code string, args ...string) {
+func (t *testRestore) note(code string, args ...string) {
 	n := catalog.Note{Code: code, Args: map[string]string{}}
 	for i := 0; i+1 < len(args); i += 2 {
 		n.Args[args[i]] = args[i+1]
@@ -127,7 +127,7 @@ func (t *trial) note(code string, args ...string) {
 	t.proof.Notes = append(t.proof.Notes, n)
 }
 
-func (t *trial) run(ctx context.Context) error {
+func (t *testRestore) run(ctx context.Context) error {
 	begin := time.Now()
 	image := filepath.Join(t.scratch, "snapshot.db")
 	t.o.Say("fetching %s", t.e.Manifest.ID)
@@ -144,21 +144,22 @@ func (t *trial) run(ctx context.Context) error {
 	return t.bundle(ctx, image)
 }
 
-// fetchFailed tells a backup that is wrong from targets that do not answer.
-func (t *trial) fetchFailed(ctx context.Context, err error) error {
+// fetchFailed records a damaged backup as a failure. It returns any other error, such as a target
+// that is down.
+func (t *testRestore) fetchFailed(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return err
 	}
-	if damaged(err) {
+	if isDamage(err) {
 		t.fail(ProofFetch, "why", err.Error())
 		return nil
 	}
 	return err
 }
 
-// restore writes a data dir of the snapshot, as a recovery would.
-func (t *trial) restore(ctx context.Context, image string) error {
-	t.o.Say("restoring it")
+// restore restores the snapshot to a data dir, as a recovery would.
+func (t *testRestore) restore(ctx context.Context, image string) error {
+	t.o.Say("restoring the snapshot")
 	var token [16]byte
 	_, _ = rand.Read(token[:]) // never fails
 	const name, url = "proof", "http://127.0.0.1:2380"
@@ -166,17 +167,17 @@ func (t *trial) restore(ctx context.Context, image string) error {
 	_, err := datadir.Restore(ctx, datadir.RestoreOptions{Source: image, InitialCluster: name + "=" + url, Token: hex.EncodeToString(token[:]),
 		Members: []datadir.RestoreMember{{Name: name, Dir: dir, PeerURLs: []string{url}}}}, nil)
 	if err != nil {
-		if ctx.Err() != nil || outside(err) {
+		if ctx.Err() != nil || isLocalError(err) {
 			return err
 		}
 		t.fail(ProofRestore, "why", err.Error())
 	}
-	return os.RemoveAll(dir) // room for what comes
+	return os.RemoveAll(dir) // free the space for the next phase
 }
 
-// check climbs the ladder of `snapshot check` to the etcd that serves it.
-func (t *trial) check(ctx context.Context, image string) error {
-	t.o.Say("checking it, up to an etcd that serves it")
+// check runs all levels of `snapshot check`, up to starting etcd on the snapshot.
+func (t *testRestore) check(ctx context.Context, image string) error {
+	t.o.Say("checking the snapshot and starting etcd on it")
 	part, _ := t.e.Manifest.Part(SnapshotPart)
 	r, err := datadir.Check(ctx, image, datadir.CheckOptions{Level: datadir.L4, SHA256: part.Plain.SHA256, Scratch: t.scratch, ForRestore: true,
 		Decode: func(key, value []byte) (bool, error) {
@@ -209,9 +210,9 @@ func (t *trial) check(ctx context.Context, image string) error {
 	return nil
 }
 
-// bundle holds the bundle against the whole data. What the manifest admits to
-// be missing is no news; anything else fails the proof.
-func (t *trial) bundle(ctx context.Context, image string) error {
+// bundle compares the bundle with all of the data. Anything missing fails the test, unless the
+// manifest already lists it as missing.
+func (t *testRestore) bundle(ctx context.Context, image string) error {
 	if _, ok := t.e.Manifest.Part(BundlePart); !ok {
 		t.fail(ProofBundle, "code", bundle.MissingPlane, "what", "there is no bundle")
 		return nil
@@ -227,10 +228,10 @@ func (t *trial) bundle(ctx context.Context, image string) error {
 	var reader bundle.Reader
 	err = datadir.Each(ctx, image, 0, func(kv *mvccpb.KeyValue) error { reader.Add(kv.Key, kv.Value); return ctx.Err() })
 	if err != nil {
-		if ctx.Err() != nil || outside(err) {
+		if ctx.Err() != nil || isLocalError(err) {
 			return err
 		}
-		t.fail(ProofDamage, "rung", "bundle", "what", "the data cannot be read to hold the bundle against it: "+err.Error())
+		t.fail(ProofDamage, "rung", "bundle", "what", "cannot read the data to compare it with the bundle: "+err.Error())
 		return nil
 	}
 	d := reader.Data()
@@ -249,7 +250,7 @@ func (t *trial) bundle(ctx context.Context, image string) error {
 	return nil
 }
 
-// absent is what salvor.yaml allowed to be absent when the backup was made.
+// absent returns backup.absent from the salvor.yaml that is stored in the bundle.
 func absent(b bundle.Bundle) []string {
 	cfg, err := config.Parse("salvor.yaml", b.Config)
 	if err != nil || cfg.Backup == nil {
@@ -262,8 +263,8 @@ func subject(code string, args map[string]string) string {
 	return strings.TrimSpace(code + " " + args["host"] + args["path"] + args["provider"] + args["key"] + args["where"])
 }
 
-// from names the targets that gave something.
-func (t *trial) from() string {
+// from lists the targets from which data was fetched.
+func (t *testRestore) from() string {
 	var names []string
 	for _, f := range t.opened.Fetched() {
 		if f.Bytes > 0 {

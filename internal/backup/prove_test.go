@@ -128,7 +128,7 @@ func TestABundleThatCannotBeComparedFailsTheProof(t *testing.T) {
 	if err := os.WriteFile(image, bytes.Repeat([]byte("no db"), 9000), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	x := trial{v: v, e: cat.Entries[0], opened: opened, proof: catalog.Proof{Passed: true}}
+	x := testRestore{v: v, e: cat.Entries[0], opened: opened, proof: catalog.Proof{Passed: true}}
 	if err := x.bundle(t.Context(), image); err != nil || x.proof.Passed || len(x.proof.Notes) == 0 || x.proof.Notes[0].Code != ProofDamage {
 		t.Errorf("%v, %+v", err, x.proof)
 	}
@@ -154,7 +154,7 @@ func TestAValueThatNoRestoreNeedsFailsNoProof(t *testing.T) {
 	if err := os.WriteFile(image, append(db, sum[:]...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	x := trial{o: Proving{Say: func(string, ...any) {}}, scratch: t.TempDir(), proof: catalog.Proof{Passed: true}}
+	x := testRestore{o: Proving{Say: func(string, ...any) {}}, scratch: t.TempDir(), proof: catalog.Proof{Passed: true}}
 	if err := x.check(t.Context(), image); err != nil || !x.proof.Passed {
 		t.Errorf("want a passed proof, got %v, %+v", err, x.proof)
 	}

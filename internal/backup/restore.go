@@ -10,15 +10,14 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 )
 
-// Incoming is a candidate's etcd snapshot that is not fetched before somebody
-// reads it.
+// Incoming is a candidate's etcd snapshot, which is downloaded as it is read.
 type Incoming struct {
 	Size   int64
 	SHA256 string // of the snapshot file
 	opened *vault.Opened
 }
 
-// Incoming prepares fetching a candidate's etcd snapshot as a stream.
+// Incoming prepares to stream a candidate's etcd snapshot.
 func (v *Vault) Incoming(c Candidate) (Incoming, error) {
 	keys, err := v.Identities()
 	if err != nil {
@@ -30,23 +29,22 @@ func (v *Vault) Incoming(c Candidate) (Incoming, error) {
 	}
 	part, ok := opened.Manifest.Part(SnapshotPart)
 	if !ok {
-		return Incoming{}, i18n.Errorf("fetch backup %s: it holds no etcd snapshot", c.ID)
+		return Incoming{}, i18n.Errorf("fetch backup %s: it has no etcd snapshot", c.ID)
 	}
 	return Incoming{Size: part.Plain.Size, SHA256: part.Plain.SHA256, opened: opened}, nil
 }
 
-// Open fetches in parallel ranges from the fastest copies, from another copy
-// where a byte is wrong, and unseals. Who reads it has to hold size and digest
-// against Size and SHA256 himself, and to believe nothing before. The stream is
-// an io.WriterTo, too.
+// Open returns the decrypted snapshot. It downloads ranges in parallel from the fastest copies, and
+// falls back on another copy for a damaged range. The stream is not verified: the caller must compare
+// it with Size and SHA256 before trusting any of it. The stream also implements io.WriterTo.
 func (i Incoming) Open(ctx context.Context) (io.ReadCloser, error) {
 	return i.opened.Unverified(ctx, SnapshotPart)
 }
 
-// Fetched says how much came from each target so far.
+// Fetched returns how much has been downloaded from each target.
 func (i Incoming) Fetched() []vault.Fetched { return i.opened.Fetched() }
 
-// Restored is a control plane's data that came out of the vault as data dirs.
+// Restored is the result of restoring data dirs from the vault.
 type Restored struct {
 	datadir.Restored
 	Backup  string          `json:"backup"`
@@ -54,9 +52,9 @@ type Restored struct {
 	Took    time.Duration   `json:"took_ns"`
 }
 
-// Restore writes data dirs from a candidate's etcd snapshot while it is
-// fetched, unsealed, digested and written in one pass. Nothing is at a target
-// before all of it was found right. Progress counts plain bytes.
+// Restore writes data dirs from a candidate's etcd snapshot. It downloads, decrypts, hashes and writes
+// in a single pass. No data dir appears at its destination until the whole snapshot is verified.
+// progress counts decrypted bytes.
 func (v *Vault) Restore(ctx context.Context, c Candidate, o datadir.RestoreOptions, progress func(done, total int64)) (Restored, error) {
 	begin := time.Now()
 	in, err := v.Incoming(c)

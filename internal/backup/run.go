@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -30,35 +29,32 @@ const (
 // OtherCluster is catalog.OtherCluster.
 const OtherCluster = catalog.OtherCluster
 
-// Job is one backup to be made.
+// Job takes one backup.
 type Job struct {
 	Vault   *Vault
 	Fleet   *rpc.Fleet
-	Version string // of this salvor
-	// Fence is asked right before the backup begins to exist on a target; an
-	// error makes it never exist there, and it must exist before the time that
-	// is given. It may be nil.
+	Version string // of this binary
+	// Fence is called just before the backup is committed to a target. It may be nil.
 	Fence Fence
 	// NewCluster accepts the cluster as the successor of the one backed up under its name.
 	NewCluster bool
-	// Say tells what goes on; it may be nil.
+	// Say receives progress messages. It may be nil.
 	Say func(format string, args ...any)
 	Now func() time.Time // nil: time.Now
 }
 
-// Fence says whether a backup may still begin to exist, and until when.
+// Fence returns the deadline for committing a backup, or an error if it must not be committed.
 type Fence func(ctx context.Context) (until time.Time, err error)
 
-// Done is a backup that exists.
+// Done is a completed backup.
 type Done struct {
 	vault.Result
 	Took time.Duration
 }
 
-// Run makes one backup: it streams the snapshot of the most advanced healthy
-// member into all targets in one pass, collects the bundle from all hosts, and
-// holds the two against each other. What is missing is named in the manifest,
-// and is no error.
+// Run takes one backup. It streams the snapshot of the most advanced healthy member to all targets in
+// a single pass, collects the bundle from the hosts, and checks the bundle against the data. Missing
+// files are listed in the manifest and are not an error.
 func (j Job) Run(ctx context.Context) (Done, error) {
 	if j.Say == nil {
 		j.Say = func(string, ...any) {}
@@ -71,13 +67,13 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	go func() { hosts <- j.collect(ctx) }()
 	described := make(chan []byte, 1)
 	go func() { described <- j.describe(ctx) }()
-	sources, err := choose(ctx, j.Fleet)
+	sources, err := chooseSources(ctx, j.Fleet)
 	collected, description := <-hosts, <-described
 	before := j.predecessors(ctx)
 	if err != nil {
 		return Done{}, err
 	}
-	for _, s := range sources[0].said {
+	for _, s := range sources[0].problems {
 		j.Say("%s", s)
 	}
 	var failed []error
@@ -88,17 +84,17 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 			return Done{res, j.Now().Sub(begin)}, nil
 		}
 		failed = append(failed, err)
-		if ctx.Err() != nil || one.read == nil {
-			break // the vault's failure: another member would not help
+		if ctx.Err() != nil || one.readErr == nil {
+			break // the vault failed, so another member would not help
 		}
 		j.Say("%v", err)
 	}
 	return Done{}, errors.Join(failed...)
 }
 
-// collect asks all hosts for their files; what cannot be had is a note.
+// collect fetches the files of all hosts except workers. A host that fails gets a note instead.
 func (j Job) collect(ctx context.Context) []bundle.Host {
-	hosts := slices.DeleteFunc(slices.Clone(j.Fleet.Hosts()), func(h *rpc.Host) bool { return worker(j.Fleet.Config, h.Name) })
+	hosts := slices.DeleteFunc(slices.Clone(j.Fleet.Hosts()), func(h *rpc.Host) bool { return isWorker(j.Fleet.Config, h.Name) })
 	all := make([]bundle.Host, len(hosts))
 	var wg sync.WaitGroup
 	for i, h := range hosts {
@@ -115,32 +111,32 @@ func (j Job) collect(ctx context.Context) []bundle.Host {
 	return all
 }
 
-// worker tells whether a host is a node of Kubernetes that runs neither a
-// member nor a part of the control plane: nothing of it is in a backup.
-func worker(cfg cluster.Config, host string) bool {
+// isWorker reports whether a host is a Kubernetes node that runs neither etcd nor a control plane
+// component. Workers are not backed up.
+func isWorker(cfg cluster.Config, host string) bool {
 	n, is := cfg.Node(host)
 	return is && !slices.ContainsFunc(cluster.Roles(), func(r cluster.Role) bool { return n.Component(r) != cluster.Component{} }) &&
 		!slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == host })
 }
 
-// attempt is a backup of one source.
+// attempt is an attempt to take a backup from one source.
 type attempt struct {
 	Job
-	source source
-	hosts  []bundle.Host
-	api    []byte // what the API server says of itself
-	before predecessors
-	read   error // of reading the source
-	made   collect.Made
-	data   bundle.Data
-	unread error // of reading data beside the snapshot
-	facts  vault.Facts
+	source  source
+	hosts   []bundle.Host
+	api     []byte // API discovery data
+	before  predecessors
+	readErr error // the error from reading the source
+	made    collect.Made
+	data    bundle.Data
+	dataErr error // the error from querying the member's data separately from the snapshot
+	facts   vault.Facts
 }
 
 func (a *attempt) run(ctx context.Context) (res vault.Result, err error) {
 	s := a.source
 	if !s.salvage {
-		a.data, a.unread = s.host.Data(ctx, a.Fleet.Config, s.member.Name, false)
+		a.data, a.dataErr = s.host.Data(ctx, a.Fleet.Config, s.member.Name, false)
 	}
 	b, err := a.Vault.Begin(ctx, a.cluster(), a.retain())
 	if err != nil {
@@ -163,7 +159,7 @@ func (a *attempt) run(ctx context.Context) (res vault.Result, err error) {
 		a.facts.Fence = func(ctx context.Context) (time.Time, error) {
 			until, err := a.Fence(ctx)
 			if err != nil {
-				err = i18n.Errorf("backup %s is given up before it exists: %w", b.ID(), err)
+				err = i18n.Errorf("backup %s was abandoned before it was committed: %w", b.ID(), err)
 			}
 			return until, err
 		}
@@ -178,21 +174,22 @@ func (a *attempt) retain() time.Time {
 	return a.Now().Add(time.Duration(a.Vault.Config.LockFor))
 }
 
-func (a *attempt) origin() string {
+// origin describes the source, for the progress message and the manifest.
+func (a *attempt) origin() i18n.Text {
 	s := a.source
-	where := fmt.Sprintf("member %s on host %s", s.member.Name, s.host.Name)
+	where := i18n.Textf("member %s on host %s", s.member.Name, s.host.Name)
 	switch {
 	case s.log != nil:
-		return fmt.Sprintf("salvaged from the db of %s and the log of member %s on host %s", where, s.log.member.Name, s.log.host.Name)
+		return i18n.Textf("salvaged from the db of %s and the WAL of member %s on host %s", where, s.log.member.Name, s.log.host.Name)
 	case s.salvage:
-		return "salvaged from the data dir of " + where
+		return i18n.Textf("salvaged from the data dir of %s", where)
 	case !s.quorum:
-		return where + ", without a quorum"
+		return i18n.Textf("%s, without a quorum", where)
 	}
 	return where
 }
 
-// cluster is whose backup it is, as far as it is known.
+// cluster returns the identity of the cluster being backed up, as far as it is known.
 func (a *attempt) cluster() catalog.Cluster {
 	c := catalog.Cluster{Name: a.Fleet.Config.Cluster, KubeSystemUID: a.data.KubeSystemUID}
 	if id := a.source.clusterID(); id != 0 {
@@ -201,8 +198,8 @@ func (a *attempt) cluster() catalog.Cluster {
 	return c
 }
 
-// snapshot streams the snapshot into the vault and gives the marks of
-// encrypted values that went by.
+// snapshot streams the snapshot into the vault. It returns the "provider:key" prefixes of the
+// encrypted values that it saw in the stream.
 func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, error) {
 	s := a.source
 	var stream rpc.Source
@@ -213,7 +210,7 @@ func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, erro
 		stream, err = s.host.Snapshot(ctx, a.Fleet.Config, s.member.Name)
 	}
 	if err != nil {
-		a.read = err
+		a.readErr = err
 		return nil, err
 	}
 	defer stream.Close()
@@ -226,11 +223,11 @@ func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, erro
 		done <- err
 	}()
 	_, err = b.Part(ctx, SnapshotPart, pr)
-	_ = pr.CloseWithError(err) // frees the copier, if the vault failed
+	_ = pr.CloseWithError(err) // unblocks the copier if the vault failed
 	readErr := <-done
 	if err != nil {
 		if readErr != nil && !errors.Is(err, io.ErrClosedPipe) && strings.Contains(err.Error(), readErr.Error()) {
-			a.read = readErr
+			a.readErr = readErr
 		}
 		return nil, err
 	}
@@ -240,17 +237,17 @@ func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, erro
 	if a.made.Data != nil {
 		a.data = *a.made.Data
 	}
-	a.note(ctx)
-	if urls := a.before.otherMachines(a.facts.Cluster, a.facts.Members); urls != "" {
-		a.Say("earlier backups under this name were taken on other machines (%s). If the cluster has moved, run `salvor backup --new-cluster`. If this is a rehearsal, give it a vault of its own.", urls)
+	a.recordFacts(ctx)
+	if urls := a.before.previousHosts(a.facts.Cluster, a.facts.Members); urls != "" {
+		a.Say("earlier backups under this name were taken on other hosts (%s). If the cluster has moved, run `salvor backup --new-cluster`. If this is a rehearsal, give it a vault of its own.", urls)
 	}
 	return scan.Found(), nil
 }
 
-// note fills in what is known after the snapshot.
-func (a *attempt) note(ctx context.Context) {
+// recordFacts fills in the manifest facts that are known once the snapshot is written.
+func (a *attempt) recordFacts(ctx context.Context) {
 	f, s := &a.facts, a.source
-	f.Cluster, f.Source, f.Salvaged = a.cluster(), a.origin(), s.salvage
+	f.Cluster, f.Source, f.Salvaged = a.cluster(), a.origin().String(), s.salvage
 	f.History = a.before.history(f.Cluster, a.Now(), a.NewCluster)
 	f.Tools = map[string]string{"salvor": a.Version}
 	if r := a.made.Salvage; r != nil {
@@ -267,10 +264,10 @@ func (a *attempt) note(ctx context.Context) {
 	if s.live.Members.OK {
 		f.Members = entries(s.live.Members.Value, s.live.Version)
 	}
-	// Others may have gone further meanwhile: the highest revision tells later
-	// how much this backup lacks.
+	// Other members may have advanced in the meantime. The highest revision shows later how many
+	// writes this backup lacks.
 	at := position{s.live.AppliedIndex, s.live.Revision}
-	all, _ := s.host.Members(ctx, a.Fleet.Config) // without an answer, the earlier one stands
+	all, _ := s.host.Members(ctx, a.Fleet.Config) // on failure, keep the earlier values
 	for _, m := range all {
 		if m.Live.OK && m.Live.Value.ClusterID == s.live.ClusterID {
 			f.Highest = max(f.Highest, m.Live.Value.Revision)
@@ -303,22 +300,21 @@ func (a *attempt) bundle(ctx context.Context, b *vault.Backup, found []string) e
 	go func() { _ = pw.CloseWithError(whole.Write(pw)) }()
 	_, err = b.Part(ctx, BundlePart, pr)
 	_ = pr.CloseWithError(err)
-	a.facts.Missing = append(strange(a.cluster(), a.before.expected.Cluster), notes...)
+	a.facts.Missing = append(otherClusterNote(a.cluster(), a.before.expected.Cluster), notes...)
 	return err
 }
 
-// check names what the bundle lacks. Marks of encrypted values that went by
-// and are of no key that the data was seen to use may be of what was deleted:
-// then, and only then, the living data is read whole.
+// check returns what the bundle lacks. found may include a key that the sampled data does not use,
+// possibly from a deleted value. Only in that case is all of the live data read, to find out.
 func (a *attempt) check(ctx context.Context, b bundle.Bundle, found []string) []catalog.Note {
 	used := map[string]bool{}
 	for _, e := range a.data.Encrypted {
 		used[e.Provider+":"+e.KeyName] = true
 	}
 	for _, f := range found {
-		if !used[f] && !a.source.salvage && a.unread == nil {
+		if !used[f] && !a.source.salvage && a.dataErr == nil {
 			var all bundle.Data
-			if all, a.unread = a.source.host.Data(ctx, a.Fleet.Config, a.source.member.Name, true); a.unread == nil {
+			if all, a.dataErr = a.source.host.Data(ctx, a.Fleet.Config, a.source.member.Name, true); a.dataErr == nil {
 				a.data = all
 			}
 			break
@@ -329,8 +325,8 @@ func (a *attempt) check(ctx context.Context, b bundle.Bundle, found []string) []
 		absent = a.Fleet.Config.Backup.Absent
 	}
 	notes := bundle.Absent(bundle.Check(b, a.data), absent)
-	if a.unread != nil {
-		notes = append(notes, bundle.Note{Code: bundle.DataUnread, Args: map[string]string{"why": a.unread.Error()}})
+	if a.dataErr != nil {
+		notes = append(notes, bundle.Note{Code: bundle.DataUnread, Args: map[string]string{"why": a.dataErr.Error()}})
 	}
 	return toCatalog(notes)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/policy"
 )
 
-// Status is how a vault stands.
+// Status is the health of a vault.
 type Status struct {
 	OK       bool
 	Clusters []policy.Status
@@ -24,8 +24,8 @@ type Status struct {
 	at       time.Time
 }
 
-// Status judges the vault against its objectives. Besides them, whatever
-// damages or forges, and a copy that is gone, makes it not OK.
+// Status compares the vault with its objectives. It is also not OK if anything in it is damaged or
+// forged, or if a copy has disappeared.
 func (v *Vault) Status(ctx context.Context, now time.Time) (Status, error) {
 	cat, err := v.ListOwn(ctx)
 	if err != nil {
@@ -39,11 +39,11 @@ func (v *Vault) Status(ctx context.Context, now time.Time) (Status, error) {
 	s.Clusters = judgeIdentities(policy.Judge(cat.Entries, places, v.Objectives, now), cat.Entries, now)
 	for _, c := range s.Clusters {
 		s.OK = s.OK && c.OK
-		explain(c.Lacks, cat.Targets)
+		explainDownTargets(c.Lacks, cat.Targets)
 	}
 	for _, p := range cat.Problems {
 		switch p.Code {
-		case vault.TargetDown, vault.KeysFromVault, vault.Leftover: // judged above, or harmless
+		case vault.TargetDown, vault.KeysFromVault, vault.Leftover: // covered above, or harmless
 		default:
 			s.OK = false
 		}
@@ -51,9 +51,9 @@ func (v *Vault) Status(ctx context.Context, now time.Time) (Status, error) {
 	return s, nil
 }
 
-// explain says why targets do not answer, in the arguments of the notes that say
-// that they do not: why, and unprepared where that is the reason.
-func explain(lacks []catalog.Note, targets []vault.TargetState) {
+// explainDownTargets adds the cause to each note about a target that is down. It sets the argument
+// "why", and also "unprepared" if the target was never initialized.
+func explainDownTargets(lacks []catalog.Note, targets []vault.TargetState) {
 	for _, n := range lacks {
 		i := slices.IndexFunc(targets, func(t vault.TargetState) bool { return t.Name == n.Args["target"] && t.Err != nil })
 		if policy.Code(n.Code) != policy.LackTarget || i < 0 {
@@ -66,7 +66,7 @@ func explain(lacks []catalog.Note, targets []vault.TargetState) {
 	}
 }
 
-// Metrics writes a status in the text format of Prometheus
+// Metrics renders a status in the Prometheus text format
 // (prometheus.io/docs/instrumenting/exposition_formats).
 func (s Status) Metrics() string {
 	var m metrics
@@ -84,39 +84,39 @@ func (s Status) Metrics() string {
 				continue
 			}
 			l := []string{"cluster", c.Cluster.Name, "which", row.which}
-			m.add("salvor_vault_backup_created_seconds", "when the backup was made, Unix time", float64(row.of.Created.Unix()), l...)
-			m.add("salvor_vault_backup_age_seconds", "age of the backup", row.of.Age.Seconds(), l...)
-			m.add("salvor_vault_backup_copies", "whole copies of the backup", float64(len(row.of.Copies)), l...)
-			m.add("salvor_vault_backup_media", "media on which the backup lies", float64(len(row.of.Media)), l...)
-			m.add("salvor_vault_backup_offsite", "copies offsite", float64(row.of.Offsite), l...)
-			m.add("salvor_vault_backup_offline", "copies offline", float64(row.of.Offline), l...)
-			m.add("salvor_vault_backup_immutable", "copies under a lock", float64(row.of.Immutable), l...)
+			m.add("salvor_vault_backup_created_seconds", "Creation time of the backup, in Unix seconds.", float64(row.of.Created.Unix()), l...)
+			m.add("salvor_vault_backup_age_seconds", "Age of the backup.", row.of.Age.Seconds(), l...)
+			m.add("salvor_vault_backup_copies", "Number of intact copies of the backup.", float64(len(row.of.Copies)), l...)
+			m.add("salvor_vault_backup_media", "Number of media that store the backup.", float64(len(row.of.Media)), l...)
+			m.add("salvor_vault_backup_offsite", "Number of offsite copies.", float64(row.of.Offsite), l...)
+			m.add("salvor_vault_backup_offline", "Number of offline copies.", float64(row.of.Offline), l...)
+			m.add("salvor_vault_backup_immutable", "Number of copies with a retention lock.", float64(row.of.Immutable), l...)
 		}
-		m.add("salvor_vault_missing", "what the objectives ask for and is not there", float64(len(c.Lacks)+len(c.Newest.Missing)+len(c.Proven.Missing)), "cluster", c.Cluster.Name)
+		m.add("salvor_vault_missing", "Number of unmet objectives.", float64(len(c.Lacks)+len(c.Newest.Missing)+len(c.Proven.Missing)), "cluster", c.Cluster.Name)
 	}
 	for _, t := range s.Targets {
-		m.add("salvor_vault_target_up", "1 if the target answered", number(t.Err == nil), "target", t.Name)
+		m.add("salvor_vault_target_up", "1 if the target responded.", boolToFloat(t.Err == nil), "target", t.Name)
 	}
 	counts := map[vault.ProblemCode]int{}
 	for _, p := range s.Problems {
 		counts[p.Code]++
 	}
 	for code, n := range counts {
-		m.add("salvor_vault_problems", "what is wrong in the vault, by code", float64(n), "code", string(code))
+		m.add("salvor_vault_problems", "Number of problems in the vault, by code.", float64(n), "code", string(code))
 	}
-	m.add("salvor_vault_ok", "1 if every objective is met and nothing is wrong", number(s.OK))
-	m.add("salvor_vault_judged_seconds", "when this was found out, Unix time", float64(s.at.Unix()))
+	m.add("salvor_vault_ok", "1 if every objective is met and there are no problems.", boolToFloat(s.OK))
+	m.add("salvor_vault_judged_seconds", "Time of this status check, in Unix seconds.", float64(s.at.Unix()))
 	return m.String()
 }
 
-func number(yes bool) float64 {
+func boolToFloat(yes bool) float64 {
 	if yes {
 		return 1
 	}
 	return 0
 }
 
-// metrics collects samples by their names.
+// metrics groups samples by metric name.
 type metrics struct {
 	order   []string
 	help    map[string]string
@@ -153,8 +153,8 @@ func (m *metrics) String() string {
 	return b.String()
 }
 
-// Down names the targets that did not answer, media that are not in left out.
-// If no target answered at all, it is an error: then nothing is known.
+// Down returns the targets that did not respond, except removable media that are not inserted. It
+// returns an error if no target responded, because nothing is known about the vault then.
 func Down(cat vault.Catalogue) ([]string, error) {
 	var down []string
 	var failed []error
@@ -168,15 +168,14 @@ func Down(cat vault.Catalogue) ([]string, error) {
 		}
 	}
 	if len(failed) > 0 && len(failed) == len(cat.Targets) {
-		return down, i18n.Errorf("list vault: no target answers: %w", errors.Join(failed...))
+		return down, i18n.Errorf("list vault: no target responded: %w", errors.Join(failed...))
 	}
 	return down, nil
 }
 
-// Newest gives when the newest backup of a cluster was made that is whole
-// somewhere, not from the future, and proven if that is asked; zero if there is
-// none. Besides its name, the identity must fit as far as it is known. A vault
-// of which no target answers is an error.
+// Newest returns the creation time of a cluster's newest recoverable backup, or zero if there is none.
+// It ignores backups dated in the future and, if proven is set, unproven ones. It returns an error if
+// no target responds.
 func (v *Vault) Newest(ctx context.Context, of catalog.Cluster, now time.Time, proven bool) (time.Time, error) {
 	e, err := v.newest(ctx, of, now, func(e catalog.Entry) bool {
 		_, ok := e.Proven(v.Objectives.ProofLevel)
@@ -185,17 +184,16 @@ func (v *Vault) Newest(ctx context.Context, of catalog.Cluster, now time.Time, p
 	return e.Manifest.Created, err
 }
 
-// Untried gives the newest backup of a cluster if it was made since a time and
-// no proof of it is known, neither passed nor failed.
+// Untested returns a cluster's newest backup, and whether it was taken at or after since and has never
+// been test-restored.
 func (v *Vault) Untried(ctx context.Context, of catalog.Cluster, since, now time.Time) (catalog.Entry, bool, error) {
 	e, err := v.newest(ctx, of, now, func(catalog.Entry) bool { return true })
 	return e, err == nil && e.Manifest.ID != "" && !e.Manifest.Created.Before(since) && len(e.Proofs) == 0, err
 }
 
-// Lacking gives the newest backup of a cluster, and the targets that should have
-// a copy of it and have none, with the reason. Media that are not in are not
-// among them, nor targets to which backups come later.
-func (v *Vault) Lacking(ctx context.Context, of catalog.Cluster, now time.Time) (id string, lacking map[string]string, err error) {
+// Lacking returns a cluster's newest backup, and the targets that should have a copy but do not, each
+// with the reason. It skips removable media that are not inserted, and targets of later tiers.
+func (v *Vault) Lacking(ctx context.Context, of catalog.Cluster, now time.Time) (id string, lacking map[string]i18n.Text, err error) {
 	cat, err := v.ListOwn(ctx)
 	if err != nil {
 		return "", nil, err
@@ -204,22 +202,22 @@ func (v *Vault) Lacking(ctx context.Context, of catalog.Cluster, now time.Time) 
 	if err != nil || e.Manifest.ID == "" {
 		return "", nil, err
 	}
-	lacking = map[string]string{}
+	lacking = map[string]i18n.Text{}
 	for _, t := range cat.Targets {
 		held := slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return c.Target == t.Name && c.State == catalog.Whole })
 		switch {
-		case held || t.Properties.Absent || v.later[t.Name]:
+		case held || t.Properties.Absent || v.laterTier[t.Name]:
 		case t.Err != nil:
-			lacking[t.Name] = t.Err.Error()
+			lacking[t.Name] = i18n.ErrorText(t.Err)
 		default:
-			lacking[t.Name] = "there is no whole copy on it"
+			lacking[t.Name] = i18n.Textf("the target has no intact copy")
 		}
 	}
 	return e.Manifest.ID, lacking, nil
 }
 
-// newest gives the newest backup of a cluster that is whole somewhere, not from
-// the future, and fit; none is the zero entry.
+// newest returns a cluster's newest recoverable backup that is not dated in the future and satisfies
+// fit, or the zero entry.
 func (v *Vault) newest(ctx context.Context, of catalog.Cluster, now time.Time, fit func(catalog.Entry) bool) (catalog.Entry, error) {
 	cat, err := v.ListOwn(ctx)
 	if err != nil {
@@ -240,8 +238,8 @@ func newest(cat vault.Catalogue, of catalog.Cluster, now time.Time, fit func(cat
 	return catalog.Entry{}, nil
 }
 
-// Of tells whether a backup is a cluster's: by its name, and by its identity as
-// far as that is known. A cluster that was built anew bears the old name.
+// BelongsTo reports whether a backup belongs to a cluster. The name must match, and so must the
+// identity as far as it is known, because a rebuilt cluster keeps the old name.
 func Of(m catalog.Manifest, c catalog.Cluster) bool {
 	if m.Cluster.Name != c.Name {
 		return false

@@ -34,7 +34,7 @@ func judgeIdentities(clusters []policy.Status, entries []catalog.Entry, now time
 // replacement returns the note that a cluster is not the accepted one, which may be zero.
 func replacement(c policy.Status, entries []catalog.Entry, accepted catalog.Manifest) (catalog.Note, bool) {
 	if accepted.ID == "" && c.Cluster.KubeSystemUID == "" {
-		return catalog.Note{}, false // without Kubernetes only etcd's ID tells, and a restore changes that
+		return catalog.Note{}, false // without Kubernetes there is only the etcd cluster ID, which a restore changes
 	}
 	newest := entries[slices.IndexFunc(entries, func(e catalog.Entry) bool { return e.Manifest.ID == c.Newest.Backup })].Manifest
 	if accepted.ID != "" && !catalog.Newer(newest, accepted) {

@@ -3,7 +3,6 @@ package backup
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -13,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// stopped lists what can be salvaged of the data dirs, best first. As in a recovery,
-// a WAL whose own db is broken is replayed on another member's db.
-func stopped(ctx context.Context, fleet *rpc.Fleet, said []string) ([]source, error) {
+// stoppedSources lists the data dirs that can be salvaged, best first. As in a recovery, a WAL whose
+// own db is damaged is replayed on another member's db.
+func stoppedSources(ctx context.Context, fleet *rpc.Fleet, problems []i18n.Text) ([]source, error) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var dirs []source
@@ -25,15 +24,15 @@ func stopped(ctx context.Context, fleet *rpc.Fleet, said []string) ([]source, er
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				said = append(said, fmt.Sprintf("host %s: %v", h.Name, err))
+				problems = append(problems, i18n.Textf("host %s: %v", h.Name, err))
 			}
 			for _, d := range disks {
 				switch {
 				case !d.Data.OK:
-					said = append(said, fmt.Sprintf("data dir of %s: %s", d.Member, d.Data.Why))
+					problems = append(problems, i18n.Textf("data dir of %s: %s", d.Member, d.Data.Explain()))
 					continue
 				case !d.Data.Value.DB.OK:
-					said = append(said, fmt.Sprintf("data dir of %s: its db: %s", d.Member, d.Data.Value.DB.Why))
+					problems = append(problems, i18n.Textf("db of %s: %s", d.Member, d.Data.Value.DB.Explain()))
 				}
 				m, _ := fleet.Config.Member(d.Member)
 				dirs = append(dirs, source{host: h, member: m, disk: d.Data.Value, salvage: true})
@@ -41,17 +40,17 @@ func stopped(ctx context.Context, fleet *rpc.Fleet, said []string) ([]source, er
 		})
 	}
 	wg.Wait()
-	slices.Sort(said)
+	sortTexts(problems)
 	all, warnings := rankStopped(pairs(dirs), fleet.Config)
 	if len(all) == 0 {
-		return nil, i18n.Errorf("choose what to back up: %w: %s", ErrNoSource, strings.Join(said, "; "))
+		return nil, i18n.Errorf("choose what to back up: %w: %s", ErrNoSource, i18n.Join(problems, "; "))
 	}
-	all[0].said = slices.Concat(said, warnings)
+	all[0].problems = slices.Concat(problems, warnings)
 	return all, nil
 }
 
-// pairs lists each db with its own log, and with every other log of its cluster
-// that goes on where it ends.
+// pairs combines each db with its own WAL, and with every other WAL of the same cluster that
+// continues from the db's consistent index.
 func pairs(dirs []source) []source {
 	var all []source
 	for _, d := range dirs {
@@ -75,10 +74,10 @@ func pairs(dirs []source) []source {
 }
 
 // rankStopped drops the sources of other clusters and sorts the rest, best first.
-func rankStopped(all []source, cfg cluster.Config) (ranked []source, warnings []string) {
-	ranked = ofOne(all, cfg, func(a, b source) int { return strings.Compare(b.member.Name, a.member.Name) })
+func rankStopped(all []source, cfg cluster.Config) (ranked []source, warnings []i18n.Text) {
+	ranked = ofBestCluster(all, cfg, func(a, b source) int { return strings.Compare(b.member.Name, a.member.Name) })
 	if s, found := cluster.RankReplays(ranked, source.replay); found {
-		warnings = append(warnings, fmt.Sprintf("data dir of %s: %v", cmp.Or(s.log, &s).member.Name, cluster.ErrReverted))
+		warnings = append(warnings, i18n.Textf("data dir of %s: %v", cmp.Or(s.log, &s).member.Name, cluster.ErrReverted))
 	}
 	return ranked, warnings
 }
@@ -90,8 +89,8 @@ func (s source) replay() cluster.Replay {
 	return cluster.Replay{DB: s.disk, WAL: s.log.disk}
 }
 
-// salvaged opens the stream of a salvage. A log that lies on another host is
-// brought to that of the db, which removes it again.
+// salvaged opens the stream of a salvaged snapshot. A WAL on another host is first copied to the db's
+// host, which deletes it afterwards.
 func (s source) salvaged(ctx context.Context, cfg cluster.Config) (rpc.Source, error) {
 	if s.log == nil {
 		return s.host.Salvaged(ctx, cfg, s.member.Name, "")
@@ -100,7 +99,7 @@ func (s source) salvaged(ctx context.Context, cfg cluster.Config) (rpc.Source, e
 	if s.log.host.Name != s.host.Name {
 		var err error
 		if wal, err = s.log.host.Lend(ctx, wal, s.host); err != nil {
-			return rpc.Source{}, i18n.Errorf("bring the log of %s to %s: %w", s.log.member.Name, s.host.Name, err)
+			return rpc.Source{}, i18n.Errorf("copy the WAL of %s to %s: %w", s.log.member.Name, s.host.Name, err)
 		}
 	}
 	return s.host.Salvaged(ctx, cfg, s.member.Name, wal)

@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// newTarget makes the place that a configuration describes.
+// newTarget creates a target from its configuration.
 func newTarget(t cluster.VaultTarget) (target.Target, error) {
 	props := target.Properties{Media: t.Media, Offsite: t.Offsite, Offline: t.Offline}
 	switch {
@@ -41,13 +41,13 @@ func newTarget(t cluster.VaultTarget) (target.Target, error) {
 		dial := sftp.WithKey(net.JoinHostPort(a.Host, strconv.Itoa(a.Port)), cmp.Or(a.User, "root"), Expand(t.SFTP.Identity), Expand(t.SFTP.KnownHosts))
 		return sftp.New(t.Name, t.SFTP.Path, dial, props)
 	}
-	return nil, i18n.Errorf("target %s: it is neither dir, s3, sftp nor removable", t.Name)
+	return nil, i18n.Errorf("target %s: one of dir, s3, sftp or removable must be set", t.Name)
 }
 
 func newS3(name string, c cluster.VaultS3, props target.Properties) (target.Target, error) {
 	u, err := url.Parse(c.Endpoint)
 	if err != nil || u.Host == "" {
-		return nil, i18n.Errorf("target %s: %q is no URL of a server: write https://HOST[:PORT]", name, c.Endpoint)
+		return nil, i18n.Errorf("target %s: invalid endpoint %q: expected https://HOST[:PORT]", name, c.Endpoint)
 	}
 	o := s3.Options{Endpoint: u.Host, Plain: u.Scheme == "http", Region: c.Region, Bucket: c.Bucket, Prefix: c.Prefix, PathStyle: c.PathStyle,
 		CredentialsFile: Expand(c.Credentials), Profile: c.Profile, InstanceRole: c.InstanceRole, Lock: c.Lock}
@@ -57,20 +57,19 @@ func newS3(name string, c cluster.VaultS3, props target.Properties) (target.Targ
 	return s3.New(name, o, props)
 }
 
-// ParseTarget reads a target from a command line, for machines without a
-// salvor.yaml:
+// ParseTarget parses a target given on the command line, for hosts without a salvor.yaml:
 //
-//	/mnt/backup                                  a folder
+//	/mnt/backup                                  a directory
 //	s3://BUCKET[/PREFIX]?endpoint=URL[&region=…&pathStyle=true&credentials=FILE&profile=…]
 //	sftp://[USER@]HOST[:PORT]/PATH?identity=FILE&knownHosts=FILE
 //
-// each with an optional NAME= before it. Secrets have no place in it.
+// Each form may be prefixed with NAME=. Passwords are rejected.
 func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 	t := cluster.VaultTarget{Name: fmt.Sprintf("target%d", n)}
 	if name, rest, ok := strings.Cut(text, "="); ok && !strings.ContainsAny(name, "/:?") {
 		t.Name, text = name, rest
 	}
-	fail := func(why string) (cluster.VaultTarget, error) {
+	fail := func(why i18n.Text) (cluster.VaultTarget, error) {
 		return t, i18n.Errorf("target %q: %s", text, why)
 	}
 	if !strings.Contains(text, "://") {
@@ -80,16 +79,16 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 	}
 	u, err := url.Parse(text)
 	if err != nil {
-		return fail("it is no URL")
+		return fail(i18n.Textf("invalid URL"))
 	}
 	if _, has := u.User.Password(); has {
-		return fail("a password must not stand on a command line, where everybody can read it")
+		return fail(i18n.Textf("do not put a password on the command line, where other users can read it"))
 	}
 	q := u.Query()
 	known := func(names ...string) error {
 		for k := range q {
 			if !strings.Contains(" "+strings.Join(names, " ")+" ", " "+k+" ") {
-				return i18n.Errorf("target %s: unknown option %q; there are %s", t.Name, k, strings.Join(names, ", "))
+				return i18n.Errorf("target %s: unknown option %q; valid options are %s", t.Name, k, strings.Join(names, ", "))
 			}
 		}
 		return nil
@@ -97,14 +96,14 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 	switch u.Scheme {
 	case "s3":
 		if u.Host == "" || q.Get("endpoint") == "" {
-			return fail("write it like s3://BUCKET/PREFIX?endpoint=https://HOST")
+			return fail(i18n.Textf("expected s3://BUCKET/PREFIX?endpoint=https://HOST"))
 		}
 		t.S3 = &cluster.VaultS3{Endpoint: q.Get("endpoint"), Bucket: u.Host, Prefix: strings.Trim(u.Path, "/"), Region: q.Get("region"),
 			PathStyle: q.Get("pathStyle") == "true", Credentials: q.Get("credentials"), Profile: q.Get("profile"), CA: q.Get("ca"), InstanceRole: q.Get("instanceRole") == "true"}
 		return t, known("endpoint", "region", "pathStyle", "credentials", "profile", "ca", "instanceRole")
 	case "sftp":
 		if q.Get("identity") == "" || q.Get("knownHosts") == "" {
-			return fail("identity=FILE and knownHosts=FILE are needed")
+			return fail(i18n.Textf("the options identity=FILE and knownHosts=FILE are required"))
 		}
 		address := u.Host
 		if u.User != nil {
@@ -113,5 +112,5 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 		t.SFTP = &cluster.VaultSFTP{Address: address, Path: u.Path, Identity: q.Get("identity"), KnownHosts: q.Get("knownHosts")}
 		return t, errors.Join(known("identity", "knownHosts"))
 	}
-	return fail("it begins with none of /, s3:// and sftp://")
+	return fail(i18n.Textf("expected a path, an s3:// URL or an sftp:// URL"))
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/policy"
 )
 
-// kept is what the policy keeps, and the tiers that keep it.
+// kept returns the catalog, and the tiers of each backup that the retention policy keeps.
 func (v *Vault) kept(ctx context.Context, now time.Time) (vault.Catalogue, map[string][]string, error) {
 	cat, err := v.List(ctx)
 	if err != nil {
@@ -29,9 +29,8 @@ func (v *Vault) kept(ctx context.Context, now time.Time) (vault.Catalogue, map[s
 	return cat, kept, nil
 }
 
-// CompleteKept makes the copies that are missing of all backups that the
-// policy keeps, on the targets that hold backups of their tiers: what is
-// dropped next is not copied.
+// CompleteKept makes the missing copies of the backups that the retention policy keeps, on the targets
+// of their tiers. Backups that are about to be pruned are not copied.
 func (v *Vault) CompleteKept(ctx context.Context, now time.Time) ([]vault.Copied, error) {
 	_, kept, err := v.kept(ctx, now)
 	if err != nil {
@@ -47,8 +46,8 @@ func (v *Vault) CompleteKept(ctx context.Context, now time.Time) ([]vault.Copied
 	})
 }
 
-// LockKept locks what a tier keeps for as long as it keeps it, where salvor.yaml
-// says so and the target can. A lock is never shortened.
+// LockKept locks each backup for the retention period of its tiers, if the tier has lock set and the
+// target supports locks. A lock is never shortened.
 func (v *Vault) LockKept(ctx context.Context, now time.Time) error {
 	until := map[string]time.Duration{}
 	for _, t := range v.Config.Tiers {

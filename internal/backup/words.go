@@ -2,7 +2,6 @@ package backup
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -12,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/policy"
 )
 
-// noteArgs are the arguments of a note's sentence, in their order.
+// noteArgs returns the names of the arguments of a note's message, in order.
 func noteArgs(code string) []string {
 	switch code {
 	case bundle.MissingHost:
@@ -71,7 +70,7 @@ func policyArgs(code policy.Code) []string {
 	return nil
 }
 
-// NoteText is a note's sentence.
+// NoteText returns the message for a note.
 func NoteText(n catalog.Note) i18n.Text {
 	var list []any
 	for _, name := range noteArgs(n.Code) {
@@ -83,50 +82,57 @@ func NoteText(n catalog.Note) i18n.Text {
 			why = ": " + strings.TrimSuffix(n.Args["why"], ".")
 		}
 		if n.Args["unprepared"] != "" {
-			return i18n.New("vault.target-unprepared", n.Args["target"], ": "+vault.ErrUnprepared.Error())
+			return i18n.New("vault.target-unprepared", n.Args["target"], causeSuffix(vault.ErrUnprepared))
 		}
 		list = append(list, why)
 	}
 	return i18n.New("vault."+n.Code, list...)
 }
 
-// ProblemText is the sentence about something that is wrong in a vault.
+// causeSuffix returns ": " and the message of err, to be placed before a sentence's final period.
+func causeSuffix(err error) i18n.Text {
+	if trimmed, ok := strings.CutSuffix(err.Error(), "."); ok {
+		return i18n.Textf(": %s", trimmed)
+	}
+	return i18n.Textf(": %s", err)
+}
+
+// ProblemText returns the message for a problem in a vault.
 func ProblemText(p vault.Problem) i18n.Text {
-	why := ""
+	var why i18n.Text
 	switch p.Code {
 	case vault.Leftover, vault.Orphan, vault.KeysFromVault, vault.ManifestDiffers, vault.PartMissing:
-		// The sentence says it all.
+		// The message needs no cause.
 	default:
-		why = ": " + strings.TrimSuffix(p.Err.Error(), ".")
+		why = causeSuffix(p.Err)
 	}
 	if p.Code == vault.DocumentBad {
-		why = ": " + p.Object + why
+		why = i18n.Textf(": %s%s", p.Object, why)
 	}
 	switch {
 	case p.Code == vault.ManifestForged && errors.Is(p.Err, catalog.ErrKey):
 		return i18n.New("vault.manifest-stranger", p.Target, p.Backup, why)
 	case p.Code == vault.TargetDown && errors.Is(p.Err, vault.ErrUnprepared):
-		return i18n.New("vault.target-unprepared", p.Target, ": "+vault.ErrUnprepared.Error())
+		return i18n.New("vault.target-unprepared", p.Target, causeSuffix(vault.ErrUnprepared))
 	case p.Code == vault.TargetDown:
 		return i18n.New("vault."+string(p.Code), p.Target, why)
 	}
 	return i18n.New("vault."+string(p.Code), p.Target, p.Backup, why)
 }
 
-// Sources names the targets that gave something, and those that were wrong.
-func Sources(all []vault.Fetched) string {
-	text := ""
+// Sources is SourcesText in English.
+func Sources(all []vault.Fetched) string { return SourcesText(all).String() }
+
+// SourcesText lists the targets that data was fetched from, and how many bad responses each sent.
+func SourcesText(all []vault.Fetched) i18n.Text {
+	var parts []i18n.Text
 	for _, t := range all {
-		if t.Bytes == 0 && len(t.Bad) == 0 {
-			continue
-		}
-		if text != "" {
-			text += ", "
-		}
-		text += fmt.Sprintf("%s (%s)", t.Target, i18n.Size(t.Bytes))
-		if len(t.Bad) > 0 {
-			text = text[:len(text)-1] + fmt.Sprintf("; %d wrong answers)", len(t.Bad))
+		switch {
+		case len(t.Bad) > 0:
+			parts = append(parts, i18n.Textf("%s (%s; %s)", t.Target, i18n.Size(t.Bytes), i18n.Plural(len(t.Bad), "%d bad response", "%d bad responses")))
+		case t.Bytes != 0:
+			parts = append(parts, i18n.Textf("%s (%s)", t.Target, i18n.Size(t.Bytes)))
 		}
 	}
-	return text
+	return i18n.Join(parts, ", ")
 }

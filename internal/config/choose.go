@@ -12,11 +12,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// layout is a way to run etcd that this version does not handle.
+// layout is a way of running etcd that this version does not support.
 type layout struct {
 	name, mark string
-	// folder is true when the mark is a folder rather than a manifest.
-	folder bool
+	// isDir is true if mark is a directory rather than a manifest.
+	isDir bool
 }
 
 func layouts() []layout {
@@ -29,19 +29,19 @@ func layouts() []layout {
 	}
 }
 
-// refuse names a layout that this version does not handle. Beside members that
-// it does handle, the other etcd is only a warning.
-func (d *discovery) refuse() error {
-	const handles = "this version of Salvor handles etcd members that are static pods (kubeadm), systemd units (kubespray) or ordinary processes; nothing was written"
-	var seen []string
+// checkSupported returns an error for a layout that this version does not support. If the host also has
+// supported members, the other etcd only causes a warning.
+func (d *discovery) checkSupported() error {
+	handles := i18n.Textf("this version of Salvor supports etcd members that run as static pods (kubeadm), systemd units (kubespray) or ordinary processes; nothing was written")
+	var seen []i18n.Text
 	for _, l := range layouts() {
 		b, err := os.ReadFile(filepath.Join(d.o.Root, l.mark))
-		if os.IsNotExist(err) || l.folder && !isFolder(filepath.Join(d.o.Root, l.mark)) {
+		if os.IsNotExist(err) || l.isDir && !isDir(filepath.Join(d.o.Root, l.mark)) {
 			continue
 		}
-		seen = append(seen, fmt.Sprintf("%s (%s)", l.name, l.mark))
+		seen = append(seen, l.text())
 		for _, dir := range d.o.DataDirs {
-			if l.folder && (dir == l.mark || within(dir, l.mark)) || !l.folder && strings.Contains(string(b), dir) {
+			if l.isDir && (dir == l.mark || within(dir, l.mark)) || !l.isDir && strings.Contains(string(b), dir) {
 				return i18n.Errorf("%s belongs to %s: %s", dir, seen[len(seen)-1], handles)
 			}
 		}
@@ -49,38 +49,40 @@ func (d *discovery) refuse() error {
 	for _, p := range d.foreign {
 		s := fromFlags(p.command[1:])
 		if slices.ContainsFunc(d.members, func(m *member) bool { return m.dataDir == s.dataDir(p.dir) }) {
-			continue // a unit starts the container, and is found
+			continue // a systemd unit starts the container, and was found already
 		}
 		if p.pod && len(seen) == 0 {
-			seen = append(seen, fmt.Sprintf("etcd in a Kubernetes pod (process %d)", p.pid))
+			seen = append(seen, i18n.Textf("etcd in a Kubernetes pod (process %d)", p.pid))
 		} else if !p.pod {
-			seen = append(seen, fmt.Sprintf("etcd in a container (process %d)", p.pid))
+			seen = append(seen, i18n.Textf("etcd in a container (process %d)", p.pid))
 		}
 	}
-	if name := d.machine.managed(); name != "" {
-		return i18n.Errorf("this machine is a node of %s (%s): its control plane is not yours to recover; nothing was written", name, d.machine.loadBalancer)
+	if name := d.kube.managed(); name != "" {
+		return i18n.Errorf("this host is a node of %s (%s), whose control plane is managed by the provider; nothing was written", name, d.kube.loadBalancer)
 	}
-	if len(d.members) == 0 && d.o.Survey && d.machine.found && len(seen) == 0 {
+	if len(d.members) == 0 && d.o.Survey && d.kube.found && len(seen) == 0 {
 		return nil
 	}
 	if len(d.members) == 0 && len(seen) > 0 {
-		return i18n.Errorf("this machine has %s: %s", strings.Join(seen, " and "), handles)
+		return i18n.Errorf("this host has %s: %s", i18n.Join(seen, ", "), handles)
 	}
 	for _, s := range seen {
-		d.warn("this machine also has %s, which is left out: %s", s, "this version handles static pods, systemd units and processes")
+		d.warn("this host also has %s, which is ignored: this version supports static pods, systemd units and processes", s)
 	}
 	if len(d.members) == 0 {
-		return i18n.Errorf("%w: no process, no systemd unit; name the data dirs with --data-dir, and run as root to see everybody's processes", ErrNothing)
+		return i18n.Errorf("%w: no etcd process or systemd unit; specify the data dirs with --data-dir, and run as root to see the processes of all users", ErrNothing)
 	}
 	return nil
 }
 
-func isFolder(path string) bool {
+// text names the layout and the path that revealed it.
+func (l layout) text() i18n.Text { return i18n.Textf("%s (%s)", l.name, l.mark) }
+func isDir(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
 }
 
-// choose keeps the members of one cluster.
+// choose keeps only the members of one cluster.
 func (d *discovery) choose() error {
 	groups := d.groups()
 	if len(groups) == 0 {
@@ -90,16 +92,16 @@ func (d *discovery) choose() error {
 		groups = slices.DeleteFunc(groups, func(g []*member) bool { return !slices.ContainsFunc(g, d.wanted) })
 	}
 	if len(groups) > 1 {
-		living := slices.DeleteFunc(slices.Clone(groups), func(g []*member) bool {
+		live := slices.DeleteFunc(slices.Clone(groups), func(g []*member) bool {
 			return !slices.ContainsFunc(g, (*member).alive)
 		})
-		if len(living) > 0 {
+		if len(live) > 0 {
 			for _, g := range groups {
 				if !slices.ContainsFunc(g, (*member).alive) {
-					d.warn("left out: %s; it does not run, has no data and belongs to no member that does", describe(g))
+					d.warn("ignoring %s: it is not running, has no data, and is not a peer of a member that is running or has data", describe(g))
 				}
 			}
-			groups = living
+			groups = live
 		}
 	}
 	if len(groups) != 1 {
@@ -107,7 +109,7 @@ func (d *discovery) choose() error {
 		for _, g := range groups {
 			each = append(each, "  "+describe(g))
 		}
-		return i18n.Errorf("the members on this machine belong to %d clusters, and one file describes one; choose with --data-dir:\n%s",
+		return i18n.Errorf("the members on this host belong to %d clusters, but a configuration describes only one; select it with --data-dir:\n%s",
 			len(groups), strings.Join(each, "\n"))
 	}
 	d.members = groups[0]
@@ -115,7 +117,7 @@ func (d *discovery) choose() error {
 }
 
 func (d *discovery) wanted(m *member) bool {
-	return slices.ContainsFunc(d.o.DataDirs, func(dir string) bool { return sameFolder(filepath.Join(m.root, m.dataDir), dir) })
+	return slices.ContainsFunc(d.o.DataDirs, func(dir string) bool { return sameDir(filepath.Join(m.root, m.dataDir), dir) })
 }
 
 func describe(group []*member) string {
@@ -126,10 +128,10 @@ func describe(group []*member) string {
 	return strings.Join(parts, ", ")
 }
 
-// groups sorts the members by cluster: those with the same cluster ID, and
-// those that one names as a peer of the other.
+// groups groups the members by cluster. Two members belong together if they have the same cluster ID, or
+// one lists the other as a peer.
 func (d *discovery) groups() [][]*member {
-	d.dropDoubles()
+	d.dropDuplicates()
 	var groups [][]*member
 	for _, m := range d.members {
 		merged := []*member{m}
@@ -145,14 +147,14 @@ func (d *discovery) groups() [][]*member {
 	return groups
 }
 
-// dropDoubles leaves out a unit without process and data that claims the peer
-// URL of a member that lives: a package's unit beside an etcd started by hand.
-func (d *discovery) dropDoubles() {
+// dropDuplicates drops a unit that has no process and no data, if a live member has its peer URL. That
+// happens when a package's unit is installed next to an etcd that was started by hand.
+func (d *discovery) dropDuplicates() {
 	var kept []*member
 	for _, m := range d.members {
 		i := slices.IndexFunc(d.members, func(o *member) bool { return o != m && o.alive() && overlap(o.peer, m.peer) })
 		if i >= 0 && !m.alive() {
-			d.warn("left out: %s; it does not run, has no data, and %s has its peer URL", describe([]*member{m}), d.members[i].name)
+			d.warn("ignoring %s: it is not running, has no data, and %s has the same peer URL", describe([]*member{m}), d.members[i].name)
 			continue
 		}
 		kept = append(kept, m)
@@ -171,8 +173,7 @@ func overlap(a, b []string) bool {
 	return slices.ContainsFunc(a, func(u string) bool { return slices.Contains(b, u) })
 }
 
-// peers are the members that a member knows of: its db's list, else its
-// initial cluster.
+// peers returns the member list from a member's db, or else from its --initial-cluster.
 func (m *member) peers() []peer {
 	if !m.disk.DB.OK || len(m.disk.DB.Value.Members) == 0 {
 		return m.set.initialCluster()
@@ -184,32 +185,32 @@ func (m *member) peers() []peer {
 	return out
 }
 
-// strangers warns of members of the cluster that were not found here, and asks
-// for those that must be here by their address.
-func (d *discovery) strangers() {
-	told := map[string]bool{}
+// findRemoteMembers records the cluster's members that were not found on this host. If such a member has a
+// local address, it asks the operator for its data dir.
+func (d *discovery) findRemoteMembers() {
+	reported := map[string]bool{}
 	for _, m := range d.members {
 		for _, p := range m.peers() {
 			key := strings.Join(p.urls, ",")
-			if told[key] || slices.ContainsFunc(d.members, func(o *member) bool { return overlap(p.urls, o.peer) || o.name == p.name }) {
+			if reported[key] || slices.ContainsFunc(d.members, func(o *member) bool { return overlap(p.urls, o.peer) || o.name == p.name }) {
 				continue
 			}
-			told[key] = true
-			if slices.ContainsFunc(p.urls, local) {
-				d.ask("member %s of this cluster (%s) has an address of this machine, but no process and no unit tells where its data dir is: name it with --data-dir, or add it to the file", p.name, key)
+			reported[key] = true
+			if slices.ContainsFunc(p.urls, isLocalURL) {
+				d.ask("member %s of this cluster (%s) has an address of this host, but no process or unit shows where its data dir is: specify it with --data-dir, or add it to the file", p.name, key)
 			} else {
 				d.elsewhere = append(d.elsewhere, Stranger{Name: p.name, PeerURLs: p.urls, Host: d.hostsName(peerHost(p.urls))})
 				if !d.o.Survey {
-					d.warn("member %s of this cluster (%s) is on another machine: name all machines with --host, or Salvor will not see it", p.name, key)
+					d.warn("member %s of this cluster (%s) is on another host: specify all hosts with --host, or Salvor will not see it", p.name, key)
 				}
 			}
 		}
-		d.moved(m)
+		d.warnIfMoved(m)
 	}
-	d.endpoints(told)
+	d.endpoints(reported)
 }
 
-// hostsName gives the first name of an address in /etc/hosts (hosts(5)).
+// hostsName returns the first name of an address in /etc/hosts (hosts(5)), without its domain.
 func (d *discovery) hostsName(address string) string {
 	b, err := os.ReadFile(filepath.Join(d.o.Root, "/etc/hosts"))
 	if err != nil {
@@ -225,37 +226,37 @@ func (d *discovery) hostsName(address string) string {
 	return ""
 }
 
-// endpoints adds what the API server of this machine calls its etcd: the only
-// trace of the members on a machine without one.
-func (d *discovery) endpoints(told map[string]bool) {
+// endpoints adds the etcd endpoints of this host's API server. On a host without a member, they are the
+// only trace of the members.
+func (d *discovery) endpoints(reported map[string]bool) {
 	if len(d.members) > 0 {
 		return
 	}
-	for _, raw := range d.machine.etcd {
+	for _, raw := range d.kube.etcd {
 		u, err := url.Parse(raw)
-		if err != nil || local(raw) || told[raw] {
+		if err != nil || isLocalURL(raw) || reported[raw] {
 			continue
 		}
-		told[raw] = true
+		reported[raw] = true
 		u.Host = net.JoinHostPort(u.Hostname(), "2380")
 		d.elsewhere = append(d.elsewhere, Stranger{PeerURLs: []string{u.String()}})
 	}
 }
 
-// moved warns where the db has other peer URLs than the flags.
-func (d *discovery) moved(m *member) {
+// warnIfMoved warns if a member's db has different peer URLs than its flags.
+func (d *discovery) warnIfMoved(m *member) {
 	if !m.disk.DB.OK || !m.disk.MemberID.OK || m.source == "data dir" {
 		return
 	}
 	for _, e := range m.disk.DB.Value.Members {
 		if e.ID == m.disk.MemberID.Value && !overlap(e.PeerURLs, m.peer) {
-			d.warn("%s: its flags say peer URL %s, the cluster knows it as %s", m.name, strings.Join(m.peer, ","), strings.Join(e.PeerURLs, ","))
+			d.warn("%s: its flags have the peer URL %s, but the member list has %s", m.name, strings.Join(m.peer, ","), strings.Join(e.PeerURLs, ","))
 		}
 	}
 }
 
-// local tells whether a URL's host is an address of this machine.
-func local(raw string) bool {
+// isLocalURL reports whether a URL points to this host.
+func isLocalURL(raw string) bool {
 	u, err := url.Parse(raw)
 	if err != nil {
 		return false

@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -15,30 +14,31 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// tlsSearch looks for what Salvor can show etcd: an authority that signed what
-// the members serve, and a certificate with its key that their authority
-// signed for clients. All of it is proven offline; no key leaves this type.
+// tlsSearch looks for the TLS files with which Salvor can connect to etcd: the CA that signed the members'
+// server certificates, and a client certificate and key that the members trust. Everything is verified
+// offline, and no key material leaves this type.
 type tlsSearch struct {
 	host string
 	now  time.Time
-	// root is set before the paths of members that units describe.
+	// root is prefixed to the paths of members that were found in unit files.
 	root      string
-	questions []string
-	warnings  []string
+	questions []i18n.Text
+	warnings  []i18n.Text
 }
 
-// served is one member's side.
-type served struct {
+// serverTLS is one member's TLS configuration.
+type serverTLS struct {
 	member, cert, key, ca string
 	demands               bool
 	leaf                  []*x509.Certificate
 	trust                 []*x509.Certificate
 }
 
-// candidate is one certificate with its key.
+// candidate is a client certificate with its key.
 type candidate struct {
 	cert, key string
 	expired   bool
@@ -46,20 +46,20 @@ type candidate struct {
 }
 
 func (s *tlsSearch) find(members []*member) cluster.TLS {
-	var all []served
-	folders := map[string]bool{}
+	var all []serverTLS
+	dirs := map[string]bool{}
 	for _, m := range members {
 		if !slices.ContainsFunc(m.client, secure) {
 			continue
 		}
 		s.root = m.root
-		v := served{member: m.name, cert: m.path("cert-file"), key: m.path("key-file"), ca: m.path("trusted-ca-file")}
+		v := serverTLS{member: m.name, cert: m.path("cert-file"), key: m.path("key-file"), ca: m.path("trusted-ca-file")}
 		v.demands = v.ca != "" || truthy(m.set["client-cert-auth"])
 		v.leaf, v.trust = s.read(v.cert), s.read(v.ca)
 		all = append(all, v)
 		for _, f := range []string{"cert-file", "client-cert-file", "trusted-ca-file", "peer-cert-file"} {
 			if p := m.path(f); p != "" {
-				folders[filepath.Dir(p)] = true
+				dirs[filepath.Dir(p)] = true
 			}
 		}
 	}
@@ -67,9 +67,9 @@ func (s *tlsSearch) find(members []*member) cluster.TLS {
 		return cluster.TLS{}
 	}
 	for _, d := range []string{"/etc/ssl/etcd/ssl", "/etc/etcd/pki", "/etc/etcd/ssl", "/etc/etcd", "/etc/kubernetes/pki/etcd", "/etc/kubernetes/pki", "/etc/kubernetes/ssl/etcd", "/etc/kubernetes/ssl"} {
-		folders[d] = true
+		dirs[d] = true
 	}
-	files := s.list(slices.Sorted(maps.Keys(folders)))
+	files := s.list(slices.Sorted(maps.Keys(dirs)))
 	found := cluster.TLS{CA: s.authority(all, files)}
 	if best := s.certificate(all, files); best.cert != "" {
 		found.Cert, found.Key = best.cert, best.key
@@ -77,36 +77,36 @@ func (s *tlsSearch) find(members []*member) cluster.TLS {
 	return found
 }
 
-// authority picks the first file that verifies what every member serves.
-func (s *tlsSearch) authority(all []served, files []string) string {
+// authority returns the first CA file that verifies every member's server certificate.
+func (s *tlsSearch) authority(all []serverTLS, files []string) string {
 	var tries []string
 	for _, v := range all {
 		if v.ca != "" {
 			tries = append(tries, v.ca)
 		}
 	}
-	unread := slices.ContainsFunc(all, func(v served) bool { return len(v.leaf) == 0 })
+	unread := slices.ContainsFunc(all, func(v serverTLS) bool { return len(v.leaf) == 0 })
 	for _, f := range append(slices.Clone(tries), files...) {
 		cas := s.read(f)
 		if len(cas) == 0 || !cas[0].IsCA {
 			continue
 		}
-		if !slices.ContainsFunc(all, func(v served) bool {
+		if !slices.ContainsFunc(all, func(v serverTLS) bool {
 			return len(v.leaf) > 0 && !signed(v.leaf, cas, x509.ExtKeyUsageServerAuth, s.now).ok
 		}) && (!unread || slices.Contains(tries, f)) {
 			return f
 		}
 	}
 	v := all[0]
-	s.questions = append(s.questions, fmt.Sprintf(
-		"client.ca: which file holds the authority that signed the server certificate of %s (%s)? None was found that did.", v.member, orNone(v.cert)))
+	s.questions = append(s.questions, i18n.Textf(
+		"client.ca: which file contains the CA that signed the server certificate of %s (%s)? No matching CA was found.", v.member, orNone(v.cert)))
 	return ""
 }
 
-// certificate picks what every member's authority accepts from a client.
-func (s *tlsSearch) certificate(all []served, files []string) candidate {
-	if !slices.ContainsFunc(all, func(v served) bool { return v.demands }) {
-		return candidate{} // nobody asks for one
+// certificate returns the best client certificate that every member accepts.
+func (s *tlsSearch) certificate(all []serverTLS, files []string) candidate {
+	if !slices.ContainsFunc(all, func(v serverTLS) bool { return v.demands }) {
+		return candidate{} // no member requires one
 	}
 	var good []candidate
 	unreadable := map[string]bool{}
@@ -139,23 +139,23 @@ func (s *tlsSearch) certificate(all []served, files []string) candidate {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.cert, b.cert))
 	})
 	if good[0].expired {
-		s.warnings = append(s.warnings, fmt.Sprintf("the client certificate %s is not valid now (expired, or not yet valid), and no better one was found", good[0].cert))
+		s.warnings = append(s.warnings, i18n.Textf("the client certificate %s is expired or not yet valid, and no valid one was found", good[0].cert))
 	}
 	return good[0]
 }
 
-func (s *tlsSearch) missing(all []served, unreadable map[string]bool) string {
+func (s *tlsSearch) missing(all []serverTLS, unreadable map[string]bool) i18n.Text {
 	v := all[0]
 	if len(unreadable) > 0 {
-		return fmt.Sprintf("client.cert and client.key: %s would do, but its key was not found or may not be read: run salvor init as root, or name both.",
+		return i18n.Textf("client.cert and client.key: %s is suitable, but its key is missing or unreadable: run salvor init as root, or set both fields.",
 			slices.Sorted(maps.Keys(unreadable))[0])
 	}
-	return fmt.Sprintf("client.cert and client.key: %s asks for a client certificate of the authority in %s, and no file was found that is one "+
-		"(signed by it, extended key usage clientAuth, with its key beside it).", v.member, orNone(v.ca))
+	return i18n.Textf("client.cert and client.key: %s requires a client certificate from the CA in %s, but none was found "+
+		"(it must be signed by that CA, have the extended key usage clientAuth, and have its key next to it).", v.member, orNone(v.ca))
 }
 
-// accepted tells whether every member would take the chain from a client.
-func (s *tlsSearch) accepted(all []served, chain []*x509.Certificate) (expired, ok bool) {
+// accepted reports whether every member would accept the chain from a client, apart from its dates.
+func (s *tlsSearch) accepted(all []serverTLS, chain []*x509.Certificate) (expired, ok bool) {
 	for _, v := range all {
 		if len(v.trust) == 0 {
 			if v.demands {
@@ -174,8 +174,8 @@ func (s *tlsSearch) accepted(all []served, chain []*x509.Certificate) (expired, 
 
 type verdict struct{ ok, expired bool }
 
-// signed verifies a chain. One that fails only for its dates is signed, but
-// expired: an expired certificate has to be found to be named.
+// signed verifies a chain. A chain that fails only because of its dates is reported as ok and expired, so
+// that an expired certificate can still be found and pointed out.
 func signed(chain, trust []*x509.Certificate, use x509.ExtKeyUsage, now time.Time) verdict {
 	roots, between := x509.NewCertPool(), x509.NewCertPool()
 	for _, c := range trust {
@@ -192,9 +192,8 @@ func signed(chain, trust []*x509.Certificate, use x509.ExtKeyUsage, now time.Tim
 	return verdict{ok: fits, expired: fits}
 }
 
-// keyOf finds the private key that belongs to a certificate: by the flags, by
-// the names that are usual, and proves it.
-func (s *tlsSearch) keyOf(cert string, all []served) (key string, denied bool) {
+// keyOf finds a certificate's private key, using the flags and common file names, and checks that they match.
+func (s *tlsSearch) keyOf(cert string, all []serverTLS) (key string, denied bool) {
 	stem := strings.TrimSuffix(cert, filepath.Ext(cert))
 	tries := []string{stem + "-key.pem", stem + ".key", stem + "-key" + filepath.Ext(cert), stem + ".key.pem", strings.Replace(cert, "cert", "key", 1), cert}
 	for _, v := range all {
@@ -219,9 +218,9 @@ func (s *tlsSearch) keyOf(cert string, all []served) (key string, denied bool) {
 	return "", denied
 }
 
-// rank puts certificates made for people and clients first, then the members'
-// own. Of several for different machines, this machine's comes first.
-func (s *tlsSearch) rank(file string, all []served) int {
+// rank orders certificates, lowest first. Admin and client certificates come before the members' own. Among
+// equals, one with this host's name comes first.
+func (s *tlsSearch) rank(file string, all []serverTLS) int {
 	base := strings.ToLower(filepath.Base(file))
 	rank := 6
 	switch {
@@ -230,7 +229,7 @@ func (s *tlsSearch) rank(file string, all []served) int {
 		rank = 0
 	case strings.Contains(base, "client"):
 		rank = 2
-	case slices.ContainsFunc(all, func(v served) bool { return v.cert == file }):
+	case slices.ContainsFunc(all, func(v serverTLS) bool { return v.cert == file }):
 		rank = 4
 	}
 	short, _, _ := strings.Cut(strings.ToLower(s.host), ".")
@@ -240,14 +239,14 @@ func (s *tlsSearch) rank(file string, all []served) int {
 	return rank
 }
 
-// list gives the certificate files of folders.
-func (s *tlsSearch) list(folders []string) []string {
+// list returns the certificate files in the directories.
+func (s *tlsSearch) list(dirs []string) []string {
 	var out []string
-	for _, d := range folders {
+	for _, d := range dirs {
 		entries, err := os.ReadDir(s.at(d))
 		if err != nil {
 			if os.IsPermission(err) {
-				s.warnings = append(s.warnings, fmt.Sprintf("%s may not be read by this user: certificates in it were not looked at", d))
+				s.warnings = append(s.warnings, i18n.Textf("%s is not readable by this user, so it was not searched for certificates", d))
 			}
 			continue
 		}
@@ -263,7 +262,7 @@ func (s *tlsSearch) list(folders []string) []string {
 
 func (s *tlsSearch) at(path string) string { return filepath.Join(s.root, path) }
 
-// read gives the certificates of a PEM file, none when it is no such file.
+// read returns the certificates in a PEM file, or nil if it is not one.
 func (s *tlsSearch) read(path string) []*x509.Certificate {
 	if path == "" {
 		return nil
@@ -297,9 +296,9 @@ func boolRank(b bool) int {
 
 func truthy(s string) bool { return !falsy(s) }
 
-func orNone(path string) string {
+func orNone(path string) i18n.Text {
 	if path == "" {
-		return "not named"
+		return i18n.Textf("not set")
 	}
-	return path
+	return i18n.Verbatim(path)
 }

@@ -4,10 +4,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// Correct puts what a machine found of itself in the place of what a
-// configuration has assumed of it, and tells whether anything of it was found
-// that the configuration knows; the configuration given is not changed. The
-// names of host and member stay: others refer to them.
+// Correct returns a copy of cfg in which the assumed settings of a host are replaced by those that were
+// discovered on it. It returns false if none of the host's configured members was found. Host and member
+// names are kept, because other parts of the configuration refer to them.
 func Correct(cfg cluster.Config, host string, f Found) (cluster.Config, bool) {
 	hosts := append([]cluster.Host{}, cfg.Hosts...)
 	members := append([]cluster.Member{}, cfg.Members...)

@@ -2,7 +2,6 @@ package config
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,71 +13,105 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// Options narrow and extend what Discover looks at.
+// Options configure Discover.
 type Options struct {
-	// Name is the cluster's name; the host's name when empty.
+	// Name is the cluster's name. The default is the name in a kubeconfig, or else the hostname.
 	Name string
-	// DataDirs are members whose processes and units may not tell of
-	// themselves. Where several clusters are found, they choose one.
+	// DataDirs are the data dirs of members that may have no process or unit. If several clusters are
+	// found, they also select one.
 	DataDirs []string
-	// Snapshots are files and folders for Config.Snapshots.
+	// Snapshots are files and directories for Config.Snapshots.
 	Snapshots []string
-	// StateDir is the host's; empty means /var/lib/salvor, or
-	// ~/.local/state/salvor for anybody but root.
+	// StateDir is the host's state directory. The default is /var/lib/salvor for root, and
+	// ~/.local/state/salvor for other users.
 	StateDir string
-	// Survey takes machines without a member, too: one of several that are
-	// looked at together. What a machine lacks is then no error.
+	// Survey is true if this is one of several hosts that are discovered together. A Kubernetes node
+	// without a member is then not an error.
 	Survey bool
-	// Root is put before the paths of units, of what they name and of
-	// manifests; Proc is the process table. Empty means / and /proc.
+	// Root is prefixed to the paths of units, manifests and the files that they refer to. Proc is the
+	// process table. The defaults are / and /proc.
 	Root, Proc string
 }
 
-// Found is what Discover knows and what it does not.
+// Found is the result of discovery.
 type Found struct {
 	Config cluster.Config
-	// Questions name what only the operator knows. While there is one, the
+	// Questions are the settings that the operator must supply, in English. Until they are answered, the
 	// configuration may fail Validate.
 	Questions []string
-	// Warnings name what was seen and left out, or will surprise.
+	// Warnings describe what was ignored or may be surprising, in English.
 	Warnings []string
-	// Members tell where each member of Config was found, in its order.
+	// QuestionTexts and WarningTexts are Questions and Warnings as translatable messages. Ask and Warn keep
+	// both forms in step.
+	QuestionTexts, WarningTexts []i18n.Text
+	// Members records how each member of Config was found, in the same order.
 	Members []FoundMember
-	// Layout names how the control plane was put there: "kubeadm", "kubespray",
-	// "kubespray with kubeadm's etcd", "systemd", or "processes"; empty when
-	// nothing tells.
+	// Layout is how the control plane was installed: "kubeadm", "kubespray", "kubespray with kubeadm's etcd",
+	// "systemd" or "processes". It is empty if the host has no member.
 	Layout string
-	// Strangers are members of the cluster on other machines.
+	// Strangers are the cluster's members on other hosts.
 	Strangers []Stranger
 }
 
-// Stranger is a member that another machine's files name.
+// Ask adds questions for the operator.
+func (f *Found) Ask(questions ...i18n.Text) {
+	for _, q := range questions {
+		f.Questions, f.QuestionTexts = append(f.Questions, q.String()), append(f.QuestionTexts, q)
+	}
+}
+
+// Warn adds warnings.
+func (f *Found) Warn(warnings ...i18n.Text) {
+	for _, w := range warnings {
+		f.Warnings, f.WarningTexts = append(f.Warnings, w.String()), append(f.WarningTexts, w)
+	}
+}
+
+// ExplainQuestions returns Questions for printing.
+func (f *Found) ExplainQuestions() []i18n.Text { return textsFor(f.Questions, f.QuestionTexts) }
+
+// ExplainWarnings returns Warnings for printing.
+func (f *Found) ExplainWarnings() []i18n.Text { return textsFor(f.Warnings, f.WarningTexts) }
+
+// textsFor returns a message for each English line. A line that was added without one stays in English.
+func textsFor(lines []string, texts []i18n.Text) []i18n.Text {
+	out := make([]i18n.Text, len(lines))
+	for i, line := range lines {
+		out[i] = i18n.Verbatim(line)
+		if j := slices.IndexFunc(texts, func(t i18n.Text) bool { return t.String() == line }); j >= 0 {
+			out[i] = texts[j]
+		}
+	}
+	return out
+}
+
+// RemoteMember is a member on another host, known only from this host's files.
 type Stranger struct {
 	Name     string   `json:"name"`
 	PeerURLs []string `json:"peerURLs"`
-	// Host is what /etc/hosts calls its machine; empty when it does not.
+	// Host is the name of its host in /etc/hosts, if there is one.
 	Host string `json:"host,omitempty"`
 }
 
-// FoundMember is where a member was found.
+// FoundMember records how a member was found.
 type FoundMember struct {
 	Name string `json:"name"`
-	// PID is 0 when the member does not run.
+	// PID is the process ID. It is absent if the member is not running.
 	PID int `json:"pid,omitempty"`
-	// Source is "process", "unit etcd.service" or "data dir".
+	// Source is where the member was found, such as "process", "unit etcd.service" or "data dir".
 	Source string `json:"source"`
-	// Data is what lies at its data dir; empty when it could not be looked at.
+	// Data is the state of its data dir. It is empty if that could not be read.
 	Data cluster.DirState `json:"data"`
 }
 
-// ErrNothing is in the error of Discover when there is no member to be found.
-var ErrNothing = i18n.Errorf("no etcd member was found on this machine")
+// ErrNoMembers is returned by Discover if it finds no member.
+var ErrNothing = i18n.Errorf("no etcd member was found on this host")
 
-// member is one that was found, on its way into the configuration.
+// member is a discovered member, before it is added to the configuration.
 type member struct {
 	name         string
 	set          settings
-	dir          string // of relative paths
+	dir          string // the base for relative paths
 	root         string
 	dataDir, wal string
 	client, peer []string
@@ -88,10 +121,10 @@ type member struct {
 	disk         cluster.DataDir
 }
 
-// path gives a file setting as an absolute path.
+// path returns the value of a file flag as an absolute path.
 func (m *member) path(flag string) string { return absolute(m.dir, m.set[flag]) }
 
-// alive tells whether there is more to the member than its configuration.
+// alive reports whether the member is running or has data, rather than only being configured.
 func (m *member) alive() bool { return m.pid != 0 || m.disk.State == cluster.DirData }
 
 type discovery struct {
@@ -99,25 +132,24 @@ type discovery struct {
 	host      string
 	members   []*member
 	foreign   []process // etcd in containers
-	machine   machine
+	kube      kubeHost
 	elsewhere []Stranger
-	questions []string
-	warnings  []string
+	questions []i18n.Text
+	warnings  []i18n.Text
 }
 
 func (d *discovery) ask(format string, args ...any) {
-	d.questions = append(d.questions, fmt.Sprintf(format, args...))
+	d.questions = append(d.questions, i18n.Textf(format, args...))
 }
 
 func (d *discovery) warn(format string, args ...any) {
-	d.warnings = append(d.warnings, fmt.Sprintf(format, args...))
+	d.warnings = append(d.warnings, i18n.Textf(format, args...))
 }
 
-// Discover finds the etcd members of this machine: running processes, systemd
-// units from their files whether anything runs or not, and named data dirs. It
-// only reads. It asks nobody over the network. The error is for a machine
-// without members (ErrNothing), with a layout that this version does not
-// handle, or with members of several clusters.
+// Discover finds the etcd members on this host, from running processes, systemd units, static pod manifests
+// and the given data dirs. It works whether or not anything is running, changes nothing, and makes no network
+// requests. It fails if the host has no member (ErrNoMembers), has an unsupported layout, or has members of
+// several clusters.
 func Discover(ctx context.Context, o Options) (Found, error) {
 	d := &discovery{o: o}
 	if err := d.defaults(); err != nil {
@@ -133,20 +165,20 @@ func Discover(ctx context.Context, o Options) (Found, error) {
 	if err := d.inspect(ctx); err != nil {
 		return Found{}, i18n.Errorf("discover: %w", err)
 	}
-	if err := d.refuse(); err != nil {
+	if err := d.checkSupported(); err != nil {
 		return Found{}, i18n.Errorf("discover: %w", err)
 	}
 	if err := d.choose(); err != nil {
 		return Found{}, i18n.Errorf("discover: %w", err)
 	}
-	d.strangers()
+	d.findRemoteMembers()
 	return d.found(), nil
 }
 
 func (d *discovery) defaults() error {
 	host, err := os.Hostname()
 	if err != nil {
-		return i18n.Errorf("read the host's name: %w", err)
+		return i18n.Errorf("read the hostname: %w", err)
 	}
 	d.host = host
 	if d.o.Proc == "" {
@@ -155,7 +187,7 @@ func (d *discovery) defaults() error {
 	if d.o.StateDir == "" && os.Geteuid() != 0 {
 		home, err := os.UserHomeDir()
 		if err != nil {
-			return i18n.Errorf("find a folder for Salvor's state: %w; name it with --state-dir", err)
+			return i18n.Errorf("find Salvor's state directory: %w; specify it with --state-dir", err)
 		}
 		d.o.StateDir = filepath.Join(home, ".local", "state", "salvor")
 	}
@@ -185,14 +217,14 @@ func (d *discovery) inspect(ctx context.Context) error {
 			return ctx.Err()
 		}
 		if err != nil {
-			d.warn("%s: its data dir could not be looked at: %s", m.name, err)
+			d.warn("%s: cannot inspect its data dir: %s", m.name, err)
 		}
 		m.disk = disk
 	}
 	return nil
 }
 
-// found makes the answer of the chosen members.
+// found builds the result from the chosen members.
 func (d *discovery) found() Found {
 	slices.SortStableFunc(d.members, func(a, b *member) int { return strings.Compare(a.name, b.name) })
 	cfg := cluster.Config{Cluster: d.o.Name, Hosts: []cluster.Host{{Name: d.host, Via: cluster.ViaLocal, StateDir: d.o.StateDir}}}
@@ -203,10 +235,10 @@ func (d *discovery) found() Found {
 		cfg.Hosts[0].StateDir = cluster.DefaultStateDir
 	}
 	f := Found{Layout: d.layout(), Strangers: d.elsewhere}
-	if d.machine.found {
-		cfg.Kubernetes = cluster.ControlPlane{LoadBalancer: d.machine.loadBalancer, Nodes: []cluster.Node{d.machine.node}}
-		if d.o.Name == "" && d.machine.cluster != "" {
-			cfg.Cluster = d.machine.cluster
+	if d.kube.found {
+		cfg.Kubernetes = cluster.ControlPlane{LoadBalancer: d.kube.loadBalancer, Nodes: []cluster.Node{d.kube.node}}
+		if d.o.Name == "" && d.kube.cluster != "" {
+			cfg.Cluster = d.kube.cluster
 		}
 	}
 	for _, m := range d.members {
@@ -224,19 +256,21 @@ func (d *discovery) found() Found {
 	d.questions, d.warnings = append(d.questions, search.questions...), append(d.warnings, search.warnings...)
 	for _, s := range d.o.Snapshots {
 		if _, err := os.Stat(s); err != nil && d.o.Survey {
-			continue // it may lie on another machine
+			continue // it may be on another host
 		} else if err != nil {
 			d.warn("snapshots: %s", err)
 		}
 		cfg.Snapshots = append(cfg.Snapshots, cluster.SnapshotPlace{Host: d.host, Path: s})
 	}
-	f.Config, f.Questions, f.Warnings = cfg, d.questions, d.warnings
+	f.Config = cfg
+	f.Ask(d.questions...)
+	f.Warn(d.warnings...)
 	return f
 }
 
-// layout names how etcd was put on this machine.
+// layout returns how etcd was installed on this host.
 func (d *discovery) layout() string {
-	kubespray := isFolder(filepath.Join(d.o.Root, "/etc/kubernetes/ssl")) || isFile(filepath.Join(d.o.Root, "/etc/kubernetes/kubeadm-config.yaml"))
+	kubespray := isDir(filepath.Join(d.o.Root, "/etc/kubernetes/ssl")) || isFile(filepath.Join(d.o.Root, "/etc/kubernetes/kubeadm-config.yaml"))
 	for _, m := range d.members {
 		switch {
 		case m.run.StaticPod != "" && kubespray:
@@ -260,16 +294,16 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// finish fills what only the whole picture gives.
+// finish sets a default log file for a member, and points out risky flags.
 func (d *discovery) finish(m *member, stateDir string) {
 	if p := m.run.Process; p != nil && p.Log == "" {
 		p.Log = filepath.Join(stateDir, "log", m.name+".log")
-		d.warn("%s: its output goes to no file; when Salvor starts it, to %s", m.name, p.Log)
+		d.warn("%s: its output is not written to a file; when Salvor starts it, the output will go to %s", m.name, p.Log)
 	}
 	if truthy(m.set["auto-tls"]) {
-		d.ask("%s serves its clients with --auto-tls: such a certificate cannot be verified; which authority and client certificate is Salvor to use?", m.name)
+		d.ask("%s uses --auto-tls, so its certificate cannot be verified. Which CA and client certificate should Salvor use?", m.name)
 	}
 	if truthy(m.set["unsafe-no-fsync"]) {
-		d.warn("%s runs with --unsafe-no-fsync: a power cut can take what it has acknowledged", m.name)
+		d.warn("%s runs with --unsafe-no-fsync: a power loss can destroy acknowledged writes", m.name)
 	}
 }

@@ -1,4 +1,3 @@
-// Package config reads, judges and writes salvor.yaml, and finds the etcd
-// members of this machine to write the first one. It changes nothing but the
-// file that Save is told to write.
+// Package config loads, validates and saves salvor.yaml, and discovers a host's etcd members in order to
+// generate it. It writes nothing but configuration files.
 package config

@@ -10,22 +10,26 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// problem is one thing that is wrong with a configuration.
+// problem is one validation error in a configuration.
 type problem struct {
 	// path leads to the value: field names and list indices.
 	path []any
-	text string
-	// line is known while fields are checked; later it is looked up.
+	text i18n.Text
+	// line is set by the field check. For other problems, it is looked up from path.
 	line int
 }
 
-func (p problem) Error() string {
+func (p problem) Error() string { return p.Text().String() }
+
+// Text returns the message, prefixed with the path of the field.
+func (p problem) Text() i18n.Text {
 	if len(p.path) == 0 {
 		return p.text
 	}
-	return pathName(p.path) + ": " + p.text
+	return i18n.Textf("%s: %s", pathName(p.path), p.text)
 }
 
 func pathName(path []any) string {
@@ -46,8 +50,7 @@ func pathName(path []any) string {
 
 func at(path []any, more ...any) []any { return append(slices.Clone(path), more...) }
 
-// lineOf finds the line of a problem's value, or of the nearest thing around
-// it that the file holds.
+// lineOf returns the line of a problem's value, or of its nearest ancestor that is in the file.
 func lineOf(root *yaml.Node, p problem) int {
 	if p.line > 0 {
 		return p.line
@@ -84,8 +87,8 @@ func deref(n *yaml.Node) *yaml.Node {
 	return n
 }
 
-// checkFields compares a document with the configuration's Go type: every
-// field known, every value of the right kind.
+// checkFields checks a document against the configuration's Go type. Every field must be known, and every
+// value must have the right type.
 func checkFields(root *yaml.Node) []problem {
 	c := fieldCheck{}
 	c.node(root, reflect.TypeFor[cluster.Config](), nil)
@@ -95,7 +98,7 @@ func checkFields(root *yaml.Node) []problem {
 type fieldCheck struct{ bad []problem }
 
 func (c *fieldCheck) add(n *yaml.Node, path []any, format string, args ...any) {
-	c.bad = append(c.bad, problem{path: path, text: fmt.Sprintf(format, args...), line: n.Line})
+	c.bad = append(c.bad, problem{path: path, text: i18n.Textf(format, args...), line: n.Line})
 }
 
 func (c *fieldCheck) node(n *yaml.Node, t reflect.Type, path []any) {
@@ -104,7 +107,7 @@ func (c *fieldCheck) node(n *yaml.Node, t reflect.Type, path []any) {
 		t = t.Elem()
 	}
 	if n.Tag == "!!null" {
-		return // as if it were not there
+		return // same as an absent field
 	}
 	if text, ok := reflect.New(t).Interface().(encoding.TextUnmarshaler); ok {
 		c.text(n, text, path)
@@ -127,18 +130,18 @@ func (c *fieldCheck) node(n *yaml.Node, t reflect.Type, path []any) {
 		}
 	case reflect.Int, reflect.Int64:
 		if n.Kind != yaml.ScalarNode || n.Tag != "!!int" {
-			c.add(n, path, "must be a whole number")
+			c.add(n, path, "must be an integer")
 		}
 	case reflect.String:
 		if n.Kind != yaml.ScalarNode {
-			c.add(n, path, "must be a text, not a %s", kindName(n.Kind))
+			c.add(n, path, "must be a string, not a %s", kindName(n.Kind))
 		}
 	}
 }
 
 func (c *fieldCheck) text(n *yaml.Node, into encoding.TextUnmarshaler, path []any) {
 	if n.Kind != yaml.ScalarNode {
-		c.add(n, path, "must be a text, not a %s", kindName(n.Kind))
+		c.add(n, path, "must be a string, not a %s", kindName(n.Kind))
 		return
 	}
 	if err := into.UnmarshalText([]byte(n.Value)); err != nil {
@@ -146,11 +149,11 @@ func (c *fieldCheck) text(n *yaml.Node, into encoding.TextUnmarshaler, path []an
 	}
 }
 
-func kindName(k yaml.Kind) string {
+func kindName(k yaml.Kind) i18n.Text {
 	if k == yaml.SequenceNode {
-		return "list"
+		return i18n.Textf("list")
 	}
-	return "mapping"
+	return i18n.Textf("mapping")
 }
 
 func (c *fieldCheck) mapping(n *yaml.Node, t reflect.Type, path []any) {
@@ -162,13 +165,13 @@ func (c *fieldCheck) mapping(n *yaml.Node, t reflect.Type, path []any) {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		if first, twice := seen[key.Value]; twice {
-			c.add(key, path, "field %q stands here again, first on line %d", key.Value, first)
+			c.add(key, path, "duplicate field %q, first set on line %d", key.Value, first)
 			continue
 		}
 		seen[key.Value] = key.Line
 		f, ok := fieldByName(t, key.Value)
 		if !ok {
-			c.add(key, path, "unknown field %q%s", key.Value, suggestion(key.Value, t))
+			c.add(key, path, "unknown field %q: %s", key.Value, suggestion(key.Value, t))
 			continue
 		}
 		c.node(value, f.Type, at(path, key.Value))
@@ -202,27 +205,27 @@ func fieldByName(t reflect.Type, name string) (reflect.StructField, bool) {
 	return reflect.StructField{}, false
 }
 
-// suggestion names the nearest known field, or all of them when none is near.
-func suggestion(name string, t reflect.Type) string {
+// suggestion proposes the most similar known field, or lists all of them if none is similar.
+func suggestion(name string, t reflect.Type) i18n.Text {
 	names := fieldNames(t)
 	best, distance := "", len(name)/2+2
 	for _, n := range names {
-		if d := editDistance(plain(name), plain(n)); d < distance {
+		if d := editDistance(normalize(name), normalize(n)); d < distance {
 			best, distance = n, d
 		}
 	}
 	if best != "" {
-		return fmt.Sprintf(": did you mean %q?", best)
+		return i18n.Textf("did you mean %q?", best)
 	}
-	return ": known are " + strings.Join(names, ", ")
+	return i18n.Textf("valid fields are %s", strings.Join(names, ", "))
 }
 
-// plain drops what people write differently: data-dir, data_dir, DataDir.
-func plain(s string) string {
+// normalize makes spellings such as data-dir, data_dir and DataDir equal.
+func normalize(s string) string {
 	return strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(s))
 }
 
-// editDistance is Levenshtein's.
+// editDistance returns the Levenshtein distance between two strings.
 func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

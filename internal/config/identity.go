@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-const identityComment = "Which cluster this is, as `salvor init` saw it. `salvor init --new-cluster` records it again."
+const identityComment = "The cluster's identity, as recorded by `salvor init`. `salvor init --new-cluster` records it again."
 
 // SaveIdentity replaces or adds the identity in a configuration file. All other lines,
 // comments included, stay as they are.
@@ -80,10 +80,10 @@ func lastLine(n *yaml.Node) int {
 	return last
 }
 
-func (j *judge) identity() {
+func (j *validator) identity() {
 	id := j.cfg.Identity
 	if id != (cluster.RecordedIdentity{}) && strings.TrimSpace(id.KubeSystemUID) == "" {
-		j.add([]any{"identity", "kubeSystemUID"}, "is missing; remove the section, then run `salvor init --new-cluster`")
+		j.add([]any{"identity", "kubeSystemUID"}, "is required; remove the section, then run `salvor init --new-cluster`")
 	}
 	if id.Revision < 0 {
 		j.add([]any{"identity", "revision"}, "must not be negative")

@@ -21,19 +21,18 @@ import (
 // defaultManifests is where kubeadm and kubespray put static pods.
 const defaultManifests = "/etc/kubernetes/manifests"
 
-// machine is what of Kubernetes was found on this one.
-type machine struct {
+// kubeHost holds the Kubernetes settings that were found on this host.
+type kubeHost struct {
 	found        bool
 	node         cluster.Node
 	loadBalancer string
 	cluster      string
-	// etcd are the endpoints that the API server is given.
+	// etcd holds the API server's --etcd-servers.
 	etcd []string
 }
 
-// kubernetes finds the kubelet, its static pods and what they are, from files
-// alone, whether anything runs or not. A static pod that is an etcd becomes a
-// member.
+// kubernetes finds the kubelet and its static pods. It reads only files, so it works whether or not they are
+// running. A static pod that runs etcd becomes a member.
 func (d *discovery) kubernetes() {
 	conf := node.ReadKubelet(d.o.Root, d.host, d.kubeletUnit())
 	dir := conf.StaticPodPath
@@ -44,7 +43,7 @@ func (d *discovery) kubernetes() {
 	if !conf.Found && len(pods) == 0 {
 		return
 	}
-	m := machine{found: true, node: cluster.Node{Host: d.host}}
+	m := kubeHost{found: true, node: cluster.Node{Host: d.host}}
 	if name := d.nodeName(conf.Name); name != d.host {
 		m.node.Name = name
 	}
@@ -66,14 +65,14 @@ func (d *discovery) kubernetes() {
 	}
 	d.componentUnits(&m)
 	d.kubeconfigs(&m)
-	d.machine = m
+	d.kube = m
 }
 
-// kubeletUnit is the service that runs the kubelet; empty for the usual one.
+// kubeletUnit returns the unit that runs the kubelet, or "" for the default one.
 func (d *discovery) kubeletUnit() string {
 	services, err := units(d.o.Root, d.host)
 	if err != nil {
-		return "" // told when members were looked for
+		return "" // already reported by collect
 	}
 	if _, usual := services[cluster.DefaultKubelet]; usual {
 		return ""
@@ -86,8 +85,8 @@ func (d *discovery) kubeletUnit() string {
 	return ""
 }
 
-// nodeName is what the kubelet calls itself: its client certificate is made
-// out to it. Without one it is the flag, else the host's name.
+// nodeName returns the node name from the kubelet's client certificate. Without one, it returns override, or
+// else the hostname.
 func (d *discovery) nodeName(override string) string {
 	for _, file := range []string{"/var/lib/kubelet/pki/kubelet-client-current.pem"} {
 		b, err := os.ReadFile(filepath.Join(d.o.Root, file))
@@ -108,8 +107,8 @@ func (d *discovery) nodeName(override string) string {
 	return strings.ToLower(d.host)
 }
 
-// pods reads the manifests of a folder, and those that Salvor keeps beside it
-// in the middle of a case, each under the path at which it belongs.
+// pods reads the manifests in dir, and those that an unfinished case has moved to dir.salvor. Each pod has
+// the path at which its manifest belongs.
 func (d *discovery) pods(dir string) []pod {
 	var out []pod
 	for _, at := range []string{dir, dir + ".salvor"} {
@@ -128,7 +127,7 @@ func (d *discovery) pods(dir string) []pod {
 			}
 			p.file = filepath.Join(dir, e.Name())
 			if i := slices.IndexFunc(out, func(o pod) bool { return o.name == p.name }); i >= 0 {
-				d.warn("%s and %s both define the pod %s; a kubelet reads every file in that folder, and which wins is chance", out[i].file, filepath.Join(at, e.Name()), p.name)
+				d.warn("%s and %s both define the pod %s; a kubelet reads every file in that directory, so either one may take effect", out[i].file, filepath.Join(at, e.Name()), p.name)
 				if manifestName(out[i].file) || !manifestName(p.file) {
 					continue
 				}
@@ -141,34 +140,34 @@ func (d *discovery) pods(dir string) []pod {
 }
 
 func manifestName(path string) bool {
-	j := judge{}
+	j := validator{}
 	j.manifest(nil, path)
-	return len(j.bad) == 0
+	return len(j.problems) == 0
 }
 
-// staticMember makes a member of a static pod that is an etcd. The process
-// that it runs as, if it runs, is taken for its own.
+// staticMember adds a member for a static pod that runs etcd. A running process with the same data dir is
+// merged into that member.
 func (d *discovery) staticMember(p pod) {
 	set, err := p.settings(d.o.Root)
 	if err != nil {
-		d.ask("static pod %s starts an etcd, but %s", p.file, err)
+		d.ask("static pod %s runs etcd, but its settings cannot be read: %s", p.file, err)
 		return
 	}
 	inside := set.dataDir("/")
 	m := d.newMember(p.onHost(set), "/", d.o.Root)
 	if on, ok := p.main.OnHost(inside); !ok {
-		d.warn("%s: no mount of %s carries its --data-dir %s: etcd writes into its container, and that data is gone with it. Give volumeMounts and volumes that folder; `salvor explain static-pod-data-not-mounted` says how",
+		d.warn("%s: %s does not mount its --data-dir %s, so etcd writes into its container and the data is lost with the container. Add the directory to volumeMounts and volumes; see `salvor explain static-pod-data-not-mounted`",
 			m.name, p.file, inside)
 	} else {
 		m.dataDir = on
 	}
 	if wal := set["wal-dir"]; wal != "" {
 		if _, ok := p.main.OnHost(wal); !ok {
-			d.warn("%s: no mount of %s carries its --wal-dir %s: etcd's log is gone with its container. Give volumeMounts and volumes that folder", m.name, p.file, wal)
+			d.warn("%s: %s does not mount its --wal-dir %s, so the WAL is lost with the container. Add the directory to volumeMounts and volumes", m.name, p.file, wal)
 		}
 	}
 	m.run, m.source = cluster.Supervisor{StaticPod: p.file}, "static pod "+p.file
-	same := func(dir string) bool { return filepath.Clean(p.outside(dir)) == filepath.Clean(m.dataDir) }
+	same := func(dir string) bool { return filepath.Clean(p.hostPath(dir)) == filepath.Clean(m.dataDir) }
 	d.members = slices.DeleteFunc(d.members, func(o *member) bool {
 		if o.pid != 0 && same(o.dataDir) {
 			m.pid = o.pid
@@ -186,8 +185,8 @@ func (d *discovery) staticMember(p pod) {
 	d.members = append(d.members, m)
 }
 
-// apiServer notes where an API server listens and which etcd it is given.
-func (d *discovery) apiServer(m *machine, s settings) {
+// apiServer records an API server's URL and its etcd endpoints.
+func (d *discovery) apiServer(m *kubeHost, s settings) {
 	host, port := s["advertise-address"], s["secure-port"]
 	if host == "" {
 		host = s["bind-address"]
@@ -202,11 +201,11 @@ func (d *discovery) apiServer(m *machine, s settings) {
 	m.etcd = urlList(s["etcd-servers"])
 }
 
-// componentUnits finds the three where they are systemd units.
-func (d *discovery) componentUnits(m *machine) {
+// componentUnits finds the control plane components and the kubelet among the systemd units.
+func (d *discovery) componentUnits(m *kubeHost) {
 	services, err := units(d.o.Root, d.host)
 	if err != nil {
-		return // told when members were looked for
+		return // already reported by collect
 	}
 	for name, u := range services {
 		if len(u.command) == 0 {
@@ -234,9 +233,9 @@ func (d *discovery) componentUnits(m *machine) {
 	}
 }
 
-// kubeconfigs finds a file with which the API may be asked, and the load
-// balancer: the server that kubeconfigs name when it is not an API server.
-func (d *discovery) kubeconfigs(m *machine) {
+// kubeconfigs finds a kubeconfig with which Salvor can query the API server. If a kubeconfig points to a server
+// other than this host's own API server, that server is taken to be the load balancer.
+func (d *discovery) kubeconfigs(m *kubeHost) {
 	for _, file := range []string{"/etc/kubernetes/admin.conf", "/etc/kubernetes/super-admin.conf", "/root/.kube/config", "/etc/kubernetes/kubelet.conf"} {
 		b, err := os.ReadFile(filepath.Join(d.o.Root, file))
 		if err != nil {
@@ -270,13 +269,13 @@ func (d *discovery) kubeconfigs(m *machine) {
 		m.loadBalancer = server
 	}
 	if m.node.API != "" && m.node.Kubeconfig == "" {
-		d.ask("kubernetes.nodes[%s].kubeconfig: which file on this machine may Salvor ask the API server with? There is no /etc/kubernetes/admin.conf", d.host)
+		d.ask("kubernetes.nodes[%s].kubeconfig: which kubeconfig on this host should Salvor use for the API server? /etc/kubernetes/admin.conf was not found", d.host)
 	}
 }
 
-// managed names a control plane that somebody else runs, by the address that
-// kubeconfigs name; empty when it is none that is known.
-func (m machine) managed() string {
+// managed returns the managed Kubernetes service that this node belongs to, judging by the server in its
+// kubeconfig, or "" if it is not a known one.
+func (m kubeHost) managed() string {
 	u, err := url.Parse(m.loadBalancer)
 	if err != nil || m.node.API != "" {
 		return ""

@@ -3,7 +3,6 @@ package config
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -11,12 +10,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// strange finds what an editor, a web page or an input method has put into a file
-// that cannot be read: it looks right on the screen, and YAML's own complaint names
-// something else. nil when there is nothing of the kind.
-func strange(path string, b []byte) error {
-	if at := bytes.IndexByte(b, 0); at >= 0 && !isWide(b) {
-		return zeros(path, b, at)
+// checkEncoding looks for characters that an editor, a web page or an input method may have put into a file
+// that failed to load. Such a file looks correct on screen, and the YAML error points elsewhere. It returns nil
+// if it finds none.
+func checkEncoding(path string, b []byte) error {
+	if at := bytes.IndexByte(b, 0); at >= 0 && !isUTF16(b) {
+		return zeroBytesError(path, b, at)
 	}
 	if page := codePage(b); page != "" {
 		at := 0
@@ -27,8 +26,8 @@ func strange(path string, b []byte) error {
 			}
 			at += size
 		}
-		line, column := place(b, at)
-		return i18n.Errorf("%s:%d:%d: this file is written in %s, and has to be UTF-8: `iconv -f %s -t UTF-8 %s` makes it so", path, line, column, page, page, path)
+		line, column := position(b, at)
+		return i18n.Errorf("%s:%d:%d: the file is encoded in %s but must be UTF-8: convert it with `iconv -f %s -t UTF-8 %s`", path, line, column, page, page, path)
 	}
 	var all []error
 	for n, line := range strings.Split(string(b), "\n") {
@@ -37,12 +36,12 @@ func strange(path string, b []byte) error {
 		for i, r := range line {
 			column++
 			comment = comment || r == '#' && (i == 0 || strings.ContainsRune(" \t", rune(line[i-1])))
-			if comment && !isControl(r) { // YAML refuses these in comments, too
+			if comment && !isControl(r) { // YAML rejects control characters even in comments
 				continue
 			}
-			if what := letter(r, indent); what != "" {
+			if what := characterProblem(r, indent); !what.IsZero() {
 				all = append(all, i18n.Errorf("%s:%d:%d: %s", path, n+1, column, what))
-				break // the rest of the line is likely the same
+				break // report one problem per line
 			}
 			indent = indent && (r == ' ' || r == '-')
 		}
@@ -53,18 +52,18 @@ func strange(path string, b []byte) error {
 	return errors.Join(all...)
 }
 
-// zeros tells of the first zeros in a file. A file system leaves them where it had no
-// time to write, so text may be missing there: to delete them is not enough.
-func zeros(path string, b []byte, at int) error {
-	line, column := place(b, at)
+// zeroBytesError reports the first run of zero bytes in a file. A file system leaves zeros where it had no time
+// to write, so text may be missing and deleting them is not enough.
+func zeroBytesError(path string, b []byte, at int) error {
+	line, column := position(b, at)
 	n := len(b[at:]) - len(bytes.TrimLeft(b[at:], "\x00"))
-	return i18n.Errorf("%s:%d:%d: zero bytes stand here (%d), as a power cut leaves them, and text may be lost: put back an earlier copy of this file, or delete them and write what is missing",
+	return i18n.Errorf("%s:%d:%d: found zero bytes (%d), typical of a power loss, so text may be missing: restore an earlier copy of the file, or delete them and fill in what is missing",
 		path, line, column, n)
 }
 
-// isWide tells UTF-16: by its mark, or by the zero that stands beside each Latin letter.
-// Zeros of a power cut stand in a row.
-func isWide(b []byte) bool {
+// isUTF16 detects UTF-16 by its byte order mark, or by the zero byte next to each Latin letter. Zeros left by a
+// power loss come in runs instead.
+func isUTF16(b []byte) bool {
 	if bytes.HasPrefix(b, []byte{0xff, 0xfe}) || bytes.HasPrefix(b, []byte{0xfe, 0xff}) {
 		return true
 	}
@@ -77,59 +76,59 @@ func isWide(b []byte) bool {
 	return alone > (len(b)-bytes.Count(b, []byte{0}))/2
 }
 
-// isControl tells the characters that YAML allows nowhere.
+// isControl reports whether YAML forbids a character everywhere.
 func isControl(r rune) bool {
 	return unicode.IsControl(r) && !strings.ContainsRune("\t\r\n\u0085", r) || r == 0xfffe || r == 0xffff
 }
 
-// place is the line and column of a byte, both from 1 on.
-func place(b []byte, at int) (line, column int) {
+// position returns the line and column of a byte offset, both starting at 1.
+func position(b []byte, at int) (line, column int) {
 	before := b[:at]
 	return bytes.Count(before, []byte("\n")) + 1, utf8.RuneCount(before[bytes.LastIndexByte(before, '\n')+1:]) + 1
 }
 
-// letter says what is wrong with a letter that is not what it looks like.
-func letter(r rune, indent bool) string {
+// characterProblem describes an invisible or look-alike character. It returns the zero Text for any other.
+func characterProblem(r rune, indent bool) i18n.Text {
 	switch {
 	case r == 0x1b:
-		return "an escape character (ESC) stands here, as a terminal's colours and arrow keys leave it: delete it and the code behind it, such as [0m"
+		return i18n.Textf("found an escape character (ESC), probably from terminal colors or arrow keys: delete it and the code after it, such as [0m")
 	case isControl(r):
-		return fmt.Sprintf("an invisible character (U+%04X) stands here: delete it", r)
+		return i18n.Textf("found an invisible character (U+%04X): delete it", r)
 	case r == '\t' && indent:
-		return "a tab stands here: YAML is indented with blanks only"
+		return i18n.Textf("found a tab: indent YAML with spaces only")
 	case r == '\u00a0' || r == '\u202f' || r == '\u2007':
-		return "a no-break space stands here: write an ordinary blank"
+		return i18n.Textf("found a no-break space: replace it with an ordinary space")
 	case r == '\u3000':
-		return "a full-width space stands here: write an ordinary blank"
+		return i18n.Textf("found a full-width space: replace it with an ordinary space")
 	case r == '\u200b' || r == '\u200c' || r == '\u200d' || r == '\u2060' || r == '\ufeff':
-		return fmt.Sprintf("an invisible character (U+%04X) stands here: delete it", r)
+		return i18n.Textf("found an invisible character (U+%04X): delete it", r)
 	case strings.ContainsRune("：，［］｛｝＂＇－", r):
-		return fmt.Sprintf("a full-width %c stands here: write %c", r, r-0xfee0)
+		return i18n.Textf("found a full-width %c: replace it with %c", r, r-0xfee0)
 	case strings.ContainsRune("“”„‘’‚", r):
-		return fmt.Sprintf("a typographic quote %c stands here: write \" or '", r)
+		return i18n.Textf("found a typographic quote %c: replace it with \" or '", r)
 	case r == '–' || r == '—':
-		return fmt.Sprintf("a dash %c stands here: write -", r)
+		return i18n.Textf("found a dash %c: replace it with -", r)
 	}
-	return ""
+	return i18n.Text{}
 }
 
-// visible refuses a folder of etcd whose name ends in what nobody sees: its data would seem lost.
-func (j *judge) visible(path []any, value string) {
-	if r, _ := utf8.DecodeLastRuneInString(value); unicode.In(r, unicode.Zs, unicode.Cf) && letter(r, false) != "" {
-		j.add(path, "it ends in an invisible character (U+%04X): delete it", r)
+// visible rejects an etcd directory whose name ends in an invisible character. Its data would appear to be lost.
+func (j *validator) visible(path []any, value string) {
+	if r, _ := utf8.DecodeLastRuneInString(value); unicode.In(r, unicode.Zs, unicode.Cf) && !characterProblem(r, false).IsZero() {
+		j.add(path, "ends in an invisible character (U+%04X): delete it", r)
 	}
 }
 
-// codePage names what a file is written in that is no UTF-8; empty when it is.
+// codePage guesses the encoding of a file that is not UTF-8. It returns "" for UTF-8.
 func codePage(b []byte) string {
 	switch {
-	case isWide(b):
+	case isUTF16(b):
 		return "UTF-16"
 	case utf8.Valid(b):
 		return ""
 	}
-	// GBK writes a common Chinese character as two bytes from A1 on; in Western
-	// text such bytes mostly stand alone, or between the letters of a word.
+	// GBK encodes a common Chinese character as two bytes of 0xA1 or higher. In Western text, such bytes
+	// usually appear alone or inside a word.
 	pairs := true
 	for i := 0; i < len(b); {
 		run := 0
@@ -137,7 +136,7 @@ func codePage(b []byte) string {
 			pairs = pairs && b[i+run] >= 0xa1
 			run++
 		}
-		inWord := run == 2 && i > 0 && i+run < len(b) && isSmall(b[i-1]) && isSmall(b[i+run]) && b[i] >= 0xdf && b[i+1] >= 0xdf
+		inWord := run == 2 && i > 0 && i+run < len(b) && isLower(b[i-1]) && isLower(b[i+run]) && b[i] >= 0xdf && b[i+1] >= 0xdf
 		pairs = pairs && run%2 == 0 && !inWord
 		i += run + 1
 	}
@@ -147,4 +146,4 @@ func codePage(b []byte) string {
 	return "WINDOWS-1252"
 }
 
-func isSmall(c byte) bool { return 'a' <= c && c <= 'z' }
+func isLower(c byte) bool { return 'a' <= c && c <= 'z' }

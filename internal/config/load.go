@@ -14,20 +14,18 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// maxFile bounds how much of a configuration file is read: one that was named
-// by mistake may be a disk image.
+// maxFile limits the size of a configuration file, in case something like a disk image is given by mistake.
 const maxFile = 1 << 20
 
-// Load reads a configuration file strictly and judges it. The error lists
-// every problem, each with file and line; it can be taken apart with
-// errors.Join's Unwrap.
+// Load parses and validates a configuration file, and rejects unknown fields. The error is an errors.Join of
+// all problems, each with its file and line.
 func Load(path string) (cluster.Config, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return cluster.Config{}, i18n.Errorf("read configuration: %w", err)
 	}
 	if info.IsDir() || info.Size() > maxFile {
-		return cluster.Config{}, i18n.Errorf("read configuration: %s is not a configuration file (a folder, or larger than 1 MiB)", path)
+		return cluster.Config{}, i18n.Errorf("read configuration: %s is not a configuration file (it is a directory, or larger than 1 MiB)", path)
 	}
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -36,11 +34,11 @@ func Load(path string) (cluster.Config, error) {
 	return Parse(path, b)
 }
 
-// Parse is Load for the file's content; path only names it in errors.
+// Parse is like Load, but takes the file's contents. path is used only in errors.
 func Parse(path string, b []byte) (cluster.Config, error) {
 	cfg, err := parse(path, b)
 	if err != nil {
-		err = errors.Join(strange(path, b), err)
+		err = errors.Join(checkEncoding(path, b), err)
 	}
 	return cfg, err
 }
@@ -49,47 +47,47 @@ func parse(path string, b []byte) (cluster.Config, error) {
 	var cfg cluster.Config
 	var doc yaml.Node
 	if err := yaml.Unmarshal(b, &doc); err != nil {
-		return cfg, located(path, err)
+		return cfg, withLocation(path, err)
 	}
 	if len(doc.Content) == 0 || doc.Content[0].Tag == "!!null" {
-		return cfg, i18n.Errorf("%s:1: the file is empty: `salvor init` writes one", path)
+		return cfg, i18n.Errorf("%s:1: the file is empty: generate one with `salvor init`", path)
 	}
 	root := doc.Content[0]
 	if err := oneDocument(path, b); err != nil {
 		return cfg, err
 	}
 	if bad := checkFields(root); len(bad) > 0 {
-		return cfg, joined(path, root, bad)
+		return cfg, joinProblems(path, root, bad)
 	}
 	decoder := yaml.NewDecoder(strings.NewReader(string(b)))
 	decoder.KnownFields(true)
 	if err := decoder.Decode(&cfg); err != nil {
-		return cluster.Config{}, located(path, err)
+		return cluster.Config{}, withLocation(path, err)
 	}
 	cleanPaths(reflect.ValueOf(&cfg))
-	return cfg, joined(path, root, problems(cfg))
+	return cfg, joinProblems(path, root, problems(cfg))
 }
 
-// oneDocument refuses what follows a "---": it would silently be left out.
+// oneDocument rejects a second YAML document, which would otherwise be silently ignored.
 func oneDocument(path string, b []byte) error {
 	decoder := yaml.NewDecoder(strings.NewReader(string(b)))
 	var first, second yaml.Node
 	if err := decoder.Decode(&first); err != nil {
-		return located(path, err)
+		return withLocation(path, err)
 	}
 	if decoder.Decode(&second) == nil {
-		return i18n.Errorf("%s:%d: a second document begins here: one file describes one cluster", path, second.Line)
+		return i18n.Errorf("%s:%d: unexpected second YAML document: a file describes only one cluster", path, second.Line)
 	}
 	return nil
 }
 
-// located turns yaml's errors ("yaml: line 3: …") into file:line.
-func located(path string, err error) error {
+// withLocation rewrites YAML errors ("yaml: line 3: …") to start with file:line.
+func withLocation(path string, err error) error {
 	var wrong *yaml.TypeError
-	// The parser names the line where the block began that it could not finish.
-	lines, hint := []string{strings.TrimPrefix(err.Error(), "yaml: ")}, "not valid YAML, here or below: "
+	// The parser reports the line at which the unfinished block began.
+	lines, hint := []string{strings.TrimPrefix(err.Error(), "yaml: ")}, i18n.Textf("invalid YAML on or after this line: ")
 	if errors.As(err, &wrong) {
-		lines, hint = wrong.Errors, ""
+		lines, hint = wrong.Errors, i18n.Text{}
 	}
 	numbered := regexp.MustCompile(`^line (\d+): `)
 	var all []error
@@ -103,8 +101,8 @@ func located(path string, err error) error {
 	return errors.Join(all...)
 }
 
-// joined writes problems as errors with the lines that they are about.
-func joined(path string, root *yaml.Node, list []problem) error {
+// joinProblems returns the problems as one error, each with its file and line.
+func joinProblems(path string, root *yaml.Node, list []problem) error {
 	var all []error
 	for _, p := range list {
 		all = append(all, i18n.Errorf("%s:%d: %w", path, lineOf(root, p), p))
@@ -112,9 +110,8 @@ func joined(path string, root *yaml.Node, list []problem) error {
 	return errors.Join(all...)
 }
 
-// Find gives the configuration file to use when none was named: that of
-// $SALVOR_CONFIG, else ./salvor.yaml, else /etc/salvor/salvor.yaml. The error
-// wraps fs.ErrNotExist when there is none.
+// Find returns the default configuration file: $SALVOR_CONFIG, or else ./salvor.yaml, or else
+// /etc/salvor/salvor.yaml. The error wraps fs.ErrNotExist if there is none.
 func Find() (string, error) {
 	if path := os.Getenv("SALVOR_CONFIG"); path != "" {
 		if _, err := os.Stat(path); err != nil {
@@ -132,6 +129,6 @@ func Find() (string, error) {
 			return "", i18n.Errorf("find configuration: %w", err)
 		}
 	}
-	return "", i18n.Errorf("find configuration: neither ./%s nor %s: %w",
+	return "", i18n.Errorf("find configuration: tried ./%s and %s: %w",
 		places[0], places[1], fs.ErrNotExist)
 }

@@ -196,7 +196,7 @@ func TestPathsThatJSONCannotName(t *testing.T) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Skip("this file system takes no such names: " + err.Error())
 	}
-	said := unwritable(dir)
+	said := nonUTF8Problem(dir).String()
 	at := strings.Index(said, "ln -s ")
 	if at < 0 {
 		t.Fatalf("it names no command: %q", said)
@@ -212,7 +212,7 @@ func TestPathsThatJSONCannotName(t *testing.T) {
 	if err := Validate(c); err == nil || strings.Count(err.Error(), "not UTF-8") != 2 {
 		t.Errorf("%v", err)
 	}
-	if unwritable("/srv/données") != "" {
+	if !nonUTF8Problem("/srv/données").IsZero() {
 		t.Error("a path of UTF-8 is refused")
 	}
 }

@@ -8,11 +8,11 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// pod is a static pod, as far as the configuration needs it.
+// pod holds the parts of a static pod that discovery needs.
 type pod struct {
 	file, name string
-	// command is the first container's with variables replaced; that of the etcd in it
-	// where a shell starts one.
+	// command is the main container's command, with variables expanded. If a shell starts etcd, it is
+	// etcd's command.
 	command []string
 	main    staticpod.Container
 }
@@ -34,7 +34,7 @@ func readPod(path string) (pod, error) {
 	return p, nil
 }
 
-// program is the name of what the pod runs.
+// program returns the name of the binary that the pod runs.
 func (p pod) program() string {
 	if len(p.command) == 0 {
 		return ""
@@ -42,25 +42,24 @@ func (p pod) program() string {
 	return filepath.Base(p.command[0])
 }
 
-// outside gives the host's path of a path inside the pod; the same where no
-// mount carries it.
-func (p pod) outside(path string) string {
+// hostPath maps a path in the container to the host. It returns the path unchanged if it is not on a mount.
+func (p pod) hostPath(path string) string {
 	on, _ := p.main.OnHost(path)
 	return on
 }
 
-// settings are what the pod's etcd is told, as itself would see it.
+// settings returns the pod's etcd settings, with paths as seen in the container.
 func (p pod) settings(root string) (settings, error) {
 	return combine(fromFlags(p.command[1:]), p.main.Env, "/", func(path string) ([]byte, error) {
-		return os.ReadFile(filepath.Join(root, p.outside(path)))
+		return os.ReadFile(filepath.Join(root, p.hostPath(path)))
 	})
 }
 
-// onHost gives settings with their paths as the host knows them.
+// onHost maps the paths in s to the host, in place.
 func (p pod) onHost(s settings) settings {
 	for name, value := range s {
 		if filepath.IsAbs(value) {
-			s[name] = p.outside(value)
+			s[name] = p.hostPath(value)
 		}
 	}
 	return s

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -10,19 +9,17 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Surveyed is what one of several machines told of itself, or why it could not
-// be asked.
+// Surveyed is the result of discovery on one of several hosts.
 type Surveyed struct {
-	// Host is the way to the machine; its name is not known before it answers.
+	// Host is how to reach the host. Its name is unknown until it responds.
 	Host  cluster.Host
 	Found Found
 	Err   error
 }
 
-// Merge makes one configuration of what several machines told. A member that
-// others know and whose machine does not answer is written as its siblings are:
-// a dead machine belongs to the cluster, too. name is the cluster's; empty takes
-// what the machines call it.
+// Merge combines the results from several hosts into one configuration. A member whose host is unreachable
+// still belongs to the cluster, so its settings are guessed from another member's. name is the cluster's name.
+// If it is empty, the discovered name is used.
 func Merge(list []Surveyed, name string) (Found, error) {
 	m := merger{out: Found{Config: cluster.Config{Cluster: name}}}
 	answered := 0
@@ -33,13 +30,13 @@ func Merge(list []Surveyed, name string) (Found, error) {
 		}
 	}
 	if answered == 0 {
-		return Found{}, i18n.Errorf("discover: none of the %d machines could be reached", len(list))
+		return Found{}, i18n.Errorf("discover: none of the %d hosts could be reached", len(list))
 	}
 	if len(m.out.Config.Members) == 0 {
-		return Found{}, i18n.Errorf("discover: %w: none of the machines that answered runs one; name the machines of the etcd members with --host", ErrNothing)
+		return Found{}, i18n.Errorf("discover: %w: none of the hosts that responded runs one; specify the etcd hosts with --host", ErrNothing)
 	}
 	m.clients()
-	m.absent(list)
+	m.addAbsent(list)
 	m.balancer()
 	if m.out.Config.Cluster == "" {
 		m.out.Config.Cluster = m.out.Config.Hosts[0].Name
@@ -49,12 +46,12 @@ func Merge(list []Surveyed, name string) (Found, error) {
 
 type merger struct {
 	out Found
-	// own are the client files that each host found.
-	own       []cluster.TLS
-	strangers []Stranger
+	// own holds the client TLS files that were found on each host.
+	own    []cluster.TLS
+	remote []Stranger
 }
 
-// add takes one machine's answer in, under the machine's own name.
+// add merges one host's result, under the name that the host reported.
 func (m *merger) add(s Surveyed) {
 	cfg := &m.out.Config
 	own := s.Found.Config
@@ -62,7 +59,7 @@ func (m *merger) add(s Surveyed) {
 	h.Name = own.Hosts[0].Name
 	if _, taken := cfg.Host(h.Name); taken {
 		h.Name = hostOf(s.Host.Address)
-		m.out.Warnings = append(m.out.Warnings, fmt.Sprintf("two machines call themselves %s: the second is called %s here", own.Hosts[0].Name, h.Name))
+		m.out.Warn(i18n.Textf("two hosts are named %s, so the second is recorded as %s", own.Hosts[0].Name, h.Name))
 	}
 	if own.Hosts[0].StateDir != cluster.DefaultStateDir {
 		h.StateDir = own.Hosts[0].StateDir
@@ -93,17 +90,16 @@ func (m *merger) add(s Surveyed) {
 	if m.out.Layout == "" {
 		m.out.Layout = s.Found.Layout
 	}
-	m.strangers = append(m.strangers, s.Found.Strangers...)
-	for _, q := range s.Found.Questions {
-		m.out.Questions = append(m.out.Questions, h.Name+": "+q)
+	m.remote = append(m.remote, s.Found.Strangers...)
+	for _, q := range s.Found.ExplainQuestions() {
+		m.out.Ask(i18n.Textf("%s: %s", h.Name, q))
 	}
-	for _, w := range s.Found.Warnings {
-		m.out.Warnings = append(m.out.Warnings, h.Name+": "+w)
+	for _, w := range s.Found.ExplainWarnings() {
+		m.out.Warn(i18n.Textf("%s: %s", h.Name, w))
 	}
 }
 
-// clients writes the client files once when all machines have the same, and by
-// host where they differ.
+// clients sets the most common client TLS files as the default, and overrides them for the hosts that differ.
 func (m *merger) clients() {
 	count := map[cluster.TLS]int{}
 	for _, c := range m.own {
@@ -131,41 +127,40 @@ func (m *merger) clients() {
 	}
 }
 
-// absent adds the members that others know and that no machine showed.
-func (m *merger) absent(list []Surveyed) {
+// addAbsent adds the members that appear in member lists but were not found on any host.
+func (m *merger) addAbsent(list []Surveyed) {
 	cfg := &m.out.Config
 	var seen [][]string
-	for _, s := range m.strangers {
+	for _, s := range m.remote {
 		if slices.ContainsFunc(cfg.Members, func(x cluster.Member) bool { return overlap(x.PeerURLs, s.PeerURLs) }) ||
 			slices.ContainsFunc(seen, func(u []string) bool { return overlap(u, s.PeerURLs) }) {
 			continue
 		}
 		seen = append(seen, s.PeerURLs)
-		why := "no --host names its machine"
 		at := slices.IndexFunc(list, func(x Surveyed) bool { return x.Err != nil && hostOf(x.Host.Address) == peerHost(s.PeerURLs) })
 		if at < 0 || s.Name == "" {
-			m.out.Questions = append(m.out.Questions, fmt.Sprintf("members: %s (%s) belongs to this cluster, and %s: name it, even if it is dead",
-				orUnnamed(s.Name), strings.Join(s.PeerURLs, ","), why))
+			m.out.Ask(i18n.Textf("members: %s (%s) belongs to this cluster, but its host was not given: specify it with --host, even if it is down",
+				orUnnamed(s.Name), strings.Join(s.PeerURLs, ",")))
 			continue
 		}
 		m.assume(list[at], s)
 	}
 	for _, s := range list {
 		if s.Err != nil && !slices.ContainsFunc(cfg.Hosts, func(h cluster.Host) bool { return h.Address == s.Host.Address }) {
-			m.out.Warnings = append(m.out.Warnings, fmt.Sprintf("%s was left out, because it could not be asked, and no other machine knows what it is: %s", s.Host.Address, s.Err))
+			m.out.Warn(i18n.Textf("%s was skipped, because it is unreachable and no other host has information about it: %s", s.Host.Address, s.Err))
 		}
 	}
 }
 
-func orUnnamed(name string) string {
+func orUnnamed(name string) i18n.Text {
 	if name == "" {
-		return "a member"
+		return i18n.Textf("an unnamed member")
 	}
-	return name
+	return i18n.Verbatim(name)
 }
 
-// assume writes a member whose machine does not answer like its sibling: a
-// layout is put on all machines alike.
+// assume adds a member whose host is unreachable, by adapting the first member's settings. Installers set up
+// all hosts in the same way.
 func (m *merger) assume(s Surveyed, who Stranger) {
 	cfg := &m.out.Config
 	like := cfg.Members[0]
@@ -194,17 +189,17 @@ func (m *merger) assume(s Surveyed, who Stranger) {
 	}
 	cfg.Hosts, m.own = append(cfg.Hosts, h), append(m.own, h.Client)
 	cfg.Members = append(cfg.Members, next)
-	m.out.Members = append(m.out.Members, FoundMember{Name: next.Name, Source: "other machines, its own does not answer"})
+	m.out.Members = append(m.out.Members, FoundMember{Name: next.Name, Source: "other hosts; its own is unreachable"})
 	if n, ok := cfg.Node(likeHost); ok {
 		n.Host, n.Name = h.Name, ""
 		n.API = strings.Replace(n.API, from, to, 1)
 		cfg.Kubernetes.Nodes = append(cfg.Kubernetes.Nodes, n)
 	}
-	m.out.Warnings = append(m.out.Warnings, fmt.Sprintf("%s (%s) does not answer (%s): what is written of it is a guess from %s (hosts[].assumed); its own files count as soon as it answers",
+	m.out.Warn(i18n.Textf("%s (%s) is unreachable (%s), so its settings were guessed from %s (hosts[].assumed); its actual settings are used as soon as it responds",
 		h.Name, s.Host.Address, s.Err, like.Host))
 }
 
-// balancer drops a load balancer that is one of the API servers.
+// balancer clears the load balancer if it is really one of the API servers.
 func (m *merger) balancer() {
 	k := &m.out.Config.Kubernetes
 	for _, n := range k.Nodes {
@@ -233,8 +228,8 @@ func peerHost(urls []string) string {
 	return u.Hostname()
 }
 
-// Elsewhere lists the addresses of machines that the answers name and that were
-// not asked yet, each as the machine that named it was reached.
+// Unsurveyed returns the hosts that the results refer to but that have not been surveyed yet. Each inherits the
+// connection settings of the host that referred to it.
 func Elsewhere(list []Surveyed) []cluster.Host {
 	asked := map[string]bool{}
 	for _, s := range list {

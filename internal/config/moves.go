@@ -10,7 +10,7 @@ import (
 )
 
 // SaveMoves replaces the old addresses in a configuration file, and keeps its comments. It
-// returns the name under which the old file is kept, or nothing if no address was in it.
+// returns the name under which the old file is kept, or "" if it contained none of the addresses.
 func SaveMoves(path string, moves cluster.Moves) (kept string, err error) {
 	fail := func(err error) (string, error) { return "", i18n.Errorf("write configuration %s: %w", path, err) }
 	file, err := filepath.EvalSymlinks(path)

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// cleanPaths writes the paths of a configuration without the slashes that people leave over, as
-// in /var/lib/etcd/: names are made by adding to them. Every string that begins with a
-// slash is a path, but for the arguments of a command.
+// cleanPaths removes redundant slashes from the paths in a configuration, as in /var/lib/etcd/. Salvor derives
+// other names by appending suffixes to them. Every string that starts with a slash is treated as a path, except
+// for the arguments of a command.
 func cleanPaths(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
@@ -29,7 +29,7 @@ func cleanPaths(v reflect.Value) {
 			cleanPaths(v.Index(i))
 		}
 	case reflect.String:
-		// What ".." leads to depends on symbolic links: that one is refused later.
+		// The meaning of ".." depends on symbolic links, so such a path is left for validation to reject.
 		if s := v.String(); strings.HasPrefix(s, "/") && !slices.Contains(strings.Split(s, "/"), "..") {
 			v.SetString(filepath.Clean(s))
 		}

@@ -13,28 +13,26 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// process is what /proc (proc(5)) tells of one process.
+// process is one process, as read from /proc (proc(5)).
 type process struct {
 	pid     int
 	root    string // /proc/PID
 	command []string
-	// exe is the program's file, empty when it cannot be seen or was replaced
-	// on disk.
+	// exe is the path of the binary. It is empty if it cannot be read or the binary was replaced on disk.
 	exe string
 	dir string
 	env []string
-	// envKnown is false when the environment may not be read.
+	// envKnown is false if the environment is unreadable.
 	envKnown bool
 	// unit is the systemd service of the process's control group.
 	unit string
-	// container is true when the process sees other file systems than ours
-	// and lies in a container's control group.
+	// container is true if the process is in a container's cgroup and in another mount namespace.
 	container bool
-	// pod is true for a container of Kubernetes.
+	// pod is true for a container in a Kubernetes pod.
 	pod bool
 }
 
-// processes lists all but this one. What ends meanwhile is left out.
+// processes lists all processes except this one. It skips those that exit in the meantime.
 func processes(root string) ([]process, error) {
 	entries, err := os.ReadDir(root)
 	if err != nil {
@@ -58,7 +56,7 @@ func readProcess(root string, pid int) (process, bool) {
 	p := process{pid: pid, root: filepath.Join(root, strconv.Itoa(pid))}
 	b, err := os.ReadFile(filepath.Join(p.root, "cmdline"))
 	if err != nil || len(b) == 0 {
-		return p, false // ended, or a thread of the kernel
+		return p, false // it has exited, or is a kernel thread
 	}
 	p.command = zeroSeparated(b)
 	if exe, err := os.Readlink(filepath.Join(p.root, "exe")); err == nil && !strings.HasSuffix(exe, " (deleted)") {
@@ -83,8 +81,8 @@ func zeroSeparated(b []byte) []string {
 	return strings.Split(strings.TrimSuffix(string(b), "\x00"), "\x00")
 }
 
-// unitOf finds the service in /proc/PID/cgroup (cgroups(7)): the last path
-// element that is one, of systemd's own hierarchy or the unified one.
+// unitOf returns the service in the contents of /proc/PID/cgroup (cgroups(7)). That is the last path element
+// ending in .service, in the systemd or the unified hierarchy.
 func unitOf(group string) string {
 	unit := ""
 	for line := range strings.Lines(group) {
@@ -116,7 +114,7 @@ func otherMounts(root, proc string) bool {
 	return err1 == nil && err2 == nil && ours != theirs
 }
 
-// user names the process's user, "" when it is our own or cannot be seen.
+// user returns the process's user, or "" if that is the current user or is unknown.
 func (p process) user() string {
 	info, err := os.Stat(p.root)
 	if err != nil {
@@ -133,7 +131,7 @@ func (p process) user() string {
 	return uid
 }
 
-// program is the absolute path with which to start the process again.
+// program returns the absolute path of the binary with which to restart the process.
 func (p process) program() (string, error) {
 	if p.exe != "" {
 		return p.exe, nil
@@ -144,7 +142,7 @@ func (p process) program() (string, error) {
 		if _, err := os.Stat(path); err == nil && filepath.IsAbs(path) {
 			return path, nil
 		}
-		return "", i18n.Errorf("its program %s is gone", name)
+		return "", i18n.Errorf("its binary %s no longer exists", name)
 	}
 	for dir := range strings.SplitSeq(cmdline.Lookup(p.env, "PATH"), ":") {
 		path := filepath.Join(dir, name)
@@ -152,11 +150,10 @@ func (p process) program() (string, error) {
 			return path, nil
 		}
 	}
-	return "", i18n.Errorf("its program cannot be found")
+	return "", i18n.Errorf("its binary cannot be found")
 }
 
-// log is the regular file that standard error or output goes to, "" when
-// there is none.
+// log returns the regular file that standard error or standard output is written to, or "".
 func (p process) log() string {
 	for _, fd := range []string{"2", "1"} {
 		link := filepath.Join(p.root, "fd", fd)
@@ -171,16 +168,16 @@ func (p process) log() string {
 	return ""
 }
 
-// uses tells whether the process has a file below one of the folders open;
-// known is false when its files may not be looked at.
-func (p process) uses(folders ...string) (yes, known bool) {
+// uses reports whether the process has a file open below one of the directories. known is false if its open
+// files cannot be listed.
+func (p process) uses(dirs ...string) (yes, known bool) {
 	fds, err := os.ReadDir(filepath.Join(p.root, "fd"))
 	if err != nil {
 		return false, false
 	}
 	for _, fd := range fds {
 		path, err := os.Readlink(filepath.Join(p.root, "fd", fd.Name()))
-		for _, dir := range folders {
+		for _, dir := range dirs {
 			if err == nil && dir != "" && within(path, dir) {
 				return true, true
 			}

@@ -16,33 +16,30 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// Program is one of a control plane's, as this machine's files start it.
+// Component is a control plane component, as configured by the files on this host.
 type Program struct {
-	// Name is that of its file, such as "kube-apiserver".
+	// Name is the name of its binary, such as "kube-apiserver".
 	Name string
-	// Source is the manifest or the unit that starts it; empty for a process that
-	// Salvor starts.
+	// Source is the manifest or unit that starts it. It is empty for a process that Salvor starts.
 	Source string
-	// Flags are its settings by the names of flags, without dashes, wherever they
-	// are written: on the command line, in the environment, in a configuration file.
-	// Paths are the machine's.
+	// Flags are its settings by flag name, without dashes, whether they come from the command line, the
+	// environment or a configuration file. Paths are host paths.
 	Flags map[string]string
-	// Since is when it was started; zero when it does not run, or when several run
-	// under its name.
+	// Since is when it was started. It is zero if it is not running, or if several processes have its name.
 	Since time.Time
 }
 
-// KubeletProgram is the name of the kubelet's file.
+// KubeletBinary is the name of the kubelet's binary.
 const KubeletProgram = "kubelet"
 
-// Programs reads what a machine's files start of a control plane, whether it runs or
-// not: static pods, those that are held back too, and units. root is put before
-// every path; with one nothing runs. What cannot be read is in the error, beside all
-// that could.
+// Components returns the control plane components that a host's static pods and systemd units define, whether
+// or not they are running. It includes static pods that Salvor has disabled. root is prefixed to every path. If
+// it is set, running processes are ignored. If some components cannot be read, Components returns the rest along
+// with an error.
 func Programs(root string) ([]Program, error) {
 	host, err := os.Hostname()
 	if err != nil {
-		return nil, i18n.Errorf("read the host's name: %w", err)
+		return nil, i18n.Errorf("read the hostname: %w", err)
 	}
 	d := &discovery{o: Options{Root: root}, host: host}
 	services, err := units(root, host)
@@ -89,7 +86,7 @@ func Programs(root string) ([]Program, error) {
 		case !cluster.IsComponent(program):
 			continue
 		}
-		out = append(out, Program{Name: program, Source: name, Flags: flags.below(u.dir)})
+		out = append(out, Program{Name: program, Source: name, Flags: flags.resolvePaths(u.dir)})
 	}
 	if conf.Found {
 		flags := settings(maps.Clone(conf.Flags))
@@ -102,26 +99,26 @@ func Programs(root string) ([]Program, error) {
 		out = append(out, Program{Name: KubeletProgram, Source: cmp.Or(d.kubeletUnit(), cluster.DefaultKubelet), Flags: flags})
 	}
 	if root == "" {
-		started(out)
+		setStartTimes(out)
 	}
 	return out, errors.Join(wrong...)
 }
 
-// ProgramOf reads a member that is an ordinary process.
+// ComponentOf returns the component for a member that runs as an ordinary process.
 func ProgramOf(p cluster.Process) (Program, error) {
 	if len(p.Command) == 0 {
 		return Program{Name: "etcd"}, nil
 	}
 	flags, err := combine(fromFlags(p.Command[1:]), p.Env, p.Dir, os.ReadFile)
-	return Program{Name: "etcd", Flags: flags.below(p.Dir)}, err
+	return Program{Name: "etcd", Flags: flags.resolvePaths(p.Dir)}, err
 }
 
 func (d *discovery) file(path string) ([]byte, error) {
 	return os.ReadFile(filepath.Join(d.o.Root, path))
 }
 
-// below completes the relative paths of files.
-func (s settings) below(dir string) settings {
+// resolvePaths makes the relative file paths in s absolute, in place.
+func (s settings) resolvePaths(dir string) settings {
 	for name, value := range s {
 		if value != "" && !filepath.IsAbs(value) && (strings.HasSuffix(name, "file") || strings.HasSuffix(name, "kubeconfig")) {
 			s[name] = absolute(dir, value)
@@ -130,11 +127,11 @@ func (s settings) below(dir string) settings {
 	return s
 }
 
-// started notes since when programs run.
-func started(list []Program) {
+// setStartTimes sets Since for the components that are running.
+func setStartTimes(list []Program) {
 	table, err := processes("/proc")
 	if err != nil {
-		return // then nothing is known of what runs
+		return // the start times stay unknown
 	}
 	pids := map[string][]int{}
 	for _, p := range table {

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 )
 
-// notServers are programs whose command lines hold etcd's flags without being
-// an etcd: clients, and those that start another program.
+// notServers returns the binaries whose command lines may contain etcd's flags although they are not etcd,
+// such as clients and launchers.
 func notServers() []string {
 	return []string{
 		"etcdctl", "etcdutl", "sudo", "su", "doas", "env", "nohup", "setsid", "timeout", "strace", "runuser", "setpriv", "nice", "ionice",
@@ -19,7 +19,7 @@ func notServers() []string {
 	}
 }
 
-// serverFlags belong to etcd's server and to nothing else that runs long.
+// serverFlags returns flags that are typical of the etcd server.
 func serverFlags() []string {
 	return []string{
 		"listen-peer-urls", "initial-advertise-peer-urls", "initial-cluster", "initial-cluster-state", "advertise-client-urls",
@@ -27,18 +27,18 @@ func serverFlags() []string {
 	}
 }
 
-// how sure it is that a command line is an etcd server.
-type sureness int
+// confidence is how certain it is that a command line belongs to an etcd server.
+type confidence int
 
 const (
-	notEtcd sureness = iota
-	// maybeEtcd has the flags under another name: a program that embeds etcd,
-	// to be confirmed by its open files.
+	notEtcd confidence = iota
+	// maybeEtcd is a binary with another name but etcd's flags. It may embed etcd, which its open files can
+	// confirm.
 	maybeEtcd
 	surelyEtcd
 )
 
-func recognise(argv []string, exe string) sureness {
+func recognize(argv []string, exe string) confidence {
 	if len(argv) == 0 || slices.Contains(notServers(), filepath.Base(argv[0])) {
 		return notEtcd
 	}
@@ -61,9 +61,9 @@ func recognise(argv []string, exe string) sureness {
 	return notEtcd
 }
 
-// looksLikeFile tells whether settings that came from a configuration file
-// are etcd's: --config-file is a flag of many programs.
-func (s settings) looksLikeFile() bool {
+// looksLikeEtcd reports whether the settings from a configuration file are etcd's. Many other binaries have a
+// --config-file flag too.
+func (s settings) looksLikeEtcd() bool {
 	n := 0
 	for _, f := range append(serverFlags(), "data-dir") {
 		if _, ok := s[f]; ok {
@@ -73,10 +73,9 @@ func (s settings) looksLikeFile() bool {
 	return n >= 2
 }
 
-// secret tells whether an environment variable or a flag may hold one. etcd's
-// own secrets are those of the discovery service, which is asked only when a
-// cluster is born.
-func secret(name, value string) bool {
+// isSecret reports whether an environment variable or a flag may contain a secret. etcd's only secrets are for
+// the discovery service, which is used only to bootstrap a cluster.
+func isSecret(name, value string) bool {
 	name = strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
 	for _, mark := range []string{"PASSWORD", "PASSWD", "PASSPHRASE", "SECRET", "CREDENTIAL", "DISCOVERY_USER", "DISCOVERY_TOKEN", "API_KEY"} {
 		if strings.Contains(name, mark) {
@@ -86,15 +85,15 @@ func secret(name, value string) bool {
 	return regexp.MustCompile(`://[^/@,]*:[^/@,]*@`).MatchString(value)
 }
 
-// neededEnv picks what etcd was told through its environment, and what tunes
-// or locates it; nothing else is written to a file.
+// neededEnv keeps etcd's own variables and a few for the Go runtime, certificates and the time zone. Nothing
+// else is written to the configuration. left names the secret or dangerous variables that were dropped.
 func neededEnv(env []string) (kept, left []string) {
 	for _, e := range env {
 		name, value, ok := strings.Cut(e, "=")
 		switch {
 		case !ok || value == "":
 		case !strings.HasPrefix(name, envPrefix) && !slices.Contains([]string{"GOGC", "GOMEMLIMIT", "GOMAXPROCS", "GODEBUG", "SSL_CERT_FILE", "SSL_CERT_DIR", "TZ"}, name):
-		case secret(name, value), name == "ETCD_FORCE_NEW_CLUSTER":
+		case isSecret(name, value), name == "ETCD_FORCE_NEW_CLUSTER":
 			left = append(left, name)
 		default:
 			kept = append(kept, e)
@@ -104,7 +103,7 @@ func neededEnv(env []string) (kept, left []string) {
 	return kept, left
 }
 
-// safeCommand leaves out secrets and --force-new-cluster, each with its value.
+// safeCommand removes secret flags with their values, and --force-new-cluster.
 func safeCommand(argv []string) (kept, left []string) {
 	for i := 0; i < len(argv); i++ {
 		a := argv[i]
@@ -117,7 +116,7 @@ func safeCommand(argv []string) (kept, left []string) {
 		switch {
 		case flag && name == "force-new-cluster":
 			left = append(left, "--"+name)
-		case flag && secret(name, value):
+		case flag && isSecret(name, value):
 			left = append(left, "--"+name)
 			if separate {
 				i++

@@ -8,7 +8,7 @@ import (
 )
 
 func TestRecogniseCommandLines(t *testing.T) {
-	for line, want := range map[string]sureness{
+	for line, want := range map[string]confidence{
 		"/usr/bin/etcd":                     surelyEtcd,
 		"etcd --name a":                     surelyEtcd,
 		"/opt/etcd-v3.5.21 --data-dir /d":   surelyEtcd,
@@ -24,11 +24,11 @@ func TestRecogniseCommandLines(t *testing.T) {
 		"/opt/app --config-file /etc/app.yaml":         maybeEtcd,
 		"kube-apiserver --etcd-servers https://h:2379": notEtcd,
 	} {
-		if got := recognise(strings.Fields(line), ""); got != want {
+		if got := recognize(strings.Fields(line), ""); got != want {
 			t.Errorf("%s: %d, want %d", line, got, want)
 		}
 	}
-	if got := recognise([]string{"database"}, "/usr/lib/etcd"); got != surelyEtcd {
+	if got := recognize([]string{"database"}, "/usr/lib/etcd"); got != surelyEtcd {
 		t.Errorf("a process that calls itself otherwise: %d", got)
 	}
 }

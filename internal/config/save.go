@@ -17,21 +17,20 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// SaveOptions say how Save writes.
+// SaveOptions configure Save.
 type SaveOptions struct {
-	// Force replaces a file that exists; the old one is kept beside it.
+	// Force replaces an existing file, and keeps the old one next to it.
 	Force bool
-	// Notes become comments at the top: what is still to be looked at.
+	// Notes are written as comments at the top, for the operator to review.
 	Notes []string
 }
 
-// ErrExists is in the error of Save when the file exists and Force is not set.
+// ErrExists is returned by Save if the file exists and Force is not set.
 var ErrExists = fs.ErrExist
 
-// Save writes a configuration file as a person would have written it, with
-// mode 0600, whole or not at all, and durably. The configuration need not be
-// valid: a file with a gap that its notes name is better than none. With Force
-// an older file is renamed to PATH.old-TIME, whose name is returned.
+// Save writes a commented configuration file atomically and durably, with mode 0600. The configuration need not
+// be valid, since an incomplete file with notes is better than none. With Force, an existing file is kept as
+// PATH.old-TIME, and that name is returned.
 func Save(path string, cfg cluster.Config, o SaveOptions) (kept string, err error) {
 	b, err := Render(cfg, o.Notes)
 	if err != nil {
@@ -53,11 +52,11 @@ func Save(path string, cfg cluster.Config, o SaveOptions) (kept string, err erro
 		}
 		err = os.Rename(temp, path)
 	} else {
-		// A link, unlike a rename, never replaces what is there.
+		// Unlike a rename, a link never overwrites a file.
 		err = os.Link(temp, path)
 	}
 	if errors.Is(err, fs.ErrExist) {
-		return "", i18n.Errorf("write configuration: %s: %w; --force replaces it and keeps the old one beside it", path, ErrExists)
+		return "", i18n.Errorf("write configuration: %s: %w; pass --force to replace it and keep a copy of the old one", path, ErrExists)
 	}
 	if err != nil {
 		return fail(err)
@@ -80,8 +79,7 @@ func writeTemp(dir string, b []byte) (string, error) {
 	return f.Name(), nil
 }
 
-// keepOld gives the old file a second name, so that there is no moment in
-// which the first one is missing.
+// keepOld hard-links the old file to a second name, so that the original path never goes missing.
 func keepOld(path string) (string, error) {
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		return "", nil
@@ -90,24 +88,24 @@ func keepOld(path string) (string, error) {
 	return kept, os.Link(path, kept)
 }
 
-// section is one top-level field with the words above it.
+// section is one top-level field and the comment above it.
 type section struct {
 	field, comment string
 	value          any
 	skip           bool
 }
 
-// Render gives the text that Save writes.
+// Render returns the text that Save writes.
 func Render(cfg cluster.Config, notes []string) ([]byte, error) {
 	var b bytes.Buffer
-	b.WriteString(`# What Salvor knows of one control plane: its machines, its etcd members and
-# where its snapshots lie. Every field: docs/CONFIG.md; for editors:
-# docs/salvor.schema.json. Keep a copy of this file away from these machines.
+	b.WriteString(`# Salvor's configuration for one control plane: its hosts, etcd members and
+# snapshot locations. Reference: docs/CONFIG.md. Schema for editors:
+# docs/salvor.schema.json. Keep a copy of this file outside the cluster.
 #
 # Next: salvor diagnose
 `)
 	if len(notes) > 0 {
-		b.WriteString("#\n# To look at:\n")
+		b.WriteString("#\n# To review:\n")
 		for _, n := range notes {
 			b.WriteString(comment("- "+n, "  "))
 		}
@@ -126,36 +124,36 @@ func Render(cfg cluster.Config, notes []string) ([]byte, error) {
 
 func sections(cfg cluster.Config) []section {
 	return []section{
-		{field: "cluster", comment: "A name for people; it appears in reports.", value: cfg.Cluster},
+		{field: "cluster", comment: "The cluster's name, as shown in reports.", value: cfg.Cluster},
 		{field: "identity", comment: identityComment, value: cfg.Identity, skip: cfg.Identity == (cluster.RecordedIdentity{})},
-		{field: "hosts", comment: "The machines. via: ssh reaches another one, local works in the salvor process " +
-			"itself, child in a child process on this machine. stateDir holds Salvor's lock, cases and images.", value: cfg.Hosts},
-		{field: "members", comment: "The etcd members that the cluster ought to have. run says who starts and stops " +
-			"a member: a systemd unit, a kubelet from a static pod's manifest, or Salvor itself with a command.", value: cfg.Members},
-		{field: "client", comment: "What Salvor shows etcd when it asks a live member.", value: cfg.Client, skip: cfg.Client == (cluster.TLS{})},
-		{field: "kubernetes", comment: "What stands on the members: the load balancer before the API servers, and every machine with a " +
-			"kubelet. api is the machine's own API server, kubeconfig a file there with which Salvor may ask it.",
+		{field: "hosts", comment: "The hosts. via is ssh for a remote host, local to work in the salvor process itself, " +
+			"or child to work in a local child process. stateDir holds Salvor's lock, cases and images.", value: cfg.Hosts},
+		{field: "members", comment: "The etcd members that the cluster should have. run sets how a member is started and " +
+			"stopped: as a systemd unit, as a static pod, or by Salvor itself with a command.", value: cfg.Members},
+		{field: "client", comment: "The credentials with which Salvor connects to etcd.", value: cfg.Client, skip: cfg.Client == (cluster.TLS{})},
+		{field: "kubernetes", comment: "The load balancer in front of the API servers, and every host with a kubelet. " +
+			"api is the host's own API server, and kubeconfig is a file on that host with which Salvor can query it.",
 			value: cfg.Kubernetes, skip: cfg.Kubernetes.LoadBalancer == "" && len(cfg.Kubernetes.Nodes) == 0},
-		{field: "snapshots", comment: "Files that are etcd snapshots, and folders that hold some.", value: cfg.Snapshots, skip: len(cfg.Snapshots) == 0},
-		{field: "witnesses", comment: "Files that note the highest revision ever seen, for the day when etcd itself " +
+		{field: "snapshots", comment: "etcd snapshot files, and directories that contain them.", value: cfg.Snapshots, skip: len(cfg.Snapshots) == 0},
+		{field: "witnesses", comment: "Files that record the highest revision ever seen, in case etcd itself " +
 			"is lost.", value: cfg.Witnesses, skip: len(cfg.Witnesses) == 0},
-		{field: "objectives", comment: "What was promised: time until recovered (rto), and how much may be lost (rpo).",
+		{field: "objectives", comment: "The recovery time objective (rto) and recovery point objective (rpo).",
 			value: cfg.Objectives, skip: cfg.Objectives == (cluster.Objectives{})},
-		{field: "vault", comment: "Where backups lie, and how they are sealed. Secrets lie in files of their own.", value: cfg.Vault, skip: cfg.Vault == nil},
-		{field: "backup", comment: "When backups are made, and how.", value: cfg.Backup, skip: cfg.Backup == nil},
-		{field: "watch", comment: "How often agents diagnose.", value: cfg.Watch, skip: cfg.Watch.Every == 0},
-		{field: "runbook", comment: "What the handbook cannot find out.", value: cfg.Runbook, skip: reflect.ValueOf(cfg.Runbook).IsZero()},
-		{field: "drill", comment: "Backups are tried on a throwaway control plane.", value: cfg.Drill, skip: reflect.ValueOf(cfg.Drill).IsZero()},
-		{field: "power", comment: "How the cluster is switched off.", value: cfg.Power, skip: reflect.ValueOf(cfg.Power).IsZero()},
-		{field: "heal", comment: "Repairs that nobody is asked for.", value: cfg.Heal, skip: reflect.ValueOf(cfg.Heal).IsZero()},
-		{field: "standby", comment: "This control plane stands by for another.", value: cfg.Standby, skip: reflect.ValueOf(cfg.Standby).IsZero()},
-		{field: "balancer", comment: "The HAProxy before the API servers.", value: cfg.Balancer, skip: reflect.ValueOf(cfg.Balancer).IsZero()},
-		{field: "hooks", comment: "Your commands that act on machines.", value: cfg.Hooks, skip: reflect.ValueOf(cfg.Hooks).IsZero()},
-		{field: "applications", comment: "What is checked after a recovery, and whom to call.", value: cfg.Applications, skip: len(cfg.Applications) == 0},
+		{field: "vault", comment: "Where backups are stored and how they are encrypted. Secrets are kept in separate files.", value: cfg.Vault, skip: cfg.Vault == nil},
+		{field: "backup", comment: "When and how backups are taken.", value: cfg.Backup, skip: cfg.Backup == nil},
+		{field: "watch", comment: "How often the agents diagnose the cluster.", value: cfg.Watch, skip: cfg.Watch.Every == 0},
+		{field: "runbook", comment: "Runbook details that Salvor cannot discover.", value: cfg.Runbook, skip: reflect.ValueOf(cfg.Runbook).IsZero()},
+		{field: "drill", comment: "Drills that restore a backup to a throwaway control plane.", value: cfg.Drill, skip: reflect.ValueOf(cfg.Drill).IsZero()},
+		{field: "power", comment: "How the cluster is shut down.", value: cfg.Power, skip: reflect.ValueOf(cfg.Power).IsZero()},
+		{field: "heal", comment: "Repairs that may run without approval.", value: cfg.Heal, skip: reflect.ValueOf(cfg.Heal).IsZero()},
+		{field: "standby", comment: "This control plane is a standby for another.", value: cfg.Standby, skip: reflect.ValueOf(cfg.Standby).IsZero()},
+		{field: "balancer", comment: "The HAProxy in front of the API servers.", value: cfg.Balancer, skip: reflect.ValueOf(cfg.Balancer).IsZero()},
+		{field: "hooks", comment: "Your commands that fence, power on or replace hosts.", value: cfg.Hooks, skip: reflect.ValueOf(cfg.Hooks).IsZero()},
+		{field: "applications", comment: "Applications to check after a recovery, and their contacts.", value: cfg.Applications, skip: len(cfg.Applications) == 0},
 	}
 }
 
-// comment breaks a text into comment lines of at most 80 columns.
+// comment wraps text into comment lines of at most 80 columns.
 func comment(text, indent string) string {
 	var b strings.Builder
 	line := "#"
@@ -183,10 +181,10 @@ func writeField(b *bytes.Buffer, field string, value any) error {
 	return errors.Join(e.Encode(&n), e.Close())
 }
 
-// flowLimit is how long a list may be to stand on one line.
+// flowLimit is the maximum length of a list that is written on one line.
 const flowLimit = 90
 
-// tidy writes short lists of texts on one line and long ones below each other.
+// tidy writes short lists of scalars on one line, and other lists with one item per line.
 func tidy(n *yaml.Node) {
 	if n.Kind == yaml.SequenceNode {
 		size, plain := 0, true
@@ -199,7 +197,7 @@ func tidy(n *yaml.Node) {
 			n.Style |= yaml.FlowStyle
 		}
 	}
-	n.Style &^= yaml.SingleQuotedStyle // the encoder quotes where it has to
+	n.Style &^= yaml.SingleQuotedStyle // the encoder adds quotes where they are needed
 	for _, c := range n.Content {
 		tidy(c)
 	}

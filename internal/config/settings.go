@@ -11,8 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// settings are the values of etcd's flags, by name without dashes, as etcd
-// itself would see them before its defaults.
+// settings holds the values of etcd's flags by name, without dashes. Defaults are not filled in.
 type settings map[string]string
 
 // etcd's defaults (server/embed/config.go, server/etcdmain/etcd.go).
@@ -22,20 +21,20 @@ const (
 	defaultClientURLs = "http://localhost:2379"
 )
 
-// fromFlags reads a command line's words after the program.
+// fromFlags parses the arguments of a command line.
 func fromFlags(args []string) settings { return cmdline.Flags(args) }
 
-// envPrefix begins the names of etcd's environment variables.
+// envPrefix is the prefix of etcd's environment variables.
 const envPrefix = "ETCD_"
 
-// envName is etcd's variable for a flag (pkg/flags/flag.go, FlagToEnv).
+// envName returns etcd's environment variable for a flag (pkg/flags/flag.go, FlagToEnv).
 func envName(flag string) string {
 	return envPrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// combine gives the settings that hold: a configuration file alone if there is
-// one, else flags, else the environment (etcdmain/config.go, parse). read
-// opens the configuration file, relative names being completed with dir.
+// combine returns the effective settings, with etcd's precedence (etcdmain/config.go, parse). A configuration
+// file replaces everything else. Without one, flags override the environment. read reads the configuration file,
+// whose path is resolved against dir.
 func combine(flags settings, env []string, dir string, read func(string) ([]byte, error)) (settings, error) {
 	file := flags["config-file"]
 	if file == "" {
@@ -64,8 +63,8 @@ func combine(flags settings, env []string, dir string, read func(string) ([]byte
 	return s, nil
 }
 
-// fromFile reads etcd's configuration file (embed.ConfigFromFile): the flags'
-// names, but for the two nested blocks of certificates.
+// fromFile parses etcd's configuration file (embed.ConfigFromFile). Its keys are the flag names, except in the
+// two nested TLS sections.
 func fromFile(b []byte) (settings, error) {
 	fields, err := staticpod.Fields(b)
 	if err != nil {
@@ -119,7 +118,7 @@ func (s settings) dataDir(dir string) string {
 	return absolute(dir, s.name()+".etcd")
 }
 
-// walDir is empty where etcd would put the log below the data dir anyway.
+// walDir returns the WAL directory, or "" if it is the default one inside the data dir.
 func (s settings) walDir(dir string) string {
 	w := absolute(dir, s["wal-dir"])
 	if w == filepath.Join(s.dataDir(dir), "member", "wal") {
@@ -128,9 +127,8 @@ func (s settings) walDir(dir string) string {
 	return w
 }
 
-// clientURLs are those under which the member can be asked. The advertised
-// ones, unless only listening ones were set (in a file, etcd then advertises a
-// default that nobody listens on).
+// clientURLs returns the URLs at which the member can be reached. It prefers the advertised URLs, and falls back
+// on the listen URLs. If a file sets only those, etcd advertises a default that it does not listen on.
 func (s settings) clientURLs() []string {
 	if u := urlList(s["advertise-client-urls"]); len(u) > 0 {
 		return u
@@ -148,8 +146,7 @@ func (s settings) peerURLs() []string {
 	return []string{defaultPeerURLs}
 }
 
-// urlList splits a list and replaces "all addresses", which nobody can dial,
-// by this machine.
+// urlList splits a comma-separated list. It replaces wildcard addresses, which cannot be dialed, with loopback.
 func urlList(list string) []string {
 	var out []string
 	for raw := range strings.SplitSeq(list, ",") {
@@ -171,14 +168,13 @@ func urlList(list string) []string {
 	return out
 }
 
-// peer is a member as others name it.
+// peer is an entry in a member list.
 type peer struct {
 	name string
 	urls []string
 }
 
-// initialCluster reads etcd's list name=URL,name=URL, in which a name stands
-// once for each of its URLs.
+// initialCluster parses --initial-cluster, a list of name=URL pairs. A name is repeated for each of its URLs.
 func (s settings) initialCluster() []peer {
 	var out []peer
 	for part := range strings.SplitSeq(s["initial-cluster"], ",") {

@@ -14,7 +14,7 @@ import (
 // systemd.service(5), systemd.exec(5)).
 type unit struct {
 	name string
-	// file is where the unit's main file lies.
+	// file is the path of the unit's main file.
 	file    string
 	command []string
 	env     []string
@@ -22,9 +22,9 @@ type unit struct {
 	// enabled is true when some target wants the unit.
 	enabled bool
 	masked  bool
-	// missing names environment files that could not be read.
-	missing []string
-	// script is true when the program is a script that mentions etcd.
+	// missing describes the environment files that could not be read.
+	missing []i18n.Text
+	// script is true if the command is a script that mentions etcd.
 	script bool
 }
 
@@ -66,8 +66,7 @@ func units(root, hostname string) (map[string]unit, error) {
 	return all, nil
 }
 
-// instances adds the wanted instances of templates: etcd@main.service is
-// described by etcd@.service.
+// instances adds the enabled instances of template units. For example, etcd@.service defines etcd@main.service.
 func instances(files map[string]string, enabled map[string]bool) {
 	for name := range enabled {
 		prefix, _, ok := strings.Cut(name, "@")
@@ -103,7 +102,7 @@ func readUnit(root, name, file, hostname string) (unit, error) {
 	return u, nil
 }
 
-// apply works through the assignments of [Service].
+// apply processes the assignments in the [Service] section.
 func (u *unit) apply(root string, lines [][2]string, spec *strings.Replacer) {
 	start := cmdline.ReadStart(lines, spec)
 	if u.dir = start.Dir; !filepath.IsAbs(u.dir) {
@@ -117,7 +116,7 @@ func (u *unit) apply(root string, lines [][2]string, spec *strings.Replacer) {
 	u.setCommand(root, start.Argv)
 }
 
-// addEnvFile reads an environment file; its values win over Environment=.
+// addEnvFile reads an environment file. Its values override Environment=.
 func (u *unit) addEnvFile(root, name string) {
 	optional := strings.HasPrefix(name, "-")
 	name = strings.TrimPrefix(name, "-")
@@ -125,13 +124,13 @@ func (u *unit) addEnvFile(root, name string) {
 	for _, p := range paths {
 		b, err := os.ReadFile(p)
 		if err != nil {
-			u.missing = append(u.missing, name+" (not readable)")
+			u.missing = append(u.missing, i18n.Textf("%s (not readable)", name))
 			continue
 		}
 		u.env = append(u.env, cmdline.EnvFile(string(b))...)
 	}
 	if len(paths) == 0 && !optional {
-		u.missing = append(u.missing, name+" (not there)")
+		u.missing = append(u.missing, i18n.Textf("%s (not found)", name))
 	}
 }
 
@@ -146,7 +145,7 @@ func (u *unit) setCommand(root string, argv []string) {
 	}
 }
 
-// mentionsEtcd tells whether a file is a script that speaks of etcd.
+// mentionsEtcd reports whether a file is a script that mentions etcd.
 func mentionsEtcd(path string) bool {
 	f, err := os.Open(path)
 	if err != nil {
@@ -158,13 +157,13 @@ func mentionsEtcd(path string) bool {
 	return strings.HasPrefix(string(b[:n]), "#!") && strings.Contains(string(b[:n]), "etcd")
 }
 
-// isEtcd tells whether the unit's own command is an etcd server.
+// isEtcd reports whether the unit's own command is an etcd server.
 func (u unit) isEtcd() bool {
-	switch recognise(u.command, "") {
+	switch recognize(u.command, "") {
 	case surelyEtcd:
 		return true
 	case maybeEtcd:
-		// No open files tell here: the flags that only etcd has must do.
+		// There are no open files to confirm it, so rely on flags that only etcd has.
 		f := fromFlags(u.command[1:])
 		_, peers := f["listen-peer-urls"]
 		_, first := f["initial-cluster"]
@@ -173,6 +172,6 @@ func (u unit) isEtcd() bool {
 	return false
 }
 
-// runsEtcd tells whether a process that lies in the unit and is an etcd was
-// started by it, though its command line does not say so.
+// runsEtcd reports whether an etcd process in the unit's cgroup was started by the unit, possibly through a
+// wrapper.
 func (u unit) runsEtcd() bool { return u.isEtcd() || u.script || strings.Contains(u.name, "etcd") }

@@ -2,17 +2,16 @@ package config
 
 import (
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Validate judges a configuration without looking at any file that it names.
-// The error lists every problem, each with the path of its field; Load adds
-// file and line.
+// Validate checks a configuration without reading any file that it refers to. The error lists every problem with
+// the path of its field. Load also adds the file and line.
 func Validate(cfg cluster.Config) error {
 	var all []error
 	for _, p := range problems(cfg) {
@@ -21,23 +20,23 @@ func Validate(cfg cluster.Config) error {
 	return errors.Join(all...)
 }
 
-// judge collects problems.
-type judge struct {
-	cfg cluster.Config
-	bad []problem
+// validator collects the problems in a configuration.
+type validator struct {
+	cfg      cluster.Config
+	problems []problem
 }
 
-func (j *judge) add(path []any, format string, args ...any) {
-	p := problem{path: path, text: fmt.Sprintf(format, args...)}
-	if !slices.ContainsFunc(j.bad, func(o problem) bool { return o.Error() == p.Error() }) {
-		j.bad = append(j.bad, p)
+func (j *validator) add(path []any, format string, args ...any) {
+	p := problem{path: path, text: i18n.Textf(format, args...)}
+	if !slices.ContainsFunc(j.problems, func(o problem) bool { return o.Error() == p.Error() }) {
+		j.problems = append(j.problems, p)
 	}
 }
 
 func problems(cfg cluster.Config) []problem {
-	j := &judge{cfg: cfg}
+	j := &validator{cfg: cfg}
 	if strings.TrimSpace(cfg.Cluster) == "" {
-		j.add([]any{"cluster"}, "a name is missing; it appears in reports")
+		j.add([]any{"cluster"}, "a name is required; it is shown in reports")
 	}
 	j.identity()
 	j.hosts()
@@ -63,74 +62,74 @@ func problems(cfg cluster.Config) []problem {
 	j.unattended()
 	j.hooks()
 	j.applications()
-	return j.bad
+	return j.problems
 }
 
-func (j *judge) hosts() {
+func (j *validator) hosts() {
 	if len(j.cfg.Hosts) == 0 {
-		j.add([]any{"hosts"}, "at least one host is needed")
+		j.add([]any{"hosts"}, "at least one host is required")
 	}
 	names, states := map[string]int{}, map[string]string{}
 	for i, h := range j.cfg.Hosts {
 		path := []any{"hosts", i}
 		j.name(at(path, "name"), "host", h.Name, names, i)
-		j.way(path, h)
+		j.connection(path, h)
 		if h.StateDir != "" {
 			j.absolute(at(path, "stateDir"), h.StateDir)
 		}
-		// The local and the child hosts are one machine.
+		// All local and child hosts share one file system.
 		state := machineOf(h) + filepath.Clean(h.State())
 		if other, taken := states[state]; taken {
-			j.add(at(path, "stateDir"), "host %s keeps its lock and its cases in %s too: give each host of one machine its own", other, filepath.Clean(h.State()))
+			j.add(at(path, "stateDir"), "host %s already uses %s for its lock and cases: hosts that share a file system need separate state directories", other, filepath.Clean(h.State()))
 		}
 		states[state] = h.Name
 	}
 }
 
-// name checks a name that becomes part of file names and of etcd's
-// name=URL lists.
-func (j *judge) name(path []any, what, name string, seen map[string]int, i int) {
+// name checks a name that is used in file names and in etcd's name=URL lists. what is the singular of the list
+// that the name is in.
+func (j *validator) name(path []any, what, name string, seen map[string]int, i int) {
 	switch {
 	case name == "":
-		j.add(path, "a %s needs a name", what)
+		j.add(path, "a name is required")
 		return
 	case name == "." || name == ".." || strings.ContainsAny(name, "/=, \t\n\"'\x00"):
-		j.add(path, "%q cannot be a name: it holds one of / = , quotes or blanks", name)
+		j.add(path, "invalid name %q: it must not be . or .., or contain /, =, commas, quotes or spaces", name)
 	}
 	if first, twice := seen[name]; twice {
-		j.add(path, "%s %q is also %ss[%d]: names must differ", what, name, what, first)
+		j.add(path, "duplicate name %q: already used by %ss[%d]", name, what, first)
 		return
 	}
 	seen[name] = i
 }
 
-// absolute tells whether a path can be used; if not, the problem is noted.
-func (j *judge) absolute(path []any, value string) bool {
+// absolute checks that a path is absolute and clean. If not, it adds a problem and returns false.
+func (j *validator) absolute(path []any, value string) bool {
 	switch {
 	case value == "":
-		j.add(path, "a path is missing")
+		j.add(path, "a path is required")
 	case !filepath.IsAbs(value):
 		j.add(path, "%q must be an absolute path", value)
 	case strings.ContainsRune(value, 0):
-		j.add(path, "%q holds a zero byte", value)
-	case unwritable(value) != "":
-		j.add(path, "%s", unwritable(value))
+		j.add(path, "%q contains a zero byte", value)
+	case !nonUTF8Problem(value).IsZero():
+		j.add(path, "%s", nonUTF8Problem(value))
 	case value != filepath.Clean(value):
-		j.add(path, "write %q as %q: names are made by adding to it", value, filepath.Clean(value))
+		j.add(path, "write %q as %q: Salvor derives other paths by appending to it", value, filepath.Clean(value))
 	default:
 		return true
 	}
 	return false
 }
 
-func (j *judge) place(path []any, host, file string) {
+func (j *validator) place(path []any, host, file string) {
 	j.hostExists(path, host)
 	j.absolute(at(path, "path"), file)
 }
 
-func (j *judge) hostExists(path []any, host string) {
+func (j *validator) hostExists(path []any, host string) {
 	if host == "" {
-		j.add(at(path, "host"), "is missing: the name of one of the hosts")
+		j.add(at(path, "host"), "is required: the name of an entry in hosts")
 		return
 	}
 	if _, ok := j.cfg.Host(host); !ok {
@@ -138,13 +137,13 @@ func (j *judge) hostExists(path []any, host string) {
 		for _, h := range j.cfg.Hosts {
 			names = append(names, h.Name)
 		}
-		j.add(at(path, "host"), "no host is named %q (there are: %s)", host, strings.Join(names, ", "))
+		j.add(at(path, "host"), "unknown host %q (defined hosts: %s)", host, strings.Join(names, ", "))
 	}
 }
 
-// client wants a certificate and its key together, and an authority when a
-// member is asked over https: of the files for all hosts, and of a host's own.
-func (j *judge) client() {
+// client checks the default client TLS files and each host's overrides. A certificate and its key must be set
+// together, and a CA is required if a member uses https.
+func (j *validator) client() {
 	https := slices.ContainsFunc(j.cfg.Members, func(m cluster.Member) bool {
 		return slices.ContainsFunc(m.ClientURLs, secure)
 	})
@@ -161,21 +160,21 @@ func (j *judge) client() {
 		h, ok := j.cfg.Host(m.Host)
 		return !ok || h.Client.Files() == (cluster.TLS{})
 	}) {
-		j.add([]any{"client"}, "the members are asked over https: ca, cert and key are needed")
+		j.add([]any{"client"}, "the members use https, so ca, cert and key are required")
 	}
 }
 
-// clientUser wants a user and the file with the password together.
-func (j *judge) clientUser(path []any, c cluster.TLS) {
+// clientUser checks that user and passwordFile are set together.
+func (j *validator) clientUser(path []any, c cluster.TLS) {
 	if (c.User == "") != (c.PasswordFile == "") {
-		j.add(path, "user and passwordFile belong together: one is missing")
+		j.add(path, "user and passwordFile must be set together")
 	}
 	if c.PasswordFile != "" {
 		j.absolute(append(slices.Clone(path), "passwordFile"), c.PasswordFile)
 	}
 }
 
-func (j *judge) clientFiles(path []any, c cluster.TLS, https bool) {
+func (j *validator) clientFiles(path []any, c cluster.TLS, https bool) {
 	for _, f := range []struct{ name, value string }{{"ca", c.CA}, {"cert", c.Cert}, {"key", c.Key}} {
 		if f.value != "" {
 			j.absolute(append(slices.Clone(path), f.name), f.value)
@@ -183,11 +182,11 @@ func (j *judge) clientFiles(path []any, c cluster.TLS, https bool) {
 	}
 	switch {
 	case (c.Cert == "") != (c.Key == ""):
-		j.add(path, "cert and key belong together: one is missing")
+		j.add(path, "cert and key must be set together")
 	case c.CA == "":
-		j.add(append(slices.Clone(path), "ca"), "is missing: the authority that signed the members' certificates")
+		j.add(append(slices.Clone(path), "ca"), "is required: the CA that signed the members' certificates")
 	case !https && len(j.cfg.Members) > 0:
-		j.add(path, "no member has an https client URL: leave the certificates out, or correct the URLs")
+		j.add(path, "no member has an https client URL: remove the certificates, or correct the URLs")
 	}
 }
 

@@ -1,30 +1,30 @@
 package config
 
 import (
-	"fmt"
 	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// kubernetes judges what stands on the members.
-func (j *judge) kubernetes() {
+// kubernetes checks the kubernetes section.
+func (j *validator) kubernetes() {
 	k := j.cfg.Kubernetes
 	if k.LoadBalancer != "" {
 		j.origin([]any{"kubernetes", "loadBalancer"}, k.LoadBalancer)
 		if len(k.Nodes) == 0 {
-			j.add([]any{"kubernetes", "nodes"}, "are missing: the machines behind the load balancer")
+			j.add([]any{"kubernetes", "nodes"}, "is required: the hosts behind the load balancer")
 		}
 	}
-	hosts, names, apis, files := map[string]int{}, map[string]int{}, map[string]string{}, map[string]string{}
+	hosts, names, apis, files := map[string]int{}, map[string]int{}, map[string]string{}, map[string]i18n.Text{}
 	for i, n := range k.Nodes {
 		path := []any{"kubernetes", "nodes", i}
 		j.hostExists(path, n.Host)
 		if first, twice := hosts[n.Host]; twice && n.Host != "" {
-			j.add(at(path, "host"), "host %s is also nodes[%d]: a machine is one node", n.Host, first)
+			j.add(at(path, "host"), "host %s is already used by nodes[%d]: a host can be only one node", n.Host, first)
 		}
 		hosts[n.Host] = i
 		if n.NodeName() != "" {
@@ -45,13 +45,13 @@ func (j *judge) kubernetes() {
 		}
 	}
 	for i, m := range j.cfg.Members {
-		if f := m.Run.StaticPod; f != "" && files[m.Host+":"+f] != "" {
+		if f := m.Run.StaticPod; f != "" && !files[m.Host+":"+f].IsZero() {
 			j.add([]any{"members", i, "run", "staticPod"}, "%s is already the manifest of %s", f, files[m.Host+":"+f])
 		}
 	}
 }
 
-// roleField is a role's field in the file.
+// roleField returns the name of a role's field in salvor.yaml.
 func roleField(r cluster.Role) string {
 	switch r {
 	case cluster.RoleControllerManager:
@@ -63,16 +63,16 @@ func roleField(r cluster.Role) string {
 	return "apiServer"
 }
 
-// apiServer wants everything with which an API server can be asked.
-func (j *judge) apiServer(path []any, n cluster.Node, owners map[string]string) {
+// apiServer checks that a node has all the settings needed to query its API server, or none.
+func (j *validator) apiServer(path []any, n cluster.Node, owners map[string]string) {
 	has := n.APIServer != (cluster.Component{})
 	switch {
 	case has && n.API == "":
-		j.add(at(path, "api"), "is missing: the URL of this machine's own API server")
+		j.add(at(path, "api"), "is required: the URL of this host's own API server")
 	case has && n.Kubeconfig == "":
-		j.add(at(path, "kubeconfig"), "is missing: a file on this machine with which its API server may be asked, such as /etc/kubernetes/admin.conf")
+		j.add(at(path, "kubeconfig"), "is required: a kubeconfig on this host for its API server, such as /etc/kubernetes/admin.conf")
 	case !has && n.API != "":
-		j.add(at(path, "apiServer"), "is missing: api names an API server, and nothing tells who starts and stops it")
+		j.add(at(path, "apiServer"), "is required if api is set: it specifies how the API server is started and stopped")
 	}
 	if n.API == "" {
 		return
@@ -80,18 +80,18 @@ func (j *judge) apiServer(path []any, n cluster.Node, owners map[string]string) 
 	j.origin(at(path, "api"), n.API)
 	switch owner, taken := owners[n.API]; {
 	case taken:
-		j.add(at(path, "api"), "%s is already the API server of host %s: this is the machine's own, not the load balancer's", n.API, owner)
+		j.add(at(path, "api"), "%s is already the API server of host %s: use this host's own API server, not the load balancer", n.API, owner)
 	case n.API == j.cfg.Kubernetes.LoadBalancer && len(j.cfg.APIServers()) > 1:
-		j.add(at(path, "api"), "%s is the load balancer's: name the machine's own API server", n.API)
+		j.add(at(path, "api"), "%s is the load balancer: use this host's own API server", n.API)
 	}
 	owners[n.API] = n.Host
 }
 
-func (j *judge) component(path []any, n cluster.Node, r cluster.Role, files map[string]string) {
+func (j *validator) component(path []any, n cluster.Node, r cluster.Role, files map[string]i18n.Text) {
 	c := n.Component(r)
 	switch {
 	case c.StaticPod != "" && c.Systemd != "":
-		j.add(path, "staticPod and systemd exclude each other: one of them runs the %s", r)
+		j.add(path, "staticPod and systemd are mutually exclusive: only one of them can run the %s", r)
 	case c.Systemd != "":
 		j.unit(at(path, "systemd"), c.Systemd)
 	case c.StaticPod != "":
@@ -100,14 +100,14 @@ func (j *judge) component(path []any, n cluster.Node, r cluster.Role, files map[
 		if owner, taken := files[key]; taken {
 			j.add(at(path, "staticPod"), "%s is already the manifest of %s", c.StaticPod, owner)
 		}
-		files[key] = fmt.Sprintf("the %s of %s", r, n.Host)
+		files[key] = i18n.Textf("the %s on %s", r, n.Host)
 	}
 }
 
-// manifest wants a file that a kubelet would read.
-func (j *judge) manifest(path []any, value string) {
-	if unwritable(value) != "" { // a link to it would leave the file itself with the kubelet
-		j.add(path, "%q is not UTF-8, and no plan could name it: rename the manifest, or name it through a link to its folder", value)
+// manifest checks that a path names a file that a kubelet would read.
+func (j *validator) manifest(path []any, value string) {
+	if !nonUTF8Problem(value).IsZero() { // moving a symlink aside would leave the kubelet with the file itself
+		j.add(path, "%q is not valid UTF-8, so it cannot appear in a plan: rename the manifest, or refer to it through a symlink to its directory", value)
 		return
 	}
 	if !j.absolute(path, value) {
@@ -115,18 +115,18 @@ func (j *judge) manifest(path []any, value string) {
 	}
 	base := filepath.Base(value)
 	if strings.HasPrefix(base, ".") || !slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, filepath.Ext(base)) {
-		j.add(path, "%q is no manifest that a kubelet is known to read: it ends in .yaml, .yml, .json or .manifest", value)
+		j.add(path, "%q is not a valid manifest name: it must not start with a dot, and must end in .yaml, .yml, .json or .manifest", value)
 	}
 }
 
-// origin wants an https URL that ends after the port.
-func (j *judge) origin(path []any, value string) {
+// origin checks for an https URL without a path, query or credentials.
+func (j *validator) origin(path []any, value string) {
 	u, err := url.Parse(value)
 	switch {
 	case err != nil || u.Scheme != "https" || u.Hostname() == "":
 		j.add(path, "%q must be a URL like https://10.0.0.11:6443", value)
 	case u.User != nil:
-		j.add(path, "%q must not hold a user or a password", value)
+		j.add(path, "%q must not contain a user or a password", value)
 	case u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "":
 		j.add(path, "%q must end after the port", value)
 	}

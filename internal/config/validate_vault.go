@@ -11,16 +11,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cron"
 )
 
-// vault checks where backups lie. Whether keys are keys is seen when they are
-// read: only their form is looked at here.
-func (j *judge) vault() {
+// vault checks the vault section. It checks only the format of keys, which are parsed when the vault is opened.
+func (j *validator) vault() {
 	v := j.cfg.Vault
 	if v == nil {
 		return
 	}
 	path := []any{"vault"}
 	if len(v.Targets) == 0 {
-		j.add(at(path, "targets"), "at least one target is needed")
+		j.add(at(path, "targets"), "at least one target is required")
 	}
 	names := map[string]int{}
 	for i, t := range v.Targets {
@@ -28,13 +27,13 @@ func (j *judge) vault() {
 		j.target(at(path, "targets", i), t)
 		for n, tier := range t.Tiers {
 			if !slices.Contains(tierNames(*v), tier) {
-				j.add(at(path, "targets", i, "tiers", n), "no tier is named %q (there are: %s)", tier, strings.Join(tierNames(*v), ", "))
+				j.add(at(path, "targets", i, "tiers", n), "unknown tier %q (defined tiers: %s)", tier, strings.Join(tierNames(*v), ", "))
 			}
 		}
 	}
 	for i, r := range v.Recipients {
 		if strings.HasPrefix(r, "AGE-SECRET-KEY") || strings.Contains(r, "PRIVATE KEY") {
-			j.add(at(path, "recipients", i), "this is a private key, which must not stand here; name its public one (age-keygen -y)")
+			j.add(at(path, "recipients", i), "this is a private key, which must not be stored here; use its public key (age-keygen -y)")
 		} else if !strings.HasPrefix(r, "age1") && !strings.HasPrefix(r, "ssh-") {
 			j.add(at(path, "recipients", i), "must begin with age1 or ssh-")
 		}
@@ -46,26 +45,26 @@ func (j *judge) vault() {
 	}
 	switch {
 	case v.Plain && (len(v.Recipients) > 0 || v.PassphraseFile != ""):
-		j.add(at(path, "plain"), "contradicts recipients: backups are either plain or sealed")
+		j.add(at(path, "plain"), "conflicts with recipients and passphraseFile: backups are either plain or encrypted")
 	case len(v.Recipients) > 0 && v.PassphraseFile != "":
-		j.add(at(path, "passphraseFile"), "age allows no other recipient beside a passphrase: leave one out")
+		j.add(at(path, "passphraseFile"), "age cannot combine a passphrase with recipients: remove one of them")
 	}
 	for _, f := range []struct{ name, value string }{
 		{"passphraseFile", v.PassphraseFile}, {"identity", v.Identity}, {"signingKey", v.SigningKey}} {
 		if f.value != "" {
-			j.ownFile(at(path, f.name), f.value)
+			j.coordinatorPath(at(path, f.name), f.value)
 		}
 	}
 	for i, t := range v.Tiers {
 		if t.Name == "" {
-			j.add(at(path, "tiers", i, "name"), "a tier needs a name")
+			j.add(at(path, "tiers", i, "name"), "a name is required")
 		}
 		if t.For <= 0 {
-			j.add(at(path, "tiers", i, "for"), "is missing: how old a backup may get in it, such as 7d")
+			j.add(at(path, "tiers", i, "for"), "is required: how long the tier keeps a backup, such as 7d")
 		}
 	}
 	if every := time.Duration(v.Log.Every); every != 0 && (every < 100*time.Millisecond || every > time.Minute) {
-		j.add(at(path, "log", "every"), "must lie between 100ms and 1m; 1s is usual, and 0 ships no log")
+		j.add(at(path, "log", "every"), "must be between 100ms and 1m; 1s is typical, and 0 disables WAL shipping")
 	}
 	for _, n := range []struct {
 		name  string
@@ -78,7 +77,7 @@ func (j *judge) vault() {
 	}
 }
 
-// tierNames are those of the file, else the ones that hold without.
+// tierNames returns the names of the configured tiers, or else of the default ones.
 func tierNames(v cluster.Vault) []string {
 	names := []string{"hot", "cold", "archive"}
 	if len(v.Tiers) > 0 {
@@ -90,8 +89,8 @@ func tierNames(v cluster.Vault) []string {
 	return names
 }
 
-// target checks one place for backups.
-func (j *judge) target(path []any, t cluster.VaultTarget) {
+// target checks one vault target.
+func (j *validator) target(path []any, t cluster.VaultTarget) {
 	kinds := 0
 	if t.Dir != "" {
 		kinds++
@@ -110,53 +109,53 @@ func (j *judge) target(path []any, t cluster.VaultTarget) {
 		j.sftp(at(path, "sftp"), *t.SFTP)
 	}
 	if kinds != 1 {
-		j.add(path, "needs exactly one of dir, s3, sftp and removable")
+		j.add(path, "requires exactly one of dir, s3, sftp or removable")
 	}
 }
 
-func (j *judge) s3(path []any, s cluster.VaultS3) {
+func (j *validator) s3(path []any, s cluster.VaultS3) {
 	u, err := url.Parse(s.Endpoint)
 	switch {
 	case s.Endpoint == "":
-		j.add(at(path, "endpoint"), "is missing: the server's URL, such as https://s3.eu-central-1.amazonaws.com")
+		j.add(at(path, "endpoint"), "is required: the server's URL, such as https://s3.eu-central-1.amazonaws.com")
 	case err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Host == "" || strings.Trim(u.Path, "/") != "" || u.RawQuery != "":
 		j.add(at(path, "endpoint"), "%q must be https://HOST[:PORT] without a path", s.Endpoint)
 	case u.User != nil:
-		j.add(at(path, "endpoint"), "keys must not stand in the URL: name a file of credentials")
+		j.add(at(path, "endpoint"), "must not contain credentials: use a credentials file")
 	}
 	if s.Bucket == "" {
-		j.add(at(path, "bucket"), "is missing")
+		j.add(at(path, "bucket"), "is required")
 	}
 	switch s.Lock {
 	case "", "governance", "compliance":
 	default:
-		j.add(at(path, "lock"), "%q is no lock: governance or compliance", s.Lock)
+		j.add(at(path, "lock"), "unknown lock mode %q: use governance or compliance", s.Lock)
 	}
 	for _, f := range []struct{ name, value string }{{"ca", s.CA}, {"credentials", s.Credentials}} {
 		if f.value != "" {
-			j.ownFile(at(path, f.name), f.value)
+			j.coordinatorPath(at(path, f.name), f.value)
 		}
 	}
 }
 
-func (j *judge) sftp(path []any, s cluster.VaultSFTP) {
+func (j *validator) sftp(path []any, s cluster.VaultSFTP) {
 	if s.Address == "" {
-		j.add(at(path, "address"), "is missing: [user@]host[:port]")
+		j.add(at(path, "address"), "is required: [user@]host[:port]")
 	} else {
 		j.address(at(path, "address"), s.Address)
 	}
 	j.absolute(at(path, "path"), s.Path)
 	for _, f := range []struct{ name, value string }{{"identity", s.Identity}, {"knownHosts", s.KnownHosts}} {
 		if f.value == "" {
-			j.add(at(path, f.name), "is missing")
+			j.add(at(path, f.name), "is required")
 		} else {
-			j.ownFile(at(path, f.name), f.value)
+			j.coordinatorPath(at(path, f.name), f.value)
 		}
 	}
 }
 
-// backup checks when the agent backs up.
-func (j *judge) backup() {
+// backup checks the backup section.
+func (j *validator) backup() {
 	b := j.cfg.Backup
 	if b == nil {
 		return
@@ -169,7 +168,7 @@ func (j *judge) backup() {
 	}
 	for _, f := range []struct{ name, value string }{{"scratch", b.Scratch}, {"webhookFile", b.WebhookFile}, {"stateDir", b.StateDir}} {
 		if f.value != "" {
-			j.ownFile(at(path, f.name), f.value)
+			j.coordinatorPath(at(path, f.name), f.value)
 		}
 	}
 	for i, f := range b.Files {
@@ -184,6 +183,6 @@ func (j *judge) backup() {
 		}
 	}
 	if j.cfg.Vault == nil {
-		j.add(path, "there is no vault to back up to: describe it under vault")
+		j.add(path, "there is no vault to back up to: add a vault section")
 	}
 }

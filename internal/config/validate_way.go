@@ -8,17 +8,17 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// way checks how a host is reached.
-func (j *judge) way(path []any, h cluster.Host) {
+// connection checks how a host is reached.
+func (j *validator) connection(path []any, h cluster.Host) {
 	switch h.Via {
 	case cluster.ViaSSH:
 		j.ssh(path, h)
 		return
 	case cluster.ViaLocal, cluster.ViaChild:
 	case "":
-		j.add(at(path, "via"), "is missing: ssh reaches another machine, local works in this process, child in a child process on this machine")
+		j.add(at(path, "via"), "is required: ssh for a remote host, local for this process, or child for a local child process")
 	default:
-		j.add(at(path, "via"), "%q is no way to reach a host: ssh, local or child", h.Via)
+		j.add(at(path, "via"), "unknown value %q: use ssh, local or child", h.Via)
 		return
 	}
 	for _, f := range []struct {
@@ -29,14 +29,14 @@ func (j *judge) way(path []any, h cluster.Host) {
 		{"knownHosts", h.KnownHosts != ""}, {"sudo", h.Sudo},
 	} {
 		if f.set {
-			j.add(at(path, f.name), "is for hosts with via: ssh only")
+			j.add(at(path, f.name), "is only valid with via: ssh")
 		}
 	}
 }
 
-func (j *judge) ssh(path []any, h cluster.Host) {
+func (j *validator) ssh(path []any, h cluster.Host) {
 	if h.Address == "" {
-		j.add(at(path, "address"), "is missing: [user@]host[:port] of the machine's sshd")
+		j.add(at(path, "address"), "is required: [user@]host[:port] of the host's SSH server")
 	} else {
 		j.address(at(path, "address"), h.Address)
 	}
@@ -44,28 +44,28 @@ func (j *judge) ssh(path []any, h cluster.Host) {
 		j.address(at(path, "jump", i), a)
 	}
 	for i, f := range h.Identities {
-		j.ownFile(at(path, "identities", i), f)
+		j.coordinatorPath(at(path, "identities", i), f)
 	}
 	if h.KnownHosts != "" {
-		j.ownFile(at(path, "knownHosts"), h.KnownHosts)
+		j.coordinatorPath(at(path, "knownHosts"), h.KnownHosts)
 	}
 }
 
-func (j *judge) address(path []any, value string) {
+func (j *validator) address(path []any, value string) {
 	if _, err := cluster.ParseSSHAddress(value); err != nil {
 		j.add(path, "%s", err)
 	}
 }
 
-// ownFile checks a path of the coordinator's machine.
-func (j *judge) ownFile(path []any, value string) {
+// coordinatorPath checks a path on the coordinator, which may start with ~/.
+func (j *validator) coordinatorPath(path []any, value string) {
 	full := value
 	if rest, ok := strings.CutPrefix(value, "~/"); ok {
 		full = "/" + rest
 	}
 	switch {
 	case strings.HasSuffix(value, ".pub"):
-		j.add(path, "%q is a public key: name the private one beside it", value)
+		j.add(path, "%q is a public key: specify the private key instead", value)
 	case !filepath.IsAbs(full):
 		j.add(path, "%q must be an absolute path, or begin with ~/", value)
 	default:
@@ -73,7 +73,7 @@ func (j *judge) ownFile(path []any, value string) {
 	}
 }
 
-// machineOf tells machines apart, as far as the configuration shows.
+// machineOf returns a key that is equal for hosts that share a file system, as far as the configuration shows.
 func machineOf(h cluster.Host) string {
 	if h.Via != cluster.ViaSSH {
 		return ""

@@ -4,33 +4,34 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cron"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 )
 
-// RunAgent makes backups by the schedule of a configuration, or a single one, until ctx ends.
-// rank is this agent's place among all; below 0 it is that of the local host.
+// RunAgent takes backups on the configured schedule until ctx is done, or a single backup if once
+// is set. rank is this agent's position among the cluster's agents. If it is negative, the index of
+// the local host is used.
 func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, once bool) error {
-	state := agentState(cfg)
-	folder, err := agent.OpenFolder(state)
+	state := agentStateDir(cfg)
+	store, err := agent.OpenFolder(state)
 	if err != nil {
 		return err
 	}
-	defer folder.Close()
+	defer store.Close()
 	work := &agentWork{Workflow: w, cfg: cfg}
-	conf := agent.Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: folder, Log: w.log, Rank: rank,
+	conf := agent.Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: store, Log: w.log, Rank: rank,
 		Take: func(ctx context.Context) (agent.Turn, error) {
-			return takeTurn(ctx, here(cfg), turnKey, w.By, cmp.Or(w.TurnTTL, turnTTL))
+			return acquireLease(ctx, localConfig(cfg), leaseKey, w.By, cmp.Or(w.TurnTTL, leaseTTL))
 		}}
 	if conf.Rank < 0 {
-		conf.Rank = max(0, slices.IndexFunc(cfg.Hosts, local))
+		conf.Rank = max(0, slices.IndexFunc(cfg.Hosts, isLocal))
 	}
-	conf.ReadTold, conf.WriteTold = readTold(here(cfg)), writeTold(here(cfg))
+	conf.ReadTold, conf.WriteTold = readAlertState(localConfig(cfg)), writeAlertState(localConfig(cfg))
 	conf.Notify = w.agentWebhook(cfg)
 	if cfg.Backup.Schedule != "" {
 		if conf.Schedule, err = cron.Parse(cfg.Backup.Schedule); err != nil {
@@ -45,7 +46,7 @@ func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, o
 		if err := one.Once(ctx); !errors.Is(err, agent.ErrTaken) {
 			return err
 		}
-		w.log("another agent is at it")
+		w.log("another agent is already taking a backup")
 		return nil
 	}
 	logMetrics, stopShipping, err := w.shipLog(ctx, cfg, conf, one)
@@ -53,18 +54,18 @@ func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, o
 		return err
 	}
 	defer stopShipping()
-	seen, stopWatching, err := work.watch(ctx, state)
+	seen, stopWatching, err := work.startWatch(ctx, state)
 	if err != nil {
 		return err
 	}
 	defer stopWatching()
-	drilled, stopDrilling := work.drills(ctx)
+	drilled, stopDrilling := work.startDrills(ctx)
 	defer stopDrilling()
-	w.log("schedule %s (UTC), state in %s", cfg.Backup.Schedule, state)
+	w.log("backup schedule: %s (UTC); state directory: %s", cfg.Backup.Schedule, state)
 	return serveAgent(ctx, one, cfg.Backup.Listen, func() string { return work.metrics() + logMetrics() + seen() + drilled() })
 }
 
-// serveAgent runs an agent, and answers for its health where it has an address.
+// serveAgent runs an agent and, if listen is set, serves its health and metrics endpoints.
 func serveAgent(ctx context.Context, one *agent.Agent, listen string, metrics func() string) error {
 	serving := make(chan error, 1)
 	if listen != "" {
@@ -75,7 +76,7 @@ func serveAgent(ctx context.Context, one *agent.Agent, listen string, metrics fu
 	done := make(chan error, 1)
 	go func() { done <- one.Run(working) }()
 	select {
-	case err := <-serving: // an agent that nobody can ask would be taken for dead
+	case err := <-serving: // without its health endpoint, the agent would be presumed dead
 		stop()
 		if runErr := <-done; !errors.Is(runErr, context.Canceled) {
 			err = errors.Join(err, runErr)
@@ -84,15 +85,15 @@ func serveAgent(ctx context.Context, one *agent.Agent, listen string, metrics fu
 	case err := <-done:
 		if ctx.Err() != nil {
 			if listen != "" {
-				return <-serving // a restart needs the address
+				return <-serving // wait until the port is released, because a restart needs it
 			}
-			return nil // told to stop
+			return nil // a requested shutdown
 		}
 		return err
 	}
 }
 
-// log tells a line with its time, for the journal.
+// log prints a line with a timestamp, for the system journal.
 func (w *Workflow) log(format string, args ...any) {
-	w.tell("%s %s", time.Now().UTC().Format(time.RFC3339), fmt.Sprintf(format, args...))
+	w.print("%s %s", time.Now().UTC().Format(time.RFC3339), i18n.Textf(format, args...))
 }

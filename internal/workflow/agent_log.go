@@ -18,14 +18,14 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// shipLog ships the log of this machine's member beside an agent, where salvor.yaml asks
-// for that. It gives the metrics of it, and what ends it.
+// shipLog starts shipping the WAL of this host's member, if salvor.yaml enables that. It returns
+// a function that renders the shipper's metrics and one that stops it.
 func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.Config, one *agent.Agent) (metrics func() string, stop func(), err error) {
 	member, found := localMember(cfg, conf.Rank)
-	spool := filepath.Join(agentState(cfg), "log-spool")
+	spool := filepath.Join(agentStateDir(cfg), "log-spool")
 	if cfg.Vault.Log.Every == 0 || !found {
 		if cfg.Vault.Log.Every > 0 {
-			w.log("log: this agent ships none, since no member's host is local in its salvor.yaml")
+			w.log("log: this agent does not ship the WAL, because its salvor.yaml has no member on a local host")
 		}
 		return func() string { return "" }, func() {}, os.RemoveAll(spool)
 	}
@@ -35,7 +35,7 @@ func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.C
 	}
 	store, err := v.Log(ctx, cfg.Cluster)
 	if err == nil && len(store.Targets) == 0 {
-		err = i18n.Errorf("vault.log needs a target that is not removable and holds the first tier")
+		err = i18n.Errorf("vault.log needs a target that is not removable and stores the first tier")
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, v.Close())
@@ -57,11 +57,11 @@ func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.C
 	return metrics, func() { cancel(); <-done }, nil
 }
 
-// localMember is the member on this machine; of several, each agent takes that of its rank.
+// localMember returns the member on this host. If there are several, the agent's rank selects one.
 func localMember(cfg cluster.Config, rank int) (cluster.Member, bool) {
 	own := slices.DeleteFunc(slices.Clone(cfg.Members), func(m cluster.Member) bool {
 		h, _ := cfg.Host(m.Host)
-		return !local(h)
+		return !isLocal(h)
 	})
 	if len(own) == 0 {
 		return cluster.Member{}, false
@@ -87,8 +87,8 @@ func (w *Workflow) notifyLog(cfg cluster.Config, conf agent.Config) func(context
 	}
 }
 
-// LogStatus holds the log on each target against the living cluster; it gives nothing
-// where salvor.yaml asks for no log.
+// LogStatus compares the shipped log on each target with the live cluster. It returns nil if
+// WAL shipping is disabled.
 func (w *Workflow) LogStatus(ctx context.Context, v *backup.Vault, cfg cluster.Config) ([]raftlog.Standing, error) {
 	if v.Config.Log.Every == 0 {
 		return nil, nil

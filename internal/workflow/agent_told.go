@@ -12,17 +12,16 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
-// toldKey holds, in etcd, what the agents have told and nobody was told the end
-// of.
-const toldKey = "/salvor/told"
+// alertStateKey is the etcd key that holds the agents' unresolved alerts.
+const alertStateKey = "/salvor/told"
 
-// toldLimit is how long etcd may take: who tells something does not wait for it.
-const toldLimit = 5 * time.Second
+// alertStateTimeout is short, so that an unresponsive etcd does not delay an alert.
+const alertStateTimeout = 5 * time.Second
 
-func readTold(cfg cluster.Config) func(context.Context) (agent.Told, error) {
+func readAlertState(cfg cluster.Config) func(context.Context) (agent.Told, error) {
 	return func(ctx context.Context) (t agent.Told, err error) {
 		err = anyMember(ctx, cfg, func(ctx context.Context, c *etcd.Client) error {
-			text, found, err := c.Read(ctx, toldKey)
+			text, found, err := c.Read(ctx, alertStateKey)
 			if err != nil || !found {
 				return err
 			}
@@ -32,21 +31,21 @@ func readTold(cfg cluster.Config) func(context.Context) (agent.Told, error) {
 	}
 }
 
-func writeTold(cfg cluster.Config) func(context.Context, agent.Told) error {
+func writeAlertState(cfg cluster.Config) func(context.Context, agent.Told) error {
 	return func(ctx context.Context, t agent.Told) error {
 		b, err := json.Marshal(t)
 		if err != nil {
 			return err
 		}
-		return anyMember(ctx, cfg, func(ctx context.Context, c *etcd.Client) error { return c.Put(ctx, toldKey, string(b)) })
+		return anyMember(ctx, cfg, func(ctx context.Context, c *etcd.Client) error { return c.Put(ctx, alertStateKey, string(b)) })
 	}
 }
 
-// anyMember does something with whichever member answers first.
+// anyMember calls do on one member after another, until a call succeeds.
 func anyMember(ctx context.Context, cfg cluster.Config, do func(context.Context, *etcd.Client) error) error {
-	ctx, cancel := context.WithTimeout(ctx, toldLimit)
+	ctx, cancel := context.WithTimeout(ctx, alertStateTimeout)
 	defer cancel()
-	failed := []error{i18n.Errorf("no etcd member answers")}
+	failed := []error{i18n.Errorf("no etcd member responded")}
 	for _, m := range cfg.Members {
 		err := func() error {
 			c, err := etcd.Dial(ctx, m.ClientURLs, cfg.Client)
@@ -54,7 +53,7 @@ func anyMember(ctx context.Context, cfg cluster.Config, do func(context.Context,
 				return err
 			}
 			defer c.Close()
-			limit, cancel := context.WithTimeout(ctx, toldLimit/2)
+			limit, cancel := context.WithTimeout(ctx, alertStateTimeout/2)
 			defer cancel()
 			return do(limit, c)
 		}()

@@ -13,29 +13,28 @@ import (
 )
 
 const (
-	turnKey = "/salvor/agent" // in etcd, outside of what Kubernetes uses
-	turnTTL = 30 * time.Second
+	leaseKey = "/salvor/agent" // in etcd, outside the Kubernetes prefix
+	leaseTTL = 30 * time.Second
 )
 
-func local(h cluster.Host) bool { return h.Via != cluster.ViaSSH }
+func isLocal(h cluster.Host) bool { return h.Via != cluster.ViaSSH }
 
-// here is the configuration as this machine reads it: with its own client
-// files.
-func here(cfg cluster.Config) cluster.Config {
-	if i := slices.IndexFunc(cfg.Hosts, local); i >= 0 {
+// localConfig returns the configuration with the etcd client certificates of the local host.
+func localConfig(cfg cluster.Config) cluster.Config {
+	if i := slices.IndexFunc(cfg.Hosts, isLocal); i >= 0 {
 		return cfg.On(cfg.Hosts[i].Name)
 	}
 	return cfg
 }
 
-// turn is a turn with the connection that holds it.
-type turn struct {
+// lease is an etcd lease together with the connection that keeps it alive.
+type lease struct {
 	*etcd.Turn
 	c *etcd.Client
 }
 
-// Fence is that of etcd, in the words of an agent.
-func (t turn) Fence(ctx context.Context) (time.Time, error) {
+// Fence checks that the lease is still held. It reports a lost lease as agent.ErrLost.
+func (t lease) Fence(ctx context.Context) (time.Time, error) {
 	until, err := t.Turn.Fence(ctx)
 	if errors.Is(err, etcd.ErrLost) {
 		err = i18n.Errorf("%w: %w", agent.ErrLost, err)
@@ -43,10 +42,10 @@ func (t turn) Fence(ctx context.Context) (time.Time, error) {
 	return until, err
 }
 
-func (t turn) End(ctx context.Context) error { return errors.Join(t.Turn.End(ctx), t.c.Close()) }
+func (t lease) End(ctx context.Context) error { return errors.Join(t.Turn.End(ctx), t.c.Close()) }
 
-// takeTurn takes the turn through whichever member answers.
-func takeTurn(ctx context.Context, cfg cluster.Config, key, owner string, ttl time.Duration) (agent.Turn, error) {
+// acquireLease acquires the lease on key through the first member that responds.
+func acquireLease(ctx context.Context, cfg cluster.Config, key, owner string, ttl time.Duration) (agent.Turn, error) {
 	var failed []error
 	for _, m := range cfg.Members {
 		c, err := etcd.Dial(ctx, m.ClientURLs, cfg.Client)
@@ -58,9 +57,9 @@ func takeTurn(ctx context.Context, cfg cluster.Config, key, owner string, ttl ti
 		t, err := c.Take(limit, key, owner, ttl)
 		cancel()
 		if err == nil {
-			return turn{t, c}, nil
+			return lease{t, c}, nil
 		}
-		_ = c.Close() // it was only asked
+		_ = c.Close() // nothing is pending
 		if errors.Is(err, etcd.ErrTaken) {
 			return nil, i18n.Errorf("%w: %w", agent.ErrTaken, err)
 		}

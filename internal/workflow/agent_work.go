@@ -3,7 +3,6 @@ package workflow
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,107 +15,105 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// agentWork is what an agent does: a backup, its proof, and the vault's care.
+// agentWork implements agent.Work: it takes backups, test-restores them and maintains the vault.
 type agentWork struct {
 	*Workflow
 	cfg cluster.Config
 
 	mu   sync.Mutex
-	text string // the vault's metrics, as of the last look
-	// replaced is true from the alert about a replaced cluster until its end is sent.
+	text string // the vault's metrics, as of the last check
+	// replaced is true while an alert about a replaced cluster is unresolved.
 	replaced atomic.Bool
 }
 
-// proves tells whether backups are proven here: proofs are wanted, and the
-// private key is at hand.
-func (w *agentWork) proves() bool {
+// canProve reports whether this agent test-restores its backups. That requires the private key,
+// and can be disabled in salvor.yaml.
+func (w *agentWork) canProve() bool {
 	v := w.cfg.Vault
 	return !w.cfg.Backup.Unproven && (v.Identity != "" || v.PassphraseFile != "" || v.Plain)
 }
 
-// Newest gives when the newest backup of this cluster was made that is proven,
-// where this agent can prove.
+// Newest returns the creation time of the cluster's newest backup. If this agent can test-restore,
+// only proven backups count.
 func (w *agentWork) Newest(ctx context.Context) (time.Time, error) {
 	v, err := OpenVault(w.cfg, backup.Options{})
 	if err != nil {
 		return time.Time{}, err
 	}
 	defer v.Close()
-	return v.Newest(ctx, w.identity(ctx), time.Now(), w.proves())
+	return v.Newest(ctx, w.identity(ctx), time.Now(), w.canProve())
 }
 
-// identity reads which cluster it is, as far as the data tells.
+// identity returns as much of the cluster's identity as can be read from its data.
 func (w *agentWork) identity(ctx context.Context) catalog.Cluster {
 	of, err := w.Workflow.identity(ctx, w.cfg)
 	if err != nil {
-		w.log("which cluster this is, is not all known: %v", err)
+		w.log("cannot fully identify the cluster: %v", err)
 	}
 	return of
 }
 
-// Backup makes a backup, proves it, completes copies and prunes. One that was
-// made since due and that no proof has tried, as after a kill, is proven in its
-// place.
+// Backup takes a backup, test-restores it and maintains the vault. If a backup was taken since due
+// but never test-restored, for example because the agent was killed, Backup test-restores that one
+// instead of taking another.
 func (w *agentWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (agent.Made, error) {
 	v, err := OpenVault(w.cfg, backup.Options{Seal: true, Write: true, Believe: 24 * time.Hour})
 	if err != nil {
 		return agent.Made{}, err
 	}
 	defer v.Close()
-	if !due.IsZero() && w.proves() {
+	if !due.IsZero() && w.canProve() {
 		e, ok, err := v.Untried(ctx, w.identity(ctx), due, time.Now())
 		if err != nil {
 			return agent.Made{}, err
 		}
 		if ok {
-			w.log("backup %s was made and never proven: it is proven now", e.Manifest.ID)
+			w.log("backup %s was never test-restored; doing that now", e.Manifest.ID)
 			err = w.prove(ctx, v, e.Manifest.ID)
-			w.care(ctx, v)
-			return w.made(ctx, v, e.Manifest.ID, nil), err
+			w.maintainVault(ctx, v)
+			return w.outcome(ctx, v, e.Manifest.ID, nil), err
 		}
 	}
 	done, err := w.BackUp(ctx, v, w.cfg, fence)
 	if errors.Is(err, target.ErrFull) {
-		w.care(ctx, v) // what may go makes room for the next try
+		w.maintainVault(ctx, v) // pruning frees space for the next attempt
 	}
 	if err != nil {
 		return agent.Made{}, err
 	}
 	id := done.Manifest.ID
 	for name, err := range done.Failed {
-		w.log("backup %s has no copy on target %s yet: %v", id, name, err)
+		w.log("backup %s has not been copied to target %s yet: %v", id, name, err)
 	}
 	for _, n := range done.Manifest.Missing {
 		w.log("backup %s: %s", id, backup.NoteText(n))
 	}
 	w.alertIfReplaced(ctx, done.Manifest)
 	err = w.prove(ctx, v, id)
-	w.care(ctx, v)
-	return w.made(ctx, v, id, done.Failed), err
+	w.maintainVault(ctx, v)
+	return w.outcome(ctx, v, id, done.Failed), err
 }
 
-// made tells which targets lack a backup after the vault's care, with the reason
-// why they did not take it.
-func (w *agentWork) made(ctx context.Context, v *backup.Vault, id string, failed map[string]error) agent.Made {
+// outcome returns the targets that still lack a backup after maintenance, each with the reason.
+func (w *agentWork) outcome(ctx context.Context, v *backup.Vault, id string, failed map[string]error) agent.Made {
 	newest, lacking, err := v.Lacking(ctx, w.identity(ctx), time.Now())
-	if err != nil || newest != id { // what failed is all that is known
-		lacking = map[string]string{}
+	if err != nil || newest != id { // fall back on the uploads that failed
+		lacking = map[string]i18n.Text{}
 		for _, t := range v.Targets {
 			if failed[t.Name()] != nil && !t.Properties().Absent {
-				lacking[t.Name()] = ""
+				lacking[t.Name()] = i18n.Text{}
 			}
 		}
 	}
 	for name, why := range failed {
 		if _, is := lacking[name]; is {
-			lacking[name] = why.Error()
+			lacking[name] = i18n.ErrorText(why)
 		}
 	}
 	return agent.Made{Backup: id, Lacking: lacking}
 }
 
-// Lacking gives the targets that have no copy of the newest backup of this
-// cluster.
+// Lacking returns the targets that have no copy of the cluster's newest backup.
 func (w *agentWork) Lacking(ctx context.Context) (agent.Made, error) {
 	v, err := OpenVault(w.cfg, backup.Options{})
 	if err != nil {
@@ -127,11 +124,11 @@ func (w *agentWork) Lacking(ctx context.Context) (agent.Made, error) {
 	return agent.Made{Backup: id, Lacking: lacking}, err
 }
 
-// prove proves what was made, where the private key is at hand.
+// prove test-restores a new backup, if this host has the private key.
 func (w *agentWork) prove(ctx context.Context, v *backup.Vault, id string) error {
-	if !w.proves() {
+	if !w.canProve() {
 		if !w.cfg.Backup.Unproven {
-			w.log("backup %s is not proven: the private key is not kept here; run `salvor vault prove` where it is", id)
+			w.log("backup %s was not test-restored, because this host has no private key; run `salvor vault prove` on a host that has it", id)
 		}
 		return nil
 	}
@@ -141,50 +138,54 @@ func (w *agentWork) prove(ctx context.Context, v *backup.Vault, id string) error
 	}
 	e, ok := cat.Find(id)
 	if !ok {
-		return i18n.Errorf("backup %s was made and is not in the vault: a target has forgotten it", id)
+		return i18n.Errorf("backup %s was written but is missing from the vault: a target has lost it", id)
 	}
 	proof, err := v.Prove(ctx, e, backup.Proving{Scratch: Scratch(w.cfg), Who: "agent on " + w.By, Say: w.log})
 	if errors.Is(err, backup.ErrProof) {
-		var why []string
+		var why []i18n.Text
 		for _, n := range proof.Notes {
-			why = append(why, backup.NoteText(n).String())
+			why = append(why, backup.NoteText(n))
 		}
-		err = i18n.Errorf("%w: %s", err, strings.Join(why, " "))
+		err = i18n.Errorf("%w: %s", err, i18n.Join(why, " "))
 	}
 	return err
 }
 
-// care completes copies, prunes and cleans up; what fails is tried again next
-// time, and shows in the vault's status.
-func (w *agentWork) care(ctx context.Context, v *backup.Vault) {
+// maintainVault makes missing copies, sets locks, prunes and collects garbage. Failures are logged,
+// show up in the vault's status, and are retried after the next backup.
+func (w *agentWork) maintainVault(ctx context.Context, v *backup.Vault) {
 	copied, err := v.CompleteKept(ctx, time.Now())
 	for _, c := range copied {
 		err = errors.Join(err, c.Err)
 	}
 	if err != nil {
-		w.log("copies are not complete: %v", err)
+		w.log("cannot make all missing copies: %v", err)
 	}
 	if err := v.LockKept(ctx, time.Now()); err != nil {
-		w.log("locks are not set: %v", err)
+		w.log("cannot set retention locks: %v", err)
 	}
 	if _, dropped, err := v.Prune(ctx, v.Policy, false); err != nil {
 		w.log("%v", err)
 	} else {
 		for _, d := range dropped {
-			w.log("dropped %s from %s%s", d.Backup, d.Target, because(d.Err))
+			if d.Err != nil {
+				w.log("cannot prune backup %s from target %s: %v", d.Backup, d.Target, d.Err)
+			} else {
+				w.log("pruned backup %s from target %s", d.Backup, d.Target)
+			}
 		}
 	}
 	if _, err := v.PruneLog(ctx, w.cfg.Cluster, time.Now(), false); err != nil {
-		w.log("old segments of the log stay: %v", err)
+		w.log("cannot prune the shipped log: %v", err)
 	}
 	if _, err := v.Collect(ctx); err != nil {
-		w.log("clean up: %v", err)
+		w.log("clean up the vault: %v", err)
 	}
-	w.judge(ctx, v)
+	w.refreshMetrics(ctx, v)
 }
 
-// judge renews the vault's metrics.
-func (w *agentWork) judge(ctx context.Context, v *backup.Vault) {
+// refreshMetrics updates the vault's metrics.
+func (w *agentWork) refreshMetrics(ctx context.Context, v *backup.Vault) {
 	s, err := v.Status(ctx, time.Now())
 	if err != nil {
 		w.log("%v", err)
@@ -193,13 +194,6 @@ func (w *agentWork) judge(ctx context.Context, v *backup.Vault) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.text = s.Metrics()
-}
-
-func because(err error) string {
-	if err == nil {
-		return ""
-	}
-	return ": " + err.Error()
 }
 
 func (w *agentWork) metrics() string {

@@ -25,12 +25,12 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// auditLimit is how long all of an audit's questions may take.
+// auditLimit is the timeout for all of an audit's queries together.
 const auditLimit = 2 * time.Minute
 
-// Audit looks at a cluster and its vault, and grades them.
+// Audit grades how well a cluster and its vault are prepared for a disaster.
 func (w *Workflow) Audit(ctx context.Context, fleet *rpc.Fleet) (audit.Audit, error) {
-	now := w.Look(ctx, fleet) // alone: the other questions must not make it slow
+	now := w.Look(ctx, fleet) // runs first and alone, so that the other queries do not slow it down
 	s := audit.Seen{Facts: now.Facts, Diagnosis: now.Diagnosis}
 	asking, cancel := context.WithTimeout(ctx, auditLimit)
 	defer cancel()
@@ -102,7 +102,7 @@ func (w *Workflow) auditVault(ctx context.Context, cfg cluster.Config) (b audit.
 	defer v.Close()
 	s, err := v.Status(ctx, time.Now())
 	cat, failed := v.List(ctx)
-	of, _ := w.identity(ctx, cfg) // as far as it is known
+	of, _ := w.identity(ctx, cfg) // a partial identity is good enough
 	for _, c := range s.Clusters {
 		e, there := cat.Find(c.Newest.Backup)
 		if there && !backup.Of(e.Manifest, of) {
@@ -129,10 +129,11 @@ func textsOf(notes []catalog.Note) (out []i18n.Text) {
 	return out
 }
 
-// Golden writes a control plane's images and programs into a new folder, whole or not at all.
+// Golden exports a control plane's container images and binaries to the new directory to. The
+// directory appears complete or not at all.
 func Golden(ctx context.Context, fleet *rpc.Fleet, to string) error {
 	if _, err := os.Lstat(to); err == nil {
-		return i18n.Errorf("%s: %w: name a new folder", to, fs.ErrExist)
+		return i18n.Errorf("%s: %w: specify a new directory", to, fs.ErrExist)
 	}
 	h, err := fleet.API(ctx)
 	if err != nil {
@@ -164,7 +165,7 @@ func Golden(ctx context.Context, fleet *rpc.Fleet, to string) error {
 		}
 		sums = fmt.Appendf(sums, "%x  %s\n", sum.Sum(nil), name)
 	}
-	list := fmt.Appendf(nil, "# Of %s. On a new machine:\n# tar -C / -xf %s\n%s\n# systemctl enable --now containerd\n# ctr -n k8s.io images import %s\n%s\n",
+	list := fmt.Appendf(nil, "# Exported from %s. On a new host, run:\n# tar -C / -xf %s\n%s\n# systemctl enable --now containerd\n# ctr -n k8s.io images import %s\n%s\n",
 		h.Name, audit.ProgramsFile, strings.Join(stock.Programs, "\n"), audit.ImagesFile, strings.Join(stock.Images, "\n"))
 	if err := errors.Join(durable.WriteFile(part+"/SHA256SUMS", sums, 0o644), durable.WriteFile(part+"/LIST.txt", list, 0o644)); err != nil {
 		return err

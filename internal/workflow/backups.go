@@ -27,7 +27,7 @@ func (w *Workflow) withBackups(ctx context.Context, f *rpc.Fleet, listed *listed
 		return s
 	}
 	switch c, _ := s.Diagnosis.Chosen(); {
-	case onlyBackups(s) || c.Kind == diagnose.FromPages:
+	case needsBackup(s) || c.Kind == diagnose.FromPages:
 	case c.Kind == diagnose.FromQuorum:
 		newest, behind := w.revisionInVault(ctx, f, listed, s)
 		if !behind {
@@ -47,8 +47,8 @@ func (w *Workflow) withBackups(ctx context.Context, f *rpc.Fleet, listed *listed
 	return s
 }
 
-// withNewest holds the disks of a cluster that stands still against the newest that the vault
-// has of it, the end of its shipped log or its last backup: they may be behind that.
+// withNewest compares the data dirs of a stopped cluster with the newest data in the vault: the
+// end of the shipped log, or the last backup. The data dirs may be older than that.
 func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Seen, budget time.Duration) Seen {
 	c, chosen := s.Diagnosis.Chosen()
 	if !chosen {
@@ -58,8 +58,8 @@ func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Seen, 
 		return s
 	}
 	ships := listed.cfg.Vault.Log.Every > 0
-	// Members that only have to be started do not wait for a slow vault, unless it may have a
-	// log. A vault that is given by flags does not tell whether it has one.
+	// If the members only need to be started, do not wait for a slow vault unless it may have a
+	// shipped log. That is unknown for a vault given by flags.
 	if byFlags := listed.cfg.Vault.SigningKey == ""; c.Kind != diagnose.FromDisks || ships || byFlags {
 		listed.extend(ctx, budget)
 	}
@@ -68,16 +68,18 @@ func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Seen, 
 	if b := lastBackup(all, s.Diagnosis.ClusterID.Value.String()); len(newest) == 0 && c.Revision.OK && b.Revision > c.Revision.Value {
 		newest = append(newest, b)
 	}
-	if heard := err == nil && len(down) == 0; len(newest) == 0 && (!ships || heard) {
-		if !heard {
-			w.tell("not all of the vault has answered: the disks were not held against its newest backup")
+	allResponded := err == nil && len(down) == 0
+	// With WAL shipping, a target that is down may hold newer data, so the diagnosis must see that.
+	if nothingNewer := len(newest) == 0 && (!ships || allResponded); nothingNewer {
+		if !allResponded {
+			w.print("some vault targets did not respond, so the data dirs were not compared with the newest backup")
 		}
 		return s
 	}
 	if s.Facts.BackupsDown = down; len(newest) > 0 || err != nil {
 		s.Facts.Backups = cluster.From(newest, err)
 	}
-	if s.Diagnosis = diagnose.Diagnose(s.Facts); s.Diagnosis.Level.Data == diagnose.D2 { // a backup may be newer still
+	if s.Diagnosis = diagnose.Diagnose(s.Facts); s.Diagnosis.Level.Data == diagnose.D2 { // a backup may be even newer
 		s.Facts.Backups = cluster.Is(all)
 		s.Diagnosis = diagnose.Diagnose(s.Facts)
 	}
@@ -95,8 +97,9 @@ func lastBackup(all []cluster.BackupFacts, clusterID string) (last cluster.Backu
 	return last
 }
 
-// backups describes the listed backups of this cluster's name, after the end of their log, and
-// names the targets that did not answer. An error says that nothing is known of the vault.
+// backups describes the end of the shipped log, followed by the listed backups under this
+// cluster's name. down names the targets that did not respond. An error means that nothing is
+// known about the vault's contents.
 func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Seen) (found []cluster.BackupFacts, down []string, err error) {
 	if listed.err != nil {
 		return nil, nil, listed.err
@@ -106,7 +109,7 @@ func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Seen) (fo
 	if len(all) == 0 {
 		return nil, listed.Down, whyEmpty(listed.Listing)
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.budget())
+	ctx, cancel := context.WithTimeout(ctx, w.timeout())
 	defer cancel()
 	if contenders := backup.Contenders(all); len(contenders) > 0 {
 		return append(contestedEnds(ctx, listed, contenders), factsOf(all)...), listed.Down, nil
@@ -126,7 +129,7 @@ func backedUp(all []backup.Candidate, uid string) bool {
 	return uid != "" && slices.ContainsFunc(all, func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
 }
 
-// homeOf describes the observed cluster, for telling its backups from others of its name.
+// homeOf describes the observed cluster, to distinguish its backups from others with the same name.
 func homeOf(s Seen) policy.Home {
 	home := backup.HomeOf(s.Facts.Config)
 	// A replacement may have the same cluster ID as the real cluster.
@@ -138,7 +141,7 @@ func homeOf(s Seen) policy.Home {
 
 // whyEmpty returns why a vault that is not empty has no backup under the cluster's name.
 func whyEmpty(l backup.Listing) error {
-	if err := unbelieved(l.Catalogue.Problems); err != nil {
+	if err := rejectedBackups(l.Catalogue.Problems); err != nil {
 		return err
 	}
 	others := map[string]bool{}
@@ -150,22 +153,23 @@ func whyEmpty(l backup.Listing) error {
 	if len(others) == 0 {
 		return nil
 	}
-	return i18n.Errorf("it holds no backup of a cluster %s, but of %s: is that its name in salvor.yaml?", l.Name, strings.Join(slices.Sorted(maps.Keys(others)), ", "))
+	return i18n.Errorf("the vault has no backup of cluster %s, only of %s: check the cluster name in salvor.yaml", l.Name, strings.Join(slices.Sorted(maps.Keys(others)), ", "))
 }
 
-// unbelieved names what lies in a vault and would be a backup, were it right.
-func unbelieved(problems []vault.Problem) error {
-	var all []string
+// rejectedBackups returns an error that lists the backups with a damaged, forged, misplaced or
+// missing manifest, or nil if there are none.
+func rejectedBackups(problems []vault.Problem) error {
+	var all []i18n.Text
 	for _, p := range problems {
 		switch p.Code {
 		case vault.ManifestDamaged, vault.ManifestForged, vault.ManifestMisplaced, vault.Orphan:
-			all = append(all, backup.ProblemText(p).String())
+			all = append(all, backup.ProblemText(p))
 		}
 	}
 	if len(all) == 0 {
 		return nil
 	}
-	return i18n.Errorf("no backup in it is believed: %s", strings.Join(all, " "))
+	return i18n.Errorf("no trusted backup found: %s", i18n.Join(all, " "))
 }
 
 func factsOf(all []backup.Candidate) (out []cluster.BackupFacts) {
@@ -192,10 +196,10 @@ func backupFacts(c backup.Candidate) cluster.BackupFacts {
 	return b
 }
 
-// landing chooses the host to which a backup is fetched. If the operator named no source, it
+// stagingHost chooses the host to which a backup is fetched. If the operator named no source, it
 // prefers the host with the most advanced WAL that lacks a db: that WAL can be replayed onto the
 // backup only there. Otherwise it is the first member's host that was reached.
-func landing(fleet *rpc.Fleet, f cluster.Facts, sourceNamed bool) (cluster.Host, error) {
+func stagingHost(fleet *rpc.Fleet, f cluster.Facts, sourceNamed bool) (cluster.Host, error) {
 	if host, ok := fleet.Config.Host(diagnose.HostOfLogWithoutDB(f)); ok && !sourceNamed {
 		return host, nil
 	}
@@ -205,14 +209,14 @@ func landing(fleet *rpc.Fleet, f cluster.Facts, sourceNamed bool) (cluster.Host,
 			return host, nil
 		}
 	}
-	return cluster.Host{}, i18n.WithHint(i18n.Errorf("no member's machine can be reached to put a backup on"), "bring one up, then again")
+	return cluster.Host{}, i18n.WithHint(i18n.Errorf("cannot copy the backup: no etcd host is reachable"), "start at least one of the hosts, then try again")
 }
 
-// bring puts a backup's snapshot on a machine and gives its path and time. It goes
-// there while it is fetched, and is digested where it is stored: nothing lies
-// here. Then it is checked there, once for all that a recovery asks of it; no
-// later step reads all of it again while nobody touches it.
-func (w *Workflow) bring(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName, id string, s Seen) (path string, created time.Time, err error) {
+// stageBackup copies a backup's snapshot to a host, and returns its path there and its creation
+// time. The snapshot is streamed from the vault and hashed on the host, so nothing is stored on the
+// coordinator. The host then runs all the checks that a recovery needs. Later steps reuse the
+// result as long as the file is unchanged.
+func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName, id string, s Seen) (path string, created time.Time, err error) {
 	var t Transfer
 	if w.Fetching != nil {
 		t.Show = w.Fetching()
@@ -242,22 +246,22 @@ func (w *Workflow) bring(ctx context.Context, fleet *rpc.Fleet, to cluster.Host,
 	if err != nil {
 		return "", created, err
 	}
-	w.tell("fetching backup %s (%s) from the vault to %s …", id, i18n.Size(c.Fetch), to.Name)
+	w.print("fetching backup %s (%s) from the vault to %s …", id, i18n.Size(c.Fetch), to.Name)
 	t.Expect(c)
 	begin := time.Now()
 	path = filepath.Join(to.Fetched(), caseName, id+".db")
-	err = w.land(ctx, fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
-		w.tell("fetched %s from %s in %s; it lies in %s on %s until `salvor cleanup %s`",
-			i18n.Size(in.Size), backup.Sources(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, caseName)
+	err = w.uploadSnapshot(ctx, fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
+		w.print("fetched %s from %s in %s; it is kept at %s on %s until `salvor cleanup %s`",
+			i18n.Size(in.Size), backup.SourcesText(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, caseName)
 	})
 	if err != nil {
-		return "", created, AdviseFetch(i18n.Errorf("put backup %s on %s: %w", id, to.Name, err))
+		return "", created, AdviseFetch(i18n.Errorf("copy backup %s to %s: %w", id, to.Name, err))
 	}
 	return path, c.Created, nil
 }
 
-// land stores a snapshot on a machine, says so, and has it checked there.
-func (w *Workflow) land(ctx context.Context, fleet *rpc.Fleet, to string, c transport.Content, path string, arrived func()) error {
+// uploadSnapshot stores a snapshot on a host, calls arrived, and has the host check the file.
+func (w *Workflow) uploadSnapshot(ctx context.Context, fleet *rpc.Fleet, to string, c transport.Content, path string, arrived func()) error {
 	h, err := fleet.Host(to)
 	if err != nil {
 		return err
@@ -271,18 +275,18 @@ func (w *Workflow) land(ctx context.Context, fleet *rpc.Fleet, to string, c tran
 		return err
 	}
 	arrived()
-	notice := time.AfterFunc(silence, func() { w.tell("checking it on %s …", to) })
+	notice := time.AfterFunc(progressDelay, func() { w.print("checking the snapshot on %s …", to) })
 	defer notice.Stop()
 	if err := h.Land(ctx, fleet.Config, path, stored); err != nil {
 		if ctx.Err() != nil {
 			return err
 		}
-		w.tell("%s looks at it again before it is used: %s", to, err)
+		w.print("%s will check the snapshot again before using it: %s", to, err)
 	}
 	return nil
 }
 
-// backupsOf returns the backups of a cluster, found by its name where its UID is not known.
+// backupsOf returns the backups of a cluster, matched by name if its UID is unknown.
 func backupsOf(ctx context.Context, v *backup.Vault, of catalog.Cluster) ([]backup.Candidate, error) {
 	all, _, _, err := v.Candidates(ctx, of, time.Now())
 	if err != nil {

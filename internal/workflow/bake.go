@@ -17,16 +17,17 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/verify"
 )
 
-// Bake verifies a living cluster again and again: etcd, all that diagnose finds, API, nodes,
-// pods and applications. What is wanting twice in a row is told, to the webhook too, as is its
-// end. The verdict is the last one, and not passed if anything was told.
+// Bake verifies a live cluster repeatedly for the duration long: etcd, the diagnosis, the API,
+// nodes, pods and applications. A check that fails twice in a row raises an alert, which is resolved
+// when the check passes again. Bake returns the last verdict, which fails if any alert was raised.
 func (w *Workflow) Bake(ctx context.Context, fleet *rpc.Fleet, long, every time.Duration) (casefile.Verdict, error) {
 	began := time.Now()
-	var before, told map[string]casefile.Check
-	var ever []casefile.Check
+	var before, alerted map[string]casefile.Check
+	var pastFailures []casefile.Check
 	for {
 		cfg, last := fleet.Config, time.Since(began) >= long
-		// A database's check reads all its data: at both ends, and while it fails.
+		// A database check reads all the data, so it runs only in the first and last round, and while
+		// it is failing.
 		cfg.Applications = slices.DeleteFunc(slices.Clone(cfg.Applications), func(a cluster.Application) bool {
 			return a.Kind != cluster.AppHTTP && a.Kind != cluster.AppCommand && before != nil && !last && before["applications "+a.Name].Name == ""
 		})
@@ -34,33 +35,33 @@ func (w *Workflow) Bake(ctx context.Context, fleet *rpc.Fleet, long, every time.
 		if ctx.Err() != nil {
 			return v, ctx.Err()
 		}
-		now, still := wantingOf(v), map[string]casefile.Check{}
+		now, still := failingChecks(v), map[string]casefile.Check{}
 		for _, key := range slices.Sorted(maps.Keys(now)) {
 			c := now[key]
 			if _, twice := before[key]; !twice {
 				continue
 			}
-			if still[key] = c; told[key].Name == "" {
+			if still[key] = c; alerted[key].Name == "" {
 				w.notify(ctx, fleet.Config, agent.Event{Event: "verify-failure", Subject: key}, c.Text)
-				c.Result, c.Text = casefile.Failed, i18n.New("verify.then", v.At.UTC().Format(time.RFC3339), c.Text.In(w.Lang))
-				ever = append(ever, c)
+				c.Result, c.Text = casefile.Failed, i18n.New("verify.then", v.At.UTC().Format(time.RFC3339), c.Text)
+				pastFailures = append(pastFailures, c)
 			}
 		}
-		for _, key := range slices.Sorted(maps.Keys(told)) {
+		for _, key := range slices.Sorted(maps.Keys(alerted)) {
 			if now[key].Name == "" {
 				w.notify(ctx, fleet.Config, agent.Event{Event: "verify-recovery", Subject: key}, i18n.New("verify.over", key))
 			}
 		}
-		before, told = now, still
+		before, alerted = now, still
 		if last {
-			v.Checks, v.Passed = append(v.Checks, ever...), len(now)+len(ever) == 0
+			v.Checks, v.Passed = append(v.Checks, pastFailures...), len(now)+len(pastFailures) == 0
 			return v, nil
 		}
 		pause(ctx, min(every, long-time.Since(began)))
 	}
 }
 
-func wantingOf(v casefile.Verdict) map[string]casefile.Check {
+func failingChecks(v casefile.Verdict) map[string]casefile.Check {
 	out := map[string]casefile.Check{}
 	for _, c := range v.Checks {
 		key := c.Name

@@ -20,8 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/haproxy"
 )
 
-// Pools gives the changes after which the load balancer sends to the API servers of a fleet,
-// and to no others.
+// Pools returns the changes that make the load balancers route to exactly the fleet's API servers.
 func Pools(ctx context.Context, fleet *rpc.Fleet) (plan.Pools, error) {
 	cfg, pools := fleet.Config, plan.Pools{}
 	var want []haproxy.Server
@@ -53,11 +52,12 @@ func Pools(ctx context.Context, fleet *rpc.Fleet) (plan.Pools, error) {
 	return pools, nil
 }
 
-// serverOf gives a node's API server as a pool has it; distant tells that loopback does not lead there.
+// serverOf returns the pool entry for a node's API server. If distant is set, loopback addresses
+// are rejected.
 func serverOf(n cluster.Node, distant bool) (haproxy.Server, error) {
 	u, err := url.Parse(n.API)
 	if err != nil || u.Host == "" || distant && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()) {
-		return haproxy.Server{}, i18n.Errorf("the api of %s in salvor.yaml, %q, is no address that another machine reaches", n.Host, n.API)
+		return haproxy.Server{}, i18n.Errorf("the api of %s in salvor.yaml, %q, is not reachable from other hosts", n.Host, n.API)
 	}
 	return haproxy.Server{Name: n.Host, Address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))}, nil
 }
@@ -68,9 +68,9 @@ func poolOn(ctx context.Context, h *rpc.Host, cfg cluster.Config) (found action.
 	return found, err
 }
 
-// ownWayBack refuses the rollback of plans that have another.
-func ownWayBack(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
-	refuse := func(hint string) error {
+// refuseRollback returns an error for a plan that must be undone by other means than a rollback.
+func refuseRollback(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
+	refuse := func(hint any) error {
 		return i18n.WithHint(i18n.Errorf("case %s %w", p.Case, plan.ErrNoWayBack), "%s", hint)
 	}
 	if back := p.Task.WayBack(); back != "" {
@@ -79,22 +79,22 @@ func ownWayBack(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 	if !p.TakesOver() {
 		return nil
 	}
-	sent := refuse("the nodes would see the standby's own data, and end their pods; first send them elsewhere: `salvor balancer --force --config " + p.Config.Standby.Of + "`")
-	first, err := config.Load(backup.Expand(p.Config.Standby.Of))
+	errRedirected := refuse(i18n.Textf("the nodes would see the standby's own data and terminate their pods; redirect them first: `salvor balancer --force --config %s`", p.Config.Standby.Of))
+	primary, err := config.Load(backup.Expand(p.Config.Standby.Of))
 	if err != nil {
 		return err
 	}
-	if _, silent := pki.Served(ctx, first.Kubernetes.LoadBalancer, ""); silent == nil {
-		if state, _ := standby.FolderOf(p.Config.Own(), first.Cluster).Read(); state.Backup == "" || !state.Fenced.IsZero() {
-			return sent // the first one is fenced, so that is the standby
+	if _, servedErr := pki.Served(ctx, primary.Kubernetes.LoadBalancer, ""); servedErr == nil {
+		if state, _ := standby.FolderOf(p.Config.Own(), primary.Cluster).Read(); state.Backup == "" || !state.Fenced.IsZero() {
+			return errRedirected // the primary is fenced, so it is the standby that responded
 		}
 	}
 	for _, s := range p.Steps {
 		if a, is := s.Action.(action.SetPool); is {
-			h, _ := fleet.Host(s.Host) // the plan was checked
+			h, _ := fleet.Host(s.Host) // the plan was validated, so the host exists
 			now, err := poolOn(ctx, h, p.Config)
 			if err != nil || slices.ContainsFunc(haproxy.Addresses(now.Servers), func(at string) bool { return slices.Contains(haproxy.Addresses(a.To), at) }) {
-				return cmp.Or(err, sent)
+				return cmp.Or(err, errRedirected)
 			}
 		}
 	}

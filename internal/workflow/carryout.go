@@ -13,57 +13,55 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run"
 )
 
-// carryOut runs a plan. accepted are the words with which the operator has agreed to it;
-// they are empty on a resume, where the journal holds them. watch is told each event.
-func (w *Workflow) carryOut(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan, accepted string, watch func(run.Update)) error {
-	r := run.Runner{Fleet: fleet, Case: folder, By: w.By, Accepted: accepted, Watch: watch, At: w.At}
-	if p.Undoes == "" && p.Task == "" && !fresh(fleet, folder) {
-		r.Recheck = func(ctx context.Context) error { return w.StillHolds(ctx, fleet, folder, p) }
+// execute runs a plan. accepted is the text of the operator's approval. It is empty on a resume,
+// because the journal already has it. watch receives each event.
+func (w *Workflow) execute(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan, accepted string, watch func(run.Update)) error {
+	r := run.Runner{Fleet: fleet, Case: caseDir, By: w.By, Accepted: accepted, Watch: watch, At: w.At}
+	if p.Undoes == "" && p.Task == "" && !factsAreFresh(fleet, caseDir) {
+		r.Recheck = func(ctx context.Context) error { return w.StillHolds(ctx, fleet, caseDir, p) }
 	}
 	if err := r.Run(ctx, p); err != nil {
-		return interrupted(ctx, folder, p, err)
+		return interrupted(ctx, caseDir, p, err)
 	}
 	return nil
 }
 
-// interrupted tells how to go on after a run that ended early. A run that
-// never got its locks has done nothing.
-func interrupted(ctx context.Context, folder casefile.Folder, p plan.Plan, err error) error {
+// interrupted explains how to continue after a run was canceled. It returns any other error
+// unchanged. A run that never acquired its locks has changed nothing.
+func interrupted(ctx context.Context, caseDir casefile.Folder, p plan.Plan, err error) error {
 	if ctx.Err() == nil {
 		return err
 	}
 	if back := p.Task.WayBack(); back != "" {
 		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "%s", back)
 	}
-	if entries, rerr := casefile.ReadJournal(folder.Path(casefile.JournalFile)); rerr == nil && !casefile.Accepted(entries) {
+	if entries, rerr := casefile.ReadJournal(caseDir.Path(casefile.JournalFile)); rerr == nil && !casefile.Accepted(entries) {
 		switch {
 		case p.Undoes != "":
-			return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was done yet: begin again with the same command")
+			return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was changed: run the same command again")
 		case p.Task != "":
-			return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was done yet: `salvor apply %s` carries the plan out", folder.Dir)
+			return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was changed: `salvor apply %s` runs the plan", caseDir.Dir)
 		}
-		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was done yet: begin again with `salvor recover`, or `salvor apply %s`", folder.Dir)
+		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was changed: start over with `salvor recover`, or run the plan with `salvor apply %s`", caseDir.Dir)
 	}
 	var stopped *run.Stopped
 	switch {
 	case errors.As(err, &stopped) && stopped.Undo:
-		return i18n.WithHint(i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled), "nothing is lost: `salvor resume %s` goes on", folder.Dir)
+		return i18n.WithHint(i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled), "nothing is lost: continue with `salvor resume %s`", caseDir.Dir)
 	case errors.As(err, &stopped):
 		err = i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled)
 	default:
 		err = i18n.Errorf("interrupted (%w)", context.Canceled)
 	}
-	return i18n.WithHint(err, "nothing is lost: `salvor resume %s` goes on, `salvor rollback %s` goes back", folder.Dir, folder.Dir)
+	return i18n.WithHint(err, "nothing is lost: continue with `salvor resume %s`, or undo with `salvor rollback %s`", caseDir.Dir, caseDir.Dir)
 }
 
-// freshness is how old an observation may be when its plan begins, if the locks
-// were held since: a person may think long before he answers, and a cluster
-// does not wait.
-const freshness = 15 * time.Second
+// maxFactsAge is how old an observation may be when its plan starts, even if the locks were held
+// the whole time. An operator can take a long time to approve, and the cluster may change meanwhile.
+const maxFactsAge = 15 * time.Second
 
-// fresh tells whether a case's facts were gathered under the locks that are held, a
-// moment ago.
-func fresh(fleet *rpc.Fleet, folder casefile.Folder) bool {
+// factsAreFresh reports whether a case's facts are recent and the hosts are still locked.
+func factsAreFresh(fleet *rpc.Fleet, caseDir casefile.Folder) bool {
 	var f cluster.Facts
-	return fleet.Locked() && folder.Read(casefile.FactsFile, &f) == nil && time.Since(f.At) < freshness
+	return fleet.Locked() && caseDir.Read(casefile.FactsFile, &f) == nil && time.Since(f.At) < maxFactsAge
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run"
 )
 
-// Approver shows a plan and decides whether it may run. It returns the words of the
-// approval, for the journal.
+// Approver shows a plan and decides whether it may run. It returns the text of the approval, which
+// is recorded in the journal.
 type Approver func(context.Context, plan.Plan) (string, error)
 
 // Case describes one change to a cluster. Only Plan and Approve are required.
@@ -27,17 +27,17 @@ type Case struct {
 	// Narrow runs after Prepare. It returns the approved plan without the hosts that could not
 	// be prepared, and must not add to it.
 	Narrow func() (plan.Plan, error)
-	// Save stores the approved plan. By default it goes into the case's folder in Cases.
+	// Save stores the approved plan. By default it goes into the case's directory in Cases.
 	Save func(plan.Plan) (casefile.Folder, error)
 	// Progress is called when the plan starts to run. Its done is called when the run ends.
 	Progress func(plan.Plan) (update func(run.Update), done func())
 }
 
-// Result is how far a case got. Folder is set once the plan is approved and stored.
+// Result is how far a case got. CaseDir is set once the plan is approved and stored.
 type Result struct {
 	Plan   plan.Plan
 	Folder casefile.Folder
-	// Verdict is nil if nothing was verified. A rollback and a clean-up have none.
+	// Verdict is nil if nothing was verified. A rollback and a cleanup have none.
 	Verdict *casefile.Verdict
 }
 
@@ -88,7 +88,7 @@ func (w *Workflow) Finish(ctx context.Context, fleet *rpc.Fleet, r Result, appro
 	if progress != nil {
 		update, done = progress(r.Plan)
 	}
-	err := w.carryOut(ctx, fleet, r.Folder, r.Plan, approval, update)
+	err := w.execute(ctx, fleet, r.Folder, r.Plan, approval, update)
 	done()
 	if err != nil || r.Plan.Undoes != "" {
 		return r, err
@@ -102,9 +102,9 @@ func (w *Workflow) Finish(ctx context.Context, fleet *rpc.Fleet, r Result, appro
 }
 
 func (w *Workflow) savePlan(p plan.Plan) (casefile.Folder, error) {
-	folder, err := w.CaseFolder(p.Case)
+	caseDir, err := w.CaseFolder(p.Case)
 	if err != nil {
-		return folder, err
+		return caseDir, err
 	}
-	return folder, folder.Write(casefile.PlanFile, p)
+	return caseDir, caseDir.Write(casefile.PlanFile, p)
 }

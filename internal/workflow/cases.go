@@ -13,24 +13,24 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
-// CaseLine is one case in a list.
+// CaseLine summarizes one case.
 type CaseLine struct {
 	Name string `json:"name"`
-	// Where is its folder, or the hosts that keep a mirror of it.
+	// Where is the case directory, or "mirror on" followed by the hosts that have a mirror of it.
 	Where    string `json:"where"`
 	Scenario string `json:"scenario,omitempty"`
-	// State says how far it is; "unreadable" where it cannot be read, and of a host that
-	// could not be asked the reason.
+	// State is the progress of the case, or "unreadable". If a host could not be queried, Name is
+	// "?" and State is the error.
 	State string `json:"state"`
-	// Fetched are the hosts on which a backup lies that was fetched for it.
+	// Fetched lists the hosts that hold a backup fetched for this case.
 	Fetched []string `json:"fetched,omitempty"`
 
 	// cluster is the name of the cluster that the case's plan is for.
 	cluster string
 }
 
-// ListCases lists the cases that are kept here and, where salvor.yaml can be read, those
-// that its hosts keep a mirror of or a fetched backup for.
+// ListCases lists the local cases. If salvor.yaml can be read, it adds the cases for which a host
+// has a mirror or a fetched backup.
 func (w *Workflow) ListCases(ctx context.Context) ([]CaseLine, error) {
 	lines, err := localCases(w.Cases)
 	if err != nil {
@@ -41,7 +41,7 @@ func (w *Workflow) ListCases(ctx context.Context) ([]CaseLine, error) {
 		return lines, nil
 	}
 	if err != nil {
-		w.tell("the hosts are not asked for their mirrors: %v", err)
+		w.print("cannot list the case mirrors on the hosts: %v", err)
 		return lines, nil
 	}
 	fleet, err := w.Fleet(cfg)
@@ -50,7 +50,7 @@ func (w *Workflow) ListCases(ctx context.Context) ([]CaseLine, error) {
 	}
 	defer fleet.Close()
 	lines = append(lines, mirrors(ctx, fleet.Hosts())...)
-	return withFetched(lines, fetchedFor(ctx, fleet)), nil
+	return withFetched(lines, fetchedBackups(ctx, fleet)), nil
 }
 
 func localCases(parent string) ([]CaseLine, error) {
@@ -63,23 +63,23 @@ func localCases(parent string) ([]CaseLine, error) {
 	}
 	var out []CaseLine
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), fetching) {
+		if strings.HasPrefix(e.Name(), partialCasePrefix) {
 			continue // a fetch that was interrupted
 		}
-		folder, err := casefile.Open(filepath.Join(parent, e.Name()))
+		caseDir, err := casefile.Open(filepath.Join(parent, e.Name()))
 		if errors.Is(err, casefile.ErrFormat) {
 			out = append(out, CaseLine{Name: e.Name(), Where: filepath.Join(parent, e.Name()), State: "unreadable"})
 			continue
 		}
 		if err != nil {
-			continue // no case
+			continue // not a case
 		}
-		c, err := folder.Load()
+		c, err := caseDir.Load()
 		if err != nil {
-			out = append(out, CaseLine{Name: e.Name(), Where: folder.Dir, State: "unreadable"})
+			out = append(out, CaseLine{Name: e.Name(), Where: caseDir.Dir, State: "unreadable"})
 			continue
 		}
-		l := CaseLine{Name: c.Name, Where: folder.Dir, State: stateOf(c)}
+		l := CaseLine{Name: c.Name, Where: caseDir.Dir, State: stateOf(c)}
 		if c.Plan != nil {
 			l.Scenario, l.cluster = cmp.Or(string(c.Plan.Task), string(c.Plan.Scenario)), c.Plan.Config.Cluster
 		} else if c.Diagnosis != nil {
@@ -87,22 +87,22 @@ func localCases(parent string) ([]CaseLine, error) {
 		}
 		out = append(out, l)
 	}
-	return takenBack(out), nil
+	return markRolledBack(out), nil
 }
 
 // The states of a case.
 const (
-	stateFetched     = "fetched"     // nothing else is known of it
-	stateSeen        = "seen"        // there is no plan
-	statePlanned     = "planned"     // its plan was not begun
-	stateInterrupted = "interrupted" // its run did not end, or ended with an error
-	stateDone        = "done"        // without a verdict
-	stateUnproven    = "not proven"  // the verdict did not pass
-	statePassed      = "passed"      // so did the verdict
+	stateFetched     = "fetched"     // only a fetched backup remains
+	stateSeen        = "seen"        // observed, but there is no plan
+	statePlanned     = "planned"     // the plan has not been started
+	stateInterrupted = "interrupted" // the run did not finish, or failed
+	stateDone        = "done"        // finished, without a verdict
+	stateUnproven    = "not proven"  // verification failed
+	statePassed      = "passed"      // verification passed
 	stateRolledBack  = "rolled back" // by another case
 )
 
-// stateOf says in a word or two how far a case is.
+// stateOf returns the state of a case.
 func stateOf(c casefile.Case) string {
 	switch {
 	case c.Verdict != nil && c.Verdict.Passed:
@@ -120,11 +120,13 @@ func stateOf(c casefile.Case) string {
 	return stateInterrupted
 }
 
-// takenBack marks the cases of a list that others in it have rolled back: nobody is to go on
-// with them.
-func takenBack(lines []CaseLine) []CaseLine {
+// markRolledBack marks the cases that another case in the list has rolled back, so that they are
+// not resumed.
+func markRolledBack(lines []CaseLine) []CaseLine {
 	for i, l := range lines {
-		if slices.ContainsFunc(lines, func(o CaseLine) bool { return o.State == stateDone && strings.HasPrefix(o.Name, rollbackOf(l.Name)) }) {
+		if slices.ContainsFunc(lines, func(o CaseLine) bool {
+			return o.State == stateDone && strings.HasPrefix(o.Name, rollbackPrefix(l.Name))
+		}) {
 			lines[i].State = stateRolledBack
 		}
 	}

@@ -16,23 +16,23 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// RenewWithin is how soon a certificate has to end to be renewed where nothing is said.
+// RenewWithin is the default renewal window: certificates that expire within it are renewed.
 const RenewWithin = 30 * 24 * time.Hour
 
-// ErrNoneDue tells that every certificate of every machine is valid for longer.
-var ErrNoneDue = i18n.Errorf("no certificate is due")
+// ErrNoneDue reports that no certificate expires within the renewal window.
+var ErrNoneDue = i18n.Errorf("no certificate is due for renewal")
 
-// PlanRenewal makes the plan of a renewal. It looks at the whole control plane: a renewal
-// starts programs, and what Salvor or a lost disk holds back must stay down.
+// PlanRenewal plans a certificate renewal. It observes the whole control plane first: a renewal
+// restarts components, and members that Salvor has disabled or that lost their disk must stay down.
 func (w *Workflow) PlanRenewal(ctx context.Context, fleet *rpc.Fleet, within time.Duration, name string) (plan.Plan, error) {
 	return w.planRenewal(ctx, fleet, within, "", name)
 }
 
-// planRenewal makes that of a single machine, if one is named.
+// planRenewal is PlanRenewal, limited to the host only if that is not empty.
 func (w *Workflow) planRenewal(ctx context.Context, fleet *rpc.Fleet, within time.Duration, only, name string) (plan.Plan, error) {
 	var now Seen
 	var wg sync.WaitGroup
-	wg.Go(func() { now = Observe(ctx, fleet, w.budget(), observe.HashNone) })
+	wg.Go(func() { now = Observe(ctx, fleet, w.timeout(), observe.HashNone) })
 	machines := fleet.Certificates(ctx, DefaultBudget)
 	wg.Wait()
 	if err := ctx.Err(); err != nil {
@@ -45,22 +45,22 @@ func (w *Workflow) planRenewal(ctx context.Context, fleet *rpc.Fleet, within tim
 			seen = append(seen, m.Host)
 		} else if !m.Gone {
 			unseen++
-			w.tell("%s: %s", m.Host, m.Why)
+			w.print("%s: %s", m.Host, m.Why)
 		}
 	}
 	if len(seen) == 0 {
-		return plan.Plan{}, i18n.Errorf("%w: no machine could be asked for its certificates", ErrUnseen)
+		return plan.Plan{}, i18n.Errorf("%w: cannot read the certificates of any host", ErrUnseen)
 	}
 	fleet.Validity(ctx, machines)
 	d := certs.Decide(machines, within)
 	for _, r := range d.Left {
-		w.tell("%s", r.Text().In(w.Lang))
+		w.print("%s", r.Text())
 	}
-	if err := w.refusal(d, now.Diagnosis); err != nil {
+	if err := w.renewalRefusal(d, now.Diagnosis); err != nil {
 		return plan.Plan{}, err
 	}
-	how := restarts(machines, now.Diagnosis)
-	tasks := prepare(fleet.Config, machines, now.Diagnosis, d.Tasks, how)
+	how := restartMode(machines, now.Diagnosis)
+	tasks := completeTasks(fleet.Config, machines, now.Diagnosis, d.Tasks, how)
 	if only != "" {
 		tasks = slices.DeleteFunc(tasks, func(t certs.Task) bool { return t.Host != only })
 	}
@@ -71,36 +71,37 @@ func (w *Workflow) planRenewal(ctx context.Context, fleet *rpc.Fleet, within tim
 	return p, err
 }
 
-// refusal says why nothing may be renewed; nil where nothing stands in the way.
-func (w *Workflow) refusal(d certs.Decision, now diagnose.Diagnosis) error {
+// renewalRefusal returns why no certificate may be renewed, or nil if the renewal can proceed.
+func (w *Workflow) renewalRefusal(d certs.Decision, now diagnose.Diagnosis) error {
 	var why []error
 	for _, r := range d.Refusals {
-		why = append(why, errors.New(r.Text().In(w.Lang)))
+		why = append(why, r.Text().Err())
 	}
 	if len(why) > 0 {
 		return i18n.Errorf("%w: %w", plan.ErrRefused, errors.Join(why...))
 	}
 	for _, f := range now.Findings {
 		if f.Code == diagnose.LeftDisabled && len(d.Tasks) > 0 {
-			return i18n.WithHint(i18n.Errorf("%w: %s", plan.ErrRefused, f.Text.In(w.Lang)), "`salvor cases` names the case: resume it or roll it back, then renew")
+			return i18n.WithHint(i18n.Errorf("%w: %s", plan.ErrRefused, f.Text), "find the case with `salvor cases`, resume it or roll it back, then renew")
 		}
 	}
 	return nil
 }
 
-// noneDue is the answer where there is nothing to renew, as far as that is known.
+// noneDue returns the error for a renewal with nothing to do. unseen is the number of hosts that
+// could not be queried, and left the number of due certificates that were skipped.
 func noneDue(unseen, left int) error {
 	switch {
 	case unseen > 0:
-		return i18n.WithHint(i18n.Errorf("%w: on the machines that were seen, no certificate is due", ErrUnseen), "`salvor certs` lists them all")
+		return i18n.WithHint(i18n.Errorf("%w: no certificate is due on the hosts that responded", ErrUnseen), "`salvor certs` lists all certificates")
 	case left > 0:
-		return i18n.WithHint(i18n.Errorf("%w: what is due is left alone, for the reasons above", plan.ErrRefused), "`salvor certs` lists them all")
+		return i18n.WithHint(i18n.Errorf("%w: the certificates that are due were skipped for the reasons above", plan.ErrRefused), "`salvor certs` lists all certificates")
 	}
-	return i18n.WithHint(ErrNoneDue, "`salvor certs` lists them all")
+	return i18n.WithHint(ErrNoneDue, "`salvor certs` lists all certificates")
 }
 
-// restarts decides what a renewal may start.
-func restarts(machines []certs.Machine, d diagnose.Diagnosis) plan.Restarts {
+// restartMode decides how a renewal may restart components.
+func restartMode(machines []certs.Machine, d diagnose.Diagnosis) plan.Restarts {
 	switch {
 	case slices.ContainsFunc(machines, certs.Machine.Serves):
 		return plan.OneByOne
@@ -110,11 +111,12 @@ func restarts(machines []certs.Machine, d diagnose.Diagnosis) plan.Restarts {
 	return plan.None
 }
 
-// prepare adds to a renewal what only shows on the machines. Programs may still work with a
-// certificate from before. Without an API, pods of etcd may wait in the pause that a kubelet
-// makes after crashes, longer with each: they are started anew then. And workers that could
-// not be asked get a certificate to fetch.
-func prepare(cfg cluster.Config, machines []certs.Machine, now diagnose.Diagnosis, tasks []certs.Task, how plan.Restarts) []certs.Task {
+// completeTasks adds the work that depends on the state of the hosts:
+//   - Components that still use an old certificate are restarted.
+//   - If no API server is serving, etcd pods may be in the kubelet's crash backoff, which grows
+//     with each crash. They are restarted too.
+//   - Unreachable workers are issued a certificate that the operator can fetch later.
+func completeTasks(cfg cluster.Config, machines []certs.Machine, now diagnose.Diagnosis, tasks []certs.Task, how plan.Restarts) []certs.Task {
 	unseen := map[string]string{}
 	for _, m := range machines {
 		if n, is := cfg.Node(m.Host); is && m.List == nil && !m.Gone && n.API == "" {
@@ -124,10 +126,10 @@ func prepare(cfg cluster.Config, machines []certs.Machine, now diagnose.Diagnosi
 			continue
 		}
 		programs := m.Restart()
-		if due := slices.ContainsFunc(tasks, func(t certs.Task) bool { return t.Host == m.Host }); due && how == plan.Together && waits(cfg, m, now) {
+		if due := slices.ContainsFunc(tasks, func(t certs.Task) bool { return t.Host == m.Host }); due && how == plan.Together && etcdDownButIntact(cfg, m, now) {
 			programs = append(programs, "etcd")
 		}
-		tasks = restarted(tasks, m.Host, programs)
+		tasks = addRestarts(tasks, m.Host, programs)
 	}
 	if len(tasks) == 0 {
 		return nil
@@ -135,17 +137,17 @@ func prepare(cfg cluster.Config, machines []certs.Machine, now diagnose.Diagnosi
 	return append(tasks, certs.ForUnseen(machines, unseen)...)
 }
 
-// waits tells whether a machine's etcd is not heard although its files are whole.
-func waits(cfg cluster.Config, m certs.Machine, now diagnose.Diagnosis) bool {
-	whole := []diagnose.State{diagnose.StateServing, diagnose.StateNoQuorum, diagnose.StateStopped, diagnose.StateStuck}
+// etcdDownButIntact reports whether a host's etcd does not respond although its data is intact.
+func etcdDownButIntact(cfg cluster.Config, m certs.Machine, now diagnose.Diagnosis) bool {
+	intact := []diagnose.State{diagnose.StateServing, diagnose.StateNoQuorum, diagnose.StateStopped, diagnose.StateStuck}
 	return !m.Answers("etcd") && slices.ContainsFunc(now.Members, func(s diagnose.MemberState) bool {
 		member, ok := cfg.Member(s.Name)
-		return ok && member.Host == m.Host && slices.Contains(whole, s.State)
+		return ok && member.Host == m.Host && slices.Contains(intact, s.State)
 	})
 }
 
-// restarted adds programs to those that are started anew on a host.
-func restarted(tasks []certs.Task, host string, programs []string) []certs.Task {
+// addRestarts adds components to those that are restarted on a host.
+func addRestarts(tasks []certs.Task, host string, programs []string) []certs.Task {
 	if len(programs) == 0 {
 		return tasks
 	}

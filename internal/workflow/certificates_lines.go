@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// KubeconfigLine is the command by which people get the kubeconfig that a renewal has
-// rewritten; empty where it has rewritten none.
+// KubeconfigCommand returns the command that copies the renewed kubeconfig to the operator's home
+// directory, or "" if the plan renews none.
 func KubeconfigLine(p plan.Plan) string {
 	for _, n := range p.Config.Kubernetes.Nodes {
 		h, ok := p.Config.Host(n.Host)
@@ -23,7 +23,7 @@ func KubeconfigLine(p plan.Plan) string {
 		if h.Via != cluster.ViaSSH {
 			return fmt.Sprintf("cp %s ~/.kube/config", n.Kubeconfig)
 		}
-		port, login := sshWords(h)
+		port, login := sshArgs(h)
 		if strings.Contains(login, ":") {
 			user, host, _ := strings.Cut(login, "@")
 			login = user + "@[" + host + "]"
@@ -33,7 +33,7 @@ func KubeconfigLine(p plan.Plan) string {
 	return ""
 }
 
-// renews tells whether a plan gives a file on a host a new certificate.
+// renews reports whether a plan renews the certificate in a file on a host.
 func renews(p plan.Plan, host, path string) bool {
 	return slices.ContainsFunc(p.Steps, func(s plan.Step) bool {
 		r, ok := s.Action.(action.RenewCertificates)
@@ -41,8 +41,8 @@ func renews(p plan.Plan, host, path string) bool {
 	})
 }
 
-// FetchLine is the command by which a worker that could not be asked gets the certificate
-// that a renewal has made for it; empty where there is none. It is for root on that worker.
+// FetchCertificateCommand returns the command that root runs on an unreachable worker to install
+// the certificate that a renewal issued for it, or "" if none was issued.
 func FetchLine(p plan.Plan, host string) string {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.IssueCertificates)
@@ -50,18 +50,17 @@ func FetchLine(p plan.Plan, host string) string {
 			continue
 		}
 		from, _ := p.Config.Host(s.Host)
-		port, login := sshWords(from)
+		port, login := sshArgs(from)
 		dir, name := filepath.Split(certs.KubeletFile)
-		// The old one stays until the new one is there, and beside it afterwards.
+		// The old certificate stays in place until the new one has arrived, and is kept as before.pem.
 		return fmt.Sprintf("cd %s && umask 077 && ssh %s%s sudo cat %s > new.pem && grep -q KEY new.pem && cp -L %s before.pem && cp new.pem %s && systemctl restart kubelet",
 			dir, port, login, filepath.Join(a.To, certs.IssuedName(a.Files[0].Path)), name, name)
 	}
 	return ""
 }
 
-// sshWords are what ssh is told to reach a host: the flag of its port, if it needs one, and
-// USER@HOST.
-func sshWords(h cluster.Host) (port, login string) {
+// sshArgs returns the ssh arguments for a host: the port flag, if one is needed, and USER@HOST.
+func sshArgs(h cluster.Host) (port, login string) {
 	a, err := cluster.ParseSSHAddress(h.Address)
 	if h.Via != cluster.ViaSSH || err != nil {
 		return "", "root@" + h.Name

@@ -29,14 +29,14 @@ func TestPrepare(t *testing.T) {
 		{plan.Together, diagnose.StateLost, false}, {plan.Together, diagnose.StateReverted, false}, {plan.None, diagnose.StateStopped, false},
 	} {
 		now := diagnose.Diagnosis{Members: []diagnose.MemberState{{Name: "m1", State: diagnose.StateNoQuorum}, {Name: "m2", State: k.m2}}}
-		tasks := prepare(cfg, []certs.Machine{heard, silent}, now, []certs.Task{{Host: "cp-1"}, {Host: "cp-2", Restart: []string{"kubelet"}}}, k.how)
+		tasks := completeTasks(cfg, []certs.Machine{heard, silent}, now, []certs.Task{{Host: "cp-1"}, {Host: "cp-2", Restart: []string{"kubelet"}}}, k.how)
 		if len(tasks[0].Restart) > 0 || slices.Contains(tasks[1].Restart, "etcd") != k.want {
 			t.Errorf("%+v: %+v", k, tasks)
 		}
 	}
 	// What still shows the certificate from before is started anew, although none is due.
 	silent.Ports = []certs.Port{{Program: "kube-scheduler", File: "/x", Former: true}}
-	if tasks := prepare(cfg, []certs.Machine{heard, silent}, diagnose.Diagnosis{}, nil, plan.OneByOne); len(tasks) != 1 || !slices.Equal(tasks[0].Restart, []string{"kube-scheduler"}) {
+	if tasks := completeTasks(cfg, []certs.Machine{heard, silent}, diagnose.Diagnosis{}, nil, plan.OneByOne); len(tasks) != 1 || !slices.Equal(tasks[0].Restart, []string{"kube-scheduler"}) {
 		t.Errorf("a former certificate: %+v", tasks)
 	}
 }
@@ -44,13 +44,13 @@ func TestPrepare(t *testing.T) {
 // TestWhatARenewalMayStart: nothing, where a diagnosis finds more than certificates wrong.
 func TestWhatARenewalMayStart(t *testing.T) {
 	for scenario, want := range map[string]plan.Restarts{"certs-expired": plan.Together, "majority-lost": plan.None, "all-lost": plan.None, "stopped": plan.None} {
-		if got := restarts(nil, diagnose.Diagnose(stories.Named(scenario).World.Facts)); got != want {
+		if got := restartMode(nil, diagnose.Diagnose(stories.Named(scenario).World.Facts)); got != want {
 			t.Errorf("%s: %v, want %v", scenario, got, want)
 		}
 	}
 	var w Workflow
 	held := diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: diagnose.LeftDisabled}}}
-	if err := w.refusal(certs.Decision{Tasks: []certs.Task{{}}}, held); !errors.Is(err, plan.ErrRefused) {
+	if err := w.renewalRefusal(certs.Decision{Tasks: []certs.Task{{}}}, held); !errors.Is(err, plan.ErrRefused) {
 		t.Errorf("what a case holds back would be let go: %v", err)
 	}
 	for want, err := range map[error]error{ErrUnseen: noneDue(1, 1), plan.ErrRefused: noneDue(0, 1), ErrNoneDue: noneDue(0, 0)} {

@@ -11,10 +11,11 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// ErrNoBackup tells that a vault lacks the backup that was asked for.
+// ErrNoBackup reports that the vault does not have the requested backup.
 var ErrNoBackup = i18n.Errorf("there is no backup")
 
-// PickBackup gives the backup that was named, "newest", or the newest one.
+// PickBackup returns the backup with the given ID. If name is "newest" or empty, it returns the
+// newest recoverable backup.
 func PickBackup(cat vault.Catalogue, name string) (catalog.Entry, error) {
 	if name == "" || name == "newest" {
 		for _, e := range cat.Entries {
@@ -22,24 +23,25 @@ func PickBackup(cat vault.Catalogue, name string) (catalog.Entry, error) {
 				return e, nil
 			}
 		}
-		return catalog.Entry{}, i18n.WithHint(i18n.Errorf("%w in the vault that can be reached", ErrNoBackup), "`salvor vault ls` lists what there is and what is wrong")
+		return catalog.Entry{}, i18n.WithHint(i18n.Errorf("%w on any reachable target", ErrNoBackup), "`salvor vault ls` lists the backups and any problems")
 	}
 	if e, ok := cat.Find(name); ok {
 		return e, nil
 	}
-	return catalog.Entry{}, i18n.WithHint(i18n.Errorf("%w %q", ErrNoBackup, name), "`salvor vault ls` lists what there is")
+	return catalog.Entry{}, i18n.WithHint(i18n.Errorf("%w %q", ErrNoBackup, name), "`salvor vault ls` lists the backups")
 }
 
-// Choice says which backup of a vault is meant.
+// Choice selects a backup in a vault.
 type Choice struct {
-	// Name is its ID; empty is the newest that is proven.
+	// Name is the backup's ID. If it is empty, the newest proven backup is preferred.
 	Name string
-	// Of is the cluster that it must be of, as far as it is known; Any takes one of whatever cluster.
+	// Of is the cluster that the backup must belong to, as far as it is known. Any accepts a backup
+	// of any cluster.
 	Of  catalog.Cluster
 	Any bool
 }
 
-// ChooseBackup finds the backup that is meant, of one cluster only.
+// ChooseBackup returns the selected backup. It fails if the choice is ambiguous between clusters.
 func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choice) (backup.Candidate, error) {
 	all, foreign, cat, err := v.Named(ctx, want.Name, want.Of, time.Now())
 	if err != nil {
@@ -47,7 +49,7 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 	}
 	for _, f := range foreign {
 		if f.ID == want.Name && !want.Any {
-			return backup.Candidate{}, i18n.WithHint(i18n.Errorf("backup %s is refused: %w", want.Name, f.Err), "--any-cluster takes it nevertheless")
+			return backup.Candidate{}, i18n.WithHint(i18n.Errorf("refusing to use backup %s: %w", want.Name, f.Err), "pass --any-cluster to use it anyway")
 		}
 	}
 	if want.Name == "" {
@@ -60,12 +62,12 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 		clusters[c.Cluster.Key()] = true
 	}
 	if want.Name == "" && len(clusters) > 1 && !want.Any {
-		return backup.Candidate{}, i18n.WithHint(i18n.Errorf("the vault holds backups of several clusters"), "say which with --of, or name the backup; `salvor vault ls -o json` tells their identities")
+		return backup.Candidate{}, i18n.WithHint(i18n.Errorf("the vault holds backups of several clusters"), "select a cluster with --of, or specify a backup ID; `salvor vault ls -o json` shows the cluster identities")
 	}
 	for _, c := range all {
 		if (want.Name == "" || c.ID == want.Name) && len(c.Here) > 0 {
 			if want.Name == "" {
-				w.noteFurther(c, all)
+				w.noteHigherRevision(c, all)
 			}
 			return c, nil
 		}
@@ -75,11 +77,11 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 	}
 	for _, c := range all {
 		if (want.Name == "" || c.ID == want.Name) && len(c.Away) > 0 {
-			return c, i18n.WithHint(i18n.Errorf("backup %s lies on media that are not in: %v", c.ID, c.Away), "put one in")
+			return c, i18n.WithHint(i18n.Errorf("backup %s is on removable media that are not inserted: %v", c.ID, c.Away), "insert one of them")
 		}
 	}
 	if down, _ := backup.Down(cat); len(down) > 0 && want.Name != "" {
-		return backup.Candidate{}, i18n.WithHint(i18n.Errorf("%w %q on the targets that responded", ErrNoBackup, want.Name), "`salvor vault ls` lists what there is and what is wrong")
+		return backup.Candidate{}, i18n.WithHint(i18n.Errorf("%w %q on the targets that responded", ErrNoBackup, want.Name), "`salvor vault ls` lists the backups and any problems")
 	}
 	_, err = PickBackup(vault.Catalogue{}, want.Name)
 	return backup.Candidate{}, err
@@ -95,9 +97,9 @@ func preferName(all []backup.Candidate, name string) []backup.Candidate {
 	return named
 }
 
-// noteFurther names the backup whose data goes furthest beyond that of the chosen
-// one: it is not proven, or it was made after a clock had been set back.
-func (w *Workflow) noteFurther(chosen backup.Candidate, all []backup.Candidate) {
+// noteHigherRevision points out a backup that has more data than the chosen one. It was not chosen
+// because it is unproven, or because it was taken after a clock had been set back.
+func (w *Workflow) noteHigherRevision(chosen backup.Candidate, all []backup.Candidate) {
 	best := chosen
 	for _, c := range all {
 		if c.Cluster.ID != "" && c.Cluster.ID == chosen.Cluster.ID && c.Revision > best.Revision && !c.Failed && len(c.Here) > 0 {
@@ -107,9 +109,9 @@ func (w *Workflow) noteFurther(chosen backup.Candidate, all []backup.Candidate) 
 	if best.ID == chosen.ID {
 		return
 	}
-	why := i18n.Textf("is not proven")
 	if best.Proven != nil {
-		why = i18n.Textf("is proven and bears an older time: a clock was set back")
+		w.remark("backup %s has more data (revision %d instead of %d) but an older timestamp, because a clock was set back. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
+		return
 	}
-	w.remark("backup %s holds more, up to revision %d and not only %d; it %s. To take it, name it.", best.ID, best.Revision, chosen.Revision, why)
+	w.remark("backup %s has more data (revision %d instead of %d) but is not proven. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
 }

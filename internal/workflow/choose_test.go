@@ -33,7 +33,7 @@ func TestGetNamesWhatHoldsMore(t *testing.T) {
 	} {
 		said := ""
 		w := Workflow{Tell: func(format string, args ...any) { said += fmt.Sprintf(format, args...) }}
-		w.noteFurther(chosen, append([]backup.Candidate{chosen}, k.others...))
+		w.noteHigherRevision(chosen, append([]backup.Candidate{chosen}, k.others...))
 		if (k.want == "") != (said == "") || !strings.Contains(said, k.want) {
 			t.Errorf("%s: %q", name, said)
 		}

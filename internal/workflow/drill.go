@@ -22,9 +22,9 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// Drill restores a backup, by default the newest, into a throwaway control plane on this
-// machine; the newest with the shipped log, as a recovery would. What kept it from trying is
-// an error; what went wrong is in the record.
+// Drill restores a backup into a throwaway control plane on this host. If id is empty, it uses the
+// newest backup and replays the shipped log on it, as a recovery would. An error means that the
+// drill could not be attempted. Failures during the drill are in the record.
 func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Config, id string) (r drill.Record, err error) {
 	n, _ := cfg.Node(cfg.Own().Name)
 	programs, err := drill.Programs(backup.Expand(cfg.Drill.Programs), n)
@@ -36,7 +36,7 @@ func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 		return r, err
 	}
 	r = drill.Record{Cluster: cfg.Cluster, Backup: c.ID, At: time.Now().UTC(), RPO: c.Age.Round(time.Second).Seconds(), Bytes: c.Bytes}
-	r.Machine, _ = os.Hostname() // it only tells which times compare
+	r.Machine, _ = os.Hostname() // only used to decide which timings are comparable
 	below := cmp.Or(Scratch(cfg), os.TempDir())
 	dir, done, err := tempdir.Make(below, "salvor-drill-")
 	if err != nil {
@@ -51,7 +51,7 @@ func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	if err := cmp.Or(noKey, drill.Room(c.Bytes), durable.Room(below, room+256<<20)); err != nil {
 		return r, err
 	}
-	w.tell("%s", i18n.New("drill.begins", c.ID).In(w.Lang))
+	w.print("%s", i18n.New("drill.begins", c.ID))
 	o := drill.Orders{Dir: dir, Token: w.productionToken(ctx, cfg)}
 	var image string
 	if withLog {
@@ -63,16 +63,16 @@ func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	return r, cmp.Or(ctx.Err(), err)
 }
 
-// replayCopy replays the shipped log on a backup, and gives the snapshot file that comes of
-// it; none where no log goes on from that backup, or the phase has failed.
+// replayCopy replays the shipped log on a backup and returns the resulting snapshot file. It
+// returns "" if no log continues from that backup, or if the replay fails.
 func (w *Workflow) replayCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, dir string, r *drill.Record) (image string) {
 	log, err := pitr.Open(ctx, v, c.Cluster.Name)
 	listed := time.Now()
 	if err == nil {
-		log.Remark = w.tell
+		log.Remark = w.print
 		log.From(c.ID)
 		if _, err = log.End(ctx); errors.Is(err, pitr.ErrOutOfReach) {
-			w.tell("%s", i18n.New("drill.no-log").In(w.Lang))
+			w.print("%s", i18n.New("drill.no-log"))
 			return ""
 		}
 	}
@@ -89,7 +89,7 @@ func (w *Workflow) replayCopy(ctx context.Context, v *backup.Vault, c backup.Can
 	return image
 }
 
-// newestBackup is the newest whether proven or not, unless id names another.
+// newestBackup returns the backup with the given ID, or the newest one, even if it is unproven.
 func newestBackup(ctx context.Context, v *backup.Vault, name, id string) (backup.Candidate, error) {
 	if id == "" {
 		if all, _ := backupsOf(ctx, v, catalog.Cluster{Name: name}); len(all) > 0 {
@@ -99,7 +99,7 @@ func newestBackup(ctx context.Context, v *backup.Vault, name, id string) (backup
 	return v.Choose(ctx, id, name, time.Now())
 }
 
-// restoreCopy writes the copy's data dir: of an image, or without one of the backup.
+// restoreCopy writes the drill's data dir from image, or from the backup if image is empty.
 func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, image string, o *drill.Orders) error {
 	b, err := v.Bundle(ctx, c)
 	if err != nil {
@@ -122,31 +122,32 @@ func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, image
 	return err
 }
 
-// productionToken is empty where production cannot be asked: a drill does not need it.
+// productionToken requests a token from the production cluster. It returns "" on failure, since a
+// drill can run without one.
 func (w *Workflow) productionToken(ctx context.Context, cfg cluster.Config) string {
 	fleet, err := w.Fleet(cfg)
 	if err != nil {
 		return ""
 	}
 	defer fleet.Close()
-	ctx, cancel := context.WithTimeout(ctx, w.budget())
+	ctx, cancel := context.WithTimeout(ctx, w.timeout())
 	defer cancel()
 	token, _ := fleet.Token(ctx, drill.Audience)
 	return token
 }
 
-// KeepDrill judges a drill, and adds it to the trend.
+// SaveDrill compares a drill with earlier ones and stores its record in the vault.
 func (w *Workflow) KeepDrill(ctx context.Context, v *backup.Vault, cfg cluster.Config, r *drill.Record) error {
 	earlier, err := w.Drills(ctx, v, cfg.Cluster, 30)
 	r.Judge(earlier, cfg.Objectives)
 	return errors.Join(err, v.KeepDrill(ctx, cfg.Cluster, r))
 }
 
-// Drills gives the last ones, oldest first.
+// Drills returns the most recent drill records, oldest first.
 func (w *Workflow) Drills(ctx context.Context, v *backup.Vault, name string, last int) ([]drill.Record, error) {
 	found, doubtful, err := v.Drills(ctx, name, last)
 	for _, key := range doubtful {
-		w.tell("%s", i18n.New("drill.doubtful", cluster.PrintableLine(key)).In(w.Lang))
+		w.print("%s", i18n.New("drill.doubtful", cluster.PrintableLine(key)))
 	}
 	all := make([]drill.Record, len(found))
 	for i, raw := range found {

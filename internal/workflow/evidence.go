@@ -14,51 +14,49 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// BeginCase makes the case folder and preserves the evidence, before anything
-// is done.
+// BeginCase creates the case directory and collects the evidence, before anything is changed.
 func (w *Workflow) BeginCase(ctx context.Context, fleet *rpc.Fleet, name string, s Seen) (casefile.Folder, error) {
-	folder, err := w.writeSeen(name, s)
+	caseDir, err := w.saveObservation(name, s)
 	if err != nil {
-		return folder, err
+		return caseDir, err
 	}
-	if err := preserve(ctx, fleet, folder); err != nil {
-		return folder, err
+	if err := collectEvidence(ctx, fleet, caseDir); err != nil {
+		return caseDir, err
 	}
-	if err := Pack(folder, folder.Path(EvidencePack)); err != nil {
-		// The files are there; that they are not in one is no reason to wait.
-		return folder, folder.WriteBytes("evidence/pack-missing.txt", []byte(err.Error()+"\n"))
+	if err := Pack(caseDir, caseDir.Path(EvidencePack)); err != nil {
+		// The files exist, so failing to archive them must not delay the recovery.
+		return caseDir, caseDir.WriteBytes("evidence/pack-missing.txt", []byte(err.Error()+"\n"))
 	}
-	return folder, nil
+	return caseDir, nil
 }
 
-// writeSeen writes what was seen into a case's folder, which is made if it is not
-// there.
-func (w *Workflow) writeSeen(name string, s Seen) (casefile.Folder, error) {
-	folder, err := casefile.Create(w.Cases, name)
+// saveObservation writes the facts and the diagnosis to a case directory, creating it if needed.
+func (w *Workflow) saveObservation(name string, s Seen) (casefile.Folder, error) {
+	caseDir, err := casefile.Create(w.Cases, name)
 	if errors.Is(err, fs.ErrExist) {
-		folder, err = casefile.Open(filepath.Join(w.Cases, name))
+		caseDir, err = casefile.Open(filepath.Join(w.Cases, name))
 	}
 	if err != nil {
-		return folder, err
+		return caseDir, err
 	}
-	return folder, errors.Join(folder.Write(casefile.FactsFile, s.Facts), folder.Write(casefile.DiagnosisFile, s.Diagnosis))
+	return caseDir, errors.Join(caseDir.Write(casefile.FactsFile, s.Facts), caseDir.Write(casefile.DiagnosisFile, s.Diagnosis))
 }
 
-// evidenceBudget is how long each host may take to hand its evidence over.
-const evidenceBudget = 20 * time.Second
+// evidenceTimeout is how long each host has to return its evidence.
+const evidenceTimeout = 20 * time.Second
 
-// preserve stores what every host can still show; all are asked at the same
-// time. A host that cannot be asked is noted, never an error.
-func preserve(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder) error {
+// collectEvidence fetches evidence from all hosts concurrently. An unreachable host is recorded in
+// the case and is not an error.
+func collectEvidence(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder) error {
 	hosts := fleet.Hosts()
 	errs := make([]error, len(hosts))
 	var wg sync.WaitGroup
 	for i, h := range hosts {
 		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, evidenceBudget)
+			ctx, cancel := context.WithTimeout(ctx, evidenceTimeout)
 			defer cancel()
 			files, err := h.Evidence(ctx, fleet.Config)
-			errs[i] = keep(folder, h.Name, files, err)
+			errs[i] = saveEvidence(caseDir, h.Name, files, err)
 		})
 	}
 	wg.Wait()
@@ -68,13 +66,13 @@ func preserve(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder) err
 // evidenceWriters is how many of a host's files are written at the same time.
 const evidenceWriters = 16
 
-// keep stores one host's evidence, or why there is none. A host names its
-// files itself; a name that leads out of its folder is not followed.
-func keep(folder casefile.Folder, host string, files []observe.EvidenceFile, missing error) error {
+// saveEvidence stores one host's evidence, or the reason why it is missing. File names come from
+// the host, so names that would escape its directory are skipped.
+func saveEvidence(caseDir casefile.Folder, host string, files []observe.EvidenceFile, missing error) error {
 	if missing != nil {
-		return folder.WriteBytes("evidence/"+host+"-missing.txt", []byte(missing.Error()+"\n"))
+		return caseDir.WriteBytes("evidence/"+host+"-missing.txt", []byte(missing.Error()+"\n"))
 	}
-	// Side by side, the files share the file system's flushes.
+	// Concurrent writes share the file system's flushes.
 	errs := make([]error, len(files))
 	slots := make(chan struct{}, evidenceWriters)
 	var wg sync.WaitGroup
@@ -84,7 +82,7 @@ func keep(folder casefile.Folder, host string, files []observe.EvidenceFile, mis
 		}
 		slots <- struct{}{}
 		wg.Go(func() {
-			errs[i] = folder.WriteBytes("evidence/"+host+"/"+f.Name, f.Data)
+			errs[i] = caseDir.WriteBytes("evidence/"+host+"/"+f.Name, f.Data)
 			<-slots
 		})
 	}

@@ -20,25 +20,22 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/observe"
 )
 
-// EvidencePack is the file in a case folder that holds everything which may
-// leave the house.
+// EvidencePack is the archive in a case directory that is safe to share outside the organization.
 const EvidencePack = "evidence.tgz"
 
-// digestList names every other file of a pack with its sha256, as sha256sum
-// writes it.
+// digestList lists the SHA-256 of every other file in the archive, in the format of sha256sum.
 const digestList = "SHA256SUMS"
 
-// Pack writes facts, diagnosis, report and evidence of a case into one
-// file, with a list of digests. The order is that of the names, so that the
-// same files make the same pack.
-func Pack(folder casefile.Folder, to string) error {
+// Pack archives the facts, diagnosis, reports and evidence of a case, with a list of checksums.
+// Files are sorted by name, so the same input produces the same archive.
+func Pack(caseDir casefile.Folder, to string) error {
 	var names []string
-	err := filepath.WalkDir(folder.Dir, func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(caseDir.Dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
 			return err
 		}
-		rel, err := filepath.Rel(folder.Dir, path)
-		if err == nil && packed(rel) {
+		rel, err := filepath.Rel(caseDir.Dir, path)
+		if err == nil && belongsInPack(rel) {
 			names = append(names, rel)
 		}
 		return err
@@ -51,7 +48,7 @@ func Pack(folder casefile.Folder, to string) error {
 	z := gzip.NewWriter(&out)
 	t := tar.NewWriter(z)
 	put := func(name string, b []byte) error {
-		if err := t.WriteHeader(&tar.Header{Name: folder.Name() + "/" + name, Mode: 0o600, Size: int64(len(b)), Format: tar.FormatPAX}); err != nil {
+		if err := t.WriteHeader(&tar.Header{Name: caseDir.Name() + "/" + name, Mode: 0o600, Size: int64(len(b)), Format: tar.FormatPAX}); err != nil {
 			return err
 		}
 		_, err := t.Write(b)
@@ -59,9 +56,9 @@ func Pack(folder casefile.Folder, to string) error {
 	}
 	var sums strings.Builder
 	for _, n := range names {
-		b, err := os.ReadFile(folder.Path(n))
+		b, err := os.ReadFile(caseDir.Path(n))
 		if err == nil {
-			b, err = clean(n, b)
+			b, err = redact(n, b)
 		}
 		if err == nil {
 			sum := sha256.Sum256(b)
@@ -87,21 +84,21 @@ func Pack(folder casefile.Folder, to string) error {
 	return nil
 }
 
-// clean cuts secrets out of the facts and what was made of them: the configuration
-// in them may hold a process's environment, an address a password. The evidence was
-// cleaned where it was collected.
-func clean(name string, b []byte) ([]byte, error) {
+// redact removes secrets from the facts and the documents derived from them. The configuration may
+// contain a process environment, and a URL may contain a password. Evidence files were already
+// redacted on their hosts.
+func redact(name string, b []byte) ([]byte, error) {
 	if strings.HasPrefix(name, "evidence"+string(filepath.Separator)) {
 		return b, nil
 	}
 	if b = observe.Redact(b); filepath.Ext(name) == ".json" && !json.Valid(b) {
-		return nil, i18n.Errorf("%s cannot be cleaned of secrets", name)
+		return nil, i18n.Errorf("cannot redact %s: the result is not valid JSON", name)
 	}
 	return b, nil
 }
 
-// packed tells which files of a case belong into the pack.
-func packed(name string) bool {
+// belongsInPack reports whether a case file is included in the archive.
+func belongsInPack(name string) bool {
 	switch name {
 	case casefile.FactsFile, casefile.DiagnosisFile, "report.md", "report.html", "report.json":
 		return true

@@ -16,7 +16,7 @@ import (
 func TestKeepStaysInItsFolder(t *testing.T) {
 	folder := casefile.Folder{Dir: t.TempDir()}
 	files := []observe.EvidenceFile{{Name: "../../plan.json", Data: []byte("{}")}, {Name: "/abs", Data: []byte("x")}, {Name: "files/etc/fstab", Data: []byte("ok")}}
-	if err := keep(folder, "cp-1", files, nil); err != nil {
+	if err := saveEvidence(folder, "cp-1", files, nil); err != nil {
 		t.Fatal(err)
 	}
 	var found []string
@@ -29,7 +29,7 @@ func TestKeepStaysInItsFolder(t *testing.T) {
 	if err != nil || len(found) != 1 || found[0] != folder.Path("evidence/cp-1/files/etc/fstab") {
 		t.Errorf("%v: kept %v", err, found)
 	}
-	if err := keep(folder, "cp-2", nil, errors.New("no route to host")); err != nil {
+	if err := saveEvidence(folder, "cp-2", nil, errors.New("no route to host")); err != nil {
 		t.Fatal(err)
 	}
 	if b, err := os.ReadFile(folder.Path("evidence/cp-2-missing.txt")); err != nil || string(b) != "no route to host\n" {

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// fetchCase copies a case's mirror from a host into the cases folder.
+// fetchCase copies a case's mirror from a host into the cases directory.
 func (w *Workflow) fetchCase(ctx context.Context, from, name string) error {
 	cfg, err := w.Config()
 	if err != nil {
@@ -39,45 +39,45 @@ func (w *Workflow) copyMirror(ctx context.Context, h *rpc.Host, name string) err
 	for _, doc := range []string{casefile.PlanFile, casefile.JournalFile, casefile.FormatFile, casefile.FactsFile, casefile.DiagnosisFile} {
 		b, err := client.GetCase(ctx, name, doc)
 		if errors.Is(err, fs.ErrNotExist) && docs[casefile.JournalFile] != nil {
-			continue // a task's case holds no facts
+			continue // the case of a task has no facts
 		}
 		if err != nil {
-			return i18n.WithHint(err, "`salvor cases` lists the mirrors that each host keeps")
+			return i18n.WithHint(err, "`salvor cases` lists the mirrors on each host")
 		}
 		docs[doc] = b
 	}
-	return w.keepMirror(name, docs)
+	return w.saveMirror(name, docs)
 }
 
-// keepMirror makes a case folder of a mirror's documents. It appears whole or
-// not at all, so that an interrupted fetch can be repeated.
-func (w *Workflow) keepMirror(name string, docs map[string][]byte) error {
+// saveMirror creates a case directory from a mirror's documents. It is atomic, so an interrupted
+// fetch can be repeated.
+func (w *Workflow) saveMirror(name string, docs map[string][]byte) error {
 	final := filepath.Join(w.Cases, name)
 	if _, err := os.Lstat(final); !errors.Is(err, fs.ErrNotExist) {
-		return i18n.WithHint(errors.Join(i18n.Errorf("case folder %s: %w", final, fs.ErrExist), err), "that case is here already: `salvor resume %s` without --from", name)
+		return i18n.WithHint(errors.Join(i18n.Errorf("case directory %s: %w", final, fs.ErrExist), err), "the case already exists locally: run `salvor resume %s` without --from", name)
 	}
 	random, err := randomHex(4)
 	if err != nil {
 		return err
 	}
-	folder, err := casefile.Create(w.Cases, fetching+name+"-"+random)
+	caseDir, err := casefile.Create(w.Cases, partialCasePrefix+name+"-"+random)
 	if err != nil {
 		return err
 	}
 	for doc, b := range docs {
-		if err := folder.WriteBytes(doc, b); err != nil {
+		if err := caseDir.WriteBytes(doc, b); err != nil {
 			return err
 		}
 	}
-	if err := os.Rename(folder.Dir, final); err != nil {
-		return i18n.Errorf("keep the mirror of case %s: %w", name, err)
+	if err := os.Rename(caseDir.Dir, final); err != nil {
+		return i18n.Errorf("save the mirror of case %s: %w", name, err)
 	}
 	parent, err := os.Open(w.Cases)
 	if err != nil {
-		return i18n.Errorf("keep the mirror of case %s: %w", name, err)
+		return i18n.Errorf("save the mirror of case %s: %w", name, err)
 	}
 	return errors.Join(parent.Sync(), parent.Close())
 }
 
-// fetching begins the name of a case folder that is not whole yet.
-const fetching = ".fetching-"
+// partialCasePrefix starts the name of a case directory that is still being fetched.
+const partialCasePrefix = ".fetching-"

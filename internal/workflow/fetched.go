@@ -8,9 +8,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// fetchedFor finds the folders of fetched backups: case, host, path. A host that
-// cannot be asked is left out; who lists cases has said so already.
-func fetchedFor(ctx context.Context, fleet *rpc.Fleet) map[string]map[string]string {
+// fetchedBackups returns the directories of fetched backups, by case and then by host. Unreachable
+// hosts are skipped, because the callers report them separately.
+func fetchedBackups(ctx context.Context, fleet *rpc.Fleet) map[string]map[string]string {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	at := map[string]map[string]string{}
@@ -34,8 +34,8 @@ func fetchedFor(ctx context.Context, fleet *rpc.Fleet) map[string]map[string]str
 	return at
 }
 
-// withFetched notes fetched backups with their cases, and adds a line for each
-// case that nothing else is known of.
+// withFetched records in each line the hosts that hold a fetched backup, and adds a line for each
+// case that is known only by such a backup.
 func withFetched(lines []CaseLine, at map[string]map[string]string) []CaseLine {
 	for name, paths := range at {
 		var hosts []string

@@ -12,7 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// Guard makes sure that there is a proven backup.
+// Guard ensures that a proven backup exists. It takes and test-restores a new one, unless the vault
+// has one that is no older than within.
 func (w *Workflow) Guard(ctx context.Context, v *backup.Vault, cfg cluster.Config, within time.Duration) error {
 	if within > 0 {
 		if ok, err := w.recentEnough(ctx, v, cfg, within); ok || err != nil {
@@ -20,14 +21,14 @@ func (w *Workflow) Guard(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 		}
 	}
 	if _, err := v.Identities(); err != nil {
-		return i18n.Errorf("a backup could not be proven here: %w", err) // before one is made
+		return i18n.Errorf("cannot test-restore a backup on this host: %w", err) // fail before taking one
 	}
 	done, err := w.BackUp(ctx, v, cfg, nil)
 	if err != nil {
 		return err
 	}
 	for _, n := range done.Manifest.Missing {
-		w.tell("lacks: %s", backup.NoteText(n).In(w.Lang))
+		w.print("warning: %s", backup.NoteText(n))
 	}
 	e, err := FindBackup(ctx, v, done)
 	if err != nil {
@@ -37,16 +38,15 @@ func (w *Workflow) Guard(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	if err != nil {
 		return i18n.Errorf("%w: %w", ErrUnproven, err)
 	}
-	w.tell("backup %s is proven up to L%d", proof.Backup, proof.Level)
+	w.print("backup %s passed its test restore up to level L%d", proof.Backup, proof.Level)
 	return nil
 }
 
-// recentEnough tells whether a proven backup of the data that lives now is no
-// older than within.
+// recentEnough reports whether the current cluster has a proven backup that is no older than within.
 func (w *Workflow) recentEnough(ctx context.Context, v *backup.Vault, cfg cluster.Config, within time.Duration) (bool, error) {
 	of, err := w.identity(ctx, cfg)
 	if err != nil {
-		w.tell("%v: no earlier backup counts", err)
+		w.print("ignoring earlier backups: %v", err)
 		return false, ctx.Err()
 	}
 	cat, err := v.ListOwn(ctx)
@@ -56,14 +56,14 @@ func (w *Workflow) recentEnough(ctx context.Context, v *backup.Vault, cfg cluste
 	for _, e := range cat.Entries {
 		old := time.Since(e.Manifest.Created)
 		if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && e.Recoverable() && backup.Of(e.Manifest, of) && old >= 0 && old <= within {
-			w.tell("backup %s is %s old and proven %s", e.Manifest.ID, i18n.Ago(old), proof.When.Format(time.RFC3339))
+			w.print("backup %s is %s old and was test-restored at %s", e.Manifest.ID, i18n.Ago(old), proof.When.Format(time.RFC3339))
 			return true, nil
 		}
 	}
 	return false, nil
 }
 
-// identity reads from the data which cluster it is.
+// identity reads the cluster's identity from its data.
 func (w *Workflow) identity(ctx context.Context, cfg cluster.Config) (catalog.Cluster, error) {
 	fleet, err := w.Fleet(cfg)
 	if err != nil {
@@ -73,7 +73,7 @@ func (w *Workflow) identity(ctx context.Context, cfg cluster.Config) (catalog.Cl
 	return backup.Identity(ctx, fleet)
 }
 
-// FindBackup finds what was just made.
+// FindBackup returns the catalog entry of a backup that was just taken.
 func FindBackup(ctx context.Context, v *backup.Vault, done backup.Done) (catalog.Entry, error) {
 	cat, err := v.List(ctx)
 	if err != nil {
@@ -81,14 +81,14 @@ func FindBackup(ctx context.Context, v *backup.Vault, done backup.Done) (catalog
 	}
 	e, ok := cat.Find(done.Manifest.ID)
 	if !ok {
-		return e, i18n.Errorf("%w: backup %s was made and is not in the vault", ErrUnproven, done.Manifest.ID)
+		return e, i18n.Errorf("%w: backup %s was written but is missing from the vault", ErrUnproven, done.Manifest.ID)
 	}
 	return e, nil
 }
 
-// Scratch gives the folder in which backups are proven: the configured one,
-// else one of the agent's own, since the temporary folder may lie in memory. It
-// is empty, which is the temporary one, where that cannot be made.
+// ScratchDir returns the directory for test restores. The default is below the agent's state
+// directory, because the system's temporary directory may be in memory. If that cannot be created,
+// ScratchDir returns "", which stands for the temporary directory.
 func Scratch(cfg cluster.Config) string {
 	if cfg.Backup != nil && cfg.Backup.Scratch != "" {
 		return backup.Expand(cfg.Backup.Scratch)
@@ -96,22 +96,22 @@ func Scratch(cfg cluster.Config) string {
 	if len(cfg.Hosts) == 0 {
 		return ""
 	}
-	dir := filepath.Join(agentState(cfg), "scratch")
+	dir := filepath.Join(agentStateDir(cfg), "scratch")
 	if err := durable.MakeDir(dir); err != nil {
 		return ""
 	}
 	return dir
 }
 
-// agentState gives the folder in which an agent remembers what it did.
-func agentState(cfg cluster.Config) string {
+// agentStateDir returns the agent's state directory.
+func agentStateDir(cfg cluster.Config) string {
 	if cfg.Backup != nil && cfg.Backup.StateDir != "" {
 		return backup.Expand(cfg.Backup.StateDir)
 	}
 	return filepath.Join(cfg.Hosts[0].State(), "agent")
 }
 
-// BackUp makes one backup.
+// BackUp takes one backup.
 func (w *Workflow) BackUp(ctx context.Context, v *backup.Vault, cfg cluster.Config, fence backup.Fence) (backup.Done, error) {
 	fleet, err := w.Fleet(cfg)
 	if err != nil {
@@ -120,7 +120,7 @@ func (w *Workflow) BackUp(ctx context.Context, v *backup.Vault, cfg cluster.Conf
 	defer fleet.Close()
 	done, err := backup.Job{Vault: v, Fleet: fleet, Version: w.Version, Fence: fence, NewCluster: w.NewCluster, Say: w.remark}.Run(ctx)
 	if err == nil && cfg.Runbook.Keep {
-		w.keepRunbook(ctx, v, fleet)
+		w.storeRunbook(ctx, v, fleet)
 	}
 	return done, err
 }

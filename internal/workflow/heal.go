@@ -18,33 +18,33 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
-// healer looks after the control plane from one of its machines.
+// healer monitors and repairs the control plane from one of its hosts.
 type healer struct {
 	*Workflow
-	// whole is salvor.yaml, cfg its control planes.
+	// whole is all of salvor.yaml. cfg is limited to the control plane hosts.
 	whole, cfg cluster.Config
 	me         string
-	folder     heal.Folder
+	stateDir   heal.Folder
 	state      heal.State
 	streak     heal.Streak
-	// looked is when it last made a whole diagnosis.
-	looked time.Time
-	// refused are the changes of the pool that are still owed, by machine.
-	refused map[string]refusal
-	// told are the reasons for which a person was called since all was well.
-	told map[string]bool
+	// diagnosedAt is the time of the last full diagnosis.
+	diagnosedAt time.Time
+	// refused holds the load balancer changes that failed and must be retried, by host.
+	refused map[string]poolFailure
+	// alerted holds the message keys of the alerts sent since the cluster was last healthy.
+	alerted map[string]bool
 }
 
-// Heal does so until ctx ends.
+// Heal runs the self-healing loop on host me until ctx is done.
 func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Host) error {
 	cfg := whole.ControlPlanes()
-	h := &healer{Workflow: w, whole: whole, cfg: cfg, me: me.Name, folder: heal.FolderOf(me), told: map[string]bool{}, refused: map[string]refusal{}}
-	only, err := agent.OpenFolder(filepath.Join(string(h.folder), "lock"))
+	h := &healer{Workflow: w, whole: whole, cfg: cfg, me: me.Name, stateDir: heal.FolderOf(me), alerted: map[string]bool{}, refused: map[string]poolFailure{}}
+	only, err := agent.OpenFolder(filepath.Join(string(h.stateDir), "lock"))
 	if err != nil {
 		return err
 	}
 	defer only.Close()
-	status, err := h.folder.Status()
+	status, err := h.stateDir.Status()
 	if err != nil {
 		return err
 	}
@@ -54,44 +54,44 @@ func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Ho
 	}
 	defer fleet.Close()
 	h.state, w.NoCanary = status.State, true
-	w.log("healer of %s; it may: %v", h.me, cfg.Heal.May)
-	for pause(ctx, h.untilTurn()) {
-		if h.stillWell(ctx, fleet) {
+	w.log("self-healing started on %s; allowed repairs: %v", h.me, cfg.Heal.May)
+	for pause(ctx, h.untilNextCheck()) {
+		if h.stillHealthy(ctx, fleet) {
 			h.followPool(ctx)
 			continue
 		}
-		switch _, d := h.look(ctx, fleet, observe.HashNone); {
+		switch _, d := h.diagnose(ctx, fleet, observe.HashNone); {
 		case ctx.Err() != nil:
 		case d.Act && d.By == h.me:
 			h.repair(ctx, d.Need)
 		case d.Call.Key != "":
-			h.call(ctx, d.Call)
-		case h.state.Last.Well() && len(h.told) > 0 && h.notify(ctx, cfg, critical("heal-recovery", ""), i18n.New("heal.over")):
-			clear(h.told)
+			h.alertOnce(ctx, d.Call)
+		case h.state.Last.Well() && len(h.alerted) > 0 && h.notify(ctx, cfg, critical("heal-recovery", ""), i18n.New("heal.over")):
+			clear(h.alerted)
 		}
 		h.followPool(ctx)
 	}
 	return nil
 }
 
-// untilTurn spreads the healers over their interval: looks at the same moment would load a
-// cluster in trouble, and be one opinion.
-func (h *healer) untilTurn() time.Duration {
+// untilNextCheck staggers the healers over the check interval. Simultaneous checks would add load
+// to a struggling cluster, and would not be independent observations.
+func (h *healer) untilNextCheck() time.Duration {
 	every, all := h.cfg.Heal.Every.Or(time.Minute), h.cfg.Machines()
 	offset := every / time.Duration(len(h.cfg.Hosts)) * time.Duration(slices.Index(all, h.me))
 	return every - (time.Duration(time.Now().UnixNano())+offset)%every
 }
 
-func (h *healer) call(ctx context.Context, why i18n.Text) {
-	if !h.told[why.Key] {
-		h.told[why.Key] = h.notify(ctx, h.cfg, critical("heal", ""), i18n.New("heal.call", why.In(h.Lang)))
+func (h *healer) alertOnce(ctx context.Context, why i18n.Text) {
+	if !h.alerted[why.Key] {
+		h.alerted[why.Key] = h.notify(ctx, h.cfg, critical("heal", ""), i18n.New("heal.call", why))
 	}
 }
 
-func (h *healer) look(ctx context.Context, fleet *rpc.Fleet, hashes observe.Hashes) (Seen, heal.Decision) {
-	seen := Observe(ctx, fleet, h.budget(), hashes)
-	h.looked = time.Now()
-	signsOfLife(ctx, h.cfg, seen.Facts.Hosts)
+func (h *healer) diagnose(ctx context.Context, fleet *rpc.Fleet, hashes observe.Hashes) (Seen, heal.Decision) {
+	seen := Observe(ctx, fleet, h.timeout(), hashes)
+	h.diagnosedAt = time.Now()
+	probeUnreachable(ctx, h.cfg, seen.Facts.Hosts)
 	s, all := heal.See(seen.Facts, seen.Diagnosis, expiring(ctx, fleet)), fleet.Healers(ctx)
 	h.state.Recall(all)
 	s.Confer(h.cfg.Heal, h.me, all)
@@ -108,13 +108,13 @@ func (h *healer) look(ctx context.Context, fleet *rpc.Fleet, hashes observe.Hash
 	if s.Awaits(all) {
 		h.streak = heal.Streak{}
 	}
-	if err := errors.Join(h.folder.Keep(h.state), h.folder.Note(s)); err != nil {
+	if err := errors.Join(h.stateDir.Keep(h.state), h.stateDir.Note(s)); err != nil {
 		s.Doubt = i18n.New("heal.failed", err)
 	}
 	return seen, h.streak.Decide(h.cfg.Heal, s, repairs)
 }
 
-// expiring is the first machine with certificates that are due.
+// expiring returns the first host with certificates that are due for renewal, or "".
 func expiring(ctx context.Context, fleet *rpc.Fleet) string {
 	if due := certs.Decide(fleet.Certificates(ctx, DefaultBudget), RenewWithin).Tasks; len(due) > 0 {
 		return due[0].Host
@@ -122,19 +122,20 @@ func expiring(ctx context.Context, fleet *rpc.Fleet) string {
 	return ""
 }
 
-// stillWell spares a cluster that serves all but one diagnosis an hour.
-func (h *healer) stillWell(ctx context.Context, fleet *rpc.Fleet) bool {
-	if !h.state.Last.Well() || len(h.told) > 0 || time.Since(h.looked) > time.Hour {
+// stillHealthy is a cheap check that a healthy cluster has not changed. While it passes, the full
+// diagnosis runs only once an hour.
+func (h *healer) stillHealthy(ctx context.Context, fleet *rpc.Fleet) bool {
+	if !h.state.Last.Well() || len(h.alerted) > 0 || time.Since(h.diagnosedAt) > time.Hour {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, h.budget())
+	ctx, cancel := context.WithTimeout(ctx, h.timeout())
 	defer cancel()
 	leaders := map[cluster.ID]bool{}
 	for _, m := range h.cfg.Members {
-		at, _ := fleet.Host(m.Host) // it is the configuration's
+		at, _ := fleet.Host(m.Host) // the host comes from the configuration
 		live, _ := at.Live(ctx, h.cfg, m.Name)
 		if leaders[live.Value.Leader] = true; !live.Value.Linearizable.Value || len(live.Value.Alarms.Value) > 0 || len(leaders) > 1 ||
-			live.Value.Term != h.state.Last.Term { // a member may have come back as another
+			live.Value.Term != h.state.Last.Term { // a member may have come back with different data
 			return false
 		}
 	}
@@ -146,11 +147,12 @@ func (h *healer) stillWell(ctx context.Context, fleet *rpc.Fleet) bool {
 		}
 	}
 	h.state.Last.At = time.Now()
-	return expiring(ctx, fleet) == "" && h.folder.Keep(h.state) == nil && h.folder.Note(h.state.Last) == nil
+	return expiring(ctx, fleet) == "" && h.stateDir.Keep(h.state) == nil && h.stateDir.Note(h.state.Last) == nil
 }
 
-// signsOfLife notes any of machines that were not reached, a refused connection too: only their sshd may be down.
-func signsOfLife(ctx context.Context, cfg cluster.Config, hosts []cluster.HostFacts) {
+// probeUnreachable records which ports of each unreachable host show any sign of life, including a
+// refused connection. It may be only sshd that is down.
+func probeUnreachable(ctx context.Context, cfg cluster.Config, hosts []cluster.HostFacts) {
 	for i, f := range hosts {
 		if h, _ := cfg.Host(f.Name); !f.Reached.OK {
 			hosts[i].Heard = slices.Sorted(maps.Keys(nodehealth.Listen(ctx, portsOf(cfg, h))))

@@ -3,7 +3,6 @@ package workflow
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
@@ -20,8 +19,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// planFiles makes the first plan for a machine that has come bare: it gets the files of the one
-// that it stands in for.
+// planFiles makes the first of two plans for a blank replacement host. It restores the files of the
+// host that was replaced.
 func (h *healer) planFiles(ctx context.Context, fleet *rpc.Fleet, seen Seen, name string) (plan.Plan, error) {
 	b, err := h.ownFiles(ctx, seen)
 	if err != nil {
@@ -31,22 +30,22 @@ func (h *healer) planFiles(ctx context.Context, fleet *rpc.Fleet, seen Seen, nam
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	lookBare(ctx, h.cfg, lines, nil, false)
+	inspectHosts(ctx, h.cfg, lines, nil, false)
 	own := refills(lines, nil)
 	if len(own) == 0 {
-		return plan.Plan{}, errors.New(cmp.Or(lines[0].Why, "the backup has none of the files that the machine lacks"))
+		return plan.Plan{}, lines[0].failure(i18n.Errorf("the backup has none of the files that the host is missing"))
 	}
-	if bringFiles(ctx, lines, nil, name); lines[0].Why != "" {
-		return plan.Plan{}, errors.New(lines[0].Why)
+	if uploadFiles(ctx, lines, nil, name); lines[0].Why != "" {
+		return plan.Plan{}, lines[0].WhyText.Err()
 	}
 	own[0].Units = true
 	return plan.PutBack(h.cfg, own, name)
 }
 
-// ownFiles gives the newest bundle that has this machine. It refuses one from before an upgrade or
-// a change of keys.
+// ownFiles returns the newest bundle that has this host's files. It refuses a bundle that predates
+// an upgrade or a key change.
 func (h *healer) ownFiles(ctx context.Context, seen Seen) (bundle.Bundle, error) {
-	v, err := OpenVault(h.whole, backup.Options{ListWithin: h.budget()})
+	v, err := OpenVault(h.whole, backup.Options{ListWithin: h.timeout()})
 	if err != nil {
 		return bundle.Bundle{}, err
 	}
@@ -72,16 +71,16 @@ func (h *healer) ownFiles(ctx context.Context, seen Seen) (bundle.Bundle, error)
 		if at := slices.IndexFunc(b.Hosts, func(x bundle.Host) bool { return x.Name == h.me && len(x.Files) > 0 }); at >= 0 {
 			n, _ := h.cfg.Node(h.me)
 			if changed := outdated(b.Hosts[at].Command(n.APIServer), newest, seen.Facts); len(changed) > 0 {
-				return b, i18n.Errorf("backup %s is the last with files of %s, and the other API servers have another %s", c.ID, h.me, strings.Join(changed, ", "))
+				return b, i18n.Errorf("backup %s is the newest with files of %s, but the other API servers now have a different %s", c.ID, h.me, strings.Join(changed, ", "))
 			}
 			return b, nil
 		}
 	}
-	return bundle.Bundle{}, i18n.Errorf("no backup of this etcd cluster with files of %s is within reach", h.me)
+	return bundle.Bundle{}, i18n.Errorf("no reachable backup of this etcd cluster has the files of %s", h.me)
 }
 
-// outdated names what a machine's API server would have to share with the newest backup's, and with
-// those that run, and does not.
+// outdated returns the settings in which a host's API server differs from the one in the newest
+// backup, or from the running ones, and which they all must share.
 func outdated(own, newest bundle.Command, f cluster.Facts) []string {
 	if len(own.Argv) == 0 || len(newest.Argv) == 0 {
 		return nil
@@ -97,46 +96,46 @@ func outdated(own, newest bundle.Command, f cluster.Facts) []string {
 	return standby.Differing(mine, theirs)
 }
 
-// join goes on from the first plan, which has brought the files or failed at it. Unless it comes to
-// the start of the member, the machine is held back: its next boot would start an etcd without
-// data, and an API server on that.
-func (h *healer) join(ctx context.Context, fleet *rpc.Fleet, need heal.Need, folder casefile.Folder, err error) (casefile.Folder, error) {
+// join continues after the first plan, whose result is err. Unless the member gets as far as being
+// started, the host's control plane is disabled. Otherwise its next boot would start etcd without
+// data, and an API server on top of that.
+func (h *healer) join(ctx context.Context, fleet *rpc.Fleet, need heal.Need, caseDir casefile.Folder, err error) (casefile.Folder, error) {
 	if err == nil {
 		var second casefile.Folder
 		if second, err = h.joinMember(ctx, fleet, need); second.Dir != "" {
-			folder = second
+			caseDir = second
 		}
 	}
-	if err == nil || cameToAStart(folder) {
-		return folder, err
+	if err == nil || startedMember(caseDir) {
+		return caseDir, err
 	}
 	_, failed := h.unattended(context.WithoutCancel(ctx), fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
 		return plan.HoldBack(h.cfg, h.me, name)
 	}, nil)
 	if failed != nil {
-		return folder, i18n.Errorf("%w; do not reboot %s, whose control plane could not be disabled: %w", err, h.me, failed)
+		return caseDir, i18n.Errorf("%w; do not reboot %s, whose control plane could not be disabled: %w", err, h.me, failed)
 	}
-	return folder, i18n.Errorf("%w; the control plane of %s is disabled until `salvor recover`", err, h.me)
+	return caseDir, i18n.Errorf("%w; the control plane of %s stays disabled until you run `salvor recover`", err, h.me)
 }
 
-// cameToAStart tells that a case has started a member, which may vote by now.
-func cameToAStart(folder casefile.Folder) bool {
-	entries, _ := casefile.ReadJournal(folder.Path(casefile.JournalFile)) // without one it has done nothing
+// startedMember reports whether a case has started a member, which may be voting by now.
+func startedMember(caseDir casefile.Folder) bool {
+	entries, _ := casefile.ReadJournal(caseDir.Path(casefile.JournalFile)) // no journal means that nothing ran
 	return slices.ContainsFunc(entries, func(e casefile.Entry) bool {
 		return e.Event == casefile.EventDone && strings.HasPrefix(string(e.Step), string(action.KindStartMember)+"@")
 	})
 }
 
-// joinMember makes and carries out the second plan. Only now that the machine has its files can
-// they be held against the cluster's.
+// joinMember makes and runs the second plan. The host's files can only be compared with the
+// cluster's now that they are restored.
 func (h *healer) joinMember(ctx context.Context, fleet *rpc.Fleet, need heal.Need) (casefile.Folder, error) {
 	return h.unattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
-		seen := Observe(ctx, fleet, h.budget(), h.Hashes)
-		if _, err := h.writeSeen(name, seen); err != nil {
+		seen := Observe(ctx, fleet, h.timeout(), h.Hashes)
+		if _, err := h.saveObservation(name, seen); err != nil {
 			return plan.Plan{}, err
 		}
 		if doubt := heal.StillJoins(seen.Facts, seen.Diagnosis, need); doubt.Key != "" {
-			return plan.Plan{}, errors.New(doubt.In(h.Lang))
+			return plan.Plan{}, doubt.Err()
 		}
 		p, err := h.Plan(ctx, fleet, seen, name, cluster.Source{})
 		return p, cmp.Or(err, heal.Permits(h.cfg.Heal, p, h.me))

@@ -13,19 +13,19 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// refusal is a change of the pool that has failed.
-type refusal struct {
+// poolFailure is a load balancer change that failed.
+type poolFailure struct {
 	at time.Time
 	on bool
-	// untold is the call for a person, until the webhook has taken it.
-	untold i18n.Text
+	// unsent is the alert about the failure, until the webhook has accepted it.
+	unsent i18n.Text
 }
 
-// followPool has the load balancer send to the ordered machines again whose members serve, however
-// they have come to. What has failed it tries again once an hour.
+// followPool re-enables replaced hosts on the load balancers once their members are serving, no
+// matter how they rejoined. Failed changes are retried once an hour.
 func (h *healer) followPool(ctx context.Context) {
-	thrown := slices.ContainsFunc(slices.Collect(maps.Values(h.state.Switches)), func(off string) bool { return off != "" })
-	may := !thrown && slices.Contains(h.cfg.Heal.May, cluster.FollowPool)
+	killSwitchSet := slices.ContainsFunc(slices.Collect(maps.Values(h.state.Switches)), func(off string) bool { return off != "" })
+	may := !killSwitchSet && slices.Contains(h.cfg.Heal.May, cluster.FollowPool)
 	before := len(h.state.Disabled)
 	h.state.Disabled = slices.DeleteFunc(h.state.Disabled, func(host string) bool {
 		on := !slices.Contains(h.state.Ordered, host)
@@ -36,18 +36,18 @@ func (h *healer) followPool(ctx context.Context) {
 		if may && due {
 			return h.switchServer(ctx, host, on) && on
 		}
-		h.tellRefusal(ctx, host)
+		h.alertPoolFailure(ctx, host)
 		return false
 	})
 	if len(h.state.Disabled) < before {
-		if err := h.folder.Keep(h.state); err != nil {
+		if err := h.stateDir.Keep(h.state); err != nil {
 			h.log("%v", err)
 		}
 	}
 }
 
-// switchServer enables or disables a machine on all load balancers that answer, and calls a person
-// for the others.
+// switchServer enables or disables a host on every load balancer, and reports whether all of them
+// succeeded. It sends an alert about those that failed.
 func (h *healer) switchServer(ctx context.Context, host string, on bool) bool {
 	var err error
 	n, _ := h.cfg.Node(host)
@@ -64,17 +64,17 @@ func (h *healer) switchServer(ctx context.Context, host string, on bool) bool {
 	}
 	r, failed := h.refused[host]
 	if !failed || r.on != on {
-		r = refusal{on: on, untold: i18n.New("heal.pool", host, err)}
+		r = poolFailure{on: on, unsent: i18n.New("heal.pool", host, err)}
 	}
 	r.at = time.Now()
 	h.refused[host] = r
-	h.tellRefusal(ctx, host)
+	h.alertPoolFailure(ctx, host)
 	return false
 }
 
-func (h *healer) tellRefusal(ctx context.Context, host string) {
-	if r := h.refused[host]; r.untold.Key != "" && h.notify(ctx, h.cfg, critical("heal", host), r.untold) {
-		r.untold = i18n.Text{}
+func (h *healer) alertPoolFailure(ctx context.Context, host string) {
+	if r := h.refused[host]; r.unsent.Key != "" && h.notify(ctx, h.cfg, critical("heal", host), r.unsent) {
+		r.unsent = i18n.Text{}
 		h.refused[host] = r
 	}
 }

@@ -96,6 +96,6 @@ balancer: {hosts: [lb], backend: api, file: %[1]s/haproxy.cfg, reload: [cp, %[1]
 	side := transport.Command{Version: "test", Sources: rpc.Sources(), Methods: func(string) transport.Methods { return run.Methods("test") }}
 	w := &Workflow{Cases: filepath.Join(dir, "cases"), Version: "test", Tell: t.Logf,
 		Transport: func(cluster.Host) (transport.Transport, error) { return transport.Local{Run: side.Run}, nil }}
-	return &healer{Workflow: w, whole: cfg, cfg: cfg, folder: heal.Folder(filepath.Join(dir, "heal")), refused: map[string]refusal{},
+	return &healer{Workflow: w, whole: cfg, cfg: cfg, stateDir: heal.Folder(filepath.Join(dir, "heal")), refused: map[string]poolFailure{},
 		state: heal.State{Ordered: []string{"gone"}, Disabled: []string{"gone"}}}
 }

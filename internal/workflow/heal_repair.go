@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -19,39 +18,40 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-var errChanged = i18n.Errorf("it looks different now")
+var errChanged = i18n.Errorf("the state of the cluster has changed")
 
 func (h *healer) repair(ctx context.Context, need heal.Need) {
-	folder, err := h.attempt(ctx, need)
+	caseDir, err := h.attempt(ctx, need)
 	switch h.streak = (heal.Streak{}); {
 	case errors.Is(err, errChanged):
-		h.log("no %s: %v", need.Repair, err)
+		h.log("skipping %s: %v", need.Repair, err)
 	case err != nil:
-		if folder.Dir != "" { // it has begun
-			clear(h.told)
+		if caseDir.Dir != "" { // the repair had started
+			clear(h.alerted)
 		}
-		h.call(context.WithoutCancel(ctx), i18n.New("heal.failed", fmt.Sprint(need.Repair, " ", folder.Dir, ": ", err)))
+		h.alertOnce(context.WithoutCancel(ctx), i18n.New("heal.failed", i18n.Textf("%s %s: %v", need.Repair, caseDir.Dir, err)))
 	default:
-		h.notify(ctx, h.cfg, agent.Event{Event: "healed", Subject: string(need.Repair)}, i18n.New("heal.done", need.Repair, need.Host, folder.Dir))
+		h.notify(ctx, h.cfg, agent.Event{Event: "healed", Subject: string(need.Repair)}, i18n.New("heal.done", need.Repair, need.Host, caseDir.Dir))
 		if slices.Contains(h.state.Disabled, need.Host) && need.Repair == cluster.OrderMachine {
 			h.switchServer(ctx, need.Host, false)
 		}
 	}
 }
 
-// attempt decides once more under the locks, with the members' data compared.
-func (h *healer) attempt(ctx context.Context, need heal.Need) (folder casefile.Folder, err error) {
+// attempt repeats the decision while holding the locks, this time comparing the members' hashes,
+// and then runs the repair.
+func (h *healer) attempt(ctx context.Context, need heal.Need) (caseDir casefile.Folder, err error) {
 	fleet, err := h.Fleet(h.cfg)
 	if err != nil {
-		return folder, err
+		return caseDir, err
 	}
 	defer fleet.Close()
 	end := func() {}
 	defer func() { end() }()
-	folder, err = h.unattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
-		seen, d := h.look(ctx, fleet, h.Hashes)
+	caseDir, err = h.unattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
+		seen, d := h.diagnose(ctx, fleet, h.Hashes)
 		if doubt := h.state.Last.Doubt; doubt.Key != "" {
-			return plan.Plan{}, errors.New(doubt.In(h.Lang))
+			return plan.Plan{}, doubt.Err()
 		} else if !d.Act || d.Need != need {
 			return plan.Plan{}, errChanged
 		}
@@ -63,23 +63,23 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (folder casefile.F
 			return p, err
 		}
 		h.state.Repairs = append(h.state.Repairs, d)
-		_, err = h.writeSeen(name, seen)
-		if err = errors.Join(err, h.folder.Keep(h.state)); err != nil {
+		_, err = h.saveObservation(name, seen)
+		if err = errors.Join(err, h.stateDir.Keep(h.state)); err != nil {
 			return p, err
 		}
-		ended, err := h.folder.Begin()
+		ended, err := h.stateDir.Begin()
 		if err == nil {
 			end = ended
 		}
 		return p, err
 	}, nil)
-	if folder.Dir != "" && need.Repair == cluster.JoinMachine {
-		folder, err = h.join(ctx, fleet, need, folder, err)
+	if caseDir.Dir != "" && need.Repair == cluster.JoinMachine {
+		caseDir, err = h.join(ctx, fleet, need, caseDir, err)
 	}
 	if err != nil {
-		return folder, err
+		return caseDir, err
 	}
-	return folder, h.finish(ctx, fleet, need)
+	return caseDir, h.finish(ctx, fleet, need)
 }
 
 // checkIdentity refuses to repair a cluster that has replaced the real one, since that would
@@ -87,7 +87,7 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (folder casefile.F
 func (h *healer) checkIdentity(ctx context.Context, f cluster.Facts) error {
 	f.Config.Vault, f.Config.Identity, f.Identity = h.whole.Vault, h.whole.Identity, h.expectedIdentity(ctx, h.whole)
 	if d := diagnose.Diagnose(f); d.Replaced() {
-		return errors.New(d.Summary.In(h.Lang))
+		return d.Summary.Err()
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (h *healer) approval(r cluster.Repair) string {
 	return "approved beforehand by " + h.cfg.Heal.ApprovedBy + ": " + string(r)
 }
 
-// finish counts the members once more, and takes the kill switch back.
+// finish checks that all members are serving, and resets the kill switch that the repair had set.
 func (h *healer) finish(ctx context.Context, fleet *rpc.Fleet, need heal.Need) error {
 	if need.Repair == cluster.OrderMachine {
 		h.state.Ordered = append(h.state.Ordered, need.Host)
@@ -104,19 +104,19 @@ func (h *healer) finish(ctx context.Context, fleet *rpc.Fleet, need heal.Need) e
 			h.state.Disabled = append(h.state.Disabled, need.Host)
 		}
 	}
-	if err := h.folder.Keep(h.state); err != nil {
+	if err := h.stateDir.Keep(h.state); err != nil {
 		return err
 	}
-	after := Observe(ctx, fleet, h.budget(), observe.HashNone)
+	after := Observe(ctx, fleet, h.timeout(), observe.HashNone)
 	for _, m := range after.Diagnosis.Members {
 		if m.State != diagnose.StateServing && !slices.Contains(h.state.Ordered, m.Host) {
-			return i18n.Errorf("member %s is %s afterwards", m.Name, m.State)
+			return i18n.Errorf("after the repair, member %s is in state %s", m.Name, m.State)
 		}
 	}
-	if now, err := h.folder.Status(); err != nil || now.Off != heal.Repairing { // a person has thrown it meanwhile
+	if now, err := h.stateDir.Status(); err != nil || now.Off != heal.Repairing { // an operator has set the switch meanwhile
 		return err
 	}
-	return h.folder.On()
+	return h.stateDir.On()
 }
 
 func (h *healer) plan(ctx context.Context, fleet *rpc.Fleet, seen Seen, need heal.Need, name string) (plan.Plan, error) {

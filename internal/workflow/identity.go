@@ -17,7 +17,7 @@ import (
 // ObserveWithIdentity observes the hosts and, at the same time, finds out which cluster they
 // should hold.
 func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *rpc.Fleet) Seen {
-	facts, listed := observeWithVault(ctx, f, w.budget(), observe.HashNone)
+	facts, listed := observeWithVault(ctx, f, w.timeout(), observe.HashNone)
 	defer listed.close()
 	facts.Identity = w.identityIn(listed)
 	return Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
@@ -25,7 +25,7 @@ func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *rpc.Fleet) Seen {
 
 // expectedIdentity is identityIn for a caller that has not listed the vault.
 func (w *Workflow) expectedIdentity(ctx context.Context, cfg cluster.Config) cluster.Known[cluster.Identity] {
-	listed := listVault(ctx, cfg, w.budget()/4)
+	listed := listVault(ctx, cfg, w.timeout()/4)
 	defer listed.close()
 	return w.identityIn(listed)
 }
@@ -51,12 +51,12 @@ const casesSearched = 5
 // identityInCases returns the kube-system UID of the newest case of this cluster, and the name
 // of that case.
 func (w *Workflow) identityInCases(cfg cluster.Config) (uid, name string) {
-	entries, _ := os.ReadDir(w.Cases) // without cases there is no evidence
+	entries, _ := os.ReadDir(w.Cases) // no cases, no identity
 	read := 0
-	for _, e := range slices.Backward(entries) { // their names begin with their time
+	for _, e := range slices.Backward(entries) { // names start with a timestamp
 		var f cluster.Facts
-		folder, err := casefile.Open(filepath.Join(w.Cases, e.Name()))
-		if err != nil || folder.Read(casefile.FactsFile, &f) != nil {
+		caseDir, err := casefile.Open(filepath.Join(w.Cases, e.Name()))
+		if err != nil || caseDir.Read(casefile.FactsFile, &f) != nil {
 			continue
 		}
 		if f.Config.Cluster == cfg.Cluster && cluster.SharesURL(f.Config.PeerURLs(), cfg.KnownPeerURLs()) {
@@ -108,7 +108,7 @@ func (w *Workflow) revisionInVault(ctx context.Context, f *rpc.Fleet, listed *li
 	if !mayBeBehind(live) {
 		return cluster.BackupFacts{}, false
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.budget()/4)
+	ctx, cancel := context.WithTimeout(ctx, w.timeout()/4)
 	defer cancel()
 	_, _, live, err := backup.Living(ctx, f)
 	if err != nil || live.ClusterID != id || !mayBeBehind(live) {
@@ -137,7 +137,7 @@ func predecessor(l backup.Listing, f cluster.Facts, id cluster.ID, revision int6
 }
 
 // Identify observes a cluster for `salvor init`. It returns the identity that the members hold,
-// and what was seen. Hosts that did not answer during discovery are not waited for again.
+// and the observation. Hosts that did not answer during discovery are not waited for again.
 func (w *Workflow) Identify(ctx context.Context, cfg cluster.Config) (cluster.RecordedIdentity, Seen, error) {
 	cfg.Snapshots, cfg.Hosts = nil, slices.DeleteFunc(slices.Clone(cfg.Hosts), func(h cluster.Host) bool { return h.Assumed })
 	fleet, err := w.Fleet(cfg)

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// listedVault is the listing of the vault that one observation uses for all its questions.
+// listedVault is the listing of the vault that one observation uses for all its queries.
 // The vault stays open, so that the end of the log can be read.
 type listedVault struct {
 	backup.Listing
@@ -18,13 +18,13 @@ type listedVault struct {
 	vault *backup.Vault
 	// err is set if nothing is known of the vault, which is not the same as an empty one.
 	err error
-	// timedOut is true if a target used up the limit.
+	// timedOut is true if a target did not respond within limit.
 	timedOut bool
 	limit    time.Duration
 }
 
 // observeWithVault observes the hosts and lists the vault at the same time. The vault gets a
-// quarter of the budget, so that it cannot hold up the diagnosis of a healthy cluster for long.
+// quarter of the timeout, so that it cannot delay the diagnosis of a healthy cluster for long.
 func observeWithVault(ctx context.Context, f *rpc.Fleet, budget time.Duration, hashes observe.Hashes) (cluster.Facts, *listedVault) {
 	listed, cfg := make(chan *listedVault, 1), f.Config
 	go func() { listed <- listVault(ctx, cfg, budget/4) }()

@@ -9,12 +9,12 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// orphanLimit is how long what is left of a killed run may hold its locks: until it has
-// noticed and stopped what it was doing.
+// orphanLimit is how long the remote processes of a killed run may keep their locks. They need time
+// to notice that the coordinator is gone and to stop.
 const orphanLimit = 10 * time.Second
 
-// Lock takes the locks of all hosts that can be reached for a case. It waits a while for what
-// is left of a run of this very case; a lock that somebody else holds is an error at once.
+// Lock locks all reachable hosts for a case. It waits briefly for locks left over from an earlier
+// run of the same case. A lock held for another case is an immediate error.
 func Lock(ctx context.Context, fleet *rpc.Fleet, caseName string) error {
 	for end := time.Now().Add(orphanLimit); ; {
 		err := fleet.Lock(ctx, transport.NewOwner(caseName))

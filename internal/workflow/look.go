@@ -14,60 +14,59 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// DefaultBudget is how long an observation may take as a whole.
+// DefaultTimeout is the default time limit for a whole observation.
 const DefaultBudget = 20 * time.Second
 
-// silence is how long a look may take before the operator is told what is
-// waited for.
-const silence = 1500 * time.Millisecond
+// progressDelay is how long an operation may take before a progress message is printed.
+const progressDelay = 1500 * time.Millisecond
 
-// Seen is one observation with its answer.
+// Observation holds the facts about a cluster and their diagnosis.
 type Seen struct {
 	Facts     cluster.Facts
 	Diagnosis diagnose.Diagnosis
-	// Brought is where a backup of the vault was put, HOST:PATH; empty: none was.
+	// StagedAt is the HOST:PATH to which the source was copied, or "" if it was not copied.
 	Brought string
-	// BroughtTime is when the data of that copy was saved; zero if the copy itself tells.
+	// StagedTime is when the data in that copy was saved. It is zero if the copy records that itself.
 	BroughtTime time.Time
-	// Rewind tells that it is an earlier moment, which the operator has asked for.
+	// Rewind is true if the operator asked to go back to an earlier point in time.
 	Rewind bool
-	// Takeover is set for that of a standby.
+	// Takeover is set if a standby is taking over.
 	Takeover *plan.Takeover
 
 	// readableLog is the replayed log, if damage made it stop before the listed end.
 	readableLog *pitr.Image
 }
 
-// Observe observes and diagnoses, and does nothing else.
+// Observe observes the hosts and diagnoses the result. It does not consult the vault.
 func Observe(ctx context.Context, f *rpc.Fleet, budget time.Duration, hashes observe.Hashes) Seen {
 	facts := f.Observe(ctx, time.Now(), budget, hashes)
 	return Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 }
 
-// Look observes and diagnoses within the budget. It says so when it takes long, believes
-// machines more than what salvor.yaml assumes of them, and asks the vault for its backups
-// where the data is not alive.
+// Diagnose observes and diagnoses a cluster within the timeout. Unlike Observe, it prints a progress
+// message if that takes long, replaces assumptions in salvor.yaml with what the hosts report, and
+// lists the vault's backups if the members may lack data.
 func (w *Workflow) Look(ctx context.Context, f *rpc.Fleet) Seen {
-	return w.lookAfter(ctx, f, Seen{})
+	return w.diagnoseAgain(ctx, f, Seen{})
 }
 
-// lookAfter is Look a moment after another: if the cluster is as dead as it was, the
-// backups that were found then are used again.
-func (w *Workflow) lookAfter(ctx context.Context, f *rpc.Fleet, before Seen) Seen {
-	budget := w.budget()
-	notice := time.AfterFunc(silence, func() {
-		w.tell("looking at %s, for %s at most …", i18n.Count(len(f.Hosts()), "machine"), budget)
+// diagnoseAgain is Diagnose shortly after the observation before. If the same cluster still needs a
+// backup, the earlier list of backups is reused.
+func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Seen) Seen {
+	budget := w.timeout()
+	notice := time.AfterFunc(progressDelay, func() {
+		w.print("observing %s for up to %s …", i18n.Plural(len(f.Hosts()), "%d host", "%d hosts"), budget)
 	})
 	defer notice.Stop()
 	facts, listed := observeWithVault(ctx, f, budget, w.Hashes)
 	defer listed.close()
-	if cfg, corrected := w.learn(ctx, f, facts); corrected {
+	if cfg, corrected := w.correctAssumptions(ctx, f, facts); corrected {
 		f.Config, listed.cfg = cfg, cfg
 		facts = f.Observe(ctx, time.Now(), budget, w.Hashes)
 	}
 	facts.Identity = w.identityIn(listed)
 	s := Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
-	if before.Facts.Backups.OK && onlyBackups(before) && onlyBackups(s) && cluster.Equal(before.Diagnosis.ClusterID, s.Diagnosis.ClusterID) {
+	if before.Facts.Backups.OK && needsBackup(before) && needsBackup(s) && cluster.Equal(before.Diagnosis.ClusterID, s.Diagnosis.ClusterID) {
 		s.Facts.Backups, s.Facts.BackupsDown, s.Facts.Identity = before.Facts.Backups, before.Facts.BackupsDown, before.Facts.Identity
 		s.Diagnosis = diagnose.Diagnose(s.Facts)
 		return s
@@ -75,22 +74,22 @@ func (w *Workflow) lookAfter(ctx context.Context, f *rpc.Fleet, before Seen) See
 	return w.withBackups(ctx, f, listed, s, budget)
 }
 
-// onlyBackups tells that the data is neither alive nor on the members' disks.
-func onlyBackups(s Seen) bool {
+// needsBackup reports whether the cluster's data is neither being served nor on the members' disks.
+func needsBackup(s Seen) bool {
 	return s.Diagnosis.Level.Data == diagnose.D2 || s.Diagnosis.Level.Data == diagnose.D3 || s.Diagnosis.Replaced()
 }
 
-// budget is how long a look may take.
-func (w *Workflow) budget() time.Duration {
+// timeout returns the time limit for an observation.
+func (w *Workflow) timeout() time.Duration {
 	if w.Budget > 0 {
 		return w.Budget
 	}
 	return DefaultBudget
 }
 
-// learn asks machines of which the configuration only assumes something, and
-// that answer now, for what is really on them.
-func (w *Workflow) learn(ctx context.Context, f *rpc.Fleet, seen cluster.Facts) (cfg cluster.Config, corrected bool) {
+// correctAssumptions surveys the hosts whose settings salvor.yaml only assumes and that are now
+// reachable. It returns the configuration with their actual settings.
+func (w *Workflow) correctAssumptions(ctx context.Context, f *rpc.Fleet, seen cluster.Facts) (cfg cluster.Config, corrected bool) {
 	cfg = f.Config
 	for _, h := range f.Config.Hosts {
 		if facts, ok := seen.Host(h.Name); !h.Assumed || !ok || !facts.Reached.OK {
@@ -105,14 +104,14 @@ func (w *Workflow) learn(ctx context.Context, f *rpc.Fleet, seen cluster.Facts) 
 		cancel()
 		next, known := config.Correct(cfg, h.Name, found)
 		if err == nil && !known {
-			err = i18n.Errorf("no member with its peer URLs is found there")
+			err = i18n.Errorf("the host has no member with the expected peer URLs")
 		}
 		if err != nil {
-			w.tell("%s answers, but what salvor.yaml assumes of it stands: %s", h.Name, err)
+			w.print("%s is reachable, but its settings are still assumed from salvor.yaml: %s", h.Name, err)
 			continue
 		}
 		cfg, corrected = next, true
-		w.tell("%s answers: its own files count now, not what salvor.yaml has assumed of it; `salvor init` writes them down", h.Name)
+		w.print("%s is reachable: using its actual settings instead of those assumed in salvor.yaml; run `salvor init` to save them", h.Name)
 	}
 	return cfg, corrected
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// mirrors lists the cases that hosts keep, a line for each case with all its
-// hosts; a host that cannot be asked says so in a line of its own.
+// mirrors lists the cases mirrored on the hosts, one line per case. A host that cannot be queried
+// gets a line of its own, with the error.
 func mirrors(ctx context.Context, hosts []*rpc.Host) []CaseLine {
 	found := make([][]CaseLine, len(hosts))
 	errs := make([]error, len(hosts))
@@ -37,7 +37,7 @@ func mirrors(ctx context.Context, hosts []*rpc.Host) []CaseLine {
 				continue
 			}
 			i := slices.IndexFunc(out, func(o CaseLine) bool { return o.Name == l.Name })
-			if furthest(l.State) > furthest(out[i].State) {
+			if stateRank(l.State) > stateRank(out[i].State) {
 				out[i].State = l.State // this mirror has more of the journal
 			}
 		}
@@ -47,11 +47,11 @@ func mirrors(ctx context.Context, hosts []*rpc.Host) []CaseLine {
 			out[i].Where = "mirror on " + strings.Join(on, ", ")
 		}
 	}
-	return takenBack(out)
+	return markRolledBack(out)
 }
 
-// furthest orders what mirrors of one case say of it.
-func furthest(state string) int {
+// stateRank orders case states by progress, to compare the mirrors of one case.
+func stateRank(state string) int {
 	return slices.Index([]string{stateSeen, statePlanned, stateInterrupted, stateDone}, state)
 }
 
@@ -75,7 +75,7 @@ func mirrorsOn(ctx context.Context, h *rpc.Host) ([]CaseLine, error) {
 			}
 		}
 		if b, err := client.GetCase(ctx, i.Case, casefile.JournalFile); err == nil {
-			c.Journal, _ = casefile.ParseJournal(b) // what cannot be read counts as not begun
+			c.Journal, _ = casefile.ParseJournal(b) // an unreadable journal counts as not started
 		}
 		l.State = stateOf(c)
 		out = append(out, l)
@@ -83,24 +83,23 @@ func mirrorsOn(ctx context.Context, h *rpc.Host) ([]CaseLine, error) {
 	return out, nil
 }
 
-// interruptedCase finds the one case that was cut off, here or else on the
-// hosts; from is the host whose mirror has to be taken.
+// interruptedCase finds the single interrupted case, locally or else on the hosts. from is the host
+// whose mirror must be fetched, or "" for a local case.
 func (w *Workflow) interruptedCase(ctx context.Context) (name, from string, err error) {
 	lines, err := localCases(w.Cases)
 	if err != nil {
 		return "", "", err
 	}
-	if cfg, err := w.Config(); err == nil { // another cluster's case is not meant
+	if cfg, err := w.Config(); err == nil { // ignore the cases of other clusters
 		lines = slices.DeleteFunc(lines, func(l CaseLine) bool { return l.cluster != "" && l.cluster != cfg.Cluster })
 	}
-	if name, err = only(lines); name != "" || err != nil {
+	if name, err = onlyInterrupted(lines); name != "" || err != nil {
 		return name, "", err
 	}
 	return w.mirroredCase(ctx, "")
 }
 
-// mirroredCase finds a case on the hosts: the named one, or the one that was
-// cut off.
+// mirroredCase finds the named case on the hosts, or the interrupted one if name is empty.
 func (w *Workflow) mirroredCase(ctx context.Context, name string) (found, from string, err error) {
 	cfg, err := w.Config()
 	if err != nil {
@@ -115,22 +114,23 @@ func (w *Workflow) mirroredCase(ctx context.Context, name string) (found, from s
 	if name != "" {
 		lines = slices.DeleteFunc(lines, func(l CaseLine) bool { return l.Name != name })
 		for i := range lines {
-			lines[i].State = stateInterrupted // it was asked for by name
+			lines[i].State = stateInterrupted // a named case is accepted in any state
 		}
 	}
-	if found, err = only(lines); err != nil {
+	if found, err = onlyInterrupted(lines); err != nil {
 		return "", "", err
 	}
 	if found == "" {
-		return "", "", i18n.WithHint(i18n.Errorf("no interrupted case is known, neither here nor on a host"), "`salvor cases` lists all of them; `salvor recover` begins a new one")
+		return "", "", i18n.WithHint(i18n.Errorf("no interrupted case found, locally or on any host"), "`salvor cases` lists all cases; `salvor recover` starts a new one")
 	}
 	i := slices.IndexFunc(lines, func(l CaseLine) bool { return l.Name == found })
 	from, _, _ = strings.Cut(strings.TrimPrefix(lines[i].Where, "mirror on "), ",")
 	return found, from, nil
 }
 
-// only gives the one interrupted case of a list; "" when there is none.
-func only(lines []CaseLine) (string, error) {
+// onlyInterrupted returns the interrupted case in a list, or "" if there is none. It fails if there
+// are several.
+func onlyInterrupted(lines []CaseLine) (string, error) {
 	var names []string
 	for _, l := range lines {
 		if l.State == stateInterrupted {
@@ -143,5 +143,5 @@ func only(lines []CaseLine) (string, error) {
 	case 1:
 		return names[0], nil
 	}
-	return "", i18n.WithHint(UsageError{i18n.Errorf("%d cases were interrupted: %s", len(names), strings.Join(names, ", "))}, "say which: `salvor resume %s`", names[len(names)-1])
+	return "", i18n.WithHint(UsageError{i18n.Errorf("%d cases were interrupted: %s", len(names), strings.Join(names, ", "))}, "specify one, for example `salvor resume %s`", names[len(names)-1])
 }

@@ -26,15 +26,15 @@ import (
 // the rest.
 const verifyLogFor = 2 * time.Second
 
-// logEnd describes the newest moment of the shipped log like a backup, if there is one.
+// logEnd describes the end of the shipped log as if it were a backup. It returns nil if there is none.
 func (w *Workflow) logEnd(ctx context.Context, log *pitr.Log) []cluster.BackupFacts {
-	log.Remark = w.tell
+	log.Remark = w.print
 	verify, cancel := context.WithTimeout(ctx, verifyLogFor)
 	defer cancel()
 	end, err := log.ReadableEnd(ctx, verify)
 	if err != nil {
 		if !errors.Is(err, pitr.ErrOutOfReach) {
-			w.tell("the vault holds a log that goes beyond its backups, and it cannot be read: %s", err)
+			w.print("the shipped log is newer than the backups, but cannot be read: %s", err)
 		}
 		return nil
 	}
@@ -64,39 +64,40 @@ func endFacts(id string, end pitr.End) cluster.BackupFacts {
 	return b
 }
 
-// sameCluster tells the backups of a Kubernetes cluster; all, where its UID is not known.
+// sameCluster returns a filter for the backups of a Kubernetes cluster. If the cluster's UID is
+// unknown, the filter accepts every backup.
 func sameCluster(of catalog.Cluster) func(backup.Candidate) bool {
 	return func(c backup.Candidate) bool { return of.KubeSystemUID == "" || c.Cluster.Match(of) == nil }
 }
 
-// Replay makes a snapshot file of a moment in a scratch folder below dir, which done
-// removes. With a UID, only that Kubernetes cluster's backups and log count.
+// Replay builds a snapshot file for a recovery point in a scratch directory below dir, which done
+// removes. If of has a UID, only the backups and log of that Kubernetes cluster are used.
 func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Cluster, m pitr.Moment, dir string) (img pitr.Image, done func() error, err error) {
 	log, err := pitr.Open(ctx, v, of.Name)
 	if err != nil {
 		return img, nil, err
 	}
-	log.Remark = w.tell
+	log.Remark = w.print
 	log.Only(sameCluster(of))
 	if dir, done, err = tempdir.Make(datadir.TempDir(dir), "salvor-replay-"); err != nil {
 		return img, nil, err
 	}
-	w.remark("fetching a backup and the log after it from the vault …")
+	w.remark("fetching a backup and the shipped log from the vault …")
 	if img, err = log.Image(ctx, m, dir); err != nil {
 		return img, nil, errors.Join(err, done())
 	}
-	w.remark("replayed %s", img)
+	w.remark("replayed %s", img.Text())
 	if img.Base.Trust != catalog.TrustConfigured {
-		w.tell("only a key that lies in the vault itself speaks for it: vault.trusted is not set")
+		w.print("the backup's signature was checked only against a key stored in the vault itself, because vault.trusted is not set")
 	}
 	return img, done, nil
 }
 
-// bringMoment replays the log here, puts the result on a machine and returns its path there.
-// If the log turns out to end earlier than s has it, s is corrected.
-func (w *Workflow) bringMoment(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Seen, m pitr.Moment) (string, error) {
+// stageRecoveryPoint replays the log locally, copies the result to a host and returns its path there.
+// If the log turns out to end earlier than s says, s is corrected.
+func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Seen, m pitr.Moment) (string, error) {
 	cfg := fleet.Config
-	v, err := OpenVault(cfg, backup.Options{ListWithin: w.budget()})
+	v, err := OpenVault(cfg, backup.Options{ListWithin: w.timeout()})
 	if err != nil {
 		return "", err
 	}
@@ -108,7 +109,7 @@ func (w *Workflow) bringMoment(ctx context.Context, fleet *rpc.Fleet, to cluster
 	} else if s.Diagnosis.Replaced() {
 		of.KubeSystemUID = s.Facts.ExpectedIdentity().KubeSystemUID
 	} else {
-		of, _ = backup.Identity(ctx, fleet) // a dead cluster does not tell
+		of, _ = backup.Identity(ctx, fleet) // may fail if the cluster is down
 	}
 	if cfg.Backup != nil {
 		dir = backup.Expand(cfg.Backup.Scratch)
@@ -123,11 +124,11 @@ func (w *Workflow) bringMoment(ctx context.Context, fleet *rpc.Fleet, to cluster
 	}
 	path := filepath.Join(to.Fetched(), caseName, cluster.ReplayedName(img.At))
 	content := transport.Content{Size: img.Bytes, SHA256: img.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(img.Image) }}
-	err = w.land(ctx, fleet, to.Name, content, path, func() {
-		w.tell("it lies in %s on %s until `salvor cleanup %s`", path, to.Name, caseName)
+	err = w.uploadSnapshot(ctx, fleet, to.Name, content, path, func() {
+		w.print("the snapshot is kept at %s on %s until `salvor cleanup %s`", path, to.Name, caseName)
 	})
 	if err != nil {
-		return "", i18n.Errorf("put the replayed data on %s: %w", to.Name, err)
+		return "", i18n.Errorf("copy the replayed snapshot to %s: %w", to.Name, err)
 	}
 	return path, nil
 }
@@ -146,7 +147,7 @@ func withReadableLog(s Seen, img *pitr.Image) Seen {
 	return s
 }
 
-// adviseReplay names the best that can be had without the log.
+// adviseReplay adds a hint to a failed replay, naming the best source that does not need the log.
 func adviseReplay(err error, d diagnose.Diagnosis) error {
 	if errors.Is(err, pitr.ErrOutOfReach) {
 		err = noCandidate{err}
@@ -160,10 +161,12 @@ func adviseReplay(err error, d diagnose.Diagnosis) error {
 	if best.ID == "" || d.Level.Data == diagnose.D0 {
 		return err
 	}
-	return i18n.WithHint(err, "--revision N stops earlier in the log; --source %s does without it", best.ID)
+	return i18n.WithHint(err, "pass --revision N to stop earlier in the log, or --source %s to recover without the log", best.ID)
 }
 
-// noCandidate is plan.ErrNoCandidate in other words.
+// noCandidate makes an error match plan.ErrNoCandidate without changing its message.
 type noCandidate struct{ error }
 
+// Text returns the message of the wrapped error.
+func (e noCandidate) Text() i18n.Text    { return i18n.ErrorText(e.error) }
 func (noCandidate) Is(target error) bool { return target == plan.ErrNoCandidate }

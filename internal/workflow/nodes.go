@@ -22,15 +22,16 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
-// Nodes is one look at all nodes.
+// Nodes is one observation of all Kubernetes nodes.
 type Nodes struct {
 	nodehealth.Outage
 	in    *inventory.Inventory
 	signs nodehealth.Signs
 }
 
-// LookAtNodes asks etcd what Kubernetes thinks of its nodes, the machines what runs on them,
-// and a control plane whom it hears. It needs no API server; without etcd it goes by salvor.yaml.
+// ObserveNodes reads the Node objects from etcd, asks each host what is running on it, and probes
+// the kubelets from a control plane host. It needs no API server. If etcd is down, it takes the
+// list of nodes from salvor.yaml and also returns the error.
 func (w *Workflow) LookAtNodes(ctx context.Context, fleet *rpc.Fleet) (Nodes, error) {
 	var n Nodes
 	var err error
@@ -51,7 +52,7 @@ func (w *Workflow) LookAtNodes(ctx context.Context, fleet *rpc.Fleet) (Nodes, er
 }
 
 func (w *Workflow) askNodes(ctx context.Context, fleet *rpc.Fleet) nodehealth.Signs {
-	ctx, cancel := context.WithTimeout(ctx, w.budget())
+	ctx, cancel := context.WithTimeout(ctx, w.timeout())
 	defer cancel()
 	s := nodehealth.Signs{Own: map[string]nodehealth.Own{}, Heard: map[string]bool{}, Gone: map[string]bool{}}
 	var mu sync.Mutex
@@ -74,7 +75,8 @@ func (w *Workflow) askNodes(ctx context.Context, fleet *rpc.Fleet) nodehealth.Si
 	return s
 }
 
-// listen adds who renews a lease, and whose kubelet a control plane reaches.
+// listen marks the nodes that have recently renewed their lease, or whose kubelet is reachable
+// from a control plane host.
 func (n Nodes) listen(ctx context.Context, fleet *rpc.Fleet) {
 	for _, l := range n.in.Leases {
 		if l.Namespace == "kube-node-lease" && time.Since(l.Renewed).Abs() < 15*time.Second {
@@ -91,7 +93,7 @@ func (n Nodes) listen(ctx context.Context, fleet *rpc.Fleet) {
 		if _, answers := n.signs.Own[server.NodeName()]; !answers {
 			continue
 		}
-		h, _ := fleet.Host(server.Host) // it has answered
+		h, _ := fleet.Host(server.Host) // it has just responded
 		if heard, err := h.Listen(ctx, fleet.Config, quiet); err == nil {
 			for name := range heard {
 				n.signs.Heard[name] = true
@@ -101,7 +103,7 @@ func (n Nodes) listen(ctx context.Context, fleet *rpc.Fleet) {
 	}
 }
 
-// Down looks at all nodes for the sake of one.
+// DownNode observes all nodes and describes the named one.
 func (w *Workflow) Down(ctx context.Context, fleet *rpc.Fleet, name string) (plan.Down, Nodes, error) {
 	all, err := w.LookAtNodes(ctx, fleet)
 	if err != nil {
@@ -125,7 +127,7 @@ func (w *Workflow) Down(ctx context.Context, fleet *rpc.Fleet, name string) (pla
 	return d, all, err
 }
 
-// sshdOf is the host and port of a machine's sshd; empty where that is not reached directly.
+// sshdOf returns the host and port of a host's sshd, or "" if it is not reached directly over SSH.
 func sshdOf(h cluster.Host) string {
 	u, err := url.Parse("ssh://" + h.Address)
 	if err != nil || h.Via != cluster.ViaSSH || len(h.Jump) > 0 {
@@ -134,15 +136,15 @@ func sshdOf(h cluster.Host) string {
 	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "22"))
 }
 
-// PlanRelease makes the plan that frees what a node holds. While many are down it holds the
-// evictions from the others first.
+// PlanRelease plans the release of a failed node's pods and volumes. If many nodes failed together,
+// the plan first suspends evictions from the others.
 func (w *Workflow) PlanRelease(ctx context.Context, fleet *rpc.Fleet, name string, gone bool, caseName string) (plan.Plan, error) {
 	d, all, err := w.Down(ctx, fleet, name)
 	if err != nil {
 		return plan.Plan{}, err
 	}
 	d.Gone = d.Gone || gone
-	if err := lastMember(ctx, fleet, d); err != nil {
+	if err := checkQuorumWithout(ctx, fleet, d); err != nil {
 		return plan.Plan{}, err
 	}
 	var hold []edit.Edit
@@ -156,8 +158,8 @@ func (w *Workflow) PlanRelease(ctx context.Context, fleet *rpc.Fleet, name strin
 	return plan.Release(fleet.Config, d, hold, caseName, notes)
 }
 
-// lastMember refuses a machine without whose member etcd has no quorum.
-func lastMember(ctx context.Context, fleet *rpc.Fleet, d plan.Down) error {
+// checkQuorumWithout returns an error if etcd has no quorum without the member on a node.
+func checkQuorumWithout(ctx context.Context, fleet *rpc.Fleet, d plan.Down) error {
 	members := fleet.Config.Members
 	if !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.Host == d.Host }) {
 		return nil
@@ -169,26 +171,26 @@ func lastMember(ctx context.Context, fleet *rpc.Fleet, d plan.Down) error {
 		}
 	}
 	if others <= len(members)/2 {
-		return i18n.Errorf("%w: without node %s only %d of %d members of etcd serve; `salvor diagnose` comes first", plan.ErrRefused, d.Name, others, len(members))
+		return i18n.Errorf("%w: without node %s only %d of %d etcd members are serving; run `salvor diagnose` first", plan.ErrRefused, d.Name, others, len(members))
 	}
 	return nil
 }
 
-// Cause says that many nodes have failed at once, and what they share.
+// Cause reports that many nodes failed at once, and what they have in common.
 func (n Nodes) Cause() i18n.Text {
 	return i18n.New("nodes.together", len(n.Together), len(n.Nodes), cmp.Or(strings.Join(n.Shared, ", "), "–"))
 }
 
-// PlanHold makes the plan that holds evictions.
+// PlanHold plans the suspension of evictions.
 func (w *Workflow) PlanHold(ctx context.Context, fleet *rpc.Fleet, caseName string) (plan.Plan, error) {
-	in, h, err := w.living(ctx, fleet)
+	in, h, err := w.liveInventory(ctx, fleet)
 	switch {
 	case err != nil:
 		return plan.Plan{}, err
 	case !quarantine.HasPolicies(in):
-		return plan.Plan{}, i18n.Errorf("%w: to hold evictions takes the admission policies of Kubernetes 1.30", plan.ErrRefused)
-	case held(in, quarantine.Evictions) != nil:
-		return plan.Plan{}, i18n.Errorf("evictions are held already: %w", plan.ErrNothingToDo)
+		return plan.Plan{}, i18n.Errorf("%w: suspending evictions requires the admission policies of Kubernetes 1.30 or later", plan.ErrRefused)
+	case checkNotQuarantined(in, quarantine.Evictions) != nil:
+		return plan.Plan{}, i18n.Errorf("evictions are already suspended: %w", plan.ErrNothingToDo)
 	}
 	return plan.Hold(fleet.Config, h.Name, quarantine.HoldEvictions(caseName, time.Now()), caseName)
 }

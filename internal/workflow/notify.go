@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// webhook is that of a configuration; nil where it has none.
+// webhook returns the configured webhook, or nil if there is none.
 func webhook(cfg cluster.Config) func(context.Context, agent.Event) error {
 	if cfg.Backup == nil || cfg.Backup.WebhookFile == "" {
 		return nil
@@ -19,8 +19,8 @@ func webhook(cfg cluster.Config) func(context.Context, agent.Event) error {
 	return agent.Webhook(backup.Expand(cfg.Backup.WebhookFile), cfg.Backup.WebhookFormat)
 }
 
-// agentWebhook is that for the events of backups. People read a service's message without
-// the event's name, so it has to say what is the matter, and in their language.
+// agentWebhook returns the webhook for backup events. A chat or alerting service shows the text
+// without the event name, so the text is expanded to a full sentence in the operator's language.
 func (w *Workflow) agentWebhook(cfg cluster.Config) func(context.Context, agent.Event) error {
 	send := webhook(cfg)
 	if send == nil || !forPeople(cfg) {
@@ -29,11 +29,11 @@ func (w *Workflow) agentWebhook(cfg cluster.Config) func(context.Context, agent.
 	return func(ctx context.Context, e agent.Event) error {
 		switch e.Event {
 		case "failure":
-			e.Text = i18n.New("watch.failure", e.Text).In(w.Lang)
+			e.Text = i18n.New("watch.failure", e.Explain()).In(w.Lang)
 		case "recovery":
 			e.Text = i18n.New("watch.recovery").In(w.Lang)
 		case "target-failure":
-			e.Text = i18n.New("watch.target-failure", e.Target, e.Text).In(w.Lang)
+			e.Text = i18n.New("watch.target-failure", e.Target, e.Explain()).In(w.Lang)
 		case "target-recovery":
 			e.Text = i18n.New("watch.target-recovery", e.Target).In(w.Lang)
 		}
@@ -41,7 +41,7 @@ func (w *Workflow) agentWebhook(cfg cluster.Config) func(context.Context, agent.
 	}
 }
 
-// forPeople tells a webhook that gets a service's form, and not the event itself.
+// forPeople reports whether the webhook uses a service's message format rather than the raw event.
 func forPeople(cfg cluster.Config) bool {
 	return cfg.Backup != nil && cfg.Backup.WebhookFormat != ""
 }
@@ -51,12 +51,13 @@ func (w *Workflow) post(ctx context.Context, cfg cluster.Config, e agent.Event, 
 	return webhook(cfg)(ctx, e)
 }
 
-// critical is a trouble that needs a person, or its end: Alertmanager pairs them by their labels.
+// critical returns a critical alert or its resolution. Both need the same severity, because
+// Alertmanager pairs them by their labels.
 func critical(event, subject string) agent.Event {
 	return agent.Event{Event: event, Subject: subject, Severity: string(diagnose.Critical)}
 }
 
-// notify tells the log and the webhook; false if that has failed.
+// notify logs an event and posts it to the webhook, if there is one. It returns false if that fails.
 func (w *Workflow) notify(ctx context.Context, cfg cluster.Config, e agent.Event, text i18n.Text) bool {
 	if w.log("%s", cluster.PrintableLine(text.In(w.Lang))); webhook(cfg) == nil {
 		return true
@@ -68,7 +69,7 @@ func (w *Workflow) notify(ctx context.Context, cfg cluster.Config, e agent.Event
 	return err == nil
 }
 
-// TryWebhook sends a test.
+// TryWebhook sends a test event.
 func (w *Workflow) TryWebhook(ctx context.Context, cfg cluster.Config) error {
 	if webhook(cfg) == nil {
 		return i18n.Errorf("salvor.yaml has no backup.webhookFile (docs/WATCH.md)")

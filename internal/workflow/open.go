@@ -10,8 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// OpenCase opens a case given as a folder, as a file in it, or as a name
-// below --cases.
+// OpenCase opens a case, given its directory, a file in that directory, or its name below --cases.
 func (w *Workflow) OpenCase(arg string) (casefile.Folder, error) {
 	info, err := os.Stat(arg)
 	switch {
@@ -23,7 +22,7 @@ func (w *Workflow) OpenCase(arg string) (casefile.Folder, error) {
 	if info, err := os.Stat(filepath.Join(w.Cases, arg)); err == nil && info.IsDir() {
 		return casefile.Open(filepath.Join(w.Cases, arg))
 	}
-	return casefile.Folder{}, i18n.WithHint(i18n.Errorf("case %s: %w, neither as a path nor below %s", arg, fs.ErrNotExist, w.Cases), "`salvor cases` lists them, also those that hosts keep a mirror of")
+	return casefile.Folder{}, i18n.WithHint(i18n.Errorf("case %s: %w, either as a path or below %s", arg, fs.ErrNotExist, w.Cases), "`salvor cases` lists all cases, including those mirrored on the hosts")
 }
 
 func absolute(path string) string {
@@ -33,27 +32,26 @@ func absolute(path string) string {
 	return path
 }
 
-// OpenPlan opens a case that has a plan, and makes sure that the plan is the
-// one that was reviewed.
+// OpenPlan opens a case that has a plan, and checks that the plan is unchanged since it was reviewed.
 func (w *Workflow) OpenPlan(arg string) (casefile.Folder, plan.Plan, error) {
 	var p plan.Plan
-	folder, err := w.OpenCase(arg)
+	caseDir, err := w.OpenCase(arg)
 	if err != nil {
-		return folder, p, err
+		return caseDir, p, err
 	}
-	if err := folder.Read(casefile.PlanFile, &p); err != nil {
-		return folder, p, i18n.WithHint(err, "this case has no plan: it holds only what was seen")
+	if err := caseDir.Read(casefile.PlanFile, &p); err != nil {
+		return caseDir, p, i18n.WithHint(err, "this case has no plan: it only contains an observation")
 	}
 	if err := p.Intact(); err != nil {
-		return folder, p, err
+		return caseDir, p, err
 	}
-	return folder, p, p.Check()
+	return caseDir, p, p.Check()
 }
 
-// CaseFolder gives that of a new case, which its planner may have made already.
+// CaseDir returns the directory of a new case, creating it unless the planner already has.
 func (w *Workflow) CaseFolder(name string) (casefile.Folder, error) {
-	if folder, err := w.OpenCase(filepath.Join(w.Cases, name)); err == nil {
-		return folder, nil
+	if caseDir, err := w.OpenCase(filepath.Join(w.Cases, name)); err == nil {
+		return caseDir, nil
 	}
 	return casefile.Create(w.Cases, name)
 }

@@ -18,24 +18,24 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// StillHolds observes the cluster again, and refuses a plan that no longer fits it.
-func (w *Workflow) StillHolds(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) error {
+// CheckStale observes the cluster again, and refuses a plan that no longer fits it.
+func (w *Workflow) StillHolds(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan) error {
 	var was Seen
-	unread, again := folder.Read(casefile.DiagnosisFile, &was.Diagnosis), *w
+	unread, again := caseDir.Read(casefile.DiagnosisFile, &was.Diagnosis), *w
 	if slices.ContainsFunc(was.Diagnosis.Members, func(m diagnose.MemberState) bool { return m.Outvoted }) {
-		again.Hashes = observe.HashAll // nothing else shows it
+		again.Hashes = observe.HashAll // only hashes reveal a diverged member
 	}
 	s := again.Look(ctx, fleet)
 	if unread != nil {
-		was.Diagnosis = s.Diagnosis // a case without one: what is there now has to do
+		was.Diagnosis = s.Diagnosis // the case has no stored diagnosis, so use the current one
 	}
-	if folder.Read(casefile.FactsFile, &was.Facts) != nil {
+	if caseDir.Read(casefile.FactsFile, &was.Facts) != nil {
 		was.Facts = s.Facts
 	}
 	if p.Holds(was.Facts, s.Facts, s.Diagnosis) {
 		return nil
 	}
-	return stale(was, s, w.replanCommand(p), w.Lang)
+	return staleError(was, s, w.replanCommand(p))
 }
 
 // replanCommand returns the command that makes a new plan with the choices of a stale one.
@@ -52,8 +52,8 @@ func (w *Workflow) replanCommand(p plan.Plan) string {
 	return strings.Join(append([]string{command}, w.NextFlags...), " ")
 }
 
-// Plan builds the plan for what was seen; source is the candidate that the operator named,
-// if he did.
+// Plan builds the recovery plan for an observation. source is the candidate that the operator
+// chose, or the zero value for the recommended one.
 func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Seen, caseName string, source cluster.Source) (plan.Plan, error) {
 	token, err := randomHex(16)
 	if err != nil {
@@ -67,7 +67,7 @@ func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Seen, caseName 
 	if err != nil || !p.Stale() {
 		return p, err
 	}
-	if c.Quarantine = w.propose(ctx, fleet, s, p); ctx.Err() != nil {
+	if c.Quarantine = w.proposeQuarantine(ctx, fleet, s, p); ctx.Err() != nil {
 		return plan.Plan{}, ctx.Err()
 	}
 	return plan.Build(s.Facts, s.Diagnosis, c)
@@ -76,12 +76,12 @@ func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Seen, caseName 
 func randomHex(n int) (string, error) {
 	b := make([]byte, n)
 	if _, err := rand.Read(b); err != nil {
-		return "", i18n.Errorf("make a random token: %w", err)
+		return "", i18n.Errorf("generate a random token: %w", err)
 	}
 	return hex.EncodeToString(b), nil
 }
 
-// NewCase makes up the name of a new case.
+// NewCase generates a name for a new case.
 func NewCase(fleet *rpc.Fleet) (string, error) {
 	random, err := randomHex(2)
 	if err != nil {

@@ -23,24 +23,24 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
-// Stopping is how the operator wants machines stopped.
+// StopOptions configures a shutdown.
 type Stopping struct {
-	// Until is the planned return.
+	// Until is when the cluster is expected to start again.
 	Until time.Time
 	Grace time.Duration
-	// Force makes warnings of refusals, and goes on after failures.
+	// Force turns refusals into warnings, and continues after failures.
 	Force bool
 }
 
-// livesOf asks the cluster's machines for which start of theirs this is.
-func livesOf(ctx context.Context, fleet *rpc.Fleet) map[string]action.Life {
+// bootsOf returns the current boot of each host that responds.
+func bootsOf(ctx context.Context, fleet *rpc.Fleet) map[string]action.Life {
 	ctx, cancel := context.WithTimeout(ctx, DefaultBudget)
 	defer cancel()
 	all := map[string]action.Life{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, name := range fleet.Config.Machines() {
-		h, _ := fleet.Host(name) // it is the configuration's
+		h, _ := fleet.Host(name) // the host comes from the configuration
 		wg.Go(func() {
 			var l action.Life
 			if state, raw, _ := h.Done(ctx, fleet.Config, "", action.AwaitBoot{}); state == action.Yes && json.Unmarshal(raw, &l) == nil {
@@ -54,18 +54,18 @@ func livesOf(ctx context.Context, fleet *rpc.Fleet) map[string]action.Life {
 	return all
 }
 
-// lookForStop gives what the stop of some machines goes by, and what speaks against it.
-func (w *Workflow) lookForStop(ctx context.Context, fleet *rpc.Fleet, o Stopping, hosts []string) (plan.Stop, *inventory.Inventory, []i18n.Text) {
+// observeForStop gathers the input for a plan that stops hosts, and the reasons not to stop them.
+func (w *Workflow) observeForStop(ctx context.Context, fleet *rpc.Fleet, o Stopping, hosts []string) (plan.Stop, *inventory.Inventory, []i18n.Text) {
 	cfg, s := fleet.Config, plan.Stop{Grace: cluster.Duration(o.Grace), Force: o.Force, At: time.Now().UTC()}
 	var against, ending []i18n.Text
-	if !o.Force { // alone, since the other questions are load
-		against = wouldNotStart(Observe(ctx, fleet, w.budget(), observe.HashNone).Diagnosis)
+	if !o.Force { // runs first and alone, because the other queries add load
+		against = startBlockers(Observe(ctx, fleet, w.timeout(), observe.HashNone).Diagnosis)
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.budget()+5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, w.timeout()+5*time.Second)
 	defer cancel()
 	var wg sync.WaitGroup
-	wg.Go(func() { s.Lives = livesOf(ctx, fleet) })
-	wg.Go(func() { ending = endingBefore(fleet.Certificates(ctx, w.budget()), o.Until) })
+	wg.Go(func() { s.Lives = bootsOf(ctx, fleet) })
+	wg.Go(func() { ending = expiringBefore(fleet.Certificates(ctx, w.timeout()), o.Until) })
 	wg.Go(func() {
 		if h, err := fleet.API(ctx); err == nil {
 			s.Through = h.Name
@@ -85,12 +85,12 @@ func (w *Workflow) lookForStop(ctx context.Context, fleet *rpc.Fleet, o Stopping
 	if slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Run.Process != nil }) {
 		against = append(against, i18n.New("power.process"))
 	}
-	sortPods(&s, in.Pods, nodes, cfg.Power.Last)
+	classifyPods(&s, in.Pods, nodes, cfg.Power.Last)
 	return s, in, append(against, ending...)
 }
 
-// wouldNotStart are the findings with which nobody should rely on a next start.
-func wouldNotStart(d diagnose.Diagnosis) (out []i18n.Text) {
+// startBlockers returns the problems that could keep the cluster from starting again.
+func startBlockers(d diagnose.Diagnosis) (out []i18n.Text) {
 	for _, f := range d.Alarms() {
 		if f.Severity == diagnose.Critical && !strings.HasPrefix(string(f.Code), "backup-") {
 			out = append(out, f.Text)
@@ -104,13 +104,13 @@ func wouldNotStart(d diagnose.Diagnosis) (out []i18n.Text) {
 	return out
 }
 
-func endingBefore(all []certs.Machine, back time.Time) (out []i18n.Text) {
+func expiringBefore(all []certs.Machine, back time.Time) (out []i18n.Text) {
 	for _, m := range all {
 		if m.List == nil {
 			continue
 		}
 		if i := slices.IndexFunc(m.Certificates, func(c certs.Certificate) bool {
-			return len(c.Users) > 0 && c.NotAfter.After(time.Now()) && c.NotAfter.Before(back) // what has ended is the diagnosis's
+			return len(c.Users) > 0 && c.NotAfter.After(time.Now()) && c.NotAfter.Before(back) // the diagnosis reports those already expired
 		}); i >= 0 {
 			out = append(out, i18n.New("power.certificate", m.Host, m.Certificates[i].Source, m.Certificates[i].NotAfter.Format(time.DateOnly), int(time.Until(back).Hours()/24)+1))
 		}
@@ -118,9 +118,9 @@ func endingBefore(all []certs.Machine, back time.Time) (out []i18n.Text) {
 	return out
 }
 
-// sortPods finds those that stop later than the others. A namespace with a CSI driver is
-// somebody's storage.
-func sortPods(s *plan.Stop, pods []inventory.Pod, nodes, last []string) {
+// classifyPods sorts pods into shutdown groups. Stateful pods stop after ordinary ones, and system
+// pods last. A namespace with a CSI driver counts as system, because other pods need its storage.
+func classifyPods(s *plan.Stop, pods []inventory.Pod, nodes, last []string) {
 	last = append([]string{"kube-system"}, last...)
 	for _, p := range pods {
 		if strings.Contains(strings.Join(p.Images, " "), "node-driver-registrar") {
@@ -148,17 +148,13 @@ func sortPods(s *plan.Stop, pods []inventory.Pod, nodes, last []string) {
 }
 
 func (w *Workflow) refuse(against []i18n.Text) error {
-	var lines []string
-	for _, t := range against {
-		lines = append(lines, t.In(w.Lang))
-	}
-	return i18n.Errorf("%w: %s", plan.ErrRefused, strings.Join(lines, "\n"))
+	return i18n.Errorf("%w: %s", plan.ErrRefused, i18n.Join(against, "\n"))
 }
 
 // PlanPowerOff makes the plan that stops the cluster.
 func (w *Workflow) PlanPowerOff(ctx context.Context, fleet *rpc.Fleet, o Stopping, caseName string) (plan.Plan, error) {
 	cfg := fleet.Config
-	s, in, against := w.lookForStop(ctx, fleet, o, cfg.Machines())
+	s, in, against := w.observeForStop(ctx, fleet, o, cfg.Machines())
 	for _, n := range in.Nodes {
 		if !slices.ContainsFunc(cfg.Kubernetes.Nodes, func(known cluster.Node) bool { return known.NodeName() == n.Name }) {
 			against = append(against, i18n.New("power.stranger", n.Name))
@@ -169,9 +165,9 @@ func (w *Workflow) PlanPowerOff(ctx context.Context, fleet *rpc.Fleet, o Stoppin
 	}
 	switch {
 	case len(s.Lives) == 0:
-		return plan.Plan{}, i18n.Errorf("%w: no machine answers", ErrUnseen)
+		return plan.Plan{}, i18n.Errorf("%w: no host responded", ErrUnseen)
 	case len(against) > 0 && !o.Force:
-		return plan.Plan{}, i18n.WithHint(w.refuse(against), "--force stops it all the same")
+		return plan.Plan{}, i18n.WithHint(w.refuse(against), "pass --force to stop the cluster anyway")
 	case len(cfg.Hooks.PowerOn) == 0:
 		against = append(against, i18n.New("warning.power-no-hook"))
 	}
@@ -179,21 +175,21 @@ func (w *Workflow) PlanPowerOff(ctx context.Context, fleet *rpc.Fleet, o Stoppin
 	return plan.PowerOff(cfg, s, caseName)
 }
 
-// PlanReboot makes the plan that starts some machines anew while the cluster serves.
+// PlanReboot plans a reboot of hosts, one at a time, while the cluster keeps serving.
 func (w *Workflow) PlanReboot(ctx context.Context, fleet *rpc.Fleet, grace time.Duration, hosts []string, caseName string) (plan.Plan, error) {
 	cfg := fleet.Config
 	for _, h := range hosts {
 		others := slices.DeleteFunc(slices.Clone(cfg.Members), func(m cluster.Member) bool { return m.Host == h })
 		switch {
 		case !slices.Contains(cfg.Machines(), h):
-			return plan.Plan{}, UsageError{i18n.Errorf("%q is none of the cluster's machines: %s", h, strings.Join(cfg.Machines(), ", "))}
+			return plan.Plan{}, UsageError{i18n.Errorf("%q is not one of the cluster's hosts: %s", h, strings.Join(cfg.Machines(), ", "))}
 		case !cfg.Distant(h):
-			return plan.Plan{}, i18n.Errorf("%w: %s is this machine; run the command on another", plan.ErrRefused, h)
+			return plan.Plan{}, i18n.Errorf("%w: %s is the local host; run the command from another host", plan.ErrRefused, h)
 		case len(others) <= len(cfg.Members)/2:
 			return plan.Plan{}, i18n.Errorf("%w: etcd has no quorum without %s; use `salvor power off` and `salvor power on`", plan.ErrRefused, h)
 		}
 	}
-	s, _, against := w.lookForStop(ctx, fleet, Stopping{Grace: grace, Until: time.Now().Add(time.Hour)}, hosts)
+	s, _, against := w.observeForStop(ctx, fleet, Stopping{Grace: grace, Until: time.Now().Add(time.Hour)}, hosts)
 	if len(against) > 0 {
 		return plan.Plan{}, w.refuse(against)
 	}
@@ -202,7 +198,7 @@ func (w *Workflow) PlanReboot(ctx context.Context, fleet *rpc.Fleet, grace time.
 
 // PlanPowerOn makes the plan that starts the cluster.
 func PlanPowerOn(ctx context.Context, fleet *rpc.Fleet, caseName string) (plan.Plan, error) {
-	cfg, up, hooks := fleet.Config, livesOf(ctx, fleet), map[string]action.SwitchOn{}
+	cfg, up, hooks := fleet.Config, bootsOf(ctx, fleet), map[string]action.SwitchOn{}
 	for _, name := range cfg.Machines() {
 		if h, _ := cfg.Host(name); up[name].Boot == "" {
 			command, err := hookFor(cfg, h, cfg.Hooks.PowerOn)
@@ -215,14 +211,14 @@ func PlanPowerOn(ctx context.Context, fleet *rpc.Fleet, caseName string) (plan.P
 	return plan.PowerOn(cfg, hooks, cmp.Or(cfg.Hooks.Host, cfg.Own().Name), caseName)
 }
 
-// hookFor fills a hook with what salvor.yaml knows of a machine.
+// hookFor fills in a hook's placeholders with a host's settings from salvor.yaml.
 func hookFor(cfg cluster.Config, h cluster.Host, hook []string) ([]string, error) {
 	n, _ := cfg.Node(h.Name)
-	at, _ := cluster.ParseSSHAddress(h.Address) // a local one has none
+	at, _ := cluster.ParseSSHAddress(h.Address) // a local host has no address
 	return nodehealth.Machine{Name: cmp.Or(n.NodeName(), h.Name), Address: at.Host, Zone: h.Zone}.Fill(hook)
 }
 
-// LastBackup makes the one before a stop.
+// FinalBackup takes the backup that precedes a shutdown.
 func (w *Workflow) LastBackup(ctx context.Context, cfg cluster.Config) error {
 	v, err := OpenVault(cfg, backup.Options{Seal: true, Write: true})
 	if err != nil {
@@ -231,38 +227,38 @@ func (w *Workflow) LastBackup(ctx context.Context, cfg cluster.Config) error {
 	defer v.Close()
 	done, err := w.BackUp(ctx, v, cfg, nil)
 	if err == nil {
-		w.tell("%s", i18n.New("power.backup", done.Manifest.ID).In(w.Lang))
+		w.print("%s", i18n.New("power.backup", done.Manifest.ID))
 	}
 	return err
 }
 
-// AwaitOff names the pods that a stop had to kill, and waits until no other machine answers.
-func (w *Workflow) AwaitOff(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder) error {
-	entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile))
+// AwaitOff lists the pods that a shutdown had to kill, and waits until no remote host responds.
+func (w *Workflow) AwaitOff(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder) error {
+	entries, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
 	for _, e := range entries {
 		var k action.Killed
 		if json.Unmarshal(e.Result, &k) == nil && len(k.Pods) > 0 {
-			w.tell("%s", i18n.New("power.killed", strings.Join(k.Pods, ", ")).In(w.Lang))
+			w.print("%s", i18n.New("power.killed", strings.Join(k.Pods, ", ")))
 		}
 	}
 	for end := time.Now().Add(3 * time.Minute); err == nil && pause(ctx, time.Second); {
 		up := stillOn(ctx, fleet)
 		if len(up) == 0 && ctx.Err() == nil {
-			w.tell("%s", i18n.New("power.off").In(w.Lang))
+			w.print("%s", i18n.New("power.off"))
 			break
 		} else if time.Now().After(end) {
-			return i18n.Errorf("%w: still on: %s", ErrVerdict, strings.Join(up, ", "))
+			return i18n.Errorf("%w: hosts still running: %s", ErrVerdict, strings.Join(up, ", "))
 		}
 	}
 	return cmp.Or(err, ctx.Err())
 }
 
-// stillOn are the other machines whose sshd answers.
+// stillOn returns the remote hosts that still respond.
 func stillOn(ctx context.Context, fleet *rpc.Fleet) []string {
 	ports := map[string]string{}
 	for _, h := range fleet.Config.Hosts {
 		ports[h.Name] = sshdOf(h)
 	}
-	up, listens := livesOf(ctx, fleet), nodehealth.Listen(ctx, ports)
+	up, listens := bootsOf(ctx, fleet), nodehealth.Listen(ctx, ports)
 	return slices.DeleteFunc(fleet.Config.Machines(), func(h string) bool { return !fleet.Config.Distant(h) || up[h].Boot == "" && !listens[h] })
 }

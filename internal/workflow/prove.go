@@ -16,40 +16,39 @@ import (
 )
 
 const (
-	// Settle is how long verification waits for a cluster that has just started to show
-	// itself whole.
+	// SettleTimeout is how long verification waits for a cluster that has just started to become healthy.
 	Settle = 15 * time.Second
-	// Steady is how long it waits for one that was not touched.
+	// SteadyTimeout is how long verification waits for a cluster that was not restarted.
 	Steady = 3 * time.Second
-	// settlePause lies between two looks.
+	// settlePause is the pause between two attempts.
 	settlePause = 500 * time.Millisecond
-	// podsSettle is how long pods may take when all else is well: those that have
-	// crashed without an API are started again after a pause that grows.
+	// podsSettle is how long pods may take once every other check passes. Pods that crashed while
+	// the API was down restart only after a growing backoff.
 	podsSettle = 3 * time.Minute
-	// podsPause is the longest pause between looks at them; most are ready within seconds.
+	// podsPause is the longest pause between checks of the pods. Most are ready within seconds.
 	podsPause = 5 * time.Second
 )
 
-// prove verifies until the verdict is passed or the patience is over.
-func prove(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan, patience time.Duration) (casefile.Verdict, error) {
+// verifyUntilPassed repeats the verification until it passes or the timeout expires.
+func verifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan, timeout time.Duration) (casefile.Verdict, error) {
 	var before, v casefile.Verdict
-	entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile))
+	entries, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
 	if err != nil {
 		return v, err
 	}
-	_ = folder.Read(casefile.VerdictFile, &before) // stays empty when there is none
+	_ = caseDir.Read(casefile.VerdictFile, &before) // stays empty when there is none
 	begin := time.Now()
-	for well := begin; ; { // well is when nothing but pods was wanting last
+	for well := begin; ; { // well is the last time that only the pods check failed
 		var facts cluster.Facts
-		if p.Task == "" { // a task's own steps tell whether it holds
+		if p.Task == "" { // a task is verified by its own steps
 			facts = fleet.Observe(ctx, time.Now(), DefaultBudget, observe.HashNone) // verify asks for its own hashes
 		}
 		v = verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Journal: entries, Facts: facts, Before: before}, time.Now())
 		pause := settlePause
-		if patience == Settle && nothingElse(v, "pods") && time.Since(begin) < podsSettle {
+		if timeout == Settle && failsOnly(v, "pods") && time.Since(begin) < podsSettle {
 			well, pause = time.Now(), min(settlePause+time.Since(begin)/8, podsPause)
 		}
-		if v.Passed || time.Since(well) > patience || ctx.Err() != nil {
+		if v.Passed || time.Since(well) > timeout || ctx.Err() != nil {
 			return v, ctx.Err()
 		}
 		select {
@@ -59,23 +58,23 @@ func prove(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan
 	}
 }
 
-// Judge holds what was recovered against what its plan expects, for as long as patience
-// lasts, and stores the verdict with the reports.
-func (w *Workflow) Judge(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan, patience time.Duration) (casefile.Verdict, error) {
-	v, err := prove(ctx, fleet, folder, p, patience)
+// VerifyCase compares the cluster with what the plan expects, retrying until the timeout. It stores
+// the verdict and writes the reports.
+func (w *Workflow) Judge(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan, timeout time.Duration) (casefile.Verdict, error) {
+	v, err := verifyUntilPassed(ctx, fleet, caseDir, p, timeout)
 	if err != nil {
-		return v, interrupted(ctx, folder, p, err)
+		return v, interrupted(ctx, caseDir, p, err)
 	}
-	if err := folder.Write(casefile.VerdictFile, v); err != nil {
+	if err := caseDir.Write(casefile.VerdictFile, v); err != nil {
 		return v, err
 	}
-	return v, w.WriteReports(folder)
+	return v, w.WriteReports(caseDir)
 }
 
-// Outcome is the error that a verdict stands for, with what to do now; nil for one that is
-// passed, unless the plan omits part of the request.
-func Outcome(folder casefile.Folder, p plan.Plan, v casefile.Verdict) error {
-	report := folder.Path("report.md")
+// Outcome converts a verdict to an error with a hint. It returns nil if the verdict passed and the
+// plan covers the whole request.
+func Outcome(caseDir casefile.Folder, p plan.Plan, v casefile.Verdict) error {
+	report := caseDir.Path("report.md")
 	_, omits := p.Omitted()
 	switch {
 	case v.Passed && omits:
@@ -84,21 +83,21 @@ func Outcome(folder casefile.Folder, p plan.Plan, v casefile.Verdict) error {
 		return nil
 	case p.Task.WayBack() != "":
 		return i18n.WithHint(ErrVerdict, "%s", p.Task.WayBack())
-	case lacksSteps(v) && p.Scenario == diagnose.Stopped: // only its leader knows that a disk went back
-		return i18n.WithHint(ErrVerdict, "see %s; a start can show what a disk does not: `salvor recover` looks again, and replaces a member whose data is at fault", report)
+	case lacksSteps(v) && p.Scenario == diagnose.Stopped: // only the leader can detect a reverted disk
+		return i18n.WithHint(ErrVerdict, "see %s; some data problems only appear when a member starts: run `salvor recover` again to replace the affected member", report)
 	case lacksSteps(v), p.Task != "":
-		return i18n.WithHint(ErrVerdict, "see %s; once the cause is mended, `salvor resume %s` does what is missing", report, folder.Dir)
+		return i18n.WithHint(ErrVerdict, "see %s; fix the cause, then run `salvor resume %s` to complete the remaining steps", report, caseDir.Dir)
 	case v.DataDiffers():
 		return i18n.WithHint(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor rollback %s` puts the old data back",
-			report, folder.Dir)
-	case nothingElse(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):
-		return i18n.WithHint(ErrVerdict, "see %s; etcd itself is proven. Once the cause is mended, `salvor verify %s` looks again", report, folder.Dir)
+			report, caseDir.Dir)
+	case failsOnly(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):
+		return i18n.WithHint(ErrVerdict, "see %s; etcd itself passed verification. Fix the cause, then run `salvor verify %s`", report, caseDir.Dir)
 	}
-	return i18n.WithHint(ErrVerdict, "see %s; some checks only need time: `salvor verify %s` looks again\nonly if it stays so: the old data is kept aside, and `salvor rollback %s` puts it back",
-		report, folder.Dir, folder.Dir)
+	return i18n.WithHint(ErrVerdict, "see %s; some checks only need more time: run `salvor verify %s` again\nif they keep failing, `salvor rollback %s` restores the old data, which was moved aside",
+		report, caseDir.Dir, caseDir.Dir)
 }
 
-// lacksSteps tells a run that went on without steps that it could do without.
+// lacksSteps reports whether the run skipped optional steps.
 func lacksSteps(v casefile.Verdict) bool {
 	for _, c := range v.Checks {
 		if c.Name == "steps" && c.Result == casefile.Failed {
@@ -108,8 +107,8 @@ func lacksSteps(v casefile.Verdict) bool {
 	return false
 }
 
-// nothingElse tells that no other checks than these have not passed.
-func nothingElse(v casefile.Verdict, names ...string) bool {
+// failsOnly reports whether every check passed, apart from the named ones.
+func failsOnly(v casefile.Verdict, names ...string) bool {
 	for _, c := range v.Checks {
 		if c.Result != casefile.Passed && c.Result != casefile.NotApplicable && !slices.Contains(names, c.Name) {
 			return false

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -20,19 +19,32 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// PutBackLine is a host, and what becomes of its files.
+// PutBackLine is the result of restoring one host's files.
 type PutBackLine struct {
 	Host string `json:"host"`
-	// Hostname is what the machine calls itself.
+	// Hostname is the name that the host reports.
 	Hostname string `json:"hostname,omitempty"`
-	// Kubelet is the state of its unit, as systemd says it, or "stopped".
+	// Kubelet is the systemd state of the kubelet unit, or "stopped".
 	Kubelet string `json:"kubelet,omitempty"`
-	// Why says why nothing was put there, or not all.
-	Why   string            `json:"why,omitempty"`
-	Files []hostfiles.State `json:"files"`
+	// Why explains why some or all of the files were not written.
+	Why string `json:"why,omitempty"`
+	// WhyText is Why as a translatable message.
+	WhyText i18n.Text         `json:"whyText,omitzero"`
+	Files   []hostfiles.State `json:"files"`
 
 	machine *rpc.Host
 	bundle  bundle.Host
+}
+
+// fail records why the host does not get all of its files.
+func (l *PutBackLine) fail(why i18n.Text) { l.Why, l.WhyText = why.String(), why }
+
+// failure returns the recorded reason as an error, or fallback if there is none.
+func (l *PutBackLine) failure(fallback error) error {
+	if l.Why == "" {
+		return fallback
+	}
+	return l.WhyText.Err()
 }
 
 // PutBackRequest describes a run of PutBack.
@@ -43,7 +55,7 @@ type PutBackRequest struct {
 	Lines []*PutBackLine
 	// Replace lists the files and directories that are overwritten where they differ.
 	Replace []string
-	// OtherMachine accepts a machine that has neither the name nor an address of its host.
+	// OtherMachine accepts a host whose hostname and addresses both differ from those in the backup.
 	OtherMachine bool
 	// Compared is called when Lines hold the differences, before the approval.
 	Compared func() error
@@ -56,14 +68,14 @@ func (w *Workflow) PutBack(ctx context.Context, fleet *rpc.Fleet, r PutBackReque
 	r.Narrow = func() (plan.Plan, error) { return plan.PutBack(fleet.Config, refills(r.Lines, r.Replace), r.Name) }
 	r.Plan = func(ctx context.Context, name string) (plan.Plan, error) {
 		r.Name = name
-		lookBare(ctx, fleet.Config, r.Lines, r.Replace, r.OtherMachine)
+		inspectHosts(ctx, fleet.Config, r.Lines, r.Replace, r.OtherMachine)
 		if err := r.Compared(); err != nil {
 			return plan.Plan{}, err
 		}
 		return r.Narrow()
 	}
 	r.Prepare = func(ctx context.Context) error {
-		bringFiles(ctx, r.Lines, r.Replace, r.Name)
+		uploadFiles(ctx, r.Lines, r.Replace, r.Name)
 		return ctx.Err()
 	}
 	result, err := w.RunCase(ctx, fleet, r.Case)
@@ -82,7 +94,7 @@ func (w *Workflow) PutBack(ctx context.Context, fleet *rpc.Fleet, r PutBackReque
 	return result, errors.Join(err, readErr)
 }
 
-// PutBackLines pairs the hosts of the backup with the machines.
+// PutBackLines matches the hosts in a backup with the hosts of the fleet.
 func PutBackLines(fleet *rpc.Fleet, b bundle.Bundle, only []string) ([]*PutBackLine, error) {
 	var lines []*PutBackLine
 	for _, h := range b.Hosts {
@@ -91,25 +103,25 @@ func PutBackLines(fleet *rpc.Fleet, b bundle.Bundle, only []string) ([]*PutBackL
 		}
 		machine, err := fleet.Host(h.Name)
 		if err != nil {
-			return nil, i18n.WithHint(i18n.Errorf("the backup has files of %s: %w", h.Name, err), "name it there as the backup does, or leave it out with --host")
+			return nil, i18n.WithHint(i18n.Errorf("the backup has files of %s: %w", h.Name, err), "give the host the same name in salvor.yaml as in the backup, or select other hosts with --host")
 		}
 		lines = append(lines, &PutBackLine{Host: h.Name, Files: []hostfiles.State{}, machine: machine, bundle: h})
 	}
 	for _, name := range only {
 		if !slices.ContainsFunc(lines, func(l *PutBackLine) bool { return l.Host == name }) {
-			return nil, UsageError{i18n.Errorf("--host %s: the backup has no files of it", name)}
+			return nil, UsageError{i18n.Errorf("--host %s: the backup has no files of this host", name)}
 		}
 	}
 	if len(lines) == 0 {
-		return nil, i18n.Errorf("the backup holds no files of any machine: only etcd is in it")
+		return nil, i18n.Errorf("the backup contains only etcd data, and no host files")
 	}
 	return lines, nil
 }
 
-// lookBare asks all machines at the same time how the files stand there, and
-// whether files may be put there. replace are the files and folders that the operator
-// wants as in the backup; other accepts a machine that does not look like the backup's.
-func lookBare(ctx context.Context, cfg cluster.Config, lines []*PutBackLine, replace []string, other bool) {
+// inspectHosts compares the files on all hosts with the backup concurrently, and decides whether
+// each host may be written to. replace lists the files and directories to overwrite. other accepts a
+// host that does not look like the one in the backup.
+func inspectHosts(ctx context.Context, cfg cluster.Config, lines []*PutBackLine, replace []string, other bool) {
 	var wg sync.WaitGroup
 	for _, l := range lines {
 		wg.Go(func() {
@@ -117,28 +129,28 @@ func lookBare(ctx context.Context, cfg cluster.Config, lines []*PutBackLine, rep
 			defer cancel()
 			look, err := l.machine.LookBare(ctx, cfg, l.bundle.Files)
 			if err != nil {
-				l.Why = err.Error()
+				l.fail(i18n.ErrorText(err))
 				return
 			}
-			l.judge(look, replace, other)
+			l.evaluate(look, replace, other)
 		})
 	}
 	wg.Wait()
 }
 
-// judge says whether files may be put onto a machine.
-func (l *PutBackLine) judge(look hostfiles.Bare, replace []string, other bool) {
+// evaluate records a host's state, and the reason if its files must not be written.
+func (l *PutBackLine) evaluate(look hostfiles.Bare, replace []string, other bool) {
 	l.Hostname, l.Kubelet, l.Files = look.Hostname, look.Kubelet, look.Files
 	switch {
 	case look.Hostname != l.bundle.Hostname && len(look.Has) == 0 && !other:
-		l.Why = fmt.Sprintf("that machine is %s and has none of the addresses %v, the backup's was %s: if it is in its place all the same, say --other-machine; if %s is elsewhere, --at %s=root@ADDRESS",
-			look.Hostname, look.Expected, l.bundle.Hostname, l.Host, l.Host)
+		l.fail(i18n.Textf("the host is named %s and has none of the addresses %v, but the backup is from %s: if it is the replacement, pass --other-machine; if %s has moved, pass --at %s=root@ADDRESS",
+			look.Hostname, look.Expected, l.bundle.Hostname, l.Host, l.Host))
 	case len(look.Running) > 0 && l.Changes(replace):
-		l.Why = fmt.Sprintf("etcd (%s) runs there: it is not bare. Take single files from `salvor vault get --bundle DIR`, or stop etcd and the kubelet first", strings.Join(look.Running, ", "))
+		l.fail(i18n.Textf("etcd (%s) is running on the host: stop etcd and the kubelet first, or extract individual files with `salvor vault get --bundle DIR`", strings.Join(look.Running, ", ")))
 	}
 }
 
-// Changes tells whether anything would be written.
+// Changes reports whether any file would be written.
 func (l *PutBackLine) Changes(replace []string) bool {
 	return slices.ContainsFunc(l.Files, func(s hostfiles.State) bool { return toBeWritten(s, replace) })
 }
@@ -165,22 +177,22 @@ func refills(lines []*PutBackLine, replace []string) []plan.Refill {
 	return all
 }
 
-// bringFiles copies the contents of the refills to the hosts' state directories. If that fails
+// uploadFiles copies the contents of the refills to the hosts' state directories. If that fails
 // for a host, its line gets the reason.
-func bringFiles(ctx context.Context, lines []*PutBackLine, replace []string, caseName string) {
+func uploadFiles(ctx context.Context, lines []*PutBackLine, replace []string, caseName string) {
 	for _, l := range lines {
 		if l.Why != "" {
 			continue
 		}
 		if files := l.chosen(replace); len(files) > 0 {
 			if err := run.Bring(ctx, l.machine, caseName, files); err != nil {
-				l.Why = err.Error() + "; nothing was written there"
+				l.fail(i18n.Textf("%v; nothing was written to the host", err))
 			}
 		}
 	}
 }
 
-// chosen are the files of the backup that would be written.
+// chosen returns the files of the backup that would be written.
 func (l *PutBackLine) chosen(replace []string) []bundle.File {
 	var out []bundle.File
 	for _, f := range l.bundle.Files {
@@ -200,9 +212,11 @@ func (l *PutBackLine) read(journal []casefile.Entry) (failed bool) {
 		}
 		switch e.Event {
 		case casefile.EventFailed:
-			l.Why, failed = e.Error+"; run this again: what was written is passed over", true
+			l.fail(i18n.Textf("%s; run the command again: files that were already written are skipped", e.Error))
+			failed = true
 		case casefile.EventSkipped:
-			l.Why, failed = e.Note+"; nothing was written there", true
+			l.fail(i18n.Textf("%v; nothing was written to the host", e.Note))
+			failed = true
 		case casefile.EventDone:
 			var r action.PutFilesResult
 			if json.Unmarshal(e.Result, &r) != nil {
@@ -219,15 +233,15 @@ func (l *PutBackLine) read(journal []casefile.Entry) (failed bool) {
 	return failed
 }
 
-// PlaceAt puts where machines are now in the place of where they were. One that was local
-// gets sudo if its user has that on another.
+// OverrideAddresses applies --at NAME=ADDRESS flags to the hosts of cfg. A host that used to be
+// local gets sudo if the same user has it on another host.
 func PlaceAt(cfg *cluster.Config, at []string) error {
 	cfg.Hosts = slices.Clone(cfg.Hosts)
 	for _, text := range at {
 		name, address, ok := strings.Cut(text, "=")
 		i := slices.IndexFunc(cfg.Hosts, func(h cluster.Host) bool { return h.Name == name })
 		if !ok || i < 0 {
-			return UsageError{i18n.Errorf("--at %q: write NAME=root@10.0.0.11, with the name of a host of salvor.yaml", text)}
+			return UsageError{i18n.Errorf("--at %q: expected NAME=root@10.0.0.11, where NAME is a host in salvor.yaml", text)}
 		}
 		to, err := cluster.ParseSSHAddress(address)
 		if err != nil {

@@ -25,7 +25,7 @@ func TestPutBackRefuses(t *testing.T) {
 		"etcd, and all there": {hostfiles.Bare{Hostname: "cp-1", Running: []string{"etcd1"}}, false, ""},
 	} {
 		l := PutBackLine{Host: "cp-1", bundle: bundle.Host{Name: "cp-1", Hostname: "cp-1"}}
-		l.judge(k.look, nil, k.other)
+		l.evaluate(k.look, nil, k.other)
 		if (k.says == "") != (l.Why == "") || !strings.Contains(l.Why, k.says) {
 			t.Errorf("%s: %q", name, l.Why)
 		}

@@ -16,9 +16,9 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// propose has the machine with a plan's source say what is to be held. Data that cannot be
-// read before the restore is restored all the same, with a warning.
-func (w *Workflow) propose(ctx context.Context, fleet *rpc.Fleet, s Seen, p plan.Plan) quarantine.Proposal {
+// proposeQuarantine asks the host that has the plan's source what should be suspended after the
+// restore. If the data cannot be read in advance, the restore proceeds anyway, with a warning.
+func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Seen, p plan.Plan) quarantine.Proposal {
 	f := s.Facts
 	q := quarantine.Question{Present: quarantine.Present{Case: p.Case, Now: f.At, Free: w.NoQuarantine, Running: map[string][]cluster.RunningPod{}}}
 	for _, n := range f.Config.Kubernetes.Nodes {
@@ -27,7 +27,7 @@ func (w *Workflow) propose(ctx context.Context, fleet *rpc.Fleet, s Seen, p plan
 			q.Running[n.NodeName()] = seen.Node.Pods.Value
 		}
 		if h, err := fleet.Host(n.Host); err == nil && seen.Reached.OK && n.Kubeconfig != "" && q.CA == nil {
-			q.CA, _ = h.Trusted(ctx, fleet.Config, n) // without one the data keeps its own
+			q.CA, _ = h.Trusted(ctx, fleet.Config, n) // on failure, the CA in the restored data is left unchanged
 		}
 	}
 	if s.Takeover != nil {
@@ -62,7 +62,7 @@ func dbOf(f cluster.Facts, source diagnose.Candidate) (host, path string) {
 	return source.Host, source.Path
 }
 
-// Inventory reads the objects of the living etcd.
+// Inventory reads the Kubernetes objects from the live etcd.
 func (w *Workflow) Inventory(ctx context.Context, cfg cluster.Config) (*inventory.Inventory, error) {
 	s, err := objects.Open(ctx, string(cluster.SourceLive), objects.Options{Config: func() (cluster.Config, error) { return cfg, nil }, Fleet: w.Fleet})
 	if err != nil {
@@ -72,8 +72,8 @@ func (w *Workflow) Inventory(ctx context.Context, cfg cluster.Config) (*inventor
 	return s.Inventory(ctx)
 }
 
-// living gives a cluster's objects, and a host through whose API server they are changed.
-func (w *Workflow) living(ctx context.Context, fleet *rpc.Fleet) (*inventory.Inventory, *rpc.Host, error) {
+// liveInventory returns a cluster's objects, and a host whose API server can be used to change them.
+func (w *Workflow) liveInventory(ctx context.Context, fleet *rpc.Fleet) (*inventory.Inventory, *rpc.Host, error) {
 	h, err := fleet.API(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -82,12 +82,12 @@ func (w *Workflow) living(ctx context.Context, fleet *rpc.Fleet) (*inventory.Inv
 	return in, h, err
 }
 
-// notesOnScreen is how many consequences of one kind a plan names.
+// notesOnScreen limits how many warnings of one kind a plan shows.
 const notesOnScreen = 12
 
-// PlanLift makes the plan that lifts what is named of a quarantine.
+// PlanLift plans lifting the named parts of a quarantine.
 func (w *Workflow) PlanLift(ctx context.Context, fleet *rpc.Fleet, names []string, caseName string) (plan.Plan, error) {
-	in, h, err := w.living(ctx, fleet)
+	in, h, err := w.liveInventory(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
 	}
@@ -96,14 +96,14 @@ func (w *Workflow) PlanLift(ctx context.Context, fleet *rpc.Fleet, names []strin
 	case err != nil:
 		return plan.Plan{}, UsageError{err}
 	case len(all) == 0 && len(notes) > 0:
-		return plan.Plan{}, i18n.Errorf("%w: %s", plan.ErrRefused, notes[0].In(w.Lang))
+		return plan.Plan{}, i18n.Errorf("%w: %s", plan.ErrRefused, notes[0])
 	}
-	return plan.Lift(fleet.Config, h.Name, all, leading(fleet.Config, in), caseName, Few(notes))
+	return plan.Lift(fleet.Config, h.Name, all, controllerLeaderHosts(fleet.Config, in), caseName, Few(notes))
 }
 
-// leading gives the host of the controller manager that leads, which calls itself
-// HOSTNAME_UUID; all where that fits none.
-func leading(cfg cluster.Config, in *inventory.Inventory) (hosts []string) {
+// controllerLeaderHosts returns the host of the leading controller manager, whose lease identity is
+// HOSTNAME_UUID. If no host matches, it returns all hosts that run one.
+func controllerLeaderHosts(cfg cluster.Config, in *inventory.Inventory) (hosts []string) {
 	i := slices.IndexFunc(in.Leases, func(l inventory.Lease) bool { return l.ID() == "kube-system/kube-controller-manager" })
 	for _, n := range cfg.Kubernetes.Nodes {
 		switch h, _ := cfg.Host(n.Host); {
@@ -117,7 +117,7 @@ func leading(cfg cluster.Config, in *inventory.Inventory) (hosts []string) {
 	return hosts
 }
 
-// Few shortens a list of consequences to the first of each kind.
+// LimitNotes keeps the first few messages of each kind, and adds one that counts the rest.
 func Few(all []i18n.Text) (out []i18n.Text) {
 	seen := map[string]int{}
 	for _, t := range all {

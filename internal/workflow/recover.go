@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// Recovery is what the operator asks of Recover.
+// Recovery holds the options of Recover.
 type Recovery struct {
 	// Case has the approver and the other settings of the run. Recover sets its Plan.
 	Case
@@ -22,7 +22,7 @@ type Recovery struct {
 	Diagnosed func(Seen) error
 }
 
-// NoPlanError reports that a diagnosis led to no plan. The evidence is kept in Folder.
+// NoPlanError reports that a diagnosis led to no plan. The evidence is kept in CaseDir.
 type NoPlanError struct {
 	error
 	Diagnosis diagnose.Diagnosis
@@ -34,7 +34,7 @@ func (e *NoPlanError) Unwrap() error { return e.error }
 // Recover diagnoses a cluster, stages the source, preserves the evidence, plans, and runs
 // the plan as a case.
 func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (Result, error) {
-	var folder casefile.Folder
+	var caseDir casefile.Folder
 	r.Plan = func(ctx context.Context, name string) (p plan.Plan, err error) {
 		seen, source, err := w.stage(ctx, fleet, name, w.Look(ctx, fleet), r)
 		if err != nil {
@@ -45,16 +45,16 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 				return p, err
 			}
 		}
-		if folder, err = w.BeginCase(ctx, fleet, name, seen); err != nil {
+		if caseDir, err = w.BeginCase(ctx, fleet, name, seen); err != nil {
 			return p, err
 		}
 		if p, err = w.Plan(ctx, fleet, seen, name, source); err != nil {
-			return p, &NoPlanError{err, seen.Diagnosis, folder}
+			return p, &NoPlanError{err, seen.Diagnosis, caseDir}
 		}
-		return p, folder.Write(casefile.PlanFile, p) // `salvor apply` can run it later
+		return p, caseDir.Write(casefile.PlanFile, p) // `salvor apply` can run it later
 	}
-	r.Save = func(plan.Plan) (casefile.Folder, error) { return folder, nil }
+	r.Save = func(plan.Plan) (casefile.Folder, error) { return caseDir, nil }
 	result, err := w.RunCase(ctx, fleet, r.Case)
-	result.Folder = folder
+	result.Folder = caseDir
 	return result, err
 }

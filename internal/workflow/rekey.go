@@ -23,23 +23,24 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// Rotation is one half of the change of a CA, or of the service-account key.
+// Rotation selects one of the two phases of rotating the CA or the service account key.
 type Rotation struct {
 	SAKey, Completes bool
-	// Early completes before all can be expected to have caught up.
+	// Early completes the rotation without waiting for all components to catch up.
 	Early bool
 }
 
-// How long after its preparation a rotation may be completed: programs read certificates
-// again every five minutes, and kubelets renew tokens within the hour.
+// The minimum time between preparing and completing a rotation. Components reload certificates
+// every five minutes, and kubelets renew tokens within an hour.
 const (
-	caPatience = 10 * time.Minute
-	saPatience = time.Hour
+	caRotationWait = 10 * time.Minute
+	saRotationWait = time.Hour
 )
 
-// PlanRotation makes its plan, and gives the files that Bring has to take to the machines.
+// PlanRotation plans one phase of a rotation. It also returns the files that UploadKeys must copy
+// to the hosts.
 func (w *Workflow) PlanRotation(ctx context.Context, fleet *rpc.Fleet, o Rotation, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
-	in, h, err := w.living(ctx, fleet)
+	in, h, err := w.liveInventory(ctx, fleet)
 	if err != nil {
 		return p, r, err
 	}
@@ -47,9 +48,9 @@ func (w *Workflow) PlanRotation(ctx context.Context, fleet *rpc.Fleet, o Rotatio
 	if err != nil {
 		return p, r, err
 	}
-	prepare, complete, planner, patience := rotate.PrepareCA, rotate.CompleteCA, plan.RotateCA, caPatience
+	prepare, complete, planner, wait := rotate.PrepareCA, rotate.CompleteCA, plan.RotateCA, caRotationWait
 	if o.SAKey {
-		prepare, complete, planner, patience = rotate.PrepareSAKey, rotate.CompleteSAKey, plan.RotateSAKey, saPatience
+		prepare, complete, planner, wait = rotate.PrepareSAKey, rotate.CompleteSAKey, plan.RotateSAKey, saRotationWait
 	}
 	if o.Completes {
 		prepare = complete
@@ -57,10 +58,10 @@ func (w *Workflow) PlanRotation(ctx context.Context, fleet *rpc.Fleet, o Rotatio
 	r = plan.Rekeying{Config: fleet.Config, Case: caseName, Through: h.Name, Completes: o.Completes}
 	r.ChecksKubelets = slices.ContainsFunc(all, func(m *rotate.Machine) bool { return m.ChecksKubelets })
 	r.Change, err = prepare(all, time.Now())
-	if left := patience - time.Since(r.Since); err == nil && left > 0 && !o.Early {
-		err = i18n.Errorf("programs may need %s more to take up what was prepared; --now does not wait", left.Round(time.Second))
+	if left := wait - time.Since(r.Since); err == nil && left > 0 && !o.Early {
+		err = i18n.Errorf("components may need another %s to load the prepared keys; pass --now to skip the wait", left.Round(time.Second))
 	}
-	if err = cmp.Or(err, whole(ctx, fleet, in, !o.SAKey)); err != nil {
+	if err = cmp.Or(err, checkAllNodesKnown(ctx, fleet, in, !o.SAKey)); err != nil {
 		return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	if r.Edits = rotate.Edits(in, r.Old, r.Bundle, false); o.SAKey {
@@ -70,9 +71,9 @@ func (w *Workflow) PlanRotation(ctx context.Context, fleet *rpc.Fleet, o Rotatio
 	return p, r, err
 }
 
-// whole demands that all API servers answer, and that salvor.yaml has every control plane
-// and, where kubelets need new files, every node.
-func whole(ctx context.Context, fleet *rpc.Fleet, in *inventory.Inventory, kubelets bool) error {
+// checkAllNodesKnown requires that all API servers respond and that salvor.yaml lists every control
+// plane node. If kubelets need new files, it must list every node.
+func checkAllNodesKnown(ctx context.Context, fleet *rpc.Fleet, in *inventory.Inventory, kubelets bool) error {
 	for _, n := range in.Nodes {
 		_, plane := n.Labels["node-role.kubernetes.io/control-plane"]
 		if (kubelets || plane) && !slices.ContainsFunc(fleet.Config.Kubernetes.Nodes, func(k cluster.Node) bool { return k.NodeName() == n.Name }) {
@@ -82,18 +83,19 @@ func whole(ctx context.Context, fleet *rpc.Fleet, in *inventory.Inventory, kubel
 	for _, h := range fleet.Hosts() {
 		if n, _ := fleet.Config.Node(h.Name); n.API != "" && !h.Gone {
 			if _, err := h.Get(ctx, fleet.Config, "/api/v1/namespaces/kube-system"); err != nil {
-				return i18n.Errorf("the API server of %s: %w", h.Name, err)
+				return i18n.Errorf("query the API server on %s: %w", h.Name, err)
 			}
 		}
 	}
 	return nil
 }
 
-// collectKeys asks all machines that are not gone; those that are bare make new files.
+// collectKeys reads the keys of all hosts that are not marked gone. The hosts in bare generate new
+// files from the kubeadm configuration.
 func collectKeys(ctx context.Context, fleet *rpc.Fleet, bare []string, kubeadm string) ([]*rotate.Machine, error) {
 	hosts := slices.DeleteFunc(slices.Clone(fleet.Hosts()), func(h *rpc.Host) bool { return h.Gone })
 	if len(hosts) == 0 {
-		return nil, i18n.Errorf("all hosts of salvor.yaml are gone")
+		return nil, i18n.Errorf("all hosts in salvor.yaml are marked as gone")
 	}
 	all, errs, began := make([]*rotate.Machine, len(hosts)), make([]error, len(hosts)), time.Now()
 	var wg sync.WaitGroup
@@ -101,7 +103,7 @@ func collectKeys(ctx context.Context, fleet *rpc.Fleet, bare []string, kubeadm s
 		wg.Go(func() {
 			m, err := h.Keys(ctx, fleet.Config, map[bool]string{true: kubeadm}[slices.Contains(bare, h.Name)])
 			if err == nil && (began.Sub(m.At) > certs.ClocksApart || time.Until(m.At) > certs.ClocksApart) {
-				err = i18n.Errorf("its clock says %s: set the clocks first", m.At.UTC().Format(time.RFC3339))
+				err = i18n.Errorf("the host's clock reads %s: synchronize the clocks first", m.At.UTC().Format(time.RFC3339))
 			}
 			if all[i] = m; err != nil {
 				errs[i] = i18n.Errorf("%s: %w", h.Name, err)
@@ -110,20 +112,20 @@ func collectKeys(ctx context.Context, fleet *rpc.Fleet, bare []string, kubeadm s
 	}
 	wg.Wait()
 	if err := errors.Join(errs...); err != nil {
-		return nil, i18n.WithHint(err, "every machine needs the new files; mark one that will not come back with gone: true in salvor.yaml")
+		return nil, i18n.WithHint(err, "every host needs the new files; if a host will not come back, set gone: true for it in salvor.yaml")
 	}
 	return all, nil
 }
 
-// PlanNewCA makes the plan that replaces what is lost or has expired. From is the cluster's
-// data, which control planes without any files need; it may be nil.
+// PlanNewCA plans the replacement of CAs that are lost or expired. from is the cluster's data. It is
+// needed only if the control plane hosts have no files at all, and may otherwise be nil.
 func (w *Workflow) PlanNewCA(ctx context.Context, fleet *rpc.Fleet, from *objects.Source, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
 	r = plan.Rekeying{Config: fleet.Config, Case: caseName, Restarts: plan.None}
 	all, err := collectKeys(ctx, fleet, nil, "")
 	if err != nil {
 		return p, r, err
 	}
-	if r.Bare, err = barePlanes(ctx, fleet, all, from != nil); err != nil {
+	if r.Bare, err = hostsWithoutKeys(ctx, fleet, all, from != nil); err != nil {
 		return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	in := inventory.New()
@@ -133,9 +135,9 @@ func (w *Workflow) PlanNewCA(ctx context.Context, fleet *rpc.Fleet, from *object
 		}
 	}
 	if len(r.Bare) == 0 {
-		r.Restarts = restarts(nil, Observe(ctx, fleet, w.budget(), observe.HashNone).Diagnosis)
+		r.Restarts = restartMode(nil, Observe(ctx, fleet, w.timeout(), observe.HashNone).Diagnosis)
 	} else if len(in.Kubeadm) < 2 {
-		return p, r, i18n.Errorf("this data has no readable ConfigMaps kubeadm-config and kubelet-config, from which a control plane's files are made")
+		return p, r, i18n.Errorf("cannot generate the control plane files: the ConfigMaps kubeadm-config and kubelet-config are missing or unreadable in this data")
 	} else if all, err = collectKeys(ctx, fleet, r.Bare, strings.Join(in.Kubeadm, "\n---\n")); err != nil {
 		return p, r, err
 	}
@@ -149,10 +151,11 @@ func (w *Workflow) PlanNewCA(ctx context.Context, fleet *rpc.Fleet, from *object
 	return p, r, err
 }
 
-// barePlanes names the control planes without a CA: all or none.
-func barePlanes(ctx context.Context, fleet *rpc.Fleet, all []*rotate.Machine, data bool) (bare []string, err error) {
+// hostsWithoutKeys returns the control plane hosts that have no CA. It fails unless that is all of
+// them or none.
+func hostsWithoutKeys(ctx context.Context, fleet *rpc.Fleet, all []*rotate.Machine, data bool) (bare []string, err error) {
 	if h, err := fleet.API(ctx); err == nil {
-		return nil, i18n.Errorf("the API server of %s works: `salvor certs rotate-ca prepare` changes the CA without an outage", h.Name)
+		return nil, i18n.Errorf("the API server on %s is working: use `salvor certs rotate-ca prepare` to change the CA without an outage", h.Name)
 	}
 	has := ""
 	for _, m := range all {
@@ -164,16 +167,16 @@ func barePlanes(ctx context.Context, fleet *rpc.Fleet, all []*rotate.Machine, da
 	}
 	switch {
 	case len(bare) > 0 && has != "":
-		return nil, i18n.Errorf("%s has lost its keys, but %s has not: recover with that one, and join the others again", bare[0], has)
+		return nil, i18n.Errorf("%s has lost its keys, but %s still has them: recover from that host, then rejoin the others", bare[0], has)
 	case len(bare) > 0 && slices.ContainsFunc(fleet.Config.Members, func(m cluster.Member) bool { return m.Run.StaticPod == "" }):
-		return nil, i18n.Errorf("the control planes have no keys, and kubeadm makes none for an etcd that is not its own; a backup of Salvor has the old ones: `salvor vault put-back`")
+		return nil, i18n.Errorf("the control plane hosts have no keys, and kubeadm cannot generate them for an external etcd; restore the old keys from a Salvor backup with `salvor vault put-back`")
 	case len(bare) > 0 && !data:
-		return nil, i18n.Errorf("the control planes have no keys. A backup of Salvor has the old ones: `salvor vault put-back`. Without one, name a snapshot with --from")
+		return nil, i18n.Errorf("the control plane hosts have no keys: restore them from a Salvor backup with `salvor vault put-back`, or specify a snapshot with --from")
 	}
 	return bare, nil
 }
 
-// Bring takes the contents of new files to their machines, into Salvor's own folder.
+// UploadKeys copies the contents of the new files to Salvor's state directory on each host.
 func Bring(ctx context.Context, fleet *rpc.Fleet, r plan.Rekeying) error {
 	for i, stage := range r.Stages {
 		for name, files := range stage {
@@ -189,9 +192,10 @@ func Bring(ctx context.Context, fleet *rpc.Fleet, r plan.Rekeying) error {
 	return nil
 }
 
-// stillAsRekeyed demands that new keys are taken back everywhere, and only while nothing
-// builds on them: a part of the old trust would lock the cluster out.
-func stillAsRekeyed(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, journal []casefile.Entry) error {
+// checkKeysUnchanged requires that the files a case replaced are unchanged on every host. Keys must
+// be rolled back everywhere, and only while nothing newer depends on them. Restoring only some of
+// the old keys would lock components out of the cluster.
+func checkKeysUnchanged(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, journal []casefile.Entry) error {
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.ReplaceFiles); !ok || a.Passing || casefile.Result(journal, s.ID, new(any)) != nil {
 			continue

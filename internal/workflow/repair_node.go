@@ -17,7 +17,7 @@ import (
 )
 
 // PlanNodeRepair makes the plan that gives a kubeadm control plane node the keys, kubeconfigs
-// and manifests that it has lost, derived from another node's. Bring takes the returned
+// and manifests that it has lost, derived from another node's. UploadKeys copies the returned
 // files to the host.
 func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *rpc.Fleet, name, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
 	host, err := fleet.Host(name)
@@ -85,33 +85,33 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *rpc.Hos
 	all := slices.Concat(groups...)
 	look, err := host.LookBare(ctx, cfg, all)
 	if err != nil {
-		return nil, i18n.Errorf("look at %s: %w", host.Name, err)
+		return nil, i18n.Errorf("inspect %s: %w", host.Name, err)
 	}
-	standing := map[string]hostfiles.State{}
+	states := map[string]hostfiles.State{}
 	for _, s := range look.Files {
-		standing[s.Path] = s
+		states[s.Path] = s
 	}
 	for _, path := range append(c.Manifests, "/etc/kubernetes/pki/ca.key", "/etc/kubernetes/pki/etcd/ca.key") {
-		if _, ok := standing[path]; !ok {
-			return nil, i18n.Errorf("it lacks %s", path)
+		if _, ok := states[path]; !ok {
+			return nil, i18n.Errorf("%s is missing", path)
 		}
 	}
-	if i := slices.IndexFunc(all, func(f bundle.File) bool { return rotate.IsShared(f) && standing[f.Path].Why == "content" }); i >= 0 {
-		return nil, i18n.Errorf("its %s differs from that of %s", all[i].Path, host.Name)
+	if i := slices.IndexFunc(all, func(f bundle.File) bool { return rotate.IsShared(f) && states[f.Path].Why == "content" }); i >= 0 {
+		return nil, i18n.Errorf("%s differs from the file on %s", all[i].Path, host.Name)
 	}
 	for _, group := range groups {
 		last := group[len(group)-1] // the target of a link has another name on each host
-		if last.Link != "" && standing[last.Path].Standing != hostfiles.Missing {
+		if last.Link != "" && states[last.Path].Standing != hostfiles.Missing {
 			continue
 		}
-		if slices.ContainsFunc(group, func(f bundle.File) bool { return isLost(standing[f.Path]) }) {
+		if slices.ContainsFunc(group, func(f bundle.File) bool { return isLost(states[f.Path]) }) {
 			out = append(out, group...)
 		}
 	}
 	return out, nil
 }
 
-// keepEmptyMemberDown adds the node's own etcd manifest, changed by rekey.RequireData, if the
+// keepEmptyMemberDown adds the node's own etcd manifest, changed by rotate.RequireData, if the
 // member has no WAL and could otherwise start once the files are back. Where that is not
 // possible, the plan has a warning.
 func keepEmptyMemberDown(ctx context.Context, seen Seen, host *rpc.Host, member string, files []bundle.File) ([]bundle.File, error) {

@@ -8,9 +8,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
-// WriteReports renders the case folder in every form.
-func (w *Workflow) WriteReports(folder casefile.Folder) error {
-	c, err := folder.Load()
+// WriteReports writes a case's report as Markdown, HTML and JSON.
+func (w *Workflow) WriteReports(caseDir casefile.Folder) error {
+	c, err := caseDir.Load()
 	if err != nil {
 		return err
 	}
@@ -20,9 +20,9 @@ func (w *Workflow) WriteReports(folder casefile.Folder) error {
 		if err := render(&b); err != nil {
 			return err
 		}
-		if err := folder.WriteBytes(name, b.Bytes()); err != nil {
+		if err := caseDir.WriteBytes(name, b.Bytes()); err != nil {
 			return err
 		}
 	}
-	return folder.Write("report.json", doc)
+	return caseDir.Write("report.json", doc)
 }

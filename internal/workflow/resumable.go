@@ -20,14 +20,15 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// ErrOver tells that a case must not go on: it was taken back, or its cluster lives without it.
-var ErrOver = i18n.Errorf("this case is over")
+// ErrCaseClosed reports that a case must not continue, because it was rolled back or its cluster
+// has recovered without it.
+var ErrOver = i18n.Errorf("this case can no longer be run")
 
-// Resumable refuses a case that was rolled back, and one whose cluster was brought back
-// without it: its old plan would stop living members and replace their data.
-func (w *Workflow) Resumable(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) error {
-	if by := rolledBack(ctx, fleet, folder); by != "" {
-		return i18n.WithHint(i18n.Errorf("%w: it was rolled back by case %s", ErrOver, by), "`salvor diagnose` says what the cluster needs now")
+// CheckResumable refuses a case that was rolled back, or whose cluster was recovered by other means.
+// Its old plan would stop running members and replace their data.
+func (w *Workflow) Resumable(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan) error {
+	if by := rolledBackBy(ctx, fleet, caseDir); by != "" {
+		return i18n.WithHint(i18n.Errorf("%w: it was rolled back by case %s", ErrOver, by), "`salvor diagnose` shows what the cluster needs now")
 	}
 	if err := w.Later(p); err != nil {
 		return err
@@ -35,21 +36,23 @@ func (w *Workflow) Resumable(ctx context.Context, fleet *rpc.Fleet, folder casef
 	if p.Expect.BuiltBy == "" || p.Undoes != "" {
 		return nil
 	}
-	entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile))
+	entries, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
 	if err != nil {
 		return err
 	}
 	var was diagnose.Diagnosis
-	_ = folder.Read(casefile.DiagnosisFile, &was) // a mirror may lack it
-	now := Observe(ctx, fleet, w.budget(), observe.HashNone).Diagnosis
-	if lives(now) && now.ClusterID.Value != built(p, entries) && (!lives(was) || was.ClusterID.Value != now.ClusterID.Value) {
-		return i18n.WithHint(i18n.Errorf("%w: cluster %s serves, and this case has not brought it back", ErrOver, now.ClusterID.Value), "`salvor diagnose` says what it needs now")
+	_ = caseDir.Read(casefile.DiagnosisFile, &was) // a mirror may lack it
+	now := Observe(ctx, fleet, w.timeout(), observe.HashNone).Diagnosis
+	// A quorum is serving that this case neither built nor found when it was planned.
+	recoveredOtherwise := hasQuorum(now) && now.ClusterID.Value != builtClusterID(p, entries) && (!hasQuorum(was) || was.ClusterID.Value != now.ClusterID.Value)
+	if recoveredOtherwise {
+		return i18n.WithHint(i18n.Errorf("%w: cluster %s is serving, and was not recovered by this case", ErrOver, now.ClusterID.Value), "`salvor diagnose` shows what the cluster needs now")
 	}
 	return nil
 }
 
-// lives tells whether a quorum serves.
-func lives(d diagnose.Diagnosis) bool {
+// hasQuorum reports whether a quorum of members is serving.
+func hasQuorum(d diagnose.Diagnosis) bool {
 	for _, c := range d.Candidates {
 		if c.Kind == diagnose.FromQuorum {
 			return true
@@ -58,22 +61,22 @@ func lives(d diagnose.Diagnosis) bool {
 	return false
 }
 
-// built is the ID of the cluster that a plan has built; 0 before that.
-func built(p plan.Plan, entries []casefile.Entry) cluster.ID {
+// builtClusterID returns the ID of the cluster that a plan has built, or 0 if it has not yet.
+func builtClusterID(p plan.Plan, entries []casefile.Entry) cluster.ID {
 	var r struct {
 		ClusterID cluster.ID `json:"clusterID"`
 	}
-	_ = casefile.Result(entries, p.Expect.BuiltBy, &r) // it has not come that far
+	_ = casefile.Result(entries, p.Expect.BuiltBy, &r) // the step may not have run yet
 	return r.ClusterID
 }
 
-// rollbackOf begins the names of the cases that roll one back.
-func rollbackOf(name string) string { return name + "-" + rollback + "-" }
+// rollbackPrefix returns the name prefix of the cases that roll back the named case.
+func rollbackPrefix(name string) string { return name + "-" + rollback + "-" }
 
-// rolledBack names the case that has rolled one back, as its folder here or a host's mirror
-// tells; empty for none.
-func rolledBack(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder) string {
-	prefix, parent := rollbackOf(folder.Name()), filepath.Dir(folder.Dir)
+// rolledBackBy returns the name of the case that rolled this one back, or "". It checks the local
+// cases and the mirrors on the hosts.
+func rolledBackBy(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder) string {
+	prefix, parent := rollbackPrefix(caseDir.Name()), filepath.Dir(caseDir.Dir)
 	if here, err := os.ReadDir(parent); err == nil {
 		for _, e := range here {
 			if strings.HasPrefix(e.Name(), prefix) {
@@ -120,8 +123,8 @@ func rolledBackOn(ctx context.Context, h *rpc.Host, prefix string) string {
 	return ""
 }
 
-// Later refuses a plan that must not run at another time than it was made for: a takeover
-// whose fence was lifted, and tasks that have to look anew.
+// CheckDeferred refuses a plan that is not safe to run later than it was made: a task that depends
+// on a fresh observation, or a takeover whose fence has been lifted.
 func (w *Workflow) Later(p plan.Plan) error {
 	if back := p.Task.WayBack(); back != "" {
 		return i18n.WithHint(ErrOver, "%s", back)
@@ -129,12 +132,12 @@ func (w *Workflow) Later(p plan.Plan) error {
 	if !p.TakesOver() {
 		return nil
 	}
-	first, err := config.Load(backup.Expand(p.Config.Standby.Of))
+	primary, err := config.Load(backup.Expand(p.Config.Standby.Of))
 	if err != nil {
 		return err
 	}
-	if state, err := standby.FolderOf(p.Config.Own(), first.Cluster).Read(); err != nil || state.Case != p.Case {
-		return cmp.Or(err, i18n.WithHint(i18n.Errorf("%w: this machine knows of no fence for it", ErrOver), "`salvor standby`, where the copy is kept"))
+	if state, err := standby.FolderOf(p.Config.Own(), primary.Cluster).Read(); err != nil || state.Case != p.Case {
+		return cmp.Or(err, i18n.WithHint(i18n.Errorf("%w: this host has no record of a fence for it", ErrOver), "run `salvor standby` on the host that stores the copy"))
 	}
 	return nil
 }

@@ -13,9 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// CaseToResume gives the case that is meant, fetched from a host's mirror where it is not
-// here. Without a name it is the one that was interrupted; from is the host whose mirror
-// is wanted.
+// CaseToResume returns the name of the case to resume, and fetches it from a host's mirror if it is
+// not stored locally. An empty name selects the interrupted case. from selects the host.
 func (w *Workflow) CaseToResume(ctx context.Context, name, from string) (string, error) {
 	var err error
 	switch _, missing := w.OpenCase(name); {
@@ -31,20 +30,20 @@ func (w *Workflow) CaseToResume(ctx context.Context, name, from string) (string,
 	if err != nil || from == "" {
 		return name, err
 	}
-	w.tell("case %s: taken from the mirror on %s", name, from)
+	w.print("case %s: using the mirror on %s", name, from)
 	return name, w.fetchCase(ctx, from, name)
 }
 
-// CatchUp takes the longest journal of the case that any host keeps: the one at
-// hand may be a mirror that missed the last lines, or nearly all.
-func CatchUp(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) error {
-	path := folder.Path(casefile.JournalFile)
+// SyncJournal replaces the local journal with the longest one that any host has for the case. The
+// local one may come from a mirror that missed some, or nearly all, of the entries.
+func CatchUp(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan) error {
+	path := caseDir.Path(casefile.JournalFile)
 	own, err := casefile.ReadJournal(path)
 	if err != nil {
 		return err
 	}
 	longest, best := lastSeq(own), []byte(nil)
-	for _, b := range journalsOf(ctx, fleet, folder.Name(), p.Hosts()) {
+	for _, b := range journalsOf(ctx, fleet, caseDir.Name(), p.Hosts()) {
 		entries, err := casefile.ParseJournal(b)
 		if err == nil && lastSeq(entries) > longest && entries[0].Plan == p.ID {
 			longest, best = lastSeq(entries), b
@@ -53,11 +52,11 @@ func CatchUp(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p pl
 	if best == nil {
 		return nil
 	}
-	return folder.WriteBytes(casefile.JournalFile, best)
+	return caseDir.WriteBytes(casefile.JournalFile, best)
 }
 
-// journalsOf gives the journal that each host keeps of a case, asked at the same
-// time; nil of one that keeps none or cannot be reached: the run itself says so.
+// journalsOf fetches a case's journal from each host concurrently. The entry is nil for a host that
+// has none or is unreachable. The run itself reports unreachable hosts.
 func journalsOf(ctx context.Context, fleet *rpc.Fleet, name string, hosts []string) [][]byte {
 	out := make([][]byte, len(hosts))
 	var wg sync.WaitGroup

@@ -17,23 +17,23 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// rollback is in the name of a case that rolls another one back.
+// rollback is part of the name of every rollback case.
 const rollback = "rollback"
 
-// PlanRollback makes the plan that takes back what a case has done.
-func (w *Workflow) PlanRollback(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, p plan.Plan) (plan.Plan, error) {
-	if err := ownWayBack(ctx, fleet, p); err != nil {
+// PlanRollback makes the plan that undoes a case.
+func (w *Workflow) PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan) (plan.Plan, error) {
+	if err := refuseRollback(ctx, fleet, p); err != nil {
 		return plan.Plan{}, err
 	}
 	var f cluster.Facts
-	if err := folder.Read(casefile.FactsFile, &f); err != nil && p.Task == "" {
+	if err := caseDir.Read(casefile.FactsFile, &f); err != nil && p.Task == "" {
 		return plan.Plan{}, err
 	}
-	entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile))
+	entries, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	away, err := unreached(ctx, fleet)
+	away, err := unreachableHosts(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
 	}
@@ -41,13 +41,13 @@ func (w *Workflow) PlanRollback(ctx context.Context, fleet *rpc.Fleet, folder ca
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	if err := stillAside(ctx, fleet, p, effects, away); err != nil {
+	if err := checkOldDataExists(ctx, fleet, p, effects, away); err != nil {
 		return plan.Plan{}, err
 	}
-	if err := logsWhole(ctx, fleet, p, away); err != nil {
+	if err := checkWALsComplete(ctx, fleet, p, away); err != nil {
 		return plan.Plan{}, err
 	}
-	if err := stillAsRekeyed(ctx, fleet, p, entries); err != nil {
+	if err := checkKeysUnchanged(ctx, fleet, p, entries); err != nil {
 		return plan.Plan{}, err
 	}
 	f.Hosts = slices.Clone(f.Hosts)
@@ -56,20 +56,20 @@ func (w *Workflow) PlanRollback(ctx context.Context, fleet *rpc.Fleet, folder ca
 			f.Hosts[i].Reached = cluster.Unknown[cluster.HostInfo]("%v", why)
 		}
 	}
-	name, err := followUp(folder, rollback)
+	name, err := followUpName(caseDir, rollback)
 	if err != nil {
 		return plan.Plan{}, err
 	}
 	made, err := plan.Rollback(p, f, effects, plan.Choices{Case: name})
 	if errors.Is(err, plan.ErrNoWayBack) {
-		err = i18n.WithHint(err, "the cluster is alive: `salvor resume %s` goes on, and lets go what the case still holds back; `salvor diagnose` says what the cluster needs now", folder.Dir)
+		err = i18n.WithHint(err, "the cluster is running: `salvor resume %s` finishes the case and re-enables what it has disabled; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
 	}
 	return made, err
 }
 
-// unreached are the hosts that cannot be reached now, with the reason. One that
-// answers and refuses is an error.
-func unreached(ctx context.Context, fleet *rpc.Fleet) (map[string]error, error) {
+// unreachableHosts returns the hosts that cannot be reached, each with the reason. A host that
+// responds but refuses access is an error.
+func unreachableHosts(ctx context.Context, fleet *rpc.Fleet) (map[string]error, error) {
 	hosts := fleet.Hosts()
 	errs := make([]error, len(hosts))
 	var wg sync.WaitGroup
@@ -90,10 +90,10 @@ func unreached(ctx context.Context, fleet *rpc.Fleet) (map[string]error, error) 
 	return away, nil
 }
 
-// stillAside demands that everything that is to be put back is there, before
-// the members are stopped for it: a clean-up may have deleted it. What an
-// earlier rollback has put back left its successor beside.
-func stillAside(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effects map[plan.StepID]plan.Effect, away map[string]error) error {
+// checkOldDataExists requires that everything to be restored still exists, before any member is
+// stopped. A cleanup may have deleted it. If an earlier rollback already restored a directory, it
+// left the replacement next to it with the suffix ".undone".
+func checkOldDataExists(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effects map[plan.StepID]plan.Effect, away map[string]error) error {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.SetAside)
 		if !ok || effects[s.ID] != plan.EffectHad || away[s.Host] != nil {
@@ -107,21 +107,21 @@ func stillAside(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effects map[
 		for _, path := range []string{a.To, a.To + ".undone"} {
 			state, _, err := h.Done(ctx, p.Config, p.Case, action.Discard{Path: path, Case: p.Case})
 			if err != nil {
-				return i18n.Errorf("look for %s: %w", path, err)
+				return i18n.Errorf("check for %s: %w", path, err)
 			}
 			gone = gone && state == action.Yes
 		}
 		if gone {
-			return i18n.WithHint(i18n.Errorf("case %s %w: %s on %s is not there any more", p.Case, plan.ErrNoWayBack, a.To, s.Host),
-				"`salvor cleanup` deletes it; `salvor diagnose` says what the cluster needs now")
+			return i18n.WithHint(i18n.Errorf("case %s %w: %s on %s no longer exists", p.Case, plan.ErrNoWayBack, a.To, s.Host),
+				"`salvor cleanup` may have deleted it; `salvor diagnose` shows what the cluster needs now")
 		}
 	}
 	return nil
 }
 
-// logsWhole demands that no log was left half set aside: its member would be started
-// on the other half.
-func logsWhole(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, away map[string]error) error {
+// checkWALsComplete requires that no WAL was only partly moved aside. Its member would otherwise be
+// started with the remaining files.
+func checkWALsComplete(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, away map[string]error) error {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.SetAside)
 		if !ok || !a.LogFiles || away[s.Host] != nil {
@@ -133,19 +133,19 @@ func logsWhole(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, away map[stri
 		}
 		gone, _, err := h.Done(ctx, p.Config, p.Case, action.Discard{Path: a.Unfinished(), Case: p.Case})
 		if err != nil {
-			return i18n.Errorf("look for %s: %w", a.Unfinished(), err)
+			return i18n.Errorf("check for %s: %w", a.Unfinished(), err)
 		}
 		if gone != action.Yes {
-			return i18n.WithHint(i18n.Errorf("case %s %w: only a part of the log in %s on %s is set aside", p.Case, plan.ErrNoWayBack, a.From, s.Host),
-				"`salvor resume` finishes that; the case can be rolled back afterwards")
+			return i18n.WithHint(i18n.Errorf("case %s %w: only part of the WAL in %s on %s was moved aside", p.Case, plan.ErrNoWayBack, a.From, s.Host),
+				"run `salvor resume` to finish the move, then roll the case back")
 		}
 	}
 	return nil
 }
 
-// effectsOf tells which steps of a case have had their effect: what the
-// journal shows as done and, where a start has no end, what the host says. On
-// a host that is away only a step that could not be undone has to be known.
+// effectsOf determines which steps of a case took effect. It uses the journal, and asks the host
+// about each step that started but did not finish. If that host is unreachable, only a high-risk
+// step is an error.
 func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []casefile.Entry, away map[string]error) (map[plan.StepID]plan.Effect, error) {
 	started, effects := map[plan.StepID]bool{}, map[plan.StepID]plan.Effect{}
 	for _, e := range entries {
@@ -165,7 +165,7 @@ func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []cas
 		}
 		if why := away[s.Host]; why != nil {
 			if s.Action.Risk() == action.RiskHigh {
-				return nil, i18n.Errorf("ask whether step %s was done: %w", s.ID, why)
+				return nil, i18n.Errorf("check whether step %s was done: %w", s.ID, why)
 			}
 			continue
 		}
@@ -175,7 +175,7 @@ func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []cas
 		}
 		state, result, err := h.Done(ctx, p.Config, p.Case, s.Action)
 		if err != nil {
-			return nil, i18n.Errorf("ask whether step %s was done: %w", s.ID, err)
+			return nil, i18n.Errorf("check whether step %s was done: %w", s.ID, err)
 		}
 		switch {
 		case state != action.No:
@@ -187,8 +187,8 @@ func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []cas
 	return effects, nil
 }
 
-// effectOf reads from a step's result whether there was anything to set aside,
-// and in it, or to stop.
+// effectOf reads from a step's result whether there was anything to stop or move aside, and whether
+// a moved directory was empty.
 func effectOf(result json.RawMessage) plan.Effect {
 	var s action.Stopped
 	if json.Unmarshal(result, &s) == nil && s.Idle {
@@ -206,17 +206,17 @@ func effectOf(result json.RawMessage) plan.Effect {
 	return plan.EffectHad
 }
 
-// followUp names the case of a rollback or a clean-up after the one that it follows.
-func followUp(of casefile.Folder, kind string) (string, error) {
+// followUpName returns the name of a rollback or cleanup case, derived from the original case.
+func followUpName(of casefile.Folder, kind string) (string, error) {
 	random, err := randomHex(2)
 	return of.Name() + "-" + kind + "-" + random, err
 }
 
-// KeepPlan opens the case of a plan that was agreed to, beside the one it follows.
+// SaveFollowUp creates the case of an approved rollback or cleanup plan, next to the original case.
 func KeepPlan(of casefile.Folder, made plan.Plan) (casefile.Folder, error) {
-	folder, err := casefile.Create(filepath.Dir(of.Dir), made.Case)
+	caseDir, err := casefile.Create(filepath.Dir(of.Dir), made.Case)
 	if err != nil {
-		return folder, err
+		return caseDir, err
 	}
-	return folder, folder.Write(casefile.PlanFile, made)
+	return caseDir, caseDir.Write(casefile.PlanFile, made)
 }

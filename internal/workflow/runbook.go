@@ -16,14 +16,14 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 )
 
-// Runbook gathers what a cluster's handbook says; machines that do not answer are named in it.
+// Runbook gathers the contents of a cluster's runbook. Unreachable hosts are noted in it.
 func Runbook(ctx context.Context, fleet *rpc.Fleet) report.Handbook {
 	return report.Handbook{Config: fleet.Config, At: time.Now(), Certificates: fleet.Certificates(ctx, DefaultBudget)}
 }
 
-// keepRunbook puts the handbook on all targets, in both languages and forms, unless they have
-// the same of this month. It is not sealed: it says where the key is.
-func (w *Workflow) keepRunbook(ctx context.Context, v *backup.Vault, fleet *rpc.Fleet) {
+// storeRunbook writes the runbook to all targets, in both languages and formats, unless they have an
+// identical one from this month. It is not encrypted, because it explains where to find the key.
+func (w *Workflow) storeRunbook(ctx context.Context, v *backup.Vault, fleet *rpc.Fleet) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	book, files, sum := Runbook(ctx, fleet), map[string][]byte{}, sha256.New()
@@ -31,7 +31,7 @@ func (w *Workflow) keepRunbook(ctx context.Context, v *backup.Vault, fleet *rpc.
 		var md, page bytes.Buffer
 		p := book.Page(report.Options{Lang: lang})
 		if err := errors.Join(p.Markdown(&md), p.HTML(&page), json.NewEncoder(sum).Encode(p.Sections)); err != nil {
-			w.remark("no runbook: %v", err)
+			w.remark("cannot render the runbook: %v", err)
 			return
 		}
 		files[string(lang)+".md"], files[string(lang)+".html"] = md.Bytes(), page.Bytes()
@@ -41,7 +41,7 @@ func (w *Workflow) keepRunbook(ctx context.Context, v *backup.Vault, fleet *rpc.
 			continue
 		}
 		if err := vault.KeepRunbook(ctx, t, book.At, hex.EncodeToString(sum.Sum(nil)[:4]), files); err != nil {
-			w.remark("target %s has not taken the runbook: %v", t.Name(), err)
+			w.remark("cannot write the runbook to target %s: %v", t.Name(), err)
 		}
 	}
 }

@@ -42,11 +42,11 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 		if _, ok := fleet.Config.Host(source.Host); !ok {
 			return s, source, UsageError{i18n.Errorf("%s: salvor.yaml has no host %s", source, source.Host)}
 		}
-		return w.lookWith(ctx, fleet, s, source), source, nil
+		return w.diagnoseWithSnapshot(ctx, fleet, s, source), source, nil
 	case source.Kind != cluster.SourceVault && source.Kind != cluster.SourceFile:
 		return s, r.Source, nil
 	}
-	to, err := landing(fleet, s.Facts, r.Source.Kind != "")
+	to, err := stagingHost(fleet, s.Facts, r.Source.Kind != "")
 	if err != nil {
 		return s, source, err
 	}
@@ -54,7 +54,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 	if err != nil {
 		return s, source, err
 	}
-	s = w.lookWith(ctx, fleet, s, staged)
+	s = w.diagnoseWithSnapshot(ctx, fleet, s, staged)
 	s.Brought, s.BroughtTime = staged.Host+":"+staged.Name, at
 	if r.Source.Kind == "" {
 		return s, r.Source, nil // now that the backup is read, the diagnosis chooses again
@@ -67,13 +67,13 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source cluster.Source, m pitr.Moment) error {
 	if source.Kind == cluster.SourceFile {
 		if _, err := os.Stat(source.Name); err != nil {
-			return i18n.WithHint(i18n.Errorf("read the source: %w", err), "name a snapshot file, or a candidate that `salvor diagnose` lists")
+			return i18n.WithHint(i18n.Errorf("read the source: %w", err), "specify a snapshot file, or a candidate that `salvor diagnose` lists")
 		}
 	}
 	if source.Kind != cluster.SourceVault {
 		return nil
 	}
-	v, err := OpenVault(cfg, backup.Options{ListWithin: w.budget()})
+	v, err := OpenVault(cfg, backup.Options{ListWithin: w.timeout()})
 	if err != nil {
 		return err
 	}
@@ -86,13 +86,13 @@ func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source c
 	return err
 }
 
-// lookWith observes the cluster again, with one more snapshot file to read.
-func (w *Workflow) lookWith(ctx context.Context, fleet *rpc.Fleet, before Seen, snapshot cluster.Source) Seen {
+// diagnoseWithSnapshot observes the cluster again, with one more snapshot file to read.
+func (w *Workflow) diagnoseWithSnapshot(ctx context.Context, fleet *rpc.Fleet, before Seen, snapshot cluster.Source) Seen {
 	place := cluster.SnapshotPlace{Host: snapshot.Host, Path: snapshot.Name}
 	if !slices.Contains(fleet.Config.Snapshots, place) {
 		fleet.Config.Snapshots = append(slices.Clone(fleet.Config.Snapshots), place)
 	}
-	s := w.lookAfter(ctx, fleet, before)
+	s := w.diagnoseAgain(ctx, fleet, before)
 	s.Rewind = before.Rewind
 	return withReadableLog(s, before.readableLog)
 }
@@ -103,24 +103,24 @@ func (w *Workflow) copyToHost(ctx context.Context, fleet *rpc.Fleet, to cluster.
 	var content transport.Content
 	if source.Kind == cluster.SourceFile {
 		if content, at, err = fileContent(source.Name); err != nil {
-			return staged, at, i18n.WithHint(err, "name a snapshot file, or a candidate that `salvor diagnose` lists")
+			return staged, at, i18n.WithHint(err, "specify a snapshot file, or a candidate that `salvor diagnose` lists")
 		}
 	}
 	// The case exists before the copy does, so that cleanup finds both however this run ends.
-	if _, err := w.writeSeen(caseName, *s); err != nil {
+	if _, err := w.saveObservation(caseName, *s); err != nil {
 		return staged, at, err
 	}
 	staged = cluster.Source{Kind: cluster.SourceSnapshot, Host: to.Name}
 	switch {
 	case source.Kind == cluster.SourceFile:
 		staged.Name = filepath.Join(to.Fetched(), caseName, "snapshot.db")
-		err = w.land(ctx, fleet, to.Name, content, staged.Name, func() {
-			w.tell("it lies in %s on %s until `salvor cleanup %s`", staged.Name, to.Name, caseName)
+		err = w.uploadSnapshot(ctx, fleet, to.Name, content, staged.Name, func() {
+			w.print("the snapshot is kept at %s on %s until `salvor cleanup %s`", staged.Name, to.Name, caseName)
 		})
 	case pitr.Names(source.Name):
-		staged.Name, err = w.bringMoment(ctx, fleet, to, caseName, s, m) // its name has its time
+		staged.Name, err = w.stageRecoveryPoint(ctx, fleet, to, caseName, s, m) // the file name contains the time
 	default:
-		staged.Name, at, err = w.bring(ctx, fleet, to, caseName, source.Name, *s)
+		staged.Name, at, err = w.stageBackup(ctx, fleet, to, caseName, source.Name, *s)
 	}
 	return staged, at, err
 }

@@ -2,7 +2,6 @@ package workflow
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,55 +12,54 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
-// changesTold is how many changes a refusal names; briefRun, in seconds, is a run of etcd
-// that ended too soon to have been one of its ordinary lives.
+// maxChanges limits how many changes the error lists. A run of etcd that lasts less than briefRun
+// seconds is taken to be a crash.
 const (
-	changesTold = 6
-	briefRun    = 60
+	maxChanges = 6
+	briefRun   = 60
 )
 
-// stale returns the error for a plan that no longer fits the cluster, with a line for each
+// staleError returns the error for a plan that no longer fits the cluster, with a line for each
 // change. command is the one that makes a new plan.
-func stale(was, is Seen, command string, l i18n.Language) error {
-	c := changes{was: was, is: is, lang: l, told: map[string]bool{}}
-	looping := c.restarting()
-	c.appeared(looping)
-	c.members()
-	c.data()
-	c.over()
+func staleError(was, is Seen, command string) error {
+	c := changes{was: was, is: is, reported: map[string]bool{}}
+	looping := c.addCrashLoops()
+	c.addNewFindings(looping)
+	c.addMemberStates()
+	c.addDataChanges()
+	c.addResolved()
 	if len(c.lines) == 0 {
-		c.add(i18n.New("changed.now", is.Diagnosis.Summary.In(l)))
+		c.add(i18n.New("changed.now", is.Diagnosis.Summary))
 	}
-	if more := len(c.lines) - changesTold; more > 1 {
-		c.lines = c.lines[:changesTold]
+	if more := len(c.lines) - maxChanges; more > 1 {
+		c.lines = c.lines[:maxChanges]
 		c.add(i18n.New("changed.more", more))
 	}
-	err := i18n.Errorf("%w\n%s", ErrStale, strings.Join(c.lines, "\n"))
-	next := fmt.Sprintf("`%s` looks again and makes a new plan", command)
+	err := i18n.Errorf("%w\n%s", ErrStale, i18n.Join(c.lines, "\n"))
+	next := i18n.Textf("run `%s` to make a new plan", command)
 	if len(looping) > 0 {
-		next = "`salvor diagnose` says why it ends: mend that first, or the next plan goes stale too\n" + next
+		next = i18n.Textf("run `salvor diagnose` to find out why etcd exits, and fix that first, or the next plan will go stale too\n%s", next)
 	}
 	return i18n.WithHint(err, "%s", next)
 }
 
-// changes are the differences between two looks, as they are put into words.
+// changes describes the differences between two observations.
 type changes struct {
 	was, is Seen
-	lang    i18n.Language
-	lines   []string
-	// told are the members of whose change a line tells.
-	told map[string]bool
+	lines   []i18n.Text
+	// reported holds the members that a line already mentions.
+	reported map[string]bool
 }
 
-func (c *changes) add(t i18n.Text) { c.lines = append(c.lines, "- "+t.In(c.lang)) }
+func (c *changes) add(t i18n.Text) { c.lines = append(c.lines, i18n.Textf("- %s", t)) }
 
-// restarting tells of the members whose etcd ends and is started again and again, and
-// gives them: whether such a one is found stopped or running is chance.
-func (c *changes) restarting() (names []string) {
+// addCrashLoops reports the members whose etcd is in a crash loop, and returns their names. It is
+// down to chance whether such a member is observed as stopped or running.
+func (c *changes) addCrashLoops() (names []string) {
 	for _, m := range c.is.Diagnosis.Members {
 		now, ok := etcdRun(c.is.Facts, m)
 		before, known := etcdRun(c.was.Facts, m)
-		if !ok || m.State == diagnose.StateServing || !loops(before, now, known) {
+		if !ok || m.State == diagnose.StateServing || !isCrashLoop(before, now, known) {
 			continue
 		}
 		exit := ""
@@ -69,21 +67,21 @@ func (c *changes) restarting() (names []string) {
 			exit = strconv.Itoa(now.Last.Value.Exit)
 		}
 		c.add(i18n.New("changed.restarting", m.Name, now.Restarts, exit))
-		c.told[m.Name], names = true, append(names, m.Name)
+		c.reported[m.Name], names = true, append(names, m.Name)
 	}
 	return names
 }
 
-// loops tells a crash loop from a single restart, and from restarts of long ago.
-func loops(before, now cluster.Run, known bool) bool {
+// isCrashLoop distinguishes a crash loop from a single restart, and from restarts long ago.
+func isCrashLoop(before, now cluster.Run, known bool) bool {
 	if now.Restarts == 0 || strings.HasPrefix(now.State, "failed") || strings.HasPrefix(now.State, "inactive") {
-		return false // nobody starts it again
+		return false // it never restarted, or is no longer being restarted
 	}
 	brief := func(r cluster.Run) bool { return r.Last.OK && r.Last.Value.Seconds < briefRun }
 	return known && now.Restarts-before.Restarts > 1 || brief(now) && now.Last.Value.Exit != 0 || brief(before) && now.Restarts > before.Restarts
 }
 
-// etcdRun is the unit or the container that runs a member.
+// etcdRun returns the systemd unit or the container that runs a member.
 func etcdRun(f cluster.Facts, m diagnose.MemberState) (cluster.Run, bool) {
 	h, _ := f.Host(m.Host)
 	for _, r := range slices.Concat(h.Node.Units.Value, h.Node.Containers.Value) {
@@ -94,40 +92,40 @@ func etcdRun(f cluster.Facts, m diagnose.MemberState) (cluster.Run, bool) {
 	return cluster.Run{}, false
 }
 
-// appeared tells of the new findings, the gravest first, and of those of one class once.
-func (c *changes) appeared(looping []string) {
-	found := slices.DeleteFunc(lacking(c.was.Diagnosis.Decisive(), c.is.Diagnosis), func(f diagnose.Finding) bool {
+// addNewFindings reports the new findings, most severe first, with one line per code.
+func (c *changes) addNewFindings(looping []string) {
+	found := slices.DeleteFunc(findingsNotIn(c.was.Diagnosis.Decisive(), c.is.Diagnosis), func(f diagnose.Finding) bool {
 		return slices.Contains(looping, f.Subject) && (f.Code == diagnose.MemberStopped || f.Code == diagnose.MemberStuck)
 	})
 	for _, class := range byCode(found) {
 		for _, f := range class {
-			c.told[f.Subject] = true
+			c.reported[f.Subject] = true
 		}
-		c.add(i18n.New("changed.new", class[0].Text.In(c.lang), subjects(class[1:])))
+		c.add(i18n.New("changed.new", class[0].Text, subjects(class[1:])))
 	}
 }
 
-// members tells of those whose state is another, and of whom nothing was said yet.
-func (c *changes) members() {
+// addMemberStates reports the members whose state has changed and that no line mentions yet.
+func (c *changes) addMemberStates() {
 	var states []diagnose.State
 	became := map[diagnose.State][]string{}
 	for _, m := range c.is.Diagnosis.Members {
 		i := slices.IndexFunc(c.was.Diagnosis.Members, func(o diagnose.MemberState) bool { return o.Name == m.Name })
-		if c.told[m.Name] || i < 0 || c.was.Diagnosis.Members[i].State == m.State {
+		if c.reported[m.Name] || i < 0 || c.was.Diagnosis.Members[i].State == m.State {
 			continue
 		}
 		if became[m.State] == nil {
 			states = append(states, m.State)
 		}
-		became[m.State], c.told[m.Name] = append(became[m.State], m.Name), true
+		became[m.State], c.reported[m.Name] = append(became[m.State], m.Name), true
 	}
 	for _, s := range states {
 		c.add(i18n.New("became."+string(s), strings.Join(became[s], ", ")))
 	}
 }
 
-// data tells of another cluster, and of another source.
-func (c *changes) data() {
+// addDataChanges reports a change of the cluster ID or of the chosen source.
+func (c *changes) addDataChanges() {
 	was, is := c.was.Diagnosis, c.is.Diagnosis
 	if was.ClusterID.OK && is.ClusterID.OK && was.ClusterID.Value != is.ClusterID.Value {
 		c.add(i18n.New("changed.cluster", was.ClusterID.Value, is.ClusterID.Value))
@@ -142,18 +140,17 @@ func (c *changes) data() {
 	}
 }
 
-// over tells of the findings that are gone. Of a member that has changed, that is no news,
-// and of one that cannot be seen it would be a false comfort.
-func (c *changes) over() {
-	gone := slices.DeleteFunc(lacking(c.is.Diagnosis.Findings, c.was.Diagnosis), func(f diagnose.Finding) bool { return c.told[f.Subject] })
+// addResolved reports the findings that have disappeared. It skips members that a line already
+// mentions: the line would be redundant, or falsely reassuring if the member is now unreachable.
+func (c *changes) addResolved() {
+	gone := slices.DeleteFunc(findingsNotIn(c.is.Diagnosis.Findings, c.was.Diagnosis), func(f diagnose.Finding) bool { return c.reported[f.Subject] })
 	for _, class := range byCode(gone) {
-		c.add(i18n.New("changed.over", i18n.New("title."+string(class[0].Code)).In(c.lang), subjects(class)))
+		c.add(i18n.New("changed.over", i18n.New("title."+string(class[0].Code)), subjects(class)))
 	}
 }
 
-// lacking are the findings on which a plan rests in a diagnosis and that a list lacks, the
-// gravest first.
-func lacking(list []diagnose.Finding, d diagnose.Diagnosis) []diagnose.Finding {
+// findingsNotIn returns the decisive findings of d that are not in list, most severe first.
+func findingsNotIn(list []diagnose.Finding, d diagnose.Diagnosis) []diagnose.Finding {
 	had := map[string]bool{}
 	for _, f := range list {
 		had[string(f.Code)+"@"+f.Subject] = true
@@ -161,7 +158,7 @@ func lacking(list []diagnose.Finding, d diagnose.Diagnosis) []diagnose.Finding {
 	return slices.DeleteFunc(report.Gravest(d.Decisive()), func(f diagnose.Finding) bool { return had[string(f.Code)+"@"+f.Subject] })
 }
 
-// byCode puts the findings of one class together, and keeps their order otherwise.
+// byCode groups findings by code, keeping their order otherwise.
 func byCode(all []diagnose.Finding) (classes [][]diagnose.Finding) {
 	for _, f := range all {
 		i := slices.IndexFunc(classes, func(class []diagnose.Finding) bool { return class[0].Code == f.Code })
@@ -173,11 +170,11 @@ func byCode(all []diagnose.Finding) (classes [][]diagnose.Finding) {
 	return classes
 }
 
-// subjects names what the first few findings are about.
+// subjects lists the subjects of the first few findings.
 func subjects(all []diagnose.Finding) string {
 	var out []string
 	for i, f := range all {
-		if i == changesTold {
+		if i == maxChanges {
 			out = append(out, "…")
 			break
 		}

@@ -18,7 +18,7 @@ func seenIn(w *stories.World) Seen {
 // refusalOf is all that is said of a stale plan.
 func refusalOf(t *testing.T, was, is *stories.World, l i18n.Language) string {
 	t.Helper()
-	err := stale(seenIn(was), seenIn(is), "salvor recover", l)
+	err := staleError(seenIn(was), seenIn(is), "salvor recover")
 	var advice interface{ Hint() i18n.Text }
 	if !errors.Is(err, ErrStale) || !errors.As(err, &advice) {
 		t.Fatalf("no stale plan with advice: %v", err)
@@ -53,7 +53,7 @@ func TestEveryChangeHasWords(t *testing.T) {
 			if seen[from].Diagnosis.Fingerprint() == is.Diagnosis.Fingerprint() {
 				continue
 			}
-			if got := stale(seen[from], is, "salvor recover", i18n.English).Error(); strings.Contains(got, "- now: ") || strings.Count(got, "\n") > changesTold+1 {
+			if got := staleError(seen[from], is, "salvor recover").Error(); strings.Contains(got, "- now: ") || strings.Count(got, "\n") > maxChanges+1 {
 				t.Errorf("from %s to %s: %s", from, to, got)
 			}
 		}

@@ -22,44 +22,45 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// Standby is a control plane, Own, that can stand in for another, First.
+// Standby is a control plane, Own, that can take over from another, Primary.
 type Standby struct {
 	*Workflow
 	Own, First cluster.Config
-	folder     standby.Folder
+	stateDir   standby.Folder
 }
 
-// OpenStandby reads the first one's salvor.yaml.
+// OpenStandby loads the primary's salvor.yaml and prepares the standby's state directory.
 func (w *Workflow) OpenStandby(own cluster.Config) (*Standby, error) {
 	if own.Standby.Of == "" {
-		return nil, i18n.Errorf("salvor.yaml has no standby.of: give the standby's own (docs/STANDBY.md)")
+		return nil, i18n.Errorf("salvor.yaml has no standby.of: use the standby's configuration (docs/STANDBY.md)")
 	}
-	first, err := config.Load(backup.Expand(own.Standby.Of))
+	primary, err := config.Load(backup.Expand(own.Standby.Of))
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range first.Machines() {
-		h, _ := first.Host(name)
-		if !first.Distant(name) || slices.ContainsFunc(own.Hosts, func(o cluster.Host) bool { return o.Name == name || o.Address == h.Address }) {
-			return nil, i18n.Errorf("%s: %s has to be reached by SSH, and share neither name nor address with a host of the standby", own.Standby.Of, name)
+	for _, name := range primary.Machines() {
+		h, _ := primary.Host(name)
+		if !primary.Distant(name) || slices.ContainsFunc(own.Hosts, func(o cluster.Host) bool { return o.Name == name || o.Address == h.Address }) {
+			return nil, i18n.Errorf("%s: %s must be reached over SSH, and must not have the name or address of a standby host", own.Standby.Of, name)
 		}
 	}
-	dir := standby.FolderOf(own.Own(), first.Cluster)
-	return &Standby{w, own, first, dir}, os.MkdirAll(string(dir), 0o700)
+	dir := standby.FolderOf(own.Own(), primary.Cluster)
+	return &Standby{w, own, primary, dir}, os.MkdirAll(string(dir), 0o700)
 }
 
-// Refresh takes the newest proven backup, or the end of the log where that is newer.
+// Refresh updates the standby's copy from the newest proven backup, or from the end of the shipped
+// log if that is newer.
 func (s *Standby) Refresh(ctx context.Context) error {
-	v, err := OpenVault(s.First, backup.Options{ListWithin: s.budget()})
+	v, err := OpenVault(s.First, backup.Options{ListWithin: s.timeout()})
 	if err != nil {
 		return err
 	}
 	defer v.Close()
-	have, err := s.folder.Read()
+	have, err := s.stateDir.Read()
 	if err != nil {
 		return err
 	}
-	if !s.folder.Whole(have) {
+	if !s.stateDir.Whole(have) {
 		have.At = time.Time{}
 	}
 	of := catalog.Cluster{Name: s.First.Cluster, KubeSystemUID: have.KubeSystemUID}
@@ -68,10 +69,10 @@ func (s *Standby) Refresh(ctx context.Context) error {
 		return c.Proven == nil || c.Failed || len(c.Here) == 0 || c.Entry().Manifest.OfOtherCluster()
 	})
 	if len(all) == 0 {
-		return cmp.Or(err, i18n.Errorf("no proven backup of %s is within reach: `salvor backup --prove`", of.Name))
+		return cmp.Or(err, i18n.Errorf("no proven backup of %s is reachable: run `salvor backup --prove`", of.Name))
 	}
 	newest := slices.MaxFunc(all, func(a, b backup.Candidate) int { return a.Created.Compare(b.Created) })
-	dir, done, err := tempdir.Make(string(s.folder), "salvor-next-")
+	dir, done, err := tempdir.Make(string(s.stateDir), "salvor-next-")
 	if err != nil {
 		return err
 	}
@@ -104,31 +105,31 @@ func (s *Standby) take(ctx context.Context, v *backup.Vault, c backup.Candidate,
 	}
 	next.Backup, next.KubeSystemUID, next.Settings = c.ID, c.Cluster.KubeSystemUID, standby.Settings(command)
 	next.ClusterID = c.Cluster.ID
-	return s.folder.Take(path, next)
+	return s.stateDir.Take(path, next)
 }
 
-// Standing is how ready a standby is.
+// StandbyStatus reports whether a standby is ready to take over.
 type Standing struct {
 	standby.State
-	// Behind is the copy's age in seconds. Stale tells that this is more than the first one's
-	// objectives.rpo (a day without one) and standby.every together.
+	// Behind is the age of the copy in seconds. Stale is true if that exceeds the primary's
+	// objectives.rpo (one day by default) plus standby.every.
 	Behind float64 `json:"behindSeconds"`
 	Stale  bool    `json:"stale"`
-	// Serves tells that it has taken over.
+	// Serves is true if the standby has taken over.
 	Serves bool `json:"serves"`
-	// Obstacles keep it from that.
+	// Obstacles are the problems that prevent a takeover.
 	Obstacles []i18n.Text `json:"obstacles,omitempty"`
 
-	// looked tells that the standby has said whose data it has.
-	looked bool
+	// identified is true if the standby reported which cluster's data it holds.
+	identified bool
 }
 
-// Standing looks at the copy and at the standby's machines.
+// Status checks the copy and the standby's hosts.
 func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
-	if out.State, err = s.folder.Read(); err != nil {
+	if out.State, err = s.stateDir.Read(); err != nil {
 		return out, err
 	}
-	if !s.folder.Whole(out.State) {
+	if !s.stateDir.Whole(out.State) {
 		out.Obstacles = []i18n.Text{i18n.New("standby.no-copy")}
 		return out, nil
 	}
@@ -141,23 +142,23 @@ func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
 	out.Behind, out.Stale = age.Seconds(), age > s.First.Objectives.RPO.Or(24*time.Hour)+s.every()
 	is, err := backup.Identity(ctx, fleet)
 	if err != nil || is.KubeSystemUID == "" {
-		return out, i18n.WithHint(errors.Join(i18n.Errorf("the standby does not tell whose data it has"), err), "`salvor diagnose`; `salvor cases` shows a takeover that has stopped")
+		return out, i18n.WithHint(errors.Join(i18n.Errorf("cannot determine which cluster's data the standby holds"), err), "run `salvor diagnose`; `salvor cases` shows whether a takeover was interrupted")
 	}
-	out.looked = true
+	out.identified = true
 	if out.Serves = is.KubeSystemUID == out.KubeSystemUID; out.Serves {
 		if _, err := fleet.API(ctx); err != nil {
-			return out, i18n.WithHint(err, "the standby has the first one's data; if its takeover has stopped: `salvor resume %s`", out.Case)
+			return out, i18n.WithHint(err, "the standby has the primary's data; if the takeover was interrupted, run `salvor resume %s`", out.Case)
 		}
 		return out, nil
 	}
-	seen := Observe(ctx, fleet, s.budget(), observe.HashNone)
-	out.Obstacles = append(wouldNotStart(seen.Diagnosis), out.Cramped(seen.Facts)...)
+	seen := Observe(ctx, fleet, s.timeout(), observe.HashNone)
+	out.Obstacles = append(startBlockers(seen.Diagnosis), out.Cramped(seen.Facts)...)
 	address := s.First.Kubernetes.LoadBalancer
 	for _, n := range s.First.APIServers() {
 		address = cmp.Or(address, n.API)
 	}
 	for _, n := range s.Own.APIServers() {
-		h, _ := fleet.Host(n.Host) // it is the configuration's
+		h, _ := fleet.Host(n.Host) // the host comes from the configuration
 		files, err := h.Bundle(ctx, s.Own)
 		if err != nil {
 			return out, err
@@ -167,38 +168,38 @@ func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
 	return out, nil
 }
 
-// Text says how far behind it is.
+// Text describes how far the copy is behind the primary.
 func (s Standing) Text() i18n.Text {
 	return i18n.New("standby.behind", time.Duration(s.Behind)*time.Second, s.Revision, s.Backup)
 }
 
 func (s *Standby) every() time.Duration { return s.Own.Standby.Every.Or(5 * time.Minute) }
 
-// Follow refreshes until a takeover, and from then on disables the first one's machines as
-// they come back.
+// Follow refreshes the copy periodically until a takeover. After that, it disables each of the
+// primary's hosts as soon as it comes back.
 func (s *Standby) Follow(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	for _, h := range s.First.ControlPlanes().Hosts {
 		wg.Go(func() { s.guard(ctx, h) })
 	}
-	for more, told := true, false; more; more = pause(ctx, s.every()) {
-		if state, err := s.folder.Read(); err == nil && !state.Fenced.IsZero() {
+	for more, alerted := true, false; more; more = pause(ctx, s.every()) {
+		if state, err := s.stateDir.Read(); err == nil && !state.Fenced.IsZero() {
 			continue
 		}
 		failed := s.Refresh(ctx)
 		now, err := s.Standing(ctx)
 		if err = errors.Join(failed, err); len(now.Obstacles) > 0 || now.Stale {
-			err = errors.Join(err, errors.New(append(now.Obstacles, now.Text())[0].In(s.Lang)))
+			err = errors.Join(err, append(now.Obstacles, now.Text())[0].Err())
 		}
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			told = told || s.notify(ctx, s.First, agent.Event{Event: "standby"}, i18n.New("standby.unready", err))
-		case told:
-			told = !s.notify(ctx, s.First, agent.Event{Event: "standby-recovery"}, now.Text())
+			alerted = alerted || s.notify(ctx, s.First, agent.Event{Event: "standby"}, i18n.New("standby.unready", err))
+		case alerted:
+			alerted = !s.notify(ctx, s.First, agent.Event{Event: "standby-recovery"}, now.Text())
 		default:
-			s.log("%s", now.Text().In(s.Lang))
+			s.log("%s", now.Text())
 		}
 	}
 }

@@ -20,28 +20,28 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
-// guard disables one machine as soon as it answers, while that is pending.
+// guard disables a host of the primary as soon as it responds, if it is still pending from a fence.
 func (s *Standby) guard(ctx context.Context, h cluster.Host) {
-	for told := false; pause(ctx, 300*time.Millisecond); {
-		state, _ := s.folder.Read() // Follow tells of it
+	for alerted := false; pause(ctx, 300*time.Millisecond); {
+		state, _ := s.stateDir.Read() // Follow reports the error
 		if at := sshdOf(h); !slices.Contains(state.Pending, h.Name) || at != "" && !nodehealth.Listen(ctx, map[string]string{at: at})[at] {
 			continue
 		}
 		if err := s.disable(ctx, h, state); err == nil {
 			e := agent.Event{Event: "fenced", Subject: h.Name}
-			if told {
-				e, told = critical("fenced-recovery", h.Name), false
+			if alerted {
+				e, alerted = critical("fenced-recovery", h.Name), false
 			}
 			s.notify(ctx, s.First, e, i18n.New("standby.disabled", h.Name))
-		} else if pause(ctx, 2*time.Second) && !told && (sshdOf(h) != "" || !errors.Is(err, ErrUnseen)) {
-			told = s.notify(ctx, s.First, critical("fenced", h.Name), i18n.New("standby.undisabled", h.Name, err))
+		} else if pause(ctx, 2*time.Second) && !alerted && (sshdOf(h) != "" || !errors.Is(err, ErrUnseen)) {
+			alerted = s.notify(ctx, s.First, critical("fenced", h.Name), i18n.New("standby.undisabled", h.Name, err))
 		}
 	}
 }
 
 func (s *Standby) disable(ctx context.Context, h cluster.Host, state standby.State) error {
 	cfg := s.First
-	cfg.Hosts = []cluster.Host{h} // the others may be off, and nobody waits for them
+	cfg.Hosts = []cluster.Host{h} // the other hosts may be off, so do not wait for them
 	fleet, err := s.Fleet(cfg)
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func (s *Standby) disable(ctx context.Context, h cluster.Host, state standby.Sta
 		if err := fleet.Hosts()[0].Reach(ctx); err != nil {
 			return plan.Plan{}, i18n.Errorf("%w: %w", ErrUnseen, err)
 		}
-		if err := s.stillTheFirsts(ctx, fleet, h.Name, state.ClusterID); err != nil {
+		if err := s.checkStillPrimary(ctx, fleet, h.Name, state.ClusterID); err != nil {
 			return plan.Plan{}, err
 		}
 		return plan.Fence(s.First, []string{h.Name}, nil, "", name)
@@ -59,33 +59,33 @@ func (s *Standby) disable(ctx context.Context, h cluster.Host, state standby.Sta
 	if err != nil {
 		return err
 	}
-	return s.folder.Change(func(x *standby.State) error {
+	return s.stateDir.Change(func(x *standby.State) error {
 		x.Pending = slices.DeleteFunc(x.Pending, func(name string) bool { return name == h.Name })
 		return nil
 	})
 }
 
-// stillTheFirsts refuses a machine that was installed anew as a member of the standby's etcd, and one
-// of which that cannot be ruled out: by the standby's members, or else by its own disk.
-func (s *Standby) stillTheFirsts(ctx context.Context, fleet *rpc.Fleet, name, id string) error {
+// checkStillPrimary refuses to disable a host that may have been reinstalled as a member of the
+// standby's etcd. It checks the standby's member list, or else the cluster ID on the host's disk.
+func (s *Standby) checkStillPrimary(ctx context.Context, fleet *rpc.Fleet, name, id string) error {
 	i := slices.IndexFunc(s.First.Members, func(m cluster.Member) bool { return m.Host == name })
 	if i < 0 {
 		return nil
 	}
 	if members, known := s.members(ctx); known {
 		if _, is := etcd.ByPeerURLs(members, s.First.Members[i].PeerURLs); is {
-			return i18n.Errorf("it has joined the standby, and is left alone")
+			return i18n.Errorf("the host has joined the standby, so it is not disabled")
 		}
 		return nil
 	}
-	m, _ := Observe(ctx, fleet, s.budget(), observe.HashNone).Facts.Member(s.First.Members[i].Name)
+	m, _ := Observe(ctx, fleet, s.timeout(), observe.HashNone).Facts.Member(s.First.Members[i].Name)
 	if own := m.Disk.Value.ClusterID; !own.OK || own.Value.String() != id {
-		return i18n.Errorf("the standby does not answer, and the machine's data is not the first one's: it may have joined")
+		return i18n.Errorf("the standby is not responding and the host does not have the primary's data, so it may have joined the standby")
 	}
 	return nil
 }
 
-// members are those of the standby's etcd, as the first of them says that answers.
+// members returns the member list of the standby's etcd, from the first member that responds.
 func (s *Standby) members(ctx context.Context) (all []cluster.MemberEntry, known bool) {
 	fleet, err := s.Fleet(s.Own)
 	if err != nil {
@@ -97,7 +97,7 @@ func (s *Standby) members(ctx context.Context) (all []cluster.MemberEntry, known
 	var once sync.Once
 	var wg sync.WaitGroup
 	for _, m := range s.Own.Members {
-		at, _ := fleet.Host(m.Host) // it is the configuration's
+		at, _ := fleet.Host(m.Host) // the host comes from the configuration
 		wg.Go(func() {
 			if live, _ := at.Live(ctx, s.Own, m.Name); live.Value.Members.OK {
 				once.Do(func() { all, known = live.Value.Members.Value, true; cancel() })
@@ -108,9 +108,9 @@ func (s *Standby) members(ctx context.Context) (all []cluster.MemberEntry, known
 	return all, known
 }
 
-// GateUnit gives the unit that keeps the first one's machines from starting after a takeover.
+// GateUnit returns the systemd unit that keeps the primary from starting after a takeover.
 func (s *Standby) GateUnit() (string, error) {
-	state, err := s.folder.Read()
+	state, err := s.stateDir.Read()
 	if err != nil || state.KubeSystemUID == "" {
 		return "", cmp.Or(err, s.refuse([]i18n.Text{i18n.New("standby.no-copy")}))
 	}
@@ -133,7 +133,7 @@ func (s *Standby) GateUnit() (string, error) {
 		units = append(units, m.Run.Systemd)
 	}
 	if g.Kubeconfig == "" || len(g.APIs) == 0 {
-		return "", i18n.Errorf("the gate needs an API server in the standby's salvor.yaml, and one with a kubeconfig in the first one's")
+		return "", i18n.Errorf("the gate needs an API server in the standby's salvor.yaml, and one with a kubeconfig in the primary's")
 	}
 	units = slices.DeleteFunc(units, func(u string) bool { return u == "" })
 	for i, u := range units {

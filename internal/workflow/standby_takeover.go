@@ -22,8 +22,8 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
-// Ready refuses a takeover before anything is fenced for it: for an obstacle of Standing, a
-// machine that is locked, or a load balancer whose file cannot be changed.
+// Ready checks that a takeover can succeed, before anything is fenced. It fails if Status reports an
+// obstacle, a host is locked, or a load balancer's configuration cannot be changed.
 func (s *Standby) Ready(ctx context.Context) (Standing, error) {
 	s.tryRefresh(ctx)
 	now, err := s.Standing(ctx)
@@ -43,7 +43,7 @@ func (s *Standby) Ready(ctx context.Context) (Standing, error) {
 	}
 	pools, err := Pools(ctx, fleet)
 	if err != nil {
-		return now, i18n.WithHint(err, "name a machine that is lost with --gone")
+		return now, i18n.WithHint(err, "if a host is lost, specify it with --gone")
 	}
 	for _, h := range fleet.Hosts() {
 		if _, changes := pools[h.Name]; !changes {
@@ -56,28 +56,29 @@ func (s *Standby) Ready(ctx context.Context) (Standing, error) {
 	return now, nil
 }
 
-// tryRefresh does without the vault, which may have gone with the first one.
+// tryRefresh refreshes the copy if it can. The vault may have been lost along with the primary.
 func (s *Standby) tryRefresh(ctx context.Context) {
 	if err := s.Refresh(ctx); err != nil {
-		s.tell("%s", i18n.New("standby.unrefreshed", err).In(s.Lang))
+		s.print("%s", i18n.New("standby.unrefreshed", err))
 	}
 }
 
-// Joined is the standby with the first one's load balancer and workers, where Salvor can send these there.
+// Joined returns the standby's configuration plus the primary's load balancers and workers. They are
+// added only if Salvor manages a load balancer that can redirect the workers.
 func (s *Standby) Joined() cluster.Config {
-	cfg, first := s.Own, s.First
-	cfg.Hosts, cfg.Kubernetes.Nodes, cfg.Balancer = slices.Clone(cfg.Hosts), slices.Clone(cfg.Kubernetes.Nodes), first.Balancer
+	cfg, primary := s.Own, s.First
+	cfg.Hosts, cfg.Kubernetes.Nodes, cfg.Balancer = slices.Clone(cfg.Hosts), slices.Clone(cfg.Kubernetes.Nodes), primary.Balancer
 	cfg.Balancer.Hosts = nil
-	for _, h := range first.Hosts {
-		if !h.Gone && !first.IsControlPlane(h.Name) && slices.Contains(first.Balancer.Hosts, h.Name) {
-			cfg.Balancer.Hosts, cfg.Kubernetes.LoadBalancer = append(cfg.Balancer.Hosts, h.Name), first.Kubernetes.LoadBalancer
+	for _, h := range primary.Hosts {
+		if !h.Gone && !primary.IsControlPlane(h.Name) && slices.Contains(primary.Balancer.Hosts, h.Name) {
+			cfg.Balancer.Hosts, cfg.Kubernetes.LoadBalancer = append(cfg.Balancer.Hosts, h.Name), primary.Kubernetes.LoadBalancer
 		}
 	}
-	for _, h := range first.Hosts {
-		if _, known := cfg.Host(h.Name); known || h.Gone || first.IsControlPlane(h.Name) || cfg.Balancer.Hosts == nil {
+	for _, h := range primary.Hosts {
+		if _, known := cfg.Host(h.Name); known || h.Gone || primary.IsControlPlane(h.Name) || cfg.Balancer.Hosts == nil {
 			continue
 		}
-		if n, is := first.Node(h.Name); is {
+		if n, is := primary.Node(h.Name); is {
 			cfg.Kubernetes.Nodes = append(cfg.Kubernetes.Nodes, n)
 		}
 		cfg.Hosts = append(cfg.Hosts, h)
@@ -85,9 +86,10 @@ func (s *Standby) Joined() cluster.Config {
 	return cfg
 }
 
-// PlanFence makes the first plan of a takeover, for the fleet of First; off are the machines that it cannot disable.
+// PlanFence makes the first plan of a takeover, for the primary's fleet. off lists the hosts that
+// cannot be disabled now because they do not respond.
 func (s *Standby) PlanFence(ctx context.Context, fleet *rpc.Fleet, now Standing, caseName string) (p plan.Plan, off []string, err error) {
-	cfg, answering, hooks := s.First, livesOf(ctx, fleet), map[string]action.RunHook{}
+	cfg, answering, hooks := s.First, bootsOf(ctx, fleet), map[string]action.RunHook{}
 	hookHost, notes := cmp.Or(cfg.Hooks.Host, cfg.Own().Name), []i18n.Text{now.Text(), i18n.New("warning.takeover")}
 	var up []string
 	for _, h := range cfg.ControlPlanes().Hosts {
@@ -114,7 +116,7 @@ func (s *Standby) PlanFence(ctx context.Context, fleet *rpc.Fleet, now Standing,
 	return p, off, cmp.Or(ctx.Err(), err)
 }
 
-// portsOf are where a control plane answers while it is on.
+// portsOf returns the addresses on which a control plane host listens while it is up.
 func portsOf(cfg cluster.Config, h cluster.Host) map[string]string {
 	ports := map[string]string{"sshd": sshdOf(h)}
 	for _, e := range observe.EndpointsOn(cfg, h.Name) {
@@ -123,25 +125,25 @@ func portsOf(cfg cluster.Config, h cluster.Host) map[string]string {
 	return ports
 }
 
-// MarkFenced notes a fence. Follow disables the machines that are off when they come back. They are
-// named only once the whole fence holds: until then the standby does not serve, and a first
-// control plane that comes back is the only one.
+// MarkFenced records a fence. Follow disables the hosts in off when they come back. Pass them only
+// once the whole fence is in place. Until then the standby is not serving, so a primary that comes
+// back is the only control plane.
 func (s *Standby) MarkFenced(off []string) error {
 	return s.mark(time.Now().UTC(), off)
 }
 
 func (s *Standby) mark(fenced time.Time, pending []string) error {
-	return s.folder.Change(func(x *standby.State) error {
+	return s.stateDir.Change(func(x *standby.State) error {
 		x.Fenced, x.Case, x.Pending = fenced, "", pending
 		return nil
 	})
 }
 
-// MarkRestoring ties the second plan to the fence, if that still stands.
+// MarkRestoring ties the second plan to the fence. It fails if the fence has been lifted.
 func (s *Standby) MarkRestoring(caseName string) error {
-	return s.folder.Change(func(x *standby.State) error {
+	return s.stateDir.Change(func(x *standby.State) error {
 		if x.Case = caseName; x.Fenced.IsZero() {
-			return i18n.Errorf("%w: the fence was lifted meanwhile", ErrStale)
+			return i18n.Errorf("%w: the fence has been lifted", ErrStale)
 		}
 		return nil
 	})
@@ -149,12 +151,12 @@ func (s *Standby) MarkRestoring(caseName string) error {
 
 // PlanTakeover makes the second plan, for the fleet of Joined.
 func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName string) (plan.Plan, error) {
-	s.tryRefresh(ctx) // what was shipped until the fence
-	have, err := s.folder.Read()
+	s.tryRefresh(ctx) // pick up what was shipped before the fence
+	have, err := s.stateDir.Read()
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	if is, err := backup.Identity(ctx, fleet); err != nil || is.KubeSystemUID == have.KubeSystemUID { // now under the locks
+	if is, err := backup.Identity(ctx, fleet); err != nil || is.KubeSystemUID == have.KubeSystemUID { // check again, now that the hosts are locked
 		return plan.Plan{}, cmp.Or(err, s.refuse([]i18n.Text{i18n.New("standby.serves")}))
 	}
 	pools, err := Pools(ctx, fleet)
@@ -163,8 +165,8 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName s
 	}
 	to, _ := s.Own.Host(s.Own.Members[0].Host)
 	path := filepath.Join(to.Fetched(), caseName, cluster.ReplayedName(have.At))
-	content := transport.Content{Size: have.Bytes, SHA256: have.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(s.folder.Copy(have)) }}
-	if err := s.land(ctx, fleet, to.Name, content, path, func() {}); err != nil {
+	content := transport.Content{Size: have.Bytes, SHA256: have.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(s.stateDir.Copy(have)) }}
+	if err := s.uploadSnapshot(ctx, fleet, to.Name, content, path, func() {}); err != nil {
 		return plan.Plan{}, err
 	}
 	fleet.Config.Snapshots = []cluster.SnapshotPlace{{Host: to.Name, Path: path}}
@@ -173,26 +175,27 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName s
 	for _, n := range s.First.APIServers() {
 		seen.Takeover.Nodes = append(seen.Takeover.Nodes, n.NodeName())
 	}
-	if _, err := s.writeSeen(caseName, seen); err != nil {
+	if _, err := s.saveObservation(caseName, seen); err != nil {
 		return plan.Plan{}, err
 	}
 	return s.Plan(ctx, fleet, seen, caseName, cluster.Source{Kind: cluster.SourceSnapshot, Host: to.Name, Name: path})
 }
 
-// PlanUnfence makes the plan that lets the first one run again, unless the standby serves its data.
+// PlanUnfence makes the plan that lets the primary run again. It refuses if the standby is serving
+// the primary's data.
 func (s *Standby) PlanUnfence(ctx context.Context, caseName string) (plan.Plan, error) {
 	switch now, err := s.Standing(ctx); {
 	case err != nil:
 		return plan.Plan{}, err
-	case !now.looked:
+	case !now.identified:
 		return plan.Plan{}, s.refuse(now.Obstacles)
 	case now.Serves:
-		return plan.Plan{}, i18n.WithHint(s.refuse([]i18n.Text{i18n.New("standby.serves")}), "two must never do that: `salvor rollback` of the takeover comes first")
+		return plan.Plan{}, i18n.WithHint(s.refuse([]i18n.Text{i18n.New("standby.serves")}), "two control planes must never serve the same cluster: undo the takeover with `salvor rollback` first")
 	}
 	return plan.Unfence(s.First, caseName)
 }
 
-// MarkUnfenced has Follow take copies again.
+// MarkUnfenced clears the fence, so that Follow refreshes the copy again.
 func (s *Standby) MarkUnfenced() error {
 	return s.mark(time.Time{}, nil)
 }

@@ -17,11 +17,11 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// maxFacts bounds what is read as facts, in bytes.
+// maxFacts limits the size of a facts file, in bytes.
 const maxFacts = 256 << 20
 
-// SeenBefore reads what was observed before and diagnoses it anew: the same
-// facts give the same diagnosis.
+// LoadObservation reads stored facts from a case, a facts file or an evidence archive, and diagnoses
+// them again. The same facts always produce the same diagnosis.
 func (w *Workflow) SeenBefore(from string) (Seen, error) {
 	if info, err := os.Stat(from); err != nil {
 		if known := filepath.Join(w.Cases, from); from == filepath.Base(from) {
@@ -29,7 +29,7 @@ func (w *Workflow) SeenBefore(from string) (Seen, error) {
 				return w.SeenBefore(known) // the name of a case
 			}
 		}
-		return Seen{}, i18n.Errorf("read what was observed: %w", err)
+		return Seen{}, i18n.Errorf("read stored facts: %w", err)
 	} else if info.IsDir() {
 		if _, err := casefile.Open(from); errors.Is(err, casefile.ErrFormat) {
 			return Seen{}, err
@@ -38,26 +38,26 @@ func (w *Workflow) SeenBefore(from string) (Seen, error) {
 	}
 	f, err := os.Open(from)
 	if err != nil {
-		return Seen{}, i18n.Errorf("read what was observed: %w", err)
+		return Seen{}, i18n.Errorf("read stored facts: %w", err)
 	}
 	defer f.Close()
 	var facts cluster.Facts
 	if strings.HasSuffix(from, ".tgz") || strings.HasSuffix(from, ".tar.gz") {
-		err = factsInside(f, &facts)
+		err = factsFromArchive(f, &facts)
 	} else {
 		err = json.NewDecoder(io.LimitReader(f, maxFacts)).Decode(&facts)
 	}
 	if err != nil {
-		return Seen{}, i18n.Errorf("read facts of %s: %w", from, err)
+		return Seen{}, i18n.Errorf("read facts from %s: %w", from, err)
 	}
 	if len(facts.Config.Hosts) == 0 {
-		return Seen{}, i18n.Errorf("read facts of %s: these are no facts of Salvor", from)
+		return Seen{}, i18n.Errorf("read facts from %s: not a Salvor facts file", from)
 	}
 	return Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}, nil
 }
 
-// factsInside finds facts.json in an evidence file.
-func factsInside(f io.Reader, into *cluster.Facts) error {
+// factsFromArchive decodes facts.json from an evidence archive.
+func factsFromArchive(f io.Reader, into *cluster.Facts) error {
 	z, err := gzip.NewReader(f)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func factsInside(f io.Reader, into *cluster.Facts) error {
 	for {
 		h, err := t.Next()
 		if errors.Is(err, io.EOF) {
-			return i18n.Errorf("there is no " + casefile.FactsFile + " in it")
+			return i18n.Errorf("the archive has no %s", casefile.FactsFile)
 		}
 		if err != nil {
 			return err

@@ -10,11 +10,11 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// SurveyBudget is how long a machine may take to be reached and to tell what is
-// on it; salvor itself may have to travel there first.
+// SurveyTimeout is how long it may take to connect to a host and discover what runs on it. The
+// salvor binary may have to be uploaded first.
 const SurveyBudget = 60 * time.Second
 
-// Survey asks machines what is on them, then those that they name.
+// Survey discovers what runs on the given hosts, and then on the other hosts that they refer to.
 func (w *Workflow) Survey(ctx context.Context, next []cluster.Host, o config.Options) []config.Surveyed {
 	var all []config.Surveyed
 	for len(next) > 0 {
@@ -24,13 +24,13 @@ func (w *Workflow) Survey(ctx context.Context, next []cluster.Host, o config.Opt
 	return all
 }
 
-// surveyAll asks machines at the same time.
+// surveyAll surveys hosts concurrently.
 func (w *Workflow) surveyAll(ctx context.Context, hosts []cluster.Host, o config.Options) []config.Surveyed {
 	out := make([]config.Surveyed, len(hosts))
 	var wg sync.WaitGroup
 	for i, h := range hosts {
 		out[i] = config.Surveyed{Host: h}
-		h.Name = h.Address // until it tells its own
+		h.Name = h.Address // until the host reports its name
 		t, err := w.Transport(h)
 		if err != nil {
 			out[i].Err = err

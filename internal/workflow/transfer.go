@@ -7,9 +7,9 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 )
 
-// Transfer counts the bytes of a snapshot that have moved.
+// Transfer tracks the progress of a snapshot download.
 type Transfer struct {
-	// Show gets them; it may be nil.
+	// Show receives the progress. It may be nil.
 	Show func(done, total int64)
 
 	mu    sync.Mutex
@@ -17,14 +17,14 @@ type Transfer struct {
 	done  int64
 }
 
-// Expect says what is to come; before it, nothing is shown.
+// Expect sets the total size. Nothing is shown until it is called.
 func (t *Transfer) Expect(c backup.Candidate) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.total = c.Fetch
 }
 
-// Moved is a vault's Progress.
+// Moved counts transferred bytes. It is meant for backup.Options.Progress.
 func (t *Transfer) Moved(_, object string, n int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -12,13 +12,13 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run"
 )
 
-// unattended runs a case that salvor.yaml has approved in advance. The folder is empty if
+// unattended runs a case that salvor.yaml has approved in advance. The directory is empty if
 // no plan was made.
 func (w *Workflow) unattended(ctx context.Context, fleet *rpc.Fleet, approval string, planner func(name string) (plan.Plan, error), watch func(run.Update)) (casefile.Folder, error) {
 	r, err := w.RunCase(ctx, fleet, Case{
 		Plan: func(_ context.Context, name string) (plan.Plan, error) { return planner(name) },
 		Approve: func(_ context.Context, p plan.Plan) (string, error) {
-			w.log("%s: %s, %s", filepath.Join(w.Cases, p.Case), i18n.Count(len(p.Steps), "step"), approval)
+			w.log("%s: %s, %s", filepath.Join(w.Cases, p.Case), i18n.Plural(len(p.Steps), "%d step", "%d steps"), approval)
 			for _, warning := range p.Warnings {
 				w.log("%s", cluster.PrintableLine(warning.In(w.Lang)))
 			}

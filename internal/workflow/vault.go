@@ -19,10 +19,10 @@ func OpenVault(cfg cluster.Config, o backup.Options) (*backup.Vault, error) {
 	return backup.Open(cfg.Vault, o)
 }
 
-// AdviseFetch says what to do where a backup cannot be fetched.
+// AdviseFetch adds a hint to an error from fetching a backup.
 func AdviseFetch(err error) error {
 	if errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return i18n.WithHint(err, "`salvor vault ls` lists other backups, older ones too; `salvor vault key check` tries the key")
+	return i18n.WithHint(err, "`salvor vault ls` lists other backups, including older ones; `salvor vault key check` tests the key")
 }

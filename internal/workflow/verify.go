@@ -11,9 +11,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/verify"
 )
 
-// VerifyLiving holds a cluster against its configuration alone. It looks twice: members are
-// asked one after the other while writes go on, so only a later look can tell whether any is
-// behind what was seen before.
+// VerifyLive verifies a cluster against its configuration, without a case. It observes twice.
+// Members are queried at different times while writes continue, so only a second observation can
+// show that a member is behind the first one.
 func VerifyLiving(ctx context.Context, fleet *rpc.Fleet) casefile.Verdict {
 	before := Observe(ctx, fleet, DefaultBudget, observe.HashNone).Diagnosis
 	expect := plan.Expect{ClusterID: before.ClusterID.Value, MinRevision: before.HighestRevision.Value}

@@ -14,14 +14,14 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 )
 
-// PlanRebind makes the plan that puts a claim on another disk.
+// PlanRebind makes the plan that binds a PVC to another disk.
 func (w *Workflow) PlanRebind(ctx context.Context, fleet *rpc.Fleet, id string, to volumes.Disk, caseName string) (plan.Plan, error) {
-	in, h, err := w.living(ctx, fleet)
+	in, h, err := w.liveInventory(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
 	}
 	c, v, err := volumes.Bound(in, id, to)
-	if err = cmp.Or(err, held(in, quarantine.Storage)); err != nil {
+	if err = cmp.Or(err, checkNotQuarantined(in, quarantine.Storage)); err != nil {
 		return plan.Plan{}, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	claim, err := h.Get(ctx, fleet.Config, c.Path())
@@ -36,24 +36,24 @@ func (w *Workflow) PlanRebind(ctx context.Context, fleet *rpc.Fleet, id string, 
 	return plan.Rebind(fleet.Config, h.Name, edits, caseName)
 }
 
-// held is an error if one of some waves is.
-func held(in *inventory.Inventory, waves ...quarantine.Wave) error {
+// checkNotQuarantined returns an error if any of the waves is still in quarantine.
+func checkNotQuarantined(in *inventory.Inventory, waves ...quarantine.Wave) error {
 	for _, h := range quarantine.Look(in, time.Now()).Waves {
 		if slices.Contains(waves, h.Wave) {
-			return i18n.Errorf("%s is in quarantine: `salvor quarantine lift %[1]s` comes first", h.Wave)
+			return i18n.Errorf("%s is in quarantine: run `salvor quarantine lift %[1]s` first", h.Wave)
 		}
 	}
 	return nil
 }
 
-// PlanVelero makes the plan by which Velero restores namespaces.
+// PlanVelero makes the plan that restores namespaces with Velero.
 func (w *Workflow) PlanVelero(ctx context.Context, fleet *rpc.Fleet, namespaces []string, from string, webhooks bool, caseName string) (plan.Plan, error) {
-	in, h, err := w.living(ctx, fleet)
+	in, h, err := w.liveInventory(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
 	}
 	edits, notes, err := volumes.Restores(in, namespaces, from, caseName, webhooks)
-	if err = cmp.Or(err, held(in, quarantine.Storage, quarantine.Operators)); err != nil {
+	if err = cmp.Or(err, checkNotQuarantined(in, quarantine.Storage, quarantine.Operators)); err != nil {
 		return plan.Plan{}, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	return plan.VeleroRestore(fleet.Config, h.Name, edits, caseName, notes)

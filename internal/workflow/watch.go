@@ -24,30 +24,32 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
-// watcher diagnoses again and again for an agent.
+// watcher diagnoses the cluster periodically for an agent, and sends alerts.
 type watcher struct {
 	*agentWork
 	every time.Duration
-	// file keeps told, the findings whose end is still to be told, over a restart.
-	file string
-	told map[string]diagnose.Finding
-	// before are the findings of the last look: one has to come, or go, twice in a row.
+	// file persists alerted, the findings with an unresolved alert, across restarts.
+	file    string
+	alerted map[string]diagnose.Finding
+	// before holds the findings of the previous check. A finding must be present, or absent, twice in
+	// a row to raise or resolve an alert.
 	before map[string]diagnose.Finding
-	// fresh are those of told that have been there ever since. The others are told again when
-	// they come back, though their end could not be proven.
+	// fresh holds the alerted findings that have been present ever since. The others went away
+	// without proof that they were resolved, and are alerted again if they return.
 	fresh map[string]diagnose.Finding
-	// failed is when the webhook last did.
+	// failed is when the webhook last failed.
 	failed time.Time
 
 	text atomic.Value
 }
 
-// slowly is how often certificates and the vault are looked at.
-const slowly = 10 * time.Minute
+// slowInterval is how often certificates and the vault are checked.
+const slowInterval = 10 * time.Minute
 
-// watch begins, if salvor.yaml wants it, and gives the metrics and what ends it.
-func (w *agentWork) watch(ctx context.Context, folder string) (text func() string, stop func(), err error) {
-	x := &watcher{agentWork: w, every: time.Duration(w.cfg.Watch.Every), file: filepath.Join(folder, "findings.json"), told: map[string]diagnose.Finding{}}
+// startWatch starts the watcher, if salvor.yaml enables it. It returns a function that renders its
+// metrics and one that stops it.
+func (w *agentWork) startWatch(ctx context.Context, stateDir string) (text func() string, stop func(), err error) {
+	x := &watcher{agentWork: w, every: time.Duration(w.cfg.Watch.Every), file: filepath.Join(stateDir, "findings.json"), alerted: map[string]diagnose.Finding{}}
 	if x.every == 0 {
 		return func() string { return "" }, func() {}, nil
 	}
@@ -56,16 +58,16 @@ func (w *agentWork) watch(ctx context.Context, folder string) (text func() strin
 		return nil, nil, err
 	}
 	if b, err := os.ReadFile(x.file); err == nil && json.Unmarshal(b, &x.before) == nil {
-		maps.Copy(x.told, x.before)
+		maps.Copy(x.alerted, x.before)
 	}
-	x.fresh = maps.Clone(x.told)
+	x.fresh = maps.Clone(x.alerted)
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		defer fleet.Close()
 		x.run(ctx, fleet)
 	})
-	go x.judgeVault(ctx) // a target may hang
+	go x.watchVault(ctx) // a target may hang
 	return func() string { s, _ := x.text.Load().(string); return s }, func() { cancel(); wg.Wait() }, nil
 }
 
@@ -75,13 +77,13 @@ func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
 	var seen Seen
 	for more := true; more; more = pause(ctx, x.every) {
 		identity := seen.Facts.Identity // listing a vault is too slow to repeat each time
-		if time.Since(read) > slowly || seen.Diagnosis.Replaced() {
+		if time.Since(read) > slowInterval || seen.Diagnosis.Replaced() {
 			identity = x.expectedIdentity(ctx, x.cfg)
 		}
 		seen.Facts = fleet.Observe(ctx, time.Now(), DefaultBudget, observe.HashNone)
 		seen.Facts.Identity = identity
 		seen.Diagnosis = diagnose.Diagnose(seen.Facts)
-		if time.Since(read) > slowly {
+		if time.Since(read) > slowInterval {
 			certificates, read = metrics.Certificates(fleet.Certificates(ctx, DefaultBudget)), time.Now()
 		}
 		if ctx.Err() == nil {
@@ -91,11 +93,11 @@ func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
 	}
 }
 
-func (x *watcher) judgeVault(ctx context.Context) {
-	for more := true; more; more = pause(ctx, slowly) {
+func (x *watcher) watchVault(ctx context.Context) {
+	for more := true; more; more = pause(ctx, slowInterval) {
 		v, err := OpenVault(x.cfg, backup.Options{})
 		if err == nil {
-			x.judge(ctx, v)
+			x.refreshMetrics(ctx, v)
 			err = v.Close()
 		}
 		if err != nil {
@@ -113,20 +115,21 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// compare tells what has come and gone. What could not be told is tried at the next look.
+// compare sends alerts for new findings and resolves the alerts of those that are gone. A
+// notification that fails is retried at the next check.
 func (x *watcher) compare(ctx context.Context, d diagnose.Diagnosis) {
-	now, speaks := map[string]diagnose.Finding{}, x.speaks(ctx)
+	now, speaks := map[string]diagnose.Finding{}, x.isNotifier(ctx)
 	for _, f := range d.Findings {
 		now[findingKey(f)] = f
 	}
-	forgets := x.cfg.Backup != nil && x.cfg.Backup.WebhookFormat == cluster.Alertmanager // at each restart
+	forgets := x.cfg.Backup != nil && x.cfg.Backup.WebhookFormat == cluster.Alertmanager // it loses alerts when it restarts
 	for _, f := range d.Alarms() {
 		if key := findingKey(f); speaks && x.before[key].Code != "" && (x.fresh[key].Code == "" || forgets) {
-			f.Severity = cmp.Or(x.told[key].Severity, f.Severity) // its end is matched by it
+			f.Severity = cmp.Or(x.alerted[key].Severity, f.Severity) // the resolution is matched by severity
 			x.send(ctx, "finding", key, f, f.Text)
 		}
 	}
-	for key, f := range x.told {
+	for key, f := range x.alerted {
 		if now[key].Code != "" || x.before[key].Code != "" {
 			continue
 		}
@@ -146,33 +149,34 @@ func (x *watcher) send(ctx context.Context, event, key string, f diagnose.Findin
 		return
 	}
 	if e.Over() {
-		delete(x.told, key)
+		delete(x.alerted, key)
 	} else {
-		x.told[key], x.fresh[key] = f, f
+		x.alerted[key], x.fresh[key] = f, f
 	}
-	b, err := json.Marshal(x.told)
+	b, err := json.Marshal(x.alerted)
 	if err = cmp.Or(err, durable.WriteFile(x.file, b, 0o600)); err != nil {
-		x.log("what was told may be told again after a restart: %v", err)
+		x.log("cannot save the alert state, so alerts may be repeated after a restart: %v", err)
 	}
 }
 
-// speakerKey names, in etcd, the agent that tells findings, and when it last looked.
-const speakerKey = "/salvor/watch"
+// notifierKey is the etcd key that names the agent that sends alerts, and the time of its last check.
+const notifierKey = "/salvor/watch"
 
-// speaks tells whether this agent is the one. Without etcd each is: better thrice than never.
-func (x *watcher) speaks(ctx context.Context) bool {
+// isNotifier reports whether this agent is the one that sends alerts. If etcd is down, every agent
+// is, because duplicate alerts are better than none.
+func (x *watcher) isNotifier(ctx context.Context) bool {
 	if webhook(x.cfg) == nil || time.Since(x.failed) < 2*(x.every+DefaultBudget) {
-		return true // it is not heard, and keeps no other silent
+		return true // an agent that cannot deliver alerts must not claim the key and silence the others
 	}
 	me, another := x.By+":"+x.file, false
-	err := anyMember(ctx, here(x.cfg), func(ctx context.Context, c *etcd.Client) error {
-		text, _, err := c.Read(ctx, speakerKey)
+	err := anyMember(ctx, localConfig(x.cfg), func(ctx context.Context, c *etcd.Client) error {
+		text, _, err := c.Read(ctx, notifierKey)
 		at, who, _ := strings.Cut(text, " ")
-		then, _ := time.Parse(time.RFC3339, at) // none is long ago
+		then, _ := time.Parse(time.RFC3339, at) // a missing time counts as long ago
 		if another = who != me && time.Since(then).Abs() < 2*(x.every+DefaultBudget); another || err != nil {
 			return err
 		}
-		return c.Put(ctx, speakerKey, time.Now().UTC().Format(time.RFC3339)+" "+me)
+		return c.Put(ctx, notifierKey, time.Now().UTC().Format(time.RFC3339)+" "+me)
 	})
 	return err != nil || !another
 }

@@ -1,7 +1,6 @@
-// Package workflow carries a repair from its beginning to its end: look, keep the
-// evidence, plan, carry out, prove, report; go on with it, take it back, clean up behind
-// it. It reads no flags and asks nobody. Who calls it, the command line today, shows what
-// it gives and brings the operator's approval.
+// Package workflow runs each of Salvor's operations from start to end: observe, collect evidence,
+// plan, execute, verify and report, and later resume, roll back or clean up. It parses no flags and
+// does not prompt. The caller presents the results and supplies the operator's approval.
 package workflow
 
 import (
@@ -19,69 +18,71 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// Errors by which a caller decides.
+// Errors that callers test for.
 var (
-	// ErrUnseen tells that too little could be observed.
-	ErrUnseen = i18n.Errorf("too little could be observed to say")
-	// ErrVerdict tells that what was recovered is not proven.
-	ErrVerdict = i18n.Errorf("verification failed: the cluster is not proven to be well")
+	// ErrUnobserved reports that too little could be observed to reach a conclusion.
+	ErrUnseen = i18n.Errorf("not enough of the cluster could be observed")
+	// ErrVerdict reports that a cluster failed verification.
+	ErrVerdict = i18n.Errorf("verification failed: the cluster is not confirmed healthy")
 	// ErrIncomplete reports a verified plan that did only part of what was requested.
 	ErrIncomplete = i18n.Errorf("not all requested objects were restored")
-	// ErrUnproven tells that a backup is not proven.
+	// ErrUnproven reports that a backup has not passed a test restore.
 	ErrUnproven = i18n.Errorf("the backup is not proven")
-	// ErrStale tells that a cluster has changed since its plan was made.
-	ErrStale = i18n.Errorf("the plan is stale: what it answers is no longer what is there")
+	// ErrStale reports that a cluster has changed since its plan was made.
+	ErrStale = i18n.Errorf("the plan is stale: the cluster has changed since it was made")
 )
 
-// UsageError is a wish that makes no sense.
+// UsageError reports invalid arguments.
 type UsageError struct{ error }
 
 func (u UsageError) Unwrap() error { return u.error }
 
-// Workflow is what all work on cases needs to know of its caller.
+// Workflow holds the settings and callbacks that all operations share.
 type Workflow struct {
-	// Cases is the folder in which cases are kept.
+	// Cases is the directory that holds the cases.
 	Cases string
-	// Config reads salvor.yaml, Transport gives the way to a machine.
+	// Config loads salvor.yaml. Transport returns the connection to a host.
 	Config    func() (cluster.Config, error)
 	Transport func(cluster.Host) (transport.Transport, error)
-	// Version names this build.
+	// Version is the version of this binary.
 	Version string
-	// Budget is how long a look may take, Hashes whether members are asked for hashes.
+	// Timeout limits an observation. Hashes selects which members are asked for a hash of their data.
 	Budget time.Duration
 	Hashes observe.Hashes
-	// Lang is the language of errors, Reports how reports are written into a case.
+	// Lang is the language of notifications. Reports configures the reports written to a case.
 	Lang    i18n.Language
 	Reports report.Options
-	// Tell gets a line about what takes time and what was passed over.
+	// Print receives progress messages and warnings.
 	Tell func(format string, args ...any)
-	// Quiet leaves remarks out: a program reads the output.
+	// Quiet suppresses informational messages, for machine-readable output.
 	Quiet bool
-	// Fetching begins to show how a backup comes; it may be nil, and so may what it gives.
+	// Fetching is called when a backup download starts, and returns its progress callback. Both it and
+	// its result may be nil.
 	Fetching func() func(done, total int64)
-	// NoQuarantine lets everybody act on old data at once; NoCanary sends none after it.
+	// NoQuarantine lets controllers act on restored data immediately. NoCanary skips the canary test.
 	NoQuarantine, NoCanary bool
 	// NewCluster makes a backup accept the cluster as the successor of the one backed up before.
 	NewCluster bool
 	// NextFlags are the flags that a suggested command needs in order to see what this run sees.
 	NextFlags []string
-	// By names who works, for journals and proofs.
+	// By identifies the operator or agent in journals and test-restore records.
 	By string
 
-	// At is handed to run, TurnTTL is how long an agent that stands still keeps its
-	// turn, LogRound how often it merges the log (0 is the default): only tests set them.
+	// The remaining fields are set only by tests. At is passed to run.Runner. LeaseTTL is how long a
+	// stalled agent keeps its lease, and LogRound how often it merges the shipped log. Zero selects the
+	// default.
 	At                func(run.Point, plan.StepID)
 	TurnTTL, LogRound time.Duration
-	// LogClock labels the log's entries; only tests set it.
+	// LogClock supplies the timestamps of shipped entries.
 	LogClock func() time.Time
 }
 
-// Fleet prepares the machines of a configuration.
+// Fleet returns the hosts of a configuration, without connecting to them.
 func (w *Workflow) Fleet(cfg cluster.Config) (*rpc.Fleet, error) {
 	return rpc.NewFleet(cfg, w.Version, w.Transport)
 }
 
-// Operator names who works here: the person behind sudo too.
+// Operator returns USER@HOST for the current user. Under sudo, it names the invoking user.
 func Operator() string {
 	machine, err := os.Hostname()
 	if err != nil {
@@ -97,16 +98,16 @@ func Operator() string {
 	return name + "@" + machine
 }
 
-// tell gives the caller a line that an operator needs to see.
-func (w *Workflow) tell(format string, args ...any) {
+// print passes the caller a message that the operator needs to see.
+func (w *Workflow) print(format string, args ...any) {
 	if w.Tell != nil {
 		w.Tell(format, args...)
 	}
 }
 
-// remark is tell for what a program does not need to read.
+// remark is print for informational messages, which Quiet suppresses.
 func (w *Workflow) remark(format string, args ...any) {
 	if !w.Quiet {
-		w.tell(format, args...)
+		w.print(format, args...)
 	}
 }

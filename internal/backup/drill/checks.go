@@ -11,11 +11,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// token has the copy accept one that production has signed: just now, or else for a Secret.
+// token checks that the copy accepts a token signed by production: a fresh one if there is one, or
+// else one from a service account Secret.
 func (p *plane) token(ctx context.Context) error {
 	if p.Token != "" {
 		return p.review(ctx, edit.Object{"token": p.Token, "audiences": []string{Audience}})
@@ -40,12 +42,12 @@ func (p *plane) review(ctx context.Context, spec edit.Object) error {
 	}
 	_, err := p.api.Do(ctx, http.MethodPost, "/apis/authentication.k8s.io/v1/tokenreviews", edit.Object{"spec": spec}, &answer)
 	if err == nil && !answer.Status.Authenticated {
-		return errors.New("the copy refuses a token of production: " + answer.Status.Error)
+		return i18n.Errorf("the restored copy rejected a production token: %s", answer.Status.Error)
 	}
 	return err
 }
 
-// pod has one bound to a node of the backup. No kubelet runs it.
+// pod checks that the scheduler binds a new pod to a node in the backup. No kubelet runs the pod.
 func (p *plane) pod(ctx context.Context) error {
 	const pods = "/api/v1/namespaces/kube-system/pods"
 	var made edit.Object
@@ -57,15 +59,15 @@ func (p *plane) pod(ctx context.Context) error {
 	return until(ctx, func() error {
 		o, _, err := p.api.Object(ctx, path)
 		if edit.Text(o, "spec", "nodeName") == "" {
-			return cmp.Or(err, errors.New("it has no node: "+edit.Text(o, "status", "conditions", "type=PodScheduled", "message")))
+			return cmp.Or(err, i18n.Errorf("the pod was not scheduled: %s", edit.Text(o, "status", "conditions", "type=PodScheduled", "message")))
 		}
 		_, err = p.api.Do(ctx, http.MethodDelete, path+"?gracePeriodSeconds=0", nil, nil)
 		return err
 	})
 }
 
-// count has the API server decrypt and decode every object. Custom resources are asked for in
-// the version in which they are stored, which spares their webhooks.
+// count has the API server decrypt and decode every object. Custom resources are requested in their
+// storage version, which avoids calling conversion webhooks.
 func (p *plane) count(ctx context.Context) error {
 	paths, converted, err := p.collections(ctx)
 	p.Objects = map[string]int{}
@@ -83,13 +85,14 @@ func (p *plane) count(ctx context.Context) error {
 	return err
 }
 
-// collections gives the path of each kind that lies in etcd, and which have a conversion webhook.
+// collections returns the API path of each resource that is stored in etcd, and whether it has a
+// conversion webhook.
 func (p *plane) collections(ctx context.Context) (paths map[string]string, converted map[string]bool, err error) {
 	paths, converted = map[string]string{}, map[string]bool{}
 	services, err := p.api.List(ctx, "/apis/apiregistration.k8s.io/v1/apiservices")
 	for _, s := range services {
 		if edit.Get(s, "spec", "service") != nil {
-			continue // another server's
+			continue // served by an aggregated API server
 		}
 		group := edit.Text(s, "spec", "group")
 		root := strings.Replace("/apis/"+group+"/"+edit.Text(s, "spec", "version"), "/apis//", "/api/", 1)

@@ -1,6 +1,6 @@
-// Package drill starts a throwaway control plane on a copy of a backup, in a network that
-// has only loopback, tries it, and holds the result against earlier ones. It changes nothing
-// outside its scratch folder.
+// Package drill starts a throwaway control plane from a backup, tests it, and compares the result
+// with earlier drills. The control plane runs in a network namespace that has only loopback, and
+// nothing outside the scratch directory is changed.
 package drill
 
 import (
@@ -17,48 +17,51 @@ import (
 // Record is the result of one drill.
 type Record struct {
 	Cluster string `json:"cluster"`
-	// Backup is the ID of what was restored.
+	// Backup is the ID of the restored backup.
 	Backup string `json:"backup"`
-	// At is when it began, Machine where.
+	// At is when the drill started. Machine is the hostname of the host that ran it.
 	At      time.Time `json:"at"`
 	Machine string    `json:"machine"`
-	// RPO is the backup's age then, in seconds; a shipped log is not counted.
+	// RPO is the age of the backup at that time, in seconds. It ignores the shipped log.
 	RPO float64 `json:"rpoSeconds"`
-	// Log is there when the shipped log was replayed on the backup.
+	// Log is present if the shipped log was replayed on the backup.
 	Log *Log `json:"log,omitempty"`
-	// Bytes is the size of its snapshot, Memory the sum of the peaks of the copy's programs.
+	// Bytes is the size of the snapshot. Memory is the sum of the peak memory of the drill's processes.
 	Bytes  int64 `json:"bytes"`
 	Memory int64 `json:"memoryBytes"`
-	// Version is the API server's.
+	// Version is the version of the API server.
 	Version string `json:"version,omitempty"`
-	// Phases are log (where one is replayed), restore, etcd, api, token, pod and objects, as far as it came.
+	// Phases are the phases that ran, in order: log (only with a shipped log), restore, etcd, api,
+	// token, pod and objects.
 	Phases []Phase `json:"phases"`
-	// Wrecks are the scenarios that were played on made-up data of this size.
+	// Wrecks are the failure scenarios that were run on synthetic data of the same size.
 	Wrecks []Phase `json:"wrecks,omitempty"`
-	// Objects are counted by resource.group; -1 where that needs something outside.
+	// Objects counts the objects by resource.group. A count is -1 if reading the resource needs a
+	// conversion webhook.
 	Objects map[string]int `json:"objects,omitempty"`
-	// Findings are empty when all is well.
+	// Findings is empty if the drill found no problem.
 	Findings []Finding `json:"findings"`
 }
 
-// Log is how far the shipped log has led.
+// Log is the result of replaying the shipped log.
 type Log struct {
-	// Revision is the one that the copy got.
+	// Revision is the revision after the replay.
 	Revision int64 `json:"revision"`
-	// Lost is the age of the log's end, in seconds: the most that a recovery would have lost.
+	// Lost is the age of the last shipped entry in seconds, which is the most that a recovery would
+	// have lost.
 	Lost float64 `json:"lostSeconds"`
 }
 
-// LogPhase fetches the backup with the log after it, and replays that.
+// LogPhase is the phase that fetches the backup and replays the shipped log on it.
 const LogPhase = "log"
 
-// Phase is one thing that was tried.
+// Phase is one timed part of a drill.
 type Phase struct {
 	Name    string  `json:"name"`
 	Seconds float64 `json:"seconds"`
-	// Error says why it has failed.
+	// Error is why the phase failed.
 	Error string `json:"error,omitempty"`
-	// Skipped tells that there was nothing to try it with.
+	// Skipped is true if there was nothing to test.
 	Skipped bool `json:"skipped,omitempty"`
 }
 
@@ -69,7 +72,7 @@ type Finding struct {
 	Text i18n.Text `json:"text"`
 }
 
-// RTO is how long all phases took.
+// RTO returns the total duration of all phases.
 func (r Record) RTO() (sum time.Duration) {
 	for _, p := range r.Phases {
 		sum += p.Took()
@@ -77,7 +80,7 @@ func (r Record) RTO() (sum time.Duration) {
 	return sum
 }
 
-// Lost is the span whose writes a recovery would have lost, at most.
+// Lost returns the longest period of writes that a recovery would have lost.
 func (r Record) Lost() time.Duration {
 	if r.Log != nil {
 		return time.Duration(r.Log.Lost) * time.Second
@@ -85,18 +88,19 @@ func (r Record) Lost() time.Duration {
 	return time.Duration(r.RPO) * time.Second
 }
 
-// steady is the RTO without the replay, which depends on when the last backup was made.
-func (r Record) steady() time.Duration {
+// rtoWithoutReplay returns the RTO without the log phase, whose duration depends on the age of the
+// last backup.
+func (r Record) rtoWithoutReplay() time.Duration {
 	if len(r.Phases) > 0 && r.Phases[0].Name == LogPhase {
 		return r.RTO() - r.Phases[0].Took()
 	}
 	return r.RTO()
 }
 
-// Took is how long it took.
+// Took returns the duration of the phase.
 func (p Phase) Took() time.Duration { return time.Duration(p.Seconds * float64(time.Second)) }
 
-// Total is the number of all objects.
+// Total returns the number of objects of all resources.
 func (r Record) Total() (sum int) {
 	for _, n := range r.Objects {
 		sum += max(n, 0)
@@ -104,14 +108,14 @@ func (r Record) Total() (sum int) {
 	return sum
 }
 
-// Whole tells that no phase has failed.
+// Succeeded reports whether no phase has failed.
 func (r Record) Whole() bool {
 	return !slices.ContainsFunc(r.Phases, func(p Phase) bool { return p.Error != "" })
 }
 
 var errSkipped = i18n.Errorf("skipped")
 
-// Try times a phase, and tells whether it went well.
+// Try runs and times a phase. It returns false if the phase failed.
 func (r *Record) Try(name string, do func() error) bool {
 	begin := time.Now()
 	err := do()
@@ -123,52 +127,55 @@ func (r *Record) Try(name string, do func() error) bool {
 	return p.Error == ""
 }
 
-// Judge sets the findings. Earlier drills come oldest first.
+// Evaluate sets the findings by comparing r with the objectives and with earlier drills, which are
+// sorted oldest first.
 func (r *Record) Judge(earlier []Record, promised cluster.Objectives) {
 	r.Findings = []Finding{}
 	for _, p := range slices.Concat(r.Phases, r.Wrecks) {
 		if p.Error != "" {
-			r.find("failed", p.Name, p.Error)
+			r.addFinding("failed", p.Name, p.Error)
 		}
 	}
 	if rto := time.Duration(promised.RTO); rto > 0 && r.RTO() > rto {
-		r.find("objective", i18n.Took(r.RTO()), rto)
+		r.addFinding("objective", i18n.Took(r.RTO()), rto)
 	}
 	earlier = slices.DeleteFunc(slices.Clone(earlier), func(e Record) bool { return !e.Whole() })
 	if r.Whole() && len(earlier) > 0 {
-		r.slower(earlier)
-		r.vanished(earlier[len(earlier)-1])
+		r.checkSlower(earlier)
+		r.checkVanished(earlier[len(earlier)-1])
 	}
 }
 
-func (r *Record) find(code string, args ...any) {
+func (r *Record) addFinding(code string, args ...any) {
 	r.Findings = append(r.Findings, Finding{code, i18n.New("drill."+code, args...)})
 }
 
-// slower is a fifth, and five seconds, over the median of this machine's last five.
-func (r *Record) slower(earlier []Record) {
+// checkSlower adds a finding if the drill exceeded the median of this host's last five by more than
+// 20% and more than five seconds.
+func (r *Record) checkSlower(earlier []Record) {
 	var times []time.Duration
 	for _, e := range slices.Backward(earlier) {
 		if e.Machine == r.Machine && len(times) < 5 {
-			times = append(times, e.steady())
+			times = append(times, e.rtoWithoutReplay())
 		}
 	}
 	if slices.Sort(times); len(times) > 0 {
-		if usual := times[len(times)/2]; r.steady() > usual+max(usual/5, 5*time.Second) {
-			r.find("slower", i18n.Took(r.steady()), i18n.Took(usual))
+		if usual := times[len(times)/2]; r.rtoWithoutReplay() > usual+max(usual/5, 5*time.Second) {
+			r.addFinding("slower", i18n.Took(r.rtoWithoutReplay()), i18n.Took(usual))
 		}
 	}
 }
 
-// vanished is a kind that had objects and is served no more, or had ten and has none.
-func (r *Record) vanished(last Record) {
+// checkVanished adds a finding for each resource that had objects and is no longer served, or that
+// had at least ten and now has none.
+func (r *Record) checkVanished(last Record) {
 	for _, kind := range slices.Sorted(maps.Keys(last.Objects)) {
 		resource, _, _ := strings.Cut(kind, ".")
 		if slices.Contains([]string{"events", "jobs", "certificatesigningrequests"}, resource) {
 			continue // they expire
 		}
 		if n, served := r.Objects[kind]; !served && last.Objects[kind] > 0 || n == 0 && last.Objects[kind] >= 10 {
-			r.find("vanished", kind, last.Objects[kind])
+			r.addFinding("vanished", kind, last.Objects[kind])
 		}
 	}
 }

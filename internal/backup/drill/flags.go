@@ -14,8 +14,9 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// Flags gives what of the command line of a backup's API server decides how data and tokens
-// are read, and writes the keys that it names into dir. All other flags lead outside.
+// Flags returns the flags of a backup's API server that affect how data and tokens are read, and
+// writes the key files that they refer to into dir. All other flags are dropped, because they could
+// refer to things outside the drill.
 func Flags(c bundle.Command, dir string) (out []string, err error) {
 	for i, word := range c.Argv {
 		name, value, has := cmdline.Flag(word)
@@ -26,11 +27,11 @@ func Flags(c bundle.Command, dir string) (out []string, err error) {
 		case "service-account-key-file", "service-account-signing-key-file", "encryption-provider-config":
 			data := c.File(value)
 			if data == nil {
-				return nil, i18n.Errorf("the backup lacks %s, which --%s names", value, name)
+				return nil, i18n.Errorf("the backup does not contain %s, which --%s refers to", value, name)
 			}
-			// A plugin's socket is a file, which no network namespace hides.
+			// A KMS plugin listens on a Unix socket, which a network namespace does not isolate.
 			if e, err := kube.ReadEncryption(data); err == nil && slices.ContainsFunc(e.Names, func(n string) bool { return strings.HasPrefix(n, "kms/") }) {
-				return nil, i18n.Errorf("the data is encrypted through a KMS plugin, which a drill must not call; `salvor vault prove` goes as far as etcd")
+				return nil, i18n.Errorf("the data is encrypted through a KMS plugin, which a drill must not call; use `salvor vault prove` to test the backup at the etcd level")
 			}
 			value = filepath.Join(dir, fmt.Sprint(name, "-", i))
 			err = errors.Join(err, os.WriteFile(value, data, 0o600))

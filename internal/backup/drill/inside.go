@@ -34,23 +34,23 @@ type plane struct {
 	api      *kube.Client
 	programs sync.WaitGroup
 	memory   atomic.Int64
-	// end gives up, as when a program has died.
+	// end aborts the drill, for example when a component exits.
 	end context.CancelCauseFunc
 }
 
-// The programs are open files of the process, in the order of Programs.
+// The binaries are passed as open file descriptors, in the order that Binaries returns them.
 const (
 	apiServer = 3 + iota
 	scheduler
 )
 
-// Inside is the process that Run starts: it reads its orders and writes a record. It gives
-// up when its input ends.
+// Inside is the main function of the process that Run starts. It reads a Spec from in and writes a
+// Record to out. It aborts when in is closed.
 func Inside(ctx context.Context, in io.Reader, out io.Writer) error {
 	if err := loopbackOnly(); err != nil {
 		return err
 	}
-	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0o600) // the copy dies before production does
+	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0o600) // the OOM killer picks the drill before production
 	p := &plane{}
 	if err := json.NewDecoder(in).Decode(&p.Orders); err != nil {
 		return err
@@ -66,7 +66,7 @@ func Inside(ctx context.Context, in io.Reader, out io.Writer) error {
 		return ctx.Err() == nil && p.Try(name, func() error { return do(ctx) })
 	}
 	if try("etcd", 10*time.Minute, p.startEtcd) && try("api", 5*time.Minute, func(limit context.Context) error { return p.startAPI(ctx, limit) }) {
-		p.start(ctx, scheduler, "scheduler", "--kubeconfig="+p.at("kubeconfig"), "--leader-elect=false", "--secure-port=0")
+		p.start(ctx, scheduler, "scheduler", "--kubeconfig="+p.path("kubeconfig"), "--leader-elect=false", "--secure-port=0")
 		try("token", time.Minute, p.token)
 		try("pod", 3*time.Minute, p.pod)
 		try("objects", 20*time.Minute, p.count)
@@ -76,21 +76,21 @@ func Inside(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 	p.end(nil)
 	p.programs.Wait()
-	p.Memory = p.memory.Load() + kilobytes("/proc/self/status", "VmHWM")
+	p.Memory = p.memory.Load() + procBytes("/proc/self/status", "VmHWM")
 	return json.NewEncoder(out).Encode(p.Record)
 }
 
-func (p *plane) at(name string) string { return filepath.Join(p.Dir, name) }
+func (p *plane) path(name string) string { return filepath.Join(p.Dir, name) }
 
 func (p *plane) startEtcd(ctx context.Context) (err error) {
 	p.etcd, err = datadir.ServeCopy(ctx, p.Member())
 	return err
 }
 
-// start runs a program under a name that nobody takes for production's.
+// start runs a component under a process name that cannot be mistaken for production's.
 func (p *plane) start(ctx context.Context, file uintptr, name string, flags ...string) {
 	p.programs.Go(func() {
-		log, err := os.Create(p.at(name + ".log"))
+		log, err := os.Create(p.path(name + ".log"))
 		if err != nil {
 			p.end(err)
 			return
@@ -98,16 +98,16 @@ func (p *plane) start(ctx context.Context, file uintptr, name string, flags ...s
 		defer log.Close()
 		cmd := exec.CommandContext(ctx, "/proc/self/fd/3", flags...)
 		cmd.Args[0], cmd.ExtraFiles, cmd.Stderr = "drill-"+name, []*os.File{os.NewFile(file, name)}, log
-		cmd.Env = []string{"GODEBUG=netdns=go"} // the system's resolver may be a socket that leads outside
+		cmd.Env = []string{"GODEBUG=netdns=go"} // the system resolver may use a Unix socket that leaves the namespace
 		err = cmd.Run()
 		if cmd.ProcessState != nil {
 			p.memory.Add(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10)
 		}
-		p.end(i18n.Errorf("the %s has ended: %w: %s", name, err, node.LastWords(log.Name(), 0)))
+		p.end(i18n.Errorf("the %s exited: %w: %s", name, err, node.LastWords(log.Name(), 0)))
 	})
 }
 
-// startAPI starts one that runs as long as ctx, and waits for it as long as limit.
+// startAPI starts an API server that runs until ctx is done, and waits for it until limit is done.
 func (p *plane) startAPI(ctx, limit context.Context) (err error) {
 	if p.api, err = p.credentials(); err != nil {
 		return err
@@ -117,20 +117,20 @@ func (p *plane) startAPI(ctx, limit context.Context) (err error) {
 		advertised = "2001:db8::1"
 	}
 	p.start(ctx, apiServer, "apiserver", append(p.Flags, "--etcd-servers="+p.etcd, "--bind-address=127.0.0.1", "--advertise-address="+advertised,
-		"--tls-cert-file="+p.at("tls.crt"), "--tls-private-key-file="+p.at("tls.key"), "--token-auth-file="+p.at("tokens"),
+		"--tls-cert-file="+p.path("tls.crt"), "--tls-private-key-file="+p.path("tls.key"), "--token-auth-file="+p.path("tokens"),
 		"--authorization-mode=RBAC", "--endpoint-reconciler-type=none", "--watch-cache=false",
 		"--disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook,ValidatingAdmissionPolicy,ServiceAccount,ResourceQuota,LimitRanger,PodSecurity")...)
 	return until(limit, func() error {
 		version, _, err := p.api.Object(limit, "/version")
 		p.Version = edit.Text(version, "gitVersion")
 		if _, _, unread := p.api.Object(limit, "/api/v1/secrets?limit=10"); kube.Answered(unread, http.StatusInternalServerError) {
-			p.end(unread) // it would never be ready
+			p.end(unread) // it would never become ready
 		}
 		return cmp.Or(err, p.api.Ready(limit))
 	})
 }
 
-// credentials are new, and good for nothing but the copy.
+// credentials generates credentials that are valid only for the drill, and returns a client.
 func (p *plane) credentials() (*kube.Client, error) {
 	now, token := time.Now(), rand.Text()
 	ca, err := pki.NewAuthority("drill", now)
@@ -146,12 +146,12 @@ current-context: drill
 contexts: [{name: drill, context: {cluster: drill, user: drill}}]
 clusters: [{name: drill, cluster: {server: "https://127.0.0.1:6443", certificate-authority: ca.crt}}]
 users: [{name: drill, user: {token: "` + token + `"}}]`)} {
-		err = errors.Join(err, os.WriteFile(p.at(name), data, 0o600))
+		err = errors.Join(err, os.WriteFile(p.path(name), data, 0o600))
 	}
 	if err != nil {
 		return nil, err
 	}
-	return kube.Open(p.at("kubeconfig"), "")
+	return kube.Open(p.path("kubeconfig"), "")
 }
 
 func until(ctx context.Context, try func() error) error {
@@ -162,7 +162,7 @@ func until(ctx context.Context, try func() error) error {
 		}
 		select {
 		case <-ctx.Done():
-			return i18n.Errorf("%w; last: %w", context.Cause(ctx), err)
+			return i18n.Errorf("%w; last error: %w", context.Cause(ctx), err)
 		case <-time.After(100 * time.Millisecond):
 		}
 	}

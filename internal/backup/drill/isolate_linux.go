@@ -13,18 +13,18 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// isolations are the ways into new namespaces: root's, and everybody's.
+// isolations returns the ways to enter new namespaces: as root, and through a user namespace.
 func isolations() []*syscall.SysProcAttr {
 	const own = syscall.CLONE_NEWNET | syscall.CLONE_NEWPID
 	return []*syscall.SysProcAttr{{Cloneflags: own, Setpgid: true}, {Cloneflags: own | syscall.CLONE_NEWUSER, Setpgid: true,
 		UidMappings: []syscall.SysProcIDMap{{HostID: os.Geteuid(), Size: 1}}, GidMappings: []syscall.SysProcIDMap{{HostID: os.Getegid(), Size: 1}}}}
 }
 
-// loopbackOnly proves that this process has no network at all, and gives it loopback.
+// loopbackOnly verifies that this process has no active network interface, and brings up loopback.
 func loopbackOnly() error {
 	all, err := net.Interfaces()
 	if err != nil || slices.ContainsFunc(all, func(i net.Interface) bool { return i.Flags&net.FlagUp != 0 }) {
-		return cmp.Or(err, i18n.Errorf("this process has a network: use `salvor drill`"))
+		return cmp.Or(err, i18n.Errorf("this process is not isolated from the network: use `salvor drill`"))
 	}
 	lo, err := unix.NewIfreq("lo")
 	if err != nil {

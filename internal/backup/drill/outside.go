@@ -18,44 +18,44 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// Orders are what the process in the namespace is told.
+// Spec is the input of the process that runs in the namespace.
 type Orders struct {
-	// Dir is the scratch folder, which holds Member's data.
+	// Dir is the scratch directory, which holds the data dir of Member.
 	Dir   string
 	Flags []string
-	// Token is one that the living cluster has issued for Audience; may be empty.
+	// Token is a token that the live cluster issued for Audience. It may be empty.
 	Token string
 }
 
-// Audience is whom a token for a drill is good for: no API server lets it in.
+// Audience is the audience of a drill's token. No API server accepts it for authentication.
 const Audience = "salvor-drill"
 
-// Member is the etcd of the copy.
+// Member returns the drill's etcd member.
 func (o Orders) Member() datadir.RestoreMember {
 	return datadir.RestoreMember{Name: "drill", Dir: filepath.Join(o.Dir, "etcd"), PeerURLs: []string{"http://127.0.0.1:1"}}
 }
 
-// Programs finds kube-apiserver and kube-scheduler: in a folder, or else those that run on
-// this machine, or else in PATH.
-func Programs(folder string, here cluster.Node) (paths []string, err error) {
+// Binaries finds kube-apiserver and kube-scheduler. It looks in dir if that is set. Otherwise it
+// prefers the binaries that are running on this host, and falls back on PATH.
+func Programs(dir string, here cluster.Node) (paths []string, err error) {
 	for _, role := range []cluster.Role{cluster.RoleAPIServer, cluster.RoleScheduler} {
 		name := string(role)
-		if folder != "" {
-			name = folder + "/" + name
+		if dir != "" {
+			name = dir + "/" + name
 		} else if exe := running(here, role); exe != "" {
 			name = exe
 		}
 		path, err := exec.LookPath(name)
 		if err != nil {
-			return nil, i18n.Errorf("find %s: %w; drill on a control plane, or name a folder with your version of it (--programs)", role, err)
+			return nil, i18n.Errorf("find %s: %w; run the drill on a control plane host, or pass --programs with a directory that has your version of the binary", role, err)
 		}
 		paths = append(paths, path)
 	}
 	return paths, nil
 }
 
-// running gives the program of a component of this machine. Anybody can call a process so:
-// only one of root's is believed.
+// running returns the executable of a component that runs on this host, or "". Any user can give a
+// process that name, so only an executable owned by root is trusted.
 func running(here cluster.Node, role cluster.Role) string {
 	p, err := node.OfNode(here, role).Process()
 	var of syscall.Stat_t
@@ -66,24 +66,25 @@ func running(here cluster.Node, role cluster.Role) string {
 	return exe
 }
 
-// Room refuses a snapshot for whose control plane this machine lacks the memory.
+// CheckMemory returns an error if this host has too little memory for a drill with a snapshot of
+// the given size.
 func Room(snapshot int64) error {
-	if free, need := kilobytes("/proc/meminfo", "MemAvailable"), 1<<30+3*snapshot; free < need {
-		return i18n.Errorf("the drill needs about %s of memory, and %s are available: use another machine", i18n.Size(need), i18n.Size(free))
+	if free, need := procBytes("/proc/meminfo", "MemAvailable"), 1<<30+3*snapshot; free < need {
+		return i18n.Errorf("the drill needs about %s of memory, but only %s is available: use another host", i18n.Size(need), i18n.Size(free))
 	}
 	return nil
 }
 
-// kilobytes reads such a figure from a file of /proc, as bytes; 0 if there is none.
-func kilobytes(path, name string) (n int64) {
+// procBytes reads a value in kB from a file in /proc and returns it in bytes, or 0 if it is missing.
+func procBytes(path, name string) (n int64) {
 	text, _ := os.ReadFile(path)
 	_, rest, _ := strings.Cut(string(text), name+":")
 	_, _ = fmt.Sscan(rest, &n)
 	return n << 10
 }
 
-// Run starts this program anew in namespaces of its own, where it calls Inside, and adds what
-// that has found. All that it starts ends with it, and it ends with this process.
+// Run re-executes this binary in new namespaces, where it calls Inside, and adds the results to r.
+// The child exits when this process does, and takes all of its own children with it.
 func (r *Record) Run(ctx context.Context, o Orders, programs []string) error {
 	var files []*os.File
 	for _, path := range programs {
@@ -94,11 +95,11 @@ func (r *Record) Run(ctx context.Context, o Orders, programs []string) error {
 		defer f.Close()
 		files = append(files, f)
 	}
-	var out, said bytes.Buffer
+	var out, stderr bytes.Buffer
 	var refused error
 	for _, way := range isolations() {
 		cmd := exec.CommandContext(ctx, "/proc/self/exe", "drill-inside")
-		cmd.SysProcAttr, cmd.ExtraFiles, cmd.Stdout, cmd.Stderr, cmd.Env = way, files, &out, &said, []string{}
+		cmd.SysProcAttr, cmd.ExtraFiles, cmd.Stdout, cmd.Stderr, cmd.Env = way, files, &out, &stderr, []string{}
 		in, err := cmd.StdinPipe()
 		if err != nil {
 			return err
@@ -107,7 +108,7 @@ func (r *Record) Run(ctx context.Context, o Orders, programs []string) error {
 			continue
 		}
 		if err := errors.Join(json.NewEncoder(in).Encode(o), cmd.Wait()); err != nil {
-			r.Phases = append(r.Phases, Phase{Name: "etcd", Error: fmt.Sprintf("the copy has ended: %v: %.1000s%.1000s", err, &said, &out)})
+			r.Phases = append(r.Phases, Phase{Name: "etcd", Error: fmt.Sprintf("the drill process exited: %v: %.1000s%.1000s", err, &stderr, &out)})
 			return ctx.Err()
 		}
 		var found Record
@@ -115,5 +116,5 @@ func (r *Record) Run(ctx context.Context, o Orders, programs []string) error {
 		r.Phases, r.Objects, r.Version, r.Memory = append(r.Phases, found.Phases...), found.Objects, found.Version, found.Memory
 		return err
 	}
-	return errors.Join(i18n.Errorf("a drill needs a network namespace of its own: run it on Linux as root (for the agent: docs/DRILL.md)"), refused)
+	return errors.Join(i18n.Errorf("a drill needs its own network namespace: run it as root on Linux (for the agent, see docs/DRILL.md)"), refused)
 }

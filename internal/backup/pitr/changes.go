@@ -13,12 +13,13 @@ import (
 type Change struct {
 	datadir.Write
 	Index uint64
-	// At is by when it was committed. Before is a revision shortly before it, 0 where none is known.
+	// At is the latest time at which it can have been committed. Before is a revision shortly before
+	// it, or 0 if none is known.
 	At     time.Time
 	Before int64
 }
 
-// Deletes tells whether a change removes its object, or writes one that is being deleted.
+// Deletes reports whether a change removes its object, or updates one that is being deleted.
 func (c Change) Deletes() bool {
 	if c.Delete {
 		return true
@@ -27,15 +28,15 @@ func (c Change) Deletes() bool {
 	return err == nil && o.Deleting
 }
 
-// Changes visits the writes between two times in their order; a zero time is no bound.
-// The log holds requests, not their results: those that it shows to have lost a
-// conflict are left out. Damaged parts of the log are skipped with a remark.
+// Changes visits the writes between two times, in order. A zero time means no bound. The log records
+// requests rather than results, so Changes omits the writes that it can tell lost a conflict.
+// Damaged parts of the log are skipped with a warning.
 func (l *Log) Changes(ctx context.Context, since, until time.Time, visit func(Change)) error {
 	visited := map[raftlog.Timeline]uint64{}
 	for {
-		all := l.stretches()
+		all := l.ranges()
 		if len(all) == 0 {
-			return l.outOfReach()
+			return l.outOfRange()
 		}
 		var err error
 		for i := len(all) - 1; i >= 0 && err == nil; i-- {
@@ -54,8 +55,8 @@ func (l *Log) Changes(ctx context.Context, since, until time.Time, visit func(Ch
 	}
 }
 
-// between gives the entries of the segments that touch a time, and one before them.
-func (s stretch) between(since, until time.Time) raftlog.Span {
+// between returns the entries of the segments that overlap a period, plus the entry before them.
+func (s logRange) between(since, until time.Time) raftlog.Span {
 	some := s.segments().Where(func(one raftlog.Segment) bool {
 		return !one.Latest.Before(since) && (until.IsZero() || !one.Earliest.After(until))
 	})
@@ -65,7 +66,7 @@ func (s stretch) between(since, until time.Time) raftlog.Span {
 	return raftlog.Span{First: max(s.First, some[0].First-1), Last: some.Furthest().Last}
 }
 
-func (l *Log) changes(ctx context.Context, s stretch, span raftlog.Span, visit func(Change)) error {
+func (l *Log) changes(ctx context.Context, s logRange, span raftlog.Span, visit func(Change)) error {
 	opener, err := l.vault.LogOpener()
 	if err != nil {
 		return err
@@ -89,7 +90,7 @@ func (l *Log) changes(ctx context.Context, s stretch, span raftlog.Span, visit f
 	})
 }
 
-// guards holds the last guard under which each key was written.
+// guards holds, for each key, the expected revision in the last conditional write.
 type guards map[string]guard
 
 type guard struct {
@@ -97,14 +98,15 @@ type guard struct {
 	exists   bool
 }
 
-// maxGuards bounds the memory; conflicts are matters of moments.
+// maxGuards limits memory use. Conflicting writes are close together, so old guards can be dropped.
 const maxGuards = 200_000
 
-// allow tells whether a write can have succeeded: of two that expect the same revision
-// of a key, or both that it is missing, the second has failed.
+// allow reports whether a write can have succeeded. If two writes expect the same revision of a key,
+// or both expect it to be missing, the second one failed.
 func (g guards) allow(w datadir.Write) bool {
 	last := g[string(w.Key)]
-	if w.Guard > 0 && w.Guard <= last.revision || w.Guard == 0 && last.exists {
+	revisionReused, alreadyCreated := w.Guard > 0 && w.Guard <= last.revision, w.Guard == 0 && last.exists
+	if revisionReused || alreadyCreated {
 		return false
 	}
 	if len(g) == maxGuards || len(w.End) > 0 {

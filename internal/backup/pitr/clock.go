@@ -10,21 +10,21 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// skew is how far the agents' clocks may differ before a time counts as having come twice.
+// skew is the tolerated difference between the agents' clocks. A larger step back makes a time ambiguous.
 const skew = 30 * time.Second
 
-// point is a mark in its stretch.
+// point is a mark together with the range that contains it.
 type point struct {
 	raftlog.Mark
-	in stretch
+	in logRange
 }
 
-// at finds the last mark that is not after a time; exact tells that the log goes on
-// behind it. Where clocks were set back a time comes twice, which is an error.
+// at returns the last mark that is not after t. exact is true if the log continues past t. If a
+// clock was set back so that t occurs more than once, at returns an error.
 func (l *Log) at(ctx context.Context, t time.Time) (p point, exact bool, err error) {
 	var passed []point
-	for _, s := range slices.Backward(l.stretches()) {
-		// Targets are read apart: one that has caught up late may have late times.
+	for _, s := range slices.Backward(l.ranges()) {
+		// Each target is read separately, because one that caught up late may have later timestamps.
 		var best []raftlog.Mark
 		for _, on := range l.store.Targets {
 			marks, err := s.marksAround(ctx, on.Name(), t)
@@ -34,7 +34,8 @@ func (l *Log) at(ctx context.Context, t time.Time) (p point, exact bool, err err
 			if len(marks) == 0 {
 				continue
 			}
-			if found := passing(marks, t); len(found) > len(best) || len(found) == 1 && len(best) == 1 && found[0].Index > best[0].Index {
+			// Prefer the target that shows more crossings of t, and among unambiguous ones the later entry.
+			if found := crossings(marks, t); len(found) > len(best) || len(found) == 1 && len(best) == 1 && found[0].Index > best[0].Index {
 				best = found
 			}
 			if end := marks[len(marks)-1]; !end.At.After(t) && end.At.After(p.At) {
@@ -60,11 +61,11 @@ func (l *Log) at(ctx context.Context, t time.Time) (p point, exact bool, err err
 		}
 		revisions = append(revisions, one.Revision)
 	}
-	return p, false, i18n.Errorf("%s came %d times, since a clock was set back: name one of the revisions %v instead", stamp(t), len(passed), revisions)
+	return p, false, i18n.Errorf("%s occurs %d times in the log, because a clock was set back: specify one of the revisions %v instead", stamp(t), len(passed), revisions)
 }
 
-// passing gives the marks behind which the clock went past a time.
-func passing(marks []raftlog.Mark, t time.Time) (found []raftlog.Mark) {
+// crossings returns each mark after which the clock went past t.
+func crossings(marks []raftlog.Mark, t time.Time) (found []raftlog.Mark) {
 	armed := true
 	for i, m := range marks[:len(marks)-1] {
 		next := marks[i+1].At
@@ -76,9 +77,9 @@ func passing(marks []raftlog.Mark, t time.Time) (found []raftlog.Mark) {
 	return found
 }
 
-// marksAround gives the marks on a target by index: all of those segments in which a time
-// lies, and of the others the last, which their names tell.
-func (s stretch) marksAround(ctx context.Context, target string, t time.Time) (marks []raftlog.Mark, err error) {
+// marksAround returns the marks on a target, sorted by index. It reads all marks of the segments that
+// contain t. For the other segments it returns only the last mark, which is in the segment's name.
+func (s logRange) marksAround(ctx context.Context, target string, t time.Time) (marks []raftlog.Mark, err error) {
 	for _, one := range s.segments().Where(func(one raftlog.Segment) bool { return one.Target.Name() == target }) {
 		if t.Before(one.Earliest) || !t.Before(one.Latest) {
 			marks = append(marks, raftlog.Mark{Index: one.Last, At: one.Latest})

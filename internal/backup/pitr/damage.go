@@ -45,10 +45,10 @@ func (l *Log) ReadableEnd(ctx, verify context.Context) (End, error) {
 	}
 }
 
-// imageDespiteDamage makes an image, and starts over whenever it runs into damage. The end
+// imageDespiteDamage builds an image, and starts over whenever it runs into damage. The end
 // of the log is then the last entry before the damage.
 func (l *Log) imageDespiteDamage(ctx context.Context, m Moment, dir string) (Image, error) {
-	listed := l.stretches()
+	listed := l.ranges()
 	var damage error
 	img, err := l.image(ctx, m, dir)
 	for l.skipDamage(err) {
@@ -58,7 +58,7 @@ func (l *Log) imageDespiteDamage(ctx context.Context, m Moment, dir string) (Ima
 	}
 	noLogLeft := errors.Is(err, ErrOutOfReach) || errors.Is(err, raftlog.ErrBad)
 	if damage != nil && m.IsEnd() && noLogLeft {
-		img, err = l.onto(ctx, listed[0].bases[0], goal{}, dir)
+		img, err = l.replayOnto(ctx, listed[0].bases[0], goal{}, dir)
 	}
 	img.Damage = damage
 	return img, err

@@ -14,12 +14,12 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// beforeDeletion makes the moment before the last deletion of an object began. That is
-// not where its key goes: a namespace is marked first, then emptied, and removed last.
-// The log is searched from its end, ever further back, and the image has to show the
-// object untouched.
+// beforeDeletion builds the image just before the last deletion of an object began. That is earlier
+// than the removal of its key: a namespace, for example, is first marked, then emptied, and removed
+// last. The log is searched backwards in growing windows, and an image is accepted only if it has
+// the object and the object is not being deleted.
 func (l *Log) beforeDeletion(ctx context.Context, key, dir string) (Image, error) {
-	for _, s := range l.stretches() {
+	for _, s := range l.ranges() {
 		tried, end := s.Last+1, s.segments().Furthest().Latest
 		for back, span := time.Hour, (raftlog.Span{}); span.First != s.First; back *= 6 {
 			span = s.between(end.Add(-back), time.Time{})
@@ -42,14 +42,14 @@ func (l *Log) beforeDeletion(ctx context.Context, key, dir string) (Image, error
 			}
 		}
 		if tried <= s.Last {
-			return Image{}, i18n.Errorf("the deletion of %s began earlier: %w", key, l.outOfReach())
+			return Image{}, i18n.Errorf("the deletion of %s began before the start of the log: %w", key, l.outOfRange())
 		}
 	}
-	return Image{}, i18n.Errorf("no deletion of %s is in the log: %w", key, l.outOfReach())
+	return Image{}, i18n.Errorf("no deletion of %s is in the log: %w", key, l.outOfRange())
 }
 
-// deletions lists the entries with which deletions of a key seem to begin.
-func (l *Log) deletions(ctx context.Context, s stretch, span raftlog.Span, key string) (starts []uint64, err error) {
+// deletions returns the entries at which a deletion of key appears to begin.
+func (l *Log) deletions(ctx context.Context, s logRange, span raftlog.Span, key string) (starts []uint64, err error) {
 	deleting := false
 	err = l.changes(ctx, s, span, func(c Change) {
 		if !c.Covers(key) {
@@ -61,12 +61,12 @@ func (l *Log) deletions(ctx context.Context, s stretch, span raftlog.Span, key s
 		}
 	})
 	if len(starts) > 0 && !deleting {
-		l.remark("careful: %s was made again after its last deletion in the log; one that came later still was not shipped", key)
+		l.remark("warning: %s was recreated after its last deletion in the log; if it was deleted again since, that deletion was not shipped", key)
 	}
 	return starts, err
 }
 
-// untouched tells whether an image holds an object that is not being deleted.
+// untouched reports whether an image has the object and the object is not being deleted.
 func untouched(ctx context.Context, image, key string) (ok bool, err error) {
 	err = datadir.Each(ctx, image, 0, func(kv *mvccpb.KeyValue) error {
 		if string(kv.Key) != key {

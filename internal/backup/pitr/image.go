@@ -3,7 +3,6 @@ package pitr
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,26 +18,29 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// Image is a snapshot file that holds a moment.
+// Image is a snapshot file with the data at a recovery point.
 type Image struct {
 	datadir.Report
 	Base backup.Candidate
-	// At is when the data was so, to about the time between two segments.
+	// At is the time of the data, accurate to about the interval between two segments.
 	At time.Time
 	// Damage is the first damage that the replay ran into, if any.
 	Damage error
 }
 
-// String says what an image was made of.
-func (i Image) String() string {
-	return fmt.Sprintf("backup %s and %d entries of the log: revision %d, as of %s", i.Base.ID, i.Applied, i.Revision, stamp(i.At))
+// String returns Text in English.
+func (i Image) String() string { return i.Text().String() }
+
+// Text describes what the image was built from.
+func (i Image) Text() i18n.Text {
+	return i18n.Textf("backup %s and %d log entries: revision %d, as of %s", i.Base.ID, i.Applied, i.Revision, stamp(i.At))
 }
 
-// Image makes a snapshot file of a moment in a scratch folder, which needs room for
-// three times a backup's snapshot and four times the log after it.
+// Image builds a snapshot file for a recovery point in the scratch directory dir. It needs free space
+// for three times the backup's snapshot, plus four times the log after it.
 func (l *Log) Image(ctx context.Context, m Moment, dir string) (Image, error) {
 	for _, name := range l.Down {
-		l.remark("target %s does not answer: it may hold more of the log", name)
+		l.remark("target %s is not responding, and may have more of the log", name)
 	}
 	if m.Backup != "" {
 		l.From(m.Backup)
@@ -46,7 +48,7 @@ func (l *Log) Image(ctx context.Context, m Moment, dir string) (Image, error) {
 		return Image{}, err
 	}
 	if len(l.backups) == 0 {
-		return Image{}, i18n.Errorf("%w: it holds no such backup of this cluster; `salvor vault ls` lists what there is", ErrOutOfReach)
+		return Image{}, i18n.Errorf("%w: no such backup of this cluster; `salvor vault ls` lists the backups", ErrOutOfReach)
 	}
 	return l.imageDespiteDamage(ctx, m, dir)
 }
@@ -66,23 +68,23 @@ func (l *Log) image(ctx context.Context, m Moment, dir string) (Image, error) {
 	}
 	if newer, ok := l.Beyond(end); ok {
 		l.remark("backup %s is newer than the end of the log (%s), and is used instead", newer.ID, stamp(end.At))
-		return l.onto(ctx, newer, goal{}, dir)
+		return l.replayOnto(ctx, newer, goal{}, dir)
 	}
 	return l.build(ctx, goal{in: end.in, index: end.Index, orLater: true}, dir)
 }
 
-// atRevision replays the stretch that holds a revision, or ends nearest before it: its
-// last mark may tell a little less than it has.
+// atRevision replays the range that contains a revision, or else the one that ends closest before it.
+// A range's last mark may understate its last revision.
 func (l *Log) atRevision(ctx context.Context, revision int64, dir string) (Image, error) {
-	var best stretch
+	var best logRange
 	var reach int64
 	var holding []string
-	for _, s := range l.stretches() {
+	for _, s := range l.ranges() {
 		i := slices.IndexFunc(s.bases, func(c backup.Candidate) bool { return c.Revision <= revision })
 		if i < 0 {
 			continue
 		}
-		end := revision // where its end is damaged, the replay finds out
+		end := revision // if the end is damaged, the replay will find out
 		if headers, err := s.Headers(ctx, s.Last); err == nil {
 			end = headers[0].End().Revision
 		}
@@ -95,19 +97,19 @@ func (l *Log) atRevision(ctx context.Context, revision int64, dir string) (Image
 	}
 	switch {
 	case reach == 0:
-		return Image{}, l.outOfReach()
+		return Image{}, l.outOfRange()
 	case len(holding) > 1:
-		return Image{}, i18n.Errorf("revision %d came again after a restore: name the source, of which the first is the newest: %s", revision, strings.Join(holding, ", "))
+		return Image{}, i18n.Errorf("revision %d occurs more than once, because of a restore: specify one of these sources (newest first): %s", revision, strings.Join(holding, ", "))
 	}
 	img, err := l.build(ctx, goal{in: best, index: best.Last, revision: revision}, dir)
 	if err == nil && img.Revision < revision {
-		err = i18n.Errorf("%w: the nearest revision before %d is %d, of %s", ErrOutOfReach, revision, img.Revision, stamp(img.At))
+		err = i18n.Errorf("%w: the nearest revision before %d is %d, from %s", ErrOutOfReach, revision, img.Revision, stamp(img.At))
 	}
 	return img, err
 }
 
-// atTime takes the last moment that is not after a time: of the log, or where that has a
-// gap or never was, of a backup alone.
+// atTime builds the last recovery point that is not after t. If the log has a gap there, or did not
+// exist yet, it uses a backup alone.
 func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, err error) {
 	p, exact, err := l.at(ctx, t)
 	if err != nil {
@@ -116,19 +118,19 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 	alone := l.backupBefore(t)
 	switch {
 	case !exact && time.Until(t) > skew:
-		return img, i18n.Errorf("%w: %s lies in the future", ErrOutOfReach, stamp(t))
+		return img, i18n.Errorf("%w: %s is in the future", ErrOutOfReach, stamp(t))
 	case alone.Created.Sub(p.At) > raftlog.Slack:
-		img, err = l.onto(ctx, alone, goal{}, dir)
+		img, err = l.replayOnto(ctx, alone, goal{}, dir)
 	case p.Index > 0:
 		img, err = l.build(ctx, goal{in: p.in, index: p.Index}, dir)
 	default:
-		err = l.outOfReach()
+		err = l.outOfRange()
 	}
 	if c, ok := l.backupForPrintedTime(t); ok && errors.Is(err, ErrOutOfReach) {
-		img, err = l.onto(ctx, c, goal{}, dir)
+		img, err = l.replayOnto(ctx, c, goal{}, dir)
 	}
 	if err == nil && t.Sub(img.At) > raftlog.Slack {
-		l.remark("the last moment before %s that the vault knows is %s", stamp(t), stamp(img.At))
+		l.remark("the last recovery point before %s is %s", stamp(t), stamp(img.At))
 	}
 	return img, err
 }
@@ -162,13 +164,13 @@ func (l *Log) backupForPrintedTime(t time.Time) (backup.Candidate, bool) {
 
 func usable(c backup.Candidate) bool { return !c.Failed && len(c.Here) > 0 }
 
-// goal is where a replay ends: with an entry, or before that with a revision. The zero
-// goal replays nothing.
+// goal is where a replay ends: at the entry index, or earlier if it reaches revision. The zero goal
+// replays nothing.
 type goal struct {
-	in       stretch
+	in       logRange
 	index    uint64
 	revision int64
-	// orLater takes a backup that goes further than the log does.
+	// orLater accepts a backup that is newer than the goal.
 	orLater bool
 }
 
@@ -176,30 +178,31 @@ func (g goal) passed(index uint64, revision int64) bool {
 	return g.index > 0 && index > g.index || g.revision > 0 && revision > g.revision
 }
 
-// errLater says that a backup holds more than its manifest tells, and than is wanted.
-var errLater = i18n.Errorf("the backup is of a later moment")
+// errBackupTooNew reports that a backup's data is past the goal, although its manifest was not.
+var errBackupTooNew = i18n.Errorf("the backup is newer than the recovery point")
 
-var errOtherHistory = i18n.Errorf("backup and log are not of one history")
+var errOtherHistory = i18n.Errorf("the backup and the log belong to different histories")
 
-// build replays on the newest backup before a goal, and on an older one if that is unfit.
+// build replays the log on the newest backup before a goal. It falls back on older backups if that
+// one is unusable.
 func (l *Log) build(ctx context.Context, g goal, dir string) (Image, error) {
-	failed := l.outOfReach()
+	failed := l.outOfRange()
 	for _, base := range g.in.bases {
 		if g.passed(base.Index(), base.Revision) {
 			continue
 		}
-		switch img, err := l.onto(ctx, base, g, dir); {
+		switch img, err := l.replayOnto(ctx, base, g, dir); {
 		case errors.Is(err, vault.ErrChunk), errors.Is(err, errOtherHistory):
 			l.remark("%v", err)
 			failed = err
-		case !errors.Is(err, errLater):
+		case !errors.Is(err, errBackupTooNew):
 			return img, err
 		}
 	}
 	return Image{}, failed
 }
 
-func (l *Log) onto(ctx context.Context, base backup.Candidate, g goal, dir string) (Image, error) {
+func (l *Log) replayOnto(ctx context.Context, base backup.Candidate, g goal, dir string) (Image, error) {
 	work := filepath.Join(dir, "replay")
 	if err := errors.Join(os.RemoveAll(work), os.Mkdir(work, 0o700)); err != nil {
 		return Image{}, err
@@ -214,7 +217,7 @@ func (l *Log) onto(ctx context.Context, base backup.Candidate, g goal, dir strin
 		return Image{}, err
 	}
 	if g.passed(db.ConsistentIndex, db.Revision) && !g.orLater {
-		return Image{}, errLater
+		return Image{}, errBackupTooNew
 	}
 	img, end := Image{Base: base}, raftlog.Mark{At: base.Created}
 	if g.index > db.ConsistentIndex {
@@ -228,16 +231,16 @@ func (l *Log) onto(ctx context.Context, base backup.Candidate, g goal, dir strin
 		return Image{}, err
 	}
 	if img.At = end.At; img.Revision < end.Revision || g.revision == 0 && img.LastIndex < g.index {
-		return Image{}, i18n.Errorf("%w: the log leads %s to revision %d, but the cluster had reached %d", errOtherHistory, base.ID, img.Revision, end.Revision)
+		return Image{}, i18n.Errorf("%w: replaying the log on %s yields revision %d, but the cluster had reached %d", errOtherHistory, base.ID, img.Revision, end.Revision)
 	}
 	return img, nil
 }
 
-// errEnough ends the reading of a log.
-var errEnough = i18n.Errorf("enough was read")
+// errGoalReached stops the reading of the log.
+var errGoalReached = i18n.Errorf("the recovery point was reached")
 
-// fetchLog writes the entries from a db's last to a goal into a folder. It gives the
-// time of the goal, and the revision that the cluster had at least there.
+// fetchLog writes the entries from the db's consistent index up to a goal to a WAL in dir. It returns
+// the time of the goal, and a lower bound for the cluster's revision at that point.
 func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (end raftlog.Mark, err error) {
 	opener, err := l.vault.LogOpener()
 	if err != nil {
@@ -249,7 +252,7 @@ func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (
 	}
 	err = g.in.Read(ctx, opener, raftlog.Span{First: db.ConsistentIndex, Last: g.index}, func(h raftlog.Header, entries []raftlog.Entry) error {
 		if e := entries[0]; e.Index == db.ConsistentIndex && db.Term > 0 && e.Term != db.Term {
-			return i18n.Errorf("%w: they have entry %d from the terms %d and %d", errOtherHistory, e.Index, db.Term, e.Term)
+			return i18n.Errorf("%w: entry %d has term %d in the backup and term %d in the log", errOtherHistory, e.Index, db.Term, e.Term)
 		}
 		all := make([]datadir.Entry, len(entries))
 		for i, e := range entries {
@@ -263,16 +266,16 @@ func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (
 				end.Revision = m.Revision
 			}
 			if g.passed(m.Index+1, m.Revision+1) {
-				return errEnough
+				return errGoalReached
 			}
 		}
 		return nil
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errGoalReached) {
 		err = nil
 	}
 	if err != nil && end.Revision > 0 && ctx.Err() == nil {
-		err = i18n.Errorf("the log can be read up to revision %d, of %s, and no further: %w", end.Revision, stamp(end.At), err)
+		err = i18n.Errorf("the log cannot be read past revision %d (%s): %w", end.Revision, stamp(end.At), err)
 	}
 	return end, errors.Join(err, w.Close())
 }

@@ -1,5 +1,5 @@
-// Package pitr makes a cluster's data as it was at a moment: the newest backup before
-// it, with the shipped log replayed on it up to there. It only reads the vault.
+// Package pitr implements point-in-time recovery. It rebuilds a cluster's data at a recovery point by
+// replaying the shipped log on the newest backup before that point. It never writes to the vault.
 package pitr
 
 import (
@@ -17,26 +17,27 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// ErrOutOfReach says that the vault does not hold a moment.
-var ErrOutOfReach = i18n.Errorf("the vault does not reach that moment")
+// ErrOutOfRange reports that the vault does not cover a recovery point.
+var ErrOutOfReach = i18n.Errorf("the vault does not cover that point in time")
 
-// Log is what a vault holds of one cluster: its backups, and the log between them.
+// Log holds the backups of one cluster, and the shipped log between them.
 type Log struct {
-	// Remark gets what people should know of a result; it may be nil.
+	// Remark receives warnings about a result. It may be nil.
 	Remark func(format string, args ...any)
-	// Down names the targets that gave no list: they may hold more.
+	// Down names the targets that could not be listed. They may hold more of the log.
 	Down []string
 
 	vault    *backup.Vault
 	store    *raftlog.Store
-	listed   []backup.Candidate // all under the name
-	backups  []backup.Candidate // those that count
+	listed   []backup.Candidate // all backups under the cluster's name
+	backups  []backup.Candidate // those that are eligible
 	named    bool               // From has chosen the backup
 	segments raftlog.Segments
-	others   map[raftlog.Timeline]bool // of backups that were left out
+	others   map[raftlog.Timeline]bool // timelines of the excluded backups
 }
 
-// Open lists what a vault holds of the cluster with a name; without a name, of the only one.
+// Open lists the backups and the log of the named cluster. The name may be empty if the vault has
+// only one cluster.
 func Open(ctx context.Context, v *backup.Vault, cluster string) (*Log, error) {
 	cat, err := v.List(ctx)
 	if err != nil {
@@ -52,11 +53,11 @@ func Open(ctx context.Context, v *backup.Vault, cluster string) (*Log, error) {
 	list := strings.Join(slices.Sorted(maps.Keys(names)), ", ")
 	switch {
 	case len(names) == 0:
-		return nil, i18n.Errorf("%w: it holds no backup; `salvor vault ls` says what is wrong", ErrOutOfReach)
+		return nil, i18n.Errorf("%w: it has no backups; `salvor vault ls` shows any problems", ErrOutOfReach)
 	case cluster == "" && len(names) == 1:
 		cluster = list
 	case !names[cluster]:
-		return nil, i18n.Errorf("the vault holds backups of %s: name one of them as cluster in salvor.yaml", list)
+		return nil, i18n.Errorf("the vault holds backups of %s: set cluster in salvor.yaml to one of these names", list)
 	}
 	listing, err := v.WithLog(ctx, cat, cluster)
 	if err != nil {
@@ -75,7 +76,7 @@ func Of(v *backup.Vault, listing backup.Listing) *Log {
 	return l
 }
 
-// Only leaves out the backups that do not fit, and with them the log that goes on from them.
+// Only excludes the backups for which fits returns false, and the timelines that start from them.
 func (l *Log) Only(fits func(backup.Candidate) bool) {
 	l.backups = slices.DeleteFunc(l.backups, func(c backup.Candidate) bool {
 		l.others[c.Timeline()] = !fits(c)
@@ -83,7 +84,7 @@ func (l *Log) Only(fits func(backup.Candidate) bool) {
 	})
 }
 
-// From leaves out all backups but the one with an ID, whichever cluster of this name it is of.
+// From excludes all backups except the one with an ID, even if it is of another cluster with this name.
 func (l *Log) From(id string) {
 	l.backups, l.named = slices.Clone(l.listed), true
 	l.Only(func(c backup.Candidate) bool { return c.ID == id })
@@ -95,59 +96,59 @@ func (l *Log) remark(format string, args ...any) {
 	}
 }
 
-// stretch is a part of a timeline without a gap, from its oldest backup on: every moment
-// in it can be had.
-type stretch struct {
+// logRange is a gapless part of a timeline, starting at its oldest backup. Every point in it can be
+// recovered.
+type logRange struct {
 	*raftlog.Reader
 	raftlog.Span
 	bases []backup.Candidate // the newest first
 }
 
-// stretches lists them all, the newest first.
-func (l *Log) stretches() (all []stretch) {
+// ranges returns all recoverable ranges, newest first.
+func (l *Log) ranges() (all []logRange) {
 	for _, t := range l.segments.Timelines() {
 		r := l.store.Reader(l.segments, t)
 		for _, span := range slices.Backward(r.Segments.Spans()) {
 			bases := slices.DeleteFunc(backup.Bases(l.backups, t), func(c backup.Candidate) bool { return !span.Has(c.Index()) })
 			if len(bases) > 0 {
-				all = append(all, stretch{r, raftlog.Span{First: bases[len(bases)-1].Index(), Last: span.Last}, bases})
+				all = append(all, logRange{r, raftlog.Span{First: bases[len(bases)-1].Index(), Last: span.Last}, bases})
 			}
 		}
 	}
 	return all
 }
 
-func (s stretch) segments() raftlog.Segments {
+func (s logRange) segments() raftlog.Segments {
 	return s.Segments.Where(func(one raftlog.Segment) bool { return s.Has(one.Last) })
 }
 
-// End is the newest moment that backups and log lead to.
+// End is the newest recovery point.
 type End struct {
 	raftlog.Mark
 	Term uint64
 	Base backup.Candidate
-	// Superseded tells that a newer timeline has begun, which has no backup yet.
+	// Superseded is true if a newer timeline has begun that has no backup yet.
 	Superseded bool
 
-	in stretch
+	in logRange
 }
 
-// End finds the newest moment, which needs no private key. It skips bad segments at the
-// end of the log and reports them in one remark. The error is ErrOutOfReach if no log
-// continues from any backup, and raftlog.ErrBad if only bad segments do.
+// End returns the newest recovery point. It needs no private key. It skips damaged segments at the
+// end of the log, with a single warning. The error is ErrOutOfRange if no log continues from any
+// backup, and raftlog.ErrBad if only damaged segments do.
 func (l *Log) End(ctx context.Context) (End, error) {
-	// The moments of a restore that was rolled back can be named, but none is the newest.
+	// Recovery points from a restore that was rolled back can be selected, but are never the default.
 	l.Only(func(c backup.Candidate) bool { return l.named || !c.Origin().Excluded() })
 	var firstBad error
 	for {
-		all := l.stretches()
+		all := l.ranges()
 		if len(all) == 0 {
-			return End{}, cmp.Or(firstBad, l.outOfReach())
+			return End{}, cmp.Or(firstBad, l.outOfRange())
 		}
 		s := all[0]
 		headers, err := s.Headers(ctx, s.Last)
 		if l.skipDamage(err) {
-			// Dropping a merged segment can open a gap, so the stretches are computed again.
+			// Dropping a merged segment can open a gap, so the ranges are computed again.
 			firstBad = cmp.Or(firstBad, err)
 			continue
 		}
@@ -160,7 +161,7 @@ func (l *Log) End(ctx context.Context) (End, error) {
 		own := l.segments.Where(func(one raftlog.Segment) bool { return one.Timeline == s.Timeline || !l.others[one.Timeline] })
 		h, newest := headers[0], own[len(own)-1]
 		if newest.Timeline != s.Timeline || newest.Last > s.Last {
-			l.remark("the log goes on until %s, but after a gap or a restore, and no backup leads there", stamp(newest.Latest))
+			l.remark("the log continues until %s, but that part follows a gap or a restore, and there is no backup to replay it on", stamp(newest.Latest))
 		}
 		return End{h.End(), h.Term, s.bases[0], newest.Timeline != s.Timeline, s}, nil
 	}
@@ -187,30 +188,30 @@ func savedAfterFailure(c backup.Candidate, end End) bool {
 	return usable && ofFailedCluster && later
 }
 
-// Reach is a time of which every moment can be had.
+// Reach is a period in which every point in time can be recovered.
 type Reach struct {
 	Timeline raftlog.Timeline `json:"timeline"`
 	From     time.Time        `json:"from"`
 	To       time.Time        `json:"to"`
 }
 
-// Reaches lists them, the oldest first.
+// Reaches returns all recoverable periods, oldest first.
 func (l *Log) Reaches() (all []Reach) {
-	for _, s := range slices.Backward(l.stretches()) {
+	for _, s := range slices.Backward(l.ranges()) {
 		all = append(all, Reach{s.Timeline, s.bases[len(s.bases)-1].Created, s.segments().Furthest().Latest})
 	}
 	return all
 }
 
-func (l *Log) outOfReach() error {
-	var times []string
+func (l *Log) outOfRange() error {
+	var times []i18n.Text
 	for _, r := range l.Reaches() {
-		times = append(times, stamp(r.From)+" to "+stamp(r.To))
+		times = append(times, i18n.Textf("%s to %s", stamp(r.From), stamp(r.To)))
 	}
 	if len(times) == 0 {
-		return i18n.Errorf("%w: it holds no log that goes on from a backup; `salvor agent` ships one where vault.log.every is set", ErrOutOfReach)
+		return i18n.Errorf("%w: no shipped log continues from any backup; `salvor agent` ships the WAL if vault.log.every is set", ErrOutOfReach)
 	}
-	return i18n.Errorf("%w: its log covers %s; `salvor timeline` shows what happened when", ErrOutOfReach, strings.Join(times, ", "))
+	return i18n.Errorf("%w: its log covers %s; `salvor timeline` shows what happened when", ErrOutOfReach, i18n.Join(times, ", "))
 }
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

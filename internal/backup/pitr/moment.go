@@ -11,28 +11,28 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
-// Newest names the newest moment of a vault.
+// Newest is the name of a vault's newest recovery point.
 const Newest = "newest@end"
 
-// Moment is a point in a cluster's past. With none of At, Revision and Deleted it is the
-// end of the log.
+// RecoveryPoint selects a point in a cluster's history. If At, Revision and Deleted are all zero, it
+// is the end of the log.
 type Moment struct {
-	// Backup is the one to go on from; empty takes the newest before the moment.
+	// Backup is the backup to replay the log on. If it is empty, the newest suitable one is used.
 	Backup   string
 	At       time.Time
 	Revision int64
-	// Deleted is the key of an object: the moment is that before its last deletion began.
+	// Deleted is the key of an object. It selects the point just before its last deletion began.
 	Deleted string
 }
 
-// IsEnd tells the end of the log from a moment before it.
+// IsEnd reports whether m is the end of the log.
 func (m Moment) IsEnd() bool { return m == Moment{Backup: m.Backup} }
 
-// Names tells whether what follows "vault:" is a moment, and not a backup alone.
+// IsRecoveryPoint reports whether the text after "vault:" is a recovery point rather than a backup ID.
 func Names(name string) bool { return strings.Contains(name, "@") }
 
-// Parse reads what follows "vault:": a backup's ID or "newest", an @, and "end", a
-// time, a revision or delete/RESOURCE[/NAMESPACE]/NAME.
+// Parse parses the text after "vault:", which has the form BACKUP@WHEN. BACKUP is an ID or "newest".
+// WHEN is "end", a time, a revision or delete/RESOURCE[/NAMESPACE]/NAME.
 func Parse(name string, now time.Time) (m Moment, err error) {
 	id, when, _ := strings.Cut(name, "@")
 	if id != "newest" {
@@ -47,17 +47,17 @@ func Parse(name string, now time.Time) (m Moment, err error) {
 		m.Revision = revision
 	default:
 		if m.At, _ = ParseTime(when, now); m.At.IsZero() {
-			err = i18n.Errorf("%q is no moment: write a time (15:04:05, 2006-01-02T15:04:05Z, 10m), a revision, delete/namespaces/NAME or end", when)
+			err = i18n.Errorf("invalid recovery point %q: expected a time (15:04:05, 2006-01-02T15:04:05Z, 10m), a revision, delete/namespaces/NAME or end", when)
 		}
 	}
 	return m, err
 }
 
-// ParseDeletion gives the key of the object in delete/RESOURCE[/NAMESPACE]/NAME.
+// ParseDeletion returns the etcd key of the object in delete/RESOURCE[/NAMESPACE]/NAME.
 func ParseDeletion(text string) (string, error) {
 	parts := strings.Split(text, "/")
 	if len(parts) < 3 || len(parts) > 4 || parts[0] != "delete" || slices.Contains(parts, "") {
-		return "", i18n.Errorf("%q names no deletion: write delete/namespaces/NAME or delete/RESOURCE/NAMESPACE/NAME, as `salvor timeline` does", text)
+		return "", i18n.Errorf("invalid deletion %q: expected delete/namespaces/NAME or delete/RESOURCE/NAMESPACE/NAME, as shown by `salvor timeline`", text)
 	}
 	resource, group, _ := strings.Cut(strings.ToLower(parts[1]), ".")
 	if resource == "ns" {
@@ -67,16 +67,16 @@ func ParseDeletion(text string) (string, error) {
 		for _, g := range []string{group, "networking.k8s.io", "apiextensions.k8s.io"} {
 			if r, ok := api.ByPath(api.Path(g, plural)); ok && (r.Kind != "" || g == group) {
 				if r.Kind != "" && r.Namespaced != (len(parts) == 4) {
-					return "", i18n.Errorf("%q: write delete/%s/%s", text, r.Name, map[bool]string{true: "NAMESPACE/NAME", false: "NAME"}[r.Namespaced])
+					return "", i18n.Errorf("invalid deletion %q: expected delete/%s/%s", text, r.Name, map[bool]string{true: "NAMESPACE/NAME", false: "NAME"}[r.Namespaced])
 				}
 				return kube.Root + r.Path + "/" + strings.Join(parts[2:], "/"), nil
 			}
 		}
 	}
-	return "", i18n.Errorf("%q: no resource is called %s; write it in full (deployments), a custom one with its group (widgets.example.com)", text, parts[1])
+	return "", i18n.Errorf("%q: unknown resource %s; use the full name (deployments), and add the group to a custom resource (widgets.example.com)", text, parts[1])
 }
 
-// ResourceName is how ParseDeletion and kubectl call what is stored below a path.
+// ResourceName returns the name that kubectl and ParseDeletion use for the resource stored at path.
 func ResourceName(path string) string {
 	switch r, ok := api.ByPath(path); {
 	case !ok:
@@ -109,7 +109,7 @@ func ParseTime(s string, now time.Time) (time.Time, error) {
 			}
 		}
 	}
-	return time.Time{}, i18n.Errorf("%q: write 15:04, 2006-01-02T15:04:05Z, or how long ago (10m)", s)
+	return time.Time{}, i18n.Errorf("invalid time %q: expected 15:04, 2006-01-02T15:04:05Z, or a duration before now (10m)", s)
 }
 
 // parseLocal parses a time in now's location. A time of day is its latest occurrence.

@@ -8,7 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 )
 
-// A burst is a row of slots with at least burstWrites each, and burstFactor times the median.
+// A burst is a run of slots that each have at least burstWrites writes, and at least burstFactor
+// times the median.
 const (
 	slotLength  = 5 * time.Second
 	burstWrites = 100
@@ -23,8 +24,8 @@ type slot struct {
 
 type tally map[Writer]int
 
-// most lists those that wrote most.
-func (t tally) most(n int) []Writer {
+// top returns the n writers with the most writes.
+func (t tally) top(n int) []Writer {
 	all := []Writer{}
 	for w, writes := range t {
 		w.Writes = writes
@@ -46,7 +47,7 @@ func (b *Builder) count(c pitr.Change, w Writer) {
 
 func (b *Builder) closeSlot() {
 	if n := len(b.slots) - 1; n >= 0 && b.slots[n].writers != nil {
-		b.slots[n].Subject, b.slots[n].writers = b.slots[n].writers.most(1)[0].String(), nil
+		b.slots[n].Subject, b.slots[n].writers = b.slots[n].writers.top(1)[0].String(), nil
 	}
 }
 

@@ -1,5 +1,5 @@
-// Package timeline tells what happened when, from the writes in a shipped log: what was
-// deleted, when much was written, and by whom. It does no input or output.
+// Package timeline summarizes the writes in a shipped log: what was deleted, when there were bursts
+// of writes, and who wrote most. It does no I/O.
 package timeline
 
 import (
@@ -13,28 +13,28 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Kind is what an event is.
+// Kind is the type of an event.
 type Kind string
 
-// The kinds.
+// The kinds of events.
 const (
-	NamespaceDeleted Kind = "namespace-deleted" // with what went with it
-	Deleted          Kind = "deleted"           // objects, one shortly after the other
-	RangeDeleted     Kind = "range-deleted"     // many keys at once, past the API server
+	NamespaceDeleted Kind = "namespace-deleted" // includes the objects in it
+	Deleted          Kind = "deleted"           // objects deleted in quick succession
+	RangeDeleted     Kind = "range-deleted"     // many keys at once, bypassing the API server
 	Burst            Kind = "burst"             // far more writes than usual
 )
 
-// Event is something that stands out.
+// Event is a notable occurrence in the log.
 type Event struct {
 	Kind Kind `json:"kind"`
 	// At and Until are when it began and ended, by the agent's clock.
 	At    time.Time `json:"at"`
 	Until time.Time `json:"until"`
-	// RevisionBefore is a revision shortly before it, for --revision; absent where the
-	// log has none.
+	// RevisionBefore is a revision shortly before the event, for use with --revision. It is absent if
+	// the log has none.
 	RevisionBefore int64 `json:"revisionBefore,omitempty"`
-	// Subject is the first object that went, as --before takes it behind "delete/"; of a
-	// range its first key; of a burst who wrote most.
+	// Subject is the first deleted object, in the form that --before accepts after "delete/". For a
+	// range deletion it is the first key, and for a burst the top writer.
 	Subject string `json:"subject"`
 	// Count is the number of deleted objects, or of writes.
 	Count int `json:"count"`
@@ -42,16 +42,16 @@ type Event struct {
 	order int
 }
 
-// Writer is who wrote a resource. etcd knows no users: this is the field manager whose
-// change of the object is the newest.
+// Writer counts one client's writes to a resource. etcd does not know Kubernetes users, so the client
+// is the field manager with the newest change to the object.
 type Writer struct {
-	// Manager is empty where the object names none, or is encrypted.
+	// Manager is empty if the object has no field manager or is encrypted.
 	Manager  string `json:"manager"`
 	Resource string `json:"resource"`
 	Writes   int    `json:"writes"`
 }
 
-// String names a writer.
+// String returns the resource, followed by the manager if it is known.
 func (w Writer) String() string {
 	if w.Manager == "" {
 		return w.Resource
@@ -59,33 +59,33 @@ func (w Writer) String() string {
 	return w.Resource + " (" + w.Manager + ")"
 }
 
-// Summary is what happened in a time.
+// Summary describes the writes in a period.
 type Summary struct {
-	// Writes counts all, deletions too.
+	// Writes counts all writes, including deletions.
 	Writes int `json:"writes"`
 	// Events are in the order of the log.
 	Events []Event `json:"events"`
-	// Writers are the ten that wrote most.
+	// Writers are the ten most active writers.
 	Writers []Writer `json:"writers"`
 }
 
-// together is how closely deletions follow each other that make one event.
-const together = 5 * time.Second
+// deletionGap is the longest pause between deletions that are grouped into one event.
+const deletionGap = 5 * time.Second
 
-// Builder makes a Summary of changes, which it is given in their order.
+// Builder builds a Summary from changes, which must be added in log order.
 type Builder struct {
 	writes    int
 	writers   tally
 	slots     []slot
 	events    []*Event
-	deletions *Event            // the last one
+	deletions *Event            // the latest Deleted event
 	emptied   map[string]*Event // namespaces that are being deleted
 }
 
-// New makes a Builder.
+// New returns an empty Builder.
 func New() *Builder { return &Builder{writers: tally{}, emptied: map[string]*Event{}} }
 
-// Add takes the next change.
+// Add records the next change.
 func (b *Builder) Add(c pitr.Change) {
 	key := string(c.Key)
 	if strings.HasPrefix(key, "/salvor/") {
@@ -95,7 +95,7 @@ func (b *Builder) Add(c pitr.Change) {
 	place, isObject := kube.Split(key)
 	w := Writer{Resource: path.Dir(key)}
 	if isObject {
-		o, _ := kube.Decode(key, c.Value) // what cannot be read names nobody
+		o, _ := kube.Decode(key, c.Value) // an undecodable value has no manager
 		w = Writer{Manager: o.Manager, Resource: pitr.ResourceName(place.Resource)}
 	}
 	b.writers[w]++
@@ -130,9 +130,9 @@ func (b *Builder) namespace(c pitr.Change, name, subject string) {
 func (b *Builder) deleted(c pitr.Change, namespace, subject string) {
 	e := b.emptied[namespace]
 	if e == nil {
-		// Pods come and go all the time: what else is deleted must not drown among them.
+		// Pods are deleted all the time. Other deletions start a new event, so that they stay visible.
 		last := b.deletions
-		if last == nil || c.At.Sub(last.Until).Abs() > together || last.Routine() && !strings.HasPrefix(subject, "pods/") {
+		if last == nil || c.At.Sub(last.Until).Abs() > deletionGap || last.Routine() && !strings.HasPrefix(subject, "pods/") {
 			b.deletions = b.begin(Deleted, c, subject)
 		}
 		e = b.deletions
@@ -140,12 +140,12 @@ func (b *Builder) deleted(c pitr.Change, namespace, subject string) {
 	e.Until, e.Count = c.At, e.Count+1
 }
 
-// Routine tells an event of which every cluster has many: pods went, and nothing else.
+// Routine reports whether the event is a deletion of pods only, which is normal in every cluster.
 func (e Event) Routine() bool { return e.Kind == Deleted && strings.HasPrefix(e.Subject, "pods/") }
 
-// Summary gives what was found.
+// Summary returns the summary of the changes added so far.
 func (b *Builder) Summary() Summary {
-	s := Summary{Writes: b.writes, Events: b.bursts(), Writers: b.writers.most(10)}
+	s := Summary{Writes: b.writes, Events: b.bursts(), Writers: b.writers.top(10)}
 	for _, e := range b.events {
 		s.Events = append(s.Events, *e)
 	}

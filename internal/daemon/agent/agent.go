@@ -1,7 +1,7 @@
-// Package agent is the schedule of backups: when one is due, which of several
-// agents makes it, what is tried again and when, and who is told. What a backup
-// is, is handed in. What counts as done is what lies in the vault, not what an
-// agent remembers, so that agents need not agree on anything but the turn.
+// Package agent schedules backups. It decides when one is due, which of several agents takes it, when
+// to retry, and when to send alerts. The backup itself is supplied as a Work. A backup counts as done
+// when it is in the vault, not when an agent remembers taking it, so agents only need to agree on who
+// holds the lease.
 package agent
 
 import (
@@ -15,117 +15,125 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Work is what an agent does.
+// Work is the work that an agent schedules.
 type Work interface {
-	// Newest gives when the newest backup was made that is done: proven, where
-	// this agent can prove, and not from the future; zero if there is none.
+	// Newest returns the creation time of the newest completed backup, or zero. It ignores backups
+	// dated in the future and, if this agent can test-restore, unproven ones.
 	Newest(ctx context.Context) (time.Time, error)
-	// Backup makes a backup, proves it, and looks after the vault; if one was
-	// made since due and never tried, it proves that one instead (due zero: it
-	// makes one). Fence says whether it may still begin to exist; it may be nil.
-	// What was made is given with an error too, as when its proof has failed.
+	// Backup takes a backup, test-restores it and maintains the vault. If due is not zero and a backup
+	// taken since then was never test-restored, it test-restores that one instead. fence returns the
+	// deadline for committing the backup, and may be nil. The result can be valid despite an error,
+	// for example if the test restore failed.
 	Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (Made, error)
-	// Lacking gives the newest backup with the targets that have no copy of it.
+	// Lacking returns the newest backup and the targets that have no copy of it.
 	Lacking(ctx context.Context) (Made, error)
 }
 
-// ErrLost is in the error of Turn.Fence when the turn is not held any more: the
-// agent has stood still, and another may have taken over.
-var ErrLost = i18n.Errorf("the turn to back up was lost")
+// ErrLost is returned by Lease.Fence if the lease has expired. The agent stalled, and another may
+// have taken over.
+var ErrLost = i18n.Errorf("the backup lease was lost")
 
-// Turn is the exclusive right to make a backup.
+// Lease is the exclusive right to take a backup.
 type Turn interface {
 	Fence(ctx context.Context) (until time.Time, err error)
 	End(ctx context.Context) error
 }
 
-// ErrTaken is in the error of Config.Take when another agent has the turn.
-var ErrTaken = i18n.Errorf("another agent is at it")
+// ErrTaken is returned by Config.Acquire if another agent holds the lease.
+var ErrTaken = i18n.Errorf("another agent is already taking a backup")
 
-// Config is what an agent is made of.
+// Config configures an Agent.
 type Config struct {
-	Cluster  string // its name, for people
-	Who      string // this agent
+	Cluster  string // the cluster's name, for alerts
+	Who      string // the name of this agent
 	Schedule cron.Schedule
 	Jitter   time.Duration
 	Work     Work
-	// Take takes the turn: ErrTaken if another has it, another error if it
-	// cannot be had, as without a quorum. Then the agents come one after the
-	// other, by Rank, and each looks whether one before it was successful.
+	// Acquire acquires the lease. It returns ErrTaken if another agent holds it. After any other error,
+	// such as a lost quorum, the agents proceed in order of Rank, and each first checks whether an
+	// earlier one has succeeded.
 	Take func(ctx context.Context) (Turn, error)
-	// Rank is this agent's place among all, from 0 on; Apart how long one waits
-	// for the one before it.
+	// Rank is this agent's position among all agents, starting at 0. Stagger is the delay per rank.
 	Rank  int
 	Apart time.Duration
-	// Notify tells somebody of a failure and of the recovery from it; it may be
-	// nil.
+	// Notify sends an alert or its resolution. It may be nil.
 	Notify func(ctx context.Context, e Event) error
-	// ReadTold and WriteTold keep what the agents of a cluster have told where all
-	// of them see it. Both may be nil, and may fail: then each goes by what it
-	// remembers itself.
+	// ReadAlerts and WriteAlerts access the alert state that a cluster's agents share. If they are nil
+	// or fail, each agent relies on its own state.
 	ReadTold  func(ctx context.Context) (Told, error)
 	WriteTold func(ctx context.Context, t Told) error
 	State     Store
 	Log       func(format string, args ...any)
-	// Backoff is the first pause after a failure; it doubles up to MaxBackoff.
+	// Backoff is the delay after the first failure. It doubles up to MaxBackoff.
 	Backoff, MaxBackoff time.Duration
-	// Limit is how long a backup with its proof may take, and how long another
-	// may have the turn without a backup coming of it: 12 hours if left out.
+	// Limit is the timeout for a backup and its test restore. It also limits how long another agent may
+	// hold the lease without producing a backup. The default is 12 hours.
 	Limit time.Duration
 	Now   func() time.Time
 }
 
-// Event is a failure of backups or of one target, or the recovery from it: the body of the
-// POST to the URL in backup.webhookFile.
+// Event is an alert or its resolution. It is the body of the POST request to the URL in
+// backup.webhookFile.
 type Event struct {
-	// Event is "failure" or "recovery" of backups as a whole, "target-failure" or
-	// "target-recovery" of one target, of which the newest backup has no copy;
-	// "log-behind", "log-gap", "log-stopped", "log-unreadable" or "log-current" of the log on one target;
-	// "verify-failure" or "verify-recovery" of a check of `verify --for`; "finding" or
-	// "finding-recovery" of the watch; "heal", "heal-recovery" and "healed" of a healer; "power", "ups",
-	// "standby" and "fenced", each also with "-recovery"; "test".
+	// Event is the type. Backups send "failure" and "recovery". A target without a copy of the newest
+	// backup sends "target-failure" and "target-recovery". The shipped log on a target sends
+	// "log-behind", "log-gap", "log-stopped", "log-unreadable" and "log-current". `verify --for` sends
+	// "verify-failure" and "verify-recovery". The watcher sends "finding" and "finding-recovery".
+	// Self-healing sends "heal", "heal-recovery" and "healed". The others are "power", "ups", "standby"
+	// and "fenced", each also with the suffix "-recovery", and "test".
 	Event   string    `json:"event"`
 	Cluster string    `json:"cluster"`
 	Agent   string    `json:"agent"`
 	At      time.Time `json:"at"`
-	// Text says it in English; of findings and checks in the language of --lang.
+	// Text is the message. It is in English for backups, and in the language of --lang for findings
+	// and checks.
 	Text string `json:"text"`
-	// Failures is how many there were in a row.
+	// Failures is the number of consecutive failures.
 	Failures int    `json:"failures"`
 	Backup   string `json:"backup,omitempty"`
-	// Subject is the check or finding that it is about, if any.
+	// Subject is the check or finding that the event is about, if any.
 	Subject string `json:"subject,omitempty"`
-	// Severity is that of a finding.
+	// Severity is the severity of the finding.
 	Severity string `json:"severity,omitempty"`
-	// Target is the one that an event is about, if any.
+	// Target is the target that the event is about, if any.
 	Target string `json:"target,omitempty"`
+	// Message is Text as a translatable message. It is set for backup events, and is not sent.
+	Message i18n.Text `json:"-"`
 }
 
-// Agent makes backups when they are due.
+// Explain returns the event's text for printing.
+func (e Event) Explain() i18n.Text {
+	if e.Message.IsZero() {
+		return i18n.Verbatim(e.Text)
+	}
+	return e.Message
+}
+
+// Agent takes backups when they are due.
 type Agent struct {
 	c       Config
-	hanging chan struct{} // closed when what did not end in time has ended; nil: nothing hangs
+	hanging chan struct{} // closed when a timed-out backup finally returns; nil if none is hanging
 	busy    sync.Mutex    // one backup at a time
 
-	mu   sync.Mutex
-	seen Seen
+	mu     sync.Mutex
+	status Seen
 }
 
-// Seen is what an agent knows of itself.
+// Status is an agent's current state.
 type Seen struct {
 	Remembered
 	Due     time.Time // the last due time
 	Next    time.Time // when it acts next
 	Working bool
-	Newest  time.Time // newest backup in the vault that is done
-	Taken   time.Time // since when another has the turn; zero: it has not
-	Looked  time.Time // when the vault was last looked at
+	Newest  time.Time // creation time of the newest completed backup in the vault
+	Taken   time.Time // since when another agent has held the lease, or zero
+	Looked  time.Time // when the vault was last checked
 }
 
-// New makes an agent; what is left out gets its default.
+// New returns an agent. Unset fields of c get their defaults.
 func New(c Config) (*Agent, error) {
 	if c.Work == nil || c.State == nil {
-		return nil, i18n.Errorf("make agent: work and state are needed")
+		return nil, i18n.Errorf("create agent: Work and State are required")
 	}
 	if c.Now == nil {
 		c.Now = time.Now
@@ -149,27 +157,27 @@ func New(c Config) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Agent{c: c, seen: Seen{Remembered: r}}, nil
+	return &Agent{c: c, status: Seen{Remembered: r}}, nil
 }
 
-// Seen gives what the agent knows of itself now.
+// Status returns the agent's current state.
 func (a *Agent) Seen() Seen {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.seen
+	return a.status
 }
 
-func (a *Agent) note(change func(*Seen)) {
+func (a *Agent) update(change func(*Seen)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	change(&a.seen)
+	change(&a.status)
 }
 
-// maxSleep is how long the agent trusts the clock to go on as it did.
+// maxSleep limits each sleep, so that a change of the clock is noticed.
 const maxSleep = 5 * time.Minute
 
-// Run makes backups until ctx ends. Of those that were missed while it was
-// down it makes one. It ends only with ctx.
+// Run takes backups until ctx is done. It takes a single backup to make up for any that were missed
+// while the agent was down.
 func (a *Agent) Run(ctx context.Context) error {
 	var jittered time.Time // the due time that the jitter was drawn for
 	var jitter time.Duration
@@ -177,12 +185,12 @@ func (a *Agent) Run(ctx context.Context) error {
 		now := a.c.Now()
 		due := a.c.Schedule.Last(now)
 		if !due.Equal(jittered) {
-			jittered, jitter = due, a.draw()
+			jittered, jitter = due, a.drawJitter()
 		}
 		a.busy.Lock()
-		at := a.when(ctx, due, jitter, now)
+		at := a.nextRun(ctx, due, jitter, now)
 		a.busy.Unlock()
-		a.note(func(s *Seen) { s.Due, s.Next = due, at })
+		a.update(func(s *Seen) { s.Due, s.Next = due, at })
 		if wait := at.Sub(now); wait > 0 {
 			if err := sleep(ctx, min(wait, maxSleep)); err != nil {
 				return err
@@ -199,34 +207,34 @@ func (a *Agent) Run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-func (a *Agent) draw() time.Duration {
+func (a *Agent) drawJitter() time.Duration {
 	if a.c.Jitter <= 0 {
 		return 0
 	}
 	return rand.N(a.c.Jitter)
 }
 
-// when says when to act next.
-func (a *Agent) when(ctx context.Context, due time.Time, jitter time.Duration, now time.Time) time.Time {
+// nextRun returns when the agent should act next.
+func (a *Agent) nextRun(ctx context.Context, due time.Time, jitter time.Duration, now time.Time) time.Time {
 	s := a.Seen()
 	next := a.c.Schedule.Next(now)
 	if done, err := a.done(ctx, due, now); err == nil && done || due.IsZero() {
-		return next // its own jitter is drawn when it has come
+		return next // its jitter is drawn when it becomes due
 	}
 	at := due.Add(jitter)
 	if s.Failures > 0 {
-		if again := s.LastTry.Add(a.pause(s.Failures)); again.After(at) && !s.LastTry.After(now) {
+		if again := s.LastTry.Add(a.backoff(s.Failures)); again.After(at) && !s.LastTry.After(now) {
 			at = again
 		}
 	}
-	if retry := s.Retry; retry.After(at) && retry.Sub(now) <= a.c.Backoff { // else the clock was set back
+	if retry := s.Retry; retry.After(at) && retry.Sub(now) <= a.c.Backoff { // a later retry means that the clock was set back
 		at = retry
 	}
 	return at
 }
 
-// pause is how long to wait after so many failures in a row.
-func (a *Agent) pause(failures int) time.Duration {
+// backoff returns the delay after a number of consecutive failures.
+func (a *Agent) backoff(failures int) time.Duration {
 	p := a.c.Backoff
 	for i := 1; i < failures && p < a.c.MaxBackoff; i++ {
 		p *= 2
@@ -234,82 +242,81 @@ func (a *Agent) pause(failures int) time.Duration {
 	return min(p, a.c.MaxBackoff)
 }
 
-// done says whether the vault holds a backup of the last due time. One from
-// the future does not count: a clock was set back, and waiting for it to catch
-// up would leave a hole.
+// done reports whether the vault has a backup for the last due time. A backup dated in the future does
+// not count: a clock was set back, and waiting for it to catch up would leave a gap.
 func (a *Agent) done(ctx context.Context, due, now time.Time) (bool, error) {
 	covers := func(newest time.Time) bool { return !newest.Before(due) && !newest.After(now.Add(time.Minute)) }
 	if s := a.Seen(); !s.Newest.IsZero() && covers(s.Newest) {
-		return true, nil // the vault need not be asked again and again
+		return true, nil // no need to list the vault again
 	}
 	newest, err := a.c.Work.Newest(ctx)
 	if err != nil {
 		return false, err
 	}
-	a.note(func(s *Seen) { s.Newest, s.Looked = newest, now })
+	a.update(func(s *Seen) { s.Newest, s.Looked = newest, now })
 	if !covers(newest) {
 		return false, nil
 	}
-	a.note(func(s *Seen) { s.Taken = time.Time{} })
-	if s := a.Seen(); s.Failures > 0 || s.Notified { // another agent was successful
+	a.update(func(s *Seen) { s.Taken = time.Time{} })
+	if s := a.Seen(); s.Failures > 0 || s.Notified { // another agent succeeded
 		a.recovered(ctx, "")
 		a.save()
 	}
-	a.lookAtTargets(ctx)
+	a.recheckTargets(ctx)
 	return true, nil
 }
 
-// Once makes one backup now, whether one is due or not. ErrTaken says that
-// another agent is at it.
+// Once takes one backup now, whether or not one is due. It returns ErrTaken if another agent is
+// already taking one.
 func (a *Agent) Once(ctx context.Context) error { return a.round(ctx, time.Time{}, a.c.Rank) }
 
-// Extra makes a backup beside the schedule while Run runs, if it is still wanted once
-// the one that may be under way has ended.
+// Extra takes an unscheduled backup while Run is running. It waits for any backup in progress, and
+// then proceeds only if wanted returns true.
 func (a *Agent) Extra(ctx context.Context, wanted func() bool) error {
 	a.busy.Lock()
 	defer a.busy.Unlock()
 	if !wanted() {
 		return nil
 	}
-	return a.round(ctx, time.Time{}, 0) // no other agent wants it
+	return a.round(ctx, time.Time{}, 0) // rank 0, because no other agent competes for this backup
 }
 
-// round tries one backup; due zero means whatever the vault holds.
+// round attempts one backup. If due is zero, it does so regardless of what the vault has.
 func (a *Agent) round(ctx context.Context, due time.Time, rank int) error {
-	turn, err := a.take(ctx)
+	lease, err := a.acquire(ctx)
 	if errors.Is(err, ErrTaken) {
-		return a.taken(ctx, due, err)
+		return a.waitForHolder(ctx, due, err)
 	}
-	a.note(func(s *Seen) { s.Taken = time.Time{} })
+	a.update(func(s *Seen) { s.Taken = time.Time{} })
 	if err != nil {
-		a.c.Log("no turn is to be had, as without a quorum: %v; going on after those before us", err)
+		a.c.Log("cannot acquire the backup lease, possibly because etcd has no quorum: %v; continuing after the agents of lower rank", err)
 		if err := sleep(ctx, time.Duration(rank)*a.c.Apart); err != nil {
 			return err
 		}
 	}
-	if turn != nil {
+	if lease != nil {
 		defer func() {
 			end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 			defer cancel()
-			if err := turn.End(end); err != nil {
-				a.c.Log("the turn was not given back and will expire: %v", err)
+			if err := lease.End(end); err != nil {
+				a.c.Log("cannot release the backup lease, which will expire instead: %v", err)
 			}
 		}()
 	}
 	if !due.IsZero() {
 		if done, err := a.done(ctx, due, a.c.Now()); err == nil && done {
-			return nil // by another agent, meanwhile
+			return nil // another agent took it in the meantime
 		}
 	}
-	return a.work(ctx, due, turn)
+	return a.work(ctx, due, lease)
 }
 
-// taken waits for the one that has the turn: its backup will be in the vault,
-// or its turn will end. One that hangs and keeps its turn is a failure.
-func (a *Agent) taken(ctx context.Context, due time.Time, err error) error {
+// waitForHolder schedules a retry while another agent holds the lease. Either its backup will appear in
+// the vault, or its lease will expire. A holder that hangs for longer than Config.Limit is a failure.
+func (a *Agent) waitForHolder(ctx context.Context, due time.Time, err error) error {
 	now := a.c.Now()
 	since := now
-	a.note(func(s *Seen) {
+	a.update(func(s *Seen) {
 		s.Retry = now.Add(min(a.c.Backoff/4, 5*time.Second))
 		if s.Taken.IsZero() || s.Taken.After(now) {
 			s.Taken = now
@@ -319,13 +326,13 @@ func (a *Agent) taken(ctx context.Context, due time.Time, err error) error {
 	if due.IsZero() || now.Sub(since) <= a.c.Limit {
 		return err
 	}
-	err = i18n.Errorf("no backup came of it for %s: %w", now.Sub(since).Round(time.Minute), err)
-	a.note(func(s *Seen) { s.LastTry = now })
+	err = i18n.Errorf("no backup has been completed for %s: %w", now.Sub(since).Round(time.Minute), err)
+	a.update(func(s *Seen) { s.LastTry = now })
 	a.failed(ctx, "", err)
 	return err
 }
 
-func (a *Agent) take(ctx context.Context) (Turn, error) {
+func (a *Agent) acquire(ctx context.Context) (Turn, error) {
 	if a.c.Take == nil {
 		return nil, nil
 	}

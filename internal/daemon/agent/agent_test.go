@@ -20,6 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/base/cron"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 )
 
@@ -86,9 +87,9 @@ func (h hand) Backup(ctx context.Context, due time.Time, fence func(context.Cont
 
 // copied is a backup, with the targets that did not take it; the lock is held.
 func (h hand) copied(id string) agent.Made {
-	m := agent.Made{Backup: id, Lacking: map[string]string{}}
+	m := agent.Made{Backup: id, Lacking: map[string]i18n.Text{}}
 	for _, name := range h.lacking {
-		m.Lacking[name] = "no answer"
+		m.Lacking[name] = i18n.Verbatim("no answer")
 	}
 	return m
 }

@@ -16,16 +16,16 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Over tells an event that ends a trouble.
+// Resolves reports whether the event resolves an alert.
 func (e Event) Over() bool { return strings.HasSuffix(e.Event, "recovery") || e.Event == "log-current" }
 
-// glad tells an event that is no trouble, and ends none.
-func (e Event) glad() bool {
+// isInformational reports whether the event neither raises nor resolves an alert.
+func (e Event) isInformational() bool {
 	return e.Event == "test" || e.Event == "healed" || e.Event == "fenced" && e.Severity == ""
 }
 
-// about is the same for a trouble and its end.
-func (e Event) about() string {
+// topic returns a label that is the same for an alert and its resolution.
+func (e Event) topic() string {
 	if e.Event == "failure" || e.Event == "recovery" {
 		return "backup"
 	}
@@ -33,14 +33,14 @@ func (e Event) about() string {
 	return first
 }
 
-// maxLine is what the shortest of the chats takes, in bytes.
+// maxLine is the smallest message size limit among the chat services, in bytes.
 const maxLine = 2000
 
-// line is the event for a chat. It begins with a word that a robot's keyword can be, and
-// nothing in it calls anybody: Slack and Feishu do that with <…>.
+// line formats the event for a chat service. It starts with "Salvor", which can serve as a bot's
+// keyword. Angle brackets are replaced, because Slack and Feishu use them to mention users.
 func (e Event) line() string {
 	mark := "✗"
-	if e.Over() || e.glad() {
+	if e.Over() || e.isInformational() {
 		mark = "✓"
 	}
 	text := strings.NewReplacer("<", "‹", ">", "›").Replace(fmt.Sprintf("Salvor %s %s: %s (%s)", mark, e.Cluster, e.Text, e.Agent))
@@ -49,19 +49,20 @@ func (e Event) line() string {
 
 type object = map[string]any
 
-// alert is for Alertmanager's /api/v2/alerts. Only findings are sent again, so it has to last.
+// alert formats the event for Alertmanager's /api/v2/alerts. Only findings are sent repeatedly, so an
+// alert needs a long expiry time.
 func (e Event) alert() []object {
 	end := e.At.AddDate(0, 0, 30)
 	if e.Over() {
 		end = e.At
-	} else if e.glad() {
+	} else if e.isInformational() {
 		end = e.At.Add(5 * time.Minute)
 	}
 	return []object{{"startsAt": e.At.Add(-time.Second), "endsAt": end, "annotations": object{"summary": e.Text, "agent": e.Agent},
-		"labels": object{"alertname": "Salvor", "cluster": e.Cluster, "about": e.about(), "subject": e.Subject + e.Target, "severity": cmp.Or(e.Severity, "warning")}}}
+		"labels": object{"alertname": "Salvor", "cluster": e.Cluster, "about": e.topic(), "subject": e.Subject + e.Target, "severity": cmp.Or(e.Severity, "warning")}}}
 }
 
-// request gives URL and body in a service's own form, signed if it has a secret.
+// request returns the URL and body in a service's format, signed if there is a secret.
 func (e Event) request(format cluster.WebhookFormat, to, secret string, now time.Time) (string, any) {
 	switch format {
 	case cluster.Alertmanager:
@@ -89,15 +90,15 @@ func sign(key, text string) string {
 	return base64.StdEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// refusal reads the answer of the chats that say no with status 200.
-func refusal(format cluster.WebhookFormat, answer io.Reader) error {
+// responseError returns the error from chat services that report errors with HTTP status 200.
+func responseError(format cluster.WebhookFormat, answer io.Reader) error {
 	var said struct {
 		ErrCode, Code int
 		ErrMsg, Msg   string
 	}
 	chat := format == cluster.DingTalk || format == cluster.Feishu || format == cluster.WeCom
 	if chat && json.NewDecoder(io.LimitReader(answer, 1<<16)).Decode(&said) == nil && cmp.Or(said.ErrCode, said.Code) != 0 {
-		return i18n.Errorf("call webhook: it answered %d: %s", cmp.Or(said.ErrCode, said.Code), said.ErrMsg+said.Msg)
+		return i18n.Errorf("call webhook: the service returned error %d: %s", cmp.Or(said.ErrCode, said.Code), said.ErrMsg+said.Msg)
 	}
 	return nil
 }

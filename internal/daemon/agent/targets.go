@@ -2,43 +2,42 @@ package agent
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Made is a backup, and the targets that should have a copy of it and have
-// none, each with the reason.
+// Outcome is a backup's ID, and the targets that should have a copy but do not, each with the reason.
 type Made struct {
 	Backup  string
-	Lacking map[string]string
+	Lacking map[string]i18n.Text
 }
 
-// Trouble is a target that lacks the newest backup.
+// TargetAlert is the state of a target that lacks the newest backup.
 type Trouble struct {
 	Since    time.Time `json:"since"`
 	Why      string    `json:"why"`
 	Notified bool      `json:"notified"`
-	Alone    bool      `json:"alone,omitempty"` // told, and the other agents could not see that
+	Alone    bool      `json:"alone,omitempty"` // the alert could not be recorded in the shared state
 }
 
-// targets remembers which targets lack a backup, and tells of each of them
-// once, and of its recovery. A backup that exists is no failure: nobody looks
-// for a copy that is missing for weeks unless he is told.
-func (a *Agent) targets(ctx context.Context, m Made) {
+// updateTargets records which targets lack a backup, and sends one alert and one resolution for each.
+// The backup itself has succeeded, so without an alert a missing copy could go unnoticed for weeks.
+func (a *Agent) updateTargets(ctx context.Context, m Made) {
 	next := map[string]Trouble{}
-	told, shared := a.told(ctx)
-	before := before(a.Seen().Targets, told.Targets, shared)
+	alerts, shared := a.sharedAlerts(ctx)
+	before := knownAlerts(a.Seen().Targets, alerts.Targets, shared)
 	for _, name := range slices.Sorted(maps.Keys(m.Lacking)) {
 		t, known := before[name]
 		if !known {
 			t.Since = a.c.Now().UTC()
 		}
-		t.Why = m.Lacking[name]
+		t.Why = m.Lacking[name].String()
 		if !t.Notified {
 			t.Alone = !shared
-			t.Notified = a.send(ctx, a.targetEvent("target-failure", name, m.Backup, fmt.Sprintf("backup %s has no copy on target %s: %s", m.Backup, name, t.Why)))
+			t.Notified = a.send(ctx, a.targetEvent("target-failure", name, m.Backup, i18n.Textf("backup %s has no copy on target %s: %s", m.Backup, name, m.Lacking[name])))
 		}
 		next[name] = t
 	}
@@ -48,24 +47,24 @@ func (a *Agent) targets(ctx context.Context, m Made) {
 			continue
 		}
 		since := t.Since.Format(time.RFC3339)
-		if !a.send(ctx, a.targetEvent("target-recovery", name, m.Backup, fmt.Sprintf("target %s has copies again, after trouble since %s", name, since))) {
-			next[name] = t // told next time
+		if !a.send(ctx, a.targetEvent("target-recovery", name, m.Backup, i18n.Textf("target %s is receiving backups again; it had been failing since %s", name, since))) {
+			next[name] = t // retry next time
 		}
 	}
 	if shared && len(before)+len(next) > 0 {
-		seen := a.share(ctx, func(t *Told) { t.Targets = marked(next, false) })
-		next = marked(next, !seen)
+		seen := a.share(ctx, func(t *Told) { t.Targets = withUnshared(next, false) })
+		next = withUnshared(next, !seen)
 	}
-	a.note(func(s *Seen) { s.Targets = next })
+	a.update(func(s *Seen) { s.Targets = next })
 }
 
-// before is what was told before, by whichever agent: what all share, and what
-// this one has told while that could not be had.
-func before(own, told map[string]Trouble, shared bool) map[string]Trouble {
+// knownAlerts returns the alerts that any agent has sent: the shared ones, plus those that this agent
+// sent while the shared state was unavailable.
+func knownAlerts(own, alerts map[string]Trouble, shared bool) map[string]Trouble {
 	if !shared {
 		return own
 	}
-	all := maps.Clone(told)
+	all := maps.Clone(alerts)
 	if all == nil {
 		all = map[string]Trouble{}
 	}
@@ -77,8 +76,8 @@ func before(own, told map[string]Trouble, shared bool) map[string]Trouble {
 	return all
 }
 
-// marked are troubles that all agents see, or that only this one has told.
-func marked(all map[string]Trouble, alone bool) map[string]Trouble {
+// withUnshared returns a copy of the alerts with Unshared set to the given value.
+func withUnshared(all map[string]Trouble, alone bool) map[string]Trouble {
 	out := map[string]Trouble{}
 	for name, t := range all {
 		t.Alone = alone
@@ -87,32 +86,31 @@ func marked(all map[string]Trouble, alone bool) map[string]Trouble {
 	return out
 }
 
-func (a *Agent) targetEvent(kind, target, id, text string) Event {
+func (a *Agent) targetEvent(kind, target, id string, text i18n.Text) Event {
 	e := a.event(kind, text, 0, id)
 	e.Target = target
 	return e
 }
 
-// lookAtTargets looks again for what targets lacked, when another agent has made
-// the newest backup.
-func (a *Agent) lookAtTargets(ctx context.Context) {
+// recheckTargets updates the known target alerts after another agent has taken the newest backup.
+func (a *Agent) recheckTargets(ctx context.Context) {
 	known := a.Seen().Targets
 	if len(known) == 0 {
 		return
 	}
 	alone := slices.ContainsFunc(slices.Collect(maps.Values(known)), func(t Trouble) bool { return t.Alone })
-	if told, shared := a.told(ctx); shared && !alone { // the agent that has made it tells
-		a.note(func(s *Seen) { s.Targets = told.Targets })
+	if alerts, shared := a.sharedAlerts(ctx); shared && !alone { // the agent that took the backup sends the alerts
+		a.update(func(s *Seen) { s.Targets = alerts.Targets })
 		a.save()
 		return
 	}
 	m, err := a.c.Work.Lacking(ctx)
 	if err != nil {
-		a.c.Log("which targets lack a copy is not known: %v", err)
+		a.c.Log("cannot check which targets lack a copy: %v", err)
 		return
 	}
-	// What is new is told by the agent that has made the backup.
-	maps.DeleteFunc(m.Lacking, func(name, _ string) bool { _, is := known[name]; return !is })
-	a.targets(ctx, m)
+	// New failures are reported by the agent that took the backup.
+	maps.DeleteFunc(m.Lacking, func(name string, _ i18n.Text) bool { _, is := known[name]; return !is })
+	a.updateTargets(ctx, m)
 	a.save()
 }

@@ -15,11 +15,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Webhook gives a Notify that posts an event to the URL in a file, up to three times. A
-// second line is the secret to sign with. Its errors never hold the URL, which is a secret.
+// Webhook returns a Notify function that posts an event to the URL in a file, with up to three
+// attempts. An optional second line is the signing secret. Errors never include the URL, which is
+// itself a secret.
 func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context, e Event) error {
 	client := &http.Client{Timeout: 10 * time.Second, CheckRedirect: func(next *http.Request, before []*http.Request) error {
-		if next.Method != http.MethodPost || len(before) >= 10 { // a GET has lost the event, as to a login page
+		if next.Method != http.MethodPost || len(before) >= 10 { // a GET, such as a redirect to a login page, drops the event
 			return http.ErrUseLastResponse
 		}
 		return nil
@@ -33,7 +34,7 @@ func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context
 		to, message := e.request(format, strings.TrimSpace(to), strings.TrimSpace(secret), time.Now())
 		body, err := json.Marshal(message)
 		if err != nil {
-			return i18n.Errorf("write webhook: %w", err)
+			return i18n.Errorf("encode webhook event: %w", err)
 		}
 		for try := range 3 {
 			if err = sleep(ctx, time.Duration(try)*time.Second); err != nil {
@@ -50,7 +51,7 @@ func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context
 func post(ctx context.Context, client *http.Client, format cluster.WebhookFormat, to string, body []byte) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
 	if err != nil {
-		return i18n.Errorf("call webhook: the file holds no URL")
+		return i18n.Errorf("call webhook: the file does not contain a valid URL")
 	}
 	req.Header.Set("Content-Type", "application/json")
 	res, err := client.Do(req)
@@ -63,7 +64,7 @@ func post(ctx context.Context, client *http.Client, format cluster.WebhookFormat
 	}
 	defer res.Body.Close()
 	if res.StatusCode >= 300 {
-		return i18n.Errorf("call webhook: it answered %s", res.Status)
+		return i18n.Errorf("call webhook: the server returned %s", res.Status)
 	}
-	return refusal(format, res.Body)
+	return responseError(format, res.Body)
 }

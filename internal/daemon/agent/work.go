@@ -8,22 +8,22 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// grace is how long work may go on after its time is over, to end by itself.
+// grace is how long a backup has to return after its timeout.
 const grace = time.Minute
 
-// errHangs says that work does not end although its time is over.
-var errHangs = i18n.Errorf("a backup does not end: a target or a host hangs")
+// errHangs reports that a backup has not returned although its timeout has expired.
+var errHangs = i18n.Errorf("a backup is stuck: a target or a host is not responding")
 
-// result is how work went.
+// result is the return value of Work.Backup.
 type result struct {
 	made Made
 	err  error
 }
 
-// within does the work in Config.Limit. What does not end even then is left to
-// itself, so that the turn is free for others; until it has ended, no other is
-// begun here.
-func (a *Agent) within(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (Made, error) {
+// backupWithTimeout runs the backup with Config.Limit as its timeout. If the backup does not return
+// even then, it is abandoned so that the lease can be released. This agent starts no other backup
+// until the abandoned one has returned.
+func (a *Agent) backupWithTimeout(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (Made, error) {
 	if a.hanging != nil {
 		select {
 		case <-a.hanging:
@@ -46,27 +46,27 @@ func (a *Agent) within(ctx context.Context, due time.Time, fence func(context.Co
 	select {
 	case r := <-ended:
 		if r.err != nil && ctx.Err() == nil && limited.Err() != nil {
-			r.err = i18n.Errorf("not done within %s: %w", a.c.Limit, r.err)
+			r.err = i18n.Errorf("timed out after %s: %w", a.c.Limit, r.err)
 		}
 		return r.made, r.err
 	case <-late.C:
 		a.hanging = over
-		return Made{}, i18n.Errorf("not done within %s: %w", a.c.Limit, errHangs)
+		return Made{}, i18n.Errorf("timed out after %s: %w", a.c.Limit, errHangs)
 	}
 }
 
-// work makes the backup, and remembers and tells how it went.
-func (a *Agent) work(ctx context.Context, due time.Time, turn Turn) error {
+// work takes the backup, records the result and sends alerts.
+func (a *Agent) work(ctx context.Context, due time.Time, lease Turn) error {
 	begin := a.c.Now()
-	a.note(func(s *Seen) { s.Working, s.LastTry = true, begin })
+	a.update(func(s *Seen) { s.Working, s.LastTry = true, begin })
 	var fence func(context.Context) (time.Time, error)
-	if turn != nil {
-		fence = turn.Fence
+	if lease != nil {
+		fence = lease.Fence
 	}
-	made, err := a.within(ctx, due, fence)
-	a.note(func(s *Seen) { s.Working = false })
+	made, err := a.backupWithTimeout(ctx, due, fence)
+	a.update(func(s *Seen) { s.Working = false })
 	if made.Backup != "" && ctx.Err() == nil {
-		a.targets(ctx, made)
+		a.updateTargets(ctx, made)
 	}
 	id := made.Backup
 	switch {
@@ -76,42 +76,42 @@ func (a *Agent) work(ctx context.Context, due time.Time, turn Turn) error {
 	case ctx.Err() != nil: // stopped, not failed
 		a.save()
 	case errors.Is(err, ErrLost):
-		return a.lost(ctx, due, err)
+		return a.leaseLost(ctx, due, err)
 	default:
 		a.failed(ctx, id, err)
 	}
 	return i18n.Errorf("backup failed %d times in a row: %w", a.Seen().Failures, err)
 }
 
-// lost gives way to the agent that has taken over: its backup is in the vault, or
-// is waited for. That is no failure.
-func (a *Agent) lost(ctx context.Context, due time.Time, err error) error {
+// leaseLost yields to the agent that has taken over, and checks or waits for its backup. Losing the
+// lease does not count as a failure.
+func (a *Agent) leaseLost(ctx context.Context, due time.Time, err error) error {
 	if !due.IsZero() {
 		if done, err := a.done(ctx, due, a.c.Now()); err == nil && done {
-			a.c.Log("this agent has stood still, and another has made the backup meanwhile")
+			a.c.Log("this agent stalled, and another agent took the backup in the meantime")
 			return nil
 		}
 	}
-	return a.taken(ctx, due, err)
+	return a.waitForHolder(ctx, due, err)
 }
 
 func (a *Agent) failed(ctx context.Context, id string, err error) {
 	var event Event
 	now := a.c.Now()
-	told, shared := a.told(ctx)
-	a.note(func(s *Seen) {
+	alerts, shared := a.sharedAlerts(ctx)
+	a.update(func(s *Seen) {
 		s.Failures, s.LastError, s.LastFailure = s.Failures+1, err.Error(), now
 		if shared && !s.Alone {
-			s.Notified = told.Failing
+			s.Notified = alerts.Failing
 		}
 		if !s.Notified {
-			event = a.event("failure", err.Error(), s.Failures, id)
+			event = a.event("failure", i18n.ErrorText(err), s.Failures, id)
 		}
 	})
-	a.tell(ctx, event)
+	a.notify(ctx, event)
 	if a.Seen().Notified {
-		seen := shared && (told.Failing || a.share(ctx, func(t *Told) { t.Failing = true }))
-		a.note(func(s *Seen) { s.Alone = !seen && (s.Alone || event.Event != "") })
+		seen := shared && (alerts.Failing || a.share(ctx, func(t *Told) { t.Failing = true }))
+		a.update(func(s *Seen) { s.Alone = !seen && (s.Alone || event.Event != "") })
 	}
 	a.save()
 }
@@ -119,63 +119,62 @@ func (a *Agent) failed(ctx context.Context, id string, err error) {
 func (a *Agent) succeeded(ctx context.Context, id string, begin time.Time) {
 	now := a.c.Now()
 	a.recovered(ctx, id)
-	a.note(func(s *Seen) {
+	a.update(func(s *Seen) {
 		s.LastSuccess, s.LastBackup, s.Took = now, id, now.Sub(begin)
 		s.Newest, s.Looked = now, now
 	})
 	a.save()
-	a.c.Log("backup %s is made, in %s", id, now.Sub(begin).Round(time.Second))
+	a.c.Log("backup %s completed in %s", id, now.Sub(begin).Round(time.Second))
 }
 
-// recovered forgets the failures, and tells of the recovery whom was told of
-// them: backups work again, whichever agent makes them.
+// recovered resets the failure count and resolves the alert, if one was sent. It does not matter which
+// agent took the successful backup.
 func (a *Agent) recovered(ctx context.Context, id string) {
 	var event Event
-	told, shared := a.told(ctx)
-	a.note(func(s *Seen) {
+	alerts, shared := a.sharedAlerts(ctx)
+	a.update(func(s *Seen) {
 		if shared && !s.Alone {
-			s.Notified = told.Failing // another may have told of either
+			s.Notified = alerts.Failing // another agent may have sent or resolved the alert
 		}
 		if s.Notified {
-			event = a.event("recovery", "backups work again", s.Failures, id)
+			event = a.event("recovery", i18n.Textf("backups are succeeding again"), s.Failures, id)
 		}
 		s.Failures, s.LastError = 0, ""
 	})
-	a.tell(ctx, event)
+	a.notify(ctx, event)
 	if a.Seen().Notified {
 		return
 	}
-	a.note(func(s *Seen) { s.Alone = false })
-	if told.Failing {
+	a.update(func(s *Seen) { s.Alone = false })
+	if alerts.Failing {
 		a.share(ctx, func(t *Told) { t.Failing = false })
 	}
 }
 
 func (a *Agent) save() {
 	if err := a.c.State.Save(a.Seen().Remembered); err != nil {
-		a.c.Log("what happened is not remembered: %v", err)
+		a.c.Log("cannot save the agent state: %v", err)
 	}
 }
 
-func (a *Agent) event(kind, text string, failures int, id string) Event {
-	return Event{Event: kind, Cluster: a.c.Cluster, Agent: a.c.Who, At: a.c.Now().UTC(), Text: text, Failures: failures, Backup: id}
+func (a *Agent) event(kind string, text i18n.Text, failures int, id string) Event {
+	return Event{Event: kind, Cluster: a.c.Cluster, Agent: a.c.Who, At: a.c.Now().UTC(), Text: text.String(), Message: text, Failures: failures, Backup: id}
 }
 
-// tell notifies, if there is something to tell; what was not told is told with
-// the next round.
-func (a *Agent) tell(ctx context.Context, e Event) {
+// notify sends e, unless it is the zero event. If that fails, the next round tries again.
+func (a *Agent) notify(ctx context.Context, e Event) {
 	if e.Event != "" && a.send(ctx, e) {
-		a.note(func(s *Seen) { s.Notified = e.Event == "failure" })
+		a.update(func(s *Seen) { s.Notified = e.Event == "failure" })
 	}
 }
 
-// send notifies, and says whether somebody was told.
+// send sends an event and reports whether it was delivered.
 func (a *Agent) send(ctx context.Context, e Event) bool {
 	if a.c.Notify == nil {
 		return false
 	}
 	if err := a.c.Notify(ctx, e); err != nil {
-		a.c.Log("nobody could be told of the %s: %v", e.Event, err)
+		a.c.Log("cannot send the %s event: %v", e.Event, err)
 		return false
 	}
 	return true

@@ -8,10 +8,10 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// Certificates gives when each ends, by who holds it.
+// Certificates renders the validity periods of the certificates on each host.
 func Certificates(machines []certs.Machine) string {
 	var b strings.Builder
-	head(&b, "salvor_certificates_seen", "Whether the host told its certificates.")
+	head(&b, "salvor_certificates_seen", "Whether the host's certificates could be read.")
 	for _, m := range machines {
 		seen := 0
 		if m.List != nil {
@@ -29,8 +29,8 @@ func Certificates(machines []certs.Machine) string {
 	for _, t := range []struct {
 		name, help string
 		of         func(certs.Certificate) time.Time
-	}{{"salvor_certificate_not_after_seconds", "When the certificate ends.", func(c certs.Certificate) time.Time { return c.NotAfter }},
-		{"salvor_certificate_not_before_seconds", "When the certificate begins.", func(c certs.Certificate) time.Time { return c.NotBefore }}} {
+	}{{"salvor_certificate_not_after_seconds", "When the certificate expires.", func(c certs.Certificate) time.Time { return c.NotAfter }},
+		{"salvor_certificate_not_before_seconds", "When the certificate becomes valid.", func(c certs.Certificate) time.Time { return c.NotBefore }}} {
 		head(&b, t.name, t.help)
 		each(func(m certs.Machine) {
 			for _, c := range m.Certificates {
@@ -38,19 +38,19 @@ func Certificates(machines []certs.Machine) string {
 			}
 		})
 	}
-	head(&b, "salvor_served_certificate_not_after_seconds", "When the certificate ends that a port shows.")
+	head(&b, "salvor_served_certificate_not_after_seconds", "When the certificate served on a port expires.")
 	each(func(m certs.Machine) {
 		for _, p := range m.Ports {
 			fmt.Fprintf(&b, "salvor_served_certificate_not_after_seconds{host=%s,program=%s,url=%s} %d\n", label(m.Host), label(p.Program), label(p.URL), p.Certificate.NotAfter.Unix())
 		}
 	})
-	head(&b, "salvor_certificate_not_loaded", "A program that has to be restarted to use the certificate on disk; always 1.")
+	head(&b, "salvor_certificate_not_loaded", "A component that has to be restarted to use the certificate on disk; always 1.")
 	each(func(m certs.Machine) {
 		for _, p := range m.Restart() {
 			fmt.Fprintf(&b, "salvor_certificate_not_loaded{host=%s,program=%s} 1\n", label(m.Host), label(p))
 		}
 	})
-	head(&b, "salvor_certificate_files_unread", "Number of files that are named and could not be read.")
+	head(&b, "salvor_certificate_files_unread", "Number of configured certificate files that could not be read.")
 	each(func(m certs.Machine) {
 		fmt.Fprintf(&b, "salvor_certificate_files_unread{host=%s} %d\n", label(m.Host), len(m.Unread))
 	})

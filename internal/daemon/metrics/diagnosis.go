@@ -7,10 +7,10 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// Diagnosis gives its level, findings and members.
+// Diagnosis renders the scenario, findings and member states of a diagnosis.
 func Diagnosis(d diagnose.Diagnosis) string {
 	var b strings.Builder
-	head(&b, "salvor_diagnosis_timestamp_seconds", "When the cluster was looked at.")
+	head(&b, "salvor_diagnosis_timestamp_seconds", "When the cluster was observed.")
 	fmt.Fprintf(&b, "salvor_diagnosis_timestamp_seconds %d\n", d.At.Unix())
 	head(&b, "salvor_scenario", "The incident as a whole, with its level; always 1.")
 	fmt.Fprintf(&b, "salvor_scenario{scenario=%s,availability=%s,data=%s} 1\n", label(string(d.Scenario)), label(string(d.Level.Availability)), label(string(d.Level.Data)))
@@ -37,19 +37,19 @@ func Diagnosis(d diagnose.Diagnosis) string {
 	for _, m := range d.Members {
 		fmt.Fprintf(&b, "salvor_member_state{member=%s,host=%s,state=%s} 1\n", label(m.Name), label(m.Host), label(string(m.State)))
 	}
-	head(&b, "salvor_unknown", "Number of things that matter and could not be observed.")
+	head(&b, "salvor_unknown", "Number of facts that affect the diagnosis and could not be observed.")
 	fmt.Fprintf(&b, "salvor_unknown %d\n", len(d.Unknown))
-	head(&b, "salvor_unjudged", "Number of facts that were wanted and could not be read.")
+	head(&b, "salvor_unjudged", "Number of requested facts that could not be read.")
 	fmt.Fprintf(&b, "salvor_unjudged %d\n", d.Unread())
 	return b.String()
 }
 
-// Alarms is what the alert rules of a cluster go by.
+// Alarms renders the metrics that the alert rules use.
 func Alarms(name string, d diagnose.Diagnosis) string {
 	var b strings.Builder
-	head(&b, "salvor_cluster", "The cluster that is watched, as its backups call it.")
+	head(&b, "salvor_cluster", "The monitored cluster, by the name used in its backups.")
 	fmt.Fprintf(&b, "salvor_cluster{cluster=%s} 1\n", label(name))
-	head(&b, "salvor_alarm", "A finding that nothing as grave explains.")
+	head(&b, "salvor_alarm", "A finding that is not explained by another one of at least the same severity.")
 	for _, f := range d.Alarms() {
 		fmt.Fprintf(&b, "salvor_alarm{code=%s,severity=%s,subject=%s} 1\n", label(string(f.Code)), label(string(f.Severity)), label(f.Subject))
 	}

@@ -1,5 +1,5 @@
-// Package metrics writes what was seen of a cluster in the text format of Prometheus 0.0.4,
-// in an order that does not change.
+// Package metrics renders observations of a cluster in the Prometheus text format 0.0.4, in a stable
+// order.
 package metrics
 
 import (
@@ -19,7 +19,7 @@ func label(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(strings.ToValidUTF8(s, "?")) + `"`
 }
 
-// Margins are how far etcd's members are from their limits. What is unknown has no line.
+// Margins renders how close the etcd members are to their limits. Unknown values are omitted.
 func Margins(f cluster.Facts) string {
 	var b strings.Builder
 	for _, m := range []struct {
@@ -27,12 +27,12 @@ func Margins(f cluster.Facts) string {
 		of         func(cluster.MemberFacts) (any, bool)
 	}{
 		{"db_bytes", "Size of the db.", func(m cluster.MemberFacts) (any, bool) { return m.Live.Value.DBSize, m.Live.OK }},
-		{"quota_bytes", "Size at which writes end.", func(m cluster.MemberFacts) (any, bool) {
+		{"quota_bytes", "Size of the db at which etcd rejects writes.", func(m cluster.MemberFacts) (any, bool) {
 			quota := cmp.Or(m.Live.Value.DBQuota, m.Metrics.Value.Quota)
 			return quota, quota > 0
 		}},
-		{"term", "Raft's term, which each election raises.", func(m cluster.MemberFacts) (any, bool) { return m.Live.Value.Term, m.Live.OK }},
-		{"fsync_p99_seconds", "Upper bound of 99 % of the log's syncs since the member started.", func(m cluster.MemberFacts) (any, bool) { return m.Metrics.Value.FsyncP99, m.Metrics.OK }},
+		{"term", "The raft term, which increases with each election.", func(m cluster.MemberFacts) (any, bool) { return m.Live.Value.Term, m.Live.OK }},
+		{"fsync_p99_seconds", "99th percentile of the WAL fsync duration since the member started.", func(m cluster.MemberFacts) (any, bool) { return m.Metrics.Value.FsyncP99, m.Metrics.OK }},
 	} {
 		head(&b, "salvor_etcd_"+m.name, m.help)
 		for _, member := range f.Config.Members {

@@ -13,26 +13,27 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Gate keeps a machine of the first control plane from starting beside a standby that has taken over.
-// It changes nothing: what is ordered after it waits.
+// Gate keeps a host of the primary from starting its control plane after a standby has taken over. It
+// changes nothing itself: the systemd units that are ordered after it just wait.
 type Gate struct {
-	// APIs are the standby's API servers, which accept the first one's Kubeconfig.
+	// APIs are the standby's API servers, which accept the primary's Kubeconfig.
 	APIs       []string
 	Kubeconfig string
-	// KubeSystemUID tells the first one's data.
+	// KubeSystemUID identifies the primary's data.
 	KubeSystemUID string
-	// Patience is how long a standby that does not answer holds the start up. Longer, and the
-	// first one could not start without it.
+	// Timeout is how long an unresponsive standby delays the start. It is limited so that the primary
+	// can start while the standby is down.
 	Patience time.Duration
 }
 
-// Wait returns when the control plane may start, and says why. Once the standby was seen to serve,
-// only its own word opens the gate. A gate that cannot ask, or whose credentials are refused,
-// fails: systemd shows that, and starts the rest.
-func (g Gate) Wait(ctx context.Context, tell func(i18n.Text)) error {
+// Wait returns when the control plane may start, and passes the reason to report. Once the standby has
+// been seen serving the primary's data, the gate opens only when the standby says it no longer does.
+// If the kubeconfig is unusable or rejected, Wait fails. systemd then shows the failure and starts the
+// other units anyway.
+func (g Gate) Wait(ctx context.Context, report func(i18n.Text)) error {
 	c, err := kube.Open(g.Kubeconfig, "")
 	if err != nil {
-		return blind(err)
+		return gateFailed(err)
 	}
 	c.Close()
 	for shut, end := false, time.Now().Add(g.Patience); ; {
@@ -41,16 +42,16 @@ func (g Gate) Wait(ctx context.Context, tell func(i18n.Text)) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err == nil && !serves:
-			tell(i18n.New("standby.gate-open"))
+			report(i18n.New("standby.gate-open"))
 			return nil
 		case err == nil && !shut:
 			shut = true
-			tell(i18n.New("standby.gate-shut", at))
-		case shut || time.Now().Before(end): // an API server that begins refuses everybody
-		case refuses(err):
-			return blind(err)
+			report(i18n.New("standby.gate-shut", at))
+		case shut || time.Now().Before(end): // an API server that is still starting rejects all clients
+		case isAuthError(err):
+			return gateFailed(err)
 		default:
-			tell(i18n.New("standby.gate-unsure", err))
+			report(i18n.New("standby.gate-unsure", err))
 			return nil
 		}
 		select {
@@ -60,22 +61,22 @@ func (g Gate) Wait(ctx context.Context, tell func(i18n.Text)) error {
 	}
 }
 
-func blind(err error) error {
-	return i18n.WithHint(i18n.Errorf("the gate protects nothing, and this machine's control plane starts: %w", err),
-		"if the standby has taken over, switch this machine off now: `salvor standby` tells, at the standby's site\n"+
-			"else give --kubeconfig a file that the standby accepts, and `systemctl restart salvor-gate`")
+func gateFailed(err error) error {
+	return i18n.WithHint(i18n.Errorf("the gate cannot query the standby, so this host's control plane is starting unprotected: %w", err),
+		"if the standby has taken over, power off this host now; run `salvor standby` at the standby's site to find out\n"+
+			"otherwise set --kubeconfig to a file that the standby accepts, and run `systemctl restart salvor-gate`")
 }
 
-// refuses tells that a server was reached, and that it and this machine do not trust each other.
-func refuses(err error) bool {
+// isAuthError reports whether a server was reached but authentication failed in either direction.
+func isAuthError(err error) bool {
 	var untrusted *tls.CertificateVerificationError
 	return kube.Answered(err, http.StatusUnauthorized) || kube.Answered(err, http.StatusForbidden) || errors.As(err, &untrusted)
 }
 
-// ask gives the word of the first API server that has one.
+// ask returns the first API server that responds, and whether it serves the primary's data.
 func (g Gate) ask(ctx context.Context) (at string, serves bool, err error) {
 	for _, at := range g.APIs {
-		uid, failed := g.whose(ctx, at)
+		uid, failed := g.kubeSystemUID(ctx, at)
 		if failed == nil {
 			return at, uid == g.KubeSystemUID, nil
 		}
@@ -84,7 +85,7 @@ func (g Gate) ask(ctx context.Context) (at string, serves bool, err error) {
 	return "", false, err
 }
 
-func (g Gate) whose(ctx context.Context, api string) (uid string, err error) {
+func (g Gate) kubeSystemUID(ctx context.Context, api string) (uid string, err error) {
 	c, err := kube.Open(g.Kubeconfig, api)
 	if err != nil {
 		return "", err
@@ -94,12 +95,12 @@ func (g Gate) whose(ctx context.Context, api string) (uid string, err error) {
 	defer cancel()
 	var namespace struct{ Metadata struct{ UID string } }
 	if _, err = c.Do(ctx, http.MethodGet, "/api/v1/namespaces/kube-system", nil, &namespace); err == nil && namespace.Metadata.UID == "" {
-		err = i18n.Errorf("%s is no API server", api)
+		err = i18n.Errorf("%s is not a Kubernetes API server", api)
 	}
 	return namespace.Metadata.UID, err
 }
 
-// Unit is the text of the systemd unit that holds some others back until the gate is open.
+// Unit returns a systemd unit that delays the units in before until the gate opens.
 func (g Gate) Unit(before []string) string {
 	words := []string{"salvor", "standby", "gate", "--kubeconfig", g.Kubeconfig, "--kube-system-uid", g.KubeSystemUID}
 	for _, at := range g.APIs {
@@ -108,10 +109,10 @@ func (g Gate) Unit(before []string) string {
 	for i, w := range words {
 		words[i] = cmdline.Quote(w)
 	}
-	return `# /etc/systemd/system/salvor-gate.service, on each machine of the first control plane that has an
-# API server. Then: systemctl enable salvor-gate
+	return `# Install as /etc/systemd/system/salvor-gate.service on each host of the primary that runs an
+# API server, then run: systemctl enable salvor-gate
 [Unit]
-Description=Salvor: no start beside a standby that has taken over
+Description=Salvor: block the control plane after a standby has taken over
 Wants=network-online.target
 After=network-online.target
 Before=` + strings.Join(before, " ") + `

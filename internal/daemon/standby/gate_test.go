@@ -31,7 +31,7 @@ func TestIntegrationGate(t *testing.T) {
 	if said, err := waits(2*time.Minute, func() {}); err != nil || !slices.Equal(said, []string{"standby.gate-open"}) {
 		t.Fatalf("a standby with its own data: %v, %v", said, err)
 	}
-	uid, err := g.whose(t.Context(), server.URL)
+	uid, err := g.kubeSystemUID(t.Context(), server.URL)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,5 @@
-// Package standby keeps a copy of one control plane's data ready for another, and tells
-// whether that one could stand in for it.
+// Package standby keeps a copy of a primary control plane's data on a standby, and checks whether the
+// standby could take over.
 package standby
 
 import (
@@ -30,38 +30,38 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// State is what a standby has.
+// State describes a standby's copy of the data, and the progress of a takeover.
 type State struct {
-	// Backup is the one from which the copy was made, At the moment that it shows.
+	// Backup is the ID of the backup that the copy was built from. At is the time of its data.
 	Backup   string    `json:"backup,omitempty"`
 	At       time.Time `json:"at,omitzero"`
 	Revision int64     `json:"revision,omitempty"`
-	// Bytes and SHA256 are those of its file.
+	// Bytes and SHA256 are the size and the checksum of the copy.
 	Bytes  int64  `json:"bytes,omitempty"`
 	SHA256 string `json:"sha256,omitempty"`
-	// KubeSystemUID tells whose data it is.
+	// KubeSystemUID identifies the Kubernetes cluster that the data belongs to.
 	KubeSystemUID string `json:"kubeSystemUID,omitempty"`
-	// ClusterID is that of the first one's etcd.
+	// ClusterID is the primary's etcd cluster ID.
 	ClusterID string `json:"clusterID,omitempty"`
-	// Settings are those that both control planes must share, keys as digests.
+	// Settings are the API server settings that both control planes must share. Keys appear as hashes.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Fenced is when a takeover began.
 	Fenced time.Time `json:"fenced,omitzero"`
-	// Case is that of its second plan.
+	// Case is the case that restores the data during the takeover.
 	Case string `json:"case,omitempty"`
-	// Pending are the first one's machines that were off then, and are not disabled yet.
+	// Pending lists the primary's hosts that were off during the takeover and are not disabled yet.
 	Pending []string `json:"pending,omitempty"`
 }
 
-// Folder holds the state and the copy, which is not sealed.
+// Dir is the directory that holds the state and the copy. The copy is not encrypted.
 type Folder string
 
-// FolderOf gives that of a machine for a first control plane.
-func FolderOf(h cluster.Host, first string) Folder {
-	return Folder(filepath.Join(h.State(), "standby", url.PathEscape(first)))
+// DirOf returns the directory on host h for the named primary cluster.
+func FolderOf(h cluster.Host, primary string) Folder {
+	return Folder(filepath.Join(h.State(), "standby", url.PathEscape(primary)))
 }
 
-// Whole reads the copy, and tells whether every byte is right.
+// Intact reports whether the copy matches its checksum.
 func (f Folder) Whole(s State) bool {
 	file, err := os.Open(f.Copy(s))
 	if err != nil {
@@ -73,12 +73,12 @@ func (f Folder) Whole(s State) bool {
 	return err == nil && hex.EncodeToString(sum.Sum(nil)) == s.SHA256
 }
 
-// Copy is the path of the snapshot.
+// Copy returns the path of the snapshot file.
 func (f Folder) Copy(s State) string { return filepath.Join(string(f), s.SHA256+".db") }
 
 func (f Folder) file() string { return filepath.Join(string(f), "state.json") }
 
-// Read gives the zero state where there is none.
+// Read returns the state, or the zero state if none is stored.
 func (f Folder) Read() (s State, err error) {
 	b, err := os.ReadFile(f.file())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -89,7 +89,7 @@ func (f Folder) Read() (s State, err error) {
 	return s, nil
 }
 
-// Change changes the state, one process at a time.
+// Change updates the state under a file lock, and deletes copies that the state no longer refers to.
 func (f Folder) Change(do func(*State) error) error {
 	lock, err := os.Open(string(f))
 	if err != nil {
@@ -106,7 +106,7 @@ func (f Folder) Change(do func(*State) error) error {
 	if err := do(&s); err != nil {
 		return err
 	}
-	b, _ := json.Marshal(s) // plain data
+	b, _ := json.Marshal(s) // cannot fail
 	if err := durable.WriteFile(f.file(), b, 0o600); err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (f Folder) Change(do func(*State) error) error {
 	return err
 }
 
-// Take makes a file below the folder the copy, unless there is a newer one.
+// Install makes a file below the directory the current copy, unless a newer intact copy exists.
 func (f Folder) Take(path string, next State) error {
 	return f.Change(func(s *State) error {
 		if s.At.After(next.At) && f.Whole(*s) {
@@ -131,7 +131,8 @@ func (f Folder) Take(path string, next State) error {
 	})
 }
 
-// Settings gives what an API server must have like the first one's, for nodes and pods to go on with it.
+// Settings returns the API server settings that must match the primary's for existing nodes and pods
+// to keep working.
 func Settings(c bundle.Command) map[string]string {
 	flags, out := cmdline.Flags(c.Argv), map[string]string{}
 	for _, name := range []string{"service-account-issuer", "service-cluster-ip-range"} {
@@ -146,12 +147,12 @@ func Settings(c bundle.Command) map[string]string {
 	return out
 }
 
-// Differing names the settings that are not the same.
+// Differing returns the names of the settings in a that have another value in b.
 func Differing(a, b map[string]string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(a)), func(name string) bool { return a[name] == b[name] })
 }
 
-// Misfits says why the API server of a machine could not serve the copy at the first one's URL.
+// Mismatches returns the reasons why a host's API server could not serve the copy at the primary's URL.
 func (s State) Misfits(host string, c bundle.Command, at string) (out []i18n.Text) {
 	for _, name := range Differing(Settings(c), s.Settings) {
 		out = append(out, i18n.New("standby.differs", host, name))
@@ -163,8 +164,8 @@ func (s State) Misfits(host string, c bundle.Command, at string) (out []i18n.Tex
 	return out
 }
 
-// Cramped names the members whose disks lack room for a takeover: for the copy as it arrives,
-// the data dir that is built of it, and a log.
+// SpaceProblems returns a message for each member without enough free space for a takeover, which needs
+// space for the copy, the data dir built from it, and a WAL.
 func (s State) Cramped(f cluster.Facts) (out []i18n.Text) {
 	need := 2*s.Bytes + 256<<20
 	for _, h := range f.Hosts {

@@ -2,30 +2,30 @@ package ups
 
 import "time"
 
-// Want is what the cluster should do.
+// Want is the state that the cluster should move to.
 type Want int
 
-// The wants.
+// The possible decisions.
 const (
-	// Wait: nothing is sure yet.
+	// Wait means that the power state is not stable yet.
 	Wait Want = iota
-	// Run: mains are steady.
+	// Run means that mains power is stable.
 	Run
-	// Prepare: they are away, and the battery lasts.
+	// Prepare means that mains power is out, but the battery has enough runtime left.
 	Prepare
-	// Stop: it does not.
+	// Stop means that the battery is running out.
 	Stop
 )
 
-// Mains follows the readings of a UPS.
+// Mains tracks the readings of a UPS.
 type Mains struct {
-	// Flicker is how long a change has to last.
+	// Flicker is how long a change of power source must last before it is acted on.
 	Flicker   time.Duration
 	last      Reading
 	at, since time.Time
 }
 
-// Note takes a reading.
+// Record records a reading.
 func (m *Mains) Note(r Reading, now time.Time) {
 	if m.at.IsZero() || r.OnBattery != m.last.OnBattery {
 		m.since = now
@@ -33,8 +33,8 @@ func (m *Mains) Note(r Reading, now time.Time) {
 	m.last, m.at = r, now
 }
 
-// Want decides, given the time that a stop needs. A UPS that falls silent on battery is
-// counted down; one that names no runtime is given a minute.
+// Want decides what to do, given the time that a shutdown needs. If the UPS stops responding while on
+// battery, its last runtime is counted down. A UPS that reports no runtime is given one minute.
 func (m *Mains) Want(now time.Time, need time.Duration) Want {
 	r := m.last
 	switch {

@@ -1,5 +1,5 @@
-// Package ups reads a UPS through NUT, and decides when a cluster stops and starts. It gives
-// the UPS no orders.
+// Package ups reads a UPS through Network UPS Tools (NUT), and decides when a cluster should stop and
+// start. It never sends commands to the UPS.
 package ups
 
 import (
@@ -15,16 +15,16 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Reading is what a UPS says.
+// Reading is the state that a UPS reports.
 type Reading struct {
 	OnBattery bool
-	// Low tells that the power ends any moment; so does a shutdown that NUT has forced.
+	// Low is true if power is about to fail, or NUT has forced a shutdown.
 	Low bool
-	// Runtime is how long the battery lasts; negative where the UPS does not say.
+	// Runtime is the remaining battery runtime. It is negative if the UPS does not report one.
 	Runtime time.Duration
 }
 
-// Read asks upsd for NAME@HOST[:PORT] (RFC 9271).
+// Read queries upsd for the UPS NAME@HOST[:PORT] (RFC 9271).
 func Read(ctx context.Context, ups string) (r Reading, err error) {
 	name, address, _ := strings.Cut(ups, "@")
 	if _, _, err := net.SplitHostPort(address); err != nil {
@@ -41,16 +41,16 @@ func Read(ctx context.Context, ups string) (r Reading, err error) {
 		fmt.Fprintf(c, "GET VAR %s %s\n", name, variable)
 		lines.Scan()
 		if _, err := fmt.Sscanf(lines.Text(), "VAR "+name+" "+variable+" %q", &value); err != nil {
-			return "", cmp.Or(lines.Err(), i18n.Errorf("upsd answers %.80q", lines.Text()))
+			return "", cmp.Or(lines.Err(), i18n.Errorf("unexpected response from upsd: %.80q", lines.Text()))
 		}
 		return value, nil
 	}
 	status, err := get("ups.status")
 	has := func(word string) bool { return slices.Contains(strings.Fields(status), word) }
 	if !has("OL") && !has("OB") && !has("FSD") {
-		return r, cmp.Or(err, i18n.Errorf("its status is %.80q", status))
+		return r, cmp.Or(err, i18n.Errorf("unexpected UPS status %.80q", status))
 	}
-	r = Reading{OnBattery: has("OB") && !has("CAL") || has("FSD"), Low: has("LB") || has("FSD"), Runtime: -1} // CAL is its own test
+	r = Reading{OnBattery: has("OB") && !has("CAL") || has("FSD"), Low: has("LB") || has("FSD"), Runtime: -1} // CAL is a battery calibration
 	seconds, _ := get("battery.runtime")
 	if d, err := time.ParseDuration(seconds + "s"); err == nil {
 		r.Runtime = d

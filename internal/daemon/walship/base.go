@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// baseNeeded is the entry that a backup must hold for a replay to reach the newest entry.
+// baseNeeded returns the entry that a backup must include for a replay to reach the newest entry.
 func (p progress) baseNeeded() uint64 {
 	if p.unreadable.Last > 0 {
 		return max(p.first, p.unreadable.Last+1)
@@ -17,13 +17,13 @@ func (p progress) baseNeeded() uint64 {
 	return p.first
 }
 
-// bases makes sure that a backup exists to replay the log on. It checks whenever the log
+// maintainBase makes sure that a backup exists to replay the log on. It checks whenever the log
 // starts again, and once a round, because backups can be deleted at any time.
-func (s *Shipper) bases(ctx context.Context) {
-	var trouble complaint
+func (s *Shipper) maintainBase(ctx context.Context) {
+	var trouble errorLog
 	var checked time.Time
 	for wait := time.Second; pause(ctx, wait); {
-		v := s.look()
+		v := s.currentView()
 		need, have := uint64(0), uint64(math.MaxUint64)
 		for _, l := range s.lanes {
 			p := l.progress(v.Timeline)
@@ -38,26 +38,26 @@ func (s *Shipper) bases(ctx context.Context) {
 		err := s.ensureBase(ctx, v.Timeline, need)
 		if err != nil && wait > s.Round {
 			for _, l := range s.lanes {
-				l.note(v.Timeline, func(p *progress) { p.baseless = p.baseNeeded() > p.based })
+				l.update(v.Timeline, func(p *progress) { p.baseless = p.baseNeeded() > p.based })
 			}
 		}
 		if wait = min(2*wait, 30*s.Round); err == nil {
 			wait = time.Second
 		}
-		trouble.note(s, "making a backup to go on from", err)
+		trouble.note(s, i18n.Textf("taking a base backup"), err)
 	}
 }
 
-// ensureBase makes a backup unless one holds an entry.
+// ensureBase takes a backup, unless one already includes the entry need.
 func (s *Shipper) ensureBase(ctx context.Context, t raftlog.Timeline, need uint64) error {
 	var lookErr error
 	lacking := func() bool {
 		var index uint64
 		if index, lookErr = s.FindBase(ctx, t, need); lookErr != nil {
-			return false // no target would take a backup either
+			return false // no target would accept a backup either
 		}
 		for _, l := range s.lanes {
-			l.note(t, func(p *progress) {
+			l.update(t, func(p *progress) {
 				vanished := index < p.based
 				p.based, p.baseless = index, p.baseNeeded() > index && (p.baseless || vanished)
 			})

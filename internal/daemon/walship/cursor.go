@@ -10,27 +10,27 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// blockBytes is about how much of the log goes into one block at most.
+// blockBytes is the approximate maximum size of the entries in one block.
 const blockBytes = 2 << 20
 
-// errOtherHistory says that the member's entry is not the one that was shipped under its
-// index: the cluster was restored with its old ID, or its disks were put back in time.
-var errOtherHistory = i18n.Errorf("the member's log is of another history than the target's")
+// errOtherHistory reports that the member's entry differs from the one shipped with the same index.
+// The cluster was restored with its old ID, or its disks were reverted.
+var errOtherHistory = i18n.Errorf("the member's WAL and the log on the target belong to different histories")
 
-// cursor carries the member's log on from where a block on a target ends.
+// cursor reads the member's WAL from where a block on a target ends.
 type cursor struct {
 	lane *lane
 	log  *datadir.Follower
-	// tail is the header of that block; zero where the target holds nothing.
+	// tail is the header of that block. It is zero if the target has no blocks.
 	tail raftlog.Header
-	// unsent were read from the log, and are not on the target yet.
+	// unsent holds the entries that were read from the WAL but are not on the target yet.
 	unsent []raftlog.Entry
-	// latest, where a gap is filled, is the time of what follows it.
+	// latest is set when filling a gap. It is the time of the first entry after the gap.
 	latest time.Time
 }
 
-// behind makes a cursor that goes on behind the furthest of some segments.
-func (l *lane) behind(ctx context.Context, v view, held raftlog.Segments) (*cursor, error) {
+// cursorAfter returns a cursor that continues after the furthest of the segments.
+func (l *lane) cursorAfter(ctx context.Context, v view, held raftlog.Segments) (*cursor, error) {
 	if len(held) == 0 {
 		return &cursor{lane: l, log: l.follow(v, v.Start)}, nil
 	}
@@ -48,7 +48,7 @@ func (c *cursor) close() {
 	}
 }
 
-// read fills unsent, if it is empty and the log has more.
+// read fills unsent if it is empty and the WAL has more entries.
 func (c *cursor) read(applied datadir.Applied) error {
 	for len(c.unsent) == 0 {
 		entries, err := c.log.Read(applied, blockBytes)
@@ -66,15 +66,15 @@ func (c *cursor) read(applied datadir.Applied) error {
 	return nil
 }
 
-// jumps tells that the log lacks entries before those that are unsent.
-func (c *cursor) jumps() bool { return c.tail.Last > 0 && c.unsent[0].Index > c.tail.Last+1 }
+// skipsEntries reports whether entries are missing between the target's last entry and unsent.
+func (c *cursor) skipsEntries() bool { return c.tail.Last > 0 && c.unsent[0].Index > c.tail.Last+1 }
 
-// send puts what is unsent on the target.
+// send writes the unsent entries to the target.
 func (c *cursor) send(ctx context.Context, t raftlog.Timeline) error {
 	l, h := c.lane, raftlog.Header{Timeline: t, Prev: c.tail.Sum}
-	if c.jumps() {
+	if c.skipsEntries() {
 		h.Prev = ""
-		h.Gap = fmt.Sprintf("the log of member %s lacked them: etcd had purged them and the spool had not kept them, or the member got a snapshot in their place", l.Member.Name)
+		h.Gap = fmt.Sprintf("the WAL of member %s did not have them: etcd purged them before they were spooled, or the member received a snapshot instead", l.Member.Name)
 	}
 	var revision int64
 	if c.tail.Last > 0 {
@@ -82,7 +82,7 @@ func (c *cursor) send(ctx context.Context, t raftlog.Timeline) error {
 	}
 	h.Marks = l.marks.within(raftlog.Span{First: c.unsent[0].Index, Last: c.unsent[len(c.unsent)-1].Index}, revision, l.Now())
 	for i, m := range h.Marks {
-		if !c.latest.IsZero() && m.At.After(c.latest) { // this agent began later, and knows no better
+		if !c.latest.IsZero() && m.At.After(c.latest) { // this agent started later, so its own time is too late
 			h.Marks[i].At = c.latest
 		}
 	}

@@ -6,11 +6,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// lane serves one target, with a place in the log of its own: a slow one stops nobody.
+// lane ships to one target. Each lane has its own position, so a slow target does not delay the others.
 type lane struct {
 	*Shipper
 	target target.Target
@@ -20,17 +21,17 @@ type lane struct {
 	known progress
 }
 
-// progress is what a target was seen to hold of a timeline.
+// progress is what a target is known to hold of a timeline.
 type progress struct {
 	timeline raftlog.Timeline
-	// first and last bound the entries behind the last gap. verified is the last one of
-	// which more than a segment's name was read.
+	// first and last bound the entries after the last gap. verified is the last entry known from a
+	// segment's contents, rather than from its name.
 	first, last, verified uint64
-	// settled is the entry up to which this agent's log can add nothing.
+	// settled is the entry up to which this agent's WAL has nothing to add.
 	settled uint64
-	// gap is the last one, if there is any.
+	// gap is the newest gap, or nil.
 	gap *raftlog.Gap
-	// listed is when the target was last asked for its list, moved when it last took something.
+	// listed is when the target was last listed, and moved when it last accepted a block.
 	listed, moved time.Time
 	// lastListed is the last entry that any list has shown. othersAt is when a list last
 	// showed new entries that only another agent can have shipped.
@@ -45,7 +46,7 @@ type progress struct {
 	unreadable raftlog.Fault
 	// truncated is set if the target has lost its newest entries.
 	truncated bool
-	// newest is a later timeline that the target has: that of a recovery which was rolled back.
+	// newest is a later timeline on the target, left by a recovery that was rolled back.
 	newest raftlog.Timeline
 	err    error
 }
@@ -59,11 +60,11 @@ func (l *lane) progress(t raftlog.Timeline) progress {
 	return l.known
 }
 
-// note changes what is known of a timeline, unless that has ended.
-func (l *lane) note(t raftlog.Timeline, change func(*progress)) {
+// update changes the progress of a timeline, unless it is no longer the current one.
+func (l *lane) update(t raftlog.Timeline, change func(*progress)) {
 	l.lock.Lock()
 	defer l.lock.Unlock()
-	if l.look().Timeline != t {
+	if l.currentView().Timeline != t {
 		return
 	}
 	if l.known.timeline != t {
@@ -72,12 +73,12 @@ func (l *lane) note(t raftlog.Timeline, change func(*progress)) {
 	change(&l.known)
 }
 
-// ship sends what is new whenever the member was asked, while this agent has the turn.
+// ship sends new entries after each poll of the member, while this agent holds the lease.
 func (l *lane) ship(ctx context.Context) {
 	var c *cursor
 	var of session
 	var sent time.Time
-	var trouble complaint
+	var trouble errorLog
 	for {
 		select {
 		case <-l.wake:
@@ -85,9 +86,9 @@ func (l *lane) ship(ctx context.Context) {
 			c.close()
 			return
 		}
-		v := l.look()
+		v := l.currentView()
 		var truncated bool
-		l.note(v.Timeline, func(p *progress) { truncated, p.truncated = p.truncated, false })
+		l.update(v.Timeline, func(p *progress) { truncated, p.truncated = p.truncated, false })
 		if v.session != of || truncated {
 			c.close()
 			c, of, sent = nil, v.session, time.Time{}
@@ -98,20 +99,20 @@ func (l *lane) ship(ctx context.Context) {
 		var err error
 		sent = time.Now()
 		if c, err = l.catchUp(ctx, v, c); ctx.Err() == nil {
-			l.note(v.Timeline, func(p *progress) { p.err = err })
-			trouble.note(l.Shipper, "shipping to target "+l.target.Name(), err)
+			l.update(v.Timeline, func(p *progress) { p.err = err })
+			trouble.note(l.Shipper, i18n.Textf("shipping to target %s", l.target.Name()), err)
 		}
 	}
 }
 
-// catchUp sends all that the member has applied, and gives the cursor to go on with.
+// catchUp sends all entries that the member has applied, and returns the cursor to continue with.
 func (l *lane) catchUp(ctx context.Context, v view, c *cursor) (_ *cursor, err error) {
 	if c == nil {
 		if c, err = l.resume(ctx, v); err != nil {
 			return nil, err
 		}
 	}
-	for l.look().session == v.session {
+	for l.currentView().session == v.session {
 		if err := c.read(v.applied); err != nil {
 			c.close()
 			return nil, err
@@ -123,7 +124,7 @@ func (l *lane) catchUp(ctx context.Context, v view, c *cursor) (_ *cursor, err e
 		if err := c.send(ctx, v.Timeline); err != nil {
 			return c, err
 		}
-		l.note(v.Timeline, func(p *progress) {
+		l.update(v.Timeline, func(p *progress) {
 			if c.tail.Gap != "" {
 				p.gap = &raftlog.Gap{From: before + 1, To: c.tail.First - 1, Why: c.tail.Gap}
 			}
@@ -145,15 +146,15 @@ func (l *lane) resume(ctx context.Context, v view) (c *cursor, err error) {
 			return nil, err
 		}
 		if timelines := all.Timelines(); len(timelines) > 0 && timelines[0] > v.Timeline {
-			l.note(v.Timeline, func(p *progress) { p.newest = timelines[0] })
+			l.update(v.Timeline, func(p *progress) { p.newest = timelines[0] })
 		}
-		if c, err = l.behind(ctx, v, all.Of(v.Timeline)); !errors.Is(err, raftlog.ErrBad) {
+		if c, err = l.cursorAfter(ctx, v, all.Of(v.Timeline)); !errors.Is(err, raftlog.ErrBad) {
 			break
 		}
 		l.Log("log: %v", err)
 	}
 	if err == nil {
-		l.note(v.Timeline, func(p *progress) { p.last, p.verified = c.tail.Last, c.tail.Last })
+		l.update(v.Timeline, func(p *progress) { p.last, p.verified = c.tail.Last, c.tail.Last })
 	}
 	return c, err
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// maxMarks bounds the memory while a target is away: past it, every other mark goes.
+// maxMarks limits memory use while a target is down. At the limit, every second mark is dropped.
 const maxMarks = 20_000
 
 // marks remembers when entries were committed, until all targets have them.
@@ -20,13 +20,13 @@ type marks struct {
 
 type mark struct {
 	raftlog.Mark
-	noted time.Time // by the clock that nobody can set
+	noted time.Time // on the monotonic clock
 }
 
 func (m *marks) add(next raftlog.Mark) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.all = m.all[:m.behind(next.Index)]; len(m.all) > 0 && m.all[len(m.all)-1].Index == next.Index {
+	if m.all = m.all[:m.firstAfter(next.Index)]; len(m.all) > 0 && m.all[len(m.all)-1].Index == next.Index {
 		return
 	}
 	if len(m.all) == maxMarks {
@@ -38,8 +38,8 @@ func (m *marks) add(next raftlog.Mark) {
 	m.all = append(m.all, mark{next, time.Now()})
 }
 
-// behind is the place of the first mark behind an index.
-func (m *marks) behind(index uint64) int {
+// firstAfter returns the position of the first mark after an index.
+func (m *marks) firstAfter(index uint64) int {
 	return sort.Search(len(m.all), func(i int) bool { return m.all[i].Index > index })
 }
 
@@ -49,20 +49,21 @@ func (m *marks) forget() {
 	m.all = nil
 }
 
-// release drops the marks up to an index, but for the last of them.
+// release drops the marks up to an index, except for the last of them.
 func (m *marks) release(index uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.all = slices.Delete(m.all, 0, max(0, m.behind(index)-1))
+	m.all = slices.Delete(m.all, 0, max(0, m.firstAfter(index)-1))
 }
 
-// within gives the marks of a span, and always one for its end. Where none was taken
-// there, it has the next later time and the next earlier revision, at least known.
+// within returns the marks in a span, always including one for its last entry. If none was recorded
+// there, that mark gets the time of the next mark and the revision of the previous one, but at least
+// the revision known.
 func (m *marks) within(s raftlog.Span, known int64, now time.Time) (out []raftlog.Mark) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	to := m.behind(s.Last)
-	for _, one := range m.all[m.behind(s.First-1):to] {
+	to := m.firstAfter(s.Last)
+	for _, one := range m.all[m.firstAfter(s.First-1):to] {
 		out = append(out, one.Mark)
 	}
 	if len(out) > 0 && out[len(out)-1].Index == s.Last {
@@ -78,11 +79,11 @@ func (m *marks) within(s raftlog.Span, known int64, now time.Time) (out []raftlo
 	return append(out, end)
 }
 
-// waiting is how long the oldest entry behind an index had been committed at a time.
+// waiting returns how long before at the first entry after index was committed.
 func (m *marks) waiting(index uint64, at time.Time) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if i := m.behind(index); i < len(m.all) {
+	if i := m.firstAfter(index); i < len(m.all) {
 		return max(0, at.Sub(m.all[i].noted))
 	}
 	return 0

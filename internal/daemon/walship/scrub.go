@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// sweepBytes is how much a sweep reads in a round, on average. Buckets charge for it.
+	// sweepBytes is the average amount that a sweep reads per round. Object stores charge for reads.
 	sweepBytes = 1 << 20
 	// requestBytes is the least that a segment counts for, which limits the number of requests.
 	requestBytes = 64 << 10
@@ -16,7 +16,7 @@ const (
 	readAttempts = 3
 )
 
-// scrubber reads a target's segments again and again, to find damage before a recovery does.
+// scrubber reads a target's segments periodically, to find damage before a recovery does.
 type scrubber struct {
 	// recent covers the log after the newest backup, and older the rest. They are separate
 	// so that days of history do not delay the part that a recovery needs.
@@ -78,7 +78,7 @@ func (l *lane) scrub(ctx context.Context, s *scrubber, t raftlog.Timeline, all r
 
 func (l *lane) noteFault(t raftlog.Timeline, f raftlog.Fault) {
 	var isNew bool
-	l.note(t, func(p *progress) {
+	l.update(t, func(p *progress) {
 		if f.Kind == raftlog.Lost || f.Kind == raftlog.NotShipped {
 			p.baseless = p.baseless || p.based > 0 && f.Last >= p.based
 		} else if isNew = f.Last > p.unreadable.Last; isNew {

@@ -1,11 +1,10 @@
-// Package walship puts the raft log of one etcd member on the targets of a vault while
-// etcd writes it. It only reads etcd's files, and locks none.
+// Package walship copies the raft log of an etcd member to the vault's targets as etcd writes it. It
+// only reads etcd's files, and never locks them.
 //
-// Every member's agent runs a Shipper. One of them has the turn and ships; all of them
-// note when entries were committed, keep the files that a target still lacks, and close
-// gaps from their own log. Only committed entries are shipped, and those are the same on
-// every member: two that ship at once waste requests and harm nothing. What counts as
-// shipped is what was read from the target.
+// The agent on every member runs a Shipper. The one that holds the lease ships. All of them record
+// when entries were committed, keep the WAL files that a target still lacks, and fill gaps from their
+// own WAL. Only committed entries are shipped, and those are the same on every member, so two agents
+// that ship at once waste requests but do no harm. Progress is resumed from the contents of the target.
 package walship
 
 import (
@@ -15,20 +14,21 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// Config is what a Shipper is made of.
+// Config configures a Shipper.
 type Config struct {
 	Member cluster.Member
 	Client cluster.TLS
 	Store  *raftlog.Store
-	Who    string // this agent
+	Who    string // the name of this agent
 	// Every is how often new entries are shipped.
 	Every time.Duration
-	// Spool is the folder for files that etcd purges before they were shipped, and
-	// SpoolBytes how much of them is kept.
+	// Spool is the directory that preserves WAL files which etcd purges before they are shipped.
+	// SpoolBytes limits its size.
 	Spool      string
 	SpoolBytes int64
 	// Keys are what the shipped log is expected to be encrypted for.
@@ -36,14 +36,15 @@ type Config struct {
 	// FindBase returns the entry that a backup of a timeline holds. It is less than need
 	// only if no backup holds that entry.
 	FindBase func(ctx context.Context, t raftlog.Timeline, need uint64) (uint64, error)
-	// Backup makes a backup, if it is still wanted after the one in progress.
+	// Backup takes a backup, if it is still wanted after the one in progress.
 	Backup func(ctx context.Context, wanted func() bool) error
-	// Notify tells that a target's state has changed; it may be nil.
+	// Notify is called when a target's state changes. It may be nil.
 	Notify func(context.Context, raftlog.Standing) error
 	Log    func(format string, args ...any)
-	// Round is how often targets are listed and segments merged: a minute if left out.
+	// Round is how often targets are listed and segments merged. The default is one minute.
 	Round time.Duration
-	// Now labels entries; nothing is ordered or timed by it. time.Now if left out.
+	// Now supplies the timestamps of entries, and is not used for ordering or timeouts. The default is
+	// time.Now.
 	Now func() time.Time
 }
 
@@ -57,28 +58,28 @@ type Shipper struct {
 	view view
 }
 
-// view is what was last learnt from the member.
+// view is the latest state reported by the member.
 type view struct {
 	session
-	applied  datadir.Applied // zero while the member does not answer
+	applied  datadir.Applied // zero while the member does not respond
 	answered time.Time
 	// reached is the last entry that the member was seen to apply.
 	reached uint64
 }
 
-// silent reports whether the member has not answered for a while.
+// silent reports whether the member has not responded for a while.
 func (v view) silent(d time.Duration) bool { return v.applied.Index == 0 && time.Since(v.answered) > d }
 
-// session is what a lane's place in the log rests on: when it changes, the lane asks
-// its target anew.
+// session is the state that a lane's position depends on. When it changes, the lane reads its position
+// from the target again.
 type session struct {
 	raftlog.Current
 	cluster, member cluster.ID
-	// shipping is since when this agent has the turn; zero while it has not.
+	// shipping is when this agent started shipping, or zero if it is not.
 	shipping time.Time
 }
 
-// New makes a Shipper; nothing is asked of anybody yet.
+// New returns a Shipper without contacting the member or any target.
 func New(c Config) *Shipper {
 	c.Round = cmp.Or(c.Round, time.Minute)
 	if c.Now == nil {
@@ -91,41 +92,41 @@ func New(c Config) *Shipper {
 	return s
 }
 
-// Run ships until ctx ends. Nothing else ends it: trouble shows in Standings. It does
-// not wait for a target that hangs.
+// Run ships until ctx is done. Errors do not stop it, and are reported by Statuses. It does not wait for
+// a target that hangs.
 func (s *Shipper) Run(ctx context.Context) {
 	for _, l := range s.lanes {
 		go l.ship(ctx)
-		go l.tend(ctx)
+		go l.maintain(ctx)
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() { s.spool(ctx) })
-	wg.Go(func() { s.bases(ctx) })
-	wg.Go(func() { s.tell(ctx) })
+	wg.Go(func() { s.maintainBase(ctx) })
+	wg.Go(func() { s.sendAlerts(ctx) })
 	(&watcher{Shipper: s}).run(ctx)
 	wg.Wait()
 }
 
-func (s *Shipper) look() view {
+func (s *Shipper) currentView() view {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.view
 }
 
-// Shipping reports whether this agent has the turn. The turn expires while its member is down.
+// Shipping reports whether this agent holds the lease. The lease expires while its member is down.
 func (s *Shipper) Shipping() bool {
-	v := s.look()
-	return v.ships() && !v.silent(turnTTL)
+	v := s.currentView()
+	return v.ships() && !v.silent(leaseTTL)
 }
 
 func (s session) ships() bool { return !s.shipping.IsZero() && s.Timeline != "" }
 
-// follow reads the member's log, and what the spool has kept of it.
+// follow reads the member's WAL, including the files in the spool.
 func (s *Shipper) follow(v view, from uint64) *datadir.Follower {
 	return datadir.Follow(v.cluster, from, s.Member.WAL(), s.spoolDir(v))
 }
 
-// pause waits, and tells whether to go on.
+// pause waits for d. It returns false if ctx is done first.
 func pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -135,15 +136,15 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// complaint logs a trouble when it begins and when it ends, not at every try.
-type complaint struct{ made bool }
+// errorLog logs an error when it first occurs and when it clears, rather than on every attempt.
+type errorLog struct{ failing bool }
 
-func (c *complaint) note(s *Shipper, what string, err error) {
+func (c *errorLog) note(s *Shipper, what i18n.Text, err error) {
 	switch {
-	case err != nil && !c.made:
-		s.Log("log: %s fails: %v", what, err)
-	case err == nil && c.made:
-		s.Log("log: %s works again", what)
+	case err != nil && !c.failing:
+		s.Log("log: %s failed: %v", what, err)
+	case err == nil && c.failing:
+		s.Log("log: %s is working again", what)
 	}
-	c.made = err != nil
+	c.failing = err != nil
 }

@@ -16,23 +16,23 @@ import (
 )
 
 const (
-	// reserve is the room that the spool leaves on its disk, which may be etcd's.
+	// reserve is the free space that the spool leaves on its disk, which it may share with etcd.
 	reserve = 2 << 30
-	// uncopied is how many finished files are left to etcd where they cannot be linked.
-	// It keeps five unless it is told otherwise, and most are shipped long before.
+	// uncopied is how many of the newest finished files are not copied if they cannot be hard-linked.
+	// etcd keeps five by default, and most are shipped long before they are purged.
 	uncopied = 1
 )
 
-// spoolDir belongs to one log: another timeline or member has files of the same names.
+// spoolDir is specific to a timeline and a member, because others have files with the same names.
 func (s *Shipper) spoolDir(v view) string {
 	return filepath.Join(s.Spool, string(v.Timeline)+"."+v.member.String())
 }
 
 // spool keeps the files and marks that a target still lacks.
 func (s *Shipper) spool(ctx context.Context) {
-	var trouble complaint
+	var trouble errorLog
 	for pause(ctx, min(s.Round, 2*time.Second)) {
-		v, settled := s.look(), uint64(math.MaxUint64)
+		v, settled := s.currentView(), uint64(math.MaxUint64)
 		if v.Timeline == "" {
 			continue
 		}
@@ -41,19 +41,20 @@ func (s *Shipper) spool(ctx context.Context) {
 		}
 		s.marks.release(settled)
 		sp := spool{wal: s.Member.WAL(), dir: s.spoolDir(v), bound: s.SpoolBytes, reserve: reserve}
-		trouble.note(s, "keeping unshipped files", sp.keep(settled))
+		trouble.note(s, i18n.Textf("spooling unshipped WAL files"), sp.keep(settled))
 	}
 }
 
-// spool is a folder in which finished files of a log outlive etcd's purge.
+// spool is a directory that preserves finished WAL files after etcd has purged them.
 type spool struct {
 	wal, dir       string
 	bound, reserve int64
 }
 
-var errSpoolFull = i18n.Errorf("vault.log.spool is used up, or the disk nearly: the oldest files are given up, which may leave a gap")
+var errSpoolFull = i18n.Errorf("the spool has reached vault.log.spool, or its disk is nearly full: dropping the oldest files, which may leave a gap")
 
-// keep makes the folder hold the files from an entry on, the newest as far as they fit.
+// keep makes the directory hold the files with entries after from. If they do not all fit, it keeps the
+// newest.
 func (s spool) keep(from uint64) error {
 	files, err := datadir.LogFiles(s.wal, s.dir)
 	if err != nil {
@@ -66,7 +67,7 @@ func (s spool) keep(from uint64) error {
 	room := s.bound
 	for i := len(files) - 2; i >= 0 && files[i+1].Index > from; i-- {
 		info, failed := os.Stat(files[i].Path)
-		if failed != nil { // purged just now: the spool's is the only one left
+		if failed != nil { // just purged, so only the spool has it
 			info, failed = os.Stat(filepath.Join(s.dir, filepath.Base(files[i].Path)))
 		}
 		if failed != nil {
@@ -77,14 +78,14 @@ func (s spool) keep(from uint64) error {
 			break
 		}
 		kept = append(kept, filepath.Base(files[i].Path))
-		err = errors.Join(err, s.hold(files[i].Path, len(kept) > uncopied))
+		err = errors.Join(err, s.preserve(files[i].Path, len(kept) > uncopied))
 	}
-	return errors.Join(err, only(s.dir, kept...), only(filepath.Dir(s.dir), filepath.Base(s.dir)))
+	return errors.Join(err, removeAllExcept(s.dir, kept...), removeAllExcept(filepath.Dir(s.dir), filepath.Base(s.dir)))
 }
 
-// hold links a file into the folder. Where that cannot be, as across mounts, it is
-// copied if its purge is near.
-func (s spool) hold(path string, urgent bool) error {
+// preserve hard-links a file into the directory. If that fails, for example across mounts, it copies the
+// file, but only if urgent is set because etcd will purge it soon.
+func (s spool) preserve(path string, urgent bool) error {
 	to := filepath.Join(s.dir, filepath.Base(path))
 	if _, err := os.Stat(to); err == nil || os.Link(path, to) == nil || !urgent {
 		return nil
@@ -98,7 +99,7 @@ func (s spool) hold(path string, urgent bool) error {
 	if err != nil {
 		return err
 	}
-	// Not synced, which would hold etcd's own syncs up; every record has its checksum.
+	// The copy is not synced, because that would delay etcd's own syncs. Every record has a checksum.
 	_, err = io.Copy(&durable.Early{File: dst}, src)
 	if err = errors.Join(err, dst.Close()); err != nil {
 		return err
@@ -106,8 +107,8 @@ func (s spool) hold(path string, urgent bool) error {
 	return os.Rename(to+".part", to)
 }
 
-// only removes from a folder of the spool all but some names.
-func only(dir string, names ...string) error {
+// removeAllExcept removes everything in dir except the given names.
+func removeAllExcept(dir string, names ...string) error {
 	all, err := os.ReadDir(dir)
 	for _, e := range all {
 		if !slices.Contains(names, e.Name()) {
@@ -117,9 +118,9 @@ func only(dir string, names ...string) error {
 	return err
 }
 
-// Spooled is how many bytes the spool holds.
+// Spooled returns the size of the spool in bytes.
 func (s *Shipper) Spooled() (n int64) {
-	all, _ := os.ReadDir(s.spoolDir(s.look())) // no folder holds nothing
+	all, _ := os.ReadDir(s.spoolDir(s.currentView())) // a missing directory is empty
 	for _, e := range all {
 		if info, err := e.Info(); err == nil {
 			n += info.Size()

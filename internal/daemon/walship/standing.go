@@ -3,17 +3,17 @@ package walship
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// Standings says how each target stands. An agent without the turn knows that as of
-// its last list.
+// Statuses returns the status of each target. For an agent without the lease, it is as of the last
+// listing.
 func (s *Shipper) Standings() (all []raftlog.Standing) {
-	v := s.look()
+	v := s.currentView()
 	stopped := s.stopped(v)
 	for _, l := range s.lanes {
 		p := l.progress(v.Timeline)
@@ -30,7 +30,7 @@ func (s *Shipper) Standings() (all []raftlog.Standing) {
 			one.Why = p.err.Error()
 		}
 		if stopped {
-			one.State, one.Why = raftlog.Stopped, fmt.Sprintf("member %s does not answer", s.Member.Name)
+			one.State, one.Why = raftlog.Stopped, i18n.Textf("member %s is not responding", s.Member.Name).String()
 		}
 		all = append(all, one)
 	}
@@ -42,7 +42,7 @@ func (s *Shipper) stopped(v view) bool {
 	if !v.silent(takeoverGrace) {
 		return false
 	}
-	looked := v.Timeline == "" // then there is nothing to look for
+	looked := v.Timeline == "" // without a timeline there is nothing to check
 	for _, l := range s.lanes {
 		p := l.progress(v.Timeline)
 		if p.othersAt.After(v.answered) && time.Since(p.othersAt) < s.Round+takeoverGrace {
@@ -53,84 +53,84 @@ func (s *Shipper) stopped(v view) bool {
 	return looked || v.silent(takeoverGrace+s.Round) // every target may hang
 }
 
-// toldKey holds what was last told of each target, for the agent that takes over.
-const toldKey = "/salvor/log/told"
+// alertStateKey is the etcd key that holds the last alert for each target, for the agent that takes over.
+const alertStateKey = "/salvor/log/told"
 
-// told is what somebody was told of a target.
-type told struct {
+// alertState is the last alert that was sent about a target.
+type alertState struct {
 	Trouble raftlog.State `json:"trouble,omitempty"`
-	Gap     uint64        `json:"gap,omitempty"` // its last entry
+	Gap     uint64        `json:"gap,omitempty"` // the last entry of the gap
 }
 
-// tell notifies of every change of a target's state, and of every gap, once. The agent
-// with the turn does it.
-func (s *Shipper) tell(ctx context.Context) {
-	var trouble complaint
+// sendAlerts sends one notification for each change of a target's state, and for each gap. Only the
+// lease holder raises alerts.
+func (s *Shipper) sendAlerts(ctx context.Context) {
+	var trouble errorLog
 	var turn time.Time
-	said := map[string]told{}
+	sent := map[string]alertState{}
 	// private are the targets with an alert that could not be recorded in etcd. No other
-	// agent knows of it, so this one has to resolve it, with or without the turn.
+	// agent knows of it, so this one has to resolve it, with or without the lease.
 	private := map[string]bool{}
 	for s.Notify != nil && pause(ctx, time.Second) {
-		v := s.look()
-		if v.ships() && time.Since(v.shipping) < s.Round/6 { // it catches up first
+		v := s.currentView()
+		if v.ships() && time.Since(v.shipping) < s.Round/6 { // let it catch up first
 			continue
 		}
 		if v.ships() && v.shipping != turn {
 			turn = v.shipping
-			for target, shared := range s.readTold(ctx) {
+			for target, shared := range s.readAlertState(ctx) {
 				if !private[target] {
-					said[target] = shared
+					sent[target] = shared
 				}
 			}
 		}
 		for _, one := range s.Standings() {
-			now := told{Gap: said[one.Target].Gap}
+			now := alertState{Gap: sent[one.Target].Gap}
 			if v.ships() {
-				now = news(&one, said[one.Target])
+				now = nextAlertState(&one, sent[one.Target])
 			} else if !private[one.Target] || one.State != raftlog.UpToDate {
 				continue
-			} else if s.readTold(ctx)[one.Target].Trouble != "" { // the new agent has its own alert to resolve
+			} else if s.readAlertState(ctx)[one.Target].Trouble != "" { // the new agent has its own alert to resolve
 				delete(private, one.Target)
 				continue
 			}
-			if now == said[one.Target] {
+			if now == sent[one.Target] {
 				continue
 			}
 			err := s.Notify(ctx, one)
-			if trouble.note(s, "telling the webhook", err); err != nil {
+			if trouble.note(s, i18n.Textf("calling the webhook"), err); err != nil {
 				pause(ctx, s.Round/6)
 				break
 			}
-			said[one.Target] = now
-			recorded := v.ships() && s.writeTold(ctx, said)
+			sent[one.Target] = now
+			recorded := v.ships() && s.writeAlertState(ctx, sent)
 			private[one.Target] = now.Trouble != "" && !recorded
 		}
 	}
 }
 
-// readTold returns what the agents have told, or nothing if etcd does not answer.
-func (s *Shipper) readTold(ctx context.Context) (said map[string]told) {
-	s.ask(ctx, func(ctx context.Context, c *etcd.Client) {
-		if text, found, _ := c.Read(ctx, toldKey); found {
+// readAlertState returns the shared alert state, or nil if etcd does not respond.
+func (s *Shipper) readAlertState(ctx context.Context) (said map[string]alertState) {
+	s.withClient(ctx, func(ctx context.Context, c *etcd.Client) {
+		if text, found, _ := c.Read(ctx, alertStateKey); found {
 			_ = json.Unmarshal([]byte(text), &said)
 		}
 	})
 	return said
 }
 
-func (s *Shipper) writeTold(ctx context.Context, said map[string]told) (ok bool) {
-	s.ask(ctx, func(ctx context.Context, c *etcd.Client) {
+func (s *Shipper) writeAlertState(ctx context.Context, said map[string]alertState) (ok bool) {
+	s.withClient(ctx, func(ctx context.Context, c *etcd.Client) {
 		text, _ := json.Marshal(said)
-		ok = c.Put(ctx, toldKey, string(text)) == nil
+		ok = c.Put(ctx, alertStateKey, string(text)) == nil
 	})
 	return ok
 }
 
-// news is what there is to tell of a standing. A gap is told also where a backup has
-// answered it already.
-func news(s *raftlog.Standing, before told) told {
-	now := told{Gap: before.Gap}
+// nextAlertState returns the alert state for a status. A new gap is reported even if a backup already
+// covers it, in which case s is changed to show the gap.
+func nextAlertState(s *raftlog.Standing, before alertState) alertState {
+	now := alertState{Gap: before.Gap}
 	if s.Gap != nil && s.Gap.To != before.Gap {
 		s.State, now.Gap = raftlog.Gapped, s.Gap.To
 	}
@@ -140,9 +140,10 @@ func news(s *raftlog.Standing, before told) told {
 	return now
 }
 
-// ask does with the member what may fail: without etcd something is told twice.
-func (s *Shipper) ask(ctx context.Context, do func(context.Context, *etcd.Client)) {
-	ctx, cancel := context.WithTimeout(ctx, 2*askLimit)
+// withClient calls do with a client for the member, if it is reachable. A failure only means that an
+// alert may be sent twice.
+func (s *Shipper) withClient(ctx context.Context, do func(context.Context, *etcd.Client)) {
+	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 	defer cancel()
 	if c, err := etcd.Dial(ctx, s.Member.ClientURLs, s.Client); err == nil {
 		defer c.Close()

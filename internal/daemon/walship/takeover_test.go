@@ -38,7 +38,7 @@ func TestMemberDown(t *testing.T) {
 				s := New(Config{Store: store, Every: time.Second, Log: t.Logf})
 				s.view = view{session: session{Current: raftlog.Current{Timeline: timeline}, shipping: time.Now()}, answered: time.Now(), reached: 10}
 				w := watcher{Shipper: s, now: s.view, confirmed: time.Now()}
-				go s.lanes[0].tend(t.Context())
+				go s.lanes[0].maintain(t.Context())
 
 				stopped := false
 				for second := range 40 {

@@ -10,44 +10,44 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// tending is what the rounds of one session remember.
-type tending struct {
-	hopeless map[raftlog.Span]bool // gaps that this log cannot close
-	scrubber scrubber
+// maintenance is the state that the rounds of one session share.
+type maintenance struct {
+	unfillable map[raftlog.Span]bool // gaps that this member's WAL cannot fill
+	scrubber   scrubber
 }
 
-// tend lists the target once a round, and closes the gaps that this member's log can.
-// Where this agent has the turn, it also scrubs and merges.
-func (l *lane) tend(ctx context.Context) {
-	var trouble complaint
+// maintain lists the target once a round, and fills the gaps for which this member's WAL has the entries.
+// If this agent holds the lease, it also scrubs and merges.
+func (l *lane) maintain(ctx context.Context) {
+	var trouble errorLog
 	var of session
 	var tended time.Time
-	var state *tending
+	var state *maintenance
 	for pause(ctx, min(l.Round, time.Second)) {
-		v := l.look()
+		v := l.currentView()
 		// One extra round finds out whether another agent has taken over from a silent member.
 		probe := v.silent(takeoverGrace) && tended.Sub(v.answered) < takeoverGrace
 		if due := v.session != of || probe || time.Since(tended) >= l.Round; v.Timeline == "" || !due {
 			continue
 		}
 		if v.session != of {
-			state = &tending{hopeless: map[raftlog.Span]bool{}}
+			state = &maintenance{unfillable: map[raftlog.Span]bool{}}
 		}
 		of, tended = v.session, time.Now()
 		if err := l.round(ctx, v, state); ctx.Err() == nil {
-			trouble.note(l.Shipper, "looking after target "+l.target.Name(), err)
+			trouble.note(l.Shipper, i18n.Textf("maintaining target %s", l.target.Name()), err)
 		}
 	}
 }
 
 // survey lists the target's segments of the current timeline, without the entries that are
 // found damaged.
-func (l *lane) survey(ctx context.Context, v view, state *tending) (raftlog.Segments, error) {
+func (l *lane) survey(ctx context.Context, v view, state *maintenance) (raftlog.Segments, error) {
 	begin, before := time.Now(), l.progress(v.Timeline)
 	all, err := l.Store.List(ctx, l.target)
 	all = all.Of(v.Timeline)
-	last, reached := all.Furthest().Last, l.look().reached
-	l.note(v.Timeline, func(p *progress) {
+	last, reached := all.Furthest().Last, l.currentView().reached
+	l.update(v.Timeline, func(p *progress) {
 		if p.listed = begin; !v.ships() {
 			p.err = err
 		}
@@ -61,19 +61,19 @@ func (l *lane) survey(ctx context.Context, v view, state *tending) (raftlog.Segm
 	}
 	l.scrub(ctx, &state.scrubber, v.Timeline, all)
 	all = l.Store.Readable(all)
-	l.note(v.Timeline, func(p *progress) {
+	l.update(v.Timeline, func(p *progress) {
 		// If more was shipped meanwhile, the next round finds a gap instead.
 		p.truncated = all.Furthest().Last < before.verified && p.verified == before.verified
 	})
 	return all, nil
 }
 
-func (l *lane) round(ctx context.Context, v view, state *tending) error {
+func (l *lane) round(ctx context.Context, v view, state *maintenance) error {
 	all, err := l.survey(ctx, v, state)
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	hopeless := state.hopeless
+	hopeless := state.unfillable
 	spans := all.Spans()
 	newest, known := spans[len(spans)-1], l.progress(v.Timeline)
 	if newest.First != known.first {
@@ -85,8 +85,8 @@ func (l *lane) round(ctx context.Context, v view, state *tending) error {
 			hopeless[gap], err = !closed && failed == nil, errors.Join(err, failed)
 		}
 	}
-	l.note(v.Timeline, func(p *progress) {
-		if p.first <= newest.Last { // else a gap has opened since the list was made
+	l.update(v.Timeline, func(p *progress) {
+		if p.first <= newest.Last { // otherwise a gap has opened since the listing
 			p.first, p.gap = newest.First, known.gap
 		}
 		if !v.ships() {
@@ -102,13 +102,13 @@ func (l *lane) round(ctx context.Context, v view, state *tending) error {
 	return err
 }
 
-// fill ships the entries of a gap as far as this member's log has them, and the one
-// behind it: by that one a reader sees that both sides are of one history.
+// fill ships the entries of a gap, as far as this member's WAL has them. It also ships the entry after the
+// gap, which lets a reader verify that both sides belong to the same history.
 func (l *lane) fill(ctx context.Context, v view, all raftlog.Segments, gap raftlog.Span) (closed bool, err error) {
 	if v.applied.Index <= gap.Last {
-		return false, i18n.Errorf("the member has not got as far as a gap yet")
+		return false, i18n.Errorf("the member has not applied the entries of a gap yet")
 	}
-	c, err := l.behind(ctx, v, all.Where(func(s raftlog.Segment) bool { return s.Last < gap.First }))
+	c, err := l.cursorAfter(ctx, v, all.Where(func(s raftlog.Segment) bool { return s.Last < gap.First }))
 	if err != nil {
 		return false, err
 	}
@@ -117,7 +117,7 @@ func (l *lane) fill(ctx context.Context, v view, all raftlog.Segments, gap raftl
 	for c.tail.Last <= gap.Last {
 		if err := c.read(v.applied); errors.Is(err, errOtherHistory) {
 			return false, nil
-		} else if err != nil || len(c.unsent) == 0 || c.jumps() {
+		} else if err != nil || len(c.unsent) == 0 || c.skipsEntries() {
 			return false, err
 		}
 		c.unsent = slices.DeleteFunc(c.unsent, func(e raftlog.Entry) bool { return e.Index > gap.Last+1 })
@@ -125,6 +125,6 @@ func (l *lane) fill(ctx context.Context, v view, all raftlog.Segments, gap raftl
 			return false, err
 		}
 	}
-	l.Log("log: the gap from entry %d to %d on target %s is closed", gap.First, gap.Last, l.target.Name())
+	l.Log("log: filled the gap from entry %d to %d on target %s", gap.First, gap.Last, l.target.Name())
 	return true, nil
 }

@@ -7,47 +7,48 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
 const (
-	turnKey = "/salvor/log/turn"
-	// turnTTL is how long a dead agent keeps the turn. An election adds its own time.
-	turnTTL = 4 * time.Second
+	leaseKey = "/salvor/log/turn"
+	// leaseTTL is how long a dead agent keeps the lease. An etcd election extends it.
+	leaseTTL = 4 * time.Second
 	// takeoverGrace is how long other agents have to take over from a member that is down,
-	// before the log counts as stopped. It covers an election and the expiry of the turn.
+	// before the log counts as stopped. It covers an election and the expiry of the lease.
 	takeoverGrace = 2 * raftlog.Slack
-	// askLimit is how long the member may take for an answer.
-	askLimit = time.Second
-	// listLimit is how long targets are waited for when a timeline is numbered. One that
-	// is slower and has a higher number makes yet another begin.
+	// requestTimeout is the timeout for a request to the member.
+	requestTimeout = time.Second
+	// listLimit is the timeout for listing the targets when numbering a new timeline. If a slower target
+	// turns out to have a higher number, another timeline is started.
 	listLimit = 2 * time.Second
 )
 
-// watcher asks the member how far it is, and holds the turn. It speaks to this member
-// alone: an agent whose member is cut off loses the turn to one that has the log.
+// watcher polls the member's applied index and holds the lease. It talks only to its own member, so an
+// agent whose member is partitioned loses the lease to one that has the newer entries.
 type watcher struct {
 	*Shipper
 	client *etcd.Client
 	now    view
-	turn   *etcd.Turn
-	// stale tells that the timeline in etcd is not this history's.
+	lease  *etcd.Turn
+	// stale is true if the timeline recorded in etcd does not belong to this history.
 	stale bool
 	// newest is the last timeline that this agent knows of.
 	newest raftlog.Timeline
-	// resting is until when the turn is left to others.
+	// resting is the time until which this agent leaves the lease to others.
 	resting time.Time
-	// confirmed is when etcd last told who has the turn.
+	// confirmed is when the lease holder was last read from etcd.
 	confirmed time.Time
 }
 
 func (w *watcher) run(ctx context.Context) {
 	tick := time.NewTicker(min(w.Every, time.Second))
 	defer tick.Stop()
-	defer w.hangUp(ctx)
-	var trouble complaint
+	defer w.disconnect(ctx)
+	var trouble errorLog
 	for {
 		err := w.status(ctx)
 		w.publish()
@@ -59,11 +60,11 @@ func (w *watcher) run(ctx context.Context) {
 		}
 		if w.overtaken() {
 			w.Log("log: another agent has taken over")
-			w.endTurn(ctx)
+			w.releaseLease(ctx)
 			w.now.shipping = time.Time{}
 			w.publish()
 		}
-		trouble.note(w.Shipper, "asking member "+w.Member.Name, err)
+		trouble.note(w.Shipper, i18n.Textf("polling member %s", w.Member.Name), err)
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -75,7 +76,7 @@ func (w *watcher) run(ctx context.Context) {
 // overtaken reports whether another agent ships while this one cannot learn that from
 // etcd, because its member is down or cut off.
 func (w *watcher) overtaken() bool {
-	if !w.now.ships() || time.Since(w.confirmed) < turnTTL {
+	if !w.now.ships() || time.Since(w.confirmed) < leaseTTL {
 		return false
 	}
 	return slices.ContainsFunc(w.lanes, func(l *lane) bool { return l.progress(w.now.Timeline).othersAt.After(w.confirmed) })
@@ -94,7 +95,7 @@ func (w *watcher) publish() {
 	}
 }
 
-// status notes how far the member has applied its log.
+// status records the member's applied index and revision.
 func (w *watcher) status(ctx context.Context) (err error) {
 	w.now.applied = datadir.Applied{}
 	if w.client == nil {
@@ -102,59 +103,59 @@ func (w *watcher) status(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	ask, cancel := context.WithTimeout(ctx, askLimit)
+	ask, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	live, err := w.client.Status(ask)
 	if err != nil {
 		if !etcd.Expired(ask) { // a new connection does not back off, and reads renewed certificates
-			w.hangUp(ctx)
+			w.disconnect(ctx)
 		}
 		return err
 	}
 	if live.ClusterID != w.now.cluster {
-		w.endTurn(ctx)
+		w.releaseLease(ctx)
 		w.now = view{}
 		w.marks.forget()
 	}
 	w.now.cluster, w.now.member, w.now.applied = live.ClusterID, live.MemberID, datadir.Applied{Index: live.AppliedIndex, Term: live.Term}
 	w.now.answered, w.now.reached = time.Now(), live.AppliedIndex
 	if live.Index != live.AppliedIndex {
-		live.Revision-- // it may be that of the entry which is being applied
+		live.Revision-- // the revision may belong to the entry that is being applied
 	}
 	w.marks.add(raftlog.Mark{Index: live.AppliedIndex, Revision: live.Revision, At: w.Now().UTC().Truncate(time.Millisecond)})
 	return nil
 }
 
-func (w *watcher) hangUp(ctx context.Context) {
-	w.endTurn(ctx)
+func (w *watcher) disconnect(ctx context.Context) {
+	w.releaseLease(ctx)
 	if w.client != nil {
-		_ = w.client.Close() // nothing is under way
+		_ = w.client.Close() // no request is in flight
 		w.client = nil
 	}
 }
 
-func (w *watcher) endTurn(ctx context.Context) {
-	if w.turn == nil {
+func (w *watcher) releaseLease(ctx context.Context) {
+	if w.lease == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askLimit)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer cancel()
-	_ = w.turn.End(ctx) // or it expires
-	w.turn = nil
+	_ = w.lease.End(ctx) // otherwise it expires
+	w.lease = nil
 }
 
-// agree finds out who ships, and into which timeline. Who ships goes on until another
-// is known to: the last entries of a cluster that has lost its quorum matter most.
+// agree determines which agent ships, and to which timeline. An agent keeps shipping until another is
+// known to have taken over, because the last entries of a cluster that has lost quorum matter most.
 func (w *watcher) agree(ctx context.Context) error {
 	shipped := w.survey()
-	ask, cancel := context.WithTimeout(ctx, askLimit)
+	ask, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	keys, err := w.client.ReadAll(ask, "/salvor/log/")
 	if err != nil {
 		return err
 	}
 	w.confirmed = time.Now()
-	if shipped > w.now.applied.Index { // after that read the member has all that was ever committed
+	if shipped > w.now.applied.Index { // after that linearizable read, the member has every committed entry
 		if err := w.status(ctx); err != nil {
 			return err
 		}
@@ -162,9 +163,9 @@ func (w *watcher) agree(ctx context.Context) error {
 	}
 	before := w.now.session
 	w.adopt(raftlog.ParseCurrent([]byte(keys[raftlog.TimelineKey])))
-	err = w.hold(ctx, keys[turnKey])
+	err = w.updateLease(ctx, keys[leaseKey])
 	if !w.now.shipping.IsZero() && (w.stale || w.now.Timeline == "") {
-		err = errors.Join(err, w.renew(ctx))
+		err = errors.Join(err, w.startTimeline(ctx))
 	}
 	if w.now.session != before {
 		w.publish()
@@ -172,7 +173,7 @@ func (w *watcher) agree(ctx context.Context) error {
 	return err
 }
 
-// survey takes in what the lanes have found, and gives the last entry that a target holds.
+// survey collects what the lanes have found, and returns the last entry that any target holds.
 func (w *watcher) survey() (last uint64) {
 	for _, l := range w.lanes {
 		p := l.progress(w.now.Timeline)
@@ -182,7 +183,7 @@ func (w *watcher) survey() (last uint64) {
 	return last
 }
 
-// adopt takes the timeline that etcd names, unless it came there with a restore.
+// adopt switches to the timeline recorded in etcd, unless a restore brought it from another cluster.
 func (w *watcher) adopt(named raftlog.Current) {
 	if w.newest = max(w.newest, named.Timeline); !named.Timeline.Of(w.now.cluster.String()) {
 		named = raftlog.Current{}
@@ -194,41 +195,41 @@ func (w *watcher) adopt(named raftlog.Current) {
 	}
 }
 
-// hold takes the turn where it is free, and gives it up where it is of no use here.
-func (w *watcher) hold(ctx context.Context, holder string) (err error) {
-	if holder == w.Who && !w.helpless() {
+// updateLease acquires the lease if it is free, and releases it if this agent is making no progress.
+func (w *watcher) updateLease(ctx context.Context, holder string) (err error) {
+	if holder == w.Who && !w.isStuck() {
 		return nil
 	}
-	w.endTurn(ctx)
+	w.releaseLease(ctx)
 	if holder == w.Who {
-		w.resting = time.Now().Add(turnTTL)
+		w.resting = time.Now().Add(leaseTTL)
 		return nil
 	}
 	if holder == "" && time.Now().Before(w.resting) {
 		return nil
 	}
 	if holder == "" {
-		ask, cancel := context.WithTimeout(ctx, 2*askLimit)
+		ask, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 		defer cancel()
-		w.turn, err = w.client.Take(ask, turnKey, w.Who, turnTTL)
+		w.lease, err = w.client.Take(ask, leaseKey, w.Who, leaseTTL)
 	}
 	if holder != "" || errors.Is(err, etcd.ErrTaken) {
 		w.now.shipping = time.Time{}
 		return nil
 	}
-	if w.now.shipping.IsZero() { // also without the turn: under an alarm nobody gets it
-		w.Log("log: this agent ships, from member %s", w.Member.Name)
+	if w.now.shipping.IsZero() { // even without the lease, which no agent can get while etcd has an alarm
+		w.Log("log: this agent is now shipping the WAL of member %s", w.Member.Name)
 		w.now.shipping = time.Now()
 	}
 	if err != nil {
-		w.resting = time.Now().Add(turnTTL)
+		w.resting = time.Now().Add(leaseTTL)
 	}
 	return err
 }
 
-// helpless tells that this agent has got nothing onto any target for long, or nothing onto
-// one for very long. Another may reach them, or have a log that can be read.
-func (w *watcher) helpless() bool {
+// isStuck reports whether this agent has shipped nothing to any target for a while, or nothing to one
+// target for ten times as long. Another agent may reach the targets, or have a readable WAL.
+func (w *watcher) isStuck() bool {
 	long, stuck := w.Every+w.Round/2, 0
 	for _, l := range w.lanes {
 		if p := l.progress(w.now.Timeline); time.Since(p.moved) > long && w.marks.waiting(p.last, time.Now()) > long {
@@ -239,13 +240,13 @@ func (w *watcher) helpless() bool {
 	return stuck == len(w.lanes) && tried > long || stuck > 0 && tried > 10*long
 }
 
-// renew begins a new timeline where the cluster has none of its own: at the first
-// start, after a restore, and after a rollback to before the newest one.
-func (w *watcher) renew(ctx context.Context) error {
+// startTimeline starts a new timeline if the cluster has none of its own. That happens at the first start,
+// after a restore, and after a rollback to before the newest timeline.
+func (w *watcher) startTimeline(ctx context.Context) error {
 	listing, cancel := context.WithTimeout(ctx, listLimit)
 	defer cancel()
 	all, _ := w.Store.ListAll(listing)
-	ask, cancel := context.WithTimeout(ctx, 2*askLimit)
+	ask, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 	defer cancel()
 	newest := slices.Max(append(all.Timelines(), w.newest))
 	next := raftlog.Current{Timeline: newest.Next(w.now.cluster.String()), Start: w.now.applied.Index}
@@ -256,7 +257,7 @@ func (w *watcher) renew(ctx context.Context) error {
 	if err := w.client.Put(ask, raftlog.TimelineKey, string(value)); err != nil {
 		return err
 	}
-	w.Log("log: timeline %s begins with entry %d", next.Timeline, next.Start)
+	w.Log("log: timeline %s starts at entry %d", next.Timeline, next.Start)
 	w.now.Current, w.stale = next, false
 	return nil
 }

@@ -17,16 +17,16 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// served is a resource in one of its versions.
+// served is one version of a resource.
 type served struct {
 	api.Resource
 	Version string
 	Table   table.Kind
-	// Fields are those by which objects may be selected, beside name and namespace.
+	// Fields are the fields that a field selector may use, besides name and namespace.
 	Fields []string
-	Custom bool // it has a definition
-	// Fixed tells that an object is shown in the version that it is stored in: only a
-	// webhook of the cluster could convert it.
+	Custom bool // defined by a CRD
+	// Fixed is true if objects are returned in their storage version, because only the cluster's
+	// conversion webhook could convert them.
 	Fixed bool
 }
 
@@ -38,39 +38,39 @@ func (s served) groupResource() schema.GroupResource {
 	return schema.GroupResource{Group: s.Group, Resource: s.Name}
 }
 
-// catalogue is all that is served.
-type catalogue struct {
-	groups      []apidiscoveryv2.APIGroupDiscovery
-	resources   map[schema.GroupVersionResource]served
-	definitions []definition
+// catalog lists the resources that are served.
+type catalog struct {
+	groups    []apidiscoveryv2.APIGroupDiscovery
+	resources map[schema.GroupVersionResource]served
+	crds      []crd
 }
 
-// newCatalogue finds out what of a source can be served: the resources of Kubernetes as
-// the source's own API server described them, or, where nobody kept that, as a recent
-// release has them; and the custom ones by their definitions.
-func newCatalogue(ctx context.Context, s *objects.Source) (*catalogue, error) {
-	c := &catalogue{resources: map[schema.GroupVersionResource]served{}}
-	stored := paths(s)
-	groups, err := described(s, stored)
+// newCatalog determines which resources of a source can be served. Built-in resources come from the
+// discovery data saved with the source, or else from that of a recent Kubernetes release. Custom
+// resources come from their CRDs.
+func newCatalog(ctx context.Context, s *objects.Source) (*catalog, error) {
+	c := &catalog{resources: map[schema.GroupVersionResource]served{}}
+	stored := storedPaths(s)
+	groups, err := discoveryOf(s, stored)
 	if err != nil {
 		return nil, err
 	}
 	for _, g := range groups {
-		if err := c.builtin(ctx, s, g); err != nil {
+		if err := c.addBuiltin(ctx, s, g); err != nil {
 			return nil, err
 		}
 	}
-	if c.definitions, err = definitions(ctx, s, stored); err != nil {
+	if c.crds, err = loadCRDs(ctx, s, stored); err != nil {
 		return nil, err
 	}
-	for _, d := range c.definitions {
-		c.custom(d)
+	for _, d := range c.crds {
+		c.addCustom(d)
 	}
 	return c, nil
 }
 
-// paths lists under what below /registry/ something is stored.
-func paths(s *objects.Source) map[string]bool {
+// storedPaths returns the resource paths below /registry/ that have at least one key.
+func storedPaths(s *objects.Source) map[string]bool {
 	all := map[string]bool{}
 	s.Keys(kube.Root, func(key []byte) bool {
 		if p, ok := kube.Split(string(key)); ok {
@@ -81,16 +81,16 @@ func paths(s *objects.Source) map[string]bool {
 	return all
 }
 
-// described gives discovery as the source keeps it, else as it was published: that
-// has all that can be turned on, so a version that is not stable is left out where
-// there is a stable one, or no object.
-func described(s *objects.Source, stored map[string]bool) ([]apidiscoveryv2.APIGroupDiscovery, error) {
+// discoveryOf returns the discovery data saved with the source, or else the data published with
+// Kubernetes. The published data includes every optional API, so an alpha or beta version is dropped
+// if the resource has a stable version or no objects.
+func discoveryOf(s *objects.Source, stored map[string]bool) ([]apidiscoveryv2.APIGroupDiscovery, error) {
 	core, err := s.Described(api.CoreName)
 	if err != nil {
 		return nil, err
 	}
 	if rest, err := s.Described(api.GroupsName); core != nil && rest != nil || err != nil {
-		return kept(core, rest, err)
+		return parseDiscovery(core, rest, err)
 	}
 	groups, err := api.PublishedDiscovery()
 	for _, g := range groups {
@@ -108,7 +108,7 @@ func described(s *objects.Source, stored map[string]bool) ([]apidiscoveryv2.APIG
 	return groups, err
 }
 
-func kept(core, rest []byte, err error) ([]apidiscoveryv2.APIGroupDiscovery, error) {
+func parseDiscovery(core, rest []byte, err error) ([]apidiscoveryv2.APIGroupDiscovery, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -120,9 +120,9 @@ func kept(core, rest []byte, err error) ([]apidiscoveryv2.APIGroupDiscovery, err
 	return append(first, others...), err
 }
 
-// builtin takes of a group what etcd holds, and the questions about access. Of several
-// versions of a resource those are left out in which its objects cannot be shown.
-func (c *catalogue) builtin(ctx context.Context, from *objects.Source, g apidiscoveryv2.APIGroupDiscovery) error {
+// addBuiltin adds a group's resources that are stored in etcd, and the access review resources. If a
+// resource has several versions, those to which its objects cannot be converted are skipped.
+func (c *catalog) addBuiltin(ctx context.Context, from *objects.Source, g apidiscoveryv2.APIGroupDiscovery) error {
 	versions := map[string]int{}
 	for _, v := range g.Versions {
 		for _, r := range v.Resources {
@@ -131,7 +131,7 @@ func (c *catalogue) builtin(ctx context.Context, from *objects.Source, g apidisc
 	}
 	for _, v := range g.Versions {
 		for _, r := range v.Resources {
-			if answered(r.Resource) {
+			if isReview(r.Resource) {
 				r.Verbs, r.Subresources = []string{"create"}, nil
 				c.describe(g.Name, v.Version, r)
 				continue
@@ -143,7 +143,7 @@ func (c *catalogue) builtin(ctx context.Context, from *objects.Source, g apidisc
 			known.Group, known.Name, known.Kind, known.Namespaced = g.Name, r.Resource, r.ResponseKind.Kind, r.Scope == apidiscoveryv2.ScopeNamespace
 			s := served{Resource: known, Version: v.Version, Fields: fieldsOf(known)}
 			if versions[r.Resource] > 1 {
-				if shown, err := s.shows(ctx, from); err != nil {
+				if shown, err := s.canConvert(ctx, from); err != nil {
 					return err
 				} else if !shown {
 					versions[r.Resource]--
@@ -157,8 +157,8 @@ func (c *catalogue) builtin(ctx context.Context, from *objects.Source, g apidisc
 	return nil
 }
 
-// shows tries whether the first object of a resource can be shown in this version.
-func (s served) shows(ctx context.Context, from *objects.Source) (bool, error) {
+// canConvert reports whether the first object of a resource can be converted to this version.
+func (s served) canConvert(ctx context.Context, from *objects.Source) (bool, error) {
 	can := true
 	err := from.Each(ctx, kube.Root+s.Path+"/", func(o objects.Object) error {
 		if o.Unreadable != nil {
@@ -167,15 +167,15 @@ func (s served) shows(ctx context.Context, from *objects.Source) (bool, error) {
 		if obj, err := api.Decode(o.Stored, o.Modified); err == nil {
 			_, can = api.Convert(obj, s.kind())
 		}
-		return errEnough
+		return errStop
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStop) {
 		err = nil
 	}
 	return can, err
 }
 
-func (c *catalogue) custom(d definition) {
+func (c *catalog) addCustom(d crd) {
 	for _, v := range d.versions {
 		r := api.Resource{Group: d.group, Name: d.names.Plural, Kind: d.names.Kind, Namespaced: d.namespaced, Path: api.Path(d.group, d.names.Plural)}
 		scope := apidiscoveryv2.ScopeCluster
@@ -188,14 +188,14 @@ func (c *catalogue) custom(d definition) {
 	}
 }
 
-func (c *catalogue) add(s served, r apidiscoveryv2.APIResourceDiscovery) {
+func (c *catalog) add(s served, r apidiscoveryv2.APIResourceDiscovery) {
 	r.Verbs, r.Subresources = []string{"get", "list", "watch"}, nil
 	c.describe(s.Group, s.Version, r)
 	c.resources[schema.GroupVersionResource{Group: s.Group, Version: s.Version, Resource: s.Name}] = s
 }
 
-// describe puts a resource into discovery, in the place of one that is there.
-func (c *catalogue) describe(group, version string, r apidiscoveryv2.APIResourceDiscovery) {
+// describe adds a resource to discovery, replacing any entry with the same name.
+func (c *catalog) describe(group, version string, r apidiscoveryv2.APIResourceDiscovery) {
 	i := slices.IndexFunc(c.groups, func(g apidiscoveryv2.APIGroupDiscovery) bool { return g.Name == group })
 	if i < 0 {
 		i = len(c.groups)

@@ -17,13 +17,13 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// definition is what a CustomResourceDefinition says of its objects.
-type definition struct {
+// crd holds the parts of a CustomResourceDefinition that are needed to serve its objects.
+type crd struct {
 	group      string
 	names      names
 	namespaced bool
-	webhook    bool // converts them
-	versions   []definedVersion
+	webhook    bool // conversion needs a webhook
+	versions   []crdVersion
 }
 
 type names struct {
@@ -34,24 +34,24 @@ type names struct {
 	Categories []string `json:"categories"`
 }
 
-type definedVersion struct {
+type crdVersion struct {
 	name   string
 	table  table.Kind
 	fields []string
 	schema json.RawMessage
 }
 
-// definitions reads all definitions of a source. A kind whose objects are there without
-// their definition, as in a backup of some namespaces, is known by its first object.
-func definitions(ctx context.Context, s *objects.Source, stored map[string]bool) ([]definition, error) {
-	var all []definition
+// loadCRDs reads all CRDs of a source. If objects exist without their CRD, as in a backup of selected
+// namespaces, the CRD is inferred from the first object.
+func loadCRDs(ctx context.Context, s *objects.Source, stored map[string]bool) ([]crd, error) {
+	var all []crd
 	known := map[string]bool{}
 	err := s.Each(ctx, kube.Root+api.Path("apiextensions.k8s.io", "customresourcedefinitions")+"/", func(o objects.Object) error {
 		b, err := o.JSON()
 		if err != nil {
-			return nil // it is listed by its name
+			return nil // an unreadable CRD is only listed by name
 		}
-		if d, err := readDefinition(b); err == nil && len(d.versions) > 0 {
+		if d, err := parseCRD(b); err == nil && len(d.versions) > 0 {
 			all = append(all, d)
 			known[api.Path(d.group, d.names.Plural)] = true
 		}
@@ -69,24 +69,24 @@ func definitions(ctx context.Context, s *objects.Source, stored map[string]bool)
 			if o.Version == "" {
 				return nil
 			}
-			all = append(all, definition{group: r.Group, namespaced: o.Namespace != "", webhook: true,
+			all = append(all, crd{group: r.Group, namespaced: o.Namespace != "", webhook: true,
 				names:    names{Plural: r.Name, Singular: strings.ToLower(o.Kind), Kind: o.Kind},
-				versions: []definedVersion{{name: o.Version, table: table.For(schema.GroupKind{Group: o.Group, Kind: o.Kind})}}})
-			return errEnough
+				versions: []crdVersion{{name: o.Version, table: table.For(schema.GroupKind{Group: o.Group, Kind: o.Kind})}}})
+			return errStop
 		})
-		if err != nil && !errors.Is(err, errEnough) {
+		if err != nil && !errors.Is(err, errStop) {
 			return nil, err
 		}
 	}
-	slices.SortFunc(all, func(a, b definition) int {
+	slices.SortFunc(all, func(a, b crd) int {
 		return strings.Compare(a.group+"/"+a.names.Plural, b.group+"/"+b.names.Plural)
 	})
 	return all, nil
 }
 
-var errEnough = i18n.Errorf("enough")
+var errStop = i18n.Errorf("iteration stopped")
 
-func readDefinition(b []byte) (definition, error) {
+func parseCRD(b []byte) (crd, error) {
 	var d struct {
 		Spec struct {
 			Group      string `json:"group"`
@@ -108,9 +108,9 @@ func readDefinition(b []byte) (definition, error) {
 		} `json:"spec"`
 	}
 	if err := json.Unmarshal(b, &d); err != nil {
-		return definition{}, err
+		return crd{}, err
 	}
-	out := definition{group: d.Spec.Group, names: d.Spec.Names, namespaced: d.Spec.Scope == "Namespaced", webhook: d.Spec.Conversion.Strategy == "Webhook"}
+	out := crd{group: d.Spec.Group, names: d.Spec.Names, namespaced: d.Spec.Scope == "Namespaced", webhook: d.Spec.Conversion.Strategy == "Webhook"}
 	for _, v := range d.Spec.Versions {
 		if !v.Served {
 			continue
@@ -119,13 +119,13 @@ func readDefinition(b []byte) (definition, error) {
 		if err != nil {
 			return out, err
 		}
-		one := definedVersion{name: v.Name, table: columns, schema: v.Schema.OpenAPI}
+		one := crdVersion{name: v.Name, table: columns, schema: v.Schema.OpenAPI}
 		for _, f := range v.Fields {
 			one.fields = append(one.fields, strings.TrimPrefix(f.Path, "."))
 		}
 		out.versions = append(out.versions, one)
 	}
-	// The first is the preferred one: the most stable and newest, as API servers order them.
-	slices.SortStableFunc(out.versions, func(a, b definedVersion) int { return -version.CompareKubeAwareVersionStrings(a.name, b.name) })
+	// Sort as an API server does, so that the first version is the preferred one.
+	slices.SortStableFunc(out.versions, func(a, b crdVersion) int { return -version.CompareKubeAwareVersionStrings(a.name, b.name) })
 	return out, nil
 }

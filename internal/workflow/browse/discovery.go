@@ -13,19 +13,18 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
-// discover answers below /api and /apis, in the form of today, which has all groups in
-// one document, or in the one before it.
+// discover serves /api and /apis, in the aggregated or the legacy discovery format.
 func (s *Server) discover(w http.ResponseWriter, r *http.Request, parts []string) {
 	core := parts[0] == "api"
 	if version := aggregated(r.Header.Get("Accept")); len(parts) == 1 && version != "" {
 		list := apidiscoveryv2.APIGroupDiscoveryList{TypeMeta: metav1.TypeMeta{Kind: "APIGroupDiscoveryList", APIVersion: "apidiscovery.k8s.io/" + version}}
-		for _, g := range s.all.groups {
+		for _, g := range s.catalog.groups {
 			if (g.Name == "") == core {
 				list.Items = append(list.Items, g)
 			}
 		}
 		w.Header().Set("Content-Type", "application/json;g=apidiscovery.k8s.io;v="+version+";as=APIGroupDiscoveryList")
-		answer(w, http.StatusOK, list)
+		respond(w, http.StatusOK, list)
 		return
 	}
 	group, version := "", ""
@@ -39,15 +38,15 @@ func (s *Server) discover(w http.ResponseWriter, r *http.Request, parts []string
 	case version != "":
 		s.resources(w, schema.GroupVersion{Group: group, Version: version})
 	case core:
-		answer(w, http.StatusOK, metav1.APIVersions{TypeMeta: metav1.TypeMeta{Kind: "APIVersions"}, Versions: []string{"v1"},
+		respond(w, http.StatusOK, metav1.APIVersions{TypeMeta: metav1.TypeMeta{Kind: "APIVersions"}, Versions: []string{"v1"},
 			ServerAddressByClientCIDRs: []metav1.ServerAddressByClientCIDR{}})
 	default:
 		s.groups(w, group)
 	}
 }
 
-// aggregated tells which version of the document of all groups a client takes first;
-// empty: none.
+// aggregated returns the version of aggregated discovery that a client prefers, or "" for the legacy
+// format.
 func aggregated(accept string) string {
 	for one := range strings.SplitSeq(accept, ",") {
 		kind, how, err := mime.ParseMediaType(one)
@@ -64,10 +63,10 @@ func aggregated(accept string) string {
 	return ""
 }
 
-// groups lists the named groups, or tells of one.
+// groups serves the list of API groups, or the group only if that is not empty.
 func (s *Server) groups(w http.ResponseWriter, only string) {
 	list := metav1.APIGroupList{TypeMeta: metav1.TypeMeta{Kind: "APIGroupList", APIVersion: "v1"}, Groups: []metav1.APIGroup{}}
-	for _, g := range s.all.groups {
+	for _, g := range s.catalog.groups {
 		if g.Name == "" {
 			continue
 		}
@@ -78,7 +77,7 @@ func (s *Server) groups(w http.ResponseWriter, only string) {
 		one.PreferredVersion = one.Versions[0]
 		if g.Name == only {
 			one.TypeMeta = metav1.TypeMeta{Kind: "APIGroup", APIVersion: "v1"}
-			answer(w, http.StatusOK, one)
+			respond(w, http.StatusOK, one)
 			return
 		}
 		list.Groups = append(list.Groups, one)
@@ -87,13 +86,13 @@ func (s *Server) groups(w http.ResponseWriter, only string) {
 		fail(w, notFound(schema.GroupResource{}, "", "the server could not find the requested resource"))
 		return
 	}
-	answer(w, http.StatusOK, list)
+	respond(w, http.StatusOK, list)
 }
 
-// resources lists those of a group and version.
+// resources serves the resources of a group version.
 func (s *Server) resources(w http.ResponseWriter, of schema.GroupVersion) {
 	list := metav1.APIResourceList{TypeMeta: metav1.TypeMeta{Kind: "APIResourceList", APIVersion: "v1"}, GroupVersion: of.String(), APIResources: []metav1.APIResource{}}
-	for _, g := range s.all.groups {
+	for _, g := range s.catalog.groups {
 		for _, v := range g.Versions {
 			if g.Name != of.Group || v.Version != of.Version {
 				continue
@@ -108,10 +107,10 @@ func (s *Server) resources(w http.ResponseWriter, of schema.GroupVersion) {
 		fail(w, notFound(schema.GroupResource{}, "", "the server could not find the requested resource"))
 		return
 	}
-	answer(w, http.StatusOK, list)
+	respond(w, http.StatusOK, list)
 }
 
-// version answers as the API server whose description is used.
+// version serves the version of the API server whose discovery data is used.
 func (s *Server) version(w http.ResponseWriter) {
 	if kept, err := s.source.Described(api.VersionName); err == nil && kept != nil {
 		w.Header().Set("Content-Type", "application/json")
@@ -119,5 +118,5 @@ func (s *Server) version(w http.ResponseWriter) {
 		return
 	}
 	minor := strings.SplitN(api.PublishedVersion, ".", 3)[1]
-	answer(w, http.StatusOK, apiversion.Info{Major: "1", Minor: minor, GitVersion: api.PublishedVersion, Platform: "linux/amd64"})
+	respond(w, http.StatusOK, apiversion.Info{Major: "1", Minor: minor, GitVersion: api.PublishedVersion, Platform: "linux/amd64"})
 }

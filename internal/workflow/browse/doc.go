@@ -1,4 +1,3 @@
-// Package browse serves the objects of a source as a Kubernetes API that can only be
-// read: to kubectl, k9s, helm and whatever else speaks to API servers. It listens on
-// loopback and nowhere else, and changes nothing.
+// Package browse serves the objects of a source as a read-only Kubernetes API, for kubectl, k9s, helm
+// and other clients. It listens only on loopback.
 package browse

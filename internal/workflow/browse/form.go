@@ -19,16 +19,16 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/table"
 )
 
-// form is how objects are wanted.
-type form struct {
+// format is the representation that a client asked for.
+type format struct {
 	table, metadata bool
 	include         metav1.IncludeObjectPolicy
 	now             time.Time
 }
 
-// formOf reads what a client accepts; not ok: nothing that there is.
-func (s *Server) formOf(r *http.Request) (form, bool) {
-	f := form{include: metav1.IncludeObjectPolicy(r.URL.Query().Get("includeObject")), now: s.now}
+// formatOf parses the Accept header. It returns false if no accepted format is supported.
+func (s *Server) formatOf(r *http.Request) (format, bool) {
+	f := format{include: metav1.IncludeObjectPolicy(r.URL.Query().Get("includeObject")), now: s.now}
 	accepted := r.Header.Get("Accept")
 	if accepted == "" {
 		return f, true
@@ -52,8 +52,8 @@ func (s *Server) formOf(r *http.Request) (form, bool) {
 	return f, false
 }
 
-// write gives one object in the form.
-func (f form) write(q question, obj runtime.Object) ([]byte, error) {
+// write encodes one object.
+func (f format) write(q request, obj runtime.Object) ([]byte, error) {
 	switch {
 	case f.table:
 		return json.Marshal(q.Table.Of([]runtime.Object{obj}, table.Options{Now: f.now, Include: f.include}))
@@ -69,9 +69,9 @@ func (f form) write(q question, obj runtime.Object) ([]byte, error) {
 	return api.JSON(obj)
 }
 
-// item gives one object of a list. Those of built-in kinds do not repeat there what the
-// list says of its kind, as long as it holds for them.
-func (f form) item(q question, obj runtime.Object) ([]byte, error) {
+// item encodes one item of a list. As in an API server's response, built-in objects omit apiVersion and
+// kind if those match the list's.
+func (f format) item(q request, obj runtime.Object) ([]byte, error) {
 	if !f.table && !f.metadata && !q.Custom && obj.GetObjectKind().GroupVersionKind() == q.kind() {
 		if u, ok := obj.(*unstructured.Unstructured); ok {
 			delete(u.Object, "apiVersion")
@@ -86,17 +86,17 @@ func (f form) item(q question, obj runtime.Object) ([]byte, error) {
 	return f.write(q, obj)
 }
 
-// row gives the row of one object, as they stand in a table of many.
-func (f form) row(q question, obj runtime.Object) ([]byte, error) {
+// row encodes an object as one row of a table.
+func (f format) row(q request, obj runtime.Object) ([]byte, error) {
 	t := q.Table.Of([]runtime.Object{obj}, table.Options{Now: f.now, Include: f.include})
 	if len(t.Rows) != 1 {
-		return nil, i18n.Errorf("a %s has %d rows", q.Kind, len(t.Rows))
+		return nil, i18n.Errorf("the table for one %s has %d rows", q.Kind, len(t.Rows))
 	}
 	return json.Marshal(t.Rows[0])
 }
 
-// head begins a list in the form, up to its first item.
-func (f form) head(q question) ([]byte, error) {
+// head returns the start of a list, up to its first item.
+func (f format) head(q request) ([]byte, error) {
 	switch {
 	case f.table:
 		columns, err := json.Marshal(q.Table.Of(nil, table.Options{}).ColumnDefinitions)

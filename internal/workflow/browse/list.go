@@ -25,21 +25,21 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// below is where the objects of a question are stored.
-func (q question) below() string {
+// keyPrefix returns the etcd key prefix of the requested objects.
+func (q request) keyPrefix() string {
 	if q.namespace != "" {
 		return kube.Root + q.Path + "/" + q.namespace + "/"
 	}
 	return kube.Root + q.Path + "/"
 }
 
-func (s *Server) get(w http.ResponseWriter, r *http.Request, q question) {
-	f, ok := s.formOf(r)
+func (s *Server) get(w http.ResponseWriter, r *http.Request, q request) {
+	f, ok := s.formatOf(r)
 	if !ok {
 		fail(w, notAcceptable())
 		return
 	}
-	o, found, err := s.source.Get(r.Context(), q.below()+q.name)
+	o, found, err := s.source.Get(r.Context(), q.keyPrefix()+q.name)
 	switch {
 	case err != nil:
 		fail(w, apierrors.NewInternalError(err))
@@ -59,15 +59,15 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, q question) {
 
 func notAcceptable() *apierrors.StatusError {
 	return &apierrors.StatusError{ErrStatus: metav1.Status{Status: metav1.StatusFailure, Code: http.StatusNotAcceptable, Reason: metav1.StatusReasonNotAcceptable,
-		Message: "only JSON is spoken here"}}
+		Message: "only application/json is supported"}}
 }
 
-// unreadable is the annotation of an object of which nothing but the name is known.
+// unreadable is the annotation on an object that could not be decrypted or decoded.
 const unreadable = "salvor/unreadable"
 
-// show gives an object in the version that is asked for. One that cannot be read is
-// shown by its name, with the reason.
-func (s *Server) show(q question, o objects.Object) runtime.Object {
+// show returns an object in the requested version. An unreadable object is returned with only its name,
+// and the reason in an annotation.
+func (s *Server) show(q request, o objects.Object) runtime.Object {
 	err := o.Unreadable
 	if err == nil {
 		var obj runtime.Object
@@ -84,25 +84,25 @@ func (s *Server) show(q question, o objects.Object) runtime.Object {
 	return m
 }
 
-// each visits the objects of a question that its selectors choose, from a key on.
-func (s *Server) each(ctx context.Context, q question, choose selector, from string, visit func(key string, obj runtime.Object) error) error {
-	return s.source.EachFrom(ctx, q.below(), from, func(o objects.Object) error {
-		if !choose.mayBe(o) {
+// each visits the requested objects that match the selector, starting at the key from.
+func (s *Server) each(ctx context.Context, q request, choose selector, from string, visit func(key string, obj runtime.Object) error) error {
+	return s.source.EachFrom(ctx, q.keyPrefix(), from, func(o objects.Object) error {
+		if !choose.mayMatch(o) {
 			return nil
 		}
 		obj := s.show(q, o)
-		if !choose.is(obj) {
+		if !choose.matches(obj) {
 			return nil
 		}
 		return visit(o.Key, obj)
 	})
 }
 
-// listing writes a list while its objects are read: none is kept.
+// listing streams a list as its objects are read, without keeping them in memory.
 type listing struct {
 	w     *bufio.Writer
-	f     form
-	q     question
+	f     format
+	q     request
 	limit int64
 	items int64
 	last  string // the key of the last item
@@ -112,7 +112,7 @@ type listing struct {
 func (l *listing) item(key string, obj runtime.Object) error {
 	if l.limit > 0 && l.items == l.limit {
 		l.more = true
-		return errEnough
+		return errStop
 	}
 	b, err := l.f.item(l.q, obj)
 	if err != nil {
@@ -127,24 +127,24 @@ func (l *listing) item(key string, obj runtime.Object) error {
 	return err
 }
 
-// sent tells whether anything has gone to the client.
-type sent struct {
+// trackingWriter records whether anything has been sent to the client.
+type trackingWriter struct {
 	w     io.Writer
 	begun bool
 }
 
-func (s *sent) Write(b []byte) (int, error) {
+func (s *trackingWriter) Write(b []byte) (int, error) {
 	s.begun = true
 	return s.w.Write(b)
 }
 
-func (s *Server) list(w http.ResponseWriter, r *http.Request, q question) {
-	f, ok := s.formOf(r)
+func (s *Server) list(w http.ResponseWriter, r *http.Request, q request) {
+	f, ok := s.formatOf(r)
 	if !ok {
 		fail(w, notAcceptable())
 		return
 	}
-	choose, from, limit, bad := s.wanted(r.URL.Query(), q)
+	choose, from, limit, bad := s.listOptions(r.URL.Query(), q)
 	if bad != nil {
 		fail(w, bad)
 		return
@@ -154,14 +154,14 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, q question) {
 		fail(w, apierrors.NewInternalError(err))
 		return
 	}
-	out := &sent{w: w}
+	out := &trackingWriter{w: w}
 	l := &listing{w: bufio.NewWriterSize(out, 256<<10), f: f, q: q, limit: limit}
 	w.Header().Set("Content-Type", "application/json")
 	_, _ = l.w.Write(head)
 	err = s.ordered(r.Context(), l, choose, from)
 	switch {
-	case err == nil || errors.Is(err, errEnough):
-	case out.begun: // half a list must not pass for a whole one
+	case err == nil || errors.Is(err, errStop):
+	case out.begun: // abort, so that a truncated list is not mistaken for a complete one
 		panic(http.ErrAbortHandler)
 	default:
 		fail(w, apierrors.NewInternalError(err))
@@ -179,13 +179,12 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, q question) {
 		panic(http.ErrAbortHandler)
 	}
 	_, _ = l.w.WriteString(`],"metadata":` + string(end) + "}\n")
-	_ = l.w.Flush() // the client may be gone
+	_ = l.w.Flush() // the client may have disconnected
 }
 
-// ordered writes the items in the order of their keys. A table of flow schemas has that in
-// which they match, as API servers have it (k8s.io/kubernetes
-// pkg/printers/internalversion, printFlowSchemaList); there are few, so all are on one
-// page.
+// ordered writes the items in key order. A table of FlowSchemas is instead sorted by matching precedence,
+// as an API server does (k8s.io/kubernetes pkg/printers/internalversion, printFlowSchemaList). There are
+// few of them, so that table is not paginated.
 func (s *Server) ordered(ctx context.Context, l *listing, choose selector, from string) error {
 	if !l.f.table || l.q.Kind != "FlowSchema" {
 		return s.each(ctx, l.q, choose, from, l.item)
@@ -210,10 +209,10 @@ func precedence(obj runtime.Object) int32 {
 	return math.MaxInt32
 }
 
-// remaining counts what comes after a key.
-func (s *Server) remaining(q question, after string) *int64 {
+// remaining counts the objects after a key.
+func (s *Server) remaining(q request, after string) *int64 {
 	n := int64(0)
-	s.source.Keys(q.below(), func(key []byte) bool {
+	s.source.Keys(q.keyPrefix(), func(key []byte) bool {
 		if string(key) > after {
 			n++
 		}
@@ -222,25 +221,25 @@ func (s *Server) remaining(q question, after string) *int64 {
 	return &n
 }
 
-// revision is the resourceVersion of all lists.
+// revision returns the resourceVersion of all lists.
 func (s *Server) revision() string {
 	return strconv.FormatInt(max(1, s.source.Moment().Revision), 10)
 }
 
-// wanted reads the parameters of a list.
-func (s *Server) wanted(v url.Values, q question) (choose selector, from string, limit int64, bad *apierrors.StatusError) {
+// listOptions parses the query parameters of a list request.
+func (s *Server) listOptions(v url.Values, q request) (choose selector, from string, limit int64, bad *apierrors.StatusError) {
 	choose, err := newSelector(v.Get("labelSelector"), v.Get("fieldSelector"), q)
 	if err != nil {
 		return choose, "", 0, apierrors.NewBadRequest(err.Error())
 	}
 	if text := v.Get("limit"); text != "" {
 		if limit, err = strconv.ParseInt(text, 10, 64); err != nil || limit < 0 {
-			return choose, "", 0, apierrors.NewBadRequest("limit " + text + " is no number")
+			return choose, "", 0, apierrors.NewBadRequest("invalid limit " + text + ": expected a non-negative integer")
 		}
 	}
 	key, err := base64.RawURLEncoding.DecodeString(v.Get("continue"))
 	if err != nil {
-		return choose, "", 0, apierrors.NewBadRequest("the continue token is not one of this server")
+		return choose, "", 0, apierrors.NewBadRequest("invalid continue token")
 	}
 	if q.Namespaced || q.namespace == "" {
 		return choose, string(key), limit, nil

@@ -11,12 +11,12 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
-// openAPI answers below /openapi/v3: the list of descriptions, or the one of a group and
-// version ("api/v1", "apis/apps/v1"). "kubectl explain" reads them.
+// openAPI serves /openapi/v3, for "kubectl explain". An empty path returns the index, and a path such as
+// "api/v1" or "apis/apps/v1" returns the document of that group version.
 func (s *Server) openAPI(w http.ResponseWriter, path string) {
 	if path == "" {
 		paths := map[string]any{}
-		for _, g := range s.all.groups {
+		for _, g := range s.catalog.groups {
 			for _, v := range g.Versions {
 				p := "apis/" + g.Name + "/" + v.Version
 				if g.Name == "" {
@@ -25,7 +25,7 @@ func (s *Server) openAPI(w http.ResponseWriter, path string) {
 				paths[p] = map[string]string{"serverRelativeURL": "/openapi/v3/" + p}
 			}
 		}
-		answer(w, http.StatusOK, map[string]any{"paths": paths})
+		respond(w, http.StatusOK, map[string]any{"paths": paths})
 		return
 	}
 	document, err := s.description(path)
@@ -33,34 +33,34 @@ func (s *Server) openAPI(w http.ResponseWriter, path string) {
 	case err != nil:
 		fail(w, apierrors.NewInternalError(err))
 	case document == nil:
-		fail(w, notFound(schema.GroupResource{}, "", "there is no description of "+path))
+		fail(w, notFound(schema.GroupResource{}, "", "no OpenAPI document for "+path))
 	default:
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = w.Write(document)
 	}
 }
 
-// description is what the source keeps, what its definitions tell, or what Kubernetes
-// has published.
+// description returns the OpenAPI document saved with the source. Failing that, it generates one from the
+// CRDs, or uses the one published with Kubernetes.
 func (s *Server) description(path string) ([]byte, error) {
 	if kept, err := s.source.Described(api.OpenAPIName + path); kept != nil || err != nil {
 		return kept, err
 	}
 	if parts := strings.Split(path, "/"); len(parts) == 3 {
-		if d := s.all.openAPIOf(parts[1], parts[2]); d != nil {
+		if d := s.catalog.openAPIOf(parts[1], parts[2]); d != nil {
 			return json.Marshal(d)
 		}
 	}
 	return api.PublishedOpenAPI(path)
 }
 
-// openAPIOf describes the custom resources of a group and version as an API server does
-// (k8s.io/apiextensions-apiserver pkg/controller/openapi/builder), as far as somebody
-// asks who only reads; nil: there are none.
-func (c *catalogue) openAPIOf(group, version string) map[string]any {
+// openAPIOf describes the custom resources of a group version as an API server does
+// (k8s.io/apiextensions-apiserver pkg/controller/openapi/builder), but only as far as a read-only client
+// needs. It returns nil if there are none.
+func (c *catalog) openAPIOf(group, version string) map[string]any {
 	paths, schemas := map[string]any{}, map[string]any{"io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta": map[string]any{
 		"type": "object", "description": "ObjectMeta is metadata that all persisted resources must have."}}
-	for _, d := range c.definitions {
+	for _, d := range c.crds {
 		for _, v := range d.versions {
 			if d.group != group || v.name != version {
 				continue
@@ -85,8 +85,8 @@ func (c *catalogue) openAPIOf(group, version string) map[string]any {
 		"paths": paths, "components": map[string]any{"schemas": schemas}}
 }
 
-// described is the schema of a version with what all objects have.
-func (v definedVersion) described(kind []any) map[string]any {
+// described returns the schema of a version, with apiVersion, kind and metadata added.
+func (v crdVersion) described(kind []any) map[string]any {
 	schema := map[string]any{}
 	if json.Unmarshal(v.schema, &schema) != nil || len(schema) == 0 {
 		schema = map[string]any{"type": "object"}

@@ -15,9 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// answered tells the questions about access, which clients write like objects. They are
-// answered for this server: reading is allowed, and nothing else.
-func answered(resource string) bool {
+// isReview reports whether a resource is an access review, which clients create with a POST. Reviews are
+// answered for this server: reads are allowed and everything else is denied.
+func isReview(resource string) bool {
 	switch resource {
 	case "selfsubjectaccessreviews", "subjectaccessreviews", "localsubjectaccessreviews", "selfsubjectrulesreviews", "selfsubjectreviews":
 		return true
@@ -25,16 +25,16 @@ func answered(resource string) bool {
 	return false
 }
 
-// maxQuestion is more than any such question has.
-const maxQuestion = 1 << 20
+// maxReviewBytes limits the size of a review request.
+const maxReviewBytes = 1 << 20
 
 func (s *Server) review(w http.ResponseWriter, r *http.Request, resource string) {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxQuestion))
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxReviewBytes))
 	if err != nil {
 		fail(w, apierrors.NewBadRequest(err.Error()))
 		return
 	}
-	asked, document, err := read(r.Header.Get("Content-Type"), body)
+	asked, document, err := decodeReview(r.Header.Get("Content-Type"), body)
 	if err != nil {
 		fail(w, apierrors.NewBadRequest(err.Error()))
 		return
@@ -56,21 +56,21 @@ func (s *Server) review(w http.ResponseWriter, r *http.Request, resource string)
 			verb = a.Verb
 		}
 		allowed := slices.Contains(reads, verb)
-		status = authorizationv1.SubjectAccessReviewStatus{Allowed: allowed, Denied: !allowed, Reason: "salvor browse lets everything be read and nothing be changed"}
+		status = authorizationv1.SubjectAccessReviewStatus{Allowed: allowed, Denied: !allowed, Reason: "salvor browse is read-only"}
 	}
 	document["status"] = status
-	answer(w, http.StatusCreated, document)
+	respond(w, http.StatusCreated, document)
 }
 
-// read reads a question, and gives it as a document too, in which the answer goes back.
-func read(contentType string, body []byte) (authorizationv1.SelfSubjectAccessReviewSpec, map[string]any, error) {
+// decodeReview decodes a review. It also returns it as a generic document, to which the status is added.
+func decodeReview(contentType string, body []byte) (authorizationv1.SelfSubjectAccessReviewSpec, map[string]any, error) {
 	var q authorizationv1.SelfSubjectAccessReview
 	document := map[string]any{}
 	if !strings.HasPrefix(contentType, runtime.ContentTypeProtobuf) {
 		err := errors.Join(json.Unmarshal(body, &q), json.Unmarshal(body, &document))
 		return q.Spec, document, err
 	}
-	// All these kinds have the attributes of what is asked for in the same two fields.
+	// All access review kinds have their attributes in the same two fields.
 	var envelope runtime.Unknown
 	err := envelope.Unmarshal(bytes.TrimPrefix(body, []byte("k8s\x00")))
 	if err == nil && strings.HasSuffix(envelope.Kind, "AccessReview") {

@@ -18,14 +18,14 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// selector chooses objects by labels and by fields.
+// selector combines a label selector and a field selector.
 type selector struct {
 	labels labels.Selector
 	fields fields.Requirements
 }
 
-// fieldsOf lists the fields by which API servers let objects of a built-in kind be
-// selected, beside name and namespace (k8s.io/kubernetes pkg/apis/*/v1/conversion.go).
+// fieldsOf returns the field selectors that an API server supports for a built-in kind, besides name and
+// namespace (k8s.io/kubernetes pkg/apis/*/v1/conversion.go).
 func fieldsOf(r api.Resource) []string {
 	switch r.Group + "/" + r.Name {
 	case "/pods":
@@ -53,15 +53,15 @@ func fieldsOf(r api.Resource) []string {
 	return nil
 }
 
-func newSelector(byLabel, byField string, q question) (selector, error) {
+func newSelector(byLabel, byField string, q request) (selector, error) {
 	s := selector{}
 	var err error
 	if s.labels, err = labels.Parse(byLabel); err != nil {
-		return s, i18n.Errorf("the label selector %q cannot be read: %w", byLabel, err)
+		return s, i18n.Errorf("invalid label selector %q: %w", byLabel, err)
 	}
 	parsed, err := fields.ParseSelector(byField)
 	if err != nil {
-		return s, i18n.Errorf("the field selector %q cannot be read: %w", byField, err)
+		return s, i18n.Errorf("invalid field selector %q: %w", byField, err)
 	}
 	s.fields = parsed.Requirements()
 	for _, r := range s.fields {
@@ -72,11 +72,11 @@ func newSelector(byLabel, byField string, q question) (selector, error) {
 	return s, nil
 }
 
-// all tells that nothing is left out.
+// all reports whether the selector matches every object.
 func (s selector) all() bool { return s.labels.Empty() && len(s.fields) == 0 }
 
-// mayBe judges by the key and by the labels alone, before an object is read.
-func (s selector) mayBe(o objects.Object) bool {
+// mayMatch checks only the key and the labels, which is cheaper than decoding the object.
+func (s selector) mayMatch(o objects.Object) bool {
 	for _, r := range s.fields {
 		if r.Field == "metadata.name" && !fits(r, o.Name) || r.Field == "metadata.namespace" && !fits(r, o.Namespace) {
 			return false
@@ -89,7 +89,7 @@ func (s selector) mayBe(o objects.Object) bool {
 	return err != nil || s.labels.Matches(labels.Set(seen.Labels))
 }
 
-func (s selector) is(obj runtime.Object) bool {
+func (s selector) matches(obj runtime.Object) bool {
 	if s.all() {
 		return true
 	}
@@ -100,7 +100,7 @@ func (s selector) is(obj runtime.Object) bool {
 	var content map[string]any
 	for _, r := range s.fields {
 		if strings.HasPrefix(r.Field, "metadata.") {
-			continue // see mayBe
+			continue // checked by mayMatch
 		}
 		value, quick := quickField(obj, r.Field)
 		if !quick {
@@ -122,8 +122,8 @@ func fits(r fields.Requirement, value string) bool {
 	return (r.Operator == selection.NotEquals) != (r.Value == value)
 }
 
-// quickField reads what kubectl selects by in every description, of which there may be
-// very many.
+// quickField is a fast path for the fields that "kubectl describe" selects by. Pods and events can be very
+// numerous.
 func quickField(obj runtime.Object, field string) (string, bool) {
 	switch o := obj.(type) {
 	case *corev1.Pod:
@@ -148,7 +148,7 @@ func quickField(obj runtime.Object, field string) (string, bool) {
 	return "", false
 }
 
-// fieldOf finds a value by its path; some names are not those of the object's JSON.
+// fieldOf returns the value of a selector field. Some field names differ from the path in the object.
 func fieldOf(content map[string]any, path string) string {
 	switch path {
 	case "source":

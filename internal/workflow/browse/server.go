@@ -17,33 +17,33 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// Server answers as an API server whose objects never change.
+// Server imitates an API server whose objects never change.
 type Server struct {
-	source *objects.Source
-	all    *catalogue
-	token  string
-	// now is the moment from which ages count: that of the source.
+	source  *objects.Source
+	catalog *catalog
+	token   string
+	// now is the time of the source's data, from which ages are computed.
 	now time.Time
 }
 
-// NewServer prepares to serve a source to whoever has the token.
+// NewServer returns a server for a source. Clients must present the bearer token.
 func NewServer(ctx context.Context, s *objects.Source, token string) (*Server, error) {
-	all, err := newCatalogue(ctx, s)
+	all, err := newCatalog(ctx, s)
 	if err != nil {
-		return nil, i18n.Errorf("find out what %s holds: %w", s.Moment().Source, err)
+		return nil, i18n.Errorf("list the resources in %s: %w", s.Moment().Source, err)
 	}
 	now := s.Moment().At
 	if now.IsZero() {
 		now = time.Now()
 	}
-	return &Server{source: s, all: all, token: token, now: now}, nil
+	return &Server{source: s, catalog: all, token: token, now: now}, nil
 }
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	given, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if subtle.ConstantTimeCompare([]byte(given), []byte(s.token)) != 1 {
-		fail(w, apierrors.NewUnauthorized("the token is wrong or missing: use the kubeconfig that salvor browse has written"))
+		fail(w, apierrors.NewUnauthorized("missing or invalid token: use the kubeconfig written by salvor browse"))
 		return
 	}
 	parts := strings.Split(strings.Trim(r.URL.Path, "/"), "/")
@@ -63,23 +63,23 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case parts[0] == "healthz" || parts[0] == "livez" || parts[0] == "readyz":
 		_, _ = w.Write([]byte("ok"))
 	default:
-		fail(w, notFound(schema.GroupResource{}, "", "there is nothing at "+r.URL.Path))
+		fail(w, notFound(schema.GroupResource{}, "", "not found: "+r.URL.Path))
 	}
 }
 
-// question is what is asked of a resource.
-type question struct {
+// request identifies the resource, and optionally the object, that a client asked for.
+type request struct {
 	served
 	namespace, name, sub string
 }
 
-// resource answers what is asked below a group and version.
+// resource serves a path below a group version.
 func (s *Server) resource(w http.ResponseWriter, r *http.Request, of schema.GroupVersion, parts []string) {
-	var q question
+	var q request
 	if len(parts) > 2 && parts[0] == "namespaces" && !(len(parts) == 3 && (parts[2] == "status" || parts[2] == "finalize")) {
 		q.namespace, parts = parts[1], parts[2:]
 	}
-	if r.Method == http.MethodPost && len(parts) == 1 && answered(parts[0]) {
+	if r.Method == http.MethodPost && len(parts) == 1 && isReview(parts[0]) {
 		s.review(w, r, parts[0])
 		return
 	}
@@ -88,7 +88,7 @@ func (s *Server) resource(w http.ResponseWriter, r *http.Request, of schema.Grou
 		return
 	}
 	var ok bool
-	if q.served, ok = s.all.resources[of.WithResource(parts[0])]; !ok || len(parts) > 3 {
+	if q.served, ok = s.catalog.resources[of.WithResource(parts[0])]; !ok || len(parts) > 3 {
 		fail(w, notFound(schema.GroupResource{Group: of.Group, Resource: parts[0]}, "", "the server could not find the requested resource"))
 		return
 	}
@@ -100,7 +100,7 @@ func (s *Server) resource(w http.ResponseWriter, r *http.Request, of schema.Grou
 	}
 	switch watching := r.URL.Query().Get("watch"); {
 	case q.sub != "" && q.sub != "status":
-		fail(w, refusal(fmt.Sprintf("%s holds what etcd stored, and no %s of %s", s.source.Moment().What, q.sub, q.Name)))
+		fail(w, methodNotAllowed(fmt.Sprintf("%s contains only the data stored in etcd, so the %s subresource of %s is not available", s.source.Moment().What, q.sub, q.Name)))
 	case q.name != "" && watching != "true" && watching != "1":
 		s.get(w, r, q)
 	case watching == "true" || watching == "1":
@@ -110,13 +110,13 @@ func (s *Server) resource(w http.ResponseWriter, r *http.Request, of schema.Grou
 	}
 }
 
-// refuse answers every write.
+// refuse rejects a write request.
 func (s *Server) refuse(w http.ResponseWriter) {
 	m := s.source.Moment()
-	fail(w, refusal(fmt.Sprintf("%s can only be read; to bring an object of it back into a living cluster: salvor undelete KIND/NAME --from %s", m.What, m.Source)))
+	fail(w, methodNotAllowed(fmt.Sprintf("%s is read-only; to restore one of its objects to a live cluster, run: salvor undelete KIND/NAME --from %s", m.What, m.Source)))
 }
 
-func refusal(why string) *apierrors.StatusError {
+func methodNotAllowed(why string) *apierrors.StatusError {
 	return &apierrors.StatusError{ErrStatus: metav1.Status{Status: metav1.StatusFailure, Code: http.StatusMethodNotAllowed, Reason: metav1.StatusReasonMethodNotAllowed, Message: why}}
 }
 
@@ -128,14 +128,14 @@ func notFound(of schema.GroupResource, name, why string) *apierrors.StatusError 
 	return err
 }
 
-// fail answers with a Status.
+// fail responds with a Status object.
 func fail(w http.ResponseWriter, err *apierrors.StatusError) {
 	status := err.ErrStatus
 	status.TypeMeta = metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}
-	answer(w, int(status.Code), status)
+	respond(w, int(status.Code), status)
 }
 
-func answer(w http.ResponseWriter, code int, document any) {
+func respond(w http.ResponseWriter, code int, document any) {
 	b, err := json.Marshal(document)
 	if err != nil {
 		code, b = http.StatusInternalServerError, []byte(err.Error())

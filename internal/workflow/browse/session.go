@@ -25,20 +25,18 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// user is the name under which clients are known here.
+// user is the username of every client.
 const user = "salvor-browse"
 
 // Session is a source that is served on loopback until it is closed.
 type Session struct {
-	// Kubeconfig is a file, readable by its owner only, with all that a client needs. It
-	// vanishes with the session.
+	// Kubeconfig is the path of a kubeconfig for the session, readable only by its owner. Close removes it.
 	Kubeconfig string
 	server     *http.Server
 	remove     func() error
 }
 
-// Serve begins a session: with a certificate and a token of its own, both made now and
-// written nowhere but into the kubeconfig.
+// Serve starts a session with a new certificate and token, which are written only to the kubeconfig.
 func Serve(ctx context.Context, s *objects.Source) (*Session, error) {
 	token := rand.Text()
 	handler, err := NewServer(ctx, s, token)
@@ -47,17 +45,17 @@ func Serve(ctx context.Context, s *objects.Source) (*Session, error) {
 	}
 	pair, public, err := certificate(time.Now())
 	if err != nil {
-		return nil, i18n.Errorf("make a certificate: %w", err)
+		return nil, i18n.Errorf("generate a certificate: %w", err)
 	}
 	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}})
 	if err != nil {
 		return nil, i18n.Errorf("serve on loopback: %w", err)
 	}
-	folder, remove, err := tempdir.Make("", "salvor-browse-")
+	dir, remove, err := tempdir.Make("", "salvor-browse-")
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	out := &Session{Kubeconfig: filepath.Join(folder, "kubeconfig"), remove: remove,
+	out := &Session{Kubeconfig: filepath.Join(dir, "kubeconfig"), remove: remove,
 		server: &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, ErrorLog: log.New(io.Discard, "", 0),
 			BaseContext: func(net.Listener) context.Context { return ctx }}}
 	if err := os.WriteFile(out.Kubeconfig, kubeconfig(l.Addr().String(), public, token), 0o600); err != nil {
@@ -70,7 +68,7 @@ func Serve(ctx context.Context, s *objects.Source) (*Session, error) {
 // Close ends all connections and removes the kubeconfig.
 func (s *Session) Close() error { return errors.Join(s.server.Close(), s.remove()) }
 
-// certificate makes one for the loopback address that signs itself.
+// certificate generates a self-signed certificate for the loopback address.
 func certificate(now time.Time) (tls.Certificate, []byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -90,7 +88,7 @@ func certificate(now time.Time) (tls.Certificate, []byte, error) {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), nil
 }
 
-// kubeconfig is written as JSON, which is YAML too.
+// kubeconfig returns a kubeconfig as JSON, which is also valid YAML.
 func kubeconfig(address string, ca []byte, token string) []byte {
 	type entry map[string]any
 	b, _ := json.MarshalIndent(entry{"apiVersion": "v1", "kind": "Config", "current-context": user,

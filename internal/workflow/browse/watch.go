@@ -12,11 +12,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// watch sends the state where it is asked for, a bookmark, and then nothing more, since
-// nothing happens here any more. It stays open, so that clients do not ask again and
-// again.
-func (s *Server) watch(w http.ResponseWriter, r *http.Request, q question) {
-	f, ok := s.formOf(r)
+// watch sends the initial state and a bookmark if they are requested, and then no more events, since the
+// objects never change. It keeps the connection open, so that clients do not keep reconnecting.
+func (s *Server) watch(w http.ResponseWriter, r *http.Request, q request) {
+	f, ok := s.formatOf(r)
 	if !ok {
 		fail(w, notAcceptable())
 		return
@@ -25,7 +24,7 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request, q question) {
 	if q.name != "" {
 		v.Set("fieldSelector", fields.AndSelectors(fields.OneTermEqualSelector("metadata.name", q.name)).String())
 	}
-	choose, _, _, bad := s.wanted(v, q)
+	choose, _, _, bad := s.listOptions(v, q)
 	if bad != nil {
 		fail(w, bad)
 		return
@@ -66,8 +65,8 @@ func event(w http.ResponseWriter, kind string, object []byte) error {
 	return err
 }
 
-// bookmark tells up to where the state goes.
-func (s *Server) bookmark(q question, f form, initial bool) []byte {
+// bookmark returns a bookmark object with the source's revision.
+func (s *Server) bookmark(q request, f format, initial bool) []byte {
 	m := metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{ResourceVersion: s.revision()}}
 	if initial {
 		m.Annotations = map[string]string{metav1.InitialEventsAnnotationKey: "true"}

@@ -12,29 +12,29 @@ func ref(o objects.Object) recreate.Ref {
 	return recreate.Ref{Group: o.Group, Version: o.Version, Resource: o.Resource, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
 }
 
-// left tells why an object does not belong into a repository: something makes it by
-// itself.
-func left(o objects.Object, body map[string]any) recreate.Why {
+// skipReason returns why an object does not belong in an export, or "". Objects that the cluster creates
+// by itself are skipped.
+func skipReason(o objects.Object, body map[string]any) recreate.Why {
 	if why := recreate.Left(recreate.Object{Ref: ref(o), Body: body}, false); why != "" {
 		return why
 	}
-	about, _ := body["metadata"].(map[string]any)
-	owners, _ := about["ownerReferences"].([]any)
+	metadata, _ := body["metadata"].(map[string]any)
+	owners, _ := metadata["ownerReferences"].([]any)
 	for _, w := range owners {
 		if owner, _ := w.(map[string]any); owner["controller"] == true {
 			return recreate.WhyChild
 		}
 	}
-	if given(about) {
+	if isBootstrapped(metadata) {
 		return recreate.WhyMade
 	}
 	return ""
 }
 
-// given tells what every API server makes when it starts, such as its roles, and nobody
-// else has written since, by its own record.
-func given(about map[string]any) bool {
-	writers, _ := about["managedFields"].([]any)
+// isBootstrapped reports whether an object, such as a default role, was created by the API server at
+// startup and has no other field manager.
+func isBootstrapped(metadata map[string]any) bool {
+	writers, _ := metadata["managedFields"].([]any)
 	for _, w := range writers {
 		entry, _ := w.(map[string]any)
 		switch entry["manager"] {
@@ -47,17 +47,17 @@ func given(about map[string]any) bool {
 	return len(writers) > 0
 }
 
-// clean leaves of an object what "kubectl apply" takes on any cluster.
+// clean removes the fields that are specific to one cluster, so that "kubectl apply" works on any other.
 func clean(o objects.Object, body map[string]any) {
 	recreate.Clean(recreate.Object{Ref: ref(o), Body: body})
-	about, _ := body["metadata"].(map[string]any)
-	delete(about, "ownerReferences") // they hold the uids of that cluster
-	if notes, ok := about["annotations"].(map[string]any); ok {
-		maps.DeleteFunc(notes, func(name string, _ any) bool {
+	metadata, _ := body["metadata"].(map[string]any)
+	delete(metadata, "ownerReferences") // they contain UIDs from the source cluster
+	if annotations, ok := metadata["annotations"].(map[string]any); ok {
+		maps.DeleteFunc(annotations, func(name string, _ any) bool {
 			return name == "kubectl.kubernetes.io/last-applied-configuration" || strings.HasPrefix(name, "deployment.kubernetes.io/")
 		})
-		if len(notes) == 0 {
-			delete(about, "annotations")
+		if len(annotations) == 0 {
+			delete(metadata, "annotations")
 		}
 	}
 	spec, _ := body["spec"].(map[string]any)

@@ -1,6 +1,5 @@
-// Package export writes the objects of a source as manifests, one file an object: ready
-// for git and for "kubectl apply". It writes into a new folder and changes no file that
-// is there.
+// Package export writes the objects of a source as manifests, one file per object, ready for git and
+// "kubectl apply". It writes to a new directory and never overwrites a file.
 package export
 
 import (
@@ -19,83 +18,82 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// Options say what is written.
+// Options select what is exported.
 type Options struct {
-	// Namespaces are those whose objects are wanted, without what lies in none; empty: all.
+	// Namespaces limits the export to these namespaces, without cluster-scoped objects. Empty means all.
 	Namespaces []string
-	// Recipients can open the Secrets; without any, Secrets are left out.
+	// Recipients are the keys that Secrets are encrypted for. If there are none, Secrets are skipped.
 	Recipients []crypt.Recipient
 }
 
-// Left is an object that was not written, and why: one of recreate's reasons, or "secret".
+// Left is an object that was not exported. Why is one of the reasons that undelete uses, or "secret".
 type Left struct {
 	Kind      string       `json:"objectKind"`
 	Namespace string       `json:"namespace,omitempty"`
 	Name      string       `json:"name"`
 	Why       recreate.Why `json:"why"`
-	Error     string       `json:"error,omitempty"` // of an unreadable one
+	Error     string       `json:"error,omitempty"` // set for an unreadable object
 }
 
-// WhySecret is for a Secret when nobody was named who may read it.
+// WhySecret is the reason for a Secret that is skipped because no recipient was given.
 const WhySecret recreate.Why = "secret"
 
-// Result is what was done.
+// Result summarizes an export.
 type Result struct {
 	Folder string `json:"folder"`
-	// Parts are the folders below it, in the order in which they have to be applied.
+	// Parts are the subdirectories, in the order in which they must be applied.
 	Parts   []string `json:"parts"`
 	Written int      `json:"written"`
 	Sealed  int      `json:"sealed,omitempty"`
 	Left    []Left   `json:"left"`
 }
 
-// The parts of an export: definitions come before their objects, namespaces before what
-// is in them.
+// The subdirectories of an export. CRDs come before their objects, and namespaces before their contents.
 const (
 	definitions = "definitions"
 	clusterWide = "cluster"
 	namespaced  = "namespaces"
 )
 
-// To writes a source into a folder, which must not exist or hold nothing but a git
-// repository. The folder is complete, or it is as it was.
-func To(ctx context.Context, s *objects.Source, folder string, o Options) (Result, error) {
-	if err := free(folder); err != nil {
+// To exports a source to a directory, which must not exist or contain only a .git directory. If it fails,
+// the directory's contents are unchanged.
+func To(ctx context.Context, s *objects.Source, dir string, o Options) (Result, error) {
+	if err := checkEmpty(dir); err != nil {
 		return Result{}, err
 	}
-	parent := folder // it may be a mount or a link: from its parent nothing could be moved there
-	if _, err := os.Stat(folder); err != nil {
-		parent = filepath.Dir(filepath.Clean(folder))
+	parent := dir // it may be a mount point or a symlink, so a rename from its parent could fail
+	if _, err := os.Stat(dir); err != nil {
+		parent = filepath.Dir(filepath.Clean(dir))
 	}
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return Result{}, i18n.Errorf("export: %w", err)
 	}
-	work, err := os.MkdirTemp(parent, unfinished)
+	work, err := os.MkdirTemp(parent, stagingPrefix)
 	if err != nil {
 		return Result{}, i18n.Errorf("export: %w", err)
 	}
-	w := writer{Options: o, dir: work, Result: Result{Folder: folder, Parts: []string{}, Left: []Left{}}}
+	w := writer{Options: o, dir: work, Result: Result{Folder: dir, Parts: []string{}, Left: []Left{}}}
 	err = s.Each(ctx, "", w.object)
 	if err == nil {
-		err = w.publish(folder)
+		err = w.publish(dir)
 	}
-	return w.Result, errors.Join(err, os.RemoveAll(work)) // our own
+	return w.Result, errors.Join(err, os.RemoveAll(work)) // remove the staging directory
 }
 
-// unfinished begins the name of the folder in which an export is made.
-const unfinished = ".salvor-export-"
+// stagingPrefix starts the name of the directory in which an export is built.
+const stagingPrefix = ".salvor-export-"
 
-// free makes sure that nothing can be overwritten.
-func free(folder string) error {
-	all, err := os.ReadDir(folder)
+// checkEmpty returns an error if an export to the directory could overwrite a file.
+func checkEmpty(dir string) error {
+	all, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return i18n.Errorf("export: %w", err)
 	}
-	if slices.ContainsFunc(all, func(e fs.DirEntry) bool { return e.Name() != ".git" && !strings.HasPrefix(e.Name(), unfinished) }) {
-		return i18n.Errorf("%s holds files, and nothing is overwritten: name a new folder; to commit that into a repository that has an older export: git --git-dir=REPOSITORY/.git --work-tree=NEW-FOLDER add -A", folder)
+	if slices.ContainsFunc(all, func(e fs.DirEntry) bool { return e.Name() != ".git" && !strings.HasPrefix(e.Name(), stagingPrefix) }) {
+		return i18n.Errorf("%s is not empty, and an export never overwrites files: specify a new directory; to commit it to a repository with an older export, run: git --git-dir=REPOSITORY/.git --work-tree=NEW-DIR add -A", dir)
 	}
 	return nil
 }
@@ -113,16 +111,16 @@ func (w *writer) object(o objects.Object) error {
 	}
 	body, err := o.Current()
 	if err != nil {
-		w.leave(o, recreate.WhyUnreadable, err.Error())
+		w.skip(o, recreate.WhyUnreadable, err.Error())
 		return nil
 	}
-	if why := left(o, body); why != "" {
-		w.leave(o, why, "")
+	if why := skipReason(o, body); why != "" {
+		w.skip(o, why, "")
 		return nil
 	}
 	secret := o.Group == "" && o.Resource == "secrets"
 	if secret && len(w.Recipients) == 0 {
-		w.leave(o, WhySecret, "")
+		w.skip(o, WhySecret, "")
 		return nil
 	}
 	clean(o, body)
@@ -150,36 +148,36 @@ func (w *writer) object(o objects.Object) error {
 	return errors.Join(err, f.Close())
 }
 
-func (w *writer) leave(o objects.Object, why recreate.Why, err string) {
+func (w *writer) skip(o objects.Object, why recreate.Why, err string) {
 	w.Left = append(w.Left, Left{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name, Why: why, Error: err})
 }
 
-// publish moves the parts to where they belong.
-func (w *writer) publish(folder string) error {
+// publish moves the parts from the staging directory to their destination.
+func (w *writer) publish(dest string) error {
 	if w.Written == 0 {
-		return i18n.Errorf("there is nothing to export: no object is left that people have made")
+		return i18n.Errorf("there is nothing to export: no user-created objects were found")
 	}
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+	if err := os.MkdirAll(dest, 0o755); err != nil {
 		return i18n.Errorf("export: %w", err)
 	}
 	for _, part := range []string{definitions, clusterWide, namespaced} {
-		err := os.Rename(filepath.Join(w.dir, part), filepath.Join(folder, part))
+		err := os.Rename(filepath.Join(w.dir, part), filepath.Join(dest, part))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
-			return errors.Join(i18n.Errorf("export: %w", err), w.withdraw(folder))
+			return errors.Join(i18n.Errorf("export: %w", err), w.withdraw(dest))
 		}
 		w.Parts = append(w.Parts, part)
 	}
 	return nil
 }
 
-// withdraw takes the parts out again that were published.
-func (w *writer) withdraw(folder string) error {
+// withdraw moves the published parts back to the staging directory.
+func (w *writer) withdraw(dest string) error {
 	var errs []error
 	for _, part := range w.Parts {
-		errs = append(errs, os.Rename(filepath.Join(folder, part), filepath.Join(w.dir, part)))
+		errs = append(errs, os.Rename(filepath.Join(dest, part), filepath.Join(w.dir, part)))
 	}
 	w.Parts = nil
 	return errors.Join(errs...)

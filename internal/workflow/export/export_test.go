@@ -119,8 +119,8 @@ func TestSafeNames(t *testing.T) {
 	seen := map[string]string{}
 	long := strings.Repeat("a", 250)
 	for _, name := range []string{"web", "Web", "web.", "system:node", "system%3Anode", ".git", "..", "aux", "aux.x", "com1", "con-x", "a b", "ä", long, long + "b", strings.Repeat(":", 250), "x/../../y"} {
-		got := safe(name)
-		if strings.ContainsAny(got, "/\\: ") || got != strings.ToLower(got) && !strings.Contains(got, "%") || strings.HasPrefix(got, ".") || len(got) > longest || reserved(strings.SplitN(got, ".", 2)[0]) {
+		got := escapeName(name)
+		if strings.ContainsAny(got, "/\\: ") || got != strings.ToLower(got) && !strings.Contains(got, "%") || strings.HasPrefix(got, ".") || len(got) > maxName || reserved(strings.SplitN(got, ".", 2)[0]) {
 			t.Errorf("%q becomes %q", name, got)
 		}
 		if other, twice := seen[strings.ToLower(got)]; twice {

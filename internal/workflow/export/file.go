@@ -9,10 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// file is where an object goes: definitions/NAME.yaml, cluster/RESOURCE.GROUP/NAME.yaml
+// file returns the path of an object: definitions/NAME.yaml, cluster/RESOURCE.GROUP/NAME.yaml
 // or namespaces/NAMESPACE/RESOURCE.GROUP/NAME.yaml.
 func file(o objects.Object) string {
-	name := safe(o.Name) + ".yaml"
+	name := escapeName(o.Name) + ".yaml"
 	resource := o.Resource
 	if o.Group != "" {
 		resource += "." + o.Group
@@ -21,19 +21,17 @@ func file(o objects.Object) string {
 	case resource == "customresourcedefinitions.apiextensions.k8s.io":
 		return filepath.Join(definitions, name)
 	case o.Namespace == "":
-		return filepath.Join(clusterWide, safe(resource), name)
+		return filepath.Join(clusterWide, escapeName(resource), name)
 	}
-	return filepath.Join(namespaced, safe(o.Namespace), safe(resource), name)
+	return filepath.Join(namespaced, escapeName(o.Namespace), escapeName(resource), name)
 }
 
-// longest is how long a name may be before its end is told by a digest: file systems
-// take 255 bytes.
-const longest = 200
+// maxName is the length above which the end of a name is replaced by a hash. File systems allow 255 bytes.
+const maxName = 200
 
-// safe makes a file name of an object's name that every file system takes and keeps
-// apart from all others, also one that does not tell large letters from small ones. Two
-// names never become one.
-func safe(name string) string {
+// escapeName converts an object name to a file name that is valid on every file system. Different names
+// never collide, even on a case-insensitive one.
+func escapeName(name string) string {
 	var b strings.Builder
 	for i := range len(name) {
 		c := name[i]
@@ -47,14 +45,14 @@ func safe(name string) string {
 	if first, _, _ := strings.Cut(out, "."); reserved(first) {
 		out = fmt.Sprintf("%%%02X", out[0]) + out[1:]
 	}
-	if len(out) > longest {
+	if len(out) > maxName {
 		sum := sha256.Sum256([]byte(name))
-		out = fmt.Sprintf("%s%%%x", out[:longest-33], sum[:16])
+		out = fmt.Sprintf("%s%%%x", out[:maxName-33], sum[:16])
 	}
 	return out
 }
 
-// reserved are the names of devices, which Windows takes with any ending.
+// reserved reports whether Windows treats a name as a device, whatever its extension.
 func reserved(name string) bool {
 	switch name {
 	case "con", "prn", "aux", "nul":

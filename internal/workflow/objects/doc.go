@@ -1,5 +1,4 @@
-// Package objects reads the Kubernetes objects that a source holds at one
-// revision: a snapshot file, a data dir, a backup of the vault, the living etcd, a
-// Velero tarball. All of them give the same objects in the same order, and none is
-// changed. What the objects mean, and what is done with them, is for others.
+// Package objects reads the Kubernetes objects in a source at one revision. A source is a snapshot file, a
+// data dir, a backup in the vault, a live etcd or a Velero tarball. All of them yield the same objects in
+// the same order, and none is modified.
 package objects

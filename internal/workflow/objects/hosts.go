@@ -3,7 +3,6 @@ package objects
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
@@ -24,7 +23,7 @@ func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Option
 		return err
 	}
 	if o.Fleet == nil {
-		return i18n.Errorf("open %s: no machine can be reached", source)
+		return i18n.Errorf("open %s: no host is reachable", source)
 	}
 	fleet, err := o.Fleet(cfg)
 	if err != nil {
@@ -37,12 +36,12 @@ func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Option
 	}
 	var stream rpc.Source
 	if running == "" {
-		s.moment.What = source.String()
+		s.info.describe(i18n.Verbatim(source.String()))
 		stream, err = host.StoredRecords(ctx, cfg, source, o.Revision)
 	} else {
-		s.moment.What = fmt.Sprintf("living etcd member %s on host %s", running, host.Name)
+		s.info.describe(i18n.Textf("live etcd member %s on host %s", running, host.Name))
 		if o.Revision == 0 {
-			s.moment.At = time.Now().UTC()
+			s.info.At = time.Now().UTC()
 		}
 		stream, err = host.Records(ctx, cfg, running, o.Revision)
 	}
@@ -51,7 +50,7 @@ func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Option
 		err = s.receive(stream, o.Scratch)
 	}
 	if err != nil {
-		return i18n.Errorf("read %s: %w", s.moment.What, err)
+		return i18n.Errorf("read %s: %w", s.info.WhatText, err)
 	}
 	return nil
 }
@@ -79,7 +78,7 @@ func locate(ctx context.Context, fleet *rpc.Fleet, source cluster.Source, o Opti
 			case status.Live.OK:
 				running = m.Name
 			default:
-				o.remark("%s does not respond (%s); reading its data dir", m.Name, status.Live.Explain())
+				o.remark("%s is not responding (%s); reading its data dir", m.Name, status.Live.Explain())
 			}
 		}
 		return host, running, err
@@ -96,13 +95,13 @@ func (s *Source) receive(stream rpc.Source, scratchDir string) error {
 		return err
 	}
 	var summary collect.Records
-	if err = spool.take(stream); err == nil {
+	if err = spool.readFrom(stream); err == nil {
 		err = errors.Join(stream.Result(&summary), spool.finish())
 	}
 	if err != nil {
 		spool.Close()
 		return err
 	}
-	s.records, s.moment.Revision = spool, summary.Revision
+	s.records, s.info.Revision = spool, summary.Revision
 	return nil
 }

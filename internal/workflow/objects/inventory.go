@@ -6,7 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
-// Inventory reads all objects into one.
+// Inventory returns an inventory of all objects in the source.
 func (s *Source) Inventory(ctx context.Context) (*inventory.Inventory, error) {
 	in := inventory.New()
 	return in, s.Each(ctx, "", func(o Object) error {

@@ -13,21 +13,21 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// askLimit is how long machines may take to tell the keys that open a value.
-const askLimit = 20 * time.Second
+// keyTimeout is how long the hosts have to return their encryption keys.
+const keyTimeout = 20 * time.Second
 
-// keyring opens encrypted values. The machines are asked for their keys when the first
-// value is met that needs them.
+// keyring decrypts values that are encrypted at rest. It fetches the keys from the hosts when it first needs
+// them.
 type keyring struct {
 	own  kube.Encryption
 	ask  func(context.Context) (kube.Encryption, error)
 	once sync.Once
-	err  error // of asking
+	err  error // the error from ask
 }
 
 func newKeyring(o Options) (*keyring, error) {
 	if o.EncryptionConfig == "" {
-		return &keyring{ask: o.machineKeys}, nil
+		return &keyring{ask: o.hostKeys}, nil
 	}
 	b, err := os.ReadFile(o.EncryptionConfig)
 	if err != nil {
@@ -40,8 +40,8 @@ func newKeyring(o Options) (*keyring, error) {
 	return &keyring{own: own}, nil
 }
 
-// has gives the ring keys that came with the source: nobody else is asked then.
-func (k *keyring) has(e kube.Encryption) {
+// useSourceKeys sets the keys that came with the source, so that the hosts are not asked.
+func (k *keyring) useSourceKeys(e kube.Encryption) {
 	if len(e.Names) > 0 && k.ask != nil {
 		k.own, k.ask = e, nil
 	}
@@ -53,7 +53,7 @@ func (k *keyring) decrypt(ctx context.Context) func(string, []byte) ([]byte, err
 			if k.ask == nil {
 				return
 			}
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askLimit) // it is asked for all who read
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), keyTimeout) // the result is shared by all readers
 			defer cancel()
 			k.own, k.err = k.ask(ctx)
 		})
@@ -61,15 +61,15 @@ func (k *keyring) decrypt(ctx context.Context) func(string, []byte) ([]byte, err
 		switch {
 		case err == nil || errors.Is(err, kube.ErrNoTrial):
 			return plain, err
-		case k.err != nil && !errors.Is(k.err, fs.ErrNotExist): // without a salvor.yaml there is nobody to ask
-			return nil, i18n.Errorf("%w; the machines were asked for it: %w", err, k.err)
+		case k.err != nil && !errors.Is(k.err, fs.ErrNotExist): // without a salvor.yaml there are no hosts to ask
+			return nil, i18n.Errorf("%w; cannot fetch the keys from the hosts: %w", err, k.err)
 		}
-		return nil, i18n.Errorf("%w; --encryption-config names the API server's file with the keys", err)
+		return nil, i18n.Errorf("%w; pass the API server's encryption configuration with --encryption-config", err)
 	}
 }
 
-// machineKeys collects the encryption configurations of all machines that answer.
-func (o Options) machineKeys(ctx context.Context) (kube.Encryption, error) {
+// hostKeys collects the encryption configurations of all hosts that respond.
+func (o Options) hostKeys(ctx context.Context) (kube.Encryption, error) {
 	if o.Config == nil || o.Fleet == nil {
 		return kube.Encryption{}, nil
 	}

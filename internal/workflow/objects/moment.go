@@ -6,11 +6,10 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// estimate gives the moment the newest time that a lease bears: kubelets and
-// controllers renew theirs every few seconds, and etcd itself stores no time. Without
-// one it keeps what it has.
-func (s *Source) estimate(ctx context.Context) error {
-	newest := s.moment.At
+// estimateTime sets the source's time to the newest renewal of any Lease. etcd stores no timestamps, but
+// kubelets and controllers renew their Leases every few seconds. Without a Lease, the time is unchanged.
+func (s *Source) estimateTime(ctx context.Context) error {
+	newest := s.info.At
 	found := false
 	err := s.Each(ctx, kube.Root+"leases/", func(o Object) error {
 		l, err := kube.ReadLease(o.Stored)
@@ -19,6 +18,6 @@ func (s *Source) estimate(ctx context.Context) error {
 		}
 		return nil
 	})
-	s.moment.At, s.moment.Estimated = newest, !newest.IsZero()
+	s.info.At, s.info.Estimated = newest, !newest.IsZero()
 	return err
 }

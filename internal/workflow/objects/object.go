@@ -11,34 +11,34 @@ import (
 
 // Object is one Kubernetes object as it is stored.
 type Object struct {
-	// Key is etcd's ("/registry/deployments/shop/web"); an object of a Velero tarball
-	// has the one that an API server would store it under.
+	// Key is the etcd key, such as "/registry/deployments/shop/web". An object from a Velero tarball has
+	// the key that an API server would use.
 	Key string
-	// Group, Version and Kind are those that it is stored in, Resource is the name
-	// in the API's paths ("deployments"). Version is empty for an unreadable object.
+	// Group, Version and Kind are those of the stored form. Resource is the name in API paths, such as
+	// "deployments". Version is empty for an unreadable object.
 	Group, Version, Resource, Kind string
-	// Namespace is empty for what lies in none.
+	// Namespace is empty for a cluster-scoped object.
 	Namespace, Name string
-	// Created and Modified are the revisions that wrote it first and last; the
-	// latter is its resourceVersion. Both are 0 where the source knows none.
+	// Created and Modified are the revisions of the first and the last write. Modified is also the
+	// resourceVersion. They are 0 if the source does not record them.
 	Created, Modified int64
-	// Stored is the value, decrypted: protobuf or JSON, as kube.Decode reads it.
+	// Stored is the decrypted value, in protobuf or JSON, as kube.Decode expects it.
 	Stored []byte
-	// Unreadable says why Stored is empty: the object has a name and nothing else.
+	// Unreadable is set if the value could not be decrypted or decoded. Stored is then empty.
 	Unreadable error
 	// Checksum is the CRC-32 of the value before decryption.
 	Checksum uint32
 }
 
-// Read makes an object of a key and a value, such as a watch or a log gives them.
-// Keys open it if it is encrypted. False: an API server serves nothing of that key.
+// Read builds an object from a key and a value, such as those from a watch or the shipped log. It decrypts
+// the value with keys if needed. It returns false if an API server would not serve the key as an object.
 func Read(key string, value []byte, created, modified int64, keys kube.Encryption) (Object, bool) {
 	return read(key, value, created, modified, keys.Decrypt)
 }
 
-// read is Read with whatever opens encrypted values.
+// read is Read with a custom decryption function.
 func read(key string, value []byte, created, modified int64, decrypt func(key string, value []byte) ([]byte, error)) (Object, bool) {
-	o, ok := named(key)
+	o, ok := fromKey(key)
 	if !ok {
 		return o, false
 	}
@@ -57,8 +57,8 @@ func read(key string, value []byte, created, modified int64, decrypt func(key st
 	return o, true
 }
 
-// named tells what a key says of the object behind it.
-func named(key string) (Object, bool) {
+// fromKey returns the parts of an object that can be derived from its key.
+func fromKey(key string) (Object, bool) {
 	place, ok := kube.Split(key)
 	if !ok {
 		return Object{}, false
@@ -69,15 +69,15 @@ func named(key string) (Object, bool) {
 	case known:
 		o.Group, o.Resource, o.Kind = r.Group, r.Name, r.Kind
 	case strings.Contains(place.Resource, "/"), place.Resource == "ranges", place.Resource == "masterleases", place.Resource == "peerserverleases":
-		return o, false // an API server's own notes
+		return o, false // internal state of the API server
 	default:
-		o.Resource = place.Resource // a kind of another release
+		o.Resource = place.Resource // a kind from another Kubernetes release
 	}
 	return o, true
 }
 
-// Map gives the object as an API server shows it as JSON, decoded: with apiVersion,
-// kind and metadata.resourceVersion. It is the caller's to change.
+// Map returns the object as the API server's JSON decoded into a map, including apiVersion, kind and
+// metadata.resourceVersion. The caller may modify it.
 func (o Object) Map() (map[string]any, error) {
 	if o.Unreadable != nil {
 		return nil, o.Unreadable
@@ -89,8 +89,7 @@ func (o Object) Map() (map[string]any, error) {
 	return api.Map(obj)
 }
 
-// Current is Map in the version that a recent API server prefers, where that has all the
-// object's fields.
+// Current is like Map, but converts to the version that a recent API server prefers, if that loses no fields.
 func (o Object) Current() (map[string]any, error) {
 	if o.Unreadable != nil {
 		return nil, o.Unreadable
@@ -102,7 +101,7 @@ func (o Object) Current() (map[string]any, error) {
 	return api.Map(api.Current(obj))
 }
 
-// JSON gives the object as an API server shows it.
+// JSON returns the object as an API server would.
 func (o Object) JSON() ([]byte, error) {
 	if o.Unreadable != nil {
 		return nil, o.Unreadable

@@ -3,7 +3,6 @@ package objects
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -27,11 +26,12 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 	case err != nil:
 		return err
 	}
-	s.moment.What, s.moment.At, s.moment.Estimated = "file "+path, info.ModTime().UTC(), true
+	s.info.describe(i18n.Textf("file %s", path))
+	s.info.At, s.info.Estimated = info.ModTime().UTC(), true
 	db := path
 	if info.IsDir() {
 		if member, err := os.Stat(datadir.MemberOf(path)); err != nil || !member.IsDir() {
-			return i18n.Errorf("%s is a folder but no etcd data dir: it has no folder member; name what etcd's --data-dir names, for example /var/lib/etcd, or what a recovery has set aside beside it", path)
+			return i18n.Errorf("%s is not an etcd data dir: it has no member subdirectory; specify etcd's --data-dir, such as /var/lib/etcd, or a directory that a recovery moved aside", path)
 		}
 		image, applied, remove, err := collect.Image(ctx, path, o.WALDir, o.Scratch)
 		if err != nil {
@@ -39,11 +39,12 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 		}
 		defer remove() // the open file stays readable
 		if applied > 0 {
-			o.remark("%s: %d entries of the log after its db are taken in", path, applied)
+			o.remark("%s: replayed %d WAL entries that were not in the db yet", path, applied)
 		}
-		db, s.moment.What = image, "data dir "+path
+		db = image
+		s.info.describe(i18n.Textf("data dir %s", path))
 	} else if o.WALDir != "" {
-		return i18n.Errorf("a folder for the log belongs to a data dir, but %s is a file", path)
+		return i18n.Errorf("a WAL directory can only be used with a data dir, but %s is a file", path)
 	}
 	return inUse(path, s.openDB(ctx, db, o.Revision))
 }
@@ -53,32 +54,35 @@ func (s *Source) openDB(ctx context.Context, path string, revision int64) error 
 	if err != nil {
 		return err
 	}
-	s.records, s.moment.Revision = l, l.Revision()
+	s.records, s.info.Revision = l, l.Revision()
 	return nil
 }
 
-// inUse tells what to do where an etcd runs on the files.
+// inUse extends the error for files that a running etcd is using.
 func inUse(path string, err error) error {
 	if errors.Is(err, datadir.ErrInUse) || errors.Is(err, datadir.ErrCommits) {
-		return i18n.Errorf("%w; the source \"live\" asks the etcd that runs on %s", err, path)
+		return i18n.Errorf("%w; use the source \"live\" to query the etcd that is running on %s", err, path)
 	}
 	return err
 }
 
 func (o Options) remark(format string, args ...any) {
-	if o.Remark != nil {
-		o.Remark(fmt.Sprintf(format, args...))
+	switch {
+	case o.RemarkText != nil:
+		o.RemarkText(i18n.Textf(format, args...))
+	case o.Remark != nil:
+		o.Remark(i18n.Textf(format, args...).String())
 	}
 }
 
 func (o Options) config(what cluster.Source) (cluster.Config, error) {
 	if o.Config == nil {
-		return cluster.Config{}, i18n.Errorf("open %s: no salvor.yaml is given", what)
+		return cluster.Config{}, i18n.Errorf("open %s: a salvor.yaml is required", what)
 	}
 	return o.Config()
 }
 
-// openBackup fetches a backup's snapshot. Its file has no name as soon as it is open.
+// openBackup fetches a backup's snapshot. The file is unlinked as soon as it is open.
 func (s *Source) openBackup(ctx context.Context, id string, o Options) (err error) {
 	cfg, err := o.config(cluster.VaultSource(id))
 	if err != nil {
@@ -89,34 +93,35 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 		return err
 	}
 	defer v.Close()
-	folder, done, err := tempdir.Make(o.Scratch, "salvor-objects-")
+	dir, done, err := tempdir.Make(o.Scratch, "salvor-objects-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, done()) }()
-	img, err := fetch(ctx, v, cfg.Cluster, id, folder, o)
+	img, err := fetch(ctx, v, cfg.Cluster, id, dir, o)
 	if err != nil {
 		return err
 	}
 	b, err := v.Bundle(ctx, img.Base)
-	if err != nil { // its snapshot is whole
-		o.remark("backup %s: its keys and the description of its API are missing: %v", img.Base.ID, err)
+	if err != nil { // the snapshot is still usable
+		o.remark("backup %s: cannot read its encryption keys and API discovery data: %v", img.Base.ID, err)
 	}
-	s.keys.has(b.Encryption())
+	s.keys.useSourceKeys(b.Encryption())
 	s.description = b.API
-	s.moment.What, s.moment.At = backupName(img.Base), img.At.UTC()
+	s.info.describe(backupName(img.Base))
+	s.info.At = img.At.UTC()
 	if img.Applied > 0 {
-		s.moment.What += " with the log after it"
+		s.info.describe(i18n.Textf("%s plus the shipped log", s.info.WhatText))
 	}
-	s.moment.Estimated = o.Revision != 0
+	s.info.Estimated = o.Revision != 0
 	return s.openDB(ctx, img.Image, o.Revision)
 }
 
-// fetch puts a backup, or a moment of the shipped log, into a folder.
-func fetch(ctx context.Context, v *backup.Vault, cluster, name, folder string, o Options) (img pitr.Image, err error) {
+// fetch downloads a backup to a directory, or builds a recovery point there from the shipped log.
+func fetch(ctx context.Context, v *backup.Vault, cluster, name, dir string, o Options) (img pitr.Image, err error) {
 	if !pitr.Names(name) {
 		if img.Base, err = v.Choose(ctx, name, cluster, time.Now()); err == nil {
-			img.Image, img.At = filepath.Join(folder, "snapshot.db"), img.Base.Created
+			img.Image, img.At = filepath.Join(dir, "snapshot.db"), img.Base.Created
 			_, err = v.Fetch(ctx, img.Base, img.Image)
 		}
 		return img, err
@@ -130,12 +135,12 @@ func fetch(ctx context.Context, v *backup.Vault, cluster, name, folder string, o
 		return img, err
 	}
 	log.Remark = o.remark
-	return log.Image(ctx, m, folder)
+	return log.Image(ctx, m, dir)
 }
 
-func backupName(c backup.Candidate) string {
+func backupName(c backup.Candidate) i18n.Text {
 	if c.Cluster.Name == "" {
-		return "backup " + c.ID
+		return i18n.Textf("backup %s", c.ID)
 	}
-	return "backup " + c.ID + " of cluster " + c.Cluster.Name
+	return i18n.Textf("backup %s of cluster %s", c.ID, c.Cluster.Name)
 }

@@ -16,40 +16,41 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
-// Options say what a source may need beside its name. The zero value does for a
-// file or a folder.
+// Options configure Open. The zero value is enough for a local file or directory.
 type Options struct {
-	// Revision asks for the objects as they were then; 0 is the newest.
+	// Revision selects the revision to read. Zero means the newest.
 	Revision int64
-	// WALDir is the folder of a data dir's log, where the data dir does not hold it.
+	// WALDir is the WAL directory of a data dir, if it is separate.
 	WALDir string
-	// Scratch is the folder for copies; empty is the system's temporary folder.
+	// Scratch is the directory for temporary copies. Empty means the system's temporary directory.
 	Scratch string
-	// EncryptionConfig is a file with the API server's keys. Without it the
-	// backup's own are taken, or those of the machines.
+	// EncryptionConfig is the path of the API server's encryption configuration. By default the keys come
+	// from the backup, or else from the hosts.
 	EncryptionConfig string
-	// Config gives salvor.yaml. It is asked only for a source that needs it: the
-	// vault, the living etcd, and the machines' keys for encrypted values.
+	// Config loads salvor.yaml. It is called only if needed: for the vault, for sources on the hosts, and
+	// for the hosts' encryption keys.
 	Config func() (cluster.Config, error)
-	// Fleet reaches the machines of a configuration.
+	// Fleet returns the hosts of a configuration.
 	Fleet func(cluster.Config) (*rpc.Fleet, error)
-	// Remark takes a line for people, about what is done meanwhile; nil drops it.
+	// Remark receives progress messages and warnings, in English. It may be nil.
 	Remark func(string)
+	// RemarkText is used instead of Remark if it is set, and receives translatable messages.
+	RemarkText func(i18n.Text)
 }
 
-// records is where a source's records lie, by key: a db, or a spool.
+// records provides a source's key-value pairs in key order. It is a db or a spool.
 type records interface {
 	Keys(prefix, from string, visit func(key []byte) bool)
 	Each(ctx context.Context, prefix, from string, visit func(kv *mvccpb.KeyValue) error) error
 	Close()
 }
 
-// Source is what Open has opened. It may be used by many goroutines at once.
+// Source is an open source of objects. It is safe for concurrent use.
 type Source struct {
 	records records
-	moment  Moment
+	info    Moment
 	keys    *keyring
-	// description is what api.Describe has packed.
+	// description is the discovery data that api.Describe packed.
 	description []byte
 }
 
@@ -72,12 +73,12 @@ func Open(ctx context.Context, name string, o Options) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Source{keys: keys, moment: Moment{Source: name}}
+	s := &Source{keys: keys, info: Moment{Source: name}}
 	switch source := Parse(name); source.Kind {
 	case cluster.SourceLive, cluster.SourceSurvivor, cluster.SourceSnapshot, cluster.SourceCopy:
 		err = s.openOnHost(ctx, source, o)
 	case cluster.SourceQuorum, cluster.SourceDisks:
-		err = i18n.Errorf("%s stands for several members: use survivor:MEMBER for one of them, or live for the running cluster", source)
+		err = i18n.Errorf("%s refers to several members: use survivor:MEMBER for one of them, or live for the running cluster", source)
 	case cluster.SourceRemains:
 		err = i18n.Errorf("%s is a damaged db: run `salvor snapshot salvage --last-resort` on its host, and use the resulting file", source)
 	case cluster.SourceVault:
@@ -90,51 +91,54 @@ func Open(ctx context.Context, name string, o Options) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.moment.At.IsZero() || s.moment.Estimated {
-		if err := s.estimate(ctx); err != nil {
+	if s.info.At.IsZero() || s.info.Estimated {
+		if err := s.estimateTime(ctx); err != nil {
 			return nil, errors.Join(err, s.Close())
 		}
 	}
 	return s, nil
 }
 
-// Close gives back files and memory.
+// Close releases the source's files and memory.
 func (s *Source) Close() error {
 	s.records.Close()
 	return nil
 }
 
-// Moment is when and what a source shows.
+// Info describes a source and the point in time that it shows.
 type Moment struct {
-	// Source is the name that Open was given; What says it in words: "backup
-	// 20260102T030405Z-ab12 of cluster prod".
+	// Source is the name under which the source was opened. What describes it in English, for example
+	// "backup 20260102T030405Z-ab12 of cluster prod".
 	Source string `json:"source"`
 	What   string `json:"what"`
-	// Revision is etcd's; 0 for a Velero tarball, which knows none.
+	// WhatText is What as a translatable message.
+	WhatText i18n.Text `json:"whatText,omitzero"`
+	// Revision is the etcd revision. It is absent for a Velero tarball.
 	Revision int64 `json:"revision,omitempty"`
-	// At is when the objects were so; zero where nothing tells. Estimated: no
-	// record holds the time, and the objects' own newest time stamp is given.
+	// At is the time of the data, or absent if it is unknown. Estimated is true if the time was not
+	// recorded, and was derived from the newest Lease renewal or the file's modification time.
 	At        time.Time `json:"at,omitzero"`
 	Estimated bool      `json:"estimated,omitempty"`
 }
 
-// Moment tells what the source shows.
-func (s *Source) Moment() Moment { return s.moment }
+// describe sets What and WhatText.
+func (m *Moment) describe(what i18n.Text) { m.What, m.WhatText = what.String(), what }
 
-// Described gives a part of what the source's own API server said of itself, by the names
-// of package api: discovery and OpenAPI. It is nil where nobody kept that: only backups
-// have it, and older ones lack it.
+// Info describes the source.
+func (s *Source) Moment() Moment { return s.info }
+
+// Described returns a discovery or OpenAPI document of the source's API server, by its name in package api.
+// It returns nil if the document was not saved. Only backups have these documents, and older ones do not.
 func (s *Source) Described(name string) ([]byte, error) { return api.Described(s.description, name) }
 
-// Each visits the objects whose key begins with prefix, in the order of their keys;
-// the empty prefix is for all. Only what an API server serves is visited: no range
-// allocations, no leases of API servers. An error of visit ends it and is returned as
-// it is.
+// Each visits the objects whose key starts with prefix, in key order. An empty prefix selects all. It skips
+// keys that an API server does not serve, such as range allocations and master leases. If visit returns an
+// error, Each stops and returns it unchanged.
 func (s *Source) Each(ctx context.Context, prefix string, visit func(Object) error) error {
 	return s.EachFrom(ctx, prefix, "", visit)
 }
 
-// EachFrom is Each that leaves out the keys before from.
+// EachFrom is like Each, but skips the keys before from.
 func (s *Source) EachFrom(ctx context.Context, prefix, from string, visit func(Object) error) error {
 	if prefix == "" {
 		prefix = kube.Root
@@ -148,31 +152,31 @@ func (s *Source) EachFrom(ctx context.Context, prefix, from string, visit func(O
 	})
 }
 
-// Records visits all that the source has, as it is stored and in the order of the keys:
-// also what is encrypted, and of a whole db what is not Kubernetes'.
+// Records visits every key-value pair in key order, exactly as stored. That includes encrypted values and,
+// for a whole db, keys that do not belong to Kubernetes.
 func (s *Source) Records(ctx context.Context, visit func(*mvccpb.KeyValue) error) error {
 	return s.records.Each(ctx, "", "", visit)
 }
 
-// Keys visits the keys that begin with prefix, in order and without reading any object,
-// until visit says no. A key is valid during the call only.
+// Keys visits the keys that start with prefix in order, without reading the values, until visit returns
+// false. A key is valid only during the call.
 func (s *Source) Keys(prefix string, visit func(key []byte) bool) {
 	s.records.Keys(prefix, "", visit)
 }
 
-// Get reads one object by its key; false: it was not there.
+// Get returns the object with a key, and whether it exists.
 func (s *Source) Get(ctx context.Context, key string) (Object, bool, error) {
 	var found Object
 	err := s.EachFrom(ctx, key, "", func(o Object) error {
 		if o.Key == key {
 			found = o
 		}
-		return errEnough
+		return errStop
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStop) {
 		err = nil
 	}
 	return found, found.Key != "", err
 }
 
-var errEnough = i18n.Errorf("enough")
+var errStop = i18n.Errorf("iteration stopped")

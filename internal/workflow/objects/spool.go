@@ -17,8 +17,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// spool keeps records that came as a stream: their values lie in a file that has no
-// name and goes with the process, since they may be secret.
+// spool stores records that arrive as a stream. The values may be secret, so they are kept in an unlinked
+// file that disappears with the process.
 type spool struct {
 	f    *os.File
 	w    *bufio.Writer
@@ -26,22 +26,22 @@ type spool struct {
 	all  []spooled
 }
 
-// spooled is where the record of a key lies.
+// spooled is the location of a record in the file.
 type spooled struct {
 	key  string
 	at   int64
 	size int
-	// rank tells several records of one key apart: the least counts.
+	// rank orders several records with the same key. The lowest wins.
 	rank int
 }
 
 func newSpool(dir string) (*spool, error) {
 	f, err := os.CreateTemp(dir, "salvor-objects-")
 	if err != nil {
-		return nil, i18n.Errorf("make a temporary file: %w", err)
+		return nil, i18n.Errorf("create a temporary file: %w", err)
 	}
 	if err := os.Remove(f.Name()); err != nil {
-		return nil, errors.Join(i18n.Errorf("make a temporary file: %w", err), f.Close())
+		return nil, errors.Join(i18n.Errorf("create a temporary file: %w", err), f.Close())
 	}
 	return &spool{f: f, w: bufio.NewWriterSize(f, 1<<20)}, nil
 }
@@ -56,18 +56,18 @@ func (s *spool) add(kv *mvccpb.KeyValue, rank int) error {
 
 func (s *spool) addRecord(key string, record []byte, rank int) error {
 	if _, err := s.w.Write(record); err != nil {
-		return i18n.Errorf("keep what was read: %w", err)
+		return i18n.Errorf("write to a temporary file: %w", err)
 	}
 	s.all = append(s.all, spooled{key, s.size, len(record), rank})
 	s.size += int64(len(record))
 	return nil
 }
 
-// maxRecord is more than etcd takes in one request, at any setting that works.
+// maxRecord is larger than any request that etcd accepts with a workable configuration.
 const maxRecord = 512 << 20
 
-// take adds records that stand behind their lengths (machine.WriteRecords).
-func (s *spool) take(r io.Reader) error {
+// readFrom adds length-prefixed records from a stream.
+func (s *spool) readFrom(r io.Reader) error {
 	in := bufio.NewReaderSize(r, 1<<20)
 	var record []byte
 	for {
@@ -95,20 +95,20 @@ func (s *spool) take(r io.Reader) error {
 	}
 }
 
-// finish puts the records in order; nothing is added after it.
+// finish sorts the records and drops duplicates. Nothing may be added afterwards.
 func (s *spool) finish() error {
 	slices.SortStableFunc(s.all, func(a, b spooled) int {
 		return cmp.Or(strings.Compare(a.key, b.key), cmp.Compare(a.rank, b.rank))
 	})
 	s.all = slices.CompactFunc(s.all, func(a, b spooled) bool { return a.key == b.key })
 	if err := s.w.Flush(); err != nil {
-		return i18n.Errorf("keep what was read: %w", err)
+		return i18n.Errorf("write to a temporary file: %w", err)
 	}
 	s.w = nil
 	return nil
 }
 
-// from gives the records whose key begins with prefix and is not less than from.
+// from returns the records whose key starts with prefix and is not less than from.
 func (s *spool) from(prefix, from string) []spooled {
 	at := func(key string) int {
 		i, _ := slices.BinarySearchFunc(s.all, key, func(r spooled, key string) int { return strings.Compare(r.key, key) })
@@ -123,7 +123,7 @@ func (s *spool) from(prefix, from string) []spooled {
 	return rest
 }
 
-// Keys is as of datadir.Lookup.
+// Keys behaves like datadir.Lookup.Keys.
 func (s *spool) Keys(prefix, from string, visit func(key []byte) bool) {
 	for _, r := range s.from(prefix, from) {
 		if !visit([]byte(r.key)) {
@@ -132,7 +132,7 @@ func (s *spool) Keys(prefix, from string, visit func(key []byte) bool) {
 	}
 }
 
-// Each is as of datadir.Lookup.
+// Each behaves like datadir.Lookup.Each.
 func (s *spool) Each(ctx context.Context, prefix, from string, visit func(kv *mvccpb.KeyValue) error) error {
 	var buf []byte
 	var kv mvccpb.KeyValue
@@ -142,11 +142,11 @@ func (s *spool) Each(ctx context.Context, prefix, from string, visit func(kv *mv
 		}
 		buf = slices.Grow(buf[:0], r.size)[:r.size]
 		if _, err := s.f.ReadAt(buf, r.at); err != nil {
-			return i18n.Errorf("read what was kept: %w", err)
+			return i18n.Errorf("read from a temporary file: %w", err)
 		}
 		kv.Reset()
 		if err := proto.Unmarshal(buf, &kv); err != nil {
-			return i18n.Errorf("read what was kept: %w", err)
+			return i18n.Errorf("read from a temporary file: %w", err)
 		}
 		if err := visit(&kv); err != nil {
 			return err
@@ -155,5 +155,5 @@ func (s *spool) Each(ctx context.Context, prefix, from string, visit func(kv *mv
 	return nil
 }
 
-// Close gives the file back.
+// Close closes the file, which frees its space.
 func (s *spool) Close() { _ = s.f.Close() }

@@ -19,13 +19,13 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
-// openVelero reads the tarball that Velero makes of a backup: a JSON file for each
-// object, below resources/RESOURCE[.GROUP]/{cluster,namespaces/NAMESPACE}. With its
-// feature EnableAPIGroupVersions there are folders of versions between, and an object
-// has several files (github.com/vmware-tanzu/velero pkg/archive, pkg/backup/item_backupper.go).
+// openVelero reads the tarball of a Velero backup, which has a JSON file for each object below
+// resources/RESOURCE[.GROUP]/{cluster,namespaces/NAMESPACE}. With the feature EnableAPIGroupVersions there is
+// an extra directory level for versions, so an object can have several files
+// (github.com/vmware-tanzu/velero pkg/archive, pkg/backup/item_backupper.go).
 func (s *Source) openVelero(ctx context.Context, file string, o Options) (err error) {
 	if o.Revision != 0 {
-		return i18n.Errorf("a Velero tarball holds one moment: leave the revision out")
+		return i18n.Errorf("a Velero tarball has no history: omit the revision")
 	}
 	f, err := os.Open(file)
 	if err != nil {
@@ -34,7 +34,7 @@ func (s *Source) openVelero(ctx context.Context, file string, o Options) (err er
 	defer f.Close()
 	z, err := gzip.NewReader(f)
 	if err != nil {
-		return i18n.Errorf("read %s: it is no tarball of Velero: %w", file, err)
+		return i18n.Errorf("read %s: not a Velero tarball: %w", file, err)
 	}
 	spool, err := newSpool(o.Scratch)
 	if err != nil {
@@ -44,17 +44,18 @@ func (s *Source) openVelero(ctx context.Context, file string, o Options) (err er
 		err = spool.finish()
 	}
 	if err == nil && len(spool.all) == 0 {
-		err = i18n.Errorf("it holds no objects below resources/: it is no backup of Velero")
+		err = i18n.Errorf("not a Velero backup: there are no objects below resources/")
 	}
 	if err != nil {
 		spool.Close()
 		return i18n.Errorf("read %s: %w", file, err)
 	}
-	s.records, s.moment.What = spool, "Velero backup "+file
+	s.records = spool
+	s.info.describe(i18n.Textf("Velero backup %s", file))
 	return nil
 }
 
-// unpack keeps every object of the tarball. The newest time of a file is the backup's.
+// unpack adds every object in the tarball to the spool. The newest file time becomes the source's time.
 func (s *Source) unpack(ctx context.Context, t *tar.Reader, to *spool) error {
 	for {
 		h, err := t.Next()
@@ -78,15 +79,14 @@ func (s *Source) unpack(ctx context.Context, t *tar.Reader, to *spool) error {
 		if err := to.add(&mvccpb.KeyValue{Key: []byte(key), Value: value, ModRevision: resourceVersion(value)}, rank); err != nil {
 			return err
 		}
-		if at := h.ModTime.UTC(); at.After(s.moment.At) {
-			s.moment.At = at
+		if at := h.ModTime.UTC(); at.After(s.info.At) {
+			s.info.At = at
 		}
 	}
 }
 
-// veleroKey gives the key of etcd that an object of a tarball would have, and the rank of
-// its file among those of one object: without a folder of versions comes first, then the
-// preferred version.
+// veleroKey returns the etcd key for a file in a tarball, and the file's rank among those of the same object.
+// The file without a version directory ranks first, and then the preferred version.
 func veleroKey(name string) (key string, rank int, ok bool) {
 	parts := strings.Split(path.Clean(name), "/")
 	if len(parts) < 4 || parts[0] != "resources" || !strings.HasSuffix(name, ".json") {
@@ -113,7 +113,7 @@ func veleroKey(name string) (key string, rank int, ok bool) {
 	return p.String(), rank, true
 }
 
-// resourceVersion is the revision that an object as JSON says of itself; 0: none.
+// resourceVersion returns the resourceVersion of a JSON object, or 0 if it has none.
 func resourceVersion(value []byte) int64 {
 	var o struct {
 		Metadata struct {

@@ -7,11 +7,11 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
-// word is a kind as people type it: "deploy", "Deployment", "deployments.apps".
-type word string
+// kindName is a kind as a user types it: "deploy", "Deployment" or "deployments.apps".
+type kindName string
 
-// is tells whether an object is of that kind.
-func (w word) is(r recreate.Ref) bool {
+// matches reports whether an object is of this kind.
+func (w kindName) matches(r recreate.Ref) bool {
 	name, group, grouped := strings.Cut(strings.ToLower(string(w)), ".")
 	if long := shortNames()[name]; long != "" {
 		name = long
@@ -19,7 +19,7 @@ func (w word) is(r recreate.Ref) bool {
 	return (!grouped || r.Group == group) && (name == strings.ToLower(r.Resource) || name == strings.ToLower(r.Kind))
 }
 
-// shortNames are those that kubectl knows of the built-in kinds.
+// shortNames returns kubectl's short names for the built-in kinds.
 func shortNames() map[string]string {
 	return map[string]string{
 		"cm": "configmaps", "crd": "customresourcedefinitions", "crds": "customresourcedefinitions", "cj": "cronjobs", "deploy": "deployments",
@@ -30,7 +30,7 @@ func shortNames() map[string]string {
 	}
 }
 
-// nearest gives up to three names that are most like one, if any is like it.
+// nearest returns up to three names that are similar to name, the closest first.
 func nearest(name string, all []string) []string {
 	type near struct {
 		name string
@@ -59,8 +59,7 @@ func nearest(name string, all []string) []string {
 	return out
 }
 
-// distance is how many letters have to be changed, added or left out to make one word of
-// another.
+// distance returns the Levenshtein distance between two strings.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

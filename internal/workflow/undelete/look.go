@@ -3,7 +3,6 @@ package undelete
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -14,11 +13,11 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// Preview is what would become of objects, as the API server itself says.
+// Preview is the result of a server-side dry run.
 type Preview struct {
-	// Host is the one whose API server was asked.
+	// Host is the host whose API server ran it.
 	Host string
-	// Changes are what is to be done, in its order; Left are those that are left alone.
+	// Changes are the objects to write, in order. Left are the objects that are skipped.
 	Changes []recreate.Tried
 	Left    []recreate.Tried
 
@@ -26,23 +25,23 @@ type Preview struct {
 	omitted []string
 }
 
-// Nothing is the answer of a preview without changes: no error where all is there as it
-// was.
+// NoChangesError returns the error for a preview without changes. It is nil if every object already exists
+// unchanged.
 func (p Preview) Nothing() error {
 	for _, t := range p.Left {
 		if t.Why != recreate.WhySame {
-			return i18n.Errorf("%w: nothing of it can be brought back", plan.ErrRefused)
+			return i18n.Errorf("%w: none of the objects can be restored", plan.ErrRefused)
 		}
 	}
 	return nil
 }
 
-// ErrNoAPI is returned where no API server can be asked.
-var ErrNoAPI = i18n.Errorf("no API server answers: it has to serve before objects can be brought back")
+// ErrNoAPI reports that no API server responded.
+var ErrNoAPI = i18n.Errorf("no API server responded: objects can only be restored while the API is available")
 
-// find gives the host whose API server answers, with the uid of its cluster.
-func find(ctx context.Context, fleet *rpc.Fleet) (*rpc.Host, string, error) {
-	said := []error{ErrNoAPI}
+// findAPIServer returns the first host whose API server responds, and its cluster's kube-system UID.
+func findAPIServer(ctx context.Context, fleet *rpc.Fleet) (*rpc.Host, string, error) {
+	errs := []error{ErrNoAPI}
 	for _, n := range fleet.Config.Kubernetes.Nodes {
 		if n.API == "" || n.Kubeconfig == "" {
 			continue
@@ -55,32 +54,32 @@ func find(ctx context.Context, fleet *rpc.Fleet) (*rpc.Host, string, error) {
 		if err == nil {
 			return h, a.System, nil
 		}
-		said = append(said, i18n.Errorf("%s: %w", n.Host, err))
+		errs = append(errs, i18n.Errorf("%s: %w", n.Host, err))
 	}
-	if len(said) == 1 {
-		said = append(said, i18n.Errorf("salvor.yaml names none with a kubeconfig"))
+	if len(errs) == 1 {
+		errs = append(errs, i18n.Errorf("salvor.yaml lists no API server with a kubeconfig"))
 	}
-	return nil, "", errors.Join(said...)
+	return nil, "", errors.Join(errs...)
 }
 
-// Choices are what is decided before a look.
+// Choices configure a dry run.
 type Choices struct {
 	Conflict recreate.Conflict
-	// Case is the name of the case that would do it.
+	// Case is the name of the case that would restore the objects.
 	Case string
-	// Elsewhere tells that the objects are meant for another cluster than theirs.
+	// Elsewhere is true if the objects are restored to a different cluster than they came from.
 	Elsewhere bool
 }
 
-// Look asks an API server what would become of what was picked from a pool.
+// DryRun asks an API server what would happen to the objects that were picked from a pool.
 func Look(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choices) (Preview, error) {
-	h, system, err := find(ctx, fleet)
+	h, system, err := findAPIServer(ctx, fleet)
 	if err != nil {
 		return Preview{}, err
 	}
 	if from.System != "" && from.System != system && !c.Elsewhere {
-		return Preview{}, &Missing{fmt.Sprintf("%s is of another cluster: its kube-system is %s, here it is %s", from.What, from.System, system),
-			"if that is what you want, name the cluster that is to get the objects: --to KUBECONFIG"}
+		return Preview{}, &Missing{i18n.Textf("%s is from another cluster: its kube-system UID is %s, but this cluster's is %s", from.Describe(), from.System, system),
+			i18n.Textf("to restore the objects to a different cluster, specify it with --to KUBECONFIG")}
 	}
 	q := recreate.Question{Objects: p.Objects, Conflict: c.Conflict, Manager: plan.Manager(c.Case)}
 	for _, o := range p.Objects {
@@ -88,7 +87,7 @@ func Look(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choices)
 	}
 	a, err := h.Try(ctx, fleet.Config, q)
 	if err != nil {
-		return Preview{}, i18n.Errorf("ask the API server of %s: %w", h.Name, err)
+		return Preview{}, i18n.Errorf("query the API server on %s: %w", h.Name, err)
 	}
 	return preview(h.Name, p, a.Tried), nil
 }
@@ -126,8 +125,8 @@ func omitted(why recreate.Why, named bool) bool {
 	}
 }
 
-// Plan makes the plan of a preview, and the contents that have to be brought to its host
-// before it is carried out. The plan has their digests only: they may be secrets.
+// Plan builds the plan for a preview. It also returns the object contents, which must be copied to the host
+// before the plan runs. The plan has only their hashes, because they may be secrets.
 func Plan(cfg cluster.Config, p Preview, caseName string) (plan.Plan, []bundle.File, error) {
 	var items []recreate.Item
 	var contents [][]byte

@@ -7,18 +7,18 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// Object is an object of a source, opened.
+// Object is a decoded object from a source.
 type Object struct {
 	recreate.Ref
 	Body map[string]any
-	// Bytes is how much it takes in etcd.
+	// Bytes is its size in etcd.
 	Bytes int
-	// Unreadable says why there is no body; empty where there is one.
+	// Unreadable is why the object could not be decoded. It is empty if Body is set.
 	Unreadable string
 }
 
-// open decodes an object. It is cleaned later: what it was tells what it is.
-func open(o objects.Object) Object {
+// decode decodes an object. It does not clean it yet, because its original fields decide how it is handled.
+func decode(o objects.Object) Object {
 	out := Object{Ref: recreate.Ref{Group: o.Group, Version: o.Version, Resource: o.Resource, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}, Bytes: len(o.Stored)}
 	if o.Unreadable != nil {
 		out.Unreadable = o.Unreadable.Error()
@@ -30,7 +30,7 @@ func open(o objects.Object) Object {
 		return out
 	}
 	out.Body = body
-	if v, ok := body["apiVersion"].(string); ok { // as it is shown, which may differ from as it is stored
+	if v, ok := body["apiVersion"].(string); ok { // the served version, which may differ from the stored one
 		out.Group, out.Version = "", v
 		if group, version, grouped := strings.Cut(v, "/"); grouped {
 			out.Group, out.Version = group, version
@@ -41,7 +41,7 @@ func open(o objects.Object) Object {
 
 func (o Object) object() recreate.Object { return recreate.Object{Ref: o.Ref, Body: o.Body} }
 
-// labels are those of the object.
+// labels returns the object's labels.
 func (o Object) labels() map[string]string {
 	out := map[string]string{}
 	m, _ := o.Body["metadata"].(map[string]any)

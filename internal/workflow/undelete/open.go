@@ -3,32 +3,32 @@ package undelete
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// From says where objects are taken from.
+// From selects the source of the objects.
 type From struct {
-	// Source has the objects. The zero value takes the deleted ones from etcd's own history.
+	// Source has the objects. The zero value selects the deleted objects in etcd's history.
 	Source cluster.Source
-	// At is the time as of which they are wanted; zero for the newest.
+	// At is the point in time to read. Zero means the newest.
 	At time.Time
-	// Options find and open the source, and lead to the machines.
+	// Options are used to open the source and to reach the hosts.
 	objects.Options
 }
 
-// Opened is a pool with what it is read from.
+// Opened is a pool together with its open source.
 type Opened struct {
 	Pool
 	source *objects.Source
 }
 
-// Close gives the source back.
+// Close closes the source.
 func (o *Opened) Close() error {
 	if o.source == nil {
 		return nil
@@ -36,7 +36,7 @@ func (o *Opened) Close() error {
 	return o.source.Close()
 }
 
-// Open opens what objects are taken from.
+// Open opens the pool that f selects.
 func Open(ctx context.Context, f From) (*Opened, error) {
 	o, newest := f.Options, cluster.VaultSource(cluster.NewestBackup)
 	unnamed := f.Source.Kind == ""
@@ -45,7 +45,7 @@ func Open(ctx context.Context, f From) (*Opened, error) {
 	case f.Source == newest:
 		f.Source, f.At = newest.At(f.At.Format(time.RFC3339Nano)), time.Time{}
 	default:
-		return nil, &Missing{"--at chooses a time of etcd's own history, or a backup with --from vault:newest", "leave it out: " + f.Source.String() + " is of one moment"}
+		return nil, &Missing{i18n.Textf("--at works only with etcd's history or --from vault:newest"), i18n.Textf("omit --at: %s has a single point in time", f.Source)}
 	}
 	if unnamed || !f.At.IsZero() {
 		r, err := f.recent(ctx)
@@ -60,7 +60,8 @@ func Open(ctx context.Context, f From) (*Opened, error) {
 				f.Source = newest // the shipped log reaches further
 				return Open(ctx, f)
 			}
-			return nil, &Missing{fmt.Sprintf("etcd's own history reaches back to about %s only", r.Since.Local().Format(time.DateTime)), "--from vault:newest looks into the newest backup, and `salvor vault ls` lists all"}
+			return nil, &Missing{i18n.Textf("etcd's history only goes back to about %s", r.Since.Local().Format(time.DateTime)),
+				i18n.Textf("--from vault:newest searches the newest backup; `salvor vault ls` lists all backups")}
 		}
 		f.Source = cluster.Source{Kind: cluster.SourceLive}
 	}
@@ -88,8 +89,8 @@ func (f From) recent(ctx context.Context) (Recent, error) {
 	return ReadRecent(ctx, fleet)
 }
 
-// Elsewhere describes a cluster that a kubeconfig leads to, as seen from this machine, which
-// does all that is to be done there. What belongs to its cases is kept below state.
+// Elsewhere returns a configuration for the cluster in a kubeconfig. All steps run on the local host, with
+// state as its state directory.
 func Elsewhere(kubeconfig, state string) (cluster.Config, error) {
 	path, err := filepath.Abs(kubeconfig)
 	if err != nil {

@@ -2,7 +2,6 @@ package undelete
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,32 +10,42 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
-// Wanted says which objects are to come back.
+// Wanted selects the objects to restore.
 type Wanted struct {
-	// Names are KIND/NAME, or KIND for all of it.
+	// Names have the form KIND/NAME, or KIND for all objects of a kind.
 	Names []string
-	// Namespace narrows them, Labels too.
+	// Namespace and Labels narrow the selection.
 	Namespace string
 	Labels    string
-	// AllIn is a namespace that is to come back with everything in it.
+	// AllIn is a namespace to restore with everything in it.
 	AllIn string
-	// WithChildren takes what controllers make by themselves, too.
+	// WithChildren includes objects that controllers would recreate.
 	WithChildren bool
 }
 
-// Missing is returned for what is not in a pool.
+// SelectionError reports that the requested objects cannot be found or identified in a pool.
 type Missing struct {
-	what, hint string
+	what, hint i18n.Text
 }
 
-// Error names what is missing.
-func (m *Missing) Error() string { return m.what }
+// Error returns Text in English.
+func (m *Missing) Error() string { return m.Text().String() }
 
-// Hint tells what there is instead.
-func (m *Missing) Hint() i18n.Text { return i18n.Verbatim(m.hint) }
+// Text describes the problem.
+func (m *Missing) Text() i18n.Text { return m.what }
 
-// Picked are the objects of a pool that are wanted, in the order in which they are to be
-// made, and those that are left to others.
+// Hint suggests alternatives.
+func (m *Missing) Hint() i18n.Text { return m.hint }
+
+// suggest adds a line with similar names, if there are any, to the start of the hint.
+func (m *Missing) suggest(similar []string) *Missing {
+	if len(similar) > 0 {
+		m.hint = i18n.Textf("did you mean %s?\n%s", strings.Join(similar, ", "), m.hint)
+	}
+	return m
+}
+
+// Picked holds the selected objects in the order in which they must be created, and those that are skipped.
 type Picked struct {
 	Objects []recreate.Object
 	Left    []recreate.Tried
@@ -45,7 +54,7 @@ type Picked struct {
 	named map[recreate.Need]bool
 }
 
-// Pick finds what is wanted, and with it what that stands on.
+// Pick returns the selected objects and their dependencies.
 func (p Pool) Pick(ctx context.Context, w Wanted) (Picked, error) {
 	fits := func(map[string]string) bool { return true }
 	if w.Labels != "" {
@@ -69,19 +78,19 @@ func (p Pool) Pick(ctx context.Context, w Wanted) (Picked, error) {
 		}
 	}
 	if len(c.taken) == 0 {
-		return Picked{}, p.nothing("nothing with the labels " + w.Labels)
+		return Picked{}, p.notFound(i18n.Textf("objects with the labels %s", w.Labels))
 	}
-	if err := c.rights(ctx); err != nil {
+	if err := c.addClusterBindings(ctx); err != nil {
 		return Picked{}, err
 	}
-	if err := c.below(ctx); err != nil {
+	if err := c.addDependencies(ctx); err != nil {
 		return Picked{}, err
 	}
 	c.out.Objects = recreate.Order(c.out.Objects)
 	return c.out, nil
 }
 
-// hit is an entry that is wanted; named tells that it is so by its own name.
+// hit is a selected entry. named is true if it was requested by name.
 type hit struct {
 	entry
 	named bool
@@ -91,7 +100,7 @@ func (p Pool) find(w Wanted) ([]hit, error) {
 	var out []hit
 	if len(w.Names) == 0 {
 		for _, e := range p.all {
-			if w.in(e.Ref) {
+			if w.inScope(e.Ref) {
 				out = append(out, hit{e, false})
 			}
 		}
@@ -100,12 +109,12 @@ func (p Pool) find(w Wanted) ([]hit, error) {
 		}
 		return out, nil
 	}
-	for _, text := range w.words() {
+	for _, text := range w.splitNames() {
 		kind, name, named := strings.Cut(text, "/")
-		if named && name == "" { // as from an empty variable: it must not mean all
-			return nil, &Missing{fmt.Sprintf("the name is missing in %s", text), "write KIND/NAME, or KIND alone for all of a kind"}
+		if named && name == "" { // possibly from an empty shell variable, which must not select everything
+			return nil, &Missing{i18n.Textf("the name is missing in %s", text), i18n.Textf("use KIND/NAME, or KIND alone for all objects of a kind")}
 		}
-		some, err := p.named(word(kind), name, w.Namespace)
+		some, err := p.named(kindName(kind), name, w.Namespace)
 		if err != nil {
 			return nil, err
 		}
@@ -116,8 +125,8 @@ func (p Pool) find(w Wanted) ([]hit, error) {
 	return out, nil
 }
 
-// words are the names, with "cm,secret" as two kinds.
-func (w Wanted) words() []string {
+// splitNames returns the names, with a list such as "cm,secret" split into its kinds.
+func (w Wanted) splitNames() []string {
 	var out []string
 	for _, text := range w.Names {
 		if strings.Contains(text, "/") {
@@ -129,8 +138,8 @@ func (w Wanted) words() []string {
 	return out
 }
 
-// in tells whether an object lies where everything is wanted.
-func (w Wanted) in(r recreate.Ref) bool {
+// inScope reports whether an object is in the selected namespace, if one is selected.
+func (w Wanted) inScope(r recreate.Ref) bool {
 	switch {
 	case w.AllIn != "":
 		return r.Namespace == w.AllIn || r.ID() == recreate.Need{Kind: "Namespace", Name: w.AllIn}
@@ -140,12 +149,12 @@ func (w Wanted) in(r recreate.Ref) bool {
 	return true
 }
 
-// named gives the objects of a kind, or the one of a name.
-func (p Pool) named(kind word, name, namespace string) ([]entry, error) {
+// named returns the object with a kind and a name, or all objects of the kind if name is empty.
+func (p Pool) named(kind kindName, name, namespace string) ([]entry, error) {
 	var ofKind, out []entry
 	var names, in, elsewhere []string
 	for _, e := range p.all {
-		if !kind.is(e.Ref) {
+		if !kind.matches(e.Ref) {
 			continue
 		}
 		ofKind = append(ofKind, e)
@@ -163,28 +172,24 @@ func (p Pool) named(kind word, name, namespace string) ([]entry, error) {
 	case len(ofKind) == 0:
 		return nil, p.noKind(string(kind))
 	case len(out) == 0:
-		m := p.nothing(fmt.Sprintf("no %s %s", ofKind[0].Kind, name))
-		if like := append(nearest(name, names), elsewhere[:min(len(elsewhere), 3)]...); len(like) > 0 {
-			m.hint = "did you mean " + strings.Join(like, ", ") + "?\n" + m.hint
-		}
-		return nil, m
+		m := p.notFound(i18n.Textf("%s %s", ofKind[0].Kind, name))
+		return nil, m.suggest(append(nearest(name, names), elsewhere[:min(len(elsewhere), 3)]...))
 	case name != "" && len(out) > 1:
 		slices.Sort(in)
-		return nil, &Missing{fmt.Sprintf("%s %s is in several namespaces: %s", out[0].Kind, name, strings.Join(in, ", ")), "say which with -n NAMESPACE"}
+		return nil, &Missing{i18n.Textf("%s %s is in several namespaces: %s", out[0].Kind, name, strings.Join(in, ", ")), i18n.Textf("select one with -n NAMESPACE")}
 	}
 	return out, nil
 }
 
-// nothing says that something is not in the pool, and how far that reaches.
-func (p Pool) nothing(what string) *Missing {
-	m := &Missing{what: what + " in " + p.What}
+// notFound returns the error for something that is not in the pool. For etcd's history, it also says how far
+// back that goes.
+func (p Pool) notFound(what i18n.Text) *Missing {
 	if p.Since.IsZero() {
-		m.hint = "`salvor browse SOURCE` shows what a source holds; `salvor vault ls` lists other backups"
-		return m
+		return &Missing{i18n.Textf("no %s in %s", what, p.Describe()),
+			i18n.Textf("`salvor browse SOURCE` shows the contents of a source; `salvor vault ls` lists other backups")}
 	}
-	m.what += fmt.Sprintf(", which reaches back to about %s", p.Since.Local().Format("15:04:05"))
-	m.hint = "`salvor undelete` lists what was deleted since; `--from vault:newest` looks into the newest backup"
-	return m
+	return &Missing{i18n.Textf("no %s in %s, which goes back to about %s", what, p.Describe(), p.Since.Local().Format("15:04:05")),
+		i18n.Textf("`salvor undelete` lists what was deleted since then; `--from vault:newest` searches the newest backup")}
 }
 
 func (p Pool) noKind(kind string) error {
@@ -197,11 +202,7 @@ func (p Pool) noKind(kind string) error {
 	}
 	slices.Sort(kinds)
 	kinds = slices.Compact(kinds)
-	m := p.nothing("nothing of a kind " + kind)
-	if like := append(objects, nearest(strings.ToLower(kind), kinds)...); len(like) > 0 {
-		m.hint = "did you mean " + strings.Join(like, ", ") + "?\n" + m.hint
-	}
-	return m
+	return p.notFound(i18n.Textf("objects of kind %s", kind)).suggest(append(objects, nearest(strings.ToLower(kind), kinds)...))
 }
 
 func (p Pool) noNamespace(name string) error {
@@ -209,14 +210,10 @@ func (p Pool) noNamespace(name string) error {
 	for _, e := range p.all {
 		names = append(names, e.Namespace)
 	}
-	m := p.nothing("nothing of a namespace " + name)
-	if like := nearest(name, names); len(like) > 0 {
-		m.hint = "did you mean " + strings.Join(like, ", ") + "?\n" + m.hint
-	}
-	return m
+	return p.notFound(i18n.Textf("objects of namespace %s", name)).suggest(nearest(name, names))
 }
 
-// choice is a set of objects that grows by what they stand on.
+// choice accumulates the selected objects and their dependencies.
 type choice struct {
 	pool   Pool
 	wanted Wanted
@@ -246,9 +243,9 @@ func (c *choice) take(o Object, named, beneath bool) {
 	c.out.Objects = append(c.out.Objects, r)
 }
 
-// rights adds to a whole namespace what its service accounts may do in the cluster: without
-// that, CoreDNS and its like start and do not work.
-func (c *choice) rights(ctx context.Context) error {
+// addClusterBindings adds the ClusterRoleBindings of a namespace's service accounts, if the whole namespace
+// is restored. Without them, components such as CoreDNS start but do not work.
+func (c *choice) addClusterBindings(ctx context.Context) error {
 	if c.wanted.AllIn == "" || c.wanted.Labels != "" {
 		return nil
 	}
@@ -267,9 +264,9 @@ func (c *choice) rights(ctx context.Context) error {
 	return nil
 }
 
-// below adds what the chosen objects stand on, as far as the pool has it. Of what is
-// there the API server says so, and it is left alone.
-func (c *choice) below(ctx context.Context) error {
+// addDependencies adds the objects that the selected ones depend on, if the pool has them. The dry run later
+// skips those that still exist.
+func (c *choice) addDependencies(ctx context.Context) error {
 	at := map[recreate.Need]entry{}
 	for _, e := range c.pool.all {
 		at[e.ID()] = e
@@ -286,7 +283,7 @@ func (c *choice) below(ctx context.Context) error {
 			return err
 		}
 		if o.Unreadable == "" && !recreate.Lasting(o.object()) {
-			c.taken[n] = true // the disk went with it
+			c.taken[n] = true // its disk was deleted along with it
 			continue
 		}
 		c.take(o, false, true)

@@ -9,32 +9,41 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// Pool is what objects can be taken from.
+// Pool is a set of objects that can be restored.
 type Pool struct {
-	// What names it for people, At is when the objects were so; zero of a history, which
-	// has each as it was last.
+	// What describes the pool in English. At is the time of its objects. It is zero for etcd's history,
+	// which has each object as it was just before its deletion.
 	What string
 	At   time.Time
-	// Since is how far back a history reaches; zero for other pools.
+	// Since is how far back etcd's history goes. It is zero for other pools.
 	Since time.Time
-	// System is the uid of kube-system, by which clusters are told apart; empty where it
-	// is not in the pool.
+	// System is the UID of kube-system, which identifies the cluster. It is empty if the pool lacks it.
 	System string
 
-	all []entry
-	get func(context.Context, entry) (Object, error)
+	whatText i18n.Text
+	all      []entry
+	get      func(context.Context, entry) (Object, error)
 }
 
-// entry is an object that need not be opened yet.
+// Describe returns What for printing.
+func (p Pool) Describe() i18n.Text {
+	if p.whatText.IsZero() {
+		return i18n.Verbatim(p.What)
+	}
+	return p.whatText
+}
+
+// entry is an object that may not have been decoded yet.
 type entry struct {
 	recreate.Ref
 	key    string
 	opened *Object
 }
 
-// Pool gives the newest of each object that was deleted.
+// Pool returns the most recently deleted version of each object.
 func (r Recent) Pool() Pool {
-	p := Pool{What: "etcd's own history", Since: r.Since, get: func(_ context.Context, e entry) (Object, error) { return *e.opened, nil }}
+	what := i18n.Textf("etcd's history")
+	p := Pool{What: what.String(), whatText: what, Since: r.Since, get: func(_ context.Context, e entry) (Object, error) { return *e.opened, nil }}
 	seen := map[recreate.Need]bool{}
 	for _, d := range r.Deleted {
 		if !seen[d.ID()] {
@@ -45,27 +54,27 @@ func (r Recent) Pool() Pool {
 	return p
 }
 
-// FromSource makes a pool of an opened source, which has to stay open.
+// FromSource returns a pool of the objects in a source, which must stay open.
 func FromSource(ctx context.Context, s *objects.Source) (Pool, error) {
 	m := s.Moment()
-	p := Pool{What: m.What, At: m.At}
+	p := Pool{What: m.What, whatText: m.WhatText, At: m.At}
 	p.get = func(ctx context.Context, e entry) (Object, error) {
 		o, there, err := s.Get(ctx, e.key)
 		if err == nil && !there {
-			err = i18n.Errorf("%s is not in %s any more", e.Ref, m.What)
+			err = i18n.Errorf("%s is no longer in %s", e.Ref, m.WhatText)
 		}
-		return open(o), err
+		return decode(o), err
 	}
 	err := s.Each(ctx, "", func(o objects.Object) error {
 		e := entry{Ref: recreate.Ref{Group: o.Group, Version: o.Version, Resource: o.Resource, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}, key: o.Key}
 		if p.all = append(p.all, e); o.Group == "" && o.Resource == "namespaces" && o.Name == "kube-system" {
-			m, _ := open(o).Body["metadata"].(map[string]any)
+			m, _ := decode(o).Body["metadata"].(map[string]any)
 			p.System, _ = m["uid"].(string)
 		}
 		return nil
 	})
 	if err != nil {
-		return p, i18n.Errorf("read %s: %w", m.What, err)
+		return p, i18n.Errorf("read %s: %w", m.WhatText, err)
 	}
 	return p, nil
 }

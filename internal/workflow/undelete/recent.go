@@ -3,6 +3,7 @@ package undelete
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -16,33 +17,35 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// Deleted is an object that was deleted lately.
+// Deleted is a recently deleted object.
 type Deleted struct {
 	Object
-	// Revision is that of the deletion, When the times between which it was.
+	// Revision is the revision of the deletion. When is the period in which it happened.
 	Revision int64
 	When     deletions.Span
-	// By is who asked for it; nil where no audit log says that.
+	// By is the request that deleted it, or nil if no audit log has it.
 	By *deletions.Request
 }
 
-// Recent is what etcd's own history still knows.
+// Recent holds the deletions that are still in etcd's history.
 type Recent struct {
-	// From is the first revision of the history, Since about when that was.
+	// From is the first revision of the history, and Since its approximate time.
 	From  int64
 	Since time.Time
 	// Deleted are the deletions, the newest first.
 	Deleted []Deleted
-	// Audited tells that an audit log was read.
+	// Audited is true if an audit log was read.
 	Audited bool
-	// Unasked says why a machine's audit log could not be read.
+	// Unasked has an error for each host whose audit log could not be read.
 	Unasked []string
+	// UnaskedTexts are the same errors as translatable messages.
+	UnaskedTexts []i18n.Text
 
 	clock deletions.Clock
 }
 
-// ReadRecent asks the living etcd what was deleted since its last compaction: some minutes
-// with an API server, which compacts every five.
+// ReadRecent asks the live etcd what was deleted since its last compaction. That covers only a few minutes,
+// because the API server compacts every five.
 func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 	host, member, _, err := backup.Living(ctx, fleet)
 	if err != nil {
@@ -50,7 +53,7 @@ func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 	}
 	var r Recent
 	var pages []deletions.Page
-	keys := sync.OnceValue(func() kube.Encryption { return machineKeys(ctx, fleet) })
+	keys := sync.OnceValue(func() kube.Encryption { return hostKeys(ctx, fleet) })
 	for next := int64(1); next > 0; {
 		p, err := host.Deleted(ctx, fleet.Config, member, next)
 		if err != nil {
@@ -75,13 +78,13 @@ func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 	for i := range r.Deleted {
 		r.Deleted[i].When = r.clock.When(r.Deleted[i].Revision)
 	}
-	r.ask(ctx, fleet)
+	r.readAuditLogs(ctx, fleet)
 	return r, nil
 }
 
-// machineKeys are the keys with which the API servers encrypt what they store. Without
-// them an encrypted object has a name and nothing else.
-func machineKeys(ctx context.Context, fleet *rpc.Fleet) kube.Encryption {
+// hostKeys returns the API servers' encryption keys. Without them, only the name of an encrypted object is
+// known.
+func hostKeys(ctx context.Context, fleet *rpc.Fleet) kube.Encryption {
 	var b bundle.Bundle
 	for _, n := range fleet.Config.APIServers() {
 		h, err := fleet.Host(n.Host)
@@ -95,19 +98,18 @@ func machineKeys(ctx context.Context, fleet *rpc.Fleet) kube.Encryption {
 	return b.Encryption()
 }
 
-// read opens what was deleted. The machines are asked for their keys only where one is
-// needed.
+// read decodes a deleted object. It calls keys only if the value is encrypted.
 func read(d deletions.Deleted, keys func() kube.Encryption) (Object, bool) {
 	var own kube.Encryption
 	if kube.IsEncrypted(d.Value) {
 		own = keys()
 	}
 	o, is := objects.Read(d.Key, d.Value, d.Created, d.Modified, own)
-	return open(o), is
+	return decode(o), is
 }
 
-// ask has the API servers' machines look into their audit logs.
-func (r *Recent) ask(ctx context.Context, fleet *rpc.Fleet) {
+// readAuditLogs searches the API servers' audit logs for the request behind each deletion.
+func (r *Recent) readAuditLogs(ctx context.Context, fleet *rpc.Fleet) {
 	from := r.Since.Add(-time.Minute)
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -122,23 +124,26 @@ func (r *Recent) ask(ctx context.Context, fleet *rpc.Fleet) {
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				r.Unasked = append(r.Unasked, n.Host+": "+err.Error())
+				r.UnaskedTexts = append(r.UnaskedTexts, i18n.Textf("%s: %s", n.Host, err))
 			}
 			r.Audited = r.Audited || one.Log != "" && err == nil
 			all = append(all, one.List...)
 		})
 	}
 	wg.Wait()
-	slices.Sort(r.Unasked)
+	slices.SortFunc(r.UnaskedTexts, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
+	for _, t := range r.UnaskedTexts {
+		r.Unasked = append(r.Unasked, t.String())
+	}
 	slices.SortFunc(all, func(a, b deletions.Request) int { return a.At.Compare(b.At) })
 	for i := range r.Deleted {
-		r.Deleted[i].By = asked(all, r.Deleted[i])
+		r.Deleted[i].By = requestFor(all, r.Deleted[i])
 	}
 }
 
-// asked finds the request that has deleted an object: the last one for its name, or for
-// its whole collection, before it was gone.
-func asked(all []deletions.Request, d Deleted) *deletions.Request {
+// requestFor returns the request that deleted an object: the last one for its name or its whole collection
+// before it disappeared.
+func requestFor(all []deletions.Request, d Deleted) *deletions.Request {
 	for i := range slices.Backward(all) {
 		q := all[i]
 		late := !d.When.Before.IsZero() && q.At.After(d.When.Before.Add(time.Second))

@@ -18,7 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Renewed is when the node's lease was renewed last: the data's own moment.
+// Renewed returns the last renewal of the node's Lease, which is the estimated time of the data.
 func Renewed() time.Time { return time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC) }
 
 const encryptionConfig = `kind: EncryptionConfiguration
@@ -38,7 +38,7 @@ func about(namespace, name string) metav1.ObjectMeta {
 		CreationTimestamp: metav1.NewTime(Renewed().Add(-24 * time.Hour)), Labels: map[string]string{"app": "web"}}
 }
 
-// fill writes a bit of everything.
+// fill writes a variety of objects.
 func (w *World) fill() {
 	w.Helper()
 	replicas := int32(1)
@@ -111,7 +111,7 @@ func (w *World) put(key, value string) int64 {
 	return r.Header.Revision
 }
 
-// encrypted is what the provider aescbc of an API server makes of a value.
+// encrypted encrypts a value as the API server's aescbc provider does.
 func encrypted(plain string) string {
 	block, err := aes.NewCipher([]byte(secretKey))
 	if err != nil {
@@ -124,7 +124,7 @@ func encrypted(plain string) string {
 	return "k8s:enc:aescbc:v1:key1:" + string(iv) + string(b)
 }
 
-// definition is stored in its form of v1beta1, as API servers do it.
+// definition is a CRD in v1beta1, the version in which API servers store it.
 var definition = strings.ReplaceAll(`{"kind":"CustomResourceDefinition","apiVersion":"apiextensions.k8s.io/v1beta1",
 "metadata":{"name":"widgets.example.com","uid":"uid-widgets","creationTimestamp":"2026-03-03T05:06:07Z"},
 "spec":{"group":"example.com","version":"v1","names":{"plural":"widgets","singular":"widget","shortNames":["wd"],"kind":"Widget","listKind":"WidgetList","categories":["all"]},"scope":"Namespaced",

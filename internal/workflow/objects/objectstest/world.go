@@ -1,5 +1,5 @@
-// Package objectstest makes a small cluster's data in a real etcd, and every kind of
-// source of it that salvor reads.
+// Package objectstest fills a real etcd with a small cluster's data, and provides that data as every kind of
+// source that Salvor reads.
 package objectstest
 
 import (
@@ -24,17 +24,17 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// World is a cluster whose data lies in a real etcd.
+// World is a test cluster whose data is stored in a real etcd.
 type World struct {
 	*testing.T
 	Config cluster.Config
 	Client *clientv3.Client
-	// Before is the revision before the last changes: the ConfigMap shop/settings said
-	// "old", and the pod shop/gone was there.
+	// Before is the revision before the last changes. At that revision, the ConfigMap shop/settings has the
+	// value "old" and the Pod shop/gone exists.
 	Before int64
 	// Newest is the last revision.
 	Newest int64
-	// Keys is an encryption configuration that opens the Secret shop/password.
+	// Keys is the path of an encryption configuration that decrypts the Secret shop/password.
 	Keys string
 
 	dir  string
@@ -61,7 +61,7 @@ func (w *World) start() {
 	c.ListenPeerUrls, c.AdvertisePeerUrls = []url.URL{peer}, []url.URL{peer}
 	c.InitialCluster = "m1=" + peer.String()
 	c.LogLevel, c.LogOutputs, c.UnsafeNoFsync = "fatal", []string{filepath.Join(w.dir, "log")}, true
-	c.BackendBatchInterval, c.BackendBatchLimit = time.Hour, 1<<30 // the log stays ahead of the db
+	c.BackendBatchInterval, c.BackendBatchLimit = time.Hour, 1<<30 // keeps the WAL ahead of the db
 	e, err := embed.StartEtcd(c)
 	if err != nil {
 		w.Fatal(err)
@@ -83,12 +83,12 @@ func (w *World) start() {
 	w.Cleanup(func() { _ = w.Client.Close() })
 }
 
-// Options are those that reach everything.
+// Options returns options with which every kind of source can be opened.
 func (w *World) Options() objects.Options {
 	return objects.Options{Config: func() (cluster.Config, error) { return w.Config, nil }, Fleet: w.Fleet, Scratch: w.TempDir()}
 }
 
-// Fleet reaches the machines of a configuration, all of which are this process.
+// Fleet returns a fleet whose hosts all run in this process.
 func (w *World) Fleet(cfg cluster.Config) (*rpc.Fleet, error) {
 	side := transport.Command{Version: "test", Sources: rpc.Sources(), Methods: func(string) transport.Methods { return rpc.Methods("test") }}
 	return rpc.NewFleet(cfg, "test", func(h cluster.Host) (transport.Transport, error) {
@@ -111,8 +111,7 @@ func (w *World) Snapshot() string {
 	return w.write("snapshot.db", b)
 }
 
-// DataDir copies the data dir as a power cut would leave it: what was written last is in
-// the log only.
+// DataDir copies the data dir as a power loss would leave it, with the last writes only in the WAL.
 func (w *World) DataDir() string {
 	w.Helper()
 	to := filepath.Join(w.TempDir(), "etcd")
@@ -122,7 +121,7 @@ func (w *World) DataDir() string {
 	return to
 }
 
-// Aside is the folder that a recovery sets aside on a mount point.
+// Aside returns a directory like the one that a recovery moves aside if the data dir is a mount point.
 func (w *World) Aside() string {
 	w.Helper()
 	dir := w.DataDir()
@@ -133,7 +132,7 @@ func (w *World) Aside() string {
 	return to
 }
 
-// Backup makes a sealed backup and puts its vault into the configuration.
+// Backup takes an encrypted backup and adds its vault to the configuration.
 func (w *World) Backup() {
 	w.Helper()
 	dir := w.TempDir()
@@ -176,7 +175,7 @@ func (w *World) write(name string, b []byte) string {
 	return path
 }
 
-// Open opens a source and closes it with the test.
+// Open opens a source and closes it when the test ends.
 func (w *World) Open(ctx context.Context, name string, o objects.Options) *objects.Source {
 	w.Helper()
 	s, err := objects.Open(ctx, name, o)
