@@ -16,8 +16,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/policy"
 )
 
-// living makes a member that answers.
-func living(name string, clusterID cluster.ID, revision int64, change func(*source)) source {
+// liveSource returns a running member with a quorum.
+func liveSource(name string, clusterID cluster.ID, revision int64, change func(*source)) source {
 	s := source{member: cluster.Member{Name: name}, quorum: true, live: cluster.LiveMember{ClusterID: clusterID, MemberID: cluster.ID(len(name)),
 		Revision: revision, AppliedIndex: uint64(revision), Leader: 99}}
 	if change != nil {
@@ -51,27 +51,27 @@ func TestTheMostAdvancedHealthyMemberIsBackedUp(t *testing.T) {
 		all  []source
 		want string
 	}{
-		"no impostor with a quorum of itself": {[]source{living("a", 2, 900, lists("a")), living("b", 1, 7, survivor)}, "b"},
-		"no two impostors":                    {[]source{living("a", 2, 900, lists("a")), living("b", 1, 7, survivor), living("c", 2, 900, lists("c"))}, "b"},
-		"a scaled-down cluster of one":        {[]source{living("a", 2, 900, lists("a"))}, "a"},
-		"of two clusters never mixed":         {[]source{living("a", 2, 7, nil), living("b", 1, 8, nil)}, "b"},
-		"the highest revision":                {[]source{living("a", 1, 5, nil), living("b", 1, 7, nil), living("c", 1, 6, nil)}, "b c a"},
-		"one with a quorum before others":     {[]source{living("a", 1, 9, alone), living("b", 1, 7, nil)}, "b a"},
-		"without any quorum":                  {[]source{living("a", 1, 5, alone), living("b", 1, 7, alone)}, "b a"},
-		"no learner":                          {[]source{living("a", 1, 9, learner), living("b", 1, 7, nil)}, "b"},
-		"none with the alarm CORRUPT":         {[]source{living("a", 1, 9, corrupt), living("b", 1, 7, nil)}, "b"},
-		"a full one is as good":               {[]source{living("a", 1, 9, full), living("b", 1, 7, nil)}, "a b"},
-		"no impostor, however far":            {[]source{living("a", 2, 900, nil), living("b", 1, 7, nil), living("c", 1, 7, nil)}, "b c"},
-		"the leader is spared":                {[]source{living("a", 1, 7, leads), living("b", 1, 7, nil)}, "b a"},
-		"nobody":                              {nil, ""},
-		"nobody that is fit":                  {[]source{living("a", 1, 9, learner)}, ""},
-		"one that was started anew, at zero":  {[]source{living("a", 1, 0, nil), living("b", 1, 7, nil)}, "b"},
+		"a re-bootstrapped member with its own quorum loses": {[]source{liveSource("a", 2, 900, lists("a")), liveSource("b", 1, 7, survivor)}, "b"},
+		"two re-bootstrapped members lose":                   {[]source{liveSource("a", 2, 900, lists("a")), liveSource("b", 1, 7, survivor), liveSource("c", 2, 900, lists("c"))}, "b"},
+		"a scaled-down cluster of one":                       {[]source{liveSource("a", 2, 900, lists("a"))}, "a"},
+		"two clusters are never mixed":                       {[]source{liveSource("a", 2, 7, nil), liveSource("b", 1, 8, nil)}, "b"},
+		"the highest revision":                               {[]source{liveSource("a", 1, 5, nil), liveSource("b", 1, 7, nil), liveSource("c", 1, 6, nil)}, "b c a"},
+		"one with a quorum before others":                    {[]source{liveSource("a", 1, 9, alone), liveSource("b", 1, 7, nil)}, "b a"},
+		"without any quorum":                                 {[]source{liveSource("a", 1, 5, alone), liveSource("b", 1, 7, alone)}, "b a"},
+		"a learner is skipped":                               {[]source{liveSource("a", 1, 9, learner), liveSource("b", 1, 7, nil)}, "b"},
+		"a CORRUPT alarm is skipped":                         {[]source{liveSource("a", 1, 9, corrupt), liveSource("b", 1, 7, nil)}, "b"},
+		"a NOSPACE alarm does not matter":                    {[]source{liveSource("a", 1, 9, full), liveSource("b", 1, 7, nil)}, "a b"},
+		"another cluster loses despite its revision":         {[]source{liveSource("a", 2, 900, nil), liveSource("b", 1, 7, nil), liveSource("c", 1, 7, nil)}, "b c"},
+		"a follower is preferred":                            {[]source{liveSource("a", 1, 7, leads), liveSource("b", 1, 7, nil)}, "b a"},
+		"no members":                                         {nil, ""},
+		"no healthy member":                                  {[]source{liveSource("a", 1, 9, learner)}, ""},
+		"revision zero is skipped":                           {[]source{liveSource("a", 1, 0, nil), liveSource("b", 1, 7, nil)}, "b"},
 	} {
 		var got []string
 		for _, s := range mostAdvanced(c.all, cfg) {
 			got = append(got, s.member.Name)
 			if s.highest < s.live.Revision {
-				t.Errorf("%s: highest %d is below %d", name, s.highest, s.live.Revision)
+				t.Errorf("%s: got highest revision %d, want at least %d", name, s.highest, s.live.Revision)
 			}
 		}
 		if strings.Join(got, " ") != c.want {
@@ -96,7 +96,7 @@ func TestParseTarget(t *testing.T) {
 	for _, text := range []string{"s3://b", "s3://?endpoint=https://h", "s3://k:s@b?endpoint=https://h", "sftp://h/p", "gs://b", "s3://b?endpoint=https://h&secret=x",
 		"sftp://u:p@h/p?identity=/i&knownHosts=/k"} {
 		if got, err := ParseTarget(text, 1); err == nil {
-			t.Errorf("%s was taken as %+v", text, got)
+			t.Errorf("%s: got %+v, want an error", text, got)
 		}
 	}
 }
@@ -118,7 +118,7 @@ func TestObjectivesAndPolicy(t *testing.T) {
 	}
 }
 
-// TestPace sends 100 MB at 10 MB a second, by four senders.
+// TestRateLimiter sends 100 MB at 10 MB/s from four goroutines.
 func TestPace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &rateLimiter{rate: 10e6}
@@ -136,11 +136,11 @@ func TestPace(t *testing.T) {
 			<-done
 		}
 		if took := time.Since(begin); took < 9*time.Second || took > 10*time.Second {
-			t.Errorf("100 MB took %s", took)
+			t.Errorf("100 MB took %s, want 9s to 10s", took)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		p.wait(ctx, 1<<40) // does not wait for nobody
+		p.wait(ctx, 1<<40) // returns at once, because ctx is canceled
 		p.wait(ctx, 1)
 	})
 }
@@ -153,26 +153,26 @@ func TestSecretsThatOthersCanRead(t *testing.T) {
 	}
 	again, made, err := SigningKey(file)
 	if err != nil || made || again != public {
-		t.Errorf("the key was made anew: %s, %v", again, err)
+		t.Errorf("got key %s, %v; want the existing key", again, err)
 	}
 	if err := os.Chmod(file, 0o640); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, err := SigningKey(file); err == nil || !strings.Contains(err.Error(), "chmod 600") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error about the file mode", err)
 	}
 	if _, err := NewIdentity(file, time.Now()); err == nil {
-		t.Error("a file that exists was overwritten")
+		t.Error("an existing file was overwritten")
 	}
 	for name, c := range map[string]*cluster.Vault{
 		"none": nil, "no targets": {},
-		"nobody can open it": {Targets: []cluster.VaultTarget{{Name: "a", Dir: "/a"}}, SigningKey: file},
-		"a strange key":      {Targets: []cluster.VaultTarget{{Name: "a", Dir: "/a"}}, Trusted: []string{"salvor-verify-1:AA"}},
-		"a strange target":   {Targets: []cluster.VaultTarget{{Name: "a"}}},
-		"two of a name":      {Targets: []cluster.VaultTarget{{Name: "a", Dir: "/a"}, {Name: "a", Dir: "/b"}}},
+		"no recipients":         {Targets: []cluster.VaultTarget{{Name: "a", Dir: "/a"}}, SigningKey: file},
+		"invalid trusted key":   {Targets: []cluster.VaultTarget{{Name: "a", Dir: "/a"}}, Trusted: []string{"salvor-verify-1:AA"}},
+		"target without a kind": {Targets: []cluster.VaultTarget{{Name: "a"}}},
+		"duplicate target name": {Targets: []cluster.VaultTarget{{Name: "a", Dir: "/a"}, {Name: "a", Dir: "/b"}}},
 	} {
-		if _, err := Open(c, Options{Seal: name == "nobody can open it"}); err == nil {
-			t.Errorf("%s: it was opened", name)
+		if _, err := Open(c, Options{Seal: name == "no recipients"}); err == nil {
+			t.Errorf("%s: Open succeeded, want an error", name)
 		}
 	}
 }
@@ -183,7 +183,7 @@ func TestNothingIsAskedOfWorkers(t *testing.T) {
 	cfg.Kubernetes.Nodes = []cluster.Node{{Host: "cp", APIServer: cluster.Component{StaticPod: "/etc/kubernetes/manifests/kube-apiserver.yaml"}}, {Host: "w"}}
 	for host, want := range map[string]bool{"cp": false, "etcd": false, "w": true, "lb": false} {
 		if isWorker(cfg, host) != want {
-			t.Errorf("%s: worker is %v", host, !want)
+			t.Errorf("isWorker(%s) = %v, want %v", host, !want, want)
 		}
 	}
 }
@@ -206,13 +206,13 @@ func TestBackupsAreToldApartByIdentityNotByName(t *testing.T) {
 		{m("c", "", ""), catalog.Cluster{Name: "c", ID: "2"}, false},
 	} {
 		if got := Of(c.m, c.of); got != c.want {
-			t.Errorf("%+v of %+v: %v", c.m.Cluster, c.of, got)
+			t.Errorf("backup of %+v belongs to %+v: got %v, want %v", c.m.Cluster, c.of, got, c.want)
 		}
 	}
 }
 
-// TestSalvageKeepsToOneCluster has stopped members, one of which was started
-// anew before: its log is further by raft's rule, and is another's.
+// One stopped member was bootstrapped again earlier. Its WAL is more recent by raft's rules, but it
+// belongs to another cluster.
 func TestSalvageKeepsToOneCluster(t *testing.T) {
 	dead := func(name string, id cluster.ID, term, index uint64, names ...string) source {
 		var list []cluster.MemberEntry
@@ -225,7 +225,7 @@ func TestSalvageKeepsToOneCluster(t *testing.T) {
 	cfg := cluster.Config{Members: []cluster.Member{{Name: "a"}, {Name: "b"}, {Name: "c"}}}
 	got, _ := rankStopped([]source{dead("a", 2, 9, 900, "a"), dead("b", 1, 3, 50, "a", "b", "c"), dead("c", 1, 3, 70, "a", "b", "c")}, cfg)
 	if len(got) != 2 || got[0].member.Name != "c" || got[1].member.Name != "b" {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want c and then b", got)
 	}
 }
 
@@ -252,12 +252,12 @@ func TestAnotherClusterUnderTheNameIsNoted(t *testing.T) {
 	old := catalog.Cluster{Name: "c", ID: "1", KubeSystemUID: "u"}
 	for _, is := range []catalog.Cluster{{Name: "c", ID: "2", KubeSystemUID: "v"}, {Name: "c", ID: "2"}} {
 		if n := otherClusterNote(is, old); len(n) != 1 || n[0].Code != OtherCluster {
-			t.Errorf("%+v after %+v: %+v", is, old, n)
+			t.Errorf("%+v after %+v: got %+v, want one OtherCluster note", is, old, n)
 		}
 	}
 	for _, was := range []catalog.Cluster{{}, {Name: "c"}, old, {ID: "3", KubeSystemUID: "u"}} {
 		if n := otherClusterNote(catalog.Cluster{Name: "c", ID: "1", KubeSystemUID: "u"}, was); len(n) != 0 {
-			t.Errorf("after %+v: %+v", was, n)
+			t.Errorf("after %+v: got %+v, want no note", was, n)
 		}
 	}
 }

@@ -23,6 +23,6 @@ func TestAcceptedBackup(t *testing.T) {
 		entries = append(entries, catalog.Entry{Manifest: m})
 	}
 	if m, _ := acceptedBackup(entries, "prod", now); m.ID != "accepted" {
-		t.Errorf("got the backup %q", m.ID)
+		t.Errorf("got backup %q, want \"accepted\"", m.ID)
 	}
 }

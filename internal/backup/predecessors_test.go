@@ -19,17 +19,17 @@ func TestContinues(t *testing.T) {
 		quorum, want bool
 	}{
 		"idle":                          {position{150, 80}, true, true},
-		"went on":                       {position{200, 180}, true, true},
+		"advanced":                      {position{200, 180}, true, true},
 		"lagging member":                {position{90, 70}, false, true},
 		"restored, without a quorum":    {position{5, 80}, false, false},
 		"restored":                      {position{20, 85}, true, false},
-		"put back behind the log":       {position{120, 90}, true, false},
+		"reverted behind the log":       {position{120, 90}, true, false},
 		"restored, and then written to": {position{200, 275}, true, false},
 		"restored with a revision bump": {position{200, 1e9}, true, false},
 		"restored from an older backup": {position{200, 60}, true, false},
 	} {
 		if got := p.continues(current, c.at, c.quorum); got != c.want {
-			t.Errorf("%s: got %v", name, got)
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }

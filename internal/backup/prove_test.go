@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// TestProofAsksForRoomFirst would prove a backup of an exabyte.
+// The manifest claims a snapshot of one exabyte.
 func TestProofAsksForRoomFirst(t *testing.T) {
 	v, err := Open(&cluster.Vault{Plain: true, Targets: []cluster.VaultTarget{{Name: "a", Dir: t.TempDir()}}}, Options{})
 	if err != nil {
@@ -29,15 +29,15 @@ func TestProofAsksForRoomFirst(t *testing.T) {
 		Copies: []catalog.Copy{{Target: "a", State: catalog.Whole}}}
 	scratch := t.TempDir()
 	if _, err := v.Prove(t.Context(), e, Proving{Scratch: scratch, Unsigned: true}); err == nil || !strings.Contains(err.Error(), "are needed") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error about free space", err)
 	}
 	if left, err := os.ReadDir(scratch); err != nil || len(left) > 0 {
-		t.Errorf("left %v, %v", left, err)
+		t.Errorf("scratch directory has %v, %v; want it empty", left, err)
 	}
 }
 
-// TestTheLocalSigningKeyIsTrusted has a vault in which somebody has put a key
-// and a backup of his own: it is not believed where a signing key lies.
+// Another writer has added its own key and backup to the vault. A host with a local signing key
+// must not trust that backup.
 func TestTheLocalSigningKeyIsTrusted(t *testing.T) {
 	dir, here := t.TempDir(), t.TempDir()
 	write := func(name string) string {
@@ -73,9 +73,9 @@ func TestTheLocalSigningKeyIsTrusted(t *testing.T) {
 		}
 		all, _, _, err := v.Candidates(t.Context(), catalog.Cluster{}, time.Now())
 		if err != nil || len(all) != want || want == 1 && (all[0].Cluster.Name != "own" || all[0].Trust != catalog.TrustConfigured) || want == 2 && all[0].Trust != catalog.TrustVault {
-			t.Errorf("signing key %q: %v, %+v", key, err, all)
+			t.Errorf("signing key %q: got %+v, %v; want %d backups", key, all, err, want)
 		}
-		_ = v.Close() // a folder
+		_ = v.Close() // nothing to close for a directory
 	}
 }
 
@@ -88,8 +88,7 @@ func prepared(t *testing.T, v *Vault) {
 	}
 }
 
-// TestABundleThatCannotBeComparedFailsTheProof has a whole bundle, and data that
-// cannot be read beside it.
+// The bundle is intact, but the data that it is compared with is unreadable.
 func TestABundleThatCannotBeComparedFailsTheProof(t *testing.T) {
 	dir := t.TempDir()
 	key := filepath.Join(t.TempDir(), "sign")
@@ -130,12 +129,12 @@ func TestABundleThatCannotBeComparedFailsTheProof(t *testing.T) {
 	}
 	x := testRestore{v: v, e: cat.Entries[0], opened: opened, proof: catalog.Proof{Passed: true}}
 	if err := x.bundle(t.Context(), image); err != nil || x.proof.Passed || len(x.proof.Notes) == 0 || x.proof.Notes[0].Code != ProofDamage {
-		t.Errorf("%v, %+v", err, x.proof)
+		t.Errorf("got %v, %+v; want a failed test restore that reports damage", err, x.proof)
 	}
 }
 
-// TestAValueThatNoRestoreNeedsFailsNoProof: a backup whose proof failed is never chosen,
-// and it may be the only one.
+// Damage to a value that a restore does not need must not fail the test. A backup that failed is never
+// chosen, and it may be the only one.
 func TestAValueThatNoRestoreNeedsFailsNoProof(t *testing.T) {
 	packed, err := os.ReadFile(filepath.Join("..", "etcd", "datadir", "testdata", "hostile", "3.6.16.db.gz"))
 	if err != nil {
@@ -147,7 +146,7 @@ func TestAValueThatNoRestoreNeedsFailsNoProof(t *testing.T) {
 	}
 	db, err := io.ReadAll(z)
 	if err != nil || !bytes.Contains(db, []byte("clusterVersion3.")) {
-		t.Fatalf("no db with a version: %v", err)
+		t.Fatalf("the fixture has no cluster version: %v", err)
 	}
 	db = bytes.ReplaceAll(db, []byte("clusterVersion3."), []byte("clusterVersion3x"))
 	sum, image := sha256.Sum256(db), filepath.Join(t.TempDir(), "image.db")

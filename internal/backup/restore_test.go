@@ -22,8 +22,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// kept is a backup of a snapshot on two folders.
-type kept struct {
+// storedBackup is a backup of a snapshot on two directory targets.
+type storedBackup struct {
 	*testing.T
 	v        *Vault
 	dir      string
@@ -31,9 +31,9 @@ type kept struct {
 	c        Candidate
 }
 
-func newKept(t *testing.T) kept {
+func newStoredBackup(t *testing.T) storedBackup {
 	t.Helper()
-	k := kept{T: t, dir: t.TempDir()}
+	k := storedBackup{T: t, dir: t.TempDir()}
 	var targets []cluster.VaultTarget
 	for _, name := range []string{"one", "two"} {
 		if err := os.Mkdir(filepath.Join(k.dir, name), 0o700); err != nil {
@@ -54,9 +54,9 @@ func newKept(t *testing.T) kept {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = k.v.Close() }) // folders
+	t.Cleanup(func() { _ = k.v.Close() }) // nothing to close for directories
 	prepared(t, k.v)
-	k.snapshot = aSnapshot(t, 6000, 4000)
+	k.snapshot = newSnapshot(t, 6000, 4000)
 	of := catalog.Cluster{Name: "c", ID: "1"}
 	b, err := k.v.Begin(t.Context(), of, time.Time{})
 	if err != nil {
@@ -74,19 +74,19 @@ func newKept(t *testing.T) kept {
 	}
 	k.c = all[0]
 	if len(k.part().Chunks) < 4 {
-		t.Fatalf("only %d chunks: there is no middle", len(k.part().Chunks))
+		t.Fatalf("got %d chunks, want at least 4", len(k.part().Chunks))
 	}
 	return k
 }
 
-func (k kept) part() catalog.Part {
+func (k storedBackup) part() catalog.Part {
 	p, _ := k.c.entry.Manifest.Part(SnapshotPart)
 	return p
 }
 
-// aSnapshot makes the snapshot of an etcd with that many keys, each written
-// once, whose values cannot be compressed.
-func aSnapshot(t *testing.T, keys, size int) []byte {
+// newSnapshot returns an etcd snapshot with the given number of keys. Each is written once, with an
+// incompressible value.
+func newSnapshot(t *testing.T, keys, size int) []byte {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "db")
 	db, err := bolt.Open(path, 0o600, &bolt.Options{NoSync: true, NoFreelistSync: true})
@@ -129,8 +129,8 @@ func aSnapshot(t *testing.T, keys, size int) []byte {
 	return append(b, sum[:]...)
 }
 
-// flip changes a byte of chunk i on a target; giving it back heals it.
-func (k kept) flip(target string, i int) (heal func()) {
+// flip flips a bit in chunk i on a target. The returned function undoes that.
+func (k storedBackup) flip(target string, i int) (heal func()) {
 	k.Helper()
 	path := filepath.Join(k.dir, target, "backups", k.c.ID, k.part().Object)
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -158,14 +158,14 @@ func (k kept) flip(target string, i int) (heal func()) {
 	}
 }
 
-// restoring is how the backup is restored here.
-func restoring(dir string, compact bool) datadir.RestoreOptions {
+// restoreOptions returns the options with which the tests restore the backup.
+func restoreOptions(dir string, compact bool) datadir.RestoreOptions {
 	const group = "a=http://127.0.0.1:1,b=http://127.0.0.1:2"
 	members, _ := datadir.AllMembers(dir, group)
 	return datadir.RestoreOptions{Members: members, InitialCluster: group, Token: "t", Compact: compact}
 }
 
-func (k kept) db(dir string) []byte {
+func (k storedBackup) db(dir string) []byte {
 	k.Helper()
 	b, err := os.ReadFile(filepath.Join(dir, "b", "member", "snap", "db"))
 	if err != nil {
@@ -175,7 +175,7 @@ func (k kept) db(dir string) []byte {
 }
 
 // alternate damages each chunk on one of the two targets.
-func (k kept) alternate() (heal func()) {
+func (k storedBackup) alternate() (heal func()) {
 	var all []func()
 	for i := range k.part().Chunks[:len(k.part().Chunks)-1] {
 		all = append(all, k.flip([]string{"one", "two"}[i%2], i))
@@ -187,11 +187,10 @@ func (k kept) alternate() (heal func()) {
 	}
 }
 
-// TestRestoreFallsOver restores from two copies that are damaged in different
-// places: what is put together of them is what the whole one gives, for a
-// restore while it is fetched and for a fetched file.
+// The two copies are damaged in different places. Both a streaming restore and a fetch must combine
+// them into the same result as an intact copy.
 func TestRestoreFallsOver(t *testing.T) {
-	k := newKept(t)
+	k := newStoredBackup(t)
 	file := filepath.Join(k.dir, "snap.db")
 	if _, err := k.v.Fetch(t.Context(), k.c, file); err != nil {
 		t.Fatal(err)
@@ -200,14 +199,14 @@ func TestRestoreFallsOver(t *testing.T) {
 		t.Fatalf("%d bytes of %d were fetched: %v", len(b), len(k.snapshot), err)
 	}
 	for _, compact := range []bool{false, true} {
-		want := restoring(filepath.Join(k.dir, fmt.Sprint("file", compact)), compact)
+		want := restoreOptions(filepath.Join(k.dir, fmt.Sprint("file", compact)), compact)
 		want.Source = file
 		if _, err := datadir.Restore(t.Context(), want, nil); err != nil {
 			t.Fatal(err)
 		}
 		heal := k.alternate()
 		into := filepath.Join(k.dir, fmt.Sprint("stream", compact))
-		r, err := k.v.Restore(t.Context(), k.c, restoring(into, compact), nil)
+		r, err := k.v.Restore(t.Context(), k.c, restoreOptions(into, compact), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -216,28 +215,28 @@ func TestRestoreFallsOver(t *testing.T) {
 			wrong += len(x.Bad)
 		}
 		if wrong == 0 {
-			t.Error("no wrong chunk was met: the test proves nothing")
+			t.Error("no damaged chunk was read, so the test is ineffective")
 		}
 		if r.Keys != 6000 || r.Backup != k.c.ID || r.SourceSHA256 != k.part().Plain.SHA256 {
-			t.Errorf("%+v", r)
+			t.Errorf("got %+v, want 6000 keys and the backup's ID and checksum", r)
 		}
 		if !bytes.Equal(k.db(into), k.db(filepath.Join(k.dir, fmt.Sprint("file", compact)))) {
-			t.Errorf("compact %v: the db differs from that of the whole file", compact)
+			t.Errorf("compact %v: the db differs from the one restored from the intact file", compact)
 		}
 		again := filepath.Join(k.dir, fmt.Sprint("again", compact))
 		if _, err := k.v.Fetch(t.Context(), k.c, again); err != nil {
 			t.Errorf("fetch from damaged copies: %v", err)
 		} else if b, err := os.ReadFile(again); err != nil || !bytes.Equal(b, k.snapshot) {
-			t.Errorf("what was fetched from damaged copies differs: %v", err)
+			t.Errorf("the snapshot fetched from damaged copies differs: %v", err)
 		}
 		heal()
 	}
 }
 
-// TestRestoreOfDamagedCopies has the same chunk wrong everywhere: nothing may
-// be left at the targets, and the same restore works once one copy is right.
+// The same chunk is damaged in every copy. The restore must leave nothing at its destination, and must
+// succeed once one copy is repaired.
 func TestRestoreOfDamagedCopies(t *testing.T) {
-	k := newKept(t)
+	k := newStoredBackup(t)
 	root := filepath.Join(k.dir, "out")
 	if err := os.Mkdir(root, 0o700); err != nil {
 		t.Fatal(err)
@@ -245,18 +244,18 @@ func TestRestoreOfDamagedCopies(t *testing.T) {
 	heal := k.flip("one", 2)
 	k.flip("two", 2)
 	for _, compact := range []bool{false, true} {
-		if _, err := k.v.Restore(t.Context(), k.c, restoring(root, compact), nil); !errors.Is(err, vault.ErrChunk) {
-			t.Errorf("compact %v: %v", compact, err)
+		if _, err := k.v.Restore(t.Context(), k.c, restoreOptions(root, compact), nil); !errors.Is(err, vault.ErrChunk) {
+			t.Errorf("compact %v: got %v, want ErrChunk", compact, err)
 		}
 		if _, err := k.v.Fetch(t.Context(), k.c, filepath.Join(root, "snap.db")); !errors.Is(err, vault.ErrChunk) {
-			t.Errorf("fetch: %v", err)
+			t.Errorf("fetch: got %v, want ErrChunk", err)
 		}
 		if left, err := os.ReadDir(root); err != nil || len(left) > 0 {
-			t.Errorf("compact %v: left %v, %v", compact, left, err)
+			t.Errorf("compact %v: destination has %v, %v; want it empty", compact, left, err)
 		}
 	}
 	heal()
-	if _, err := k.v.Restore(t.Context(), k.c, restoring(root, true), nil); err != nil {
+	if _, err := k.v.Restore(t.Context(), k.c, restoreOptions(root, true), nil); err != nil {
 		t.Error(err)
 	}
 }

@@ -29,8 +29,8 @@ func layouts() []layout {
 	}
 }
 
-// checkSupported returns an error for a layout that this version does not support. If the host also has
-// supported members, the other etcd only causes a warning.
+// checkSupported returns an error for a layout that this version does not support. If the host also
+// has supported members, the other etcd only causes a warning.
 func (d *discovery) checkSupported() error {
 	handles := i18n.Textf("this version of Salvor supports etcd members that run as static pods (kubeadm), systemd units (kubespray) or ordinary processes; nothing was written")
 	var seen []i18n.Text
@@ -128,8 +128,8 @@ func describe(group []*member) string {
 	return strings.Join(parts, ", ")
 }
 
-// groups groups the members by cluster. Two members belong together if they have the same cluster ID, or
-// one lists the other as a peer.
+// groups groups the members by cluster. Two members belong together if they have the same cluster
+// ID, or one lists the other as a peer.
 func (d *discovery) groups() [][]*member {
 	d.dropDuplicates()
 	var groups [][]*member
@@ -185,8 +185,8 @@ func (m *member) peers() []peer {
 	return out
 }
 
-// findRemoteMembers records the cluster's members that were not found on this host. If such a member has a
-// local address, it asks the operator for its data dir.
+// findRemoteMembers records the cluster's members that were not found on this host. If such a
+// member has a local address, it asks the operator for its data dir.
 func (d *discovery) findRemoteMembers() {
 	reported := map[string]bool{}
 	for _, m := range d.members {
@@ -226,8 +226,8 @@ func (d *discovery) hostsName(address string) string {
 	return ""
 }
 
-// endpoints adds the etcd endpoints of this host's API server. On a host without a member, they are the
-// only trace of the members.
+// endpoints adds the etcd endpoints of this host's API server. On a host without a member, they are
+// the only trace of the members.
 func (d *discovery) endpoints(reported map[string]bool) {
 	if len(d.members) > 0 {
 		return

@@ -18,9 +18,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// tlsSearch looks for the TLS files with which Salvor can connect to etcd: the CA that signed the members'
-// server certificates, and a client certificate and key that the members trust. Everything is verified
-// offline, and no key material leaves this type.
+// tlsSearch looks for the TLS files with which Salvor can connect to etcd: the CA that signed the
+// members' server certificates, and a client certificate and key that the members trust. Everything
+// is verified offline, and no key material leaves this type.
 type tlsSearch struct {
 	host string
 	now  time.Time
@@ -174,8 +174,8 @@ func (s *tlsSearch) accepted(all []serverTLS, chain []*x509.Certificate) (expire
 
 type verdict struct{ ok, expired bool }
 
-// signed verifies a chain. A chain that fails only because of its dates is reported as ok and expired, so
-// that an expired certificate can still be found and pointed out.
+// signed verifies a chain. A chain that fails only because of its dates is reported as ok and
+// expired, so that an expired certificate can still be found and pointed out.
 func signed(chain, trust []*x509.Certificate, use x509.ExtKeyUsage, now time.Time) verdict {
 	roots, between := x509.NewCertPool(), x509.NewCertPool()
 	for _, c := range trust {
@@ -192,7 +192,8 @@ func signed(chain, trust []*x509.Certificate, use x509.ExtKeyUsage, now time.Tim
 	return verdict{ok: fits, expired: fits}
 }
 
-// keyOf finds a certificate's private key, using the flags and common file names, and checks that they match.
+// keyOf finds a certificate's private key, using the flags and common file names, and checks that
+// they match.
 func (s *tlsSearch) keyOf(cert string, all []serverTLS) (key string, denied bool) {
 	stem := strings.TrimSuffix(cert, filepath.Ext(cert))
 	tries := []string{stem + "-key.pem", stem + ".key", stem + "-key" + filepath.Ext(cert), stem + ".key.pem", strings.Replace(cert, "cert", "key", 1), cert}
@@ -218,8 +219,8 @@ func (s *tlsSearch) keyOf(cert string, all []serverTLS) (key string, denied bool
 	return "", denied
 }
 
-// rank orders certificates, lowest first. Admin and client certificates come before the members' own. Among
-// equals, one with this host's name comes first.
+// rank orders certificates, lowest first. Admin and client certificates come before the members'
+// own. Among equals, one with this host's name comes first.
 func (s *tlsSearch) rank(file string, all []serverTLS) int {
 	base := strings.ToLower(filepath.Base(file))
 	rank := 6

@@ -12,8 +12,7 @@ import (
 	"time"
 )
 
-// TestACertificateForServersOnlyIsNoClient has a server certificate as some
-// authorities issue them: etcd would refuse it from a client.
+// Some CAs issue certificates for server authentication only. etcd would reject one from a client.
 func TestACertificateForServersOnlyIsNoClient(t *testing.T) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -44,25 +43,25 @@ func TestACertificateForServersOnlyIsNoClient(t *testing.T) {
 
 	s := tlsSearch{host: "h", now: now}
 	if got := s.find([]*member{m}); got.CA != filepath.Join(dir, "ca.pem") || got.Cert != "" || len(s.questions) != 1 {
-		t.Errorf("%+v, questions %q: want the authority, no certificate and one question", got, s.questions)
+		t.Errorf("%+v, questions %q: want the CA, no certificate and one question", got, s.questions)
 	}
 	save("zz", leaf(x509.ExtKeyUsageClientAuth))
 	s = tlsSearch{host: "h", now: now}
 	if got := s.find([]*member{m}); got.Cert != filepath.Join(dir, "zz.pem") || got.Key != filepath.Join(dir, "zz-key.pem") || len(s.questions) != 0 {
 		t.Errorf("%+v, questions %q: want zz", got, s.questions)
 	}
-	// One that had ended before its authority was renewed is still found, to be named.
+	// A certificate that expired before its CA was renewed is still found, so that it can be reported.
 	ended := leaf(x509.ExtKeyUsageClientAuth)
 	ended.NotBefore, ended.NotAfter = now.Add(-3*time.Hour), now.Add(-2*time.Hour)
 	save("zz", ended)
 	s = tlsSearch{host: "h", now: now}
 	if got := s.find([]*member{m}); got.Cert != filepath.Join(dir, "zz.pem") || len(s.questions) != 0 || len(s.warnings) != 1 {
-		t.Errorf("%+v, questions %q, warnings %q: want zz, and that it is not valid", got, s.questions, s.warnings)
+		t.Errorf("%+v, questions %q, warnings %q: want zz, with a warning that it has expired", got, s.questions, s.warnings)
 	}
-	// Without an authority for clients etcd asks for none.
+	// Without a trusted CA, etcd does not require a client certificate.
 	m.set = settings{"cert-file": "server.pem", "key-file": "server-key.pem"}
 	s = tlsSearch{host: "h", now: now.Add(2 * time.Hour)}
 	if got := s.find([]*member{m}); got.CA != filepath.Join(dir, "ca.pem") || got.Cert != "" || len(s.questions) != 0 {
-		t.Errorf("%+v, questions %q: want only the authority, found by what it signed", got, s.questions)
+		t.Errorf("%+v, questions %q: want only the CA, found by what it signed", got, s.questions)
 	}
 }

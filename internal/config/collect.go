@@ -60,8 +60,8 @@ func (d *discovery) collect() error {
 	return nil
 }
 
-// dropLaunchers handles several processes with the same data dir. It keeps the one that has the files open,
-// because the others only launched it.
+// dropLaunchers handles several processes with the same data dir. It keeps the one that has the
+// files open, because the others only launched it.
 func (d *discovery) dropLaunchers(table []process) {
 	user := map[string]int{}
 	for _, m := range d.members {
@@ -175,7 +175,8 @@ func (d *discovery) fromUnit(u unit) {
 	d.members = append(d.members, m)
 }
 
-// namedDirs adds the data dirs from --data-dir that were not found through a process, unit or manifest.
+// namedDirs adds the data dirs from --data-dir that were not found through a process, unit or
+// manifest.
 func (d *discovery) namedDirs(ctx context.Context) error {
 	for _, dir := range d.o.DataDirs {
 		if slices.ContainsFunc(d.members, func(m *member) bool { return sameDir(filepath.Join(m.root, m.dataDir), dir) }) {

@@ -4,9 +4,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// Correct returns a copy of cfg in which the assumed settings of a host are replaced by those that were
-// discovered on it. It returns false if none of the host's configured members was found. Host and member
-// names are kept, because other parts of the configuration refer to them.
+// Correct returns a copy of cfg in which the assumed settings of a host are replaced by those that
+// were discovered on it. It returns false if none of the host's configured members was found. Host
+// and member names are kept, because other parts of the configuration refer to them.
 func Correct(cfg cluster.Config, host string, f Found) (cluster.Config, bool) {
 	hosts := append([]cluster.Host{}, cfg.Hosts...)
 	members := append([]cluster.Member{}, cfg.Members...)

@@ -41,13 +41,13 @@ type Found struct {
 	Questions []string
 	// Warnings describe what was ignored or may be surprising, in English.
 	Warnings []string
-	// QuestionTexts and WarningTexts are Questions and Warnings as translatable messages. Ask and Warn keep
-	// both forms in step.
+	// QuestionTexts and WarningTexts are Questions and Warnings as translatable messages. Ask and Warn
+	// keep both forms in step.
 	QuestionTexts, WarningTexts []i18n.Text
 	// Members records how each member of Config was found, in the same order.
 	Members []FoundMember
-	// Layout is how the control plane was installed: "kubeadm", "kubespray", "kubespray with kubeadm's etcd",
-	// "systemd" or "processes". It is empty if the host has no member.
+	// Layout is how the control plane was installed: "kubeadm", "kubespray", "kubespray with kubeadm's
+	// etcd", "systemd" or "processes". It is empty if the host has no member.
 	Layout string
 	// Strangers are the cluster's members on other hosts.
 	Strangers []Stranger
@@ -73,7 +73,8 @@ func (f *Found) ExplainQuestions() []i18n.Text { return textsFor(f.Questions, f.
 // ExplainWarnings returns Warnings for printing.
 func (f *Found) ExplainWarnings() []i18n.Text { return textsFor(f.Warnings, f.WarningTexts) }
 
-// textsFor returns a message for each English line. A line that was added without one stays in English.
+// textsFor returns a message for each English line. A line that was added without one stays in
+// English.
 func textsFor(lines []string, texts []i18n.Text) []i18n.Text {
 	out := make([]i18n.Text, len(lines))
 	for i, line := range lines {
@@ -146,10 +147,10 @@ func (d *discovery) warn(format string, args ...any) {
 	d.warnings = append(d.warnings, i18n.Textf(format, args...))
 }
 
-// Discover finds the etcd members on this host, from running processes, systemd units, static pod manifests
-// and the given data dirs. It works whether or not anything is running, changes nothing, and makes no network
-// requests. It fails if the host has no member (ErrNoMembers), has an unsupported layout, or has members of
-// several clusters.
+// Discover finds the etcd members on this host, from running processes, systemd units, static pod
+// manifests and the given data dirs. It works whether or not anything is running, changes nothing,
+// and makes no network requests. It fails if the host has no member (ErrNoMembers), has an
+// unsupported layout, or has members of several clusters.
 func Discover(ctx context.Context, o Options) (Found, error) {
 	d := &discovery{o: o}
 	if err := d.defaults(); err != nil {

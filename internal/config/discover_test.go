@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// issue writes a certificate and its key and gives the certificate's path.
+// issue writes a certificate and its key, and returns their paths.
 func issue(t *testing.T, a *pki.Authority, use pki.Use, dir, name string, until time.Time) (cert, key string) {
 	t.Helper()
 	p, err := a.Issue(pki.Request{Use: use, CommonName: name, Hosts: []string{"127.0.0.1", "localhost"}, NotBefore: time.Now().Add(-48 * time.Hour), NotAfter: until})
@@ -45,7 +45,7 @@ func hostname(t *testing.T) string {
 	return h
 }
 
-// trio is three etcd members with TLS, each told in another way.
+// trio is three etcd members with TLS, each configured in a different way.
 type trio struct {
 	dir, pki  string
 	procs     table
@@ -78,18 +78,18 @@ func startTrio(t *testing.T) trio {
 		m := cluster.Member{Name: name, Host: hostname(t), DataDir: filepath.Join(dir, name+".etcd"), ClientURLs: []string{c}, PeerURLs: []string{p},
 			Certificates: cluster.MemberCertificates{Server: cert, Peer: cert, CA: ca, PeerCA: ca}}
 		switch name {
-		case "m1": // flags, relative default data dir, a WAL of its own
+		case "m1": // flags, the relative default data dir, and a separate WAL
 			m.WALDir = filepath.Join(dir, "wal-1")
 			for j := 0; j < len(set); j += 2 {
 				argv = append(argv, "--"+set[j]+"="+set[j+1])
 			}
 			argv = append(argv, "-wal-dir", "wal-1")
-		case "m2": // environment, with things in it that do not belong in a file
+		case "m2": // the environment, including secrets that must not be saved
 			env = []string{"ETCD_ROOT_PASSWORD=geheim", "AWS_SECRET_ACCESS_KEY=geheim", "GOGC=200"}
 			for j := 0; j < len(set); j += 2 {
 				env = append(env, envName(set[j])+"="+set[j+1])
 			}
-		case "m3": // a file
+		case "m3": // a configuration file
 			m.DataDir = filepath.Join(dir, "three")
 			argv = append(argv, "--config-file", write(t, filepath.Join(dir, "m3.yaml"), asFile(set, m.DataDir)))
 		}
@@ -122,7 +122,7 @@ func asFile(set []string, dataDir string) string {
 	return top + client + peer
 }
 
-// awaitMembership waits until every db names three members.
+// awaitMembership waits until every db lists all the members.
 func awaitMembership(t *testing.T, members []cluster.Member) {
 	t.Helper()
 	for range wait.Attempts() {
@@ -174,7 +174,7 @@ func TestDiscoverReadsRunningMembersAndThenTheirDisks(t *testing.T) {
 		t.Errorf("a secret got into the file: %v", err)
 	}
 
-	// Of two, nothing is left but a data dir; the third is gone.
+	// Stop all members, and specify the data dirs of only two.
 	for _, c := range r.processes {
 		kill(t, c)
 	}
@@ -195,7 +195,7 @@ func TestDiscoverReadsRunningMembersAndThenTheirDisks(t *testing.T) {
 	if d := cmp.Diff(names, got); d != "" {
 		t.Errorf("members from their disks (-want +got):\n%s", d)
 	}
-	for _, want := range []string{"m2: run: nothing", "m3: run: nothing", "member m1 of this cluster", "client.ca"} {
+	for _, want := range []string{"m2: run: cannot determine", "m3: run: cannot determine", "member m1 of this cluster", "client.ca"} {
 		if !strings.Contains(strings.Join(found.Questions, "\n"), want) {
 			t.Errorf("no question %q in %q", want, found.Questions)
 		}
@@ -225,13 +225,13 @@ func TestDiscoverTellsEmbeddedEtcdFromProgramsWithItsFlags(t *testing.T) {
 		t.Errorf("-want +got:\n%s", d)
 	}
 	if got := found.Config.Members[0].Run.Process.Command[:2]; got[0] != self(t) || got[1] != "embedded" {
-		t.Errorf("command begins with %q", got)
+		t.Errorf("command starts with %q, want the test binary and \"embedded\"", got)
 	}
 	if err := Validate(found.Config); err != nil {
 		t.Error(err)
 	}
 
-	// Units beside it: one for the same data dir, one that never ran.
+	// Add two units: one for the same data dir, and one that never ran.
 	o.Root = unpack(t, fmt.Sprintf(`
 -- etc/systemd/system/etcd.service --
 [Service]
@@ -245,15 +245,15 @@ ExecStart=/usr/bin/etcd --name never --data-dir %s/never --initial-advertise-pee
 		t.Fatal(err)
 	}
 	if d := cmp.Diff(want, found.Members); d != "" {
-		t.Errorf("beside units (-want +got):\n%s", d)
+		t.Errorf("with units (-want +got):\n%s", d)
 	}
-	for _, want := range []string{"runs on it outside of the unit", "left out: never"} {
+	for _, want := range []string{"is using that data dir outside the unit", "ignoring never"} {
 		if !strings.Contains(strings.Join(found.Warnings, "\n"), want) {
 			t.Errorf("no warning %q in %q", want, found.Warnings)
 		}
 	}
 
-	// A second cluster on the machine has to be chosen.
+	// With a second cluster on the host, one must be selected.
 	two := procs.start(filepath.Join(dir, "log3"), dir, nil, append([]string{etcdBinary(t)}, flags("f", ports[2], ports[3])...)...)
 	awaitPort(t, "127.0.0.1:"+ports[2], filepath.Join(dir, "log3"))
 	awaitMembership(t, []cluster.Member{{DataDir: filepath.Join(dir, "f")}})
@@ -273,7 +273,7 @@ func TestDiscoverSaysThatThereIsNothing(t *testing.T) {
 		t.Errorf("error %v, want ErrNothing", err)
 	}
 	o.DataDirs = []string{t.TempDir()}
-	if _, err := Discover(t.Context(), o); err == nil || !strings.Contains(err.Error(), "is no data dir") {
-		t.Errorf("error %v: want that an empty folder is no data dir", err)
+	if _, err := Discover(t.Context(), o); err == nil || !strings.Contains(err.Error(), "is not an etcd data dir") {
+		t.Errorf("error %v: want one that rejects the empty directory", err)
 	}
 }

@@ -87,8 +87,8 @@ func deref(n *yaml.Node) *yaml.Node {
 	return n
 }
 
-// checkFields checks a document against the configuration's Go type. Every field must be known, and every
-// value must have the right type.
+// checkFields checks a document against the configuration's Go type. Every field must be known, and
+// every value must have the right type.
 func checkFields(root *yaml.Node) []problem {
 	c := fieldCheck{}
 	c.node(root, reflect.TypeFor[cluster.Config](), nil)

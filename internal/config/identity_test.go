@@ -30,7 +30,7 @@ func TestSaveIdentityKeepsTheRestOfTheFile(t *testing.T) {
 
 func TestIdentityRevisionMustBeANumber(t *testing.T) {
 	_, err := Parse("salvor.yaml", []byte("identity: {kubeSystemUID: u, revision: many}\n"))
-	if err == nil || !strings.Contains(err.Error(), "identity.revision: must be a whole number") {
-		t.Errorf("got %v", err)
+	if err == nil || !strings.Contains(err.Error(), "identity.revision: must be an integer") {
+		t.Errorf("got %v, want an error about identity.revision", err)
 	}
 }

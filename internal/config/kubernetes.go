@@ -31,8 +31,8 @@ type kubeHost struct {
 	etcd []string
 }
 
-// kubernetes finds the kubelet and its static pods. It reads only files, so it works whether or not they are
-// running. A static pod that runs etcd becomes a member.
+// kubernetes finds the kubelet and its static pods. It reads only files, so it works whether or not
+// they are running. A static pod that runs etcd becomes a member.
 func (d *discovery) kubernetes() {
 	conf := node.ReadKubelet(d.o.Root, d.host, d.kubeletUnit())
 	dir := conf.StaticPodPath
@@ -85,8 +85,8 @@ func (d *discovery) kubeletUnit() string {
 	return ""
 }
 
-// nodeName returns the node name from the kubelet's client certificate. Without one, it returns override, or
-// else the hostname.
+// nodeName returns the node name from the kubelet's client certificate. Without one, it returns
+// override, or else the hostname.
 func (d *discovery) nodeName(override string) string {
 	for _, file := range []string{"/var/lib/kubelet/pki/kubelet-client-current.pem"} {
 		b, err := os.ReadFile(filepath.Join(d.o.Root, file))
@@ -107,8 +107,8 @@ func (d *discovery) nodeName(override string) string {
 	return strings.ToLower(d.host)
 }
 
-// pods reads the manifests in dir, and those that an unfinished case has moved to dir.salvor. Each pod has
-// the path at which its manifest belongs.
+// pods reads the manifests in dir, and those that an unfinished case has moved to dir.salvor. Each
+// pod has the path at which its manifest belongs.
 func (d *discovery) pods(dir string) []pod {
 	var out []pod
 	for _, at := range []string{dir, dir + ".salvor"} {
@@ -145,8 +145,8 @@ func manifestName(path string) bool {
 	return len(j.problems) == 0
 }
 
-// staticMember adds a member for a static pod that runs etcd. A running process with the same data dir is
-// merged into that member.
+// staticMember adds a member for a static pod that runs etcd. A running process with the same data
+// dir is merged into that member.
 func (d *discovery) staticMember(p pod) {
 	set, err := p.settings(d.o.Root)
 	if err != nil {
@@ -233,8 +233,8 @@ func (d *discovery) componentUnits(m *kubeHost) {
 	}
 }
 
-// kubeconfigs finds a kubeconfig with which Salvor can query the API server. If a kubeconfig points to a server
-// other than this host's own API server, that server is taken to be the load balancer.
+// kubeconfigs finds a kubeconfig with which Salvor can query the API server. If a kubeconfig points
+// to a server other than this host's own API server, that server is taken to be the load balancer.
 func (d *discovery) kubeconfigs(m *kubeHost) {
 	for _, file := range []string{"/etc/kubernetes/admin.conf", "/etc/kubernetes/super-admin.conf", "/root/.kube/config", "/etc/kubernetes/kubelet.conf"} {
 		b, err := os.ReadFile(filepath.Join(d.o.Root, file))
@@ -273,8 +273,8 @@ func (d *discovery) kubeconfigs(m *kubeHost) {
 	}
 }
 
-// managed returns the managed Kubernetes service that this node belongs to, judging by the server in its
-// kubeconfig, or "" if it is not a known one.
+// managed returns the managed Kubernetes service that this node belongs to, judging by the server
+// in its kubeconfig, or "" if it is not a known one.
 func (m kubeHost) managed() string {
 	u, err := url.Parse(m.loadBalancer)
 	if err != nil || m.node.API != "" {

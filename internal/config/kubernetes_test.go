@@ -124,8 +124,7 @@ func TestDiscoverKubeadmFromFilesAlone(t *testing.T) {
 	}
 }
 
-// TestMergeWritesADeadMachineLikeItsSiblings: two machines answer, the third is
-// dead, a worker has no member.
+// Two control plane hosts respond, the third is down, and a worker has no member.
 func TestMergeWritesADeadMachineLikeItsSiblings(t *testing.T) {
 	surveyed := func(name, ip string) Surveyed {
 		root := unpack(t, strings.NewReplacer("--name=cp-1", "--name="+name, "10.0.0.1:2379", ip+":2379", "urls=https://10.0.0.1:2380", "urls=https://"+ip+":2380",
@@ -143,11 +142,11 @@ func TestMergeWritesADeadMachineLikeItsSiblings(t *testing.T) {
 	list := []Surveyed{surveyed("cp-1", "10.0.0.1"), surveyed("cp-2", "10.0.0.2"), worker}
 	next := Elsewhere(list)
 	if len(next) != 1 || next[0].Address != "ops@10.0.0.3:2222" || !next[0].Sudo {
-		t.Fatalf("to be asked next: %+v", next)
+		t.Fatalf("got unsurveyed hosts %+v, want ops@10.0.0.3:2222 with sudo", next)
 	}
 	list = append(list, Surveyed{Host: next[0], Err: errors.New("no route to host")})
 	if again := Elsewhere(list); len(again) > 0 {
-		t.Fatalf("asked for ever: %+v", again)
+		t.Fatalf("got unsurveyed hosts %+v, want none after a failed attempt", again)
 	}
 	found, err := Merge(list, "")
 	if err != nil {
@@ -159,25 +158,25 @@ func TestMergeWritesADeadMachineLikeItsSiblings(t *testing.T) {
 	m, ok := found.Config.Member("cp-3")
 	if !ok || m.DataDir != "/data/etcd" || m.ClientURLs[0] != "https://10.0.0.3:2379" || m.PeerURLs[0] != "https://10.0.0.3:2380" ||
 		m.Run.StaticPod != "/etc/kubernetes/manifests/etcd.yaml" {
-		t.Errorf("the dead member: %+v", m)
+		t.Errorf("wrong guess for the unreachable member: %+v", m)
 	}
 	if h, _ := found.Config.Host(m.Host); h.Name != "node-3" || h.Address != "ops@10.0.0.3:2222" || !h.Assumed {
-		t.Errorf("its machine: %+v", h)
+		t.Errorf("wrong guess for its host: %+v", h)
 	}
-	correctDead(t, found.Config, surveyed)
+	checkCorrect(t, found.Config, surveyed)
 	if n, _ := found.Config.Node(m.Host); n.API != "https://10.0.0.3:6443" {
-		t.Errorf("its node: %+v", n)
+		t.Errorf("wrong guess for its node: %+v", n)
 	}
 	if len(found.Config.Kubernetes.Nodes) != 4 || found.Config.Client.Cert == "" || len(found.Questions) > 0 {
 		t.Errorf("%d nodes, client %+v, questions %q", len(found.Config.Kubernetes.Nodes), found.Config.Client, found.Questions)
 	}
-	if w := strings.Join(found.Warnings, "\n"); !strings.Contains(w, "node-3 (ops@10.0.0.3:2222) does not answer") {
-		t.Errorf("warnings %q", w)
+	if w := strings.Join(found.Warnings, "\n"); !strings.Contains(w, "node-3 (ops@10.0.0.3:2222) is unreachable") {
+		t.Errorf("got warnings %q, want one that node-3 is unreachable", w)
 	}
 }
 
-// correctDead: the dead machine answers, and is not what its siblings are.
-func correctDead(t *testing.T, cfg cluster.Config, surveyed func(name, ip string) Surveyed) {
+// checkCorrect checks Correct for a host that comes back with settings that differ from the guess.
+func checkCorrect(t *testing.T, cfg cluster.Config, surveyed func(name, ip string) Surveyed) {
 	t.Helper()
 	before := fmt.Sprintf("%+v", cfg)
 	own := surveyed("cp-3", "10.0.0.3").Found
@@ -195,16 +194,15 @@ func correctDead(t *testing.T, cfg cluster.Config, surveyed func(name, ip string
 		t.Error(err)
 	}
 	if fmt.Sprintf("%+v", cfg) != before {
-		t.Error("the configuration that was given was changed")
+		t.Error("Correct modified its argument")
 	}
-	// What it shows is another member: nothing is known of this one.
+	// If the host has a different member, the guess cannot be corrected.
 	if _, ok := Correct(cfg, "node-3", surveyed("cp-9", "10.0.0.99").Found); ok {
-		t.Error("another member was taken for this one")
+		t.Error("Correct accepted a different member")
 	}
 }
 
-// TestClientFilesOfEachHost: kubespray calls them after the machine, and a
-// worker has none.
+// kubespray names the client certificates after each host, and a worker has none.
 func TestClientFilesOfEachHost(t *testing.T) {
 	own := func(name string) Surveyed {
 		u := "https://" + name + ":238"
@@ -228,7 +226,7 @@ func TestClientFilesOfEachHost(t *testing.T) {
 	}
 	found.Config.Hosts[1].Client = cluster.TLS{}
 	if err := Validate(found.Config); err == nil {
-		t.Error("a member that nobody can ask passed")
+		t.Error("Validate accepted an https member without client certificates")
 	}
 }
 
@@ -244,8 +242,7 @@ kind: KubeletConfiguration
 	}
 }
 
-// TestManifestsWhereTheKubeletLooks: in the folder that a drop-in of its configuration
-// names, and no other.
+// Manifests are read only from the directory that a kubelet configuration drop-in specifies.
 func TestManifestsWhereTheKubeletLooks(t *testing.T) {
 	root := unpack(t, strings.ReplaceAll(kubeadmRoot, "-- etc/kubernetes/manifests", "-- srv/pods")+`
 -- etc/sysconfig/kubelet --
@@ -256,6 +253,6 @@ staticPodPath: /srv/pods
 	kubeadmPKI(t, root)
 	found, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path, Survey: true})
 	if err != nil || len(found.Config.Members) != 1 || found.Config.Members[0].Run.StaticPod != "/srv/pods/etcd.yaml" {
-		t.Errorf("%v, %+v", err, found.Config.Members)
+		t.Errorf("got %v, %+v; want one member from /srv/pods/etcd.yaml", err, found.Config.Members)
 	}
 }

@@ -14,11 +14,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// maxFile limits the size of a configuration file, in case something like a disk image is given by mistake.
+// maxFile limits the size of a configuration file, in case something like a disk image is given by
+// mistake.
 const maxFile = 1 << 20
 
-// Load parses and validates a configuration file, and rejects unknown fields. The error is an errors.Join of
-// all problems, each with its file and line.
+// Load parses and validates a configuration file, and rejects unknown fields. The error is an
+// errors.Join of all problems, each with its file and line.
 func Load(path string) (cluster.Config, error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -146,21 +146,21 @@ func TestSaveNeverLosesAFile(t *testing.T) {
 		t.Errorf("error %v, want ErrExists", err)
 	}
 	if got := read(t, path); got != "mine" {
-		t.Errorf("the file now holds %q", got)
+		t.Errorf("the file contains %q, want it unchanged", got)
 	}
 	kept, err := Save(path, full(), SaveOptions{Force: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got := read(t, kept); got != "mine" {
-		t.Errorf("the kept file holds %q", got)
+		t.Errorf("the old copy contains %q, want the original contents", got)
 	}
 	if _, err := Load(path); err != nil {
 		t.Error(err)
 	}
 	left, err := os.ReadDir(dir)
 	if err != nil || len(left) != 2 {
-		t.Errorf("the folder holds %v, %v: want the file and the kept one", left, err)
+		t.Errorf("the directory has %v, %v; want the file and its old copy", left, err)
 	}
 }
 
@@ -169,7 +169,7 @@ func TestFindTriesThePlacesInOrder(t *testing.T) {
 	t.Chdir(dir)
 	t.Setenv("SALVOR_CONFIG", "")
 	if p, err := Find(); err == nil && p != "/etc/salvor/salvor.yaml" || err != nil && !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("nothing there: %q, %v", p, err)
+		t.Errorf("without a file: %q, %v", p, err)
 	}
 	if err := os.WriteFile("salvor.yaml", nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -189,8 +189,8 @@ func TestValidateAcceptsAFullConfiguration(t *testing.T) {
 	}
 }
 
-// TestPathsThatJSONCannotName are refused before their data counts as lost, with the
-// command that gives them another name.
+// A path that is not UTF-8 is rejected before its data could be considered lost. The error includes a
+// working command that creates a symlink to it.
 func TestPathsThatJSONCannotName(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "donn\xe9es 100% 'x'")
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -199,20 +199,20 @@ func TestPathsThatJSONCannotName(t *testing.T) {
 	said := nonUTF8Problem(dir).String()
 	at := strings.Index(said, "ln -s ")
 	if at < 0 {
-		t.Fatalf("it names no command: %q", said)
+		t.Fatalf("no ln command in the message: %q", said)
 	}
 	link := filepath.Join(t.TempDir(), "link")
 	if out, err := exec.Command("/bin/sh", "-c", strings.Replace(said[at:], "/var/lib/etcd-link", link, 1)).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	if to, err := os.Readlink(link); err != nil || to != dir {
-		t.Errorf("the link leads to %q, %v; want %q", to, err, dir)
+		t.Errorf("the link points to %q, %v; want %q", to, err, dir)
 	}
 	c := cluster.Config{Members: []cluster.Member{{Name: "a", DataDir: dir, Run: cluster.Supervisor{Process: &cluster.Process{Command: []string{"/etcd", "--data-dir=" + dir}}}}}}
-	if err := Validate(c); err == nil || strings.Count(err.Error(), "not UTF-8") != 2 {
-		t.Errorf("%v", err)
+	if err := Validate(c); err == nil || strings.Count(err.Error(), "not valid UTF-8") != 2 {
+		t.Errorf("got %v, want two errors about UTF-8", err)
 	}
 	if !nonUTF8Problem("/srv/données").IsZero() {
-		t.Error("a path of UTF-8 is refused")
+		t.Error("a valid UTF-8 path was rejected")
 	}
 }

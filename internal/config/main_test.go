@@ -16,8 +16,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestMain lets this test binary be a real etcd, under the name etcd or as a
-// program that embeds it, or a program that only has etcd's flags.
+// TestMain lets the test binary act as a real etcd, as a binary that embeds etcd, or as an unrelated
+// process that merely has etcd's flags.
 func TestMain(m *testing.M) {
 	switch {
 	case filepath.Base(os.Args[0]) == "etcd":
@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// self is this test binary; etcdBinary the same file under the name etcd.
+// self returns the path of the test binary.
 func self(t *testing.T) string {
 	t.Helper()
 	exe, err := os.Executable()
@@ -65,8 +65,8 @@ func etcdBinary(t *testing.T) string {
 	return path
 }
 
-// table is a process table that shows only the processes of one test: others
-// run etcd on this machine, too.
+// table is a process table with only the processes of one test, because other tests also run etcd
+// on this host.
 type table struct {
 	t    *testing.T
 	path string
@@ -103,7 +103,7 @@ func (p table) start(log, dir string, env []string, argv ...string) *exec.Cmd {
 	return cmd
 }
 
-// kill ends a process and waits until it is gone.
+// kill kills a process and waits for it to exit.
 func kill(t *testing.T, c *exec.Cmd) {
 	t.Helper()
 	if err := c.Process.Kill(); err != nil {
@@ -124,8 +124,7 @@ func awaitPort(t *testing.T, address, log string) {
 	t.Fatalf("nothing listens on %s: %s", address, read(t, log))
 }
 
-// freePorts gives ports that nobody listened on a moment ago, from below those
-// that Linux gives to outgoing connections.
+// freePorts returns unused ports below Linux's ephemeral range.
 func freePorts(t *testing.T, n int) []string {
 	t.Helper()
 	var out []string

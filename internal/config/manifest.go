@@ -42,7 +42,8 @@ func (p pod) program() string {
 	return filepath.Base(p.command[0])
 }
 
-// hostPath maps a path in the container to the host. It returns the path unchanged if it is not on a mount.
+// hostPath maps a path in the container to the host. It returns the path unchanged if it is not on
+// a mount.
 func (p pod) hostPath(path string) string {
 	on, _ := p.main.OnHost(path)
 	return on

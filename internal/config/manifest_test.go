@@ -8,8 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestStaticPodsOfManyForms finds the member of a manifest however that tells etcd
-// its settings, and says when its data would lie in the container.
+// Discovery finds the member however the manifest passes etcd its settings, and warns if the data
+// dir is not mounted from the host.
 func TestStaticPodsOfManyForms(t *testing.T) {
 	const (
 		urls = "--name=a --listen-client-urls=http://127.0.0.1:7000 --initial-advertise-peer-urls=http://127.0.0.1:7001"
@@ -19,11 +19,11 @@ func TestStaticPodsOfManyForms(t *testing.T) {
 		container, dir string
 		warns          bool
 	}{
-		"flags":                     {"command: [etcd, " + strings.ReplaceAll(urls, " ", ", ") + ", --data-dir=/data/a]", "/srv/etcd/a", false},
-		"a shell":                   {"command: [/bin/sh, -ec, 'exec /usr/local/bin/etcd " + urls + " --data-dir=$DIR']\n    env: [{name: DIR, value: /data}]", "/srv/etcd", false},
-		"variables":                 {"command: [etcd, " + strings.ReplaceAll(urls, " ", ", ") + "]\n    env: [{name: ETCD_DATA_DIR, value: /data}]", "/srv/etcd", false},
-		"etcd's own file":           {"command: [etcd, --config-file=/etc/etcd/etcd.yaml]", "/srv/etcd/x", false},
-		"a dir that no one carries": {"command: [etcd, " + strings.ReplaceAll(urls, " ", ", ") + ", --data-dir=/data-restored]", "/data-restored", true},
+		"flags":                 {"command: [etcd, " + strings.ReplaceAll(urls, " ", ", ") + ", --data-dir=/data/a]", "/srv/etcd/a", false},
+		"a shell":               {"command: [/bin/sh, -ec, 'exec /usr/local/bin/etcd " + urls + " --data-dir=$DIR']\n    env: [{name: DIR, value: /data}]", "/srv/etcd", false},
+		"variables":             {"command: [etcd, " + strings.ReplaceAll(urls, " ", ", ") + "]\n    env: [{name: ETCD_DATA_DIR, value: /data}]", "/srv/etcd", false},
+		"etcd's own file":       {"command: [etcd, --config-file=/etc/etcd/etcd.yaml]", "/srv/etcd/x", false},
+		"an unmounted data dir": {"command: [etcd, " + strings.ReplaceAll(urls, " ", ", ") + ", --data-dir=/data-restored]", "/data-restored", true},
 	} {
 		root := unpack(t, "-- etc/kubernetes/manifests/etcd.yaml --\napiVersion: v1\nkind: Pod\nmetadata: {name: etcd}\nspec:\n  containers:\n  - name: etcd\n    "+c.container+rest+
 			"-- etc/etcd-a/etcd.yaml --\nname: a\ndata-dir: /data/x\nlisten-client-urls: http://127.0.0.1:7000\ninitial-advertise-peer-urls: http://127.0.0.1:7001\n")
@@ -40,7 +40,7 @@ func TestStaticPodsOfManyForms(t *testing.T) {
 			t.Errorf("%s: %+v, want the data dir %s", what, found.Config.Members, c.dir)
 		}
 		if warned := slices.ContainsFunc(found.Warnings, func(w string) bool { return strings.Contains(w, "writes into its container") }); warned != c.warns {
-			t.Errorf("%s: warnings %q", what, found.Warnings)
+			t.Errorf("%s: got warnings %q; want a warning about the mount: %v", what, found.Warnings, c.warns)
 		}
 	}
 }

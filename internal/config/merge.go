@@ -17,9 +17,9 @@ type Surveyed struct {
 	Err   error
 }
 
-// Merge combines the results from several hosts into one configuration. A member whose host is unreachable
-// still belongs to the cluster, so its settings are guessed from another member's. name is the cluster's name.
-// If it is empty, the discovered name is used.
+// Merge combines the results from several hosts into one configuration. A member whose host is
+// unreachable still belongs to the cluster, so its settings are guessed from another member's. name
+// is the cluster's name. If it is empty, the discovered name is used.
 func Merge(list []Surveyed, name string) (Found, error) {
 	m := merger{out: Found{Config: cluster.Config{Cluster: name}}}
 	answered := 0
@@ -99,7 +99,8 @@ func (m *merger) add(s Surveyed) {
 	}
 }
 
-// clients sets the most common client TLS files as the default, and overrides them for the hosts that differ.
+// clients sets the most common client TLS files as the default, and overrides them for the hosts
+// that differ.
 func (m *merger) clients() {
 	count := map[cluster.TLS]int{}
 	for _, c := range m.own {
@@ -159,8 +160,8 @@ func orUnnamed(name string) i18n.Text {
 	return i18n.Verbatim(name)
 }
 
-// assume adds a member whose host is unreachable, by adapting the first member's settings. Installers set up
-// all hosts in the same way.
+// assume adds a member whose host is unreachable, by adapting the first member's settings.
+// Installers set up all hosts in the same way.
 func (m *merger) assume(s Surveyed, who Stranger) {
 	cfg := &m.out.Config
 	like := cfg.Members[0]
@@ -228,8 +229,8 @@ func peerHost(urls []string) string {
 	return u.Hostname()
 }
 
-// Unsurveyed returns the hosts that the results refer to but that have not been surveyed yet. Each inherits the
-// connection settings of the host that referred to it.
+// Unsurveyed returns the hosts that the results refer to but that have not been surveyed yet. Each
+// inherits the connection settings of the host that referred to it.
 func Elsewhere(list []Surveyed) []cluster.Host {
 	asked := map[string]bool{}
 	for _, s := range list {

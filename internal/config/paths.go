@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// cleanPaths removes redundant slashes from the paths in a configuration, as in /var/lib/etcd/. Salvor derives
-// other names by appending suffixes to them. Every string that starts with a slash is treated as a path, except
-// for the arguments of a command.
+// cleanPaths removes redundant slashes from the paths in a configuration, as in /var/lib/etcd/.
+// Salvor derives other names by appending suffixes to them. Every string that starts with a slash
+// is treated as a path, except for the arguments of a command.
 func cleanPaths(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:

@@ -6,8 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestSlashesTooMany: a folder written with a slash at its end, or with two in its middle,
-// is that folder; the arguments of a command stay as they are.
+// Trailing and doubled slashes are removed from paths, but not from the arguments of a command.
 func TestSlashesTooMany(t *testing.T) {
 	cfg, err := Parse("salvor.yaml", []byte(`cluster: c
 hosts: [{name: a, via: local, stateDir: /srv//salvor/}]

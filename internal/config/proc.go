@@ -81,8 +81,8 @@ func zeroSeparated(b []byte) []string {
 	return strings.Split(strings.TrimSuffix(string(b), "\x00"), "\x00")
 }
 
-// unitOf returns the service in the contents of /proc/PID/cgroup (cgroups(7)). That is the last path element
-// ending in .service, in the systemd or the unified hierarchy.
+// unitOf returns the service in the contents of /proc/PID/cgroup (cgroups(7)). That is the last
+// path element ending in .service, in the systemd or the unified hierarchy.
 func unitOf(group string) string {
 	unit := ""
 	for line := range strings.Lines(group) {
@@ -168,8 +168,8 @@ func (p process) log() string {
 	return ""
 }
 
-// uses reports whether the process has a file open below one of the directories. known is false if its open
-// files cannot be listed.
+// uses reports whether the process has a file open below one of the directories. known is false if
+// its open files cannot be listed.
 func (p process) uses(dirs ...string) (yes, known bool) {
 	fds, err := os.ReadDir(filepath.Join(p.root, "fd"))
 	if err != nil {

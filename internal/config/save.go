@@ -28,9 +28,9 @@ type SaveOptions struct {
 // ErrExists is returned by Save if the file exists and Force is not set.
 var ErrExists = fs.ErrExist
 
-// Save writes a commented configuration file atomically and durably, with mode 0600. The configuration need not
-// be valid, since an incomplete file with notes is better than none. With Force, an existing file is kept as
-// PATH.old-TIME, and that name is returned.
+// Save writes a commented configuration file atomically and durably, with mode 0600. The
+// configuration need not be valid, since an incomplete file with notes is better than none. With
+// Force, an existing file is kept as PATH.old-TIME, and that name is returned.
 func Save(path string, cfg cluster.Config, o SaveOptions) (kept string, err error) {
 	b, err := Render(cfg, o.Notes)
 	if err != nil {

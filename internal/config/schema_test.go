@@ -92,7 +92,7 @@ func TestTheSchemaKnowsExactlyTheFieldsOfTheConfiguration(t *testing.T) {
 			if d := cmp.Diff(fields, known); d != "" {
 				t.Errorf("fields of %s (-Go +schema):\n%s", path, d)
 			}
-			if typ != reflect.TypeFor[cluster.TLS]() { // its ca is needed once there is one
+			if typ != reflect.TypeFor[cluster.TLS]() { // ca is required only if the section is present
 				slices.Sort(required)
 				slices.Sort(n.Required)
 				if d := cmp.Diff(required, n.Required); d != "" {
@@ -191,7 +191,7 @@ func TestTheDocumentNamesEveryFieldAndItsExamplesLoad(t *testing.T) {
 	paths(reflect.TypeFor[cluster.Config](), "")
 	examples := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(text, -1)
 	if len(examples) != 5 {
-		t.Fatalf("%d examples, want one for processes, one for systemd, one for machines over SSH, one for a control plane and one for a vault", len(examples))
+		t.Fatalf("%d examples, want one for processes, one for systemd, one for hosts over SSH, one for a control plane and one for a vault", len(examples))
 	}
 	for i, e := range examples {
 		if _, err := Parse("example", []byte(e[1])); err != nil {
@@ -199,6 +199,6 @@ func TestTheDocumentNamesEveryFieldAndItsExamplesLoad(t *testing.T) {
 		}
 	}
 	if _, err := os.Stat("../../docs/salvor.schema.json"); err != nil || !strings.Contains(text, "salvor.schema.json") {
-		t.Errorf("the document does not name the schema: %v", err)
+		t.Errorf("the document does not mention the schema: %v", err)
 	}
 }

@@ -32,9 +32,9 @@ func envName(flag string) string {
 	return envPrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// combine returns the effective settings, with etcd's precedence (etcdmain/config.go, parse). A configuration
-// file replaces everything else. Without one, flags override the environment. read reads the configuration file,
-// whose path is resolved against dir.
+// combine returns the effective settings, with etcd's precedence (etcdmain/config.go, parse). A
+// configuration file replaces everything else. Without one, flags override the environment. read
+// reads the configuration file, whose path is resolved against dir.
 func combine(flags settings, env []string, dir string, read func(string) ([]byte, error)) (settings, error) {
 	file := flags["config-file"]
 	if file == "" {
@@ -63,8 +63,8 @@ func combine(flags settings, env []string, dir string, read func(string) ([]byte
 	return s, nil
 }
 
-// fromFile parses etcd's configuration file (embed.ConfigFromFile). Its keys are the flag names, except in the
-// two nested TLS sections.
+// fromFile parses etcd's configuration file (embed.ConfigFromFile). Its keys are the flag names,
+// except in the two nested TLS sections.
 func fromFile(b []byte) (settings, error) {
 	fields, err := staticpod.Fields(b)
 	if err != nil {
@@ -127,8 +127,9 @@ func (s settings) walDir(dir string) string {
 	return w
 }
 
-// clientURLs returns the URLs at which the member can be reached. It prefers the advertised URLs, and falls back
-// on the listen URLs. If a file sets only those, etcd advertises a default that it does not listen on.
+// clientURLs returns the URLs at which the member can be reached. It prefers the advertised URLs,
+// and falls back on the listen URLs. If a file sets only those, etcd advertises a default that it
+// does not listen on.
 func (s settings) clientURLs() []string {
 	if u := urlList(s["advertise-client-urls"]); len(u) > 0 {
 		return u
@@ -146,7 +147,8 @@ func (s settings) peerURLs() []string {
 	return []string{defaultPeerURLs}
 }
 
-// urlList splits a comma-separated list. It replaces wildcard addresses, which cannot be dialed, with loopback.
+// urlList splits a comma-separated list. It replaces wildcard addresses, which cannot be dialed,
+// with loopback.
 func urlList(list string) []string {
 	var out []string
 	for raw := range strings.SplitSeq(list, ",") {
@@ -174,7 +176,8 @@ type peer struct {
 	urls []string
 }
 
-// initialCluster parses --initial-cluster, a list of name=URL pairs. A name is repeated for each of its URLs.
+// initialCluster parses --initial-cluster, a list of name=URL pairs. A name is repeated for each of
+// its URLs.
 func (s settings) initialCluster() []peer {
 	var out []peer
 	for part := range strings.SplitSeq(s["initial-cluster"], ",") {

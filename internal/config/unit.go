@@ -66,7 +66,8 @@ func units(root, hostname string) (map[string]unit, error) {
 	return all, nil
 }
 
-// instances adds the enabled instances of template units. For example, etcd@.service defines etcd@main.service.
+// instances adds the enabled instances of template units. For example, etcd@.service defines
+// etcd@main.service.
 func instances(files map[string]string, enabled map[string]bool) {
 	for name := range enabled {
 		prefix, _, ok := strings.Cut(name, "@")
@@ -172,6 +173,6 @@ func (u unit) isEtcd() bool {
 	return false
 }
 
-// runsEtcd reports whether an etcd process in the unit's cgroup was started by the unit, possibly through a
-// wrapper.
+// runsEtcd reports whether an etcd process in the unit's cgroup was started by the unit, possibly
+// through a wrapper.
 func (u unit) runsEtcd() bool { return u.isEtcd() || u.script || strings.Contains(u.name, "etcd") }

@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// unpack lays out a txtar as a root folder. A file "PATH -> TARGET" with no
+// unpack lays out a txtar as a root directory. A file "PATH -> TARGET" with no
 // content is a symbolic link.
 func unpack(t *testing.T, text string) string {
 	t.Helper()
@@ -208,7 +208,7 @@ func TestDiscoverRefusesOtherLayoutsByName(t *testing.T) {
 			}
 		})
 	}
-	t.Run("beside a unit it is a warning", func(t *testing.T) {
+	t.Run("next to a unit it is a warning", func(t *testing.T) {
 		root := unpack(t, kubespray+"-- var/lib/rancher/k3s/server/db/etcd/name --\nx\n")
 		kubesprayPKI(t, root, time.Now().Add(time.Hour))
 		found, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path})
@@ -231,7 +231,7 @@ ExecStart=/usr/bin/etcd --data-dir /var/lib/etcd
 		t.Fatal(err)
 	}
 	w := strings.Join(found.Warnings, "\n")
-	for _, want := range []string{"etcd-events.service is masked", "/etc/etcd.env (not there)"} {
+	for _, want := range []string{"etcd-events.service is masked", "/etc/etcd.env (not found)"} {
 		if !strings.Contains(w, want) {
 			t.Errorf("no warning %q in %q", want, found.Warnings)
 		}
@@ -245,10 +245,10 @@ func TestAnExpiredClientCertificateIsNamedAndAForeignOneIsNot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if found.Config.Client.Cert != "/etc/ssl/etcd/ssl/admin-node1.pem" || !strings.Contains(strings.Join(found.Warnings, "\n"), "is not valid now") {
+	if found.Config.Client.Cert != "/etc/ssl/etcd/ssl/admin-node1.pem" || !strings.Contains(strings.Join(found.Warnings, "\n"), "is expired or not yet valid") {
 		t.Errorf("client %+v, warnings %q", found.Config.Client, found.Warnings)
 	}
-	// The members' authority is exchanged: none of the certificates is its.
+	// Replace the members' CA, so that it has signed none of the certificates.
 	authority(t, filepath.Join(root, "etc/ssl/etcd/ssl"))
 	if err := os.Rename(filepath.Join(root, "etc/ssl/etcd/ssl/ca.crt"), filepath.Join(root, "etc/ssl/etcd/ssl/ca.pem")); err != nil {
 		t.Fatal(err)
@@ -263,7 +263,7 @@ func TestAnExpiredClientCertificateIsNamedAndAForeignOneIsNot(t *testing.T) {
 	}
 }
 
-// entry writes what /proc says of one process.
+// entry writes the /proc entry of one process.
 func entry(t *testing.T, procs, pid, group, mounts string, argv ...string) {
 	t.Helper()
 	dir := filepath.Join(procs, pid)
@@ -308,7 +308,7 @@ exec etcd "$@"
 	entry(t, procs, "self", "0::/", "mnt:[1]", "/salvor")
 	entry(t, procs, "78", "0::/kubepods.slice/cri-containerd-0.scope", "mnt:[2]", "/usr/bin/etcd", "--name", "a")
 	if _, err := Discover(t.Context(), Options{Root: t.TempDir(), Proc: procs}); err == nil || !strings.Contains(err.Error(), "etcd in a Kubernetes pod (process 78)") {
-		t.Errorf("error %v; want that etcd runs in a pod", err)
+		t.Errorf("error %v; want one about etcd in a pod", err)
 	}
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// TestEveryPathHasToBeUTF8: on its way to a machine any other would become the name of
-// a file that is not there.
+// A path that is not UTF-8 would be mangled on its way to a host, and refer to a file that does not
+// exist.
 func TestEveryPathHasToBeUTF8(t *testing.T) {
 	const path = "/srv/donn\xe9es/etcd.yaml"
 	for name, x := range map[string]struct {
@@ -19,8 +19,8 @@ func TestEveryPathHasToBeUTF8(t *testing.T) {
 		"certificate": {cluster.Config{Client: cluster.TLS{CA: path}}, "ln -s"},
 		"manifest":    {cluster.Config{Members: []cluster.Member{{Run: cluster.Supervisor{StaticPod: path}}}}, "rename the manifest"},
 	} {
-		if err := Validate(x.cfg); err == nil || strings.Count(err.Error(), "not UTF-8") != 1 || !strings.Contains(err.Error(), x.advice) {
-			t.Errorf("%s: %v", name, err)
+		if err := Validate(x.cfg); err == nil || strings.Count(err.Error(), "not valid UTF-8") != 1 || !strings.Contains(err.Error(), x.advice) {
+			t.Errorf("%s: got %v, want one UTF-8 error that mentions %q", name, err, x.advice)
 		}
 	}
 }

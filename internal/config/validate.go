@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Validate checks a configuration without reading any file that it refers to. The error lists every problem with
-// the path of its field. Load also adds the file and line.
+// Validate checks a configuration without reading any file that it refers to. The error lists every
+// problem with the path of its field. Load also adds the file and line.
 func Validate(cfg cluster.Config) error {
 	var all []error
 	for _, p := range problems(cfg) {
@@ -86,8 +86,8 @@ func (j *validator) hosts() {
 	}
 }
 
-// name checks a name that is used in file names and in etcd's name=URL lists. what is the singular of the list
-// that the name is in.
+// name checks a name that is used in file names and in etcd's name=URL lists. what is the singular
+// of the list that the name is in.
 func (j *validator) name(path []any, what, name string, seen map[string]int, i int) {
 	switch {
 	case name == "":
@@ -141,8 +141,8 @@ func (j *validator) hostExists(path []any, host string) {
 	}
 }
 
-// client checks the default client TLS files and each host's overrides. A certificate and its key must be set
-// together, and a CA is required if a member uses https.
+// client checks the default client TLS files and each host's overrides. A certificate and its key
+// must be set together, and a CA is required if a member uses https.
 func (j *validator) client() {
 	https := slices.ContainsFunc(j.cfg.Members, func(m cluster.Member) bool {
 		return slices.ContainsFunc(m.ClientURLs, secure)

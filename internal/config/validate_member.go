@@ -36,8 +36,8 @@ func (j *validator) members() {
 	j.directories()
 }
 
-// directories checks that no directory is inside another. A data dir is moved aside as a whole, and would take
-// the inner one with it.
+// directories checks that no directory is inside another. A data dir is moved aside as a whole, and
+// would take the inner one with it.
 func (j *validator) directories() {
 	type directory struct {
 		path         []any
@@ -89,8 +89,8 @@ func (j *validator) directories() {
 	}
 }
 
-// nonUTF8Problem returns the problem with a path that is not valid UTF-8, or the zero Text. Facts and plans are
-// JSON, which cannot represent such a path, so its data would be considered lost.
+// nonUTF8Problem returns the problem with a path that is not valid UTF-8, or the zero Text. Facts
+// and plans are JSON, which cannot represent such a path, so its data would be considered lost.
 func nonUTF8Problem(path string) i18n.Text {
 	if utf8.ValidString(path) {
 		return i18n.Text{}

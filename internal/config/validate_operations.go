@@ -21,7 +21,8 @@ func (j *validator) hooks() {
 	j.hook("replace", j.cfg.Hooks.Replace)
 }
 
-// hook rejects a command that has no placeholder for the host, and so would do the same for every host.
+// hook rejects a command that has no placeholder for the host, and so would do the same for every
+// host.
 func (j *validator) hook(name string, command []string) {
 	if len(command) > 0 && !regexp.MustCompile(`\{(node|address|providerID)\}`).MatchString(strings.Join(command, " ")) {
 		j.add([]any{"hooks", name}, `must identify the host with "{node}", "{address}" or "{providerID}"`)

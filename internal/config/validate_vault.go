@@ -11,7 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cron"
 )
 
-// vault checks the vault section. It checks only the format of keys, which are parsed when the vault is opened.
+// vault checks the vault section. It checks only the format of keys, which are parsed when the
+// vault is opened.
 func (j *validator) vault() {
 	v := j.cfg.Vault
 	if v == nil {

@@ -13,9 +13,9 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// TestPrepare: an etcd with whole files that is not heard is started anew where nothing but
-// certificates is wrong, since a kubelet lets it wait after crashes. One that is heard, and
-// one whose data is gone, is left alone.
+// If only the certificates are wrong, an unresponsive etcd with intact data is restarted, because
+// it may be in the kubelet's crash backoff. One that responds, or whose data is gone, is left
+// alone.
 func TestPrepare(t *testing.T) {
 	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "cp-1"}, {Name: "cp-2"}}, Members: []cluster.Member{{Name: "m1", Host: "cp-1"}, {Name: "m2", Host: "cp-2"}}}
 	heard := certs.Machine{Host: "cp-1", List: &certs.List{Ports: []certs.Port{{Program: "etcd"}}}}
@@ -31,17 +31,17 @@ func TestPrepare(t *testing.T) {
 		now := diagnose.Diagnosis{Members: []diagnose.MemberState{{Name: "m1", State: diagnose.StateNoQuorum}, {Name: "m2", State: k.m2}}}
 		tasks := completeTasks(cfg, []certs.Machine{heard, silent}, now, []certs.Task{{Host: "cp-1"}, {Host: "cp-2", Restart: []string{"kubelet"}}}, k.how)
 		if len(tasks[0].Restart) > 0 || slices.Contains(tasks[1].Restart, "etcd") != k.want {
-			t.Errorf("%+v: %+v", k, tasks)
+			t.Errorf("%+v: got tasks %+v", k, tasks)
 		}
 	}
-	// What still shows the certificate from before is started anew, although none is due.
+	// A component that still serves an old certificate is restarted, even if no certificate is due.
 	silent.Ports = []certs.Port{{Program: "kube-scheduler", File: "/x", Former: true}}
 	if tasks := completeTasks(cfg, []certs.Machine{heard, silent}, diagnose.Diagnosis{}, nil, plan.OneByOne); len(tasks) != 1 || !slices.Equal(tasks[0].Restart, []string{"kube-scheduler"}) {
-		t.Errorf("a former certificate: %+v", tasks)
+		t.Errorf("old certificate: got tasks %+v, want a restart of kube-scheduler", tasks)
 	}
 }
 
-// TestWhatARenewalMayStart: nothing, where a diagnosis finds more than certificates wrong.
+// A renewal starts nothing if the diagnosis finds more than a certificate problem.
 func TestWhatARenewalMayStart(t *testing.T) {
 	for scenario, want := range map[string]plan.Restarts{"certs-expired": plan.Together, "majority-lost": plan.None, "all-lost": plan.None, "stopped": plan.None} {
 		if got := restartMode(nil, diagnose.Diagnose(stories.Named(scenario).World.Facts)); got != want {
@@ -51,7 +51,7 @@ func TestWhatARenewalMayStart(t *testing.T) {
 	var w Workflow
 	held := diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: diagnose.LeftDisabled}}}
 	if err := w.renewalRefusal(certs.Decision{Tasks: []certs.Task{{}}}, held); !errors.Is(err, plan.ErrRefused) {
-		t.Errorf("what a case holds back would be let go: %v", err)
+		t.Errorf("components disabled by a case: got %v, want ErrRefused", err)
 	}
 	for want, err := range map[error]error{ErrUnseen: noneDue(1, 1), plan.ErrRefused: noneDue(0, 1), ErrNoneDue: noneDue(0, 0)} {
 		if !errors.Is(err, want) {
@@ -60,8 +60,7 @@ func TestWhatARenewalMayStart(t *testing.T) {
 	}
 }
 
-// TestFetchLine: the line for a worker that could not be asked names the file that the
-// plan makes for it.
+// The command for an unreachable worker fetches the file that the plan issues for it.
 func TestFetchLine(t *testing.T) {
 	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "cp-1", Via: cluster.ViaSSH, Address: "ops@10.0.0.11"}, {Name: "w-1"}}}
 	cfg.Kubernetes.Nodes = []cluster.Node{{Host: "cp-1", API: "https://10.0.0.11:6443"}, {Host: "w-1"}}
@@ -76,7 +75,7 @@ func TestFetchLine(t *testing.T) {
 	}
 	for _, s := range p.Steps {
 		if s.Host == "w-1" {
-			t.Errorf("a step on a machine that is not reached: %+v", s)
+			t.Errorf("unexpected step on the unreachable host: %+v", s)
 		}
 	}
 	p.Config.Hosts[0].Address = "10.0.0.11:2222"
@@ -84,6 +83,6 @@ func TestFetchLine(t *testing.T) {
 		t.Errorf("with a port: %q", got)
 	}
 	if other := FetchLine(p, "cp-1"); other != "" {
-		t.Errorf("nothing was made for cp-1: %q", other)
+		t.Errorf("cp-1: got %q, want no command", other)
 	}
 }

@@ -11,28 +11,27 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/observe"
 )
 
-// TestKeepStaysInItsFolder: a host that names its files ../plan.json writes
-// none.
+// Evidence files with names such as ../plan.json are not written.
 func TestKeepStaysInItsFolder(t *testing.T) {
-	folder := casefile.Folder{Dir: t.TempDir()}
+	caseDir := casefile.Folder{Dir: t.TempDir()}
 	files := []observe.EvidenceFile{{Name: "../../plan.json", Data: []byte("{}")}, {Name: "/abs", Data: []byte("x")}, {Name: "files/etc/fstab", Data: []byte("ok")}}
-	if err := saveEvidence(folder, "cp-1", files, nil); err != nil {
+	if err := saveEvidence(caseDir, "cp-1", files, nil); err != nil {
 		t.Fatal(err)
 	}
 	var found []string
-	err := filepath.WalkDir(folder.Dir, func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(caseDir.Dir, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
 			found = append(found, path)
 		}
 		return err
 	})
-	if err != nil || len(found) != 1 || found[0] != folder.Path("evidence/cp-1/files/etc/fstab") {
-		t.Errorf("%v: kept %v", err, found)
+	if err != nil || len(found) != 1 || found[0] != caseDir.Path("evidence/cp-1/files/etc/fstab") {
+		t.Errorf("got %v and files %v, want only fstab", err, found)
 	}
-	if err := saveEvidence(folder, "cp-2", nil, errors.New("no route to host")); err != nil {
+	if err := saveEvidence(caseDir, "cp-2", nil, errors.New("no route to host")); err != nil {
 		t.Fatal(err)
 	}
-	if b, err := os.ReadFile(folder.Path("evidence/cp-2-missing.txt")); err != nil || string(b) != "no route to host\n" {
-		t.Errorf("what is missing is not noted: %q, %v", b, err)
+	if b, err := os.ReadFile(caseDir.Path("evidence/cp-2-missing.txt")); err != nil || string(b) != "no route to host\n" {
+		t.Errorf("got %q, %v; want the reason why the evidence is missing", b, err)
 	}
 }

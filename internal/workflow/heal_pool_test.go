@@ -22,7 +22,8 @@ import (
 	"github.com/salvor-project/salvor/test/integration"
 )
 
-// TestIntegrationARefusedChangeOfThePoolIsNotForgotten: HAProxy's file is broken while the webhook is down.
+// HAProxy's configuration is invalid while the webhook is down. Both the alert and the change are
+// retried.
 func TestIntegrationARefusedChangeOfThePoolIsNotForgotten(t *testing.T) {
 	integration.Installed(t, "/usr/sbin/haproxy")
 	dir, heard := t.TempDir(), make(chan string, 9)
@@ -44,7 +45,7 @@ func TestIntegrationARefusedChangeOfThePoolIsNotForgotten(t *testing.T) {
 	const pool = "listen api\n  bind 127.0.0.1:4\n  server gone 0.0.0.0:3 check\n  server other 127.0.0.1:5 check\n"
 	write("hook", hook.URL)
 	write("haproxy.cfg", pool+"nonsense\n")
-	h := healerOfAPool(t, dir)
+	h := newPoolHealer(t, dir)
 	turn := func(when, told string, disabled bool) {
 		t.Helper()
 		h.followPool(t.Context())
@@ -54,7 +55,7 @@ func TestIntegrationARefusedChangeOfThePoolIsNotForgotten(t *testing.T) {
 		}
 		loaded, _ := os.ReadFile(filepath.Join(dir, "loaded"))
 		if got != told || strings.Contains(string(loaded), "disabled") != disabled {
-			t.Fatalf("%s: told %q, want %q; HAProxy has %q", when, got, told, loaded)
+			t.Fatalf("%s: got events %q, want %q; HAProxy has %q", when, got, told, loaded)
 		}
 	}
 	anHourPasses := func() {
@@ -68,16 +69,17 @@ func TestIntegrationARefusedChangeOfThePoolIsNotForgotten(t *testing.T) {
 	anHourPasses()
 	turn("it fails again", "", false)
 	write("haproxy.cfg", pool)
-	turn("the file is mended", "", false)
+	turn("the file is fixed", "", false)
 	anHourPasses()
 	turn("an hour later", "", true)
 	h.state.Ordered = nil
-	turn("the machine serves", "heal-recovery", false)
+	turn("the host is serving", "heal-recovery", false)
 	turn("all is done", "", false)
 }
 
-// healerOfAPool has ordered the machine "gone", which is behind an HAProxy on this one.
-func healerOfAPool(t *testing.T, dir string) *healer {
+// newPoolHealer returns a healer that has ordered a replacement for the host "gone", which is
+// behind a local HAProxy.
+func newPoolHealer(t *testing.T, dir string) *healer {
 	t.Helper()
 	path := filepath.Join(dir, "salvor.yaml")
 	if err := os.WriteFile(path, fmt.Appendf(nil, `cluster: test

@@ -137,7 +137,7 @@ func predecessor(l backup.Listing, f cluster.Facts, id cluster.ID, revision int6
 }
 
 // Identify observes a cluster for `salvor init`. It returns the identity that the members hold,
-// and the observation. Hosts that did not answer during discovery are not waited for again.
+// and the observation. Hosts that did not respond during discovery are not waited for again.
 func (w *Workflow) Identify(ctx context.Context, cfg cluster.Config) (cluster.RecordedIdentity, Seen, error) {
 	cfg.Snapshots, cfg.Hosts = nil, slices.DeleteFunc(slices.Clone(cfg.Hosts), func(h cluster.Host) bool { return h.Assumed })
 	fleet, err := w.Fleet(cfg)

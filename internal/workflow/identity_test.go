@@ -28,9 +28,9 @@ func TestIdentityFromAnEarlierCase(t *testing.T) {
 			s.M(n).Live.Value.KubeSystemUID, s.M(n).Live.Value.Revision = cluster.Is("found"), c.revision
 		}
 		w := &Workflow{Cases: t.TempDir()}
-		folder, err := casefile.Create(w.Cases, casefile.NewName(s.Facts.At, "prod", "0000"))
+		caseDir, err := casefile.Create(w.Cases, casefile.NewName(s.Facts.At, "prod", "0000"))
 		if err == nil {
-			err = folder.Write(casefile.FactsFile, s.Facts)
+			err = caseDir.Write(casefile.FactsFile, s.Facts)
 		}
 		if err != nil {
 			t.Fatal(err)

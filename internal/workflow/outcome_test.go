@@ -19,10 +19,10 @@ func TestAfterAFailedVerdictRollbackIsOfferedLast(t *testing.T) {
 		err := Outcome(casefile.Folder{Dir: "/case"}, plan.Plan{}, casefile.Verdict{Checks: []casefile.Check{{Name: check, Result: casefile.Failed}}})
 		var advised interface{ Hint() i18n.Text }
 		if !errors.As(err, &advised) {
-			t.Fatalf("%s failed: no advice in %v", check, err)
+			t.Fatalf("%s failed: no hint in %v", check, err)
 		}
 		if got := strings.Join(regexp.MustCompile(`salvor \w+`).FindAllString(advised.Hint().String(), -1), ", "); got != want {
-			t.Errorf("%s failed: offered are %s, want %s", check, got, want)
+			t.Errorf("%s failed: got the commands %s, want %s", check, got, want)
 		}
 	}
 }

@@ -196,7 +196,8 @@ func (u *upsController) read(ctx context.Context) {
 	}
 }
 
-// runUnless runs do, and cancels it as soon as overtaken returns true. It reports whether do succeeded.
+// runUnless runs do, and cancels it as soon as overtaken returns true. It reports whether do
+// succeeded.
 func (u *upsController) runUnless(ctx context.Context, overtaken func() bool, do func(context.Context) error) bool {
 	work, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// TestPutBackRefuses takes another machine, or one that runs etcd, for what it is.
+// A different host, or one that is running etcd, is refused.
 func TestPutBackRefuses(t *testing.T) {
 	missing := []hostfiles.State{{Path: "/etc/kubernetes/pki/ca.key", Standing: hostfiles.Missing}}
 	for name, k := range map[string]struct {
@@ -17,17 +17,17 @@ func TestPutBackRefuses(t *testing.T) {
 		other bool
 		says  string
 	}{
-		"it is it":            {hostfiles.Bare{Hostname: "cp-1"}, false, ""},
-		"a new name":          {hostfiles.Bare{Hostname: "debian", Expected: []string{"10.0.0.11"}, Has: []string{"10.0.0.11"}}, false, ""},
-		"another one":         {hostfiles.Bare{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, false, "--at cp-1=root@ADDRESS"},
-		"another one, meant":  {hostfiles.Bare{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, true, ""},
-		"it runs etcd":        {hostfiles.Bare{Hostname: "cp-1", Running: []string{"etcd1"}, Files: missing}, false, "etcd1"},
-		"etcd, and all there": {hostfiles.Bare{Hostname: "cp-1", Running: []string{"etcd1"}}, false, ""},
+		"the same host":                 {hostfiles.Bare{Hostname: "cp-1"}, false, ""},
+		"a new name":                    {hostfiles.Bare{Hostname: "debian", Expected: []string{"10.0.0.11"}, Has: []string{"10.0.0.11"}}, false, ""},
+		"another host":                  {hostfiles.Bare{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, false, "--at cp-1=root@ADDRESS"},
+		"another host, accepted":        {hostfiles.Bare{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, true, ""},
+		"it runs etcd":                  {hostfiles.Bare{Hostname: "cp-1", Running: []string{"etcd1"}, Files: missing}, false, "etcd1"},
+		"etcd runs, no file is missing": {hostfiles.Bare{Hostname: "cp-1", Running: []string{"etcd1"}}, false, ""},
 	} {
 		l := PutBackLine{Host: "cp-1", bundle: bundle.Host{Name: "cp-1", Hostname: "cp-1"}}
 		l.evaluate(k.look, nil, k.other)
 		if (k.says == "") != (l.Why == "") || !strings.Contains(l.Why, k.says) {
-			t.Errorf("%s: %q", name, l.Why)
+			t.Errorf("%s: got %q, want %q", name, l.Why, k.says)
 		}
 	}
 }

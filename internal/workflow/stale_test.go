@@ -11,22 +11,22 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-func seenIn(w *stories.World) Seen {
+func observationOf(w *stories.World) Seen {
 	return Seen{Facts: w.Facts, Diagnosis: diagnose.Diagnose(w.Facts)}
 }
 
-// refusalOf is all that is said of a stale plan.
-func refusalOf(t *testing.T, was, is *stories.World, l i18n.Language) string {
+// staleMessage returns the error and the hint for a stale plan.
+func staleMessage(t *testing.T, was, is *stories.World, l i18n.Language) string {
 	t.Helper()
-	err := staleError(seenIn(was), seenIn(is), "salvor recover")
+	err := staleError(observationOf(was), observationOf(is), "salvor recover")
 	var advice interface{ Hint() i18n.Text }
 	if !errors.Is(err, ErrStale) || !errors.As(err, &advice) {
-		t.Fatalf("no stale plan with advice: %v", err)
+		t.Fatalf("got %v, want ErrStale with a hint", err)
 	}
 	return i18n.ErrorText(err).In(l) + "\n" + advice.Hint().In(l)
 }
 
-// TestWhatChanged: a stale plan names what is different, each thing once.
+// The error for a stale plan lists each change once.
 func TestWhatChanged(t *testing.T) {
 	all := stories.All()
 	for _, c := range []struct{ was, is, want, not string }{
@@ -36,17 +36,17 @@ func TestWhatChanged(t *testing.T) {
 		{"majority-lost", "two-unreached", "- m2, m3: the state of etcd cannot be seen now", "no longer found"},
 		{"no-space", "healthy", "- no longer found: ", "- now: "},
 	} {
-		if got := refusalOf(t, all[c.was].World, all[c.is].World, i18n.English); !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
+		if got := staleMessage(t, all[c.was].World, all[c.is].World, i18n.English); !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
 			t.Errorf("from %s to %s: want %q and no %q in\n%s", c.was, c.is, c.want, c.not, got)
 		}
 	}
 }
 
-// TestEveryChangeHasWords: between any two stories the summary is not all that is said.
+// Between any two scenarios, the error lists specific changes instead of falling back on the summary.
 func TestEveryChangeHasWords(t *testing.T) {
 	seen := map[string]Seen{}
 	for name, s := range stories.All() {
-		seen[name] = seenIn(s.World)
+		seen[name] = observationOf(s.World)
 	}
 	for _, from := range []string{"member-lost", "majority-lost", "all-lost", "stopped", "no-space"} {
 		for to, is := range seen {
@@ -79,23 +79,23 @@ func TestAMemberThatKeepsRestarting(t *testing.T) {
 		"a pod in back-off":        {run("running", 4, 2, 1), run("exited", 4, 2, 1), true},
 		"a unit between two runs":  {run("active/running", 0, 0, 0), run("activating/auto-restart", 7, 1, 0.2), true},
 		"a unit that starts again": {run("activating/auto-restart", 7, 1, 0.2), run("activating/start", 8, 0, 0), true},
-		"long runs, many ends":     {run("running", 0, 0, 0), run("exited", 3, 137, 200), true},
-		"its first end":            {run("running", 0, 0, 0), run("exited", 0, 2, 1), false},
-		"restarts of long ago":     {run("running", 9, 255, 9000), run("exited", 9, 137, 9000), false},
+		"long runs, many exits":    {run("running", 0, 0, 0), run("exited", 3, 137, 200), true},
+		"its first exit":           {run("running", 0, 0, 0), run("exited", 0, 2, 1), false},
+		"restarts long ago":        {run("running", 9, 255, 9000), run("exited", 9, 137, 9000), false},
 		"systemd has given up":     {run("active/running", 0, 0, 0), run("failed/failed", 5, 1, 0.2), false},
 	} {
 		was, is := with(stories.Serving(), c.before), with(stories.Serving().Dead("m2"), c.now)
-		got := refusalOf(t, was, is, i18n.English)
+		got := staleMessage(t, was, is, i18n.English)
 		if strings.Contains(got, "- m2's etcd keeps restarting") != c.loops || strings.Contains(got, "m2 is not running") == c.loops || strings.Contains(got, "`salvor diagnose`") != c.loops {
 			t.Errorf("%s: want a loop: %v; got\n%s", name, c.loops, got)
 		}
-		if got = refusalOf(t, was, is, i18n.Chinese); c.loops && (!strings.Contains(got, "m2 的 etcd 在反复重启") || !strings.Contains(got, "说明它为何退出")) {
+		if got = staleMessage(t, was, is, i18n.Chinese); c.loops && (!strings.Contains(got, "m2 的 etcd 在反复重启") || !strings.Contains(got, "查明 etcd 为何退出")) {
 			t.Errorf("%s in Chinese: %s", name, got)
 		}
 	}
-	// One that serves has got over it.
+	// A member that is serving has recovered from its crash loop.
 	was, is := with(stories.Serving().Dead("m2"), run("exited", 4, 2, 1)), with(stories.Serving(), run("running", 9, 2, 1))
-	if got := refusalOf(t, was, is, i18n.English); !strings.Contains(got, "- m2: etcd serves now") || strings.Contains(got, "restarting") {
+	if got := staleMessage(t, was, is, i18n.English); !strings.Contains(got, "- m2: etcd serves now") || strings.Contains(got, "restarting") {
 		t.Errorf("a member that serves again: %s", got)
 	}
 }

@@ -30,7 +30,7 @@ func TestJudge(t *testing.T) {
 			got += f.Code + " "
 		}
 		if got != c.want {
-			t.Errorf("%+v, want %q", c.Record, c.want)
+			t.Errorf("%+v: got findings %q, want %q", c.Record, got, c.want)
 		}
 	}
 }
@@ -42,11 +42,11 @@ func TestFlagsOfAUnit(t *testing.T) {
 		{Path: "/lib/systemd/system/api.service", Data: []byte("[Service]\nEnvironmentFile=-/etc/k/env\nExecStart=/bin/kube-apiserver $OPTS\n")},
 	}}
 	dir := t.TempDir()
-	for keys, want := range map[string]string{"keys": "[--etcd-prefix=/r --encryption-provider-config=" + dir, "": "lacks /etc/k/pki/e",
+	for keys, want := range map[string]string{"keys": "[--etcd-prefix=/r --encryption-provider-config=" + dir, "": "does not contain /etc/k/pki/e",
 		"{kind: EncryptionConfiguration, resources: [{resources: [secrets], providers: [{kms: {name: cloud}}]}]}": "KMS"} {
 		h.Files[2].Data = append([]byte(nil), keys...)
 		if got := fmt.Sprint(Flags(h.Command(cluster.Component{Systemd: "api"}), dir)); !strings.Contains(got, want) {
-			t.Errorf("%s, want %s", got, want)
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// skew is the tolerated difference between the agents' clocks. A larger step back makes a time ambiguous.
+// skew is the tolerated difference between the agents' clocks. A larger step back makes a time
+// ambiguous.
 const skew = 30 * time.Second
 
 // point is a mark together with the range that contains it.

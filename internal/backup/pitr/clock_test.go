@@ -26,8 +26,8 @@ func must[T any](v T, err error) T {
 
 func minute(n int) time.Time { return time.Date(2020, 1, 1, 0, n, 0, 0, time.UTC) }
 
-// shipped makes a vault with backups and, on each target, segments: each is given as the
-// index of its last entry and its minute.
+// shipped returns a vault with backups, and with segments on each target. Each backup and segment is
+// given as the index of its last entry and its minute.
 func shipped(t *testing.T, backups [][2]int, targets ...[][2]int) *backup.Vault {
 	cfg := &cluster.Vault{Plain: true, SigningKey: t.TempDir() + "/sign"}
 	must(0, durable.WriteFile(cfg.SigningKey, []byte(catalog.FormatPrivate(ed25519.NewKeyFromSeed(make([]byte, 32)))), 0o600))
@@ -57,8 +57,8 @@ func shipped(t *testing.T, backups [][2]int, targets ...[][2]int) *backup.Vault 
 	return v
 }
 
-// TestTimesOfATargetThatCaughtUpLate: an agent that was restarted dates all it catches up
-// on by now, which is no clock that was set back.
+// A restarted agent stamps all the entries that it catches up on with the current time. That must not
+// be mistaken for a clock that was set back.
 func TestTimesOfATargetThatCaughtUpLate(t *testing.T) {
 	late, prompt := [][2]int{{10, 1}, {15, 30}, {25, 30}, {50, 30}}, [][2]int{{10, 1}, {20, 10}, {30, 20}, {40, 25}, {50, 30}}
 	log := must(Open(t.Context(), shipped(t, [][2]int{{5, 0}}, late, prompt), ""))
@@ -68,11 +68,11 @@ func TestTimesOfATargetThatCaughtUpLate(t *testing.T) {
 		}
 	}
 	if _, err := log.Image(t.Context(), Moment{At: time.Now().Add(time.Hour)}, t.TempDir()); !errors.Is(err, ErrOutOfReach) {
-		t.Errorf("a time to come: %v", err)
+		t.Errorf("future time: got %v, want an out-of-range error", err)
 	}
 }
 
-// TestPruningKeepsTheNewestMoment, however old it is.
+// The newest recovery point is kept however old it is.
 func TestPruningKeepsTheNewestMoment(t *testing.T) {
 	v := shipped(t, [][2]int{{5, 0}, {30, 20}}, [][2]int{{10, 1}, {29, 10}, {30, 20}, {40, 25}})
 	week := 7 * 24 * time.Hour
@@ -81,21 +81,22 @@ func TestPruningKeepsTheNewestMoment(t *testing.T) {
 		dry  bool
 		want int
 	}{
-		{minute(15).Add(week), true, 0}, // minute 15 needs the first backup, and all after it
+		{minute(15).Add(week), true, 0}, // minute 15 needs the first backup and the whole log after it
 		{minute(21).Add(week), true, 2},
-		{minute(21).Add(week), false, 0}, // by the target's clock they are new
+		{minute(21).Add(week), false, 0}, // they are new by the target's clock
 		{time.Now().Add(2 * week), false, 2},
 	} {
 		if n := must(v.PruneLog(t.Context(), "prod", c.now, c.dry)); n != c.want {
-			t.Errorf("%+v: %d segments go", c, n)
+			t.Errorf("%+v: pruned %d segments, want %d", c, n, c.want)
 		}
 	}
 	if end := must(must(Open(t.Context(), v, "prod")).End(t.Context())); end.Index != 40 || end.Base.Index() != 30 {
-		t.Errorf("the newest moment is %+v", end.Mark)
+		t.Errorf("got the end %+v, want entry 40 on the backup at entry 30", end.Mark)
 	}
 }
 
-// TestARehearsalTakesNeitherTheEndNorTheLog, although its timeline is the newest.
+// The rehearsal's timeline is the newest, but it must not affect pruning, the status or the end of
+// the log.
 func TestARehearsalTakesNeitherTheEndNorTheLog(t *testing.T) {
 	v := shipped(t, [][2]int{{5, 0}}, [][2]int{{10, 1}, {40, 25}})
 	const forked = "000002-def-x"
@@ -108,12 +109,12 @@ func TestARehearsalTakesNeitherTheEndNorTheLog(t *testing.T) {
 	must(store.Put(t.Context(), store.Targets[0], raftlog.Header{Timeline: forked, Marks: []raftlog.Mark{{Index: 1, At: minute(11)}}}, []raftlog.Entry{{Index: 1, Term: 2}}))
 
 	if n := must(v.PruneLog(t.Context(), "prod", time.Now().AddDate(0, 1, 0), false)); n != 0 {
-		t.Errorf("%d segments were pruned", n)
+		t.Errorf("pruned %d segments, want 0", n)
 	}
 	if s := must(v.LogStatus(t.Context(), "prod", cluster.Known[cluster.LiveMember]{})); s[0].Timeline != timeline {
-		t.Errorf("the status is %+v", s)
+		t.Errorf("got status %+v, want timeline %s", s, timeline)
 	}
 	if end := must(must(Open(t.Context(), v, "prod")).End(t.Context())); end.Index != 40 || end.Superseded || end.Base.Superseded() {
-		t.Errorf("the newest moment is %+v", end)
+		t.Errorf("got the end %+v, want entry 40, not superseded", end)
 	}
 }

@@ -84,7 +84,8 @@ func (l *Log) Only(fits func(backup.Candidate) bool) {
 	})
 }
 
-// From excludes all backups except the one with an ID, even if it is of another cluster with this name.
+// From excludes all backups except the one with an ID, even if it is of another cluster with this
+// name.
 func (l *Log) From(id string) {
 	l.backups, l.named = slices.Clone(l.listed), true
 	l.Only(func(c backup.Candidate) bool { return c.ID == id })

@@ -34,12 +34,12 @@ func TestWhatStandsOut(t *testing.T) {
 	for _, e := range s.Events {
 		got = append(got, fmt.Sprintf("%d-%d %d %s %s %d", e.At.Unix(), e.Until.Unix(), e.RevisionBefore, e.Kind, e.Subject, e.Count))
 		if _, err := pitr.ParseDeletion("delete/" + e.Subject); e.Kind == Deleted && err != nil {
-			t.Errorf("--before does not take it: %v", err)
+			t.Errorf("--before rejects the subject: %v", err)
 		}
 	}
 	want := []string{"10-12 1010 deleted pods/a/p1 2", "13-13 1013 deleted services/a/web 2", "30-30 1030 deleted widgets.example.com/w 1",
 		"50-59 1050 burst configmaps 310", "90-90 1090 range-deleted /registry/secrets/ 0"}
 	if d := cmp.Diff(want, got); d != "" || s.Writes != 407 || s.Writers[0] != (Writer{"", "configmaps", 300}) {
-		t.Errorf("%d writes by %v\n%s", s.Writes, s.Writers, d)
+		t.Errorf("got %d writes by %v, want 407; events (-want +got):\n%s", s.Writes, s.Writers, d)
 	}
 }

@@ -311,8 +311,9 @@ func (a *Agent) round(ctx context.Context, due time.Time, rank int) error {
 	return a.work(ctx, due, lease)
 }
 
-// waitForHolder schedules a retry while another agent holds the lease. Either its backup will appear in
-// the vault, or its lease will expire. A holder that hangs for longer than Config.Limit is a failure.
+// waitForHolder schedules a retry while another agent holds the lease. Either its backup will
+// appear in the vault, or its lease will expire. A holder that hangs for longer than Config.Limit
+// is a failure.
 func (a *Agent) waitForHolder(ctx context.Context, due time.Time, err error) error {
 	now := a.c.Now()
 	since := now

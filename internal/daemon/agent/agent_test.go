@@ -24,25 +24,25 @@ import (
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 )
 
-// shelf stands for the vault: it notes when backups were made.
-type shelf struct {
+// fakeVault records when backups were taken.
+type fakeVault struct {
 	mu       sync.Mutex
 	made     []time.Time
 	by       []string
 	takes    time.Duration
-	fails    int       // so many times
-	unproven int       // whether the last one is not proven
-	hangs    chan bool // what a backup waits for, whatever its context says
-	lacking  []string  // targets that take no copy
+	fails    int       // how many more backups fail
+	unproven int       // how many of the newest backups are unproven
+	hangs    chan bool // if set, a backup waits for it and ignores its context
+	lacking  []string  // targets that receive no copy
 	now      func() time.Time
 }
 
-type hand struct {
-	*shelf
+type fakeWork struct {
+	*fakeVault
 	who string
 }
 
-func (h hand) Newest(context.Context) (time.Time, error) {
+func (h fakeWork) Newest(context.Context) (time.Time, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var newest time.Time
@@ -54,7 +54,7 @@ func (h hand) Newest(context.Context) (time.Time, error) {
 	return newest, nil
 }
 
-func (h hand) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (agent.Made, error) {
+func (h fakeWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (agent.Made, error) {
 	h.mu.Lock()
 	if n := len(h.made) - 1; !due.IsZero() && h.unproven > 0 && n >= 0 && !h.made[n].Before(due) {
 		h.unproven--
@@ -80,13 +80,13 @@ func (h hand) Backup(ctx context.Context, due time.Time, fence func(context.Cont
 	}
 	h.made, h.by = append(h.made, created), append(h.by, h.who)
 	if h.unproven > 0 {
-		return h.copied(created.Format("150405")), errors.New("no room to prove it")
+		return h.copied(created.Format("150405")), errors.New("no space for the test restore")
 	}
 	return h.copied(created.Format("150405")), nil
 }
 
-// copied is a backup, with the targets that did not take it; the lock is held.
-func (h hand) copied(id string) agent.Made {
+// copied returns the outcome of a backup. The caller holds the lock.
+func (h fakeWork) copied(id string) agent.Made {
 	m := agent.Made{Backup: id, Lacking: map[string]i18n.Text{}}
 	for _, name := range h.lacking {
 		m.Lacking[name] = i18n.Verbatim("no answer")
@@ -94,14 +94,14 @@ func (h hand) copied(id string) agent.Made {
 	return m
 }
 
-func (h hand) Lacking(context.Context) (agent.Made, error) {
+func (h fakeWork) Lacking(context.Context) (agent.Made, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.copied("newest"), nil
 }
 
-// slots gives how many backups there are for each hour.
-func (s *shelf) slots() map[int]int {
+// slots returns the number of backups in each hour.
+func (s *fakeVault) slots() map[int]int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := map[int]int{}
@@ -111,12 +111,12 @@ func (s *shelf) slots() map[int]int {
 	return n
 }
 
-type memory struct{ r agent.Remembered }
+type memoryStore struct{ r agent.Remembered }
 
-func (m *memory) Load() (agent.Remembered, error) { return m.r, nil }
-func (m *memory) Save(r agent.Remembered) error   { m.r = r; return nil }
+func (m *memoryStore) Load() (agent.Remembered, error) { return m.r, nil }
+func (m *memoryStore) Save(r agent.Remembered) error   { m.r = r; return nil }
 
-func config(t *testing.T, s *shelf, who string) agent.Config {
+func config(t *testing.T, s *fakeVault, who string) agent.Config {
 	t.Helper()
 	hourly, err := cron.Parse("0 * * * *")
 	if err != nil {
@@ -125,10 +125,10 @@ func config(t *testing.T, s *shelf, who string) agent.Config {
 	if s.now == nil {
 		s.now = time.Now
 	}
-	return agent.Config{Cluster: "c", Who: who, Schedule: hourly, Work: hand{s, who}, State: &memory{}, Now: s.now, Log: t.Logf}
+	return agent.Config{Cluster: "c", Who: who, Schedule: hourly, Work: fakeWork{s, who}, State: &memoryStore{}, Now: s.now, Log: t.Logf}
 }
 
-// run lets agents work for a time.
+// run runs agents for a duration.
 func run(t *testing.T, d time.Duration, confs ...agent.Config) []*agent.Agent {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
@@ -141,27 +141,27 @@ func run(t *testing.T, d time.Duration, confs ...agent.Config) []*agent.Agent {
 			t.Fatal(err)
 		}
 		all = append(all, a)
-		wg.Go(func() { _ = a.Run(ctx) }) // ends with ctx
+		wg.Go(func() { _ = a.Run(ctx) }) // returns when ctx is done
 	}
 	wg.Wait()
 	return all
 }
 
-func TestOnePerDueTimeWithJitter(t *testing.T) {
+func TestOneBackupPerDueTimeWithJitter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &shelf{takes: 7 * time.Minute}
+		s := &fakeVault{takes: 7 * time.Minute}
 		c := config(t, s, "a")
 		c.Jitter = 10 * time.Minute
 		run(t, 5*time.Hour+30*time.Minute, c)
 		if got := fmt.Sprint(s.slots()); got != "map[0:1 1:1 2:1 3:1 4:1 5:1]" {
-			t.Errorf("backups by hour: %s", got)
+			t.Errorf("got backups by hour %s, want exactly one for each due time", got)
 		}
 		different := map[time.Duration]bool{}
 		for _, m := range s.made {
 			late := m.Sub(m.Truncate(time.Hour))
 			different[late] = true
 			if late > 10*time.Minute {
-				t.Errorf("%s is too late", m)
+				t.Errorf("backup at %s is later than the jitter allows", m)
 			}
 		}
 		if len(different) < 3 {
@@ -170,60 +170,60 @@ func TestOnePerDueTimeWithJitter(t *testing.T) {
 	})
 }
 
-func TestMissedIsMadeUpForOnce(t *testing.T) {
+func TestMissedBackupsAreCaughtUpOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(10*time.Hour + 20*time.Minute)
-		s := &shelf{made: []time.Time{time.Now().Add(-7 * time.Hour)}}
+		s := &fakeVault{made: []time.Time{time.Now().Add(-7 * time.Hour)}}
 		run(t, 30*time.Minute, config(t, s, "a"))
 		if got := fmt.Sprint(s.slots()); got != "map[3:1 10:1]" {
-			t.Errorf("backups by hour: %s", got)
+			t.Errorf("got backups by hour %s, want exactly one for each due time", got)
 		}
 	})
 }
 
-func TestFailureIsToldOnceTriedAgainAndTheRecoveryTold(t *testing.T) {
+func TestFailureAlertsOnceAndRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &shelf{fails: 5}
-		var told []string
+		s := &fakeVault{fails: 5}
+		var alerts []string
 		c := config(t, s, "a")
 		c.Notify = func(_ context.Context, e agent.Event) error {
-			told = append(told, fmt.Sprintf("%s after %d at %s", e.Event, e.Failures, e.At.Format("15:04")))
+			alerts = append(alerts, fmt.Sprintf("%s after %d at %s", e.Event, e.Failures, e.At.Format("15:04")))
 			return nil
 		}
 		a := run(t, 50*time.Minute, c)[0]
 		want := []string{"failure after 1 at 00:00", "recovery after 5 at 00:31"} // 1+2+4+8+16 minutes
-		if !slices.Equal(told, want) {
-			t.Errorf("told %q, want %q", told, want)
+		if !slices.Equal(alerts, want) {
+			t.Errorf("got alerts %q, want %q", alerts, want)
 		}
 		if err := a.Healthy(time.Now()); err != nil {
 			t.Errorf("not healthy after the recovery: %v", err)
 		}
 
 		s.fails = 1 << 30
-		store := &memory{}
-		c.State, told = store, nil
+		store := &memoryStore{}
+		c.State, alerts = store, nil
 		time.Sleep(time.Hour)
 		a = run(t, 3*time.Hour, c)[0]
-		if len(told) != 1 || a.Healthy(time.Now()) == nil || !store.r.Notified {
-			t.Errorf("told %q, healthy %v, remembered %+v", told, a.Healthy(time.Now()), store.r)
+		if len(alerts) != 1 || a.Healthy(time.Now()) == nil || !store.r.Notified {
+			t.Errorf("got alerts %q, health %v, state %+v; want one alert, unhealthy and notified", alerts, a.Healthy(time.Now()), store.r)
 		}
 		if s.fails < 1<<30-10 {
-			t.Errorf("tried %d times in 3 hours", 1<<30-s.fails)
+			t.Errorf("tried %d times in 3 hours, want at most 10", 1<<30-s.fails)
 		}
-		run(t, 2*time.Hour, c) // restarted: it has told already
-		if len(told) != 1 {
-			t.Errorf("told %q", told)
+		run(t, 2*time.Hour, c) // after a restart, the alert is not repeated
+		if len(alerts) != 1 {
+			t.Errorf("got alerts %q, want one", alerts)
 		}
-		c.Notify = func(context.Context, agent.Event) error { return errors.New("nobody listens") }
-		s.fails, c.State = 2, &memory{}
-		run(t, time.Hour, c) // a webhook that is down stops nothing
+		c.Notify = func(context.Context, agent.Event) error { return errors.New("connection refused") }
+		s.fails, c.State = 2, &memoryStore{}
+		run(t, time.Hour, c) // a webhook that is down must not stop backups
 		if s.fails != 0 {
 			t.Error("a webhook that is down stopped the agent")
 		}
 	})
 }
 
-// lease is a turn as etcd gives it.
+// lease imitates an etcd lease.
 type lease struct {
 	mu   sync.Mutex
 	held string
@@ -254,7 +254,7 @@ func (h held) Fence(context.Context) (time.Time, error) {
 	h.l.mu.Lock()
 	defer h.l.mu.Unlock()
 	if h.l.held != h.who {
-		return time.Time{}, errors.New("the turn was lost")
+		return time.Time{}, errors.New("the lease was lost")
 	}
 	return time.Now().Add(time.Minute), nil
 }
@@ -268,11 +268,11 @@ func (h held) End(context.Context) error {
 	return nil
 }
 
-func TestSeveralAgentsMakeOneBackup(t *testing.T) {
+func TestSeveralAgentsTakeOneBackup(t *testing.T) {
 	for name, down := range map[string]bool{"with a lease": false, "without a quorum": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, l := &shelf{takes: time.Minute}, &lease{down: down}
+				s, l := &fakeVault{takes: time.Minute}, &lease{down: down}
 				var confs []agent.Config
 				for rank, who := range []string{"a", "b", "c"} {
 					c := config(t, s, who)
@@ -288,24 +288,24 @@ func TestSeveralAgentsMakeOneBackup(t *testing.T) {
 	}
 }
 
-// TestAPausedAgentGivesUp takes the turn away in the middle of a backup.
-func TestAPausedAgentGivesUp(t *testing.T) {
+// The lease is taken away in the middle of a backup.
+func TestBackupAbortsWhenLeaseIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, l := &shelf{takes: 10 * time.Minute}, &lease{}
+		s, l := &fakeVault{takes: 10 * time.Minute}, &lease{}
 		c := config(t, s, "a")
 		c.Take = l.take("a")
 		go func() { time.Sleep(5 * time.Minute); l.mu.Lock(); defer l.mu.Unlock(); l.held = "b" }()
 		a := run(t, 12*time.Minute, c)[0]
-		if len(s.made) != 0 || !strings.Contains(a.Seen().LastError, "turn was lost") {
-			t.Errorf("made %v, %+v", s.made, a.Seen())
+		if len(s.made) != 0 || !strings.Contains(a.Seen().LastError, "lease was lost") {
+			t.Errorf("got backups %v and status %+v; want none and a lost lease", s.made, a.Seen())
 		}
 	})
 }
 
-func TestAClockThatIsSetBackLeavesNoHole(t *testing.T) {
+func TestClockSetBackLeavesNoGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var back time.Duration
-		s := &shelf{}
+		s := &fakeVault{}
 		s.now = func() time.Time { return time.Now().Add(-back) }
 		c := config(t, s, "a")
 		time.Sleep(10 * time.Hour)
@@ -320,7 +320,7 @@ func TestAClockThatIsSetBackLeavesNoHole(t *testing.T) {
 }
 
 func TestHealthMetricsAndWebhook(t *testing.T) {
-	s := &shelf{fails: 1}
+	s := &fakeVault{fails: 1}
 	c := config(t, s, "a")
 	var mu sync.Mutex
 	var got []agent.Event
@@ -357,22 +357,22 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 		return r.Code, string(b)
 	}
 	if err := a.Once(t.Context()); err == nil {
-		t.Fatal("the failure is no error")
+		t.Fatal("Once succeeded, want an error")
 	}
 	if code, text := ask("/healthz"); code != http.StatusServiceUnavailable || !strings.Contains(text, "the bucket is gone") {
-		t.Errorf("%d %s", code, text)
+		t.Errorf("/healthz: got %d %s, want 503 with the error", code, text)
 	}
 	if err := a.Once(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if code, text := ask("/healthz"); code != http.StatusOK {
-		t.Errorf("%d %s", code, text)
+		t.Errorf("/healthz: got %d %s, want 200", code, text)
 	}
 	if _, text := ask("/metrics"); !strings.Contains(text, "\nsalvor_agent_healthy 1\n") || !strings.HasSuffix(text, "salvor_vault_ok 1\n") {
 		t.Errorf("metrics:\n%s", text)
 	}
 	if len(got) != 2 || got[0].Event != "failure" || got[1].Event != "recovery" || got[1].Backup == "" {
-		t.Errorf("told %+v", got)
+		t.Errorf("got events %+v, want a failure and a recovery", got)
 	}
 	hook.Close()
 	if err := agent.Webhook(file, "")(t.Context(), agent.Event{}); err == nil || strings.Contains(err.Error(), "secret-path") {
@@ -380,14 +380,14 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 	}
 }
 
-func TestFolder(t *testing.T) {
+func TestStateDir(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
 	f, err := agent.OpenFolder(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := agent.OpenFolder(dir); err == nil {
-		t.Error("two agents have the folder")
+		t.Error("a second agent opened the locked directory")
 	}
 	want := agent.Remembered{LastSuccess: time.Unix(7, 0).UTC(), Failures: 3, Notified: true,
 		Targets: map[string]agent.Trouble{"nas": {Since: time.Unix(5, 0).UTC(), Why: "down", Notified: true}}}
@@ -402,90 +402,89 @@ func TestFolder(t *testing.T) {
 	}
 	defer f.Close()
 	if got, err := f.Load(); err != nil || !cmp.Equal(got, want) {
-		t.Errorf("got %+v, %v", got, err)
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "agent.json"), []byte("{half"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := f.Load(); err != nil || !cmp.Equal(got, agent.Remembered{}) {
-		t.Errorf("a broken memory: got %+v, %v", got, err)
+		t.Errorf("corrupt state file: got %+v, %v; want the zero state", got, err)
 	}
 }
 
-// TestWhatIsNotProvenIsNotDone makes a backup whose proof does not come about:
-// that is a failure, tried again soon, and what is tried again is the proof.
-func TestWhatIsNotProvenIsNotDone(t *testing.T) {
+// A backup whose test restore cannot run is a failure. The agent soon retries the test restore, and
+// does not take another backup.
+func TestUnprovenBackupIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &shelf{unproven: 1}
-		var told []string
+		s := &fakeVault{unproven: 1}
+		var alerts []string
 		c := config(t, s, "a")
 		c.Notify = func(_ context.Context, e agent.Event) error {
-			told = append(told, e.Event+" "+e.At.Format("15:04"))
+			alerts = append(alerts, e.Event+" "+e.At.Format("15:04"))
 			return nil
 		}
 		run(t, 50*time.Minute, c)
-		if want := []string{"failure 00:00", "recovery 00:01"}; !slices.Equal(told, want) || len(s.made) != 1 {
-			t.Errorf("told %q, made %v", told, s.made)
+		if want := []string{"failure 00:00", "recovery 00:01"}; !slices.Equal(alerts, want) || len(s.made) != 1 {
+			t.Errorf("got alerts %q and backups %v; want %q and one backup", alerts, s.made, want)
 		}
 	})
 }
 
-// TestTheSuccessOfAnotherIsARecovery has an agent that cannot, and one that can.
-func TestTheSuccessOfAnotherIsARecovery(t *testing.T) {
+// One agent keeps failing. Its alert is resolved when another agent succeeds.
+func TestAnotherAgentsSuccessResolvesAlert(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		broken, well := &shelf{fails: 1 << 30, now: time.Now}, &shelf{now: time.Now}
-		var told []string
+		broken, well := &fakeVault{fails: 1 << 30, now: time.Now}, &fakeVault{now: time.Now}
+		var alerts []string
 		c := config(t, broken, "a")
-		c.Work = torn{hand{well, "b"}, hand{broken, "a"}}
+		c.Work = splitWork{fakeWork{well, "b"}, fakeWork{broken, "a"}}
 		c.Notify = func(_ context.Context, e agent.Event) error {
-			told = append(told, e.Event)
+			alerts = append(alerts, e.Event)
 			return nil
 		}
 		go func() {
 			time.Sleep(20 * time.Minute)
-			_, _ = hand{well, "b"}.Backup(t.Context(), time.Time{}, nil)
+			_, _ = fakeWork{well, "b"}.Backup(t.Context(), time.Time{}, nil)
 		}()
 		a := run(t, 50*time.Minute, c)[0]
-		if want := []string{"failure", "recovery"}; !slices.Equal(told, want) || a.Healthy(time.Now()) != nil || a.Seen().Failures != 0 {
-			t.Errorf("told %q, %v", told, a.Healthy(time.Now()))
+		if want := []string{"failure", "recovery"}; !slices.Equal(alerts, want) || a.Healthy(time.Now()) != nil || a.Seen().Failures != 0 {
+			t.Errorf("got alerts %q and health %v; want %q and healthy", alerts, a.Healthy(time.Now()), want)
 		}
 	})
 }
 
-// torn looks into one vault and fails to write to it.
-type torn struct{ sees, does hand }
+// splitWork reads from one vault and writes to another.
+type splitWork struct{ sees, does fakeWork }
 
-func (w torn) Newest(ctx context.Context) (time.Time, error)   { return w.sees.Newest(ctx) }
-func (w torn) Lacking(ctx context.Context) (agent.Made, error) { return w.sees.Lacking(ctx) }
-func (w torn) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (agent.Made, error) {
+func (w splitWork) Newest(ctx context.Context) (time.Time, error)   { return w.sees.Newest(ctx) }
+func (w splitWork) Lacking(ctx context.Context) (agent.Made, error) { return w.sees.Lacking(ctx) }
+func (w splitWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (agent.Made, error) {
 	return w.does.Backup(ctx, due, fence)
 }
 
-// TestWhatHangsFreesTheTurn has a backup that no context ends, and another
-// agent that waits for the turn.
-func TestWhatHangsFreesTheTurn(t *testing.T) {
+// A backup that ignores its context must not keep the lease forever.
+func TestHangingBackupReleasesLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, l := &shelf{hangs: make(chan bool)}, &lease{}
-		var told []string
+		s, l := &fakeVault{hangs: make(chan bool)}, &lease{}
+		var alerts []string
 		c := config(t, s, "a")
 		c.Take, c.Limit = l.take("a"), 2*time.Hour
 		c.Notify = func(_ context.Context, e agent.Event) error {
-			told = append(told, e.Text)
+			alerts = append(alerts, e.Text)
 			return nil
 		}
 		time.AfterFunc(5*time.Hour, func() { close(s.hangs) })
 		run(t, 4*time.Hour, c)
-		if len(told) != 1 || !strings.Contains(told[0], "not done within 2h0m0s") || l.held != "" {
-			t.Errorf("told %q, turn held by %q", told, l.held)
+		if len(alerts) != 1 || !strings.Contains(alerts[0], "timed out after 2h0m0s") || l.held != "" {
+			t.Errorf("got alerts %q and lease holder %q; want one timeout and a free lease", alerts, l.held)
 		}
 		synctest.Wait()
-		time.Sleep(2 * time.Hour) // it has ended
-		// One that keeps its turn and makes nothing is told, by who waits.
-		l.held, told = "b", nil
-		c.State = &memory{}
+		time.Sleep(2 * time.Hour) // the hanging backup returns meanwhile
+		// If another agent holds the lease and produces no backup, the waiting agent sends an alert.
+		l.held, alerts = "b", nil
+		c.State = &memoryStore{}
 		run(t, 4*time.Hour, c)
-		if len(told) != 1 || !strings.Contains(told[0], "another agent is at it") {
-			t.Errorf("told %q", told)
+		if len(alerts) != 1 || !strings.Contains(alerts[0], "another agent is already taking a backup") {
+			t.Errorf("got alerts %q, want one about the other agent", alerts)
 		}
 	})
 }

@@ -19,7 +19,7 @@ import (
 func TestFormsOfServices(t *testing.T) {
 	e := Event{Event: "finding", Cluster: "prod", Agent: "a", Text: "<!channel> & co", Subject: "disk-full m1", At: time.Unix(1700000000, 0).UTC()}
 	const line = `"Salvor ✗ prod: ‹!channel› \u0026 co (a)"`
-	for format, want := range map[cluster.WebhookFormat]string{ // the signatures are Python's
+	for format, want := range map[cluster.WebhookFormat]string{ // the signatures were computed independently, in Python
 		cluster.Slack:    `u?t=1 {"mrkdwn":false,"text":` + strings.Replace(line, "0026", "0026amp;", 1) + `}`,
 		cluster.WeCom:    `u?t=1 {"msgtype":"text","text":{"content":` + line + `}}`,
 		cluster.DingTalk: `u?t=1&timestamp=1700000000000&sign=OuzzJR5%2BxZ4%2FEYwqtNt6sMYZQMTa%2FHEGvc9miJe7XzY%3D {"msgtype":"text","text":{"content":` + line + `}}`,
@@ -27,13 +27,13 @@ func TestFormsOfServices(t *testing.T) {
 	} {
 		to, body := e.request(format, "u?t=1", "secret", e.At)
 		if b, _ := json.Marshal(body); to+" "+string(b) != want {
-			t.Errorf("%s: %s %s", format, to, b)
+			t.Errorf("%s: got %s %s, want %s", format, to, b, want)
 		}
 	}
 	for begins, ends := range map[string]string{"failure": "recovery", "target-failure": "target-recovery", "log-gap": "log-current", "finding": "finding-recovery"} {
 		a, b := Event{Event: begins}.alert()[0], Event{Event: ends}.alert()[0]
 		if !reflect.DeepEqual(a["labels"], b["labels"]) || a["endsAt"].(time.Time).IsZero() || !b["endsAt"].(time.Time).IsZero() {
-			t.Errorf("%v does not end %v", b, a)
+			t.Errorf("%v does not resolve %v", b, a)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func TestAChatSaysNoWithStatus200(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "hook")
 	for text, want := range map[string]string{"\ufeff" + s.URL + "?t=1\r\nsecret\r\n": "<nil>", s.URL: "sign not match"} {
 		if err := errors.Join(os.WriteFile(file, []byte(text), 0o600), Webhook(file, cluster.DingTalk)(t.Context(), Event{})); !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("%q: got %v, want %s", text, err, want)
 		}
 	}
 }

@@ -17,17 +17,18 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// TestIntegrationGate asks a real API server, whose data is the first one's or its own by the UID that is wanted.
+// The gate queries a real API server. The expected UID decides whether its data counts as the
+// primary's.
 func TestIntegrationGate(t *testing.T) {
 	server, silent := apiserver.Start(t), fmt.Sprint("https://127.0.0.1:", ports.Free(t))
-	g := Gate{APIs: []string{silent, server.URL}, Kubeconfig: server.Kubeconfig, KubeSystemUID: "the first one's"}
+	g := Gate{APIs: []string{silent, server.URL}, Kubeconfig: server.Kubeconfig, KubeSystemUID: "the primary's"}
 	waits := func(limit time.Duration, heard func()) (said []string, err error) {
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
 		defer cancel()
 		err = g.Wait(ctx, func(s i18n.Text) { said = append(said, s.Key); heard() })
 		return said, err
 	}
-	g.Patience = time.Minute // until the API server has made its namespaces
+	g.Patience = time.Minute // wait for the API server to create its namespaces
 	if said, err := waits(2*time.Minute, func() {}); err != nil || !slices.Equal(said, []string{"standby.gate-open"}) {
 		t.Fatalf("a standby with its own data: %v, %v", said, err)
 	}
@@ -47,10 +48,10 @@ func TestIntegrationGate(t *testing.T) {
 	}
 }
 
-// TestIntegrationAGateThatCannotAskFails, and does not blame the standby.
+// A gate with unusable credentials fails, and does not blame the standby.
 func TestIntegrationAGateThatCannotAskFails(t *testing.T) {
 	server := apiserver.Start(t)
-	dir := filepath.Dir(server.Kubeconfig) // it names files beside it
+	dir := filepath.Dir(server.Kubeconfig) // the kubeconfig refers to files next to it
 	good, err := os.ReadFile(server.Kubeconfig)
 	if err != nil {
 		t.Fatal(err)
@@ -66,8 +67,8 @@ func TestIntegrationAGateThatCannotAskFails(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		err := g.Wait(t.Context(), func(s i18n.Text) { t.Errorf("%s: said %s", name, s) })
-		if said := fmt.Sprint(err); !strings.Contains(said, "protects nothing") || !strings.Contains(said, c.cause) {
+		err := g.Wait(t.Context(), func(s i18n.Text) { t.Errorf("%s: unexpected report %s", name, s) })
+		if said := fmt.Sprint(err); !strings.Contains(said, "starting unprotected") || !strings.Contains(said, c.cause) {
 			t.Errorf("%s: %v, want %s", name, err, c.cause)
 		}
 	}

@@ -152,7 +152,8 @@ func Differing(a, b map[string]string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(a)), func(name string) bool { return a[name] == b[name] })
 }
 
-// Mismatches returns the reasons why a host's API server could not serve the copy at the primary's URL.
+// Mismatches returns the reasons why a host's API server could not serve the copy at the primary's
+// URL.
 func (s State) Misfits(host string, c bundle.Command, at string) (out []i18n.Text) {
 	for _, name := range Differing(Settings(c), s.Settings) {
 		out = append(out, i18n.New("standby.differs", host, name))
@@ -164,8 +165,8 @@ func (s State) Misfits(host string, c bundle.Command, at string) (out []i18n.Tex
 	return out
 }
 
-// SpaceProblems returns a message for each member without enough free space for a takeover, which needs
-// space for the copy, the data dir built from it, and a WAL.
+// SpaceProblems returns a message for each member without enough free space for a takeover, which
+// needs space for the copy, the data dir built from it, and a WAL.
 func (s State) Cramped(f cluster.Facts) (out []i18n.Text) {
 	need := 2*s.Bytes + 256<<20
 	for _, h := range f.Hosts {

@@ -30,7 +30,7 @@ func TestTheNewestWholeCopyStays(t *testing.T) {
 	s := take("c", 1, "b")
 	err := errors.Join(os.WriteFile(f.Copy(s), []byte("x"), 0o600), f.Change(func(s *State) error { s.Case, s.Pending = "fence", []string{"cp"}; return nil }))
 	if s = take("c", 1, "c"); err != nil || s.Case == "" || len(s.Pending) != 1 {
-		t.Errorf("the fence is forgotten: %+v, %v", s, err)
+		t.Errorf("got %+v, %v; want the fence to survive a new copy", s, err)
 	}
 }
 
@@ -43,10 +43,10 @@ func TestMisfits(t *testing.T) {
 	}
 	s := State{Settings: Settings(command("api:v1.35.1", "key\n"))}
 	if got := s.Misfits("s", command("api:v1.35.2", "key\r\n"), "https://lb:6443"); got != nil {
-		t.Error(got)
+		t.Errorf("got mismatches %v, want none", got)
 	}
 	if got := s.Misfits("s", command("api:v1.36.1", "other"), "https://vip"); len(got) != 3 {
-		t.Errorf("version, key and name differ: %v", got)
+		t.Errorf("got mismatches %v, want version, key and name", got)
 	}
 }
 

@@ -17,16 +17,16 @@ func TestIntegrationRead(t *testing.T) {
 			if got, err := Read(t.Context(), u.Name); got == want && err == nil {
 				break
 			} else if last {
-				t.Fatalf("%s: %+v, %v", status, got, err)
+				t.Fatalf("%s: got %+v, %v; want %+v", status, got, err, want)
 			}
 		}
 	}
 	if _, err := Read(t.Context(), "other"+u.Name); err == nil || !strings.Contains(err.Error(), "UNKNOWN-UPS") {
-		t.Errorf("another UPS: %v", err)
+		t.Errorf("unknown UPS: got %v, want UNKNOWN-UPS", err)
 	}
 }
 
-// TestWant reads every 20 s; mains have to last 30 s, and a stop needs 70.
+// There is a reading every 20 s. A power change must last 30 s, and a shutdown needs 70 s.
 func TestWant(t *testing.T) {
 	readings := map[rune]Reading{'m': {}, 'e': {Low: true}, 'B': {true, false, 2 * time.Minute}, 'b': {true, false, time.Minute}, 'l': {true, true, time.Hour}, 'u': {true, false, -1}}
 	for story, want := range map[string]string{

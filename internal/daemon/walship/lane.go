@@ -11,7 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// lane ships to one target. Each lane has its own position, so a slow target does not delay the others.
+// lane ships to one target. Each lane has its own position, so a slow target does not delay the
+// others.
 type lane struct {
 	*Shipper
 	target target.Target

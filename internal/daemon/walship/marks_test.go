@@ -8,8 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// TestMarksNeverPromiseMore: no entry is dated earlier, and none given a higher revision,
-// than was seen.
+// A mark never gives an entry an earlier time or a higher revision than was observed.
 func TestMarksNeverPromiseMore(t *testing.T) {
 	at := func(index uint64, revision, second int64) raftlog.Mark {
 		return raftlog.Mark{Index: index, Revision: revision, At: time.Unix(second, 0).UTC()}

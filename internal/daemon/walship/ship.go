@@ -2,9 +2,10 @@
 // only reads etcd's files, and never locks them.
 //
 // The agent on every member runs a Shipper. The one that holds the lease ships. All of them record
-// when entries were committed, keep the WAL files that a target still lacks, and fill gaps from their
-// own WAL. Only committed entries are shipped, and those are the same on every member, so two agents
-// that ship at once waste requests but do no harm. Progress is resumed from the contents of the target.
+// when entries were committed, keep the WAL files that a target still lacks, and fill gaps from
+// their own WAL. Only committed entries are shipped, and those are the same on every member, so two
+// agents that ship at once waste requests but do no harm. Progress is resumed from the contents of
+// the target.
 package walship
 
 import (
@@ -92,8 +93,8 @@ func New(c Config) *Shipper {
 	return s
 }
 
-// Run ships until ctx is done. Errors do not stop it, and are reported by Statuses. It does not wait for
-// a target that hangs.
+// Run ships until ctx is done. Errors do not stop it, and are reported by Statuses. It does not
+// wait for a target that hangs.
 func (s *Shipper) Run(ctx context.Context) {
 	for _, l := range s.lanes {
 		go l.ship(ctx)

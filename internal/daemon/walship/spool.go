@@ -53,8 +53,8 @@ type spool struct {
 
 var errSpoolFull = i18n.Errorf("the spool has reached vault.log.spool, or its disk is nearly full: dropping the oldest files, which may leave a gap")
 
-// keep makes the directory hold the files with entries after from. If they do not all fit, it keeps the
-// newest.
+// keep makes the directory hold the files with entries after from. If they do not all fit, it keeps
+// the newest.
 func (s spool) keep(from uint64) error {
 	files, err := datadir.LogFiles(s.wal, s.dir)
 	if err != nil {
@@ -83,8 +83,8 @@ func (s spool) keep(from uint64) error {
 	return errors.Join(err, removeAllExcept(s.dir, kept...), removeAllExcept(filepath.Dir(s.dir), filepath.Base(s.dir)))
 }
 
-// preserve hard-links a file into the directory. If that fails, for example across mounts, it copies the
-// file, but only if urgent is set because etcd will purge it soon.
+// preserve hard-links a file into the directory. If that fails, for example across mounts, it
+// copies the file, but only if urgent is set because etcd will purge it soon.
 func (s spool) preserve(path string, urgent bool) error {
 	to := filepath.Join(s.dir, filepath.Base(path))
 	if _, err := os.Stat(to); err == nil || os.Link(path, to) == nil || !urgent {

@@ -25,8 +25,8 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// writeAndPurge has etcd's own code write ten files of one entry each and purge all but
-// three, while the spool is kept. It gives the spool's last answer.
+// writeAndPurge uses etcd's own code to write ten WAL files with one entry each and purge all but
+// three, while the spool is maintained. It returns the result of the last call to keep.
 func writeAndPurge(t *testing.T, s spool) (last error) {
 	wal.SegmentSizeBytes = 4096
 	metadata, _ := proto.Marshal(&etcdserverpb.Metadata{ClusterID: new(uint64(7))})
@@ -79,7 +79,7 @@ func TestSpoolOutlivesThePurge(t *testing.T) {
 		check(t, s.keep(11))
 		s.reaches(t, 9)
 		if left, _ := filepath.Glob(root + "/*"); len(left) != 1 {
-			t.Errorf("left behind: %v", left)
+			t.Errorf("got spool directories %v, want only the current one", left)
 		}
 	}
 }
@@ -88,7 +88,7 @@ func TestSpoolGivesTheLogUpAndNotTheDisk(t *testing.T) {
 	for first, s := range map[uint64]spool{6: {bound: 1100 << 10}, 9: {bound: 1 << 30, reserve: 1 << 60}} {
 		s.wal, s.dir = filepath.Join(t.TempDir(), "wal"), filepath.Join(t.TempDir(), "now")
 		if err := writeAndPurge(t, s); !errors.Is(err, errSpoolFull) {
-			t.Errorf("it says %v", err)
+			t.Errorf("got %v, want errSpoolFull", err)
 		}
 		s.reaches(t, first)
 	}

@@ -20,7 +20,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// TestMemberDown has the member of the shipping agent go down after entry 10.
+// The member of the shipping agent goes down after entry 10.
 func TestMemberDown(t *testing.T) {
 	const timeline = "000001-abc-x"
 	for name, takenOver := range map[string]bool{"another agent takes over": true, "no agent takes over": false} {
@@ -49,7 +49,7 @@ func TestMemberDown(t *testing.T) {
 					stopped = stopped || s.Standings()[0].State == raftlog.Stopped
 				}
 				if stopped == takenOver || w.overtaken() != takenOver || s.Shipping() {
-					t.Errorf("reported as stopped: %v, gives up the turn: %v, reported as shipping: %v", stopped, w.overtaken(), s.Shipping())
+					t.Errorf("reported as stopped: %v, gives up the lease: %v, reported as shipping: %v", stopped, w.overtaken(), s.Shipping())
 				}
 			})
 		})

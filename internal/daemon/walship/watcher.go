@@ -240,8 +240,8 @@ func (w *watcher) isStuck() bool {
 	return stuck == len(w.lanes) && tried > long || stuck > 0 && tried > 10*long
 }
 
-// startTimeline starts a new timeline if the cluster has none of its own. That happens at the first start,
-// after a restore, and after a rollback to before the newest timeline.
+// startTimeline starts a new timeline if the cluster has none of its own. That happens at the first
+// start, after a restore, and after a rollback to before the newest timeline.
 func (w *watcher) startTimeline(ctx context.Context) error {
 	listing, cancel := context.WithTimeout(ctx, listLimit)
 	defer cancel()

@@ -15,7 +15,7 @@ type overdue struct{ context.Context }
 
 func (overdue) Deadline() (time.Time, bool) { return time.Unix(1, 0), true }
 
-// Closing the connection also ends the agent's turn, which a slow answer must not do.
+// Closing the connection also releases the agent's lease, which a slow response must not do.
 func TestATimeoutKeepsTheConnection(t *testing.T) {
 	member := cluster.Member{ClientURLs: []string{fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t))}}
 	w := watcher{Shipper: &Shipper{Config: Config{Member: member}}}

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// BenchmarkFirstPage goes from nothing to the first 500 pods that kubectl shows, on the
-// subject of the benchmarks of package datadir: 3.3 GB with 100,000 live pods.
+// BenchmarkFirstPage measures the time from opening a db to the first 500 pods that kubectl shows.
+// It uses the db of package datadir's benchmarks, which is 3.3 GB with 100,000 live pods.
 func BenchmarkFirstPage(b *testing.B) {
 	file := filepath.Join(os.Getenv("SALVOR_BENCH"), "old.db")
 	if _, err := os.Stat(file); err != nil {
@@ -29,7 +29,7 @@ func BenchmarkFirstPage(b *testing.B) {
 			b.Fatal(err)
 		}
 		r := httptest.NewRequest(http.MethodGet, "/api/v1/pods?limit=500", nil)
-		r.Header.Set("Accept", tableForm)
+		r.Header.Set("Accept", tableFormat)
 		w := httptest.NewRecorder()
 		server.ServeHTTP(w, r)
 		if w.Code != http.StatusOK || w.Body.Len() < 100_000 {

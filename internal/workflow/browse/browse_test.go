@@ -17,9 +17,9 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-const tableForm = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"
+const tableFormat = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"
 
-// client asks a server that serves a snapshot of the test's cluster.
+// client queries a server that serves a snapshot of the test cluster.
 type client struct {
 	*testing.T
 	url, file string
@@ -133,11 +133,11 @@ func TestListsAreChosenAndPaged(t *testing.T) {
 
 func TestForms(t *testing.T) {
 	c := newClient(t)
-	d := c.get("/api/v1/secrets", tableForm)
+	d := c.get("/api/v1/secrets", tableFormat)
 	if d.Kind != "Table" || len(d.Rows) != 3 || d.ColumnDefinitions[0].Name != "Name" || d.Rows[0].Cells[0] != "password" || d.Rows[0].Object.Kind != "PartialObjectMetadata" {
 		t.Errorf("table: %+v", d)
 	}
-	if d := c.get("/apis/example.com/v1/namespaces/shop/widgets/gear", tableForm); len(d.Rows) != 1 || d.Rows[0].Cells[1] != 3.0 {
+	if d := c.get("/apis/example.com/v1/namespaces/shop/widgets/gear", tableFormat); len(d.Rows) != 1 || d.Rows[0].Cells[1] != 3.0 {
 		t.Errorf("a custom column: %+v", d)
 	}
 	d = c.get("/api/v1/secrets", "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io")
@@ -168,7 +168,7 @@ func TestNothingIsWritten(t *testing.T) {
 		d := c.read(c.send(t.Context(), http.MethodPost, "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", "application/json",
 			`{"kind":"SelfSubjectAccessReview","apiVersion":"authorization.k8s.io/v1","spec":{"resourceAttributes":{"verb":"`+verb+`","resource":"pods"}}}`))
 		if status, _ := d.Status.(map[string]any); status["allowed"] != want || d.Kind != "SelfSubjectAccessReview" {
-			t.Errorf("may I %s: %+v", verb, d)
+			t.Errorf("access review for %s: got %+v, want allowed=%v", verb, d, want)
 		}
 	}
 	r, err := http.Get(c.url + "/api/v1/secrets")
@@ -181,7 +181,7 @@ func TestNothingIsWritten(t *testing.T) {
 	}
 }
 
-// TestWatch: the state, a bookmark, and then silence until the client has enough.
+// A watch sends the initial state and a bookmark, and then stays open until its timeout.
 func TestWatch(t *testing.T) {
 	c := newClient(t)
 	lines := func(query string) []string {

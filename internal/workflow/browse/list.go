@@ -65,8 +65,8 @@ func notAcceptable() *apierrors.StatusError {
 // unreadable is the annotation on an object that could not be decrypted or decoded.
 const unreadable = "salvor/unreadable"
 
-// show returns an object in the requested version. An unreadable object is returned with only its name,
-// and the reason in an annotation.
+// show returns an object in the requested version. An unreadable object is returned with only its
+// name, and the reason in an annotation.
 func (s *Server) show(q request, o objects.Object) runtime.Object {
 	err := o.Unreadable
 	if err == nil {
@@ -182,9 +182,9 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, q request) {
 	_ = l.w.Flush() // the client may have disconnected
 }
 
-// ordered writes the items in key order. A table of FlowSchemas is instead sorted by matching precedence,
-// as an API server does (k8s.io/kubernetes pkg/printers/internalversion, printFlowSchemaList). There are
-// few of them, so that table is not paginated.
+// ordered writes the items in key order. A table of FlowSchemas is instead sorted by matching
+// precedence, as an API server does (k8s.io/kubernetes pkg/printers/internalversion,
+// printFlowSchemaList). There are few of them, so that table is not paginated.
 func (s *Server) ordered(ctx context.Context, l *listing, choose selector, from string) error {
 	if !l.f.table || l.q.Kind != "FlowSchema" {
 		return s.each(ctx, l.q, choose, from, l.item)

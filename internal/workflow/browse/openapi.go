@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
-// openAPI serves /openapi/v3, for "kubectl explain". An empty path returns the index, and a path such as
-// "api/v1" or "apis/apps/v1" returns the document of that group version.
+// openAPI serves /openapi/v3, for "kubectl explain". An empty path returns the index, and a path
+// such as "api/v1" or "apis/apps/v1" returns the document of that group version.
 func (s *Server) openAPI(w http.ResponseWriter, path string) {
 	if path == "" {
 		paths := map[string]any{}
@@ -40,8 +40,8 @@ func (s *Server) openAPI(w http.ResponseWriter, path string) {
 	}
 }
 
-// description returns the OpenAPI document saved with the source. Failing that, it generates one from the
-// CRDs, or uses the one published with Kubernetes.
+// description returns the OpenAPI document saved with the source. Failing that, it generates one
+// from the CRDs, or uses the one published with Kubernetes.
 func (s *Server) description(path string) ([]byte, error) {
 	if kept, err := s.source.Described(api.OpenAPIName + path); kept != nil || err != nil {
 		return kept, err
@@ -55,8 +55,8 @@ func (s *Server) description(path string) ([]byte, error) {
 }
 
 // openAPIOf describes the custom resources of a group version as an API server does
-// (k8s.io/apiextensions-apiserver pkg/controller/openapi/builder), but only as far as a read-only client
-// needs. It returns nil if there are none.
+// (k8s.io/apiextensions-apiserver pkg/controller/openapi/builder), but only as far as a read-only
+// client needs. It returns nil if there are none.
 func (c *catalog) openAPIOf(group, version string) map[string]any {
 	paths, schemas := map[string]any{}, map[string]any{"io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta": map[string]any{
 		"type": "object", "description": "ObjectMeta is metadata that all persisted resources must have."}}

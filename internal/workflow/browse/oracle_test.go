@@ -27,13 +27,13 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestIntegrationLikeTheAPIServer asks a real API server and a browsed snapshot of its etcd for
-// everything, at the same revision: the answers have to be the same.
+// Every resource is listed from a real API server and from a browsed snapshot of its etcd, at the same
+// revision. The responses must be equal.
 func TestIntegrationLikeTheAPIServer(t *testing.T) {
 	s := apiserver.Start(t)
 	real := s.Client(t)
 	fillAPI(t, real)
-	file, revision := saved(t, s.Etcd)
+	file, revision := saveSnapshot(t, s.Etcd)
 	source, err := objects.Open(t.Context(), file, objects.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestIntegrationLikeTheAPIServer(t *testing.T) {
 			}
 			kinds++
 			exact := path + "?resourceVersionMatch=Exact&resourceVersion=" + revision
-			for _, form := range []string{"application/json", tableForm} {
+			for _, form := range []string{"application/json", tableFormat} {
 				want, err := real.Raw(t.Context(), exact, form)
 				if err != nil {
 					t.Errorf("%s: %v", path, err)
@@ -76,7 +76,7 @@ func TestIntegrationLikeTheAPIServer(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if d := cmp.Diff(comparable(t, want), comparable(t, got)); d != "" {
+				if d := cmp.Diff(normalized(t, want), normalized(t, got)); d != "" {
 					t.Errorf("%s as %s (-API server +browse):\n%s", path, form[:min(len(form), 27)], d[:min(len(d), 3000)])
 				}
 			}
@@ -87,7 +87,7 @@ func TestIntegrationLikeTheAPIServer(t *testing.T) {
 	}
 }
 
-// collections lists the paths of what can be listed and lies in etcd.
+// collections returns the paths of the listable resources that are stored in etcd.
 func collections(root string, groups []apidiscoveryv2.APIGroupDiscovery) []string {
 	var all []string
 	for _, g := range groups {
@@ -102,8 +102,8 @@ func collections(root string, groups []apidiscoveryv2.APIGroupDiscovery) []strin
 	return all
 }
 
-// comparable takes out what differs with the moment of asking.
-func comparable(t *testing.T, b []byte) map[string]any {
+// normalized removes the parts of a response that depend on when it was requested.
+func normalized(t *testing.T, b []byte) map[string]any {
 	t.Helper()
 	var list map[string]any
 	if err := json.Unmarshal(b, &list); err != nil {
@@ -112,7 +112,7 @@ func comparable(t *testing.T, b []byte) map[string]any {
 	delete(list, "metadata")
 	rows, _ := list["rows"].([]any)
 	if len(rows) == 0 {
-		delete(list, "rows") // null or empty: it differs from kind to kind there
+		delete(list, "rows") // the API server returns null or an empty list, depending on the kind
 	}
 	age := regexp.MustCompile(`^(\d+[dhms])+$`)
 	for _, r := range rows {
@@ -123,7 +123,7 @@ func comparable(t *testing.T, b []byte) map[string]any {
 				cells[i] = "some time"
 			}
 		}
-		// A table is made there of the form inside the server, in which this is a field.
+		// The API server builds tables from its internal type, in which this annotation is a field.
 		object, _ := row["object"].(map[string]any)
 		about, _ := object["metadata"].(map[string]any)
 		if notes, _ := about["annotations"].(map[string]any); notes["deprecated.daemonset.template.generation"] != nil {
@@ -133,8 +133,8 @@ func comparable(t *testing.T, b []byte) map[string]any {
 	return list
 }
 
-// saved saves a snapshot of an etcd and tells its revision.
-func saved(t *testing.T, endpoint string) (file, revision string) {
+// saveSnapshot saves a snapshot of an etcd, and returns its path and revision.
+func saveSnapshot(t *testing.T, endpoint string) (file, revision string) {
 	t.Helper()
 	c, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: 10 * time.Second})
 	if err != nil {
@@ -162,8 +162,8 @@ func saved(t *testing.T, endpoint string) (file, revision string) {
 	return file, url.QueryEscape(fmt.Sprint(s.Moment().Revision))
 }
 
-// fillAPI makes an object of each kind that people look at most, beside what an API
-// server makes by itself.
+// fillAPI creates an object of each common kind, in addition to those that the API server creates
+// itself.
 func fillAPI(t *testing.T, c *kube.Client) {
 	t.Helper()
 	pod := `{"containers":[{"name":"web","image":"nginx:1","ports":[{"containerPort":80}],"resources":{"requests":{"cpu":"100m"}}}]}`
@@ -202,15 +202,14 @@ func fillAPI(t *testing.T, c *kube.Client) {
 			if err == nil {
 				break
 			}
-			if !strings.Contains(o.path, "example.com/v1") || last { // the definition is not established yet
+			if !strings.Contains(o.path, "example.com/v1") || last { // the CRD may not be established yet
 				t.Fatalf("%s: %v", o.path, err)
 			}
 		}
 	}
 }
 
-// TestIntegrationBackupsKeepTheAPI: a backup of today is served as its own API server described
-// itself.
+// A backup is served with the discovery data of its own API server.
 func TestIntegrationBackupsKeepTheAPI(t *testing.T) {
 	running := apiserver.Start(t)
 	w := objectstest.New(t)

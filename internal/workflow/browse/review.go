@@ -15,8 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// isReview reports whether a resource is an access review, which clients create with a POST. Reviews are
-// answered for this server: reads are allowed and everything else is denied.
+// isReview reports whether a resource is an access review, which clients create with a POST.
+// Reviews are answered for this server: reads are allowed and everything else is denied.
 func isReview(resource string) bool {
 	switch resource {
 	case "selfsubjectaccessreviews", "subjectaccessreviews", "localsubjectaccessreviews", "selfsubjectrulesreviews", "selfsubjectreviews":
@@ -62,7 +62,8 @@ func (s *Server) review(w http.ResponseWriter, r *http.Request, resource string)
 	respond(w, http.StatusCreated, document)
 }
 
-// decodeReview decodes a review. It also returns it as a generic document, to which the status is added.
+// decodeReview decodes a review. It also returns it as a generic document, to which the status is
+// added.
 func decodeReview(contentType string, body []byte) (authorizationv1.SelfSubjectAccessReviewSpec, map[string]any, error) {
 	var q authorizationv1.SelfSubjectAccessReview
 	document := map[string]any{}

@@ -24,8 +24,8 @@ type selector struct {
 	fields fields.Requirements
 }
 
-// fieldsOf returns the field selectors that an API server supports for a built-in kind, besides name and
-// namespace (k8s.io/kubernetes pkg/apis/*/v1/conversion.go).
+// fieldsOf returns the field selectors that an API server supports for a built-in kind, besides
+// name and namespace (k8s.io/kubernetes pkg/apis/*/v1/conversion.go).
 func fieldsOf(r api.Resource) []string {
 	switch r.Group + "/" + r.Name {
 	case "/pods":
@@ -122,8 +122,8 @@ func fits(r fields.Requirement, value string) bool {
 	return (r.Operator == selection.NotEquals) != (r.Value == value)
 }
 
-// quickField is a fast path for the fields that "kubectl describe" selects by. Pods and events can be very
-// numerous.
+// quickField is a fast path for the fields that "kubectl describe" selects by. Pods and events can
+// be very numerous.
 func quickField(obj runtime.Object, field string) (string, bool) {
 	switch o := obj.(type) {
 	case *corev1.Pod:

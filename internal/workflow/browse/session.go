@@ -30,7 +30,8 @@ const user = "salvor-browse"
 
 // Session is a source that is served on loopback until it is closed.
 type Session struct {
-	// Kubeconfig is the path of a kubeconfig for the session, readable only by its owner. Close removes it.
+	// Kubeconfig is the path of a kubeconfig for the session, readable only by its owner. Close removes
+	// it.
 	Kubeconfig string
 	server     *http.Server
 	remove     func() error

@@ -12,8 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// watch sends the initial state and a bookmark if they are requested, and then no more events, since the
-// objects never change. It keeps the connection open, so that clients do not keep reconnecting.
+// watch sends the initial state and a bookmark if they are requested, and then no more events,
+// since the objects never change. It keeps the connection open, so that clients do not keep
+// reconnecting.
 func (s *Server) watch(w http.ResponseWriter, r *http.Request, q request) {
 	f, ok := s.formatOf(r)
 	if !ok {

@@ -15,8 +15,7 @@ import (
 	"github.com/salvor-project/salvor/test/apiserver"
 )
 
-// TestIntegrationAnAPIServerTakesIt: what is exported can be made on another cluster as it is, in the
-// order of the parts.
+// Exported objects can be created unchanged on another cluster, in the order of the parts.
 func TestIntegrationAnAPIServerTakesIt(t *testing.T) {
 	w := objectstest.New(t)
 	s, err := objects.Open(t.Context(), w.Snapshot(), w.Options())
@@ -24,8 +23,8 @@ func TestIntegrationAnAPIServerTakesIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	folder := filepath.Join(t.TempDir(), "x")
-	if _, err := To(t.Context(), s, folder, Options{}); err != nil {
+	dir := filepath.Join(t.TempDir(), "x")
+	if _, err := To(t.Context(), s, dir, Options{}); err != nil {
 		t.Fatal(err)
 	}
 	c := apiserver.Start(t).Client(t)
@@ -36,7 +35,7 @@ func TestIntegrationAnAPIServerTakesIt(t *testing.T) {
 		{"namespaces/shop/configmaps/settings.yaml", "/api/v1/namespaces/shop/configmaps"},
 		{"namespaces/shop/services/web.yaml", "/api/v1/namespaces/shop/services"},
 	} {
-		b, err := os.ReadFile(filepath.Join(folder, step.file))
+		b, err := os.ReadFile(filepath.Join(dir, step.file))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,8 +12,8 @@ func ref(o objects.Object) recreate.Ref {
 	return recreate.Ref{Group: o.Group, Version: o.Version, Resource: o.Resource, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
 }
 
-// skipReason returns why an object does not belong in an export, or "". Objects that the cluster creates
-// by itself are skipped.
+// skipReason returns why an object does not belong in an export, or "". Objects that the cluster
+// creates by itself are skipped.
 func skipReason(o objects.Object, body map[string]any) recreate.Why {
 	if why := recreate.Left(recreate.Object{Ref: ref(o), Body: body}, false); why != "" {
 		return why
@@ -47,7 +47,8 @@ func isBootstrapped(metadata map[string]any) bool {
 	return len(writers) > 0
 }
 
-// clean removes the fields that are specific to one cluster, so that "kubectl apply" works on any other.
+// clean removes the fields that are specific to one cluster, so that "kubectl apply" works on any
+// other.
 func clean(o objects.Object, body map[string]any) {
 	recreate.Clean(recreate.Object{Ref: ref(o), Body: body})
 	metadata, _ := body["metadata"].(map[string]any)

@@ -48,15 +48,16 @@ type Result struct {
 	Left    []Left   `json:"left"`
 }
 
-// The subdirectories of an export. CRDs come before their objects, and namespaces before their contents.
+// The subdirectories of an export. CRDs come before their objects, and namespaces before their
+// contents.
 const (
 	definitions = "definitions"
 	clusterWide = "cluster"
 	namespaced  = "namespaces"
 )
 
-// To exports a source to a directory, which must not exist or contain only a .git directory. If it fails,
-// the directory's contents are unchanged.
+// To exports a source to a directory, which must not exist or contain only a .git directory. If it
+// fails, the directory's contents are unchanged.
 func To(ctx context.Context, s *objects.Source, dir string, o Options) (Result, error) {
 	if err := checkEmpty(dir); err != nil {
 		return Result{}, err

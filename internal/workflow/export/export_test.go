@@ -20,12 +20,12 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
-func files(t *testing.T, folder string) []string {
+func files(t *testing.T, dir string) []string {
 	t.Helper()
 	var all []string
-	err := filepath.WalkDir(folder, func(path string, e fs.DirEntry, err error) error {
+	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err == nil && !e.IsDir() {
-			all = append(all, strings.TrimPrefix(path, folder+"/"))
+			all = append(all, strings.TrimPrefix(path, dir+"/"))
 		}
 		return err
 	})
@@ -40,12 +40,12 @@ func TestExport(t *testing.T) {
 	w.Put(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "words", Annotations: map[string]string{"kubectl.kubernetes.io/last-applied-configuration": "{}"}},
 		Data: map[string]string{"yes": "no", "octal": "0777", "time": "12:30:45", "float": "1e3", "null": "null", "lines": "a\n b\n", "sign": "- x: #y", "empty": ""}})
 	s := w.Open(t.Context(), w.Snapshot(), w.Options())
-	folder := filepath.Join(t.TempDir(), "new", "manifests")
+	dir := filepath.Join(t.TempDir(), "new", "manifests")
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := To(t.Context(), s, folder, Options{Recipients: []crypt.Recipient{{Recipient: key.Recipient()}}})
+	r, err := To(t.Context(), s, dir, Options{Recipients: []crypt.Recipient{{Recipient: key.Recipient()}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,10 +55,10 @@ func TestExport(t *testing.T) {
 		"namespaces/shop/configmaps/settings.yaml", "namespaces/shop/configmaps/words.yaml", "namespaces/shop/deployments.apps/web.yaml",
 		"namespaces/shop/secrets/password.yaml.age", "namespaces/shop/secrets/plain.yaml.age", "namespaces/shop/services/web.yaml", "namespaces/shop/widgets.example.com/gear.yaml",
 	}
-	if d := cmp.Diff(want, files(t, folder)); d != "" || r.Written != len(want) || r.Sealed != 2 || !slices.Equal(r.Parts, []string{"definitions", "cluster", "namespaces"}) {
+	if d := cmp.Diff(want, files(t, dir)); d != "" || r.Written != len(want) || r.Sealed != 2 || !slices.Equal(r.Parts, []string{"definitions", "cluster", "namespaces"}) {
 		t.Errorf("%+v (-want +got):\n%s", r, d)
 	}
-	b, err := os.ReadFile(filepath.Join(folder, "namespaces/shop/configmaps/words.yaml"))
+	b, err := os.ReadFile(filepath.Join(dir, "namespaces/shop/configmaps/words.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,11 +69,11 @@ func TestExport(t *testing.T) {
 	if d := cmp.Diff(map[string]string{"yes": "no", "octal": "0777", "time": "12:30:45", "float": "1e3", "null": "null", "lines": "a\n b\n", "sign": "- x: #y", "empty": ""}, words.Data); d != "" || words.Annotations != nil {
 		t.Errorf("%s\n%s", d, b)
 	}
-	b, err = os.ReadFile(filepath.Join(folder, "namespaces/shop/services/web.yaml"))
+	b, err = os.ReadFile(filepath.Join(dir, "namespaces/shop/services/web.yaml"))
 	if text := string(b); err != nil || strings.Contains(text, "uid") || strings.Contains(text, "clusterIP") || strings.Contains(text, "creationTimestamp") || strings.Contains(text, "status") {
 		t.Errorf("%v:\n%s", err, text)
 	}
-	f, err := os.Open(filepath.Join(folder, "namespaces/shop/secrets/password.yaml.age"))
+	f, err := os.Open(filepath.Join(dir, "namespaces/shop/secrets/password.yaml.age"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,28 +90,28 @@ func TestExport(t *testing.T) {
 func TestNothingIsOverwritten(t *testing.T) {
 	w := objectstest.New(t)
 	s := w.Open(t.Context(), w.Snapshot(), w.Options())
-	folder := t.TempDir()
-	if err := os.Mkdir(filepath.Join(folder, ".git"), 0o700); err != nil {
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, ".git"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	r, err := To(t.Context(), s, folder, Options{Namespaces: []string{"shop"}})
+	r, err := To(t.Context(), s, dir, Options{Namespaces: []string{"shop"}})
 	if err != nil || r.Sealed != 0 || slices.Contains(r.Parts, "definitions") {
 		t.Errorf("%+v, %v", r, err)
 	}
-	for _, name := range files(t, folder) {
+	for _, name := range files(t, dir) {
 		if strings.Contains(name, "secrets") || strings.Contains(name, "kube-system") {
 			t.Errorf("%s was written", name)
 		}
 	}
-	before := files(t, folder)
-	if _, err := To(t.Context(), s, folder, Options{}); err == nil || !strings.Contains(err.Error(), "nothing is overwritten") {
-		t.Errorf("a second time: %v", err)
+	before := files(t, dir)
+	if _, err := To(t.Context(), s, dir, Options{}); err == nil || !strings.Contains(err.Error(), "never overwrites files") {
+		t.Errorf("second export: got %v, want a refusal to overwrite", err)
 	}
-	if _, err := To(t.Context(), s, filepath.Join(folder, "x"), Options{Namespaces: []string{"none"}}); err == nil {
-		t.Error("an export of nothing")
+	if _, err := To(t.Context(), s, filepath.Join(dir, "x"), Options{Namespaces: []string{"none"}}); err == nil {
+		t.Error("an empty export succeeded, want an error")
 	}
-	if d := cmp.Diff(before, files(t, folder)); d != "" {
-		t.Errorf("the folder has changed: %s", d)
+	if d := cmp.Diff(before, files(t, dir)); d != "" {
+		t.Errorf("the directory has changed: %s", d)
 	}
 }
 
@@ -124,13 +124,13 @@ func TestSafeNames(t *testing.T) {
 			t.Errorf("%q becomes %q", name, got)
 		}
 		if other, twice := seen[strings.ToLower(got)]; twice {
-			t.Errorf("%q and %q become %q", name, other, got)
+			t.Errorf("%q and %q both become %q", name, other, got)
 		}
 		seen[strings.ToLower(got)] = name
 	}
 }
 
-// TestAnotherFileSystem: an empty folder that is there may be a mount or a link.
+// An existing empty directory may be a mount point or a symlink to another file system.
 func TestAnotherFileSystem(t *testing.T) {
 	w := objectstest.New(t)
 	s := w.Open(t.Context(), w.Snapshot(), w.Options())

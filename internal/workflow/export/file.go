@@ -26,11 +26,12 @@ func file(o objects.Object) string {
 	return filepath.Join(namespaced, escapeName(o.Namespace), escapeName(resource), name)
 }
 
-// maxName is the length above which the end of a name is replaced by a hash. File systems allow 255 bytes.
+// maxName is the length above which the end of a name is replaced by a hash. File systems allow 255
+// bytes.
 const maxName = 200
 
-// escapeName converts an object name to a file name that is valid on every file system. Different names
-// never collide, even on a case-insensitive one.
+// escapeName converts an object name to a file name that is valid on every file system. Different
+// names never collide, even on a case-insensitive one.
 func escapeName(name string) string {
 	var b strings.Builder
 	for i := range len(name) {

@@ -16,8 +16,8 @@ import (
 // keyTimeout is how long the hosts have to return their encryption keys.
 const keyTimeout = 20 * time.Second
 
-// keyring decrypts values that are encrypted at rest. It fetches the keys from the hosts when it first needs
-// them.
+// keyring decrypts values that are encrypted at rest. It fetches the keys from the hosts when it
+// first needs them.
 type keyring struct {
 	own  kube.Encryption
 	ask  func(context.Context) (kube.Encryption, error)

@@ -30,8 +30,9 @@ type Object struct {
 	Checksum uint32
 }
 
-// Read builds an object from a key and a value, such as those from a watch or the shipped log. It decrypts
-// the value with keys if needed. It returns false if an API server would not serve the key as an object.
+// Read builds an object from a key and a value, such as those from a watch or the shipped log. It
+// decrypts the value with keys if needed. It returns false if an API server would not serve the key
+// as an object.
 func Read(key string, value []byte, created, modified int64, keys kube.Encryption) (Object, bool) {
 	return read(key, value, created, modified, keys.Decrypt)
 }
@@ -89,7 +90,8 @@ func (o Object) Map() (map[string]any, error) {
 	return api.Map(obj)
 }
 
-// Current is like Map, but converts to the version that a recent API server prefers, if that loses no fields.
+// Current is like Map, but converts to the version that a recent API server prefers, if that loses
+// no fields.
 func (o Object) Current() (map[string]any, error) {
 	if o.Unreadable != nil {
 		return nil, o.Unreadable

@@ -23,7 +23,7 @@ import (
 // testsStarted is earlier than every backup that the tests make.
 var testsStarted = time.Now().Add(-time.Second)
 
-// all is what a source shows of the test's cluster.
+// all lists the objects of the test cluster.
 var all = []string{
 	"apiextensions.k8s.io/v1beta1 customresourcedefinitions /widgets.example.com CustomResourceDefinition",
 	"rbac.authorization.k8s.io/v1 clusterroles /system:view:all ClusterRole",
@@ -41,21 +41,21 @@ var all = []string{
 	"/v1 services shop/web Service",
 }
 
-// TestSources holds every kind of source to the same.
+// Every kind of source yields the same objects.
 func TestSources(t *testing.T) {
 	w := objectstest.New(t)
 	dir, aside := w.DataDir(), w.Aside() // a snapshot makes etcd write its db
 	w.Backup()
 	snapshot := w.Snapshot()
 	for name, source := range map[string]string{
-		"snapshot": snapshot, "data dir": dir, "set aside": aside, "backup": "vault:newest", "living": "live", "Velero": "velero:" + tarball(t, w.Open(t.Context(), snapshot, w.Options())),
+		"snapshot": snapshot, "data dir": dir, "moved aside": aside, "backup": "vault:newest", "live": "live", "Velero": "velero:" + tarball(t, w.Open(t.Context(), snapshot, w.Options())),
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, remarks := w.Options(), ""
 			o.Remark = func(line string) { remarks += line }
 			s := w.Open(t.Context(), source, o)
-			if strings.Contains(remarks, "the log after its db") != (source == dir || source == aside) {
-				t.Errorf("remarks: %q", remarks)
+			if strings.Contains(remarks, "WAL entries that were not in the db yet") != (source == dir || source == aside) {
+				t.Errorf("got remarks %q, want one about the WAL only for a data dir", remarks)
 			}
 			suite(t, s, w, name == "Velero")
 		})
@@ -64,7 +64,7 @@ func TestSources(t *testing.T) {
 
 func suite(t *testing.T, s *objects.Source, w *objectstest.World, velero bool) {
 	want := all
-	if velero { // which gets from the API server what that can read, in the version that it prefers
+	if velero { // Velero gets only what the API server can read, in the preferred version
 		want = nil
 		for _, line := range all {
 			if !strings.Contains(line, "sealed") {
@@ -101,15 +101,15 @@ func suite(t *testing.T, s *objects.Source, w *objectstest.World, velero bool) {
 		t.Errorf("a deleted pod: %v, %v", found, err)
 	}
 	if _, found, err := s.Get(t.Context(), "/registry/pods/shop/web"); found || err != nil {
-		t.Errorf("the beginning of a name: %v, %v", found, err)
+		t.Errorf("a prefix of a name: %v, %v", found, err)
 	}
 	m := s.Moment()
 	if !velero && m.Revision != w.Newest || m.What == "" || m.At.IsZero() || m.Estimated && !m.At.Equal(objectstest.Renewed()) || !m.Estimated && m.At.Before(testsStarted) {
-		t.Errorf("moment %+v", m)
+		t.Errorf("unexpected source info %+v", m)
 	}
 	stop := errors.New("stop")
 	if err := s.Each(t.Context(), "/registry/pods/", func(objects.Object) error { return stop }); !errors.Is(err, stop) {
-		t.Errorf("the visitor's error became %v", err)
+		t.Errorf("got %v, want the visitor's error", err)
 	}
 }
 
@@ -126,7 +126,7 @@ func get(t *testing.T, s *objects.Source, key string) map[string]any {
 	return m
 }
 
-// tarball writes what Velero makes of a cluster, with and without folders of versions.
+// tarball writes a Velero backup of a source, both with and without version directories.
 func tarball(t *testing.T, s *objects.Source) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "backup.tar.gz")
@@ -157,7 +157,7 @@ func tarball(t *testing.T, s *objects.Source) string {
 		resource := strings.TrimSuffix("resources/"+o.Resource+"."+o.Group, ".")
 		add(resource+"/v0/"+below+o.Name+".json", []byte(`{"apiVersion":"old/v0","kind":"Old","metadata":{}}`))
 		add(resource+"/v1-preferredversion/"+below+o.Name+".json", b)
-		if o.Resource != "configmaps" { // the feature's folders alone do, too
+		if o.Resource != "configmaps" { // the version directories alone must be enough
 			add(resource+"/"+below+o.Name+".json", b)
 		}
 		return nil
@@ -168,7 +168,7 @@ func tarball(t *testing.T, s *objects.Source) string {
 	return path
 }
 
-func TestAnOlderRevision(t *testing.T) {
+func TestOlderRevision(t *testing.T) {
 	w := objectstest.New(t)
 	o := w.Options()
 	o.Revision = w.Before
@@ -191,7 +191,7 @@ func TestAnOlderRevision(t *testing.T) {
 	}
 }
 
-func TestKeysOfAFile(t *testing.T) {
+func TestEncryptionKeysForFile(t *testing.T) {
 	w := objectstest.New(t)
 	file := w.Snapshot()
 	s := w.Open(t.Context(), file, objects.Options{})
@@ -200,22 +200,22 @@ func TestKeysOfAFile(t *testing.T) {
 		t.Errorf("without a key: %+v, %v", o, err)
 	}
 	if _, err := o.JSON(); err == nil {
-		t.Error("an unreadable object was shown")
+		t.Error("JSON of an unreadable object succeeded, want an error")
 	}
 	get(t, w.Open(t.Context(), file, objects.Options{EncryptionConfig: w.Keys}), "/registry/secrets/shop/password")
 	if _, err := objects.Open(t.Context(), file, objects.Options{EncryptionConfig: file}); err == nil {
-		t.Error("a snapshot was taken for an encryption configuration")
+		t.Error("a snapshot was accepted as an encryption configuration")
 	}
 }
 
-func TestWhatIsNoSource(t *testing.T) {
+func TestInvalidSources(t *testing.T) {
 	w := objectstest.New(t)
 	text := filepath.Join(t.TempDir(), "notes.txt")
 	if err := os.WriteFile(text, []byte("no db"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for source, want := range map[string]string{
-		filepath.Join(t.TempDir(), "absent"): "a source is", t.TempDir(): "no folder member", text: "text file", "velero:" + text: "tarball",
+		filepath.Join(t.TempDir(), "absent"): "a source is", t.TempDir(): "no member subdirectory", text: "text file", "velero:" + text: "tarball",
 		w.Config.Members[0].DataDir: "live", "vault:newest": "no vault is configured",
 	} {
 		if _, err := objects.Open(t.Context(), source, w.Options()); err == nil || !strings.Contains(err.Error(), want) {
@@ -226,13 +226,13 @@ func TestWhatIsNoSource(t *testing.T) {
 		t.Errorf("absent: %v", err)
 	}
 	if _, err := objects.Open(t.Context(), "live", objects.Options{}); err == nil {
-		t.Error("live without a configuration")
+		t.Error("opened live without a configuration, want an error")
 	}
 }
 
-// TestAnEtcdIsStarted on the files that are looked at: it need not wait for that, and
-// nothing is shown that it has written over.
-func TestAnEtcdIsStarted(t *testing.T) {
+// If etcd starts on the files of an open source, it is not blocked, and the source does not return
+// data that etcd has overwritten.
+func TestEtcdStartsOnOpenSource(t *testing.T) {
 	w := objectstest.New(t)
 	file := w.Snapshot()
 	s := w.Open(t.Context(), file, w.Options())
@@ -246,6 +246,6 @@ func TestAnEtcdIsStarted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, _, err := s.Get(t.Context(), "/registry/configmaps/shop/settings"); !errors.Is(err, datadir.ErrCommits) {
-		t.Errorf("after a commit: %v", err)
+		t.Errorf("after a commit: got %v, want ErrCommits", err)
 	}
 }

@@ -127,13 +127,14 @@ func (m *Moment) describe(what i18n.Text) { m.What, m.WhatText = what.String(), 
 // Info describes the source.
 func (s *Source) Moment() Moment { return s.info }
 
-// Described returns a discovery or OpenAPI document of the source's API server, by its name in package api.
-// It returns nil if the document was not saved. Only backups have these documents, and older ones do not.
+// Described returns a discovery or OpenAPI document of the source's API server, by its name in
+// package api. It returns nil if the document was not saved. Only backups have these documents, and
+// older ones do not.
 func (s *Source) Described(name string) ([]byte, error) { return api.Described(s.description, name) }
 
-// Each visits the objects whose key starts with prefix, in key order. An empty prefix selects all. It skips
-// keys that an API server does not serve, such as range allocations and master leases. If visit returns an
-// error, Each stops and returns it unchanged.
+// Each visits the objects whose key starts with prefix, in key order. An empty prefix selects all.
+// It skips keys that an API server does not serve, such as range allocations and master leases. If
+// visit returns an error, Each stops and returns it unchanged.
 func (s *Source) Each(ctx context.Context, prefix string, visit func(Object) error) error {
 	return s.EachFrom(ctx, prefix, "", visit)
 }
@@ -152,14 +153,14 @@ func (s *Source) EachFrom(ctx context.Context, prefix, from string, visit func(O
 	})
 }
 
-// Records visits every key-value pair in key order, exactly as stored. That includes encrypted values and,
-// for a whole db, keys that do not belong to Kubernetes.
+// Records visits every key-value pair in key order, exactly as stored. That includes encrypted
+// values and, for a whole db, keys that do not belong to Kubernetes.
 func (s *Source) Records(ctx context.Context, visit func(*mvccpb.KeyValue) error) error {
 	return s.records.Each(ctx, "", "", visit)
 }
 
-// Keys visits the keys that start with prefix in order, without reading the values, until visit returns
-// false. A key is valid only during the call.
+// Keys visits the keys that start with prefix in order, without reading the values, until visit
+// returns false. A key is valid only during the call.
 func (s *Source) Keys(prefix string, visit func(key []byte) bool) {
 	s.records.Keys(prefix, "", visit)
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// spool stores records that arrive as a stream. The values may be secret, so they are kept in an unlinked
-// file that disappears with the process.
+// spool stores records that arrive as a stream. The values may be secret, so they are kept in an
+// unlinked file that disappears with the process.
 type spool struct {
 	f    *os.File
 	w    *bufio.Writer

@@ -20,9 +20,9 @@ import (
 )
 
 // openVelero reads the tarball of a Velero backup, which has a JSON file for each object below
-// resources/RESOURCE[.GROUP]/{cluster,namespaces/NAMESPACE}. With the feature EnableAPIGroupVersions there is
-// an extra directory level for versions, so an object can have several files
-// (github.com/vmware-tanzu/velero pkg/archive, pkg/backup/item_backupper.go).
+// resources/RESOURCE[.GROUP]/{cluster,namespaces/NAMESPACE}. With the feature
+// EnableAPIGroupVersions there is an extra directory level for versions, so an object can have
+// several files (github.com/vmware-tanzu/velero pkg/archive, pkg/backup/item_backupper.go).
 func (s *Source) openVelero(ctx context.Context, file string, o Options) (err error) {
 	if o.Revision != 0 {
 		return i18n.Errorf("a Velero tarball has no history: omit the revision")
@@ -55,7 +55,8 @@ func (s *Source) openVelero(ctx context.Context, file string, o Options) (err er
 	return nil
 }
 
-// unpack adds every object in the tarball to the spool. The newest file time becomes the source's time.
+// unpack adds every object in the tarball to the spool. The newest file time becomes the source's
+// time.
 func (s *Source) unpack(ctx context.Context, t *tar.Reader, to *spool) error {
 	for {
 		h, err := t.Next()
@@ -85,8 +86,8 @@ func (s *Source) unpack(ctx context.Context, t *tar.Reader, to *spool) error {
 	}
 }
 
-// veleroKey returns the etcd key for a file in a tarball, and the file's rank among those of the same object.
-// The file without a version directory ranks first, and then the preferred version.
+// veleroKey returns the etcd key for a file in a tarball, and the file's rank among those of the
+// same object. The file without a version directory ranks first, and then the preferred version.
 func veleroKey(name string) (key string, rank int, ok bool) {
 	parts := strings.Split(path.Clean(name), "/")
 	if len(parts) < 4 || parts[0] != "resources" || !strings.HasSuffix(name, ".json") {

@@ -17,7 +17,8 @@ type Object struct {
 	Unreadable string
 }
 
-// decode decodes an object. It does not clean it yet, because its original fields decide how it is handled.
+// decode decodes an object. It does not clean it yet, because its original fields decide how it is
+// handled.
 func decode(o objects.Object) Object {
 	out := Object{Ref: recreate.Ref{Group: o.Group, Version: o.Version, Resource: o.Resource, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}, Bytes: len(o.Stored)}
 	if o.Unreadable != nil {

@@ -89,8 +89,8 @@ func (f From) recent(ctx context.Context) (Recent, error) {
 	return ReadRecent(ctx, fleet)
 }
 
-// Elsewhere returns a configuration for the cluster in a kubeconfig. All steps run on the local host, with
-// state as its state directory.
+// Elsewhere returns a configuration for the cluster in a kubeconfig. All steps run on the local
+// host, with state as its state directory.
 func Elsewhere(kubeconfig, state string) (cluster.Config, error) {
 	path, err := filepath.Abs(kubeconfig)
 	if err != nil {

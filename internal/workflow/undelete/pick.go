@@ -45,7 +45,8 @@ func (m *Missing) suggest(similar []string) *Missing {
 	return m
 }
 
-// Picked holds the selected objects in the order in which they must be created, and those that are skipped.
+// Picked holds the selected objects in the order in which they must be created, and those that are
+// skipped.
 type Picked struct {
 	Objects []recreate.Object
 	Left    []recreate.Tried
@@ -181,8 +182,8 @@ func (p Pool) named(kind kindName, name, namespace string) ([]entry, error) {
 	return out, nil
 }
 
-// notFound returns the error for something that is not in the pool. For etcd's history, it also says how far
-// back that goes.
+// notFound returns the error for something that is not in the pool. For etcd's history, it also
+// says how far back that goes.
 func (p Pool) notFound(what i18n.Text) *Missing {
 	if p.Since.IsZero() {
 		return &Missing{i18n.Textf("no %s in %s", what, p.Describe()),
@@ -243,8 +244,8 @@ func (c *choice) take(o Object, named, beneath bool) {
 	c.out.Objects = append(c.out.Objects, r)
 }
 
-// addClusterBindings adds the ClusterRoleBindings of a namespace's service accounts, if the whole namespace
-// is restored. Without them, components such as CoreDNS start but do not work.
+// addClusterBindings adds the ClusterRoleBindings of a namespace's service accounts, if the whole
+// namespace is restored. Without them, components such as CoreDNS start but do not work.
 func (c *choice) addClusterBindings(ctx context.Context) error {
 	if c.wanted.AllIn == "" || c.wanted.Labels != "" {
 		return nil
@@ -264,8 +265,8 @@ func (c *choice) addClusterBindings(ctx context.Context) error {
 	return nil
 }
 
-// addDependencies adds the objects that the selected ones depend on, if the pool has them. The dry run later
-// skips those that still exist.
+// addDependencies adds the objects that the selected ones depend on, if the pool has them. The dry
+// run later skips those that still exist.
 func (c *choice) addDependencies(ctx context.Context) error {
 	at := map[recreate.Need]entry{}
 	for _, e := range c.pool.all {

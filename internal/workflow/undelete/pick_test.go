@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
-// pool makes one of objects: "group kind namespace/name JSON" each.
+// pool returns a pool of objects, each given as "group kind namespace/name JSON".
 func pool(t *testing.T, texts ...string) Pool {
 	t.Helper()
 	p := Pool{What: "the test", get: func(_ context.Context, e entry) (Object, error) { return *e.opened, nil }}
@@ -32,7 +32,7 @@ func pool(t *testing.T, texts ...string) Pool {
 	return p
 }
 
-// TestPick takes what is wanted, what that stands on, and nothing else.
+// Pick returns the selected objects and their dependencies, and nothing else.
 func TestPick(t *testing.T) {
 	p := pool(t, "- Namespace /shop", "- Namespace /other", "- Secret shop/password", "- Secret shop/unused", "- Secret other/password",
 		`apps Deployment shop/web {"metadata":{"labels":{"app":"web"}},"spec":{"template":{"spec":{"imagePullSecrets":[{"name":"password"}]}}}}`,
@@ -80,11 +80,11 @@ func TestPick(t *testing.T) {
 	}{
 		{Wanted{Names: []string{"secret/password"}}, "in several namespaces: other, shop", "-n"},
 		{Wanted{Names: []string{"secret/pasword"}, Namespace: "shop"}, "no Secret pasword in the test", "did you mean password"},
-		{Wanted{Names: []string{"secrte/password"}}, "nothing of a kind secrte", "did you mean secret"},
+		{Wanted{Names: []string{"secrte/password"}}, "no objects of kind secrte", "did you mean secret"},
 		{Wanted{Names: []string{"pvc/"}}, "the name is missing in pvc/", "KIND/NAME"},
-		{Wanted{Names: []string{"deploy", "web"}}, "nothing of a kind web", "did you mean deployment/web"},
+		{Wanted{Names: []string{"deploy", "web"}}, "no objects of kind web", "did you mean deployment/web"},
 		{Wanted{Names: []string{"deploy/web"}, Namespace: "other"}, "no Deployment web", "did you mean -n shop"},
-		{Wanted{AllIn: "shoop"}, "nothing of a namespace shoop", "did you mean shop"},
+		{Wanted{AllIn: "shoop"}, "no objects of namespace shoop", "did you mean shop"},
 	} {
 		var missing *Missing
 		if _, err := p.Pick(t.Context(), x.wanted); !errors.As(err, &missing) || !strings.Contains(missing.Error(), x.want) || !strings.Contains(missing.Hint().String(), x.hint) {
@@ -92,6 +92,6 @@ func TestPick(t *testing.T) {
 		}
 	}
 	if _, err := p.Pick(t.Context(), Wanted{Labels: "a=b=c"}); err == nil {
-		t.Error("a selector that is none was taken")
+		t.Error("an invalid selector was accepted")
 	}
 }

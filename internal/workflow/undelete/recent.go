@@ -44,8 +44,8 @@ type Recent struct {
 	clock deletions.Clock
 }
 
-// ReadRecent asks the live etcd what was deleted since its last compaction. That covers only a few minutes,
-// because the API server compacts every five.
+// ReadRecent asks the live etcd what was deleted since its last compaction. That covers only a few
+// minutes, because the API server compacts every five.
 func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 	host, member, _, err := backup.Living(ctx, fleet)
 	if err != nil {
@@ -82,8 +82,8 @@ func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 	return r, nil
 }
 
-// hostKeys returns the API servers' encryption keys. Without them, only the name of an encrypted object is
-// known.
+// hostKeys returns the API servers' encryption keys. Without them, only the name of an encrypted
+// object is known.
 func hostKeys(ctx context.Context, fleet *rpc.Fleet) kube.Encryption {
 	var b bundle.Bundle
 	for _, n := range fleet.Config.APIServers() {
@@ -141,8 +141,8 @@ func (r *Recent) readAuditLogs(ctx context.Context, fleet *rpc.Fleet) {
 	}
 }
 
-// requestFor returns the request that deleted an object: the last one for its name or its whole collection
-// before it disappeared.
+// requestFor returns the request that deleted an object: the last one for its name or its whole
+// collection before it disappeared.
 func requestFor(all []deletions.Request, d Deleted) *deletions.Request {
 	for i := range slices.Backward(all) {
 		q := all[i]

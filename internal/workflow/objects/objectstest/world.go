@@ -1,5 +1,5 @@
-// Package objectstest fills a real etcd with a small cluster's data, and provides that data as every kind of
-// source that Salvor reads.
+// Package objectstest fills a real etcd with a small cluster's data, and provides that data as
+// every kind of source that Salvor reads.
 package objectstest
 
 import (
@@ -29,8 +29,8 @@ type World struct {
 	*testing.T
 	Config cluster.Config
 	Client *clientv3.Client
-	// Before is the revision before the last changes. At that revision, the ConfigMap shop/settings has the
-	// value "old" and the Pod shop/gone exists.
+	// Before is the revision before the last changes. At that revision, the ConfigMap shop/settings has
+	// the value "old" and the Pod shop/gone exists.
 	Before int64
 	// Newest is the last revision.
 	Newest int64

@@ -5,7 +5,6 @@ import (
 	"time"
 )
 
-// TestParseTime reads times as people type them.
 func TestParseTime(t *testing.T) {
 	now := time.Date(2026, 3, 2, 0, 10, 0, 0, time.UTC)
 	for text, want := range map[string]time.Time{
@@ -18,7 +17,7 @@ func TestParseTime(t *testing.T) {
 	}
 	for _, text := range []string{"noon", "-5m", "25:00"} {
 		if got, err := ParseTime(text, now); err == nil {
-			t.Errorf("%q was read as %s", text, got)
+			t.Errorf("%q: got %s, want an error", text, got)
 		}
 	}
 }
@@ -43,7 +42,7 @@ func TestParse(t *testing.T) {
 	}
 	for _, text := range []string{"", "0", "-5", "noon", "delete/namespaces/", "delete/things/a", "delete/nodes/a/b"} {
 		if got, err := Parse("newest@"+text, now); err == nil {
-			t.Errorf("%q is taken for %+v", text, got)
+			t.Errorf("%q: got %+v, want an error", text, got)
 		}
 	}
 }
@@ -63,7 +62,7 @@ func TestParseTimeAcceptsPrintedTimes(t *testing.T) {
 	}
 	for _, text := range []string{" UTC", "10m UTC", "2026-03-01 20:30:00 PST", "2026-03-01"} {
 		if got, err := ParseTime(text, now); err == nil {
-			t.Errorf("%q was read as %s", text, got)
+			t.Errorf("%q: got %s, want an error", text, got)
 		}
 	}
 }

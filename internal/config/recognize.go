@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 )
 
-// notServers returns the binaries whose command lines may contain etcd's flags although they are not etcd,
-// such as clients and launchers.
+// notServers returns the binaries whose command lines may contain etcd's flags although they are
+// not etcd, such as clients and launchers.
 func notServers() []string {
 	return []string{
 		"etcdctl", "etcdutl", "sudo", "su", "doas", "env", "nohup", "setsid", "timeout", "strace", "runuser", "setpriv", "nice", "ionice",
@@ -32,8 +32,8 @@ type confidence int
 
 const (
 	notEtcd confidence = iota
-	// maybeEtcd is a binary with another name but etcd's flags. It may embed etcd, which its open files can
-	// confirm.
+	// maybeEtcd is a binary with another name but etcd's flags. It may embed etcd, which its open files
+	// can confirm.
 	maybeEtcd
 	surelyEtcd
 )
@@ -61,8 +61,8 @@ func recognize(argv []string, exe string) confidence {
 	return notEtcd
 }
 
-// looksLikeEtcd reports whether the settings from a configuration file are etcd's. Many other binaries have a
-// --config-file flag too.
+// looksLikeEtcd reports whether the settings from a configuration file are etcd's. Many other
+// binaries have a --config-file flag too.
 func (s settings) looksLikeEtcd() bool {
 	n := 0
 	for _, f := range append(serverFlags(), "data-dir") {
@@ -73,8 +73,8 @@ func (s settings) looksLikeEtcd() bool {
 	return n >= 2
 }
 
-// isSecret reports whether an environment variable or a flag may contain a secret. etcd's only secrets are for
-// the discovery service, which is used only to bootstrap a cluster.
+// isSecret reports whether an environment variable or a flag may contain a secret. etcd's only
+// secrets are for the discovery service, which is used only to bootstrap a cluster.
 func isSecret(name, value string) bool {
 	name = strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
 	for _, mark := range []string{"PASSWORD", "PASSWD", "PASSPHRASE", "SECRET", "CREDENTIAL", "DISCOVERY_USER", "DISCOVERY_TOKEN", "API_KEY"} {
@@ -85,8 +85,9 @@ func isSecret(name, value string) bool {
 	return regexp.MustCompile(`://[^/@,]*:[^/@,]*@`).MatchString(value)
 }
 
-// neededEnv keeps etcd's own variables and a few for the Go runtime, certificates and the time zone. Nothing
-// else is written to the configuration. left names the secret or dangerous variables that were dropped.
+// neededEnv keeps etcd's own variables and a few for the Go runtime, certificates and the time
+// zone. Nothing else is written to the configuration. left names the secret or dangerous variables
+// that were dropped.
 func neededEnv(env []string) (kept, left []string) {
 	for _, e := range env {
 		name, value, ok := strings.Cut(e, "=")

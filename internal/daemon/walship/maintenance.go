@@ -16,8 +16,8 @@ type maintenance struct {
 	scrubber   scrubber
 }
 
-// maintain lists the target once a round, and fills the gaps for which this member's WAL has the entries.
-// If this agent holds the lease, it also scrubs and merges.
+// maintain lists the target once a round, and fills the gaps for which this member's WAL has the
+// entries. If this agent holds the lease, it also scrubs and merges.
 func (l *lane) maintain(ctx context.Context) {
 	var trouble errorLog
 	var of session
@@ -102,8 +102,8 @@ func (l *lane) round(ctx context.Context, v view, state *maintenance) error {
 	return err
 }
 
-// fill ships the entries of a gap, as far as this member's WAL has them. It also ships the entry after the
-// gap, which lets a reader verify that both sides belong to the same history.
+// fill ships the entries of a gap, as far as this member's WAL has them. It also ships the entry
+// after the gap, which lets a reader verify that both sides belong to the same history.
 func (l *lane) fill(ctx context.Context, v view, all raftlog.Segments, gap raftlog.Span) (closed bool, err error) {
 	if v.applied.Index <= gap.Last {
 		return false, i18n.Errorf("the member has not applied the entries of a gap yet")

@@ -25,8 +25,8 @@ type Preview struct {
 	omitted []string
 }
 
-// NoChangesError returns the error for a preview without changes. It is nil if every object already exists
-// unchanged.
+// NoChangesError returns the error for a preview without changes. It is nil if every object already
+// exists unchanged.
 func (p Preview) Nothing() error {
 	for _, t := range p.Left {
 		if t.Why != recreate.WhySame {
@@ -125,8 +125,8 @@ func omitted(why recreate.Why, named bool) bool {
 	}
 }
 
-// Plan builds the plan for a preview. It also returns the object contents, which must be copied to the host
-// before the plan runs. The plan has only their hashes, because they may be secrets.
+// Plan builds the plan for a preview. It also returns the object contents, which must be copied to
+// the host before the plan runs. The plan has only their hashes, because they may be secrets.
 func Plan(cfg cluster.Config, p Preview, caseName string) (plan.Plan, []bundle.File, error) {
 	var items []recreate.Item
 	var contents [][]byte

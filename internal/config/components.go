@@ -25,17 +25,18 @@ type Program struct {
 	// Flags are its settings by flag name, without dashes, whether they come from the command line, the
 	// environment or a configuration file. Paths are host paths.
 	Flags map[string]string
-	// Since is when it was started. It is zero if it is not running, or if several processes have its name.
+	// Since is when it was started. It is zero if it is not running, or if several processes have its
+	// name.
 	Since time.Time
 }
 
 // KubeletBinary is the name of the kubelet's binary.
 const KubeletProgram = "kubelet"
 
-// Components returns the control plane components that a host's static pods and systemd units define, whether
-// or not they are running. It includes static pods that Salvor has disabled. root is prefixed to every path. If
-// it is set, running processes are ignored. If some components cannot be read, Components returns the rest along
-// with an error.
+// Components returns the control plane components that a host's static pods and systemd units
+// define, whether or not they are running. It includes static pods that Salvor has disabled. root
+// is prefixed to every path. If it is set, running processes are ignored. If some components cannot
+// be read, Components returns the rest along with an error.
 func Programs(root string) ([]Program, error) {
 	host, err := os.Hostname()
 	if err != nil {

@@ -12,45 +12,45 @@ import (
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 )
 
-// board is where agents keep what they have told, as etcd is.
-type board struct {
-	mu   sync.Mutex
-	told agent.Told
-	down bool
+// fakeEtcd holds the shared alert state.
+type fakeEtcd struct {
+	mu     sync.Mutex
+	alerts agent.Told
+	down   bool
 }
 
-func (b *board) read(context.Context) (agent.Told, error) {
+func (b *fakeEtcd) read(context.Context) (agent.Told, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.down {
 		return agent.Told{}, errors.New("no quorum")
 	}
-	return b.told, nil
+	return b.alerts, nil
 }
 
-func (b *board) write(_ context.Context, t agent.Told) error {
+func (b *fakeEtcd) write(_ context.Context, t agent.Told) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.down {
 		return errors.New("no quorum")
 	}
-	b.told = t
+	b.alerts = t
 	return nil
 }
 
-// masters are three agents of one cluster, which take turns and share a board.
-type masters struct {
-	s     *shelf
-	l     *lease
-	b     *board
-	confs []agent.Config
-	mu    sync.Mutex
-	told  []string
+// agentGroup is three agents of one cluster that share a lease and the alert state.
+type agentGroup struct {
+	s      *fakeVault
+	l      *lease
+	b      *fakeEtcd
+	confs  []agent.Config
+	mu     sync.Mutex
+	alerts []string
 }
 
-func newMasters(t *testing.T) *masters {
+func newAgentGroup(t *testing.T) *agentGroup {
 	t.Helper()
-	m := &masters{s: &shelf{takes: time.Minute}, l: &lease{}, b: &board{}}
+	m := &agentGroup{s: &fakeVault{takes: time.Minute}, l: &lease{}, b: &fakeEtcd{}}
 	for rank, who := range []string{"a", "b", "c"} {
 		c := config(t, m.s, who)
 		c.Take, c.Rank, c.Jitter, c.ReadTold, c.WriteTold = m.l.take(who), rank, 10*time.Minute, m.b.read, m.b.write
@@ -61,7 +61,7 @@ func newMasters(t *testing.T) *masters {
 			if e.Target != "" {
 				name += " " + e.Target
 			}
-			m.told = append(m.told, name)
+			m.alerts = append(m.alerts, name)
 			return nil
 		}
 		m.confs = append(m.confs, c)
@@ -69,19 +69,18 @@ func newMasters(t *testing.T) *masters {
 	return m
 }
 
-func (m *masters) step(t *testing.T, what string, d time.Duration, want ...string) {
+func (m *agentGroup) step(t *testing.T, what string, d time.Duration, want ...string) {
 	t.Helper()
-	if run(t, d, m.confs...); !slices.Equal(m.told, want) {
-		t.Errorf("%s: told %q, want %q", what, m.told, want)
+	if run(t, d, m.confs...); !slices.Equal(m.alerts, want) {
+		t.Errorf("%s: got alerts %q, want %q", what, m.alerts, want)
 	}
-	m.told = nil
+	m.alerts = nil
 }
 
-// TestThreeAgentsTellOnce: which of the three makes a backup is left to chance;
-// what goes wrong is told once, and so is its end.
-func TestThreeAgentsTellOnce(t *testing.T) {
+// Any of the three agents may take a backup, but each alert and each resolution is sent only once.
+func TestThreeAgentsAlertOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := newMasters(t)
+		m := newAgentGroup(t)
 		m.s.lacking = []string{"nas"}
 		m.step(t, "nas takes no copies", 12*time.Hour, "target-failure nas")
 		by := map[string]bool{}
@@ -89,31 +88,30 @@ func TestThreeAgentsTellOnce(t *testing.T) {
 			by[who] = true
 		}
 		if len(by) < 2 {
-			t.Fatalf("one agent made all backups, %v: this proves nothing", m.s.by)
+			t.Fatalf("one agent took all backups (%v), so the test is ineffective", m.s.by)
 		}
 		m.s.lacking = nil
 		m.step(t, "nas is back", 6*time.Hour, "target-recovery nas")
 		m.s.fails = 8
 		m.step(t, "backups fail, and work again", 6*time.Hour, "failure", "recovery")
-		if m.b.told.Failing || len(m.b.told.Targets) != 0 {
-			t.Errorf("left on the board: %+v", m.b.told)
+		if m.b.alerts.Failing || len(m.b.alerts.Targets) != 0 {
+			t.Errorf("got shared alerts %+v, want none", m.b.alerts)
 		}
 	})
 }
 
-// TestWhatIsToldDoesNotNeedEtcd: without a quorum each agent goes by its own
-// memory; nothing is told less than once, and with the quorum back the end of what
-// was told without it is told, too.
-func TestWhatIsToldDoesNotNeedEtcd(t *testing.T) {
+// Without a quorum, an agent relies on its own state. Every alert is sent at least once, and those
+// sent without a quorum are still resolved after it returns.
+func TestAlertsWorkWithoutEtcd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := newMasters(t)
+		m := newAgentGroup(t)
 		m.confs = m.confs[:1]
 		m.b.down, m.s.lacking, m.s.fails = true, []string{"nas"}, 3
 		m.step(t, "no quorum", 3*time.Hour, "failure", "target-failure nas", "recovery")
 		m.b.down = false
 		m.step(t, "the quorum is back", 3*time.Hour)
-		if !m.b.told.Targets["nas"].Notified || m.b.told.Targets["nas"].Alone {
-			t.Errorf("on the board: %+v", m.b.told)
+		if !m.b.alerts.Targets["nas"].Notified || m.b.alerts.Targets["nas"].Alone {
+			t.Errorf("got shared alerts %+v, want the one for nas", m.b.alerts)
 		}
 		m.s.lacking = nil
 		m.step(t, "nas is back", 3*time.Hour, "target-recovery nas")

@@ -6,8 +6,9 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// estimateTime sets the source's time to the newest renewal of any Lease. etcd stores no timestamps, but
-// kubelets and controllers renew their Leases every few seconds. Without a Lease, the time is unchanged.
+// estimateTime sets the source's time to the newest renewal of any Lease. etcd stores no
+// timestamps, but kubelets and controllers renew their Leases every few seconds. Without a Lease,
+// the time is unchanged.
 func (s *Source) estimateTime(ctx context.Context) error {
 	newest := s.info.At
 	found := false

@@ -69,8 +69,8 @@ func (f format) write(q request, obj runtime.Object) ([]byte, error) {
 	return api.JSON(obj)
 }
 
-// item encodes one item of a list. As in an API server's response, built-in objects omit apiVersion and
-// kind if those match the list's.
+// item encodes one item of a list. As in an API server's response, built-in objects omit apiVersion
+// and kind if those match the list's.
 func (f format) item(q request, obj runtime.Object) ([]byte, error) {
 	if !f.table && !f.metadata && !q.Custom && obj.GetObjectKind().GroupVersionKind() == q.kind() {
 		if u, ok := obj.(*unstructured.Unstructured); ok {

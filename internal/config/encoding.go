@@ -10,9 +10,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// checkEncoding looks for characters that an editor, a web page or an input method may have put into a file
-// that failed to load. Such a file looks correct on screen, and the YAML error points elsewhere. It returns nil
-// if it finds none.
+// checkEncoding looks for characters that an editor, a web page or an input method may have put
+// into a file that failed to load. Such a file looks correct on screen, and the YAML error points
+// elsewhere. It returns nil if it finds none.
 func checkEncoding(path string, b []byte) error {
 	if at := bytes.IndexByte(b, 0); at >= 0 && !isUTF16(b) {
 		return zeroBytesError(path, b, at)
@@ -52,8 +52,8 @@ func checkEncoding(path string, b []byte) error {
 	return errors.Join(all...)
 }
 
-// zeroBytesError reports the first run of zero bytes in a file. A file system leaves zeros where it had no time
-// to write, so text may be missing and deleting them is not enough.
+// zeroBytesError reports the first run of zero bytes in a file. A file system leaves zeros where it
+// had no time to write, so text may be missing and deleting them is not enough.
 func zeroBytesError(path string, b []byte, at int) error {
 	line, column := position(b, at)
 	n := len(b[at:]) - len(bytes.TrimLeft(b[at:], "\x00"))
@@ -61,8 +61,8 @@ func zeroBytesError(path string, b []byte, at int) error {
 		path, line, column, n)
 }
 
-// isUTF16 detects UTF-16 by its byte order mark, or by the zero byte next to each Latin letter. Zeros left by a
-// power loss come in runs instead.
+// isUTF16 detects UTF-16 by its byte order mark, or by the zero byte next to each Latin letter.
+// Zeros left by a power loss come in runs instead.
 func isUTF16(b []byte) bool {
 	if bytes.HasPrefix(b, []byte{0xff, 0xfe}) || bytes.HasPrefix(b, []byte{0xfe, 0xff}) {
 		return true
@@ -87,7 +87,8 @@ func position(b []byte, at int) (line, column int) {
 	return bytes.Count(before, []byte("\n")) + 1, utf8.RuneCount(before[bytes.LastIndexByte(before, '\n')+1:]) + 1
 }
 
-// characterProblem describes an invisible or look-alike character. It returns the zero Text for any other.
+// characterProblem describes an invisible or look-alike character. It returns the zero Text for any
+// other.
 func characterProblem(r rune, indent bool) i18n.Text {
 	switch {
 	case r == 0x1b:
@@ -112,7 +113,8 @@ func characterProblem(r rune, indent bool) i18n.Text {
 	return i18n.Text{}
 }
 
-// visible rejects an etcd directory whose name ends in an invisible character. Its data would appear to be lost.
+// visible rejects an etcd directory whose name ends in an invisible character. Its data would
+// appear to be lost.
 func (j *validator) visible(path []any, value string) {
 	if r, _ := utf8.DecodeLastRuneInString(value); unicode.In(r, unicode.Zs, unicode.Cf) && !characterProblem(r, false).IsZero() {
 		j.add(path, "ends in an invisible character (U+%04X): delete it", r)

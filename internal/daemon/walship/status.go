@@ -53,7 +53,8 @@ func (s *Shipper) stopped(v view) bool {
 	return looked || v.silent(takeoverGrace+s.Round) // every target may hang
 }
 
-// alertStateKey is the etcd key that holds the last alert for each target, for the agent that takes over.
+// alertStateKey is the etcd key that holds the last alert for each target, for the agent that takes
+// over.
 const alertStateKey = "/salvor/log/told"
 
 // alertState is the last alert that was sent about a target.

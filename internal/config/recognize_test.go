@@ -29,7 +29,7 @@ func TestRecogniseCommandLines(t *testing.T) {
 		}
 	}
 	if got := recognize([]string{"database"}, "/usr/lib/etcd"); got != surelyEtcd {
-		t.Errorf("a process that calls itself otherwise: %d", got)
+		t.Errorf("etcd under another process name: got %d, want surelyEtcd", got)
 	}
 }
 
@@ -47,7 +47,7 @@ func TestSettingsFollowEtcdsOrder(t *testing.T) {
 		t.Errorf("flags before environment (-want +got):\n%s", d)
 	}
 	if s.walDir("/cwd") != "" {
-		t.Errorf("a log where etcd puts it anyway is named: %s", s.walDir("/cwd"))
+		t.Errorf("got walDir %s, want none for the default location", s.walDir("/cwd"))
 	}
 	s, err = combine(fromFlags([]string{"--name", "from-flag"}), append(env, "ETCD_CONFIG_FILE=x"), "/cwd", file)
 	if err != nil {
@@ -58,7 +58,7 @@ func TestSettingsFollowEtcdsOrder(t *testing.T) {
 		t.Errorf("a file excludes flags and environment (-want +got):\n%s", d)
 	}
 	if d := cmp.Diff([]string{"https://127.0.0.1:1", "http://[::1]:2"}, s.clientURLs()); d != "" {
-		t.Errorf("URLs that nobody can dial (-want +got):\n%s", d)
+		t.Errorf("wildcard URLs (-want +got):\n%s", d)
 	}
 	empty := settings{}
 	if empty.dataDir("/cwd") != "/cwd/default.etcd" || empty.clientURLs()[0] != defaultClientURLs || empty.peerURLs()[0] != defaultPeerURLs {
@@ -75,14 +75,14 @@ func TestSecretsAndDangersStayOut(t *testing.T) {
 		t.Errorf("environment (-want +got):\n%s", d)
 	}
 	if d := cmp.Diff([]string{"ETCD_DISCOVERY_PASSWORD", "ETCD_FORCE_NEW_CLUSTER", "ETCD_DISCOVERY_ENDPOINTS"}, left); d != "" {
-		t.Errorf("left out (-want +got):\n%s", d)
+		t.Errorf("dropped (-want +got):\n%s", d)
 	}
 	argv, left := safeCommand(strings.Fields("etcd --discovery-password geheim --name a --force-new-cluster --discovery-user=u:p --data-dir /d"))
 	if d := cmp.Diff(strings.Fields("etcd --name a --data-dir /d"), argv); d != "" {
 		t.Errorf("command (-want +got):\n%s", d)
 	}
 	if d := cmp.Diff([]string{"--discovery-password", "--force-new-cluster", "--discovery-user"}, left); d != "" {
-		t.Errorf("left out (-want +got):\n%s", d)
+		t.Errorf("dropped (-want +got):\n%s", d)
 	}
 }
 

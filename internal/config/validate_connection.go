@@ -73,7 +73,8 @@ func (j *validator) coordinatorPath(path []any, value string) {
 	}
 }
 
-// machineOf returns a key that is equal for hosts that share a file system, as far as the configuration shows.
+// machineOf returns a key that is equal for hosts that share a file system, as far as the
+// configuration shows.
 func machineOf(h cluster.Host) string {
 	if h.Via != cluster.ViaSSH {
 		return ""
