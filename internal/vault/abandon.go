@@ -8,43 +8,42 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// unsure is an error after which a manifest may exist all the same.
-type unsure struct{ error }
+// maybeCommittedError wraps an error that leaves it unknown whether the manifest was written.
+type maybeCommittedError struct{ error }
 
-func (u unsure) Unwrap() error { return u.error }
+func (u maybeCommittedError) Unwrap() error { return u.error }
 
-// patience is how long Abandon waits for a target, in all.
-const patience = 10 * time.Second
+// abandonTimeout is the total time that Abandon waits for the targets.
+const abandonTimeout = 10 * time.Second
 
-// Abandon removes what a backup that will not be committed has left, also when ctx
-// has ended: on a target that is full, its room is what the next one needs. Where an
-// upload still runs, or the manifest may exist, everything stays, for Collect and
-// Complete. It says nothing of what fails: that is theirs too.
+// Abandon removes the objects of a backup that will not be committed, even if ctx is done,
+// because the next backup may need the space. It skips targets where an upload is still running
+// or the manifest may exist. Errors are ignored: Collect and Complete deal with whatever remains.
 func (b *Backup) Abandon(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abandonTimeout)
 	defer cancel()
 	v, id := b.v, b.manifest.ID
 	free := map[string]bool{}
 	for _, t := range v.cfg.Targets {
-		var u unsure
+		var u maybeCommittedError
 		free[t.Name()] = !errors.As(b.failed[t.Name()], &u)
 	}
-	for _, d := range b.feeds {
-		d.stop(errAbandoned)
+	for _, d := range b.uploads {
+		d.stop(errNotResponding)
 		select {
 		case <-d.done:
 		case <-ctx.Done():
 			free[d.target.Name()] = false
 		}
 	}
-	v.eachWithin(ctx, patience, func(ctx context.Context, t target.Target) error {
+	v.eachWithin(ctx, abandonTimeout, func(ctx context.Context, t target.Target) error {
 		if !free[t.Name()] {
 			return nil
 		}
 		if _, err := t.Stat(ctx, key(id, manifestName)); !errors.Is(err, target.ErrNotFound) {
 			return err
 		}
-		names, err := inFolder(ctx, t, id)
+		names, err := listBackupObjects(ctx, t, id)
 		if err == nil {
 			_, err = remove(ctx, t, id, append(partObjects(), names...))
 		}
@@ -52,8 +51,7 @@ func (b *Backup) Abandon(ctx context.Context) {
 	})
 }
 
-// partObjects are the names that the parts of a backup have on a target, sealed or
-// not.
+// partObjects returns every object name that a backup's parts can have, encrypted or not.
 func partObjects() []string {
 	var all []string
 	for _, part := range []string{SnapshotPart, BundlePart} {
@@ -62,12 +60,12 @@ func partObjects() []string {
 	return all
 }
 
-// begun adds the uploads of a folder whose lock says that one is under way: MinIO
-// lists an unfinished upload only to who asks for its very name.
-func begun(ctx context.Context, t target.Target, id string, l *listing) error {
+// findPartialUploads adds unfinished uploads to the listing of a locked, uncommitted backup.
+// It asks for each part by name, because MinIO lists an unfinished upload only under its exact key.
+func findPartialUploads(ctx context.Context, t target.Target, id string, l *listing) error {
 	locked := false
 	for name := range l.objects {
-		_, is := lockEnds(name)
+		_, is := lockExpiry(name)
 		locked = locked || is
 	}
 	if _, whole := l.objects[manifestName]; whole || !locked {

@@ -19,33 +19,33 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Backup is one under way: Begin, Part for each stream, Commit. One that is
-// dropped before Commit was never there: Abandon cleans up after it, and Collect
-// after a process that was killed.
+// Backup is a backup in progress. Call Vault.Begin, then Part for each stream, then Commit.
+// The backup does not exist until Commit succeeds. Abandon cleans up an uncommitted backup, and
+// Vault.Collect cleans up after a process that was killed.
 type Backup struct {
 	v        *Vault
 	manifest catalog.Manifest
 	until    time.Time
-	live     []target.Target  // took everything so far
-	failed   map[string]error // did not, and why
+	live     []target.Target  // targets without an error so far
+	failed   map[string]error // by target name
 	locks    map[string]string
 	renewed  time.Time
-	feeds    []*feed // of all parts
+	uploads  []*upload // the uploads of all parts
 }
 
-// Result is what Commit gives: an error per target that has no copy yet. Those
-// wait for Complete.
+// Result is the outcome of Commit. Failed has an error for each target that did not get a copy;
+// Vault.Complete creates those copies later.
 type Result struct {
 	Manifest catalog.Manifest
 	Receipts []catalog.Receipt
 	Failed   map[string]error
 }
 
-// Begin starts a backup on every target that can be reached; none is an error.
-// RetainUntil locks it where a target can; zero: it is not locked.
+// Begin starts a backup on every reachable target, and fails if there is none. Targets with object
+// lock protect the backup until retainUntil, unless that is zero.
 func (v *Vault) Begin(ctx context.Context, cluster catalog.Cluster, retainUntil time.Time) (*Backup, error) {
 	if len(v.cfg.Recipients) == 0 && !v.cfg.Plain {
-		return nil, i18n.Errorf("begin backup: no recipient is configured, and plain backups were not asked for")
+		return nil, i18n.Errorf("begin backup: no encryption recipient is configured, and unencrypted backups are not enabled")
 	}
 	if v.cfg.Signer == nil {
 		return nil, i18n.Errorf("begin backup: no signing key")
@@ -60,9 +60,9 @@ func (v *Vault) Begin(ctx context.Context, cluster catalog.Cluster, retainUntil 
 	if !v.cfg.Plain {
 		b.manifest.Recipients = crypt.Fingerprints(v.cfg.Recipients)
 	}
-	said := v.each(ctx, v.ready)
+	errs := v.each(ctx, v.ready)
 	for _, t := range v.cfg.Targets {
-		if err := said[t.Name()]; err != nil {
+		if err := errs[t.Name()]; err != nil {
 			b.failed[t.Name()] = err
 			continue
 		}
@@ -72,24 +72,24 @@ func (v *Vault) Begin(ctx context.Context, cluster catalog.Cluster, retainUntil 
 		b.live = append(b.live, t)
 	}
 	if err := b.lock(ctx); err != nil {
-		b.Abandon(ctx) // a full disk may hold the beginning of a lock
+		b.Abandon(ctx) // a full disk may be left with a partial lock file
 		return nil, i18n.Errorf("begin backup: %w", err)
 	}
 	return b, nil
 }
 
-// ID is the backup's name, sortable by time.
+// ID returns the backup's ID. IDs sort by creation time.
 func (b *Backup) ID() string { return b.manifest.ID }
 
-// lock says on every live target that an upload is under way; a target that
-// does not take it gets nothing.
+// lock writes or renews the lock file that marks an upload in progress. A target that rejects
+// the lock is dropped from the backup.
 func (b *Backup) lock(ctx context.Context) error {
 	v, id := b.v, b.manifest.ID
 	now := v.cfg.Now()
 	until := now.Add(v.cfg.LockFor)
 	name := lockName(until, v.stamp())
-	failed, locks := maps.Clone(b.failed), maps.Clone(b.locks) // a late answer must not meet what is changed below
-	said := v.each(ctx, func(ctx context.Context, t target.Target) error {
+	failed, locks := maps.Clone(b.failed), maps.Clone(b.locks) // a target that responds late must not race with the writes below
+	errs := v.each(ctx, func(ctx context.Context, t target.Target) error {
 		if failed[t.Name()] != nil || v.cfg.Later[t.Name()] {
 			return nil
 		}
@@ -102,7 +102,7 @@ func (b *Backup) lock(ctx context.Context) error {
 		return nil
 	})
 	for _, t := range b.live {
-		if err := said[t.Name()]; err != nil {
+		if err := errs[t.Name()]; err != nil {
 			b.fail(t, err)
 			continue
 		}
@@ -110,7 +110,7 @@ func (b *Backup) lock(ctx context.Context) error {
 	}
 	b.renewed = now
 	if len(b.live) == 0 {
-		all := []error{i18n.Errorf("no target can be written to")}
+		all := []error{i18n.Errorf("no target is writable")}
 		for _, err := range b.failed {
 			all = append(all, err)
 		}
@@ -124,11 +124,11 @@ func (v *Vault) putLock(ctx context.Context, t target.Target, id, name string, u
 	if err != nil {
 		who = "unknown host"
 	}
-	return putDoc(ctx, t, key(id, name), mark{Who: who, Why: why, At: v.cfg.Now().UTC(), Until: until.UTC(), Process: process(os.Getpid())}.bytes(), time.Time{})
+	return putDoc(ctx, t, key(id, name), marker{Who: who, Why: why, At: v.cfg.Now().UTC(), Until: until.UTC(), Process: processID(os.Getpid())}.bytes(), time.Time{})
 }
 
-// fail takes a target out of the backup. The slice is made anew: a part's
-// feeds may still hold the old one.
+// fail drops a target from the backup. It allocates a new slice, because the uploads of a part
+// may still refer to the old one.
 func (b *Backup) fail(t target.Target, err error) {
 	b.failed[t.Name()] = err
 	var live []target.Target
@@ -140,8 +140,8 @@ func (b *Backup) fail(t target.Target, err error) {
 	b.live = live
 }
 
-// Part seals a stream and uploads it to all live targets at once, in one pass
-// and with bounded memory. It fails when r does or when no target is left.
+// Part compresses and encrypts a stream and uploads it to all remaining targets concurrently, in
+// one pass and with bounded memory. It fails if reading r fails or if every target has failed.
 func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Part, error) {
 	part := catalog.Part{Name: name, Object: name + ".zst", Chunk: b.v.cfg.Chunk}
 	if err := catalog.CheckName(name); err != nil {
@@ -157,17 +157,17 @@ func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Pa
 		part.Object += ".age"
 		recipients = b.v.cfg.Recipients
 	}
-	f := b.v.newFan(ctx, key(b.manifest.ID, part.Object), b.live, b.until)
-	b.feeds = append(b.feeds, f.feeds...)
-	w, err := b.pump(ctx, f, recipients, r)
+	f := b.v.newFanout(ctx, key(b.manifest.ID, part.Object), b.live, b.until)
+	b.uploads = append(b.uploads, f.uploads...)
+	w, err := b.encryptTo(ctx, f, recipients, r)
 	if err != nil {
 		f.abort(err)
 		return part, i18n.Errorf("back up %s: %w", name, err)
 	}
-	for _, d := range f.feeds {
+	for _, d := range f.uploads {
 		d.stop(nil)
-		if d.gone != nil {
-			b.fail(d.target, d.gone)
+		if d.dropped != nil {
+			b.fail(d.target, d.dropped)
 		}
 	}
 	part.Encoding, part.Plain, part.Sealed, part.Chunks = w.Encoding(), w.Plain(), w.Sealed(), f.chunks
@@ -175,7 +175,7 @@ func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Pa
 	return part, nil
 }
 
-func (b *Backup) pump(ctx context.Context, f *fan, recipients []crypt.Recipient, r io.Reader) (*crypt.Writer, error) {
+func (b *Backup) encryptTo(ctx context.Context, f *fanout, recipients []crypt.Recipient, r io.Reader) (*crypt.Writer, error) {
 	w, err := crypt.NewWriter(f, recipients)
 	if err != nil {
 		return nil, err
@@ -190,11 +190,11 @@ func (b *Backup) pump(ctx context.Context, f *fan, recipients []crypt.Recipient,
 	return w, err
 }
 
-// Facts are what is known about a backup when its parts are through.
+// Facts describe a backup. They are known once its parts have been uploaded.
 type Facts struct {
-	Cluster       catalog.Cluster // what Begin did not know yet; may be empty
+	Cluster       catalog.Cluster // replaces the cluster passed to Begin, unless empty
 	Revision      int64
-	Highest       int64 // that any member has been seen at; zero: not known
+	Highest       int64 // the highest revision seen on any member; zero if unknown
 	Source        string
 	Salvaged      bool
 	WithoutQuorum bool
@@ -204,15 +204,14 @@ type Facts struct {
 	Members       []catalog.Member
 	Tools         map[string]string
 	Missing       []catalog.Note
-	// Fence is asked on every target when all is read back, right before the
-	// manifest is written there; an error keeps it from being written, and so
-	// does the time that it gives, once it has passed. It may be nil.
+	// Fence, if not nil, is called for each target after the parts are verified and just before
+	// the manifest is written. The manifest is not written if Fence fails, or once the deadline
+	// that it returns has passed.
 	Fence func(ctx context.Context) (until time.Time, err error)
 }
 
-// Commit reads every part back from every live target, and then writes the
-// manifest: from that moment on the backup exists there. It fails if it exists
-// nowhere.
+// Commit verifies every part by reading it back from each remaining target, and then writes the
+// manifest, which makes the backup exist on that target. It fails if no target succeeds.
 func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	m := &b.manifest
 	m.Revision, m.Source, m.Salvaged, m.Log = facts.Revision, facts.Source, facts.Salvaged, facts.Log
@@ -235,7 +234,7 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	waiting := len(b.live)
 	for _, t := range b.live {
 		go func() {
-			r, err := b.v.guarded(ctx, func(ctx context.Context, alive func()) (catalog.Receipt, error) {
+			r, err := b.v.withWatchdog(ctx, func(ctx context.Context, alive func()) (catalog.Receipt, error) {
 				return b.v.commitOn(ctx, alive, facts.Fence, t, *m, signed, b.until)
 			})
 			answers <- answer{t, r, err}
@@ -251,7 +250,7 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 		res.Receipts = append(res.Receipts, a.receipt)
 	}
 	if len(res.Receipts) == 0 {
-		all := []error{i18n.Errorf("no target holds a copy")}
+		all := []error{i18n.Errorf("no target has a complete copy")}
 		for _, err := range b.failed {
 			all = append(all, err)
 		}
@@ -260,14 +259,14 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	err = b.v.signAll(ctx, m.ID, receiptsName+b.v.stamp()+".json", catalog.KindReceipts, res.Receipts)
 	b.unlock(ctx)
 	if err != nil {
-		return res, i18n.Errorf("backup %s is committed, its receipts are not written: %w", m.ID, err)
+		return res, i18n.Errorf("backup %s was committed, but writing its receipts failed: %w", m.ID, err)
 	}
 	return res, nil
 }
 
-// guarded runs what talks to one target. One that shows no life for Quiet is
-// cancelled, and left behind if it does not even notice that.
-func (v *Vault) guarded(ctx context.Context, do func(ctx context.Context, alive func()) (catalog.Receipt, error)) (catalog.Receipt, error) {
+// withWatchdog runs an operation on one target. If it does not call alive for Config.IdleTimeout, its
+// context is canceled. If it ignores that too, withWatchdog returns without waiting for it.
+func (v *Vault) withWatchdog(ctx context.Context, do func(ctx context.Context, alive func()) (catalog.Receipt, error)) (catalog.Receipt, error) {
 	type answer struct {
 		r   catalog.Receipt
 		err error
@@ -290,11 +289,11 @@ func (v *Vault) guarded(ctx context.Context, do func(ctx context.Context, alive 
 	case a := <-done:
 		return a.r, a.err
 	case <-timer.C:
-		return catalog.Receipt{}, unsure{context.Cause(watched)}
+		return catalog.Receipt{}, maybeCommittedError{context.Cause(watched)}
 	}
 }
 
-// commitOn reads the parts back and makes the backup exist on one target.
+// commitOn verifies the parts on one target and writes the manifest there.
 func (v *Vault) commitOn(ctx context.Context, alive func(), fence func(context.Context) (time.Time, error), t target.Target, m catalog.Manifest, signed []byte, until time.Time) (catalog.Receipt, error) {
 	r := catalog.Receipt{Backup: m.ID, Target: t.Name(), Medium: medium(t)}
 	if t.Properties().Immutable {
@@ -316,14 +315,14 @@ func (v *Vault) commitOn(ctx context.Context, alive func(), fence func(context.C
 		defer cancel()
 	}
 	if err := putDoc(ctx, t, key(m.ID, manifestName), signed, until); err != nil {
-		return r, unsure{err}
+		return r, maybeCommittedError{err}
 	}
 	r.When = v.cfg.Now().UTC()
 	return r, nil
 }
 
-// readBack reads a part from a target and compares all its digests; it calls
-// alive as data comes.
+// readBack reads a part from a target and compares every chunk with its digest. It calls alive
+// whenever data arrives.
 func (v *Vault) readBack(ctx context.Context, t target.Target, id string, p catalog.Part, alive func()) error {
 	ctx, beat, end := v.watch(ctx)
 	defer end()
@@ -337,7 +336,7 @@ func (v *Vault) readBack(ctx context.Context, t target.Target, id string, p cata
 	buf := make([]byte, min(p.Chunk, max(p.Sealed.Size, 1)))
 	for i, want := range p.Chunks {
 		n := min(p.Chunk, p.Sealed.Size-int64(i)*p.Chunk)
-		if _, err := io.ReadFull(beating{src, alive}, buf[:n]); err != nil {
+		if _, err := io.ReadFull(heartbeatReader{src, alive}, buf[:n]); err != nil {
 			return i18n.Errorf("read back %s from target %s: %w", p.Object, t.Name(), err)
 		}
 		sum := sha256.Sum256(buf[:n])
@@ -345,26 +344,27 @@ func (v *Vault) readBack(ctx context.Context, t target.Target, id string, p cata
 			return i18n.Errorf("read back %s from target %s: chunk %d: %w", p.Object, t.Name(), i, errReadBack)
 		}
 	}
-	// The chunks' digests, all in their places, are the whole's.
+	// Every chunk matched in order, so the whole part matches unless there is trailing data.
 	if n, _ := io.ReadFull(src, buf[:1]); n != 0 {
 		return i18n.Errorf("read back %s from target %s: %w", p.Object, t.Name(), errReadBack)
 	}
 	return nil
 }
 
-// watch ends a context when alive was not called for Quiet.
+// watch returns a context that is canceled if alive is not called for Config.IdleTimeout.
 func (v *Vault) watch(ctx context.Context) (_ context.Context, alive, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(v.cfg.Quiet, func() { cancel(errAbandoned) })
+	timer := time.AfterFunc(v.cfg.Quiet, func() { cancel(errNotResponding) })
 	return ctx, func() { timer.Reset(v.cfg.Quiet) }, func() { timer.Stop(); cancel(nil) }
 }
 
-type beating struct {
+// heartbeatReader calls alive whenever it reads data.
+type heartbeatReader struct {
 	io.Reader
 	alive func()
 }
 
-func (b beating) Read(p []byte) (int, error) {
+func (b heartbeatReader) Read(p []byte) (int, error) {
 	n, err := b.Reader.Read(p)
 	if n > 0 {
 		b.alive()
@@ -372,8 +372,8 @@ func (b beating) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// unlock removes this upload's locks where the backup is committed; the others
-// are left for Complete or Collect.
+// unlock removes this upload's locks from the targets where the backup is committed. Complete
+// or Collect deals with the other targets.
 func (b *Backup) unlock(ctx context.Context) {
 	failed, locks, id := maps.Clone(b.failed), maps.Clone(b.locks), b.manifest.ID
 	b.v.each(ctx, func(ctx context.Context, t target.Target) error {
@@ -384,7 +384,7 @@ func (b *Backup) unlock(ctx context.Context) {
 	})
 }
 
-// labelled is a target on removable media.
+// labelled is implemented by targets on removable media.
 type labelled interface{ MediumLabel() string }
 
 func medium(t target.Target) string {

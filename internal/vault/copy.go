@@ -14,22 +14,23 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Copied is what Complete did for one backup on one target.
+// Copied reports what Complete did for one backup on one target.
 type Copied struct {
 	Backup  string
 	Target  string
-	Resumed int64  // bytes that were there already
-	Object  string // a document, where only that was missing or damaged
+	Resumed int64  // bytes that were already on the target
+	Object  string // the document's name, if only that document was missing or damaged
 	Err     error
 }
 
-// Complete makes the copies that are missing or damaged: of targets that were
-// down, full or slow, and of media that were away. It goes on where an upload
-// stopped, takes every chunk from whichever copy is right, reads back, and
-// writes the manifest last. Then it gives every target that holds a backup the
-// proofs and receipts that others have of it. Targets are served at the same
-// time, each newest backup first. Want says which copies are wanted; nil: all. Give it what
-// policy.Keep keeps, so that nothing is copied that is dropped next.
+// Complete creates the copies that are missing or damaged, for example because a target was down,
+// full or slow, or a medium was not mounted. It resumes interrupted uploads, reads each chunk from
+// any copy where it is intact, verifies the result, and writes the manifest last. It then copies
+// missing proofs and receipts to every target that has the backup. Targets are processed
+// concurrently, each starting with the newest backup.
+//
+// want selects the copies to create; nil selects all. Select what policy.Keep keeps, to avoid
+// copying a backup that is about to be pruned.
 func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target string) bool) ([]Copied, error) {
 	if v.cfg.Signer == nil {
 		return nil, i18n.Errorf("complete copies: no signing key")
@@ -48,7 +49,7 @@ func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target 
 		}
 		wg.Go(func() {
 			for _, e := range cat.Entries {
-				if hasWhole(e, t.Name(), state.Medium) || (want != nil && !want(e, t.Name())) || ctx.Err() != nil {
+				if hasCompleteCopy(e, t.Name(), state.Medium) || (want != nil && !want(e, t.Name())) || ctx.Err() != nil {
 					continue
 				}
 				c := v.copyTo(ctx, e, t)
@@ -56,7 +57,7 @@ func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target 
 				done = append(done, c)
 				mu.Unlock()
 			}
-			for _, c := range v.mend(ctx, cat, t) {
+			for _, c := range v.syncDocuments(ctx, cat, t) {
 				mu.Lock()
 				done = append(done, c)
 				mu.Unlock()
@@ -67,8 +68,8 @@ func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target 
 	return done, ctx.Err()
 }
 
-// hasWhole says whether a target, with the medium that is in it, has a copy.
-func hasWhole(e catalog.Entry, name, medium string) bool {
+// hasCompleteCopy reports whether a target has a complete copy on the given medium.
+func hasCompleteCopy(e catalog.Entry, name, medium string) bool {
 	for _, c := range e.Copies {
 		if c.Target == name && c.State == catalog.Whole && c.Medium == medium {
 			return true
@@ -113,7 +114,7 @@ func (v *Vault) copyTo(ctx context.Context, e catalog.Entry, t target.Target) Co
 			return fail(err)
 		}
 	}
-	if err := v.replaceManifest(ctx, t, id, signed); err != nil {
+	if err := v.removeWrongManifest(ctx, t, id, signed); err != nil {
 		return fail(err)
 	}
 	r, err := v.commitOn(ctx, func() {}, nil, t, e.Manifest, signed, e.LockedUntil())
@@ -128,7 +129,7 @@ func (v *Vault) copyTo(ctx context.Context, e catalog.Entry, t target.Target) Co
 	return done
 }
 
-// signedManifest reads a backup's manifest as it was signed.
+// signedManifest returns the verified, signed bytes of a backup's manifest.
 func (v *Vault) signedManifest(ctx context.Context, e catalog.Entry) ([]byte, error) {
 	keys, _ := v.trusted(ctx)
 	var failed []error
@@ -143,18 +144,18 @@ func (v *Vault) signedManifest(ctx context.Context, e catalog.Entry) ([]byte, er
 			err = catalog.Verify(catalog.KindManifest, b, keys, &m)
 		}
 		if err == nil && !reflect.DeepEqual(m.Parts, e.Manifest.Parts) {
-			err = i18n.Errorf("it is not the manifest that was listed")
+			err = i18n.Errorf("manifest changed after it was listed")
 		}
 		if err == nil {
 			return b, nil
 		}
 		failed = append(failed, err)
 	}
-	return nil, i18n.Errorf("read manifest: %w", errors.Join(append(failed, i18n.Errorf("no copy has it"))...))
+	return nil, i18n.Errorf("read manifest: %w", errors.Join(append(failed, i18n.Errorf("no target has a valid manifest"))...))
 }
 
-// replaceManifest removes a manifest that is not the signed one.
-func (v *Vault) replaceManifest(ctx context.Context, t target.Target, id string, signed []byte) error {
+// removeWrongManifest deletes the target's manifest unless it equals signed.
+func (v *Vault) removeWrongManifest(ctx context.Context, t target.Target, id string, signed []byte) error {
 	b, err := target.ReadAll(ctx, t, key(id, manifestName), maxDocument)
 	if errors.Is(err, target.ErrNotFound) || (err == nil && bytes.Equal(b, signed)) {
 		return nil
@@ -162,7 +163,7 @@ func (v *Vault) replaceManifest(ctx context.Context, t target.Target, id string,
 	return t.Delete(ctx, key(id, manifestName))
 }
 
-// copyPart makes a part right on a target and gives how much was there.
+// copyPart uploads or repairs a part on a target, and returns how many bytes were already there.
 func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p catalog.Part, until time.Time) (int64, error) {
 	k := key(from.id, p.Object)
 	_, err := t.Stat(ctx, k)
@@ -184,10 +185,11 @@ func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p 
 	if err == nil {
 		err = v.readBack(ctx, t, from.id, p, func() {})
 	}
-	if err == nil || offset == 0 || ctx.Err() != nil || !(errors.Is(err, errReadBack) || errors.Is(err, target.ErrOffset) || errors.Is(err, io.ErrUnexpectedEOF)) {
+	badPartial := errors.Is(err, errReadBack) || errors.Is(err, target.ErrOffset) || errors.Is(err, io.ErrUnexpectedEOF)
+	if err == nil || offset == 0 || ctx.Err() != nil || !badPartial {
 		return offset, err
 	}
-	// What was there was not the beginning of this part: once more, from zero.
+	// The partial upload was not a prefix of this part, so start again from the beginning.
 	if err := t.Delete(ctx, k); err != nil {
 		return 0, err
 	}
@@ -197,11 +199,11 @@ func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p 
 func (v *Vault) putPart(ctx context.Context, from *sources, t target.Target, p catalog.Part, offset int64, until time.Time) error {
 	src := from.stream(ctx, p, offset)
 	defer src.Close()
-	return t.Put(ctx, key(from.id, p.Object), counting{throttled{ctx, v, src}, v, t.Name(), p.Object},
+	return t.Put(ctx, key(from.id, p.Object), progressReader{throttled{ctx, v, src}, v, t.Name(), p.Object},
 		target.PutOptions{Offset: offset, RetainUntil: until})
 }
 
-// throttled keeps to Config.Throttle.
+// throttled is a reader that applies Config.Throttle.
 type throttled struct {
 	ctx context.Context
 	v   *Vault

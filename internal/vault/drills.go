@@ -15,19 +15,20 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// drillsKey holds the results of drills, which outlive their backups.
+// drillsKey returns the key prefix of a cluster's drill results. They are stored apart from the
+// backups, so that pruning does not remove them.
 func drillsKey(cluster string) string {
 	return fmt.Sprintf("drills/%.8x/", sha256.Sum256([]byte(cluster)))
 }
 
-// KeepDrill signs a result, and stores it on every target that takes it.
+// SaveDrill signs a drill result and stores it on every target. It fails only if all targets do.
 func (v *Vault) KeepDrill(ctx context.Context, cluster string, result any) error {
 	b, err := catalog.Sign(catalog.KindDrill, result, v.cfg.Signer)
 	if err != nil {
 		return err
 	}
 	name := drillsKey(cluster) + v.stamp() + ".json"
-	return unlessOne(v.each(ctx, func(ctx context.Context, t target.Target) error {
+	return errorIfAllFailed(v.each(ctx, func(ctx context.Context, t target.Target) error {
 		if err := v.ready(ctx, t); err != nil {
 			return err
 		}
@@ -35,11 +36,12 @@ func (v *Vault) KeepDrill(ctx context.Context, cluster string, result any) error
 	}))
 }
 
-// Drills gives the last results, oldest first, and the keys of those that are not believed.
+// Drills returns up to last of the most recent results, oldest first, and the keys of those that
+// could not be read and verified.
 func (v *Vault) Drills(ctx context.Context, cluster string, last int) (results []json.RawMessage, doubtful []string, err error) {
 	var mu sync.Mutex
 	holders := map[string][]target.Target{}
-	err = unlessOne(v.each(ctx, func(ctx context.Context, t target.Target) error {
+	err = errorIfAllFailed(v.each(ctx, func(ctx context.Context, t target.Target) error {
 		all, err := t.List(ctx, drillsKey(cluster))
 		mu.Lock()
 		defer mu.Unlock()
@@ -51,7 +53,7 @@ func (v *Vault) Drills(ctx context.Context, cluster string, last int) (results [
 		return err
 	}))
 	keys, _ := v.trusted(ctx)
-	mu.Lock() // a target that hangs may still answer
+	mu.Lock() // a target that timed out may still respond
 	defer mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(holders))[max(0, len(holders)-last):] {
 		var result json.RawMessage
@@ -67,8 +69,8 @@ func (v *Vault) Drills(ctx context.Context, cluster string, last int) (results [
 	return results, doubtful, err
 }
 
-// unlessOne is all failures, unless one target has succeeded.
-func unlessOne(of map[string]error) (all error) {
+// errorIfAllFailed returns nil if any target succeeded, and otherwise all errors.
+func errorIfAllFailed(of map[string]error) (all error) {
 	for _, err := range of {
 		if err == nil {
 			return nil

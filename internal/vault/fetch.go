@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// window is how many chunks are fetched at once, ahead of the reader.
+// window is how many chunks are fetched concurrently, ahead of the reader.
 const window = 4
 
 // Opened is a backup that is being fetched.
@@ -28,15 +28,14 @@ type Opened struct {
 	sources    *sources
 }
 
-// Open prepares fetching a backup from all copies that can be reached, damaged
-// ones too: where they are right they help. Its manifest
-// was verified by List; every chunk is verified when it is fetched, against the
-// manifest, and taken from another copy if it is wrong.
+// Open prepares to fetch a backup from all reachable copies, including damaged ones, whose intact
+// chunks are still useful. List has already verified the manifest. Each chunk is checked against
+// the manifest as it arrives, and fetched from another copy if it does not match.
 func (v *Vault) Open(e catalog.Entry, identities []age.Identity) (*Opened, error) {
 	return v.OpenFrom(e, identities, nil)
 }
 
-// OpenFrom is Open from some of the targets only; nil: all.
+// OpenFrom is like Open, but uses only the named targets. Nil selects all.
 func (v *Vault) OpenFrom(e catalog.Entry, identities []age.Identity, only []string) (*Opened, error) {
 	if err := e.Manifest.Check(); err != nil {
 		return nil, i18n.Errorf("open backup: %w", err)
@@ -49,7 +48,7 @@ func (v *Vault) OpenFrom(e catalog.Entry, identities []age.Identity, only []stri
 		}
 	}
 	if len(s.all) == 0 {
-		return nil, i18n.Errorf("open backup %s: no target that answers holds a copy", e.Manifest.ID)
+		return nil, i18n.Errorf("open backup %s: no reachable target has a copy", e.Manifest.ID)
 	}
 	return &Opened{Manifest: e.Manifest, v: v, identities: identities, sources: s}, nil
 }
@@ -63,9 +62,8 @@ func contains(all []string, s string) bool {
 	return false
 }
 
-// Part gives a part's plain data as it arrives: fetched in parallel ranges,
-// verified chunk by chunk, unsealed, and verified as a whole at its end. Only a
-// reader that was read to io.EOF gave all of it. Close stops fetching.
+// Part streams a part's plaintext. Chunks are fetched in parallel, verified and decrypted. The part
+// as a whole is verified only once Read has returned io.EOF. Close stops the download.
 func (o *Opened) Part(ctx context.Context, name string) (io.ReadCloser, error) {
 	p, sealed, err := o.part(ctx, name)
 	if err != nil {
@@ -81,9 +79,8 @@ func (o *Opened) Part(ctx context.Context, name string) (io.ReadCloser, error) {
 	}{plain, closers{sealed, plain}}, nil
 }
 
-// Unverified is Part for who digests the plain data himself: he has to compare
-// its size and digest with those of the manifest's part when he has read all,
-// and to believe nothing before.
+// Unverified is like Part, for callers that hash the plaintext anyway. The caller must compare its
+// size and digest with the manifest before it trusts any of the data.
 func (o *Opened) Unverified(ctx context.Context, name string) (crypt.Stream, error) {
 	p, sealed, err := o.part(ctx, name)
 	if err != nil {
@@ -100,30 +97,30 @@ func (o *Opened) Unverified(ctx context.Context, name string) (crypt.Stream, err
 	}{plain, plain, closers{sealed, plain}}, nil
 }
 
-// part begins to fetch a part.
+// part starts fetching a part's stored bytes.
 func (o *Opened) part(ctx context.Context, name string) (catalog.Part, io.ReadCloser, error) {
 	p, ok := o.Manifest.Part(name)
 	if !ok {
-		return p, nil, i18n.Errorf("open backup %s: it has no part %q", o.Manifest.ID, name)
+		return p, nil, i18n.Errorf("open backup %s: part %q not found", o.Manifest.ID, name)
 	}
 	return p, o.sources.stream(ctx, p, 0), nil
 }
 
-// Sealed gives a part as it lies in the vault, verified chunk by chunk.
+// Sealed streams a part as it is stored, without decrypting it. Each chunk is verified.
 func (o *Opened) Sealed(ctx context.Context, name string) (io.ReadCloser, error) {
 	_, sealed, err := o.part(ctx, name)
 	return sealed, err
 }
 
-// Fetched says how much came from each target so far.
+// Fetched returns the download statistics of each target so far.
 func (o *Opened) Fetched() []Fetched { return o.sources.report() }
 
-// Fetched is one target's share.
+// Fetched is the download statistics of one target.
 type Fetched struct {
 	Target string
 	Bytes  int64
-	Speed  float64 // bytes per second of one request; zero: not known
-	Bad    []error // what it gave that was wrong, or failed to give
+	Speed  float64 // bytes per second of a single request; zero if unknown
+	Bad    []error // failed requests and corrupt chunks
 }
 
 type closers []io.Closer
@@ -136,7 +133,7 @@ func (c closers) Close() error {
 	return errors.Join(errs...)
 }
 
-// sources are the copies of one backup, and how fast and right they were.
+// sources tracks the speed and the errors of each copy of a backup.
 type sources struct {
 	v   *Vault
 	id  string
@@ -152,9 +149,9 @@ type source struct {
 	bad   []error
 }
 
-// pick takes the copy to ask next: one whose speed is not known yet, then the
-// fastest, where every wrong answer counts against the speed: one bad sector
-// does not make a slow line the better choice, a dead disk does.
+// pick chooses the copy for the next request: first one whose speed is unknown, then the fastest.
+// Each error reduces a copy's score, so that a local disk with one bad sector is still preferred
+// to a slow link, but a dead disk is not.
 func (s *sources) pick(tried map[*source]bool) *source {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -174,12 +171,12 @@ func better(a, b *source) bool {
 	if a.unknown() != b.unknown() {
 		return a.unknown()
 	}
-	return a.worth() > b.worth()
+	return a.score() > b.score()
 }
 
 func (o *source) unknown() bool { return o.speed == 0 && o.busy == 0 && len(o.bad) == 0 }
 
-func (o *source) worth() float64 { return o.speed / float64(1+4*len(o.bad)) }
+func (o *source) score() float64 { return o.speed / float64(1+4*len(o.bad)) }
 
 func (s *sources) record(one *source, n int64, took time.Duration, err error) {
 	s.mu.Lock()
@@ -190,7 +187,7 @@ func (s *sources) record(one *source, n int64, took time.Duration, err error) {
 		return
 	}
 	if n == 0 {
-		return // nobody waited for it any more
+		return // the request was canceled
 	}
 	one.bytes += n
 	speed := float64(n) / max(took.Seconds(), 1e-6)
@@ -210,14 +207,14 @@ func (s *sources) report() []Fetched {
 	return all
 }
 
-// chunk fetches one chunk into b from whichever copy has it right.
+// chunk fetches one chunk into b from any copy where it is intact.
 func (s *sources) chunk(ctx context.Context, p catalog.Part, i int, b []byte) ([]byte, error) {
 	tried := map[*source]bool{}
 	var failed []error
 	for {
 		one := s.pick(tried)
 		if one == nil {
-			return nil, i18n.Errorf("fetch %s of backup %s: chunk %d is right on no target: %w", p.Object, s.id, i, errors.Join(failed...))
+			return nil, i18n.Errorf("fetch %s of backup %s: no target has an intact copy of chunk %d: %w", p.Object, s.id, i, errors.Join(failed...))
 		}
 		tried[one] = true
 		begin := time.Now()
@@ -235,8 +232,8 @@ func (s *sources) chunk(ctx context.Context, p catalog.Part, i int, b []byte) ([
 	}
 }
 
-// ErrChunk means that a copy holds a wrong byte.
-var ErrChunk = i18n.Errorf("digest is wrong")
+// ErrChunk means that a chunk does not match its digest.
+var ErrChunk = i18n.Errorf("checksum mismatch")
 
 func (s *sources) chunkFrom(ctx context.Context, t target.Target, p catalog.Part, i int, b []byte) ([]byte, error) {
 	ctx, alive, end := s.v.watch(ctx)
@@ -248,7 +245,7 @@ func (s *sources) chunkFrom(ctx context.Context, t target.Target, p catalog.Part
 		return nil, err
 	}
 	defer r.Close()
-	if _, err := io.ReadFull(beating{r, alive}, b); err != nil {
+	if _, err := io.ReadFull(heartbeatReader{r, alive}, b); err != nil {
 		return nil, i18n.Errorf("fetch chunk %d of %s from target %s: %w", i, p.Object, t.Name(), err)
 	}
 	if sum := sha256.Sum256(b); hex.EncodeToString(sum[:]) != p.Chunks[i] {
@@ -257,8 +254,7 @@ func (s *sources) chunkFrom(ctx context.Context, t target.Target, p catalog.Part
 	return b, nil
 }
 
-// stream gives a part's sealed bytes from an offset on, in order, fetching a
-// window of chunks ahead.
+// stream returns a part's stored bytes in order, starting at offset. It prefetches window chunks.
 func (s *sources) stream(ctx context.Context, p catalog.Part, offset int64) io.ReadCloser {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &stream{cancel: cancel, queue: make(chan chan fetched, window-1), skip: offset % p.Chunk,

@@ -36,7 +36,7 @@ func TestWhatMayGoOfAFolder(t *testing.T) {
 		"one that can be finished from a copy": {has: "part~ lock", alive: true, deserted: true},
 	} {
 		l := &listing{objects: map[string]target.Object{}, partial: map[string]target.Object{}}
-		o := target.Object{Modified: now.Add(-leftAlone)}
+		o := target.Object{Modified: now.Add(-gracePeriod)}
 		if x.recent {
 			o.Modified = o.Modified.Add(time.Second)
 		}
@@ -55,7 +55,7 @@ func TestWhatMayGoOfAFolder(t *testing.T) {
 
 func TestOnlyALocksNameTellsWhenItEnds(t *testing.T) {
 	for name, want := range map[string]bool{"lock.17.a.json": true, "lock.17": false, "lock.soon.a.json": false, "17.a.json": false} {
-		if ends, is := lockEnds(name); is != want || is && ends.Unix() != 17 {
+		if ends, is := lockExpiry(name); is != want || is && ends.Unix() != 17 {
 			t.Errorf("%s ends at %d: %v", name, ends.Unix(), is)
 		}
 	}

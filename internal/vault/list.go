@@ -16,43 +16,43 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Catalogue is what all targets together say, rebuilt from the manifests.
+// Catalogue is the combined contents of all targets, built from their manifests.
 type Catalogue struct {
 	Entries  []catalog.Entry // newest first
 	Problems []Problem
 	Targets  []TargetState
-	dropping map[string][]string // backup → targets with a mark that a prune set
+	dropping map[string][]string // by backup: the targets that have a prune's deletion marker
 	docs     map[string]backupDocs
 }
 
-// TargetState is whether a target answered.
+// TargetState is the result of listing one target.
 type TargetState struct {
 	Name       string
 	Properties target.Properties
-	Medium     string // label of the medium that is in
-	Err        error  // nil: it was listed
+	Medium     string // the label of the mounted medium
+	Err        error  // nil if the listing succeeded
 }
 
-// ProblemCode names what is wrong.
+// ProblemCode identifies a kind of problem.
 type ProblemCode string
 
-// The problems.
+// The kinds of problems.
 const (
 	TargetDown        ProblemCode = "target-down"
 	ManifestDamaged   ProblemCode = "manifest-damaged"
-	ManifestForged    ProblemCode = "manifest-forged"    // changed by hand, or signed by a stranger
-	ManifestMisplaced ProblemCode = "manifest-misplaced" // another backup's, in this folder
-	ManifestDiffers   ProblemCode = "manifest-differs"   // two that are signed well and say different things
+	ManifestForged    ProblemCode = "manifest-forged"    // modified, or signed by an untrusted key
+	ManifestMisplaced ProblemCode = "manifest-misplaced" // the directory holds another backup's manifest
+	ManifestDiffers   ProblemCode = "manifest-differs"   // two correctly signed manifests differ
 	PartMissing       ProblemCode = "part-missing"
 	PartSize          ProblemCode = "part-size"
-	CopyLost          ProblemCode = "copy-lost"    // a target that took it and has it no more
-	DocumentBad       ProblemCode = "document-bad" // a proof, hold or receipt that is not believed
-	Orphan            ProblemCode = "orphan"       // parts whose manifest somebody removed: not touched
-	Leftover          ProblemCode = "leftover"     // of an interrupted upload or prune; the next prune removes it
+	CopyLost          ProblemCode = "copy-lost"    // a target has a receipt, but no longer the copy
+	DocumentBad       ProblemCode = "document-bad" // a proof, hold or receipt failed verification
+	Orphan            ProblemCode = "orphan"       // parts whose manifest was removed externally; never deleted
+	Leftover          ProblemCode = "leftover"     // from an interrupted upload or prune; the next prune removes it
 	KeysFromVault     ProblemCode = "keys-from-vault"
 )
 
-// Problem is one thing that is wrong, and where.
+// Problem is a problem found in the vault, and its location.
 type Problem struct {
 	Code   ProblemCode
 	Target string
@@ -61,7 +61,7 @@ type Problem struct {
 	Err    error
 }
 
-// Find gives a backup by ID.
+// Find returns the backup with the given ID.
 func (c Catalogue) Find(id string) (catalog.Entry, bool) {
 	for _, e := range c.Entries {
 		if e.Manifest.ID == id {
@@ -71,20 +71,20 @@ func (c Catalogue) Find(id string) (catalog.Entry, bool) {
 	return catalog.Entry{}, false
 }
 
-// listing is what one target said of one backup.
+// listing is the contents of one backup's directory on one target.
 type listing struct {
-	objects map[string]target.Object // whole ones, by name
+	objects map[string]target.Object // complete objects, by name
 	partial map[string]target.Object
-	docs    map[string][]byte // the small ones, read
-	errs    map[string]error  // of reading them
+	docs    map[string][]byte // the contents of the manifest and other documents
+	errs    map[string]error  // errors from reading those documents
 }
 
-// List asks all targets and rebuilds the catalogue. A target that is down is a
-// problem in it, not an error; an error is only the end of ctx.
+// List builds the catalogue from all targets. An unreachable target is reported as a Problem.
+// List fails only if ctx is done.
 func (v *Vault) List(ctx context.Context) (Catalogue, error) { return v.list(ctx, backupsKey) }
 
-// ListOne is List for one backup: nothing of the others is read, so it is no ground on
-// which to delete anything. With what is no ID it is List.
+// ListOne is like List, but reads only one backup, so its result must not be used to decide about
+// deletions. If id is not a valid name, it lists all backups.
 func (v *Vault) ListOne(ctx context.Context, id string) (Catalogue, error) {
 	if catalog.CheckName(id) != nil {
 		return v.List(ctx)
@@ -96,10 +96,10 @@ func (v *Vault) list(ctx context.Context, prefix string) (Catalogue, error) {
 	keys, trust := v.trusted(ctx)
 	var mu sync.Mutex
 	found := map[string]map[string]*listing{} // target → backup
-	said := v.eachWithin(ctx, 5*v.cfg.Quiet, func(ctx context.Context, t target.Target) error {
+	errs := v.eachWithin(ctx, 5*v.cfg.Quiet, func(ctx context.Context, t target.Target) error {
 		all, err := v.listTarget(ctx, t, prefix)
 		if err == nil && len(all) == 0 {
-			err = v.prepared(ctx, t) // it is empty, or not what is meant
+			err = v.prepared(ctx, t) // distinguish an empty target from a wrong location
 		}
 		if err == nil {
 			mu.Lock()
@@ -116,7 +116,7 @@ func (v *Vault) list(ctx context.Context, prefix string) (Catalogue, error) {
 	b := builder{v: v, keys: keys, trust: trust, found: found, rows: map[string]*catalog.Entry{}, signed: map[string][]byte{}}
 	b.cat.dropping, b.cat.docs = map[string][]string{}, map[string]backupDocs{}
 	for _, t := range v.cfg.Targets {
-		err := said[t.Name()]
+		err := errs[t.Name()]
 		b.cat.Targets = append(b.cat.Targets, TargetState{t.Name(), t.Properties(), medium(t), err})
 		if err != nil {
 			b.problem(TargetDown, t.Name(), "", "", err)
@@ -125,7 +125,7 @@ func (v *Vault) list(ctx context.Context, prefix string) (Catalogue, error) {
 	return b.build(), nil
 }
 
-// listTarget lists a target and reads its small documents, several at a time.
+// listTarget lists a target and reads its documents concurrently.
 func (v *Vault) listTarget(ctx context.Context, t target.Target, prefix string) (map[string]*listing, error) {
 	objects, err := t.List(ctx, prefix)
 	if err != nil {
@@ -164,7 +164,7 @@ func (v *Vault) listTarget(ctx context.Context, t target.Target, prefix string) 
 	}
 	wg.Wait()
 	for id, l := range all {
-		if err := begun(ctx, t, id, l); err != nil {
+		if err := findPartialUploads(ctx, t, id, l); err != nil {
 			return nil, err
 		}
 		for name, err := range l.errs {
@@ -183,16 +183,16 @@ func isDocument(name string) bool {
 		strings.HasPrefix(name, holdPrefix) || strings.HasPrefix(name, receiptsName)
 }
 
-func isMark(name string) bool { return name == dropName || strings.HasPrefix(name, lockPrefix) }
+func isMarker(name string) bool { return name == dropName || strings.HasPrefix(name, lockPrefix) }
 
-// builder makes a catalogue of listings.
+// builder combines listings into a catalogue.
 type builder struct {
 	v      *Vault
 	keys   []ed25519.PublicKey
 	trust  catalog.Trust
 	found  map[string]map[string]*listing
 	rows   map[string]*catalog.Entry
-	signed map[string][]byte // the manifest that counts, by backup
+	signed map[string][]byte // the accepted manifest of each backup
 	cat    Catalogue
 }
 
@@ -202,13 +202,13 @@ func (b *builder) problem(code ProblemCode, t, id, object string, err error) {
 
 func (b *builder) build() Catalogue {
 	if b.trust == catalog.TrustVault {
-		b.problem(KeysFromVault, "", "", "", i18n.Errorf("no verification key is configured: the vault's own are believed"))
+		b.problem(KeysFromVault, "", "", "", i18n.Errorf("no verification key is configured, so the keys stored in the vault are trusted"))
 	}
 	b.visit(b.manifest)
 	b.visit(b.copy)
 	b.visit(b.documents)
 	for _, row := range b.rows {
-		b.away(row)
+		b.applyReceipts(row)
 		sort.Slice(row.Proofs, func(i, j int) bool { return row.Proofs[i].When.Before(row.Proofs[j].When) })
 		b.cat.Entries = append(b.cat.Entries, *row)
 	}
@@ -218,7 +218,7 @@ func (b *builder) build() Catalogue {
 	return b.cat
 }
 
-// visit goes through all listings, in an order that does not change.
+// visit calls do for every listing, in a deterministic order.
 func (b *builder) visit(do func(t, id string, l *listing)) {
 	for _, t := range b.v.cfg.Targets {
 		var ids []string
@@ -243,7 +243,7 @@ func (b *builder) manifest(t, id string, l *listing) {
 	}
 	before, known := b.signed[id]
 	if known && bytes.Equal(before, l.docs[manifestName]) {
-		return // another target has the same, and it was verified there
+		return // identical to a manifest already verified on another target
 	}
 	var m catalog.Manifest
 	err := catalog.Verify(catalog.KindManifest, l.docs[manifestName], b.keys, &m)
@@ -260,30 +260,32 @@ func (b *builder) manifest(t, id string, l *listing) {
 		b.problem(ManifestForged, t, id, manifestName, err)
 		return
 	case m.ID != id:
-		b.problem(ManifestMisplaced, t, id, manifestName, i18n.Errorf("it is the manifest of backup %s", m.ID))
+		b.problem(ManifestMisplaced, t, id, manifestName, i18n.Errorf("the manifest belongs to backup %s", m.ID))
 		return
 	}
 	if !known {
 		b.signed[id] = l.docs[manifestName]
 		b.rows[id] = &catalog.Entry{Manifest: m, Trust: b.trust}
 	} else {
-		b.problem(ManifestDiffers, t, id, manifestName, i18n.Errorf("two manifests of one backup are signed well and differ"))
+		b.problem(ManifestDiffers, t, id, manifestName, i18n.Errorf("the backup has two different manifests with valid signatures"))
 	}
 }
 
-// copy judges a target's copy of a backup by names and sizes.
+// copy determines the state of a target's copy from object names and sizes.
 func (b *builder) copy(t, id string, l *listing) {
 	row := b.rows[id]
 	if _, ok := l.objects[dropName]; ok {
 		b.cat.dropping[id] = append(b.cat.dropping[id], t)
 		if row != nil {
-			b.problem(Leftover, t, id, dropName, i18n.Errorf("a prune that was interrupted, or that a lock holds up; the next one decides again"))
+			b.problem(Leftover, t, id, dropName, i18n.Errorf("a prune was interrupted or is blocked by a lock; the next prune reconsiders this backup"))
 		}
 	}
 	if row == nil || !bytes.Equal(l.docs[manifestName], b.signed[id]) {
-		b.remains(t, id, l)
+		b.reportUncommitted(t, id, l)
 		if row != nil {
-			row.Copies = append(row.Copies, catalog.Copy{Target: t, State: catalog.Partly, Why: "no valid manifest"})
+			c := catalog.Copy{Target: t}
+			c.SetState(catalog.Partly, i18n.Textf("no valid manifest"))
+			row.Copies = append(row.Copies, c)
 		}
 		return
 	}
@@ -295,28 +297,28 @@ func (b *builder) copy(t, id string, l *listing) {
 		o, ok := l.objects[p.Object]
 		switch {
 		case !ok:
-			c.State, c.Why = catalog.Damaged, p.Object+" is missing"
+			c.SetState(catalog.Damaged, i18n.Textf("%s is missing", p.Object))
 			b.problem(PartMissing, t, id, p.Object, target.ErrNotFound)
 		case o.Size != p.Sealed.Size:
-			c.State, c.Why = catalog.Damaged, p.Object+" has another size"
-			b.problem(PartSize, t, id, p.Object, i18n.Errorf("%d bytes, the manifest says %d", o.Size, p.Sealed.Size))
+			c.SetState(catalog.Damaged, i18n.Textf("%s has the wrong size", p.Object))
+			b.problem(PartSize, t, id, p.Object, i18n.Errorf("size is %d bytes, but the manifest says %d", o.Size, p.Sealed.Size))
 		}
 	}
 	row.Copies = append(row.Copies, c)
 }
 
-// remains names what lies in a folder without a valid manifest.
-func (b *builder) remains(t, id string, l *listing) {
+// reportUncommitted reports the objects in a directory that has no valid manifest.
+func (b *builder) reportUncommitted(t, id string, l *listing) {
 	if _, ok := l.objects[manifestName]; ok {
-		return // named already: damaged, forged, misplaced
+		return // already reported as damaged, forged or misplaced
 	}
 	for _, name := range append(slices.Collect(maps.Keys(l.objects)), slices.Collect(maps.Keys(l.partial))...) {
-		if isMark(name) {
-			b.problem(Leftover, t, id, "", i18n.Errorf("an upload or prune that is under way or was interrupted"))
+		if isMarker(name) {
+			b.problem(Leftover, t, id, "", i18n.Errorf("an upload or prune is in progress or was interrupted"))
 			return
 		}
 	}
 	if len(l.objects)+len(l.partial) > 0 {
-		b.problem(Orphan, t, id, "", i18n.Errorf("its manifest was removed by something other than salvor; it is left alone"))
+		b.problem(Orphan, t, id, "", i18n.Errorf("the manifest was removed by something other than salvor; the remaining objects are not touched"))
 	}
 }

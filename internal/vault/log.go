@@ -7,8 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// Log gives the raft log of a cluster. It lies on the targets that are always there and
-// take backups at once, and can be written if backups can.
+// Log returns the store for a cluster's shipped log. It uses the targets that are neither removable
+// nor listed in Config.Later. The store is writable if the vault can take backups.
 func (v *Vault) Log(ctx context.Context, cluster string) (s *raftlog.Store, err error) {
 	s = &raftlog.Store{Cluster: cluster, Prepared: v.prepared, Signer: v.cfg.Signer}
 	s.Trusted, _ = v.trusted(ctx)

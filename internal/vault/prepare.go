@@ -11,9 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Init writes what every target of a vault holds beside backups: the README and
-// the verification key. What is there stays. It gives an error per target that
-// failed.
+// Init writes the README and the verification key to every target, keeping existing ones. It
+// returns the errors by target name.
 func (v *Vault) Init(ctx context.Context) map[string]error {
 	failed := map[string]error{}
 	for name, err := range v.each(ctx, v.initTarget) {
@@ -24,12 +23,12 @@ func (v *Vault) Init(ctx context.Context) map[string]error {
 	return failed
 }
 
-// ErrUnprepared says that a target is not one of this vault, or not any more. A
-// mount point without its disk is an empty folder: what is written there fills
-// the disk below, and is counted as a copy.
-var ErrUnprepared = i18n.Errorf("it has no " + readmeKey + ": its folder or prefix is wrong, its disk is not mounted, or it is new and `salvor vault init` has to prepare it")
+// ErrUnprepared means that a target has not been initialized as part of a vault. This check keeps
+// backups out of an empty mount point, where they would fill the underlying disk and still count
+// as a copy.
+var ErrUnprepared = i18n.Errorf("%s not found: the directory or prefix is wrong, the disk is not mounted, or the target is new and needs `salvor vault init`", readmeKey)
 
-// prepared tells whether a target is one of the vault, where that is asked for.
+// prepared checks that a target has been initialized, if Config.Prepared requires it.
 func (v *Vault) prepared(ctx context.Context, t target.Target) error {
 	if !v.cfg.Prepared {
 		return nil
@@ -41,7 +40,7 @@ func (v *Vault) prepared(ctx context.Context, t target.Target) error {
 	return err
 }
 
-// ready makes sure that a target may be written to.
+// ready checks that a target may be written to, and adds the README and key if they are missing.
 func (v *Vault) ready(ctx context.Context, t target.Target) error {
 	if err := v.prepared(ctx, t); err != nil {
 		return err
@@ -49,9 +48,8 @@ func (v *Vault) ready(ctx context.Context, t target.Target) error {
 	return v.initTarget(ctx, t)
 }
 
-// Try writes a small object to every target, reads it back and removes it. It
-// gives an error per target that failed. A target that locks by itself is not
-// tried: the object would stay.
+// Try writes a small object to every target, reads it back and deletes it. It returns the errors
+// by target name. Targets with object lock are skipped, because the object could not be deleted.
 func (v *Vault) Try(ctx context.Context) map[string]error {
 	failed := map[string]error{}
 	k := tryPrefix + v.stamp()
@@ -59,7 +57,7 @@ func (v *Vault) Try(ctx context.Context) map[string]error {
 		if t.Properties().Immutable {
 			return nil
 		}
-		err := putDoc(ctx, t, k, []byte("salvor vault init tries whether it can write here; this may go\n"), time.Time{})
+		err := putDoc(ctx, t, k, []byte("write test by salvor vault init; safe to delete\n"), time.Time{})
 		if err != nil {
 			return err
 		}

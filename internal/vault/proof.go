@@ -15,19 +15,19 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Attest stores a proof, signed, beside the manifest on every target that
-// holds the backup. A proof that failed is stored too.
+// Attest signs a proof, whether it passed or failed, and stores it on every target that has the
+// backup.
 func (v *Vault) Attest(ctx context.Context, p catalog.Proof) error {
 	return v.signAll(ctx, p.Backup, proofPrefix+v.stamp()+".json", catalog.KindProof, p)
 }
 
-// Hold keeps a backup from being pruned until Release.
+// Hold protects a backup from pruning until Release is called.
 func (v *Vault) Hold(ctx context.Context, h catalog.Hold) error {
 	return v.signAll(ctx, h.Backup, holdPrefix+v.stamp()+".json", catalog.KindHold, h)
 }
 
-// Release ends all holds on a backup. A target that does not answer is an
-// error: its hold goes on.
+// Release removes all holds on a backup. It fails if a target is unreachable, because the hold
+// there stays in effect. A medium that is not mounted is not an error.
 func (v *Vault) Release(ctx context.Context, id string) error {
 	var failed []error
 	for _, err := range v.each(ctx, func(ctx context.Context, t target.Target) error {
@@ -47,8 +47,8 @@ func (v *Vault) Release(ctx context.Context, id string) error {
 	return nil
 }
 
-// Retain locks a backup's copies until a time, where a target can; it moves a
-// backup to a tier that is kept longer. A lock is never shortened.
+// Retain extends the object lock on a backup's copies, on the targets that support it. It is used
+// when a backup moves to a tier with longer retention. A lock is never shortened.
 func (v *Vault) Retain(ctx context.Context, e catalog.Entry, until time.Time) error {
 	var receipts []catalog.Receipt
 	var failed []error
@@ -74,14 +74,14 @@ func (v *Vault) Retain(ctx context.Context, e catalog.Entry, until time.Time) er
 	return errors.Join(failed...)
 }
 
-// Checked is what Check found on one copy.
+// Checked is the result of Check for one copy.
 type Checked struct {
 	Target string
-	Err    error // nil: every byte is right
+	Err    error // nil if the copy is intact
 }
 
-// Check reads every byte of every copy that can be reached and holds it
-// against the manifest. It needs no key.
+// Check reads every reachable copy in full and compares it with the manifest. It needs no
+// decryption key.
 func (v *Vault) Check(ctx context.Context, e catalog.Entry) []Checked {
 	var all []Checked
 	for _, c := range e.Copies {
@@ -91,7 +91,7 @@ func (v *Vault) Check(ctx context.Context, e catalog.Entry) []Checked {
 		}
 		var err error
 		if c.State == catalog.Partly {
-			err = errors.New(c.Why)
+			err = c.Explain().Err()
 		}
 		for _, p := range e.Manifest.Parts {
 			err = errors.Join(err, v.readBack(ctx, t, e.Manifest.ID, p, func() {}))
@@ -101,16 +101,16 @@ func (v *Vault) Check(ctx context.Context, e catalog.Entry) []Checked {
 	return all
 }
 
-// KeyCheck is whether a key opens a part of a backup.
+// KeyCheck is the result of trying to decrypt one part of a backup.
 type KeyCheck struct {
 	Backup, Part string
 	Created      time.Time
-	Plain        bool // not encrypted: every key "opens" it
+	Plain        bool // the part is not encrypted, so any key passes
 	Err          error
 }
 
-// CheckKey tries whether the identities open the newest n backups: it fetches
-// the beginning of every part and decrypts it. Run it before the disaster.
+// CheckKey tests whether the identities can decrypt the newest n backups, by fetching and
+// decrypting the start of every part. It detects a wrong key before a recovery depends on it.
 func (v *Vault) CheckKey(ctx context.Context, identities []age.Identity, n int) ([]KeyCheck, error) {
 	cat, err := v.List(ctx)
 	if err != nil {
@@ -123,31 +123,31 @@ func (v *Vault) CheckKey(ctx context.Context, identities []age.Identity, n int) 
 		}
 		for _, p := range e.Manifest.Parts {
 			all = append(all, KeyCheck{Backup: e.Manifest.ID, Part: p.Name, Created: e.Manifest.Created,
-				Plain: !strings.Contains(strings.Join(p.Encoding, " "), "age"), Err: v.opens(ctx, e, p, identities)})
+				Plain: !strings.Contains(strings.Join(p.Encoding, " "), "age"), Err: v.tryDecrypt(ctx, e, p, identities)})
 		}
 	}
 	if len(all) == 0 {
-		return nil, i18n.Errorf("check key: the vault holds no backup that can be reached")
+		return nil, i18n.Errorf("check key: the vault has no reachable backup")
 	}
 	return all, nil
 }
 
-func (v *Vault) opens(ctx context.Context, e catalog.Entry, p catalog.Part, identities []age.Identity) error {
+func (v *Vault) tryDecrypt(ctx context.Context, e catalog.Entry, p catalog.Part, identities []age.Identity) error {
 	o, err := v.Open(e, identities)
 	if err != nil {
 		return err
 	}
 	if len(p.Chunks) == 0 {
-		return i18n.Errorf("open %s: it is empty", p.Name)
+		return i18n.Errorf("open %s: the part is empty", p.Name)
 	}
-	begin := p // the header and the first blocks of age and zstd
+	begin := p // enough chunks for the headers and the first blocks of age and zstd
 	begin.Chunks = p.Chunks[:min(int64(len(p.Chunks)), 1+(512<<10)/p.Chunk)]
 	sealed := o.sources.stream(ctx, begin, 0)
 	r, err := crypt.NewReader(sealed, p, identities)
 	if err != nil {
 		return errors.Join(err, sealed.Close())
 	}
-	defer closers{sealed, r}.Close() // in this order
+	defer closers{sealed, r}.Close() // the source must be closed first
 	if _, err := io.ReadFull(r, make([]byte, min(p.Plain.Size, 1))); err != nil {
 		return i18n.Errorf("open %s: %w", p.Name, err)
 	}

@@ -12,44 +12,43 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Dropped is what Prune did with one copy.
+// Dropped is the result of deleting one copy.
 type Dropped struct {
 	Backup, Target string
 	Err            error
 }
 
-// Prune asks the policy what to keep and drops the rest, unless dry. It drops
-// nothing while a target that should be there does not answer: a hold or a
-// proof may lie on it.
+// Prune deletes the backups that the policy does not keep, unless dry is true. It deletes nothing
+// while a non-removable target is unreachable, because that target may have a hold or a proof.
 func (v *Vault) Prune(ctx context.Context, p policy.Policy, dry bool) (policy.Decision, []Dropped, error) {
 	cat, err := v.List(ctx)
 	if err != nil {
 		return policy.Decision{}, nil, err
 	}
-	d, unsound := v.decide(ctx, cat, p)
+	d, unreadable := v.decide(ctx, cat, p)
 	if dry || ctx.Err() != nil {
-		return d, nil, errors.Join(unsound, ctx.Err())
+		return d, nil, errors.Join(unreadable, ctx.Err())
 	}
 	for _, t := range cat.Targets {
 		if t.Err != nil && !t.Properties.Absent {
-			return d, nil, i18n.Errorf("prune: target %s does not answer, and a hold or proof may lie on it; nothing is dropped: %w", t.Name, t.Err)
+			return d, nil, i18n.Errorf("prune: nothing was deleted, because target %s is unreachable and may have a hold or proof: %w", t.Name, t.Err)
 		}
 	}
 	for _, p := range cat.Problems {
 		if p.Code == KeysFromVault {
-			return d, nil, i18n.Errorf("prune: only keys that lie in the vault itself speak for its backups, and who wrote them there may have written newer ones, for the true ones to be dropped; nothing is dropped: set vault.trusted")
+			return d, nil, i18n.Errorf("prune: nothing was deleted, because the backups are verified only by keys stored in the vault, and anyone who can write there could add fake backups that displace the real ones; set vault.trusted")
 		}
 		if p.Code == DocumentBad {
-			return d, nil, i18n.Errorf("prune: %s of backup %s on target %s is not readable, and may be a hold or a proof; nothing is dropped until `salvor vault complete` has written it anew from another target, or somebody has looked at it and removed it: %w", p.Object, p.Backup, p.Target, p.Err)
+			return d, nil, i18n.Errorf("prune: nothing was deleted, because %s of backup %s on target %s is unreadable and may be a hold or a proof; run `salvor vault complete` to repair it from another target, or inspect and remove it: %w", p.Object, p.Backup, p.Target, p.Err)
 		}
 	}
 	for _, verdict := range d.Keep {
 		e, _ := cat.Find(verdict.Backup)
 		for _, name := range cat.dropping[verdict.Backup] {
-			// An older prune's mark, and it is kept now. Where that prune has
-			// removed the manifest already, the mark has to stay: it tells what
-			// the parts beside it are.
-			if t, ok := v.target(name); ok && heldBy(e, name) {
+			// An earlier prune marked this backup, but it is now kept, so remove the marker. If that
+			// prune already deleted the manifest, the marker must stay: it identifies the remaining
+			// parts as leftovers.
+			if t, ok := v.target(name); ok && hasManifestOn(e, name) {
 				if err := t.Delete(ctx, key(verdict.Backup, dropName)); err != nil {
 					return d, nil, i18n.Errorf("prune: %w", err)
 				}
@@ -57,24 +56,24 @@ func (v *Vault) Prune(ctx context.Context, p policy.Policy, dry bool) (policy.De
 		}
 	}
 	var done []Dropped
-	for _, verdict := range slices.Backward(d.Drop) { // the oldest first
+	for _, verdict := range slices.Backward(d.Drop) { // oldest first
 		e, _ := cat.Find(verdict.Backup)
 		done = append(done, v.dropAll(ctx, e, verdict)...)
 	}
-	return d, done, errors.Join(unsound, ctx.Err())
+	return d, done, errors.Join(unreadable, ctx.Err())
 }
 
-// heldBy tells whether a target holds the backup with its manifest.
-func heldBy(e catalog.Entry, targetName string) bool {
+// hasManifestOn reports whether a target has a valid manifest of the backup.
+func hasManifestOn(e catalog.Entry, targetName string) bool {
 	return slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool {
 		return c.Target == targetName && (c.State == catalog.Whole || c.State == catalog.Damaged)
 	})
 }
 
-// dropAll removes all copies that can be reached: first every copy is marked,
-// so that a prune that is interrupted between two targets is known as one.
+// dropAll deletes all reachable copies of a backup. It marks every copy first, so that a prune
+// interrupted between two targets is not mistaken for a lost copy.
 func (v *Vault) dropAll(ctx context.Context, e catalog.Entry, why policy.Verdict) []Dropped {
-	text := mark{Why: string(why.Code), At: v.cfg.Now().UTC()}.bytes()
+	text := marker{Why: string(why.Code), At: v.cfg.Now().UTC()}.bytes()
 	var done []Dropped
 	var marked, full []target.Target
 	for _, c := range e.Copies {
@@ -100,8 +99,8 @@ func (v *Vault) dropAll(ctx context.Context, e catalog.Entry, why policy.Verdict
 	return done
 }
 
-// markDrop says on a target that a backup may go. The name is what counts: a file
-// without content fits on most disks that are full.
+// markDrop writes a backup's deletion marker to a target. Only the marker's name matters, so on a
+// full disk it falls back to an empty file, which usually still fits.
 func markDrop(ctx context.Context, t target.Target, id string, text []byte) error {
 	put := func(b []byte) error {
 		err := t.Put(ctx, key(id, dropName), bytes.NewReader(b), target.PutOptions{Passing: true})
@@ -117,10 +116,9 @@ func markDrop(ctx context.Context, t target.Target, id string, text []byte) erro
 	return err
 }
 
-// dropFull removes a copy from a target that takes no mark. Its parts go first and
-// make room for one. Until then the manifest stays: what an interruption leaves is
-// a damaged copy, about which the next prune decides again, and never parts that
-// nobody can explain.
+// dropFull deletes a copy from a target that is too full for a marker. It deletes the parts first to
+// free space, and keeps the manifest until then. An interruption therefore leaves a damaged copy,
+// which the next prune reconsiders, and never orphaned parts.
 func (v *Vault) dropFull(ctx context.Context, t target.Target, e catalog.Entry, text []byte) error {
 	id := e.Manifest.ID
 	for _, p := range e.Manifest.Parts {
@@ -135,7 +133,7 @@ func (v *Vault) dropFull(ctx context.Context, t target.Target, e catalog.Entry, 
 	if !errors.Is(err, target.ErrFull) {
 		return err
 	}
-	names, err := inFolder(ctx, t, id) // a quota may be counted anew only in hours
+	names, err := listBackupObjects(ctx, t, id) // still full: quota usage can take hours to update
 	if err != nil {
 		return err
 	}
@@ -144,9 +142,9 @@ func (v *Vault) dropFull(ctx context.Context, t target.Target, e catalog.Entry, 
 	return err
 }
 
-// drop removes a copy that is marked: the manifest (from then on it does not
-// exist), the rest, the mark. A copy that is locked keeps its mark where there were
-// others: it tells that those were not lost.
+// drop deletes a marked copy: first the manifest, which ends the copy's existence, then the other
+// objects, and the marker last. If the copy is under object lock and other targets had copies, it
+// keeps its marker, which shows that those copies were pruned rather than lost.
 func (v *Vault) drop(ctx context.Context, t target.Target, e catalog.Entry) error {
 	id := e.Manifest.ID
 	others := slices.ContainsFunc(e.Receipts, func(r catalog.Receipt) bool {
@@ -158,7 +156,7 @@ func (v *Vault) drop(ctx context.Context, t target.Target, e catalog.Entry) erro
 	} else if err != nil {
 		return errors.Join(err, t.Delete(ctx, key(id, dropName)))
 	}
-	names, err := inFolder(ctx, t, id)
+	names, err := listBackupObjects(ctx, t, id)
 	if err != nil {
 		return err
 	}
@@ -166,8 +164,8 @@ func (v *Vault) drop(ctx context.Context, t target.Target, e catalog.Entry) erro
 	return err
 }
 
-// inFolder lists what a target has of a backup, partial or whole, marks last.
-func inFolder(ctx context.Context, t target.Target, id string) ([]string, error) {
+// listBackupObjects returns a backup's complete and partial objects on a target, markers last.
+func listBackupObjects(ctx context.Context, t target.Target, id string) ([]string, error) {
 	objects, err := t.List(ctx, backupsKey+id+"/")
 	if err != nil {
 		return nil, err
@@ -175,7 +173,7 @@ func inFolder(ctx context.Context, t target.Target, id string) ([]string, error)
 	var marks, rest []string
 	for _, o := range objects {
 		switch _, name, ok := split(o.Key); {
-		case ok && isMark(name):
+		case ok && isMarker(name):
 			marks = append(marks, name)
 		case ok:
 			rest = append(rest, name)

@@ -2,7 +2,7 @@ package vault
 
 import _ "embed"
 
-// readme is what every target holds for a person without Salvor.
+// readme is stored on every target. It explains how to restore a backup without Salvor.
 //
 //go:embed README.txt
 var readme string

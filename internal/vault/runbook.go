@@ -12,21 +12,21 @@ import (
 
 const runbooksKey = "runbooks/"
 
-// KeepRunbook writes the files of a handbook, by their endings, as runbooks/TIME-DIGEST.ENDING,
-// unless the target's newest have that digest and are of the same month.
+// SaveRunbook stores a runbook's files, keyed by extension, as runbooks/TIME-DIGEST.EXT. It skips a
+// file if the newest one on the target has the same digest and is from the same month.
 func KeepRunbook(ctx context.Context, t target.Target, at time.Time, digest string, files map[string][]byte) error {
-	if _, err := t.Stat(ctx, readmeKey); err != nil { // an empty mount point
+	if _, err := t.Stat(ctx, readmeKey); err != nil { // do not write to an empty mount point
 		return err
 	}
 	all, err := t.List(ctx, runbooksKey)
 	if err != nil {
 		return err
 	}
-	for ending, data := range files {
-		name := "-" + digest + "." + ending
+	for ext, data := range files {
+		name := "-" + digest + "." + ext
 		newest := ""
 		for _, o := range all {
-			if !o.Partial && strings.HasSuffix(o.Key, "."+ending) {
+			if !o.Partial && strings.HasSuffix(o.Key, "."+ext) {
 				newest = max(newest, o.Key)
 			}
 		}

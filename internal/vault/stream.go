@@ -6,15 +6,15 @@ import (
 	"sync/atomic"
 )
 
-// stream puts chunks that arrive in any order into their order.
+// stream reads concurrently fetched chunks in their original order.
 type stream struct {
 	cancel   context.CancelFunc
 	queue    chan chan fetched
-	complete atomic.Bool // the last chunk is in the queue
-	skip     int64       // bytes of the first chunk that are not wanted
-	size     int64       // of a chunk
-	free     chan []byte // chunks that were read
-	whole    []byte      // the chunk of which cur is left
+	complete atomic.Bool // the last chunk has been queued
+	skip     int64       // bytes to skip in the first chunk
+	size     int64       // the chunk size
+	free     chan []byte // buffers for reuse
+	whole    []byte      // the buffer that cur is the unread part of
 	cur      []byte
 	err      error
 }
@@ -45,7 +45,7 @@ func (r *stream) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// buffer gives room for a chunk.
+// buffer returns a buffer for one chunk.
 func (r *stream) buffer() []byte {
 	select {
 	case b := <-r.free:
@@ -55,7 +55,7 @@ func (r *stream) buffer() []byte {
 	}
 }
 
-// release gives the chunk that was read back.
+// release makes the current buffer available for reuse.
 func (r *stream) release() {
 	if r.whole == nil {
 		return

@@ -1,14 +1,16 @@
-// Package vault keeps backups on several targets at once: sealed on the way,
-// committed by a signed manifest that is uploaded last, read back, found again
-// from the manifests alone, and fetched from whichever copies are right.
+// Package vault stores backups on several targets at once. A backup is encrypted as it is uploaded,
+// verified by reading it back, and committed by a signed manifest that is written last. The
+// catalogue is built from the manifests alone, and data is fetched from any intact copy.
 //
-// On a target, backups/ID/ holds a backup's parts and manifest.json, which
-// makes it exist. Beside them lie proofs, holds and receipts. Two marks allow
-// deletion: lock.*, put before the first part and removed after the manifest,
-// says that an upload is under way until a time in its name; drop.json, put
-// before a prune deletes anything, that the rest may go. Parts without a
-// manifest and without a mark are never deleted: somebody removed a manifest,
-// and what it described may still be opened.
+// On a target, backups/ID/ contains a backup's parts, manifest.json, proofs, holds and receipts.
+// Two kinds of marker files control deletion:
+//
+//   - lock.* is written before the first part and removed after the manifest. It means that an
+//     upload is in progress, until the time in its name.
+//   - drop.json is written before a prune deletes anything. It means that the rest may be deleted.
+//
+// Parts with neither a manifest nor a marker are never deleted. Their manifest was removed
+// externally, and they can still be decrypted.
 package vault
 
 import (
@@ -33,39 +35,39 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Config is what a vault is made of.
+// Config configures a Vault.
 type Config struct {
 	Targets    []target.Target
-	Later      map[string]bool                          // targets that Begin passes over: Complete copies to them
-	Trusted    []ed25519.PublicKey                      // verification keys; none: those that lie in the vault, see catalog.TrustVault
-	Signer     ed25519.PrivateKey                       // needed to write
-	Recipients []crypt.Recipient                        // who can open backups; needed to back up, unless Plain
-	Prepared   bool                                     // use only targets that Init has prepared: see ErrUnprepared
-	Plain      bool                                     // do not encrypt: whoever reads a target then has every secret of the cluster
-	Chunk      int64                                    // bytes per chunk of sealed data; zero: 4 MiB
-	Patience   time.Duration                            // how long, in sum per part, a target may make the others wait; zero: 30 s
-	Quiet      time.Duration                            // how long a small request may take; zero: 1 minute
-	LockFor    time.Duration                            // how long an upload is left alone; zero: 24 hours
-	Believe    time.Duration                            // how long Prune takes what was read as still right; zero: it reads again
-	Now        func() time.Time                         // zero: time.Now
-	Progress   func(target, object string, bytes int64) // may be nil; called often, from several goroutines
-	Throttle   func(ctx context.Context, bytes int64)   // may be nil; called before bytes are sent, returns when they may be
+	Later      map[string]bool                          // targets that Begin skips; Complete copies to them later
+	Trusted    []ed25519.PublicKey                      // verification keys; if empty, those in the vault are used (catalog.TrustVault)
+	Signer     ed25519.PrivateKey                       // required for writing
+	Recipients []crypt.Recipient                        // who can decrypt backups; required for a backup unless Plain is set
+	Prepared   bool                                     // use only targets that Init has prepared; see ErrUnprepared
+	Plain      bool                                     // do not encrypt, which exposes the cluster's secrets to anyone who can read a target
+	Chunk      int64                                    // stored bytes per chunk; the default is 4 MiB
+	Patience   time.Duration                            // how long a slow target may delay the others per part; the default is 30 seconds
+	Quiet      time.Duration                            // the timeout for a small request or a stalled transfer; the default is 1 minute
+	LockFor    time.Duration                            // how long an upload's lock lasts; the default is 24 hours
+	Believe    time.Duration                            // how long Prune relies on an earlier verification; zero always verifies again
+	Now        func() time.Time                         // the default is time.Now
+	Progress   func(target, object string, bytes int64) // optional; called frequently and concurrently
+	Throttle   func(ctx context.Context, bytes int64)   // optional; blocks until that many bytes may be sent
 }
 
-// Vault is all targets together. Its methods may be called at the same time.
+// Vault is a backup repository replicated across targets. It is safe for concurrent use.
 type Vault struct {
 	cfg Config
 }
 
-// New checks a configuration; nothing is asked of a target yet.
+// New validates the configuration and returns a Vault. It does not contact the targets.
 func New(cfg Config) (*Vault, error) {
 	if len(cfg.Targets) == 0 {
-		return nil, i18n.Errorf("open vault: it has no target")
+		return nil, i18n.Errorf("open vault: no targets are configured")
 	}
 	seen := map[string]bool{}
 	for _, t := range cfg.Targets {
 		if err := catalog.CheckName(t.Name()); err != nil || seen[t.Name()] {
-			return nil, i18n.Errorf("open vault: the target name %q is taken or no name", t.Name())
+			return nil, i18n.Errorf("open vault: target name %q is invalid or used twice", t.Name())
 		}
 		seen[t.Name()] = true
 	}
@@ -94,16 +96,16 @@ func orDefault(d, otherwise time.Duration) time.Duration {
 	return d
 }
 
-// NewKey makes a signing key, once per vault, at its init.
+// NewKey generates a signing key. It is called when a vault is initialized.
 func NewKey() (ed25519.PrivateKey, error) {
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, i18n.Errorf("make signing key: %w", err)
+		return nil, i18n.Errorf("generate signing key: %w", err)
 	}
 	return key, nil
 }
 
-// The names in a vault.
+// Object names and prefixes in a vault.
 const (
 	readmeKey    = "README.txt"
 	keysKey      = "vault-keys/" // one object per verification key
@@ -117,17 +119,17 @@ const (
 	tryPrefix    = "try."
 )
 
-// The parts of a control plane's backup.
+// The parts of a control plane backup.
 const (
 	SnapshotPart = "etcd.snapshot"
 	BundlePart   = "bundle.tar"
 )
 
-const maxDocument = 64 << 20 // bytes; a manifest holds 64 per 4 MiB of backup
+const maxDocument = 64 << 20 // in bytes; a manifest needs a 64-byte digest per 4 MiB of backup
 
 func key(id, name string) string { return backupsKey + id + "/" + name }
 
-// split takes a key of a backup apart.
+// split splits an object key into the backup's ID and the object's name.
 func split(k string) (id, name string, ok bool) {
 	rest, ok := strings.CutPrefix(k, backupsKey)
 	if !ok {
@@ -137,15 +139,15 @@ func split(k string) (id, name string, ok bool) {
 	return id, name, ok && !strings.Contains(name, "/") && catalog.CheckName(id) == nil
 }
 
-// stamp makes a name unique: the time, and randomness against others.
+// stamp returns a unique suffix for a name: the current time and random bytes.
 func (v *Vault) stamp() string {
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // never fails
 	return fmt.Sprintf("%d-%s", v.cfg.Now().UnixMilli(), hex.EncodeToString(b[:]))
 }
 
-// each asks all targets at the same time and waits for them, for one that does
-// not answer no longer than Quiet. Its late answer is dropped.
+// each calls do for all targets concurrently and returns the results by target name. A target that
+// takes longer than Config.IdleTimeout gets a timeout error, and its late result is discarded.
 func (v *Vault) each(ctx context.Context, do func(ctx context.Context, t target.Target) error) map[string]error {
 	return v.eachWithin(ctx, v.cfg.Quiet, do)
 }
@@ -158,29 +160,29 @@ func (v *Vault) eachWithin(ctx context.Context, limit time.Duration, do func(ctx
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	answers := make(chan answer, len(v.cfg.Targets))
-	said := map[string]error{}
+	errs := map[string]error{}
 	for _, t := range v.cfg.Targets {
-		said[t.Name()] = i18n.Errorf("target %s does not answer within %s", t.Name(), limit)
+		errs[t.Name()] = i18n.Errorf("target %s did not respond within %s", t.Name(), limit)
 		go func() { answers <- answer{t.Name(), do(ctx, t)} }()
 	}
 	for range v.cfg.Targets {
 		select {
 		case a := <-answers:
-			said[a.name] = a.err
+			errs[a.name] = a.err
 		case <-ctx.Done():
-			return said
+			return errs
 		}
 	}
-	return said
+	return errs
 }
 
-// putDoc writes a small document, the same twice is no error.
+// putDoc writes a small document and verifies it. Writing the same content again is not an error.
 func putDoc(ctx context.Context, t target.Target, k string, b []byte, until time.Time) error {
-	passing := strings.HasPrefix(k, tryPrefix)
+	temporary := strings.HasPrefix(k, tryPrefix)
 	if _, name, ok := split(k); ok {
-		passing = isMark(name) || strings.HasPrefix(name, holdPrefix)
+		temporary = isMarker(name) || strings.HasPrefix(name, holdPrefix)
 	}
-	err := t.Put(ctx, k, bytes.NewReader(b), target.PutOptions{RetainUntil: until, Passing: passing})
+	err := t.Put(ctx, k, bytes.NewReader(b), target.PutOptions{RetainUntil: until, Passing: temporary})
 	if err != nil && !errors.Is(err, target.ErrExists) {
 		return err
 	}
@@ -194,9 +196,9 @@ func putDoc(ctx context.Context, t target.Target, k string, b []byte, until time
 	return nil
 }
 
-var errReadBack = i18n.Errorf("what is read back is not what was written")
+var errReadBack = i18n.Errorf("the data read back differs from what was written")
 
-// trusted gives the keys that count, and whether they come from the vault.
+// trusted returns the verification keys to use, and where they come from.
 func (v *Vault) trusted(ctx context.Context) ([]ed25519.PublicKey, catalog.Trust) {
 	if len(v.cfg.Trusted) > 0 {
 		return v.cfg.Trusted, catalog.TrustConfigured
@@ -204,9 +206,9 @@ func (v *Vault) trusted(ctx context.Context) ([]ed25519.PublicKey, catalog.Trust
 	return v.Keys(ctx), catalog.TrustVault
 }
 
-// Keys gives the verification keys that lie in the vault, of all machines that
-// have prepared it, in order of their names. Whoever can write there can put his
-// own. A target that does not answer is passed over.
+// Keys returns the verification keys stored in the vault, sorted by ID. Every host that has prepared
+// the vault has one there, but anyone with write access can add another. Unreachable targets are
+// skipped.
 func (v *Vault) Keys(ctx context.Context) []ed25519.PublicKey {
 	var mu sync.Mutex
 	found := map[string]ed25519.PublicKey{}
@@ -240,8 +242,8 @@ func (v *Vault) target(name string) (target.Target, bool) {
 	return nil, false
 }
 
-// signAll signs a document and writes it to every target that is said to hold
-// the backup; one that took it is enough.
+// signAll signs a document and writes it to every target that has the backup's manifest. It
+// succeeds if at least one write does.
 func (v *Vault) signAll(ctx context.Context, id, name string, kind catalog.Kind, doc any) error {
 	b, err := catalog.Sign(kind, doc, v.cfg.Signer)
 	if err != nil {
@@ -262,36 +264,36 @@ func (v *Vault) signAll(ctx context.Context, id, name string, kind catalog.Kind,
 		took++
 	}
 	if took == 0 {
-		return i18n.Errorf("write %s of backup %s: no target took it: %w", kind, id, errors.Join(failed...))
+		return i18n.Errorf("write %s of backup %s: failed on every target: %w", kind, id, errors.Join(failed...))
 	}
 	return nil
 }
 
-// mark is what lock.* and drop.json hold, mostly for people.
-type mark struct {
+// marker is the content of lock.* and drop.json. Most of it is only informational.
+type marker struct {
 	Who     string    `json:"who"`
 	Why     string    `json:"why"`
 	At      time.Time `json:"at"`
 	Until   time.Time `json:"until,omitzero"`
-	Process string    `json:"process,omitempty"` // whose upload it is, see process
+	Process string    `json:"process,omitempty"` // the uploading process; see processID
 }
 
-func (m mark) bytes() []byte {
+func (m marker) bytes() []byte {
 	b, err := json.MarshalIndent(m, "", "  ")
-	if err != nil { // strings and times
+	if err != nil { // cannot happen with strings and times
 		return nil
 	}
 	return append(b, '\n')
 }
 
-// counting tells Progress what passes.
-type counting struct {
+// progressReader reports the bytes that it reads to Config.Progress.
+type progressReader struct {
 	io.Reader
 	v              *Vault
 	target, object string
 }
 
-func (c counting) Read(p []byte) (int, error) {
+func (c progressReader) Read(p []byte) (int, error) {
 	n, err := c.Reader.Read(p)
 	if n > 0 {
 		c.v.cfg.Progress(c.target, c.object, int64(n))

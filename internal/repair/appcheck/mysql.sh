@@ -1,4 +1,4 @@
-# Runs in the pod. The variables are those of the usual images.
+# Runs in the pod. The environment variables are those of the common MySQL and MariaDB images.
 set -e
 password="${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}" file="${MARIADB_ROOT_PASSWORD_FILE:-$MYSQL_ROOT_PASSWORD_FILE}"
 [ -z "$file" ] || password=$(cat "$file")
@@ -6,7 +6,8 @@ export MYSQL_PWD="${MYSQL_PWD:-$password}"
 client=$(command -v mariadb || echo mysql)
 sql() { "$client" -uroot --batch --raw --skip-column-names "$@"; }
 
-# Some images lack the program, which does no more than this. Neither fails on damage.
+# Some images lack mysqlcheck, so run CHECK TABLE directly there. Both exit with 0 on a
+# corrupt table, so the output is searched for errors.
 if check=$(command -v mariadb-check || command -v mysqlcheck); then
   said=$("$check" -uroot --all-databases --check --silent)
 else

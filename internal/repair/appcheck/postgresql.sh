@@ -1,5 +1,5 @@
-# Runs in the pod. Each database is checked in one transaction that is rolled back, the
-# extension amcheck with it. The variables are those of the usual images.
+# Runs in the pod. Each database is checked in one transaction that is rolled back, which also
+# removes the amcheck extension. The environment variables are those of the common images.
 set -e
 export PGUSER="${PGUSER:-${POSTGRES_USER:-postgres}}" PGCONNECT_TIMEOUT=10
 password="${POSTGRES_PASSWORD:-$POSTGRESQL_PASSWORD}" file="$POSTGRES_PASSWORD_FILE"

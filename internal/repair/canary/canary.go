@@ -1,6 +1,6 @@
-// Package canary is a workload that tries the way of all others: Deployment, pod, Service,
-// DNS name, ingress. It needs no registry: its image is that of the sandboxes, and its
-// program is Salvor's own on the node.
+// Package canary defines a test workload that exercises what real workloads depend on: a Deployment,
+// a pod, a Service, DNS and ingress. It needs no image registry, because it uses the sandbox (pause)
+// image and mounts the Salvor binary from the node.
 package canary
 
 import (
@@ -20,46 +20,59 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Where it lives, and the label of all its objects.
+// The canary's namespace, the label on all of its objects, and the port that it listens on.
 const (
 	Namespace = "kube-system"
 	Label     = "salvor-canary"
 	Port      = 8080
 )
 
-// Way is what a canary's pod tries, in this order; what a cluster lacks is empty.
+// Way lists the addresses that a canary pod tests, in order. A field is empty if the cluster does
+// not have that component.
 type Way struct {
 	Name string `json:"name"`
-	// Service is the address of its own, DNS its name.
+	// Service is the address of the canary's own Service, and DNS is that Service's DNS name.
 	Service string `json:"service"`
 	DNS     string `json:"dns,omitempty"`
-	// Ingress is the address of the controller's service, which lies in IngressNamespace.
+	// Ingress is the address of the ingress controller's Service, which is in IngressNamespace.
 	Ingress          string `json:"ingress,omitempty"`
 	IngressNamespace string `json:"ingressNamespace,omitempty"`
 }
 
-// Walked is how far a pod has come.
+// Result is the outcome of a canary pod's tests.
 type Walked struct {
 	Way
-	// Broken is the layer that has failed; empty where none has.
+	// Broken is the layer that failed, or empty if all passed.
 	Broken kube.Layer `json:"broken,omitempty"`
 	Why    string     `json:"why,omitempty"`
-	// Partly tells that some tries got through.
+	// WhyText is Why as a translatable message.
+	WhyText i18n.Text `json:"whyText,omitzero"`
+	// Partly is true if some requests to the broken layer succeeded.
 	Partly bool `json:"partly,omitempty"`
 }
 
-// Handler answers with the canary's name, and at /walk with a Walked.
+// Explain returns why a layer failed, for printing.
+func (w Walked) Explain() i18n.Text {
+	if w.WhyText.String() != w.Why {
+		return i18n.Verbatim(w.Why)
+	}
+	return w.WhyText
+}
+
+// Handler responds with the canary's name. At /walk, it runs the tests and returns a Result.
 func Handler(w Way) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/", func(out http.ResponseWriter, _ *http.Request) { fmt.Fprint(out, w.Name) })
-	mux.HandleFunc("/walk", func(out http.ResponseWriter, r *http.Request) { _ = json.NewEncoder(out).Encode(w.walk(r.Context())) }) // the asker is gone
+	mux.HandleFunc("/walk", func(out http.ResponseWriter, r *http.Request) {
+		_ = json.NewEncoder(out).Encode(w.testAll(r.Context()))
+	}) // an error means that the client has disconnected
 	return mux
 }
 
-// tries is how often each is asked: behind one address are several pods.
+// tries is the number of requests per address, because an address can lead to several pods.
 const tries = 6
 
-func (w Way) walk(ctx context.Context) Walked {
+func (w Way) testAll(ctx context.Context) Walked {
 	for _, leg := range []struct {
 		layer   kube.Layer
 		address string
@@ -74,21 +87,21 @@ func (w Way) walk(ctx context.Context) Walked {
 		case leg.layer == kube.LayerIngress && errors.Is(err, errGuarded):
 			w.Ingress = ""
 		case err != nil:
-			return Walked{w, leg.layer, err.Error(), slices.Contains(failed, nil)}
+			return Walked{Way: w, Broken: leg.layer, Why: err.Error(), WhyText: i18n.ErrorText(err), Partly: slices.Contains(failed, nil)}
 		}
 	}
 	return Walked{Way: w}
 }
 
-// errGuarded is a server that wants HTTPS, a login, the PROXY protocol or another source.
-var errGuarded = i18n.Errorf("it lets no plain request in")
+// errGuarded means that a server requires HTTPS, a login, the PROXY protocol or another source address.
+var errGuarded = i18n.Errorf("plain HTTP requests are rejected")
 
 func (w Way) try(ctx context.Context, address string) error {
-	switch status, said, err := get(ctx, "http://"+address, w.host(), 3*time.Second); {
+	switch status, body, err := get(ctx, "http://"+address, w.host(), 3*time.Second); {
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), status >= 300 && status < 500 && status != http.StatusNotFound:
 		return i18n.Errorf("%s: %w", address, errGuarded)
-	case err == nil && string(said) != w.Name:
-		return i18n.Errorf("%s answers with status %d, and not for the canary", address, status)
+	case err == nil && string(body) != w.Name:
+		return i18n.Errorf("%s responded with status %d, but the response is not from the canary", address, status)
 	default:
 		return err
 	}
@@ -96,11 +109,11 @@ func (w Way) try(ctx context.Context, address string) error {
 
 func (w Way) host() string { return w.Name + ".invalid" }
 
-// Ask has the pod at an address walk.
+// Ask runs the tests in the canary pod at address.
 func Ask(ctx context.Context, address string) (w Walked) {
-	_, said, err := get(ctx, "http://"+address+"/walk", "", 12*time.Second)
-	if err = cmp.Or(err, json.Unmarshal(said, &w)); err != nil {
-		return Walked{Broken: kube.LayerNetwork, Why: err.Error()}
+	_, body, err := get(ctx, "http://"+address+"/walk", "", 12*time.Second)
+	if err = cmp.Or(err, json.Unmarshal(body, &w)); err != nil {
+		return Walked{Broken: kube.LayerNetwork, Why: err.Error(), WhyText: i18n.ErrorText(err)}
 	}
 	return w
 }
@@ -118,6 +131,6 @@ func get(ctx context.Context, at, name string, limit time.Duration) (int, []byte
 		return 0, nil, i18n.Errorf("%s: %w", at, err)
 	}
 	defer res.Body.Close()
-	said, err := io.ReadAll(io.LimitReader(res.Body, 1<<16))
-	return res.StatusCode, said, err
+	body, err := io.ReadAll(io.LimitReader(res.Body, 1<<16))
+	return res.StatusCode, body, err
 }

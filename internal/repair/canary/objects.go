@@ -20,7 +20,7 @@ func ref(group, resource, name string) edit.Ref {
 	return edit.Ref{Group: group, Resource: resource, Namespace: Namespace, Name: name}
 }
 
-// Resources are all of which a canary has objects, owners first.
+// Resources returns the resources in which a canary has objects, owners first.
 func Resources() []edit.Ref {
 	return []edit.Ref{ref(networking, "ingresses", ""), ref("", "services", ""), ref("apps", "deployments", ""), ref("apps", "replicasets", ""),
 		ref("", "pods", ""), ref("discovery.k8s.io", "endpointslices", ""), ref(networking, "networkpolicies", "")}
@@ -32,13 +32,15 @@ func (w Way) add(at edit.Ref, spec object) edit.Edit {
 	return edit.Edit{Op: edit.Add, Object: at, Body: object{"metadata": object{"name": at.Name, "labels": w.labels()}, "spec": spec}}
 }
 
-// AddService comes first: the pods are told its address.
+// AddService returns the edit that creates the Service. It comes first, because the pods need the
+// Service's address.
 func (w Way) AddService() edit.Edit {
 	return w.add(ref("", "services", w.Name), object{"selector": w.labels(), "ports": []object{{"port": 80, "targetPort": Port}}})
 }
 
-// Find completes the way from a cluster's services and ingress classes, and gives what
-// opens it. Only a controller inside the cluster is tried: others order load balancers.
+// Find fills in the addresses from the cluster's Services and IngressClasses, and returns the edits
+// that let traffic reach the canary. It tests only an ingress controller that runs in the cluster,
+// because others would provision a load balancer.
 func (w *Way) Find(services, classes []object) []edit.Edit {
 	out := []edit.Edit{w.add(ref(networking, "networkpolicies", w.Name), object{"podSelector": object{"matchLabels": w.labels()}, "ingress": []object{{}}, "egress": []object{{}}})}
 	for _, s := range services {
@@ -58,7 +60,7 @@ func (w *Way) Find(services, classes []object) []edit.Edit {
 	return out
 }
 
-// classOf gives the class that a service's controller serves, where that is beyond doubt.
+// classOf returns the IngressClass of a Service's controller, or "" unless exactly one matches.
 func classOf(service string, classes []object) string {
 	var found []string
 	for _, c := range classes {
@@ -74,9 +76,10 @@ func classOf(service string, classes []object) string {
 	return found[0]
 }
 
-// AddPod is the pod for one node, on which Salvor's program lies at a path.
+// AddPod returns the edit that creates the pod for one node. program is the path of the Salvor
+// binary on that node.
 func (w Way) AddPod(node, program, image string) edit.Edit {
-	way, _ := json.Marshal(w) // strings
+	way, _ := json.Marshal(w) // cannot fail: all fields are strings
 	on := object{"nodeSelectorTerms": []object{{"matchFields": []object{{"key": "metadata.name", "operator": "In", "values": []string{node}}}}}}
 	return w.add(ref("", "pods", w.Name), object{
 		"affinity":    object{"nodeAffinity": object{"requiredDuringSchedulingIgnoredDuringExecution": on}},
@@ -88,7 +91,7 @@ func (w Way) AddPod(node, program, image string) edit.Edit {
 				"seLinuxOptions": object{"type": "spc_t"}}}}})
 }
 
-// AddDeployment is the nth Deployment, of one such pod.
+// AddDeployment returns the edit that creates the nth Deployment, with one replica of pod.
 func (w Way) AddDeployment(n int, pod edit.Edit) edit.Edit {
 	labels := object{Label: w.Name, Label + "-number": strconv.Itoa(n)}
 	return w.add(ref("apps", "deployments", fmt.Sprint(w.Name, "-", n)), object{"selector": object{"matchLabels": labels},

@@ -12,10 +12,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// NewCA makes a root of ten years in the place of another, with a key of the same kind. Its
-// name tells the two apart.
+// NewCA creates a root CA to replace old. It is valid for ten years and has the same key type. Its
+// common name includes the creation time, to distinguish it from the old CA.
 func NewCA(old *x509.Certificate, now time.Time) (pki.Pair, error) {
-	key, err := likeKey(old.PublicKey)
+	key, err := generateKeyLike(old.PublicKey)
 	if err != nil {
 		return pki.Pair{}, err
 	}
@@ -27,7 +27,7 @@ func NewCA(old *x509.Certificate, now time.Time) (pki.Pair, error) {
 	return pki.Pair{Cert: PEM(der), Key: private}, errors.Join(err, failed)
 }
 
-// CrossSign vouches for another CA: who trusts only the signer accepts that one's servers.
+// CrossSign signs another CA's certificate, so that clients that trust only s accept that CA's servers.
 func (s Signer) CrossSign(ca *x509.Certificate) ([]byte, error) {
 	c := &x509.Certificate{RawSubject: ca.RawSubject, SubjectKeyId: ca.SubjectKeyId, NotBefore: ca.NotBefore, NotAfter: s.Certificate.NotAfter,
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: ca.KeyUsage}
@@ -35,20 +35,20 @@ func (s Signer) CrossSign(ca *x509.Certificate) ([]byte, error) {
 	return PEM(der), err
 }
 
-// PEM writes a certificate.
+// PEM encodes a DER certificate as PEM.
 func PEM(der []byte) []byte { return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}) }
 
-// HoldsKey tells whether a file holds the private key of a certificate.
+// HoldsKey reports whether a PEM file contains the private key of c.
 func HoldsKey(file []byte, c *x509.Certificate) bool {
 	key, err := privateKey(file)
 	return err == nil && samePublic(key.Public(), c.PublicKey)
 }
 
-// NewKey makes a private key of the same kind as another; both are PEM.
+// NewKey generates a private key of the same type as like. Both are PEM.
 func NewKey(like []byte) ([]byte, error) {
 	key, err := privateKey(like)
 	if err == nil {
-		key, err = likeKey(key.Public())
+		key, err = generateKeyLike(key.Public())
 	}
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func NewKey(like []byte) ([]byte, error) {
 	return keyPEM(key)
 }
 
-// PublicKey gives that of a private one; both are PEM.
+// PublicKey returns the public key of a private key. Both are PEM.
 func PublicKey(private []byte) ([]byte, error) {
 	key, err := privateKey(private)
 	if err != nil {

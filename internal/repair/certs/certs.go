@@ -1,6 +1,5 @@
-// Package certs lists the certificates of a control plane on one machine, decides
-// which of them are renewed, and makes their successors. It writes no file, and no
-// private key that it reads leaves it.
+// Package certs lists the control plane certificates on a host, decides which to renew, and issues
+// their replacements. It writes no files, and never returns a private key that it has read.
 package certs
 
 import (
@@ -8,98 +7,116 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// Machine is one host's answer.
+// HostReport is the result of listing one host's certificates.
 type Machine struct {
 	Host string `json:"host"`
-	// Why tells why it has no list; then it lacks its time and all that belongs to a list.
+	// Why explains in English why the host has no list. In that case, the time and all other
+	// fields of the list are absent.
 	Why string `json:"why,omitempty"`
-	// Gone tells that the configuration has given it up.
+	// WhyText is Why as a translatable message. It can be absent even if Why is set.
+	WhyText i18n.Text `json:"whyText,omitzero"`
+	// Gone is true if the host is marked as gone in the configuration.
 	Gone bool `json:"gone,omitempty"`
-	// Behind is how much its clock is behind the asking machine's; negative when it
+	// Behind is how far the host's clock is behind the coordinator's. It is negative if the clock
 	// is ahead.
 	Behind cluster.Duration `json:"behind,omitzero"`
 	*List
 }
 
-// List is what one machine has.
+// Explain returns why the host has no list, for printing.
+func (m Machine) Explain() i18n.Text { return explain(m.Why, m.WhyText) }
+
+// explain returns text, unless why was set or changed without it.
+func explain(why string, text i18n.Text) i18n.Text {
+	if text.String() != why {
+		return i18n.Verbatim(why)
+	}
+	return text
+}
+
+// List is the certificates of one host.
 type List struct {
-	// At is what the machine's own clock said: its programs judge by it.
+	// At is the time on the host's clock, which its components use to check validity.
 	At           time.Time     `json:"at"`
 	Certificates []Certificate `json:"certificates"`
-	// Ports are those that answered, with what they show.
+	// Ports are the TLS ports that responded, with the certificates that they present.
 	Ports []Port `json:"ports,omitempty"`
-	// Unread are files that are named and could not be read.
+	// Unread are the referenced files that could not be read.
 	Unread []Unread `json:"unread,omitempty"`
-	// Validity is how long kubeadm lets certificates live: certificateValidityPeriod,
-	// where a file here says it.
+	// Validity is kubeadm's certificateValidityPeriod, if a file on this host sets it.
 	Validity cluster.Duration `json:"validity,omitzero"`
 }
 
-// Certificate is one that lies in a file. Its source is the path by which programs know
-// it, and its use "ca", "server" or "client"; whether it is a stranger is not asked.
+// Certificate is a certificate in a file. Its source is the path that components are configured
+// with, and its use is "ca", "server" or "client". Whether it is a stranger is not checked.
 type Certificate struct {
 	cluster.Certificate
-	// Embedded tells that the file is a kubeconfig.
+	// Embedded is true if the file is a kubeconfig.
 	Embedded bool `json:"embedded,omitempty"`
-	// File is where it really lies, if its source is a link.
+	// File is the real path, if the source is a symbolic link.
 	File string `json:"file,omitempty"`
-	// Digest is the sha256 of the file as a whole.
+	// Digest is the SHA-256 of the whole file.
 	Digest string `json:"digest"`
-	// PublicKey is the sha256 of its public key: a CA that was renewed keeps it.
+	// PublicKey is the SHA-256 of the public key. It stays the same when a CA is renewed.
 	PublicKey string `json:"publicKey"`
-	// Key is the file of its private key; empty when it is not on this machine.
+	// Key is the path of the private key, or empty if the key is not on this host.
 	Key string `json:"key,omitempty"`
-	// WrongKey tells that what lies there is not its key, or nothing: its program is
-	// told to look there.
+	// WrongKey is true if the configured key file is missing or does not match the certificate.
 	WrongKey bool `json:"wrongKey,omitempty"`
-	// Signer is the file of the CA that signed it; empty when it is not on this
-	// machine.
+	// Signer is the path of the issuing CA's certificate, or empty if that is not on this host.
 	Signer string `json:"signer,omitempty"`
-	// SignerPublicKey is the public key of that CA, as PublicKey.
+	// SignerPublicKey is the SHA-256 of the issuing CA's public key.
 	SignerPublicKey string `json:"signerPublicKey,omitempty"`
-	// DER is the certificate itself, where another machine has to sign its successor.
+	// DER is the certificate itself. It is set if another host has to sign its replacement.
 	DER []byte `json:"der,omitempty"`
-	// SelfSigned tells that a program made it for itself, as kubelets do, or that it
-	// is a root.
+	// SelfSigned is true for a root CA, and for a certificate that a component generated for
+	// itself, as kubelets do.
 	SelfSigned bool `json:"selfSigned,omitempty"`
-	// Users are the programs that it is configured for.
+	// Users are the components that are configured to use the certificate.
 	Users []User `json:"users,omitempty"`
 }
 
-// User is a program that a certificate is configured for.
+// User is a component that is configured to use a certificate.
 type User struct {
 	Program string `json:"program"`
-	// Reloads tells that it takes a renewed one by itself.
+	// Reloads is true if the component picks up a renewed certificate without a restart.
 	Reloads bool `json:"reloads"`
-	// Former tells that it still works with the one before: it has to be restarted.
+	// Former is true if the component still uses the previous certificate and needs a restart.
 	Former bool `json:"former,omitempty"`
 }
 
-// Port is what a program shows its clients.
+// Port is a TLS port of a component.
 type Port struct {
 	Program string `json:"program"`
 	URL     string `json:"url"`
-	// Certificate is what it shows.
+	// Certificate is the certificate that the port presents.
 	Certificate cluster.Certificate `json:"certificate"`
-	// File is that of the certificate which it ought to show; empty when the program
-	// makes its own.
+	// File is the path of the certificate that the port should present. It is empty if the
+	// component generates its own.
 	File string `json:"file,omitempty"`
-	// Former tells that it shows another one than lies there.
+	// Former is true if the port presents a different certificate than the one in the file.
 	Former bool `json:"former,omitempty"`
 }
 
 // Unread is a file that could not be read.
 type Unread struct {
 	Path string `json:"path"`
-	Why  string `json:"why"`
-	// Denied tells that another user could read it.
+	// Why is the error, in English.
+	Why string `json:"why"`
+	// WhyText is Why as a translatable message.
+	WhyText i18n.Text `json:"whyText,omitzero"`
+	// Denied is true if the error was a lack of permission.
 	Denied bool `json:"denied,omitempty"`
 }
 
-// Place is the file in which a certificate really lies.
+// Explain returns why the file could not be read, for printing.
+func (u Unread) Explain() i18n.Text { return explain(u.Why, u.WhyText) }
+
+// RealPath returns the path of the certificate's file, after following symbolic links.
 func (c Certificate) Place() string {
 	if c.File != "" {
 		return c.File
@@ -107,23 +124,23 @@ func (c Certificate) Place() string {
 	return c.Source
 }
 
-// CA tells whether it signs others.
+// CA reports whether c is a CA certificate.
 func (c Certificate) CA() bool { return c.Use == useCA }
 
-// What a certificate is for.
+// The uses of a certificate.
 const (
 	useCA     = "ca"
 	useServer = "server"
 	useClient = "client"
 )
 
-// State judges a certificate by the machine's own clock.
+// State returns a certificate's validity state according to the host's clock.
 func (l List) State(c cluster.Certificate, within time.Duration) pki.State {
 	return pki.Judge(c, l.At, within)
 }
 
-// Restart names the programs that work with a certificate from before, or with an
-// expired one of their own making, in the order in which they may be restarted.
+// Restart returns the components that still use a replaced certificate, or an expired one that they
+// generated themselves, in the order in which to restart them.
 func (l List) Restart() []string {
 	var out []string
 	add := func(program string) {
@@ -139,7 +156,7 @@ func (l List) Restart() []string {
 		}
 	}
 	for _, p := range l.Ports {
-		// One that a program made for itself is made anew at its start.
+		// A component that generates its own certificate does so again when it starts.
 		if p.Former || p.File == "" && l.State(p.Certificate, 0) == pki.Expired {
 			add(p.Program)
 		}
@@ -148,11 +165,11 @@ func (l List) Restart() []string {
 	return out
 }
 
-// order is that in which a control plane's programs are started.
+// order returns a component's position in the control plane's start order.
 func order(program string) int {
 	return slices.Index([]string{programEtcd, programAPIServer, programControllers, programScheduler, programKubelet}, program)
 }
 
-// ClocksApart is how far a host's clock may be from ours before nothing is renewed
-// that it judges.
+// MaxClockSkew is the largest difference between a host's clock and the coordinator's that still
+// allows a renewal.
 const ClocksApart = time.Minute

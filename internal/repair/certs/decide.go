@@ -11,114 +11,117 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// Renewal is one file whose certificate is renewed.
+// Renewal describes the renewal of the certificate in one file.
 type Renewal struct {
-	// Path is where the file really lies, and Digest the sha256 that it had: another
-	// one there is somebody's who came first.
+	// Path is the file's real path, and Digest its SHA-256 at planning time. A different digest
+	// means that the file has been changed since.
 	Path   string `json:"path"`
 	Digest string `json:"digest"`
-	// Key is the file of the private key; the same where both lie in one, and empty
-	// for a kubeconfig.
+	// Key is the path of the private key. It equals Path if one file holds both, and is empty for
+	// a kubeconfig.
 	Key string `json:"key,omitempty"`
-	// Own tells that a program made it for itself, without a CA that lasts.
+	// Own is true if a component generated the certificate itself, so there is no CA to sign with.
 	Own bool `json:"own,omitempty"`
-	// Signer and SignerKey are the files of the CA, on the machine that signs.
+	// Signer and SignerKey are the paths of the CA's certificate and key on the signing host.
 	Signer    string `json:"signer,omitempty"`
 	SignerKey string `json:"signerKey,omitempty"`
-	// Lifetime is how long kubeadm is told to let certificates live, where it is told.
+	// Lifetime is kubeadm's configured certificate validity period, if there is one.
 	//
-	// 0: see Lifetime.
+	// If it is zero, the function Lifetime chooses a period.
 	Lifetime cluster.Duration `json:"lifetime,omitzero"`
-	// Old is the certificate itself (DER), where another machine signs.
+	// Old is the current certificate in DER. It is set if another host signs.
 	Old []byte `json:"old,omitempty"`
-	// As is the name for which it is made instead: that of a kubelet whose machine could not
-	// be asked.
+	// As replaces the common name. It is used to issue a certificate for the kubelet of an
+	// unreachable host.
 	As string `json:"as,omitempty"`
 }
 
-// Task is what is renewed on one host.
+// Task is the renewals for one host.
 type Task struct {
 	Host  string
 	Files []Renewal
-	// From is the host that signs, if it is another: a worker has no CA's key.
+	// From is the signing host, if it differs from Host. Workers do not have the CA's key.
 	From string
-	// Restart are the programs that do not take the new files by themselves, in the
-	// order in which they may be restarted.
+	// Restart lists the components that do not reload the new files, in restart order.
 	Restart []string
-	// Unseen tells that the host could not be asked: what is made for it stays on From.
+	// Unseen is true if Host was unreachable. Its new files then stay on From.
 	Unseen bool
 }
 
-// Reason says why nothing may be renewed.
+// Reason is why a renewal is refused or a file is skipped.
 type Reason string
 
-// The reasons; package say has the sentences, with what to do instead.
+// The reasons. Package i18n has their messages, which say what to do instead.
 const (
-	// WrongClock: a host's clock is not that of the others. Args: by how much.
+	// WrongClock means that a host's clock is off. Argument: by how much.
 	WrongClock Reason = "clock"
-	// NotYet: a certificate is not valid yet. Args: its path, from when on.
+	// NotYet means that a certificate is not valid yet. Arguments: its path, its start time.
 	NotYet Reason = "not-yet-valid"
-	// CAExpired: the CA has ended itself. Args: its path, when.
+	// CAExpired means that the CA itself has expired. Arguments: its path, its expiry time.
 	CAExpired Reason = "ca-expired"
-	// CANotYet: the CA is not valid yet. Args: its path, from when on.
+	// CANotYet means that the CA is not valid yet. Arguments: its path, its start time.
 	CANotYet Reason = "ca-not-yet-valid"
-	// NoKey: no host has the CA's private key. Args: the certificate, its issuer.
+	// NoKey means that no host has the CA's private key. Arguments: the certificate, its issuer.
 	NoKey Reason = "ca-without-key"
-	// Denied: a file may not be read. Args: path, why.
+	// Denied means that permission to read a file was denied. Arguments: the path, the error.
 	Denied Reason = "denied"
-	// Missing: a file that programs name is gone or broken: there is nothing to go by.
-	// Args: path, why. It does not stand in the way of others.
+	// Missing means that a referenced file is missing or invalid, so there is no certificate to
+	// model a new one on. Arguments: the path, the error. It does not block other renewals.
 	Missing Reason = "missing"
-	// Keyless: nothing here has the private key or names its file, so nobody uses the
-	// certificate. Args: path. It does not stand in the way of others.
+	// Keyless means that the certificate's private key is neither present nor configured, so
+	// nothing uses it. Argument: the path. It does not block other renewals.
 	Keyless Reason = "keyless"
-	// Foreign: no program of the control plane uses the certificate, and it is somebody's
-	// own access, made by a program for itself, or of a CA that is not at hand. Args: path.
-	// It does not stand in the way of others.
+	// Foreign means that the certificate is not Salvor's to renew: it is a user's own credential,
+	// is self-signed and not a kubelet's, or is unused and its CA is unavailable. Argument: the
+	// path. It does not block other renewals.
 	Foreign Reason = "foreign"
 )
 
-// Refusal is one reason, with where it was found.
+// Refusal is a Reason, with the host and the details that it applies to.
 type Refusal struct {
 	Reason Reason
 	Host   string
 	Args   []string
+	// Cause, if set, is the last argument as a translatable message.
+	Cause i18n.Text
 }
 
-// Text says it, with what to do instead.
+// Text returns the message, including what to do instead.
 func (r Refusal) Text() i18n.Text {
 	args := []any{r.Host}
 	for _, a := range r.Args {
 		args = append(args, a)
 	}
+	if !r.Cause.IsZero() {
+		args[len(args)-1] = r.Cause
+	}
 	return i18n.New("certs.refused."+string(r.Reason), args...)
 }
 
-// Decision is what a renewal would do. With a refusal it does nothing.
+// Decision is what a renewal would do. If there is any refusal, there are no tasks.
 type Decision struct {
 	Tasks    []Task
 	Refusals []Refusal
-	// Left are files that are left as they are, with the reason.
+	// Left are the skipped files, with the reasons.
 	Left []Refusal
 }
 
-// Decide chooses what is renewed: every certificate that has expired or ends within
-// the given time, whoever holds it, CAs excepted. Machines without a list are passed
-// over: who asks tells of them.
-func Decide(machines []Machine, within time.Duration) Decision {
-	d := decider{machines: machines, within: within}
-	for _, m := range machines {
+// Decide selects every certificate that has expired or expires within the given time, except CAs.
+// It skips hosts without a list; the caller reports those.
+func Decide(hosts []Machine, within time.Duration) Decision {
+	d := decider{hosts: hosts, within: within}
+	for _, m := range hosts {
 		if m.List == nil {
 			continue
 		}
 		if off := time.Duration(m.Behind); off.Abs() > ClocksApart {
-			d.refuse(WrongClock, m, off.Abs().String()) // by a wrong clock anything may look due, or nothing
+			d.refuse(WrongClock, m, off.Abs().String()) // with a wrong clock, expiry cannot be determined
 		}
 		for _, u := range m.Unread {
 			if u.Denied {
-				d.refuse(Denied, m, u.Path, u.Why)
+				d.addRefusal(Refusal{Reason: Denied, Host: m.Host, Args: []string{u.Path, u.Why}, Cause: u.Explain()})
 			} else {
-				d.out.Left = append(d.out.Left, Refusal{Missing, m.Host, []string{u.Path, u.Why}})
+				d.out.Left = append(d.out.Left, Refusal{Reason: Missing, Host: m.Host, Args: []string{u.Path, u.Why}, Cause: u.Explain()})
 			}
 		}
 		for _, c := range m.Certificates {
@@ -134,14 +137,18 @@ func Decide(machines []Machine, within time.Duration) Decision {
 }
 
 type decider struct {
-	machines []Machine
-	within   time.Duration
-	out      Decision
+	hosts  []Machine
+	within time.Duration
+	out    Decision
 }
 
 func (d *decider) refuse(why Reason, m Machine, args ...string) {
-	r := Refusal{why, m.Host, args}
-	if !slices.ContainsFunc(d.out.Refusals, func(o Refusal) bool { return o.Reason == why && o.Host == m.Host && slices.Equal(o.Args, args) }) {
+	d.addRefusal(Refusal{Reason: why, Host: m.Host, Args: args})
+}
+
+// addRefusal records a refusal, unless it is a duplicate.
+func (d *decider) addRefusal(r Refusal) {
+	if !slices.ContainsFunc(d.out.Refusals, func(o Refusal) bool { return o.Reason == r.Reason && o.Host == r.Host && slices.Equal(o.Args, r.Args) }) {
 		d.out.Refusals = append(d.out.Refusals, r)
 	}
 }
@@ -149,9 +156,9 @@ func (d *decider) refuse(why Reason, m Machine, args ...string) {
 func (d *decider) leaf(m Machine, c Certificate) {
 	state := m.State(c.Certificate, d.within)
 	due := state == pki.Expired || state == pki.Expiring
-	if why := d.leftAlone(m, c); why != "" {
+	if why := d.skipReason(m, c); why != "" {
 		if due {
-			d.out.Left = append(d.out.Left, Refusal{why, m.Host, []string{c.Source}})
+			d.out.Left = append(d.out.Left, Refusal{Reason: why, Host: m.Host, Args: []string{c.Source}})
 		}
 		return
 	}
@@ -165,7 +172,7 @@ func (d *decider) leaf(m Machine, c Certificate) {
 		host, ca, ok := d.signer(m, c)
 		switch {
 		case !ok:
-			return // a CA that has ended is in the way of what is still valid, too
+			return // signer recorded a refusal: an invalid CA blocks the renewal even if c is not due
 		case !due:
 			return
 		case host == "":
@@ -185,8 +192,8 @@ func (d *decider) leaf(m Machine, c Certificate) {
 	}
 }
 
-// leftAlone says why a certificate is none of this renewal's business; empty when it is.
-func (d *decider) leftAlone(m Machine, c Certificate) Reason {
+// skipReason returns why a certificate is not part of the renewal, or "" if it is.
+func (d *decider) skipReason(m Machine, c Certificate) Reason {
 	kubelet := func(u User) bool { return u.Program == programKubelet }
 	switch {
 	case c.Key == "" && !c.Embedded:
@@ -198,17 +205,17 @@ func (d *decider) leftAlone(m Machine, c Certificate) Reason {
 	}
 	refusals := d.out.Refusals
 	host, _, ok := d.signer(m, c)
-	d.out.Refusals = refusals // what nobody uses stands in nobody's way
+	d.out.Refusals = refusals // an unused certificate must not block the renewal
 	if !ok || host == "" {
 		return Foreign
 	}
 	return ""
 }
 
-// validity is what a kubeadm configuration on this host says, else on any other: it
-// lies where the cluster was made.
+// validity returns kubeadm's validity period from this host, or else from any other. The kubeadm
+// configuration is usually only on the host where the cluster was created.
 func (d *decider) validity(m Machine) cluster.Duration {
-	for _, o := range append([]Machine{m}, d.machines...) {
+	for _, o := range append([]Machine{m}, d.hosts...) {
 		if o.List != nil && o.Validity > 0 {
 			return o.Validity
 		}
@@ -216,12 +223,12 @@ func (d *decider) validity(m Machine) cluster.Duration {
 	return 0
 }
 
-// signer finds a valid CA that signed a certificate, and the host that has its
-// private key: its own one, or another. Without a key the host is empty. ok is false
-// where the CA itself is not valid, which is refused.
+// signer finds the valid CA that signed c, and a host with its private key, preferring m. host is
+// empty if none has the key. If the CA is expired or not valid yet, signer records a refusal and
+// returns false.
 func (d *decider) signer(m Machine, c Certificate) (host string, ca Certificate, ok bool) {
 	var bad *Refusal
-	for _, o := range append([]Machine{m}, d.machines...) {
+	for _, o := range append([]Machine{m}, d.hosts...) {
 		if o.List == nil {
 			continue
 		}
@@ -231,10 +238,10 @@ func (d *decider) signer(m Machine, c Certificate) (host string, ca Certificate,
 			}
 			switch o.State(a.Certificate, 0) {
 			case pki.Expired:
-				bad = cmp.Or(bad, &Refusal{CAExpired, o.Host, []string{a.Source, a.NotAfter.Format(time.RFC3339)}})
+				bad = cmp.Or(bad, &Refusal{Reason: CAExpired, Host: o.Host, Args: []string{a.Source, a.NotAfter.Format(time.RFC3339)}})
 				continue
 			case pki.NotYetValid:
-				bad = cmp.Or(bad, &Refusal{CANotYet, o.Host, []string{a.Source, a.NotBefore.Format(time.RFC3339)}})
+				bad = cmp.Or(bad, &Refusal{Reason: CANotYet, Host: o.Host, Args: []string{a.Source, a.NotBefore.Format(time.RFC3339)}})
 				continue
 			}
 			if ok = true; a.Key != "" {

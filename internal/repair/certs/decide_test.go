@@ -39,7 +39,7 @@ func TestDecide(t *testing.T) {
 	if want := []string{"kube-controller-manager", "kubelet"}; !slices.Equal(d.Tasks[0].Restart, want) {
 		t.Errorf("restart %q, want %q", d.Tasks[0].Restart, want)
 	}
-	l.Unread = []Unread{{"/srv/pki/apiserver.crt", "it does not exist", false}}
+	l.Unread = []Unread{{Path: "/srv/pki/apiserver.crt", Why: "file does not exist"}}
 	if d := Decide([]Machine{{Host: "cp-1", List: &l}}, 0); len(d.Refusals) > 0 || len(d.Tasks) != 1 || len(d.Left) != 1 {
 		t.Errorf("with a file that is gone: %+v", d)
 	}
@@ -87,7 +87,7 @@ func TestDecideRefuses(t *testing.T) {
 			}
 			*l.List = m.list()
 		}, NoKey},
-		"not root": {now.Add(-400 * day), now.Add(-day), func(_ *machine, m *Machine) { m.Unread = []Unread{{"/x", "run as root", true}} }, Denied},
+		"not root": {now.Add(-400 * day), now.Add(-day), func(_ *machine, m *Machine) { m.Unread = []Unread{{Path: "/x", Why: "run as root", Denied: true}} }, Denied},
 	} {
 		m := newMachine(t, k.from, k.to)
 		l := m.list()

@@ -19,8 +19,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// real gives the file to which a link leads.
-func (r *reader) real(path string) string {
+// resolve returns the path that a symbolic link leads to.
+func (r *reader) resolve(path string) string {
 	for range 10 {
 		to, err := os.Readlink(r.at(path))
 		if err != nil {
@@ -34,15 +34,15 @@ func (r *reader) real(path string) string {
 	return path
 }
 
-// read gives a file with where it really lies.
+// read returns a file's content and its real path.
 func (r *reader) read(path string) (data []byte, real string, err error) {
-	real = r.real(path)
+	real = r.resolve(path)
 	info, err := os.Stat(r.at(real))
 	if err != nil {
 		return nil, real, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxFile {
-		return nil, real, i18n.Errorf("%s is no certificate file", real)
+		return nil, real, i18n.Errorf("%s is not a certificate file", real)
 	}
 	data, err = os.ReadFile(r.at(real))
 	return data, real, err
@@ -53,20 +53,20 @@ func digest(data []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// file takes a certificate file: of a bundle of CAs all, otherwise the first, which
-// is the one that is shown.
+// file adds the certificates in a file: all of them for a CA bundle, and otherwise only the first,
+// which is the leaf.
 func (r *reader) file(path, key string, u User) {
-	if r.add(path, u) {
+	if r.addUser(path, u) {
 		return
 	}
 	data, real, err := r.read(path)
 	if err != nil {
-		r.miss(path, err)
+		r.recordUnread(path, err)
 		return
 	}
 	all, err := pki.ParsePEM(data)
 	if err != nil {
-		r.miss(path, err)
+		r.recordUnread(path, err)
 		return
 	}
 	if !all[0].IsCA {
@@ -75,17 +75,17 @@ func (r *reader) file(path, key string, u User) {
 	for _, c := range all {
 		made := Certificate{Digest: digest(data), Key: r.keyOf(c, real, key)}
 		if made.Key == "" && key != "" && !c.IsCA {
-			made.Key, made.WrongKey = r.real(key), true
+			made.Key, made.WrongKey = r.resolve(key), true
 		}
 		if real != path {
 			made.File = real
 		}
-		r.take(c, path, real, made, u)
+		r.addCertificate(c, path, real, made, u)
 	}
 }
 
-// add notes one more user of a file that is known, under whatever name.
-func (r *reader) add(path string, u User) bool {
+// addUser adds a user to a file that is already listed under any path, and reports whether it is.
+func (r *reader) addUser(path string, u User) bool {
 	known := r.find(path)
 	for _, i := range known {
 		users := &r.list.Certificates[i].Users
@@ -97,9 +97,9 @@ func (r *reader) add(path string, u User) bool {
 	return len(known) > 0
 }
 
-// find gives the places in the list of a file's certificates.
+// find returns the list indexes of a file's certificates.
 func (r *reader) find(path string) []int {
-	info, err := os.Stat(r.at(r.real(path)))
+	info, err := os.Stat(r.at(r.resolve(path)))
 	if err != nil {
 		return nil
 	}
@@ -112,15 +112,15 @@ func (r *reader) find(path string) []int {
 	return out
 }
 
-func (r *reader) take(c *x509.Certificate, path, real string, made Certificate, u User) {
+func (r *reader) addCertificate(c *x509.Certificate, path, real string, made Certificate, u User) {
 	info, err := os.Stat(r.at(real))
 	if err != nil {
-		r.miss(path, err)
+		r.recordUnread(path, err)
 		return
 	}
 	made.Certificate = pki.Describe(c, path, useOf(c))
 	made.PublicKey = digest(c.RawSubjectPublicKeyInfo)
-	made.SelfSigned = c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil || strings.Contains(c.Issuer.CommonName, madeBy)
+	made.SelfSigned = c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil || strings.Contains(c.Issuer.CommonName, throwawayCAMarker)
 	if u.Program != "" {
 		made.Users = []User{u}
 	}
@@ -138,8 +138,8 @@ func useOf(c *x509.Certificate) string {
 	return useClient
 }
 
-// keyOf finds a certificate's private key: the one that its program names, the one
-// in the same file, or one that is called after it.
+// keyOf returns the path of a certificate's private key. It tries the configured key file, the
+// certificate's own file, and files named after it.
 func (r *reader) keyOf(c *x509.Certificate, path, named string) string {
 	base := strings.TrimSuffix(path, filepath.Ext(path))
 	for _, candidate := range []string{named, path, base + ".key", base + "-key.pem", base + ".key.pem"} {
@@ -157,51 +157,51 @@ func (r *reader) keyOf(c *x509.Certificate, path, named string) string {
 	return ""
 }
 
-// kubeconfig takes the client certificate of a kubeconfig's current user. One of a
-// person may lead to another cluster: it counts only if it is this one's.
+// kubeconfig adds the client certificate of a kubeconfig's current user. own is false for a user's
+// personal kubeconfig, which may be for another cluster and is added only if a known CA signed it.
 func (r *reader) kubeconfig(path string, p config.Program, own bool) {
 	u := User{}
 	if p.Name != "" {
-		u = r.from(path, p)
+		u = r.startupUser(path, p)
 	}
-	if r.add(path, u) {
+	if r.addUser(path, u) {
 		return
 	}
 	data, real, err := r.read(path)
 	if err != nil {
-		r.miss(path, err)
+		r.recordUnread(path, err)
 		return
 	}
 	access, err := kube.ReadKubeconfig(path, data)
 	if err != nil {
 		if own {
-			r.miss(path, err)
+			r.recordUnread(path, err)
 		}
 		return
 	}
 	if len(access.Client) == 0 {
 		if access.ClientFile != "" && own {
-			u.Former, u.Reloads = false, p.Name != programKubelet // client-go reads files again (transport.go, loadTLSFiles)
+			u.Former, u.Reloads = false, p.Name != programKubelet // client-go reloads certificate files (transport.go, loadTLSFiles)
 			r.file(access.ClientFile, "", u)
 		}
-		return // a token, or a program that gives one
+		return // no embedded certificate: it uses a file, a token or a credential plugin
 	}
 	all, err := pki.ParsePEM(access.Client)
 	if err != nil {
-		r.miss(path, err)
+		r.recordUnread(path, err)
 		return
 	}
 	if !own && !slices.ContainsFunc(r.parsed, func(ca *x509.Certificate) bool { return ca.IsCA && all[0].CheckSignatureFrom(ca) == nil }) {
 		return
 	}
-	if !own && !embedsKey(data, all[0]) { // anybody can paste a certificate, and would get a key for it
+	if !own && !embedsKey(data, all[0]) { // otherwise anyone could paste in a certificate and be issued a key for it
 		return
 	}
 	made := Certificate{Digest: digest(data), Embedded: true, Key: real}
 	if real != path {
 		made.File = real
 	}
-	r.take(all[0], path, real, made, u)
+	r.addCertificate(all[0], path, real, made, u)
 }
 
 func embedsKey(kubeconfig []byte, c *x509.Certificate) bool {
@@ -211,15 +211,15 @@ func embedsKey(kubeconfig []byte, c *x509.Certificate) bool {
 	})
 }
 
-func (r *reader) miss(path string, err error) {
+func (r *reader) recordUnread(path string, err error) {
 	if !slices.ContainsFunc(r.list.Unread, func(u Unread) bool { return u.Path == path }) {
-		why := err.Error()
+		why := i18n.ErrorText(err)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-			why = "it does not exist"
+			why = i18n.Textf("file does not exist")
 		case errors.Is(err, fs.ErrPermission):
-			why = "it may not be read: run as root"
+			why = i18n.Textf("permission denied: run as root")
 		}
-		r.list.Unread = append(r.list.Unread, Unread{path, why, errors.Is(err, fs.ErrPermission)})
+		r.list.Unread = append(r.list.Unread, Unread{Path: path, Why: why.String(), WhyText: why, Denied: errors.Is(err, fs.ErrPermission)})
 	}
 }

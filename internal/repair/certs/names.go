@@ -48,7 +48,7 @@ func (s Signer) AddNames(file []byte, names []string) ([]byte, error) {
 	return out, nil
 }
 
-// Sibling issues a certificate like another host's, for a new key. rename gives the new
+// Sibling issues a certificate like another host's, for a new key. rename supplies the new
 // common name, and the alternative names to add.
 func (s Signer) Sibling(of *x509.Certificate, rename map[string]string, now time.Time) (pki.Pair, error) {
 	like, subject := *of, of.Subject

@@ -12,21 +12,21 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 )
 
-// settle is how long a program may take to notice that a file has changed: those of
-// Kubernetes look once a minute.
-const settle = 90 * time.Second
+// reloadDelay is how long a component may take to notice a changed file. Kubernetes components
+// check once a minute.
+const reloadDelay = 90 * time.Second
 
-// door is where a program serves, with the file of what it ought to show there.
-type door struct{ program, url, file string }
+// tlsEndpoint is a URL that a component serves, with the certificate file that it should present.
+type tlsEndpoint struct{ program, url, file string }
 
-// doors are a program's TLS ports.
-func doors(p config.Program) []door {
-	var out []door
+// tlsEndpoints returns a component's TLS endpoints.
+func tlsEndpoints(p config.Program) []tlsEndpoint {
+	var out []tlsEndpoint
 	if p.Name == programEtcd {
 		for _, l := range []struct{ urls, file string }{{"listen-client-urls", "cert-file"}, {"listen-peer-urls", "peer-cert-file"}} {
 			for raw := range strings.SplitSeq(p.Flags[l.urls], ",") {
 				if u, err := url.Parse(strings.TrimSpace(raw)); err == nil && u.Scheme == "https" && u.Port() != "" {
-					out = append(out, door{p.Name, at(u.Hostname(), u.Port()), p.Flags[l.file]})
+					out = append(out, tlsEndpoint{p.Name, localURL(u.Hostname(), u.Port()), p.Flags[l.file]})
 				}
 			}
 		}
@@ -46,11 +46,11 @@ func doors(p config.Program) []door {
 	if p.Name == programKubelet {
 		host = p.Flags["address"]
 	}
-	return []door{{p.Name, at(host, port), p.Flags["tls-cert-file"]}}
+	return []tlsEndpoint{{p.Name, localURL(host, port), p.Flags["tls-cert-file"]}}
 }
 
-// at is the URL of a port of this machine.
-func at(host, port string) string {
+// localURL returns the URL of a port on this host.
+func localURL(host, port string) string {
 	switch host {
 	case "", "0.0.0.0", "::":
 		host = "127.0.0.1"
@@ -58,15 +58,15 @@ func at(host, port string) string {
 	return "https://" + net.JoinHostPort(host, port)
 }
 
-// ports asks what is really served. A port that does not answer is left out: whether
-// its program runs is told elsewhere.
+// ports records the certificates that are actually served. It omits ports that do not respond;
+// other checks report whether a component is running.
 func (r *reader) ports(ctx context.Context, programs []config.Program) {
-	var all []door
+	var all []tlsEndpoint
 	seen := map[string]bool{}
 	for _, p := range programs {
-		for _, d := range doors(p) {
+		for _, d := range tlsEndpoints(p) {
 			if d.file == "" && d.program == programKubelet {
-				d.file = r.kubeletServes()
+				d.file = r.kubeletServingCert()
 			}
 			if !seen[d.url] {
 				seen[d.url] = true
@@ -92,7 +92,7 @@ func (r *reader) ports(ctx context.Context, programs []config.Program) {
 	}
 }
 
-// compare holds what is shown against what lies in the file.
+// compare compares the certificate that a port presents with the one in its file.
 func (r *reader) compare(p *Port, file string) {
 	if file == "" {
 		return
@@ -103,13 +103,13 @@ func (r *reader) compare(p *Port, file string) {
 	}
 	c := r.list.Certificates[known[0]]
 	p.File = c.Source
-	p.Former = c.SHA256 != p.Certificate.SHA256 && r.list.At.Sub(r.infos[known[0]].ModTime()) > settle
+	p.Former = c.SHA256 != p.Certificate.SHA256 && r.list.At.Sub(r.infos[known[0]].ModTime()) > reloadDelay
 }
 
-// kubeletServes is the file of a kubelet that is told none.
-func (r *reader) kubeletServes() string {
+// kubeletServingCert returns the serving certificate file of a kubelet that has none configured.
+func (r *reader) kubeletServingCert() string {
 	for _, name := range []string{"/kubelet-server-current.pem", "/kubelet.crt"} {
-		if r.there(kubeletPKI + name) {
+		if r.exists(kubeletPKI + name) {
 			return kubeletPKI + name
 		}
 	}

@@ -74,7 +74,7 @@ func TestDoors(t *testing.T) {
 		"":                         {Name: "kube-scheduler", Flags: map[string]string{"secure-port": "0"}},
 	} {
 		var got []string
-		for _, d := range doors(p) {
+		for _, d := range tlsEndpoints(p) {
 			got = append(got, d.url+"="+d.file)
 		}
 		if strings.Join(got, " ") != want {

@@ -12,36 +12,37 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 )
 
 const (
 	kubernetesDir = "/etc/kubernetes"
 	kubeletPKI    = "/var/lib/kubelet/pki"
-	// maxFile is more than any certificate file or kubeconfig has.
+	// maxFile is larger than any certificate file or kubeconfig.
 	maxFile = 4 << 20
-	// madeBy stands in the names of CAs that programs of Kubernetes make for one
-	// certificate and forget: host-ca@1767312000 (client-go, util/cert).
-	madeBy = "-ca@"
-	// maxFolder is how many files a folder of a control plane's certificates has at
-	// most: a system's store of public CAs has more.
-	maxFolder = 100
+	// throwawayCAMarker is in the name of the CAs that Kubernetes components generate to sign a
+	// single certificate, such as host-ca@1767312000 (client-go, util/cert).
+	throwawayCAMarker = "-ca@"
+	// maxDirEntries is the most files that a control plane's PKI directory is expected to have. A
+	// larger directory is probably the system's store of public CAs.
+	maxDirEntries = 100
 )
 
-// reader gathers one machine's certificates.
+// reader gathers the certificates of one host.
 type reader struct {
 	root string
 	list List
-	// parsed are those of the list, and infos their files, by the same index.
+	// parsed and infos hold the parsed form and the file of each entry in list.Certificates.
 	parsed []*x509.Certificate
 	infos  []fs.FileInfo
-	// folders are where certificates of this control plane lie.
-	folders []string
+	// dirs are the directories that contain this control plane's certificates.
+	dirs []string
 }
 
-// Read lists the certificates of the configuration's control plane on this machine,
-// whether anything runs or not, and asks its ports for what they show. root is put
-// before every path and empty but in tests; with one, no port is asked.
+// Read lists the control plane certificates on this host, whether or not anything is running, and
+// probes the components' ports. root is prepended to every path. Only tests set it, and it turns
+// off the probes.
 func Read(ctx context.Context, cfg cluster.Config, host, root string) List {
 	r := &reader{root: root, list: List{At: time.Now().UTC(), Certificates: []Certificate{}}}
 	programs := r.programs(cfg, host)
@@ -49,14 +50,14 @@ func Read(ctx context.Context, cfg cluster.Config, host, root string) List {
 		r.program(p)
 	}
 	r.configured(cfg, host)
-	if whole(cfg, host) {
-		r.usual()
+	if ownsHost(cfg, host) {
+		r.standardKubeconfigs()
 		r.list.Validity = r.validity()
 	}
-	for i := 0; i < len(r.folders); i++ {
-		r.folder(r.folders[i])
+	for i := 0; i < len(r.dirs); i++ {
+		r.scanDir(r.dirs[i])
 	}
-	r.sign()
+	r.findSigners()
 	if root == "" {
 		r.ports(ctx, programs)
 	}
@@ -64,9 +65,9 @@ func Read(ctx context.Context, cfg cluster.Config, host, root string) List {
 	return r.list
 }
 
-// whole tells whether the machine belongs to this control plane, and not only some
-// processes on it, as those of a demo do.
-func whole(cfg cluster.Config, host string) bool {
+// ownsHost reports whether the whole host belongs to this control plane, rather than only some of
+// its processes, as in a demo.
+func ownsHost(cfg cluster.Config, host string) bool {
 	if _, ok := cfg.Node(host); ok {
 		return true
 	}
@@ -75,10 +76,10 @@ func whole(cfg cluster.Config, host string) bool {
 
 func (r *reader) programs(cfg cluster.Config, host string) []config.Program {
 	var out []config.Program
-	if whole(cfg, host) {
+	if ownsHost(cfg, host) {
 		found, err := config.Programs(r.root)
 		if err != nil {
-			r.list.Unread = append(r.list.Unread, Unread{Path: "units and manifests", Why: err.Error(), Denied: errors.Is(err, fs.ErrPermission)})
+			r.list.Unread = append(r.list.Unread, Unread{Path: "units and manifests", Why: err.Error(), WhyText: i18n.ErrorText(err), Denied: errors.Is(err, fs.ErrPermission)})
 		}
 		out = found
 	}
@@ -88,19 +89,19 @@ func (r *reader) programs(cfg cluster.Config, host string) []config.Program {
 		}
 		p, err := config.ProgramOf(*m.Run.Process)
 		if err != nil {
-			r.miss(m.Name, err)
+			r.recordUnread(m.Name, err)
 		}
 		out = append(out, p)
 	}
 	return out
 }
 
-// program takes what a program's settings name.
+// program adds the files that a component's settings refer to.
 func (r *reader) program(p config.Program) {
 	for _, f := range pairs() {
 		if path := p.Flags[f.cert]; path != "" {
 			r.file(path, p.Flags[f.key], User{Program: p.Name, Reloads: true})
-			r.around(path)
+			r.addDirOf(path)
 		}
 	}
 	for _, f := range authorities() {
@@ -110,7 +111,7 @@ func (r *reader) program(p config.Program) {
 				key = p.Flags["cluster-signing-key-file"]
 			}
 			r.file(path, key, User{Program: p.Name, Reloads: f.reloads})
-			r.around(path)
+			r.addDirOf(path)
 		}
 	}
 	for _, f := range kubeconfigs() {
@@ -123,61 +124,61 @@ func (r *reader) program(p config.Program) {
 	}
 }
 
-// kubelet takes what a kubelet keeps by itself: its client certificate, which it
-// renews while it runs, and the one that it serves with.
+// kubelet adds the certificates that a kubelet manages itself: its client certificate, which it
+// rotates while it runs, and its serving certificate.
 func (r *reader) kubelet(p config.Program) {
 	dir := p.Flags["cert-dir"]
 	if dir == "" {
 		dir = kubeletPKI
 	}
 	for _, name := range []string{"kubelet-client-current.pem", "kubelet-server-current.pem", "kubelet.crt"} {
-		if path := filepath.Join(dir, name); r.there(path) && (name != "kubelet.crt" || p.Flags["tls-cert-file"] == "") {
-			r.file(path, "", User{Program: p.Name}) // it may have written them itself since it began
+		if path := filepath.Join(dir, name); r.exists(path) && (name != "kubelet.crt" || p.Flags["tls-cert-file"] == "") {
+			r.file(path, "", User{Program: p.Name}) // never marked as Former: the kubelet may have written the file itself
 		}
 	}
-	if p.Flags["kubeconfig"] == "" && r.there(kubernetesDir+"/kubelet.conf") {
+	if p.Flags["kubeconfig"] == "" && r.exists(kubernetesDir+"/kubelet.conf") {
 		r.kubeconfig(kubernetesDir+"/kubelet.conf", p, true)
 	}
 }
 
-// from is a program that reads a file when it starts, and never again.
-func (r *reader) from(path string, p config.Program) User {
-	info, err := os.Stat(r.at(r.real(path)))
+// startupUser returns the User for a component that reads a file only when it starts.
+func (r *reader) startupUser(path string, p config.Program) User {
+	info, err := os.Stat(r.at(r.resolve(path)))
 	return User{Program: p.Name, Former: err == nil && !p.Since.IsZero() && info.ModTime().After(p.Since)}
 }
 
-// configured takes what salvor.yaml names.
+// configured adds the files that salvor.yaml refers to.
 func (r *reader) configured(cfg cluster.Config, host string) {
 	for _, m := range cfg.Members {
 		if m.Host != host {
 			continue
 		}
 		for _, path := range []string{m.Certificates.Server, m.Certificates.Peer} {
-			r.known(path, "", User{Program: programEtcd, Reloads: true})
+			r.addIfPresent(path, "", User{Program: programEtcd, Reloads: true})
 		}
 		for _, path := range []string{m.Certificates.CA, m.Certificates.PeerCA} {
-			r.known(path, "", User{Program: programEtcd})
+			r.addIfPresent(path, "", User{Program: programEtcd})
 		}
 	}
 	client := cfg.On(host).Client
-	r.known(client.Cert, client.Key, User{Program: programSalvor, Reloads: true})
-	r.known(client.CA, "", User{Program: programSalvor, Reloads: true})
-	if n, ok := cfg.Node(host); ok && n.Kubeconfig != "" && r.there(n.Kubeconfig) {
+	r.addIfPresent(client.Cert, client.Key, User{Program: programSalvor, Reloads: true})
+	r.addIfPresent(client.CA, "", User{Program: programSalvor, Reloads: true})
+	if n, ok := cfg.Node(host); ok && n.Kubeconfig != "" && r.exists(n.Kubeconfig) {
 		r.kubeconfig(n.Kubeconfig, config.Program{Name: programSalvor}, true)
 	}
 }
 
-// known takes a file that the configuration names; one that is not there is no
-// news where the programs themselves name others.
-func (r *reader) known(path, key string, u User) {
-	if path != "" && r.there(path) {
+// addIfPresent adds a file from the configuration. A missing one is not reported, because the
+// components' own settings may point elsewhere.
+func (r *reader) addIfPresent(path, key string, u User) {
+	if path != "" && r.exists(path) {
 		r.file(path, key, u)
-		r.around(path)
+		r.addDirOf(path)
 	}
 }
 
-// usual takes what is there and that no program names: the kubeconfigs of people.
-func (r *reader) usual() {
+// standardKubeconfigs adds the kubeconfigs at well-known paths, including those of users.
+func (r *reader) standardKubeconfigs() {
 	for _, pattern := range []string{kubernetesDir + "/admin.conf", kubernetesDir + "/super-admin.conf", kubernetesDir + "/controller-manager.conf",
 		kubernetesDir + "/scheduler.conf", "/root/.kube/config", "/home/*/.kube/config"} {
 		found, err := filepath.Glob(r.at(pattern))
@@ -193,27 +194,27 @@ func (r *reader) usual() {
 
 func (r *reader) at(path string) string { return filepath.Join(r.root, path) }
 
-func (r *reader) there(path string) bool {
+func (r *reader) exists(path string) bool {
 	_, err := os.Lstat(r.at(path))
 	return err == nil
 }
 
-// around notes that more of the control plane's certificates may lie beside one.
-func (r *reader) around(path string) {
-	if dir := filepath.Dir(path); r.there(dir) && !slices.Contains(r.folders, dir) {
-		r.folders = append(r.folders, dir)
+// addDirOf marks a file's directory to be scanned for more certificates.
+func (r *reader) addDirOf(path string) {
+	if dir := filepath.Dir(path); r.exists(dir) && !slices.Contains(r.dirs, dir) {
+		r.dirs = append(r.dirs, dir)
 	}
 }
 
-// folder takes what lies beside the certificates that programs name, such as
-// kubeadm's healthcheck-client.crt.
-func (r *reader) folder(dir string) {
+// scanDir adds the certificates in a directory that no setting refers to, such as kubeadm's
+// healthcheck-client.crt.
+func (r *reader) scanDir(dir string) {
 	entries, err := os.ReadDir(r.at(dir))
 	if err != nil {
-		r.miss(dir, err)
+		r.recordUnread(dir, err)
 		return
 	}
-	if len(entries) > maxFolder || dir == kubeletPKI { // a kubelet keeps its former ones there
+	if len(entries) > maxDirEntries || dir == kubeletPKI { // the kubelet keeps its old certificates there
 		return
 	}
 	for _, e := range entries {

@@ -122,7 +122,7 @@ func TestWhoStillUsesTheFormerOne(t *testing.T) {
 func TestAStoreOfPublicCAsIsNoControlPlane(t *testing.T) {
 	m := &machine{T: t, root: t.TempDir(), cas: map[string]*testCA{}}
 	m.ca("kubernetes", "etc/ssl/certs/kubernetes.pem", "", time.Now(), time.Now().Add(day))
-	for i := range maxFolder {
+	for i := range maxDirEntries {
 		m.write(fmt.Sprintf("etc/ssl/certs/%d.pem", i), block("CERTIFICATE", m.cas["kubernetes"].cert.Raw))
 	}
 	m.write("var/lib/kubelet/config.yaml", []byte("authentication: {x509: {clientCAFile: /etc/ssl/certs/kubernetes.pem}}\n"))

@@ -1,8 +1,8 @@
 package certs
 
-// sign finds who signed what. Of several certificates of a CA one whose key is here
-// counts, and then the one that ends last.
-func (r *reader) sign() {
+// findSigners records the issuing CA of each certificate. If a CA has several certificates, it
+// prefers one whose key is on this host, and then the one that expires last.
+func (r *reader) findSigners() {
 	for i, c := range r.parsed {
 		best := -1
 		for j, ca := range r.parsed {

@@ -16,32 +16,32 @@ import (
 // kubeadmConfig is where the API server stores kubeadm's configuration.
 const kubeadmConfig = "/configmaps/kube-system/kubeadm-config"
 
-// answer is how long a member may take to say what it stores.
-const answer = 3 * time.Second
+// queryTimeout is how long a member may take to return the configuration.
+const queryTimeout = 3 * time.Second
 
-// errFound ends a reading.
+// errFound stops the iteration over keys.
 var errFound = i18n.Errorf("found")
 
-// StoredValidity is how long kubeadm lets certificates live, by its own configuration in
-// the cluster: asked of this host's member, or read from its files where that cannot
-// answer, as by expired certificates. 0 where it says nothing.
+// StoredValidity returns the certificate validity period in the cluster's kubeadm-config, or zero
+// if none is set. It queries this host's member, and reads the member's data dir if that fails, for
+// example because certificates have expired.
 func StoredValidity(ctx context.Context, cfg cluster.Config, host string) cluster.Known[cluster.Duration] {
-	why := "no member of etcd is on this host"
+	why := i18n.Textf("this host has no etcd member")
 	for _, m := range cfg.Members {
 		if m.Host != host {
 			continue
 		}
-		value, err := stored(ctx, cfg, m)
+		value, err := readKubeadmConfig(ctx, cfg, m)
 		if err == nil {
 			return cluster.Is(cluster.Duration(kube.StoredCertificateValidity(value)))
 		}
-		why = err.Error()
+		why = i18n.ErrorText(err)
 	}
 	return cluster.Unknown[cluster.Duration]("%s", why)
 }
 
-func stored(ctx context.Context, cfg cluster.Config, m cluster.Member) ([]byte, error) {
-	if value, err := asked(ctx, cfg, m); err == nil {
+func readKubeadmConfig(ctx context.Context, cfg cluster.Config, m cluster.Member) ([]byte, error) {
+	if value, err := queryKubeadmConfig(ctx, cfg, m); err == nil {
 		return value, nil
 	}
 	_, objects, err := datadir.InspectUnlocked(ctx, m.DataDir, m.WALDir)
@@ -63,8 +63,8 @@ func stored(ctx context.Context, cfg cluster.Config, m cluster.Member) ([]byte, 
 	return found, err
 }
 
-func asked(ctx context.Context, cfg cluster.Config, m cluster.Member) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, answer)
+func queryKubeadmConfig(ctx context.Context, cfg cluster.Config, m cluster.Member) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	c, err := etcd.Dial(ctx, m.ClientURLs, cfg.On(m.Host).Client)
 	if err != nil {

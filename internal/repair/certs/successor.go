@@ -20,21 +20,21 @@ import (
 )
 
 const (
-	// backdate is how long before now a new certificate begins, so that a clock that
-	// is a little behind accepts it (kubeadm's CertificateBackdate).
+	// backdate is how far in the past a new certificate's validity starts, so that a host with a
+	// slow clock accepts it (kubeadm's CertificateBackdate).
 	backdate = 5 * time.Minute
-	// year is what kubeadm gives a certificate where nobody says otherwise.
+	// year is kubeadm's default certificate validity period.
 	year = 365 * 24 * time.Hour
 )
 
-// Signer is a CA that can sign here.
+// Signer is a CA with its private key.
 type Signer struct {
 	Certificate *x509.Certificate
 	key         crypto.Signer
 }
 
-// NewSigner takes a CA's certificates and its private key, PEM. Of several
-// certificates of that key the one that ends last signs.
+// NewSigner parses a CA's certificates and private key from PEM. If several certificates match the
+// key, it uses the one that expires last.
 func NewSigner(certificates, key []byte) (Signer, error) {
 	k, err := privateKey(key)
 	if err != nil {
@@ -51,14 +51,14 @@ func NewSigner(certificates, key []byte) (Signer, error) {
 		}
 	}
 	if s.Certificate == nil {
-		return s, i18n.Errorf("read CA: the private key is not that of its certificate")
+		return s, i18n.Errorf("read CA: the private key does not match the certificate")
 	}
 	return s, nil
 }
 
-// Lifetime is how long the successor of a certificate lives: as kubeadm is told,
-// else as long as the old one was meant to, and a year at least. Up to 1.32 kubeadm
-// began every certificate with its CA, so that such a span says nothing.
+// Lifetime returns the validity period for a replacement certificate: kubeadm's setting if there is
+// one, and otherwise the old certificate's period, but at least a year. Up to 1.32, kubeadm started
+// every certificate at its CA's NotBefore, so such a period is meaningless and a year is used.
 func Lifetime(old, ca *x509.Certificate, kubeadm time.Duration) time.Duration {
 	switch {
 	case kubeadm > 0:
@@ -69,16 +69,16 @@ func Lifetime(old, ca *x509.Certificate, kubeadm time.Duration) time.Duration {
 	return max(year, old.NotAfter.Sub(old.NotBefore).Round(time.Hour))
 }
 
-// Successor makes a certificate with the subject, names and usages of an old one,
-// for a new private key of the same kind. It ends with its CA at the latest.
+// Successor issues a certificate with the subject, names and usages of old, for a new private key
+// of the same type. It expires no later than the CA.
 func (s Signer) Successor(old *x509.Certificate, now time.Time, lifetime time.Duration) (pki.Pair, error) {
 	fail := func(err error) (pki.Pair, error) {
 		return pki.Pair{}, i18n.Errorf("renew the certificate of %s: %w", old.Subject, err)
 	}
 	if now.After(s.Certificate.NotAfter) || now.Before(s.Certificate.NotBefore) {
-		return fail(i18n.Errorf("its CA is valid from %s to %s", s.Certificate.NotBefore.Format(time.DateOnly), s.Certificate.NotAfter.Format(time.DateOnly)))
+		return fail(i18n.Errorf("its CA is only valid from %s to %s", s.Certificate.NotBefore.Format(time.DateOnly), s.Certificate.NotAfter.Format(time.DateOnly)))
 	}
-	key, err := likeKey(old.PublicKey)
+	key, err := generateKeyLike(old.PublicKey)
 	if err != nil {
 		return fail(err)
 	}
@@ -91,7 +91,7 @@ func (s Signer) Successor(old *x509.Certificate, now time.Time, lifetime time.Du
 		end = s.Certificate.NotAfter
 	}
 	template := &x509.Certificate{SerialNumber: serial, RawSubject: old.RawSubject, NotBefore: now.Add(-backdate), NotAfter: end, ExtraExtensions: slices.Clone(old.Extensions)}
-	for _, own := range []asn1.ObjectIdentifier{{2, 5, 29, 14}, {2, 5, 29, 35}} { // of its key, and of its CA's (RFC 5280, 4.2.1)
+	for _, own := range []asn1.ObjectIdentifier{{2, 5, 29, 14}, {2, 5, 29, 35}} { // subject and authority key identifiers (RFC 5280, 4.2.1)
 		template.ExtraExtensions = slices.DeleteFunc(template.ExtraExtensions, func(e pkix.Extension) bool { return e.Id.Equal(own) })
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, s.Certificate, key.Public(), s.key)
@@ -105,11 +105,11 @@ func (s Signer) Successor(old *x509.Certificate, now time.Time, lifetime time.Du
 	return pki.Pair{Cert: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), Key: private}, nil
 }
 
-// Again makes a certificate as a program makes its own, such as a kubelet the one that
-// it serves with: signed by a CA that is forgotten at once (client-go util/cert,
-// GenerateSelfSignedCertKey). The CA stands behind it.
+// SelfSign replaces a certificate that a component generated itself, such as a kubelet's serving
+// certificate. Like client-go's GenerateSelfSignedCertKey, it signs with a throwaway CA, whose
+// certificate follows the new one in the result.
 func Again(old *x509.Certificate, now time.Time) (pki.Pair, error) {
-	key, err := likeKey(old.PublicKey)
+	key, err := generateKeyLike(old.PublicKey)
 	if err != nil {
 		return pki.Pair{}, err
 	}
@@ -128,8 +128,8 @@ func Again(old *x509.Certificate, now time.Time) (pki.Pair, error) {
 	return p, err
 }
 
-// likeKey makes a private key of a public key's kind and size.
-func likeKey(public any) (crypto.Signer, error) {
+// generateKeyLike generates a private key of the same type and size as a public key.
+func generateKeyLike(public any) (crypto.Signer, error) {
 	switch k := public.(type) {
 	case *rsa.PublicKey:
 		return rsa.GenerateKey(rand.Reader, max(2048, k.N.BitLen()))
@@ -139,10 +139,10 @@ func likeKey(public any) (crypto.Signer, error) {
 		_, private, err := ed25519.GenerateKey(rand.Reader)
 		return private, err
 	}
-	return nil, i18n.Errorf("its key is a %T, of which none can be made here", public)
+	return nil, i18n.Errorf("unsupported key type %T", public)
 }
 
-// keyPEM writes a private key as kubeadm does.
+// keyPEM encodes a private key as kubeadm does.
 func keyPEM(key crypto.Signer) ([]byte, error) {
 	switch k := key.(type) {
 	case *rsa.PrivateKey:
@@ -155,10 +155,10 @@ func keyPEM(key crypto.Signer) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
 }
 
-// errNoKey is for files without a private key; no error quotes one.
-var errNoKey = i18n.Errorf("there is no private key in it that can be read")
+// errNoKey replaces the parser's errors, so that no error can quote a private key.
+var errNoKey = i18n.Errorf("no valid private key found")
 
-// privateKey reads the first private key of PEM data.
+// privateKey parses the first private key in PEM data.
 func privateKey(data []byte) (crypto.Signer, error) {
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		var key any
@@ -186,8 +186,8 @@ func samePublic(a, b any) bool {
 	return ok && k.Equal(b)
 }
 
-// Replace gives a PEM file with another certificate and key: whatever else is in it,
-// as the rest of a chain, stays. A file without a key gets none.
+// Replace returns a PEM file with its first certificate and its key replaced. Other blocks, such as
+// the rest of a chain, are kept. No key is added to a file that has none.
 func Replace(file []byte, p pki.Pair) []byte {
 	var out []byte
 	first := true
@@ -198,7 +198,7 @@ func Replace(file []byte, p pki.Pair) []byte {
 		case strings.HasSuffix(block.Type, "PRIVATE KEY"):
 			out = append(out, p.Key...)
 		case block.Type == "EC PARAMETERS":
-			// They belong to the key that goes.
+			// These belong to the old key.
 		default:
 			out = append(out, pem.EncodeToMemory(block)...)
 		}

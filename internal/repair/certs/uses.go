@@ -5,22 +5,22 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 )
 
-// The programs that hold certificates.
+// The components that use certificates.
 const (
 	programEtcd        = "etcd"
 	programAPIServer   = string(cluster.RoleAPIServer)
 	programControllers = string(cluster.RoleControllerManager)
 	programScheduler   = string(cluster.RoleScheduler)
 	programKubelet     = config.KubeletProgram
-	// programSalvor is Salvor itself, which asks etcd.
+	// programSalvor is Salvor itself, as a client.
 	programSalvor = "salvor"
 )
 
-// pair are the flags that name a certificate and its key.
+// pair is the two flags that name a certificate and its key.
 type pair struct{ cert, key string }
 
-// pairs are those of all programs. All read them again when they change: etcd at
-// every handshake (client/pkg/transport/listener.go), the others every minute
+// pairs returns the flag pairs of all components. All of them reload these files: etcd on every
+// handshake (client/pkg/transport/listener.go), and the others every minute
 // (apiserver dynamiccertificates, client-go transport/cert_rotation.go).
 func pairs() []pair {
 	return []pair{
@@ -31,7 +31,7 @@ func pairs() []pair {
 	}
 }
 
-// authority is a flag that names CAs.
+// authority is a flag that names a CA file.
 type authority struct {
 	flag    string
 	reloads bool
@@ -42,7 +42,7 @@ func authorities() []authority {
 		{"root-ca-file", false}, {"kubelet-certificate-authority", false}, {"etcd-cafile", false}, {"trusted-ca-file", false}, {"peer-trusted-ca-file", false}}
 }
 
-// kubeconfigs are the flags that name kubeconfigs, read once at the start.
+// kubeconfigs returns the flags that name kubeconfigs, which components read only at startup.
 func kubeconfigs() []string {
 	return []string{"kubeconfig", "authentication-kubeconfig", "authorization-kubeconfig"}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// validity is what a kubeadm configuration that lies on this machine says of how
-// long certificates live; 0 when none does.
+// validity returns the certificate validity period from a kubeadm configuration file on this host,
+// or zero if none sets it.
 func (r *reader) validity() cluster.Duration {
 	for _, pattern := range []string{kubernetesDir + "/kubeadm*", "/root/kubeadm*", "/etc/kubeadm*"} {
 		found, err := filepath.Glob(r.at(pattern))

@@ -15,38 +15,38 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 )
 
-// Request is a deletion as an API server's audit log has it.
+// Request is a deletion recorded in an API server's audit log.
 type Request struct {
 	At time.Time `json:"at"`
-	// User asked for it, As whom he acted if that was somebody else, with a Program
-	// ("kubectl/v1.36.0") from an Address.
+	// User made the request. As is the impersonated user, if any. Program is the client, such as
+	// "kubectl/v1.36.0", and Address is its source address.
 	User    string `json:"user"`
 	As      string `json:"as,omitempty"`
 	Program string `json:"program,omitempty"`
 	Address string `json:"address,omitempty"`
-	// Name is empty where a whole collection was deleted.
+	// Name is empty if a whole collection was deleted.
 	Group     string `json:"group,omitempty"`
 	Resource  string `json:"resource"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name,omitempty"`
 }
 
-// Requests are what the audit logs of a machine's API servers say.
+// Requests are the deletions in the audit log of one host's API server.
 type Requests struct {
-	// Log is the file; empty where no audit log is written.
+	// Log is the path of the audit log, or empty if none is written to a file.
 	Log  string    `json:"log,omitempty"`
 	List []Request `json:"list,omitempty"`
 }
 
-// auditTail is how much of a log's end is read, in bytes: some minutes of a busy API
-// server. maxRequests bounds the answer.
+// auditTail is how many bytes are read from the end of the log, which covers a few minutes on a busy
+// API server. maxRequests limits the size of the result.
 const (
 	auditTail   = 256 << 20
 	maxRequests = 20000
 )
 
-// Audited reads who has deleted something since a time, from the audit log of this
-// machine's API server. root is put before every path; empty but in tests.
+// Audited returns the deletions since a time from the audit log of this host's API server. root is
+// prepended to every path; only tests set it.
 func Audited(root string, since time.Time) (Requests, error) {
 	programs, err := config.Programs(root)
 	for _, p := range programs {
@@ -59,15 +59,15 @@ func Audited(root string, since time.Time) (Requests, error) {
 			return Requests{Log: path}, i18n.Errorf("read the audit log: %w", err)
 		}
 		defer f.Close()
-		list, err := deletions(f, since)
+		list, err := readDeletions(f, since)
 		return Requests{Log: path, List: list}, err
 	}
 	return Requests{}, err
 }
 
-// deletions reads the end of a log. The first line may be cut, and the last one may be
-// about to be written: what is no JSON is passed over.
-func deletions(f io.ReadSeeker, since time.Time) ([]Request, error) {
+// readDeletions parses the end of an audit log. It skips invalid JSON, because the first line may
+// be cut off and the last may still be being written.
+func readDeletions(f io.ReadSeeker, since time.Time) ([]Request, error) {
 	if end, err := f.Seek(0, io.SeekEnd); err != nil {
 		return nil, i18n.Errorf("read the audit log: %w", err)
 	} else if _, err := f.Seek(max(0, end-auditTail), io.SeekStart); err != nil {
@@ -77,7 +77,7 @@ func deletions(f io.ReadSeeker, since time.Time) ([]Request, error) {
 	for r := bufio.NewReaderSize(f, 1<<16); ; {
 		line, err := r.ReadString('\n')
 		if strings.Contains(line, `"verb":"delete`) {
-			if q, ok := request(line); ok && !q.At.Before(since) {
+			if q, ok := parseRequest(line); ok && !q.At.Before(since) {
 				out = append(out, q)
 			}
 		}
@@ -90,9 +90,9 @@ func deletions(f io.ReadSeeker, since time.Time) ([]Request, error) {
 	}
 }
 
-// request reads one line (k8s.io/apiserver/pkg/apis/audit/v1, Event): a deletion that was
-// answered with success.
-func request(line string) (Request, bool) {
+// parseRequest parses one line (k8s.io/apiserver/pkg/apis/audit/v1, Event). It returns false unless
+// the line records a successful deletion.
+func parseRequest(line string) (Request, bool) {
 	type user struct {
 		Username string `json:"username"`
 	}

@@ -9,26 +9,25 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Mark is a revision whose time is known, because what it wrote says so.
+// Mark is a revision whose time is known from a timestamp in the value that it wrote.
 type Mark struct {
 	Revision int64     `json:"revision"`
 	At       time.Time `json:"at"`
 }
 
-// Clock tells times of revisions, of which etcd stores none. Its marks are in the order
-// of their revisions.
+// Clock estimates the times of revisions, which etcd does not store. Its marks are sorted by
+// revision.
 type Clock struct {
 	Marks []Mark `json:"marks"`
 }
 
-// Span is between which times something happened; either may be zero, where nothing
-// tells.
+// Span is the time range in which something happened. Either bound is zero if it is unknown.
 type Span struct {
 	After  time.Time `json:"after,omitzero"`
 	Before time.Time `json:"before,omitzero"`
 }
 
-// Middle is the estimate that a span gives.
+// Middle returns the midpoint of the span, or its only known bound.
 func (s Span) Middle() time.Time {
 	switch {
 	case s.After.IsZero():
@@ -39,7 +38,7 @@ func (s Span) Middle() time.Time {
 	return s.After.Add(s.Before.Sub(s.After) / 2)
 }
 
-// When brackets the time of a revision.
+// When returns the time range in which a revision was written.
 func (c Clock) When(revision int64) Span {
 	i, exact := slices.BinarySearchFunc(c.Marks, revision, func(m Mark, r int64) int { return int(m.Revision - r) })
 	if exact {
@@ -55,8 +54,8 @@ func (c Clock) When(revision int64) Span {
 	return s
 }
 
-// Revision gives the newest revision that was surely there at a time; 0 where the marks
-// do not reach back to that.
+// Revision returns the newest revision known to exist at a time, or 0 if the marks do not go back
+// that far.
 func (c Clock) Revision(at time.Time) int64 {
 	var r int64
 	for _, m := range c.Marks {
@@ -82,7 +81,7 @@ func NewClock(pages []Page) Clock {
 	if n := len(pages); n > 0 {
 		marks = append(marks, Mark{pages[n-1].Revision, pages[n-1].At})
 	}
-	return Clock{rising(marks)}
+	return Clock{monotonic(marks)}
 }
 
 // enoughMarks is the number of lease renewals above which events are ignored.
@@ -97,13 +96,13 @@ func (p *Page) mark(x etcd.Change) {
 	}
 	switch {
 	case strings.HasPrefix(x.Key, kube.Root+"leases/kube-system/"):
-		add(&p.Leases, renewed(x))
+		add(&p.Leases, renewedAt(x))
 	case strings.HasPrefix(x.Key, kube.Root+"events/") && len(p.Leases) <= enoughMarks:
-		add(&p.Events, made(x))
+		add(&p.Events, createdAt(x))
 	}
 }
 
-func renewed(x etcd.Change) time.Time {
+func renewedAt(x etcd.Change) time.Time {
 	l, err := kube.ReadLease(x.Value)
 	if err != nil {
 		return time.Time{}
@@ -111,8 +110,8 @@ func renewed(x etcd.Change) time.Time {
 	return l.Renewed
 }
 
-// made is when an object was made, of the write that made it.
-func made(x etcd.Change) time.Time {
+// createdAt returns the object's creation time if x is the write that created it, and zero otherwise.
+func createdAt(x etcd.Change) time.Time {
 	o, err := kube.Decode(x.Key, x.Value)
 	if err != nil || x.Created != x.Modified {
 		return time.Time{}
@@ -120,9 +119,9 @@ func made(x etcd.Change) time.Time {
 	return o.Created
 }
 
-// rising orders marks by revision and leaves out those that would make time go back:
-// several machines wrote them, each by its own clock.
-func rising(marks []Mark) []Mark {
+// monotonic sorts marks by revision and drops those whose time goes backwards. That happens because
+// they were written by several hosts, each with its own clock.
+func monotonic(marks []Mark) []Mark {
 	slices.SortStableFunc(marks, func(a, b Mark) int { return int(a.Revision - b.Revision) })
 	out := []Mark{}
 	for _, m := range marks {

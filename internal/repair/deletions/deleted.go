@@ -15,19 +15,19 @@ import (
 // Deleted is an object that was deleted, as it was stored.
 type Deleted struct {
 	Key string `json:"key"`
-	// Revision is that of the deletion.
+	// Revision is the revision of the deletion.
 	Revision int64 `json:"revision"`
-	// Value is what the object was before its deletion began, perhaps encrypted; empty
-	// where the history does not reach back to that.
+	// Value is the object before its deletion began, possibly encrypted. It is empty if that
+	// revision has been compacted.
 	Value []byte `json:"value,omitempty"`
-	// Created and Modified are the revisions that wrote the value first and last.
+	// Created and Modified are the value's create revision and mod revision.
 	Created  int64 `json:"created,omitempty"`
 	Modified int64 `json:"modified,omitempty"`
 }
 
-// Page is a part of the history.
+// Page is one page of etcd's history.
 type Page struct {
-	// Compacted is the revision from which on there is a history, Revision the newest.
+	// Compacted is the oldest revision that is still available, and Revision is the newest.
 	Compacted int64 `json:"compacted"`
 	Revision  int64 `json:"revision"`
 	// Deleted are the deletions, oldest first.
@@ -37,11 +37,11 @@ type Page struct {
 	Leases []Mark    `json:"leases,omitempty"`
 	Events []Mark    `json:"events,omitempty"`
 	At     time.Time `json:"at"`
-	// Next is the revision from which the next part begins; 0 after the last one.
+	// Next is the first revision of the next page, or 0 on the last page.
 	Next int64 `json:"next,omitempty"`
 }
 
-// pageBytes is how much one answer may hold: it travels as a single message.
+// pageBytes limits the size of a page, which is sent as a single RPC message.
 const pageBytes = 4 << 20
 
 // markBytes is about the size of a Mark in JSON.
@@ -49,9 +49,8 @@ const markBytes = 64
 
 var errFull = i18n.Errorf("the page is full")
 
-// Read gives what was deleted since a revision, as far as a member's history still has
-// it, a page at a time. What nobody would want back is left out: events, leases, and
-// what API servers keep for themselves.
+// Read returns one page of the deletions since a revision that are still in a member's history. It
+// omits what is not worth restoring: events, leases and the API servers' internal records.
 func Read(ctx context.Context, cfg cluster.Config, member string, since int64) (Page, error) {
 	c, err := dial(ctx, cfg, member)
 	if err != nil {
@@ -72,7 +71,7 @@ func Read(ctx context.Context, cfg cluster.Config, member string, since int64) (
 			p.mark(x)
 			return nil
 		}
-		if !strings.HasPrefix(x.Key, kube.Root) || passing(x.Key) {
+		if !strings.HasPrefix(x.Key, kube.Root) || isEphemeral(x.Key) {
 			return nil
 		}
 		d, err := lastState(ctx, c, x)
@@ -95,8 +94,8 @@ func dial(ctx context.Context, cfg cluster.Config, member string) (*etcd.Client,
 	return etcd.Dial(ctx, m.ClientURLs, cfg.On(m.Host).Client)
 }
 
-// passing tells the keys of what comes and goes by itself.
-func passing(key string) bool {
+// isEphemeral reports whether a key belongs to something that is routinely created and deleted.
+func isEphemeral(key string) bool {
 	rest := strings.TrimPrefix(key, kube.Root)
 	for _, p := range []string{"events/", "leases/", "masterleases/", "peerserverleases/", "ranges/"} {
 		if strings.HasPrefix(rest, p) {

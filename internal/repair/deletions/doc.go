@@ -1,4 +1,4 @@
-// Package deletions tells what was deleted from a living etcd lately: what its own history
-// still holds, between which times, and who asked for it where an audit log says so. It
-// is asked on the machines that have the certificates and the logs, and only reads.
+// Package deletions finds what was recently deleted from a running etcd. It reads the objects from
+// etcd's history, estimates when they were deleted, and finds who deleted them if there is an audit
+// log. It runs on the hosts that have the certificates and the logs, and changes nothing.
 package deletions

@@ -1,5 +1,5 @@
-// Package haproxy reads and rewrites the servers of one backend in HAProxy's configuration,
-// as text. All else stays as it is.
+// Package haproxy reads and rewrites the server lines of one backend in an HAProxy configuration.
+// It preserves the rest of the text.
 package haproxy
 
 import (
@@ -9,10 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Server is one that a backend should have.
+// Server is a server that a backend should have.
 type Server struct{ Name, Address string }
 
-// find gives the lines of a text, and which of them are a backend's servers.
+// find splits text into lines, and returns the indexes of a backend's server lines.
 func find(text, backend string) (lines []string, at []int, err error) {
 	sections := strings.Fields("global defaults frontend backend listen peers ring resolvers log-forward")
 	lines, in := strings.Split(text, "\n"), false
@@ -22,18 +22,18 @@ func find(text, backend string) (lines []string, at []int, err error) {
 		case slices.Contains(sections, w[0]):
 			in = (w[0] == "backend" || w[0] == "listen") && w[1] == backend
 		case in && (w[0] == "server-template" || strings.HasPrefix(w[0], ".")):
-			return nil, nil, i18n.Errorf("line %d: a backend with %s has to be changed by hand", i+1, w[0])
+			return nil, nil, i18n.Errorf("line %d: a backend with %s must be edited manually", i+1, w[0])
 		case in && w[0] == "server" && w[2] != "":
 			at = append(at, i)
 		}
 	}
 	if len(at) == 0 {
-		return nil, nil, i18n.Errorf("there is no backend %q with a server", backend)
+		return nil, nil, i18n.Errorf("backend %q does not exist or has no servers", backend)
 	}
 	return lines, at, nil
 }
 
-// Pool gives a backend's server lines.
+// Pool returns a backend's server lines.
 func Pool(text, backend string) (pool []string, err error) {
 	lines, at, err := find(text, backend)
 	for _, i := range at {
@@ -42,8 +42,8 @@ func Pool(text, backend string) (pool []string, err error) {
 	return pool, err
 }
 
-// For gives the lines for some servers. Those that a pool has stay, enabled where Switched has
-// disabled them; new ones get the options of its first.
+// For returns the server lines for want. Existing lines are kept, and re-enabled if SetEnabled
+// disabled them. New servers get the options of the pool's first line.
 func For(pool []string, want []Server) []string {
 	out := slices.DeleteFunc(slices.Clone(pool), func(line string) bool {
 		return !slices.ContainsFunc(want, func(s Server) bool { return s.Address == address(line) })
@@ -59,11 +59,11 @@ func For(pool []string, want []Server) []string {
 	return out
 }
 
-// mark follows the options of a server that Switched has disabled.
+// mark is appended to the options of a server that SetEnabled has disabled.
 const mark = " disabled # by salvor"
 
-// Switched gives a pool in which the server with an address is disabled, or is so no more. One
-// that somebody else has disabled stays so.
+// SetEnabled returns the pool with the server at an address enabled or disabled. It never enables a
+// server that Salvor did not disable.
 func Switched(pool []string, at string, on bool) []string {
 	out := slices.Clone(pool)
 	for i, line := range pool {
@@ -80,7 +80,7 @@ func Switched(pool []string, at string, on bool) []string {
 	return out
 }
 
-// With gives a text with other server lines.
+// With returns text with the backend's server lines replaced by pool.
 func With(text, backend string, pool []string) (string, error) {
 	lines, at, err := find(text, backend)
 	if err != nil {
@@ -94,7 +94,7 @@ func With(text, backend string, pool []string) (string, error) {
 
 func address(line string) string { return append(strings.Fields(line), "", "", "")[2] }
 
-// Addresses gives those of a pool.
+// Addresses returns the server addresses in a pool.
 func Addresses(pool []string) (all []string) {
 	for _, line := range pool {
 		all = append(all, address(line))

@@ -14,21 +14,21 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
-// Lifting lets go of one wave, or of some of its objects.
+// Lifting releases one wave, or some of its objects.
 type Lifting struct {
 	Wave  Wave
 	Edits []edit.Edit
-	// Whole tells that all of it is let go, Policy that it has one.
+	// Whole is true if the entire wave is lifted, and Policy if the edits remove its admission policy.
 	Whole, Policy bool
 }
 
-// Lift gives the edits that let go of what is named: waves, "all", or single objects. The
-// notes say what follows from it, and what stays because it fails its check. A single
-// object is put back as it was, unchecked.
+// Lift returns the edits that release the named waves, single objects, or "all". The notes describe
+// the consequences, and the objects that stay in quarantine because they fail their wave's check.
+// An object named individually is released without that check.
 func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting, notes []i18n.Text, err error) {
 	for _, name := range names {
 		if name != "all" && !slices.Contains(Waves(), Wave(name)) && !slices.ContainsFunc(in.Marked, func(m inventory.Whole) bool { return m.String() == name }) {
-			return nil, nil, i18n.Errorf("%q is neither a wave %v nor an object that is held", name, Waves())
+			return nil, nil, i18n.Errorf("%q is neither a wave %v nor an object in quarantine", name, Waves())
 		}
 	}
 	abandoned := in.Abandoned()
@@ -39,7 +39,7 @@ func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting
 			if waveIn(m) != h.Wave || !whole && !single {
 				continue
 			}
-			if why := stays(in, m); why.Key != "" && !single {
+			if why := reasonToStay(in, m); why.Key != "" && !single {
 				notes = append(notes, why)
 				h.Would = slices.DeleteFunc(h.Would, func(t i18n.Text) bool { return t.Key == "would.start" && t.Args[0] == m.ID() })
 				continue
@@ -65,16 +65,16 @@ func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting
 	return out, notes, nil
 }
 
-// stays says why an object fails the check of its wave, if it does.
-func stays(in *inventory.Inventory, m inventory.Whole) i18n.Text {
-	for _, owner := range m.Owners { // a StatefulSet replaces no pod that is Pending
+// reasonToStay returns why an object fails its wave's check, or the zero Text if it passes.
+func reasonToStay(in *inventory.Inventory, m inventory.Whole) i18n.Text {
+	for _, owner := range m.Owners { // a StatefulSet does not replace a Pending pod
 		if newest := in.Revisions[owner]; newest != "" && newest != edit.Text(m.Object, "metadata", "labels", "controller-revision-hash") {
 			return i18n.New("quarantine.outdated", m.Namespace, m.Name)
 		}
 	}
 	for _, w := range in.Webhooks {
 		for _, h := range w.Hooks {
-			if w.Ref == m.Ref && h.Service != "" && len(in.Backends[h.Service]) == 0 && strings.Contains(note(m, noteBack), `"name=`+h.Name+`"`) {
+			if w.Ref == m.Ref && h.Service != "" && len(in.Backends[h.Service]) == 0 && strings.Contains(annotation(m, annotationUndo), `"name=`+h.Name+`"`) {
 				return i18n.New("quarantine.stays", m, h.Service)
 			}
 		}
@@ -82,7 +82,8 @@ func stays(in *inventory.Inventory, m inventory.Whole) i18n.Text {
 	return i18n.Text{}
 }
 
-// release takes an object's marks away and, unless they are kept, its changes.
+// release returns the edit that removes an object's quarantine label and annotations and, unless
+// keep is true, undoes the quarantine's changes.
 func release(m inventory.Whole, keep bool) (edit.Edit, error) {
 	e := edit.Edit{Op: edit.Change, Object: m.Ref, Why: i18n.New("edit.lifts", waveIn(m))}
 	if isPolicy(m) {
@@ -94,23 +95,23 @@ func release(m inventory.Whole, keep bool) (edit.Edit, error) {
 		e.Why = i18n.New("edit.keeps-retain")
 	case m.Resource == "pods":
 		e.Fields = []edit.Field{edit.Force(nil, "spec", "schedulingGates", "name="+inventory.Mark)}
-	case m.Namespace != "" && m.Resource != "rolebindings": // nothing that a quarantine changes: somebody has copied the label
+	case m.Namespace != "" && m.Resource != "rolebindings": // a quarantine changes no such object, so the label was copied from elsewhere
 	default:
-		if err := json.Unmarshal([]byte(cmp.Or(note(m, noteBack), "[]")), &e.Fields); err != nil {
-			return e, i18n.Errorf("%s: its annotation %s is damaged: %w", m, noteBack, err)
+		if err := json.Unmarshal([]byte(cmp.Or(annotation(m, annotationUndo), "[]")), &e.Fields); err != nil {
+			return e, i18n.Errorf("%s: invalid annotation %s: %w", m, annotationUndo, err)
 		}
 	}
 	if len(e.Fields) > 0 && slices.Equal(e.Fields[0].Path, []string{"subjects"}) {
 		e.Fields[0] = rejoin(e.Fields[0], edit.List(m.Object, "subjects"))
 	}
-	e.Fields = append(e.Fields, edit.Back(marks(waveIn(m), note(m, noteBack), note(m, kube.QuarantineSince)))...)
-	for i := range e.Fields { // a pod that has been scheduled cannot be held again
+	e.Fields = append(e.Fields, edit.Back(marks(waveIn(m), annotation(m, annotationUndo), annotation(m, kube.QuarantineSince)))...)
+	for i := range e.Fields { // a scheduled pod cannot be gated again
 		e.Fields[i].Forced = m.Resource == "pods"
 	}
 	return e, nil
 }
 
-// rejoin adds the subjects that were taken out to those of today.
+// rejoin adds the subjects that the quarantine removed to a binding's current subjects.
 func rejoin(back edit.Field, today []any) edit.Field {
 	all := slices.Clone(today)
 	for _, s := range edit.List(back.To) {

@@ -11,10 +11,10 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
-// pods holds those of the data that a kubelet would start and should not: no policy stands
-// between the two.
+// pods gates the pods in the restored data that a kubelet would start but should not. An admission
+// policy cannot prevent that.
 func (p *proposer) pods(held map[Wave][]string) {
-	newer, told := p.newerOnClaims(), map[string]bool{}
+	newer, warned := p.newerOnClaims(), map[string]bool{}
 	for _, old := range p.in.Pods {
 		if w := waveOf(old.Account); w != "" && slices.Contains(held[w], old.Account) {
 			p.Excused = append(p.Excused, old.ID())
@@ -27,9 +27,9 @@ func (p *proposer) pods(held map[Wave][]string) {
 			if !used {
 				continue
 			}
-			told[claim] = true
+			warned[claim] = true
 			p.warn("quarantine.newer-writer", old.ID()+" @ "+old.Node, claim, r.Name, strings.Join(old.Images, ", "), strings.Join(r.Images, ", "))
-			// The newer pod takes its time to end, and may have left a newer format.
+			// The newer pod needs time to terminate, and may have written data in a newer format.
 			p.gate(Storage, old, i18n.New("edit.gate-volume"))
 		}
 		if _, asked := p.Running[old.Node]; old.Once && (asked || old.Node == "") {
@@ -37,13 +37,13 @@ func (p *proposer) pods(held map[Wave][]string) {
 		}
 	}
 	for _, claim := range slices.Sorted(maps.Keys(newer)) {
-		if !told[claim] {
+		if !warned[claim] {
 			p.warn("quarantine.newer-alone", claim, newer[claim].Name, strings.Join(newer[claim].Images, ", "))
 		}
 	}
 }
 
-// newerOnClaims gives, by claim, a pod that runs on its volume and that the data lacks.
+// newerOnClaims returns, by PVC, a running pod that uses its volume but is not in the restored data.
 func (p *proposer) newerOnClaims() map[string]cluster.RunningPod {
 	known, claims, out := map[string]bool{}, map[string]string{}, map[string]cluster.RunningPod{}
 	for _, pod := range p.in.Pods {
@@ -67,8 +67,9 @@ func (p *proposer) newerOnClaims() map[string]cluster.RunningPod {
 	return out
 }
 
-// gate takes a pod off its node until its wave is lifted. It stays, so that its controller
-// makes no other. The scheduler places it then, unless only its node has kept it near its data.
+// gate unbinds a pod from its node and adds a scheduling gate until its wave is lifted. The pod is
+// not deleted, so its controller creates no replacement. A pod without an owner or with a hostPath
+// volume gets a node selector, so that it returns to the node that has its data.
 func (p *proposer) gate(w Wave, pod inventory.Pod, why i18n.Text) {
 	if minor := p.in.Minor(); minor > 0 && minor < 27 {
 		p.warn("quarantine.no-gates", pod.ID())
@@ -87,14 +88,14 @@ func (p *proposer) gate(w Wave, pod inventory.Pod, why i18n.Text) {
 	if n, _ := p.in.Node(pod.Node); tied && n.Labels[hostname] != "" && !slices.Contains(p.Silent, n.Name) {
 		fields = append(fields, edit.Force(n.Labels[hostname], "spec", "nodeSelector", hostname))
 	}
-	if !p.marked[pod.Ref] { // the log of a surviving disk may know more of the pod than its db
+	if !p.marked[pod.Ref] { // a survivor's WAL may have a newer state of the pod than its db
 		p.change(w, pod.Ref, why, fields...)
 		p.Edits[len(p.Edits)-1].If = []edit.Field{edit.Force(pod.UID, "metadata", "uid"), edit.Force(pod.Phase, "status", "phase")}
 	}
 }
 
-// stranded has the stateless pods of fenced nodes made anew, which no eviction would do in
-// a quarantine. DNS often runs there.
+// stranded removes the stateless pods of fenced nodes so that they are recreated. The quarantine
+// suspends evictions, and these pods often include DNS.
 func (p *proposer) stranded() {
 	for _, old := range p.in.Pods {
 		if !slices.Contains(p.Fenced, old.Node) {

@@ -18,28 +18,29 @@ import (
 
 const admission = "admissionregistration.k8s.io"
 
-// The annotations of marked objects.
+// The annotations on objects in quarantine.
 const (
-	noteCase = inventory.Mark + "/case"
-	noteHeld = inventory.Mark + "/held"
-	noteBack = inventory.Mark + "/back"
+	annotationCase = inventory.Mark + "/case"
+	annotationHeld = inventory.Mark + "/held"
+	annotationUndo = inventory.Mark + "/back"
 )
 
-// sharedIdentity is who all controllers are without --use-service-account-credentials.
+// sharedIdentity is the user name of all controllers without --use-service-account-credentials.
 const sharedIdentity = "system:kube-controller-manager"
 
-// barrier is a wave's admission policy.
-type barrier struct {
+// admissionPolicy is a wave's admission policy.
+type admissionPolicy struct {
 	wave     Wave
 	caseName string
-	// now is when it is made; what was created up to old is of the restored data.
+	// now is the policy's creation time. Objects created up to old count as restored data.
 	now, old time.Time
 	accounts []string
-	// jobs are the uids of those that had not ended, volumes the names of all.
+	// jobs are the UIDs of the unfinished Jobs, and volumes the names of all PersistentVolumes.
 	jobs, volumes []string
 }
 
-// oneOf asks whether a value is among some. Of more than an expression takes, all are.
+// oneOf returns a CEL expression that tests whether value is in all. If the list is too long for an
+// expression, it matches every value.
 func oneOf(value string, all []string) string {
 	if text := list(all); len(text) < 60_000 {
 		return value + " in " + text
@@ -47,9 +48,9 @@ func oneOf(value string, all []string) string {
 	return "true"
 }
 
-// refused is what the wave's controllers may not do, in CEL. It goes by resources, so that
-// it holds where they share one identity.
-func (b barrier) refused() string {
+// refused returns the CEL expression for what the wave's controllers may not do. It matches on
+// resources, so that it also works if the controllers share one identity.
+func (b admissionPolicy) refused() string {
 	const (
 		creates = "request.operation == 'CREATE' && "
 		storage = "request.resource.resource in ['persistentvolumes', 'persistentvolumeclaims']"
@@ -77,7 +78,7 @@ func (b barrier) refused() string {
 }
 
 func list(words []string) string {
-	b, _ := json.Marshal(append([]string{}, words...)) // CEL reads JSON's strings
+	b, _ := json.Marshal(append([]string{}, words...)) // JSON strings are valid CEL
 	return string(b)
 }
 
@@ -88,14 +89,14 @@ func users(accounts []string) (out []string) {
 	return out
 }
 
-func (b barrier) spec(controllers []string) edit.Object {
+func (b admissionPolicy) spec(controllers []string) edit.Object {
 	named := func(name, expression string) edit.Object { return edit.Object{"name": name, "expression": expression} }
 	rule := func(groups []string, resources ...string) []edit.Object {
 		return []edit.Object{{"apiGroups": groups, "apiVersions": []string{"*"}, "operations": []string{"*"}, "resources": resources}}
 	}
 	probe := "(request.dryRun && has(request.name) && request.name == '" + b.wave.Name() + "')"
 	operator := "true"
-	if b.wave == Storage { // new claims get their volumes, and drivers their nodes
+	if b.wave == Storage { // still let drivers provision new PVCs and register nodes
 		operator = "variables.deletes || variables.changes && request.resource.resource.startsWith('persistentvolume')"
 	}
 	return edit.Object{
@@ -108,17 +109,18 @@ func (b barrier) spec(controllers []string) edit.Object {
 		"variables": []edit.Object{
 			named("part", "has(request.subResource) ? request.subResource : ''"),
 			named("old", "oldObject != null && timestamp(oldObject.metadata.creationTimestamp) <= timestamp('"+b.old.UTC().Format(time.RFC3339)+"')"),
-			// Who takes a finalizer away deletes.
+			// Removing a finalizer counts as deleting.
 			named("deletes", "variables.old && (request.operation == 'DELETE' || has(oldObject.metadata.deletionTimestamp))"),
 			named("changes", "variables.old && object != null && has(object.spec) && has(oldObject.spec) && object.spec != oldObject.spec")},
 		"validations": []edit.Object{{"reason": "Forbidden",
 			"expression": "!" + probe + " && !(request.userInfo.username in " + list(users(b.accounts)) + " ? (" + operator + ") : (" + b.refused() + "))",
-			"message":    fmt.Sprintf("held by Salvor since case %s: see `salvor quarantine show`, then `salvor quarantine lift %s`", b.caseName, b.wave)}},
+			// Enforced recognizes this message by the lift command in it.
+			"message": fmt.Sprintf("held by Salvor since case %s: see `salvor quarantine show`, then `salvor quarantine lift %s`", b.caseName, b.wave)}},
 	}
 }
 
-// edits add the policy and its binding; none where nobody is held.
-func (b barrier) edits() []edit.Edit {
+// edits returns the edits that add the policy and its binding, or nil if the wave suspends nothing.
+func (b admissionPolicy) edits() []edit.Edit {
 	var controllers []string
 	for _, c := range b.wave.controllers() {
 		controllers = append(controllers, "kube-system/"+c)
@@ -133,19 +135,19 @@ func (b barrier) edits() []edit.Edit {
 			Body: edit.Object{"apiVersion": admission + "/v1", "kind": kind, "spec": spec, "metadata": edit.Object{
 				"name": b.wave.Name(), "uid": fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:16]), "generation": 1,
 				"creationTimestamp": b.now.UTC().Format(time.RFC3339),
-				"labels":            edit.Object{inventory.Mark: b.wave}, "annotations": edit.Object{noteCase: b.caseName, noteHeld: held}}}}
+				"labels":            edit.Object{inventory.Mark: b.wave}, "annotations": edit.Object{annotationCase: b.caseName, annotationHeld: held}}}}
 	}
 	return []edit.Edit{object("validatingadmissionpolicies", "ValidatingAdmissionPolicy", b.spec(controllers)),
 		object("validatingadmissionpolicybindings", "ValidatingAdmissionPolicyBinding", edit.Object{"policyName": b.wave.Name(), "validationActions": []string{"Deny"}})}
 }
 
-// HoldEvictions gives the edits after which Kubernetes evicts no pod from a node that is down.
+// HoldEvictions returns the edits that stop Kubernetes from evicting pods from nodes that are down.
 func HoldEvictions(caseName string, now time.Time) []edit.Edit {
-	return barrier{wave: Evictions, caseName: caseName, now: now, old: now}.edits()
+	return admissionPolicy{wave: Evictions, caseName: caseName, now: now, old: now}.edits()
 }
 
-// Enforced asks an API server whether a wave's policy is in force: it then refuses anybody
-// the dry run of an object of its name.
+// Enforced reports whether an API server enforces a wave's policy. As a probe, the policy denies
+// every dry run for an object with the policy's own name.
 func Enforced(ctx context.Context, c *kube.Client, w Wave) (bool, error) {
 	_, _, err := c.Create(ctx, "/api/v1/namespaces/kube-system/configmaps", edit.Object{"metadata": edit.Object{"name": w.Name()}}, kube.Written{Manager: "salvor", Dry: true})
 	if kube.Answered(err, http.StatusForbidden) && strings.Contains(err.Error(), "salvor quarantine lift "+string(w)) {

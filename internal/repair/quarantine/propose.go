@@ -14,34 +14,34 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/rotate"
 )
 
-// Present is what is known of today, against which old data is held.
+// Present is the current state of the cluster, which the restored data is compared with.
 type Present struct {
 	Case string    `json:"case"`
 	Now  time.Time `json:"now"`
-	// Running are the pods that run, by node; a node that was not asked has no entry.
+	// Running are the running pods, by node. A node that was not queried has no entry.
 	Running map[string][]cluster.RunningPod `json:"running"`
-	// Silent are nodes of the data that nobody has heard.
+	// Silent are the nodes in the restored data that are unreachable.
 	Silent []string `json:"silent,omitempty"`
-	// Fenced are the nodes of a control plane whose standby takes over.
+	// Fenced are the control plane nodes of a primary whose standby is taking over.
 	Fenced []string `json:"fenced,omitempty"`
-	// CA is the one that the control planes have, PEM.
+	// CA is the control plane's current CA, in PEM.
 	CA []byte `json:"ca,omitempty"`
-	// Free wants nothing held.
+	// Free disables the quarantine. The data is only adapted to the current control plane.
 	Free bool `json:"free,omitempty"`
 }
 
-// Proposal is a quarantine for one cluster's data.
+// Proposal is the quarantine for one cluster's restored data.
 type Proposal struct {
 	Edits []edit.Edit `json:"edits,omitempty"`
-	// Holds tells that they do more than fit the data to today's control plane.
+	// Holds is true if the edits suspend anything, beyond adapting the data to the control plane.
 	Holds bool `json:"holds,omitempty"`
 	// Incomplete reports that some objects could not be read or edited. Warnings lists them.
 	Incomplete bool `json:"incomplete,omitempty"`
-	// Restart are pods that know the API by a CA that is gone, by node.
+	// Restart are the pods that trust a replaced CA and need a restart, by node.
 	Restart map[string][]string `json:"restart,omitempty"`
-	// Policies are the waves that have one.
+	// Policies are the waves that have an admission policy.
 	Policies []Wave `json:"policies,omitempty"`
-	// Excused are pods that need not be ready while they are held.
+	// Excused are the pods that need not be ready during the quarantine.
 	Excused  []string    `json:"excused,omitempty"`
 	Warnings []i18n.Text `json:"warnings,omitempty"`
 }
@@ -51,14 +51,14 @@ type proposer struct {
 	Present
 	in     *inventory.Inventory
 	marked map[edit.Ref]bool
-	// runs are the uids of pods that run.
+	// runs has the UIDs of the running pods.
 	runs map[string]bool
 }
 
-// Propose decides on the quarantine of restored data.
+// Propose plans the quarantine of restored data.
 func Propose(in *inventory.Inventory, today Present) Proposal {
 	p := &proposer{Present: today, in: in, marked: map[edit.Ref]bool{}, runs: map[string]bool{}}
-	for _, m := range in.Marked { // by an earlier quarantine, whose way back stays
+	for _, m := range in.Marked { // keep the undo information of an earlier quarantine
 		p.marked[m.Ref] = true
 	}
 	for _, pods := range today.Running {
@@ -91,23 +91,23 @@ func (p *proposer) warn(key string, args ...any) {
 	p.Warnings = append(p.Warnings, i18n.New(key, args...))
 }
 
-// change edits an object and notes the way back in it.
+// change edits an object, and records in an annotation how to undo the edit.
 func (p *proposer) change(w Wave, r edit.Ref, why i18n.Text, fields ...edit.Field) {
 	if p.marked[r] || len(fields) == 0 {
 		return
 	}
 	p.marked[r] = true
-	back, _ := json.Marshal(edit.Back(fields)) // they are plain data
+	back, _ := json.Marshal(edit.Back(fields)) // cannot fail: the fields are plain data
 	p.Edits = append(p.Edits, edit.Edit{Op: edit.Change, Object: r, Why: why, Fields: append(fields, marks(w, string(back), p.Now.UTC().Format(time.RFC3339))...)})
 }
 
 func marks(w Wave, back, since string) []edit.Field {
-	return []edit.Field{edit.Set(nil, w, "metadata", "labels", inventory.Mark), edit.Set(nil, back, "metadata", "annotations", noteBack),
+	return []edit.Field{edit.Set(nil, w, "metadata", "labels", inventory.Mark), edit.Set(nil, back, "metadata", "annotations", annotationUndo),
 		edit.Set(nil, since, "metadata", "annotations", kube.QuarantineSince)}
 }
 
-// HasPolicies tells a cluster that enforces admission policies (1.30), and that reads one
-// which is not encrypted.
+// HasPolicies reports whether a cluster enforces ValidatingAdmissionPolicies (Kubernetes 1.30 and
+// later) and can read one that is stored unencrypted.
 func HasPolicies(in *inventory.Inventory) bool {
 	known := slices.ContainsFunc(in.Bindings, func(b inventory.Binding) bool {
 		return b.Name == controllerRole+"validatingadmissionpolicy-status-controller"
@@ -120,7 +120,7 @@ func (p *proposer) policies(held map[Wave][]string) {
 		p.warn("quarantine.no-policies")
 		return
 	}
-	b := barrier{caseName: p.Case, now: p.Now, old: p.Now}
+	b := admissionPolicy{caseName: p.Case, now: p.Now, old: p.Now}
 	for _, m := range p.in.All {
 		if m.Created.After(b.old) {
 			b.old = m.Created
@@ -140,8 +140,8 @@ func (p *proposer) policies(held map[Wave][]string) {
 	}
 }
 
-// bindings take the roles from those whom a policy does not stop, or not surely enough. It
-// gives their accounts.
+// bindings removes the role bindings of the accounts that a policy does not reliably stop. It
+// returns the wave of each such account.
 func (p *proposer) bindings(held map[Wave][]string) map[string]Wave {
 	policies, waves := len(p.Policies) > 0, map[string]Wave{}
 	for _, w := range Waves() {
@@ -149,7 +149,7 @@ func (p *proposer) bindings(held map[Wave][]string) map[string]Wave {
 			waves["kube-system/"+c] = w
 		}
 		for _, a := range held[w] {
-			if outside(a) || !policies && w != Storage { // a driver has to mount what pods have
+			if actsOutsideCluster(a) || !policies && w != Storage { // storage drivers must still mount existing volumes
 				waves[a] = w
 			}
 		}
@@ -176,18 +176,18 @@ func (p *proposer) bindings(held map[Wave][]string) map[string]Wave {
 	return waves
 }
 
-// webhooks lets those fail open whose backend is not seen to run, or may end without its
-// roles. One that answers after all is obeyed.
+// webhooks makes a webhook fail open if its backend is not known to be running, or may exit because
+// it lost its roles. If the webhook does respond, its decision still applies.
 func (p *proposer) webhooks(unbound map[string]Wave) {
-	ends := map[string]bool{}
+	mayExit := map[string]bool{}
 	for _, pod := range p.in.Pods {
-		ends[pod.UID] = unbound[pod.Account] != ""
+		mayExit[pod.UID] = unbound[pod.Account] != ""
 	}
-	lives := func(uid string) bool { return uid == "" || p.runs[uid] && !ends[uid] }
+	staysUp := func(uid string) bool { return uid == "" || p.runs[uid] && !mayExit[uid] }
 	for _, w := range p.in.Webhooks {
 		var fields []edit.Field
 		for _, h := range w.Hooks {
-			if at := "name=" + h.Name; h.Closed && h.Service != "" && !slices.ContainsFunc(p.in.Backends[h.Service], lives) {
+			if at := "name=" + h.Name; h.Closed && h.Service != "" && !slices.ContainsFunc(p.in.Backends[h.Service], staysUp) {
 				fields = append(fields, edit.Set("Fail", "Ignore", "webhooks", at, "failurePolicy"), edit.Set(h.Timeout, 2, "webhooks", at, "timeoutSeconds"))
 			}
 		}
@@ -209,8 +209,8 @@ func (p *proposer) volumes() {
 	}
 }
 
-// nodes cordons those that may be gone: they look Ready for a minute, and what is
-// scheduled there is not evicted.
+// nodes cordons the nodes that may be gone. They appear Ready for about a minute, and pods scheduled
+// there would not be evicted during the quarantine.
 func (p *proposer) nodes() {
 	unasked := 0
 	for _, n := range p.in.Nodes {
@@ -231,7 +231,8 @@ func (p *proposer) nodes() {
 	}
 }
 
-// leases go whose holders were stopped for the restore: their successors would wait for them.
+// leases removes the leases of the components that were stopped for the restore. Otherwise the new
+// processes would wait for them to expire.
 func (p *proposer) leases() {
 	for _, address := range p.in.APIServers {
 		p.Edits = append(p.Edits, edit.Edit{Op: edit.Park, Object: edit.Ref{Resource: "masterleases", Name: address}, Why: i18n.New("edit.lease")})
@@ -243,8 +244,8 @@ func (p *proposer) leases() {
 	}
 }
 
-// trust fits data to control planes that have got another CA since. An account with a role
-// tells a pod that talks to the API.
+// trust adapts the data to a control plane whose CA has been replaced since. A pod is assumed to use
+// the API, and to need a restart, if its service account has a role.
 func (p *proposer) trust() {
 	old := rotate.Outdated(p.in, p.CA)
 	if len(old) == 0 {

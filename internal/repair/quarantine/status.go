@@ -13,25 +13,25 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
-// Status is the quarantine of a living cluster.
+// Status describes the quarantine of a running cluster.
 type Status struct {
-	// Since is when it began; absent where nothing is held.
+	// Since is when the quarantine began. It is absent if nothing is suspended.
 	Since time.Time `json:"since,omitzero"`
-	// Waves are those that are held, in the order in which to lift them.
+	// Waves are the suspended waves, in the order in which to lift them.
 	Waves []Held `json:"waves"`
-	// Free are the service accounts that may write and are not held, beside the controllers
-	// of workloads and services.
+	// Free are the service accounts with write access that are not suspended, apart from the
+	// built-in controllers of workloads and Services.
 	Free []string `json:"free,omitempty"`
 }
 
-// Held is one wave.
+// Held is one suspended wave.
 type Held struct {
 	Wave Wave `json:"wave"`
-	// Who are the controllers and service accounts that its policy refuses.
+	// Who are the controllers and service accounts that the wave's policy blocks.
 	Who []string `json:"who,omitempty"`
-	// Objects are those that were changed for it, as `quarantine lift` takes them.
+	// Objects are the objects changed for this wave, in the form that `quarantine lift` accepts.
 	Objects []string `json:"objects,omitempty"`
-	// Would is what happens when it is lifted, as far as objects tell.
+	// Would predicts from the cluster's objects what happens when the wave is lifted.
 	Would []i18n.Text `json:"would,omitempty"`
 }
 
@@ -39,13 +39,13 @@ func waveIn(m inventory.Whole) Wave {
 	return Wave(edit.Text(m.Object, "metadata", "labels", inventory.Mark))
 }
 
-func note(m inventory.Whole, name string) string {
+func annotation(m inventory.Whole, name string) string {
 	return edit.Text(m.Object, "metadata", "annotations", name)
 }
 
 func isPolicy(m inventory.Whole) bool { return m.Group == admission && m.Name == waveIn(m).Name() }
 
-// Look tells what is held.
+// StatusOf returns what is currently suspended.
 func Look(in *inventory.Inventory, now time.Time) Status {
 	s := Status{Waves: []Held{}}
 	var who []string
@@ -56,7 +56,7 @@ func Look(in *inventory.Inventory, now time.Time) Status {
 				continue
 			}
 			if isPolicy(m) {
-				h.Who = strings.Split(note(m, noteHeld), ", ")
+				h.Who = strings.Split(annotation(m, annotationHeld), ", ")
 			} else {
 				h.Objects = append(h.Objects, m.String())
 			}
@@ -65,7 +65,7 @@ func Look(in *inventory.Inventory, now time.Time) Status {
 			}
 		}
 		if len(h.Who)+len(h.Objects) > 0 {
-			h.Would = would(in, h, now)
+			h.Would = predictEffects(in, h, now)
 			s.Waves, who = append(s.Waves, h), append(who, h.Who...)
 		}
 	}
@@ -77,7 +77,7 @@ func Look(in *inventory.Inventory, now time.Time) Status {
 	return s
 }
 
-func would(in *inventory.Inventory, h Held, now time.Time) (out []i18n.Text) {
+func predictEffects(in *inventory.Inventory, h Held, now time.Time) (out []i18n.Text) {
 	add := func(key string, args ...any) { out = append(out, i18n.New(key, args...)) }
 	for _, o := range h.Objects {
 		if pod, is := strings.CutPrefix(o, "pods/"); is {
@@ -126,7 +126,7 @@ func would(in *inventory.Inventory, h Held, now time.Time) (out []i18n.Text) {
 	return out
 }
 
-// due takes a schedule that it cannot read for due.
+// due reports whether a CronJob has missed a run. An invalid schedule counts as due.
 func due(c inventory.CronJob, now time.Time) bool {
 	s, err := cron.Parse(c.Schedule)
 	zone, unknown := time.LoadLocation(c.Zone)

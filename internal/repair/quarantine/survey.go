@@ -15,15 +15,15 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
-// Question asks for the quarantine of a db or a snapshot file.
+// Question is a request to plan the quarantine for a db or snapshot file.
 type Question struct {
 	DB string `json:"db"`
 	Present
 }
 
-// Survey reads a db at rest on this machine and proposes its quarantine. Where the
-// machine can reach kubelets, as one with an API server can, it listens for the nodes
-// that were not asked.
+// Survey reads a db on this host that no etcd is using, and proposes its quarantine. If listen is
+// true, it probes the kubelets of the nodes that were not queried. That requires a host that can
+// reach them, such as one with an API server.
 func Survey(ctx context.Context, q Question, listen bool) (Proposal, error) {
 	in, db, today := inventory.New(), q.DB, q.Present
 	var prefixes []string
@@ -72,7 +72,8 @@ func silent(ctx context.Context, in *inventory.Inventory, today Present) (names 
 	return names
 }
 
-// try drops the edits that cannot be made, with a word: they must not fail a restore.
+// try drops the edits that cannot be applied and adds a warning for each, so that they do not
+// fail the restore.
 func (p *Proposal) try(ctx context.Context, db string) error {
 	edits, failed := map[string]edit.Edit{}, map[edit.Ref]bool{}
 	for _, e := range p.Edits {

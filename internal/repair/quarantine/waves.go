@@ -1,7 +1,7 @@
-// Package quarantine decides what is held when a cluster comes back with older data than
-// it had, tells what each held party would do, and how it is let go. It gives edits and
-// makes none. All of its state lies in the objects that it has marked, so that any machine
-// can lift it and a backup of a quarantined cluster is whole.
+// Package quarantine decides what to suspend when a cluster is restored to older data, predicts what
+// each suspended controller would do, and plans its release. It returns edits but does not apply
+// them. All state is stored in the objects that it labels, so any host can lift a quarantine, and a
+// backup of a quarantined cluster includes it.
 package quarantine
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
-// Wave is a part of a quarantine that is lifted as one.
+// Wave is a part of a quarantine that is lifted as a unit.
 type Wave string
 
 // The waves, in the order in which they are best lifted.
@@ -23,21 +23,21 @@ const (
 	Jobs        Wave = "jobs"
 	Autoscaling Wave = "autoscaling"
 	GitOps      Wave = "gitops"
-	// Cleanup is all by which Kubernetes deletes: garbage, namespaces, pods of dead nodes.
+	// Cleanup covers Kubernetes' own deletions: garbage collection, namespaces and pods on dead nodes.
 	Cleanup Wave = "cleanup"
-	// Evictions is held alone, while many nodes are down.
+	// Evictions is suspended on its own, while many nodes are down.
 	Evictions Wave = "evictions"
 )
 
-// Waves gives all in their order.
+// Waves returns all waves in order.
 func Waves() []Wave {
 	return []Wave{Storage, Operators, Webhooks, Jobs, Autoscaling, GitOps, Cleanup, Evictions}
 }
 
-// Name is that of the wave's policy.
+// Name returns the name of the wave's admission policy.
 func (w Wave) Name() string { return inventory.Mark + "-" + string(w) }
 
-// controllers are the accounts in kube-system that a wave holds (kubernetes
+// controllers returns the service accounts in kube-system that a wave suspends (kubernetes
 // plugin/pkg/auth/authorizer/rbac/bootstrappolicy/controller_policy.go).
 func (w Wave) controllers() []string {
 	switch w {
@@ -56,8 +56,8 @@ func (w Wave) controllers() []string {
 	return nil
 }
 
-// unbound are the controllers that lose their role as well, since what they do cannot be
-// taken back; where there are no policies, all that a cluster can do without.
+// unbound returns the controllers that also lose their role, because their actions are irreversible.
+// Without admission policies, that is every controller that the cluster can run without.
 func (w Wave) unbound(policies bool) []string {
 	switch {
 	case w == Cleanup:
@@ -74,8 +74,8 @@ func mentions(account string, words ...string) bool {
 	return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(account, w) })
 }
 
-// waveOf files a service account by its name; the network has no wave, for nothing works
-// without it.
+// waveOf classifies a service account by its name. Network components have no wave, because nothing
+// works without them.
 func waveOf(account string) Wave {
 	namespace, name, _ := strings.Cut(account, "/")
 	switch {
@@ -85,28 +85,28 @@ func waveOf(account string) Wave {
 		return Autoscaling
 	case mentions(account, "csi", "provisioner", "longhorn", "openebs", "snapshot-controller"):
 		return Storage
-	case kube.LayerOf(namespace, name) != "" && !outside(account), mentions(account, "metallb", "kube-vip", "multus", "whereabouts"):
+	case kube.LayerOf(namespace, name) != "" && !actsOutsideCluster(account), mentions(account, "metallb", "kube-vip", "multus", "whereabouts"):
 		return ""
 	}
 	return Operators
 }
 
-// outside tells programs that read the API and then act on DNS, clouds or buckets: to
-// refuse their writes would not stop them.
-func outside(account string) bool {
+// actsOutsideCluster reports whether an account belongs to a controller that reads the API and then
+// changes DNS, cloud resources or buckets. Denying its API writes would not stop it.
+func actsOutsideCluster(account string) bool {
 	return mentions(account, "external-dns", "cluster-autoscaler", "karpenter", "cloud-controller-manager", "load-balancer-controller", "crossplane", "capi-", "capa-", "capv-", "capo-", "capz-") ||
 		strings.HasSuffix(account, "/cert-manager")
 }
 
-// accounts sorts the service accounts that could do harm, apart from Kubernetes' own. One
-// that no pod uses is taken for a person's or a pipeline's, and has no wave. Nor has a
-// database: Patroni and its like step down when they cannot write their lock.
+// accounts groups the service accounts that could do harm by wave, except Kubernetes' own. An
+// account that no pod uses is assumed to belong to a person or a pipeline, and gets no wave. Neither
+// does a database: Patroni and similar tools step down if they cannot write their lock.
 func accounts(in *inventory.Inventory) map[Wave][]string {
 	all, runs, own := in.Writers(), map[string]bool{}, map[string]bool{}
 	stateful := map[string]bool{}
 	for _, p := range in.Pods {
 		stateful[p.Account] = stateful[p.Account] || len(p.Claims) > 0 && strings.HasPrefix(p.Controller, "StatefulSet/")
-		if runs[p.Account] = true; outside(p.Account) {
+		if runs[p.Account] = true; actsOutsideCluster(p.Account) {
 			all = append(all, p.Account)
 		}
 	}

@@ -13,9 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// certificates returns the serving certificates that lack a new address, signed again with
-// it. They keep their keys, so each is one file to replace, and their old names, so clients
-// can move later.
+// certificates reissues the serving certificates that lack a new address. They keep their keys, so
+// only one file changes for each, and their old names, so that clients can be updated later.
 func (h Host) certificates() (changes []Change, unsignable []string, err error) {
 	serving, cas := h.certificateFiles()
 	files, err := readAll(serving)
@@ -82,7 +81,7 @@ func signerOf(c *x509.Certificate, near []string) (certs.Signer, bool) {
 		for _, pattern := range []string{"*.crt", "*.key", "*.pem"} {
 			matches, _ := filepath.Glob(filepath.Join(filepath.Dir(path), pattern))
 			for _, m := range matches {
-				data, _ := os.ReadFile(m) // what cannot be read cannot sign
+				data, _ := os.ReadFile(m) // an unreadable file is simply not a candidate
 				contents = append(contents, data)
 			}
 		}

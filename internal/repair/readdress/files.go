@@ -61,7 +61,7 @@ func (h Host) textFiles(ctx context.Context) []string {
 		"/etc/kubernetes/kubeadm-*.yaml", "/root/.kube/config", "/etc/hosts"))
 }
 
-// unmanaged returns the files with an old address whose programs Salvor does not restart.
+// unmanaged returns the files with an old address whose services Salvor does not restart.
 func (h Host) unmanaged() (out []string) {
 	for _, path := range h.glob("/etc/haproxy/*.cfg", "/etc/keepalived/*.conf", "/etc/nginx/nginx.conf", "/etc/cni/net.d/*",
 		"/etc/salvor/*.yaml", "/home/*/.kube/config") {

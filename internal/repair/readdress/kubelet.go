@@ -31,8 +31,8 @@ func settings(files []Change) string {
 	return regexp.MustCompile(`(?m)^\s*#.*$`).ReplaceAllString(all.String(), "")
 }
 
-// nodeIPs returns the addresses of --node-ip. Of several such flags none is returned,
-// because it is not known which one the kubelet gets.
+// nodeIPs returns the addresses in --node-ip. It returns nil if there are conflicting flags,
+// because it is not known which one takes effect.
 func nodeIPs(kubelet []Change) []string {
 	var values []string
 	for _, m := range regexp.MustCompile(`--node-ip[= ]["']?([0-9a-fA-F.:,]+)`).FindAllStringSubmatch(settings(kubelet), -1) {
@@ -52,7 +52,7 @@ func (h Host) nameToKeep(kubelet []Change) string {
 	if hasOwnName || withNodeName(flags, "") == flags {
 		return ""
 	}
-	data, _ := os.ReadFile(h.at("/var/lib/kubelet/pki/kubelet-client-current.pem")) // without it, nothing tells
+	data, _ := os.ReadFile(h.at("/var/lib/kubelet/pki/kubelet-client-current.pem")) // if it is unreadable, the node name is unknown
 	all, err := pki.ParsePEM(data)
 	if err != nil {
 		return ""

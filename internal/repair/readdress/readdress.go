@@ -17,12 +17,12 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// Host is the machine whose files are read.
+// Host is the host whose files are read.
 type Host struct {
 	Config cluster.Config
 	// Name is the host's name in Config.
 	Name string
-	// Root is put before the standard paths, and Hostname replaces the machine's. Tests set them.
+	// Root is prepended to the standard paths, and Hostname overrides the real one. Tests set them.
 	Root, Hostname string
 }
 
@@ -32,7 +32,7 @@ type Change struct {
 	Data []byte
 }
 
-// Look returns what is outdated on the host, and the changes that update it.
+// Observe returns what is outdated on the host, and the changes that update it.
 func (h Host) Look(ctx context.Context) (facts cluster.AddressFacts, changes []Change, err error) {
 	kubelet, err := readAll(h.kubeletFiles())
 	if err != nil {

@@ -10,19 +10,19 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// API is an API server, with what it has said of itself.
+// API is an API server client with a discovery cache.
 type API struct {
 	*kube.Client
 	served map[string][]kube.Served
 }
 
-// Ask makes an API of a client.
+// NewAPI returns an API that uses c.
 func Ask(c *kube.Client) *API { return &API{Client: c, served: map[string][]kube.Served{}} }
 
-// Forget has the API server asked again what it serves: a definition has come.
+// Invalidate clears the discovery cache. Call it after creating a CRD.
 func (a *API) Forget() { a.served = map[string][]kube.Served{} }
 
-// find gives the resource of a kind in a group's version; false where it is not served.
+// find returns the resource of a kind in a group version, or false if it is not served.
 func (a *API) find(ctx context.Context, r Ref) (kube.Served, bool, error) {
 	root := r.Root()
 	all, known := a.served[root]
@@ -40,12 +40,12 @@ func (a *API) find(ctx context.Context, r Ref) (kube.Served, bool, error) {
 	return all[i], true, nil
 }
 
-// Living gives the object of that name as it is now; false: there is none.
+// Live returns the current object with r's name, or false if there is none.
 func (a *API) Living(ctx context.Context, r Ref) (map[string]any, bool, error) {
 	return a.Object(ctx, r.Path())
 }
 
-// UID gives the uid of an owner that lives and is not about to go; false: there is none.
+// UID returns an owner's UID, or false if the owner does not exist or is being deleted.
 func (a *API) UID(ctx context.Context, w Owned) (string, bool, error) {
 	r := Ref{Group: w.Group, Version: w.Version, Kind: w.Kind, Name: w.Name}
 	s, served, err := a.find(ctx, r)
@@ -62,19 +62,18 @@ func (a *API) UID(ctx context.Context, w Owned) (string, bool, error) {
 	return text(o, "metadata", "uid"), true, nil
 }
 
-// Wrote tells whether a manager has written any field of an object, by the API server's
-// own record.
+// Wrote reports whether a field manager appears in an object's managedFields.
 func Wrote(o map[string]any, manager string) bool {
 	return slices.ContainsFunc(list(o, "metadata", "managedFields"), func(e any) bool { return text(e, "manager") == manager })
 }
 
-// Overwritten tells whether somebody else has written an object after a manager has, by the
-// same record. Of what the control plane itself does nothing counts.
+// Overwritten reports whether another field manager wrote to an object after the given one. It
+// ignores status updates and writes by the control plane.
 func Overwritten(o map[string]any, manager string) bool {
 	own := ""
 	for _, e := range list(o, "metadata", "managedFields") {
 		if text(e, "manager") == manager {
-			own = max(own, text(e, "time")) // RFC 3339 of one time zone
+			own = max(own, text(e, "time")) // RFC 3339 times in one zone sort as strings
 		}
 	}
 	return slices.ContainsFunc(list(o, "metadata", "managedFields"), func(e any) bool {
@@ -83,27 +82,27 @@ func Overwritten(o map[string]any, manager string) bool {
 	})
 }
 
-// Identity gives an object's uid and resourceVersion.
+// Identity returns an object's UID and resourceVersion.
 func Identity(o map[string]any) (uid, version string) {
 	return text(o, "metadata", "uid"), text(o, "metadata", "resourceVersion")
 }
 
-// Ending tells whether an object is being deleted.
+// Terminating reports whether an object is being deleted.
 func Ending(o map[string]any) bool { return field(o, "metadata", "deletionTimestamp") != nil }
 
-// Onto prepares a body for the place of a living object: it must be that one, and what
-// cannot be changed of it stays.
-func Onto(r Ref, body, living map[string]any) map[string]any {
+// ForReplace returns a copy of body that can replace the live object. It takes the live object's
+// UID, resourceVersion and finalizers, and a Service's immutable cluster IPs.
+func Onto(r Ref, body, live map[string]any) map[string]any {
 	out := copyOf(body)
 	m := object(out, "metadata")
-	delete(m, "managedFields") // those are the living one's
-	m["uid"], m["resourceVersion"] = Identity(living)
-	if f := field(living, "metadata", "finalizers"); f != nil {
+	delete(m, "managedFields") // the live object keeps its own
+	m["uid"], m["resourceVersion"] = Identity(live)
+	if f := field(live, "metadata", "finalizers"); f != nil {
 		m["finalizers"] = f
 	}
 	if spec := object(out, "spec"); r.is("/Service") && spec != nil {
 		for _, name := range []string{"clusterIP", "clusterIPs"} {
-			if is := field(living, "spec", name); is != nil {
+			if is := field(live, "spec", name); is != nil {
 				spec[name] = is
 			}
 		}
@@ -111,9 +110,9 @@ func Onto(r Ref, body, living map[string]any) map[string]any {
 	return out
 }
 
-// Yield removes what somebody else has now from a service, which gets others for it: the
-// addresses and ports that an API server names in its refusal. It gives their fields; none
-// where the refusal is about something else.
+// DropAllocated removes from a Service the cluster IPs and node ports that the API server rejected in
+// err, so that new ones are allocated. It returns the rejected fields, or nil if err is about
+// anything else.
 func Yield(body map[string]any, err error) []string {
 	var status *kube.StatusError
 	if !kube.Answered(err, http.StatusUnprocessableEntity) || !errors.As(err, &status) {
@@ -139,31 +138,31 @@ func Yield(body map[string]any, err error) []string {
 	return out
 }
 
-// Established tells whether a definition's kind is served.
-func Established(definition map[string]any) bool {
-	return slices.ContainsFunc(list(definition, "status", "conditions"), func(c any) bool {
+// Established reports whether a CRD has the Established condition.
+func Established(crd map[string]any) bool {
+	return slices.ContainsFunc(list(crd, "status", "conditions"), func(c any) bool {
 		return text(c, "type") == "Established" && text(c, "status") == "True"
 	})
 }
 
-// Holds names what lies in a namespace, or is of a definition's kind, and would be deleted
-// with it: a few of them. What the control plane makes by itself is not counted.
-func (a *API) Holds(ctx context.Context, r Ref, living map[string]any) ([]string, error) {
+// Contents returns the names of a few objects that would be deleted along with a namespace or CRD.
+// It ignores the objects that the control plane creates automatically.
+func (a *API) Holds(ctx context.Context, r Ref, live map[string]any) ([]string, error) {
 	switch {
 	case r.is("/Namespace"):
-		return a.holdsNamespace(ctx, r.Name)
+		return a.namespaceContents(ctx, r.Name)
 	case r.is("apiextensions.k8s.io/CustomResourceDefinition"):
-		for _, v := range list(living, "spec", "versions") {
+		for _, v := range list(live, "spec", "versions") {
 			if is, _ := field(v, "served").(bool); is {
-				of := Ref{Group: text(living, "spec", "group"), Version: text(v, "name"), Resource: text(living, "spec", "names", "plural"), Kind: text(living, "spec", "names", "kind")}
-				return a.few(ctx, of)
+				of := Ref{Group: text(live, "spec", "group"), Version: text(v, "name"), Resource: text(live, "spec", "names", "plural"), Kind: text(live, "spec", "names", "kind")}
+				return a.sample(ctx, of)
 			}
 		}
 	}
 	return nil, nil
 }
 
-func (a *API) holdsNamespace(ctx context.Context, name string) ([]string, error) {
+func (a *API) namespaceContents(ctx context.Context, name string) ([]string, error) {
 	roots, err := a.Roots(ctx)
 	if err != nil {
 		return nil, err
@@ -171,14 +170,14 @@ func (a *API) holdsNamespace(ctx context.Context, name string) ([]string, error)
 	for _, root := range roots {
 		all, err := a.Served(ctx, root)
 		if err != nil {
-			continue //nolint:nilerr // an extension that does not answer cannot be asked; a namespace's end waits for it, too
+			continue //nolint:nilerr // an unavailable API extension cannot be listed, and it blocks the namespace's deletion too
 		}
 		group, version := split(strings.TrimPrefix(strings.TrimPrefix(root, "/apis/"), "/api/"))
 		for _, s := range all {
 			if !s.Namespaced || strings.Contains(s.Name, "/") || !slices.Contains(s.Verbs, "list") {
 				continue
 			}
-			held, err := a.few(ctx, Ref{Group: group, Version: version, Resource: s.Name, Kind: s.Kind, Namespace: name})
+			held, err := a.sample(ctx, Ref{Group: group, Version: version, Resource: s.Name, Kind: s.Kind, Namespace: name})
 			if err != nil || len(held) > 0 {
 				return held, err
 			}
@@ -187,9 +186,9 @@ func (a *API) holdsNamespace(ctx context.Context, name string) ([]string, error)
 	return nil, nil
 }
 
-// few names some objects of a collection that nobody makes by himself.
-func (a *API) few(ctx context.Context, r Ref) ([]string, error) {
-	all, err := a.Metadata(ctx, r.Collection()) // whole: what counts may come last
+// sample returns the names of up to three objects in a collection that are not created automatically.
+func (a *API) sample(ctx context.Context, r Ref) ([]string, error) {
+	all, err := a.Metadata(ctx, r.Collection()) // list everything: the relevant objects may come last
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +196,7 @@ func (a *API) few(ctx context.Context, r Ref) ([]string, error) {
 	for _, body := range all {
 		r.Name, r.Namespace = text(body, "metadata", "name"), text(body, "metadata", "namespace")
 		o := Object{Ref: r, Body: body}
-		if !Ending(body) && Left(o, false) == "" && !givenAccount(o) {
+		if !Ending(body) && Left(o, false) == "" && !isDefaultAccount(o) {
 			out = append(out, r.String())
 		}
 	}

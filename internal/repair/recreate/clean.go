@@ -5,9 +5,8 @@ import (
 	"strings"
 )
 
-// Clean takes out of a stored object what an API server or a controller sets by itself.
-// Finalizers stay, unless the object was being deleted already. status is gone: whoever
-// keeps it computes it anew.
+// Clean removes the fields that the API server or a controller sets, including status, which its
+// controller recomputes. Finalizers are kept, unless the object was already being deleted.
 func Clean(o Object) {
 	m := object(o.Body, "metadata")
 	if m["deletionTimestamp"] != nil {
@@ -25,19 +24,19 @@ func Clean(o Object) {
 	case o.is("batch/Job"):
 		cleanJob(o.Body)
 	case o.is("/PersistentVolumeClaim"):
-		annotations(m, "pv.kubernetes.io/", "volume.kubernetes.io/selected-node")
+		dropAnnotations(m, "pv.kubernetes.io/", "volume.kubernetes.io/selected-node")
 	case o.is("/PersistentVolume"):
 		Keep(o.Body)
 	}
 }
 
-// serverSet are the fields of metadata that are an API server's.
+// serverSet returns the metadata fields that the API server sets.
 func serverSet() []string {
 	return []string{"uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields", "selfLink"}
 }
 
-// annotations removes those that begin with one of the prefixes.
-func annotations(metadata map[string]any, prefixes ...string) {
+// dropAnnotations removes the annotations that start with one of the prefixes.
+func dropAnnotations(metadata map[string]any, prefixes ...string) {
 	all := object(metadata, "annotations")
 	maps.DeleteFunc(all, func(name string, _ any) bool {
 		for _, p := range prefixes {
@@ -52,7 +51,7 @@ func annotations(metadata map[string]any, prefixes ...string) {
 	}
 }
 
-// cleanJob removes the selector by the job's old uid, which an API server makes
+// cleanJob removes the selector and labels that the API server generated from the Job's old UID
 // (k8s.io/kubernetes pkg/registry/batch/job, generateSelector).
 func cleanJob(body map[string]any) {
 	if manual, _ := field(body, "spec", "manualSelector").(bool); manual {
@@ -66,8 +65,8 @@ func cleanJob(body map[string]any) {
 	}
 }
 
-// Keep makes sure that a volume outlives whatever is done to its claim, and lets a new
-// claim of the old name have it: a reference without a uid waits for that one
+// KeepVolume makes a PersistentVolume survive the deletion of its PVC, and reserves it for a new PVC
+// of the same name. A claimRef without a UID has that effect
 // (k8s.io/kubernetes pkg/controller/volume/persistentvolume).
 func Keep(volume map[string]any) {
 	Retain(volume)
@@ -75,7 +74,7 @@ func Keep(volume map[string]any) {
 	drop(volume, "spec", "claimRef", "resourceVersion")
 }
 
-// Retain has a volume outlive its claim; false where it does so already.
+// Retain sets a volume's reclaim policy to Retain, and reports whether that changed it.
 func Retain(volume map[string]any) bool {
 	spec := object(volume, "spec")
 	if spec == nil || spec["persistentVolumeReclaimPolicy"] == "Retain" {
@@ -85,14 +84,14 @@ func Retain(volume map[string]any) bool {
 	return true
 }
 
-// Bare gives of an object what people and programs outside of the control plane have
-// written: by that it is told whether somebody has changed it since.
+// UserFields returns a copy of an object without what the control plane writes. Comparing it shows
+// whether a user or another tool has changed the object.
 func Bare(r Ref, body map[string]any) map[string]any {
 	o := Object{Ref: r, Body: copyOf(body)}
 	Clean(o)
 	m := object(o.Body, "metadata")
 	delete(m, "finalizers")
-	annotations(m, "deployment.kubernetes.io/", "pv.kubernetes.io/", "volume.kubernetes.io/", "volume.beta.kubernetes.io/", "deprecated.daemonset.template.generation")
+	dropAnnotations(m, "deployment.kubernetes.io/", "pv.kubernetes.io/", "volume.kubernetes.io/", "volume.beta.kubernetes.io/", "deprecated.daemonset.template.generation")
 	switch {
 	case o.is("/PersistentVolumeClaim"):
 		drop(o.Body, "spec", "volumeName") // set when it is bound
@@ -104,7 +103,7 @@ func Bare(r Ref, body map[string]any) map[string]any {
 	return o.Body
 }
 
-// copyOf copies a decoded JSON object with all that is in it.
+// copyOf returns a deep copy of a decoded JSON object.
 func copyOf(m map[string]any) map[string]any {
 	out, _ := copyValue(m).(map[string]any)
 	return out

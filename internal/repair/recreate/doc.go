@@ -1,5 +1,4 @@
-// Package recreate knows how a Kubernetes object that was deleted is made again: what of
-// it an API server takes, what it has to be linked to, what comes before it, and what is
-// better left to those who make it by themselves. It asks API servers, also for dry runs,
-// and changes nothing.
+// Package recreate works out how to recreate deleted Kubernetes objects: which fields the API server
+// accepts, which owners to link, the order of creation, and which objects to leave to their
+// controllers. It makes only read requests and dry runs.
 package recreate

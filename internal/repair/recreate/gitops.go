@@ -6,8 +6,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Managed tells which tool keeps an object as it is written down elsewhere: that one
-// deletes it again unless it is written there.
+// Managed returns a note if a GitOps tool manages the object. Such a tool deletes the object again
+// unless it is also in the tool's source repository.
 func Managed(body map[string]any) (i18n.Text, bool) {
 	mark := func(name string) string {
 		return cmp.Or(text(body, "metadata", "annotations", name), text(body, "metadata", "labels", name))

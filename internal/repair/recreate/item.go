@@ -8,41 +8,40 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Item is an object of a plan: what is done with it, and which content it gets. The
-// content itself lies elsewhere: it may be a secret.
+// Item is an object in a plan, with the change to make and the digest of its content. The content
+// is stored separately, because it may be secret.
 type Item struct {
 	Ref
 	Change Change `json:"change"`
-	// SHA256 is the digest of the content; empty where none is sent.
+	// SHA256 is the digest of the content, or empty if the change needs none.
 	SHA256 string `json:"sha256,omitempty"`
 }
 
-// Work is a set of objects, and where what belongs to them lies.
+// Work is a set of objects to write, and the directories that they use.
 type Work struct {
 	Objects []Item `json:"objects"`
-	// From is the folder with the files of their contents, an object in each line. It goes
-	// when all are made.
+	// From is the directory with the objects' contents, one object per line. It is removed once
+	// all objects have been written.
 	From string `json:"from"`
-	// Aside is the folder for what stood in their place, and for what was made.
+	// Aside is the directory for the replaced objects and the record of what was written.
 	Aside string `json:"aside"`
-	// Manager is the name in which they are written.
+	// Manager is the field manager name to write with.
 	Manager string `json:"manager"`
 }
 
-// Encode gives an object as it is kept and digested: the same content is always the same
-// text.
+// Encode returns the canonical JSON of an object, which is used for storage and digests.
 func Encode(body map[string]any) ([]byte, error) {
 	b, err := json.Marshal(body)
 	if err != nil {
-		return nil, i18n.Errorf("encode an object: %w", err)
+		return nil, i18n.Errorf("encode object: %w", err)
 	}
 	return b, nil
 }
 
-// packSize is how much one file of contents holds, in bytes, if it is not a single one.
+// packSize limits a content file, in bytes, unless it holds a single larger object.
 const packSize = 2 << 20
 
-// Pack puts the contents of objects into few files: each that is written has its price.
+// Pack combines the objects' contents into a few files, because each file is costly to write.
 func Pack(contents [][]byte) [][]byte {
 	var out [][]byte
 	for _, c := range contents {
@@ -54,13 +53,13 @@ func Pack(contents [][]byte) [][]byte {
 	return out
 }
 
-// Mark tells by a digest what people and their programs have written in an object.
+// Fingerprint returns the digest of an object's UserFields.
 func Mark(r Ref, body map[string]any) (string, error) {
 	b, err := Encode(Bare(r, body))
 	return Digest(b), err
 }
 
-// Digest tells a content by its sha256.
+// Digest returns the SHA-256 of content in hexadecimal.
 func Digest(content []byte) string {
 	sum := sha256.Sum256(content)
 	return hex.EncodeToString(sum[:])

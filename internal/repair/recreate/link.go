@@ -1,15 +1,15 @@
 package recreate
 
-// Owned is what an object's owner is like, for Link.
+// Owned identifies an object's owner, for Link.
 type Owned struct {
 	Group, Version, Kind string
-	// Namespace is the object's: the owner lies there, or in none.
+	// Namespace is the owned object's namespace. The owner is either there or cluster-scoped.
 	Namespace, Name string
 }
 
-// Link points an object's ownerReferences to the owners of today. uid gives an owner's, or
-// false when there is none of that name: then the reference goes, because an object whose
-// owner is missing is deleted again. The names of those are returned.
+// Link updates an object's ownerReferences with the owners' current UIDs, which uid looks up. It
+// removes references to owners that do not exist, because the garbage collector would delete the
+// object again, and returns their names.
 func Link(body map[string]any, namespace string, uid func(Owned) (string, bool, error)) (gone []string, err error) {
 	var kept []any
 	for _, w := range owners(body, namespace) {

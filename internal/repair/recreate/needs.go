@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// Need is an object without which another one cannot work.
+// Need identifies an object that another one depends on.
 type Need struct{ Group, Kind, Namespace, Name string }
 
-// ID is what an object is to others that need it.
+// ID returns the Need that identifies r.
 func (r Ref) ID() Need { return Need{r.Group, r.Kind, r.Namespace, r.Name} }
 
-// Needs lists what an object stands on: its namespace, its definition, what its pods
-// refer to, and the role that it grants. Not all of them have to exist.
+// Needs returns an object's dependencies: its namespace, its CRD, its volume, what its pods refer
+// to, and the role that it grants. They do not all have to exist.
 func Needs(o Object) []Need {
 	var out []Need
 	core := func(kind, name string) {
@@ -58,8 +58,8 @@ func Needs(o Object) []Need {
 	return slices.Concat(out, templateClaims(o), role(o))
 }
 
-// Awaited lists what must not come later than an object: its owners, to which it would not
-// be linked, and the claims and volumes in whose place it would get empty ones.
+// Awaited returns what must not be created after o: its owners, which it would not be linked to, and
+// its PVCs and volumes, which would be replaced by empty ones.
 func Awaited(o Object) []Need {
 	out := templateClaims(o)
 	if volume, bound := VolumeOf(o.Ref, o.Body); bound {
@@ -71,7 +71,7 @@ func Awaited(o Object) []Need {
 	return out
 }
 
-// templateClaims are the claims that a stateful set makes for its pods.
+// templateClaims returns the PVCs that a StatefulSet creates for its pods.
 func templateClaims(o Object) []Need {
 	if !o.is("apps/StatefulSet") {
 		return nil
@@ -92,8 +92,8 @@ func templateClaims(o Object) []Need {
 	return out
 }
 
-// Lasting tells whether a volume's disk outlives the volume: the others are deleted with
-// it.
+// Lasting is false for a PersistentVolume whose disk is deleted along with it, and true for every
+// other object.
 func Lasting(o Object) bool {
 	return !o.is("/PersistentVolume") || text(o.Body, "spec", "persistentVolumeReclaimPolicy") == "Retain"
 }

@@ -8,22 +8,22 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
-// Ref names an object, and where the API has it.
+// Ref identifies an object and its API path.
 type Ref struct {
 	Group   string `json:"group,omitempty"`
 	Version string `json:"version"`
-	// Resource is the name in the API's paths ("deployments").
+	// Resource is the plural name in API paths, such as "deployments".
 	Resource  string `json:"resource"`
 	Kind      string `json:"kind"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name"`
 }
 
-// String gives kind, namespace and name as people write them.
+// String returns the kind, namespace and name, for display.
 func (r Ref) String() string {
 	kind := r.Kind
 	if strings.Contains(r.Group, ".") && !strings.HasSuffix(r.Group, ".k8s.io") {
-		kind += "." + r.Group // a custom resource, whose kind others may have too
+		kind += "." + r.Group // a custom resource's kind may not be unique
 	}
 	if r.Namespace == "" {
 		return kind + " " + r.Name
@@ -31,14 +31,14 @@ func (r Ref) String() string {
 	return kind + " " + r.Namespace + "/" + r.Name
 }
 
-// Custom tells a resource that is not Kubernetes' own. Its group does not: volume snapshots
-// and gateways are custom resources below k8s.io.
+// Custom reports whether r is a custom resource. The group alone does not show this: volume
+// snapshots and gateways are custom resources under k8s.io.
 func (r Ref) Custom() bool {
 	known, _ := api.ByPath(api.Path(r.Group, r.Resource))
 	return strings.Contains(r.Group, ".") && (known.Kind == "" || known.Group != r.Group)
 }
 
-// APIVersion is group and version as objects write them.
+// APIVersion returns the value of the apiVersion field.
 func (r Ref) APIVersion() string {
 	if r.Group == "" {
 		return r.Version
@@ -46,7 +46,7 @@ func (r Ref) APIVersion() string {
 	return r.Group + "/" + r.Version
 }
 
-// Root is the path of the group's version in the API.
+// Root returns the API path of the group version.
 func (r Ref) Root() string {
 	if r.Group == "" {
 		return "/api/" + r.Version
@@ -54,7 +54,7 @@ func (r Ref) Root() string {
 	return "/apis/" + r.Group + "/" + r.Version
 }
 
-// Collection is the path to which a new one is posted.
+// Collection returns the API path that new objects are posted to.
 func (r Ref) Collection() string {
 	if r.Namespace == "" {
 		return r.Root() + "/" + r.Resource
@@ -62,11 +62,10 @@ func (r Ref) Collection() string {
 	return r.Root() + "/namespaces/" + url.PathEscape(r.Namespace) + "/" + r.Resource
 }
 
-// Path is the object's own.
+// Path returns the object's API path.
 func (r Ref) Path() string { return r.Collection() + "/" + url.PathEscape(r.Name) }
 
-// is tells a kind; built-in ones are written in small letters with their group: "apps/Deployment",
-// "/Secret".
+// is reports whether r has one of the kinds, given as GROUP/KIND: "apps/Deployment", "/Secret".
 func (r Ref) is(kinds ...string) bool {
 	for _, k := range kinds {
 		if r.Group+"/"+r.Kind == k {
@@ -76,17 +75,17 @@ func (r Ref) is(kinds ...string) bool {
 	return false
 }
 
-// Object is an object that was there, as JSON has it.
+// Object is a former object, as decoded JSON.
 type Object struct {
 	Ref
 	Body map[string]any `json:"body"`
-	// Named tells that it was asked for by its name, Beneath that it was not asked for,
-	// and others need it.
+	// Named is true if the object was requested by name. Beneath is true if it was not requested,
+	// but a requested object depends on it.
 	Named   bool `json:"named,omitempty"`
 	Beneath bool `json:"beneath,omitempty"`
 }
 
-// field goes down into a decoded JSON object; nil when there is nothing.
+// field returns the value at a path in decoded JSON, or nil if there is none.
 func field(v any, path ...string) any {
 	for _, p := range path {
 		m, ok := v.(map[string]any)
@@ -113,7 +112,7 @@ func object(v any, path ...string) map[string]any {
 	return m
 }
 
-// drop removes a field, and what it leaves empty above it.
+// drop removes a field, and any parent that becomes empty.
 func drop(m map[string]any, path ...string) {
 	if m == nil || len(path) == 0 {
 		return
@@ -148,7 +147,7 @@ func owners(body map[string]any, namespace string) []owner {
 	return out
 }
 
-// template is the pod template of a workload, or the pod itself; nil for other kinds.
+// template returns a workload's pod template, a pod itself, or nil for other kinds.
 func (o Object) template() map[string]any {
 	switch {
 	case o.is("/Pod"):
@@ -166,7 +165,7 @@ func Compare(a, b Ref) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 }
 
-// split reads an apiVersion.
+// split splits an apiVersion into group and version.
 func split(apiVersion string) (group, version string) {
 	if g, v, ok := strings.Cut(apiVersion, "/"); ok {
 		return g, v

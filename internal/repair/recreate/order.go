@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// rank is when a kind's turn is: what is referred to comes before what refers to it.
-// Quotas come late, because they refuse everything until they have counted, and what can
-// refuse all others comes last.
+// rank returns a kind's position in the creation order. Referenced objects come before those that
+// refer to them. Quotas come late, because they reject everything until their usage is computed.
+// Admission webhooks and policies come last, because they could reject any other object.
 func rank(r Ref) int {
 	for i, kinds := range [][]string{
 		{"apiextensions.k8s.io/CustomResourceDefinition"},
@@ -35,8 +35,8 @@ func rank(r Ref) int {
 	return others
 }
 
-// Order puts objects into the order in which they are to be made: owners before what they
-// own, what is referred to before what refers to it.
+// Order sorts objects into creation order: owners before their dependents, and referenced objects
+// before those that refer to them.
 func Order(all []Object) []Object {
 	sorted := slices.Clone(all)
 	slices.SortStableFunc(sorted, func(a, b Object) int { return cmp.Or(cmp.Compare(rank(a.Ref), rank(b.Ref)), Compare(a.Ref, b.Ref)) })
@@ -53,7 +53,7 @@ func Order(all []Object) []Object {
 		}
 		begun[i] = true
 		for _, w := range owners(sorted[i].Body, sorted[i].Namespace) {
-			for _, namespace := range []string{w.Namespace, ""} { // an owner lies beside it, or in no namespace
+			for _, namespace := range []string{w.Namespace, ""} { // an owner is in the same namespace or cluster-scoped
 				if k, there := at[Need{w.Group, w.Kind, namespace, w.Name}]; there {
 					take(k)
 				}

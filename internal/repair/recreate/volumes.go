@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// claims are the names of the volume claims that a workload uses, its own templates'
-// too.
+// claims returns those of the PVC names in all that a workload uses, including through its
+// volumeClaimTemplates.
 func (o Object) claims(all []string) []string {
 	var out []string
 	for _, v := range list(o.template(), "spec", "volumes") {
@@ -33,9 +33,9 @@ func (o Object) claims(all []string) []string {
 	return out
 }
 
-// Hold keeps a workload from starting whose volumes are gone: an empty database that
-// starts is worse than none. gone are the claims of its namespace whose volumes are. It
-// gives what to tell; nothing where it may start.
+// Suspend keeps a workload from starting if its volumes are gone, because a database that starts
+// empty is worse than one that is down. gone lists the PVCs in its namespace that lost their
+// volumes. It returns a note for the operator, or false if the workload may start.
 func Hold(o Object, gone []string) (i18n.Text, bool) {
 	missing := o.claims(gone)
 	spec := object(o.Body, "spec")
@@ -58,13 +58,13 @@ func Hold(o Object, gone []string) (i18n.Text, bool) {
 	return i18n.New("undelete.note.waits", names), true
 }
 
-// number reads a whole number of decoded JSON.
+// number returns an integer from decoded JSON.
 func number(v any) (int, bool) {
 	n, ok := float(v)
 	return int(n), ok
 }
 
-// float reads a number of decoded JSON, whoever has decoded it.
+// float returns a number from decoded JSON, whichever type the decoder used.
 func float(v any) (float64, bool) {
 	switch n := v.(type) {
 	case float64:
@@ -77,27 +77,28 @@ func float(v any) (float64, bool) {
 	return 0, false
 }
 
-// VolumeOf names the volume of a claim; false for one without, and for all else.
+// VolumeOf returns a PVC's volume. It returns false for an unbound PVC and for other objects.
 func VolumeOf(r Ref, body map[string]any) (Ref, bool) {
 	name := text(body, "spec", "volumeName")
 	return Ref{Version: "v1", Resource: "persistentvolumes", Kind: "PersistentVolume", Name: name}, r.is("/PersistentVolumeClaim") && name != ""
 }
 
-// claim looks for the volume that a claim had. One that lives is kept for it; where it is
-// gone the claim is left out, unless it was asked for by its name: then it gets a new one.
-func (t *trial) claim(ctx context.Context, out *Tried, o Object) (Why, error) {
+// claim checks a PVC's former volume. If it still exists, it is reserved for the PVC. If it is gone,
+// the PVC is skipped, unless it was requested by name, in which case it gets a new, empty volume.
+func (t *dryRun) claim(ctx context.Context, out *Tried, o Object) (Why, error) {
 	volume, bound := VolumeOf(o.Ref, o.Body)
 	name := volume.Name
 	if !bound {
 		return "", nil
 	}
-	living, there, err := t.Living(ctx, volume)
-	if err != nil || !there && t.coming[volume.ID()] { // a backup offers it also where it lives
+	live, there, err := t.Living(ctx, volume)
+	if err != nil || !there && t.coming[volume.ID()] { // a backup lists the volume as coming even if it still exists
 		return "", err
 	}
-	ref := object(living, "spec", "claimRef")
-	if there && !Ending(living) && (ref == nil || text(ref, "namespace") == o.Namespace && text(ref, "name") == o.Name) {
-		if text(ref, "uid") != "" || text(living, "spec", "persistentVolumeReclaimPolicy") != "Retain" {
+	ref := object(live, "spec", "claimRef")
+	reservedForOther := ref != nil && (text(ref, "namespace") != o.Namespace || text(ref, "name") != o.Name)
+	if there && !Ending(live) && !reservedForOther {
+		if text(ref, "uid") != "" || text(live, "spec", "persistentVolumeReclaimPolicy") != "Retain" {
 			t.volumes = append(t.volumes, Tried{Ref: volume, Change: Kept, Notes: []i18n.Text{i18n.New("undelete.note.kept")}})
 		}
 		return "", nil

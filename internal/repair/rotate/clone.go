@@ -20,8 +20,8 @@ import (
 // Node identifies a kubeadm control plane node in its files.
 type Node struct{ Name, Member, Address string }
 
-// Clone derives the files of a control plane node from those of another, so that they keep
-// what was edited by hand.
+// Clone derives a control plane node's files from those of another node, which preserves manual
+// edits.
 type Clone struct {
 	From, To Node
 	// Manifests are the paths of the static pods to copy.
@@ -50,7 +50,7 @@ func (c Clone) Files(source []bundle.File) ([][]bundle.File, error) {
 			groups = append(groups, group)
 		}
 	}
-	return slices.AppendSeq(groups, slices.Chunk(manifests, 1)), nil // a pod starts as soon as its manifest is there
+	return slices.AppendSeq(groups, slices.Chunk(manifests, 1)), nil // manifests last: a pod starts as soon as its manifest exists
 }
 
 // wanted returns the files that every control plane node needs.
@@ -70,7 +70,7 @@ func (c Clone) wanted(m *Machine) []bundle.File {
 // of a certificate, which must never be copied.
 func (c Clone) derive(m *Machine, f bundle.File) ([]bundle.File, error) {
 	f.Modified = time.Time{}
-	if f.Path == kubeletClient && f.Link != "" { // a kubelet replaces only a link
+	if f.Path == kubeletClient && f.Link != "" { // the kubelet can only rotate this file if it is a symbolic link
 		target := *m.file(filepath.Join(filepath.Dir(f.Path), filepath.Base(f.Link)))
 		target.Path = strings.Replace(kubeletClient, "current", "first", 1)
 		f.Link = target.Path
@@ -133,7 +133,7 @@ func (c Clone) reissue(m *Machine, f bundle.File, old *x509.Certificate, embedde
 	return []bundle.File{f}, err
 }
 
-// signerOf returns the CA that has signed a certificate, if the machine has its key.
+// signerOf returns the CA that has signed a certificate, if the host has its key.
 func (m *Machine) signerOf(c *x509.Certificate) (certs.Signer, bool) {
 	for _, f := range m.Files {
 		for _, ca := range authorities(f.Data) {

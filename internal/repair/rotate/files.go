@@ -17,23 +17,23 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// Swap gives a bundle of CAs with others in the place of the old ones; the same where it
-// has none of them. A CA is known by its key, which a renewed one keeps.
+// Swap returns a CA bundle with the old CAs replaced by with. A bundle that contains none of them is
+// returned unchanged. CAs are compared by public key, which a renewal does not change.
 func Swap(pemData []byte, old []*x509.Certificate, with []byte) []byte {
 	all := authorities(pemData)
-	if !slices.ContainsFunc(all, func(c *x509.Certificate) bool { return among(old, c) }) {
+	if !slices.ContainsFunc(all, func(c *x509.Certificate) bool { return containsCA(old, c) }) {
 		return pemData
 	}
 	out := slices.Clone(with)
 	for _, c := range all {
-		if !among(old, c) && !among(authorities(with), c) {
+		if !containsCA(old, c) && !containsCA(authorities(with), c) {
 			out = append(out, certs.PEM(c.Raw)...)
 		}
 	}
 	return out
 }
 
-// authorities gives none of a file that is no bundle of CAs.
+// authorities returns the certificates in a CA bundle, or nil for any other file.
 func authorities(data []byte) []*x509.Certificate {
 	if all, err := pki.ParsePEM(data); err == nil && all[0].IsCA {
 		return all
@@ -41,13 +41,13 @@ func authorities(data []byte) []*x509.Certificate {
 	return nil
 }
 
-func among(all []*x509.Certificate, c *x509.Certificate) bool {
+func containsCA(all []*x509.Certificate, c *x509.Certificate) bool {
 	return slices.ContainsFunc(all, func(x *x509.Certificate) bool {
 		return bytes.Equal(x.RawSubjectPublicKeyInfo, c.RawSubjectPublicKeyInfo)
 	})
 }
 
-// swapEmbedded is Swap for the bundles in a kubeconfig, whose text stays as it is written.
+// swapEmbedded applies Swap to the bundles embedded in a kubeconfig, preserving its formatting.
 func swapEmbedded(text []byte, old []*x509.Certificate, with []byte) []byte {
 	field := regexp.MustCompile(`(certificate-authority-data"?:\s*["']?)([A-Za-z0-9+/=]+)`)
 	return field.ReplaceAllFunc(text, func(match []byte) []byte {
@@ -60,14 +60,14 @@ func swapEmbedded(text []byte, old []*x509.Certificate, with []byte) []byte {
 	})
 }
 
-// trust has all of a machine that trusts an old CA trust others.
+// trust replaces the old CAs in all of a host's bundles and kubeconfigs.
 func (m *Machine) trust(old []*x509.Certificate, with []byte) {
 	for _, f := range m.Files {
 		m.set(f.Path, swapEmbedded(Swap(f.Data, old, with), old, with))
 	}
 }
 
-// keyOf gives the file with a certificate's key, the nearest by name; empty where there is none.
+// keyOf returns the path of a certificate's key, preferring one named like beside, or "".
 func (m *Machine) keyOf(c *x509.Certificate, beside string) (path string) {
 	for _, f := range m.Files {
 		if (path == "" || strings.HasPrefix(f.Path, stem(beside)+".")) && certs.HoldsKey(f.Data, c) {
@@ -79,7 +79,7 @@ func (m *Machine) keyOf(c *x509.Certificate, beside string) (path string) {
 
 func stem(path string) string { return strings.TrimSuffix(path, filepath.Ext(path)) }
 
-// leaf is the certificate that a file or a kubeconfig shows; nil for any other file.
+// leaf returns the non-CA certificate in a file or kubeconfig, or nil if there is none.
 func leaf(f bundle.File) (c *x509.Certificate, embedded bool) {
 	data := f.Data
 	if access, err := kube.ReadKubeconfig(f.Path, f.Data); err == nil && len(access.Client) > 0 {
@@ -91,17 +91,17 @@ func leaf(f bundle.File) (c *x509.Certificate, embedded bool) {
 	return c, embedded
 }
 
-// issue is who signs in the place of old CAs.
-type issue struct {
+// reissuer reissues the certificates that the old CAs signed.
+type reissuer struct {
 	old []*x509.Certificate
 	by  certs.Signer
 	now time.Time
-	// clients leaves servers out; chain stands behind their certificates.
+	// clients skips server certificates. chain is appended to each server certificate.
 	clients bool
 	chain   []byte
 }
 
-func (i issue) wants(c *x509.Certificate) bool {
+func (i reissuer) wants(c *x509.Certificate) bool {
 	return c != nil && !(i.clients && serves(c)) && slices.ContainsFunc(i.old, func(ca *x509.Certificate) bool { return c.CheckSignatureFrom(ca) == nil })
 }
 
@@ -109,8 +109,8 @@ func serves(c *x509.Certificate) bool {
 	return slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
 }
 
-// on gives all certificates of the old CAs on a machine successors, with new keys.
-func (i issue) on(m *Machine) error {
+// apply reissues the matching certificates on a host, with new keys.
+func (i reissuer) apply(m *Machine) error {
 	before := Machine{Files: slices.Clone(m.Files)}
 	for _, f := range before.Files {
 		c, embedded := leaf(f)
@@ -132,9 +132,9 @@ func (i issue) on(m *Machine) error {
 			m.set(f.Path, f.Data)
 		case certs.HoldsKey(f.Data, c):
 			m.set(f.Path, append(p.Cert, p.Key...))
-		case key == "": // another machine's
+		case key == "": // the key is not here, so the certificate belongs to another host
 		case !certs.HoldsKey(m.file(key).Data, c):
-			return i18n.Errorf("%s shares the key %s with another certificate: move the one away that is not used", f.Path, key)
+			return i18n.Errorf("%s shares the key %s with another certificate: move the unused one away", f.Path, key)
 		default:
 			m.set(key, p.Key)
 			m.set(f.Path, p.Cert)

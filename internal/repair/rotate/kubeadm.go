@@ -26,37 +26,37 @@ import (
 
 const kubeadmPKI = "/etc/kubernetes/pki/"
 
-// Generate has this machine's kubeadm make all files of a control plane, as a dry run into a
-// folder that goes again. Configuration is the cluster's and the kubelets', as etcd had them.
-// The CAs among the files are this machine's alone.
+// Generate creates all control plane files with a dry run of this host's kubeadm, in a temporary
+// directory. configuration is the cluster and kubelet configuration that was stored in etcd. The
+// generated CAs are unique to this host.
 func Generate(ctx context.Context, cfg cluster.Config, name, configuration string) (m *Machine, err error) {
 	n, _ := cfg.Node(name)
-	folder, done, err := tempdir.Make(os.TempDir(), "salvor-kubeadm-")
+	dir, done, err := tempdir.Make(os.TempDir(), "salvor-kubeadm-")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, done()) }()
 	own, err := initConfiguration(ctx, n)
-	if err = cmp.Or(err, os.WriteFile(folder+"/kubeadm.yaml", []byte(own+"\n---\n"+configuration), 0o600), os.Mkdir(folder+"/out", 0o700)); err != nil {
+	if err = cmp.Or(err, os.WriteFile(dir+"/kubeadm.yaml", []byte(own+"\n---\n"+configuration), 0o600), os.Mkdir(dir+"/out", 0o700)); err != nil {
 		return nil, err
 	}
-	cmd := exec.CommandContext(ctx, "kubeadm", "init", "--dry-run", "--config", folder+"/kubeadm.yaml",
+	cmd := exec.CommandContext(ctx, "kubeadm", "init", "--dry-run", "--config", dir+"/kubeadm.yaml",
 		"--skip-phases=preflight,upload-config,upload-certs,mark-control-plane,bootstrap-token,kubelet-finalize,addon,show-join-command")
-	var said bytes.Buffer
-	cmd.Env, cmd.Stderr = append(os.Environ(), "KUBEADM_INIT_DRYRUN_DIR="+folder+"/out"), &said
+	var stderr bytes.Buffer
+	cmd.Env, cmd.Stderr = append(os.Environ(), "KUBEADM_INIT_DRYRUN_DIR="+dir+"/out"), &stderr
 	if err := cmd.Run(); err != nil {
-		return nil, i18n.Errorf("kubeadm init --dry-run: %w: %s", err, said.Bytes())
+		return nil, i18n.Errorf("kubeadm init --dry-run: %w: %s", err, stderr.Bytes())
 	}
 	keys := kubeadmPKI
 	if found := regexp.MustCompile(`(?m)^certificatesDir: (/\S+)`).FindStringSubmatch(configuration); found != nil {
 		keys = filepath.Clean(found[1]) + "/"
 	}
 	m = &Machine{Host: name, At: time.Now(), CA: keys + "ca.crt", SAKey: keys + "sa.key", SAPub: keys + "sa.pub"}
-	err = filepath.WalkDir(folder+"/out", func(path string, e fs.DirEntry, err error) error {
+	err = filepath.WalkDir(dir+"/out", func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
 		}
-		return m.read(path, placeOf(path, keys))
+		return m.read(path, installPath(path, keys))
 	})
 	return m, cmp.Or(err, m.finish(n))
 }
@@ -64,11 +64,11 @@ func Generate(ctx context.Context, cfg cluster.Config, name, configuration strin
 func initConfiguration(ctx context.Context, n cluster.Node) (string, error) {
 	at, err := url.Parse(n.API)
 	if err != nil || net.ParseIP(at.Hostname()) == nil || net.ParseIP(at.Hostname()).IsLoopback() {
-		return "", i18n.Errorf("api of host %s in salvor.yaml has to name the address that it is to advertise, not %q", n.Host, n.API)
+		return "", i18n.Errorf("api of host %s in salvor.yaml must contain the IP address to advertise, got %q", n.Host, n.API)
 	}
 	defaults, err := exec.CommandContext(ctx, "kubeadm", "config", "print", "init-defaults").Output()
 	if err != nil {
-		return "", i18n.Errorf("install the cluster's version of kubeadm on %s: %w", n.Host, err)
+		return "", i18n.Errorf("cannot run kubeadm on %s; install the cluster's version of it: %w", n.Host, err)
 	}
 	version, address := regexp.MustCompile(`kubeadm\.k8s\.io/\w+`).Find(defaults), fmt.Sprintf("[{name: node-ip, value: %q}]", at.Hostname())
 	if bytes.HasSuffix(version, []byte("v1beta3")) {
@@ -78,8 +78,8 @@ func initConfiguration(ctx context.Context, n cluster.Node) (string, error) {
 		version, at.Hostname(), cmp.Or(at.Port(), "443"), n.NodeName(), "unix://"+n.Socket(), address), nil
 }
 
-// placeOf is where a file belongs that a dry run has put beside all others.
-func placeOf(path, keys string) string {
+// installPath returns the real location of a file from the dry run's flat output directory.
+func installPath(path, keys string) string {
 	switch name := filepath.Base(path); {
 	case filepath.Base(filepath.Dir(path)) == "etcd":
 		return keys + "etcd/" + name
@@ -94,21 +94,21 @@ func placeOf(path, keys string) string {
 	}
 }
 
-// finish has the kubelet use a file that it can renew, as kubeadm's last phase does, and
-// notes what the API server will miss.
+// finish points the kubelet at a certificate file that it can rotate, as kubeadm's kubelet-finalize
+// phase does. It also records the files that the API server needs but that do not exist.
 func (m *Machine) finish(n cluster.Node) error {
 	const conf, current = "/etc/kubernetes/kubelet.conf", "/var/lib/kubelet/pki/kubelet-client-current.pem"
 	embedded := regexp.MustCompile(`(client-(?:certificate|key))-data: (\S+)`)
 	var pair []byte
 	for _, part := range embedded.FindAllSubmatch(m.file(conf).Data, -1) {
-		pair, _ = base64.StdEncoding.AppendDecode(pair, part[2]) // judged below
+		pair, _ = base64.StdEncoding.AppendDecode(pair, part[2]) // validated below
 	}
 	if _, err := certs.SplitPair(pair); err != nil || m.file(n.APIServer.StaticPod).Path == "" {
-		return i18n.Errorf("kubeadm has not made %s and %s", conf, n.APIServer.StaticPod)
+		return i18n.Errorf("kubeadm did not generate %s and %s", conf, n.APIServer.StaticPod)
 	}
 	first := strings.Replace(current, "current", "first", 1)
 	m.set(first, pair)
-	m.Files = append(m.Files, bundle.File{Path: current, Link: first, Mode: 0o777}) // a kubelet replaces only a link
+	m.Files = append(m.Files, bundle.File{Path: current, Link: first, Mode: 0o777}) // the kubelet can only rotate this file if it is a symbolic link
 	m.set(conf, embedded.ReplaceAll(m.file(conf).Data, []byte("$1: "+current)))
 	for _, flag := range regexp.MustCompile(`--[\w-]+(?:file|config)=(/\S+)`).FindAllSubmatch(m.file(n.APIServer.StaticPod).Data, -1) {
 		if path := string(flag[1]); m.file(path).Path == "" && resolved(path) == "" {

@@ -14,9 +14,9 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// Edits gives those by which objects trust a bundle in the place of old CAs: cluster-info,
-// and with published also kube-root-ca.crt, which a controller manager would mend later.
-// Webhooks trust it beside the old ones, which have signed their servers.
+// Edits returns the edits that replace old CAs in the cluster's objects. They update cluster-info
+// and, if published is true, kube-root-ca.crt, which the controller manager would only update later.
+// Webhooks get the new CAs in addition to the old ones, which signed their serving certificates.
 func Edits(in *inventory.Inventory, old []*x509.Certificate, with []byte, published bool) (out []edit.Edit) {
 	for _, t := range in.Trust {
 		if now := string(swapEmbedded(Swap([]byte(t.Text), old, with), old, with)); now != t.Text && (published || t.Name == "cluster-info") {
@@ -28,7 +28,7 @@ func Edits(in *inventory.Inventory, old []*x509.Certificate, with []byte, publis
 		for _, h := range w.Hooks {
 			now, has := bytes.TrimSpace(h.CABundle), authorities(h.CABundle)
 			for _, c := range authorities(with) {
-				if !among(has, c) && slices.ContainsFunc(old, func(o *x509.Certificate) bool { return among(has, o) }) {
+				if !containsCA(has, c) && slices.ContainsFunc(old, func(o *x509.Certificate) bool { return containsCA(has, o) }) {
 					now = slices.Concat(now, []byte("\n"), certs.PEM(c.Raw))
 				}
 			}
@@ -43,18 +43,18 @@ func Edits(in *inventory.Inventory, old []*x509.Certificate, with []byte, publis
 	return out
 }
 
-// Outdated gives the CAs that a cluster's data has, if the machines have none of them.
+// Outdated returns the CAs in the cluster's data if none of them is in the current bundle.
 func Outdated(in *inventory.Inventory, today []byte) []*x509.Certificate {
 	for _, t := range in.Trust {
 		had, has := authorities([]byte(t.Text)), authorities(today)
-		if t.Namespace == "kube-system" && len(has) > 0 && !slices.ContainsFunc(had, func(c *x509.Certificate) bool { return among(has, c) }) {
+		if t.Namespace == "kube-system" && len(has) > 0 && !slices.ContainsFunc(had, func(c *x509.Certificate) bool { return containsCA(has, c) }) {
 			return had
 		}
 	}
 	return nil
 }
 
-// Dead says what of a cluster's Secrets ends with its keys.
+// InvalidatedSecrets returns warnings about the Secrets that become unusable without the old keys.
 func Dead(in *inventory.Inventory) []i18n.Text {
 	out := []i18n.Text{i18n.New("warning.tokens-dead", len(in.Tokens), cmp.Or(strings.Join(in.Tokens[:min(len(in.Tokens), 20)], ", "), "–"))}
 	for _, resource := range slices.Sorted(maps.Keys(in.Unread)) {

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// role is one CA of a cluster: all that lie at the same paths, or have the same key.
+// role is one of a cluster's CAs: all CA certificates that share a path or a key across hosts.
 type role struct {
 	paths []string
 	old   []*x509.Certificate
@@ -25,10 +25,10 @@ func roles(all []*Machine, clusters string) (out []*role) {
 			if len(cas) == 0 {
 				continue
 			}
-			if f.Path == kubeadmPKI+"ca.crt" { // where workers have it, wherever control planes do
+			if f.Path == kubeadmPKI+"ca.crt" { // workers keep the cluster CA here, even if control plane hosts use another path
 				f.Path = cmp.Or(clusters, f.Path)
 			}
-			i := slices.IndexFunc(out, func(r *role) bool { return slices.Contains(r.paths, f.Path) || among(r.old, cas[0]) })
+			i := slices.IndexFunc(out, func(r *role) bool { return slices.Contains(r.paths, f.Path) || containsCA(r.old, cas[0]) })
 			if i < 0 {
 				i, out = len(out), append(out, &role{})
 			}
@@ -38,25 +38,26 @@ func roles(all []*Machine, clusters string) (out []*role) {
 	return out
 }
 
-// look tells whether a CA has signed anything on the machines, and whether one has its key.
-func (r *role) look(all []*Machine) (used, key bool) {
+// usage reports whether the CA signed any certificate on the hosts, and whether a host has its key.
+func (r *role) usage(all []*Machine) (used, key bool) {
 	for _, m := range all {
 		key = key || slices.ContainsFunc(r.old, func(c *x509.Certificate) bool { return m.keyOf(c, "") != "" })
 		for _, f := range m.Files {
 			c, _ := leaf(f)
-			used = used || issue{old: r.old}.wants(c)
+			used = used || reissuer{old: r.old}.wants(c)
 		}
 	}
 	return used, key
 }
 
-// mend gives the CA that the machines have in its place afterwards, PEM; nil where it stays.
-// One that somebody has prolonged only takes the place of its expired copies.
-func (r *role) mend(all []*Machine, now time.Time) ([]byte, error) {
+// repair replaces a CA that is in use if it has expired, has lost its key or differs between hosts.
+// It returns the new CA in PEM, or nil if the CA is kept. If the CA was extended on only some hosts,
+// the extended certificate replaces the expired copies.
+func (r *role) repair(all []*Machine, now time.Time) ([]byte, error) {
 	slices.SortStableFunc(r.old, func(a, b *x509.Certificate) int { return b.NotAfter.Compare(a.NotAfter) })
-	switch used, key := r.look(all); {
+	switch used, key := r.usage(all); {
 	case !used:
-	case !key || now.After(r.old[0].NotAfter) || slices.ContainsFunc(r.old, func(c *x509.Certificate) bool { return !among(r.old[:1], c) }):
+	case !key || now.After(r.old[0].NotAfter) || slices.ContainsFunc(r.old, func(c *x509.Certificate) bool { return !containsCA(r.old[:1], c) }):
 		return r.replace(all, key, now)
 	case now.After(r.old[len(r.old)-1].NotAfter):
 		for _, m := range all {
@@ -66,13 +67,13 @@ func (r *role) mend(all []*Machine, now time.Time) ([]byte, error) {
 	return nil, nil
 }
 
-// Replace puts new CAs in the place of those that have expired or are lost, at once: it is for
-// a cluster in which nobody talks. Of the machines that are named bare, all files are new.
+// Replace replaces the expired or lost CAs in a single stage, so it is meant for a cluster that is
+// already down. On the hosts listed in bare, all files are written.
 func Replace(all []*Machine, bare []string, now time.Time) (c Change, err error) {
 	i := max(0, slices.IndexFunc(all, func(m *Machine) bool { return m.CA != "" }))
 	first := all[i]
 	for _, r := range roles(all, first.CA) {
-		ca, err := r.mend(all, now)
+		ca, err := r.repair(all, now)
 		if err != nil {
 			return c, err
 		} else if ca == nil {
@@ -83,7 +84,7 @@ func Replace(all []*Machine, bare []string, now time.Time) (c Change, err error)
 		}
 	}
 	if len(bare) == 0 && !slices.ContainsFunc(all, func(m *Machine) bool { return len(m.changed) > 0 }) {
-		return c, i18n.Errorf("every CA is valid and has its key; `salvor certs renew` renews what they have signed")
+		return c, i18n.Errorf("every CA is valid and has its key; `salvor certs renew` renews the certificates that they signed")
 	}
 	err = c.add(all, func(m *Machine) error {
 		if !slices.Contains(bare, m.Host) {
@@ -103,7 +104,8 @@ func Replace(all []*Machine, bare []string, now time.Time) (c Change, err error)
 	return c, err
 }
 
-// replace puts the new key where the old one was kept, or else where the CA is at home.
+// replace creates a new CA and reissues its certificates. The new key goes wherever the old one was.
+// If no host had it (kept is false), it goes to the hosts whose API server or etcd uses the CA.
 func (r *role) replace(all []*Machine, kept bool, now time.Time) ([]byte, error) {
 	ca, err := certs.NewCA(r.old[0], now)
 	if err != nil {
@@ -116,7 +118,7 @@ func (r *role) replace(all []*Machine, kept bool, now time.Time) ([]byte, error)
 	for _, m := range all {
 		for _, f := range m.Files {
 			cas := authorities(f.Data)
-			if len(cas) == 0 || !among(r.old, cas[0]) {
+			if len(cas) == 0 || !containsCA(r.old, cas[0]) {
 				continue
 			}
 			home := m.CA != "" && filepath.Dir(m.CA) == filepath.Dir(f.Path) || slices.Contains(m.EtcdCAs, f.Path)
@@ -125,7 +127,7 @@ func (r *role) replace(all []*Machine, kept bool, now time.Time) ([]byte, error)
 			}
 		}
 		m.trust(r.old, ca.Cert)
-		if err := (issue{old: r.old, by: signer, now: now}).on(m); err != nil {
+		if err := (reissuer{old: r.old, by: signer, now: now}).apply(m); err != nil {
 			return nil, i18n.Errorf("%s: %w", m.Host, err)
 		}
 	}

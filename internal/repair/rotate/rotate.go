@@ -14,13 +14,13 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// Change is new files in stages, each of which has to be in force before the next.
+// Change is a sequence of stages. Each must have taken effect before the next is applied.
 type Change struct {
 	Stages []Stage
-	// Old are the CAs in whose place objects get Bundle.
+	// Old are the CAs that Bundle replaces in the cluster's objects.
 	Old    []*x509.Certificate
 	Bundle []byte
-	// Since is when what it completes was prepared.
+	// Since is when the rotation being completed was prepared.
 	Since    time.Time
 	Warnings []i18n.Text
 }
@@ -36,8 +36,9 @@ func (c *Change) add(all []*Machine, changes ...func(*Machine) error) error {
 	return nil
 }
 
-// plane gives a machine with an API server, once all of them agree in a file.
-func plane(all []*Machine, file func(*Machine) string) (first *Machine, err error) {
+// agreedControlPlane returns the first host with an API server, after checking that a file is
+// identical on all such hosts.
+func agreedControlPlane(all []*Machine, file func(*Machine) string) (first *Machine, err error) {
 	for _, m := range all {
 		if file(m) == "" {
 			continue
@@ -47,24 +48,24 @@ func plane(all []*Machine, file func(*Machine) string) (first *Machine, err erro
 		}
 	}
 	if first == nil {
-		return nil, i18n.Errorf("no machine has an API server with its CA and keys")
+		return nil, i18n.Errorf("no host has an API server with its CA and keys")
 	}
 	return first, nil
 }
 
 func clusterCA(m *Machine) string { return m.CA }
 
-// next is the new CA alone, without its ending: the controller manager signs only with a
-// file of exactly one certificate (kubernetes pkg/controller/certificates/signer/ca_provider.go).
+// next returns the path, without extension, of the files with only the new CA. The controller manager
+// needs a file with exactly one certificate (kubernetes pkg/controller/certificates/signer/ca_provider.go).
 func (m *Machine) next() string { return filepath.Join(filepath.Dir(m.CA), "ca-next") }
 
-// signWith points the controller manager at other files beside those that it has.
+// signWith points the controller manager's signing flags at other files in the same directory.
 func (m *Machine) signWith(cert, key string) error {
 	text := m.file(m.Manifest).Data
 	for flag, path := range map[string]string{"cert": cert, "key": key} {
 		at := regexp.MustCompile(`(--cluster-signing-` + flag + `-file=\S*/)[\w.-]+`)
 		if !at.Match(text) {
-			return i18n.Errorf("its controller manager is no static pod with --cluster-signing-%s-file", flag)
+			return i18n.Errorf("the controller manager is not a static pod with --cluster-signing-%s-file", flag)
 		}
 		text = at.ReplaceAll(text, []byte("${1}"+filepath.Base(path)))
 	}
@@ -72,15 +73,15 @@ func (m *Machine) signWith(cert, key string) error {
 	return nil
 }
 
-// PrepareCA has everybody trust a new CA beside the old one, and then gives clients
-// certificates of it.
+// PrepareCA makes all components trust a new CA in addition to the old one, and then reissues the
+// client certificates from the new CA.
 func PrepareCA(all []*Machine, now time.Time) (c Change, err error) {
-	first, err := plane(all, clusterCA)
+	first, err := agreedControlPlane(all, clusterCA)
 	if err != nil {
 		return c, err
 	}
 	if c.Old = authorities(first.file(first.CA).Data); len(c.Old) != 1 {
-		return c, i18n.Errorf("%s holds %d CAs and not one; if a rotation is prepared, `salvor certs rotate-ca complete` is next", first.CA, len(c.Old))
+		return c, i18n.Errorf("%s contains %d CAs, expected one; if a rotation is already prepared, run `salvor certs rotate-ca complete`", first.CA, len(c.Old))
 	}
 	ca, err := certs.NewCA(c.Old[0], now)
 	if err != nil {
@@ -92,8 +93,8 @@ func PrepareCA(all []*Machine, now time.Time) (c Change, err error) {
 	}
 	c.Bundle, c.Warnings = append(certs.PEM(c.Old[0].Raw), ca.Cert...), []i18n.Text{i18n.New("warning.ca-prepared")}
 	err = c.add(all, func(m *Machine) error {
-		if slices.ContainsFunc(m.EtcdCAs, func(path string) bool { return among(authorities(m.file(path).Data), c.Old[0]) }) {
-			return i18n.Errorf("its etcd trusts the same CA, and reads no other while it runs")
+		if slices.ContainsFunc(m.EtcdCAs, func(path string) bool { return containsCA(authorities(m.file(path).Data), c.Old[0]) }) {
+			return i18n.Errorf("etcd uses the same CA and cannot reload it while running")
 		}
 		if m.trust(c.Old, c.Bundle); m.CA == "" {
 			return nil
@@ -101,25 +102,25 @@ func PrepareCA(all []*Machine, now time.Time) (c Change, err error) {
 		m.set(m.next()+".key", ca.Key)
 		m.set(m.next()+".crt", ca.Cert)
 		return m.signWith(m.next()+".crt", m.next()+".key")
-	}, issue{old: c.Old, by: signer, now: now, clients: true}.on)
+	}, reissuer{old: c.Old, by: signer, now: now, clients: true}.apply)
 	return c, err
 }
 
-// CompleteCA gives servers certificates of the new CA, and then has nobody trust the old one.
-// The old one vouches for the new in what servers show, so that a program which has read its
-// CA only once goes on.
+// CompleteCA reissues the server certificates from the new CA, and then removes the old CA from all
+// bundles. Servers also present the new CA cross-signed by the old one, so that clients that have
+// not reloaded their bundle keep working.
 func CompleteCA(all []*Machine, now time.Time) (c Change, err error) {
-	first, err := plane(all, clusterCA)
+	first, err := agreedControlPlane(all, clusterCA)
 	if err != nil {
 		return c, err
 	}
 	both, key := authorities(first.file(first.CA).Data), first.file(first.next()+".key")
 	signer, err := certs.NewSigner(first.file(first.next()+".crt").Data, key.Data)
 	if err != nil || len(both) != 2 || !both[1].Equal(signer.Certificate) {
-		return c, i18n.Errorf("no rotation is prepared: `salvor certs rotate-ca prepare` comes first")
+		return c, i18n.Errorf("no rotation is prepared: run `salvor certs rotate-ca prepare` first")
 	}
 	c = Change{Old: both[:1], Bundle: certs.PEM(both[1].Raw), Since: key.Modified, Warnings: []i18n.Text{i18n.New("warning.ca-completed")}}
-	servers := issue{old: c.Old, by: signer, now: now}
+	servers := reissuer{old: c.Old, by: signer, now: now}
 	if old, lost := certs.NewSigner(certs.PEM(both[0].Raw), first.file(first.keyOf(both[0], first.CA)).Data); lost != nil {
 		c.Warnings = append(c.Warnings, i18n.New("warning.ca-no-bridge"))
 	} else if servers.chain, err = old.CrossSign(both[1]); err != nil {
@@ -128,11 +129,11 @@ func CompleteCA(all []*Machine, now time.Time) (c Change, err error) {
 	private := key.Data
 	err = c.add(all, func(m *Machine) error {
 		for _, f := range m.Files {
-			if shown, _ := leaf(f); (issue{old: c.Old, clients: true}).wants(shown) && strings.HasPrefix(shown.Subject.CommonName, "system:") {
-				return i18n.Errorf("%s is still of the old CA: resume the case that prepared the rotation", f.Path)
+			if shown, _ := leaf(f); (reissuer{old: c.Old, clients: true}).wants(shown) && strings.HasPrefix(shown.Subject.CommonName, "system:") {
+				return i18n.Errorf("%s is still signed by the old CA: resume the case that prepared the rotation", f.Path)
 			}
 		}
-		return servers.on(m)
+		return servers.apply(m)
 	}, func(m *Machine) error {
 		if m.trust(c.Old, c.Bundle); m.CA == "" {
 			return nil
@@ -144,9 +145,9 @@ func CompleteCA(all []*Machine, now time.Time) (c Change, err error) {
 	return c, err
 }
 
-// PrepareSAKey has API servers accept tokens of a new key, and then sign with it.
+// PrepareSAKey makes the API servers accept tokens signed by a new key, and then sign with it.
 func PrepareSAKey(all []*Machine, _ time.Time) (c Change, err error) {
-	first, _, err := saKeys(all, 1, "`salvor certs rotate-sa-key complete` ends a rotation that is prepared")
+	first, _, err := saKeys(all, 1, i18n.Textf("if a rotation is already prepared, run `salvor certs rotate-sa-key complete`"))
 	if err != nil {
 		return c, err
 	}
@@ -156,40 +157,40 @@ func PrepareSAKey(all []*Machine, _ time.Time) (c Change, err error) {
 	}
 	public, err := certs.PublicKey(private)
 	c.Warnings = []i18n.Text{i18n.New("warning.sa-prepared")}
-	err = cmp.Or(err, c.add(all, onPlanes(saPub, append(public, first.file(first.SAPub).Data...)), onPlanes(saKey, private)))
+	err = cmp.Or(err, c.add(all, setOnControlPlanes(saPub, append(public, first.file(first.SAPub).Data...)), setOnControlPlanes(saKey, private)))
 	return c, err
 }
 
-// CompleteSAKey has API servers accept only the key that they sign with.
+// CompleteSAKey makes the API servers accept only the key that they sign with.
 func CompleteSAKey(all []*Machine, _ time.Time) (c Change, err error) {
-	first, public, err := saKeys(all, 2, "`salvor certs rotate-sa-key prepare` comes first")
+	first, public, err := saKeys(all, 2, i18n.Textf("run `salvor certs rotate-sa-key prepare` first"))
 	if err != nil {
 		return c, err
 	}
 	if !bytes.HasPrefix(first.file(first.SAPub).Data, public) {
-		return c, i18n.Errorf("the old key still signs: resume the case that prepared the rotation")
+		return c, i18n.Errorf("tokens are still signed with the old key: resume the case that prepared the rotation")
 	}
 	c.Since = first.file(first.SAKey).Modified
-	err = c.add(all, onPlanes(saPub, public))
+	err = c.add(all, setOnControlPlanes(saPub, public))
 	return c, err
 }
 
 func saKey(m *Machine) string { return m.SAKey }
 func saPub(m *Machine) string { return m.SAPub }
 
-func saKeys(all []*Machine, want int, otherwise string) (first *Machine, public []byte, err error) {
-	first, err = plane(all, saKey)
-	if _, differ := plane(all, saPub); err != nil || differ != nil {
+func saKeys(all []*Machine, want int, hint i18n.Text) (first *Machine, public []byte, err error) {
+	first, err = agreedControlPlane(all, saKey)
+	if _, differ := agreedControlPlane(all, saPub); err != nil || differ != nil {
 		return nil, nil, cmp.Or(err, differ)
 	}
 	if n := bytes.Count(first.file(first.SAPub).Data, []byte("BEGIN PUBLIC KEY")); n != want || first.SAPub == first.SAKey {
-		return nil, nil, i18n.Errorf("%s holds %d public keys and not %d; %s", first.SAPub, n, want, otherwise)
+		return nil, nil, i18n.Errorf("%s contains %d public keys, expected %d; %s", first.SAPub, n, want, hint)
 	}
 	public, err = certs.PublicKey(first.file(first.SAKey).Data)
 	return first, public, err
 }
 
-func onPlanes(file func(*Machine) string, data []byte) func(*Machine) error {
+func setOnControlPlanes(file func(*Machine) string, data []byte) func(*Machine) error {
 	return func(m *Machine) error {
 		if file(m) != "" {
 			m.set(file(m), data)

@@ -12,52 +12,55 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
-// Disk is where a claim's data is now.
+// Disk is the disk that now holds a PVC's data.
 type Disk struct {
 	Handle string
-	// Zone and Node are where it can be used, if that is not where the old one could.
+	// Zone and Node are where the disk is accessible, if that differs from the old disk.
 	Zone, Node string
-	// Attributes are those of a CSI volume that differ.
+	// Attributes are the CSI volume attributes to override.
 	Attributes map[string]string
 }
 
-// Bound finds a claim and its volume, and refuses what would give a disk two writers.
+// Bound returns a PVC and its volume. It fails if rebinding could give a disk two writers.
 func Bound(in *inventory.Inventory, id string, to Disk) (inventory.Claim, inventory.Volume, error) {
 	c, there := in.Claims[id]
 	if !there {
-		return c, inventory.Volume{}, i18n.Errorf("there is no claim %s: `salvor volumes` lists them as NAMESPACE/NAME", id)
+		return c, inventory.Volume{}, i18n.Errorf("PVC %s not found: `salvor volumes` lists them as NAMESPACE/NAME", id)
 	}
 	i := slices.IndexFunc(in.Volumes, func(v inventory.Volume) bool { return v.Name == c.Volume })
 	if i < 0 {
-		return c, inventory.Volume{}, i18n.Errorf("claim %s has no volume to take the driver from: `salvor undelete --from vault:newest pv/NAME` brings one back", id)
+		return c, inventory.Volume{}, i18n.Errorf("PVC %s has no volume to copy the driver settings from: restore it with `salvor undelete --from vault:newest pv/NAME`", id)
 	}
 	v := in.Volumes[i]
 	if v.Handle == "" {
-		return c, v, i18n.Errorf("volumes of kind %s have no handle that salvor knows", v.Driver)
+		return c, v, i18n.Errorf("volumes of type %s are not supported: salvor cannot find their disk handle", v.Driver)
 	}
 	for _, other := range in.Volumes {
-		onMachine := v.Driver == "local" || v.Driver == "hostPath"
-		if other.Driver == v.Driver && other.Handle == to.Handle && (!onMachine || other.Node == cmp.Or(to.Node, v.Node)) {
-			return c, v, i18n.Errorf("%s is the disk of volume %s already", to.Handle, other.Name)
+		nodeLocal := v.Driver == "local" || v.Driver == "hostPath"
+		if other.Driver == v.Driver && other.Handle == to.Handle && (!nodeLocal || other.Node == cmp.Or(to.Node, v.Node)) {
+			return c, v, i18n.Errorf("disk %s is already used by volume %s", to.Handle, other.Name)
 		}
 	}
 	for _, p := range in.Pods {
 		if slices.Contains(p.Claims, id) {
-			return c, v, i18n.Errorf("pod %s uses the claim: scale its workload (%s) to 0 first", p.ID(), cmp.Or(p.Controller, "none: delete the pod"))
+			if p.Controller == "" {
+				return c, v, i18n.Errorf("pod %s uses the PVC: delete the pod first", p.ID())
+			}
+			return c, v, i18n.Errorf("pod %s uses the PVC: scale its workload (%s) to 0 first", p.ID(), p.Controller)
 		}
 	}
 	return c, v, nil
 }
 
-// Rebind gives the edits that put a claim on another disk. A claim cannot change its volume,
-// so it is made anew; the old volume is retained, and kept for a claim of that name.
+// Rebind returns the edits that move a PVC to another disk. A PVC's volume is immutable, so the PVC
+// is recreated. The old volume is retained, and stays reserved for a PVC of that name.
 func Rebind(c inventory.Claim, v inventory.Volume, claim, volume edit.Object, to Disk, caseName string) ([]edit.Edit, error) {
 	next := edit.Ref{Resource: v.Resource, Name: edit.NameOf(caseName)}
 	retain := edit.Force("Retain", "spec", "persistentVolumeReclaimPolicy")
 	unbind := []edit.Field{edit.Force(nil, "spec", "claimRef", "uid"), edit.Force(nil, "spec", "claimRef", "resourceVersion"),
 		edit.Force(nil, "metadata", "annotations", "pv.kubernetes.io/bound-by-controller")}
 	volume = with(volume, append(unbind, retain, edit.Force(next.Name, "metadata", "name"), edit.Force(nil, "metadata", "finalizers"), edit.Force(to.Handle, v.HandlePath...))...)
-	if err := errors.Join(describe(volume, v, to), move(volume, inventory.IsZone, to.Zone), move(volume, inventory.IsHost, to.Node)); err != nil {
+	if err := errors.Join(setAttributes(volume, v, to), move(volume, inventory.IsZone, to.Zone), move(volume, inventory.IsHost, to.Node)); err != nil {
 		return nil, err
 	}
 	claim = with(claim, unbind[2], edit.Force(nil, "metadata", "annotations", "pv.kubernetes.io/bind-completed"),
@@ -78,7 +81,7 @@ func with(o edit.Object, fields ...edit.Field) edit.Object {
 	return o
 }
 
-// move ties a volume to another zone or node.
+// move changes a volume's labels and node affinity to another zone or node.
 func move(volume edit.Object, is func(label string) bool, to string) error {
 	if to == "" {
 		return nil
@@ -98,21 +101,21 @@ func move(volume edit.Object, is func(label string) bool, to string) error {
 		}
 	}
 	if !tied {
-		return i18n.Errorf("the volume is tied to nothing that could become %s: leave that flag out", to)
+		return i18n.Errorf("the volume has no zone or node affinity to change to %s: omit that flag", to)
 	}
 	return nil
 }
 
-// describe sets a CSI volume's attributes, and refuses those that still name the old disk:
-// drivers such as NFS, SMB and Ceph mount by them, not by the handle.
-func describe(volume edit.Object, old inventory.Volume, to Disk) error {
+// setAttributes sets a CSI volume's attributes, and rejects any that still refer to the old disk.
+// Drivers such as NFS, SMB and Ceph mount by attributes rather than by handle.
+func setAttributes(volume edit.Object, old inventory.Volume, to Disk) error {
 	had, _ := edit.Get(volume, "spec", "csi", "volumeAttributes").(edit.Object)
 	for _, name := range slices.Sorted(maps.Keys(had)) {
 		value := strings.Trim(edit.Text(had, name), "/")
 		names := strings.Contains(value, old.Name) || strings.Contains(value, old.Handle[max(0, len(old.Handle)-12):]) ||
 			len(value) > 3 && strings.Contains(old.Handle, value) && !strings.Contains(to.Handle, value)
 		if _, given := to.Attributes[name]; names && !given && !strings.Contains(name, ".io/") {
-			return i18n.Errorf("the attribute %s=%s names the old disk: give --attribute %[1]s=VALUE", name, had[name])
+			return i18n.Errorf("attribute %s=%s refers to the old disk: pass --attribute %[1]s=VALUE", name, had[name])
 		}
 	}
 	for name, value := range to.Attributes {

@@ -12,34 +12,34 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
-// BackupsPath is where an API server lists Velero's backups.
+// BackupsPath is the API path of Velero's backups.
 const BackupsPath = "/apis/velero.io/v1/backups"
 
-// VeleroBackup is one of Velero's (velero pkg/apis/velero/v1/backup_types.go).
+// VeleroBackup summarizes a Velero Backup (velero pkg/apis/velero/v1/backup_types.go).
 type VeleroBackup struct {
 	Name string `json:"name"`
-	// Schedule is the one that made it, if any.
+	// Schedule is the Velero schedule that created the backup, if any.
 	Schedule string    `json:"schedule,omitempty"`
 	Phase    string    `json:"phase"`
 	At       time.Time `json:"at"`
 }
 
-// BackupOf reads a Backup.
+// BackupOf summarizes a Backup object.
 func BackupOf(o edit.Object) VeleroBackup {
-	at, _ := time.Parse(time.RFC3339, cmp.Or(edit.Text(o, "status", "startTimestamp"), edit.Text(o, "metadata", "creationTimestamp"))) // an API server has checked them
+	at, _ := time.Parse(time.RFC3339, cmp.Or(edit.Text(o, "status", "startTimestamp"), edit.Text(o, "metadata", "creationTimestamp"))) // the API server has validated these timestamps
 	return VeleroBackup{edit.Text(o, "metadata", "name"), edit.Text(o, "metadata", "labels", "velero.io/schedule-name"), cmp.Or(edit.Text(o, "status", "phase"), "New"), at}
 }
 
-// Usable tells one that Velero restores from.
+// Usable reports whether Velero can restore from the backup.
 func (b VeleroBackup) Usable() bool { return b.Phase == "Completed" || b.Phase == "PartiallyFailed" }
 
-// Text says how it is.
+// Text returns the backup's name, phase and age.
 func (b VeleroBackup) Text(now time.Time) i18n.Text {
 	return i18n.New("verify.velero", b.Name, b.Phase, i18n.Ago(now.Sub(b.At)))
 }
 
-// Newest gives the newest backup of each schedule, and the newest complete one where that
-// is another.
+// Newest returns the newest backup of each schedule and, if that one is not completed, also the
+// newest completed one.
 func Newest(all []edit.Object) (out []VeleroBackup) {
 	for _, o := range all {
 		out = append(out, BackupOf(o))
@@ -53,9 +53,10 @@ func Newest(all []edit.Object) (out []VeleroBackup) {
 	})
 }
 
-// Restores gives the Restores by which Velero brings namespaces back from a backup, or from
-// the newest that holds data of theirs: first all but the webhooks, which could refuse it,
-// then, if they are wanted, those. The notes name the claims.
+// Restores returns the edits that create Velero Restores for namespaces. It uses the backup named
+// from, or else the newest one with their volume data. The first Restore excludes webhooks, which
+// could reject the other objects; if webhooks is true, a second one restores them. The notes say
+// what happens to each PVC.
 func Restores(in *inventory.Inventory, namespaces []string, from, caseName string, webhooks bool) (edits []edit.Edit, notes []i18n.Text, err error) {
 	copies := copiesOf(in)
 	maps.DeleteFunc(copies, func(claim string, _ []Copy) bool { return !slices.Contains(namespaces, strings.Split(claim, "/")[0]) })
@@ -71,8 +72,11 @@ func Restores(in *inventory.Inventory, namespaces []string, from, caseName strin
 		}
 	}
 	if source.Name == "" {
-		return nil, nil, i18n.Errorf("the cluster knows no finished backup of Velero %s: `velero backup get` lists them, --backup names one",
-			cmp.Or(from, "with data of "+strings.Join(namespaces, ", ")))
+		if from != "" {
+			return nil, nil, i18n.Errorf("no finished Velero backup named %s: list them with `velero backup get` and choose one with --backup", from)
+		}
+		return nil, nil, i18n.Errorf("no finished Velero backup has volume data for %s: list them with `velero backup get` and choose one with --backup",
+			strings.Join(namespaces, ", "))
 	}
 	for _, claim := range slices.Sorted(maps.Keys(copies)) {
 		switch _, there := in.Claims[claim]; {

@@ -1,5 +1,5 @@
-// Package volumes tells where the data of claims lies and who has a copy of it, and gives
-// the edits that bring a claim and its data together again. It touches no disk.
+// Package volumes reports where the data of each PVC is stored and which copies of it exist. It also
+// returns the edits that reconnect a PVC to its data. It never accesses the disks.
 package volumes
 
 import (
@@ -13,36 +13,36 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
-// Volume is a claim with its volume; either may be missing.
+// Volume is a PVC with its PersistentVolume. Either may be missing.
 type Volume struct {
-	// Claim is NAMESPACE/NAME.
+	// Claim is the PVC, as NAMESPACE/NAME.
 	Claim  string `json:"claim,omitempty"`
 	Volume string `json:"volume,omitempty"`
 	Phase  string `json:"phase"`
-	// Handle names the disk to its Driver.
+	// Handle is the disk's ID in its Driver.
 	Driver string `json:"driver,omitempty"`
 	Handle string `json:"handle,omitempty"`
-	// Nodes are where it is attached, used or tied to.
+	// Nodes are the nodes that the volume is attached to, used on or restricted to.
 	Nodes   []string `json:"nodes,omitempty"`
 	Zone    string   `json:"zone,omitempty"`
 	Reclaim string   `json:"reclaim,omitempty"`
-	// Endangered tells that Kubernetes deletes the disk as soon as it can.
+	// Endangered is true if Kubernetes will delete the disk as soon as it can.
 	Endangered bool `json:"endangered,omitempty"`
-	// Copies are the finished ones of its data that the cluster knows of, the newest first.
+	// Copies are the finished backups and snapshots that the cluster knows of, newest first.
 	Copies []Copy `json:"copies,omitempty"`
 }
 
-// Copy is one of a volume's data.
+// Copy is a backup or snapshot of a volume's data.
 type Copy struct {
 	// By is "velero" or "snapshot".
 	By string `json:"by"`
-	// Namespace and Name are those of the Backup or the VolumeSnapshot.
+	// Namespace and Name identify the Backup or VolumeSnapshot.
 	Namespace string    `json:"namespace"`
 	Name      string    `json:"name"`
 	At        time.Time `json:"at"`
 }
 
-// List gives all claims and volumes, by claim.
+// List returns all PVCs and volumes, sorted by PVC.
 func List(in *inventory.Inventory) []Volume {
 	abandoned, copies, nodes := in.Abandoned(), copiesOf(in), map[string][]string{}
 	for _, p := range in.Pods {
@@ -69,7 +69,8 @@ func List(in *inventory.Inventory) []Volume {
 	return out
 }
 
-// copiesOf finds copies of data by claim. A Backup alone proves none: it may hold objects only.
+// copiesOf returns the copies of volume data, by PVC. A Backup alone does not count, because it may
+// contain only Kubernetes objects.
 func copiesOf(in *inventory.Inventory) map[string][]Copy {
 	out, usable := map[string][]Copy{}, map[string]bool{}
 	// Velero recreates its objects from the bucket in random order after a restore, so their

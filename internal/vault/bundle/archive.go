@@ -16,8 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// The names in the tar. A host's files lie below hosts/NAME with their whole
-// paths.
+// Entry names in the tar archive. A host's files are stored under hosts/NAME with their full paths.
 const (
 	indexName  = "bundle.json"
 	configName = "salvor.yaml"
@@ -25,11 +24,11 @@ const (
 	hostsDir   = "hosts"
 )
 
-// Write writes a bundle as a tar that any tar program reads.
+// Write writes the bundle as a standard tar archive.
 func (b Bundle) Write(w io.Writer) error {
 	index := b
 	index.Hosts = nil
-	for _, h := range b.Hosts { // the files' bytes lie beside
+	for _, h := range b.Hosts { // file contents go into their own tar entries, not the index
 		files := make([]File, len(h.Files))
 		for i, f := range h.Files {
 			f.Data = nil
@@ -59,7 +58,7 @@ func (b Bundle) Write(w io.Writer) error {
 	return nil
 }
 
-// archive is a tar that is written until the first error.
+// archive is a tar writer that ignores all writes after the first error.
 type archive struct {
 	*tar.Writer
 	err error
@@ -75,7 +74,7 @@ func (a *archive) put(h tar.Header, data []byte) {
 	}
 }
 
-// files writes files with their owners and links below a folder of the tar.
+// files writes files, with their owners and symbolic links, under a directory of the archive.
 func (a *archive) files(below string, all []File) {
 	for _, f := range all {
 		head := tar.Header{Name: path.Join(below, strings.TrimPrefix(f.Path, "/")), Mode: int64(f.Mode), Uid: f.UID, Gid: f.GID, ModTime: f.Modified}
@@ -93,7 +92,7 @@ func (a *archive) close() error {
 	return a.Close()
 }
 
-// Read reads what Write wrote.
+// Read parses an archive that Write produced.
 func Read(r io.Reader) (Bundle, error) {
 	var b Bundle
 	data := map[string][]byte{}
@@ -115,14 +114,14 @@ func Read(r io.Reader) (Bundle, error) {
 		}
 		data[h.Name] = text
 	}
-	if _, err := io.Copy(io.Discard, r); err != nil { // the digest is checked at the very end
+	if _, err := io.Copy(io.Discard, r); err != nil { // the digest is only verified at EOF
 		return b, i18n.Errorf("read bundle: %w", err)
 	}
 	if err := json.Unmarshal(data[indexName], &b); err != nil {
 		return b, i18n.Errorf("read bundle: %s: %w", indexName, err)
 	}
 	if b.Format > Format {
-		return b, i18n.Errorf("read bundle: it is of format %d, take a newer salvor", b.Format)
+		return b, i18n.Errorf("read bundle: format %d is not supported; upgrade salvor", b.Format)
 	}
 	b.Config, b.API = data[configName], data[apiName]
 	for _, h := range b.Hosts {
@@ -130,7 +129,7 @@ func Read(r io.Reader) (Bundle, error) {
 			f := &h.Files[i]
 			text, ok := data[path.Join(hostsDir, h.Name, f.Path)]
 			if f.Link == "" && !ok {
-				return b, i18n.Errorf("read bundle: %s of %s is listed and not there", f.Path, h.Name)
+				return b, i18n.Errorf("read bundle: %s of host %s is in the index but not in the archive", f.Path, h.Name)
 			}
 			f.Data = text
 		}
@@ -138,11 +137,10 @@ func Read(r io.Reader) (Bundle, error) {
 	return b, nil
 }
 
-// Unpack writes a bundle's files below dir, a folder that must not exist yet:
-// DIR/salvor.yaml, DIR/hosts/NAME/etc/kubernetes/… to be looked at, and
-// DIR/hosts/NAME.tar to be put back (`tar -xp -C /`): only the tar has owners and
-// symbolic links. Files keep their permission bits; folders are 0700 and tars
-// 0600, since all of it is secret.
+// Unpack extracts the bundle into dir, which must not exist yet. It writes DIR/salvor.yaml,
+// DIR/hosts/NAME/… for browsing, and DIR/hosts/NAME.tar for restoring with `tar -xp -C /`. Only the
+// tar file preserves owners and symbolic links. Files keep their permission bits. Directories get
+// mode 0700 and tar files 0600, because the content is secret.
 func (b Bundle) Unpack(dir string) error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return i18n.Errorf("unpack bundle: %w", err)
@@ -160,12 +158,12 @@ func (b Bundle) Unpack(dir string) error {
 	return nil
 }
 
-// unpack writes a host's files below dir, in a folder of its name and as a tar.
+// unpack writes a host's files into dir, both as a directory tree and as a tar file.
 func (h Host) unpack(dir string, created time.Time) error {
 	for _, f := range h.Files {
 		clean := path.Clean("/" + f.Path)
 		if strings.ContainsAny(h.Name, "/\x00") || h.Name == ".." || h.Name == "." || clean != f.Path {
-			return i18n.Errorf("unpack bundle: %s of %s is no path", f.Path, h.Name)
+			return i18n.Errorf("unpack bundle: invalid path %s for host %s", f.Path, h.Name)
 		}
 		if f.Link != "" {
 			continue
@@ -181,7 +179,7 @@ func (h Host) unpack(dir string, created time.Time) error {
 	t := archive{Writer: tar.NewWriter(&b)}
 	t.files("", h.Files)
 	if err := t.close(); err != nil {
-		return i18n.Errorf("unpack bundle: files of %s: %w", h.Name, err)
+		return i18n.Errorf("unpack bundle: files of host %s: %w", h.Name, err)
 	}
 	return write(filepath.Join(dir, h.Name+".tar"), b.Bytes(), 0o600, created)
 }

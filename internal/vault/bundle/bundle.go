@@ -1,8 +1,7 @@
-// Package bundle is the part of a control plane that etcd does not hold: its
-// authorities and keys, the encryption configuration, manifests, units,
-// kubeconfigs. It collects them on one machine, writes and reads them as a tar,
-// and holds them against what the data says: whether the keys open it, whether
-// the authority is the one in it. It only reads machines, and writes nothing.
+// Package bundle handles the control plane's state outside etcd: CAs and keys, the encryption
+// configuration, static pod manifests, systemd units and kubeconfigs. It collects these files on a
+// host and stores them as a tar archive. It also checks that they match the etcd data, for example
+// that the keys decrypt it and that it refers to the same CA. Collecting never modifies the host.
 package bundle
 
 import (
@@ -15,51 +14,51 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// File is one file of a machine.
+// File is a file collected from a host.
 type File struct {
-	Path     string      `json:"path"` // on that machine, absolute
+	Path     string      `json:"path"` // absolute path on the host
 	Mode     fs.FileMode `json:"mode"` // permission bits
 	UID      int         `json:"uid"`
 	GID      int         `json:"gid"`
 	Modified time.Time   `json:"modified"`
-	Link     string      `json:"link,omitempty"` // where it leads, if it is a symbolic link
+	Link     string      `json:"link,omitempty"` // the link target, if the file is a symbolic link
 	Data     []byte      `json:"data,omitempty"`
 }
 
-// Host is what one machine holds.
+// Host is the set of files collected from one host.
 type Host struct {
 	Name     string   `json:"name"`
 	Hostname string   `json:"hostname,omitempty"`
 	OS       string   `json:"os,omitempty"`
 	Files    []File   `json:"files"`
-	Images   []string `json:"images,omitempty"` // that manifests name
+	Images   []string `json:"images,omitempty"` // the images that static pod manifests use
 	Missing  []Note   `json:"missing,omitempty"`
-	// Authorities are the files of CAs that the control plane is built on, as
-	// its own files name them.
+	// Authorities are the paths of the CA certificates that the control plane's own
+	// configuration refers to.
 	Authorities []string `json:"authorities,omitempty"`
 }
 
-// Note is a sentence as code and arguments.
+// Note is a message, stored as a code and its arguments.
 type Note struct {
 	Code string            `json:"code"`
 	Args map[string]string `json:"args,omitempty"`
 }
 
-// The codes of notes; package say has the sentences.
+// Note codes, with the names of their arguments. Package i18n has the messages.
 const (
-	MissingHost       = "bundle-host"             // host, why: it could not be asked
-	MissingPlane      = "bundle-no-control-plane" // no host has a control plane's files
+	MissingHost       = "bundle-host"             // host, why: the host was unreachable
+	MissingPlane      = "bundle-no-control-plane" // no host has control plane files
 	MissingFile       = "bundle-file"             // host, path, why
 	MissingTooLarge   = "bundle-too-large"        // host, path
-	MissingCA         = "bundle-authority-key"    // what, path: no private key for it
-	WrongPair         = "bundle-key-pair"         // what, path: the key is not the certificate's
-	WrongCA           = "bundle-authority"        // where: the one in the data is not in the bundle
-	WrongAccountKey   = "bundle-account-key"      // tokens: no key verifies them
+	MissingCA         = "bundle-authority-key"    // what, path: the CA's private key is missing
+	WrongPair         = "bundle-key-pair"         // what, path: the key does not match the certificate
+	WrongCA           = "bundle-authority"        // where: a CA in the etcd data is not in the bundle
+	WrongAccountKey   = "bundle-account-key"      // no key verifies the service account tokens
 	MissingEncryption = "bundle-encryption-key"   // provider, key
 	WrongEncryption   = "bundle-encryption-wrong" // provider, key, object
-	OutsideKMS        = "bundle-kms"              // key: it lies in a key management service
-	BadEncryption     = "bundle-encryption-bad"   // host, path, why: a configuration that cannot be read
-	DataUnread        = "bundle-data-unread"      // why: the data could not be held against it
+	OutsideKMS        = "bundle-kms"              // key: it is kept in a key management service
+	BadEncryption     = "bundle-encryption-bad"   // host, path, why: invalid encryption configuration
+	DataUnread        = "bundle-data-unread"      // why: the etcd data could not be read for comparison
 )
 
 func note(code string, args ...string) Note {
@@ -70,31 +69,33 @@ func note(code string, args ...string) Note {
 	return n
 }
 
-// Bundle is all of it.
+// Bundle is the control plane files of all hosts.
 type Bundle struct {
 	Format  int             `json:"format"`
 	Cluster string          `json:"cluster"` // the name in salvor.yaml
 	Created time.Time       `json:"created"`
-	Nodes   []kube.NodeInfo `json:"nodes,omitempty"` // from the data
+	Nodes   []kube.NodeInfo `json:"nodes,omitempty"` // from the etcd data
 	Hosts   []Host          `json:"hosts"`
 	Config  []byte          `json:"-"` // salvor.yaml
-	// API is what the API server said of itself, packed by api.Describe; absent where
-	// none answered.
+	// API is the API server's discovery data, as packed by api.Describe. It is empty if no API
+	// server responded.
 	API []byte `json:"-"`
 }
 
 // Format is the version of a bundle's index.
 const Format = 1
 
-// Absent drops notes about files that need not be there: those named, and all
-// below those named.
+// Absent drops the notes about paths that are allowed to be missing: those listed in absent, and
+// everything under them.
 func Absent(notes []Note, absent []string) []Note {
 	below := func(p string) bool {
 		return slices.ContainsFunc(absent, func(a string) bool { return p == a || strings.HasPrefix(p, strings.TrimSuffix(a, "/")+"/") })
 	}
 	var kept []Note
 	for _, n := range notes {
-		if n.Code == MissingPlane && below(kubernetesDir) || n.Args["path"] != "" && below(n.Args["path"]) {
+		planeMayBeAbsent := n.Code == MissingPlane && below(kubernetesDir)
+		pathMayBeAbsent := n.Args["path"] != "" && below(n.Args["path"])
+		if planeMayBeAbsent || pathMayBeAbsent {
 			continue
 		}
 		kept = append(kept, n)
@@ -102,20 +103,20 @@ func Absent(notes []Note, absent []string) []Note {
 	return kept
 }
 
-// find gives the files of all hosts that a test is true of.
-func (b Bundle) find(is func(File) bool) []located {
-	var all []located
+// find returns the matching files of all hosts, except symbolic links.
+func (b Bundle) find(is func(File) bool) []hostFile {
+	var all []hostFile
 	for _, h := range b.Hosts {
 		for _, f := range h.Files {
 			if f.Link == "" && is(f) {
-				all = append(all, located{h.Name, f})
+				all = append(all, hostFile{h.Name, f})
 			}
 		}
 	}
 	return all
 }
 
-type located struct {
+type hostFile struct {
 	host string
 	File
 }

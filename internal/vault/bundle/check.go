@@ -23,25 +23,25 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Check holds a bundle against what the data says, and gives all that is
-// missing or does not fit: of files, too.
+// Check compares a bundle with the etcd data. It returns a note for everything that is missing or
+// does not match, including files that could not be collected.
 func Check(b Bundle, d Data) []Note {
 	var all []Note
 	for _, h := range b.Hosts {
 		all = append(all, h.Missing...)
 	}
-	all = append(all, b.plane()...)
+	all = append(all, b.checkControlPlane()...)
 	keys, bad := b.encryptionKeys()
 	all = append(all, bad...)
-	all = append(all, encryption(keys, d)...)
-	all = append(all, b.accounts(keys, d)...)
-	all = append(all, b.authorities(d)...)
+	all = append(all, checkEncryption(keys, d)...)
+	all = append(all, b.checkAccountKey(keys, d)...)
+	all = append(all, b.checkAuthorities(d)...)
 	return all
 }
 
-// plane says whether there is a control plane at all, and whether its
-// authorities have their keys.
-func (b Bundle) plane() []Note {
+// checkControlPlane checks that the bundle has control plane files at all, and that each CA has
+// its private key.
+func (b Bundle) checkControlPlane() []Note {
 	named := map[string]bool{}
 	for _, h := range b.Hosts {
 		for _, p := range h.Authorities {
@@ -60,12 +60,12 @@ func (b Bundle) plane() []Note {
 		return inPKI(f) && (named[f.Path] || strings.HasSuffix(f.Path, ".crt") || strings.HasSuffix(f.Path, ".pem"))
 	}) {
 		cas := slices.DeleteFunc(certificates(f.Data), func(c *x509.Certificate) bool { return !c.IsCA })
-		if len(cas) == 0 || slices.ContainsFunc(cas, func(c *x509.Certificate) bool { // while CAs change, the old one is beside the new
+		if len(cas) == 0 || slices.ContainsFunc(cas, func(c *x509.Certificate) bool { // during a CA rotation, the file holds both the old and the new CA
 			return slices.ContainsFunc(private, func(k crypto.PublicKey) bool { return equal(k, c.PublicKey) })
 		}) {
 			continue
 		}
-		if beside := b.beside(f.Path); beside != "" {
+		if beside := b.keyFileOf(f.Path); beside != "" {
 			all = append(all, note(WrongPair, "path", beside, "what", f.Path))
 		} else {
 			all = append(all, note(MissingCA, "path", strings.TrimSuffix(f.Path, path.Ext(f.Path))+".key", "what", cas[0].Subject.CommonName))
@@ -73,13 +73,13 @@ func (b Bundle) plane() []Note {
 	}
 	if accounts := b.find(func(f File) bool { return path.Base(f.Path) == "kube-apiserver.yaml" }); len(accounts) > 0 &&
 		len(b.find(func(f File) bool { return path.Base(f.Path) == "sa.key" })) == 0 && strings.Contains(string(accounts[0].Data), "/pki/sa.key") {
-		all = append(all, note(MissingFile, "host", accounts[0].host, "path", kubernetesDir+"/pki/sa.key", "why", "it signs service accounts' tokens"))
+		all = append(all, note(MissingFile, "host", accounts[0].host, "path", kubernetesDir+"/pki/sa.key", "why", "this key signs service account tokens"))
 	}
 	return dedup(all)
 }
 
-// beside finds a private key file of the usual name beside a certificate.
-func (b Bundle) beside(cert string) string {
+// keyFileOf returns the path of the conventionally named key file next to a certificate, or "".
+func (b Bundle) keyFileOf(cert string) string {
 	stem := strings.TrimSuffix(cert, path.Ext(cert))
 	for _, k := range []string{stem + ".key", stem + "-key.pem"} {
 		if len(b.find(func(f File) bool { return f.Path == k })) > 0 {
@@ -89,9 +89,9 @@ func (b Bundle) beside(cert string) string {
 	return ""
 }
 
-// encryption says which keys of the data are missing, and which do not open
-// it.
-func encryption(keys []encryptionKey, d Data) []Note {
+// checkEncryption reports the encryption keys that the data uses but that are missing from the
+// bundle or fail to decrypt it.
+func checkEncryption(keys []encryptionKey, d Data) []Note {
 	var all []Note
 	for _, e := range d.Encrypted {
 		if e.Provider == "kms" {
@@ -105,8 +105,8 @@ func encryption(keys []encryptionKey, d Data) []Note {
 			}
 			found = true
 			if e.Value == nil {
-				opens = true // all were too large to be tried
-			} else if _, err := k.open(e); err == nil {
+				opens = true // every value was too large to keep as a sample
+			} else if _, err := k.decrypt(e); err == nil {
 				opens = true
 			}
 		}
@@ -120,15 +120,15 @@ func encryption(keys []encryptionKey, d Data) []Note {
 	return all
 }
 
-// accounts says whether a key in the bundle verifies the data's tokens.
-func (b Bundle) accounts(keys []encryptionKey, d Data) []Note {
+// checkAccountKey checks that a key in the bundle verifies the data's service account tokens.
+func (b Bundle) checkAccountKey(keys []encryptionKey, d Data) []Note {
 	tokens := slices.Clone(d.Tokens)
 	for _, e := range d.Sealed {
 		for _, k := range keys {
-			if k.provider != e.Provider || k.name != e.KeyName || len(tokens) >= someTokens {
+			if k.provider != e.Provider || k.name != e.KeyName || len(tokens) >= maxTokens {
 				continue
 			}
-			if plain, err := k.open(e); err == nil {
+			if plain, err := k.decrypt(e); err == nil {
 				if kind, data, err := kube.Secret(plain); err == nil && kind == kube.ServiceAccountToken && len(data["token"]) > 0 {
 					tokens = append(tokens, string(data["token"]))
 				}
@@ -140,7 +140,7 @@ func (b Bundle) accounts(keys []encryptionKey, d Data) []Note {
 		return nil
 	}
 	public := b.publicKeys()
-	for _, t := range tokens { // old tokens may be of a key that was replaced
+	for _, t := range tokens { // one match is enough: old tokens may be signed by a replaced key
 		if slices.ContainsFunc(public, func(k crypto.PublicKey) bool { return verifies(t, k) }) {
 			return nil
 		}
@@ -148,9 +148,8 @@ func (b Bundle) accounts(keys []encryptionKey, d Data) []Note {
 	return []Note{note(WrongAccountKey, "path", kubernetesDir+"/pki/sa.pub")}
 }
 
-// authorities says whether the authorities that the data names are in the
-// bundle.
-func (b Bundle) authorities(d Data) []Note {
+// checkAuthorities checks that the CAs found in the data are in the bundle.
+func (b Bundle) checkAuthorities(d Data) []Note {
 	var have [][]byte
 	for _, f := range b.find(func(f File) bool { return strings.Contains(string(f.Data), "CERTIFICATE") }) {
 		for _, c := range certificates(f.Data) {
@@ -183,10 +182,10 @@ func certificates(b []byte) []*x509.Certificate {
 	}
 }
 
-// privateKeys gives the public halves of all private keys in the bundle.
+// privateKeys returns the public half of every private key in the bundle.
 func (b Bundle) privateKeys() []crypto.PublicKey {
 	var all []crypto.PublicKey
-	b.keys(func(block *pem.Block) {
+	b.eachPEMBlock(func(block *pem.Block) {
 		if k, err := privateKey(block); err == nil {
 			all = append(all, k.Public())
 		}
@@ -194,10 +193,10 @@ func (b Bundle) privateKeys() []crypto.PublicKey {
 	return all
 }
 
-// publicKeys gives all public keys, those of private ones too.
+// publicKeys returns all public keys, including those derived from private keys.
 func (b Bundle) publicKeys() []crypto.PublicKey {
 	all := b.privateKeys()
-	b.keys(func(block *pem.Block) {
+	b.eachPEMBlock(func(block *pem.Block) {
 		if k, err := x509.ParsePKIXPublicKey(block.Bytes); block.Type == "PUBLIC KEY" && err == nil {
 			all = append(all, k)
 		} else if k, err := x509.ParsePKCS1PublicKey(block.Bytes); block.Type == "RSA PUBLIC KEY" && err == nil {
@@ -209,7 +208,7 @@ func (b Bundle) publicKeys() []crypto.PublicKey {
 	return all
 }
 
-func (b Bundle) keys(each func(*pem.Block)) {
+func (b Bundle) eachPEMBlock(each func(*pem.Block)) {
 	for _, f := range b.find(func(f File) bool { return strings.Contains(string(f.Data), "-----BEGIN") }) {
 		for rest := f.Data; ; {
 			var block *pem.Block
@@ -233,7 +232,7 @@ func privateKey(block *pem.Block) (crypto.Signer, error) {
 			return s, nil
 		}
 	}
-	return nil, i18n.Errorf("no private key")
+	return nil, i18n.Errorf("PEM block is not a supported private key")
 }
 
 func equal(a, b crypto.PublicKey) bool {
@@ -241,8 +240,8 @@ func equal(a, b crypto.PublicKey) bool {
 	return ok && k.Equal(b)
 }
 
-// verifies checks the signature of a JWT (RFC 7515), with the algorithms that
-// kube-apiserver signs with.
+// verifies reports whether key signed a JWT (RFC 7515). It supports the algorithms that
+// kube-apiserver uses.
 func verifies(token string, key crypto.PublicKey) bool {
 	parts := strings.Split(strings.TrimSpace(token), ".")
 	if len(parts) != 3 {

@@ -14,21 +14,20 @@ import (
 	"syscall"
 )
 
-// Options say what to collect.
+// Options select what to collect.
 type Options struct {
-	Host string // its name in salvor.yaml
-	// Root is put before every path; empty but in tests.
+	Host string // the host's name in salvor.yaml
+	// Root is prepended to every path. Only tests set it.
 	Root string
-	// Files are more files and folders, from salvor.yaml.
+	// Files are additional files and directories, from salvor.yaml.
 	Files []string
-	// Commands are the command lines of members, whose flags name files.
+	// Commands are command lines. The files that their flags refer to are collected.
 	Commands []string
-	// Units are systemd units beside those of the usual names.
+	// Units are systemd units to collect in addition to the well-known ones.
 	Units []string
 }
 
-// Add names what runs a process: the manifest of a static pod or a unit, either
-// of which may be empty.
+// Add includes a component's static pod manifest or systemd unit. Either may be empty.
 func (o *Options) Add(manifest, unit string) {
 	if manifest != "" {
 		o.Commands = append(o.Commands, "config-file="+manifest)
@@ -40,24 +39,24 @@ func (o *Options) Add(manifest, unit string) {
 
 const (
 	kubernetesDir = "/etc/kubernetes"
-	// maxFile and maxAll bound what is taken, in bytes: a bundle is keys and
-	// texts.
+	// maxFile and maxAll limit the size of one file and of all files, in bytes. A bundle should
+	// contain only keys and configuration.
 	maxFile = 4 << 20
 	maxAll  = 32 << 20
-	// maxHops is how far files are followed that files name.
+	// maxHops limits how many references from file to file are followed.
 	maxHops = 4
 )
 
-// places are files, folders and patterns where control planes of the usual
-// kinds keep what belongs to them.
-func places(own []string) []string {
+// defaultPaths returns the files, directories and glob patterns where common Kubernetes
+// distributions keep their control plane files, including those of the given units.
+func defaultPaths(own []string) []string {
 	units := []string{"etcd*", "kube*", "containerd*", "docker*", "crio*", "k3s*", "rke2*", "k0s*", "keepalived*", "haproxy*"}
 	list := []string{
 		kubernetesDir, "/etc/etcd", "/etc/etcd.env", "/etc/ssl/etcd", "/etc/default/etcd*", "/etc/default/kube*", "/etc/sysconfig/etcd*",
 		"/etc/sysconfig/kube*", "/var/lib/kubelet/config.yaml", "/var/lib/kubelet/kubeadm-flags.env", "/var/lib/kubelet/pki",
 		"/etc/containerd", "/etc/crictl.yaml", "/etc/crio", "/etc/docker/daemon.json", "/etc/cni/net.d", "/etc/hosts",
 		"/etc/haproxy", "/etc/keepalived", "/etc/kube-lb",
-		// k3s and RKE2: without the server's token their data cannot be opened.
+		// k3s and RKE2 need the server token to decrypt their data.
 		"/etc/rancher", "/var/lib/rancher/k3s/server/token", "/var/lib/rancher/k3s/server/tls", "/var/lib/rancher/k3s/server/cred",
 		"/var/lib/rancher/rke2/server/token", "/var/lib/rancher/rke2/server/tls", "/var/lib/rancher/rke2/server/cred",
 		"/etc/k0s", "/var/lib/k0s/pki",
@@ -74,29 +73,29 @@ func places(own []string) []string {
 	return list
 }
 
-// collector gathers one machine's files.
+// collector gathers the files of one host.
 type collector struct {
 	o     Options
 	host  Host
 	seen  map[string]bool
 	bytes int64
 
-	folders           map[string]bool // looked through around a CA
-	reference, mustBe *regexp.Regexp
+	scanned                    map[string]bool // the directories already scanned
+	reference, requiredSetting *regexp.Regexp
 }
 
-// Collect reads what belongs to the control plane on this machine. What cannot
-// be read is named, never an error.
+// Collect reads the control plane files on this host. It never fails: unreadable files are listed
+// in Host.Missing.
 func Collect(o Options) Host {
 	name, err := os.Hostname()
 	if err != nil {
 		name = ""
 	}
-	c := &collector{o: o, seen: map[string]bool{}, folders: map[string]bool{}, reference: regexp.MustCompile(reference), mustBe: regexp.MustCompile(mustBe), host: Host{Name: o.Host, Hostname: name, OS: runtime.GOOS + "/" + runtime.GOARCH, Files: []File{}}}
-	for _, p := range append(places(o.Units), o.Files...) {
+	c := &collector{o: o, seen: map[string]bool{}, scanned: map[string]bool{}, reference: regexp.MustCompile(reference), requiredSetting: regexp.MustCompile(requiredSetting), host: Host{Name: o.Host, Hostname: name, OS: runtime.GOOS + "/" + runtime.GOARCH, Files: []File{}}}
+	for _, p := range append(defaultPaths(o.Units), o.Files...) {
 		matches, err := filepath.Glob(c.at(p))
 		if err != nil || (len(matches) == 0 && slices.Contains(o.Files, p)) {
-			c.miss(p, "it does not exist")
+			c.recordMissing(p, "file does not exist")
 		}
 		for _, m := range matches {
 			c.walk(m)
@@ -108,7 +107,7 @@ func Collect(o Options) Host {
 	for hop, from := 0, 0; hop < maxHops && from < len(c.host.Files); hop++ {
 		to := len(c.host.Files)
 		for _, f := range c.host.Files[from:to] {
-			if names(f) {
+			if mayReferenceFiles(f) {
 				c.follow(f.Path, string(f.Data))
 			}
 		}
@@ -125,11 +124,11 @@ func (c *collector) path(full string) string {
 	return "/" + strings.TrimPrefix(strings.TrimPrefix(full, c.o.Root), "/")
 }
 
-// walk takes a file, or a folder with all below it.
+// walk collects a file, or a directory recursively.
 func (c *collector) walk(full string) {
 	_ = filepath.WalkDir(full, func(p string, d fs.DirEntry, err error) error {
 		if err != nil {
-			c.miss(c.path(p), reason(err))
+			c.recordMissing(c.path(p), reason(err))
 			if d != nil && d.IsDir() {
 				return fs.SkipDir
 			}
@@ -146,7 +145,7 @@ func (c *collector) walk(full string) {
 	})
 }
 
-// take reads one file.
+// take collects one file.
 func (c *collector) take(full string, d fs.DirEntry) {
 	p := c.path(full)
 	if c.seen[p] {
@@ -155,7 +154,7 @@ func (c *collector) take(full string, d fs.DirEntry) {
 	c.seen[p] = true
 	info, err := d.Info()
 	if err != nil {
-		c.miss(p, reason(err))
+		c.recordMissing(p, reason(err))
 		return
 	}
 	f := fileOf(p, info)
@@ -170,7 +169,7 @@ func (c *collector) take(full string, d fs.DirEntry) {
 		return
 	}
 	if f.Data, err = os.ReadFile(full); err != nil {
-		c.miss(p, reason(err))
+		c.recordMissing(p, reason(err))
 		return
 	}
 	c.bytes += int64(len(f.Data))
@@ -186,11 +185,11 @@ func fileOf(p string, info fs.FileInfo) File {
 	return f
 }
 
-// link notes where a link leads, and takes what it leads to.
+// link records a symbolic link and collects its target.
 func (c *collector) link(full string, f File) {
 	to, err := os.Readlink(full)
 	if err != nil {
-		c.miss(f.Path, reason(err))
+		c.recordMissing(f.Path, reason(err))
 		return
 	}
 	f.Link = to
@@ -202,15 +201,15 @@ func (c *collector) link(full string, f File) {
 		to = path.Join(path.Dir(f.Path), to)
 	}
 	if info, err := os.Lstat(c.at(to)); err != nil {
-		c.miss(f.Path, "it is a link to "+to+", which cannot be read")
+		c.recordMissing(f.Path, "symbolic link to "+to+", which cannot be read")
 	} else if info.IsDir() {
-		c.behind(to)
+		c.collectLinkedDir(to)
 	} else {
 		c.take(c.at(to), fs.FileInfoToDirEntry(info))
 	}
 }
 
-func (c *collector) miss(p, why string) {
+func (c *collector) recordMissing(p, why string) {
 	for _, n := range c.host.Missing {
 		if n.Args["path"] == p {
 			return
@@ -222,15 +221,15 @@ func (c *collector) miss(p, why string) {
 func reason(err error) string {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return "it does not exist"
+		return "file does not exist"
 	case errors.Is(err, fs.ErrPermission):
-		return "it may not be read: run as root"
+		return "permission denied: run as root"
 	}
 	return err.Error()
 }
 
-// names tells whether a file's text names others that belong to it.
-func names(f File) bool {
+// mayReferenceFiles reports whether f is a configuration file that can refer to other files.
+func mayReferenceFiles(f File) bool {
 	if f.Link != "" || len(f.Data) > 256<<10 {
 		return false
 	}
@@ -241,40 +240,40 @@ func names(f File) bool {
 	return strings.Contains(f.Path, "/default/") || strings.Contains(f.Path, "/sysconfig/")
 }
 
-// reference is an absolute path behind a flag, a YAML field or a variable.
+// reference matches an absolute path that is the value of a flag, YAML field or variable.
 const reference = `(?m)(?:--)?([A-Za-z][A-Za-z0-9_.-]*)[=:]\s*["']?(/[A-Za-z0-9._@+/-]+)`
 
-// mustBe are the words before it that say that such a file has to be there.
-const mustBe = `(?i)(cert|key|ca|authority)[-_]?file$|-config$|^kubeconfig$|kubeconfig$|^(client-certificate|client-key|certificate-authority|config-file)$|[-_](certfile|keyfile|cafile)$|-policy-file$|-config-file$|clientCAFile$|EnvironmentFile$`
+// requiredSetting matches the names of settings whose file must exist.
+const requiredSetting = `(?i)(cert|key|ca|authority)[-_]?file$|-config$|^kubeconfig$|kubeconfig$|^(client-certificate|client-key|certificate-authority|config-file)$|[-_](certfile|keyfile|cafile)$|-policy-file$|-config-file$|clientCAFile$|EnvironmentFile$`
 
-// follow takes the files that a text names, and what lies around a CA.
+// follow collects the files that text refers to, and the files next to any CA among them.
 func (c *collector) follow(from, text string) {
 	onHost := onHost(text)
 	for _, m := range c.reference.FindAllStringSubmatch(text, -1) {
 		word := m[1]
 		p, carried := onHost(path.Clean(m[2]))
-		must := c.mustBe.MatchString(word) && !strings.Contains(word, "bootstrap") // that one is gone after a join
-		if !must && !belongs(p) || strings.HasPrefix(p, "/proc/") || strings.HasPrefix(p, "/dev/") {
+		must := c.requiredSetting.MatchString(word) && !strings.Contains(word, "bootstrap") // the bootstrap kubeconfig is removed after a join
+		if !must && !looksRelevant(p) || strings.HasPrefix(p, "/proc/") || strings.HasPrefix(p, "/dev/") {
 			continue
 		}
 		info, err := os.Stat(c.at(p))
 		switch {
 		case err != nil && must && carried && !c.seen[p]:
-			c.miss(p, reason(err)+", and "+from+" names it ("+word+")")
+			c.recordMissing(p, reason(err)+"; referenced by "+from+" ("+word+")")
 		case err == nil && info.Mode().IsRegular():
-			p = c.real(p)
+			p = c.resolve(p)
 			if !c.seen[p] {
 				c.walk(c.at(p))
 			}
 			if must && info.Size() <= maxFile && c.isCA(p) {
-				c.around(word, p)
+				c.collectAroundCA(word, p)
 			}
 		}
 	}
 }
 
-// belongs tells by its name whether a file that is merely mentioned is taken.
-func belongs(p string) bool {
+// looksRelevant reports, by its path, whether to collect a referenced file that is not required.
+func looksRelevant(p string) bool {
 	switch path.Ext(p) {
 	case ".crt", ".key", ".pem", ".pub", ".kubeconfig":
 		return true
@@ -284,7 +283,7 @@ func belongs(p string) bool {
 	return false
 }
 
-// images lists what static pods run.
+// images records the images of the static pods.
 func (c *collector) images() {
 	image := regexp.MustCompile(`(?m)^\s*-?\s*image:\s*["']?([^\s"'#]+)`)
 	for _, f := range c.host.Files {

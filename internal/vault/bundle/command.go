@@ -16,11 +16,13 @@ type Command struct {
 	// Image is empty for a unit.
 	Image string
 	Argv  []string
-	// File reads one by the path that the process has for it; nil if it is missing.
+	// File returns the content of a file, given its path as the process sees it, or nil if the
+	// file is missing.
 	File func(path string) []byte
 }
 
-// Command reads a component's from its manifest or unit; it has no words where there is neither.
+// Command returns a component's command line from its manifest or unit. Argv is empty if the
+// bundle has neither.
 func (h Host) Command(c cluster.Component) Command {
 	if pod, err := staticpod.Read(h.content(c.StaticPod)); err == nil {
 		return Command{pod.Main().Image, pod.Main().Argv(), func(path string) []byte { on, _ := pod.Main().OnHost(path); return h.content(cmp.Or(on, path)) }}
@@ -41,7 +43,7 @@ func (h Host) Command(c cluster.Component) Command {
 	return Command{"", cmdline.Expand(start.Argv, start.Env), h.content}
 }
 
-// content reads a file of a bundle, through its links.
+// content returns the content of a collected file, following symbolic links.
 func (h Host) content(path string) []byte {
 	for range 40 {
 		path = filepath.Clean(path)

@@ -10,46 +10,46 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Data is what the data in etcd says of the control plane that it belongs to.
-// It holds secrets: it is compared and forgotten.
+// Data is what the etcd data reveals about its control plane. It contains secrets, so it is only
+// used for comparison and never stored.
 type Data struct {
 	KubeSystemUID string            `json:"kubeSystemUID,omitempty"`
 	Nodes         []kube.NodeInfo   `json:"nodes,omitempty"`
-	Authorities   map[string]string `json:"authorities,omitempty"` // where it stands → PEM
-	Encrypted     []Encrypted       `json:"encrypted,omitempty"`   // one for each key that something is encrypted with
-	Tokens        []string          `json:"tokens,omitempty"`      // of service accounts, some
-	Sealed        []Encrypted       `json:"sealed,omitempty"`      // some secrets, which may be tokens
-	Timeline      []byte            `json:"timeline,omitempty"`    // what the agents have noted of the log that they ship
+	Authorities   map[string]string `json:"authorities,omitempty"` // PEM, by ConfigMap and field
+	Encrypted     []Encrypted       `json:"encrypted,omitempty"`   // one sample for each encryption key in use
+	Tokens        []string          `json:"tokens,omitempty"`      // a sample of service account tokens
+	Sealed        []Encrypted       `json:"sealed,omitempty"`      // a sample of encrypted Secrets, which may hold tokens
+	Timeline      []byte            `json:"timeline,omitempty"`    // the agents' record of the current shipped log timeline
 }
 
-// Encrypted is a value with what it was encrypted with.
+// Encrypted is an encrypted etcd value, with the provider and key that encrypted it.
 type Encrypted struct {
 	Provider string `json:"provider"`
 	KeyName  string `json:"keyName"`
-	Key      string `json:"key"` // in etcd
+	Key      string `json:"key"` // the etcd key
 	Value    []byte `json:"value,omitempty"`
 }
 
 const (
-	someTokens = 5
-	someSealed = 50
-	maxSample  = 64 << 10 // bytes of a value
+	maxTokens        = 5
+	maxSecretSamples = 50
+	maxSample        = 64 << 10 // the largest value kept as a sample, in bytes
 )
 
-// Prefixes are what a Reader has to be fed of a living etcd.
+// Prefixes returns the key prefixes that a Reader needs from a running etcd.
 func Prefixes() []string {
 	return []string{kube.Root + "namespaces/kube-system", kube.Root + "configmaps/kube-system/", kube.Root + "secrets/", kube.Root + "minions/"}
 }
 
-// Reader makes Data of keys and values in any order.
+// Reader builds Data from keys and values, which may arrive in any order.
 type Reader struct{ data Data }
 
-// Add takes a key with its value; both may be changed after it returns.
+// Add processes a key and its value. It retains neither slice.
 func (r *Reader) Add(key, value []byte) {
 	d := &r.data
 	o, err := kube.Decode(string(key), value)
 	if err != nil {
-		return // a value that cannot be read is the check of the snapshot's to find
+		return // reporting undecodable values is the job of the snapshot check
 	}
 	if o.Encoding == kube.Encrypted {
 		r.encrypted(Encrypted{Provider: o.Provider, KeyName: o.KeyName, Key: string(key)}, value)
@@ -63,7 +63,7 @@ func (r *Reader) Add(key, value []byte) {
 		r.authorities(k, value, "ca.crt")
 	case k == "configmaps/kube-system/extension-apiserver-authentication":
 		r.authorities(k, value, "client-ca-file", "requestheader-client-ca-file")
-	case strings.HasPrefix(k, "secrets/") && len(d.Tokens) < someTokens:
+	case strings.HasPrefix(k, "secrets/") && len(d.Tokens) < maxTokens:
 		if kind, data, err := kube.Secret(value); err == nil && kind == kube.ServiceAccountToken && len(data["token"]) > 0 {
 			d.Tokens = append(d.Tokens, string(data["token"]))
 		}
@@ -100,40 +100,39 @@ func (r *Reader) encrypted(e Encrypted, value []byte) {
 	if sample && d.Encrypted[i].Value == nil {
 		d.Encrypted[i].Key, d.Encrypted[i].Value = e.Key, bytes.Clone(value)
 	}
-	if sample && strings.HasPrefix(e.Key, kube.Root+"secrets/") && len(d.Sealed) < someSealed {
+	if sample && strings.HasPrefix(e.Key, kube.Root+"secrets/") && len(d.Sealed) < maxSecretSamples {
 		e.Value = bytes.Clone(value)
 		d.Sealed = append(d.Sealed, e)
 	}
 }
 
-// Data gives what was read.
+// Data returns what has been read so far.
 func (r *Reader) Data() Data {
 	sort.Slice(r.data.Nodes, func(i, j int) bool { return r.data.Nodes[i].Name < r.data.Nodes[j].Name })
 	return r.data
 }
 
-// Scanner looks for the marks of encrypted values in a snapshot that streams
-// by. It sees what was deleted too: what it finds beyond what the living data
-// has is only a hint.
+// Scanner searches a snapshot stream for the prefixes of encrypted values. It also sees deleted
+// values, so a key that it finds but that the live data does not use is only a hint.
 type Scanner struct {
 	out   io.Writer
 	tail  []byte
 	found map[string]bool // "provider:key"
 }
 
-// NewScanner passes all bytes on to out.
+// NewScanner returns a Scanner that forwards all bytes to out.
 func NewScanner(out io.Writer) *Scanner { return &Scanner{out: out, found: map[string]bool{}} }
 
 const (
 	encryptedMark = "k8s:enc:"
-	maxMark       = 256 // bytes of provider, version and name of a key
+	maxMark       = 256 // the maximum length of provider, version and key name
 )
 
-// Write never fails by itself. A mark is looked at when what follows it is
-// there, or at Found.
+// Write fails only if the underlying writer does. A prefix near the end of p is parsed in the next
+// Write or in Found, once the bytes after it are available.
 func (s *Scanner) Write(p []byte) (int, error) {
 	n, err := s.out.Write(p)
-	if len(s.tail) > 0 || n < maxMark { // what lies across the border
+	if len(s.tail) > 0 || n < maxMark { // a prefix may span two writes
 		edge := append(s.tail, p[:min(n, maxMark)]...)
 		s.scan(edge, len(edge)-maxMark)
 		if n <= maxMark {
@@ -146,7 +145,7 @@ func (s *Scanner) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// scan reads the marks that begin before an offset.
+// scan parses the prefixes that start before the given offset.
 func (s *Scanner) scan(b []byte, before int) {
 	for at := 0; ; {
 		i := bytes.Index(b[at:], []byte(encryptedMark))
@@ -156,17 +155,17 @@ func (s *Scanner) scan(b []byte, before int) {
 		at += i + len(encryptedMark)
 		// PROVIDER:vN:NAME:
 		parts := bytes.SplitN(b[at:min(len(b), at+maxMark)], []byte(":"), 4)
-		if len(parts) == 4 && plain(parts[0]) && len(parts[1]) == 2 && parts[1][0] == 'v' && plain(parts[2]) {
+		if len(parts) == 4 && isPrintable(parts[0]) && len(parts[1]) == 2 && parts[1][0] == 'v' && isPrintable(parts[2]) {
 			s.found[string(parts[0])+":"+string(parts[2])] = true
 		}
 	}
 }
 
-func plain(b []byte) bool {
+func isPrintable(b []byte) bool {
 	return len(b) > 0 && !bytes.ContainsFunc(b, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
-// Found lists what was seen, as provider:key, after the last Write.
+// Found returns the encryption keys seen, as provider:key. Call it after the last Write.
 func (s *Scanner) Found() []string {
 	s.scan(s.tail, len(s.tail))
 	var all []string

@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// encryptionConfig is an EncryptionConfiguration, as far as keys go
+// encryptionConfig is the part of an EncryptionConfiguration that holds the keys
 // (k8s.io/apiserver/pkg/apis/apiserver/v1/types_encryption.go).
 type encryptionConfig struct {
 	Kind      string `yaml:"kind"`
@@ -37,7 +37,7 @@ type namedKeys struct {
 	} `yaml:"keys"`
 }
 
-// encryptionKey is one key of a configuration; secret is nil with KMS.
+// encryptionKey is one configured key. For KMS, secret is nil.
 type encryptionKey struct {
 	provider, name string
 	secret         []byte
@@ -49,7 +49,7 @@ func (b Bundle) encryptionKeys() (keys []encryptionKey, bad []Note) {
 		var c encryptionConfig
 		if err := yaml.Unmarshal(f.Data, &c); err != nil || (c.Kind != "EncryptionConfiguration" && c.Kind != "EncryptionConfig") {
 			if err != nil && bytes.HasPrefix(bytes.TrimSpace(f.Data), []byte("kind: EncryptionConfig")) {
-				bad = append(bad, note(BadEncryption, "host", f.host, "path", f.Path, "why", "it is not valid YAML")) // its text is a secret
+				bad = append(bad, note(BadEncryption, "host", f.host, "path", f.Path, "why", "invalid YAML")) // the parser's error could quote a secret
 			}
 			continue
 		}
@@ -65,7 +65,7 @@ func (b Bundle) encryptionKeys() (keys []encryptionKey, bad []Note) {
 					for _, k := range list.Keys {
 						secret, err := base64.StdEncoding.DecodeString(strings.TrimSpace(k.Secret))
 						if err != nil {
-							bad = append(bad, note(BadEncryption, "host", f.host, "path", f.Path, "why", "the secret of key "+k.Name+" is not base64"))
+							bad = append(bad, note(BadEncryption, "host", f.host, "path", f.Path, "why", "the secret of key "+k.Name+" is not valid base64"))
 							continue
 						}
 						keys = append(keys, encryptionKey{provider, k.Name, secret})
@@ -77,8 +77,8 @@ func (b Bundle) encryptionKeys() (keys []encryptionKey, bad []Note) {
 	return keys, bad
 }
 
-// Encryption gives the keys of all configurations in the bundle, to open what the data
-// holds. A file that cannot be read has none: see Check.
+// Encryption returns the keys of all encryption configurations in the bundle. It skips invalid
+// files, which Check reports.
 func (b Bundle) Encryption() kube.Encryption {
 	var all kube.Encryption
 	for _, f := range b.find(func(f File) bool { return bytes.Contains(f.Data, []byte("EncryptionConfig")) }) {
@@ -89,17 +89,17 @@ func (b Bundle) Encryption() kube.Encryption {
 	return all
 }
 
-// open decrypts a stored value, as kube-apiserver's transformers do
+// decrypt decrypts a stored value, as kube-apiserver's transformers do
 // (k8s.io/apiserver/pkg/storage/value/encrypt/{aes,secretbox}).
-func (k encryptionKey) open(e Encrypted) ([]byte, error) {
+func (k encryptionKey) decrypt(e Encrypted) ([]byte, error) {
 	parts := bytes.SplitN(e.Value, []byte(":"), 6)
 	if len(parts) < 6 {
-		return nil, i18n.Errorf("its prefix is incomplete")
+		return nil, i18n.Errorf("encrypted value has an incomplete prefix")
 	}
-	sealed := parts[5]
+	ciphertext := parts[5]
 	switch k.provider {
 	case "aescbc":
-		return k.openCBC(sealed)
+		return k.decryptCBC(ciphertext)
 	case "aesgcm":
 		block, err := aes.NewCipher(k.secret)
 		if err != nil {
@@ -109,47 +109,47 @@ func (k encryptionKey) open(e Encrypted) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(sealed) < gcm.NonceSize() {
+		if len(ciphertext) < gcm.NonceSize() {
 			return nil, errShort
 		}
-		return gcm.Open(nil, sealed[:gcm.NonceSize()], sealed[gcm.NonceSize():], []byte(e.Key))
+		return gcm.Open(nil, ciphertext[:gcm.NonceSize()], ciphertext[gcm.NonceSize():], []byte(e.Key))
 	case "secretbox":
 		var key [32]byte
 		var nonce [24]byte
-		if len(k.secret) != len(key) || len(sealed) < len(nonce) {
+		if len(k.secret) != len(key) || len(ciphertext) < len(nonce) {
 			return nil, errShort
 		}
 		copy(key[:], k.secret)
-		copy(nonce[:], sealed)
-		plain, ok := secretbox.Open(nil, sealed[len(nonce):], &nonce, &key)
+		copy(nonce[:], ciphertext)
+		plain, ok := secretbox.Open(nil, ciphertext[len(nonce):], &nonce, &key)
 		if !ok {
-			return nil, i18n.Errorf("it is not authentic under this key")
+			return nil, i18n.Errorf("authentication failed with this key")
 		}
 		return plain, nil
 	}
-	return nil, i18n.Errorf("provider %s cannot be tried here", k.provider)
+	return nil, i18n.Errorf("cannot decrypt values of provider %s", k.provider)
 }
 
 var errShort = i18n.Errorf("key or value is too short")
 
-func (k encryptionKey) openCBC(sealed []byte) ([]byte, error) {
+func (k encryptionKey) decryptCBC(ciphertext []byte) ([]byte, error) {
 	block, err := aes.NewCipher(k.secret)
 	if err != nil {
 		return nil, err
 	}
 	const size = aes.BlockSize
-	if len(sealed) < 2*size || len(sealed)%size != 0 {
+	if len(ciphertext) < 2*size || len(ciphertext)%size != 0 {
 		return nil, errShort
 	}
-	plain := make([]byte, len(sealed)-size)
-	cipher.NewCBCDecrypter(block, sealed[:size]).CryptBlocks(plain, sealed[size:])
+	plain := make([]byte, len(ciphertext)-size)
+	cipher.NewCBCDecrypter(block, ciphertext[:size]).CryptBlocks(plain, ciphertext[size:])
 	pad := int(plain[len(plain)-1])
 	if pad == 0 || pad > size || !bytes.Equal(plain[len(plain)-pad:], bytes.Repeat([]byte{byte(pad)}, pad)) {
-		return nil, i18n.Errorf("the padding is wrong under this key")
+		return nil, i18n.Errorf("invalid padding with this key")
 	}
 	plain = plain[:len(plain)-pad]
 	if !bytes.HasPrefix(plain, []byte("k8s\x00")) && !bytes.HasPrefix(plain, []byte("{")) {
-		return nil, i18n.Errorf("what comes out is no object") // a padding fits by chance once in 256 times
+		return nil, i18n.Errorf("decrypted value is not a Kubernetes object") // a wrong key yields valid padding once in 256 tries
 	}
 	return plain, nil
 }

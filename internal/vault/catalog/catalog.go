@@ -1,6 +1,5 @@
-// Package catalog holds a vault's documents: manifests, proofs, holds and
-// receipts, how they are signed, and the row that all of them make of a
-// backup. It does no input or output.
+// Package catalog defines a vault's signed documents (manifests, proofs, holds and receipts) and
+// the Entry that combines them for one backup. It does no I/O.
 package catalog
 
 import (
@@ -18,27 +17,27 @@ const Format = 1
 type Manifest struct {
 	Format   int       `json:"format"`
 	ID       string    `json:"id"`
-	Created  time.Time `json:"created"` // by the clock of the machine that made it
+	Created  time.Time `json:"created"` // by the clock of the host that took the backup
 	Cluster  Cluster   `json:"cluster"`
-	Revision int64     `json:"revision"`           // highest etcd revision in it
-	Highest  int64     `json:"highest,omitempty"`  // revision that any member had reached when it was made
-	Source   string    `json:"source,omitempty"`   // where the data comes from, for people
-	Salvaged bool      `json:"salvaged,omitempty"` // from data dirs with every member down
+	Revision int64     `json:"revision"`           // the highest etcd revision in the backup
+	Highest  int64     `json:"highest,omitempty"`  // the highest revision that any member had reached at the time
+	Source   string    `json:"source,omitempty"`   // a human-readable description of where the data came from
+	Salvaged bool      `json:"salvaged,omitempty"` // true if built from data dirs while every member was down
 	// WithoutQuorum is true if the member that it was read from had no quorum.
 	WithoutQuorum bool `json:"without_quorum,omitempty"`
 	// Unchecked is true if the cluster could not be compared with earlier backups.
 	Unchecked  bool              `json:"identity_unchecked,omitempty"`
 	Members    []Member          `json:"members,omitempty"`
 	Parts      []Part            `json:"parts"`
-	Recipients []string          `json:"recipients,omitempty"` // fingerprints of who can open it; none: not encrypted
-	Tools      map[string]string `json:"tools,omitempty"`      // program → version
-	Missing    []Note            `json:"missing,omitempty"`    // what should be in it and is not
-	Log        LogPlace          `json:"log,omitzero"`         // absent where no log was shipped
+	Recipients []string          `json:"recipients,omitempty"` // fingerprints of the keys that can decrypt it; empty if it is not encrypted
+	Tools      map[string]string `json:"tools,omitempty"`      // versions, by tool name
+	Missing    []Note            `json:"missing,omitempty"`    // what should be in the backup but is not
+	Log        LogPlace          `json:"log,omitzero"`         // the position in the shipped log; absent if no log was shipped
 	History    History           `json:"history,omitzero"`
 }
 
 // History describes the etcd cluster that a backup is of. Each backup inherits it from the
-// previous one, so pruning does not lose it.
+// previous one, so it survives pruning.
 type History struct {
 	// Began is when the first backup of this etcd cluster was taken.
 	Began time.Time `json:"began,omitzero"`
@@ -46,8 +45,8 @@ type History struct {
 	Accepted time.Time `json:"accepted,omitzero"`
 }
 
-// OtherCluster is the code of the note that a backup is of another cluster than the one
-// before it under the same name. Its arguments are "is" and "was".
+// OtherCluster is the code of the note that marks a backup as coming from a different cluster than
+// the previous backup under the same name. Its arguments are "is" and "was".
 const OtherCluster = "other-cluster"
 
 // OfOtherCluster reports whether the backup carries the note OtherCluster.
@@ -55,11 +54,11 @@ func (m Manifest) OfOtherCluster() bool {
 	return slices.ContainsFunc(m.Missing, func(n Note) bool { return n.Code == OtherCluster })
 }
 
-// TookWrites reports whether the cluster could take writes when the backup was made. If not,
+// TookWrites reports whether the cluster accepted writes when the backup was taken. If not,
 // its data may be older than the backup.
 func (m Manifest) TookWrites() bool { return !m.Salvaged && !m.WithoutQuorum }
 
-// PeerURLs returns those of all members.
+// PeerURLs returns the peer URLs of all members.
 func (m Manifest) PeerURLs() (urls []string) {
 	for _, member := range m.Members {
 		urls = append(urls, member.PeerURLs...)
@@ -67,23 +66,23 @@ func (m Manifest) PeerURLs() (urls []string) {
 	return urls
 }
 
-// Misdated reports whether a time is so far in the future that a wrong clock has produced it.
+// Misdated reports whether t is so far in the future that it must come from a wrong clock.
 func Misdated(t, now time.Time) bool { return t.After(now.Add(time.Minute)) }
 
-// LogPlace is where a backup stands in the shipped log.
+// LogPosition is a backup's position in the shipped log.
 type LogPlace struct {
 	Timeline string `json:"timeline"`
-	Index    uint64 `json:"index"` // of an entry that it holds, shortly before its last
+	Index    uint64 `json:"index"` // the raft index of an entry in the backup, shortly before its last one
 }
 
-// Cluster is whose backup it is.
+// Cluster identifies the cluster that a backup was taken from.
 type Cluster struct {
 	Name          string `json:"name,omitempty"`
-	ID            string `json:"id,omitempty"`              // etcd's, hexadecimal; a restore gives a new one
-	KubeSystemUID string `json:"kube_system_uid,omitempty"` // of the namespace kube-system; survives a restore
+	ID            string `json:"id,omitempty"`              // the etcd cluster ID in hexadecimal; a restore changes it
+	KubeSystemUID string `json:"kube_system_uid,omitempty"` // the UID of the kube-system namespace; a restore preserves it
 }
 
-// Key groups the backups of one cluster.
+// Key returns a value that is the same for all backups of one cluster.
 func (c Cluster) Key() string {
 	if c.KubeSystemUID != "" {
 		return "uid:" + c.KubeSystemUID
@@ -91,20 +90,20 @@ func (c Cluster) Key() string {
 	return "id:" + c.ID
 }
 
-// Match refuses a backup of another cluster. What one side does not know is
-// not compared; if nothing can be, that is an error too.
+// Match returns an error if c and want are different clusters. It compares the kube-system UID if
+// both have one, and otherwise the etcd cluster ID. It also fails if neither can be compared.
 func (c Cluster) Match(want Cluster) error {
 	switch {
 	case c.KubeSystemUID != "" && want.KubeSystemUID != "":
 		if c.KubeSystemUID != want.KubeSystemUID {
-			return i18n.Errorf("backup of another cluster: its kube-system has UID %s, this one's %s", c.KubeSystemUID, want.KubeSystemUID)
+			return i18n.Errorf("backup is from another cluster: its kube-system UID is %s, but this cluster's is %s", c.KubeSystemUID, want.KubeSystemUID)
 		}
 	case c.ID != "" && want.ID != "":
 		if c.ID != want.ID {
-			return i18n.Errorf("backup of another cluster: its etcd cluster ID is %s, this one's %s", c.ID, want.ID)
+			return i18n.Errorf("backup is from another cluster: its etcd cluster ID is %s, but this cluster's is %s", c.ID, want.ID)
 		}
 	default:
-		return i18n.Errorf("cannot tell whether the backup is of this cluster: neither knows an identity that the other knows")
+		return i18n.Errorf("cannot tell whether the backup is from this cluster: neither the kube-system UID nor the etcd cluster ID is known for both")
 	}
 	return nil
 }
@@ -114,52 +113,52 @@ type Member struct {
 	Name    string `json:"name"`
 	ID      string `json:"id"`
 	Version string `json:"version,omitempty"`
-	// PeerURLs show on which machines the cluster ran.
+	// PeerURLs identify the hosts that the cluster ran on.
 	PeerURLs []string `json:"peer_urls,omitempty"`
 }
 
 // Part is one stream of a backup and the object that holds it.
 type Part struct {
 	Name   string `json:"name"`   // "etcd.snapshot", "bundle.tar"
-	Object string `json:"object"` // file name beside the manifest
-	// Encoding is in the order in which it was applied: "zstd", "age".
+	Object string `json:"object"` // the file name, in the manifest's directory
+	// Encoding lists the transformations in the order they were applied: "zstd", "age".
 	Encoding []string `json:"encoding"`
 	Plain    Digest   `json:"plain"`
 	Sealed   Digest   `json:"sealed"`
-	Chunk    int64    `json:"chunk"`  // bytes of sealed data per chunk; the last may be shorter
-	Chunks   []string `json:"chunks"` // SHA-256 of each, hexadecimal
+	Chunk    int64    `json:"chunk"`  // stored bytes per chunk; the last chunk may be shorter
+	Chunks   []string `json:"chunks"` // the SHA-256 of each chunk, in hexadecimal
 }
 
-// Digest is size and SHA-256 of a stream.
+// Digest is the size and SHA-256 of a stream.
 type Digest struct {
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256"` // hexadecimal
 }
 
-// Note is a sentence as code and arguments.
+// Note is a message, stored as a code and its arguments.
 //
-// Package say puts it into words.
+// Package i18n renders it.
 type Note struct {
-	// Code is stable.
+	// Code identifies the message, and does not change between versions.
 	Code string            `json:"code"`
 	Args map[string]string `json:"args,omitempty"`
 }
 
-// Proof attests how far a backup was tried.
+// Proof records the result of a test-restore of a backup.
 type Proof struct {
 	Backup string    `json:"backup"`
 	Who    string    `json:"who"`
 	When   time.Time `json:"when"`
 	From   string    `json:"from"` // the target it was fetched from
-	// Level is that of `salvor snapshot check`, from 0 to 5; 4 is a scratch etcd that
-	// served it.
+	// Level is the verification level of `salvor snapshot check`, from 0 to 5. At level 4, a
+	// temporary etcd served the data.
 	Level    int           `json:"level"`
 	Passed   bool          `json:"passed"`
-	Duration time.Duration `json:"duration_ns"` // of fetch and restore
+	Duration time.Duration `json:"duration_ns"` // the time to fetch and restore the backup
 	Notes    []Note        `json:"notes,omitempty"`
 }
 
-// Hold keeps a backup until it is released.
+// Hold protects a backup from pruning until it is released.
 type Hold struct {
 	Backup string    `json:"backup"`
 	Who    string    `json:"who"`
@@ -167,47 +166,63 @@ type Hold struct {
 	Why    string    `json:"why"`
 }
 
-// Receipt says that a copy was read back and was right.
+// Receipt records that a copy was read back and matched its digests.
 type Receipt struct {
 	Backup      string    `json:"backup"`
 	Target      string    `json:"target"`
-	Medium      string    `json:"medium,omitempty"` // label of a removable one
+	Medium      string    `json:"medium,omitempty"` // the label of the removable medium
 	When        time.Time `json:"when"`
 	LockedUntil time.Time `json:"locked_until,omitzero"`
 	Sealed      []Digest  `json:"sealed"` // as read back, in the order of the manifest's parts
 }
 
-// Trust says whose key signed a manifest.
+// Trust indicates where the key that verified a manifest came from.
 type Trust string
 
-// The trusts.
+// The sources of a verification key.
 const (
-	TrustConfigured Trust = "configured" // a key that the caller holds to be right
-	TrustVault      Trust = "vault"      // a key that lies in the vault itself: right only if the vault is
+	TrustConfigured Trust = "configured" // a key from the caller's configuration
+	TrustVault      Trust = "vault"      // a key stored in the vault, which is only as trustworthy as the vault
 )
 
-// CopyState says what is known of a copy without reading it whole.
+// CopyState is the state of a copy, as far as it is known without reading the data.
 type CopyState string
 
-// The states.
+// The states of a copy.
 const (
-	Whole   CopyState = "whole"   // manifest and all parts in their sizes
-	Damaged CopyState = "damaged" // manifest, but a part is missing or has another size
-	Partly  CopyState = "partly"  // no manifest, or not a valid one: not a copy yet
-	Away    CopyState = "away"    // known from a receipt only: its target cannot be asked
+	Whole   CopyState = "whole"   // the manifest and all parts exist, with the expected sizes
+	Damaged CopyState = "damaged" // the manifest exists, but a part is missing or has the wrong size
+	Partly  CopyState = "partly"  // there is no valid manifest, so the copy is incomplete
+	Away    CopyState = "away"    // known only from a receipt, because the target is unavailable
 )
 
 // Copy is a backup on one target.
 type Copy struct {
-	Target      string    `json:"target"`
-	State       CopyState `json:"state"`
-	Why         string    `json:"why,omitempty"`
+	Target string    `json:"target"`
+	State  CopyState `json:"state"`
+	// Why explains in English why the copy is damaged or incomplete.
+	Why string `json:"why,omitempty"`
+	// WhyText is Why as a translatable message.
+	WhyText     i18n.Text `json:"whyText,omitzero"`
 	Medium      string    `json:"medium,omitempty"`
 	LockedUntil time.Time `json:"locked_until,omitzero"`
-	ReadBack    time.Time `json:"read_back,omitzero"` // when its digests were last read back
+	ReadBack    time.Time `json:"read_back,omitzero"` // when the copy was last read back and verified
 }
 
-// Entry is all that the vault knows of one backup.
+// SetState records that the copy is damaged or incomplete, and why.
+func (c *Copy) SetState(state CopyState, why i18n.Text) {
+	c.State, c.Why, c.WhyText = state, why.String(), why
+}
+
+// Explain returns why the copy is damaged or incomplete, for printing.
+func (c Copy) Explain() i18n.Text {
+	if c.WhyText.String() != c.Why {
+		return i18n.Verbatim(c.Why)
+	}
+	return c.WhyText
+}
+
+// Entry is everything that the vault knows about one backup.
 type Entry struct {
 	Manifest Manifest  `json:"manifest"`
 	Trust    Trust     `json:"trust"`
@@ -217,8 +232,8 @@ type Entry struct {
 	Receipts []Receipt `json:"receipts,omitempty"`
 }
 
-// Proven gives the newest proof of a level, if the backup has one and no later
-// one failed.
+// Proven returns the newest proof of at least the given level. It returns false if there is none,
+// or if a later proof of any level failed.
 func (e Entry) Proven(level int) (Proof, bool) {
 	var last Proof
 	for _, p := range e.Proofs {
@@ -229,7 +244,7 @@ func (e Entry) Proven(level int) (Proof, bool) {
 	return last, last.Passed
 }
 
-// Recoverable says whether a whole copy is known, here or away.
+// Recoverable reports whether a complete copy is known, even on an unavailable target.
 func (e Entry) Recoverable() bool {
 	for _, c := range e.Copies {
 		if c.State == Whole || c.State == Away {
@@ -239,7 +254,7 @@ func (e Entry) Recoverable() bool {
 	return false
 }
 
-// LockedUntil is when the last lock on any copy ends.
+// LockedUntil returns when the last object lock on any copy expires.
 func (e Entry) LockedUntil() time.Time {
 	var last time.Time
 	for _, c := range e.Copies {
@@ -250,7 +265,7 @@ func (e Entry) LockedUntil() time.Time {
 	return last
 }
 
-// Newer orders backups: by time, then by revision, then by name.
+// Newer reports whether a is newer than b, comparing time, then revision, then ID.
 func Newer(a, b Manifest) bool {
 	if !a.Created.Equal(b.Created) {
 		return a.Created.After(b.Created)
@@ -261,7 +276,7 @@ func Newer(a, b Manifest) bool {
 	return a.ID > b.ID
 }
 
-// Part finds a part by name.
+// Part returns the part with the given name.
 func (m Manifest) Part(name string) (Part, bool) {
 	for _, p := range m.Parts {
 		if p.Name == name {
@@ -271,22 +286,22 @@ func (m Manifest) Part(name string) (Part, bool) {
 	return Part{}, false
 }
 
-// Check refuses a manifest that contradicts itself or could lead outside its
-// folder, whoever signed it.
+// Check rejects a manifest that is inconsistent or could refer to objects outside its directory,
+// even if it is correctly signed.
 func (m Manifest) Check() error {
 	switch {
 	case m.Format > Format:
-		return i18n.Errorf("manifest of format %d: this salvor reads up to %d, take a newer one", m.Format, Format)
+		return i18n.Errorf("manifest has format %d, but this version supports only up to %d; upgrade salvor", m.Format, Format)
 	case m.Format < 1 || CheckName(m.ID) != nil || m.Created.IsZero() || len(m.Parts) == 0:
-		return i18n.Errorf("manifest lacks format, ID, time or parts")
+		return i18n.Errorf("manifest is missing its format, ID, creation time or parts")
 	}
 	seen := map[string]bool{}
 	for _, p := range m.Parts {
 		if err := p.check(); err != nil {
-			return i18n.Errorf("manifest's part %q: %w", p.Name, err)
+			return i18n.Errorf("manifest part %q: %w", p.Name, err)
 		}
 		if seen[p.Object] {
-			return i18n.Errorf("manifest names object %s twice", p.Object)
+			return i18n.Errorf("manifest lists object %s twice", p.Object)
 		}
 		seen[p.Object] = true
 	}
@@ -295,13 +310,13 @@ func (m Manifest) Check() error {
 
 func (p Part) check() error {
 	if CheckName(p.Name) != nil || CheckName(p.Object) != nil {
-		return i18n.Errorf("bad name")
+		return i18n.Errorf("invalid name")
 	}
 	if p.Chunk <= 0 || p.Chunk > 1<<30 || p.Sealed.Size < 0 || p.Plain.Size < 0 {
-		return i18n.Errorf("bad sizes")
+		return i18n.Errorf("invalid sizes")
 	}
 	if want := (p.Sealed.Size + p.Chunk - 1) / p.Chunk; int64(len(p.Chunks)) != want {
-		return i18n.Errorf("%d digests for %d chunks", len(p.Chunks), want)
+		return i18n.Errorf("got %d digests for %d chunks", len(p.Chunks), want)
 	}
 	return nil
 }

@@ -13,11 +13,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Kind is what a signed document is; it is signed too, so that one kind cannot
-// pass for another.
+// Kind is the type of a signed document. The signature covers it, so that a document cannot be
+// passed off as another kind.
 type Kind string
 
-// The kinds.
+// The kinds of signed documents.
 const (
 	KindManifest Kind = "manifest"
 	KindProof    Kind = "proof"
@@ -27,10 +27,10 @@ const (
 	KindLog      Kind = "log"
 )
 
-// Why a document is not believed.
+// Errors that Verify returns.
 var (
-	ErrDamaged = i18n.Errorf("not a document of a vault")
-	ErrForged  = i18n.Errorf("signature does not fit: changed after it was signed")
+	ErrDamaged = i18n.Errorf("not a valid vault document")
+	ErrForged  = i18n.Errorf("invalid signature: the document was modified after it was signed")
 	ErrKey     = i18n.Errorf("signed by a key that is not trusted")
 )
 
@@ -39,8 +39,8 @@ const (
 	privatePrefix = "SALVOR-SIGN-1:"
 )
 
-// envelope is the form of a signed document. The signature covers the exact
-// bytes of Document, after a line that names the kind.
+// envelope is the stored form of a signed document. The signature covers a line that names the
+// kind, followed by the exact bytes of Document.
 type envelope struct {
 	Kind      Kind            `json:"kind"`
 	Key       string          `json:"key"`
@@ -48,7 +48,7 @@ type envelope struct {
 	Document  json.RawMessage `json:"document"`
 }
 
-// Sign makes a signed document, in a form that people can read.
+// Sign returns document as signed, human-readable JSON.
 func Sign(kind Kind, document any, key ed25519.PrivateKey) ([]byte, error) {
 	if len(key) != ed25519.PrivateKeySize {
 		return nil, i18n.Errorf("sign %s: no signing key", kind)
@@ -66,8 +66,7 @@ func Sign(kind Kind, document any, key ed25519.PrivateKey) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// Verify reads a signed document if one of the keys made it. The document is
-// filled in only then.
+// Verify checks that one of keys signed b, and only then decodes it into document.
 func Verify(kind Kind, b []byte, keys []ed25519.PublicKey, document any) error {
 	var e envelope
 	d := json.NewDecoder(bytes.NewReader(b))
@@ -76,10 +75,10 @@ func Verify(kind Kind, b []byte, keys []ed25519.PublicKey, document any) error {
 		return i18n.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if e.Kind != kind {
-		return i18n.Errorf("%w: a %s in the place of a %s", ErrForged, e.Kind, kind)
+		return i18n.Errorf("%w: got kind %s, want %s", ErrForged, e.Kind, kind)
 	}
 	if rest, err := d.Token(); err == nil {
-		return i18n.Errorf("%w: %v behind its end", ErrDamaged, rest)
+		return i18n.Errorf("%w: unexpected %v after the document", ErrDamaged, rest)
 	}
 	for _, key := range keys {
 		if KeyID(key) != e.Key {
@@ -100,30 +99,29 @@ func signed(kind Kind, raw []byte) []byte {
 	return append([]byte("salvor vault document, kind "+string(kind)+"\n"), raw...)
 }
 
-// KeyID names a verification key: the begin of its SHA-256, to be compared by
-// eye.
+// KeyID returns a short ID for a verification key: the first 8 bytes of its SHA-256.
 func KeyID(key ed25519.PublicKey) string {
 	sum := sha256.Sum256(key)
 	return hex.EncodeToString(sum[:8])
 }
 
-// FormatPublic writes a verification key as one line, for salvor.yaml.
+// FormatPublic encodes a verification key as one line, for salvor.yaml.
 func FormatPublic(key ed25519.PublicKey) string {
 	return publicPrefix + base64.StdEncoding.EncodeToString(key)
 }
 
-// ParsePublic reads what FormatPublic wrote.
+// ParsePublic decodes the output of FormatPublic.
 func ParsePublic(s string) (ed25519.PublicKey, error) {
 	b, err := parse(s, publicPrefix, ed25519.PublicKeySize)
 	return ed25519.PublicKey(b), err
 }
 
-// FormatPrivate writes a signing key as one line. It is a secret.
+// FormatPrivate encodes a signing key as one line. The result is secret.
 func FormatPrivate(key ed25519.PrivateKey) string {
 	return privatePrefix + base64.StdEncoding.EncodeToString(key.Seed())
 }
 
-// ParsePrivate reads what FormatPrivate wrote.
+// ParsePrivate decodes the output of FormatPrivate.
 func ParsePrivate(s string) (ed25519.PrivateKey, error) {
 	b, err := parse(s, privatePrefix, ed25519.SeedSize)
 	if err != nil {
@@ -136,16 +134,16 @@ func parse(s, prefix string, size int) ([]byte, error) {
 	text, ok := strings.CutPrefix(strings.TrimSpace(s), prefix)
 	b, err := base64.StdEncoding.DecodeString(text)
 	if !ok || err != nil || len(b) != size {
-		return nil, i18n.Errorf("not a key that begins with %s", prefix)
+		return nil, i18n.Errorf("invalid key: expected %s followed by the key in base64", prefix)
 	}
 	return b, nil
 }
 
-// CheckName refuses what is not a plain file name.
+// CheckName returns an error unless s is a plain file name.
 func CheckName(s string) error {
 	if s == "" || len(s) > 200 || s[0] == '.' ||
 		strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.") != "" {
-		return i18n.Errorf("%q is no name", s)
+		return i18n.Errorf("invalid name %q", s)
 	}
 	return nil
 }

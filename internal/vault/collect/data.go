@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// Data asks a living member what its data says of the control plane, by every key or only by
-// those that tell whose data it is. It holds secrets.
+// Data reads the identifying data of the control plane from a running member. It scans every
+// Kubernetes key if all is true, and otherwise only bundle.Prefixes. The result contains secrets.
 func Data(ctx context.Context, cfg cluster.Config, member string, all bool) (bundle.Data, error) {
 	c, err := dial(ctx, cfg, member)
 	if err != nil {
@@ -29,7 +29,7 @@ func Data(ctx context.Context, cfg cluster.Config, member string, all bool) (bun
 		}
 	}
 	data := r.Data()
-	data.Timeline, _, _ = c.Get(ctx, raftlog.TimelineKey) // a user who may not read it ships no log
+	data.Timeline, _, _ = c.Get(ctx, raftlog.TimelineKey) // an etcd user that cannot read this key ships no log
 	return data, nil
 }
 

@@ -9,12 +9,12 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
-// Describe asks the API server of the configuration's host, which is this machine, for
-// what it says of itself, as api.Describe packs it.
+// Describe returns the discovery data of the API server on this host, as packed by api.Describe.
+// name is this host's name in the configuration.
 func Describe(ctx context.Context, cfg cluster.Config, name string) ([]byte, error) {
 	n, ok := cfg.Node(name)
 	if !ok || n.API == "" || n.Kubeconfig == "" {
-		return nil, i18n.Errorf("no API server of host %q can be asked: salvor.yaml names none, or no kubeconfig", name)
+		return nil, i18n.Errorf("cannot query the API server on host %q: salvor.yaml has no API server or no kubeconfig for it", name)
 	}
 	c, err := kube.Open(n.Kubeconfig, n.API)
 	if err != nil {

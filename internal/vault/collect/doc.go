@@ -1,4 +1,4 @@
-// Package collect is what one machine gives to a backup, seen from that machine: the files
-// of its control plane, what its member's data says of it, and a snapshot as a stream. All of
-// it only reads, but for folders of its own below the state folder.
+// Package collect runs on a host and gathers its contribution to a backup: the control plane files,
+// identifying data from its etcd member, and a snapshot stream. It writes nothing except temporary
+// directories in the state directory.
 package collect

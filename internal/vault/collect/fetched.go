@@ -10,16 +10,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Fetched is what was fetched to a host for a case and still lies there: all of
-// the cluster's secrets.
+// Fetched is a backup that was downloaded to a host for a case and is still stored there. It
+// contains all of the cluster's secrets.
 type Fetched struct {
 	Case  string `json:"case"`
 	Path  string `json:"path"`
 	Bytes int64  `json:"bytes"`
 }
 
-// AllFetched lists the backups that were fetched to this machine, in order of their cases'
-// names.
+// AllFetched lists the backups that were downloaded to this host, sorted by case name.
 func AllFetched(h cluster.Host) ([]Fetched, error) {
 	entries, err := os.ReadDir(h.Fetched())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -36,7 +35,7 @@ func AllFetched(h cluster.Host) ([]Fetched, error) {
 			return nil, i18n.Errorf("list fetched backups: %w", err)
 		}
 		for _, x := range files {
-			if info, err := x.Info(); err == nil { // one that vanishes meanwhile counts as nothing
+			if info, err := x.Info(); err == nil { // ignore a file that was deleted in the meantime
 				f.Bytes += info.Size()
 			}
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// Bundle collects what belongs to the control plane on the configuration's host, which is this
-// machine. It holds secrets.
+// Bundle collects the control plane files on this host, whose name in the configuration is name.
+// The result contains secrets.
 func Bundle(cfg cluster.Config, name string) bundle.Host {
 	o := bundle.Options{Host: name}
 	n, ok := cfg.Node(name)
@@ -43,15 +43,15 @@ func Bundle(cfg cluster.Config, name string) bundle.Host {
 	}
 	c := cfg.On(name).Client
 	for word, f := range map[string]string{"ca-file": c.CA, "cert-file": c.Cert, "key-file": c.Key} {
-		if f != "" && cfg.IsControlPlane(name) { // a host for hooks has none
+		if f != "" && cfg.IsControlPlane(name) { // a host that only runs hooks has no etcd client files
 			o.Commands = append(o.Commands, word+"="+f)
 		}
 	}
 	return bundle.Collect(o)
 }
 
-// flags writes a command line so that "--flag value" and "--flag=value" are
-// the same, one a line.
+// flags formats a command line with one flag=value per line, so that "--flag value" and
+// "--flag=value" produce the same text.
 func flags(command []string) string {
 	var b strings.Builder
 	for _, a := range command {

@@ -20,16 +20,16 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// Made is what is known of a snapshot after its last byte.
+// Made describes a snapshot after it has been streamed.
 type Made struct {
 	Bytes          int64           `json:"bytes"`
-	Revision       int64           `json:"revision,omitempty"` // at least; of a living member
+	Revision       int64           `json:"revision,omitempty"` // a lower bound; set only for a running member
 	StorageVersion string          `json:"storageVersion,omitempty"`
 	Salvage        *datadir.Report `json:"salvage,omitempty"` // from data dirs only
 	Data           *bundle.Data    `json:"data,omitempty"`    // from data dirs only
 }
 
-// Snapshot writes the db of a living member to w.
+// Snapshot streams a snapshot of a running member to w.
 func Snapshot(ctx context.Context, cfg cluster.Config, member string, w io.Writer) (Made, error) {
 	c, err := dial(ctx, cfg, member)
 	if err != nil {
@@ -44,10 +44,10 @@ func Snapshot(ctx context.Context, cfg cluster.Config, member string, w io.Write
 	return Made{Bytes: n, Revision: at.Revision, StorageVersion: version}, err
 }
 
-// Salvage makes a snapshot of a stopped member's files beside the host's other images, writes
-// it to w and takes it away again. The files themselves are only read. Wal, unless empty, is a
-// folder of this host with another member's log, in the place of its own; one that was lent is
-// removed in the end.
+// Salvage builds a snapshot from a stopped member's files in a temporary directory and streams it
+// to w. The member's files are only read. If wal is not empty, it is a local directory with another
+// member's WAL, which is used instead of the member's own. If Lent created that name, the
+// directory is removed afterwards.
 func Salvage(ctx context.Context, cfg cluster.Config, name, member, wal string, w io.Writer) (made Made, err error) {
 	m, ok := cfg.Member(member)
 	h, there := cfg.Host(name)
@@ -57,12 +57,12 @@ func Salvage(ctx context.Context, cfg cluster.Config, name, member, wal string, 
 	if err := os.MkdirAll(h.State(), 0o700); err != nil {
 		return made, i18n.Errorf("salvage %s: %w", member, err)
 	}
-	folder, done, err := tempdir.Make(h.State(), "backup-")
+	dir, done, err := tempdir.Make(h.State(), "backup-")
 	if err != nil {
 		return made, i18n.Errorf("salvage %s: %w", member, err)
 	}
-	defer func() { err = errors.Join(err, done(), takeBack(h.State(), wal)) }()
-	image := filepath.Join(folder, "salvaged.db")
+	defer func() { err = errors.Join(err, done(), removeLent(h.State(), wal)) }()
+	image := filepath.Join(dir, "salvaged.db")
 	report, err := datadir.Salvage(ctx, datadir.Source{DB: m.DB(), WALDir: cmp.Or(wal, m.WAL())}, image, nil)
 	if err != nil {
 		return made, err
@@ -84,16 +84,14 @@ func Salvage(ctx context.Context, cfg cluster.Config, name, member, wal string, 
 	return made, err
 }
 
-// lentPrefix begins the names of folders with another host's files, in the state
-// folder.
+// lentPrefix starts the names of the state subdirectories that hold another host's files.
 const lentPrefix = "lent-"
 
-// Lent names a new folder for another host's files, in a host's state folder.
+// Lent returns a new path in a host's state directory for files copied from another host.
 func Lent(state string) string { return filepath.Join(state, lentPrefix+rand.Text()) }
 
-// takeBack removes a folder that Lent has named, and those that were lent and forgotten
-// a day ago.
-func takeBack(state, folder string) error {
+// removeLent removes dir if Lent named it, and any other such directory that is over a day old.
+func removeLent(state, dir string) error {
 	all, err := os.ReadDir(state)
 	if err != nil {
 		return err
@@ -102,7 +100,7 @@ func takeBack(state, folder string) error {
 	for _, e := range all {
 		path := filepath.Join(state, e.Name())
 		info, err := e.Info()
-		if err == nil && e.IsDir() && strings.HasPrefix(e.Name(), lentPrefix) && (path == folder || time.Since(info.ModTime()) > 24*time.Hour) {
+		if err == nil && e.IsDir() && strings.HasPrefix(e.Name(), lentPrefix) && (path == dir || time.Since(info.ModTime()) > 24*time.Hour) {
 			errs = append(errs, os.RemoveAll(path))
 		}
 	}

@@ -12,13 +12,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// maxBlock bounds what a block may unpack to.
+// maxBlock limits the decompressed size of a block.
 const maxBlock = 256 << 20
 
-// Sealer seals many small blocks, each by itself. Several goroutines may use it.
+// Encrypter compresses and encrypts many small, independent blocks. It is safe for concurrent use.
 type Sealer struct {
-	// Key is what opens the blocks, itself sealed; empty where the recipients open them
-	// directly. A passphrase takes a second for each use, so it seals one key for all.
+	// Key is the encrypted key of the blocks. It is set only for a passphrase: each use of one takes
+	// a second, so the passphrase encrypts a single generated key instead of every block.
 	Key []byte
 	// Recipients are the fingerprints of the recipients.
 	Recipients []string
@@ -27,11 +27,11 @@ type Sealer struct {
 	zstd *zstd.Encoder
 }
 
-// NewSealer prepares sealing for recipients; without any, blocks are compressed only.
+// NewEncrypter returns an Encrypter for recipients. Without recipients, blocks are only compressed.
 func NewSealer(recipients []Recipient) (*Sealer, error) {
 	z, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(1<<20))
 	if err != nil {
-		return nil, i18n.Errorf("seal: %w", err)
+		return nil, i18n.Errorf("encrypt: %w", err)
 	}
 	s := &Sealer{zstd: z, Recipients: Fingerprints(recipients)}
 	for _, r := range recipients {
@@ -45,17 +45,17 @@ func NewSealer(recipients []Recipient) (*Sealer, error) {
 	}
 	own, err := age.GenerateX25519Identity()
 	if err != nil {
-		return nil, i18n.Errorf("seal: %w", err)
+		return nil, i18n.Errorf("encrypt: %w", err)
 	}
 	s.Key, err = encrypt([]byte(own.String()), s.to)
 	s.to = []age.Recipient{own.Recipient()}
 	return s, err
 }
 
-// Encrypts tells whether blocks are encrypted.
+// Encrypts reports whether blocks are encrypted.
 func (s *Sealer) Encrypts() bool { return len(s.to) > 0 }
 
-// Seal compresses and encrypts a block.
+// Encrypt compresses and encrypts a block.
 func (s *Sealer) Seal(plain []byte) ([]byte, error) {
 	packed := s.zstd.EncodeAll(plain, nil)
 	if !s.Encrypts() {
@@ -72,26 +72,26 @@ func encrypt(plain []byte, to []age.Recipient) ([]byte, error) {
 		err = errors.Join(err, w.Close())
 	}
 	if err != nil {
-		return nil, i18n.Errorf("seal: %w", err)
+		return nil, i18n.Errorf("encrypt: %w", err)
 	}
 	return b.Bytes(), nil
 }
 
-// Opener opens what Sealers have sealed, one block at a time. It is safe for concurrent use.
+// Decrypter decrypts the blocks that an Encrypter produced. It is safe for concurrent use.
 type Opener struct {
 	mu         sync.Mutex
 	identities []age.Identity
-	keys       map[string][]age.Identity // by Sealer.Key
+	keys       map[string][]age.Identity // by Encrypter.Key
 	zstd       *zstd.Decoder
 }
 
-// NewOpener prepares opening with private keys.
+// NewDecrypter returns a Decrypter that uses the given private keys.
 func NewOpener(identities []age.Identity) (*Opener, error) {
 	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxBlock))
 	return &Opener{identities: identities, keys: map[string][]age.Identity{"": identities}, zstd: z}, err
 }
 
-// Open gives a block back; encrypted and key are what its Sealer said.
+// Decrypt returns a block's plaintext. encrypted and key are its Encrypter's Encrypts and Key.
 func (o *Opener) Open(block []byte, encrypted bool, key []byte) ([]byte, error) {
 	if encrypted {
 		with, err := o.key(key)
@@ -113,7 +113,7 @@ func (o *Opener) key(sealed []byte) ([]age.Identity, error) {
 	}
 	text, err := decrypt(sealed, o.identities)
 	if errors.Is(err, ErrKey) {
-		o.keys[string(sealed)] = nil // each attempt with a passphrase takes a second
+		o.keys[string(sealed)] = nil // cache the failure: each attempt with a passphrase takes a second
 	}
 	if err != nil {
 		return nil, err

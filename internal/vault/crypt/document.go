@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Document seals a text for recipients as a text, which "age -d" opens.
+// Document encrypts text for recipients in age's ASCII armor, which "age -d" decrypts.
 func Document(text []byte, recipients []Recipient) ([]byte, error) {
 	var to []age.Recipient
 	for _, r := range recipients {
@@ -24,7 +24,7 @@ func Document(text []byte, recipients []Recipient) ([]byte, error) {
 		err = errors.Join(err, w.Close(), a.Close())
 	}
 	if err != nil {
-		return nil, i18n.Errorf("seal: %w", err)
+		return nil, i18n.Errorf("encrypt: %w", err)
 	}
 	return b.Bytes(), nil
 }

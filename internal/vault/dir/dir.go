@@ -1,6 +1,6 @@
-// Package dir is a vault's target in a directory: a second disk, NFS, a mount.
-// An object is a file; it is written beside its place, as .NAME.partial, synced
-// and renamed, which never replaces a file.
+// Package dir implements a vault target in a local directory, such as a second disk or an NFS
+// mount. Each object is a file. It is written as .NAME.partial, synced, and renamed without
+// replacing an existing file.
 package dir
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Target holds backups in the folder Root.
+// Target stores backups in a directory.
 type Target struct {
 	name  string
 	root  string
@@ -28,20 +28,20 @@ type Target struct {
 
 var _ target.Target = (*Target)(nil)
 
-// New names a target in root, an absolute path. The folder must exist when it
-// is used: a missing one is a disk that is not mounted, and is not made.
+// New returns a target in root, which must be an absolute path. The directory is never created,
+// because a missing one usually means that a disk is not mounted.
 func New(name, root string, props target.Properties) (*Target, error) {
 	if !filepath.IsAbs(root) {
 		return nil, i18n.Errorf("target %s: %s is not an absolute path", name, root)
 	}
-	props.Immutable = false // whoever may write here may delete here
+	props.Immutable = false // anyone who can write to the directory can also delete from it
 	return &Target{name: name, root: root, props: props}, nil
 }
 
-// Name is the target's name.
+// Name returns the target's name.
 func (t *Target) Name() string { return t.name }
 
-// Properties are the target's labels.
+// Properties returns the target's properties.
 func (t *Target) Properties() target.Properties { return t.props }
 
 // Put writes an object; see target.Target.
@@ -53,7 +53,7 @@ func (t *Target) put(ctx context.Context, key string, r io.Reader, offset int64)
 	if err := target.CheckKey(key); err != nil {
 		return err
 	}
-	if err := t.there(); err != nil {
+	if err := t.checkRoot(); err != nil {
 		return err
 	}
 	path := filepath.Join(t.root, key)
@@ -64,7 +64,7 @@ func (t *Target) put(ctx context.Context, key string, r io.Reader, offset int64)
 		return err
 	}
 	part := partialPath(path)
-	if err := fill(ctx, part, r, offset); err != nil {
+	if err := writePartial(ctx, part, r, offset); err != nil {
 		return err
 	}
 	if err := commit(part, path); err != nil {
@@ -73,8 +73,8 @@ func (t *Target) put(ctx context.Context, key string, r io.Reader, offset int64)
 	return durable.SyncDir(filepath.Dir(path))
 }
 
-// commit gives the partial its name, without replacing a file of that name
-// where the file system can promise that (FAT and some network ones cannot).
+// commit renames the partial file to path. It does not replace an existing file, except on file
+// systems without RENAME_NOREPLACE, such as FAT and some network file systems.
 func commit(part, path string) error {
 	err := unix.Renameat2(unix.AT_FDCWD, part, unix.AT_FDCWD, path, unix.RENAME_NOREPLACE)
 	switch {
@@ -86,9 +86,9 @@ func commit(part, path string) error {
 	return err
 }
 
-// fill writes r into the partial from offset on, synced and out of the page
-// cache, so that what is read back comes from the disk.
-func fill(ctx context.Context, part string, r io.Reader, offset int64) error {
+// writePartial writes r to the partial file, starting at offset. It syncs the file and evicts it
+// from the page cache, so that verification reads from the disk.
+func writePartial(ctx context.Context, part string, r io.Reader, offset int64) error {
 	f, err := os.OpenFile(part, os.O_RDWR|os.O_CREATE|unix.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ func fill(ctx context.Context, part string, r io.Reader, offset int64) error {
 		err = f.Sync()
 	}
 	if err == nil {
-		// A hint: where it does nothing, the digest is read from the cache.
+		// This is only a hint. If the kernel ignores it, verification reads from the cache.
 		_ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED)
 	}
 	return errors.Join(err, f.Close())
@@ -136,17 +136,17 @@ func (t *Target) Get(ctx context.Context, key string, offset, length int64) (io.
 	return struct {
 		io.Reader
 		io.Closer
-	}{r, &passing{f, offset, max(length, 0)}}, nil
+	}{r, &evictOnClose{f, offset, max(length, 0)}}, nil
 }
 
-// passing is a range that is read once: its pages leave the page cache, which
-// the machine's own data needs more. For the kernel it is only a hint.
-type passing struct {
+// evictOnClose closes a file and advises the kernel to drop the range that was read from the page
+// cache. The range is read only once, and the host's workloads need the cache more.
+type evictOnClose struct {
 	f              *os.File
-	offset, length int64 // no length: to the end
+	offset, length int64 // a length of zero extends to the end of the file
 }
 
-func (p *passing) Close() error {
+func (p *evictOnClose) Close() error {
 	_ = unix.Fadvise(int(p.f.Fd()), p.offset, p.length, unix.FADV_DONTNEED)
 	return p.f.Close()
 }
@@ -155,7 +155,7 @@ func (t *Target) open(key string) (*os.File, error) {
 	if err := target.CheckKey(key); err != nil {
 		return nil, err
 	}
-	if err := t.there(); err != nil {
+	if err := t.checkRoot(); err != nil {
 		return nil, err
 	}
 	f, err := os.Open(filepath.Join(t.root, key))
@@ -165,7 +165,7 @@ func (t *Target) open(key string) (*os.File, error) {
 	return f, err
 }
 
-// Stat looks at one object; see target.Target.
+// Stat describes one object; see target.Target.
 func (t *Target) Stat(_ context.Context, key string) (target.Object, error) {
 	f, err := t.open(key)
 	if err != nil {
@@ -182,10 +182,10 @@ func (t *Target) Stat(_ context.Context, key string) (target.Object, error) {
 	return target.Object{Key: key, Size: info.Size(), Modified: info.ModTime()}, nil
 }
 
-// List gives objects and partials; see target.Target.
+// List returns objects and partial uploads; see target.Target.
 func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, error) {
 	var found []target.Object
-	err := t.there()
+	err := t.checkRoot()
 	if err == nil {
 		start := filepath.Join(t.root, filepath.FromSlash(prefix))
 		if !strings.HasSuffix(prefix, "/") && prefix != "" {
@@ -193,7 +193,7 @@ func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, erro
 		}
 		err = filepath.WalkDir(start, func(path string, d fs.DirEntry, err error) error {
 			if errors.Is(err, fs.ErrNotExist) {
-				return nil // deleted meanwhile, or nothing below this prefix
+				return nil // deleted in the meantime, or nothing has this prefix
 			}
 			if err == nil {
 				err = ctx.Err()
@@ -211,8 +211,7 @@ func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, erro
 	return found, t.wrap("list", prefix, err)
 }
 
-// object makes what List says of a file; files that are not the vault's are
-// passed over.
+// object describes a file for List. ok is false if the file does not belong to the vault.
 func (t *Target) object(path string, d fs.DirEntry) (o target.Object, ok bool, err error) {
 	dir, name := filepath.Split(path)
 	if strings.HasPrefix(name, ".") && strings.HasSuffix(name, partialSuffix) {
@@ -238,8 +237,7 @@ func (t *Target) object(path string, d fs.DirEntry) (o target.Object, ok bool, e
 	return o, true, nil
 }
 
-// Delete removes an object, its partial, and folders that are empty then; see
-// target.Target.
+// Delete removes an object, its partial file, and any directories left empty; see target.Target.
 func (t *Target) Delete(_ context.Context, key string) error {
 	return t.wrap("delete", key, t.remove(key))
 }
@@ -248,7 +246,7 @@ func (t *Target) remove(key string) error {
 	if err := target.CheckKey(key); err != nil {
 		return err
 	}
-	if err := t.there(); err != nil {
+	if err := t.checkRoot(); err != nil {
 		return err
 	}
 	path := filepath.Join(t.root, key)
@@ -272,14 +270,14 @@ func (t *Target) remove(key string) error {
 	return nil
 }
 
-// there refuses to work when the root is not a folder.
-func (t *Target) there() error {
+// checkRoot returns an error unless the root is a directory.
+func (t *Target) checkRoot() error {
 	info, err := os.Stat(t.root)
 	if errors.Is(err, fs.ErrNotExist) {
-		return i18n.Errorf("%w: the folder %s does not exist", target.ErrAbsent, t.root)
+		return i18n.Errorf("%w: directory %s does not exist", target.ErrAbsent, t.root)
 	}
 	if err == nil && !info.IsDir() {
-		err = i18n.Errorf("%s is not a folder", t.root)
+		err = i18n.Errorf("%s is not a directory", t.root)
 	}
 	return err
 }
@@ -290,23 +288,23 @@ func partialPath(path string) string {
 	return filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+partialSuffix)
 }
 
-// wrap gives an error its name and what to do.
+// wrap returns err as a target.Error, with a hint if the cause is a known one.
 func (t *Target) wrap(op, key string, err error) error {
 	if err == nil {
 		return nil
 	}
 	e := &target.Error{Target: t.name, Op: op, Key: key, Err: err}
-	say := func(known error, hint string) *target.Error {
+	withHint := func(known error, hint i18n.Text) *target.Error {
 		e.Err, e.Hint = i18n.Errorf("%w: %w", known, err), hint
 		return e
 	}
 	switch {
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
-		return say(target.ErrFull, "free space below "+t.root+" or prune the vault")
+		return withHint(target.ErrFull, i18n.Textf("free up space in %s or prune the vault", t.root))
 	case errors.Is(err, unix.EROFS):
-		return say(target.ErrReadOnly, "mount "+t.root+" writable; a disk that turned read-only may be failing, look at the kernel's log")
+		return withHint(target.ErrReadOnly, i18n.Textf("mount %s read-write; if the disk became read-only by itself, it may be failing, so check the kernel log", t.root))
 	case errors.Is(err, fs.ErrPermission):
-		return say(target.ErrDenied, "give this user the folder "+t.root)
+		return withHint(target.ErrDenied, i18n.Textf("give this user access to the directory %s", t.root))
 	}
 	return e
 }

@@ -1,9 +1,7 @@
-// Package media is a vault's target on removable media: tapes with LTFS, USB
-// disks. Its mount point is mostly empty. A medium is known by the marker file
-// that Label writes on it, so that an unmounted mount point, which is a folder
-// on the machine's own disk, is never mistaken for one. What has to be copied
-// is not kept in a list: it is what the other targets hold and the medium that
-// was put in does not.
+// Package media implements a vault target on removable media, such as LTFS tapes and USB disks.
+// Usually nothing is mounted. A medium is recognized by the marker file that Label writes, so that
+// an empty mount point on the host's own disk is never mistaken for one. There is no queue of
+// pending copies: whatever the other targets have and the mounted medium lacks gets copied.
 package media
 
 import (
@@ -22,17 +20,17 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// MarkerFile lies at the root of every medium.
+// MarkerFile is the name of the file at the root of every medium.
 const MarkerFile = "salvor-medium.json"
 
-// Medium is what the marker says.
+// Medium is the content of the marker file.
 type Medium struct {
-	Label  string    `json:"label"` // what is written on the tape's case
+	Label  string    `json:"label"` // the name written on the tape or disk
 	Target string    `json:"target"`
 	Made   time.Time `json:"made"`
 }
 
-// Target holds backups on whichever medium is mounted at its mount point.
+// Target stores backups on whichever medium is mounted at its mount point.
 type Target struct {
 	files *dir.Target
 	mount string
@@ -40,7 +38,7 @@ type Target struct {
 
 var _ target.Target = (*Target)(nil)
 
-// New names the target at a mount point, an absolute path.
+// New returns the target at a mount point, which must be an absolute path.
 func New(name, mount string, props target.Properties) (*Target, error) {
 	props.Absent, props.Offline = true, true
 	files, err := dir.New(name, mount, props)
@@ -50,11 +48,11 @@ func New(name, mount string, props target.Properties) (*Target, error) {
 	return &Target{files: files, mount: mount}, nil
 }
 
-// Label makes the medium at the mount point one of this target. A medium that
-// has a label keeps it: that is an error.
+// Label assigns the mounted medium to this target by writing its marker file. It fails if the
+// medium is already labelled for this target, or if its marker cannot be read.
 func (t *Target) Label(label string, now time.Time) error {
 	if _, err := t.Medium(); !errors.Is(err, target.ErrAbsent) {
-		return errors.Join(i18n.Errorf("label the medium at %s: it has a label", t.mount), err)
+		return errors.Join(i18n.Errorf("label the medium at %s: it already has a label", t.mount), err)
 	}
 	b, err := json.Marshal(Medium{Label: label, Target: t.Name(), Made: now.UTC()})
 	if err != nil {
@@ -63,13 +61,13 @@ func (t *Target) Label(label string, now time.Time) error {
 	return durable.WriteFile(filepath.Join(t.mount, MarkerFile), append(b, '\n'), 0o644)
 }
 
-// Medium says which medium is in; ErrAbsent if none is.
+// Medium returns the mounted medium, or ErrAbsent if there is none.
 func (t *Target) Medium() (Medium, error) {
 	var m Medium
 	b, err := os.ReadFile(filepath.Join(t.mount, MarkerFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return m, &target.Error{Target: t.Name(), Op: "read", Key: MarkerFile, Err: target.ErrAbsent,
-			Hint: "mount a medium at " + t.mount + "; a new one is labelled first"}
+			Hint: i18n.Textf("mount a medium at %s; a new medium must be labelled first", t.mount)}
 	}
 	if err == nil {
 		err = json.Unmarshal(b, &m)
@@ -83,13 +81,13 @@ func (t *Target) Medium() (Medium, error) {
 	return m, nil
 }
 
-// Name is the target's name.
+// Name returns the target's name.
 func (t *Target) Name() string { return t.files.Name() }
 
-// Properties are the target's labels: always Absent and Offline.
+// Properties returns the target's properties. Absent and Offline are always set.
 func (t *Target) Properties() target.Properties { return t.files.Properties() }
 
-// Put writes an object; ErrAbsent without a medium. See target.Target.
+// Put writes an object; see target.Target. It returns ErrAbsent if no medium is mounted.
 func (t *Target) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
 	if _, err := t.Medium(); err != nil {
 		return err
@@ -97,7 +95,7 @@ func (t *Target) Put(ctx context.Context, key string, r io.Reader, o target.PutO
 	return t.files.Put(ctx, key, r, o)
 }
 
-// Get reads a range; ErrAbsent without a medium. See target.Target.
+// Get reads a range; see target.Target. It returns ErrAbsent if no medium is mounted.
 func (t *Target) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
 	if _, err := t.Medium(); err != nil {
 		return nil, err
@@ -105,7 +103,7 @@ func (t *Target) Get(ctx context.Context, key string, offset, length int64) (io.
 	return t.files.Get(ctx, key, offset, length)
 }
 
-// Stat looks at one object; ErrAbsent without a medium. See target.Target.
+// Stat describes one object; see target.Target. It returns ErrAbsent if no medium is mounted.
 func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
 	if _, err := t.Medium(); err != nil {
 		return target.Object{}, err
@@ -113,7 +111,7 @@ func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
 	return t.files.Stat(ctx, key)
 }
 
-// List gives the objects; ErrAbsent without a medium. See target.Target.
+// List returns the objects; see target.Target. It returns ErrAbsent if no medium is mounted.
 func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, error) {
 	if _, err := t.Medium(); err != nil {
 		return nil, err
@@ -128,7 +126,7 @@ func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, erro
 	return kept, err
 }
 
-// Delete removes an object; ErrAbsent without a medium. See target.Target.
+// Delete removes an object; see target.Target. It returns ErrAbsent if no medium is mounted.
 func (t *Target) Delete(ctx context.Context, key string) error {
 	if _, err := t.Medium(); err != nil {
 		return err
@@ -136,7 +134,7 @@ func (t *Target) Delete(ctx context.Context, key string) error {
 	return t.files.Delete(ctx, key)
 }
 
-// MediumLabel is the label of the medium that is in; empty if none is.
+// MediumLabel returns the label of the mounted medium, or "" if there is none.
 func (t *Target) MediumLabel() string {
 	m, err := t.Medium()
 	if err != nil {

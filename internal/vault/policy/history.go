@@ -14,8 +14,8 @@ type history struct {
 	backups []string // their IDs
 	// peers are the peer URLs of its members. Manifests of early releases record none.
 	peers []string
-	// began is when it first appeared in the vault, and active when it last took writes or
-	// was accepted.
+	// began is when it first appeared in the vault, and active when it last accepted writes or
+	// was accepted with --new-cluster.
 	began, active time.Time
 	// accepted is when `salvor backup --new-cluster` last ran on it.
 	accepted time.Time
@@ -65,10 +65,10 @@ func (h *history) add(m catalog.Manifest, logEnds map[string]time.Time, now time
 	}
 }
 
-// start is from when on a history claims to be the cluster.
+// start returns the time from which h claims to be the current cluster.
 func (h *history) start() time.Time { return later(h.began, h.accepted) }
 
-// outlived reports whether h still took writes after next had started.
+// outlived reports whether h still accepted writes after next had started.
 func (h *history) outlived(next *history) bool {
 	return h.cluster.ID != next.cluster.ID && h.active.After(next.start())
 }
@@ -78,7 +78,7 @@ func (h *history) runsAt(peers []string) bool {
 	return slices.ContainsFunc(peers, func(url string) bool { return slices.Contains(h.peers, url) })
 }
 
-// apartFrom reports whether two histories are known to have run on different machines.
+// apartFrom reports whether two histories are known to have run on different hosts.
 func (h *history) apartFrom(other *history) bool {
 	return len(h.peers) > 0 && len(other.peers) > 0 && h.cluster.ID != other.cluster.ID && !h.runsAt(other.peers)
 }
@@ -92,7 +92,7 @@ func later(a, b time.Time) time.Time {
 
 // Groups splits backups into the sets that retention treats separately, so that one
 // cluster's backups never displace another's. A set is one Kubernetes cluster on one set of
-// machines, without the restores that ran beside it. The order of the entries is kept.
+// hosts, excluding restores that ran in parallel with it. The order of the entries is kept.
 func Groups(entries []catalog.Entry, now time.Time) [][]catalog.Entry {
 	firsts := map[string]*history{} // the first history of each backup's set
 	for _, ofCluster := range groupBy(entries, func(e catalog.Entry) string { return e.Manifest.Cluster.Key() }) {
@@ -111,7 +111,7 @@ func Groups(entries []catalog.Entry, now time.Time) [][]catalog.Entry {
 	return groupBy(entries, func(e catalog.Entry) *history { return firsts[e.Manifest.ID] })
 }
 
-// continues reports whether h replaced an earlier history on the same machines. If only the
+// continues reports whether h replaced an earlier history on the same hosts. If only the
 // earlier one lacks peer URLs, that is not known, and h may be a rehearsal.
 func (h *history) continues(earlier *history) bool {
 	if h.cluster.ID == earlier.cluster.ID {

@@ -1,6 +1,5 @@
-// Package policy decides about backups and does nothing: what to keep, and
-// whether what is there is enough. The same entries and the same time give the
-// same answer.
+// Package policy decides which backups to keep, and whether they meet the backup objectives. It
+// does no I/O: the same entries and time always produce the same result.
 package policy
 
 import (
@@ -11,22 +10,22 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// Tier keeps one backup per period, up to an age.
+// Tier keeps one backup per period, up to a maximum age.
 type Tier struct {
 	Name  string        `json:"name"`
-	For   time.Duration `json:"for"`   // how old a backup may get in it
-	Every time.Duration `json:"every"` // one per that period, of UTC; zero: every one
+	For   time.Duration `json:"for"`   // the maximum age of a backup in this tier
+	Every time.Duration `json:"every"` // the length of a period, aligned to UTC; zero keeps every backup
 }
 
-// Policy is how long backups are kept.
+// Policy is a retention policy.
 type Policy struct {
 	Tiers      []Tier `json:"tiers"`
-	ProofLevel int    `json:"proof_level"` // from which on a proof counts
+	ProofLevel int    `json:"proof_level"` // the lowest verification level that counts as a proof
 }
 
 const day = 24 * time.Hour
 
-// Default is hot for 7 days, cold for 30 days, archive for 5 years.
+// Default returns the default policy: hot for 7 days, cold for 30 days and archive for 5 years.
 func Default() Policy {
 	return Policy{ProofLevel: 4, Tiers: []Tier{
 		{Name: "hot", For: 7 * day}, {Name: "cold", For: 30 * day, Every: day},
@@ -34,10 +33,10 @@ func Default() Policy {
 	}}
 }
 
-// Code is a reason: why a backup is kept or dropped, or what is missing.
+// Code identifies why a backup is kept or dropped, or which objective is not met.
 type Code string
 
-// The reasons to keep, and the ones to drop.
+// The reasons to keep or drop a backup.
 const (
 	KeepHeld       Code = "held"
 	KeepLocked     Code = "locked"
@@ -51,30 +50,29 @@ const (
 	DropThinned Code = "another-of-its-period-is-kept"
 )
 
-// Verdict is what becomes of one backup, with all reasons; Code is the first.
+// Verdict lists the reasons to keep or drop one backup. Code is that of the first reason.
 type Verdict struct {
 	Backup  string         `json:"backup"`
 	Code    Code           `json:"code"`
 	Reasons []catalog.Note `json:"reasons"`
 }
 
-// Decision holds every backup exactly once.
+// Decision lists every backup exactly once, in either Keep or Drop.
 type Decision struct {
 	Keep []Verdict `json:"keep"`
 	Drop []Verdict `json:"drop"`
 }
 
-// Keep decides for all backups of a vault, for each of its Groups separately. Whatever
-// the policy says, it keeps what is held or locked, the last proven backup
-// that is recoverable, and all that is newer than it by time or by revision;
-// without a proven one, everything.
+// Keep applies the policy to a vault's backups, separately for each of its Groups. Regardless of
+// the policy, it keeps held and locked backups, the last proven backup that is recoverable, and
+// every backup newer than that one by time or revision. If none is proven, it keeps all.
 func Keep(all []catalog.Entry, p Policy, now time.Time) Decision {
 	sorted := append([]catalog.Entry(nil), all...)
 	sort.SliceStable(sorted, func(i, j int) bool { return catalog.Newer(sorted[i].Manifest, sorted[j].Manifest) })
 	reasons := map[string][]catalog.Note{}
 	for _, entries := range Groups(sorted, now) {
-		guard(entries, p, now, reasons)
-		tiers(entries, p, now, reasons)
+		addSafetyReasons(entries, p, now, reasons)
+		addTierReasons(entries, p, now, reasons)
 	}
 	d := Decision{Keep: []Verdict{}, Drop: []Verdict{}}
 	for _, e := range sorted {
@@ -102,7 +100,7 @@ func note(code Code, args ...string) catalog.Note {
 	return n
 }
 
-// lastProven finds the newest backup that is proven and whole somewhere.
+// lastProven returns the newest backup that is proven and has a complete copy.
 func lastProven(entries []catalog.Entry, level int) (catalog.Entry, catalog.Proof, bool) {
 	for _, e := range entries { // newest first
 		if p, ok := e.Proven(level); ok && e.Recoverable() {
@@ -112,8 +110,8 @@ func lastProven(entries []catalog.Entry, level int) (catalog.Entry, catalog.Proo
 	return catalog.Entry{}, catalog.Proof{}, false
 }
 
-// guard gives the reasons that no policy can overrule.
-func guard(entries []catalog.Entry, p Policy, now time.Time, reasons map[string][]catalog.Note) {
+// addSafetyReasons adds the reasons to keep a backup that no policy can override.
+func addSafetyReasons(entries []catalog.Entry, p Policy, now time.Time, reasons map[string][]catalog.Note) {
 	proven, proof, any := lastProven(entries, p.ProofLevel)
 	for _, e := range entries {
 		m := e.Manifest
@@ -138,13 +136,14 @@ func guard(entries []catalog.Entry, p Policy, now time.Time, reasons map[string]
 	}
 }
 
-// sameHistory says whether two revisions can be compared: of one etcd cluster.
+// sameHistory reports whether two backups are from the same etcd cluster, so that their revisions
+// are comparable.
 func sameHistory(a, b catalog.Manifest) bool { return a.Cluster.ID == b.Cluster.ID }
 
-// tiers gives the policy's own reasons. Which of a period is kept does not
-// depend on the time of asking: a whole one before one that is not, of those a
-// proven one, then the newest.
-func tiers(entries []catalog.Entry, p Policy, now time.Time, reasons map[string][]catalog.Note) {
+// addTierReasons adds the reasons that come from the policy's tiers. The backup chosen for a period
+// does not depend on the current time: it prefers a recoverable one, then a proven one, then the
+// newest.
+func addTierReasons(entries []catalog.Entry, p Policy, now time.Time, reasons map[string][]catalog.Note) {
 	for _, tier := range p.Tiers {
 		best := map[int64]catalog.Entry{}
 		for _, e := range entries {

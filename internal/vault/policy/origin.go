@@ -7,29 +7,29 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// Origin says how a backup relates to the cluster that asks for it. A rehearsal has the name,
-// the keys and the kube-system UID of the cluster that it was restored from, so it is told
-// apart by where and when it ran.
+// Origin describes how a backup relates to the cluster being recovered. A rehearsal has the same
+// name, keys and kube-system UID as the cluster it was restored from, so it can only be
+// distinguished by where and when it ran.
 type Origin int
 
 const (
 	// Own is a backup of the cluster itself.
 	Own Origin = iota
-	// Moved is a backup from machines that the cluster has left.
+	// Moved is a backup from hosts that the cluster has since left.
 	Moved
 	// Contested is a backup of one of several clusters, any of which may be the right one.
 	Contested
 	// Foreign is a backup of a rehearsal or of a second cluster.
 	Foreign
-	// Abandoned is a backup of a restore on the same machines that its predecessor outlived,
-	// as after a rollback.
+	// Abandoned is a backup of a restore on the same hosts that was later undone, so that the
+	// previous cluster kept running. A rollback causes this.
 	Abandoned
 )
 
 // Excluded reports whether a backup must never be chosen as the cluster's newest.
 func (o Origin) Excluded() bool { return o == Foreign || o == Abandoned }
 
-// Home describes the cluster that asks. Either field may be unknown.
+// Home describes the cluster being recovered. Either field may be unknown.
 type Home struct {
 	// PeerURLs are those of the configured members.
 	PeerURLs []string
@@ -37,12 +37,15 @@ type Home struct {
 	ClusterID string
 }
 
+// holds reports whether the members' data belongs to h.
 func (home Home) holds(h *history) bool {
 	return home.ClusterID != "" && home.ClusterID == h.cluster.ID
 }
+
+// hosts reports whether h is in the members' data or ran at their peer URLs.
 func (home Home) hosts(h *history) bool { return home.holds(h) || h.runsAt(home.PeerURLs) }
 
-// settledAfter is how long a cluster on other machines has to outlive its predecessor to
+// settledAfter is how long a cluster on other hosts has to outlive its predecessor to
 // count as its successor without being accepted.
 const settledAfter = 7 * day
 
@@ -60,7 +63,8 @@ func Origins(entries []catalog.Entry, logEnds map[string]time.Time, home Home, n
 	origins := map[string]Origin{}
 	for _, h := range all {
 		origin := h.origin
-		if origin == Own && len(s.contenders) > 0 || slices.Contains(s.contenders, h) {
+		mayBeSuperseded := origin == Own && len(s.contenders) > 0
+		if mayBeSuperseded || slices.Contains(s.contenders, h) {
 			origin = Contested
 		}
 		for _, id := range h.backups {
@@ -70,12 +74,12 @@ func Origins(entries []catalog.Entry, logEnds map[string]time.Time, home Home, n
 	return origins
 }
 
-// succession finds the histories that followed each other as the cluster at home.
+// succession finds the sequence of histories that were, one after another, the home cluster.
 type succession struct {
 	home Home
-	// line is those histories, the oldest first.
+	// line is that sequence, oldest first.
 	line []*history
-	// contenders have as good a claim as the last of the line.
+	// contenders are as likely to be the home cluster as the last history in line.
 	contenders []*history
 }
 
@@ -107,7 +111,7 @@ func (s *succession) add(h *history) {
 	}
 }
 
-// prevails reports whether fork is the cluster at home although its parent went on.
+// prevails reports whether fork is the home cluster even though its parent kept running.
 func (s *succession) prevails(fork, parent *history) bool {
 	acceptedHere := s.home.hosts(fork) && !fork.accepted.IsZero() && !parent.runsAt(s.home.PeerURLs)
 	return s.home.holds(fork) || acceptedHere
@@ -119,18 +123,18 @@ func (s *succession) contends(fork, parent *history) bool {
 	case s.home.holds(parent), parent.accepted.After(fork.start()):
 		return false
 	case fork.apartFrom(parent):
-		// These may be the machines of an old rehearsal, to which production is now restored.
+		// These may be the hosts of an old rehearsal, to which production is now restored.
 		return s.home.hosts(fork)
 	}
 	return fork.active.After(parent.active)
 }
 
-// markMoved finds the last change of machines in the line. It is either a move, or a rehearsal
+// markMoved finds the last change of hosts in the line. It is either a move, or a rehearsal
 // during which production wrote nothing to the vault.
 func (s *succession) markMoved() {
 	for i := len(s.line) - 1; i > 0; i-- {
 		before, since := s.line[i-1], s.line[i:]
-		// Old manifests record no peer URLs, so they may be from the configured machines.
+		// Old manifests record no peer URLs, so they may be from the configured hosts.
 		perhapsApart := len(before.peers) == 0 && len(since[0].peers) > 0 && len(s.home.PeerURLs) > 0 && !s.home.hosts(since[0])
 		if !since[0].apartFrom(before) && !perhapsApart {
 			continue

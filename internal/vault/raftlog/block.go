@@ -12,20 +12,21 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 )
 
-// Format is the version of blocks. Readers refuse a higher one.
+// Format is the version of the block format. Readers reject a higher one.
 const Format = 1
 
-// ErrBad says that a segment is not what it claims: damaged, forged or misplaced.
+// ErrBad means that a segment is damaged, forged or misplaced.
 var ErrBad = i18n.Errorf("the segment cannot be trusted")
 
-// Entry is one committed entry of raft's log.
+// Entry is one committed entry of the raft log.
 type Entry struct {
 	Index, Term uint64
 	Type        int32
 	Data        []byte
 }
 
-// Sum identifies an entry. Requests carry unique IDs, so another history has other sums.
+// Sum returns the entry's digest. Requests have unique IDs, so different histories have different
+// sums.
 func (e Entry) Sum() string { return digest(e.appendTo(binary.AppendUvarint(nil, e.Index))) }
 
 func (e Entry) appendTo(b []byte) []byte {
@@ -40,8 +41,8 @@ func digest(b []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Mark ties the log to the clock: by At the entries up to Index were committed, and they
-// lead to Revision at least. The index orders; the time is only a label.
+// Mark relates the log to the clock: the entries up to Index were committed by the time At, and
+// they result in at least Revision. Only the index defines the order; the time is just a label.
 type Mark struct {
 	Index    uint64    `json:"index"`
 	Revision int64     `json:"revision"`
@@ -56,31 +57,31 @@ type Header struct {
 	First    uint64   `json:"first"`
 	Last     uint64   `json:"last"`
 	Term     uint64   `json:"term"` // of the last entry
-	// Prev is the Sum of the entry before the first, Sum that of the last: the chain.
+	// Prev is the Sum of the entry before First, and Sum is that of Last. They chain the blocks.
 	Prev string `json:"prev,omitempty"`
 	Sum  string `json:"sum"`
-	// Gap says why the entries before the first were not shipped.
+	// Gap is the reason why the entries before First were not shipped.
 	Gap string `json:"gap,omitempty"`
-	// Marks end with one for the last entry.
+	// Marks always ends with a mark for the last entry.
 	Marks     []Mark         `json:"marks"`
 	Encrypted bool           `json:"encrypted,omitempty"`
 	Key       []byte         `json:"key,omitempty"`
 	Sealed    catalog.Digest `json:"sealed"`
-	// Recipients are the fingerprints of the keys that open the entries.
+	// Recipients are the fingerprints of the keys that can decrypt the entries.
 	Recipients []string `json:"recipients,omitempty"`
 }
 
-// End is the mark of the last entry.
+// End returns the mark of the last entry.
 func (h Header) End() Mark { return h.Marks[len(h.Marks)-1] }
 
-// block is a header that was verified, with its sealed entries.
+// block is a verified header with its compressed and encrypted entries.
 type block struct {
 	Header
 	sealed []byte
 }
 
-// encode completes a header and writes the block: the length of the signed header in
-// four bytes, big-endian, the signed header, the sealed entries.
+// encode fills in the header and returns the encoded block: the length of the signed header as four
+// big-endian bytes, the signed header, and the encrypted entries.
 func encode(h *Header, entries []Entry, sealer *crypt.Sealer, signer ed25519.PrivateKey) ([]byte, error) {
 	size := 0
 	for _, e := range entries {
@@ -105,10 +106,10 @@ func encode(h *Header, entries []Entry, sealer *crypt.Sealer, signer ed25519.Pri
 	return append(append(binary.BigEndian.AppendUint32(nil, uint32(len(signed))), signed...), sealed...), nil
 }
 
-// decode verifies the block at the beginning of b.
+// decode verifies and returns the block at the start of b.
 func decode(b []byte, trusted []ed25519.PublicKey) (k block, rest []byte, err error) {
 	if len(b) < 4 || int64(binary.BigEndian.Uint32(b)) > int64(len(b)-4) {
-		return k, nil, i18n.Errorf("it ends within a header")
+		return k, nil, i18n.Errorf("block header is truncated")
 	}
 	end := 4 + int(binary.BigEndian.Uint32(b))
 	if err := catalog.Verify(catalog.KindLog, b[4:end], trusted, &k.Header); err != nil {
@@ -116,30 +117,30 @@ func decode(b []byte, trusted []ed25519.PublicKey) (k block, rest []byte, err er
 	}
 	switch b = b[end:]; {
 	case k.Format > Format:
-		return k, nil, i18n.Errorf("it has format %d: this salvor reads up to %d, take a newer one", k.Format, Format)
+		return k, nil, i18n.Errorf("block has format %d, but this version supports only up to %d; upgrade salvor", k.Format, Format)
 	case k.First == 0 || k.Last < k.First || len(k.Marks) == 0:
-		return k, nil, i18n.Errorf("its header lacks entries or times")
+		return k, nil, i18n.Errorf("block header has no entries or no timestamps")
 	case k.Sealed.Size < 0 || k.Sealed.Size > int64(len(b)) || digest(b[:k.Sealed.Size]) != k.Sealed.SHA256:
-		return k, nil, i18n.Errorf("its entries are not those that were signed")
+		return k, nil, i18n.Errorf("block data does not match its signed digest")
 	}
 	k.sealed = b[:k.Sealed.Size]
 	return k, b[k.Sealed.Size:], nil
 }
 
-// open gives a block's entries.
+// open decrypts a block and returns its entries.
 func (k block) open(o *crypt.Opener) ([]Entry, error) {
 	plain, err := o.Open(k.sealed, k.Encrypted, k.Key)
 	if err != nil {
-		return nil, i18n.Errorf("open the log's entries %d to %d: %w", k.First, k.Last, err)
+		return nil, i18n.Errorf("decrypt shipped log entries %d to %d: %w", k.First, k.Last, err)
 	}
 	entries := parseEntries(plain, k.First)
 	if len(entries) == 0 || entries[len(entries)-1].Sum() != k.Sum {
-		return nil, i18n.Errorf("%w: entries %d to %d are not what their header says", ErrBad, k.First, k.Last)
+		return nil, i18n.Errorf("%w: entries %d to %d do not match their header", ErrBad, k.First, k.Last)
 	}
 	return entries, nil
 }
 
-// parseEntries reads what appendTo wrote; nil where b is something else.
+// parseEntries decodes the output of appendTo. It returns nil if b is malformed.
 func parseEntries(b []byte, index uint64) (all []Entry) {
 	for ; len(b) > 0; index++ {
 		var field [3]uint64

@@ -3,9 +3,9 @@ package raftlog
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -17,11 +17,11 @@ type FaultKind int
 const (
 	// Lost entries were shipped, but their segments are missing or damaged.
 	Lost FaultKind = iota
-	// NotShipped entries were gone from etcd's log before an agent could ship them.
+	// NotShipped entries were gone from etcd's WAL before an agent could ship them.
 	NotShipped
 	// WrongKey entries are encrypted for other keys than the expected ones.
 	WrongKey
-	// Diverged is an entry that belongs to another history than the entry after it.
+	// Diverged is an entry from a different history than the entry after it.
 	Diverged
 	// ReadFailed entries may be intact, but the target returned an error.
 	ReadFailed
@@ -31,18 +31,38 @@ const (
 type Fault struct {
 	Span
 	Kind FaultKind
-	Why  string
+	// Why is the cause in English, and WhyText is the same as a translatable message.
+	Why     string
+	WhyText i18n.Text
 }
 
-func (f Fault) String() string { return fmt.Sprintf("entries %d to %d: %s", f.First, f.Last, f.Why) }
+func (f *Fault) setWhy(why i18n.Text) { f.Why, f.WhyText = why.String(), why }
 
-// Keys are what Check expects to open the log. The zero value checks only signatures,
+// Explain returns the cause of the fault, for printing.
+func (f Fault) Explain() i18n.Text { return explain(f.Why, f.WhyText) }
+
+// Text describes the fault.
+func (f Fault) Text() i18n.Text {
+	return i18n.Textf("entries %d to %d: %s", f.First, f.Last, f.Explain())
+}
+
+func (f Fault) String() string { return f.Text().String() }
+
+// explain returns text, unless why was set or changed without it.
+func explain(why string, text i18n.Text) i18n.Text {
+	if text.String() != why {
+		return i18n.Verbatim(why)
+	}
+	return text
+}
+
+// Keys are the keys that Check expects to decrypt the log. The zero value checks only signatures,
 // digests and the chain.
 type Keys struct {
 	// Recipients are fingerprints that every encrypted block must list. Blocks that list
 	// none pass, because older agents did not record them.
 	Recipients []string
-	// Opener, if set, must decrypt every block.
+	// Decrypter, if set, must decrypt every block.
 	Opener *crypt.Opener
 }
 
@@ -51,7 +71,7 @@ func (keys Keys) check(k block) (Fault, bool) {
 	f := Fault{Span: Span{k.First, k.Last}, Kind: WrongKey}
 	for _, want := range keys.Recipients {
 		if len(k.Recipients) > 0 && !slices.Contains(k.Recipients, want) {
-			f.Why = "they are not encrypted for every key that salvor.yaml names"
+			f.setWhy(i18n.Textf("they are not encrypted for every recipient in salvor.yaml"))
 			return f, true
 		}
 	}
@@ -60,15 +80,15 @@ func (keys Keys) check(k block) (Fault, bool) {
 	}
 	_, err := k.open(keys.Opener)
 	if errors.Is(err, crypt.ErrKey) {
-		f.Why = "they are encrypted for another key"
+		f.setWhy(i18n.Textf("they are encrypted for another key"))
 	} else if err != nil {
-		f.Why = err.Error()
+		f.setWhy(i18n.ErrorText(err))
 	}
 	return f, err != nil
 }
 
 // Check reads a span of a timeline from one target, as a replay would, and returns the
-// faults in order. listed are the target's segments. A damaged segment is no fault if
+// faults in order. listed are the target's segments. A damaged segment is not a fault if
 // other segments on the target hold its entries. A ReadFailed fault ends the check.
 func (s *Store) Check(ctx context.Context, t target.Target, listed Segments, timeline Timeline, span Span, keys Keys) (faults []Fault) {
 	r := s.Reader(listed, timeline)
@@ -95,10 +115,13 @@ func (s *Store) Check(ctx context.Context, t target.Target, listed Segments, tim
 				break
 			}
 			if n := len(faults) - 1; k.Gap != "" && n >= 0 && faults[n].Kind == Lost && faults[n].Last+1 == k.First {
-				faults[n].Kind, faults[n].Why = NotShipped, k.Gap
+				faults[n].Kind = NotShipped
+				faults[n].setWhy(i18n.Verbatim(k.Gap))
 			}
 			if k.First == previous.Last+1 && k.Prev != "" && previous.Sum != "" && k.Prev != previous.Sum {
-				add(Fault{Span{previous.Last, previous.Last}, Diverged, ErrChain.Error()})
+				f := Fault{Span: Span{previous.Last, previous.Last}, Kind: Diverged}
+				f.setWhy(i18n.ErrorText(ErrChain))
+				add(f)
 			}
 			if f, found := keys.check(k); found {
 				add(f)
@@ -113,12 +136,14 @@ func (s *Store) Check(ctx context.Context, t target.Target, listed Segments, tim
 // skip returns the fault that begins at an unreadable entry. It ends before the next
 // segment, or at last.
 func (r *Reader) skip(e *EntryError, last uint64) Fault {
-	f := Fault{Span{e.Index, last}, Lost, "their segments are missing"}
+	f := Fault{Span: Span{e.Index, last}, Kind: Lost}
+	f.setWhy(i18n.Textf("their segments are missing"))
 	held := slices.ContainsFunc(r.Segments, func(one Segment) bool { return one.Has(e.Index) })
 	if i := slices.IndexFunc(e.Errs, func(err error) bool { return errors.Is(err, ErrBad) }); i >= 0 {
-		f.Why = e.Errs[i].Error()
+		f.setWhy(i18n.ErrorText(e.Errs[i]))
 	} else if held {
-		f.Kind, f.Why = ReadFailed, e.Errs[0].Error()
+		f.Kind = ReadFailed
+		f.setWhy(i18n.ErrorText(e.Errs[0]))
 		return f
 	}
 	r.Segments = r.store.Without(r.Segments, e)

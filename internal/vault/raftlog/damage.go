@@ -18,7 +18,7 @@ func (s *Store) verify(one Segment, b []byte) (blocks []block, problem error) {
 	for len(b) > 0 {
 		k, rest, err := decode(b, s.Trusted)
 		if err == nil && (k.Cluster != s.Cluster || k.Timeline != one.Timeline) {
-			err = i18n.Errorf("it is of cluster %s, timeline %s", k.Cluster, k.Timeline)
+			err = i18n.Errorf("block belongs to cluster %s, timeline %s", k.Cluster, k.Timeline)
 		}
 		if err != nil {
 			rest = nextBlock(b)
@@ -36,9 +36,9 @@ func (s *Store) verify(one Segment, b []byte) (blocks []block, problem error) {
 	case problem != nil:
 		return blocks, problem
 	case len(run) == 0:
-		return blocks, i18n.Errorf("it lacks entry %d", one.First)
+		return blocks, i18n.Errorf("entry %d is missing", one.First)
 	case run[len(run)-1].Last != one.Last:
-		return blocks, i18n.Errorf("it ends with entry %d", run[len(run)-1].Last)
+		return blocks, i18n.Errorf("segment unexpectedly ends at entry %d", run[len(run)-1].Last)
 	}
 	return run, nil
 }
@@ -85,13 +85,13 @@ func intactParts(one Segment, blocks []block) (parts Segments) {
 
 // Readable replaces the segments that this Store found damaged with their intact parts.
 func (s *Store) Readable(all Segments) (readable Segments) {
-	replaced := map[place]bool{}
+	replaced := map[location]bool{}
 	for _, one := range all {
-		switch parts, damaged := s.remains.Load(one.place()); {
+		switch parts, damaged := s.replacements.Load(one.location()); {
 		case !damaged:
 			readable = append(readable, one)
-		case !replaced[one.place()]:
-			readable, replaced[one.place()] = append(readable, parts.(Segments)...), true
+		case !replaced[one.location()]:
+			readable, replaced[one.location()] = append(readable, parts.(Segments)...), true
 		}
 	}
 	readable.sort()
@@ -106,14 +106,16 @@ type EntryError struct {
 	Errs []error
 }
 
-func (e *EntryError) Error() string {
-	return errors.Join(append([]error{i18n.Errorf("no target gives entry %d of the log", e.Index)}, e.Errs...)...).Error()
+// Text returns the message, followed by the error of each segment.
+func (e *EntryError) Text() i18n.Text {
+	return i18n.ErrorText(errors.Join(append([]error{i18n.Errorf("cannot read entry %d of the shipped log from any target", e.Index)}, e.Errs...)...))
 }
 
+func (e *EntryError) Error() string   { return e.Text().String() }
 func (e *EntryError) Unwrap() []error { return e.Errs }
 
-// Without is Readable, except that the entry of e is left out even where a segment that
-// holds it failed for another reason than damage.
+// Without is like Readable, but also drops the segments that contain e's entry, even if they
+// failed for a reason other than damage.
 func (s *Store) Without(all Segments, e *EntryError) Segments {
 	return s.Readable(all).Where(func(one Segment) bool { return one.Timeline != e.Timeline || !one.Has(e.Index) })
 }

@@ -9,21 +9,21 @@ import (
 )
 
 const (
-	// maxMerged bounds a merged segment, which is put together in memory.
+	// maxMerged limits the size of a merged segment, which is assembled in memory.
 	maxMerged = 6 << 20
-	// minutesInHour is how many segments of level Minute wait for their merge.
+	// minutesInHour is how many Minute segments accumulate before they are merged.
 	minutesInHour = 60
 )
 
-// Merge joins the small segments that one target holds of one timeline; it is meant to
-// be called once a minute. Small ones go only when the merged one was read back there.
+// Merge combines the small segments of one timeline on one target. Call it about once a minute.
+// The small segments are deleted only after the merged one has been read back.
 func (s *Store) Merge(ctx context.Context, all Segments) error {
-	newest := all.Furthest() // it stays: the next agent goes on from it
+	newest := all.Furthest() // leave this one unmerged: the next agent resumes from it
 	all = all.Where(func(one Segment) bool { return !one.Damaged })
-	groups := rows(all.Where(func(one Segment) bool { return one.Level == Shipped && one.Key != newest.Key }))
-	minutes := rows(all.Where(func(one Segment) bool { return one.Level == Minute }))
+	groups := mergeGroups(all.Where(func(one Segment) bool { return one.Level == Shipped && one.Key != newest.Key }))
+	minutes := mergeGroups(all.Where(func(one Segment) bool { return one.Level == Minute }))
 	if n := len(minutes) - 1; n >= 0 && len(minutes[n]) < minutesInHour {
-		minutes = minutes[:n] // its hour goes on
+		minutes = minutes[:n] // the last group does not cover an hour yet
 	}
 	for _, g := range append(groups, minutes...) {
 		if err := s.merge(ctx, g); err != nil {
@@ -33,8 +33,8 @@ func (s *Store) Merge(ctx context.Context, all Segments) error {
 	return nil
 }
 
-// rows cuts segments into groups without a gap, each small enough to be merged.
-func rows(all Segments) (groups []Segments) {
+// mergeGroups splits segments into groups that have no gap and are small enough to merge.
+func mergeGroups(all Segments) (groups []Segments) {
 	var size int64
 	var last uint64
 	for _, one := range all {
@@ -62,7 +62,7 @@ func (s *Store) merge(ctx context.Context, group Segments) error {
 		}
 		whole = append(whole, b...)
 	}
-	// What is locked could not be removed after another merge.
+	// A segment under object lock could not be deleted after another merge, so it is final.
 	if merged.Level++; s.locks(merged.Target) || merged.Size > maxMerged/2 {
 		merged.Level = Final
 	}
@@ -71,7 +71,7 @@ func (s *Store) merge(ctx context.Context, group Segments) error {
 	}
 	for _, one := range group {
 		if err := remove(ctx, one); errors.Is(err, target.ErrLocked) || errors.Is(err, target.ErrDenied) {
-			s.remains.Store(one.place(), Segments(nil)) // or it would be merged again every minute
+			s.replacements.Store(one.location(), Segments(nil)) // hide it, or it would be merged again every minute
 		} else if err != nil {
 			return err
 		}
@@ -85,19 +85,19 @@ func remove(ctx context.Context, one Segment) error {
 	return one.Target.Delete(ctx, one.Key)
 }
 
-// Drop removes from a target the segments that are older than a time and not needed,
-// the oldest first, and counts them. Both the agent's clock and the target's have to say
-// that one is old. What is locked stays.
+// Drop deletes the segments on a target that are older than before and not needed, oldest first,
+// and returns how many it deleted. A segment must be old by both the agent's clock and the
+// target's. Drop stops at the first segment under object lock.
 func (s *Store) Drop(ctx context.Context, t target.Target, before time.Time, needed func(Segment) bool) (int, error) {
 	listing, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
-	objects, err := t.List(listing, s.folder())
+	objects, err := t.List(listing, s.prefix())
 	if err != nil {
 		return 0, err
 	}
 	var old Segments
 	for _, o := range objects {
-		if one, ok := parseName(t, s.folder(), o); ok && one.Latest.Before(before) && o.Modified.Before(before) && !needed(one) {
+		if one, ok := parseName(t, s.prefix(), o); ok && one.Latest.Before(before) && o.Modified.Before(before) && !needed(one) {
 			old = append(old, one)
 		}
 	}

@@ -11,24 +11,24 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Reader reads one timeline from whichever targets hold it right.
+// Reader reads one timeline from any targets that have it intact.
 type Reader struct {
 	Timeline Timeline
 	Segments Segments
 
 	store *Store
-	// failures counts by target: the one with the fewest is asked first.
+	// failures counts errors by target. The target with the fewest is tried first.
 	failures map[string]int
-	// only, if set, is the one target to read from.
+	// only, if set, is the only target to read from.
 	only target.Target
 }
 
-// Reader reads a timeline, of which all lists the segments.
+// Reader returns a Reader for timeline t, given the listed segments.
 func (s *Store) Reader(all Segments, t Timeline) *Reader {
 	return &Reader{Timeline: t, Segments: all.Of(t), store: s, failures: map[string]int{}}
 }
 
-// blocks gives the blocks of a segment from the one on that holds an entry.
+// blocks returns the block that contains an entry, and the blocks after it in the same segment.
 func (r *Reader) blocks(ctx context.Context, index uint64) ([]block, error) {
 	blocks, failed := r.find(ctx, index)
 	if failed != nil {
@@ -37,7 +37,7 @@ func (r *Reader) blocks(ctx context.Context, index uint64) ([]block, error) {
 	return blocks, nil
 }
 
-// find is blocks with a typed error.
+// find is like blocks, but returns a typed error.
 func (r *Reader) find(ctx context.Context, index uint64) ([]block, *EntryError) {
 	var failed []error
 	for range 3 {
@@ -57,7 +57,7 @@ func (r *Reader) find(ctx context.Context, index uint64) ([]block, *EntryError) 
 		if !merged {
 			break
 		}
-		r.relist(ctx) // an agent has merged it since it was listed
+		r.relist(ctx) // an agent merged the segment after it was listed
 	}
 	return nil, &EntryError{r.Timeline, index, failed}
 }
@@ -71,8 +71,8 @@ func (r *Reader) relist(ctx context.Context) {
 	}
 }
 
-// Headers gives the header of the block that holds an entry, and of those behind it in
-// the same segment.
+// Headers returns the header of the block that contains an entry, and those of the blocks after it
+// in the same segment.
 func (r *Reader) Headers(ctx context.Context, index uint64) (all []Header, err error) {
 	blocks, err := r.blocks(ctx, index)
 	for _, k := range blocks {
@@ -81,8 +81,8 @@ func (r *Reader) Headers(ctx context.Context, index uint64) (all []Header, err e
 	return all, err
 }
 
-// HeadersOf gives the headers of a segment or, where that is gone or damaged, of others
-// that hold its entries.
+// HeadersOf returns the headers of a segment. If it is missing or damaged, they come from other
+// segments that contain its entries.
 func (r *Reader) HeadersOf(ctx context.Context, one Segment) ([]Header, error) {
 	all, _ := r.store.Headers(ctx, one)
 	for next := one.First; len(all) == 0 || all[len(all)-1].Last < one.Last; next = all[len(all)-1].Last + 1 {
@@ -95,11 +95,11 @@ func (r *Reader) HeadersOf(ctx context.Context, one Segment) ([]Header, error) {
 	return all, nil
 }
 
-// ErrChain says that two segments of a timeline hold different histories.
-var ErrChain = i18n.Errorf("the log's segments do not fit together")
+// ErrChain means that two segments of a timeline contain different histories.
+var ErrChain = i18n.Errorf("shipped log segments are from different histories")
 
-// Read visits the entries of a span block by block, each once and in order. An error
-// of visit ends it and is returned as it is.
+// Read passes the entries of a span to visit, block by block, in order and without duplicates. If
+// visit fails, Read returns its error unchanged.
 func (r *Reader) Read(ctx context.Context, o *crypt.Opener, s Span, visit func(Header, []Entry) error) error {
 	sum := "" // of the entry before s.First
 	for s.First <= s.Last {

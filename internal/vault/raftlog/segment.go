@@ -10,24 +10,24 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Level says how far a segment was merged. Lists give low levels first, so that one
-// which is made during a merge misses nothing.
+// Level is how far a segment has been merged. Listings return lower levels first, so a listing that
+// runs during a merge misses no entries.
 type Level int
 
-// The levels.
+// The merge levels.
 const (
-	Shipped Level = iota // as it came, of a second or so
+	Shipped Level = iota // not merged; covers about a second
 	Minute
-	Final // of up to an hour; it is not merged again
+	Final // covers up to an hour, and is not merged again
 )
 
-// Span is a row of entries, both ends included.
+// Span is an inclusive range of raft indexes.
 type Span struct{ First, Last uint64 }
 
-// Has tells whether an entry lies in the span.
+// Has reports whether index is in the span.
 func (s Span) Has(index uint64) bool { return s.First <= index && index <= s.Last }
 
-// Segment is an object of the log, as its name describes it.
+// Segment is an object of the shipped log, as described by its name.
 type Segment struct {
 	Target   target.Target
 	Key      string
@@ -41,13 +41,13 @@ type Segment struct {
 	Damaged bool
 }
 
-// name makes a key that no object has had.
-func (s Segment) name(folder string) string {
-	return fmt.Sprintf("%s%s/%d/%012d-%012d.%d-%d.%s", folder, s.Timeline, s.Level, s.First, s.Last, s.Earliest.UnixMilli(), s.Latest.UnixMilli(), random())
+// name returns a new, unique key for the segment.
+func (s Segment) name(prefix string) string {
+	return fmt.Sprintf("%s%s/%d/%012d-%012d.%d-%d.%s", prefix, s.Timeline, s.Level, s.First, s.Last, s.Earliest.UnixMilli(), s.Latest.UnixMilli(), random())
 }
 
-func parseName(t target.Target, folder string, o target.Object) (Segment, bool) {
-	timeline, rest, _ := strings.Cut(strings.TrimPrefix(o.Key, folder), "/")
+func parseName(t target.Target, prefix string, o target.Object) (Segment, bool) {
+	timeline, rest, _ := strings.Cut(strings.TrimPrefix(o.Key, prefix), "/")
 	s := Segment{Target: t, Key: o.Key, Size: o.Size, Timeline: Timeline(timeline)}
 	var earliest, latest int64
 	_, err := fmt.Sscanf(rest, "%d/%d-%d.%d-%d.", &s.Level, &s.First, &s.Last, &earliest, &latest)
@@ -55,7 +55,7 @@ func parseName(t target.Target, folder string, o target.Object) (Segment, bool) 
 	return s, err == nil && s.Timeline.Number() > 0 && s.First > 0 && s.First <= s.Last
 }
 
-// widen makes a segment's times include another.
+// widen extends the segment's time range to include at.
 func (s *Segment) widen(at time.Time) {
 	if s.Earliest.IsZero() || at.Before(s.Earliest) {
 		s.Earliest = at
@@ -65,7 +65,7 @@ func (s *Segment) widen(at time.Time) {
 	}
 }
 
-// Segments are in the order of their timelines and first entries.
+// Segments is a list of segments, sorted by timeline and first entry.
 type Segments []Segment
 
 func (all Segments) sort() {
@@ -74,7 +74,7 @@ func (all Segments) sort() {
 	})
 }
 
-// Where gives those that fit.
+// Where returns the segments that match.
 func (all Segments) Where(fits func(Segment) bool) (some Segments) {
 	for _, s := range all {
 		if fits(s) {
@@ -84,12 +84,12 @@ func (all Segments) Where(fits func(Segment) bool) (some Segments) {
 	return some
 }
 
-// Of gives those of one timeline.
+// Of returns the segments of one timeline.
 func (all Segments) Of(t Timeline) Segments {
 	return all.Where(func(s Segment) bool { return s.Timeline == t })
 }
 
-// Timelines lists their timelines, the newest first.
+// Timelines returns the segments' timelines, newest first.
 func (all Segments) Timelines() (list []Timeline) {
 	for _, s := range slices.Backward(all) {
 		list = append(list, s.Timeline)
@@ -97,7 +97,7 @@ func (all Segments) Timelines() (list []Timeline) {
 	return slices.Compact(list)
 }
 
-// Spans gives what the segments of one timeline hold; between two spans lies a gap.
+// Spans returns the contiguous ranges that the segments of one timeline cover.
 func (all Segments) Spans() (spans []Span) {
 	for _, s := range all {
 		if n := len(spans) - 1; n >= 0 && s.First <= spans[n].Last+1 {
@@ -109,7 +109,7 @@ func (all Segments) Spans() (spans []Span) {
 	return spans
 }
 
-// Furthest gives the one that ends last; the zero Segment if there is none.
+// Furthest returns the segment with the highest last entry, or the zero Segment if there is none.
 func (all Segments) Furthest() (furthest Segment) {
 	for _, s := range all {
 		if s.Last > furthest.Last {

@@ -18,36 +18,35 @@ import (
 )
 
 const (
-	// requestLimit is how long a target may take for a list or a segment.
+	// requestLimit is the timeout for one listing or one segment transfer.
 	requestLimit = time.Minute
-	// maxSegment bounds what is read into memory; no agent writes as much.
+	// maxSegment limits what is read into memory. No agent writes a segment this large.
 	maxSegment = 128 << 20
 )
 
-// Store is the log of one cluster on the targets of a vault. Its methods may be called
-// at the same time.
+// Store is one cluster's shipped log on the targets of a vault. It is safe for concurrent use.
 type Store struct {
-	Cluster string // its name
+	Cluster string // the cluster's name
 	Targets []target.Target
 	Trusted []ed25519.PublicKey
-	// Prepared refuses a target that is not the vault's, such as an empty mount point.
+	// Prepared rejects a target that is not initialized, such as an empty mount point.
 	Prepared func(context.Context, target.Target) error
-	// Signer and Sealer are needed to write.
+	// Signer and Encrypter are required for writing.
 	Signer ed25519.PrivateKey
 	Sealer *crypt.Sealer
-	// LockFor is how long merged segments are locked where a target can.
+	// LockFor is the object lock period of final segments, on targets that support it.
 	LockFor time.Duration
 
-	// remains maps the place of a segment that cannot be used as a whole to the Segments
-	// that count instead.
-	remains sync.Map
+	// replacements maps the location of a segment that cannot be used as a whole to the Segments
+	// to use instead.
+	replacements sync.Map
 }
 
-type place struct{ target, key string }
+type location struct{ target, key string }
 
-func (s Segment) place() place { return place{s.Target.Name(), s.Key} }
+func (s Segment) location() location { return location{s.Target.Name(), s.Key} }
 
-func (s *Store) folder() string {
+func (s *Store) prefix() string {
 	if catalog.CheckName(s.Cluster) != nil {
 		return "log/" + digest([]byte(s.Cluster))[:16] + "/"
 	}
@@ -61,20 +60,20 @@ func (s *Store) List(ctx context.Context, t target.Target) (Segments, error) {
 	if err := s.Prepared(ctx, t); err != nil {
 		return nil, err
 	}
-	objects, err := t.List(ctx, s.folder())
+	objects, err := t.List(ctx, s.prefix())
 	if err != nil {
 		return nil, err
 	}
 	var all Segments
 	for _, o := range objects {
-		if one, ok := parseName(t, s.folder(), o); ok && !o.Partial {
+		if one, ok := parseName(t, s.prefix(), o); ok && !o.Partial {
 			all = append(all, one)
 		}
 	}
 	return s.Readable(all), nil
 }
 
-// ListAll asks all targets at once, and names those that gave no list in time.
+// ListAll lists all targets concurrently. down has an error for each that failed or timed out.
 func (s *Store) ListAll(ctx context.Context) (all Segments, down map[string]error) {
 	type answer struct {
 		target string
@@ -86,7 +85,7 @@ func (s *Store) ListAll(ctx context.Context) (all Segments, down map[string]erro
 	answers := make(chan answer, len(s.Targets))
 	down = map[string]error{}
 	for _, t := range s.Targets {
-		down[t.Name()] = i18n.Errorf("target %s does not answer", t.Name())
+		down[t.Name()] = i18n.Errorf("target %s is not responding", t.Name())
 		go func() {
 			found, err := s.List(ctx, t)
 			answers <- answer{t.Name(), found, err}
@@ -105,8 +104,8 @@ func (s *Store) ListAll(ctx context.Context) (all Segments, down map[string]erro
 	return all, down
 }
 
-// Put stores entries as one segment and reads it back. Of the header, Timeline, Prev,
-// Gap and Marks are the caller's; it is given back complete.
+// Put stores entries as one segment and verifies it by reading it back. The caller sets Timeline,
+// Prev, Gap and Marks in the header; Put returns it with the other fields filled in.
 func (s *Store) Put(ctx context.Context, t target.Target, h Header, entries []Entry) (Header, error) {
 	h.Cluster = s.Cluster
 	b, err := encode(&h, entries, s.Sealer, s.Signer)
@@ -123,8 +122,8 @@ func (s *Store) Put(ctx context.Context, t target.Target, h Header, entries []En
 func (s *Store) put(ctx context.Context, one Segment, b []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
-	t, key := one.Target, one.name(s.folder())
-	// A disk can be unmounted at any moment. A bucket cannot, and each request costs.
+	t, key := one.Target, one.name(s.prefix())
+	// A disk can be unmounted at any time. A bucket cannot, and each request to it costs money.
 	if _, bucket := t.(target.Retainer); !bucket {
 		if err := s.Prepared(ctx, t); err != nil {
 			return err
@@ -139,7 +138,7 @@ func (s *Store) put(ctx context.Context, one Segment, b []byte) error {
 		err = readBack(ctx, t, key, b)
 	}
 	if err != nil {
-		_ = t.Delete(ctx, key) // our own failed try; what stays goes when it is old
+		_ = t.Delete(ctx, key) // best effort: Drop eventually removes whatever remains
 	}
 	return err
 }
@@ -157,12 +156,12 @@ func readBack(ctx context.Context, t target.Target, key string, want []byte) err
 		return i18n.Errorf("read back %s on target %s: %w", key, t.Name(), err)
 	}
 	if hex.EncodeToString(h.Sum(nil)) != digest(want) {
-		return i18n.Errorf("read back %s on target %s: it is not what was written", key, t.Name())
+		return i18n.Errorf("read back %s on target %s: data differs from what was written", key, t.Name())
 	}
 	return nil
 }
 
-// Headers reads and verifies a segment, which needs no private key.
+// Headers reads and verifies a segment and returns its headers. It needs no private key.
 func (s *Store) Headers(ctx context.Context, one Segment) (all []Header, err error) {
 	_, blocks, err := s.fetch(ctx, one)
 	if err != nil {
@@ -184,11 +183,11 @@ func (s *Store) fetch(ctx context.Context, one Segment) ([]byte, []block, error)
 	}
 	blocks, err := s.verify(one, b)
 	if errors.Is(err, catalog.ErrKey) {
-		err = i18n.Errorf("%w; vault.trusted has to name the keys of all agents", err)
+		err = i18n.Errorf("%w; vault.trusted must list the keys of all agents", err)
 	}
 	if err != nil {
 		err = i18n.Errorf("read %s on target %s: %w: %w", one.Key, one.Target.Name(), ErrBad, err)
-		s.remains.Store(one.place(), intactParts(one, blocks))
+		s.replacements.Store(one.location(), intactParts(one, blocks))
 	}
 	return b, blocks, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -44,14 +45,14 @@ func (t *Target) Get(ctx context.Context, key string, offset, length int64) (io.
 	return body, nil
 }
 
-// Stat looks at one object; see target.Target.
+// Stat describes one object; see target.Target.
 func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
 	id, err := t.version(ctx, key)
 	if err != nil {
 		return target.Object{}, t.wrap("stat", key, err)
 	}
 	info, err := t.core.StatObject(ctx, t.bucket, t.prefix+key, minio.StatObjectOptions{VersionID: id})
-	if err != nil && id == "null" { // from before the bucket had versions: some servers list it and know no HEAD of it
+	if err != nil && id == "null" { // written before versioning was enabled; some servers list this version but reject HEAD for it
 		all, _ := t.versions(ctx, key)
 		if o, ok := all[key]; ok {
 			return target.Object{Key: key, Size: o.Size, Modified: o.LastModified}, nil
@@ -64,7 +65,7 @@ func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
 	return target.Object{Key: key, Size: info.Size, Modified: info.LastModified}, nil
 }
 
-// List gives objects and interrupted uploads; see target.Target.
+// List returns objects and interrupted uploads; see target.Target.
 func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, error) {
 	oldest, err := t.versions(ctx, prefix)
 	if err != nil {
@@ -90,20 +91,20 @@ func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, erro
 	return whole, nil
 }
 
-// stored is one version of an object.
-type stored struct {
+// objectVersion is one version of an object.
+type objectVersion struct {
 	VersionID    string
 	Size         int64
 	LastModified time.Time
 }
 
-// versions gives the oldest version of each object below a prefix.
-func (t *Target) versions(ctx context.Context, prefix string) (map[string]stored, error) {
+// versions returns the oldest version of each object under a prefix.
+func (t *Target) versions(ctx context.Context, prefix string) (map[string]objectVersion, error) {
 	versioned, err := t.isVersioned(ctx)
 	if err != nil {
 		return nil, err
 	}
-	oldest := map[string]stored{}
+	oldest := map[string]objectVersion{}
 	for o := range t.core.ListObjectsIter(ctx, t.bucket, minio.ListObjectsOptions{
 		Prefix: t.prefix + prefix, Recursive: true, WithVersions: versioned}) {
 		if o.Err != nil {
@@ -113,15 +114,15 @@ func (t *Target) versions(ctx context.Context, prefix string) (map[string]stored
 		if o.IsDeleteMarker || target.CheckKey(key) != nil {
 			continue
 		}
-		// Versions come newest first. Their times do not tell: a server may date a version
-		// anew when it is replaced.
+		// Versions are listed newest first. Their timestamps are unreliable, because a server may
+		// update a version's time when it is superseded.
 		if _, seen := oldest[key]; !seen || !o.IsLatest {
-			oldest[key] = stored{o.VersionID, o.Size, o.LastModified}
+			oldest[key] = objectVersion{o.VersionID, o.Size, o.LastModified}
 		}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for key := range t.oldest { // an agent lives for months, and others delete too
+	for key := range t.oldest { // evict deleted objects: an agent runs for months, and other processes delete too
 		if _, there := oldest[key]; !there && strings.HasPrefix(key, prefix) {
 			delete(t.oldest, key)
 			delete(t.fresh, key)
@@ -135,8 +136,7 @@ func (t *Target) versions(ctx context.Context, prefix string) (map[string]stored
 	return oldest, nil
 }
 
-// version gives the version to read of an object: the oldest; empty if the
-// bucket keeps none.
+// version returns the ID of an object's oldest version, or "" if the bucket is not versioned.
 func (t *Target) version(ctx context.Context, key string) (string, error) {
 	if err := target.CheckKey(key); err != nil {
 		return "", err
@@ -173,8 +173,8 @@ func (t *Target) forget(key string) {
 	delete(t.fresh, key)
 }
 
-// remember notes the one version of an object that was put under a new name, which
-// spares a list when it is read and two when it is deleted.
+// remember caches the only version of an object that was written under a new name. This saves one
+// list request when it is read, and two when it is deleted.
 func (t *Target) remember(key, id string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -183,9 +183,9 @@ func (t *Target) remember(key, id string) {
 	}
 }
 
-// isVersioned asks the bucket once. A server that knows no versions makes a bucket
-// without them. A key that may not ask says nothing about the bucket: then its
-// versions are listed, which also works where there are none.
+// isVersioned reports whether to treat the bucket as versioned, and caches the result. It is false
+// if the server does not support versioning. If the access key may not read the setting, it is true
+// as long as versions can be listed, which also works on an unversioned bucket.
 func (t *Target) isVersioned(ctx context.Context) (bool, error) {
 	t.mu.Lock()
 	known := t.versioned
@@ -193,12 +193,12 @@ func (t *Target) isVersioned(ctx context.Context) (bool, error) {
 	if known != nil {
 		return *known, nil
 	}
-	// A bucket that was ever versioned has versions, also when suspended.
+	// A bucket that was ever versioned still has versions, even if versioning is suspended.
 	conf, err := t.core.GetBucketVersioning(ctx, t.bucket)
 	has := err == nil && conf.Status != ""
 	switch code := minio.ToErrorResponse(err).Code; {
 	case code == minio.AccessDenied && t.mode != "":
-		has, err = true, nil // there is no object lock without versions
+		has, err = true, nil // object lock requires versioning
 	case code == minio.AccessDenied:
 		has, err = t.listsVersions(ctx)
 	case code == "NotImplemented", code == "MethodNotAllowed", err != nil && strings.Contains(err.Error(), "VersioningNotConfigured"):
@@ -213,8 +213,8 @@ func (t *Target) isVersioned(ctx context.Context) (bool, error) {
 	return has, nil
 }
 
-// listsVersions tells whether the key may see versions. One that may not can only
-// take the bucket for one without any.
+// listsVersions reports whether the access key may list versions. If it may not, the bucket can
+// only be treated as unversioned.
 func (t *Target) listsVersions(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -261,7 +261,7 @@ func (t *Target) Delete(ctx context.Context, key string) error {
 			ids = append(ids, o.VersionID)
 		}
 	}
-	for _, id := range ids { // newest first: the vault's own goes last
+	for _, id := range ids { // newest first, so the version that the vault wrote is deleted last
 		if err := t.deleteVersion(ctx, key, id); err != nil {
 			return t.wrap("delete", key, err)
 		}
@@ -277,10 +277,10 @@ func (t *Target) deleteVersion(ctx context.Context, key, id string) error {
 	case "":
 		return err
 	}
-	// Servers answer "access denied" for a lock too: ask which it is.
+	// Servers also report an object lock as "access denied", so check for one.
 	if until, lookErr := t.lockedUntil(ctx, key, id); lookErr == nil && until.After(t.server.now()) {
-		if left := until.Sub(t.server.now()) + time.Second; left <= brief+time.Second && t.locksByItself(ctx) {
-			select { // our own brief one
+		if left := until.Sub(t.server.now()) + time.Second; left <= briefLock+time.Second && t.hasDefaultRetention(ctx) {
+			select { // wait for our own brief lock to expire
 			case <-time.After(left):
 				return t.deleteVersion(ctx, key, id)
 			case <-ctx.Done():
@@ -288,17 +288,16 @@ func (t *Target) deleteVersion(ctx context.Context, key, id string) error {
 			}
 		}
 		return &target.Error{Target: t.name, Op: "delete", Key: key,
-			Err: errors.Join(target.ErrLocked, err), Hint: "its lock ends at " + until.UTC().Format(time.RFC3339) + t.unaskedLock()}
+			Err: errors.Join(target.ErrLocked, err), Hint: t.withLockPermissionHint(i18n.Textf("the object lock expires at %s", until.UTC().Format(time.RFC3339)))}
 	}
-	if strings.Contains(err.Error(), "object lock") { // by the bucket's own rule, which not every server writes into the headers
-		return &target.Error{Target: t.name, Op: "delete", Key: key, Err: errors.Join(target.ErrLocked, err), Hint: "the bucket locks by itself: its rule says until when" + t.unaskedLock()}
+	if strings.Contains(err.Error(), "object lock") { // locked by the bucket's default retention, which some servers omit from the headers
+		return &target.Error{Target: t.name, Op: "delete", Key: key, Err: errors.Join(target.ErrLocked, err), Hint: t.withLockPermissionHint(i18n.Textf("the object is locked until the bucket's default retention period ends"))}
 	}
 	return err
 }
 
-// lockedUntil reads an object's lock from its headers: not every server's
-// answer to GetObjectRetention is in the form that clients expect. The time is
-// zero if there is none.
+// lockedUntil returns when an object's lock expires, or the zero time if it has none. It reads the
+// object's headers, because some servers return a malformed response to GetObjectRetention.
 func (t *Target) lockedUntil(ctx context.Context, key, id string) (time.Time, error) {
 	info, err := t.core.StatObject(ctx, t.bucket, t.prefix+key, minio.StatObjectOptions{VersionID: id})
 	if err != nil {
@@ -311,15 +310,15 @@ func (t *Target) lockedUntil(ctx context.Context, key, id string) (time.Time, er
 	return time.Parse(time.RFC3339, text)
 }
 
-// upload is an interrupted Put.
+// upload is an unfinished multipart upload.
 type upload struct {
 	key, id string
 	at      time.Time
-	parts   []minio.ObjectPart // contiguous, from number 1 on
+	parts   []minio.ObjectPart // contiguous, starting at part 1
 	size    int64
 }
 
-// uploads lists the interrupted Puts below a prefix.
+// uploads lists the unfinished multipart uploads under a prefix.
 func (t *Target) uploads(ctx context.Context, prefix string) ([]upload, error) {
 	var found []upload
 	keyMarker, idMarker := "", ""
@@ -346,13 +345,13 @@ func (t *Target) uploads(ctx context.Context, prefix string) ([]upload, error) {
 	}
 }
 
-// readParts fills in the parts that are there without a gap.
+// readParts fills in the contiguous parts that have been uploaded.
 func (t *Target) readParts(ctx context.Context, u *upload) error {
 	var all []minio.ObjectPart
 	for marker := 0; ; {
 		page, err := t.core.ListObjectParts(ctx, t.bucket, t.prefix+u.key, u.id, marker, 1000)
 		if minio.ToErrorResponse(err).Code == minio.NoSuchUpload {
-			return nil // finished or removed meanwhile
+			return nil // completed or aborted in the meantime
 		}
 		if err != nil {
 			return err
@@ -363,7 +362,7 @@ func (t *Target) readParts(ctx context.Context, u *upload) error {
 		}
 		marker = page.NextPartNumberMarker
 	}
-	for _, p := range all { // the upload's own time is that of its begin
+	for _, p := range all { // use the last activity; the upload's own timestamp is when it started
 		if p.LastModified.After(u.at) {
 			u.at = p.LastModified
 		}
@@ -379,7 +378,7 @@ func (t *Target) readParts(ctx context.Context, u *upload) error {
 	return nil
 }
 
-// abort removes what interrupted Puts of a key left.
+// abort aborts all unfinished uploads of a key.
 func (t *Target) abort(ctx context.Context, key string) error {
 	all, err := t.uploads(ctx, key)
 	if err != nil {

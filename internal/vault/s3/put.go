@@ -21,7 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Put writes an object, in parts if it is larger than one; see target.Target.
+// Put writes an object, as a multipart upload if it is large; see target.Target.
 func (t *Target) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
 	return t.wrap("put", key, t.put(ctx, key, r, o))
 }
@@ -66,13 +66,12 @@ func (t *Target) put(ctx context.Context, key string, r io.Reader, o target.PutO
 	return t.finish(ctx, u, r, first)
 }
 
-// putSmall writes an object in one request, which the server takes whole or
-// not at all.
+// putSmall writes an object in a single, atomic request.
 func (t *Target) putSmall(ctx context.Context, key string, r *bytes.Reader, o target.PutOptions) error {
 	md, sha := sums(*r)
-	return t.once(ctx, key, func(only func(*minio.PutObjectOptions)) error {
+	return t.writeIfAbsent(ctx, key, func(only func(*minio.PutObjectOptions)) error {
 		opts := t.options(o)
-		if o.Passing && t.locksByItself(ctx) {
+		if o.Passing && t.hasDefaultRetention(ctx) {
 			t.lockBriefly(&opts)
 		}
 		only(&opts)
@@ -85,27 +84,27 @@ func (t *Target) putSmall(ctx context.Context, key string, r *bytes.Reader, o ta
 	})
 }
 
-// once makes a request that writes an object, on condition that there is none yet.
-// Backblaze and others answer 501 to the condition: there what Stat said before has
-// to do. AWS answers 409 while another request for the same name is under way: then
-// it is asked again, and says how that one ended.
-func (t *Target) once(ctx context.Context, key string, write func(only func(*minio.PutObjectOptions)) error) error {
+// writeIfAbsent makes a write request that is conditional on the object not existing. Backblaze and
+// some others reject the condition with 501; there, the earlier Stat has to suffice. AWS returns 409
+// while another write to the same key is in progress; the request is then retried, which reveals
+// how the other write ended.
+func (t *Target) writeIfAbsent(ctx context.Context, key string, write func(only func(*minio.PutObjectOptions)) error) error {
 	for try := 1; ; try++ {
 		t.mu.Lock()
-		replaces := t.replaces
+		unconditional := t.unconditional
 		t.mu.Unlock()
 		err := write(func(o *minio.PutObjectOptions) {
-			if !replaces {
+			if !unconditional {
 				o.SetMatchETagExcept("*")
 			}
 		})
-		said := minio.ToErrorResponse(err)
+		res := minio.ToErrorResponse(err)
 		switch {
-		case err != nil && !replaces && (said.StatusCode == http.StatusNotImplemented || said.Code == minio.NotImplemented):
+		case err != nil && !unconditional && (res.StatusCode == http.StatusNotImplemented || res.Code == minio.NotImplemented):
 			t.mu.Lock()
-			t.replaces = true
+			t.unconditional = true
 			t.mu.Unlock()
-		case said.Code == "ConditionalRequestConflict" && try < conflicts:
+		case res.Code == "ConditionalRequestConflict" && try < maxConflicts:
 			select {
 			case <-time.After(time.Duration(try) * 200 * time.Millisecond):
 			case <-ctx.Done():
@@ -121,8 +120,8 @@ func (t *Target) once(ctx context.Context, key string, write func(only func(*min
 	}
 }
 
-// conflicts is how often a request is made that meets another one.
-const conflicts = 6
+// maxConflicts limits the attempts of a write that conflicts with another one.
+const maxConflicts = 6
 
 func (t *Target) options(o target.PutOptions) minio.PutObjectOptions {
 	opts := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true}
@@ -143,11 +142,11 @@ func (t *Target) resume(ctx context.Context, key string, offset int64) (upload, 
 			return u, nil
 		}
 	}
-	return upload{}, i18n.Errorf("%w: %d bytes of %s", target.ErrOffset, offset, key)
+	return upload{}, i18n.Errorf("%w: offset %d of %s", target.ErrOffset, offset, key)
 }
 
-// finish sends the rest of r in parts, several at a time, and completes the
-// upload. After an error the parts stay, for a Put that goes on.
+// finish uploads the rest of r in concurrent parts and completes the upload. After an error, the
+// uploaded parts are kept so that another Put can resume.
 func (t *Target) finish(ctx context.Context, u upload, r io.Reader, first []byte) error {
 	s := sender{t: t, ctx: ctx, u: u, slots: make(chan struct{}, inFlight), done: map[int]minio.CompletePart{}}
 	for _, p := range u.parts {
@@ -167,7 +166,7 @@ func (t *Target) finish(ctx context.Context, u upload, r io.Reader, first []byte
 	for n := 1; n <= len(s.done); n++ {
 		parts = append(parts, s.done[n])
 	}
-	return t.once(ctx, u.key, func(only func(*minio.PutObjectOptions)) error {
+	return t.writeIfAbsent(ctx, u.key, func(only func(*minio.PutObjectOptions)) error {
 		var opts minio.PutObjectOptions
 		only(&opts)
 		_, err := t.core.CompleteMultipartUpload(ctx, t.bucket, t.prefix+u.key, u.id, parts, opts)
@@ -188,7 +187,7 @@ type sender struct {
 	err  error
 }
 
-// sendAll cuts r into parts. A reader's error ends it without a short part.
+// sendAll splits r into parts and sends them. After a read error, it does not send the short part.
 func (s *sender) sendAll(next int, r io.Reader) error {
 	for ; ; next++ {
 		b, err := readPart(r, s.t.part)
@@ -210,8 +209,7 @@ func (s *sender) failed() bool {
 	return s.err != nil
 }
 
-// send starts sending a part; it waits while as many as allowed are on their
-// way.
+// send starts uploading a part. It blocks while inFlight parts are already in progress.
 func (s *sender) send(n int, b []byte) {
 	s.slots <- struct{}{}
 	s.wg.Add(1)
@@ -224,7 +222,7 @@ func (s *sender) send(n int, b []byte) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if err != nil {
-			s.err = cmp.Or(s.err, err) // the first says it; the others say the same
+			s.err = cmp.Or(s.err, err) // keep the first error; the later ones repeat it
 			return
 		}
 		s.done[n] = minio.CompletePart{PartNumber: n, ETag: part.ETag}
@@ -246,9 +244,9 @@ func (s *sender) explainReset(err error) error {
 	return err
 }
 
-// readPart reads size bytes; fewer with io.EOF, and with io.EOF only at the
-// reader's own end: io.ReadFull would make a broken source look like one. What
-// is small is not given the memory of a whole part.
+// readPart reads size bytes. It returns io.EOF only if r did, unlike io.ReadFull, whose
+// ErrUnexpectedEOF would make a broken source look like the end of the stream. It starts with a
+// small buffer, so that a small object does not allocate a whole part.
 func readPart(r io.Reader, size int64) ([]byte, error) {
 	b := make([]byte, min(size, 128<<10))
 	for n := 0; ; {

@@ -1,9 +1,8 @@
-// Package s3 is a vault's target in an S3 bucket.
+// Package s3 implements a vault target in an S3 bucket.
 //
-// A versioned bucket is read by its oldest versions: the vault writes every
-// object once, so a later version, or a delete marker, is somebody else's work
-// and hides nothing. With object lock on the bucket, objects are put under
-// retention, and nobody's keys can remove them before their time.
+// In a versioned bucket, it reads the oldest version of each object. The vault writes every object
+// once, so a later version or a delete marker comes from something else and must not hide the
+// original. With object lock, objects get a retention period that protects them from deletion.
 package s3
 
 import (
@@ -23,42 +22,42 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Options say where the bucket is. Without an access key the environment
-// (AWS_ACCESS_KEY_ID, …) and ~/.aws/credentials are asked.
+// Options configure the bucket. Without an access key, credentials come from the environment
+// (AWS_ACCESS_KEY_ID and so on) or from ~/.aws/credentials.
 type Options struct {
 	Endpoint                           string // host or host:port
-	Plain                              bool   // http; https otherwise
-	CAFile                             string // PEM; empty: the machine's
-	Region                             string // empty: the one that the server names
-	Bucket, Prefix                     string // Prefix: a folder in the bucket, may be empty
-	PathStyle                          bool   // bucket in the path, not in the host name
+	Plain                              bool   // use HTTP instead of HTTPS
+	CAFile                             string // PEM; empty uses the system's CAs
+	Region                             string // empty uses the region that the server reports
+	Bucket, Prefix                     string // Prefix is an optional directory in the bucket
+	PathStyle                          bool   // put the bucket in the URL path rather than the host name
 	AccessKey, SecretKey, SessionToken string
-	CredentialsFile, Profile           string // in the form of ~/.aws/credentials; asked alone, if named
-	InstanceRole                       bool   // ask the cloud's metadata service for keys
-	Lock                               string // "", "governance" or "compliance": needs a bucket with object lock
-	PartSize                           int64  // bytes per part of an upload, from 5 MiB on; zero: 16 MiB
+	CredentialsFile, Profile           string // in the format of ~/.aws/credentials; if set, the environment is not searched
+	InstanceRole                       bool   // get credentials from the cloud's instance metadata service
+	Lock                               string // "", "governance" or "compliance"; requires a bucket with object lock
+	PartSize                           int64  // bytes per upload part, at least 5 MiB; the default is 16 MiB
 }
 
-// Target holds backups in a bucket.
+// Target stores backups in a bucket.
 type Target struct {
 	name   string
 	props  target.Properties
 	core   minio.Core
 	bucket string
-	prefix string // empty, or with its slash
+	prefix string // empty, or ends with a slash
 	mode   minio.RetentionMode
 	part   int64
-	server *answers
-	// keyFile is the file of credentials, if the keys come from one.
+	server *serverTransport
+	// keyFile is the credentials file, if one is used.
 	keyFile string
 
-	mu          sync.Mutex
-	versioned   *bool             // nil until the bucket was asked
-	locks       *bool             // by itself, whatever names no time; nil until it was asked
-	locksDenied bool              // the key may not ask that
-	replaces    bool              // the server knows no conditional writes
-	oldest      map[string]string // version of an object, as far as known
-	fresh       map[string]bool   // objects that were put here in one request, under a new name
+	mu               sync.Mutex
+	versioned        *bool             // nil until queried
+	defaultRetention *bool             // whether the bucket has default retention; nil until queried
+	retentionDenied  bool              // the access key may not read the default retention
+	unconditional    bool              // the server does not support conditional writes
+	oldest           map[string]string // cached ID of each object's oldest version
+	fresh            map[string]bool   // objects that this Target wrote in one request, under a new name
 }
 
 var (
@@ -67,20 +66,20 @@ var (
 )
 
 const (
-	minPart     = 5 << 20 // S3's own limit
+	minPart     = 5 << 20 // the minimum part size in S3
 	defaultPart = 16 << 20
-	inFlight    = 3 // parts on their way at once, of one upload
+	inFlight    = 3 // concurrent parts per upload
 )
 
-// New makes a target; nothing is asked of the network yet.
+// New returns a target. It makes no network requests.
 func New(name string, o Options, props target.Properties) (*Target, error) {
 	if o.Bucket == "" || o.Endpoint == "" {
-		return nil, i18n.Errorf("target %s: endpoint and bucket are needed", name)
+		return nil, i18n.Errorf("target %s: endpoint and bucket are required", name)
 	}
 	t := &Target{name: name, props: props, bucket: o.Bucket, part: o.PartSize, oldest: map[string]string{}, fresh: map[string]bool{}}
 	t.mode = minio.RetentionMode(strings.ToUpper(o.Lock))
 	if t.mode != "" && !t.mode.IsValid() {
-		return nil, i18n.Errorf("target %s: lock is governance or compliance, not %q", name, o.Lock)
+		return nil, i18n.Errorf("target %s: lock must be governance or compliance, not %q", name, o.Lock)
 	}
 	t.props.Immutable = t.mode != ""
 	if t.prefix = strings.Trim(o.Prefix, "/"); t.prefix != "" {
@@ -90,7 +89,7 @@ func New(name string, o Options, props target.Properties) (*Target, error) {
 		t.part = defaultPart
 	}
 	if t.part < minPart {
-		return nil, i18n.Errorf("target %s: part size %d is below S3's limit of %d bytes", name, t.part, minPart)
+		return nil, i18n.Errorf("target %s: part size %d is below the S3 minimum of %d bytes", name, t.part, minPart)
 	}
 	transport, err := transport(o)
 	if err != nil {
@@ -99,13 +98,13 @@ func New(name string, o Options, props target.Properties) (*Target, error) {
 	if o.AccessKey == "" {
 		t.keyFile = o.CredentialsFile
 	}
-	t.server = &answers{RoundTripper: transport}
+	t.server = &serverTransport{RoundTripper: transport}
 	lookup := minio.BucketLookupAuto
 	if o.PathStyle {
 		lookup = minio.BucketLookupPath
 	}
 	client, err := minio.New(o.Endpoint, &minio.Options{
-		Creds: keys(o), Secure: !o.Plain, Region: o.Region, BucketLookup: lookup,
+		Creds: loadCredentials(o), Secure: !o.Plain, Region: o.Region, BucketLookup: lookup,
 		Transport: t.server, MaxRetries: 3,
 	})
 	if err != nil {
@@ -128,23 +127,23 @@ func transport(o Options) (*http.Transport, error) {
 		}
 		pool := x509.NewCertPool()
 		if !pool.AppendCertsFromPEM(pem) {
-			return nil, i18n.Errorf("read CA %s: no certificate in it", o.CAFile)
+			return nil, i18n.Errorf("read CA %s: no PEM certificate found", o.CAFile)
 		}
 		tr.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
 	}
 	return tr, nil
 }
 
-// Name is the target's name.
+// Name returns the target's name.
 func (t *Target) Name() string { return t.name }
 
-// Properties are the target's labels; Immutable if a lock is configured.
+// Properties returns the target's properties. Immutable is set if a lock mode is configured.
 func (t *Target) Properties() target.Properties { return t.props }
 
-// Probe asks whether the bucket is there, may be read, and has what the
-// configuration counts on: object lock.
+// Probe checks that the bucket exists and is readable, and that it has object lock if the
+// configuration requires it.
 func (t *Target) Probe(ctx context.Context) error {
-	if _, err := t.isVersioned(ctx); err != nil { // also finds the region, which an answer without a body does not name
+	if _, err := t.isVersioned(ctx); err != nil { // also discovers the region, which the bodyless HEAD response below does not name
 		return t.wrap("probe", t.bucket, err)
 	}
 	there, err := t.core.BucketExists(ctx, t.bucket)
@@ -159,16 +158,16 @@ func (t *Target) Probe(ctx context.Context) error {
 	}
 	enabled, _, _, _, err := t.core.GetObjectLockConfig(ctx, t.bucket)
 	if err == nil && enabled != "Enabled" {
-		err = i18n.Errorf("the bucket has no object lock")
+		err = i18n.Errorf("object lock is not enabled on the bucket")
 	}
 	if err != nil {
 		return &target.Error{Target: t.name, Op: "probe", Key: t.bucket, Err: err,
-			Hint: "object lock is set when a bucket is made; take another bucket or remove the lock from salvor.yaml"}
+			Hint: i18n.Textf("object lock is enabled when a bucket is created; use another bucket or remove the lock from salvor.yaml")}
 	}
 	return nil
 }
 
-// Retain lengthens an object's lock; see target.Retainer.
+// Retain extends an object's lock; see target.Retainer.
 func (t *Target) Retain(ctx context.Context, key string, until time.Time) error {
 	if t.mode == "" {
 		return nil
@@ -185,59 +184,59 @@ func (t *Target) Retain(ctx context.Context, key string, until time.Time) error 
 	return t.wrap("retain", key, err)
 }
 
-// wrap gives an error its name and what to do.
+// wrap returns err as a target.Error, with a hint if the cause is a known one.
 func (t *Target) wrap(op, key string, err error) error {
-	var said *target.Error
-	if err == nil || errors.As(err, &said) {
+	var wrapped *target.Error
+	if err == nil || errors.As(err, &wrapped) {
 		return err
 	}
 	e := &target.Error{Target: t.name, Op: op, Key: key, Err: err}
-	say := func(known error, hint string) error {
+	withHint := func(known error, hint i18n.Text) error {
 		e.Err, e.Hint = i18n.Errorf("%w: %w", known, err), hint
 		return e
 	}
 	var res minio.ErrorResponse
-	errors.As(err, &res) // joined, where parts of an upload have failed
-	if hint := t.keyFileHint(); hint != "" {
+	errors.As(err, &res) // err may be joined from several failed parts
+	if hint := t.keyFileHint(); !hint.IsZero() {
 		e.Hint = hint
 		return e
 	}
 	switch res.Code {
 	case minio.NoSuchKey, "NoSuchVersion":
-		return say(target.ErrNotFound, "")
+		return withHint(target.ErrNotFound, i18n.Text{})
 	case minio.NoSuchBucket:
-		e.Hint = "make the bucket " + t.bucket + " or correct its name"
+		e.Hint = i18n.Textf("create the bucket %s or correct its name", t.bucket)
 	case minio.PreconditionFailed:
-		return say(target.ErrExists, "")
+		return withHint(target.ErrExists, i18n.Text{})
 	case "AuthorizationHeaderMalformed", "InvalidRegion", "InvalidRegionName":
-		e.Hint = "set region to the one that the server wants, or leave it out"
+		e.Hint = i18n.Textf("set region to the one that the server expects, or omit it")
 	case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "ExpiredToken", "TokenRefreshRequired":
-		return say(target.ErrDenied, "the access key is wrong or has expired: replace it")
+		return withHint(target.ErrDenied, i18n.Textf("the access key is wrong or has expired: replace it"))
 	case "RequestTimeTooSkewed":
-		return say(target.ErrDenied, "set this machine's clock: the server's differs by more than 15 minutes")
+		return withHint(target.ErrDenied, i18n.Textf("correct this host's clock: it differs from the server's by more than 15 minutes"))
 	case minio.AccessDenied, "AllAccessDisabled", "AccountProblem":
 		if own, err := t.core.GetCreds(); err == nil && own.AccessKeyID == "" {
-			return say(target.ErrDenied, "no access key was found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a file of credentials")
+			return withHint(target.ErrDenied, i18n.Textf("no access key was found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or configure a credentials file"))
 		}
-		return say(target.ErrDenied, t.permissions())
+		return withHint(target.ErrDenied, t.permissions())
 	case "ObjectLocked", "InvalidRequest.ObjectLocked":
-		return say(target.ErrLocked, "")
+		return withHint(target.ErrLocked, i18n.Text{})
 	case "QuotaExceeded", "XMinioStorageFull", "InsufficientStorage", "EntityTooLarge.Quota":
-		return say(target.ErrFull, "raise the bucket's quota or prune the vault")
+		return withHint(target.ErrFull, i18n.Textf("raise the bucket's quota or prune the vault"))
 	}
 	switch res.StatusCode {
 	case http.StatusInsufficientStorage:
-		return say(target.ErrFull, "raise the bucket's quota or prune the vault")
+		return withHint(target.ErrFull, i18n.Textf("raise the bucket's quota or prune the vault"))
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return say(target.ErrDenied, "the access key is wrong, has expired or may not do this; "+t.permissions())
+		return withHint(target.ErrDenied, i18n.Textf("the access key is wrong, has expired or lacks a permission; %s", t.permissions()))
 	}
 	return e
 }
 
-// permissions lists all that is asked of a bucket.
-func (t *Target) permissions() string {
-	return "the key needs, on bucket " + t.bucket + " and its objects, ListBucket, GetObject, PutObject, DeleteObject, " +
-		"ListBucketMultipartUploads, ListMultipartUploadParts and AbortMultipartUpload; " +
-		"where the bucket keeps versions also GetBucketVersioning, ListBucketVersions, GetObjectVersion and DeleteObjectVersion; " +
-		"where it has object lock also GetBucketObjectLockConfiguration, GetObjectRetention and PutObjectRetention"
+// permissions returns a hint that lists every permission that the target needs.
+func (t *Target) permissions() i18n.Text {
+	return i18n.Textf("the access key needs these permissions on bucket %s and its objects: ListBucket, GetObject, PutObject, DeleteObject, "+
+		"ListBucketMultipartUploads, ListMultipartUploadParts and AbortMultipartUpload; "+
+		"with versioning, also GetBucketVersioning, ListBucketVersions, GetObjectVersion and DeleteObjectVersion; "+
+		"with object lock, also GetBucketObjectLockConfiguration, GetObjectRetention and PutObjectRetention", t.bucket)
 }

@@ -13,11 +13,11 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/trust"
 )
 
-// Dial opens an SSH connection to the target's machine.
+// Dial opens an SSH connection to the target's host.
 type Dial func(ctx context.Context) (*ssh.Client, error)
 
-// WithKey dials addr (host:port) as user with the private key in keyFile, and
-// takes only a host key that knownHosts lists.
+// WithKey returns a Dial that connects to addr (host:port) as user, with the private key in
+// keyFile. It accepts only host keys listed in knownHosts.
 func WithKey(addr, user, keyFile, knownHosts string) Dial {
 	return func(ctx context.Context) (*ssh.Client, error) {
 		pem, err := os.ReadFile(keyFile)
@@ -26,12 +26,12 @@ func WithKey(addr, user, keyFile, knownHosts string) Dial {
 		}
 		signer, err := ssh.ParsePrivateKey(pem)
 		if locked := new(ssh.PassphraseMissingError); errors.As(err, &locked) {
-			return nil, i18n.Errorf("the SSH key %s has a passphrase, and backups run without a person: give this target a key of its own (`ssh-keygen -t ed25519 -N ''`)", keyFile)
+			return nil, i18n.Errorf("the SSH key %s has a passphrase, but backups run unattended: create a separate key for this target (`ssh-keygen -t ed25519 -N ''`)", keyFile)
 		}
 		if err != nil {
 			return nil, i18n.Errorf("read SSH key %s: %w", keyFile, err)
 		}
-		signers, unusable := trust.Certified(signer, keyFile, nil) // the key may do without its certificate
+		signers, unusable := trust.Certified(signer, keyFile, nil) // the key may work without its certificate
 		hosts, err := trust.Read(knownHosts)
 		if err != nil {
 			return nil, err
@@ -48,15 +48,15 @@ func WithKey(addr, user, keyFile, knownHosts string) Dial {
 			HostKeyAlgorithms: hosts.Algorithms(addr), Timeout: 10 * time.Second,
 		})
 		if err != nil {
-			_ = conn.Close() // it is given up
+			_ = conn.Close() // the handshake error is the one to report
 			return nil, errors.Join(err, unusable)
 		}
 		return ssh.NewClient(c, chans, reqs), nil
 	}
 }
 
-// keepAlive closes a connection whose server does not answer, so that nobody
-// waits for it; it ends with the connection.
+// keepAlive closes the connection if the server stops responding, so that requests do not hang. It
+// returns when the connection is closed.
 func keepAlive(conn *ssh.Client) {
 	for {
 		answered := make(chan error, 1)
@@ -69,13 +69,13 @@ func keepAlive(conn *ssh.Client) {
 			if err != nil {
 				return
 			}
-		case <-time.After(silence):
-			_ = conn.Close() // it is given up
+		case <-time.After(keepAliveTimeout):
+			_ = conn.Close() // the connection is already dead
 			return
 		}
-		time.Sleep(silence / 2)
+		time.Sleep(keepAliveTimeout / 2)
 	}
 }
 
-// silence is how long a server may say nothing.
-const silence = 30 * time.Second
+// keepAliveTimeout is how long the server may take to answer a keepalive.
+const keepAliveTimeout = 30 * time.Second

@@ -1,7 +1,6 @@
-// Package sftp is a vault's target over SFTP, on any machine with an OpenSSH
-// server. The host's key is always verified. An object is written beside its
-// place, as .NAME.partial, synced if the server can, and renamed, which in
-// SFTP never replaces a file.
+// Package sftp implements a vault target on an SFTP server, such as OpenSSH. The host key is always
+// verified. An object is written as .NAME.partial, synced if the server supports it, and renamed.
+// An SFTP rename never replaces a file.
 package sftp
 
 import (
@@ -22,7 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Target holds backups in a folder of another machine.
+// Target stores backups in a directory on another host.
 type Target struct {
 	name  string
 	root  string
@@ -36,8 +35,8 @@ type Target struct {
 
 var _ target.Target = (*Target)(nil)
 
-// New names a target in the folder root, an absolute path that exists. The
-// connection is made when it is first needed, and made again after it broke.
+// New returns a target in root, which must be an existing absolute path. It connects on first use,
+// and reconnects if the connection breaks.
 func New(name, root string, dial Dial, props target.Properties) (*Target, error) {
 	if !path.IsAbs(root) {
 		return nil, i18n.Errorf("target %s: %s is not an absolute path", name, root)
@@ -46,7 +45,7 @@ func New(name, root string, dial Dial, props target.Properties) (*Target, error)
 	return &Target{name: name, root: path.Clean(root), props: props, dial: dial}, nil
 }
 
-// Close ends the connection, if there is one.
+// Close closes the connection, if there is one.
 func (t *Target) Close() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -58,7 +57,7 @@ func (t *Target) Close() error {
 	return err
 }
 
-// client gives the connection and looks that the root is there.
+// client returns a connected client, after checking that the root directory exists.
 func (t *Target) client(ctx context.Context) (*sftp.Client, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -66,8 +65,9 @@ func (t *Target) client(ctx context.Context) (*sftp.Client, error) {
 		if _, err := t.c.Stat(t.root); err == nil {
 			return t.c, nil
 		}
-		_ = t.c.Close()   // it is given up
-		_ = t.ssh.Close() // it is given up
+		// The connection is being replaced, so errors from closing it do not matter.
+		_ = t.c.Close()
+		_ = t.ssh.Close()
 		t.c, t.ssh = nil, nil
 	}
 	conn, err := t.dial(ctx)
@@ -76,14 +76,15 @@ func (t *Target) client(ctx context.Context) (*sftp.Client, error) {
 	}
 	c, err := sftp.NewClient(conn, sftp.MaxConcurrentRequestsPerFile(inFlight))
 	if err != nil {
-		_ = conn.Close() // it is given up
+		_ = conn.Close() // the first error is the one to report
 		return nil, i18n.Errorf("start SFTP: %w", err)
 	}
 	if _, err := c.Stat(t.root); err != nil {
-		_ = c.Close()    // it is given up
-		_ = conn.Close() // it is given up
+		// The error from Stat is the one to report.
+		_ = c.Close()
+		_ = conn.Close()
 		if errors.Is(err, fs.ErrNotExist) {
-			err = i18n.Errorf("%w: the folder %s does not exist", target.ErrAbsent, t.root)
+			err = i18n.Errorf("%w: directory %s does not exist", target.ErrAbsent, t.root)
 		}
 		return nil, err
 	}
@@ -92,13 +93,13 @@ func (t *Target) client(ctx context.Context) (*sftp.Client, error) {
 	return c, nil
 }
 
-// inFlight is how many packets of 32 KiB of one file are on their way at once.
+// inFlight is the number of concurrent 32 KiB requests per file.
 const inFlight = 32
 
-// Name is the target's name.
+// Name returns the target's name.
 func (t *Target) Name() string { return t.name }
 
-// Properties are the target's labels.
+// Properties returns the target's properties.
 func (t *Target) Properties() target.Properties { return t.props }
 
 // Put writes an object; see target.Target.
@@ -122,7 +123,7 @@ func (t *Target) put(ctx context.Context, key string, r io.Reader, offset int64)
 		return err
 	}
 	part := partialPath(at)
-	if err := fill(ctx, c, part, r, offset); err != nil {
+	if err := writePartial(ctx, c, part, r, offset); err != nil {
 		return err
 	}
 	if err := c.Rename(part, at); err != nil {
@@ -134,8 +135,8 @@ func (t *Target) put(ctx context.Context, key string, r io.Reader, offset int64)
 	return nil
 }
 
-// fill writes r into the partial from offset on.
-func fill(ctx context.Context, c *sftp.Client, part string, r io.Reader, offset int64) error {
+// writePartial writes r to the partial file, starting at offset.
+func writePartial(ctx context.Context, c *sftp.Client, part string, r io.Reader, offset int64) error {
 	f, err := c.OpenFile(part, os.O_RDWR|os.O_CREATE)
 	if err != nil {
 		return err
@@ -151,9 +152,9 @@ func fill(ctx context.Context, c *sftp.Client, part string, r io.Reader, offset 
 		_, err = f.Seek(offset, io.SeekStart)
 	}
 	if err == nil {
-		// Many writes at once: what fails leaves a hole, with whole pieces behind
-		// it. The partial is cut to where the first one failed, which is the file's
-		// own offset then; the count that is given is of what was read.
+		// Writes are concurrent, so a failed one can leave a hole with valid data after it. Truncate
+		// the file at the first failure. That is the file's current offset, not the returned count,
+		// which is the number of bytes read.
 		if _, err = f.ReadFromWithConcurrency(target.WithContext(ctx, r), inFlight); err != nil {
 			whole, seekErr := f.Seek(0, io.SeekCurrent)
 			if seekErr == nil {
@@ -166,7 +167,7 @@ func fill(ctx context.Context, c *sftp.Client, part string, r io.Reader, offset 
 		err = f.Sync()
 		var status *sftp.StatusError
 		if errors.As(err, &status) && status.FxCode() == sftp.ErrSSHFxOpUnsupported {
-			err = nil // not OpenSSH: the digest that is read back has to do
+			err = nil // the server has no fsync extension; reading the data back has to suffice
 		}
 	}
 	return errors.Join(err, f.Close())
@@ -205,7 +206,7 @@ func (t *Target) open(ctx context.Context, key string) (*sftp.File, error) {
 	return f, err
 }
 
-// Stat looks at one object; see target.Target.
+// Stat describes one object; see target.Target.
 func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
 	f, err := t.open(ctx, key)
 	if err != nil {
@@ -222,7 +223,7 @@ func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
 	return target.Object{Key: key, Size: info.Size(), Modified: info.ModTime()}, nil
 }
 
-// List gives objects and partials; see target.Target.
+// List returns objects and partial uploads; see target.Target.
 func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, error) {
 	c, err := t.client(ctx)
 	if err != nil {
@@ -261,8 +262,7 @@ func (t *Target) object(at string, info fs.FileInfo) (o target.Object, ok bool) 
 	return o, target.CheckKey(o.Key) == nil
 }
 
-// Delete removes an object, its partial, and folders that are empty then; see
-// target.Target.
+// Delete removes an object, its partial file, and any directories left empty; see target.Target.
 func (t *Target) Delete(ctx context.Context, key string) error {
 	return t.wrap("delete", key, t.remove(ctx, key))
 }
@@ -293,33 +293,33 @@ const partialSuffix = ".partial"
 
 func partialPath(at string) string { return path.Join(path.Dir(at), "."+path.Base(at)+partialSuffix) }
 
-// wrap gives an error its name and what to do.
+// wrap returns err as a target.Error, with a hint if the cause is a known one.
 func (t *Target) wrap(op, key string, err error) error {
 	if err == nil {
 		return nil
 	}
 	e := &target.Error{Target: t.name, Op: op, Key: key, Err: err}
-	say := func(known error, hint string) error {
+	withHint := func(known error, hint i18n.Text) error {
 		e.Err, e.Hint = i18n.Errorf("%w: %w", known, err), hint
 		return e
 	}
 	var hostKey *knownhosts.KeyError
 	switch {
 	case errors.As(err, &hostKey):
-		return say(target.ErrDenied, "the host's key is not the one in known_hosts: find out why before you change the file")
+		return withHint(target.ErrDenied, i18n.Textf("the host key does not match known_hosts: find out why before you change that file"))
 	case strings.Contains(err.Error(), "unable to authenticate"):
-		return say(target.ErrDenied, "the server takes neither this user nor this key")
+		return withHint(target.ErrDenied, i18n.Textf("the server rejected this user or key"))
 	case errors.Is(err, fs.ErrPermission):
-		return say(target.ErrDenied, "give the SFTP user the folder "+t.root)
+		return withHint(target.ErrDenied, i18n.Textf("give the SFTP user access to the directory %s", t.root))
 	}
-	// SFTP version 3 has no code for these; OpenSSH says only "Failure".
+	// SFTP version 3 has no error code for a full disk; OpenSSH only reports "Failure".
 	if free, ok := t.free(); ok && free < 1<<20 && op == "put" {
-		return say(target.ErrFull, "free space below "+t.root+" or prune the vault")
+		return withHint(target.ErrFull, i18n.Textf("free up space in %s or prune the vault", t.root))
 	}
 	return e
 }
 
-// free asks for the bytes that are left, an extension of OpenSSH.
+// free returns the free space in bytes. It needs OpenSSH's statvfs extension.
 func (t *Target) free() (uint64, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

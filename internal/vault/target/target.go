@@ -1,14 +1,13 @@
-// Package target says what a place that holds backups can do. There is one
-// interface, with four kinds behind it (directory, S3, SFTP, removable medium)
-// and one conformance suite, targettest, that all of them pass.
+// Package target defines the interface of a storage location for backups. It has four
+// implementations (directory, S3, SFTP and removable media), which all pass the conformance suite
+// in targettest.
 //
-// Everything in a vault is written once: no object is ever replaced. That is
-// what makes object locks, several writers and "take the oldest version" safe.
+// Every object in a vault is written once and never replaced. This makes it safe to use object
+// lock, to have several writers, and to always read an object's oldest version.
 package target
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"path"
 	"strings"
@@ -17,49 +16,46 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Target is one place that holds backups. Its methods may be called at the
-// same time. Making one touches nothing: a place that is down says so in the
-// first call.
+// Target is a storage location for backups. It is safe for concurrent use. Creating a Target does
+// no I/O, so an unreachable one fails on its first use.
 type Target interface {
-	// Name is the target's name in salvor.yaml, unique in a vault.
+	// Name returns the target's name in salvor.yaml, which is unique within a vault.
 	Name() string
-	// Properties are what the operator says of the place.
+	// Properties returns the target's configured properties.
 	Properties() Properties
-	// Put writes an object whole or not at all, durably, and never replaces
-	// one: ErrExists. If it fails after Offset+n bytes, a partial may stay
-	// behind: List shows it, Delete removes it, and a Put with its size as
-	// Offset goes on there. r is read once, from Offset on. A Put with Offset
-	// zero starts anew.
+	// Put writes an object atomically and durably. It returns ErrExists if the object exists.
+	// A failed Put may leave a partial upload, which List shows and Delete removes. A Put with the
+	// partial's size as Offset resumes it, and a Put with Offset zero starts over. r supplies the
+	// data from Offset on, and is read once.
 	Put(ctx context.Context, key string, r io.Reader, o PutOptions) error
 	// Get reads length bytes from offset, or to the end if length is negative.
-	// A range past the end gives what there is. The reader may fail late.
+	// A range past the end is truncated. Errors may also surface while reading.
 	Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error)
-	// Stat looks at one whole object: ErrNotFound if it is not there.
+	// Stat describes a complete object, or returns ErrNotFound.
 	Stat(ctx context.Context, key string) (Object, error)
-	// List gives the objects whose keys begin with prefix, in no order, whole
-	// ones and partial ones. A prefix is a folder with its slash, a key, or "".
+	// List returns the complete and partial objects whose keys start with prefix, in no particular
+	// order. The prefix is a directory with a trailing slash, a key, or "".
 	List(ctx context.Context, prefix string) ([]Object, error)
-	// Delete removes an object, in all its versions, and its partial. What is
-	// not there is no error; what is locked is ErrLocked and stays.
+	// Delete removes all versions of an object and its partial upload. A missing object is not an
+	// error. A locked object is kept, and Delete returns ErrLocked.
 	Delete(ctx context.Context, key string) error
 }
 
-// Retainer is a target that can lengthen an object's lock; a lock is never
-// shortened.
+// Retainer is a target that can extend an object's lock. It never shortens one.
 type Retainer interface {
 	Retain(ctx context.Context, key string, until time.Time) error
 }
 
-// Properties are the labels that the 3-2-1 rule asks for.
+// Properties classify a target for the 3-2-1 rule.
 type Properties struct {
-	Media     string // what it is stored on: "disk", "object", "tape", …; two that differ are two media
-	Offsite   bool   // at another place than the cluster
-	Offline   bool   // out of reach of whoever owns the network
-	Absent    bool   // mostly not there: copies wait for it
-	Immutable bool   // keeps an object until its time, against its owner too
+	Media     string // the kind of storage, such as "disk", "object" or "tape"; each value counts as one medium
+	Offsite   bool   // at a different site than the cluster
+	Offline   bool   // out of reach of an attacker who controls the network
+	Absent    bool   // usually unavailable, so copies are made when it appears
+	Immutable bool   // object lock prevents deletion, even by the owner
 }
 
-// Object is one object, or what an interrupted Put left of it.
+// Object is a stored object or a partial upload.
 type Object struct {
 	Key      string
 	Size     int64 // bytes
@@ -67,62 +63,61 @@ type Object struct {
 	Partial  bool
 }
 
-// PutOptions say how an object is written.
+// PutOptions control how an object is written.
 type PutOptions struct {
-	Offset      int64     // where r begins: the size of the partial that List showed
-	RetainUntil time.Time // locked until then where the target can; zero: as the target does by itself
-	Passing     bool      // it is removed again soon: what the target locks by itself must not keep it
-	Fresh       bool      // its name was never used: a target that pays for each request need not look first
+	Offset      int64     // where r starts: the size of the partial upload, as reported by List
+	RetainUntil time.Time // when the object lock expires, if supported; zero uses the target's default
+	Passing     bool      // the object will be deleted soon, so the target's default retention must not apply
+	Fresh       bool      // the key has never been used, so the target can skip the request that checks for it
 }
 
-// What a target answers; the error around it says which target, which key and
-// what to do. An answer that is none of these is a target that is down.
+// Errors that targets return, wrapped in an Error. Any other error means that the target is down.
 var (
 	ErrNotFound = i18n.Errorf("not found")
-	ErrExists   = i18n.Errorf("exists already, and a vault never replaces")
-	ErrAbsent   = i18n.Errorf("medium is not there")
+	ErrExists   = i18n.Errorf("already exists, and vault objects are never replaced")
+	ErrAbsent   = i18n.Errorf("medium is not present")
 	ErrFull     = i18n.Errorf("no space left")
 	ErrReadOnly = i18n.Errorf("read-only")
 	ErrDenied   = i18n.Errorf("access denied")
 	ErrLocked   = i18n.Errorf("locked against deletion")
-	ErrOffset   = i18n.Errorf("no partial of that size")
+	ErrOffset   = i18n.Errorf("no partial upload of that size")
 )
 
-// Error is what every target returns.
+// Error is the error type of all targets.
 type Error struct {
 	Target, Op, Key string
-	Hint            string // what the operator can do; may be empty
+	Hint            i18n.Text // what the operator can do; may be zero
 	Err             error
 }
 
-// Error says op, key, target, cause and hint.
-func (e *Error) Error() string {
-	s := fmt.Sprintf("%s %s on target %s: %v", e.Op, e.Key, e.Target, e.Err)
-	if e.Hint != "" {
-		s += " (" + e.Hint + ")"
+// Text returns the operation, key, target and cause, followed by the hint.
+func (e *Error) Text() i18n.Text {
+	if e.Hint.IsZero() {
+		return i18n.Textf("%s %s on target %s: %v", e.Op, e.Key, e.Target, e.Err)
 	}
-	return s
+	return i18n.Textf("%s %s on target %s: %v (%s)", e.Op, e.Key, e.Target, e.Err, e.Hint)
 }
 
-// Unwrap gives the cause.
+func (e *Error) Error() string { return e.Text().String() }
+
+// Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// CheckKey refuses what is not a clean relative path of plain characters, or
-// has a folder or name that begins with a dot: those are the targets' own.
+// CheckKey returns an error unless key is a clean relative path of safe characters. No element may
+// start with a dot, because targets reserve such names for themselves.
 func CheckKey(key string) error {
 	if key == "" || len(key) > 512 || path.Clean(key) != key || path.IsAbs(key) {
-		return i18n.Errorf("%q is no key of a vault", key)
+		return i18n.Errorf("invalid object key %q", key)
 	}
 	for _, part := range strings.Split(key, "/") {
 		if part[0] == '.' || strings.Trim(part, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.+=") != "" {
-			return i18n.Errorf("%q is no key of a vault", key)
+			return i18n.Errorf("invalid object key %q", key)
 		}
 	}
 	return nil
 }
 
-// Partial gives the size of what an interrupted Put of key left, zero if
-// nothing.
+// Partial returns the size of a key's partial upload, or zero if there is none.
 func Partial(ctx context.Context, t Target, key string) (int64, error) {
 	found, err := t.List(ctx, key)
 	if err != nil {
@@ -136,7 +131,7 @@ func Partial(ctx context.Context, t Target, key string) (int64, error) {
 	return 0, nil
 }
 
-// ReadAll reads a small object whole; more than limit bytes is an error.
+// ReadAll reads a small object. It fails if the object is larger than limit bytes.
 func ReadAll(ctx context.Context, t Target, key string, limit int64) ([]byte, error) {
 	r, err := t.Get(ctx, key, 0, limit+1)
 	if err != nil {
@@ -148,12 +143,12 @@ func ReadAll(ctx context.Context, t Target, key string, limit int64) ([]byte, er
 	case err != nil:
 		return nil, i18n.Errorf("read %s on target %s: %w", key, t.Name(), err)
 	case int64(len(b)) > limit:
-		return nil, i18n.Errorf("read %s on target %s: more than %d bytes", key, t.Name(), limit)
+		return nil, i18n.Errorf("read %s on target %s: object is larger than %d bytes", key, t.Name(), limit)
 	}
 	return b, nil
 }
 
-// WithContext makes a reader that stops when ctx ends.
+// WithContext returns a reader that fails once ctx is done.
 func WithContext(ctx context.Context, r io.Reader) io.Reader { return reader{ctx, r} }
 
 type reader struct {

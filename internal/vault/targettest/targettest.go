@@ -1,4 +1,4 @@
-// Package targettest is the one suite that every kind of target passes.
+// Package targettest is the conformance suite that every kind of target must pass.
 package targettest
 
 import (
@@ -18,14 +18,13 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Run holds a kind of target to what target.Target says. fresh makes an empty
-// target; again gives another handle on the same place, as a second process
-// would have.
+// Run checks an implementation of target.Target. fresh returns an empty target, and a second handle
+// to the same storage, as another process would have.
 func Run(t *testing.T, fresh func(t *testing.T) (one, again target.Target)) {
 	for name, check := range map[string]func(*testing.T, target.Target, target.Target){
-		"put and get": putGet, "ranges": ranges, "never replaces": neverReplaces, "list": list,
-		"delete": remove, "resume": resume, "whole or invisible": wholeOrInvisible, "keys": keys,
-		"together": together, "cancelled": cancelled, "large": large,
+		"put and get": putGet, "ranges": ranges, "no overwrite": noOverwrite, "list": list,
+		"delete": remove, "resume": resume, "atomic put": atomicPut, "keys": keys,
+		"concurrent puts": concurrentPuts, "cancelled": cancelled, "large": large,
 	} {
 		t.Run(name, func(t *testing.T) {
 			one, again := fresh(t)
@@ -34,7 +33,7 @@ func Run(t *testing.T, fresh func(t *testing.T) (one, again target.Target)) {
 	}
 }
 
-// Bytes makes n bytes that do not compress, the same for the same seed.
+// Bytes returns n incompressible bytes, determined by seed.
 func Bytes(seed uint64, n int) []byte {
 	b := make([]byte, n)
 	src := rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8), byte(seed >> 16)})
@@ -58,7 +57,7 @@ func want(t *testing.T, one target.Target, key string, b []byte) {
 	defer r.Close()
 	got, err := io.ReadAll(r)
 	if err != nil || !bytes.Equal(got, b) {
-		t.Fatalf("%s: %d bytes, %v; want the %d that were put", key, len(got), err, len(b))
+		t.Fatalf("%s: got %d bytes, %v; want the %d that were put", key, len(got), err, len(b))
 	}
 	o, err := one.Stat(t.Context(), key)
 	if err != nil || o.Size != int64(len(b)) || o.Key != key || o.Partial || o.Modified.IsZero() {
@@ -84,7 +83,7 @@ func putGet(t *testing.T, one, again target.Target) {
 	wantError(t, err, target.ErrNotFound)
 	_, err = one.Get(t.Context(), "a/none", 0, -1)
 	wantError(t, err, target.ErrNotFound)
-	_, err = one.Get(t.Context(), "a/b-0", 0, -1) // a folder is no object
+	_, err = one.Get(t.Context(), "a/b-0", 0, -1) // a directory is not an object
 	if err == nil {
 		_, err = one.Stat(t.Context(), "a/b-0")
 	}
@@ -104,7 +103,7 @@ func ranges(t *testing.T, one, _ target.Target) {
 		}
 		got, err := io.ReadAll(r)
 		if err != nil || !bytes.Equal(got, b[c.from:c.to]) {
-			t.Errorf("%+v: got %d bytes, %v", c, len(got), err)
+			t.Errorf("%+v: got %d bytes, %v; want %d bytes", c, len(got), err, c.to-c.from)
 		}
 		if err := r.Close(); err != nil {
 			t.Error(err)
@@ -112,7 +111,7 @@ func ranges(t *testing.T, one, _ target.Target) {
 	}
 }
 
-func neverReplaces(t *testing.T, one, again target.Target) {
+func noOverwrite(t *testing.T, one, again target.Target) {
 	put(t, one, "a/f", []byte("first"))
 	for _, who := range []target.Target{one, again} {
 		wantError(t, who.Put(t.Context(), "a/f", bytes.NewReader([]byte("second")), target.PutOptions{}), target.ErrExists)
@@ -150,14 +149,14 @@ func list(t *testing.T, one, again target.Target) {
 	}
 	all, err := one.List(t.Context(), "a/1/f")
 	if err != nil || len(all) != 1 || all[0].Size != 5 || all[0].Modified.IsZero() {
-		t.Errorf("got %+v, %v", all, err)
+		t.Errorf("got %+v, %v; want one object of 5 bytes", all, err)
 	}
 }
 
 func remove(t *testing.T, one, again target.Target) {
 	put(t, one, "a/1/f", []byte("x"))
 	put(t, one, "a/1/f2", []byte("y"))
-	for range 2 { // again is harmless
+	for range 2 { // Delete is idempotent
 		if err := one.Delete(t.Context(), "a/1/f"); err != nil {
 			t.Fatal(err)
 		}
@@ -165,13 +164,13 @@ func remove(t *testing.T, one, again target.Target) {
 	_, err := again.Stat(t.Context(), "a/1/f")
 	wantError(t, err, target.ErrNotFound)
 	want(t, again, "a/1/f2", []byte("y"))
-	put(t, one, "a/1/f", []byte("new")) // a deleted name is free
+	put(t, one, "a/1/f", []byte("new")) // a deleted key can be reused
 	want(t, again, "a/1/f", []byte("new"))
 }
 
-// cut makes a reader of b that fails after n bytes.
-func cut(b []byte, n int) (io.Reader, error) {
-	err := errors.New("the line broke")
+// failAfter returns a reader of b that fails after n bytes, and the error that it fails with.
+func failAfter(b []byte, n int) (io.Reader, error) {
+	err := errors.New("connection lost")
 	return io.MultiReader(bytes.NewReader(b[:n]), iotest.ErrReader(err)), err
 }
 
@@ -179,11 +178,11 @@ const part = 6 << 20 // larger than the smallest part of an S3 upload
 
 func resume(t *testing.T, one, again target.Target) {
 	b := Bytes(2, 3*part)
-	r, broken := cut(b, 2*part+1000)
+	r, broken := failAfter(b, 2*part+1000)
 	wantError(t, one.Put(t.Context(), "a/f", r, target.PutOptions{}), broken)
 	size, err := target.Partial(t.Context(), again, "a/f")
 	if err != nil || size < 5<<20 || size > 2*part+1000 {
-		t.Fatalf("partial of %d bytes, %v; want what came through", size, err)
+		t.Fatalf("got a partial of %d bytes, %v; want the bytes sent before the failure", size, err)
 	}
 	wantError(t, again.Put(t.Context(), "a/f", bytes.NewReader(nil), target.PutOptions{Offset: size + 100<<20}), target.ErrOffset)
 	if err := again.Put(t.Context(), "a/f", bytes.NewReader(b[size:]), target.PutOptions{Offset: size}); err != nil {
@@ -195,9 +194,9 @@ func resume(t *testing.T, one, again target.Target) {
 	}
 }
 
-func wholeOrInvisible(t *testing.T, one, again target.Target) {
+func atomicPut(t *testing.T, one, again target.Target) {
 	b := Bytes(3, 2*part)
-	r, broken := cut(b, part+part/2)
+	r, broken := failAfter(b, part+part/2)
 	wantError(t, one.Put(t.Context(), "a/f", r, target.PutOptions{}), broken)
 	_, err := again.Stat(t.Context(), "a/f")
 	wantError(t, err, target.ErrNotFound)
@@ -212,9 +211,9 @@ func wholeOrInvisible(t *testing.T, one, again target.Target) {
 	if left := keysOf(t, one, "", true); len(left) != 0 {
 		t.Errorf("partials left: %v", left)
 	}
-	r, broken = cut(b, part+part/2)
+	r, broken = failAfter(b, part+part/2)
 	wantError(t, one.Put(t.Context(), "a/f", r, target.PutOptions{}), broken)
-	put(t, one, "a/f", b[:1000]) // offset zero starts anew
+	put(t, one, "a/f", b[:1000]) // offset zero starts over
 	want(t, again, "a/f", b[:1000])
 	if left := keysOf(t, one, "", true); len(left) != 0 {
 		t.Errorf("partials left: %v", left)
@@ -224,18 +223,18 @@ func wholeOrInvisible(t *testing.T, one, again target.Target) {
 func keys(t *testing.T, one, _ target.Target) {
 	for _, k := range []string{"", "/etc/x", "../x", "a/../x", "a//b", "a/", ".hidden", "a/.hidden", "a\x00b", "a b", "ä"} {
 		if err := one.Put(t.Context(), k, bytes.NewReader(nil), target.PutOptions{}); err == nil {
-			t.Errorf("key %q was taken", k)
+			t.Errorf("Put accepted the invalid key %q", k)
 		}
 		if _, err := one.Get(t.Context(), k, 0, -1); err == nil {
-			t.Errorf("key %q was read", k)
+			t.Errorf("Get accepted the invalid key %q", k)
 		}
 		if err := one.Delete(t.Context(), k); err == nil {
-			t.Errorf("key %q was deleted", k)
+			t.Errorf("Delete accepted the invalid key %q", k)
 		}
 	}
 }
 
-func together(t *testing.T, one, again target.Target) {
+func concurrentPuts(t *testing.T, one, again target.Target) {
 	var wg sync.WaitGroup
 	for i := range 12 {
 		wg.Go(func() {
@@ -256,7 +255,7 @@ func cancelled(t *testing.T, one, _ target.Target) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := one.Put(ctx, "a/g", bytes.NewReader(Bytes(4, 100)), target.PutOptions{}); err == nil {
-		t.Error("put went on after the context had ended")
+		t.Error("Put succeeded with a canceled context")
 	}
 	_, err := one.Stat(t.Context(), "a/g")
 	wantError(t, err, target.ErrNotFound)
@@ -268,6 +267,5 @@ func large(t *testing.T, one, again target.Target) {
 	want(t, again, "a/large.zst.age", b)
 }
 
-// onlyReader hides what a reader could do besides reading: a stream can be
-// read once.
+// onlyReader hides all methods but Read, so that the data can be read only once.
 type onlyReader struct{ io.Reader }

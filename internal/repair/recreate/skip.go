@@ -7,50 +7,51 @@ import (
 	"time"
 )
 
-// Why is a reason for which an object is left alone.
+// Why is the reason that an object is skipped.
 type Why string
 
-// The reasons; they are stable, and each has its sentence ("undelete.why.REASON").
+// The reasons. Their values are stable, and each has the message "undelete.why.REASON".
 const (
-	// WhyPassing: events, leases and endpoints are made by who they are about.
+	// WhyEphemeral is for events, leases and endpoints, which are recreated automatically.
 	WhyPassing Why = "passing"
-	// WhyNode: it belongs to a machine, whose kubelet makes it.
+	// WhyNode is for objects that belong to a node, whose kubelet creates them.
 	WhyNode Why = "node"
-	// WhyToken: a service account's token is signed for an account that is gone.
+	// WhyToken is for service account tokens, which were signed for an account that is gone.
 	WhyToken Why = "token"
-	// WhyExpired: a bootstrap token has expired, and the cluster would delete it again.
+	// WhyExpired is for expired bootstrap tokens, which the cluster would delete again.
 	WhyExpired Why = "expired"
-	// WhyChild: its controller makes it.
+	// WhyChild is for objects that their controller recreates.
 	WhyChild Why = "child"
-	// WhyMade: the control plane makes it in every namespace, or for itself.
+	// WhyAutomatic is for objects that the control plane creates in each namespace or for itself.
 	WhyMade Why = "made"
-	// WhyFinished: a job or a pod that has ended would run once more.
+	// WhyFinished is for finished Jobs and pods, which would run again.
 	WhyFinished Why = "finished"
-	// WhyCanary: Salvor made it to try the cluster after a recovery, and took it away again.
+	// WhyCanary is for the objects of the canary that Salvor creates and removes after a recovery.
 	WhyCanary Why = "canary"
-	// WhyUnreadable: its value could not be opened.
+	// WhyUnreadable is for values that could not be decrypted or decoded.
 	WhyUnreadable Why = "unreadable"
-	// WhyVolumeGone: the claim's volume is gone, and a new one would be empty.
+	// WhyVolumeGone is for a PVC whose volume is gone, so that it would get an empty one.
 	WhyVolumeGone Why = "volume-gone"
-	// WhyClaim: its claim cannot be made now, and it would make an empty one.
+	// WhyClaim is for a StatefulSet whose PVC cannot be created now, so that it would create an
+	// empty one.
 	WhyClaim Why = "claim"
-	// WhySame: it is there as it was.
+	// WhySame is for objects that already exist unchanged.
 	WhySame Why = "same"
-	// WhyExists: one of that name is there, and differs.
+	// WhyExists is for objects that already exist with different content.
 	WhyExists Why = "exists"
-	// WhyEnding: one of that name is still being deleted.
+	// WhyTerminating is for objects whose predecessor or namespace is still being deleted.
 	WhyEnding Why = "ending"
-	// WhyNotServed: this API server does not know that kind, or not that version of it.
+	// WhyNotServed is for a kind or version that the API server does not serve.
 	WhyNotServed Why = "not-served"
-	// WhyRefused: the API server refuses it, or a webhook, or a quota.
+	// WhyRefused is for objects that the API server, a webhook or a quota rejects.
 	WhyRefused Why = "refused"
 )
 
-// Left tells why an object is not to be made again, by what it is; empty when it is.
-// withChildren takes those that a controller makes, too.
+// SkipReason returns why an object should not be recreated, based only on the object itself, or ""
+// if it should be. If withChildren is true, objects that a controller creates are not skipped.
 func Left(o Object, withChildren bool) Why {
 	switch {
-	case o.is("/Event", "events.k8s.io/Event", "coordination.k8s.io/Lease"), o.is("/Endpoints") && !byHand(o.Body),
+	case o.is("/Event", "events.k8s.io/Event", "coordination.k8s.io/Lease"), o.is("/Endpoints") && !isManualEndpoints(o.Body),
 		o.is("discovery.k8s.io/EndpointSlice") && len(owners(o.Body, o.Namespace)) > 0:
 		return WhyPassing
 	case o.is("/Node", "storage.k8s.io/CSINode", "storage.k8s.io/VolumeAttachment", "storage.k8s.io/CSIStorageCapacity", "resource.k8s.io/ResourceSlice"),
@@ -60,22 +61,22 @@ func Left(o Object, withChildren bool) Why {
 		return WhyToken
 	case expiredBootstrapToken(o):
 		return WhyExpired
-	case o.is("/ConfigMap") && o.Name == "kube-root-ca.crt", o.is("networking.k8s.io/IPAddress"), givenAccount(o) && plain(o.Body),
+	case o.is("/ConfigMap") && o.Name == "kube-root-ca.crt", o.is("networking.k8s.io/IPAddress"), isDefaultAccount(o) && isUnmodifiedAccount(o.Body),
 		field(o.Body, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") != nil:
 		return WhyMade
 	case o.Namespace == "kube-system" && (field(o.Body, "metadata", "labels", "salvor-canary") != nil || strings.HasPrefix(o.Name, "salvor-canary-")):
 		return WhyCanary
 	case !withChildren && !o.Named && controlled(o):
 		return WhyChild
-	case !o.Named && ended(o):
+	case !o.Named && isFinished(o):
 		return WhyFinished
 	}
 	return ""
 }
 
-// controlled tells what one of Kubernetes' own controllers makes again from its owner.
-// What an operator has made for a custom resource is brought back: it may hold what the
-// operator would make up anew, such as passwords.
+// controlled reports whether a controller will recreate the object from its owner. Except for pods,
+// objects owned by a custom resource do not count. They may hold data that the operator would
+// generate differently, such as passwords.
 func controlled(o Object) bool {
 	return slices.ContainsFunc(owners(o.Body, o.Namespace), func(w owner) bool {
 		builtIn := slices.Contains([]string{"apps", "batch", ""}, w.Group)
@@ -83,9 +84,9 @@ func controlled(o Object) bool {
 	})
 }
 
-// byHand tells endpoints that people have written, for a service without a selector:
-// nobody makes those again.
-func byHand(endpoints map[string]any) bool {
+// isManualEndpoints reports whether Endpoints were written by a user, for a Service without a
+// selector. Nothing recreates those.
+func isManualEndpoints(endpoints map[string]any) bool {
 	writers := list(endpoints, "metadata", "managedFields")
 	return len(writers) > 0 && len(list(endpoints, "subsets")) > 0 &&
 		!slices.ContainsFunc(writers, func(w any) bool { return strings.HasPrefix(text(w, "manager"), "kube-") })
@@ -105,7 +106,7 @@ func expiredBootstrapToken(o Object) bool {
 	return err == nil && expiration.Before(time.Now())
 }
 
-func ended(o Object) bool {
+func isFinished(o Object) bool {
 	if o.is("/Pod") {
 		phase := text(o.Body, "status", "phase")
 		return phase == "Succeeded" || phase == "Failed"
@@ -115,10 +116,10 @@ func ended(o Object) bool {
 	})
 }
 
-// givenAccount tells the account that every namespace gets by itself.
-func givenAccount(o Object) bool { return o.is("/ServiceAccount") && o.Name == "default" }
+// isDefaultAccount reports whether o is the service account that every namespace gets.
+func isDefaultAccount(o Object) bool { return o.is("/ServiceAccount") && o.Name == "default" }
 
-// plain tells an account to which nobody has added anything.
-func plain(account map[string]any) bool {
+// isUnmodifiedAccount reports whether a service account has no pull secrets, labels or annotations.
+func isUnmodifiedAccount(account map[string]any) bool {
 	return account["imagePullSecrets"] == nil && field(account, "metadata", "labels") == nil && field(account, "metadata", "annotations") == nil
 }

@@ -14,7 +14,7 @@ func at(second int) time.Time { return time.Date(2026, 3, 1, 12, 0, second, 0, t
 
 // TestWhen brackets revisions by those whose time is known.
 func TestWhen(t *testing.T) {
-	c := Clock{rising([]Mark{{30, at(6)}, {10, at(2)}, {20, at(4)}, {25, at(3)}, {10, at(1)}})}
+	c := Clock{monotonic([]Mark{{30, at(6)}, {10, at(2)}, {20, at(4)}, {25, at(3)}, {10, at(1)}})}
 	if d := cmp.Diff([]Mark{{10, at(2)}, {20, at(4)}, {30, at(6)}}, c.Marks); d != "" {
 		t.Fatalf("time goes back: %s", d)
 	}

@@ -12,25 +12,24 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// Bare is a machine before anything is put back, and how the files stand to it.
+// Facts describe a host before any file is restored, and how its files compare with the backup.
 type Bare struct {
 	Hostname string `json:"hostname"`
-	// Expected are the addresses that salvor.yaml gives its etcd and API server,
-	// without those that lead to the machine itself; Has are those of them that
-	// it has.
+	// Expected are the IP addresses of the host's etcd and API server in salvor.yaml, except
+	// loopback and wildcard addresses. Has lists those that are assigned to the host.
 	Expected []string `json:"expected,omitempty"`
 	Has      []string `json:"has,omitempty"`
-	Running  []string `json:"running,omitempty"` // members whose etcd runs
-	Kubelet  string   `json:"kubelet,omitempty"` // as systemd says; see node.KubeletUnit
+	Running  []string `json:"running,omitempty"` // the members whose etcd is running
+	Kubelet  string   `json:"kubelet,omitempty"` // the state of the kubelet's systemd unit; see node.KubeletUnit
 	Files    []State  `json:"files"`
 }
 
-// Look compares files with this machine, which is the configuration's host of that name.
+// Observe compares files with those on this host, whose name in the configuration is host.
 func Look(ctx context.Context, cfg cluster.Config, host string, files []Entry) (Bare, error) {
 	var b Bare
 	var err error
 	if b.Hostname, err = os.Hostname(); err != nil {
-		return b, i18n.Errorf("ask for this machine's name: %w", err)
+		return b, i18n.Errorf("get hostname: %w", err)
 	}
 	if b.Expected, b.Has, err = addresses(cfg, host); err != nil {
 		return b, err
@@ -39,7 +38,7 @@ func Look(ctx context.Context, cfg cluster.Config, host string, files []Entry) (
 		if m.Host != host {
 			continue
 		}
-		// A unit that is not known yet is the rule here: only the process counts.
+		// Check only the process: on a reinstalled host, the unit usually does not exist yet.
 		found, err := node.Process(m)
 		if err != nil {
 			return b, err
@@ -57,8 +56,8 @@ func Look(ctx context.Context, cfg cluster.Config, host string, files []Entry) (
 	return b, err
 }
 
-// addresses gives the IP addresses that a host's members and API server have in
-// the configuration, and which of them this machine has.
+// addresses returns the configured IP addresses of a host's members and API server, and which of
+// them are assigned to this host.
 func addresses(cfg cluster.Config, name string) (expected, has []string, err error) {
 	var urls []string
 	for _, m := range cfg.Members {
@@ -71,7 +70,7 @@ func addresses(cfg cluster.Config, name string) (expected, has []string, err err
 	}
 	own, err := net.InterfaceAddrs()
 	if err != nil {
-		return nil, nil, i18n.Errorf("ask for this machine's addresses: %w", err)
+		return nil, nil, i18n.Errorf("list network addresses: %w", err)
 	}
 	for _, raw := range urls {
 		e, err := endpoint.Parse(raw)

@@ -1,4 +1,5 @@
-// Package nodehealth tells why nodes are not Ready. Silence is never taken for death.
+// Package nodehealth determines why nodes are not Ready. It never assumes that an unreachable node
+// is powered off.
 package nodehealth
 
 import (
@@ -13,69 +14,69 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
-// OutOfService is the taint by which Kubernetes takes volumes from a node at once.
+// OutOfService is the taint that makes Kubernetes detach a node's volumes immediately.
 const OutOfService = "node.kubernetes.io/out-of-service"
 
-// State is how a node is.
+// State is the state of a node.
 type State string
 
-// The states.
+// The states of a node.
 const (
-	// Ready is a node that Kubernetes calls so.
+	// Ready means that the node is reachable and Kubernetes reports it as Ready.
 	Ready State = "ready"
-	// Unseen runs and can reach the API, which does not hear its kubelet or calls it unwell.
+	// Unseen means that the host is up and not known to be cut off, but the node is not Ready.
 	Unseen State = "unseen"
-	// CutOff runs, and reaches no API server.
+	// CutOff means that the host is up but cannot reach any API server.
 	CutOff State = "cut-off"
-	// Stopped answers, and runs neither a kubelet nor a pod.
+	// Stopped means that the host responds, but runs neither a kubelet nor pods.
 	Stopped State = "stopped"
-	// Silent answers nobody: it is dead, or cut off from all who ask.
+	// Silent means that the host is unreachable. It may be down or partitioned.
 	Silent State = "silent"
-	// Dead is silent, and was fenced or called gone.
+	// Dead means that the host is unreachable and has been fenced or marked as gone.
 	Dead State = "dead"
 )
 
-// Machine is one node.
+// NodeStatus is the status of one node.
 type Machine struct {
 	Name  string `json:"name"`
 	State State  `json:"state"`
-	// Since is when it became Ready, or ceased to be.
+	// Since is when the node's Ready condition last changed.
 	Since time.Time `json:"since,omitzero"`
-	// Released tells that it has the out-of-service taint.
+	// Released is true if the node has the out-of-service taint.
 	Released bool `json:"released,omitempty"`
-	// Pods counts those that Kubernetes has there, Claims are theirs.
+	// Pods is the number of pods assigned to the node, and Claims are their PVCs.
 	Pods   int      `json:"pods"`
 	Claims []string `json:"claims,omitempty"`
-	// Address, Zone, ProviderID and Cluster API's Machine say what is to be replaced.
+	// Address, Zone, ProviderID and Machine (the Cluster API Machine) identify the host to replace.
 	Address    string `json:"address,omitempty"`
 	Zone       string `json:"zone,omitempty"`
 	ProviderID string `json:"providerID,omitempty"`
 	Machine    string `json:"machine,omitempty"`
-	// Asked tells that the machine has said what runs there.
+	// Asked is true if the host reported its running pods.
 	Asked bool `json:"asked"`
-	// Strays are pods that run there and that Kubernetes no longer has.
+	// Strays are pods that run on the host but no longer exist in Kubernetes.
 	Strays []string `json:"strays,omitempty"`
 }
 
-// Outage is how all nodes are.
+// Outage is the status of all nodes.
 type Outage struct {
 	Nodes []Machine `json:"nodes"`
-	// Together are the nodes that failed within minutes of each other, if they are a third
-	// of all. Shared is what they have in common and most others have not.
+	// Together are the nodes that failed within ten minutes of each other, if they are at least a
+	// third of all nodes. Shared are the attributes that they all have and most Ready nodes lack.
 	Together []string `json:"together,omitempty"`
 	Shared   []string `json:"shared,omitempty"`
 }
 
-// Signs are those of life, by node.
+// Signs are the signs of life, by node name.
 type Signs struct {
-	// Own are the answers of the machines that gave one.
+	// Own has the facts of the hosts that responded.
 	Own map[string]Own
-	// Heard tells that the control plane can connect to the machine, Gone that the operator
-	// has given it up.
+	// Heard is true if the control plane can connect to the host, and Gone if the operator has
+	// marked it as gone.
 	Heard, Gone map[string]bool
 }
 
-// Judge tells how the nodes are.
+// Evaluate determines the state of every node.
 func Judge(in *inventory.Inventory, s Signs) Outage {
 	o := Outage{Nodes: []Machine{}}
 	pods := map[string][]inventory.Pod{}
@@ -93,7 +94,7 @@ func Judge(in *inventory.Inventory, s Signs) Outage {
 		m.Asked, m.Strays = s.Own[n.Name].Pods.OK, slices.Sorted(maps.Values(strays))
 		o.Nodes = append(o.Nodes, m)
 	}
-	down := together(in.Nodes)
+	down := failedTogether(in.Nodes)
 	if len(down) < 2 || 3*len(down) < len(in.Nodes) {
 		return o
 	}
@@ -121,8 +122,8 @@ func (s Signs) state(n inventory.Node) State {
 	return Silent
 }
 
-// together is the largest group that ceased to be Ready within ten minutes.
-func together(all []inventory.Node) (most []inventory.Node) {
+// failedTogether returns the largest group of nodes that became NotReady within ten minutes.
+func failedTogether(all []inventory.Node) (most []inventory.Node) {
 	down := slices.DeleteFunc(slices.Clone(all), func(n inventory.Node) bool { return n.Ready })
 	slices.SortStableFunc(down, func(a, b inventory.Node) int { return a.Since.Compare(b.Since) })
 	for first, last := 0, 0; last < len(down); last++ {
@@ -137,18 +138,18 @@ func together(all []inventory.Node) (most []inventory.Node) {
 }
 
 func shared(down, all []inventory.Node) (out []string) {
-	sick, well, ready := map[string]int{}, map[string]int{}, 0
+	failed, healthy, ready := map[string]int{}, map[string]int{}, 0
 	for _, n := range down {
-		count(sick, n)
+		count(failed, n)
 	}
 	for _, n := range all {
 		if n.Ready {
-			count(well, n)
+			count(healthy, n)
 			ready++
 		}
 	}
-	for _, trait := range slices.Sorted(maps.Keys(sick)) {
-		if sick[trait] == len(down) && 2*well[trait] < ready {
+	for _, trait := range slices.Sorted(maps.Keys(failed)) {
+		if failed[trait] == len(down) && 2*healthy[trait] < ready {
 			out = append(out, trait)
 		}
 	}
@@ -168,14 +169,14 @@ func count(traits map[string]int, n inventory.Node) {
 	}
 }
 
-// Fill puts a machine's names into a hook. A kubelet chooses some of them, so that only
-// plain ones pass.
+// Fill substitutes the node's attributes into a hook command. The kubelet controls some of them, so
+// only values made of safe characters are accepted.
 func (m Machine) Fill(hook []string) ([]string, error) {
 	out, plain := slices.Clone(hook), regexp.MustCompile(`^[\w:][\w.:/@-]*$`)
 	for name, value := range map[string]string{"{node}": m.Name, "{address}": m.Address, "{zone}": m.Zone, "{providerID}": m.ProviderID} {
 		for i := range out {
 			if strings.Contains(out[i], name) && !plain.MatchString(value) {
-				return nil, i18n.Errorf("the hook wants %s, and node %s has %q there", name, m.Name, value)
+				return nil, i18n.Errorf("the hook uses %s, but its value for node %s is empty or unsafe: %q", name, m.Name, value)
 			}
 			out[i] = strings.ReplaceAll(out[i], name, value)
 		}

@@ -7,19 +7,19 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// leftAlone is how long nothing of an interrupted upload is touched.
-const leftAlone = 24 * time.Hour
+// gracePeriod is how long an interrupted upload is kept after its last write.
+const gracePeriod = 24 * time.Hour
 
-// Collected is what was removed of one interrupted backup.
+// Collected reports what was removed of one interrupted backup on one target.
 type Collected struct {
 	Backup, Target string
 	Objects        int
 	Err            error
 }
 
-// Collect removes what interrupted uploads and prunes left: parts without a
-// manifest whose lock has ended and that nothing was written to for a day, or whose
-// process is known to be gone, and the rest of what a prune began. A copy that Complete can finish stays.
+// Collect removes the leftovers of interrupted uploads and prunes. Parts without a manifest are
+// removed if their lock has expired and nothing was written for a day, or if the uploading process
+// is known to be gone. A copy that Complete can still finish is kept.
 func (v *Vault) Collect(ctx context.Context) ([]Collected, error) {
 	cat, err := v.List(ctx)
 	if err != nil {
@@ -38,7 +38,7 @@ func (v *Vault) Collect(ctx context.Context) ([]Collected, error) {
 		}
 		for id, l := range all {
 			_, alive := cat.Find(id)
-			names := v.leftovers(l, alive, func() bool { return deserted(ctx, t, id, l) })
+			names := v.leftovers(l, alive, func() bool { return uploadersGone(ctx, t, id, l) })
 			if len(names) == 0 {
 				continue
 			}
@@ -49,50 +49,53 @@ func (v *Vault) Collect(ctx context.Context) ([]Collected, error) {
 	return done, ctx.Err()
 }
 
-// leftovers lists what may go of a backup's folder, marks last. Alive: the
-// backup exists on some target. Deserted: nobody is left who uploads it.
+// leftovers returns the objects to delete from a backup's directory, with marker files last.
+// alive is true if the backup exists on any target. deserted reports whether its uploader is gone.
 func (v *Vault) leftovers(l *listing, alive bool, deserted func() bool) []string {
 	_, committed := l.objects[manifestName]
 	_, dropping := l.objects[dropName]
 	var marks, rest []string
-	ended, locked := true, false
+	expired, locked := true, false
 	newest := time.Time{}
-	look := func(name string, o target.Object) {
+	visit := func(name string, o target.Object) {
 		newest = later(newest, o.Modified)
-		if !isMark(name) {
+		if !isMarker(name) {
 			rest = append(rest, name)
 			return
 		}
 		marks = append(marks, name)
-		if ends, ok := lockEnds(name); ok {
+		if ends, ok := lockExpiry(name); ok {
 			locked = true
-			ended = ended && v.cfg.Now().After(ends)
+			expired = expired && v.cfg.Now().After(ends)
 		}
 	}
 	for name, o := range l.objects {
-		look(name, o)
+		visit(name, o)
 	}
 	for name, o := range l.partial {
 		if _, whole := l.objects[name]; !whole {
 			dropping = dropping || (name == dropName && committed)
-			look(name, o)
+			visit(name, o)
 		}
 	}
+	// An uncommitted upload is dead once it has been unlocked and idle for gracePeriod, or once its
+	// process is gone.
+	mayBeUploading := func() bool { return (!expired || v.cfg.Now().Sub(newest) < gracePeriod) && !deserted() }
 	switch {
-	case committed && !dropping && locked && ended:
-		return marks // an upload that was done
-	case committed, !dropping && !locked: // whole, Prune's to decide, or an orphan
+	case committed && !dropping && locked && expired:
+		return marks // the upload finished, and only its expired locks remain
+	case committed, !dropping && !locked: // Prune decides about committed backups, and orphans are never touched
 		return nil
 	case dropping:
 		return append(rest, marks...)
-	case alive, (!ended || v.cfg.Now().Sub(newest) < leftAlone) && !deserted():
+	case alive, mayBeUploading():
 		return nil
 	}
 	return append(rest, marks...)
 }
 
-// remove deletes objects of a backup in this order and stops at an error, so
-// that marks outlive what they mark.
+// remove deletes a backup's objects in order and stops at the first error, so that a marker file
+// is never deleted before the objects that it covers.
 func remove(ctx context.Context, t target.Target, id string, names []string) (int, error) {
 	for i, name := range names {
 		if err := t.Delete(ctx, key(id, name)); err != nil {

@@ -21,17 +21,17 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// Listen tells which of some addresses answer, by their names: true where one accepts a
-// connection, false where it refuses, which a machine that is off does not.
+// Probe connects to the named addresses. The result is true if one accepts the connection, and false
+// if it refuses, which also shows that its host is up. Addresses that do not respond are omitted.
 func Listen(ctx context.Context, addresses map[string]string) map[string]bool {
-	heard, turns := map[string]bool{}, make(chan struct{}, 256)
+	heard, slots := map[string]bool{}, make(chan struct{}, 256)
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for name, address := range addresses {
-		turns <- struct{}{}
+		slots <- struct{}{}
 		wg.Go(func() {
 			c, err := (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, "tcp", address)
-			if <-turns; err == nil {
+			if <-slots; err == nil {
 				_ = c.Close()
 			}
 			mu.Lock()
@@ -45,18 +45,18 @@ func Listen(ctx context.Context, addresses map[string]string) map[string]bool {
 	return heard
 }
 
-// Own is what a machine says of itself.
+// HostFacts is what a node's host reports about itself.
 type Own struct {
-	// Kubelet is the state of its unit.
+	// Kubelet is the state of the kubelet's systemd unit.
 	Kubelet cluster.Known[string] `json:"kubelet"`
-	// Pods are the names of those that run for the API, by uid.
+	// Pods are the names of the running pods, by UID, excluding static pods.
 	Pods cluster.Known[map[string]string] `json:"pods"`
-	// Mounted are the persistent volumes that are.
+	// Mounted are the mount points of persistent volumes.
 	Mounted    cluster.Known[[]string] `json:"mounted"`
 	ReachesAPI bool                    `json:"reachesAPI"`
 }
 
-// Look asks this machine.
+// Observe gathers the facts of this host.
 func Look(ctx context.Context, cfg cluster.Config, n cluster.Node) Own {
 	urls := []string{cfg.Kubernetes.LoadBalancer}
 	for _, server := range cfg.APIServers() {
@@ -72,7 +72,7 @@ func Look(ctx context.Context, cfg cluster.Config, n cluster.Node) Own {
 		slices.Contains(slices.Collect(maps.Values(Listen(ctx, addresses))), true)}
 }
 
-// mounted finds a kubelet's mounts of disks. Nothing unmounts them when it and its pods end.
+// mounted returns the kubelet's block device mounts. They remain after the kubelet and its pods stop.
 func mounted(table string) ([]string, error) {
 	text, err := os.ReadFile(table)
 	disks := regexp.MustCompile(`(?m)^/dev/\S+ (\S*/(?:plugins/kubernetes\.io/|volumes/kubernetes\.io~)\S+)`)
@@ -92,7 +92,7 @@ func running(ctx context.Context, n cluster.Node) (map[string]string, error) {
 	pods, err := c.Pods(ctx)
 	containers, failed := c.RunningImages(ctx)
 	out := map[string]string{}
-	for uid := range containers { // they may outlive their sandbox
+	for uid := range containers { // containers can outlive their sandbox
 		out[uid] = uid
 	}
 	for _, p := range pods {
@@ -103,23 +103,28 @@ func running(ctx context.Context, n cluster.Node) (map[string]string, error) {
 	return out, errors.Join(err, failed)
 }
 
-// Idle is nil where no pod runs on the machine and nobody starts one. Containers outlive
-// their runtime: one that does not answer proves nothing.
+// Idle returns nil if the host has no running pod, no mounted volume and no active kubelet. An
+// unresponsive container runtime is an error, because containers can outlive it.
 func (o Own) Idle() error {
 	switch {
 	case !o.Kubelet.OK || !o.Pods.OK || !o.Mounted.OK:
-		return errors.New(cmp.Or(o.Kubelet.Why, o.Pods.Why, o.Mounted.Why))
+		for _, why := range []i18n.Text{o.Kubelet.Explain(), o.Pods.Explain()} {
+			if !why.IsZero() {
+				return why.Err()
+			}
+		}
+		return o.Mounted.Explain().Err()
 	case len(o.Mounted.Value) > 0:
 		return i18n.Errorf("%s is still mounted", o.Mounted.Value[0])
 	case o.Kubelet.Value != "inactive" && o.Kubelet.Value != "failed":
 		return i18n.Errorf("its kubelet is %s", o.Kubelet.Value)
 	case len(o.Pods.Value) > 0:
-		return i18n.Errorf("%d pods run there", len(o.Pods.Value))
+		return i18n.Plural(len(o.Pods.Value), "%d pod is still running there", "%d pods are still running there").Err()
 	}
 	return nil
 }
 
-// Taint is the edit that takes a node out of service, or back into it.
+// Taint returns the edit that adds or removes a node's out-of-service taint.
 func Taint(name string, on bool) edit.Edit {
 	path := []string{"spec", "taints", "key=" + OutOfService}
 	e := edit.Edit{Op: edit.Change, Object: edit.Ref{Resource: "nodes", Name: name}, Why: i18n.New("edit.in-service"), Fields: []edit.Field{edit.Force(nil, path...)}}

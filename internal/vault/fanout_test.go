@@ -50,12 +50,12 @@ func spread(t *testing.T, text string, cfg Config, sinks ...*sink) (gone []error
 	for _, s := range sinks {
 		all = append(all, s)
 	}
-	f := v.newFan(t.Context(), "part", all, time.Time{})
+	f := v.newFanout(t.Context(), "part", all, time.Time{})
 	if _, err = io.WriteString(f, text); err == nil {
 		err = f.finish()
 	}
-	for _, d := range f.feeds {
-		gone = append(gone, d.gone)
+	for _, d := range f.uploads {
+		gone = append(gone, d.dropped)
 	}
 	f.abort(nil)
 	return gone, err
@@ -126,7 +126,7 @@ func TestWhoShowsLifeIsNotGivenUp(t *testing.T) {
 		v := &Vault{cfg: Config{Quiet: time.Minute}}
 		ctx, alive, end := v.watch(t.Context())
 		defer end()
-		r := beating{strings.NewReader("ab"), alive}
+		r := heartbeatReader{strings.NewReader("ab"), alive}
 		for i, lives := range []bool{true, true, false} { // the third read gives nothing
 			_, _ = r.Read(make([]byte, 1))
 			if time.Sleep(40 * time.Second); (ctx.Err() == nil) != lives {

@@ -1,6 +1,6 @@
-// Package rotate works out the files of all machines for another CA or service-account key.
-// Since every machine must get the same, keys pass through the coordinator's memory, as
-// they do for a backup. It changes no file of a cluster.
+// Package rotate computes the files that each host needs for a new CA or service account key. All
+// hosts must get the same keys, so these pass through the coordinator's memory, as they do for a
+// backup. The package does not modify the cluster's files.
 package rotate
 
 import (
@@ -21,41 +21,42 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// Machine is what one holds of a cluster's trust.
+// HostFiles are one host's certificates, keys and kubeconfigs.
 type Machine struct {
 	Host  string        `json:"host"`
 	At    time.Time     `json:"at"`
 	Files []bundle.File `json:"files"`
-	// CA is the file by which its API server knows clients, SAKey signs tokens and SAPub
-	// checks them. Manifest is the controller manager's.
+	// CA is the path of the API server's client CA. SAKey signs service account tokens, and SAPub
+	// verifies them. Manifest is the controller manager's static pod manifest.
 	CA       string `json:"ca,omitempty"`
 	SAKey    string `json:"saKey,omitempty"`
 	SAPub    string `json:"saPub,omitempty"`
 	Manifest string `json:"manifest,omitempty"`
-	// EtcdCAs are the files that its etcd trusts.
+	// EtcdCAs are the CA files that the host's etcd trusts.
 	EtcdCAs []string `json:"etcdCAs,omitempty"`
-	// HasKeys tells a control plane that has some left.
+	// HasKeys is true if the host still has the cluster CA's key or the service account key.
 	HasKeys bool `json:"hasKeys,omitempty"`
-	// ChecksKubelets tells an API server that does, by CAs which it reads at its start.
+	// ChecksKubelets is true if the API server verifies kubelet certificates. It reads that CA
+	// only at startup.
 	ChecksKubelets bool `json:"checksKubelets,omitempty"`
-	// Missing are files that its API server is told to read, and that nobody can make anew.
+	// Missing are the files that the API server is configured to read and that cannot be regenerated.
 	Missing []string `json:"missing,omitempty"`
 
 	changed []string
 }
 
-// Collect reads them on this machine.
+// Collect reads the files on this host.
 func Collect(ctx context.Context, cfg cluster.Config, name string) (*Machine, error) {
 	n, _ := cfg.Node(name)
 	list := certs.Read(ctx, cfg, name, "")
 	m := &Machine{Host: name, At: list.At, Manifest: n.ControllerManager.StaticPod}
 	if i := slices.IndexFunc(list.Unread, func(u certs.Unread) bool { return u.Denied }); i >= 0 {
-		return nil, i18n.Errorf("%s: %s", list.Unread[i].Path, list.Unread[i].Why)
+		return nil, i18n.Errorf("%s: %s", list.Unread[i].Path, list.Unread[i].Explain())
 	}
-	paths, err := m.named(n)
+	paths, err := m.extraPaths(n)
 	for _, c := range list.Certificates {
 		if strings.HasPrefix(c.Source, "/home/") && len(c.Users) == 0 {
-			continue // who keeps access is the operator's to say
+			continue // the operator decides which users keep their access
 		}
 		paths = append(paths, c.Place(), c.Key)
 		if c.CA() && slices.ContainsFunc(c.Users, func(u certs.User) bool { return u.Program == "etcd" }) {
@@ -68,8 +69,8 @@ func Collect(ctx context.Context, cfg cluster.Config, name string) (*Machine, er
 	return m, err
 }
 
-// named are the files of a node that hold no certificate of their own.
-func (m *Machine) named(n cluster.Node) ([]string, error) {
+// extraPaths returns the node's files that the certificate list may not include.
+func (m *Machine) extraPaths(n cluster.Node) ([]string, error) {
 	if n.Host == "" {
 		return nil, nil
 	}
@@ -86,7 +87,7 @@ func (m *Machine) named(n cluster.Node) ([]string, error) {
 	return append(paths, m.SAKey, m.SAPub), err
 }
 
-// resolved is empty for what does not exist.
+// resolved returns a path with symbolic links resolved, or "" if it does not exist.
 func resolved(path string) string {
 	if to, err := filepath.EvalSymlinks(path); err == nil && path != "" {
 		return to
@@ -118,7 +119,7 @@ func (m *Machine) file(path string) *bundle.File {
 	return &bundle.File{}
 }
 
-// set gives a file another content; a new one is for the owner of the machine's keys alone.
+// set replaces a file's content. A new file gets mode 0600 and the service account key's owner.
 func (m *Machine) set(path string, data []byte) {
 	if like := m.file(m.SAKey); m.file(path).Path == "" {
 		m.Files = append(m.Files, bundle.File{Path: path, Mode: 0o600, UID: like.UID, GID: like.GID})
@@ -130,10 +131,10 @@ func (m *Machine) set(path string, data []byte) {
 	f.Data = data
 }
 
-// Stage are the files that change at one time, by host and in their order.
+// Stage is the files that change together, by host, in the order in which to write them.
 type Stage map[string][]bundle.File
 
-// stage makes a change on all machines.
+// stage applies a change to all hosts and returns the files that it modified.
 func stage(all []*Machine, change func(*Machine) error) (Stage, error) {
 	s := Stage{}
 	for _, m := range all {

@@ -6,11 +6,10 @@ import (
 	"sync"
 )
 
-// ahead reads a stream in a goroutine of its own, some blocks ahead of its
-// reader, so that decrypting, unpacking and digesting run side by side. The
-// stream must end soon after whatever it reads from was closed: Close waits for
-// the goroutine.
-type ahead struct {
+// readAhead reads a stream in its own goroutine, a few blocks ahead of the consumer, so that
+// decryption, decompression and hashing run in parallel. Close waits for the goroutine, so reads
+// from the stream must return soon after its source is closed.
+type readAhead struct {
 	full chan block
 	free chan []byte
 	stop chan struct{}
@@ -21,7 +20,7 @@ type ahead struct {
 }
 
 type block struct {
-	buf []byte // to be given back
+	buf []byte // returned to the free list once consumed
 	n   int
 	err error
 }
@@ -31,8 +30,8 @@ const (
 	aheadBlocks = 4
 )
 
-func newAhead(r io.Reader) *ahead {
-	a := &ahead{full: make(chan block, aheadBlocks), free: make(chan []byte, aheadBlocks), stop: make(chan struct{}), done: make(chan struct{})}
+func newReadAhead(r io.Reader) *readAhead {
+	a := &readAhead{full: make(chan block, aheadBlocks), free: make(chan []byte, aheadBlocks), stop: make(chan struct{}), done: make(chan struct{})}
 	for range aheadBlocks {
 		a.free <- make([]byte, aheadBlock)
 	}
@@ -40,7 +39,7 @@ func newAhead(r io.Reader) *ahead {
 	return a
 }
 
-func (a *ahead) fill(r io.Reader) {
+func (a *readAhead) fill(r io.Reader) {
 	defer close(a.done)
 	for {
 		var buf []byte
@@ -55,15 +54,15 @@ func (a *ahead) fill(r io.Reader) {
 			m, err = r.Read(buf[n:])
 			n += m
 		}
-		a.full <- block{buf, n, err} // there is room for all blocks
+		a.full <- block{buf, n, err} // never blocks: the channel has capacity for all blocks
 		if err != nil {
 			return
 		}
 	}
 }
 
-// Read gives what was read ahead, and the stream's error in its place.
-func (a *ahead) Read(p []byte) (int, error) {
+// Read returns the buffered data, and then the stream's error.
+func (a *readAhead) Read(p []byte) (int, error) {
 	if err := a.next(); err != nil {
 		return 0, err
 	}
@@ -72,8 +71,8 @@ func (a *ahead) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// next makes sure that rest holds something, or gives the stream's error.
-func (a *ahead) next() error {
+// next fills rest if it is empty, or returns the stream's error.
+func (a *readAhead) next() error {
 	for len(a.rest) == 0 {
 		if a.cur.err != nil {
 			return a.cur.err
@@ -91,8 +90,8 @@ func (a *ahead) next() error {
 	return nil
 }
 
-// WriteTo gives the blocks away as they are: what Read would copy once more.
-func (a *ahead) WriteTo(w io.Writer) (int64, error) {
+// WriteTo writes the blocks directly to w, which saves the copy that Read makes.
+func (a *readAhead) WriteTo(w io.Writer) (int64, error) {
 	total := int64(0)
 	for {
 		if len(a.rest) > 0 {
@@ -113,8 +112,8 @@ func (a *ahead) WriteTo(w io.Writer) (int64, error) {
 	}
 }
 
-// Close ends the reading.
-func (a *ahead) Close() error {
+// Close stops the goroutine and waits for it.
+func (a *readAhead) Close() error {
 	a.once.Do(func() { close(a.stop) })
 	<-a.done
 	return nil

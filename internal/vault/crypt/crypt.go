@@ -1,5 +1,5 @@
-// Package crypt compresses and encrypts a backup's parts as they stream by:
-// zstd, then age, so that the standard programs age and zstd open them.
+// Package crypt compresses and encrypts a backup's parts as streams. It applies zstd and then age,
+// so that the standard age and zstd tools can read the result.
 package crypt
 
 import (
@@ -19,13 +19,13 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// Recipient is somebody who can open a backup.
+// Recipient is a public key or passphrase that a backup is encrypted for.
 type Recipient struct {
 	age.Recipient
-	Fingerprint string // names the recipient in a manifest without giving it away
+	Fingerprint string // identifies the recipient in a manifest without revealing it
 }
 
-// ParseRecipient reads an age recipient (age1…) or an SSH public key
+// ParseRecipient parses an age recipient (age1…) or an SSH public key
 // (ssh-ed25519, ssh-rsa).
 func ParseRecipient(s string) (Recipient, error) {
 	s = strings.TrimSpace(s)
@@ -41,13 +41,13 @@ func ParseRecipient(s string) (Recipient, error) {
 		}
 	}
 	if err != nil {
-		return Recipient{}, i18n.Errorf("read recipient: %w", err)
+		return Recipient{}, i18n.Errorf("parse recipient: %w", err)
 	}
 	return r, nil
 }
 
-// Passphrase makes a recipient of a passphrase; age allows no other beside it.
-// Opening it takes about a second, on purpose.
+// Passphrase returns a recipient for a passphrase. age requires it to be the only recipient.
+// Decryption deliberately takes about a second.
 func Passphrase(text string) (Recipient, error) {
 	r, err := age.NewScryptRecipient(text)
 	if err != nil {
@@ -56,24 +56,23 @@ func Passphrase(text string) (Recipient, error) {
 	return Recipient{Recipient: r, Fingerprint: "passphrase"}, nil
 }
 
-// ParseIdentities reads the keys of an age identity file or an SSH private
-// key.
+// ParseIdentities parses an age identity file or an SSH private key.
 func ParseIdentities(b []byte) ([]age.Identity, error) {
 	if bytes.Contains(b, []byte("-----BEGIN")) {
 		id, err := agessh.ParseIdentity(b)
 		if err != nil {
-			return nil, i18n.Errorf("read identity: %w", err)
+			return nil, i18n.Errorf("parse identity: %w", err)
 		}
 		return []age.Identity{id}, nil
 	}
 	ids, err := age.ParseIdentities(bytes.NewReader(b))
 	if err != nil {
-		return nil, i18n.Errorf("read identity: %w", err)
+		return nil, i18n.Errorf("parse identity: %w", err)
 	}
 	return ids, nil
 }
 
-// PassphraseIdentity opens what Passphrase sealed.
+// PassphraseIdentity returns the identity that decrypts data encrypted for Passphrase(text).
 func PassphraseIdentity(text string) (age.Identity, error) {
 	id, err := age.NewScryptIdentity(text)
 	if err != nil {
@@ -82,7 +81,7 @@ func PassphraseIdentity(text string) (age.Identity, error) {
 	return id, nil
 }
 
-// Fingerprints names the recipients.
+// Fingerprints returns the fingerprints of the recipients.
 func Fingerprints(rs []Recipient) []string {
 	var all []string
 	for _, r := range rs {
@@ -91,17 +90,16 @@ func Fingerprints(rs []Recipient) []string {
 	return all
 }
 
-// Writer seals what is written into it.
+// Writer compresses and encrypts a stream.
 type Writer struct {
 	plain  sum
 	sealed *sum
 	zstd   *zstd.Encoder
-	age    io.WriteCloser // nil: not encrypted
+	age    io.WriteCloser // nil if the stream is not encrypted
 }
 
-// NewWriter seals into dst. Without recipients the data is compressed only:
-// the caller has asked for that explicitly. Close ends the sealed stream, not
-// dst.
+// NewWriter returns a Writer that writes to dst. Without recipients the data is only compressed;
+// the caller must make sure that this is intended. Close ends the stream but does not close dst.
 func NewWriter(dst io.Writer, recipients []Recipient) (*Writer, error) {
 	w := &Writer{plain: newSum(io.Discard)}
 	sealed := newSum(dst)
@@ -114,21 +112,20 @@ func NewWriter(dst io.Writer, recipients []Recipient) (*Writer, error) {
 		}
 		a, err := age.Encrypt(w.sealed, list...)
 		if err != nil {
-			return nil, i18n.Errorf("seal: %w", err)
+			return nil, i18n.Errorf("encrypt: %w", err)
 		}
 		w.age, inner = a, a
 	}
-	// Two workers and a window of 4 MiB: bounded memory, and zstd -d opens it
-	// without --long.
+	// Two workers and a 4 MiB window keep memory bounded, and zstd -d works without --long.
 	z, err := zstd.NewWriter(inner, zstd.WithEncoderConcurrency(2), zstd.WithWindowSize(4<<20), zstd.WithEncoderCRC(true))
 	if err != nil {
-		return nil, i18n.Errorf("seal: %w", err)
+		return nil, i18n.Errorf("encrypt: %w", err)
 	}
 	w.zstd = z
 	return w, nil
 }
 
-// Write seals p.
+// Write compresses and encrypts p.
 func (w *Writer) Write(p []byte) (int, error) {
 	if _, err := w.plain.Write(p); err != nil {
 		return 0, err
@@ -136,7 +133,7 @@ func (w *Writer) Write(p []byte) (int, error) {
 	return w.zstd.Write(p)
 }
 
-// Close ends the stream; digests and sizes are final after it.
+// Close ends the stream. The digests are final only after Close.
 func (w *Writer) Close() error {
 	err := w.zstd.Close()
 	if w.age != nil {
@@ -145,13 +142,13 @@ func (w *Writer) Close() error {
 	return err
 }
 
-// Plain is the digest of what went in.
+// Plain returns the digest of the input.
 func (w *Writer) Plain() catalog.Digest { return w.plain.digest() }
 
-// Sealed is the digest of what came out.
+// Sealed returns the digest of the compressed and encrypted output.
 func (w *Writer) Sealed() catalog.Digest { return w.sealed.digest() }
 
-// Encoding lists what was done, in order.
+// Encoding returns the transformations in the order they were applied.
 func (w *Writer) Encoding() []string {
 	if w.age == nil {
 		return []string{"zstd"}
@@ -159,12 +156,12 @@ func (w *Writer) Encoding() []string {
 	return []string{"zstd", "age"}
 }
 
-// ErrKey means that none of the identities opens the data.
-var ErrKey = i18n.Errorf("none of the keys opens this backup")
+// ErrKey means that none of the identities can decrypt the data.
+var ErrKey = i18n.Errorf("none of the keys can decrypt this backup")
 
-// NewReader opens a part. Size and digest of the plain data are checked at its
-// end: whoever has not read to io.EOF has not got verified data. Close src
-// before the reader: the reader's Close waits for goroutines that read from src.
+// NewReader returns a reader for a part's plaintext. The size and digest are checked at the end,
+// so the data is only verified once Read has returned io.EOF. Close src before the reader, whose
+// Close waits for goroutines that read from src.
 func NewReader(src io.Reader, part catalog.Part, identities []age.Identity) (io.ReadCloser, error) {
 	opened, err := Unverified(src, part, identities)
 	if err != nil {
@@ -174,9 +171,9 @@ func NewReader(src io.Reader, part catalog.Part, identities []age.Identity) (io.
 	return &reader{src: opened, part: part, sum: &sum}, nil
 }
 
-// Unverified is NewReader for who digests the plain data in any case: he has to
-// compare what came with part.Plain himself, and to believe nothing before.
-// The stream is an io.WriterTo, too, which copies less than reading does.
+// Unverified is like NewReader, for callers that hash the plaintext anyway. The caller must compare
+// the result with part.Plain before it trusts any of the data. The stream implements io.WriterTo,
+// which copies less than Read.
 func Unverified(src io.Reader, part catalog.Part, identities []age.Identity) (Stream, error) {
 	var close closers
 	fail := func(err error) (Stream, error) { return nil, errors.Join(err, close.Close()) }
@@ -186,39 +183,39 @@ func Unverified(src io.Reader, part catalog.Part, identities []age.Identity) (St
 			opened, err := age.Decrypt(src, identities...)
 			var none *age.NoIdentityMatchError
 			if errors.As(err, &none) || len(identities) == 0 {
-				return fail(i18n.Errorf("open %s: %w: take the identity that belongs to a recipient of the manifest", part.Name, ErrKey))
+				return fail(i18n.Errorf("decrypt %s: %w: use the private key of a recipient listed in the manifest", part.Name, ErrKey))
 			}
 			if err != nil {
-				return fail(i18n.Errorf("open %s: %w", part.Name, err))
+				return fail(i18n.Errorf("decrypt %s: %w", part.Name, err))
 			}
-			a := newAhead(opened)
+			a := newReadAhead(opened)
 			src, close = a, append(close, a)
 		case "zstd":
-			// Its own checksum is passed over: the digest of the plain data says more.
+			// Skip zstd's checksum: the digest of the plaintext is a stronger check.
 			z, err := zstd.NewReader(src, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(64<<20), zstd.IgnoreChecksum(true))
 			if err != nil {
-				return fail(i18n.Errorf("open %s: %w", part.Name, err))
+				return fail(i18n.Errorf("decompress %s: %w", part.Name, err))
 			}
-			a := newAhead(z)
+			a := newReadAhead(z)
 			src, close = a, append(close, a, z.IOReadCloser())
 		default:
-			return fail(i18n.Errorf("open %s: encoding %q is unknown, take a newer salvor", part.Name, part.Encoding[i]))
+			return fail(i18n.Errorf("open %s: unknown encoding %q; upgrade salvor", part.Name, part.Encoding[i]))
 		}
 	}
 	if len(close) == 0 {
-		a := newAhead(src)
+		a := newReadAhead(src)
 		src, close = a, append(close, a)
 	}
 	return &unverified{src: src, close: close, name: part.Name}, nil
 }
 
-// Stream is a part's plain data.
+// Stream is a part's plaintext.
 type Stream interface {
 	io.ReadCloser
 	io.WriterTo
 }
 
-// unverified names the part in errors.
+// unverified is a Stream that adds the part's name to errors.
 type unverified struct {
 	src   io.Reader
 	close closers
@@ -231,7 +228,7 @@ func (u *unverified) Read(p []byte) (int, error) {
 }
 
 func (u *unverified) WriteTo(w io.Writer) (int64, error) {
-	n, err := io.Copy(w, u.src) // an ahead writes itself
+	n, err := io.Copy(w, u.src) // uses readAhead.WriteTo
 	return n, u.explain(err)
 }
 
@@ -244,14 +241,14 @@ func (u *unverified) explain(err error) error {
 
 func (u *unverified) Close() error { return u.close.Close() }
 
-// reader digests what is read.
+// reader hashes the plaintext and verifies it at EOF.
 type reader struct {
 	src  io.ReadCloser
 	part catalog.Part
 	sum  *sum
 }
 
-// closers are closed in the order in which data passes them.
+// closers are closed in the order in which data flows through them.
 type closers []io.Closer
 
 func (c closers) Close() error {
@@ -262,18 +259,18 @@ func (c closers) Close() error {
 	return errors.Join(errs...)
 }
 
-// ErrDigest means that data opened well and is not what the manifest says.
-var ErrDigest = i18n.Errorf("data is not what the manifest says")
+// ErrDigest means that the data was decrypted but does not match the manifest's digest.
+var ErrDigest = i18n.Errorf("data does not match the manifest")
 
 func (r *reader) Read(p []byte) (int, error) {
 	n, err := r.src.Read(p)
-	_, _ = r.sum.Write(p[:n]) // into io.Discard
+	_, _ = r.sum.Write(p[:n]) // cannot fail: it writes to io.Discard
 	if r.sum.n > r.part.Plain.Size {
 		return 0, i18n.Errorf("read %s: %w: longer than %d bytes", r.part.Name, ErrDigest, r.part.Plain.Size)
 	}
 	if errors.Is(err, io.EOF) {
 		if got := r.sum.digest(); got != r.part.Plain {
-			return n, i18n.Errorf("read %s: %w: %d bytes with SHA-256 %s", r.part.Name, ErrDigest, got.Size, got.SHA256)
+			return n, i18n.Errorf("read %s: %w: got %d bytes with SHA-256 %s", r.part.Name, ErrDigest, got.Size, got.SHA256)
 		}
 		return n, io.EOF
 	}
@@ -282,7 +279,7 @@ func (r *reader) Read(p []byte) (int, error) {
 
 func (r *reader) Close() error { return r.src.Close() }
 
-// sum counts and digests what passes.
+// sum is a writer that counts and hashes the bytes that it forwards.
 type sum struct {
 	dst io.Writer
 	h   hash.Hash

@@ -10,59 +10,59 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Objectives are what salvor.yaml asks of a vault. A zero asks nothing.
+// Objectives are the backup objectives in salvor.yaml. A zero value is not checked.
 type Objectives struct {
 	Copies     int           `json:"copies"`
 	Media      int           `json:"media"`
 	Offsite    int           `json:"offsite"`
 	Offline    int           `json:"offline"`
 	Immutable  int           `json:"immutable"`
-	RPO        time.Duration `json:"rpo"`         // age of the newest backup
-	ProofAge   time.Duration `json:"proof_age"`   // age of the newest proven backup
-	OfflineAge time.Duration `json:"offline_age"` // age of the newest backup with an offline copy
-	// ProofLevel is the level of `salvor snapshot check` from which on a proof counts.
+	RPO        time.Duration `json:"rpo"`         // the maximum age of the newest backup
+	ProofAge   time.Duration `json:"proof_age"`   // the maximum age of the newest proven backup
+	OfflineAge time.Duration `json:"offline_age"` // the maximum age of the newest backup with an offline copy
+	// ProofLevel is the lowest level of `salvor snapshot check` that counts as a proof.
 	ProofLevel int `json:"proof_level"`
 }
 
-// ThreeTwoOne is the rule: three copies on two media, one offline; and one
-// offsite, as the rule is usually read today.
+// ThreeTwoOne returns the objectives of the 3-2-1 rule: three copies on two kinds of media, one of
+// them offline. It also requires one offsite copy, as the rule is usually read today.
 func ThreeTwoOne() Objectives {
 	return Objectives{Copies: 3, Media: 2, Offsite: 1, Offline: 1, RPO: time.Hour, ProofAge: 2 * day, OfflineAge: 8 * day, ProofLevel: 4}
 }
 
-// Place is a target as far as judging needs it.
+// TargetInfo is what Evaluate needs to know about a target.
 type Place struct {
 	Name       string
 	Properties target.Properties
-	Down       bool // it does not answer, and is not one that is mostly absent
+	Down       bool // unreachable, and not a removable target
 }
 
-// Standing is how one backup stands.
+// BackupStatus describes the copies of one backup.
 type Standing struct {
-	Backup    string         `json:"backup,omitempty"` // empty: there is none
+	Backup    string         `json:"backup,omitempty"` // the backup's ID; empty if there is no such backup
 	Created   time.Time      `json:"created,omitzero"`
 	Age       time.Duration  `json:"age_ns"` // never negative
-	Copies    []string       `json:"copies"` // whole ones, "target" or "target/medium"
+	Copies    []string       `json:"copies"` // the complete copies, as "target" or "target/medium"
 	Media     []string       `json:"media"`
 	Offsite   int            `json:"offsite"`
 	Offline   int            `json:"offline"`
-	Immutable int            `json:"immutable"` // under a lock now
-	Missing   []catalog.Note `json:"missing"`   // against the objectives
+	Immutable int            `json:"immutable"` // the number of copies currently under object lock
+	Missing   []catalog.Note `json:"missing"`   // the objectives that this backup does not meet
 }
 
-// Status is how a cluster's backups stand.
+// Status reports whether a cluster's backups meet the objectives.
 type Status struct {
 	Cluster     catalog.Cluster `json:"cluster"`
 	Newest      Standing        `json:"newest"`
-	Proven      Standing        `json:"proven"`       // the newest proven one
-	LastOffline Standing        `json:"last_offline"` // the newest with an offline copy
-	// Lacks is what the vault as a whole lacks. Of a target that does not answer the
-	// arguments have the reason as "why", and "unprepared" where that is it.
+	Proven      Standing        `json:"proven"`       // the newest proven backup
+	LastOffline Standing        `json:"last_offline"` // the newest backup with an offline copy
+	// Lacks lists the problems of the vault as a whole. For an unreachable target, the argument
+	// "why" has the reason, and "unprepared" is set if the target has not been initialized.
 	Lacks []catalog.Note `json:"lacks"`
 	OK    bool           `json:"ok"`
 }
 
-// What can be missing. Args: have, want; age, limit; target.
+// Codes of unmet objectives. Their arguments are have and want, age and limit, or target.
 const (
 	LackBackup     Code = "no-backup"
 	LackProven     Code = "no-proven-backup"
@@ -79,9 +79,8 @@ const (
 	LackProof      Code = "last-proof-failed"
 )
 
-// Judge holds the backups of each cluster against the objectives, the cluster
-// with the newest backup first. Without any backup it gives one status that
-// says so.
+// Evaluate compares each cluster's backups with the objectives. The cluster with the newest backup
+// comes first. If there are no backups, it returns a single status that reports this.
 func Judge(all []catalog.Entry, places []Place, o Objectives, now time.Time) []Status {
 	sorted := append([]catalog.Entry(nil), all...)
 	sort.SliceStable(sorted, func(i, j int) bool { return catalog.Newer(sorted[i].Manifest, sorted[j].Manifest) })
@@ -99,12 +98,12 @@ func Judge(all []catalog.Entry, places []Place, o Objectives, now time.Time) []S
 	}
 	var result []Status
 	for _, k := range order {
-		result = append(result, judge(clusters[k], places, o, now))
+		result = append(result, evaluateCluster(clusters[k], places, o, now))
 	}
 	return result
 }
 
-func judge(entries []catalog.Entry, places []Place, o Objectives, now time.Time) Status {
+func evaluateCluster(entries []catalog.Entry, places []Place, o Objectives, now time.Time) Status {
 	var s Status
 	s.Newest, s.Proven, s.LastOffline = empty(), empty(), empty()
 	for _, p := range places {
@@ -118,7 +117,7 @@ func judge(entries []catalog.Entry, places []Place, o Objectives, now time.Time)
 		return s
 	}
 	s.Cluster = newest.Manifest.Cluster
-	s.Newest = stand(newest, places, o, now)
+	s.Newest = backupStatus(newest, places, o, now)
 	s.age(o.RPO, s.Newest, LackFresh)
 	if newest.Manifest.Created.After(now) {
 		s.Lacks = append(s.Lacks, note(LackClock, "backup", newest.Manifest.ID))
@@ -127,18 +126,18 @@ func judge(entries []catalog.Entry, places []Place, o Objectives, now time.Time)
 		s.Lacks = append(s.Lacks, note(LackProof, "backup", newest.Manifest.ID, "when", last.When.UTC().Format(time.RFC3339)))
 	}
 	if proven, _, ok := lastProven(entries, o.ProofLevel); ok {
-		s.Proven = stand(proven, places, o, now)
+		s.Proven = backupStatus(proven, places, o, now)
 		s.age(o.ProofAge, s.Proven, LackProofFresh)
 	} else {
 		s.Lacks = append(s.Lacks, note(LackProven))
 	}
-	offline, ok := first(entries, func(e catalog.Entry) bool { return stand(e, places, o, now).Offline > 0 })
+	offline, ok := first(entries, func(e catalog.Entry) bool { return backupStatus(e, places, o, now).Offline > 0 })
 	if ok {
-		s.LastOffline = stand(offline, places, o, now)
+		s.LastOffline = backupStatus(offline, places, o, now)
 		s.age(o.OfflineAge, s.LastOffline, LackOfflineAge)
 	}
-	// An offline copy comes late by its nature: its age is judged above, and the
-	// newest backup is not blamed for waiting, if there is one at all.
+	// Offline copies are made with a delay, and their age was checked above. So as long as one
+	// exists, the newest backup does not need its own yet.
 	if ok && o.OfflineAge > 0 {
 		s.Newest.Missing = without(s.Newest.Missing, LackOffline)
 	}
@@ -188,9 +187,9 @@ func without(all []catalog.Note, code Code) []catalog.Note {
 	return kept
 }
 
-// stand counts a backup's whole copies. Two media of one target, two tapes,
-// are two copies.
-func stand(e catalog.Entry, places []Place, o Objectives, now time.Time) Standing {
+// backupStatus counts a backup's complete copies. Two media of one target, such as two tapes,
+// count as two copies.
+func backupStatus(e catalog.Entry, places []Place, o Objectives, now time.Time) Standing {
 	s := empty()
 	s.Backup, s.Created, s.Age = e.Manifest.ID, e.Manifest.Created, max(0, now.Sub(e.Manifest.Created))
 	props := map[string]target.Properties{}

@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// documents reads proofs, holds and receipts; one that lies on several targets
-// counts once.
+// documents adds a backup's proofs, holds and receipts to its entry. A document stored on several
+// targets is added once.
 func (b *builder) documents(t, id string, l *listing) {
 	row := b.rows[id]
 	if row == nil {
@@ -29,7 +29,7 @@ func (b *builder) documents(t, id string, l *listing) {
 		switch doc := l.docs[name]; {
 		case l.errs[name] != nil:
 			err = l.errs[name]
-		case b.cat.believes(id, name, doc): // it came from another target, and is in the row
+		case b.cat.alreadyVerified(id, name, doc): // already added from another target
 		case strings.HasPrefix(name, proofPrefix):
 			row.Proofs, err = merge(row.Proofs, catalog.KindProof, doc, b.keys, func(p catalog.Proof) string { return p.Backup }, id)
 		case strings.HasPrefix(name, holdPrefix):
@@ -40,7 +40,7 @@ func (b *builder) documents(t, id string, l *listing) {
 		if name == manifestName {
 			continue
 		}
-		b.cat.note(id, name, t, l.docs[name], err)
+		b.cat.recordDocument(id, name, t, l.docs[name], err)
 		if err != nil {
 			b.problem(DocumentBad, t, id, name, err)
 		}
@@ -54,7 +54,7 @@ func (b *builder) receipts(row *catalog.Entry, doc []byte, id string) error {
 	}
 	for _, r := range list {
 		if r.Backup != id {
-			return i18n.Errorf("it is a receipt of backup %s", r.Backup)
+			return i18n.Errorf("the receipt belongs to backup %s", r.Backup)
 		}
 		if !containsReceipt(row.Receipts, r) {
 			row.Receipts = append(row.Receipts, r)
@@ -72,14 +72,14 @@ func containsReceipt(all []catalog.Receipt, r catalog.Receipt) bool {
 	return false
 }
 
-// merge adds a verified document to a list that does not have it yet.
+// merge verifies a document and appends it to list, unless it is already there.
 func merge[T any](list []T, kind catalog.Kind, doc []byte, keys []ed25519.PublicKey, of func(T) string, id string) ([]T, error) {
 	var one T
 	if err := catalog.Verify(kind, doc, keys, &one); err != nil {
 		return list, err
 	}
 	if of(one) != id {
-		return list, i18n.Errorf("it is a %s of backup %s", kind, of(one))
+		return list, i18n.Errorf("the %s belongs to backup %s", kind, of(one))
 	}
 	for _, o := range list {
 		if fmt.Sprintf("%v", o) == fmt.Sprintf("%v", one) {
@@ -89,10 +89,10 @@ func merge[T any](list []T, kind catalog.Kind, doc []byte, keys []ed25519.Public
 	return append(list, one), nil
 }
 
-// away adds what receipts say to the copies: locks, and copies on targets and
-// media that cannot be asked now.
-func (b *builder) away(row *catalog.Entry) {
-	asked := map[string]string{} // target → medium that is in
+// applyReceipts adds what the receipts record: object locks, and copies on targets and media that
+// are currently unavailable. It also reports copies that have a receipt but are gone.
+func (b *builder) applyReceipts(row *catalog.Entry) {
+	asked := map[string]string{} // the mounted medium of each target that responded
 	for _, t := range b.cat.Targets {
 		if t.Err == nil {
 			asked[t.Name] = t.Medium
@@ -115,7 +115,7 @@ func (b *builder) away(row *catalog.Entry) {
 			}
 		}
 		if !there && len(b.cat.dropping[row.Manifest.ID]) == 0 {
-			b.problem(CopyLost, r.Target, row.Manifest.ID, "", i18n.Errorf("it was read back there on %s and is gone", r.When.Format(time.RFC3339)))
+			b.problem(CopyLost, r.Target, row.Manifest.ID, "", i18n.Errorf("the copy was verified at %s but is now missing", r.When.Format(time.RFC3339)))
 		}
 	}
 }
@@ -138,8 +138,8 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// lockEnds reads the time in a lock's name; ok is false if it has none.
-func lockEnds(name string) (time.Time, bool) {
+// lockExpiry parses the expiry time in a lock file's name. It returns false for any other name.
+func lockExpiry(name string) (time.Time, bool) {
 	text, _, ok := strings.Cut(strings.TrimPrefix(name, lockPrefix), ".")
 	n, err := strconv.ParseInt(text, 10, 64)
 	return time.Unix(n, 0), ok && err == nil && strings.HasPrefix(name, lockPrefix)

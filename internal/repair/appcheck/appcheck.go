@@ -1,5 +1,5 @@
-// Package appcheck asks applications in their own pods whether they are well. It leaves
-// nothing in them, and no password leaves a pod or stands on a command line.
+// Package appcheck runs health checks for applications inside their own pods. A check leaves nothing
+// behind, and passwords never leave the pod or appear on a command line.
 package appcheck
 
 import (
@@ -26,27 +26,33 @@ var postgresql string
 //go:embed mysql.sh
 var mysql string
 
-// Result is how one application is.
+// Result is the result of checking one application.
 type Result struct {
 	Name     string `json:"name"`
 	Priority int    `json:"priority,omitempty"`
 	Owner    string `json:"owner,omitempty"`
-	// Well is true when it has pods, and all have passed.
+	// Well is true if the application has pods and all of them passed.
 	Well bool `json:"well"`
-	// Said is what each pod answered, or what stood in the way.
+	// Said is each pod's output, or the error that prevented the check.
 	Said []string `json:"said"`
+	// SaidText is Said as a translatable message.
+	SaidText i18n.Text `json:"saidText,omitzero"`
 }
 
-// Text says it in one sentence.
+// Text returns a one-line summary.
 func (r Result) Text() i18n.Text {
 	priority := "–"
 	if r.Priority > 0 {
 		priority = strconv.Itoa(r.Priority)
 	}
-	return i18n.New("verify.application", r.Name, priority, cmp.Or(r.Owner, "–"), strings.Join(r.Said, "; "))
+	said := r.SaidText
+	if english := strings.Join(r.Said, "; "); said.String() != english {
+		said = i18n.Verbatim(english)
+	}
+	return i18n.New("verify.application", r.Name, priority, cmp.Or(r.Owner, "–"), said)
 }
 
-// Check asks every pod of an application.
+// Check runs the application's check in each of its pods.
 func Check(ctx context.Context, c *kube.Client, a cluster.Application) Result {
 	r := Result{Name: a.Name, Priority: a.Priority, Owner: a.Owner}
 	at := edit.Ref{Resource: "pods", Namespace: a.Namespace}
@@ -55,27 +61,44 @@ func Check(ctx context.Context, c *kube.Client, a cluster.Application) Result {
 	pods, err := c.List(listing, at.Collection()+"?"+url.Values{"labelSelector": {a.Selector}, "fieldSelector": {"status.phase!=Succeeded,status.phase!=Failed"}}.Encode())
 	pods = slices.DeleteFunc(pods, func(p edit.Object) bool { return edit.Get(p, "metadata", "deletionTimestamp") != nil })
 	if len(pods) == 0 {
-		r.Said = []string{cmp.Or(err, i18n.Errorf("namespace %s has no pod with %s", a.Namespace, a.Selector)).Error()}
+		r.SaidText = i18n.ErrorText(cmp.Or(err, i18n.Errorf("no pod in namespace %s matches %s", a.Namespace, a.Selector)))
+		r.Said = []string{r.SaidText.String()}
 		return r
 	}
 	r.Well = true
+	var lines []i18n.Text
 	for _, pod := range pods {
 		at.Name = edit.Text(pod, "metadata", "name")
-		said, err := ask(ctx, c, a, at.Path(), pod)
-		if err == nil && !strings.Contains(said, a.Want) {
-			err = i18n.Errorf("%q is not in its answer", a.Want)
+		output, err := checkPod(ctx, c, a, at.Path(), pod)
+		if err == nil && !strings.Contains(output, a.Want) {
+			err = i18n.Errorf("output does not contain %q", a.Want)
 		}
-		if said = tail(said); err != nil && (said == "" || !errors.As(err, new(kube.ExitError))) {
-			said = strings.TrimSuffix(tail(err.Error())+": "+said, ": ")
-		}
-		r.Well, r.Said = r.Well && err == nil, append(r.Said, at.Name+": "+cmp.Or(said, "ok"))
+		line := i18n.Textf("%s: %s", at.Name, describe(output, err))
+		r.Well, r.Said, lines = r.Well && err == nil, append(r.Said, line.String()), append(lines, line)
 	}
+	r.SaidText = i18n.Join(lines, "; ")
 	return r
 }
 
-func ask(ctx context.Context, c *kube.Client, a cluster.Application, path string, pod edit.Object) (string, error) {
+// describe summarizes one pod's check. If a command failed and printed something, its output
+// replaces the error, which would only give the exit code.
+func describe(output string, err error) i18n.Text {
+	output = tail(output)
+	if err == nil || output != "" && errors.As(err, new(kube.ExitError)) {
+		return i18n.Verbatim(cmp.Or(output, "ok"))
+	}
+	cause := i18n.ErrorText(err)
+	if short := tail(err.Error()); short != cause.String() {
+		cause = i18n.Verbatim(short)
+	}
+	if output == "" {
+		return cause
+	}
+	return i18n.Textf("%s: %s", cause, output)
+}
+func checkPod(ctx context.Context, c *kube.Client, a cluster.Application, path string, pod edit.Object) (string, error) {
 	if phase := edit.Text(pod, "status", "phase"); phase != "Running" {
-		return "", i18n.Errorf("it is %s", cmp.Or(edit.Text(pod, "status", "conditions", "type=PodScheduled", "reason"), phase))
+		return "", i18n.Errorf("pod is %s", cmp.Or(edit.Text(pod, "status", "conditions", "type=PodScheduled", "reason"), phase))
 	}
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(time.Duration(a.Timeout), 5*time.Minute))
 	defer cancel()
@@ -99,9 +122,9 @@ func command(a cluster.Application) []string {
 	return a.Command
 }
 
-// tail is the end of an answer, on one line.
-func tail(said string) string {
-	r := []rune(strings.Join(strings.Fields(said), " "))
+// tail returns the end of a command's output as a single line.
+func tail(output string) string {
+	r := []rune(strings.Join(strings.Fields(output), " "))
 	if len(r) > 300 {
 		return "…" + string(r[len(r)-300:])
 	}

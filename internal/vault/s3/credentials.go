@@ -1,24 +1,25 @@
 package s3
 
 import (
-	"fmt"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// unnamed is what the reader of such files calls the lines before the first section.
-const unnamed = "DEFAULT"
+// unnamedProfile is the INI parser's name for the lines before the first section.
+const unnamedProfile = "DEFAULT"
 
-func keys(o Options) *credentials.Credentials {
+func loadCredentials(o Options) *credentials.Credentials {
 	if o.AccessKey != "" {
 		return credentials.NewStaticV4(o.AccessKey, o.SecretKey, o.SessionToken)
 	}
 	if o.CredentialsFile != "" {
 		if all := profiles(o.CredentialsFile); o.Profile == "" && os.Getenv("AWS_PROFILE") == "" && len(all) == 1 {
-			o.Profile = all[0] // who names the file means the one key in it
+			o.Profile = all[0] // a file with a single profile needs no profile name
 		}
 		return credentials.New(&credentials.FileAWSCredentials{Filename: o.CredentialsFile, Profile: o.Profile})
 	}
@@ -29,12 +30,12 @@ func keys(o Options) *credentials.Credentials {
 	return credentials.NewChainCredentials(chain)
 }
 
-// profiles are the sections of a file of credentials; none when it cannot be read.
+// profiles returns the section names of a credentials file, or nil if it cannot be read.
 func profiles(file string) (all []string) {
-	b, _ := os.ReadFile(file) // asking for the key says why not
+	b, _ := os.ReadFile(file) // loading the credentials reports this error
 	for line := range strings.Lines(strings.TrimPrefix(string(b), "\ufeff")) {
 		line = strings.TrimSpace(line)
-		name := unnamed
+		name := unnamedProfile
 		if head, _, closed := strings.Cut(line, "]"); closed && line[0] == '[' {
 			name = strings.TrimPrefix(head[1:], "profile ")
 		} else if len(all) > 0 || !strings.HasPrefix(line, "aws_access_key_id") {
@@ -47,16 +48,16 @@ func profiles(file string) (all []string) {
 	return all
 }
 
-// keyFileHint says what to do where the file of credentials gives no key; empty where it does.
-func (t *Target) keyFileHint() string {
+// keyFileHint returns a hint if the configured credentials file does not provide an access key.
+func (t *Target) keyFileHint() i18n.Text {
 	if t.keyFile == "" {
-		return ""
+		return i18n.Text{}
 	}
 	if _, err := t.core.GetCreds(); err == nil {
-		return ""
+		return i18n.Text{}
 	}
 	if all := profiles(t.keyFile); len(all) > 0 {
-		return fmt.Sprintf("%s has the profiles %s: name one that holds a key with `profile`, or AWS_PROFILE", t.keyFile, strings.Join(all, ", "))
+		return i18n.Textf("%s has the profiles %s: select one that has an access key with `profile` or AWS_PROFILE", t.keyFile, strings.Join(all, ", "))
 	}
-	return t.keyFile + " has to be readable, and to hold aws_access_key_id and aws_secret_access_key below [default]"
+	return i18n.Textf("%s must be readable and contain aws_access_key_id and aws_secret_access_key under [default]", t.keyFile)
 }

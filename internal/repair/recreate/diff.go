@@ -9,16 +9,14 @@ import (
 	"strconv"
 )
 
-// Difference is one field that an object would have otherwise. The values of secrets are
-// never in it, only their lengths.
+// Difference is one field that would change. For a Secret, it has only the lengths of the values.
 type Difference struct {
 	Path   string `json:"path"`
-	Before string `json:"before,omitempty"` // empty: it was not there
-	After  string `json:"after,omitempty"`  // empty: it is gone
+	Before string `json:"before,omitempty"` // empty if the field would be added
+	After  string `json:"after,omitempty"`  // empty if the field would be removed
 }
 
-// Differences compares an object with what would become of it, as far as people and
-// their programs write it.
+// Differences compares two versions of an object, ignoring what the control plane writes.
 func Differences(r Ref, before, after map[string]any) []Difference {
 	d := differ{secret: r.is("/Secret")}
 	d.compare("", Bare(r, before), Bare(r, after))
@@ -53,7 +51,7 @@ func (d *differ) compare(path string, a, b any) {
 	}
 }
 
-// lists compares what has names by them, and all else by its place.
+// lists compares list items by name if all have one, and otherwise by index.
 func (d *differ) lists(path string, a, b []any) {
 	names := func(l []any) map[string]any {
 		out := map[string]any{}
@@ -94,8 +92,8 @@ func same(a, b any) bool {
 	return ok && too && x == y
 }
 
-// longest is how much of a value is shown.
-const longest = 200
+// maxShown is how many characters of a value are shown.
+const maxShown = 200
 
 func (d *differ) show(path string, v any) string {
 	if v == nil {
@@ -112,8 +110,8 @@ func (d *differ) show(path string, v any) string {
 	if d.secret && !slices.Contains([]string{"type", "immutable"}, path) {
 		return fmt.Sprintf("(%d bytes)", len(s))
 	}
-	if r := []rune(s); len(r) > longest {
-		s = string(r[:longest]) + "…"
+	if r := []rune(s); len(r) > maxShown {
+		s = string(r[:maxShown]) + "…"
 	}
 	return s
 }

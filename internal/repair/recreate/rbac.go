@@ -4,11 +4,11 @@ import "slices"
 
 const rbac = "rbac.authorization.k8s.io"
 
-// ClusterBinding tells whether an object grants rights in the whole cluster.
+// ClusterBinding reports whether r is a ClusterRoleBinding.
 func (r Ref) ClusterBinding() bool { return r.is(rbac + "/ClusterRoleBinding") }
 
-// GrantsOnlyTo tells whether all subjects of a binding are service accounts of one
-// namespace: then it belongs to that, although it lies in none.
+// GrantsOnlyTo reports whether all subjects of a binding are service accounts in one namespace. Such
+// a binding belongs to that namespace, even if it is cluster-scoped.
 func GrantsOnlyTo(binding Object, namespace string) bool {
 	all := list(binding.Body, "subjects")
 	return len(all) > 0 && !slices.ContainsFunc(all, func(s any) bool {
@@ -16,7 +16,7 @@ func GrantsOnlyTo(binding Object, namespace string) bool {
 	})
 }
 
-// role is what a binding grants; nothing for other objects.
+// role returns the role that a binding grants, or nil for other objects.
 func role(o Object) []Need {
 	if !o.ClusterBinding() && !o.is(rbac+"/RoleBinding") {
 		return nil

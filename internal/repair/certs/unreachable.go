@@ -9,19 +9,18 @@ import (
 	"time"
 )
 
-// KubeletFile is where a kubelet that has joined with kubeadm keeps its certificate and key
-// for the API.
+// KubeletFile is where a kubelet that joined with kubeadm keeps its client certificate and key.
 const KubeletFile = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 
-// nodeName begins the name of every kubelet (k8s.io/kubernetes
+// nodeNamePrefix starts the common name of every kubelet (k8s.io/kubernetes
 // plugin/pkg/auth/nodeidentifier).
-const nodeName = "system:node:"
+const nodeNamePrefix = "system:node:"
 
-// ForUnseen gives the tasks that make new certificates for the kubelets of workers that
-// could not be asked: node names by host. They are like that of a kubelet that was seen,
-// with their own name, and stay where they are signed until somebody fetches them.
-func ForUnseen(machines []Machine, nodes map[string]string) []Task {
-	d := decider{machines: machines}
+// ForUnseen returns the tasks that issue kubelet certificates for unreachable workers. nodes maps
+// their host names to node names. Each certificate is modeled on that of a reachable kubelet, and
+// stays on the signing host until the operator copies it.
+func ForUnseen(hosts []Machine, nodes map[string]string) []Task {
+	d := decider{hosts: hosts}
 	like, from, ok := d.kubelet()
 	if !ok {
 		return nil
@@ -29,21 +28,21 @@ func ForUnseen(machines []Machine, nodes map[string]string) []Task {
 	var out []Task
 	for host, node := range nodes {
 		r := like
-		r.As = nodeName + node
+		r.As = nodeNamePrefix + node
 		out = append(out, Task{Host: host, From: from, Unseen: true, Files: []Renewal{r}})
 	}
 	slices.SortFunc(out, func(a, b Task) int { return strings.Compare(a.Host, b.Host) })
 	return out
 }
 
-// kubelet finds a kubelet's certificate whose CA has its key on a host, and that host.
+// kubelet finds a kubelet certificate to use as a model, and a host that has its CA's key.
 func (d *decider) kubelet() (like Renewal, from string, ok bool) {
-	for _, m := range d.machines {
+	for _, m := range d.hosts {
 		if m.List == nil {
 			continue
 		}
 		for _, c := range m.Certificates {
-			if c.SelfSigned || c.CA() || !strings.Contains(c.Subject, "CN="+nodeName) {
+			if c.SelfSigned || c.CA() || !strings.Contains(c.Subject, "CN="+nodeNamePrefix) {
 				continue
 			}
 			host, ca, ok := d.signer(m, c)
@@ -63,8 +62,8 @@ func (d *decider) kubelet() (like Renewal, from string, ok bool) {
 	return Renewal{}, "", false
 }
 
-// named gives a certificate another common name, to make a successor of it.
-func named(old *x509.Certificate, name string) (*x509.Certificate, error) {
+// withCommonName returns a copy of a certificate with another common name, for use as a template.
+func withCommonName(old *x509.Certificate, name string) (*x509.Certificate, error) {
 	subject, err := asn1.Marshal(pkix.Name{Organization: old.Subject.Organization, CommonName: name}.ToRDNSequence())
 	if err != nil {
 		return nil, err
@@ -74,22 +73,22 @@ func named(old *x509.Certificate, name string) (*x509.Certificate, error) {
 	return &other, nil
 }
 
-// Answers tells whether a program of the machine was heard at one of its ports.
+// Answers reports whether a component responded on one of its ports.
 func (m Machine) Answers(program string) bool {
 	return m.List != nil && slices.ContainsFunc(m.Ports, func(p Port) bool { return p.Program == program })
 }
 
-// Serves tells whether the machine's API server shows its clients a valid certificate, and
-// has valid ones for its own ways to etcd and to the kubelets.
+// Serves reports whether the host's API server presents a valid certificate, and no certificate
+// that the API server or etcd uses has expired.
 func (m Machine) Serves() bool {
 	if m.List == nil {
 		return false
 	}
-	ended := slices.ContainsFunc(m.Certificates, func(c Certificate) bool {
+	expired := slices.ContainsFunc(m.Certificates, func(c Certificate) bool {
 		return m.At.After(c.NotAfter) && slices.ContainsFunc(c.Users, func(u User) bool { return u.Program == programAPIServer || u.Program == programEtcd })
 	})
 	valid := func(from, to time.Time) bool { return !m.At.Before(from) && !m.At.After(to) }
-	return !ended && slices.ContainsFunc(m.Ports, func(p Port) bool {
+	return !expired && slices.ContainsFunc(m.Ports, func(p Port) bool {
 		return p.Program == programAPIServer && valid(p.Certificate.NotBefore, p.Certificate.NotAfter)
 	})
 }

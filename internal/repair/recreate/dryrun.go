@@ -11,72 +11,83 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// Conflict is what becomes of an object that is there and differs from the one that was.
+// Conflict selects what to do if an object already exists with different content.
 type Conflict string
 
-// The ways.
+// The conflict strategies.
 const (
-	// Skip leaves it alone.
+	// Skip leaves the existing object unchanged.
 	Skip Conflict = "skip"
-	// Merge sets the fields that the old one had, and leaves all others.
+	// Merge sets the fields that the old object had, and keeps all others.
 	Merge Conflict = "merge"
-	// Replace puts the old one in its place.
+	// Replace replaces the existing object with the old one.
 	Replace Conflict = "replace"
 )
 
 // Change is what is done with an object.
 type Change string
 
-// The changes; they are stable.
+// The kinds of change. Their values are stable.
 const (
 	Created  Change = "create"
 	Merged   Change = "merge"
 	Replaced Change = "replace"
-	// Kept is a volume that waits for its claim again, and is not deleted with it.
+	// Kept means that a volume is retained and reserved for its recreated PVC.
 	Kept Change = "keep"
 )
 
-// Question asks what an API server would make of objects. They are in the order in which
-// they are to be made, and may be a part of all.
+// Question is a request for a dry run. Objects are in creation order, and may be one of several
+// batches.
 type Question struct {
 	Objects []Object `json:"objects"`
-	// Coming are all that are to be made, with those of other parts.
+	// Coming are all objects to be created, including those in other batches.
 	Coming []Ref `json:"coming"`
-	// Gone are claims, by namespace and name, whose volumes were found to be gone.
+	// Gone are the PVCs, as NAMESPACE/NAME, whose volumes are known to be gone.
 	Gone     []string `json:"gone,omitempty"`
 	Conflict Conflict `json:"conflict"`
-	// Manager is in whose name it is to be written.
+	// Manager is the field manager name to write with.
 	Manager string `json:"manager"`
 }
 
-// Tried is what would become of one object.
+// Tried is the result of the dry run for one object.
 type Tried struct {
 	Ref
-	// Change is empty for what is left alone; then Why and Detail say why.
+	// Change is empty if the object is skipped. Why and Detail then give the reason.
 	Change Change `json:"change,omitempty"`
 	Why    Why    `json:"why,omitempty"`
 	Detail string `json:"detail,omitempty"`
-	// Notes are what a person has to know of it.
+	// DetailText is Detail as a translatable message. It is absent if Detail is a name or comes
+	// from the API server.
+	DetailText i18n.Text `json:"detailText,omitzero"`
+	// Notes are what the operator should know about the object.
 	Notes []i18n.Text `json:"notes,omitempty"`
-	// Differences are what would change of a living object.
+	// Differences are the changes to an existing object.
 	Differences []Difference `json:"differences,omitempty"`
 	Beneath     bool         `json:"beneath,omitempty"`
-	// Body is what is to be sent.
+	// Body is the content to send.
 	Body map[string]any `json:"body,omitempty"`
 }
 
-// Answer is what would become of all.
+// ExplainDetail returns Detail, for printing.
+func (t Tried) ExplainDetail() i18n.Text {
+	if t.DetailText.String() != t.Detail {
+		return i18n.Verbatim(t.Detail)
+	}
+	return t.DetailText
+}
+
+// Answer is the result of a dry run.
 type Answer struct {
-	// System is the uid of the namespace kube-system, by which clusters are told apart.
+	// System is the UID of the kube-system namespace, which identifies the cluster.
 	System string   `json:"system"`
 	Tried  []Tried  `json:"tried"`
 	Gone   []string `json:"gone,omitempty"`
 }
 
-// Try has the API server do everything but the writing. An error is one of asking; what it
-// refuses is in the answer.
+// Try performs a server-side dry run. Objects that the API server rejects are reported in the
+// Answer; an error means that a request failed.
 func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
-	t := trial{API: a, Question: q, coming: map[Need]bool{}, hindered: map[Need]bool{}, namespaces: map[string]standing{}}
+	t := dryRun{API: a, Question: q, coming: map[Need]bool{}, blocked: map[Need]bool{}, namespaces: map[string]namespaceState{}}
 	for _, r := range q.Coming {
 		t.coming[r.ID()] = true
 	}
@@ -86,7 +97,7 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 	}
 	out := Answer{System: system}
 	for _, o := range q.Objects {
-		if err := t.modern(ctx, &o); err != nil {
+		if err := t.useServedVersion(ctx, &o); err != nil {
 			return Answer{}, err
 		}
 		one, err := t.try(ctx, o)
@@ -94,7 +105,7 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 			return Answer{}, err
 		}
 		one.Ref, one.Beneath = o.Ref, o.Beneath
-		t.hindered[o.ID()] = o.is("/PersistentVolumeClaim") && slices.Contains([]Why{WhyRefused, WhyEnding}, one.Why)
+		t.blocked[o.ID()] = o.is("/PersistentVolumeClaim") && slices.Contains([]Why{WhyRefused, WhyEnding}, one.Why)
 		out.Tried = append(out.Tried, t.volumes...)
 		out.Tried = append(out.Tried, one)
 		t.volumes = nil
@@ -103,65 +114,68 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 	return out, nil
 }
 
-type trial struct {
+type dryRun struct {
 	*API
 	Question
 	coming map[Need]bool
-	// hindered are the claims that cannot be made now.
-	hindered map[Need]bool
-	// namespaces are how those are that were looked at.
-	namespaces map[string]standing
-	// addresses are those that services have; nil until one is asked for.
+	// blocked are the PVCs that cannot be created now.
+	blocked map[Need]bool
+	// namespaces caches the state of each namespace.
+	namespaces map[string]namespaceState
+	// addresses and ports are the cluster IPs and node ports in use. They are loaded on first use.
 	addresses map[string]bool
 	ports     []int
-	// volumes are those that the object at hand needs.
+	// volumes are the changes to volumes that the current object needs.
 	volumes []Tried
 }
 
-func left(why Why, detail string) Tried { return Tried{Why: why, Detail: detail} }
+func skipped(why Why, detail string) Tried { return Tried{Why: why, Detail: detail} }
 
-func (t *trial) try(ctx context.Context, o Object) (Tried, error) {
+func refused(detail i18n.Text) Tried {
+	return Tried{Why: WhyRefused, Detail: detail.String(), DetailText: detail}
+}
+func (t *dryRun) try(ctx context.Context, o Object) (Tried, error) {
 	_, known, err := t.find(ctx, o.Ref)
 	switch {
 	case err != nil:
 		return Tried{}, err
-	case !known && t.defined(o.Ref):
+	case !known && t.crdComing(o.Ref):
 		return Tried{Change: Created, Body: o.Body, Notes: []i18n.Text{i18n.New("undelete.note.untried-kind", o.Kind)}}, nil
 	case !known:
 		versions, err := t.Versions(ctx, o.Group)
-		return left(WhyNotServed, strings.Join(versions, ", ")), err
+		return skipped(WhyNotServed, strings.Join(versions, ", ")), err
 	}
-	if t.namespaces[o.Namespace] == missing { // then nothing is in it
+	if t.namespaces[o.Namespace] == missing { // so the object cannot exist either
 		return t.create(ctx, o)
 	}
-	living, there, err := t.Living(ctx, o.Ref)
+	live, there, err := t.Living(ctx, o.Ref)
 	switch {
 	case err != nil:
 		return Tried{}, err
-	case there && Ending(living):
-		return left(WhyEnding, ""), nil
+	case there && Ending(live):
+		return skipped(WhyEnding, ""), nil
 	case there:
-		return t.change(ctx, o, living)
+		return t.change(ctx, o, live)
 	}
 	return t.create(ctx, o)
 }
 
-// defined tells whether a definition of a kind is to be made.
-func (t *trial) defined(r Ref) bool {
+// crdComing reports whether the CRD of r's kind is among the objects to be created.
+func (t *dryRun) crdComing(r Ref) bool {
 	return t.coming[Need{"apiextensions.k8s.io", "CustomResourceDefinition", "", r.Resource + "." + r.Group}]
 }
 
-// modern gives a custom resource a version that is served, where its own is no longer: the
-// API server does the same with what it has stored, unless a webhook converts it.
-func (t *trial) modern(ctx context.Context, o *Object) error {
-	if _, known, err := t.find(ctx, o.Ref); err != nil || known || t.defined(o.Ref) || !strings.Contains(o.Group, ".") {
+// useServedVersion switches a custom resource to a served version if its own is no longer served.
+// The API server does the same with stored objects, unless a conversion webhook is configured.
+func (t *dryRun) useServedVersion(ctx context.Context, o *Object) error {
+	if _, known, err := t.find(ctx, o.Ref); err != nil || known || t.crdComing(o.Ref) || !strings.Contains(o.Group, ".") {
 		return err
 	}
-	definition, there, err := t.Living(ctx, Ref{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions", Name: o.Resource + "." + o.Group})
-	if err != nil || !there || text(definition, "spec", "conversion", "strategy") == "Webhook" {
+	crd, there, err := t.Living(ctx, Ref{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions", Name: o.Resource + "." + o.Group})
+	if err != nil || !there || text(crd, "spec", "conversion", "strategy") == "Webhook" {
 		return err
 	}
-	for _, v := range list(definition, "spec", "versions") {
+	for _, v := range list(crd, "spec", "versions") {
 		if served, _ := field(v, "served").(bool); served {
 			o.Version = text(v, "name")
 			o.Body["apiVersion"] = o.APIVersion()
@@ -171,10 +185,10 @@ func (t *trial) modern(ctx context.Context, o *Object) error {
 	return nil
 }
 
-// standIn is the namespace in which objects are tried whose own is not there yet.
+// standIn is the namespace for the dry run of objects whose own namespace does not exist yet.
 const standIn = "default"
 
-func (t *trial) create(ctx context.Context, o Object) (Tried, error) {
+func (t *dryRun) create(ctx context.Context, o Object) (Tried, error) {
 	out := Tried{Change: Created, Body: copyOf(o.Body)}
 	namespace := o.Namespace
 	if namespace != "" {
@@ -182,22 +196,22 @@ func (t *trial) create(ctx context.Context, o Object) (Tried, error) {
 		switch {
 		case err != nil:
 			return out, err
-		case is == ending:
-			return left(WhyEnding, namespace), nil
+		case is == terminating:
+			return skipped(WhyEnding, namespace), nil
 		case is == missing && !t.coming[namespaceOf(o.Ref).ID()]:
-			return left(WhyRefused, "namespace "+namespace+" is not there"), nil
+			return refused(i18n.Textf("namespace %s does not exist", namespace)), nil
 		case is == missing:
 			namespace = standIn
 		}
 	}
 	if o.is("/PersistentVolumeClaim") {
 		if why, err := t.claim(ctx, &out, o); err != nil || why != "" {
-			return left(why, text(o.Body, "spec", "volumeName")), err
+			return skipped(why, text(o.Body, "spec", "volumeName")), err
 		}
 	}
 	for _, claim := range templateClaims(o) {
-		if t.hindered[claim] {
-			return left(WhyClaim, claim.Name), nil
+		if t.blocked[claim] {
+			return skipped(WhyClaim, claim.Name), nil
 		}
 	}
 	if note, held := Hold(Object{Ref: o.Ref, Body: out.Body}, t.goneIn(o.Namespace)); held {
@@ -209,36 +223,36 @@ func (t *trial) create(ctx context.Context, o Object) (Tried, error) {
 	if o.Beneath && o.ClusterBinding() {
 		out.Notes = append(out.Notes, i18n.New("undelete.note.rights", text(o.Body, "roleRef", "name")))
 	}
-	if givenAccount(o) { // whoever makes it first
+	if isDefaultAccount(o) { // the control plane may create it first
 		out.Change = Merged
 		return out, nil
 	}
 	return t.post(ctx, o.Ref, namespace, out)
 }
 
-// standing is how a namespace is.
-type standing int
+// namespaceState is the state of a namespace.
+type namespaceState int
 
 const (
-	missing standing = iota + 1
-	ending
-	alive
+	missing namespaceState = iota + 1
+	terminating
+	active
 )
 
-// namespace tells how an object's namespace is.
-func (t *trial) namespace(ctx context.Context, r Ref) (standing, error) {
+// namespace returns the state of an object's namespace.
+func (t *dryRun) namespace(ctx context.Context, r Ref) (namespaceState, error) {
 	if is, known := t.namespaces[r.Namespace]; known {
 		return is, nil
 	}
 	ns, there, err := t.Living(ctx, namespaceOf(r))
-	is := alive
+	is := active
 	switch {
 	case err != nil:
 		return missing, err
 	case !there:
 		is = missing
 	case Ending(ns):
-		is = ending
+		is = terminating
 	}
 	t.namespaces[r.Namespace] = is
 	return is, nil
@@ -248,7 +262,7 @@ func namespaceOf(r Ref) Ref {
 	return Ref{Version: "v1", Resource: "namespaces", Kind: "Namespace", Name: r.Namespace}
 }
 
-func (t *trial) goneIn(namespace string) []string {
+func (t *dryRun) goneIn(namespace string) []string {
 	var out []string
 	for _, c := range t.Gone {
 		if ns, name, _ := strings.Cut(c, "/"); ns == namespace {
@@ -258,8 +272,8 @@ func (t *trial) goneIn(namespace string) []string {
 	return out
 }
 
-// post tries to make an object, and does without what somebody else has taken.
-func (t *trial) post(ctx context.Context, r Ref, namespace string, out Tried) (Tried, error) {
+// post dry-runs the creation of an object, dropping addresses and ports that are already in use.
+func (t *dryRun) post(ctx context.Context, r Ref, namespace string, out Tried) (Tried, error) {
 	body := copyOf(out.Body)
 	gone, err := Link(body, r.Namespace, t.owner(ctx))
 	if err != nil {
@@ -268,7 +282,7 @@ func (t *trial) post(ctx context.Context, r Ref, namespace string, out Tried) (T
 	if len(gone) > 0 {
 		out.Notes = append(out.Notes, i18n.New("undelete.note.owner-gone", strings.Join(gone, ", ")))
 	}
-	if err := t.address(ctx, r, body, &out); err != nil {
+	if err := t.checkClusterIP(ctx, r, body, &out); err != nil {
 		return out, err
 	}
 	own := namespace == r.Namespace
@@ -289,13 +303,13 @@ func (t *trial) post(ctx context.Context, r Ref, namespace string, out Tried) (T
 		for _, w := range warnings {
 			out.Notes = append(out.Notes, i18n.New("undelete.note.warning", w))
 		}
-		return judge(out, err, own)
+		return interpret(out, err, own)
 	}
-	return left(WhyRefused, "it names addresses or ports that others have"), nil
+	return refused(i18n.Textf("its addresses or ports are already in use")), nil
 }
 
-// address looks whether another service has the address of one: a dry run does not.
-func (t *trial) address(ctx context.Context, r Ref, body map[string]any, out *Tried) error {
+// checkClusterIP drops a Service's cluster IP if it is in use. A dry run does not detect that.
+func (t *dryRun) checkClusterIP(ctx context.Context, r Ref, body map[string]any, out *Tried) error {
 	ip := text(body, "spec", "clusterIP")
 	if !r.is("/Service") || ip == "" || ip == "None" {
 		return nil
@@ -323,9 +337,9 @@ func (t *trial) address(ctx context.Context, r Ref, body map[string]any, out *Tr
 	return nil
 }
 
-// portTaken tells whether another service has a node port of one. A dry run goes by its
-// API server's memory, which misses what was freed through the others.
-func (t *trial) portTaken(service map[string]any) bool {
+// portTaken reports whether another Service uses one of this one's node ports. A dry run consults
+// its API server's in-memory state, which misses ports that were freed through other API servers.
+func (t *dryRun) portTaken(service map[string]any) bool {
 	return t.addresses == nil || slices.ContainsFunc(nodePorts(service), func(p int) bool { return slices.Contains(t.ports, p) })
 }
 
@@ -341,9 +355,9 @@ func nodePorts(service map[string]any) (ports []int) {
 	return ports
 }
 
-// judge reads the answer to a trial. In another namespace than its own a refusal proves
-// nothing, and a name that is taken there is the last thing that is looked at.
-func judge(out Tried, err error, own bool) (Tried, error) {
+// interpret evaluates the response to a dry run. own is false if it ran in the stand-in namespace.
+// A rejection there proves nothing, and a name conflict means success, because it is checked last.
+func interpret(out Tried, err error, own bool) (Tried, error) {
 	var status *kube.StatusError
 	switch {
 	case err == nil, !own && kube.Answered(err, http.StatusConflict):
@@ -354,11 +368,11 @@ func judge(out Tried, err error, own bool) (Tried, error) {
 		out.Notes = append(out.Notes, i18n.New("undelete.note.untried", status.Message))
 		return out, nil
 	}
-	return left(WhyRefused, status.Message), nil
+	return skipped(WhyRefused, status.Message), nil
 }
 
-// owner finds owners for a trial: one that is to be made has no uid yet.
-func (t *trial) owner(ctx context.Context) func(Owned) (string, bool, error) {
+// owner returns the UID lookup for a dry run. An owner that is yet to be created gets a placeholder.
+func (t *dryRun) owner(ctx context.Context) func(Owned) (string, bool, error) {
 	return func(w Owned) (string, bool, error) {
 		if t.coming[Need{w.Group, w.Kind, w.Namespace, w.Name}] || t.coming[Need{w.Group, w.Kind, "", w.Name}] {
 			return "00000000-0000-0000-0000-000000000000", true, nil
@@ -367,9 +381,9 @@ func (t *trial) owner(ctx context.Context) func(Owned) (string, bool, error) {
 	}
 }
 
-// change says what would become of a living object.
-func (t *trial) change(ctx context.Context, o Object, living map[string]any) (Tried, error) {
-	out := Tried{Differences: Differences(o.Ref, living, o.Body)}
+// change determines what would happen to an existing object.
+func (t *dryRun) change(ctx context.Context, o Object, live map[string]any) (Tried, error) {
+	out := Tried{Differences: Differences(o.Ref, live, o.Body)}
 	switch {
 	case len(out.Differences) == 0:
 		out.Why = WhySame
@@ -391,15 +405,15 @@ func (t *trial) change(ctx context.Context, o Object, living map[string]any) (Tr
 		after, _, err = t.Merge(ctx, o.Path(), body, w)
 	} else {
 		out.Change = Replaced
-		after, _, err = t.Replace(ctx, o.Path(), Onto(o.Ref, body, living), w)
+		after, _, err = t.Replace(ctx, o.Path(), Onto(o.Ref, body, live), w)
 	}
-	if out, err = judge(out, err, true); err != nil || out.Change == "" || after == nil {
+	if out, err = interpret(out, err, true); err != nil || out.Change == "" || after == nil {
 		return out, err
 	}
-	if out.Differences = Differences(o.Ref, living, after); len(out.Differences) == 0 {
+	if out.Differences = Differences(o.Ref, live, after); len(out.Differences) == 0 {
 		return Tried{Why: WhySame}, nil
 	}
-	if note, managed := Managed(living); managed {
+	if note, managed := Managed(live); managed {
 		out.Notes = append(out.Notes, note)
 	}
 	return out, nil

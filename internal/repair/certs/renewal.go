@@ -13,18 +13,18 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// ErrChanged is returned for a file that is no longer the one that was planned for, and
-// does not hold a valid certificate either.
-var ErrChanged = i18n.Errorf("it has changed since the plan was made: look at it, and make a new plan")
+// ErrChanged is returned for a file that has changed since planning and does not contain a valid
+// certificate.
+var ErrChanged = i18n.Errorf("the file has changed since the plan was made: inspect it and make a new plan")
 
-// File is what a path is to hold.
+// File is the new content of a path.
 type File struct {
 	Path string
 	Data []byte
 }
 
-// Done tells whether a renewal has happened, by what lies there: another file than was
-// planned for, with a certificate that is valid now and its own key. Whoever did it.
+// Done reports whether the certificate has been renewed, by Salvor or anything else. That is the
+// case if the file has changed and holds a currently valid certificate that matches its key.
 func (r Renewal) Done(now time.Time) (bool, error) {
 	data, err := os.ReadFile(r.Path)
 	if err != nil {
@@ -68,8 +68,8 @@ func (r Renewal) certificate(data []byte) (*x509.Certificate, error) {
 	return all[0], nil
 }
 
-// Issue makes the successor of a renewal's certificate: on the machine itself, or, with
-// Old, on the one that signs for it.
+// Issue creates the replacement certificate and key. It runs on the certificate's own host or, if
+// Old is set, on the signing host.
 func (r Renewal) Issue(now time.Time) (pki.Pair, error) {
 	old, err := x509.ParseCertificate(r.Old)
 	if len(r.Old) == 0 {
@@ -97,19 +97,19 @@ func (r Renewal) Issue(now time.Time) (pki.Pair, error) {
 		return pki.Pair{}, i18n.Errorf("renew %s: %w", r.Path, err)
 	}
 	if old.CheckSignatureFrom(s.Certificate) != nil {
-		return pki.Pair{}, i18n.Errorf("renew %s: %s did not sign it", r.Path, r.Signer)
+		return pki.Pair{}, i18n.Errorf("renew %s: it was not signed by %s", r.Path, r.Signer)
 	}
 	lifetime := Lifetime(old, s.Certificate, time.Duration(r.Lifetime))
 	if r.As != "" {
-		if old, err = named(old, r.As); err != nil {
-			return pki.Pair{}, i18n.Errorf("make a certificate for %s: %w", r.As, err)
+		if old, err = withCommonName(old, r.As); err != nil {
+			return pki.Pair{}, i18n.Errorf("issue a certificate for %s: %w", r.As, err)
 		}
 	}
 	return s.Successor(old, now, lifetime)
 }
 
-// Files are what a new pair makes of the files that are there, the key first: a program
-// that sees the new certificate finds its key.
+// Files returns the files to write for a new pair. The key comes first, so that a component that
+// sees the new certificate also finds its key.
 func (r Renewal) Files(p pki.Pair) ([]File, error) {
 	data, err := os.ReadFile(r.Path)
 	if err != nil {
@@ -130,7 +130,7 @@ func (r Renewal) Files(p pki.Pair) ([]File, error) {
 		return nil, err
 	}
 	if _, err := privateKey(key); err != nil {
-		key = p.Key // gone or broken: that is mended with it
+		key = p.Key // the key file is missing or invalid, so replace all of it
 	}
 	cert := p.Cert
 	if !r.Own {
@@ -139,10 +139,10 @@ func (r Renewal) Files(p pki.Pair) ([]File, error) {
 	return []File{{r.Key, Replace(key, p)}, {r.Path, cert}}, nil
 }
 
-// IssuedName is what a pair is called that another machine has made for a path.
+// IssuedName returns the file name of a pair that another host issued for path.
 func IssuedName(path string) string { return digest([]byte(path))[:16] + ".pem" }
 
-// SplitPair reads a certificate and its key from one file.
+// SplitPair parses a certificate and its key from one file.
 func SplitPair(data []byte) (pki.Pair, error) {
 	all, err := pki.ParsePEM(data)
 	if err != nil {
@@ -153,7 +153,7 @@ func SplitPair(data []byte) (pki.Pair, error) {
 		return pki.Pair{}, err
 	}
 	if !samePublic(key.Public(), all[0].PublicKey) {
-		return pki.Pair{}, i18n.Errorf("the key in it is not its certificate's")
+		return pki.Pair{}, i18n.Errorf("private key does not match the certificate")
 	}
 	private, err := keyPEM(key)
 	return pki.Pair{Cert: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: all[0].Raw}), Key: private}, err
