@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/targettest"
 )
 
-// likeObjects makes n bytes that compress about as well as stored Kubernetes
-// objects do, to a third or a quarter: names and labels that repeat, UIDs and hashes that do not.
+// likeObjects returns n bytes that compress to a third or a quarter, like stored Kubernetes objects:
+// names and labels repeat, while UIDs and hashes do not.
 func likeObjects(n int) []byte {
 	var b bytes.Buffer
 	noise := targettest.Bytes(3, 1<<20)
@@ -36,7 +36,7 @@ func benchVault(b *testing.B) (*vault.Vault, *world) {
 	return w.vault(), w
 }
 
-// BenchmarkBackup seals to two folders, reads both back and commits.
+// BenchmarkBackup encrypts to two directories, verifies both copies and commits.
 func BenchmarkBackup(b *testing.B) {
 	data := likeObjects(benchSize)
 	v, _ := benchVault(b)
@@ -57,7 +57,7 @@ func BenchmarkBackup(b *testing.B) {
 	}
 }
 
-// BenchmarkFetch fetches, verifies and unseals from two folders.
+// BenchmarkFetch fetches, verifies and decrypts from two directories.
 func BenchmarkFetch(b *testing.B) {
 	v, w := benchVault(b)
 	one, err := v.Begin(b.Context(), ours, time.Time{})

@@ -21,7 +21,7 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// lockedBucket makes a bucket with object lock, and a target in it.
+// lockedBucket creates a bucket with object lock, and a target in it.
 func lockedBucket(t *testing.T, s *s3server.Server) (*minio.Client, *s3.Target) {
 	t.Helper()
 	c, err := minio.New(s.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})
@@ -40,8 +40,8 @@ func lockedBucket(t *testing.T, s *s3server.Server) (*minio.Client, *s3.Target) 
 	return c, one
 }
 
-// TestLockedBucket: what is locked is kept by the policy, by the bucket where
-// the policy does not know, and against whoever deletes by hand.
+// A locked backup is kept by the policy, survives manual deletion, and is protected by the bucket
+// even if the policy drops it.
 func TestLockedBucket(t *testing.T) {
 	s := s3server.Start(t)
 	c, bucket := lockedBucket(t, s)
@@ -74,9 +74,9 @@ func TestLockedBucket(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := w.list().Entries[0].LockedUntil(); !got.Equal(later.UTC()) {
-		t.Errorf("lengthened to %s, want %s", got, later)
+		t.Errorf("extended to %s, want %s", got, later)
 	}
-	// The seed's line, and an overwrite for good measure: by hand, by name.
+	// Overwrite and delete every object by name, as a cleanup script or ransomware would.
 	removed := 0
 	for o := range c.ListObjectsIter(t.Context(), "vault", minio.ListObjectsOptions{Recursive: true}) {
 		if _, err := c.PutObject(t.Context(), "vault", o.Key, strings.NewReader("ransom"), 6, minio.PutObjectOptions{}); err != nil {
@@ -99,12 +99,12 @@ func TestLockedBucket(t *testing.T) {
 	w.cfg.Targets = []target.Target{fresh}
 	cat := w.list()
 	w.mustRead(cat.Entries[0])
-	// A clock that is far ahead makes the policy drop it; the bucket does not.
-	w.pass(1000 * time.Hour)
+	// With a clock that is far ahead, the policy drops the backup, but the bucket keeps it.
+	w.advanceClock(1000 * time.Hour)
 	w.cfg.Targets = []target.Target{bucket}
 	p := cat.Entries[0]
 	w.prove(p.Manifest.ID)
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	w.backup(2)
 	w.prove(w.list().Entries[0].Manifest.ID)
 	_, dropped, err := w.vault().Prune(t.Context(), policy.Policy{ProofLevel: 4}, false)
@@ -120,7 +120,8 @@ func TestLockedBucket(t *testing.T) {
 	}
 }
 
-// TestALockOfTheBucketsOwn does not fill the disk beside it, and what prune takes from there is not lost.
+// A bucket's default retention must not prevent pruning the disk, and the pruned disk copy must not
+// be reported as lost.
 func TestALockOfTheBucketsOwn(t *testing.T) {
 	t.Parallel()
 	s := s3server.Start(t)
@@ -132,7 +133,7 @@ func TestALockOfTheBucketsOwn(t *testing.T) {
 	w := newWorld(t, 1)
 	w.cfg.Targets = append(w.cfg.Targets, bucket)
 	w.backup(1)
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	w.backup(2)
 	w.prove(w.list().Entries[0].Manifest.ID)
 	_, dropped, err := w.vault().Prune(t.Context(), policy.Policy{ProofLevel: 4}, false)
@@ -151,7 +152,7 @@ func TestALockOfTheBucketsOwn(t *testing.T) {
 	}
 }
 
-// TestBucketGoesAwayAndComesBack: a backup is made without it, and finished.
+// The backup succeeds while the bucket is down, and its copy is completed later.
 func TestBucketGoesAwayAndComesBack(t *testing.T) {
 	t.Parallel()
 	s := s3server.Start(t)
@@ -170,10 +171,10 @@ func TestBucketGoesAwayAndComesBack(t *testing.T) {
 	if got := states(w.list().Entries[0]); got != "disk1 whole, bucket whole" {
 		t.Errorf("got %s", got)
 	}
-	// The disks' night: the bucket alone.
+	// The disk is lost, and only the bucket remains.
 	w.cfg.Targets = w.cfg.Targets[1:]
 	w.mustRead(w.list().Entries[0])
-	// Keys that have expired.
+	// The access key has expired.
 	o := bucketOptions(s.Endpoint)
 	o.SecretKey = "expired"
 	wrong, err := s3.New("bucket", o, target.Properties{})
@@ -190,8 +191,8 @@ func TestBucketGoesAwayAndComesBack(t *testing.T) {
 	}
 }
 
-// TestFullAndReadOnlyTarget mounts a small disk of its own: the other target
-// has the backup, and after room was made the copy is completed.
+// This test mounts a small tmpfs. The backup succeeds on the other target, and the copy is
+// completed once there is free space.
 func TestFullAndReadOnlyTarget(t *testing.T) {
 	w := newWorld(t, 1)
 	small := t.TempDir()
@@ -205,10 +206,10 @@ func TestFullAndReadOnlyTarget(t *testing.T) {
 	}
 	w.cfg.Targets = append(w.cfg.Targets, d)
 	if failed := w.vault().Try(t.Context()); len(failed) != 0 {
-		t.Errorf("tried: %v", failed)
+		t.Errorf("Try: got %v, want no failures", failed)
 	}
 	if left := w.files("try."); len(left) != 0 {
-		t.Errorf("left of it: %v", left)
+		t.Errorf("Try left objects behind: %v", left)
 	}
 	res := w.backup(1)
 	if len(res.Receipts) != 1 || !errors.Is(res.Failed["small"], target.ErrFull) {
@@ -225,26 +226,25 @@ func TestFullAndReadOnlyTarget(t *testing.T) {
 		t.Fatal(err)
 	}
 	if failed := w.vault().Try(t.Context()); len(failed) != 1 || !errors.Is(failed["small"], target.ErrReadOnly) {
-		t.Errorf("tried: %v", failed)
+		t.Errorf("Try: got %v, want only ErrReadOnly on small", failed)
 	}
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	res = w.backup(2)
 	if len(res.Receipts) != 1 || !errors.Is(res.Failed["small"], target.ErrReadOnly) {
 		t.Fatalf("got %+v", res)
 	}
 	if got := states(w.list().Entries[1]); got != "disk1 whole, small whole" {
-		t.Errorf("the older one: %s", got)
+		t.Errorf("older backup: got %s, want both copies whole", got)
 	}
 }
 
-// TestTheSeedsLineOnAFolder runs the incident's own clean-up in a target: it
-// finds no file by its patterns, and where it is bent until it does, the other
-// target has everything.
+// Typical cleanup scripts match no file in a vault. If one is changed until it does, the other
+// target still has everything.
 func TestTheSeedsLineOnAFolder(t *testing.T) {
 	w := newWorld(t, 2)
 	for seed := range uint64(3) {
 		w.backup(seed + 1)
-		w.pass(time.Hour)
+		w.advanceClock(time.Hour)
 	}
 	before := len(w.files(""))
 	for _, line := range []string{
@@ -252,7 +252,7 @@ func TestTheSeedsLineOnAFolder(t *testing.T) {
 		`ls | awk '{print $1}' | sort -r | tail -n +30 | xargs -r rm`,
 	} {
 		cmd := exec.Command("sh", "-c", line)
-		cmd.Dir = w.folders["disk1"]
+		cmd.Dir = w.dirs["disk1"]
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
@@ -261,7 +261,7 @@ func TestTheSeedsLineOnAFolder(t *testing.T) {
 		t.Errorf("%d of %d objects are left", after, before)
 	}
 	cmd := exec.Command("sh", "-c", `find . -type f | sort -r | tail -n +10 | xargs rm`)
-	cmd.Dir = w.folders["disk1"]
+	cmd.Dir = w.dirs["disk1"]
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// complete makes all copies that are missing, and wants that to succeed.
+// complete creates all missing copies, and fails the test on any error.
 func (w *world) complete() []vault.Copied {
 	w.t.Helper()
 	done, err := w.vault().Complete(w.t.Context(), nil)
@@ -36,7 +36,7 @@ func TestATargetForLaterGetsWhatIsWanted(t *testing.T) {
 	w.cfg.Later = map[string]bool{"disk2": true}
 	_, wanted := w.oldAndProven()
 	if early := w.glob("disk2", "backups/*/*"); len(early) > 0 {
-		t.Errorf("it has at once: %v", early)
+		t.Errorf("the deferred target already has %v", early)
 	}
 	var sent atomic.Int64
 	w.cfg.Throttle = func(_ context.Context, n int64) { sent.Add(n) }
@@ -45,7 +45,7 @@ func TestATargetForLaterGetsWhatIsWanted(t *testing.T) {
 		t.Fatalf("copied %+v, %v", done, err)
 	}
 	if parts := w.list().Entries[0].Manifest.Parts; sent.Load() != parts[0].Sealed.Size+parts[1].Sealed.Size {
-		t.Errorf("the throttle was told of %d bytes, sent were %+v", sent.Load(), parts)
+		t.Errorf("throttled %d bytes, want the size of the parts %+v", sent.Load(), parts)
 	}
 	if len(w.glob("disk2", "backups/*/proof.*")) != 1 || len(w.glob("disk2", "backups/*/lock.*")) > 0 {
 		t.Errorf("want its proof and no lock there: %v", w.glob("disk2", "backups/*/*"))
@@ -57,10 +57,10 @@ func TestACopyGoesOnOnlyFromTheBeginningOfItsPart(t *testing.T) {
 		left    func(part []byte) []byte
 		resumed bool
 	}{
-		"its beginning":     {func(b []byte) []byte { return b[:100_000] }, true},
-		"all of it":         {func(b []byte) []byte { return b }, true},
-		"another beginning": {func(b []byte) []byte { return b[1:100_000] }, false},
-		"more than it has":  {func(b []byte) []byte { return append(b, 0) }, false},
+		"a prefix":      {func(b []byte) []byte { return b[:100_000] }, true},
+		"all of it":     {func(b []byte) []byte { return b }, true},
+		"other data":    {func(b []byte) []byte { return b[1:100_000] }, false},
+		"too much data": {func(b []byte) []byte { return append(b, 0) }, false},
 	} {
 		w := newWorld(t, 2)
 		w.cfg.Later = map[string]bool{"disk2": true}
@@ -68,13 +68,13 @@ func TestACopyGoesOnOnlyFromTheBeginningOfItsPart(t *testing.T) {
 		part, err := os.ReadFile(w.object("disk1", m.ID, m.Parts[0].Object))
 		must(t, err)
 		left := x.left(part)
-		says(t, w.cfg.Targets[1].Put(t.Context(), "backups/"+m.ID+"/"+m.Parts[0].Object, io.MultiReader(bytes.NewReader(left), failing{errors.New("cut")}), target.PutOptions{}), "cut")
+		assertErrorContains(t, w.cfg.Targets[1].Put(t.Context(), "backups/"+m.ID+"/"+m.Parts[0].Object, io.MultiReader(bytes.NewReader(left), failingReader{errors.New("cut")}), target.PutOptions{}), "cut")
 		want := vault.Copied{Backup: m.ID, Target: "disk2"}
 		if x.resumed {
 			want.Resumed = int64(len(left))
 		}
 		if done := w.complete(); len(done) != 1 || done[0] != want {
-			t.Errorf("with %s there: %+v, want %+v", name, done, want)
+			t.Errorf("partial with %s: got %+v, want %+v", name, done, want)
 		}
 	}
 }
@@ -89,14 +89,14 @@ func TestCheckJudgesEveryCopyThatCanBeReached(t *testing.T) {
 	if len(got) != 3 || got[0].Err != nil {
 		t.Fatalf("got %+v", got)
 	}
-	says(t, got[1].Err, "no valid manifest")
-	says(t, got[2].Err, "not what was written")
+	assertErrorContains(t, got[1].Err, "no valid manifest")
+	assertErrorContains(t, got[2].Err, "differs from what was written")
 }
 
 func TestAKeyIsTriedOnTheNewestBackups(t *testing.T) {
 	w := newWorld(t, 1)
 	_, err := w.vault().CheckKey(t.Context(), nil, 1)
-	says(t, err, "holds no backup")
+	assertErrorContains(t, err, "has no reachable backup")
 	_, newest := w.oldAndProven()
 	got, err := w.vault().CheckKey(t.Context(), []age.Identity{w.id}, 1)
 	if err != nil || len(got) != 2 || slices.ContainsFunc(got, func(k vault.KeyCheck) bool { return k.Backup != newest || k.Plain || k.Err != nil }) {
@@ -110,7 +110,7 @@ func TestABackupIsFetchedFromTheTargetsThatAreNamed(t *testing.T) {
 	w.down(2)
 	e := w.list().Entries[0]
 	_, err := w.vault().OpenFrom(e, nil, []string{"disk3"})
-	says(t, err, "no target that answers")
+	assertErrorContains(t, err, "no reachable target")
 	o, err := w.vault().OpenFrom(e, []age.Identity{w.id}, []string{"disk2", "disk3"})
 	must(t, err)
 	r, err := o.Unverified(t.Context(), part.Name)
@@ -123,7 +123,7 @@ func TestABackupIsFetchedFromTheTargetsThatAreNamed(t *testing.T) {
 		t.Errorf("fetched %+v, want %d bytes from disk2", from, part.Sealed.Size)
 	}
 	_, err = o.Unverified(t.Context(), "absent")
-	says(t, err, "has no part")
+	assertErrorContains(t, err, `part "absent" not found`)
 }
 
 func TestACopyThatWasReadBackAndIsGoneIsLost(t *testing.T) {
@@ -143,7 +143,7 @@ func TestEveryTargetThatIsAwayHasOneCopyWithItsLastReceipt(t *testing.T) {
 	w := newWorld(t, 3)
 	m := w.backup(1).Manifest
 	must(t, os.Remove(w.object("disk3", m.ID, m.Parts[0].Object)))
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	w.complete()
 	w.down(1)
 	w.down(2)

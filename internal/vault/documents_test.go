@@ -21,49 +21,49 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// says wants an error with certain words.
-func says(t testing.TB, err error, words string) {
+// assertErrorContains checks that err contains words.
+func assertErrorContains(t testing.TB, err error, words string) {
 	t.Helper()
 	if err == nil || !strings.Contains(err.Error(), words) {
 		t.Errorf("got %v, want an error with %q", err, words)
 	}
 }
 
-// down has a target refuse everything, until the function that it gives is called.
+// down makes a target reject every request until up is called.
 func (w *world) down(i int) (up func()) {
 	was := w.cfg.Targets[i]
-	w.cfg.Targets[i] = gone{was, was.Name(), "nowhere"}
+	w.cfg.Targets[i] = deniedTarget{was, was.Name(), "nowhere"}
 	return func() { w.cfg.Targets[i] = was }
 }
 
 // glob finds files on a target.
 func (w *world) glob(tgt, pattern string) []string {
 	w.t.Helper()
-	all, err := filepath.Glob(filepath.Join(w.folders[tgt], pattern))
+	all, err := filepath.Glob(filepath.Join(w.dirs[tgt], pattern))
 	must(w.t, err)
 	return all
 }
 
-// described is a target of which the operator says other things.
-type described struct {
+// withProperties overrides a target's properties.
+type withProperties struct {
 	target.Target
 	as target.Properties
 }
 
-func (d described) Properties() target.Properties { return d.as }
+func (d withProperties) Properties() target.Properties { return d.as }
 
 func TestDrillsAreKeptAndBelievedWhereOneCopyIsRight(t *testing.T) {
 	w := newWorld(t, 2)
 	for n := range 3 {
 		must(t, w.vault().KeepDrill(t.Context(), "prod", n))
-		w.pass(time.Hour)
+		w.advanceClock(time.Hour)
 	}
 	must(t, w.vault().KeepDrill(t.Context(), "staging", 9))
 	gives := func(when string, last int, want string, doubts int) {
 		t.Helper()
 		got, doubtful, err := w.vault().Drills(t.Context(), "prod", last)
 		if err != nil || fmt.Sprintf("%s", got) != want || len(doubtful) != doubts {
-			t.Errorf("%s: %s, doubts %v, %v; want %s and %d doubts", when, got, doubtful, err, want, doubts)
+			t.Errorf("%s: got %s, unverified %v, %v; want %s and %d unverified", when, got, doubtful, err, want, doubts)
 		}
 	}
 	gives("all", 10, "[0 1 2]", 0)
@@ -79,8 +79,8 @@ func TestDrillsAreKeptAndBelievedWhereOneCopyIsRight(t *testing.T) {
 	gives("with one target down", 1, "[3]", 0)
 	w.down(1)
 	_, _, err := w.vault().Drills(t.Context(), "prod", 1)
-	says(t, err, "denied")
-	says(t, w.vault().KeepDrill(t.Context(), "prod", 4), "denied")
+	assertErrorContains(t, err, "denied")
+	assertErrorContains(t, w.vault().KeepDrill(t.Context(), "prod", 4), "denied")
 }
 
 func TestARunbookIsWrittenWhenItChangesAndOnceAMonth(t *testing.T) {
@@ -106,13 +106,13 @@ func TestARunbookIsWrittenWhenItChangesAndOnceAMonth(t *testing.T) {
 
 func TestTheLogLiesWhereBackupsGoAtOnce(t *testing.T) {
 	w := newWorld(t, 3)
-	w.cfg.Targets[0], w.cfg.Later = described{w.cfg.Targets[0], target.Properties{Absent: true}}, map[string]bool{"disk2": true}
+	w.cfg.Targets[0], w.cfg.Later = withProperties{w.cfg.Targets[0], target.Properties{Absent: true}}, map[string]bool{"disk2": true}
 	whole := w.cfg
 	for name, x := range map[string]struct {
 		change   func(*vault.Config)
 		writable bool
 	}{
-		"sealed":              {func(*vault.Config) {}, true},
+		"encrypted":           {func(*vault.Config) {}, true},
 		"plain":               {func(c *vault.Config) { c.Recipients, c.Plain = nil, true }, true},
 		"without a recipient": {func(c *vault.Config) { c.Recipients = nil }, false},
 		"without a signer":    {func(c *vault.Config) { c.Signer = nil }, false},
@@ -124,7 +124,7 @@ func TestTheLogLiesWhereBackupsGoAtOnce(t *testing.T) {
 			t.Errorf("%s: %d targets, writable %v, %v", name, len(s.Targets), s.Sealer != nil, err)
 		}
 		if _, err := w.vault().Begin(t.Context(), ours, time.Time{}); (err == nil) != x.writable {
-			t.Errorf("%s: a backup begins: %v", name, err)
+			t.Errorf("%s: Begin returned %v, want writable=%v", name, err, x.writable)
 		}
 	}
 }
@@ -133,23 +133,23 @@ func TestInitAndTryNameTheTargetsThatFail(t *testing.T) {
 	w := newWorld(t, 3)
 	w.down(1)
 	w.down(2)
-	w.cfg.Targets[2] = described{w.cfg.Targets[2], target.Properties{Immutable: true}}
+	w.cfg.Targets[2] = withProperties{w.cfg.Targets[2], target.Properties{Immutable: true}}
 	if failed := w.vault().Try(t.Context()); len(failed) != 1 || failed["disk2"] == nil || len(w.glob("disk1", "try.*")) > 0 {
-		t.Errorf("failed: %v, left: %v; one that locks is not to be tried", failed, w.glob("disk1", "*"))
+		t.Errorf("failed: %v, left: %v; want only disk2 to fail, and the immutable target skipped", failed, w.glob("disk1", "*"))
 	}
 	if failed := w.vault().Init(t.Context()); len(failed) != 2 || failed["disk1"] != nil || len(w.vault().Keys(t.Context())) != 1 {
 		t.Errorf("failed: %v, written: %v", failed, w.glob("disk1", "*"))
 	}
-	must(t, os.WriteFile(filepath.Join(w.folders["disk1"], "vault-keys", "no.pub"), []byte("no key"), 0o600))
+	must(t, os.WriteFile(filepath.Join(w.dirs["disk1"], "vault-keys", "no.pub"), []byte("no key"), 0o600))
 	if keys := w.vault().Keys(t.Context()); len(keys) != 1 {
-		t.Errorf("beside a file that is no key: %v", keys)
+		t.Errorf("with an invalid key file: got %v, want one key", keys)
 	}
 }
 
 func TestAnEmptyMountPointIsNoTarget(t *testing.T) {
 	w := newWorld(t, 1)
 	w.vault().Init(t.Context())
-	w.cfg.Prepared, w.cfg.Targets = true, append(w.cfg.Targets, w.folder("unmounted"))
+	w.cfg.Prepared, w.cfg.Targets = true, append(w.cfg.Targets, w.dirTarget("unmounted"))
 	if got := codes(w.list()); got != "target-down unmounted" {
 		t.Errorf("problems: %s", got)
 	}
@@ -158,7 +158,7 @@ func TestAnEmptyMountPointIsNoTarget(t *testing.T) {
 	if !errors.Is(res.Failed["unmounted"], vault.ErrUnprepared) || len(w.glob("unmounted", "*")) > 0 {
 		t.Errorf("failed: %v; written there: %v", res.Failed, w.glob("unmounted", "*"))
 	}
-	must(t, os.Remove(filepath.Join(w.folders["disk1"], "README.txt")))
+	must(t, os.Remove(filepath.Join(w.dirs["disk1"], "README.txt")))
 	if cat := w.list(); len(cat.Entries) != 1 {
 		t.Errorf("backups without a README are not listed: %s", codes(cat))
 	}
@@ -169,23 +169,23 @@ func TestAHoldGoesOnWhereItCannotBeReleased(t *testing.T) {
 	id := w.backup(1).Manifest.ID
 	must(t, w.vault().Hold(t.Context(), catalog.Hold{Backup: id, Why: "audit"}))
 	up := w.down(1)
-	says(t, w.vault().Release(t.Context(), id), "disk2")
+	assertErrorContains(t, w.vault().Release(t.Context(), id), "disk2")
 	up()
 	w.complete()
 	if holds := w.list().Entries[0].Holds; len(holds) != 1 || len(w.glob("disk1", "backups/*/hold.*")) > 0 {
-		t.Errorf("holds: %+v; want it kept on disk2, and not spread again", holds)
+		t.Errorf("holds: %+v; want it kept on disk2, and not copied back", holds)
 	}
 	if must(t, w.vault().Release(t.Context(), id)); len(w.list().Entries[0].Holds) > 0 {
-		t.Error("it is still held")
+		t.Error("the backup is still held after Release")
 	}
-	says(t, w.vault().Hold(t.Context(), catalog.Hold{Backup: "unknown"}), "no target took it")
+	assertErrorContains(t, w.vault().Hold(t.Context(), catalog.Hold{Backup: "unknown"}), "failed on every target")
 }
 
 func TestTheDocumentsOfAnotherBackupAreNotBelieved(t *testing.T) {
 	w := newWorld(t, 1)
 	proven := w.backup(1).Manifest.ID
 	w.prove(proven)
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	other := w.backup(2).Manifest.ID
 	for _, kind := range []string{"proof", "receipts"} {
 		must(t, os.Link(w.glob("disk1", "backups/"+proven+"/"+kind+".*")[0], w.object("disk1", other, kind+".1.json")))

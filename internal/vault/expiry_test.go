@@ -19,15 +19,14 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// TestKeysExpireInTheMiddle takes the bucket's keys back while a part is uploaded:
-// the other target has the backup, the error says what to do, the bucket holds
-// none that is half, and with new keys the upload goes on where it stopped.
+// The bucket's key is revoked during an upload. The other target gets the backup, the error says
+// what to do, the bucket lists no incomplete backup, and the upload resumes with a new key.
 func TestKeysExpireInTheMiddle(t *testing.T) {
 	s := s3server.Start(t)
 	w := newWorld(t, 1)
 	w.bucket(s)
 	o := bucketOptions(s.Endpoint)
-	o.Bucket = filepath.Base(w.folders["bucket"])
+	o.Bucket = filepath.Base(w.dirs["bucket"])
 	with := func(access string) target.Target {
 		o.AccessKey, o.SecretKey = access, "secret-of-"+access
 		one, err := s3.New("bucket", o, target.Properties{Media: "object"})
@@ -39,8 +38,8 @@ func TestKeysExpireInTheMiddle(t *testing.T) {
 	s.Grant(t, "agent-1", "secret-of-agent-1")
 	disk := w.cfg.Targets[:1:1]
 	revoking := func() io.Reader {
-		data := half(5, 24<<20)
-		return io.MultiReader(bytes.NewReader(data[:20<<20]), &revoke{func() { s.Revoke(t, "agent-1") }}, bytes.NewReader(data[20<<20:]))
+		data := halfCompressible(5, 24<<20)
+		return io.MultiReader(bytes.NewReader(data[:20<<20]), &onRead{func() { s.Revoke(t, "agent-1") }}, bytes.NewReader(data[20<<20:]))
 	}
 	put := func(v *vault.Vault) (vault.Result, error) {
 		b, err := v.Begin(t.Context(), ours, time.Time{})
@@ -55,7 +54,7 @@ func TestKeysExpireInTheMiddle(t *testing.T) {
 	denied := func(err error) {
 		t.Helper()
 		if !errors.Is(err, target.ErrDenied) || !strings.Contains(err.Error(), "has expired: replace it") {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want ErrDenied with a hint about the expired key", err)
 		}
 	}
 	w.cfg.Targets = append(disk, with("agent-1"))
@@ -64,7 +63,7 @@ func TestKeysExpireInTheMiddle(t *testing.T) {
 		t.Fatalf("got %+v, %v", res, err)
 	}
 	denied(res.Failed["bucket"])
-	if _, err := w.vault().Complete(t.Context(), nil); err != nil { // the bucket is passed over
+	if _, err := w.vault().Complete(t.Context(), nil); err != nil { // the bucket is skipped
 		t.Error(err)
 	}
 	s.Grant(t, "agent-2", "secret-of-agent-2")
@@ -80,7 +79,7 @@ func TestKeysExpireInTheMiddle(t *testing.T) {
 	if cat := w.list(); len(cat.Entries) != 1 || w.vault().Check(t.Context(), cat.Entries[0])[0].Err != nil {
 		t.Errorf("the bucket alone: %s", codes(cat))
 	}
-	// No other target: the backup fails and is nowhere.
+	// Without another target, the backup fails and is not listed.
 	s.Grant(t, "agent-1", "secret-of-agent-1")
 	w.cfg.Targets = []target.Target{with("agent-1")}
 	_, err = put(w.vault())
@@ -111,30 +110,29 @@ func TestExpiredKeyIsNamedAfterAConnectionReset(t *testing.T) {
 		s3server.Refuse(w, http.StatusForbidden, "InvalidAccessKeyId", "unknown key")
 		return true
 	}))
-	o.Bucket = filepath.Base(w.folders["bucket"])
+	o.Bucket = filepath.Base(w.dirs["bucket"])
 	bucket, err := s3.New("bucket", o, target.Properties{Media: "object"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	err = bucket.Put(t.Context(), "large", bytes.NewReader(make([]byte, 2*o.PartSize)), target.PutOptions{})
 	if !errors.Is(err, target.ErrDenied) || !strings.Contains(err.Error(), "has expired: replace it") {
-		t.Errorf("got %v, want to hear that the key has expired", err)
+		t.Errorf("got %v, want a hint that the key has expired", err)
 	}
 }
 
-// revoke is an empty reader that does something when it is reached.
-type revoke struct{ do func() }
+// onRead is an empty reader that calls a function when it is read.
+type onRead struct{ do func() }
 
-func (r *revoke) Read([]byte) (int, error) { r.do(); return 0, io.EOF }
+func (r *onRead) Read([]byte) (int, error) { r.do(); return 0, io.EOF }
 
-// TestClockAnHourBack makes a backup, sets the clock back and makes others: both
-// are there and read, the one from the future is said to be it, nothing is dropped
-// by it, and the next uploads and clean-ups work as ever.
+// The clock is set back between two backups. Both stay readable, the first is reported as being
+// from the future, nothing is pruned because of it, and later backups and cleanups work.
 func TestClockAnHourBack(t *testing.T) {
 	w := newWorld(t, 2)
 	before := w.backup(1).Manifest
 	w.prove(before.ID)
-	w.pass(-time.Hour)
+	w.advanceClock(-time.Hour)
 	after := w.backup(2).Manifest
 	cat := w.list()
 	if len(cat.Entries) != 2 || len(cat.Problems) != 0 || cat.Entries[0].Manifest.ID != before.ID || !after.Created.Before(before.Created) {
@@ -145,22 +143,22 @@ func TestClockAnHourBack(t *testing.T) {
 	}
 	judged := policy.Judge(cat.Entries, nil, policy.Objectives{}, w.now)
 	if len(judged) != 1 || judged[0].Newest.Backup != before.ID || judged[0].Lacks[0].Code != string(policy.LackClock) || judged[0].OK {
-		t.Errorf("judged %+v", judged)
+		t.Errorf("got status %+v, want the clock problem reported", judged)
 	}
 	p := policy.Policy{ProofLevel: 4, Tiers: []policy.Tier{{Name: "hot", For: time.Minute}}}
-	for range 4 { // while the clock comes back, and after
+	for range 4 { // while the clock catches up, and afterwards
 		if d, dropped, err := w.vault().Prune(t.Context(), p, false); err != nil || len(dropped) != 0 {
 			t.Fatalf("at %s: dropped %+v, %v: %+v", w.now, dropped, err, d)
 		}
 		if done, err := w.vault().Collect(t.Context()); err != nil || len(done) != 0 {
 			t.Errorf("collected %+v, %v", done, err)
 		}
-		w.pass(45 * time.Minute)
+		w.advanceClock(45 * time.Minute)
 	}
-	// The right time again: what is proven then is the last proven.
+	// The clock has caught up, so a new proof makes that backup the last proven one.
 	last := w.backup(3).Manifest.ID
 	w.prove(last)
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	d, _, err := w.vault().Prune(t.Context(), p, false)
 	if err != nil || len(d.Keep) != 1 || d.Keep[0].Backup != last {
 		t.Errorf("%+v, %v", d, err)

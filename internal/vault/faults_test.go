@@ -21,50 +21,56 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// gone is a target whose every call is refused.
-type gone struct {
+// deniedTarget rejects every request.
+type deniedTarget struct {
 	target.Target
 	name, where string
 }
 
-func (g gone) Name() string { return g.name }
-func (g gone) err() error {
+func (g deniedTarget) Name() string { return g.name }
+func (g deniedTarget) err() error {
 	return &target.Error{Target: g.name, Op: "reach", Key: g.where, Err: target.ErrDenied}
 }
-func (g gone) Put(context.Context, string, io.Reader, target.PutOptions) error  { return g.err() }
-func (g gone) Get(context.Context, string, int64, int64) (io.ReadCloser, error) { return nil, g.err() }
-func (g gone) Stat(context.Context, string) (target.Object, error)              { return target.Object{}, g.err() }
-func (g gone) List(context.Context, string) ([]target.Object, error)            { return nil, g.err() }
-func (g gone) Delete(context.Context, string) error                             { return g.err() }
+func (g deniedTarget) Put(context.Context, string, io.Reader, target.PutOptions) error {
+	return g.err()
+}
+func (g deniedTarget) Get(context.Context, string, int64, int64) (io.ReadCloser, error) {
+	return nil, g.err()
+}
+func (g deniedTarget) Stat(context.Context, string) (target.Object, error) {
+	return target.Object{}, g.err()
+}
+func (g deniedTarget) List(context.Context, string) ([]target.Object, error) { return nil, g.err() }
+func (g deniedTarget) Delete(context.Context, string) error                  { return g.err() }
 
-// slow is a real target behind a bad line: each read of a part's upload waits.
-type slow struct {
+// slowTarget simulates a slow link: every read of a part's upload waits.
+type slowTarget struct {
 	target.Target
 	wait time.Duration
 	on   *atomic.Bool
 }
 
-func (s slow) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
+func (s slowTarget) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
 	if s.on.Load() && strings.HasSuffix(key, ".age") {
-		r = waiting{r, s.wait}
+		r = slowReader{r, s.wait}
 	}
 	return s.Target.Put(ctx, key, r, o)
 }
 
-type waiting struct {
+type slowReader struct {
 	io.Reader
 	wait time.Duration
 }
 
-func (w waiting) Read(p []byte) (int, error) {
+func (w slowReader) Read(p []byte) (int, error) {
 	time.Sleep(w.wait)
 	return w.Reader.Read(p[:min(len(p), 16<<10)])
 }
 
-// forgets is a target that says yes to a part and keeps nothing.
-type forgets struct{ target.Target }
+// discardingTarget acknowledges a part without storing it.
+type discardingTarget struct{ target.Target }
 
-func (f forgets) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
+func (f discardingTarget) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
 	if strings.HasSuffix(key, ".age") {
 		_, err := io.Copy(io.Discard, r)
 		return err
@@ -72,10 +78,10 @@ func (f forgets) Put(ctx context.Context, key string, r io.Reader, o target.PutO
 	return f.Target.Put(ctx, key, r, o)
 }
 
-// turns is a target that changes a byte on the way and says yes.
-type turns struct{ target.Target }
+// corruptingTarget flips a bit in a part and acknowledges it.
+type corruptingTarget struct{ target.Target }
 
-func (f turns) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
+func (f corruptingTarget) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
 	b, err := io.ReadAll(r)
 	if err != nil {
 		return err
@@ -86,13 +92,13 @@ func (f turns) Put(ctx context.Context, key string, r io.Reader, o target.PutOpt
 	return f.Target.Put(ctx, key, bytes.NewReader(b), o)
 }
 
-// hangs never answers a Put of a part until its context ends, and not even then.
-type hangs struct {
+// hangingPut blocks in the Put of a part, and ignores its context.
+type hangingPut struct {
 	target.Target
 	until chan struct{}
 }
 
-func (h hangs) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
+func (h hangingPut) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
 	if strings.HasSuffix(key, ".age") {
 		<-h.until
 		return errors.New("hung")
@@ -100,21 +106,20 @@ func (h hangs) Put(ctx context.Context, key string, r io.Reader, o target.PutOpt
 	return h.Target.Put(ctx, key, r, o)
 }
 
-// TestSlowTargetIsLetGoAndCompletedLater: the others are not stopped, and the
-// copy is finished from them, from where it stopped.
+// A slow target does not delay the others, and its upload is resumed from them later.
 // This test and those of hanging targets use a fake clock, so that a busy disk does
 // not make the healthy targets too slow as well.
 func TestSlowTargetIsLetGoAndCompletedLater(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, testSlowTargetIsLetGoAndCompletedLater)
+	synctest.Test(t, testSlowTargetIsDroppedAndCompletedLater)
 }
 
-func testSlowTargetIsLetGoAndCompletedLater(t *testing.T) {
+func testSlowTargetIsDroppedAndCompletedLater(t *testing.T) {
 	w := newWorld(t, 3)
 	on := new(atomic.Bool)
 	on.Store(true)
 	w.cfg.Patience = time.Second
-	w.cfg.Targets[1] = slow{w.cfg.Targets[1], 500 * time.Millisecond, on}
+	w.cfg.Targets[1] = slowTarget{w.cfg.Targets[1], 500 * time.Millisecond, on}
 	res := w.backup(1)
 	if len(res.Receipts) != 2 || res.Failed["disk2"] == nil || !strings.Contains(res.Failed["disk2"].Error(), "too slow") {
 		t.Fatalf("got %+v", res)
@@ -130,12 +135,12 @@ func testSlowTargetIsLetGoAndCompletedLater(t *testing.T) {
 		t.Fatalf("got %+v, %v", done, err)
 	}
 	if done[0].Resumed == 0 {
-		t.Error("the upload began anew")
+		t.Error("the upload started over instead of resuming")
 	}
 	if e := w.list().Entries[0]; states(e) != "disk1 whole, disk2 whole, disk3 whole" {
 		t.Errorf("got %s", states(e))
 	}
-	w.pass(25 * time.Hour)
+	w.advanceClock(25 * time.Hour)
 	if _, err := w.vault().Collect(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -146,15 +151,15 @@ func testSlowTargetIsLetGoAndCompletedLater(t *testing.T) {
 
 func TestHangingTargetStopsNobody(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, testHangingTargetStopsNobody)
+	synctest.Test(t, testHangingTargetDoesNotBlockOthers)
 }
 
-func testHangingTargetStopsNobody(t *testing.T) {
+func testHangingTargetDoesNotBlockOthers(t *testing.T) {
 	w := newWorld(t, 2)
 	until := make(chan struct{})
 	defer close(until)
 	w.cfg.Patience = time.Second
-	w.cfg.Targets[0] = hangs{w.cfg.Targets[0], until}
+	w.cfg.Targets[0] = hangingPut{w.cfg.Targets[0], until}
 	res := w.backup(1)
 	if len(res.Receipts) != 1 || res.Failed["disk1"] == nil {
 		t.Errorf("got %+v", res)
@@ -162,13 +167,13 @@ func testHangingTargetStopsNobody(t *testing.T) {
 	w.mustRead(w.list().Entries[0])
 }
 
-// deaf takes everything and never answers a read of a part.
-type deaf struct {
+// hangingGet accepts all writes, but blocks when a part is read.
+type hangingGet struct {
 	target.Target
 	until chan struct{}
 }
 
-func (d deaf) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
+func (d hangingGet) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
 	if strings.HasSuffix(key, ".age") {
 		<-d.until
 	}
@@ -184,7 +189,7 @@ func testTargetThatHangsAtCommit(t *testing.T) {
 	w := newWorld(t, 2)
 	w.cfg.Quiet = 3 * time.Second
 	until := make(chan struct{})
-	w.cfg.Targets[0] = deaf{w.cfg.Targets[0], until}
+	w.cfg.Targets[0] = hangingGet{w.cfg.Targets[0], until}
 	res := w.backup(1)
 	close(until)
 	if len(res.Receipts) != 1 || res.Failed["disk1"] == nil {
@@ -194,8 +199,8 @@ func testTargetThatHangsAtCommit(t *testing.T) {
 
 func TestTargetsThatLie(t *testing.T) {
 	for name, lie := range map[string]func(target.Target) target.Target{
-		"forgets": func(t target.Target) target.Target { return forgets{t} },
-		"turns":   func(t target.Target) target.Target { return turns{t} },
+		"discards": func(t target.Target) target.Target { return discardingTarget{t} },
+		"corrupts": func(t target.Target) target.Target { return corruptingTarget{t} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 2)
@@ -215,7 +220,7 @@ func TestTargetsThatLie(t *testing.T) {
 	}
 }
 
-// TestForgottenLater: a target that had a copy and has it no more is named.
+// A target that no longer has its copy is reported.
 func TestForgottenLater(t *testing.T) {
 	w := newWorld(t, 2)
 	id := w.backup(1).Manifest.ID
@@ -233,7 +238,7 @@ func TestForgottenLater(t *testing.T) {
 	}
 }
 
-// TestSourceBreaks: a backup whose data could not be read to the end is none.
+// A backup whose source fails midway is not listed.
 func TestSourceBreaks(t *testing.T) {
 	w := newWorld(t, 2)
 	b, err := w.vault().Begin(t.Context(), ours, time.Time{})
@@ -241,19 +246,19 @@ func TestSourceBreaks(t *testing.T) {
 		t.Fatal(err)
 	}
 	broken := errors.New("etcd went away")
-	if _, err := b.Part(t.Context(), "etcd.snapshot", io.MultiReader(bytes.NewReader(snapshotOf(1)), failing{broken})); !errors.Is(err, broken) {
+	if _, err := b.Part(t.Context(), "etcd.snapshot", io.MultiReader(bytes.NewReader(snapshotOf(1)), failingReader{broken})); !errors.Is(err, broken) {
 		t.Fatalf("got %v", err)
 	}
 	if cat := w.list(); len(cat.Entries) != 0 || !strings.Contains(codes(cat), "leftover disk1") {
 		t.Errorf("got %d entries, %s", len(cat.Entries), codes(cat))
 	}
-	for _, hours := range []time.Duration{1, 23} { // young leftovers stay
+	for _, hours := range []time.Duration{1, 23} { // recent leftovers are kept
 		if done, err := w.vault().Collect(t.Context()); err != nil || len(done) != 0 {
 			t.Errorf("collected %+v, %v", done, err)
 		}
-		w.pass(hours * time.Hour)
+		w.advanceClock(hours * time.Hour)
 	}
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	if done, err := w.vault().Collect(t.Context()); err != nil || len(done) != 2 {
 		t.Errorf("collected %+v, %v", done, err)
 	}
@@ -262,19 +267,18 @@ func TestSourceBreaks(t *testing.T) {
 	}
 }
 
-type failing struct{ err error }
+type failingReader struct{ err error }
 
-func (f failing) Read([]byte) (int, error) { return 0, f.err }
+func (f failingReader) Read([]byte) (int, error) { return 0, f.err }
 
-// TestOrphanIsNeverCollected: parts whose manifest somebody removed may still
-// be opened with the key.
+// Parts whose manifest was removed externally can still be decrypted, so they are kept.
 func TestOrphanIsNeverCollected(t *testing.T) {
 	w := newWorld(t, 1)
 	id := w.backup(1).Manifest.ID
 	if err := os.Remove(w.object("disk1", id, "manifest.json")); err != nil {
 		t.Fatal(err)
 	}
-	w.pass(1000 * time.Hour)
+	w.advanceClock(1000 * time.Hour)
 	if done, err := w.vault().Collect(t.Context()); err != nil || len(done) != 0 {
 		t.Errorf("collected %+v, %v", done, err)
 	}
@@ -283,7 +287,7 @@ func TestOrphanIsNeverCollected(t *testing.T) {
 	}
 }
 
-// files lists the objects of all folders whose key contains text.
+// files lists the objects on all targets whose key contains text.
 func (w *world) files(text string) []string {
 	w.t.Helper()
 	var all []string
@@ -301,8 +305,7 @@ func (w *world) files(text string) []string {
 	return all
 }
 
-// TestTapesThatRotate: copies wait for the medium, and what lies in the safe is
-// known when the drive is empty.
+// Copies are made when a tape is mounted, and stay listed while the drive is empty.
 func TestTapesThatRotate(t *testing.T) {
 	w := newWorld(t, 1)
 	mounts := map[string]string{"A": t.TempDir(), "B": t.TempDir()}
@@ -330,7 +333,7 @@ func TestTapesThatRotate(t *testing.T) {
 		t.Fatalf("got %+v, %v", done, err)
 	}
 	put(empty)
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	w.backup(2)
 	put(mounts["B"])
 	if done, err := w.vault().Complete(t.Context(), nil); err != nil || len(done) != 2 {
@@ -344,7 +347,7 @@ func TestTapesThatRotate(t *testing.T) {
 	if got := states(cat.Entries[1]); got != "disk1 whole, tape away A, tape away B" && got != "disk1 whole, tape away B, tape away A" {
 		t.Errorf("oldest: %s", got)
 	}
-	w.cfg.Targets = []target.Target{open(mounts["A"])} // the disk is gone, a tape is found
+	w.cfg.Targets = []target.Target{open(mounts["A"])} // the disk is lost, and only one tape remains
 	found := w.list()
 	if len(found.Entries) != 1 {
 		t.Fatalf("tape A: %s", codes(found))
@@ -352,13 +355,12 @@ func TestTapesThatRotate(t *testing.T) {
 	w.mustRead(found.Entries[0])
 }
 
-// TestMemoryAndOnePass puts a large part through: the source is read once, and
-// what is held does not grow with it.
+// A large part is read only once, and memory use does not grow with its size.
 func TestMemoryAndOnePass(t *testing.T) {
 	w := newWorld(t, 2)
 	w.cfg.Chunk = 4 << 20
 	const size = 96 << 20
-	src := &once{r: io.LimitReader(mathrand.NewChaCha8([32]byte{9}), size)}
+	src := &countingReader{r: io.LimitReader(mathrand.NewChaCha8([32]byte{9}), size)}
 	b, err := w.vault().Begin(t.Context(), ours, time.Time{})
 	if err != nil {
 		t.Fatal(err)
@@ -379,13 +381,13 @@ func TestMemoryAndOnePass(t *testing.T) {
 	}
 }
 
-type once struct {
+type countingReader struct {
 	r    io.Reader
 	n    int64
 	peak uint64
 }
 
-func (o *once) Read(p []byte) (int, error) {
+func (o *countingReader) Read(p []byte) (int, error) {
 	n, err := o.r.Read(p)
 	o.n += int64(n)
 	if o.n%(16<<20) < int64(n) {
@@ -396,27 +398,27 @@ func (o *once) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// late is a real target far away: every answer takes a while.
-type late struct {
+// highLatencyTarget delays every Get.
+type highLatencyTarget struct {
 	target.Target
 	wait time.Duration
 }
 
-func (l late) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
+func (l highLatencyTarget) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
 	time.Sleep(l.wait)
 	return l.Target.Get(ctx, key, offset, length)
 }
 
-// TestFetchPrefersTheFastest and takes the slow one when a byte is bad.
+// Chunks come from the fastest target, and from a slower one if they are corrupt there.
 func TestFetchPrefersTheFastest(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 2)
 	w.cfg.Chunk = 16 << 10
 	id := w.backup(1).Manifest.ID
-	w.cfg.Targets[0] = late{w.cfg.Targets[0], 300 * time.Millisecond}
+	w.cfg.Targets[0] = highLatencyTarget{w.cfg.Targets[0], 300 * time.Millisecond}
 	fetched := w.mustRead(w.list().Entries[0]).Fetched()
 	if fetched[0].Bytes == 0 || fetched[1].Bytes < 4*fetched[0].Bytes {
-		t.Errorf("the slow one gave %d bytes, the fast one %d", fetched[0].Bytes, fetched[1].Bytes)
+		t.Errorf("fetched %d bytes from the slow target and %d from the fast one, want most from the fast one", fetched[0].Bytes, fetched[1].Bytes)
 	}
 	change(t, w.object("disk2", id, "etcd.snapshot.zst.age"), func(b []byte) []byte { b[len(b)-20_000] ^= 1; return b })
 	fetched = w.mustRead(w.list().Entries[0]).Fetched()
@@ -425,11 +427,10 @@ func TestFetchPrefersTheFastest(t *testing.T) {
 	}
 }
 
-// TestFence: who has lost the right to make a backup does not make it exist,
-// whether that is seen before the manifest is written or only by the time.
+// A process that has lost its lease must not commit, whether the fence fails or its deadline passes.
 func TestFence(t *testing.T) {
 	w := newWorld(t, 2)
-	lost := errors.New("another has the turn")
+	lost := errors.New("another agent holds the lease")
 	for name, fence := range map[string]func(context.Context) (time.Time, error){
 		"lost":     func(context.Context) (time.Time, error) { return time.Time{}, lost },
 		"too late": func(context.Context) (time.Time, error) { return time.Now().Add(-time.Second), nil },
@@ -447,9 +448,9 @@ func TestFence(t *testing.T) {
 		}
 	}
 	if cat := w.list(); len(cat.Entries) != 0 {
-		t.Errorf("it exists: %v", cat.Entries)
+		t.Errorf("got backups %v, want none", cat.Entries)
 	}
-	w.pass(48 * time.Hour)
+	w.advanceClock(48 * time.Hour)
 	if _, err := w.vault().Collect(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -458,9 +459,8 @@ func TestFence(t *testing.T) {
 	}
 }
 
-// TestThrottle: whatever is written to targets is announced first, once for
-// each target, also when copies are completed; and a target that comes later is
-// passed over by Begin without being counted as failed.
+// Throttle is called for every byte sent to each target, also by Complete. Begin skips a deferred
+// target without counting it as failed.
 func TestThrottle(t *testing.T) {
 	w := newWorld(t, 3)
 	var mu sync.Mutex

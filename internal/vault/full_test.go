@@ -19,11 +19,10 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// onlyNewest keeps the last proven backup and what is newer.
+// onlyNewest keeps the last proven backup and any newer ones.
 func onlyNewest() policy.Policy { return policy.Policy{ProofLevel: 4} }
 
-// TestPruneOfAFullDisk fills a small disk to its last byte: what may go goes, and
-// the next backup fits.
+// Prune works on a completely full disk, and the next backup fits.
 func TestPruneOfAFullDisk(t *testing.T) {
 	w := newWorld(t, 0)
 	small := t.TempDir()
@@ -38,7 +37,7 @@ func TestPruneOfAFullDisk(t *testing.T) {
 	w.cfg.Targets = []target.Target{d}
 	for seed := range uint64(2) {
 		w.backup(seed + 1)
-		w.pass(time.Hour)
+		w.advanceClock(time.Hour)
 	}
 	w.prove(w.list().Entries[0].Manifest.ID)
 	if err := os.WriteFile(filepath.Join(small, "ballast"), make([]byte, 4<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
@@ -57,16 +56,15 @@ func TestPruneOfAFullDisk(t *testing.T) {
 	w.backup(4)
 }
 
-// crowded refuses everything with content, or whatever it is, while it is full; and
-// it dies after a number of deletions.
-type crowded struct {
+// fullTarget rejects writes while it is full, and simulates a crash after a number of deletions.
+type fullTarget struct {
 	target.Target
-	empty bool // what has no content fits
-	until int  // deletions until there is room; negative: never
-	left  int  // deletions until it dies; negative: it lives
+	empty bool // empty objects still fit
+	until int  // deletions until there is free space; negative for never
+	left  int  // deletions until the crash; negative for never
 }
 
-func (c *crowded) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
+func (c *fullTarget) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
 	b, err := io.ReadAll(r)
 	if err != nil {
 		return err
@@ -80,7 +78,7 @@ func (c *crowded) Put(ctx context.Context, key string, r io.Reader, o target.Put
 	return c.Target.Put(ctx, key, bytes.NewReader(b), o)
 }
 
-func (c *crowded) Delete(ctx context.Context, key string) error {
+func (c *fullTarget) Delete(ctx context.Context, key string) error {
 	if c.left == 0 {
 		return errors.New("killed")
 	}
@@ -91,20 +89,19 @@ func (c *crowded) Delete(ctx context.Context, key string) error {
 	return c.Target.Delete(ctx, key)
 }
 
-// TestPruneOfAFullTargetKilled ends the prune of a full target after every number
-// of deletions. What is kept stays whole, what was begun is never an orphan that
-// nobody may touch, and the next prune goes on to the end.
+// The prune of a full target is interrupted after each possible number of deletions. Kept backups
+// stay complete, nothing becomes an orphan, and the next prune finishes the job.
 func TestPruneOfAFullTargetKilled(t *testing.T) {
-	for name, full := range map[string]crowded{
-		"a mark without content fits": {empty: true, until: -1},
-		"deletions make room":         {until: 1},
-		"nothing fits for hours":      {until: -1},
+	for name, full := range map[string]fullTarget{
+		"an empty marker fits":   {empty: true, until: -1},
+		"deletions free space":   {until: 1},
+		"nothing fits for hours": {until: -1},
 	} {
 		for left := range 12 {
 			t.Run(fmt.Sprintf("%s, %d deletions", name, left), func(t *testing.T) {
 				w := newWorld(t, 2)
 				old := w.backup(1).Manifest.ID
-				w.pass(time.Hour)
+				w.advanceClock(time.Hour)
 				kept := w.backup(2).Manifest.ID
 				w.prove(kept)
 				raw, one := w.cfg.Targets[0], full
@@ -128,38 +125,37 @@ func TestPruneOfAFullTargetKilled(t *testing.T) {
 					t.Error(err)
 				}
 				if files := w.files(old); len(files) != 0 {
-					t.Errorf("left for ever: %v", files)
+					t.Errorf("never deleted: %v", files)
 				}
 			})
 		}
 	}
 }
 
-// TestADamagedProvenBackupDropsNothing: names and sizes do not show a lost bit, so
-// what lets older backups go is read first.
+// Names and sizes do not reveal bit rot, so the last proven backup is read before older ones go.
 func TestADamagedProvenBackupDropsNothing(t *testing.T) {
 	w := newWorld(t, 2)
 	older := w.backup(1).Manifest.ID
 	w.prove(older)
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	oldest := older
 	older = w.backup(2).Manifest.ID
 	w.prove(older)
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	newest := w.backup(3).Manifest.ID
 	w.prove(newest)
 	flip := func(b []byte) []byte { b[1000] ^= 1; return b }
 	change(t, w.object("disk1", newest, "etcd.snapshot.zst.age"), flip)
 	if d, _, err := w.vault().Prune(t.Context(), onlyNewest(), true); err != nil || len(d.Drop) != 2 {
-		t.Errorf("with one right copy of the newest: %+v, %v", d.Drop, err)
+		t.Errorf("with one intact copy of the newest: got drops %+v, %v; want 2", d.Drop, err)
 	}
 	change(t, w.object("disk2", newest, "etcd.snapshot.zst.age"), flip)
 	d, _, err := w.vault().Prune(t.Context(), onlyNewest(), false)
 	if err == nil || !strings.Contains(err.Error(), newest) {
-		t.Errorf("nobody is told that %s is damaged: %v", newest, err)
+		t.Errorf("want an error that names the damaged backup %s, got %v", newest, err)
 	}
 	if len(d.Drop) != 1 || d.Drop[0].Backup != oldest {
-		t.Errorf("dropped %+v, want only %s: the last proven one that is right is %s", d.Drop, oldest, older)
+		t.Errorf("dropped %+v, want only %s: the last intact proven backup is %s", d.Drop, oldest, older)
 	}
 	if e, ok := w.list().Find(older); !ok || len(e.Copies) != 2 {
 		t.Fatal("the last good backup is gone")
@@ -168,8 +164,7 @@ func TestADamagedProvenBackupDropsNothing(t *testing.T) {
 	}
 }
 
-// TestAbandonedBackupLeavesNoRoomTaken: an upload that failed does not fill its
-// targets for a day.
+// A failed upload must not occupy space on its targets for a day.
 func TestAbandonedBackupLeavesNoRoomTaken(t *testing.T) {
 	w := newWorld(t, 2)
 	b, err := w.vault().Begin(t.Context(), ours, time.Time{})
@@ -180,13 +175,13 @@ func TestAbandonedBackupLeavesNoRoomTaken(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	if _, err := b.Part(ctx, "etcd.snapshot", io.MultiReader(bytes.NewReader(snapshotOf(1)), &revoke{cancel}, failing{errors.New("gone")})); err == nil {
-		t.Fatal("a broken source was taken")
+	if _, err := b.Part(ctx, "etcd.snapshot", io.MultiReader(bytes.NewReader(snapshotOf(1)), &onRead{cancel}, failingReader{errors.New("gone")})); err == nil {
+		t.Fatal("Part succeeded although its source failed")
 	}
-	// What was cut off must not pass for a whole object.
+	// The truncated part must not appear as a complete object.
 	for _, tgt := range w.cfg.Targets {
 		if o, err := tgt.Stat(t.Context(), "backups/"+b.ID()+"/etcd.snapshot.zst.age"); err == nil {
-			t.Errorf("%d bytes on %s look whole", o.Size, tgt.Name())
+			t.Errorf("%d bytes on %s appear as a complete object", o.Size, tgt.Name())
 		}
 	}
 	b.Abandon(ctx)
@@ -195,7 +190,7 @@ func TestAbandonedBackupLeavesNoRoomTaken(t *testing.T) {
 	}
 }
 
-// TestAbandonKeepsWhatMayExist: after a manifest was written, nothing of it goes.
+// Abandon deletes nothing once a manifest exists.
 func TestAbandonKeepsWhatMayExist(t *testing.T) {
 	w := newWorld(t, 1)
 	b, err := w.vault().Begin(t.Context(), ours, time.Time{})
@@ -214,8 +209,7 @@ func TestAbandonKeepsWhatMayExist(t *testing.T) {
 	}
 }
 
-// TestALongUploadIsLeftAlone: a lock counts until its own end, however long ago the
-// last object was written.
+// A lock is respected until it expires, however long ago the last object was written.
 func TestALongUploadIsLeftAlone(t *testing.T) {
 	w := newWorld(t, 1)
 	w.cfg.LockFor = 96 * time.Hour
@@ -226,12 +220,12 @@ func TestALongUploadIsLeftAlone(t *testing.T) {
 	if _, err := b.Part(t.Context(), "etcd.snapshot", bytes.NewReader(snapshotOf(1))); err != nil {
 		t.Fatal(err)
 	}
-	w.pass(72 * time.Hour)
+	w.advanceClock(72 * time.Hour)
 	if done, err := w.vault().Collect(t.Context()); err != nil || len(done) != 0 {
 		t.Errorf("collected %+v, %v", done, err)
 	}
-	w.pass(25 * time.Hour)
+	w.advanceClock(25 * time.Hour)
 	if done, err := w.vault().Collect(t.Context()); err != nil || len(done) != 1 {
-		t.Errorf("collected %+v, %v after its lock has ended", done, err)
+		t.Errorf("collected %+v, %v after its lock expired", done, err)
 	}
 }

@@ -13,17 +13,16 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// TestIntegrationKillLocked kills a process that backs up and prunes on a bucket with object
-// lock, by a clock that is far ahead: it believes that all locks have ended, and
-// the bucket does not. Whatever was whole stays whole there, and what was not
-// begins to exist never.
+// This test kills a process that backs up to and prunes a bucket with object lock. Its clock is far
+// ahead, so it considers all locks expired while the bucket does not. Complete backups must stay
+// complete in the bucket, and incomplete ones must never be listed.
 func TestIntegrationKillLocked(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	s := s3server.Start(t)
 	_, bucket := lockedBucket(t, s)
 	w := newWorld(t, 0)
-	w.cfg.Targets = []target.Target{w.folder("disk"), bucket}
+	w.cfg.Targets = []target.Target{w.dirTarget("disk"), bucket}
 	both := w.cfg.Targets
 	rng := rand.New(rand.NewPCG(0x5a19, 1))
 	const kills = 8
@@ -36,31 +35,31 @@ func TestIntegrationKillLocked(t *testing.T) {
 	span := max(time.Second, 6*time.Since(begin))
 	for i := 0; i < kills || i < 5*kills && (len(said) < 5 || pruned == 0); i++ {
 		if i >= kills {
-			span += span / 4 // the machine has become slower since
+			span += span / 4 // the host has become slower since span was measured
 		}
 		for _, id := range w.killed(s.Endpoint, seed, "LOCKED=1", time.Duration(rng.Int64N(int64(span)))) {
 			said[id] = true
 		}
 		seed = uint64(len(said)) + 3
 		w.cfg.Targets = []target.Target{bucket}
-		pruned = w.allThere(said, i%4 == 3)
+		pruned = w.assertAllInBucket(said, i%4 == 3)
 		w.cfg.Targets = both
 	}
 	if len(said) < 5 || pruned == 0 {
-		t.Errorf("%d backups were whole, %d were pruned from the disk: the kills came too early to say anything", len(said), pruned)
+		t.Errorf("%d backups completed and %d were pruned from the disk: the kills came too early for a meaningful test", len(said), pruned)
 	}
-	w.pass(time.Duration(seed+48) * time.Hour)
+	w.advanceClock(time.Duration(seed+48) * time.Hour)
 	if _, err := w.vault().Collect(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	w.cfg.Targets = []target.Target{bucket}
-	w.allThere(said, true)
-	t.Logf("%d kills, %d backups were whole, %d of them are on the bucket only", kills, len(said), pruned)
+	w.assertAllInBucket(said, true)
+	t.Logf("%d kills, %d backups completed, %d of them are on the bucket only", kills, len(said), pruned)
 }
 
-// allThere demands that every backup is whole on the one target, and counts those
-// that are not on the disk any more.
-func (w *world) allThere(said map[string]bool, thorough bool) (only int) {
+// assertAllInBucket checks that every committed backup is complete in the bucket, and returns how
+// many are no longer on the disk.
+func (w *world) assertAllInBucket(committed map[string]bool, thorough bool) (only int) {
 	w.t.Helper()
 	cat := w.list()
 	for _, p := range cat.Problems {
@@ -77,11 +76,11 @@ func (w *world) allThere(said map[string]bool, thorough bool) (only int) {
 			w.mustRead(e)
 		}
 	}
-	for id := range said {
+	for id := range committed {
 		if !whole[id] {
-			w.t.Errorf("backup %s was whole and locked, and is not: %s", id, codes(cat))
+			w.t.Errorf("backup %s was committed and locked, but is no longer complete: %s", id, codes(cat))
 		}
-		if _, err := os.Stat(filepath.Join(w.folders["disk"], "backups", id)); err != nil {
+		if _, err := os.Stat(filepath.Join(w.dirs["disk"], "backups", id)); err != nil {
 			only++
 		}
 	}

@@ -43,9 +43,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// child backs up, attests and prunes for ever, and says what is done. It is
-// told everything in its environment, as every run of salvor is by its
-// configuration.
+// child backs up, attests and prunes in a loop, and prints its progress. It is configured through
+// its environment.
 func child() error {
 	signer, err := catalog.ParsePrivate(os.Getenv("SIGNER"))
 	if err != nil {
@@ -83,11 +82,11 @@ func child() error {
 	fmt.Println("ready")
 	ctx := context.Background()
 	for os.Getenv("CARE") != "" {
-		if err := care(ctx, v); err != nil {
+		if err := maintain(ctx, v); err != nil {
 			return err
 		}
 	}
-	for left := 5; os.Getenv("PRUNE") != ""; left = max(0, left-1) { // one hour less each time, then nothing is left to do
+	for left := 5; os.Getenv("PRUNE") != ""; left = max(0, left-1) { // keep one hour less each time, until nothing is left to prune
 		p := policy.Policy{ProofLevel: 4, Tiers: []policy.Tier{{Name: "hot", For: time.Duration(left) * time.Hour}}}
 		if _, _, err := v.Prune(ctx, p, false); err != nil {
 			return err
@@ -109,8 +108,8 @@ func child() error {
 	}
 }
 
-// care does what looks after a vault, but drops nothing.
-func care(ctx context.Context, v *vault.Vault) error {
+// maintain runs all vault maintenance except pruning.
+func maintain(ctx context.Context, v *vault.Vault) error {
 	done, err := v.Complete(ctx, nil)
 	for _, c := range done {
 		err = errors.Join(err, c.Err)
@@ -128,18 +127,17 @@ func care(ctx context.Context, v *vault.Vault) error {
 	return err
 }
 
-// TestIntegrationKillCare takes copies away, damages others, and kills a process that
-// makes them good again, at random moments.
+// This test deletes and damages copies, and kills the process that repairs them at random times.
 func TestIntegrationKillCare(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	s := s3server.Start(t)
 	w := newWorld(t, 1)
-	w.folders["disk"] = w.folders["disk1"]
+	w.dirs["disk"] = w.dirs["disk1"]
 	w.cfg.Targets = nil
 	for _, make := range []func() (target.Target, error){
 		func() (target.Target, error) {
-			return dir.New("disk", w.folders["disk"], target.Properties{Media: "disk"})
+			return dir.New("disk", w.dirs["disk"], target.Properties{Media: "disk"})
 		},
 		func() (target.Target, error) {
 			c, err := minio.New(s.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})
@@ -184,7 +182,7 @@ func TestIntegrationKillCare(t *testing.T) {
 		for _, e := range cat.Entries {
 			w.mustRead(e)
 		}
-		// From here on both copies are needed: the next round damages the other.
+		// Both copies must be intact now, because the next round damages the other one.
 		if done, err := w.vault().Complete(t.Context(), nil); err != nil {
 			t.Fatal(err)
 		} else {
@@ -195,7 +193,7 @@ func TestIntegrationKillCare(t *testing.T) {
 			}
 		}
 	}
-	w.pass(48 * time.Hour)
+	w.advanceClock(48 * time.Hour)
 	if _, err := w.vault().Collect(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -215,8 +213,7 @@ func TestIntegrationKillCare(t *testing.T) {
 	}
 }
 
-// skipIfShort is for the tests that kill at random moments, which take longer than all
-// others together.
+// skipIfShort skips the tests that kill at random times, which take longer than all others together.
 func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
@@ -224,7 +221,7 @@ func skipIfShort(t *testing.T) {
 	}
 }
 
-// keepFive keeps five hours: prunes begin early.
+// keepFive keeps only five hours of backups, so that pruning starts early.
 func keepFive() policy.Policy {
 	return policy.Policy{ProofLevel: 4, Tiers: []policy.Tier{{Name: "hot", For: 5 * time.Hour}}}
 }
@@ -234,9 +231,9 @@ func bucketOptions(endpoint string) s3.Options {
 		AccessKey: s3server.AccessKey, SecretKey: s3server.SecretKey, PartSize: 5 << 20}
 }
 
-// TestKill kills a process that backs up and prunes, on a folder and a bucket,
-// at random moments. Whatever it had said is whole is whole, what is listed can
-// be read from each target alone, and the next runs clean up.
+// TestKill kills, at random times, a process that backs up to and prunes a directory and a bucket.
+// Every backup that it reported must be complete, every listed one must be readable from each target
+// alone, and later runs must clean up.
 func TestKill(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
@@ -249,7 +246,7 @@ func TestKill(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := newWorld(t, 0)
-	w.cfg.Targets = []target.Target{w.folder("disk")}
+	w.cfg.Targets = []target.Target{w.dirTarget("disk")}
 	bucket, err := s3.New("bucket", bucketOptions(s.Endpoint), target.Properties{Media: "object"})
 	if err != nil {
 		t.Fatal(err)
@@ -259,16 +256,15 @@ func TestKill(t *testing.T) {
 	const seeds = 0x5a17
 	kills := sample.Size(16, 50)
 	if n, err := strconv.Atoi(os.Getenv("SALVOR_KILLS")); err == nil {
-		kills = 2 * n // so many in backups, and in prunes
+		kills = 2 * n // n kills during backups, and n during prunes
 	}
 	rng := rand.New(rand.NewPCG(seeds, 1))
-	// On a busy machine everything takes longer: moments are drawn from the time
-	// that some backups take.
+	// Scale the kill times by how long a few backups take, because the host may be busy.
 	begin := time.Now()
 	for range 3 {
 		said[w.backup(seed).Manifest.ID] = true
 		seed++
-		w.pass(time.Hour)
+		w.advanceClock(time.Hour)
 	}
 	span := min(max(500*time.Millisecond, 2*time.Since(begin)), 2*time.Second)
 	for i := range kills {
@@ -282,7 +278,7 @@ func TestKill(t *testing.T) {
 		}
 		if !prune {
 			seed += uint64(len(whole)) + 2
-			switch n := len(whole); { // a machine may get busy meanwhile, or idle
+			switch n := len(whole); { // adapt to changes in the host's load
 			case n == 0:
 				span = min(span*5/4, 3*time.Second)
 			case n > 2:
@@ -295,11 +291,11 @@ func TestKill(t *testing.T) {
 		w.nothingLost(said, i%10 == 9)
 	}
 	if len(said) < 3+kills/5 {
-		t.Errorf("only %d backups were made: the kills came too early to say anything", len(said))
+		t.Errorf("only %d backups were made: the kills came too early for a meaningful test", len(said))
 	}
-	w.pass(48 * time.Hour)
-	// The last kill may have left a backup on one target only: its other copy is
-	// Complete's to finish, not Collect's to remove.
+	w.advanceClock(48 * time.Hour)
+	// The last kill may have left a backup on only one target. Complete must finish the other
+	// copy, which Collect does not remove.
 	if _, err := w.vault().Complete(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -317,11 +313,11 @@ func TestKill(t *testing.T) {
 			t.Errorf("left after collecting: %v", left)
 		}
 	}
-	t.Logf("%d kills, %d backups were whole", kills, len(said))
+	t.Logf("%d kills, %d backups completed", kills, len(said))
 }
 
-// killedRun starts the child, kills it so long after it began to work, and
-// gives what it had said is whole on both targets.
+// killedRun starts the child and kills it after the given time. It returns the backups that the
+// child reported as complete on both targets.
 func (w *world) killedRun(endpoint string, seed uint64, prune bool, after time.Duration) []string {
 	w.t.Helper()
 	if prune {
@@ -333,7 +329,7 @@ func (w *world) killedRun(endpoint string, seed uint64, prune bool, after time.D
 func (w *world) killed(endpoint string, seed uint64, mode string, after time.Duration) []string {
 	w.t.Helper()
 	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d", childEnv, seed), "ENDPOINT="+endpoint, "FOLDER="+w.folders["disk"],
+	cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d", childEnv, seed), "ENDPOINT="+endpoint, "FOLDER="+w.dirs["disk"],
 		"RECIPIENT="+w.id.Recipient().String(), "SIGNER="+catalog.FormatPrivate(w.cfg.Signer))
 	if mode != "" {
 		cmd.Env = append(cmd.Env, mode)
@@ -358,14 +354,14 @@ func (w *world) killed(endpoint string, seed uint64, mode string, after time.Dur
 		}
 	}
 	if err := cmd.Wait(); err == nil || errs.Len() > 0 {
-		w.t.Fatalf("the child ended by itself: %v %s", err, errs.String())
+		w.t.Fatalf("the child exited before it was killed: %v %s", err, errs.String())
 	}
 	return whole
 }
 
-// nothingLost holds what is listed against what was said. Thorough reads every
-// backup from each target alone.
-func (w *world) nothingLost(said map[string]bool, thorough bool) {
+// nothingLost compares the listed backups with those that the child reported. If thorough is true,
+// it reads every backup from each target alone.
+func (w *world) nothingLost(committed map[string]bool, thorough bool) {
 	w.t.Helper()
 	cat := w.list()
 	for _, p := range cat.Problems {
@@ -394,30 +390,29 @@ func (w *world) nothingLost(said map[string]bool, thorough bool) {
 			one.mustRead(e)
 		}
 	}
-	// What is not listed must have been pruned: it is older than all that the
-	// policy keeps.
-	for id := range said {
+	// A backup that is not listed must have been pruned, so it must be older than every kept one.
+	for id := range committed {
 		for _, k := range d.Keep {
 			if !here[id] && id > k.Backup && k.Code != policy.KeepHeld {
-				w.t.Fatalf("backup %s was whole and is gone; older %s is kept", id, k.Backup)
+				w.t.Fatalf("backup %s was committed and is gone; older %s is kept", id, k.Backup)
 			}
 		}
 	}
 }
 
-// TestProofsAndHolds: both are signed, on every target, and rule the pruning.
+// Proofs and holds are signed, stored on every target, and control pruning.
 func TestProofsAndHolds(t *testing.T) {
 	w := newWorld(t, 2)
 	var ids []string
 	for seed := range uint64(4) {
 		ids = append(ids, w.backup(seed+1).Manifest.ID)
-		w.pass(time.Hour)
+		w.advanceClock(time.Hour)
 	}
 	v := w.vault()
 	if err := v.Hold(t.Context(), catalog.Hold{Backup: ids[0], Who: "auditor", Why: "case 7", When: w.now}); err != nil {
 		t.Fatal(err)
 	}
-	w.pass(100 * time.Hour)
+	w.advanceClock(100 * time.Hour)
 	for _, p := range []catalog.Proof{{Backup: ids[1], Level: 4, Passed: true}, {Backup: ids[2], Level: 4, Passed: true, Duration: 3 * time.Minute}} {
 		p.Who, p.When = "agent", w.now
 		if err := v.Attest(t.Context(), p); err != nil {
@@ -468,8 +463,7 @@ func TestProofsAndHolds(t *testing.T) {
 	} else if _, ok := e.Proven(4); ok {
 		t.Error("proven, although the last proof failed")
 	}
-	// A proof that is moved to another backup is not believed, and nothing is
-	// dropped while it lies there.
+	// A proof that was moved to another backup fails verification, and blocks pruning while it exists.
 	from, to := w.object("disk1", ids[2], ""), w.object("disk1", ids[3], "proof.moved.json")
 	entries, err := os.ReadDir(from)
 	if err != nil {
@@ -488,9 +482,9 @@ func TestProofsAndHolds(t *testing.T) {
 		t.Errorf("problems: %s", got)
 	}
 	if _, _, err := v.Prune(t.Context(), keepFive(), false); err == nil {
-		t.Error("pruned beside a document that is not believed")
+		t.Error("Prune succeeded despite an invalid document")
 	}
-	w.cfg.Targets = append(w.cfg.Targets, gone{w.cfg.Targets[0], "gone", "x"})
+	w.cfg.Targets = append(w.cfg.Targets, deniedTarget{w.cfg.Targets[0], "gone", "x"})
 	if _, _, err := w.vault().Prune(t.Context(), keepFive(), false); !errors.Is(err, target.ErrDenied) {
 		t.Errorf("pruned while a target was down: %v", err)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// TestWhatMayGoOfAFolder is the whole rule by which Collect deletes. A name that ends in ~ is
-// an unfinished upload; "lock" has ended and "LOCK" has not.
+// TestLeftovers covers every rule by which Collect deletes. A name that ends in ~ is a partial
+// upload. "lock" has expired and "LOCK" has not.
 func TestWhatMayGoOfAFolder(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	v := &Vault{cfg: Config{Now: func() time.Time { return now }}}
@@ -19,21 +19,21 @@ func TestWhatMayGoOfAFolder(t *testing.T) {
 		has, goes               string
 		recent, alive, deserted bool
 	}{
-		"a whole backup":                       {has: "part manifest"},
-		"its lock that has ended":              {has: "part manifest lock", goes: "lock"},
-		"its lock that has not":                {has: "part manifest LOCK"},
-		"one of two locks has not":             {has: "part manifest lock LOCK"},
-		"marked, and prune's to decide":        {has: "part manifest drop lock"},
-		"half marked":                          {has: "part manifest drop~ lock"},
-		"another upload beside it":             {has: "part part2~ manifest lock", goes: "lock"},
-		"an orphan":                            {has: "part", deserted: true},
-		"an orphan with half a mark":           {has: "part drop~"},
-		"the rest of a prune":                  {has: "part drop", goes: "part drop", recent: true, alive: true},
-		"an upload of long ago":                {has: "part~ lock", goes: "part lock"},
-		"one that was written to lately":       {has: "part~ lock", recent: true},
-		"one whose lock lasts":                 {has: "part~ LOCK"},
-		"one whose process is gone":            {has: "part~ LOCK", goes: "part LOCK", recent: true, deserted: true},
-		"one that can be finished from a copy": {has: "part~ lock", alive: true, deserted: true},
+		"complete backup":                    {has: "part manifest"},
+		"committed, lock expired":            {has: "part manifest lock", goes: "lock"},
+		"committed, lock active":             {has: "part manifest LOCK"},
+		"one of two locks active":            {has: "part manifest lock LOCK"},
+		"marked for deletion, left to Prune": {has: "part manifest drop lock"},
+		"partial deletion marker":            {has: "part manifest drop~ lock"},
+		"committed, with a partial upload":   {has: "part part2~ manifest lock", goes: "lock"},
+		"an orphan":                          {has: "part", deserted: true},
+		"an orphan with a partial marker":    {has: "part drop~"},
+		"interrupted prune":                  {has: "part drop", goes: "part drop", recent: true, alive: true},
+		"stale upload":                       {has: "part~ lock", goes: "part lock"},
+		"recently written upload":            {has: "part~ lock", recent: true},
+		"upload with an active lock":         {has: "part~ LOCK"},
+		"upload whose process is gone":       {has: "part~ LOCK", goes: "part LOCK", recent: true, deserted: true},
+		"upload that Complete can finish":    {has: "part~ lock", alive: true, deserted: true},
 	} {
 		l := &listing{objects: map[string]target.Object{}, partial: map[string]target.Object{}}
 		o := target.Object{Modified: now.Add(-gracePeriod)}
@@ -48,7 +48,7 @@ func TestWhatMayGoOfAFolder(t *testing.T) {
 			}
 		}
 		if got := v.leftovers(l, x.alive, func() bool { return x.deserted }); !slices.Equal(got, strings.Fields(long.Replace(x.goes))) {
-			t.Errorf("%s: of %q go %q, want %q", name, x.has, got, x.goes)
+			t.Errorf("%s: with %q, got deletions %q, want %q", name, x.has, got, x.goes)
 		}
 	}
 }
@@ -56,7 +56,7 @@ func TestWhatMayGoOfAFolder(t *testing.T) {
 func TestOnlyALocksNameTellsWhenItEnds(t *testing.T) {
 	for name, want := range map[string]bool{"lock.17.a.json": true, "lock.17": false, "lock.soon.a.json": false, "17.a.json": false} {
 		if ends, is := lockExpiry(name); is != want || is && ends.Unix() != 17 {
-			t.Errorf("%s ends at %d: %v", name, ends.Unix(), is)
+			t.Errorf("%s: got %d, %v; want ok=%v", name, ends.Unix(), is, want)
 		}
 	}
 }

@@ -14,17 +14,16 @@ import (
 	"time"
 )
 
-// TestUploadOfAKilledProcess: the room that a killed process has taken is free with
-// the next clean-up on its machine. While it lives, and of any other machine, nothing
-// is touched.
+// The next cleanup on the same host frees the space of a killed process's upload. The uploads of
+// running processes and of other hosts are kept.
 func TestUploadOfAKilledProcess(t *testing.T) {
 	w := newWorld(t, 1)
 	b, err := w.vault().Begin(t.Context(), ours, time.Time{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := b.Part(t.Context(), "etcd.snapshot", io.MultiReader(bytes.NewReader(snapshotOf(1)), failing{errors.New("gone")})); err == nil {
-		t.Fatal("a broken source was taken")
+	if _, err := b.Part(t.Context(), "etcd.snapshot", io.MultiReader(bytes.NewReader(snapshotOf(1)), failingReader{errors.New("gone")})); err == nil {
+		t.Fatal("Part succeeded although its source failed")
 	}
 	locks, err := filepath.Glob(w.object("disk1", b.ID(), "lock.*"))
 	if err != nil || len(locks) != 1 {
@@ -35,9 +34,9 @@ func TestUploadOfAKilledProcess(t *testing.T) {
 	if err = errors.Join(err, json.Unmarshal(text, &lock)); err != nil {
 		t.Fatal(err)
 	}
-	own := strings.Fields(lock.Process) // start of the machine, namespace, number, own start
+	own := strings.Fields(lock.Process) // boot ID, PID namespace, PID, start time
 	if len(own) != 4 || own[2] != fmt.Sprint(os.Getpid()) {
-		t.Fatalf("the lock is of %q", lock.Process)
+		t.Fatalf("got lock owner %q, want this process", lock.Process)
 	}
 	other := exec.Command("sleep", "1000")
 	if err := other.Start(); err != nil {
@@ -62,12 +61,12 @@ func TestUploadOfAKilledProcess(t *testing.T) {
 		}
 	}
 	collect("our own", lock.Process, false)
-	collect("a living process", its, false)
+	collect("a running process", its, false)
 	if err := other.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	_ = other.Wait() // "signal: killed"
-	collect("another machine's", strings.Replace(its, own[0], "0f5f1dd0-another", 1), false)
+	collect("another host's", strings.Replace(its, own[0], "0f5f1dd0-another", 1), false)
 	collect("another pod's", strings.Replace(its, own[1], "pid:[1]", 1), false)
 	collect("an older salvor's", "", false)
 	collect("a killed process", its, true)

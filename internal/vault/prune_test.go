@@ -11,10 +11,10 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// oldAndProven makes a backup that may go, and a newer one that is proven.
+// oldAndProven takes a backup that can be pruned, and a newer one that is proven.
 func (w *world) oldAndProven() (old, proven string) {
 	old = w.backup(1).Manifest.ID
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	proven = w.backup(2).Manifest.ID
 	w.prove(proven)
 	return old, proven
@@ -27,7 +27,7 @@ func (w *world) prune() ([]vault.Dropped, error) {
 
 func TestNothingIsDroppedInDoubt(t *testing.T) {
 	for words, doubt := range map[string]func(w *world, old string){
-		"does not answer":   func(w *world, _ string) { w.down(1) },
+		"is unreachable":    func(w *world, _ string) { w.down(1) },
 		"set vault.trusted": func(w *world, _ string) { w.cfg.Trusted = nil },
 		"may be a hold":     func(w *world, old string) { must(t, os.WriteFile(w.object("disk2", old, "hold.1.json"), nil, 0o600)) },
 	} {
@@ -35,7 +35,7 @@ func TestNothingIsDroppedInDoubt(t *testing.T) {
 		old, _ := w.oldAndProven()
 		doubt(w, old)
 		dropped, err := w.prune()
-		if says(t, err, words); dropped != nil || len(w.list().Entries) != 2 {
+		if assertErrorContains(t, err, words); dropped != nil || len(w.list().Entries) != 2 {
 			t.Errorf("%s: dropped %+v", words, dropped)
 		}
 	}
@@ -45,14 +45,14 @@ func TestAMediumThatIsAwayKeepsNothingFromBeingDropped(t *testing.T) {
 	w := newWorld(t, 2)
 	old, _ := w.oldAndProven()
 	w.down(1)
-	w.cfg.Targets[1] = described{w.cfg.Targets[1], target.Properties{Absent: true}}
+	w.cfg.Targets[1] = withProperties{w.cfg.Targets[1], target.Properties{Absent: true}}
 	if dropped, err := w.prune(); err != nil || !slices.Equal(dropped, []vault.Dropped{{Backup: old, Target: "disk1"}}) {
 		t.Errorf("dropped %+v, %v", dropped, err)
 	}
 }
 
-// TestTheMarkOfAPruneStaysWhereTheManifestIsGone, although the backup is kept now: without
-// it the parts there would be an orphan, which nobody may touch.
+// The marker stays even though the backup is now kept. Without it, the remaining parts would be an
+// orphan, which is never deleted.
 func TestTheMarkOfAPruneStaysWhereTheManifestIsGone(t *testing.T) {
 	w := newWorld(t, 2)
 	id := w.backup(1).Manifest.ID
@@ -71,9 +71,9 @@ func TestTheMarkOfAPruneStaysWhereTheManifestIsGone(t *testing.T) {
 
 func TestWhatWasReadLatelyIsNotReadAgainForAPrune(t *testing.T) {
 	for name, x := range map[string]struct {
-		after    time.Duration // its receipt and its proof
-		again    bool
-		believed bool
+		after   time.Duration // time since the receipt and the proof
+		again   bool
+		trusted bool
 	}{
 		"at once":                  {0, false, true},
 		"in the last second":       {time.Hour - time.Second, false, true},
@@ -85,10 +85,10 @@ func TestWhatWasReadLatelyIsNotReadAgainForAPrune(t *testing.T) {
 		w.cfg.Believe = time.Hour
 		_, proven := w.oldAndProven()
 		change(t, w.object("disk1", proven, "bundle.tar.zst.age"), func(b []byte) []byte { b[100] ^= 1; return b })
-		if w.pass(x.after); x.again {
+		if w.advanceClock(x.after); x.again {
 			w.prove(proven)
 		}
-		if dropped, err := w.prune(); (len(dropped) == 1) != x.believed || (err == nil) != x.believed {
+		if dropped, err := w.prune(); (len(dropped) == 1) != x.trusted || (err == nil) != x.trusted {
 			t.Errorf("%s: dropped %+v, %v", name, dropped, err)
 		}
 	}
@@ -104,14 +104,14 @@ func TestNothingIsReadWhileNothingWouldBeDropped(t *testing.T) {
 	}
 }
 
-// retaining is a folder that says that it locks, and notes what it is to lock.
-type retaining struct {
-	described
+// fakeRetainer is a directory target that records the calls to Retain.
+type fakeRetainer struct {
+	withProperties
 	locked map[string]time.Time
 	err    error
 }
 
-func (r retaining) Retain(_ context.Context, key string, until time.Time) error {
+func (r fakeRetainer) Retain(_ context.Context, key string, until time.Time) error {
 	r.locked[key] = until
 	return r.err
 }
@@ -121,18 +121,18 @@ func TestALockIsLengthenedOnWholeCopiesThatCanBeLocked(t *testing.T) {
 	locked := map[string]map[string]time.Time{}
 	for i, one := range w.cfg.Targets[:4] {
 		locked[one.Name()] = map[string]time.Time{}
-		w.cfg.Targets[i] = retaining{described{one, target.Properties{Immutable: i != 1}}, locked[one.Name()], map[int]error{3: target.ErrDenied}[i]}
+		w.cfg.Targets[i] = fakeRetainer{withProperties{one, target.Properties{Immutable: i != 1}}, locked[one.Name()], map[int]error{3: target.ErrDenied}[i]}
 	}
-	w.cfg.Targets[4] = described{w.cfg.Targets[4], target.Properties{Immutable: true}}
+	w.cfg.Targets[4] = withProperties{w.cfg.Targets[4], target.Properties{Immutable: true}}
 	day, week := w.now.Add(24*time.Hour), w.now.Add(7*24*time.Hour)
 	res, err := write(t.Context(), w.vault(), 1, day)
 	must(t, err)
 	must(t, os.Remove(w.object("disk3", res.Manifest.ID, "bundle.tar.zst.age")))
-	says(t, w.vault().Retain(t.Context(), w.list().Entries[0], week), "denied")
+	assertErrorContains(t, w.vault().Retain(t.Context(), w.list().Entries[0], week), "denied")
 	receipts := w.glob("disk1", "backups/*/receipts.*")
 	must(t, w.vault().Retain(t.Context(), w.list().Entries[0], day))
 	if now := w.glob("disk1", "backups/*/receipts.*"); !slices.Equal(now, receipts) {
-		t.Errorf("nothing was lengthened, and there is a new receipt: %v", now)
+		t.Errorf("no lock was extended, but there is a new receipt: %v", now)
 	}
 	for i, want := range []time.Time{week, {}, day, day, day} {
 		if c := w.list().Entries[0].Copies[i]; !c.LockedUntil.Equal(want) {
@@ -140,6 +140,6 @@ func TestALockIsLengthenedOnWholeCopiesThatCanBeLocked(t *testing.T) {
 		}
 	}
 	if len(locked["disk1"]) != 3 || len(locked["disk2"])+len(locked["disk3"]) > 0 {
-		t.Errorf("want the manifest and both parts of disk1, nothing of one that does not lock or is damaged: %v", locked)
+		t.Errorf("got %v, want the manifest and both parts on disk1, and nothing on mutable or damaged copies", locked)
 	}
 }

@@ -14,9 +14,9 @@ import (
 )
 
 func TestTheNewestRunbookIsTheTrueOne(t *testing.T) {
-	folder := t.TempDir()
-	disk, err := dir.New("disk", folder, target.Properties{Media: "disk"})
-	if err = errors.Join(err, os.WriteFile(filepath.Join(folder, readmeKey), nil, 0o600)); err != nil {
+	root := t.TempDir()
+	disk, err := dir.New("disk", root, target.Properties{Media: "disk"})
+	if err = errors.Join(err, os.WriteFile(filepath.Join(root, readmeKey), nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	for week, digest := range []string{"a", "a", "b", "a", "a", "a"} {
@@ -25,7 +25,7 @@ func TestTheNewestRunbookIsTheTrueOne(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got, _ := fs.Glob(os.DirFS(filepath.Join(folder, runbooksKey)), "*")
+	got, _ := fs.Glob(os.DirFS(filepath.Join(root, runbooksKey)), "*")
 	if want := "[20260101T000000Z-a.en.md 20260115T000000Z-b.en.md 20260122T000000Z-a.en.md 20260205T000000Z-a.en.md]"; fmt.Sprint(got) != want {
 		t.Errorf("got %v, want %s", got, want)
 	}

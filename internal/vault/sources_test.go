@@ -12,12 +12,12 @@ import (
 func TestWhichCopyIsAskedNext(t *testing.T) {
 	wrong := []error{ErrChunk}
 	for name, x := range map[string]struct{ better, worse source }{
-		"the faster":                                 {source{speed: 2}, source{speed: 1}},
-		"one that was never asked":                   {source{}, source{speed: 100}},
-		"not one whose first answer is due":          {source{speed: 1}, source{busy: 1}},
-		"not one that has only failed":               {source{speed: 1}, source{bad: wrong}},
-		"a fast disk with a bad sector":              {source{speed: 60, bad: wrong}, source{speed: 10}},
-		"a slow line rather than a disk that is bad": {source{speed: 10}, source{speed: 60, bad: append(wrong, ErrChunk)}},
+		"the faster":                             {source{speed: 2}, source{speed: 1}},
+		"an untried copy":                        {source{}, source{speed: 100}},
+		"not one whose first request is pending": {source{speed: 1}, source{busy: 1}},
+		"not one that has only failed":           {source{speed: 1}, source{bad: wrong}},
+		"a fast disk with a bad sector":          {source{speed: 60, bad: wrong}, source{speed: 10}},
+		"a slow link rather than a failing disk": {source{speed: 10}, source{speed: 60, bad: append(wrong, ErrChunk)}},
 	} {
 		for _, all := range [][]*source{{&x.better, &x.worse}, {&x.worse, &x.better}} {
 			s := &sources{all: all}
@@ -40,16 +40,16 @@ func TestTheSpeedOfACopyFollowsItsAnswersSlowly(t *testing.T) {
 		speed float64
 	}{{200, nil, 100}, {400, nil, 130}, {0, nil, 130}, {900, errors.New("cut"), 130}} {
 		if s.record(one, x.bytes, 2*time.Second, x.err); math.Abs(one.speed-x.speed) > 0.01 {
-			t.Errorf("after %+v the speed is %v", x, one.speed)
+			t.Errorf("after %+v: got speed %v, want %v", x, one.speed, x.speed)
 		}
 	}
 	if one.bytes != 600 || len(one.bad) != 1 {
-		t.Errorf("counted: %+v", one)
+		t.Errorf("got %+v, want 600 bytes and one error", one)
 	}
 }
 
 func TestWhatIsNotConfiguredHasItsDefault(t *testing.T) {
-	v, err := New(Config{Targets: []target.Target{named{}}})
+	v, err := New(Config{Targets: []target.Target{namedTarget{}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,6 +58,6 @@ func TestWhatIsNotConfiguredHasItsDefault(t *testing.T) {
 	}
 }
 
-type named struct{ target.Target }
+type namedTarget struct{ target.Target }
 
-func (named) Name() string { return "disk" }
+func (namedTarget) Name() string { return "disk" }

@@ -15,9 +15,9 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// TestEveryDocumentDamaged damages, cuts, deletes and swaps each document beside
-// a manifest, on one target: what is damaged is named and nothing is dropped
-// meanwhile, proof and hold count all the same, and Complete makes it right.
+// This test corrupts, truncates, deletes and swaps each proof, hold and receipt on one target. The
+// damage is reported, nothing is pruned, the other target's documents still count, and Complete
+// repairs it.
 func TestEveryDocumentDamaged(t *testing.T) {
 	s := s3server.Start(t)
 	for _, where := range []string{"disk1", "bucket"} {
@@ -33,7 +33,7 @@ func TestEveryDocumentDamaged(t *testing.T) {
 				t.Fatal(err)
 			}
 			ids = append(ids, id)
-			w.pass(time.Hour)
+			w.advanceClock(time.Hour)
 		}
 		for _, kind := range []string{"proof.", "hold.", "receipts."} {
 			for how, change := range map[string]func(string, string) error{
@@ -65,7 +65,7 @@ func TestEveryDocumentDamaged(t *testing.T) {
 	}
 }
 
-// document gives the one file of a kind that a target has of a backup.
+// document returns the path of a backup's only document of a kind on a target.
 func (w *world) document(tgt, id, kind string) string {
 	w.t.Helper()
 	found, err := filepath.Glob(filepath.Join(w.object(tgt, id, ""), kind+"*.json"))
@@ -88,7 +88,7 @@ func (w *world) damagedDocument(where, how, kind, path string, before []byte) {
 	}
 	d, dropped, err := w.vault().Prune(w.t.Context(), policy.Policy{ProofLevel: 4}, false)
 	if len(d.Drop)+len(dropped) > 0 || (err == nil) != (how == "delete") {
-		w.t.Errorf("prune beside it: drops %+v, %v", d.Drop, err)
+		w.t.Errorf("prune with a damaged document: drops %+v, %v", d.Drop, err)
 	}
 	done, err := w.vault().Complete(w.t.Context(), nil)
 	if err != nil {
@@ -106,16 +106,15 @@ func (w *world) damagedDocument(where, how, kind, path string, before []byte) {
 	if spread := how != "delete" || kind != "hold."; spread != (err == nil && bytes.Equal(after, before)) {
 		w.t.Errorf("after Complete: %q, %v", after, err)
 	}
-	if err != nil { // a hold is not spread: for the next case
+	if err != nil { // Complete does not copy a missing hold, so restore it for the next case
 		if err := os.WriteFile(path, before, 0o600); err != nil {
 			w.t.Fatal(err)
 		}
 	}
 }
 
-// TestProofsFollowCopies: a copy that is made after the proof is as proven as the
-// others, where nothing else is left. A hold that was released while a target was
-// away does not come back with it.
+// A copy made after the proof counts as proven even if it is the only one left. A hold that was
+// released while a target was unavailable is not copied back from it.
 func TestProofsFollowCopies(t *testing.T) {
 	w := newWorld(t, 2)
 	two := w.cfg.Targets
@@ -147,9 +146,8 @@ func TestProofsFollowCopies(t *testing.T) {
 	}
 }
 
-// TestInstructionsGone: a target without its page of instructions is taken for
-// an empty mount point and gets nothing; what it holds is read all the same, and
-// vault init writes the page anew.
+// A target without README.txt is treated as an empty mount point and gets no new backups. Its
+// existing backups stay readable, and Init writes the file again.
 func TestInstructionsGone(t *testing.T) {
 	w := newWorld(t, 2)
 	w.cfg.Prepared = true
@@ -157,12 +155,12 @@ func TestInstructionsGone(t *testing.T) {
 		t.Fatal(failed)
 	}
 	w.backup(1)
-	page := filepath.Join(w.folders["disk1"], "README.txt")
+	page := filepath.Join(w.dirs["disk1"], "README.txt")
 	before, err := os.ReadFile(page)
 	if err = errors.Join(err, os.Remove(page)); err != nil {
 		t.Fatal(err)
 	}
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	res := w.backup(2)
 	if len(res.Receipts) != 1 || !errors.Is(res.Failed["disk1"], vault.ErrUnprepared) || !strings.Contains(res.Failed["disk1"].Error(), "salvor vault init") {
 		t.Errorf("got %+v", res)
@@ -172,7 +170,7 @@ func TestInstructionsGone(t *testing.T) {
 		t.Fatal(failed)
 	}
 	if after, err := os.ReadFile(page); err != nil || !bytes.Equal(after, before) {
-		t.Errorf("the page: %v", err)
+		t.Errorf("README.txt was not restored: %v", err)
 	}
 	if done, err := w.vault().Complete(t.Context(), nil); err != nil || len(done) != 1 || done[0].Err != nil {
 		t.Errorf("got %+v, %v", done, err)

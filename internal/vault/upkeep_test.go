@@ -25,7 +25,7 @@ func TestALongBackupRenewsItsLock(t *testing.T) {
 	}
 	first, _ := filepath.Glob(w.object("disk1", "*", "lock.*"))
 	for i, renewed := range []bool{false, true} {
-		w.pass(time.Hour)
+		w.advanceClock(time.Hour)
 		_, err := b.Part(t.Context(), fmt.Sprint("part", i), strings.NewReader("data"))
 		if now, _ := filepath.Glob(w.object("disk1", "*", "lock.*")); err != nil || len(now) != 1 || slices.Equal(now, first) == renewed {
 			t.Errorf("after %d of 3 hours the locks are %v, were %v (%v)", i+1, now, first, err)
@@ -52,21 +52,21 @@ func TestAPartThatWasCutIsCopiedAgainAndCounted(t *testing.T) {
 	var told atomic.Int64
 	w.cfg.Progress = func(_, _ string, n int64) {
 		if told.Add(n); n == 0 {
-			t.Error("no progress is told as progress")
+			t.Error("Progress was called with 0 bytes")
 		}
 	}
 	change(t, w.object("disk2", m.ID, m.Parts[0].Object), func(b []byte) []byte { return b[:100] })
 	done, err := w.vault().Complete(t.Context(), nil)
 	if err != nil || len(done) != 1 || done[0].Err != nil || told.Load() < m.Parts[0].Sealed.Size {
-		t.Errorf("%+v with %d bytes told, %v", done, told.Load(), err)
+		t.Errorf("got %+v with %d bytes of progress, %v", done, told.Load(), err)
 	}
 }
 
 func TestTwoTargetsCannotShareAName(t *testing.T) {
 	w := newWorld(t, 1)
-	w.cfg.Targets = append(w.cfg.Targets, w.folder("disk1"))
+	w.cfg.Targets = append(w.cfg.Targets, w.dirTarget("disk1"))
 	if _, err := vault.New(w.cfg); err == nil {
-		t.Error("the vault opens")
+		t.Error("New accepted two targets with the same name")
 	}
 }
 
@@ -76,15 +76,15 @@ func TestASecondSignerLeavesItsKeyToo(t *testing.T) {
 	other := newWorld(t, 0).cfg
 	w.cfg.Signer, w.cfg.Trusted = other.Signer, append(w.cfg.Trusted, other.Trusted...)
 	w.backup(2)
-	if keys, _ := filepath.Glob(filepath.Join(w.folders["disk1"], "*", "*.pub")); len(keys) != 2 {
-		t.Errorf("the target has the keys %v", keys)
+	if keys, _ := filepath.Glob(filepath.Join(w.dirs["disk1"], "*", "*.pub")); len(keys) != 2 {
+		t.Errorf("got keys %v, want 2", keys)
 	}
 }
 
-// hesitant is a target that waits before it takes a part.
-type hesitant struct{ target.Target }
+// delayedPut waits before it accepts a part.
+type delayedPut struct{ target.Target }
 
-func (h hesitant) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
+func (h delayedPut) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
 	if strings.HasSuffix(key, ".age") {
 		time.Sleep(300 * time.Millisecond)
 	}
@@ -93,7 +93,7 @@ func (h hesitant) Put(ctx context.Context, key string, r io.Reader, o target.Put
 
 func TestTheLastTargetIsWaitedForBeyondAllPatience(t *testing.T) {
 	w := newWorld(t, 1)
-	w.cfg.Targets[0], w.cfg.Patience = hesitant{w.cfg.Targets[0]}, time.Nanosecond
+	w.cfg.Targets[0], w.cfg.Patience = delayedPut{w.cfg.Targets[0]}, time.Nanosecond
 	if res := w.backup(5); len(res.Receipts) != 1 {
 		t.Errorf("receipts: %+v", res.Receipts)
 	}

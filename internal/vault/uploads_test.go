@@ -17,8 +17,7 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// TestUploadsThatOnlyTheirNameShows: MinIO lists an unfinished upload only to who
-// asks for its very name. What a killed process has begun is cleaned up there too.
+// MinIO lists an unfinished upload only under its exact key. Such uploads must be cleaned up too.
 func TestUploadsThatOnlyTheirNameShows(t *testing.T) {
 	s := s3server.Start(t)
 	w := newWorld(t, 0)
@@ -30,7 +29,7 @@ func TestUploadsThatOnlyTheirNameShows(t *testing.T) {
 		fmt.Fprint(rw, `<ListMultipartUploadsResult><IsTruncated>false</IsTruncated></ListMultipartUploadsResult>`)
 		return true
 	}))
-	o.Bucket = filepath.Base(w.folders["bucket"])
+	o.Bucket = filepath.Base(w.dirs["bucket"])
 	minio, err := s3.New("bucket", o, target.Properties{Media: "object"})
 	if err != nil {
 		t.Fatal(err)
@@ -41,16 +40,16 @@ func TestUploadsThatOnlyTheirNameShows(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := b.Part(t.Context(), "etcd.snapshot", io.MultiReader(bytes.NewReader(half(1, 24_000_000)), failing{errors.New("killed")})); err == nil {
-			t.Fatal("a broken source was taken")
+		if _, err := b.Part(t.Context(), "etcd.snapshot", io.MultiReader(bytes.NewReader(halfCompressible(1, 24_000_000)), failingReader{errors.New("killed")})); err == nil {
+			t.Fatal("Part succeeded although its source failed")
 		}
 		if found, err := direct.List(t.Context(), "backups/"); err != nil || !slices.ContainsFunc(found, func(o target.Object) bool { return o.Partial }) {
-			t.Fatalf("nothing is unfinished: %v, %v", found, err)
+			t.Fatalf("got %v, %v; want a partial upload", found, err)
 		}
 		if abandon {
 			b.Abandon(t.Context())
 		}
-		w.pass(48 * time.Hour)
+		w.advanceClock(48 * time.Hour)
 		if _, err := w.vault().Collect(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -28,7 +28,7 @@ func TestBackupIsFoundAndRead(t *testing.T) {
 	if len(res.Receipts) != 2 || len(res.Failed) != 0 {
 		t.Fatalf("got %+v", res)
 	}
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	w.backup(2)
 	cat := w.list()
 	if len(cat.Entries) != 2 || len(cat.Problems) != 0 {
@@ -48,11 +48,11 @@ func TestBackupIsFoundAndRead(t *testing.T) {
 		}
 	}
 	if part, _ := e.Manifest.Part("etcd.snapshot"); part.Sealed.Size > part.Plain.Size*8/10 || len(part.Chunks) < 5 {
-		t.Errorf("sealed to %d of %d bytes in %d chunks", part.Sealed.Size, part.Plain.Size, len(part.Chunks))
+		t.Errorf("compressed to %d of %d bytes in %d chunks", part.Sealed.Size, part.Plain.Size, len(part.Chunks))
 	}
 }
 
-// TestBlankMachine: without a configured key the vault's own is taken, and said.
+// Without a configured key, the key in the vault is used, and that is reported.
 func TestBlankMachine(t *testing.T) {
 	w := newWorld(t, 2)
 	w.backup(1)
@@ -63,7 +63,7 @@ func TestBlankMachine(t *testing.T) {
 	}
 	w.mustRead(cat.Entries[0])
 	if _, dropped, err := w.vault().Prune(t.Context(), policy.Policy{}, false); err == nil || !strings.Contains(err.Error(), "vault.trusted") || len(dropped) > 0 {
-		t.Errorf("a prune that believes the vault's own keys: dropped %v, %v", dropped, err)
+		t.Errorf("prune without a configured key: got %v, %v; want a refusal", dropped, err)
 	}
 	if _, err := write(t.Context(), w.vault(), 2); err == nil {
 		t.Error("a backup was written without recipients")
@@ -80,7 +80,7 @@ func TestOtherClusterIsRefused(t *testing.T) {
 		t.Error("another etcd cluster passed")
 	}
 	if err := (catalog.Cluster{}).Match(ours); err == nil {
-		t.Error("a backup of nobody passed")
+		t.Error("a backup without a cluster identity passed")
 	}
 	restored := ours
 	restored.ID = "fresh after a restore"
@@ -163,14 +163,13 @@ func TestSealing(t *testing.T) {
 	})
 }
 
-// TestIntegrationWithoutSalvor does what README.txt says, with the programs of the
-// distribution.
+// TestIntegrationWithoutSalvor follows README.txt, using the distribution's age and zstd.
 func TestIntegrationWithoutSalvor(t *testing.T) {
 	integration.Installed(t, "age")
 	integration.Installed(t, "zstd")
 	w := newWorld(t, 1)
 	w.backup(1)
-	readme, err := os.ReadFile(filepath.Join(w.folders["disk1"], "README.txt"))
+	readme, err := os.ReadFile(filepath.Join(w.dirs["disk1"], "README.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +178,7 @@ func TestIntegrationWithoutSalvor(t *testing.T) {
 		t.Fatal(err)
 	}
 	id := w.list().Entries[0].Manifest.ID
-	if err := os.CopyFS(work, os.DirFS(filepath.Join(w.folders["disk1"], "backups", id))); err != nil {
+	if err := os.CopyFS(work, os.DirFS(filepath.Join(w.dirs["disk1"], "backups", id))); err != nil {
 		t.Fatal(err)
 	}
 	ran := 0
@@ -201,11 +200,11 @@ func TestIntegrationWithoutSalvor(t *testing.T) {
 		}
 	}
 	if ran != 2 {
-		t.Errorf("README.txt gives %d commands, want 2", ran)
+		t.Errorf("README.txt has %d commands, want 2", ran)
 	}
 }
 
-// change rewrites a file of the vault, as a hand or a bad disk would.
+// change rewrites a file in the vault, as a manual edit or a bad disk would.
 func change(t *testing.T, path string, how func([]byte) []byte) {
 	t.Helper()
 	b, err := os.ReadFile(path)
@@ -217,16 +216,15 @@ func change(t *testing.T, path string, how func([]byte) []byte) {
 	}
 }
 
-// TestEveryObjectDamaged damages, deletes, cuts and swaps each object of a
-// backup on one target: it is named, the other copy gives the data, and
-// Complete makes the copy whole again.
+// This test corrupts, deletes, truncates and swaps each object of a backup on one target. The damage
+// is reported, the other copy provides the data, and Complete repairs the copy.
 func TestEveryObjectDamaged(t *testing.T) {
 	s := s3server.Start(t)
 	flip := func(b []byte) []byte { c := bytes.Clone(b); c[len(c)/2] ^= 1; return c }
 	for _, c := range []struct {
 		name, object string
-		how          func([]byte) []byte // nil: delete; empty name: swap with the other backup's
-		says         string              // in List, or in Check
+		how          func([]byte) []byte // nil deletes the object; swap exchanges it with the other backup's
+		says         string              // the problem code from List, or "check" if only Check finds it
 	}{
 		{"flip a byte of the snapshot", "etcd.snapshot.zst.age", flip, "check"},
 		{"flip a byte of the bundle", "bundle.tar.zst.age", flip, "check"},
@@ -250,14 +248,14 @@ func TestEveryObjectDamaged(t *testing.T) {
 	}
 }
 
-// damage does it once, on one target; another has a copy that is sound.
+// damage runs one case on one target. The other target keeps an intact copy.
 func damage(t *testing.T, s *s3server.Server, where, name, object string, how func([]byte) []byte, says string) {
 	w := newWorld(t, 2)
 	if where == "bucket" {
 		w.cfg.Targets[0] = w.bucket(s)
 	}
 	old := w.backup(1).Manifest.ID
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	id := w.backup(2).Manifest.ID
 	path := w.object(where, id, object)
 	before, err := os.ReadFile(path)
@@ -276,7 +274,7 @@ func damage(t *testing.T, s *s3server.Server, where, name, object string, how fu
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.seen(says+" "+where, id)
+	w.assertDamageReported(says+" "+where, id)
 	done, err := w.vault().Complete(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -287,10 +285,10 @@ func damage(t *testing.T, s *s3server.Server, where, name, object string, how fu
 		}
 	}
 	if strings.HasPrefix(says, "check") {
-		return // sizes are right: found by reading only, and read from the other copy
+		return // the sizes match, so Complete does not notice the damage
 	}
 	if after, err := os.ReadFile(path); err != nil || !bytes.Equal(after, before) {
-		t.Errorf("not made whole: %v", err)
+		t.Errorf("not repaired: %v", err)
 	}
 	if cat := w.list(); len(cat.Problems) != 0 {
 		t.Errorf("problems left: %s", codes(cat))
@@ -299,8 +297,8 @@ func damage(t *testing.T, s *s3server.Server, where, name, object string, how fu
 
 func swap(b []byte) []byte { return b }
 
-// seen holds that damage is named and that all backups are read all the same.
-func (w *world) seen(says, id string) {
+// assertDamageReported checks that the damage is reported and that all backups stay readable.
+func (w *world) assertDamageReported(says, id string) {
 	w.t.Helper()
 	cat := w.list()
 	if len(cat.Entries) != 2 {
@@ -322,7 +320,7 @@ func (w *world) seen(says, id string) {
 	}
 }
 
-// TestForgedBySomebodyElse: a well-signed manifest of a stranger is no backup.
+// A manifest signed by an untrusted key is not listed as a backup.
 func TestForgedBySomebodyElse(t *testing.T) {
 	w := newWorld(t, 1)
 	w.backup(1)
@@ -336,23 +334,23 @@ func TestForgedBySomebodyElse(t *testing.T) {
 	}
 }
 
-// TestAllCopiesDamaged: the error says so, and the backup before is there.
+// The error names the damaged chunk, and the previous backup is still readable.
 func TestAllCopiesDamaged(t *testing.T) {
 	w := newWorld(t, 2)
 	w.backup(1)
-	w.pass(time.Hour)
+	w.advanceClock(time.Hour)
 	id := w.backup(2).Manifest.ID
 	for _, d := range []string{"disk1", "disk2"} {
 		change(t, w.object(d, id, "etcd.snapshot.zst.age"), func(b []byte) []byte { b[300_000] ^= 1; return b })
 	}
 	cat := w.list()
-	if _, err := read(t.Context(), w.vault(), cat.Entries[0], w.id); !errors.Is(err, vault.ErrChunk) || !strings.Contains(err.Error(), "chunk 4 is right on no target") {
+	if _, err := read(t.Context(), w.vault(), cat.Entries[0], w.id); !errors.Is(err, vault.ErrChunk) || !strings.Contains(err.Error(), "no target has an intact copy of chunk 4") {
 		t.Errorf("got %v", err)
 	}
 	w.mustRead(cat.Entries[1])
 }
 
-// TestTwoHalvesMakeAWhole: both copies are damaged, at different places.
+// Both copies are damaged, but in different chunks.
 func TestTwoHalvesMakeAWhole(t *testing.T) {
 	w := newWorld(t, 2)
 	id := w.backup(1).Manifest.ID
@@ -370,7 +368,7 @@ func TestTwoHalvesMakeAWhole(t *testing.T) {
 func TestReadOnlyAndDownTargets(t *testing.T) {
 	w := newWorld(t, 2)
 	missing := filepath.Join(t.TempDir(), "gone")
-	w.cfg.Targets = append(w.cfg.Targets, gone{w.cfg.Targets[0], "gone", missing})
+	w.cfg.Targets = append(w.cfg.Targets, deniedTarget{w.cfg.Targets[0], "gone", missing})
 	res := w.backup(1)
 	if len(res.Receipts) != 2 || !errors.Is(res.Failed["gone"], target.ErrDenied) {
 		t.Fatalf("got %+v", res)

@@ -26,14 +26,14 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// world is a vault over real folders, with a clock that tests can set.
+// world is a vault in real directories, with a clock that tests can set.
 type world struct {
-	t       testing.TB
-	cfg     vault.Config
-	id      *age.X25519Identity
-	folders map[string]string
-	mu      sync.Mutex
-	now     time.Time
+	t    testing.TB
+	cfg  vault.Config
+	id   *age.X25519Identity
+	dirs map[string]string
+	mu   sync.Mutex
+	now  time.Time
 }
 
 var ours = catalog.Cluster{Name: "prod", ID: "8e9e05c52164694d", KubeSystemUID: "6f2c2b0e-9c1f-4f5c-9d57-0d6d0e3f7b11"}
@@ -52,28 +52,28 @@ func newWorld(t testing.TB, targets int) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{t: t, id: id, folders: map[string]string{}, now: time.Now()}
+	w := &world{t: t, id: id, dirs: map[string]string{}, now: time.Now()}
 	w.cfg = vault.Config{Signer: signer, Trusted: []ed25519.PublicKey{signer.Public().(ed25519.PublicKey)},
 		Recipients: []crypt.Recipient{to}, Chunk: 64 << 10, Patience: 20 * time.Second, Quiet: 10 * time.Second,
 		Now: func() time.Time { w.mu.Lock(); defer w.mu.Unlock(); return w.now }}
 	for i := range targets {
-		w.cfg.Targets = append(w.cfg.Targets, w.folder(fmt.Sprintf("disk%d", i+1)))
+		w.cfg.Targets = append(w.cfg.Targets, w.dirTarget(fmt.Sprintf("disk%d", i+1)))
 	}
 	return w
 }
 
-func (w *world) folder(name string) target.Target {
+func (w *world) dirTarget(name string) target.Target {
 	w.t.Helper()
-	w.folders[name] = w.t.TempDir()
-	d, err := dir.New(name, w.folders[name], target.Properties{Media: "disk"})
+	w.dirs[name] = w.t.TempDir()
+	d, err := dir.New(name, w.dirs[name], target.Properties{Media: "disk"})
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	return d
 }
 
-// bucket makes a bucket of its own; its objects are files below the server's
-// root, which a test can damage.
+// bucket creates a new bucket. Its objects are files under the server's root, so a test can damage
+// them.
 func (w *world) bucket(s *s3server.Server) target.Target {
 	w.t.Helper()
 	c, err := minio.New(s.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})
@@ -85,7 +85,7 @@ func (w *world) bucket(s *s3server.Server) target.Target {
 	if err := c.MakeBucket(w.t.Context(), o.Bucket, minio.MakeBucketOptions{}); err != nil {
 		w.t.Fatal(err)
 	}
-	w.folders["bucket"] = filepath.Join(s.Root, o.Bucket)
+	w.dirs["bucket"] = filepath.Join(s.Root, o.Bucket)
 	one, err := s3.New("bucket", o, target.Properties{Media: "object"})
 	if err != nil {
 		w.t.Fatal(err)
@@ -93,7 +93,7 @@ func (w *world) bucket(s *s3server.Server) target.Target {
 	return one
 }
 
-func (w *world) pass(d time.Duration) { w.mu.Lock(); defer w.mu.Unlock(); w.now = w.now.Add(d) }
+func (w *world) advanceClock(d time.Duration) { w.mu.Lock(); defer w.mu.Unlock(); w.now = w.now.Add(d) }
 
 func (w *world) vault() *vault.Vault {
 	w.t.Helper()
@@ -104,8 +104,8 @@ func (w *world) vault() *vault.Vault {
 	return v
 }
 
-// half compresses to about half, so that sealing is seen.
-func half(seed uint64, n int) []byte {
+// halfCompressible returns data that compresses to about half its size.
+func halfCompressible(seed uint64, n int) []byte {
 	b := targettest.Bytes(seed, n)
 	for i := range b {
 		b[i] &= 0x0f
@@ -113,15 +113,15 @@ func half(seed uint64, n int) []byte {
 	return b
 }
 
-// snapshotOf is larger than one part of an S3 upload for every fifth seed.
+// snapshotOf returns test data. For every fifth seed, it is larger than one S3 upload part.
 func snapshotOf(seed uint64) []byte {
 	if seed%5 == 0 {
-		return half(seed, 9_000_000)
+		return halfCompressible(seed, 9_000_000)
 	}
-	return half(seed, 700_000)
+	return halfCompressible(seed, 700_000)
 }
 
-func bundleOf(seed uint64) []byte { return half(seed+1000, 20_000) }
+func bundleOf(seed uint64) []byte { return halfCompressible(seed+1000, 20_000) }
 
 func write(ctx context.Context, v *vault.Vault, seed uint64, until ...time.Time) (res vault.Result, err error) {
 	b, err := v.Begin(ctx, ours, append(until, time.Time{})[0])
@@ -161,7 +161,7 @@ func (w *world) list() vault.Catalogue {
 	return cat
 }
 
-// read opens an entry whole and holds it against what was put in.
+// read fetches a backup in full and compares it with the data that was written.
 func read(ctx context.Context, v *vault.Vault, e catalog.Entry, ids ...age.Identity) (*vault.Opened, error) {
 	o, err := v.Open(e, ids)
 	if err != nil {
@@ -181,7 +181,7 @@ func read(ctx context.Context, v *vault.Vault, e catalog.Entry, ids ...age.Ident
 			return o, err
 		}
 		if !bytes.Equal(got, want) {
-			return o, fmt.Errorf("%s: %d bytes that are not the %d that were put", name, len(got), len(want))
+			return o, fmt.Errorf("%s: got %d bytes that differ from the %d written", name, len(got), len(want))
 		}
 	}
 	return o, nil
@@ -213,5 +213,5 @@ func states(e catalog.Entry) string {
 }
 
 func (w *world) object(tgt, id, name string) string {
-	return filepath.Join(w.folders[tgt], "backups", id, name)
+	return filepath.Join(w.dirs[tgt], "backups", id, name)
 }

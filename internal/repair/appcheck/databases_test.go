@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// server is a database in a folder of its own, run by nobody where the test is root.
+// server is a database in a temporary directory. If the test runs as root, it runs as user nobody.
 type server struct {
 	*testing.T
 	dir string
@@ -27,7 +27,7 @@ func newServer(t *testing.T, pattern string) *server {
 	t.Parallel()
 	found, _ := filepath.Glob(pattern)
 	if len(found) == 0 {
-		t.Fatalf("there is no %s: make test-integration installs it", pattern)
+		t.Fatalf("%s not found: make test-integration installs it", pattern)
 	}
 	dir, err := os.MkdirTemp("", "salvor-db-")
 	if err = errors.Join(err, os.Chmod(dir, 0o777)); err != nil {
@@ -54,7 +54,7 @@ func (s *server) sh(line string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// start runs it until the function is called, or the test ends.
+// start runs the database until stop is called or the test ends.
 func (s *server) start(line, ready string) (stop func()) {
 	cmd := s.command("exec " + line)
 	if err := cmd.Start(); err != nil {
@@ -66,12 +66,12 @@ func (s *server) start(line, ready string) (stop func()) {
 	return stop
 }
 
-// checks runs what a pod would.
-func (s *server) checks(kind cluster.ApplicationKind, well bool, want string, env ...string) {
+// assertCheck runs the check script as a pod would, and checks its result and output.
+func (s *server) assertCheck(kind cluster.ApplicationKind, well bool, want string, env ...string) {
 	s.Helper()
 	out, err := s.command(command(cluster.Application{Kind: kind})[2], env...).CombinedOutput()
 	if (err == nil) != well || !strings.Contains(string(out), want) {
-		s.Errorf("want well: %v and %q, got %v\n%s", well, want, err, out)
+		s.Errorf("got error %v, want success=%v and output with %q\n%s", err, well, want, out)
 	}
 }
 
@@ -82,22 +82,22 @@ func TestIntegrationPostgreSQL(t *testing.T) {
 	stop := s.start(run, "pg_isready")
 	s.sh(psql + `-c 'create database "my shop"'`)
 	index := "data/" + s.sh(psql+`'my shop' -c "create table orders (id int primary key); insert into orders values (1)" -c checkpoint -c "select pg_relation_filepath('orders_pkey')"`)
-	s.checks(cluster.AppPostgreSQL, true, "my shop: takes writes", password)
-	s.checks(cluster.AppPostgreSQL, true, "pass amcheck", "POSTGRES_PASSWORD_FILE=password")
-	s.checks(cluster.AppPostgreSQL, false, "password authentication failed", "POSTGRES_PASSWORD=other")
-	s.checks(cluster.AppPostgreSQL, false, "read-only", password, "PGOPTIONS=-c default_transaction_read_only=on")
+	s.assertCheck(cluster.AppPostgreSQL, true, "my shop: takes writes", password)
+	s.assertCheck(cluster.AppPostgreSQL, true, "pass amcheck", "POSTGRES_PASSWORD_FILE=password")
+	s.assertCheck(cluster.AppPostgreSQL, false, "password authentication failed", "POSTGRES_PASSWORD=other")
+	s.assertCheck(cluster.AppPostgreSQL, false, "read-only", password, "PGOPTIONS=-c default_transaction_read_only=on")
 	if left := s.sh(psql + `-c "select nspname from pg_namespace where nspname like 'salvor%'"`); left != "" {
 		t.Errorf("left behind: %s", left)
 	}
 	s.sh("cp " + index + " old; " + psql + `'my shop' -c "insert into orders values (2)"`)
 	stop()
-	s.sh("cp old " + index) // a write that the disk has lost
+	s.sh("cp old " + index) // simulate a lost write
 	stop = s.start(run, "pg_isready")
-	s.checks(cluster.AppPostgreSQL, false, "my shop: public.orders_pkey", password)
+	s.assertCheck(cluster.AppPostgreSQL, false, "my shop: public.orders_pkey", password)
 	stop()
 	s.sh("touch data/standby.signal")
 	s.start(run, "pg_isready")
-	s.checks(cluster.AppPostgreSQL, true, "a standby, NOT checked", password)
+	s.assertCheck(cluster.AppPostgreSQL, true, "a standby, NOT checked", password)
 }
 
 func TestIntegrationMariaDB(t *testing.T) {
@@ -107,12 +107,12 @@ func TestIntegrationMariaDB(t *testing.T) {
 	s.start("mariadbd --no-defaults --datadir=$PWD/data --skip-networking --innodb-log-file-size=8M", "mariadb-admin -uroot ping")
 	s.sh(`mariadb -uroot -e "create database shop; use shop; create table error (id int primary key) engine = MyISAM select seq id from seq_1_to_5000; set password = password('sesame')"`)
 	s.sh("mkdir lean; ln -s /usr/bin/mariadb lean/mysql; ln -s /usr/bin/grep lean")
-	s.checks(cluster.AppMariaDB, true, "takes writes", password)
-	s.checks(cluster.AppMySQL, true, "takes writes", "MYSQL_ROOT_PASSWORD=sesame", "PATH=lean")
-	s.checks(cluster.AppMariaDB, false, "Access denied")
+	s.assertCheck(cluster.AppMariaDB, true, "takes writes", password)
+	s.assertCheck(cluster.AppMySQL, true, "takes writes", "MYSQL_ROOT_PASSWORD=sesame", "PATH=lean")
+	s.assertCheck(cluster.AppMariaDB, false, "Access denied")
 	s.sh(sql + "'set global read_only = 1'")
-	s.checks(cluster.AppMariaDB, true, "read only", password)
+	s.assertCheck(cluster.AppMariaDB, true, "read only", password)
 	s.sh(sql + "'flush tables'; truncate -s 1000 data/shop/error.MYD")
-	s.checks(cluster.AppMariaDB, false, "shop.error", password)
-	s.checks(cluster.AppMySQL, false, "shop.error", password, "PATH=lean")
+	s.assertCheck(cluster.AppMariaDB, false, "shop.error", password)
+	s.assertCheck(cluster.AppMySQL, false, "shop.error", password, "PATH=lean")
 }

@@ -31,11 +31,11 @@ func TestWhereItIsStuck(t *testing.T) {
 	} {
 		way.Name = "c"
 		if w := Ask(t.Context(), serve(Handler(way))); fmt.Sprint(w.Broken, " ", w.Ingress != "") != want || w.Partly {
-			t.Errorf("%+v, want %q", w, want)
+			t.Errorf("got %+v, want %q", w, want)
 		}
 	}
 	if w := Ask(t.Context(), status(200)); w.Broken != kube.LayerNetwork {
-		t.Errorf("no canary: %+v", w)
+		t.Errorf("not a canary: got %+v, want a network failure", w)
 	}
 }
 
@@ -45,7 +45,7 @@ func TestOnlyAControllerInTheClusterGetsAnIngress(t *testing.T) {
 		var w Way
 		made := w.Find(services, []object{{"metadata": object{"name": "class"}, "spec": object{"controller": controller}}})
 		if got := fmt.Sprint(len(made), " ", w.Ingress); got != want {
-			t.Errorf("%s: %s", controller, got)
+			t.Errorf("%s: got %q, want %q", controller, got, want)
 		}
 	}
 }

@@ -65,8 +65,8 @@ const (
 	NoKey Reason = "ca-without-key"
 	// Denied means that permission to read a file was denied. Arguments: the path, the error.
 	Denied Reason = "denied"
-	// Missing means that a referenced file is missing or invalid, so there is no certificate to
-	// model a new one on. Arguments: the path, the error. It does not block other renewals.
+	// Missing means that a referenced file is missing or invalid, so there is nothing to
+	// model a new certificate on. Arguments: the path, the error. It does not block other renewals.
 	Missing Reason = "missing"
 	// Keyless means that the certificate's private key is neither present nor configured, so
 	// nothing uses it. Argument: the path. It does not block other renewals.

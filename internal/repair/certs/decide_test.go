@@ -14,10 +14,10 @@ import (
 
 const day = 24 * time.Hour
 
-// TestDecide: what has ended is renewed, on every host, and nothing else is.
+// TestDecide checks that exactly the expired certificates are renewed.
 func TestDecide(t *testing.T) {
 	now := time.Now()
-	m := newMachine(t, now.Add(-400*day), now.Add(-day))
+	m := newTestHost(t, now.Add(-400*day), now.Add(-day))
 	m.pair("etcd-ca", "srv/pki/etcd/server", "cp-1", true, now.Add(-day), now.Add(300*day)) // renewed already
 	l := m.list()
 	d := Decide([]Machine{{Host: "cp-1", List: &l}, {Host: "cp-2", Why: "no route"}}, 30*day)
@@ -41,14 +41,14 @@ func TestDecide(t *testing.T) {
 	}
 	l.Unread = []Unread{{Path: "/srv/pki/apiserver.crt", Why: "file does not exist"}}
 	if d := Decide([]Machine{{Host: "cp-1", List: &l}}, 0); len(d.Refusals) > 0 || len(d.Tasks) != 1 || len(d.Left) != 1 {
-		t.Errorf("with a file that is gone: %+v", d)
+		t.Errorf("with a missing file: got %+v, want one task and one skipped file", d)
 	}
 }
 
-// TestDecideForAWorker: it has no CA's key, so a control plane signs for it.
+// A worker does not have the CA's key, so a control plane host signs for it.
 func TestDecideForAWorker(t *testing.T) {
 	now := time.Now()
-	plane, worker := newMachine(t, now.Add(-400*day), now.Add(300*day)), newMachine(t, now.Add(-400*day), now.Add(300*day))
+	plane, worker := newTestHost(t, now.Add(-400*day), now.Add(300*day)), newTestHost(t, now.Add(-400*day), now.Add(300*day))
 	worker.cas = plane.cas
 	ca, err := os.ReadFile(filepath.Join(plane.root, "srv/pki/ca.crt"))
 	if err != nil {
@@ -69,27 +69,27 @@ func TestDecideForAWorker(t *testing.T) {
 	}
 }
 
-// TestDecideRefuses: where a renewal would not help, or do harm, nothing is renewed.
+// Nothing is renewed if a renewal would be useless or harmful.
 func TestDecideRefuses(t *testing.T) {
 	now := time.Now()
 	for name, k := range map[string]struct {
 		from, to time.Time
-		change   func(*machine, *Machine)
+		change   func(*testHost, *Machine)
 		want     Reason
 	}{
-		"a wrong clock":             {now.Add(-400 * day), now.Add(-day), func(_ *machine, m *Machine) { m.Behind = cluster.Duration(-time.Hour) }, WrongClock},
-		"a clock that hides it all": {now.Add(-400 * day), now.Add(day), func(_ *machine, m *Machine) { m.Behind = cluster.Duration(48 * time.Hour) }, WrongClock},
-		"not yet valid":             {now.Add(day), now.Add(400 * day), nil, NotYet},
-		"the CA has ended":          {now.Add(-400 * day), now.Add(-day), func(_ *machine, m *Machine) { m.At = now.AddDate(20, 0, 0) }, CAExpired},
-		"a CA kept elsewhere": {now.Add(-400 * day), now.Add(-day), func(m *machine, l *Machine) {
+		"a wrong clock":                 {now.Add(-400 * day), now.Add(-day), func(_ *testHost, m *Machine) { m.Behind = cluster.Duration(-time.Hour) }, WrongClock},
+		"a clock that hides the expiry": {now.Add(-400 * day), now.Add(day), func(_ *testHost, m *Machine) { m.Behind = cluster.Duration(48 * time.Hour) }, WrongClock},
+		"not yet valid":                 {now.Add(day), now.Add(400 * day), nil, NotYet},
+		"an expired CA":                 {now.Add(-400 * day), now.Add(-day), func(_ *testHost, m *Machine) { m.At = now.AddDate(20, 0, 0) }, CAExpired},
+		"an external CA": {now.Add(-400 * day), now.Add(-day), func(m *testHost, l *Machine) {
 			if err := os.Remove(filepath.Join(m.root, "srv/pki/ca.key")); err != nil {
 				m.Fatal(err)
 			}
 			*l.List = m.list()
 		}, NoKey},
-		"not root": {now.Add(-400 * day), now.Add(-day), func(_ *machine, m *Machine) { m.Unread = []Unread{{Path: "/x", Why: "run as root", Denied: true}} }, Denied},
+		"not root": {now.Add(-400 * day), now.Add(-day), func(_ *testHost, m *Machine) { m.Unread = []Unread{{Path: "/x", Why: "run as root", Denied: true}} }, Denied},
 	} {
-		m := newMachine(t, k.from, k.to)
+		m := newTestHost(t, k.from, k.to)
 		l := m.list()
 		host := Machine{Host: "cp-1", List: &l}
 		if k.change != nil {
@@ -97,19 +97,18 @@ func TestDecideRefuses(t *testing.T) {
 		}
 		d := Decide([]Machine{host}, 0)
 		if len(d.Refusals) == 0 || d.Refusals[0].Reason != k.want || len(d.Tasks) > 0 {
-			t.Errorf("%s: %+v", name, d)
+			t.Errorf("%s: got %+v, want refusal %q and no tasks", name, d, k.want)
 			continue
 		}
 		for _, l := range []i18n.Language{i18n.English, i18n.Chinese} {
 			if text := d.Refusals[0].Text().In(l); !strings.Contains(text, "cp-1") || strings.Contains(text, "%!") || strings.Contains(text, "certs.refused") {
-				t.Errorf("%s is said as %q", name, text)
+				t.Errorf("%s: got message %q, want a rendered one that names the host", name, text)
 			}
 		}
 	}
 }
 
-// TestDecideLeavesAlone what is none of the control plane's: it neither gets new life nor
-// stands in the way of what is.
+// Certificates that do not belong to the control plane are not renewed, and do not block the renewal.
 func TestDecideLeavesAlone(t *testing.T) {
 	now := time.Now()
 	ended := cluster.Certificate{NotBefore: now.Add(-400 * day), NotAfter: now.Add(-day), Use: useClient}
@@ -125,21 +124,21 @@ func TestDecideLeavesAlone(t *testing.T) {
 		c    Certificate
 		want Reason
 	}{
-		"a copy of years ago":          {one("/etc/kubernetes/pki/old.crt", nil), Foreign},
-		"somebody's own access":        {one("/home/x/.kube/config", func(c *Certificate) { c.Embedded = true }), Foreign},
-		"a webhook's own":              {one("/srv/hook.crt", func(c *Certificate) { c.SelfSigned = true }), Foreign},
-		"a certificate without a key":  {one("/srv/copy.crt", func(c *Certificate) { c.SelfSigned, c.Key = true, "" }), Keyless},
-		"one that a program is to use": {one("/srv/api.crt", func(c *Certificate) { c.Users = []User{{Program: programAPIServer}} }), ""},
+		"an old copy":                 {one("/etc/kubernetes/pki/old.crt", nil), Foreign},
+		"a user's kubeconfig":         {one("/home/x/.kube/config", func(c *Certificate) { c.Embedded = true }), Foreign},
+		"self-signed by a webhook":    {one("/srv/hook.crt", func(c *Certificate) { c.SelfSigned = true }), Foreign},
+		"a certificate without a key": {one("/srv/copy.crt", func(c *Certificate) { c.SelfSigned, c.Key = true, "" }), Keyless},
+		"used by a component":         {one("/srv/api.crt", func(c *Certificate) { c.Users = []User{{Program: programAPIServer}} }), ""},
 	} {
 		d := Decide([]Machine{{Host: "cp-1", List: &List{At: now, Certificates: []Certificate{k.c}}}}, 0)
 		if k.want == "" {
 			if len(d.Refusals) != 1 || d.Refusals[0].Reason != NoKey {
-				t.Errorf("%s: %+v", name, d)
+				t.Errorf("%s: got %+v, want a NoKey refusal", name, d)
 			}
 			continue
 		}
 		if len(d.Refusals)+len(d.Tasks) > 0 || len(d.Left) != 1 || d.Left[0].Reason != k.want {
-			t.Errorf("%s: %+v", name, d)
+			t.Errorf("%s: got %+v, want it skipped as %q", name, d, k.want)
 		}
 	}
 }

@@ -22,9 +22,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// machine is the folder of a control plane's machine, as kubeadm 1.36 leaves it, with
-// real certificates.
-type machine struct {
+// testHost is the root directory of a control plane host as kubeadm 1.36 creates it, with real
+// certificates.
+type testHost struct {
 	*testing.T
 	root string
 	cas  map[string]*testCA
@@ -35,7 +35,7 @@ type testCA struct {
 	key  *ecdsa.PrivateKey
 }
 
-func (m *machine) write(path string, data ...[]byte) {
+func (m *testHost) write(path string, data ...[]byte) {
 	m.Helper()
 	at := filepath.Join(m.root, path)
 	if err := os.MkdirAll(filepath.Dir(at), 0o755); err != nil {
@@ -59,8 +59,8 @@ func serial() *big.Int {
 	return n
 }
 
-// ca makes a CA; without a path for its key it is one that is kept elsewhere.
-func (m *machine) ca(name, cert, key string, from, to time.Time) {
+// ca creates a CA. If key is empty, the key is not written, as for an external CA.
+func (m *testHost) ca(name, cert, key string, from, to time.Time) {
 	m.Helper()
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -87,9 +87,9 @@ func (m *machine) ca(name, cert, key string, from, to time.Time) {
 	}
 }
 
-// leaf makes a certificate: the API server's with an RSA key, as kubeadm does, the
-// others with keys that take no time.
-func (m *machine) leaf(ca, name string, groups []string, server bool, from, to time.Time) (cert, key []byte) {
+// leaf issues a certificate. The API server's gets an RSA key, as with kubeadm; the others get
+// ECDSA keys, which are faster to generate.
+func (m *testHost) leaf(ca, name string, groups []string, server bool, from, to time.Time) (cert, key []byte) {
 	m.Helper()
 	var k crypto.Signer
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -116,7 +116,7 @@ func (m *machine) leaf(ca, name string, groups []string, server bool, from, to t
 	return block("CERTIFICATE", der), private
 }
 
-func (m *machine) pair(ca, base, name string, server bool, from, to time.Time) {
+func (m *testHost) pair(ca, base, name string, server bool, from, to time.Time) {
 	m.Helper()
 	cert, key := m.leaf(ca, name, nil, server, from, to)
 	m.write(base+".crt", cert)
@@ -143,7 +143,7 @@ users:
 preferences: {colors: true}
 `
 
-func (m *machine) kubeconfig(path, name string, groups []string, from, to time.Time) {
+func (m *testHost) kubeconfig(path, name string, groups []string, from, to time.Time) {
 	m.Helper()
 	cert, key := m.leaf("kubernetes", name, groups, false, from, to)
 	m.write(path, fmt.Appendf(nil, kubeconfigForm, base64.StdEncoding.EncodeToString(cert), base64.StdEncoding.EncodeToString(key)))
@@ -155,11 +155,11 @@ func manifest(name string, flags ...string) []byte {
 		name, name, strings.Join(flags, `", "`))
 }
 
-// newMachine has its certificates in /srv/pki, which the pods know as /certs. All
-// leaves are valid from and to the same times.
-func newMachine(t *testing.T, from, to time.Time) *machine {
+// newTestHost keeps its certificates in /srv/pki, which the pods mount as /certs. All leaf
+// certificates have the same validity period.
+func newTestHost(t *testing.T, from, to time.Time) *testHost {
 	t.Helper()
-	m := &machine{T: t, root: t.TempDir(), cas: map[string]*testCA{}}
+	m := &testHost{T: t, root: t.TempDir(), cas: map[string]*testCA{}}
 	caFrom, caTo := from.AddDate(-1, 0, 0), time.Now().AddDate(8, 0, 0)
 	m.ca("kubernetes", "srv/pki/ca.crt", "srv/pki/ca.key", caFrom, caTo)
 	m.ca("etcd-ca", "srv/pki/etcd/ca.crt", "srv/pki/etcd/ca.key", caFrom, caTo)
@@ -187,13 +187,13 @@ users: [{name: u, user: {client-certificate: /var/lib/kubelet/pki/kubelet-client
 		"--proxy-client-cert-file=/certs/front-proxy-client.crt", "--proxy-client-key-file=/certs/front-proxy-client.key", "--requestheader-client-ca-file=/certs/front-proxy-ca.crt"))
 	m.write("etc/kubernetes/manifests/etcd.yaml", manifest("etcd", "--cert-file=/certs/etcd/server.crt", "--key-file=/certs/etcd/server.key", "--trusted-ca-file=/certs/etcd/ca.crt",
 		"--listen-client-urls=https://127.0.0.1:2379"))
-	// Held back in the middle of a case.
+	// This manifest is disabled, as it would be in the middle of a case.
 	m.write("etc/kubernetes/manifests.salvor/kube-controller-manager.yaml", manifest("kube-controller-manager", "--kubeconfig=/etc/kubernetes/controller-manager.conf",
 		"--cluster-signing-cert-file=/certs/ca.crt", "--cluster-signing-key-file=/certs/ca.key"))
 	return m
 }
 
-func (m *machine) list() List {
+func (m *testHost) list() List {
 	m.Helper()
 	return Read(m.Context(), cluster.Config{Hosts: []cluster.Host{{Name: "cp-1"}}, Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{{Host: "cp-1"}}}}, "cp-1", m.root)
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 )
 
-// TestAPortThatShowsTheFormerCertificate: on disk it is renewed, and nobody has loaded it.
+// The certificate is renewed on disk, but the component has not reloaded it.
 func TestAPortThatShowsTheFormerCertificate(t *testing.T) {
 	now := time.Now()
-	m := newMachine(t, now.Add(-300*day), now.Add(10*day))
+	m := newTestHost(t, now.Add(-300*day), now.Add(10*day))
 	file := filepath.Join(m.root, "srv/pki/apiserver.crt")
 	pair, err := tls.LoadX509KeyPair(file, strings.TrimSuffix(file, ".crt")+".key")
 	if err != nil {
@@ -49,21 +49,21 @@ func TestAPortThatShowsTheFormerCertificate(t *testing.T) {
 		return r.list
 	}
 	if l := look(); len(l.Ports) != 1 || l.Ports[0].Former || l.Ports[0].File != "/srv/pki/apiserver.crt" || len(l.Restart()) > 0 {
-		t.Errorf("before the renewal: %+v", l.Ports)
+		t.Errorf("before the renewal: got ports %+v, want one that is up to date", l.Ports)
 	}
 	m.pair("kubernetes", "srv/pki/apiserver", "kube-apiserver", true, now, now.Add(300*day))
 	if l := look(); len(l.Restart()) > 0 {
-		t.Errorf("renewed this second, which its program may yet notice: %+v", l.Ports)
+		t.Errorf("just renewed: got ports %+v, want no restart yet", l.Ports)
 	}
 	if err := os.Chtimes(file, now.Add(-time.Hour), now.Add(-time.Hour)); err != nil {
 		t.Fatal(err)
 	}
 	if l := look(); !slices.Equal(l.Restart(), []string{"kube-apiserver"}) {
-		t.Errorf("renewed an hour ago: %+v", l.Ports)
+		t.Errorf("renewed an hour ago: got ports %+v, want a restart of kube-apiserver", l.Ports)
 	}
 }
 
-// TestDoors: where programs listen, by their flags.
+// The TLS endpoints of a component are derived from its flags.
 func TestDoors(t *testing.T) {
 	for want, p := range map[string]config.Program{
 		"https://127.0.0.1:2379=s https://10.0.0.1:2379=s https://127.0.0.1:2380=p": {Name: "etcd", Flags: map[string]string{"cert-file": "s", "peer-cert-file": "p",
@@ -83,11 +83,10 @@ func TestDoors(t *testing.T) {
 	}
 }
 
-// TestReadWhereEverythingIsAUnit: etcd's settings lie in its environment file, and names
-// lead over links, as kubespray has it.
+// As with Kubespray, etcd's settings are in an environment file and paths are symbolic links.
 func TestReadWhereEverythingIsAUnit(t *testing.T) {
 	now := time.Now()
-	m := &machine{T: t, root: t.TempDir(), cas: map[string]*testCA{}}
+	m := &testHost{T: t, root: t.TempDir(), cas: map[string]*testCA{}}
 	m.ca("etcd-ca", "etc/ssl/etcd/ssl/ca.pem", "etc/ssl/etcd/ssl/ca-key.pem", now.Add(-day), now.Add(5000*day))
 	cert, key := m.leaf("etcd-ca", "etcd-member-n1", nil, true, now.Add(-day), now.Add(50*day))
 	m.write("etc/ssl/etcd/ssl/member-n1.pem", cert)
@@ -109,9 +108,9 @@ func TestReadWhereEverythingIsAUnit(t *testing.T) {
 	}
 	c := l.at(t, "/etc/ssl/etcd/ssl/member-n1.pem")
 	if len(c.Users) != 2 || c.Key != "/etc/ssl/etcd/ssl/member-n1-key.pem" || c.Signer != "/etc/ssl/etcd/ssl/ca.pem" {
-		t.Errorf("the member's: %+v", c)
+		t.Errorf("member certificate: got %+v, want two users, its key and its signer", c)
 	}
 	if ca := l.at(t, "/etc/ssl/etcd/ssl/ca.pem"); ca.Key != "/etc/ssl/etcd/ssl/ca-key.pem" || len(ca.Users) != 2 {
-		t.Errorf("the CA: %+v", ca)
+		t.Errorf("CA: got %+v, want two users and its key", ca)
 	}
 }

@@ -16,11 +16,10 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 )
 
-// TestReadFindsEverythingWhereverItLies: a stopped machine whose certificates are in
-// a folder of their own.
+// The host is stopped, and its certificates are in a non-standard directory.
 func TestReadFindsEverythingWhereverItLies(t *testing.T) {
-	m := newMachine(t, time.Now().AddDate(-1, 0, -1), time.Now().AddDate(0, 0, -1))
-	// A person's copy counts, another cluster's file does not.
+	m := newTestHost(t, time.Now().AddDate(-1, 0, -1), time.Now().AddDate(0, 0, -1))
+	// A user's copy of admin.conf is listed, but a kubeconfig for another cluster is not.
 	b, err := os.ReadFile(filepath.Join(m.root, "etc/kubernetes/admin.conf"))
 	if err != nil {
 		t.Fatal(err)
@@ -29,7 +28,7 @@ func TestReadFindsEverythingWhereverItLies(t *testing.T) {
 	m.ca("stranger", "tmp/ca.crt", "", time.Now(), time.Now().AddDate(1, 0, 0))
 	cert, key := m.leaf("stranger", "me", nil, false, time.Now(), time.Now().AddDate(1, 0, 0))
 	m.write("home/ann/.kube/config", []byte(strings.NewReplacer("%s", base64Of(cert)).Replace(strings.Replace(kubeconfigForm, "client-key-data: %s", "client-key-data: "+base64Of(key), 1))))
-	m.write("srv/pki/old/apiserver.crt", cert) // a copy from before, in a folder of its own
+	m.write("srv/pki/old/apiserver.crt", cert) // an old copy in a subdirectory
 	m.write("etc/kubernetes/kubeadm-config.yaml", []byte("kind: InitConfiguration\n---\nkind: ClusterConfiguration\ncertificateValidityPeriod: 2160h0m0s\n"))
 
 	l := m.list()
@@ -62,7 +61,7 @@ func TestReadFindsEverythingWhereverItLies(t *testing.T) {
 		"/srv/pki/front-proxy-client.crt client by front-proxy-ca.crt for kube-apiserver",
 		"/var/lib/kubelet/pki/kubelet-client-current.pem client by ca.crt for kubelet",
 	}
-	for i := range got { // the order of users is that of the files that name them
+	for i := range got { // the order of users depends on the order of the files
 		head, users, _ := strings.Cut(got[i], " for ")
 		list := strings.Split(users, ",")
 		slices.Sort(list)
@@ -78,17 +77,16 @@ func TestReadFindsEverythingWhereverItLies(t *testing.T) {
 		t.Errorf("validity %v, want that of kubeadm-config.yaml", time.Duration(l.Validity))
 	}
 	if c := l.at(t, "/var/lib/kubelet/pki/kubelet-client-current.pem"); c.Place() != "/var/lib/kubelet/pki/kubelet-client-2026-01-01-00-00-00.pem" || c.Key != c.Place() {
-		t.Errorf("the kubelet's: %+v", c)
+		t.Errorf("kubelet certificate: got %+v, want the link's target as path and key", c)
 	}
 	if c := l.at(t, "/srv/pki/apiserver-etcd-client.crt"); c.Signer != "/srv/pki/etcd/ca.crt" {
-		t.Errorf("signed by %s", c.Signer)
+		t.Errorf("signed by %s, want the etcd CA", c.Signer)
 	}
 }
 
-// TestReadNamesWhatItCannotRead: a file that a program names and that is gone or
-// broken is no certificate that is fine.
+// A referenced file that is missing or invalid must be reported.
 func TestReadNamesWhatItCannotRead(t *testing.T) {
-	m := newMachine(t, time.Now().AddDate(0, -1, 0), time.Now().AddDate(1, 0, 0))
+	m := newTestHost(t, time.Now().AddDate(0, -1, 0), time.Now().AddDate(1, 0, 0))
 	if err := os.Remove(filepath.Join(m.root, "srv/pki/apiserver.crt")); err != nil {
 		t.Fatal(err)
 	}
@@ -104,10 +102,9 @@ func TestReadNamesWhatItCannotRead(t *testing.T) {
 	}
 }
 
-// TestWhoStillUsesTheFormerOne: a controller manager that was started before its
-// kubeconfig was renewed works with the old one until it is restarted.
+// A controller manager that started before its kubeconfig was renewed needs a restart.
 func TestWhoStillUsesTheFormerOne(t *testing.T) {
-	m := newMachine(t, time.Now().AddDate(0, -1, 0), time.Now().AddDate(1, 0, 0))
+	m := newTestHost(t, time.Now().AddDate(0, -1, 0), time.Now().AddDate(1, 0, 0))
 	for began, want := range map[time.Duration][]string{-time.Hour: {"kube-controller-manager"}, time.Hour: nil} {
 		r := &reader{root: m.root, list: List{At: time.Now()}}
 		r.program(config.Program{Name: programControllers, Since: time.Now().Add(began), Flags: map[string]string{
@@ -118,15 +115,15 @@ func TestWhoStillUsesTheFormerOne(t *testing.T) {
 	}
 }
 
-// TestAStoreOfPublicCAsIsNoControlPlane: a kubelet may take its CA from the system's.
+// A kubelet's CA may be in the system's store of public CAs, which must not be scanned.
 func TestAStoreOfPublicCAsIsNoControlPlane(t *testing.T) {
-	m := &machine{T: t, root: t.TempDir(), cas: map[string]*testCA{}}
+	m := &testHost{T: t, root: t.TempDir(), cas: map[string]*testCA{}}
 	m.ca("kubernetes", "etc/ssl/certs/kubernetes.pem", "", time.Now(), time.Now().Add(day))
 	for i := range maxDirEntries {
 		m.write(fmt.Sprintf("etc/ssl/certs/%d.pem", i), block("CERTIFICATE", m.cas["kubernetes"].cert.Raw))
 	}
 	m.write("var/lib/kubelet/config.yaml", []byte("authentication: {x509: {clientCAFile: /etc/ssl/certs/kubernetes.pem}}\n"))
 	if l := m.list(); len(l.Certificates) != 1 {
-		t.Errorf("%d certificates, want the one that the kubelet is told", len(l.Certificates))
+		t.Errorf("got %d certificates, want only the kubelet's CA", len(l.Certificates))
 	}
 }

@@ -15,8 +15,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestStoredValidity: kubeadm's configuration is found in an etcd that serves, and in the
-// files of one that does not.
+// kubeadm's configuration is read from a running etcd, and from the data dir of a stopped one.
 func TestStoredValidity(t *testing.T) {
 	t.Parallel()
 	url, dir := "http://127.0.0.1:"+strconv.Itoa(ports.Free(t)), filepath.Join(t.TempDir(), "data")
@@ -40,17 +39,17 @@ func TestStoredValidity(t *testing.T) {
 		}
 	}
 	if got := StoredValidity(t.Context(), cfg, "h"); !got.OK || time.Duration(got.Value) != 90*day {
-		t.Errorf("while it serves: %+v", got)
+		t.Errorf("running: got %+v, want 90 days", got)
 	}
-	// What kubeadm wrote long ago is in the db; this etcd writes it there when it is stopped.
+	// In a real cluster the key has long been in the db. A clean shutdown flushes it there.
 	if err := cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
 	_ = cmd.Wait()
 	if got := StoredValidity(t.Context(), cfg, "h"); !got.OK || time.Duration(got.Value) != 90*day {
-		t.Errorf("from its files: %+v", got)
+		t.Errorf("stopped: got %+v, want 90 days", got)
 	}
 	if got := StoredValidity(t.Context(), cfg, "elsewhere"); got.OK {
-		t.Errorf("on a host without a member: %+v", got)
+		t.Errorf("on a host without a member: got %+v, want unknown", got)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-func (m *machine) signer(ca string) Signer {
+func (m *testHost) signer(ca string) Signer {
 	m.Helper()
 	cert, err := os.ReadFile(filepath.Join(m.root, ca+".crt"))
 	if err != nil {
@@ -33,7 +33,7 @@ func (m *machine) signer(ca string) Signer {
 	return s
 }
 
-func (m *machine) first(path string) *x509.Certificate {
+func (m *testHost) first(path string) *x509.Certificate {
 	m.Helper()
 	b, err := os.ReadFile(filepath.Join(m.root, path))
 	if err != nil {
@@ -46,8 +46,8 @@ func (m *machine) first(path string) *x509.Certificate {
 	return all[0]
 }
 
-// fields are what openssl shows of a certificate and what a renewal keeps.
-func (m *machine) fields(cert []byte) string {
+// fields returns openssl's output for the fields that a renewal must preserve.
+func (m *testHost) fields(cert []byte) string {
 	m.Helper()
 	cmd := exec.Command("openssl", "x509", "-noout", "-subject", "-issuer", "-ext", "subjectAltName,keyUsage,extendedKeyUsage,basicConstraints")
 	cmd.Stdin = bytes.NewReader(cert)
@@ -58,10 +58,10 @@ func (m *machine) fields(cert []byte) string {
 	return string(out)
 }
 
-// TestSuccessorIsTheSameButForKeyAndTime, by Go's verification and by openssl's eyes.
+// Both crypto/x509 and openssl must see only a new key and validity period.
 func TestSuccessorIsTheSameButForKeyAndTime(t *testing.T) {
 	now := time.Now()
-	m := newMachine(t, now.Add(-400*day), now.Add(-day))
+	m := newTestHost(t, now.Add(-400*day), now.Add(-day))
 	ca := m.signer("srv/pki/ca")
 	old := m.first("srv/pki/apiserver.crt")
 	p, err := ca.Successor(old, now, 90*day)
@@ -80,18 +80,18 @@ func TestSuccessorIsTheSameButForKeyAndTime(t *testing.T) {
 		}
 	}
 	if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err == nil {
-		t.Error("a server's certificate has become good for a client")
+		t.Error("the server certificate is now valid for client authentication")
 	}
 	if samePublic(pair.Leaf.PublicKey, old.PublicKey) || pair.Leaf.PublicKeyAlgorithm != old.PublicKeyAlgorithm {
-		t.Errorf("the key is the old one, or of another kind (%s)", pair.Leaf.PublicKeyAlgorithm)
+		t.Errorf("the key is the old one, or has another type (%s)", pair.Leaf.PublicKeyAlgorithm)
 	}
 	if left := pair.Leaf.NotAfter.Sub(now); left < 90*day-time.Minute || left > 90*day || pair.Leaf.NotBefore.After(now.Add(-time.Minute)) {
 		t.Errorf("valid from %s to %s", pair.Leaf.NotBefore, pair.Leaf.NotAfter)
 	}
 	if was, is := m.fields(block("CERTIFICATE", old.Raw)), m.fields(p.Cert); was != is || !strings.Contains(is, "kubernetes.default.svc") {
-		t.Errorf("openssl sees a difference. Old:\n%s\nnew:\n%s", was, is)
+		t.Errorf("openssl shows a difference. Old:\n%s\nnew:\n%s", was, is)
 	}
-	// It ends with its CA, and an ended CA signs nothing.
+	// The certificate expires no later than its CA, and an expired CA cannot sign.
 	if p, err = ca.Successor(old, now, 100*365*day); err != nil {
 		t.Fatal(err)
 	}
@@ -99,11 +99,11 @@ func TestSuccessorIsTheSameButForKeyAndTime(t *testing.T) {
 		t.Errorf("it outlives its CA: %v, %v", all, err)
 	}
 	if _, err := ca.Successor(old, now.AddDate(20, 0, 0), day); err == nil {
-		t.Error("a CA that has ended has signed")
+		t.Error("an expired CA signed a certificate")
 	}
 }
 
-// TestLifetime: kubeadm's setting counts, else a span that says something.
+// kubeadm's setting takes precedence over the old certificate's period.
 func TestLifetime(t *testing.T) {
 	ca := &x509.Certificate{NotBefore: time.Unix(0, 0)}
 	born := func(at, to time.Duration) *x509.Certificate {
@@ -113,10 +113,10 @@ func TestLifetime(t *testing.T) {
 		old           *x509.Certificate
 		kubeadm, want time.Duration
 	}{
-		"kubeadm's word":                {born(day, 1000*day), 90 * day, 90 * day},
-		"begun with its CA":             {born(0, 4*365*day), 0, year},
-		"a hundred years, by a script":  {born(day, 36501*day), 0, 36500 * day},
-		"a day: nobody renews it daily": {born(day, 2*day), 0, year},
+		"kubeadm's setting":            {born(day, 1000*day), 90 * day, 90 * day},
+		"starts with its CA":           {born(0, 4*365*day), 0, year},
+		"a hundred years, by a script": {born(day, 36501*day), 0, 36500 * day},
+		"one day is raised to a year":  {born(day, 2*day), 0, year},
 	} {
 		if got := Lifetime(k.old, ca, k.kubeadm); got != k.want {
 			t.Errorf("%s: %s, want %s", name, got, k.want)
@@ -124,10 +124,10 @@ func TestLifetime(t *testing.T) {
 	}
 }
 
-// TestReplaceKeepsTheRest: a chain stays, and a file without a key gets none.
+// Replace keeps a chain, and adds no key to a file that has none.
 func TestReplaceKeepsTheRest(t *testing.T) {
 	now := time.Now()
-	m := newMachine(t, now.Add(-400*day), now.Add(-day))
+	m := newTestHost(t, now.Add(-400*day), now.Add(-day))
 	ca := m.signer("srv/pki/ca")
 	old := m.first("srv/pki/apiserver.crt")
 	p, err := ca.Successor(old, now, day)
@@ -143,15 +143,14 @@ func TestReplaceKeepsTheRest(t *testing.T) {
 		t.Errorf("certificate and chain became:\n%s", got)
 	}
 	if got := Replace(append(bytes.Clone(key), block("CERTIFICATE", old.Raw)...), p); !bytes.Equal(got, append(bytes.Clone(p.Key), p.Cert...)) {
-		t.Errorf("key and certificate became blocks of other kinds or order")
+		t.Errorf("got other PEM blocks, want the new key followed by the new certificate")
 	}
 }
 
-// TestRenewedKubeconfig has another certificate and key for its current user, and is
-// otherwise written as it was.
+// Only the current user's certificate and key change; the rest of the text is preserved.
 func TestRenewedKubeconfig(t *testing.T) {
 	now := time.Now()
-	m := newMachine(t, now.Add(-400*day), now.Add(-day))
+	m := newTestHost(t, now.Add(-400*day), now.Add(-day))
 	b, err := os.ReadFile(filepath.Join(m.root, "etc/kubernetes/admin.conf"))
 	if err != nil {
 		t.Fatal(err)
@@ -175,7 +174,7 @@ func TestRenewedKubeconfig(t *testing.T) {
 			t.Fatal(err)
 		}
 		if access, err = kube.ReadKubeconfig("x", got); err != nil || !bytes.Equal(access.Client, p.Cert) || !strings.Contains(string(got), base64Of(p.Key)) {
-			t.Errorf("%s: it does not hold the new pair (%v)", name, err)
+			t.Errorf("%s: the kubeconfig lacks the new pair (%v)", name, err)
 		}
 		if !strings.Contains(string(got), "# kept by hand") || !strings.Contains(string(got), "token: secret") {
 			t.Errorf("%s: something else was lost:\n%s", name, got)
@@ -193,18 +192,17 @@ func TestRenewedKubeconfig(t *testing.T) {
 	}
 }
 
-// TestAKeyOfAnotherCASignsNothing.
 func TestAKeyOfAnotherCASignsNothing(t *testing.T) {
-	m := newMachine(t, time.Now().Add(-day), time.Now().Add(day))
+	m := newTestHost(t, time.Now().Add(-day), time.Now().Add(day))
 	cert := block("CERTIFICATE", m.cas["kubernetes"].cert.Raw)
 	key, err := os.ReadFile(filepath.Join(m.root, "srv/pki/etcd/ca.key"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := NewSigner(cert, key); err == nil {
-		t.Error("it was accepted")
+		t.Error("NewSigner accepted another CA's key")
 	}
 	if _, err := NewSigner(cert, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: []byte("x")})); err == nil || strings.Contains(err.Error(), "eA") {
-		t.Errorf("a broken key: %v", err)
+		t.Errorf("invalid key: got %v, want an error that does not quote the key", err)
 	}
 }

@@ -9,11 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// TestForUnseen: a worker that could not be asked gets a certificate of its own name,
-// signed by the CA of the others' kubelets.
+// An unreachable worker gets a certificate for its own name, from the other kubelets' CA.
 func TestForUnseen(t *testing.T) {
 	now := time.Now()
-	m := newMachine(t, now.Add(-400*day), now.Add(-day))
+	m := newTestHost(t, now.Add(-400*day), now.Add(-day))
 	l := m.list()
 	tasks := ForUnseen([]Machine{{Host: "w-1", Why: "no route"}, {Host: "cp-1", List: &l}}, map[string]string{"w-2": "node-2", "w-1": "node-1"})
 	if len(tasks) != 2 || tasks[0].Host != "w-1" || tasks[0].From != "cp-1" || !tasks[0].Unseen || len(tasks[0].Files) != 1 {
@@ -33,12 +32,12 @@ func TestForUnseen(t *testing.T) {
 	}
 	c := got[0]
 	if c.Subject.CommonName != "system:node:node-2" || !slices.Equal(c.Subject.Organization, []string{"system:nodes"}) || c.NotAfter.Before(now.Add(300*day)) {
-		t.Errorf("made for %s, until %s", c.Subject, c.NotAfter)
+		t.Errorf("got a certificate for %s until %s, want node-2's for a year", c.Subject, c.NotAfter)
 	}
 	if err := c.CheckSignatureFrom(m.signer("srv/pki/ca").Certificate); err != nil {
 		t.Error(err)
 	}
 	if none := ForUnseen([]Machine{{Host: "cp-1"}}, map[string]string{"w-1": "node-1"}); none != nil {
-		t.Errorf("nobody can sign: %+v", none)
+		t.Errorf("without a signing host: got %+v, want no tasks", none)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestIntegrationAuditedByAnAPIServer reads what a real one has written down.
+// This test reads the audit log of a real API server.
 func TestIntegrationAuditedByAnAPIServer(t *testing.T) {
 	root := t.TempDir()
 	log, policy, manifests := filepath.Join(root, "audit.log"), filepath.Join(root, "policy.yaml"), filepath.Join(root, "etc/kubernetes/manifests")

@@ -12,11 +12,11 @@ import (
 
 func at(second int) time.Time { return time.Date(2026, 3, 1, 12, 0, second, 0, time.UTC) }
 
-// TestWhen brackets revisions by those whose time is known.
+// TestWhen checks that a revision's time is bounded by the marks around it.
 func TestWhen(t *testing.T) {
 	c := Clock{monotonic([]Mark{{30, at(6)}, {10, at(2)}, {20, at(4)}, {25, at(3)}, {10, at(1)}})}
 	if d := cmp.Diff([]Mark{{10, at(2)}, {20, at(4)}, {30, at(6)}}, c.Marks); d != "" {
-		t.Fatalf("time goes back: %s", d)
+		t.Fatalf("marks (-want +got):\n%s", d)
 	}
 	for revision, want := range map[int64]Span{5: {Before: at(2)}, 10: {at(2), at(2)}, 15: {at(2), at(4)}, 99: {After: at(6)}} {
 		if got := c.When(revision); got != want {
@@ -24,7 +24,7 @@ func TestWhen(t *testing.T) {
 		}
 	}
 	if got := c.When(15).Middle(); !got.Equal(at(3)) {
-		t.Errorf("between 2 and 4 is %s", got)
+		t.Errorf("got midpoint %s, want second 3", got)
 	}
 	for second, want := range map[int]int64{1: 0, 2: 10, 5: 20, 60: 30} {
 		if got := c.Revision(at(second)); got != want {
@@ -33,7 +33,7 @@ func TestWhen(t *testing.T) {
 	}
 }
 
-// TestAudited reads the log that the API server's manifest names, as the machine has it.
+// TestAudited checks that the log is found through the API server's manifest and volume mounts.
 func TestAudited(t *testing.T) {
 	root := t.TempDir()
 	write := func(path, text string) {

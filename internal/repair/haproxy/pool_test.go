@@ -11,16 +11,16 @@ func TestSwitched(t *testing.T) {
 		at := Addresses(pool)[i]
 		off := Switched(pool, at, false)
 		if !slices.Equal(off, slices.Replace(slices.Clone(pool), i, i+1, want)) || !slices.Equal(off, Switched(off, at, false)) {
-			t.Errorf("%s disabled: %q", at, off)
+			t.Errorf("%s disabled: got %q, want the line %q", at, off, want)
 		}
 		if all := For(off, []Server{{"x", at}}); !slices.Equal(all, pool[i:i+1]) {
-			t.Errorf("%s is wanted: %q", at, all)
+			t.Errorf("For(%s): got %q, want %q", at, all, pool[i:i+1])
 		}
 		if on := Switched(off, at, true); !slices.Equal(on, pool) {
-			t.Errorf("%s enabled again: %q", at, on)
+			t.Errorf("%s enabled again: got %q, want %q", at, on, pool)
 		}
 	}
 	if got := Switched(pool, "10.0.0.9:6443", true); !slices.Equal(got, pool) {
-		t.Errorf("a server that the pool lacks: %q", got)
+		t.Errorf("unknown server: got %q, want the pool unchanged", got)
 	}
 }

@@ -33,14 +33,14 @@ func TestIdleNeedsEveryProof(t *testing.T) {
 		o := Own{Kubelet: cluster.Is("inactive"), Pods: cluster.Is(map[string]string{}), Mounted: mounts("")}
 		spoil(&o)
 		if got := (Signs{Own: map[string]Own{"": o}}).state(inventory.Node{}); got != map[bool]State{true: Stopped, false: CutOff}[i == 0] {
-			t.Errorf("%+v is %s", o, got)
+			t.Errorf("case %d, %+v: got state %s; only case 0 is stopped, the others cut off", i, o, got)
 		}
 	}
 }
 
 func TestAThirdAtOnce(t *testing.T) {
 	for _, x := range []struct {
-		minutes []int // at which some of nine failed
+		minutes []int // when some of the nine nodes failed
 		want    string
 	}{{[]int{0, 5, 10}, "[0 1 2] [kernel=6.2]"}, {[]int{0, 5, 11}, "[] []"}, {[]int{0, 60, 61, 62}, "[1 2 3] [kernel=6.2]"}} {
 		in := inventory.New()
@@ -52,7 +52,7 @@ func TestAThirdAtOnce(t *testing.T) {
 			in.Nodes = append(in.Nodes, n)
 		}
 		if o := Judge(in, Signs{}); fmt.Sprint(o.Together, o.Shared) != x.want {
-			t.Errorf("%v: %v %v", x.minutes, o.Together, o.Shared)
+			t.Errorf("%v: got %v %v, want %s", x.minutes, o.Together, o.Shared, x.want)
 		}
 	}
 }
@@ -60,7 +60,7 @@ func TestAThirdAtOnce(t *testing.T) {
 func TestAHookGetsPlainWordsOnly(t *testing.T) {
 	for id, plain := range map[string]bool{"aws:///eu-1a/i-0a": true, "": false, "--all": false, "x; reboot": false} {
 		if got, err := (Machine{ProviderID: id}).Fill([]string{"off", "id={providerID}"}); (err == nil) != plain || plain && got[1] != "id="+id {
-			t.Errorf("%q: %q, %v", id, got, err)
+			t.Errorf("%q: got %q, %v; want accepted=%v", id, got, err, plain)
 		}
 	}
 }

@@ -104,7 +104,7 @@ func TestOwnAddressChanges(t *testing.T) {
 
 func TestAnotherMembersMoveRestartsNothing(t *testing.T) {
 	if _, changed := apply(t, controlPlane(t, cluster.Move{From: "10.0.0.2", To: "10.1.0.2"})); changed != "" {
-		t.Errorf("changed %s", changed)
+		t.Errorf("changed %s, want no changes", changed)
 	}
 }
 

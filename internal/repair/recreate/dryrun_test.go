@@ -9,12 +9,12 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestIntegrationTry asks a real API server about objects that cannot come back as they were.
+// TestIntegrationTry dry-runs objects that cannot be recreated unchanged, on a real API server.
 func TestIntegrationTry(t *testing.T) {
 	c := apiserver.Start(t).Client(t)
 	make := func(group, resource, written string) Object {
 		t.Helper()
-		o := of(t, group, written)
+		o := parseObject(t, group, written)
 		o.Version, o.Resource = strings.TrimPrefix(text(o.Body, "apiVersion"), group+"/"), resource
 		if _, _, err := c.Create(t.Context(), o.Collection(), o.Body, kube.Written{Manager: "people"}); err != nil {
 			t.Fatal(err)
@@ -42,18 +42,18 @@ func TestIntegrationTry(t *testing.T) {
 			"", "gets a new spec.clusterIP", "", func(t Tried) bool {
 				return field(t.Body, "spec", "clusterIP") == nil && field(t.Body, "spec", "clusterIPs") == nil && field(list(t.Body, "spec", "ports")[0], "nodePort") == nil
 			}},
-		"an old version of a definition": {"example.com", "v1", "widgets", `{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"w","namespace":"default"}}`,
+		"an old version of a CRD": {"example.com", "v1", "widgets", `{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"w","namespace":"default"}}`,
 			"", "", "", func(t Tried) bool { return t.Version == "v2" && t.Body["apiVersion"] == "example.com/v2" }},
 		"an old version of Kubernetes": {"policy", "v1beta1", "poddisruptionbudgets", `{"apiVersion":"policy/v1beta1","kind":"PodDisruptionBudget","metadata":{"name":"p","namespace":"default"}}`,
 			WhyNotServed, "", "policy/v1", nil},
-		"a namespace that is gone": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"nowhere"}}`, WhyRefused, "", "namespace nowhere is not there", nil},
+		"a namespace that is gone": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"nowhere"}}`, WhyRefused, "", "namespace nowhere does not exist", nil},
 		"an owner that is gone": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"default","ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"gone","uid":"u"}]}}`,
 			"", "its owner Deployment/gone is gone", "", nil},
-		"one that Argo CD keeps": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"default","annotations":{"argocd.argoproj.io/tracking-id":"app:x"}}}`,
+		"managed by Argo CD": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"default","annotations":{"argocd.argoproj.io/tracking-id":"app:x"}}}`,
 			"", "Argo CD keeps it (app:x)", "", nil},
-		"what is not valid": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"Upper","namespace":"default"}}`, WhyRefused, "", "lowercase", nil},
+		"invalid object": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"Upper","namespace":"default"}}`, WhyRefused, "", "lowercase", nil},
 	} {
-		o := of(t, x.group, x.text)
+		o := parseObject(t, x.group, x.text)
 		o.Version, o.Resource = x.version, x.resource
 		a, err := Ask(c).Try(t.Context(), Question{Objects: []Object{o}, Coming: []Ref{o.Ref}, Conflict: Skip, Manager: "test"})
 		if err != nil || len(a.Tried) != 1 {
@@ -65,10 +65,10 @@ func TestIntegrationTry(t *testing.T) {
 			notes += n.String() + "\n"
 		}
 		if got.Why != x.why || !strings.Contains(got.Detail, x.detail) || !strings.Contains(notes, x.note) || x.check != nil && !x.check(got) {
-			t.Errorf("%s: %+v\n%s", name, got, notes)
+			t.Errorf("%s: got %+v, want reason %q, detail %q and note %q\n%s", name, got, x.why, x.detail, x.note, notes)
 		}
 		if _, there, err := c.Object(t.Context(), got.Path()); err != nil || there {
-			t.Errorf("%s: it was made: %v, %v", name, there, err)
+			t.Errorf("%s: the dry run created the object: %v, %v", name, there, err)
 		}
 	}
 }

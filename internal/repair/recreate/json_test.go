@@ -38,6 +38,6 @@ func TestLargeIntegersDifferInTheirLastDigit(t *testing.T) {
 	x, errA := Mark(Ref{}, a)
 	y, errB := Mark(Ref{}, b)
 	if x == y || errA != nil || errB != nil {
-		t.Errorf("got the marks %s (%v) and %s (%v), want different ones", x, errA, y, errB)
+		t.Errorf("got the fingerprints %s (%v) and %s (%v), want different ones", x, errA, y, errB)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// of makes an object of its JSON; the resource is the kind's plural.
-func of(t *testing.T, group, text string) Object {
+// parseObject builds an Object from JSON. Its resource is the plural of its kind.
+func parseObject(t *testing.T, group, text string) Object {
 	t.Helper()
 	var body map[string]any
 	if err := json.Unmarshal([]byte(text), &body); err != nil {
@@ -25,7 +25,7 @@ func of(t *testing.T, group, text string) Object {
 	return Object{Ref: Ref{Group: group, Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace, Name: name}, Body: body}
 }
 
-func written(t *testing.T, body map[string]any) string {
+func encoded(t *testing.T, body map[string]any) string {
 	t.Helper()
 	b, err := Encode(body)
 	if err != nil {
@@ -34,7 +34,7 @@ func written(t *testing.T, body map[string]any) string {
 	return string(b)
 }
 
-// TestClean: what an API server sets goes, and nothing else.
+// Clean removes what the API server sets, and nothing else.
 func TestClean(t *testing.T) {
 	const set = `"uid":"u","resourceVersion":"7","generation":2,"creationTimestamp":"2026-01-01T00:00:00Z","managedFields":[{}]`
 	for name, x := range map[string]struct{ group, before, after string }{
@@ -53,15 +53,15 @@ func TestClean(t *testing.T) {
 		"volume": {"", `{"kind":"PersistentVolume","metadata":{"name":"v"},"spec":{"persistentVolumeReclaimPolicy":"Delete","claimRef":{"name":"a","namespace":"n","uid":"u","resourceVersion":"3"}}}`,
 			`{"kind":"PersistentVolume","metadata":{"name":"v"},"spec":{"claimRef":{"name":"a","namespace":"n"},"persistentVolumeReclaimPolicy":"Retain"}}`},
 	} {
-		o := of(t, x.group, x.before)
+		o := parseObject(t, x.group, x.before)
 		Clean(o)
-		if d := cmp.Diff(x.after, written(t, o.Body)); d != "" {
+		if d := cmp.Diff(x.after, encoded(t, o.Body)); d != "" {
 			t.Errorf("%s: %s", name, d)
 		}
 	}
 }
 
-// TestLeft tells who makes an object again, and who does not.
+// TestSkipReason checks which objects are left for something else to recreate.
 func TestLeft(t *testing.T) {
 	const owned = `"ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"web","uid":"u","controller":true}]`
 	const byOperator = `"ownerReferences":[{"apiVersion":"db.example.com/v1","kind":"Database","name":"main","uid":"u","controller":true}]`
@@ -97,14 +97,14 @@ func TestLeft(t *testing.T) {
 		{"", `{"kind":"ServiceAccount","metadata":{"name":"default","namespace":"a","uid":"u","creationTimestamp":"x"}}`, false, WhyMade},
 		{"", `{"kind":"ServiceAccount","metadata":{"name":"default","namespace":"a"},"imagePullSecrets":[{"name":"s"}]}`, false, ""},
 	} {
-		if got := Left(of(t, x.group, x.text), x.children); got != x.want {
+		if got := Left(parseObject(t, x.group, x.text), x.children); got != x.want {
 			t.Errorf("%s: %q, want %q", x.text, got, x.want)
 		}
 	}
 }
 
-// TestOrder: definitions, namespaces, owners before what they own, and what is referred to
-// before what refers to it.
+// CRDs and namespaces come first, owners before their dependents, and referenced objects before
+// those that refer to them.
 func TestOrder(t *testing.T) {
 	const owner = `"ownerReferences":[{"apiVersion":"db.example.com/v1","kind":"Database","name":"main","uid":"u"}]`
 	var all []Object
@@ -119,7 +119,7 @@ func TestOrder(t *testing.T) {
 		{"", `{"kind":"Namespace","metadata":{"name":"a"}}`},
 		{"apiextensions.k8s.io", `{"kind":"CustomResourceDefinition","metadata":{"name":"databases.db.example.com"}}`},
 	} {
-		all = append(all, of(t, x[0], x[1]))
+		all = append(all, parseObject(t, x[0], x[1]))
 	}
 	var got []string
 	for _, o := range Order(all) {
@@ -130,50 +130,50 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestLink points to the owners of today, and drops those that are gone.
+// Link updates the UIDs of existing owners and drops the missing ones.
 func TestLink(t *testing.T) {
-	o := of(t, "", `{"kind":"Secret","metadata":{"name":"s","namespace":"a","ownerReferences":[
+	o := parseObject(t, "", `{"kind":"Secret","metadata":{"name":"s","namespace":"a","ownerReferences":[
 		{"apiVersion":"db.example.com/v1","kind":"Database","name":"main","uid":"old"},{"apiVersion":"v1","kind":"ConfigMap","name":"gone","uid":"old"}]}}`)
 	gone, err := Link(o.Body, "a", func(w Owned) (string, bool, error) {
 		return "new", w == Owned{Group: "db.example.com", Version: "v1", Kind: "Database", Namespace: "a", Name: "main"}, nil
 	})
 	if err != nil || cmp.Diff([]string{"ConfigMap/gone"}, gone) != "" {
-		t.Errorf("gone: %v, %v", gone, err)
+		t.Errorf("got missing owners %v, %v; want ConfigMap/gone", gone, err)
 	}
 	want := `{"kind":"Secret","metadata":{"name":"s","namespace":"a","ownerReferences":[{"apiVersion":"db.example.com/v1","kind":"Database","name":"main","uid":"new"}]}}`
-	if d := cmp.Diff(want, written(t, o.Body)); d != "" {
+	if d := cmp.Diff(want, encoded(t, o.Body)); d != "" {
 		t.Error(d)
 	}
 	if _, err := Link(o.Body, "a", func(Owned) (string, bool, error) { return "", false, nil }); err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff(`{"kind":"Secret","metadata":{"name":"s","namespace":"a"}}`, written(t, o.Body)); d != "" {
-		t.Errorf("all are gone: %s", d)
+	if d := cmp.Diff(`{"kind":"Secret","metadata":{"name":"s","namespace":"a"}}`, encoded(t, o.Body)); d != "" {
+		t.Errorf("no owner exists: %s", d)
 	}
 }
 
-// TestHold keeps a database at zero whose volume is gone, and starts all others.
+// A workload whose volume is gone is scaled to zero or suspended; others are unchanged.
 func TestHold(t *testing.T) {
-	set := of(t, "apps", `{"kind":"StatefulSet","metadata":{"name":"db","namespace":"a"},"spec":{"replicas":3,"volumeClaimTemplates":[{"metadata":{"name":"data"}}]}}`)
+	set := parseObject(t, "apps", `{"kind":"StatefulSet","metadata":{"name":"db","namespace":"a"},"spec":{"replicas":3,"volumeClaimTemplates":[{"metadata":{"name":"data"}}]}}`)
 	if _, held := Hold(set, []string{"data-db-x", "data-other-0", "data"}); held {
-		t.Error("held for claims that are not its own")
+		t.Error("suspended because of another workload's PVCs")
 	}
 	note, held := Hold(set, []string{"data-db-1"})
 	if d := cmp.Diff(i18n.New("undelete.note.held", "data-db-1", "statefulsets", "db", "a", 3), note); !held || d != "" {
-		t.Errorf("held: %v %s", held, d)
+		t.Errorf("suspended=%v, want true; note: %s", held, d)
 	}
 	if n, ok := number(field(set.Body, "spec", "replicas")); !ok || n != 0 {
-		t.Errorf("it starts with %v replicas", field(set.Body, "spec", "replicas"))
+		t.Errorf("got %v replicas, want 0", field(set.Body, "spec", "replicas"))
 	}
-	cron := of(t, "batch", `{"kind":"CronJob","metadata":{"name":"c","namespace":"a"},"spec":{"jobTemplate":{"spec":{"template":{"spec":{"volumes":[{"persistentVolumeClaim":{"claimName":"data"}}]}}}}}}`)
+	cron := parseObject(t, "batch", `{"kind":"CronJob","metadata":{"name":"c","namespace":"a"},"spec":{"jobTemplate":{"spec":{"template":{"spec":{"volumes":[{"persistentVolumeClaim":{"claimName":"data"}}]}}}}}}`)
 	if _, held := Hold(cron, []string{"data"}); !held || field(cron.Body, "spec", "suspend") != true {
 		t.Errorf("a CronJob runs without its volume: %v", cron.Body)
 	}
 }
 
-// TestNeeds finds everything that a pod refers to.
+// Needs finds everything that a pod refers to.
 func TestNeeds(t *testing.T) {
-	set := of(t, "apps", `{"kind":"StatefulSet","metadata":{"name":"db","namespace":"a"},"spec":{"replicas":2,"volumeClaimTemplates":[{"metadata":{"name":"data"}}],"template":{"spec":{
+	set := parseObject(t, "apps", `{"kind":"StatefulSet","metadata":{"name":"db","namespace":"a"},"spec":{"replicas":2,"volumeClaimTemplates":[{"metadata":{"name":"data"}}],"template":{"spec":{
 		"serviceAccountName":"sa","imagePullSecrets":[{"name":"pull"}],
 		"volumes":[{"secret":{"secretName":"s1"}},{"configMap":{"name":"c1"}},{"persistentVolumeClaim":{"claimName":"p1"}},{"projected":{"sources":[{"secret":{"name":"s2"}},{"configMap":{"name":"c2"}}]}}],
 		"initContainers":[{"envFrom":[{"secretRef":{"name":"s3"}}]}],
@@ -187,16 +187,16 @@ func TestNeeds(t *testing.T) {
 	}
 }
 
-// TestDifferences names fields, and never what a secret holds.
+// Differences lists the changed fields, but never a Secret's values.
 func TestDifferences(t *testing.T) {
-	a := of(t, "apps", `{"kind":"Deployment","metadata":{"name":"web","uid":"1","annotations":{"deployment.kubernetes.io/revision":"7"}},"spec":{"replicas":3,"containers":[{"name":"a","image":"a:1"},{"name":"b","image":"b:1"}],"list":[1,2]},"status":{}}`)
-	b := of(t, "apps", `{"kind":"Deployment","metadata":{"name":"web","uid":"2"},"spec":{"replicas":3,"containers":[{"name":"b","image":"b:2"},{"name":"a","image":"a:1"}],"list":[1]}}`)
+	a := parseObject(t, "apps", `{"kind":"Deployment","metadata":{"name":"web","uid":"1","annotations":{"deployment.kubernetes.io/revision":"7"}},"spec":{"replicas":3,"containers":[{"name":"a","image":"a:1"},{"name":"b","image":"b:1"}],"list":[1,2]},"status":{}}`)
+	b := parseObject(t, "apps", `{"kind":"Deployment","metadata":{"name":"web","uid":"2"},"spec":{"replicas":3,"containers":[{"name":"b","image":"b:2"},{"name":"a","image":"a:1"}],"list":[1]}}`)
 	want := []Difference{{"spec.containers[b].image", "b:1", "b:2"}, {"spec.list[1]", "2", ""}}
 	if d := cmp.Diff(want, Differences(a.Ref, a.Body, b.Body)); d != "" {
 		t.Error(d)
 	}
-	s1 := of(t, "", `{"kind":"Secret","metadata":{"name":"s","annotations":{"kubectl.kubernetes.io/last-applied-configuration":"hunter2"}},"data":{"password":"aHVudGVyMg=="}}`)
-	s2 := of(t, "", `{"kind":"Secret","metadata":{"name":"s"},"data":{"password":"c2VjcmV0","user":"YQ=="}}`)
+	s1 := parseObject(t, "", `{"kind":"Secret","metadata":{"name":"s","annotations":{"kubectl.kubernetes.io/last-applied-configuration":"hunter2"}},"data":{"password":"aHVudGVyMg=="}}`)
+	s2 := parseObject(t, "", `{"kind":"Secret","metadata":{"name":"s"},"data":{"password":"c2VjcmV0","user":"YQ=="}}`)
 	for _, d := range Differences(s1.Ref, s1.Body, s2.Body) {
 		for _, text := range []string{d.Before, d.After} {
 			if text != "" && !strings.HasSuffix(text, " bytes)") {
@@ -206,11 +206,11 @@ func TestDifferences(t *testing.T) {
 	}
 }
 
-// TestMark: controllers may do their part, and nobody else anything.
+// Changes by controllers keep the fingerprint; any other change alters it.
 func TestMark(t *testing.T) {
 	mark := func(text string) string {
 		t.Helper()
-		o := of(t, "", text)
+		o := parseObject(t, "", text)
 		m, err := Mark(o.Ref, o.Body)
 		if err != nil {
 			t.Fatal(err)
@@ -221,6 +221,6 @@ func TestMark(t *testing.T) {
 	bound := mark(`{"kind":"PersistentVolumeClaim","metadata":{"name":"a","uid":"1","finalizers":["kubernetes.io/pvc-protection"],"annotations":{"pv.kubernetes.io/bind-completed":"yes"}},"spec":{"size":1,"volumeName":"v"},"status":{"phase":"Bound"}}`)
 	changed := mark(`{"kind":"PersistentVolumeClaim","metadata":{"name":"a","uid":"1"},"spec":{"size":2}}`)
 	if made != bound || made == changed {
-		t.Errorf("made %s, bound %s, changed %s", made, bound, changed)
+		t.Errorf("created %s, bound %s, changed %s; want only the last to differ", made, bound, changed)
 	}
 }

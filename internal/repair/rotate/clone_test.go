@@ -14,7 +14,7 @@ import (
 
 func TestIntegrationClone(t *testing.T) {
 	const p, etcd = kubeadmPKI, "/etc/kubernetes/manifests/etcd.yaml"
-	source, now := machines(t)[0], time.Now()
+	source, now := testHosts(t)[0], time.Now()
 	c := Clone{From: Node{"a", "a", "10.77.0.200"}, To: Node{"c", "c", "10.77.0.20"}, Now: now,
 		Manifests: []string{etcd, "/etc/kubernetes/manifests/kube-apiserver.yaml"}, Member: cluster.Member{Name: "c", PeerURLs: []string{"https://10.77.0.20:2380"}}}
 	c.Member.Run.StaticPod = etcd
@@ -23,7 +23,7 @@ func TestIntegrationClone(t *testing.T) {
 
 	for _, shared := range []string{"ca.crt", "ca.key", "etcd/ca.key", "front-proxy-ca.key", "sa.key", "sa.pub"} {
 		if got := clone.file(p + shared).Data; len(got) == 0 || !bytes.Equal(got, source.file(p+shared).Data) {
-			t.Errorf("%s is not the other node's", shared)
+			t.Errorf("%s differs from the source node's", shared)
 		}
 	}
 	for name, ca := range map[string]string{"apiserver": "ca.crt", "etcd/peer": "etcd/ca.crt", "etcd/server": "etcd/ca.crt"} {

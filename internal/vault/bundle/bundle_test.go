@@ -34,7 +34,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// plane is a control plane as kubeadm lays it out, below a folder.
+// plane is a control plane with kubeadm's layout, under a root directory.
 type plane struct {
 	t    *testing.T
 	root string
@@ -160,8 +160,8 @@ func (p *plane) token(key *rsa.PrivateKey) *corev1.Secret {
 		Data: map[string][]byte{"token": []byte(signed + "." + enc.EncodeToString(sig))}}
 }
 
-// sealed encrypts as kube-apiserver's three local providers do.
-func (p *plane) sealed(provider, name, key string, plain []byte) []byte {
+// encrypt encrypts a value as kube-apiserver's three local providers do.
+func (p *plane) encrypt(provider, name, key string, plain []byte) []byte {
 	p.t.Helper()
 	prefix := fmt.Sprintf("k8s:enc:%s:v1:%s:", provider, name)
 	block, err := aes.NewCipher(p.aes)
@@ -212,10 +212,10 @@ func TestCollectAndCheck(t *testing.T) {
 	p := newPlane(t)
 	var r bundle.Reader
 	key, value := stored(t, p.token(p.sa))
-	r.Add([]byte(key+"1"), p.sealed("aescbc", "k1", key+"1", value))
-	r.Add([]byte(key+"2"), p.sealed("aesgcm", "k2", key+"2", value))
-	r.Add([]byte(key+"3"), p.sealed("secretbox", "k3", key+"3", value))
-	r.Add(stored2(t, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kube-root-ca.crt"}, Data: map[string]string{"ca.crt": string(p.ca)}}))
+	r.Add([]byte(key+"1"), p.encrypt("aescbc", "k1", key+"1", value))
+	r.Add([]byte(key+"2"), p.encrypt("aesgcm", "k2", key+"2", value))
+	r.Add([]byte(key+"3"), p.encrypt("secretbox", "k3", key+"3", value))
+	r.Add(storedBytes(t, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kube-root-ca.crt"}, Data: map[string]string{"ca.crt": string(p.ca)}}))
 	good := r.Data()
 	b := p.bundle()
 	p.want(b, good)
@@ -223,11 +223,11 @@ func TestCollectAndCheck(t *testing.T) {
 		t.Errorf("images %q", b.Hosts[0].Images)
 	}
 
-	t.Run("keys that are missing or others", func(t *testing.T) {
+	t.Run("missing or wrong keys", func(t *testing.T) {
 		var r bundle.Reader
-		r.Add([]byte("/registry/secrets/a/b"), p.sealed("aescbc", "k0", "", []byte("x")))
-		r.Add([]byte("/registry/secrets/a/c"), p.sealed("aesgcm", "k2", "/registry/secrets/a/another", value)) // moved: not authentic
-		r.Add([]byte("/registry/secrets/a/d"), p.sealed("kms", "vault", "", []byte("x")))
+		r.Add([]byte("/registry/secrets/a/b"), p.encrypt("aescbc", "k0", "", []byte("x")))
+		r.Add([]byte("/registry/secrets/a/c"), p.encrypt("aesgcm", "k2", "/registry/secrets/a/another", value)) // encrypted for another etcd key, so authentication fails
+		r.Add([]byte("/registry/secrets/a/d"), p.encrypt("kms", "vault", "", []byte("x")))
 		p.want(b, r.Data(), "bundle-encryption-key k0", "bundle-encryption-wrong k2", "bundle-kms vault")
 	})
 	t.Run("another cluster's keys", func(t *testing.T) {
@@ -255,7 +255,7 @@ func TestCollectAndCheck(t *testing.T) {
 		p.want(b, d, "bundle-authority-key /etc/kubernetes/pki/ca.key", "bundle-file /srv/keys/enc.conf",
 			"bundle-encryption-key k1", "bundle-encryption-key k2", "bundle-encryption-key k3")
 		if left := codes(bundle.Absent(bundle.Check(b, bundle.Data{}), []string{"/srv/keys", "/etc/kubernetes/pki/ca.key"})); len(left) != 0 {
-			t.Errorf("left after what may be absent: %q", left)
+			t.Errorf("got notes %q, want none after Absent", left)
 		}
 		p.authority("/etc/kubernetes/pki/ca", "kubernetes")
 		p.write("/etc/kubernetes/pki/ca.crt", p.ca) // the old certificate with a new key
@@ -266,7 +266,7 @@ func TestCollectAndCheck(t *testing.T) {
 	})
 }
 
-func stored2(t *testing.T, o *corev1.ConfigMap) ([]byte, []byte) {
+func storedBytes(t *testing.T, o *corev1.ConfigMap) ([]byte, []byte) {
 	k, v := stored(t, o)
 	return []byte(k), v
 }
@@ -318,9 +318,9 @@ func TestArchive(t *testing.T) {
 	if text, err := os.ReadFile(filepath.Join(dir, "salvor.yaml")); err != nil || string(text) != "cluster: c\n" {
 		t.Errorf("salvor.yaml: %q, %v", text, err)
 	}
-	putBack(t, filepath.Join(dir, "hosts/cp-1.tar"), p.root, map[string]string{"/etc/systemd/system/kubelet.service": "/dev/null"})
+	checkHostTar(t, filepath.Join(dir, "hosts/cp-1.tar"), p.root, map[string]string{"/etc/systemd/system/kubelet.service": "/dev/null"})
 	if err := got.Unpack(dir); err == nil {
-		t.Error("unpacked over what was there")
+		t.Error("Unpack succeeded into an existing directory")
 	}
 	evil := b
 	evil.Hosts = []bundle.Host{{Name: "..", Files: []bundle.File{{Path: "/x"}}}}
@@ -329,9 +329,8 @@ func TestArchive(t *testing.T) {
 	}
 }
 
-// putBack reads a host's tar as tar -C / would, and holds what comes of it
-// against the machine that it was.
-func putBack(t *testing.T, file, machine string, links map[string]string) {
+// checkHostTar reads a host's tar file and compares its entries with the original files.
+func checkHostTar(t *testing.T, file, root string, links map[string]string) {
 	t.Helper()
 	f, err := os.Open(file)
 	if err != nil {
@@ -339,7 +338,7 @@ func putBack(t *testing.T, file, machine string, links map[string]string) {
 	}
 	defer f.Close()
 	if info, err := f.Stat(); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("mode %v, %v: it holds secrets", info.Mode(), err)
+		t.Errorf("got mode %v, %v; want 0600", info.Mode(), err)
 	}
 	files, linked := 0, 0
 	r := tar.NewReader(f)
@@ -350,16 +349,16 @@ func putBack(t *testing.T, file, machine string, links map[string]string) {
 		name := "/" + h.Name
 		if h.Typeflag == tar.TypeSymlink {
 			if linked++; links[name] != h.Linkname {
-				t.Errorf("%s leads to %s, want %s", name, h.Linkname, links[name])
+				t.Errorf("%s links to %s, want %s", name, h.Linkname, links[name])
 			}
 			continue
 		}
 		files++
-		want, err := os.ReadFile(filepath.Join(machine, name))
+		want, err := os.ReadFile(filepath.Join(root, name))
 		if err != nil {
 			t.Fatal(err)
 		}
-		info, err := os.Stat(filepath.Join(machine, name))
+		info, err := os.Stat(filepath.Join(root, name))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -373,7 +372,7 @@ func putBack(t *testing.T, file, machine string, links map[string]string) {
 	}
 }
 
-// TestScanner feeds a stream in pieces of every size.
+// TestScanner writes a stream in pieces of various sizes.
 func TestScanner(t *testing.T) {
 	text := "xx k8s:enc:aescbc:v1:key1:\x00\x01 k8s:enc:k8s:enc:kms:v2:vault:\x02 k8s:enc:aesgcm:v1:\x00: k8s:enc:secretbox:v1:end:"
 	for _, r := range []io.Reader{strings.NewReader(text), iotest.OneByteReader(strings.NewReader(text)), iotest.HalfReader(strings.NewReader(text))} {

@@ -9,9 +9,9 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// elsewhere is a control plane whose certificatesDir is /srv/pki, as kubeadm
-// writes its manifests: no flag names etcd/ca.key or front-proxy-ca.key.
-func elsewhere(t *testing.T) *plane {
+// customCertsDir returns a kubeadm control plane whose certificatesDir is /srv/pki. No flag refers
+// to etcd/ca.key or front-proxy-ca.key.
+func customCertsDir(t *testing.T) *plane {
 	p := newPlane(t)
 	for _, dir := range []string{"/etc/kubernetes/pki", "/srv/keys"} {
 		if err := os.RemoveAll(filepath.Join(p.root, dir)); err != nil {
@@ -39,7 +39,7 @@ spec:
 	return p
 }
 
-func taken(b bundle.Bundle) []string {
+func collectedPaths(b bundle.Bundle) []string {
 	var all []string
 	for _, f := range b.Hosts[0].Files {
 		all = append(all, f.Path)
@@ -47,18 +47,18 @@ func taken(b bundle.Bundle) []string {
 	return all
 }
 
-// TestKeysThatNoFlagNames: the folder around a CA that is named is taken, on the
-// host's path of it, and a key that is not there is said to be missing.
+// The keys next to a referenced CA are collected under their host paths, and a missing one is
+// reported.
 func TestKeysThatNoFlagNames(t *testing.T) {
-	p := elsewhere(t)
+	p := customCertsDir(t)
 	b := p.bundle()
 	for _, f := range []string{"/srv/pki/ca.key", "/srv/pki/etcd/ca.key", "/srv/pki/front-proxy-ca.key"} {
-		if !slices.Contains(taken(b), f) {
-			t.Errorf("%s is not in the bundle: %q", f, taken(b))
+		if !slices.Contains(collectedPaths(b), f) {
+			t.Errorf("%s is not in the bundle: %q", f, collectedPaths(b))
 		}
 	}
-	if slices.Contains(taken(b), "/srv/pki/README") {
-		t.Error("what is no key was taken too")
+	if slices.Contains(collectedPaths(b), "/srv/pki/README") {
+		t.Error("an unrelated file was collected")
 	}
 	p.want(b, bundle.Data{})
 	for _, f := range []string{"/srv/pki/etcd/ca.key", "/srv/pki/front-proxy-ca.key"} {
@@ -69,8 +69,7 @@ func TestKeysThatNoFlagNames(t *testing.T) {
 	p.want(p.bundle(), bundle.Data{}, "bundle-authority-key /srv/pki/etcd/ca.key", "bundle-authority-key /srv/pki/front-proxy-ca.key")
 }
 
-// TestPublicCAsAreNotOurs: for what the operating system trusts, and for somebody
-// else's CA, no private key is missing.
+// No private key is expected for the system's public CAs or for an external CA.
 func TestPublicCAsAreNotOurs(t *testing.T) {
 	p := newPlane(t)
 	p.authority("/etc/ssl/certs/public", "A Public CA")
@@ -84,9 +83,8 @@ func TestPublicCAsAreNotOurs(t *testing.T) {
 	p.want(p.bundle(), bundle.Data{})
 }
 
-// TestFoldersBehindLinks: a link in /etc/kubernetes may lead to the folder of all
-// keys. Files are taken at their own place, so that link and files can both be put
-// back.
+// A link in /etc/kubernetes may point to the PKI directory. Files are collected under their real
+// paths, so that both the link and the files can be restored.
 func TestFoldersBehindLinks(t *testing.T) {
 	p := newPlane(t)
 	if err := os.MkdirAll(filepath.Join(p.root, "/data"), 0o755); err != nil {
@@ -99,14 +97,14 @@ func TestFoldersBehindLinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := p.bundle()
-	got := taken(b)
+	got := collectedPaths(b)
 	for _, f := range []string{"/etc/kubernetes/pki", "/data/pki/ca.key", "/data/pki/front-proxy-ca.key", "/data/pki/sa.key"} {
 		if !slices.Contains(got, f) {
 			t.Errorf("%s is not in the bundle: %q", f, got)
 		}
 	}
 	if slices.Contains(got, "/etc/kubernetes/pki/sa.pub") {
-		t.Error("a file lies below a link in the bundle: it cannot be put back")
+		t.Error("a file was collected under a link's path, so it cannot be restored")
 	}
 	p.want(b, bundle.Data{})
 	if err := b.Unpack(filepath.Join(t.TempDir(), "out")); err != nil {

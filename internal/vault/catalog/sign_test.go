@@ -41,15 +41,15 @@ func TestSignedIsReadAndNothingElse(t *testing.T) {
 	}{
 		"another kind":           {b, catalog.KindManifest, pubs, catalog.ErrForged},
 		"relabelled":             {bytes.Replace(b, []byte(`"proof"`), []byte(`"hold"`), 1), catalog.KindHold, pubs, catalog.ErrForged},
-		"a stranger's key":       {b, catalog.KindProof, strangers, catalog.ErrKey},
+		"an untrusted key":       {b, catalog.KindProof, strangers, catalog.ErrKey},
 		"no key":                 {b, catalog.KindProof, nil, catalog.ErrKey},
 		"edited":                 {envelope(`"level": 5`), catalog.KindProof, pubs, catalog.ErrForged},
 		"a field twice":          {envelope(`"level": 4, "level": 5`), catalog.KindProof, pubs, catalog.ErrForged},
-		"only a blank more":      {envelope(`"level":  4`), catalog.KindProof, pubs, catalog.ErrForged},
+		"an extra space":         {envelope(`"level":  4`), catalog.KindProof, pubs, catalog.ErrForged},
 		"a second document":      {bytes.Replace(b, []byte("\n}\n"), []byte(",\n\"document\": {}\n}\n"), 1), catalog.KindProof, pubs, catalog.ErrForged},
 		"an unknown field":       {bytes.Replace(b, []byte(`"kind"`), []byte(`"note": 1, "kind"`), 1), catalog.KindProof, pubs, catalog.ErrDamaged},
-		"something behind":       {append(bytes.Clone(b), "{}"...), catalog.KindProof, pubs, catalog.ErrDamaged},
-		"cut":                    {b[:len(b)-5], catalog.KindProof, pubs, catalog.ErrDamaged},
+		"trailing data":          {append(bytes.Clone(b), "{}"...), catalog.KindProof, pubs, catalog.ErrDamaged},
+		"truncated":              {b[:len(b)-5], catalog.KindProof, pubs, catalog.ErrDamaged},
 		"empty":                  {nil, catalog.KindProof, pubs, catalog.ErrDamaged},
 		"no document":            {[]byte(`{"kind":"proof","key":"` + catalog.KeyID(pubs[0]) + `","signature":""}`), catalog.KindProof, pubs, catalog.ErrForged},
 		"no signature, no bytes": {[]byte(`{}`), catalog.KindProof, pubs, catalog.ErrForged},
@@ -78,12 +78,12 @@ func TestKeysAsText(t *testing.T) {
 	}
 	for _, s := range []string{"", "x", catalog.FormatPublic(pubs[0])[:30], catalog.FormatPublic(pubs[0])} {
 		if _, err := catalog.ParsePrivate(s); err == nil {
-			t.Errorf("%q is a private key", s)
+			t.Errorf("ParsePrivate accepted %q", s)
 		}
 	}
 }
 
-// TestManifestThatLeadsAstray: also a well-signed manifest is looked at.
+// A manifest is validated even if its signature is valid.
 func TestManifestThatLeadsAstray(t *testing.T) {
 	good := func() catalog.Manifest {
 		return catalog.Manifest{Format: 1, ID: "b", Created: time.Unix(1, 0), Parts: []catalog.Part{
@@ -98,10 +98,10 @@ func TestManifestThatLeadsAstray(t *testing.T) {
 		"no parts":           func(m *catalog.Manifest) { m.Parts = nil },
 		"no time":            func(m *catalog.Manifest) { m.Created = time.Time{} },
 		"an ID with a path":  func(m *catalog.Manifest) { m.ID = "../b" },
-		"an object upwards":  func(m *catalog.Manifest) { m.Parts[0].Object = "../../etc/passwd" },
+		"path traversal":     func(m *catalog.Manifest) { m.Parts[0].Object = "../../etc/passwd" },
 		"a hidden object":    func(m *catalog.Manifest) { m.Parts[0].Object = ".p" },
 		"a chunk too few":    func(m *catalog.Manifest) { m.Parts[0].Chunks = m.Parts[0].Chunks[:2] },
-		"chunks of nothing":  func(m *catalog.Manifest) { m.Parts[0].Chunk = 0 },
+		"zero chunk size":    func(m *catalog.Manifest) { m.Parts[0].Chunk = 0 },
 		"a negative size":    func(m *catalog.Manifest) { m.Parts[0].Sealed.Size = -1 },
 		"one object twice":   func(m *catalog.Manifest) { m.Parts = append(m.Parts, m.Parts[0]) },
 		"a chunk of 2^62":    func(m *catalog.Manifest) { m.Parts[0].Chunk = 1 << 62 },
@@ -110,9 +110,9 @@ func TestManifestThatLeadsAstray(t *testing.T) {
 		m := good()
 		change(&m)
 		if err := m.Check(); err == nil {
-			t.Errorf("%s passed", name)
+			t.Errorf("%s: got no error", name)
 		} else if strings.Contains(err.Error(), "\n") {
-			t.Errorf("%s: more than a line: %v", name, err)
+			t.Errorf("%s: want a one-line error, got: %v", name, err)
 		}
 	}
 }

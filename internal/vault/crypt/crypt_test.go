@@ -29,7 +29,7 @@ func identity(t *testing.T) (*age.X25519Identity, crypt.Recipient) {
 	return id, r
 }
 
-func sealed(t *testing.T, plain []byte, to ...crypt.Recipient) ([]byte, catalog.Part) {
+func encryptPart(t *testing.T, plain []byte, to ...crypt.Recipient) ([]byte, catalog.Part) {
 	t.Helper()
 	var b bytes.Buffer
 	w, err := crypt.NewWriter(&b, to)
@@ -48,7 +48,7 @@ func sealed(t *testing.T, plain []byte, to ...crypt.Recipient) ([]byte, catalog.
 	return b.Bytes(), catalog.Part{Name: "p", Encoding: w.Encoding(), Plain: w.Plain(), Sealed: w.Sealed()}
 }
 
-func unseal(b []byte, p catalog.Part, ids ...age.Identity) ([]byte, error) {
+func decryptPart(b []byte, p catalog.Part, ids ...age.Identity) ([]byte, error) {
 	r, err := crypt.NewReader(bytes.NewReader(b), p, ids)
 	if err != nil {
 		return nil, err
@@ -62,8 +62,8 @@ func TestThereAndBack(t *testing.T) {
 	for _, size := range []int{0, 1, 64 << 10, 3<<20 + 7} {
 		plain := bytes.Repeat([]byte("etcd "), size/5+1)[:size]
 		for _, recipients := range [][]crypt.Recipient{nil, {to}} {
-			b, p := sealed(t, plain, recipients...)
-			got, err := unseal(b, p, id)
+			b, p := encryptPart(t, plain, recipients...)
+			got, err := decryptPart(b, p, id)
 			if err != nil || !bytes.Equal(got, plain) {
 				t.Errorf("%d bytes to %d recipients: %d bytes, %v", size, len(recipients), len(got), err)
 			}
@@ -92,62 +92,62 @@ func TestSSHKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, p := sealed(t, []byte("secret"), to)
-	if got, err := unseal(b, p, ids...); err != nil || string(got) != "secret" {
+	b, p := encryptPart(t, []byte("secret"), to)
+	if got, err := decryptPart(b, p, ids...); err != nil || string(got) != "secret" {
 		t.Errorf("%q, %v", got, err)
 	}
 }
 
-// TestDamage: no cut and no flipped byte gives data without an error.
+// Every truncation and every flipped byte must cause an error.
 func TestDamage(t *testing.T) {
 	id, to := identity(t)
-	b, p := sealed(t, bytes.Repeat([]byte("etcd data "), 20_000), to)
+	b, p := encryptPart(t, bytes.Repeat([]byte("etcd data "), 20_000), to)
 	for at := 0; at < len(b); at += 1 + len(b)/300 {
-		if _, err := unseal(b[:at], p, id); err == nil {
-			t.Errorf("cut to %d bytes passed", at)
+		if _, err := decryptPart(b[:at], p, id); err == nil {
+			t.Errorf("truncated to %d bytes: got no error", at)
 		}
 		c := bytes.Clone(b)
 		c[at] ^= 0x20
-		if _, err := unseal(c, p, id); err == nil {
-			t.Errorf("byte %d flipped passed", at)
+		if _, err := decryptPart(c, p, id); err == nil {
+			t.Errorf("byte %d flipped: got no error", at)
 		}
 	}
 }
 
-// TestSwapped: data that opens well and is another part's is refused.
+// Data that decrypts but belongs to another part is rejected.
 func TestSwapped(t *testing.T) {
 	id, to := identity(t)
-	b, _ := sealed(t, []byte("the one"), to)
-	_, p := sealed(t, []byte("another"), to)
-	if _, err := unseal(b, p, id); !errors.Is(err, crypt.ErrDigest) {
-		t.Errorf("got %v", err)
+	b, _ := encryptPart(t, []byte("the one"), to)
+	_, p := encryptPart(t, []byte("another"), to)
+	if _, err := decryptPart(b, p, id); !errors.Is(err, crypt.ErrDigest) {
+		t.Errorf("got %v, want ErrDigest", err)
 	}
 	p.Plain.Size = 3
-	if _, err := unseal(b, p, id); !errors.Is(err, crypt.ErrDigest) {
-		t.Errorf("longer than it may be: %v", err)
+	if _, err := decryptPart(b, p, id); !errors.Is(err, crypt.ErrDigest) {
+		t.Errorf("too long: got %v, want ErrDigest", err)
 	}
 }
 
 func TestKeys(t *testing.T) {
 	_, to := identity(t)
 	stranger, _ := identity(t)
-	b, p := sealed(t, []byte("x"), to)
-	if _, err := unseal(b, p, stranger); !errors.Is(err, crypt.ErrKey) {
-		t.Errorf("a stranger: %v", err)
+	b, p := encryptPart(t, []byte("x"), to)
+	if _, err := decryptPart(b, p, stranger); !errors.Is(err, crypt.ErrKey) {
+		t.Errorf("wrong key: got %v, want ErrKey", err)
 	}
-	if _, err := unseal(b, p); !errors.Is(err, crypt.ErrKey) {
-		t.Errorf("nobody: %v", err)
+	if _, err := decryptPart(b, p); !errors.Is(err, crypt.ErrKey) {
+		t.Errorf("no key: got %v, want ErrKey", err)
 	}
 	p.Encoding = []string{"zstd", "rot13"}
-	if _, err := unseal(b, p, stranger); err == nil {
-		t.Error("an unknown encoding passed")
+	if _, err := decryptPart(b, p, stranger); err == nil {
+		t.Error("an unknown encoding was accepted")
 	}
 	for _, s := range []string{"", "age1", "ssh-ed25519", "AGE-SECRET-KEY-1"} {
 		if _, err := crypt.ParseRecipient(s); err == nil {
-			t.Errorf("%q is a recipient", s)
+			t.Errorf("ParseRecipient accepted %q", s)
 		}
 		if _, err := crypt.ParseIdentities([]byte(s)); err == nil {
-			t.Errorf("%q is an identity", s)
+			t.Errorf("ParseIdentities accepted %q", s)
 		}
 	}
 }

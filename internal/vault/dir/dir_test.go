@@ -40,11 +40,11 @@ func TestMissingFolderIsNotMade(t *testing.T) {
 		t.Errorf("list: %v", err)
 	}
 	if _, err := os.Stat(root); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the folder was made: %v", err)
+		t.Errorf("the directory was created: %v", err)
 	}
 }
 
-// TestFullAndReadOnly mounts a small disk of its own.
+// TestFullAndReadOnly mounts a small tmpfs.
 func TestFullAndReadOnly(t *testing.T) {
 	root := t.TempDir()
 	if err := unix.Mount("tmpfs", root, "tmpfs", 0, "size=1m"); err != nil {
@@ -59,7 +59,7 @@ func TestFullAndReadOnly(t *testing.T) {
 	if _, err := one.Stat(t.Context(), "a/f"); !errors.Is(err, target.ErrNotFound) {
 		t.Errorf("stat: %v", err)
 	}
-	if err := one.Delete(t.Context(), "a/f"); err != nil { // the partial, to have room again
+	if err := one.Delete(t.Context(), "a/f"); err != nil { // delete the partial file to free space
 		t.Fatal(err)
 	}
 	if err := one.Put(t.Context(), "a/g", bytes.NewReader([]byte("small")), target.PutOptions{}); err != nil {

@@ -33,7 +33,7 @@ func TestTarget(t *testing.T) {
 	})
 }
 
-// TestEmptyMountPoint: nothing is written where no medium is.
+// Nothing is written if no medium is mounted.
 func TestEmptyMountPoint(t *testing.T) {
 	mount := t.TempDir()
 	one := open(t, mount)
@@ -49,8 +49,7 @@ func TestEmptyMountPoint(t *testing.T) {
 	}
 }
 
-// TestMediaAreKnown: another target's medium is not written to, and a labelled
-// one keeps its label.
+// Another target's medium is rejected, and a label is not overwritten.
 func TestMediaAreKnown(t *testing.T) {
 	mount := t.TempDir()
 	one := open(t, mount)

@@ -13,7 +13,7 @@ func damaged(e catalog.Entry) catalog.Entry {
 	return e
 }
 
-// kept gives the codes by which backups are kept.
+// kept returns the reason code of each kept backup.
 func kept(d policy.Decision) map[string]policy.Code {
 	all := map[string]policy.Code{}
 	for _, v := range d.Keep {
@@ -22,8 +22,8 @@ func kept(d policy.Decision) map[string]policy.Code {
 	return all
 }
 
-// TestADamagedProvenBackupLetsNothingGo: what is proven and damaged since gives
-// nobody his data back, so the one before it is the last proven.
+// A proven backup that has since been damaged cannot be restored, so the previous one counts as the
+// last proven.
 func TestADamagedProvenBackupLetsNothingGo(t *testing.T) {
 	good := proven(entry("good", night.Add(-3*day), 10), 4)
 	between := entry("between", night.Add(-2*day), 20)
@@ -35,8 +35,7 @@ func TestADamagedProvenBackupLetsNothingGo(t *testing.T) {
 	}
 }
 
-// TestThinningKeepsTheWholeOne: of a period, a damaged backup is not the one that
-// stays, even if it is newer and proven.
+// Within a period, an intact backup is preferred to a damaged one that is newer and proven.
 func TestThinningKeepsTheWholeOne(t *testing.T) {
 	noon := time.Date(2024, 3, 1, 12, 0, 0, 0, time.UTC)
 	all := []catalog.Entry{
@@ -46,15 +45,15 @@ func TestThinningKeepsTheWholeOne(t *testing.T) {
 	}
 	got := kept(policy.Keep(all, policy.Policy{ProofLevel: 4, Tiers: []policy.Tier{{Name: "cold", For: 30 * day, Every: day}}}, night))
 	if got["whole"] != policy.KeepTier || got["hurt"] != "" {
-		t.Errorf("of a whole and a damaged one: kept %v", got)
+		t.Errorf("kept %v, want the intact backup rather than the damaged one", got)
 	}
 	if got["proven"] != policy.KeepTier || got["plain"] != "" {
-		t.Errorf("of two whole ones, one proven: kept %v", got)
+		t.Errorf("kept %v, want the proven one of two intact backups", got)
 	}
 }
 
-// TestRevisionsOfTwoHistories: only within one etcd cluster does a higher revision
-// mean newer data. After a restore the old cluster's backups may go with their age.
+// A higher revision means newer data only within one etcd cluster. After a restore, the old
+// cluster's backups expire by age.
 func TestRevisionsOfTwoHistories(t *testing.T) {
 	before := entry("before the restore", night.Add(-2*day), 9000)
 	before.Manifest.Cluster.ID = "2"
@@ -65,8 +64,8 @@ func TestRevisionsOfTwoHistories(t *testing.T) {
 	}
 }
 
-// TestWhatCountsAsACopy: a damaged copy is none, a lock that has ended locks
-// nothing, and the newest proof speaks.
+// A damaged copy does not count, an expired lock does not make a copy immutable, and the newest
+// proof decides.
 func TestWhatCountsAsACopy(t *testing.T) {
 	hurt, ended := whole("disk"), whole("bucket")
 	hurt.State, ended.LockedUntil = catalog.Damaged, night.Add(-hour)
@@ -75,10 +74,10 @@ func TestWhatCountsAsACopy(t *testing.T) {
 	e := on(proven(entry("b", night.Add(-hour), 1), 4), hurt, ended, whole("tape"))
 	s := policy.Judge([]catalog.Entry{e}, places(), policy.Objectives{ProofLevel: 4}, night)[0]
 	if len(s.Newest.Copies) != 2 || s.Newest.Immutable != 0 || len(s.Newest.Media) != 2 {
-		t.Errorf("%+v", s.Newest)
+		t.Errorf("got %+v, want two copies on two media, none immutable", s.Newest)
 	}
 	if s := policy.Judge([]catalog.Entry{on(e, locked)}, places(), policy.Objectives{ProofLevel: 4}, night)[0]; s.Newest.Immutable != 1 {
-		t.Errorf("under a lock: %+v", s.Newest)
+		t.Errorf("with an active lock: got %+v, want one immutable copy", s.Newest)
 	}
 	pass := catalog.Proof{Backup: "b", Level: 4, Passed: true, When: night.Add(-30 * time.Minute)}
 	fail := pass

@@ -17,13 +17,13 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/policy"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 const hour, day = time.Hour, 24 * time.Hour
 
 var night = time.Date(2024, 3, 15, 21, 15, 3, 0, time.UTC)
 
-// entry makes a whole backup.
+// entry returns a backup with one complete copy.
 func entry(id string, created time.Time, rev int64) catalog.Entry {
 	return catalog.Entry{Manifest: catalog.Manifest{ID: id, Created: created, Revision: rev, Cluster: catalog.Cluster{ID: "1", KubeSystemUID: "u"}},
 		Copies: []catalog.Copy{{Target: "disk", State: catalog.Whole}}}
@@ -34,7 +34,7 @@ func proven(e catalog.Entry, level int) catalog.Entry {
 	return e
 }
 
-// every makes n backups, one per step, the newest at end.
+// every returns n backups, one per step, with the newest at end.
 func every(n int, step time.Duration, end time.Time) []catalog.Entry {
 	var all []catalog.Entry
 	for i := range n {
@@ -66,7 +66,7 @@ func text(d policy.Decision) string {
 	return b.String()
 }
 
-// TestKeepGolden shows decisions as a person reviews them.
+// TestKeepGolden compares decisions with golden files that can be reviewed by eye.
 func TestKeepGolden(t *testing.T) {
 	halfHours := every(2*24*9, 30*time.Minute, night)
 	halfHours[len(halfHours)-10] = proven(halfHours[len(halfHours)-10], 4)
@@ -99,7 +99,7 @@ func TestKeepGolden(t *testing.T) {
 	}
 }
 
-// TestKeepNeverLosesWhatCounts draws vaults, policies and clocks at random.
+// This test generates random vaults, policies and clocks.
 func TestKeepNeverLosesWhatCounts(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 7))
 	dropped := 0
@@ -142,15 +142,15 @@ func TestKeepNeverLosesWhatCounts(t *testing.T) {
 		}
 		rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 		if diff := cmp.Diff(text(d), text(policy.Keep(all, p, now))); diff != "" {
-			t.Fatalf("the order of asking counts:\n%s", diff)
+			t.Fatalf("the decision depends on the order of the entries:\n%s", diff)
 		}
 	}
 	if dropped < 1000 {
-		t.Errorf("only %d were dropped at all", dropped)
+		t.Errorf("only %d backups were dropped, want at least 1000", dropped)
 	}
 }
 
-// mustStay says, in another way than Keep does, why a backup may not go.
+// mustStay returns why a backup must be kept. It is deliberately independent of Keep.
 func mustStay(all []catalog.Entry, id string, now time.Time) string {
 	var it catalog.Entry
 	for _, e := range all {
@@ -187,8 +187,7 @@ func mustStay(all []catalog.Entry, id string, now time.Time) string {
 	return ""
 }
 
-// TestClockSetBack: an hour back, or forth, between two prunes loses nothing
-// that either would have kept.
+// Setting the clock back by an hour must not drop more backups.
 func TestClockSetBack(t *testing.T) {
 	all := every(24*60, hour, night)
 	all[len(all)-5] = proven(all[len(all)-5], 4)
@@ -197,8 +196,7 @@ func TestClockSetBack(t *testing.T) {
 	if len(back.Drop) > len(right.Drop) {
 		t.Errorf("a clock that is behind drops more: %d, %d", len(back.Drop), len(right.Drop))
 	}
-	// The next backup is made with the clock behind: it has an older time and a
-	// higher revision than the proven one.
+	// A backup taken with the clock behind has an older time but a higher revision than the proven one.
 	late := entry("late", all[len(all)-5].Manifest.Created.Add(-30*time.Minute), 99999)
 	d := policy.Keep(append(all, late), policy.Policy{ProofLevel: 4}, night)
 	for _, v := range d.Drop {
@@ -208,8 +206,7 @@ func TestClockSetBack(t *testing.T) {
 	}
 }
 
-// TestThinningIsStable: pruning every hour for two years ends where asking once
-// at the end does, and every month is there.
+// Pruning after every backup for two years leaves the expected number, and no month is missing.
 func TestThinningIsStable(t *testing.T) {
 	var all []catalog.Entry
 	begin := night.Add(-2 * 365 * day)
@@ -228,9 +225,9 @@ func TestThinningIsStable(t *testing.T) {
 		}
 		all = left
 	}
-	// 28 of the last week, 23 days more, 23 or 24 months more.
+	// 28 from the last week, 23 daily and 23 or 24 monthly.
 	if len(all) < 70 || len(all) > 80 {
-		t.Errorf("%d are left", len(all))
+		t.Errorf("%d backups are left, want 70 to 80", len(all))
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i].Manifest.Created.Before(all[j].Manifest.Created) })
 	for i := 1; i < len(all); i++ {
@@ -240,10 +237,9 @@ func TestThinningIsStable(t *testing.T) {
 	}
 }
 
-// TestTheSeedsCleanUp is the clean-up of the incident: by name, newest name
-// first, all but 29 are removed. It removes the only full backups, because
-// their names sort behind the half-hourly ones'. Keep is asked for the same
-// vault, and whatever the line would remove and counts stays.
+// A typical cleanup script sorts backups by name and keeps the first 29. That removes the only full
+// backups, whose names sort after the half-hourly ones. Given the same backups, Keep must retain
+// the ones that matter.
 func TestTheSeedsCleanUp(t *testing.T) {
 	var all []catalog.Entry
 	for i := range 40 {
@@ -260,9 +256,9 @@ func TestTheSeedsCleanUp(t *testing.T) {
 	line := names[29:]                               // tail -n +30
 	removes := strings.Join(line, " ")
 	if len(line) != 13 || !strings.Contains(removes, "etcd-snapshot-20240315.db") || !strings.Contains(removes, "etcd-snapshot-20240315-2.db") {
-		t.Fatalf("the line removes %v", line)
+		t.Fatalf("the script removes %v, want 13 including both full backups", line)
 	}
-	// The tightest policy that the line can mean: 29 half hours, nothing more.
+	// The strictest policy that the script could mean: 29 half hours.
 	p := policy.Policy{ProofLevel: 4, Tiers: []policy.Tier{{Name: "hot", For: 29 * 30 * time.Minute}}}
 	d := policy.Keep(all, p, night)
 	kept := map[string]policy.Code{}
@@ -278,9 +274,9 @@ func TestTheSeedsCleanUp(t *testing.T) {
 		}
 	}
 	if len(d.Drop) == 0 {
-		t.Error("nothing was dropped: the test shows nothing")
+		t.Error("nothing was dropped: the test is vacuous")
 	}
-	all[40].Proofs = nil // and with nothing proven, nothing goes
+	all[40].Proofs = nil // without a proven backup, nothing is dropped
 	if d := policy.Keep(all, p, night); len(d.Drop) != 0 {
 		t.Errorf("dropped with nothing proven: %v", d.Drop)
 	}

@@ -82,7 +82,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// TestJudgeClustersApart: one vault may hold several.
+// One vault can hold the backups of several clusters.
 func TestJudgeClustersApart(t *testing.T) {
 	a, b := entry("a", night, 1), entry("b", night.Add(-hour), 1)
 	b.Manifest.Cluster = catalog.Cluster{ID: "other"}

@@ -18,11 +18,11 @@ import (
 )
 
 // mergedLog has the entries 1 to 30 in three blocks of one segment, and 31 to 40 in another.
-func mergedLog(t *testing.T) (s shelf, path string) {
-	s = newShelf(t, 1)
+func mergedLog(t *testing.T) (s testStore, path string) {
+	s = newTestStore(t, 1)
 	s.ship(0, "secret", 1, 10, 20, 30, 40)
 	s.merge()
-	s.holds("1:1-30 0:31-40")
+	s.assertSegments("1:1-30 0:31-40")
 	return s, filepath.Join(s.dirs[0], s.list()[0].Key)
 }
 
@@ -63,7 +63,7 @@ func TestDamageCostsOnlyItsBlock(t *testing.T) {
 			if e, ok := errors.AsType[*EntryError](s.read(listed, 1, 40)); !ok || e.Index != 11 || !errors.Is(e, ErrBad) {
 				t.Errorf("got %v, want entry 11 damaged", e)
 			}
-			s.holds("1:1-10 1:21-30 0:31-40")
+			s.assertSegments("1:1-10 1:21-30 0:31-40")
 			must(s.Headers(t.Context(), s.list()[1]))
 			s.merge() // it must neither fail on the damaged object nor remove it
 			must(0, s.read(s.list(), 21, 40))
@@ -79,42 +79,42 @@ func (failingReads) Get(context.Context, string, int64, int64) (io.ReadCloser, e
 }
 
 func TestCheck(t *testing.T) {
-	sealFor := func(s shelf, fingerprint string) {
+	sealFor := func(s testStore, fingerprint string) {
 		other := must(age.GenerateX25519Identity())
 		s.Sealer = must(crypt.NewSealer([]crypt.Recipient{{Recipient: other.Recipient(), Fingerprint: fingerprint}}))
 	}
 	for name, c := range map[string]struct {
-		change func(s shelf, merged string, keys *Keys)
+		change func(s testStore, merged string, keys *Keys)
 		want   []Fault
 	}{
-		"intact": {func(shelf, string, *Keys) {}, nil},
-		"a flipped bit": {func(_ shelf, merged string, _ *Keys) { rewrite(merged, flipInBlock(2, -1)) },
+		"intact": {func(testStore, string, *Keys) {}, nil},
+		"a flipped bit": {func(_ testStore, merged string, _ *Keys) { rewrite(merged, flipInBlock(2, -1)) },
 			[]Fault{{Span: Span{11, 20}, Kind: Lost}}},
-		"truncated": {func(_ shelf, merged string, _ *Keys) {
+		"truncated": {func(_ testStore, merged string, _ *Keys) {
 			rewrite(merged, func(b []byte) []byte { return b[:blockAt(b, 1)+9] })
 		}, []Fault{{Span: Span{11, 30}, Kind: Lost}}},
-		"zeroed": {func(_ shelf, merged string, _ *Keys) {
+		"zeroed": {func(_ testStore, merged string, _ *Keys) {
 			rewrite(merged, func(b []byte) []byte { return bytes.Repeat([]byte{0}, len(b)) })
 		}, []Fault{{Span: Span{5, 30}, Kind: Lost}}},
-		"deleted": {func(_ shelf, merged string, _ *Keys) { must(0, os.Remove(merged)) },
+		"deleted": {func(_ testStore, merged string, _ *Keys) { must(0, os.Remove(merged)) },
 			[]Fault{{Span: Span{5, 30}, Kind: Lost}}},
-		"damaged and shipped again": {func(s shelf, merged string, _ *Keys) {
+		"damaged and shipped again": {func(s testStore, merged string, _ *Keys) {
 			rewrite(merged, flipInBlock(2, -1))
 			s.ship(0, "secret", 11, 21)
 		}, nil},
-		"never shipped": {func(s shelf, _ string, _ *Keys) {
+		"never shipped": {func(s testStore, _ string, _ *Keys) {
 			must(s.Put(t.Context(), s.Targets[0], Header{Timeline: first, Gap: "purged", Marks: []Mark{{Index: 50, At: time.Now()}}}, []Entry{entry("secret", 50)}))
 		}, []Fault{{Span: Span{41, 49}, Kind: NotShipped}}},
-		"another history": {func(s shelf, _ string, _ *Keys) { s.ship(0, "other", 41, 50) },
+		"another history": {func(s testStore, _ string, _ *Keys) { s.ship(0, "other", 41, 50) },
 			[]Fault{{Span: Span{40, 40}, Kind: Diverged}}},
-		"another key": {func(s shelf, _ string, _ *Keys) { sealFor(s, "new"); s.ship(0, "secret", 41, 45, 50) },
+		"another key": {func(s testStore, _ string, _ *Keys) { sealFor(s, "new"); s.ship(0, "secret", 41, 45, 50) },
 			[]Fault{{Span: Span{41, 50}, Kind: WrongKey}}},
-		"another recipient, without a private key": {func(s shelf, _ string, keys *Keys) {
+		"another recipient, without a private key": {func(s testStore, _ string, keys *Keys) {
 			*keys = Keys{Recipients: []string{"new"}}
 			sealFor(s, "new")
 			s.ship(0, "secret", 41, 50)
 		}, []Fault{{Span: Span{5, 40}, Kind: WrongKey}}},
-		"read errors": {func(s shelf, _ string, _ *Keys) { s.Targets[0] = failingReads{s.Targets[0]} },
+		"read errors": {func(s testStore, _ string, _ *Keys) { s.Targets[0] = failingReads{s.Targets[0]} },
 			[]Fault{{Span: Span{5, 40}, Kind: ReadFailed}}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -130,7 +130,7 @@ func TestCheck(t *testing.T) {
 }
 
 func TestCheckFollowsAMergeOnItsOwnTarget(t *testing.T) {
-	s := newShelf(t, 2)
+	s := newTestStore(t, 2)
 	s.ship(0, "secret", 1, 10, 20, 30)
 	s.ship(1, "secret", 1, 30)
 	listed := must(s.List(t.Context(), s.Targets[0]))
@@ -140,6 +140,6 @@ func TestCheckFollowsAMergeOnItsOwnTarget(t *testing.T) {
 	}
 	must(0, remove(t.Context(), must(s.List(t.Context(), s.Targets[0]))[0]))
 	if faults := s.Check(t.Context(), s.Targets[0], listed, first, Span{1, 30}, Keys{}); len(faults) != 1 {
-		t.Errorf("got %v, want the loss that the other target hides", faults)
+		t.Errorf("got %v, want one fault, even though the other target has the entries", faults)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// TestProfiles: the only key of a file is taken, and of several none is guessed.
+// A file's only profile is used. If there are several, one must be selected.
 func TestProfiles(t *testing.T) {
 	s := s3server.Start(t)
 	if err := admin(t, s).MakeBucket(t.Context(), "vault", minio.MakeBucketOptions{}); err != nil {
@@ -29,7 +29,7 @@ func TestProfiles(t *testing.T) {
 		"by the environment":   {file: two, env: "backup"},
 		"two":                  {file: two, says: "has the profiles other, backup"},
 		"another one is named": {file: "[backup]\n" + key, profile: "bakup", says: "has the profiles backup"},
-		"empty":                {says: "to hold aws_access_key_id"},
+		"empty":                {says: "contain aws_access_key_id"},
 	} {
 		t.Setenv("AWS_PROFILE", c.env)
 		o := options(s, "vault")

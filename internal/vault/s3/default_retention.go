@@ -46,7 +46,7 @@ func (t *Target) withLockPermissionHint(hint i18n.Text) i18n.Text {
 	return hint
 }
 
-// lockBriefly gives an object a short retention period, which overrides the bucket's default.
+// lockBriefly sets a short retention period on an object, which overrides the bucket's default.
 func (t *Target) lockBriefly(o *minio.PutObjectOptions) {
 	o.Mode, o.RetainUntilDate = minio.Governance, t.server.now().Add(briefLock).UTC().Truncate(time.Second)
 }

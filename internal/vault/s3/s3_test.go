@@ -64,12 +64,12 @@ func TestTarget(t *testing.T) {
 	}
 }
 
-// TestOldestVersionCounts: what others do in a versioned bucket hides nothing.
+// Overwriting or deleting an object in a versioned bucket does not hide the original.
 func TestOldestVersionCounts(t *testing.T) {
 	s := s3server.Start(t)
 	c := admin(t, s)
 	if err := c.MakeBucket(t.Context(), "b", minio.MakeBucketOptions{}); err == nil {
-		t.Fatal("a bucket of one letter")
+		t.Fatal("the server accepted a one-letter bucket name")
 	}
 	if err := c.MakeBucket(t.Context(), "vault", minio.MakeBucketOptions{}); err != nil {
 		t.Fatal(err)
@@ -110,8 +110,8 @@ func TestOldestVersionCounts(t *testing.T) {
 	}
 }
 
-// TestLock: a locked object stays, small or in parts, and the lock can be
-// lengthened.
+// A locked object cannot be deleted, whether it was uploaded in one request or in parts, and its
+// lock can be extended.
 func TestLock(t *testing.T) {
 	s := s3server.Start(t)
 	c := admin(t, s)
@@ -144,11 +144,11 @@ func TestLock(t *testing.T) {
 	if err := one.Retain(t.Context(), "a/small", later); err != nil {
 		t.Fatal(err)
 	}
-	if err := one.Retain(t.Context(), "a/small", until); err != nil { // shorter: nothing happens
+	if err := one.Retain(t.Context(), "a/small", until); err != nil { // a shorter lock is ignored
 		t.Fatal(err)
 	}
 	if err := one.Delete(t.Context(), "a/small"); err == nil || !strings.Contains(err.Error(), later.UTC().Format(time.RFC3339)) {
-		t.Errorf("after lengthening: %v", err)
+		t.Errorf("after extending the lock: %v", err)
 	}
 	o.Bucket = "plain"
 	if err := open(t, o).Probe(t.Context()); err == nil || !strings.Contains(err.Error(), "object lock") {
@@ -173,7 +173,7 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		"no key":       {func(o *s3.Options) { o.AccessKey, o.SecretKey = "", "" }, target.ErrDenied, "set AWS_ACCESS_KEY_ID"},
 		"wrong secret": {func(o *s3.Options) { o.SecretKey = "wrong" }, target.ErrDenied, "replace it"},
 		"unknown key":  {func(o *s3.Options) { o.AccessKey = "nobody" }, target.ErrDenied, "replace it"},
-		"no bucket":    {func(o *s3.Options) { o.Bucket = "missing" }, nil, "make the bucket missing"},
+		"no bucket":    {func(o *s3.Options) { o.Bucket = "missing" }, nil, "create the bucket missing"},
 		"down":         {func(o *s3.Options) { o.Endpoint = "127.0.0.1:1" }, nil, "refused"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -192,7 +192,7 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 	}
 }
 
-// TestServerDiesInPut: the upload goes on where it stopped.
+// The upload resumes after the server restarts.
 func TestServerDiesInPut(t *testing.T) {
 	s := s3server.Start(t)
 	if err := admin(t, s).MakeBucket(t.Context(), "vault", minio.MakeBucketOptions{}); err != nil {
@@ -202,7 +202,7 @@ func TestServerDiesInPut(t *testing.T) {
 	b := targettest.Bytes(1, 40<<20)
 	err := one.Put(t.Context(), "a/f", io.MultiReader(bytes.NewReader(b[:36<<20]), stop{s}, bytes.NewReader(b[36<<20:])), target.PutOptions{})
 	if err == nil {
-		t.Fatal("put went on without a server")
+		t.Fatal("Put succeeded although the server was stopped")
 	}
 	s.Run(t)
 	size, err := target.Partial(t.Context(), one, "a/f")
@@ -218,7 +218,7 @@ func TestServerDiesInPut(t *testing.T) {
 	}
 }
 
-// stop is an empty reader that kills the server on the way.
+// stop is an empty reader that stops the server when it is read.
 type stop struct{ s *s3server.Server }
 
 func (s stop) Read([]byte) (int, error) { s.s.Stop(); return 0, io.EOF }

@@ -18,7 +18,7 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// bucket makes one on a server.
+// bucket creates a bucket on a server.
 func bucket(t *testing.T, s *s3server.Server, name string, o minio.MakeBucketOptions) *minio.Client {
 	t.Helper()
 	c := admin(t, s)
@@ -28,8 +28,8 @@ func bucket(t *testing.T, s *s3server.Server, name string, o minio.MakeBucketOpt
 	return c
 }
 
-// through is a target that reaches a server by another that answers first.
-func through(t *testing.T, s *s3server.Server, name string, answer func(http.ResponseWriter, *http.Request) bool, change ...func(*s3.Options)) *s3.Target {
+// viaProxy returns a target whose requests go to answer first, and to the server if it returns false.
+func viaProxy(t *testing.T, s *s3server.Server, name string, answer func(http.ResponseWriter, *http.Request) bool, change ...func(*s3.Options)) *s3.Target {
 	t.Helper()
 	o := options(s, name)
 	o.Endpoint = s.Between(t, answer)
@@ -39,11 +39,11 @@ func through(t *testing.T, s *s3server.Server, name string, answer func(http.Res
 	return open(t, o)
 }
 
-func asks(r *http.Request, query string) bool {
+func isQuery(r *http.Request, query string) bool {
 	return r.Method == http.MethodGet && r.URL.Query().Has(query)
 }
 
-// putAndRead puts an object and wants it back.
+// putAndRead writes an object, reads it back, and checks that it cannot be overwritten.
 func putAndRead(t *testing.T, one *s3.Target, key string, size int) {
 	t.Helper()
 	b := targettest.Bytes(uint64(size), size)
@@ -58,8 +58,7 @@ func putAndRead(t *testing.T, one *s3.Target, key string, size int) {
 	}
 }
 
-// TestRegionIsFound: a region that is left out is the one that the server wants, for
-// each of the first requests that can be made.
+// An omitted region is discovered from the server, whichever request comes first.
 func TestRegionIsFound(t *testing.T) {
 	s := s3server.StartIn(t, "eu-north-9")
 	c, err := minio.New(s.Endpoint, &minio.Options{Region: "eu-north-9", Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})
@@ -86,11 +85,11 @@ func TestRegionIsFound(t *testing.T) {
 	}
 }
 
-// TestServersWithoutConditions: Backblaze answers 501 to If-None-Match.
+// Backblaze returns 501 for If-None-Match.
 func TestServersWithoutConditions(t *testing.T) {
 	s := s3server.Start(t)
 	bucket(t, s, "vault", minio.MakeBucketOptions{})
-	one := through(t, s, "vault", func(w http.ResponseWriter, r *http.Request) bool {
+	one := viaProxy(t, s, "vault", func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Header.Get("If-None-Match") == "" {
 			return false
 		}
@@ -102,13 +101,13 @@ func TestServersWithoutConditions(t *testing.T) {
 	putAndRead(t, one, "a/small", 10)
 }
 
-// TestConflictsPass: AWS answers 409 while another request for the same key is under
-// way. That says nothing about whether the object exists.
+// AWS returns 409 while another write to the same key is in progress. That does not mean that the
+// object exists.
 func TestConflictsPass(t *testing.T) {
 	s := s3server.Start(t)
 	bucket(t, s, "vault", minio.MakeBucketOptions{})
 	var left atomic.Int32
-	one := through(t, s, "vault", func(w http.ResponseWriter, r *http.Request) bool {
+	one := viaProxy(t, s, "vault", func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Header.Get("If-None-Match") == "" || left.Add(-1) < 0 {
 			return false
 		}
@@ -122,16 +121,15 @@ func TestConflictsPass(t *testing.T) {
 	}
 	left.Store(1000)
 	if err := one.Put(t.Context(), "a/never", strings.NewReader("x"), target.PutOptions{}); err == nil || errors.Is(err, target.ErrExists) {
-		t.Errorf("what is not there is said to exist: %v", err)
+		t.Errorf("persistent conflict: got %v, want an error other than ErrExists", err)
 	}
 }
 
-// TestVersionsWithoutTheRightToAsk: a key that may not read the bucket's settings
-// still reads what the vault wrote, and not what others wrote over it.
+// An access key that may not read the bucket's versioning setting still reads the oldest version.
 func TestVersionsWithoutTheRightToAsk(t *testing.T) {
 	s := s3server.Start(t)
 	denied := func(w http.ResponseWriter, r *http.Request) bool {
-		if !asks(r, "versioning") {
+		if !isQuery(r, "versioning") {
 			return false
 		}
 		s3server.Refuse(w, http.StatusForbidden, "AccessDenied", "Access Denied")
@@ -141,14 +139,14 @@ func TestVersionsWithoutTheRightToAsk(t *testing.T) {
 	if err := c.EnableVersioning(t.Context(), "versions"); err != nil {
 		t.Fatal(err)
 	}
-	one := through(t, s, "versions", denied)
+	one := viaProxy(t, s, "versions", denied)
 	if err := one.Put(t.Context(), "a/f", strings.NewReader("true"), target.PutOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.PutObject(t.Context(), "versions", "k8s/vault/a/f", strings.NewReader("false!"), 6, minio.PutObjectOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	for _, who := range []*s3.Target{one, through(t, s, "versions", denied)} {
+	for _, who := range []*s3.Target{one, viaProxy(t, s, "versions", denied)} {
 		if b, err := target.ReadAll(t.Context(), who, "a/f", 100); err != nil || string(b) != "true" {
 			t.Errorf("%q, %v", b, err)
 		}
@@ -160,7 +158,7 @@ func TestVersionsWithoutTheRightToAsk(t *testing.T) {
 		t.Errorf("left: %s %s", o.Key, o.VersionID)
 	}
 	bucket(t, s, "plain", minio.MakeBucketOptions{})
-	plain := through(t, s, "plain", denied)
+	plain := viaProxy(t, s, "plain", denied)
 	putAndRead(t, plain, "a/f", 10)
 	if err := plain.Delete(t.Context(), "a/f"); err != nil {
 		t.Error(err)
@@ -170,11 +168,11 @@ func TestVersionsWithoutTheRightToAsk(t *testing.T) {
 	}
 }
 
-// TestDeniedNamesAllPermissions: who adds them one after the other needs a day.
+// The error lists all permissions at once, so that the operator need not find them one by one.
 func TestDeniedNamesAllPermissions(t *testing.T) {
 	s := s3server.Start(t)
 	bucket(t, s, "vault", minio.MakeBucketOptions{})
-	one := through(t, s, "vault", func(w http.ResponseWriter, _ *http.Request) bool {
+	one := viaProxy(t, s, "vault", func(w http.ResponseWriter, _ *http.Request) bool {
 		s3server.Refuse(w, http.StatusForbidden, "AccessDenied", "Access Denied")
 		return true
 	}, func(o *s3.Options) { o.Lock = "governance" })
@@ -190,8 +188,7 @@ func TestDeniedNamesAllPermissions(t *testing.T) {
 	}
 }
 
-// TestBucketsThatLockByThemselves: a default retention is for backups. What the vault
-// puts there to remove it again can be removed, and the rest stays.
+// In a bucket with default retention, temporary objects can be deleted and backups cannot.
 func TestBucketsThatLockByThemselves(t *testing.T) {
 	s := s3server.Start(t)
 	c := bucket(t, s, "locked", minio.MakeBucketOptions{ObjectLocking: true})
@@ -214,21 +211,21 @@ func TestBucketsThatLockByThemselves(t *testing.T) {
 	}
 }
 
-// TestVersionsSwitchedOnLater: what a bucket held before has no version.
+// Objects written before versioning was enabled have no version ID.
 func TestVersionsSwitchedOnLater(t *testing.T) {
 	s := s3server.Start(t)
 	c := bucket(t, s, "vault", minio.MakeBucketOptions{})
 	pass := func(http.ResponseWriter, *http.Request) bool { return false }
-	putAndRead(t, through(t, s, "vault", pass), "a/f", 10)
+	putAndRead(t, viaProxy(t, s, "vault", pass), "a/f", 10)
 	if err := c.EnableVersioning(t.Context(), "vault"); err != nil {
 		t.Fatal(err)
 	}
-	later := through(t, s, "vault", pass)
+	later := viaProxy(t, s, "vault", pass)
 	if all, err := later.List(t.Context(), ""); len(all) != 1 {
-		t.Errorf("it lists %v, %v", all, err)
+		t.Errorf("List: got %v, %v; want one object", all, err)
 	}
 	if o, err := later.Stat(t.Context(), "a/f"); o.Size != 10 {
-		t.Errorf("it finds %v, %v", o, err)
+		t.Errorf("Stat: got %v, %v; want 10 bytes", o, err)
 	}
 	r, err := later.Get(t.Context(), "a/f", 0, -1)
 	if err != nil {

@@ -15,8 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// TestCertificates: a place for backups whose host keys and users are certified by
-// CAs, as larger sites have them.
+// The server's host key and its users are signed by SSH CAs, as is common at larger sites.
 func TestCertificates(t *testing.T) {
 	hosts, users, dir := sshtest.NewCA(t), sshtest.NewCA(t), t.TempDir()
 	tomorrow := time.Now().Add(24 * time.Hour)
@@ -46,6 +45,6 @@ func TestCertificates(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := open(write("other", "@cert-authority * "+users.Key())).List(t.Context(), ""); !errors.Is(err, target.ErrDenied) {
-		t.Errorf("another CA's machine: %v", err)
+		t.Errorf("host signed by another CA: got %v, want ErrDenied", err)
 	}
 }

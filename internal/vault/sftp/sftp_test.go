@@ -39,7 +39,7 @@ func start(t *testing.T) *server {
 	if err != nil {
 		t.Skipf("needs OpenSSH's sshd: %v", err)
 	}
-	if os.Geteuid() == 0 { // what the service's unit does
+	if os.Geteuid() == 0 { // sshd's systemd unit normally creates this directory
 		if err := os.MkdirAll("/run/sshd", 0o755); err != nil {
 			t.Skipf("sshd needs its folder: %v", err)
 		}
@@ -133,12 +133,12 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 	s := start(t)
 	root := t.TempDir()
 	if _, err := s.open(t, filepath.Join(root, "none")).List(t.Context(), ""); !errors.Is(err, target.ErrAbsent) {
-		t.Errorf("missing folder: %v", err)
+		t.Errorf("missing directory: %v", err)
 	}
 	other := *s
 	other.newKey(t, "other")
 	other.key = filepath.Join(s.dir, "other")
-	if _, err := other.open(t, root).List(t.Context(), ""); !errors.Is(err, target.ErrDenied) || !strings.Contains(err.Error(), "takes neither") {
+	if _, err := other.open(t, root).List(t.Context(), ""); !errors.Is(err, target.ErrDenied) || !strings.Contains(err.Error(), "rejected this user or key") {
 		t.Errorf("wrong key: %v", err)
 	}
 	stranger := *s
@@ -154,7 +154,7 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 	}
 }
 
-// TestFull mounts a small disk of its own.
+// TestFull mounts a small tmpfs.
 func TestFull(t *testing.T) {
 	s := start(t)
 	root := t.TempDir()
@@ -167,7 +167,7 @@ func TestFull(t *testing.T) {
 	if !errors.Is(err, target.ErrFull) {
 		t.Errorf("full: %v", err)
 	}
-	// What is left of it is the beginning, without a hole, and is gone on with.
+	// The partial file is a prefix without holes, and can be resumed.
 	partial, err := os.ReadFile(filepath.Join(root, "a/.f.partial"))
 	if err != nil || len(partial) < 512<<10 || len(partial) > 1<<20 || !bytes.Equal(partial, whole[:len(partial)]) {
 		t.Fatalf("a partial of %d bytes, %v", len(partial), err)
@@ -180,11 +180,11 @@ func TestFull(t *testing.T) {
 		err = one.Put(t.Context(), "a/f", bytes.NewReader(whole[offset:]), target.PutOptions{Offset: offset})
 	}
 	if got, readErr := target.ReadAll(t.Context(), one, "a/f", 4<<20); err != nil || !bytes.Equal(got, whole) {
-		t.Errorf("after there was room: %d bytes, %v, %v", len(got), err, readErr)
+		t.Errorf("after resizing the disk: %d bytes, %v, %v", len(got), err, readErr)
 	}
 }
 
-// TestConnectionBreaks: the next call connects again.
+// The next request reconnects.
 func TestConnectionBreaks(t *testing.T) {
 	s := start(t)
 	one := s.open(t, t.TempDir())
