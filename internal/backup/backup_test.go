@@ -26,7 +26,7 @@ func liveSource(name string, clusterID cluster.ID, revision int64, change func(*
 	return s
 }
 
-func TestTheMostAdvancedHealthyMemberIsBackedUp(t *testing.T) {
+func TestMostAdvanced(t *testing.T) {
 	learner := func(s *source) { s.live.Learner = true }
 	corrupt := func(s *source) {
 		s.live.Alarms = cluster.Is([]cluster.Alarm{{MemberID: s.live.MemberID, Type: "CORRUPT"}})
@@ -119,7 +119,7 @@ func TestObjectivesAndPolicy(t *testing.T) {
 }
 
 // TestRateLimiter sends 100 MB at 10 MB/s from four goroutines.
-func TestPace(t *testing.T) {
+func TestRateLimiter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &rateLimiter{rate: 10e6}
 		begin := time.Now()
@@ -145,7 +145,7 @@ func TestPace(t *testing.T) {
 	})
 }
 
-func TestSecretsThatOthersCanRead(t *testing.T) {
+func TestKeyFilesAndInvalidVaults(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "sign")
 	public, made, err := SigningKey(file)
 	if err != nil || !made || !strings.HasPrefix(public, "salvor-verify-1:") {
@@ -171,13 +171,13 @@ func TestSecretsThatOthersCanRead(t *testing.T) {
 		"target without a kind": {Targets: []cluster.VaultTarget{{Name: "a"}}},
 		"duplicate target name": {Targets: []cluster.VaultTarget{{Name: "a", Dir: "/a"}, {Name: "a", Dir: "/b"}}},
 	} {
-		if _, err := Open(c, Options{Seal: name == "no recipients"}); err == nil {
+		if _, err := Open(c, Options{Encrypt: name == "no recipients"}); err == nil {
 			t.Errorf("%s: Open succeeded, want an error", name)
 		}
 	}
 }
 
-func TestNothingIsAskedOfWorkers(t *testing.T) {
+func TestIsWorker(t *testing.T) {
 	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "cp"}, {Name: "etcd"}, {Name: "w"}, {Name: "lb"}},
 		Members: []cluster.Member{{Name: "m", Host: "etcd"}}}
 	cfg.Kubernetes.Nodes = []cluster.Node{{Host: "cp", APIServer: cluster.Component{StaticPod: "/etc/kubernetes/manifests/kube-apiserver.yaml"}}, {Host: "w"}}
@@ -188,7 +188,7 @@ func TestNothingIsAskedOfWorkers(t *testing.T) {
 	}
 }
 
-func TestBackupsAreToldApartByIdentityNotByName(t *testing.T) {
+func TestBelongsTo(t *testing.T) {
 	m := func(name, id, uid string) catalog.Manifest {
 		return catalog.Manifest{Cluster: catalog.Cluster{Name: name, ID: id, KubeSystemUID: uid}}
 	}
@@ -205,7 +205,7 @@ func TestBackupsAreToldApartByIdentityNotByName(t *testing.T) {
 		{m("c", "1", ""), catalog.Cluster{Name: "c", ID: "2", KubeSystemUID: "v"}, false},
 		{m("c", "", ""), catalog.Cluster{Name: "c", ID: "2"}, false},
 	} {
-		if got := Of(c.m, c.of); got != c.want {
+		if got := BelongsTo(c.m, c.of); got != c.want {
 			t.Errorf("backup of %+v belongs to %+v: got %v, want %v", c.m.Cluster, c.of, got, c.want)
 		}
 	}
@@ -213,7 +213,7 @@ func TestBackupsAreToldApartByIdentityNotByName(t *testing.T) {
 
 // One stopped member was bootstrapped again earlier. Its WAL is more recent by raft's rules, but it
 // belongs to another cluster.
-func TestSalvageKeepsToOneCluster(t *testing.T) {
+func TestSalvageIgnoresOtherClusters(t *testing.T) {
 	dead := func(name string, id cluster.ID, term, index uint64, names ...string) source {
 		var list []cluster.MemberEntry
 		for _, n := range names {
@@ -248,7 +248,7 @@ func TestSalvagePrefersWritesToTheTermOfARevertedMember(t *testing.T) {
 	}
 }
 
-func TestAnotherClusterUnderTheNameIsNoted(t *testing.T) {
+func TestOtherClusterNote(t *testing.T) {
 	old := catalog.Cluster{Name: "c", ID: "1", KubeSystemUID: "u"}
 	for _, is := range []catalog.Cluster{{Name: "c", ID: "2", KubeSystemUID: "v"}, {Name: "c", ID: "2"}} {
 		if n := otherClusterNote(is, old); len(n) != 1 || n[0].Code != OtherCluster {

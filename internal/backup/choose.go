@@ -56,10 +56,10 @@ func Identity(ctx context.Context, fleet *rpc.Fleet) (catalog.Cluster, error) {
 
 // BestLiveMember returns the most advanced healthy member, from which a backup would be taken, and
 // its host. It returns ErrNoLiveMember if no healthy member responds.
-func Living(ctx context.Context, fleet *rpc.Fleet) (host *rpc.Host, member string, live cluster.LiveMember, err error) {
+func BestLiveMember(ctx context.Context, fleet *rpc.Fleet) (host *rpc.Host, member string, live cluster.LiveMember, err error) {
 	best, problems, err := liveSources(ctx, fleet)
 	if err == nil && len(best) == 0 {
-		err = i18n.Errorf("%w: %s", ErrNotLiving, i18n.Join(problems, "; "))
+		err = i18n.Errorf("%w: %s", ErrNoLiveMember, i18n.Join(problems, "; "))
 	}
 	if err != nil {
 		return nil, "", cluster.LiveMember{}, err
@@ -68,7 +68,7 @@ func Living(ctx context.Context, fleet *rpc.Fleet) (host *rpc.Host, member strin
 }
 
 // ErrNoLiveMember reports that no healthy member responded.
-var ErrNotLiving = i18n.Errorf("no healthy etcd member responded")
+var ErrNoLiveMember = i18n.Errorf("no healthy etcd member responded")
 
 // clusterID returns the etcd cluster ID, or zero if the data does not record it.
 func (s source) clusterID() cluster.ID {

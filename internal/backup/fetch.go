@@ -164,9 +164,9 @@ func candidate(e catalog.Entry, level int, now time.Time) Candidate {
 	}
 	for _, copy := range e.Copies {
 		switch copy.State {
-		case catalog.Whole, catalog.Damaged: // the intact parts of a damaged copy are still useful
+		case catalog.Complete, catalog.Damaged: // the intact parts of a damaged copy are still useful
 			c.Here = append(c.Here, copy.Target)
-		case catalog.Away:
+		case catalog.Unavailable:
 			c.Away = append(c.Away, copy.Target)
 		}
 	}
@@ -260,7 +260,7 @@ func fetchPart(ctx context.Context, o *vault.Opened, part, path string) (err err
 	if err != nil {
 		return err
 	}
-	_, err = io.CopyBuffer(&durable.Early{File: f}, struct{ io.Reader }{r}, make([]byte, 1<<20))
+	_, err = io.CopyBuffer(&durable.WritebackWriter{File: f}, struct{ io.Reader }{r}, make([]byte, 1<<20))
 	if err == nil {
 		err = f.Sync()
 	}

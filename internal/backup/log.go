@@ -19,18 +19,18 @@ import (
 func (v *Vault) Log(ctx context.Context, cluster string) (*raftlog.Store, error) {
 	s, err := v.Vault.Log(ctx, cluster)
 	if err == nil {
-		s.LockFor = min(time.Duration(v.Config.LockFor), v.Config.Log.Kept())
+		s.LockFor = min(time.Duration(v.Config.LockFor), v.Config.Log.Retention())
 	}
 	return s, err
 }
 
 // LogOpener returns a decrypter for the log's entries. It needs the private key.
-func (v *Vault) LogOpener() (*crypt.Opener, error) {
+func (v *Vault) LogOpener() (*crypt.Decrypter, error) {
 	keys, err := v.Identities()
 	if err != nil {
 		return nil, err
 	}
-	return crypt.NewOpener(keys)
+	return crypt.NewDecrypter(keys)
 }
 
 // Timeline returns the timeline that was being shipped when the backup was taken, or "".
@@ -82,7 +82,7 @@ func (v *Vault) PruneLog(ctx context.Context, cluster string, now time.Time, dry
 	if len(all) == 0 || len(segments) == 0 || len(down) > 0 {
 		return 0, nil
 	}
-	before := now.Add(-v.Config.Log.Kept())
+	before := now.Add(-v.Config.Log.Retention())
 	from := map[raftlog.Timeline]uint64{}
 	for _, group := range policy.Groups(entriesNamed(cat, cluster), now) {
 		ids := map[string]bool{}

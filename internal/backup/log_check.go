@@ -59,7 +59,7 @@ func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogChec
 	}
 	var keys raftlog.Keys
 	if o.Decrypt {
-		if keys.Opener, err = v.LogOpener(); err != nil {
+		if keys.Decrypter, err = v.LogOpener(); err != nil {
 			return nil, err
 		}
 	}
@@ -172,14 +172,14 @@ func (v *Vault) LogKeys() (keys raftlog.Keys) {
 		keys.Recipients = crypt.Fingerprints(all)
 	}
 	if v.Config.PassphraseFile != "" || len(v.Config.Recipients) == 0 { // these cases have no fingerprint to compare
-		keys.Opener, _ = v.LogOpener()
+		keys.Decrypter, _ = v.LogOpener()
 	}
 	return keys
 }
 
 // verify reads the log from the newest backup to its end, and corrects a status that was derived
 // from the segment names alone.
-func (j logEvaluator) verify(ctx context.Context, t target.Target, s *raftlog.Standing) {
+func (j logEvaluator) verify(ctx context.Context, t target.Target, s *raftlog.Status) {
 	bases := Bases(j.backups, s.Timeline)
 	if len(bases) == 0 || s.Last == 0 {
 		return

@@ -17,7 +17,7 @@ import (
 // and without asking an agent. It reads the log from the newest backup on, and decrypts it if this
 // host has the private key. live is a member's current state. If it is unknown, the status relies on
 // the clock, so an idle cluster appears to be behind.
-func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[cluster.LiveMember]) ([]raftlog.Standing, error) {
+func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[cluster.LiveMember]) ([]raftlog.Status, error) {
 	backups, _, _, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
 	if err != nil {
 		return nil, err
@@ -27,10 +27,10 @@ func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[c
 		return nil, err
 	}
 	j := logEvaluator{store, backups, live, time.Duration(v.Config.Log.Every), v.LogKeys()}
-	if j.keys.Opener == nil && v.Config.Identity != "" {
-		j.keys.Opener, _ = v.LogOpener() // the key may be kept elsewhere
+	if j.keys.Decrypter == nil && v.Config.Identity != "" {
+		j.keys.Decrypter, _ = v.LogOpener() // the key may be kept elsewhere
 	}
-	all := make([]raftlog.Standing, len(store.Targets))
+	all := make([]raftlog.Status, len(store.Targets))
 	var wg sync.WaitGroup
 	for i, t := range store.Targets {
 		wg.Go(func() {
@@ -51,7 +51,7 @@ type logEvaluator struct {
 }
 
 // await returns a target's status, after giving entries that are in flight time to arrive.
-func (j logEvaluator) await(ctx context.Context, t target.Target) raftlog.Standing {
+func (j logEvaluator) await(ctx context.Context, t target.Target) raftlog.Status {
 	for begin := time.Now(); ; {
 		s, err := j.evaluate(ctx, t, time.Since(begin))
 		if err != nil {
@@ -71,8 +71,8 @@ func (j logEvaluator) await(ctx context.Context, t target.Target) raftlog.Standi
 	}
 }
 
-func (j logEvaluator) evaluate(ctx context.Context, t target.Target, waited time.Duration) (raftlog.Standing, error) {
-	s := raftlog.Standing{Target: t.Name()}
+func (j logEvaluator) evaluate(ctx context.Context, t target.Target, waited time.Duration) (raftlog.Status, error) {
+	s := raftlog.Status{Target: t.Name()}
 	all, err := j.store.List(ctx, t)
 	if err != nil {
 		return s, err
@@ -99,7 +99,7 @@ func (j logEvaluator) evaluate(ctx context.Context, t target.Target, waited time
 		age, waited = 0, 0
 	}
 	bases := Bases(j.backups, s.Timeline)
-	s.Judge(max(age, waited), j.every, len(bases) == 0 || bases[0].Index() < spans[len(spans)-1].First)
+	s.Evaluate(max(age, waited), j.every, len(bases) == 0 || bases[0].Index() < spans[len(spans)-1].First)
 	return s, nil
 }
 
@@ -114,7 +114,7 @@ func withoutOtherClusters(all raftlog.Segments, backups []Candidate, keep string
 }
 
 // LogText describes the status of a target's log.
-func LogText(s raftlog.Standing) []i18n.Text {
+func LogText(s raftlog.Status) []i18n.Text {
 	var all []i18n.Text
 	switch behind := i18n.Ago(time.Duration(s.BehindSeconds * float64(time.Second))); {
 	case s.State == raftlog.Stopped && s.BehindSeconds == 0:
@@ -134,7 +134,7 @@ func LogText(s raftlog.Standing) []i18n.Text {
 }
 
 // LogMetrics renders log statuses in the Prometheus text format.
-func LogMetrics(all []raftlog.Standing) string {
+func LogMetrics(all []raftlog.Status) string {
 	var m metrics
 	for _, s := range all {
 		m.add("salvor_log_unshipped_seconds", "Age of the oldest entry that is not on the target yet.", s.BehindSeconds, "target", s.Target)

@@ -45,13 +45,13 @@ type Options struct {
 	// Write opens the vault for writing, which needs the signing key.
 	Write bool
 	// Encrypt opens the vault for writing backups, which also needs the recipients.
-	Seal bool
+	Encrypt bool
 	// RPO is the maximum age of the newest backup. Zero selects the default.
 	RPO time.Duration
 	// Bandwidth limits uploads, in bytes per second. Zero means no limit.
 	Bandwidth int64
 	// CacheFor is how long pruning relies on an earlier read of a copy, instead of reading it again.
-	Believe time.Duration
+	CacheFor time.Duration
 	// ListWithin is the timeout for listing a target. Zero means five minutes.
 	ListWithin time.Duration
 	// Home becomes Vault.Home.
@@ -71,7 +71,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 		return nil, ErrNoVault
 	}
 	v := &Vault{Config: *c, Policy: Policy(*c), Objectives: Objectives(*c, o.RPO), Home: o.Home, listWithin: o.ListWithin}
-	cfg := vault.Config{Plain: c.Plain, Prepared: true, Believe: o.Believe, Quiet: o.ListWithin / 5, Progress: o.Progress, Now: o.Now}
+	cfg := vault.Config{Plain: c.Plain, Prepared: true, ReverifyAfter: o.CacheFor, IdleTimeout: o.ListWithin / 5, Progress: o.Progress, Now: o.Now}
 	if o.Bandwidth > 0 {
 		cfg.Throttle = (&rateLimiter{rate: o.Bandwidth}).wait
 	}
@@ -95,7 +95,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 		}
 		cfg.Trusted = append(cfg.Trusted, key)
 	}
-	if o.Write || o.Seal {
+	if o.Write || o.Encrypt {
 		if cfg.Signer, err = signer(c.SigningKey); err != nil {
 			return nil, err
 		}
@@ -108,7 +108,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 			cfg.Trusted = append(cfg.Trusted, own.Public().(ed25519.PublicKey))
 		}
 	}
-	if o.Seal {
+	if o.Encrypt {
 		if cfg.Recipients, err = recipients(*c); err != nil {
 			return nil, err
 		}

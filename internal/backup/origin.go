@@ -48,7 +48,7 @@ func Own(all []Candidate) ([]Candidate, error) {
 	if contenders := Contenders(all); len(contenders) > 0 {
 		var list []string
 		for _, c := range contenders {
-			list = append(list, fmt.Sprintf("%s (%s)", c.ID, c.Machines()))
+			list = append(list, fmt.Sprintf("%s (%s)", c.ID, c.Location()))
 		}
 		return nil, i18n.Errorf("several clusters have written backups under this name: specify one of %s, or run `salvor backup --new-cluster` on the correct cluster", strings.Join(list, ", "))
 	}
@@ -67,7 +67,7 @@ func Contenders(all []Candidate) (newest []Candidate) {
 }
 
 // Location returns the peer URLs at which the backup was taken, or else its etcd cluster ID.
-func (c Candidate) Machines() string {
+func (c Candidate) Location() string {
 	if urls := c.entry.Manifest.PeerURLs(); len(urls) > 0 {
 		return strings.Join(urls, " ")
 	}

@@ -11,7 +11,7 @@ import (
 func TestContinues(t *testing.T) {
 	current := raftlog.Current{Timeline: "000001-a-x", Start: 10}
 	p := predecessors{Listing: Listing{
-		entries:  []catalog.Entry{{Manifest: catalog.Manifest{Revision: 80, Log: catalog.LogPlace{Timeline: string(current.Timeline), Index: 100}}}},
+		entries:  []catalog.Entry{{Manifest: catalog.Manifest{Revision: 80, Log: catalog.LogPosition{Timeline: string(current.Timeline), Index: 100}}}},
 		Segments: raftlog.Segments{{Timeline: current.Timeline, Span: raftlog.Span{First: 10, Last: 150}}},
 	}}
 	for name, c := range map[string]struct {

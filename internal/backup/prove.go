@@ -40,7 +40,7 @@ const (
 )
 
 // ProveOptions configure a test restore.
-type Proving struct {
+type ProveOptions struct {
 	Targets []string // the targets to fetch from; empty means all
 	Scratch string   // directory for temporary copies; empty means the system's
 	Who     string
@@ -58,7 +58,7 @@ const proofSpaceFactor = 3
 // and compares the bundle with the data. The signed result is stored in the vault whether or not it
 // passed, and a failure is returned as ErrProof. Any other error, such as a target that is down,
 // means that the test could not run and nothing was recorded.
-func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o Proving) (catalog.Proof, error) {
+func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o ProveOptions) (catalog.Proof, error) {
 	if o.Say == nil {
 		o.Say = func(string, ...any) {}
 	}
@@ -77,7 +77,7 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o Proving) (catalog.
 		o.Scratch = os.TempDir()
 	}
 	if part, ok := e.Manifest.Part(SnapshotPart); ok {
-		if err := durable.Room(o.Scratch, proofSpaceFactor*part.Plain.Size); err != nil {
+		if err := durable.CheckFreeSpace(o.Scratch, proofSpaceFactor*part.Plain.Size); err != nil {
 			return catalog.Proof{}, i18n.Errorf("test-restore backup %s: %w (choose another directory with --scratch, or backup.scratch in salvor.yaml)", e.Manifest.ID, err)
 		}
 	}
@@ -107,7 +107,7 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o Proving) (catalog.
 // testRestore is a test restore in progress.
 type testRestore struct {
 	v       *Vault
-	o       Proving
+	o       ProveOptions
 	e       catalog.Entry
 	opened  *vault.Opened
 	scratch string
@@ -188,10 +188,10 @@ func (t *testRestore) check(ctx context.Context, image string) error {
 		return err
 	}
 	for _, x := range r.Rungs {
-		if x.State == datadir.RungPassed && int(x.Level) == t.proof.Level+1 {
+		if x.State == datadir.LevelPassed && int(x.Level) == t.proof.Level+1 {
 			t.proof.Level = int(x.Level)
 		}
-		if x.State != datadir.RungFailed {
+		if x.State != datadir.LevelFailed {
 			continue
 		}
 		if len(x.Damage) == 0 {

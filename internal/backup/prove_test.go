@@ -18,7 +18,7 @@ import (
 )
 
 // The manifest claims a snapshot of one exabyte.
-func TestProofAsksForRoomFirst(t *testing.T) {
+func TestProveChecksFreeSpaceFirst(t *testing.T) {
 	v, err := Open(&cluster.Vault{Plain: true, Targets: []cluster.VaultTarget{{Name: "a", Dir: t.TempDir()}}}, Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -26,9 +26,9 @@ func TestProofAsksForRoomFirst(t *testing.T) {
 	defer v.Close()
 	e := catalog.Entry{Manifest: catalog.Manifest{Format: 1, ID: "x", Created: time.Now(), Parts: []catalog.Part{{Name: SnapshotPart, Object: "o",
 		Plain: catalog.Digest{Size: 1 << 60}, Sealed: catalog.Digest{Size: 1}, Chunk: 1, Chunks: []string{"00"}}}},
-		Copies: []catalog.Copy{{Target: "a", State: catalog.Whole}}}
+		Copies: []catalog.Copy{{Target: "a", State: catalog.Complete}}}
 	scratch := t.TempDir()
-	if _, err := v.Prove(t.Context(), e, Proving{Scratch: scratch, Unsigned: true}); err == nil || !strings.Contains(err.Error(), "are needed") {
+	if _, err := v.Prove(t.Context(), e, ProveOptions{Scratch: scratch, Unsigned: true}); err == nil || !strings.Contains(err.Error(), "are needed") {
 		t.Errorf("got %v, want an error about free space", err)
 	}
 	if left, err := os.ReadDir(scratch); err != nil || len(left) > 0 {
@@ -38,7 +38,7 @@ func TestProofAsksForRoomFirst(t *testing.T) {
 
 // Another writer has added its own key and backup to the vault. A host with a local signing key
 // must not trust that backup.
-func TestTheLocalSigningKeyIsTrusted(t *testing.T) {
+func TestLocalSigningKeyIsTrustRoot(t *testing.T) {
 	dir, here := t.TempDir(), t.TempDir()
 	write := func(name string) string {
 		key := filepath.Join(here, name)
@@ -89,7 +89,7 @@ func prepared(t *testing.T, v *Vault) {
 }
 
 // The bundle is intact, but the data that it is compared with is unreadable.
-func TestABundleThatCannotBeComparedFailsTheProof(t *testing.T) {
+func TestProveFailsIfDataIsUnreadable(t *testing.T) {
 	dir := t.TempDir()
 	key := filepath.Join(t.TempDir(), "sign")
 	if _, _, err := SigningKey(key); err != nil {
@@ -135,7 +135,7 @@ func TestABundleThatCannotBeComparedFailsTheProof(t *testing.T) {
 
 // Damage to a value that a restore does not need must not fail the test. A backup that failed is never
 // chosen, and it may be the only one.
-func TestAValueThatNoRestoreNeedsFailsNoProof(t *testing.T) {
+func TestProveIgnoresUnneededValues(t *testing.T) {
 	packed, err := os.ReadFile(filepath.Join("..", "etcd", "datadir", "testdata", "hostile", "3.6.16.db.gz"))
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +153,7 @@ func TestAValueThatNoRestoreNeedsFailsNoProof(t *testing.T) {
 	if err := os.WriteFile(image, append(db, sum[:]...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	x := testRestore{o: Proving{Say: func(string, ...any) {}}, scratch: t.TempDir(), proof: catalog.Proof{Passed: true}}
+	x := testRestore{o: ProveOptions{Say: func(string, ...any) {}}, scratch: t.TempDir(), proof: catalog.Proof{Passed: true}}
 	if err := x.check(t.Context(), image); err != nil || !x.proof.Passed {
 		t.Errorf("want a passed proof, got %v, %+v", err, x.proof)
 	}

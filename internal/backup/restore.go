@@ -61,6 +61,6 @@ func (v *Vault) Restore(ctx context.Context, c Candidate, o datadir.RestoreOptio
 	if err != nil {
 		return Restored{}, err
 	}
-	r, err := datadir.RestoreArrival(ctx, o, datadir.Arrival{Name: "backup " + c.ID, Size: in.Size, SHA256: in.SHA256, Open: in.Open}, progress)
+	r, err := datadir.RestoreStream(ctx, o, datadir.SnapshotStream{Name: "backup " + c.ID, Size: in.Size, SHA256: in.SHA256, Open: in.Open}, progress)
 	return Restored{Restored: r, Backup: c.ID, Targets: in.Fetched(), Took: time.Since(begin)}, err
 }

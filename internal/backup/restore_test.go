@@ -50,7 +50,7 @@ func newStoredBackup(t *testing.T) storedBackup {
 	if err != nil {
 		t.Fatal(err)
 	}
-	k.v, err = Open(&cluster.Vault{SigningKey: key, Identity: identity, Recipients: []string{recipient}, Targets: targets}, Options{Seal: true})
+	k.v, err = Open(&cluster.Vault{SigningKey: key, Identity: identity, Recipients: []string{recipient}, Targets: targets}, Options{Encrypt: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +189,7 @@ func (k storedBackup) alternate() (heal func()) {
 
 // The two copies are damaged in different places. Both a streaming restore and a fetch must combine
 // them into the same result as an intact copy.
-func TestRestoreFallsOver(t *testing.T) {
+func TestRestoreCombinesDamagedCopies(t *testing.T) {
 	k := newStoredBackup(t)
 	file := filepath.Join(k.dir, "snap.db")
 	if _, err := k.v.Fetch(t.Context(), k.c, file); err != nil {
@@ -235,7 +235,7 @@ func TestRestoreFallsOver(t *testing.T) {
 
 // The same chunk is damaged in every copy. The restore must leave nothing at its destination, and must
 // succeed once one copy is repaired.
-func TestRestoreOfDamagedCopies(t *testing.T) {
+func TestRestoreFailsIfAllCopiesAreDamaged(t *testing.T) {
 	k := newStoredBackup(t)
 	root := filepath.Join(k.dir, "out")
 	if err := os.Mkdir(root, 0o700); err != nil {

@@ -275,7 +275,7 @@ func (a *attempt) recordFacts(ctx context.Context) {
 		}
 	}
 	if c := raftlog.ParseCurrent(a.data.Timeline); c.Timeline.Of(f.Cluster.ID) && a.before.continues(c, at, s.quorum) {
-		f.Log = catalog.LogPlace{Timeline: string(c.Timeline), Index: max(c.Start, s.live.AppliedIndex)}
+		f.Log = catalog.LogPosition{Timeline: string(c.Timeline), Index: max(c.Start, s.live.AppliedIndex)}
 	}
 }
 

@@ -32,11 +32,11 @@ func (v *Vault) Status(ctx context.Context, now time.Time) (Status, error) {
 		return Status{}, err
 	}
 	s := Status{OK: true, Problems: cat.Problems, Targets: cat.Targets, at: now}
-	var places []policy.Place
+	var places []policy.TargetInfo
 	for _, t := range cat.Targets {
-		places = append(places, policy.Place{Name: t.Name, Properties: t.Properties, Down: t.Err != nil && !t.Properties.Absent})
+		places = append(places, policy.TargetInfo{Name: t.Name, Properties: t.Properties, Down: t.Err != nil && !t.Properties.Absent})
 	}
-	s.Clusters = judgeIdentities(policy.Judge(cat.Entries, places, v.Objectives, now), cat.Entries, now)
+	s.Clusters = judgeIdentities(policy.Evaluate(cat.Entries, places, v.Objectives, now), cat.Entries, now)
 	for _, c := range s.Clusters {
 		s.OK = s.OK && c.OK
 		explainDownTargets(c.Lacks, cat.Targets)
@@ -78,7 +78,7 @@ func (s Status) Metrics() string {
 		written[c.Cluster.Name] = true
 		for _, row := range []struct {
 			which string
-			of    policy.Standing
+			of    policy.BackupStatus
 		}{{"newest", c.Newest}, {"proven", c.Proven}, {"offline", c.LastOffline}} {
 			if row.of.Backup == "" {
 				continue
@@ -186,7 +186,7 @@ func (v *Vault) Newest(ctx context.Context, of catalog.Cluster, now time.Time, p
 
 // Untested returns a cluster's newest backup, and whether it was taken at or after since and has never
 // been test-restored.
-func (v *Vault) Untried(ctx context.Context, of catalog.Cluster, since, now time.Time) (catalog.Entry, bool, error) {
+func (v *Vault) Untested(ctx context.Context, of catalog.Cluster, since, now time.Time) (catalog.Entry, bool, error) {
 	e, err := v.newest(ctx, of, now, func(catalog.Entry) bool { return true })
 	return e, err == nil && e.Manifest.ID != "" && !e.Manifest.Created.Before(since) && len(e.Proofs) == 0, err
 }
@@ -204,7 +204,7 @@ func (v *Vault) Lacking(ctx context.Context, of catalog.Cluster, now time.Time) 
 	}
 	lacking = map[string]i18n.Text{}
 	for _, t := range cat.Targets {
-		held := slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return c.Target == t.Name && c.State == catalog.Whole })
+		held := slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return c.Target == t.Name && c.State == catalog.Complete })
 		switch {
 		case held || t.Properties.Absent || v.laterTier[t.Name]:
 		case t.Err != nil:
@@ -231,7 +231,7 @@ func newest(cat vault.Catalogue, of catalog.Cluster, now time.Time, fit func(cat
 		return catalog.Entry{}, err
 	}
 	for _, e := range cat.Entries {
-		if e.Recoverable() && Of(e.Manifest, of) && !e.Manifest.Created.After(now.Add(time.Minute)) && fit(e) {
+		if e.Recoverable() && BelongsTo(e.Manifest, of) && !e.Manifest.Created.After(now.Add(time.Minute)) && fit(e) {
 			return e, nil
 		}
 	}
@@ -240,7 +240,7 @@ func newest(cat vault.Catalogue, of catalog.Cluster, now time.Time, fit func(cat
 
 // BelongsTo reports whether a backup belongs to a cluster. The name must match, and so must the
 // identity as far as it is known, because a rebuilt cluster keeps the old name.
-func Of(m catalog.Manifest, c catalog.Cluster) bool {
+func BelongsTo(m catalog.Manifest, c catalog.Cluster) bool {
 	if m.Cluster.Name != c.Name {
 		return false
 	}

@@ -36,9 +36,9 @@ func TestStatusOfAReplacedCluster(t *testing.T) {
 			var entries []catalog.Entry
 			for i, m := range c.backups {
 				m.ID, m.Created = fmt.Sprint("backup-", i), now.Add(-time.Duration(i)*time.Minute)
-				entries = append(entries, catalog.Entry{Manifest: m, Copies: []catalog.Copy{{Target: "disk", State: catalog.Whole}}})
+				entries = append(entries, catalog.Entry{Manifest: m, Copies: []catalog.Copy{{Target: "disk", State: catalog.Complete}}})
 			}
-			s := Status{Clusters: judgeIdentities(policy.Judge(entries, nil, policy.Objectives{}, now), entries, now)}
+			s := Status{Clusters: judgeIdentities(policy.Evaluate(entries, nil, policy.Objectives{}, now), entries, now)}
 			var judged []string
 			for _, one := range s.Clusters {
 				judged = append(judged, one.Cluster.KubeSystemUID)

@@ -98,7 +98,7 @@ func (s source) salvaged(ctx context.Context, cfg cluster.Config) (rpc.Source, e
 	wal := s.log.member.WAL()
 	if s.log.host.Name != s.host.Name {
 		var err error
-		if wal, err = s.log.host.Lend(ctx, wal, s.host); err != nil {
+		if wal, err = s.log.host.CopyWAL(ctx, wal, s.host); err != nil {
 			return rpc.Source{}, i18n.Errorf("copy the WAL of %s to %s: %w", s.log.member.Name, s.host.Name, err)
 		}
 	}

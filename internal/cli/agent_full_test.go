@@ -14,7 +14,7 @@ import (
 
 // TestAgentFreesSpaceOnFullTarget checks that an agent whose only target is full prunes expired
 // backups by itself, so that its next backup fits.
-func TestAgentMakesRoom(t *testing.T) {
+func TestAgentFreesSpaceOnFullTarget(t *testing.T) {
 	k := newVaultFixture(t)
 	disk := k.path("disk1")
 	if err := unix.Mount("tmpfs", disk, "tmpfs", 0, "size=64m"); err != nil {

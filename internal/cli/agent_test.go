@@ -167,7 +167,7 @@ func (r *agentProcess) stop() {
 // TestIntegrationStalledAgentYields stops the agent that holds the lease in the middle of an upload,
 // until the lease expires. Another agent takes the backup. When the first one continues, it must
 // not take a second backup, change any file or send an alert.
-func TestIntegrationAgentThatStoodStill(t *testing.T) {
+func TestIntegrationStalledAgentYields(t *testing.T) {
 	k := newVaultFixture(t)
 	told := k.webhook()
 	k.must(codeOK, "vault", "init")
@@ -233,7 +233,7 @@ func (k *vaultFixture) tree(dir string) map[string]string {
 
 // TestAgentTestsUnprovenBackup leaves a backup without a test restore, as a kill between the two
 // would. The agent must test it rather than take another backup.
-func TestAgentProvesWhatWasNeverProven(t *testing.T) {
+func TestAgentTestsUnprovenBackup(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	k.configure(func(c *cluster.Config) { c.Backup.Schedule, c.Backup.StateDir = "0 0 1 1 *", k.path("agent") })

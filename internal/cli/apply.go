@@ -55,13 +55,13 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 			Name: folder.Name(),
 			Plan: func(ctx context.Context, _ string) (plan.Plan, error) {
 				if p.Task != "" { // a task's steps check the hosts themselves
-					return p, a.workflow().Later(p)
+					return p, a.workflow().CheckDeferred(p)
 				}
-				return p, cmp.Or(a.workflow().StillHolds(ctx, fleet, folder, p), a.workflow().Later(p))
+				return p, cmp.Or(a.workflow().CheckStale(ctx, fleet, folder, p), a.workflow().CheckDeferred(p))
 			},
 			Approve: a.approver(a.textOut(), k),
 			Prepare: func(context.Context) error { return a.saveCaseMoves(p, p.Config.Moves) },
-			Save:    func(plan.Plan) (casefile.Folder, error) { return folder, nil },
+			Save:    func(plan.Plan) (casefile.Directory, error) { return folder, nil },
 		})
 		return err
 	}

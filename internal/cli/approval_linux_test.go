@@ -17,7 +17,7 @@ import (
 
 // TestApprovalPrompt answers the prompt on a real terminal, in each language: "y" repeats the
 // prompt, "yes" approves and "no" declines.
-func TestAsked(t *testing.T) {
+func TestApprovalPrompt(t *testing.T) {
 	for _, c := range []struct {
 		lang, typed string
 		agreed      bool
@@ -53,7 +53,7 @@ func TestAsked(t *testing.T) {
 
 // TestRefusalSuggestsNextStep checks that a refusal gives its reason and the next command, in
 // each language.
-func TestARefusalSaysWhatToDo(t *testing.T) {
+func TestRefusalSuggestsNextStep(t *testing.T) {
 	for lang, want := range map[string][]string{
 		"en": {"salvor refuses to act", "not valid now", "→ Check the clock, then renew", "`salvor certs renew`", "/c/x"},
 		"zh": {"salvor 拒绝操作", "证书", "→ 先核对时钟", "`salvor certs renew`", "诊断结果保存在 /c/x"},
@@ -66,7 +66,7 @@ func TestARefusalSaysWhatToDo(t *testing.T) {
 		}
 		var output bytes.Buffer
 		a := &app{out: io.Discard, err: &output, lang: lang, output: "text"}
-		a.printError(a.refusal(err, d, casefile.Folder{Dir: "/c/x"}), codeFindings)
+		a.printError(a.refusal(err, d, casefile.Directory{Dir: "/c/x"}), codeFindings)
 		for _, s := range want {
 			if !strings.Contains(output.String(), s) {
 				t.Errorf("%s: output lacks %q:\n%s", lang, s, output.String())

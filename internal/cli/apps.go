@@ -40,7 +40,7 @@ checks. The exit code is 13 if a check fails.
 }
 
 func (a *app) checkApps(ctx context.Context, fleet *rpc.Fleet, names []string) error {
-	all := fleet.Config.ByPriority()
+	all := fleet.Config.ApplicationsByPriority()
 	for _, name := range names {
 		if !slices.ContainsFunc(all, func(x cluster.Application) bool { return x.Name == name }) {
 			return usageError{i18n.Errorf("salvor.yaml has no application %q", name)}
@@ -53,7 +53,7 @@ func (a *app) checkApps(ctx context.Context, fleet *rpc.Fleet, names []string) e
 	if err != nil {
 		return err
 	}
-	v := casefile.Verdict{At: time.Now(), Checks: verify.OfApplications(results), Passed: !slices.ContainsFunc(results, func(r appcheck.Result) bool { return !r.Well })}
+	v := casefile.Verdict{At: time.Now(), Checks: verify.ApplicationChecks(results), Passed: !slices.ContainsFunc(results, func(r appcheck.Result) bool { return !r.Well })}
 	if a.output == "json" {
 		err = report.JSON(a.out, "Applications", appsDocument{results})
 	} else {

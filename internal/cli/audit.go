@@ -26,7 +26,7 @@ a check reaches the grade in --fail-on. Use -o md or -o html to get a report.
 	c.Flags().StringVar(&failOn, "fail-on", "warn", "exit with 3 at this grade or worse: unknown, warn or fail")
 	c.Flags().StringVar(&golden, "golden", "", "also save the images and binaries of a control plane host in this new `FOLDER`")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if !audit.Grade(failOn).Reaches(audit.Unknown) {
+		if !audit.Grade(failOn).AtLeast(audit.Unknown) {
 			return usageError{i18n.Errorf("invalid --fail-on %s: use unknown, warn or fail", failOn)}
 		}
 		return a.withFleetIn([]string{"text", "json", "md", "html"}, func(fleet *rpc.Fleet) error {
@@ -38,7 +38,7 @@ a check reaches the grade in --fail-on. Use -o md or -o html to get a report.
 				a.printNotice("%s", a.message("audit.golden", golden))
 				err = workflow.Golden(c.Context(), fleet, golden)
 			}
-			return findingsError(found.Grade.Reaches(audit.Grade(failOn)), err)
+			return findingsError(found.Grade.AtLeast(audit.Grade(failOn)), err)
 		})
 	}
 	return c

@@ -40,7 +40,7 @@ func TestIntegrationAuditAndRunbook(t *testing.T) {
 	}
 }
 
-func TestTargetsOfARunbookCanBeTyped(t *testing.T) {
+func TestRunbookTargetsParse(t *testing.T) {
 	for _, want := range []cluster.VaultTarget{
 		{S3: &cluster.VaultS3{Endpoint: "https://s3.example:9000", Bucket: "b", Prefix: "a/b", PathStyle: true, Credentials: "/etc/a&b"}},
 		{SFTP: &cluster.VaultSFTP{Address: "me@nas:2222", Path: "/vault", Identity: "~/key", KnownHosts: "/known"}},

@@ -39,7 +39,7 @@ exit code is 3 if something is missing, or if a target did not get its copy.
 	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt or moved on purpose: from now on, recover this one and not the one backed up before")
 	o.addIdentity(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.withVault(c.Context(), &o, backup.Options{Seal: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return a.withVault(c.Context(), &o, backup.Options{Encrypt: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			if _, err := v.Identities(); err != nil && prove {
 				return i18n.Errorf("cannot test-restore backups on this host: %w", err) // fail before taking one
 			}

@@ -74,7 +74,7 @@ func (a *app) browse(c *cobra.Command, name string, s *sourceFlags, argv []strin
 	}
 	defer session.Close()
 	if len(argv) == 0 {
-		a.printNotice("Serving %s (read-only).", describeSource(source.Moment()))
+		a.printNotice("Serving %s (read-only).", describeSource(source.Info()))
 		if f, ok := a.in.(*os.File); !ok || !term.IsTerminal(int(f.Fd())) {
 			return a.serveUntilInterrupted(ctx, session)
 		}
@@ -103,7 +103,7 @@ func (a *app) serveUntilInterrupted(ctx context.Context, session *browse.Session
 }
 
 // describeSource returns the name, revision and point in time of a source.
-func describeSource(m objects.Moment) i18n.Text {
+func describeSource(m objects.Info) i18n.Text {
 	what := i18n.Verbatim(m.What)
 	if m.Revision > 0 {
 		what = i18n.Textf("%s at revision %d", what, m.Revision)

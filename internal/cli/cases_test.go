@@ -11,7 +11,7 @@ import (
 
 // TestCaseFromNewerVersionIsListed checks that a case in an unknown format is listed as
 // unreadable rather than hidden.
-func TestACaseOfANewerSalvorIsListed(t *testing.T) {
+func TestCaseFromNewerVersionIsListed(t *testing.T) {
 	parent := t.TempDir()
 	f, err := casefile.Create(parent, "20270101-000000-prod-abcd")
 	check(t, err)

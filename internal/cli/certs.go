@@ -40,7 +40,7 @@ within --fail-on. Use -o prometheus to get metrics.
 	list := &cobra.Command{Use: "list", Short: "List certificates (same as \"salvor certs\")", Long: c.Long, Args: usageArgs(cobra.NoArgs)}
 	for _, each := range []*cobra.Command{c, list} {
 		each.Flags().StringVar(&f.failOn, "fail-on", "", "also exit with 3 if a certificate expires within this duration, such as 30d or 12h")
-		each.Flags().DurationVar(&f.budget, "budget", workflow.DefaultBudget, "timeout for querying all hosts")
+		each.Flags().DurationVar(&f.budget, "budget", workflow.DefaultTimeout, "timeout for querying all hosts")
 		each.RunE = func(c *cobra.Command, _ []string) error { return a.listCerts(c, f) }
 	}
 	c.AddCommand(a.rekeyCommands()...)
@@ -103,7 +103,7 @@ func (a *app) listCerts(c *cobra.Command, f certsFlags) error {
 
 // certsDocument lists the certificates of all hosts, in the order of salvor.yaml.
 type certsDocument struct {
-	Hosts []certs.Machine `json:"hosts"`
+	Hosts []certs.HostReport `json:"hosts"`
 	// Summary has the totals over all hosts.
 	Summary certsSummary `json:"summary"`
 }
@@ -125,7 +125,7 @@ type certsSummary struct {
 	First time.Time `json:"first,omitzero"`
 }
 
-func summarizeCerts(machines []certs.Machine, within time.Duration) certsSummary {
+func summarizeCerts(machines []certs.HostReport, within time.Duration) certsSummary {
 	var s certsSummary
 	for _, m := range machines {
 		if m.List == nil {
@@ -167,7 +167,7 @@ func (s certsSummary) exitError() error {
 	case s.Expired+s.NotYetValid+s.Ending+s.Restart+s.Unread > 0:
 		return errFindings
 	case s.Unseen > 0 || s.Certificates == 0:
-		return workflow.ErrUnseen
+		return workflow.ErrUnobserved
 	}
 	return nil
 }

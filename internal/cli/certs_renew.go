@@ -73,11 +73,11 @@ func (a *app) showRenewalFollowUp(p plan.Plan) error {
 		return nil
 	}
 	var all []i18n.Text
-	if line := workflow.KubeconfigLine(p); line != "" {
+	if line := workflow.KubeconfigCommand(p); line != "" {
 		all = append(all, i18n.New("certs.kubeconfig", line))
 	}
 	for _, h := range p.Config.Hosts {
-		if line := workflow.FetchLine(p, h.Name); line != "" {
+		if line := workflow.FetchCertificateCommand(p, h.Name); line != "" {
 			all = append(all, i18n.New("certs.fetch", h.Name, line))
 		}
 	}

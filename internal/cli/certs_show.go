@@ -25,7 +25,7 @@ type certRow struct {
 }
 
 // showCerts prints the certificate tables. Problems come last, so that they stay on the screen.
-func (a *app) showCerts(machines []certs.Machine, sum certsSummary, within string) error {
+func (a *app) showCerts(machines []certs.HostReport, sum certsSummary, within string) error {
 	rows := a.certRows(machines, within)
 	style := a.style()
 	for _, ca := range []bool{false, true} {
@@ -45,7 +45,7 @@ func (a *app) showCerts(machines []certs.Machine, sum certsSummary, within strin
 				return err
 			}
 		}
-		if err := report.Sheet(a.out, t, style); err != nil {
+		if err := report.WriteTable(a.out, t, style); err != nil {
 			return err
 		}
 	}
@@ -107,7 +107,7 @@ func (a *app) certSummary(s certsSummary, within string) []markedLine {
 }
 
 // certProblems returns the lines that are printed below the table.
-func (a *app) certProblems(machines []certs.Machine) (restart, clocks, unread []string) {
+func (a *app) certProblems(machines []certs.HostReport) (restart, clocks, unread []string) {
 	for _, m := range machines {
 		switch {
 		case m.List == nil && m.Gone:
@@ -124,9 +124,9 @@ func (a *app) certProblems(machines []certs.Machine) (restart, clocks, unread []
 			restart = append(restart, a.message("certs.restart", m.Host, p))
 		}
 		switch d := time.Duration(m.Behind); {
-		case d > certs.ClocksApart:
+		case d > certs.MaxClockSkew:
 			clocks = append(clocks, a.message("certs.clock", m.Host, i18n.Ago(d)))
-		case d < -certs.ClocksApart:
+		case d < -certs.MaxClockSkew:
 			clocks = append(clocks, a.message("certs.ahead", m.Host, i18n.Ago(-d)))
 		}
 	}
@@ -134,7 +134,7 @@ func (a *app) certProblems(machines []certs.Machine) (restart, clocks, unread []
 }
 
 // certRows returns the rows for all hosts, sorted by expiry time.
-func (a *app) certRows(machines []certs.Machine, within string) []certRow {
+func (a *app) certRows(machines []certs.HostReport, within string) []certRow {
 	limit, err := parseDuration(within)
 	if err != nil {
 		limit = expiryWarning
@@ -171,7 +171,7 @@ func (a *app) certRows(machines []certs.Machine, within string) []certRow {
 	return rows
 }
 
-func (a *app) certRow(m certs.Machine, c cluster.Certificate, within time.Duration, users string, selfSigned bool) certRow {
+func (a *app) certRow(m certs.HostReport, c cluster.Certificate, within time.Duration, users string, selfSigned bool) certRow {
 	r := certRow{expires: c.NotAfter, ca: c.Use == "ca"}
 	left := c.NotAfter.Sub(m.At)
 	text := strconv.Itoa(int(left / (24 * time.Hour)))

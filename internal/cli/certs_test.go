@@ -17,7 +17,7 @@ import (
 )
 
 // TestParseDuration checks that days are accepted in addition to Go's units.
-func TestTimeSpan(t *testing.T) {
+func TestParseDuration(t *testing.T) {
 	for text, want := range map[string]time.Duration{"30d": 720 * time.Hour, "0d": 0, "12h": 12 * time.Hour, "1h30m": 90 * time.Minute} {
 		if got, err := parseDuration(text); err != nil || got != want {
 			t.Errorf("parseDuration(%q) = %s, %v, want %s", text, got, err, want)
@@ -31,7 +31,7 @@ func TestTimeSpan(t *testing.T) {
 }
 
 // TestCertsExitError checks that success requires valid certificates on all hosts.
-func TestCertsVerdict(t *testing.T) {
+func TestCertsExitError(t *testing.T) {
 	now := time.Now()
 	cert := func(from, to time.Duration) certs.Certificate {
 		return certs.Certificate{Certificate: cluster.Certificate{Source: "/x", NotBefore: now.Add(from), NotAfter: now.Add(to)}}
@@ -39,26 +39,26 @@ func TestCertsVerdict(t *testing.T) {
 	day := 24 * time.Hour
 	good := cert(-day, 10*day)
 	for name, k := range map[string]struct {
-		m    certs.Machine
+		m    certs.HostReport
 		want error
 	}{
-		"valid":         {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good}}}, nil},
-		"expires soon":  {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(-day, 2*day)}}}, errFindings},
-		"expired":       {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(-day, -time.Hour)}}}, errFindings},
-		"from tomorrow": {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(day, 10*day)}}}, errFindings},
-		"not loaded": {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good}, Ports: []certs.Port{{Program: "kubelet", File: "/x", Former: true}}}},
+		"valid":         {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good}}}, nil},
+		"expires soon":  {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(-day, 2*day)}}}, errFindings},
+		"expired":       {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(-day, -time.Hour)}}}, errFindings},
+		"from tomorrow": {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(day, 10*day)}}}, errFindings},
+		"not loaded": {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good}, Ports: []certs.Port{{Program: "kubelet", File: "/x", Former: true}}}},
 			errFindings},
-		"a file is gone": {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good}, Unread: []certs.Unread{{Path: "/y"}}}}, errFindings},
-		"not root":       {certs.Machine{List: &certs.List{At: now, Certificates: []certs.Certificate{good}, Unread: []certs.Unread{{Path: "/y", Denied: true}}}}, workflow.ErrUnseen},
-		"no answer":      {certs.Machine{Why: "no route to host"}, workflow.ErrUnseen},
-		"given up":       {certs.Machine{Why: "no route to host", Gone: true}, nil},
+		"a file is gone": {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good}, Unread: []certs.Unread{{Path: "/y"}}}}, errFindings},
+		"not root":       {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good}, Unread: []certs.Unread{{Path: "/y", Denied: true}}}}, workflow.ErrUnobserved},
+		"no answer":      {certs.HostReport{Why: "no route to host"}, workflow.ErrUnobserved},
+		"given up":       {certs.HostReport{Why: "no route to host", Gone: true}, nil},
 	} {
-		machines := []certs.Machine{{Host: "a", List: &certs.List{At: now, Certificates: []certs.Certificate{good}}}, k.m}
+		machines := []certs.HostReport{{Host: "a", List: &certs.List{At: now, Certificates: []certs.Certificate{good}}}, k.m}
 		if got := summarizeCerts(machines, 3*day).exitError(); !errors.Is(got, k.want) || k.want == nil && got != nil {
 			t.Errorf("%s: %v, want %v", name, got, k.want)
 		}
 	}
-	if got := summarizeCerts(nil, 0).exitError(); !errors.Is(got, workflow.ErrUnseen) {
+	if got := summarizeCerts(nil, 0).exitError(); !errors.Is(got, workflow.ErrUnobserved) {
 		t.Errorf("without any host: %v", got)
 	}
 }

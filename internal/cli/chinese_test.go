@@ -51,7 +51,7 @@ members:
 
 // TestErrorsInChinese passes --lang last, after the invalid argument. Messages from libraries and
 // those that imitate etcdutl stay in English.
-func TestMistakesInChinese(t *testing.T) {
+func TestErrorsInChinese(t *testing.T) {
 	chdirToBadInputs(t)
 	foreign := strings.NewReplacer("invalid trailing UTF-8 octet", "", `time: invalid duration "x"`, "")
 	for _, line := range invalidCommandLines() {
@@ -93,7 +93,7 @@ func invalidCommandLines() []string {
 
 // TestRecoveryInChinese loses all disks, and checks that no output on the way from the vault to a
 // running cluster is in English.
-func TestARecoveryInChinese(t *testing.T) {
+func TestRecoveryInChinese(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	k.backUp(codeOK)

@@ -30,7 +30,7 @@ only the backup that was fetched for it is removed.
 		if err := k.validate(); err != nil {
 			return err
 		}
-		if idle, ok, err := a.workflow().IdleCase(list[0]); ok {
+		if idle, ok, err := a.workflow().OpenUnstarted(list[0]); ok {
 			return a.cleanUpIdleCase(c.Context(), idle, k)
 		} else if err != nil {
 			return err
@@ -44,12 +44,12 @@ only the backup that was fetched for it is removed.
 }
 
 // cleanUpIdleCase removes the backup that was fetched for a case that never ran.
-func (a *app) cleanUpIdleCase(ctx context.Context, c workflow.Idle, k approval) error {
+func (a *app) cleanUpIdleCase(ctx context.Context, c workflow.UnstartedCase, k approval) error {
 	w := a.workflow()
 	fleet, err := w.Fleet(c.Config)
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
-	return a.runFollowUp(ctx, fleet, c.Folder, c.Name(), k, func() (plan.Plan, error) { return w.PlanForget(ctx, fleet, c) })
+	return a.runFollowUp(ctx, fleet, c.Directory, c.Name(), k, func() (plan.Plan, error) { return w.PlanForget(ctx, fleet, c) })
 }

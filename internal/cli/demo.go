@@ -27,7 +27,7 @@ type demoOptions struct {
 func (a *app) demoCommand() *cobra.Command {
 	var o demoOptions
 	var all []string
-	for _, w := range demo.Wrecks() {
+	for _, w := range demo.Scenarios() {
 		all = append(all, w.Name)
 	}
 	c := &cobra.Command{
@@ -98,7 +98,7 @@ func (a *app) runDemo(ctx context.Context, o demoOptions, all []string) (err err
 	names := []string{o.scenario}
 	if o.scenario == "all" {
 		names = all
-	} else if _, err := demo.FindWreck(o.scenario); err != nil {
+	} else if _, err := demo.FindScenario(o.scenario); err != nil {
 		return i18n.WithHint(usageError{err}, "`salvor demo --help` lists the scenarios")
 	}
 	if o.objects < 100 {

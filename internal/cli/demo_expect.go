@@ -73,7 +73,7 @@ func (p *scenarioRun) check(ctx context.Context, want expectation, recoverErr er
 
 // checkCase compares the case's plan and verdict with the expectation.
 func (p *scenarioRun) checkCase(want expectation) []i18n.Text {
-	c, err := casefile.Folder{Dir: p.result.Case}.Load()
+	c, err := casefile.Directory{Dir: p.result.Case}.Load()
 	switch {
 	case err != nil:
 		return []i18n.Text{i18n.ErrorText(err)}
@@ -135,7 +135,7 @@ func (p *scenarioRun) checkLedger(ctx context.Context, want expectation) []i18n.
 func (p *scenarioRun) checkUntouched() []i18n.Text {
 	var problems []i18n.Text
 	for _, h := range p.cluster.Config().Hosts {
-		if entries, err := os.ReadDir(filepath.Join(h.State(), "cases")); err == nil && len(entries) > 0 {
+		if entries, err := os.ReadDir(filepath.Join(h.StatePath(), "cases")); err == nil && len(entries) > 0 {
 			problems = append(problems, i18n.Textf("a case was opened on %s", h.Name))
 		}
 	}

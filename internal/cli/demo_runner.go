@@ -50,7 +50,7 @@ func (s *demoRunner) cleanUp(keep bool) error {
 		return nil
 	}
 	var err error
-	for _, w := range demo.Wrecks() {
+	for _, w := range demo.Scenarios() {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir, w.Name)))
 	}
 	return errors.Join(err, s.template.Remove())
@@ -63,7 +63,7 @@ const warmUp = 200
 // runScenario runs one scenario, from starting the cluster to comparing its data with the ledger.
 func (s *demoRunner) runScenario(ctx context.Context, name string) (ScenarioResult, error) {
 	result := ScenarioResult{Name: name}
-	failure, err := demo.FindWreck(name)
+	failure, err := demo.FindScenario(name)
 	if err != nil {
 		return result, err
 	}
@@ -107,7 +107,7 @@ type scenarioRun struct {
 	result  *ScenarioResult
 }
 
-func (p *scenarioRun) run(ctx context.Context, failure demo.Wreck) error {
+func (p *scenarioRun) run(ctx context.Context, failure demo.Scenario) error {
 	var err error
 	if p.after, err = failure.Do(ctx, p.cluster, p.writer); err != nil {
 		return err
@@ -189,7 +189,7 @@ func (p *scenarioRun) recordCase(cases string) {
 		}
 	}
 	p.result.Case = filepath.Join(cases, newest)
-	c, err := casefile.Folder{Dir: p.result.Case}.Load()
+	c, err := casefile.Directory{Dir: p.result.Case}.Load()
 	if err != nil || c.Diagnosis == nil {
 		return
 	}

@@ -51,7 +51,7 @@ Run "salvor explain CODE" for details on a finding.
 			return err
 		}
 		if d.from != "" {
-			s, err := a.workflow().SeenBefore(d.from)
+			s, err := a.workflow().LoadObservation(d.from)
 			if err != nil {
 				return err
 			}
@@ -67,9 +67,9 @@ Run "salvor explain CODE" for details on a finding.
 		}
 		defer fleet.Close()
 		if !d.watch {
-			return a.showDiagnosis(a.workflow().Look(c.Context(), fleet), d)
+			return a.showDiagnosis(a.workflow().Diagnose(c.Context(), fleet), d)
 		}
-		return a.watchDiagnosis(c.Context(), d, func() workflow.Seen {
+		return a.watchDiagnosis(c.Context(), d, func() workflow.Observation {
 			return a.workflow().ObserveWithIdentity(c.Context(), fleet)
 		})
 	}
@@ -97,7 +97,7 @@ func (d diagnoseFlags) validate(a *app) error {
 
 // showDiagnosis writes a diagnosis in every requested format, and returns the error that selects
 // the exit code.
-func (a *app) showDiagnosis(s workflow.Seen, d diagnoseFlags) error {
+func (a *app) showDiagnosis(s workflow.Observation, d diagnoseFlags) error {
 	s.Diagnosis = a.withFlags(s.Diagnosis)
 	if d.prometheus != "" {
 		if err := durable.WriteFile(d.prometheus, []byte(metrics.Diagnosis(s.Diagnosis)), 0o644); err != nil {
@@ -136,7 +136,7 @@ func diagnosisErrorAt(d diagnose.Diagnosis, least diagnose.Severity) error {
 		}
 	}
 	if len(d.Unknown) > 0 {
-		return workflow.ErrUnseen // an unknown fact may hide a critical problem
+		return workflow.ErrUnobserved // an unknown fact may hide a critical problem
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ const clearScreen = "\x1b[H\x1b[2J"
 
 // watchDiagnosis repeats the diagnosis until ctx is done. On a terminal each one replaces the
 // previous one. In a file or pipe they follow each other.
-func (a *app) watchDiagnosis(ctx context.Context, d diagnoseFlags, observe func() workflow.Seen) error {
+func (a *app) watchDiagnosis(ctx context.Context, d diagnoseFlags, observe func() workflow.Observation) error {
 	between := ""
 	if supportsANSI(a.out) {
 		between = clearScreen

@@ -9,11 +9,11 @@ import (
 func diagnosisError(d diagnose.Diagnosis) error {
 	switch {
 	case d.Scenario == diagnose.Unreachable, d.Scenario == diagnose.AllLost && d.Level.Data == diagnose.DUnknown:
-		return workflow.ErrUnseen
+		return workflow.ErrUnobserved
 	case d.Scenario == diagnose.Healthy && len(d.Unknown) == 0 && !hasWarnings(d):
 		return nil
 	case d.Scenario == diagnose.Healthy && !hasWarnings(d):
-		return workflow.ErrUnseen
+		return workflow.ErrUnobserved
 	}
 	return errFindings
 }

@@ -180,7 +180,7 @@ func TestExplain(t *testing.T) {
 
 // TestDiagnosisErrorAtCritical checks that --fail-on critical ignores warnings, but still reports
 // an incomplete observation.
-func TestVerdictAt(t *testing.T) {
+func TestDiagnosisErrorAtCritical(t *testing.T) {
 	warning := []diagnose.Finding{{Severity: diagnose.Warning}}
 	critical := append([]diagnose.Finding{{Severity: diagnose.Critical}}, warning...)
 	unknown := []i18n.Text{i18n.New("unknown.hidden", "cp-1")}
@@ -189,11 +189,11 @@ func TestVerdictAt(t *testing.T) {
 		want error
 	}{
 		"healthy":                       {diagnose.Diagnosis{Scenario: diagnose.Healthy}, nil},
-		"healthy, something unseen":     {diagnose.Diagnosis{Scenario: diagnose.Healthy, Unknown: unknown}, workflow.ErrUnseen},
+		"healthy, something unseen":     {diagnose.Diagnosis{Scenario: diagnose.Healthy, Unknown: unknown}, workflow.ErrUnobserved},
 		"a warning":                     {diagnose.Diagnosis{Scenario: diagnose.Degraded, Findings: warning}, nil},
-		"a warning, something unseen":   {diagnose.Diagnosis{Scenario: diagnose.Degraded, Findings: warning, Unknown: unknown}, workflow.ErrUnseen},
+		"a warning, something unseen":   {diagnose.Diagnosis{Scenario: diagnose.Degraded, Findings: warning, Unknown: unknown}, workflow.ErrUnobserved},
 		"something critical and unseen": {diagnose.Diagnosis{Scenario: diagnose.Degraded, Findings: critical, Unknown: unknown}, errFindings},
-		"unreachable":                   {diagnose.Diagnosis{Scenario: diagnose.Unreachable, Findings: critical}, workflow.ErrUnseen},
+		"unreachable":                   {diagnose.Diagnosis{Scenario: diagnose.Unreachable, Findings: critical}, workflow.ErrUnobserved},
 	} {
 		if err := diagnosisErrorAt(c.d, diagnose.Critical); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)

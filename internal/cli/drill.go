@@ -57,12 +57,12 @@ code is 3 after a failure or a regression (docs/DRILL.md).
 	c.RunE = func(c *cobra.Command, list []string) error {
 		if slices.Equal(scenarios, []string{"all"}) {
 			scenarios = nil
-			for _, w := range demo.Wrecks() {
+			for _, w := range demo.Scenarios() {
 				scenarios = append(scenarios, w.Name)
 			}
 		}
 		for _, name := range scenarios {
-			if _, err := demo.FindWreck(name); err != nil {
+			if _, err := demo.FindScenario(name); err != nil {
 				return i18n.WithHint(usageError{err}, "`salvor demo --help` lists the scenarios")
 			}
 		}
@@ -99,8 +99,8 @@ func (a *app) drill(ctx context.Context, v *backup.Vault, cfg cluster.Config, id
 			r.Wrecks = append(r.Wrecks, drill.Phase{Name: "scenario", Error: err.Error()})
 		}
 	}
-	if r.Judge(nil, cfg.Objectives); id == "" {
-		err = a.workflow().KeepDrill(ctx, v, cfg, &r)
+	if r.Evaluate(nil, cfg.Objectives); id == "" {
+		err = a.workflow().SaveDrill(ctx, v, cfg, &r)
 	}
 	return findingsError(len(r.Findings) > 0, errors.Join(a.showDrill(r), err))
 }
@@ -109,13 +109,13 @@ func (a *app) drill(ctx context.Context, v *backup.Vault, cfg cluster.Config, id
 const demoObjectBytes = 8 << 10
 
 func (a *app) runDrillScenarios(ctx context.Context, cfg cluster.Config, r *drill.Record, scenarios []string) (err error) {
-	dir, done, err := tempdir.Make(cmp.Or(workflow.Scratch(cfg), os.TempDir()), "salvor-drill-")
+	dir, done, err := tempdir.Make(cmp.Or(workflow.ScratchDir(cfg), os.TempDir()), "salvor-drill-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, done()) }()
 	// Leave space for three members each of the template, the broken cluster and its replacement.
-	if err := cmp.Or(drill.Room(2*r.Bytes), durable.Room(dir, 20*r.Bytes+1<<30)); err != nil {
+	if err := cmp.Or(drill.CheckMemory(2*r.Bytes), durable.CheckFreeSpace(dir, 20*r.Bytes+1<<30)); err != nil {
 		return err
 	}
 	s, err := a.newDemoRunner(ctx, dir, demoOptions{scenario: "all", objects: max(300, int(r.Bytes/demoObjectBytes))})
@@ -148,7 +148,7 @@ func (a *app) showDrill(r drill.Record) error {
 		t.Rows = append(t.Rows, row)
 	}
 	var below []i18n.Text
-	if r.Whole() {
+	if r.Succeeded() {
 		below = append(below, i18n.New("drill.sum", i18n.Took(r.RTO()), r.Lost(), r.Total(), len(r.Objects), i18n.Size(r.Memory), r.Version))
 	}
 	if r.Log != nil {
@@ -162,7 +162,7 @@ func (a *app) showDrill(r drill.Record) error {
 	for _, f := range r.Findings {
 		below = append(below, f.Text)
 	}
-	return errors.Join(report.Sheet(a.out, t, a.style()), a.printParagraphs(below...))
+	return errors.Join(report.WriteTable(a.out, t, a.style()), a.printParagraphs(below...))
 }
 
 func markOf(good bool) report.Mark {
@@ -190,7 +190,7 @@ func (a *app) showDrills(all []drill.Record, err error) error {
 		t.Rows = append(t.Rows, report.Row{Mark: markOf(len(codes) == 0), Cells: []string{r.At.Format(time.RFC3339), r.Machine, i18n.Took(r.RTO()),
 			r.Lost().String(), strconv.Itoa(r.Total()), strings.Join(slices.Compact(codes), " ")}})
 	}
-	return report.Sheet(a.out, t, a.style())
+	return report.WriteTable(a.out, t, a.style())
 }
 
 // drillInsideCommand returns the hidden command that runs inside a drill's Linux namespaces.

@@ -133,7 +133,7 @@ func BenchmarkDrill(t *testing.B) {
 }
 
 // TestIntegrationDrillReplaysShippedLog checks that the drill includes writes made after the backup.
-func TestIntegrationDrillWithTheLog(t *testing.T) {
+func TestIntegrationDrillReplaysShippedLog(t *testing.T) {
 	t.Parallel()
 	s := newDrillFixture(t)
 	text, err := os.ReadFile(s.at("salvor.yaml"))

@@ -43,7 +43,7 @@ cluster is not changed. "salvor recover" always collects evidence first.
 			if err != nil {
 				return err
 			}
-			folder, err := a.workflow().BeginCase(c.Context(), fleet, name, workflow.Observe(c.Context(), fleet, workflow.DefaultBudget, observe.HashSmall))
+			folder, err := a.workflow().BeginCase(c.Context(), fleet, name, workflow.Observe(c.Context(), fleet, workflow.DefaultTimeout, observe.HashSmall))
 			if err != nil {
 				return err
 			}

@@ -58,11 +58,11 @@ func exitCode(err error) int {
 		return codeLocked
 	case errors.Is(err, errFindings), errors.Is(err, plan.ErrRefused), errors.Is(err, workflow.ErrIncomplete):
 		return codeFindings
-	case errors.Is(err, workflow.ErrUnseen), errors.Is(err, plan.ErrUnseen):
+	case errors.Is(err, workflow.ErrUnobserved), errors.Is(err, plan.ErrInsufficientFacts):
 		return codeUnseen
 	case errors.Is(err, plan.ErrNoCandidate):
 		return codeNoCandidate
-	case errors.Is(err, workflow.ErrStale), errors.Is(err, workflow.ErrOver):
+	case errors.Is(err, workflow.ErrStale), errors.Is(err, workflow.ErrCaseClosed):
 		return codeStale
 	case errors.Is(err, workflow.ErrVerdict), errors.Is(err, workflow.ErrUnproven), errors.Is(err, errLogUnproven):
 		return codeVerdict
@@ -77,7 +77,7 @@ func exitCode(err error) int {
 // alreadyReported reports whether the command's output has already explained err.
 func alreadyReported(err error) bool {
 	var command commandExit
-	return errors.Is(err, errFindings) || errors.Is(err, workflow.ErrUnseen) || errors.As(err, &command) && command.quiet
+	return errors.Is(err, errFindings) || errors.Is(err, workflow.ErrUnobserved) || errors.As(err, &command) && command.quiet
 }
 
 // errorDocument is an error with -o json. It is written to standard error.

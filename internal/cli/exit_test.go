@@ -10,7 +10,7 @@ import (
 )
 
 // TestFullDiskHint checks that an error about a full or read-only disk suggests another location.
-func TestComplainOfAFullDisk(t *testing.T) {
+func TestFullDiskHint(t *testing.T) {
 	for err, want := range map[error]string{
 		fmt.Errorf("write /var/x: %w", syscall.ENOSPC): "--cases FOLDER",
 		fmt.Errorf("write /var/x: %w", syscall.EROFS):  "--cases FOLDER",

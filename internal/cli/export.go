@@ -65,18 +65,18 @@ each one is encrypted with age.
 		if err != nil {
 			return err
 		}
-		return a.showExport(source.Moment(), r)
+		return a.showExport(source.Info(), r)
 	}
 	return c
 }
 
 // exportDocument is the result of an export.
 type exportDocument struct {
-	Source objects.Moment `json:"source"`
+	Source objects.Info `json:"source"`
 	export.Result
 }
 
-func (a *app) showExport(m objects.Moment, r export.Result) error {
+func (a *app) showExport(m objects.Info, r export.Result) error {
 	if a.output == "json" {
 		return report.JSON(a.out, "Export", exportDocument{m, r})
 	}

@@ -41,7 +41,7 @@ func newFixture(t *testing.T, scenario string) *fixture {
 	t.Helper()
 	t.Parallel()
 	template := takeTemplate(t)
-	w, err := demo.FindWreck(scenario)
+	w, err := demo.FindScenario(scenario)
 	check(t, err)
 	for try := 0; ; try++ {
 		s := &fixture{t: t, scenario: scenario, dir: t.TempDir()}
@@ -67,7 +67,7 @@ func (s *fixture) stop() {
 	}
 }
 
-func (s *fixture) setUp(template *demo.Template, w demo.Wreck) error {
+func (s *fixture) setUp(template *demo.Template, w demo.Scenario) error {
 	var err error
 	if s.cluster, err = copyTemplate(template, s.path("demo")); err != nil {
 		return err
@@ -216,7 +216,7 @@ func (s *fixture) recoverArgs() []string {
 }
 
 // newestCase returns the directory of the newest case.
-func (s *fixture) newestCase() casefile.Folder {
+func (s *fixture) newestCase() casefile.Directory {
 	s.t.Helper()
 	entries, err := os.ReadDir(s.path("cases"))
 	check(s.t, err)
@@ -231,7 +231,7 @@ func (s *fixture) newestCase() casefile.Folder {
 	if newest == "" {
 		s.t.Fatal("there is no case")
 	}
-	return casefile.Folder{Dir: s.path("cases", newest)}
+	return casefile.Directory{Dir: s.path("cases", newest)}
 }
 
 func (s *fixture) load() casefile.Case {

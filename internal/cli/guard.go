@@ -40,7 +40,7 @@ Files missing from the bundle are reported, but do not prevent it from running.
 		if err != nil {
 			return usageError{err} // fail before taking a backup
 		}
-		err = a.withVault(c.Context(), &o, backup.Options{Seal: true, Write: true}, []string{"text"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		err = a.withVault(c.Context(), &o, backup.Options{Encrypt: true, Write: true}, []string{"text"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			return a.workflow().Guard(ctx, v, cfg, within)
 		})
 		if err != nil {

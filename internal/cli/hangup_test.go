@@ -15,7 +15,7 @@ import (
 
 // TestIntegrationRecoverySurvivesHangup closes or stalls the reader of the output while members
 // are being rebuilt. The recovery must still finish.
-func TestIntegrationARepairOutlivesItsReader(t *testing.T) {
+func TestIntegrationRecoverySurvivesHangup(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		// away acts on the reader of standard output and standard error.

@@ -52,7 +52,7 @@ heal.may it only observes (docs/HEAL.md).
 		case err != nil:
 			return err
 		case replay > 0:
-			return a.replayHealing(cfg.Heal, heal.FolderOf(me), time.Duration(replay))
+			return a.replayHealing(cfg.Heal, heal.StoreOf(me), time.Duration(replay))
 		}
 		return a.showHealers(c.Context(), cfg.ControlPlanes())
 	}
@@ -62,9 +62,9 @@ heal.may it only observes (docs/HEAL.md).
 			return a.workflow().Heal(ctx, cfg, me)
 		}),
 		a.healerCommand("off", "Set the kill switch on this host, so that no healer starts a repair", func(_ context.Context, _ cluster.Config, me cluster.Host) error {
-			return heal.FolderOf(me).Off(workflow.Operator() + ", " + time.Now().UTC().Format(time.RFC3339))
+			return heal.StoreOf(me).Off(workflow.Operator() + ", " + time.Now().UTC().Format(time.RFC3339))
 		}),
-		a.healerCommand("on", "Clear the kill switch on this host", func(_ context.Context, _ cluster.Config, me cluster.Host) error { return heal.FolderOf(me).On() }),
+		a.healerCommand("on", "Clear the kill switch on this host", func(_ context.Context, _ cluster.Config, me cluster.Host) error { return heal.StoreOf(me).On() }),
 		a.peerCommand())
 	return c
 }
@@ -74,7 +74,7 @@ heal.may it only observes (docs/HEAL.md).
 // returns an error.
 func (a *app) loadHealConfig(requireLocal bool) (cluster.Config, cluster.Host, error) {
 	cfg, err := a.loadConfig()
-	me := cfg.ControlPlanes().Own()
+	me := cfg.ControlPlanes().LocalHost()
 	if me.Name != "" {
 		a.ssh.forced = cfg.Heal.Identity
 	} else if requireLocal && err == nil {
@@ -105,9 +105,9 @@ func (a *app) peerCommand() *cobra.Command {
 		if err = cmp.Or(a.requireFormat("text"), err); err != nil {
 			return err
 		}
-		me := all.ControlPlanes().Own()
+		me := all.ControlPlanes().LocalHost()
 		if me.Name == "" {
-			me = all.Only(func(name string) bool { return slices.Contains(all.Balancer.Hosts, name) }).Own()
+			me = all.Only(func(name string) bool { return slices.Contains(all.Balancer.Hosts, name) }).LocalHost()
 		}
 		if me.Name == "" {
 			return notOnAControlPlane()
@@ -117,14 +117,14 @@ func (a *app) peerCommand() *cobra.Command {
 }
 
 func (a *app) servePeer(ctx context.Context, cfg cluster.Config, me cluster.Host) error {
-	in, err := ssh.Greet(a.in, a.out)
+	in, err := ssh.ServeLauncher(a.in, a.out)
 	if err != nil {
 		return err
 	}
 	return transport.Serve(ctx, struct {
 		io.Reader
 		io.Writer
-	}{in, a.out}, run.PeerMethods(a.buildID(), cfg, me.Name), transport.ServeOptions{Version: a.buildID(), StateDir: me.State(), Peer: true})
+	}{in, a.out}, run.PeerMethods(a.buildID(), cfg, me.Name), transport.ServeOptions{Version: a.buildID(), StateDir: me.StatePath(), Peer: true})
 }
 
 func (a *app) showHealers(ctx context.Context, cfg cluster.Config) error {
@@ -141,7 +141,7 @@ func (a *app) showHealers(ctx context.Context, cfg cluster.Config) error {
 			text = i18n.New("heal.failed", all[h.Name].Explain())
 		case s.Off != "":
 			text = i18n.New("heal.is-off", h.Name, s.Off)
-		case time.Since(s.Last.At) > heal.Gap(cfg.Heal):
+		case time.Since(s.Last.At) > heal.MaxObservationGap(cfg.Heal):
 			text = i18n.New("heal.absent")
 		case s.Last.Doubt.Key != "":
 			text = s.Last.Doubt
@@ -154,11 +154,11 @@ func (a *app) showHealers(ctx context.Context, cfg cluster.Config) error {
 	if a.output == "json" {
 		return findingsError(bad, report.JSON(a.out, "Healers", Healers{all}))
 	}
-	return findingsError(bad, report.Sheet(a.out, t, a.style()))
+	return findingsError(bad, report.WriteTable(a.out, t, a.style()))
 }
 
-func (a *app) replayHealing(c cluster.Heal, f heal.Folder, span time.Duration) error {
-	observations, err := f.Sights(time.Now().Add(-span))
+func (a *app) replayHealing(c cluster.Heal, f heal.Store, span time.Duration) error {
+	observations, err := f.Observations(time.Now().Add(-span))
 	if err != nil || len(observations) == 0 {
 		return cmp.Or(err, i18n.Errorf("no healer has run on this host in that period: start one with `salvor heal run`, which only observes unless heal.may is set"))
 	}

@@ -46,7 +46,7 @@ func (a *app) addIdentity(ctx context.Context, found *config.Found, path string,
 // contradictsRecord reports whether the members hold a different cluster than the recorded one.
 // An earlier case may be about a cluster that was retired long ago, so it counts only if the
 // diagnosis accepts it as evidence.
-func contradictsRecord(s workflow.Seen) bool {
+func contradictsRecord(s workflow.Observation) bool {
 	expected := s.Facts.ExpectedIdentity()
 	recorded := expected.KubeSystemUID != "" && expected.Case == ""
 	return s.Diagnosis.Replaced() || recorded && diagnose.HoldsUnexpected(s.Facts)

@@ -108,7 +108,7 @@ func TestJSONPageExitCodes(t *testing.T) {
 // TestJSONPageForms checks that each form has the same fields as the custom JSON encoding that it
 // documents.
 func TestJSONPageForms(t *testing.T) {
-	step := plan.Step{ID: "discard@m1", Host: "h", Action: action.Discard{}, Needs: []plan.StepID{"a"}, Spare: true, Why: []diagnose.Code{"b"}}
+	step := plan.Step{ID: "discard@m1", Host: "h", Action: action.Discard{}, Needs: []plan.StepID{"a"}, Optional: true, Why: []diagnose.Code{"b"}}
 	for _, x := range []struct{ written, form any }{{step, stepForm{}}, {i18n.New("key", "argument"), textForm{}}} {
 		text, err := json.Marshal(x.written)
 		if err != nil {

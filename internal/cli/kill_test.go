@@ -61,7 +61,7 @@ func TestIntegrationKilledCoordinator(t *testing.T) {
 // the case directory and uses a host's mirror, rotating through the hosts.
 func (s *fixture) resume(c casefile.Case, n int) []string {
 	s.t.Helper()
-	folder := casefile.Folder{Dir: s.path("cases", c.Name)}
+	folder := casefile.Directory{Dir: s.path("cases", c.Name)}
 	if n/2%2 == 0 {
 		return []string{"resume", c.Name}
 	}
@@ -75,12 +75,12 @@ func (s *fixture) resume(c casefile.Case, n int) []string {
 
 // checkMirror checks that a host's mirror equals the journal. Either may be ahead by the one line
 // that was being written when the coordinator died.
-func (s *fixture) checkMirror(folder casefile.Folder, host string) {
+func (s *fixture) checkMirror(folder casefile.Directory, host string) {
 	s.t.Helper()
 	h, _ := s.cluster.Config().Host(host)
 	own, err := os.ReadFile(folder.Path(casefile.JournalFile))
 	check(s.t, err)
-	mirror, err := os.ReadFile(filepath.Join(h.State(), "cases", folder.Name(), casefile.JournalFile))
+	mirror, err := os.ReadFile(filepath.Join(h.StatePath(), "cases", folder.Name(), casefile.JournalFile))
 	check(s.t, err)
 	long, short := own, mirror
 	if len(long) < len(short) {
@@ -234,7 +234,7 @@ func (s *fixture) resumeFromStaleMirror() {
 	was := s.originals(c)
 	host := c.Plan.Hosts()[0]
 	h, _ := s.cluster.Config().Host(host)
-	mirror := filepath.Join(h.State(), "cases", c.Name, casefile.JournalFile)
+	mirror := filepath.Join(h.StatePath(), "cases", c.Name, casefile.JournalFile)
 	b, err := os.ReadFile(mirror)
 	check(s.t, err)
 	lines := bytes.SplitAfter(b, []byte("\n"))

@@ -58,7 +58,7 @@ members:
 
 // TestAcceptWithoutConfig checks that the key, jump hosts and known_hosts file can be passed with
 // the same flags as for init.
-func TestAcceptTakesWhatInitTakes(t *testing.T) {
+func TestAcceptWithoutConfig(t *testing.T) {
 	between, s := sshtest.Start(t), sshtest.Start(t)
 	for _, one := range []*sshtest.Server{between, s} { // both accept one key, which is not in a default location
 		key, err := os.ReadFile(between.Identity)

@@ -31,7 +31,7 @@ func (k *vaultFixture) withBucket(endpoint string) func(*cluster.Config) {
 
 // TestIntegrationTotalLoss loses all hosts at a random time, and recovers from one target and the
 // key: once from the bucket and once from the directory.
-func TestIntegrationWorstDay(t *testing.T) { runTotalLosses(t, 2) }
+func TestIntegrationTotalLoss(t *testing.T) { runTotalLosses(t, 2) }
 
 // BenchmarkWorstDay reports the age of the oldest write that such a disaster loses.
 func BenchmarkWorstDay(b *testing.B) {
@@ -100,7 +100,7 @@ func (s *shippingFixture) takeover() {
 }
 
 // caughtUp waits until every target holds all entries that are committed now.
-func (s *shippingFixture) caughtUp() (all []raftlog.Standing) {
+func (s *shippingFixture) caughtUp() (all []raftlog.Status) {
 	s.t.Helper()
 	var committed uint64
 	s.eventually(func() error {
@@ -149,7 +149,7 @@ func (s *shippingFixture) disaster(trouble func(), target string) (loss time.Dur
 	cancel()
 	ledger := stop()
 	for i, h := range s.cluster.Config().Hosts {
-		for _, gone := range []string{s.path(fmt.Sprint("agent", i)), h.State(), s.path("cases"), s.faults.ClockBack} {
+		for _, gone := range []string{s.path(fmt.Sprint("agent", i)), h.StatePath(), s.path("cases"), s.faults.ClockBack} {
 			check(t, os.RemoveAll(gone))
 		}
 	}

@@ -101,7 +101,7 @@ func (r *agentProcess) hasMetric(metric string) error {
 }
 
 // waitCurrent waits until all writes can be recovered from the named target, or from every target.
-func (s *shippingFixture) waitCurrent(targets ...string) (all []raftlog.Standing) {
+func (s *shippingFixture) waitCurrent(targets ...string) (all []raftlog.Status) {
 	s.t.Helper()
 	cfg, err := config.Load(s.path("salvor.yaml"))
 	check(s.t, err)
@@ -167,7 +167,7 @@ func (s *shippingFixture) recoverFromLog(flags ...string) (image string, e proce
 	e = s.must(codeOK, append([]string{"recover", "--accept-loss", "unknown"}, flags...)...)
 	var found []string
 	for _, h := range s.cluster.Config().Hosts {
-		images, _ := filepath.Glob(filepath.Join(h.Fetched(), s.newestCase().Name(), "replayed-*.db"))
+		images, _ := filepath.Glob(filepath.Join(h.FetchedPath(), s.newestCase().Name(), "replayed-*.db"))
 		found = append(found, images...)
 	}
 	if len(found) != 1 {

@@ -22,7 +22,7 @@ import (
 // same entry, to an earlier snapshot. That etcd has no quorum, so no lease expires.
 func (s *shippingFixture) compareWithRealEtcd(image, earlier string) {
 	t := s.t
-	db, err := datadir.Head(t.Context(), image)
+	db, err := datadir.ReadMetadata(t.Context(), image)
 	check(t, err)
 	cfg := embed.NewConfig()
 	cfg.Dir, cfg.ZapLoggerBuilder = s.memberAt(earlier, db.ConsistentIndex), embed.NewZapLoggerBuilder(zap.NewNop())
@@ -53,7 +53,7 @@ func (s *shippingFixture) compareWithRealEtcd(image, earlier string) {
 // memberAt returns a lost member's data dir, with its WAL truncated after index and an earlier db.
 func (s *shippingFixture) memberAt(earlier string, index uint64) string {
 	t, quiet := s.t, zap.NewNop()
-	db, err := datadir.Head(t.Context(), earlier)
+	db, err := datadir.ReadMetadata(t.Context(), earlier)
 	check(t, err)
 	for _, name := range allMembers {
 		dir := s.path("lost", name, "member", "wal")

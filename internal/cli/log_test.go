@@ -55,7 +55,7 @@ func (s *shippingFixture) waitIdle() {
 
 // TestIntegrationPointInTimeRecovery finds the point before a mistake, selects it in every supported
 // way, and restores a healthy cluster to it. It then rolls that back and recovers from a total loss.
-func TestIntegrationAnyMoment(t *testing.T) {
+func TestIntegrationPointInTimeRecovery(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
 	s.must(codeNoCandidate, "recover", "--at", "1m").wantStderr(t, "holds no backup")
 	s.run(0)
@@ -113,7 +113,7 @@ func TestIntegrationAnyMoment(t *testing.T) {
 
 // TestIntegrationShippedLogAndSurvivors checks that the newer of a surviving disk and the shipped
 // log is used, and that a WAL without a db is replayed on a backup.
-func TestIntegrationLogJoinsSurvivors(t *testing.T) {
+func TestIntegrationShippedLogAndSurvivors(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
 	s.run(0)
 	s.waitCurrent()
@@ -143,7 +143,7 @@ func TestIntegrationLogJoinsSurvivors(t *testing.T) {
 
 // TestIntegrationGapIsReportedAndFilled ships from a follower that caught up through a snapshot while
 // no agent ran. Another agent then fills the gap.
-func TestIntegrationGapIsToldAnsweredAndClosed(t *testing.T) {
+func TestIntegrationGapIsReportedAndFilled(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
 	check(t, s.cluster.KillAll())
 	for _, m := range allMembers {
@@ -186,7 +186,7 @@ func TestIntegrationGapIsToldAnsweredAndClosed(t *testing.T) {
 
 // TestIntegrationUnmountedTargetAndClockChange checks that an unmounted target blocks nothing, is not
 // written to, is reported, and catches up. Setting the clock back meanwhile must lose nothing.
-func TestIntegrationTargetAwayAndClockBack(t *testing.T) {
+func TestIntegrationUnmountedTargetAndClockChange(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
 	s.run(0)
 	s.waitIdle()
@@ -227,7 +227,7 @@ func TestIntegrationTargetAwayAndClockBack(t *testing.T) {
 // TestIntegrationRevertedDisksStartNewTimeline reverts all disks. While the members are stopped, the
 // shipped log reveals that. Once started, they begin a new timeline under the old cluster ID, and
 // the old timeline is pruned when its retention ends.
-func TestIntegrationDisksPutBackBehindTheLog(t *testing.T) {
+func TestIntegrationRevertedDisksStartNewTimeline(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
 	s.run(0)
 	s.waitIdle()

@@ -49,9 +49,9 @@ remaining ones. Run "salvor quarantine lift evictions" to resume it.`,
 	return c
 }
 
-func onNode(planner func(cluster.Config, plan.Down, string) (plan.Plan, error)) taskPlanner {
+func onNode(planner func(cluster.Config, plan.FailedNode, string) (plan.Plan, error)) taskPlanner {
 	return func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
-		d, _, err := r.Down(ctx, r.fleet, r.args[0])
+		d, _, err := r.DownNode(ctx, r.fleet, r.args[0])
 		if err != nil {
 			return plan.Plan{}, err
 		}
@@ -102,7 +102,7 @@ func (a *app) returnCommand() *cobra.Command {
 }
 
 func (a *app) showNodes(ctx context.Context, fleet *rpc.Fleet) error {
-	all, unread := a.workflow().LookAtNodes(ctx, fleet)
+	all, unread := a.workflow().ObserveNodes(ctx, fleet)
 	if unread != nil {
 		all.Together, unread = nil, i18n.WithHint(unread, "run `salvor diagnose` to find out what is wrong")
 	}
@@ -131,7 +131,7 @@ func (a *app) showNodes(ctx context.Context, fleet *rpc.Fleet) error {
 	if a.output == "json" {
 		return findingsError(len(next) > 0, errors.Join(report.JSON(a.out, "Nodes", all.Outage), unread))
 	}
-	err := errors.Join(report.Sheet(a.out, t, a.style()), unread)
+	err := errors.Join(report.WriteTable(a.out, t, a.style()), unread)
 	if err == nil && len(next) > 0 {
 		err = report.Items(a.out, a.message("nodes.next"), report.MarkWarn, next, a.style())
 	}

@@ -136,7 +136,7 @@ func (s *fixture) killAt(kind action.Kind) {
 
 // TestIntegrationHostDiesDuringRecovery resumes while one host is down. The others must recover
 // without it, and another resume must complete the recovery when it is back.
-func TestIntegrationMachineDiesInTheMiddle(t *testing.T) {
+func TestIntegrationHostDiesDuringRecovery(t *testing.T) {
 	for _, at := range sample.First(1, action.KindPutInPlace, action.KindBuildMember, action.KindStartMember) {
 		t.Run(string(at), func(t *testing.T) {
 			s := newFixture(t, "majority-lost")
@@ -161,7 +161,7 @@ func TestIntegrationMachineDiesInTheMiddle(t *testing.T) {
 
 // TestIntegrationTooManyHostsDie checks that the run stops for the operator and names a host, if
 // the source's host or a majority is down.
-func TestIntegrationTooManyMachinesDie(t *testing.T) {
+func TestIntegrationTooManyHostsDie(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	s.killAt(action.KindSalvage)
 	e := s.salvor(faults{Away: []string{"m1"}}, "resume", s.newestCase().Name())
@@ -178,7 +178,7 @@ func TestIntegrationTooManyMachinesDie(t *testing.T) {
 }
 
 // TestIntegrationFirstRunNeedsAllHosts checks that only a resume continues without a host.
-func TestIntegrationAFirstRunNeedsItsMachines(t *testing.T) {
+func TestIntegrationFirstRunNeedsAllHosts(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	s.must(codeStopped, "recover")
 	e := s.salvor(faults{Away: []string{"m3"}}, "apply", s.newestCase().Name(), "--yes")
@@ -191,7 +191,7 @@ func TestIntegrationAFirstRunNeedsItsMachines(t *testing.T) {
 
 // TestIntegrationRollbackContinuesAfterFailures rolls back while one host is down and a member does
 // not start. The rest must be restored, and a resume must start the member once it can.
-func TestIntegrationRollbackGoesOn(t *testing.T) {
+func TestIntegrationRollbackContinuesAfterFailures(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	was := s.recoverAndFingerprint("--yes")
 	first := s.newestCase()

@@ -42,7 +42,7 @@ plan uses a backup from the vault, that backup is fetched to a member's host.
 		defer fleet.Close()
 		var fetchedTo string
 		r, err := a.workflow().Recover(c.Context(), fleet, workflow.Recovery{Case: workflow.Case{DryRun: true}, Source: source,
-			Diagnosed: func(s workflow.Seen) error { fetchedTo = s.Brought; return nil }})
+			Diagnosed: func(s workflow.Observation) error { fetchedTo = s.StagedAt; return nil }})
 		if err != nil {
 			return a.explainNoPlan(err, source)
 		}
@@ -57,7 +57,7 @@ plan uses a backup from the vault, that backup is fetched to a member's host.
 		if fetchedTo != "" {
 			changed = a.sprintf("Nothing was changed, except that the backup was fetched to %s.", fetchedTo)
 		}
-		return a.printf("\n%s To run this plan:\n  salvor apply %s\n", changed, r.Folder.Dir)
+		return a.printf("\n%s To run this plan:\n  salvor apply %s\n", changed, r.CaseDir.Dir)
 	}
 	return c
 }

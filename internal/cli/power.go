@@ -44,7 +44,7 @@ func graceFlag(c *cobra.Command, grace *time.Duration) {
 }
 
 func (a *app) powerOffCommand() *cobra.Command {
-	var o workflow.Stopping
+	var o workflow.StopOptions
 	var downtime cluster.Span
 	c := &cobra.Command{
 		Use:   "off",
@@ -59,14 +59,14 @@ planned restart.`,
 	graceFlag(c, &o.Grace)
 	return a.task(c, func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
 		r.before = func() error {
-			err := r.LastBackup(ctx, r.fleet.Config)
+			err := r.FinalBackup(ctx, r.fleet.Config)
 			if err != nil && o.Force {
 				a.printError(err, codeOK)
 				return ctx.Err()
 			}
 			return err
 		}
-		r.after = func(folder casefile.Folder) error { return r.AwaitOff(ctx, r.fleet, folder) }
+		r.after = func(folder casefile.Directory) error { return r.AwaitOff(ctx, r.fleet, folder) }
 		o.Until = time.Now().Add(time.Duration(downtime))
 		return r.PlanPowerOff(ctx, r.fleet, o, r.name)
 	})
@@ -88,7 +88,7 @@ PodDisruptionBudgets are not checked. Run "kubectl drain" first if you need that
 			return plan.Plan{}, usageError{i18n.Errorf("pass either --workers or a list of hosts without duplicates")}
 		}
 		if workers {
-			r.args = slices.DeleteFunc(r.fleet.Config.Machines(), r.fleet.Config.IsControlPlane)
+			r.args = slices.DeleteFunc(r.fleet.Config.ClusterHosts(), r.fleet.Config.IsControlPlane)
 		}
 		return r.PlanReboot(ctx, r.fleet, grace, r.args, r.name)
 	})

@@ -39,7 +39,7 @@ func checkPrompt(t *testing.T, question map[string]string, do func(a *app) (agre
 	}
 }
 
-func TestAskedForAHostKey(t *testing.T) {
+func TestHostKeyPrompt(t *testing.T) {
 	s := sshtest.Start(t)
 	t.Chdir(t.TempDir())
 	checkPrompt(t, map[string]string{"en": "Type yes to accept it: ", "zh": "若接受，请输入 yes"}, func(a *app) bool {
@@ -53,7 +53,7 @@ func TestAskedForAHostKey(t *testing.T) {
 	})
 }
 
-func TestAskedToPutBack(t *testing.T) {
+func TestPutBackPrompt(t *testing.T) {
 	checkPrompt(t, map[string]string{"en": "Write these files? Type yes: ", "zh": "写入这些文件？请输入 yes"}, func(a *app) bool {
 		_, err := a.putBackApprover(false)(t.Context(), plan.Plan{})
 		if err != nil && !errors.Is(err, errDeclined) {

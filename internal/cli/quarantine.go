@@ -57,7 +57,7 @@ func (a *app) showQuarantine(ctx context.Context, fleet *rpc.Fleet) error {
 	if err != nil {
 		return err
 	}
-	s := quarantine.Look(in, time.Now())
+	s := quarantine.StatusOf(in, time.Now())
 	switch {
 	case a.output == "json":
 		return report.JSON(a.out, "Quarantine", s)
@@ -73,7 +73,7 @@ func (a *app) showQuarantine(ctx context.Context, fleet *rpc.Fleet) error {
 		for _, o := range h.Objects {
 			lines = append(lines, i18n.New("quarantine.object", o))
 		}
-		err = errors.Join(err, report.Items(a.out, string(h.Wave), report.MarkNone, a.translateAll(workflow.Few(append(lines, h.Would...))), a.style()))
+		err = errors.Join(err, report.Items(a.out, string(h.Wave), report.MarkNone, a.translateAll(workflow.LimitNotes(append(lines, h.Would...))), a.style()))
 	}
 	return errors.Join(err, report.Items(a.out, a.message("quarantine.free"), report.MarkNone, []string{a.message("quarantine.workloads", cmp.Or(strings.Join(s.Free, ", "), "–"))}, a.style()),
 		a.printf("\n%s\n", a.message("quarantine.next", s.Waves[0].Wave)))

@@ -47,11 +47,11 @@ func restoredInQuarantine(t *testing.T) (apiFixture, quarantine.Proposal) {
 	check(t, err)
 	b := datadir.Build{Image: before.at("old.db"), Dir: before.at("built"), Name: "default", InitialCluster: "default=http://127.0.0.1:1", Token: "new", BumpRevision: 1000, MarkCompacted: true}
 	for _, e := range p.Edits {
-		b.Edits = append(b.Edits, datadir.Edit{Key: e.Object.Key(), Value: e.Stored})
+		b.Edits = append(b.Edits, datadir.Edit{Key: e.Object.Key(), Value: e.ApplyToStored})
 	}
 	built, err := datadir.BuildMember(t.Context(), b, nil)
 	check(t, err)
-	if head, err := datadir.Head(t.Context(), b.Dir+"/member/snap/db"); head.Revision != built.Revision+int64(len(p.Edits)) {
+	if head, err := datadir.ReadMetadata(t.Context(), b.Dir+"/member/snap/db"); head.Revision != built.Revision+int64(len(p.Edits)) {
 		t.Errorf("%d edits on revision %d end at %d, %v", len(p.Edits), built.Revision, head.Revision, err)
 	}
 	return newAPIFixtureOn(t, b.Dir), p
@@ -73,7 +73,7 @@ func (s apiFixture) dryRunAs(account, method, path, body string) string {
 		return "done"
 	case strings.Contains(err.Error(), "held by Salvor since case night"):
 		return "held"
-	case kube.Answered(err, http.StatusForbidden):
+	case kube.HasStatus(err, http.StatusForbidden):
 		return "forbidden"
 	}
 	return err.Error()

@@ -84,7 +84,7 @@ func (a *app) recoverWith(ctx context.Context, fleet *rpc.Fleet, k approval, r w
 	}
 	r.Approve, r.Progress = a.approver(a.textOut(), k), a.showProgress
 	if a.output == "text" {
-		r.Diagnosed = func(s workflow.Seen) error {
+		r.Diagnosed = func(s workflow.Observation) error {
 			return report.Diagnosis(a.out, a.withFlags(s.Diagnosis), s.Facts, a.style())
 		}
 	}
@@ -100,7 +100,7 @@ func (a *app) recoverWith(ctx context.Context, fleet *rpc.Fleet, k approval, r w
 	}
 	interactive := a.isInteractive() && !k.preapproved() && a.output == "text"
 	if interactive && refused.Diagnosis.Scenario == diagnose.CertsExpired && errors.Is(err, plan.ErrRefused) {
-		return a.renewCerts(ctx, fleet, refused.Folder.Name(), workflow.RenewWithin, k)
+		return a.renewCerts(ctx, fleet, refused.CaseDir.Name(), workflow.RenewWithin, k)
 	}
 	return a.explainNoPlan(err, r.Source)
 }

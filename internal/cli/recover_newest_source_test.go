@@ -40,7 +40,7 @@ func (s *shippingFixture) snapshot() string {
 }
 
 // TestIntegrationBackupNewerThanSurvivor loses all disks except that of a member that had been down.
-func TestIntegrationABackupOutrunsTheSurvivor(t *testing.T) {
+func TestIntegrationBackupNewerThanSurvivor(t *testing.T) {
 	for name, keep := range map[string]func(*shippingFixture){
 		"in the vault": func(s *shippingFixture) { s.backUp(codeOK) },
 		"on the survivor's host": func(s *shippingFixture) {
@@ -70,7 +70,7 @@ func TestIntegrationABackupOutrunsTheSurvivor(t *testing.T) {
 
 // TestIntegrationDisksOlderThanLastBackup reverts all three disks together, so that only the vault
 // has the newer data.
-func TestIntegrationDisksBehindTheLastBackup(t *testing.T) {
+func TestIntegrationDisksOlderThanLastBackup(t *testing.T) {
 	s := newBackupOnlyFixture(t)
 	check(t, s.cluster.KillAll())
 	for _, m := range allMembers {
@@ -94,7 +94,7 @@ func TestIntegrationDisksBehindTheLastBackup(t *testing.T) {
 
 // TestIntegrationWALsReplayOntoSnapshot deletes every db, while the WALs do not start at the first
 // entry. A snapshot of the same history can replace the db, but one of an earlier history cannot.
-func TestIntegrationLogsGoOnFromASnapshot(t *testing.T) {
+func TestIntegrationWALsReplayOntoSnapshot(t *testing.T) {
 	s := newBackupOnlyFixture(t)
 	s.putSome("earlier")
 	check(t, os.Rename(s.snapshot(), s.path("earlier.db")))
@@ -142,7 +142,7 @@ func TestIntegrationTheOnlyWALIsReplayedOntoABackup(t *testing.T) {
 	s.wantValue("logged19", "logged")
 
 	m3, _ := s.cluster.Config().Host("m3")
-	fetched := filepath.Join(m3.Fetched(), s.newestCase().Name())
+	fetched := filepath.Join(m3.FetchedPath(), s.newestCase().Name())
 	before := exists(fetched)
 	s.must(codeOK, "cleanup", s.newestCase().Name(), "--yes")
 	if !before || exists(fetched) {
@@ -151,7 +151,7 @@ func TestIntegrationTheOnlyWALIsReplayedOntoABackup(t *testing.T) {
 }
 
 // TestIntegrationDBNewerThanBackup deletes every WAL. The dbs are newer than the backup.
-func TestIntegrationADBOutrunsTheBackup(t *testing.T) {
+func TestIntegrationDBNewerThanBackup(t *testing.T) {
 	s := newBackupOnlyFixture(t)
 	s.backUp(codeOK)
 	s.putSome("later")

@@ -39,7 +39,7 @@ func TestRecoverFromTheVault(t *testing.T) {
 	d = diagnose.Diagnosis{}
 	k.document(codeFindings, &d, "diagnose")
 	c, ok := d.Chosen()
-	if !ok || c.ID != "vault:"+id || c.Integrity != diagnose.Sound || c.Revision.Value < revision || d.Level.Data != diagnose.D2 {
+	if !ok || c.ID != "vault:"+id || c.Integrity != diagnose.Intact || c.Revision.Value < revision || d.Level.Data != diagnose.D2 {
 		t.Fatalf("level %s, candidates %+v", d.Level, d.Candidates)
 	}
 	if c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "disk1") {
@@ -53,7 +53,7 @@ func TestRecoverFromTheVault(t *testing.T) {
 		t.Errorf("left behind: %s, %v", list(left), err)
 	}
 	cfg := k.cluster.Config()
-	found, globErr := filepath.Glob(cfg.Hosts[0].State() + "/fetched/*/" + id + ".db")
+	found, globErr := filepath.Glob(cfg.Hosts[0].StatePath() + "/fetched/*/" + id + ".db")
 	if check(t, globErr); len(found) != 1 {
 		t.Fatalf("the backup is not where the recovery read it: %v", found)
 	}
@@ -63,7 +63,7 @@ func TestRecoverFromTheVault(t *testing.T) {
 	if h.Hash != hash {
 		t.Errorf("HashKV at %d is %d, it was %d", revision, h.Hash, hash)
 	}
-	if l, ok := datadir.LandedAt(brought); !ok || l.Content.Revision < revision {
+	if l, ok := datadir.LoadVerified(brought); !ok || l.Content.Revision < revision {
 		t.Errorf("the result of checking the fetched backup is no longer valid: %v, %+v", ok, l)
 	}
 	info, err := os.Stat(brought)
@@ -97,7 +97,7 @@ func (k *vaultFixture) declineAndCleanUp() {
 	k.must(codeError, "cleanup", "20200101-000000-demo-0000", "--yes").wantStderr(k.t, "neither as a path nor below")
 	for i, want := range []string{"fetched", "planned"} {
 		k.must(codeStopped, "recover", "--yes").wantStderr(k.t, "until `salvor cleanup ")
-		left, err := filepath.Glob(host.State() + "/fetched/*")
+		left, err := filepath.Glob(host.StatePath() + "/fetched/*")
 		if check(k.t, err); len(left) != 1 {
 			k.t.Fatalf("%d fetched backups", len(left))
 		}
@@ -135,7 +135,7 @@ func (k *vaultFixture) caseLine(name string) workflow.CaseLine {
 
 // TestIntegrationRecoverOnFreshHost recovers with a new salvor.yaml that has no vault, and without
 // the signing key. The binary, the private key and the target must be enough.
-func TestIntegrationRecoverOnABlankMachine(t *testing.T) {
+func TestIntegrationRecoverOnFreshHost(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(codeOK, "vault", "init")
 	revision, hash := k.hash()

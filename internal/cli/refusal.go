@@ -21,12 +21,12 @@ func (a *app) explainNoPlan(err error, source cluster.Source) error {
 	case errors.Is(err, plan.ErrHealthy) && source.ReplacesAll():
 		return i18n.WithHint(err, "to discard the current data and go back to that source: `%s`", diagnose.RestoreCommand(source.String()))
 	}
-	return a.refusal(err, refused.Diagnosis, refused.Folder)
+	return a.refusal(err, refused.Diagnosis, refused.CaseDir)
 }
 
 // refusal adds the reason and the next steps to the error of a refused recovery. They repeat the
 // diagnosis, which is long and may have scrolled off the screen.
-func (a *app) refusal(err error, d diagnose.Diagnosis, folder casefile.Folder) error {
+func (a *app) refusal(err error, d diagnose.Diagnosis, folder casefile.Directory) error {
 	kept := i18n.Textf("the diagnosis is saved in %s", folder.Dir)
 	if errors.Is(err, plan.ErrHealthy) {
 		return i18n.WithHint(err, "%s", kept)

@@ -198,10 +198,10 @@ func (s *fixture) startedMember() bool {
 	return false
 }
 
-func TestARefusalDoesNotAdviseWhatWasRefused(t *testing.T) {
+func TestRefusalDoesNotSuggestRefusedCommand(t *testing.T) {
 	for _, next := range []string{"salvor plan", "salvor recover"} {
 		var advice interface{ Hint() i18n.Text }
-		err := (&app{output: "json"}).refusal(plan.ErrRefused, diagnose.Diagnosis{Next: next}, casefile.Folder{})
+		err := (&app{output: "json"}).refusal(plan.ErrRefused, diagnose.Diagnosis{Next: next}, casefile.Directory{})
 		if !errors.As(err, &advice) || strings.Contains(advice.Hint().String(), next) || !strings.Contains(advice.Hint().String(), "salvor diagnose") {
 			t.Errorf("with Next = %q: got %#v, want a hint to run salvor diagnose instead", next, err)
 		}

@@ -60,7 +60,7 @@ func TestIntegrationRenamedRehearsalIsNotTheNewest(t *testing.T) {
 }
 
 // TestIntegrationRestoreOntoRehearsalHosts checks that their own backups are not taken for production's.
-func TestIntegrationRestoreOntoRehearsalMachines(t *testing.T) {
+func TestIntegrationRestoreOntoRehearsalHosts(t *testing.T) {
 	prod := newVaultFixture(t)
 	prod.must(codeOK, "vault", "init")
 	prod.backUp(codeOK)

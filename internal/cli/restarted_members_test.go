@@ -38,7 +38,7 @@ func (s *fixture) revive(name string) {
 
 // TestIntegrationOutdatedImageReplacesNothing restarts a member after its files were read. The run
 // must stop before it replaces anything. After a rollback, a new recovery must succeed.
-func TestIntegrationAnOlderImageReplacesNothing(t *testing.T) {
+func TestIntegrationOutdatedImageReplacesNothing(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	s.killAt(action.KindSetAside)
 	s.revive("m1")
@@ -56,7 +56,7 @@ func TestIntegrationAnOlderImageReplacesNothing(t *testing.T) {
 
 // TestIntegrationLateMemberJoins restarts an old member after the rebuilt cluster is serving. It
 // cannot have accepted writes alone, so the resume can replace its data.
-func TestIntegrationAMemberThatComesBackLateJoins(t *testing.T) {
+func TestIntegrationLateMemberJoins(t *testing.T) {
 	s := newFixture(t, "power-cut")
 	o := faults{WaitAt: "set-aside@m3", Waiting: s.path("waiting")}
 	p, finish := s.startPaused(o, s.recoverArgs()...)
@@ -75,7 +75,7 @@ func TestIntegrationAMemberThatComesBackLateJoins(t *testing.T) {
 
 // TestResumeRestartsDeadMembers kills the coordinator and members that it had already started. The
 // resume must start them again and wait for a quorum again.
-func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
+func TestResumeRestartsDeadMembers(t *testing.T) {
 	for _, c := range []struct {
 		scenario string
 		at       action.Kind
@@ -100,7 +100,7 @@ func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
 // TestIntegrationStartRevealsRevertedDisk reverts a stopped member's disk. Only the leader knows what
 // that member had, so the revert shows only when the member starts. The error must then suggest a
 // new plan, not a resume.
-func TestIntegrationAStartShowsThatADiskWentBack(t *testing.T) {
+func TestIntegrationStartRevealsRevertedDisk(t *testing.T) {
 	k := newVaultFixture(t)
 	first := processResult{code: codeOK}
 	for try := 0; first.code == codeOK; try++ { // a new leader does not know, and just resends everything

@@ -55,13 +55,13 @@ hosts is used. That requires salvor.yaml, and --from selects the host.
 			return err
 		}
 		defer fleet.Close()
-		if err := workflow.CatchUp(c.Context(), fleet, folder, p); err != nil {
+		if err := workflow.SyncJournal(c.Context(), fleet, folder, p); err != nil {
 			return err
 		}
-		if err := w.Resumable(c.Context(), fleet, folder, p); err != nil {
+		if err := w.CheckResumable(c.Context(), fleet, folder, p); err != nil {
 			return err
 		}
-		r, err := w.Finish(c.Context(), fleet, workflow.Result{Plan: p, Folder: folder}, "", a.showProgress)
+		r, err := w.Finish(c.Context(), fleet, workflow.Result{Plan: p, CaseDir: folder}, "", a.showProgress)
 		return errors.Join(a.showResult(r), err)
 	}
 	return c

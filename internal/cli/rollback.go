@@ -47,7 +47,7 @@ are deleted, unless they have been modified since. The volumes of PVCs are kept.
 }
 
 // followUpPlanner plans the rollback or the cleanup of a case.
-type followUpPlanner func(*workflow.Workflow, context.Context, *rpc.Fleet, casefile.Folder, plan.Plan) (plan.Plan, error)
+type followUpPlanner func(*workflow.Workflow, context.Context, *rpc.Fleet, casefile.Directory, plan.Plan) (plan.Plan, error)
 
 // followUpCase opens a case, and plans and runs its rollback or cleanup.
 func (a *app) followUpCase(ctx context.Context, arg string, k approval, planner followUpPlanner) error {
@@ -72,12 +72,12 @@ func (a *app) followUpCase(ctx context.Context, arg string, k approval, planner 
 
 // runFollowUp runs the rollback or the cleanup of a case. The hosts are locked under that case's
 // name, so that no other process can resume it in the meantime.
-func (a *app) runFollowUp(ctx context.Context, fleet *rpc.Fleet, folder casefile.Folder, name string, k approval, planner func() (plan.Plan, error)) error {
+func (a *app) runFollowUp(ctx context.Context, fleet *rpc.Fleet, folder casefile.Directory, name string, k approval, planner func() (plan.Plan, error)) error {
 	r, err := a.runCase(ctx, fleet, workflow.Case{
 		Name:    name,
 		Plan:    func(context.Context, string) (plan.Plan, error) { return planner() },
 		Approve: a.approver(a.err, k),
-		Save:    func(p plan.Plan) (casefile.Folder, error) { return workflow.KeepPlan(folder, p) },
+		Save:    func(p plan.Plan) (casefile.Directory, error) { return workflow.SaveFollowUp(folder, p) },
 	})
 	if err != nil {
 		return err
@@ -85,5 +85,5 @@ func (a *app) runFollowUp(ctx context.Context, fleet *rpc.Fleet, folder casefile
 	if a.output == "json" {
 		return report.JSON(a.out, "Plan", r.Plan)
 	}
-	return errors.Join(a.showLeftInPlace(r.Folder), a.printf("Done. The journal is in %s\n", r.Folder.Dir))
+	return errors.Join(a.showLeftInPlace(r.CaseDir), a.printf("Done. The journal is in %s\n", r.CaseDir.Dir))
 }

@@ -20,7 +20,7 @@ import (
 
 // TestRecoverRollBackAndCleanUp recovers a cluster, rolls it back to its broken state, recovers it
 // again, and cleans up the second case.
-func TestThereAndBack(t *testing.T) {
+func TestRecoverRollBackAndCleanUp(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	s.must(codeStopped, "recover") // creates an unapproved case
 	s.must(codeError, "cleanup", s.newestCase().Name(), "--yes").wantStderr(t, "has done nothing")
@@ -82,7 +82,7 @@ func (s *fixture) recoverAndFingerprint(approval ...string) originals {
 }
 
 // checkResumeIsNoOp resumes a finished case, and checks that no step runs again.
-func (s *fixture) checkResumeIsNoOp(f casefile.Folder) {
+func (s *fixture) checkResumeIsNoOp(f casefile.Directory) {
 	s.t.Helper()
 	before, err := casefile.ReadJournal(f.Path(casefile.JournalFile))
 	check(s.t, err)
@@ -98,7 +98,7 @@ func (s *fixture) checkResumeIsNoOp(f casefile.Folder) {
 
 // checkRollback rolls a case back. It checks the restored data dirs before any member starts, and
 // then lets the rollback finish.
-func (s *fixture) checkRollback(f casefile.Folder, was originals) {
+func (s *fixture) checkRollback(f casefile.Directory, was originals) {
 	s.t.Helper()
 	s.must(codeStopped, "rollback", f.Name())
 	o := faults{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting")}
@@ -131,7 +131,7 @@ func (s *fixture) checkRollback(f casefile.Folder, was originals) {
 }
 
 // checkCleanup runs a cleanup, and checks that it deletes exactly what was moved aside.
-func (s *fixture) checkCleanup(f casefile.Folder) {
+func (s *fixture) checkCleanup(f casefile.Directory) {
 	s.t.Helper()
 	before := s.paths()
 	s.must(codeStopped, "cleanup", f.Name())
@@ -174,7 +174,7 @@ func (s *fixture) paths() []string {
 	return slices.Sorted(maps.Keys(out))
 }
 
-func (s *fixture) loadCase(f casefile.Folder) casefile.Case {
+func (s *fixture) loadCase(f casefile.Directory) casefile.Case {
 	s.t.Helper()
 	c, err := f.Load()
 	check(s.t, err)
@@ -183,7 +183,7 @@ func (s *fixture) loadCase(f casefile.Folder) casefile.Case {
 
 // TestIntegrationRollbackOfInterruptedCase kills the coordinator halfway. A rollback must restore
 // the original files and restart the members that were running.
-func TestIntegrationRollbackOfAHalf(t *testing.T) {
+func TestIntegrationRollbackOfInterruptedCase(t *testing.T) {
 	for _, at := range sample.First(1, action.KindStartMember, action.KindPutInPlace) {
 		t.Run(string(at), func(t *testing.T) {
 			s := newFixture(t, "majority-lost")

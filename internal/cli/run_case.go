@@ -19,12 +19,12 @@ import (
 func (a *app) workflow() *workflow.Workflow {
 	return &workflow.Workflow{
 		Cases: a.cases, Config: a.loadConfig, Transport: a.transport, Version: a.buildID(),
-		Budget: a.budget, Hashes: a.hashes, Lang: a.outputLanguage(), Reports: a.style(), NoQuarantine: a.noQuarantine, NoCanary: a.noCanary,
-		Tell:     func(format string, args ...any) { fmt.Fprintln(a.err, sprintfIn(a.outputLanguage(), format, args...)) },
+		Timeout: a.budget, Hashes: a.hashes, Lang: a.outputLanguage(), Reports: a.style(), NoQuarantine: a.noQuarantine, NoCanary: a.noCanary,
+		Print:    func(format string, args ...any) { fmt.Fprintln(a.err, sprintfIn(a.outputLanguage(), format, args...)) },
 		Quiet:    a.output == "json",
 		Fetching: func() func(done, total int64) { return a.bytesProgress(i18n.Textf("fetching")) },
 		By:       workflow.Operator(), NextFlags: a.repeatFlags,
-		At: a.at, TurnTTL: a.turnTTL, LogRound: a.logRound, LogClock: a.logClock,
+		At: a.at, LeaseTTL: a.turnTTL, LogRound: a.logRound, LogClock: a.logClock,
 	}
 }
 
@@ -67,7 +67,7 @@ func (a *app) showResult(r workflow.Result) error {
 	if r.Verdict == nil {
 		return nil
 	}
-	if err := a.showVerdict(r.Folder, *r.Verdict); err != nil {
+	if err := a.showVerdict(r.CaseDir, *r.Verdict); err != nil {
 		return err
 	}
 	if report.Quarantines(r.Plan) {
@@ -79,7 +79,7 @@ func (a *app) showResult(r workflow.Result) error {
 	return a.showRenewalFollowUp(r.Plan)
 }
 
-func (a *app) showVerdict(folder casefile.Folder, v casefile.Verdict) error {
+func (a *app) showVerdict(folder casefile.Directory, v casefile.Verdict) error {
 	c, err := folder.Load()
 	if err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 func commandsOf(t *testing.T, cfg cluster.Config, lang i18n.Language) (lines string) {
 	t.Helper()
 	var page strings.Builder
-	check(t, report.Handbook{Config: cfg}.Page(report.Options{Lang: lang}).Markdown(&page))
+	check(t, report.Runbook{Config: cfg}.Page(report.Options{Lang: lang}).Markdown(&page))
 	for _, found := range regexp.MustCompile("`salvor ([^`]+)`").FindAllStringSubmatch(page.String(), -1) {
 		if found[1] == "init --identity" { // only mentions a flag
 			continue

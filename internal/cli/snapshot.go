@@ -55,7 +55,7 @@ func newEtcdInput(path, walDir string) (etcdInput, error) {
 		}
 		return etcdInput{path: path, db: path}, nil
 	}
-	member := datadir.MemberOf(path)
+	member := datadir.MemberDir(path)
 	if m, err := os.Stat(member); err != nil || !m.IsDir() {
 		return etcdInput{}, i18n.WithHint(i18n.Errorf("%s is not an etcd data dir: it has no member subdirectory", path), "pass the value of etcd's --data-dir flag, for example /var/lib/etcd")
 	}
@@ -90,7 +90,7 @@ func (a *app) warnIfWALAhead(ctx context.Context, s etcdInput) {
 	if err != nil || s.isDataDir || !inside {
 		return
 	}
-	d, err := datadir.Glance(ctx, dir, "")
+	d, err := datadir.QuickInspect(ctx, dir, "")
 	if err != nil || !d.DB.OK || !d.Log.OK || d.Log.Value.ReachIndex <= d.DB.Value.ConsistentIndex {
 		return
 	}

@@ -37,15 +37,15 @@ func (a *app) diffContainers(c *cobra.Command, nameA, nameB string, o diffOption
 	if len(nodes) == 0 {
 		return objectdiff.Summary{}, i18n.WithHint(i18n.Errorf("no container runtime responded"), "check the hosts listed under kubernetes.nodes in salvor.yaml")
 	}
-	sum, err := objectdiff.CompareRunning(c.Context(), streamOf(source, objectdiff.Pods, false), nodes, visit)
-	sum.A.Revision = source.Moment().Revision
+	sum, err := objectdiff.CompareRunning(c.Context(), streamOf(source, objectdiff.PodPrefix, false), nodes, visit)
+	sum.A.Revision = source.Info().Revision
 	return sum, err
 }
 
 // containerFacts returns the saved facts for "containers:CASE", and otherwise observes the hosts.
 func (a *app) containerFacts(ctx context.Context, name string) (cluster.Facts, error) {
 	if _, of, _ := strings.Cut(name, ":"); of != "" {
-		seen, err := a.workflow().SeenBefore(of)
+		seen, err := a.workflow().LoadObservation(of)
 		return seen.Facts, err
 	}
 	fleet, err := a.fleet()
@@ -53,7 +53,7 @@ func (a *app) containerFacts(ctx context.Context, name string) (cluster.Facts, e
 		return cluster.Facts{}, err
 	}
 	defer fleet.Close()
-	return a.workflow().Look(ctx, fleet).Facts, ctx.Err()
+	return a.workflow().Diagnose(ctx, fleet).Facts, ctx.Err()
 }
 
 // runningPods returns the running pods by node name, and warns about hosts whose pods are unknown.

@@ -44,7 +44,7 @@ func (a *app) diffSources(c *cobra.Command, nameA, nameB string, o diffOptions, 
 	defer right.Close()
 	served := isVelero(nameA) || isVelero(nameB)
 	sum, err := objectdiff.Compare(c.Context(), streamOf(left, "", served), streamOf(right, "", served), visit)
-	sum.A.Revision, sum.B.Revision = left.Moment().Revision, right.Moment().Revision
+	sum.A.Revision, sum.B.Revision = left.Info().Revision, right.Info().Revision
 	return sum, err
 }
 

@@ -84,7 +84,7 @@ func TestSnapshotDiffOfSources(t *testing.T) {
 // is reported.
 func TestSnapshotDiffOfContainers(t *testing.T) {
 	file, kept := objectstest.New(t).Snapshot(), filepath.Join(t.TempDir(), "facts.json")
-	w := stories.Control()
+	w := stories.HealthyControlPlane()
 	w.Facts.Config.Kubernetes.Nodes = []cluster.Node{{Host: "hm1"}, {Host: "hm2"}}
 	w.Node("m1").Pods.Value[0].Images = []string{"web:2"}
 	w.Node("m2").Pods = cluster.Unknown[[]cluster.RunningPod]("it hangs")

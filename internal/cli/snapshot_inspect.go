@@ -112,13 +112,13 @@ func inspectInput(ctx context.Context, s etcdInput, full bool) (inspection, []cl
 	if info, err := os.Stat(s.db); err != nil || info.Size() < largeDBSize {
 		full = true
 	}
-	i := inspection{Path: s.path, PathBytes: cluster.Inexact(s.path), Verified: full}
+	i := inspection{Path: s.path, PathBytes: cluster.BytesIfInvalidUTF8(s.path), Verified: full}
 	if s.isDataDir {
-		d, err := datadir.InspectFolder(ctx, s.path, s.wal, !full)
+		d, err := datadir.InspectCopy(ctx, s.path, s.wal, !full)
 		i.DataDir, i.OpenedBy = &d, compatibleVersions(d.DB).String()
 		return i, d.Damage, err
 	}
-	inspect := datadir.GlanceSnapshot
+	inspect := datadir.QuickInspectSnapshot
 	if full {
 		inspect = datadir.InspectSnapshot
 	}
@@ -175,7 +175,7 @@ func takeInventory(ctx context.Context, db string) (*inventory, error) {
 	add := func(m map[string]*prefixUsage, prefix string, kv *mvccpb.KeyValue) {
 		s := m[prefix]
 		if s == nil {
-			s = &prefixUsage{Prefix: prefix, PrefixBytes: cluster.Inexact(prefix)}
+			s = &prefixUsage{Prefix: prefix, PrefixBytes: cluster.BytesIfInvalidUTF8(prefix)}
 			m[prefix] = s
 		}
 		s.Keys++

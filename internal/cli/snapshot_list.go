@@ -59,7 +59,7 @@ type keyList struct {
 
 func newKeyLine(kv *mvccpb.KeyValue) keyLine {
 	l := keyLine{
-		Key: string(kv.Key), KeyBytes: cluster.Inexact(string(kv.Key)), CreateRevision: kv.CreateRevision, ModRevision: kv.ModRevision, Version: kv.Version,
+		Key: string(kv.Key), KeyBytes: cluster.BytesIfInvalidUTF8(string(kv.Key)), CreateRevision: kv.CreateRevision, ModRevision: kv.ModRevision, Version: kv.Version,
 		Lease: kv.Lease, Bytes: len(kv.Value),
 	}
 	o, err := kube.Decode(l.Key, kv.Value)

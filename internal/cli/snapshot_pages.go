@@ -29,7 +29,7 @@ func (a *app) recoverPages(ctx context.Context, pairs []pairing, out string, rej
 	for _, p := range pairs {
 		r, err := datadir.RecoverPages(ctx, p.source, out, a.bytesProgress(i18n.Textf("scanning pages")))
 		if err == nil {
-			return a.showRecoveredPages(recoveredPagesDocument{r, cluster.Inexact(r.Image), p.source.DB, p.source.WALDir, rejected})
+			return a.showRecoveredPages(recoveredPagesDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.source.DB, p.source.WALDir, rejected})
 		}
 		if ctx.Err() != nil {
 			return err

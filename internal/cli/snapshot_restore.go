@@ -211,7 +211,7 @@ func (a *app) restoreBackup(ctx context.Context, name string, o restoreOptions) 
 		name = ""
 	}
 	return a.withVault(ctx, &o.vault, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
-		if pitr.Names(name) {
+		if pitr.IsRecoveryPoint(name) {
 			return a.restorePointInTime(ctx, v, cfg.Cluster, name, o.datadirOptions(list))
 		}
 		c, err := a.workflow().ChooseBackup(ctx, v, workflow.Choice{Name: name})

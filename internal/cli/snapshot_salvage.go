@@ -92,7 +92,7 @@ func (a *app) salvage(ctx context.Context, dirs []string, wal, out string, lastR
 	for _, p := range pairs {
 		r, err := datadir.Salvage(ctx, p.source, out, a.bytesProgress(i18n.Textf("salvaging")))
 		if err == nil {
-			return a.showSalvaged(salvageDocument{r, cluster.Inexact(r.Image), p.source.DB, p.source.WALDir, inEnglish(rejected), a.warnOfUnused(inputs, r.Revision)}, rejected)
+			return a.showSalvaged(salvageDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.source.DB, p.source.WALDir, inEnglish(rejected), a.warnOfUnused(inputs, r.Revision)}, rejected)
 		}
 		if ctx.Err() != nil {
 			return err
@@ -118,7 +118,7 @@ func inspectInputs(ctx context.Context, paths []string, wal string) (inputs []sa
 		}
 		if !in.isDataDir {
 			in.facts = snapshotAsDataDir(ctx, path)
-		} else if in.facts, err = datadir.InspectFolder(ctx, in.path, in.wal, false); err != nil {
+		} else if in.facts, err = datadir.InspectCopy(ctx, in.path, in.wal, false); err != nil {
 			return nil, nil, err
 		}
 		for _, x := range in.facts.Damage {
@@ -132,7 +132,7 @@ func inspectInputs(ctx context.Context, paths []string, wal string) (inputs []sa
 // snapshotAsDataDir describes a snapshot file for ranking. Its term is left out, because the
 // cluster may have been restored since, and a restore starts again at term 1.
 func snapshotAsDataDir(ctx context.Context, path string) cluster.DataDir {
-	db, err := datadir.Head(ctx, path)
+	db, err := datadir.ReadMetadata(ctx, path)
 	db.Term = 0
 	return cluster.DataDir{Path: path, DB: cluster.From(db, err)}
 }

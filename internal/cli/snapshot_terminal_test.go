@@ -57,7 +57,7 @@ func newHostileFiles(t *testing.T) etcdFiles {
 
 // TestSnapshotEscapesControlCharacters checks that file names and contents cannot control the
 // terminal or fake a line, in results or in errors.
-func TestSnapshotTerminal(t *testing.T) {
+func TestSnapshotEscapesControlCharacters(t *testing.T) {
 	r := newHostileFiles(t)
 	snap, cut, dir := "snap"+hostileName, "cut"+hostileName, "etcd"+hostileName
 	out := func(name string) string { return filepath.Join(t.TempDir(), name+hostileName) }
@@ -88,7 +88,7 @@ func TestSnapshotTerminal(t *testing.T) {
 }
 
 // TestSnapshotKeyBytes checks that JSON output preserves a key that is not valid UTF-8.
-func TestSnapshotBytes(t *testing.T) {
+func TestSnapshotKeyBytes(t *testing.T) {
 	r := newHostileFiles(t)
 	want := "/registry/configmaps/default/" + hostileName
 	var list struct{ Keys []keyLine }

@@ -183,7 +183,7 @@ func TestSnapshotJSON(t *testing.T) {
 }
 
 // TestSnapshotSalvagePairsDBAndWAL salvages from two members, one without its db and one without its WAL.
-func TestSnapshotHalves(t *testing.T) {
+func TestSnapshotSalvagePairsDBAndWAL(t *testing.T) {
 	r := newEtcdFiles(t)
 	whole := r.path("etcd/member")
 	for _, half := range []string{"snap", "wal"} {

@@ -37,7 +37,7 @@ func (a *app) sshTransport(h cluster.Host) (*ssh.Transport, error) {
 	}
 	o := ssh.Options{
 		Name: h.Name, KnownHosts: ssh.DefaultKnownHosts(home), Keys: a.ssh.keys,
-		Sudo: h.Sudo, StateDir: h.State(), Binary: a.ssh.binary, Placed: a.reportUpload,
+		Sudo: h.Sudo, StateDir: h.StatePath(), Binary: a.ssh.binary, Uploaded: a.reportUpload,
 	}
 	if o.Address, err = parseSSHAddress(h.Address); err != nil {
 		return nil, err
@@ -94,7 +94,7 @@ func (a *app) passphrasePrompt() func(string) ([]byte, error) {
 }
 
 // reportUpload reports that the salvor binary was uploaded to a host.
-func (a *app) reportUpload(host string, p ssh.Placement) {
+func (a *app) reportUpload(host string, p ssh.Upload) {
 	if a.output == "json" {
 		return
 	}

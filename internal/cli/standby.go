@@ -31,7 +31,7 @@ the one host that stores the copy of the primary's data (docs/STANDBY.md).`,
 		Short: "Let the primary run again after an abandoned takeover",
 		Long:  "Undo the fencing of the primary. This is refused while the standby serves the\nprimary's data.",
 	}, func(ctx context.Context, s *workflow.Standby) error {
-		return a.runTaskOn(ctx, s.First, f, func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
+		return a.runTaskOn(ctx, s.Primary, f, func(ctx context.Context, r *taskRequest) (plan.Plan, error) {
 			r.before = s.MarkUnfenced
 			return s.PlanUnfence(ctx, r.name)
 		})
@@ -64,7 +64,7 @@ func (a *app) onStandby(c *cobra.Command, do func(context.Context, *workflow.Sta
 }
 
 func (a *app) showStandby(ctx context.Context, s *workflow.Standby) error {
-	status, err := s.Standing(ctx)
+	status, err := s.Status(ctx)
 	if err != nil {
 		return err
 	}
@@ -102,11 +102,11 @@ the standby, suspends its controllers, and points the load balancer at it.`,
 			return usageError{i18n.Errorf("the data loss of a takeover cannot be counted: pass --accept-loss unknown")}
 		}
 		for _, name := range gone {
-			i := slices.IndexFunc(s.First.Hosts, func(h cluster.Host) bool { return h.Name == name })
+			i := slices.IndexFunc(s.Primary.Hosts, func(h cluster.Host) bool { return h.Name == name })
 			if i < 0 {
 				return usageError{i18n.Errorf("--gone %s: %s has no such host", name, s.Own.Standby.Of)}
 			}
-			s.First.Hosts[i].Gone = true
+			s.Primary.Hosts[i].Gone = true
 		}
 		return a.takeOver(ctx, s, f)
 	})
@@ -125,9 +125,9 @@ func (a *app) takeOver(ctx context.Context, s *workflow.Standby, f taskFlags) er
 	}
 	var off []string
 	fenced := false
-	err = a.runTaskOn(ctx, s.First, f, func(ctx context.Context, r *taskRequest) (p plan.Plan, err error) {
+	err = a.runTaskOn(ctx, s.Primary, f, func(ctx context.Context, r *taskRequest) (p plan.Plan, err error) {
 		r.before = func() error { fenced = true; return s.MarkFenced(status.Pending) }
-		r.after = func(casefile.Folder) error { return s.MarkFenced(off) }
+		r.after = func(casefile.Directory) error { return s.MarkFenced(off) }
 		p, off, err = s.PlanFence(ctx, r.fleet, status, r.name)
 		return p, err
 	})

@@ -52,6 +52,6 @@ changes nothing and needs no salvor.yaml. To let the host start anyway, run
 	c.Flags().StringArrayVar(&g.APIs, "api", nil, "`URL` of an API server of the standby; may be repeated")
 	c.Flags().StringVar(&g.KubeSystemUID, "kube-system-uid", "", "`UID` of this cluster's kube-system namespace")
 	c.Flags().StringVar(&g.Kubeconfig, "kubeconfig", "/etc/kubernetes/admin.conf", "kubeconfig `FILE` on this host whose credentials the standby also accepts")
-	c.Flags().DurationVar(&g.Patience, "patience", time.Minute, "how long to delay startup if the standby does not respond")
+	c.Flags().DurationVar(&g.Timeout, "patience", time.Minute, "how long to delay startup if the standby does not respond")
 	return c
 }

@@ -25,7 +25,7 @@ type taskRequest struct {
 	files plan.Rekeying
 	// before runs once the plan is approved, and after runs once it has succeeded. Both may be nil.
 	before func() error
-	after  func(casefile.Folder) error
+	after  func(casefile.Directory) error
 }
 
 // taskFlags holds the flags that all task commands share.
@@ -99,11 +99,11 @@ func (a *app) runTaskWith(ctx context.Context, fleet *rpc.Fleet, f taskFlags, li
 	case errors.Is(err, plan.ErrNothingToDo):
 		a.printError(err, codeOK)
 		return nil
-	case result.Folder.Dir != "":
+	case result.CaseDir.Dir != "":
 		if err == nil && r.after != nil {
-			err = r.after(result.Folder)
+			err = r.after(result.CaseDir)
 		}
-		return errors.Join(err, a.showLeftInPlace(result.Folder))
+		return errors.Join(err, a.showLeftInPlace(result.CaseDir))
 	case err != nil:
 		return err
 	case a.output == "json":
@@ -114,7 +114,7 @@ func (a *app) runTaskWith(ctx context.Context, fleet *rpc.Fleet, f taskFlags, li
 
 // prepare uploads the planner's files and calls its hook, after approval and before the run.
 func (r *taskRequest) prepare(ctx context.Context) error {
-	if err := workflow.Bring(ctx, r.fleet, r.files); err != nil || r.before == nil {
+	if err := workflow.UploadKeys(ctx, r.fleet, r.files); err != nil || r.before == nil {
 		return err
 	}
 	return r.before()

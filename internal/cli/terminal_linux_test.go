@@ -26,7 +26,7 @@ func openTerminal(t *testing.T) (program, person *os.File) {
 }
 
 // TestColorsNeedANSITerminal checks that TERM and NO_COLOR control colors and cursor movement.
-func TestColoursOnlyWhereTheyAreWanted(t *testing.T) {
+func TestColorsNeedANSITerminal(t *testing.T) {
 	program, _ := openTerminal(t)
 	for _, c := range []struct {
 		kind, noColour string

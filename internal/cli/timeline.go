@@ -127,7 +127,7 @@ func (a *app) showTimeline(d timelineDocument, all bool) error {
 	}
 	for _, table := range []report.Table{t, w} {
 		if len(table.Rows) > 0 {
-			if err := errors.Join(report.Sheet(a.out, table, a.style()), a.printf("\n")); err != nil {
+			if err := errors.Join(report.WriteTable(a.out, table, a.style()), a.printf("\n")); err != nil {
 				return err
 			}
 		}

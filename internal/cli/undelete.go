@@ -127,7 +127,7 @@ func (a *app) undelete(ctx context.Context, f undeleteFlags) error {
 	_, err = a.runCase(ctx, fleet, workflow.Case{
 		Plan: func(ctx context.Context, name string) (p plan.Plan, err error) {
 			caseName = name
-			preview, err = undelete.Look(ctx, fleet, from.Pool, picked, undelete.Choices{Conflict: recreate.Conflict(f.conflict), Case: name, Elsewhere: f.to != ""})
+			preview, err = undelete.DryRun(ctx, fleet, from.Pool, picked, undelete.Choices{Conflict: recreate.Conflict(f.conflict), Case: name, Elsewhere: f.to != ""})
 			if err != nil {
 				return p, err
 			}
@@ -135,7 +135,7 @@ func (a *app) undelete(ctx context.Context, f undeleteFlags) error {
 				return p, err
 			}
 			if len(preview.Changes) == 0 {
-				return p, cmp.Or(preview.Nothing(), errNoChanges)
+				return p, cmp.Or(preview.NoChangesError(), errNoChanges)
 			}
 			p, files, err = undelete.Plan(fleet.Config, preview, name)
 			return p, err
@@ -147,7 +147,7 @@ func (a *app) undelete(ctx context.Context, f undeleteFlags) error {
 			if err != nil {
 				return err
 			}
-			return run.Bring(ctx, h, caseName, files)
+			return run.StageFiles(ctx, h, caseName, files)
 		},
 	})
 	if errors.Is(err, errNoChanges) {

@@ -75,7 +75,7 @@ func (s apiFixture) create(texts ...string) map[recreate.Ref]fields {
 		if err := json.Unmarshal([]byte(text), &body); err != nil {
 			s.Fatalf("%v: %s", err, text)
 		}
-		made, _, err := s.api.Create(s.Context(), path, body, kube.Written{Manager: "people"})
+		made, _, err := s.api.Create(s.Context(), path, body, kube.WriteOptions{Manager: "people"})
 		check(s.TB, err)
 		r := refOf(path, made)
 		uid, _ := recreate.Identity(made)
@@ -217,7 +217,7 @@ func TestIntegrationUndelete(t *testing.T) {
 		t.Errorf("the plan does not warn of the operator:\n%s", out)
 	}
 	for r := range before {
-		if o, there := s.get(r); there && !recreate.Ending(o) {
+		if o, there := s.get(r); there && !recreate.Terminating(o) {
 			t.Errorf("%s is there after the rollback:\n%s", r, out)
 		}
 	}
@@ -263,7 +263,7 @@ func (s apiFixture) checkRestored(before map[recreate.Ref]fields) {
 			}
 			continue
 		}
-		a, b := recreate.Bare(r, was), recreate.Bare(r, now)
+		a, b := recreate.UserFields(r, was), recreate.UserFields(r, now)
 		if r.Name == "widget" {
 			owner, _ := s.get(recreate.Ref{Group: "example.com", Version: "v1", Resource: "widgets", Namespace: "shop", Name: "main"})
 			uid, _ := recreate.Identity(owner)
@@ -365,7 +365,7 @@ func TestIntegrationUndeleteAt(t *testing.T) {
 	time.Sleep(1100 * time.Millisecond)
 	for r, o := range made {
 		o["data"] = fields{"a": "bad"}
-		_, _, err := s.api.Replace(t.Context(), r.Path(), o, kube.Written{Manager: "people"})
+		_, _, err := s.api.Replace(t.Context(), r.Path(), o, kube.WriteOptions{Manager: "people"})
 		check(t, err)
 	}
 	mark("two")
@@ -444,7 +444,7 @@ func TestIntegrationUndeleteFromVault(t *testing.T) {
 	first := time.Now()
 	for r, was := range made {
 		was["data"] = fields{"p": "bmV3"}
-		_, _, err := s.api.Replace(t.Context(), r.Path(), was, kube.Written{Manager: "people"})
+		_, _, err := s.api.Replace(t.Context(), r.Path(), was, kube.WriteOptions{Manager: "people"})
 		check(t, err)
 	}
 	s.salvor(codeFindings, "backup") // there are no manifests

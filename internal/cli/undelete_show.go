@@ -86,7 +86,7 @@ func (a *app) showDeleted(r undelete.Recent, lines []deletedLine, children int) 
 		for _, l := range lines {
 			t.Rows = append(t.Rows, report.Row{Cells: []string{a.deletionTime(l.Between), l.String(), requester(l.By), strconv.Itoa(l.Bytes)}})
 		}
-		if err := report.Sheet(a.out, t, a.style()); err != nil {
+		if err := report.WriteTable(a.out, t, a.style()); err != nil {
 			return err
 		}
 		notes = append(notes, a.message("undelete.times"))
@@ -300,7 +300,7 @@ func (a *app) describeSkipped(all []recreate.Tried) []string {
 }
 
 // showLeftInPlace prints the objects that a case did not touch because they were modified since.
-func (a *app) showLeftInPlace(folder casefile.Folder) error {
+func (a *app) showLeftInPlace(folder casefile.Directory) error {
 	entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile))
 	if err != nil || a.output == "json" {
 		return err

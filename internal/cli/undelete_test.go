@@ -92,7 +92,7 @@ func (r etcdFixture) salvor(code int, args ...string) string {
 
 // TestListDeleted checks that deleted objects are listed newest first with estimated times, without
 // those that a controller recreates.
-func TestListOfDeleted(t *testing.T) {
+func TestListDeleted(t *testing.T) {
 	r := newEtcdFixture(t)
 	noon := time.Now().Truncate(time.Second).Add(-2 * time.Minute)
 	yes := true

@@ -178,9 +178,9 @@ an intact copy of that log.
 // proveBackup test-restores a backup and prints the result.
 func (a *app) proveBackup(ctx context.Context, v *backup.Vault, cfg cluster.Config, e catalog.Entry, p proveOptions) error {
 	if p.scratch == "" {
-		p.scratch = workflow.Scratch(cfg)
+		p.scratch = workflow.ScratchDir(cfg)
 	}
-	proof, err := v.Prove(ctx, e, backup.Proving{Targets: p.from, Scratch: p.scratch, Who: workflow.Operator(), Say: a.printProgress})
+	proof, err := v.Prove(ctx, e, backup.ProveOptions{Targets: p.from, Scratch: p.scratch, Who: workflow.Operator(), Say: a.printProgress})
 	if err != nil && !errors.Is(err, backup.ErrProof) {
 		return err
 	}

@@ -31,7 +31,7 @@ func TestVaultKeys(t *testing.T) {
 
 // TestVaultKeysOfSeveralHosts uses two hosts with separate signing keys. One trusts the other's
 // backups only once it is configured to, and vault init must print how.
-func TestVaultKeysOfSeveralMachines(t *testing.T) {
+func TestVaultKeysOfSeveralHosts(t *testing.T) {
 	k := newVaultFixture(t)
 	var first, second struct {
 		Verify string

@@ -181,9 +181,9 @@ func copyStateText(s catalog.CopyState) i18n.Text {
 	switch s {
 	case catalog.Damaged:
 		return i18n.Textf("damaged")
-	case catalog.Partly:
+	case catalog.Incomplete:
 		return i18n.Textf("incomplete")
-	case catalog.Away:
+	case catalog.Unavailable:
 		return i18n.Textf("unavailable")
 	}
 	return i18n.Verbatim(string(s))
@@ -197,7 +197,7 @@ func (a *app) describeCopies(l backupLine) string {
 		if c.Medium != "" {
 			text += "/" + c.Medium
 		}
-		if c.State != catalog.Whole {
+		if c.State != catalog.Complete {
 			text += fmt.Sprintf(" (%s)", copyStateText(c.State).In(a.outputLanguage()))
 		}
 		all = append(all, text)
@@ -215,7 +215,7 @@ func (a *app) describeCopies(l backupLine) string {
 // or errFindings if the vault has a problem that needs attention.
 func catalogError(cat vault.Catalogue) error {
 	if noTargetResponded(cat) {
-		return workflow.ErrUnseen
+		return workflow.ErrUnobserved
 	}
 	if slices.ContainsFunc(cat.Problems, func(p vault.Problem) bool {
 		return p.Code != vault.KeysFromVault && p.Code != vault.Leftover && !absentMedium(cat, p)

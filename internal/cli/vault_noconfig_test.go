@@ -9,7 +9,7 @@ import (
 
 // TestVaultWithoutConfig checks that without salvor.yaml, the hint is to pass --target rather than to
 // discover members that may no longer exist.
-func TestVaultOnABlankMachine(t *testing.T) {
+func TestVaultWithoutConfig(t *testing.T) {
 	if _, err := os.Stat("/etc/salvor/salvor.yaml"); err == nil {
 		t.Skip("this machine has a salvor.yaml")
 	}

@@ -97,7 +97,7 @@ func (a *app) vaultPutBack(ctx context.Context, v *backup.Vault, name string, cf
 			return i18n.WithHint(err, "create a salvor.yaml, for example with `salvor init --host …`, and try again")
 		}
 	}
-	if err := workflow.PlaceAt(&cfg, p.at); err != nil {
+	if err := workflow.OverrideAddresses(&cfg, p.at); err != nil {
 		return err
 	}
 	if err := a.printUnlessJSON("backup  %s of cluster %s, taken %s (%s ago)\n", c.ID, nameOrNone(c.Cluster.Name), c.Created.Format(time.RFC3339), i18n.Ago(c.Age)); err != nil {
@@ -171,7 +171,7 @@ func (a *app) finishPutBack(lines []*workflow.PutBackLine, id, caseName string, 
 	case 0:
 		return nil
 	case len(lines):
-		return workflow.ErrUnseen
+		return workflow.ErrUnobserved
 	}
 	return errFindings
 }

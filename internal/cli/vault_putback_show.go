@@ -17,7 +17,7 @@ func (a *app) showPutBack(lines []*workflow.PutBackLine, replace []string) error
 		if l.Why != "" {
 			continue // showPutBackResult reports it
 		}
-		count := map[hostfiles.Standing]int{}
+		count := map[hostfiles.Status]int{}
 		for _, s := range l.Files {
 			count[s.Standing]++
 		}

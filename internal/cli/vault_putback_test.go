@@ -115,8 +115,8 @@ func TestPutBackContinuesAfterAFailedCopy(t *testing.T) {
 	check(t, k.cluster.KillAll())
 	check(t, os.Remove(key))
 	broken, other := k.cluster.Config().Hosts[0], k.cluster.Config().Hosts[1]
-	check(t, os.MkdirAll(broken.State(), 0o700))
-	check(t, os.WriteFile(broken.Fetched(), nil, 0o600)) // a file where the directory belongs
+	check(t, os.MkdirAll(broken.StatePath(), 0o700))
+	check(t, os.WriteFile(broken.FetchedPath(), nil, 0o600)) // a file where the directory belongs
 
 	k.must(codeUnseen, "vault", "put-back", "--yes", "--host", broken.Name).wantStdout(t, "NOT DONE "+broken.Name)
 	k.must(codeFindings, "vault", "put-back", "--yes", "--host", broken.Name, "--host", other.Name).

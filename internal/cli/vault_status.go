@@ -27,7 +27,7 @@ type statusDocument struct {
 	OK       bool          `json:"ok"`
 	Problems []problemLine `json:"problems"`
 	// Log is the status of the shipped log on each target. It is absent if no log is shipped.
-	Log []raftlog.Standing `json:"log,omitempty"`
+	Log []raftlog.Status `json:"log,omitempty"`
 	// Velero lists Velero's newest backups, if an API server responded in time. They do not affect OK.
 	Velero []volumes.VeleroBackup `json:"velero,omitempty"`
 }
@@ -107,7 +107,7 @@ func (a *app) veleroBackups(ctx context.Context, cfg cluster.Config) []volumes.V
 	return all
 }
 
-func (a *app) showStatus(v *backup.Vault, s backup.Status, log []raftlog.Standing) error {
+func (a *app) showStatus(v *backup.Vault, s backup.Status, log []raftlog.Status) error {
 	for _, c := range s.Clusters {
 		name := c.Cluster.Name
 		if name == "" {
@@ -121,7 +121,7 @@ func (a *app) showStatus(v *backup.Vault, s backup.Status, log []raftlog.Standin
 		t := sheet{lang: a.outputLanguage()}
 		for _, row := range []struct {
 			what i18n.Text
-			of   policy.Standing
+			of   policy.BackupStatus
 		}{{i18n.Textf("newest"), c.Newest}, {i18n.Textf("newest proven"), c.Proven}, {i18n.Textf("newest offline"), c.LastOffline}} {
 			t.backupStatus(row.what, row.of)
 		}
@@ -170,7 +170,7 @@ func (a *app) showUnmetObjectives(c policy.Status) error {
 	return nil
 }
 
-func (t *sheet) backupStatus(what i18n.Text, s policy.Standing) {
+func (t *sheet) backupStatus(what i18n.Text, s policy.BackupStatus) {
 	if s.Backup == "" {
 		t.row(what, "none")
 		return

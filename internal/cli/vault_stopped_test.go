@@ -68,7 +68,7 @@ func TestVaultSalvagesFromTwoMembers(t *testing.T) {
 	if h.Hash != hash {
 		t.Errorf("HashKV at %d is %d, it was %d", revision, h.Hash, hash)
 	}
-	left, err := filepath.Glob(k.cluster.Config().Hosts[1].State() + "/*")
+	left, err := filepath.Glob(k.cluster.Config().Hosts[1].StatePath() + "/*")
 	check(t, err)
 	if slices.ContainsFunc(left, func(p string) bool {
 		return strings.Contains(p, "lent-") || strings.Contains(p, "backup-")

@@ -208,7 +208,7 @@ func (k *vaultFixture) execWithoutConfig(args []string) processResult {
 
 // TestVaultMissingFiles backs up a cluster whose control plane files are missing. The backup must
 // succeed, list them, and exit with 3.
-func TestVaultMissing(t *testing.T) {
+func TestVaultMissingFiles(t *testing.T) {
 	k := newVaultFixture(t)
 	k.configure(func(c *cluster.Config) { c.Backup.Absent = nil; c.Backup.Files = []string{"/nowhere/at-all"} })
 	k.must(codeOK, "vault", "init")
@@ -315,7 +315,7 @@ func flip(t *testing.T, path string, at int64) {
 
 // TestIntegrationVaultReadableWithStandardTools extracts the etcd snapshot with age and zstd, by
 // following the vault's own README.
-func TestIntegrationVaultStandardPrograms(t *testing.T) {
+func TestIntegrationVaultReadableWithStandardTools(t *testing.T) {
 	integration.Installed(t, "age")
 	integration.Installed(t, "zstd")
 	k := newVaultFixture(t)

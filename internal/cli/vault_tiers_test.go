@@ -48,7 +48,7 @@ func TestVaultTiers(t *testing.T) {
 			if left := c.LockedUntil.Sub(l.Created); left < 47*time.Hour || left > 49*time.Hour {
 				t.Errorf("%s is locked until %s", l.ID, c.LockedUntil)
 			}
-			if c.State != catalog.Whole {
+			if c.State != catalog.Complete {
 				t.Errorf("%+v", c)
 			}
 		}

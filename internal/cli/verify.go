@@ -82,7 +82,7 @@ func (a *app) verifyCase(ctx context.Context, name string) error {
 		return err
 	}
 	defer fleet.Close()
-	v, err := a.workflow().Judge(ctx, fleet, folder, p, workflow.Steady)
+	v, err := a.workflow().VerifyCase(ctx, fleet, folder, p, workflow.SteadyTimeout)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (a *app) verifyCase(ctx context.Context, name string) error {
 func (a *app) verifyLive(ctx context.Context, fleet *rpc.Fleet, f verifyFlags) (err error) {
 	var v casefile.Verdict
 	if f.duration == 0 {
-		v = workflow.VerifyLiving(ctx, fleet)
+		v = workflow.VerifyLive(ctx, fleet)
 	} else {
 		a.surviveHangup()
 		a.printNotice("%s", a.message("verify.baking", f.duration, min(f.every, f.duration/4)))

@@ -76,7 +76,7 @@ func (a *app) showVolumes(d volumesDocument) error {
 		}
 		t.Rows = append(t.Rows, report.Row{Mark: mark, Cells: []string{v.Claim, v.Volume, v.Phase, v.Driver, v.Handle, strings.Join(v.Nodes, ","), v.Zone, v.Reclaim, copied}})
 	}
-	return errors.Join(report.Sheet(a.out, t, a.style()), a.printf("%s\n", a.message("volumes.sum", len(d.Volumes), withoutCopy, endangered, d.Unread)))
+	return errors.Join(report.WriteTable(a.out, t, a.style()), a.printf("%s\n", a.message("volumes.sum", len(d.Volumes), withoutCopy, endangered, d.Unread)))
 }
 
 func (a *app) rebindCommand() *cobra.Command {

@@ -99,7 +99,7 @@ func (r *agentProcess) servesPackagedMetrics() error {
 
 // TestChatWebhookDescribesFailure checks that a chat message, which has no event field, says what
 // failed, in the selected language.
-func TestAChatHearsWhatHasFailed(t *testing.T) {
+func TestChatWebhookDescribesFailure(t *testing.T) {
 	k := newVaultFixture(t)
 	heard := make(chan string, 8)
 	chat := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

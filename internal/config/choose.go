@@ -70,7 +70,7 @@ func (d *discovery) checkSupported() error {
 		d.warn("this host also has %s, which is ignored: this version supports static pods, systemd units and processes", s)
 	}
 	if len(d.members) == 0 {
-		return i18n.Errorf("%w: no etcd process or systemd unit; specify the data dirs with --data-dir, and run as root to see the processes of all users", ErrNothing)
+		return i18n.Errorf("%w: no etcd process or systemd unit; specify the data dirs with --data-dir, and run as root to see the processes of all users", ErrNoMembers)
 	}
 	return nil
 }
@@ -199,7 +199,7 @@ func (d *discovery) findRemoteMembers() {
 			if slices.ContainsFunc(p.urls, isLocalURL) {
 				d.ask("member %s of this cluster (%s) has an address of this host, but no process or unit shows where its data dir is: specify it with --data-dir, or add it to the file", p.name, key)
 			} else {
-				d.elsewhere = append(d.elsewhere, Stranger{Name: p.name, PeerURLs: p.urls, Host: d.hostsName(peerHost(p.urls))})
+				d.elsewhere = append(d.elsewhere, RemoteMember{Name: p.name, PeerURLs: p.urls, Host: d.hostsName(peerHost(p.urls))})
 				if !d.o.Survey {
 					d.warn("member %s of this cluster (%s) is on another host: specify all hosts with --host, or Salvor will not see it", p.name, key)
 				}
@@ -239,7 +239,7 @@ func (d *discovery) endpoints(reported map[string]bool) {
 		}
 		reported[raw] = true
 		u.Host = net.JoinHostPort(u.Hostname(), "2380")
-		d.elsewhere = append(d.elsewhere, Stranger{PeerURLs: []string{u.String()}})
+		d.elsewhere = append(d.elsewhere, RemoteMember{PeerURLs: []string{u.String()}})
 	}
 }
 

@@ -188,7 +188,7 @@ func signed(chain, trust []*x509.Certificate, use x509.ExtKeyUsage, now time.Tim
 	if _, err := chain[0].Verify(o); err == nil {
 		return verdict{ok: true}
 	}
-	fits := pki.SignedBy(chain, trust) && pki.MadeFor(chain[0], use)
+	fits := pki.SignedBy(chain, trust) && pki.AllowsUsage(chain[0], use)
 	return verdict{ok: fits, expired: fits}
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 // Some CAs issue certificates for server authentication only. etcd would reject one from a client.
-func TestACertificateForServersOnlyIsNoClient(t *testing.T) {
+func TestServerOnlyCertificateIsNotUsedAsClient(t *testing.T) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)

@@ -182,7 +182,7 @@ func (d *discovery) namedDirs(ctx context.Context) error {
 		if slices.ContainsFunc(d.members, func(m *member) bool { return sameDir(filepath.Join(m.root, m.dataDir), dir) }) {
 			continue
 		}
-		disk, err := datadir.Glance(ctx, dir, "")
+		disk, err := datadir.QuickInspect(ctx, dir, "")
 		if err != nil {
 			return err
 		}

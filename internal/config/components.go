@@ -17,7 +17,7 @@ import (
 )
 
 // Component is a control plane component, as configured by the files on this host.
-type Program struct {
+type Component struct {
 	// Name is the name of its binary, such as "kube-apiserver".
 	Name string
 	// Source is the manifest or unit that starts it. It is empty for a process that Salvor starts.
@@ -31,13 +31,13 @@ type Program struct {
 }
 
 // KubeletBinary is the name of the kubelet's binary.
-const KubeletProgram = "kubelet"
+const KubeletBinary = "kubelet"
 
 // Components returns the control plane components that a host's static pods and systemd units
 // define, whether or not they are running. It includes static pods that Salvor has disabled. root
 // is prefixed to every path. If it is set, running processes are ignored. If some components cannot
 // be read, Components returns the rest along with an error.
-func Programs(root string) ([]Program, error) {
+func Components(root string) ([]Component, error) {
 	host, err := os.Hostname()
 	if err != nil {
 		return nil, i18n.Errorf("read the hostname: %w", err)
@@ -52,7 +52,7 @@ func Programs(root string) ([]Program, error) {
 	if dir == "" {
 		dir = defaultManifests
 	}
-	var out []Program
+	var out []Component
 	var wrong []error
 	for _, p := range d.pods(dir) {
 		name := p.program()
@@ -68,7 +68,7 @@ func Programs(root string) ([]Program, error) {
 				flags = fromFlags(p.command[1:])
 			}
 		}
-		out = append(out, Program{Name: name, Source: p.file, Flags: p.onHost(flags)})
+		out = append(out, Component{Name: name, Source: p.file, Flags: p.onHost(flags)})
 	}
 	for _, name := range slices.Sorted(maps.Keys(services)) {
 		u := services[name]
@@ -87,7 +87,7 @@ func Programs(root string) ([]Program, error) {
 		case !cluster.IsComponent(program):
 			continue
 		}
-		out = append(out, Program{Name: program, Source: name, Flags: flags.resolvePaths(u.dir)})
+		out = append(out, Component{Name: program, Source: name, Flags: flags.resolvePaths(u.dir)})
 	}
 	if conf.Found {
 		flags := settings(maps.Clone(conf.Flags))
@@ -97,7 +97,7 @@ func Programs(root string) ([]Program, error) {
 		for name, value := range map[string]string{"tls-cert-file": conf.Certificate, "tls-private-key-file": conf.Key, "port": conf.Port, "client-ca-file": conf.ClientCA} {
 			flags[name] = value
 		}
-		out = append(out, Program{Name: KubeletProgram, Source: cmp.Or(d.kubeletUnit(), cluster.DefaultKubelet), Flags: flags})
+		out = append(out, Component{Name: KubeletBinary, Source: cmp.Or(d.kubeletUnit(), cluster.DefaultKubelet), Flags: flags})
 	}
 	if root == "" {
 		setStartTimes(out)
@@ -106,12 +106,12 @@ func Programs(root string) ([]Program, error) {
 }
 
 // ComponentOf returns the component for a member that runs as an ordinary process.
-func ProgramOf(p cluster.Process) (Program, error) {
+func ComponentOf(p cluster.Process) (Component, error) {
 	if len(p.Command) == 0 {
-		return Program{Name: "etcd"}, nil
+		return Component{Name: "etcd"}, nil
 	}
 	flags, err := combine(fromFlags(p.Command[1:]), p.Env, p.Dir, os.ReadFile)
-	return Program{Name: "etcd", Flags: flags.resolvePaths(p.Dir)}, err
+	return Component{Name: "etcd", Flags: flags.resolvePaths(p.Dir)}, err
 }
 
 func (d *discovery) file(path string) ([]byte, error) {
@@ -129,7 +129,7 @@ func (s settings) resolvePaths(dir string) settings {
 }
 
 // setStartTimes sets Since for the components that are running.
-func setStartTimes(list []Program) {
+func setStartTimes(list []Component) {
 	table, err := processes("/proc")
 	if err != nil {
 		return // the start times stay unknown

@@ -50,7 +50,7 @@ type Found struct {
 	// etcd", "systemd" or "processes". It is empty if the host has no member.
 	Layout string
 	// Strangers are the cluster's members on other hosts.
-	Strangers []Stranger
+	Strangers []RemoteMember
 }
 
 // Ask adds questions for the operator.
@@ -87,7 +87,7 @@ func textsFor(lines []string, texts []i18n.Text) []i18n.Text {
 }
 
 // RemoteMember is a member on another host, known only from this host's files.
-type Stranger struct {
+type RemoteMember struct {
 	Name     string   `json:"name"`
 	PeerURLs []string `json:"peerURLs"`
 	// Host is the name of its host in /etc/hosts, if there is one.
@@ -106,7 +106,7 @@ type FoundMember struct {
 }
 
 // ErrNoMembers is returned by Discover if it finds no member.
-var ErrNothing = i18n.Errorf("no etcd member was found on this host")
+var ErrNoMembers = i18n.Errorf("no etcd member was found on this host")
 
 // member is a discovered member, before it is added to the configuration.
 type member struct {
@@ -134,7 +134,7 @@ type discovery struct {
 	members   []*member
 	foreign   []process // etcd in containers
 	kube      kubeHost
-	elsewhere []Stranger
+	elsewhere []RemoteMember
 	questions []i18n.Text
 	warnings  []i18n.Text
 }
@@ -213,7 +213,7 @@ func (d *discovery) inspect(ctx context.Context) error {
 		if wal != "" {
 			wal = filepath.Join(m.root, wal)
 		}
-		disk, err := datadir.Glance(ctx, filepath.Join(m.root, m.dataDir), wal)
+		disk, err := datadir.QuickInspect(ctx, filepath.Join(m.root, m.dataDir), wal)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}

@@ -202,7 +202,7 @@ func TestDiscoverReadsRunningMembersAndThenTheirDisks(t *testing.T) {
 	}
 }
 
-func TestDiscoverTellsEmbeddedEtcdFromProgramsWithItsFlags(t *testing.T) {
+func TestDiscoverRecognizesEmbeddedEtcd(t *testing.T) {
 	dir, procs, ports := t.TempDir(), newTable(t), freePorts(t, 4)
 	flags := func(data, client, peer string) []string {
 		return []string{"--name", data, "--data-dir", filepath.Join(dir, data), "--listen-client-urls", "http://127.0.0.1:" + client,
@@ -267,9 +267,9 @@ ExecStart=/usr/bin/etcd --name never --data-dir %s/never --initial-advertise-pee
 	}
 }
 
-func TestDiscoverSaysThatThereIsNothing(t *testing.T) {
+func TestDiscoverWithoutMembers(t *testing.T) {
 	o := Options{Root: t.TempDir(), Proc: newTable(t).path}
-	if _, err := Discover(t.Context(), o); !errors.Is(err, ErrNothing) {
+	if _, err := Discover(t.Context(), o); !errors.Is(err, ErrNoMembers) {
 		t.Errorf("error %v, want ErrNothing", err)
 	}
 	o.DataDirs = []string{t.TempDir()}

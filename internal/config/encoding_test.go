@@ -9,7 +9,7 @@ import (
 const plainFile = "cluster: t\nhosts:\n  - name: box\n    via: local\nmembers:\n  - name: m1\n    host: box\n    dataDir: /d\n    clientURLs: ['http://127.0.0.1:1']\n    peerURLs: ['http://127.0.0.1:2']\n    run: {systemd: etcd}\n"
 
 // Invisible and look-alike characters are reported by name and position.
-func TestStrangeLetters(t *testing.T) {
+func TestParseReportsInvalidCharacters(t *testing.T) {
 	if _, err := Parse("f", []byte(plainFile)); err != nil {
 		t.Fatal(err)
 	}

@@ -125,7 +125,7 @@ func TestDiscoverKubeadmFromFilesAlone(t *testing.T) {
 }
 
 // Two control plane hosts respond, the third is down, and a worker has no member.
-func TestMergeWritesADeadMachineLikeItsSiblings(t *testing.T) {
+func TestMergeGuessesUnreachableHost(t *testing.T) {
 	surveyed := func(name, ip string) Surveyed {
 		root := unpack(t, strings.NewReplacer("--name=cp-1", "--name="+name, "10.0.0.1:2379", ip+":2379", "urls=https://10.0.0.1:2380", "urls=https://"+ip+":2380",
 			"advertise-address=10.0.0.1", "advertise-address="+ip, `"--hostname-override=Node-1"`, `""`).Replace(kubeadmRoot))
@@ -140,12 +140,12 @@ func TestMergeWritesADeadMachineLikeItsSiblings(t *testing.T) {
 	worker := Surveyed{Host: cluster.Host{Via: cluster.ViaSSH, Address: "ops@10.0.0.9"}, Found: Found{Config: cluster.Config{
 		Hosts: []cluster.Host{{Name: "w", StateDir: cluster.DefaultStateDir}}, Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{{Host: "w"}}}}}}
 	list := []Surveyed{surveyed("cp-1", "10.0.0.1"), surveyed("cp-2", "10.0.0.2"), worker}
-	next := Elsewhere(list)
+	next := Unsurveyed(list)
 	if len(next) != 1 || next[0].Address != "ops@10.0.0.3:2222" || !next[0].Sudo {
 		t.Fatalf("got unsurveyed hosts %+v, want ops@10.0.0.3:2222 with sudo", next)
 	}
 	list = append(list, Surveyed{Host: next[0], Err: errors.New("no route to host")})
-	if again := Elsewhere(list); len(again) > 0 {
+	if again := Unsurveyed(list); len(again) > 0 {
 		t.Fatalf("got unsurveyed hosts %+v, want none after a failed attempt", again)
 	}
 	found, err := Merge(list, "")
@@ -203,7 +203,7 @@ func checkCorrect(t *testing.T, cfg cluster.Config, surveyed func(name, ip strin
 }
 
 // kubespray names the client certificates after each host, and a worker has none.
-func TestClientFilesOfEachHost(t *testing.T) {
+func TestMergeKeepsPerHostClientFiles(t *testing.T) {
 	own := func(name string) Surveyed {
 		u := "https://" + name + ":238"
 		return Surveyed{Host: cluster.Host{Via: cluster.ViaSSH, Address: name}, Found: Found{
@@ -243,7 +243,7 @@ kind: KubeletConfiguration
 }
 
 // Manifests are read only from the directory that a kubelet configuration drop-in specifies.
-func TestManifestsWhereTheKubeletLooks(t *testing.T) {
+func TestDiscoverFollowsStaticPodPath(t *testing.T) {
 	root := unpack(t, strings.ReplaceAll(kubeadmRoot, "-- etc/kubernetes/manifests", "-- srv/pods")+`
 -- etc/sysconfig/kubelet --
 KUBELET_EXTRA_ARGS=--config-dir=/etc/kubernetes/kubelet.conf.d

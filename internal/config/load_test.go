@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-func TestLoadNamesEveryProblemWithItsLine(t *testing.T) {
+func TestLoadReportsEveryProblemWithItsLine(t *testing.T) {
 	files, err := filepath.Glob("testdata/bad/*.txtar")
 	if err != nil || len(files) == 0 {
 		t.Fatal("no cases", err)
@@ -105,7 +105,7 @@ func full() cluster.Config {
 	}
 }
 
-func TestWhatSaveWritesLoadReadsBack(t *testing.T) {
+func TestSaveLoadRoundTrip(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "etc", "salvor.yaml")
 	if _, err := Save(path, full(), SaveOptions{Notes: []string{"etcd-9 is elsewhere: a note so long that it has to be broken into two lines of comment"}}); err != nil {
 		t.Fatal(err)
@@ -164,7 +164,7 @@ func TestSaveNeverLosesAFile(t *testing.T) {
 	}
 }
 
-func TestFindTriesThePlacesInOrder(t *testing.T) {
+func TestFindSearchOrder(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	t.Setenv("SALVOR_CONFIG", "")
@@ -191,7 +191,7 @@ func TestValidateAcceptsAFullConfiguration(t *testing.T) {
 
 // A path that is not UTF-8 is rejected before its data could be considered lost. The error includes a
 // working command that creates a symlink to it.
-func TestPathsThatJSONCannotName(t *testing.T) {
+func TestNonUTF8PathSuggestsSymlink(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "donn\xe9es 100% 'x'")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Skip("this file system takes no such names: " + err.Error())

@@ -10,7 +10,7 @@ import (
 
 // Discovery finds the member however the manifest passes etcd its settings, and warns if the data
 // dir is not mounted from the host.
-func TestStaticPodsOfManyForms(t *testing.T) {
+func TestDiscoverStaticPodVariants(t *testing.T) {
 	const (
 		urls = "--name=a --listen-client-urls=http://127.0.0.1:7000 --initial-advertise-peer-urls=http://127.0.0.1:7001"
 		rest = "\n    volumeMounts:\n    - {mountPath: /data, name: d}\n    - {mountPath: /etc/etcd, name: c}\n  volumes:\n  - {name: d, hostPath: {path: /srv/etcd}}\n  - {name: c, hostPath: {path: /etc/etcd-a}}\n"

@@ -33,7 +33,7 @@ func Merge(list []Surveyed, name string) (Found, error) {
 		return Found{}, i18n.Errorf("discover: none of the %d hosts could be reached", len(list))
 	}
 	if len(m.out.Config.Members) == 0 {
-		return Found{}, i18n.Errorf("discover: %w: none of the hosts that responded runs one; specify the etcd hosts with --host", ErrNothing)
+		return Found{}, i18n.Errorf("discover: %w: none of the hosts that responded runs one; specify the etcd hosts with --host", ErrNoMembers)
 	}
 	m.clients()
 	m.addAbsent(list)
@@ -48,7 +48,7 @@ type merger struct {
 	out Found
 	// own holds the client TLS files that were found on each host.
 	own    []cluster.TLS
-	remote []Stranger
+	remote []RemoteMember
 }
 
 // add merges one host's result, under the name that the host reported.
@@ -162,7 +162,7 @@ func orUnnamed(name string) i18n.Text {
 
 // assume adds a member whose host is unreachable, by adapting the first member's settings.
 // Installers set up all hosts in the same way.
-func (m *merger) assume(s Surveyed, who Stranger) {
+func (m *merger) assume(s Surveyed, who RemoteMember) {
 	cfg := &m.out.Config
 	like := cfg.Members[0]
 	from, to := peerHost(like.PeerURLs), peerHost(who.PeerURLs)
@@ -231,7 +231,7 @@ func peerHost(urls []string) string {
 
 // Unsurveyed returns the hosts that the results refer to but that have not been surveyed yet. Each
 // inherits the connection settings of the host that referred to it.
-func Elsewhere(list []Surveyed) []cluster.Host {
+func Unsurveyed(list []Surveyed) []cluster.Host {
 	asked := map[string]bool{}
 	for _, s := range list {
 		asked[hostOf(s.Host.Address)] = true

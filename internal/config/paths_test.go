@@ -7,7 +7,7 @@ import (
 )
 
 // Trailing and doubled slashes are removed from paths, but not from the arguments of a command.
-func TestSlashesTooMany(t *testing.T) {
+func TestParseCleansPaths(t *testing.T) {
 	cfg, err := Parse("salvor.yaml", []byte(`cluster: c
 hosts: [{name: a, via: local, stateDir: /srv//salvor/}]
 members:

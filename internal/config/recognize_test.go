@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestRecogniseCommandLines(t *testing.T) {
+func TestRecognizeCommandLines(t *testing.T) {
 	for line, want := range map[string]confidence{
 		"/usr/bin/etcd":                     surelyEtcd,
 		"etcd --name a":                     surelyEtcd,
@@ -33,7 +33,7 @@ func TestRecogniseCommandLines(t *testing.T) {
 	}
 }
 
-func TestSettingsFollowEtcdsOrder(t *testing.T) {
+func TestSettingsPrecedence(t *testing.T) {
 	file := func(string) ([]byte, error) {
 		return []byte("name: from-file\nlisten-client-urls: https://0.0.0.0:1,http://[::]:2\nclient-transport-security:\n  cert-file: c\n  client-cert-auth: true\n"), nil
 	}
@@ -66,7 +66,7 @@ func TestSettingsFollowEtcdsOrder(t *testing.T) {
 	}
 }
 
-func TestSecretsAndDangersStayOut(t *testing.T) {
+func TestSecretsAndForceNewClusterAreDropped(t *testing.T) {
 	env, left := neededEnv([]string{
 		"PATH=/bin", "HOME=/root", "ETCD_NAME=a", "ETCD_INITIAL_CLUSTER_TOKEN=t", "ETCD_DISCOVERY_PASSWORD=p", "ETCD_FORCE_NEW_CLUSTER=true",
 		"ETCD_DISCOVERY_ENDPOINTS=https://u:p@h:1", "GOMEMLIMIT=1GiB", "AWS_SECRET_ACCESS_KEY=s", "ETCD_EMPTY=",
@@ -86,7 +86,7 @@ func TestSecretsAndDangersStayOut(t *testing.T) {
 	}
 }
 
-func TestControlGroupsNameTheService(t *testing.T) {
+func TestUnitOfCgroup(t *testing.T) {
 	for group, want := range map[string]string{
 		"0::/system.slice/etcd.service\n": "etcd.service",
 		"9:memory:/other.service\n1:name=systemd:/system.slice/system-etcd.slice/etcd@a.service\n": "etcd@a.service",

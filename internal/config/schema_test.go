@@ -51,7 +51,7 @@ func (s *schema) resolve(t *testing.T, n *schema) *schema {
 	return n
 }
 
-func TestTheSchemaKnowsExactlyTheFieldsOfTheConfiguration(t *testing.T) {
+func TestSchemaMatchesConfigFields(t *testing.T) {
 	s := readSchema(t)
 	var walk func(n *schema, typ reflect.Type, path string)
 	walk = func(n *schema, typ reflect.Type, path string) {
@@ -125,7 +125,7 @@ func TestTheSchemaKnowsExactlyTheFieldsOfTheConfiguration(t *testing.T) {
 	walk(s, reflect.TypeFor[cluster.Config](), "")
 }
 
-func TestTheSchemasPatternsAgreeWithValidate(t *testing.T) {
+func TestSchemaPatternsMatchValidate(t *testing.T) {
 	s := readSchema(t)
 	for _, c := range []struct {
 		def  string
@@ -165,7 +165,7 @@ func TestTheSchemasPatternsAgreeWithValidate(t *testing.T) {
 	}
 }
 
-func TestTheDocumentNamesEveryFieldAndItsExamplesLoad(t *testing.T) {
+func TestDocsCoverEveryFieldAndExamplesLoad(t *testing.T) {
 	text := read(t, "../../docs/CONFIG.md")
 	var paths func(typ reflect.Type, at string)
 	paths = func(typ reflect.Type, at string) {

@@ -31,7 +31,7 @@ type unit struct {
 // units reads all services below root.
 func units(root, hostname string) (map[string]unit, error) {
 	files, enabled := map[string]string{}, map[string]bool{}
-	for _, dir := range node.UnitFolders() {
+	for _, dir := range node.UnitDirs() {
 		entries, err := os.ReadDir(filepath.Join(root, dir))
 		if os.IsNotExist(err) {
 			continue

@@ -99,7 +99,7 @@ func kubesprayPKI(t *testing.T, root string, until time.Time) {
 	}
 }
 
-func TestDiscoverReadsAKubesprayMachineThatIsDown(t *testing.T) {
+func TestDiscoverStoppedKubesprayHost(t *testing.T) {
 	root := unpack(t, kubespray)
 	kubesprayPKI(t, root, time.Now().Add(time.Hour))
 	found, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path, StateDir: "/var/lib/salvor"})
@@ -130,7 +130,7 @@ func TestDiscoverReadsAKubesprayMachineThatIsDown(t *testing.T) {
 	}
 }
 
-func TestDiscoverReadsUnitsOfManyForms(t *testing.T) {
+func TestDiscoverUnitVariants(t *testing.T) {
 	const name = "the-member"
 	for _, c := range []struct{ what, root, unit string }{
 		{"flags, continued lines and specifiers", `
@@ -196,7 +196,7 @@ initial-advertise-peer-urls: http://127.0.0.1:7001
 	}
 }
 
-func TestDiscoverRefusesOtherLayoutsByName(t *testing.T) {
+func TestDiscoverRejectsUnsupportedLayouts(t *testing.T) {
 	for _, c := range []struct{ what, root, want string }{
 		{"k3s", "-- var/lib/rancher/k3s/server/db/etcd/name --\nx\n", "k3s with embedded etcd"},
 		{"rke2", "-- var/lib/rancher/rke2/server/db/etcd/name --\nx\n", "RKE2"},
@@ -238,7 +238,7 @@ ExecStart=/usr/bin/etcd --data-dir /var/lib/etcd
 	}
 }
 
-func TestAnExpiredClientCertificateIsNamedAndAForeignOneIsNot(t *testing.T) {
+func TestDiscoverUsesExpiredButNotForeignCertificate(t *testing.T) {
 	root := unpack(t, kubespray)
 	kubesprayPKI(t, root, time.Now().Add(-time.Hour))
 	found, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path})
@@ -280,7 +280,7 @@ func entry(t *testing.T, procs, pid, group, mounts string, argv ...string) {
 	}
 }
 
-func TestARunningUnitIsAUnitAndAContainerIsRefused(t *testing.T) {
+func TestDiscoverRunningUnitAndContainer(t *testing.T) {
 	root := unpack(t, `
 -- etc/systemd/system/etcd.service --
 [Service]
@@ -312,7 +312,7 @@ exec etcd "$@"
 	}
 }
 
-func TestOfAProcessAndItsStarterTheUserOfTheFilesCounts(t *testing.T) {
+func TestDiscoverIgnoresLaunchers(t *testing.T) {
 	procs := t.TempDir()
 	entry(t, procs, "self", "0::/", "mnt:[1]", "/salvor")
 	for _, pid := range []string{"80", "81", "82"} {

@@ -9,7 +9,7 @@ import (
 
 // A path that is not UTF-8 would be mangled on its way to a host, and refer to a file that does not
 // exist.
-func TestEveryPathHasToBeUTF8(t *testing.T) {
+func TestPathsMustBeUTF8(t *testing.T) {
 	const path = "/srv/donn\xe9es/etcd.yaml"
 	for name, x := range map[string]struct {
 		cfg    cluster.Config

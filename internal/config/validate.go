@@ -78,9 +78,9 @@ func (j *validator) hosts() {
 			j.absolute(at(path, "stateDir"), h.StateDir)
 		}
 		// All local and child hosts share one file system.
-		state := machineOf(h) + filepath.Clean(h.State())
+		state := machineOf(h) + filepath.Clean(h.StatePath())
 		if other, taken := states[state]; taken {
-			j.add(at(path, "stateDir"), "host %s already uses %s for its lock and cases: hosts that share a file system need separate state directories", other, filepath.Clean(h.State()))
+			j.add(at(path, "stateDir"), "host %s already uses %s for its lock and cases: hosts that share a file system need separate state directories", other, filepath.Clean(h.StatePath()))
 		}
 		states[state] = h.Name
 	}

@@ -68,8 +68,8 @@ func (j *validator) directories() {
 		}
 	}
 	for i, h := range j.cfg.Hosts {
-		if filepath.IsAbs(h.State()) {
-			all = append(all, directory{[]any{"hosts", i, "stateDir"}, machineOf(h), filepath.Clean(h.State()), i18n.Textf("the state directory of host %s", h.Name)})
+		if filepath.IsAbs(h.StatePath()) {
+			all = append(all, directory{[]any{"hosts", i, "stateDir"}, machineOf(h), filepath.Clean(h.StatePath()), i18n.Textf("the state directory of host %s", h.Name)})
 		}
 	}
 	for i, a := range all {

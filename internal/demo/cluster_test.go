@@ -37,7 +37,7 @@ func startEmptyCluster(t *testing.T) *Cluster {
 
 // Writes that are lost without the writer's knowledge must each be counted once, and a watch must be
 // notified of a compaction.
-func TestBooksOfALivingCluster(t *testing.T) {
+func TestLedgerDetectsLostWrites(t *testing.T) {
 	c := startEmptyCluster(t)
 	w, err := c.StartWriter(testContext(t))
 	if err != nil {
@@ -134,7 +134,7 @@ func checkCompacted(t *testing.T, c *Cluster, client *clientv3.Client) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a := watch.Account(); a.Outcome != WatchSilent {
+	if a := watch.Stats(); a.Outcome != WatchSilent {
 		t.Errorf("before anything happened: %+v", a)
 	}
 	watch.Stop()
@@ -152,12 +152,12 @@ func checkCompacted(t *testing.T, c *Cluster, client *clientv3.Client) {
 	watch.done = make(chan struct{})
 	ctx := wait.Context(t)
 	watch.run(ctx) // resume the same watch after the compaction
-	if a := watch.Account(); a.Outcome != WatchCompacted || a.CompactRevision != revision {
+	if a := watch.Stats(); a.Outcome != WatchCompacted || a.CompactRevision != revision {
 		t.Errorf("after the compaction at %d: %+v", revision, a)
 	}
 }
 
-func TestMembersEndWithTheDemoAndAreFoundWhoeverStartedThem(t *testing.T) {
+func TestMembersAreFoundAndExitWithDemo(t *testing.T) {
 	c := startEmptyCluster(t)
 	m, _ := c.Config().Member("m2")
 	if err := c.Kill("m2"); err != nil {
@@ -219,7 +219,7 @@ func TestKillFreesThePorts(t *testing.T) {
 	}
 }
 
-func TestRunMemberRefusesWhatItCannotRun(t *testing.T) {
+func TestRunMemberRejectsInvalidArguments(t *testing.T) {
 	missing := filepath.Join(t.TempDir(), "none.json")
 	for want, args := range map[string][]string{
 		"--config-file is required": {"--guard", "x"},
@@ -233,7 +233,7 @@ func TestRunMemberRefusesWhatItCannotRun(t *testing.T) {
 	}
 }
 
-func TestLayOutRefusesWhatIsInUse(t *testing.T) {
+func TestNewClusterRejectsDirectoryInUse(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "demo")
 	c, err := NewCluster(dir, []string{"x"})
 	if err != nil {

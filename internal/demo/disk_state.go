@@ -17,7 +17,7 @@ import (
 
 // DiskState is what a failure scenario checks in a stopped member's files. It is read independently
 // of Salvor's own, more thorough reader, so that a bug in that reader shows up as a disagreement.
-type AtRest struct {
+type DiskState struct {
 	// Revision and ConsistentIndex come from the db file.
 	Revision        int64
 	ConsistentIndex uint64
@@ -26,7 +26,7 @@ type AtRest struct {
 }
 
 // ReadDiskState reads the files of a stopped member, which must be undamaged.
-func (c *Cluster) AtRest(name string) (AtRest, error) {
+func (c *Cluster) ReadDiskState(name string) (DiskState, error) {
 	a, err := readDBState(c.dbPath(name))
 	if err != nil {
 		return a, err
@@ -54,8 +54,8 @@ func (c *Cluster) walDir(name string) string { return filepath.Join(c.DataDir(na
 // readDBState reads the last revision and the consistent index of a db file or
 // snapshot; the layout is that of etcd's server/storage/mvcc and
 // server/storage/schema.
-func readDBState(path string) (AtRest, error) {
-	var a AtRest
+func readDBState(path string) (DiskState, error) {
+	var a DiskState
 	err := readDB(path, func(tx *bolt.Tx) error {
 		keys, meta := tx.Bucket([]byte("key")), tx.Bucket([]byte("meta"))
 		if keys == nil || meta == nil {

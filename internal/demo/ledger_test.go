@@ -47,7 +47,7 @@ func lost(key, sha string, count int) line {
 }
 func tryAndAck(key, sha string, rev int64) []line { return []line{try(key, sha), ack(key, sha, rev)} }
 
-func TestLedgerJudgesEachKeyByItsLastAcknowledgedState(t *testing.T) {
+func TestLedgerComparesWithLastAcknowledgedState(t *testing.T) {
 	var lines []line
 	for i, sha := range []string{"1", "2", "3"} {
 		lines = append(lines, tryAndAck("k", sha, int64(10+i))...)
@@ -79,7 +79,7 @@ func TestLedgerJudgesEachKeyByItsLastAcknowledgedState(t *testing.T) {
 	}
 }
 
-func TestLedgerCountsWhatTheWriterFoundLostOnlyOnce(t *testing.T) {
+func TestLedgerCountsEachLossOnce(t *testing.T) {
 	lines := append(tryAndAck("k", "1", 1), tryAndAck("k", "2", 2)...)
 	lines = append(lines, lost("k", "1", 1))
 	lines = append(lines, tryAndAck("k", "3", 3)...)
@@ -95,7 +95,7 @@ func TestLedgerCountsWhatTheWriterFoundLostOnlyOnce(t *testing.T) {
 	}
 }
 
-func TestLedgerPassesOverATornLineAndRefusesABrokenOne(t *testing.T) {
+func TestLedgerIgnoresTornLineAndRejectsCorruptLine(t *testing.T) {
 	path := writeLedger(t, tryAndAck("k", "1", 7)...)
 	whole, err := os.ReadFile(path)
 	if err != nil {
@@ -161,7 +161,7 @@ func TestPopulationIsDistinctAndDecodable(t *testing.T) {
 	}
 }
 
-func TestPodsOfThePopulationAreWholePods(t *testing.T) {
+func TestGeneratedPodsDecode(t *testing.T) {
 	codec, err := kube.NewCodec()
 	if err != nil {
 		t.Fatal(err)

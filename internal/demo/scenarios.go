@@ -10,7 +10,7 @@ import (
 )
 
 // Scenario is one way to break a running cluster.
-type Wreck struct {
+type Scenario struct {
 	// Name is the value of the demo's --scenario flag.
 	Name string
 	// Tune configures the members before they start. It is nil if etcd's defaults are used.
@@ -45,8 +45,8 @@ type Aftermath struct {
 }
 
 // Scenarios returns all scenarios, in the order in which the demo presents them.
-func Wrecks() []Wreck {
-	return []Wreck{
+func Scenarios() []Scenario {
+	return []Scenario{
 		{Name: "stopped", Do: stopped},
 		{Name: "member-lost", Do: memberLost},
 		{Name: "majority-lost", Tune: tuneMajorityLost, Do: majorityLost},
@@ -59,15 +59,15 @@ func Wrecks() []Wreck {
 }
 
 // FindScenario returns the scenario with the given name.
-func FindWreck(name string) (Wreck, error) {
+func FindScenario(name string) (Scenario, error) {
 	var names []string
-	for _, w := range Wrecks() {
+	for _, w := range Scenarios() {
 		if w.Name == name {
 			return w, nil
 		}
 		names = append(names, w.Name)
 	}
-	return Wreck{}, i18n.Errorf("unknown scenario %q: choose one of %q", name, names)
+	return Scenario{}, i18n.Errorf("unknown scenario %q: choose one of %q", name, names)
 }
 
 func (a *Aftermath) note(format string, args ...any) {

@@ -73,9 +73,9 @@ func (a *Aftermath) cutPower(ctx context.Context, c *Cluster, w *Writer) error {
 // checkPowerCut verifies that the highest db revision and the most up-to-date WAL are on different
 // members.
 func (a *Aftermath) checkPowerCut(c *Cluster) error {
-	at := map[string]AtRest{}
+	at := map[string]DiskState{}
 	for _, name := range Names() {
-		r, err := c.AtRest(name)
+		r, err := c.ReadDiskState(name)
 		if err != nil {
 			return err
 		}
@@ -86,7 +86,7 @@ func (a *Aftermath) checkPowerCut(c *Cluster) error {
 	if m1.Revision <= m2.Revision || m1.Revision <= m3.Revision {
 		return i18n.Errorf("m1's db should be the newest, but the revisions are %d, %d, %d", m1.Revision, m2.Revision, m3.Revision)
 	}
-	newer := func(x, y AtRest) bool {
+	newer := func(x, y DiskState) bool {
 		return x.LastTerm > y.LastTerm || (x.LastTerm == y.LastTerm && x.LastIndex > y.LastIndex)
 	}
 	if !newer(m3, m1) || newer(m2, m3) {

@@ -32,7 +32,7 @@ type run struct {
 // scenario.
 func runScenario(t *testing.T, template *Template, name string) run {
 	t.Helper()
-	w, err := FindWreck(name)
+	w, err := FindScenario(name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func (r run) serves(t *testing.T, name string) bool {
 }
 
 // Each scenario runs on a copy of one template, and must produce the failure that it describes.
-func TestIntegrationWrecks(t *testing.T) {
+func TestIntegrationScenarios(t *testing.T) {
 	began := time.Now()
 	template, err := NewTemplate(testContext(t), filepath.Join(t.TempDir(), "template"), selfCommand(t), 800, 2500)
 	if err != nil {
@@ -131,10 +131,10 @@ func TestIntegrationWrecks(t *testing.T) {
 		"stopped": checkStopped, "member-lost": checkMemberLost, "majority-lost": checkMajorityLost, "power-cut": checkPowerCutFiles,
 		"all-lost": checkAllLost, "no-space": checkNoSpace, "certs-expired": checkCertsExpired, "impostor": checkImpostor,
 	}
-	for _, w := range Wrecks() {
+	for _, w := range Scenarios() {
 		t.Run(w.Name, func(t *testing.T) { checks[w.Name](t, runScenario(t, template, w.Name)) })
 	}
-	if _, err := FindWreck("fire"); err == nil {
+	if _, err := FindScenario("fire"); err == nil {
 		t.Error("found a scenario that does not exist")
 	}
 }
@@ -153,7 +153,7 @@ func checkStopped(t *testing.T, r run) {
 		t.Fatal(err)
 	}
 	r.checkNoLoss(t)
-	if got := r.watch.Account(); got.Outcome != WatchContinued {
+	if got := r.watch.Stats(); got.Outcome != WatchContinued {
 		t.Errorf("watch = %+v, want it continued", got)
 	}
 }
@@ -181,7 +181,7 @@ func checkMajorityLost(t *testing.T, r run) {
 	if err := r.c.Kill("m1"); err != nil {
 		t.Fatal(err)
 	}
-	at, err := r.c.AtRest("m1")
+	at, err := r.c.ReadDiskState("m1")
 	if err != nil || at.ConsistentIndex >= at.LastIndex {
 		t.Errorf("m1's db is not behind its WAL: %+v, %v", at, err)
 	}
@@ -229,10 +229,10 @@ func checkPowerCutFiles(t *testing.T, r run) {
 	if len(r.after.Damaged) < 2 || r.after.Survivor != "m3" {
 		t.Fatalf("aftermath %+v", r.after)
 	}
-	if _, err := r.c.AtRest("m1"); err == nil {
+	if _, err := r.c.ReadDiskState("m1"); err == nil {
 		t.Error("m1's WAL was read without an error, want it damaged")
 	}
-	if _, err := r.c.AtRest("m3"); err != nil {
+	if _, err := r.c.ReadDiskState("m3"); err != nil {
 		t.Errorf("m3 is damaged: %v", err)
 	}
 	r.checkAllWritesInWAL(t, "m3")
@@ -263,11 +263,11 @@ func checkAllLost(t *testing.T, r run) {
 		t.Errorf("%d writes came after the snapshot, found %d lost, %d of them by the writer; %d mismatched", r.after.Newer, got.Lost, r.w.Stats().Lost, got.Mismatched)
 	}
 	for last := range wait.Attempts() {
-		if r.watch.Account().Outcome == WatchCompacted {
+		if r.watch.Stats().Outcome == WatchCompacted {
 			break
 		}
 		if last {
-			t.Fatalf("the old watch was not reported as compacted: %+v", r.watch.Account())
+			t.Fatalf("the old watch was not reported as compacted: %+v", r.watch.Stats())
 		}
 	}
 }
@@ -332,12 +332,12 @@ func checkCertsExpired(t *testing.T, r run) {
 	for _, m := range r.c.Config().Members {
 		for _, path := range []string{m.Certificates.Server, m.Certificates.Peer} {
 			got, err := pki.Read(path, "server")
-			if err != nil || pki.Judge(got[0], time.Now(), 0) != pki.Expired {
+			if err != nil || pki.ValidityAt(got[0], time.Now(), 0) != pki.Expired {
 				t.Errorf("%s: %+v, %v", path, got, err)
 			}
 		}
 		got, err := pki.Served(testContext(t), m.PeerURLs[0], "peer")
-		if err != nil || pki.Judge(got, time.Now(), 0) != pki.Expired {
+		if err != nil || pki.ValidityAt(got, time.Now(), 0) != pki.Expired {
 			t.Errorf("%s serves %+v, %v", m.PeerURLs[0], got, err)
 		}
 	}

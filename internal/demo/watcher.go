@@ -45,7 +45,7 @@ type Watcher struct {
 }
 
 // WatchStats summarizes what a Watcher has seen.
-type Watched struct {
+type WatchStats struct {
 	// Outcome is the outcome since the last Mark.
 	Outcome Watch
 	// Events counts all events, Revision is the last one's.
@@ -84,17 +84,17 @@ func (w *Watcher) Mark() {
 }
 
 // Stop ends the watch and returns its statistics.
-func (w *Watcher) Stop() Watched {
+func (w *Watcher) Stop() WatchStats {
 	w.stop()
 	<-w.done
-	return w.Account()
+	return w.Stats()
 }
 
 // Stats returns what the watcher has seen so far.
-func (w *Watcher) Account() Watched {
+func (w *Watcher) Stats() WatchStats {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	a := Watched{Outcome: WatchSilent, Events: w.events, Revision: w.next - 1, CompactRevision: w.compactRevision, Behind: w.behind, LastSeen: w.lastSeen}
+	a := WatchStats{Outcome: WatchSilent, Events: w.events, Revision: w.next - 1, CompactRevision: w.compactRevision, Behind: w.behind, LastSeen: w.lastSeen}
 	switch {
 	case w.compactRevision > 0:
 		a.Outcome = WatchCompacted

@@ -117,7 +117,7 @@ func TestWatchAndCompact(t *testing.T) {
 	if s, _, err := c.WatchFrom(ctx, 5); err != nil || s != etcd.WatchOpen {
 		t.Fatalf("before the compaction: got %s, %v; want an open watch", s, err)
 	}
-	if err := c.Readable(ctx, 5); err != nil {
+	if err := c.CheckRevision(ctx, 5); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Compact(ctx, 8); err != nil {
@@ -134,13 +134,13 @@ func TestWatchAndCompact(t *testing.T) {
 			t.Errorf("from %d: got %s, %v; want an open watch", rev, s, err)
 		}
 	}
-	if err := c.Readable(ctx, 5); !errors.Is(err, etcd.ErrCompacted) {
+	if err := c.CheckRevision(ctx, 5); !errors.Is(err, etcd.ErrCompacted) {
 		t.Errorf("read at 5: got %v, want ErrCompacted", err)
 	}
 	if _, err := c.Content(ctx, 5); !errors.Is(err, etcd.ErrCompacted) {
 		t.Errorf("content at 5: got %v, want ErrCompacted", err)
 	}
-	rev, err := c.PutSeen(ctx, "/salvor/canary/x", "tweet", time.Minute)
+	rev, err := c.PutAndWatch(ctx, "/salvor/canary/x", "tweet", time.Minute)
 	if err != nil || rev != 12 {
 		t.Errorf("got revision %d, %v; want 12", rev, err)
 	}

@@ -25,25 +25,25 @@ type Change struct {
 }
 
 // RevisionRange is the inclusive range of revisions that History read.
-type Reach struct {
+type RevisionRange struct {
 	From, To int64
 }
 
 // History calls fn for every write from revision since to the member's current revision,
 // oldest first. Compacted revisions are skipped. It needs no quorum. An error from fn stops
 // it and is returned unchanged.
-func (c *Client) History(ctx context.Context, since int64, fn func(Change) error) (Reach, error) {
+func (c *Client) History(ctx context.Context, since int64, fn func(Change) error) (RevisionRange, error) {
 	now, err := c.Status(ctx)
 	if err != nil {
-		return Reach{}, err
+		return RevisionRange{}, err
 	}
-	r := Reach{From: max(since, 1), To: now.Revision}
+	r := RevisionRange{From: max(since, 1), To: now.Revision}
 	for r.From <= r.To && r.To > 1 { // an empty store is at revision 1
 		// A revision that is itself the compaction point may have no event to wait for:
 		// its deletions are dropped, and a restore raises the revision without a write.
 		empty, err := c.compacted(ctx, r.To-1)
 		if err != nil || empty {
-			return Reach{From: r.To, To: r.To}, err
+			return RevisionRange{From: r.To, To: r.To}, err
 		}
 		compacted, err := c.replay(ctx, r, ordersProgress(now.Version), fn)
 		if err != nil || compacted == 0 {
@@ -59,7 +59,7 @@ func (c *Client) History(ctx context.Context, since int64, fn func(Change) error
 //
 // It watches all keys without a filter, so that the event of r.To marks the end. A revision that
 // a restore has raised has no event, so a progress notification ends it too, if useProgress is set.
-func (c *Client) replay(ctx context.Context, r Reach, useProgress bool, fn func(Change) error) (compacted int64, err error) {
+func (c *Client) replay(ctx context.Context, r RevisionRange, useProgress bool, fn func(Change) error) (compacted int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	what := i18n.Textf("read the history from revision %d", r.From)

@@ -18,7 +18,7 @@ var ErrLost = i18n.Errorf("the lease was lost")
 
 // Lease is an exclusive lock on a key, backed by an etcd lease. It expires if its holder dies or
 // stalls. The holder must call Fence immediately before any action that must not happen twice.
-type Turn struct {
+type Lease struct {
 	c       *Client
 	key     string
 	owner   string
@@ -33,7 +33,7 @@ type Turn struct {
 // AcquireLease acquires the lease on key, or returns ErrTaken with the name of its holder. The
 // lease is renewed until Release is called, and expires if this process stalls for ttl. It writes
 // one key to etcd and needs a quorum.
-func (c *Client) Take(ctx context.Context, key, owner string, ttl time.Duration) (*Turn, error) {
+func (c *Client) AcquireLease(ctx context.Context, key, owner string, ttl time.Duration) (*Lease, error) {
 	granted, err := c.c.Grant(ctx, int64(ttl/time.Second))
 	if err != nil {
 		return nil, wrapError(i18n.Textf("acquire the lease"), err)
@@ -53,7 +53,7 @@ func (c *Client) Take(ctx context.Context, key, owner string, ttl time.Duration)
 		}
 		return nil, i18n.Errorf("%w: %s", ErrTaken, holder)
 	}
-	t := &Turn{c: c, key: key, owner: owner, lease: granted.ID, created: r.Header.Revision, ttl: ttl, done: make(chan struct{})}
+	t := &Lease{c: c, key: key, owner: owner, lease: granted.ID, created: r.Header.Revision, ttl: ttl, done: make(chan struct{})}
 	renewCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	t.stop = stop
 	go t.keepAlive(renewCtx)
@@ -61,7 +61,7 @@ func (c *Client) Take(ctx context.Context, key, owner string, ttl time.Duration)
 }
 
 // keepAlive renews the lease until ctx is canceled.
-func (t *Turn) keepAlive(ctx context.Context) {
+func (t *Lease) keepAlive(ctx context.Context) {
 	defer close(t.done)
 	tick := time.NewTicker(t.ttl / 4)
 	defer tick.Stop()
@@ -79,7 +79,7 @@ func (t *Turn) keepAlive(ctx context.Context) {
 
 // Fence renews the lease and confirms that it is still held. It returns the time until which it is
 // safe to rely on that, or ErrLost.
-func (t *Turn) Fence(ctx context.Context) (time.Time, error) {
+func (t *Lease) Fence(ctx context.Context) (time.Time, error) {
 	begin := time.Now()
 	if _, err := t.c.c.KeepAliveOnce(ctx, t.lease); err != nil {
 		return time.Time{}, i18n.Errorf("%w: %w", ErrLost, wrapError(i18n.Textf("renew the lease"), err))
@@ -95,7 +95,7 @@ func (t *Turn) Fence(ctx context.Context) (time.Time, error) {
 }
 
 // Release gives up the lease, so that the next owner does not have to wait for it to expire.
-func (t *Turn) End(ctx context.Context) error {
+func (t *Lease) Release(ctx context.Context) error {
 	t.stop()
 	<-t.done
 	_, err := t.c.c.Revoke(ctx, t.lease)

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-func TestTurn(t *testing.T) {
+func TestLease(t *testing.T) {
 	t.Parallel()
 	n := startCluster(t, 1)[0]
 	dial := func() *etcd.Client {
@@ -25,20 +25,20 @@ func TestTurn(t *testing.T) {
 	// Only the second lease must expire. The others must outlast any pause of this process.
 	const key, ttl, long = "/salvor/turn", 4 * time.Second, wait.StallLimit
 	a, b := dial(), dial()
-	first, err := a.Take(t.Context(), key, "first", long)
+	first, err := a.AcquireLease(t.Context(), key, "first", long)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := b.Take(t.Context(), key, "second", ttl); !errors.Is(err, etcd.ErrTaken) || !strings.Contains(err.Error(), "first") {
+	if _, err := b.AcquireLease(t.Context(), key, "second", ttl); !errors.Is(err, etcd.ErrTaken) || !strings.Contains(err.Error(), "first") {
 		t.Fatalf("got %v, want ErrTaken with the holder's name", err)
 	}
 	if until, err := first.Fence(t.Context()); err != nil || time.Until(until) > long || time.Until(until) <= 0 {
 		t.Fatalf("Fence = %v, %v; want a future time within the TTL", until, err)
 	}
-	if err := first.End(t.Context()); err != nil {
+	if err := first.Release(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	second, err := b.Take(t.Context(), key, "second", ttl)
+	second, err := b.AcquireLease(t.Context(), key, "second", ttl)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,9 +54,9 @@ func TestTurn(t *testing.T) {
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
-	var third *etcd.Turn
+	var third *etcd.Lease
 	for last := range wait.Attempts() {
-		if third, err = a.Take(t.Context(), key, "third", long); err == nil {
+		if third, err = a.AcquireLease(t.Context(), key, "third", long); err == nil {
 			break
 		}
 		if !errors.Is(err, etcd.ErrTaken) || last {
@@ -66,7 +66,7 @@ func TestTurn(t *testing.T) {
 	if _, err := second.Fence(t.Context()); !errors.Is(err, etcd.ErrLost) {
 		t.Errorf("got %v, want ErrLost", err)
 	}
-	if err := third.End(t.Context()); err != nil {
+	if err := third.Release(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -160,7 +160,7 @@ func (c *Client) Linearizable(ctx context.Context) cluster.Known[bool] {
 		return cluster.Is(true)
 	case isEtcdError(err, rpctypes.ErrGRPCPermissionDenied):
 		// etcd checks permissions only after the quorum has responded.
-		return knownWithCause(true, err).For(cluster.ReasonLogin)
+		return knownWithCause(true, err).WithReason(cluster.ReasonLogin)
 	case isEtcdError(err, rpctypes.ErrGRPCNotSupportedForLearner), isEtcdError(err, rpctypes.ErrGRPCCorrupt), isAuthError(err):
 		return cluster.Unknown[bool]("%v", clientError{err})
 	}

@@ -23,7 +23,7 @@ func (c *Client) Compact(ctx context.Context, rev int64) error {
 
 // CheckRevision returns nil if rev can still be read, ErrCompacted if it cannot, and another error
 // if the check failed. It needs no quorum.
-func (c *Client) Readable(ctx context.Context, rev int64) error {
+func (c *Client) CheckRevision(ctx context.Context, rev int64) error {
 	_, err := c.c.Get(ctx, "/salvor/health", clientv3.WithRev(rev), clientv3.WithSerializable(), clientv3.WithCountOnly())
 	if isEtcdError(err, rpctypes.ErrGRPCCompacted) {
 		return i18n.Errorf("read at revision %d: %w", rev, ErrCompacted)

@@ -15,7 +15,7 @@ import (
 
 // TestReplaceMember removes a member from a cluster that has just started, so etcd rejects the
 // change at first, and adds a learner in its place.
-func TestReplace(t *testing.T) {
+func TestReplaceMember(t *testing.T) {
 	t.Parallel()
 	all, start := prepareMembers(t, 4)
 	var ms []cluster.Member

@@ -19,7 +19,7 @@ import (
 
 // TestFailureReasons checks that connection failures are classified regardless of the libraries'
 // wording. Salvor uses the reason to decide whether a member is hung.
-func TestReasons(t *testing.T) {
+func TestFailureReasons(t *testing.T) {
 	dir := t.TempDir()
 	ca := authority(t, dir, "ca")
 	other := authority(t, dir, "other")
@@ -126,7 +126,7 @@ func tlsListener(t *testing.T, ca issuer, wants bool) net.Listener {
 }
 
 // The server resets one connection and closes its port, as a member does when it crashes.
-func TestLiveAsksAgainAfterAReset(t *testing.T) {
+func TestLiveRetriesAfterAReset(t *testing.T) {
 	t.Parallel()
 	address := fmt.Sprint("127.0.0.1:", ports.Free(t))
 	l, err := net.Listen("tcp", address)

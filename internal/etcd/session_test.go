@@ -76,7 +76,7 @@ func TestPasswords(t *testing.T) {
 
 // TestLearnerWithPasswords checks that a learner, which rejects logins, reports its status with a
 // token from another member.
-func TestALearnerWithPasswords(t *testing.T) {
+func TestLearnerWithPasswords(t *testing.T) {
 	t.Parallel()
 	all, start := prepareMembers(t, 2)
 	members := []cluster.Member{all[0].Member, all[1].Member}

@@ -75,7 +75,7 @@ func errNoAnswer(ctx context.Context) error {
 
 // PutAndWatch writes a key that expires after ttl, waits for a watch on this member to deliver the
 // write, and returns its revision.
-func (c *Client) PutSeen(ctx context.Context, key, value string, ttl time.Duration) (int64, error) {
+func (c *Client) PutAndWatch(ctx context.Context, key, value string, ttl time.Duration) (int64, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	what := i18n.Textf("write and watch %s", key)

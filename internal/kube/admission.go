@@ -25,7 +25,7 @@ type Hook struct {
 }
 
 // HasObjectSelector reports whether an object selector may exempt some objects.
-func (h Hook) NarrowsObjects() bool { return narrows(h.objects) }
+func (h Hook) HasObjectSelector() bool { return narrows(h.objects) }
 
 func narrows(s *metav1.LabelSelector) bool {
 	return s != nil && len(s.MatchLabels)+len(s.MatchExpressions) > 0
@@ -33,10 +33,10 @@ func narrows(s *metav1.LabelSelector) bool {
 
 // MatchesNamespace reports whether the webhook applies to a namespace with these labels. An invalid
 // selector matches everything.
-func (h Hook) InNamespace(set map[string]string) bool { return selects(h.namespaces, set) }
+func (h Hook) MatchesNamespace(set map[string]string) bool { return selects(h.namespaces, set) }
 
 // MatchesObject is like MatchesNamespace, for an object's own labels.
-func (h Hook) OfObject(set map[string]string) bool { return selects(h.objects, set) }
+func (h Hook) MatchesObject(set map[string]string) bool { return selects(h.objects, set) }
 
 func selects(s *metav1.LabelSelector, set map[string]string) bool {
 	if !narrows(s) {

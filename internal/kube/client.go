@@ -219,7 +219,7 @@ const busyTries = 10
 func (c *Client) sendAs(ctx context.Context, method, path, accept, content string, body, out any) (http.Header, error) {
 	for try := 1; ; try++ {
 		header, err := c.sendOnce(ctx, method, path, accept, content, body, out)
-		if method == http.MethodGet || try == busyTries || !Answered(err, http.StatusTooManyRequests) {
+		if method == http.MethodGet || try == busyTries || !HasStatus(err, http.StatusTooManyRequests) {
 			return header, err
 		}
 		seconds, _ := strconv.Atoi(header.Get("Retry-After"))

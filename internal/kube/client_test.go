@@ -63,7 +63,7 @@ users: [{name: u, user: {client-certificate-data: %s, client-key: client.key}}]
 	return path, s.URL
 }
 
-func TestClientShowsItsCertificateAndReadsAnswers(t *testing.T) {
+func TestClientAuthenticatesAndDecodesResponses(t *testing.T) {
 	path, url := apiServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		who := "nobody"
 		if len(r.TLS.PeerCertificates) > 0 {
@@ -120,7 +120,7 @@ func TestClientShowsItsCertificateAndReadsAnswers(t *testing.T) {
 }
 
 // TestClientTrustsOnlyItsCA checks that no request is sent to a server with another CA.
-func TestClientTrustsOnlyItsAuthority(t *testing.T) {
+func TestClientTrustsOnlyItsCA(t *testing.T) {
 	path, _ := apiServer(t, http.NotFoundHandler())
 	_, other := apiServer(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("an untrusted server received a request") }))
 	c, err := Open(path, other)
@@ -136,7 +136,7 @@ func TestClientTrustsOnlyItsAuthority(t *testing.T) {
 	}
 }
 
-func TestKubeconfigsThatCannotBeUsed(t *testing.T) {
+func TestOpenRejectsUnusableKubeconfigs(t *testing.T) {
 	for text, want := range map[string]string{
 		"{}": "no valid current-context",
 		"current-context: x\ncontexts: [{name: x, context: {cluster: c, user: u}}]\nusers: [{name: u, user: {exec: {command: aws}}}]": "exec credential plugins",
@@ -154,7 +154,7 @@ func TestKubeconfigsThatCannotBeUsed(t *testing.T) {
 }
 
 // TestNamesFetchOnlyMetadata also checks that a truncated list is an error.
-func TestNamesAreAskedForAlone(t *testing.T) {
+func TestNamesFetchOnlyMetadata(t *testing.T) {
 	more := ""
 	path, url := apiServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !strings.HasPrefix(r.Header.Get("Accept"), "application/json;as=PartialObjectMetadataList") || r.URL.Query().Get("limit") != "1000" {
@@ -172,10 +172,10 @@ func TestNamesAreAskedForAlone(t *testing.T) {
 		t.Errorf("Namespaces = %v, %q, %v; want [default kube-system] and UID u", names, system, err)
 	}
 	more = "token"
-	if _, _, err := c.Namespaces(t.Context()); !errors.Is(err, ErrMany) {
+	if _, _, err := c.Namespaces(t.Context()); !errors.Is(err, ErrTooMany) {
 		t.Errorf("truncated list: got %v, want ErrTooMany", err)
 	}
-	if _, err := c.Definitions(t.Context()); !errors.Is(err, ErrMany) {
+	if _, err := c.CRDNames(t.Context()); !errors.Is(err, ErrTooMany) {
 		t.Errorf("truncated list: got %v, want ErrTooMany", err)
 	}
 }

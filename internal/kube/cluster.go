@@ -184,7 +184,7 @@ func (c *Client) MissingObjects(ctx context.Context, paths []string) ([]string, 
 
 // MissingKubeadmObjects returns the paths of the standard kubeadm objects that this cluster lacks.
 // The DNS Service may be named kube-dns or, with Kubespray, coredns.
-func (c *Client) MissingOfKubeadm(ctx context.Context) ([]string, error) {
+func (c *Client) MissingKubeadmObjects(ctx context.Context) ([]string, error) {
 	const core = "/api/v1/namespaces/kube-system/"
 	out, err := c.MissingObjects(ctx, []string{core + "configmaps/kubeadm-config", core + "configmaps/kubelet-config", "/api/v1/namespaces/kube-public/configmaps/cluster-info"})
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 
 // DecodeBrief is a faster [Decode] that allocates little, for scanning many objects. From a
 // protobuf value it reads only the kind, UID, owners, deletion flag and, if requested, the labels.
-func Glimpse(key string, value []byte, labels bool) (Object, error) {
+func DecodeBrief(key string, value []byte, labels bool) (Object, error) {
 	if !bytes.HasPrefix(value, []byte(prefixProtobuf)) {
 		return Decode(key, value)
 	}

@@ -37,7 +37,7 @@ func expectBriefMatchesFull(t *testing.T, value []byte) {
 	if err != nil {
 		return
 	}
-	o, err := Glimpse("/registry/pods/default/web", value, true)
+	o, err := DecodeBrief("/registry/pods/default/web", value, true)
 	if err != nil {
 		t.Fatalf("Decode succeeded, but DecodeBrief failed: %v", err)
 	}
@@ -46,17 +46,17 @@ func expectBriefMatchesFull(t *testing.T, value []byte) {
 	}
 }
 
-func TestGlimpse(t *testing.T) {
+func TestDecodeBrief(t *testing.T) {
 	b := storedTestPod(t)
 	expectBriefMatchesFull(t, b)
-	if o, err := Glimpse("/registry/pods/default/web", b, false); err != nil || o.Labels != nil || o.UID != "uid-1" || !o.Deleting || len(o.Owners) != 2 {
+	if o, err := DecodeBrief("/registry/pods/default/web", b, false); err != nil || o.Labels != nil || o.UID != "uid-1" || !o.Deleting || len(o.Owners) != 2 {
 		t.Errorf("got %+v, %v; want UID, deletion flag and owners, but no labels", o, err)
 	}
 	if node, runs, err := PodNode(b); err != nil || node != "node-1" || runs {
 		t.Errorf("PodNode = %s, %v, %v; want node-1 and false", node, runs, err)
 	}
 	for _, broken := range [][]byte{b[:len(b)/2], []byte(prefixProtobuf), []byte(prefixProtobuf + "\xff\xff")} {
-		if _, err := Glimpse("/registry/pods/default/web", broken, true); err == nil {
+		if _, err := DecodeBrief("/registry/pods/default/web", broken, true); err == nil {
 			t.Errorf("%q: got no error, want one", broken[:min(len(broken), 20)])
 		}
 	}
@@ -65,9 +65,9 @@ func TestGlimpse(t *testing.T) {
 func FuzzGlimpse(f *testing.F) {
 	f.Add(storedTestPod(f))
 	f.Fuzz(func(t *testing.T, value []byte) {
-		_, _ = Glimpse("/registry/pods/default/web", value, true)
+		_, _ = DecodeBrief("/registry/pods/default/web", value, true)
 		_, _, _ = PodNode(value)
-		_, _ = ReadDefinition(value)
+		_, _ = ReadCRD(value)
 		_, _ = APIServiceBackend(value)
 	})
 }

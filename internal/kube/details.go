@@ -45,7 +45,7 @@ func ConfigValue(value []byte, field string) (string, error) {
 // decode an API version from storage, or 0 if they still can. That happens long after they stop
 // serving it, if ever, because old versions stay in the storage codec (k8s.io/kubernetes
 // pkg/apis/*/install) and in k8s.io/api.
-func Removed(group, version string) int {
+func RemovedInMinor(group, version string) int {
 	switch group + "/" + version {
 	case "storagemigration.k8s.io/v1alpha1":
 		return 35

@@ -13,7 +13,7 @@ type Lease struct {
 	Renewed time.Time
 	// Host is the kubernetes.io/hostname label of an API server's identity Lease. It is empty for
 	// other Leases.
-	Machine string
+	Host string
 }
 
 // ReadLease reads a stored Lease.
@@ -24,7 +24,7 @@ func ReadLease(value []byte) (Lease, error) {
 	}
 	out := Lease{}
 	if l.Labels["apiserver.kubernetes.io/identity"] != "" {
-		out.Machine = l.Labels[corev1.LabelHostname]
+		out.Host = l.Labels[corev1.LabelHostname]
 	}
 	if l.Spec.HolderIdentity != nil {
 		out.Holder = *l.Spec.HolderIdentity

@@ -20,7 +20,7 @@ func ReadySlice(value []byte) (service string, ready bool, err error) {
 
 // ExternalAddress returns a stored Service's load balancer address ("pending" if it has none yet)
 // or its first external IP. It returns "" for other Services.
-func OutsideAddress(value []byte) (string, error) {
+func ExternalAddress(value []byte) (string, error) {
 	var s corev1.Service
 	if err := decodeTyped(value, &s); err != nil {
 		return "", err

@@ -37,7 +37,7 @@ func CronJobRuns(value []byte) (bool, error) {
 }
 
 // CanScale reports whether a stored HorizontalPodAutoscaler has more maximum than minimum replicas.
-func Scales(value []byte) (bool, error) {
+func CanScale(value []byte) (bool, error) {
 	var h autoscalingv2.HorizontalPodAutoscaler
 	if err := decodeTyped(value, &h); err != nil {
 		return false, err

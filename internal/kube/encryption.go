@@ -106,10 +106,10 @@ func (e Encryption) Digest() string {
 }
 
 // ErrKMSKey means that Salvor cannot decrypt a value because a KMS plugin holds its key.
-var ErrNoTrial = i18n.Errorf("the key is held by a KMS plugin")
+var ErrKMSKey = i18n.Errorf("the key is held by a KMS plugin")
 
 // CheckDecrypt returns nil if the stored value can be decrypted. It discards the plaintext.
-func (e Encryption) Open(key string, value []byte) error {
+func (e Encryption) CheckDecrypt(key string, value []byte) error {
 	_, err := e.Decrypt(key, value)
 	return err
 }
@@ -123,7 +123,7 @@ func (e Encryption) Decrypt(key string, value []byte) ([]byte, error) {
 		return nil, err
 	}
 	if o.Provider == "kms" {
-		return nil, ErrNoTrial
+		return nil, ErrKMSKey
 	}
 	parts := strings.SplitN(string(value), ":", 6)
 	body := []byte(parts[5])

@@ -71,7 +71,7 @@ func (c *Client) header() http.Header {
 
 // GetText fetches a response that is not JSON, such as a Pod's web page through the API server's
 // proxy. It does not follow redirects, so a Pod cannot send the client's credentials elsewhere.
-func (c *Client) Page(ctx context.Context, path string) (string, error) {
+func (c *Client) GetText(ctx context.Context, path string) (string, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url+path, nil)
 	if err != nil {
 		return "", err
@@ -92,7 +92,7 @@ func (c *Client) Page(ctx context.Context, path string) (string, error) {
 // List returns the objects in a collection, or nil if the API server does not serve it.
 func (c *Client) List(ctx context.Context, path string) ([]map[string]any, error) {
 	var l struct{ Items []map[string]any }
-	if _, err := c.Do(ctx, http.MethodGet, path, nil, &l); !Answered(err, http.StatusNotFound) {
+	if _, err := c.Do(ctx, http.MethodGet, path, nil, &l); !HasStatus(err, http.StatusNotFound) {
 		return l.Items, err
 	}
 	return nil, nil

@@ -42,7 +42,7 @@ func APIServiceBackend(value []byte) (Backend, error) {
 
 // CRD holds the fields of a CustomResourceDefinition that decide whether its objects can be read
 // after a restore.
-type Definition struct {
+type CRD struct {
 	Group, Kind string
 	// Converter is the Service of its conversion webhook.
 	Converter Backend
@@ -51,7 +51,7 @@ type Definition struct {
 }
 
 // ReadCRD decodes a stored CustomResourceDefinition.
-func ReadDefinition(value []byte) (Definition, error) {
+func ReadCRD(value []byte) (CRD, error) {
 	type client struct {
 		Service *Backend `json:"service"`
 	}
@@ -78,9 +78,9 @@ func ReadDefinition(value []byte) (Definition, error) {
 		} `json:"status"`
 	}
 	if err := fromJSON(value, &d); err != nil {
-		return Definition{}, err
+		return CRD{}, err
 	}
-	out := Definition{Group: d.Spec.Group, Kind: d.Spec.Names.Kind}
+	out := CRD{Group: d.Spec.Group, Kind: d.Spec.Names.Kind}
 	for _, c := range []client{d.Spec.Conversion.Webhook.ClientConfig, d.Spec.Conversion.ClientConfig} {
 		if d.Spec.Conversion.Strategy == "Webhook" && c.Service != nil {
 			out.Converter = *c.Service
@@ -100,7 +100,7 @@ func ReadDefinition(value []byte) (Definition, error) {
 
 // IsGitOps reports whether a resource path under Root belongs to a GitOps controller (Argo CD, Flux
 // or Fleet), which reconciles the cluster with an external source.
-func GitOps(resource string) bool {
+func IsGitOps(resource string) bool {
 	switch resource {
 	case "argoproj.io/applications", "argoproj.io/applicationsets", "kustomize.toolkit.fluxcd.io/kustomizations",
 		"helm.toolkit.fluxcd.io/helmreleases", "fleet.cattle.io/bundles", "fleet.cattle.io/gitrepos":

@@ -17,7 +17,7 @@ import (
 )
 
 // ProbeResult is the result of probing an API server, layer by layer.
-type Probed struct {
+type ProbeResult struct {
 	// TCP, TLS and HTTP report which layers worked. Err is the error from the first one that failed.
 	TCP, TLS, HTTP bool
 	Err            error
@@ -45,12 +45,12 @@ func (h Health) OK() bool { return h.Status == http.StatusOK }
 
 // Probe checks an API server's health. It sends no credentials and does not verify the server's
 // certificate, so it also works when certificates have expired. ctx limits the total time.
-func Probe(ctx context.Context, raw string) Probed {
+func Probe(ctx context.Context, raw string) ProbeResult {
 	e, err := endpoint.Parse(raw)
 	if err != nil || e.Network != "tcp" || !e.TLS {
-		return Probed{Err: i18n.Errorf("probe %q: not an https URL", raw)}
+		return ProbeResult{Err: i18n.Errorf("probe %q: not an https URL", raw)}
 	}
-	var p Probed
+	var p ProbeResult
 	client, err := p.connect(ctx, e.Address, e.Host)
 	if err != nil {
 		p.Err = err
@@ -62,7 +62,7 @@ func Probe(ctx context.Context, raw string) Probed {
 }
 
 // connect opens a TCP connection, performs the TLS handshake, and records which steps succeeded.
-func (p *Probed) connect(ctx context.Context, address, name string) (*tls.Conn, error) {
+func (p *ProbeResult) connect(ctx context.Context, address, name string) (*tls.Conn, error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
@@ -90,8 +90,8 @@ func (p *Probed) connect(ctx context.Context, address, name string) (*tls.Conn, 
 
 // queryHealth requests /livez and /readyz concurrently on separate connections, because each takes
 // two seconds or more when etcd is down. It then requests /version.
-func (p *Probed) queryHealth(ctx context.Context, conn *tls.Conn, address, name string) {
-	var second Probed
+func (p *ProbeResult) queryHealth(ctx context.Context, conn *tls.Conn, address, name string) {
+	var second ProbeResult
 	var ready *Health
 	var readyErr error
 	done := make(chan struct{})

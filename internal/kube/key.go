@@ -14,7 +14,7 @@ import (
 const Root = "/registry/"
 
 // ObjectKey is the parsed etcd key of an object.
-type Place struct {
+type ObjectKey struct {
 	// Resource is the key prefix relative to /registry, without namespace and name. Examples are "pods",
 	// "services/specs", "minions" and "example.com/widgets".
 	Resource string
@@ -24,7 +24,7 @@ type Place struct {
 }
 
 // String returns the etcd key.
-func (p Place) String() string {
+func (p ObjectKey) String() string {
 	if p.Namespace == "" {
 		return Root + p.Resource + "/" + p.Name
 	}
@@ -74,12 +74,12 @@ func (c *Codec) Key(obj runtime.Object) (string, error) {
 		return "", i18n.Errorf("build the key of %s %q in namespace %q: invalid name or namespace for this kind",
 			gvk.Kind, m.GetName(), m.GetNamespace())
 	}
-	return Place{Resource: path, Namespace: m.GetNamespace(), Name: m.GetName()}.String(), nil
+	return ObjectKey{Resource: path, Namespace: m.GetNamespace(), Name: m.GetName()}.String(), nil
 }
 
 // CustomKey returns the key of a custom resource. namespace is empty if it is cluster-scoped.
 func CustomKey(group, plural, namespace, name string) string {
-	return Place{Resource: group + "/" + plural, Namespace: namespace, Name: name}.String()
+	return ObjectKey{Resource: group + "/" + plural, Namespace: namespace, Name: name}.String()
 }
 
 // MasterLeaseKey returns the key of an API server's own endpoint record, which holds an Endpoints
@@ -90,10 +90,10 @@ func MasterLeaseKey(ip string) string { return Root + "masterleases/" + ip }
 // Split parses an etcd key. The key alone does not show whether a resource is namespaced, so two or
 // more segments after the resource are taken as namespace and name. It returns false for keys
 // outside /registry and for keys without a name.
-func Split(key string) (Place, bool) {
+func Split(key string) (ObjectKey, bool) {
 	rest, ok := strings.CutPrefix(key, Root)
 	if !ok {
-		return Place{}, false
+		return ObjectKey{}, false
 	}
 	parts := strings.Split(rest, "/")
 	n := 1
@@ -101,9 +101,9 @@ func Split(key string) (Place, bool) {
 		n = 2
 	}
 	if len(parts) <= n {
-		return Place{}, false
+		return ObjectKey{}, false
 	}
-	p := Place{Resource: strings.Join(parts[:n], "/")}
+	p := ObjectKey{Resource: strings.Join(parts[:n], "/")}
 	switch below := parts[n:]; len(below) {
 	case 1:
 		p.Name = below[0]

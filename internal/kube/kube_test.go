@@ -142,7 +142,7 @@ func TestCustomResourcesAreJSON(t *testing.T) {
 	}
 }
 
-func TestDecodeOfWhatIsNoPlainObject(t *testing.T) {
+func TestDecodeEncryptedAndInvalidValues(t *testing.T) {
 	for _, k := range []struct {
 		key, value string
 		want       Object
@@ -171,8 +171,8 @@ func TestDecodeOfWhatIsNoPlainObject(t *testing.T) {
 	}
 }
 
-func TestSplitAndKeysThatDoNotFit(t *testing.T) {
-	for key, want := range map[string]Place{
+func TestSplitAndInvalidKeys(t *testing.T) {
+	for key, want := range map[string]ObjectKey{
 		"/registry/masterleases/10.0.0.1":                         {Resource: "masterleases", Name: "10.0.0.1"},
 		"/registry/apiregistration.k8s.io/apiservices/v1.":        {Resource: "apiregistration.k8s.io/apiservices", Name: "v1."},
 		"/registry/services/specs/default/kubernetes":             {Resource: "services/specs", Namespace: "default", Name: "kubernetes"},
@@ -216,13 +216,13 @@ func FuzzDecode(f *testing.F) {
 
 // TestRemovedInMinor checks that a version counts as removed only when it has left the storage
 // codec, not when it is no longer served.
-func TestRemoved(t *testing.T) {
+func TestRemovedInMinor(t *testing.T) {
 	for version, want := range map[string]int{
 		"autoscaling/v2beta1": 36, "autoscaling/v2beta2": 36, "scheduling.k8s.io/v1alpha1": 36,
 		"extensions/v1beta1": 0, "policy/v1beta1": 0, "storage.k8s.io/v1beta1": 0, "networking.k8s.io/v1beta1": 0, "apps/v1": 0,
 	} {
 		group, v, _ := strings.Cut(version, "/")
-		if got := Removed(group, v); got != want {
+		if got := RemovedInMinor(group, v); got != want {
 			t.Errorf("%s: %d, want %d", version, got, want)
 		}
 	}

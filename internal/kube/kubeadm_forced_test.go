@@ -2,7 +2,7 @@ package kube
 
 import "testing"
 
-func TestForceNewClusterIsFoundInEveryFormOfKubeadms(t *testing.T) {
+func TestForcesNewCluster(t *testing.T) {
 	for text, want := range map[string]bool{
 		`etcd: {local: {extraArgs: {force-new-cluster: "true"}}}`:                  true,
 		`etcd: {local: {extraArgs: [{name: force-new-cluster, value: "true"}]}}`:   true,

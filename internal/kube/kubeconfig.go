@@ -180,7 +180,7 @@ func Server(path string) (string, error) {
 }
 
 // TrustedCAs returns the CA certificates of a kubeconfig's current context, in PEM.
-func Trusted(path string) ([]byte, error) {
+func TrustedCAs(path string) ([]byte, error) {
 	c, err := Open(path, "")
 	if err != nil {
 		return nil, err

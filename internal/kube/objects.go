@@ -15,7 +15,7 @@ import (
 )
 
 // ErrTooMany means that a collection has more objects than the client lists in one request.
-var ErrMany = i18n.Errorf("too many objects to list")
+var ErrTooMany = i18n.Errorf("too many objects to list")
 
 // listLimit is the maximum number of objects that one list request returns.
 const listLimit = 1000
@@ -36,7 +36,7 @@ func (c *Client) list(ctx context.Context, path string) ([]json.RawMessage, erro
 		return nil, err
 	}
 	if l.Metadata.Continue != "" {
-		return nil, ErrMany
+		return nil, ErrTooMany
 	}
 	return l.Items, nil
 }
@@ -57,7 +57,7 @@ func (c *Client) listMetadata(ctx context.Context, path string) ([]objectMeta, e
 		return nil, err
 	}
 	if l.Metadata.Continue != "" {
-		return nil, ErrMany
+		return nil, ErrTooMany
 	}
 	out := []objectMeta{}
 	for _, o := range l.Items {
@@ -82,7 +82,7 @@ func (c *Client) Namespaces(ctx context.Context) (names []string, system string,
 
 // CRDNames returns the sorted names of all CRDs, including those being deleted. It returns
 // ErrTooMany if there are more than 1000.
-func (c *Client) Definitions(ctx context.Context) ([]string, error) {
+func (c *Client) CRDNames(ctx context.Context) ([]string, error) {
 	all, err := c.listMetadata(ctx, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions")
 	names := []string{}
 	for _, o := range all {

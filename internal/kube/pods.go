@@ -17,7 +17,7 @@ type Pod struct {
 	Namespace, Name, Node string
 	// Ready is the Ready condition, which Services and controllers use. ContainersReady is the
 	// kubelet's own view: all containers are ready and all readiness gates are satisfied.
-	Ready, Well bool
+	Ready, ContainersReady bool
 	// Changed is the last transition time of the Ready condition.
 	Changed time.Time
 	// Why is the most specific reason that the Pod reports for not being ready.
@@ -43,9 +43,9 @@ func podOf(o *corev1.Pod) (p Pod, ok bool) {
 			}
 		}
 	}
-	p.Well = is[corev1.ContainersReady]
+	p.ContainersReady = is[corev1.ContainersReady]
 	for _, g := range o.Spec.ReadinessGates {
-		p.Well = p.Well && is[g.ConditionType]
+		p.ContainersReady = p.ContainersReady && is[g.ConditionType]
 	}
 	for _, s := range o.Status.ContainerStatuses {
 		if w := s.State.Waiting; w != nil && w.Reason != "" {

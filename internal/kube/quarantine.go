@@ -14,7 +14,7 @@ import (
 const QuarantineSince = "salvor-quarantine/since"
 
 // QuarantinedSince returns when a quarantine created or changed an object.
-func HeldSince(o map[string]any) time.Time {
+func QuarantinedSince(o map[string]any) time.Time {
 	m, _ := o["metadata"].(map[string]any)
 	notes, _ := m["annotations"].(map[string]any)
 	since, _ := cmp.Or(notes[QuarantineSince], m["creationTimestamp"]).(string)
@@ -29,12 +29,12 @@ func (c *Client) LongQuarantine(ctx context.Context) ([]string, error) {
 	for _, at := range []string{admission + "validatingadmissionpolicybindings", admission + "validatingwebhookconfigurations",
 		admission + "mutatingwebhookconfigurations", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"} {
 		all, err := c.Metadata(ctx, at+"?resourceVersion=0&labelSelector=salvor-quarantine")
-		if err != nil && !Answered(err, http.StatusNotFound) {
+		if err != nil && !HasStatus(err, http.StatusNotFound) {
 			return nil, err
 		}
 		for _, o := range all {
 			m, _ := o["metadata"].(map[string]any)
-			if labels, _ := m["labels"].(map[string]any); time.Since(HeldSince(o)) > time.Hour {
+			if labels, _ := m["labels"].(map[string]any); time.Since(QuarantinedSince(o)) > time.Hour {
 				waves[fmt.Sprint(labels["salvor-quarantine"])] = true
 			}
 		}

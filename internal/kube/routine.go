@@ -2,7 +2,7 @@ package kube
 
 // IsRoutine reports whether key belongs to an object that Kubernetes rewrites continually and
 // recreates if it is missing, so it never needs to be restored.
-func Routine(key string) bool {
+func IsRoutine(key string) bool {
 	p, ok := Split(key)
 	if !ok {
 		return key == "compact_rev_key" // the API server's record of its last compaction

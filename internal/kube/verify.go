@@ -23,7 +23,7 @@ type Collection struct {
 // StableResources returns the built-in resources that only users and their tools create and delete,
 // so their counts must be the same after a recovery. Pods, Leases, Events and Endpoints change on
 // their own.
-func Steady() []Collection {
+func StableResources() []Collection {
 	return []Collection{
 		{"namespaces", "/api/v1/namespaces"}, {"configmaps", "/api/v1/configmaps"}, {"secrets", "/api/v1/secrets"},
 		{"serviceaccounts", "/api/v1/serviceaccounts"}, {"services/specs", "/api/v1/services"}, {"minions", "/api/v1/nodes"},

@@ -9,7 +9,7 @@ import (
 )
 
 // WriteOptions configures a write request.
-type Written struct {
+type WriteOptions struct {
 	// Manager is the field manager name.
 	Manager string
 	// Dry requests a server-side dry run, which applies defaults, validation, webhooks and quotas but
@@ -17,7 +17,7 @@ type Written struct {
 	Dry bool
 }
 
-func (w Written) query(more ...string) string {
+func (w WriteOptions) query(more ...string) string {
 	q := url.Values{"fieldManager": {w.Manager}, "fieldValidation": {"Warn"}}
 	if w.Dry {
 		q.Set("dryRun", "All")
@@ -32,32 +32,32 @@ func (w Written) query(more ...string) string {
 func (c *Client) Object(ctx context.Context, path string) (map[string]any, bool, error) {
 	var out map[string]any
 	_, err := c.Do(ctx, http.MethodGet, path, nil, &out)
-	if Answered(err, http.StatusNotFound) {
+	if HasStatus(err, http.StatusNotFound) {
 		return nil, false, nil
 	}
 	return out, err == nil, err
 }
 
 // HasStatus reports whether err is a StatusError with the given HTTP status code.
-func Answered(err error, status int) bool {
+func HasStatus(err error, status int) bool {
 	var e *StatusError
 	return errors.As(err, &e) && e.Code == status
 }
 
 // Create posts a new object to a collection. It returns the created object and any warnings from
 // the API server.
-func (c *Client) Create(ctx context.Context, collection string, body map[string]any, w Written) (map[string]any, []string, error) {
+func (c *Client) Create(ctx context.Context, collection string, body map[string]any, w WriteOptions) (map[string]any, []string, error) {
 	return c.write(ctx, http.MethodPost, collection+w.query(), "application/json", body)
 }
 
 // Replace replaces the object at path. If body has a resourceVersion, it must match the current one.
-func (c *Client) Replace(ctx context.Context, path string, body map[string]any, w Written) (map[string]any, []string, error) {
+func (c *Client) Replace(ctx context.Context, path string, body map[string]any, w WriteOptions) (map[string]any, []string, error) {
 	return c.write(ctx, http.MethodPut, path+w.query(), "application/json", body)
 }
 
 // Merge uses server-side apply to set the fields in body and keep all others. It creates the object
 // if necessary.
-func (c *Client) Merge(ctx context.Context, path string, body map[string]any, w Written) (map[string]any, []string, error) {
+func (c *Client) Merge(ctx context.Context, path string, body map[string]any, w WriteOptions) (map[string]any, []string, error) {
 	return c.write(ctx, http.MethodPatch, path+w.query("force", "true"), "application/apply-patch+yaml", body)
 }
 
@@ -79,7 +79,7 @@ func (c *Client) Delete(ctx context.Context, path, uid, resourceVersion string) 
 	options := map[string]any{"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": "Background",
 		"preconditions": map[string]any{"uid": uid, "resourceVersion": resourceVersion}}
 	_, err := c.Do(ctx, http.MethodDelete, path, options, nil)
-	if Answered(err, http.StatusNotFound) {
+	if HasStatus(err, http.StatusNotFound) {
 		return nil
 	}
 	return err
@@ -100,7 +100,7 @@ func (c *Client) Served(ctx context.Context, root string) ([]Served, error) {
 		Resources []Served `json:"resources"`
 	}
 	_, err := c.Do(ctx, http.MethodGet, root, nil, &l)
-	if Answered(err, http.StatusNotFound) {
+	if HasStatus(err, http.StatusNotFound) {
 		return nil, nil
 	}
 	return l.Resources, err
@@ -137,7 +137,7 @@ func (c *Client) Versions(ctx context.Context, group string) ([]string, error) {
 		Versions []groupVersion `json:"versions"`
 	}
 	_, err := c.Do(ctx, http.MethodGet, "/apis/"+url.PathEscape(group), nil, &g)
-	if Answered(err, http.StatusNotFound) {
+	if HasStatus(err, http.StatusNotFound) {
 		return nil, nil
 	}
 	var out []string

@@ -200,7 +200,7 @@ type Facts struct {
 	WithoutQuorum bool
 	History       catalog.History
 	Unchecked     bool // the cluster could not be compared with earlier backups
-	Log           catalog.LogPlace
+	Log           catalog.LogPosition
 	Members       []catalog.Member
 	Tools         map[string]string
 	Missing       []catalog.Note
@@ -354,8 +354,8 @@ func (v *Vault) readBack(ctx context.Context, t target.Target, id string, p cata
 // watch returns a context that is canceled if alive is not called for Config.IdleTimeout.
 func (v *Vault) watch(ctx context.Context) (_ context.Context, alive, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(v.cfg.Quiet, func() { cancel(errNotResponding) })
-	return ctx, func() { timer.Reset(v.cfg.Quiet) }, func() { timer.Stop(); cancel(nil) }
+	timer := time.AfterFunc(v.cfg.IdleTimeout, func() { cancel(errNotResponding) })
+	return ctx, func() { timer.Reset(v.cfg.IdleTimeout) }, func() { timer.Stop(); cancel(nil) }
 }
 
 // heartbeatReader calls alive whenever it reads data.

@@ -32,7 +32,7 @@ const benchSize = 256 << 20
 
 func benchVault(b *testing.B) (*vault.Vault, *world) {
 	w := newWorld(b, 2)
-	w.cfg.Chunk, w.cfg.Patience = 0, 0
+	w.cfg.Chunk, w.cfg.SlowTargetTimeout = 0, 0
 	return w.vault(), w
 }
 

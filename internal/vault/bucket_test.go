@@ -122,7 +122,7 @@ func TestLockedBucket(t *testing.T) {
 
 // A bucket's default retention must not prevent pruning the disk, and the pruned disk copy must not
 // be reported as lost.
-func TestALockOfTheBucketsOwn(t *testing.T) {
+func TestPruneWithBucketDefaultRetention(t *testing.T) {
 	t.Parallel()
 	s := s3server.Start(t)
 	c, _ := lockedBucket(t, s)
@@ -240,7 +240,7 @@ func TestFullAndReadOnlyTarget(t *testing.T) {
 
 // Typical cleanup scripts match no file in a vault. If one is changed until it does, the other
 // target still has everything.
-func TestTheSeedsLineOnAFolder(t *testing.T) {
+func TestCleanupScriptOnOneTarget(t *testing.T) {
 	w := newWorld(t, 2)
 	for seed := range uint64(3) {
 		w.backup(seed + 1)

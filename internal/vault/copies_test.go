@@ -31,7 +31,7 @@ func (w *world) complete() []vault.Copied {
 	return done
 }
 
-func TestATargetForLaterGetsWhatIsWanted(t *testing.T) {
+func TestDeferredTargetGetsSelectedBackups(t *testing.T) {
 	w := newWorld(t, 2)
 	w.cfg.Later = map[string]bool{"disk2": true}
 	_, wanted := w.oldAndProven()
@@ -52,7 +52,7 @@ func TestATargetForLaterGetsWhatIsWanted(t *testing.T) {
 	}
 }
 
-func TestACopyGoesOnOnlyFromTheBeginningOfItsPart(t *testing.T) {
+func TestCopyResumesOnlyFromValidPrefix(t *testing.T) {
 	for name, x := range map[string]struct {
 		left    func(part []byte) []byte
 		resumed bool
@@ -79,7 +79,7 @@ func TestACopyGoesOnOnlyFromTheBeginningOfItsPart(t *testing.T) {
 	}
 }
 
-func TestCheckJudgesEveryCopyThatCanBeReached(t *testing.T) {
+func TestCheckVerifiesEveryReachableCopy(t *testing.T) {
 	w := newWorld(t, 4)
 	m := w.backup(1).Manifest
 	must(t, os.Remove(w.object("disk2", m.ID, "manifest.json")))
@@ -93,7 +93,7 @@ func TestCheckJudgesEveryCopyThatCanBeReached(t *testing.T) {
 	assertErrorContains(t, got[2].Err, "differs from what was written")
 }
 
-func TestAKeyIsTriedOnTheNewestBackups(t *testing.T) {
+func TestCheckKeyUsesNewestBackups(t *testing.T) {
 	w := newWorld(t, 1)
 	_, err := w.vault().CheckKey(t.Context(), nil, 1)
 	assertErrorContains(t, err, "has no reachable backup")
@@ -104,7 +104,7 @@ func TestAKeyIsTriedOnTheNewestBackups(t *testing.T) {
 	}
 }
 
-func TestABackupIsFetchedFromTheTargetsThatAreNamed(t *testing.T) {
+func TestOpenFromUsesOnlyNamedTargets(t *testing.T) {
 	w := newWorld(t, 3)
 	part := w.backup(1).Manifest.Parts[0]
 	w.down(2)
@@ -126,7 +126,7 @@ func TestABackupIsFetchedFromTheTargetsThatAreNamed(t *testing.T) {
 	assertErrorContains(t, err, `part "absent" not found`)
 }
 
-func TestACopyThatWasReadBackAndIsGoneIsLost(t *testing.T) {
+func TestMissingCopyWithReceiptIsLost(t *testing.T) {
 	w := newWorld(t, 2)
 	id := w.backup(1).Manifest.ID
 	must(t, os.RemoveAll(w.object("disk2", id, "")))
@@ -139,7 +139,7 @@ func TestACopyThatWasReadBackAndIsGoneIsLost(t *testing.T) {
 	}
 }
 
-func TestEveryTargetThatIsAwayHasOneCopyWithItsLastReceipt(t *testing.T) {
+func TestUnavailableTargetShowsLatestReceipt(t *testing.T) {
 	w := newWorld(t, 3)
 	m := w.backup(1).Manifest
 	must(t, os.Remove(w.object("disk3", m.ID, m.Parts[0].Object)))
@@ -156,7 +156,7 @@ func TestEveryTargetThatIsAwayHasOneCopyWithItsLastReceipt(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoBackupsIsPassedOver(t *testing.T) {
+func TestListIgnoresUnrelatedObjects(t *testing.T) {
 	w := newWorld(t, 1)
 	id := w.backup(1).Manifest.ID
 	for _, key := range []string{"backups/notes.txt", "backups/other/deeper/manifest.json", "backups/" + id + "/deeper/hold.1.json"} {

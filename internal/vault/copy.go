@@ -71,7 +71,7 @@ func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target 
 // hasCompleteCopy reports whether a target has a complete copy on the given medium.
 func hasCompleteCopy(e catalog.Entry, name, medium string) bool {
 	for _, c := range e.Copies {
-		if c.Target == name && c.State == catalog.Whole && c.Medium == medium {
+		if c.Target == name && c.State == catalog.Complete && c.Medium == medium {
 			return true
 		}
 	}
@@ -135,7 +135,7 @@ func (v *Vault) signedManifest(ctx context.Context, e catalog.Entry) ([]byte, er
 	var failed []error
 	for _, c := range e.Copies {
 		t, ok := v.target(c.Target)
-		if !ok || c.State == catalog.Away || c.State == catalog.Partly {
+		if !ok || c.State == catalog.Unavailable || c.State == catalog.Incomplete {
 			continue
 		}
 		b, err := target.ReadAll(ctx, t, key(e.Manifest.ID, manifestName), maxDocument)

@@ -52,13 +52,13 @@ type withProperties struct {
 
 func (d withProperties) Properties() target.Properties { return d.as }
 
-func TestDrillsAreKeptAndBelievedWhereOneCopyIsRight(t *testing.T) {
+func TestDrillsNeedOneIntactCopy(t *testing.T) {
 	w := newWorld(t, 2)
 	for n := range 3 {
-		must(t, w.vault().KeepDrill(t.Context(), "prod", n))
+		must(t, w.vault().SaveDrill(t.Context(), "prod", n))
 		w.advanceClock(time.Hour)
 	}
-	must(t, w.vault().KeepDrill(t.Context(), "staging", 9))
+	must(t, w.vault().SaveDrill(t.Context(), "staging", 9))
 	gives := func(when string, last int, want string, doubts int) {
 		t.Helper()
 		got, doubtful, err := w.vault().Drills(t.Context(), "prod", last)
@@ -75,19 +75,19 @@ func TestDrillsAreKeptAndBelievedWhereOneCopyIsRight(t *testing.T) {
 		gives("damaged on "+disk, 1, []string{"[2]", "[]"}[i], i)
 	}
 	w.down(0)
-	must(t, w.vault().KeepDrill(t.Context(), "prod", 3))
+	must(t, w.vault().SaveDrill(t.Context(), "prod", 3))
 	gives("with one target down", 1, "[3]", 0)
 	w.down(1)
 	_, _, err := w.vault().Drills(t.Context(), "prod", 1)
 	assertErrorContains(t, err, "denied")
-	assertErrorContains(t, w.vault().KeepDrill(t.Context(), "prod", 4), "denied")
+	assertErrorContains(t, w.vault().SaveDrill(t.Context(), "prod", 4), "denied")
 }
 
 func TestARunbookIsWrittenWhenItChangesAndOnceAMonth(t *testing.T) {
 	w := newWorld(t, 1)
 	may := time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)
 	keep := func(days int, digest string) error {
-		return vault.KeepRunbook(t.Context(), w.cfg.Targets[0], may.AddDate(0, 0, days), digest, map[string][]byte{"md": []byte("text"), "html": []byte("page")})
+		return vault.SaveRunbook(t.Context(), w.cfg.Targets[0], may.AddDate(0, 0, days), digest, map[string][]byte{"md": []byte("text"), "html": []byte("page")})
 	}
 	if err := keep(0, "a"); !errors.Is(err, target.ErrNotFound) {
 		t.Errorf("on an empty mount point: %v", err)
@@ -104,7 +104,7 @@ func TestARunbookIsWrittenWhenItChangesAndOnceAMonth(t *testing.T) {
 	}
 }
 
-func TestTheLogLiesWhereBackupsGoAtOnce(t *testing.T) {
+func TestLogSkipsRemovableAndDeferredTargets(t *testing.T) {
 	w := newWorld(t, 3)
 	w.cfg.Targets[0], w.cfg.Later = withProperties{w.cfg.Targets[0], target.Properties{Absent: true}}, map[string]bool{"disk2": true}
 	whole := w.cfg
@@ -120,8 +120,8 @@ func TestTheLogLiesWhereBackupsGoAtOnce(t *testing.T) {
 		w.cfg = whole
 		x.change(&w.cfg)
 		s, err := w.vault().Log(t.Context(), "prod")
-		if err != nil || len(s.Targets) != 1 || s.Targets[0].Name() != "disk3" || (s.Sealer != nil) != x.writable {
-			t.Errorf("%s: %d targets, writable %v, %v", name, len(s.Targets), s.Sealer != nil, err)
+		if err != nil || len(s.Targets) != 1 || s.Targets[0].Name() != "disk3" || (s.Encrypter != nil) != x.writable {
+			t.Errorf("%s: %d targets, writable %v, %v", name, len(s.Targets), s.Encrypter != nil, err)
 		}
 		if _, err := w.vault().Begin(t.Context(), ours, time.Time{}); (err == nil) != x.writable {
 			t.Errorf("%s: Begin returned %v, want writable=%v", name, err, x.writable)
@@ -146,7 +146,7 @@ func TestInitAndTryNameTheTargetsThatFail(t *testing.T) {
 	}
 }
 
-func TestAnEmptyMountPointIsNoTarget(t *testing.T) {
+func TestEmptyMountPointIsRejected(t *testing.T) {
 	w := newWorld(t, 1)
 	w.vault().Init(t.Context())
 	w.cfg.Prepared, w.cfg.Targets = true, append(w.cfg.Targets, w.dirTarget("unmounted"))
@@ -154,7 +154,7 @@ func TestAnEmptyMountPointIsNoTarget(t *testing.T) {
 		t.Errorf("problems: %s", got)
 	}
 	res := w.backup(1)
-	must(t, w.vault().KeepDrill(t.Context(), "prod", 1))
+	must(t, w.vault().SaveDrill(t.Context(), "prod", 1))
 	if !errors.Is(res.Failed["unmounted"], vault.ErrUnprepared) || len(w.glob("unmounted", "*")) > 0 {
 		t.Errorf("failed: %v; written there: %v", res.Failed, w.glob("unmounted", "*"))
 	}
@@ -164,7 +164,7 @@ func TestAnEmptyMountPointIsNoTarget(t *testing.T) {
 	}
 }
 
-func TestAHoldGoesOnWhereItCannotBeReleased(t *testing.T) {
+func TestHoldRemainsOnUnreachableTarget(t *testing.T) {
 	w := newWorld(t, 2)
 	id := w.backup(1).Manifest.ID
 	must(t, w.vault().Hold(t.Context(), catalog.Hold{Backup: id, Why: "audit"}))
@@ -181,7 +181,7 @@ func TestAHoldGoesOnWhereItCannotBeReleased(t *testing.T) {
 	assertErrorContains(t, w.vault().Hold(t.Context(), catalog.Hold{Backup: "unknown"}), "failed on every target")
 }
 
-func TestTheDocumentsOfAnotherBackupAreNotBelieved(t *testing.T) {
+func TestDocumentsOfAnotherBackupAreRejected(t *testing.T) {
 	w := newWorld(t, 1)
 	proven := w.backup(1).Manifest.ID
 	w.prove(proven)

@@ -22,7 +22,7 @@ func drillsKey(cluster string) string {
 }
 
 // SaveDrill signs a drill result and stores it on every target. It fails only if all targets do.
-func (v *Vault) KeepDrill(ctx context.Context, cluster string, result any) error {
+func (v *Vault) SaveDrill(ctx context.Context, cluster string, result any) error {
 	b, err := catalog.Sign(catalog.KindDrill, result, v.cfg.Signer)
 	if err != nil {
 		return err

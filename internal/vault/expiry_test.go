@@ -21,7 +21,7 @@ import (
 
 // The bucket's key is revoked during an upload. The other target gets the backup, the error says
 // what to do, the bucket lists no incomplete backup, and the upload resumes with a new key.
-func TestKeysExpireInTheMiddle(t *testing.T) {
+func TestAccessKeyExpiresDuringUpload(t *testing.T) {
 	s := s3server.Start(t)
 	w := newWorld(t, 1)
 	w.bucket(s)
@@ -141,7 +141,7 @@ func TestClockAnHourBack(t *testing.T) {
 	for _, e := range cat.Entries {
 		w.mustRead(e)
 	}
-	judged := policy.Judge(cat.Entries, nil, policy.Objectives{}, w.now)
+	judged := policy.Evaluate(cat.Entries, nil, policy.Objectives{}, w.now)
 	if len(judged) != 1 || judged[0].Newest.Backup != before.ID || judged[0].Lacks[0].Code != string(policy.LackClock) || judged[0].OK {
 		t.Errorf("got status %+v, want the clock problem reported", judged)
 	}

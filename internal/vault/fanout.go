@@ -130,7 +130,7 @@ func (f *fanout) enqueue(d *upload, b []byte) {
 	defer func() { d.waited += time.Since(begin) }()
 	var timeout <-chan time.Time
 	if f.active() > 1 {
-		timer := time.NewTimer(max(0, f.v.cfg.Patience-d.waited))
+		timer := time.NewTimer(max(0, f.v.cfg.SlowTargetTimeout-d.waited))
 		defer timer.Stop()
 		timeout = timer.C
 	}
@@ -189,7 +189,7 @@ func (f *fanout) await(d *upload) {
 	// full timeout applies again. The last active upload has no timeout.
 	var timeout <-chan time.Time
 	if f.active() > 1 {
-		timer := time.NewTimer(f.v.cfg.Patience)
+		timer := time.NewTimer(f.v.cfg.SlowTargetTimeout)
 		defer timer.Stop()
 		timeout = timer.C
 	}

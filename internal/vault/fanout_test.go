@@ -41,7 +41,7 @@ func (s *sink) Put(ctx context.Context, _ string, r io.Reader, _ target.PutOptio
 
 // runFanout sends text to sinks with a one-minute timeout, and returns why each was dropped.
 func runFanout(t *testing.T, text string, cfg Config, sinks ...*sink) (gone []error, err error) {
-	cfg.Targets, cfg.Chunk, cfg.Patience = []target.Target{namedTarget{}}, 4, time.Minute
+	cfg.Targets, cfg.Chunk, cfg.SlowTargetTimeout = []target.Target{namedTarget{}}, 4, time.Minute
 	v, err := New(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ func TestEveryTargetGetsTheWholeStream(t *testing.T) {
 	})
 }
 
-func TestWhoIsLetGo(t *testing.T) {
+func TestFanoutDropsSlowAndFailedTargets(t *testing.T) {
 	for name, x := range map[string]struct {
 		second sink
 		chunks int
@@ -99,7 +99,7 @@ func TestWhoIsLetGo(t *testing.T) {
 	}
 }
 
-func TestTheOnlyTargetLeftMayTakeItsTime(t *testing.T) {
+func TestFanoutWaitsForLastTarget(t *testing.T) {
 	withFakeClock(t, func(t *testing.T) {
 		slow, text := &sink{each: time.Hour}, strings.Repeat("four", 10)
 		if _, err := runFanout(t, text, Config{}, &sink{quits: true}, slow); err != nil || slow.got != text {
@@ -109,7 +109,7 @@ func TestTheOnlyTargetLeftMayTakeItsTime(t *testing.T) {
 }
 
 // A canceled stream must not return io.EOF, or the target would store it as the complete part.
-func TestAStreamThatWasCancelledDoesNotEnd(t *testing.T) {
+func TestCanceledStreamDoesNotReturnEOF(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	queue := make(chan []byte)
 	cancel(errSlow)
@@ -121,9 +121,9 @@ func TestAStreamThatWasCancelledDoesNotEnd(t *testing.T) {
 	}
 }
 
-func TestWhoShowsLifeIsNotGivenUp(t *testing.T) {
+func TestProgressResetsWatchdog(t *testing.T) {
 	withFakeClock(t, func(t *testing.T) {
-		v := &Vault{cfg: Config{Quiet: time.Minute}}
+		v := &Vault{cfg: Config{IdleTimeout: time.Minute}}
 		ctx, alive, end := v.watch(t.Context())
 		defer end()
 		r := heartbeatReader{strings.NewReader("ab"), alive}

@@ -109,7 +109,7 @@ func (h hangingPut) Put(ctx context.Context, key string, r io.Reader, o target.P
 // A slow target does not delay the others, and its upload is resumed from them later.
 // This test and those of hanging targets use a fake clock, so that a busy disk does
 // not make the healthy targets too slow as well.
-func TestSlowTargetIsLetGoAndCompletedLater(t *testing.T) {
+func TestSlowTargetIsDroppedAndCompletedLater(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, testSlowTargetIsDroppedAndCompletedLater)
 }
@@ -118,7 +118,7 @@ func testSlowTargetIsDroppedAndCompletedLater(t *testing.T) {
 	w := newWorld(t, 3)
 	on := new(atomic.Bool)
 	on.Store(true)
-	w.cfg.Patience = time.Second
+	w.cfg.SlowTargetTimeout = time.Second
 	w.cfg.Targets[1] = slowTarget{w.cfg.Targets[1], 500 * time.Millisecond, on}
 	res := w.backup(1)
 	if len(res.Receipts) != 2 || res.Failed["disk2"] == nil || !strings.Contains(res.Failed["disk2"].Error(), "too slow") {
@@ -149,7 +149,7 @@ func testSlowTargetIsDroppedAndCompletedLater(t *testing.T) {
 	}
 }
 
-func TestHangingTargetStopsNobody(t *testing.T) {
+func TestHangingTargetDoesNotBlockOthers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, testHangingTargetDoesNotBlockOthers)
 }
@@ -158,7 +158,7 @@ func testHangingTargetDoesNotBlockOthers(t *testing.T) {
 	w := newWorld(t, 2)
 	until := make(chan struct{})
 	defer close(until)
-	w.cfg.Patience = time.Second
+	w.cfg.SlowTargetTimeout = time.Second
 	w.cfg.Targets[0] = hangingPut{w.cfg.Targets[0], until}
 	res := w.backup(1)
 	if len(res.Receipts) != 1 || res.Failed["disk1"] == nil {
@@ -187,7 +187,7 @@ func TestTargetThatHangsAtCommit(t *testing.T) {
 
 func testTargetThatHangsAtCommit(t *testing.T) {
 	w := newWorld(t, 2)
-	w.cfg.Quiet = 3 * time.Second
+	w.cfg.IdleTimeout = 3 * time.Second
 	until := make(chan struct{})
 	w.cfg.Targets[0] = hangingGet{w.cfg.Targets[0], until}
 	res := w.backup(1)
@@ -197,7 +197,7 @@ func testTargetThatHangsAtCommit(t *testing.T) {
 	}
 }
 
-func TestTargetsThatLie(t *testing.T) {
+func TestReadBackDetectsSilentWriteFailures(t *testing.T) {
 	for name, lie := range map[string]func(target.Target) target.Target{
 		"discards": func(t target.Target) target.Target { return discardingTarget{t} },
 		"corrupts": func(t target.Target) target.Target { return corruptingTarget{t} },
@@ -221,7 +221,7 @@ func TestTargetsThatLie(t *testing.T) {
 }
 
 // A target that no longer has its copy is reported.
-func TestForgottenLater(t *testing.T) {
+func TestLostCopyIsReportedAndRestored(t *testing.T) {
 	w := newWorld(t, 2)
 	id := w.backup(1).Manifest.ID
 	if err := os.RemoveAll(w.object("disk1", id, "")); err != nil {

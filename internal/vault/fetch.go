@@ -43,7 +43,7 @@ func (v *Vault) OpenFrom(e catalog.Entry, identities []age.Identity, only []stri
 	s := &sources{v: v, id: e.Manifest.ID}
 	for _, c := range e.Copies {
 		t, ok := v.target(c.Target)
-		if ok && c.State != catalog.Away && (only == nil || contains(only, c.Target)) {
+		if ok && c.State != catalog.Unavailable && (only == nil || contains(only, c.Target)) {
 			s.all = append(s.all, &source{t: t})
 		}
 	}

@@ -165,7 +165,7 @@ func TestADamagedProvenBackupDropsNothing(t *testing.T) {
 }
 
 // A failed upload must not occupy space on its targets for a day.
-func TestAbandonedBackupLeavesNoRoomTaken(t *testing.T) {
+func TestAbandonFreesSpace(t *testing.T) {
 	w := newWorld(t, 2)
 	b, err := w.vault().Begin(t.Context(), ours, time.Time{})
 	if err != nil {
@@ -191,7 +191,7 @@ func TestAbandonedBackupLeavesNoRoomTaken(t *testing.T) {
 }
 
 // Abandon deletes nothing once a manifest exists.
-func TestAbandonKeepsWhatMayExist(t *testing.T) {
+func TestAbandonKeepsCommittedBackup(t *testing.T) {
 	w := newWorld(t, 1)
 	b, err := w.vault().Begin(t.Context(), ours, time.Time{})
 	if err != nil {
@@ -210,7 +210,7 @@ func TestAbandonKeepsWhatMayExist(t *testing.T) {
 }
 
 // A lock is respected until it expires, however long ago the last object was written.
-func TestALongUploadIsLeftAlone(t *testing.T) {
+func TestCollectRespectsActiveLock(t *testing.T) {
 	w := newWorld(t, 1)
 	w.cfg.LockFor = 96 * time.Hour
 	b, err := w.vault().Begin(t.Context(), ours, time.Time{})

@@ -70,7 +70,7 @@ func (w *world) assertAllInBucket(committed map[string]bool, thorough bool) (onl
 	whole := map[string]bool{}
 	for _, e := range cat.Entries {
 		for _, c := range e.Copies {
-			whole[e.Manifest.ID] = whole[e.Manifest.ID] || c.State == catalog.Whole && c.Target == "bucket"
+			whole[e.Manifest.ID] = whole[e.Manifest.ID] || c.State == catalog.Complete && c.Target == "bucket"
 		}
 		if thorough && whole[e.Manifest.ID] {
 			w.mustRead(e)

@@ -128,7 +128,7 @@ func maintain(ctx context.Context, v *vault.Vault) error {
 }
 
 // This test deletes and damages copies, and kills the process that repairs them at random times.
-func TestIntegrationKillCare(t *testing.T) {
+func TestIntegrationKillDuringMaintenance(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	s := s3server.Start(t)
@@ -377,7 +377,7 @@ func (w *world) nothingLost(committed map[string]bool, thorough bool) {
 			continue
 		}
 		for _, c := range e.Copies {
-			if c.State == catalog.Partly {
+			if c.State == catalog.Incomplete {
 				continue
 			}
 			one := &world{t: w.t, cfg: w.cfg, id: w.id}

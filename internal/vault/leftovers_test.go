@@ -11,7 +11,7 @@ import (
 
 // TestLeftovers covers every rule by which Collect deletes. A name that ends in ~ is a partial
 // upload. "lock" has expired and "LOCK" has not.
-func TestWhatMayGoOfAFolder(t *testing.T) {
+func TestLeftovers(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	v := &Vault{cfg: Config{Now: func() time.Time { return now }}}
 	long := strings.NewReplacer("lock", lockName(now.Add(-time.Second), "a"), "LOCK", lockName(now, "b"), "manifest", manifestName, "drop", dropName)
@@ -53,7 +53,7 @@ func TestWhatMayGoOfAFolder(t *testing.T) {
 	}
 }
 
-func TestOnlyALocksNameTellsWhenItEnds(t *testing.T) {
+func TestLockExpiry(t *testing.T) {
 	for name, want := range map[string]bool{"lock.17.a.json": true, "lock.17": false, "lock.soon.a.json": false, "17.a.json": false} {
 		if ends, is := lockExpiry(name); is != want || is && ends.Unix() != 17 {
 			t.Errorf("%s: got %d, %v; want ok=%v", name, ends.Unix(), is, want)

@@ -96,7 +96,7 @@ func (v *Vault) list(ctx context.Context, prefix string) (Catalogue, error) {
 	keys, trust := v.trusted(ctx)
 	var mu sync.Mutex
 	found := map[string]map[string]*listing{} // target → backup
-	errs := v.eachWithin(ctx, 5*v.cfg.Quiet, func(ctx context.Context, t target.Target) error {
+	errs := v.eachWithin(ctx, 5*v.cfg.IdleTimeout, func(ctx context.Context, t target.Target) error {
 		all, err := v.listTarget(ctx, t, prefix)
 		if err == nil && len(all) == 0 {
 			err = v.prepared(ctx, t) // distinguish an empty target from a wrong location
@@ -284,12 +284,12 @@ func (b *builder) copy(t, id string, l *listing) {
 		b.reportUncommitted(t, id, l)
 		if row != nil {
 			c := catalog.Copy{Target: t}
-			c.SetState(catalog.Partly, i18n.Textf("no valid manifest"))
+			c.SetState(catalog.Incomplete, i18n.Textf("no valid manifest"))
 			row.Copies = append(row.Copies, c)
 		}
 		return
 	}
-	c := catalog.Copy{Target: t, State: catalog.Whole}
+	c := catalog.Copy{Target: t, State: catalog.Complete}
 	if tt, ok := b.v.target(t); ok {
 		c.Medium = medium(tt)
 	}

@@ -108,7 +108,7 @@ func (b *builder) applyReceipts(row *catalog.Entry) {
 		}
 		there := false
 		for i := range row.Copies {
-			if c := &row.Copies[i]; c.Target == r.Target && c.State != catalog.Away {
+			if c := &row.Copies[i]; c.Target == r.Target && c.State != catalog.Unavailable {
 				there = true
 				c.ReadBack = later(c.ReadBack, r.When)
 				c.LockedUntil = later(c.LockedUntil, r.LockedUntil)
@@ -127,7 +127,7 @@ func addAway(row *catalog.Entry, r catalog.Receipt) {
 			return
 		}
 	}
-	row.Copies = append(row.Copies, catalog.Copy{Target: r.Target, State: catalog.Away, Medium: r.Medium,
+	row.Copies = append(row.Copies, catalog.Copy{Target: r.Target, State: catalog.Unavailable, Medium: r.Medium,
 		LockedUntil: r.LockedUntil, ReadBack: r.When})
 }
 

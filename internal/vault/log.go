@@ -18,7 +18,7 @@ func (v *Vault) Log(ctx context.Context, cluster string) (s *raftlog.Store, err 
 		}
 	}
 	if v.cfg.Signer != nil && (len(v.cfg.Recipients) > 0 || v.cfg.Plain) {
-		s.Sealer, err = crypt.NewSealer(v.cfg.Recipients)
+		s.Encrypter, err = crypt.NewEncrypter(v.cfg.Recipients)
 	}
 	return s, err
 }

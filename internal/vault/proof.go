@@ -55,7 +55,7 @@ func (v *Vault) Retain(ctx context.Context, e catalog.Entry, until time.Time) er
 	for _, c := range e.Copies {
 		t, _ := v.target(c.Target)
 		r, can := t.(target.Retainer)
-		if !can || c.State != catalog.Whole || !t.Properties().Immutable || !until.After(c.LockedUntil) {
+		if !can || c.State != catalog.Complete || !t.Properties().Immutable || !until.After(c.LockedUntil) {
 			continue
 		}
 		err := r.Retain(ctx, key(e.Manifest.ID, manifestName), until)
@@ -86,11 +86,11 @@ func (v *Vault) Check(ctx context.Context, e catalog.Entry) []Checked {
 	var all []Checked
 	for _, c := range e.Copies {
 		t, ok := v.target(c.Target)
-		if !ok || c.State == catalog.Away {
+		if !ok || c.State == catalog.Unavailable {
 			continue
 		}
 		var err error
-		if c.State == catalog.Partly {
+		if c.State == catalog.Incomplete {
 			err = c.Explain().Err()
 		}
 		for _, p := range e.Manifest.Parts {

@@ -66,7 +66,7 @@ func (v *Vault) Prune(ctx context.Context, p policy.Policy, dry bool) (policy.De
 // hasManifestOn reports whether a target has a valid manifest of the backup.
 func hasManifestOn(e catalog.Entry, targetName string) bool {
 	return slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool {
-		return c.Target == targetName && (c.State == catalog.Whole || c.State == catalog.Damaged)
+		return c.Target == targetName && (c.State == catalog.Complete || c.State == catalog.Damaged)
 	})
 }
 
@@ -78,7 +78,7 @@ func (v *Vault) dropAll(ctx context.Context, e catalog.Entry, why policy.Verdict
 	var marked, full []target.Target
 	for _, c := range e.Copies {
 		t, ok := v.target(c.Target)
-		if !ok || c.State == catalog.Away {
+		if !ok || c.State == catalog.Unavailable {
 			continue
 		}
 		switch err := markDrop(ctx, t, why.Backup, text); {
@@ -103,7 +103,7 @@ func (v *Vault) dropAll(ctx context.Context, e catalog.Entry, why policy.Verdict
 // full disk it falls back to an empty file, which usually still fits.
 func markDrop(ctx context.Context, t target.Target, id string, text []byte) error {
 	put := func(b []byte) error {
-		err := t.Put(ctx, key(id, dropName), bytes.NewReader(b), target.PutOptions{Passing: true})
+		err := t.Put(ctx, key(id, dropName), bytes.NewReader(b), target.PutOptions{Temporary: true})
 		if errors.Is(err, target.ErrExists) {
 			return nil
 		}

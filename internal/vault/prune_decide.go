@@ -48,12 +48,12 @@ func (v *Vault) decide(ctx context.Context, cat Catalogue, p policy.Policy) (pol
 // copies on unavailable targets or media.
 func hasReachableCopy(cat Catalogue, id string) bool {
 	e, _ := cat.Find(id)
-	return slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return c.State != catalog.Away })
+	return slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return c.State != catalog.Unavailable })
 }
 
 // verifyReadable reads a backup in full, unless it was verified within Config.ReverifyAfter.
 func (v *Vault) verifyReadable(ctx context.Context, e catalog.Entry) error {
-	lately := func(at time.Time) bool { ago := v.cfg.Now().Sub(at); return ago >= 0 && ago < v.cfg.Believe }
+	lately := func(at time.Time) bool { ago := v.cfg.Now().Sub(at); return ago >= 0 && ago < v.cfg.ReverifyAfter }
 	if slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return lately(c.ReadBack) }) ||
 		slices.ContainsFunc(e.Proofs, func(p catalog.Proof) bool { return p.Passed && lately(p.When) }) {
 		return nil

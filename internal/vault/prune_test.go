@@ -25,7 +25,7 @@ func (w *world) prune() ([]vault.Dropped, error) {
 	return dropped, err
 }
 
-func TestNothingIsDroppedInDoubt(t *testing.T) {
+func TestPruneRefusesWhenUncertain(t *testing.T) {
 	for words, doubt := range map[string]func(w *world, old string){
 		"is unreachable":    func(w *world, _ string) { w.down(1) },
 		"set vault.trusted": func(w *world, _ string) { w.cfg.Trusted = nil },
@@ -41,7 +41,7 @@ func TestNothingIsDroppedInDoubt(t *testing.T) {
 	}
 }
 
-func TestAMediumThatIsAwayKeepsNothingFromBeingDropped(t *testing.T) {
+func TestUnmountedMediumDoesNotBlockPrune(t *testing.T) {
 	w := newWorld(t, 2)
 	old, _ := w.oldAndProven()
 	w.down(1)
@@ -53,7 +53,7 @@ func TestAMediumThatIsAwayKeepsNothingFromBeingDropped(t *testing.T) {
 
 // The marker stays even though the backup is now kept. Without it, the remaining parts would be an
 // orphan, which is never deleted.
-func TestTheMarkOfAPruneStaysWhereTheManifestIsGone(t *testing.T) {
+func TestDeletionMarkerStaysWithoutManifest(t *testing.T) {
 	w := newWorld(t, 2)
 	id := w.backup(1).Manifest.ID
 	for _, disk := range []string{"disk1", "disk2"} {
@@ -69,7 +69,7 @@ func TestTheMarkOfAPruneStaysWhereTheManifestIsGone(t *testing.T) {
 	}
 }
 
-func TestWhatWasReadLatelyIsNotReadAgainForAPrune(t *testing.T) {
+func TestPruneSkipsRecentlyVerifiedBackup(t *testing.T) {
 	for name, x := range map[string]struct {
 		after   time.Duration // time since the receipt and the proof
 		again   bool
@@ -82,7 +82,7 @@ func TestWhatWasReadLatelyIsNotReadAgainForAPrune(t *testing.T) {
 		"by a clock that was fast": {-time.Second, false, false},
 	} {
 		w := newWorld(t, 1)
-		w.cfg.Believe = time.Hour
+		w.cfg.ReverifyAfter = time.Hour
 		_, proven := w.oldAndProven()
 		change(t, w.object("disk1", proven, "bundle.tar.zst.age"), func(b []byte) []byte { b[100] ^= 1; return b })
 		if w.advanceClock(x.after); x.again {
@@ -94,7 +94,7 @@ func TestWhatWasReadLatelyIsNotReadAgainForAPrune(t *testing.T) {
 	}
 }
 
-func TestNothingIsReadWhileNothingWouldBeDropped(t *testing.T) {
+func TestPruneVerifiesOnlyIfItWouldDelete(t *testing.T) {
 	w := newWorld(t, 1)
 	id := w.backup(1).Manifest.ID
 	w.prove(id)
@@ -116,7 +116,7 @@ func (r fakeRetainer) Retain(_ context.Context, key string, until time.Time) err
 	return r.err
 }
 
-func TestALockIsLengthenedOnWholeCopiesThatCanBeLocked(t *testing.T) {
+func TestRetainExtendsOnlyCompleteImmutableCopies(t *testing.T) {
 	w := newWorld(t, 5)
 	locked := map[string]map[string]time.Time{}
 	for i, one := range w.cfg.Targets[:4] {

@@ -14,7 +14,7 @@ const runbooksKey = "runbooks/"
 
 // SaveRunbook stores a runbook's files, keyed by extension, as runbooks/TIME-DIGEST.EXT. It skips a
 // file if the newest one on the target has the same digest and is from the same month.
-func KeepRunbook(ctx context.Context, t target.Target, at time.Time, digest string, files map[string][]byte) error {
+func SaveRunbook(ctx context.Context, t target.Target, at time.Time, digest string, files map[string][]byte) error {
 	if _, err := t.Stat(ctx, readmeKey); err != nil { // do not write to an empty mount point
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-func TestTheNewestRunbookIsTheTrueOne(t *testing.T) {
+func TestNewestRunbookIsCurrent(t *testing.T) {
 	root := t.TempDir()
 	disk, err := dir.New("disk", root, target.Properties{Media: "disk"})
 	if err = errors.Join(err, os.WriteFile(filepath.Join(root, readmeKey), nil, 0o600)); err != nil {
@@ -21,7 +21,7 @@ func TestTheNewestRunbookIsTheTrueOne(t *testing.T) {
 	}
 	for week, digest := range []string{"a", "a", "b", "a", "a", "a"} {
 		at := time.Date(2026, 1, 1+7*week, 0, 0, 0, 0, time.UTC)
-		if err := KeepRunbook(t.Context(), disk, at, digest, map[string][]byte{"en.md": []byte(digest)}); err != nil {
+		if err := SaveRunbook(t.Context(), disk, at, digest, map[string][]byte{"en.md": []byte(digest)}); err != nil {
 			t.Fatal(err)
 		}
 	}

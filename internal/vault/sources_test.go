@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-func TestWhichCopyIsAskedNext(t *testing.T) {
+func TestSourceSelection(t *testing.T) {
 	wrong := []error{ErrChunk}
 	for name, x := range map[string]struct{ better, worse source }{
 		"the faster":                             {source{speed: 2}, source{speed: 1}},
@@ -32,7 +32,7 @@ func TestWhichCopyIsAskedNext(t *testing.T) {
 	}
 }
 
-func TestTheSpeedOfACopyFollowsItsAnswersSlowly(t *testing.T) {
+func TestSourceSpeedIsSmoothed(t *testing.T) {
 	s, one := &sources{}, &source{}
 	for _, x := range []struct {
 		bytes int64
@@ -48,12 +48,12 @@ func TestTheSpeedOfACopyFollowsItsAnswersSlowly(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotConfiguredHasItsDefault(t *testing.T) {
+func TestConfigDefaults(t *testing.T) {
 	v, err := New(Config{Targets: []target.Target{namedTarget{}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c := v.cfg; c.Chunk != 4<<20 || c.Patience != 30*time.Second || c.Quiet != time.Minute || c.LockFor != 24*time.Hour {
+	if c := v.cfg; c.Chunk != 4<<20 || c.SlowTargetTimeout != 30*time.Second || c.IdleTimeout != time.Minute || c.LockFor != 24*time.Hour {
 		t.Errorf("got %+v", c)
 	}
 }

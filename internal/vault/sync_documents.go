@@ -84,7 +84,7 @@ func (v *Vault) syncDocuments(ctx context.Context, cat Catalogue, t target.Targe
 
 // hasBackup reports whether a target has a copy of a backup, including one made since the listing.
 func (v *Vault) hasBackup(ctx context.Context, t target.Target, e catalog.Entry) bool {
-	if slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return c.Target == t.Name() && c.State == catalog.Whole }) {
+	if slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return c.Target == t.Name() && c.State == catalog.Complete }) {
 		return true
 	}
 	_, err := t.Stat(ctx, key(e.Manifest.ID, manifestName))

@@ -148,7 +148,7 @@ func TestProofsFollowCopies(t *testing.T) {
 
 // A target without README.txt is treated as an empty mount point and gets no new backups. Its
 // existing backups stay readable, and Init writes the file again.
-func TestInstructionsGone(t *testing.T) {
+func TestMissingReadme(t *testing.T) {
 	w := newWorld(t, 2)
 	w.cfg.Prepared = true
 	if failed := w.vault().Init(t.Context()); len(failed) != 0 {

@@ -33,7 +33,7 @@ func TestALongBackupRenewsItsLock(t *testing.T) {
 	}
 }
 
-func TestABackupThatIsKeptLosesTheMarkOfAnEarlierPrune(t *testing.T) {
+func TestPruneClearsStaleDeletionMarker(t *testing.T) {
 	w := newWorld(t, 2)
 	id := w.backup(1).Manifest.ID
 	for _, disk := range []string{"disk1", "disk2"} {
@@ -46,7 +46,7 @@ func TestABackupThatIsKeptLosesTheMarkOfAnEarlierPrune(t *testing.T) {
 	}
 }
 
-func TestAPartThatWasCutIsCopiedAgainAndCounted(t *testing.T) {
+func TestTruncatedPartIsRecopiedWithProgress(t *testing.T) {
 	w := newWorld(t, 2)
 	m := w.backup(1).Manifest
 	var told atomic.Int64
@@ -70,7 +70,7 @@ func TestTwoTargetsCannotShareAName(t *testing.T) {
 	}
 }
 
-func TestASecondSignerLeavesItsKeyToo(t *testing.T) {
+func TestEachSignerStoresItsKey(t *testing.T) {
 	w := newWorld(t, 1)
 	w.backup(1)
 	other := newWorld(t, 0).cfg
@@ -91,9 +91,9 @@ func (h delayedPut) Put(ctx context.Context, key string, r io.Reader, o target.P
 	return h.Target.Put(ctx, key, r, o)
 }
 
-func TestTheLastTargetIsWaitedForBeyondAllPatience(t *testing.T) {
+func TestOnlyTargetHasNoSlowTimeout(t *testing.T) {
 	w := newWorld(t, 1)
-	w.cfg.Targets[0], w.cfg.Patience = delayedPut{w.cfg.Targets[0]}, time.Nanosecond
+	w.cfg.Targets[0], w.cfg.SlowTargetTimeout = delayedPut{w.cfg.Targets[0]}, time.Nanosecond
 	if res := w.backup(5); len(res.Receipts) != 1 {
 		t.Errorf("receipts: %+v", res.Receipts)
 	}

@@ -37,21 +37,21 @@ import (
 
 // Config configures a Vault.
 type Config struct {
-	Targets    []target.Target
-	Later      map[string]bool                          // targets that Begin skips; Complete copies to them later
-	Trusted    []ed25519.PublicKey                      // verification keys; if empty, those in the vault are used (catalog.TrustVault)
-	Signer     ed25519.PrivateKey                       // required for writing
-	Recipients []crypt.Recipient                        // who can decrypt backups; required for a backup unless Plain is set
-	Prepared   bool                                     // use only targets that Init has prepared; see ErrUnprepared
-	Plain      bool                                     // do not encrypt, which exposes the cluster's secrets to anyone who can read a target
-	Chunk      int64                                    // stored bytes per chunk; the default is 4 MiB
-	Patience   time.Duration                            // how long a slow target may delay the others per part; the default is 30 seconds
-	Quiet      time.Duration                            // the timeout for a small request or a stalled transfer; the default is 1 minute
-	LockFor    time.Duration                            // how long an upload's lock lasts; the default is 24 hours
-	Believe    time.Duration                            // how long Prune relies on an earlier verification; zero always verifies again
-	Now        func() time.Time                         // the default is time.Now
-	Progress   func(target, object string, bytes int64) // optional; called frequently and concurrently
-	Throttle   func(ctx context.Context, bytes int64)   // optional; blocks until that many bytes may be sent
+	Targets           []target.Target
+	Later             map[string]bool                          // targets that Begin skips; Complete copies to them later
+	Trusted           []ed25519.PublicKey                      // verification keys; if empty, those in the vault are used (catalog.TrustVault)
+	Signer            ed25519.PrivateKey                       // required for writing
+	Recipients        []crypt.Recipient                        // who can decrypt backups; required for a backup unless Plain is set
+	Prepared          bool                                     // use only targets that Init has prepared; see ErrUnprepared
+	Plain             bool                                     // do not encrypt, which exposes the cluster's secrets to anyone who can read a target
+	Chunk             int64                                    // stored bytes per chunk; the default is 4 MiB
+	SlowTargetTimeout time.Duration                            // how long a slow target may delay the others per part; the default is 30 seconds
+	IdleTimeout       time.Duration                            // the timeout for a small request or a stalled transfer; the default is 1 minute
+	LockFor           time.Duration                            // how long an upload's lock lasts; the default is 24 hours
+	ReverifyAfter     time.Duration                            // how long Prune relies on an earlier verification; zero always verifies again
+	Now               func() time.Time                         // the default is time.Now
+	Progress          func(target, object string, bytes int64) // optional; called frequently and concurrently
+	Throttle          func(ctx context.Context, bytes int64)   // optional; blocks until that many bytes may be sent
 }
 
 // Vault is a backup repository replicated across targets. It is safe for concurrent use.
@@ -74,8 +74,8 @@ func New(cfg Config) (*Vault, error) {
 	if cfg.Chunk == 0 {
 		cfg.Chunk = 4 << 20
 	}
-	cfg.Patience = orDefault(cfg.Patience, 30*time.Second)
-	cfg.Quiet = orDefault(cfg.Quiet, time.Minute)
+	cfg.SlowTargetTimeout = orDefault(cfg.SlowTargetTimeout, 30*time.Second)
+	cfg.IdleTimeout = orDefault(cfg.IdleTimeout, time.Minute)
 	cfg.LockFor = orDefault(cfg.LockFor, 24*time.Hour)
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -149,7 +149,7 @@ func (v *Vault) stamp() string {
 // each calls do for all targets concurrently and returns the results by target name. A target that
 // takes longer than Config.IdleTimeout gets a timeout error, and its late result is discarded.
 func (v *Vault) each(ctx context.Context, do func(ctx context.Context, t target.Target) error) map[string]error {
-	return v.eachWithin(ctx, v.cfg.Quiet, do)
+	return v.eachWithin(ctx, v.cfg.IdleTimeout, do)
 }
 
 func (v *Vault) eachWithin(ctx context.Context, limit time.Duration, do func(ctx context.Context, t target.Target) error) map[string]error {
@@ -182,7 +182,7 @@ func putDoc(ctx context.Context, t target.Target, k string, b []byte, until time
 	if _, name, ok := split(k); ok {
 		temporary = isMarker(name) || strings.HasPrefix(name, holdPrefix)
 	}
-	err := t.Put(ctx, k, bytes.NewReader(b), target.PutOptions{RetainUntil: until, Passing: temporary})
+	err := t.Put(ctx, k, bytes.NewReader(b), target.PutOptions{RetainUntil: until, Temporary: temporary})
 	if err != nil && !errors.Is(err, target.ErrExists) {
 		return err
 	}

@@ -53,7 +53,7 @@ func TestBackupIsFoundAndRead(t *testing.T) {
 }
 
 // Without a configured key, the key in the vault is used, and that is reported.
-func TestBlankMachine(t *testing.T) {
+func TestListWithoutConfiguredKey(t *testing.T) {
 	w := newWorld(t, 2)
 	w.backup(1)
 	w.cfg.Signer, w.cfg.Trusted, w.cfg.Recipients = nil, nil, nil
@@ -116,7 +116,7 @@ func TestWrongKey(t *testing.T) {
 	}
 }
 
-func TestSealing(t *testing.T) {
+func TestEncryptionModes(t *testing.T) {
 	pass, err := crypt.Passphrase("correct horse")
 	if err != nil {
 		t.Fatal(err)
@@ -321,7 +321,7 @@ func (w *world) assertDamageReported(says, id string) {
 }
 
 // A manifest signed by an untrusted key is not listed as a backup.
-func TestForgedBySomebodyElse(t *testing.T) {
+func TestManifestSignedByUntrustedKey(t *testing.T) {
 	w := newWorld(t, 1)
 	w.backup(1)
 	stranger, err := vault.NewKey()
@@ -351,7 +351,7 @@ func TestAllCopiesDamaged(t *testing.T) {
 }
 
 // Both copies are damaged, but in different chunks.
-func TestTwoHalvesMakeAWhole(t *testing.T) {
+func TestReadAcrossTwoDamagedCopies(t *testing.T) {
 	w := newWorld(t, 2)
 	id := w.backup(1).Manifest.ID
 	change(t, w.object("disk1", id, "etcd.snapshot.zst.age"), func(b []byte) []byte { b[10] ^= 1; return b })

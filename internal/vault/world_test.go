@@ -54,7 +54,7 @@ func newWorld(t testing.TB, targets int) *world {
 	}
 	w := &world{t: t, id: id, dirs: map[string]string{}, now: time.Now()}
 	w.cfg = vault.Config{Signer: signer, Trusted: []ed25519.PublicKey{signer.Public().(ed25519.PublicKey)},
-		Recipients: []crypt.Recipient{to}, Chunk: 64 << 10, Patience: 20 * time.Second, Quiet: 10 * time.Second,
+		Recipients: []crypt.Recipient{to}, Chunk: 64 << 10, SlowTargetTimeout: 20 * time.Second, IdleTimeout: 10 * time.Second,
 		Now: func() time.Time { w.mu.Lock(); defer w.mu.Unlock(); return w.now }}
 	for i := range targets {
 		w.cfg.Targets = append(w.cfg.Targets, w.dirTarget(fmt.Sprintf("disk%d", i+1)))

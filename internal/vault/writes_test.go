@@ -46,7 +46,7 @@ func (n *recordingTarget) record(verb, key string) error {
 }
 
 func (n *recordingTarget) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
-	if err := n.record(map[bool]string{false: "put", true: "pass"}[o.Passing], key); err != nil {
+	if err := n.record(map[bool]string{false: "put", true: "pass"}[o.Temporary], key); err != nil {
 		return err
 	}
 	return n.Target.Put(ctx, key, r, o)
@@ -70,7 +70,7 @@ func (n *recordingTarget) assertOps(t *testing.T, want string) {
 
 // The manifest is written last and deleted first, and a marker is deleted after the objects that it
 // covers. Temporary objects are exempt from a bucket's default retention.
-func TestInWhichOrderATargetIsChanged(t *testing.T) {
+func TestOrderOfWritesAndDeletes(t *testing.T) {
 	w := newWorld(t, 1)
 	disk := w.record(0)
 	old := w.backup(1).Manifest.ID
@@ -87,7 +87,7 @@ func TestInWhichOrderATargetIsChanged(t *testing.T) {
 	disk.assertOps(t, "pass drop, delete manifest, delete bundle, delete etcd, delete receipts, delete drop")
 }
 
-func TestOfADamagedCopyOnlyWhatIsWrongIsReplaced(t *testing.T) {
+func TestCompleteReplacesOnlyDamagedObjects(t *testing.T) {
 	w := newWorld(t, 2)
 	m := w.backup(1).Manifest
 	disk := w.record(0)
@@ -101,7 +101,7 @@ func TestOfADamagedCopyOnlyWhatIsWrongIsReplaced(t *testing.T) {
 	}
 }
 
-func TestADamagedProofIsWrittenAnewUnlessItsBackupIsBeingDropped(t *testing.T) {
+func TestDamagedProofIsRepairedUnlessPruning(t *testing.T) {
 	w := newWorld(t, 2)
 	id := w.backup(1).Manifest.ID
 	w.prove(id)
@@ -160,7 +160,7 @@ func TestOnAFullTargetTheManifestGoesLast(t *testing.T) {
 	disk.assertOps(t, "delete etcd, delete bundle, delete receipts, delete manifest")
 }
 
-func TestAnUnfinishedPartWithoutAMarkIsAnOrphanToo(t *testing.T) {
+func TestPartialWithoutMarkerIsOrphan(t *testing.T) {
 	w := newWorld(t, 1)
 	assertErrorContains(t, w.cfg.Targets[0].Put(t.Context(), "backups/old/part", io.MultiReader(strings.NewReader("begun"), failingReader{errors.New("cut")}), target.PutOptions{}), "cut")
 	if got := codes(w.list()); got != "orphan disk1" {
@@ -169,7 +169,7 @@ func TestAnUnfinishedPartWithoutAMarkIsAnOrphanToo(t *testing.T) {
 }
 
 // A partial lock file does not identify its process, so the upload is kept.
-func TestAnUploadWithHalfALockIsLeftAlone(t *testing.T) {
+func TestCollectKeepsUploadWithPartialLock(t *testing.T) {
 	w := newWorld(t, 1)
 	assertErrorContains(t, w.cfg.Targets[0].Put(t.Context(), "backups/new/lock.1.a.json", io.MultiReader(strings.NewReader("{"), failingReader{errors.New("cut")}), target.PutOptions{}), "cut")
 	if done, err := w.vault().Collect(t.Context()); err != nil || done != nil {

@@ -18,20 +18,20 @@ import (
 // the local host is used.
 func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, once bool) error {
 	state := agentStateDir(cfg)
-	store, err := agent.OpenFolder(state)
+	store, err := agent.OpenDir(state)
 	if err != nil {
 		return err
 	}
 	defer store.Close()
 	work := &agentWork{Workflow: w, cfg: cfg}
 	conf := agent.Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: store, Log: w.log, Rank: rank,
-		Take: func(ctx context.Context) (agent.Turn, error) {
-			return acquireLease(ctx, localConfig(cfg), leaseKey, w.By, cmp.Or(w.TurnTTL, leaseTTL))
+		Acquire: func(ctx context.Context) (agent.Lease, error) {
+			return acquireLease(ctx, localConfig(cfg), leaseKey, w.By, cmp.Or(w.LeaseTTL, leaseTTL))
 		}}
 	if conf.Rank < 0 {
 		conf.Rank = max(0, slices.IndexFunc(cfg.Hosts, isLocal))
 	}
-	conf.ReadTold, conf.WriteTold = readAlertState(localConfig(cfg)), writeAlertState(localConfig(cfg))
+	conf.ReadAlerts, conf.WriteAlerts = readAlertState(localConfig(cfg)), writeAlertState(localConfig(cfg))
 	conf.Notify = w.agentWebhook(cfg)
 	if cfg.Backup.Schedule != "" {
 		if conf.Schedule, err = cron.Parse(cfg.Backup.Schedule); err != nil {

@@ -18,8 +18,8 @@ const alertStateKey = "/salvor/told"
 // alertStateTimeout is short, so that an unresponsive etcd does not delay an alert.
 const alertStateTimeout = 5 * time.Second
 
-func readAlertState(cfg cluster.Config) func(context.Context) (agent.Told, error) {
-	return func(ctx context.Context) (t agent.Told, err error) {
+func readAlertState(cfg cluster.Config) func(context.Context) (agent.AlertState, error) {
+	return func(ctx context.Context) (t agent.AlertState, err error) {
 		err = anyMember(ctx, cfg, func(ctx context.Context, c *etcd.Client) error {
 			text, found, err := c.Read(ctx, alertStateKey)
 			if err != nil || !found {
@@ -31,8 +31,8 @@ func readAlertState(cfg cluster.Config) func(context.Context) (agent.Told, error
 	}
 }
 
-func writeAlertState(cfg cluster.Config) func(context.Context, agent.Told) error {
-	return func(ctx context.Context, t agent.Told) error {
+func writeAlertState(cfg cluster.Config) func(context.Context, agent.AlertState) error {
+	return func(ctx context.Context, t agent.AlertState) error {
 		b, err := json.Marshal(t)
 		if err != nil {
 			return err

@@ -73,7 +73,7 @@ func (d *drillScheduler) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = d.KeepDrill(ctx, v, d.cfg, &r)
+	err = d.SaveDrill(ctx, v, d.cfg, &r)
 	d.text.Store(metrics.Drill([]drill.Record{r}, 0))
 	d.notifyDrill(ctx, r, d.broken || len(last) > 0 && len(last[0].Findings) > 0)
 	return err

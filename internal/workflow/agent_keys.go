@@ -48,7 +48,7 @@ func (w *Workflow) awaitNewKeys(ctx context.Context, current cluster.Vault, pass
 		if reflect.DeepEqual(next, current) && bytes.Equal(readPassphrase(next), passphrase) {
 			continue
 		}
-		v, err := backup.Open(&next, backup.Options{Seal: true})
+		v, err := backup.Open(&next, backup.Options{Encrypt: true})
 		if err == nil {
 			_ = v.Close() // no target was contacted
 			return &next

@@ -29,7 +29,7 @@ func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.C
 		}
 		return func() string { return "" }, func() {}, os.RemoveAll(spool)
 	}
-	v, err := backup.Open(cfg.Vault, backup.Options{Seal: true})
+	v, err := backup.Open(cfg.Vault, backup.Options{Encrypt: true})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -40,7 +40,7 @@ func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.C
 	if err != nil {
 		return nil, nil, errors.Join(err, v.Close())
 	}
-	s := walship.New(walship.Config{Member: member, Client: cfg.On(member.Host).Client, Store: store, Who: w.By + " " + rand.Text()[:8],
+	s := walship.New(walship.Config{Member: member, Client: cfg.ForHost(member.Host).Client, Store: store, Who: w.By + " " + rand.Text()[:8],
 		Every: time.Duration(cfg.Vault.Log.Every), Spool: spool, SpoolBytes: cfg.Vault.Log.SpoolBytes(),
 		Keys: v.LogKeys(), FindBase: (&backup.BaseFinder{Vault: v}).Find, Backup: one.Extra,
 		Notify: w.notifyLog(cfg, conf), Log: w.log, Round: w.LogRound, Now: w.LogClock})
@@ -52,7 +52,7 @@ func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.C
 		s.Run(ctx)
 	}()
 	metrics = func() string {
-		return backup.LogMetrics(s.Standings()) + backup.ShipperMetrics(s.Shipping(), s.Spooled())
+		return backup.LogMetrics(s.Statuses()) + backup.ShipperMetrics(s.Shipping(), s.Spooled())
 	}
 	return metrics, func() { cancel(); <-done }, nil
 }
@@ -69,7 +69,7 @@ func localMember(cfg cluster.Config, rank int) (cluster.Member, bool) {
 	return own[rank%len(own)], true
 }
 
-func (w *Workflow) notifyLog(cfg cluster.Config, conf agent.Config) func(context.Context, raftlog.Standing) error {
+func (w *Workflow) notifyLog(cfg cluster.Config, conf agent.Config) func(context.Context, raftlog.Status) error {
 	if conf.Notify == nil {
 		return nil
 	}
@@ -77,7 +77,7 @@ func (w *Workflow) notifyLog(cfg cluster.Config, conf agent.Config) func(context
 	if forPeople(cfg) {
 		lang = w.Lang
 	}
-	return func(ctx context.Context, s raftlog.Standing) error {
+	return func(ctx context.Context, s raftlog.Status) error {
 		var text []string
 		for _, t := range backup.LogText(s) {
 			text = append(text, t.In(lang))
@@ -89,7 +89,7 @@ func (w *Workflow) notifyLog(cfg cluster.Config, conf agent.Config) func(context
 
 // LogStatus compares the shipped log on each target with the live cluster. It returns nil if
 // WAL shipping is disabled.
-func (w *Workflow) LogStatus(ctx context.Context, v *backup.Vault, cfg cluster.Config) ([]raftlog.Standing, error) {
+func (w *Workflow) LogStatus(ctx context.Context, v *backup.Vault, cfg cluster.Config) ([]raftlog.Status, error) {
 	if v.Config.Log.Every == 0 {
 		return nil, nil
 	}
@@ -97,7 +97,7 @@ func (w *Workflow) LogStatus(ctx context.Context, v *backup.Vault, cfg cluster.C
 	fleet, err := w.Fleet(cfg)
 	if err == nil {
 		defer fleet.Close()
-		_, _, live, err = backup.Living(ctx, fleet)
+		_, _, live, err = backup.BestLiveMember(ctx, fleet)
 	}
 	return v.LogStatus(ctx, cfg.Cluster, cluster.From(live, err))
 }

@@ -56,16 +56,16 @@ func (w *agentWork) identity(ctx context.Context) catalog.Cluster {
 // Backup takes a backup, test-restores it and maintains the vault. If a backup was taken since due
 // but never test-restored, for example because the agent was killed, Backup test-restores that one
 // instead of taking another.
-func (w *agentWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (agent.Made, error) {
-	v, err := OpenVault(w.cfg, backup.Options{Seal: true, Write: true, Believe: 24 * time.Hour})
+func (w *agentWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (agent.Outcome, error) {
+	v, err := OpenVault(w.cfg, backup.Options{Encrypt: true, Write: true, CacheFor: 24 * time.Hour})
 	if err != nil {
-		return agent.Made{}, err
+		return agent.Outcome{}, err
 	}
 	defer v.Close()
 	if !due.IsZero() && w.canProve() {
-		e, ok, err := v.Untried(ctx, w.identity(ctx), due, time.Now())
+		e, ok, err := v.Untested(ctx, w.identity(ctx), due, time.Now())
 		if err != nil {
-			return agent.Made{}, err
+			return agent.Outcome{}, err
 		}
 		if ok {
 			w.log("backup %s was never test-restored; doing that now", e.Manifest.ID)
@@ -79,7 +79,7 @@ func (w *agentWork) Backup(ctx context.Context, due time.Time, fence func(contex
 		w.maintainVault(ctx, v) // pruning frees space for the next attempt
 	}
 	if err != nil {
-		return agent.Made{}, err
+		return agent.Outcome{}, err
 	}
 	id := done.Manifest.ID
 	for name, err := range done.Failed {
@@ -95,7 +95,7 @@ func (w *agentWork) Backup(ctx context.Context, due time.Time, fence func(contex
 }
 
 // outcome returns the targets that still lack a backup after maintenance, each with the reason.
-func (w *agentWork) outcome(ctx context.Context, v *backup.Vault, id string, failed map[string]error) agent.Made {
+func (w *agentWork) outcome(ctx context.Context, v *backup.Vault, id string, failed map[string]error) agent.Outcome {
 	newest, lacking, err := v.Lacking(ctx, w.identity(ctx), time.Now())
 	if err != nil || newest != id { // fall back on the uploads that failed
 		lacking = map[string]i18n.Text{}
@@ -110,18 +110,18 @@ func (w *agentWork) outcome(ctx context.Context, v *backup.Vault, id string, fai
 			lacking[name] = i18n.ErrorText(why)
 		}
 	}
-	return agent.Made{Backup: id, Lacking: lacking}
+	return agent.Outcome{Backup: id, Lacking: lacking}
 }
 
 // Lacking returns the targets that have no copy of the cluster's newest backup.
-func (w *agentWork) Lacking(ctx context.Context) (agent.Made, error) {
+func (w *agentWork) Lacking(ctx context.Context) (agent.Outcome, error) {
 	v, err := OpenVault(w.cfg, backup.Options{})
 	if err != nil {
-		return agent.Made{}, err
+		return agent.Outcome{}, err
 	}
 	defer v.Close()
 	id, lacking, err := v.Lacking(ctx, w.identity(ctx), time.Now())
-	return agent.Made{Backup: id, Lacking: lacking}, err
+	return agent.Outcome{Backup: id, Lacking: lacking}, err
 }
 
 // prove test-restores a new backup, if this host has the private key.
@@ -140,7 +140,7 @@ func (w *agentWork) prove(ctx context.Context, v *backup.Vault, id string) error
 	if !ok {
 		return i18n.Errorf("backup %s was written but is missing from the vault: a target has lost it", id)
 	}
-	proof, err := v.Prove(ctx, e, backup.Proving{Scratch: Scratch(w.cfg), Who: "agent on " + w.By, Say: w.log})
+	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: ScratchDir(w.cfg), Who: "agent on " + w.By, Say: w.log})
 	if errors.Is(err, backup.ErrProof) {
 		var why []i18n.Text
 		for _, n := range proof.Notes {

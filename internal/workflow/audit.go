@@ -30,12 +30,12 @@ const auditLimit = 2 * time.Minute
 
 // Audit grades how well a cluster and its vault are prepared for a disaster.
 func (w *Workflow) Audit(ctx context.Context, fleet *rpc.Fleet) (audit.Audit, error) {
-	now := w.Look(ctx, fleet) // runs first and alone, so that the other queries do not slow it down
-	s := audit.Seen{Facts: now.Facts, Diagnosis: now.Diagnosis}
+	now := w.Diagnose(ctx, fleet) // runs first and alone, so that the other queries do not slow it down
+	s := audit.Input{Facts: now.Facts, Diagnosis: now.Diagnosis}
 	asking, cancel := context.WithTimeout(ctx, auditLimit)
 	defer cancel()
 	var wg sync.WaitGroup
-	wg.Go(func() { s.Certificates, s.Machines = fleet.Certificates(asking, DefaultBudget), fleet.Audit(asking) })
+	wg.Go(func() { s.Certificates, s.Machines = fleet.Certificates(asking, DefaultTimeout), fleet.Audit(asking) })
 	wg.Go(func() { s.Objects = cluster.From(w.Inventory(asking, fleet.Config)) })
 	wg.Go(func() { s.Backups = cluster.From(w.auditVault(asking, fleet.Config)) })
 	wg.Go(func() { s.Drill = cluster.From(w.auditDrill(asking, fleet.Config)) })
@@ -46,7 +46,7 @@ func (w *Workflow) Audit(ctx context.Context, fleet *rpc.Fleet) (audit.Audit, er
 		wg.Go(func() { s.Standby = cluster.From(w.auditStandby(asking, fleet.Config)) })
 	}
 	wg.Wait()
-	return audit.Judge(s), ctx.Err()
+	return audit.Evaluate(s), ctx.Err()
 }
 
 func (w *Workflow) auditDrill(ctx context.Context, cfg cluster.Config) (d audit.Drill, err error) {
@@ -75,7 +75,7 @@ func auditHealers(ctx context.Context, fleet *rpc.Fleet) map[string]cluster.Know
 		case s.Value.Busy:
 		case s.Value.Off != "":
 			out[name] = cluster.Is([]i18n.Text{i18n.New("heal.is-off", name, s.Value.Off)})
-		case time.Since(s.Value.Last.At) > heal.Gap(fleet.Config.Heal):
+		case time.Since(s.Value.Last.At) > heal.MaxObservationGap(fleet.Config.Heal):
 			out[name] = cluster.Is([]i18n.Text{i18n.New("audit.no-healer", name)})
 		}
 	}
@@ -87,7 +87,7 @@ func (w *Workflow) auditStandby(ctx context.Context, cfg cluster.Config) ([]i18n
 	if err != nil {
 		return nil, err
 	}
-	now, err := s.Standing(ctx)
+	now, err := s.Status(ctx)
 	if now.Stale && !now.Serves {
 		return append(now.Obstacles, now.Text()), err
 	}
@@ -105,7 +105,7 @@ func (w *Workflow) auditVault(ctx context.Context, cfg cluster.Config) (b audit.
 	of, _ := w.identity(ctx, cfg) // a partial identity is good enough
 	for _, c := range s.Clusters {
 		e, there := cat.Find(c.Newest.Backup)
-		if there && !backup.Of(e.Manifest, of) {
+		if there && !backup.BelongsTo(e.Manifest, of) {
 			continue
 		}
 		b.Proven = b.Proven || c.Proven.Backup != "" && c.Proven.Age <= v.Objectives.ProofAge
@@ -144,7 +144,7 @@ func Golden(ctx context.Context, fleet *rpc.Fleet, to string) error {
 		return err
 	}
 	defer os.RemoveAll(part)
-	var stock audit.Stock
+	var stock audit.OfflineSet
 	var sums []byte
 	for _, name := range []string{audit.ImagesFile, audit.ProgramsFile} {
 		stream, err := h.Golden(ctx, fleet.Config, name)

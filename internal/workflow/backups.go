@@ -22,7 +22,7 @@ import (
 
 // withBackups adds the vault's backups to an observation if the members may lack data that the
 // vault has, and then diagnoses again.
-func (w *Workflow) withBackups(ctx context.Context, f *rpc.Fleet, listed *listedVault, s Seen, budget time.Duration) Seen {
+func (w *Workflow) withBackups(ctx context.Context, f *rpc.Fleet, listed *listedVault, s Observation, budget time.Duration) Observation {
 	if listed.cfg.Vault == nil {
 		return s
 	}
@@ -49,7 +49,7 @@ func (w *Workflow) withBackups(ctx context.Context, f *rpc.Fleet, listed *listed
 
 // withNewest compares the data dirs of a stopped cluster with the newest data in the vault: the
 // end of the shipped log, or the last backup. The data dirs may be older than that.
-func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Seen, budget time.Duration) Seen {
+func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Observation, budget time.Duration) Observation {
 	c, chosen := s.Diagnosis.Chosen()
 	if !chosen {
 		c, _ = s.Diagnosis.Waiting()
@@ -100,7 +100,7 @@ func lastBackup(all []cluster.BackupFacts, clusterID string) (last cluster.Backu
 // backups describes the end of the shipped log, followed by the listed backups under this
 // cluster's name. down names the targets that did not respond. An error means that nothing is
 // known about the vault's contents.
-func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Seen) (found []cluster.BackupFacts, down []string, err error) {
+func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Observation) (found []cluster.BackupFacts, down []string, err error) {
 	if listed.err != nil {
 		return nil, nil, listed.err
 	}
@@ -130,7 +130,7 @@ func backedUp(all []backup.Candidate, uid string) bool {
 }
 
 // homeOf describes the observed cluster, to distinguish its backups from others with the same name.
-func homeOf(s Seen) policy.Home {
+func homeOf(s Observation) policy.Home {
 	home := backup.HomeOf(s.Facts.Config)
 	// A replacement may have the same cluster ID as the real cluster.
 	if id := s.Diagnosis.ClusterID; id.OK && !s.Diagnosis.Replaced() {
@@ -185,7 +185,7 @@ func backupFacts(c backup.Candidate) cluster.BackupFacts {
 		Untrusted: c.Trust != catalog.TrustConfigured, ClusterID: c.Cluster.ID, KubeSystemUID: c.Cluster.KubeSystemUID,
 		Foreign: c.Origin().Excluded(), Contested: c.Origin() == policy.Contested}
 	if b.Foreign || b.Contested {
-		b.Machines = c.Machines()
+		b.Machines = c.Location()
 	}
 	if c.Proven != nil {
 		b.Proven = c.Proven.When
@@ -216,7 +216,7 @@ func stagingHost(fleet *rpc.Fleet, f cluster.Facts, sourceNamed bool) (cluster.H
 // time. The snapshot is streamed from the vault and hashed on the host, so nothing is stored on the
 // coordinator. The host then runs all the checks that a recovery needs. Later steps reuse the
 // result as long as the file is unchanged.
-func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName, id string, s Seen) (path string, created time.Time, err error) {
+func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName, id string, s Observation) (path string, created time.Time, err error) {
 	var t Transfer
 	if w.Fetching != nil {
 		t.Show = w.Fetching()
@@ -249,7 +249,7 @@ func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster
 	w.print("fetching backup %s (%s) from the vault to %s …", id, i18n.Size(c.Fetch), to.Name)
 	t.Expect(c)
 	begin := time.Now()
-	path = filepath.Join(to.Fetched(), caseName, id+".db")
+	path = filepath.Join(to.FetchedPath(), caseName, id+".db")
 	err = w.uploadSnapshot(ctx, fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
 		w.print("fetched %s from %s in %s; it is kept at %s on %s until `salvor cleanup %s`",
 			i18n.Size(in.Size), backup.SourcesText(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, caseName)
@@ -277,7 +277,7 @@ func (w *Workflow) uploadSnapshot(ctx context.Context, fleet *rpc.Fleet, to stri
 	arrived()
 	notice := time.AfterFunc(progressDelay, func() { w.print("checking the snapshot on %s …", to) })
 	defer notice.Stop()
-	if err := h.Land(ctx, fleet.Config, path, stored); err != nil {
+	if err := h.InspectFetched(ctx, fleet.Config, path, stored); err != nil {
 		if ctx.Err() != nil {
 			return err
 		}

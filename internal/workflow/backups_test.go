@@ -15,7 +15,7 @@ import (
 )
 
 // A standby refreshes its copy from the backups that backupsOf returns.
-func TestAStandbyIsNotOfferedARehearsal(t *testing.T) {
+func TestBackupsOfExcludesRehearsals(t *testing.T) {
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -26,7 +26,7 @@ func TestAStandbyIsNotOfferedARehearsal(t *testing.T) {
 		Vault: &cluster.Vault{Plain: true, SigningKey: filepath.Join(t.TempDir(), "sign"), Targets: []cluster.VaultTarget{{Name: "disk", Dir: t.TempDir()}}}}
 	check(os.WriteFile(cfg.Vault.SigningKey, []byte(catalog.FormatPrivate(ed25519.NewKeyFromSeed(make([]byte, 32)))), 0o600))
 	now := time.Now().Add(-time.Hour)
-	v, err := OpenVault(cfg, backup.Options{Seal: true, Now: func() time.Time { return now }})
+	v, err := OpenVault(cfg, backup.Options{Encrypt: true, Now: func() time.Time { return now }})
 	check(err)
 	defer v.Close()
 	v.Init(t.Context())

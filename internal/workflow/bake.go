@@ -31,7 +31,7 @@ func (w *Workflow) Bake(ctx context.Context, fleet *rpc.Fleet, long, every time.
 		cfg.Applications = slices.DeleteFunc(slices.Clone(cfg.Applications), func(a cluster.Application) bool {
 			return a.Kind != cluster.AppHTTP && a.Kind != cluster.AppCommand && before != nil && !last && before["applications "+a.Name].Name == ""
 		})
-		v := bakeOnce(ctx, fleet, plan.Living(cfg), began)
+		v := bakeOnce(ctx, fleet, plan.HealthCheck(cfg), began)
 		if ctx.Err() != nil {
 			return v, ctx.Err()
 		}
@@ -76,7 +76,7 @@ func failingChecks(v casefile.Verdict) map[string]casefile.Check {
 }
 
 func bakeOnce(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, began time.Time) casefile.Verdict {
-	seen := Observe(ctx, fleet, DefaultBudget, observe.HashNone)
+	seen := Observe(ctx, fleet, DefaultTimeout, observe.HashNone)
 	v := verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Facts: seen.Facts, Journal: []casefile.Entry{{Event: casefile.EventBegan, At: began}}}, time.Now())
 	for _, f := range seen.Diagnosis.Findings {
 		if len(f.CausedBy) == 0 && f.Severity != diagnose.Info {

@@ -25,10 +25,10 @@ func Pools(ctx context.Context, fleet *rpc.Fleet) (plan.Pools, error) {
 	cfg, pools := fleet.Config, plan.Pools{}
 	var want []haproxy.Server
 	for _, n := range cfg.APIServers() {
-		if !slices.Contains(cfg.Machines(), n.Host) {
+		if !slices.Contains(cfg.ClusterHosts(), n.Host) {
 			continue
 		}
-		server, err := serverOf(n, cfg.Distant(n.Host))
+		server, err := serverOf(n, cfg.IsRemote(n.Host))
 		if err != nil {
 			return nil, err
 		}
@@ -71,7 +71,7 @@ func poolOn(ctx context.Context, h *rpc.Host, cfg cluster.Config) (found action.
 // refuseRollback returns an error for a plan that must be undone by other means than a rollback.
 func refuseRollback(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 	refuse := func(hint any) error {
-		return i18n.WithHint(i18n.Errorf("case %s %w", p.Case, plan.ErrNoWayBack), "%s", hint)
+		return i18n.WithHint(i18n.Errorf("case %s %w", p.Case, plan.ErrIrreversible), "%s", hint)
 	}
 	if back := p.Task.WayBack(); back != "" {
 		return refuse(back)
@@ -85,7 +85,7 @@ func refuseRollback(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 		return err
 	}
 	if _, servedErr := pki.Served(ctx, primary.Kubernetes.LoadBalancer, ""); servedErr == nil {
-		if state, _ := standby.FolderOf(p.Config.Own(), primary.Cluster).Read(); state.Backup == "" || !state.Fenced.IsZero() {
+		if state, _ := standby.DirOf(p.Config.LocalHost(), primary.Cluster).Read(); state.Backup == "" || !state.Fenced.IsZero() {
 			return errRedirected // the primary is fenced, so it is the standby that responded
 		}
 	}

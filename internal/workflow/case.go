@@ -28,15 +28,15 @@ type Case struct {
 	// be prepared, and must not add to it.
 	Narrow func() (plan.Plan, error)
 	// Save stores the approved plan. By default it goes into the case's directory in Cases.
-	Save func(plan.Plan) (casefile.Folder, error)
+	Save func(plan.Plan) (casefile.Directory, error)
 	// Progress is called when the plan starts to run. Its done is called when the run ends.
 	Progress func(plan.Plan) (update func(run.Update), done func())
 }
 
 // Result is how far a case got. CaseDir is set once the plan is approved and stored.
 type Result struct {
-	Plan   plan.Plan
-	Folder casefile.Folder
+	Plan    plan.Plan
+	CaseDir casefile.Directory
 	// Verdict is nil if nothing was verified. A rollback and a cleanup have none.
 	Verdict *casefile.Verdict
 }
@@ -74,7 +74,7 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Res
 	if c.Save == nil {
 		c.Save = w.savePlan
 	}
-	if r.Folder, err = c.Save(r.Plan); err != nil {
+	if r.CaseDir, err = c.Save(r.Plan); err != nil {
 		return r, err
 	}
 	return w.Finish(ctx, fleet, r, approval, c.Progress)
@@ -88,21 +88,21 @@ func (w *Workflow) Finish(ctx context.Context, fleet *rpc.Fleet, r Result, appro
 	if progress != nil {
 		update, done = progress(r.Plan)
 	}
-	err := w.execute(ctx, fleet, r.Folder, r.Plan, approval, update)
+	err := w.execute(ctx, fleet, r.CaseDir, r.Plan, approval, update)
 	done()
 	if err != nil || r.Plan.Undoes != "" {
 		return r, err
 	}
-	v, err := w.Judge(ctx, fleet, r.Folder, r.Plan, Settle)
+	v, err := w.VerifyCase(ctx, fleet, r.CaseDir, r.Plan, SettleTimeout)
 	if err != nil {
 		return r, err
 	}
 	r.Verdict = &v
-	return r, Outcome(r.Folder, r.Plan, v)
+	return r, Outcome(r.CaseDir, r.Plan, v)
 }
 
-func (w *Workflow) savePlan(p plan.Plan) (casefile.Folder, error) {
-	caseDir, err := w.CaseFolder(p.Case)
+func (w *Workflow) savePlan(p plan.Plan) (casefile.Directory, error) {
+	caseDir, err := w.CaseDir(p.Case)
 	if err != nil {
 		return caseDir, err
 	}

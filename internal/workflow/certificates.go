@@ -30,10 +30,10 @@ func (w *Workflow) PlanRenewal(ctx context.Context, fleet *rpc.Fleet, within tim
 
 // planRenewal is PlanRenewal, limited to the host only if that is not empty.
 func (w *Workflow) planRenewal(ctx context.Context, fleet *rpc.Fleet, within time.Duration, only, name string) (plan.Plan, error) {
-	var now Seen
+	var now Observation
 	var wg sync.WaitGroup
 	wg.Go(func() { now = Observe(ctx, fleet, w.timeout(), observe.HashNone) })
-	machines := fleet.Certificates(ctx, DefaultBudget)
+	machines := fleet.Certificates(ctx, DefaultTimeout)
 	wg.Wait()
 	if err := ctx.Err(); err != nil {
 		return plan.Plan{}, err
@@ -49,7 +49,7 @@ func (w *Workflow) planRenewal(ctx context.Context, fleet *rpc.Fleet, within tim
 		}
 	}
 	if len(seen) == 0 {
-		return plan.Plan{}, i18n.Errorf("%w: cannot read the certificates of any host", ErrUnseen)
+		return plan.Plan{}, i18n.Errorf("%w: cannot read the certificates of any host", ErrUnobserved)
 	}
 	fleet.Validity(ctx, machines)
 	d := certs.Decide(machines, within)
@@ -93,7 +93,7 @@ func (w *Workflow) renewalRefusal(d certs.Decision, now diagnose.Diagnosis) erro
 func noneDue(unseen, left int) error {
 	switch {
 	case unseen > 0:
-		return i18n.WithHint(i18n.Errorf("%w: no certificate is due on the hosts that responded", ErrUnseen), "`salvor certs` lists all certificates")
+		return i18n.WithHint(i18n.Errorf("%w: no certificate is due on the hosts that responded", ErrUnobserved), "`salvor certs` lists all certificates")
 	case left > 0:
 		return i18n.WithHint(i18n.Errorf("%w: the certificates that are due were skipped for the reasons above", plan.ErrRefused), "`salvor certs` lists all certificates")
 	}
@@ -101,14 +101,14 @@ func noneDue(unseen, left int) error {
 }
 
 // restartMode decides how a renewal may restart components.
-func restartMode(machines []certs.Machine, d diagnose.Diagnosis) plan.Restarts {
+func restartMode(machines []certs.HostReport, d diagnose.Diagnosis) plan.RestartMode {
 	switch {
-	case slices.ContainsFunc(machines, certs.Machine.Serves):
-		return plan.OneByOne
+	case slices.ContainsFunc(machines, certs.HostReport.Serves):
+		return plan.RestartRolling
 	case d.Level.Data == diagnose.D0 && slices.Contains([]diagnose.Scenario{diagnose.CertsExpired, diagnose.Healthy, diagnose.Degraded}, d.Scenario):
-		return plan.Together
+		return plan.RestartAll
 	}
-	return plan.None
+	return plan.RestartNone
 }
 
 // completeTasks adds the work that depends on the state of the hosts:
@@ -116,17 +116,17 @@ func restartMode(machines []certs.Machine, d diagnose.Diagnosis) plan.Restarts {
 //   - If no API server is serving, etcd pods may be in the kubelet's crash backoff, which grows
 //     with each crash. They are restarted too.
 //   - Unreachable workers are issued a certificate that the operator can fetch later.
-func completeTasks(cfg cluster.Config, machines []certs.Machine, now diagnose.Diagnosis, tasks []certs.Task, how plan.Restarts) []certs.Task {
+func completeTasks(cfg cluster.Config, machines []certs.HostReport, now diagnose.Diagnosis, tasks []certs.Task, how plan.RestartMode) []certs.Task {
 	unseen := map[string]string{}
 	for _, m := range machines {
 		if n, is := cfg.Node(m.Host); is && m.List == nil && !m.Gone && n.API == "" {
 			unseen[m.Host] = n.NodeName()
 		}
-		if m.List == nil || how == plan.None {
+		if m.List == nil || how == plan.RestartNone {
 			continue
 		}
 		programs := m.Restart()
-		if due := slices.ContainsFunc(tasks, func(t certs.Task) bool { return t.Host == m.Host }); due && how == plan.Together && etcdDownButIntact(cfg, m, now) {
+		if due := slices.ContainsFunc(tasks, func(t certs.Task) bool { return t.Host == m.Host }); due && how == plan.RestartAll && etcdDownButIntact(cfg, m, now) {
 			programs = append(programs, "etcd")
 		}
 		tasks = addRestarts(tasks, m.Host, programs)
@@ -138,7 +138,7 @@ func completeTasks(cfg cluster.Config, machines []certs.Machine, now diagnose.Di
 }
 
 // etcdDownButIntact reports whether a host's etcd does not respond although its data is intact.
-func etcdDownButIntact(cfg cluster.Config, m certs.Machine, now diagnose.Diagnosis) bool {
+func etcdDownButIntact(cfg cluster.Config, m certs.HostReport, now diagnose.Diagnosis) bool {
 	intact := []diagnose.State{diagnose.StateServing, diagnose.StateNoQuorum, diagnose.StateStopped, diagnose.StateStuck}
 	return !m.Answers("etcd") && slices.ContainsFunc(now.Members, func(s diagnose.MemberState) bool {
 		member, ok := cfg.Member(s.Name)

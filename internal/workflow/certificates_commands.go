@@ -14,7 +14,7 @@ import (
 
 // KubeconfigCommand returns the command that copies the renewed kubeconfig to the operator's home
 // directory, or "" if the plan renews none.
-func KubeconfigLine(p plan.Plan) string {
+func KubeconfigCommand(p plan.Plan) string {
 	for _, n := range p.Config.Kubernetes.Nodes {
 		h, ok := p.Config.Host(n.Host)
 		if !ok || !renews(p, n.Host, n.Kubeconfig) {
@@ -43,7 +43,7 @@ func renews(p plan.Plan, host, path string) bool {
 
 // FetchCertificateCommand returns the command that root runs on an unreachable worker to install
 // the certificate that a renewal issued for it, or "" if none was issued.
-func FetchLine(p plan.Plan, host string) string {
+func FetchCertificateCommand(p plan.Plan, host string) string {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.IssueCertificates)
 		if !ok || a.For != host || len(a.Files) == 0 || a.Files[0].As == "" {

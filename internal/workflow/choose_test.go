@@ -11,7 +11,7 @@ import (
 
 // The newest proven backup is chosen. A backup with more data is pointed out, whether it is
 // unproven or was taken after a clock was set back.
-func TestGetNamesWhatHoldsMore(t *testing.T) {
+func TestNoteHigherRevision(t *testing.T) {
 	of := func(id, etcd string, revision int64, proven bool) backup.Candidate {
 		c := backup.Candidate{ID: id, Cluster: catalog.Cluster{ID: etcd}, Revision: revision, Here: []string{"disk"}}
 		if proven {
@@ -31,7 +31,7 @@ func TestGetNamesWhatHoldsMore(t *testing.T) {
 		"clock":              {[]backup.Candidate{of("late", "e1", 12, true)}, "a clock was set back"},
 	} {
 		said := ""
-		w := Workflow{Tell: func(format string, args ...any) { said += fmt.Sprintf(format, args...) }}
+		w := Workflow{Print: func(format string, args ...any) { said += fmt.Sprintf(format, args...) }}
 		w.noteHigherRevision(chosen, append([]backup.Candidate{chosen}, k.others...))
 		if (k.want == "") != (said == "") || !strings.Contains(said, k.want) {
 			t.Errorf("%s: got %q, want %q", name, said, k.want)

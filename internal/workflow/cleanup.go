@@ -18,7 +18,7 @@ import (
 
 // PlanCleanup plans the deletion of everything that a case moved aside. It refuses if the case has
 // not passed verification, or if the cluster no longer does.
-func (w *Workflow) PlanCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan) (plan.Plan, error) {
+func (w *Workflow) PlanCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) (plan.Plan, error) {
 	var v casefile.Verdict
 	if err := caseDir.Read(casefile.VerdictFile, &v); err != nil || !v.Passed {
 		return plan.Plan{}, i18n.WithHint(i18n.Errorf("case %s has not passed verification, so nothing was deleted", caseDir.Name()), "run `salvor verify %s` to verify it again", caseDir.Dir)
@@ -36,11 +36,11 @@ func (w *Workflow) PlanCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir ca
 // verifyBeforeCleanup verifies the case again before anything is deleted. The stored verdict may
 // be old, and the case may since have been rolled back in whole or in part. Failed checks of nodes,
 // endpoints and the load balancer are ignored, because they say nothing about the data.
-func verifyBeforeCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan) error {
+func verifyBeforeCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) error {
 	if p.Task != "" {
 		return nil // a task only moves copies aside, and later plans may have changed its files
 	}
-	v, err := verifyUntilPassed(ctx, fleet, caseDir, p, Steady)
+	v, err := verifyUntilPassed(ctx, fleet, caseDir, p, SteadyTimeout)
 	switch {
 	case err != nil:
 		return err
@@ -51,8 +51,8 @@ func verifyBeforeCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile
 }
 
 // UnstartedCase is a case whose plan never ran, for example because it was declined.
-type Idle struct {
-	casefile.Folder
+type UnstartedCase struct {
+	casefile.Directory
 	Config   cluster.Config
 	scenario diagnose.Scenario
 	missing  error // set if the case directory does not exist here
@@ -60,34 +60,34 @@ type Idle struct {
 
 // OpenUnstarted opens a case whose plan never ran. ok is false if it has been started. A case
 // without a local directory counts as unstarted, because it may have left a backup on a host.
-func (w *Workflow) IdleCase(arg string) (c Idle, ok bool, err error) {
+func (w *Workflow) OpenUnstarted(arg string) (c UnstartedCase, ok bool, err error) {
 	caseDir, err := w.OpenCase(arg)
 	if errors.Is(err, fs.ErrNotExist) {
 		cfg, lerr := w.Config()
-		return Idle{Folder: casefile.Folder{Dir: filepath.Join(w.Cases, filepath.Base(arg))}, Config: cfg, missing: err}, lerr == nil, errors.Join(err, lerr)
+		return UnstartedCase{Directory: casefile.Directory{Dir: filepath.Join(w.Cases, filepath.Base(arg))}, Config: cfg, missing: err}, lerr == nil, errors.Join(err, lerr)
 	}
 	if err != nil {
-		return Idle{}, false, err
+		return UnstartedCase{}, false, err
 	}
 	entries, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
 	if err != nil || casefile.Begun(entries) {
-		return Idle{}, false, err
+		return UnstartedCase{}, false, err
 	}
 	all, err := caseDir.Load()
 	switch {
 	case err != nil:
-		return Idle{}, false, err
+		return UnstartedCase{}, false, err
 	case all.Plan != nil:
-		return Idle{caseDir, all.Plan.Config, all.Plan.Scenario, nil}, all.Plan.Undoes == "", nil
+		return UnstartedCase{caseDir, all.Plan.Config, all.Plan.Scenario, nil}, all.Plan.Undoes == "", nil
 	case all.Facts != nil && all.Diagnosis != nil:
-		return Idle{caseDir, all.Facts.Config, all.Diagnosis.Scenario, nil}, true, nil
+		return UnstartedCase{caseDir, all.Facts.Config, all.Diagnosis.Scenario, nil}, true, nil
 	}
-	return Idle{}, false, nil
+	return UnstartedCase{}, false, nil
 }
 
 // PlanForget plans the removal of the backups that were fetched for an unstarted case. No
 // verification is needed, since the case changed nothing.
-func (w *Workflow) PlanForget(ctx context.Context, fleet *rpc.Fleet, c Idle) (plan.Plan, error) {
+func (w *Workflow) PlanForget(ctx context.Context, fleet *rpc.Fleet, c UnstartedCase) (plan.Plan, error) {
 	away, err := unreachableHosts(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
@@ -106,11 +106,11 @@ func (w *Workflow) PlanForget(ctx context.Context, fleet *rpc.Fleet, c Idle) (pl
 	if err := checkUnstarted(ctx, fleet, c.Name(), at); err != nil {
 		return plan.Plan{}, err
 	}
-	name, err := followUpName(c.Folder, "cleanup")
+	name, err := followUpName(c.Directory, "cleanup")
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	return plan.Forget(c.Config, c.Name(), c.scenario, at, plan.Choices{Case: name})
+	return plan.DiscardFetched(c.Config, c.Name(), c.scenario, at, plan.Choices{Case: name})
 }
 
 // checkUnstarted checks the case's mirrors on the hosts. If another coordinator has started the

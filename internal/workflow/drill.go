@@ -26,8 +26,8 @@ import (
 // newest backup and replays the shipped log on it, as a recovery would. An error means that the
 // drill could not be attempted. Failures during the drill are in the record.
 func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Config, id string) (r drill.Record, err error) {
-	n, _ := cfg.Node(cfg.Own().Name)
-	programs, err := drill.Programs(backup.Expand(cfg.Drill.Programs), n)
+	n, _ := cfg.Node(cfg.LocalHost().Name)
+	programs, err := drill.Binaries(backup.Expand(cfg.Drill.Programs), n)
 	if err != nil {
 		return r, err
 	}
@@ -37,7 +37,7 @@ func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	}
 	r = drill.Record{Cluster: cfg.Cluster, Backup: c.ID, At: time.Now().UTC(), RPO: c.Age.Round(time.Second).Seconds(), Bytes: c.Bytes}
 	r.Machine, _ = os.Hostname() // only used to decide which timings are comparable
-	below := cmp.Or(Scratch(cfg), os.TempDir())
+	below := cmp.Or(ScratchDir(cfg), os.TempDir())
 	dir, done, err := tempdir.Make(below, "salvor-drill-")
 	if err != nil {
 		return r, err
@@ -48,16 +48,16 @@ func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	if withLog {
 		room *= 3
 	}
-	if err := cmp.Or(noKey, drill.Room(c.Bytes), durable.Room(below, room+256<<20)); err != nil {
+	if err := cmp.Or(noKey, drill.CheckMemory(c.Bytes), durable.CheckFreeSpace(below, room+256<<20)); err != nil {
 		return r, err
 	}
 	w.print("%s", i18n.New("drill.begins", c.ID))
-	o := drill.Orders{Dir: dir, Token: w.productionToken(ctx, cfg)}
+	o := drill.Spec{Dir: dir, Token: w.productionToken(ctx, cfg)}
 	var image string
 	if withLog {
 		image = w.replayCopy(ctx, v, c, dir, &r)
 	}
-	if r.Whole() && r.Try("restore", func() error { return restoreCopy(ctx, v, c, image, &o) }) {
+	if r.Succeeded() && r.Try("restore", func() error { return restoreCopy(ctx, v, c, image, &o) }) {
 		err = r.Run(ctx, o, programs)
 	}
 	return r, cmp.Or(ctx.Err(), err)
@@ -71,7 +71,7 @@ func (w *Workflow) replayCopy(ctx context.Context, v *backup.Vault, c backup.Can
 	if err == nil {
 		log.Remark = w.print
 		log.From(c.ID)
-		if _, err = log.End(ctx); errors.Is(err, pitr.ErrOutOfReach) {
+		if _, err = log.End(ctx); errors.Is(err, pitr.ErrOutOfRange) {
 			w.print("%s", i18n.New("drill.no-log"))
 			return ""
 		}
@@ -80,7 +80,7 @@ func (w *Workflow) replayCopy(ctx context.Context, v *backup.Vault, c backup.Can
 		if err != nil {
 			return err
 		}
-		img, err := log.Image(ctx, pitr.Moment{}, dir)
+		img, err := log.Image(ctx, pitr.RecoveryPoint{}, dir)
 		if err = cmp.Or(err, img.Damage); err == nil {
 			image, r.Log = img.Image, &drill.Log{Revision: img.Revision, Lost: math.Ceil(max(listed.Sub(img.At), 0).Seconds())}
 		}
@@ -100,7 +100,7 @@ func newestBackup(ctx context.Context, v *backup.Vault, name, id string) (backup
 }
 
 // restoreCopy writes the drill's data dir from image, or from the backup if image is empty.
-func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, image string, o *drill.Orders) error {
+func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, image string, o *drill.Spec) error {
 	b, err := v.Bundle(ctx, c)
 	if err != nil {
 		return err
@@ -137,10 +137,10 @@ func (w *Workflow) productionToken(ctx context.Context, cfg cluster.Config) stri
 }
 
 // SaveDrill compares a drill with earlier ones and stores its record in the vault.
-func (w *Workflow) KeepDrill(ctx context.Context, v *backup.Vault, cfg cluster.Config, r *drill.Record) error {
+func (w *Workflow) SaveDrill(ctx context.Context, v *backup.Vault, cfg cluster.Config, r *drill.Record) error {
 	earlier, err := w.Drills(ctx, v, cfg.Cluster, 30)
-	r.Judge(earlier, cfg.Objectives)
-	return errors.Join(err, v.KeepDrill(ctx, cfg.Cluster, r))
+	r.Evaluate(earlier, cfg.Objectives)
+	return errors.Join(err, v.SaveDrill(ctx, cfg.Cluster, r))
 }
 
 // Drills returns the most recent drill records, oldest first.

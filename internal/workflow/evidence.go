@@ -15,7 +15,7 @@ import (
 )
 
 // BeginCase creates the case directory and collects the evidence, before anything is changed.
-func (w *Workflow) BeginCase(ctx context.Context, fleet *rpc.Fleet, name string, s Seen) (casefile.Folder, error) {
+func (w *Workflow) BeginCase(ctx context.Context, fleet *rpc.Fleet, name string, s Observation) (casefile.Directory, error) {
 	caseDir, err := w.saveObservation(name, s)
 	if err != nil {
 		return caseDir, err
@@ -31,7 +31,7 @@ func (w *Workflow) BeginCase(ctx context.Context, fleet *rpc.Fleet, name string,
 }
 
 // saveObservation writes the facts and the diagnosis to a case directory, creating it if needed.
-func (w *Workflow) saveObservation(name string, s Seen) (casefile.Folder, error) {
+func (w *Workflow) saveObservation(name string, s Observation) (casefile.Directory, error) {
 	caseDir, err := casefile.Create(w.Cases, name)
 	if errors.Is(err, fs.ErrExist) {
 		caseDir, err = casefile.Open(filepath.Join(w.Cases, name))
@@ -47,7 +47,7 @@ const evidenceTimeout = 20 * time.Second
 
 // collectEvidence fetches evidence from all hosts concurrently. An unreachable host is recorded in
 // the case and is not an error.
-func collectEvidence(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder) error {
+func collectEvidence(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory) error {
 	hosts := fleet.Hosts()
 	errs := make([]error, len(hosts))
 	var wg sync.WaitGroup
@@ -68,7 +68,7 @@ const evidenceWriters = 16
 
 // saveEvidence stores one host's evidence, or the reason why it is missing. File names come from
 // the host, so names that would escape its directory are skipped.
-func saveEvidence(caseDir casefile.Folder, host string, files []observe.EvidenceFile, missing error) error {
+func saveEvidence(caseDir casefile.Directory, host string, files []observe.EvidenceFile, missing error) error {
 	if missing != nil {
 		return caseDir.WriteBytes("evidence/"+host+"-missing.txt", []byte(missing.Error()+"\n"))
 	}

@@ -28,7 +28,7 @@ const digestList = "SHA256SUMS"
 
 // Pack archives the facts, diagnosis, reports and evidence of a case, with a list of checksums.
 // Files are sorted by name, so the same input produces the same archive.
-func Pack(caseDir casefile.Folder, to string) error {
+func Pack(caseDir casefile.Directory, to string) error {
 	var names []string
 	err := filepath.WalkDir(caseDir.Dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {

@@ -12,8 +12,8 @@ import (
 )
 
 // Evidence files with names such as ../plan.json are not written.
-func TestKeepStaysInItsFolder(t *testing.T) {
-	caseDir := casefile.Folder{Dir: t.TempDir()}
+func TestSaveEvidenceStaysInItsDirectory(t *testing.T) {
+	caseDir := casefile.Directory{Dir: t.TempDir()}
 	files := []observe.EvidenceFile{{Name: "../../plan.json", Data: []byte("{}")}, {Name: "/abs", Data: []byte("x")}, {Name: "files/etc/fstab", Data: []byte("ok")}}
 	if err := saveEvidence(caseDir, "cp-1", files, nil); err != nil {
 		t.Fatal(err)

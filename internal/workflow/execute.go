@@ -15,10 +15,10 @@ import (
 
 // execute runs a plan. accepted is the text of the operator's approval. It is empty on a resume,
 // because the journal already has it. watch receives each event.
-func (w *Workflow) execute(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan, accepted string, watch func(run.Update)) error {
+func (w *Workflow) execute(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, accepted string, watch func(run.Update)) error {
 	r := run.Runner{Fleet: fleet, Case: caseDir, By: w.By, Accepted: accepted, Watch: watch, At: w.At}
 	if p.Undoes == "" && p.Task == "" && !factsAreFresh(fleet, caseDir) {
-		r.Recheck = func(ctx context.Context) error { return w.StillHolds(ctx, fleet, caseDir, p) }
+		r.Recheck = func(ctx context.Context) error { return w.CheckStale(ctx, fleet, caseDir, p) }
 	}
 	if err := r.Run(ctx, p); err != nil {
 		return interrupted(ctx, caseDir, p, err)
@@ -28,7 +28,7 @@ func (w *Workflow) execute(ctx context.Context, fleet *rpc.Fleet, caseDir casefi
 
 // interrupted explains how to continue after a run was canceled. It returns any other error
 // unchanged. A run that never acquired its locks has changed nothing.
-func interrupted(ctx context.Context, caseDir casefile.Folder, p plan.Plan, err error) error {
+func interrupted(ctx context.Context, caseDir casefile.Directory, p plan.Plan, err error) error {
 	if ctx.Err() == nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func interrupted(ctx context.Context, caseDir casefile.Folder, p plan.Plan, err 
 const maxFactsAge = 15 * time.Second
 
 // factsAreFresh reports whether a case's facts are recent and the hosts are still locked.
-func factsAreFresh(fleet *rpc.Fleet, caseDir casefile.Folder) bool {
+func factsAreFresh(fleet *rpc.Fleet, caseDir casefile.Directory) bool {
 	var f cluster.Facts
 	return fleet.Locked() && caseDir.Read(casefile.FactsFile, &f) == nil && time.Since(f.At) < maxFactsAge
 }

@@ -34,7 +34,7 @@ func (w *Workflow) Guard(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	if err != nil {
 		return err
 	}
-	proof, err := v.Prove(ctx, e, backup.Proving{Scratch: Scratch(cfg), Who: w.By, Say: w.remark})
+	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: ScratchDir(cfg), Who: w.By, Say: w.remark})
 	if err != nil {
 		return i18n.Errorf("%w: %w", ErrUnproven, err)
 	}
@@ -55,7 +55,7 @@ func (w *Workflow) recentEnough(ctx context.Context, v *backup.Vault, cfg cluste
 	}
 	for _, e := range cat.Entries {
 		old := time.Since(e.Manifest.Created)
-		if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && e.Recoverable() && backup.Of(e.Manifest, of) && old >= 0 && old <= within {
+		if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && e.Recoverable() && backup.BelongsTo(e.Manifest, of) && old >= 0 && old <= within {
 			w.print("backup %s is %s old and was test-restored at %s", e.Manifest.ID, i18n.Ago(old), proof.When.Format(time.RFC3339))
 			return true, nil
 		}
@@ -89,7 +89,7 @@ func FindBackup(ctx context.Context, v *backup.Vault, done backup.Done) (catalog
 // ScratchDir returns the directory for test restores. The default is below the agent's state
 // directory, because the system's temporary directory may be in memory. If that cannot be created,
 // ScratchDir returns "", which stands for the temporary directory.
-func Scratch(cfg cluster.Config) string {
+func ScratchDir(cfg cluster.Config) string {
 	if cfg.Backup != nil && cfg.Backup.Scratch != "" {
 		return backup.Expand(cfg.Backup.Scratch)
 	}
@@ -108,7 +108,7 @@ func agentStateDir(cfg cluster.Config) string {
 	if cfg.Backup != nil && cfg.Backup.StateDir != "" {
 		return backup.Expand(cfg.Backup.StateDir)
 	}
-	return filepath.Join(cfg.Hosts[0].State(), "agent")
+	return filepath.Join(cfg.Hosts[0].StatePath(), "agent")
 }
 
 // BackUp takes one backup.

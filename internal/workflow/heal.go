@@ -24,7 +24,7 @@ type healer struct {
 	// whole is all of salvor.yaml. cfg is limited to the control plane hosts.
 	whole, cfg cluster.Config
 	me         string
-	stateDir   heal.Folder
+	stateDir   heal.Store
 	state      heal.State
 	streak     heal.Streak
 	// diagnosedAt is the time of the last full diagnosis.
@@ -38,8 +38,8 @@ type healer struct {
 // Heal runs the self-healing loop on host me until ctx is done.
 func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Host) error {
 	cfg := whole.ControlPlanes()
-	h := &healer{Workflow: w, whole: whole, cfg: cfg, me: me.Name, stateDir: heal.FolderOf(me), alerted: map[string]bool{}, refused: map[string]poolFailure{}}
-	only, err := agent.OpenFolder(filepath.Join(string(h.stateDir), "lock"))
+	h := &healer{Workflow: w, whole: whole, cfg: cfg, me: me.Name, stateDir: heal.StoreOf(me), alerted: map[string]bool{}, refused: map[string]poolFailure{}}
+	only, err := agent.OpenDir(filepath.Join(string(h.stateDir), "lock"))
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Ho
 			h.repair(ctx, d.Need)
 		case d.Call.Key != "":
 			h.alertOnce(ctx, d.Call)
-		case h.state.Last.Well() && len(h.alerted) > 0 && h.notify(ctx, cfg, critical("heal-recovery", ""), i18n.New("heal.over")):
+		case h.state.Last.Healthy() && len(h.alerted) > 0 && h.notify(ctx, cfg, critical("heal-recovery", ""), i18n.New("heal.over")):
 			clear(h.alerted)
 		}
 		h.followPool(ctx)
@@ -77,7 +77,7 @@ func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Ho
 // untilNextCheck staggers the healers over the check interval. Simultaneous checks would add load
 // to a struggling cluster, and would not be independent observations.
 func (h *healer) untilNextCheck() time.Duration {
-	every, all := h.cfg.Heal.Every.Or(time.Minute), h.cfg.Machines()
+	every, all := h.cfg.Heal.Every.Or(time.Minute), h.cfg.ClusterHosts()
 	offset := every / time.Duration(len(h.cfg.Hosts)) * time.Duration(slices.Index(all, h.me))
 	return every - (time.Duration(time.Now().UnixNano())+offset)%every
 }
@@ -88,12 +88,12 @@ func (h *healer) alertOnce(ctx context.Context, why i18n.Text) {
 	}
 }
 
-func (h *healer) diagnose(ctx context.Context, fleet *rpc.Fleet, hashes observe.Hashes) (Seen, heal.Decision) {
+func (h *healer) diagnose(ctx context.Context, fleet *rpc.Fleet, hashes observe.Hashes) (Observation, heal.Decision) {
 	seen := Observe(ctx, fleet, h.timeout(), hashes)
 	h.diagnosedAt = time.Now()
 	probeUnreachable(ctx, h.cfg, seen.Facts.Hosts)
-	s, all := heal.See(seen.Facts, seen.Diagnosis, expiring(ctx, fleet)), fleet.Healers(ctx)
-	h.state.Recall(all)
+	s, all := heal.Assess(seen.Facts, seen.Diagnosis, expiring(ctx, fleet)), fleet.Healers(ctx)
+	h.state.RecallSwitches(all)
 	s.Confer(h.cfg.Heal, h.me, all)
 	back := h.state.Remember(seen.Facts, seen.Diagnosis, h.me, &s)
 	var repairs []heal.Decision
@@ -105,10 +105,10 @@ func (h *healer) diagnose(ctx context.Context, fleet *rpc.Fleet, hashes observe.
 			h.notify(ctx, h.cfg, agent.Event{Event: "heal", Subject: host}, i18n.New("heal.returned", host))
 		}
 	}
-	if s.Awaits(all) {
+	if s.OtherRepairInProgress(all) {
 		h.streak = heal.Streak{}
 	}
-	if err := errors.Join(h.stateDir.Keep(h.state), h.stateDir.Note(s)); err != nil {
+	if err := errors.Join(h.stateDir.Save(h.state), h.stateDir.AppendObservation(s)); err != nil {
 		s.Doubt = i18n.New("heal.failed", err)
 	}
 	return seen, h.streak.Decide(h.cfg.Heal, s, repairs)
@@ -116,7 +116,7 @@ func (h *healer) diagnose(ctx context.Context, fleet *rpc.Fleet, hashes observe.
 
 // expiring returns the first host with certificates that are due for renewal, or "".
 func expiring(ctx context.Context, fleet *rpc.Fleet) string {
-	if due := certs.Decide(fleet.Certificates(ctx, DefaultBudget), RenewWithin).Tasks; len(due) > 0 {
+	if due := certs.Decide(fleet.Certificates(ctx, DefaultTimeout), RenewWithin).Tasks; len(due) > 0 {
 		return due[0].Host
 	}
 	return ""
@@ -125,7 +125,7 @@ func expiring(ctx context.Context, fleet *rpc.Fleet) string {
 // stillHealthy is a cheap check that a healthy cluster has not changed. While it passes, the full
 // diagnosis runs only once an hour.
 func (h *healer) stillHealthy(ctx context.Context, fleet *rpc.Fleet) bool {
-	if !h.state.Last.Well() || len(h.alerted) > 0 || time.Since(h.diagnosedAt) > time.Hour {
+	if !h.state.Last.Healthy() || len(h.alerted) > 0 || time.Since(h.diagnosedAt) > time.Hour {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, h.timeout())
@@ -140,14 +140,14 @@ func (h *healer) stillHealthy(ctx context.Context, fleet *rpc.Fleet) bool {
 		}
 	}
 	all := fleet.Healers(ctx)
-	h.state.Recall(all)
+	h.state.RecallSwitches(all)
 	for _, other := range all {
 		if other.Value.Abandoned() {
 			return false
 		}
 	}
 	h.state.Last.At = time.Now()
-	return expiring(ctx, fleet) == "" && h.stateDir.Keep(h.state) == nil && h.stateDir.Note(h.state.Last) == nil
+	return expiring(ctx, fleet) == "" && h.stateDir.Save(h.state) == nil && h.stateDir.AppendObservation(h.state.Last) == nil
 }
 
 // probeUnreachable records which ports of each unreachable host show any sign of life, including a
@@ -155,7 +155,7 @@ func (h *healer) stillHealthy(ctx context.Context, fleet *rpc.Fleet) bool {
 func probeUnreachable(ctx context.Context, cfg cluster.Config, hosts []cluster.HostFacts) {
 	for i, f := range hosts {
 		if h, _ := cfg.Host(f.Name); !f.Reached.OK {
-			hosts[i].Heard = slices.Sorted(maps.Keys(nodehealth.Listen(ctx, portsOf(cfg, h))))
+			hosts[i].Heard = slices.Sorted(maps.Keys(nodehealth.Probe(ctx, portsOf(cfg, h))))
 		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 
 // planFiles makes the first of two plans for a blank replacement host. It restores the files of the
 // host that was replaced.
-func (h *healer) planFiles(ctx context.Context, fleet *rpc.Fleet, seen Seen, name string) (plan.Plan, error) {
+func (h *healer) planFiles(ctx context.Context, fleet *rpc.Fleet, seen Observation, name string) (plan.Plan, error) {
 	b, err := h.ownFiles(ctx, seen)
 	if err != nil {
 		return plan.Plan{}, err
@@ -44,7 +44,7 @@ func (h *healer) planFiles(ctx context.Context, fleet *rpc.Fleet, seen Seen, nam
 
 // ownFiles returns the newest bundle that has this host's files. It refuses a bundle that predates
 // an upgrade or a key change.
-func (h *healer) ownFiles(ctx context.Context, seen Seen) (bundle.Bundle, error) {
+func (h *healer) ownFiles(ctx context.Context, seen Observation) (bundle.Bundle, error) {
 	v, err := OpenVault(h.whole, backup.Options{ListWithin: h.timeout()})
 	if err != nil {
 		return bundle.Bundle{}, err
@@ -99,9 +99,9 @@ func outdated(own, newest bundle.Command, f cluster.Facts) []string {
 // join continues after the first plan, whose result is err. Unless the member gets as far as being
 // started, the host's control plane is disabled. Otherwise its next boot would start etcd without
 // data, and an API server on top of that.
-func (h *healer) join(ctx context.Context, fleet *rpc.Fleet, need heal.Need, caseDir casefile.Folder, err error) (casefile.Folder, error) {
+func (h *healer) join(ctx context.Context, fleet *rpc.Fleet, need heal.Need, caseDir casefile.Directory, err error) (casefile.Directory, error) {
 	if err == nil {
-		var second casefile.Folder
+		var second casefile.Directory
 		if second, err = h.joinMember(ctx, fleet, need); second.Dir != "" {
 			caseDir = second
 		}
@@ -119,7 +119,7 @@ func (h *healer) join(ctx context.Context, fleet *rpc.Fleet, need heal.Need, cas
 }
 
 // startedMember reports whether a case has started a member, which may be voting by now.
-func startedMember(caseDir casefile.Folder) bool {
+func startedMember(caseDir casefile.Directory) bool {
 	entries, _ := casefile.ReadJournal(caseDir.Path(casefile.JournalFile)) // no journal means that nothing ran
 	return slices.ContainsFunc(entries, func(e casefile.Entry) bool {
 		return e.Event == casefile.EventDone && strings.HasPrefix(string(e.Step), string(action.KindStartMember)+"@")
@@ -128,16 +128,16 @@ func startedMember(caseDir casefile.Folder) bool {
 
 // joinMember makes and runs the second plan. The host's files can only be compared with the
 // cluster's now that they are restored.
-func (h *healer) joinMember(ctx context.Context, fleet *rpc.Fleet, need heal.Need) (casefile.Folder, error) {
+func (h *healer) joinMember(ctx context.Context, fleet *rpc.Fleet, need heal.Need) (casefile.Directory, error) {
 	return h.unattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
 		seen := Observe(ctx, fleet, h.timeout(), h.Hashes)
 		if _, err := h.saveObservation(name, seen); err != nil {
 			return plan.Plan{}, err
 		}
-		if doubt := heal.StillJoins(seen.Facts, seen.Diagnosis, need); doubt.Key != "" {
+		if doubt := heal.RecheckJoin(seen.Facts, seen.Diagnosis, need); doubt.Key != "" {
 			return plan.Plan{}, doubt.Err()
 		}
 		p, err := h.Plan(ctx, fleet, seen, name, cluster.Source{})
-		return p, cmp.Or(err, heal.Permits(h.cfg.Heal, p, h.me))
+		return p, cmp.Or(err, heal.CheckPlan(h.cfg.Heal, p, h.me))
 	}, nil)
 }

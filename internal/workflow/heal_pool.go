@@ -40,7 +40,7 @@ func (h *healer) followPool(ctx context.Context) {
 		return false
 	})
 	if len(h.state.Disabled) < before {
-		if err := h.stateDir.Keep(h.state); err != nil {
+		if err := h.stateDir.Save(h.state); err != nil {
 			h.log("%v", err)
 		}
 	}

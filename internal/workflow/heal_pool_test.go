@@ -24,7 +24,7 @@ import (
 
 // HAProxy's configuration is invalid while the webhook is down. Both the alert and the change are
 // retried.
-func TestIntegrationARefusedChangeOfThePoolIsNotForgotten(t *testing.T) {
+func TestIntegrationFailedPoolChangeIsRetried(t *testing.T) {
 	integration.Installed(t, "/usr/sbin/haproxy")
 	dir, heard := t.TempDir(), make(chan string, 9)
 	var up atomic.Bool
@@ -96,8 +96,8 @@ balancer: {hosts: [lb], backend: api, file: %[1]s/haproxy.cfg, reload: [cp, %[1]
 	}
 	cfg.Backup, cfg.Heal.May = &cluster.Backup{WebhookFile: filepath.Join(dir, "hook")}, []cluster.Repair{cluster.FollowPool}
 	side := transport.Command{Version: "test", Sources: rpc.Sources(), Methods: func(string) transport.Methods { return run.Methods("test") }}
-	w := &Workflow{Cases: filepath.Join(dir, "cases"), Version: "test", Tell: t.Logf,
+	w := &Workflow{Cases: filepath.Join(dir, "cases"), Version: "test", Print: t.Logf,
 		Transport: func(cluster.Host) (transport.Transport, error) { return transport.Local{Run: side.Run}, nil }}
-	return &healer{Workflow: w, whole: cfg, cfg: cfg, stateDir: heal.Folder(filepath.Join(dir, "heal")), refused: map[string]poolFailure{},
+	return &healer{Workflow: w, whole: cfg, cfg: cfg, stateDir: heal.Store(filepath.Join(dir, "heal")), refused: map[string]poolFailure{},
 		state: heal.State{Ordered: []string{"gone"}, Disabled: []string{"gone"}}}
 }

@@ -40,7 +40,7 @@ func (h *healer) repair(ctx context.Context, need heal.Need) {
 
 // attempt repeats the decision while holding the locks, this time comparing the members' hashes,
 // and then runs the repair.
-func (h *healer) attempt(ctx context.Context, need heal.Need) (caseDir casefile.Folder, err error) {
+func (h *healer) attempt(ctx context.Context, need heal.Need) (caseDir casefile.Directory, err error) {
 	fleet, err := h.Fleet(h.cfg)
 	if err != nil {
 		return caseDir, err
@@ -59,12 +59,12 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (caseDir casefile.
 			return plan.Plan{}, err
 		}
 		p, err := h.plan(ctx, fleet, seen, need, name)
-		if err = cmp.Or(err, heal.Permits(h.cfg.Heal, p, h.me)); err != nil {
+		if err = cmp.Or(err, heal.CheckPlan(h.cfg.Heal, p, h.me)); err != nil {
 			return p, err
 		}
 		h.state.Repairs = append(h.state.Repairs, d)
 		_, err = h.saveObservation(name, seen)
-		if err = errors.Join(err, h.stateDir.Keep(h.state)); err != nil {
+		if err = errors.Join(err, h.stateDir.Save(h.state)); err != nil {
 			return p, err
 		}
 		ended, err := h.stateDir.Begin()
@@ -104,7 +104,7 @@ func (h *healer) finish(ctx context.Context, fleet *rpc.Fleet, need heal.Need) e
 			h.state.Disabled = append(h.state.Disabled, need.Host)
 		}
 	}
-	if err := h.stateDir.Keep(h.state); err != nil {
+	if err := h.stateDir.Save(h.state); err != nil {
 		return err
 	}
 	after := Observe(ctx, fleet, h.timeout(), observe.HashNone)
@@ -119,7 +119,7 @@ func (h *healer) finish(ctx context.Context, fleet *rpc.Fleet, need heal.Need) e
 	return h.stateDir.On()
 }
 
-func (h *healer) plan(ctx context.Context, fleet *rpc.Fleet, seen Seen, need heal.Need, name string) (plan.Plan, error) {
+func (h *healer) plan(ctx context.Context, fleet *rpc.Fleet, seen Observation, need heal.Need, name string) (plan.Plan, error) {
 	switch need.Repair {
 	case cluster.RenewCertificates:
 		return h.planRenewal(ctx, fleet, RenewWithin, h.me, name)

@@ -16,11 +16,11 @@ import (
 
 // ObserveWithIdentity observes the hosts and, at the same time, finds out which cluster they
 // should hold.
-func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *rpc.Fleet) Seen {
+func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *rpc.Fleet) Observation {
 	facts, listed := observeWithVault(ctx, f, w.timeout(), observe.HashNone)
 	defer listed.close()
 	facts.Identity = w.identityIn(listed)
-	return Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
+	return Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 }
 
 // expectedIdentity is identityIn for a caller that has not listed the vault.
@@ -82,7 +82,7 @@ func identityOfCase(f cluster.Facts) string {
 // revisionInVault returns the newest backup or end of the log, if it has writes that the running
 // cluster lacks. Either may have been written after the members were observed, so they are asked
 // again.
-func (w *Workflow) revisionInVault(ctx context.Context, f *rpc.Fleet, listed *listedVault, s Seen) (cluster.BackupFacts, bool) {
+func (w *Workflow) revisionInVault(ctx context.Context, f *rpc.Fleet, listed *listedVault, s Observation) (cluster.BackupFacts, bool) {
 	id := s.Diagnosis.ClusterID.Value
 	var live cluster.LiveMember
 	for _, h := range s.Facts.Hosts {
@@ -110,7 +110,7 @@ func (w *Workflow) revisionInVault(ctx context.Context, f *rpc.Fleet, listed *li
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.timeout()/4)
 	defer cancel()
-	_, _, live, err := backup.Living(ctx, f)
+	_, _, live, err := backup.BestLiveMember(ctx, f)
 	if err != nil || live.ClusterID != id || !mayBeBehind(live) {
 		return cluster.BackupFacts{}, false
 	}
@@ -138,11 +138,11 @@ func predecessor(l backup.Listing, f cluster.Facts, id cluster.ID, revision int6
 
 // Identify observes a cluster for `salvor init`. It returns the identity that the members hold,
 // and the observation. Hosts that did not respond during discovery are not waited for again.
-func (w *Workflow) Identify(ctx context.Context, cfg cluster.Config) (cluster.RecordedIdentity, Seen, error) {
+func (w *Workflow) Identify(ctx context.Context, cfg cluster.Config) (cluster.RecordedIdentity, Observation, error) {
 	cfg.Snapshots, cfg.Hosts = nil, slices.DeleteFunc(slices.Clone(cfg.Hosts), func(h cluster.Host) bool { return h.Assumed })
 	fleet, err := w.Fleet(cfg)
 	if err != nil {
-		return cluster.RecordedIdentity{}, Seen{}, err
+		return cluster.RecordedIdentity{}, Observation{}, err
 	}
 	defer fleet.Close()
 	s := w.ObserveWithIdentity(ctx, fleet)

@@ -19,13 +19,13 @@ func TestIdentityFromAnEarlierCase(t *testing.T) {
 		want     string
 	}{
 		"it found a replacement":    {90, nil, "expected"},
-		"it found a cluster in use": {cluster.Young, nil, "found"},
+		"it found a cluster in use": {cluster.YoungClusterLimit, nil, "found"},
 		"the vault is down":         {90, errors.New("no route"), "expected"},
 	} {
 		s := stories.Serving()
 		s.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "expected", Case: "older"})
 		for _, n := range []string{"m1", "m2", "m3"} {
-			s.M(n).Live.Value.KubeSystemUID, s.M(n).Live.Value.Revision = cluster.Is("found"), c.revision
+			s.Member(n).Live.Value.KubeSystemUID, s.Member(n).Live.Value.Revision = cluster.Is("found"), c.revision
 		}
 		w := &Workflow{Cases: t.TempDir()}
 		caseDir, err := casefile.Create(w.Cases, casefile.NewName(s.Facts.At, "prod", "0000"))

@@ -32,7 +32,7 @@ type Nodes struct {
 // ObserveNodes reads the Node objects from etcd, asks each host what is running on it, and probes
 // the kubelets from a control plane host. It needs no API server. If etcd is down, it takes the
 // list of nodes from salvor.yaml and also returns the error.
-func (w *Workflow) LookAtNodes(ctx context.Context, fleet *rpc.Fleet) (Nodes, error) {
+func (w *Workflow) ObserveNodes(ctx context.Context, fleet *rpc.Fleet) (Nodes, error) {
 	var n Nodes
 	var err error
 	var wg sync.WaitGroup
@@ -47,14 +47,14 @@ func (w *Workflow) LookAtNodes(ctx context.Context, fleet *rpc.Fleet) (Nodes, er
 	} else {
 		n.listen(ctx, fleet)
 	}
-	n.Outage = nodehealth.Judge(n.in, n.signs)
+	n.Outage = nodehealth.Evaluate(n.in, n.signs)
 	return n, err
 }
 
 func (w *Workflow) askNodes(ctx context.Context, fleet *rpc.Fleet) nodehealth.Signs {
 	ctx, cancel := context.WithTimeout(ctx, w.timeout())
 	defer cancel()
-	s := nodehealth.Signs{Own: map[string]nodehealth.Own{}, Heard: map[string]bool{}, Gone: map[string]bool{}}
+	s := nodehealth.Signs{Own: map[string]nodehealth.HostFacts{}, Heard: map[string]bool{}, Gone: map[string]bool{}}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, h := range fleet.Hosts() {
@@ -63,7 +63,7 @@ func (w *Workflow) askNodes(ctx context.Context, fleet *rpc.Fleet) nodehealth.Si
 			continue
 		}
 		wg.Go(func() {
-			own, err := h.Own(ctx, fleet.Config, n)
+			own, err := h.LocalNodeStatus(ctx, fleet.Config, n)
 			mu.Lock()
 			defer mu.Unlock()
 			if s.Gone[n.NodeName()], s.Heard[n.NodeName()] = h.Gone, h.Spoke(); err == nil {
@@ -94,7 +94,7 @@ func (n Nodes) listen(ctx context.Context, fleet *rpc.Fleet) {
 			continue
 		}
 		h, _ := fleet.Host(server.Host) // it has just responded
-		if heard, err := h.Listen(ctx, fleet.Config, quiet); err == nil {
+		if heard, err := h.Reachable(ctx, fleet.Config, quiet); err == nil {
 			for name := range heard {
 				n.signs.Heard[name] = true
 			}
@@ -104,16 +104,16 @@ func (n Nodes) listen(ctx context.Context, fleet *rpc.Fleet) {
 }
 
 // DownNode observes all nodes and describes the named one.
-func (w *Workflow) Down(ctx context.Context, fleet *rpc.Fleet, name string) (plan.Down, Nodes, error) {
-	all, err := w.LookAtNodes(ctx, fleet)
+func (w *Workflow) DownNode(ctx context.Context, fleet *rpc.Fleet, name string) (plan.FailedNode, Nodes, error) {
+	all, err := w.ObserveNodes(ctx, fleet)
 	if err != nil {
-		return plan.Down{}, all, err
+		return plan.FailedNode{}, all, err
 	}
-	i := slices.IndexFunc(all.Nodes, func(m nodehealth.Machine) bool { return m.Name == name })
+	i := slices.IndexFunc(all.Nodes, func(m nodehealth.NodeStatus) bool { return m.Name == name })
 	if i < 0 {
-		return plan.Down{}, all, UsageError{i18n.Errorf("the cluster has no node %q: `salvor nodes` lists them", name)}
+		return plan.FailedNode{}, all, UsageError{i18n.Errorf("the cluster has no node %q: `salvor nodes` lists them", name)}
 	}
-	d := plan.Down{Machine: all.Nodes[i], Kubelet: all.in.Nodes[i].Kubelet, Gone: all.signs.Gone[name]}
+	d := plan.FailedNode{NodeStatus: all.Nodes[i], Kubelet: all.in.Nodes[i].Kubelet, Gone: all.signs.Gone[name]}
 	for _, n := range fleet.Config.Kubernetes.Nodes {
 		if n.NodeName() == name {
 			h, _ := fleet.Config.Host(n.Host)
@@ -139,7 +139,7 @@ func sshdOf(h cluster.Host) string {
 // PlanRelease plans the release of a failed node's pods and volumes. If many nodes failed together,
 // the plan first suspends evictions from the others.
 func (w *Workflow) PlanRelease(ctx context.Context, fleet *rpc.Fleet, name string, gone bool, caseName string) (plan.Plan, error) {
-	d, all, err := w.Down(ctx, fleet, name)
+	d, all, err := w.DownNode(ctx, fleet, name)
 	if err != nil {
 		return plan.Plan{}, err
 	}
@@ -159,13 +159,13 @@ func (w *Workflow) PlanRelease(ctx context.Context, fleet *rpc.Fleet, name strin
 }
 
 // checkQuorumWithout returns an error if etcd has no quorum without the member on a node.
-func checkQuorumWithout(ctx context.Context, fleet *rpc.Fleet, d plan.Down) error {
+func checkQuorumWithout(ctx context.Context, fleet *rpc.Fleet, d plan.FailedNode) error {
 	members := fleet.Config.Members
 	if !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.Host == d.Host }) {
 		return nil
 	}
 	others := 0
-	for _, m := range Observe(ctx, fleet, DefaultBudget, observe.HashNone).Diagnosis.Members {
+	for _, m := range Observe(ctx, fleet, DefaultTimeout, observe.HashNone).Diagnosis.Members {
 		if m.Host != d.Host && m.State == diagnose.StateServing {
 			others++
 		}
@@ -192,5 +192,5 @@ func (w *Workflow) PlanHold(ctx context.Context, fleet *rpc.Fleet, caseName stri
 	case checkNotQuarantined(in, quarantine.Evictions) != nil:
 		return plan.Plan{}, i18n.Errorf("evictions are already suspended: %w", plan.ErrNothingToDo)
 	}
-	return plan.Hold(fleet.Config, h.Name, quarantine.HoldEvictions(caseName, time.Now()), caseName)
+	return plan.SuspendEvictions(fleet.Config, h.Name, quarantine.HoldEvictions(caseName, time.Now()), caseName)
 }

@@ -15,19 +15,19 @@ import (
 )
 
 // DefaultTimeout is the default time limit for a whole observation.
-const DefaultBudget = 20 * time.Second
+const DefaultTimeout = 20 * time.Second
 
 // progressDelay is how long an operation may take before a progress message is printed.
 const progressDelay = 1500 * time.Millisecond
 
 // Observation holds the facts about a cluster and their diagnosis.
-type Seen struct {
+type Observation struct {
 	Facts     cluster.Facts
 	Diagnosis diagnose.Diagnosis
 	// StagedAt is the HOST:PATH to which the source was copied, or "" if it was not copied.
-	Brought string
+	StagedAt string
 	// StagedTime is when the data in that copy was saved. It is zero if the copy records that itself.
-	BroughtTime time.Time
+	StagedTime time.Time
 	// Rewind is true if the operator asked to go back to an earlier point in time.
 	Rewind bool
 	// Takeover is set if a standby is taking over.
@@ -38,21 +38,21 @@ type Seen struct {
 }
 
 // Observe observes the hosts and diagnoses the result. It does not consult the vault.
-func Observe(ctx context.Context, f *rpc.Fleet, budget time.Duration, hashes observe.Hashes) Seen {
+func Observe(ctx context.Context, f *rpc.Fleet, budget time.Duration, hashes observe.Hashes) Observation {
 	facts := f.Observe(ctx, time.Now(), budget, hashes)
-	return Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
+	return Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 }
 
 // Diagnose observes and diagnoses a cluster within the timeout. Unlike Observe, it prints a progress
 // message if that takes long, replaces assumptions in salvor.yaml with what the hosts report, and
 // lists the vault's backups if the members may lack data.
-func (w *Workflow) Look(ctx context.Context, f *rpc.Fleet) Seen {
-	return w.diagnoseAgain(ctx, f, Seen{})
+func (w *Workflow) Diagnose(ctx context.Context, f *rpc.Fleet) Observation {
+	return w.diagnoseAgain(ctx, f, Observation{})
 }
 
 // diagnoseAgain is Diagnose shortly after the observation before. If the same cluster still needs a
 // backup, the earlier list of backups is reused.
-func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Seen) Seen {
+func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Observation) Observation {
 	budget := w.timeout()
 	notice := time.AfterFunc(progressDelay, func() {
 		w.print("observing %s for up to %s …", i18n.Plural(len(f.Hosts()), "%d host", "%d hosts"), budget)
@@ -65,7 +65,7 @@ func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Seen)
 		facts = f.Observe(ctx, time.Now(), budget, w.Hashes)
 	}
 	facts.Identity = w.identityIn(listed)
-	s := Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
+	s := Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 	if before.Facts.Backups.OK && needsBackup(before) && needsBackup(s) && cluster.Equal(before.Diagnosis.ClusterID, s.Diagnosis.ClusterID) {
 		s.Facts.Backups, s.Facts.BackupsDown, s.Facts.Identity = before.Facts.Backups, before.Facts.BackupsDown, before.Facts.Identity
 		s.Diagnosis = diagnose.Diagnose(s.Facts)
@@ -75,16 +75,16 @@ func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Seen)
 }
 
 // needsBackup reports whether the cluster's data is neither being served nor on the members' disks.
-func needsBackup(s Seen) bool {
+func needsBackup(s Observation) bool {
 	return s.Diagnosis.Level.Data == diagnose.D2 || s.Diagnosis.Level.Data == diagnose.D3 || s.Diagnosis.Replaced()
 }
 
 // timeout returns the time limit for an observation.
 func (w *Workflow) timeout() time.Duration {
-	if w.Budget > 0 {
-		return w.Budget
+	if w.Timeout > 0 {
+		return w.Timeout
 	}
-	return DefaultBudget
+	return DefaultTimeout
 }
 
 // correctAssumptions surveys the hosts whose settings salvor.yaml only assumes and that are now
@@ -99,7 +99,7 @@ func (w *Workflow) correctAssumptions(ctx context.Context, f *rpc.Fleet, seen cl
 		if err != nil {
 			continue
 		}
-		one, cancel := context.WithTimeout(ctx, SurveyBudget)
+		one, cancel := context.WithTimeout(ctx, SurveyTimeout)
 		found, err := machine.Survey(one, config.Options{Survey: true, StateDir: h.StateDir})
 		cancel()
 		next, known := config.Correct(cfg, h.Name, found)

@@ -11,7 +11,7 @@ import (
 )
 
 // OpenCase opens a case, given its directory, a file in that directory, or its name below --cases.
-func (w *Workflow) OpenCase(arg string) (casefile.Folder, error) {
+func (w *Workflow) OpenCase(arg string) (casefile.Directory, error) {
 	info, err := os.Stat(arg)
 	switch {
 	case err == nil && info.IsDir():
@@ -22,7 +22,7 @@ func (w *Workflow) OpenCase(arg string) (casefile.Folder, error) {
 	if info, err := os.Stat(filepath.Join(w.Cases, arg)); err == nil && info.IsDir() {
 		return casefile.Open(filepath.Join(w.Cases, arg))
 	}
-	return casefile.Folder{}, i18n.WithHint(i18n.Errorf("case %s: %w, either as a path or below %s", arg, fs.ErrNotExist, w.Cases), "`salvor cases` lists all cases, including those mirrored on the hosts")
+	return casefile.Directory{}, i18n.WithHint(i18n.Errorf("case %s: %w, either as a path or below %s", arg, fs.ErrNotExist, w.Cases), "`salvor cases` lists all cases, including those mirrored on the hosts")
 }
 
 func absolute(path string) string {
@@ -33,7 +33,7 @@ func absolute(path string) string {
 }
 
 // OpenPlan opens a case that has a plan, and checks that the plan is unchanged since it was reviewed.
-func (w *Workflow) OpenPlan(arg string) (casefile.Folder, plan.Plan, error) {
+func (w *Workflow) OpenPlan(arg string) (casefile.Directory, plan.Plan, error) {
 	var p plan.Plan
 	caseDir, err := w.OpenCase(arg)
 	if err != nil {
@@ -42,14 +42,14 @@ func (w *Workflow) OpenPlan(arg string) (casefile.Folder, plan.Plan, error) {
 	if err := caseDir.Read(casefile.PlanFile, &p); err != nil {
 		return caseDir, p, i18n.WithHint(err, "this case has no plan: it only contains an observation")
 	}
-	if err := p.Intact(); err != nil {
+	if err := p.VerifyID(); err != nil {
 		return caseDir, p, err
 	}
 	return caseDir, p, p.Check()
 }
 
 // CaseDir returns the directory of a new case, creating it unless the planner already has.
-func (w *Workflow) CaseFolder(name string) (casefile.Folder, error) {
+func (w *Workflow) CaseDir(name string) (casefile.Directory, error) {
 	if caseDir, err := w.OpenCase(filepath.Join(w.Cases, name)); err == nil {
 		return caseDir, nil
 	}

@@ -11,12 +11,12 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-func TestAfterAFailedVerdictRollbackIsOfferedLast(t *testing.T) {
+func TestOutcomeSuggestsRollbackLast(t *testing.T) {
 	for check, want := range map[string]string{
 		"one-leader": "salvor verify, salvor rollback", "pods": "salvor verify", "steps": "salvor resume",
 		"hash-equal": "salvor diagnose, salvor rollback", "cluster-id": "salvor diagnose, salvor rollback", "content": "salvor diagnose, salvor rollback",
 	} {
-		err := Outcome(casefile.Folder{Dir: "/case"}, plan.Plan{}, casefile.Verdict{Checks: []casefile.Check{{Name: check, Result: casefile.Failed}}})
+		err := Outcome(casefile.Directory{Dir: "/case"}, plan.Plan{}, casefile.Verdict{Checks: []casefile.Check{{Name: check, Result: casefile.Failed}}})
 		var advised interface{ Hint() i18n.Text }
 		if !errors.As(err, &advised) {
 			t.Fatalf("%s failed: no hint in %v", check, err)

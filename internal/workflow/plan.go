@@ -19,20 +19,20 @@ import (
 )
 
 // CheckStale observes the cluster again, and refuses a plan that no longer fits it.
-func (w *Workflow) StillHolds(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan) error {
-	var was Seen
+func (w *Workflow) CheckStale(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) error {
+	var was Observation
 	unread, again := caseDir.Read(casefile.DiagnosisFile, &was.Diagnosis), *w
 	if slices.ContainsFunc(was.Diagnosis.Members, func(m diagnose.MemberState) bool { return m.Outvoted }) {
 		again.Hashes = observe.HashAll // only hashes reveal a diverged member
 	}
-	s := again.Look(ctx, fleet)
+	s := again.Diagnose(ctx, fleet)
 	if unread != nil {
 		was.Diagnosis = s.Diagnosis // the case has no stored diagnosis, so use the current one
 	}
 	if caseDir.Read(casefile.FactsFile, &was.Facts) != nil {
 		was.Facts = s.Facts
 	}
-	if p.Holds(was.Facts, s.Facts, s.Diagnosis) {
+	if p.StillValid(was.Facts, s.Facts, s.Diagnosis) {
 		return nil
 	}
 	return staleError(was, s, w.replanCommand(p))
@@ -54,17 +54,17 @@ func (w *Workflow) replanCommand(p plan.Plan) string {
 
 // Plan builds the recovery plan for an observation. source is the candidate that the operator
 // chose, or the zero value for the recommended one.
-func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Seen, caseName string, source cluster.Source) (plan.Plan, error) {
+func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Observation, caseName string, source cluster.Source) (plan.Plan, error) {
 	token, err := randomHex(16)
 	if err != nil {
 		return plan.Plan{}, err
 	}
 	c := plan.Choices{Case: caseName, Token: "salvor-" + token, Source: source.String(), Rewind: s.Rewind, Takeover: s.Takeover, NoCanary: w.NoCanary}
 	if source.Kind != "" {
-		c.SourceTime = s.BroughtTime
+		c.SourceTime = s.StagedTime
 	}
 	p, err := plan.Build(s.Facts, s.Diagnosis, c)
-	if err != nil || !p.Stale() {
+	if err != nil || !p.RestoresOldData() {
 		return p, err
 	}
 	if c.Quarantine = w.proposeQuarantine(ctx, fleet, s, p); ctx.Err() != nil {

@@ -24,7 +24,7 @@ import (
 )
 
 // StopOptions configures a shutdown.
-type Stopping struct {
+type StopOptions struct {
 	// Until is when the cluster is expected to start again.
 	Until time.Time
 	Grace time.Duration
@@ -33,16 +33,16 @@ type Stopping struct {
 }
 
 // bootsOf returns the current boot of each host that responds.
-func bootsOf(ctx context.Context, fleet *rpc.Fleet) map[string]action.Life {
-	ctx, cancel := context.WithTimeout(ctx, DefaultBudget)
+func bootsOf(ctx context.Context, fleet *rpc.Fleet) map[string]action.BootSession {
+	ctx, cancel := context.WithTimeout(ctx, DefaultTimeout)
 	defer cancel()
-	all := map[string]action.Life{}
+	all := map[string]action.BootSession{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	for _, name := range fleet.Config.Machines() {
+	for _, name := range fleet.Config.ClusterHosts() {
 		h, _ := fleet.Host(name) // the host comes from the configuration
 		wg.Go(func() {
-			var l action.Life
+			var l action.BootSession
 			if state, raw, _ := h.Done(ctx, fleet.Config, "", action.AwaitBoot{}); state == action.Yes && json.Unmarshal(raw, &l) == nil {
 				mu.Lock()
 				defer mu.Unlock()
@@ -55,8 +55,8 @@ func bootsOf(ctx context.Context, fleet *rpc.Fleet) map[string]action.Life {
 }
 
 // observeForStop gathers the input for a plan that stops hosts, and the reasons not to stop them.
-func (w *Workflow) observeForStop(ctx context.Context, fleet *rpc.Fleet, o Stopping, hosts []string) (plan.Stop, *inventory.Inventory, []i18n.Text) {
-	cfg, s := fleet.Config, plan.Stop{Grace: cluster.Duration(o.Grace), Force: o.Force, At: time.Now().UTC()}
+func (w *Workflow) observeForStop(ctx context.Context, fleet *rpc.Fleet, o StopOptions, hosts []string) (plan.Shutdown, *inventory.Inventory, []i18n.Text) {
+	cfg, s := fleet.Config, plan.Shutdown{Grace: cluster.Duration(o.Grace), Force: o.Force, At: time.Now().UTC()}
 	var against, ending []i18n.Text
 	if !o.Force { // runs first and alone, because the other queries add load
 		against = startBlockers(Observe(ctx, fleet, w.timeout(), observe.HashNone).Diagnosis)
@@ -64,7 +64,7 @@ func (w *Workflow) observeForStop(ctx context.Context, fleet *rpc.Fleet, o Stopp
 	ctx, cancel := context.WithTimeout(ctx, w.timeout()+5*time.Second)
 	defer cancel()
 	var wg sync.WaitGroup
-	wg.Go(func() { s.Lives = bootsOf(ctx, fleet) })
+	wg.Go(func() { s.Boots = bootsOf(ctx, fleet) })
 	wg.Go(func() { ending = expiringBefore(fleet.Certificates(ctx, w.timeout()), o.Until) })
 	wg.Go(func() {
 		if h, err := fleet.API(ctx); err == nil {
@@ -78,7 +78,7 @@ func (w *Workflow) observeForStop(ctx context.Context, fleet *rpc.Fleet, o Stopp
 	var nodes []string
 	for _, h := range hosts {
 		n, _ := cfg.Node(h)
-		if nodes = append(nodes, n.NodeName()); s.Lives[h].Boot == "" {
+		if nodes = append(nodes, n.NodeName()); s.Boots[h].Boot == "" {
 			against = append(against, i18n.New("power.away", h))
 		}
 	}
@@ -104,7 +104,7 @@ func startBlockers(d diagnose.Diagnosis) (out []i18n.Text) {
 	return out
 }
 
-func expiringBefore(all []certs.Machine, back time.Time) (out []i18n.Text) {
+func expiringBefore(all []certs.HostReport, back time.Time) (out []i18n.Text) {
 	for _, m := range all {
 		if m.List == nil {
 			continue
@@ -120,7 +120,7 @@ func expiringBefore(all []certs.Machine, back time.Time) (out []i18n.Text) {
 
 // classifyPods sorts pods into shutdown groups. Stateful pods stop after ordinary ones, and system
 // pods last. A namespace with a CSI driver counts as system, because other pods need its storage.
-func classifyPods(s *plan.Stop, pods []inventory.Pod, nodes, last []string) {
+func classifyPods(s *plan.Shutdown, pods []inventory.Pod, nodes, last []string) {
 	last = append([]string{"kube-system"}, last...)
 	for _, p := range pods {
 		if strings.Contains(strings.Join(p.Images, " "), "node-driver-registrar") {
@@ -144,7 +144,7 @@ func classifyPods(s *plan.Stop, pods []inventory.Pod, nodes, last []string) {
 			s.Ready[p.Node] = append(s.Ready[p.Node], p.UID)
 		}
 	}
-	s.Notes = append(s.Notes, Few(ending)...)
+	s.Notes = append(s.Notes, LimitNotes(ending)...)
 }
 
 func (w *Workflow) refuse(against []i18n.Text) error {
@@ -152,9 +152,9 @@ func (w *Workflow) refuse(against []i18n.Text) error {
 }
 
 // PlanPowerOff makes the plan that stops the cluster.
-func (w *Workflow) PlanPowerOff(ctx context.Context, fleet *rpc.Fleet, o Stopping, caseName string) (plan.Plan, error) {
+func (w *Workflow) PlanPowerOff(ctx context.Context, fleet *rpc.Fleet, o StopOptions, caseName string) (plan.Plan, error) {
 	cfg := fleet.Config
-	s, in, against := w.observeForStop(ctx, fleet, o, cfg.Machines())
+	s, in, against := w.observeForStop(ctx, fleet, o, cfg.ClusterHosts())
 	for _, n := range in.Nodes {
 		if !slices.ContainsFunc(cfg.Kubernetes.Nodes, func(known cluster.Node) bool { return known.NodeName() == n.Name }) {
 			against = append(against, i18n.New("power.stranger", n.Name))
@@ -164,8 +164,8 @@ func (w *Workflow) PlanPowerOff(ctx context.Context, fleet *rpc.Fleet, o Stoppin
 		against = append(against, i18n.New("audit.no-vault"))
 	}
 	switch {
-	case len(s.Lives) == 0:
-		return plan.Plan{}, i18n.Errorf("%w: no host responded", ErrUnseen)
+	case len(s.Boots) == 0:
+		return plan.Plan{}, i18n.Errorf("%w: no host responded", ErrUnobserved)
 	case len(against) > 0 && !o.Force:
 		return plan.Plan{}, i18n.WithHint(w.refuse(against), "pass --force to stop the cluster anyway")
 	case len(cfg.Hooks.PowerOn) == 0:
@@ -181,15 +181,15 @@ func (w *Workflow) PlanReboot(ctx context.Context, fleet *rpc.Fleet, grace time.
 	for _, h := range hosts {
 		others := slices.DeleteFunc(slices.Clone(cfg.Members), func(m cluster.Member) bool { return m.Host == h })
 		switch {
-		case !slices.Contains(cfg.Machines(), h):
-			return plan.Plan{}, UsageError{i18n.Errorf("%q is not one of the cluster's hosts: %s", h, strings.Join(cfg.Machines(), ", "))}
-		case !cfg.Distant(h):
+		case !slices.Contains(cfg.ClusterHosts(), h):
+			return plan.Plan{}, UsageError{i18n.Errorf("%q is not one of the cluster's hosts: %s", h, strings.Join(cfg.ClusterHosts(), ", "))}
+		case !cfg.IsRemote(h):
 			return plan.Plan{}, i18n.Errorf("%w: %s is the local host; run the command from another host", plan.ErrRefused, h)
 		case len(others) <= len(cfg.Members)/2:
 			return plan.Plan{}, i18n.Errorf("%w: etcd has no quorum without %s; use `salvor power off` and `salvor power on`", plan.ErrRefused, h)
 		}
 	}
-	s, _, against := w.observeForStop(ctx, fleet, Stopping{Grace: grace, Until: time.Now().Add(time.Hour)}, hosts)
+	s, _, against := w.observeForStop(ctx, fleet, StopOptions{Grace: grace, Until: time.Now().Add(time.Hour)}, hosts)
 	if len(against) > 0 {
 		return plan.Plan{}, w.refuse(against)
 	}
@@ -199,7 +199,7 @@ func (w *Workflow) PlanReboot(ctx context.Context, fleet *rpc.Fleet, grace time.
 // PlanPowerOn makes the plan that starts the cluster.
 func PlanPowerOn(ctx context.Context, fleet *rpc.Fleet, caseName string) (plan.Plan, error) {
 	cfg, up, hooks := fleet.Config, bootsOf(ctx, fleet), map[string]action.SwitchOn{}
-	for _, name := range cfg.Machines() {
+	for _, name := range cfg.ClusterHosts() {
 		if h, _ := cfg.Host(name); up[name].Boot == "" {
 			command, err := hookFor(cfg, h, cfg.Hooks.PowerOn)
 			if err != nil {
@@ -208,19 +208,19 @@ func PlanPowerOn(ctx context.Context, fleet *rpc.Fleet, caseName string) (plan.P
 			hooks[name] = action.SwitchOn{Command: command, Address: sshdOf(h)}
 		}
 	}
-	return plan.PowerOn(cfg, hooks, cmp.Or(cfg.Hooks.Host, cfg.Own().Name), caseName)
+	return plan.PowerOn(cfg, hooks, cmp.Or(cfg.Hooks.Host, cfg.LocalHost().Name), caseName)
 }
 
 // hookFor fills in a hook's placeholders with a host's settings from salvor.yaml.
 func hookFor(cfg cluster.Config, h cluster.Host, hook []string) ([]string, error) {
 	n, _ := cfg.Node(h.Name)
 	at, _ := cluster.ParseSSHAddress(h.Address) // a local host has no address
-	return nodehealth.Machine{Name: cmp.Or(n.NodeName(), h.Name), Address: at.Host, Zone: h.Zone}.Fill(hook)
+	return nodehealth.NodeStatus{Name: cmp.Or(n.NodeName(), h.Name), Address: at.Host, Zone: h.Zone}.Fill(hook)
 }
 
 // FinalBackup takes the backup that precedes a shutdown.
-func (w *Workflow) LastBackup(ctx context.Context, cfg cluster.Config) error {
-	v, err := OpenVault(cfg, backup.Options{Seal: true, Write: true})
+func (w *Workflow) FinalBackup(ctx context.Context, cfg cluster.Config) error {
+	v, err := OpenVault(cfg, backup.Options{Encrypt: true, Write: true})
 	if err != nil {
 		return err
 	}
@@ -233,7 +233,7 @@ func (w *Workflow) LastBackup(ctx context.Context, cfg cluster.Config) error {
 }
 
 // AwaitOff lists the pods that a shutdown had to kill, and waits until no remote host responds.
-func (w *Workflow) AwaitOff(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder) error {
+func (w *Workflow) AwaitOff(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory) error {
 	entries, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
 	for _, e := range entries {
 		var k action.Killed
@@ -259,6 +259,6 @@ func stillOn(ctx context.Context, fleet *rpc.Fleet) []string {
 	for _, h := range fleet.Config.Hosts {
 		ports[h.Name] = sshdOf(h)
 	}
-	up, listens := bootsOf(ctx, fleet), nodehealth.Listen(ctx, ports)
-	return slices.DeleteFunc(fleet.Config.Machines(), func(h string) bool { return !fleet.Config.Distant(h) || up[h].Boot == "" && !listens[h] })
+	up, listens := bootsOf(ctx, fleet), nodehealth.Probe(ctx, ports)
+	return slices.DeleteFunc(fleet.Config.ClusterHosts(), func(h string) bool { return !fleet.Config.IsRemote(h) || up[h].Boot == "" && !listens[h] })
 }

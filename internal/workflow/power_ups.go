@@ -93,7 +93,7 @@ func (u *upsController) follow(ctx context.Context) {
 		switch want := u.want(); {
 		case want == ups.Prepare && !onBattery && !u.saved.Stopped:
 			u.enqueue("power", i18n.New("ups.battery", u.runtimeNeeded()))
-			onBattery, backedUp = true, u.runUnless(ctx, func() bool { return u.want() == ups.Stop }, func(ctx context.Context) error { return u.LastBackup(ctx, u.cfg) })
+			onBattery, backedUp = true, u.runUnless(ctx, func() bool { return u.want() == ups.Stop }, func(ctx context.Context) error { return u.FinalBackup(ctx, u.cfg) })
 		case want == ups.Stop && !off:
 			onBattery, off, tries = true, u.stop(context.WithoutCancel(ctx), backedUp), 0 // upsmon may be shutting down this host
 			if !off && ctx.Err() != nil && u.saved.Stopped && u.want() == ups.Run {       // no other process would undo this partial shutdown
@@ -123,7 +123,7 @@ func (u *upsController) startBeforeExit(ctx context.Context) {
 }
 
 func (u *upsController) file() string {
-	return filepath.Join(u.cfg.Own().State(), "ups-"+url.PathEscape(u.cfg.Cluster)+".json")
+	return filepath.Join(u.cfg.LocalHost().StatePath(), "ups-"+url.PathEscape(u.cfg.Cluster)+".json")
 }
 
 func (u *upsController) save(stopped bool, took time.Duration) {
@@ -191,7 +191,7 @@ func (u *upsController) read(ctx context.Context) {
 		}
 		failures = 0
 		u.mu.Lock()
-		u.mains.Note(r, time.Now())
+		u.mains.Record(r, time.Now())
 		u.mu.Unlock()
 	}
 }
@@ -230,7 +230,7 @@ func (u *upsController) runUnless(ctx context.Context, overtaken func() bool, do
 // not last until an operator has freed space.
 func (u *upsController) withCaseSpace() *Workflow {
 	const room = 16 << 20
-	if durable.Room(u.Cases, room) == nil {
+	if durable.CheckFreeSpace(u.Cases, room) == nil {
 		return u.Workflow
 	}
 	dir, err := u.inMemory()
@@ -254,7 +254,7 @@ func (u *upsController) stop(ctx context.Context, backedUp bool) bool {
 		}
 		defer fleet.Close()
 		caseDir, err := u.withCaseSpace().unattended(ctx, fleet, upsApproval, func(name string) (plan.Plan, error) {
-			p, err := u.PlanPowerOff(ctx, fleet, Stopping{Grace: 30 * time.Second, Force: true}, name)
+			p, err := u.PlanPowerOff(ctx, fleet, StopOptions{Grace: 30 * time.Second, Force: true}, name)
 			if err = cmp.Or(ctx.Err(), err); err == nil { // record only our own shutdowns, so that we never undo an operator's
 				u.save(true, 0)
 				if u.enqueue("power", i18n.New("ups.stopping")); !backedUp {

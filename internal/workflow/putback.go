@@ -85,7 +85,7 @@ func (w *Workflow) PutBack(ctx context.Context, fleet *rpc.Fleet, r PutBackReque
 	if result.Verdict == nil {
 		return result, err
 	}
-	journal, readErr := casefile.ReadJournal(result.Folder.Path(casefile.JournalFile))
+	journal, readErr := casefile.ReadJournal(result.CaseDir.Path(casefile.JournalFile))
 	for _, l := range r.Lines {
 		if l.read(journal) {
 			err = nil // the line says why the verification failed
@@ -125,9 +125,9 @@ func inspectHosts(ctx context.Context, cfg cluster.Config, lines []*PutBackLine,
 	var wg sync.WaitGroup
 	for _, l := range lines {
 		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, SurveyBudget)
+			ctx, cancel := context.WithTimeout(ctx, SurveyTimeout)
 			defer cancel()
-			look, err := l.machine.LookBare(ctx, cfg, l.bundle.Files)
+			look, err := l.machine.CompareFiles(ctx, cfg, l.bundle.Files)
 			if err != nil {
 				l.fail(i18n.ErrorText(err))
 				return
@@ -139,7 +139,7 @@ func inspectHosts(ctx context.Context, cfg cluster.Config, lines []*PutBackLine,
 }
 
 // evaluate records a host's state, and the reason if its files must not be written.
-func (l *PutBackLine) evaluate(look hostfiles.Bare, replace []string, other bool) {
+func (l *PutBackLine) evaluate(look hostfiles.Facts, replace []string, other bool) {
 	l.Hostname, l.Kubelet, l.Files = look.Hostname, look.Kubelet, look.Files
 	switch {
 	case look.Hostname != l.bundle.Hostname && len(look.Has) == 0 && !other:
@@ -160,13 +160,13 @@ func toBeWritten(s hostfiles.State, replace []string) bool {
 }
 
 // refills returns what is to be written to each host that may get its files.
-func refills(lines []*PutBackLine, replace []string) []plan.Refill {
-	var all []plan.Refill
+func refills(lines []*PutBackLine, replace []string) []plan.HostFiles {
+	var all []plan.HostFiles
 	for _, l := range lines {
 		if l.Why != "" || !l.Changes(replace) {
 			continue
 		}
-		r := plan.Refill{Host: l.Host, Kubelet: l.Kubelet == "active" || l.Kubelet == "activating" || l.Kubelet == "reloading"}
+		r := plan.HostFiles{Host: l.Host, Kubelet: l.Kubelet == "active" || l.Kubelet == "activating" || l.Kubelet == "reloading"}
 		for _, f := range l.chosen(replace) {
 			e := hostfiles.EntryOf(f)
 			e.Replace = hostfiles.Covered(f.Path, replace)
@@ -185,7 +185,7 @@ func uploadFiles(ctx context.Context, lines []*PutBackLine, replace []string, ca
 			continue
 		}
 		if files := l.chosen(replace); len(files) > 0 {
-			if err := run.Bring(ctx, l.machine, caseName, files); err != nil {
+			if err := run.StageFiles(ctx, l.machine, caseName, files); err != nil {
 				l.fail(i18n.Textf("%v; nothing was written to the host", err))
 			}
 		}
@@ -235,7 +235,7 @@ func (l *PutBackLine) read(journal []casefile.Entry) (failed bool) {
 
 // OverrideAddresses applies --at NAME=ADDRESS flags to the hosts of cfg. A host that used to be
 // local gets sudo if the same user has it on another host.
-func PlaceAt(cfg *cluster.Config, at []string) error {
+func OverrideAddresses(cfg *cluster.Config, at []string) error {
 	cfg.Hosts = slices.Clone(cfg.Hosts)
 	for _, text := range at {
 		name, address, ok := strings.Cut(text, "=")

@@ -13,16 +13,16 @@ import (
 func TestPutBackRefuses(t *testing.T) {
 	missing := []hostfiles.State{{Path: "/etc/kubernetes/pki/ca.key", Standing: hostfiles.Missing}}
 	for name, k := range map[string]struct {
-		look  hostfiles.Bare
+		look  hostfiles.Facts
 		other bool
 		says  string
 	}{
-		"the same host":                 {hostfiles.Bare{Hostname: "cp-1"}, false, ""},
-		"a new name":                    {hostfiles.Bare{Hostname: "debian", Expected: []string{"10.0.0.11"}, Has: []string{"10.0.0.11"}}, false, ""},
-		"another host":                  {hostfiles.Bare{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, false, "--at cp-1=root@ADDRESS"},
-		"another host, accepted":        {hostfiles.Bare{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, true, ""},
-		"it runs etcd":                  {hostfiles.Bare{Hostname: "cp-1", Running: []string{"etcd1"}, Files: missing}, false, "etcd1"},
-		"etcd runs, no file is missing": {hostfiles.Bare{Hostname: "cp-1", Running: []string{"etcd1"}}, false, ""},
+		"the same host":                 {hostfiles.Facts{Hostname: "cp-1"}, false, ""},
+		"a new name":                    {hostfiles.Facts{Hostname: "debian", Expected: []string{"10.0.0.11"}, Has: []string{"10.0.0.11"}}, false, ""},
+		"another host":                  {hostfiles.Facts{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, false, "--at cp-1=root@ADDRESS"},
+		"another host, accepted":        {hostfiles.Facts{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, true, ""},
+		"it runs etcd":                  {hostfiles.Facts{Hostname: "cp-1", Running: []string{"etcd1"}, Files: missing}, false, "etcd1"},
+		"etcd runs, no file is missing": {hostfiles.Facts{Hostname: "cp-1", Running: []string{"etcd1"}}, false, ""},
 	} {
 		l := PutBackLine{Host: "cp-1", bundle: bundle.Host{Name: "cp-1", Hostname: "cp-1"}}
 		l.evaluate(k.look, nil, k.other)
@@ -32,10 +32,10 @@ func TestPutBackRefuses(t *testing.T) {
 	}
 }
 
-func TestALocalHostGetsTheSudoOfItsUser(t *testing.T) {
+func TestOverrideAddressesInheritsSudo(t *testing.T) {
 	for address, want := range map[string]bool{"ops@10.0.0.1": true, "root@10.0.0.1": false} {
 		cfg := cluster.Config{Hosts: []cluster.Host{{Name: "a", Via: cluster.ViaLocal}, {Name: "b", Via: cluster.ViaSSH, Address: "ops@10.0.0.2", Sudo: true}}}
-		if err := PlaceAt(&cfg, []string{"a=" + address}); err != nil || cfg.Hosts[0].Sudo != want {
+		if err := OverrideAddresses(&cfg, []string{"a=" + address}); err != nil || cfg.Hosts[0].Sudo != want {
 			t.Errorf("%s: %+v, %v; want sudo %v", address, cfg.Hosts[0], err, want)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 
 // proposeQuarantine asks the host that has the plan's source what should be suspended after the
 // restore. If the data cannot be read in advance, the restore proceeds anyway, with a warning.
-func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Seen, p plan.Plan) quarantine.Proposal {
+func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Observation, p plan.Plan) quarantine.Proposal {
 	f := s.Facts
 	q := quarantine.Question{Present: quarantine.Present{Case: p.Case, Now: f.At, Free: w.NoQuarantine, Running: map[string][]cluster.RunningPod{}}}
 	for _, n := range f.Config.Kubernetes.Nodes {
@@ -98,7 +98,7 @@ func (w *Workflow) PlanLift(ctx context.Context, fleet *rpc.Fleet, names []strin
 	case len(all) == 0 && len(notes) > 0:
 		return plan.Plan{}, i18n.Errorf("%w: %s", plan.ErrRefused, notes[0])
 	}
-	return plan.Lift(fleet.Config, h.Name, all, controllerLeaderHosts(fleet.Config, in), caseName, Few(notes))
+	return plan.Lift(fleet.Config, h.Name, all, controllerLeaderHosts(fleet.Config, in), caseName, LimitNotes(notes))
 }
 
 // controllerLeaderHosts returns the host of the leading controller manager, whose lease identity is
@@ -118,7 +118,7 @@ func controllerLeaderHosts(cfg cluster.Config, in *inventory.Inventory) (hosts [
 }
 
 // LimitNotes keeps the first few messages of each kind, and adds one that counts the rest.
-func Few(all []i18n.Text) (out []i18n.Text) {
+func LimitNotes(all []i18n.Text) (out []i18n.Text) {
 	seen := map[string]int{}
 	for _, t := range all {
 		if seen[t.Key]++; seen[t.Key] <= notesOnScreen {

@@ -19,14 +19,14 @@ type Recovery struct {
 	// Restore puts the cluster at Source even if it is healthy.
 	Restore bool
 	// Diagnosed is given the diagnosis before the plan is made. It may be nil.
-	Diagnosed func(Seen) error
+	Diagnosed func(Observation) error
 }
 
 // NoPlanError reports that a diagnosis led to no plan. The evidence is kept in CaseDir.
 type NoPlanError struct {
 	error
 	Diagnosis diagnose.Diagnosis
-	Folder    casefile.Folder
+	CaseDir   casefile.Directory
 }
 
 func (e *NoPlanError) Unwrap() error { return e.error }
@@ -34,9 +34,9 @@ func (e *NoPlanError) Unwrap() error { return e.error }
 // Recover diagnoses a cluster, stages the source, preserves the evidence, plans, and runs
 // the plan as a case.
 func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (Result, error) {
-	var caseDir casefile.Folder
+	var caseDir casefile.Directory
 	r.Plan = func(ctx context.Context, name string) (p plan.Plan, err error) {
-		seen, source, err := w.stage(ctx, fleet, name, w.Look(ctx, fleet), r)
+		seen, source, err := w.stage(ctx, fleet, name, w.Diagnose(ctx, fleet), r)
 		if err != nil {
 			return p, err
 		}
@@ -53,8 +53,8 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 		}
 		return p, caseDir.Write(casefile.PlanFile, p) // `salvor apply` can run it later
 	}
-	r.Save = func(plan.Plan) (casefile.Folder, error) { return caseDir, nil }
+	r.Save = func(plan.Plan) (casefile.Directory, error) { return caseDir, nil }
 	result, err := w.RunCase(ctx, fleet, r.Case)
-	result.Folder = caseDir
+	result.CaseDir = caseDir
 	return result, err
 }

@@ -33,7 +33,7 @@ func (w *Workflow) logEnd(ctx context.Context, log *pitr.Log) []cluster.BackupFa
 	defer cancel()
 	end, err := log.ReadableEnd(ctx, verify)
 	if err != nil {
-		if !errors.Is(err, pitr.ErrOutOfReach) {
+		if !errors.Is(err, pitr.ErrOutOfRange) {
 			w.print("the shipped log is newer than the backups, but cannot be read: %s", err)
 		}
 		return nil
@@ -72,7 +72,7 @@ func sameCluster(of catalog.Cluster) func(backup.Candidate) bool {
 
 // Replay builds a snapshot file for a recovery point in a scratch directory below dir, which done
 // removes. If of has a UID, only the backups and log of that Kubernetes cluster are used.
-func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Cluster, m pitr.Moment, dir string) (img pitr.Image, done func() error, err error) {
+func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Cluster, m pitr.RecoveryPoint, dir string) (img pitr.Image, done func() error, err error) {
 	log, err := pitr.Open(ctx, v, of.Name)
 	if err != nil {
 		return img, nil, err
@@ -95,7 +95,7 @@ func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Clust
 
 // stageRecoveryPoint replays the log locally, copies the result to a host and returns its path there.
 // If the log turns out to end earlier than s says, s is corrected.
-func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Seen, m pitr.Moment) (string, error) {
+func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Observation, m pitr.RecoveryPoint) (string, error) {
 	cfg := fleet.Config
 	v, err := OpenVault(cfg, backup.Options{ListWithin: w.timeout()})
 	if err != nil {
@@ -122,7 +122,7 @@ func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to 
 	if img.Damage != nil && m.IsEnd() {
 		s.readableLog = &img
 	}
-	path := filepath.Join(to.Fetched(), caseName, cluster.ReplayedName(img.At))
+	path := filepath.Join(to.FetchedPath(), caseName, cluster.ReplayedName(img.At))
 	content := transport.Content{Size: img.Bytes, SHA256: img.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(img.Image) }}
 	err = w.uploadSnapshot(ctx, fleet, to.Name, content, path, func() {
 		w.print("the snapshot is kept at %s on %s until `salvor cleanup %s`", path, to.Name, caseName)
@@ -135,7 +135,7 @@ func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to 
 
 // withReadableLog corrects the end of the shipped log to where its replay had to stop.
 // Otherwise a disk with more data than the replay could be passed over.
-func withReadableLog(s Seen, img *pitr.Image) Seen {
+func withReadableLog(s Observation, img *pitr.Image) Observation {
 	i := slices.IndexFunc(s.Facts.Backups.Value, func(b cluster.BackupFacts) bool { return b.ID == pitr.Newest })
 	if img == nil || i < 0 {
 		return s
@@ -149,7 +149,7 @@ func withReadableLog(s Seen, img *pitr.Image) Seen {
 
 // adviseReplay adds a hint to a failed replay, naming the best source that does not need the log.
 func adviseReplay(err error, d diagnose.Diagnosis) error {
-	if errors.Is(err, pitr.ErrOutOfReach) {
+	if errors.Is(err, pitr.ErrOutOfRange) {
 		err = noCandidate{err}
 	}
 	var best diagnose.Candidate

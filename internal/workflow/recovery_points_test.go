@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-func TestReplayCorrectsTheEndOfTheLog(t *testing.T) {
-	var s Seen
+func TestWithReadableLog(t *testing.T) {
+	var s Observation
 	now := time.Now()
 	s.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: pitr.Newest, Created: now, Revision: 90, LastTerm: 3, LastIndex: 100}})
 	img := pitr.Image{At: now.Add(-time.Hour), Report: datadir.Report{Revision: 40, LastTerm: 2, LastIndex: 50}}

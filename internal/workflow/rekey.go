@@ -56,7 +56,7 @@ func (w *Workflow) PlanRotation(ctx context.Context, fleet *rpc.Fleet, o Rotatio
 		prepare = complete
 	}
 	r = plan.Rekeying{Config: fleet.Config, Case: caseName, Through: h.Name, Completes: o.Completes}
-	r.ChecksKubelets = slices.ContainsFunc(all, func(m *rotate.Machine) bool { return m.ChecksKubelets })
+	r.ChecksKubelets = slices.ContainsFunc(all, func(m *rotate.HostFiles) bool { return m.ChecksKubelets })
 	r.Change, err = prepare(all, time.Now())
 	if left := wait - time.Since(r.Since); err == nil && left > 0 && !o.Early {
 		err = i18n.Errorf("components may need another %s to load the prepared keys; pass --now to skip the wait", left.Round(time.Second))
@@ -65,7 +65,7 @@ func (w *Workflow) PlanRotation(ctx context.Context, fleet *rpc.Fleet, o Rotatio
 		return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	if r.Edits = rotate.Edits(in, r.Old, r.Bundle, false); o.SAKey {
-		r.Warnings = append(r.Warnings, rotate.Dead(in)[0])
+		r.Warnings = append(r.Warnings, rotate.InvalidatedSecrets(in)[0])
 	}
 	p, err = planner(r)
 	return p, r, err
@@ -92,17 +92,17 @@ func checkAllNodesKnown(ctx context.Context, fleet *rpc.Fleet, in *inventory.Inv
 
 // collectKeys reads the keys of all hosts that are not marked gone. The hosts in bare generate new
 // files from the kubeadm configuration.
-func collectKeys(ctx context.Context, fleet *rpc.Fleet, bare []string, kubeadm string) ([]*rotate.Machine, error) {
+func collectKeys(ctx context.Context, fleet *rpc.Fleet, bare []string, kubeadm string) ([]*rotate.HostFiles, error) {
 	hosts := slices.DeleteFunc(slices.Clone(fleet.Hosts()), func(h *rpc.Host) bool { return h.Gone })
 	if len(hosts) == 0 {
 		return nil, i18n.Errorf("all hosts in salvor.yaml are marked as gone")
 	}
-	all, errs, began := make([]*rotate.Machine, len(hosts)), make([]error, len(hosts)), time.Now()
+	all, errs, began := make([]*rotate.HostFiles, len(hosts)), make([]error, len(hosts)), time.Now()
 	var wg sync.WaitGroup
 	for i, h := range hosts {
 		wg.Go(func() {
 			m, err := h.Keys(ctx, fleet.Config, map[bool]string{true: kubeadm}[slices.Contains(bare, h.Name)])
-			if err == nil && (began.Sub(m.At) > certs.ClocksApart || time.Until(m.At) > certs.ClocksApart) {
+			if err == nil && (began.Sub(m.At) > certs.MaxClockSkew || time.Until(m.At) > certs.MaxClockSkew) {
 				err = i18n.Errorf("the host's clock reads %s: synchronize the clocks first", m.At.UTC().Format(time.RFC3339))
 			}
 			if all[i] = m; err != nil {
@@ -120,7 +120,7 @@ func collectKeys(ctx context.Context, fleet *rpc.Fleet, bare []string, kubeadm s
 // PlanNewCA plans the replacement of CAs that are lost or expired. from is the cluster's data. It is
 // needed only if the control plane hosts have no files at all, and may otherwise be nil.
 func (w *Workflow) PlanNewCA(ctx context.Context, fleet *rpc.Fleet, from *objects.Source, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
-	r = plan.Rekeying{Config: fleet.Config, Case: caseName, Restarts: plan.None}
+	r = plan.Rekeying{Config: fleet.Config, Case: caseName, Restarts: plan.RestartNone}
 	all, err := collectKeys(ctx, fleet, nil, "")
 	if err != nil {
 		return p, r, err
@@ -145,7 +145,7 @@ func (w *Workflow) PlanNewCA(ctx context.Context, fleet *rpc.Fleet, from *object
 		return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	if r.Edits = rotate.Edits(in, r.Old, r.Bundle, false); len(r.Bare) > 0 {
-		r.Warnings = append(r.Warnings, rotate.Dead(in)...)
+		r.Warnings = append(r.Warnings, rotate.InvalidatedSecrets(in)...)
 	}
 	p, err = plan.NewCA(r)
 	return p, r, err
@@ -153,7 +153,7 @@ func (w *Workflow) PlanNewCA(ctx context.Context, fleet *rpc.Fleet, from *object
 
 // hostsWithoutKeys returns the control plane hosts that have no CA. It fails unless that is all of
 // them or none.
-func hostsWithoutKeys(ctx context.Context, fleet *rpc.Fleet, all []*rotate.Machine, data bool) (bare []string, err error) {
+func hostsWithoutKeys(ctx context.Context, fleet *rpc.Fleet, all []*rotate.HostFiles, data bool) (bare []string, err error) {
 	if h, err := fleet.API(ctx); err == nil {
 		return nil, i18n.Errorf("the API server on %s is working: use `salvor certs rotate-ca prepare` to change the CA without an outage", h.Name)
 	}
@@ -177,12 +177,12 @@ func hostsWithoutKeys(ctx context.Context, fleet *rpc.Fleet, all []*rotate.Machi
 }
 
 // UploadKeys copies the contents of the new files to Salvor's state directory on each host.
-func Bring(ctx context.Context, fleet *rpc.Fleet, r plan.Rekeying) error {
+func UploadKeys(ctx context.Context, fleet *rpc.Fleet, r plan.Rekeying) error {
 	for i, stage := range r.Stages {
 		for name, files := range stage {
 			h, err := fleet.Host(name)
 			if err == nil {
-				err = run.Bring(ctx, h, r.Brought(i), files)
+				err = run.StageFiles(ctx, h, r.StageDir(i), files)
 			}
 			if err != nil {
 				return i18n.Errorf("%s: %w", name, err)
@@ -205,7 +205,7 @@ func checkKeysUnchanged(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, jour
 			return err
 		}
 		if state, _, err := h.Done(ctx, p.Config, p.Case, s.Action); state != action.Yes {
-			return i18n.Errorf("case %s %w: %s: %w", p.Case, plan.ErrNoWayBack, s.Host, cmp.Or(err, i18n.Errorf("its files have changed since; roll the later case back first")))
+			return i18n.Errorf("case %s %w: %s: %w", p.Case, plan.ErrIrreversible, s.Host, cmp.Or(err, i18n.Errorf("its files have changed since; roll the later case back first")))
 		}
 	}
 	return nil

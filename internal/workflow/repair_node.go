@@ -39,7 +39,7 @@ func (w *Workflow) PlanNodeRepair(ctx context.Context, fleet *rpc.Fleet, name, c
 			why = append(why, i18n.Errorf("%s: %w", source.Name, err))
 			continue
 		}
-		seen := w.Look(ctx, fleet)
+		seen := w.Diagnose(ctx, fleet)
 		if files, err = keepEmptyMemberDown(ctx, seen, host, id.Member, files); err != nil {
 			return p, r, err
 		}
@@ -83,7 +83,7 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *rpc.Hos
 		return nil, err
 	}
 	all := slices.Concat(groups...)
-	look, err := host.LookBare(ctx, cfg, all)
+	look, err := host.CompareFiles(ctx, cfg, all)
 	if err != nil {
 		return nil, i18n.Errorf("inspect %s: %w", host.Name, err)
 	}
@@ -114,10 +114,10 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *rpc.Hos
 // keepEmptyMemberDown adds the node's own etcd manifest, changed by rotate.RequireData, if the
 // member has no WAL and could otherwise start once the files are back. Where that is not
 // possible, the plan has a warning.
-func keepEmptyMemberDown(ctx context.Context, seen Seen, host *rpc.Host, member string, files []bundle.File) ([]bundle.File, error) {
+func keepEmptyMemberDown(ctx context.Context, seen Observation, host *rpc.Host, member string, files []bundle.File) ([]bundle.File, error) {
 	m, _ := seen.Facts.Config.Member(member)
 	isManifest := func(file bundle.File) bool { return file.Path == m.Run.StaticPod }
-	if len(files) == 0 || slices.ContainsFunc(files, isManifest) || !plan.KeepsDown(seen.Facts, seen.Diagnosis, member) {
+	if len(files) == 0 || slices.ContainsFunc(files, isManifest) || !plan.PreventsEmptyStart(seen.Facts, seen.Diagnosis, member) {
 		return files, nil
 	}
 	own, err := host.Bundle(ctx, seen.Facts.Config)

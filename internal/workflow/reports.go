@@ -9,7 +9,7 @@ import (
 )
 
 // WriteReports writes a case's report as Markdown, HTML and JSON.
-func (w *Workflow) WriteReports(caseDir casefile.Folder) error {
+func (w *Workflow) WriteReports(caseDir casefile.Directory) error {
 	c, err := caseDir.Load()
 	if err != nil {
 		return err

@@ -22,15 +22,15 @@ import (
 
 // ErrCaseClosed reports that a case must not continue, because it was rolled back or its cluster
 // has recovered without it.
-var ErrOver = i18n.Errorf("this case can no longer be run")
+var ErrCaseClosed = i18n.Errorf("this case can no longer be run")
 
 // CheckResumable refuses a case that was rolled back, or whose cluster was recovered by other means.
 // Its old plan would stop running members and replace their data.
-func (w *Workflow) Resumable(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan) error {
+func (w *Workflow) CheckResumable(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) error {
 	if by := rolledBackBy(ctx, fleet, caseDir); by != "" {
-		return i18n.WithHint(i18n.Errorf("%w: it was rolled back by case %s", ErrOver, by), "`salvor diagnose` shows what the cluster needs now")
+		return i18n.WithHint(i18n.Errorf("%w: it was rolled back by case %s", ErrCaseClosed, by), "`salvor diagnose` shows what the cluster needs now")
 	}
-	if err := w.Later(p); err != nil {
+	if err := w.CheckDeferred(p); err != nil {
 		return err
 	}
 	if p.Expect.BuiltBy == "" || p.Undoes != "" {
@@ -46,7 +46,7 @@ func (w *Workflow) Resumable(ctx context.Context, fleet *rpc.Fleet, caseDir case
 	// A quorum is serving that this case neither built nor found when it was planned.
 	recoveredOtherwise := hasQuorum(now) && now.ClusterID.Value != builtClusterID(p, entries) && (!hasQuorum(was) || was.ClusterID.Value != now.ClusterID.Value)
 	if recoveredOtherwise {
-		return i18n.WithHint(i18n.Errorf("%w: cluster %s is serving, and was not recovered by this case", ErrOver, now.ClusterID.Value), "`salvor diagnose` shows what the cluster needs now")
+		return i18n.WithHint(i18n.Errorf("%w: cluster %s is serving, and was not recovered by this case", ErrCaseClosed, now.ClusterID.Value), "`salvor diagnose` shows what the cluster needs now")
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func rollbackPrefix(name string) string { return name + "-" + rollback + "-" }
 
 // rolledBackBy returns the name of the case that rolled this one back, or "". It checks the local
 // cases and the mirrors on the hosts.
-func rolledBackBy(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder) string {
+func rolledBackBy(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory) string {
 	prefix, parent := rollbackPrefix(caseDir.Name()), filepath.Dir(caseDir.Dir)
 	if here, err := os.ReadDir(parent); err == nil {
 		for _, e := range here {
@@ -125,9 +125,9 @@ func rolledBackOn(ctx context.Context, h *rpc.Host, prefix string) string {
 
 // CheckDeferred refuses a plan that is not safe to run later than it was made: a task that depends
 // on a fresh observation, or a takeover whose fence has been lifted.
-func (w *Workflow) Later(p plan.Plan) error {
+func (w *Workflow) CheckDeferred(p plan.Plan) error {
 	if back := p.Task.WayBack(); back != "" {
-		return i18n.WithHint(ErrOver, "%s", back)
+		return i18n.WithHint(ErrCaseClosed, "%s", back)
 	}
 	if !p.TakesOver() {
 		return nil
@@ -136,8 +136,8 @@ func (w *Workflow) Later(p plan.Plan) error {
 	if err != nil {
 		return err
 	}
-	if state, err := standby.FolderOf(p.Config.Own(), primary.Cluster).Read(); err != nil || state.Case != p.Case {
-		return cmp.Or(err, i18n.WithHint(i18n.Errorf("%w: this host has no record of a fence for it", ErrOver), "run `salvor standby` on the host that stores the copy"))
+	if state, err := standby.DirOf(p.Config.LocalHost(), primary.Cluster).Read(); err != nil || state.Case != p.Case {
+		return cmp.Or(err, i18n.WithHint(i18n.Errorf("%w: this host has no record of a fence for it", ErrCaseClosed), "run `salvor standby` on the host that stores the copy"))
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (w *Workflow) CaseToResume(ctx context.Context, name, from string) (string,
 
 // SyncJournal replaces the local journal with the longest one that any host has for the case. The
 // local one may come from a mirror that missed some, or nearly all, of the entries.
-func CatchUp(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan) error {
+func SyncJournal(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) error {
 	path := caseDir.Path(casefile.JournalFile)
 	own, err := casefile.ReadJournal(path)
 	if err != nil {

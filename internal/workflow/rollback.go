@@ -21,7 +21,7 @@ import (
 const rollback = "rollback"
 
 // PlanRollback makes the plan that undoes a case.
-func (w *Workflow) PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan) (plan.Plan, error) {
+func (w *Workflow) PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) (plan.Plan, error) {
 	if err := refuseRollback(ctx, fleet, p); err != nil {
 		return plan.Plan{}, err
 	}
@@ -61,7 +61,7 @@ func (w *Workflow) PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir c
 		return plan.Plan{}, err
 	}
 	made, err := plan.Rollback(p, f, effects, plan.Choices{Case: name})
-	if errors.Is(err, plan.ErrNoWayBack) {
+	if errors.Is(err, plan.ErrIrreversible) {
 		err = i18n.WithHint(err, "the cluster is running: `salvor resume %s` finishes the case and re-enables what it has disabled; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
 	}
 	return made, err
@@ -96,7 +96,7 @@ func unreachableHosts(ctx context.Context, fleet *rpc.Fleet) (map[string]error, 
 func checkOldDataExists(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effects map[plan.StepID]plan.Effect, away map[string]error) error {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.SetAside)
-		if !ok || effects[s.ID] != plan.EffectHad || away[s.Host] != nil {
+		if !ok || effects[s.ID] != plan.EffectApplied || away[s.Host] != nil {
 			continue
 		}
 		h, err := fleet.Host(s.Host)
@@ -112,7 +112,7 @@ func checkOldDataExists(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effe
 			gone = gone && state == action.Yes
 		}
 		if gone {
-			return i18n.WithHint(i18n.Errorf("case %s %w: %s on %s no longer exists", p.Case, plan.ErrNoWayBack, a.To, s.Host),
+			return i18n.WithHint(i18n.Errorf("case %s %w: %s on %s no longer exists", p.Case, plan.ErrIrreversible, a.To, s.Host),
 				"`salvor cleanup` may have deleted it; `salvor diagnose` shows what the cluster needs now")
 		}
 	}
@@ -136,7 +136,7 @@ func checkWALsComplete(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, away 
 			return i18n.Errorf("check for %s: %w", a.Unfinished(), err)
 		}
 		if gone != action.Yes {
-			return i18n.WithHint(i18n.Errorf("case %s %w: only part of the WAL in %s on %s was moved aside", p.Case, plan.ErrNoWayBack, a.From, s.Host),
+			return i18n.WithHint(i18n.Errorf("case %s %w: only part of the WAL in %s on %s was moved aside", p.Case, plan.ErrIrreversible, a.From, s.Host),
 				"run `salvor resume` to finish the move, then roll the case back")
 		}
 	}
@@ -180,8 +180,8 @@ func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []cas
 		switch {
 		case state != action.No:
 			effects[s.ID] = effectOf(result)
-		case s.Action.Traits().Partly:
-			effects[s.ID] = plan.EffectHad
+		case s.Action.Traits().NonAtomic:
+			effects[s.ID] = plan.EffectApplied
 		}
 	}
 	return effects, nil
@@ -203,17 +203,17 @@ func effectOf(result json.RawMessage) plan.Effect {
 			return plan.EffectEmpty
 		}
 	}
-	return plan.EffectHad
+	return plan.EffectApplied
 }
 
 // followUpName returns the name of a rollback or cleanup case, derived from the original case.
-func followUpName(of casefile.Folder, kind string) (string, error) {
+func followUpName(of casefile.Directory, kind string) (string, error) {
 	random, err := randomHex(2)
 	return of.Name() + "-" + kind + "-" + random, err
 }
 
 // SaveFollowUp creates the case of an approved rollback or cleanup plan, next to the original case.
-func KeepPlan(of casefile.Folder, made plan.Plan) (casefile.Folder, error) {
+func SaveFollowUp(of casefile.Directory, made plan.Plan) (casefile.Directory, error) {
 	caseDir, err := casefile.Create(filepath.Dir(of.Dir), made.Case)
 	if err != nil {
 		return caseDir, err

@@ -17,8 +17,8 @@ import (
 )
 
 // Runbook gathers the contents of a cluster's runbook. Unreachable hosts are noted in it.
-func Runbook(ctx context.Context, fleet *rpc.Fleet) report.Handbook {
-	return report.Handbook{Config: fleet.Config, At: time.Now(), Certificates: fleet.Certificates(ctx, DefaultBudget)}
+func Runbook(ctx context.Context, fleet *rpc.Fleet) report.Runbook {
+	return report.Runbook{Config: fleet.Config, At: time.Now(), Certificates: fleet.Certificates(ctx, DefaultTimeout)}
 }
 
 // storeRunbook writes the runbook to all targets, in both languages and formats, unless they have an
@@ -40,7 +40,7 @@ func (w *Workflow) storeRunbook(ctx context.Context, v *backup.Vault, fleet *rpc
 		if t.Properties().Absent {
 			continue
 		}
-		if err := vault.KeepRunbook(ctx, t, book.At, hex.EncodeToString(sum.Sum(nil)[:4]), files); err != nil {
+		if err := vault.SaveRunbook(ctx, t, book.At, hex.EncodeToString(sum.Sum(nil)[:4]), files); err != nil {
 			w.remark("cannot write the runbook to target %s: %v", t.Name(), err)
 		}
 	}

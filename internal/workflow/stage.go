@@ -21,13 +21,13 @@ import (
 
 // stage makes the source of a recovery a candidate. A backup or a local file is copied to a
 // member's host, where it is checked like any snapshot; stage then returns its new name.
-func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string, s Seen, r Recovery) (Seen, cluster.Source, error) {
+func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string, s Observation, r Recovery) (Observation, cluster.Source, error) {
 	source := r.Source
 	if c, ok := s.Diagnosis.Chosen(); ok && source.Kind == "" {
 		source = cluster.ParseSource(c.ID)
 	}
-	var moment pitr.Moment
-	if source.Kind == cluster.SourceVault && pitr.Names(source.Name) {
+	var moment pitr.RecoveryPoint
+	if source.Kind == cluster.SourceVault && pitr.IsRecoveryPoint(source.Name) {
 		var err error
 		if moment, err = pitr.Parse(source.Name, time.Now()); err != nil {
 			return s, source, UsageError{err}
@@ -55,7 +55,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 		return s, source, err
 	}
 	s = w.diagnoseWithSnapshot(ctx, fleet, s, staged)
-	s.Brought, s.BroughtTime = staged.Host+":"+staged.Name, at
+	s.StagedAt, s.StagedTime = staged.Host+":"+staged.Name, at
 	if r.Source.Kind == "" {
 		return s, r.Source, nil // now that the backup is read, the diagnosis chooses again
 	}
@@ -64,7 +64,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 
 // checkExists fails if a source names a backup or a local file that does not exist, so that no
 // command to restore it is suggested.
-func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source cluster.Source, m pitr.Moment) error {
+func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source cluster.Source, m pitr.RecoveryPoint) error {
 	if source.Kind == cluster.SourceFile {
 		if _, err := os.Stat(source.Name); err != nil {
 			return i18n.WithHint(i18n.Errorf("read the source: %w", err), "specify a snapshot file, or a candidate that `salvor diagnose` lists")
@@ -79,7 +79,7 @@ func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source c
 	}
 	defer v.Close()
 	want := Choice{Name: source.Name, Any: true}
-	if pitr.Names(source.Name) || source.Name == "newest" {
+	if pitr.IsRecoveryPoint(source.Name) || source.Name == "newest" {
 		want.Name = m.Backup
 	}
 	_, err = w.ChooseBackup(ctx, v, want)
@@ -87,7 +87,7 @@ func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source c
 }
 
 // diagnoseWithSnapshot observes the cluster again, with one more snapshot file to read.
-func (w *Workflow) diagnoseWithSnapshot(ctx context.Context, fleet *rpc.Fleet, before Seen, snapshot cluster.Source) Seen {
+func (w *Workflow) diagnoseWithSnapshot(ctx context.Context, fleet *rpc.Fleet, before Observation, snapshot cluster.Source) Observation {
 	place := cluster.SnapshotPlace{Host: snapshot.Host, Path: snapshot.Name}
 	if !slices.Contains(fleet.Config.Snapshots, place) {
 		fleet.Config.Snapshots = append(slices.Clone(fleet.Config.Snapshots), place)
@@ -99,7 +99,7 @@ func (w *Workflow) diagnoseWithSnapshot(ctx context.Context, fleet *rpc.Fleet, b
 
 // copyToHost copies a source to a member's host, and returns the copy and when its data was
 // saved. The copy holds the cluster's secrets, so it belongs to the case: cleanup removes it.
-func (w *Workflow) copyToHost(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Seen, source cluster.Source, m pitr.Moment) (staged cluster.Source, at time.Time, err error) {
+func (w *Workflow) copyToHost(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Observation, source cluster.Source, m pitr.RecoveryPoint) (staged cluster.Source, at time.Time, err error) {
 	var content transport.Content
 	if source.Kind == cluster.SourceFile {
 		if content, at, err = fileContent(source.Name); err != nil {
@@ -113,11 +113,11 @@ func (w *Workflow) copyToHost(ctx context.Context, fleet *rpc.Fleet, to cluster.
 	staged = cluster.Source{Kind: cluster.SourceSnapshot, Host: to.Name}
 	switch {
 	case source.Kind == cluster.SourceFile:
-		staged.Name = filepath.Join(to.Fetched(), caseName, "snapshot.db")
+		staged.Name = filepath.Join(to.FetchedPath(), caseName, "snapshot.db")
 		err = w.uploadSnapshot(ctx, fleet, to.Name, content, staged.Name, func() {
 			w.print("the snapshot is kept at %s on %s until `salvor cleanup %s`", staged.Name, to.Name, caseName)
 		})
-	case pitr.Names(source.Name):
+	case pitr.IsRecoveryPoint(source.Name):
 		staged.Name, err = w.stageRecoveryPoint(ctx, fleet, to, caseName, s, m) // the file name contains the time
 	default:
 		staged.Name, at, err = w.stageBackup(ctx, fleet, to, caseName, source.Name, *s)

@@ -21,7 +21,7 @@ const (
 
 // staleError returns the error for a plan that no longer fits the cluster, with a line for each
 // change. command is the one that makes a new plan.
-func staleError(was, is Seen, command string) error {
+func staleError(was, is Observation, command string) error {
 	c := changes{was: was, is: is, reported: map[string]bool{}}
 	looping := c.addCrashLoops()
 	c.addNewFindings(looping)
@@ -45,7 +45,7 @@ func staleError(was, is Seen, command string) error {
 
 // changes describes the differences between two observations.
 type changes struct {
-	was, is Seen
+	was, is Observation
 	lines   []i18n.Text
 	// reported holds the members that a line already mentions.
 	reported map[string]bool
@@ -155,7 +155,7 @@ func findingsNotIn(list []diagnose.Finding, d diagnose.Diagnosis) []diagnose.Fin
 	for _, f := range list {
 		had[string(f.Code)+"@"+f.Subject] = true
 	}
-	return slices.DeleteFunc(report.Gravest(d.Decisive()), func(f diagnose.Finding) bool { return had[string(f.Code)+"@"+f.Subject] })
+	return slices.DeleteFunc(report.SortedBySeverity(d.Decisive()), func(f diagnose.Finding) bool { return had[string(f.Code)+"@"+f.Subject] })
 }
 
 // byCode groups findings by code, keeping their order otherwise.

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-func observationOf(w *stories.World) Seen {
-	return Seen{Facts: w.Facts, Diagnosis: diagnose.Diagnose(w.Facts)}
+func observationOf(w *stories.World) Observation {
+	return Observation{Facts: w.Facts, Diagnosis: diagnose.Diagnose(w.Facts)}
 }
 
 // staleMessage returns the error and the hint for a stale plan.
@@ -27,7 +27,7 @@ func staleMessage(t *testing.T, was, is *stories.World, l i18n.Language) string 
 }
 
 // The error for a stale plan lists each change once.
-func TestWhatChanged(t *testing.T) {
+func TestStaleErrorListsChanges(t *testing.T) {
 	all := stories.All()
 	for _, c := range []struct{ was, is, want, not string }{
 		{"member-lost", "majority-lost", "\n- m1: etcd runs without a quorum now\n- the data would come from survivor:m1 now\n", "m2: etcd"},
@@ -43,8 +43,8 @@ func TestWhatChanged(t *testing.T) {
 }
 
 // Between any two scenarios, the error lists specific changes instead of falling back on the summary.
-func TestEveryChangeHasWords(t *testing.T) {
-	seen := map[string]Seen{}
+func TestStaleErrorDescribesEveryChange(t *testing.T) {
+	seen := map[string]Observation{}
 	for name, s := range stories.All() {
 		seen[name] = observationOf(s.World)
 	}
@@ -60,7 +60,7 @@ func TestEveryChangeHasWords(t *testing.T) {
 	}
 }
 
-func TestAMemberThatKeepsRestarting(t *testing.T) {
+func TestStaleErrorDetectsCrashLoop(t *testing.T) {
 	run := func(state string, restarts, exit int, seconds float64) cluster.Run {
 		r := cluster.Run{Component: "etcd", State: state, Restarts: restarts}
 		if seconds > 0 {

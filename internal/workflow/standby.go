@@ -25,8 +25,8 @@ import (
 // Standby is a control plane, Own, that can take over from another, Primary.
 type Standby struct {
 	*Workflow
-	Own, First cluster.Config
-	stateDir   standby.Folder
+	Own, Primary cluster.Config
+	stateDir     standby.Dir
 }
 
 // OpenStandby loads the primary's salvor.yaml and prepares the standby's state directory.
@@ -38,20 +38,20 @@ func (w *Workflow) OpenStandby(own cluster.Config) (*Standby, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range primary.Machines() {
+	for _, name := range primary.ClusterHosts() {
 		h, _ := primary.Host(name)
-		if !primary.Distant(name) || slices.ContainsFunc(own.Hosts, func(o cluster.Host) bool { return o.Name == name || o.Address == h.Address }) {
+		if !primary.IsRemote(name) || slices.ContainsFunc(own.Hosts, func(o cluster.Host) bool { return o.Name == name || o.Address == h.Address }) {
 			return nil, i18n.Errorf("%s: %s must be reached over SSH, and must not have the name or address of a standby host", own.Standby.Of, name)
 		}
 	}
-	dir := standby.FolderOf(own.Own(), primary.Cluster)
+	dir := standby.DirOf(own.LocalHost(), primary.Cluster)
 	return &Standby{w, own, primary, dir}, os.MkdirAll(string(dir), 0o700)
 }
 
 // Refresh updates the standby's copy from the newest proven backup, or from the end of the shipped
 // log if that is newer.
 func (s *Standby) Refresh(ctx context.Context) error {
-	v, err := OpenVault(s.First, backup.Options{ListWithin: s.timeout()})
+	v, err := OpenVault(s.Primary, backup.Options{ListWithin: s.timeout()})
 	if err != nil {
 		return err
 	}
@@ -60,10 +60,10 @@ func (s *Standby) Refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !s.stateDir.Whole(have) {
+	if !s.stateDir.Intact(have) {
 		have.At = time.Time{}
 	}
-	of := catalog.Cluster{Name: s.First.Cluster, KubeSystemUID: have.KubeSystemUID}
+	of := catalog.Cluster{Name: s.Primary.Cluster, KubeSystemUID: have.KubeSystemUID}
 	all, err := backupsOf(ctx, v, of)
 	all = slices.DeleteFunc(all, func(c backup.Candidate) bool {
 		return c.Proven == nil || c.Failed || len(c.Here) == 0 || c.Entry().Manifest.OfOtherCluster()
@@ -86,7 +86,7 @@ func (s *Standby) Refresh(ctx context.Context) error {
 	if err != nil || v.Config.Log.Every == 0 {
 		return err
 	}
-	img, replayed, err := s.Replay(ctx, v, newest.Cluster, pitr.Moment{}, dir)
+	img, replayed, err := s.Replay(ctx, v, newest.Cluster, pitr.RecoveryPoint{}, dir)
 	if err != nil {
 		return err
 	}
@@ -105,11 +105,11 @@ func (s *Standby) take(ctx context.Context, v *backup.Vault, c backup.Candidate,
 	}
 	next.Backup, next.KubeSystemUID, next.Settings = c.ID, c.Cluster.KubeSystemUID, standby.Settings(command)
 	next.ClusterID = c.Cluster.ID
-	return s.stateDir.Take(path, next)
+	return s.stateDir.Install(path, next)
 }
 
 // StandbyStatus reports whether a standby is ready to take over.
-type Standing struct {
+type StandbyStatus struct {
 	standby.State
 	// Behind is the age of the copy in seconds. Stale is true if that exceeds the primary's
 	// objectives.rpo (one day by default) plus standby.every.
@@ -125,11 +125,11 @@ type Standing struct {
 }
 
 // Status checks the copy and the standby's hosts.
-func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
+func (s *Standby) Status(ctx context.Context) (out StandbyStatus, err error) {
 	if out.State, err = s.stateDir.Read(); err != nil {
 		return out, err
 	}
-	if !s.stateDir.Whole(out.State) {
+	if !s.stateDir.Intact(out.State) {
 		out.Obstacles = []i18n.Text{i18n.New("standby.no-copy")}
 		return out, nil
 	}
@@ -139,7 +139,7 @@ func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
 	}
 	defer fleet.Close()
 	age := time.Since(out.At).Round(time.Second)
-	out.Behind, out.Stale = age.Seconds(), age > s.First.Objectives.RPO.Or(24*time.Hour)+s.every()
+	out.Behind, out.Stale = age.Seconds(), age > s.Primary.Objectives.RPO.Or(24*time.Hour)+s.every()
 	is, err := backup.Identity(ctx, fleet)
 	if err != nil || is.KubeSystemUID == "" {
 		return out, i18n.WithHint(errors.Join(i18n.Errorf("cannot determine which cluster's data the standby holds"), err), "run `salvor diagnose`; `salvor cases` shows whether a takeover was interrupted")
@@ -152,9 +152,9 @@ func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
 		return out, nil
 	}
 	seen := Observe(ctx, fleet, s.timeout(), observe.HashNone)
-	out.Obstacles = append(startBlockers(seen.Diagnosis), out.Cramped(seen.Facts)...)
-	address := s.First.Kubernetes.LoadBalancer
-	for _, n := range s.First.APIServers() {
+	out.Obstacles = append(startBlockers(seen.Diagnosis), out.SpaceProblems(seen.Facts)...)
+	address := s.Primary.Kubernetes.LoadBalancer
+	for _, n := range s.Primary.APIServers() {
 		address = cmp.Or(address, n.API)
 	}
 	for _, n := range s.Own.APIServers() {
@@ -163,13 +163,13 @@ func (s *Standby) Standing(ctx context.Context) (out Standing, err error) {
 		if err != nil {
 			return out, err
 		}
-		out.Obstacles = append(out.Obstacles, out.Misfits(n.Host, files.Command(n.APIServer), address)...)
+		out.Obstacles = append(out.Obstacles, out.Mismatches(n.Host, files.Command(n.APIServer), address)...)
 	}
 	return out, nil
 }
 
 // Text describes how far the copy is behind the primary.
-func (s Standing) Text() i18n.Text {
+func (s StandbyStatus) Text() i18n.Text {
 	return i18n.New("standby.behind", time.Duration(s.Behind)*time.Second, s.Revision, s.Backup)
 }
 
@@ -180,7 +180,7 @@ func (s *Standby) every() time.Duration { return s.Own.Standby.Every.Or(5 * time
 func (s *Standby) Follow(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	for _, h := range s.First.ControlPlanes().Hosts {
+	for _, h := range s.Primary.ControlPlanes().Hosts {
 		wg.Go(func() { s.guard(ctx, h) })
 	}
 	for more, alerted := true, false; more; more = pause(ctx, s.every()) {
@@ -188,16 +188,16 @@ func (s *Standby) Follow(ctx context.Context) {
 			continue
 		}
 		failed := s.Refresh(ctx)
-		now, err := s.Standing(ctx)
+		now, err := s.Status(ctx)
 		if err = errors.Join(failed, err); len(now.Obstacles) > 0 || now.Stale {
 			err = errors.Join(err, append(now.Obstacles, now.Text())[0].Err())
 		}
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			alerted = alerted || s.notify(ctx, s.First, agent.Event{Event: "standby"}, i18n.New("standby.unready", err))
+			alerted = alerted || s.notify(ctx, s.Primary, agent.Event{Event: "standby"}, i18n.New("standby.unready", err))
 		case alerted:
-			alerted = !s.notify(ctx, s.First, agent.Event{Event: "standby-recovery"}, now.Text())
+			alerted = !s.notify(ctx, s.Primary, agent.Event{Event: "standby-recovery"}, now.Text())
 		default:
 			s.log("%s", now.Text())
 		}

@@ -24,7 +24,7 @@ import (
 func (s *Standby) guard(ctx context.Context, h cluster.Host) {
 	for alerted := false; pause(ctx, 300*time.Millisecond); {
 		state, _ := s.stateDir.Read() // Follow reports the error
-		if at := sshdOf(h); !slices.Contains(state.Pending, h.Name) || at != "" && !nodehealth.Listen(ctx, map[string]string{at: at})[at] {
+		if at := sshdOf(h); !slices.Contains(state.Pending, h.Name) || at != "" && !nodehealth.Probe(ctx, map[string]string{at: at})[at] {
 			continue
 		}
 		if err := s.disable(ctx, h, state); err == nil {
@@ -32,15 +32,15 @@ func (s *Standby) guard(ctx context.Context, h cluster.Host) {
 			if alerted {
 				e, alerted = critical("fenced-recovery", h.Name), false
 			}
-			s.notify(ctx, s.First, e, i18n.New("standby.disabled", h.Name))
-		} else if pause(ctx, 2*time.Second) && !alerted && (sshdOf(h) != "" || !errors.Is(err, ErrUnseen)) {
-			alerted = s.notify(ctx, s.First, critical("fenced", h.Name), i18n.New("standby.undisabled", h.Name, err))
+			s.notify(ctx, s.Primary, e, i18n.New("standby.disabled", h.Name))
+		} else if pause(ctx, 2*time.Second) && !alerted && (sshdOf(h) != "" || !errors.Is(err, ErrUnobserved)) {
+			alerted = s.notify(ctx, s.Primary, critical("fenced", h.Name), i18n.New("standby.undisabled", h.Name, err))
 		}
 	}
 }
 
 func (s *Standby) disable(ctx context.Context, h cluster.Host, state standby.State) error {
-	cfg := s.First
+	cfg := s.Primary
 	cfg.Hosts = []cluster.Host{h} // the other hosts may be off, so do not wait for them
 	fleet, err := s.Fleet(cfg)
 	if err != nil {
@@ -49,12 +49,12 @@ func (s *Standby) disable(ctx context.Context, h cluster.Host, state standby.Sta
 	defer fleet.Close()
 	_, err = s.unattended(ctx, fleet, "approved with the takeover of "+state.Fenced.Format(time.RFC3339), func(name string) (plan.Plan, error) {
 		if err := fleet.Hosts()[0].Reach(ctx); err != nil {
-			return plan.Plan{}, i18n.Errorf("%w: %w", ErrUnseen, err)
+			return plan.Plan{}, i18n.Errorf("%w: %w", ErrUnobserved, err)
 		}
 		if err := s.checkStillPrimary(ctx, fleet, h.Name, state.ClusterID); err != nil {
 			return plan.Plan{}, err
 		}
-		return plan.Fence(s.First, []string{h.Name}, nil, "", name)
+		return plan.Fence(s.Primary, []string{h.Name}, nil, "", name)
 	}, nil)
 	if err != nil {
 		return err
@@ -68,17 +68,17 @@ func (s *Standby) disable(ctx context.Context, h cluster.Host, state standby.Sta
 // checkStillPrimary refuses to disable a host that may have been reinstalled as a member of the
 // standby's etcd. It checks the standby's member list, or else the cluster ID on the host's disk.
 func (s *Standby) checkStillPrimary(ctx context.Context, fleet *rpc.Fleet, name, id string) error {
-	i := slices.IndexFunc(s.First.Members, func(m cluster.Member) bool { return m.Host == name })
+	i := slices.IndexFunc(s.Primary.Members, func(m cluster.Member) bool { return m.Host == name })
 	if i < 0 {
 		return nil
 	}
 	if members, known := s.members(ctx); known {
-		if _, is := etcd.ByPeerURLs(members, s.First.Members[i].PeerURLs); is {
+		if _, is := etcd.ByPeerURLs(members, s.Primary.Members[i].PeerURLs); is {
 			return i18n.Errorf("the host has joined the standby, so it is not disabled")
 		}
 		return nil
 	}
-	m, _ := Observe(ctx, fleet, s.timeout(), observe.HashNone).Facts.Member(s.First.Members[i].Name)
+	m, _ := Observe(ctx, fleet, s.timeout(), observe.HashNone).Facts.Member(s.Primary.Members[i].Name)
 	if own := m.Disk.Value.ClusterID; !own.OK || own.Value.String() != id {
 		return i18n.Errorf("the standby is not responding and the host does not have the primary's data, so it may have joined the standby")
 	}
@@ -123,13 +123,13 @@ func (s *Standby) GateUnit() (string, error) {
 		g.APIs = append(g.APIs, "https://"+server.Address)
 	}
 	var units []string
-	for _, n := range s.First.APIServers() {
+	for _, n := range s.Primary.APIServers() {
 		g.Kubeconfig, units = cmp.Or(g.Kubeconfig, n.Kubeconfig), append(units, n.Unit())
 		for _, r := range cluster.Roles() {
 			units = append(units, n.Component(r).Systemd)
 		}
 	}
-	for _, m := range s.First.Members {
+	for _, m := range s.Primary.Members {
 		units = append(units, m.Run.Systemd)
 	}
 	if g.Kubeconfig == "" || len(g.APIs) == 0 {

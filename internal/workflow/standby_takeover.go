@@ -24,9 +24,9 @@ import (
 
 // Ready checks that a takeover can succeed, before anything is fenced. It fails if Status reports an
 // obstacle, a host is locked, or a load balancer's configuration cannot be changed.
-func (s *Standby) Ready(ctx context.Context) (Standing, error) {
+func (s *Standby) Ready(ctx context.Context) (StandbyStatus, error) {
 	s.tryRefresh(ctx)
-	now, err := s.Standing(ctx)
+	now, err := s.Status(ctx)
 	if now.Serves {
 		now.Obstacles = append(now.Obstacles, i18n.New("standby.serves"))
 	}
@@ -66,7 +66,7 @@ func (s *Standby) tryRefresh(ctx context.Context) {
 // Joined returns the standby's configuration plus the primary's load balancers and workers. They are
 // added only if Salvor manages a load balancer that can redirect the workers.
 func (s *Standby) Joined() cluster.Config {
-	cfg, primary := s.Own, s.First
+	cfg, primary := s.Own, s.Primary
 	cfg.Hosts, cfg.Kubernetes.Nodes, cfg.Balancer = slices.Clone(cfg.Hosts), slices.Clone(cfg.Kubernetes.Nodes), primary.Balancer
 	cfg.Balancer.Hosts = nil
 	for _, h := range primary.Hosts {
@@ -88,9 +88,9 @@ func (s *Standby) Joined() cluster.Config {
 
 // PlanFence makes the first plan of a takeover, for the primary's fleet. off lists the hosts that
 // cannot be disabled now because they do not respond.
-func (s *Standby) PlanFence(ctx context.Context, fleet *rpc.Fleet, now Standing, caseName string) (p plan.Plan, off []string, err error) {
-	cfg, answering, hooks := s.First, bootsOf(ctx, fleet), map[string]action.RunHook{}
-	hookHost, notes := cmp.Or(cfg.Hooks.Host, cfg.Own().Name), []i18n.Text{now.Text(), i18n.New("warning.takeover")}
+func (s *Standby) PlanFence(ctx context.Context, fleet *rpc.Fleet, now StandbyStatus, caseName string) (p plan.Plan, off []string, err error) {
+	cfg, answering, hooks := s.Primary, bootsOf(ctx, fleet), map[string]action.RunHook{}
+	hookHost, notes := cmp.Or(cfg.Hooks.Host, cfg.LocalHost().Name), []i18n.Text{now.Text(), i18n.New("warning.takeover")}
 	var up []string
 	for _, h := range cfg.ControlPlanes().Hosts {
 		ports := portsOf(cfg, h)
@@ -98,7 +98,7 @@ func (s *Standby) PlanFence(ctx context.Context, fleet *rpc.Fleet, now Standing,
 		case answering[h.Name].Boot != "":
 			up, notes = append(up, h.Name), append(notes, i18n.New("warning.first-answers", h.Name, s.Own.Standby.Of))
 			continue
-		case h.Gone && len(nodehealth.Listen(ctx, ports)) > 0:
+		case h.Gone && len(nodehealth.Probe(ctx, ports)) > 0:
 			return p, nil, s.refuse([]i18n.Text{i18n.New("standby.not-gone", h.Name)})
 		case h.Gone:
 		case len(cfg.Hooks.Fence) == 0 || hookHost == "":
@@ -164,15 +164,15 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName s
 		return plan.Plan{}, err
 	}
 	to, _ := s.Own.Host(s.Own.Members[0].Host)
-	path := filepath.Join(to.Fetched(), caseName, cluster.ReplayedName(have.At))
+	path := filepath.Join(to.FetchedPath(), caseName, cluster.ReplayedName(have.At))
 	content := transport.Content{Size: have.Bytes, SHA256: have.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(s.stateDir.Copy(have)) }}
 	if err := s.uploadSnapshot(ctx, fleet, to.Name, content, path, func() {}); err != nil {
 		return plan.Plan{}, err
 	}
 	fleet.Config.Snapshots = []cluster.SnapshotPlace{{Host: to.Name, Path: path}}
-	seen := s.Look(ctx, fleet)
+	seen := s.Diagnose(ctx, fleet)
 	seen.Takeover = &plan.Takeover{At: have.At, Pools: pools}
-	for _, n := range s.First.APIServers() {
+	for _, n := range s.Primary.APIServers() {
 		seen.Takeover.Nodes = append(seen.Takeover.Nodes, n.NodeName())
 	}
 	if _, err := s.saveObservation(caseName, seen); err != nil {
@@ -184,7 +184,7 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName s
 // PlanUnfence makes the plan that lets the primary run again. It refuses if the standby is serving
 // the primary's data.
 func (s *Standby) PlanUnfence(ctx context.Context, caseName string) (plan.Plan, error) {
-	switch now, err := s.Standing(ctx); {
+	switch now, err := s.Status(ctx); {
 	case err != nil:
 		return plan.Plan{}, err
 	case !now.identified:
@@ -192,7 +192,7 @@ func (s *Standby) PlanUnfence(ctx context.Context, caseName string) (plan.Plan, 
 	case now.Serves:
 		return plan.Plan{}, i18n.WithHint(s.refuse([]i18n.Text{i18n.New("standby.serves")}), "two control planes must never serve the same cluster: undo the takeover with `salvor rollback` first")
 	}
-	return plan.Unfence(s.First, caseName)
+	return plan.Unfence(s.Primary, caseName)
 }
 
 // MarkUnfenced clears the fence, so that Follow refreshes the copy again.

@@ -22,23 +22,23 @@ const maxFacts = 256 << 20
 
 // LoadObservation reads stored facts from a case, a facts file or an evidence archive, and diagnoses
 // them again. The same facts always produce the same diagnosis.
-func (w *Workflow) SeenBefore(from string) (Seen, error) {
+func (w *Workflow) LoadObservation(from string) (Observation, error) {
 	if info, err := os.Stat(from); err != nil {
 		if known := filepath.Join(w.Cases, from); from == filepath.Base(from) {
 			if _, err := os.Stat(known); err == nil {
-				return w.SeenBefore(known) // the name of a case
+				return w.LoadObservation(known) // the name of a case
 			}
 		}
-		return Seen{}, i18n.Errorf("read stored facts: %w", err)
+		return Observation{}, i18n.Errorf("read stored facts: %w", err)
 	} else if info.IsDir() {
 		if _, err := casefile.Open(from); errors.Is(err, casefile.ErrFormat) {
-			return Seen{}, err
+			return Observation{}, err
 		}
 		from = filepath.Join(from, casefile.FactsFile)
 	}
 	f, err := os.Open(from)
 	if err != nil {
-		return Seen{}, i18n.Errorf("read stored facts: %w", err)
+		return Observation{}, i18n.Errorf("read stored facts: %w", err)
 	}
 	defer f.Close()
 	var facts cluster.Facts
@@ -48,12 +48,12 @@ func (w *Workflow) SeenBefore(from string) (Seen, error) {
 		err = json.NewDecoder(io.LimitReader(f, maxFacts)).Decode(&facts)
 	}
 	if err != nil {
-		return Seen{}, i18n.Errorf("read facts from %s: %w", from, err)
+		return Observation{}, i18n.Errorf("read facts from %s: %w", from, err)
 	}
 	if len(facts.Config.Hosts) == 0 {
-		return Seen{}, i18n.Errorf("read facts from %s: not a Salvor facts file", from)
+		return Observation{}, i18n.Errorf("read facts from %s: not a Salvor facts file", from)
 	}
-	return Seen{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}, nil
+	return Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}, nil
 }
 
 // factsFromArchive decodes facts.json from an evidence archive.

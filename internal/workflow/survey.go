@@ -12,14 +12,14 @@ import (
 
 // SurveyTimeout is how long it may take to connect to a host and discover what runs on it. The
 // salvor binary may have to be uploaded first.
-const SurveyBudget = 60 * time.Second
+const SurveyTimeout = 60 * time.Second
 
 // Survey discovers what runs on the given hosts, and then on the other hosts that they refer to.
 func (w *Workflow) Survey(ctx context.Context, next []cluster.Host, o config.Options) []config.Surveyed {
 	var all []config.Surveyed
 	for len(next) > 0 {
 		all = append(all, w.surveyAll(ctx, next, o)...)
-		next = config.Elsewhere(all)
+		next = config.Unsurveyed(all)
 	}
 	return all
 }
@@ -37,7 +37,7 @@ func (w *Workflow) surveyAll(ctx context.Context, hosts []cluster.Host, o config
 			continue
 		}
 		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, SurveyBudget)
+			ctx, cancel := context.WithTimeout(ctx, SurveyTimeout)
 			defer cancel()
 			machine := rpc.New(h, t, w.Version)
 			defer machine.Close()

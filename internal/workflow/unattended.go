@@ -14,7 +14,7 @@ import (
 
 // unattended runs a case that salvor.yaml has approved in advance. The directory is empty if
 // no plan was made.
-func (w *Workflow) unattended(ctx context.Context, fleet *rpc.Fleet, approval string, planner func(name string) (plan.Plan, error), watch func(run.Update)) (casefile.Folder, error) {
+func (w *Workflow) unattended(ctx context.Context, fleet *rpc.Fleet, approval string, planner func(name string) (plan.Plan, error), watch func(run.Update)) (casefile.Directory, error) {
 	r, err := w.RunCase(ctx, fleet, Case{
 		Plan: func(_ context.Context, name string) (plan.Plan, error) { return planner(name) },
 		Approve: func(_ context.Context, p plan.Plan) (string, error) {
@@ -26,5 +26,5 @@ func (w *Workflow) unattended(ctx context.Context, fleet *rpc.Fleet, approval st
 		},
 		Progress: func(plan.Plan) (func(run.Update), func()) { return watch, func() {} },
 	})
-	return r.Folder, err
+	return r.CaseDir, err
 }

@@ -14,12 +14,12 @@ import (
 // VerifyLive verifies a cluster against its configuration, without a case. It observes twice.
 // Members are queried at different times while writes continue, so only a second observation can
 // show that a member is behind the first one.
-func VerifyLiving(ctx context.Context, fleet *rpc.Fleet) casefile.Verdict {
-	before := Observe(ctx, fleet, DefaultBudget, observe.HashNone).Diagnosis
+func VerifyLive(ctx context.Context, fleet *rpc.Fleet) casefile.Verdict {
+	before := Observe(ctx, fleet, DefaultTimeout, observe.HashNone).Diagnosis
 	expect := plan.Expect{ClusterID: before.ClusterID.Value, MinRevision: before.HighestRevision.Value}
 	for _, m := range fleet.Config.Members {
 		expect.Members = append(expect.Members, m.Name)
 	}
-	facts := fleet.Observe(ctx, time.Now(), DefaultBudget, observe.HashNone) // verify asks for its own hashes
+	facts := fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone) // verify asks for its own hashes
 	return verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: plan.Plan{Config: fleet.Config, Expect: expect}, Facts: facts}, time.Now())
 }

@@ -17,9 +17,9 @@ import (
 
 const (
 	// SettleTimeout is how long verification waits for a cluster that has just started to become healthy.
-	Settle = 15 * time.Second
+	SettleTimeout = 15 * time.Second
 	// SteadyTimeout is how long verification waits for a cluster that was not restarted.
-	Steady = 3 * time.Second
+	SteadyTimeout = 3 * time.Second
 	// settlePause is the pause between two attempts.
 	settlePause = 500 * time.Millisecond
 	// podsSettle is how long pods may take once every other check passes. Pods that crashed while
@@ -30,7 +30,7 @@ const (
 )
 
 // verifyUntilPassed repeats the verification until it passes or the timeout expires.
-func verifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan, timeout time.Duration) (casefile.Verdict, error) {
+func verifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, timeout time.Duration) (casefile.Verdict, error) {
 	var before, v casefile.Verdict
 	entries, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
 	if err != nil {
@@ -41,11 +41,11 @@ func verifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.F
 	for well := begin; ; { // well is the last time that only the pods check failed
 		var facts cluster.Facts
 		if p.Task == "" { // a task is verified by its own steps
-			facts = fleet.Observe(ctx, time.Now(), DefaultBudget, observe.HashNone) // verify asks for its own hashes
+			facts = fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone) // verify asks for its own hashes
 		}
 		v = verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Journal: entries, Facts: facts, Before: before}, time.Now())
 		pause := settlePause
-		if timeout == Settle && failsOnly(v, "pods") && time.Since(begin) < podsSettle {
+		if timeout == SettleTimeout && failsOnly(v, "pods") && time.Since(begin) < podsSettle {
 			well, pause = time.Now(), min(settlePause+time.Since(begin)/8, podsPause)
 		}
 		if v.Passed || time.Since(well) > timeout || ctx.Err() != nil {
@@ -60,7 +60,7 @@ func verifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.F
 
 // VerifyCase compares the cluster with what the plan expects, retrying until the timeout. It stores
 // the verdict and writes the reports.
-func (w *Workflow) Judge(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Folder, p plan.Plan, timeout time.Duration) (casefile.Verdict, error) {
+func (w *Workflow) VerifyCase(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, timeout time.Duration) (casefile.Verdict, error) {
 	v, err := verifyUntilPassed(ctx, fleet, caseDir, p, timeout)
 	if err != nil {
 		return v, interrupted(ctx, caseDir, p, err)
@@ -73,7 +73,7 @@ func (w *Workflow) Judge(ctx context.Context, fleet *rpc.Fleet, caseDir casefile
 
 // Outcome converts a verdict to an error with a hint. It returns nil if the verdict passed and the
 // plan covers the whole request.
-func Outcome(caseDir casefile.Folder, p plan.Plan, v casefile.Verdict) error {
+func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error {
 	report := caseDir.Path("report.md")
 	_, omits := p.Omitted()
 	switch {

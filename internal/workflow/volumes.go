@@ -38,7 +38,7 @@ func (w *Workflow) PlanRebind(ctx context.Context, fleet *rpc.Fleet, id string, 
 
 // checkNotQuarantined returns an error if any of the waves is still in quarantine.
 func checkNotQuarantined(in *inventory.Inventory, waves ...quarantine.Wave) error {
-	for _, h := range quarantine.Look(in, time.Now()).Waves {
+	for _, h := range quarantine.StatusOf(in, time.Now()).Waves {
 		if slices.Contains(waves, h.Wave) {
 			return i18n.Errorf("%s is in quarantine: run `salvor quarantine lift %[1]s` first", h.Wave)
 		}

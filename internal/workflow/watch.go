@@ -74,17 +74,17 @@ func (w *agentWork) startWatch(ctx context.Context, stateDir string) (text func(
 func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
 	var certificates string
 	var read time.Time
-	var seen Seen
+	var seen Observation
 	for more := true; more; more = pause(ctx, x.every) {
 		identity := seen.Facts.Identity // listing a vault is too slow to repeat each time
 		if time.Since(read) > slowInterval || seen.Diagnosis.Replaced() {
 			identity = x.expectedIdentity(ctx, x.cfg)
 		}
-		seen.Facts = fleet.Observe(ctx, time.Now(), DefaultBudget, observe.HashNone)
+		seen.Facts = fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone)
 		seen.Facts.Identity = identity
 		seen.Diagnosis = diagnose.Diagnose(seen.Facts)
 		if time.Since(read) > slowInterval {
-			certificates, read = metrics.Certificates(fleet.Certificates(ctx, DefaultBudget)), time.Now()
+			certificates, read = metrics.Certificates(fleet.Certificates(ctx, DefaultTimeout)), time.Now()
 		}
 		if ctx.Err() == nil {
 			x.text.Store(metrics.Diagnosis(seen.Diagnosis) + metrics.Alarms(x.cfg.Cluster, seen.Diagnosis) + metrics.Margins(seen.Facts) + certificates)
@@ -148,7 +148,7 @@ func (x *watcher) send(ctx context.Context, event, key string, f diagnose.Findin
 		x.failed = time.Now()
 		return
 	}
-	if e.Over() {
+	if e.Resolves() {
 		delete(x.alerted, key)
 	} else {
 		x.alerted[key], x.fresh[key] = f, f
@@ -165,7 +165,7 @@ const notifierKey = "/salvor/watch"
 // isNotifier reports whether this agent is the one that sends alerts. If etcd is down, every agent
 // is, because duplicate alerts are better than none.
 func (x *watcher) isNotifier(ctx context.Context) bool {
-	if webhook(x.cfg) == nil || time.Since(x.failed) < 2*(x.every+DefaultBudget) {
+	if webhook(x.cfg) == nil || time.Since(x.failed) < 2*(x.every+DefaultTimeout) {
 		return true // an agent that cannot deliver alerts must not claim the key and silence the others
 	}
 	me, another := x.By+":"+x.file, false
@@ -173,7 +173,7 @@ func (x *watcher) isNotifier(ctx context.Context) bool {
 		text, _, err := c.Read(ctx, notifierKey)
 		at, who, _ := strings.Cut(text, " ")
 		then, _ := time.Parse(time.RFC3339, at) // a missing time counts as long ago
-		if another = who != me && time.Since(then).Abs() < 2*(x.every+DefaultBudget); another || err != nil {
+		if another = who != me && time.Since(then).Abs() < 2*(x.every+DefaultTimeout); another || err != nil {
 			return err
 		}
 		return c.Put(ctx, notifierKey, time.Now().UTC().Format(time.RFC3339)+" "+me)

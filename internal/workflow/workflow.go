@@ -21,7 +21,7 @@ import (
 // Errors that callers test for.
 var (
 	// ErrUnobserved reports that too little could be observed to reach a conclusion.
-	ErrUnseen = i18n.Errorf("not enough of the cluster could be observed")
+	ErrUnobserved = i18n.Errorf("not enough of the cluster could be observed")
 	// ErrVerdict reports that a cluster failed verification.
 	ErrVerdict = i18n.Errorf("verification failed: the cluster is not confirmed healthy")
 	// ErrIncomplete reports a verified plan that did only part of what was requested.
@@ -47,13 +47,13 @@ type Workflow struct {
 	// Version is the version of this binary.
 	Version string
 	// Timeout limits an observation. Hashes selects which members are asked for a hash of their data.
-	Budget time.Duration
-	Hashes observe.Hashes
+	Timeout time.Duration
+	Hashes  observe.Hashes
 	// Lang is the language of notifications. Reports configures the reports written to a case.
 	Lang    i18n.Language
 	Reports report.Options
 	// Print receives progress messages and warnings.
-	Tell func(format string, args ...any)
+	Print func(format string, args ...any)
 	// Quiet suppresses informational messages, for machine-readable output.
 	Quiet bool
 	// Fetching is called when a backup download starts, and returns its progress callback. Both it and
@@ -71,8 +71,8 @@ type Workflow struct {
 	// The remaining fields are set only by tests. At is passed to run.Runner. LeaseTTL is how long a
 	// stalled agent keeps its lease, and LogRound how often it merges the shipped log. Zero selects the
 	// default.
-	At                func(run.Point, plan.StepID)
-	TurnTTL, LogRound time.Duration
+	At                 func(run.Point, plan.StepID)
+	LeaseTTL, LogRound time.Duration
 	// LogClock supplies the timestamps of shipped entries.
 	LogClock func() time.Time
 }
@@ -100,8 +100,8 @@ func Operator() string {
 
 // print passes the caller a message that the operator needs to see.
 func (w *Workflow) print(format string, args ...any) {
-	if w.Tell != nil {
-		w.Tell(format, args...)
+	if w.Print != nil {
+		w.Print(format, args...)
 	}
 }
 

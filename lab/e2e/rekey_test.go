@@ -35,7 +35,7 @@ func (b *bench) keepsAsking(token string) func() (int, []error) {
 	wg.Go(func() {
 		for tick := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-tick {
 			err := ask()
-			if errors.Is(err, io.EOF) || kube.Answered(err, http.StatusServiceUnavailable) {
+			if errors.Is(err, io.EOF) || kube.HasStatus(err, http.StatusServiceUnavailable) {
 				b.Logf("asked again, as client-go does when an API server shuts down: %v", err)
 				time.Sleep(time.Second) // its Retry-After
 				err = ask()
@@ -94,7 +94,7 @@ func TestRotateSaKey(t *testing.T) {
 	}
 	c, err := kube.Open(state.Kubeconfig(), "")
 	b.must(err)
-	if who, err := c.WithToken(strings.TrimSpace(old)).Whoami(b.ctx); !kube.Answered(err, http.StatusUnauthorized) {
+	if who, err := c.WithToken(strings.TrimSpace(old)).Whoami(b.ctx); !kube.HasStatus(err, http.StatusUnauthorized) {
 		t.Errorf("a token of the old key is taken for %q, %v", who, err)
 	}
 	b.says(0, "verify --canary --yes")

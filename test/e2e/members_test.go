@@ -120,7 +120,7 @@ func (l *lab) put(name, prefix string, n int) int64 {
 	ctx := wait.Context(l.t)
 	rev := int64(0)
 	for i := range n {
-		r, err := c.PutSeen(ctx, fmt.Sprintf("/registry/configmaps/default/%s-%03d", prefix, i), prefix, time.Hour)
+		r, err := c.PutAndWatch(ctx, fmt.Sprintf("/registry/configmaps/default/%s-%03d", prefix, i), prefix, time.Hour)
 		must(l.t, err)
 		rev = r
 	}

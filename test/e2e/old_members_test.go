@@ -95,7 +95,7 @@ func (l *lab) powerless(names ...string) {
 		if k := l.dial(name).Linearizable(within(l.t, election)); k.OK && k.Value {
 			l.t.Errorf("%s reads through a quorum", name)
 		}
-		if _, err := l.dial(name).PutSeen(within(l.t, election), "/registry/stolen", "x", time.Hour); err == nil {
+		if _, err := l.dial(name).PutAndWatch(within(l.t, election), "/registry/stolen", "x", time.Hour); err == nil {
 			l.t.Errorf("%s takes writes", name)
 		}
 	}

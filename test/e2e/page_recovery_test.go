@@ -47,7 +47,7 @@ func filled(t *testing.T) *lab {
 	revision := l.status("m1").Revision
 	for _, n := range l.nodes {
 		wait.For(t, n.name+" to flush its db", func() bool {
-			d, err := datadir.Glance(t.Context(), n.dataDir, n.walDir)
+			d, err := datadir.QuickInspect(t.Context(), n.dataDir, n.walDir)
 			return err == nil && d.DB.Value.Revision >= revision
 		})
 	}

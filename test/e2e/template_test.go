@@ -48,7 +48,7 @@ func templateOf(t *testing.T, n int) template {
 	_, err = l.dial("m1").SaveSnapshot(wait.Context(t), filepath.Join(l.snapshots(), "good.db"), nil)
 	must(t, err)
 	for i := keys - lateKeys; i < keys; i++ {
-		_, err := l.dial("m1").PutSeen(wait.Context(t), fmt.Sprintf("/registry/configmaps/default/before-%03d", i), "before", time.Hour)
+		_, err := l.dial("m1").PutAndWatch(wait.Context(t), fmt.Sprintf("/registry/configmaps/default/before-%03d", i), "before", time.Hour)
 		must(t, err)
 	}
 	l.kill(l.names()...)

@@ -160,7 +160,7 @@ func TestIntegrationMembership(t *testing.T) {
 	l.mustCtl("m1", "member", "add", "m5", "--learner", "--peer-urls=http://127.0.0.1:2")
 	l.await("m3")
 	wait.For(t, "m3 to write the learners into its db", func() bool {
-		d, err := datadir.Glance(t.Context(), l.member("m3").DataDir, "")
+		d, err := datadir.QuickInspect(t.Context(), l.member("m3").DataDir, "")
 		return err == nil && len(d.DB.Value.Members) == 5
 	})
 	l.kill("m3")

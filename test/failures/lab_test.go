@@ -219,7 +219,7 @@ func (l *lab) awaitFlush(n string) {
 	defer cancel()
 	if live := etcd.Live(ctx, m, l.cfg.Client); live.OK {
 		wait.For(l.t, n+" to flush its db", func() bool {
-			d, err := datadir.Glance(l.t.Context(), m.DataDir, m.WALDir)
+			d, err := datadir.QuickInspect(l.t.Context(), m.DataDir, m.WALDir)
 			return err == nil && d.DB.Value.Revision >= live.Value.Revision
 		})
 	}
@@ -249,7 +249,7 @@ func (a asker) Live(ctx context.Context, cfg cluster.Config, member string) (clu
 
 func (a asker) Glance(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.DataDir], error) {
 	m, _ := cfg.Member(member)
-	return cluster.From(datadir.Glance(ctx, m.DataDir, m.WALDir)), nil
+	return cluster.From(datadir.QuickInspect(ctx, m.DataDir, m.WALDir)), nil
 }
 
 func (a asker) HashAt(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error) {
@@ -267,13 +267,13 @@ func (a asker) HashAt(ctx context.Context, cfg cluster.Config, member string, re
 
 // facts looks at everything.
 func (l *lab) facts() cluster.Facts {
-	var hosts []observe.Reached
+	var hosts []observe.Target
 	for _, h := range l.cfg.Hosts {
 		if err := l.down[h.Name]; err != nil {
-			hosts = append(hosts, observe.Reached{Host: h, Err: err})
+			hosts = append(hosts, observe.Target{Host: h, Err: err})
 			continue
 		}
-		hosts = append(hosts, observe.Reached{Host: h, Asker: asker{h.Name}})
+		hosts = append(hosts, observe.Target{Host: h, Asker: asker{h.Name}})
 	}
 	f := observe.Gather(context.Background(), l.cfg, hosts, time.Now(), 30*time.Second, observe.HashAll)
 	// Other tests make this machine's disk slow, which would rightly be named first.

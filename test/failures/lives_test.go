@@ -48,7 +48,7 @@ func TestTwoBeganEmptyAndOvertookTheThird(t *testing.T) {
 	l.start("m2", "--initial-cluster-token=new")
 	l.await("m1")
 	l.put("m1", 9)
-	l.under(diagnose.ClusterIDMismatch).shows(diagnose.OtherLife)
+	l.under(diagnose.ClusterIDMismatch).shows(diagnose.DataLeftBehind)
 	l.onlyByName("quorum")
 	l.kill("m1", "m2")
 	l.onlyByName("survivor:m3")

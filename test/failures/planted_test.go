@@ -94,7 +94,7 @@ func TestIntegrationSnapshotOverDB(t *testing.T) {
 				return datadir.Salvage(t.Context(), datadir.Source{DB: m1.DB(), WALDir: m1.WAL()}, filepath.Join(t.TempDir(), "image"), nil)
 			}
 
-			if d := plant(same, m1); found(d, diagnose.LogOfOtherLife) || d.Scenario != diagnose.Stopped {
+			if d := plant(same, m1); found(d, diagnose.WALOfOtherHistory) || d.Scenario != diagnose.Stopped {
 				t.Errorf("a snapshot of the same life: %s, %v", d.Scenario, codesOf(d))
 			}
 			if r, err := salvage(); err != nil || r.Revision != revision {
@@ -102,7 +102,7 @@ func TestIntegrationSnapshotOverDB(t *testing.T) {
 			}
 			l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: earlier}}
 			d := plant(earlier, l.cfg.Members...)
-			if c, ok := d.Chosen(); !found(d, diagnose.LogOfOtherLife) || ok && c.Loss.NoneKnown() {
+			if c, ok := d.Chosen(); !found(d, diagnose.WALOfOtherHistory) || ok && c.Loss.NoneKnown() {
 				t.Errorf("a snapshot of the life before: %s from %s, loss %+v, %v", d.Scenario, c.ID, c.Loss, codesOf(d))
 			}
 			if r, err := salvage(); err == nil && r.LastIndex > r.DBIndex {

@@ -19,7 +19,7 @@ func TestIntegrationLargePages(t *testing.T) {
 	s := newSource(t, etcds.V3_6)
 	before := must(datadir.StatusOf(t.Context(), s.image))(t)
 	s.image = withPages(t, s.image, 16<<10)
-	head := must(datadir.Head(t.Context(), s.image))(t)
+	head := must(datadir.ReadMetadata(t.Context(), s.image))(t)
 	if head.PageSize != 16<<10 {
 		t.Fatalf("pages of %d bytes: the test proves nothing", head.PageSize)
 	}

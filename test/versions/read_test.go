@@ -80,7 +80,7 @@ func (s *source) salvaged(t *testing.T) {
 	if got := must(datadir.ContentOf(t.Context(), s.image, 0))(t); got != s.content {
 		t.Errorf("image %+v, server %+v", got, s.content)
 	}
-	head := must(datadir.Head(t.Context(), s.image))(t)
+	head := must(datadir.ReadMetadata(t.Context(), s.image))(t)
 	if head.CompactRevision != s.compacted {
 		t.Errorf("compacted at %d, want %d", head.CompactRevision, s.compacted)
 	}
@@ -104,8 +104,8 @@ func (s *source) told(t *testing.T) {
 	n := newServers(t, s.version, "rebuilt-"+s.version, 1)[0]
 	must(datadir.BuildMember(t.Context(), datadir.Build{Image: s.image, Dir: n.dir, Name: n.name, PeerURLs: []string{n.peer},
 		InitialCluster: n.initial, Token: n.token, BumpRevision: bump, MarkCompacted: true, Target: target}, nil))(t)
-	if db := must(datadir.Head(t.Context(), n.db()))(t); db.RecordedBy() != minor(s.version) {
-		t.Errorf("the new db names etcd %q", db.RecordedBy())
+	if db := must(datadir.ReadMetadata(t.Context(), n.db()))(t); db.EtcdMinorVersion() != minor(s.version) {
+		t.Errorf("the new db names etcd %q", db.EtcdMinorVersion())
 	}
 	start(t, n)
 	if got := node.Version(t.Context(), m, cluster.ProcessFacts{Running: true, PID: n.cmd.Process.Pid}); got != want {

@@ -57,7 +57,7 @@ func (s *source) inUse(t *testing.T) {
 		t.Errorf("beside a running etcd %s: %+v", s.version, d)
 	}
 	_, status := datadir.StatusOf(t.Context(), s.db())
-	_, head := datadir.Head(t.Context(), s.db())
+	_, head := datadir.ReadMetadata(t.Context(), s.db())
 	each := datadir.Each(t.Context(), s.db(), 0, func(*mvccpb.KeyValue) error { return nil })
 	for _, err := range []error{status, head, each} {
 		if !errors.Is(err, datadir.ErrInUse) {

@@ -109,7 +109,7 @@ func (r Record) Total() (sum int) {
 }
 
 // Succeeded reports whether no phase has failed.
-func (r Record) Whole() bool {
+func (r Record) Succeeded() bool {
 	return !slices.ContainsFunc(r.Phases, func(p Phase) bool { return p.Error != "" })
 }
 
@@ -129,7 +129,7 @@ func (r *Record) Try(name string, do func() error) bool {
 
 // Evaluate sets the findings by comparing r with the objectives and with earlier drills, which are
 // sorted oldest first.
-func (r *Record) Judge(earlier []Record, promised cluster.Objectives) {
+func (r *Record) Evaluate(earlier []Record, promised cluster.Objectives) {
 	r.Findings = []Finding{}
 	for _, p := range slices.Concat(r.Phases, r.Wrecks) {
 		if p.Error != "" {
@@ -139,8 +139,8 @@ func (r *Record) Judge(earlier []Record, promised cluster.Objectives) {
 	if rto := time.Duration(promised.RTO); rto > 0 && r.RTO() > rto {
 		r.addFinding("objective", i18n.Took(r.RTO()), rto)
 	}
-	earlier = slices.DeleteFunc(slices.Clone(earlier), func(e Record) bool { return !e.Whole() })
-	if r.Whole() && len(earlier) > 0 {
+	earlier = slices.DeleteFunc(slices.Clone(earlier), func(e Record) bool { return !e.Succeeded() })
+	if r.Succeeded() && len(earlier) > 0 {
 		r.checkSlower(earlier)
 		r.checkVanished(earlier[len(earlier)-1])
 	}

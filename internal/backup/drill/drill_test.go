@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-func TestJudge(t *testing.T) {
+func TestEvaluate(t *testing.T) {
 	record := func(machine string, seconds float64, objects map[string]int) Record {
 		return Record{Machine: machine, Phases: []Phase{{Seconds: seconds}}, Objects: objects}
 	}
@@ -25,7 +25,7 @@ func TestJudge(t *testing.T) {
 		{Record{Machine: "a", Phases: []Phase{{Name: LogPhase, Seconds: 30}, {Seconds: 60}}, Objects: usual}, ""},
 	} {
 		got := ""
-		c.Judge(earlier, cluster.Objectives{RTO: cluster.Duration(2 * time.Minute)})
+		c.Evaluate(earlier, cluster.Objectives{RTO: cluster.Duration(2 * time.Minute)})
 		for _, f := range c.Findings {
 			got += f.Code + " "
 		}
@@ -35,7 +35,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-func TestFlagsOfAUnit(t *testing.T) {
+func TestFlagsFromSystemdUnit(t *testing.T) {
 	h := bundle.Host{Files: []bundle.File{
 		{Path: "/etc/k/env", Data: []byte(`OPTS="--etcd-prefix /r --oidc-issuer-url=https://idp --encryption-provider-config=/etc/k/pki/e"`)},
 		{Path: "/etc/k/pki", Link: "../ssl"}, {Path: "/etc/ssl/e", Data: []byte("keys")},

@@ -28,7 +28,7 @@ import (
 
 // plane is the throwaway control plane.
 type plane struct {
-	Orders
+	Spec
 	Record
 	etcd     string
 	api      *kube.Client
@@ -52,7 +52,7 @@ func Inside(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0o600) // the OOM killer picks the drill before production
 	p := &plane{}
-	if err := json.NewDecoder(in).Decode(&p.Orders); err != nil {
+	if err := json.NewDecoder(in).Decode(&p.Spec); err != nil {
 		return err
 	}
 	ctx, p.end = context.WithCancelCause(ctx)
@@ -71,7 +71,7 @@ func Inside(ctx context.Context, in io.Reader, out io.Writer) error {
 		try("pod", 3*time.Minute, p.pod)
 		try("objects", 20*time.Minute, p.count)
 	}
-	if ctx.Err() != nil && p.Whole() {
+	if ctx.Err() != nil && p.Succeeded() {
 		return context.Cause(ctx)
 	}
 	p.end(nil)
@@ -103,7 +103,7 @@ func (p *plane) start(ctx context.Context, file uintptr, name string, flags ...s
 		if cmd.ProcessState != nil {
 			p.memory.Add(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10)
 		}
-		p.end(i18n.Errorf("the %s exited: %w: %s", name, err, node.LastWords(log.Name(), 0)))
+		p.end(i18n.Errorf("the %s exited: %w: %s", name, err, node.FatalLogLine(log.Name(), 0)))
 	})
 }
 
@@ -123,7 +123,7 @@ func (p *plane) startAPI(ctx, limit context.Context) (err error) {
 	return until(limit, func() error {
 		version, _, err := p.api.Object(limit, "/version")
 		p.Version = edit.Text(version, "gitVersion")
-		if _, _, unread := p.api.Object(limit, "/api/v1/secrets?limit=10"); kube.Answered(unread, http.StatusInternalServerError) {
+		if _, _, unread := p.api.Object(limit, "/api/v1/secrets?limit=10"); kube.HasStatus(unread, http.StatusInternalServerError) {
 			p.end(unread) // it would never become ready
 		}
 		return cmp.Or(err, p.api.Ready(limit))

@@ -19,7 +19,7 @@ import (
 )
 
 // Spec is the input of the process that runs in the namespace.
-type Orders struct {
+type Spec struct {
 	// Dir is the scratch directory, which holds the data dir of Member.
 	Dir   string
 	Flags []string
@@ -31,13 +31,13 @@ type Orders struct {
 const Audience = "salvor-drill"
 
 // Member returns the drill's etcd member.
-func (o Orders) Member() datadir.RestoreMember {
+func (o Spec) Member() datadir.RestoreMember {
 	return datadir.RestoreMember{Name: "drill", Dir: filepath.Join(o.Dir, "etcd"), PeerURLs: []string{"http://127.0.0.1:1"}}
 }
 
 // Binaries finds kube-apiserver and kube-scheduler. It looks in dir if that is set. Otherwise it
 // prefers the binaries that are running on this host, and falls back on PATH.
-func Programs(dir string, here cluster.Node) (paths []string, err error) {
+func Binaries(dir string, here cluster.Node) (paths []string, err error) {
 	for _, role := range []cluster.Role{cluster.RoleAPIServer, cluster.RoleScheduler} {
 		name := string(role)
 		if dir != "" {
@@ -68,7 +68,7 @@ func running(here cluster.Node, role cluster.Role) string {
 
 // CheckMemory returns an error if this host has too little memory for a drill with a snapshot of
 // the given size.
-func Room(snapshot int64) error {
+func CheckMemory(snapshot int64) error {
 	if free, need := procBytes("/proc/meminfo", "MemAvailable"), 1<<30+3*snapshot; free < need {
 		return i18n.Errorf("the drill needs about %s of memory, but only %s is available: use another host", i18n.Size(need), i18n.Size(free))
 	}
@@ -85,7 +85,7 @@ func procBytes(path, name string) (n int64) {
 
 // Run re-executes this binary in new namespaces, where it calls Inside, and adds the results to r.
 // The child exits when this process does, and takes all of its own children with it.
-func (r *Record) Run(ctx context.Context, o Orders, programs []string) error {
+func (r *Record) Run(ctx context.Context, o Spec, programs []string) error {
 	var files []*os.File
 	for _, path := range programs {
 		f, err := os.Open(path)

@@ -24,7 +24,7 @@ func (c Change) Deletes() bool {
 	if c.Delete {
 		return true
 	}
-	o, err := kube.Glimpse(string(c.Key), c.Value, false)
+	o, err := kube.DecodeBrief(string(c.Key), c.Value, false)
 	return err == nil && o.Deleting
 }
 

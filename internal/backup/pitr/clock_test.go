@@ -35,13 +35,13 @@ func shipped(t *testing.T, backups [][2]int, targets ...[][2]int) *backup.Vault 
 		cfg.Targets = append(cfg.Targets, cluster.VaultTarget{Name: string(rune('a' + i)), Dir: t.TempDir()})
 	}
 	now, of := minute(0), catalog.Cluster{Name: "prod", ID: "abc"}
-	v := must(backup.Open(cfg, backup.Options{Seal: true, Now: func() time.Time { return now }}))
+	v := must(backup.Open(cfg, backup.Options{Encrypt: true, Now: func() time.Time { return now }}))
 	v.Init(t.Context())
 	for _, at := range backups {
 		now = minute(at[1])
 		b := must(v.Begin(t.Context(), of, time.Time{}))
 		must(b.Part(t.Context(), backup.SnapshotPart, strings.NewReader("never opened")))
-		must(b.Commit(t.Context(), vault.Facts{Cluster: of, Revision: int64(at[0]), Log: catalog.LogPlace{Timeline: timeline, Index: uint64(at[0])}}))
+		must(b.Commit(t.Context(), vault.Facts{Cluster: of, Revision: int64(at[0]), Log: catalog.LogPosition{Timeline: timeline, Index: uint64(at[0])}}))
 	}
 	store := must(v.Log(t.Context(), "prod"))
 	for i, segments := range targets {
@@ -59,7 +59,7 @@ func shipped(t *testing.T, backups [][2]int, targets ...[][2]int) *backup.Vault 
 
 // A restarted agent stamps all the entries that it catches up on with the current time. That must not
 // be mistaken for a clock that was set back.
-func TestTimesOfATargetThatCaughtUpLate(t *testing.T) {
+func TestAtToleratesLateTarget(t *testing.T) {
 	late, prompt := [][2]int{{10, 1}, {15, 30}, {25, 30}, {50, 30}}, [][2]int{{10, 1}, {20, 10}, {30, 20}, {40, 25}, {50, 30}}
 	log := must(Open(t.Context(), shipped(t, [][2]int{{5, 0}}, late, prompt), ""))
 	for at, want := range map[int]uint64{0: 0, 1: 10, 19: 20, 20: 30, 29: 40, 99: 50} {
@@ -67,13 +67,13 @@ func TestTimesOfATargetThatCaughtUpLate(t *testing.T) {
 			t.Errorf("minute %d is entry %d, %v; want %d", at, p.Index, err, want)
 		}
 	}
-	if _, err := log.Image(t.Context(), Moment{At: time.Now().Add(time.Hour)}, t.TempDir()); !errors.Is(err, ErrOutOfReach) {
+	if _, err := log.Image(t.Context(), RecoveryPoint{At: time.Now().Add(time.Hour)}, t.TempDir()); !errors.Is(err, ErrOutOfRange) {
 		t.Errorf("future time: got %v, want an out-of-range error", err)
 	}
 }
 
 // The newest recovery point is kept however old it is.
-func TestPruningKeepsTheNewestMoment(t *testing.T) {
+func TestPruneKeepsNewestRecoveryPoint(t *testing.T) {
 	v := shipped(t, [][2]int{{5, 0}, {30, 20}}, [][2]int{{10, 1}, {29, 10}, {30, 20}, {40, 25}})
 	week := 7 * 24 * time.Hour
 	for _, c := range []struct {
@@ -97,14 +97,14 @@ func TestPruningKeepsTheNewestMoment(t *testing.T) {
 
 // The rehearsal's timeline is the newest, but it must not affect pruning, the status or the end of
 // the log.
-func TestARehearsalTakesNeitherTheEndNorTheLog(t *testing.T) {
+func TestRehearsalTimelineIsIgnored(t *testing.T) {
 	v := shipped(t, [][2]int{{5, 0}}, [][2]int{{10, 1}, {40, 25}})
 	const forked = "000002-def-x"
 	of := catalog.Cluster{Name: "prod", ID: "def"}
 	b := must(v.Begin(t.Context(), of, time.Time{}))
 	must(b.Part(t.Context(), backup.SnapshotPart, strings.NewReader("never opened")))
 	must(b.Commit(t.Context(), vault.Facts{Cluster: of, Revision: 1e9, History: catalog.History{Began: minute(10)},
-		Members: []catalog.Member{{PeerURLs: []string{"https://spare:2380"}}}, Log: catalog.LogPlace{Timeline: forked, Index: 1}}))
+		Members: []catalog.Member{{PeerURLs: []string{"https://spare:2380"}}}, Log: catalog.LogPosition{Timeline: forked, Index: 1}}))
 	store := must(v.Log(t.Context(), "prod"))
 	must(store.Put(t.Context(), store.Targets[0], raftlog.Header{Timeline: forked, Marks: []raftlog.Mark{{Index: 1, At: minute(11)}}}, []raftlog.Entry{{Index: 1, Term: 2}}))
 

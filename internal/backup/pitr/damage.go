@@ -47,7 +47,7 @@ func (l *Log) ReadableEnd(ctx, verify context.Context) (End, error) {
 
 // imageDespiteDamage builds an image, and starts over whenever it runs into damage. The end
 // of the log is then the last entry before the damage.
-func (l *Log) imageDespiteDamage(ctx context.Context, m Moment, dir string) (Image, error) {
+func (l *Log) imageDespiteDamage(ctx context.Context, m RecoveryPoint, dir string) (Image, error) {
 	listed := l.ranges()
 	var damage error
 	img, err := l.image(ctx, m, dir)
@@ -56,7 +56,7 @@ func (l *Log) imageDespiteDamage(ctx context.Context, m Moment, dir string) (Ima
 		damage = cmp.Or(damage, err)
 		img, err = l.image(ctx, m, dir)
 	}
-	noLogLeft := errors.Is(err, ErrOutOfReach) || errors.Is(err, raftlog.ErrBad)
+	noLogLeft := errors.Is(err, ErrOutOfRange) || errors.Is(err, raftlog.ErrBad)
 	if damage != nil && m.IsEnd() && noLogLeft {
 		img, err = l.replayOnto(ctx, listed[0].bases[0], goal{}, dir)
 	}

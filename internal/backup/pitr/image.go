@@ -38,7 +38,7 @@ func (i Image) Text() i18n.Text {
 
 // Image builds a snapshot file for a recovery point in the scratch directory dir. It needs free space
 // for three times the backup's snapshot, plus four times the log after it.
-func (l *Log) Image(ctx context.Context, m Moment, dir string) (Image, error) {
+func (l *Log) Image(ctx context.Context, m RecoveryPoint, dir string) (Image, error) {
 	for _, name := range l.Down {
 		l.remark("target %s is not responding, and may have more of the log", name)
 	}
@@ -48,12 +48,12 @@ func (l *Log) Image(ctx context.Context, m Moment, dir string) (Image, error) {
 		return Image{}, err
 	}
 	if len(l.backups) == 0 {
-		return Image{}, i18n.Errorf("%w: no such backup of this cluster; `salvor vault ls` lists the backups", ErrOutOfReach)
+		return Image{}, i18n.Errorf("%w: no such backup of this cluster; `salvor vault ls` lists the backups", ErrOutOfRange)
 	}
 	return l.imageDespiteDamage(ctx, m, dir)
 }
 
-func (l *Log) image(ctx context.Context, m Moment, dir string) (Image, error) {
+func (l *Log) image(ctx context.Context, m RecoveryPoint, dir string) (Image, error) {
 	switch {
 	case m.Deleted != "":
 		return l.beforeDeletion(ctx, m.Deleted, dir)
@@ -103,7 +103,7 @@ func (l *Log) atRevision(ctx context.Context, revision int64, dir string) (Image
 	}
 	img, err := l.build(ctx, goal{in: best, index: best.Last, revision: revision}, dir)
 	if err == nil && img.Revision < revision {
-		err = i18n.Errorf("%w: the nearest revision before %d is %d, from %s", ErrOutOfReach, revision, img.Revision, stamp(img.At))
+		err = i18n.Errorf("%w: the nearest revision before %d is %d, from %s", ErrOutOfRange, revision, img.Revision, stamp(img.At))
 	}
 	return img, err
 }
@@ -118,7 +118,7 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 	alone := l.backupBefore(t)
 	switch {
 	case !exact && time.Until(t) > skew:
-		return img, i18n.Errorf("%w: %s is in the future", ErrOutOfReach, stamp(t))
+		return img, i18n.Errorf("%w: %s is in the future", ErrOutOfRange, stamp(t))
 	case alone.Created.Sub(p.At) > raftlog.Slack:
 		img, err = l.replayOnto(ctx, alone, goal{}, dir)
 	case p.Index > 0:
@@ -126,7 +126,7 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 	default:
 		err = l.outOfRange()
 	}
-	if c, ok := l.backupForPrintedTime(t); ok && errors.Is(err, ErrOutOfReach) {
+	if c, ok := l.backupForPrintedTime(t); ok && errors.Is(err, ErrOutOfRange) {
 		img, err = l.replayOnto(ctx, c, goal{}, dir)
 	}
 	if err == nil && t.Sub(img.At) > raftlog.Slack {
@@ -212,7 +212,7 @@ func (l *Log) replayOnto(ctx context.Context, base backup.Candidate, g goal, dir
 		return Image{}, err
 	}
 	defer os.Remove(source.DB)
-	db, err := datadir.Head(ctx, source.DB)
+	db, err := datadir.ReadMetadata(ctx, source.DB)
 	if err != nil {
 		return Image{}, err
 	}
@@ -246,7 +246,7 @@ func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (
 	if err != nil {
 		return end, err
 	}
-	w, err := datadir.CreateLog(dir, db)
+	w, err := datadir.CreateWAL(dir, db)
 	if err != nil {
 		return end, err
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // ErrOutOfRange reports that the vault does not cover a recovery point.
-var ErrOutOfReach = i18n.Errorf("the vault does not cover that point in time")
+var ErrOutOfRange = i18n.Errorf("the vault does not cover that point in time")
 
 // Log holds the backups of one cluster, and the shipped log between them.
 type Log struct {
@@ -53,7 +53,7 @@ func Open(ctx context.Context, v *backup.Vault, cluster string) (*Log, error) {
 	list := strings.Join(slices.Sorted(maps.Keys(names)), ", ")
 	switch {
 	case len(names) == 0:
-		return nil, i18n.Errorf("%w: it has no backups; `salvor vault ls` shows any problems", ErrOutOfReach)
+		return nil, i18n.Errorf("%w: it has no backups; `salvor vault ls` shows any problems", ErrOutOfRange)
 	case cluster == "" && len(names) == 1:
 		cluster = list
 	case !names[cluster]:
@@ -210,9 +210,9 @@ func (l *Log) outOfRange() error {
 		times = append(times, i18n.Textf("%s to %s", stamp(r.From), stamp(r.To)))
 	}
 	if len(times) == 0 {
-		return i18n.Errorf("%w: no shipped log continues from any backup; `salvor agent` ships the WAL if vault.log.every is set", ErrOutOfReach)
+		return i18n.Errorf("%w: no shipped log continues from any backup; `salvor agent` ships the WAL if vault.log.every is set", ErrOutOfRange)
 	}
-	return i18n.Errorf("%w: its log covers %s; `salvor timeline` shows what happened when", ErrOutOfReach, i18n.Join(times, ", "))
+	return i18n.Errorf("%w: its log covers %s; `salvor timeline` shows what happened when", ErrOutOfRange, i18n.Join(times, ", "))
 }
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -16,7 +16,7 @@ const Newest = "newest@end"
 
 // RecoveryPoint selects a point in a cluster's history. If At, Revision and Deleted are all zero, it
 // is the end of the log.
-type Moment struct {
+type RecoveryPoint struct {
 	// Backup is the backup to replay the log on. If it is empty, the newest suitable one is used.
 	Backup   string
 	At       time.Time
@@ -26,14 +26,14 @@ type Moment struct {
 }
 
 // IsEnd reports whether m is the end of the log.
-func (m Moment) IsEnd() bool { return m == Moment{Backup: m.Backup} }
+func (m RecoveryPoint) IsEnd() bool { return m == RecoveryPoint{Backup: m.Backup} }
 
 // IsRecoveryPoint reports whether the text after "vault:" is a recovery point rather than a backup ID.
-func Names(name string) bool { return strings.Contains(name, "@") }
+func IsRecoveryPoint(name string) bool { return strings.Contains(name, "@") }
 
 // Parse parses the text after "vault:", which has the form BACKUP@WHEN. BACKUP is an ID or "newest".
 // WHEN is "end", a time, a revision or delete/RESOURCE[/NAMESPACE]/NAME.
-func Parse(name string, now time.Time) (m Moment, err error) {
+func Parse(name string, now time.Time) (m RecoveryPoint, err error) {
 	id, when, _ := strings.Cut(name, "@")
 	if id != "newest" {
 		m.Backup = id

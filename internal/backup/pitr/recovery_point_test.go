@@ -24,7 +24,7 @@ func TestParseTime(t *testing.T) {
 
 func TestParse(t *testing.T) {
 	now := time.Date(2026, 1, 2, 15, 0, 0, 0, time.UTC)
-	for text, want := range map[string]Moment{
+	for text, want := range map[string]RecoveryPoint{
 		"newest@end":                           {},
 		"b1@42":                                {Backup: "b1", Revision: 42},
 		"newest@10m":                           {At: now.Add(-10 * time.Minute)},

@@ -106,7 +106,7 @@ func (b *Builder) Add(c pitr.Change) {
 		b.begin(RangeDeleted, c, key)
 	case place.Resource == "namespaces":
 		b.namespace(c, place.Name, subject)
-	case c.Delete && isObject && !kube.Routine(key):
+	case c.Delete && isObject && !kube.IsRoutine(key):
 		b.deleted(c, place.Namespace, subject)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-func TestWhatStandsOut(t *testing.T) {
+func TestSummary(t *testing.T) {
 	b := New()
 	gone := map[int64][]string{10: {"pods/a/p1", "events/a/e"}, 12: {"pods/a/p2"}, 13: {"services/specs/a/web", "pods/a/p3"}, 30: {"example.com/widgets/w"}}
 	for second := range int64(100) {

@@ -39,7 +39,7 @@ var (
 	// ErrStop can be returned by a visitor to end a Walk early. Walk then returns no error.
 	ErrStop = i18n.Errorf("walk stopped")
 	// ErrEncrypted means that the content is encrypted and cannot be inspected.
-	ErrSealed = i18n.Errorf("it is encrypted")
+	ErrEncrypted = i18n.Errorf("it is encrypted")
 	// errTooLarge means that the content exceeds one of the limits.
 	errTooLarge = i18n.Errorf("it is too large to inspect")
 )
@@ -143,7 +143,7 @@ func (w *walk) inspect(r *bufio.Reader, f File, depth int) error {
 	case depth >= maxDepth:
 		return errTooLarge
 	case k.encrypted:
-		return ErrSealed
+		return ErrEncrypted
 	case k.name == "tar":
 		return w.walkTar(r, f, depth)
 	case k.name == "gzip":
@@ -242,7 +242,7 @@ func (w *walk) walkZip(file *os.File, f File) error {
 			continue
 		}
 		if e.Flags&1 != 0 {
-			return ErrSealed
+			return ErrEncrypted
 		}
 		r, err := e.Open()
 		if err != nil {

@@ -91,7 +91,7 @@ type Host struct {
 const DefaultStateDir = "/var/lib/salvor"
 
 // StatePath returns the host's state directory, with the default applied.
-func (h Host) State() string {
+func (h Host) StatePath() string {
 	if h.StateDir == "" {
 		return DefaultStateDir
 	}
@@ -103,7 +103,7 @@ func (h Host) State() string {
 const FetchedDir = "fetched"
 
 // FetchedPath returns the path of FetchedDir on the host.
-func (h Host) Fetched() string { return filepath.Join(h.State(), FetchedDir) }
+func (h Host) FetchedPath() string { return filepath.Join(h.StatePath(), FetchedDir) }
 
 // Transport is a way to connect to a host.
 type Transport string
@@ -220,7 +220,7 @@ func (d *Duration) UnmarshalText(b []byte) error {
 
 // ForHost returns the configuration with the host's own client credentials applied, if it has any.
 // Kubespray, for example, names the client certificate files after the host.
-func (c Config) On(host string) Config {
+func (c Config) ForHost(host string) Config {
 	h, _ := c.Host(host)
 	all := c.Client
 	if h.Client.Files() != (TLS{}) {
@@ -234,7 +234,7 @@ func (c Config) On(host string) Config {
 }
 
 // IsRemote reports whether a host is reached over SSH.
-func (c Config) Distant(host string) bool {
+func (c Config) IsRemote(host string) bool {
 	h, ok := c.Host(host)
 	return ok && h.Via == ViaSSH
 }
@@ -276,7 +276,7 @@ func (c Config) HasMember(host string) bool {
 }
 
 // ClusterHosts returns the names of the hosts that have a member or a node and are not gone.
-func (c Config) Machines() (names []string) {
+func (c Config) ClusterHosts() (names []string) {
 	for _, h := range c.Hosts {
 		if _, is := c.Node(h.Name); !h.Gone && (is || c.HasMember(h.Name)) {
 			names = append(names, h.Name)
@@ -299,7 +299,7 @@ func (c Config) Only(keep func(host string) bool) Config {
 }
 
 // LocalHost returns the host with the local transport, or the zero Host if there is none.
-func (c Config) Own() Host {
+func (c Config) LocalHost() Host {
 	if i := slices.IndexFunc(c.Hosts, func(h Host) bool { return h.Via == ViaLocal }); i >= 0 {
 		return c.Hosts[i]
 	}

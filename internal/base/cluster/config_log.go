@@ -20,7 +20,7 @@ type VaultLog struct {
 }
 
 // Retention returns Keep, with the default applied.
-func (l VaultLog) Kept() time.Duration { return cmp.Or(time.Duration(l.Keep), 7*24*time.Hour) }
+func (l VaultLog) Retention() time.Duration { return cmp.Or(time.Duration(l.Keep), 7*24*time.Hour) }
 
 // SpoolBytes returns Spool, with the default applied.
 func (l VaultLog) SpoolBytes() int64 { return cmp.Or(int64(l.Spool), 1<<30) }

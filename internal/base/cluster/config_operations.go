@@ -54,7 +54,7 @@ type Application struct {
 }
 
 // ApplicationsByPriority returns the applications, most important first.
-func (c Config) ByPriority() []Application {
+func (c Config) ApplicationsByPriority() []Application {
 	return slices.SortedStableFunc(slices.Values(c.Applications), func(a, b Application) int {
 		return cmp.Compare(cmp.Or(a.Priority, math.MaxInt), cmp.Or(b.Priority, math.MaxInt))
 	})

@@ -7,7 +7,7 @@ import (
 )
 
 // A WAL that does not continue the db next to it must not be replayed.
-func TestTheLogOfACopy(t *testing.T) {
+func TestCopyWALIsUsedOnlyIfItContinuesDB(t *testing.T) {
 	for kind, want := range map[cluster.DamageKind]string{
 		"":                          "/c/member/wal",
 		cluster.DamageTornTail:      "/c/member/wal",

@@ -339,7 +339,7 @@ func (f Facts) Host(name string) (HostFacts, bool) {
 }
 
 // IsGone reports whether the operator has declared a host gone and nothing on it responds.
-func (f Facts) GivenUp(name string) bool {
+func (f Facts) IsGone(name string) bool {
 	own, _ := f.Config.Host(name)
 	h, _ := f.Host(name)
 	return own.Gone && !h.Reached.OK && len(h.Heard) == 0

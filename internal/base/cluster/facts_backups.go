@@ -67,7 +67,7 @@ type CopyFacts struct {
 
 // YoungClusterLimit is the revision or raft index below which a cluster counts as new. Such a cluster
 // may exist only because an operator moved the real data away, or restored a snapshot by hand.
-const Young = 20_000
+const YoungClusterLimit = 20_000
 
 func (c CopyFacts) memberDir() string {
 	if c.Bare {

@@ -19,7 +19,7 @@ func (f Facts) FailedCorruptionCheck(m Member) bool {
 	h, _ := f.Host(m.Host)
 	for _, l := range h.Node.Logs {
 		own := l.Component == "etcd" && (l.Member == m.Name || l.Member == "")
-		if own && slices.ContainsFunc(l.Signs.Value, func(s Sign) bool { return s.Cause == SaidCorrupt }) {
+		if own && slices.ContainsFunc(l.Signs.Value, func(s LogMatch) bool { return s.Cause == CauseCorrupt }) {
 			return true
 		}
 	}

@@ -14,7 +14,7 @@ type NodeFacts struct {
 	// NDP. Several hosts may share such an address.
 	Quiet []string `json:"quiet,omitempty"`
 	// Kernel lists the causes identified in the kernel log.
-	Kernel Known[[]Sign] `json:"kernel"`
+	Kernel Known[[]LogMatch] `json:"kernel"`
 	// Logs lists the causes identified in each component's log.
 	Logs []LogFacts `json:"logs,omitempty"`
 	// AddressUse describes the addresses and the node name in the host's files.
@@ -94,7 +94,7 @@ type LogFacts struct {
 	// Previous is true if the log is from an earlier run of the component.
 	Previous bool `json:"previous,omitempty"`
 	// Signs lists the causes identified in the log.
-	Signs Known[[]Sign] `json:"signs"`
+	Signs Known[[]LogMatch] `json:"signs"`
 	// Fatal is the last line of level fatal or panic, shortened.
 	Fatal string `json:"fatal,omitempty"`
 	// Oldest is the timestamp of the first line read that has one.
@@ -104,10 +104,10 @@ type LogFacts struct {
 }
 
 // RecentWindow is the period before the last line of a LogMatch in which lines count as one incident.
-const Lately = 2 * time.Minute
+const RecentWindow = 2 * time.Minute
 
 // LogMatch summarizes the log lines that indicate one cause.
-type Sign struct {
+type LogMatch struct {
 	Cause Cause `json:"cause"`
 	Count int   `json:"count"`
 	// Earlier is the number of those lines logged more than two minutes before the last one.
@@ -147,13 +147,13 @@ type KubernetesFacts struct {
 	Configs []KubeConfig           `json:"kubeconfigs,omitempty"`
 	Encrypt Known[EncryptionFacts] `json:"encryption"`
 	// Running maps the binary name of each running control plane component to its process.
-	Running Known[map[string]Seen] `json:"running"`
+	Running Known[map[string]ProcessInfo] `json:"running"`
 	// Restarts describes, as text, how often the kubelet has started each control plane container.
 	Restarts Known[map[string]string] `json:"restarts"`
 }
 
 // ProcessInfo describes a running process.
-type Seen struct {
+type ProcessInfo struct {
 	PID   int       `json:"pid"`
 	Since time.Time `json:"since,omitzero"`
 	// Command is the command line of a control plane component, without secrets.

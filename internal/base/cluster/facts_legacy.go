@@ -36,7 +36,7 @@ func (f *Facts) deriveReasons() {
 		for _, l := range h.Node.Logs {
 			for j := range l.Signs.Value {
 				s := &l.Signs.Value[j]
-				s.Names = Named(s.Cause, s.Sample)
+				s.Names = NamesInLogLine(s.Cause, s.Sample)
 			}
 		}
 	}

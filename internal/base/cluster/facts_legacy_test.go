@@ -9,7 +9,7 @@ import (
 
 // Old cases have no Reason fields, so reasons are derived from their text. In new cases the text must
 // have no effect.
-func TestOldCases(t *testing.T) {
+func TestLegacyFactsDeriveReasons(t *testing.T) {
 	for why, want := range map[string]cluster.Reason{
 		"ask status: dial tcp 10.0.0.1:2379: connect: connection refused":                            cluster.ReasonRefused,
 		"ask status: no answer in time":                                                              cluster.ReasonSilent,
@@ -32,8 +32,8 @@ func TestOldCases(t *testing.T) {
 			t.Errorf("got a reason for %q in a new case, want none", why)
 		}
 	}
-	hook := cluster.Sign{Cause: cluster.SaidWebhook, Sample: `failed calling webhook \"mpod.kb.io\": Post …`}
-	f := cluster.Facts{Hosts: []cluster.HostFacts{{Node: cluster.NodeFacts{Logs: []cluster.LogFacts{{Signs: cluster.Is([]cluster.Sign{hook})}}}}}}
+	hook := cluster.LogMatch{Cause: cluster.CauseWebhook, Sample: `failed calling webhook \"mpod.kb.io\": Post …`}
+	f := cluster.Facts{Hosts: []cluster.HostFacts{{Node: cluster.NodeFacts{Logs: []cluster.LogFacts{{Signs: cluster.Is([]cluster.LogMatch{hook})}}}}}}
 	if got := reread(t, f).Hosts[0].Node.Logs[0].Signs.Value[0].Names; len(got) != 1 || got[0] != "mpod.kb.io" {
 		t.Errorf("got webhook names %q, want mpod.kb.io", got)
 	}

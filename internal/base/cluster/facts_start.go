@@ -46,7 +46,7 @@ const OwnCommand = "salvor.yaml"
 // ResetFiles returns the files that are missing from a host that was reset, as by kubeadm reset. No
 // member can be started there without them. It returns nil unless every member on the host is
 // stopped and has lost its files.
-func (h HostFacts) Reset() []string {
+func (h HostFacts) ResetFiles() []string {
 	var out []string
 	for _, m := range h.Members {
 		if !m.Start.Value.Reset || m.Live.OK || m.Process.Value.Running {

@@ -9,7 +9,7 @@ import (
 )
 
 // IDs are JSON strings, so even a large one survives a parser that reads numbers as float64.
-func TestIDsStayWhole(t *testing.T) {
+func TestIDSurvivesFloatJSONParser(t *testing.T) {
 	const real = ID(18051144144060470833)
 	for _, id := range []ID{0, 1, real, math.MaxUint64} {
 		in := LiveMember{MemberID: id, ClusterID: id, Leader: id, Members: Is([]MemberEntry{{ID: id}}), Alarms: Is([]Alarm{{MemberID: id}})}
@@ -32,7 +32,7 @@ func TestIDsStayWhole(t *testing.T) {
 }
 
 // No field of the facts may store an etcd ID as a plain number.
-func TestIDsAreIDs(t *testing.T) {
+func TestFactsUseIDType(t *testing.T) {
 	seen, ids := map[reflect.Type]bool{}, 0
 	var walk func(reflect.Type, string)
 	walk = func(ty reflect.Type, at string) {

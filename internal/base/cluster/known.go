@@ -70,7 +70,7 @@ func (k Known[T]) Explain() i18n.Text {
 }
 
 // WithReason returns k with the given Reason, for a failure that has no error to derive it from.
-func (k Known[T]) For(r Reason) Known[T] {
+func (k Known[T]) WithReason(r Reason) Known[T] {
 	k.Reason = r
 	return k
 }

@@ -7,7 +7,7 @@ package cluster
 func FindEntry(list []MemberEntry, m Member, id Known[ID], all []Member) (MemberEntry, bool) {
 	if id.OK {
 		for _, e := range list {
-			if e.ID == id.Value && Owner(e, m, all) == "" {
+			if e.ID == id.Value && OtherOwner(e, m, all) == "" {
 				return e, true
 			}
 		}
@@ -50,7 +50,7 @@ func SharesURL(a, b []string) bool {
 // OtherOwner returns the name of the configured member other than m that the entry belongs to, by
 // name and peer URL. It returns "" if the entry may be m's own. A data dir that was copied from
 // another member has that member's ID, so the ID alone does not identify m.
-func Owner(e MemberEntry, m Member, all []Member) string {
+func OtherOwner(e MemberEntry, m Member, all []Member) string {
 	for _, o := range all {
 		if o.Name != m.Name && o.Name == e.Name && SharesURL(e.PeerURLs, o.PeerURLs) && !SharesURL(e.PeerURLs, m.PeerURLs) {
 			return o.Name

@@ -67,7 +67,7 @@ func PrintableKey(s string) string {
 
 // BytesIfInvalidUTF8 returns the bytes of s if s is not valid UTF-8, which JSON encoding would
 // corrupt. Otherwise it returns nil.
-func Inexact(s string) []byte {
+func BytesIfInvalidUTF8(s string) []byte {
 	if utf8.ValidString(s) {
 		return nil
 	}

@@ -48,4 +48,4 @@ func olderMinor(a, b string) bool {
 // EtcdMinorVersion returns the etcd minor version that the db records, or "" if it records none. That
 // is the cluster version, which is the oldest member's, or the storage version if that is older, as
 // it is during a downgrade. etcd 3.5 and older write no storage version.
-func (d DB) RecordedBy() string { return OldestMinor(d.ClusterVersion, d.StorageVersion) }
+func (d DB) EtcdMinorVersion() string { return OldestMinor(d.ClusterVersion, d.StorageVersion) }

@@ -20,7 +20,7 @@ func TestMinor(t *testing.T) {
 	if got := cluster.OldestMinor(""); got != "" {
 		t.Errorf("OldestMinor of no valid version = %q, want it empty", got)
 	}
-	if got := (cluster.DB{ClusterVersion: "3.6.0", StorageVersion: "3.5.0"}).RecordedBy(); got != "3.5" {
+	if got := (cluster.DB{ClusterVersion: "3.6.0", StorageVersion: "3.5.0"}).EtcdMinorVersion(); got != "3.5" {
 		t.Errorf("version of a db during a downgrade = %q, want 3.5", got)
 	}
 }

@@ -23,7 +23,7 @@ func TestEnvironmentFiles(t *testing.T) {
 	}
 }
 
-func TestWordsOfUnits(t *testing.T) {
+func TestWords(t *testing.T) {
 	for text, want := range map[string][]string{
 		`/bin/sh -c "exec etcd $ARGS" x`: {"/bin/sh", "-c", "exec etcd $ARGS", "x"},
 		`a\x20b 'c\x41' "d\"e" f\\g ""`:  {"a b", "cA", `d"e`, `f\g`, ""},
@@ -37,7 +37,7 @@ func TestWordsOfUnits(t *testing.T) {
 }
 
 // systemd must read a quoted word literally, even if it contains quotes, specifiers or variables.
-func TestQuoteIsUndone(t *testing.T) {
+func TestQuoteRoundTrip(t *testing.T) {
 	for _, word := range []string{"", "a b", `it's "so"`, `\x20`, "50%", "%i%%", "$HOME", "${A}", "a$$b", "\xff\xfe", "two\nlines\x01", "é"} {
 		spec := Specifiers("etcd@x.service", "host")
 		s := ReadStart([][2]string{{"ExecStart", "/p " + Quote(word)}}, spec)
@@ -70,7 +70,7 @@ func TestEtcdInsideShells(t *testing.T) {
 }
 
 // A launcher such as numactl, nice or tini may start etcd, with "--" ending its own flags.
-func TestFlagsBehindAnotherProgram(t *testing.T) {
+func TestFlagsAfterLauncher(t *testing.T) {
 	got := Flags([]string{"--interleave=all", "--", "/usr/bin/etcd", "--data-dir", "/x", "--force-new-cluster"})
 	want := map[string]string{"interleave": "all", "data-dir": "/x", ForceNewCluster: "true"}
 	if !maps.Equal(got, want) {
@@ -79,7 +79,7 @@ func TestFlagsBehindAnotherProgram(t *testing.T) {
 }
 
 // A real shell must pass the flags that EditShell adds to etcd.
-func TestFlagsReachEtcd(t *testing.T) {
+func TestEditShellWithRealShell(t *testing.T) {
 	for _, script := range []string{
 		"exec etcd $ARGS", "etcd $ARGS 2>&1 | cat", "etcd $ARGS; true", "if true; then etcd $ARGS # why\nfi", "(etcd $ARGS)", "etcd $ARGS &\nwait", "etcd \\\n $ARGS \\\n --x \\\n --z", "etcd --x 5 --z", "etcd -x=\"a b\"; true",
 		"A=1 etcd \"$@\"",

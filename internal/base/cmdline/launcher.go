@@ -8,7 +8,7 @@ import (
 
 // EtcdIndex returns the index of etcd in a command line that starts it through launchers, as in
 // `ionice -c2 env A=b etcd`. It returns 0 if etcd is the first word or is not found.
-func Launched(argv []string) int { return max(0, indexAfterLaunchers(argv, IsEtcd)) }
+func EtcdIndex(argv []string) int { return max(0, indexAfterLaunchers(argv, IsEtcd)) }
 
 // indexAfterLaunchers returns the index of the wanted program, skipping launchers and their options.
 // It returns -1 if another program comes first.
@@ -33,7 +33,7 @@ func takesName(word string) bool {
 
 // ScriptIndex returns the index of the script in a command line that passes one to a shell, as in
 // /bin/sh -c "exec etcd $ARGS". It returns -1 if there is none.
-func Script(argv []string) int {
+func ScriptIndex(argv []string) int {
 	if su := indexAfterLaunchers(argv, func(w string) bool { return filepath.Base(w) == "su" || filepath.Base(w) == "runuser" }); su >= 0 {
 		if i := slices.Index(argv[su:len(argv)-1], "-c"); i >= 0 && !slices.Contains(argv[su:su+i], "--") && !slices.Contains(argv[su:su+i], "-u") {
 			return su + i + 1
@@ -52,7 +52,7 @@ func Script(argv []string) int {
 }
 
 // IsAssignment reports whether a word is a variable assignment.
-func Assigns(word string) bool {
+func IsAssignment(word string) bool {
 	name, _, ok := strings.Cut(word, "=")
 	return ok && name != "" && !strings.ContainsAny(name, "/-.$\"'")
 }

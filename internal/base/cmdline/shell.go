@@ -31,7 +31,7 @@ func etcdCommand(script string, env []string) []token {
 			if i > 0 && takesName(c[i-1].text) {
 				continue
 			}
-			if IsEtcd(expandBraces(addBraces(w.text), env)) && !Assigns(w.text) {
+			if IsEtcd(expandBraces(addBraces(w.text), env)) && !IsAssignment(w.text) {
 				return c[i:]
 			}
 			if !mayPrecedeProgram(w.text) && (i == 0 || !strings.HasPrefix(w.text, "-")) {
@@ -43,7 +43,7 @@ func etcdCommand(script string, env []string) []token {
 }
 
 // UnconditionalCommands returns the commands of a script up to its first conditional or loop.
-func Always(script string, env []string) [][]string {
+func UnconditionalCommands(script string, env []string) [][]string {
 	var out [][]string
 	for _, c := range commands(script) {
 		var words []string
@@ -65,7 +65,7 @@ func Always(script string, env []string) [][]string {
 // mayPrecedeProgram reports whether a word can come before a command's program: an assignment, a
 // shell keyword, or a launcher that starts the program given to it.
 func mayPrecedeProgram(word string) bool {
-	if Assigns(word) {
+	if IsAssignment(word) {
 		return true
 	}
 	if regexp.MustCompile(`^(|[0-9][0-9,-]*|0x[0-9a-fA-F]+)$`).MatchString(word) {
@@ -173,7 +173,7 @@ func QuoteShell(word string) string {
 // InsideShell returns the etcd command line in a script that argv passes to a shell, with variables
 // expanded from env. It returns nil if argv does not start etcd through a shell.
 func InsideShell(argv, env []string) []string {
-	at := Script(argv)
+	at := ScriptIndex(argv)
 	if at < 0 {
 		return nil
 	}
@@ -232,7 +232,7 @@ const ForceNewCluster = "force-new-cluster"
 // IsBootstrapFlag reports whether a flag determines which cluster a member without data joins, or is
 // --force-new-cluster, which must never be applied again. These flags must be replaced together,
 // because etcd accepts only one bootstrap method (embed.ErrConflictBootstrapFlags).
-func Joins(flag string) bool {
+func IsBootstrapFlag(flag string) bool {
 	return flag == "initial-cluster" || flag == "initial-cluster-state" || flag == ForceNewCluster || flag == "discovery" || strings.HasPrefix(flag, "discovery-")
 }
 

@@ -48,7 +48,7 @@ func TestNextAndLast(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoSchedule(t *testing.T) {
+func TestParseErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"": "want five", "* * * *": "want five", "60 * * * *": "minute: 60", "* 24 * * *": "hour: 24", "* * 0 * *": "day: 0",
 		"x * * * *": "not a number", "*/0 * * * *": "invalid step", "5-1 * * * *": "starts after it ends", "0 0 30 2 *": "matches no date", "@never": "want five",

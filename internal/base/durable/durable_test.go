@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestWriteFileReplacesWhole(t *testing.T) {
+func TestWriteFileReplacesContent(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "f")
 	for _, text := range []string{"old and long", "new"} {
 		if err := WriteFile(path, []byte(text), 0o640); err != nil {
@@ -27,7 +27,7 @@ func TestWriteFileReplacesWhole(t *testing.T) {
 }
 
 // NewFile must keep an existing file, and leave no temporary file behind.
-func TestNewFileReplacesNothing(t *testing.T) {
+func TestNewFileKeepsExistingFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "f")
 	if err := NewFile(path, []byte("first"), 0o640); err != nil {

@@ -11,7 +11,7 @@ import (
 
 // CheckFreeSpace returns an error unless the file system of dir, or of its nearest existing ancestor,
 // has at least need bytes available to unprivileged users.
-func Room(dir string, need int64) error {
+func CheckFreeSpace(dir string, need int64) error {
 	var s syscall.Statfs_t
 	err := syscall.Statfs(dir, &s)
 	for errors.Is(err, fs.ErrNotExist) && dir != filepath.Dir(dir) {

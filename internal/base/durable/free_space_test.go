@@ -6,12 +6,12 @@ import (
 	"testing"
 )
 
-func TestRoom(t *testing.T) {
+func TestCheckFreeSpace(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "not", "yet")
-	if err := Room(dir, 1); err != nil {
+	if err := CheckFreeSpace(dir, 1); err != nil {
 		t.Errorf("checking for one byte: got %v, want nil", err)
 	}
-	if err := Room(dir, 1<<62); err == nil || !strings.Contains(err.Error(), "bytes free, but 4611686018427387904 are needed") {
+	if err := CheckFreeSpace(dir, 1<<62); err == nil || !strings.Contains(err.Error(), "bytes free, but 4611686018427387904 are needed") {
 		t.Errorf("checking for 4 EiB: got %v, want an error with the sizes", err)
 	}
 }

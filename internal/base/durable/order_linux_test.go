@@ -11,7 +11,7 @@ import (
 )
 
 // Only a power failure would reveal a missing or late fsync, so this test traces the system calls.
-func TestWhatTheKernelIsAsked(t *testing.T) {
+func TestSyscallOrder(t *testing.T) {
 	const childEnv = "SALVOR_TEST_DURABLE"
 	if dir := os.Getenv(childEnv); dir != "" {
 		a, b := filepath.Join(dir, "a"), filepath.Join(dir, "a", "b")

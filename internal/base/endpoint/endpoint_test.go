@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestWhereURLsLead(t *testing.T) {
+func TestParse(t *testing.T) {
 	for raw, want := range map[string]Endpoint{
 		"https://10.0.0.1:6443":     {"tcp", "10.0.0.1:6443", "10.0.0.1", true},
 		"https://api.example.org":   {"tcp", "api.example.org:443", "api.example.org", true},

@@ -84,7 +84,7 @@ func checkMessage(t *testing.T, key string, args int, where string) {
 }
 
 // Every message ID that the module's source uses must be in the catalog.
-func TestEverySentenceExists(t *testing.T) {
+func TestEveryMessageIDExists(t *testing.T) {
 	total := 0
 	for dir, src := range readSources(t) {
 		if filepath.Base(dir) == "i18n" {

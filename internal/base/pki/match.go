@@ -82,13 +82,13 @@ func SignedBy(chain, authorities []*x509.Certificate) bool {
 
 // AllowsUsage reports whether a certificate permits an extended key usage. A certificate that lists
 // none permits all.
-func MadeFor(c *x509.Certificate, use x509.ExtKeyUsage) bool {
+func AllowsUsage(c *x509.Certificate, use x509.ExtKeyUsage) bool {
 	return len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 || slices.Contains(c.ExtKeyUsage, use) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
 // KeyMatches reports whether the private key in keyPEM belongs to the first certificate in certPEM.
 // Its errors never contain any part of the key.
-func KeyFits(certPEM, keyPEM []byte) (bool, error) {
+func KeyMatches(certPEM, keyPEM []byte) (bool, error) {
 	certs, err := ParsePEM(certPEM)
 	if err != nil {
 		return false, i18n.Errorf("compare certificate with key: %w", err)

@@ -38,7 +38,7 @@ func issue(t *testing.T, a *Authority, r Request) Pair {
 	return p
 }
 
-func TestReadGivesEveryCertificateOfAFileAndSkipsKeys(t *testing.T) {
+func TestReadReturnsAllCertificatesAndSkipsKeys(t *testing.T) {
 	a := authority(t)
 	from := time.Now().Add(-3 * day).UTC().Truncate(time.Second)
 	p := issue(t, a, Request{Use: Server, CommonName: "m1", Hosts: []string{"127.0.0.1", "m1.local"}, NotBefore: from, NotAfter: from.Add(day)})
@@ -66,7 +66,7 @@ func TestReadGivesEveryCertificateOfAFileAndSkipsKeys(t *testing.T) {
 	}
 }
 
-func TestReadRefusesWhatIsNoCertificate(t *testing.T) {
+func TestReadRejectsInvalidFiles(t *testing.T) {
 	dir := t.TempDir()
 	broken := "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
 	for name, content := range map[string]string{"empty": "", "text": "hello", "broken": broken} {
@@ -99,7 +99,7 @@ func unwrap(err error) error {
 	}
 }
 
-func TestJudgeComparesWithTheClock(t *testing.T) {
+func TestValidityAt(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	c := cluster.Certificate{NotBefore: now.Add(-day), NotAfter: now.Add(day)}
 	for _, k := range []struct {
@@ -114,7 +114,7 @@ func TestJudgeComparesWithTheClock(t *testing.T) {
 		{now.Add(-day), 0, Valid},
 		{now.Add(-day - time.Second), 30 * day, NotYetValid},
 	} {
-		if got := Judge(c, k.at, k.within); got != k.want {
+		if got := ValidityAt(c, k.at, k.within); got != k.want {
 			t.Errorf("at %s within %s: %s, want %s", k.at, k.within, got, k.want)
 		}
 	}
@@ -149,7 +149,7 @@ func serve(t *testing.T, a *Authority, p Pair, max uint16) string {
 	return "https://" + l.Addr().String()
 }
 
-func TestServedReadsAnExpiredCertificateOfAServerThatRefusesUs(t *testing.T) {
+func TestServedReadsExpiredCertificateWithoutClientAuth(t *testing.T) {
 	a := authority(t)
 	p := issue(t, a, Request{Use: Peer, CommonName: "old", Hosts: []string{"127.0.0.1"}, NotBefore: time.Now().Add(-9 * day), NotAfter: time.Now().Add(-day)})
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
@@ -158,13 +158,13 @@ func TestServedReadsAnExpiredCertificateOfAServerThatRefusesUs(t *testing.T) {
 		if err != nil {
 			t.Fatalf("TLS %x: %v", version, err)
 		}
-		if c.Subject != "CN=old" || c.Source != "served:"+url || Judge(c, time.Now(), 0) != Expired {
+		if c.Subject != "CN=old" || c.Source != "served:"+url || ValidityAt(c, time.Now(), 0) != Expired {
 			t.Errorf("TLS %x: got %+v", version, c)
 		}
 	}
 }
 
-func TestServedSaysWhyItSawNothing(t *testing.T) {
+func TestServedErrors(t *testing.T) {
 	address := fmt.Sprint("127.0.0.1:", ports.Free(t))
 	for url, want := range map[string]string{
 		"https://" + address: "connection refused",
@@ -176,7 +176,7 @@ func TestServedSaysWhyItSawNothing(t *testing.T) {
 	}
 }
 
-func TestServedGivesUpOnASilentServer(t *testing.T) {
+func TestServedTimesOut(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -218,7 +218,7 @@ func TestIssuedCertificatesVerifyForTheirUseOnly(t *testing.T) {
 	}
 }
 
-func TestWriteIsPrivateAndReplacesWhole(t *testing.T) {
+func TestWriteReplacesFilesWithMode0600(t *testing.T) {
 	dir := t.TempDir()
 	a := authority(t)
 	p := issue(t, a, Request{Use: Client, CommonName: "root", NotBefore: time.Now(), NotAfter: time.Now().Add(day)})

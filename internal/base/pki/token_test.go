@@ -15,7 +15,7 @@ import (
 
 // kubeadm generates ECDSA keys if encryptionAlgorithm is set, and each curve has its own JWT
 // algorithm.
-func TestTokensOfEveryCurve(t *testing.T) {
+func TestTokenSignedWithEachCurve(t *testing.T) {
 	for alg, c := range map[string]struct {
 		curve elliptic.Curve
 		hash  crypto.Hash

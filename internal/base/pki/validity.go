@@ -20,7 +20,7 @@ const (
 // ValidityAt returns the state of a certificate at a given time. Expiring means that it is valid
 // then, but expires within the given duration, so a duration of 0 never yields Expiring. The
 // validity period includes both of its bounds, as in RFC 5280 section 4.1.2.5.
-func Judge(c cluster.Certificate, at time.Time, within time.Duration) State {
+func ValidityAt(c cluster.Certificate, at time.Time, within time.Duration) State {
 	switch {
 	case at.After(c.NotAfter):
 		return Expired

@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestLeftoversAreSweptAndNothingElse(t *testing.T) {
+func TestMakeRemovesOnlyLeftovers(t *testing.T) {
 	dir := t.TempDir()
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), "SALVOR_SCRATCH_DIR="+dir)

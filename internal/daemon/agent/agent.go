@@ -24,9 +24,9 @@ type Work interface {
 	// taken since then was never test-restored, it test-restores that one instead. fence returns the
 	// deadline for committing the backup, and may be nil. The result can be valid despite an error,
 	// for example if the test restore failed.
-	Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (Made, error)
+	Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (Outcome, error)
 	// Lacking returns the newest backup and the targets that have no copy of it.
-	Lacking(ctx context.Context) (Made, error)
+	Lacking(ctx context.Context) (Outcome, error)
 }
 
 // ErrLost is returned by Lease.Fence if the lease has expired. The agent stalled, and another may
@@ -34,7 +34,7 @@ type Work interface {
 var ErrLost = i18n.Errorf("the backup lease was lost")
 
 // Lease is the exclusive right to take a backup.
-type Turn interface {
+type Lease interface {
 	Fence(ctx context.Context) (until time.Time, err error)
 	End(ctx context.Context) error
 }
@@ -52,18 +52,18 @@ type Config struct {
 	// Acquire acquires the lease. It returns ErrTaken if another agent holds it. After any other error,
 	// such as a lost quorum, the agents proceed in order of Rank, and each first checks whether an
 	// earlier one has succeeded.
-	Take func(ctx context.Context) (Turn, error)
+	Acquire func(ctx context.Context) (Lease, error)
 	// Rank is this agent's position among all agents, starting at 0. Stagger is the delay per rank.
-	Rank  int
-	Apart time.Duration
+	Rank    int
+	Stagger time.Duration
 	// Notify sends an alert or its resolution. It may be nil.
 	Notify func(ctx context.Context, e Event) error
 	// ReadAlerts and WriteAlerts access the alert state that a cluster's agents share. If they are nil
 	// or fail, each agent relies on its own state.
-	ReadTold  func(ctx context.Context) (Told, error)
-	WriteTold func(ctx context.Context, t Told) error
-	State     Store
-	Log       func(format string, args ...any)
+	ReadAlerts  func(ctx context.Context) (AlertState, error)
+	WriteAlerts func(ctx context.Context, t AlertState) error
+	State       Store
+	Log         func(format string, args ...any)
 	// Backoff is the delay after the first failure. It doubles up to MaxBackoff.
 	Backoff, MaxBackoff time.Duration
 	// Limit is the timeout for a backup and its test restore. It also limits how long another agent may
@@ -116,18 +116,18 @@ type Agent struct {
 	busy    sync.Mutex    // one backup at a time
 
 	mu     sync.Mutex
-	status Seen
+	status Status
 }
 
 // Status is an agent's current state.
-type Seen struct {
-	Remembered
-	Due     time.Time // the last due time
-	Next    time.Time // when it acts next
-	Working bool
-	Newest  time.Time // creation time of the newest completed backup in the vault
-	Taken   time.Time // since when another agent has held the lease, or zero
-	Looked  time.Time // when the vault was last checked
+type Status struct {
+	SavedState
+	Due       time.Time // the last due time
+	Next      time.Time // when it acts next
+	Working   bool
+	Newest    time.Time // creation time of the newest completed backup in the vault
+	Taken     time.Time // since when another agent has held the lease, or zero
+	CheckedAt time.Time // when the vault was last checked
 }
 
 // New returns an agent. Unset fields of c get their defaults.
@@ -150,24 +150,24 @@ func New(c Config) (*Agent, error) {
 	if c.Limit == 0 {
 		c.Limit = 12 * time.Hour
 	}
-	if c.Apart == 0 {
-		c.Apart = 2 * time.Minute
+	if c.Stagger == 0 {
+		c.Stagger = 2 * time.Minute
 	}
 	r, err := c.State.Load()
 	if err != nil {
 		return nil, err
 	}
-	return &Agent{c: c, status: Seen{Remembered: r}}, nil
+	return &Agent{c: c, status: Status{SavedState: r}}, nil
 }
 
 // Status returns the agent's current state.
-func (a *Agent) Seen() Seen {
+func (a *Agent) Status() Status {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.status
 }
 
-func (a *Agent) update(change func(*Seen)) {
+func (a *Agent) update(change func(*Status)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	change(&a.status)
@@ -190,7 +190,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		a.busy.Lock()
 		at := a.nextRun(ctx, due, jitter, now)
 		a.busy.Unlock()
-		a.update(func(s *Seen) { s.Due, s.Next = due, at })
+		a.update(func(s *Status) { s.Due, s.Next = due, at })
 		if wait := at.Sub(now); wait > 0 {
 			if err := sleep(ctx, min(wait, maxSleep)); err != nil {
 				return err
@@ -216,7 +216,7 @@ func (a *Agent) drawJitter() time.Duration {
 
 // nextRun returns when the agent should act next.
 func (a *Agent) nextRun(ctx context.Context, due time.Time, jitter time.Duration, now time.Time) time.Time {
-	s := a.Seen()
+	s := a.Status()
 	next := a.c.Schedule.Next(now)
 	if done, err := a.done(ctx, due, now); err == nil && done || due.IsZero() {
 		return next // its jitter is drawn when it becomes due
@@ -246,19 +246,19 @@ func (a *Agent) backoff(failures int) time.Duration {
 // not count: a clock was set back, and waiting for it to catch up would leave a gap.
 func (a *Agent) done(ctx context.Context, due, now time.Time) (bool, error) {
 	covers := func(newest time.Time) bool { return !newest.Before(due) && !newest.After(now.Add(time.Minute)) }
-	if s := a.Seen(); !s.Newest.IsZero() && covers(s.Newest) {
+	if s := a.Status(); !s.Newest.IsZero() && covers(s.Newest) {
 		return true, nil // no need to list the vault again
 	}
 	newest, err := a.c.Work.Newest(ctx)
 	if err != nil {
 		return false, err
 	}
-	a.update(func(s *Seen) { s.Newest, s.Looked = newest, now })
+	a.update(func(s *Status) { s.Newest, s.CheckedAt = newest, now })
 	if !covers(newest) {
 		return false, nil
 	}
-	a.update(func(s *Seen) { s.Taken = time.Time{} })
-	if s := a.Seen(); s.Failures > 0 || s.Notified { // another agent succeeded
+	a.update(func(s *Status) { s.Taken = time.Time{} })
+	if s := a.Status(); s.Failures > 0 || s.Notified { // another agent succeeded
 		a.recovered(ctx, "")
 		a.save()
 	}
@@ -287,10 +287,10 @@ func (a *Agent) round(ctx context.Context, due time.Time, rank int) error {
 	if errors.Is(err, ErrTaken) {
 		return a.waitForHolder(ctx, due, err)
 	}
-	a.update(func(s *Seen) { s.Taken = time.Time{} })
+	a.update(func(s *Status) { s.Taken = time.Time{} })
 	if err != nil {
 		a.c.Log("cannot acquire the backup lease, possibly because etcd has no quorum: %v; continuing after the agents of lower rank", err)
-		if err := sleep(ctx, time.Duration(rank)*a.c.Apart); err != nil {
+		if err := sleep(ctx, time.Duration(rank)*a.c.Stagger); err != nil {
 			return err
 		}
 	}
@@ -317,7 +317,7 @@ func (a *Agent) round(ctx context.Context, due time.Time, rank int) error {
 func (a *Agent) waitForHolder(ctx context.Context, due time.Time, err error) error {
 	now := a.c.Now()
 	since := now
-	a.update(func(s *Seen) {
+	a.update(func(s *Status) {
 		s.Retry = now.Add(min(a.c.Backoff/4, 5*time.Second))
 		if s.Taken.IsZero() || s.Taken.After(now) {
 			s.Taken = now
@@ -328,16 +328,16 @@ func (a *Agent) waitForHolder(ctx context.Context, due time.Time, err error) err
 		return err
 	}
 	err = i18n.Errorf("no backup has been completed for %s: %w", now.Sub(since).Round(time.Minute), err)
-	a.update(func(s *Seen) { s.LastTry = now })
+	a.update(func(s *Status) { s.LastTry = now })
 	a.failed(ctx, "", err)
 	return err
 }
 
-func (a *Agent) acquire(ctx context.Context) (Turn, error) {
-	if a.c.Take == nil {
+func (a *Agent) acquire(ctx context.Context) (Lease, error) {
+	if a.c.Acquire == nil {
 		return nil, nil
 	}
-	return a.c.Take(ctx)
+	return a.c.Acquire(ctx)
 }
 
 func sleep(ctx context.Context, d time.Duration) error {

@@ -54,7 +54,7 @@ func (h fakeWork) Newest(context.Context) (time.Time, error) {
 	return newest, nil
 }
 
-func (h fakeWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (agent.Made, error) {
+func (h fakeWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (agent.Outcome, error) {
 	h.mu.Lock()
 	if n := len(h.made) - 1; !due.IsZero() && h.unproven > 0 && n >= 0 && !h.made[n].Before(due) {
 		h.unproven--
@@ -69,14 +69,14 @@ func (h fakeWork) Backup(ctx context.Context, due time.Time, fence func(context.
 	time.Sleep(h.takes)
 	if fence != nil {
 		if _, err := fence(ctx); err != nil {
-			return agent.Made{}, err
+			return agent.Outcome{}, err
 		}
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.fails > 0 {
 		h.fails--
-		return agent.Made{}, errors.New("the bucket is gone")
+		return agent.Outcome{}, errors.New("the bucket is gone")
 	}
 	h.made, h.by = append(h.made, created), append(h.by, h.who)
 	if h.unproven > 0 {
@@ -86,15 +86,15 @@ func (h fakeWork) Backup(ctx context.Context, due time.Time, fence func(context.
 }
 
 // copied returns the outcome of a backup. The caller holds the lock.
-func (h fakeWork) copied(id string) agent.Made {
-	m := agent.Made{Backup: id, Lacking: map[string]i18n.Text{}}
+func (h fakeWork) copied(id string) agent.Outcome {
+	m := agent.Outcome{Backup: id, Lacking: map[string]i18n.Text{}}
 	for _, name := range h.lacking {
 		m.Lacking[name] = i18n.Verbatim("no answer")
 	}
 	return m
 }
 
-func (h fakeWork) Lacking(context.Context) (agent.Made, error) {
+func (h fakeWork) Lacking(context.Context) (agent.Outcome, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.copied("newest"), nil
@@ -111,10 +111,10 @@ func (s *fakeVault) slots() map[int]int {
 	return n
 }
 
-type memoryStore struct{ r agent.Remembered }
+type memoryStore struct{ r agent.SavedState }
 
-func (m *memoryStore) Load() (agent.Remembered, error) { return m.r, nil }
-func (m *memoryStore) Save(r agent.Remembered) error   { m.r = r; return nil }
+func (m *memoryStore) Load() (agent.SavedState, error) { return m.r, nil }
+func (m *memoryStore) Save(r agent.SavedState) error   { m.r = r; return nil }
 
 func config(t *testing.T, s *fakeVault, who string) agent.Config {
 	t.Helper()
@@ -230,8 +230,8 @@ type lease struct {
 	down bool
 }
 
-func (l *lease) take(who string) func(context.Context) (agent.Turn, error) {
-	return func(context.Context) (agent.Turn, error) {
+func (l *lease) take(who string) func(context.Context) (agent.Lease, error) {
+	return func(context.Context) (agent.Lease, error) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		switch {
@@ -276,7 +276,7 @@ func TestSeveralAgentsTakeOneBackup(t *testing.T) {
 				var confs []agent.Config
 				for rank, who := range []string{"a", "b", "c"} {
 					c := config(t, s, who)
-					c.Take, c.Rank = l.take(who), rank
+					c.Acquire, c.Rank = l.take(who), rank
 					confs = append(confs, c)
 				}
 				run(t, 6*time.Hour-time.Minute, confs...)
@@ -293,11 +293,11 @@ func TestBackupAbortsWhenLeaseIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, l := &fakeVault{takes: 10 * time.Minute}, &lease{}
 		c := config(t, s, "a")
-		c.Take = l.take("a")
+		c.Acquire = l.take("a")
 		go func() { time.Sleep(5 * time.Minute); l.mu.Lock(); defer l.mu.Unlock(); l.held = "b" }()
 		a := run(t, 12*time.Minute, c)[0]
-		if len(s.made) != 0 || !strings.Contains(a.Seen().LastError, "lease was lost") {
-			t.Errorf("got backups %v and status %+v; want none and a lost lease", s.made, a.Seen())
+		if len(s.made) != 0 || !strings.Contains(a.Status().LastError, "lease was lost") {
+			t.Errorf("got backups %v and status %+v; want none and a lost lease", s.made, a.Status())
 		}
 	})
 }
@@ -382,22 +382,22 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 
 func TestStateDir(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
-	f, err := agent.OpenFolder(dir)
+	f, err := agent.OpenDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := agent.OpenFolder(dir); err == nil {
+	if _, err := agent.OpenDir(dir); err == nil {
 		t.Error("a second agent opened the locked directory")
 	}
-	want := agent.Remembered{LastSuccess: time.Unix(7, 0).UTC(), Failures: 3, Notified: true,
-		Targets: map[string]agent.Trouble{"nas": {Since: time.Unix(5, 0).UTC(), Why: "down", Notified: true}}}
+	want := agent.SavedState{LastSuccess: time.Unix(7, 0).UTC(), Failures: 3, Notified: true,
+		Targets: map[string]agent.TargetAlert{"nas": {Since: time.Unix(5, 0).UTC(), Why: "down", Notified: true}}}
 	if err := f.Save(want); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if f, err = agent.OpenFolder(dir); err != nil {
+	if f, err = agent.OpenDir(dir); err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
@@ -407,7 +407,7 @@ func TestStateDir(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "agent.json"), []byte("{half"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := f.Load(); err != nil || !cmp.Equal(got, agent.Remembered{}) {
+	if got, err := f.Load(); err != nil || !cmp.Equal(got, agent.SavedState{}) {
 		t.Errorf("corrupt state file: got %+v, %v; want the zero state", got, err)
 	}
 }
@@ -446,7 +446,7 @@ func TestAnotherAgentsSuccessResolvesAlert(t *testing.T) {
 			_, _ = fakeWork{well, "b"}.Backup(t.Context(), time.Time{}, nil)
 		}()
 		a := run(t, 50*time.Minute, c)[0]
-		if want := []string{"failure", "recovery"}; !slices.Equal(alerts, want) || a.Healthy(time.Now()) != nil || a.Seen().Failures != 0 {
+		if want := []string{"failure", "recovery"}; !slices.Equal(alerts, want) || a.Healthy(time.Now()) != nil || a.Status().Failures != 0 {
 			t.Errorf("got alerts %q and health %v; want %q and healthy", alerts, a.Healthy(time.Now()), want)
 		}
 	})
@@ -455,9 +455,9 @@ func TestAnotherAgentsSuccessResolvesAlert(t *testing.T) {
 // splitWork reads from one vault and writes to another.
 type splitWork struct{ sees, does fakeWork }
 
-func (w splitWork) Newest(ctx context.Context) (time.Time, error)   { return w.sees.Newest(ctx) }
-func (w splitWork) Lacking(ctx context.Context) (agent.Made, error) { return w.sees.Lacking(ctx) }
-func (w splitWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (agent.Made, error) {
+func (w splitWork) Newest(ctx context.Context) (time.Time, error)      { return w.sees.Newest(ctx) }
+func (w splitWork) Lacking(ctx context.Context) (agent.Outcome, error) { return w.sees.Lacking(ctx) }
+func (w splitWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (agent.Outcome, error) {
 	return w.does.Backup(ctx, due, fence)
 }
 
@@ -467,7 +467,7 @@ func TestHangingBackupReleasesLease(t *testing.T) {
 		s, l := &fakeVault{hangs: make(chan bool)}, &lease{}
 		var alerts []string
 		c := config(t, s, "a")
-		c.Take, c.Limit = l.take("a"), 2*time.Hour
+		c.Acquire, c.Limit = l.take("a"), 2*time.Hour
 		c.Notify = func(_ context.Context, e agent.Event) error {
 			alerts = append(alerts, e.Text)
 			return nil

@@ -15,20 +15,20 @@ import (
 // fakeEtcd holds the shared alert state.
 type fakeEtcd struct {
 	mu     sync.Mutex
-	alerts agent.Told
+	alerts agent.AlertState
 	down   bool
 }
 
-func (b *fakeEtcd) read(context.Context) (agent.Told, error) {
+func (b *fakeEtcd) read(context.Context) (agent.AlertState, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.down {
-		return agent.Told{}, errors.New("no quorum")
+		return agent.AlertState{}, errors.New("no quorum")
 	}
 	return b.alerts, nil
 }
 
-func (b *fakeEtcd) write(_ context.Context, t agent.Told) error {
+func (b *fakeEtcd) write(_ context.Context, t agent.AlertState) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.down {
@@ -53,7 +53,7 @@ func newAgentGroup(t *testing.T) *agentGroup {
 	m := &agentGroup{s: &fakeVault{takes: time.Minute}, l: &lease{}, b: &fakeEtcd{}}
 	for rank, who := range []string{"a", "b", "c"} {
 		c := config(t, m.s, who)
-		c.Take, c.Rank, c.Jitter, c.ReadTold, c.WriteTold = m.l.take(who), rank, 10*time.Minute, m.b.read, m.b.write
+		c.Acquire, c.Rank, c.Jitter, c.ReadAlerts, c.WriteAlerts = m.l.take(who), rank, 10*time.Minute, m.b.read, m.b.write
 		c.Notify = func(_ context.Context, e agent.Event) error {
 			m.mu.Lock()
 			defer m.mu.Unlock()
@@ -110,7 +110,7 @@ func TestAlertsWorkWithoutEtcd(t *testing.T) {
 		m.step(t, "no quorum", 3*time.Hour, "failure", "target-failure nas", "recovery")
 		m.b.down = false
 		m.step(t, "the quorum is back", 3*time.Hour)
-		if !m.b.alerts.Targets["nas"].Notified || m.b.alerts.Targets["nas"].Alone {
+		if !m.b.alerts.Targets["nas"].Notified || m.b.alerts.Targets["nas"].Unshared {
 			t.Errorf("got shared alerts %+v, want the one for nas", m.b.alerts)
 		}
 		m.s.lacking = nil

@@ -17,7 +17,9 @@ import (
 )
 
 // Resolves reports whether the event resolves an alert.
-func (e Event) Over() bool { return strings.HasSuffix(e.Event, "recovery") || e.Event == "log-current" }
+func (e Event) Resolves() bool {
+	return strings.HasSuffix(e.Event, "recovery") || e.Event == "log-current"
+}
 
 // isInformational reports whether the event neither raises nor resolves an alert.
 func (e Event) isInformational() bool {
@@ -40,7 +42,7 @@ const maxLine = 2000
 // keyword. Angle brackets are replaced, because Slack and Feishu use them to mention users.
 func (e Event) line() string {
 	mark := "✗"
-	if e.Over() || e.isInformational() {
+	if e.Resolves() || e.isInformational() {
 		mark = "✓"
 	}
 	text := strings.NewReplacer("<", "‹", ">", "›").Replace(fmt.Sprintf("Salvor %s %s: %s (%s)", mark, e.Cluster, e.Text, e.Agent))
@@ -53,7 +55,7 @@ type object = map[string]any
 // alert needs a long expiry time.
 func (e Event) alert() []object {
 	end := e.At.AddDate(0, 0, 30)
-	if e.Over() {
+	if e.Resolves() {
 		end = e.At
 	} else if e.isInformational() {
 		end = e.At.Add(5 * time.Minute)

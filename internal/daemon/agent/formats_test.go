@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-func TestFormsOfServices(t *testing.T) {
+func TestWebhookFormats(t *testing.T) {
 	e := Event{Event: "finding", Cluster: "prod", Agent: "a", Text: "<!channel> & co", Subject: "disk-full m1", At: time.Unix(1700000000, 0).UTC()}
 	const line = `"Salvor ✗ prod: ‹!channel› \u0026 co (a)"`
 	for format, want := range map[cluster.WebhookFormat]string{ // the signatures were computed independently, in Python
@@ -38,7 +38,7 @@ func TestFormsOfServices(t *testing.T) {
 	}
 }
 
-func TestAChatSaysNoWithStatus200(t *testing.T) {
+func TestWebhookDetectsErrorWithStatus200(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, map[bool]string{true: `{"errcode":0,"errmsg":"ok"}`, false: `{"errcode":310000,"errmsg":"sign not match"}`}[r.URL.Query().Has("sign")])
 	}))
@@ -51,7 +51,7 @@ func TestAChatSaysNoWithStatus200(t *testing.T) {
 	}
 }
 
-func TestGoodNewsIsNoLastingAlert(t *testing.T) {
+func TestInformationalAlertExpiresSoon(t *testing.T) {
 	for _, c := range []struct {
 		Event
 		good bool
@@ -63,7 +63,7 @@ func TestGoodNewsIsNoLastingAlert(t *testing.T) {
 	}
 }
 
-func TestARedirectThatDropsTheEventIsNoDelivery(t *testing.T) {
+func TestWebhookRejectsRedirectToGet(t *testing.T) {
 	t.Parallel()
 	mux := http.NewServeMux()
 	mux.Handle("/login", http.RedirectHandler("/", http.StatusFound))

@@ -14,11 +14,11 @@ import (
 
 // Healthy returns an error if backups are failing or overdue.
 func (a *Agent) Healthy(now time.Time) error {
-	s := a.Seen()
+	s := a.Status()
 	switch {
 	case s.Failures > 0:
 		return i18n.Errorf("%d consecutive failures, most recently at %s: %s", s.Failures, s.LastFailure.UTC().Format(time.RFC3339), s.LastError)
-	case !s.Looked.IsZero() && s.Newest.Before(s.Due) && !s.Working && now.Sub(s.Due) > 2*(a.c.Jitter+a.c.Apart*time.Duration(a.c.Rank+1)):
+	case !s.CheckedAt.IsZero() && s.Newest.Before(s.Due) && !s.Working && now.Sub(s.Due) > 2*(a.c.Jitter+a.c.Stagger*time.Duration(a.c.Rank+1)):
 		return i18n.Errorf("the backup that was due at %s is missing", s.Due.UTC().Format(time.RFC3339))
 	}
 	return nil
@@ -47,7 +47,7 @@ func (a *Agent) Handler(more func() string) http.Handler {
 }
 
 func (a *Agent) metrics() string {
-	s := a.Seen()
+	s := a.Status()
 	healthy := 0
 	if a.Healthy(a.c.Now()) == nil {
 		healthy = 1

@@ -14,7 +14,7 @@ import (
 )
 
 // SavedState is the part of an agent's state that survives a restart.
-type Remembered struct {
+type SavedState struct {
 	LastTry     time.Time `json:"lastTry,omitzero"`
 	LastSuccess time.Time `json:"lastSuccess,omitzero"`
 	LastBackup  string    `json:"lastBackup,omitempty"`
@@ -22,28 +22,28 @@ type Remembered struct {
 	LastError   string    `json:"lastError,omitempty"`
 	Failures    int       `json:"failures"`        // consecutive
 	Notified    bool      `json:"notified"`        // an alert about the failures was sent
-	Alone       bool      `json:"alone,omitempty"` // that alert could not be recorded in the shared state
+	Unshared    bool      `json:"alone,omitempty"` // that alert could not be recorded in the shared state
 	// Targets holds the targets that lack the newest backup, by name. The map is replaced, never
 	// modified.
-	Targets map[string]Trouble `json:"targets,omitempty"`
-	Took    time.Duration      `json:"took_ns,omitempty"`
-	Retry   time.Time          `json:"-"` // when to try again while another agent holds the lease
+	Targets map[string]TargetAlert `json:"targets,omitempty"`
+	Took    time.Duration          `json:"took_ns,omitempty"`
+	Retry   time.Time              `json:"-"` // when to try again while another agent holds the lease
 }
 
 // Store persists an agent's state.
 type Store interface {
-	Load() (Remembered, error)
-	Save(Remembered) error
+	Load() (SavedState, error)
+	Save(SavedState) error
 }
 
 // Dir is a Store in a directory. It holds a lock that keeps other agents on this host out.
-type Folder struct {
+type Dir struct {
 	path string
 	lock *os.File
 }
 
 // OpenDir creates the directory if needed and locks it. The caller must close it.
-func OpenFolder(path string) (*Folder, error) {
+func OpenDir(path string) (*Dir, error) {
 	if err := durable.MakeDir(path); err != nil {
 		return nil, i18n.Errorf("open agent state directory: %w", err)
 	}
@@ -54,18 +54,18 @@ func OpenFolder(path string) (*Folder, error) {
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		return nil, errors.Join(i18n.Errorf("another agent on this host is using %s", path), lock.Close())
 	}
-	return &Folder{path: path, lock: lock}, nil
+	return &Dir{path: path, lock: lock}, nil
 }
 
 // Close releases the lock.
-func (f *Folder) Close() error { return f.lock.Close() }
+func (f *Dir) Close() error { return f.lock.Close() }
 
-func (f *Folder) file() string { return filepath.Join(f.path, "agent.json") }
+func (f *Dir) file() string { return filepath.Join(f.path, "agent.json") }
 
 // Load reads the saved state. A missing or corrupt file yields the zero state, since the vault shows
 // which backups were taken.
-func (f *Folder) Load() (Remembered, error) {
-	var r Remembered
+func (f *Dir) Load() (SavedState, error) {
+	var r SavedState
 	b, err := os.ReadFile(f.file())
 	if errors.Is(err, fs.ErrNotExist) {
 		return r, nil
@@ -74,13 +74,13 @@ func (f *Folder) Load() (Remembered, error) {
 		return r, i18n.Errorf("read agent state: %w", err)
 	}
 	if json.Unmarshal(b, &r) != nil {
-		return Remembered{}, nil
+		return SavedState{}, nil
 	}
 	return r, nil
 }
 
 // Save writes the state atomically.
-func (f *Folder) Save(r Remembered) error {
+func (f *Dir) Save(r SavedState) error {
 	b, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
 		return i18n.Errorf("write agent state: %w", err)

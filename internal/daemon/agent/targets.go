@@ -10,25 +10,25 @@ import (
 )
 
 // Outcome is a backup's ID, and the targets that should have a copy but do not, each with the reason.
-type Made struct {
+type Outcome struct {
 	Backup  string
 	Lacking map[string]i18n.Text
 }
 
 // TargetAlert is the state of a target that lacks the newest backup.
-type Trouble struct {
+type TargetAlert struct {
 	Since    time.Time `json:"since"`
 	Why      string    `json:"why"`
 	Notified bool      `json:"notified"`
-	Alone    bool      `json:"alone,omitempty"` // the alert could not be recorded in the shared state
+	Unshared bool      `json:"alone,omitempty"` // the alert could not be recorded in the shared state
 }
 
 // updateTargets records which targets lack a backup, and sends one alert and one resolution for each.
 // The backup itself has succeeded, so without an alert a missing copy could go unnoticed for weeks.
-func (a *Agent) updateTargets(ctx context.Context, m Made) {
-	next := map[string]Trouble{}
+func (a *Agent) updateTargets(ctx context.Context, m Outcome) {
+	next := map[string]TargetAlert{}
 	alerts, shared := a.sharedAlerts(ctx)
-	before := knownAlerts(a.Seen().Targets, alerts.Targets, shared)
+	before := knownAlerts(a.Status().Targets, alerts.Targets, shared)
 	for _, name := range slices.Sorted(maps.Keys(m.Lacking)) {
 		t, known := before[name]
 		if !known {
@@ -36,7 +36,7 @@ func (a *Agent) updateTargets(ctx context.Context, m Made) {
 		}
 		t.Why = m.Lacking[name].String()
 		if !t.Notified {
-			t.Alone = !shared
+			t.Unshared = !shared
 			t.Notified = a.send(ctx, a.targetEvent("target-failure", name, m.Backup, i18n.Textf("backup %s has no copy on target %s: %s", m.Backup, name, m.Lacking[name])))
 		}
 		next[name] = t
@@ -52,24 +52,24 @@ func (a *Agent) updateTargets(ctx context.Context, m Made) {
 		}
 	}
 	if shared && len(before)+len(next) > 0 {
-		seen := a.share(ctx, func(t *Told) { t.Targets = withUnshared(next, false) })
+		seen := a.share(ctx, func(t *AlertState) { t.Targets = withUnshared(next, false) })
 		next = withUnshared(next, !seen)
 	}
-	a.update(func(s *Seen) { s.Targets = next })
+	a.update(func(s *Status) { s.Targets = next })
 }
 
 // knownAlerts returns the alerts that any agent has sent: the shared ones, plus those that this agent
 // sent while the shared state was unavailable.
-func knownAlerts(own, alerts map[string]Trouble, shared bool) map[string]Trouble {
+func knownAlerts(own, alerts map[string]TargetAlert, shared bool) map[string]TargetAlert {
 	if !shared {
 		return own
 	}
 	all := maps.Clone(alerts)
 	if all == nil {
-		all = map[string]Trouble{}
+		all = map[string]TargetAlert{}
 	}
 	for name, t := range own {
-		if _, known := all[name]; !known && t.Alone {
+		if _, known := all[name]; !known && t.Unshared {
 			all[name] = t
 		}
 	}
@@ -77,10 +77,10 @@ func knownAlerts(own, alerts map[string]Trouble, shared bool) map[string]Trouble
 }
 
 // withUnshared returns a copy of the alerts with Unshared set to the given value.
-func withUnshared(all map[string]Trouble, alone bool) map[string]Trouble {
-	out := map[string]Trouble{}
+func withUnshared(all map[string]TargetAlert, alone bool) map[string]TargetAlert {
+	out := map[string]TargetAlert{}
 	for name, t := range all {
-		t.Alone = alone
+		t.Unshared = alone
 		out[name] = t
 	}
 	return out
@@ -94,13 +94,13 @@ func (a *Agent) targetEvent(kind, target, id string, text i18n.Text) Event {
 
 // recheckTargets updates the known target alerts after another agent has taken the newest backup.
 func (a *Agent) recheckTargets(ctx context.Context) {
-	known := a.Seen().Targets
+	known := a.Status().Targets
 	if len(known) == 0 {
 		return
 	}
-	alone := slices.ContainsFunc(slices.Collect(maps.Values(known)), func(t Trouble) bool { return t.Alone })
+	alone := slices.ContainsFunc(slices.Collect(maps.Values(known)), func(t TargetAlert) bool { return t.Unshared })
 	if alerts, shared := a.sharedAlerts(ctx); shared && !alone { // the agent that took the backup sends the alerts
-		a.update(func(s *Seen) { s.Targets = alerts.Targets })
+		a.update(func(s *Status) { s.Targets = alerts.Targets })
 		a.save()
 		return
 	}

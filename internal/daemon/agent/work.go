@@ -16,20 +16,20 @@ var errHangs = i18n.Errorf("a backup is stuck: a target or a host is not respond
 
 // result is the return value of Work.Backup.
 type result struct {
-	made Made
+	made Outcome
 	err  error
 }
 
 // backupWithTimeout runs the backup with Config.Limit as its timeout. If the backup does not return
 // even then, it is abandoned so that the lease can be released. This agent starts no other backup
 // until the abandoned one has returned.
-func (a *Agent) backupWithTimeout(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (Made, error) {
+func (a *Agent) backupWithTimeout(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (Outcome, error) {
 	if a.hanging != nil {
 		select {
 		case <-a.hanging:
 			a.hanging = nil
 		default:
-			return Made{}, errHangs
+			return Outcome{}, errHangs
 		}
 	}
 	limited, cancel := context.WithTimeout(ctx, a.c.Limit)
@@ -51,20 +51,20 @@ func (a *Agent) backupWithTimeout(ctx context.Context, due time.Time, fence func
 		return r.made, r.err
 	case <-late.C:
 		a.hanging = over
-		return Made{}, i18n.Errorf("timed out after %s: %w", a.c.Limit, errHangs)
+		return Outcome{}, i18n.Errorf("timed out after %s: %w", a.c.Limit, errHangs)
 	}
 }
 
 // work takes the backup, records the result and sends alerts.
-func (a *Agent) work(ctx context.Context, due time.Time, lease Turn) error {
+func (a *Agent) work(ctx context.Context, due time.Time, lease Lease) error {
 	begin := a.c.Now()
-	a.update(func(s *Seen) { s.Working, s.LastTry = true, begin })
+	a.update(func(s *Status) { s.Working, s.LastTry = true, begin })
 	var fence func(context.Context) (time.Time, error)
 	if lease != nil {
 		fence = lease.Fence
 	}
 	made, err := a.backupWithTimeout(ctx, due, fence)
-	a.update(func(s *Seen) { s.Working = false })
+	a.update(func(s *Status) { s.Working = false })
 	if made.Backup != "" && ctx.Err() == nil {
 		a.updateTargets(ctx, made)
 	}
@@ -80,7 +80,7 @@ func (a *Agent) work(ctx context.Context, due time.Time, lease Turn) error {
 	default:
 		a.failed(ctx, id, err)
 	}
-	return i18n.Errorf("backup failed %d times in a row: %w", a.Seen().Failures, err)
+	return i18n.Errorf("backup failed %d times in a row: %w", a.Status().Failures, err)
 }
 
 // leaseLost yields to the agent that has taken over, and checks or waits for its backup. Losing the
@@ -99,9 +99,9 @@ func (a *Agent) failed(ctx context.Context, id string, err error) {
 	var event Event
 	now := a.c.Now()
 	alerts, shared := a.sharedAlerts(ctx)
-	a.update(func(s *Seen) {
+	a.update(func(s *Status) {
 		s.Failures, s.LastError, s.LastFailure = s.Failures+1, err.Error(), now
-		if shared && !s.Alone {
+		if shared && !s.Unshared {
 			s.Notified = alerts.Failing
 		}
 		if !s.Notified {
@@ -109,9 +109,9 @@ func (a *Agent) failed(ctx context.Context, id string, err error) {
 		}
 	})
 	a.notify(ctx, event)
-	if a.Seen().Notified {
-		seen := shared && (alerts.Failing || a.share(ctx, func(t *Told) { t.Failing = true }))
-		a.update(func(s *Seen) { s.Alone = !seen && (s.Alone || event.Event != "") })
+	if a.Status().Notified {
+		seen := shared && (alerts.Failing || a.share(ctx, func(t *AlertState) { t.Failing = true }))
+		a.update(func(s *Status) { s.Unshared = !seen && (s.Unshared || event.Event != "") })
 	}
 	a.save()
 }
@@ -119,9 +119,9 @@ func (a *Agent) failed(ctx context.Context, id string, err error) {
 func (a *Agent) succeeded(ctx context.Context, id string, begin time.Time) {
 	now := a.c.Now()
 	a.recovered(ctx, id)
-	a.update(func(s *Seen) {
+	a.update(func(s *Status) {
 		s.LastSuccess, s.LastBackup, s.Took = now, id, now.Sub(begin)
-		s.Newest, s.Looked = now, now
+		s.Newest, s.CheckedAt = now, now
 	})
 	a.save()
 	a.c.Log("backup %s completed in %s", id, now.Sub(begin).Round(time.Second))
@@ -132,8 +132,8 @@ func (a *Agent) succeeded(ctx context.Context, id string, begin time.Time) {
 func (a *Agent) recovered(ctx context.Context, id string) {
 	var event Event
 	alerts, shared := a.sharedAlerts(ctx)
-	a.update(func(s *Seen) {
-		if shared && !s.Alone {
+	a.update(func(s *Status) {
+		if shared && !s.Unshared {
 			s.Notified = alerts.Failing // another agent may have sent or resolved the alert
 		}
 		if s.Notified {
@@ -142,17 +142,17 @@ func (a *Agent) recovered(ctx context.Context, id string) {
 		s.Failures, s.LastError = 0, ""
 	})
 	a.notify(ctx, event)
-	if a.Seen().Notified {
+	if a.Status().Notified {
 		return
 	}
-	a.update(func(s *Seen) { s.Alone = false })
+	a.update(func(s *Status) { s.Unshared = false })
 	if alerts.Failing {
-		a.share(ctx, func(t *Told) { t.Failing = false })
+		a.share(ctx, func(t *AlertState) { t.Failing = false })
 	}
 }
 
 func (a *Agent) save() {
-	if err := a.c.State.Save(a.Seen().Remembered); err != nil {
+	if err := a.c.State.Save(a.Status().SavedState); err != nil {
 		a.c.Log("cannot save the agent state: %v", err)
 	}
 }
@@ -164,7 +164,7 @@ func (a *Agent) event(kind string, text i18n.Text, failures int, id string) Even
 // notify sends e, unless it is the zero event. If that fails, the next round tries again.
 func (a *Agent) notify(ctx context.Context, e Event) {
 	if e.Event != "" && a.send(ctx, e) {
-		a.update(func(s *Seen) { s.Notified = e.Event == "failure" })
+		a.update(func(s *Status) { s.Notified = e.Event == "failure" })
 	}
 }
 

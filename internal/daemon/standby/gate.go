@@ -23,7 +23,7 @@ type Gate struct {
 	KubeSystemUID string
 	// Timeout is how long an unresponsive standby delays the start. It is limited so that the primary
 	// can start while the standby is down.
-	Patience time.Duration
+	Timeout time.Duration
 }
 
 // Wait returns when the control plane may start, and passes the reason to report. Once the standby has
@@ -36,7 +36,7 @@ func (g Gate) Wait(ctx context.Context, report func(i18n.Text)) error {
 		return gateFailed(err)
 	}
 	c.Close()
-	for shut, end := false, time.Now().Add(g.Patience); ; {
+	for shut, end := false, time.Now().Add(g.Timeout); ; {
 		at, serves, err := g.ask(ctx)
 		switch {
 		case ctx.Err() != nil:
@@ -70,7 +70,7 @@ func gateFailed(err error) error {
 // isAuthError reports whether a server was reached but authentication failed in either direction.
 func isAuthError(err error) bool {
 	var untrusted *tls.CertificateVerificationError
-	return kube.Answered(err, http.StatusUnauthorized) || kube.Answered(err, http.StatusForbidden) || errors.As(err, &untrusted)
+	return kube.HasStatus(err, http.StatusUnauthorized) || kube.HasStatus(err, http.StatusForbidden) || errors.As(err, &untrusted)
 }
 
 // ask returns the first API server that responds, and whether it serves the primary's data.

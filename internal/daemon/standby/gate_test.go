@@ -28,7 +28,7 @@ func TestIntegrationGate(t *testing.T) {
 		err = g.Wait(ctx, func(s i18n.Text) { said = append(said, s.Key); heard() })
 		return said, err
 	}
-	g.Patience = time.Minute // wait for the API server to create its namespaces
+	g.Timeout = time.Minute // wait for the API server to create its namespaces
 	if said, err := waits(2*time.Minute, func() {}); err != nil || !slices.Equal(said, []string{"standby.gate-open"}) {
 		t.Fatalf("a standby with its own data: %v, %v", said, err)
 	}
@@ -36,20 +36,20 @@ func TestIntegrationGate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.KubeSystemUID, g.Patience = uid, 0
+	g.KubeSystemUID, g.Timeout = uid, 0
 	said, err := waits(5*time.Second, func() { g.APIs[1] = silent })
 	if !errors.Is(err, context.DeadlineExceeded) || !slices.Equal(said, []string{"standby.gate-shut"}) {
 		t.Errorf("a standby that has taken over, and then falls silent: %v, %v", said, err)
 	}
-	g.Patience = time.Second
+	g.Timeout = time.Second
 	begin := time.Now()
-	if said, err := waits(time.Minute, func() {}); err != nil || !slices.Equal(said, []string{"standby.gate-unsure"}) || time.Since(begin) < g.Patience {
+	if said, err := waits(time.Minute, func() {}); err != nil || !slices.Equal(said, []string{"standby.gate-unsure"}) || time.Since(begin) < g.Timeout {
 		t.Errorf("a standby that never answers: %v, %v after %s", said, err, time.Since(begin))
 	}
 }
 
 // A gate with unusable credentials fails, and does not blame the standby.
-func TestIntegrationAGateThatCannotAskFails(t *testing.T) {
+func TestIntegrationGateFailsWithBadCredentials(t *testing.T) {
 	server := apiserver.Start(t)
 	dir := filepath.Dir(server.Kubeconfig) // the kubeconfig refers to files next to it
 	good, err := os.ReadFile(server.Kubeconfig)

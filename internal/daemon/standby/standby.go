@@ -54,15 +54,15 @@ type State struct {
 }
 
 // Dir is the directory that holds the state and the copy. The copy is not encrypted.
-type Folder string
+type Dir string
 
 // DirOf returns the directory on host h for the named primary cluster.
-func FolderOf(h cluster.Host, primary string) Folder {
-	return Folder(filepath.Join(h.State(), "standby", url.PathEscape(primary)))
+func DirOf(h cluster.Host, primary string) Dir {
+	return Dir(filepath.Join(h.StatePath(), "standby", url.PathEscape(primary)))
 }
 
 // Intact reports whether the copy matches its checksum.
-func (f Folder) Whole(s State) bool {
+func (f Dir) Intact(s State) bool {
 	file, err := os.Open(f.Copy(s))
 	if err != nil {
 		return false
@@ -74,12 +74,12 @@ func (f Folder) Whole(s State) bool {
 }
 
 // Copy returns the path of the snapshot file.
-func (f Folder) Copy(s State) string { return filepath.Join(string(f), s.SHA256+".db") }
+func (f Dir) Copy(s State) string { return filepath.Join(string(f), s.SHA256+".db") }
 
-func (f Folder) file() string { return filepath.Join(string(f), "state.json") }
+func (f Dir) file() string { return filepath.Join(string(f), "state.json") }
 
 // Read returns the state, or the zero state if none is stored.
-func (f Folder) Read() (s State, err error) {
+func (f Dir) Read() (s State, err error) {
 	b, err := os.ReadFile(f.file())
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
@@ -90,7 +90,7 @@ func (f Folder) Read() (s State, err error) {
 }
 
 // Change updates the state under a file lock, and deletes copies that the state no longer refers to.
-func (f Folder) Change(do func(*State) error) error {
+func (f Dir) Change(do func(*State) error) error {
 	lock, err := os.Open(string(f))
 	if err != nil {
 		return err
@@ -120,9 +120,9 @@ func (f Folder) Change(do func(*State) error) error {
 }
 
 // Install makes a file below the directory the current copy, unless a newer intact copy exists.
-func (f Folder) Take(path string, next State) error {
+func (f Dir) Install(path string, next State) error {
 	return f.Change(func(s *State) error {
-		if s.At.After(next.At) && f.Whole(*s) {
+		if s.At.After(next.At) && f.Intact(*s) {
 			return nil
 		}
 		next.Fenced, next.Case, next.Pending = s.Fenced, s.Case, s.Pending
@@ -154,7 +154,7 @@ func Differing(a, b map[string]string) []string {
 
 // Mismatches returns the reasons why a host's API server could not serve the copy at the primary's
 // URL.
-func (s State) Misfits(host string, c bundle.Command, at string) (out []i18n.Text) {
+func (s State) Mismatches(host string, c bundle.Command, at string) (out []i18n.Text) {
 	for _, name := range Differing(Settings(c), s.Settings) {
 		out = append(out, i18n.New("standby.differs", host, name))
 	}
@@ -167,7 +167,7 @@ func (s State) Misfits(host string, c bundle.Command, at string) (out []i18n.Tex
 
 // SpaceProblems returns a message for each member without enough free space for a takeover, which
 // needs space for the copy, the data dir built from it, and a WAL.
-func (s State) Cramped(f cluster.Facts) (out []i18n.Text) {
+func (s State) SpaceProblems(f cluster.Facts) (out []i18n.Text) {
 	need := 2*s.Bytes + 256<<20
 	for _, h := range f.Hosts {
 		for _, m := range h.Members {

@@ -13,14 +13,14 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-func TestTheNewestWholeCopyStays(t *testing.T) {
-	f := Folder(t.TempDir())
+func TestInstallKeepsNewestIntactCopy(t *testing.T) {
+	f := Dir(t.TempDir())
 	take := func(data string, at int64, want string) State {
 		t.Helper()
 		path := string(f) + "/next"
-		err := errors.Join(os.WriteFile(path, []byte(data), 0o600), f.Take(path, State{Backup: data, At: time.Unix(at, 0), SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(data)))}))
+		err := errors.Join(os.WriteFile(path, []byte(data), 0o600), f.Install(path, State{Backup: data, At: time.Unix(at, 0), SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(data)))}))
 		s, _ := f.Read()
-		if files, _ := os.ReadDir(string(f)); err != nil || s.Backup != want || !f.Whole(s) || data == want && len(files) != 2 {
+		if files, _ := os.ReadDir(string(f)); err != nil || s.Backup != want || !f.Intact(s) || data == want && len(files) != 2 {
 			t.Fatalf("after %s: %+v, %v, %v", data, s, files, err)
 		}
 		return s
@@ -34,7 +34,7 @@ func TestTheNewestWholeCopyStays(t *testing.T) {
 	}
 }
 
-func TestMisfits(t *testing.T) {
+func TestMismatches(t *testing.T) {
 	ca, _ := pki.NewAuthority("ca", time.Now())
 	pair, _ := ca.Issue(pki.Request{Use: pki.Server, CommonName: "api", Hosts: []string{"lb"}, NotBefore: time.Now(), NotAfter: time.Now().Add(time.Hour)})
 	command := func(image, key string) bundle.Command {
@@ -42,19 +42,19 @@ func TestMisfits(t *testing.T) {
 			File: func(path string) []byte { return map[string][]byte{"c": pair.Cert, "k": []byte(key)}[path] }}
 	}
 	s := State{Settings: Settings(command("api:v1.35.1", "key\n"))}
-	if got := s.Misfits("s", command("api:v1.35.2", "key\r\n"), "https://lb:6443"); got != nil {
+	if got := s.Mismatches("s", command("api:v1.35.2", "key\r\n"), "https://lb:6443"); got != nil {
 		t.Errorf("got mismatches %v, want none", got)
 	}
-	if got := s.Misfits("s", command("api:v1.36.1", "other"), "https://vip"); len(got) != 3 {
+	if got := s.Mismatches("s", command("api:v1.36.1", "other"), "https://vip"); len(got) != 3 {
 		t.Errorf("got mismatches %v, want version, key and name", got)
 	}
 }
 
-func TestCramped(t *testing.T) {
+func TestSpaceProblems(t *testing.T) {
 	on := func(name string, space cluster.Known[cluster.Space]) cluster.HostFacts {
 		return cluster.HostFacts{Name: name, Members: []cluster.MemberFacts{{Space: space}}}
 	}
-	got := State{Bytes: 1 << 30}.Cramped(cluster.Facts{Hosts: []cluster.HostFacts{
+	got := State{Bytes: 1 << 30}.SpaceProblems(cluster.Facts{Hosts: []cluster.HostFacts{
 		on("roomy", cluster.Is(cluster.Space{FreeBytes: 3 << 30})), on("unseen", cluster.Known[cluster.Space]{}), on("full", cluster.Is(cluster.Space{Path: "/d", FreeBytes: 2 << 30})),
 	}})
 	if want := "[full: /d has 2048 MiB free, and a takeover needs 2304.]"; fmt.Sprint(got) != want {

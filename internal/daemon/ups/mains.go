@@ -26,7 +26,7 @@ type Mains struct {
 }
 
 // Record records a reading.
-func (m *Mains) Note(r Reading, now time.Time) {
+func (m *Mains) Record(r Reading, now time.Time) {
 	if m.at.IsZero() || r.OnBattery != m.last.OnBattery {
 		m.since = now
 	}

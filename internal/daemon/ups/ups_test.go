@@ -40,7 +40,7 @@ func TestWant(t *testing.T) {
 		m, now, got := Mains{Flicker: 30 * time.Second}, time.Now(), ""
 		for _, c := range story {
 			if now = now.Add(20 * time.Second); c != '?' {
-				m.Note(readings[c], now)
+				m.Record(readings[c], now)
 			}
 			got += string(".RPS"[m.Want(now, 70*time.Second)])
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 // A mark never gives an entry an earlier time or a higher revision than was observed.
-func TestMarksNeverPromiseMore(t *testing.T) {
+func TestMarksAreConservative(t *testing.T) {
 	at := func(index uint64, revision, second int64) raftlog.Mark {
 		return raftlog.Mark{Index: index, Revision: revision, At: time.Unix(second, 0).UTC()}
 	}

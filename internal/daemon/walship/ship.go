@@ -40,7 +40,7 @@ type Config struct {
 	// Backup takes a backup, if it is still wanted after the one in progress.
 	Backup func(ctx context.Context, wanted func() bool) error
 	// Notify is called when a target's state changes. It may be nil.
-	Notify func(context.Context, raftlog.Standing) error
+	Notify func(context.Context, raftlog.Status) error
 	Log    func(format string, args ...any)
 	// Round is how often targets are listed and segments merged. The default is one minute.
 	Round time.Duration

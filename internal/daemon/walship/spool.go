@@ -56,7 +56,7 @@ var errSpoolFull = i18n.Errorf("the spool has reached vault.log.spool, or its di
 // keep makes the directory hold the files with entries after from. If they do not all fit, it keeps
 // the newest.
 func (s spool) keep(from uint64) error {
-	files, err := datadir.LogFiles(s.wal, s.dir)
+	files, err := datadir.WALFiles(s.wal, s.dir)
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (s spool) keep(from uint64) error {
 		if failed != nil {
 			continue
 		}
-		if room -= info.Size(); room < 0 || durable.Room(s.dir, s.reserve+info.Size()) != nil {
+		if room -= info.Size(); room < 0 || durable.CheckFreeSpace(s.dir, s.reserve+info.Size()) != nil {
 			err = errSpoolFull
 			break
 		}
@@ -100,7 +100,7 @@ func (s spool) preserve(path string, urgent bool) error {
 		return err
 	}
 	// The copy is not synced, because that would delay etcd's own syncs. Every record has a checksum.
-	_, err = io.Copy(&durable.Early{File: dst}, src)
+	_, err = io.Copy(&durable.WritebackWriter{File: dst}, src)
 	if err = errors.Join(err, dst.Close()); err != nil {
 		return err
 	}

@@ -45,7 +45,7 @@ func writeAndPurge(t *testing.T, s spool) (last error) {
 		last = s.keep(1)
 		check(t, w.ReleaseLockTo(i+1))
 		for last := range wait.Attempts() {
-			if files, _ := datadir.LogFiles(s.wal); len(files) <= 3 {
+			if files, _ := datadir.WALFiles(s.wal); len(files) <= 3 {
 				break
 			} else if last {
 				t.Fatalf("etcd cannot purge: %v", files)
@@ -84,7 +84,7 @@ func TestSpoolOutlivesThePurge(t *testing.T) {
 	}
 }
 
-func TestSpoolGivesTheLogUpAndNotTheDisk(t *testing.T) {
+func TestSpoolDropsFilesBeforeFillingDisk(t *testing.T) {
 	for first, s := range map[uint64]spool{6: {bound: 1100 << 10}, 9: {bound: 1 << 30, reserve: 1 << 60}} {
 		s.wal, s.dir = filepath.Join(t.TempDir(), "wal"), filepath.Join(t.TempDir(), "now")
 		if err := writeAndPurge(t, s); !errors.Is(err, errSpoolFull) {

@@ -12,7 +12,7 @@ import (
 
 // Statuses returns the status of each target. For an agent without the lease, it is as of the last
 // listing.
-func (s *Shipper) Standings() (all []raftlog.Standing) {
+func (s *Shipper) Statuses() (all []raftlog.Status) {
 	v := s.currentView()
 	stopped := s.stopped(v)
 	for _, l := range s.lanes {
@@ -21,8 +21,8 @@ func (s *Shipper) Standings() (all []raftlog.Standing) {
 		if !v.ships() && time.Since(p.listed) < 2*s.Round {
 			at = p.listed
 		}
-		one := raftlog.Standing{Target: l.target.Name(), Timeline: v.Timeline, Last: p.last, Gap: p.gap}
-		one.Judge(s.marks.waiting(p.last, at), s.Every, v.ships() && (p.gap != nil || p.baseless) && p.first > p.based)
+		one := raftlog.Status{Target: l.target.Name(), Timeline: v.Timeline, Last: p.last, Gap: p.gap}
+		one.Evaluate(s.marks.waiting(p.last, at), s.Every, v.ships() && (p.gap != nil || p.baseless) && p.first > p.based)
 		if inTheWay := p.based > 0 && p.unreadable.Last >= p.based; inTheWay && v.ships() && one.State == raftlog.UpToDate {
 			one.State, one.Why = raftlog.Unreadable, p.unreadable.String()
 		}
@@ -85,7 +85,7 @@ func (s *Shipper) sendAlerts(ctx context.Context) {
 				}
 			}
 		}
-		for _, one := range s.Standings() {
+		for _, one := range s.Statuses() {
 			now := alertState{Gap: sent[one.Target].Gap}
 			if v.ships() {
 				now = nextAlertState(&one, sent[one.Target])
@@ -130,7 +130,7 @@ func (s *Shipper) writeAlertState(ctx context.Context, said map[string]alertStat
 
 // nextAlertState returns the alert state for a status. A new gap is reported even if a backup already
 // covers it, in which case s is changed to show the gap.
-func nextAlertState(s *raftlog.Standing, before alertState) alertState {
+func nextAlertState(s *raftlog.Status, before alertState) alertState {
 	now := alertState{Gap: before.Gap}
 	if s.Gap != nil && s.Gap.To != before.Gap {
 		s.State, now.Gap = raftlog.Gapped, s.Gap.To

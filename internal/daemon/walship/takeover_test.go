@@ -28,7 +28,7 @@ func TestMemberDown(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				key := ed25519.NewKeyFromSeed(make([]byte, 32))
 				store := &raftlog.Store{Cluster: "prod", Signer: key, Trusted: []ed25519.PublicKey{key.Public().(ed25519.PublicKey)},
-					Sealer: must(crypt.NewSealer(nil)), Prepared: func(context.Context, target.Target) error { return nil },
+					Encrypter: must(crypt.NewEncrypter(nil)), Prepared: func(context.Context, target.Target) error { return nil },
 					Targets: []target.Target{must(dir.New("disk", t.TempDir(), target.Properties{}))}}
 				put := func(index uint64) {
 					h := raftlog.Header{Timeline: timeline, Marks: []raftlog.Mark{{Index: index, At: time.Now()}}}
@@ -46,7 +46,7 @@ func TestMemberDown(t *testing.T) {
 						put(11)
 					}
 					synctest.Wait()
-					stopped = stopped || s.Standings()[0].State == raftlog.Stopped
+					stopped = stopped || s.Statuses()[0].State == raftlog.Stopped
 				}
 				if stopped == takenOver || w.overtaken() != takenOver || s.Shipping() {
 					t.Errorf("reported as stopped: %v, gives up the lease: %v, reported as shipping: %v", stopped, w.overtaken(), s.Shipping())

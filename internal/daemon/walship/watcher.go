@@ -33,7 +33,7 @@ type watcher struct {
 	*Shipper
 	client *etcd.Client
 	now    view
-	lease  *etcd.Turn
+	lease  *etcd.Lease
 	// stale is true if the timeline recorded in etcd does not belong to this history.
 	stale bool
 	// newest is the last timeline that this agent knows of.
@@ -140,7 +140,7 @@ func (w *watcher) releaseLease(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer cancel()
-	_ = w.lease.End(ctx) // otherwise it expires
+	_ = w.lease.Release(ctx) // otherwise it expires
 	w.lease = nil
 }
 
@@ -211,7 +211,7 @@ func (w *watcher) updateLease(ctx context.Context, holder string) (err error) {
 	if holder == "" {
 		ask, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 		defer cancel()
-		w.lease, err = w.client.Take(ask, leaseKey, w.Who, leaseTTL)
+		w.lease, err = w.client.AcquireLease(ask, leaseKey, w.Who, leaseTTL)
 	}
 	if holder != "" || errors.Is(err, etcd.ErrTaken) {
 		w.now.shipping = time.Time{}

@@ -16,7 +16,7 @@ type overdue struct{ context.Context }
 func (overdue) Deadline() (time.Time, bool) { return time.Unix(1, 0), true }
 
 // Closing the connection also releases the agent's lease, which a slow response must not do.
-func TestATimeoutKeepsTheConnection(t *testing.T) {
+func TestTimeoutKeepsConnection(t *testing.T) {
 	member := cluster.Member{ClientURLs: []string{fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t))}}
 	w := watcher{Shipper: &Shipper{Config: Config{Member: member}}}
 	defer w.disconnect(t.Context())

@@ -32,7 +32,7 @@ const (
 func Grades() []Grade { return []Grade{Pass, Unknown, Warn, Fail} }
 
 // AtLeast reports whether g is as bad as other, or worse.
-func (g Grade) Reaches(other Grade) bool {
+func (g Grade) AtLeast(other Grade) bool {
 	return slices.Index(Grades(), g) >= slices.Index(Grades(), other)
 }
 
@@ -50,7 +50,7 @@ func (i *Item) note(g Grade, t i18n.Text) {
 	if !slices.ContainsFunc(i.Notes, func(x i18n.Text) bool { return x.String() == t.String() }) {
 		i.Notes = append(i.Notes, t)
 	}
-	if g.Reaches(i.Grade) {
+	if g.AtLeast(i.Grade) {
 		i.Grade = g
 	}
 }
@@ -85,11 +85,11 @@ type Drill struct {
 }
 
 // Input is everything that an audit is based on.
-type Seen struct {
+type Input struct {
 	Facts        cluster.Facts
 	Diagnosis    diagnose.Diagnosis
-	Certificates []certs.Machine
-	Machines     map[string]cluster.Known[Machine]
+	Certificates []certs.HostReport
+	Machines     map[string]cluster.Known[HostFacts]
 	Objects      cluster.Known[*inventory.Inventory]
 	Backups      cluster.Known[Backups]
 	Drill        cluster.Known[Drill]
@@ -99,26 +99,26 @@ type Seen struct {
 }
 
 // Evaluate runs every check that applies to the configuration.
-func Judge(s Seen) Audit {
+func Evaluate(s Input) Audit {
 	a := Audit{Cluster: s.Facts.Config.Cluster, At: s.Facts.At, Grade: Pass}
 	cfg := s.Facts.Config
 	k8s := len(cfg.APIServers()) > 0
 	for _, c := range []struct {
 		name    string
-		judge   func(Seen, *Item)
+		judge   func(Input, *Item)
 		applies bool
 	}{
-		{"health", Seen.health, true}, {"backups", Seen.backups, true}, {"keys", Seen.keys, true}, {"drill", Seen.drill, k8s && cfg.Vault != nil}, {"alarm", Seen.alerting, true},
-		{"certificates", Seen.certificates, true}, {"failure-domains", Seen.failureDomains, true}, {"clocks", Seen.clocks, true}, {"write-caches", Seen.writeCaches, true},
-		{"load-balancer", Seen.balancer, k8s}, {"rebuild", Seen.rebuild, k8s}, {"volumes", Seen.volumes, k8s}, {"api-versions", Seen.apiVersions, k8s},
-		{"heal", Seen.heal, len(cfg.Heal.May) > 0}, {"standby", Seen.standby, cfg.Standby.Of != ""}, {"power", Seen.power, cfg.Power.UPS != ""},
+		{"health", Input.health, true}, {"backups", Input.backups, true}, {"keys", Input.keys, true}, {"drill", Input.drill, k8s && cfg.Vault != nil}, {"alarm", Input.alerting, true},
+		{"certificates", Input.certificates, true}, {"failure-domains", Input.failureDomains, true}, {"clocks", Input.clocks, true}, {"write-caches", Input.writeCaches, true},
+		{"load-balancer", Input.balancer, k8s}, {"rebuild", Input.rebuild, k8s}, {"volumes", Input.volumes, k8s}, {"api-versions", Input.apiVersions, k8s},
+		{"heal", Input.heal, len(cfg.Heal.May) > 0}, {"standby", Input.standby, cfg.Standby.Of != ""}, {"power", Input.power, cfg.Power.UPS != ""},
 	} {
 		if !c.applies {
 			continue
 		}
 		item := Item{Check: c.name, Grade: Pass}
 		c.judge(s, &item)
-		if a.Items = append(a.Items, item); item.Grade.Reaches(a.Grade) {
+		if a.Items = append(a.Items, item); item.Grade.AtLeast(a.Grade) {
 			a.Grade = item.Grade
 		}
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-func passingInput() Seen {
-	s := Seen{Facts: stories.Serving().Facts, Objects: cluster.Is(inventory.New()), Machines: map[string]cluster.Known[Machine]{},
+func passingInput() Input {
+	s := Input{Facts: stories.Serving().Facts, Objects: cluster.Is(inventory.New()), Machines: map[string]cluster.Known[HostFacts]{},
 		Backups: cluster.Is(Backups{Proven: true, Missing: cluster.Is([]i18n.Text{})})}
 	s.Drill = cluster.Is(Drill{At: s.Facts.At.AddDate(0, -3, 0)})
 	cfg := &s.Facts.Config
@@ -24,62 +24,62 @@ func passingInput() Seen {
 	for i, h := range cfg.Hosts {
 		cfg.Hosts[i].Via = cluster.ViaSSH
 		cfg.Hosts[i].Zone, s.Facts.Hosts[i].Node.Clock.Value.Synchronized = h.Name, cluster.Is(true)
-		s.Machines[h.Name] = cluster.Is(Machine{Boot: h.Name, Backends: map[string]bool{"api": true}})
+		s.Machines[h.Name] = cluster.Is(HostFacts{Boot: h.Name, Backends: map[string]bool{"api": true}})
 	}
 	return s
 }
 
 func TestGrades(t *testing.T) {
-	ends := func(use string, days int) func(*Seen) {
-		return func(s *Seen) {
+	ends := func(use string, days int) func(*Input) {
+		return func(s *Input) {
 			c := cluster.Certificate{Use: use, NotAfter: s.Facts.At.AddDate(0, 0, days)}
-			s.Certificates = []certs.Machine{{List: &certs.List{At: s.Facts.At, Certificates: []certs.Certificate{{Certificate: c}}}}}
+			s.Certificates = []certs.HostReport{{List: &certs.List{At: s.Facts.At, Certificates: []certs.Certificate{{Certificate: c}}}}}
 		}
 	}
-	first := func(m Machine) func(*Seen) { return func(s *Seen) { s.Machines["hm1"] = cluster.Is(m) } }
+	first := func(m HostFacts) func(*Input) { return func(s *Input) { s.Machines["hm1"] = cluster.Is(m) } }
 	for _, x := range []struct {
 		want  string
-		spoil func(*Seen)
+		spoil func(*Input)
 	}{
 		{"pass", ends("server", 31)},
 		{"warn certificates", ends("server", 29)},
 		{"fail certificates", ends("ca", 80)},
-		{"unknown certificates", func(s *Seen) {
-			s.Facts.Config.Kubernetes.Nodes[0].Host, s.Certificates = "hm1", []certs.Machine{{Host: "hm1", List: &certs.List{}}}
+		{"unknown certificates", func(s *Input) {
+			s.Facts.Config.Kubernetes.Nodes[0].Host, s.Certificates = "hm1", []certs.HostReport{{Host: "hm1", List: &certs.List{}}}
 		}},
-		{"warn health", func(s *Seen) {
+		{"warn health", func(s *Input) {
 			s.Diagnosis.Findings = []diagnose.Finding{{Code: "a", Severity: diagnose.Info}, {Severity: diagnose.Warning, CausedBy: []diagnose.Code{"a"}}}
 		}},
-		{"unknown health", func(s *Seen) { s.Diagnosis.Unjudged = []diagnose.Unjudged{{Why: "no log"}} }},
-		{"fail health", func(s *Seen) { s.Diagnosis.Findings = []diagnose.Finding{{Severity: diagnose.Critical}} }},
-		{"fail backups", func(s *Seen) { s.Backups.Value.Proven = false }},
-		{"warn backups", func(s *Seen) { s.Backups.Value.Unmet = []i18n.Text{{}} }},
-		{"fail keys", func(s *Seen) { s.Backups.Value.Missing.Value = []i18n.Text{{}} }},
-		{"warn drill", func(s *Seen) { s.Drill.Value.At = s.Facts.At.AddDate(0, -4, 0) }},
-		{"warn drill", func(s *Seen) { s.Drill.Value.Findings = []i18n.Text{{}} }},
-		{"unknown drill", func(s *Seen) { s.Drill = cluster.Unknown[Drill]("away") }},
-		{"unknown standby", func(s *Seen) { s.Facts.Config.Standby.Of = "first.yaml" }},
-		{"warn power", func(s *Seen) { s.Facts.Config.Power.UPS = "ups@localhost" }},
-		{"pass", func(s *Seen) {
+		{"unknown health", func(s *Input) { s.Diagnosis.Unjudged = []diagnose.Unjudged{{Why: "no log"}} }},
+		{"fail health", func(s *Input) { s.Diagnosis.Findings = []diagnose.Finding{{Severity: diagnose.Critical}} }},
+		{"fail backups", func(s *Input) { s.Backups.Value.Proven = false }},
+		{"warn backups", func(s *Input) { s.Backups.Value.Unmet = []i18n.Text{{}} }},
+		{"fail keys", func(s *Input) { s.Backups.Value.Missing.Value = []i18n.Text{{}} }},
+		{"warn drill", func(s *Input) { s.Drill.Value.At = s.Facts.At.AddDate(0, -4, 0) }},
+		{"warn drill", func(s *Input) { s.Drill.Value.Findings = []i18n.Text{{}} }},
+		{"unknown drill", func(s *Input) { s.Drill = cluster.Unknown[Drill]("away") }},
+		{"unknown standby", func(s *Input) { s.Facts.Config.Standby.Of = "first.yaml" }},
+		{"warn power", func(s *Input) { s.Facts.Config.Power.UPS = "ups@localhost" }},
+		{"pass", func(s *Input) {
 			s.Facts.Config.Power.UPS, s.Facts.Config.Hooks.PowerOn = "ups@localhost", []string{"wake"}
 		}},
-		{"warn alarm", func(s *Seen) { s.Facts.Config.Backup = nil }},
-		{"warn clocks", func(s *Seen) { s.Facts.Hosts[0].Node.Clock.Value.Synchronized.Value = false }},
-		{"pass", func(s *Seen) {
+		{"warn alarm", func(s *Input) { s.Facts.Config.Backup = nil }},
+		{"warn clocks", func(s *Input) { s.Facts.Hosts[0].Node.Clock.Value.Synchronized.Value = false }},
+		{"pass", func(s *Input) {
 			s.Facts.Config.Hosts[0].Via, s.Facts.Hosts[0].Node = cluster.ViaChild, cluster.NodeFacts{}
 		}},
-		{"warn failure-domains", func(s *Seen) { s.Facts.Config.Hosts[0].Zone = "hm2" }},
-		{"unknown failure-domains", func(s *Seen) { s.Facts.Config.Hosts[0].Zone = "" }},
-		{"fail failure-domains", first(Machine{Boot: "hm2"})},
-		{"warn load-balancer", first(Machine{Backends: map[string]bool{"api": false}})},
-		{"warn rebuild", first(Machine{Stock: Stock{Absent: []string{"pause"}}})},
-		{"warn api-versions", first(Machine{Dropped: cluster.Is(map[string]string{"old": "1.40"})})},
-		{"warn volumes", func(s *Seen) { s.Objects.Value.Volumes = []inventory.Volume{{Phase: "Bound"}} }},
-		{"unknown write-caches load-balancer rebuild api-versions", func(s *Seen) { s.Machines["hm1"] = cluster.Unknown[Machine]("away") }},
+		{"warn failure-domains", func(s *Input) { s.Facts.Config.Hosts[0].Zone = "hm2" }},
+		{"unknown failure-domains", func(s *Input) { s.Facts.Config.Hosts[0].Zone = "" }},
+		{"fail failure-domains", first(HostFacts{Boot: "hm2"})},
+		{"warn load-balancer", first(HostFacts{Backends: map[string]bool{"api": false}})},
+		{"warn rebuild", first(HostFacts{Stock: OfflineSet{Absent: []string{"pause"}}})},
+		{"warn api-versions", first(HostFacts{Dropped: cluster.Is(map[string]string{"old": "1.40"})})},
+		{"warn volumes", func(s *Input) { s.Objects.Value.Volumes = []inventory.Volume{{Phase: "Bound"}} }},
+		{"unknown write-caches load-balancer rebuild api-versions", func(s *Input) { s.Machines["hm1"] = cluster.Unknown[HostFacts]("away") }},
 	} {
 		s := passingInput()
 		x.spoil(&s)
-		a := Judge(s)
+		a := Evaluate(s)
 		got := string(a.Grade)
 		for _, i := range a.Items {
 			if i.Grade != Pass {
@@ -133,11 +133,11 @@ func TestUnflushed(t *testing.T) {
 	}
 }
 
-func TestHAProxyInTheFileThatIsConfigured(t *testing.T) {
+func TestHAProxyUsesConfiguredFile(t *testing.T) {
 	cfg := passingInput().Facts.Config
 	cfg.Balancer.File = t.TempDir() + "/api.cfg"
 	err := os.WriteFile(cfg.Balancer.File, []byte("backend api\n  server a 10.0.0.1:6443\n"), 0o600)
-	m, failed := Look(t.Context(), cfg, "lb")
+	m, failed := Observe(t.Context(), cfg, "lb")
 	if err = errors.Join(err, failed); err != nil || fmt.Sprint(m.Backends) != "map[api:false]" {
 		t.Errorf("%v, %v; want the backend api", m.Backends, err)
 	}

@@ -18,7 +18,7 @@ func isClockFinding(c diagnose.Code) bool { return strings.Contains(string(c), "
 
 // findings adds the selected findings of the diagnosis to the item. It skips findings that are
 // caused by another one, unless they raise an alert.
-func (s Seen) findings(i *Item, wanted func(diagnose.Finding) bool) {
+func (s Input) findings(i *Item, wanted func(diagnose.Finding) bool) {
 	for _, f := range s.Diagnosis.Findings {
 		alarm := slices.ContainsFunc(s.Diagnosis.Alarms(), func(a diagnose.Finding) bool { return a.Code == f.Code && a.Subject == f.Subject })
 		switch {
@@ -31,7 +31,7 @@ func (s Seen) findings(i *Item, wanted func(diagnose.Finding) bool) {
 	}
 }
 
-func (s Seen) health(i *Item) {
+func (s Input) health(i *Item) {
 	s.findings(i, func(f diagnose.Finding) bool { return f.Severity != diagnose.Info && !isClockFinding(f.Code) })
 	for _, t := range s.Diagnosis.Unknown {
 		i.note(Unknown, t)
@@ -43,7 +43,7 @@ func (s Seen) health(i *Item) {
 	}
 }
 
-func (s Seen) clocks(i *Item) {
+func (s Input) clocks(i *Item) {
 	s.findings(i, func(f diagnose.Finding) bool { return isClockFinding(f.Code) })
 	for _, h := range s.Facts.Hosts {
 		if c, _ := s.Facts.Config.Host(h.Name); c.Gone || c.Via == cluster.ViaChild { // a child process shares this host's clock
@@ -63,7 +63,7 @@ func (s Seen) clocks(i *Item) {
 	}
 }
 
-func (s Seen) backups(i *Item) {
+func (s Input) backups(i *Item) {
 	switch b := s.Backups; {
 	case s.Facts.Config.Vault == nil:
 		i.note(Fail, i18n.New("audit.no-vault"))
@@ -77,7 +77,7 @@ func (s Seen) backups(i *Item) {
 	}
 }
 
-func (s Seen) keys(i *Item) {
+func (s Input) keys(i *Item) {
 	if !s.Backups.Value.Missing.OK {
 		i.note(Unknown, i18n.New("audit.no-backup"))
 	}
@@ -86,7 +86,7 @@ func (s Seen) keys(i *Item) {
 	}
 }
 
-func (s Seen) alerting(i *Item) {
+func (s Input) alerting(i *Item) {
 	cfg := s.Facts.Config
 	b := cmp.Or(cfg.Backup, &cluster.Backup{})
 	for _, f := range []struct {
@@ -99,7 +99,7 @@ func (s Seen) alerting(i *Item) {
 	}
 }
 
-func (s Seen) certificates(i *Item) {
+func (s Input) certificates(i *Item) {
 	const day = 24 * time.Hour
 	for _, m := range s.Certificates {
 		if m.List == nil {
@@ -128,7 +128,7 @@ func (s Seen) certificates(i *Item) {
 }
 
 // failureDomains checks that etcd keeps quorum if any one host or zone fails.
-func (s Seen) failureDomains(i *Item) {
+func (s Input) failureDomains(i *Item) {
 	cfg := s.Facts.Config
 	tolerated, membersIn := (len(cfg.Members)-1)/2, map[string][]string{}
 	for _, m := range cfg.Members {
@@ -154,7 +154,7 @@ func (s Seen) failureDomains(i *Item) {
 }
 
 // forEachHost calls visit for each host that responded. Any other host makes the item unknown.
-func (s Seen) forEachHost(i *Item, visit func(host string, m Machine)) {
+func (s Input) forEachHost(i *Item, visit func(host string, m HostFacts)) {
 	for _, name := range slices.Sorted(maps.Keys(s.Machines)) {
 		if m := s.Machines[name]; m.OK {
 			visit(name, m.Value)
@@ -164,17 +164,17 @@ func (s Seen) forEachHost(i *Item, visit func(host string, m Machine)) {
 	}
 }
 
-func (s Seen) writeCaches(i *Item) {
-	s.forEachHost(i, func(name string, m Machine) {
+func (s Input) writeCaches(i *Item) {
+	s.forEachHost(i, func(name string, m HostFacts) {
 		for _, what := range m.Unflushed {
 			i.note(Fail, i18n.New("audit.unflushed", name, what))
 		}
 	})
 }
 
-func (s Seen) balancer(i *Item) {
+func (s Input) balancer(i *Item) {
 	cfg, found := s.Facts.Config, false
-	s.forEachHost(i, func(name string, m Machine) {
+	s.forEachHost(i, func(name string, m HostFacts) {
 		for _, backend := range slices.Sorted(maps.Keys(m.Backends)) {
 			if found = true; !m.Backends[backend] {
 				i.note(Warn, i18n.New("audit.no-readyz", name, backend))
@@ -188,15 +188,15 @@ func (s Seen) balancer(i *Item) {
 	}
 }
 
-func (s Seen) rebuild(i *Item) {
-	s.forEachHost(i, func(name string, m Machine) {
+func (s Input) rebuild(i *Item) {
+	s.forEachHost(i, func(name string, m HostFacts) {
 		if len(m.Stock.Absent) > 0 {
 			i.note(Warn, i18n.New("audit.absent", name, strings.Join(m.Stock.Absent, ", ")))
 		}
 	})
 }
 
-func (s Seen) volumes(i *Item) {
+func (s Input) volumes(i *Item) {
 	if !s.Objects.OK {
 		i.unknown(s.Objects.Explain())
 		return
@@ -212,8 +212,8 @@ func (s Seen) volumes(i *Item) {
 	}
 }
 
-func (s Seen) apiVersions(i *Item) {
-	s.forEachHost(i, func(name string, m Machine) {
+func (s Input) apiVersions(i *Item) {
+	s.forEachHost(i, func(name string, m HostFacts) {
 		if m.Dropped.Why != "" {
 			i.unknown(about(name, m.Dropped.Explain()))
 		}

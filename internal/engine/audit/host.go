@@ -17,7 +17,7 @@ import (
 )
 
 // HostFacts holds the facts about a host that only an audit collects.
-type Machine struct {
+type HostFacts struct {
 	// Boot is the kernel's boot ID. Hosts that share a kernel, such as containers, have the same one.
 	Boot string `json:"boot"`
 	// Unflushed lists the settings that can keep etcd's writes from reaching the disk.
@@ -27,11 +27,11 @@ type Machine struct {
 	// Dropped maps each deprecated API that clients have requested from this API server to the release
 	// that removes it.
 	Dropped cluster.Known[map[string]string] `json:"dropped"`
-	Stock   Stock                            `json:"stock"`
+	Stock   OfflineSet                       `json:"stock"`
 }
 
 // Observe collects the audit facts of this host, whose name in the configuration is name.
-func Look(ctx context.Context, cfg cluster.Config, name string) (m Machine, err error) {
+func Observe(ctx context.Context, cfg cluster.Config, name string) (m HostFacts, err error) {
 	mounts, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {
 		return m, err
@@ -134,7 +134,7 @@ func deprecatedAPIsInUse(ctx context.Context, n cluster.Node) (map[string]string
 		return nil, err
 	}
 	defer c.Close()
-	all, err := c.Page(ctx, "/metrics")
+	all, err := c.GetText(ctx, "/metrics")
 	out := map[string]string{}
 	for _, f := range regexp.MustCompile(`apiserver_requested_deprecated_apis\{group="(.*?)",removed_release="([\d.]+)",resource="(.*?)".*version="(.*?)"`).FindAllStringSubmatch(all, -1) {
 		out[strings.TrimPrefix(f[1]+"/"+f[4]+" "+f[3], "/")] = f[2]

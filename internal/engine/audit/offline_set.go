@@ -18,7 +18,7 @@ import (
 )
 
 // OfflineSet lists the binaries and images needed to rebuild a control plane host without a registry.
-type Stock struct {
+type OfflineSet struct {
 	// Programs lists file paths and Images lists image names. Absent lists the required binaries and
 	// images that the host lacks.
 	Programs []string `json:"programs,omitempty"`
@@ -26,7 +26,7 @@ type Stock struct {
 	Absent   []string `json:"absent,omitempty"`
 }
 
-func findOfflineSet(ctx context.Context, cfg cluster.Config, n cluster.Node) (s Stock) {
+func findOfflineSet(ctx context.Context, cfg cluster.Config, n cluster.Node) (s OfflineSet) {
 	for i, name := range strings.Fields("kubelet kubeadm kubectl containerd containerd-shim-runc-v2 ctr runc crictl etcd etcdctl") {
 		if path, err := exec.LookPath(name); err == nil {
 			s.Programs = append(s.Programs, path)
@@ -46,7 +46,7 @@ func findOfflineSet(ctx context.Context, cfg cluster.Config, n cluster.Node) (s 
 
 // findImages adds the images of the static pod manifests, the pod sandbox, and the networking pods
 // that run on this host.
-func (s *Stock) findImages(ctx context.Context, cfg cluster.Config, n cluster.Node) error {
+func (s *OfflineSet) findImages(ctx context.Context, cfg cluster.Config, n cluster.Node) error {
 	c, err := cri.Dial(ctx, n.Socket())
 	if err != nil {
 		return err
@@ -91,7 +91,7 @@ const (
 )
 
 // Export writes one file of the offline set, ImagesFile or ProgramsFile, from this host's content.
-func Export(ctx context.Context, cfg cluster.Config, name, file string, w io.Writer) (Stock, error) {
+func Export(ctx context.Context, cfg cluster.Config, name, file string, w io.Writer) (OfflineSet, error) {
 	n, _ := cfg.Node(name)
 	s := findOfflineSet(ctx, cfg, n)
 	for _, name := range []string{"containerd", "containerd-shim-runc-v2"} {

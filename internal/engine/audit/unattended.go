@@ -25,22 +25,22 @@ func (i *Item) warnings(host string, all cluster.Known[[]i18n.Text]) {
 }
 
 // drill expects a drill every quarter, with about a week of slack.
-func (s Seen) drill(i *Item) {
+func (s Input) drill(i *Item) {
 	d := s.Drill
 	if i.warnings("", cluster.Known[[]i18n.Text]{OK: d.OK, Why: d.Why, WhyText: d.WhyText, Value: d.Value.Findings}); d.OK && s.Facts.At.Sub(d.Value.At) > 100*24*time.Hour {
 		i.note(Warn, i18n.New("audit.no-drill"))
 	}
 }
 
-func (s Seen) heal(i *Item) {
+func (s Input) heal(i *Item) {
 	for _, host := range slices.Sorted(maps.Keys(s.Healers)) {
 		i.warnings(host, s.Healers[host])
 	}
 }
 
-func (s Seen) standby(i *Item) { i.warnings("", s.Standby) }
+func (s Input) standby(i *Item) { i.warnings("", s.Standby) }
 
-func (s Seen) power(i *Item) {
+func (s Input) power(i *Item) {
 	if len(s.Facts.Config.Hooks.PowerOn) == 0 {
 		i.note(Warn, i18n.New("audit.no-power-on"))
 	}

@@ -46,7 +46,7 @@ func TestJournalSurvivesATornLine(t *testing.T) {
 	}
 }
 
-func TestJournalWithABrokenLineInside(t *testing.T) {
+func TestJournalRejectsCorruptLine(t *testing.T) {
 	path := filepath.Join(t.TempDir(), JournalFile)
 	if err := os.WriteFile(path, []byte("{\"seq\":1}\nnonsense\n{\"seq\":2}\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func TestJournalWithABrokenLineInside(t *testing.T) {
 	}
 }
 
-func TestFolder(t *testing.T) {
+func TestDirectory(t *testing.T) {
 	parent := filepath.Join(t.TempDir(), "cases")
 	name := NewName(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), "Prod / 北京", "ab12")
 	if name != "20260102-030405-prod-ab12" {

@@ -26,10 +26,10 @@ const (
 )
 
 // Directory is the directory of one case.
-type Folder struct{ Dir string }
+type Directory struct{ Dir string }
 
 // Name returns the case's name, which is the name of its directory.
-func (f Folder) Name() string { return filepath.Base(f.Dir) }
+func (f Directory) Name() string { return filepath.Base(f.Dir) }
 
 // NewName builds a case name from a time, a cluster name and a random suffix, such as
 // "20261121-031502-prod-k3f9".
@@ -56,35 +56,35 @@ func safeFileName(s string) string {
 }
 
 // Create creates a case directory in parent. It fails if the directory exists.
-func Create(parent, name string) (Folder, error) {
+func Create(parent, name string) (Directory, error) {
 	if err := os.MkdirAll(parent, 0o700); err != nil {
-		return Folder{}, i18n.Errorf("create case directory: %w (choose another location with --cases)", err)
+		return Directory{}, i18n.Errorf("create case directory: %w (choose another location with --cases)", err)
 	}
 	dir := filepath.Join(parent, name)
 	if err := os.Mkdir(dir, 0o700); err != nil {
-		return Folder{}, i18n.Errorf("create case directory: %w", err)
+		return Directory{}, i18n.Errorf("create case directory: %w", err)
 	}
 	if err := writeFormat(dir); err != nil {
-		return Folder{}, i18n.Errorf("create case directory: %w", err)
+		return Directory{}, i18n.Errorf("create case directory: %w", err)
 	}
-	return Folder{dir}, durable.SyncDir(parent)
+	return Directory{dir}, durable.SyncDir(parent)
 }
 
 // Open opens an existing case directory, which must contain a plan or facts.
-func Open(dir string) (Folder, error) {
+func Open(dir string) (Directory, error) {
 	for _, name := range []string{PlanFile, FactsFile} {
 		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
-			return Folder{filepath.Clean(dir)}, checkFormat(dir)
+			return Directory{filepath.Clean(dir)}, checkFormat(dir)
 		}
 	}
-	return Folder{}, i18n.Errorf("open case %s: not a case directory: it contains neither %s nor %s", dir, PlanFile, FactsFile)
+	return Directory{}, i18n.Errorf("open case %s: not a case directory: it contains neither %s nor %s", dir, PlanFile, FactsFile)
 }
 
 // Path returns the path of a file in the directory.
-func (f Folder) Path(name string) string { return filepath.Join(f.Dir, name) }
+func (f Directory) Path(name string) string { return filepath.Join(f.Dir, name) }
 
 // Write stores a document as indented JSON.
-func (f Folder) Write(name string, doc any) error {
+func (f Directory) Write(name string, doc any) error {
 	b, err := json.MarshalIndent(doc, "", "  ")
 	if err != nil {
 		return i18n.Errorf("write %s: %w", name, err)
@@ -93,7 +93,7 @@ func (f Folder) Write(name string, doc any) error {
 }
 
 // WriteBytes atomically and durably writes a file in the directory.
-func (f Folder) WriteBytes(name string, b []byte) error {
+func (f Directory) WriteBytes(name string, b []byte) error {
 	path := f.Path(name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return i18n.Errorf("write %s: %w", name, err)
@@ -102,7 +102,7 @@ func (f Folder) WriteBytes(name string, b []byte) error {
 }
 
 // Read loads a document.
-func (f Folder) Read(name string, into any) error {
+func (f Directory) Read(name string, into any) error {
 	b, err := os.ReadFile(f.Path(name))
 	if err != nil {
 		return i18n.Errorf("read case: %w", err)
@@ -124,7 +124,7 @@ type Case struct {
 }
 
 // Load reads the whole case.
-func (f Folder) Load() (Case, error) {
+func (f Directory) Load() (Case, error) {
 	c := Case{Name: f.Name()}
 	var err error
 	if c.Facts, err = readOptional[cluster.Facts](f, FactsFile); err != nil {
@@ -143,7 +143,7 @@ func (f Folder) Load() (Case, error) {
 	return c, err
 }
 
-func readOptional[T any](f Folder, name string) (*T, error) {
+func readOptional[T any](f Directory, name string) (*T, error) {
 	var v T
 	err := f.Read(name, &v)
 	switch {

@@ -11,8 +11,8 @@ import (
 )
 
 // The finding includes a command that correctly adapts a real manifest.
-func TestAManifestIsAdapted(t *testing.T) {
-	w := stories.Control()
+func TestAdaptManifestCommand(t *testing.T) {
+	w := stories.HealthyControlPlane()
 	for i, n := range []string{"m1", "m2", "m3"} {
 		ip := "10.0.0.1" + string(rune('1'+i))
 		for j, h := range w.Facts.Config.Hosts {

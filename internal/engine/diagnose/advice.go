@@ -13,7 +13,7 @@ const (
 	ActRestore       = "restore-snapshot"
 	ActStart         = "start-members"
 	ActReplace       = "replace-member"
-	ActJoinAnew      = "join-anew"
+	ActRejoin        = "join-anew"
 	ActRebuild       = "rebuild-from-survivor"
 	ActForceNew      = "force-new-cluster"
 	ActWipe          = "wipe-data-dir"
@@ -263,6 +263,6 @@ func (v view) allowReplace(allow func(string, ...any), forbid func(a, why string
 		allow(ActReplace, names(replaceable))
 	}
 	if len(reset) > 0 {
-		allow(ActJoinAnew, names(reset))
+		allow(ActRejoin, names(reset))
 	}
 }

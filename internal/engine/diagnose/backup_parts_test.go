@@ -12,7 +12,7 @@ import (
 // uses are required.
 func TestBackupIncomplete(t *testing.T) {
 	lacking := func() *stories.World {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		w.Facts.Hosts[0].Node.Places[0].Parts = cluster.Is([]string{})
 		return w
 	}
@@ -46,7 +46,7 @@ func TestBackupIncomplete(t *testing.T) {
 	if found(w) {
 		t.Error("hosts without keys: got backup-incomplete, want none")
 	}
-	w = stories.Control()
+	w = stories.HealthyControlPlane()
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b1", Created: w.Facts.At, Here: []string{"disk"}, Missing: []string{"cp-1: sa.key"}}})
 	if f, ok := find(diagnose.Diagnose(w.Facts), diagnose.BackupIncomplete); !ok || f.Subject != "vault:b1" {
 		t.Errorf("manifest lists missing files: got %+v, want a finding for vault:b1", f)

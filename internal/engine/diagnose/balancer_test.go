@@ -10,8 +10,8 @@ import (
 
 // Several hosts that reach an unready API server through a load balancer produce one finding, with
 // evidence from each.
-func TestOneBalancerIsToldOnce(t *testing.T) {
-	w := stories.Control()
+func TestBalancerIsReportedOnce(t *testing.T) {
+	w := stories.HealthyControlPlane()
 	for _, n := range []string{"m1", "m2", "m3"} {
 		w.Balancer(n).Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd"}})
 	}
@@ -43,7 +43,7 @@ func TestBalancerIsBlamedOnlyForAServerThatIsNotReady(t *testing.T) {
 		{"one was not asked", func(w *stories.World) { w.Node("m3").APIServers = nil }, true},
 		{"an unknown one answered", func(w *stories.World) { w.Balancer("m1").Certificate.Value.SHA256 = "other" }, true},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		for _, host := range []string{"hm1", "hm2", "hm3"} {
 			node := cluster.Node{Host: host, APIServer: cluster.Component{StaticPod: "/etc/kubernetes/manifests/kube-apiserver.yaml"}}
 			w.Facts.Config.Kubernetes.Nodes = append(w.Facts.Config.Kubernetes.Nodes, node)

@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-func TestLineagesAreTrustedInOrder(t *testing.T) {
+func TestLineageOrder(t *testing.T) {
 	order := []lineage{{serving: true, id: 9}, {listed: 1, id: 8}, {holders: 1, id: 7}, {index: 1, id: 6}, {revision: 1, id: 5}, {id: 1}, {id: 2}}
 	for i := range order {
 		for j := range order {
@@ -18,7 +18,7 @@ func TestLineagesAreTrustedInOrder(t *testing.T) {
 	}
 }
 
-func TestAPlanRestsOnLastingRootCausesOnly(t *testing.T) {
+func TestFingerprintIgnoresTransientAndCausedFindings(t *testing.T) {
 	for i, f := range []Finding{{Code: DataDirLost}, {Code: DataDirLost, CausedBy: []Code{NodeReset}}, {Code: NamespaceStuck}} {
 		if changed := (Diagnosis{Findings: []Finding{f}}).Fingerprint() != (Diagnosis{}).Fingerprint(); changed != (i == 0) {
 			t.Errorf("%+v makes a plan stale: got %v, want %v", f, changed, i == 0)
@@ -48,7 +48,7 @@ func TestRestoredDisksAreComparedExactly(t *testing.T) {
 	}
 }
 
-func TestAnEntryMakesOneRevisionAtMostAndTakesNoneBack(t *testing.T) {
+func TestImpossibleRevision(t *testing.T) {
 	early := onDisk(cluster.DB{ConsistentIndex: 100, Revision: 5000})
 	for _, x := range []struct {
 		index    uint64
@@ -61,7 +61,7 @@ func TestAnEntryMakesOneRevisionAtMostAndTakesNoneBack(t *testing.T) {
 	}
 }
 
-func TestOnlyAnUntouchedDBWithoutALogWasNeverAMember(t *testing.T) {
+func TestHasOnlyBlankDB(t *testing.T) {
 	noLog := cluster.Damage{Kind: cluster.DamageWALMissing}
 	answering := onDisk(cluster.DB{Revision: 1}, noLog)
 	answering.facts.Live = cluster.Is(cluster.LiveMember{})
@@ -104,7 +104,7 @@ func TestMemberFarAheadOfARestoreWasLeftOutOfIt(t *testing.T) {
 	}
 }
 
-func TestForceIsSeenInTheCommandThatRuns(t *testing.T) {
+func TestWasForcedReadsCommandLine(t *testing.T) {
 	for arg, want := range map[string]bool{"--force-new-cluster": true, "-force-new-cluster=true": true, "--force-new-cluster=false": false, "force-new-cluster": false, "--name=m1": false} {
 		m := memberView{facts: cluster.MemberFacts{Process: cluster.Is(cluster.ProcessFacts{Command: []string{"etcd", arg}})}}
 		if m.wasForced() != want {

@@ -171,7 +171,9 @@ func (v view) hasBootstrapWAL() bool {
 
 // justBootstrapped reports whether the cluster has just started empty. The kubelet causes this as
 // soon as an operator moves a data dir away.
-func (v view) justBootstrapped() bool { return v.hasBootstrapWAL() && v.ownRevision() < cluster.Young }
+func (v view) justBootstrapped() bool {
+	return v.hasBootstrapWAL() && v.ownRevision() < cluster.YoungClusterLimit
+}
 
 // hostsWithUnreadCopies returns the hosts with a copied data dir that could not be read, if the
 // cluster has just started empty.

@@ -15,7 +15,7 @@ import (
 // withCopy adds a copy of m1's data dir that is ahead by the given numbers of revisions in its db,
 // entries in its WAL, and committed entries.
 func withCopy(w *stories.World, applied, logged, committed int64) *stories.World {
-	d := stories.Serving().M("m1").Disk.Value
+	d := stories.Serving().Member("m1").Disk.Value
 	d.DB.Value.Revision += applied
 	log := &d.Log.Value
 	log.RevisionsBeyondDB, log.Commit = logged, log.LastIndex+uint64(committed)
@@ -26,7 +26,7 @@ func withCopy(w *stories.World, applied, logged, committed int64) *stories.World
 }
 
 // A restore without flags names its only member "default", so that name identifies no cluster.
-func TestACopyWithOtherMembers(t *testing.T) {
+func TestCopyWithOtherMembers(t *testing.T) {
 	unnamed := cluster.MemberEntry{Name: "default", PeerURLs: []string{"http://localhost:2380"}}
 	for name, tc := range map[string]struct {
 		members []cluster.MemberEntry
@@ -46,7 +46,7 @@ func TestACopyWithOtherMembers(t *testing.T) {
 }
 
 // If a copy is ahead of the members, their loss is not zero.
-func TestWhatLiesAsideGoesFurther(t *testing.T) {
+func TestNewerCopyCountsAsLoss(t *testing.T) {
 	stopped := func() *stories.World { return stories.Serving().Dead("m1", "m2", "m3") }
 	snapshot := stopped().Snapshot(120)
 	for i := range snapshot.Facts.Hosts {
@@ -73,7 +73,7 @@ func TestWhatLiesAsideGoesFurther(t *testing.T) {
 
 // A newly bootstrapped cluster next to its old data is not healthy. A cluster that was restored, or
 // has been in use for a long time, is assumed to be intended.
-func TestAnEmptyClusterBesideItsData(t *testing.T) {
+func TestEmptyClusterNextToOldData(t *testing.T) {
 	for name, x := range map[string]struct {
 		born           bool
 		revision, more int64
@@ -82,11 +82,11 @@ func TestAnEmptyClusterBesideItsData(t *testing.T) {
 		"just bootstrapped":     {true, 90, 5000, diagnose.Rewound},
 		"beside an old copy":    {true, 90, 0, diagnose.Healthy},
 		"restored":              {false, 90, 5000, diagnose.Healthy},
-		"bootstrapped long ago": {true, cluster.Young, 50_000, diagnose.Healthy},
+		"bootstrapped long ago": {true, cluster.YoungClusterLimit, 50_000, diagnose.Healthy},
 	} {
 		w := withCopy(stories.Serving(), x.more, 0, 0)
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.M(n).Disk.Value.Log.Value.FromBirth, w.M(n).Live.Value.Revision = x.born, x.revision
+			w.Member(n).Disk.Value.Log.Value.FromBirth, w.Member(n).Live.Value.Revision = x.born, x.revision
 		}
 		if d := diagnose.Diagnose(w.Facts); d.Scenario != x.want {
 			t.Errorf("%s: got %s %v, want %s", name, d.Scenario, codesOf(d), x.want)
@@ -95,7 +95,7 @@ func TestAnEmptyClusterBesideItsData(t *testing.T) {
 }
 
 // The copy is damaged, which is why it was moved aside, or could not be read.
-func TestWhatLiesAsideIsDamaged(t *testing.T) {
+func TestDamagedOrUnreadableCopy(t *testing.T) {
 	damaged := func(d *cluster.Known[cluster.DataDir]) { d.Value.Damage = []cluster.Damage{{Kind: cluster.DamageDB}} }
 	zeros := func(d *cluster.Known[cluster.DataDir]) { d.Value.DB = cluster.Unknown[cluster.DB]("zeros") }
 	unread := func(d *cluster.Known[cluster.DataDir]) { *d = cluster.Unknown[cluster.DataDir]("too late") }
@@ -117,7 +117,7 @@ func TestWhatLiesAsideIsDamaged(t *testing.T) {
 		w := withCopy(stories.Serving(), x.more, x.more, x.more)
 		x.spoil(&w.Facts.Hosts[0].Copies[0].Disk)
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.M(n).Disk.Value.Log.Value.FromBirth = x.born
+			w.Member(n).Disk.Value.Log.Value.FromBirth = x.born
 		}
 		if d := diagnose.Diagnose(w.Facts); d.Scenario != x.serving {
 			t.Errorf("%s: got %s %v, want %s", name, d.Scenario, codesOf(d), x.serving)
@@ -131,12 +131,12 @@ func TestWhatLiesAsideIsDamaged(t *testing.T) {
 }
 
 // A lagging member and its copy must not count as a quorum that lacks entries.
-func TestACopyOfALaggingMemberAccusesNobody(t *testing.T) {
+func TestCopyOfLaggingMemberIsNotARevert(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3")
 	for _, n := range []string{"m1", "m3"} {
-		d := &w.M(n).Disk.Value
+		d := &w.Member(n).Disk.Value
 		log, db := &d.Log.Value, &d.DB.Value
-		d.MemberID = w.M("m1").Disk.Value.MemberID
+		d.MemberID = w.Member("m1").Disk.Value.MemberID
 		log.LastIndex, log.ReachIndex, log.Commit = log.LastIndex-10, log.ReachIndex-10, log.Commit-10
 		db.ConsistentIndex, db.Revision = db.ConsistentIndex-10, db.Revision-10
 	}
@@ -147,7 +147,7 @@ func TestACopyOfALaggingMemberAccusesNobody(t *testing.T) {
 }
 
 // The cluster may have been restored to an earlier state between the two snapshots.
-func TestALaterSnapshotWithLessIsNamed(t *testing.T) {
+func TestLaterSnapshotWithLowerRevisionIsMentioned(t *testing.T) {
 	for later, named := range map[time.Duration]bool{time.Minute: false, 24 * time.Hour: true} {
 		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)
 		h := &w.Facts.Hosts[slices.IndexFunc(w.Facts.Hosts, func(h cluster.HostFacts) bool { return len(h.Snapshots) > 0 })]
@@ -161,7 +161,7 @@ func TestALaterSnapshotWithLessIsNamed(t *testing.T) {
 }
 
 // A bare db counts toward the loss of the disks, but cannot be restored as a snapshot.
-func TestNoSourceIsAdvisedThatWouldBeRefused(t *testing.T) {
+func TestUnusableSourceIsNotAdvised(t *testing.T) {
 	for trailer, advised := range map[cluster.Trailer]bool{cluster.TrailerGood: true, cluster.TrailerMissing: false} {
 		w := stories.Serving().Dead("m1", "m2", "m3").Snapshot(120)
 		s := &w.Facts.Hosts[0].Snapshots[0]
@@ -176,9 +176,9 @@ func TestNoSourceIsAdvisedThatWouldBeRefused(t *testing.T) {
 func TestAnAbandonedCopyIsNotRecommended(t *testing.T) {
 	for age, want := range map[time.Duration]string{0: "salvor recover --source copy:hm1:/d/m1.old", 14 * 24 * time.Hour: "salvor recover"} {
 		w := withCopy(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0)
-		w.M("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At})
+		w.Member("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At})
 		w.Facts.Hosts[0].Copies[0].Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At.Add(-age)})
-		other := cluster.CopyFacts{Path: "/d/unread", Stray: true, Hazards: w.M("m3").Hazards}
+		other := cluster.CopyFacts{Path: "/d/unread", Stray: true, Hazards: w.Member("m3").Hazards}
 		w.Facts.Hosts[0].Copies = slices.Insert(w.Facts.Hosts[0].Copies, 0, other)
 		if d := diagnose.Diagnose(w.Facts); d.Next != want {
 			t.Errorf("a copy that is %s older than the survivor: next is %q, want %q", age, d.Next, want)

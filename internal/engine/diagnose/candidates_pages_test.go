@@ -14,7 +14,7 @@ import (
 func withoutLogs(w *stories.World) *stories.World {
 	for _, m := range []string{"m1", "m2", "m3"} {
 		w.Damaged(m, cluster.DamageWALMissing)
-		d := &w.M(m).Disk.Value
+		d := &w.Member(m).Disk.Value
 		d.Log, d.ClusterID, d.MemberID = cluster.Unknown[cluster.Log]("no log"), cluster.Unknown[cluster.ID]("no log"), cluster.Unknown[cluster.ID]("no log")
 	}
 	return w
@@ -59,7 +59,7 @@ func TestUnreadSnapshotsAreNotLost(t *testing.T) {
 }
 
 // A damaged db, or one without its WAL, is offered if nothing else is usable. The operator must name it.
-func TestRemainsAreNeverChosen(t *testing.T) {
+func TestDamagedDBMustBeNamed(t *testing.T) {
 	broken := func(w *stories.World) *stories.World {
 		return w.Damaged("m1", cluster.DamageDB).Damaged("m2", cluster.DamageDB).Damaged("m3", cluster.DamageDB)
 	}
@@ -102,10 +102,10 @@ func TestRemainsAreNeverChosen(t *testing.T) {
 
 // A WAL is replayed on another member's db only if that db is the regular file, and not a snapshot
 // that was received from the leader.
-func TestADBThatWasSentStaysWithItsLog(t *testing.T) {
+func TestReceivedDBIsNotLentToOtherMembers(t *testing.T) {
 	for _, received := range []string{"", "/var/lib/etcd/member/snap/0000000000000064.snap.db"} {
 		w := stories.Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageDB).Damaged("m3", cluster.DamageDB)
-		w.M("m2").Disk.Value.Received = received
+		w.Member("m2").Disk.Value.Received = received
 		for _, c := range diagnose.Diagnose(w.Facts).Candidates {
 			if c.ID == "survivor:m1" && (c.Integrity == diagnose.Unusable) != (received != "") {
 				t.Errorf("received %q: got m1's WAL on db %q as %s, want it usable only without a received db", received, c.DB, c.Integrity)
@@ -121,7 +121,7 @@ func TestADBThatWasSentStaysWithItsLog(t *testing.T) {
 func TestPagesOrOldBackup(t *testing.T) {
 	for age, want := range map[time.Duration]string{time.Hour: "salvor plan", 30 * 24 * time.Hour: "salvor recover --source remains:m1"} {
 		w := withoutLogs(stories.Serving().Gone("m2", "m3").Dead("m1")).Snapshot(20)
-		disk := &w.M("m1").Disk.Value
+		disk := &w.Member("m1").Disk.Value
 		disk.Damage = append(disk.Damage, cluster.Damage{Kind: cluster.DamageDB, What: "a torn page"})
 		w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-age)
 		if d := diagnose.Diagnose(w.Facts); d.Next != want || !allows(d, diagnose.ActRebuild) || !allows(d, diagnose.ActRestore) {
@@ -134,7 +134,7 @@ func TestPagesOrOldBackup(t *testing.T) {
 func TestHazardsOfScatteredPagesAreUnknown(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
 		w := stories.Serving().Gone("m2", "m3").Dead("m1")
-		if w.M("m1").Hazards = cluster.Is(cluster.Hazards{System: "uid"}); damaged {
+		if w.Member("m1").Hazards = cluster.Is(cluster.Hazards{System: "uid"}); damaged {
 			w.Damaged("m1", cluster.DamageDB)
 		}
 		if c := candidate(withoutLogs(w), "remains:m1"); c.Scattered != damaged || (c.HazardsUnknown != nil) != damaged {

@@ -14,12 +14,12 @@ import (
 
 // Two intact WALs would prove that nothing is lost, but no db reaches them. The only member with a
 // db was down for a long time.
-func TestLogsWithoutADBPromiseNothingForWhoIsBehindThem(t *testing.T) {
+func TestLongerWALWithoutDBMakesLossUnproven(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3")
 	for _, name := range []string{"m2", "m3"} {
-		log := &w.Damaged(name, cluster.DamageDB).M(name).Disk.Value.Log.Value
+		log := &w.Damaged(name, cluster.DamageDB).Member(name).Disk.Value.Log.Value
 		log.FirstIndex, log.LastIndex, log.ReachIndex, log.Commit = 500, 900, 900, 900
-		w.M(name).Disk.Value.DB = cluster.Unknown[cluster.DB]("damaged")
+		w.Member(name).Disk.Value.DB = cluster.Unknown[cluster.DB]("damaged")
 	}
 	c, _ := diagnose.Diagnose(w.Facts).Chosen()
 	if c.ID != "survivor:m1" || c.Loss.Proven || c.Loss.NoneKnown() || c.Loss.Doubt == nil || c.Loss.Doubt.Key != "candidate.behind-log" {
@@ -36,11 +36,11 @@ func renewed(w *stories.World, ago time.Duration) cluster.Known[cluster.Hazards]
 // again since, so its files are new.
 func lastSurvivor() *stories.World {
 	w := stories.Serving().Gone("m2", "m3").Dead("m1")
-	w.M("m1").Hazards, w.M("m1").Disk.Value.Modified = renewed(w, 24*time.Hour), w.Facts.At
+	w.Member("m1").Hazards, w.Member("m1").Disk.Value.Modified = renewed(w, 24*time.Hour), w.Facts.At
 	return w
 }
 
-func TestASnapshotComesBeforeASurvivorThatItHasPassed(t *testing.T) {
+func TestNewerSnapshotBeatsSurvivor(t *testing.T) {
 	type world = *stories.World
 	type file = *cluster.SnapshotFacts
 	own := candidate(lastSurvivor(), "survivor:m1")
@@ -57,11 +57,11 @@ func TestASnapshotComesBeforeASurvivorThatItHasPassed(t *testing.T) {
 		"from an earlier history":            {func(w world, s file) { s.Hazards = renewed(w, 48*time.Hour) }, false},
 		"within the clock skew":              {func(w world, s file) { s.Hazards = renewed(w, 24*time.Hour-time.Second) }, false},
 		"only its file is later":             {func(_ world, s file) { s.Hazards.Value.Renewed = time.Time{} }, false},
-		"the survivor has no time":           {func(w world, _ file) { w.M("m1").Hazards.Value.Renewed = time.Time{} }, false},
+		"the survivor has no time":           {func(w world, _ file) { w.Member("m1").Hazards.Value.Renewed = time.Time{} }, false},
 		"from another cluster":               {func(_ world, s file) { s.Hazards.Value.System = "other" }, false},
 		"with no more revisions":             {func(_ world, s file) { s.DB.Value.Revision = own.Revision.Value }, false},
 		"damaged":                            {func(_ world, s file) { s.Trailer = cluster.TrailerWrong }, false},
-		"the survivor is restored":           {func(w world, _ file) { w.M("m1").Disk.Value.Log.Value.Restored = 3 }, false},
+		"the survivor is restored":           {func(w world, _ file) { w.Member("m1").Disk.Value.Log.Value.Restored = 3 }, false},
 		"from a rolled back rebuild":         {func(_ world, s file) { s.DB.Value.Members[0].ID = 9 }, false},
 		"from an earlier term":               {func(_ world, s file) { s.DB.Value.Term = 2 }, false},
 		"from the survivor's term":           {func(_ world, s file) { s.DB.Value.Term = 3 }, true},
@@ -81,7 +81,7 @@ func TestASnapshotComesBeforeASurvivorThatItHasPassed(t *testing.T) {
 	}
 }
 
-func TestABackupComesBeforeASurvivorThatItHasPassed(t *testing.T) {
+func TestNewerBackupBeatsSurvivor(t *testing.T) {
 	type world = *stories.World
 	type backup = *cluster.BackupFacts
 	for name, x := range map[string]struct {
@@ -90,7 +90,7 @@ func TestABackupComesBeforeASurvivorThatItHasPassed(t *testing.T) {
 	}{
 		"later than its leases": {func(world, backup) {}, true},
 		"later than its files": {func(w world, _ backup) {
-			w.M("m1").Hazards, w.M("m1").Disk.Value.Modified = cluster.Known[cluster.Hazards]{}, w.Facts.At.Add(-2*time.Hour)
+			w.Member("m1").Hazards, w.Member("m1").Disk.Value.Modified = cluster.Known[cluster.Hazards]{}, w.Facts.At.Add(-2*time.Hour)
 		}, true},
 		"from an earlier history":     {func(w world, b backup) { b.Created = w.Facts.At.Add(-48 * time.Hour) }, false},
 		"untrusted":                   {func(_ world, b backup) { b.Untrusted = true }, false},
@@ -103,7 +103,7 @@ func TestABackupComesBeforeASurvivorThatItHasPassed(t *testing.T) {
 		"with no more revisions":      {func(w world, b backup) { b.Revision = candidate(w, "survivor:m1").Revision.Value }, false},
 	} {
 		w := lastSurvivor()
-		b := cluster.BackupFacts{ID: "b", Here: []string{"disk"}, ClusterID: w.M("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-time.Hour), Revision: 5000}
+		b := cluster.BackupFacts{ID: "b", Here: []string{"disk"}, ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-time.Hour), Revision: 5000}
 		x.change(w, &b)
 		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{b})
 		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != map[bool]string{true: "vault:b", false: "survivor:m1"}[x.first] {
@@ -113,7 +113,7 @@ func TestABackupComesBeforeASurvivorThatItHasPassed(t *testing.T) {
 }
 
 // On Tuesday the cluster was restored to Monday's state, so later snapshots have lower revisions.
-func TestTheYoungestDataIsChosen(t *testing.T) {
+func TestMostRecentDataIsChosen(t *testing.T) {
 	const day = 24 * time.Hour
 	for name, x := range map[string]struct {
 		data          [3]time.Duration // the lease age of tue, wed and thu; 0 if they have no leases
@@ -144,7 +144,7 @@ func TestTheYoungestDataIsChosen(t *testing.T) {
 }
 
 // The vault's time comes from one host's clock, so it does not change the choice.
-func TestAYoungerBackupWithLessIsNamed(t *testing.T) {
+func TestLaterBackupWithLowerRevisionIsMentioned(t *testing.T) {
 	w := allGone()
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{
 		{ID: "wed", Here: []string{"disk"}, Created: w.Facts.At.Add(-time.Hour), Revision: 500},
@@ -156,9 +156,9 @@ func TestAYoungerBackupWithLessIsNamed(t *testing.T) {
 }
 
 // Only a snapshot that is newer than the best survivor ranks above the survivors, and above all of them.
-func TestOnlyWhatHasPassedComesBeforeSurvivors(t *testing.T) {
+func TestOnlyNewerSnapshotsRankAboveSurvivors(t *testing.T) {
 	w := stories.Serving().Gone("m2").Dead("m1", "m3").Damaged("m1", cluster.DamageWAL).Reverted("m3")
-	w.M("m1").Hazards = renewed(w, 24*time.Hour)
+	w.Member("m1").Hazards = renewed(w, 24*time.Hour)
 	withSnapshot(w, "passed", 5000, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, time.Hour) })
 	withSnapshot(w, "before", 9000, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, 720*time.Hour) })
 	var got []string
@@ -172,7 +172,7 @@ func TestOnlyWhatHasPassedComesBeforeSurvivors(t *testing.T) {
 
 // A WAL on a substitute base is chosen if nothing has more. Its loss is proven only on a snapshot that
 // shares its writes.
-func TestALogOnAMakeshiftDB(t *testing.T) {
+func TestWALOnSubstituteBase(t *testing.T) {
 	for name, x := range map[string]struct {
 		base   func(*stories.World)
 		proven bool
@@ -186,7 +186,7 @@ func TestALogOnAMakeshiftDB(t *testing.T) {
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3")
 		for _, m := range []string{"m1", "m2"} {
-			w.Damaged(m, cluster.DamageDB).M(m).Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 1}}
+			w.Damaged(m, cluster.DamageDB).Member(m).Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 1}}
 		}
 		x.base(w)
 		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "survivor:m1" || c.Loss.None() != x.proven {
@@ -200,7 +200,7 @@ func TestALogOnAMakeshiftDB(t *testing.T) {
 }
 
 // The survivor may have been down when the unread snapshot was saved.
-func TestASurvivorWaitsForALaterSnapshot(t *testing.T) {
+func TestSurvivorWaitsForUnreadSnapshot(t *testing.T) {
 	packed, unread := unopened(2*time.Hour, "gzip", "gunzip"), unopened(2*time.Hour, "", "")
 	for name, x := range map[string]struct {
 		w         *stories.World
@@ -228,7 +228,7 @@ func TestASurvivorWaitsForALaterSnapshot(t *testing.T) {
 }
 
 // A survivor does not lose to a snapshot with a later lease time and a lower revision.
-func TestAgesAreWeighedOnlyBetweenBackups(t *testing.T) {
+func TestLeaseTimesRankOnlyBackups(t *testing.T) {
 	w := lastSurvivor()
 	withSnapshot(w, "later", 50, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, time.Hour) })
 	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "survivor:m1" || candidate(w, "snapshot:hm1:later").Chosen {
@@ -236,7 +236,7 @@ func TestAgesAreWeighedOnlyBetweenBackups(t *testing.T) {
 	}
 }
 
-func TestLogsWithoutAnyDBAreNamedAsWhyTheLossIsUnknown(t *testing.T) {
+func TestWALsWithoutDBExplainUnknownLoss(t *testing.T) {
 	w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageDB).Snapshot(70)
 	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != diagnose.FromSnapshot || !strings.Contains(c.Loss.Revisions.Why, "the WALs are intact") {
 		t.Errorf("chose %s with loss %+v, want the snapshot with the WALs as the reason", c.ID, c.Loss.Revisions)
@@ -245,13 +245,13 @@ func TestLogsWithoutAnyDBAreNamedAsWhyTheLossIsUnknown(t *testing.T) {
 
 // logGone removes a member's WAL, and sets its db's index and revision to entry.
 func logGone(w *stories.World, name string, entry uint64) *stories.World {
-	d := &w.Damaged(name, cluster.DamageWALMissing).M(name).Disk.Value
+	d := &w.Damaged(name, cluster.DamageWALMissing).Member(name).Disk.Value
 	d.Log, d.ClusterID, d.MemberID = cluster.Unknown[cluster.Log]("no log"), cluster.Unknown[cluster.ID]("no log"), cluster.Unknown[cluster.ID]("no log")
 	d.DB.Value.ConsistentIndex, d.DB.Value.Revision = entry, int64(entry)
 	return w
 }
 
-func TestAnIntactDBComesBeforeWhatIsOlder(t *testing.T) {
+func TestIntactDBBeatsOlderSources(t *testing.T) {
 	type world = *stories.World
 	snapshot := func(revision int64, ago time.Duration) func(world) {
 		return func(w world) {
@@ -262,17 +262,19 @@ func TestAnIntactDBComesBeforeWhatIsOlder(t *testing.T) {
 		change        func(world)
 		chosen, doubt string
 	}{
-		"a survivor that was down":    {func(world) {}, "remains:m1", "candidate.remains-whole-doubt"},
-		"one that was restored":       {func(w world) { w.M("m3").Disk.Value.Log.Value.Restored = 3 }, "survivor:m3", "candidate.behind-aside"},
-		"one that it does not list":   {func(w world) { w.M("m3").Disk.Value.MemberID.Value = 9 }, "survivor:m3", "candidate.behind-aside"},
-		"one of a later term":         {func(w world) { w.M("m3").Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 4, From: 1}} }, "survivor:m3", "candidate.behind-aside"},
-		"one with a later lease time": {func(w world) { w.M("m1").Hazards, w.M("m3").Hazards = renewed(w, 720*time.Hour), renewed(w, 0) }, "survivor:m3", "candidate.behind-aside"},
+		"a survivor that was down":  {func(world) {}, "remains:m1", "candidate.remains-whole-doubt"},
+		"one that was restored":     {func(w world) { w.Member("m3").Disk.Value.Log.Value.Restored = 3 }, "survivor:m3", "candidate.behind-aside"},
+		"one that it does not list": {func(w world) { w.Member("m3").Disk.Value.MemberID.Value = 9 }, "survivor:m3", "candidate.behind-aside"},
+		"one of a later term":       {func(w world) { w.Member("m3").Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 4, From: 1}} }, "survivor:m3", "candidate.behind-aside"},
+		"one with a later lease time": {func(w world) {
+			w.Member("m1").Hazards, w.Member("m3").Hazards = renewed(w, 720*time.Hour), renewed(w, 0)
+		}, "survivor:m3", "candidate.behind-aside"},
 		"another cluster's snapshot": {func(w world) {
 			snapshot(499, time.Hour)(w)
-			w.M("m1").Hazards = cluster.Is(cluster.Hazards{System: "other"})
+			w.Member("m1").Hazards = cluster.Is(cluster.Hazards{System: "other"})
 		}, "snapshot:hm1:/b/s.db", "candidate.behind-aside"},
 		"a later backup with less": {func(w world) {
-			w.Gone("m3").M("m1").Disk.Value.Modified = w.Facts.At.Add(-time.Hour)
+			w.Gone("m3").Member("m1").Disk.Value.Modified = w.Facts.At.Add(-time.Hour)
 			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Here: []string{"disk"}, Created: w.Facts.At, Revision: 499}})
 		}, "vault:b", "candidate.behind-aside"},
 		"an unreachable vault":              {func(w world) { w.Facts.Backups = cluster.Unknown[[]cluster.BackupFacts]("no route") }, "remains:m1", "candidate.vault-silent"},
@@ -297,7 +299,7 @@ func TestAnIntactDBComesBeforeWhatIsOlder(t *testing.T) {
 	}
 }
 
-func TestOnlyAnIntactDBWithoutALogIsPreferred(t *testing.T) {
+func TestOnlyIntactDBWithoutWALIsPreferred(t *testing.T) {
 	w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageOtherLog).Snapshot(70)
 	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != diagnose.FromSnapshot || candidate(w, "remains:m1").Revision.Value != 80 {
 		t.Errorf("beside a WAL of another history: chose %s, want the snapshot", c.ID)
@@ -309,7 +311,7 @@ func TestOnlyAnIntactDBWithoutALogIsPreferred(t *testing.T) {
 }
 
 // Two intact disks are a quorum, but a db that is ahead of them shows that they were reverted.
-func TestADBWithoutItsLogTellsOfDisksPutBack(t *testing.T) {
+func TestDBWithoutWALRevealsRevertedDisks(t *testing.T) {
 	for entry, want := range map[uint64]diagnose.Scenario{80: diagnose.Stopped, 500: diagnose.Rewound} {
 		w := logGone(stories.Serving().Dead("m1", "m2", "m3"), "m1", entry)
 		if d := diagnose.Diagnose(w.Facts); d.Scenario != want || (candidate(w, "remains:m1").ID != "") != (want == diagnose.Rewound) {
@@ -324,10 +326,10 @@ func TestADBWithoutItsLogTellsOfDisksPutBack(t *testing.T) {
 }
 
 // The only WAL has 30 readable entries beyond the db, 11 of them before the damage.
-func TestEntriesBehindDamageAreLost(t *testing.T) {
+func TestEntriesAfterDamageAreLost(t *testing.T) {
 	for db, want := range map[cluster.DamageKind]int64{cluster.DamageTornTail: 91, cluster.DamageDB: 102} {
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageWAL).Damaged("m1", db)
-		log := &w.M("m1").Disk.Value.Log.Value
+		log := &w.Member("m1").Disk.Value.Log.Value
 		log.RevisionsBeyondDB, log.FromBirth = map[bool]int64{false: 30, true: 120}[db == cluster.DamageDB], true
 		if c := candidate(w, "survivor:m1"); c.Revision.Value != want || c.Loss.Revisions.Value != 19 {
 			t.Errorf("%s: to revision %d, want %d; it loses %+v, want 19", db, c.Revision.Value, want, c.Loss.Revisions)
@@ -336,7 +338,7 @@ func TestEntriesBehindDamageAreLost(t *testing.T) {
 }
 
 // The advice to rename a db applies only to a file in the data dir of that host's member.
-func TestADBBesideAMembersOwnIsToldItsName(t *testing.T) {
+func TestRenamedDBAdvice(t *testing.T) {
 	for path, want := range map[string]string{"/d/m1/member/snap/db.bak": "candidate.renamed-db", "/d/m2/member/snap/db.bak": "candidate.no-trailer"} {
 		w := withSnapshot(allGone(), path, 70, func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerMissing })
 		if got := candidate(w, "snapshot:hm1:"+path).Why; got.Key != want {
@@ -346,11 +348,11 @@ func TestADBBesideAMembersOwnIsToldItsName(t *testing.T) {
 }
 
 // A file that was fetched from a newer backup also ranks first, but only if its digest matches.
-func TestWhatIsFetchedOfABackupThatHasPassedComesFirst(t *testing.T) {
+func TestFileFetchedFromNewerBackupRanksFirst(t *testing.T) {
 	for _, sum := range []string{"abc", ""} {
 		w := withSnapshot(lastSurvivor(), "fetched", 5000, func(s *cluster.SnapshotFacts) { s.SHA256 = sum })
 		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", SHA256: sum, Here: []string{"disk"}, Revision: 5000,
-			ClusterID: w.M("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-time.Hour)}})
+			ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-time.Hour)}})
 		all := diagnose.Diagnose(w.Facts).Candidates
 		at := func(id string) int {
 			return slices.IndexFunc(all, func(c diagnose.Candidate) bool { return c.ID == id })
@@ -367,7 +369,7 @@ func saved(w *stories.World, ago time.Duration) func(*cluster.SnapshotFacts) {
 }
 
 // A WAL that is replayed on a snapshot does not lose to older data, however high its revision.
-func TestLogsOnASnapshotGiveWayToNothingOlder(t *testing.T) {
+func TestWALOnSnapshotBeatsOlderData(t *testing.T) {
 	type world = *stories.World
 	higher := func(ago time.Duration, change func(*cluster.SnapshotFacts)) func(world) {
 		return func(w world) {
@@ -376,7 +378,7 @@ func TestLogsOnASnapshotGiveWayToNothingOlder(t *testing.T) {
 	}
 	backup := func(ago time.Duration) func(world) {
 		return func(w world) {
-			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Here: []string{"disk"}, ClusterID: w.M("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-ago), Revision: 90000}})
+			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Here: []string{"disk"}, ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-ago), Revision: 90000}})
 		}
 	}
 	for name, x := range map[string]struct {
@@ -392,7 +394,7 @@ func TestLogsOnASnapshotGiveWayToNothingOlder(t *testing.T) {
 	} {
 		w := stories.Serving().Dead("m1", "m2").Gone("m3")
 		for _, m := range []string{"m1", "m2"} {
-			w.Damaged(m, cluster.DamageDB).M(m).Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 1}}
+			w.Damaged(m, cluster.DamageDB).Member(m).Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 1}}
 		}
 		x.beside(withSnapshot(w, "base", 70, func(s *cluster.SnapshotFacts) {
 			saved(w, time.Hour)(s)
@@ -405,7 +407,7 @@ func TestLogsOnASnapshotGiveWayToNothingOlder(t *testing.T) {
 }
 
 // The cluster was restored on Tuesday, and the lease time of Thursday's backup is unknown.
-func TestWhatCameAfterTheYoungestLeases(t *testing.T) {
+func TestBackupAfterLatestLeaseTime(t *testing.T) {
 	const day = 24 * time.Hour
 	backup := func(revision int64, ago time.Duration) func(*stories.World) {
 		return func(w *stories.World) {
@@ -431,7 +433,7 @@ func TestWhatCameAfterTheYoungestLeases(t *testing.T) {
 }
 
 // A stray snapshot can beat a survivor, without waiting for an unread one from an earlier history.
-func TestASnapshotPassesFromAnyPlace(t *testing.T) {
+func TestStraySnapshotBeatsSurvivor(t *testing.T) {
 	w := lastSurvivor()
 	withSnapshot(w, "/root/s.db", 5000, func(s *cluster.SnapshotFacts) { saved(w, time.Hour)(s); s.Stray = true })
 	withSnapshot(w, "before", 9000, saved(w, 720*time.Hour))
@@ -444,7 +446,7 @@ func TestASnapshotPassesFromAnyPlace(t *testing.T) {
 }
 
 // The copy's file time is recent, but its lease time is not.
-func TestAFreshCopyOfAnOldSnapshotHidesNoPackedOne(t *testing.T) {
+func TestFreshCopyOfOldSnapshotDoesNotHidePackedOne(t *testing.T) {
 	for ago, want := range map[time.Duration]string{720 * time.Hour: "scenario.packed", 90 * time.Minute: "scenario.all-lost"} {
 		w := withSnapshot(allGone(), "nightly.db.gz", 0, unopened(0, "gzip", "gunzip"))
 		withSnapshot(w, "copy.db", 70, func(s *cluster.SnapshotFacts) { s.Hazards, s.Modified = renewed(w, ago), w.Facts.At })
@@ -454,7 +456,7 @@ func TestAFreshCopyOfAnOldSnapshotHidesNoPackedOne(t *testing.T) {
 	}
 }
 
-func TestADBWithoutItsLogLacksWhatAWitnessSaw(t *testing.T) {
+func TestLossOfDBWithoutWALUsesWitness(t *testing.T) {
 	for seen, want := range map[int64]string{500: "there is no WAL to compare with", 900: "at least 400 revisions"} {
 		w := logGone(stories.Serving().Gone("m2", "m3").Dead("m1"), "m1", 500).Witness(seen)
 		if got := candidate(w, "remains:m1").Loss.Revisions; got.OK || got.Why != want {

@@ -5,7 +5,7 @@ import (
 )
 
 func (v view) quorumCandidate() Candidate {
-	c := Candidate{ID: "quorum", Kind: FromQuorum, Integrity: Sound, At: v.facts.At,
+	c := Candidate{ID: "quorum", Kind: FromQuorum, Integrity: Intact, At: v.facts.At,
 		Loss: Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}}
 	for _, m := range v.members {
 		if v.sameLineage(m) && linearizable(m) && m.facts.Live.Value.Revision >= c.Revision.Value {
@@ -27,7 +27,7 @@ func (v view) disksCandidate() (Candidate, bool) {
 	if _, two := v.twoHistories(); two {
 		return Candidate{}, false
 	}
-	c := Candidate{ID: "disks", Kind: FromDisks, Integrity: Sound, Loss: v.lossOfDisks()}
+	c := Candidate{ID: "disks", Kind: FromDisks, Integrity: Intact, Loss: v.lossOfDisks()}
 	for _, m := range v.intactVoters() {
 		p := positionOf(m)
 		if c.Member == "" || c.position().less(p) {

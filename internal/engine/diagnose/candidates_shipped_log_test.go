@@ -26,7 +26,7 @@ func TestShippedLogAgainstASurvivor(t *testing.T) {
 		"from before a bump":               {func(b *cluster.BackupFacts) { b.Revision -= 1e9 }, disk},
 	} {
 		w := stories.Serving().Dead("m1").Gone("m2", "m3")
-		w.M("m1").Disk.Value.Log.Value.LastIndex += 2 // uncommitted, so a later leader may replace them
+		w.Member("m1").Disk.Value.Log.Value.LastIndex += 2 // uncommitted, so a later leader may replace them
 		before := diagnose.Diagnose(w.Facts)
 		s, _ := before.Chosen()
 		b := cluster.BackupFacts{ID: "newest@end", Here: []string{"disk"}, ClusterID: before.ClusterID.Value.String(), Created: s.At,

@@ -36,7 +36,7 @@ func (v view) snapshotCandidates(highest cluster.Known[int64]) []Candidate {
 
 func (v view) snapshotCandidate(h cluster.HostFacts, s cluster.SnapshotFacts, highest cluster.Known[int64]) Candidate {
 	c := Candidate{ID: snapshotID(h.Name, s.Path), Kind: FromSnapshot, Host: h.Name,
-		Path: s.Path, SHA256: s.SHA256, At: s.Modified, Integrity: Sound}
+		Path: s.Path, SHA256: s.SHA256, At: s.Modified, Integrity: Intact}
 	switch {
 	case s.Unfinished:
 		return c.refuse(i18n.New("candidate.unfinished", s.Path))

@@ -139,7 +139,7 @@ func (c Candidate) betterThan(o Candidate) bool {
 		return o.position().less(c.position())
 	}
 	if c.Integrity != o.Integrity {
-		return c.Integrity == Sound
+		return c.Integrity == Intact
 	}
 	return c.Member < o.Member
 }
@@ -148,7 +148,7 @@ func (v view) survivor(m memberView, loss Loss) Candidate {
 	p := positionOf(m)
 	c := Candidate{ID: "survivor:" + m.cfg.Name, Kind: FromSurvivor, Host: m.cfg.Host, Member: m.cfg.Name,
 		Path: m.cfg.DataDir, LastTerm: p.term, LastIndex: p.index, At: modified(m),
-		Revision: revisionOf(m), Log: m.cfg.Name, Integrity: Sound, Loss: loss}
+		Revision: revisionOf(m), Log: m.cfg.Name, Integrity: Intact, Loss: loss}
 	db, ok := v.dbFor(m)
 	switch base, based := v.baseFor(m); {
 	case !ok && based:

@@ -40,7 +40,7 @@ func (v view) vaultCandidates(highest cluster.Known[int64]) []Candidate {
 			c = c.refuse(i18n.New("candidate.vault-contested", b.Machines, RestoreCommand(c.ID)))
 			c.OnlyByName = true
 		case !b.Proven.IsZero():
-			c.Integrity = Sound
+			c.Integrity = Intact
 		}
 		out = append(out, c)
 	}

@@ -24,7 +24,7 @@ func ago(w *stories.World, d time.Duration) time.Time { return w.Facts.At.Add(-d
 
 // The cluster was recreated under its old name. The old cluster's backup has the higher revision,
 // but is not this cluster's data.
-func TestTheOldLifeIsNotTaken(t *testing.T) {
+func TestBackupOfPreviousClusterIsNotChosen(t *testing.T) {
 	at := stories.Serving().Facts.At
 	old := cluster.BackupFacts{ID: "old", Created: at.Add(-48 * time.Hour), Revision: 9000, ClusterID: "a", KubeSystemUID: "u1", Proven: at.Add(-47 * time.Hour)}
 	now := cluster.BackupFacts{ID: "new", Created: at.Add(-time.Hour), Revision: 50, ClusterID: "b", KubeSystemUID: "u2"}
@@ -44,7 +44,7 @@ func TestTheOldLifeIsNotTaken(t *testing.T) {
 	} {
 		w := onlyVault(c.backups...)
 		if c.lineage != 0 {
-			d := &w.M("m1").Disk.Value
+			d := &w.Member("m1").Disk.Value
 			d.State, d.ClusterID = cluster.DirData, cluster.Is(c.lineage)
 			d.Damage = []cluster.Damage{{Kind: cluster.DamageDBMissing}, {Kind: cluster.DamageWALMissing}}
 		}
@@ -62,14 +62,14 @@ func TestTheOldLifeIsNotTaken(t *testing.T) {
 }
 
 // Only the etcd cluster ID is left on the members' disks.
-func TestAReplacementsBackupIsNotTaken(t *testing.T) {
+func TestBackupOfReplacementIsNotChosen(t *testing.T) {
 	at := stories.Serving().Facts.At
 	kept := cluster.BackupFacts{ID: "real", Created: at.Add(-2 * time.Hour), Revision: 9000, ClusterID: "a", KubeSystemUID: "u1"}
 	empty := cluster.BackupFacts{ID: "empty", Created: at.Add(-time.Hour), Revision: 50, ClusterID: "a", KubeSystemUID: "u2"}
 	for name, lineage := range map[string]cluster.ID{"of the replacement": 0xa, "of a later restore": 0xb} {
 		w := onlyVault(empty, kept)
 		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "u1", Backup: "real"})
-		m := w.M("m1")
+		m := w.Member("m1")
 		m.Hazards = cluster.Known[cluster.Hazards]{}
 		m.Disk.Value.State, m.Disk.Value.ClusterID = cluster.DirData, cluster.Is(lineage)
 		m.Disk.Value.Damage = []cluster.Damage{{Kind: cluster.DamageDBMissing}, {Kind: cluster.DamageWALMissing}}
@@ -80,9 +80,9 @@ func TestAReplacementsBackupIsNotTaken(t *testing.T) {
 }
 
 // No backup has the etcd cluster ID that is on the members' disks, as happens after a restore.
-func TestRemainsOfAnotherIDAreADoubt(t *testing.T) {
+func TestBackupWithOtherClusterIDIsDoubted(t *testing.T) {
 	w := onlyVault(cluster.BackupFacts{ID: "b", Created: stories.Serving().Facts.At.Add(-time.Hour), Revision: 5, ClusterID: "a", Proven: stories.Serving().Facts.At}).Witness(99)
-	d := &w.M("m1").Disk.Value
+	d := &w.Member("m1").Disk.Value
 	d.State, d.ClusterID = cluster.DirData, cluster.Is(cluster.ID(0xc))
 	d.Damage = []cluster.Damage{{Kind: cluster.DamageDBMissing}, {Kind: cluster.DamageWALMissing}}
 	c, ok := diagnose.Diagnose(w.Facts).Chosen()
@@ -92,7 +92,7 @@ func TestRemainsOfAnotherIDAreADoubt(t *testing.T) {
 }
 
 // A vault that does not respond must not be treated as an empty one.
-func TestAVaultThatDoesNotAnswerIsNotEmpty(t *testing.T) {
+func TestUnreachableVaultIsNotEmpty(t *testing.T) {
 	silent := cluster.Unknown[[]cluster.BackupFacts]("no route to host")
 	w := stories.Serving().Gone("m1", "m2", "m3")
 	w.Facts.Backups = silent
@@ -141,7 +141,7 @@ func TestAVaultThatDoesNotAnswerIsNotEmpty(t *testing.T) {
 
 // An untrusted backup stays in doubt even if it was test-restored, because the same untrusted key may
 // have signed that result. So does a file that was fetched from it.
-func TestABackupWithoutATrustedKeyIsADoubt(t *testing.T) {
+func TestUntrustedBackupIsDoubted(t *testing.T) {
 	at := stories.Serving().Facts.At
 	b := cluster.BackupFacts{ID: "b", Created: at.Add(-time.Hour), Revision: 70, Proven: at, SHA256: "abc", Untrusted: true}
 	w := onlyVault(b).Snapshot(70)
@@ -173,7 +173,7 @@ func TestABackupWithoutATrustedKeyIsADoubt(t *testing.T) {
 	}
 	w.Facts.Backups.Value = []cluster.BackupFacts{b}
 	w.Facts.Backups.Value[0].Untrusted = false
-	if c, ok := diagnose.Diagnose(w.Facts).Chosen(); !ok || c.Integrity != diagnose.Sound {
+	if c, ok := diagnose.Diagnose(w.Facts).Chosen(); !ok || c.Integrity != diagnose.Intact {
 		t.Errorf("with a trusted key: got %+v, want an intact candidate", c)
 	}
 }

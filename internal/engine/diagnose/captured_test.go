@@ -74,7 +74,7 @@ func checkCaptured(t *testing.T, x captured.Fixture, d diagnose.Diagnosis, c dia
 }
 
 // A wrong clock on any host is found together with each real fault, and neither hides the other.
-func TestCapturedWithSecond(t *testing.T) {
+func TestCapturedWithClockSkew(t *testing.T) {
 	for name, x := range fixtures(t) {
 		if x.Code == "" || x.Code == diagnose.ClockSkew || len(x.Facts.Hosts) < 3 {
 			continue
@@ -97,7 +97,7 @@ func TestCapturedWithSecond(t *testing.T) {
 }
 
 // For a full disk, the advice is to free space, even if the cluster still serves.
-func TestRoomForAFullDisk(t *testing.T) {
+func TestFullDiskAdvisesFreeingSpace(t *testing.T) {
 	d := diagnose.Diagnose(fixtures(t)["disk-full"].Facts)
 	if !slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActFreeSpace }) || !forbids(d, diagnose.ActRestore) {
 		t.Errorf("%s: allowed %+v, forbidden %+v", d.Scenario, d.Allowed, d.Forbidden)

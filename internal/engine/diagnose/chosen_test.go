@@ -10,7 +10,7 @@ import (
 )
 
 // A newer backup is skipped, with a reason, if it is from another cluster, damaged or not restorable.
-func TestTheNewestThatCannotServe(t *testing.T) {
+func TestUnusableNewerBackupIsSkipped(t *testing.T) {
 	for name, spoil := range map[string]func(*cluster.SnapshotFacts){
 		"another cluster's": func(s *cluster.SnapshotFacts) {
 			s.DB.Value.Members = []cluster.MemberEntry{{ID: 99, Name: "x", PeerURLs: []string{"https://x:2380"}}}

@@ -30,7 +30,7 @@ func manifests(pods ...cluster.StaticPod) cluster.Known[[]cluster.Manifest] {
 	return cluster.Is(out)
 }
 
-func TestWhichMembersAnAPIServerMayUse(t *testing.T) {
+func TestMembersUsedByAPIServer(t *testing.T) {
 	for servers, want := range map[string]string{
 		"https://10.0.1.2:2379":                     "m2",
 		"https://127.0.0.1:2379":                    "m1",
@@ -51,7 +51,7 @@ func TestWhichMembersAnAPIServerMayUse(t *testing.T) {
 	}
 }
 
-func TestAManifestIsAdaptedOnlyBetweenAddressesOfTheirOwn(t *testing.T) {
+func TestAdaptManifestNeedsHostAddresses(t *testing.T) {
 	const address, name = `s/\b10\.0\.0\.1\b/10.0.0.2/g`, `; s/\bh1\b/h2/g`
 	peer := func(i int, urls ...string) func(*cluster.Config) {
 		return func(c *cluster.Config) { c.Members[i].PeerURLs = urls }
@@ -81,7 +81,7 @@ func TestAManifestIsAdaptedOnlyBetweenAddressesOfTheirOwn(t *testing.T) {
 	}
 }
 
-func TestAHostIsKnownByItsOwnAddresses(t *testing.T) {
+func TestAddressesForHost(t *testing.T) {
 	f := twoHosts()
 	f.Config.Members[0].ClientURLs = append(f.Config.Members[0].ClientURLs, "https://127.0.0.1:2379")
 	if got, want := newView(f).addressesFor("h1"), []string{"ssh1", "10.0.0.1", "10.0.1.1"}; !slices.Equal(got, want) {
@@ -92,7 +92,7 @@ func TestAHostIsKnownByItsOwnAddresses(t *testing.T) {
 	}
 }
 
-func TestTheQuotaIsReadFromTheCommandWhereNobodyTellsIt(t *testing.T) {
+func TestQuotaFromCommandLine(t *testing.T) {
 	for flag, want := range map[string]int64{"4096": 4096, "0": defaultQuota, "-1": math.MaxInt64, "much": defaultQuota} {
 		command := []string{"etcd", "--quota-backend-bytes=" + flag}
 		if got := quotaOf(memberView{facts: cluster.MemberFacts{Process: cluster.Is(cluster.ProcessFacts{Command: command})}}); got != want {
@@ -106,7 +106,7 @@ func TestTheQuotaIsReadFromTheCommandWhereNobodyTellsIt(t *testing.T) {
 	}
 }
 
-func TestOnlyAKubeletThatWasStoppedIsIdle(t *testing.T) {
+func TestKubeletIdle(t *testing.T) {
 	for state, want := range map[string]bool{"inactive loaded": true, "inactive ": true, "inactive masked": false, "failed loaded": false} {
 		f := twoHosts()
 		active, load, _ := strings.Cut(state, " ")
@@ -118,7 +118,7 @@ func TestOnlyAKubeletThatWasStoppedIsIdle(t *testing.T) {
 	}
 }
 
-func TestAnAPIServerLacksEtcdIfNothingElseFails(t *testing.T) {
+func TestAPIFailsOnlyEtcd(t *testing.T) {
 	for failed, want := range map[string]bool{"etcd etcd-readiness": true, "etcd informer-sync": false, "": false} {
 		f := twoHosts()
 		f.Hosts[0].Node.APIServers = []cluster.APIServer{{Direct: true, Layer: cluster.LayerHTTP, Ready: cluster.Is(cluster.APIHealth{Failed: strings.Fields(failed)})}}
@@ -128,7 +128,7 @@ func TestAnAPIServerLacksEtcdIfNothingElseFails(t *testing.T) {
 	}
 }
 
-func TestAPastedTextMeansAMessageByEightLetters(t *testing.T) {
+func TestMatchesMessage(t *testing.T) {
 	for _, x := range []struct {
 		message, pasted string
 		want            bool

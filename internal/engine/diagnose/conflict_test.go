@@ -13,7 +13,7 @@ import (
 func positions(idle bool, revisions [3]int64, indexes [3]uint64) *stories.World {
 	w := stories.Serving()
 	for i, name := range []string{"m1", "m2", "m3"} {
-		live := &w.M(name).Live.Value
+		live := &w.Member(name).Live.Value
 		live.Revision, live.AppliedIndex, live.Idle = revisions[i], indexes[i], idle
 	}
 	return w
@@ -21,9 +21,9 @@ func positions(idle bool, revisions [3]int64, indexes [3]uint64) *stories.World 
 
 func TestRevisionsThatCannotComeFromOneLog(t *testing.T) {
 	oneBusy := positions(true, [3]int64{88, 90, 90}, [3]uint64{101, 101, 101})
-	oneBusy.M("m1").Live.Value.Idle = false
+	oneBusy.Member("m1").Live.Value.Idle = false
 	farAhead := positions(true, [3]int64{5000, 90, 90}, [3]uint64{101, 101, 101})
-	farAhead.M("m1").Live.Value.Idle = false
+	farAhead.Member("m1").Live.Value.Idle = false
 	for name, c := range map[string]struct {
 		world *stories.World
 		next  string // empty if the members agree
@@ -53,7 +53,7 @@ func TestBusyMembersAreCompared(t *testing.T) {
 	for revision, diverged := range map[int64]bool{84: true, 85: false, 95: false, 96: true} {
 		w := positions(false, [3]int64{90, 90, revision}, [3]uint64{100, 100, 100})
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.M(n).Live.Value.AppliedBefore, w.M(n).Live.Value.Index = 96, 101
+			w.Member(n).Live.Value.AppliedBefore, w.Member(n).Live.Value.Index = 96, 101
 		}
 		if got := has(diagnose.Diagnose(w.Facts).Findings, diagnose.Diverged); got != diverged {
 			t.Errorf("revision %d beside 90: diverged is %t, want %t", revision, got, diverged)
@@ -65,7 +65,7 @@ func TestOutvotedMemberIsReplacedUnlessItHasTheMostWrites(t *testing.T) {
 	for revision, want := range map[int64]string{85: "salvor recover --hash --source quorum", 95: "salvor restore survivor:m1"} {
 		w := positions(true, [3]int64{revision, 90, 90}, [3]uint64{101, 101, 101})
 		for name, hash := range map[string]uint32{"m1": 1, "m2": 2, "m3": 2} {
-			w.M(name).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 85, Hash: hash})
+			w.Member(name).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 85, Hash: hash})
 		}
 		if d := diagnose.Diagnose(w.Facts); d.Next != want {
 			t.Errorf("m1 at revision %d beside 90: next is %q, want %q", revision, d.Next, want)
@@ -77,7 +77,7 @@ func TestOutvotedMemberIsReplacedUnlessItHasTheMostWrites(t *testing.T) {
 func TestThreeStatesHaveNoMajority(t *testing.T) {
 	w := positions(true, [3]int64{70, 80, 90}, [3]uint64{101, 101, 101})
 	for name, hash := range map[string]uint32{"m1": 1, "m2": 2, "m3": 2} {
-		w.M(name).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 70, Hash: hash})
+		w.Member(name).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 70, Hash: hash})
 	}
 	d := diagnose.Diagnose(w.Facts)
 	if d.Members[0].Outvoted || d.Next != "salvor restore survivor:m3" {
@@ -101,11 +101,11 @@ func TestRestoredMajorityDoesNotOutvote(t *testing.T) {
 	} {
 		w := positions(true, [3]int64{95, 90, 90}, [3]uint64{c.index, 101, 101})
 		for i, n := range []string{"m2", "m3"} {
-			log := &w.M(n).Disk.Value.Log.Value
+			log := &w.Member(n).Disk.Value.Log.Value
 			log.FirstIndex, log.Restored = 1, c.othersRestored[i]
-			w.M(n).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 90, Hash: 2})
+			w.Member(n).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 90, Hash: 2})
 		}
-		m1 := w.M("m1")
+		m1 := w.Member("m1")
 		m1.Live.Value.Index, m1.Live.Value.CommonHash = c.index, cluster.Is(cluster.HashKV{Revision: 90, Hash: 1})
 		m1.Disk.Value.Log.Value.FirstIndex, m1.Disk.Value.Log.Value.Restored = c.firstIndex, c.restored
 		d := diagnose.Diagnose(w.Facts)
@@ -124,13 +124,13 @@ func TestRestoredAndUnrestoredMemberAreNoMajority(t *testing.T) {
 	} {
 		w := positions(true, [3]int64{80, 95, 90}, [3]uint64{101, kept.index, 101})
 		for n, hash := range map[string]uint32{"m1": 1, "m2": 2, "m3": 2} {
-			w.M(n).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 80, Hash: hash})
+			w.Member(n).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 80, Hash: hash})
 		}
 		for _, n := range []string{"m1", "m3"} {
-			log := &w.M(n).Disk.Value.Log.Value
+			log := &w.Member(n).Disk.Value.Log.Value
 			log.FirstIndex, log.Restored = 1, 3
 		}
-		w.M("m2").Live.Value.Index, w.M("m2").Disk.Value.Log.Value.FirstIndex = kept.index, kept.firstIndex
+		w.Member("m2").Live.Value.Index, w.Member("m2").Disk.Value.Log.Value.FirstIndex = kept.index, kept.firstIndex
 		if d := diagnose.Diagnose(w.Facts); d.Members[0].Outvoted || d.Next != "salvor restore survivor:m2" {
 			t.Errorf("%s: m1 is outvoted: %t; next is %q, want a restore from m2", name, d.Members[0].Outvoted, d.Next)
 		}
@@ -139,15 +139,15 @@ func TestRestoredAndUnrestoredMemberAreNoMajority(t *testing.T) {
 
 func TestMemberThatRunsWithoutItsWAL(t *testing.T) {
 	w := stories.Serving().Dead("m3").Damaged("m3", cluster.DamageBehind)
-	w.M("m3").Process.Value.Running = true
+	w.Member("m3").Process.Value.Running = true
 	d := diagnose.Diagnose(w.Facts)
 	if d.Members[2].State != diagnose.StateDamaged || d.Scenario != diagnose.MemberLost {
 		t.Errorf("m3 is %s in scenario %s, want it damaged and replaced", d.Members[2].State, d.Scenario)
 	}
 }
 
-func TestUnreachedMajorityNamesGone(t *testing.T) {
-	d := diagnose.Diagnose(stories.Serving().Unreached("m2", "m3").Alone("m1").Facts)
+func TestUnreachableMajorityAdvisesGoneFlag(t *testing.T) {
+	d := diagnose.Diagnose(stories.Serving().Unreached("m2", "m3").NoQuorum("m1").Facts)
 	for _, a := range d.Allowed {
 		if a.Action == diagnose.ActGiveUp && strings.Contains(a.Text.String(), "--gone hm2 --gone hm3") {
 			return
@@ -169,8 +169,8 @@ func TestNextNamesTheSnapshotThatHasMore(t *testing.T) {
 // All WALs were deleted, and two members got an old snapshot. They serve; the third has more.
 func TestDamagedMemberHasMoreThanTheQuorum(t *testing.T) {
 	w := stories.Serving().Dead("m3").Damaged("m3", cluster.DamageBehind)
-	w.M("m3").Process.Value.Running = true
-	w.M("m3").Disk.Value.DB.Value.Revision = 200
+	w.Member("m3").Process.Value.Running = true
+	w.Member("m3").Disk.Value.DB.Value.Revision = 200
 	d := diagnose.Diagnose(w.Facts)
 	if c, _ := d.Chosen(); d.Scenario != diagnose.Rewound || c.Loss.Proven || !strings.HasSuffix(d.Next, ":m3") {
 		t.Errorf("scenario %s, next %q, loss %+v; want a choice, and m3 named", d.Scenario, d.Next, c.Loss)
@@ -178,7 +178,7 @@ func TestDamagedMemberHasMoreThanTheQuorum(t *testing.T) {
 }
 
 // m1's WAL has term 3 from entry 10 on, and has committed entries up to 50.
-func TestSnapshotOfARevertedPast(t *testing.T) {
+func TestSnapshotRevealsRevertedDisks(t *testing.T) {
 	for name, c := range map[string]struct {
 		index, term uint64
 		forkedFrom  []string
@@ -197,7 +197,7 @@ func TestSnapshotOfARevertedPast(t *testing.T) {
 		"an older term, before a restore":       {5000, 2, nil, true},
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3").Snapshot(40)
-		s, disk := &w.Facts.Hosts[0].Snapshots[0], &w.M("m1").Disk.Value
+		s, disk := &w.Facts.Hosts[0].Snapshots[0], &w.Member("m1").Disk.Value
 		s.DB.Value.ConsistentIndex, s.DB.Value.Term, s.ForkedFromLogs = c.index, c.term, c.forkedFrom
 		disk.Log.Value.Terms, disk.Log.Value.Commit, disk.DB.Value.ConsistentIndex = []cluster.TermStart{{Term: 3, From: 10}}, 50, 50
 		disk.Log.Value.FromBirth = !strings.HasSuffix(name, "restore")
@@ -216,7 +216,7 @@ func TestASnapshotFromBeforeARestoreDoesNotEndAConflict(t *testing.T) {
 
 func TestWritesOfAMemberThatRanAloneAreCounted(t *testing.T) {
 	w := stories.Serving().Dead("m3")
-	disk := &w.M("m3").Disk.Value
+	disk := &w.Member("m3").Disk.Value
 	disk.ClusterID, disk.Log.Value.Writes = cluster.Is(cluster.ID(0xbad)), 7
 	disk.DB.Value.Members, disk.DB.Value.Revision = disk.DB.Value.Members[2:], 8
 	if _, c := chosen(w); c.Kind != diagnose.FromQuorum || c.Loss.Separate != 7 {
@@ -231,11 +231,11 @@ func TestWritesOfAMemberThatRanAloneAreCounted(t *testing.T) {
 func TestMembersThatCommittedAnEntryInDifferentTerms(t *testing.T) {
 	for liveTerm, want := range map[uint64]string{9: "salvor restore survivor:m2", 10: ""} {
 		w := positions(false, [3]int64{60, 90, 60}, [3]uint64{101, 101, 101})
-		w.M("m2").Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 1}}
+		w.Member("m2").Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 1}}
 		for _, name := range []string{"m1", "m3"} {
-			log := &w.M(name).Disk.Value.Log.Value
+			log := &w.Member(name).Disk.Value.Log.Value
 			log.Commit, log.LastTerm, log.Terms = 70, 9, []cluster.TermStart{{Term: 3, From: 1}, {Term: 9, From: 71}}
-			w.M(name).Live.Value.Term = liveTerm // in term 10, the entries of term 9 may be gone again
+			w.Member(name).Live.Value.Term = liveTerm // in term 10, the entries of term 9 may be gone again
 		}
 		if d := diagnose.Diagnose(w.Facts); d.Next != want {
 			t.Errorf("in term %d: next is %q, want %q; findings: %v", liveTerm, d.Next, want, codesOf(d))
@@ -247,7 +247,7 @@ func TestMembersThatCommittedAnEntryInDifferentTerms(t *testing.T) {
 func TestWritesThatWereAppliedTwiceCountOnce(t *testing.T) {
 	for revisions, want := range map[[3]int64]string{{140, 359, 300}: "m3", {140, 359, 140}: "m2", {250, 469, 250}: "m2"} {
 		w := positions(true, revisions, [3]uint64{101, 101, 101})
-		first, second := &w.M("m1").Disk.Value.Log.Value, &w.M("m2").Disk.Value.Log.Value
+		first, second := &w.Member("m1").Disk.Value.Log.Value, &w.Member("m2").Disk.Value.Log.Value
 		first.FromBirth, second.Restored = true, 3
 		first.Terms = []cluster.TermStart{{Term: 3, From: 1, Sum: 7}}
 		second.Terms = first.Terms

@@ -11,7 +11,7 @@ import (
 // withBlankMember returns a cluster in which m3 is stopped and has only a blank db.
 func withBlankMember() *stories.World {
 	w := stories.Serving().Dead("m3")
-	m := w.M("m3")
+	m := w.Member("m3")
 	m.Disk = cluster.Is(cluster.DataDir{
 		Path:   m.Disk.Value.Path,
 		State:  cluster.DirData,
@@ -26,9 +26,9 @@ func withBlankMember() *stories.World {
 func TestEmptyMemberIsLostThroughoutItsCrashLoop(t *testing.T) {
 	w := withBlankMember()
 	exited := diagnose.Diagnose(w.Facts)
-	w.M("m3").Process.Value.Running = true
+	w.Member("m3").Process.Value.Running = true
 	for _, reason := range []cluster.Reason{cluster.ReasonRefused, cluster.ReasonSilent, cluster.ReasonRejected} {
-		w.M("m3").Live.Reason = reason
+		w.Member("m3").Live.Reason = reason
 		starting := diagnose.Diagnose(w.Facts)
 		if got := starting.Members[2].State; got != diagnose.StateLost || starting.Next != "salvor recover" {
 			t.Errorf("%s: m3 is %s and next is %q, want it lost and `salvor recover`", reason, got, starting.Next)
@@ -43,12 +43,12 @@ func TestEmptyMemberIsLostThroughoutItsCrashLoop(t *testing.T) {
 func TestBlankMemberThatCannotBeQueriedIsUnknown(t *testing.T) {
 	for name, preventQuery := range map[string]func(*stories.World){
 		"no client certificate": func(w *stories.World) { w.Facts.Hosts[2].ClientProblem = "no such file" },
-		"login required":        func(w *stories.World) { w.M("m3").Live.Reason = cluster.ReasonLogin },
+		"login required":        func(w *stories.World) { w.Member("m3").Live.Reason = cluster.ReasonLogin },
 	} {
 		w := withBlankMember()
 		preventQuery(w)
 		for running, want := range map[bool]diagnose.State{true: diagnose.StateUnknown, false: diagnose.StateLost} {
-			w.M("m3").Process.Value.Running = running
+			w.Member("m3").Process.Value.Running = running
 			if got := diagnose.Diagnose(w.Facts).Members[2].State; got != want {
 				t.Errorf("%s, running %t: m3 is %s, want %s", name, running, got, want)
 			}

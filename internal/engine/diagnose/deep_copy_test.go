@@ -53,7 +53,7 @@ func copyInto(to, from reflect.Value) {
 }
 
 // A copy equals the original and shares no memory with it.
-func TestCopied(t *testing.T) {
+func TestDeepCopy(t *testing.T) {
 	type part struct {
 		At    time.Time
 		Names []string

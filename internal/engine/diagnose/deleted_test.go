@@ -13,11 +13,11 @@ import (
 
 // withoutNamespace returns a healthy world that lacks a namespace which its backup has.
 func withoutNamespace() *stories.World {
-	return stories.Control().EachObjects(func(o *cluster.APIObjects) { o.Namespaces = cluster.Is([]string{"default", "kube-system"}) })
+	return stories.HealthyControlPlane().EachObjects(func(o *cluster.APIObjects) { o.Namespaces = cluster.Is([]string{"default", "kube-system"}) })
 }
 
 // The API is compared only with the newest backup of the same cluster, and only if that was fully read.
-func TestDeletedIsToldOnlyOfThisCluster(t *testing.T) {
+func TestDeletedComparesOnlyOwnNewestBackup(t *testing.T) {
 	snap := func(w *stories.World) *cluster.SnapshotFacts { return &w.Facts.Hosts[0].Snapshots[0] }
 	// another adds a second snapshot that has the current namespaces.
 	another := func(w *stories.World, revision int64) *cluster.SnapshotFacts {
@@ -89,10 +89,10 @@ func TestDeletedIsToldOnlyOfThisCluster(t *testing.T) {
 }
 
 // An old backup and an unread vault are listed as reasons for doubt.
-func TestDeletedSaysWhatSpeaksAgainstIt(t *testing.T) {
+func TestDeletedListsDoubts(t *testing.T) {
 	w := withoutNamespace()
 	w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-30 * 24 * time.Hour)
-	w.Unvaulted().Facts.Config.Vault = &cluster.Vault{}
+	w.WithoutVault().Facts.Config.Vault = &cluster.Vault{}
 	f, _ := find(diagnose.Diagnose(w.Facts), diagnose.NamespaceDeleted)
 	if all := strings.Join(f.Against, "; "); !strings.Contains(all, "on purpose") || !strings.Contains(all, "720h") || !strings.Contains(all, "vault was not read") {
 		t.Errorf("got doubts %q, want the intent, the backup's age and the vault", all)
@@ -100,7 +100,7 @@ func TestDeletedSaysWhatSpeaksAgainstIt(t *testing.T) {
 }
 
 // Encrypted backups cannot be compared with the API. That is reported as skipped, not as a failure.
-func TestDeletedIsUnknownOfSealedBackups(t *testing.T) {
+func TestDeletedSkipsEncryptedBackups(t *testing.T) {
 	w := withoutNamespace()
 	w.Facts.Hosts[0].Snapshots = nil
 	w.Facts.Config.Vault = &cluster.Vault{}

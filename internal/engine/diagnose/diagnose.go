@@ -64,7 +64,7 @@ func (v view) unknown(fs []Finding) []i18n.Text {
 		}
 	}
 	for _, h := range v.facts.Hosts {
-		if h.Reached.OK && h.ClientProblem != "" && len(h.Reset()) == 0 && !v.lostFiles(h.Name, fs) {
+		if h.Reached.OK && h.ClientProblem != "" && len(h.ResetFiles()) == 0 && !v.lostFiles(h.Name, fs) {
 			out = append(out, i18n.New("unknown.client"+remedySuffix(h.ClientReason), h.Name, h.ClientProblem))
 		}
 	}
@@ -88,7 +88,7 @@ func (v view) unknown(fs []Finding) []i18n.Text {
 		authErrors := v.authErrors()
 		for _, h := range v.partlyObserved() {
 			m, _ := v.facts.Config.Member(h)
-			switch why, as := authErrors[h], v.facts.Config.On(m.Host).Client; {
+			switch why, as := authErrors[h], v.facts.Config.ForHost(m.Host).Client; {
 			case !why.IsZero() && as.User != "":
 				out = append(out, i18n.New("unknown.login", h, why, as.User, as.PasswordFile))
 			case !why.IsZero():

@@ -77,7 +77,7 @@ func TestUnknownIsNeverHealthy(t *testing.T) {
 				t.Run(fmt.Sprintf("%s/%s/%s", name, what, n), func(t *testing.T) {
 					s := stories.Named(name)
 					s.World.Snapshot(70)
-					away(s.World.M(n))
+					away(s.World.Member(n))
 					after := diagnose.Diagnose(s.World.Facts)
 					if before.Scenario != diagnose.Healthy && after.Scenario == diagnose.Healthy {
 						t.Errorf("%s became healthy", before.Scenario)
@@ -105,8 +105,8 @@ func TestLossOfASnapshotIsCountedFromTheWitness(t *testing.T) {
 
 func TestSurvivorsArePairedAcrossMembers(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3").Gone("m1").Damaged("m2", cluster.DamageDB).Damaged("m3", cluster.DamageWAL)
-	w.M("m2").Disk.Value.Log.Value.LastIndex = 150
-	w.M("m3").Disk.Value.Log.Value.LastIndex = 60
+	w.Member("m2").Disk.Value.Log.Value.LastIndex = 150
+	w.Member("m3").Disk.Value.Log.Value.LastIndex = 60
 	d := diagnose.Diagnose(w.Facts)
 	c, ok := d.Chosen()
 	if !ok || c.Log != "m2" || c.DB != "m3" {

@@ -11,8 +11,8 @@ import (
 )
 
 // If all hosts have lost a manifest, only the configuration shows that it is missing.
-func TestManifestsGoneFromAllMasters(t *testing.T) {
-	w := stories.Control()
+func TestManifestMissingOnAllHosts(t *testing.T) {
+	w := stories.HealthyControlPlane()
 	for _, n := range []string{"m1", "m2", "m3"} {
 		k := w.Kube(n)
 		k.Manifests.Value = k.Manifests.Value[:3]
@@ -37,8 +37,8 @@ func TestManifestsGoneFromAllMasters(t *testing.T) {
 }
 
 // An open case that has disabled pods takes precedence over all other findings.
-func TestAnOpenCaseIsEndedFirst(t *testing.T) {
-	w := stories.Control().Dead("m1", "m2", "m3")
+func TestOpenCaseComesFirst(t *testing.T) {
+	w := stories.HealthyControlPlane().Dead("m1", "m2", "m3")
 	for _, n := range []string{"m1", "m2", "m3"} {
 		k := w.Kube(n)
 		kept := k.Manifests.Value[0]

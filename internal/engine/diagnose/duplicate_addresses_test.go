@@ -12,10 +12,10 @@ import (
 
 // An address that all hosts have on a device without ARP, as with kube-vip in BGP mode or IPVS, is not
 // a duplicate.
-func TestAnAddressForAll(t *testing.T) {
+func TestSharedAddressWithoutARP(t *testing.T) {
 	const address = "10.0.0.100"
 	for _, quiet := range []bool{false, true} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		for _, n := range []string{"m1", "m2", "m3"} {
 			w.Node(n).Addresses.Value = append(slices.Clone(w.Node(n).Addresses.Value), address)
 			if quiet {
@@ -31,13 +31,13 @@ func TestAnAddressForAll(t *testing.T) {
 
 // An address is duplicated if one host has it and others resolve it to an unreachable host's MAC
 // address. It is not reported if there is another explanation.
-func TestTwinOutOfReach(t *testing.T) {
+func TestDuplicateAddressOnUnreachableHost(t *testing.T) {
 	const (
 		address = "10.0.0.100"
 		third   = "02:00:00:00:00:03"
 	)
 	world := func() *stories.World {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		w.Facts.Config.Hosts[2].Address = "root@10.0.0.3"
 		for i, n := range []string{"m1", "m2"} { // m2 is its holder
 			w.Neighbour(n, address).Hardware = third

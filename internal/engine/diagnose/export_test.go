@@ -1,7 +1,7 @@
 package diagnose
 
 // ParamCount returns the number of values that a rule's occurrences have.
-func Gives(c Code) int {
+func ParamCount(c Code) int {
 	for _, r := range rules() {
 		if r.code == c {
 			return len(r.params)

@@ -26,8 +26,8 @@ func find(d diagnose.Diagnosis, c diagnose.Code) (diagnose.Finding, bool) {
 }
 
 // A fully observed, healthy cluster has no findings, no unknowns and no next command.
-func TestControlIsHealthy(t *testing.T) {
-	d := diagnose.Diagnose(stories.Control().Facts)
+func TestHealthyControlPlaneHasNoFindings(t *testing.T) {
+	d := diagnose.Diagnose(stories.HealthyControlPlane().Facts)
 	if d.Scenario != diagnose.Healthy || len(d.Findings) > 0 || len(d.Unknown) > 0 || len(d.Unjudged) > 0 || d.Next != "" || d.Cause != nil {
 		t.Errorf("got %s, findings %v, unknown %v, unjudged %v, next %q; want healthy and nothing else", d.Scenario, d.Findings, d.Unknown, d.Unjudged, d.Next)
 	}
@@ -40,7 +40,7 @@ func TestFixtures(t *testing.T) {
 	for i, x := range stories.Fixtures() {
 		covered[x.Code] = true
 		t.Run(fmt.Sprintf("%s/%d", x.Code, i), func(t *testing.T) {
-			w := stories.Control()
+			w := stories.HealthyControlPlane()
 			x.Break(w)
 			d := diagnose.Diagnose(w.Facts)
 			f, ok := find(d, x.Code)
@@ -50,17 +50,17 @@ func TestFixtures(t *testing.T) {
 			if len(f.Evidence) == 0 || f.Confidence == "" {
 				t.Errorf("no evidence or confidence: %+v", f)
 			}
-			if given := len(f.Text.Args) - 1; given != diagnose.Gives(x.Code) {
-				t.Errorf("the finding has %d values, but its rule names %d", given, diagnose.Gives(x.Code))
+			if given := len(f.Text.Args) - 1; given != diagnose.ParamCount(x.Code) {
+				t.Errorf("the finding has %d values, but its rule names %d", given, diagnose.ParamCount(x.Code))
 			}
 			if d.Scenario == diagnose.Healthy && f.Severity == diagnose.Critical && f.Confidence != diagnose.Possible {
 				t.Errorf("the finding is critical, but the scenario is healthy")
 			}
-			w = stories.Control()
+			w = stories.HealthyControlPlane()
 			x.Break(w)
 			for _, n := range diagnose.NeedsOf(x.Code) {
 				for h := range w.Facts.Hosts {
-					w.Take(n, h)
+					w.MakeUnknown(n, h)
 				}
 			}
 			d = diagnose.Diagnose(w.Facts)
@@ -115,11 +115,11 @@ func forbids(d diagnose.Diagnosis, action string) bool {
 // makeUnknown makes one kind of fact unknown on one host, or on all hosts if host is -1.
 func makeUnknown(w *stories.World, n diagnose.Need, host int) bool {
 	if host >= 0 {
-		return w.Take(n, host)
+		return w.MakeUnknown(n, host)
 	}
 	did := false
 	for h := range w.Facts.Hosts {
-		did = w.Take(n, h) || did
+		did = w.MakeUnknown(n, h) || did
 	}
 	return did
 }
@@ -134,10 +134,10 @@ type world struct {
 // worlds returns all known incidents, hand-built and captured, and the healthy world.
 func worlds(t *testing.T) []world {
 	t.Helper()
-	out := []world{{"healthy", "", stories.Control}}
+	out := []world{{"healthy", "", stories.HealthyControlPlane}}
 	for i, x := range stories.Fixtures() {
 		out = append(out, world{fmt.Sprintf("%s/%d", x.Code, i), x.Code, func() *stories.World {
-			w := stories.Control()
+			w := stories.HealthyControlPlane()
 			x.Break(w)
 			return w
 		}})
@@ -157,7 +157,7 @@ func worlds(t *testing.T) []world {
 // For every incident, each kind of fact is made unknown on one host, and on all hosts. A broken
 // cluster must not become healthy, a forbidden action must not become allowed, intact data must not be
 // given up, and every finding must have evidence.
-func TestTakenFacts(t *testing.T) {
+func TestUnknownFacts(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
 	all := make(chan world)
 	var done sync.WaitGroup
@@ -228,7 +228,7 @@ func checkWithoutFact(t *testing.T, at string, x world, n diagnose.Need, h int, 
 }
 
 // Facts produce the same diagnosis after a JSON round trip.
-func TestSameBytes(t *testing.T) {
+func TestDiagnosisSurvivesFactsRoundTrip(t *testing.T) {
 	for _, x := range worlds(t) {
 		w := x.build()
 		a, _ := json.Marshal(diagnose.Diagnose(w.Facts))
@@ -253,7 +253,7 @@ func TestTwoFaults(t *testing.T) {
 		diagnose.EncryptionDiffers: true, diagnose.ManifestDuplicate: true, diagnose.BalancerDown: true, diagnose.BackupStale: true, diagnose.NoSpaceAlarm: true,
 		diagnose.Diverged: true, diagnose.AddressOnTwoHosts: true, diagnose.WebhookDeadlock: true, diagnose.VersionHazard: true, diagnose.OutOfMemory: true,
 		diagnose.APICannotDecrypt: true, diagnose.PeerURLDrift: true, diagnose.FrontProxyDiffers: true, diagnose.DiskSlow: true,
-		diagnose.PhantomPods: true, diagnose.ClaimsLost: true, diagnose.NodesDown: true, diagnose.EndpointsStale: true, diagnose.HookBackendDown: true}
+		diagnose.PhantomPods: true, diagnose.PVCsLost: true, diagnose.NodesDown: true, diagnose.EndpointsStale: true, diagnose.HookBackendDown: true}
 	var all []stories.Fixture
 	for _, x := range stories.Fixtures() {
 		if roots[x.Code] {
@@ -265,7 +265,7 @@ func TestTwoFaults(t *testing.T) {
 			if x.Code == y.Code {
 				continue
 			}
-			w := stories.Control()
+			w := stories.HealthyControlPlane()
 			x.Break(w)
 			y.Break(w)
 			d := diagnose.Diagnose(w.Facts)

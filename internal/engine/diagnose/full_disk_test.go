@@ -9,14 +9,14 @@ import (
 )
 
 // If the disk is full too, the advice is not to defragment, because that writes a second db.
-func TestAlarmOnADiskWithoutRoom(t *testing.T) {
+func TestQuotaAlarmOnFullDisk(t *testing.T) {
 	for _, full := range []bool{false, true} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.M(n).Live.Value.Alarms = cluster.Is([]cluster.Alarm{{MemberID: 1, Type: "NOSPACE"}})
+			w.Member(n).Live.Value.Alarms = cluster.Is([]cluster.Alarm{{MemberID: 1, Type: "NOSPACE"}})
 		}
 		if full {
-			w.M("m2").Space.Value.TotalBytes, w.M("m2").Space.Value.FreeBytes = 8<<30, 4096
+			w.Member("m2").Space.Value.TotalBytes, w.Member("m2").Space.Value.FreeBytes = 8<<30, 4096
 		}
 		d := diagnose.Diagnose(w.Facts)
 		if allows(d, diagnose.ActFreeSpace) != full || allows(d, diagnose.ActCompact) == full {
@@ -26,11 +26,11 @@ func TestAlarmOnADiskWithoutRoom(t *testing.T) {
 }
 
 // A db is never near a quota that is disabled.
-func TestNoQuotaIsNeverNear(t *testing.T) {
+func TestDisabledQuotaIsNeverNear(t *testing.T) {
 	for _, quota := range []int64{-1, 2 << 30} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.M(n).Live.Value.DBQuota, w.M(n).Live.Value.DBSize, w.M(n).Live.Value.DBInUse = quota, 19<<27, 19<<27
+			w.Member(n).Live.Value.DBQuota, w.Member(n).Live.Value.DBSize, w.Member(n).Live.Value.DBInUse = quota, 19<<27, 19<<27
 		}
 		d := diagnose.Diagnose(w.Facts)
 		if has(d.Findings, diagnose.NearQuota) != (quota > 0) {
@@ -41,7 +41,7 @@ func TestNoQuotaIsNeverNear(t *testing.T) {
 
 // etcd keeps serving for a while on a full disk, because its WAL is preallocated. The full disk is
 // reported during that time.
-func TestFullUnderAMemberThatServes(t *testing.T) {
+func TestFullDiskOfServingMember(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		free uint64
@@ -53,8 +53,8 @@ func TestFullUnderAMemberThatServes(t *testing.T) {
 		{"too little to start", 40 << 20, true, diagnose.DiskFull},
 		{"enough to start, and it serves", 1 << 30, false, diagnose.DiskFilling},
 	} {
-		w := stories.Control()
-		w.M("m2").Space.Value.TotalBytes, w.M("m2").Space.Value.FreeBytes = 100<<30, c.free
+		w := stories.HealthyControlPlane()
+		w.Member("m2").Space.Value.TotalBytes, w.Member("m2").Space.Value.FreeBytes = 100<<30, c.free
 		if c.dead {
 			w.Dead("m2")
 		}

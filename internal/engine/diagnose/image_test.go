@@ -10,12 +10,12 @@ import (
 )
 
 // A member can be started as long as the runtime has the images of its own pod.
-func TestAnotherPodsImageKeepsNoMember(t *testing.T) {
+func TestOtherPodsImageDoesNotBlockMember(t *testing.T) {
 	for _, c := range []struct {
 		pod  string
 		want diagnose.Scenario
 	}{{"kube-scheduler", diagnose.Stopped}, {"etcd", diagnose.Blocked}, {cluster.SandboxImage, diagnose.Blocked}} {
-		w := stories.Control().Dead("m1", "m2", "m3")
+		w := stories.HealthyControlPlane().Dead("m1", "m2", "m3")
 		for _, n := range []string{"m1", "m2", "m3"} {
 			for _, pod := range []string{"etcd", "kube-scheduler"} {
 				delete(w.Kube(n).Running.Value, pod)
@@ -34,13 +34,13 @@ func TestAnotherPodsImageKeepsNoMember(t *testing.T) {
 }
 
 // An old log line, or one about another pod, does not prevent a member from being started.
-func TestAPodThatRunsHasItsImage(t *testing.T) {
-	w := stories.Control().Dead("m2")
-	w.Said("m2", "kubelet", cluster.SaidImage, 2)
+func TestRunningPodHasItsImage(t *testing.T) {
+	w := stories.HealthyControlPlane().Dead("m2")
+	w.Logged("m2", "kubelet", cluster.CauseImage, 2)
 	signs := w.Node("m2").Logs
 	for i := range signs {
 		for j := range signs[i].Signs.Value {
-			signs[i].Signs.Value[j].Names = cluster.Named(cluster.SaidImage, `pod="kube-system/kube-apiserver-hm2"`)
+			signs[i].Signs.Value[j].Names = cluster.NamesInLogLine(cluster.CauseImage, `pod="kube-system/kube-apiserver-hm2"`)
 		}
 	}
 	delete(w.Kube("m2").Running.Value, "etcd")

@@ -12,8 +12,8 @@ import (
 func TestIncompleteWALTurnsAReplacementIntoARebuild(t *testing.T) {
 	diverged, forked := stories.Serving(), stories.Serving().Dead("m3")
 	for name, hash := range map[string]uint32{"m1": 1, "m2": 1, "m3": 2} {
-		diverged.M(name).Live.Value.HashKV = cluster.Is(cluster.HashKV{Revision: 90, Hash: hash})
-		forked.M(name).Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 1, From: 1}, {Term: 3, From: 5, Sum: hash}}
+		diverged.Member(name).Live.Value.HashKV = cluster.Is(cluster.HashKV{Revision: 90, Hash: hash})
+		forked.Member(name).Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 1, From: 1}, {Term: 3, From: 5, Sum: hash}}
 	}
 	for replace, w := range map[string]*stories.World{
 		"salvor recover":                        stories.Serving().Gone("m3"),
@@ -23,7 +23,7 @@ func TestIncompleteWALTurnsAReplacementIntoARebuild(t *testing.T) {
 		if got := diagnose.Diagnose(w.Facts).Next; got != replace {
 			t.Errorf("with complete WALs: next is %q, want %q", got, replace)
 		}
-		w.M("m2").Disk.Value.Log.Value.Incomplete = true
+		w.Member("m2").Disk.Value.Log.Value.Incomplete = true
 		d := diagnose.Diagnose(w.Facts)
 		if want := []string{"salvor restore survivor:m1", "salvor restore survivor:m2"}; !slices.Contains(want, d.Next) {
 			t.Errorf("instead of %q: next is %q, want one of %q", replace, d.Next, want)
@@ -40,7 +40,7 @@ func TestIncompleteWALMattersOnlyWhenAMemberWouldJoin(t *testing.T) {
 		if want.Scenario == diagnose.Healthy {
 			t.Fatalf("%s: the fixture needs no recovery", name)
 		}
-		w.M("m2").Disk.Value.Log.Value.Incomplete = true
+		w.Member("m2").Disk.Value.Log.Value.Incomplete = true
 		if got := diagnose.Diagnose(w.Facts); got.Next != want.Next || len(got.Allowed) != len(want.Allowed) {
 			t.Errorf("%s: got %q and %v, want %q and %v", name, got.Next, got.Allowed, want.Next, want.Allowed)
 		}
@@ -61,9 +61,9 @@ func TestDBsThatDisagreeProveNothing(t *testing.T) {
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3")
 		for _, name := range []string{"m1", "m2", "m3"} {
-			w.M(name).Disk.Value.Damage = []cluster.Damage{{Kind: cluster.DamageBehind}}
+			w.Member(name).Disk.Value.Damage = []cluster.Damage{{Kind: cluster.DamageBehind}}
 		}
-		db := &w.M("m3").Disk.Value.DB.Value
+		db := &w.Member("m3").Disk.Value.DB.Value
 		db.ConsistentIndex -= c.fewerEntries
 		db.Revision += c.moreRevisions
 		if source, _ := diagnose.Diagnose(w.Facts).Chosen(); source.Loss.Proven != c.proven {

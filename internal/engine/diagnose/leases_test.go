@@ -12,8 +12,8 @@ import (
 
 // A lost lease is ignored once the component has restarted and the lease is being renewed. Neither
 // condition is enough on its own.
-func TestLeaseLostIsOver(t *testing.T) {
-	at := stories.Control().Facts.At
+func TestLostLeaseIsIgnoredAfterRecovery(t *testing.T) {
+	at := stories.HealthyControlPlane().Facts.At
 	lost := at.Add(-time.Hour)
 	for name, c := range map[string]struct {
 		then func(*stories.World)
@@ -21,7 +21,7 @@ func TestLeaseLostIsOver(t *testing.T) {
 	}{
 		"restarted, and the lease is renewed": {nothing, false},
 		"not started since": {func(w *stories.World) {
-			w.Kube("m2").Running.Value["kube-controller-manager"] = cluster.Seen{PID: 1, Since: lost.Add(-time.Hour)}
+			w.Kube("m2").Running.Value["kube-controller-manager"] = cluster.ProcessInfo{PID: 1, Since: lost.Add(-time.Hour)}
 		}, true},
 		"it has not run for longer than a kubelet waits": {func(w *stories.World) { delete(w.Kube("m2").Running.Value, "kube-controller-manager") }, false},
 		"the lease is not renewed": {func(w *stories.World) {
@@ -31,12 +31,12 @@ func TestLeaseLostIsOver(t *testing.T) {
 			w.EachObjects(func(o *cluster.APIObjects) { o.Leases = cluster.Unknown[[]cluster.LeaseState]("forbidden") })
 		}, true},
 		"the start time is unknown": {func(w *stories.World) {
-			w.Kube("m2").Running = cluster.Unknown[map[string]cluster.Seen]("no /proc")
+			w.Kube("m2").Running = cluster.Unknown[map[string]cluster.ProcessInfo]("no /proc")
 		}, true},
 	} {
-		w := stories.Control()
-		w.SaidAt("m2", "kube-controller-manager", cluster.SaidLeaseLost, 1, lost)
-		w.Kube("m2").Running.Value["kube-controller-manager"] = cluster.Seen{PID: 9, Since: lost.Add(time.Minute)}
+		w := stories.HealthyControlPlane()
+		w.LoggedAt("m2", "kube-controller-manager", cluster.CauseLeaseLost, 1, lost)
+		w.Kube("m2").Running.Value["kube-controller-manager"] = cluster.ProcessInfo{PID: 9, Since: lost.Add(time.Minute)}
 		c.then(w)
 		if _, ok := find(diagnose.Diagnose(w.Facts), diagnose.LeaseLost); ok != c.want {
 			t.Errorf("%s: found = %v, want %v", name, ok, c.want)
@@ -46,7 +46,7 @@ func TestLeaseLostIsOver(t *testing.T) {
 
 // A controller that lost its lease stays down until the kubelet restarts it, so the lost lease is the
 // cause. If it stays down for longer, something else is.
-func TestLeaseLostAMomentAgo(t *testing.T) {
+func TestRecentlyLostLeaseExplainsStoppedController(t *testing.T) {
 	for name, c := range map[string]struct {
 		ago  time.Duration
 		want []diagnose.Code
@@ -54,8 +54,8 @@ func TestLeaseLostAMomentAgo(t *testing.T) {
 		"two minutes ago": {2 * time.Minute, []diagnose.Code{diagnose.LeaseLost}},
 		"an hour ago":     {time.Hour, nil},
 	} {
-		w := stories.Control()
-		w.SaidAt("m2", "kube-controller-manager", cluster.SaidLeaseLost, 1, w.Facts.At.Add(-c.ago))
+		w := stories.HealthyControlPlane()
+		w.LoggedAt("m2", "kube-controller-manager", cluster.CauseLeaseLost, 1, w.Facts.At.Add(-c.ago))
 		delete(w.Kube("m2").Running.Value, "kube-controller-manager")
 		d := diagnose.Diagnose(w.Facts)
 		down, ok := find(d, diagnose.ControllersDown)
@@ -74,14 +74,14 @@ func TestLeaseLostAMomentAgo(t *testing.T) {
 
 // A lease that another instance has taken over is not a conflict, and an old lease does not matter if
 // leader election is disabled.
-func TestLeasesThatMoveOn(t *testing.T) {
-	w := stories.Control()
+func TestLeaseTakeoverIsNotAConflict(t *testing.T) {
+	w := stories.HealthyControlPlane()
 	at := w.Facts.At
 	w.Objects("m1").Leases.Value[0] = cluster.LeaseState{Name: "kube-controller-manager", Holder: "hm9_gone", Renewed: at.Add(-25 * time.Second)}
 	if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.LeadersDisagree) || has(d.Findings, diagnose.LeaseUnrenewed) {
 		t.Errorf("a lease that was taken over: got %v, want no lease finding", codesOf(d))
 	}
-	w = stories.Control()
+	w = stories.HealthyControlPlane()
 	w.EachObjects(func(o *cluster.APIObjects) { o.Leases.Value[0].Renewed = at.Add(-24 * time.Hour) })
 	for i, m := range w.Kube("m1").Manifests.Value {
 		if m.Pod.Value.Name == "kube-controller-manager" {

@@ -14,7 +14,7 @@ func TestNodesAreDownTogether(t *testing.T) {
 		down, all int
 		together  bool
 	}{{2, 2, false}, {3, 3, true}, {3, 6, true}, {3, 7, false}, {50, 100, true}, {49, 100, false}} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		w.EachObjects(func(o *cluster.APIObjects) {
 			like := o.Nodes.Value[0]
 			o.Nodes.Value = nil

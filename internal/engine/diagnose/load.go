@@ -22,7 +22,7 @@ const minSlowWarnings = 5
 // latencyWarnings returns the log lines in which a host's etcd reports that it is slow.
 func (v view) latencyWarnings(host string) []i18n.Text {
 	var out []i18n.Text
-	for _, s := range fromComponents(v.logMatches(cluster.SaidLateHeartbeat, cluster.SaidSlowApply, cluster.SaidLinearizableSlow), "etcd") {
+	for _, s := range fromComponents(v.logMatches(cluster.CauseLateHeartbeat, cluster.CauseSlowApply, cluster.CauseLinearizableSlow), "etcd") {
 		if s.host == host && s.sign.Count >= minSlowWarnings {
 			out = append(out, s.evidence())
 		}
@@ -68,7 +68,7 @@ func (v view) apiStarved(a apiView) bool {
 	if c := h.Node.Pressure.Value.CPU; !c.OK || c.Value.Some < severeCPUWait {
 		return false
 	}
-	if slices.ContainsFunc(fromComponents(v.logMatches(cluster.SaidEtcdUnreachable), "kube-apiserver"), func(s logMatch) bool { return s.host == a.host }) {
+	if slices.ContainsFunc(fromComponents(v.logMatches(cluster.CauseEtcdUnreachable), "kube-apiserver"), func(s logMatch) bool { return s.host == a.host }) {
 		return false
 	}
 	serves := slices.ContainsFunc(v.members, func(m memberView) bool { return m.cfg.Host == a.host && m.state == StateServing })

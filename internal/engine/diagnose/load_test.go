@@ -11,7 +11,7 @@ import (
 
 // On a severely overloaded host, a failed health check does not show that a serving etcd is
 // unreachable. It does if the host has CPU time, or if etcd is not serving.
-func TestALateAPIServerIsNotCutOff(t *testing.T) {
+func TestStarvedAPIServerIsNotUnreachable(t *testing.T) {
 	checks := func(a *cluster.APIServer) {
 		a.Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd", "etcd-readiness"}, Passed: 30})
 	}
@@ -29,14 +29,14 @@ func TestALateAPIServerIsNotCutOff(t *testing.T) {
 		"overloaded, it hangs":     {hangs, 97, nil, ""},
 		"not overloaded":           {checks, 40, nil, diagnose.APIEtcdUnreachable},
 		"not overloaded, it hangs": {hangs, 40, nil, diagnose.APIHangs},
-		"its log says why":         {checks, 97, func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3) }, diagnose.APIEtcdUnreachable},
+		"its log says why":         {checks, 97, func(w *stories.World) { w.Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 3) }, diagnose.APIEtcdUnreachable},
 		"something else is wrong": {func(a *cluster.APIServer) {
 			checks(a)
 			a.Ready.Value.Failed = append(a.Ready.Value.Failed, "informer-sync")
 		}, 97, nil, diagnose.APIEtcdUnreachable},
 		"its etcd is down": {checks, 97, func(w *stories.World) { w.Dead("m2") }, diagnose.APIEtcdUnreachable},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		c.late(w.API("m2"))
 		w.Node("m2").Pressure.Value.CPU.Value.Some = c.waits
 		if c.wrong != nil {
@@ -57,24 +57,24 @@ func TestALateAPIServerIsNotCutOff(t *testing.T) {
 
 // Nothing is started, replaced or restored because of a defragmentation.
 func TestDefragmentationIsNoFault(t *testing.T) {
-	w := stories.Control()
+	w := stories.HealthyControlPlane()
 	w.Dead("m2")
-	w.M("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
-	w.M("m2").Metrics.Value.Defragmenting = true
+	w.Member("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
+	w.Member("m2").Metrics.Value.Defragmenting = true
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.Degraded || d.Cause == nil || d.Cause.Code != diagnose.Defragmenting || d.Next == "salvor recover" {
 		t.Errorf("got %s, cause %+v and next %q, want degraded by the defragmentation", d.Scenario, d.Cause, d.Next)
 	}
 	// If the metrics do not respond either, the log decides.
-	w.M("m2").Metrics = cluster.Unknown[cluster.EtcdMetrics]("timeout")
+	w.Member("m2").Metrics = cluster.Unknown[cluster.EtcdMetrics]("timeout")
 	if d = diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.Defragmenting) {
 		t.Error("no metrics and no log line: got etcd-defragmenting, want none")
 	}
-	w.SaidAt("m2", "etcd", cluster.SaidDefragBegun, 1, w.Facts.At.Add(-20*time.Second))
+	w.LoggedAt("m2", "etcd", cluster.CauseDefragBegun, 1, w.Facts.At.Add(-20*time.Second))
 	if d = diagnose.Diagnose(w.Facts); !has(d.Findings, diagnose.Defragmenting) {
 		t.Errorf("the log shows a start: got %v, want etcd-defragmenting", codesOf(d))
 	}
-	w.SaidAt("m2", "etcd", cluster.SaidDefragEnded, 1, w.Facts.At.Add(-10*time.Second))
+	w.LoggedAt("m2", "etcd", cluster.CauseDefragEnded, 1, w.Facts.At.Add(-10*time.Second))
 	if d = diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.Defragmenting) {
 		t.Error("the log shows the end: got etcd-defragmenting, want none")
 	}
@@ -82,13 +82,13 @@ func TestDefragmentationIsNoFault(t *testing.T) {
 
 // A busy host is not a fault by itself, but is the cause if it leads to leader changes.
 func TestCPUExplainsElections(t *testing.T) {
-	w := stories.Control()
-	w.Said("m2", "etcd", cluster.SaidLateHeartbeat, 40)
+	w := stories.HealthyControlPlane()
+	w.Logged("m2", "etcd", cluster.CauseLateHeartbeat, 40)
 	w.Node("m2").Pressure.Value.CPU.Value.Some = 91
 	if d := diagnose.Diagnose(w.Facts); d.Cause != nil || d.Scenario != diagnose.Healthy || !has(d.Findings, diagnose.CPUStarved) {
 		t.Errorf("got %s with cause %+v, want healthy without a cause", d.Scenario, d.Cause)
 	}
-	w.M("m2").Metrics.Value.LeaderChanges = 900
+	w.Member("m2").Metrics.Value.LeaderChanges = 900
 	if d := diagnose.Diagnose(w.Facts); d.Cause == nil || d.Cause.Code != diagnose.CPUStarved || !has(d.Findings, diagnose.LeaderUnstable) {
 		t.Errorf("got cause %+v, want cpu-starved", d.Cause)
 	}

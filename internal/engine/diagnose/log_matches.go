@@ -22,7 +22,7 @@ type logMatch struct {
 	host, subject, component, source string
 	// previous is true if an earlier run of the component logged it.
 	previous bool
-	sign     cluster.Sign
+	sign     cluster.LogMatch
 	now      time.Time
 }
 

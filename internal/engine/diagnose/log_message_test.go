@@ -7,7 +7,7 @@ import (
 )
 
 // The message is extracted from a log line, whatever format wraps it.
-func TestWords(t *testing.T) {
+func TestLogMessageExtraction(t *testing.T) {
 	for line, want := range map[string]string{
 		`2026-01-02T03:04:04.281Z stderr F {"level":"warn","ts":"2026-01-02T03:04:04.28Z","caller":"etcdserver/raft.go:390","msg":"leader failed to send out heartbeat on time","to":"e7","heartb…`: "leader failed to send out heartbeat on time",
 		`{"level":"fatal","msg":"failed to \"open\" wal","error":"no space left on device"}`:                                                                                                        `failed to "open" wal: no space left on device`,
@@ -17,7 +17,7 @@ func TestWords(t *testing.T) {
 		`{"level":"warn"}`: `{"level":"warn"}`,
 		``:                 ``,
 	} {
-		if got := (logMatch{sign: cluster.Sign{Sample: line}}).message(); got != want {
+		if got := (logMatch{sign: cluster.LogMatch{Sample: line}}).message(); got != want {
 			t.Errorf("%s\ngot %q, want %q", line, got, want)
 		}
 	}

@@ -30,7 +30,7 @@ func TestLogAlone(t *testing.T) {
 		for _, m := range []string{"m1", "m2", "m3"} {
 			w.Damaged(m, cluster.DamageDB)
 		}
-		c.change(&w.M("m2").Disk.Value)
+		c.change(&w.Member("m2").Disk.Value)
 		d := diagnose.Diagnose(w.Facts)
 		got := ""
 		for _, x := range d.Candidates {
@@ -44,10 +44,10 @@ func TestLogAlone(t *testing.T) {
 	}
 }
 
-func TestALongerLogOutweighsADBOfAnotherHistory(t *testing.T) {
+func TestLongerWALBeatsDBOfAnotherHistory(t *testing.T) {
 	for writes, want := range map[int64]bool{79: false, 80: true} { // the db is at revision 80
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageOtherLog)
-		m := w.M("m1")
+		m := w.Member("m1")
 		m.Disk.Value.Log.Value.FromBirth, m.Disk.Value.Log.Value.Writes = true, writes
 		c := candidate(w, "survivor:m1")
 		if c.LogAlone() != want || want && (c.Revision.Value != writes+1 || c.Loss.Revisions.OK) {

@@ -11,7 +11,7 @@ import (
 )
 
 // The advice is to check the password if salvor.yaml has a user, and otherwise to configure one.
-func TestWhoIsNotLetInIsToldWhatToMend(t *testing.T) {
+func TestAuthFailureAdvice(t *testing.T) {
 	for _, x := range []struct {
 		user   string
 		reason cluster.Reason
@@ -23,9 +23,9 @@ func TestWhoIsNotLetInIsToldWhatToMend(t *testing.T) {
 	} {
 		w := stories.Serving()
 		w.Facts.Config.Client.User = x.user
-		w.M("m2").Live.Value.Alarms = cluster.Unknown[[]cluster.Alarm]("refused").For(x.reason)
-		w.M("m2").Live.Value.Members = cluster.Unknown[[]cluster.MemberEntry]("refused").For(x.reason)
-		w.M("m2").Live.Value.Linearizable = cluster.Known[bool]{Value: true, Why: "refused", Reason: x.reason}
+		w.Member("m2").Live.Value.Alarms = cluster.Unknown[[]cluster.Alarm]("refused").WithReason(x.reason)
+		w.Member("m2").Live.Value.Members = cluster.Unknown[[]cluster.MemberEntry]("refused").WithReason(x.reason)
+		w.Member("m2").Live.Value.Linearizable = cluster.Known[bool]{Value: true, Why: "refused", Reason: x.reason}
 		if got := diagnose.Diagnose(w.Facts).Unknown; !slices.ContainsFunc(got, func(u i18n.Text) bool { return u.Key == x.want }) {
 			t.Errorf("as %q, %s: %v, want %s", x.user, x.reason, got, x.want)
 		}

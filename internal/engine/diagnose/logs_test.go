@@ -12,7 +12,7 @@ func withLog(l cluster.Log) memberView {
 	return m
 }
 
-func TestLogsAreAkinByARequestOfOneTerm(t *testing.T) {
+func TestShareRequest(t *testing.T) {
 	type first = cluster.TermStart
 	for pair, want := range map[[2]first]bool{
 		{{Term: 2, Sum: 7}, {Term: 2, Sum: 7}}: true,
@@ -26,7 +26,7 @@ func TestLogsAreAkinByARequestOfOneTerm(t *testing.T) {
 	}
 }
 
-func TestAMemberIsThrownOutIfItHasAnotherEntryThere(t *testing.T) {
+func TestRemovedByForce(t *testing.T) {
 	by := withLog(cluster.Log{Forced: []uint64{50}})
 	for _, x := range []struct {
 		log  cluster.Log
@@ -46,7 +46,7 @@ func TestAMemberIsThrownOutIfItHasAnotherEntryThere(t *testing.T) {
 
 // A db shows which entries are committed only if its member is stopped. Otherwise the db and the WAL
 // were read at different times.
-func TestADBSettlesEntriesOnlyOfItsOwnStillLog(t *testing.T) {
+func TestCommittedUpTo(t *testing.T) {
 	damage := func(k cluster.DamageKind) func(*cluster.MemberFacts) {
 		return func(m *cluster.MemberFacts) { m.Disk.Value.Damage = []cluster.Damage{{Kind: k}} }
 	}
@@ -67,7 +67,7 @@ func TestADBSettlesEntriesOnlyOfItsOwnStillLog(t *testing.T) {
 	}
 }
 
-func TestOfTwoLineagesThatNobodyServesTheBetterAttestedCounts(t *testing.T) {
+func TestLineageOfStoppedMembers(t *testing.T) {
 	member := func(name string, id cluster.ID, listed ...string) memberView {
 		m := withLog(cluster.Log{})
 		m.cfg.Name, m.facts.Disk.Value.ClusterID = name, cluster.Is(id)

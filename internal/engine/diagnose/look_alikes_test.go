@@ -28,11 +28,11 @@ func nothing(*stories.World) {}
 
 // The distinguishing fact determines which finding is reported.
 func TestLookAlikes(t *testing.T) {
-	at := stories.Control().Facts.At
+	at := stories.HealthyControlPlane().Facts.At
 	expire := func(w *stories.World) {
 		w.Dead("m2")
-		w.M("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
-		w.M("m2").Certificates[1].Value.NotAfter = at.Add(-time.Minute)
+		w.Member("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
+		w.Member("m2").Certificates[1].Value.NotAfter = at.Add(-time.Minute)
 	}
 	down := func(w *stories.World) {
 		w.API("m2").Layer, w.API("m2").Why = cluster.LayerNone, "connection refused"
@@ -40,49 +40,49 @@ func TestLookAlikes(t *testing.T) {
 	}
 	checkLookAlikes(t, []lookAlike{
 		{"etcd exits with discovery failed", func(w *stories.World) { w.Dead("m2") }, []lookAlikeCase{
-			{func(w *stories.World) { w.Gone("m2").Said("m2", "etcd", cluster.SaidBootstrapped, 1) }, diagnose.AlreadyBootstrapped, []diagnose.Code{diagnose.WALDamaged, diagnose.PortInUse}},
+			{func(w *stories.World) { w.Gone("m2").Logged("m2", "etcd", cluster.CauseBootstrapped, 1) }, diagnose.AlreadyBootstrapped, []diagnose.Code{diagnose.WALDamaged, diagnose.PortInUse}},
 			// The member has its WAL: a volume was unmounted and is back, or permissions were wrong.
-			{func(w *stories.World) { w.Said("m2", "etcd", cluster.SaidBootstrapped, 1) }, diagnose.MemberStopped, []diagnose.Code{diagnose.AlreadyBootstrapped, diagnose.EtcdPermission}},
+			{func(w *stories.World) { w.Logged("m2", "etcd", cluster.CauseBootstrapped, 1) }, diagnose.MemberStopped, []diagnose.Code{diagnose.AlreadyBootstrapped, diagnose.EtcdPermission}},
 			{func(w *stories.World) {
-				w.Said("m2", "etcd", cluster.SaidBootstrapped, 1)
-				w.M("m2").Disk.Value.Barred = "/d/m2/member/wal is drwx------ of root, and etcd runs as etcd"
+				w.Logged("m2", "etcd", cluster.CauseBootstrapped, 1)
+				w.Member("m2").Disk.Value.Barred = "/d/m2/member/wal is drwx------ of root, and etcd runs as etcd"
 			}, diagnose.EtcdPermission, []diagnose.Code{diagnose.AlreadyBootstrapped}},
-			{func(w *stories.World) { w.Said("m2", "etcd", cluster.SaidTLSFile, 1) }, diagnose.EtcdTLSFile, []diagnose.Code{diagnose.AlreadyBootstrapped, diagnose.EtcdPermission}},
+			{func(w *stories.World) { w.Logged("m2", "etcd", cluster.CauseTLSFile, 1) }, diagnose.EtcdTLSFile, []diagnose.Code{diagnose.AlreadyBootstrapped, diagnose.EtcdPermission}},
 			{func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL) }, diagnose.WALDamaged, []diagnose.Code{diagnose.AlreadyBootstrapped, diagnose.WALTornTail}},
 			{func(w *stories.World) { w.Damaged("m2", cluster.DamageTornTail) }, diagnose.WALTornTail, []diagnose.Code{diagnose.WALDamaged}},
-			{func(w *stories.World) { w.Said("m2", "etcd", cluster.SaidPortInUse, 1) }, diagnose.PortInUse, []diagnose.Code{diagnose.AlreadyBootstrapped}}}},
-		{"apply request took too long", func(w *stories.World) { w.Said("m1", "etcd", cluster.SaidSlowApply, 50) }, []lookAlikeCase{
-			{func(w *stories.World) { w.Dead("m2", "m3").Alone("m1") }, diagnose.QuorumLost, []diagnose.Code{diagnose.DiskSlow}},
-			{func(w *stories.World) { w.M("m1").Metrics.Value.FsyncP99 = 4 }, diagnose.DiskSlow, []diagnose.Code{diagnose.QuorumLost}},
+			{func(w *stories.World) { w.Logged("m2", "etcd", cluster.CausePortInUse, 1) }, diagnose.PortInUse, []diagnose.Code{diagnose.AlreadyBootstrapped}}}},
+		{"apply request took too long", func(w *stories.World) { w.Logged("m1", "etcd", cluster.CauseSlowApply, 50) }, []lookAlikeCase{
+			{func(w *stories.World) { w.Dead("m2", "m3").NoQuorum("m1") }, diagnose.QuorumLost, []diagnose.Code{diagnose.DiskSlow}},
+			{func(w *stories.World) { w.Member("m1").Metrics.Value.FsyncP99 = 4 }, diagnose.DiskSlow, []diagnose.Code{diagnose.QuorumLost}},
 			{func(w *stories.World) { w.Dead("m1").Damaged("m1", cluster.DamageBehind) }, diagnose.WALBehindDB, []diagnose.Code{diagnose.DiskSlow}}}},
 		{"x509: certificate has expired", expire, []lookAlikeCase{
 			{nothing, diagnose.CertExpired, []diagnose.Code{diagnose.ClockSkew, diagnose.CertNotYetValid}},
 			{func(w *stories.World) { // expired according to its own clock only
-				w.M("m2").Certificates[1].Value.NotAfter = at.Add(24 * time.Hour)
+				w.Member("m2").Certificates[1].Value.NotAfter = at.Add(24 * time.Hour)
 				w.Facts.Hosts[1].Reached.Value.Clock = at.AddDate(1, 0, 0)
 			}, diagnose.ClockSkew, nil},
 			{func(w *stories.World) { // the clock is in the past, as after a power cut
-				w.M("m2").Certificates[1].Value.NotAfter = at.Add(24 * time.Hour)
+				w.Member("m2").Certificates[1].Value.NotAfter = at.Add(24 * time.Hour)
 				w.Facts.Hosts[1].Reached.Value.Clock = at.AddDate(-6, 0, 0)
 			}, diagnose.ClockSkew, []diagnose.Code{diagnose.CertExpired}}}},
 		{"the API server restarts all the time", down, []lookAlikeCase{
-			{func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidBadFlag, 5) }, diagnose.APIBadFlag, []diagnose.Code{diagnose.APIEtcdUnreachable}},
-			{func(w *stories.World) { w.Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 5) }, diagnose.APIEtcdUnreachable, []diagnose.Code{diagnose.APIBadFlag}},
-			{func(w *stories.World) { w.Said("m2", "kernel", cluster.SaidOOM, 1) }, diagnose.OutOfMemory, []diagnose.Code{diagnose.APIBadFlag, diagnose.APIEtcdUnreachable}},
-			{func(w *stories.World) { w.Outdated("apiserver-etcd-client", "m2") }, diagnose.APIEtcdClientExpired, []diagnose.Code{diagnose.APIBadFlag}}}},
+			{func(w *stories.World) { w.Logged("m2", "kube-apiserver", cluster.CauseBadFlag, 5) }, diagnose.APIBadFlag, []diagnose.Code{diagnose.APIEtcdUnreachable}},
+			{func(w *stories.World) { w.Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 5) }, diagnose.APIEtcdUnreachable, []diagnose.Code{diagnose.APIBadFlag}},
+			{func(w *stories.World) { w.Logged("m2", "kernel", cluster.CauseOOM, 1) }, diagnose.OutOfMemory, []diagnose.Code{diagnose.APIBadFlag, diagnose.APIEtcdUnreachable}},
+			{func(w *stories.World) { w.ExpireCert("apiserver-etcd-client", "m2") }, diagnose.APIEtcdClientExpired, []diagnose.Code{diagnose.APIBadFlag}}}},
 		{"401 Unauthorized", nothing, []lookAlikeCase{
-			{func(w *stories.World) { w.Outdated("kubeconfig", "m2") }, diagnose.KubeconfigExpired, []diagnose.Code{diagnose.SAKeyDiffers}},
+			{func(w *stories.World) { w.ExpireCert("kubeconfig", "m2") }, diagnose.KubeconfigExpired, []diagnose.Code{diagnose.SAKeyDiffers}},
 			{func(w *stories.World) {
-				w.Finger("m2", "service-account-public").Digest = cluster.Is("another-digest-there")
+				w.Fingerprint("m2", "service-account-public").Digest = cluster.Is("another-digest-there")
 			}, diagnose.SAKeyDiffers, []diagnose.Code{diagnose.KubeconfigExpired}}}},
 		{"pods are not created, the API is fine", nothing, []lookAlikeCase{
-			{func(w *stories.World) { w.Said("m1", "kube-controller-manager", cluster.SaidWebhook, 9) }, diagnose.WebhookDeadlock, []diagnose.Code{diagnose.NoSpaceAlarm, diagnose.ControllersDown}},
+			{func(w *stories.World) { w.Logged("m1", "kube-controller-manager", cluster.CauseWebhook, 9) }, diagnose.WebhookDeadlock, []diagnose.Code{diagnose.NoSpaceAlarm, diagnose.ControllersDown}},
 			{func(w *stories.World) { nospace(w) }, diagnose.NoSpaceAlarm, []diagnose.Code{diagnose.WebhookDeadlock, diagnose.ControllersDown}},
 			{func(w *stories.World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }, diagnose.ControllersDown, []diagnose.Code{diagnose.WebhookDeadlock}}}},
 		{"bbolt panics", func(w *stories.World) { w.Dead("m2") }, []lookAlikeCase{
 			{func(w *stories.World) { w.Damaged("m2", cluster.DamageDB) }, diagnose.DBDamaged, []diagnose.Code{diagnose.RuntimeDBDamaged}},
 			{func(w *stories.World) {
-				w.Said("m2", "containerd", cluster.SaidRuntimeDB, 3)
+				w.Logged("m2", "containerd", cluster.CauseRuntimeDB, 3)
 				w.Kube("m2").Runtime.Value.Answers = cluster.Is(false)
 			}, diagnose.RuntimeDBDamaged, []diagnose.Code{diagnose.DBDamaged}}}},
 		{"the load balancer's address is dead", func(w *stories.World) {
@@ -97,29 +97,29 @@ func TestLookAlikes(t *testing.T) {
 					w.API(n).Layer, w.API(n).Ready = cluster.LayerNone, cluster.Unknown[cluster.APIHealth]("not reached")
 				}
 			}, diagnose.APIDown, []diagnose.Code{diagnose.BalancerDown}}}},
-		{"the load balancer presents a foreign certificate", func(w *stories.World) { w.Outer().Certificate.Value.Issuer = "CN=another" }, []lookAlikeCase{
+		{"the load balancer presents a foreign certificate", func(w *stories.World) { w.CoordinatorBalancer().Certificate.Value.Issuer = "CN=another" }, []lookAlikeCase{
 			{nothing, diagnose.BalancerOther, []diagnose.Code{diagnose.BalancerDown}},
 			{func(w *stories.World) { // all hosts reach a kubelet's port instead
 				for _, n := range []string{"m1", "m2", "m3"} {
-					w.Balancer(n).Certificate, w.Balancer(n).Ready = w.Outer().Certificate, cluster.Is(cluster.APIHealth{Status: 404})
+					w.Balancer(n).Certificate, w.Balancer(n).Ready = w.CoordinatorBalancer().Certificate, cluster.Is(cluster.APIHealth{Status: 404})
 				}
-				w.Outer().Ready = cluster.Is(cluster.APIHealth{Status: 404})
+				w.CoordinatorBalancer().Ready = cluster.Is(cluster.APIHealth{Status: 404})
 			}, diagnose.BalancerDown, []diagnose.Code{diagnose.BalancerUnready}}}},
 		{"a member's data dir is empty", func(w *stories.World) { w.Gone("m2") }, []lookAlikeCase{
 			{nothing, diagnose.DataDirLost, []diagnose.Code{diagnose.DataDirUnmounted}},
-			{func(w *stories.World) { w.M("m2").Mount.Value.Expected = "/d/m2" }, diagnose.DataDirUnmounted, nil}}},
+			{func(w *stories.World) { w.Member("m2").Mount.Value.Expected = "/d/m2" }, diagnose.DataDirUnmounted, nil}}},
 		{"etcd starts on an empty directory", func(w *stories.World) {
-			w.Dead("m2").Said("m2", "etcd", cluster.SaidWiped, 3)
-			d := &w.M("m2").Disk.Value
+			w.Dead("m2").Logged("m2", "etcd", cluster.CauseWiped, 3)
+			d := &w.Member("m2").Disk.Value
 			d.DB.Value.ConsistentIndex, d.DB.Value.Revision = 0, 1
 		}, []lookAlikeCase{
 			{nothing, diagnose.WipedRejoin, []diagnose.Code{diagnose.DataDirUnmounted}},
-			{func(w *stories.World) { w.M("m2").Mount.Value.Expected = "/d/m2" }, diagnose.DataDirUnmounted, nil}}},
+			{func(w *stories.World) { w.Member("m2").Mount.Value.Expected = "/d/m2" }, diagnose.DataDirUnmounted, nil}}},
 		{"answers differ by member", nothing, []lookAlikeCase{
 			{func(w *stories.World) {
-				w.M("m2").Live.Value.HashKV.Value.Hash, w.M("m2").Live.Value.CommonHash.Value.Hash = 9, 9
+				w.Member("m2").Live.Value.HashKV.Value.Hash, w.Member("m2").Live.Value.CommonHash.Value.Hash = 9, 9
 			}, diagnose.Diverged, []diagnose.Code{diagnose.SingleMemberBoot}},
-			{func(w *stories.World) { stories.Alone(w, "m3") }, diagnose.SingleMemberBoot, []diagnose.Code{diagnose.Diverged}}}},
+			{func(w *stories.World) { stories.OwnCluster(w, "m3") }, diagnose.SingleMemberBoot, []diagnose.Code{diagnose.Diverged}}}},
 	})
 }
 
@@ -128,7 +128,7 @@ func checkLookAlikes(t *testing.T, rows []lookAlike) {
 	t.Helper()
 	for _, a := range rows {
 		for _, c := range a.cases {
-			w := stories.Control()
+			w := stories.HealthyControlPlane()
 			a.symptom(w)
 			c.fact(w)
 			d := diagnose.Diagnose(w.Facts)
@@ -154,45 +154,45 @@ func codesOf(d diagnose.Diagnosis) []diagnose.Code {
 
 func nospace(w *stories.World) {
 	for _, n := range []string{"m1", "m2", "m3"} {
-		w.M(n).Live.Value.Alarms = cluster.Is([]cluster.Alarm{{MemberID: '1', Type: "NOSPACE"}})
+		w.Member(n).Live.Value.Alarms = cluster.Is([]cluster.Alarm{{MemberID: '1', Type: "NOSPACE"}})
 	}
 }
 
 // A log message that the facts do not support must not cause a finding.
-func TestMisleadingTexts(t *testing.T) {
+func TestMisleadingLogMessages(t *testing.T) {
 	for name, c := range map[string]struct {
 		say func(*stories.World)
 		not diagnose.Code
 	}{
-		"likely from slow disk, with a fast disk": {func(w *stories.World) { w.Said("m1", "etcd", cluster.SaidLateHeartbeat, 99) }, diagnose.DiskSlow},
+		"likely from slow disk, with a fast disk": {func(w *stories.World) { w.Logged("m1", "etcd", cluster.CauseLateHeartbeat, 99) }, diagnose.DiskSlow},
 		"an alert of expiry for a certificate that is not valid yet": {func(w *stories.World) {
-			w.Said("m1", "etcd", cluster.SaidAlertExpired, 99)
-			w.M("m2").Certificates[1].Value.NotBefore = w.Facts.At.Add(time.Hour)
+			w.Logged("m1", "etcd", cluster.CauseAlertExpired, 99)
+			w.Member("m2").Certificates[1].Value.NotBefore = w.Facts.At.Add(time.Hour)
 		}, diagnose.CertExpired},
-		"already bootstrapped, from a serving member": {func(w *stories.World) { w.Said("m1", "etcd", cluster.SaidBootstrapped, 1) }, diagnose.AlreadyBootstrapped},
-		"database space exceeded, with no alarm":      {func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidNoSpaceQuota, 1) }, diagnose.NoSpaceAlarm},
+		"already bootstrapped, from a serving member": {func(w *stories.World) { w.Logged("m1", "etcd", cluster.CauseBootstrapped, 1) }, diagnose.AlreadyBootstrapped},
+		"database space exceeded, with no alarm":      {func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseNoSpaceQuota, 1) }, diagnose.NoSpaceAlarm},
 		"no space left, with free space": {func(w *stories.World) {
-			w.Dead("m1").Said("m1", "etcd", cluster.SaidDiskFull, 1)
+			w.Dead("m1").Logged("m1", "etcd", cluster.CauseDiskFull, 1)
 		}, diagnose.DiskFull},
-		"etcd unreachable, from a ready API server": {func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidEtcdUnreachable, 1) }, diagnose.APIEtcdUnreachable},
-		"a few conflicts": {func(w *stories.World) { w.Said("m1", "kube-controller-manager", cluster.SaidObjectModified, 3) }, diagnose.ControllersFight},
+		"etcd unreachable, from a ready API server": {func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseEtcdUnreachable, 1) }, diagnose.APIEtcdUnreachable},
+		"a few conflicts": {func(w *stories.World) { w.Logged("m1", "kube-controller-manager", cluster.CauseObjectModified, 3) }, diagnose.ControllersFight},
 		"a webhook that failed three hours ago": {func(w *stories.World) {
-			w.SaidAt("m1", "kube-apiserver", cluster.SaidWebhook, 3, w.Facts.At.Add(-3*time.Hour))
+			w.LoggedAt("m1", "kube-apiserver", cluster.CauseWebhook, 3, w.Facts.At.Add(-3*time.Hour))
 		}, diagnose.WebhookDeadlock},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		c.say(w)
 		if d := diagnose.Diagnose(w.Facts); has(d.Findings, c.not) {
 			t.Errorf("%s: got unwanted finding %s", name, c.not)
 		}
 	}
 	// A re-bootstrapped member reports itself as healthy, and /readyz passes during a quota alarm.
-	w := stories.Control()
-	stories.Alone(w, "m3")
+	w := stories.HealthyControlPlane()
+	stories.OwnCluster(w, "m3")
 	if d := diagnose.Diagnose(w.Facts); d.Scenario != diagnose.OtherCluster {
 		t.Errorf("healthy single-member cluster: got %s, want impostor", d.Scenario)
 	}
-	w = stories.Control()
+	w = stories.HealthyControlPlane()
 	nospace(w)
 	if d := diagnose.Diagnose(w.Facts); d.Scenario != diagnose.NoSpace || !w.API("m1").Ready.Value.OK {
 		t.Errorf("quota alarm with a passing /readyz: got %s, want no-space", d.Scenario)
@@ -202,8 +202,8 @@ func TestMisleadingTexts(t *testing.T) {
 // Old log lines make a cause only possible, with a reason for the doubt.
 func TestConfidence(t *testing.T) {
 	for minutes, want := range map[int]diagnose.Confidence{1: diagnose.Likely, 60: diagnose.Possible} {
-		w := stories.Control()
-		w.SaidAt("m1", "kube-apiserver", cluster.SaidWebhook, 3, w.Facts.At.Add(-time.Duration(minutes)*time.Minute))
+		w := stories.HealthyControlPlane()
+		w.LoggedAt("m1", "kube-apiserver", cluster.CauseWebhook, 3, w.Facts.At.Add(-time.Duration(minutes)*time.Minute))
 		f, ok := find(diagnose.Diagnose(w.Facts), diagnose.WebhookDeadlock)
 		if !ok || f.Confidence != want || (want == diagnose.Possible) != (len(f.Against) > 0) {
 			t.Errorf("%d minutes old: %+v, want %s", minutes, f, want)
@@ -214,42 +214,42 @@ func TestConfidence(t *testing.T) {
 // These are situations in which the obvious advice is wrong.
 func TestRightAdvice(t *testing.T) {
 	allowed, forbidden := allows, forbids
-	w := stories.Control()
+	w := stories.HealthyControlPlane()
 	nospace(w)
-	w.M("m1").Live.Value.DBInUse = 2<<30 - 1
+	w.Member("m1").Live.Value.DBInUse = 2<<30 - 1
 	if d := diagnose.Diagnose(w.Facts); allowed(d, diagnose.ActCompact) || !allowed(d, diagnose.ActRaiseQuota) {
 		t.Errorf("a quota full of live data: got %v, want to raise the quota and not to compact", d.Allowed)
 	}
-	w = stories.Control()
+	w = stories.HealthyControlPlane()
 	w.Facts.Hosts[1].Reached.Value.Clock = w.Facts.At.AddDate(-6, 0, 0)
 	if d := diagnose.Diagnose(w.Facts); !forbidden(d, diagnose.ActRenewCerts) || allowed(d, diagnose.ActRenewCerts) || !allowed(d, diagnose.ActSetClock) {
 		t.Errorf("a wrong clock: got allowed %v and forbidden %v, want to set the clock and not to renew", d.Allowed, d.Forbidden)
 	}
-	w = stories.Control()
+	w = stories.HealthyControlPlane()
 	w.Gone("m1", "m2", "m3")
 	for _, n := range []string{"m2", "m3"} {
-		w.M(n).Mount.Value.Expected = "/d"
+		w.Member(n).Mount.Value.Expected = "/d"
 	}
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.Blocked || !forbidden(d, diagnose.ActRebuild) || !forbidden(d, diagnose.ActRestore) || allowed(d, diagnose.ActRestore) {
 		t.Errorf("two volumes that are not mounted: got %s with forbidden %v, want blocked with no rebuild or restore", d.Scenario, d.Forbidden)
 	}
 	// One full disk among three stopped members does not block the other two.
-	w = stories.Control()
+	w = stories.HealthyControlPlane()
 	w.Dead("m1", "m2", "m3")
-	w.M("m1").WALSpace.Value.FreeBytes = 0
+	w.Member("m1").WALSpace.Value.FreeBytes = 0
 	if d = diagnose.Diagnose(w.Facts); d.Scenario != diagnose.Stopped || d.Members[0].State != diagnose.StateHeld {
 		t.Errorf("one full WAL disk: got %s with %v, want stopped with m1 held", d.Scenario, d.Members)
 	}
-	w.M("m2").Space.Value.FreeBytes = 0
+	w.Member("m2").Space.Value.FreeBytes = 0
 	if d = diagnose.Diagnose(w.Facts); d.Scenario != diagnose.Blocked {
 		t.Errorf("two full disks of three: got %s, want blocked", d.Scenario)
 	}
 	// A kubelet that cannot start keeps its static pods down, which a restore does not fix.
-	w = stories.Control()
+	w = stories.HealthyControlPlane()
 	w.Dead("m1", "m2", "m3")
 	for _, n := range []string{"m1", "m2", "m3"} {
-		w.Outdated("kubelet-client", n)
+		w.ExpireCert("kubelet-client", n)
 		w.Kube(n).Kubelet.Value.Process, w.Kube(n).Kubelet.Value.Answers = cluster.Is(false), cluster.Is(false)
 	}
 	d = diagnose.Diagnose(w.Facts)

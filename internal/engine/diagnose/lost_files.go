@@ -32,7 +32,7 @@ func (v view) repairableNode(fs []Finding) (host string, ok bool) {
 func (v view) nextWithLostFiles(d Diagnosis, next string) string {
 	host, ok := v.repairableNode(d.Findings)
 	h, _ := v.facts.Host(host)
-	recoverFirst := !v.quorumServing && len(h.Reset()) > 0
+	recoverFirst := !v.quorumServing && len(h.ResetFiles()) > 0
 	if !ok || recoverFirst || has(d.Findings, LeftDisabled) {
 		return next
 	}

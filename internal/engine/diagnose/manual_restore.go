@@ -17,7 +17,9 @@ func (v view) restoredByHand() bool {
 // recentlyRestoredByHand reports whether the cluster is serving, and has had little use since
 // such a restore. A restore keeps the revision, but restarts the raft index.
 func (v view) recentlyRestoredByHand() bool {
-	inUse := func(m memberView) bool { return v.sameLineage(m) && m.facts.Live.Value.Index >= cluster.Young }
+	inUse := func(m memberView) bool {
+		return v.sameLineage(m) && m.facts.Live.Value.Index >= cluster.YoungClusterLimit
+	}
 	return v.quorumServing && v.restoredByHand() && !slices.ContainsFunc(v.members, inUse)
 }
 

@@ -22,7 +22,7 @@ func TestOldDataDirAfterARestoreWithABump(t *testing.T) {
 		"from an older snapshot":      {revision: bump + 90, index: 101, restored: 3, lost: true},
 		"after an earlier bump":       {revision: 2*bump + 90, copies: bump, index: 101, restored: 3, lost: true},
 		"from the same data":          {revision: bump + 130, index: 101, restored: 3},
-		"in use since":                {revision: bump + 90, index: cluster.Young, restored: 3},
+		"in use since":                {revision: bump + 90, index: cluster.YoungClusterLimit, restored: 3},
 		"by Salvor":                   {revision: bump + 90, index: 101, restored: 3, bySalvor: true},
 		"never restored":              {revision: bump + 90, index: 101},
 		"passed a billion by writing": {revision: bump + 90, copies: bump - 1000, index: 101, restored: 3},
@@ -36,13 +36,13 @@ func TestOldDataDirAfterARestoreWithABump(t *testing.T) {
 		h.Copies = slices.Insert(h.Copies, 0, older)
 		restoredAt(w, c.revision, c.index, c.restored)
 		if c.bySalvor {
-			h.Built = []cluster.ID{w.M("m1").Live.Value.ClusterID}
+			h.Built = []cluster.ID{w.Member("m1").Live.Value.ClusterID}
 		}
 		d := diagnose.Diagnose(w.Facts)
 		if evidence := fmt.Sprint("the cluster is at revision ", c.revision-bump); c.lost && !strings.Contains(fmt.Sprint(d.Findings), evidence) {
 			t.Errorf("%s: no finding says %q: %v", name, evidence, d.Findings)
 		}
-		if has(d.Findings, diagnose.OtherLife) != c.lost || (d.Next == "salvor restore copy:hm1:/d/m1.old") != c.lost {
+		if has(d.Findings, diagnose.DataLeftBehind) != c.lost || (d.Next == "salvor restore copy:hm1:/d/m1.old") != c.lost {
 			t.Errorf("%s: next is %q with findings %v; want the old data dir named: %t", name, d.Next, codesOf(d), c.lost)
 		}
 	}
@@ -71,8 +71,8 @@ func TestOldDataDirStaysForkedAfterTheClusterPassesIt(t *testing.T) {
 
 func TestSnapshotAtTheHighestRevisionMayLackAForksWrites(t *testing.T) {
 	w := stories.Serving()
-	w.Snapshot(w.M("m1").Live.Value.Revision).Dead("m2")
-	w.Facts.AskedLast, w.M("m2").Disk.Value.Log.Value.Commit = true, 500
+	w.Snapshot(w.Member("m1").Live.Value.Revision).Dead("m2")
+	w.Facts.AskedLast, w.Member("m2").Disk.Value.Log.Value.Commit = true, 500
 	sources := diagnose.Diagnose(w.Facts).Candidates
 	if !slices.ContainsFunc(sources, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromSnapshot && !c.Loss.Revisions.OK }) {
 		t.Errorf("want a snapshot with an unknown loss, got %+v", sources)
@@ -81,7 +81,7 @@ func TestSnapshotAtTheHighestRevisionMayLackAForksWrites(t *testing.T) {
 
 func TestNewerBackupAfterARestoreWithABump(t *testing.T) {
 	leftOut := func(w *stories.World) {
-		d := &w.Snapshot(130).Dead("m3").M("m3").Disk.Value
+		d := &w.Snapshot(130).Dead("m3").Member("m3").Disk.Value
 		d.ClusterID.Value++
 		d.DB.Value.Revision, d.Log.Value.Restored = 200, 0
 	}
@@ -97,15 +97,15 @@ func TestNewerBackupAfterARestoreWithABump(t *testing.T) {
 		"a newer snapshot":          {func(w *stories.World) { w.Snapshot(130) }, 101, "salvor restore snapshot:hm1:/b/s.db"},
 		"a member with more still":  {leftOut, 101, "salvor restore survivor:m3"},
 		"the bump is older":         {func(w *stories.World) { withCopy(w.Snapshot(1_000_000_090), 40, 0, 0) }, 101, ""},
-		"a member with as much":     {func(w *stories.World) { leftOut(w); w.M("m3").Disk.Value.DB.Value.Revision = 130 }, 101, "salvor restore survivor:m3"},
+		"a member with as much":     {func(w *stories.World) { leftOut(w); w.Member("m3").Disk.Value.DB.Value.Revision = 130 }, 101, "salvor restore survivor:m3"},
 		"a cluster that is stopped": {func(w *stories.World) { inVault(holding(w, "", 1_000_000_090).Dead("m1", "m2", "m3")) }, 101, ""},
 		"the restored snapshot":     {func(w *stories.World) { w.Snapshot(90) }, 101, ""},
-		"the vault, after a while":  {inVault, cluster.Young, "salvor restore vault:b"},
+		"the vault, after a while":  {inVault, cluster.YoungClusterLimit, "salvor restore vault:b"},
 	} {
 		w := restoredAt(stories.Serving(), 1_000_000_090, c.index, 3)
 		c.add(w)
 		d := diagnose.Diagnose(w.Facts)
-		if lost := has(d.Findings, diagnose.OtherLife); lost != (c.next != "") || lost && d.Next != c.next {
+		if lost := has(d.Findings, diagnose.DataLeftBehind); lost != (c.next != "") || lost && d.Next != c.next {
 			t.Errorf("%s: next is %q, want %q; findings: %v", name, d.Next, c.next, codesOf(d))
 		}
 	}
@@ -115,7 +115,7 @@ func TestNewerBackupAfterARestoreWithABump(t *testing.T) {
 // the entry restored, unless that is 0.
 func restoredAt(w *stories.World, revision int64, index, restored uint64) *stories.World {
 	for _, n := range []string{"m1", "m2", "m3"} {
-		m := w.M(n)
+		m := w.Member(n)
 		m.Disk.Value.Log.Value.Restored = restored
 		m.Live.Value.Revision, m.Live.Value.Index, m.Live.Value.AppliedIndex = revision, index, index
 	}

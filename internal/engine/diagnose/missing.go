@@ -47,7 +47,7 @@ func (v view) skipped(codes map[Need][]Code) []Unjudged {
 	}
 	if v.onlyEncryptedBackups() {
 		why := i18n.Textf("the backups are encrypted and were not inspected; fetch one with `salvor vault get`")
-		u := newUnjudged(NeedHazards, "vault", why, []Code{DefinitionDeleted, NamespaceDeleted})
+		u := newUnjudged(NeedHazards, "vault", why, []Code{CRDDeleted, NamespaceDeleted})
 		u.Skipped = true
 		out = append(out, u)
 	}

@@ -16,7 +16,7 @@ func (v view) oldPeerURLs(m memberView) []string {
 		return nil
 	}
 	for _, e := range v.list {
-		if e.ID == id.Value && !cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs) && cluster.Owner(e, m.cfg, v.facts.Config.Members) == "" {
+		if e.ID == id.Value && !cluster.SharesURL(e.PeerURLs, m.cfg.PeerURLs) && cluster.OtherOwner(e, m.cfg, v.facts.Config.Members) == "" {
 			return e.PeerURLs
 		}
 	}

@@ -12,28 +12,28 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-func TestTheFurthestOfEachKindComesFirst(t *testing.T) {
+func TestMostAdvancedOfEachKindComesFirst(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3")
-	w.M("m2").Disk.Value.Log.Value.LastIndex++
+	w.Member("m2").Disk.Value.Log.Value.LastIndex++
 	if _, c := chosen(w); c.ID != "disks" || c.Member != "m2" {
 		t.Errorf("%s are led by %s, want m2", c.ID, c.Member)
 	}
 	for _, m := range []string{"m1", "m2", "m3"} {
-		w.Damaged(m, cluster.DamageWALMissing).M(m).Disk.Value.Log = cluster.Unknown[cluster.Log]("it is gone")
-		w.M(m).Disk.Value.ClusterID = cluster.Unknown[cluster.ID]("the log is gone")
+		w.Damaged(m, cluster.DamageWALMissing).Member(m).Disk.Value.Log = cluster.Unknown[cluster.Log]("it is gone")
+		w.Member(m).Disk.Value.ClusterID = cluster.Unknown[cluster.ID]("the log is gone")
 	}
-	w.M("m2").Disk.Value.DB.Value.ConsistentIndex++
+	w.Member("m2").Disk.Value.DB.Value.ConsistentIndex++
 	all := diagnose.Diagnose(w.Facts).Candidates
 	if i := slices.IndexFunc(all, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromPages }); i < 0 || all[i].Member != "m2" {
 		t.Errorf("want m2's pages before the others': %+v", all)
 	}
 }
 
-func TestAnAlarmIsTakenFromHealthOnlyWhereNoListTells(t *testing.T) {
+func TestAlarmFromHealthOnlyWithoutAlarmList(t *testing.T) {
 	for _, listed := range []bool{true, false} {
 		w := stories.Serving()
-		w.M("m1").Live.Value.Alarms.OK = listed
-		w.M("m1").Health = []cluster.EtcdHealth{{Health: cluster.Is(cluster.HealthAnswer{Reason: "ALARM NOSPACE"})}}
+		w.Member("m1").Live.Value.Alarms.OK = listed
+		w.Member("m1").Health = []cluster.EtcdHealth{{Health: cluster.Is(cluster.HealthAnswer{Reason: "ALARM NOSPACE"})}}
 		if _, found := find(diagnose.Diagnose(w.Facts), diagnose.NoSpaceAlarm); found == listed {
 			t.Errorf("alarm list was read = %v: found = %v, want the opposite", listed, found)
 		}
@@ -42,7 +42,7 @@ func TestAnAlarmIsTakenFromHealthOnlyWhereNoListTells(t *testing.T) {
 
 func TestAHardwareClockInLocalTimeIsNoFault(t *testing.T) {
 	for off, want := range map[time.Duration]int{15 * time.Hour: 0, 16 * time.Hour: 1} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		c := &w.Node("m1").Clock.Value
 		c.RTC = cluster.Is(c.System.Add(off))
 		if got := diagnose.Diagnose(w.Facts).Findings; len(got) != want {
@@ -51,21 +51,21 @@ func TestAHardwareClockInLocalTimeIsNoFault(t *testing.T) {
 	}
 }
 
-func TestADeletionIsDoubtedWhileTheVaultWasNotAsked(t *testing.T) {
+func TestDeletionIsDoubtedWithUnreadVault(t *testing.T) {
 	for _, vault := range []*cluster.Vault{nil, {}} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		w.EachObjects(func(o *cluster.APIObjects) { o.Definitions = cluster.Is([]string{}) })
 		w.Facts.Config.Vault, w.Facts.Backups = vault, cluster.Known[[]cluster.BackupFacts]{}
-		if f, _ := find(diagnose.Diagnose(w.Facts), diagnose.DefinitionDeleted); strings.Contains(fmt.Sprint(f.Against), "vault") != (vault != nil) {
+		if f, _ := find(diagnose.Diagnose(w.Facts), diagnose.CRDDeleted); strings.Contains(fmt.Sprint(f.Against), "vault") != (vault != nil) {
 			t.Errorf("vault configured = %v: got doubts %v, want the vault mentioned only if configured", vault != nil, f.Against)
 		}
 	}
 }
 
 // A forced quorum proves nothing while the members that it removed still have data.
-func TestAQuorumMadeByForceProvesNothing(t *testing.T) {
+func TestForcedQuorumProvesNothing(t *testing.T) {
 	for proven, w := range map[bool]*stories.World{false: stories.Serving().Dead("m2").Gone("m3"), true: stories.Serving().Gone("m2", "m3")} {
-		m := w.M("m1")
+		m := w.Member("m1")
 		m.Live.Value.Members.Value, m.Process.Value.Command = m.Live.Value.Members.Value[:1], []string{"etcd", "--force-new-cluster"}
 		if _, c := chosen(w); c.Loss.None() != proven {
 			t.Errorf("%s loses %+v, want proven: %v", c.ID, c.Loss, proven)

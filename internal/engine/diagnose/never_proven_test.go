@@ -10,7 +10,7 @@ import (
 )
 
 // One test restore of any backup is enough. Nothing is reported if its record may be unreadable.
-func TestNeverProvenIsOfAllBackups(t *testing.T) {
+func TestNeverProvenConsidersAllBackups(t *testing.T) {
 	backup := func(w *stories.World) *cluster.BackupFacts { return &w.Facts.Backups.Value[0] }
 	for name, c := range map[string]struct {
 		change func(*stories.World)
@@ -47,7 +47,7 @@ func TestNeverProvenIsOfAllBackups(t *testing.T) {
 			w.Facts.Hosts[0].Snapshots[0].Trailer = cluster.TrailerWrong
 		}, ""},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		c.change(w)
 		f, _ := find(diagnose.Diagnose(w.Facts), diagnose.BackupNeverProven)
 		if f.Confidence != c.want {

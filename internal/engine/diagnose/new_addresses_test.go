@@ -13,8 +13,8 @@ func peerURLs(address string) []string { return []string{"https://" + address + 
 
 // lostAddress returns a cluster in which m2 listens on 10.0.0.2, which its host no longer has.
 func lostAddress(now ...string) *stories.World {
-	w := stories.Control().Dead("m2")
-	w.M("m2").Start = cluster.Is(cluster.NextStart{ListenURLs: append(peerURLs("10.0.0.2"), peerURLs("127.0.0.1")...)})
+	w := stories.HealthyControlPlane().Dead("m2")
+	w.Member("m2").Start = cluster.Is(cluster.NextStart{ListenURLs: append(peerURLs("10.0.0.2"), peerURLs("127.0.0.1")...)})
 	w.Node("m2").Addresses.Value = now
 	return w
 }
@@ -46,15 +46,15 @@ func TestSuggestedAddress(t *testing.T) {
 			w.Facts.Config.Moves = cluster.Moves{{From: "10.0.0.2", To: "10.9.9.9"}, {From: "10.0.0.7", To: "10.0.1.7"}}
 		}, "10.0.0.7=10.0.1.7,10.0.0.2=10.0.1.2"},
 		"only the kubelet uses it": {all, func(w world) {
-			w.M("m2").Start.Value.ListenURLs = nil
+			w.Member("m2").Start.Value.ListenURLs = nil
 			w.Node("m2").AddressUse = cluster.Is(cluster.AddressFacts{NodeIPs: []string{"10.0.0.2"}})
 		}, "10.0.0.2=10.0.1.2"},
 		"only salvor.yaml uses it": {all, func(w world) {
-			w.M("m2").Start.Value = cluster.NextStart{PeerURLs: peerURLs("172.16.0.2")}
+			w.Member("m2").Start.Value = cluster.NextStart{PeerURLs: peerURLs("172.16.0.2")}
 			w.Facts.Config.Members[1].PeerURLs = peerURLs("10.0.0.2")
 		}, "10.0.0.2=172.16.0.2"},
 		"the member advertises an address that it lacks": {all, func(w world) {
-			w.M("m2").Start.Value = cluster.NextStart{PeerURLs: peerURLs("10.9.9.9")}
+			w.Member("m2").Start.Value = cluster.NextStart{PeerURLs: peerURLs("10.9.9.9")}
 			w.Facts.Config.Members[1].PeerURLs = peerURLs("10.0.0.2")
 		}, ""},
 	} {
@@ -72,8 +72,8 @@ func TestSuggestedAddress(t *testing.T) {
 
 func TestGivenMovesAreRepeatedOnlyForPlans(t *testing.T) {
 	for want, w := range map[string]*stories.World{
-		"salvor recover --readdress 10.0.0.7=10.0.1.7": stories.Control().Gone("m2"),
-		"": stories.Control(),
+		"salvor recover --readdress 10.0.0.7=10.0.1.7": stories.HealthyControlPlane().Gone("m2"),
+		"": stories.HealthyControlPlane(),
 	} {
 		w.Facts.Config.Moves = cluster.Moves{{From: "10.0.0.7", To: "10.0.1.7"}}
 		if got := diagnose.Diagnose(w.Facts).Next; got != want {
@@ -87,7 +87,7 @@ func moved(names ...string) *stories.World {
 	w := stories.Serving().Dead(names...)
 	for _, n := range names {
 		urls := peerURLs("new-" + n)
-		w.M(n).Start, w.Facts.Config.Members[n[1]-'1'].PeerURLs = cluster.Is(cluster.NextStart{PeerURLs: urls}), urls
+		w.Member(n).Start, w.Facts.Config.Members[n[1]-'1'].PeerURLs = cluster.Is(cluster.NextStart{PeerURLs: urls}), urls
 	}
 	return w
 }
@@ -99,11 +99,11 @@ func TestMovedMember(t *testing.T) {
 		want   bool
 	}{
 		"flags and salvor.yaml agree": {nothing, true},
-		"typing error in salvor.yaml": {func(w world) { w.M("m2").Start.Value.PeerURLs = peerURLs("m2") }, false},
-		"its ID is another's too":     {func(w world) { w.M("m2").Disk.Value.MemberID = w.M("m1").Disk.Value.MemberID }, false},
-		"its disk is full":            {func(w world) { w.M("m2").Space.Value.FreeBytes = 4096 }, false},
+		"typing error in salvor.yaml": {func(w world) { w.Member("m2").Start.Value.PeerURLs = peerURLs("m2") }, false},
+		"its ID is another's too":     {func(w world) { w.Member("m2").Disk.Value.MemberID = w.Member("m1").Disk.Value.MemberID }, false},
+		"its disk is full":            {func(w world) { w.Member("m2").Space.Value.FreeBytes = 4096 }, false},
 		"flags agree after --readdress": {func(w world) {
-			w.M("m2").Start.Value.PeerURLs, w.Facts.Config.Moves = peerURLs("m2"), cluster.Moves{{From: "m2", To: "new-m2"}}
+			w.Member("m2").Start.Value.PeerURLs, w.Facts.Config.Moves = peerURLs("m2"), cluster.Moves{{From: "m2", To: "new-m2"}}
 		}, true},
 	} {
 		w := moved("m2")

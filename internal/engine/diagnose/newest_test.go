@@ -22,7 +22,7 @@ func withSnapshot(w *stories.World, path string, revision int64, change func(s *
 }
 
 // Nothing is recommended while a newer snapshot is not fully read. An older one delays nothing.
-func TestNothingOlderBeforeTheNewestIsRead(t *testing.T) {
+func TestChoiceWaitsForNewestSnapshot(t *testing.T) {
 	begun := func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerUnread }
 	unread := func(age time.Duration) func(s *cluster.SnapshotFacts) {
 		return func(s *cluster.SnapshotFacts) {
@@ -61,7 +61,7 @@ func TestNothingOlderBeforeTheNewestIsRead(t *testing.T) {
 }
 
 // The snapshot or backup with the highest revision is skipped if it is another cluster's or not intact.
-func TestWhatCannotBeRestoredIsNotChosen(t *testing.T) {
+func TestUnrestorableBackupIsNotChosen(t *testing.T) {
 	for name, change := range map[string]func(s *cluster.SnapshotFacts){
 		"another cluster's": func(s *cluster.SnapshotFacts) {
 			s.DB.Value.Members = []cluster.MemberEntry{{Name: "stranger", PeerURLs: []string{"http://elsewhere:2380"}}}
@@ -99,12 +99,12 @@ func TestWhatCannotBeRestoredIsNotChosen(t *testing.T) {
 
 // A dangling symlink is reported with its target, whatever its age. It does not delay a recovery,
 // make a healthy cluster unknown, or suppress the warning about missing backups.
-func TestDeadLinks(t *testing.T) {
+func TestDanglingSymlinks(t *testing.T) {
 	why := i18n.Textf("%s refers to %s, which does not exist", "the link", "/mnt/nas")
 	for _, age := range []time.Duration{-time.Minute, 9000 * time.Hour} {
 		link := func(w *stories.World) diagnose.Diagnosis {
 			return diagnose.Diagnose(withSnapshot(w, "/b/latest", 0, func(s *cluster.SnapshotFacts) {
-				s.Modified, s.Trailer, s.DB = s.Modified.Add(-age), "", cluster.Unknown[cluster.DB]("%s", why).For(cluster.ReasonDangling)
+				s.Modified, s.Trailer, s.DB = s.Modified.Add(-age), "", cluster.Unknown[cluster.DB]("%s", why).WithReason(cluster.ReasonDangling)
 			}).Facts)
 		}
 		c, ok := link(stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)).Chosen()

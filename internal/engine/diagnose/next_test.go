@@ -10,9 +10,9 @@ import (
 
 func TestNextCommandAfterAQuotaAlarm(t *testing.T) {
 	for free, want := range map[uint64]string{1 << 39: "salvor recover", 4096: "salvor explain disk-full"} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		nospace(w)
-		w.M("m2").Space.Value.FreeBytes = free
+		w.Member("m2").Space.Value.FreeBytes = free
 		if d := diagnose.Diagnose(w.Facts); d.Next != want {
 			t.Errorf("%d bytes free: next command %q, want %q", free, d.Next, want)
 		}

@@ -11,13 +11,13 @@ import (
 
 // Outdated log lines are ignored: those about a webhook that was deleted, and those from an earlier
 // run of an API server that is now ready.
-func TestWhatIsPastIsNotTold(t *testing.T) {
+func TestOutdatedLogLinesAreIgnored(t *testing.T) {
 	says := func(w *stories.World, cause cluster.Cause, previous bool, line string) {
-		w.Said("m1", "kube-apiserver", cause, 3)
+		w.Logged("m1", "kube-apiserver", cause, 3)
 		for i := range w.Node("m1").Logs {
 			if l := &w.Node("m1").Logs[i]; l.Component == "kube-apiserver" {
 				s := &l.Signs.Value[len(l.Signs.Value)-1]
-				l.Previous, s.Sample, s.Names = previous, line, cluster.Named(cause, line)
+				l.Previous, s.Sample, s.Names = previous, line, cluster.NamesInLogLine(cause, line)
 			}
 		}
 	}
@@ -28,63 +28,63 @@ func TestWhatIsPastIsNotTold(t *testing.T) {
 		code  diagnose.Code
 		told  bool
 	}{
-		{"a webhook that is there", func(w *stories.World) { says(w, cluster.SaidWebhook, false, hook) }, diagnose.WebhookDeadlock, true},
+		{"a webhook that is there", func(w *stories.World) { says(w, cluster.CauseWebhook, false, hook) }, diagnose.WebhookDeadlock, true},
 		{"a webhook that was deleted", func(w *stories.World) {
-			says(w, cluster.SaidWebhook, false, hook)
+			says(w, cluster.CauseWebhook, false, hook)
 			w.EachObjects(func(o *cluster.APIObjects) { o.Hooks = cluster.Is([]string{"another.kb.io"}) })
 		}, diagnose.WebhookDeadlock, false},
 		{"a webhook of which nothing is known", func(w *stories.World) {
-			says(w, cluster.SaidWebhook, false, hook)
+			says(w, cluster.CauseWebhook, false, hook)
 			w.EachObjects(func(o *cluster.APIObjects) { o.Hooks = cluster.Unknown[[]string]("no answer") })
 		}, diagnose.WebhookDeadlock, true},
-		{"a line that names no webhook", func(w *stories.World) { says(w, cluster.SaidWebhook, false, "failed calling webhook") }, diagnose.WebhookDeadlock, true},
-		{"a key that is missing now", func(w *stories.World) { says(w, cluster.SaidNoEncryptionKey, false, "x") }, diagnose.APICannotDecrypt, true},
-		{"a key that an earlier run missed", func(w *stories.World) { says(w, cluster.SaidNoEncryptionKey, true, "x") }, diagnose.APICannotDecrypt, false},
+		{"a line that names no webhook", func(w *stories.World) { says(w, cluster.CauseWebhook, false, "failed calling webhook") }, diagnose.WebhookDeadlock, true},
+		{"a key that is missing now", func(w *stories.World) { says(w, cluster.CauseNoEncryptionKey, false, "x") }, diagnose.APICannotDecrypt, true},
+		{"a key that an earlier run missed", func(w *stories.World) { says(w, cluster.CauseNoEncryptionKey, true, "x") }, diagnose.APICannotDecrypt, false},
 		{"a key that an earlier run missed, and it is not ready", func(w *stories.World) {
-			says(w, cluster.SaidNoEncryptionKey, true, "x")
+			says(w, cluster.CauseNoEncryptionKey, true, "x")
 			w.API("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"informer-sync"}})
 		}, diagnose.APICannotDecrypt, true},
 		{"a key that an earlier run missed, and it lacks only etcd", func(w *stories.World) {
-			says(w, cluster.SaidNoEncryptionKey, true, "x")
+			says(w, cluster.CauseNoEncryptionKey, true, "x")
 			w.API("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd", "etcd-readiness"}, Passed: 35})
 		}, diagnose.APICannotDecrypt, false},
 		{"a key that was missed an hour ago", func(w *stories.World) {
-			w.SaidAt("m1", "kube-apiserver", cluster.SaidNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
+			w.LoggedAt("m1", "kube-apiserver", cluster.CauseNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
 		}, diagnose.APICannotDecrypt, false},
 		{"a key that was missed an hour ago, and etcd is gone now", func(w *stories.World) {
-			w.SaidAt("m1", "kube-apiserver", cluster.SaidNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
+			w.LoggedAt("m1", "kube-apiserver", cluster.CauseNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
 			w.API("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd"}})
 		}, diagnose.APICannotDecrypt, false},
 		{"a key that was missed an hour ago, and nobody answers", func(w *stories.World) {
-			w.SaidAt("m1", "kube-apiserver", cluster.SaidNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
+			w.LoggedAt("m1", "kube-apiserver", cluster.CauseNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
 			w.API("m1").Layer = cluster.LayerNone
 			w.API("m1").Ready = cluster.Unknown[cluster.APIHealth]("not reached")
 		}, diagnose.APICannotDecrypt, true},
-		{"tokens that are refused", func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidTokenSignature, 10) }, diagnose.TokenRejected, true},
+		{"tokens that are refused", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseTokenSignature, 10) }, diagnose.TokenRejected, true},
 		{"tokens that were refused four minutes ago", func(w *stories.World) {
-			w.SaidAt("m1", "kube-apiserver", cluster.SaidTokenSignature, 20, w.Facts.At.Add(-4*time.Minute))
+			w.LoggedAt("m1", "kube-apiserver", cluster.CauseTokenSignature, 20, w.Facts.At.Add(-4*time.Minute))
 		}, diagnose.TokenRejected, false},
 		{"tokens that were refused, and nobody answers now", func(w *stories.World) {
-			w.SaidAt("m1", "kube-apiserver", cluster.SaidTokenSignature, 20, w.Facts.At.Add(-4*time.Minute))
+			w.LoggedAt("m1", "kube-apiserver", cluster.CauseTokenSignature, 20, w.Facts.At.Add(-4*time.Minute))
 			w.API("m1").Layer = cluster.LayerNone
 			w.API("m1").Ready = cluster.Unknown[cluster.APIHealth]("not reached")
 		}, diagnose.TokenRejected, true},
-		{"a cache that was behind for a moment", func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidRVTooLarge, 1) }, diagnose.RVRegressed, false},
-		{"clients that have seen more", func(w *stories.World) { w.Said("m1", "kubelet", cluster.SaidRVTooLarge, 20) }, diagnose.RVRegressed, true},
-		{"a role that an API server did not know yet", func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidForbiddenRBAC, 1) }, diagnose.RBACMissing, false},
+		{"a cache that was behind for a moment", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseRVTooLarge, 1) }, diagnose.RVRegressed, false},
+		{"clients that have seen more", func(w *stories.World) { w.Logged("m1", "kubelet", cluster.CauseRVTooLarge, 20) }, diagnose.RVRegressed, true},
+		{"a role that an API server did not know yet", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseForbiddenRBAC, 1) }, diagnose.RBACMissing, false},
 		{"a role that was missing an hour ago", func(w *stories.World) {
-			w.SaidAt("m1", "kube-apiserver", cluster.SaidForbiddenRBAC, 100, w.Facts.At.Add(-time.Hour))
+			w.LoggedAt("m1", "kube-apiserver", cluster.CauseForbiddenRBAC, 100, w.Facts.At.Add(-time.Hour))
 			for _, n := range []string{"m1", "m2", "m3"} { // and now no API server answers
 				w.API(n).Ready = cluster.Unknown[cluster.APIHealth]("no answer")
 			}
 		}, diagnose.RBACMissing, false},
-		{"a role that is missing", func(w *stories.World) { w.Said("m1", "kube-apiserver", cluster.SaidForbiddenRBAC, 100) }, diagnose.RBACMissing, true},
-		{"another leader of the same term", func(w *stories.World) { w.M("m2").Live.Value.Leader = '2' }, diagnose.MembersDisagree, true},
+		{"a role that is missing", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseForbiddenRBAC, 100) }, diagnose.RBACMissing, true},
+		{"another leader of the same term", func(w *stories.World) { w.Member("m2").Live.Value.Leader = '2' }, diagnose.MembersDisagree, true},
 		{"an election between two answers", func(w *stories.World) {
-			w.M("m2").Live.Value.Leader, w.M("m2").Live.Value.Term = '2', w.M("m1").Live.Value.Term+1
+			w.Member("m2").Live.Value.Leader, w.Member("m2").Live.Value.Term = '2', w.Member("m1").Live.Value.Term+1
 		}, diagnose.MembersDisagree, false},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		c.world(w)
 		d := diagnose.Diagnose(w.Facts)
 		if _, told := find(d, c.code); told != c.told {
@@ -95,9 +95,9 @@ func TestWhatIsPastIsNotTold(t *testing.T) {
 
 // A starting API server rejects a scheduler's requests until it has loaded its roles. Those log lines
 // cause no finding, but later ones do.
-func TestWhatClientsSayWhileAnAPIServerBegins(t *testing.T) {
-	for cause, code := range map[cluster.Cause]diagnose.Code{cluster.SaidForbiddenRBAC: diagnose.RBACMissing, cluster.SaidUnauthorized: diagnose.CannotReadClient,
-		cluster.SaidRVTooLarge: diagnose.RVRegressed, cluster.SaidTooManyRequests: diagnose.APIOverloaded} {
+func TestClientErrorsDuringAPIServerStart(t *testing.T) {
+	for cause, code := range map[cluster.Cause]diagnose.Code{cluster.CauseForbiddenRBAC: diagnose.RBACMissing, cluster.CauseUnauthorized: diagnose.ClientsUnauthorized,
+		cluster.CauseRVTooLarge: diagnose.RVRegressed, cluster.CauseTooManyRequests: diagnose.APIOverloaded} {
 		for _, c := range []struct {
 			name, on, component string
 			ago                 time.Duration
@@ -112,8 +112,8 @@ func TestWhatClientsSayWhileAnAPIServerBegins(t *testing.T) {
 			{"another keeps restarting", "m2", "kube-apiserver", 12 * time.Second, true, true},
 			{"it continues after the start", "m1", "kube-apiserver", 70 * time.Second, false, true},
 		} {
-			w := stories.Control()
-			w.SaidAt("m1", "kube-controller-manager", cause, 19, w.Facts.At.Add(-10*time.Second))
+			w := stories.HealthyControlPlane()
+			w.LoggedAt("m1", "kube-controller-manager", cause, 19, w.Facts.At.Add(-10*time.Second))
 			w.Started(c.on, c.component, c.ago)
 			if c.unready {
 				w.API(c.on).Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"poststarthook/rbac/bootstrap-roles"}})
@@ -126,7 +126,7 @@ func TestWhatClientsSayWhileAnAPIServerBegins(t *testing.T) {
 }
 
 // The log of a real scheduler causes no finding half a minute after a real start.
-func TestARealStartAccusesNobody(t *testing.T) {
+func TestRealStartCausesNoFinding(t *testing.T) {
 	w := worldOf(fixtures(t)["etcd-member-stopped.external"])
 	for i := range w.Facts.Hosts {
 		clock := &w.Facts.Hosts[i].Reached.Value.Clock
@@ -142,22 +142,22 @@ func TestARealStartAccusesNobody(t *testing.T) {
 func TestLinesOfAHealthyCluster(t *testing.T) {
 	const api, controllers = "kube-apiserver", "kube-controller-manager"
 	type world = *stories.World
-	say := func(w world, component string, cause cluster.Cause, count int, ago time.Duration) *cluster.Sign {
+	say := func(w world, component string, cause cluster.Cause, count int, ago time.Duration) *cluster.LogMatch {
 		at := w.Facts.At.Add(-ago)
 		w.Node("m1").Logs = append(w.Node("m1").Logs, cluster.LogFacts{Component: component, Member: map[string]string{"etcd": "m1"}[component], Source: "0.log",
-			Newest: at, Signs: cluster.Is([]cluster.Sign{{Cause: cause, Count: count, Sample: "x", Last: at, Names: []string{"mpod.kb.io"}}})})
+			Newest: at, Signs: cluster.Is([]cluster.LogMatch{{Cause: cause, Count: count, Sample: "x", Last: at, Names: []string{"mpod.kb.io"}}})})
 		return &w.Node("m1").Logs[len(w.Node("m1").Logs)-1].Signs.Value[0]
 	}
 	hook := func(w world, ago, changed time.Duration, backend bool) {
-		say(w, api, cluster.SaidWebhook, 12, ago)
+		say(w, api, cluster.CauseWebhook, 12, ago)
 		w.EachObjects(func(o *cluster.APIObjects) {
 			o.Closed.Value[0].Backend, o.Closed.Value[0].Changed = backend, w.Facts.At.Add(-changed)
 		})
 	}
 	portOnce := func(w world, then time.Duration) {
-		say(w, "etcd", cluster.SaidPortInUse, 1, 10*time.Minute)
+		say(w, "etcd", cluster.CausePortInUse, 1, 10*time.Minute)
 		from := w.Facts.At.Add(-9 * time.Minute)
-		w.Node("m1").Logs = append(w.Node("m1").Logs, cluster.LogFacts{Component: "etcd", Member: "m1", Source: "1.log", Oldest: from, Newest: from.Add(then), Signs: cluster.Is([]cluster.Sign{})})
+		w.Node("m1").Logs = append(w.Node("m1").Logs, cluster.LogFacts{Component: "etcd", Member: "m1", Source: "1.log", Oldest: from, Newest: from.Add(then), Signs: cluster.Is([]cluster.LogMatch{})})
 		w.Dead("m1")
 	}
 	unready := func(w world, check string) {
@@ -169,14 +169,14 @@ func TestLinesOfAHealthyCluster(t *testing.T) {
 		code  diagnose.Code
 		told  bool
 	}{
-		{"one old token", func(w world) { say(w, api, cluster.SaidTokenSignature, 1, time.Second) }, diagnose.TokenRejected, false},
-		{"an old token every day", func(w world) { say(w, api, cluster.SaidTokenSignature, 30, time.Second).Earlier = 29 }, diagnose.TokenRejected, false},
+		{"one old token", func(w world) { say(w, api, cluster.CauseTokenSignature, 1, time.Second) }, diagnose.TokenRejected, false},
+		{"an old token every day", func(w world) { say(w, api, cluster.CauseTokenSignature, 30, time.Second).Earlier = 29 }, diagnose.TokenRejected, false},
 		{"tokens that a balancer spreads", func(w world) {
-			w.Said("m1", api, cluster.SaidTokenSignature, 4).Said("m2", api, cluster.SaidTokenSignature, 3).Said("m3", api, cluster.SaidTokenSignature, 3)
+			w.Logged("m1", api, cluster.CauseTokenSignature, 4).Logged("m2", api, cluster.CauseTokenSignature, 3).Logged("m3", api, cluster.CauseTokenSignature, 3)
 		}, diagnose.TokenRejected, true},
-		{"the conflicts of a month", func(w world) { say(w, controllers, cluster.SaidObjectModified, 400, time.Second).Earlier = 398 }, diagnose.ControllersFight, false},
-		{"the conflicts of a rollout that is over", func(w world) { say(w, controllers, cluster.SaidObjectModified, 400, 5*time.Minute) }, diagnose.ControllersFight, false},
-		{"a cache that is behind once a day", func(w world) { say(w, api, cluster.SaidRVTooLarge, 20, time.Second).Earlier = 19 }, diagnose.RVRegressed, false},
+		{"the conflicts of a month", func(w world) { say(w, controllers, cluster.CauseObjectModified, 400, time.Second).Earlier = 398 }, diagnose.ControllersFight, false},
+		{"the conflicts of a rollout that is over", func(w world) { say(w, controllers, cluster.CauseObjectModified, 400, 5*time.Minute) }, diagnose.ControllersFight, false},
+		{"a cache that is behind once a day", func(w world) { say(w, api, cluster.CauseRVTooLarge, 20, time.Second).Earlier = 19 }, diagnose.RVRegressed, false},
 		{"a webhook whose backend has come up", func(w world) { hook(w, 20*time.Second, 25*time.Second, true) }, diagnose.WebhookDeadlock, false},
 		{"a webhook that controllers have not tried again yet", func(w world) { hook(w, 5*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, true},
 		{"a webhook that they have tried again", func(w world) { hook(w, 20*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, false},
@@ -186,23 +186,23 @@ func TestLinesOfAHealthyCluster(t *testing.T) {
 		}, diagnose.WebhookDeadlock, false},
 		{"a webhook that fails with a ready backend", func(w world) { hook(w, 20*time.Second, time.Minute, true) }, diagnose.WebhookDeadlock, true},
 		{"a webhook without a backend", func(w world) { hook(w, 10*time.Minute, time.Minute, false) }, diagnose.WebhookDeadlock, true},
-		{"an aggregated API that is available", func(w world) { say(w, api, cluster.SaidAPIService, 9, time.Second) }, diagnose.AggregatedAPIDown, false},
-		{"a front proxy that was fixed", func(w world) { say(w, api, cluster.SaidFrontProxy, 9, 5*time.Minute) }, diagnose.FrontProxyRejected, false},
-		{"a sandbox that was made since", func(w world) { say(w, "kubelet", cluster.SaidSandboxReserved, 2, 5*time.Minute) }, diagnose.SandboxReserved, false},
+		{"an aggregated API that is available", func(w world) { say(w, api, cluster.CauseAPIService, 9, time.Second) }, diagnose.AggregatedAPIDown, false},
+		{"a front proxy that was fixed", func(w world) { say(w, api, cluster.CauseFrontProxy, 9, 5*time.Minute) }, diagnose.FrontProxyRejected, false},
+		{"a sandbox that was made since", func(w world) { say(w, "kubelet", cluster.CauseSandboxReserved, 2, 5*time.Minute) }, diagnose.SandboxReserved, false},
 		{"a controller's flag that was fixed", func(w world) {
-			say(w, controllers, cluster.SaidBadFlag, 1, time.Minute)
+			say(w, controllers, cluster.CauseBadFlag, 1, time.Minute)
 			w.Started("m1", controllers, 30*time.Second)
 		}, diagnose.APIBadFlag, false},
 		{"a controller's flag that is wrong", func(w world) {
-			say(w, controllers, cluster.SaidBadFlag, 1, time.Minute)
+			say(w, controllers, cluster.CauseBadFlag, 1, time.Minute)
 			delete(w.Kube("m1").Running.Value, controllers)
 		}, diagnose.APIBadFlag, true},
-		{"a flag that was fixed, and etcd is gone", func(w world) { say(w, api, cluster.SaidBadFlag, 1, time.Minute); unready(w, "etcd") }, diagnose.APIBadFlag, false},
-		{"an etcd that is back", func(w world) { say(w, api, cluster.SaidEtcdUnreachable, 1, time.Minute); unready(w, "informer-sync") }, diagnose.APIEtcdUnreachable, false},
+		{"a flag that was fixed, and etcd is gone", func(w world) { say(w, api, cluster.CauseBadFlag, 1, time.Minute); unready(w, "etcd") }, diagnose.APIBadFlag, false},
+		{"an etcd that is back", func(w world) { say(w, api, cluster.CauseEtcdUnreachable, 1, time.Minute); unready(w, "informer-sync") }, diagnose.APIEtcdUnreachable, false},
 		{"a port that a later run got", func(w world) { portOnce(w, 5*time.Minute) }, diagnose.PortInUse, false},
 		{"a port, and a later run that ended at once", func(w world) { portOnce(w, time.Second) }, diagnose.PortInUse, true},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		c.world(w)
 		if _, told := find(diagnose.Diagnose(w.Facts), c.code); told != c.told {
 			t.Errorf("%s: %s reported = %v, want %v", c.name, c.code, told, c.told)
@@ -211,10 +211,10 @@ func TestLinesOfAHealthyCluster(t *testing.T) {
 }
 
 // Authentication in a stopped member's db is no lockout if a user is configured.
-func TestAStoppedMemberWithPasswords(t *testing.T) {
+func TestStoppedMemberWithAuth(t *testing.T) {
 	for user, want := range map[string]bool{"": true, "root": false} {
 		w := stories.Serving().Dead("m3")
-		w.M("m3").Disk.Value.DB.Value.AuthEnabled, w.Facts.Config.Client.User = true, user
+		w.Member("m3").Disk.Value.DB.Value.AuthEnabled, w.Facts.Config.Client.User = true, user
 		if _, told := find(diagnose.Diagnose(w.Facts), diagnose.AuthLockout); told != want {
 			t.Errorf("as %q: reported = %v, want %v", user, told, want)
 		}
@@ -225,7 +225,7 @@ func TestAStoppedMemberWithPasswords(t *testing.T) {
 // loaded its keys recently.
 func TestAnOldTokenIsNoOutage(t *testing.T) {
 	for m2, want := range map[time.Duration]diagnose.Code{3 * time.Hour: diagnose.TokenOutdated, 90 * time.Minute: diagnose.TokenRejected} {
-		w := stories.Control().Said("m1", "kube-apiserver", cluster.SaidTokenSignature, 60)
+		w := stories.HealthyControlPlane().Logged("m1", "kube-apiserver", cluster.CauseTokenSignature, 60)
 		for n, ago := range map[string]time.Duration{"m1": 48 * time.Hour, "m2": m2, "m3": 48 * time.Hour} {
 			w.Started(n, "kube-apiserver", ago)
 		}
@@ -237,10 +237,10 @@ func TestAnOldTokenIsNoOutage(t *testing.T) {
 
 func TestLogLineEndsWhenItsCauseIsFixed(t *testing.T) {
 	for changed, want := range map[time.Duration]diagnose.State{-time.Minute: diagnose.StateHeld, time.Minute: diagnose.StateStopped} {
-		w := stories.Control().Dead("m2")
+		w := stories.HealthyControlPlane().Dead("m2")
 		logged := w.Facts.At.Add(-5 * time.Minute)
-		w.SaidAt("m2", "etcd", cluster.SaidPermission, 1, logged)
-		w.M("m2").Start.Value.Changed = logged.Add(changed)
+		w.LoggedAt("m2", "etcd", cluster.CausePermission, 1, logged)
+		w.Member("m2").Start.Value.Changed = logged.Add(changed)
 		if got := diagnose.Diagnose(w.Facts).Members[1].State; got != want {
 			t.Errorf("files changed %s after the line: m2 is %s, want %s", changed, got, want)
 		}
@@ -248,10 +248,10 @@ func TestLogLineEndsWhenItsCauseIsFixed(t *testing.T) {
 }
 
 func TestFaultOfOneMemberDoesNotHoldItsNeighbor(t *testing.T) {
-	w := stories.Control().Dead("m1", "m2")
+	w := stories.HealthyControlPlane().Dead("m1", "m2")
 	w.Facts.Config.Members[1].Host = "hm1"
 	w.Facts.Hosts[0].Members, w.Facts.Hosts[1].Members = append(w.Facts.Hosts[0].Members, w.Facts.Hosts[1].Members...), nil
-	w.Said("m1", "etcd", cluster.SaidPermission, 1)
+	w.Logged("m1", "etcd", cluster.CausePermission, 1)
 	if m := diagnose.Diagnose(w.Facts).Members; m[0].State != diagnose.StateHeld || m[1].State != diagnose.StateStopped {
 		t.Errorf("got %v, want m1 held and m2 stopped", m)
 	}

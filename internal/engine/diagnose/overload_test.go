@@ -13,7 +13,7 @@ import (
 
 // Overload is reported only for current rejections by a responding API server's concurrency limit.
 // Other 429 responses belong to other findings.
-func TestOverloadIsOfTheAPIServers(t *testing.T) {
+func TestAPIServerOverload(t *testing.T) {
 	answered := func(status int, reason, why string) func(*stories.World) {
 		return func(w *stories.World) {
 			w.Objects("m2").Nodes = cluster.Unknown[[]cluster.NodeState]("%v", &kube.StatusError{Code: status, Reason: reason, Message: why})
@@ -23,14 +23,14 @@ func TestOverloadIsOfTheAPIServers(t *testing.T) {
 		change func(*stories.World)
 		want   diagnose.Confidence // empty for no finding
 	}{
-		"current log lines": {func(w *stories.World) { w.Said("m2", "kubelet", cluster.SaidTooManyRequests, 5) }, diagnose.Likely},
-		"logged once":       {func(w *stories.World) { w.Said("m2", "kubelet", cluster.SaidTooManyRequests, 1) }, ""},
+		"current log lines": {func(w *stories.World) { w.Logged("m2", "kubelet", cluster.CauseTooManyRequests, 5) }, diagnose.Likely},
+		"logged once":       {func(w *stories.World) { w.Logged("m2", "kubelet", cluster.CauseTooManyRequests, 1) }, ""},
 		"lines of ten minutes ago": {func(w *stories.World) {
-			w.SaidAt("m2", "kubelet", cluster.SaidTooManyRequests, 50, w.Facts.At.Add(-10*time.Minute))
+			w.LoggedAt("m2", "kubelet", cluster.CauseTooManyRequests, 50, w.Facts.At.Add(-10*time.Minute))
 		}, ""},
-		"lines without a time": {func(w *stories.World) { w.SaidAt("m2", "kubelet", cluster.SaidTooManyRequests, 50, time.Time{}) }, diagnose.Possible},
+		"lines without a time": {func(w *stories.World) { w.LoggedAt("m2", "kubelet", cluster.CauseTooManyRequests, 50, time.Time{}) }, diagnose.Possible},
 		"no API server answers now": {func(w *stories.World) {
-			w.Said("m2", "kubelet", cluster.SaidTooManyRequests, 5)
+			w.Logged("m2", "kubelet", cluster.CauseTooManyRequests, 5)
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.API(n).Layer = cluster.LayerNone
 			}
@@ -38,7 +38,7 @@ func TestOverloadIsOfTheAPIServers(t *testing.T) {
 		"Salvor alone": {answered(429, "", "Too many requests, please try again later."), diagnose.Likely},
 		"Salvor and the others": {func(w *stories.World) {
 			answered(429, "", "Too many requests, please try again later.")(w)
-			w.Said("m2", "kubelet", cluster.SaidTooManyRequests, 5)
+			w.Logged("m2", "kubelet", cluster.CauseTooManyRequests, 5)
 		}, diagnose.Certain},
 		"its health": {func(w *stories.World) {
 			w.API("m2").Ready, w.API("m2").Refused = cluster.Unknown[cluster.APIHealth]("429"), 429
@@ -52,7 +52,7 @@ func TestOverloadIsOfTheAPIServers(t *testing.T) {
 		"an overloaded etcd":        {answered(429, "TooManyRequests", "etcdserver: too many requests"), ""},
 		"an aggregated API":         {answered(503, "ServiceUnavailable", "the server is currently unable to handle the request"), ""},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		c.change(w)
 		d := diagnose.Diagnose(w.Facts)
 		f, told := find(d, diagnose.APIOverloaded)

@@ -32,7 +32,7 @@ func randomDisk(r *rand.Rand, w *stories.World, name string, behind bool) (disk,
 	commit := min(end, acknowledged) - r.Uint64N(3)
 	d := disk{db: commit - r.Uint64N(20), last: end, hasDB: true, hasLog: true}
 	d.first = []uint64{0, d.db / 2, d.db - 5}[r.IntN(3)]
-	files := &w.M(name).Disk.Value
+	files := &w.Member(name).Disk.Value
 	log := &files.Log.Value
 	*log = cluster.Log{Term: 3, Commit: commit, FirstIndex: d.first + 1, LastIndex: end, LastTerm: 3, ReachIndex: end, ReachTerm: 3, Whole: true,
 		FromBirth: d.first == 0, RevisionsBeyondDB: int64(end - d.db), Exact: true, Terms: []cluster.TermStart{{Term: 3, From: d.first + 1}}}

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-func TestNobodyIsWokenTwiceForOneFault(t *testing.T) {
+func TestAlarmsOmitExplainedFindings(t *testing.T) {
 	const info, warning, critical = diagnose.Info, diagnose.Warning, diagnose.Critical
 	for _, x := range []struct {
 		cause, effect diagnose.Severity
@@ -35,7 +35,7 @@ func TestNobodyIsWokenTwiceForOneFault(t *testing.T) {
 	}
 }
 
-func TestAClassIsJudgedUnlessItsFactsCouldNotBeRead(t *testing.T) {
+func TestJudged(t *testing.T) {
 	d := diagnose.Diagnosis{Unjudged: []diagnose.Unjudged{{Codes: []diagnose.Code{"unread"}}, {Codes: []diagnose.Code{"skipped"}, Skipped: true}}}
 	if d.Judged("unread") || !d.Judged("skipped") || !d.Judged("other") || d.Unread() != 1 {
 		t.Errorf("Judged: unread %v, skipped %v, other %v, with %d unread; want false, true, true and 1", d.Judged("unread"), d.Judged("skipped"), d.Judged("other"), d.Unread())
@@ -45,7 +45,7 @@ func TestAClassIsJudgedUnlessItsFactsCouldNotBeRead(t *testing.T) {
 	}
 }
 
-func TestAClassHasItsOwnPageAndNeeds(t *testing.T) {
+func TestExplainAndNeedsOf(t *testing.T) {
 	if page, ok := diagnose.Explain(diagnose.DiskFull, i18n.English); !ok || !strings.Contains(page, string(diagnose.DiskFull)) || !slices.Contains(diagnose.NeedsOf(diagnose.DiskFull), diagnose.NeedSpace) {
 		t.Errorf("disk-full needs %v, want space; its page:\n%s", diagnose.NeedsOf(diagnose.DiskFull), page)
 	}
@@ -54,31 +54,31 @@ func TestAClassHasItsOwnPageAndNeeds(t *testing.T) {
 	}
 }
 
-func TestAMemberThatWasNotAskedMayBeServing(t *testing.T) {
+func TestMayServeUnqueried(t *testing.T) {
 	for reason, want := range map[cluster.Reason]bool{"": true, cluster.ReasonLogin: true, cluster.ReasonRefused: false, cluster.ReasonSilent: false, cluster.ReasonCutOff: false} {
-		m := stories.Serving().M("m1")
-		if diagnose.Unasked(*m) {
+		m := stories.Serving().Member("m1")
+		if diagnose.MayServeUnqueried(*m) {
 			t.Fatal("a member that responded counts as not queried")
 		}
-		if m.Live = cluster.Unknown[cluster.LiveMember]("no answer").For(reason); diagnose.Unasked(*m) != want {
+		if m.Live = cluster.Unknown[cluster.LiveMember]("no answer").WithReason(reason); diagnose.MayServeUnqueried(*m) != want {
 			t.Errorf("running with reason %q: got %v, want %v", reason, !want, want)
 		}
-		if m.Process.Value.Running = false; diagnose.Unasked(*m) {
+		if m.Process.Value.Running = false; diagnose.MayServeUnqueried(*m) {
 			t.Errorf("stopped with reason %q: got true, want false", reason)
 		}
 	}
 }
 
-func TestWhichReleasesOfEtcdHaveWhichDefect(t *testing.T) {
+func TestKnownEtcdVersionBugs(t *testing.T) {
 	const hazard, race, zombies = diagnose.VersionHazard, diagnose.VersionRace, diagnose.VersionZombies
 	for version, want := range map[string][]diagnose.Code{
 		"3.4.0": {race}, "3.4.37": {race}, "3.4.38": nil,
 		"3.5.5": {hazard}, "3.5.6": {race, zombies}, "3.5.22": {race, zombies}, "3.5.23": {zombies}, "3.5.25": {zombies}, "3.5.26": nil,
 		"3.6.4": {race}, "3.6.5": nil,
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		for _, m := range []string{"m1", "m2", "m3"} {
-			w.M(m).Live.Value.Version = version
+			w.Member(m).Live.Value.Version = version
 		}
 		d := diagnose.Diagnose(w.Facts)
 		for _, c := range []diagnose.Code{hazard, race, zombies} {

@@ -84,7 +84,7 @@ func (v view) whyOtherHistory(c memberView) (why i18n.Text) {
 
 // hasRivalHistory reports whether another history has writes that the members lack. Only the
 // operator can decide which one to keep.
-func hasRivalHistory(fs []Finding) bool { return has(fs, HistoryRewound, OtherLife) }
+func hasRivalHistory(fs []Finding) bool { return has(fs, HistoryRewound, DataLeftBehind) }
 
 // doubtRivalHistories marks the candidates' loss as unknown when there is a rival history.
 func doubtRivalHistories(cs []Candidate, fs []Finding) {
@@ -93,7 +93,7 @@ func doubtRivalHistories(cs []Candidate, fs []Finding) {
 		// A loss of zero ignores the other history. A recreated cluster counts revisions independently,
 		// so there every count is meaningless.
 		l := &cs[i].Loss
-		countMisleads := l.NoneKnown() || l.Revisions.OK && has(fs, OtherLife)
+		countMisleads := l.NoneKnown() || l.Revisions.OK && has(fs, DataLeftBehind)
 		if countMisleads {
 			l.Proven, l.Doubt, l.Revisions, l.Objects = false, uncounted.Doubt, uncounted.Revisions, uncounted.Objects
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 // m1 and m2 started empty. m3 is stopped and has another cluster ID.
-func TestWhichDataOfAnotherClusterCounts(t *testing.T) {
+func TestDataLeftBehindUnderOtherClusterID(t *testing.T) {
 	type dir = *cluster.DataDir
 	onlyItsLog := func(whole bool) func(dir) {
 		return func(d dir) {
@@ -32,11 +32,11 @@ func TestWhichDataOfAnotherClusterCounts(t *testing.T) {
 		"the end of a WAL":            {onlyItsLog(false), ""},
 	} {
 		w := stories.Serving().Dead("m3")
-		w.M("m1").Disk.Value.Log.Value.FromBirth = true
-		w.M("m3").Disk.Value.ClusterID = cluster.Is(cluster.ID(0xbad))
-		x.change(&w.M("m3").Disk.Value)
+		w.Member("m1").Disk.Value.Log.Value.FromBirth = true
+		w.Member("m3").Disk.Value.ClusterID = cluster.Is(cluster.ID(0xbad))
+		x.change(&w.Member("m3").Disk.Value)
 		all := diagnose.Diagnose(w.Facts).Findings
-		i := slices.IndexFunc(all, func(f diagnose.Finding) bool { return f.Code == diagnose.OtherLife })
+		i := slices.IndexFunc(all, func(f diagnose.Finding) bool { return f.Code == diagnose.DataLeftBehind })
 		if (i >= 0) != (x.revision != "") || i >= 0 && !slices.Contains(all[i].Text.Args, x.revision) {
 			t.Errorf("%s: want revision %q: %v", name, x.revision, all)
 		}

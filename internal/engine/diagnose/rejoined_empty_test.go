@@ -18,7 +18,7 @@ func rejoinedEmpty(revision int64, wiped ...string) *stories.World {
 		uids[name] = ""
 	}
 	for name, uid := range uids {
-		live := &w.M(name).Live.Value
+		live := &w.Member(name).Live.Value
 		live.KubeSystemUID = cluster.Is(uid)
 		live.CommonHash = cluster.Is(cluster.HashKV{Revision: revision, Hash: crc32.ChecksumIEEE([]byte(uid))})
 	}
@@ -27,18 +27,18 @@ func rejoinedEmpty(revision int64, wiped ...string) *stories.World {
 
 func TestMembersThatRejoinedEmpty(t *testing.T) {
 	alarmed := rejoinedEmpty(90, "m1", "m3")
-	alarmed.M("m2").Live.Value.Alarms = cluster.Is([]cluster.Alarm{{Type: "CORRUPT"}})
+	alarmed.Member("m2").Live.Value.Alarms = cluster.Is([]cluster.Alarm{{Type: "CORRUPT"}})
 	unread := rejoinedEmpty(90, "m1")
-	unread.M("m3").Live.Value.KubeSystemUID = cluster.Known[string]{}
+	unread.Member("m3").Live.Value.KubeSystemUID = cluster.Known[string]{}
 	for name, c := range map[string]struct {
 		world *stories.World
 		next  string
 	}{
 		"two":                       {rejoinedEmpty(90, "m1", "m3"), "salvor restore survivor:m2"},
-		"two, long ago":             {rejoinedEmpty(cluster.Young, "m1", "m3"), "salvor restore survivor:m2"},
+		"two, long ago":             {rejoinedEmpty(cluster.YoungClusterLimit, "m1", "m3"), "salvor restore survivor:m2"},
 		"two, with an alarm":        {alarmed, "salvor restore survivor:m2"},
 		"one":                       {rejoinedEmpty(90, "m1"), "salvor recover"},
-		"one, long ago":             {rejoinedEmpty(cluster.Young, "m1"), "salvor recover"},
+		"one, long ago":             {rejoinedEmpty(cluster.YoungClusterLimit, "m1"), "salvor recover"},
 		"one, beside an unread UID": {unread, "salvor recover"},
 	} {
 		facts := c.world.Facts
@@ -58,7 +58,7 @@ func TestMembersThatRejoinedEmpty(t *testing.T) {
 
 func TestLaggingMemberMayLackKubeSystem(t *testing.T) {
 	w := rejoinedEmpty(90, "m1")
-	w.M("m1").Live.Value.Linearizable = cluster.Is(false)
+	w.Member("m1").Live.Value.Linearizable = cluster.Is(false)
 	if d := diagnose.Diagnose(w.Facts); d.Replaced() {
 		t.Errorf("findings are %v, want no replacement", codesOf(d))
 	}

@@ -13,12 +13,12 @@ func TestReplacedBeforeKubeSystemExists(t *testing.T) {
 	empty := func(w *stories.World, names ...string) *stories.World {
 		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "uid", Backup: "b-proven"})
 		for _, n := range names {
-			w.M(n).Hazards, w.M(n).Disk.Value.Log.Value.FromBirth = cluster.Is(cluster.Hazards{}), true
+			w.Member(n).Hazards, w.Member(n).Disk.Value.Log.Value.FromBirth = cluster.Is(cluster.Hazards{}), true
 		}
 		return w
 	}
 	alone := empty(stories.Serving().Dead("m1").Gone("m2", "m3"), "m1")
-	db := &alone.M("m1").Disk.Value.DB.Value
+	db := &alone.Member("m1").Disk.Value.DB.Value
 	db.Members = db.Members[:1]
 	for name, c := range map[string]struct {
 		world *stories.World

@@ -38,7 +38,7 @@ func TestPeersOfAnEmptyClusterAreReplacedToo(t *testing.T) {
 func TestOldReplacementMayCountUnlessItIsAnIncompleteCopy(t *testing.T) {
 	for uid, want := range map[string]bool{"": false, "another": true} {
 		m := answeringWith(1, uid, true)
-		m.replaced, m.facts.Live.Value.Revision = true, cluster.Young
+		m.replaced, m.facts.Live.Value.Revision = true, cluster.YoungClusterLimit
 		if got := (view{quorumServing: true, members: []memberView{m}}).replacementMayBeWanted(); got != want {
 			t.Errorf("UID %q: got %t, want %t", uid, got, want)
 		}

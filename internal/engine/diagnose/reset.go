@@ -8,7 +8,7 @@ import (
 
 func (v view) wasReset(m memberView) bool {
 	h, ok := v.facts.Host(m.cfg.Host)
-	return ok && h.Reached.OK && len(h.Reset()) > 0
+	return ok && h.Reached.OK && len(h.ResetFiles()) > 0
 }
 
 // onlyResetHostsMissing reports whether every missing member is on a host that was reset and is no

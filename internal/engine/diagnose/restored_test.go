@@ -10,11 +10,11 @@ import (
 
 // setPosition puts a member's files at an entry, with everything committed and applied.
 func setPosition(w *stories.World, n string, index, term uint64, revision int64, terms ...cluster.TermStart) *cluster.DataDir {
-	d := &w.M(n).Disk.Value
+	d := &w.Member(n).Disk.Value
 	d.Log.Value.Commit, d.Log.Value.LastIndex, d.Log.Value.LastTerm, d.Log.Value.Term, d.Log.Value.Terms = index, index, term, term, terms
 	d.DB.Value.ConsistentIndex, d.DB.Value.Term, d.DB.Value.Revision = index, term, revision
-	if w.M(n).Live.OK {
-		l := &w.M(n).Live.Value
+	if w.Member(n).Live.OK {
+		l := &w.Member(n).Live.Value
 		l.Index, l.AppliedIndex, l.Term, l.Revision = index, index, term, revision
 	}
 	return d
@@ -41,7 +41,7 @@ func TestRestoredWithTheOldToken(t *testing.T) {
 		w := stories.Serving().Dead("m1", "m2", "m3")
 		setPosition(w, "m3", 600_000, 7, 550_000, x.terms...).Log.Value.FirstIndex = x.first
 		if x.first == 1 {
-			w.M("m3").Disk.Value.Log.Value.Restored = x.restored
+			w.Member("m3").Disk.Value.Log.Value.Restored = x.restored
 		}
 		for _, n := range []string{"m1", "m2"} {
 			setPosition(w, n, x.to, 2, x.revision, served...).Log.Value.Restored = x.restored
@@ -56,7 +56,7 @@ func TestRestoredWithTheOldToken(t *testing.T) {
 
 // m1 was started with --force-new-cluster and is now ahead of the members that it removed. It lacks
 // the writes that they acknowledged without it.
-func TestThrownOutByForce(t *testing.T) {
+func TestMembersRemovedByForce(t *testing.T) {
 	build := func(own, left uint64) *stories.World {
 		w := stories.Serving()
 		for _, n := range []string{"m2", "m3"} {
@@ -66,7 +66,7 @@ func TestThrownOutByForce(t *testing.T) {
 		d.Log.Value.Forced = []uint64{1001, 1002}
 		list := d.DB.Value.Members
 		d.DB.Value.Members, d.DB.Value.RemovedMembers = list[:1], []cluster.ID{list[1].ID, list[2].ID}
-		w.M("m1").Live.Value.Members = cluster.Is(list[:1])
+		w.Member("m1").Live.Value.Members = cluster.Is(list[:1])
 		return w
 	}
 	for name, x := range map[string]struct {

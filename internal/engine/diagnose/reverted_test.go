@@ -14,7 +14,7 @@ import (
 func TestReverted(t *testing.T) {
 	all := []string{"m1", "m2", "m3"}
 	dead := func() *stories.World { return stories.Serving().Dead(all...) }
-	log := func(w *stories.World, n string) *cluster.Log { return &w.M(n).Disk.Value.Log.Value }
+	log := func(w *stories.World, n string) *cluster.Log { return &w.Member(n).Disk.Value.Log.Value }
 	change := func(f func(w *stories.World)) *stories.World { w := dead(); f(w); return w }
 	for name, x := range map[string]struct {
 		w        *stories.World
@@ -29,7 +29,7 @@ func TestReverted(t *testing.T) {
 		"all, and a snapshot knows more":                {dead().Reverted(all...).Snapshot(70), diagnose.Rewound, "disks", false},
 		"all, and a witness knows more":                 {dead().Reverted(all...).Witness(70), diagnose.Rewound, "disks", false},
 		"all, and a backup knows more": {change(func(w *stories.World) {
-			backedUp(w.Reverted(all...), 70, w.M("m1").Disk.Value.ClusterID.Value)
+			backedUp(w.Reverted(all...), 70, w.Member("m1").Disk.Value.ClusterID.Value)
 		}), diagnose.Rewound, "disks", false},
 		"all, and a backup of another cluster": {change(func(w *stories.World) { backedUp(w.Reverted(all...), 70, 99) }), diagnose.Stopped, "disks", true},
 		"two, as only a db shows": {change(func(w *stories.World) {
@@ -38,12 +38,12 @@ func TestReverted(t *testing.T) {
 		}), diagnose.DataDamaged, "survivor:m2", false},
 		"two, as only the third WAL's commit index shows": {change(func(w *stories.World) {
 			w.Reverted("m1", "m3")
-			w.M("m2").Disk.Value.DB.Value.ConsistentIndex, w.M("m2").Disk.Value.DB.Value.Term = 30, 2
+			w.Member("m2").Disk.Value.DB.Value.ConsistentIndex, w.Member("m2").Disk.Value.DB.Value.Term = 30, 2
 		}), diagnose.DataDamaged, "survivor:m2", false},
 		"two, within one term": {change(func(w *stories.World) {
 			w.Reverted("m1", "m3")
 			for _, n := range []string{"m1", "m3"} {
-				log(w, n).Term, log(w, n).LastTerm, w.M(n).Disk.Value.DB.Value.Term = 3, 3, 3
+				log(w, n).Term, log(w, n).LastTerm, w.Member(n).Disk.Value.DB.Value.Term = 3, 3, 3
 			}
 		}), diagnose.DataDamaged, "survivor:m2", false},
 		"two of an idle cluster: they lack no entry, but a term": {change(func(w *stories.World) {
@@ -57,9 +57,9 @@ func TestReverted(t *testing.T) {
 		"one is reverted, one unreachable": {dead().Reverted("m1").Unreached("m3"), diagnose.Stopped, "disks", false},
 		"one is reverted, one WAL unread": {change(func(w *stories.World) {
 			w.Reverted("m1")
-			w.M("m3").Disk.Value.Log = cluster.Unknown[cluster.Log]("permission denied")
+			w.Member("m3").Disk.Value.Log = cluster.Unknown[cluster.Log]("permission denied")
 		}), diagnose.Stopped, "disks", false},
-		"two are reverted, and one of them was started": {stories.Serving().Dead("m1", "m2").Alone("m3").Reverted("m1", "m3"), diagnose.DataDamaged, "survivor:m2", false},
+		"two are reverted, and one of them was started": {stories.Serving().Dead("m1", "m2").NoQuorum("m3").Reverted("m1", "m3"), diagnose.DataDamaged, "survivor:m2", false},
 	} {
 		d, c := chosen(x.w)
 		if d.Scenario != x.scenario || c.ID != x.source || c.Loss.None() != x.proven {
@@ -108,7 +108,7 @@ func TestElectionsOfRevertedMembersDoNotOutrankWrites(t *testing.T) {
 	}{{30, "survivor:m2", "candidate.chosen.unreverted"}, {200, "survivor:m1", "candidate.chosen.survivor"}} {
 		w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3").Snapshot(70)
 		for _, name := range []string{"m1", "m3"} {
-			disk := &w.M(name).Disk.Value
+			disk := &w.Member(name).Disk.Value
 			disk.Log.Value.Term, disk.Log.Value.LastTerm, disk.DB.Value.Revision = 9, 9, c.revision
 		}
 		if d, got := chosen(w); got.ID != c.want || got.Why.Key != c.why || got.Loss.Proven || d.Next != "salvor recover" {
@@ -120,10 +120,10 @@ func TestElectionsOfRevertedMembersDoNotOutrankWrites(t *testing.T) {
 func TestLossOfARevertedMemberCountsWritesInAnotherWAL(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3")
 	for _, name := range []string{"m1", "m3"} {
-		log := &w.M(name).Disk.Value.Log.Value
+		log := &w.Member(name).Disk.Value.Log.Value
 		log.Term, log.LastTerm = 9, 9
 	}
-	w.M("m2").Disk.Value.Log.Value.RevisionsBeyondDB = 5
+	w.Member("m2").Disk.Value.Log.Value.RevisionsBeyondDB = 5
 	if got := diagnose.Diagnose(w.Facts).Candidates[1]; got.ID != "survivor:m1" || got.Loss.Revisions.Value != 55 {
 		t.Errorf("%s loses %d revisions, want survivor:m1 and 55", got.ID, got.Loss.Revisions.Value)
 	}
@@ -134,12 +134,12 @@ func TestLaterTermWithoutACommittedEntryShowsARevert(t *testing.T) {
 	for name, change := range map[string]func(*stories.World){
 		"third member lost": func(w *stories.World) { w.Gone("m3") },
 		"crash loop": func(w *stories.World) {
-			w.M("m1").Process.Value.Running, w.M("m2").Process.Value.Running = true, true
+			w.Member("m1").Process.Value.Running, w.Member("m2").Process.Value.Running = true, true
 		},
 	} {
 		for term, want := range map[uint64]string{2: "disks", 9: "survivor:m2"} {
 			w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3")
-			log := &w.M("m1").Disk.Value.Log.Value
+			log := &w.Member("m1").Disk.Value.Log.Value
 			log.Term, log.LastTerm = term, term
 			change(w)
 			d, got := chosen(w)
@@ -159,7 +159,7 @@ func TestLaterTermWithoutACommittedEntryShowsARevert(t *testing.T) {
 func TestDeposedLeaderIsNotReverted(t *testing.T) {
 	w := five().Reverted("m1")
 	for name, term := range map[string]uint64{"m1": 8, "m3": 9, "m4": 9, "m5": 9} {
-		log := &w.M(name).Disk.Value.Log.Value
+		log := &w.Member(name).Disk.Value.Log.Value
 		log.Term, log.LastTerm = term, term
 	}
 	if d := diagnose.Diagnose(w.Facts); d.Members[0].State != diagnose.StateStopped {
@@ -169,13 +169,13 @@ func TestDeposedLeaderIsNotReverted(t *testing.T) {
 
 func TestOnlyIntactLogsOfOneClusterShowAnInvalidElection(t *testing.T) {
 	for name, change := range map[string]func(*stories.World){
-		"another cluster": func(w *stories.World) { w.M("m1").Disk.Value.ClusterID = cluster.Is(cluster.ID(7)) },
+		"another cluster": func(w *stories.World) { w.Member("m1").Disk.Value.ClusterID = cluster.Is(cluster.ID(7)) },
 		"damaged WAL":     func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL).Gone("m3") },
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1")
-		w.M("m1").Disk.Value.Log.Value.LastTerm = 9
+		w.Member("m1").Disk.Value.Log.Value.LastTerm = 9
 		for _, member := range []string{"m1", "m2", "m3"} {
-			w.M(member).Disk.Value.Log.Value.Term = 9
+			w.Member(member).Disk.Value.Log.Value.Term = 9
 		}
 		change(w)
 		for _, f := range diagnose.Diagnose(w.Facts).Findings {
@@ -189,7 +189,7 @@ func TestOnlyIntactLogsOfOneClusterShowAnInvalidElection(t *testing.T) {
 func TestDamagedRevertedMemberDoesNotOutrankTheIntactOne(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3").Damaged("m3", cluster.DamageWAL)
 	for _, name := range []string{"m1", "m3"} {
-		log := &w.M(name).Disk.Value.Log.Value
+		log := &w.Member(name).Disk.Value.Log.Value
 		log.Term, log.LastTerm = 9, 9
 	}
 	if _, got := chosen(w); got.ID != "survivor:m2" {

@@ -114,7 +114,7 @@ func findOverloaded(v view) []occurrence {
 		}
 	}
 	if v.anyAPIResponds() {
-		out = append(out, groupBySubject(slices.DeleteFunc(v.ongoing(cluster.SaidTooManyRequests, minRejections), logMatch.past))...)
+		out = append(out, groupBySubject(slices.DeleteFunc(v.ongoing(cluster.CauseTooManyRequests, minRejections), logMatch.past))...)
 	}
 	return merged(out)
 }
@@ -146,7 +146,7 @@ func rateOverloaded(v view, s occurrence) (Confidence, []i18n.Text) {
 // many errors come from old tokens. settled selects which of the two situations to report.
 func findTokensRefused(settled bool) func(view) []occurrence {
 	return func(v view) []occurrence {
-		refused := slices.DeleteFunc(v.logMatches(cluster.SaidTokenSignature), func(s logMatch) bool { return s.past() && v.apiResponds(s.host) })
+		refused := slices.DeleteFunc(v.logMatches(cluster.CauseTokenSignature), func(s logMatch) bool { return s.past() && v.apiResponds(s.host) })
 		n := 0
 		for _, s := range refused {
 			n += s.recentCount()

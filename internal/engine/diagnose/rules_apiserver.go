@@ -94,7 +94,7 @@ func etcdCauses() []Code {
 // of a flag or a file. A component that is running has accepted its flags.
 func findAPIBadFlag(v view) []occurrence {
 	var out []logMatch
-	for _, s := range fromComponents(v.logMatches(cluster.SaidBadFlag, cluster.SaidFeatureGate, cluster.SaidFileMissing), "kube-apiserver", "kube-controller-manager", "kube-scheduler") {
+	for _, s := range fromComponents(v.logMatches(cluster.CauseBadFlag, cluster.CauseFeatureGate, cluster.CauseFileMissing), "kube-apiserver", "kube-controller-manager", "kube-scheduler") {
 		if (s.component != "kube-apiserver" || !v.apiResponds(s.host)) && !v.startedSince(s) && !v.laterRunSucceeded(s) {
 			out = append(out, s)
 		}
@@ -107,7 +107,7 @@ func findAPIBadFlag(v view) []occurrence {
 // fails only its etcd checks, because it has then decrypted everything that it caches.
 func findCannotDecrypt(v view) []occurrence {
 	var out []logMatch
-	for _, s := range v.logMatches(cluster.SaidNoEncryptionKey) {
+	for _, s := range v.logMatches(cluster.CauseNoEncryptionKey) {
 		if !s.past() || !s.previous && !v.apiResponds(s.host) || s.previous && !v.apiReady(s.host) && !v.apiFailsOnlyEtcd(s.host) {
 			out = append(out, s)
 		}
@@ -118,7 +118,7 @@ func findCannotDecrypt(v view) []occurrence {
 // findAPIEtcd finds API servers that cannot reach etcd, according to their log or health check.
 func findAPIEtcd(v view) []occurrence {
 	var out []logMatch
-	for _, s := range fromComponents(v.logMatches(cluster.SaidEtcdUnreachable), "kube-apiserver") {
+	for _, s := range fromComponents(v.logMatches(cluster.CauseEtcdUnreachable), "kube-apiserver") {
 		if !v.apiHasEtcd(s.host) && !v.laterRunSucceeded(s) {
 			out = append(out, s)
 		}

@@ -16,12 +16,12 @@ func TestBrokenMemberExplainsItsOwnAPIServer(t *testing.T) {
 		diagnose.DataDirLost: func(w *stories.World) { w.Gone("m2") },
 		diagnose.WALDamaged:  func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL) },
 		diagnose.DataDirUnmounted: func(w *stories.World) {
-			mount := &w.Gone("m2").M("m2").Mount.Value
+			mount := &w.Gone("m2").Member("m2").Mount.Value
 			mount.Expected, mount.ExpectedBy = "/d", "/etc/fstab"
 		},
 	} {
 		for host, explained := range map[string]bool{"m2": true, "m3": false} {
-			w := unready(stories.Control(), host).Said(host, "kube-apiserver", cluster.SaidEtcdUnreachable, 3)
+			w := unready(stories.HealthyControlPlane(), host).Logged(host, "kube-apiserver", cluster.CauseEtcdUnreachable, 3)
 			breakM2(w)
 			f, found := find(diagnose.Diagnose(w.Facts), diagnose.APIEtcdUnreachable)
 			if !found || slices.Contains(f.CausedBy, cause) != explained {
@@ -33,7 +33,7 @@ func TestBrokenMemberExplainsItsOwnAPIServer(t *testing.T) {
 
 // A finding without a cause stops automatic repairs, so a warning must not explain it away.
 func TestOpenFilesWarningDoesNotExplainEtcdErrors(t *testing.T) {
-	w := unready(stories.Control(), "m2").Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3).Said("m2", "kubelet", cluster.SaidTooManyFiles, 5)
+	w := unready(stories.HealthyControlPlane(), "m2").Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 3).Logged("m2", "kubelet", cluster.CauseTooManyFiles, 5)
 	d := diagnose.Diagnose(w.Facts)
 	f, found := find(d, diagnose.APIEtcdUnreachable)
 	if !has(d.Findings, diagnose.TooManyOpenFiles) || !found || len(f.CausedBy) > 0 {
@@ -43,7 +43,7 @@ func TestOpenFilesWarningDoesNotExplainEtcdErrors(t *testing.T) {
 
 func TestOpenFilesAreACauseOnlyInEtcdsOwnLog(t *testing.T) {
 	for component, want := range map[string]bool{"etcd": true, "kubelet": false} {
-		w := unready(stories.Control().Dead("m2"), "m2").Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3).Said("m2", component, cluster.SaidTooManyFiles, 5)
+		w := unready(stories.HealthyControlPlane().Dead("m2"), "m2").Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 3).Logged("m2", component, cluster.CauseTooManyFiles, 5)
 		d := diagnose.Diagnose(w.Facts)
 		for _, code := range []diagnose.Code{diagnose.MemberStopped, diagnose.APIEtcdUnreachable} {
 			if f, found := find(d, code); !found || slices.Contains(f.CausedBy, diagnose.TooManyOpenFiles) != want {
@@ -67,9 +67,9 @@ func TestAPIServerGetsTimeToReconnect(t *testing.T) {
 		"external, all have just started": {true, []string{"m1", "m2", "m3"}, 20 * time.Second, "salvor diagnose"},
 		"external, one has just started":  {true, []string{"m2"}, 20 * time.Second, explain},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		for _, member := range c.restarted {
-			w.M(member).Process.Value.Since = w.Facts.At.Add(-c.ago)
+			w.Member(member).Process.Value.Since = w.Facts.At.Add(-c.ago)
 		}
 		api := w.API("m2")
 		if c.external {

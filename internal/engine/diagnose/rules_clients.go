@@ -4,10 +4,10 @@ import "github.com/salvor-project/salvor/internal/base/cluster"
 
 // Finding codes for errors that controllers and kubelets log.
 const (
-	RVRegressed      Code = "resource-version-regressed"
-	ControllersFight Code = "controllers-fight-stale-cache"
-	RBACMissing      Code = "rbac-bootstrap-missing"
-	CannotReadClient Code = "client-certificates-refused"
+	RVRegressed         Code = "resource-version-regressed"
+	ControllersFight    Code = "controllers-fight-stale-cache"
+	RBACMissing         Code = "rbac-bootstrap-missing"
+	ClientsUnauthorized Code = "client-certificates-refused"
 )
 
 // clientRules detects errors that controllers and kubelets log.
@@ -57,7 +57,7 @@ func clientRules() []rule {
 		},
 		{
 			code: RBACMissing, severity: Critical, needs: []Need{NeedLogs},
-			find: findRefused(cluster.SaidForbiddenRBAC), params: []string{"component", "line"},
+			find: findRefused(cluster.CauseForbiddenRBAC), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Default RBAC roles are missing", "缺少默认的 RBAC 角色"},
 			finding: text{
@@ -76,9 +76,9 @@ func clientRules() []rule {
 			references: []string{"kubernetes/kubernetes#88250"},
 		},
 		{
-			code: CannotReadClient, severity: Critical, needs: []Need{NeedLogs},
+			code: ClientsUnauthorized, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{KubeconfigExpired, CADiffers, KubeconfigOtherCA, ClockSkew},
-			find:   findRefused(cluster.SaidUnauthorized), params: []string{"component", "line"},
+			find:   findRefused(cluster.CauseUnauthorized), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Controllers get Unauthorized", "控制器得到 Unauthorized"},
 			finding: text{
@@ -101,11 +101,11 @@ func clientRules() []rule {
 // findRegressed finds clients that have seen a higher revision than the API server has. They log the
 // error repeatedly, whereas a cache that is briefly behind causes it only once.
 func findRegressed(v view) []occurrence {
-	return groupBySubject(v.ongoing(cluster.SaidRVTooLarge, minRegressions))
+	return groupBySubject(v.ongoing(cluster.CauseRVTooLarge, minRegressions))
 }
 
 func findFights(v view) []occurrence {
-	return groupBySubject(v.ongoing(cluster.SaidObjectModified, minConflicts))
+	return groupBySubject(v.ongoing(cluster.CauseObjectModified, minConflicts))
 }
 
 // findRefused returns a detector for controllers and schedulers that are rejected repeatedly.

@@ -7,13 +7,13 @@ import (
 
 // Finding codes for a damaged db, and for a db and a WAL that do not match.
 const (
-	DBDamaged      Code = "etcd-db-damaged"
-	DBTruncated    Code = "etcd-db-truncated"
-	SnapDBMissing  Code = "etcd-snap-db-missing"
-	DBBehindLog    Code = "etcd-db-behind-snapshot"
-	LogOfOtherLife Code = "etcd-log-of-other-life"
-	OldMembers     Code = "etcd-db-lists-old-members"
-	WALBehindDB    Code = "etcd-wal-behind-db"
+	DBDamaged         Code = "etcd-db-damaged"
+	DBTruncated       Code = "etcd-db-truncated"
+	SnapDBMissing     Code = "etcd-snap-db-missing"
+	DBBehindLog       Code = "etcd-db-behind-snapshot"
+	WALOfOtherHistory Code = "etcd-log-of-other-life"
+	OldMembers        Code = "etcd-db-lists-old-members"
+	WALBehindDB       Code = "etcd-wal-behind-db"
 )
 
 // dbRules detects a damaged db, and a db and a WAL that do not match.
@@ -98,7 +98,7 @@ func dbRules() []rule {
 			messages: []string{"failed to recover v3 backend from snapshot"},
 		},
 		{
-			code: LogOfOtherLife, severity: Critical, needs: []Need{NeedDisk},
+			code: WALOfOtherHistory, severity: Critical, needs: []Need{NeedDisk},
 			find: findDamage(cluster.DamageOtherLog), params: []string{"file", "offset", "what"},
 			title: text{"db and WAL do not belong together", "db 与 WAL 不匹配"},
 			finding: text{

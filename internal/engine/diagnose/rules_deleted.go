@@ -9,16 +9,16 @@ import (
 
 // Finding codes for objects that are in the newest backup but not in the cluster.
 const (
-	DefinitionDeleted Code = "crd-deleted"
-	NamespaceDeleted  Code = "namespace-deleted"
+	CRDDeleted       Code = "crd-deleted"
+	NamespaceDeleted Code = "namespace-deleted"
 )
 
 // deletedRules detects objects that are in the newest backup but not in the cluster.
 func deletedRules() []rule {
 	return []rule{
 		{
-			code: DefinitionDeleted, severity: Info, needs: []Need{NeedObjects, NeedSnapshots, NeedHazards},
-			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, OtherLife, Diverged},
+			code: CRDDeleted, severity: Info, needs: []Need{NeedObjects, NeedSnapshots, NeedHazards},
+			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, DataLeftBehind, Diverged},
 			find:   findDeleted(definitionList()), params: []string{"count", "names", "backup", "written"},
 			rate: rateDeleted, transient: true,
 			title: text{"CustomResourceDefinition in the newest backup is missing in the cluster", "最新备份中的 CRD 在集群里已不存在"},
@@ -39,7 +39,7 @@ func deletedRules() []rule {
 		},
 		{
 			code: NamespaceDeleted, severity: Info, needs: []Need{NeedObjects, NeedSnapshots, NeedHazards},
-			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, OtherLife, Diverged},
+			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, DataLeftBehind, Diverged},
 			find:   findDeleted(namespaceList()), params: []string{"count", "names", "backup", "written"},
 			rate: rateDeleted, transient: true,
 			title: text{"Namespace in the newest backup is missing in the cluster", "最新备份中的命名空间在集群里已不存在"},
@@ -140,7 +140,7 @@ func (v view) extractable(fs []Finding) (names []string, from backup, ok bool) {
 		switch {
 		case len(f.CausedBy) > 0:
 			continue
-		case f.Code == DefinitionDeleted:
+		case f.Code == CRDDeleted:
 			l = definitionList()
 		case f.Code != NamespaceDeleted:
 			continue

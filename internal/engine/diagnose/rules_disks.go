@@ -19,7 +19,7 @@ func diskRules() []rule {
 	return []rule{
 		{
 			code: DiskIOError, severity: Critical, needs: []Need{NeedKernel},
-			find: findInKernelLog(cluster.SaidIOError), params: []string{"component", "line"},
+			find: findInKernelLog(cluster.CauseIOError), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Disk reports I/O errors", "磁盘 I/O 错误"},
 			finding: text{

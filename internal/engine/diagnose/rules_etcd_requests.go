@@ -59,7 +59,7 @@ func etcdRequestRules() []rule {
 		},
 		{
 			code: RequestTooLarge, severity: Warning, needs: []Need{NeedLogs},
-			find: findInLogs(cluster.SaidTooLarge), params: []string{"component", "line"},
+			find: findInLogs(cluster.CauseTooLarge), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Requests are too large for etcd", "请求超过 etcd 的大小限制"},
 			finding: text{
@@ -83,7 +83,7 @@ func etcdRequestRules() []rule {
 func findAuth(v view) []occurrence {
 	var out []occurrence
 	for _, m := range v.members {
-		l, as := m.facts.Live, v.facts.Config.On(m.cfg.Host).Client
+		l, as := m.facts.Live, v.facts.Config.ForHost(m.cfg.Host).Client
 		if l.OK && !l.Value.Linearizable.OK && l.Value.Linearizable.Reason == cluster.ReasonLogin {
 			out = append(out, occurrence{m.cfg.Name, []any{l.Value.Linearizable.Explain(), as.User, as.PasswordFile}, []i18n.Text{prefixed(m.cfg.Name, l.Value.Linearizable.Explain())}})
 		} else if lockedOut(m) {
@@ -126,12 +126,12 @@ func rateDefragmenting(v view, s occurrence) (Confidence, []i18n.Text) {
 // defragInProgress returns the log lines that show a defragmentation which has not finished.
 func (v view) defragInProgress(m memberView) []logMatch {
 	var begun []logMatch
-	for _, s := range v.logMatches(cluster.SaidDefragBegun) {
+	for _, s := range v.logMatches(cluster.CauseDefragBegun) {
 		if s.subject == m.cfg.Name {
 			begun = append(begun, s)
 		}
 	}
-	for _, s := range v.logMatches(cluster.SaidDefragEnded) {
+	for _, s := range v.logMatches(cluster.CauseDefragEnded) {
 		if s.subject == m.cfg.Name {
 			begun = slices.DeleteFunc(begun, func(b logMatch) bool { return !b.sign.Last.After(s.sign.Last) })
 		}

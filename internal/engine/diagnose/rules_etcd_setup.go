@@ -23,7 +23,7 @@ func startSetupRules() []rule {
 	return []rule{
 		{
 			code: PortInUse, severity: Critical, needs: []Need{NeedLogs},
-			find: findStartupErrors(cluster.SaidPortInUse), params: []string{"component", "line"},
+			find: findStartupErrors(cluster.CausePortInUse), params: []string{"component", "line"},
 			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"etcd's port is in use", "etcd 的端口被占用"},
 			finding: text{
@@ -43,7 +43,7 @@ func startSetupRules() []rule {
 		{
 			code: EtcdBadFlag, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{ManifestDuplicate},
-			find:   findStartupErrors(cluster.SaidBadFlag), params: []string{"component", "line"},
+			find:   findStartupErrors(cluster.CauseBadFlag), params: []string{"component", "line"},
 			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"etcd does not accept a flag", "etcd 不接受某个参数"},
 			finding: text{
@@ -83,7 +83,7 @@ func startSetupRules() []rule {
 		{
 			code: EtcdTLSFile, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{ManifestFiles},
-			find:   findStartupErrors(cluster.SaidTLSFile), params: []string{"component", "line"},
+			find:   findStartupErrors(cluster.CauseTLSFile), params: []string{"component", "line"},
 			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"etcd cannot use a certificate or key file", "etcd 无法使用某个证书或私钥文件"},
 			finding: text{
@@ -102,7 +102,7 @@ func startSetupRules() []rule {
 		},
 		{
 			code: EtcdDowngrade, severity: Critical, needs: []Need{NeedLogs},
-			find: findStartupErrors(cluster.SaidDowngrade), params: []string{"component", "line"},
+			find: findStartupErrors(cluster.CauseDowngrade), params: []string{"component", "line"},
 			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"etcd is older than its data", "etcd 版本低于数据的版本"},
 			finding: text{
@@ -121,7 +121,7 @@ func startSetupRules() []rule {
 		},
 		{
 			code: EtcdOldStore, severity: Critical, needs: []Need{NeedLogs},
-			find: findStartupErrors(cluster.SaidOldStore), params: []string{"component", "line"},
+			find: findStartupErrors(cluster.CauseOldStore), params: []string{"component", "line"},
 			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"etcd refuses to start with v2 data", "etcd 因存在 v2 数据拒绝启动"},
 			finding: text{
@@ -141,7 +141,7 @@ func startSetupRules() []rule {
 		{
 			code: EtcdTooManyLearners, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{LearnerUnstarted},
-			find:   findStartupErrors(cluster.SaidTooManyLearners), params: []string{"component", "line"},
+			find:   findStartupErrors(cluster.CauseTooManyLearners), params: []string{"component", "line"},
 			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"Cluster already has a learner", "集群已有一个 learner"},
 			finding: text{
@@ -164,7 +164,7 @@ func startSetupRules() []rule {
 // findDenied finds members that are not serving and cannot access their files, according to their
 // logs or to the files' owners and modes.
 func findDenied(v view) []occurrence {
-	out := findStartupErrors(cluster.SaidPermission)(v)
+	out := findStartupErrors(cluster.CausePermission)(v)
 	for _, m := range v.inState(StateStopped, StateStuck, StateDamaged) {
 		why := m.facts.Disk.Value.Barred
 		if !m.facts.Disk.OK || why == "" {

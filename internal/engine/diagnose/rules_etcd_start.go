@@ -21,7 +21,7 @@ func startIdentityRules() []rule {
 		{
 			code: WipedRejoin, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{DataDirUnmounted},
-			find:   findStartupErrors(cluster.SaidWiped), params: []string{"component", "line"},
+			find:   findStartupErrors(cluster.CauseWiped), params: []string{"component", "line"},
 			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"Wiped member started with its old identity", "数据被清空的成员以旧身份启动"},
 			finding: text{
@@ -41,7 +41,7 @@ func startIdentityRules() []rule {
 		{
 			code: LogLostEntries, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{ClusterIDMismatch},
-			find:   findStartupErrors(cluster.SaidLogLost), params: []string{"component", "line"},
+			find:   findStartupErrors(cluster.CauseLogLost), params: []string{"component", "line"},
 			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"WAL has lost acknowledged entries", "WAL 丢失了已确认的记录"},
 			finding: text{
@@ -80,7 +80,7 @@ func startIdentityRules() []rule {
 		},
 		{
 			code: MemberNameUnknown, severity: Critical, needs: []Need{NeedLogs},
-			find: findStartupErrors(cluster.SaidNameUnknown), params: []string{"component", "line"},
+			find: findStartupErrors(cluster.CauseNameUnknown), params: []string{"component", "line"},
 			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
 			title: text{"etcd's name is missing from --initial-cluster", "--initial-cluster 中没有 etcd 自己的名称"},
 			finding: text{
@@ -121,8 +121,8 @@ func findStartupErrors(causes ...cluster.Cause) func(view) []occurrence {
 
 // mayBeFixed reports whether a stopped member's setup has changed since it logged a fault of
 // that setup. Only another start can tell whether the fault is still there.
-func mayBeFixed(m memberView, s cluster.Sign) bool {
-	ofSetup := []cluster.Cause{cluster.SaidPermission, cluster.SaidTLSFile, cluster.SaidBadFlag, cluster.SaidDowngrade, cluster.SaidOldStore, cluster.SaidPortInUse}
+func mayBeFixed(m memberView, s cluster.LogMatch) bool {
+	ofSetup := []cluster.Cause{cluster.CausePermission, cluster.CauseTLSFile, cluster.CauseBadFlag, cluster.CauseDowngrade, cluster.CauseOldStore, cluster.CausePortInUse}
 	logged := s.Last
 	if logged.Nanosecond() == 0 { // the journal's times are whole seconds
 		logged = logged.Add(time.Second)
@@ -134,7 +134,7 @@ func mayBeFixed(m memberView, s cluster.Sign) bool {
 // member has a WAL, the error dates from a time when etcd could not see it, for example because of an
 // unmounted volume or missing permissions. Removing the member would then discard good data.
 func findBootstrapped(v view) []occurrence {
-	return slices.DeleteFunc(findStartupErrors(cluster.SaidBootstrapped)(v), func(s occurrence) bool {
+	return slices.DeleteFunc(findStartupErrors(cluster.CauseBootstrapped)(v), func(s occurrence) bool {
 		for _, m := range v.members {
 			if d := m.facts.Disk; m.cfg.Name == s.subject && d.OK && d.Value.State == cluster.DirData && d.Value.Log.OK && d.Value.MemberID.OK {
 				return true

@@ -10,10 +10,10 @@ import (
 
 // Finding codes for components that would keep stale caches after a restore.
 const (
-	HazardRevision Code = "hazard-revision-goes-back"
-	HazardCaches   Code = "hazard-api-servers-remember"
-	HazardKubelets Code = "hazard-kubelets-remember"
-	HazardPlane    Code = "hazard-data-plane-stale"
+	HazardRevision  Code = "hazard-revision-goes-back"
+	HazardCaches    Code = "hazard-api-servers-remember"
+	HazardKubelets  Code = "hazard-kubelets-remember"
+	HazardDataPlane Code = "hazard-data-plane-stale"
 )
 
 // hazardCacheRules detects components that would keep stale caches after a restore.
@@ -77,7 +77,7 @@ func hazardCacheRules() []rule {
 			references: []string{"gardener/gardener#3246", "rancher/rancher#43288"},
 		},
 		{
-			code: HazardPlane, severity: Info, needs: []Need{NeedHazards},
+			code: HazardDataPlane, severity: Info, needs: []Need{NeedHazards},
 			hazard: hazardDataPlane, params: []string{"components"},
 			transient: true,
 			title:     text{"Network components to check after the restore", "恢复后需要依次检查网络组件"},

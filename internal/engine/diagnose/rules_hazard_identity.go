@@ -10,17 +10,17 @@ import (
 
 // Finding codes for data that does not match the hosts.
 const (
-	HazardSystem     Code = "hazard-data-of-other-cluster"
-	HazardEncryption Code = "hazard-encryption-key-missing"
-	HazardNewer      Code = "hazard-data-of-newer-etcd"
-	HazardEssentials Code = "hazard-essentials-missing"
+	HazardOtherCluster Code = "hazard-data-of-other-cluster"
+	HazardEncryption   Code = "hazard-encryption-key-missing"
+	HazardNewer        Code = "hazard-data-of-newer-etcd"
+	HazardEssentials   Code = "hazard-essentials-missing"
 )
 
 // hazardIdentityRules detects data from another cluster, encryption key or etcd version.
 func hazardIdentityRules() []rule {
 	return []rule{
 		{
-			code: HazardSystem, severity: Critical, needs: []Need{NeedHazards},
+			code: HazardOtherCluster, severity: Critical, needs: []Need{NeedHazards},
 			hazard: hazardOtherCluster, params: []string{"uid", "others"},
 			rate: rateOtherCluster, transient: true,
 			title: text{"Data belongs to another cluster", "数据属于另一个集群"},
@@ -182,7 +182,7 @@ func hazardNewer(v view, in []restoreData) []occurrence {
 	has := cluster.OldestMinor(versions...)
 	var out []occurrence
 	for _, h := range in {
-		wrote := h.db.Value.RecordedBy()
+		wrote := h.db.Value.EtcdMinorVersion()
 		if has == "" || wrote == "" || wrote == has || cluster.OldestMinor(has, wrote) != has {
 			continue
 		}

@@ -10,7 +10,7 @@ import (
 // Finding codes for data with two histories.
 const (
 	HistoryRewound     Code = "etcd-history-rewound"
-	OtherLife          Code = "etcd-data-left-behind"
+	DataLeftBehind     Code = "etcd-data-left-behind"
 	SameIDOtherHistory Code = "etcd-same-id-other-history"
 )
 
@@ -35,7 +35,7 @@ func historyRules() []rule {
 			},
 		},
 		{
-			code: OtherLife, severity: Critical, needs: []Need{NeedDB, NeedLog},
+			code: DataLeftBehind, severity: Critical, needs: []Need{NeedDB, NeedLog},
 			find: findDataLeftBehind, params: []string{"revision"},
 			title: text{"The cluster was recreated, and its old data was left behind", "集群被重新建立，旧数据被留在了一边"},
 			finding: text{

@@ -39,7 +39,7 @@ func imageRules() []rule {
 		},
 		{
 			code: SandboxReserved, severity: Warning, needs: []Need{NeedLogs},
-			find: findRepeated(cluster.SaidSandboxReserved), params: []string{"component", "line"},
+			find: findRepeated(cluster.CauseSandboxReserved), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Pods do not start: sandbox name is reserved", "Pod 无法启动：sandbox 名称被占用"},
 			finding: text{
@@ -64,7 +64,7 @@ func imageRules() []rule {
 // according to the kubelet's log or the container runtime. A running pod has its image.
 func findImageMissing(v view) []occurrence {
 	var out []logMatch
-	for _, s := range v.logMatches(cluster.SaidImage) {
+	for _, s := range v.logMatches(cluster.CauseImage) {
 		if k, ok := v.kube(s.host); !ok || !k.facts.Running.OK || idlePod(k, s.sign.Names) {
 			out = append(out, s)
 		}

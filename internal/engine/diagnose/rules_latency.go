@@ -102,7 +102,7 @@ func findSlowDisk(v view) []occurrence {
 }
 
 func findLateHeartbeats(v view) []occurrence {
-	return groupBySubject(often(fromComponents(v.logMatches(cluster.SaidLateHeartbeat), "etcd"), minLateHeartbeats))
+	return groupBySubject(often(fromComponents(v.logMatches(cluster.CauseLateHeartbeat), "etcd"), minLateHeartbeats))
 }
 
 // findElections finds members that have seen abnormally frequent leader changes.

@@ -59,7 +59,7 @@ func leaseRules() []rule {
 		},
 		{
 			code: LeadersDisagree, severity: Critical, needs: []Need{NeedObjects},
-			causes: []Code{Diverged, SingleMemberBoot, RestoredAlone, ClusterIDMismatch, SameIDOtherHistory, HistoryRewound, OtherLife, RVRegressed, ClockSkew},
+			causes: []Code{Diverged, SingleMemberBoot, RestoredAlone, ClusterIDMismatch, SameIDOtherHistory, HistoryRewound, DataLeftBehind, RVRegressed, ClockSkew},
 			find:   findLeadersDisagree, params: []string{"url", "holder", "other", "rival"},
 			rate: rateLeaders, transient: true,
 			title: text{"API servers report different leaders", "各 API server 给出的 leader 不同"},
@@ -79,7 +79,7 @@ func leaseRules() []rule {
 		},
 		{
 			code: LeaseUnrenewed, severity: Critical, needs: []Need{NeedObjects},
-			causes: []Code{LeftDisabled, ClockSkew, ControllersDown, CannotReadClient, KubeconfigExpired, QuorumLost, NoSpaceAlarm, CorruptAlarm, APIDown, APIHangs, APINotReady, APIOverloaded, WebhookDeadlock, Defragmenting},
+			causes: []Code{LeftDisabled, ClockSkew, ControllersDown, ClientsUnauthorized, KubeconfigExpired, QuorumLost, NoSpaceAlarm, CorruptAlarm, APIDown, APIHangs, APINotReady, APIOverloaded, WebhookDeadlock, Defragmenting},
 			find:   findUnrenewed, params: []string{"holder", "age"},
 			transient: true,
 			title:     text{"Controller has no leader", "控制平面组件没有 leader"},
@@ -105,7 +105,7 @@ func leaseRules() []rule {
 // restarted by now, because something else keeps it down.
 func findLeaseLost(v view) []occurrence {
 	var out []logMatch
-	for _, s := range v.logMatches(cluster.SaidLeaseLost) {
+	for _, s := range v.logMatches(cluster.CauseLeaseLost) {
 		if !v.leadsAgain(s) && !v.staysDown(s) {
 			out = append(out, s)
 		}

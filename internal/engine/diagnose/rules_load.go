@@ -82,7 +82,7 @@ func loadRules() []rule {
 		},
 		{
 			code: TooManyOpenFiles, severity: Warning, needs: []Need{NeedLogs},
-			find: findInLogs(cluster.SaidTooManyFiles), params: []string{"component", "line"},
+			find: findInLogs(cluster.CauseTooManyFiles), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Too many open files", "打开的文件数达到上限"},
 			finding: text{
@@ -105,13 +105,13 @@ func loadRules() []rule {
 // etcdOutOfFiles reports whether etcd's own log is behind a TooManyOpenFiles finding. The
 // limit is per process, so another component's log does not explain a failure of etcd.
 func (v view) etcdOutOfFiles(subject string) bool {
-	return slices.ContainsFunc(v.logMatches(cluster.SaidTooManyFiles), func(s logMatch) bool { return s.subject == subject && s.component == "etcd" })
+	return slices.ContainsFunc(v.logMatches(cluster.CauseTooManyFiles), func(s logMatch) bool { return s.subject == subject && s.component == "etcd" })
 }
 
 // findOutOfMemory finds hosts with an OOM kill, according to the kernel log, systemd or the container
 // runtime. If the kernel log cannot be read, a SIGKILL of a process that is still down counts too.
 func findOutOfMemory(v view) []occurrence {
-	out := findInKernelLog(cluster.SaidOOM)(v)
+	out := findInKernelLog(cluster.CauseOOM)(v)
 	for _, h := range v.facts.Hosts {
 		for _, r := range v.recentExits(h.Name) {
 			switch {

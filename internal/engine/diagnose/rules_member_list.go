@@ -39,7 +39,7 @@ func memberListRules() []rule {
 		},
 		{
 			code: MembersDisagree, severity: Critical, needs: []Need{NeedMembers, NeedLive},
-			causes: []Code{HistoryRewound, OtherLife, SingleMemberBoot, RestoredAlone, MemberRemoved},
+			causes: []Code{HistoryRewound, DataLeftBehind, SingleMemberBoot, RestoredAlone, MemberRemoved},
 			find:   findDisagreement, params: []string{"what"},
 			title: text{"Responding members do not form one cluster", "有应答的成员不属于同一个集群"},
 			finding: text{

@@ -79,7 +79,7 @@ func memberRules() []rule {
 
 // startCauses returns the findings that explain why etcd cannot start.
 func startCauses() []Code {
-	return []Code{DataDirUnmounted, WALMissing, WALDamaged, DBDamaged, DBTruncated, SnapDBMissing, DBBehindLog, WALBehindDB, LogOfOtherLife, OldMembers, DiskReverted, AlreadyBootstrapped,
+	return []Code{DataDirUnmounted, WALMissing, WALDamaged, DBDamaged, DBTruncated, SnapDBMissing, DBBehindLog, WALBehindDB, WALOfOtherHistory, OldMembers, DiskReverted, AlreadyBootstrapped,
 		WipedRejoin, LogLostEntries, MemberNameUnknown, PortInUse, EtcdBadFlag, EtcdPermission, EtcdTLSFile, EtcdDowngrade, EtcdOldStore, EtcdTooManyLearners, TooManyOpenFiles, AddressNotHere, AddressOutdated,
 		MemberRemoved, DirOfOtherMember, RestoredBeside, VersionSkipped}
 }

@@ -139,7 +139,7 @@ func nextStartRules() []rule {
 func findReset(v view) []occurrence {
 	var out []occurrence
 	for _, h := range v.facts.Hosts {
-		if gone := h.Reset(); h.Reached.OK && len(gone) > 0 {
+		if gone := h.ResetFiles(); h.Reached.OK && len(gone) > 0 {
 			s := occurrence{subject: h.Name, args: []any{h.Name}}
 			for _, f := range gone {
 				s.evidence = append(s.evidence, i18n.Textf("%s is missing on %s", f, h.Name))

@@ -17,7 +17,7 @@ func nodeRules() []rule {
 	return []rule{
 		{
 			code: NodesDown, severity: Critical, needs: []Need{NeedObjects},
-			causes: []Code{KubeletCertExpired, KubeletDown, RuntimeDown, APICertExpired, BalancerDown, AddressOnTwoHosts, ClockSkew, RVRegressed, CannotReadClient, APIOverloaded},
+			causes: []Code{KubeletCertExpired, KubeletDown, RuntimeDown, APICertExpired, BalancerDown, AddressOnTwoHosts, ClockSkew, RVRegressed, ClientsUnauthorized, APIOverloaded},
 			find:   findNodesDown, params: []string{"down", "all"},
 			transient: true,
 			title:     text{"Most nodes became NotReady together", "多数节点同时 NotReady"},

@@ -10,7 +10,7 @@ import (
 // Finding codes for API objects that are missing, stale or stuck.
 const (
 	EndpointsStale    Code = "kubernetes-endpoints-stale"
-	ClaimsLost        Code = "volume-claims-lost"
+	PVCsLost          Code = "volume-claims-lost"
 	EssentialsMissing Code = "kube-system-objects-missing"
 	QuarantineLong    Code = "quarantine-not-lifted"
 	NamespaceStuck    Code = "namespace-stuck-terminating"
@@ -41,7 +41,7 @@ func objectRules() []rule {
 			references: []string{"kubernetes/kubernetes#86812", "kubernetes/kops#9327", "lf-edge/eve#5927"},
 		},
 		{
-			code: ClaimsLost, severity: Critical, needs: []Need{NeedObjects},
+			code: PVCsLost, severity: Critical, needs: []Need{NeedObjects},
 			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.LostClaims }, i18n.Textf("lost PVC")), params: []string{"count", "names"},
 			transient: true,
 			title:     text{"PersistentVolumeClaims have lost their volumes", "PVC 丢失了对应的 PV"},

@@ -13,7 +13,7 @@ func TestQuorumNeeds(t *testing.T) {
 	withFourth := func(learner bool) *stories.World {
 		w := stories.Serving()
 		for _, n := range []string{"m1", "m2", "m3"} {
-			list := &w.M(n).Live.Value.Members.Value
+			list := &w.Member(n).Live.Value.Members.Value
 			*list = append(slices.Clone(*list), cluster.MemberEntry{ID: 99, PeerURLs: peerURLs("m4"), Learner: learner})
 		}
 		return w

@@ -106,7 +106,7 @@ func (v view) built(id cluster.ID) bool {
 // Evidence that may be outdated counts only against a cluster that has just started empty.
 func (v view) contradicted(m memberView) bool {
 	expected := v.facts.ExpectedIdentity()
-	startedEmpty := revisionOf(m).Value < cluster.Young && m.facts.Disk.Value.Log.Value.Restored == 0
+	startedEmpty := revisionOf(m).Value < cluster.YoungClusterLimit && m.facts.Disk.Value.Log.Value.Restored == 0
 	if expected.KubeSystemUID == "" {
 		return startedEmpty && v.podsOlderThan(m) > 0
 	}
@@ -123,7 +123,7 @@ func (v view) quorumIsEmpty(m memberView) bool {
 	isEmpty := func(o memberView) bool {
 		its, _ := clusterIDOf(o)
 		log, objects := o.facts.Disk.Value.Log.Value, o.facts.Hazards
-		return its == id && objects.OK && objects.Value.System == "" && log.FromBirth && log.Restored == 0 && revisionOf(o).Value < cluster.Young
+		return its == id && objects.OK && objects.Value.System == "" && log.FromBirth && log.Restored == 0 && revisionOf(o).Value < cluster.YoungClusterLimit
 	}
 	list, empty := m.facts.Disk.Value.DB.Value.Members, 0
 	for _, e := range list {
@@ -218,7 +218,7 @@ func (v view) replacementMayBeWanted() bool {
 		if uid, known := dataUID(m); known && uid == "" && v.quorumServing {
 			return false // it is an incomplete copy of the cluster that serves
 		}
-		return revisionOf(m).Value >= cluster.Young || v.reinstalled() || v.facts.ExpectedIdentity().Partial
+		return revisionOf(m).Value >= cluster.YoungClusterLimit || v.reinstalled() || v.facts.ExpectedIdentity().Partial
 	})
 }
 

@@ -13,7 +13,7 @@ import (
 // holding sets the data of all members to that of a cluster with a kube-system UID.
 func holding(w *stories.World, uid string, revision int64) *stories.World {
 	for _, n := range []string{"m1", "m2", "m3"} {
-		m := w.M(n)
+		m := w.Member(n)
 		m.Live.Value.KubeSystemUID, m.Hazards.Value.System = cluster.Is(uid), uid
 		m.Live.Value.Revision, m.Disk.Value.DB.Value.Revision = revision, revision
 	}
@@ -22,7 +22,7 @@ func holding(w *stories.World, uid string, revision int64) *stories.World {
 
 // replacement returns a running cluster "new" whose vault expects the cluster "uid".
 func replacement(revision int64) *stories.World {
-	w := holding(stories.Control(), "new", revision)
+	w := holding(stories.HealthyControlPlane(), "new", revision)
 	w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "uid", Backup: "b-proven"})
 	return w
 }
@@ -39,8 +39,8 @@ func TestReplacementInUseNeedsRestore(t *testing.T) {
 		change   func(*stories.World)
 		want     string
 	}{
-		"just started":           {cluster.Young - 1, nothing, "salvor plan"},
-		"in use":                 {cluster.Young, nothing, "salvor restore "},
+		"just started":           {cluster.YoungClusterLimit - 1, nothing, "salvor plan"},
+		"in use":                 {cluster.YoungClusterLimit, nothing, "salvor restore "},
 		"same CA":                {50, recordCA("digest-ca"), "salvor plan"},
 		"new CA":                 {50, recordCA("an earlier CA"), "salvor restore "},
 		"no CA recorded":         {50, recordCA(""), "salvor plan"},
@@ -65,18 +65,18 @@ func TestPodsOlderThanTheClusterRevealAReplacement(t *testing.T) {
 		"younger pods":                 {time.Hour, time.Minute, 50, false},
 		"older within the clock skew":  {time.Minute, 2 * time.Minute, 50, false},
 		"namespace is from the future": {-time.Hour, time.Hour, 50, false},
-		"cluster is in use":            {time.Minute, time.Hour, cluster.Young, false},
+		"cluster is in use":            {time.Minute, time.Hour, cluster.YoungClusterLimit, false},
 	} {
-		w := holding(stories.Control(), "new", tc.revision)
+		w := holding(stories.HealthyControlPlane(), "new", tc.revision)
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.M(n).Live.Value.KubeSystemCreated = ago(w, tc.namespaceAge)
+			w.Member(n).Live.Value.KubeSystemCreated = ago(w, tc.namespaceAge)
 			w.Node(n).Pods = cluster.Is([]cluster.RunningPod{{UID: "11111111-" + n, Created: ago(w, tc.podAge)}})
 		}
 		withSnapshot(w, "of-new", 60, func(s *cluster.SnapshotFacts) { s.Hazards = cluster.Is(cluster.Hazards{System: "new"}) })
 		if got := diagnose.Diagnose(w.Facts).Replaced(); got != tc.want {
 			t.Errorf("%s: replaced is %t, want %t", name, got, tc.want)
 		}
-		if tc.want && (!candidate(w, "snapshot:hm1:of-new").OnlyByName || candidate(w, "snapshot:hm1:/b/s.db").Integrity != diagnose.Sound) {
+		if tc.want && (!candidate(w, "snapshot:hm1:of-new").OnlyByName || candidate(w, "snapshot:hm1:/b/s.db").Integrity != diagnose.Intact) {
 			t.Errorf("%s: only the snapshot of the earlier cluster should be usable", name)
 		}
 	}
@@ -94,9 +94,9 @@ func TestSnapshotOfAReplacementIsNotChosen(t *testing.T) {
 
 func TestFoundIdentity(t *testing.T) {
 	twoCAs := replacement(500)
-	twoCAs.Finger("m2", "ca").Digest = cluster.Is("another")
+	twoCAs.Fingerprint("m2", "ca").Digest = cluster.Is("another")
 	stoppedHasOld := replacement(500).Dead("m1")
-	stoppedHasOld.M("m1").Hazards.Value.System, stoppedHasOld.M("m1").Disk.Value.DB.Value.Revision = "uid", 900
+	stoppedHasOld.Member("m1").Hazards.Value.System, stoppedHasOld.Member("m1").Disk.Value.DB.Value.Revision = "uid", 900
 	for name, tc := range map[string]struct {
 		world *stories.World
 		want  cluster.RecordedIdentity
@@ -120,7 +120,7 @@ func TestRecordedRevisionCountsUnlessSalvorRestored(t *testing.T) {
 		w := stories.Serving()
 		w.Facts.Config.Identity = cluster.RecordedIdentity{KubeSystemUID: "uid", Revision: 900}
 		if restored {
-			w.Facts.Hosts[0].Built = []cluster.ID{w.M("m1").Disk.Value.ClusterID.Value}
+			w.Facts.Hosts[0].Built = []cluster.ID{w.Member("m1").Disk.Value.ClusterID.Value}
 		}
 		if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.HistoryRewound) == restored {
 			t.Errorf("restored by Salvor: %t; findings %v", restored, codesOf(d))
@@ -138,14 +138,14 @@ func TestUnknownPodsRevealARestoreByHand(t *testing.T) {
 		restored, index uint64
 		want            bool
 	}{
-		"just restored":     {3, cluster.Young - 1, true},
-		"restored long ago": {3, cluster.Young, false},
+		"just restored":     {3, cluster.YoungClusterLimit - 1, true},
+		"restored long ago": {3, cluster.YoungClusterLimit, false},
 		"never restored":    {0, 101, false},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		w.Node("m2").Pods.Value = append(w.Node("m2").Pods.Value, cluster.RunningPod{Name: "web", UID: "22222222-x", Created: ago(w, time.Hour)})
 		for _, n := range []string{"m1", "m2", "m3"} {
-			m := w.M(n)
+			m := w.Member(n)
 			m.Disk.Value.Log.Value.Restored, m.Live.Value.Index, m.Live.Value.AppliedIndex = tc.restored, tc.index, tc.index
 		}
 		if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.HistoryRewound) != tc.want {
@@ -164,7 +164,7 @@ func TestIdentityIsUnknownWithoutTheVault(t *testing.T) {
 		"partly read, with UID": {cluster.Is(cluster.Identity{Partial: true, KubeSystemUID: "uid", Backup: "b-proven"}), false},
 		"read, no UID":          {cluster.Is(cluster.Identity{}), false},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		w.Facts.Identity = tc.identity
 		if got := isUnjudged(diagnose.Diagnose(w.Facts), diagnose.ClusterReplaced); got != tc.want {
 			t.Errorf("%s: unknown is %t, want %t", name, got, tc.want)

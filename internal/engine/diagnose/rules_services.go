@@ -145,7 +145,7 @@ func serviceOccurrence(host string, s cluster.ServiceFacts) occurrence {
 // responds, an old log line means nothing.
 func findRuntimeDB(v view) []occurrence {
 	var out []logMatch
-	for _, s := range fromComponents(v.logMatches(cluster.SaidRuntimeDB), "containerd") {
+	for _, s := range fromComponents(v.logMatches(cluster.CauseRuntimeDB), "containerd") {
 		if k, ok := v.kube(s.host); !ok || !k.facts.Runtime.OK || !k.facts.Runtime.Value.Answers.OK || !k.facts.Runtime.Value.Answers.Value {
 			out = append(out, s)
 		}
@@ -167,7 +167,7 @@ func findRuntimeDown(v view) []occurrence {
 
 func findKubeletRefuses(v view) []occurrence {
 	var out []logMatch
-	for _, s := range fromComponents(v.logMatches(cluster.SaidSwap, cluster.SaidCgroup, cluster.SaidBadFlag), "kubelet") {
+	for _, s := range fromComponents(v.logMatches(cluster.CauseSwap, cluster.CauseCgroup, cluster.CauseBadFlag), "kubelet") {
 		if k, ok := v.kube(s.host); !ok || !k.facts.Kubelet.OK || !serviceUp(k.facts.Kubelet.Value) {
 			out = append(out, s)
 		}

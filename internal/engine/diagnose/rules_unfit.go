@@ -116,7 +116,7 @@ func (v view) usesOthersDataDir(m memberView) unfit {
 		return unfit{}
 	}
 	for _, e := range v.list {
-		if owner := cluster.Owner(e, m.cfg, all); id.OK && e.ID == id.Value && owner != "" {
+		if owner := cluster.OtherOwner(e, m.cfg, all); id.OK && e.ID == id.Value && owner != "" {
 			return unfit{DirOfOtherMember, owner, i18n.Textf("%s has the member ID %s, which the member list assigns to %s", m.cfg.DataDir, e.ID, owner)}
 		}
 	}

@@ -85,7 +85,7 @@ func webhookRules() []rule {
 		{
 			code: FrontProxyRejected, severity: Warning, needs: []Need{NeedLogs},
 			causes: []Code{FrontProxyExpired, FrontProxyDiffers},
-			find:   findRepeated(cluster.SaidFrontProxy), params: []string{"component", "line"},
+			find:   findRepeated(cluster.CauseFrontProxy), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Aggregated API rejects the front-proxy certificate", "聚合 API 拒绝 front-proxy 证书"},
 			finding: text{
@@ -172,7 +172,7 @@ func findHookBackends(v view) []occurrence {
 // has recovered.
 func findDeadlock(v view) []occurrence {
 	var out []logMatch
-	for _, s := range v.logMatches(cluster.SaidWebhook) {
+	for _, s := range v.logMatches(cluster.CauseWebhook) {
 		if !v.hookGone(s.sign.Names) && !v.hookRecovered(s) {
 			out = append(out, s)
 		}
@@ -224,7 +224,7 @@ func findAggregated(v view) []occurrence {
 	for i := range unavailable {
 		unavailable[i].args = []any{"kube-apiserver", unavailable[i].args[1]}
 	}
-	return append(unavailable, groupBySubject(v.logMatches(cluster.SaidAPIService))...)
+	return append(unavailable, groupBySubject(v.logMatches(cluster.CauseAPIService))...)
 }
 
 // rateAggregated is certain of what the API server reports, and rates log lines by their age.

@@ -19,41 +19,41 @@ func unready(w *stories.World, n string) *stories.World {
 // The container runtime reports an OOM kill reliably. A plain SIGKILL counts only if the kernel log is
 // unreadable and nothing else explains it.
 func TestOutOfMemory(t *testing.T) {
-	noKernelLog := func(w *stories.World) { w.Node("m2").Kernel = cluster.Unknown[[]cluster.Sign]("no journal") }
+	noKernelLog := func(w *stories.World) { w.Node("m2").Kernel = cluster.Unknown[[]cluster.LogMatch]("no journal") }
 	for name, x := range map[string]struct {
 		change func(*stories.World)
 		want   diagnose.Confidence
 	}{
-		"OOMKilled":                {func(w *stories.World) { w.Ended("m2", "kube-apiserver", "OOMKilled", 137, 300) }, diagnose.Certain},
-		"OOMKilled, no kernel log": {func(w *stories.World) { noKernelLog(w); w.Ended("m2", "kube-apiserver", "OOMKilled", 137, 300) }, diagnose.Certain},
-		"137, and the kernel says nothing of memory": {func(w *stories.World) { w.Ended("m2", "kube-apiserver", "Error", 137, 300) }, ""},
-		"137, and the kernel log is unreadable":      {func(w *stories.World) { noKernelLog(w); w.Ended("m2", "kube-apiserver", "Error", 137, 300) }, diagnose.Possible},
+		"OOMKilled":                {func(w *stories.World) { w.Exited("m2", "kube-apiserver", "OOMKilled", 137, 300) }, diagnose.Certain},
+		"OOMKilled, no kernel log": {func(w *stories.World) { noKernelLog(w); w.Exited("m2", "kube-apiserver", "OOMKilled", 137, 300) }, diagnose.Certain},
+		"137, and the kernel says nothing of memory": {func(w *stories.World) { w.Exited("m2", "kube-apiserver", "Error", 137, 300) }, ""},
+		"137, and the kernel log is unreadable":      {func(w *stories.World) { noKernelLog(w); w.Exited("m2", "kube-apiserver", "Error", 137, 300) }, diagnose.Possible},
 		"137, and it runs again": {func(w *stories.World) {
 			noKernelLog(w)
-			w.Ended("m2", "kube-apiserver", "Error", 137, 300)
+			w.Exited("m2", "kube-apiserver", "Error", 137, 300)
 			w.Node("m2").Containers.Value[1].State = "running"
 		}, ""},
 		"137 without a quorum: probes": {func(w *stories.World) {
 			noKernelLog(w)
-			w.Ended("m2", "kube-apiserver", "Error", 137, 300).Dead("m1", "m3")
-			w.M("m2").Live.Value.Linearizable = cluster.Is(false)
+			w.Exited("m2", "kube-apiserver", "Error", 137, 300).Dead("m1", "m3")
+			w.Member("m2").Live.Value.Linearizable = cluster.Is(false)
 		}, ""},
 		"OOMKilled an hour ago, and it is still down": {func(w *stories.World) {
-			w.Ended("m2", "kube-apiserver", "OOMKilled", 137, 300)
+			w.Exited("m2", "kube-apiserver", "OOMKilled", 137, 300)
 			w.Node("m2").Containers.Value[1].Last.Value.Ended = w.Facts.At.Add(-time.Hour)
 		}, diagnose.Possible},
 		"OOMKilled an hour ago, and it runs again": {func(w *stories.World) {
-			w.Ended("m2", "kube-apiserver", "OOMKilled", 137, 300)
+			w.Exited("m2", "kube-apiserver", "OOMKilled", 137, 300)
 			w.Node("m2").Containers.Value[1].Last.Value.Ended = w.Facts.At.Add(-time.Hour)
 			w.Node("m2").Containers.Value[1].State = "running"
 		}, ""},
 		"of yesterday": {func(w *stories.World) {
-			w.Ended("m2", "kube-apiserver", "OOMKilled", 137, 300)
+			w.Exited("m2", "kube-apiserver", "OOMKilled", 137, 300)
 			w.Node("m2").Containers.Value[1].Last.Value.Ended = w.Facts.At.Add(-20 * time.Hour)
 		}, ""},
-		"the kernel alone": {func(w *stories.World) { w.Said("m2", "kernel", cluster.SaidOOM, 1) }, diagnose.Likely},
+		"the kernel alone": {func(w *stories.World) { w.Logged("m2", "kernel", cluster.CauseOOM, 1) }, diagnose.Likely},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		x.change(w)
 		f, found := find(diagnose.Diagnose(w.Facts), diagnose.OutOfMemory)
 		if found != (x.want != "") || f.Confidence != x.want || x.want == diagnose.Possible && len(f.Against) == 0 {
@@ -63,14 +63,14 @@ func TestOutOfMemory(t *testing.T) {
 }
 
 // A recent OOM kill explains why an API server is down, but a SIGKILL of unknown origin does not.
-func TestWhatWasKilledExplainsLittle(t *testing.T) {
+func TestOnlyOOMKillExplainsAPIDown(t *testing.T) {
 	for _, c := range []struct {
 		reason string
 		want   bool
 	}{{"Error", false}, {"OOMKilled", true}} {
-		w := stories.Control()
-		w.Node("m2").Kernel = cluster.Unknown[[]cluster.Sign]("no journal")
-		w.Ended("m2", "kube-apiserver", c.reason, 137, 300)
+		w := stories.HealthyControlPlane()
+		w.Node("m2").Kernel = cluster.Unknown[[]cluster.LogMatch]("no journal")
+		w.Exited("m2", "kube-apiserver", c.reason, 137, 300)
 		for i := range w.Node("m2").APIServers {
 			if a := &w.Node("m2").APIServers[i]; a.Direct {
 				a.Layer, a.Why, a.Ready = cluster.LayerNone, "connection refused", cluster.Unknown[cluster.APIHealth]("connection refused")
@@ -86,7 +86,7 @@ func TestWhatWasKilledExplainsLittle(t *testing.T) {
 
 // Without a log, an API server that exits after 20 seconds possibly cannot reach etcd, and one that
 // exits at once possibly has a bad flag. A readable log takes precedence.
-func TestHowLongAnAPIServerRan(t *testing.T) {
+func TestAPIServerRunTimeSuggestsCause(t *testing.T) {
 	for name, x := range map[string]struct {
 		exit    int
 		seconds float64
@@ -95,7 +95,7 @@ func TestHowLongAnAPIServerRan(t *testing.T) {
 		"at once": {1, 0.6, diagnose.APIBadFlag}, "twenty seconds": {1, 20.9, diagnose.APIEtcdUnreachable},
 		"in between": {1, 9, ""}, "a minute": {1, 66, ""}, "killed": {137, 20.9, ""}, "clean exit": {0, 0.6, ""},
 	} {
-		w := unready(stories.Control(), "m2").NoLog("m2", "kube-apiserver").Ended("m2", "kube-apiserver", "Error", x.exit, x.seconds)
+		w := unready(stories.HealthyControlPlane(), "m2").NoLog("m2", "kube-apiserver").Exited("m2", "kube-apiserver", "Error", x.exit, x.seconds)
 		d := diagnose.Diagnose(w.Facts)
 		for _, c := range []diagnose.Code{diagnose.APIBadFlag, diagnose.APIEtcdUnreachable} {
 			f, found := find(d, c)
@@ -107,7 +107,7 @@ func TestHowLongAnAPIServerRan(t *testing.T) {
 			t.Errorf("%s: got evidence %v, want it to describe the last exit", name, f.Evidence)
 		}
 	}
-	w := unready(stories.Control(), "m2").Ended("m2", "kube-apiserver", "Error", 1, 0.6)
+	w := unready(stories.HealthyControlPlane(), "m2").Exited("m2", "kube-apiserver", "Error", 1, 0.6)
 	for i, l := range w.Node("m2").Logs {
 		if l.Component == "kube-apiserver" {
 			w.Node("m2").Logs[i].Newest = w.Facts.At.Add(-time.Minute)
@@ -119,9 +119,9 @@ func TestHowLongAnAPIServerRan(t *testing.T) {
 }
 
 // etcd's exit code is explained in the evidence, even if the member's files are intact.
-func TestHowEtcdEnded(t *testing.T) {
+func TestEtcdExitCodeEvidence(t *testing.T) {
 	for exit, want := range map[int]string{1: "a fatal error", 2: "a panic or a memory fault"} {
-		w := stories.Control().Dead("m2").Ended("m2", "etcd", "Error", exit, 1.2)
+		w := stories.HealthyControlPlane().Dead("m2").Exited("m2", "etcd", "Error", exit, 1.2)
 		f, found := find(diagnose.Diagnose(w.Facts), diagnose.MemberStopped)
 		if !found || !strings.Contains(strings.Join(f.Evidence, "\n"), want) {
 			t.Errorf("exit code %d: found = %t with evidence %v, want %q", exit, found, f.Evidence, want)
@@ -130,10 +130,10 @@ func TestHowEtcdEnded(t *testing.T) {
 }
 
 // The confidence of a missing image depends on the kubelet's log and on the runtime's image list.
-func TestImagesOfTheRuntime(t *testing.T) {
+func TestImageMissingConfidence(t *testing.T) {
 	idle := func(w *stories.World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }
 	absent := func(w *stories.World) { w.Image("m2", "kube-scheduler").Present = false }
-	said := func(w *stories.World) { w.Said("m2", "kubelet", cluster.SaidImage, 2) }
+	said := func(w *stories.World) { w.Logged("m2", "kubelet", cluster.CauseImage, 2) }
 	for name, x := range map[string]struct {
 		changes []func(*stories.World)
 		want    diagnose.Confidence
@@ -151,7 +151,7 @@ func TestImagesOfTheRuntime(t *testing.T) {
 			w.Kube("m2").Kubelet = cluster.Is(cluster.ServiceFacts{Unit: "kubelet", Active: "inactive", Process: cluster.Is(false), Answers: cluster.Is(false)})
 		}}, ""},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		for _, change := range x.changes {
 			change(w)
 		}
@@ -163,9 +163,9 @@ func TestImagesOfTheRuntime(t *testing.T) {
 }
 
 // A passing health endpoint never removes a finding, and a failing one is added to the evidence.
-func TestHealthNeverHeals(t *testing.T) {
+func TestPassingHealthRemovesNoFinding(t *testing.T) {
 	for _, x := range stories.Fixtures() {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		x.Break(w)
 		with := diagnose.Diagnose(w.Facts)
 		for i := range w.Facts.Hosts {
@@ -183,9 +183,9 @@ func TestHealthNeverHeals(t *testing.T) {
 			}
 		}
 	}
-	w := stories.Control()
-	w.M("m2").Live = cluster.Unknown[cluster.LiveMember]("context deadline exceeded").For(cluster.ReasonSilent)
-	w.M("m2").Health[0].Ready = cluster.Is(cluster.APIHealth{Status: 503, Failed: []string{"linearizable_read"}, Passed: 2})
+	w := stories.HealthyControlPlane()
+	w.Member("m2").Live = cluster.Unknown[cluster.LiveMember]("context deadline exceeded").WithReason(cluster.ReasonSilent)
+	w.Member("m2").Health[0].Ready = cluster.Is(cluster.APIHealth{Status: 503, Failed: []string{"linearizable_read"}, Passed: 2})
 	f, found := find(diagnose.Diagnose(w.Facts), diagnose.MemberStuck)
 	if !found || !strings.Contains(strings.Join(f.Evidence, "\n"), "/readyz: failed: linearizable_read") {
 		t.Errorf("found = %t with evidence %v, want the failed readyz check", found, f.Evidence)
@@ -194,7 +194,7 @@ func TestHealthNeverHeals(t *testing.T) {
 
 // Unresponsive members on overloaded hosts may only be slow. Observing again is harmless, but a
 // restart may not be.
-func TestNoTimeToAnswer(t *testing.T) {
+func TestUnresponsiveMemberOnOverloadedHost(t *testing.T) {
 	for name, x := range map[string]struct {
 		change func(*stories.World, string)
 		want   diagnose.Confidence
@@ -204,19 +204,19 @@ func TestNoTimeToAnswer(t *testing.T) {
 		"idle": {func(*stories.World, string) {}, diagnose.Certain, "salvor recover"},
 		"busy and stopped by a signal": {func(w *stories.World, n string) {
 			w.Node(n).Pressure.Value.CPU.Value.Some = 91
-			w.M(n).Process.Value.Frozen = true
+			w.Member(n).Process.Value.Frozen = true
 		}, diagnose.Certain, "salvor recover"},
 		"its disk is busy": {func(w *stories.World, n string) {
 			w.Node(n).Pressure.Value.IO = cluster.Is(cluster.Pressure{Some: 90, Full: 60})
 		}, diagnose.Likely, "salvor diagnose"},
 		"busy, and the connection is refused": {func(w *stories.World, n string) {
 			w.Node(n).Pressure.Value.CPU.Value.Some = 91
-			w.M(n).Live = cluster.Unknown[cluster.LiveMember]("connect: connection refused").For(cluster.ReasonRefused)
+			w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("connect: connection refused").WithReason(cluster.ReasonRefused)
 		}, diagnose.Certain, "salvor recover"},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.M(n).Live = cluster.Unknown[cluster.LiveMember]("context deadline exceeded").For(cluster.ReasonSilent)
+			w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("context deadline exceeded").WithReason(cluster.ReasonSilent)
 			x.change(w, n)
 		}
 		w.NoEtcd()

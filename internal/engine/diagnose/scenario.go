@@ -80,7 +80,7 @@ func (v view) partlyObserved() []string {
 	var out []string
 	reported := map[string]bool{}
 	for _, h := range v.facts.Hosts {
-		if h.Reached.OK && len(h.Reset()) > 0 { // a host that was reset has nothing left to read
+		if h.Reached.OK && len(h.ResetFiles()) > 0 { // a host that was reset has nothing left to read
 			reported[h.Name] = true
 			for _, m := range h.Members {
 				reported[m.Name] = true

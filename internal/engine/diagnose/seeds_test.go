@@ -15,33 +15,33 @@ import (
 // seeds returns a builder for each incident.
 func seeds() map[string]func() *stories.World {
 	return map[string]func() *stories.World{"quota": seedQuota, "full disks": seedFullDisks, "power cut": seedPowerCut, "two weeks": seedTwoWeeks,
-		"largest db": seedLargestDB, "stopped": func() *stories.World { return stories.Control().Unvaulted().Dead("m1", "m2", "m3") }}
+		"largest db": seedLargestDB, "stopped": func() *stories.World { return stories.HealthyControlPlane().WithoutVault().Dead("m1", "m2", "m3") }}
 }
 
 func seedQuota() *stories.World {
-	w := stories.Control().Unvaulted()
+	w := stories.HealthyControlPlane().WithoutVault()
 	nospace(w)
-	return w.Said("m1", "kube-apiserver", cluster.SaidNoSpaceQuota, 40)
+	return w.Logged("m1", "kube-apiserver", cluster.CauseNoSpaceQuota, 40)
 }
 
 func seedFullDisks() *stories.World {
-	w := stories.Control().Unvaulted()
+	w := stories.HealthyControlPlane().WithoutVault()
 	w.Dead("m1", "m2", "m3")
 	for _, n := range []string{"m1", "m2", "m3"} {
-		w.M(n).Space.Value.FreeBytes = 0
-		w.Said(n, "etcd", cluster.SaidDiskFull, 5)
+		w.Member(n).Space.Value.FreeBytes = 0
+		w.Logged(n, "etcd", cluster.CauseDiskFull, 5)
 	}
 	w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-2 * time.Hour)
 	return w
 }
 
 func seedPowerCut() *stories.World {
-	w := stories.Control().Unvaulted()
+	w := stories.HealthyControlPlane().WithoutVault()
 	w.Dead("m1", "m2", "m3")
 	for i, n := range []string{"m1", "m2", "m3"} {
 		w.Damaged(n, cluster.DamageTornTail)
 		w.Facts.Hosts[i].Reached.Value.Clock = w.Facts.At.AddDate(-6, 0, 0)
-		w.Said(n, "kube-apiserver", cluster.SaidEtcdUnreachable, 9)
+		w.Logged(n, "kube-apiserver", cluster.CauseEtcdUnreachable, 9)
 	}
 	w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-5 * time.Hour)
 	w.Facts.Hosts[0].Snapshots[0].Path = "/backup/etcd-0400.db"
@@ -49,8 +49,8 @@ func seedPowerCut() *stories.World {
 }
 
 func seedTwoWeeks() *stories.World {
-	w := stories.Control().Unvaulted()
-	w.Gone("m2", "m3").Alone("m1")
+	w := stories.HealthyControlPlane().WithoutVault()
+	w.Gone("m2", "m3").NoQuorum("m1")
 	s := &w.Facts.Hosts[0].Snapshots[0]
 	s.Modified = w.Facts.At.Add(-14 * 24 * time.Hour)
 	s.Hazards.Value.Webhooks = []cluster.Webhook{{Object: "MutatingWebhookConfiguration/kruise", Name: "mpod.kb.io", Service: "kruise-system/kruise-webhook-service", Hits: []string{"pods"}}}
@@ -58,11 +58,11 @@ func seedTwoWeeks() *stories.World {
 }
 
 func seedLargestDB() *stories.World {
-	w := stories.Control().Unvaulted()
+	w := stories.HealthyControlPlane().WithoutVault()
 	w.Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageWAL).Damaged("m2", cluster.DamageDB)
-	w.M("m1").Disk.Value.DB.Value.Revision = 95
-	w.M("m1").Disk.Value.Log.Value.LastIndex = 50
-	w.M("m3").Disk.Value.Log.Value.LastIndex = 130
+	w.Member("m1").Disk.Value.DB.Value.Revision = 95
+	w.Member("m1").Disk.Value.Log.Value.LastIndex = 50
+	w.Member("m3").Disk.Value.Log.Value.LastIndex = 130
 	return w
 }
 
@@ -148,7 +148,7 @@ func TestSeedLargestDB(t *testing.T) {
 		t.Errorf("chose %+v, want the longest WAL", c)
 	}
 	mustForbidRestore(t, d)
-	w = stories.Control().Unvaulted()
+	w = stories.HealthyControlPlane().WithoutVault()
 	w.Dead("m1", "m2", "m3")
 	if d = diagnose.Diagnose(w.Facts); d.Scenario != diagnose.Stopped || d.Next != "salvor recover" {
 		t.Errorf("stopped members: got %s and %q, want stopped and salvor recover", d.Scenario, d.Next)
@@ -159,13 +159,13 @@ func TestSeedLargestDB(t *testing.T) {
 // The same power cut with correct clocks: the certificates expired long ago, and the restart revealed
 // it. This etcd version can lose data if all members lose power.
 func TestSeedPowerCutCertificates(t *testing.T) {
-	w := stories.Control().Unvaulted()
+	w := stories.HealthyControlPlane().WithoutVault()
 	for _, n := range []string{"m1", "m2", "m3"} {
 		w.Dead(n).Damaged(n, cluster.DamageTornTail)
-		w.M(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5, Version: "3.5.4"})
-		w.M(n).Live = cluster.Unknown[cluster.LiveMember]("transport: authentication handshake failed: x509: certificate has expired or is not yet valid").For(cluster.ReasonRejected)
-		for i := range w.M(n).Certificates {
-			w.M(n).Certificates[i].Value.NotAfter = w.Facts.At.Add(-40 * 24 * time.Hour)
+		w.Member(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5, Version: "3.5.4"})
+		w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("transport: authentication handshake failed: x509: certificate has expired or is not yet valid").WithReason(cluster.ReasonRejected)
+		for i := range w.Member(n).Certificates {
+			w.Member(n).Certificates[i].Value.NotAfter = w.Facts.At.Add(-40 * 24 * time.Hour)
 		}
 	}
 	d := diagnose.Diagnose(w.Facts)
@@ -183,7 +183,7 @@ func TestSeedPowerCutCertificates(t *testing.T) {
 
 // If the disks are really lost, the snapshot from 16:00 is chosen over the one from 04:00.
 func TestSeedTwoFiles(t *testing.T) {
-	w := stories.Control().Unvaulted()
+	w := stories.HealthyControlPlane().WithoutVault()
 	w.Gone("m1", "m2", "m3")
 	w.Snapshot(60)
 	early, late := &w.Facts.Hosts[0].Snapshots[0], &w.Facts.Hosts[0].Snapshots[1]
@@ -202,8 +202,8 @@ func TestSeedTwoFiles(t *testing.T) {
 // Two halves of a control plane each report their own leader. Force-deleting the pods of kube-system
 // is the wrong repair.
 func TestSeedSplit(t *testing.T) {
-	w := stories.Control().Unvaulted()
-	stories.Alone(w, "m3")
+	w := stories.HealthyControlPlane().WithoutVault()
+	stories.OwnCluster(w, "m3")
 	w.Objects("m3").Leases.Value[0].Holder = "hm3_c"
 	d := diagnose.Diagnose(w.Facts)
 	f, ok := find(d, diagnose.LeadersDisagree)
@@ -215,7 +215,7 @@ func TestSeedSplit(t *testing.T) {
 
 // Most nodes fail at once while etcd is serving, so nothing is restored.
 func TestSeedManyNodes(t *testing.T) {
-	w := stories.Control().Unvaulted()
+	w := stories.HealthyControlPlane().WithoutVault()
 	w.EachObjects(func(o *cluster.APIObjects) {
 		for i := range o.Nodes.Value {
 			o.Nodes.Value[i].Ready, o.Nodes.Value[i].Why = false, "NodeStatusUnknown: Kubelet stopped posting node status."

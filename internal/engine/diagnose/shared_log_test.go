@@ -12,7 +12,7 @@ import (
 // beginLogWithRestore makes the WALs of some members begin with one restore.
 func beginLogWithRestore(w *stories.World, names ...string) {
 	for _, n := range names {
-		log := &w.M(n).Disk.Value.Log.Value
+		log := &w.Member(n).Disk.Value.Log.Value
 		log.FirstIndex, log.Restored, log.FromBirth = 1, 3, false
 		log.Terms = []cluster.TermStart{{Term: 3, From: 4, Sum: 7}}
 	}
@@ -33,12 +33,12 @@ func TestPartialRestoreIsFoundWithoutHashes(t *testing.T) {
 		"m2 was restored with them":       {index: 5000, restoredToo: true},
 	} {
 		w := positions(true, [3]int64{90, 95, 90}, [3]uint64{101, c.index, 101})
-		w.M("m2").Live.Value.Index, w.Facts.AskedLast = c.index, !c.readLater
-		log := &w.M("m2").Disk.Value.Log.Value
+		w.Member("m2").Live.Value.Index, w.Facts.AskedLast = c.index, !c.readLater
+		log := &w.Member("m2").Disk.Value.Log.Value
 		log.FirstIndex, log.FromBirth, log.Commit, log.LastIndex = c.firstIndex, c.firstIndex == 1, c.index, c.index
 		for _, n := range []string{"m1", "m3"} {
 			beginLogWithRestore(w, n)
-			w.M(n).Live.Value.Linearizable = cluster.Is(!c.othersLag)
+			w.Member(n).Live.Value.Linearizable = cluster.Is(!c.othersLag)
 		}
 		if c.restoredToo {
 			beginLogWithRestore(w, "m2")
@@ -63,8 +63,8 @@ func TestHashesDecideBetweenEqualRevisions(t *testing.T) {
 	} {
 		w := positions(true, [3]int64{90, 90, 90}, [3]uint64{101, 101, 101})
 		for n, hash := range map[string]uint32{"m1": 1, "m2": 2, "m3": 2} {
-			w.M(n).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 90, Hash: hash})
-			w.M(n).Disk.Value.Log.Value.FirstIndex = c.firstIndex
+			w.Member(n).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 90, Hash: hash})
+			w.Member(n).Disk.Value.Log.Value.FirstIndex = c.firstIndex
 		}
 		beginLogWithRestore(w, c.restored)
 		if d := diagnose.Diagnose(w.Facts); d.Next != c.next {
@@ -76,9 +76,9 @@ func TestHashesDecideBetweenEqualRevisions(t *testing.T) {
 // No majority of hashes exists, and none can form, because m3 must not be started.
 func TestTwoMembersThatDifferBesideAnotherHistory(t *testing.T) {
 	w := positions(true, [3]int64{90, 90, 90}, [3]uint64{101, 101, 101}).Dead("m3")
-	w.M("m3").Disk.Value.Log.Value.Commit = 5000
+	w.Member("m3").Disk.Value.Log.Value.Commit = 5000
 	for name, hash := range map[string]uint32{"m1": 1, "m2": 2} {
-		w.M(name).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 90, Hash: hash})
+		w.Member(name).Live.Value.CommonHash = cluster.Is(cluster.HashKV{Revision: 90, Hash: hash})
 	}
 	if d := diagnose.Diagnose(w.Facts); !strings.HasPrefix(d.Next, "salvor restore survivor:") {
 		t.Errorf("findings are %v and next is %q, want a restore from a member", codesOf(d), d.Next)

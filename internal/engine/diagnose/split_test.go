@@ -15,7 +15,7 @@ func TestDifferentHistoriesAreNotIntact(t *testing.T) {
 			continue
 		}
 		seen++
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		x.Break(w)
 		d := diagnose.Diagnose(w.Facts)
 		if d.Level.Data != diagnose.DUnknown {

@@ -29,7 +29,7 @@ func unopened(later time.Duration, packed, unpack string) func(*cluster.Snapshot
 	}
 }
 
-func TestSnapshotsAreOfferedByUseThenRevisionThenTime(t *testing.T) {
+func TestSnapshotOrder(t *testing.T) {
 	w, plain := allGone(), func(*cluster.SnapshotFacts) {}
 	withSnapshot(w, "damaged", 99, func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong })
 	withSnapshot(w, "lower", 60, func(s *cluster.SnapshotFacts) { s.Modified = w.Facts.At })
@@ -44,7 +44,7 @@ func TestSnapshotsAreOfferedByUseThenRevisionThenTime(t *testing.T) {
 	}
 }
 
-func TestOfPackedSnapshotsTheNewestIsToBeUnpacked(t *testing.T) {
+func TestNewestPackedSnapshotIsAdvised(t *testing.T) {
 	for unpack, want := range map[string]struct{ why, advice string }{
 		"tar xf": {"candidate.packed", diagnose.ActUnpack},
 		"":       {"candidate.packed-somehow", diagnose.ActUnpack + "-somehow"},
@@ -75,7 +75,7 @@ func TestBackupsAreNotStaleWhileARecentOneIsUnread(t *testing.T) {
 		"as old as the RPO": {unopened(-47*time.Hour, "", ""), false},
 		"damaged":           {func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong }, true},
 	} {
-		w := stories.Control().Unvaulted()
+		w := stories.HealthyControlPlane().WithoutVault()
 		w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-2000 * time.Hour)
 		if got := has(diagnose.Diagnose(withSnapshot(w, "/b/x", 80, x.change).Facts).Findings, diagnose.BackupStale); got != x.stale {
 			t.Errorf("beside one that is %s stale = %v, want %v", name, got, x.stale)
@@ -86,7 +86,7 @@ func TestBackupsAreNotStaleWhileARecentOneIsUnread(t *testing.T) {
 func replayed() string { return "/b/" + cluster.ReplayedName(allGone().Facts.At) }
 
 // If all dbs are lost, a WAL (entries 51 to 101 here) is replayed on a snapshot of the same history.
-func TestALogGoesOnFromASnapshotOfItsLife(t *testing.T) {
+func TestWALIsReplayedOnSnapshotOfSameHistory(t *testing.T) {
 	type file = cluster.SnapshotFacts
 	for name, x := range map[string]struct {
 		change   func(*file, *cluster.BackupFacts)
@@ -107,7 +107,7 @@ func TestALogGoesOnFromASnapshotOfItsLife(t *testing.T) {
 		"of a superseded timeline":     {func(_ *file, b *cluster.BackupFacts) { b.Superseded = true }, 0},
 	} {
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageDB)
-		disk := &w.M("m1").Disk.Value
+		disk := &w.Member("m1").Disk.Value
 		disk.Log.Value.FirstIndex, disk.Log.Value.Terms = 51, []cluster.TermStart{{Term: 3, From: 1}}
 		end := cluster.BackupFacts{ID: "newest@end", Here: []string{"disk"}, ClusterID: disk.ClusterID.Value.String(), Created: w.Facts.At, Revision: 70, LastTerm: 3, LastIndex: 80}
 		withSnapshot(w, replayed(), 70, func(s *file) {
@@ -121,7 +121,7 @@ func TestALogGoesOnFromASnapshotOfItsLife(t *testing.T) {
 	}
 }
 
-func TestOnlyAStandbyTakesWhatWasReplayedOfAnotherCluster(t *testing.T) {
+func TestOnlyStandbyAcceptsOtherClustersReplay(t *testing.T) {
 	for _, x := range []struct {
 		of, path string
 		taken    bool
@@ -134,13 +134,13 @@ func TestOnlyAStandbyTakesWhatWasReplayedOfAnotherCluster(t *testing.T) {
 	}
 }
 
-func TestOfRemainsThatReachAsFarTheHigherRevisionComesFirst(t *testing.T) {
+func TestRemainsAtSameIndexAreOrderedByRevision(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3")
 	for _, m := range []string{"m1", "m2", "m3"} {
-		w.Damaged(m, cluster.DamageWALMissing).M(m).Disk.Value.Log = cluster.Unknown[cluster.Log]("it is gone")
-		w.M(m).Disk.Value.ClusterID = cluster.Unknown[cluster.ID]("the log is gone")
+		w.Damaged(m, cluster.DamageWALMissing).Member(m).Disk.Value.Log = cluster.Unknown[cluster.Log]("it is gone")
+		w.Member(m).Disk.Value.ClusterID = cluster.Unknown[cluster.ID]("the log is gone")
 	}
-	w.M("m2").Disk.Value.DB.Value.Revision++
+	w.Member("m2").Disk.Value.DB.Value.Revision++
 	var got []string
 	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
 		if c.Kind == diagnose.FromPages {
@@ -157,9 +157,9 @@ func TestAReplayedFileOvertakesASurvivorOnlyWithTheShippedLog(t *testing.T) {
 	for lastIndex, want := range map[uint64]bool{500: true, 0: false} {
 		w := withSnapshot(stories.Serving().Gone("m1", "m2").Dead("m3"), replayed(), 300, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = s.DB.Value.Members[:2] })
 		created := w.Facts.At.Add(-time.Hour)
-		w.M("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: created.Add(-time.Hour)})
+		w.Member("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: created.Add(-time.Hour)})
 		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: created, Revision: 200, LastIndex: lastIndex,
-			ClusterID: w.M("m3").Disk.Value.ClusterID.Value.String(), Here: []string{"nas"}}})
+			ClusterID: w.Member("m3").Disk.Value.ClusterID.Value.String(), Here: []string{"nas"}}})
 		if _, c := chosen(w); (c.Path == replayed()) != want || c.Kind == diagnose.FromSurvivor {
 			t.Errorf("with a log up to entry %d, chose %s, want the replayed file = %t", lastIndex, c.ID, want)
 		}
@@ -170,7 +170,7 @@ func TestAReplayedFileOvertakesASurvivorOnlyWithTheShippedLog(t *testing.T) {
 func TestASnapshotIsRecognizedByMemberID(t *testing.T) {
 	renamed := cluster.MemberEntry{ID: '1', Name: "renamed"}
 	for want, list := range map[diagnose.Integrity][]cluster.MemberEntry{
-		diagnose.Sound:    {renamed, {ID: 9, Name: "other"}},
+		diagnose.Intact:   {renamed, {ID: 9, Name: "other"}},
 		diagnose.Unusable: {renamed},
 	} {
 		w := withSnapshot(stories.Serving(), "s.db", 70, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = list })

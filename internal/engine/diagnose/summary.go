@@ -33,7 +33,7 @@ func (v view) summary(d Diagnosis) i18n.Text {
 	if back := v.inState(StateReverted); len(back) > 0 && (s == DataDamaged || s == MajorityLost) {
 		return i18n.New("scenario.reverted", names(back))
 	}
-	if i := slices.IndexFunc(d.Findings, func(f Finding) bool { return f.Code == OtherLife }); i >= 0 && !has(d.Findings, HistoryRewound) {
+	if i := slices.IndexFunc(d.Findings, func(f Finding) bool { return f.Code == DataLeftBehind }); i >= 0 && !has(d.Findings, HistoryRewound) {
 		return i18n.New("scenario.left-behind", d.Findings[i].Subject)
 	}
 	switch s {

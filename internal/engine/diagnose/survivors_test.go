@@ -16,20 +16,20 @@ func chosen(w *stories.World) (diagnose.Diagnosis, diagnose.Candidate) {
 }
 
 // The extra entries of a longer WAL from an older term were overwritten by a new leader.
-func TestTheTermCountsBeforeTheIndex(t *testing.T) {
+func TestTermOutranksIndex(t *testing.T) {
 	w := stories.Serving().Gone("m3").Dead("m1", "m2").Damaged("m1", cluster.DamageWAL).Damaged("m2", cluster.DamageWAL)
-	w.M("m1").Disk.Value.Log.Value.LastIndex = 200
-	w.M("m2").Disk.Value.Log.Value.LastIndex, w.M("m2").Disk.Value.Log.Value.LastTerm = 150, 5
+	w.Member("m1").Disk.Value.Log.Value.LastIndex = 200
+	w.Member("m2").Disk.Value.Log.Value.LastIndex, w.Member("m2").Disk.Value.Log.Value.LastTerm = 150, 5
 	if _, c := chosen(w); c.ID != "survivor:m2" {
 		t.Errorf("chose %s, want the WAL with the later term", c.ID)
 	}
 }
 
 // No loss is proven by WALs that intersect every quorum, or by a witness that recorded until the end.
-func TestWhatProvesThatNothingIsLost(t *testing.T) {
+func TestProofOfNoLoss(t *testing.T) {
 	two := stories.Serving().Gone("m1").Dead("m2", "m3")
 	for _, n := range []string{"m2", "m3"} {
-		list := two.M(n).Disk.Value.DB.Value.Members
+		list := two.Member(n).Disk.Value.DB.Value.Members
 		list[2].Learner = true
 	}
 	blinded := unreadableWitness()
@@ -58,7 +58,7 @@ func TestWhatProvesThatNothingIsLost(t *testing.T) {
 }
 
 // A WAL is replayed on a db only if there is no gap between them.
-func TestALogGoesOnFromADB(t *testing.T) {
+func TestWALNeedsDBWithoutGap(t *testing.T) {
 	for name, x := range map[string]struct {
 		first, last, own, other uint64
 		want                    string // the member whose db m1's WAL is replayed on
@@ -72,9 +72,9 @@ func TestALogGoesOnFromADB(t *testing.T) {
 		"no entries, m2's has the record":   {0, 95, 90, 95, "m2"},
 	} {
 		w := stories.Serving().Gone("m3").Dead("m1", "m2").Damaged("m2", cluster.DamageWAL)
-		log := &w.M("m1").Disk.Value.Log.Value
+		log := &w.Member("m1").Disk.Value.Log.Value
 		log.FirstIndex, log.LastIndex, log.Commit = x.first, x.last, 0
-		w.M("m1").Disk.Value.DB.Value.ConsistentIndex, w.M("m2").Disk.Value.DB.Value.ConsistentIndex = x.own, x.other
+		w.Member("m1").Disk.Value.DB.Value.ConsistentIndex, w.Member("m2").Disk.Value.DB.Value.ConsistentIndex = x.own, x.other
 		got := "none"
 		for _, c := range diagnose.Diagnose(w.Facts).Candidates {
 			if c.ID == "survivor:m1" {
@@ -88,10 +88,10 @@ func TestALogGoesOnFromADB(t *testing.T) {
 }
 
 // A member that was bootstrapped again reports itself as healthy, but the others have the real data.
-func TestAFreshClusterIsNoLineage(t *testing.T) {
+func TestRebootstrappedMemberIsNotTheLineage(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2")
-	home := w.M("m1").Disk.Value.ClusterID.Value
-	stories.Alone(w, "m3")
+	home := w.Member("m1").Disk.Value.ClusterID.Value
+	stories.OwnCluster(w, "m3")
 	d, c := chosen(w)
 	if d.ClusterID.Value != home || d.Members[2].State != diagnose.StateOtherCluster || c.ID != "disks" {
 		t.Errorf("got cluster %s, members %+v and source %s, want the disks of the original cluster", d.ClusterID.Value, d.Members, c.ID)
@@ -103,16 +103,16 @@ func TestUnreadIsNotLost(t *testing.T) {
 	w := stories.Serving().Gone("m2", "m3").Dead("m1").Snapshot(70)
 	w.Certs(w.Facts.At.Add(-time.Hour), w.Facts.At.Add(-time.Minute))
 	for _, n := range []string{"m1", "m2", "m3"} {
-		w.M(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
+		w.Member(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
 	}
-	w.M("m1").Disk = cluster.Unknown[cluster.DataDir]("permission denied")
+	w.Member("m1").Disk = cluster.Unknown[cluster.DataDir]("permission denied")
 	if d := diagnose.Diagnose(w.Facts); d.Scenario != diagnose.CertsExpired || d.Level.Data != diagnose.DUnknown {
 		t.Errorf("got %s %s, want certs-expired with D?", d.Scenario, d.Level)
 	}
 }
 
 // An implausibly high witness revision is not counted as a loss.
-func TestAWitnessBeyondBelief(t *testing.T) {
+func TestImplausibleWitnessIsIgnored(t *testing.T) {
 	for _, x := range []struct {
 		seen int64
 		want bool

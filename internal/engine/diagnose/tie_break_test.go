@@ -19,7 +19,7 @@ func withHashes(hashes ...uint32) *stories.World {
 	}
 	w := stories.ServingMembers(names...)
 	for i, name := range names {
-		w.M(name).Live.Value.HashKV = cluster.Is(cluster.HashKV{Revision: 90, Hash: hashes[i]})
+		w.Member(name).Live.Value.HashKV = cluster.Is(cluster.HashKV{Revision: 90, Hash: hashes[i]})
 		if hashes[i] == 0 {
 			w.Dead(name)
 		}
@@ -48,7 +48,7 @@ func TestTiedMembers(t *testing.T) {
 func TestAdviceInATie(t *testing.T) {
 	differsFrom := func(members ...string) *stories.World {
 		w := withHashes(1, 2, 0)
-		w.M("m3").HashComparison = &cluster.HashComparison{Different: members}
+		w.Member("m3").HashComparison = &cluster.HashComparison{Different: members}
 		return w
 	}
 	const explain, list = "salvor explain etcd-members-diverged", "salvor diagnose --verbose"
@@ -83,7 +83,7 @@ func TestTieBreakerNeedsAMajorityOfFive(t *testing.T) {
 		{"none differs", "m3 m4", "", "salvor recover"},
 	} {
 		w := withHashes(1, 1, 2, 2, 0)
-		w.M("m5").HashComparison = &cluster.HashComparison{Same: strings.Fields(c.same), Different: strings.Fields(c.different)}
+		w.Member("m5").HashComparison = &cluster.HashComparison{Same: strings.Fields(c.same), Different: strings.Fields(c.different)}
 		_, found := diagnose.TieBreaker(w.Facts)
 		d := diagnose.Diagnose(w.Facts)
 		if got := diagnose.RebuildCommand(w.Facts, d); found && got != c.next {

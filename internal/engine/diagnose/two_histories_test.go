@@ -10,7 +10,7 @@ import (
 
 // Reverted members continued without the others and are now ahead of them. Terms and requests reveal
 // the fork, not the length of the WAL.
-func TestTwoLivesOfOneCluster(t *testing.T) {
+func TestTwoHistoriesOfOneCluster(t *testing.T) {
 	terms := func(at ...cluster.TermStart) []cluster.TermStart {
 		return append([]cluster.TermStart{{Term: 1, From: 1}, {Term: 2, From: 5, Sum: 7}}, at...)
 	}
@@ -32,12 +32,12 @@ func TestTwoLivesOfOneCluster(t *testing.T) {
 	} {
 		build := func() *stories.World {
 			w := stories.Serving()
-			w.M("m3").Disk.Value.Log.Value.Terms = x.left
+			w.Member("m3").Disk.Value.Log.Value.Terms = x.left
 			for _, n := range []string{"m1", "m2"} {
-				log := &w.M(n).Disk.Value.Log.Value
+				log := &w.Member(n).Disk.Value.Log.Value
 				log.Terms, log.LastTerm, log.Term, log.LastIndex, log.Commit = x.on, x.term, x.term, 300, 299
-				w.M(n).Disk.Value.DB.Value.Term, w.M(n).Disk.Value.DB.Value.ConsistentIndex = x.term, 290
-				w.M(n).Live.Value.Index, w.M(n).Live.Value.Term = 300, x.term
+				w.Member(n).Disk.Value.DB.Value.Term, w.Member(n).Disk.Value.DB.Value.ConsistentIndex = x.term, 290
+				w.Member(n).Live.Value.Index, w.Member(n).Live.Value.Term = 300, x.term
 			}
 			return w
 		}
@@ -52,7 +52,7 @@ func TestTwoLivesOfOneCluster(t *testing.T) {
 			t.Errorf("%s, two serve: got %s with loss %+v and reported = %v, want %v", name, d.Scenario, c.Loss, told, x.two)
 		}
 		w := build().Dead("m3")
-		w.M("m3").Process.Value.Running = true
+		w.Member("m3").Process.Value.Running = true
 		stuck := diagnose.Diagnose(w.Facts)
 		if state := stuck.Members[2].State; (state == diagnose.StateHeld) != x.two || stuck.Next != d.Next {
 			t.Errorf("%s, m3 runs without answering: it is %s and next is %q, want %q", name, state, stuck.Next, d.Next)
@@ -61,7 +61,7 @@ func TestTwoLivesOfOneCluster(t *testing.T) {
 }
 
 // Entries that may have changed nothing count neither as a loss nor as a confirmed revision.
-func TestRevisionsThatMayNotBe(t *testing.T) {
+func TestUncertainRevisionsAreNotALoss(t *testing.T) {
 	for name, x := range map[string]struct {
 		db, beyond int64 // of m3, which has applied less
 		exact      bool
@@ -72,11 +72,11 @@ func TestRevisionsThatMayNotBe(t *testing.T) {
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3")
 		for _, n := range []string{"m1", "m2", "m3"} {
-			d := &w.M(n).Disk.Value
+			d := &w.Member(n).Disk.Value
 			d.Log.Value.RevisionsBeyondDB, d.Log.Value.Exact = 5, x.exact
 		}
-		w.M("m3").Disk.Value.DB.Value.Revision, w.M("m3").Disk.Value.DB.Value.ConsistentIndex = x.db, 60
-		w.M("m3").Disk.Value.Log.Value.RevisionsBeyondDB, w.M("m3").Disk.Value.Log.Value.LastIndex = x.beyond, 100
+		w.Member("m3").Disk.Value.DB.Value.Revision, w.Member("m3").Disk.Value.DB.Value.ConsistentIndex = x.db, 60
+		w.Member("m3").Disk.Value.Log.Value.RevisionsBeyondDB, w.Member("m3").Disk.Value.Log.Value.LastIndex = x.beyond, 100
 		if d, c := chosen(w); d.HighestRevision.Value != x.seen || !c.Loss.None() {
 			t.Errorf("%s: got highest revision %d with loss %+v, want %d and no loss", name, d.HighestRevision.Value, c.Loss, x.seen)
 		}
@@ -96,11 +96,11 @@ func TestOtherHistoryIsFoundWithoutTheQuorumsWAL(t *testing.T) {
 		sums := map[string]uint32{"m1": 7, "m2": 7, "m3": 7}
 		sums[forked]++
 		for name, sum := range sums {
-			w.M(name).Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 1, From: 1}, {Term: 3, From: 5, Sum: sum}}
+			w.Member(name).Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 1, From: 1}, {Term: 3, From: 5, Sum: sum}}
 		}
-		w.M("m2").Live.Value.Linearizable = cluster.Is(false)
+		w.Member("m2").Live.Value.Linearizable = cluster.Is(false)
 		if !readable {
-			w.M("m1").Disk = cluster.Unknown[cluster.DataDir]("timed out")
+			w.Member("m1").Disk = cluster.Unknown[cluster.DataDir]("timed out")
 		}
 		if _, found := find(diagnose.Diagnose(w.Facts), diagnose.SameIDOtherHistory); found != (forked == "m3") {
 			t.Errorf("%s has forked: found is %t, want a finding only for m3", forked, found)

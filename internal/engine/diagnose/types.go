@@ -215,7 +215,7 @@ type Loss struct {
 	Sample []cluster.ChangedObject `json:"sample,omitempty"`
 	// Running lists the pods that run on the hosts but are missing from the data. They show what
 	// was deployed later, even if no disk has a record of it.
-	Running []Witness `json:"running,omitempty"`
+	Running []UnknownPod `json:"running,omitempty"`
 	// Separate is the number of writes that members have accepted as single-member clusters.
 	// They are moved aside with those members' data, and are not counted in Revisions.
 	Separate int64 `json:"separate,omitempty"`
@@ -266,7 +266,7 @@ type Integrity string
 
 // The integrity levels.
 const (
-	Sound    Integrity = "sound"
+	Intact   Integrity = "sound"
 	Partial  Integrity = "partial"
 	Unusable Integrity = "unusable"
 )

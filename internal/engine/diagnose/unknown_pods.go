@@ -3,7 +3,7 @@ package diagnose
 import "github.com/salvor-project/salvor/internal/base/cluster"
 
 // UnknownPod is a pod that runs on a host but is missing from a candidate's data.
-type Witness struct {
+type UnknownPod struct {
 	// Host is the host whose container runtime runs the pod.
 	Host string `json:"host"`
 	cluster.RunningPod
@@ -11,7 +11,7 @@ type Witness struct {
 
 // podsMissingFrom returns the running pods that are missing from data. It returns nil if the data's
 // objects were not read, or if its pods may be encrypted.
-func (v view) podsMissingFrom(data cluster.Hazards) []Witness {
+func (v view) podsMissingFrom(data cluster.Hazards) []UnknownPod {
 	if data.Objects == 0 || len(data.Pods) == 0 && len(data.Encrypted) > 0 {
 		return nil
 	}
@@ -21,14 +21,14 @@ func (v view) podsMissingFrom(data cluster.Hazards) []Witness {
 			known[u] = true
 		}
 	}
-	var out []Witness
+	var out []UnknownPod
 	for _, host := range v.facts.Hosts {
 		if _, node := v.facts.Config.Node(host.Name); !node || !host.Reached.OK {
 			continue // the data's pods were collected only for configured nodes
 		}
 		for _, p := range host.Node.Pods.Value {
 			if !known[p.UID[:min(len(p.UID), 8)]] {
-				out = append(out, Witness{host.Name, p})
+				out = append(out, UnknownPod{host.Name, p})
 			}
 		}
 	}

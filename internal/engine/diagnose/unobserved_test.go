@@ -13,8 +13,8 @@ import (
 // makeUnobservable makes the status and the disks of running members unknown.
 func makeUnobservable(w *stories.World, live, disk cluster.Reason, ns ...string) {
 	for _, n := range ns {
-		w.M(n).Live = cluster.Unknown[cluster.LiveMember]("it was not asked").For(live)
-		w.M(n).Disk = cluster.Unknown[cluster.DataDir]("it was not read").For(disk)
+		w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("it was not asked").WithReason(live)
+		w.Member(n).Disk = cluster.Unknown[cluster.DataDir]("it was not read").WithReason(disk)
 	}
 	w.NoEtcd()
 }
@@ -30,7 +30,7 @@ func actions(d diagnose.Diagnosis) string {
 
 // Facts that could not be read because of a timeout or permissions are named with their remedy. The
 // operator is not told to restore access to a host that was reached.
-func TestUnseen(t *testing.T) {
+func TestUnobservedFactsNameTheirRemedy(t *testing.T) {
 	all := []string{"m1", "m2", "m3"}
 	for name, x := range map[string]struct {
 		with              func(w *stories.World)
@@ -54,7 +54,7 @@ func TestUnseen(t *testing.T) {
 			w.Unreached("m1")
 		}, "salvor diagnose --verbose", "unknown.host", diagnose.ActReachHosts + " " + diagnose.ActReadRest},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		for i := range w.Facts.Config.Hosts {
 			w.Facts.Config.Hosts[i].Via = cluster.ViaSSH
 		}
@@ -84,11 +84,11 @@ func TestUnseen(t *testing.T) {
 }
 
 // A quorum is serving, and nothing could be read about the third member.
-func TestUnseenMember(t *testing.T) {
-	w := stories.Control().Dead("m2")
+func TestUnobservedMember(t *testing.T) {
+	w := stories.HealthyControlPlane().Dead("m2")
 	w.Facts.Config.Hosts[1].Via = cluster.ViaLocal
-	w.M("m2").Process = cluster.Unknown[cluster.ProcessFacts]("process 7 is an etcd whose files may not be looked at: run salvor as root or as its user").For(cluster.ReasonDenied)
-	w.M("m2").Disk = cluster.Unknown[cluster.DataDir]("open /d: permission denied").For(cluster.ReasonDenied)
+	w.Member("m2").Process = cluster.Unknown[cluster.ProcessFacts]("process 7 is an etcd whose files may not be looked at: run salvor as root or as its user").WithReason(cluster.ReasonDenied)
+	w.Member("m2").Disk = cluster.Unknown[cluster.DataDir]("open /d: permission denied").WithReason(cluster.ReasonDenied)
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.Degraded || d.Summary.Key != "scenario.unseen" || d.Next != "sudo salvor diagnose" || !strings.Contains(actions(d), diagnose.ActReadRest) {
 		t.Errorf("got %s (%s), next %q and actions %s, want advice to run as root", d.Scenario, d.Summary, d.Next, actions(d))
@@ -106,8 +106,8 @@ func TestQuotaOfOlderEtcd(t *testing.T) {
 		"metrics": {8 << 30, nil, false},
 		"flag":    {0, []string{"etcd", "--quota-backend-bytes=8589934592"}, false},
 	} {
-		w := stories.Control()
-		m := w.M("m2")
+		w := stories.HealthyControlPlane()
+		m := w.Member("m2")
 		m.Live.Value.DBQuota, m.Metrics.Value.Quota = 0, x.quota
 		m.Live.Value.DBSize, m.Live.Value.DBInUse = 3<<30, 3<<30
 		if x.flag != nil {
@@ -120,8 +120,8 @@ func TestQuotaOfOlderEtcd(t *testing.T) {
 }
 
 // An unreadable snapshot location may hold the newest snapshot, and its file system is unknown.
-func TestUnreadPlace(t *testing.T) {
-	w := stories.Control().Gone("m1", "m2", "m3")
+func TestUnreadableSnapshotLocation(t *testing.T) {
+	w := stories.HealthyControlPlane().Gone("m1", "m2", "m3")
 	var h *cluster.HostFacts
 	for i := range w.Facts.Hosts {
 		if len(w.Facts.Hosts[i].Node.Places) > 0 {
@@ -165,8 +165,8 @@ func deviceOf(h *cluster.HostFacts, role string) uint64 {
 }
 
 // A WAL that ends where the chosen one does is not described as behind it.
-func TestLevelSurvivors(t *testing.T) {
-	w := stories.Control().Gone("m3").Dead("m1").Dead("m2").Damaged("m2", cluster.DamageWAL)
+func TestEqualSurvivorsAreNotBehind(t *testing.T) {
+	w := stories.HealthyControlPlane().Gone("m3").Dead("m1").Dead("m2").Damaged("m2", cluster.DamageWAL)
 	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
 		if c.Why.Key == "candidate.behind" && c.Why.Args[0] == c.Why.Args[2] && c.Why.Args[1] == c.Why.Args[3] {
 			t.Errorf("%s is behind itself: %s", c.ID, c.Why)

@@ -95,7 +95,7 @@ func viewMember(f cluster.Facts, m cluster.Member) memberView {
 	mv := memberView{cfg: m, now: f.At, facts: unobservedMember(m.Name)}
 	h, ok := f.Host(m.Host)
 	if !ok || !h.Reached.OK {
-		mv.gone = f.GivenUp(m.Host)
+		mv.gone = f.IsGone(m.Host)
 		return mv
 	}
 	mv.reached, mv.badClientTLS = true, h.ClientProblem != ""
@@ -393,7 +393,7 @@ func unresponsive(m cluster.MemberFacts) bool {
 
 // MayServeUnqueried reports whether a member's etcd is running and may be serving, although it could not be
 // queried: it rejected Salvor, or the query failed for an unknown reason.
-func Unasked(m cluster.MemberFacts) bool {
+func MayServeUnqueried(m cluster.MemberFacts) bool {
 	return m.Process.OK && m.Process.Value.Running && !m.Live.OK && !unresponsive(m) && m.Live.Reason != cluster.ReasonCutOff
 }
 

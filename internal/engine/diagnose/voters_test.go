@@ -10,17 +10,17 @@ import (
 )
 
 // Which listed members count toward the quorum determines whether anything is rebuilt.
-func TestWhoVotes(t *testing.T) {
+func TestVotersDetermineScenario(t *testing.T) {
 	without := func(w *stories.World, gone string, ns ...string) *stories.World {
-		list := slices.DeleteFunc(slices.Clone(w.M("m1").Disk.Value.DB.Value.Members), func(e cluster.MemberEntry) bool { return e.Name == gone })
+		list := slices.DeleteFunc(slices.Clone(w.Member("m1").Disk.Value.DB.Value.Members), func(e cluster.MemberEntry) bool { return e.Name == gone })
 		for _, n := range ns {
-			w.M(n).Disk.Value.DB.Value.Members = list
+			w.Member(n).Disk.Value.DB.Value.Members = list
 		}
 		return w
 	}
 	rebootstrapped := func(w *stories.World) *stories.World {
-		stories.Alone(w, "m3")
-		w.M("m3").Live.Value.Revision, w.M("m3").Disk.Value.DB.Value.Revision, w.M("m3").Disk.Value.Log.Value.RevisionsBeyondDB = 5, 5, 0
+		stories.OwnCluster(w, "m3")
+		w.Member("m3").Live.Value.Revision, w.Member("m3").Disk.Value.DB.Value.Revision, w.Member("m3").Disk.Value.Log.Value.RevisionsBeyondDB = 5, 5, 0
 		return w
 	}
 	for name, x := range map[string]struct {
@@ -28,9 +28,9 @@ func TestWhoVotes(t *testing.T) {
 		scenario diagnose.Scenario
 		m3       diagnose.State
 	}{
-		"an unstarted voter, all others observed":        {stories.Serving().Gone("m3").Alone("m1", "m2").Promised(), diagnose.MajorityLost, diagnose.StateLost},
-		"an unstarted voter, one unreachable":            {stories.Serving().Unreached("m3").Alone("m1", "m2").Promised(), diagnose.Unreachable, diagnose.StateUnknown},
-		"an unstarted voter, all disks intact":           {stories.Serving().Dead("m1", "m2", "m3").Promised(), diagnose.Stopped, diagnose.StateStopped},
+		"an unstarted voter, all others observed":        {stories.Serving().Gone("m3").NoQuorum("m1", "m2").AddUnstartedVoter(), diagnose.MajorityLost, diagnose.StateLost},
+		"an unstarted voter, one unreachable":            {stories.Serving().Unreached("m3").NoQuorum("m1", "m2").AddUnstartedVoter(), diagnose.Unreachable, diagnose.StateUnknown},
+		"an unstarted voter, all disks intact":           {stories.Serving().Dead("m1", "m2", "m3").AddUnstartedVoter(), diagnose.Stopped, diagnose.StateStopped},
 		"the newest list lacks one, and a quorum serves": {removedLive(), diagnose.MemberLost, diagnose.StateRemoved},
 		"the newest list lacks one, and nobody serves":   {without(stories.Serving().Dead("m1", "m2", "m3"), "m3", "m1", "m2"), diagnose.Stopped, diagnose.StateStopped},
 		"one re-bootstrapped, the others stopped":        {rebootstrapped(stories.Serving().Dead("m1", "m2")), diagnose.Stopped, diagnose.StateOtherCluster},

@@ -11,7 +11,7 @@ import (
 // A webhook with matchConditions may exempt all requests, so the finding is less certain.
 func TestWebhookConditions(t *testing.T) {
 	for conditions, want := range map[bool]diagnose.Confidence{false: diagnose.Certain, true: diagnose.Likely} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		w.EachObjects(func(o *cluster.APIObjects) {
 			o.Closed.Value[0].Backend, o.Closed.Value[0].Conditions = false, conditions
 		})
@@ -19,7 +19,7 @@ func TestWebhookConditions(t *testing.T) {
 		if f.Confidence != want || (len(f.Against) > 0) != conditions {
 			t.Errorf("conditions %v: got %+v, want %s", conditions, f, want)
 		}
-		w = stories.Control()
+		w = stories.HealthyControlPlane()
 		w.Restore().Webhooks = []cluster.Webhook{{Object: "x", Name: "y", Service: "a/b", Hits: []string{"pods"}, Conditions: conditions}}
 		if f, _ = find(diagnose.Diagnose(w.Facts), diagnose.HazardWebhook); f.Confidence != want {
 			t.Errorf("in data, conditions %v: got %+v, want %s", conditions, f, want)

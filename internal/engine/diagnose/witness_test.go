@@ -9,7 +9,7 @@ import (
 
 // One rack loses power, the other members continue, and their disks are lost later. The witness in
 // that rack agrees with the survivor, but has missed the same writes.
-func TestAWitnessMayHaveGoneOffWithTheSurvivor(t *testing.T) {
+func TestWitnessMayHaveFailedWithSurvivor(t *testing.T) {
 	for name, x := range map[string]struct {
 		host   string
 		proven bool

@@ -13,7 +13,7 @@ import (
 // Confer updates the observation with the status of the healers on all hosts, including this one.
 // It sets Agreed if another healer sees the same need, and Doubt if any status rules out an
 // unattended repair.
-func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[Status]) {
+func (s *Observation) Confer(c cluster.Heal, me string, all map[string]cluster.Known[Status]) {
 	ordered := false
 	for _, host := range slices.Sorted(maps.Keys(all)) {
 		other := all[host].Value
@@ -30,7 +30,7 @@ func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[S
 			s.Doubt = i18n.New("heal.is-off", host, other.OffReason())
 		case other.Terminals > 0 && !c.DespiteLogins:
 			s.Doubt = i18n.New("heal.login", host)
-		case host != me && other.Last.Need == s.Need && other.Last.Doubt.Key == "" && s.At.Sub(other.Last.At).Abs() < Gap(c):
+		case host != me && other.Last.Need == s.Need && other.Last.Doubt.Key == "" && s.At.Sub(other.Last.At).Abs() < MaxObservationGap(c):
 			s.Agreed = true
 		}
 	}
@@ -49,7 +49,7 @@ func (s *Sight) Confer(c cluster.Heal, me string, all map[string]cluster.Known[S
 
 // OtherRepairInProgress reports whether the observed problem may be caused by a repair that a
 // healer is running right now. That healer notifies an operator if necessary.
-func (s Sight) Awaits(all map[string]cluster.Known[Status]) bool {
+func (s Observation) OtherRepairInProgress(all map[string]cluster.Known[Status]) bool {
 	for _, other := range all {
 		if n := len(other.Value.Repairs); other.Value.Busy && n > 0 && s.At.Sub(other.Value.Repairs[n-1].At) < longestRepair {
 			return s.Doubt.Key != tooFew

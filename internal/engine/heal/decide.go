@@ -16,11 +16,11 @@ const minObservations = 3
 
 // MaxObservationGap returns the longest time between two observations that still count as
 // consecutive.
-func Gap(c cluster.Heal) time.Duration { return 2*c.Every.Or(time.Minute) + time.Minute }
+func MaxObservationGap(c cluster.Heal) time.Duration { return 2*c.Every.Or(time.Minute) + time.Minute }
 
 // Streak counts consecutive observations with the same result and no leader election in between.
 type Streak struct {
-	last  Sight
+	last  Observation
 	since time.Time
 	// same counts those observations, and troubled counts consecutive observations with any problem.
 	same, troubled int
@@ -38,15 +38,15 @@ type Decision struct {
 
 // Decide adds an observation to the streak and decides what to do. repairs lists the repairs that any
 // healer has started.
-func (k *Streak) Decide(c cluster.Heal, s Sight, repairs []Decision) Decision {
-	if s.Need != k.last.Need || s.Term != k.last.Term || s.Doubt.Key != k.last.Doubt.Key || s.At.Sub(k.last.At).Abs() > Gap(c) {
+func (k *Streak) Decide(c cluster.Heal, s Observation, repairs []Decision) Decision {
+	if s.Need != k.last.Need || s.Term != k.last.Term || s.Doubt.Key != k.last.Doubt.Key || s.At.Sub(k.last.At).Abs() > MaxObservationGap(c) {
 		k.same, k.since = 0, s.At
 	}
 	k.last, k.same, k.troubled = s, k.same+1, k.troubled+1
 	d := Decision{At: s.At, Need: s.Need}
 	today := slices.DeleteFunc(slices.Clone(repairs), func(r Decision) bool { return r.Repair != s.Repair || s.At.Sub(r.At) > 24*time.Hour })
 	switch {
-	case s.Well():
+	case s.Healthy():
 		k.troubled = 0
 	case awaitsReplacement(c, s, repairs):
 		k.troubled = min(k.troubled, minObservations)
@@ -74,25 +74,25 @@ func goneAfter(c cluster.Heal) time.Duration { return c.GoneAfter.Or(30 * time.M
 
 // awaitsReplacement reports whether a requested replacement host is still within its time to arrive
 // and be installed. It gets as long as the old host was given to come back.
-func awaitsReplacement(c cluster.Heal, s Sight, repairs []Decision) bool {
+func awaitsReplacement(c cluster.Heal, s Observation, repairs []Decision) bool {
 	return (s.Doubt.Key == notThereYet || s.Doubt.Key == notRepairable) && slices.ContainsFunc(repairs, func(r Decision) bool {
 		return r.Repair == cluster.OrderMachine && r.Host == s.Down && s.At.Sub(r.At) < goneAfter(c)
 	})
 }
 
 // Healthy reports whether there is nothing for a healer to do.
-func (s Sight) Well() bool { return s.Repair == "" && s.Doubt.Key == "" }
+func (s Observation) Healthy() bool { return s.Repair == "" && s.Doubt.Key == "" }
 
 // Replay returns the decisions that healers would have made for these observations, assuming that
 // every repair succeeds.
-func Replay(c cluster.Heal, all []Sight) []Decision {
+func Replay(c cluster.Heal, all []Observation) []Decision {
 	out := []Decision{}
 	var k Streak
 	var repairs []Decision
 	var last Decision
 	for _, s := range all {
 		switch d := k.Decide(c, s, repairs); {
-		case s.Well():
+		case s.Healthy():
 			last = Decision{}
 		case last.Act && (last.Need == s.Need || s.Repair == ""):
 		case d.Act:
@@ -106,13 +106,13 @@ func Replay(c cluster.Heal, all []Sight) []Decision {
 
 // CheckPlan returns an error if a plan could lose data, or does more on another host than a peer
 // allows.
-func Permits(c cluster.Heal, p plan.Plan, me string) error {
+func CheckPlan(c cluster.Heal, p plan.Plan, me string) error {
 	if !p.Loss.None() || !p.Loss.Proven {
 		return i18n.Errorf("the plan is not proven to be free of data loss")
 	}
 	for _, s := range p.Steps {
 		// Enabling a component that is already running only checks its state.
-		if s.Host != me && s.Action.Kind() != action.KindEnableComponent && !action.ForPeers(s.Action, c.May) {
+		if s.Host != me && s.Action.Kind() != action.KindEnableComponent && !action.AllowedForPeers(s.Action, c.May) {
 			return i18n.Errorf("step %s would change another host", s.ID)
 		}
 	}

@@ -18,18 +18,18 @@ import (
 )
 
 // Of all known failures, only those listed here are repaired unattended.
-func TestWhatIsRepaired(t *testing.T) {
+func TestRepairableFailures(t *testing.T) {
 	worlds := map[string]*stories.World{}
 	for name, s := range stories.All() {
 		worlds[name] = s.World
 	}
 	for _, f := range stories.Fixtures() {
-		worlds[string(f.Code)] = stories.Control()
+		worlds[string(f.Code)] = stories.HealthyControlPlane()
 		f.Break(worlds[string(f.Code)])
 	}
 	got := "\n"
 	for _, name := range slices.Sorted(maps.Keys(worlds)) {
-		if s := See(worlds[name].Facts, diagnose.Diagnose(worlds[name].Facts), ""); s.Repair != "" && s.Doubt.Key == "" {
+		if s := Assess(worlds[name].Facts, diagnose.Diagnose(worlds[name].Facts), ""); s.Repair != "" && s.Doubt.Key == "" {
 			got += fmt.Sprintln(name+":", s.Repair, s.Host, "by", s.By)
 		}
 	}
@@ -58,10 +58,10 @@ node-reset: join-machine hm2 by hm2
 	}
 }
 
-func observations(story string) (all []Sight) {
+func observations(story string) (all []Observation) {
 	at, term := time.Unix(0, 0), uint64(1)
 	for _, c := range story {
-		s := Sight{Need: Need{cluster.ReplaceMember, "b", "b"}, Agreed: c != 'a'}
+		s := Observation{Need: Need{cluster.ReplaceMember, "b", "b"}, Agreed: c != 'a'}
 		switch at = at.Add(time.Minute); c {
 		case '-':
 			s.Need = Need{}
@@ -131,29 +131,29 @@ func TestConfer(t *testing.T) {
 	}
 }
 
-func TestPermits(t *testing.T) {
+func TestCheckPlan(t *testing.T) {
 	c := cluster.Heal{May: cluster.Repairs()}
-	p, err := plan.Compose(plan.TaskReplace, stories.Control().Facts.Config, "c", plan.OneAfterAnother("hm1", action.StopMember{Member: "m1"}))
-	if err != nil || Permits(c, p, "hm1") != nil || Permits(c, p, "hm2") == nil {
+	p, err := plan.Compose(plan.TaskReplace, stories.HealthyControlPlane().Facts.Config, "c", plan.OneAfterAnother("hm1", action.StopMember{Member: "m1"}))
+	if err != nil || CheckPlan(c, p, "hm1") != nil || CheckPlan(c, p, "hm2") == nil {
 		t.Errorf("only its own healer may stop a member: %v", err)
 	}
-	if p.Loss.Proven = false; Permits(c, p, "hm1") == nil {
+	if p.Loss.Proven = false; CheckPlan(c, p, "hm1") == nil {
 		t.Error("a plan that is not proven lossless was allowed")
 	}
 }
 
-func TestTheKillSwitchHolds(t *testing.T) {
-	f, s := Folder(t.TempDir()), State{}
+func TestKillSwitchBlocksRepairs(t *testing.T) {
+	f, s := Store(t.TempDir()), State{}
 	if err := f.Off("Li"); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := f.Begin(); err == nil {
 		t.Error("Begin succeeded although the kill switch is set")
 	}
-	s.Recall(map[string]cluster.Known[Status]{"b": cluster.From(f.Status())})
+	s.RecallSwitches(map[string]cluster.Known[Status]{"b": cluster.From(f.Status())})
 	for range 2 {
 		away := map[string]cluster.Known[Status]{"b": {}}
-		if s.Recall(away); away["b"].Value.Off != "Li" {
+		if s.RecallSwitches(away); away["b"].Value.Off != "Li" {
 			t.Errorf("got %+v, want the unreachable host's kill switch to stay set", away)
 		}
 	}
@@ -161,14 +161,16 @@ func TestTheKillSwitchHolds(t *testing.T) {
 
 // Healers wait only for a running repair. After one that failed or was killed, they must notify an
 // operator.
-func TestOnlyALivingRepairIsAwaited(t *testing.T) {
-	f, s := Folder(t.TempDir()), observations("x")[0]
-	awaits := func(s Sight) bool { return s.Awaits(map[string]cluster.Known[Status]{"b": cluster.From(f.Status())}) }
+func TestWaitsOnlyForRunningRepair(t *testing.T) {
+	f, s := Store(t.TempDir()), observations("x")[0]
+	awaits := func(s Observation) bool {
+		return s.OtherRepairInProgress(map[string]cluster.Known[Status]{"b": cluster.From(f.Status())})
+	}
 	end, err := f.Begin()
-	if err = errors.Join(err, f.Keep(State{Repairs: []Decision{{At: s.At}}})); err != nil {
+	if err = errors.Join(err, f.Save(State{Repairs: []Decision{{At: s.At}}})); err != nil {
 		t.Fatal(err)
 	}
-	if !awaits(s) || awaits(Sight{At: s.At.Add(longestRepair)}) || awaits(Sight{At: s.At, Doubt: i18n.New(tooFew, 1, 3)}) {
+	if !awaits(s) || awaits(Observation{At: s.At.Add(longestRepair)}) || awaits(Observation{At: s.At, Doubt: i18n.New(tooFew, 1, 3)}) {
 		t.Error("a repair is awaited while it runs, unless it hangs or the quorum is gone")
 	}
 	end()
@@ -178,26 +180,26 @@ func TestOnlyALivingRepairIsAwaited(t *testing.T) {
 }
 
 // A host whose files were restored from a backup is compared with the other hosts before it joins.
-func TestAJoinEndsAtASecondFault(t *testing.T) {
+func TestJoinStopsAtSecondFault(t *testing.T) {
 	need := Need{cluster.JoinMachine, "hm2", "hm2"}
 	for codes, want := range map[string]string{
 		"etcd-data-dir-lost": "", "": "heal.unsteady", "etcd-cluster-id-mismatch": "heal.unsteady", "etcd-data-dir-lost etcd-cluster-id-mismatch": tooFew,
 		"etcd-data-dir-lost encryption-config-differs": "heal.also", "etcd-data-dir-lost service-account-key-differs": "heal.also",
 	} {
 		w := worldWithFailures(codes)
-		if got := StillJoins(w.Facts, diagnose.Diagnose(w.Facts), need); got.Key != want {
+		if got := RecheckJoin(w.Facts, diagnose.Diagnose(w.Facts), need); got.Key != want {
 			t.Errorf("%s: %q (%s), want %q", codes, got.Key, got, want)
 		}
 	}
 }
 
-func TestAnOrderedMachineHasItsTime(t *testing.T) {
+func TestWaitsForReplacementHost(t *testing.T) {
 	c := cluster.Heal{GoneAfter: cluster.Duration(5 * time.Minute)}
 	order := []Decision{{At: time.Unix(0, 0), Need: Need{cluster.OrderMachine, "b", "a"}}}
 	for look, want := range map[[2]string]int{{"b", notThereYet}: 5, {"b", notRepairable}: 5, {"c", notRepairable}: 3, {"b", "heal.also"}: 3} {
 		var k Streak
 		minute := 1
-		for minute < 10 && k.Decide(c, Sight{At: time.Unix(int64(60*minute), 0), Down: look[0], Doubt: i18n.New(look[1])}, order).Call.Key == "" {
+		for minute < 10 && k.Decide(c, Observation{At: time.Unix(int64(60*minute), 0), Down: look[0], Doubt: i18n.New(look[1])}, order).Call.Key == "" {
 			minute++
 		}
 		if minute != want {
@@ -208,7 +210,7 @@ func TestAnOrderedMachineHasItsTime(t *testing.T) {
 
 // worldWithFailures returns a healthy cluster with the failures that have the given codes.
 func worldWithFailures(codes string) *stories.World {
-	w := stories.Control()
+	w := stories.HealthyControlPlane()
 	for _, f := range stories.Fixtures() {
 		if slices.Contains(strings.Fields(codes), string(f.Code)) {
 			f.Break(w)
@@ -218,13 +220,13 @@ func worldWithFailures(codes string) *stories.World {
 }
 
 // A host that is being installed responds, but does not have Salvor yet.
-func TestAMachineThatIsInstalledHidesNoSecondFault(t *testing.T) {
+func TestHostBeingInstalledDoesNotHideSecondFault(t *testing.T) {
 	for host, want := range map[string]string{"hm2": notRepairable, "hm1": "heal.also"} {
 		w := worldWithFailures("host-unreachable")
 		w.Facts.Hosts[1].Heard = []string{"sshd"}
 		d := diagnose.Diagnose(w.Facts)
 		d.Findings = append(d.Findings, diagnose.Finding{Code: "kubelet-down", Subject: host})
-		if got := See(w.Facts, d, ""); got.Doubt.Key != want || got.Down != "hm2" {
+		if got := Assess(w.Facts, d, ""); got.Doubt.Key != want || got.Down != "hm2" {
 			t.Errorf("no kubelet on %s: %+v, want %s", host, got, want)
 		}
 	}
@@ -232,7 +234,7 @@ func TestAMachineThatIsInstalledHidesNoSecondFault(t *testing.T) {
 
 func TestRemember(t *testing.T) {
 	st := State{Ordered: []string{"hm2"}}
-	look := func(codes, mount string) (s Sight, back []string) {
+	look := func(codes, mount string) (s Observation, back []string) {
 		f := worldWithFailures(codes).Facts
 		f.Hosts[1].Members[0].Mount = cluster.Is(cluster.FileSystem{MountPoint: mount})
 		back = st.Remember(f, diagnose.Diagnose(f), "hm1", &s)
@@ -256,9 +258,9 @@ func TestRemember(t *testing.T) {
 }
 
 // A wiped member can rejoin on its own with different data, which must not count as healthy.
-func TestMembersThatDisagreeAreNotWell(t *testing.T) {
+func TestDisagreeingMembersAreNotHealthy(t *testing.T) {
 	f := worldWithFailures("etcd-members-disagree").Facts
-	if s := See(f, diagnose.Diagnose(f), ""); s.Repair != "" || s.Doubt.Key != "heal.disagree" {
+	if s := Assess(f, diagnose.Diagnose(f), ""); s.Repair != "" || s.Doubt.Key != "heal.disagree" {
 		t.Errorf("got %+v, want the doubt heal.disagree and no repair", s)
 	}
 }

@@ -21,7 +21,7 @@ type Need struct {
 }
 
 // Observation is one healer's assessment of the cluster at one time.
-type Sight struct {
+type Observation struct {
 	At time.Time `json:"at"`
 	Need
 	// Down is the host of the only member that is not serving.
@@ -47,7 +47,7 @@ const (
 
 // Assess identifies the single repair that the cluster needs, or the reason to leave it to an
 // operator. expiring is the first host with certificates that are due for renewal, if any.
-func See(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
+func Assess(f cluster.Facts, d diagnose.Diagnosis, expiring string) Observation {
 	s := assessMembers(f, d, expiring)
 	need := s.Need
 	if s.Doubt.Key == notRepairable { // this may be a replacement host, so only faults on other hosts count
@@ -61,8 +61,8 @@ func See(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
 }
 
 // assessMembers is like Assess, but does not look for a second fault.
-func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Sight {
-	s := Sight{At: f.At}
+func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Observation {
+	s := Observation{At: f.At}
 	var serving, others []diagnose.MemberState
 	for _, m := range d.Members {
 		if facts, _ := f.Member(m.Name); m.State == diagnose.StateServing {
@@ -123,7 +123,7 @@ func concernsHost(cfg cluster.Config, x diagnose.Finding, host string) bool {
 
 // RecheckJoin returns the reason why a host whose files were just restored must not have its member
 // added, or the zero Text if the join can continue.
-func StillJoins(f cluster.Facts, d diagnose.Diagnosis, n Need) i18n.Text {
+func RecheckJoin(f cluster.Facts, d diagnose.Diagnosis, n Need) i18n.Text {
 	s := assessMembers(f, d, "")
 	if s.Doubt.Key == "" && s.Need != (Need{cluster.ReplaceMember, n.Host, n.By}) {
 		return i18n.New("heal.unsteady")
@@ -146,7 +146,7 @@ func needOf(f cluster.Facts, m diagnose.MemberState, servingHost string) (Need, 
 		return Need{}, i18n.New(notRepairable, m.Name, m.State) // an operator may have stopped or removed it
 	case !facts.Mount.OK:
 		return Need{}, i18n.New("heal.mount", m.Host, "?")
-	case len(h.Reset()) > 0:
+	case len(h.ResetFiles()) > 0:
 		return Need{cluster.JoinMachine, m.Host, m.Host}, i18n.Text{}
 	}
 	return Need{cluster.ReplaceMember, m.Host, m.Host}, i18n.Text{}

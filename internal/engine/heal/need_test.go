@@ -12,19 +12,19 @@ import (
 func withoutM2(code string, others ...cluster.MemberEntry) cluster.Facts {
 	w := worldWithFailures(code)
 	for _, name := range []string{"m1", "m3"} {
-		list := &w.M(name).Live.Value.Members.Value
+		list := &w.Member(name).Live.Value.Members.Value
 		*list = append([]cluster.MemberEntry{(*list)[0], (*list)[2]}, others...)
 	}
 	return w.Facts
 }
 
-func TestRemovedMemberIsLeftToAPerson(t *testing.T) {
+func TestRemovedMemberNeedsOperator(t *testing.T) {
 	healthy := worldWithFailures("").Facts
 	began := func(repair cluster.Repair) State {
 		return State{Repairs: []Decision{{At: healthy.At.Add(-time.Hour), Need: Need{repair, "hm2", "hm2"}}}}
 	}
 	finished := began(cluster.ReplaceMember)
-	finished.Remember(healthy, diagnose.Diagnose(healthy), "hm2", &Sight{})
+	finished.Remember(healthy, diagnose.Diagnose(healthy), "hm2", &Observation{})
 	for _, c := range []struct {
 		name, code string
 		// own is the state of the healer on the member's host, other that of another healer.
@@ -41,7 +41,7 @@ func TestRemovedMemberIsLeftToAPerson(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := withoutM2(c.code)
-			s := See(f, diagnose.Diagnose(f), "")
+			s := Assess(f, diagnose.Diagnose(f), "")
 			s.Confer(cluster.Heal{}, "hm1", map[string]cluster.Known[Status]{
 				"hm1": cluster.Is(Status{State: c.other}), "hm2": cluster.Is(Status{State: c.own}),
 			})
@@ -60,7 +60,7 @@ func TestRemovedMemberIsLeftToAPerson(t *testing.T) {
 
 func TestUnstartedMemberIsNotRemoved(t *testing.T) {
 	f := withoutM2("etcd-data-dir-lost", cluster.MemberEntry{ID: 99, PeerURLs: []string{"https://m2:2380"}})
-	if s := See(f, diagnose.Diagnose(f), ""); s.Down != "hm2" || s.Removed != "" {
+	if s := Assess(f, diagnose.Diagnose(f), ""); s.Down != "hm2" || s.Removed != "" {
 		t.Errorf("got %+v, want hm2 down but not removed", s)
 	}
 }

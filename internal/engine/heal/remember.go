@@ -12,7 +12,7 @@ import (
 // Remember records an observation by the healer on host me. It sets s.Doubt if a member's volume is
 // no longer mounted where it was, which fstab may not reveal. It returns the hosts with a requested
 // replacement that are serving again.
-func (st *State) Remember(f cluster.Facts, d diagnose.Diagnosis, me string, s *Sight) (back []string) {
+func (st *State) Remember(f cluster.Facts, d diagnose.Diagnosis, me string, s *Observation) (back []string) {
 	if st.Mounts == nil {
 		st.Mounts = map[string]string{}
 	}

@@ -18,14 +18,14 @@ import (
 )
 
 // Store is the directory in which a host's healer keeps its state.
-type Folder string
+type Store string
 
 // StoreOf returns the Store of a host.
-func FolderOf(h cluster.Host) Folder { return Folder(filepath.Join(h.State(), "heal")) }
+func StoreOf(h cluster.Host) Store { return Store(filepath.Join(h.StatePath(), "heal")) }
 
 // State is what a healer keeps between observations.
 type State struct {
-	Last Sight `json:"last,omitzero"`
+	Last Observation `json:"last,omitzero"`
 	// Repairs lists the repairs that it has started.
 	Repairs []Decision `json:"repairs,omitempty"`
 	// Served is when it last saw its own member serving.
@@ -65,7 +65,7 @@ func (s Status) OffReason() i18n.Text {
 // Abandoned reports whether a repair has failed, or its healer was killed.
 func (s Status) Abandoned() bool { return s.Off == Repairing && !s.Busy }
 
-func (f Folder) path(name string) string { return filepath.Join(string(f), name) }
+func (f Store) path(name string) string { return filepath.Join(string(f), name) }
 
 func ignoreNotExist(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
@@ -75,7 +75,7 @@ func ignoreNotExist(err error) error {
 }
 
 // Status reads the healer's current status.
-func (f Folder) Status() (s Status, err error) {
+func (f Store) Status() (s Status, err error) {
 	terminals, _ := filepath.Glob("/dev/pts/[0-9]*")
 	s.Terminals = len(terminals)
 	release, err := f.lock(syscall.LOCK_SH | syscall.LOCK_NB)
@@ -92,12 +92,12 @@ func (f Folder) Status() (s Status, err error) {
 	return s, ignoreNotExist(err)
 }
 
-func (f Folder) write(name string, data []byte) error {
+func (f Store) write(name string, data []byte) error {
 	return cmp.Or(os.MkdirAll(string(f), 0o700), durable.WriteFile(f.path(name), data, 0o600))
 }
 
 // Off sets the kill switch, which turns self-healing off.
-func (f Folder) Off(why string) error { return f.write("off", []byte(why+"\n")) }
+func (f Store) Off(why string) error { return f.write("off", []byte(why+"\n")) }
 
 // Repairing is the content of the kill switch during a repair. The switch therefore stays set if the
 // repair fails or is killed. The text is stored on disk and compared, so it must not change.
@@ -105,7 +105,7 @@ const Repairing = "a repair has not ended well, or not yet"
 
 // Begin sets the kill switch to Repairing, and fails if it is already set. The healer is Busy until
 // it calls end or exits.
-func (f Folder) Begin() (end func(), err error) {
+func (f Store) Begin() (end func(), err error) {
 	if end, err = f.lock(syscall.LOCK_EX); err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (f Folder) Begin() (end func(), err error) {
 	return end, nil
 }
 
-func (f Folder) lock(how int) (release func(), err error) {
+func (f Store) lock(how int) (release func(), err error) {
 	dir, err := os.Open(string(f))
 	if err != nil {
 		return nil, err
@@ -128,10 +128,10 @@ func (f Folder) lock(how int) (release func(), err error) {
 }
 
 // On clears the kill switch.
-func (f Folder) On() error { return ignoreNotExist(os.Remove(f.path("off"))) }
+func (f Store) On() error { return ignoreNotExist(os.Remove(f.path("off"))) }
 
 // Save writes the healer's state.
-func (f Folder) Keep(s State) error {
+func (f Store) Save(s State) error {
 	b, err := json.Marshal(s)
 	if err != nil {
 		return err
@@ -139,10 +139,10 @@ func (f Folder) Keep(s State) error {
 	return f.write("state.json", b)
 }
 
-func (f Folder) dayFile(t time.Time) string { return f.path(t.UTC().Format(time.DateOnly) + ".jsonl") }
+func (f Store) dayFile(t time.Time) string { return f.path(t.UTC().Format(time.DateOnly) + ".jsonl") }
 
 // AppendObservation records an observation. Observations are kept for 90 days.
-func (f Folder) Note(s Sight) error {
+func (f Store) AppendObservation(s Observation) error {
 	file, err := os.OpenFile(f.dayFile(s.At), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
@@ -151,13 +151,13 @@ func (f Folder) Note(s Sight) error {
 }
 
 // Observations returns the observations after since. It skips lines that a power failure truncated.
-func (f Folder) Sights(since time.Time) (all []Sight, err error) {
+func (f Store) Observations(since time.Time) (all []Observation, err error) {
 	files, err := filepath.Glob(f.path("*.jsonl"))
 	for _, file := range files {
 		b, failed := os.ReadFile(file)
 		err = errors.Join(err, failed)
 		for line := range bytes.Lines(b) {
-			var s Sight
+			var s Observation
 			if json.Unmarshal(line, &s) == nil && s.At.After(since) {
 				all = append(all, s)
 			}
@@ -168,7 +168,7 @@ func (f Folder) Sights(since time.Time) (all []Sight, err error) {
 
 // RecallSwitches keeps the kill switch of an unreachable host in effect, by filling in its last seen
 // state in all.
-func (s *State) Recall(all map[string]cluster.Known[Status]) {
+func (s *State) RecallSwitches(all map[string]cluster.Known[Status]) {
 	last := s.Switches
 	s.Switches = map[string]string{}
 	for host, now := range all {

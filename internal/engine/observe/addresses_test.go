@@ -41,7 +41,7 @@ func TestQuietAddresses(t *testing.T) {
 }
 
 // TestDevices checks that the host's interfaces can be listed, and that loopback is a no-ARP device.
-func TestOwnDevices(t *testing.T) {
+func TestDevices(t *testing.T) {
 	list, err := devices()
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 
 // TestEncryptionOfStoppedAPIServerUnitIsUnknown checks that "no encryption" is not assumed when the API
 // server's flags are unknown. A worker, which has no API server, is not affected.
-func TestEncryptionOfAnAPIServerThatIsAUnit(t *testing.T) {
+func TestEncryptionOfStoppedAPIServerUnitIsUnknown(t *testing.T) {
 	m := newFakeHost(t, newCA(t))
 	if e := m.facts().Node.Kubernetes.Value.Encrypt; !e.OK || len(e.Value.Keys) == 0 {
 		t.Fatalf("with a manifest: %+v", e)

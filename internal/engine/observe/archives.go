@@ -23,7 +23,7 @@ func inspectArchive(ctx context.Context, s *cluster.SnapshotFacts) (commit strin
 	var written time.Time
 	kind, err := archive.Walk(ctx, s.Path, func(f archive.File, r *bufio.Reader) error {
 		head, _ := r.Peek(archive.HeadSize)
-		mark, is := datadir.Commit(head)
+		mark, is := datadir.LastCommitID(head)
 		if !is {
 			return nil
 		}
@@ -62,7 +62,7 @@ func nameSuggestsOtherContent(file string) bool {
 // commitOf identifies the last commit of a db that is stored in one file or in several pieces. It
 // returns "" if the db is unreadable.
 func commitOf(paths ...string) string {
-	commit, _ := datadir.Commit(headOf(paths...))
+	commit, _ := datadir.LastCommitID(headOf(paths...))
 	return commit
 }
 

@@ -24,7 +24,7 @@ func sh(t *testing.T, dir, line string) {
 
 // TestArchivedSnapshots checks that a snapshot in an archive is reported as such, that no older one is
 // chosen instead, and that it is chosen after the suggested command has extracted it.
-func TestPackedSnapshots(t *testing.T) {
+func TestArchivedSnapshots(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	s.save("old/old.db", 48*time.Hour)
@@ -85,7 +85,7 @@ func TestPackedSnapshots(t *testing.T) {
 
 // TestIrrelevantArchivesAreIgnored checks that an archive does not block a recovery if it contains no
 // snapshot, or one that is also present unpacked.
-func TestPackedBesides(t *testing.T) {
+func TestIrrelevantArchivesAreIgnored(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	s.save("b/snap.db", time.Hour)

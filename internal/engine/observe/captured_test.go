@@ -143,7 +143,7 @@ func TestIntegrationRealHazards(t *testing.T) {
 	// Use a different key with the same name.
 	c.write("/etc/kubernetes/enc/encryption.yaml", []byte(otherEncryption))
 	want := []diagnose.Code{diagnose.HazardEncryption, diagnose.HazardCA, diagnose.HazardLeases, diagnose.HazardVolumes,
-		diagnose.HazardJobs, diagnose.HazardDeleting, diagnose.HazardEssentials, diagnose.HazardAdmin, diagnose.HazardSystem, diagnose.BackupSameDisk, diagnose.BackupIncomplete}
+		diagnose.HazardJobs, diagnose.HazardDeleting, diagnose.HazardEssentials, diagnose.HazardAdmin, diagnose.HazardOtherCluster, diagnose.BackupSameDisk, diagnose.BackupIncomplete}
 	f := c.clusterFacts(place)
 	got := map[diagnose.Code]bool{}
 	d := diagnose.Diagnose(f)
@@ -165,7 +165,7 @@ func TestIntegrationRealHazards(t *testing.T) {
 // checkCachedFacts checks that a received snapshot yields the same facts, and that its cached hazards are
 // dropped once the host has a different encryption key.
 func (c *controlPlane) checkCachedFacts(want cluster.SnapshotFacts) {
-	if err := c.checkReceivedSnapshot(context.Background(), want.Path, datadir.Arrived{}); err != nil {
+	if err := c.checkReceivedSnapshot(context.Background(), want.Path, datadir.Received{}); err != nil {
 		c.t.Fatal(err)
 	}
 	got, ok := c.cachedSnapshot(want.Path)

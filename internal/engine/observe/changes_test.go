@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-func TestWhatChangedObjectsTell(t *testing.T) {
+func TestDescribeChange(t *testing.T) {
 	c, err := kube.NewCodec()
 	if err != nil {
 		t.Fatal(err)

@@ -86,7 +86,7 @@ func verify(chain [][]byte, roots []*x509.Certificate, use x509.ExtKeyUsage) err
 	switch {
 	case !pki.SignedBy(all, roots):
 		return i18n.Errorf("the signature does not match the CA")
-	case !pki.MadeFor(leaf, use):
+	case !pki.AllowsUsage(leaf, use):
 		return i18n.Errorf("the certificate's extended key usage does not allow this use")
 	}
 	return nil

@@ -65,7 +65,7 @@ func TestRunningCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = in.Close(); _ = cmd.Wait() }()
-	var seen cluster.Seen
+	var seen cluster.ProcessInfo
 	for range wait.Attempts() {
 		if len(seen.Command) >= 2 {
 			break

@@ -28,7 +28,7 @@ import (
 
 // TestIntegrationContainerExitStatus asks a real containerd how containers exited: with an exit code, by
 // the OOM killer, and before a restart. It also checks for present and missing images.
-func TestIntegrationContainersOfARuntime(t *testing.T) {
+func TestIntegrationContainerExitStatus(t *testing.T) {
 	c, start := startContainerd(t), time.Now()
 	pod := c.sandbox("etcd-h1")
 	scheduler := c.sandbox("kube-scheduler-h1")
@@ -267,7 +267,7 @@ func (c *containerd) removeAll() {
 
 // TestIntegrationRuntimeWithoutCRI checks a containerd that keeps running without the CRI, either
 // because its database is damaged or because it has the configuration of Docker's package.
-func TestIntegrationARuntimeWithoutCRI(t *testing.T) {
+func TestIntegrationRuntimeWithoutCRI(t *testing.T) {
 	bin, _ := programs(t)
 	for name, config := range map[string]string{"switched off": "disabled_plugins = ['io.containerd.grpc.v1.cri']\n", "damaged": ""} {
 		m := localHost{root: t.TempDir(), host: "cp-1"}

@@ -18,12 +18,12 @@ func (m localHost) readCopies(ctx context.Context, all []dataDirCopy) []cluster.
 	out := make([]cluster.CopyFacts, len(all))
 	for i, c := range all {
 		d, ok := withFileTimeout(ctx, func() (cluster.Known[cluster.DataDir], bool) {
-			return cluster.From(datadir.InspectFolder(ctx, c.path, "", true)), true
+			return cluster.From(datadir.InspectCopy(ctx, c.path, "", true)), true
 		})
 		if !ok {
 			d = timedOut[cluster.DataDir]()
 		}
-		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.Inexact(c.path), Disk: d, Stray: c.stray, Bare: c.bare}
+		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.BytesIfInvalidUTF8(c.path), Disk: d, Stray: c.stray, Bare: c.bare}
 	}
 	slices.SortStableFunc(out, func(a, b cluster.CopyFacts) int {
 		x, y := a.Disk.Value.Log.Value, b.Disk.Value.Log.Value
@@ -40,7 +40,7 @@ func (m localHost) readCopies(ctx context.Context, all []dataDirCopy) []cluster.
 		}
 		c := &out[i]
 		whole := atLowPriority(ctx, timedOut[cluster.DataDir](), func() cluster.Known[cluster.DataDir] {
-			return explainTimeout(ctx, cluster.From(datadir.InspectFolder(ctx, c.Path, "", false)))
+			return explainTimeout(ctx, cluster.From(datadir.InspectCopy(ctx, c.Path, "", false)))
 		})
 		if whole.OK {
 			c.Disk = whole

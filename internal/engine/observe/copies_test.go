@@ -17,7 +17,7 @@ import (
 
 // TestDataDirCopiesAreFound checks that, when no member has its data dir, a recovery uses the most
 // advanced copy that an operator moved aside or kubeadm made, even if salvor.yaml lists no location.
-func TestMovedAsideIsFound(t *testing.T) {
+func TestDataDirCopiesAreFound(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	data := s.cfg.Members[0].DataDir
@@ -112,7 +112,7 @@ func TestNamedAfter(t *testing.T) {
 
 // TestRenamedMemberDirIsFound covers a data dir that is a mount point, where operators move the "member"
 // directory instead.
-func TestTheFolderMemberIsFoundUnderAnyName(t *testing.T) {
+func TestRenamedMemberDirIsFound(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	s.save("x.db", time.Hour)

@@ -47,8 +47,8 @@ func (r *memberState) serves() bool {
 func (r *memberState) young(built []cluster.ID) bool {
 	<-r.known
 	live := r.live.Value
-	newLog := live.Index < cluster.Young && !slices.Contains(built, live.ClusterID)
-	return r.live.OK && (live.Revision < cluster.Young || newLog)
+	newLog := live.Index < cluster.YoungClusterLimit && !slices.Contains(built, live.ClusterID)
+	return r.live.OK && (live.Revision < cluster.YoungClusterLimit || newLog)
 }
 
 // allServe waits for the members' states, and reports whether all of them have quorum. It returns
@@ -143,7 +143,7 @@ func (m localHost) dataInUse(ctx context.Context, c cluster.Member, state *membe
 			l.close()
 			s = scanResult{cluster.Unknown[cluster.Hazards]("%s", l.disk.Explain()), l.err}
 		}
-		if hazards = s.hazards; !errors.Is(s.err, datadir.ErrCommits) {
+		if hazards = s.hazards; !errors.Is(s.err, datadir.ErrConcurrentWrite) {
 			break
 		}
 	}
@@ -184,7 +184,7 @@ func recordLocation(d *cluster.DataDir, m cluster.Member) {
 // isMountOrLink reports whether a directory is a mount point, or a symbolic link whose target exists.
 func isMountOrLink(dir string) bool {
 	if _, err := os.Readlink(dir); err != nil {
-		return datadir.MountPoint(dir)
+		return datadir.IsMountPoint(dir)
 	}
 	_, err := os.Stat(dir)
 	return err == nil

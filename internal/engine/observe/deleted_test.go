@@ -36,7 +36,7 @@ func (c *controlPlane) checkDeletions() {
 		"schema":{"openAPIV3Schema":{"type":"object"}}}]}}`)
 	place := c.snapshot("kept.db")
 	namespace("made-since")
-	both := []diagnose.Code{diagnose.NamespaceDeleted, diagnose.DefinitionDeleted}
+	both := []diagnose.Code{diagnose.NamespaceDeleted, diagnose.CRDDeleted}
 	none := func(when string) {
 		c.t.Helper()
 		for _, code := range both {
@@ -55,7 +55,7 @@ func (c *controlPlane) checkDeletions() {
 	wait.For(c.t, "the CRD to be deleted", func() bool { return c.ask(http.MethodGet, definitions+"/orders.example.com", "") != nil })
 	f := c.clusterFacts(place)
 	d := diagnose.Diagnose(f)
-	for code, want := range map[diagnose.Code]string{diagnose.NamespaceDeleted: "the namespace shop;", diagnose.DefinitionDeleted: "the custom resource definition orders.example.com;"} {
+	for code, want := range map[diagnose.Code]string{diagnose.NamespaceDeleted: "the namespace shop;", diagnose.CRDDeleted: "the custom resource definition orders.example.com;"} {
 		i := slices.IndexFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == code })
 		if i < 0 || len(d.Findings[i].Evidence) != 1 || !strings.Contains(d.Findings[i].Evidence[0], want) || d.Findings[i].Confidence != diagnose.Possible {
 			c.t.Errorf("%s: %v %+v", code, codesOf(d), f.Hosts[0].Node.Objects)
@@ -64,5 +64,5 @@ func (c *controlPlane) checkDeletions() {
 	if !slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActExtract }) {
 		c.t.Errorf("allowed: %+v", d.Allowed)
 	}
-	c.captureAs(captured.Fixture{Code: diagnose.NamespaceDeleted, Cause: diagnose.BackupIncomplete, Also: []diagnose.Code{diagnose.DefinitionDeleted, diagnose.BackupSameDisk, diagnose.BackupNeverProven}, Facts: f})
+	c.captureAs(captured.Fixture{Code: diagnose.NamespaceDeleted, Cause: diagnose.BackupIncomplete, Also: []diagnose.Code{diagnose.CRDDeleted, diagnose.BackupSameDisk, diagnose.BackupNeverProven}, Facts: f})
 }

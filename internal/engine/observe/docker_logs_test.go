@@ -25,7 +25,7 @@ func TestLogsUnderCRIDockerd(t *testing.T) {
 		t.Fatal(err)
 	}
 	logs := m.podLogs()
-	if len(logs) != 1 || len(logs[0].Signs.Value) != 1 || logs[0].Signs.Value[0].Cause != cluster.SaidDefragBegun || logs[0].Fatal == "" || logs[0].Newest.Second() != 6 {
+	if len(logs) != 1 || len(logs[0].Signs.Value) != 1 || logs[0].Signs.Value[0].Cause != cluster.CauseDefragBegun || logs[0].Fatal == "" || logs[0].Newest.Second() != 6 {
 		t.Errorf("%+v", logs)
 	}
 	for socket, want := range map[string][2]string{
@@ -39,7 +39,7 @@ func TestLogsUnderCRIDockerd(t *testing.T) {
 }
 
 // TestNeedsCRI checks that leftovers of an old dockershim do not determine the result.
-func TestWhoNeedsCRI(t *testing.T) {
+func TestNeedsCRI(t *testing.T) {
 	for _, c := range []struct {
 		left, flags string
 		needs       bool

@@ -130,7 +130,7 @@ func (m localHost) evidence(ctx context.Context) []EvidenceFile {
 	for _, f := range m.podLogFiles() {
 		add("pods/"+strings.TrimPrefix(f, podLogDir+"/"), func() ([]byte, error) {
 			b, err := tailBytes(m.underRoot(f), logTail)
-			return cri.Lines(b), err
+			return cri.NormalizeLog(b), err
 		})
 	}
 	return out

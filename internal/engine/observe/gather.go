@@ -29,7 +29,7 @@ type Reacher interface {
 }
 
 // Target is a configured host with the Asker that queries it, or the error that prevents that.
-type Reached struct {
+type Target struct {
 	Host  cluster.Host
 	Asker Asker
 	Err   error
@@ -38,7 +38,7 @@ type Reached struct {
 // Gather observes all hosts concurrently. A host that does not respond within budget is reported as
 // unreachable. Time spent uploading the binary to a new host does not count. wanted selects when the
 // members are asked for hashes.
-func Gather(ctx context.Context, cfg cluster.Config, hosts []Reached, now time.Time, budget time.Duration, wanted Hashes) cluster.Facts {
+func Gather(ctx context.Context, cfg cluster.Config, hosts []Target, now time.Time, budget time.Duration, wanted Hashes) cluster.Facts {
 	observation, cancel := withObservationTimeout(ctx, budget, hosts)
 	defer cancel()
 	ctx = observation
@@ -59,7 +59,7 @@ func Gather(ctx context.Context, cfg cluster.Config, hosts []Reached, now time.T
 	return f
 }
 
-func ask(ctx context.Context, cfg cluster.Config, h Reached, p *connectTracker) cluster.HostFacts {
+func ask(ctx context.Context, cfg cluster.Config, h Target, p *connectTracker) cluster.HostFacts {
 	err := h.Err
 	if err == nil {
 		err = p.reach(ctx, h.Asker)
@@ -80,7 +80,7 @@ func ask(ctx context.Context, cfg cluster.Config, h Reached, p *connectTracker) 
 
 // countChanges asks each host which changes its members have beyond the revision of each snapshot,
 // so that the loss from a restore can be stated in objects.
-func countChanges(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
+func countChanges(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts) {
 	revisions := snapshotRevisions(*f)
 	if len(revisions) == 0 {
 		return
@@ -152,7 +152,7 @@ func Changes(ctx context.Context, cfg cluster.Config, host string, since []int64
 			continue
 		}
 		for _, rev := range since {
-			if c, err := datadir.ChangesSince(ctx, m.DB(), rev, datadir.Naming{Routine: kube.Routine, Tell: describeChange}); err == nil {
+			if c, err := datadir.ChangesSince(ctx, m.DB(), rev, datadir.ChangeListOptions{Routine: kube.IsRoutine, Describe: describeChange}); err == nil {
 				out[m.Name] = append(out[m.Name], c)
 			}
 		}

@@ -18,7 +18,7 @@ const goneDialTimeout = 2 * time.Second
 
 // ProbeGoneHosts checks the hosts that the operator has declared gone. If a host's etcd or API server
 // accepts connections, the host is not gone, but only unreachable for Salvor.
-func Listen(ctx context.Context, facts *cluster.Facts) {
+func ProbeGoneHosts(ctx context.Context, facts *cluster.Facts) {
 	var wg sync.WaitGroup
 	for i := range facts.Hosts {
 		h := &facts.Hosts[i]
@@ -48,7 +48,7 @@ func EndpointsOn(cfg cluster.Config, host string) []endpoint.Endpoint {
 	var out []endpoint.Endpoint
 	for _, raw := range urls {
 		e, err := endpoint.Parse(raw)
-		if err == nil && e.Network == "tcp" && !slices.Contains(out, e) && (!net.ParseIP(e.Host).IsLoopback() || !cfg.Distant(host)) {
+		if err == nil && e.Network == "tcp" && !slices.Contains(out, e) && (!net.ParseIP(e.Host).IsLoopback() || !cfg.IsRemote(host)) {
 			out = append(out, e)
 		}
 	}

@@ -32,7 +32,7 @@ const hashTimeout = 5 * time.Second
 // collectHashes asks every responding member for its hash at the lowest of their revisions. Hashes at
 // each member's latest revision would be comparable only if there were no writes. The members are
 // asked one at a time, so that at most one of them is slowed down.
-func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts, wanted Hashes) {
+func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts, wanted Hashes) {
 	lowest, members, largest := int64(0), 0, int64(0)
 	comparable := func(host int, m *cluster.MemberFacts) bool {
 		return hosts[host].Asker != nil && m.Live.OK && !m.Live.Value.Learner && m.Live.Value.Revision > 0

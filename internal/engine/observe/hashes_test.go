@@ -45,7 +45,7 @@ func (h hashCounter) Glance(context.Context, cluster.Config, string) (cluster.Kn
 
 // TestLargeMembersAreNotHashed checks that hashes, which block writes, are requested only for small
 // members or on demand, and from one member at a time.
-func TestHashesAreNotAskedOfLargeMembers(t *testing.T) {
+func TestLargeMembersAreNotHashed(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		largest int64
@@ -60,9 +60,9 @@ func TestHashesAreNotAskedOfLargeMembers(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var asked, alone atomic.Int32
-			var hosts []Reached
+			var hosts []Target
 			for _, size := range []int64{1 << 20, c.largest, 1 << 20} {
-				hosts = append(hosts, Reached{Asker: hashCounter{size, &asked, &alone}})
+				hosts = append(hosts, Target{Asker: hashCounter{size, &asked, &alone}})
 			}
 			f := Gather(t.Context(), cluster.Config{}, hosts, time.Now(), 5*time.Second, c.wanted)
 			if asked.Load() != c.asked {

@@ -56,7 +56,7 @@ func TestIntegrationHealthEndpoints(t *testing.T) {
 // TestIntegrationObservationAddsNoRaftEntries covers etcd 3.4, and etcd with --enable-v2 (long the
 // default in kubespray), which handle /health with a raft entry. Every later reader of the WAL would
 // have to skip that entry, so an observation must not request /health from them.
-func TestIntegrationALookLeavesNothingInTheLog(t *testing.T) {
+func TestIntegrationObservationAddsNoRaftEntries(t *testing.T) {
 	for _, c := range []struct {
 		version string
 		more    []string
@@ -157,7 +157,7 @@ func (e oneEtcd) observe(t *testing.T) []cluster.EtcdHealth {
 
 // TestHealthOfNonEtcdServerIsUnknown checks that an unrecognized response does not count as healthy, and
 // that a hanging port takes no longer than the timeout.
-func TestNotAnEtcd(t *testing.T) {
+func TestHealthOfNonEtcdServerIsUnknown(t *testing.T) {
 	t.Parallel()
 	hang := make(chan struct{})
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -29,7 +29,7 @@ const liveTimeout = 6 * time.Second
 func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster.HostFacts {
 	ctx, cancel := withEarlierDeadline(ctx)
 	defer cancel()
-	cfg = cfg.On(host)
+	cfg = cfg.ForHost(host)
 	name, err := os.Hostname()
 	if err != nil {
 		name = host

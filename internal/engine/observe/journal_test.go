@@ -10,7 +10,7 @@ import (
 
 // TestOldJournalEntriesAreRead uses a fake journalctl that has only old lines, for one unit. They must
 // be found, and an empty journal must be unknown rather than a log without errors.
-func TestTheJournalIsReadHoweverOld(t *testing.T) {
+func TestOldJournalEntriesAreRead(t *testing.T) {
 	dir := t.TempDir()
 	script := `#!/bin/sh
 case "$*" in

@@ -16,7 +16,7 @@ func (m localHost) journals() []string {
 	if !ok {
 		return nil
 	}
-	all, _ := filepath.Glob(filepath.Join(m.underRoot(h.State()), "cases", "*", "journal.jsonl"))
+	all, _ := filepath.Glob(filepath.Join(m.underRoot(h.StatePath()), "cases", "*", "journal.jsonl"))
 	slices.Reverse(all) // Glob sorts by name, and a case's name starts with its time
 	return all
 }

@@ -32,7 +32,7 @@ func danglingLink(path string) (link, target string, ok bool) {
 // cause, it names the link's target, which the system's error does not.
 func inaccessible[T any](path string, err error) cluster.Known[T] {
 	if _, target, ok := danglingLink(path); ok {
-		return cluster.Unknown[T]("a symbolic link points to %s, which does not exist: mount its volume, or remove the link", target).For(cluster.ReasonDangling)
+		return cluster.Unknown[T]("a symbolic link points to %s, which does not exist: mount its volume, or remove the link", target).WithReason(cluster.ReasonDangling)
 	}
 	return cluster.Unknown[T]("%v", err)
 }

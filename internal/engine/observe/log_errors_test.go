@@ -64,7 +64,7 @@ func (c *controlPlane) provokeLogErrors() {
 	c.scheduler("2.log", "nobody's")
 	c.waitForLog("2.log", ": Unauthorized", 4)
 	c.kill("kube-scheduler")
-	c.captureAs(captured.Fixture{Code: diagnose.CannotReadClient, Cause: diagnose.TokenRejected, Facts: c.clusterFacts("")})
+	c.captureAs(captured.Fixture{Code: diagnose.ClientsUnauthorized, Cause: diagnose.TokenRejected, Facts: c.clusterFacts("")})
 }
 
 // frontProxy gives the host a separate CA for its front proxy.

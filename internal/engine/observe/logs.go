@@ -50,7 +50,7 @@ func memberLog(m cluster.Member) cluster.LogFacts {
 	f := cluster.LogFacts{Component: "etcd", Member: m.Name, Source: m.Run.Process.Log}
 	b, err := tailBytes(f.Source, scanTail)
 	if err != nil {
-		f.Signs = cluster.Unknown[[]cluster.Sign]("%v", err)
+		f.Signs = cluster.Unknown[[]cluster.LogMatch]("%v", err)
 		return f
 	}
 	scan(&f, b)
@@ -59,7 +59,7 @@ func memberLog(m cluster.Member) cluster.LogFacts {
 
 // timedOutLog returns the facts for a log that could not be read in time.
 func timedOutLog(component, member, source string) cluster.LogFacts {
-	return cluster.LogFacts{Component: component, Member: member, Source: source, Signs: timedOut[[]cluster.Sign]()}
+	return cluster.LogFacts{Component: component, Member: member, Source: source, Signs: timedOut[[]cluster.LogMatch]()}
 }
 
 func tailBytes(path string, n int64) ([]byte, error) {
@@ -81,7 +81,7 @@ func journal(ctx context.Context, component, member, unit string) cluster.LogFac
 	f := cluster.LogFacts{Component: component, Member: member, Source: "journal:" + unit}
 	b, err := journalctl(ctx, "--unit="+unit)
 	if err != nil {
-		f.Signs = cluster.Unknown[[]cluster.Sign]("%v", err)
+		f.Signs = cluster.Unknown[[]cluster.LogMatch]("%v", err)
 		return f
 	}
 	scan(&f, b)
@@ -117,7 +117,7 @@ func journalctl(ctx context.Context, args ...string) ([]byte, error) {
 const kernelLines = "_TRANSPORT=kernel"
 
 // kernel scans the kernel messages in the journal, or else in a log file.
-func (m localHost) kernel(ctx context.Context) cluster.Known[[]cluster.Sign] {
+func (m localHost) kernel(ctx context.Context) cluster.Known[[]cluster.LogMatch] {
 	f := cluster.LogFacts{Component: "kernel"}
 	if m.isLive() {
 		b, err := journalctl(ctx, kernelLines)
@@ -135,7 +135,7 @@ func (m localHost) kernel(ctx context.Context) cluster.Known[[]cluster.Sign] {
 		}
 		last = err
 	}
-	return cluster.Unknown[[]cluster.Sign]("no kernel messages in the journal or in a log file: %v", last)
+	return cluster.Unknown[[]cluster.LogMatch]("no kernel messages in the journal or in a log file: %v", last)
 }
 
 // podLogs reads the last two logs of every static pod's container
@@ -146,7 +146,7 @@ func (m localHost) podLogs() []cluster.LogFacts {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		return []cluster.LogFacts{{Component: "other", Source: podLogDir, Signs: cluster.Unknown[[]cluster.Sign]("%v", err)}}
+		return []cluster.LogFacts{{Component: "other", Source: podLogDir, Signs: cluster.Unknown[[]cluster.LogMatch]("%v", err)}}
 	}
 	var out []cluster.LogFacts
 	for _, p := range pods {
@@ -180,7 +180,7 @@ func componentOf(container string) (string, bool) {
 func (m localHost) containerLogs(component, dir string) []cluster.LogFacts {
 	entries, err := os.ReadDir(m.underRoot(dir))
 	if err != nil {
-		return []cluster.LogFacts{{Component: component, Source: dir, Signs: cluster.Unknown[[]cluster.Sign]("%v", err)}}
+		return []cluster.LogFacts{{Component: component, Source: dir, Signs: cluster.Unknown[[]cluster.LogMatch]("%v", err)}}
 	}
 	type log struct {
 		path string
@@ -203,9 +203,9 @@ func (m localHost) containerLogs(component, dir string) []cluster.LogFacts {
 		}
 		b, err := tailBytes(m.underRoot(l.path), scanTail)
 		if err != nil {
-			f.Signs = cluster.Unknown[[]cluster.Sign]("%v", err)
+			f.Signs = cluster.Unknown[[]cluster.LogMatch]("%v", err)
 		} else {
-			scan(&f, cri.Lines(b))
+			scan(&f, cri.NormalizeLog(b))
 		}
 		out = append(out, f)
 	}
@@ -255,7 +255,7 @@ func lastRun(component string, lines []string, now time.Time) []string {
 // scan counts the known causes in the last run of a log, and stores them in f.
 func scan(f *cluster.LogFacts, b []byte) {
 	lines := lastRun(f.Component, strings.Split(strings.ToValidUTF8(string(b), "?"), "\n"), time.Now())
-	counts := map[cluster.Cause]*cluster.Sign{}
+	counts := map[cluster.Cause]*cluster.LogMatch{}
 	times := map[cluster.Cause][]time.Time{}
 	var order []cluster.Cause
 	table, last := patterns(), ""
@@ -279,21 +279,21 @@ func scan(f *cluster.LogFacts, b []byte) {
 		for _, p := range signsOf(table, f.Component, l) {
 			s := counts[p]
 			if s == nil {
-				s = &cluster.Sign{Cause: p}
+				s = &cluster.LogMatch{Cause: p}
 				counts[p] = s
 				order = append(order, p)
 			}
 			s.Count++
 			times[p] = append(times[p], at)
-			s.Sample, s.Names, s.Last = l, cluster.Named(p, l), at
+			s.Sample, s.Names, s.Last = l, cluster.NamesInLogLine(p, l), at
 		}
 	}
-	signs := []cluster.Sign{}
+	signs := []cluster.LogMatch{}
 	for _, c := range order {
 		s := counts[c]
 		s.Sample = sample(s.Sample)
 		for _, at := range times[c] {
-			if s.Last.Sub(at) > cluster.Lately {
+			if s.Last.Sub(at) > cluster.RecentWindow {
 				s.Earlier++
 			}
 		}

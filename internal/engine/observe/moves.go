@@ -13,7 +13,7 @@ import (
 
 // addressUse reads where the host's files refer to its addresses and its name.
 func (m localHost) addressUse(ctx context.Context) (cluster.AddressFacts, error) {
-	facts, _, err := readdress.Host{Config: m.cfg, Name: m.host}.Look(ctx)
+	facts, _, err := readdress.Host{Config: m.cfg, Name: m.host}.Observe(ctx)
 	return facts, err
 }
 

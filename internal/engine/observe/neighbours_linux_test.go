@@ -90,7 +90,7 @@ func TestNeighbours(t *testing.T) {
 }
 
 // TestParseTruncatedNeighbour checks that incomplete netlink messages are rejected.
-func TestBrokenNeighbours(t *testing.T) {
+func TestParseTruncatedNeighbour(t *testing.T) {
 	whole := make([]byte, unix.SizeofNdMsg+8)
 	whole[8] = unix.NUD_REACHABLE
 	whole[unix.SizeofNdMsg], whole[unix.SizeofNdMsg+2] = 8, unix.NDA_DST

@@ -79,7 +79,7 @@ func (m localHost) node(ctx context.Context) cluster.NodeFacts {
 	wg.Go(func() {
 		n.Addresses, n.Quiet = m.addresses()
 	})
-	wg.Go(func() { n.Kernel = probeFact(ctx, func() cluster.Known[[]cluster.Sign] { return m.kernel(ctx) }) })
+	wg.Go(func() { n.Kernel = probeFact(ctx, func() cluster.Known[[]cluster.LogMatch] { return m.kernel(ctx) }) })
 	wg.Go(func() {
 		if n.DisabledUnits = probeValue(ctx, m.disabledUnits); len(n.DisabledUnits.Value) > 0 {
 			n.UnitsDisabledBy = inTime(ctx, "", func() string { return m.disabledBy(m.componentsOfDropIns(n.DisabledUnits.Value)) })

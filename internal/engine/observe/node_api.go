@@ -89,7 +89,7 @@ func (m localHost) notIssuedByClusterCA(c *x509.Certificate) bool {
 	return err == nil && !issued
 }
 
-func fillAPI(a *cluster.APIServer, p kube.Probed) {
+func fillAPI(a *cluster.APIServer, p kube.ProbeResult) {
 	a.Layer = cluster.LayerNone
 	switch {
 	case p.HTTP:

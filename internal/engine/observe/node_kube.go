@@ -267,7 +267,7 @@ func (m localHost) checkCertificate(c cluster.KubeCertificate, data []byte, auth
 		case err != nil:
 			c.KeyFits = cluster.Unknown[bool]("%v", err)
 		default:
-			c.KeyFits = cluster.From(pki.KeyFits(data, k))
+			c.KeyFits = cluster.From(pki.KeyMatches(data, k))
 		}
 	}
 	return c

@@ -128,7 +128,7 @@ func (m localHost) service(ctx context.Context, unit, process string) cluster.Se
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	// Without systemd, only the process state is reported.
-	if u, err := node.AskUnit(ctx, unit); err == nil {
+	if u, err := node.ShowUnit(ctx, unit); err == nil {
 		s.Load, s.Active, s.Sub = u.Load, u.Active, u.Sub
 	}
 	return s
@@ -145,7 +145,7 @@ func isControlPlaneProcess(name string) bool {
 }
 
 // running finds the control plane's processes in /proc.
-func (m localHost) running() (map[string]cluster.Seen, error) {
+func (m localHost) running() (map[string]cluster.ProcessInfo, error) {
 	if !m.isLive() {
 		return nil, errOffline
 	}
@@ -157,7 +157,7 @@ func (m localHost) running() (map[string]cluster.Seen, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := map[string]cluster.Seen{}
+	out := map[string]cluster.ProcessInfo{}
 	for _, e := range entries {
 		pid, err := strconv.Atoi(e.Name())
 		if err != nil {
@@ -172,7 +172,7 @@ func (m localHost) running() (map[string]cluster.Seen, error) {
 		if _, seen := out[name]; !isControlPlaneProcess(name) || seen {
 			continue
 		}
-		p := cluster.Seen{PID: pid}
+		p := cluster.ProcessInfo{PID: pid}
 		if cluster.IsComponent(name) {
 			p.Command = RedactArgs(strings.Split(strings.TrimSuffix(string(b), "\x00"), "\x00"))
 		}

@@ -148,7 +148,7 @@ func (m fakeHost) rename(from, to string) {
 }
 
 // TestFilesThatDifferBetweenHosts compares the files that must be identical on two hosts.
-func TestDifferentMasters(t *testing.T) {
+func TestFilesThatDifferBetweenHosts(t *testing.T) {
 	ca := newCA(t)
 	a, b := newFakeHost(t, ca), newFakeHost(t, ca)
 	b.host = "cp-2"
@@ -208,7 +208,7 @@ func TestUnreadable(t *testing.T) {
 }
 
 // TestNoSecretLeavesTheHost plants secrets everywhere, and searches the facts and the evidence for them.
-func TestNoSecretLeaves(t *testing.T) {
+func TestNoSecretLeavesTheHost(t *testing.T) {
 	m := newFakeHost(t, newCA(t))
 	token := "eyJhbGciOiJSUzI1NiJ9.eyJwbGFudGVkIjoiandtLXBsYW50ZWQifQ.c2lnbmF0dXJlcGxhbnRlZA"
 	m.manifest("kube-apiserver", "kube-apiserver", "--basic-auth-password=plantedpassword1", "--token=plantedtoken2")

@@ -149,7 +149,7 @@ func (m localHost) askObjects(ctx context.Context, c *kube.Client, server string
 			o.LeasesAt = time.Now().UTC()
 		})
 		wg.Go(func() { o.Namespaces, o.System = namespaces(ctx, c) })
-		wg.Go(func() { o.Definitions = probeValue(ctx, func() ([]string, error) { return c.Definitions(ctx) }) })
+		wg.Go(func() { o.Definitions = probeValue(ctx, func() ([]string, error) { return c.CRDNames(ctx) }) })
 		wg.Go(func() { o.Hooks = probeValue(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
 		if m.byKubeadm() {
 			names(&o.Missing, func(ctx context.Context) ([]string, error) { return missingKubeadmObjects(ctx, c) })
@@ -180,7 +180,7 @@ func namespaces(ctx context.Context, c *kube.Client) (cluster.Known[[]string], c
 	})
 	switch {
 	case !a.OK:
-		return cluster.Unknown[[]string]("%s", a.Explain()).For(a.Reason), cluster.Unknown[string]("%s", a.Explain()).For(a.Reason)
+		return cluster.Unknown[[]string]("%s", a.Explain()).WithReason(a.Reason), cluster.Unknown[string]("%s", a.Explain()).WithReason(a.Reason)
 	case a.Value.system == "":
 		return cluster.Is(a.Value.names), cluster.Unknown[string]("the kube-system namespace does not exist")
 	}
@@ -268,7 +268,7 @@ func (m localHost) byKubeadm() bool {
 // missingKubeadmObjects lists the missing objects that kubeadm creates in kube-system. Nothing
 // recreates them, and the next join, upgrade or pod needs them.
 func missingKubeadmObjects(ctx context.Context, c *kube.Client) ([]string, error) {
-	list, err := c.MissingOfKubeadm(ctx)
+	list, err := c.MissingKubeadmObjects(ctx)
 	for i, p := range list {
 		list[i] = strings.TrimPrefix(p, "/api/v1/namespaces/")
 	}

@@ -35,7 +35,7 @@ func Outside(ctx context.Context, cfg cluster.Config) []cluster.APIServer {
 // reachable reports whether an API server's address is meaningful on the coordinator. A loopback
 // address of a remote host is not.
 func reachable(cfg cluster.Config, n cluster.Node) bool {
-	return !cfg.Distant(n.Host) || !strings.Contains(n.API, "//127.") && !strings.Contains(n.API, "//localhost") && !strings.Contains(n.API, "//[::1]")
+	return !cfg.IsRemote(n.Host) || !strings.Contains(n.API, "//127.") && !strings.Contains(n.API, "//localhost") && !strings.Contains(n.API, "//[::1]")
 }
 
 // OutsideNamed probes, from the coordinator, the addresses that appear only in the hosts' kubeconfigs
@@ -56,7 +56,7 @@ func OutsideNamed(ctx context.Context, f cluster.Facts) []cluster.APIServer {
 	for _, h := range f.Hosts {
 		for _, a := range h.Node.APIServers {
 			local := strings.Contains(a.URL, "//127.") || strings.Contains(a.URL, "//localhost") || strings.Contains(a.URL, "//[::1]")
-			if !seen[a.URL] && !(local && f.Config.Distant(h.Name)) && a.URL != "" {
+			if !seen[a.URL] && !(local && f.Config.IsRemote(h.Name)) && a.URL != "" {
 				seen[a.URL] = true
 				targets = append(targets, cluster.APIServer{URL: a.URL, Named: h.Name + ":" + a.Named})
 			}

@@ -12,7 +12,7 @@ import (
 
 // TestPermissionProblem checks that a path that etcd's user cannot access is reported with its owner and
 // mode. etcd itself logs nothing if it cannot list its WAL directory.
-func TestBarred(t *testing.T) {
+func TestPermissionProblem(t *testing.T) {
 	const stranger = 65534
 	m := cluster.Member{Name: "m", DataDir: filepath.Join(t.TempDir(), "etcd"), Run: cluster.Supervisor{Process: &cluster.Process{User: strconv.Itoa(os.Geteuid())}}}
 	wal, snap := m.WAL(), filepath.Join(m.DataDir, "member", "snap")

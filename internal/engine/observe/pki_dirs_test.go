@@ -10,7 +10,7 @@ import (
 
 // TestCustomCertificatesDir checks that an expired certificate is found in whichever host directory the
 // control plane's configuration names for its CA, because kubeadm's certificatesDir can be anywhere.
-func TestCertificatesElsewhere(t *testing.T) {
+func TestCustomCertificatesDir(t *testing.T) {
 	for name, tell := range map[string]func(m fakeHost){
 		"named by the kubelet's configuration": func(m fakeHost) {
 			m.write("/var/lib/kubelet/config.yaml", []byte("authentication:\n  x509:\n    clientCAFile: /srv/pki/ca.crt\n"))

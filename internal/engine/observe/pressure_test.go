@@ -15,7 +15,7 @@ import (
 )
 
 // TestPressureOfLocalHost reads the values of the running kernel.
-func TestPressureOfThisMachine(t *testing.T) {
+func TestPressureOfLocalHost(t *testing.T) {
 	p := localHost{}.pressure(context.Background())
 	if !p.OK {
 		t.Fatal(p.Why)

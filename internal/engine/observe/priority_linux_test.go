@@ -14,7 +14,7 @@ import (
 
 // TestLowPriorityIsTemporary checks that heavy reads run at a lower priority, and that later work in the
 // same process does not. A member that Salvor starts would inherit the low priority.
-func TestReadingMakesWay(t *testing.T) {
+func TestLowPriorityIsTemporary(t *testing.T) {
 	nice := func() int {
 		b, err := os.ReadFile(fmt.Sprintf("/proc/self/task/%d/stat", unix.Gettid()))
 		if err != nil {

@@ -59,7 +59,7 @@ func withGrowingTimeouts(t *testing.T, look func(ctx context.Context) (wrong []s
 
 // TestHungDiskHidesOnlyItsOwnFacts checks that an observation finishes in time, with every fact that
 // could be read.
-func TestAHangingDiskHidesOnlyItself(t *testing.T) {
+func TestHungDiskHidesOnlyItsOwnFacts(t *testing.T) {
 	dir := t.TempDir()
 	places := filepath.Join(dir, "b")
 	if err := os.Mkdir(places, 0o700); err != nil {
@@ -90,7 +90,7 @@ func TestAHangingDiskHidesOnlyItself(t *testing.T) {
 }
 
 // TestEvidenceSkipsHangingFile checks that one unreadable file does not prevent collecting the others.
-func TestEvidenceWithoutTheFileThatHangs(t *testing.T) {
+func TestEvidenceSkipsHangingFile(t *testing.T) {
 	m := newFakeHost(t, newCA(t))
 	if err := os.RemoveAll(m.underRoot("/etc/fstab")); err != nil {
 		t.Fatal(err)

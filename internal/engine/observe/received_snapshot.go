@@ -16,27 +16,27 @@ import (
 // to the local host, which the configuration calls host. It caches the result next to the file, so
 // that later observations do not read it again unless it changes. Only ctx limits its time. A problem
 // with the snapshot is returned as an error, and later observations report it.
-func Land(ctx context.Context, cfg cluster.Config, host, path string, a datadir.Arrived) error {
-	m, _ := localHostOf(cfg.On(host), host)
+func CheckReceivedSnapshot(ctx context.Context, cfg cluster.Config, host, path string, a datadir.Received) error {
+	m, _ := localHostOf(cfg.ForHost(host), host)
 	return m.checkReceivedSnapshot(ctx, path, a)
 }
 
-func (m localHost) checkReceivedSnapshot(ctx context.Context, path string, a datadir.Arrived) error {
+func (m localHost) checkReceivedSnapshot(ctx context.Context, path string, a datadir.Received) error {
 	in := m.hazardInputs()
 	scan := hazard.New(in)
-	l, err := datadir.Land(ctx, path, a, func(key, value []byte) { scan.Add(string(key), value) })
+	l, err := datadir.VerifyReceived(ctx, path, a, func(key, value []byte) { scan.Add(string(key), value) })
 	if err != nil {
 		return err
 	}
 	l.Snapshot.Device = deviceOf(path)
 	l.Snapshot.Hazards, l.Inputs = cluster.Is(scan.Done()), fingerprint(in)
-	return l.Keep()
+	return l.Save()
 }
 
 // cachedSnapshot returns the facts that CheckReceivedSnapshot cached for a snapshot. The hazards are
 // omitted if their inputs have changed since.
 func (m localHost) cachedSnapshot(path string) (cluster.SnapshotFacts, bool) {
-	l, ok := datadir.LandedAt(path)
+	l, ok := datadir.LoadVerified(path)
 	if ok && l.Inputs != fingerprint(m.hazardInputs()) {
 		l.Snapshot.Hazards = cluster.Known[cluster.Hazards]{}
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOfAProcessEnvironmentOnlyEtcdsOwnSettingsStay(t *testing.T) {
+func TestRedactEnvironmentKeepsEtcdSettings(t *testing.T) {
 	got := string(Redact([]byte(`{"process":{"env":["ETCD_NAME=m1","ETCD_ROOT_PASSWORD=hunter2qz8","UPLOAD=hunter2qz8"]}}`)))
 	if strings.Contains(got, "hunter2") || !strings.Contains(got, "ETCD_NAME=m1") {
 		t.Errorf("got %s", got)

@@ -16,7 +16,7 @@ const maxRereads = 3
 // would be diagnosed as reverted disks. The lag can be an artifact: a crash-looping etcd may have been
 // read while it was down, and the others only after it had made progress with them. The second read
 // includes everything that was committed before it.
-func rereadLaggingWALs(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
+func rereadLaggingWALs(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts) {
 	for range maxRereads {
 		short := lagging(*f)
 		if end, ok := ctx.Deadline(); len(short) <= len(cfg.Members)/2 || ctx.Err() != nil || ok && time.Until(end) < minRetryTime {

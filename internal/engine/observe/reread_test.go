@@ -23,7 +23,7 @@ func (l delayed) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostF
 
 // TestCrashLoopIsNotMistakenForRevertedDisks reads crash-looping members at different times. Entries
 // that one member did not have yet when it was read are no sign of a reverted disk.
-func TestReadWhileItWasDown(t *testing.T) {
+func TestCrashLoopIsNotMistakenForRevertedDisks(t *testing.T) {
 	t.Parallel()
 	c := newThreeMembers(t)
 	goOn := func() {
@@ -41,13 +41,13 @@ func TestReadWhileItWasDown(t *testing.T) {
 	stop()
 	var asked atomic.Int32
 	read := make(chan struct{}, 2)
-	var hosts []Reached
+	var hosts []Target
 	for i, h := range c.cfg.Hosts {
 		l := delayed{localAsker{h.Name, func() { read <- struct{}{} }, &asked}, func() {}}
 		if i == 2 {
 			l.after, l.first = nil, func() { <-read; <-read; goOn(); stop() }
 		}
-		hosts = append(hosts, Reached{Host: h, Asker: l})
+		hosts = append(hosts, Target{Host: h, Asker: l})
 	}
 	d := diagnose.Diagnose(Gather(context.Background(), c.cfg, hosts, time.Now(), 90*time.Second, HashNone))
 	if s, ok := d.Chosen(); d.Scenario != diagnose.Stopped || !ok || s.ID != "disks" || !s.Loss.None() {

@@ -182,7 +182,7 @@ func containerRuns(ctx context.Context, socket string) ([]cluster.Run, error) {
 }
 
 func containerEnd(ctx context.Context, c *cri.Client, id string) (cluster.RunEnd, error) {
-	e, err := c.End(ctx, id)
+	e, err := c.ExitStatus(ctx, id)
 	if err != nil {
 		return cluster.RunEnd{}, err
 	}

@@ -43,7 +43,7 @@ func TestUnits(t *testing.T) {
 
 // TestServiceUnits expects the configured units of members and components and, on a Kubernetes host,
 // those of the kubelet and the runtime.
-func TestUnitsHere(t *testing.T) {
+func TestServiceUnits(t *testing.T) {
 	cfg := cluster.Config{
 		Hosts:      []cluster.Host{{Name: "h1", Via: cluster.ViaLocal}},
 		Members:    []cluster.Member{{Name: "m1", Host: "h1", Run: cluster.Supervisor{Systemd: "etcd1"}}, {Name: "m2", Host: "h2", Run: cluster.Supervisor{Systemd: "etcd"}}},

@@ -34,7 +34,7 @@ func TestBestServer(t *testing.T) {
 }
 
 // TestShortTimeoutOnlyWithoutEtcd checks that other failed checks do not shorten the timeout.
-func TestOnlyAServerWithoutEtcdIsNotWaitedFor(t *testing.T) {
+func TestShortTimeoutOnlyWithoutEtcd(t *testing.T) {
 	failing := func(check string) cluster.APIServer {
 		return cluster.APIServer{URL: check, Ready: cluster.Is(cluster.APIHealth{Failed: []string{check}})}
 	}

@@ -26,7 +26,7 @@ const (
 const overloadThreshold = 50
 
 // settle queries the members again until none appears unhealthy, or the retries are used up.
-func settle(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
+func settle(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts) {
 	for round := 1; ; round++ {
 		doubted, ahead := reasonsToRetry(cfg, *f)
 		// Files that are ahead of the serving members are explained by a status taken after they were read.
@@ -51,7 +51,7 @@ func settle(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster
 
 // askAgain concurrently queries every member whose etcd may be running. The earlier status is kept
 // unless the new one is better.
-func askAgain(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
+func askAgain(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts) {
 	limit := settleTimeout
 	if overloaded(*f) {
 		limit = liveTimeout

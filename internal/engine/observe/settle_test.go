@@ -51,12 +51,12 @@ func (h localAsker) Live(ctx context.Context, cfg cluster.Config, member string)
 
 func (h localAsker) Glance(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.DataDir], error) {
 	m, _ := cfg.Member(member)
-	return cluster.From(datadir.Glance(ctx, m.DataDir, m.WALDir)), nil
+	return cluster.From(datadir.QuickInspect(ctx, m.DataDir, m.WALDir)), nil
 }
 
 // TestTransientFailureIsNotReported checks that a member that briefly does not respond or has no leader,
 // and a WAL that grows between two reads, are not failures. A lasting problem is still found.
-func TestOneMomentAccusesNobody(t *testing.T) {
+func TestTransientFailureIsNotReported(t *testing.T) {
 	t.Parallel()
 	for name, x := range map[string]struct {
 		before, between func(*threeMembers)
@@ -87,9 +87,9 @@ func TestOneMomentAccusesNobody(t *testing.T) {
 func (c *threeMembers) diagnosed(between func()) (diagnose.Diagnosis, int32) {
 	c.t.Helper()
 	var asked, seen atomic.Int32
-	var hosts []Reached
+	var hosts []Target
 	for _, h := range c.cfg.Hosts {
-		hosts = append(hosts, Reached{Host: h, Asker: localAsker{h.Name, func() {
+		hosts = append(hosts, Target{Host: h, Asker: localAsker{h.Name, func() {
 			if seen.Add(1) == int32(len(c.cfg.Hosts)) {
 				between()
 			}
@@ -100,14 +100,14 @@ func (c *threeMembers) diagnosed(between func()) (diagnose.Diagnosis, int32) {
 }
 
 // TestUndecidable checks when an overloaded host gets extra rounds. m1 has no leader, and m3 is unreachable.
-func TestWhoIsAskedAgainAndAgain(t *testing.T) {
+func TestUndecidable(t *testing.T) {
 	for name, x := range map[string]struct {
 		w    *stories.World
 		more bool
 	}{
-		"m2 runs too":         {stories.Serving().Alone("m1", "m2").Unreached("m3"), true},
-		"m2 is stopped":       {stories.Serving().Dead("m2").Alone("m1").Unreached("m3"), false},
-		"m3 is declared gone": {stories.Serving().Dead("m2").Alone("m1").Unreached("m3").GivenUp("m3"), true},
+		"m2 runs too":         {stories.Serving().NoQuorum("m1", "m2").Unreached("m3"), true},
+		"m2 is stopped":       {stories.Serving().Dead("m2").NoQuorum("m1").Unreached("m3"), false},
+		"m3 is declared gone": {stories.Serving().Dead("m2").NoQuorum("m1").Unreached("m3").GivenUp("m3"), true},
 		"m1 serves at all":    {stories.Serving().Unreached("m2", "m3"), true},
 	} {
 		if undecidable(x.w.Facts.Config, x.w.Facts) == x.more {
@@ -122,8 +122,8 @@ func TestRestoredMemberFarBehindIsAskedAgain(t *testing.T) {
 		want                 bool
 	}{{3, 50_000, true}, {3, 130, false}, {0, 50_000, false}} {
 		w := stories.Serving()
-		w.M("m1").Disk.Value.Log.Value.Restored = c.restored
-		w.M("m2").Disk.Value.Log.Value.Commit, w.M("m2").Live.Value.Index = c.otherIndex, c.otherIndex
+		w.Member("m1").Disk.Value.Log.Value.Restored = c.restored
+		w.Member("m2").Disk.Value.Log.Value.Commit, w.Member("m2").Live.Value.Index = c.otherIndex, c.otherIndex
 		if _, got := reasonsToRetry(w.Facts.Config, w.Facts); got != c.want {
 			t.Errorf("%+v: asked again: %t", c, got)
 		}

@@ -15,67 +15,67 @@ func TestSigns(t *testing.T) {
 		component, line string
 		want            cluster.Cause
 	}{
-		{"etcd", `{"level":"fatal","msg":"discovery failed","error":"member fa828bf5c018d631 has already been bootstrapped"}`, cluster.SaidBootstrapped},
-		{"etcd", `panic: tocommit(32) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?`, cluster.SaidWiped},
-		{"etcd", `panic: tocommit(587192) is out of range [lastIndex(587189)]. Was the raft log corrupted, truncated, or lost?`, cluster.SaidLogLost},
-		{"etcd", `{"level":"fatal","msg":"discovery failed","error":"walpb: crc mismatch: expected: c0e30351 computed: e5d347f5"}`, cluster.SaidWALDamaged},
-		{"etcd", `{"level":"panic","msg":"failed to recover v3 backend from snapshot","error":"failed to find database snapshot file (snap: snapshot file doesn't exist)"}`, cluster.SaidSnapDBMissing},
-		{"etcd", `panic: freepages: failed to get all reachable pages (page 0: invalid type: unknown<00>)`, cluster.SaidDBDamaged},
-		{"etcd", `panic: assertion failed: Page expected to be: 7, but self identifies as 0`, cluster.SaidDBDamaged},
-		{"etcd", `unexpected fault address 0x7f`, cluster.SaidDBTruncated},
-		{"kube-apiserver", `etcdserver: mvcc: database space exceeded`, cluster.SaidNoSpaceQuota},
-		{"etcd", `{"msg":"failed to commit tx","error":"write /d/member/snap/db: no space left on device"}`, cluster.SaidDiskFull},
-		{"etcd", `the member has been permanently removed from the cluster`, cluster.SaidRemoved},
-		{"etcd", `request cluster ID mismatch`, cluster.SaidClusterID},
-		{"etcd", `couldn't find local name "default" in the initial cluster configuration`, cluster.SaidNameUnknown},
-		{"etcd", `listen tcp 10.0.0.1:2380: bind: cannot assign requested address`, cluster.SaidNoAddress},
-		{"etcd", `listen tcp 10.0.0.1:2380: bind: address already in use`, cluster.SaidPortInUse},
-		{"etcd", `invalid downgrade; server version is lower than determined cluster version`, cluster.SaidDowngrade},
-		{"etcd", `x509: certificate has expired or is not yet valid: current time 2026-01-01T00:00:00Z is after 2025-01-01T00:00:00Z`, cluster.SaidExpired},
-		{"etcd", `x509: certificate has expired or is not yet valid: current time 2025-01-01T00:00:00Z is before 2026-01-01T00:00:00Z`, cluster.SaidNotYetValid},
-		{"etcd", `rejected connection on peer endpoint … certificate is valid for 10.9.0.3, 127.0.0.1, not 10.9.0.1`, cluster.SaidWrongName},
-		{"etcd", `prober found high clock drift`, cluster.SaidClockDrift},
-		{"etcd", `leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk`, cluster.SaidLateHeartbeat},
-		{"kube-apiserver", `Error: unknown flag: --insecure-port`, cluster.SaidBadFlag},
-		{"kube-scheduler", `Error: invalid argument "maybe" for "--leader-elect" flag: strconv.ParseBool: parsing "maybe": invalid syntax`, cluster.SaidBadFlag},
-		{"etcd", `{"level":"warn","caller":"etcdmain/etcd.go:75","msg":"failed to verify flags","error":"invalid value \"abc\" for ETCD_HEARTBEAT_INTERVAL: parse error"}`, cluster.SaidBadFlag},
-		{"etcd", `{"level":"warn","caller":"etcdmain/etcd.go:65","msg":"failed to verify flags","error":"--election-timeout[1000ms] should be at least as 5 times as --heartbeat-interval[1000ms]"}`, cluster.SaidBadFlag},
-		{"etcd", `invalid value "abc" for flag -heartbeat-interval: parse error`, cluster.SaidBadFlag},
-		{"kube-apiserver", `Error: unrecognized feature gate: Nope`, cluster.SaidFeatureGate},
-		{"kube-apiserver", `"command failed" err="error creating storage factory: context deadline exceeded"`, cluster.SaidEtcdUnreachable},
-		{"kube-apiserver", `identity transformer tried to read encrypted data`, cluster.SaidNoEncryptionKey},
-		{"kube-apiserver", `unable to transform key "/registry/secrets/x": invalid padding on input`, cluster.SaidNoEncryptionKey},
-		{"kube-apiserver", `no matching key was found for the provided AES transformer`, cluster.SaidNoEncryptionKey},
-		{"kube-apiserver", `[invalid bearer token, invalid signature, no keys found]`, cluster.SaidTokenSignature},
-		{"kube-apiserver", `failed calling webhook "mpod.kb.io": failed to call webhook: Post "https://kruise.svc": no endpoints available`, cluster.SaidWebhook},
-		{"kube-apiserver", `RBAC: clusterrole.rbac.authorization.k8s.io \"system:node-bootstrapper\" not found`, cluster.SaidForbiddenRBAC},
-		{"kubelet", `"Error syncing pod, skipping" err="failed to \"StartContainer\" for \"etcd\" with ErrImagePull" pod="kube-system/etcd-cp-1" podUID="x"`, cluster.SaidImage},
-		{"kubelet", `Error syncing pod 1 ("kube-apiserver-cp-1_kube-system(1)"), skipping: failed to "StartContainer" with ImagePullBackOff`, cluster.SaidImage},
+		{"etcd", `{"level":"fatal","msg":"discovery failed","error":"member fa828bf5c018d631 has already been bootstrapped"}`, cluster.CauseBootstrapped},
+		{"etcd", `panic: tocommit(32) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?`, cluster.CauseWiped},
+		{"etcd", `panic: tocommit(587192) is out of range [lastIndex(587189)]. Was the raft log corrupted, truncated, or lost?`, cluster.CauseLogLost},
+		{"etcd", `{"level":"fatal","msg":"discovery failed","error":"walpb: crc mismatch: expected: c0e30351 computed: e5d347f5"}`, cluster.CauseWALDamaged},
+		{"etcd", `{"level":"panic","msg":"failed to recover v3 backend from snapshot","error":"failed to find database snapshot file (snap: snapshot file doesn't exist)"}`, cluster.CauseSnapDBMissing},
+		{"etcd", `panic: freepages: failed to get all reachable pages (page 0: invalid type: unknown<00>)`, cluster.CauseDBDamaged},
+		{"etcd", `panic: assertion failed: Page expected to be: 7, but self identifies as 0`, cluster.CauseDBDamaged},
+		{"etcd", `unexpected fault address 0x7f`, cluster.CauseDBTruncated},
+		{"kube-apiserver", `etcdserver: mvcc: database space exceeded`, cluster.CauseNoSpaceQuota},
+		{"etcd", `{"msg":"failed to commit tx","error":"write /d/member/snap/db: no space left on device"}`, cluster.CauseDiskFull},
+		{"etcd", `the member has been permanently removed from the cluster`, cluster.CauseRemoved},
+		{"etcd", `request cluster ID mismatch`, cluster.CauseClusterID},
+		{"etcd", `couldn't find local name "default" in the initial cluster configuration`, cluster.CauseNameUnknown},
+		{"etcd", `listen tcp 10.0.0.1:2380: bind: cannot assign requested address`, cluster.CauseNoAddress},
+		{"etcd", `listen tcp 10.0.0.1:2380: bind: address already in use`, cluster.CausePortInUse},
+		{"etcd", `invalid downgrade; server version is lower than determined cluster version`, cluster.CauseDowngrade},
+		{"etcd", `x509: certificate has expired or is not yet valid: current time 2026-01-01T00:00:00Z is after 2025-01-01T00:00:00Z`, cluster.CauseExpired},
+		{"etcd", `x509: certificate has expired or is not yet valid: current time 2025-01-01T00:00:00Z is before 2026-01-01T00:00:00Z`, cluster.CauseNotYetValid},
+		{"etcd", `rejected connection on peer endpoint … certificate is valid for 10.9.0.3, 127.0.0.1, not 10.9.0.1`, cluster.CauseWrongName},
+		{"etcd", `prober found high clock drift`, cluster.CauseClockDrift},
+		{"etcd", `leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk`, cluster.CauseLateHeartbeat},
+		{"kube-apiserver", `Error: unknown flag: --insecure-port`, cluster.CauseBadFlag},
+		{"kube-scheduler", `Error: invalid argument "maybe" for "--leader-elect" flag: strconv.ParseBool: parsing "maybe": invalid syntax`, cluster.CauseBadFlag},
+		{"etcd", `{"level":"warn","caller":"etcdmain/etcd.go:75","msg":"failed to verify flags","error":"invalid value \"abc\" for ETCD_HEARTBEAT_INTERVAL: parse error"}`, cluster.CauseBadFlag},
+		{"etcd", `{"level":"warn","caller":"etcdmain/etcd.go:65","msg":"failed to verify flags","error":"--election-timeout[1000ms] should be at least as 5 times as --heartbeat-interval[1000ms]"}`, cluster.CauseBadFlag},
+		{"etcd", `invalid value "abc" for flag -heartbeat-interval: parse error`, cluster.CauseBadFlag},
+		{"kube-apiserver", `Error: unrecognized feature gate: Nope`, cluster.CauseFeatureGate},
+		{"kube-apiserver", `"command failed" err="error creating storage factory: context deadline exceeded"`, cluster.CauseEtcdUnreachable},
+		{"kube-apiserver", `identity transformer tried to read encrypted data`, cluster.CauseNoEncryptionKey},
+		{"kube-apiserver", `unable to transform key "/registry/secrets/x": invalid padding on input`, cluster.CauseNoEncryptionKey},
+		{"kube-apiserver", `no matching key was found for the provided AES transformer`, cluster.CauseNoEncryptionKey},
+		{"kube-apiserver", `[invalid bearer token, invalid signature, no keys found]`, cluster.CauseTokenSignature},
+		{"kube-apiserver", `failed calling webhook "mpod.kb.io": failed to call webhook: Post "https://kruise.svc": no endpoints available`, cluster.CauseWebhook},
+		{"kube-apiserver", `RBAC: clusterrole.rbac.authorization.k8s.io \"system:node-bootstrapper\" not found`, cluster.CauseForbiddenRBAC},
+		{"kubelet", `"Error syncing pod, skipping" err="failed to \"StartContainer\" for \"etcd\" with ErrImagePull" pod="kube-system/etcd-cp-1" podUID="x"`, cluster.CauseImage},
+		{"kubelet", `Error syncing pod 1 ("kube-apiserver-cp-1_kube-system(1)"), skipping: failed to "StartContainer" with ImagePullBackOff`, cluster.CauseImage},
 		// Messages about user workloads are ignored.
 		{"kubelet", `"Error syncing pod, skipping" err="… with ImagePullBackOff" pod="shop/etcd-0" podUID="x"`, ""},
 		{"kubelet", `"Error syncing pod, skipping" err="… with ErrImagePull" pod="kube-system/coredns-7f9" podUID="x"`, ""},
 		{"kube-apiserver", `Failed calling webhook, failing open v.example.com: failed calling webhook "v.example.com": no endpoints available`, ""},
 		{"kube-apiserver", `User "system:serviceaccount:shop:web" cannot list pods: RBAC: clusterrole.rbac.authorization.k8s.io "web" not found`, ""},
-		{"kube-apiserver", `Timeout: Too large resource version: 247, current: 220`, cluster.SaidRVTooLarge},
-		{"kube-controller-manager", `"leaderelection lost"`, cluster.SaidLeaseLost},
+		{"kube-apiserver", `Timeout: Too large resource version: 247, current: 220`, cluster.CauseRVTooLarge},
+		{"kube-controller-manager", `"leaderelection lost"`, cluster.CauseLeaseLost},
 		// From Kubernetes 1.36, as in the test fixtures.
-		{"kube-scheduler", `E1121 21:20:19.312127 1258 server.go:328] "Leaderelection lost"`, cluster.SaidLeaseLost},
-		{"kube-scheduler", `"Failed to watch" err="failed to list *v1.Pod: Unauthorized" logger="UnhandledError"`, cluster.SaidUnauthorized},
+		{"kube-scheduler", `E1121 21:20:19.312127 1258 server.go:328] "Leaderelection lost"`, cluster.CauseLeaseLost},
+		{"kube-scheduler", `"Failed to watch" err="failed to list *v1.Pod: Unauthorized" logger="UnhandledError"`, cluster.CauseUnauthorized},
 		{"kube-apiserver", `"Failed to watch" err="failed to list *v1.Pod: Unauthorized" logger="UnhandledError"`, ""},
-		{"kube-apiserver", `"Unable to authenticate the request" err="[invalid bearer token, go-jose/go-jose: error in cryptographic primitive]"`, cluster.SaidTokenSignature},
-		{"kube-apiserver", `rpc error: code = ResourceExhausted desc = trying to send message larger than max (2097504 vs. 2097152)`, cluster.SaidTooLarge},
-		{"etcd", `{"level":"fatal","msg":"file descriptor limit of etcd process is too low; please set higher","limit":24}`, cluster.SaidTooManyFiles},
-		{"kubelet", `part of the existing bootstrap client certificate in /etc/kubernetes/kubelet.conf is expired`, cluster.SaidKubeletCert},
-		{"kubelet", `running with swap on is not supported, please disable swap`, cluster.SaidSwap},
-		{"kubelet", `kubelet is configured to not run on a host using cgroup v1`, cluster.SaidCgroup},
-		{"kubelet", `validate CRI v1 runtime API for endpoint "unix:///run/containerd/containerd.sock": connect: no such file or directory`, cluster.SaidCRI},
-		{"kubelet", `Could not process manifest file" path="/etc/kubernetes/manifests/x"`, cluster.SaidManifest},
-		{"kernel", `Out of memory: Killed process 123 (kube-apiserver)`, cluster.SaidOOM},
-		{"kernel", `blk_update_request: I/O error, dev sda, sector 12`, cluster.SaidIOError},
+		{"kube-apiserver", `"Unable to authenticate the request" err="[invalid bearer token, go-jose/go-jose: error in cryptographic primitive]"`, cluster.CauseTokenSignature},
+		{"kube-apiserver", `rpc error: code = ResourceExhausted desc = trying to send message larger than max (2097504 vs. 2097152)`, cluster.CauseTooLarge},
+		{"etcd", `{"level":"fatal","msg":"file descriptor limit of etcd process is too low; please set higher","limit":24}`, cluster.CauseTooManyFiles},
+		{"kubelet", `part of the existing bootstrap client certificate in /etc/kubernetes/kubelet.conf is expired`, cluster.CauseKubeletCert},
+		{"kubelet", `running with swap on is not supported, please disable swap`, cluster.CauseSwap},
+		{"kubelet", `kubelet is configured to not run on a host using cgroup v1`, cluster.CauseCgroup},
+		{"kubelet", `validate CRI v1 runtime API for endpoint "unix:///run/containerd/containerd.sock": connect: no such file or directory`, cluster.CauseCRI},
+		{"kubelet", `Could not process manifest file" path="/etc/kubernetes/manifests/x"`, cluster.CauseManifest},
+		{"kernel", `Out of memory: Killed process 123 (kube-apiserver)`, cluster.CauseOOM},
+		{"kernel", `blk_update_request: I/O error, dev sda, sector 12`, cluster.CauseIOError},
 		// The same text from containerd refers to its own db.
-		{"containerd", `panic: freepages: failed to get all reachable pages (page 2: multiple references)`, cluster.SaidRuntimeDB},
-		{"kube-scheduler", `"Failed to watch" err="failed to list *v1.Node: the server has received too many requests and has asked us to try again later (get nodes)" logger="UnhandledError"`, cluster.SaidTooManyRequests},
-		{"kubelet", `"Unable to update node status" err="the server has received too many requests and has asked us to try again later (get nodes cp-1)"`, cluster.SaidTooManyRequests},
+		{"containerd", `panic: freepages: failed to get all reachable pages (page 2: multiple references)`, cluster.CauseRuntimeDB},
+		{"kube-scheduler", `"Failed to watch" err="failed to list *v1.Node: the server has received too many requests and has asked us to try again later (get nodes)" logger="UnhandledError"`, cluster.CauseTooManyRequests},
+		{"kubelet", `"Unable to update node status" err="the server has received too many requests and has asked us to try again later (get nodes cp-1)"`, cluster.CauseTooManyRequests},
 		// Other messages about rate limits or retries.
 		{"kube-controller-manager", `"failed to list *v1.Secret: storage is (re)initializing"`, ""},
 		{"kube-controller-manager", `failed to list *core.Secret: unable to transform key "/registry/secrets/a/b": no`, ""},
@@ -92,7 +92,7 @@ func TestSigns(t *testing.T) {
 		{"etcd", `{"level":"warn","msg":"failed to apply conf change","error":"membership: too many learner members in cluster"}`, ""},
 		{"kube-apiserver", `E0102 03:04:05.0 1 dispatcher.go:214] "Unhandled Error" err="failed calling webhook \"a.kb.io\": failed to call webhook"`, ""},
 		{"kube-apiserver", `E0102 03:04:05.0 1 dispatcher.go:184] failed calling webhook "a.kb.io": failed to call webhook`, ""},
-		{"kube-apiserver", `W0102 03:04:05.0 1 dispatcher.go:225] Failed calling webhook, failing closed a.kb.io: failed calling webhook "a.kb.io"`, cluster.SaidWebhook},
+		{"kube-apiserver", `W0102 03:04:05.0 1 dispatcher.go:225] Failed calling webhook, failing closed a.kb.io: failed calling webhook "a.kb.io"`, cluster.CauseWebhook},
 		// Misleading messages match nothing.
 		{"etcd", `{"level":"fatal","msg":"discovery failed"}`, ""},
 		{"kube-apiserver", `discovery failed`, ""},
@@ -121,7 +121,7 @@ func TestScan(t *testing.T) {
 {"level":"warn","ts":"2026-01-02T04:00:02.000Z","msg":"prober found high clock drift"}
 {"level":"fatal","ts":"2026-01-02T04:00:03.000Z","msg":"discovery failed","error":"member 1 has already been bootstrapped"}
 `))
-	if len(f.Signs.Value) != 2 || f.Signs.Value[0].Count != 2 || f.Signs.Value[1].Cause != cluster.SaidBootstrapped {
+	if len(f.Signs.Value) != 2 || f.Signs.Value[0].Count != 2 || f.Signs.Value[1].Cause != cluster.CauseBootstrapped {
 		t.Fatalf("signs %+v", f.Signs.Value)
 	}
 	if want := time.Date(2026, 1, 2, 4, 0, 3, 0, time.UTC); !f.Newest.Equal(want) || f.Fatal == "" {
@@ -151,7 +151,7 @@ func TestPodLogs(t *testing.T) {
 			causes[s.Cause] = true
 		}
 	}
-	if len(logs) != 2 || !causes[cluster.SaidBadFlag] || !causes[cluster.SaidEtcdUnreachable] {
+	if len(logs) != 2 || !causes[cluster.CauseBadFlag] || !causes[cluster.CauseEtcdUnreachable] {
 		t.Fatalf("read %+v", logs)
 	}
 	r, err := m.restarts()
@@ -161,7 +161,7 @@ func TestPodLogs(t *testing.T) {
 }
 
 // TestScanCountsEarlierLines checks that old lines are counted separately from recent ones.
-func TestScanTellsEarlierLines(t *testing.T) {
+func TestScanCountsEarlierLines(t *testing.T) {
 	f, log := cluster.LogFacts{Component: "kube-controller-manager"}, ""
 	for _, at := range []string{"01T04:00:00", "02T03:57:59", "02T03:58:00", "02T04:00:00"} {
 		log += "2026-01-" + at + "Z the object has been modified\n"

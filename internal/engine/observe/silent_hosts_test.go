@@ -51,7 +51,7 @@ func (slowHost) HashAt(context.Context, cluster.Config, string, int64) (cluster.
 
 // TestSilentHostIsAbandoned checks that a host that accepts connections but never responds is abandoned
 // soon after all others have answered, and not before. A host that is merely slower is waited for.
-func TestPatience(t *testing.T) {
+func TestSilentHostIsAbandoned(t *testing.T) {
 	const budget, quick = 6 * time.Second, time.Millisecond
 	silent := slowHost{reach: time.Hour}
 	for name, c := range map[string]struct {
@@ -65,9 +65,9 @@ func TestPatience(t *testing.T) {
 		"no other host":             {nil, budget},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			var hosts []Reached
+			var hosts []Target
 			for i, o := range append([]slowHost{silent}, c.others...) {
-				hosts = append(hosts, Reached{Host: cluster.Host{Name: fmt.Sprint("host-", i)}, Asker: o})
+				hosts = append(hosts, Target{Host: cluster.Host{Name: fmt.Sprint("host-", i)}, Asker: o})
 			}
 			began := time.Now()
 			f := Gather(t.Context(), cluster.Config{}, hosts, began, budget, HashNone)
@@ -94,9 +94,9 @@ func (respondingHost) Spoke() bool { return true }
 
 // TestRespondingHostIsNotAbandoned covers a host that is still receiving the binary, while all others
 // already have it.
-func TestPatienceWithATalker(t *testing.T) {
+func TestRespondingHostIsNotAbandoned(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		hosts := []Reached{{Asker: slowHost{reach: time.Millisecond}}, {Asker: respondingHost{slowHost{reach: minSilence + time.Second}}}}
+		hosts := []Target{{Asker: slowHost{reach: time.Millisecond}}, {Asker: respondingHost{slowHost{reach: minSilence + time.Second}}}}
 		f := Gather(t.Context(), cluster.Config{}, hosts, time.Now(), 6*time.Second, HashNone)
 		if !f.Hosts[0].Reached.OK || !f.Hosts[1].Reached.OK {
 			t.Errorf("a host was abandoned: %v", f.Hosts)

@@ -147,8 +147,8 @@ func (s *snapshotSearch) noteLink(f snapshotFile, cause error) {
 	if err != nil || own.Mode()&fs.ModeSymlink == 0 || !f.looksLikeSnapshot(cluster.SnapshotFacts{}) {
 		return // removed in the meantime, or not something that would be taken for a snapshot
 	}
-	db := inaccessible[cluster.DB](f.path, cause).For(cluster.ReasonDangling)
-	facts := cluster.SnapshotFacts{Path: f.path, PathBytes: cluster.Inexact(f.path), Modified: own.ModTime(), DB: db}
+	db := inaccessible[cluster.DB](f.path, cause).WithReason(cluster.ReasonDangling)
+	facts := cluster.SnapshotFacts{Path: f.path, PathBytes: cluster.BytesIfInvalidUTF8(f.path), Modified: own.ModTime(), DB: db}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.links = append(s.links, facts)
@@ -323,7 +323,7 @@ func isMemberDir(dir string) bool {
 // isBareMemberDir recognizes a "member" directory by its contents, whatever its name is.
 func isBareMemberDir(dir string) bool {
 	db, err := os.Stat(filepath.Join(dir, "snap", "db"))
-	return err == nil && db.Mode().IsRegular() && datadir.MemberOf(dir) == dir
+	return err == nil && db.Mode().IsRegular() && datadir.MemberDir(dir) == dir
 }
 
 // addCopy records a copy of a data dir. info describes its "member" directory.

@@ -98,7 +98,7 @@ func (m localHost) readSnapshots(ctx context.Context, files []snapshotFile) []cl
 	plain := r.unpackedCommits(ctx)
 	var out []cluster.SnapshotFacts
 	for i, f := range r.facts {
-		f.Stray, f.PathBytes = files[i].stray, cluster.Inexact(files[i].path)
+		f.Stray, f.PathBytes = files[i].stray, cluster.BytesIfInvalidUTF8(files[i].path)
 		if f.Unfinished && f.Trailer == "" {
 			continue // the save finished and the file was renamed in the meantime
 		}

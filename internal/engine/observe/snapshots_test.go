@@ -112,7 +112,7 @@ func (s *snapshotSource) facts(budget time.Duration) (cluster.HostFacts, map[str
 
 // TestSnapshotSearch checks that each snapshot is found once, behind links, in dated directories and in
 // link cycles, and that unrelated files are not reported as broken snapshots.
-func TestWhereSnapshotsLie(t *testing.T) {
+func TestSnapshotSearch(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	s.save("volume/a.db", time.Hour)
@@ -154,7 +154,7 @@ func TestWhereSnapshotsLie(t *testing.T) {
 
 // TestNewestSnapshotIsReadFirst checks that the observation finishes in time and has read the newest
 // snapshot, even with many snapshots and a file that hangs.
-func TestTheNewestIsReadFirst(t *testing.T) {
+func TestNewestSnapshotIsReadFirst(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	old := s.save("b/old.db", 3*time.Hour)

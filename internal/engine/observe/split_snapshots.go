@@ -84,7 +84,7 @@ func nextName(name string) string {
 func isSplitFile(pieces []string) bool {
 	begins := func(paths ...string) (db, other bool) {
 		head := headOf(paths...)
-		_, db = datadir.Commit(head)
+		_, db = datadir.LastCommitID(head)
 		return db, archive.Kind(head) != ""
 	}
 	db, other := begins(pieces...)

@@ -18,7 +18,7 @@ type DBHasher interface {
 
 // compareStoppedHashes compares each member that failed etcd's corruption check with the serving
 // members, if those differ from each other. The result shows which of them is damaged.
-func compareStoppedHashes(ctx context.Context, cfg cluster.Config, hosts []Reached, f *cluster.Facts) {
+func compareStoppedHashes(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts) {
 	differ, failure := servingHashesDiffer(f)
 	eachMember(f, func(host int, stopped *cluster.MemberFacts) {
 		hasher, ok := hosts[host].Asker.(DBHasher)
@@ -36,7 +36,7 @@ func compareStoppedHashes(ctx context.Context, cfg cluster.Config, hosts []Reach
 	})
 }
 
-func compareWithServing(ctx context.Context, hosts []Reached, f *cluster.Facts, db cluster.Known[cluster.HashKV]) *cluster.HashComparison {
+func compareWithServing(ctx context.Context, hosts []Target, f *cluster.Facts, db cluster.Known[cluster.HashKV]) *cluster.HashComparison {
 	if db.Reason == cluster.ReasonInUse {
 		return &cluster.HashComparison{} // the member is starting again, and may pass this time
 	}

@@ -90,9 +90,9 @@ func compareM3(t *testing.T, answers memberHashes, wanted Hashes) *cluster.HashC
 	t.Helper()
 	large := cluster.Is(cluster.LiveMember{Revision: 9, DBSize: 2 * maxQuickHashSize})
 	host := cluster.HostFacts{Name: "h", Members: []cluster.MemberFacts{{Name: "m1", Live: large}, {Name: "m2", Live: large}, {Name: "m3"}}}
-	host.Node.Logs = []cluster.LogFacts{{Component: "etcd", Member: "m3", Signs: cluster.Is([]cluster.Sign{{Cause: cluster.SaidCorrupt}})}}
+	host.Node.Logs = []cluster.LogFacts{{Component: "etcd", Member: "m3", Signs: cluster.Is([]cluster.LogMatch{{Cause: cluster.CauseCorrupt}})}}
 	f := cluster.Facts{Config: cluster.Config{Members: []cluster.Member{{Name: "m1"}, {Name: "m2"}, {Name: "m3", Host: "h"}}}, Hosts: []cluster.HostFacts{host}}
-	hosts := []Reached{{Asker: answers}}
+	hosts := []Target{{Asker: answers}}
 
 	collectHashes(t.Context(), f.Config, hosts, &f, wanted)
 	compareStoppedHashes(t.Context(), f.Config, hosts, &f)

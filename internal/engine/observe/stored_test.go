@@ -164,7 +164,7 @@ func TestIntegrationRealStoredHazards(t *testing.T) {
 	c.serviceAccount(key, &key.PublicKey)
 	c.captureAs(captured.Fixture{Code: diagnose.HazardConverters, Cause: diagnose.DataDirLost, Also: []diagnose.Code{diagnose.HazardTokens, diagnose.HazardPolicies, diagnose.HazardUnserved,
 		diagnose.HazardAggregated, diagnose.HazardHolders, diagnose.HazardNodes, diagnose.HazardAttachments, diagnose.HazardAutoscalers, diagnose.HazardGitOps, diagnose.HazardStores,
-		diagnose.HazardExternal, diagnose.HazardPlane, diagnose.HazardDangling, diagnose.HazardKubelets}, Facts: c.clusterFacts(place)})
+		diagnose.HazardExternal, diagnose.HazardDataPlane, diagnose.HazardDangling, diagnose.HazardKubelets}, Facts: c.clusterFacts(place)})
 }
 
 // storeLegacyObjects stores objects that a current API server would not create, and saves a snapshot.
@@ -308,7 +308,7 @@ func (c *controlPlane) checkLiveObjects() {
 		c.t.Errorf("terminating: %v %v", ending, err)
 	}
 	c.backdateDeletion("kruise", 10*time.Minute)
-	c.captureAs(captured.Fixture{Code: diagnose.ClaimsLost, Cause: diagnose.LeaseUnrenewed, Also: []diagnose.Code{diagnose.LeaseUnrenewed, diagnose.NodesNotReady, diagnose.EndpointsStale, diagnose.NamespaceStuck,
+	c.captureAs(captured.Fixture{Code: diagnose.PVCsLost, Cause: diagnose.LeaseUnrenewed, Also: []diagnose.Code{diagnose.LeaseUnrenewed, diagnose.NodesNotReady, diagnose.EndpointsStale, diagnose.NamespaceStuck,
 		diagnose.HookBackendDown, diagnose.AggregatedAPIDown}, Facts: c.clusterFacts("")})
 	// With all but one node down, they are reported as having a common cause.
 	for _, n := range []string{"worker-1", "worker-2", "worker-3"} {

@@ -8,7 +8,7 @@ import (
 
 // Uploader is an Asker that may first have to upload the salvor binary to its host. The byte count
 // grows as long as the upload makes progress.
-type Traveller interface {
+type Uploader interface {
 	Travels() (moved int64, travels bool)
 }
 
@@ -28,7 +28,7 @@ type observationContext struct {
 }
 
 // withObservationTimeout returns a context that is done after budget of observing, or with its parent.
-func withObservationTimeout(parent context.Context, budget time.Duration, hosts []Reached) (ctx *observationContext, cancel func()) {
+func withObservationTimeout(parent context.Context, budget time.Duration, hosts []Target) (ctx *observationContext, cancel func()) {
 	b := &observationContext{Context: parent, done: make(chan struct{}), left: budget}
 	over := make(chan struct{})
 	go b.run(over, uploadMonitor(hosts))
@@ -96,7 +96,7 @@ func (b *observationContext) Deadline() (time.Time, bool) {
 }
 
 // uploadMonitor returns a function that reports whether an upload to any host is making progress.
-func uploadMonitor(hosts []Reached) func() bool {
+func uploadMonitor(hosts []Target) func() bool {
 	type progress struct {
 		moved int64
 		at    time.Time
@@ -105,7 +105,7 @@ func uploadMonitor(hosts []Reached) func() bool {
 	return func() bool {
 		progressing := false
 		for i, h := range hosts {
-			t, is := h.Asker.(Traveller)
+			t, is := h.Asker.(Uploader)
 			if !is {
 				continue
 			}

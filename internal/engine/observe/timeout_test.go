@@ -47,11 +47,13 @@ func (t *uploadingHost) Observe(ctx context.Context, _ cluster.Config) (cluster.
 
 // TestUploadDoesNotCountAgainstTimeout checks that uploading the binary does not use up the
 // observation's time, unless the upload stalls.
-func TestTheWayThereIsNoLook(t *testing.T) { synctest.Test(t, testUploadDoesNotCountAgainstTimeout) }
+func TestUploadDoesNotCountAgainstTimeout(t *testing.T) {
+	synctest.Test(t, testUploadDoesNotCountAgainstTimeout)
+}
 
 func testUploadDoesNotCountAgainstTimeout(t *testing.T) {
 	look := func(m *uploadingHost, budget time.Duration) cluster.HostFacts {
-		return Gather(t.Context(), cluster.Config{}, []Reached{{Host: cluster.Host{Name: "new"}, Asker: m}}, time.Now(), budget, HashNone).Hosts[0]
+		return Gather(t.Context(), cluster.Config{}, []Target{{Host: cluster.Host{Name: "new"}, Asker: m}}, time.Now(), budget, HashNone).Hosts[0]
 	}
 	far := &uploadingHost{takes: 5 * time.Second, moves: true}
 	if f := look(far, 3*time.Second); !f.Reached.OK || far.within < time.Second {

@@ -16,7 +16,7 @@ import (
 
 // TestBackupPathThatIsNotUTF8 checks that such a backup is not skipped in favor of an older one, and that
 // the command in the refusal renames it to a path that a plan can use.
-func TestABackupWhosePathIsNotUTF8(t *testing.T) {
+func TestBackupPathThatIsNotUTF8(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	s.save("b/older.db", time.Hour)

@@ -15,7 +15,7 @@ const TaskCanary Task = "canary"
 
 // RestoresOldData reports whether the plan rebuilds a Kubernetes cluster's etcd from data that
 // lacks, or may lack, writes that Kubernetes has already acted on.
-func (p Plan) Stale() bool {
+func (p Plan) RestoresOldData() bool {
 	unprovenCopy := !p.Loss.Proven && p.Source.Kind != diagnose.FromSurvivor
 	behind := !p.Loss.NoneKnown() || unprovenCopy
 	return behind && p.Expect.BuiltBy != "" && len(p.Config.APIServers()) > 0
@@ -71,7 +71,7 @@ func (b *builder) aftercare() {
 		b.warn("quarantine")
 	}
 	b.plan.Warnings, b.plan.Expect.Excused = append(b.plan.Warnings, q.Warnings...), q.Excused
-	if apis := b.apiServerNodes(); len(apis) > 0 && b.plan.Stale() {
+	if apis := b.apiServerNodes(); len(apis) > 0 && b.plan.RestoresOldData() {
 		s := sequence{b.plan.Steps, []StepID{step("", apis[0].Host, action.AwaitNodes{}).ID}}
 		s.restartPods(b.reachableNodes(), q.Restart)
 		if !b.choices.NoCanary {
@@ -103,7 +103,7 @@ func (s *sequence) canary(cfg cluster.Config, through string, nodes []cluster.No
 		var walks []Step
 		for i, n := range some {
 			h, _ := cfg.Host(n.Host)
-			program := filepath.Join(h.State(), "cases", caseName, "canary")
+			program := filepath.Join(h.StatePath(), "cases", caseName, "canary")
 			start.Programs[n.NodeName()] = program
 			walks = append(walks, step(n.Host, n.Host, action.WalkCanary{Name: start.Name, Program: program, Turn: i}))
 		}

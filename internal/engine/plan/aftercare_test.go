@@ -20,23 +20,23 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-func TestAftercareOfOldData(t *testing.T) {
-	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
-	if p := kubePlan(t, w); p.Stale() || slices.Contains(p.Checks(), plan.CheckDataPlane) {
+func TestAftercareAfterRestoringOldData(t *testing.T) {
+	w := kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3"))
+	if p := kubePlan(t, w); p.RestoresOldData() || slices.Contains(p.Checks(), plan.CheckDataPlane) {
 		t.Error("a survivor without known loss is treated as old data")
 	} else if _, waits := p.Step("await-quarantine@hm1"); waits {
 		t.Error("the plan waits for a quarantine, but there is none")
 	}
-	if p, _ := build(t, "all-lost"); p.Stale() {
+	if p, _ := build(t, "all-lost"); p.RestoresOldData() {
 		t.Error("etcd without Kubernetes is treated as a restore of old data")
 	}
 	d, c := diagnose.Diagnose(w.Facts), choices()
 	for i := range d.Candidates {
-		d.Candidates[i].Loss = diagnose.Loss{Revisions: cluster.Is(int64(5)), Running: []diagnose.Witness{{Host: "worker"}}}
+		d.Candidates[i].Loss = diagnose.Loss{Revisions: cluster.Is(int64(5)), Running: []diagnose.UnknownPod{{Host: "worker"}}}
 	}
 	c.Quarantine = quarantine.Proposal{Holds: true, Edits: quarantine.HoldEvictions("case", time.Time{}), Policies: quarantine.Waves(), Restart: map[string][]string{"worker": {"a/b"}}}
 	p, err := plan.Build(w.Facts, d, c)
-	if err != nil || !p.Stale() || len(p.Edits()) != 2 || !slices.Contains(p.Checks(), plan.CheckDataPlane) {
+	if err != nil || !p.RestoresOldData() || len(p.Edits()) != 2 || !slices.Contains(p.Checks(), plan.CheckDataPlane) {
 		t.Fatalf("got error %v and %+v, want a restore of old data with 2 edits and a canary", err, p.Expect)
 	}
 	inOrder(t, p, "record-pods@worker", "release-component@kube-apiserver.hm1", "await-quarantine@hm1", "release-component@kube-controller-manager.hm2",
@@ -58,7 +58,7 @@ func TestAftercareOfOldData(t *testing.T) {
 	}
 	var read plan.Plan
 	text, err := json.Marshal(p)
-	if err = errors.Join(err, json.Unmarshal(text, &read)); err != nil || read.Intact() != nil {
+	if err = errors.Join(err, json.Unmarshal(text, &read)); err != nil || read.VerifyID() != nil {
 		t.Errorf("the plan's ID does not match after a JSON round trip: %v", err)
 	}
 	c.NoCanary = true
@@ -76,13 +76,13 @@ func inOrder(t *testing.T, p plan.Plan, ids ...plan.StepID) {
 	}
 }
 
-func TestOrderOfNewKeys(t *testing.T) {
+func TestRekeyStepOrder(t *testing.T) {
 	file := []bundle.File{{Path: "/key"}}
-	r := plan.Rekeying{Config: kubeadm(stories.Serving()).Facts.Config, Case: "case", Through: "hm1", Restarts: plan.Together}
+	r := plan.Rekeying{Config: kubeadm(stories.Serving()).Facts.Config, Case: "case", Through: "hm1", Restarts: plan.RestartAll}
 	r.Stages = []rotate.Stage{{"hm1": file, "hm2": file}, {"hm1": file, "worker": file}}
 	made := func(p plan.Plan, err error) plan.Plan {
 		t.Helper()
-		if err != nil || slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.Spare }) {
+		if err != nil || slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.Optional }) {
 			t.Fatalf("got error %v or an optional step, want neither", err)
 		}
 		return p
@@ -90,8 +90,8 @@ func TestOrderOfNewKeys(t *testing.T) {
 	p, had := made(plan.RotateSAKey(r)), map[plan.StepID]plan.Effect{}
 	inOrder(t, p, "replace-files@hm2-1", "restart-component@hm1-1", "await-api@hm1-1", "restart-component@hm2-1", "await-api@hm3-1", "replace-files@hm1-2", "await-api@hm3-2", "restart-kubelet@worker")
 	for _, s := range p.Steps {
-		if had[s.ID] = plan.EffectHad; s.Action.Kind() == action.KindReplaceFiles && s.Action.Traits().Lasts == (s.ID == "replace-files@hm1-1") {
-			t.Errorf("%s: Persists = %v, want the opposite", s.ID, s.Action.Traits().Lasts)
+		if had[s.ID] = plan.EffectApplied; s.Action.Kind() == action.KindReplaceFiles && s.Action.Traits().Persists == (s.ID == "replace-files@hm1-1") {
+			t.Errorf("%s: Persists = %v, want the opposite", s.ID, s.Action.Traits().Persists)
 		}
 	}
 	inOrder(t, made(plan.Rollback(p, cluster.Facts{}, had, choices())), "take-files-back@worker-2", "await-api@hm1-2", "restart-component@hm2-2", "take-files-back@hm2-1", "await-api@hm3-1")
@@ -102,7 +102,7 @@ func TestOrderOfNewKeys(t *testing.T) {
 	inOrder(t, made(plan.RotateCA(r)), "replace-files@hm2-1", "await-certificates@hm3", "replace-files@worker-2")
 }
 
-func TestNoReleaseWithoutAProof(t *testing.T) {
+func TestReleaseRequiresNodeToBeOff(t *testing.T) {
 	cfg := kubeadm(stories.Serving()).Facts.Config
 	for _, x := range []struct {
 		state       nodehealth.State
@@ -113,10 +113,10 @@ func TestNoReleaseWithoutAProof(t *testing.T) {
 		{nodehealth.Silent, true, false, "[release-node]"}, {nodehealth.Stopped, true, false, "[prove-idle release-node]"}, {nodehealth.CutOff, true, true, "[await-not-ready run-hook release-node]"},
 	} {
 		cfg.Hooks.Fence = map[bool][]string{true: {"off"}}[x.fence]
-		p, err := plan.Release(cfg, plan.Down{Machine: nodehealth.Machine{Name: "w", State: x.state}, Host: "worker", Through: "hm1", Gone: x.gone}, nil, "case", nil)
+		p, err := plan.Release(cfg, plan.FailedNode{NodeStatus: nodehealth.NodeStatus{Name: "w", State: x.state}, Host: "worker", Through: "hm1", Gone: x.gone}, nil, "case", nil)
 		var kinds []action.Kind
 		for i, s := range p.Steps {
-			if kinds = append(kinds, s.Action.Kind()); s.Spare || s.Action.Traits().Whole == "" || len(s.Needs) != min(i, 1) {
+			if kinds = append(kinds, s.Action.Kind()); s.Optional || s.Action.Traits().Group == "" || len(s.Needs) != min(i, 1) {
 				t.Errorf("%s is optional, outside the fencing group, or out of order", s.ID)
 			}
 		}
@@ -124,7 +124,7 @@ func TestNoReleaseWithoutAProof(t *testing.T) {
 			t.Errorf("%+v: got steps %v and error %v", x, kinds, err)
 		}
 	}
-	back := plan.Down{Machine: nodehealth.Machine{State: nodehealth.Ready, Released: true, Strays: []string{"shop/db"}}, Through: "hm1"}
+	back := plan.FailedNode{NodeStatus: nodehealth.NodeStatus{State: nodehealth.Ready, Released: true, Strays: []string{"shop/db"}}, Through: "hm1"}
 	if _, err := plan.Return(cfg, back, "case"); !errors.Is(err, plan.ErrRefused) {
 		t.Errorf("Return of a node that still runs an old pod: got %v, want ErrRefused", err)
 	}

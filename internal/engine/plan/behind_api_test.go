@@ -13,7 +13,7 @@ import (
 // silent makes running members fail to respond to Salvor, for the given reason.
 func silent(w *stories.World, why cluster.Reason, ns ...string) {
 	for _, n := range ns {
-		w.M(n).Live = cluster.Unknown[cluster.LiveMember]("some words").For(why)
+		w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("some words").WithReason(why)
 	}
 }
 
@@ -25,15 +25,15 @@ func outcome(f cluster.Facts) (diagnose.Diagnosis, error) {
 
 // Running members are restarted only if their port refuses connections or does not respond. After any
 // other query failure, they may still be serving.
-func TestOnlySilenceIsHanging(t *testing.T) {
+func TestOnlyUnresponsiveMembersAreRestarted(t *testing.T) {
 	for why, hangs := range map[cluster.Reason]bool{
 		cluster.ReasonRefused: true, cluster.ReasonSilent: true,
 		"": false, cluster.ReasonRejected: false, cluster.ReasonLogin: false, cluster.ReasonCutOff: false, cluster.ReasonDenied: false, cluster.ReasonTooMany: false,
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		silent(w, why, "m1", "m2", "m3")
 		w.NoEtcd()
-		if d, err := outcome(w.Facts); hangs != (err == nil) || !hangs && !errors.Is(err, plan.ErrUnseen) && !errors.Is(err, plan.ErrRefused) {
+		if d, err := outcome(w.Facts); hangs != (err == nil) || !hangs && !errors.Is(err, plan.ErrInsufficientFacts) && !errors.Is(err, plan.ErrRefused) {
 			t.Errorf("reason %q: got scenario %s and error %v, want a plan: %t", why, d.Scenario, err, hangs)
 		}
 	}
@@ -41,7 +41,7 @@ func TestOnlySilenceIsHanging(t *testing.T) {
 
 // An API server is ready only while etcd is serving it, so the members behind it are neither started
 // nor stopped, whatever they look like. A member of another cluster is still replaced.
-func TestAReadyAPIServerVouches(t *testing.T) {
+func TestMembersBehindReadyAPIServerAreLeftAlone(t *testing.T) {
 	servers := func(w *stories.World, n, list string) {
 		seen := w.Kube(n).Running.Value["kube-apiserver"]
 		seen.Command = append(seen.Command, "--etcd-servers="+list)
@@ -49,7 +49,7 @@ func TestAReadyAPIServerVouches(t *testing.T) {
 	}
 	stopped := func(w *stories.World, ns ...string) {
 		for _, n := range ns {
-			w.M(n).Process = cluster.Is(cluster.ProcessFacts{})
+			w.Member(n).Process = cluster.Is(cluster.ProcessFacts{})
 			silent(w, cluster.ReasonRefused, n)
 		}
 	}
@@ -77,12 +77,12 @@ func TestAReadyAPIServerVouches(t *testing.T) {
 			servers(w, "m3", "https://m1:2379,https://m2:2379,https://m3:2379")
 		}, true},
 		"of another cluster": {func(w *stories.World) {
-			w.M("m3").Live.Value.ClusterID, w.M("m3").Disk.Value.ClusterID = 0xc2, cluster.Is(cluster.ID(0xc2))
-			w.M("m3").Live.Value.Members.Value = w.M("m3").Live.Value.Members.Value[2:]
+			w.Member("m3").Live.Value.ClusterID, w.Member("m3").Disk.Value.ClusterID = 0xc2, cluster.Is(cluster.ID(0xc2))
+			w.Member("m3").Live.Value.Members.Value = w.Member("m3").Live.Value.Members.Value[2:]
 			servers(w, "m3", "https://127.0.0.1:2379")
 		}, true},
 	} {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		x.change(w)
 		if d, err := outcome(w.Facts); x.plans != (err == nil) {
 			t.Errorf("%s: got %s %s and error %v, want a plan: %t", name, d.Scenario, d.Level, err, x.plans)

@@ -18,7 +18,7 @@ var (
 	// ErrRefused is returned when a recovery would not help, or would cause harm.
 	ErrRefused = i18n.Errorf("salvor refuses to act")
 	// ErrInsufficientFacts is returned when too little was observed to decide on a plan.
-	ErrUnseen = i18n.Errorf("not enough information to decide")
+	ErrInsufficientFacts = i18n.Errorf("not enough information to decide")
 	// ErrNoCandidate is returned when there is nothing to recover from.
 	ErrNoCandidate = i18n.Errorf("no usable candidate: found no data dir or snapshot to recover from")
 )
@@ -124,7 +124,7 @@ func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 	case diagnose.CertsExpired, diagnose.Blocked:
 		return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
 	case diagnose.Unreachable:
-		return i18n.Errorf("%w: %s", ErrUnseen, d.Summary)
+		return i18n.Errorf("%w: %s", ErrInsufficientFacts, d.Summary)
 	}
 	return nil
 }
@@ -179,10 +179,10 @@ func chooseSource(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
 			return s, nil
 		}
 		if d.Level.Data == diagnose.DUnknown {
-			return diagnose.Candidate{}, i18n.Errorf("%w: %s", ErrUnseen, d.Summary)
+			return diagnose.Candidate{}, i18n.Errorf("%w: %s", ErrInsufficientFacts, d.Summary)
 		}
 		if s, ok := d.Waiting(); ok {
-			return diagnose.Candidate{}, i18n.Errorf("%w: %s: %s", ErrUnseen, s.ID, s.Why)
+			return diagnose.Candidate{}, i18n.Errorf("%w: %s: %s", ErrInsufficientFacts, s.ID, s.Why)
 		}
 		if r, ok := d.PageRecovery(); ok {
 			return diagnose.Candidate{}, i18n.Errorf("%w; look for a backup first, and only if there is none use --source %s (%s)", ErrNoCandidate, r.ID, r.Loss.Doubt)
@@ -236,7 +236,7 @@ func (b *builder) add(host, subject string, a action.Action, needs ...StepID) St
 // addOptional appends a step whose failure does not stop the run.
 func (b *builder) addOptional(host, subject string, a action.Action, needs ...StepID) StepID {
 	id := b.add(host, subject, a, needs...)
-	b.plan.Steps[len(b.plan.Steps)-1].Spare = true
+	b.plan.Steps[len(b.plan.Steps)-1].Optional = true
 	return id
 }
 

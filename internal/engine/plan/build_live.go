@@ -169,7 +169,7 @@ func (b *builder) startAll(needs []StepID) []StepID {
 	}
 	if b.recommendsQuorum() && b.votersUp < b.voters/2+1 {
 		b.err = i18n.Errorf("%w: the cluster has a quorum, but only %d of its %d voters respond to Salvor; the others may be healthy but unreachable (check clientURLs and firewalls)",
-			ErrUnseen, b.votersUp, b.voters)
+			ErrInsufficientFacts, b.votersUp, b.voters)
 		return nil
 	}
 	for _, m := range stuck {
@@ -198,7 +198,7 @@ const startupTimeout = 3 * time.Minute
 func (b *builder) checkRestartable(m cluster.Member) error {
 	for _, x := range b.diag.Findings {
 		if x.Code == diagnose.MemberStuck && x.Subject == m.Name && x.Confidence != diagnose.Certain && b.recommendsQuorum() {
-			return i18n.Errorf("%w: %s does not respond, but may not be hung: %s", ErrUnseen, m.Name, strings.Join(x.Against, "; "))
+			return i18n.Errorf("%w: %s does not respond, but may not be hung: %s", ErrInsufficientFacts, m.Name, strings.Join(x.Against, "; "))
 		}
 	}
 	f, _ := b.facts.Member(m.Name)
@@ -207,7 +207,7 @@ func (b *builder) checkRestartable(m cluster.Member) error {
 		return nil
 	}
 	return i18n.Errorf("%w: %s was started %s ago and does not respond yet; it may still be loading its data, so diagnose again in a few minutes",
-		ErrUnseen, m.Name, b.facts.At.Sub(since).Round(time.Second))
+		ErrInsufficientFacts, m.Name, b.facts.At.Sub(since).Round(time.Second))
 }
 
 // recommendsQuorum reports whether the diagnosis recommends a live quorum as the source.

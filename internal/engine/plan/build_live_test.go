@@ -16,7 +16,7 @@ import (
 // withDeletedFiles makes members run on deleted files, so that they cannot restart.
 func withDeletedFiles(w *stories.World, ns ...string) *stories.World {
 	for _, n := range ns {
-		w.M(n).Disk = cluster.Is(cluster.DataDir{Path: "/d/" + n, State: cluster.DirAbsent})
+		w.Member(n).Disk = cluster.Is(cluster.DataDir{Path: "/d/" + n, State: cluster.DirAbsent})
 	}
 	return w
 }
@@ -24,7 +24,7 @@ func withDeletedFiles(w *stories.World, ns ...string) *stories.World {
 // withExtraEntries adds entries to the member list of every running member.
 func withExtraEntries(w *stories.World, more ...cluster.MemberEntry) *stories.World {
 	for _, n := range []string{"m1", "m2", "m3"} {
-		if l := &w.M(n).Live; l.OK {
+		if l := &w.Member(n).Live; l.OK {
 			l.Value.Members.Value = append(slices.Clone(l.Value.Members.Value), more...)
 		}
 	}
@@ -34,7 +34,7 @@ func withExtraEntries(w *stories.World, more ...cluster.MemberEntry) *stories.Wo
 // silentFor makes a member unresponsive, with a process that was started d ago.
 func silentFor(w *stories.World, n string, d time.Duration) *stories.World {
 	silent(w, cluster.ReasonSilent, n)
-	w.M(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5, Since: w.Facts.At.Add(-d)})
+	w.Member(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5, Since: w.Facts.At.Add(-d)})
 	return w
 }
 
@@ -46,7 +46,7 @@ func withCPUPressure(w *stories.World, n string) *stories.World {
 
 // A plan that would break the quorum, or stop a member that may be healthy, is refused. With one more
 // voter, the same plan is allowed.
-func TestTheLivingAreLeftAlone(t *testing.T) {
+func TestLiveRepairProtectsQuorum(t *testing.T) {
 	elsewhere := cluster.MemberEntry{ID: 8, Name: "m8", PeerURLs: []string{"https://m8:2380"}, Learner: true}
 	strangers := []cluster.MemberEntry{{ID: 7, Name: "m7", PeerURLs: []string{"https://m7:2380"}}, {ID: 8, Name: "m8", PeerURLs: []string{"https://m8:2380"}}}
 	own := cluster.MemberEntry{ID: 8, PeerURLs: []string{"https://m3:2380"}, Learner: true}
@@ -60,14 +60,14 @@ func TestTheLivingAreLeftAlone(t *testing.T) {
 		"one of three runs on deleted files":          {withDeletedFiles(stories.Serving(), "m3"), nil, ""},
 		"another learner exists":                      {withExtraEntries(stories.Serving().Gone("m3"), elsewhere), plan.ErrRefused, "etcd allows only one"},
 		"its own learner exists":                      {withExtraEntries(stories.Serving().Gone("m3"), own), nil, ""},
-		"started a moment ago":                        {silentFor(stories.Serving(), "m3", 3*time.Minute-time.Second), plan.ErrUnseen, "loading its data"},
+		"started a moment ago":                        {silentFor(stories.Serving(), "m3", 3*time.Minute-time.Second), plan.ErrInsufficientFacts, "loading its data"},
 		"one waits for two stopped members":           {silentFor(stories.Serving().Dead("m1", "m2"), "m3", time.Second), nil, ""},
-		"all were started a moment ago":               {silentFor(silentFor(silentFor(stories.Serving(), "m1", 0), "m2", 0), "m3", 0), plan.ErrUnseen, "loading its data"},
+		"all were started a moment ago":               {silentFor(silentFor(silentFor(stories.Serving(), "m1", 0), "m2", 0), "m3", 0), plan.ErrInsufficientFacts, "loading its data"},
 		"a learner never started":                     {withExtraEntries(stories.Serving().Gone("m3"), cluster.MemberEntry{ID: 8, Learner: true}), nil, ""},
 		"started long ago":                            {silentFor(stories.Serving(), "m3", 3*time.Minute), nil, ""},
-		"its host is overloaded":                      {withCPUPressure(silentFor(stories.Control(), "m3", time.Hour), "m3"), plan.ErrUnseen, "had no time to answer"},
-		"a quorum serves that Salvor cannot query":    {silentFor(silentFor(stories.Serving(), "m2", time.Hour), "m3", time.Hour), plan.ErrUnseen, "only 1 of its 3 voters"},
-		"the same with five voters":                   {silentFor(withExtraEntries(stories.Serving(), strangers...), "m3", time.Hour), plan.ErrUnseen, "only 2 of its 5 voters"},
+		"its host is overloaded":                      {withCPUPressure(silentFor(stories.HealthyControlPlane(), "m3", time.Hour), "m3"), plan.ErrInsufficientFacts, "had no time to answer"},
+		"a quorum serves that Salvor cannot query":    {silentFor(silentFor(stories.Serving(), "m2", time.Hour), "m3", time.Hour), plan.ErrInsufficientFacts, "only 1 of its 3 voters"},
+		"the same with five voters":                   {silentFor(withExtraEntries(stories.Serving(), strangers...), "m3", time.Hour), plan.ErrInsufficientFacts, "only 2 of its 5 voters"},
 	} {
 		d := diagnose.Diagnose(x.world.Facts)
 		p, err := plan.Build(x.world.Facts, d, choices())
@@ -78,9 +78,9 @@ func TestTheLivingAreLeftAlone(t *testing.T) {
 }
 
 // The test pins the steps, and their order, for clusters that keep their identity.
-func TestOrderOfTheLiving(t *testing.T) {
+func TestLiveRepairOrder(t *testing.T) {
 	learner := stories.Serving()
-	learner.M("m3").Live.Value.Learner = true
+	learner.Member("m3").Live.Value.Learner = true
 	const prove = " await-quorum@m1 canary@m1"
 	replace := func(n string) string {
 		return strings.ReplaceAll(" stop-member@N remove-member@N set-aside@N add-learner@N start-member@N promote-learner@N", "N", n)
@@ -92,12 +92,12 @@ func TestOrderOfTheLiving(t *testing.T) {
 		// A voter is added before the member that is still serving is stopped.
 		"one is lost, one runs on deleted files": {withDeletedFiles(stories.Serving().Gone("m3"), "m2"), "save-snapshot@m1" + replace("m3") + replace("m2") + prove},
 		// With the voter that never started, the quorum would be three of four.
-		"a voter never started":      {withDeletedFiles(stories.Serving().Promised(), "m3"), "save-snapshot@m1 remove-member@9" + replace("m3") + prove},
+		"a voter never started":      {withDeletedFiles(stories.Serving().AddUnstartedVoter(), "m3"), "save-snapshot@m1 remove-member@9" + replace("m3") + prove},
 		"a learner needs promotion":  {learner, "promote-learner@m3" + prove},
 		"one hangs, two are stopped": {silentFor(stories.Serving().Dead("m1", "m2"), "m3", time.Hour), "start-member@m1 start-member@m2 stop-member@m3 start-member@m3" + prove},
 		"one hangs":                  {silentFor(stories.Serving(), "m3", time.Hour), "stop-member@m3 start-member@m3" + prove},
 		// No running member is left that its data could differ from.
-		"all stopped, one failed the corruption check": {stories.Control().Dead("m1", "m2", "m3").Said("m1", "etcd", cluster.SaidCorrupt, 3), "start-member@m1 start-member@m2 start-member@m3" + prove},
+		"all stopped, one failed the corruption check": {stories.HealthyControlPlane().Dead("m1", "m2", "m3").Logged("m1", "etcd", cluster.CauseCorrupt, 3), "start-member@m1 start-member@m2 start-member@m3" + prove},
 	} {
 		d := diagnose.Diagnose(x.world.Facts)
 		p, err := plan.Build(x.world.Facts, d, choices())

@@ -173,7 +173,7 @@ func (b *builder) swapOne(m cluster.Member, subject string, mv dirSwap, builds [
 
 // KeepsRevision reports whether the plan continues one of two histories unchanged, so that its
 // revision is not raised above the other history's.
-func (p Plan) KeepsOwnCount() bool {
+func (p Plan) KeepsRevision() bool {
 	return p.Scenario == diagnose.Rewound && (p.Source.Kind == diagnose.FromQuorum || p.Source.Kind == diagnose.FromDisks)
 }
 
@@ -187,7 +187,7 @@ func (b *builder) verifyEtcd(members []cluster.Member, needs []StepID) StepID {
 	await := b.add(first.Host, first.Name, action.AwaitQuorum{Member: first.Name, Voters: len(members)}, needs...)
 	b.plan.Expect.Members = all
 	b.plan.Expect.MinRevision = b.diag.HighestRevision.Value
-	if b.plan.KeepsOwnCount() {
+	if b.plan.KeepsRevision() {
 		b.plan.Expect.MinRevision = 0
 		b.warn("other-history-seen")
 	}

@@ -14,7 +14,7 @@ import (
 
 // A rebuilt cluster is ahead of every revision that was observed, even if the source is far behind.
 // The bump depends on revisions, never on raft indexes.
-func TestBumpFollowsWhatWasSeen(t *testing.T) {
+func TestBumpExceedsObservedRevisions(t *testing.T) {
 	for _, c := range []struct {
 		seen, index int64
 	}{{0, 0}, {0, 5_000_000_000}, {plan.DefaultBump * 3, 0}} {
@@ -57,7 +57,7 @@ func TestBumpFollowsWhatWasSeen(t *testing.T) {
 }
 
 // The plan warns about data that may exceed a member's quota, before etcd raises an alarm.
-func TestQuotaIsLookedAt(t *testing.T) {
+func TestQuotaWarning(t *testing.T) {
 	for _, c := range []struct {
 		size  int64
 		flag  string
@@ -68,7 +68,7 @@ func TestQuotaIsLookedAt(t *testing.T) {
 	} {
 		w := stories.Named("majority-lost").World
 		for _, m := range []string{"m1", "m2", "m3"} {
-			if d := &w.M(m).Disk; d.OK && d.Value.DB.OK {
+			if d := &w.Member(m).Disk; d.OK && d.Value.DB.OK {
 				d.Value.DB.Value.InUse = c.size
 			}
 		}

@@ -14,23 +14,23 @@ import (
 const TaskCertificates Task = "certificates"
 
 // RestartMode selects how components are restarted after certificates are replaced.
-type Restarts int
+type RestartMode int
 
 const (
 	// RestartRolling is for a control plane that is serving. It works on one host at a time, and
 	// restarts only the components that do not reload their certificates.
-	OneByOne Restarts = iota
+	RestartRolling RestartMode = iota
 	// RestartAll is for a control plane that is down only because of its certificates. It restarts
 	// all hosts at once, including components that may be in crash backoff.
-	Together
+	RestartAll
 	// RestartNone is for a control plane with other problems too. A renewal cannot know what is
 	// safe to start there.
-	None
+	RestartNone
 )
 
 // RenewCertificates returns a plan that renews the files on all hosts at once, and then restarts the
 // components that need it. seen lists the hosts that responded; the plan does not wait for others.
-func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, how Restarts, caseName string) (Plan, error) {
+func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, how RestartMode, caseName string) (Plan, error) {
 	if len(tasks) == 0 {
 		return Plan{}, i18n.Errorf("%s: %w", TaskCertificates, ErrNothingToDo)
 	}
@@ -48,7 +48,7 @@ func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, ho
 		restart[t.Host] = append(restart[t.Host], t.Restart...)
 	}
 	warnings := unreachedWarnings(cfg, seen)
-	if how == None {
+	if how == RestartNone {
 		return Compose(TaskCertificates, cfg, caseName, r.steps, append(warnings, i18n.New("warning.certificates-only"))...)
 	}
 	renewed := r.leafSteps()
@@ -76,7 +76,7 @@ func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, ho
 type renewal struct {
 	cfg    cluster.Config
 	name   string
-	mode   Restarts
+	mode   RestartMode
 	seen   []string
 	steps  []Step
 	before []StepID // the last steps on the previous host of a rolling restart
@@ -95,7 +95,7 @@ func unreachedWarnings(cfg cluster.Config, seen []string) []i18n.Text {
 
 func (r *renewal) add(host, subject string, a action.Action, needs ...StepID) StepID {
 	id := StepID(string(a.Kind()) + "@" + subject)
-	r.steps = append(r.steps, Step{ID: id, Host: host, Action: a, Needs: needs, Spare: true})
+	r.steps = append(r.steps, Step{ID: id, Host: host, Action: a, Needs: needs, Optional: true})
 	return id
 }
 
@@ -112,7 +112,7 @@ func (r *renewal) leafSteps() []StepID {
 
 func (r *renewal) stateDir(host string) string {
 	h, _ := r.cfg.Host(host)
-	return h.State()
+	return h.StatePath()
 }
 
 // renewFiles renews the certificates of one host. If another host has to sign them, they are issued
@@ -143,7 +143,7 @@ func (r *renewal) renewFiles(t certs.Task) {
 // restart restarts the components of one host in dependency order.
 func (r *renewal) restart(host string, components []string, renewed []StepID) {
 	needs := renewed
-	if r.mode == OneByOne && len(r.before) > 0 {
+	if r.mode == RestartRolling && len(r.before) > 0 {
 		needs = r.before
 	}
 	n, isNode := r.cfg.Node(host)
@@ -156,7 +156,7 @@ func (r *renewal) restart(host string, components []string, renewed []StepID) {
 	}
 	kubelet := needs
 	for _, role := range cluster.Roles() {
-		needsNoRestart := r.mode == OneByOne && !slices.Contains(components, string(role))
+		needsNoRestart := r.mode == RestartRolling && !slices.Contains(components, string(role))
 		if !isNode || n.Component(role) == (cluster.Component{}) || needsNoRestart {
 			continue
 		}
@@ -168,7 +168,7 @@ func (r *renewal) restart(host string, components []string, renewed []StepID) {
 			needs = []StepID{r.add(host, host, action.AwaitAPI{}, needs...)}
 		}
 	}
-	if isNode && r.mode == Together {
+	if isNode && r.mode == RestartAll {
 		r.add(host, host, action.RestartKubelet{}, kubelet...)
 	} else if isNode && slices.Contains(components, "kubelet") {
 		needs, restarted = []StepID{r.add(host, host, action.RestartKubelet{}, needs...)}, true

@@ -49,8 +49,8 @@ func dependencies(p plan.Plan, id plan.StepID) []plan.StepID {
 // restarted one at a time, and only the components that need it.
 func TestRenewCertificates(t *testing.T) {
 	cfg, tasks := renewalFixture()
-	for _, how := range []plan.Restarts{plan.OneByOne, plan.Together} {
-		serving := how == plan.OneByOne
+	for _, how := range []plan.RestartMode{plan.RestartRolling, plan.RestartAll} {
+		serving := how == plan.RestartRolling
 		p, err := plan.RenewCertificates(cfg, tasks, allHosts(), how, "case-1")
 		if err != nil {
 			t.Fatal(err)
@@ -75,19 +75,19 @@ func TestRenewCertificates(t *testing.T) {
 			t.Errorf("serving %v: the nodes are checked before the worker's kubelet has its certificate", serving)
 		}
 		var read plan.Plan
-		if b, err := json.Marshal(p); err != nil || json.Unmarshal(b, &read) != nil || read.Intact() != nil {
+		if b, err := json.Marshal(p); err != nil || json.Unmarshal(b, &read) != nil || read.VerifyID() != nil {
 			t.Errorf("the plan does not survive a JSON round trip: %v", err)
 		}
 	}
-	if _, err := plan.RenewCertificates(cfg, nil, allHosts(), plan.OneByOne, "case-1"); !errors.Is(err, plan.ErrNothingToDo) {
+	if _, err := plan.RenewCertificates(cfg, nil, allHosts(), plan.RestartRolling, "case-1"); !errors.Is(err, plan.ErrNothingToDo) {
 		t.Errorf("nothing to renew: got %v, want ErrNothingToDo", err)
 	}
 }
 
 // If more than the certificates is wrong, a renewal replaces them and restarts nothing.
-func TestARenewalThatStartsNothing(t *testing.T) {
+func TestRenewalWithoutRestarts(t *testing.T) {
 	cfg, tasks := renewalFixture()
-	p, err := plan.RenewCertificates(cfg, tasks, []string{"cp-1", "cp-2", "worker-1"}, plan.None, "case-1")
+	p, err := plan.RenewCertificates(cfg, tasks, []string{"cp-1", "cp-2", "worker-1"}, plan.RestartNone, "case-1")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,15 +102,15 @@ func TestARenewalThatStartsNothing(t *testing.T) {
 }
 
 // A rollback restores the old files, and restarts nothing with them.
-func TestARenewalIsTakenBack(t *testing.T) {
+func TestRenewalRollback(t *testing.T) {
 	cfg, tasks := renewalFixture()
-	p, err := plan.RenewCertificates(cfg, tasks[:1], allHosts()[:1], plan.OneByOne, "case-1")
+	p, err := plan.RenewCertificates(cfg, tasks[:1], allHosts()[:1], plan.RestartRolling, "case-1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	effects := map[plan.StepID]plan.Effect{}
 	for _, s := range p.Steps {
-		effects[s.ID] = plan.EffectHad
+		effects[s.ID] = plan.EffectApplied
 	}
 	back, err := plan.Rollback(p, cluster.Facts{}, effects, plan.Choices{Case: "case-2"})
 	if err != nil {
@@ -123,7 +123,7 @@ func TestARenewalIsTakenBack(t *testing.T) {
 	if d := cmp.Diff([]string{"return-certificates@cp-1"}, got); d != "" {
 		t.Error(d)
 	}
-	if _, err := plan.Rollback(p, cluster.Facts{}, nil, plan.Choices{Case: "case-2"}); !errors.Is(err, plan.ErrNoWayBack) {
+	if _, err := plan.Rollback(p, cluster.Facts{}, nil, plan.Choices{Case: "case-2"}); !errors.Is(err, plan.ErrIrreversible) {
 		t.Errorf("rollback without effects: got %v, want ErrIrreversible", err)
 	}
 }

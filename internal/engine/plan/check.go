@@ -58,7 +58,7 @@ func (p Plan) checkAside(before map[StepID]map[StepID]bool) error {
 func (p Plan) checkSerial(before map[StepID]map[StepID]bool) error {
 	var last *Step
 	for i, s := range p.Steps {
-		if !s.Action.Traits().Changes {
+		if !s.Action.Traits().ChangesCluster {
 			continue
 		}
 		if last != nil && !before[s.ID][last.ID] {

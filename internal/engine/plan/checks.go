@@ -83,14 +83,14 @@ func (p Plan) extraChecks() (out []Check) {
 	if len(p.Expect.APIServers) > 0 && len(p.Config.Applications) > 0 {
 		out = append(out, CheckApplications)
 	}
-	if p.Stale() {
+	if p.RestoresOldData() {
 		out = append(out, CheckVelero)
 	}
 	return out
 }
 
 // HealthCheck returns a plan without steps that expects everything in cfg to be healthy.
-func Living(cfg cluster.Config) Plan {
+func HealthCheck(cfg cluster.Config) Plan {
 	p := Plan{Config: cfg}
 	for _, m := range cfg.Members {
 		p.Expect.Members = append(p.Expect.Members, m.Name)

@@ -88,7 +88,7 @@ func (b *builder) discardLeftovers(s Step) {
 
 // DiscardFetched returns a plan that deletes the files fetched for a case that changed nothing. at
 // maps each host to its directory. The backup itself stays in the vault. The plan has no Basis.
-func Forget(cfg cluster.Config, caseName string, s diagnose.Scenario, at map[string]string, c Choices) (Plan, error) {
+func DiscardFetched(cfg cluster.Config, caseName string, s diagnose.Scenario, at map[string]string, c Choices) (Plan, error) {
 	b := &builder{facts: cluster.Facts{Config: cfg}, choices: Choices{Case: caseName},
 		plan: Plan{Case: c.Case, Undoes: caseName, Scenario: s, Config: cfg,
 			Loss: lossless()}}

@@ -14,8 +14,8 @@ import (
 // failedCheck returns a cluster where m1 and m2 differ, and m3 has failed the corruption check.
 func failedCheck(c cluster.HashComparison) cluster.Facts {
 	w := hashed(1, 2, 0).Dead("m3")
-	w.Node("m3").Logs = []cluster.LogFacts{{Component: "etcd", Signs: cluster.Is([]cluster.Sign{{Cause: cluster.SaidCorrupt}})}}
-	w.M("m3").HashComparison = &c
+	w.Node("m3").Logs = []cluster.LogFacts{{Component: "etcd", Signs: cluster.Is([]cluster.LogMatch{{Cause: cluster.CauseCorrupt}})}}
+	w.Member("m3").HashComparison = &c
 	return w.Facts
 }
 
@@ -49,16 +49,16 @@ func TestMemberThatMayPassTheCheckIsStarted(t *testing.T) {
 func TestNoMemberJoinsWhileTheDamagedOneIsUnknown(t *testing.T) {
 	const choices = "`salvor restore survivor:m1`, `salvor restore survivor:m2`"
 	ahead := hashed(1, 2, 0).Gone("m3")
-	ahead.M("m2").Live.Value.Revision += 1000
-	ahead.M("m1").Live.Value.Idle, ahead.M("m2").Live.Value.Idle = true, true
+	ahead.Member("m2").Live.Value.Revision += 1000
+	ahead.Member("m1").Live.Value.Idle, ahead.Member("m2").Live.Value.Idle = true, true
 	for name, c := range map[string]struct {
 		facts cluster.Facts
 		err   error
 		want  string
 	}{
 		"it matches neither":  {failedCheck(cluster.HashComparison{Different: []string{"m1", "m2"}}), ErrRefused, choices},
-		"a timeout":           {failedCheck(cluster.HashComparison{Error: "timeout"}), ErrUnseen, "(timeout); run `salvor recover --budget 5m`"},
-		"a lasting error":     {failedCheck(cluster.HashComparison{Error: "I/O error"}), ErrUnseen, choices},
+		"a timeout":           {failedCheck(cluster.HashComparison{Error: "timeout"}), ErrInsufficientFacts, "(timeout); run `salvor recover --budget 5m`"},
+		"a lasting error":     {failedCheck(cluster.HashComparison{Error: "I/O error"}), ErrInsufficientFacts, choices},
 		"the third is lost":   {hashed(1, 2, 0).Gone("m3").Facts, ErrRefused, choices},
 		"one has more writes": {ahead.Facts, ErrRefused, "`salvor restore survivor:m2` keeps"},
 	} {

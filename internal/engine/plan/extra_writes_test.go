@@ -11,9 +11,9 @@ import (
 
 // A stopped member with writes from another history is not started next to the live quorum. The
 // operator can discard those writes, and the member then rejoins.
-func TestWhatTheQuorumLacksIsNotStarted(t *testing.T) {
+func TestMemberWithExtraWritesIsNotStarted(t *testing.T) {
 	w := stories.Serving().Dead("m3")
-	w.M("m3").Disk.Value.Log.Value.Commit = 5000
+	w.Member("m3").Disk.Value.Log.Value.Commit = 5000
 	d := diagnose.Diagnose(w.Facts)
 	c := choices()
 	if _, err := plan.Build(w.Facts, d, c); !errors.Is(err, plan.ErrRefused) {
@@ -27,10 +27,10 @@ func TestWhatTheQuorumLacksIsNotStarted(t *testing.T) {
 }
 
 // An entry that is in only one WAL was never acknowledged, so members may start without it.
-func TestEntriesThatMayBeDroppedAreNotExpected(t *testing.T) {
+func TestUncommittedEntriesAreNotExpected(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3")
 	for n, beyond := range map[string]int64{"m1": 9, "m2": 4, "m3": 2} {
-		log := &w.M(n).Disk.Value.Log.Value
+		log := &w.Member(n).Disk.Value.Log.Value
 		log.RevisionsBeyondDB, log.Exact = beyond, true
 		log.LastIndex = uint64(100 + beyond)
 	}

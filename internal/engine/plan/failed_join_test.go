@@ -14,7 +14,7 @@ func TestFailedJoinIsRemoved(t *testing.T) {
 	for _, learner := range []bool{true, false} {
 		w, entry := stories.Serving(), cluster.MemberEntry{ID: 0x44, PeerURLs: []string{"https://m4:2380"}, Learner: learner}
 		for _, name := range []string{"m1", "m2", "m3"} {
-			list := &w.M(name).Live.Value.Members.Value
+			list := &w.Member(name).Live.Value.Members.Value
 			*list = append(*list, entry)
 		}
 		d := diagnose.Diagnose(w.Facts)

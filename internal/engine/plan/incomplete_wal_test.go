@@ -11,7 +11,7 @@ import (
 
 func TestNoMemberJoinsFromAnIncompleteWAL(t *testing.T) {
 	learner := stories.Serving()
-	learner.M("m3").Live.Value.Learner = true
+	learner.Member("m3").Live.Value.Learner = true
 	for name, c := range map[string]struct {
 		world      *stories.World
 		incomplete string
@@ -22,7 +22,7 @@ func TestNoMemberJoinsFromAnIncompleteWAL(t *testing.T) {
 		"a member only has to start":    {stories.Serving().Dead("m3"), "m2", nil},
 		"the WAL of the one to replace": {hashed(1, 1, 2), "m3", nil},
 	} {
-		c.world.M(c.incomplete).Disk.Value.Log.Value.Incomplete = true
+		c.world.Member(c.incomplete).Disk.Value.Log.Value.Incomplete = true
 		f := c.world.Facts
 		if _, err := Build(f, diagnose.Diagnose(f), Choices{Case: "c", Token: "t", Source: "quorum"}); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
@@ -32,10 +32,10 @@ func TestNoMemberJoinsFromAnIncompleteWAL(t *testing.T) {
 
 func TestRefusalAndDiagnosisNameTheSameRebuildSource(t *testing.T) {
 	learner, diverged := stories.Serving(), stories.Serving().Gone("m3")
-	learner.M("m3").Live.Value.Learner = true
-	diverged.M("m1").Live.Value.Idle, diverged.M("m2").Live.Value.Idle = true, true
-	diverged.M("m1").Live.Value.Revision -= 17
-	diverged.M("m1").Disk.Value.DB.Value.Revision -= 17
+	learner.Member("m3").Live.Value.Learner = true
+	diverged.Member("m1").Live.Value.Idle, diverged.Member("m2").Live.Value.Idle = true, true
+	diverged.Member("m1").Live.Value.Revision -= 17
+	diverged.Member("m1").Disk.Value.DB.Value.Revision -= 17
 	for name, c := range map[string]struct {
 		world            *stories.World
 		incomplete, want string
@@ -44,7 +44,7 @@ func TestRefusalAndDiagnosisNameTheSameRebuildSource(t *testing.T) {
 		"a learner needs promotion": {learner, "m2", "salvor restore survivor:m1"},
 		"m2 has more writes":        {diverged, "m1", "salvor restore survivor:m2"},
 	} {
-		c.world.M(c.incomplete).Disk.Value.Log.Value.Incomplete = true
+		c.world.Member(c.incomplete).Disk.Value.Log.Value.Incomplete = true
 		d := diagnose.Diagnose(c.world.Facts)
 		_, err := Build(c.world.Facts, d, Choices{Case: "c", Token: "t"})
 		if d.Next != c.want || !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), c.want) {

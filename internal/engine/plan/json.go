@@ -31,7 +31,7 @@ func (s Step) MarshalJSON() ([]byte, error) {
 	if err != nil {
 		return nil, i18n.Errorf("encode step %s: %w", s.ID, err)
 	}
-	return json.Marshal(stepJSON{s.ID, s.Host, s.Action.Kind(), do, text, s.Action.Risk(), s.Needs, s.Spare, s.Why})
+	return json.Marshal(stepJSON{s.ID, s.Host, s.Action.Kind(), do, text, s.Action.Risk(), s.Needs, s.Optional, s.Why})
 }
 
 // UnmarshalJSON decodes the output of MarshalJSON. An unknown action kind is an error.
@@ -44,6 +44,6 @@ func (s *Step) UnmarshalJSON(b []byte) error {
 	if err != nil {
 		return i18n.Errorf("decode step %s: %w", w.ID, err)
 	}
-	*s = Step{ID: w.ID, Host: w.Host, Action: a, Needs: w.Needs, Spare: w.Spare, Why: w.Why}
+	*s = Step{ID: w.ID, Host: w.Host, Action: a, Needs: w.Needs, Optional: w.Spare, Why: w.Why}
 	return nil
 }

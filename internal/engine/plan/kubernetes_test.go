@@ -52,8 +52,8 @@ func comesAfter(p plan.Plan, later, earlier plan.StepID) bool {
 }
 
 // The steps follow the safe restore order in docs/design/recovery.md.
-func TestOrderOfAWholeControlPlane(t *testing.T) {
-	p := kubePlan(t, kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3")))
+func TestControlPlaneRebuildOrder(t *testing.T) {
+	p := kubePlan(t, kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3")))
 	ids := func(prefix string) []plan.StepID {
 		var out []plan.StepID
 		for _, s := range p.Steps {
@@ -98,7 +98,7 @@ func TestOrderOfAWholeControlPlane(t *testing.T) {
 	}
 	always, held := 0, 0
 	for _, id := range ids("restart-kubelet") {
-		if s, _ := p.Step(id); s.Action == action.Action(action.RestartKubelet{HeldUp: true}) && s.Spare {
+		if s, _ := p.Step(id); s.Action == action.Action(action.RestartKubelet{HeldUp: true}) && s.Optional {
 			held++
 		} else if s.Action == action.Action(action.RestartKubelet{}) {
 			always++
@@ -116,7 +116,7 @@ func TestOrderOfAWholeControlPlane(t *testing.T) {
 }
 
 // Only the API server on the host of the replaced member is disabled.
-func TestALivingQuorumKeepsItsAPI(t *testing.T) {
+func TestLiveQuorumKeepsItsAPIServers(t *testing.T) {
 	p := kubePlan(t, kubeadm(stories.Serving().Gone("m2")))
 	for _, s := range p.Steps {
 		if _, ok := s.Action.(action.DisableComponent); ok && s.Host != "hm2" {
@@ -132,8 +132,8 @@ func TestALivingQuorumKeepsItsAPI(t *testing.T) {
 }
 
 // No step runs on a dead host.
-func TestAMachineThatIsDeadIsLeftOut(t *testing.T) {
-	w := kubeadm(stories.Serving().Alone("m1").Gone("m2").Unreached("m3").GivenUp("m3"))
+func TestDeadHostIsLeftOut(t *testing.T) {
+	w := kubeadm(stories.Serving().NoQuorum("m1").Gone("m2").Unreached("m3").GivenUp("m3"))
 	p := kubePlan(t, w)
 	for _, s := range p.Steps {
 		if s.Host == "hm3" {
@@ -155,8 +155,8 @@ func TestAMachineThatIsDeadIsLeftOut(t *testing.T) {
 }
 
 // The test breaks a valid plan in each way that Check detects.
-func TestUnsafePlansOfAControlPlaneAreRefused(t *testing.T) {
-	good := kubePlan(t, kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3")))
+func TestUnsafeControlPlanePlansAreRefused(t *testing.T) {
+	good := kubePlan(t, kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3")))
 	for name, breakIt := range map[string]func(*plan.Plan){
 		"an API server keeps running": func(p *plan.Plan) {
 			p.Steps = slices.DeleteFunc(p.Steps, func(s plan.Step) bool { return s.ID == "fence-component@kube-apiserver.hm2" })
@@ -201,10 +201,10 @@ func setNeeds(p *plan.Plan, id plan.StepID, want ...plan.StepID) {
 }
 
 // No API server runs while the old files are restored.
-func TestRollbackHoldsTheAPIBack(t *testing.T) {
-	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
+func TestRollbackDisablesAPIServers(t *testing.T) {
+	w := kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3"))
 	p := kubePlan(t, w)
-	back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{"set-aside@m1": plan.EffectHad}, plan.Choices{Case: "case-2"})
+	back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{"set-aside@m1": plan.EffectApplied}, plan.Choices{Case: "case-2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -214,15 +214,15 @@ func TestRollbackHoldsTheAPIBack(t *testing.T) {
 }
 
 // An earlier attempt was interrupted before its last step.
-func TestALearnerThatWaitsGetsItsVote(t *testing.T) {
+func TestLeftoverLearnerIsPromoted(t *testing.T) {
 	w := stories.Serving()
-	w.M("m3").Live.Value.Learner = true
+	w.Member("m3").Live.Value.Learner = true
 	for _, n := range []string{"m1", "m2", "m3"} {
-		list := slices.Clone(w.M(n).Live.Value.Members.Value)
+		list := slices.Clone(w.Member(n).Live.Value.Members.Value)
 		for i := range list {
 			list[i].Learner = list[i].Name == "m3"
 		}
-		w.M(n).Live.Value.Members.Value = list
+		w.Member(n).Live.Value.Members.Value = list
 	}
 	p := kubePlan(t, w)
 	var got []string
@@ -236,7 +236,7 @@ func TestALearnerThatWaitsGetsItsVote(t *testing.T) {
 
 // Otherwise kubeadm's first member would bootstrap a separate cluster if it ever lost its disk.
 func TestARebuildCorrectsManifests(t *testing.T) {
-	p := kubePlan(t, kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3")))
+	p := kubePlan(t, kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3")))
 	for _, m := range p.Config.Members {
 		s, _ := p.Step(plan.StepID("start-member@" + m.Name))
 		if a, ok := s.Action.(action.StartMember); !ok || a.InitialCluster != cluster.InitialCluster(p.Config.Members) {
@@ -246,9 +246,9 @@ func TestARebuildCorrectsManifests(t *testing.T) {
 }
 
 // A stopped kubelet does not block a recovery, but a failed or masked one does.
-func TestAKubeletThatOnlyHasToBeStartedKeepsNobodyFromStarting(t *testing.T) {
+func TestStoppedKubeletDoesNotBlockRecovery(t *testing.T) {
 	for state, want := range map[string]diagnose.Scenario{"inactive loaded": diagnose.Stopped, "failed loaded": diagnose.Blocked, "inactive masked": diagnose.Blocked} {
-		w := stories.Control().Dead("m1", "m2", "m3")
+		w := stories.HealthyControlPlane().Dead("m1", "m2", "m3")
 		for _, m := range []string{"m1", "m2", "m3"} {
 			k := &w.Kube(m).Kubelet.Value
 			k.Active, k.Load, _ = strings.Cut(state, " ")
@@ -261,9 +261,9 @@ func TestAKubeletThatOnlyHasToBeStartedKeepsNobodyFromStarting(t *testing.T) {
 }
 
 // Without etcd, an API server becomes unready, then hangs, and then exits. The plan stays valid.
-func TestConsequencesDoNotAgeAPlan(t *testing.T) {
+func TestSymptomsDoNotMakeAPlanStale(t *testing.T) {
 	fingerprint := func(health cluster.APIHealth) string {
-		w := stories.Control().Alone("m1").Gone("m2", "m3")
+		w := stories.HealthyControlPlane().NoQuorum("m1").Gone("m2", "m3")
 		w.API("m1").Ready = cluster.Is(health)
 		return diagnose.Diagnose(w.Facts).Fingerprint()
 	}
@@ -273,8 +273,8 @@ func TestConsequencesDoNotAgeAPlan(t *testing.T) {
 }
 
 // The member's files look intact, but its data differs from its peers'.
-func TestAMemberThatEtcdRefusesIsReplaced(t *testing.T) {
-	w := stories.Control().Dead("m3").Said("m3", "etcd", cluster.SaidCorrupt, 3)
+func TestCorruptMemberIsReplaced(t *testing.T) {
+	w := stories.HealthyControlPlane().Dead("m3").Logged("m3", "etcd", cluster.CauseCorrupt, 3)
 	p := kubePlan(t, w)
 	if _, ok := p.Step("promote-learner@m3"); !ok {
 		t.Errorf("m3 is not replaced: %+v", p.Steps)
@@ -285,11 +285,11 @@ func TestAMemberThatEtcdRefusesIsReplaced(t *testing.T) {
 }
 
 // The host died after the run. Its member and API server are left out, with warnings.
-func TestRollbackWithoutADeadMachine(t *testing.T) {
-	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
+func TestRollbackSkipsDeadHost(t *testing.T) {
+	w := kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3"))
 	p := kubePlan(t, w)
 	w.Unreached("m3")
-	effects := map[plan.StepID]plan.Effect{"stop-member@m1": plan.EffectHad, "set-aside@m1": plan.EffectHad, "set-aside@m2": plan.EffectNothingThere, "set-aside@m3": plan.EffectHad}
+	effects := map[plan.StepID]plan.Effect{"stop-member@m1": plan.EffectApplied, "set-aside@m1": plan.EffectApplied, "set-aside@m2": plan.EffectNothingThere, "set-aside@m3": plan.EffectApplied}
 	back, err := plan.Rollback(p, w.Facts, effects, plan.Choices{Case: "case-2"})
 	if err != nil {
 		t.Fatal(err)
@@ -312,10 +312,10 @@ func TestRollbackWithoutADeadMachine(t *testing.T) {
 }
 
 // The host was already dead before the recovery.
-func TestRollbackLeavesWhatThePlanHasNotTouched(t *testing.T) {
-	w := kubeadm(stories.Serving().Alone("m1").Gone("m2").Unreached("m3").GivenUp("m3"))
+func TestRollbackSkipsUnaffectedHosts(t *testing.T) {
+	w := kubeadm(stories.Serving().NoQuorum("m1").Gone("m2").Unreached("m3").GivenUp("m3"))
 	p := kubePlan(t, w)
-	back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{"set-aside@m1": plan.EffectHad}, plan.Choices{Case: "case-2"})
+	back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{"set-aside@m1": plan.EffectApplied}, plan.Choices{Case: "case-2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -338,21 +338,21 @@ func warns(p plan.Plan, key string) bool {
 // A crashing static pod is not running between two crashes, and only the rollback can enable its
 // manifest again. A member that had no data stays stopped, because it would bootstrap an empty
 // cluster.
-func TestRollbackStartsWhatCrashed(t *testing.T) {
+func TestRollbackStartsCrashingStaticPods(t *testing.T) {
 	w := kubeadm(stories.Serving().Dead("m1", "m2").Gone("m3"))
 	w.Damaged("m2", cluster.DamageDB)
 	p := kubePlan(t, w)
 	back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{
-		"stop-member@m1": plan.EffectHad, "set-aside@m1": plan.EffectHad,
-		"stop-member@m2": plan.EffectHad, "set-aside@m2": plan.EffectHad,
-		"stop-member@m3": plan.EffectHad, "set-aside@m3": plan.EffectNothingThere,
+		"stop-member@m1": plan.EffectApplied, "set-aside@m1": plan.EffectApplied,
+		"stop-member@m2": plan.EffectApplied, "set-aside@m2": plan.EffectApplied,
+		"stop-member@m3": plan.EffectApplied, "set-aside@m3": plan.EffectNothingThere,
 	}, plan.Choices{Case: "case-2"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for id, want := range map[plan.StepID]bool{"start-member@m1": true, "start-member@m2": true, "start-member@m3": false} {
-		if s, ok := back.Step(id); ok != want || (ok && !s.Spare) {
-			t.Errorf("%s: planned %v, want %v; optional %v", id, ok, want, s.Spare)
+		if s, ok := back.Step(id); ok != want || (ok && !s.Optional) {
+			t.Errorf("%s: planned %v, want %v; optional %v", id, ok, want, s.Optional)
 		}
 	}
 	if s, _ := back.Step("start-member@m2"); s.Action.(action.StartMember).Original != p.Case {
@@ -361,14 +361,14 @@ func TestRollbackStartsWhatCrashed(t *testing.T) {
 	if !comesAfter(back, "start-member@m2", "start-member@m1") || !comesAfter(back, "start-member@m1", "put-in-place@m1") {
 		t.Error("members are not started one at a time after their files are restored")
 	}
-	if s, _ := back.Step("release-component@kube-apiserver.hm3"); !s.Spare || !comesAfter(back, s.ID, "start-member@m2") {
+	if s, _ := back.Step("release-component@kube-apiserver.hm3"); !s.Optional || !comesAfter(back, s.ID, "start-member@m2") {
 		t.Errorf("an API server is enabled too early, or its step is not optional: %+v", s)
 	}
 	if !warns(back, "warning.undo-no-data") {
 		t.Errorf("no warning says that m3 stays stopped: %v", back.Warnings)
 	}
 	back, err = plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{
-		"stop-member@m2": plan.EffectHad, "set-aside@m2": plan.EffectEmpty}, plan.Choices{Case: "case-2"})
+		"stop-member@m2": plan.EffectApplied, "set-aside@m2": plan.EffectEmpty}, plan.Choices{Case: "case-2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -387,15 +387,15 @@ func TestRollbackStartsUnits(t *testing.T) {
 	}
 	p := kubePlan(t, w)
 	back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{
-		"stop-member@m1": plan.EffectHad, "set-aside@m1": plan.EffectHad,
-		"stop-member@m2": plan.EffectNothingThere, "set-aside@m2": plan.EffectHad,
+		"stop-member@m1": plan.EffectApplied, "set-aside@m1": plan.EffectApplied,
+		"stop-member@m2": plan.EffectNothingThere, "set-aside@m2": plan.EffectApplied,
 	}, plan.Choices{Case: "case-2"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for id, want := range map[plan.StepID]bool{"start-member@m1": true, "start-member@m2": false, "start-member@m3": false,
 		"stop-member@m1-loose": false, "stop-member@m2-loose": true, "stop-member@m3-loose": true} {
-		if s, ok := back.Step(id); ok != want || (ok && !s.Spare) {
+		if s, ok := back.Step(id); ok != want || (ok && !s.Optional) {
 			t.Errorf("%s: planned %v, want %v", id, ok, want)
 		}
 	}
@@ -406,13 +406,13 @@ func TestRollbackStartsUnits(t *testing.T) {
 
 // The replacement of one member has only just begun. The rollback does not stop or disable anything
 // on the other hosts.
-func TestRollbackLetsTheLivingLive(t *testing.T) {
+func TestRollbackLeavesServingMembersAlone(t *testing.T) {
 	w := kubeadm(stories.Serving().Gone("m3"))
 	p := kubePlan(t, w)
 	if _, ok := p.Step("remove-member@m3"); !ok {
 		t.Fatalf("no member is replaced: %+v", p.Steps)
 	}
-	back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{"fence-component@kube-apiserver.hm3": plan.EffectHad, "stop-member@m3": plan.EffectHad},
+	back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{"fence-component@kube-apiserver.hm3": plan.EffectApplied, "stop-member@m3": plan.EffectApplied},
 		plan.Choices{Case: "case-2"})
 	if err != nil {
 		t.Fatal(err)
@@ -429,16 +429,16 @@ func TestRollbackLetsTheLivingLive(t *testing.T) {
 
 // A control plane kubelet is restarted before it starts a member, or else before the workers'
 // kubelets.
-func TestKubeletsOfControlPlanesComeFirst(t *testing.T) {
-	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
+func TestControlPlaneKubeletsRestartFirst(t *testing.T) {
+	w := kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3"))
 	w.Facts.Config.Members[1].Run = cluster.Supervisor{Systemd: "etcd"}
 	inOrder(t, kubePlan(t, w), "restart-kubelet@hm1", "start-member@m1", "await-api@hm1", "restart-kubelet@hm2", "restart-kubelet@worker")
 }
 
 // A rebuilt member has its data, so it needs no initial cluster.
-func TestAManifestThatTakesNoListIsLeftAsItIs(t *testing.T) {
-	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
-	w.M("m2").Start = cluster.Is(cluster.NextStart{Refuses: "its command sets a variable"})
+func TestUneditableManifestGetsNoInitialCluster(t *testing.T) {
+	w := kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3"))
+	w.Member("m2").Start = cluster.Is(cluster.NextStart{Refuses: "its command sets a variable"})
 	for id, want := range map[plan.StepID]bool{"start-member@m1": true, "start-member@m2": false} {
 		if s, _ := kubePlan(t, w).Step(id); (s.Action.(action.StartMember).InitialCluster != "") != want {
 			t.Errorf("%s: got %+v, want an initial cluster: %t", id, s.Action, want)

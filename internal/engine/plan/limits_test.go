@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-func TestAQuotaIsKnownOnlyWhereAllSettingsAreSeen(t *testing.T) {
+func TestQuotaIsUnknownWithHiddenSettings(t *testing.T) {
 	process := func(flag string, env ...string) cluster.Supervisor {
 		return cluster.Supervisor{Process: &cluster.Process{Command: []string{"etcd", flag}, Env: env}}
 	}
@@ -46,7 +46,7 @@ func TestAGapOfMoreThanHalfTheBumpIsAdded(t *testing.T) {
 	}
 }
 
-func TestOnlyItsOwnInvalidCertificateExplainsAMembersSilence(t *testing.T) {
+func TestHasInvalidCertificate(t *testing.T) {
 	h := stories.Serving().Facts.Hosts[0]
 	past, future := h.Reached.Value.Clock.Add(-time.Hour), h.Reached.Value.Clock.Add(time.Hour)
 	for _, x := range []struct {
@@ -61,14 +61,14 @@ func TestOnlyItsOwnInvalidCertificateExplainsAMembersSilence(t *testing.T) {
 	}
 }
 
-func TestASnapshotIsRelatedByAnIDOnADisk(t *testing.T) {
+func TestSharesMemberByIDOnDisk(t *testing.T) {
 	f := stories.Serving().Facts
 	if !sharesMember(f, []cluster.MemberEntry{{ID: '1'}}) || sharesMember(f, []cluster.MemberEntry{{ID: 9}}) {
 		t.Error("want sharesMember to be true for m1's ID, and false for an unknown ID")
 	}
 }
 
-func TestChoicesThatMakeNoPlan(t *testing.T) {
+func TestInvalidChoices(t *testing.T) {
 	f := stories.Serving().Gone("m3").Facts
 	for _, c := range []Choices{{Case: "c"}, {Token: "t"}} {
 		if _, err := Build(f, diagnose.Diagnose(f), c); err == nil {
@@ -79,17 +79,17 @@ func TestChoicesThatMakeNoPlan(t *testing.T) {
 		t.Errorf("source quorum without a diverged member: got %v, want ErrRefused", err)
 	}
 	for path, fetched := range map[string]bool{"/state/" + cluster.FetchedDir + "/c": true, "/backups/c": false} {
-		p, err := Forget(f.Config, "c", diagnose.AllLost, map[string]string{"hm1": path}, Choices{Case: "forget"})
+		p, err := DiscardFetched(f.Config, "c", diagnose.AllLost, map[string]string{"hm1": path}, Choices{Case: "forget"})
 		if strings.HasPrefix(stepsOf(p), "discard@") != fetched || (err == nil) != fetched {
 			t.Errorf("DiscardFetched(%s): got %s, %v; want a plan: %t", path, stepsOf(p), err, fetched)
 		}
 	}
 }
 
-func TestTheVersionIsTheSourcesOwn(t *testing.T) {
+func TestRecordedVersionComesFromSource(t *testing.T) {
 	w := stories.Serving().Snapshot(70)
 	h := &w.Facts.Hosts[0]
-	h.Snapshots[0].DB.Value.ClusterVersion, w.M("m2").Disk.Value.DB.Value.ClusterVersion, w.M("m1").Disk.Value.DB.Value.ClusterVersion = "3.4.0", "3.5.0", "3.6.0"
+	h.Snapshots[0].DB.Value.ClusterVersion, w.Member("m2").Disk.Value.DB.Value.ClusterVersion, w.Member("m1").Disk.Value.DB.Value.ClusterVersion = "3.4.0", "3.5.0", "3.6.0"
 	h.Copies = []cluster.CopyFacts{{Path: "/old", Disk: cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{ClusterVersion: "3.7.0"})})}}
 	b := builderOf(w)
 	for want, source := range map[string]diagnose.Candidate{"3.6": {Host: "hm1", Path: "/d/m1", DB: "m1"}, "3.7": {Kind: diagnose.FromCopy, Host: "hm1", Path: "/old"}} {
@@ -99,7 +99,7 @@ func TestTheVersionIsTheSourcesOwn(t *testing.T) {
 	}
 }
 
-func TestAPlanThatNamesNoChecksHasThoseOfItsKind(t *testing.T) {
+func TestDefaultChecks(t *testing.T) {
 	if task, recovery := (Plan{Task: TaskPutBack}).Checks(), (Plan{}).Checks(); !slices.Equal(task, taskChecks()) || !slices.Equal(recovery, recoveryChecks()) {
 		t.Errorf("got %v for a task and %v for a recovery, want the defaults", task, recovery)
 	}

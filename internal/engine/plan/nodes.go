@@ -25,8 +25,8 @@ const (
 )
 
 // FailedNode is the node that a task operates on.
-type Down struct {
-	nodehealth.Machine
+type FailedNode struct {
+	nodehealth.NodeStatus
 	// Host is the node's host, if salvor.yaml lists it. Through is a host with a working API server.
 	Host, Through string
 	// Kubelet and SSH are addresses at which the node responds while it is running.
@@ -37,7 +37,7 @@ type Down struct {
 
 // Release returns a plan that releases a node's pods and volumes once it is certain that nothing runs
 // there. The edits in hold, which suspend evictions, are applied first.
-func Release(cfg cluster.Config, n Down, hold []edit.Edit, caseName string, notes []i18n.Text) (Plan, error) {
+func Release(cfg cluster.Config, n FailedNode, hold []edit.Edit, caseName string, notes []i18n.Text) (Plan, error) {
 	var s sequence
 	if len(hold) > 0 {
 		s.then(n.Through, "evictions", action.EditObjects{Edits: hold})
@@ -68,7 +68,7 @@ func Release(cfg cluster.Config, n Down, hold []edit.Edit, caseName string, note
 }
 
 // Return returns a plan that untaints a released node once it is Ready and its old pods are gone.
-func Return(cfg cluster.Config, n Down, caseName string) (Plan, error) {
+func Return(cfg cluster.Config, n FailedNode, caseName string) (Plan, error) {
 	switch {
 	case !n.Released:
 		return Plan{}, i18n.Errorf("node %s is in service: %w", n.Name, ErrNothingToDo)
@@ -85,7 +85,7 @@ func Return(cfg cluster.Config, n Down, caseName string) (Plan, error) {
 }
 
 // Replace returns a plan that requests a replacement host for a released node.
-func Replace(cfg cluster.Config, n Down, caseName string) (Plan, error) {
+func Replace(cfg cluster.Config, n FailedNode, caseName string) (Plan, error) {
 	switch {
 	case len(cfg.Hooks.Replace) == 0:
 		return Plan{}, i18n.Errorf("hooks.replace is not set in salvor.yaml (see docs/CONFIG.md)")
@@ -100,7 +100,7 @@ func Replace(cfg cluster.Config, n Down, caseName string) (Plan, error) {
 }
 
 // SuspendEvictions returns a plan that suspends evictions.
-func Hold(cfg cluster.Config, through string, edits []edit.Edit, caseName string) (Plan, error) {
+func SuspendEvictions(cfg cluster.Config, through string, edits []edit.Edit, caseName string) (Plan, error) {
 	var s sequence
 	s.then(through, "evictions", action.EditObjects{Edits: edits})
 	s.then(through, "evictions", action.AwaitQuarantine{Waves: []quarantine.Wave{quarantine.Evictions}})

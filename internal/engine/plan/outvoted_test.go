@@ -15,7 +15,7 @@ func hashed(hashes ...uint32) *stories.World {
 	w := stories.Serving()
 	for i, name := range []string{"m1", "m2", "m3"} {
 		if hashes[i] > 0 {
-			w.M(name).Live.Value.HashKV = cluster.Is(cluster.HashKV{Revision: 90, Hash: hashes[i]})
+			w.Member(name).Live.Value.HashKV = cluster.Is(cluster.HashKV{Revision: 90, Hash: hashes[i]})
 		}
 	}
 	return w
@@ -49,9 +49,9 @@ func TestAnOutvotedMemberIsReplacedThroughAnother(t *testing.T) {
 	}
 }
 
-func TestNobodyIsOutvotedWithoutAQuorumThatAgrees(t *testing.T) {
+func TestOutvotingRequiresAgreeingQuorum(t *testing.T) {
 	alarm := hashed(1, 2, 2)
-	alarm.M("m2").Live.Value.Alarms = cluster.Is([]cluster.Alarm{{MemberID: '1', Type: "CORRUPT"}})
+	alarm.Member("m2").Live.Value.Alarms = cluster.Is([]cluster.Alarm{{MemberID: '1', Type: "CORRUPT"}})
 	for name, w := range map[string]*stories.World{"all differ": hashed(1, 2, 3), "one is unread": hashed(1, 2, 0), "writes are rejected": alarm} {
 		if _, err := Build(w.Facts, diagnose.Diagnose(w.Facts), Choices{Case: "c", Token: "t", Source: "quorum"}); !errors.Is(err, ErrRefused) {
 			t.Errorf("%s: got %v, want ErrRefused", name, err)
@@ -63,7 +63,7 @@ func TestNobodyIsOutvotedWithoutAQuorumThatAgrees(t *testing.T) {
 func TestMembersWithoutKubeSystemDoNotCountTowardQuorum(t *testing.T) {
 	w := hashed(1, 2, 1)
 	for name, uid := range map[string]string{"m1": "", "m2": "original", "m3": ""} {
-		w.M(name).Live.Value.KubeSystemUID = cluster.Is(uid)
+		w.Member(name).Live.Value.KubeSystemUID = cluster.Is(uid)
 	}
 	if _, err := Build(w.Facts, diagnose.Diagnose(w.Facts), Choices{Case: "c", Token: "t", Source: "quorum"}); !errors.Is(err, ErrRefused) {
 		t.Errorf("got %v, want a refusal", err)

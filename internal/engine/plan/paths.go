@@ -57,5 +57,5 @@ func (b *builder) holdsOtherFiles(m cluster.Member) bool {
 // caseFile returns the path of a file in the case directory on a host.
 func (b *builder) caseFile(host, name string) string {
 	h, _ := b.facts.Config.Host(host)
-	return filepath.Join(h.State(), "cases", b.choices.Case, name)
+	return filepath.Join(h.StatePath(), "cases", b.choices.Case, name)
 }

@@ -17,13 +17,13 @@ func fixedWAL(w *stories.World, member string) *stories.World {
 	for i := range w.Facts.Config.Members {
 		w.Facts.Config.Members[i].WALDir = "/wal"
 	}
-	w.M(member).Disk.Value.WALFixed = true
+	w.Member(member).Disk.Value.WALFixed = true
 	return w
 }
 
-func TestAFolderThatCannotBeRenamedStays(t *testing.T) {
-	w := fixedWAL(stories.Serving().Alone("m1").Gone("m2", "m3"), "m1")
-	w.M("m1").Disk.Value.MountPoint, w.M("m2").Disk.Value.Link = true, "/disk"
+func TestUnrenamableDirectoryStaysInPlace(t *testing.T) {
+	w := fixedWAL(stories.Serving().NoQuorum("m1").Gone("m2", "m3"), "m1")
+	w.Member("m1").Disk.Value.MountPoint, w.Member("m2").Disk.Value.Link = true, "/disk"
 	p, err := planOf(w)
 	for id, want := range map[StepID]action.Action{
 		"set-aside@m1":        action.SetAside{From: "/d/m1/member", To: "/d/m1/member.salvor-c"},
@@ -45,11 +45,11 @@ func TestAFolderThatCannotBeRenamedStays(t *testing.T) {
 		effect                  Effect
 		started, back, lossless bool
 	}{
-		{"set-aside@m1-wal", EffectHad, true, true, true},
+		{"set-aside@m1-wal", EffectApplied, true, true, true},
 		{"set-aside@m1-wal", EffectEmpty, false, false, true},
 		{"set-aside@m1", EffectEmpty, false, true, true},
 		{"set-aside@m1", EffectNothingThere, false, false, true},
-		{"put-in-place@m1", EffectHad, true, false, false},
+		{"put-in-place@m1", EffectApplied, true, false, false},
 	} {
 		r, err := Rollback(p, w.Facts, map[StepID]Effect{x.step: x.effect}, Choices{Case: "undo"})
 		if got := stepsOf(r); err != nil || strings.Contains(got, "start-member@m1") != x.started || strings.Contains(got, "put-in-place") != x.back || r.Loss.None() != x.lossless {
@@ -59,7 +59,7 @@ func TestAFolderThatCannotBeRenamedStays(t *testing.T) {
 }
 
 // A directory with the same path on another member's host does not block the join.
-func TestOnlyTheFoldersOfAMemberThatJoinsStandInItsWay(t *testing.T) {
+func TestOnlyOwnDirectoriesBlockAJoin(t *testing.T) {
 	for member, refused := range map[string]bool{"m1": false, "m3": true} {
 		if _, err := planOf(fixedWAL(stories.Serving().Gone("m3"), member)); errors.Is(err, ErrRefused) != refused {
 			t.Errorf("the WAL dir of %s is a mount point: got %v, want a refusal: %t", member, err, refused)
@@ -69,7 +69,7 @@ func TestOnlyTheFoldersOfAMemberThatJoinsStandInItsWay(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.M(member).Disk.Value.State = cluster.DirForeign
+		w.Member(member).Disk.Value.State = cluster.DirForeign
 		if err := p.checkMovedDirs(w.Facts); (err != nil) != refused {
 			t.Errorf("the data dir of %s holds other files: got %v, want a refusal: %t", member, err, refused)
 		}
@@ -79,10 +79,10 @@ func TestOnlyTheFoldersOfAMemberThatJoinsStandInItsWay(t *testing.T) {
 	}
 }
 
-func TestWhatKeepsAMemberFromJoiningLetsItStart(t *testing.T) {
+func TestJoinBlockersDoNotBlockAPlainStart(t *testing.T) {
 	for _, start := range []cluster.NextStart{{Gone: []string{"/unit"}}, {Refuses: "a script starts it"}} {
 		w := stories.Serving()
-		w.M("m1").Start = cluster.Is(start)
+		w.Member("m1").Start = cluster.Is(start)
 		for _, clients := range [][]string{nil, {"https://m2:2379"}} {
 			p := Plan{Steps: []Step{{Action: action.StartMember{Member: "m1", Clients: clients}}}}
 			if err := p.checkStartup(w.Facts); (err != nil) != (clients != nil) {
@@ -92,7 +92,7 @@ func TestWhatKeepsAMemberFromJoiningLetsItStart(t *testing.T) {
 	}
 }
 
-func TestOnlyTheSourcesPathHasToBeUTF8(t *testing.T) {
+func TestOnlySourcePathMustBeUTF8(t *testing.T) {
 	for i, refused := range []bool{false, true} {
 		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(60).Snapshot(70)
 		s := &w.Facts.Hosts[0].Snapshots[i]
@@ -103,7 +103,7 @@ func TestOnlyTheSourcesPathHasToBeUTF8(t *testing.T) {
 	}
 }
 
-func TestACopiedDataDirIsReadInsteadOfTheMembers(t *testing.T) {
+func TestSalvageReadsCopiedDataDir(t *testing.T) {
 	w := stories.Serving()
 	w.Facts.Hosts[0].Copies = []cluster.CopyFacts{{Path: "/old", Disk: cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{Size: 7})})}}
 	b := builderOf(w)

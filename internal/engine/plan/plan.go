@@ -50,8 +50,8 @@ type Step struct {
 	Needs  []StepID      `json:"needs,omitempty"`
 	// Optional is true if the run continues when the step fails. Verification then reports what is
 	// missing. Steps that start members may fail only as long as a quorum remains.
-	Spare bool            `json:"spare,omitempty"`
-	Why   []diagnose.Code `json:"why,omitempty"`
+	Optional bool            `json:"spare,omitempty"`
+	Why      []diagnose.Code `json:"why,omitempty"`
 }
 
 // StepID identifies a step within a plan, for example "set-aside@cp-2".
@@ -184,7 +184,7 @@ func (p Plan) Hosts() []string {
 }
 
 // VerifyID returns an error if the plan's content no longer matches its ID.
-func (p Plan) Intact() error {
+func (p Plan) VerifyID() error {
 	rehashed, err := p.withID()
 	if err != nil {
 		return err

@@ -27,8 +27,8 @@ func build(t *testing.T, name string) (plan.Plan, error) {
 // refused for the expected reason.
 func TestEveryStory(t *testing.T) {
 	refused := map[string]error{
-		"healthy": plan.ErrHealthy, "given-up-alive": plan.ErrHealthy, "given-up-spare": plan.ErrRefused, "certs-expired": plan.ErrRefused, "one-barred": plan.ErrRefused, "rewound": plan.ErrRefused, "twin": plan.ErrRefused, "auth": plan.ErrRefused, "not-configured": plan.ErrUnseen, "disk-full": plan.ErrRefused, "partition": plan.ErrRefused,
-		"diverged": plan.ErrRefused, "two-unreached": plan.ErrUnseen, "given-up-heard": plan.ErrUnseen, "all-unreached": plan.ErrUnseen, "nothing-left": plan.ErrNoCandidate,
+		"healthy": plan.ErrHealthy, "given-up-alive": plan.ErrHealthy, "given-up-spare": plan.ErrRefused, "certs-expired": plan.ErrRefused, "one-barred": plan.ErrRefused, "rewound": plan.ErrRefused, "twin": plan.ErrRefused, "auth": plan.ErrRefused, "not-configured": plan.ErrInsufficientFacts, "disk-full": plan.ErrRefused, "partition": plan.ErrRefused,
+		"diverged": plan.ErrRefused, "two-unreached": plan.ErrInsufficientFacts, "given-up-heard": plan.ErrInsufficientFacts, "all-unreached": plan.ErrInsufficientFacts, "nothing-left": plan.ErrNoCandidate,
 	}
 	for name := range stories.All() {
 		t.Run(name, func(t *testing.T) {
@@ -57,7 +57,7 @@ func TestEveryStory(t *testing.T) {
 			if diff := cmp.Diff(p.Steps, back.Steps); diff != "" {
 				t.Fatalf("the plan does not survive a JSON round trip:\n%s", diff)
 			}
-			if err := back.Intact(); err != nil {
+			if err := back.VerifyID(); err != nil {
 				t.Fatal(err)
 			}
 		})
@@ -118,7 +118,7 @@ func TestUnsafePlansAreRefused(t *testing.T) {
 		if err := p.Check(); err == nil {
 			t.Errorf("%s: Check passed, want an error", name)
 		}
-		if err := p.Intact(); err == nil {
+		if err := p.VerifyID(); err == nil {
 			t.Errorf("%s: the plan's ID still matches", name)
 		}
 	}
@@ -133,12 +133,12 @@ func TestUnsafePlansAreRefused(t *testing.T) {
 }
 
 // An unreadable backup location does not prevent page recovery if the operator asks for it.
-func TestRemainsBesideUnreadPlaces(t *testing.T) {
+func TestPageRecoveryDespiteUnreadableBackups(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3")
 	for _, m := range []string{"m1", "m2", "m3"} {
 		w.Damaged(m, cluster.DamageDB)
 		w.Damaged(m, cluster.DamageWALMissing)
-		d := &w.M(m).Disk.Value
+		d := &w.Member(m).Disk.Value
 		d.Log, d.ClusterID, d.MemberID = cluster.Unknown[cluster.Log]("no log"), cluster.Unknown[cluster.ID]("no log"), cluster.Unknown[cluster.ID]("no log")
 	}
 	w.Facts.Config.Snapshots = []cluster.SnapshotPlace{{Host: "nas", Path: "/b"}}
@@ -151,22 +151,22 @@ func TestRemainsBesideUnreadPlaces(t *testing.T) {
 }
 
 // Defragmentation writes a second db, which would use up a serving member's last free space.
-func TestNoDefragmentationWithoutRoom(t *testing.T) {
+func TestNoDefragmentationWithoutFreeSpace(t *testing.T) {
 	w := stories.Named("no-space").World
-	w.M("m2").Space = cluster.Is(cluster.Space{Path: "/", TotalBytes: 8 << 30, FreeBytes: 4096})
+	w.Member("m2").Space = cluster.Is(cluster.Space{Path: "/", TotalBytes: 8 << 30, FreeBytes: 4096})
 	if _, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); !errors.Is(err, plan.ErrRefused) {
 		t.Fatalf("got %v, want a refusal", err)
 	}
 }
 
-func TestRollbackPutsBackOnlyWhatWasMoved(t *testing.T) {
+func TestRollbackRestoresOnlyMovedDirectories(t *testing.T) {
 	f := stories.Named("majority-lost").World.Facts
 	p, err := plan.Build(f, diagnose.Diagnose(f), choices())
 	if err != nil {
 		t.Fatal(err)
 	}
-	back, err := plan.Rollback(p, f, map[plan.StepID]plan.Effect{"stop-member@m1": plan.EffectHad,
-		"set-aside@m1": plan.EffectHad, "set-aside@m2": plan.EffectNothingThere}, plan.Choices{Case: "case-2"})
+	back, err := plan.Rollback(p, f, map[plan.StepID]plan.Effect{"stop-member@m1": plan.EffectApplied,
+		"set-aside@m1": plan.EffectApplied, "set-aside@m2": plan.EffectNothingThere}, plan.Choices{Case: "case-2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -182,30 +182,30 @@ func TestRollbackPutsBackOnlyWhatWasMoved(t *testing.T) {
 	if p, err = plan.Build(f, diagnose.Diagnose(f), choices()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := plan.Rollback(p, f, map[plan.StepID]plan.Effect{"remove-member@m3": plan.EffectHad}, plan.Choices{Case: "case-3"}); !errors.Is(err, plan.ErrNoWayBack) {
+	if _, err := plan.Rollback(p, f, map[plan.StepID]plan.Effect{"remove-member@m3": plan.EffectApplied}, plan.Choices{Case: "case-3"}); !errors.Is(err, plan.ErrIrreversible) {
 		t.Errorf("got %v, want ErrIrreversible", err)
 	}
 }
 
 // A quorum is serving, so at least one of the members that do not respond is healthy. Neither may
 // be stopped.
-func TestSilentMembersOfALivingQuorum(t *testing.T) {
+func TestUnresponsiveMembersOfLiveQuorumAreNotStopped(t *testing.T) {
 	w := stories.Serving()
 	for _, n := range []string{"m2", "m3"} {
-		w.M(n).Live = cluster.Unknown[cluster.LiveMember]("no answer in time")
+		w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("no answer in time")
 	}
-	if _, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); !errors.Is(err, plan.ErrUnseen) {
+	if _, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); !errors.Is(err, plan.ErrInsufficientFacts) {
 		t.Fatalf("got %v, want ErrInsufficientFacts", err)
 	}
 }
 
 // salvor.yaml has two member names swapped. The plan must remove the member whose disk is lost, not
 // the one with its name.
-func TestCrossedNames(t *testing.T) {
+func TestSwappedMemberNames(t *testing.T) {
 	w := stories.Serving().Gone("m3")
 	w.Facts.Config.Members[2].Name, w.Facts.Config.Members[1].Name = "m2", "m3"
-	w.M("m3").Name, w.M("m2").Name = "tmp", "m3"
-	w.M("tmp").Name = "m2"
+	w.Member("m3").Name, w.Member("m2").Name = "tmp", "m3"
+	w.Member("tmp").Name = "m2"
 	p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
 	if err != nil {
 		t.Fatal(err)
@@ -221,7 +221,7 @@ func TestCrossedNames(t *testing.T) {
 // m1 has been started.
 func TestQuorumIsNeverBroken(t *testing.T) {
 	w := stories.Serving().Dead("m1")
-	w.M("m3").Disk = cluster.Is(cluster.DataDir{Path: "/d/m3", State: cluster.DirAbsent})
+	w.Member("m3").Disk = cluster.Is(cluster.DataDir{Path: "/d/m3", State: cluster.DirAbsent})
 	p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
 	if err != nil {
 		t.Fatal(err)
@@ -230,7 +230,7 @@ func TestQuorumIsNeverBroken(t *testing.T) {
 		t.Fatalf("the first step is %s, want start-member@m1", p.Steps[0].ID)
 	}
 	w = stories.Serving().Gone("m1")
-	w.M("m3").Disk = cluster.Is(cluster.DataDir{Path: "/d/m3", State: cluster.DirAbsent})
+	w.Member("m3").Disk = cluster.Is(cluster.DataDir{Path: "/d/m3", State: cluster.DirAbsent})
 	p, err = plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
 	if err != nil {
 		t.Fatal(err)

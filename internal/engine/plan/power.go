@@ -22,9 +22,9 @@ const (
 )
 
 // Shutdown holds the inputs for planning a shutdown or reboot.
-type Stop struct {
+type Shutdown struct {
 	// Boots identifies the current boot of each host that responded.
-	Lives map[string]action.Life
+	Boots map[string]action.BootSession
 	// Stateful and System are the UIDs of the pods that stop second and last, by node.
 	Stateful, System map[string][]string
 	// Ready lists, by node, the UIDs of the pods that were ready at the observation time At.
@@ -39,23 +39,23 @@ type Stop struct {
 }
 
 // PowerOff returns a plan that shuts down all hosts that responded.
-func PowerOff(cfg cluster.Config, o Stop, caseName string) (Plan, error) {
+func PowerOff(cfg cluster.Config, o Shutdown, caseName string) (Plan, error) {
 	var s sequence
-	if s.halt(cfg, o, slices.Sorted(maps.Keys(o.Lives)), false); o.Force {
+	if s.halt(cfg, o, slices.Sorted(maps.Keys(o.Boots)), false); o.Force {
 		s.markOptional(0)
 	}
 	return Compose(TaskPowerOff, cfg, caseName, s.steps, o.Notes...)
 }
 
 // Reboot returns a plan that reboots hosts, each once the previous one is back.
-func Reboot(cfg cluster.Config, o Stop, hosts []string, caseName string) (Plan, error) {
+func Reboot(cfg cluster.Config, o Shutdown, hosts []string, caseName string) (Plan, error) {
 	var s sequence
 	for _, h := range hosts {
 		if cfg.HasMember(h) { // another member may have failed in the meantime
-			s.awaitMembers(cfg, cfg.Machines(), "before."+h)
+			s.awaitMembers(cfg, cfg.ClusterHosts(), "before."+h)
 		}
 		s.halt(cfg, o, []string{h}, true)
-		s.then(h, h, action.AwaitBoot{Life: o.Lives[h]})
+		s.then(h, h, action.AwaitBoot{BootSession: o.Boots[h]})
 		s.then(h, h, action.Wake{})
 		s.resumeService(cfg, []string{h}, o.Through)
 		if n, is := cfg.Node(h); is && o.Through != "" {
@@ -71,7 +71,7 @@ func PowerOn(cfg cluster.Config, hooks map[string]action.SwitchOn, hookHost, cas
 	var s sequence
 	var notes []i18n.Text
 	var workers []StepID
-	hosts := cfg.Machines()
+	hosts := cfg.ClusterHosts()
 	for _, h := range hosts {
 		if on, off := hooks[h]; len(on.Command) > 0 {
 			s.steps = append(s.steps, step(hookHost, h, on))
@@ -95,14 +95,14 @@ func PowerOn(cfg cluster.Config, hooks map[string]action.SwitchOn, hookHost, cas
 	}
 	s.resumeService(cfg, hosts, through, workers...)
 	for i, x := range s.steps {
-		s.steps[i].Spare = x.Action.Traits().Spare == action.Dispensable
+		s.steps[i].Optional = x.Action.Traits().Optional == action.AlwaysOptional
 	}
 	return Compose(TaskPowerOn, cfg, caseName, s.steps, notes...)
 }
 
 // halt shuts hosts down. It stops the kubelets first, because they would restart whatever is stopped.
 // The controllers are next, because they would evict pods from nodes that stop reporting.
-func (s *sequence) halt(cfg cluster.Config, o Stop, hosts []string, reboot bool) {
+func (s *sequence) halt(cfg cluster.Config, o Shutdown, hosts []string, reboot bool) {
 	if nodes := nodesOn(cfg, hosts); o.Through != "" && len(nodes) > 0 {
 		s.then(o.Through, hosts[0], action.Cordon{Nodes: nodes})
 	}
@@ -111,12 +111,12 @@ func (s *sequence) halt(cfg cluster.Config, o Stop, hosts []string, reboot bool)
 	var waves [3][]Step
 	var off []Step
 	for _, h := range hosts {
-		off = append(off, step(h, h, action.SwitchOff{Life: o.Lives[h], Reboot: reboot}))
+		off = append(off, step(h, h, action.SwitchOff{BootSession: o.Boots[h], Reboot: reboot}))
 		n, is := cfg.Node(h)
 		later := [][]string{o.Stateful[n.NodeName()], o.System[n.NodeName()]}
 		for i, wave := range []string{"stateless", "stateful", "system"} {
 			if is && (i == 0 || len(later[i-1]) > 0) {
-				waves[i] = append(waves[i], step(h, wave+"."+h, action.HaltPods{Life: o.Lives[h], Wave: wave, Except: slices.Concat(later[i:]...), Grace: o.Grace}))
+				waves[i] = append(waves[i], step(h, wave+"."+h, action.HaltPods{BootSession: o.Boots[h], Wave: wave, Except: slices.Concat(later[i:]...), Grace: o.Grace}))
 			}
 		}
 	}
@@ -128,13 +128,13 @@ func (s *sequence) halt(cfg cluster.Config, o Stop, hosts []string, reboot bool)
 	s.together(off)
 }
 
-func (s *sequence) haltRoles(cfg cluster.Config, o Stop, hosts []string, roles ...cluster.Role) {
+func (s *sequence) haltRoles(cfg cluster.Config, o Shutdown, hosts []string, roles ...cluster.Role) {
 	var all []Step
 	for _, h := range hosts {
 		n, isNode := cfg.Node(h)
 		for _, r := range roles {
 			if r == action.RoleKubelet && isNode || r == action.RoleEtcd && cfg.HasMember(h) || n.Component(r) != (cluster.Component{}) {
-				all = append(all, step(h, string(r)+"."+h, action.Halt{Life: o.Lives[h], Role: r}))
+				all = append(all, step(h, string(r)+"."+h, action.Halt{BootSession: o.Boots[h], Role: r}))
 			}
 		}
 	}
@@ -183,8 +183,8 @@ func nodesOn(cfg cluster.Config, hosts []string) (names []string) {
 
 // Forced reports whether the plan is a forced shutdown. Nothing may block one, not even a host
 // without free space for the journal.
-func (p Plan) Forced() bool { return p.Task == TaskPowerOff && p.Steps[0].Spare }
+func (p Plan) Forced() bool { return p.Task == TaskPowerOff && p.Steps[0].Optional }
 
 // ToleratesFullDisks reports whether the plan is a forced shutdown or a power-on. Neither can be
 // resumed, so they run without journal mirrors, and without any lock that cannot be written.
-func (p Plan) DespiteFullDisks() bool { return p.Forced() || p.Task == TaskPowerOn }
+func (p Plan) ToleratesFullDisks() bool { return p.Forced() || p.Task == TaskPowerOn }

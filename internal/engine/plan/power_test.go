@@ -26,11 +26,11 @@ func order(p plan.Plan, err error) (text string) {
 	return text
 }
 
-func TestOrderOfPower(t *testing.T) {
+func TestPowerStepOrder(t *testing.T) {
 	unit := cluster.Component{Systemd: "u"}
 	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "c"}, {Name: "e"}, {Name: "w"}}, Members: []cluster.Member{{Name: "c", Host: "c"}, {Name: "e", Host: "e"}},
 		Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{{Host: "c", APIServer: unit, Scheduler: unit}, {Host: "w"}}}}
-	o := plan.Stop{Lives: map[string]action.Life{"c": {}, "e": {}, "w": {}}, Through: "c", Stateful: map[string][]string{"w": {"db"}}, System: map[string][]string{"w": {"csi"}}}
+	o := plan.Shutdown{Boots: map[string]action.BootSession{"c": {}, "e": {}, "w": {}}, Through: "c", Stateful: map[string][]string{"w": {"db"}}, System: map[string][]string{"w": {"csi"}}}
 	for got, want := range map[string]string{
 		order(plan.PowerOff(cfg, o, "x")): "cordon@c | halt@kubelet.c halt@kubelet.w | halt@kube-scheduler.c | halt-pods@stateless.c halt-pods@stateless.w | halt-pods@stateful.w | " +
 			"halt-pods@system.w | halt@kube-apiserver.c | halt@etcd.c halt@etcd.e | switch-off@c switch-off@e switch-off@w",
@@ -45,7 +45,7 @@ func TestOrderOfPower(t *testing.T) {
 	for _, o.Force = range []bool{true, false} {
 		p, _ := plan.PowerOff(cfg, o, "x")
 		for wave, want := range map[plan.StepID]string{"stateless": "[db csi]", "stateful": "[csi]", "system": "[]"} {
-			if s, _ := p.Step("halt-pods@" + wave + ".w"); fmt.Sprint(s.Action.(action.HaltPods).Except) != want || s.Spare != o.Force || p.Forced() != o.Force {
+			if s, _ := p.Step("halt-pods@" + wave + ".w"); fmt.Sprint(s.Action.(action.HaltPods).Except) != want || s.Optional != o.Force || p.Forced() != o.Force {
 				t.Errorf("forced %t: got %+v, want Except %s", o.Force, s, want)
 			}
 		}
@@ -53,13 +53,13 @@ func TestOrderOfPower(t *testing.T) {
 }
 
 // Only a missing quorum stops a power-on. A host that stays down or a full disk does not.
-func TestNothingHoldsUpAStart(t *testing.T) {
+func TestPowerOnToleratesFailures(t *testing.T) {
 	cfg := kubeadm(stories.Serving()).Facts.Config
 	on, _ := plan.PowerOn(cfg, nil, "", "x")
 	boot, _ := on.Step("await-boot@hm1")
 	quorum, _ := on.Step("await-quorum@m1.after")
-	off, _ := plan.PowerOff(cfg, plan.Stop{Lives: map[string]action.Life{"hm1": {}}}, "x")
-	if !boot.Spare || quorum.Spare || !on.DespiteFullDisks() || off.DespiteFullDisks() {
+	off, _ := plan.PowerOff(cfg, plan.Shutdown{Boots: map[string]action.BootSession{"hm1": {}}}, "x")
+	if !boot.Optional || quorum.Optional || !on.ToleratesFullDisks() || off.ToleratesFullDisks() {
 		t.Errorf("want an optional boot, a required quorum, and full disks tolerated only by power-on; got\n%+v\n%+v", boot, quorum)
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // HostFiles lists the files to restore on one host.
-type Refill struct {
+type HostFiles struct {
 	Host  string
 	Files []hostfiles.Entry
 	// Kubelet is true if a kubelet runs on the host. It would start etcd without data as soon as
@@ -22,13 +22,13 @@ type Refill struct {
 }
 
 // PutBack returns a plan that restores files on hosts.
-func PutBack(cfg cluster.Config, all []Refill, caseName string) (Plan, error) {
+func PutBack(cfg cluster.Config, all []HostFiles, caseName string) (Plan, error) {
 	var steps []Step
 	for _, r := range all {
 		h, _ := cfg.Host(r.Host)
 		files := slices.Clone(r.Files)
 		slices.SortStableFunc(files, func(a, b hostfiles.Entry) int { return manifestsLast(a.Path) - manifestsLast(b.Path) })
-		put := action.PutFiles{Files: files, From: BroughtTo(h, caseName), Aside: filepath.Join(h.State(), "replaced", caseName)}
+		put := action.PutFiles{Files: files, From: FetchedDir(h, caseName), Aside: filepath.Join(h.StatePath(), "replaced", caseName)}
 		do := []action.Action{put}
 		if r.Kubelet {
 			do = []action.Action{action.StopKubelet{}, put}
@@ -54,8 +54,8 @@ func HoldBack(cfg cluster.Config, host, caseName string) (Plan, error) {
 }
 
 // FetchedDir returns the directory on a host with the files that were copied there for a case.
-func BroughtTo(h cluster.Host, caseName string) string {
-	return filepath.Join(h.Fetched(), caseName)
+func FetchedDir(h cluster.Host, caseName string) string {
+	return filepath.Join(h.FetchedPath(), caseName)
 }
 
 func manifestsLast(path string) int {

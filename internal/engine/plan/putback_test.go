@@ -13,13 +13,13 @@ import (
 
 // A kubelet starts a manifest as soon as it appears, so the pod's other files must already be
 // there. Hosts are restored one at a time.
-func TestManifestsArePutBackLast(t *testing.T) {
+func TestManifestsAreRestoredLast(t *testing.T) {
 	files := []hostfiles.Entry{
 		{Path: "/etc/kubernetes/manifests/etcd.yaml"}, {Path: "/etc/kubernetes/pki/etcd/ca.crt"},
 		{Path: "/etc/kubernetes/manifests/kube-apiserver.yaml"}, {Path: "/etc/kubernetes/admin.conf"},
 	}
 	given := slices.Clone(files)
-	p, err := plan.PutBack(stories.Serving().Facts.Config, []plan.Refill{{Host: "hm1", Files: files, Kubelet: true}, {Host: "hm2", Files: files}}, "c")
+	p, err := plan.PutBack(stories.Serving().Facts.Config, []plan.HostFiles{{Host: "hm1", Files: files, Kubelet: true}, {Host: "hm2", Files: files}}, "c")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestManifestsArePutBackLast(t *testing.T) {
 }
 
 // HoldBack disables everything on one host, and touches no other.
-func TestAMachineIsHeldBackWhole(t *testing.T) {
+func TestHoldBackDisablesWholeHost(t *testing.T) {
 	cfg := stories.Serving().Facts.Config
 	pod := cluster.Component{StaticPod: "/etc/kubernetes/manifests/pod.yaml"}
 	cfg.Kubernetes.Nodes = []cluster.Node{{Host: "hm1", APIServer: pod}, {Host: "hm3", APIServer: pod}}

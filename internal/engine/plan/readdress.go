@@ -49,7 +49,7 @@ func (b *builder) readdressHost(host string, needs []StepID) []StepID {
 		return needs
 	}
 	h, _ := b.facts.Config.Host(host)
-	a := action.ReaddressFiles{Files: files, Aside: filepath.Join(h.State(), "replaced", b.choices.Case)}
+	a := action.ReaddressFiles{Files: files, Aside: filepath.Join(h.StatePath(), "replaced", b.choices.Case)}
 	return []StepID{b.add(host, host, a, needs...)}
 }
 
@@ -145,7 +145,7 @@ func (b *builder) checkAddresses() error {
 		case len(moves) > 0 && !h.Reached.OK:
 			b.warn("readdress-unreached", h.Name, moves)
 		case len(moves) > 0 && use.Why != "":
-			return i18n.Errorf("%w: %s: %s", ErrUnseen, h.Name, use.Explain())
+			return i18n.Errorf("%w: %s: %s", ErrInsufficientFacts, h.Name, use.Explain())
 		case len(use.Value.Unsignable) > 0:
 			return i18n.Errorf("%w: %s on %s lacks the new address, and the CA key is not on that host; copy the key next to the CA certificate or reissue the certificate, then run this command again",
 				ErrRefused, use.Value.Unsignable[0], h.Name)

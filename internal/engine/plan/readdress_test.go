@@ -19,7 +19,7 @@ import (
 func moved(w *stories.World, names ...string) *stories.World {
 	for _, n := range names {
 		urls := []string{"https://new-" + n + ":2380"}
-		w.Facts.Config.Members[n[1]-'1'].PeerURLs, w.M(n).Start = urls, cluster.Is(cluster.NextStart{PeerURLs: urls})
+		w.Facts.Config.Members[n[1]-'1'].PeerURLs, w.Member(n).Start = urls, cluster.Is(cluster.NextStart{PeerURLs: urls})
 	}
 	return w
 }
@@ -45,7 +45,7 @@ func TestMovedMembers(t *testing.T) {
 // A member serves no client until it hears from a leader, which may need its new address first.
 func TestMovedMemberThatDoesNotAnswerYet(t *testing.T) {
 	w := moved(stories.Serving().Dead("m3"), "m2", "m3")
-	w.M("m3").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 7, Since: w.Facts.At.Add(-time.Second)})
+	w.Member("m3").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 7, Since: w.Facts.At.Add(-time.Second)})
 	p := kubePlan(t, w)
 	_, updated := p.Step("update-member@m3")
 	_, stopped := p.Step("stop-member@m3")
@@ -56,7 +56,7 @@ func TestMovedMemberThatDoesNotAnswerYet(t *testing.T) {
 
 func TestTypoInPeerURLsMovesNoMember(t *testing.T) {
 	w := moved(stories.Serving(), "m2")
-	w.M("m2").Start.Value.PeerURLs = []string{"https://m2:2380"}
+	w.Member("m2").Start.Value.PeerURLs = []string{"https://m2:2380"}
 	if _, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); !errors.Is(err, plan.ErrHealthy) {
 		t.Errorf("got %v, want no plan", err)
 	}
@@ -65,7 +65,7 @@ func TestTypoInPeerURLsMovesNoMember(t *testing.T) {
 // lostAddress is a kubeadm cluster whose m2 has 10.0.1.2 instead of 10.0.0.2.
 func lostAddress() *stories.World {
 	w := kubeadm(stories.Serving().Dead("m2"))
-	w.M("m2").Start = cluster.Is(cluster.NextStart{ListenURLs: []string{"https://10.0.0.2:2380"}})
+	w.Member("m2").Start = cluster.Is(cluster.NextStart{ListenURLs: []string{"https://10.0.0.2:2380"}})
 	w.Node("m2").Addresses = cluster.Is([]string{"172.17.0.1", "10.0.1.2"})
 	return w
 }
@@ -174,7 +174,7 @@ func TestNoAddressWarningsWithoutMoves(t *testing.T) {
 }
 
 func TestRebuildReaddressesFiles(t *testing.T) {
-	w := readdressed("/etc/kubernetes/manifests/etcd.yaml").Gone("m2", "m3").Alone("m1")
+	w := readdressed("/etc/kubernetes/manifests/etcd.yaml").Gone("m2", "m3").NoQuorum("m1")
 	p := kubePlan(t, w)
 	inOrder(t, p, "stop-member@m2", "readdress-files@hm2", "start-member@m2")
 	back := undone(t, p, w)
@@ -209,7 +209,7 @@ func undone(t *testing.T, p plan.Plan, w *stories.World) plan.Plan {
 	t.Helper()
 	effects := map[plan.StepID]plan.Effect{}
 	for _, s := range p.Steps {
-		effects[s.ID] = plan.EffectHad
+		effects[s.ID] = plan.EffectApplied
 	}
 	back, err := plan.Rollback(p, w.Facts, effects, plan.Choices{Case: "case-2"})
 	if err != nil {
@@ -233,7 +233,7 @@ func TestRollbackOfAMemberUpdateStopsNothing(t *testing.T) {
 // A member must be stopped if either its URLs or its manifest change.
 func TestMemberIsStoppedWhileItsFilesChange(t *testing.T) {
 	manifest := readdressed("/etc/kubernetes/manifests/etcd.yaml")
-	manifest.M("m2").Start.Value.ListenURLs = nil
+	manifest.Member("m2").Start.Value.ListenURLs = nil
 	for name, w := range map[string]*stories.World{"URLs": readdressed("/etc/default/etcd"), "manifest": manifest} {
 		t.Run(name, func(t *testing.T) {
 			inOrder(t, kubePlan(t, w), "stop-member@m2-moved", "readdress-files@hm2", "start-member@m2")
@@ -242,13 +242,13 @@ func TestMemberIsStoppedWhileItsFilesChange(t *testing.T) {
 }
 
 func TestReaddressedMemberCompletesTheQuorumThatReplacesAnother(t *testing.T) {
-	w := readdressed("/etc/kubernetes/manifests/etcd.yaml").Gone("m3").Alone("m1")
+	w := readdressed("/etc/kubernetes/manifests/etcd.yaml").Gone("m3").NoQuorum("m1")
 	inOrder(t, kubePlan(t, w), "readdress-files@hm2", "start-member@m2", "remove-member@m3")
 }
 
 func TestObjectsAreReaddressedOnlyWithMoves(t *testing.T) {
 	for want, w := range map[bool]*stories.World{true: readdressed("/etc/default/etcd"), false: kubeadm(stories.Serving())} {
-		p := kubePlan(t, w.Gone("m2", "m3").Alone("m1"))
+		p := kubePlan(t, w.Gone("m2", "m3").NoQuorum("m1"))
 		if got := slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.Action.Kind() == action.KindReaddressObjects }); got != want {
 			t.Errorf("with the moves %q, the plan edits ConfigMaps: %t", w.Facts.Config.Moves, got)
 		}

@@ -15,20 +15,20 @@ import (
 func checkMembersQueried(f cluster.Facts) error {
 	for _, h := range f.Hosts {
 		if h.Reached.OK && h.ClientProblem != "" {
-			return i18n.Errorf("%w: cannot query the members on %s: %s; fix `client` in salvor.yaml", ErrUnseen, h.Name, h.ClientProblem)
+			return i18n.Errorf("%w: cannot query the members on %s: %s; fix `client` in salvor.yaml", ErrInsufficientFacts, h.Name, h.ClientProblem)
 		}
 		for _, m := range h.Members {
-			if as := f.Config.On(h.Name).Client; diagnose.Unasked(m) && m.Live.Reason == cluster.ReasonLogin && as.User != "" {
+			if as := f.Config.ForHost(h.Name).Client; diagnose.MayServeUnqueried(m) && m.Live.Reason == cluster.ReasonLogin && as.User != "" {
 				return i18n.Errorf("%w: %s is running and may be serving, but rejects the etcd user %s; check the user name, its role, and the password in %s on %s",
-					ErrUnseen, m.Name, as.User, as.PasswordFile, h.Name)
+					ErrInsufficientFacts, m.Name, as.User, as.PasswordFile, h.Name)
 			}
-			if diagnose.Unasked(m) && m.Live.Reason == cluster.ReasonLogin {
+			if diagnose.MayServeUnqueried(m) && m.Live.Reason == cluster.ReasonLogin {
 				return i18n.Errorf("%w: %s is running and may be serving, but requires authentication: %s; set `client.user` and `client.passwordFile` in salvor.yaml to a user with the root role",
-					ErrUnseen, m.Name, m.Live.Explain())
+					ErrInsufficientFacts, m.Name, m.Live.Explain())
 			}
-			if diagnose.Unasked(m) && !hasInvalidCertificate(m, h) {
+			if diagnose.MayServeUnqueried(m) && !hasInvalidCertificate(m, h) {
 				return i18n.Errorf("%w: %s is running and may be serving, but could not be queried: %s; fix `client` in salvor.yaml, or stop %s yourself",
-					ErrUnseen, m.Name, m.Live.Explain(), m.Name)
+					ErrInsufficientFacts, m.Name, m.Live.Explain(), m.Name)
 			}
 		}
 	}

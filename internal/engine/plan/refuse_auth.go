@@ -20,7 +20,7 @@ func (p Plan) checkAuth(f cluster.Facts, d diagnose.Diagnosis) error {
 	for _, m := range f.Config.Members {
 		h, _ := f.Host(m.Host)
 		mf, _ := f.Member(m.Name)
-		if h.Reached.OK && f.Config.On(m.Host).Client.User == "" && !hasRootCertificate(mf, db) {
+		if h.Reached.OK && f.Config.ForHost(m.Host).Client.User == "" && !hasRootCertificate(mf, db) {
 			return i18n.Errorf("%w: etcd authentication is enabled in %s, and Salvor has no credentials; set `client.user` and `client.passwordFile` in salvor.yaml to a user with the root role",
 				ErrRefused, p.Source.ID)
 		}

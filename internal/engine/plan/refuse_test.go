@@ -30,7 +30,7 @@ func wantError(t *testing.T, name string, err error, says string) {
 	}
 }
 
-func TestAMemberThatCannotBeAskedSaysWhatToMend(t *testing.T) {
+func TestQueryFailureExplainsTheFix(t *testing.T) {
 	for _, c := range []struct {
 		why        cluster.Reason
 		user, says string
@@ -40,7 +40,7 @@ func TestAMemberThatCannotBeAskedSaysWhatToMend(t *testing.T) {
 		{"", "salvor", "fix `client`"},
 	} {
 		w := stories.Serving()
-		w.Facts.Config.Client.User, w.M("m2").Live = c.user, cluster.Unknown[cluster.LiveMember]("no").For(c.why)
+		w.Facts.Config.Client.User, w.Member("m2").Live = c.user, cluster.Unknown[cluster.LiveMember]("no").WithReason(c.why)
 		_, err := planFrom(w, "")
 		wantError(t, c.says, err, c.says)
 	}
@@ -48,12 +48,12 @@ func TestAMemberThatCannotBeAskedSaysWhatToMend(t *testing.T) {
 
 // Among stopped members, the db with the highest consistent index decides whether authentication is
 // on.
-func TestNoEtcdIsStartedThatWouldLockSalvorOut(t *testing.T) {
+func TestAuthenticationRequiresCredentials(t *testing.T) {
 	const locked = "Salvor has no credentials"
 	certificate := func(use, subject string) func(*stories.World) {
 		return func(w *stories.World) {
 			for _, m := range []string{"m1", "m2", "m3"} {
-				w.M(m).Certificates = []cluster.Known[cluster.Certificate]{cluster.Is(cluster.Certificate{Use: use, Subject: subject, NotAfter: w.Facts.At.Add(9000 * time.Hour)})}
+				w.Member(m).Certificates = []cluster.Known[cluster.Certificate]{cluster.Is(cluster.Certificate{Use: use, Subject: subject, NotAfter: w.Facts.At.Add(9000 * time.Hour)})}
 			}
 		}
 	}
@@ -66,13 +66,13 @@ func TestNoEtcdIsStartedThatWouldLockSalvorOut(t *testing.T) {
 		"root's certificate":         {certificate("client", "O=x,CN=admin"), ""},
 		"another user's":             {certificate("client", "CN=administrator"), locked},
 		"root's name for the server": {certificate("server", "CN=admin"), locked},
-		"disabled in a newer db":     {func(w *stories.World) { w.M("m3").Disk.Value.DB.Value.ConsistentIndex = 99 }, ""},
+		"disabled in a newer db":     {func(w *stories.World) { w.Member("m3").Disk.Value.DB.Value.ConsistentIndex = 99 }, ""},
 		"disabled in a discarded db": {func(w *stories.World) {
-			w.Damaged("m3", cluster.DamageWALMissing).M("m3").Disk.Value.DB.Value.ConsistentIndex = 99
+			w.Damaged("m3", cluster.DamageWALMissing).Member("m3").Disk.Value.DB.Value.ConsistentIndex = 99
 		}, locked},
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3")
-		db := &w.M("m2").Disk.Value.DB.Value
+		db := &w.Member("m2").Disk.Value.DB.Value
 		db.ConsistentIndex, db.AuthEnabled, db.RootUsers = 95, true, []string{"admin"}
 		c.change(w)
 		_, err := planFrom(w, "")
@@ -81,7 +81,7 @@ func TestNoEtcdIsStartedThatWouldLockSalvorOut(t *testing.T) {
 }
 
 // A configured data dir that contains the real one is not moved aside for a new member.
-func TestADataDirThatIsNamedOneLevelTooHigh(t *testing.T) {
+func TestNestedDataDirIsRefused(t *testing.T) {
 	for name, c := range map[string]struct {
 		inner    cluster.CopyFacts
 		startsOn string
@@ -92,14 +92,14 @@ func TestADataDirThatIsNamedOneLevelTooHigh(t *testing.T) {
 		"a moved member directory": {cluster.CopyFacts{Path: "/d/m3/member.bak", Bare: true}, "", ""},
 	} {
 		w := stories.Serving().Gone("m3")
-		w.M("m3").Disk.Value.State, w.M("m3").Start.Value.DataDir, w.Facts.Hosts[2].Copies = cluster.DirForeign, c.startsOn, []cluster.CopyFacts{c.inner}
+		w.Member("m3").Disk.Value.State, w.Member("m3").Start.Value.DataDir, w.Facts.Hosts[2].Copies = cluster.DirForeign, c.startsOn, []cluster.CopyFacts{c.inner}
 		_, err := planFrom(w, "")
 		wantError(t, name, err, c.says)
 	}
 }
 
 // The operator chooses between two histories. If the chosen one continues, its revision is not raised.
-func TestWhichOfTwoHistoriesCounts(t *testing.T) {
+func TestOperatorChoosesBetweenHistories(t *testing.T) {
 	const two = "two histories"
 	for name, c := range map[string]struct {
 		w            *stories.World
@@ -115,13 +115,13 @@ func TestWhichOfTwoHistoriesCounts(t *testing.T) {
 	} {
 		p, err := planFrom(c.w.Snapshot(5_000_000), c.source)
 		wantError(t, name, err, c.says)
-		if err == nil && (p.KeepsOwnCount() != c.own || c.own == (p.Expect.MinRevision >= 5_000_000)) {
+		if err == nil && (p.KeepsRevision() != c.own || c.own == (p.Expect.MinRevision >= 5_000_000)) {
 			t.Errorf("%s: got MinRevision %d, want the revision kept: %t", name, p.Expect.MinRevision, c.own)
 		}
 	}
 }
 
-func TestASurvivorThatWaitsCanBeNamed(t *testing.T) {
+func TestUnrecommendedSurvivorCanBeChosen(t *testing.T) {
 	w := stories.Serving().Gone("m2", "m3").Dead("m1")
 	w.Facts.Hosts[0].Snapshots = []cluster.SnapshotFacts{{Path: "/b/s.db.gz", Packed: "gzip", Modified: w.Facts.At.Add(time.Minute)}}
 	_, err := planFrom(w, "")
@@ -130,13 +130,13 @@ func TestASurvivorThatWaitsCanBeNamed(t *testing.T) {
 	wantError(t, "named", err, "")
 }
 
-func TestWhatTheNextStartWouldSpoil(t *testing.T) {
+func TestHarmfulStartupIsRefused(t *testing.T) {
 	for says, start := range map[string]cluster.NextStart{
 		"command of m2 in salvor.yaml": {Forced: []string{cluster.OwnCommand}},
 		"its --wal-dir /wal":           {WALUnmounted: "/wal"},
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3")
-		w.M("m2").Start = cluster.Is(start)
+		w.Member("m2").Start = cluster.Is(start)
 		_, err := planFrom(w, "")
 		wantError(t, says, err, says)
 	}

@@ -41,19 +41,19 @@ type Rekeying struct {
 	// Bare lists control plane hosts that get all their files but have no etcd data yet.
 	Bare []string
 	// Restarts selects what is restarted after CAs are replaced.
-	Restarts Restarts
+	Restarts RestartMode
 
 	sequence
 }
 
 // StageDir returns the name of the directory on each host that receives the files of a stage.
-func (r Rekeying) Brought(stage int) string { return fmt.Sprint(r.Case, "-", stage+1) }
+func (r Rekeying) StageDir(stage int) string { return fmt.Sprint(r.Case, "-", stage+1) }
 
 // writeFiles adds the steps that write one stage of files on all hosts in parallel.
 func (r *Rekeying) writeFiles(stage int) {
 	var all []Step
 	for _, h := range r.Config.Hosts {
-		put := action.PutFiles{From: BroughtTo(h, r.Brought(stage)), Aside: filepath.Join(h.State(), "replaced", r.Case, fmt.Sprint(stage+1))}
+		put := action.PutFiles{From: FetchedDir(h, r.StageDir(stage)), Aside: filepath.Join(h.StatePath(), "replaced", r.Case, fmt.Sprint(stage+1))}
 		intermediate := false
 		for _, f := range r.Stages[stage][h.Name] {
 			intermediate = intermediate || stage+1 < len(r.Stages) && slices.ContainsFunc(r.Stages[stage+1][h.Name], func(x bundle.File) bool { return x.Path == f.Path })
@@ -166,7 +166,7 @@ func RotateSAKey(r Rekeying) (Plan, error) {
 // NewCA returns a plan that replaces CAs on all hosts at once.
 func NewCA(r Rekeying) (Plan, error) {
 	r.onNodes(slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { return !slices.Contains(r.Bare, n.Host) }), "", action.StopKubelet{})
-	if r.writeFiles(0); r.Restarts == None {
+	if r.writeFiles(0); r.Restarts == RestartNone {
 		return Compose(TaskNewCA, r.Config, r.Case, r.steps, append(r.Warnings, i18n.New("warning.certificates-only"))...)
 	}
 	var stop, start []Step
@@ -201,7 +201,7 @@ func undoRotation(p Plan, effects map[StepID]Effect) []Step {
 		subject := fmt.Sprint("-", stage+1)
 		var back []Step
 		for _, s := range p.Steps {
-			if s.ID == step(s.Host, s.Host+subject, action.ReplaceFiles{}).ID && effects[s.ID] == EffectHad {
+			if s.ID == step(s.Host, s.Host+subject, action.ReplaceFiles{}).ID && effects[s.ID] == EffectApplied {
 				back = append(back, step(s.Host, s.Host+subject, action.Undo(s.Action)[0]))
 			}
 		}
@@ -217,7 +217,7 @@ func undoRotation(p Plan, effects map[StepID]Effect) []Step {
 		r.restart(cluster.RoleControllerManager, cluster.RoleScheduler)
 	}
 	for _, s := range p.Steps {
-		if s.Action.Kind() == action.KindEditObjects && effects[s.ID] == EffectHad {
+		if s.Action.Kind() == action.KindEditObjects && effects[s.ID] == EffectApplied {
 			r.then(s.Host, "trust", action.Undo(s.Action)[0])
 		}
 	}

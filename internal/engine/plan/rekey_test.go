@@ -18,12 +18,12 @@ import (
 // servers.
 func rekeying(servers int) plan.Rekeying {
 	file := []bundle.File{{Path: "/key"}}
-	r := plan.Rekeying{Config: kubeadm(stories.Serving()).Facts.Config, Case: "case", Through: "hm1", Restarts: plan.Together}
+	r := plan.Rekeying{Config: kubeadm(stories.Serving()).Facts.Config, Case: "case", Through: "hm1", Restarts: plan.RestartAll}
 	r.Config.Kubernetes.Nodes, r.Stages = r.Config.Kubernetes.Nodes[:servers], []rotate.Stage{{"hm1": file}, {"hm1": file}}
 	return r
 }
 
-func TestARotationAwaitsEveryAPIServerAndWarnsOfTheOnlyOne(t *testing.T) {
+func TestRotationWaitsForAllAPIServersAndWarnsIfOnlyOne(t *testing.T) {
 	for servers, want := range map[int]int{1: 1, 2: 0, 3: 0} {
 		p, err := plan.RotateSAKey(rekeying(servers))
 		if err != nil {
@@ -36,7 +36,7 @@ func TestARotationAwaitsEveryAPIServerAndWarnsOfTheOnlyOne(t *testing.T) {
 	}
 }
 
-func TestAPIServersAreRestartedOnlyForTheCAOfKubelets(t *testing.T) {
+func TestAPIServersRestartOnlyForKubeletCA(t *testing.T) {
 	for _, c := range []struct{ checks, completes, want bool }{{true, false, true}, {false, false, false}, {true, true, false}} {
 		r := rekeying(3)
 		r.ChecksKubelets, r.Completes = c.checks, c.completes
@@ -46,7 +46,7 @@ func TestAPIServersAreRestartedOnlyForTheCAOfKubelets(t *testing.T) {
 	}
 }
 
-func TestTheWayBackFromNewKeys(t *testing.T) {
+func TestRekeyRollback(t *testing.T) {
 	r := rekeying(3)
 	p, _ := plan.NewCA(r)
 	inOrder(t, p, "start-member@m3", "await-quorum@m1", "restart-component@hm1.kube-apiserver")
@@ -60,7 +60,7 @@ func TestTheWayBackFromNewKeys(t *testing.T) {
 	if last := back.Steps[len(back.Steps)-1].ID; !strings.HasSuffix(string(last), "@trust") || warns(back, "warning.undo-certificates") {
 		t.Errorf("got steps %s and warnings %v, want the trust edit last and no certificate warning", order(back, nil), back.Warnings)
 	}
-	only, err := plan.Rollback(p, stories.Serving().Facts, map[plan.StepID]plan.Effect{"edit-objects@trust": plan.EffectHad}, choices())
+	only, err := plan.Rollback(p, stories.Serving().Facts, map[plan.StepID]plan.Effect{"edit-objects@trust": plan.EffectApplied}, choices())
 	if len(only.Steps) != 1 {
 		t.Errorf("no file was changed: got %s, want one step", order(only, err))
 	}

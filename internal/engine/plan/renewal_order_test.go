@@ -10,17 +10,17 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-func TestARenewalRestartsWhatIsNamedAndAwaitsAQuorum(t *testing.T) {
+func TestRenewalRestartsListedComponentsAndWaitsForQuorum(t *testing.T) {
 	cfg, tasks := renewalFixture()
 	cfg.Members = []cluster.Member{{Name: "m1", Host: "cp-1"}, {Name: "m2", Host: "cp-2"}, {Name: "m3", Host: "cp-3"}}
 	tasks[0].Restart = []string{"etcd", "kube-apiserver"}
-	for _, how := range []plan.Restarts{plan.OneByOne, plan.Together} {
+	for _, how := range []plan.RestartMode{plan.RestartRolling, plan.RestartAll} {
 		p, err := plan.RenewCertificates(cfg, tasks, allHosts(), how, "case-1")
 		if err != nil {
 			t.Fatal(err)
 		}
 		for id, want := range map[plan.StepID]bool{"stop-member@m1": true, "stop-member@m2": false, "await-api@cp-1": true,
-			"restart-kubelet@cp-1": how == plan.Together, "restart-component@kube-scheduler.worker-1": false} {
+			"restart-kubelet@cp-1": how == plan.RestartAll, "restart-component@kube-scheduler.worker-1": false} {
 			if _, got := p.Step(id); got != want {
 				t.Errorf("restarts %d: %s is planned: %v, want %v", how, id, got, want)
 			}
@@ -33,15 +33,15 @@ func TestARenewalRestartsWhatIsNamedAndAwaitsAQuorum(t *testing.T) {
 		if slices.Contains(dependencies(p, "restart-kubelet@cp-1"), "await-api@cp-1") {
 			t.Error("the kubelet restart waits for the API server, although the kubelet does that itself")
 		}
-		back, err := plan.Rollback(p, cluster.Facts{}, map[plan.StepID]plan.Effect{p.Steps[0].ID: plan.EffectHad}, choices())
+		back, err := plan.Rollback(p, cluster.Facts{}, map[plan.StepID]plan.Effect{p.Steps[0].ID: plan.EffectApplied}, choices())
 		if err != nil || !warns(back, "warning.undo-certificates") {
 			t.Errorf("the rollback has warnings %v and error %v, want undo-certificates", back.Warnings, err)
 		}
 	}
 }
 
-func TestAnOutageOfTheAPIIsAnnouncedOnlyWhereThereIsOne(t *testing.T) {
-	lost := func() *stories.World { return stories.Serving().Alone("m1").Gone("m2", "m3") }
+func TestAPIOutageWarnings(t *testing.T) {
+	lost := func() *stories.World { return stories.Serving().NoQuorum("m1").Gone("m2", "m3") }
 	if warns(kubePlan(t, lost()), "warning.api-down") || !warns(kubePlan(t, kubeadm(lost())), "warning.api-down") {
 		t.Error("want an api-down warning for a rebuild with API servers, and none without")
 	}

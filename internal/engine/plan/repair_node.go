@@ -69,7 +69,7 @@ func (t Task) undo(a action.Action) []action.Action {
 // PreventsEmptyStart reports whether a node repair should edit a member's manifest so that it cannot
 // start without data. The edit stops a running member, whose deleted files may be the only copy of
 // the data, so a running member is edited only if the others have a quorum.
-func KeepsDown(f cluster.Facts, d diagnose.Diagnosis, member string) bool {
+func PreventsEmptyStart(f cluster.Facts, d diagnose.Diagnosis, member string) bool {
 	facts, _ := f.Member(member)
 	stopped := facts.Process.OK && !facts.Process.Value.Running
 	dispensable := hasQuorum(d) && !diagnose.QuorumNeeds(f, member)

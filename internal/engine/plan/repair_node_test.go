@@ -27,7 +27,7 @@ func TestRepairNodeRestartsWhatMountsTheFiles(t *testing.T) {
 		"a kubeconfig":                 {stories.Serving(), "/etc/kubernetes/scheduler.conf", "await-quorum " + pods + " await-api"},
 		"a member that has exited":     {stories.Serving().Dead("m2"), peer, "start-member await-quorum " + pods + " await-api"},
 		"a member without data":        {stories.Serving().Gone("m2"), peer, pods},
-		"no quorum to lose":            {stories.Serving().Dead("m1", "m3").Alone("m2"), peer, "stop-member start-member " + pods},
+		"no quorum to lose":            {stories.Serving().Dead("m1", "m3").NoQuorum("m2"), peer, "stop-member start-member " + pods},
 		"no restart beside a lost one": {stories.Serving().Gone("m3"), "/etc/kubernetes/scheduler.conf", "await-quorum " + pods + " await-api"},
 		"beside one without data":      {stories.Serving().Gone("m3"), peer, "stop-member start-member await-quorum " + pods + " await-api"},
 	} {
@@ -51,7 +51,7 @@ func TestRepairNodeRestartsWhatMountsTheFiles(t *testing.T) {
 		if got, want := warns(p, "warning.repair-node-quorum"), name == "beside one without data"; got != want {
 			t.Errorf("%s: it warns of a lost quorum: %t, want %t", name, got, want)
 		}
-		interrupted := map[plan.StepID]plan.Effect{p.Steps[0].ID: plan.EffectHad, p.Steps[1].ID: plan.EffectHad}
+		interrupted := map[plan.StepID]plan.Effect{p.Steps[0].ID: plan.EffectApplied, p.Steps[1].ID: plan.EffectApplied}
 		back, err := plan.Rollback(p, f, interrupted, plan.Choices{Case: "case-2"})
 		if _, ok := back.Step("release-component@kube-apiserver.hm2"); !ok {
 			t.Errorf("%s: a rollback leaves the API server disabled (%v)", name, err)
@@ -61,11 +61,11 @@ func TestRepairNodeRestartsWhatMountsTheFiles(t *testing.T) {
 
 func TestRepairNodeKeepsAnEmptyMemberDown(t *testing.T) {
 	walDeleted := func(w *stories.World) *stories.World {
-		w.M("m2").Disk.Value.Log.OK = false
+		w.Member("m2").Disk.Value.Log.OK = false
 		return w
 	}
 	unknownProcess := stories.Serving().Dead("m1", "m3").Gone("m2")
-	unknownProcess.M("m2").Process.OK = false
+	unknownProcess.Member("m2").Process.OK = false
 	for name, c := range map[string]struct {
 		world             *stories.World
 		down, startsEmpty bool
@@ -74,12 +74,12 @@ func TestRepairNodeKeepsAnEmptyMemberDown(t *testing.T) {
 		"stopped, no quorum":       {world: stories.Serving().Dead("m1", "m3").Gone("m2"), down: true},
 		"running beside a quorum":  {world: walDeleted(stories.Serving()), down: true},
 		"needed for the quorum":    {world: walDeleted(stories.Serving().Dead("m3")), startsEmpty: true},
-		"the only one running":     {world: walDeleted(stories.Serving().Dead("m1", "m3").Alone("m2")), startsEmpty: true},
+		"the only one running":     {world: walDeleted(stories.Serving().Dead("m1", "m3").NoQuorum("m2")), startsEmpty: true},
 		"maybe running, no quorum": {world: unknownProcess, startsEmpty: true},
 	} {
 		f := kubeadm(c.world).Facts
 		d, files := diagnose.Diagnose(f), []bundle.File{{Path: "/pki/peer.crt"}}
-		if plan.KeepsDown(f, d, "m2") {
+		if plan.PreventsEmptyStart(f, d, "m2") {
 			files = append(files, bundle.File{Path: f.Config.Members[1].Run.StaticPod})
 		}
 		r := plan.Rekeying{Config: f.Config, Case: "case-1", Change: rotate.Change{Stages: []rotate.Stage{{"hm2": files}}}}
@@ -104,7 +104,7 @@ func TestRepairNodeRollbackStartsTheStoppedMember(t *testing.T) {
 	}
 	effects := map[plan.StepID]plan.Effect{}
 	for _, s := range p.Steps[:stop+1] {
-		effects[s.ID] = plan.EffectHad
+		effects[s.ID] = plan.EffectApplied
 	}
 	back, err := plan.Rollback(p, f, effects, plan.Choices{Case: "case-2"})
 	if _, ok := back.Step("start-member@m2"); !ok {

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-func TestAReplacementIsDiscardedUnaskedOnlyIfNew(t *testing.T) {
+func TestReplacementClusterIsDiscardedOnlyIfNew(t *testing.T) {
 	for name, c := range map[string]struct {
 		uid      string
 		revision int64
@@ -18,13 +18,13 @@ func TestAReplacementIsDiscardedUnaskedOnlyIfNew(t *testing.T) {
 		"the same cluster": {"real", 90, false, "nothing to recover"},
 		"just started":     {"new", 90, false, ""},
 		"still empty":      {"", 90, false, ""},
-		"in use":           {"new", cluster.Young, false, "--new-cluster"},
+		"in use":           {"new", cluster.YoungClusterLimit, false, "--new-cluster"},
 		"a target is down": {"new", 90, true, "--new-cluster"},
 	} {
 		w := stories.Serving().Snapshot(70).Witness(70)
 		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "real", Backup: "b", Partial: c.partial})
 		for _, n := range []string{"m1", "m2", "m3"} {
-			live := &w.M(n).Live.Value
+			live := &w.Member(n).Live.Value
 			live.KubeSystemUID, live.Revision = cluster.Is(c.uid), c.revision
 		}
 		_, err := planFrom(w, "")
@@ -60,7 +60,7 @@ func TestEvidenceOfAReplacement(t *testing.T) {
 	}
 	inUse := func(w *stories.World) {
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.M(n).Live.Value.Revision = cluster.Young
+			w.Member(n).Live.Value.Revision = cluster.YoungClusterLimit
 		}
 	}
 	newCA := func(w *stories.World) {
@@ -68,7 +68,7 @@ func TestEvidenceOfAReplacement(t *testing.T) {
 	}
 	future := func(w *stories.World) {
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.M(n).Live.Value.KubeSystemCreated = w.Facts.At.Add(8 * time.Hour)
+			w.Member(n).Live.Value.KubeSystemCreated = w.Facts.At.Add(8 * time.Hour)
 		}
 	}
 	unknownToAPI := func(w *stories.World) {
@@ -77,7 +77,7 @@ func TestEvidenceOfAReplacement(t *testing.T) {
 	}
 	restoredByHand := func(w *stories.World) {
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.M(n).Disk.Value.Log.Value.Restored = 3
+			w.Member(n).Disk.Value.Log.Value.Restored = 3
 		}
 	}
 	const healthy, discarded = "nothing to recover", ""
@@ -102,7 +102,7 @@ func TestEvidenceOfAReplacement(t *testing.T) {
 	} {
 		w := stories.Serving().Snapshot(70).Witness(70)
 		for _, n := range []string{"m1", "m2", "m3"} {
-			live := &w.M(n).Live.Value
+			live := &w.Member(n).Live.Value
 			live.KubeSystemUID, live.KubeSystemCreated = cluster.Is("new"), w.Facts.At.Add(-time.Minute)
 		}
 		for _, change := range c.changes {

@@ -15,7 +15,7 @@ func withoutReset(f cluster.Facts) (cluster.Facts, map[string]bool) {
 	reset := map[string]bool{}
 	f.Hosts = slices.Clone(f.Hosts)
 	for i, h := range f.Hosts {
-		if h.Reached.OK && len(h.Reset()) > 0 {
+		if h.Reached.OK && len(h.ResetFiles()) > 0 {
 			reset[h.Name] = true
 			f.Hosts[i].Reached = cluster.Unknown[cluster.HostInfo]("its keys and manifests are missing")
 		}

@@ -14,7 +14,7 @@ import (
 
 // The other members are repaired without the reset host, its member is removed from the list, and the
 // operator is not told to fix salvor.yaml.
-func TestAMachineThatWasReset(t *testing.T) {
+func TestResetHost(t *testing.T) {
 	w := kubeadm(stories.Serving().Gone("m2").Reset("m2"))
 	d := diagnose.Diagnose(w.Facts)
 	if d.Cause == nil || d.Cause.Code != diagnose.NodeReset || d.Next != "salvor nodes repair hm2" || len(d.Unknown) > 0 {
@@ -35,7 +35,7 @@ func TestAMachineThatWasReset(t *testing.T) {
 	}
 
 	for _, n := range []string{"m1", "m3"} {
-		l := &w.M(n).Live.Value.Members
+		l := &w.Member(n).Live.Value.Members
 		l.Value = slices.DeleteFunc(slices.Clone(l.Value), func(e cluster.MemberEntry) bool { return e.Name == "m2" })
 	}
 	d = diagnose.Diagnose(w.Facts)
@@ -43,21 +43,21 @@ func TestAMachineThatWasReset(t *testing.T) {
 		t.Errorf("after its removal: got %v and next %q, want a refusal and nodes repair", err, d.Next)
 	}
 
-	w = kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3").Reset("m2"))
+	w = kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3").Reset("m2"))
 	if p = kubePlan(t, w); !slices.Equal(p.Expect.Members, []string{"m1", "m3"}) || !warns(p, "warning.reset") {
 		t.Errorf("without a quorum: got members %v and warnings %v, want m1, m3 and a reset warning", p.Expect.Members, p.Warnings)
 	}
 }
 
 // A member's startup configuration is checked before the member list is changed.
-func TestNobodyIsRemovedWhoCannotJoin(t *testing.T) {
+func TestMemberThatCannotRejoinIsNotRemoved(t *testing.T) {
 	for want, start := range map[string]cluster.NextStart{
 		"cannot start without /etc/kubernetes/manifests/etcd.yaml": {Gone: []string{"/etc/kubernetes/manifests/etcd.yaml"}},
 		"`rm -rf /d/m2`":                 {Deletes: []string{"rm -rf /d/m2"}},
 		"cannot configure it to join: x": {Refuses: "x"},
 	} {
 		w := stories.Serving().Gone("m2")
-		w.M("m2").Start = cluster.Is(start)
+		w.Member("m2").Start = cluster.Is(start)
 		if _, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: got %v, want a refusal with %q", start, err, want)
 		}

@@ -36,15 +36,15 @@ func checkRestorable(f cluster.Facts, d diagnose.Diagnosis) error {
 		return nil
 	}
 	for _, m := range d.Members {
-		if m.State == diagnose.StateUnknown && !f.GivenUp(m.Host) {
-			return i18n.Errorf("%w: member %s is unreachable and would keep the current data; restore access to %s, or power it off and pass it to --gone", ErrUnseen, m.Name, m.Host)
+		if m.State == diagnose.StateUnknown && !f.IsGone(m.Host) {
+			return i18n.Errorf("%w: member %s is unreachable and would keep the current data; restore access to %s, or power it off and pass it to --gone", ErrInsufficientFacts, m.Name, m.Host)
 		}
 	}
 	unlisted := slices.ContainsFunc(d.Findings, func(x diagnose.Finding) bool { return x.Code == diagnose.VoterNotConfigured })
 	// A quorum that Salvor cannot see would keep serving the old data.
 	hiddenQuorumPossible := d.Level.Availability == diagnose.TUnknown || d.Scenario == diagnose.Unreachable && !hasQuorum(d)
 	if unlisted || hiddenQuorumPossible {
-		return i18n.Errorf("%w: %s", ErrUnseen, d.Summary)
+		return i18n.Errorf("%w: %s", ErrInsufficientFacts, d.Summary)
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 
 const theSnapshot = "snapshot:hm1:/b/s.db"
 
-func TestGoingBackInTime(t *testing.T) {
+func TestRewind(t *testing.T) {
 	for story, says := range map[string]string{"healthy": "", "stopped": "", "given-up-spare": "", "certs-expired": "refuses", "disk-full": "refuses"} {
 		p, err := planFrom(stories.Named(story).World.Snapshot(70), theSnapshot, func(c *plan.Choices) { c.Rewind = true })
 		wantError(t, story, err, says)
@@ -29,7 +29,7 @@ func TestGoingBackInTime(t *testing.T) {
 
 // A kubelet terminates every pod that its API server does not know, so the data must be replaced
 // first.
-func TestATakeoverSendsNodesOnlyToItsNewData(t *testing.T) {
+func TestTakeoverRedirectsAfterRebuild(t *testing.T) {
 	w := kubeadm(stories.Serving().Snapshot(70))
 	takeover := plan.Takeover{At: w.Facts.At.Add(-time.Minute), Pools: plan.Pools{"worker": action.SetPool{To: []string{"standby"}}}}
 	take := func(c *plan.Choices) { c.Takeover = &takeover }

@@ -19,13 +19,13 @@ import (
 
 // The test rewords every message in the facts, and checks that the diagnosis and the plan do not
 // change. Libraries, kernels, etcd and Kubernetes reword their messages every few months.
-func TestNoTextDecides(t *testing.T) {
+func TestMessageWordingDoesNotAffectDecisions(t *testing.T) {
 	worlds := map[string]cluster.Facts{}
 	for name, s := range stories.All() {
 		worlds["story "+name] = s.World.Facts
 	}
 	for i, x := range stories.Fixtures() {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		x.Break(w)
 		worlds[fmt.Sprintf("fixture %d, %s", i, x.Code)] = w.Facts
 	}
@@ -92,7 +92,7 @@ func decisions(f cluster.Facts) []string {
 		out = append(out, "unknown "+x.Key)
 	}
 	p, err := plan.Build(f, d, choices())
-	for _, e := range []error{plan.ErrHealthy, plan.ErrRefused, plan.ErrUnseen, plan.ErrNoCandidate} {
+	for _, e := range []error{plan.ErrHealthy, plan.ErrRefused, plan.ErrInsufficientFacts, plan.ErrNoCandidate} {
 		if errors.Is(err, e) {
 			out = append(out, e.Error())
 		}

@@ -13,7 +13,7 @@ import (
 
 // ErrIrreversible is returned for a case that cannot be rolled back, usually because it changed a live
 // cluster. The members have committed that change, so restoring files would not undo it.
-var ErrNoWayBack = i18n.Errorf("cannot be rolled back")
+var ErrIrreversible = i18n.Errorf("cannot be rolled back")
 
 // Effect is what a step of a case changed.
 type Effect string
@@ -23,7 +23,7 @@ const (
 	// EffectNone means that the step changed nothing.
 	EffectNone Effect = ""
 	// EffectApplied means that the step took effect.
-	EffectHad Effect = "had"
+	EffectApplied Effect = "had"
 	// EffectNothingThere means that the directory to move aside did not exist, or that the process
 	// to stop was not running. There is nothing to restore.
 	EffectNothingThere Effect = "nothing-there"
@@ -38,7 +38,7 @@ const (
 func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Plan, error) {
 	for _, s := range p.Steps {
 		if effects[s.ID] != EffectNone && s.Action.Risk() == action.RiskHigh {
-			return Plan{}, i18n.Errorf("case %s %w: step %s changed the live cluster", p.Case, ErrNoWayBack, s.ID)
+			return Plan{}, i18n.Errorf("case %s %w: step %s changed the live cluster", p.Case, ErrIrreversible, s.ID)
 		}
 	}
 	if p.Task != "" {
@@ -50,7 +50,7 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 		b.plan.Loss = diagnose.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
 	}
 	if b.onlyHosts = p.affectedHosts(); len(b.onlyHosts) == 0 && !p.readdresses() {
-		return Plan{}, i18n.Errorf("case %s %w: it did not stop, move or disable anything", p.Case, ErrNoWayBack)
+		return Plan{}, i18n.Errorf("case %s %w: it did not stop, move or disable anything", p.Case, ErrIrreversible)
 	}
 	members := b.undoableMembers(p)
 	if len(members) == 0 && len(b.onlyHosts) > 0 {
@@ -166,7 +166,7 @@ func (b *builder) membersToRestart(p Plan, members []cluster.Member, effects map
 			// If the undone plan did not stop it, the rollback does, and so has to start it again.
 			ran = ran || had != EffectNothingThere
 		case m.Run.Systemd != "":
-			ran = ran || had == EffectHad || process.Unit == "activating"
+			ran = ran || had == EffectApplied || process.Unit == "activating"
 		}
 		switch {
 		case lostData(p, m, effects):

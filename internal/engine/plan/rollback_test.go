@@ -10,10 +10,10 @@ import (
 )
 
 // A member that runs as a plain process has no manifest to restore.
-func TestOnlyStaticPodsGetManifestsBack(t *testing.T) {
-	for name, w := range map[string]*stories.World{"case-1": kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3")), "": stories.Serving().Alone("m1").Gone("m2", "m3")} {
+func TestRollbackRestoresOnlyStaticPodManifests(t *testing.T) {
+	for name, w := range map[string]*stories.World{"case-1": kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3")), "": stories.Serving().NoQuorum("m1").Gone("m2", "m3")} {
 		p := kubePlan(t, w)
-		back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{"stop-member@m1": plan.EffectHad, "set-aside@m1": plan.EffectHad}, plan.Choices{Case: "case-2"})
+		back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{"stop-member@m1": plan.EffectApplied, "set-aside@m1": plan.EffectApplied}, plan.Choices{Case: "case-2"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -26,11 +26,11 @@ func TestOnlyStaticPodsGetManifestsBack(t *testing.T) {
 
 // This also applies if the data dir is a mount point, so that its member directory was moved aside.
 // An empty WAL dir alone does not count.
-func TestWhoseDataWasGoneStaysStopped(t *testing.T) {
-	w := stories.Serving().Alone("m1", "m2").Gone("m3")
+func TestRollbackLeavesMemberWithoutDataStopped(t *testing.T) {
+	w := stories.Serving().NoQuorum("m1", "m2").Gone("m3")
 	w.Damaged("m2", cluster.DamageDB)
 	for _, m := range []string{"m1", "m2"} {
-		w.M(m).Disk.Value.MountPoint = true
+		w.Member(m).Disk.Value.MountPoint = true
 	}
 	for i := range w.Facts.Config.Members {
 		m := &w.Facts.Config.Members[i]
@@ -39,8 +39,8 @@ func TestWhoseDataWasGoneStaysStopped(t *testing.T) {
 	p := kubePlan(t, w)
 	effects := map[plan.StepID]plan.Effect{}
 	for _, m := range []string{"m1", "m2"} {
-		effects[plan.StepID("stop-member@"+m)] = plan.EffectHad
-		effects[plan.StepID("set-aside@"+m)] = plan.EffectHad
+		effects[plan.StepID("stop-member@"+m)] = plan.EffectApplied
+		effects[plan.StepID("set-aside@"+m)] = plan.EffectApplied
 		effects[plan.StepID("set-aside@"+m+"-wal")] = plan.EffectEmpty
 	}
 	effects["set-aside@m1"] = plan.EffectEmpty
@@ -74,8 +74,8 @@ func TestWhoseDataWasGoneStaysStopped(t *testing.T) {
 
 // A plan warns about an API server on an unreachable host. A rollback does so only for hosts that
 // the undone plan affected.
-func TestWhoIsNamedAsOutOfReach(t *testing.T) {
-	w := kubeadm(stories.Serving().Alone("m1").Gone("m2").Unreached("m3").GivenUp("m3"))
+func TestUnreachableAPIServerWarning(t *testing.T) {
+	w := kubeadm(stories.Serving().NoQuorum("m1").Gone("m2").Unreached("m3").GivenUp("m3"))
 	named := func(p plan.Plan) (out []string) {
 		for _, x := range p.Warnings {
 			if x.Key == "warning.api-unreached" {
@@ -88,21 +88,21 @@ func TestWhoIsNamedAsOutOfReach(t *testing.T) {
 	if got := named(p); len(got) != 1 {
 		t.Errorf("got warnings %q, want one", got)
 	}
-	back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{"set-aside@m1": plan.EffectHad}, plan.Choices{Case: "case-2"})
+	back, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{"set-aside@m1": plan.EffectApplied}, plan.Choices{Case: "case-2"})
 	if err != nil || len(named(back)) != 0 {
 		t.Errorf("the rollback has warnings %q and error %v, want neither", named(back), err)
 	}
 }
 
 // A rollback restores the old data, but not the --force-new-cluster flag that the case removed.
-func TestNoRollbackForcesANewClusterAgain(t *testing.T) {
-	w := kubeadm(stories.Serving().Alone("m1").Gone("m2", "m3"))
-	w.M("m1").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/kubernetes/manifests/etcd.yaml"}})
+func TestRollbackDoesNotRestoreForceFlag(t *testing.T) {
+	w := kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3"))
+	w.Member("m1").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/kubernetes/manifests/etcd.yaml"}})
 	p := kubePlan(t, w)
 	effects := map[plan.StepID]plan.Effect{}
 	for _, s := range p.Steps {
 		if s.Action.Risk() != action.RiskHigh {
-			effects[s.ID] = plan.EffectHad
+			effects[s.ID] = plan.EffectApplied
 		}
 	}
 	if _, ok := p.Step("mend-start@m1"); !ok {

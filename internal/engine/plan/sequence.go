@@ -32,6 +32,6 @@ func step(host, subject string, a action.Action) Step {
 // markOptional marks the steps from index from onward as optional.
 func (s *sequence) markOptional(from int) {
 	for i := from; i < len(s.steps); i++ {
-		s.steps[i].Spare = true
+		s.steps[i].Optional = true
 	}
 }

@@ -46,7 +46,7 @@ func fromSnapshot(t *testing.T, chosen, others cluster.DB) plan.Plan {
 }
 
 // Only the chosen snapshot is compared with the quota.
-func TestTheSnapshotThatIsUsedIsMeasured(t *testing.T) {
+func TestQuotaWarningUsesChosenSnapshot(t *testing.T) {
 	big, small := cluster.DB{Size: 3 << 30, InUse: 3 << 30}, cluster.DB{Size: 3 << 30, InUse: 1 << 30}
 	for _, c := range []struct {
 		chosen, others cluster.DB
@@ -61,7 +61,7 @@ func TestTheSnapshotThatIsUsedIsMeasured(t *testing.T) {
 
 // Many clusters use the same member names, and the revision of another cluster's snapshot says nothing
 // about the loss.
-func TestASnapshotOfAnotherClusterProvesNothing(t *testing.T) {
+func TestForeignSnapshotHasUnknownLoss(t *testing.T) {
 	strangers := []cluster.MemberEntry{{ID: 99, Name: "m1", PeerURLs: []string{"https://x:2380"}}}
 	ours := []cluster.MemberEntry{{ID: 98, Name: "renamed", PeerURLs: []string{"https://m1:2380"}}}
 	if p := fromSnapshot(t, cluster.DB{Members: strangers}, cluster.DB{Members: ours}); p.Loss.Revisions.OK || p.Loss.Proven || !strings.Contains(p.Loss.Revisions.Why, "another cluster") {
@@ -73,10 +73,10 @@ func TestASnapshotOfAnotherClusterProvesNothing(t *testing.T) {
 }
 
 // Each unusable source has its own message, and the sentinel error that selects the exit code.
-func TestWhatCannotBeTheSource(t *testing.T) {
-	w := stories.Serving().Alone("m1").Gone("m2", "m3").Snapshot(10)
+func TestUnusableSources(t *testing.T) {
+	w := stories.Serving().NoQuorum("m1").Gone("m2", "m3").Snapshot(10)
 	bad := diagnose.Candidate{ID: "snapshot:hm1:/b/bad.db", Kind: diagnose.FromSnapshot, Integrity: diagnose.Unusable, Why: i18n.New("candidate.digest-wrong")}
-	vault := diagnose.Candidate{ID: "vault:x", Kind: diagnose.FromVault, Integrity: diagnose.Sound}
+	vault := diagnose.Candidate{ID: "vault:x", Kind: diagnose.FromVault, Integrity: diagnose.Intact}
 	for _, c := range []struct {
 		name, source, says string
 		want               error
@@ -86,12 +86,12 @@ func TestWhatCannotBeTheSource(t *testing.T) {
 		{"an unknown one", "snapshot:hm1:/b/typo.db", "unknown candidate", nil, nil},
 		{"one that was not fetched", vault.ID, "has not been fetched", plan.ErrNoCandidate, nil},
 		{"nothing is recommended", "", "", plan.ErrNoCandidate, func(d *diagnose.Diagnosis) { d.Candidates = []diagnose.Candidate{bad} }},
-		{"too little was seen to recommend", "", "", plan.ErrUnseen, func(d *diagnose.Diagnosis) {
+		{"too little was seen to recommend", "", "", plan.ErrInsufficientFacts, func(d *diagnose.Diagnosis) {
 			d.Candidates, d.Level.Data = []diagnose.Candidate{bad}, diagnose.DUnknown
 		}},
 		{"only page recovery is possible", "", "--source remains:m1", plan.ErrNoCandidate, func(d *diagnose.Diagnosis) {
 			doubt := i18n.New("candidate.digest-wrong")
-			d.Candidates = []diagnose.Candidate{bad, {ID: "remains:m1", Kind: diagnose.FromPages, Integrity: diagnose.Sound, Loss: diagnose.Loss{Doubt: &doubt}}}
+			d.Candidates = []diagnose.Candidate{bad, {ID: "remains:m1", Kind: diagnose.FromPages, Integrity: diagnose.Intact, Loss: diagnose.Loss{Doubt: &doubt}}}
 		}},
 	} {
 		d := diagnose.Diagnose(w.Facts)
@@ -109,8 +109,8 @@ func TestWhatCannotBeTheSource(t *testing.T) {
 }
 
 // The db is copied only after both members are stopped.
-func TestADBFromAnotherMachineIsBroughtToItsLog(t *testing.T) {
-	w := stories.Serving().Alone("m1", "m2").Gone("m3").Dead("m1", "m2")
+func TestDBIsCopiedToHostOfWAL(t *testing.T) {
+	w := stories.Serving().NoQuorum("m1", "m2").Gone("m3").Dead("m1", "m2")
 	w.Damaged("m1", cluster.DamageDB)
 	w.Damaged("m2", cluster.DamageWAL)
 	p := kubePlan(t, w)
@@ -132,7 +132,7 @@ func TestADBFromAnotherMachineIsBroughtToItsLog(t *testing.T) {
 
 // A snapshot whose members share only their names with ours has an unknown loss, because many
 // clusters have an m1. A snapshot without a member list is not considered foreign.
-func TestWhoseSnapshotItIs(t *testing.T) {
+func TestForeignSnapshotDetection(t *testing.T) {
 	stranger := []cluster.MemberEntry{{ID: 77, Name: "m1", PeerURLs: []string{"https://x:2380"}}}
 	for name, c := range map[string]struct {
 		members []cluster.MemberEntry
@@ -145,10 +145,10 @@ func TestWhoseSnapshotItIs(t *testing.T) {
 	}
 }
 
-func TestTheNewLogOfARunningMemberIsNotReplayed(t *testing.T) {
+func TestNewWALOfRunningMemberIsNotReplayed(t *testing.T) {
 	for running, want := range map[bool]string{true: "", false: "/d/m1/member/wal"} {
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageBehind)
-		w.M("m1").Process.Value.Running = running
+		w.Member("m1").Process.Value.Running = running
 		p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
 		if err != nil {
 			t.Fatal(err)
@@ -160,9 +160,9 @@ func TestTheNewLogOfARunningMemberIsNotReplayed(t *testing.T) {
 	}
 }
 
-func TestSalvageOfALogIgnoresAForeignDB(t *testing.T) {
+func TestWALSalvageIgnoresForeignDB(t *testing.T) {
 	w := stories.Serving().Gone("m1", "m3").Dead("m2").Damaged("m2", cluster.DamageOtherLog)
-	log := &w.M("m2").Disk.Value.Log.Value
+	log := &w.Member("m2").Disk.Value.Log.Value
 	log.FromBirth, log.Writes = true, 100
 	s, _ := kubePlan(t, w).Step("salvage@m2")
 	if a, _ := s.Action.(action.Salvage); a.DB != "" || a.WALDir != "/d/m2/member/wal" {

@@ -44,10 +44,10 @@ func disableAll(cfg cluster.Config, hosts []string) []Step {
 // Unfence returns a plan that undoes Fence.
 func Unfence(cfg cluster.Config, caseName string) (Plan, error) {
 	var s sequence
-	s.together(eachMember(cfg, cfg.Machines(), func(m string) action.Action { return action.StartMember{Member: m} }))
-	s.together(eachComponent(cfg, cfg.Machines(), func(r cluster.Role) action.Action { return action.EnableComponent{Role: r} }))
+	s.together(eachMember(cfg, cfg.ClusterHosts(), func(m string) action.Action { return action.StartMember{Member: m} }))
+	s.together(eachComponent(cfg, cfg.ClusterHosts(), func(r cluster.Role) action.Action { return action.EnableComponent{Role: r} }))
 	for _, n := range cfg.APIServers() {
-		if slices.Contains(cfg.Machines(), n.Host) {
+		if slices.Contains(cfg.ClusterHosts(), n.Host) {
 			s.then(n.Host, n.Host, action.AwaitAPI{})
 		}
 	}

@@ -27,7 +27,7 @@ func TestNoPlanLeavesForceNewClusterBehind(t *testing.T) {
 			if h, ok := f.Host(f.Config.Members[0].Host); !ok || !h.Reached.OK {
 				continue
 			}
-			m := s.World.M(forced)
+			m := s.World.Member(forced)
 			was := *m
 			m.Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}})
 			p, err := plan.Build(f, diagnose.Diagnose(f), choices())
@@ -61,9 +61,9 @@ func TestNoPlanLeavesForceNewClusterBehind(t *testing.T) {
 }
 
 // There is a plan although all members are serving.
-func TestAForgottenFlagIsAllThatIsWrong(t *testing.T) {
+func TestPlanRemovesLeftoverForceFlag(t *testing.T) {
 	w := stories.Serving()
-	w.M("m2").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}})
+	w.Member("m2").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}})
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.Degraded || d.Next != "salvor recover" {
 		t.Errorf("got %s and next %q, want degraded and salvor recover", d.Scenario, d.Next)
@@ -76,7 +76,7 @@ func TestAForgottenFlagIsAllThatIsWrong(t *testing.T) {
 
 // forcedAlone makes m1 serve alone, after --force-new-cluster.
 func forcedAlone(w *stories.World) *stories.World {
-	m := w.M("m1")
+	m := w.Member("m1")
 	m.Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}})
 	m.Live.Value.Members = cluster.Is(m.Live.Value.Members.Value[:1])
 	return w
@@ -84,17 +84,17 @@ func forcedAlone(w *stories.World) *stories.World {
 
 // A member that was forced into a new cluster says nothing about the writes on the other members'
 // disks.
-func TestOneServingMemberProvesNothing(t *testing.T) {
+func TestForcedSingleMemberDoesNotProveNoLoss(t *testing.T) {
 	w := forcedAlone(stories.Serving().Gone("m2", "m3"))
 	if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); err != nil || !p.Loss.None() {
 		t.Errorf("the others have no data: got error %v and loss %+v, want no loss", err, p.Loss)
 	}
 	w = forcedAlone(stories.Serving().Dead("m2", "m3"))
-	w.M("m1").Live.Value.Revision = 200
+	w.Member("m1").Live.Value.Revision = 200
 	if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); err == nil && (p.Loss.None() || p.Loss.NoneKnown()) {
 		t.Errorf("the others have data, and the plan says that nothing is lost: %+v", p.Loss)
 	}
-	w.M("m1").Live.Value.Revision, w.M("m1").Disk.Value.DB.Value.Revision = 50, 50
+	w.Member("m1").Live.Value.Revision, w.Member("m1").Disk.Value.DB.Value.Revision = 50, 50
 	if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices()); !errors.Is(err, plan.ErrRefused) {
 		t.Errorf("the others have more writes: got error %v and steps %+v, want ErrRefused", err, p.Steps)
 	}
@@ -102,14 +102,14 @@ func TestOneServingMemberProvesNothing(t *testing.T) {
 
 // A member is not touched if it would start on another data dir, write inside its container, or
 // fail to join.
-func TestNothingIsPutWhereNobodyLooks(t *testing.T) {
+func TestMisconfiguredMemberIsNotReplaced(t *testing.T) {
 	for want, start := range map[string]cluster.NextStart{
 		"container":                   {DataDir: "/x", Unmounted: true},
 		"does not match salvor.yaml":  {Other: "/x"},
 		"cannot configure it to join": {Refuses: "a script"},
 	} {
 		w := stories.Serving().Gone("m3")
-		w.M("m3").Start = cluster.Is(start)
+		w.Member("m3").Start = cluster.Is(start)
 		p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
 		if !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: got %v and %d steps, want a refusal with %q", start, err, len(p.Steps), want)

@@ -14,7 +14,7 @@ import (
 // Most plans require an unchanged diagnosis. Two kinds are built while it keeps changing: a rebuild,
 // while members crash and restart, and an address change, while connections to the old addresses time
 // out. They stay valid as long as the new facts lead to the same steps and no greater loss.
-func (p Plan) Holds(before, now cluster.Facts, d diagnose.Diagnosis) bool {
+func (p Plan) StillValid(before, now cluster.Facts, d diagnose.Diagnosis) bool {
 	if d.Fingerprint() == p.Basis {
 		return true
 	}

@@ -8,20 +8,20 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-func TestHolds(t *testing.T) {
+func TestStillValid(t *testing.T) {
 	serving := func() *stories.World { return stories.Serving().Snapshot(40) }
 	survivor := func() *stories.World {
-		w := serving().Gone("m2", "m3").Alone("m1")
-		w.M("m1").Disk.Value.Log.Value.RevisionsBeyondDB = 10 // up to the revision that it serves
+		w := serving().Gone("m2", "m3").NoQuorum("m1")
+		w.Member("m1").Disk.Value.Log.Value.RevisionsBeyondDB = 10 // up to the revision that it serves
 		return w
 	}
 	witnessed := survivor().Witness(200)
 	older := survivor().Dead("m1")
-	older.M("m1").Disk.Value.Log.Value.RevisionsBeyondDB = 9
+	older.Member("m1").Disk.Value.Log.Value.RevisionsBeyondDB = 9
 	hostRemoved := survivor().Dead("m1")
 	hostRemoved.Facts.Config.Hosts = hostRemoved.Facts.Config.Hosts[:2]
 	forked := serving().Dead("m2")
-	forked.Facts.AskedLast, forked.M("m2").Disk.Value.Log.Value.Commit = true, 500
+	forked.Facts.AskedLast, forked.Member("m2").Disk.Value.Log.Value.Commit = true, 500
 	const snapshot = "snapshot:hm1:/b/s.db"
 	for name, c := range map[string]struct {
 		before, now *stories.World
@@ -38,7 +38,7 @@ func TestHolds(t *testing.T) {
 		"the quorum is back":                {survivor(), serving(), "", false},
 		"a disk with newer data is back":    {serving().Gone("m1", "m2", "m3"), survivor(), "", false},
 		"a replacement, and another stops":  {serving().Gone("m3"), serving().Gone("m3").Dead("m2"), "", false},
-		"a move, and its member is cut off": {moved(serving(), "m2"), moved(serving().Alone("m2"), "m2"), "", true},
+		"a move, and its member is cut off": {moved(serving(), "m2"), moved(serving().NoQuorum("m2"), "m2"), "", true},
 		"a move, and a disk is gone":        {moved(serving(), "m2"), moved(serving().Gone("m3"), "m2"), "", false},
 		"a restore, and a member stops":     {serving(), serving().Dead("m2"), snapshot, true},
 		"a restore, and a fork is found":    {serving(), forked, snapshot, false},
@@ -53,7 +53,7 @@ func TestHolds(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := p.Holds(c.before.Facts, c.now.Facts, diagnose.Diagnose(c.now.Facts)); got != c.holds {
+			if got := p.StillValid(c.before.Facts, c.now.Facts, diagnose.Diagnose(c.now.Facts)); got != c.holds {
 				t.Errorf("StillValid = %v, want %v", got, c.holds)
 			}
 		})

@@ -25,13 +25,13 @@ func (b *builder) targetVersion() string {
 // is not a snapshot or a copy, it returns the oldest version in any member's db.
 func (b *builder) recordedVersion() string {
 	src := b.plan.Source
-	v := sourceDB(b.facts, b.diag, src).RecordedBy()
+	v := sourceDB(b.facts, b.diag, src).EtcdMinorVersion()
 	if v != "" || src.Kind == diagnose.FromSnapshot || src.Kind == diagnose.FromCopy {
 		return v
 	}
 	oldest := ""
 	for _, m := range b.facts.Config.Members {
-		oldest = cluster.OldestMinor(oldest, b.memberFacts(m.Name).Disk.Value.DB.Value.RecordedBy())
+		oldest = cluster.OldestMinor(oldest, b.memberFacts(m.Name).Disk.Value.DB.Value.EtcdMinorVersion())
 	}
 	return oldest
 }

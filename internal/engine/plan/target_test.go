@@ -10,10 +10,10 @@ import (
 )
 
 // A cluster is rebuilt for the etcd version that will run it, not for the newest one.
-func TestTarget(t *testing.T) {
+func TestTargetVersion(t *testing.T) {
 	recorded := func(w *stories.World, version string) {
 		for _, m := range []string{"m1", "m2", "m3"} {
-			if d := &w.M(m).Disk; d.OK && d.Value.DB.OK {
+			if d := &w.Member(m).Disk; d.OK && d.Value.DB.OK {
 				d.Value.DB.Value.ClusterVersion = version
 			}
 		}
@@ -25,7 +25,7 @@ func TestTarget(t *testing.T) {
 	}
 	binaries := func(w *stories.World, versions ...string) {
 		for i, v := range versions {
-			w.M([]string{"m1", "m2", "m3"}[i]).Process.Value.Version = v
+			w.Member([]string{"m1", "m2", "m3"}[i]).Process.Value.Version = v
 		}
 	}
 	for _, c := range []struct {
@@ -66,9 +66,9 @@ func TestTarget(t *testing.T) {
 }
 
 // A snapshot without a version does not get the version of a member's db.
-func TestASnapshotThatNamesNoVersion(t *testing.T) {
+func TestSnapshotWithoutVersion(t *testing.T) {
 	w := stories.Named("majority-lost").World
-	w.M("m1").Disk.Value.DB.Value.ClusterVersion = "3.6.0"
+	w.Member("m1").Disk.Value.DB.Value.ClusterVersion = "3.6.0"
 	p, err := planFrom(w, theSnapshot)
 	if s, _ := p.Step("build-member@m1"); err != nil || s.Action.(action.BuildMember).Target != "" {
 		t.Errorf("got error %v and %+v, want no target version", err, s.Action)

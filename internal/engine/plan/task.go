@@ -68,7 +68,7 @@ func lossless() diagnose.Loss {
 func OneAfterAnother(host string, all ...action.Action) []Step {
 	var out []Step
 	for _, a := range all {
-		s := Step{ID: StepID(string(a.Kind()) + "@" + host), Host: host, Action: a, Spare: true}
+		s := Step{ID: StepID(string(a.Kind()) + "@" + host), Host: host, Action: a, Optional: true}
 		if len(out) > 0 {
 			s.Needs = []StepID{out[len(out)-1].ID}
 		}
@@ -86,7 +86,7 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	last := map[string]StepID{}
 	add := func(s Step, a action.Action) {
 		_, subject, _ := strings.Cut(string(s.ID), "@")
-		n := Step{ID: StepID(string(a.Kind()) + "@" + subject), Host: s.Host, Action: a, Spare: true}
+		n := Step{ID: StepID(string(a.Kind()) + "@" + subject), Host: s.Host, Action: a, Optional: true}
 		if before, ok := last[s.Host]; ok {
 			n.Needs = []StepID{before}
 		}
@@ -95,7 +95,7 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	}
 	var restarts []func()
 	for _, s := range slices.Backward(p.Steps) {
-		if effects[s.ID] != EffectHad {
+		if effects[s.ID] != EffectApplied {
 			continue
 		}
 		for _, a := range p.Task.undo(s.Action) {
@@ -113,7 +113,7 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		steps, restarts, warnings = undoRotation(p, effects), nil, []i18n.Text{i18n.New("warning.unrotate")}
 	}
 	if len(steps) == 0 {
-		return Plan{}, i18n.Errorf("case %s %w: it made no changes", p.Case, ErrNoWayBack)
+		return Plan{}, i18n.Errorf("case %s %w: it made no changes", p.Case, ErrIrreversible)
 	}
 	for _, do := range slices.Backward(restarts) {
 		do()

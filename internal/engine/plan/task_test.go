@@ -21,7 +21,7 @@ func fullRollback(t *testing.T, p plan.Plan) plan.Plan {
 	t.Helper()
 	had := map[plan.StepID]plan.Effect{}
 	for _, s := range p.Steps {
-		had[s.ID] = plan.EffectHad
+		had[s.ID] = plan.EffectApplied
 	}
 	back, err := plan.Rollback(p, cluster.Facts{}, had, plan.Choices{Case: "case-2"})
 	if err != nil {
@@ -32,14 +32,14 @@ func fullRollback(t *testing.T, p plan.Plan) plan.Plan {
 
 func TestOnlyAReleasedNodeReturnsOrIsReplaced(t *testing.T) {
 	cfg := kubeadm(stories.Serving()).Facts.Config
-	node := func(s nodehealth.State, released bool) plan.Down {
-		return plan.Down{Machine: nodehealth.Machine{Name: "w", State: s, Released: released}, Through: "hm1"}
+	node := func(s nodehealth.State, released bool) plan.FailedNode {
+		return plan.FailedNode{NodeStatus: nodehealth.NodeStatus{Name: "w", State: s, Released: released}, Through: "hm1"}
 	}
 	_, err := plan.Replace(cfg, node(nodehealth.Dead, true), "c")
 	wantError(t, "without a hook", err, "hooks.replace")
 	cfg.Hooks.Replace = []string{"order", "{node}"}
 	for _, c := range []struct {
-		node              plan.Down
+		node              plan.FailedNode
 		returns, replaces string
 	}{
 		{node(nodehealth.Ready, true), "", "run `salvor nodes release w` first"},
@@ -57,7 +57,7 @@ func TestOnlyAReleasedNodeReturnsOrIsReplaced(t *testing.T) {
 }
 
 // Controllers are restarted only after lifting a wave that has kept them in a long backoff.
-func TestControllersAreRestartedOnlyWhereTheyWait(t *testing.T) {
+func TestLiftRestartsOnlyControllersInBackoff(t *testing.T) {
 	cfg := kubeadm(stories.Serving()).Facts.Config
 	for _, wave := range quarantine.Waves() {
 		for _, whole := range []bool{true, false} {
@@ -66,14 +66,14 @@ func TestControllersAreRestartedOnlyWhereTheyWait(t *testing.T) {
 			if whole && slices.Contains([]quarantine.Wave{quarantine.Jobs, quarantine.Cleanup, quarantine.Evictions}, wave) {
 				want += " | restart-component@hm1 | restart-component@hm2"
 			}
-			if got := order(p, err); got != want || p.Steps[0].Spare {
+			if got := order(p, err); got != want || p.Steps[0].Optional {
 				t.Errorf("whole %t: got %s, want %s", whole, got, want)
 			}
 		}
 	}
 }
 
-func TestOperatorsAreNamedWhoseObjectsAreRemovedAgain(t *testing.T) {
+func TestUndeleteRollbackWarnsOfOperators(t *testing.T) {
 	cfg := kubeadm(stories.Serving()).Facts.Config
 	if _, err := plan.Undelete(cfg, "hm1", nil, "c"); !errors.Is(err, plan.ErrNothingToDo) {
 		t.Errorf("without objects: %v", err)
@@ -97,12 +97,12 @@ func TestOperatorsAreNamedWhoseObjectsAreRemovedAgain(t *testing.T) {
 	}
 }
 
-func TestWhatIsCheckedFollowsFromThePlan(t *testing.T) {
+func TestChecksFollowFromPlan(t *testing.T) {
 	cfg := kubeadm(stories.Serving()).Facts.Config
 	pool, _ := plan.Pools{"worker": {}}.Plan(cfg, "c")
 	on, _ := plan.PowerOn(cfg, nil, "", "c")
 	canary, _ := plan.Canary(cfg, "hm1", "c")
-	without := plan.Living(cfg)
+	without := plan.HealthCheck(cfg)
 	cfg.Applications = []cluster.Application{{Name: "shop"}}
 	task, _ := plan.Canary(cfg, "hm1", "c")
 	for name, c := range map[string]struct {
@@ -111,7 +111,7 @@ func TestWhatIsCheckedFollowsFromThePlan(t *testing.T) {
 		want  bool
 	}{
 		"a pool": {pool, plan.CheckFinished, true}, "power": {on, plan.CheckFinished, true}, "a canary": {canary, plan.CheckFinished, false},
-		"applications": {plan.Living(cfg), plan.CheckApplications, true}, "none": {without, plan.CheckApplications, false}, "a task": {task, plan.CheckApplications, false},
+		"applications": {plan.HealthCheck(cfg), plan.CheckApplications, true}, "none": {without, plan.CheckApplications, false}, "a task": {task, plan.CheckApplications, false},
 	} {
 		if slices.Contains(c.p.Checks(), c.check) != c.want {
 			t.Errorf("%s: got %v, want %s included: %t", name, c.p.Checks(), c.check, c.want)
@@ -119,10 +119,10 @@ func TestWhatIsCheckedFollowsFromThePlan(t *testing.T) {
 	}
 }
 
-func TestAUnitIsStoppedBeforeItGetsItsFiles(t *testing.T) {
+func TestUnitIsStoppedBeforeItsFilesAreRestored(t *testing.T) {
 	cfg := stories.Serving().Facts.Config
 	cfg.Members[0].Run.Systemd, cfg.Members[1].Run.Systemd = "etcd", "etcd"
-	got := order(plan.PutBack(cfg, []plan.Refill{{Host: "hm1", Units: true}, {Host: "hm2"}, {Host: "hm3", Units: true}}, "c"))
+	got := order(plan.PutBack(cfg, []plan.HostFiles{{Host: "hm1", Units: true}, {Host: "hm2"}, {Host: "hm3", Units: true}}, "c"))
 	if want := " stop-member@hm1 | put-files@hm1 | put-files@hm2 | put-files@hm3"; got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}

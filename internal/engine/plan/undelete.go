@@ -16,7 +16,7 @@ const TaskUndelete Task = "undelete"
 
 // FieldManager returns the field manager name under which a case writes objects. It identifies the
 // objects that the case created.
-func Manager(caseName string) string { return "salvor-" + caseName }
+func FieldManager(caseName string) string { return "salvor-" + caseName }
 
 // Undelete returns a plan that recreates objects, in the given order, through the API server on host.
 // Their contents must be copied to that host first. omitted lists the requested objects that cannot
@@ -26,8 +26,8 @@ func Undelete(cfg cluster.Config, host string, objects []recreate.Item, caseName
 		return Compose(TaskUndelete, cfg, caseName, nil)
 	}
 	h, _ := cfg.Host(host)
-	a := action.MakeObjects{Work: recreate.Work{Objects: objects, From: BroughtTo(h, caseName),
-		Aside: filepath.Join(h.State(), "replaced", caseName), Manager: Manager(caseName)}}
+	a := action.MakeObjects{Work: recreate.Work{Objects: objects, From: FetchedDir(h, caseName),
+		Aside: filepath.Join(h.StatePath(), "replaced", caseName), Manager: FieldManager(caseName)}}
 	return Compose(TaskUndelete, cfg, caseName, []Step{{ID: StepID(string(a.Kind()) + "@" + host), Host: host, Action: a}}, omittedWarnings(omitted)...)
 }
 

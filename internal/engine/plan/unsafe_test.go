@@ -14,7 +14,7 @@ import (
 )
 
 // For every rule of Check, there is a plan that violates only that rule.
-func TestEachRuleRefusesItsOwnPlan(t *testing.T) {
+func TestEachCheckRule(t *testing.T) {
 	first := func(p *plan.Plan, id plan.StepID) *plan.Step {
 		i := slices.IndexFunc(p.Steps, func(s plan.Step) bool { return s.ID == id })
 		if i < 0 {
@@ -55,7 +55,7 @@ func TestEachRuleRefusesItsOwnPlan(t *testing.T) {
 }
 
 // A step that enables an API server must wait for the step that disables it, or it could run first.
-func TestAnAPIServerReturnsAfterItWasHeldBack(t *testing.T) {
+func TestEnableMustWaitForDisable(t *testing.T) {
 	pod := cluster.Component{StaticPod: "/etc/kubernetes/manifests/kube-apiserver.yaml"}
 	p := plan.Plan{
 		Config: cluster.Config{Hosts: []cluster.Host{{Name: "h"}}, Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{{Host: "h", APIServer: pod}}}},
@@ -76,7 +76,7 @@ func TestAnAPIServerReturnsAfterItWasHeldBack(t *testing.T) {
 }
 
 // After a rebuild, a watch from the highest observed revision must fail as compacted.
-func TestARebuildIsProvenByOldWatches(t *testing.T) {
+func TestRebuildExpectsOldWatchesToFail(t *testing.T) {
 	for name, want := range map[string]bool{"majority-lost": true, "all-lost": true, "member-lost": false, "stopped": false} {
 		p, err := build(t, name)
 		if err != nil {

@@ -32,7 +32,7 @@ func stepsOf(p Plan) string {
 	return strings.Join(ids, " ")
 }
 
-func TestOnlyAVoterOfThisClusterWithALeaderAnswers(t *testing.T) {
+func TestIsServingVoter(t *testing.T) {
 	b := builderOf(stories.Serving())
 	home := b.diag.ClusterID.Value
 	for i, live := range []cluster.LiveMember{{ClusterID: home, Leader: 1}, {ClusterID: home}, {ClusterID: home, Leader: 1, Learner: true}, {ClusterID: 9, Leader: 1}} {
@@ -43,10 +43,10 @@ func TestOnlyAVoterOfThisClusterWithALeaderAnswers(t *testing.T) {
 }
 
 // Using another cluster's member list or member ID could remove a healthy member.
-func TestAStrangersListAndIDDoNotCount(t *testing.T) {
+func TestForeignMemberListAndIDAreIgnored(t *testing.T) {
 	w := stories.Serving().Dead("m2", "m3")
 	b := builderOf(w)
-	m1, f := w.Facts.Config.Members[0], w.M("m1")
+	m1, f := w.Facts.Config.Members[0], w.Member("m1")
 	f.Live.Value.ClusterID, f.Live.Value.Members.Value = 9, []cluster.MemberEntry{{ID: 9}}
 	f.Disk.Value.ClusterID.Value, f.Disk.Value.DB.Value.Members = 9, []cluster.MemberEntry{{ID: 9}}
 	w.Damaged("m3", cluster.DamageDB)
@@ -57,7 +57,7 @@ func TestAStrangersListAndIDDoNotCount(t *testing.T) {
 	if e, ok := b.entryOf(m1, *f); ok {
 		t.Errorf("another cluster's disk: got entry %+v, want none", e)
 	}
-	f.Disk = stories.Serving().M("m1").Disk
+	f.Disk = stories.Serving().Member("m1").Disk
 	if e, _ := b.entryOf(m1, *f); e.Name != "m1" {
 		t.Errorf("its own disk: got entry %+v, want m1", e)
 	}
@@ -92,12 +92,12 @@ func TestAForcedPodIsRestartedOnlyWhileAQuorumIsLeft(t *testing.T) {
 
 func forcedPod(w *stories.World) *stories.World {
 	w.Facts.Config.Members[0].Run.StaticPod = "/etcd.yaml"
-	w.M("m1").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etcd.yaml"}})
+	w.Member("m1").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etcd.yaml"}})
 	return w
 }
 
-func TestAHangingMemberIsBackInAQuorumBeforeAnotherIsReplaced(t *testing.T) {
-	b := builderOf(stories.Serving().Dead("m2").Gone("m3").Alone("m1"))
+func TestHungMemberIsRestartedBeforeReplacement(t *testing.T) {
+	b := builderOf(stories.Serving().Dead("m2").Gone("m3").NoQuorum("m1"))
 	b.diag.Members[1].State = diagnose.StateStuck
 	b.diag.Findings = []diagnose.Finding{{Code: diagnose.MemberStuck, Subject: "m2", Confidence: diagnose.Certain}}
 	b.snapshotFirst(b.startAll(nil))
@@ -113,10 +113,10 @@ func TestAHangingMemberIsBackInAQuorumBeforeAnotherIsReplaced(t *testing.T) {
 	}
 }
 
-func TestOnlyItsOwnLogCondemnsAMember(t *testing.T) {
+func TestOnlyOwnLogMarksMemberCorrupt(t *testing.T) {
 	for who, want := range map[[2]string]bool{{"etcd", "m1"}: true, {"etcd", ""}: true, {"etcd", "events"}: false, {"kubelet", ""}: false} {
 		b := builderOf(stories.Serving().Dead("m1"))
-		b.facts.Hosts[0].Node.Logs = []cluster.LogFacts{{Component: who[0], Member: who[1], Signs: cluster.Is([]cluster.Sign{{Cause: cluster.SaidCorrupt}})}}
+		b.facts.Hosts[0].Node.Logs = []cluster.LogFacts{{Component: who[0], Member: who[1], Signs: cluster.Is([]cluster.LogMatch{{Cause: cluster.CauseCorrupt}})}}
 		if got := b.isKnownCorrupt(b.facts.Config.Members[0]); got != want {
 			t.Errorf("the log of %v: got %v, want %v", who, got, want)
 		}
@@ -148,7 +148,7 @@ func TestOnlyCriticalRootCausesAreReasons(t *testing.T) {
 }
 
 // Only this cluster's disks count. The db of m1 still lists m3.
-func TestTheListOfMembersComesFromTheDiskThatHasAppliedMost(t *testing.T) {
+func TestMemberListComesFromNewestDB(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*cluster.DataDir)
 		want   int
@@ -159,7 +159,7 @@ func TestTheListOfMembersComesFromTheDiskThatHasAppliedMost(t *testing.T) {
 		"of another cluster": {func(d *cluster.DataDir) { d.ClusterID.Value++ }, 3},
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3")
-		d := &w.M("m2").Disk.Value
+		d := &w.Member("m2").Disk.Value
 		d.DB.Value.ConsistentIndex, d.DB.Value.Members = 95, d.DB.Value.Members[:2]
 		c.change(d)
 		if got := builderOf(w).memberList(); len(got) != c.want {
@@ -169,7 +169,7 @@ func TestTheListOfMembersComesFromTheDiskThatHasAppliedMost(t *testing.T) {
 }
 
 // Only the member directory is moved.
-func TestWhatIsKeptInADataDirStaysWhereItIs(t *testing.T) {
+func TestOtherFilesInDataDirAreNotMoved(t *testing.T) {
 	db := cluster.Is(cluster.DB{})
 	for name, c := range map[string]struct {
 		there cluster.HostFacts
@@ -201,9 +201,9 @@ func TestQuotaFromTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestWhatAStartNeedsStaysInTheDataDir(t *testing.T) {
+func TestStartupFilesInDataDirAreNotMoved(t *testing.T) {
 	for want, w := range map[string]*stories.World{"/d/m1/member": stories.Serving(), "/d/m1": stories.Serving().Gone("m1")} {
-		w.M("m1").Start.Value.Uses = []string{"/d/m1/tls.key"}
+		w.Member("m1").Start.Value.Uses = []string{"/d/m1/tls.key"}
 		if got, _ := builderOf(w).dirSwaps(w.Facts.Config.Members[0]); got.live != want {
 			t.Errorf("%s is moved, want %s", got.live, want)
 		}
@@ -218,8 +218,8 @@ func TestRestoreNeedsToSeeEveryPossibleQuorum(t *testing.T) {
 		want error
 	}{
 		"rewound, no quorum":        {diag{Scenario: diagnose.Rewound, Members: unseen}, nil},
-		"rewound, perhaps a quorum": {diag{Scenario: diagnose.Rewound, Level: unknown}, ErrUnseen},
-		"unconfigured voter":        {diag{Findings: []diagnose.Finding{{Code: diagnose.VoterNotConfigured}}}, ErrUnseen},
+		"rewound, perhaps a quorum": {diag{Scenario: diagnose.Rewound, Level: unknown}, ErrInsufficientFacts},
+		"unconfigured voter":        {diag{Findings: []diagnose.Finding{{Code: diagnose.VoterNotConfigured}}}, ErrInsufficientFacts},
 	} {
 		if err := checkRestorable(cluster.Facts{}, c.d); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)

@@ -74,10 +74,10 @@ func majorityDiagnosis() diagnose.Diagnosis {
 		},
 		Candidates: []diagnose.Candidate{
 			{ID: "survivor:cp-1", Kind: diagnose.FromSurvivor, Host: "cp-1", Member: "cp-1", Path: "/var/lib/etcd", Revision: cluster.Is(int64(20431)),
-				LastTerm: 7, LastIndex: 24518, At: caseTime(-3 * time.Second), Integrity: diagnose.Sound, Loss: unproven, Chosen: true,
+				LastTerm: 7, LastIndex: 24518, At: caseTime(-3 * time.Second), Integrity: diagnose.Intact, Loss: unproven, Chosen: true,
 				Why: i18n.New("candidate.chosen.survivor"), Log: "cp-1", DB: "cp-1"},
 			{ID: "snapshot:cp-1:/var/backups/etcd-0300.db", Kind: diagnose.FromSnapshot, Host: "cp-1", Path: "/var/backups/etcd-0300.db",
-				Revision: cluster.Is(int64(19000)), At: caseTime(-15 * time.Minute), Integrity: diagnose.Sound, Why: i18n.New("candidate.loses-more", "survivor:cp-1"),
+				Revision: cluster.Is(int64(19000)), At: caseTime(-15 * time.Minute), Integrity: diagnose.Intact, Why: i18n.New("candidate.loses-more", "survivor:cp-1"),
 				Loss: diagnose.Loss{Revisions: cluster.Is(int64(1431)), Objects: cluster.Is(int64(312)), Since: caseTime(-15 * time.Minute)}},
 			{ID: "snapshot:cp-1:/var/backups/etcd-0200.db", Kind: diagnose.FromSnapshot, Host: "cp-1", Path: "/var/backups/etcd-0200.db",
 				Revision: cluster.Is(int64(17200)), At: caseTime(-75 * time.Minute), Integrity: diagnose.Unusable, Why: i18n.New("candidate.digest-wrong")},
@@ -234,7 +234,7 @@ func certsExpired() casefile.Case {
 	}
 	d.Findings = append(d.Findings, finding(diagnose.QuorumLost, diagnose.Critical, "etcd", "0 of 3 members answer", []diagnose.Code{diagnose.CertExpired}, 0, 3, 2))
 	d.Candidates = []diagnose.Candidate{{ID: "disks", Kind: diagnose.FromDisks, Member: "cp-1", Host: "cp-1", Revision: cluster.Is(int64(20431)), LastTerm: 7, LastIndex: 24518,
-		At: caseTime(-10 * time.Minute), Integrity: diagnose.Sound, Loss: noLoss(), Chosen: true, Why: i18n.New("candidate.chosen.disks")}}
+		At: caseTime(-10 * time.Minute), Integrity: diagnose.Intact, Loss: noLoss(), Chosen: true, Why: i18n.New("candidate.chosen.disks")}}
 	return casefile.Case{Name: "20261121-031502-prod-c2aa", Facts: &f, Diagnosis: &d}
 }
 

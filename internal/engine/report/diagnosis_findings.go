@@ -9,7 +9,7 @@ import (
 
 // SortedBySeverity returns the findings with the most severe first. Within a severity it keeps their
 // order, in which causes come before their effects.
-func Gravest(all []diagnose.Finding) []diagnose.Finding {
+func SortedBySeverity(all []diagnose.Finding) []diagnose.Finding {
 	rank := []diagnose.Severity{diagnose.Critical, diagnose.Warning, diagnose.Info}
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b diagnose.Finding) int {
@@ -28,7 +28,7 @@ type findingRow struct {
 // shows each code once, or up to maxPerCode times if it is critical.
 func findingRows(all []diagnose.Finding) (shown []findingRow, hidden int) {
 	of := map[diagnose.Code]int{}
-	for _, f := range Gravest(all) {
+	for _, f := range SortedBySeverity(all) {
 		if len(f.CausedBy) > 0 {
 			hidden++
 			continue
@@ -49,7 +49,7 @@ func (s *screen) findings(d diagnose.Diagnosis) {
 	}
 	s.head("screen.findings")
 	if s.o.Verbose {
-		for _, f := range Gravest(d.Findings) {
+		for _, f := range SortedBySeverity(d.Findings) {
 			s.finding(f)
 			s.evidence(f)
 		}

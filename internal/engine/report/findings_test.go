@@ -13,7 +13,7 @@ import (
 
 // With facts captured from a cluster whose kubelet is down, critical findings come first. A less
 // severe finding takes one line, however many hosts have it.
-func TestWorstFirst(t *testing.T) {
+func TestFindingsSortedBySeverity(t *testing.T) {
 	all, err := captured.Read("../diagnose/testdata/captured")
 	if err != nil {
 		t.Fatal(err)

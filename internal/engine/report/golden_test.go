@@ -61,7 +61,7 @@ func TestGoldenReports(t *testing.T) {
 }
 
 // The HTML and JSON renderings are compared for one case only.
-func TestGoldenForms(t *testing.T) {
+func TestGoldenHTMLAndJSON(t *testing.T) {
 	d := Report(majorityPassed(), Options{Lang: i18n.English})
 	golden(t, "majority-lost.en.html", render(t, d.HTML))
 	golden(t, "majority-lost.en.json", render(t, func(w io.Writer) error { return JSON(w, "Report", d) }))

@@ -14,7 +14,7 @@ import (
 
 // Every restorable candidate shows its hazards in text, Markdown and JSON, or why they are unknown.
 func TestHazardsOfEveryCandidate(t *testing.T) {
-	w := stories.Control()
+	w := stories.HealthyControlPlane()
 	w.Restore().GitOps = cluster.Names{Count: 1, First: []string{"argo"}}
 	hazards := []cluster.Known[cluster.Hazards]{cluster.Is(w.Facts.Hosts[0].Snapshots[0].Hazards.Value), cluster.Unknown[cluster.Hazards]("no time was left"), {}}
 	for i, path := range []string{"/b/older.db", "/b/unread.db", "/b/unasked.db"} {

@@ -37,7 +37,7 @@ func TestLostObjects(t *testing.T) {
 
 // If a snapshot was restored although a disk had newer data, the report gives the command that
 // lists the difference, with the paths on that disk's host.
-func TestCommandForTheWholeList(t *testing.T) {
+func TestLossDiffCommand(t *testing.T) {
 	c := allLost()
 	if _, command := lossDiffCommand(c); command != "" {
 		t.Errorf("got command %s, want none when no disk is left", command)
@@ -64,15 +64,15 @@ func TestCommandForTheWholeList(t *testing.T) {
 
 // If no disk is left, the plan and the report list the running pods that the snapshot lacks. The
 // report also names a newer backup.
-func TestOtherWitnesses(t *testing.T) {
-	w := stories.Control()
+func TestLossEvidenceFromPodsAndBackups(t *testing.T) {
+	w := stories.HealthyControlPlane()
 	w.Facts.Config.Kubernetes.Nodes = []cluster.Node{{Host: "hm1"}, {Host: "hm2"}, {Host: "hm3"}}
 	w.Restore().Pods = map[string][]string{"hm1": {"11111111"}}
 	w.Node("m2").Pods.Value[0] = cluster.RunningPod{Namespace: "shop", Name: "new", UID: "made-since", Created: time.Date(2026, 11, 21, 3, 10, 0, 0, time.UTC), Images: []string{"web:2"}}
 	chosen, _ := diagnose.Diagnose(w.Facts).Chosen()
 	c := allLost()
 	c.Plan.Loss = chosen.Loss
-	c.Diagnosis.Candidates = append(c.Diagnosis.Candidates, diagnose.Candidate{ID: "vault:later", Kind: diagnose.FromVault, Integrity: diagnose.Sound, Revision: cluster.Is(c.Plan.Source.Revision.Value + 1)})
+	c.Diagnosis.Candidates = append(c.Diagnosis.Candidates, diagnose.Candidate{ID: "vault:later", Kind: diagnose.FromVault, Integrity: diagnose.Intact, Revision: cluster.Is(c.Plan.Source.Revision.Value + 1)})
 	const pod = "shop/new on hm2 (started 2026-11-21 03:10:00 UTC, images web:2)"
 	var screen strings.Builder
 	if err := Plan(&screen, *c.Plan, Options{}); err != nil || !strings.Contains(screen.String(), pod) {

@@ -5,15 +5,15 @@ import (
 	"testing"
 )
 
-func TestARowOfBackticksOpensNoHTML(t *testing.T) {
+func TestRepeatedBackticksDoNotExposeHTML(t *testing.T) {
 	if got, want := escapeMarkdown("```<img src=x>`"), "`<img src=x>`"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
 
-func TestWordsOfARunbookStayWhole(t *testing.T) {
+func TestRunbookDoesNotBreakCommandWords(t *testing.T) {
 	var page strings.Builder
-	if err := (Handbook{}).Page(Options{}).HTML(&page); err != nil || !strings.Contains(page.String(), `salvor init <span style="display:inline-block">--name</span>`) {
+	if err := (Runbook{}).Page(Options{}).HTML(&page); err != nil || !strings.Contains(page.String(), `salvor init <span style="display:inline-block">--name</span>`) {
 		t.Errorf("%v:\n%s", err, &page)
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // An abbreviated path keeps the part that distinguishes it from the plan's other paths.
-func TestPathsAreShort(t *testing.T) {
+func TestPathsAreAbbreviated(t *testing.T) {
 	const name = "20261121-031502-prod-k3f9"
 	move := func(from string) plan.Step {
 		return plan.Step{Action: action.SetAside{From: from, To: from + ".salvor-" + name}}

@@ -54,7 +54,7 @@ func TestEveryStory(t *testing.T) {
 }
 
 // Reports must render when parts of a case are missing.
-func TestHalfCases(t *testing.T) {
+func TestIncompleteCases(t *testing.T) {
 	whole := majorityPassed()
 	bad := *whole.Verdict
 	bad.Passed = false
@@ -171,7 +171,7 @@ func TestHostileNames(t *testing.T) {
 }
 
 // Colored output with its escape codes removed must equal the plain output.
-func TestColourCarriesNothing(t *testing.T) {
+func TestColourDoesNotChangeText(t *testing.T) {
 	c := allLost()
 	ansi := regexp.MustCompile("\x1b\\[[0-9;]*m")
 	for name, write := range map[string]func(w io.Writer, o Options) error{
@@ -333,7 +333,7 @@ func TestRuns(t *testing.T) {
 	}
 }
 
-func TestSpan(t *testing.T) {
+func TestFormatDuration(t *testing.T) {
 	for d, want := range map[time.Duration]string{0: "0 ms", 1500 * time.Microsecond: "2 ms", 1200 * time.Millisecond: "1.2 s", 59600 * time.Millisecond: "1 min",
 		72 * time.Second: "1 min 12 s", time.Hour + 5*time.Second: "1 h", 125 * time.Minute: "2 h 5 min", 26 * time.Hour: "1 d 2 h", -3 * time.Second: "-3.0 s"} {
 		if got := (Options{}).formatDuration(d); got != want {

@@ -14,14 +14,14 @@ import (
 
 // Runbook is the input for a cluster's runbook. A runbook says where keys are stored, but contains
 // none.
-type Handbook struct {
+type Runbook struct {
 	Config       cluster.Config
 	At           time.Time
-	Certificates []certs.Machine
+	Certificates []certs.HostReport
 }
 
 // Page renders the runbook in one language. Only its subtitle and footer depend on the time.
-func (h Handbook) Page(o Options) Page {
+func (h Runbook) Page(o Options) Page {
 	p := Page{Lang: o.Lang, Title: o.say("runbook.title", h.Config.Cluster), Subtitle: timestamp(h.At), Headline: o.say("runbook.first"), Mark: MarkWarn, Typed: true,
 		Foot: o.say("runbook.foot", "salvor runbook", timestamp(h.At))}
 	for _, c := range []struct {
@@ -38,7 +38,7 @@ func (h Handbook) Page(o Options) Page {
 
 func (t *Table) add(cells ...string) { t.Rows = append(t.Rows, Row{Cells: cells}) }
 
-func (h Handbook) contacts(s *Section, o Options) {
+func (h Runbook) contacts(s *Section, o Options) {
 	t := Table{Head: o.columnHeads("call", "name", "role", "reach")}
 	for _, c := range slices.SortedStableFunc(slices.Values(h.Config.Runbook.Contacts), func(a, b cluster.Contact) int { return cmp.Compare(a.After, b.After) }) {
 		when := o.say("runbook.at-once")
@@ -64,7 +64,7 @@ func quoteArg(word string) string {
 // hostFlags returns the flags with which `salvor init` (hosts) and `salvor vault put-back` (at)
 // reach the hosts from elsewhere. Every control plane host needs --at, because any of them may have
 // taken the newest backup, whose salvor.yaml lists that host as local.
-func (h Handbook) hostFlags() (hosts, at string) {
+func (h Runbook) hostFlags() (hosts, at string) {
 	var jump, sudo, state string
 	for _, m := range h.Config.Hosts {
 		address := h.address(m)
@@ -77,8 +77,8 @@ func (h Handbook) hostFlags() (hosts, at string) {
 		if m.Sudo {
 			sudo = " --sudo"
 		}
-		if state == "" && m.State() != cluster.DefaultStateDir {
-			state = " --state-dir " + quoteArg(m.State())
+		if state == "" && m.StatePath() != cluster.DefaultStateDir {
+			state = " --state-dir " + quoteArg(m.StatePath())
 		}
 		if jump == "" {
 			for _, j := range m.Jump {
@@ -91,7 +91,7 @@ func (h Handbook) hostFlags() (hosts, at string) {
 
 // vaultFlags returns the flags that locate and decrypt the backups. It omits --identity if there is a
 // passphrase, which that flag would override.
-func (h Handbook) vaultFlags() (flags string) {
+func (h Runbook) vaultFlags() (flags string) {
 	v := h.Config.Vault
 	if v == nil {
 		return ""
@@ -105,7 +105,7 @@ func (h Handbook) vaultFlags() (flags string) {
 	return flags
 }
 
-func (h Handbook) disasters(s *Section, o Options) {
+func (h Runbook) disasters(s *Section, o Options) {
 	cfg, from := h.Config, h.vaultFlags()
 	hosts, at := h.hostFlags()
 	t := Table{Head: o.columnHeads("happened", "do")}
@@ -147,7 +147,7 @@ func (h Handbook) disasters(s *Section, o Options) {
 
 // address returns the SSH address of a host. For the local host, which has none in the
 // configuration, it is derived from the host's URLs.
-func (h Handbook) address(m cluster.Host) string {
+func (h Runbook) address(m cluster.Host) string {
 	n, _ := h.Config.Node(m.Name)
 	own := n.API
 	for _, member := range h.Config.Members {
@@ -167,7 +167,7 @@ func (h Handbook) address(m cluster.Host) string {
 	return "root@" + u.Hostname()
 }
 
-func (h Handbook) hosts(s *Section, o Options) {
+func (h Runbook) hosts(s *Section, o Options) {
 	t := Table{Head: o.columnHeads("host", "reach", "zone", "member", "api")}
 	for _, m := range h.Config.Hosts {
 		var members []string
@@ -184,7 +184,7 @@ func (h Handbook) hosts(s *Section, o Options) {
 	}
 }
 
-func (h Handbook) keys(s *Section, o Options) {
+func (h Runbook) keys(s *Section, o Options) {
 	switch v := h.Config.Vault; {
 	case v == nil:
 		s.text(MarkBad, o.say("audit.no-vault"))
@@ -215,7 +215,7 @@ func (h Handbook) keys(s *Section, o Options) {
 	s.table(t)
 }
 
-func (h Handbook) power(s *Section, o Options) {
+func (h Runbook) power(s *Section, o Options) {
 	var stages [3][]string // etcd, API servers, workers
 	for _, m := range h.Config.Hosts {
 		switch n, is := h.Config.Node(m.Name); {
@@ -245,9 +245,9 @@ func (h Handbook) power(s *Section, o Options) {
 	}
 }
 
-func (h Handbook) applications(s *Section, o Options) {
+func (h Runbook) applications(s *Section, o Options) {
 	t := Table{Head: o.columnHeads("name", "owner", "selector", "check")}
-	for _, a := range h.Config.ByPriority() {
+	for _, a := range h.Config.ApplicationsByPriority() {
 		t.add(a.Name, a.Owner, a.Namespace+": "+a.Selector, code("salvor apps "+quoteArg(a.Name)))
 	}
 	s.table(t)

@@ -120,7 +120,7 @@ func aligned(cells []string, widths []int) string {
 }
 
 // WriteTable writes a table without its empty columns.
-func Sheet(w io.Writer, t Table, o Options) error {
+func WriteTable(w io.Writer, t Table, o Options) error {
 	s := &screen{w: w, o: o}
 	s.grid(t)
 	return s.err

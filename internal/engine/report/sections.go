@@ -122,7 +122,7 @@ func (t builder) findings(s *Section) {
 	}
 	s.text(MarkNone, o.say("found.findings"))
 	tab := Table{Head: o.columnHeads("weight", "finding", "evidence")}
-	for _, f := range Gravest(d.Findings) {
+	for _, f := range SortedBySeverity(d.Findings) {
 		weight := o.word("severity", string(f.Severity))
 		if len(f.CausedBy) > 0 {
 			weight += o.bracketed(o.say("found.silent", codes(f.CausedBy)))

@@ -17,7 +17,7 @@ import (
 
 // For every failure, with any fact missing, no message in any language may have an empty name, an
 // unfilled placeholder or a double space.
-func TestNoTextHasAHole(t *testing.T) {
+func TestMessagesHaveNoGaps(t *testing.T) {
 	reported := map[string]bool{}
 	texts := 0
 	checkWorld := func(name string, w *stories.World) {
@@ -47,7 +47,7 @@ func TestNoTextHasAHole(t *testing.T) {
 	}
 	ghost := stories.Serving().Unreached("m2", "m3") // a voter that was added and never started
 	ghost.Facts.Config.Members, ghost.Facts.Config.Hosts, ghost.Facts.Hosts = ghost.Facts.Config.Members[:2], ghost.Facts.Config.Hosts[:2], ghost.Facts.Hosts[:2]
-	for _, list := range [][]cluster.MemberEntry{ghost.M("m1").Live.Value.Members.Value, ghost.M("m1").Disk.Value.DB.Value.Members} {
+	for _, list := range [][]cluster.MemberEntry{ghost.Member("m1").Live.Value.Members.Value, ghost.Member("m1").Disk.Value.DB.Value.Members} {
 		list[2].Name = ""
 	}
 	checkWorld("ghost", ghost)
@@ -55,14 +55,14 @@ func TestNoTextHasAHole(t *testing.T) {
 		checkWorld(name, stories.Named(name).World)
 		for _, n := range stories.Needs() {
 			for host := range 3 {
-				if w := stories.Named(name).World; host < len(w.Facts.Hosts) && w.Take(n, host) {
+				if w := stories.Named(name).World; host < len(w.Facts.Hosts) && w.MakeUnknown(n, host) {
 					checkWorld(fmt.Sprintf("%s without %s of %d", name, n, host), w)
 				}
 			}
 		}
 	}
 	for i, f := range stories.Fixtures() {
-		w := stories.Control()
+		w := stories.HealthyControlPlane()
 		f.Break(w)
 		checkWorld(fmt.Sprintf("%s (%d)", f.Code, i), w)
 	}

@@ -136,21 +136,21 @@ func propose(ctx context.Context, p subjectRequest[quarantine.Question], _ func(
 }
 
 // LocalNodeStatus asks a node's host what is running on it.
-func (h *Host) Own(ctx context.Context, cfg cluster.Config, n cluster.Node) (nodehealth.Own, error) {
-	return callWith[nodehealth.Own](ctx, h, cfg, methodOwn, n)
+func (h *Host) LocalNodeStatus(ctx context.Context, cfg cluster.Config, n cluster.Node) (nodehealth.HostFacts, error) {
+	return callWith[nodehealth.HostFacts](ctx, h, cfg, methodOwn, n)
 }
 
 func localNodeStatus(ctx context.Context, p subjectRequest[cluster.Node], _ func(transport.Progress)) (any, error) {
-	return nodehealth.Look(ctx, p.Config, p.Subject), nil
+	return nodehealth.Observe(ctx, p.Config, p.Subject), nil
 }
 
 // Reachable reports which of the addresses the host can connect to.
-func (h *Host) Listen(ctx context.Context, cfg cluster.Config, addresses map[string]string) (map[string]bool, error) {
+func (h *Host) Reachable(ctx context.Context, cfg cluster.Config, addresses map[string]string) (map[string]bool, error) {
 	return callWith[map[string]bool](ctx, h, cfg, methodListen, addresses)
 }
 
 func reachable(ctx context.Context, p subjectRequest[map[string]string], _ func(transport.Progress)) (any, error) {
-	return nodehealth.Listen(ctx, p.Subject), nil
+	return nodehealth.Probe(ctx, p.Subject), nil
 }
 
 // Token requests a service account token that is valid for one hour and only for audience. Nothing

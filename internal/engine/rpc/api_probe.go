@@ -32,7 +32,7 @@ func toLocalClock(t, asked time.Time) time.Time {
 }
 
 // ProbeAPI queries the host's own API server for evidence that it serves the same cluster as before.
-func (h *Host) Proof(ctx context.Context, cfg cluster.Config, r apiprobe.Request) (apiprobe.Answer, error) {
+func (h *Host) ProbeAPI(ctx context.Context, cfg cluster.Config, r apiprobe.Request) (apiprobe.Answer, error) {
 	var a apiprobe.Answer
 	err := h.call(ctx, methodProof, proofParams{h.request(cfg), r, time.Now()}, &a, nil)
 	return a, err
@@ -44,7 +44,7 @@ func probeAPI(ctx context.Context, p proofParams, _ func(transport.Progress)) (a
 		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("host %s has no API server in the configuration", p.Host)}
 	}
 	p.Before = toLocalClock(p.Before, p.Asked)
-	return apiprobe.Ask(ctx, n, p.Request)
+	return apiprobe.Probe(ctx, n, p.Request)
 }
 
 type serviceParams struct {
@@ -64,5 +64,5 @@ func service(ctx context.Context, p serviceParams, _ func(transport.Progress)) (
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	p.Before = toLocalClock(p.Before, p.Asked)
-	return action.LookService(ctx, action.Env{Config: p.Config.On(p.Host), Host: p.Host}, p.ServiceWanted)
+	return action.CheckService(ctx, action.Env{Config: p.Config.ForHost(p.Host), Host: p.Host}, p.ServiceWanted)
 }

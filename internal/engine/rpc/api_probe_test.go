@@ -6,7 +6,7 @@ import (
 )
 
 // The caller's clock is an hour ahead.
-func TestTimesOfAnotherClock(t *testing.T) {
+func TestToLocalClock(t *testing.T) {
 	ahead := time.Now().Add(time.Hour)
 	if got := time.Until(toLocalClock(ahead.Add(-time.Minute), ahead)); got > -50*time.Second || got < -70*time.Second {
 		t.Errorf("got an offset of %s, want about -1m", got)

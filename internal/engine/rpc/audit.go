@@ -17,13 +17,13 @@ const (
 )
 
 // Audit collects the audit facts of all hosts that are not marked as gone.
-func (f *Fleet) Audit(ctx context.Context) map[string]cluster.Known[audit.Machine] {
-	out := map[string]cluster.Known[audit.Machine]{}
+func (f *Fleet) Audit(ctx context.Context) map[string]cluster.Known[audit.HostFacts] {
+	out := map[string]cluster.Known[audit.HostFacts]{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, h := range slices.DeleteFunc(slices.Clone(f.hosts), func(h *Host) bool { return h.Gone }) {
 		wg.Go(func() {
-			m := cluster.From(callWith[audit.Machine](ctx, h, f.Config, methodAudit, ""))
+			m := cluster.From(callWith[audit.HostFacts](ctx, h, f.Config, methodAudit, ""))
 			mu.Lock()
 			defer mu.Unlock()
 			out[h.Name] = m
@@ -34,7 +34,7 @@ func (f *Fleet) Audit(ctx context.Context) map[string]cluster.Known[audit.Machin
 }
 
 func auditHere(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
-	return audit.Look(ctx, q.Config, q.Host)
+	return audit.Observe(ctx, q.Config, q.Host)
 }
 
 // Golden streams a file from the host's offline recovery set. The stream's result is an audit.Stock.
@@ -42,6 +42,6 @@ func (h *Host) Golden(ctx context.Context, cfg cluster.Config, file string) (Sou
 	return h.stream(ctx, goldenSource, subjectRequest[string]{h.request(cfg), file})
 }
 
-func golden(ctx context.Context, p subjectRequest[string], w io.Writer) (audit.Stock, error) {
+func golden(ctx context.Context, p subjectRequest[string], w io.Writer) (audit.OfflineSet, error) {
 	return audit.Export(ctx, p.Config, p.Host, p.Subject, w)
 }

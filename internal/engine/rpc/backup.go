@@ -33,14 +33,14 @@ const (
 const statusTimeout = 6 * time.Second
 
 // MemberStatus is the status that a running member reports.
-type Standing struct {
+type MemberStatus struct {
 	Member string                            `json:"member"`
 	Live   cluster.Known[cluster.LiveMember] `json:"live"`
 }
 
 // Members returns the status of the host's members.
-func (h *Host) Members(ctx context.Context, cfg cluster.Config) ([]Standing, error) {
-	var out []Standing
+func (h *Host) Members(ctx context.Context, cfg cluster.Config) ([]MemberStatus, error) {
+	var out []MemberStatus
 	err := h.call(ctx, methodMembers, h.request(cfg), &out, nil)
 	return out, err
 }
@@ -49,10 +49,10 @@ func members(ctx context.Context, q request, _ func(transport.Progress)) (any, e
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	here := q.members()
-	out := make([]Standing, len(here))
+	out := make([]MemberStatus, len(here))
 	var wg sync.WaitGroup
 	for i, m := range here {
-		wg.Go(func() { out[i] = Standing{m.Name, etcd.Live(ctx, m, q.Config.On(q.Host).Client)} })
+		wg.Go(func() { out[i] = MemberStatus{m.Name, etcd.Live(ctx, m, q.Config.ForHost(q.Host).Client)} })
 	}
 	wg.Wait()
 	return out, nil
@@ -128,7 +128,7 @@ type sourceParams struct {
 }
 
 // Source is a stream from a host, such as a snapshot. It is complete only once it returns io.EOF.
-type Source struct{ *transport.Poured }
+type Source struct{ *transport.Download }
 
 // Snapshot streams the db of a running member.
 func (h *Host) Snapshot(ctx context.Context, cfg cluster.Config, member string) (Source, error) {
@@ -170,7 +170,7 @@ func storedRecords(ctx context.Context, p storedParams, w io.Writer) (collect.Re
 	if err != nil {
 		return collect.Records{}, err
 	}
-	return collect.WriteStoredRecords(ctx, p.Config, h.State(), cluster.ParseSource(p.Source), p.Revision, w)
+	return collect.WriteStoredRecords(ctx, p.Config, h.StatePath(), cluster.ParseSource(p.Source), p.Revision, w)
 }
 
 func (h *Host) stream(ctx context.Context, source string, params any) (Source, error) {
@@ -178,13 +178,13 @@ func (h *Host) stream(ctx context.Context, source string, params any) (Source, e
 	if err != nil {
 		return Source{}, err
 	}
-	p, err := c.Pour(ctx, source, params, h.Via == cluster.ViaSSH)
+	p, err := c.Download(ctx, source, params, h.Via == cluster.ViaSSH)
 	return Source{p}, err
 }
 
 // CopyWAL copies the files in a directory to another host for its next salvage, and returns their
 // directory on that host.
-func (h *Host) Lend(ctx context.Context, dir string, to *Host) (string, error) {
+func (h *Host) CopyWAL(ctx context.Context, dir string, to *Host) (string, error) {
 	src, err := h.Client(ctx)
 	if err != nil {
 		return "", err
@@ -193,7 +193,7 @@ func (h *Host) Lend(ctx context.Context, dir string, to *Host) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	path := collect.Lent(to.State())
+	path := collect.Lent(to.StatePath())
 	_, _, err = transport.Relay(ctx, src, dir, dst, path, nil)
 	return path, err
 }

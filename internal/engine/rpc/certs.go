@@ -40,14 +40,14 @@ func certificates(ctx context.Context, q request, _ func(transport.Progress)) (a
 
 // Certificates lists the certificates of all hosts in parallel. A host that does not respond within
 // the timeout is listed with the reason.
-func (f *Fleet) Certificates(ctx context.Context, timeout time.Duration) []certs.Machine {
+func (f *Fleet) Certificates(ctx context.Context, timeout time.Duration) []certs.HostReport {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	out := make([]certs.Machine, len(f.hosts))
+	out := make([]certs.HostReport, len(f.hosts))
 	var wg sync.WaitGroup
 	for i, h := range f.hosts {
 		wg.Go(func() {
-			out[i] = certs.Machine{Host: h.Name, Gone: h.Gone}
+			out[i] = certs.HostReport{Host: h.Name, Gone: h.Gone}
 			list, behind, err := h.Certificates(ctx, f.Config)
 			if err != nil {
 				out[i].Why = err.Error()
@@ -66,7 +66,7 @@ func validity(ctx context.Context, q request, _ func(transport.Progress)) (any, 
 
 // Validity fills in kubeadm's certificate validity period from the cluster's data, if no host has it
 // in a file. It queries one host at a time, and can take seconds if a large db has to be read.
-func (f *Fleet) Validity(ctx context.Context, machines []certs.Machine) {
+func (f *Fleet) Validity(ctx context.Context, machines []certs.HostReport) {
 	for _, m := range machines {
 		if m.List != nil && m.Validity > 0 {
 			return

@@ -36,14 +36,14 @@ func fetched(_ context.Context, q request, _ func(transport.Progress)) (any, err
 
 type landParams struct {
 	request
-	Path    string          `json:"path"`
-	Arrived datadir.Arrived `json:"arrived"`
+	Path    string           `json:"path"`
+	Arrived datadir.Received `json:"arrived"`
 }
 
 // InspectFetched makes the host check a snapshot that was just copied there, and store the result next
 // to it. It also returns an error if the snapshot is damaged; later observations report that again.
-func (h *Host) Land(ctx context.Context, cfg cluster.Config, path string, s transport.Stored) error {
-	return h.call(ctx, methodLand, landParams{h.request(cfg), path, datadir.Arrived(s)}, nil, nil)
+func (h *Host) InspectFetched(ctx context.Context, cfg cluster.Config, path string, s transport.Stored) error {
+	return h.call(ctx, methodLand, landParams{h.request(cfg), path, datadir.Received(s)}, nil, nil)
 }
 
 func inspectFetched(ctx context.Context, p landParams, _ func(transport.Progress)) (any, error) {
@@ -51,8 +51,8 @@ func inspectFetched(ctx context.Context, p landParams, _ func(transport.Progress
 	if err != nil {
 		return nil, err
 	}
-	if in, err := filepath.Rel(h.Fetched(), p.Path); err != nil || !filepath.IsLocal(in) {
+	if in, err := filepath.Rel(h.FetchedPath(), p.Path); err != nil || !filepath.IsLocal(in) {
 		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("%s is outside the directory for fetched backups on host %q", p.Path, p.Host)}
 	}
-	return nil, observe.Land(ctx, p.Config, p.Host, p.Path, p.Arrived)
+	return nil, observe.CheckReceivedSnapshot(ctx, p.Config, p.Host, p.Path, p.Arrived)
 }

@@ -49,9 +49,9 @@ func (f *Fleet) Hosts() []*Host { return f.hosts }
 // Observe gathers the facts of all hosts in parallel, within the timeout. hashes selects the hashes
 // to compute.
 func (f *Fleet) Observe(ctx context.Context, now time.Time, timeout time.Duration, hashes observe.Hashes) cluster.Facts {
-	var all []observe.Reached
+	var all []observe.Target
 	for _, h := range f.hosts {
-		all = append(all, observe.Reached{Host: h.Host, Asker: h})
+		all = append(all, observe.Target{Host: h.Host, Asker: h})
 	}
 	end, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -62,7 +62,7 @@ func (f *Fleet) Observe(ctx context.Context, now time.Time, timeout time.Duratio
 	wg.Wait()
 	facts.Outside = outside
 	facts.Outside = append(facts.Outside, observe.OutsideNamed(end, facts)...)
-	observe.Listen(ctx, &facts)
+	observe.ProbeGoneHosts(ctx, &facts)
 	return facts
 }
 

@@ -28,11 +28,11 @@ type Host struct {
 
 // New returns a Host without connecting to it.
 func New(h cluster.Host, t transport.Transport, version string) *Host {
-	return &Host{Host: h, transport: t, options: transport.DialOptions{Host: h.Name, Version: version, StateDir: h.State()}}
+	return &Host{Host: h, transport: t, options: transport.DialOptions{Host: h.Name, Version: version, StateDir: h.StatePath()}}
 }
 
 // IsRemote reports whether the host is reached over a network, which can fail silently.
-func (h *Host) Distant() bool { return h.Via == cluster.ViaSSH }
+func (h *Host) IsRemote() bool { return h.Via == cluster.ViaSSH }
 
 // Client returns the connection, and dials if there is none or it is broken. If the host was locked,
 // it is locked again on the new connection.
@@ -65,7 +65,7 @@ func (h *Host) Client(ctx context.Context) (*transport.Client, error) {
 // relock takes a lock again on a new connection. It retries because the server of the broken
 // connection holds the lock until it notices that its client is gone.
 func relock(ctx context.Context, c *transport.Client, owner transport.Owner) error {
-	for end := time.Now().Add(transport.Vanished); ; {
+	for end := time.Now().Add(transport.StaleLockTimeout); ; {
 		err := c.Lock(ctx, owner)
 		var held *transport.LockedError
 		if !errors.As(err, &held) || held.Owner.PID != owner.PID || held.Owner.Hostname != owner.Hostname || held.Owner.Case != owner.Case || time.Now().After(end) {

@@ -41,7 +41,7 @@ func healer(_ context.Context, q request, _ func(transport.Progress)) (any, erro
 	if err != nil {
 		return nil, err
 	}
-	return heal.FolderOf(h).Status()
+	return heal.StoreOf(h).Status()
 }
 
 // ForPeers returns the subset of methods that a host serves to the healers of other hosts. They use
@@ -95,7 +95,7 @@ func checkPeerAction(raw json.RawMessage, acts bool) error {
 	badPath := !filepath.IsLocal(p.Case) || saves && save.Out != filepath.Join(env.CaseDir, "before.db")
 	// A peer may check whether a component is enabled, but may not enable it.
 	onlyQueries := !acts && a.Kind() == action.KindEnableComponent
-	if badPath || !action.ForPeers(a, p.Config.Heal.May) && !onlyQueries {
+	if badPath || !action.AllowedForPeers(a, p.Config.Heal.May) && !onlyQueries {
 		return i18n.Errorf("%s does not accept this %s action from a healer", p.Host, a.Kind())
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-func TestPeersGoByTheirOwnConfiguration(t *testing.T) {
+func TestPeerMethodsUseOwnConfiguration(t *testing.T) {
 	own := cluster.Config{Hosts: []cluster.Host{{Name: "a", StateDir: t.TempDir()}}, Heal: cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember}}}
 	theirs := cluster.Config{Hosts: []cluster.Host{{Name: "a", StateDir: "/other"}}, Heal: cluster.Heal{May: cluster.Repairs()}}
 	all := Methods("")

@@ -17,16 +17,16 @@ type bareParams struct {
 }
 
 // CompareFiles compares files with those on the host, and reports whether it is safe to write them.
-func (h *Host) LookBare(ctx context.Context, cfg cluster.Config, files []bundle.File) (hostfiles.Bare, error) {
+func (h *Host) CompareFiles(ctx context.Context, cfg cluster.Config, files []bundle.File) (hostfiles.Facts, error) {
 	p := bareParams{request: h.request(cfg)}
 	for _, f := range files {
 		p.Files = append(p.Files, hostfiles.EntryOf(f))
 	}
-	var out hostfiles.Bare
+	var out hostfiles.Facts
 	err := h.call(ctx, methodBare, p, &out, nil)
 	return out, err
 }
 
 func compareFiles(ctx context.Context, p bareParams, _ func(transport.Progress)) (any, error) {
-	return hostfiles.Look(ctx, p.Config, p.Host, p.Files)
+	return hostfiles.Observe(ctx, p.Config, p.Host, p.Files)
 }

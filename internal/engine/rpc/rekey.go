@@ -16,8 +16,8 @@ const (
 
 // Keys returns a host's certificates with their private keys. If kubeadm is a kubeadm configuration,
 // new ones are generated from it instead, without being installed.
-func (h *Host) Keys(ctx context.Context, cfg cluster.Config, kubeadm string) (*rotate.Machine, error) {
-	return callWith[*rotate.Machine](ctx, h, cfg, methodKeys, kubeadm)
+func (h *Host) Keys(ctx context.Context, cfg cluster.Config, kubeadm string) (*rotate.HostFiles, error) {
+	return callWith[*rotate.HostFiles](ctx, h, cfg, methodKeys, kubeadm)
 }
 
 func keys(ctx context.Context, p subjectRequest[string], _ func(transport.Progress)) (any, error) {
@@ -33,5 +33,5 @@ func (h *Host) Trusted(ctx context.Context, cfg cluster.Config, n cluster.Node) 
 }
 
 func trusted(_ context.Context, p subjectRequest[cluster.Node], _ func(transport.Progress)) (any, error) {
-	return kube.Trusted(p.Subject.Kubeconfig)
+	return kube.TrustedCAs(p.Subject.Kubeconfig)
 }

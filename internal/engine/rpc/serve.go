@@ -85,7 +85,7 @@ func (p ActionParams) Env() (action.Env, action.Action, error) {
 	if err != nil {
 		return action.Env{}, nil, err
 	}
-	return action.Env{Config: p.Config.On(p.Host), Host: p.Host, CaseDir: filepath.Join(h.State(), "cases", p.Case)}, a, nil
+	return action.Env{Config: p.Config.ForHost(p.Host), Host: p.Host, CaseDir: filepath.Join(h.StatePath(), "cases", p.Case)}, a, nil
 }
 
 func done(ctx context.Context, p ActionParams, _ func(transport.Progress)) (any, error) {
@@ -106,16 +106,16 @@ func probe(ctx context.Context, p probeParams, _ func(transport.Progress)) (any,
 		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("member %q has no client URL in the configuration", p.Member)}
 	}
 	if p.Files {
-		return ProbeAnswer{Files: cluster.From(datadir.Glance(ctx, m.DataDir, m.WALDir))}, nil
+		return ProbeAnswer{Files: cluster.From(datadir.QuickInspect(ctx, m.DataDir, m.WALDir))}, nil
 	}
 	if p.HashDB {
 		h, err := datadir.HashKVOf(ctx, m.DB(), 0)
 		return ProbeAnswer{Hash: cluster.From(cluster.HashKV{Revision: h.Revision, CompactRevision: h.CompactRevision, Hash: h.Hash}, err)}, nil
 	}
 	if p.Live {
-		return ProbeAnswer{Live: etcd.Live(ctx, m, p.Config.On(m.Host).Client, p.Config.Members...)}, nil
+		return ProbeAnswer{Live: etcd.Live(ctx, m, p.Config.ForHost(m.Host).Client, p.Config.Members...)}, nil
 	}
-	c, err := etcd.Dial(ctx, m.ClientURLs, p.Config.On(m.Host).Client)
+	c, err := etcd.Dial(ctx, m.ClientURLs, p.Config.ForHost(m.Host).Client)
 	if err != nil {
 		return nil, err
 	}

@@ -52,5 +52,5 @@ func try(ctx context.Context, p tryParams, _ func(transport.Progress)) (any, err
 		return nil, err
 	}
 	defer c.Close()
-	return recreate.Ask(c).Try(ctx, p.Question)
+	return recreate.NewAPI(c).Try(ctx, p.Question)
 }

@@ -25,7 +25,7 @@ func (r *Runner) awaitBoot(ctx context.Context, s plan.Step) error {
 		return err
 	}
 	r.notify(Update{Step: s, Event: casefile.EventStarted})
-	for end := time.Now().Add(action.BootLimit); time.Now().Before(end); {
+	for end := time.Now().Add(action.BootTimeout); time.Now().Before(end); {
 		var state action.State
 		if state, _, err = r.done(ctx, s); state == action.Yes {
 			return r.lockOne(ctx, h)
@@ -36,5 +36,5 @@ func (r *Runner) awaitBoot(ctx context.Context, s plan.Step) error {
 	}
 	// The cause is not wrapped, so that the caller does not retry it as a broken connection.
 	cause := cmp.Or(err, i18n.Errorf("it never went down"))
-	return i18n.Errorf("the host did not boot within %s: %s", action.BootLimit, i18n.ErrorText(cause))
+	return i18n.Errorf("the host did not boot within %s: %s", action.BootTimeout, i18n.ErrorText(cause))
 }

@@ -16,22 +16,22 @@ import (
 )
 
 // booting makes the plan wait for b to boot, after a's directory has been moved.
-func (x *fixture) booting(boot action.Life) {
-	x.p.Steps = []plan.Step{x.p.Steps[0], {ID: "await-boot@b", Host: "b", Action: action.AwaitBoot{Life: boot}, Needs: []plan.StepID{"set-aside@a"}}, x.p.Steps[1]}
+func (x *fixture) booting(boot action.BootSession) {
+	x.p.Steps = []plan.Step{x.p.Steps[0], {ID: "await-boot@b", Host: "b", Action: action.AwaitBoot{BootSession: boot}, Needs: []plan.StepID{"set-aside@a"}}, x.p.Steps[1]}
 	x.p.Steps[2].Needs = []plan.StepID{"await-boot@b"}
 }
 
 // A host that the plan waits for may be off at first. It is locked as soon as it is up.
-func TestAMachineThatIsToStartMayBeOff(t *testing.T) {
+func TestBootingHostMayBeUnreachable(t *testing.T) {
 	x := twoHosts(t)
-	x.booting(action.Life{})
+	x.booting(action.BootSession{})
 	x.dead["a"] = true
 	if err := x.runner().Run(t.Context(), x.p); !errors.Is(err, errNoRoute) {
 		t.Errorf("a is off and no step waits for it: got %v, want errNoRoute", err)
 	}
 
 	x = twoHosts(t)
-	x.booting(action.Life{})
+	x.booting(action.BootSession{})
 	x.dead["b"] = true
 	r := x.runner()
 	r.Watch = func(u Update) {
@@ -47,13 +47,13 @@ func TestAMachineThatIsToStartMayBeOff(t *testing.T) {
 	}
 }
 
-func TestAMachineThatNeverWentDownIsWaitedFor(t *testing.T) {
+func TestRunWaitsForNewBootID(t *testing.T) {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
 		t.Fatal(err)
 	}
 	x := twoHosts(t)
-	x.booting(action.Life{Boot: strings.TrimSpace(string(id))})
+	x.booting(action.BootSession{Boot: strings.TrimSpace(string(id))})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	r := x.runner()
@@ -68,7 +68,7 @@ func TestAMachineThatNeverWentDownIsWaitedFor(t *testing.T) {
 }
 
 // Even a power-on fails if another case holds the lock.
-func TestOnlyPowerDoesWithoutALockThatCannotBeWritten(t *testing.T) {
+func TestOnlyPowerOnToleratesUnwritableLock(t *testing.T) {
 	for task, want := range map[plan.Task]string{plan.TaskPowerOn: "ab", plan.TaskReboot: ""} {
 		x := twoHosts(t)
 		x.p.Task = task
@@ -92,7 +92,7 @@ func TestOnlyPowerDoesWithoutALockThatCannotBeWritten(t *testing.T) {
 	})
 }
 
-func TestAStoppedTaskNamesItsOwnWayBack(t *testing.T) {
+func TestStoppedHintDependsOnTask(t *testing.T) {
 	for task, want := range map[plan.Task]string{plan.TaskPowerOff: "salvor power on", "": "salvor rollback"} {
 		r := &Runner{plan: plan.Plan{Task: task}}
 		var s *Stopped

@@ -19,22 +19,22 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-func TestFilesOfAnySizeAreAllBrought(t *testing.T) {
+func TestStageFiles(t *testing.T) {
 	h, err := twoHosts(t).runner().Fleet.Host("a")
 	if err != nil {
 		t.Fatal(err)
 	}
 	files := []bundle.File{{Data: []byte("a")}, {Data: make([]byte, maxBatchBytes+1)}, {Data: []byte("b")}, {Data: []byte("c")}}
-	if err := Bring(t.Context(), h, "not/a-name", files[:1]); err == nil {
+	if err := StageFiles(t.Context(), h, "not/a-name", files[:1]); err == nil {
 		t.Fatal("a path was accepted as a case name")
 	}
-	err = Bring(t.Context(), h, "case-1", files)
-	if kept, _ := os.ReadDir(plan.BroughtTo(h.Host, "case-1")); err != nil || len(kept) != len(files) {
+	err = StageFiles(t.Context(), h, "case-1", files)
+	if kept, _ := os.ReadDir(plan.FetchedDir(h.Host, "case-1")); err != nil || len(kept) != len(files) {
 		t.Errorf("%d of %d files were staged, %v", len(kept), len(files), err)
 	}
 }
 
-func TestAsManyFilesTravelTogetherAsFit(t *testing.T) {
+func TestBatchLen(t *testing.T) {
 	one, most, all := bundle.File{Data: []byte("a")}, bundle.File{Data: make([]byte, maxBatchBytes-1)}, bundle.File{Data: make([]byte, maxBatchBytes+1)}
 	for want, files := range map[int][]bundle.File{1: {all, one}, 2: {most, one, one}, 3: {one, one, one}} {
 		if got := batchLen(files); got != want {
@@ -45,14 +45,14 @@ func TestAsManyFilesTravelTogetherAsFit(t *testing.T) {
 
 // The step fails, or its host is unreachable. A rollback then ends with an error, because no
 // verification follows it.
-func TestARunGoesOnPastASpareStep(t *testing.T) {
+func TestRunContinuesAfterOptionalStep(t *testing.T) {
 	for _, c := range []struct {
 		undoes string
 		away   bool
 	}{{"", false}, {"", true}, {"case-0", false}} {
 		x := twoHosts(t)
 		x.p.Undoes, x.dead["a"] = c.undoes, c.away
-		x.p.Steps[0].Action, x.p.Steps[0].Spare = action.RestartKubelet{}, true // fails, because a is not a node
+		x.p.Steps[0].Action, x.p.Steps[0].Optional = action.RestartKubelet{}, true // fails, because a is not a node
 		r := x.runner()
 		err := r.Run(t.Context(), x.p)
 		var stopped *Stopped
@@ -72,7 +72,7 @@ func TestEveryHostGetsThePlan(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, h := range x.cfg.Hosts {
-		if got, err := os.ReadFile(filepath.Join(h.State(), "cases", "case-1", casefile.PlanFile)); !bytes.Equal(got, want) || r.journal.mirrors[i].behind {
+		if got, err := os.ReadFile(filepath.Join(h.StatePath(), "cases", "case-1", casefile.PlanFile)); !bytes.Equal(got, want) || r.journal.mirrors[i].behind {
 			t.Errorf("%s has %q (%v), or its journal is behind", h.Name, got, err)
 		}
 	}
@@ -82,7 +82,7 @@ func TestEveryHostGetsThePlan(t *testing.T) {
 	}
 }
 
-func TestAResumeLooksAgainWhileNothingWasTouched(t *testing.T) {
+func TestResumeRechecksUntouchedPlan(t *testing.T) {
 	x, stale := twoHosts(t), errors.New("stale")
 	r := x.runner()
 	x.asResume(r)
@@ -94,7 +94,7 @@ func TestAResumeLooksAgainWhileNothingWasTouched(t *testing.T) {
 
 // A single member may have accepted writes until the rebuilt cluster is started. After that, only a
 // quorum can.
-func TestWhenMembersThatCameBackMayHaveTakenWrites(t *testing.T) {
+func TestResumeRefusesMembersWithPossibleWrites(t *testing.T) {
 	for _, c := range []struct {
 		back                   int
 		read, started, refused bool
@@ -123,22 +123,22 @@ func TestWhenMembersThatCameBackMayHaveTakenWrites(t *testing.T) {
 	}
 }
 
-func TestOneMissingThingIsEnoughToAdaptAStep(t *testing.T) {
+func TestStepIsAdaptedAfterAnyLoss(t *testing.T) {
 	away, failed := rebuild(t), rebuild(t)
 	away.unreachable["hm1"], failed.skipped["await-api@hm1"] = errTest, errTest
 	for _, r := range []*Runner{away, failed} {
-		if s := r.adapted(plan.Step{Host: "hm1", Action: action.AwaitNodes{}}); s.Host != "hm2" || !s.Spare || r.remaining().First != "hm2" {
+		if s := r.adapted(plan.Step{Host: "hm1", Action: action.AwaitNodes{}}); s.Host != "hm2" || !s.Optional || r.remaining().First != "hm2" {
 			t.Errorf("got step %+v and first API server %s, want an optional step and hm2 for both", s, r.remaining().First)
 		}
 	}
-	if s := failed.adapted(plan.Step{Action: action.AwaitQuorum{Member: "m1", Voters: 3}}); s.Spare || s.Action != (action.AwaitQuorum{Member: "m1", Voters: 3}) {
+	if s := failed.adapted(plan.Step{Action: action.AwaitQuorum{Member: "m1", Voters: 3}}); s.Optional || s.Action != (action.AwaitQuorum{Member: "m1", Voters: 3}) {
 		t.Errorf("no member is missing: got %+v, want the step unchanged", s)
 	}
 	away.recheckStarted(t.Context(), nil, map[plan.StepID]bool{"start-member@m1": true}) // there is no fleet, so this panics if it queries a host
 }
 
 // The step is retried, and the host is locked again.
-func TestAStepOutlivesABrokenConnection(t *testing.T) {
+func TestStepSurvivesBrokenConnection(t *testing.T) {
 	x := twoHosts(t)
 	x.p.Steps = slices.Insert(x.p.Steps, 0, plan.Step{ID: "hook", Host: "a", Action: action.RunHook{Command: []string{"sh", "-c",
 		`test -e "$0" || { touch "$0"; exec sleep 60; }`, x.at("a", "began")}}})

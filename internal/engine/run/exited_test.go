@@ -40,7 +40,7 @@ func TestAdviceWhenAStartedMemberExits(t *testing.T) {
 			tc.change(x)
 			stop := func() {
 				env := action.Env{Config: x.cfg, Host: "a", CaseDir: x.at("a", "case")}
-				if _, err := action.Do(context.WithoutCancel(t.Context()), permit.Give(), env, action.StopMember{Member: "m1"}, nil); err != nil {
+				if _, err := action.Do(context.WithoutCancel(t.Context()), permit.Grant(), env, action.StopMember{Member: "m1"}, nil); err != nil {
 					t.Error(err)
 				}
 			}

@@ -14,7 +14,7 @@ import (
 
 // The code that changes a host is in run/internal, which no other package can import. This test
 // checks that no other package stops a process, container or unit directly.
-func TestNobodyElseActs(t *testing.T) {
+func TestOnlyRunChangesHosts(t *testing.T) {
 	root := filepath.Join("..", "..", "..")
 	looked, acting := 0, 0
 	for _, top := range []string{"cmd", "internal"} {

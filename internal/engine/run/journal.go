@@ -22,7 +22,7 @@ const mirrorTimeout = 5 * time.Second
 // mirroredJournal is the local journal together with its mirrors on the hosts.
 type mirroredJournal struct {
 	mu      sync.Mutex // keeps the mirrors in the journal's order
-	caseDir casefile.Folder
+	caseDir casefile.Directory
 	journal *casefile.Journal
 	mirrors []*mirror
 	// touched is true if an earlier run began a step whose risk is not RiskNone.
@@ -47,7 +47,7 @@ func (r *Runner) openJournal() (l *mirroredJournal, done, begun map[plan.StepID]
 	}
 	l = &mirroredJournal{caseDir: caseDir, journal: j}
 	for _, name := range p.Hosts() {
-		if _, away := r.unreachable[name]; away || r.boots(name) || p.DespiteFullDisks() {
+		if _, away := r.unreachable[name]; away || r.boots(name) || p.ToleratesFullDisks() {
 			continue
 		}
 		h, err := r.Fleet.Host(name)

@@ -33,7 +33,7 @@ func (r *Runner) lock(ctx context.Context) error {
 			r.unreachable[name] = err
 		case r.plan.Forced() && Unreachable(err):
 			r.unreachable[name] = err
-		case r.plan.DespiteFullDisks() && !Unreachable(err) && !errors.Is(err, transport.ErrLocked):
+		case r.plan.ToleratesFullDisks() && !Unreachable(err) && !errors.Is(err, transport.ErrLocked):
 			// The lock file could not be written, which this plan tolerates.
 		default:
 			return i18n.Errorf("lock %s: %w", name, err)
@@ -72,7 +72,7 @@ func Unreachable(err error) bool {
 func (r *Runner) hasOnlyMinorSteps(name string) bool {
 	for _, s := range r.plan.Steps {
 		t := s.Action.Traits()
-		if (s.Host == name && !(s.Spare && t.Minor)) || t.From == name {
+		if (s.Host == name && !(s.Optional && t.Minor)) || t.From == name {
 			return false
 		}
 	}
@@ -89,8 +89,8 @@ const orphanTimeout = 10 * time.Second
 // being resumed. It fails immediately for any other holder.
 func (r *Runner) lockOne(ctx context.Context, h *rpc.Host) error {
 	limit := orphanTimeout
-	if h.Distant() {
-		limit = transport.Vanished
+	if h.IsRemote() {
+		limit = transport.StaleLockTimeout
 	}
 	for end := time.Now().Add(limit); ; {
 		err := h.Lock(ctx, transport.NewOwner(r.Case.Name()))

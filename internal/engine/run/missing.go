@@ -34,10 +34,10 @@ func (r *Runner) blocked(s plan.Step) error {
 	if err, away := r.unreachable[t.From]; away {
 		return unreachableError{t.From, err}
 	}
-	if t.Asks != "" && !r.anyAvailable(t.Asks) {
-		return i18n.Errorf("no %s is ready to be queried", t.Asks)
+	if t.Queries != "" && !r.anyAvailable(t.Queries) {
+		return i18n.Errorf("no %s is ready to be queried", t.Queries)
 	}
-	if name := r.unstarted(s.Host); name != "" && t.Awaits == cluster.RoleAPIServer && s.Spare {
+	if name := r.unstarted(s.Host); name != "" && t.Awaits == cluster.RoleAPIServer && s.Optional {
 		return i18n.Errorf("member %s on the same host was not started", name)
 	}
 	for _, id := range s.Needs {
@@ -82,29 +82,29 @@ func (r *Runner) mayGoOnWithout(s plan.Step, done map[plan.StepID]bool, why erro
 	var away unreachableError
 	switch {
 	case !errors.As(why, &away):
-		if !s.Spare {
+		if !s.Optional {
 			return why
 		}
 	case away.host != s.Host:
 		return i18n.Errorf("%w; the plan needs data from that host", why)
 	}
-	switch s.Action.Traits().Spare {
-	case action.Dispensable:
+	switch s.Action.Traits().Optional {
+	case action.AlwaysOptional:
 		return nil
-	case action.Needed:
+	case action.Required:
 		return i18n.Errorf("%w; the plan cannot do without this step", why)
-	case action.NeededForQuorum:
+	case action.OptionalWithQuorum:
 		if t := s.Action.Traits(); r.plan.Task != "" && t.Stops.Member == "" && startsMember(s.Action) == "" {
 			return nil // a task changes each host independently
 		}
 	}
-	if once := s.Action.Traits().Once; once != (action.Process{}) && !r.stoppedBefore(s.Host, once, done) {
+	if once := s.Action.Traits().OnceStopped; once != (action.Process{}) && !r.stoppedBefore(s.Host, once, done) {
 		return i18n.Errorf("%w; %s could start there on its own, so it must be stopped first", why, cmp.Or(once.Member, string(once.Role)))
 	}
 	if r.plan.Undoes != "" {
 		return nil
 	}
-	if r.plan.Expect.BuiltBy == "" && !s.Spare {
+	if r.plan.Expect.BuiltBy == "" && !s.Optional {
 		return i18n.Errorf("%w; replacing a member requires its host", why)
 	}
 	return r.quorumWithout(s, done, why)
@@ -178,14 +178,14 @@ func (r *Runner) adapted(s plan.Step) plan.Step {
 	if len(r.unreachable) == 0 && len(r.skipped) == 0 {
 		return s
 	}
-	s.Action, s.Host = action.With(s.Action, s.Host, r.remaining())
-	s.Spare = s.Spare || s.Action.Traits().Asks != ""
+	s.Action, s.Host = action.Adapt(s.Action, s.Host, r.remaining())
+	s.Optional = s.Optional || s.Action.Traits().Queries != ""
 	return s
 }
 
 // remaining returns the members, API servers and nodes that the run continues with.
-func (r *Runner) remaining() action.Left {
-	l := action.Left{Case: r.plan.Case, Quorum: len(r.plan.Config.Members)/2 + 1, Lost: map[string]bool{}}
+func (r *Runner) remaining() action.Remaining {
+	l := action.Remaining{Case: r.plan.Case, Quorum: len(r.plan.Config.Members)/2 + 1, Lost: map[string]bool{}}
 	if missing := r.missing(plan.Step{}); len(missing) > 0 {
 		for _, name := range r.plan.Expect.Members {
 			if m, ok := r.plan.Config.Member(name); ok && !slices.Contains(missing, name) {

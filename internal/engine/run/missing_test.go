@@ -17,7 +17,7 @@ import (
 // workers.
 func rebuild(t *testing.T) *Runner {
 	t.Helper()
-	w := stories.Serving().Alone("m1").Gone("m2", "m3")
+	w := stories.Serving().NoQuorum("m1").Gone("m2", "m3")
 	c := &w.Facts.Config
 	for i, m := range c.Members {
 		c.Members[i].Run = cluster.Supervisor{StaticPod: "/etc/kubernetes/manifests/etcd.yaml"}
@@ -49,7 +49,7 @@ func (r *Runner) get(t *testing.T, id plan.StepID) plan.Step {
 var errTest = errors.New("no route to host")
 
 // A dead worker does not prevent a new run, but a dead control plane host does.
-func TestWhereOnlyAKubeletIsRestarted(t *testing.T) {
+func TestHasOnlyMinorSteps(t *testing.T) {
 	r := rebuild(t)
 	for host, want := range map[string]bool{"w1": true, "w2": true, "hm1": false, "hm3": false} {
 		if got := r.hasOnlyMinorSteps(host); got != want {
@@ -59,10 +59,10 @@ func TestWhereOnlyAKubeletIsRestarted(t *testing.T) {
 }
 
 // Three things are missing: hm1, which all steps go through, one worker, and one more API server.
-func TestWhatWaitsForAllWaitsForThoseThatAreLeft(t *testing.T) {
+func TestWaitsAreAdaptedToRemainingHosts(t *testing.T) {
 	r := rebuild(t)
 	for _, id := range []plan.StepID{"await-quorum@m1", "canary@m1", "await-nodes@hm1", "await-api@hm2"} {
-		if s := r.get(t, id); r.adapted(s).Host != s.Host || r.adapted(s).Spare != s.Spare {
+		if s := r.get(t, id); r.adapted(s).Host != s.Host || r.adapted(s).Optional != s.Optional {
 			t.Errorf("%s is changed although nothing is missing", id)
 		}
 	}
@@ -76,7 +76,7 @@ func TestWhatWaitsForAllWaitsForThoseThatAreLeft(t *testing.T) {
 		t.Errorf("canary: %+v", s)
 	}
 	s = r.adapted(r.get(t, "await-nodes@hm1"))
-	if a, ok := s.Action.(action.AwaitNodes); !ok || s.Host != "hm2" || a.APIServers != 1 || !slices.Equal(a.URLs, []string{"https://hm2"}) || !slices.Equal(a.Nodes, []string{"hm2", "hm3", "w2"}) || !s.Spare {
+	if a, ok := s.Action.(action.AwaitNodes); !ok || s.Host != "hm2" || a.APIServers != 1 || !slices.Equal(a.URLs, []string{"https://hm2"}) || !slices.Equal(a.Nodes, []string{"hm2", "hm3", "w2"}) || !s.Optional {
 		t.Errorf("nodes: %+v", s)
 	}
 	s = r.adapted(r.get(t, "await-balancer@load-balancer"))
@@ -89,7 +89,7 @@ func TestWhatWaitsForAllWaitsForThoseThatAreLeft(t *testing.T) {
 }
 
 // Each step is tested with an unreachable host, and with a failure on a reachable one.
-func TestWhatTheRunMayDoWithout(t *testing.T) {
+func TestMayGoOnWithout(t *testing.T) {
 	all := map[plan.StepID]bool{"stop-member@m1": true, "stop-member@m2": true, "stop-member@m3": true}
 	for id, want := range map[plan.StepID][2]string{
 		"fence-component@kube-apiserver.hm2":   {"", "failed"},
@@ -128,7 +128,7 @@ func TestWhatTheRunMayDoWithout(t *testing.T) {
 }
 
 // The run waits for the nodes and the load balancer only as long as an API server may still come up.
-func TestNobodyIsWaitedForWithoutAnAPI(t *testing.T) {
+func TestAPIWaitsAreSkippedWithoutAPIServer(t *testing.T) {
 	r := rebuild(t)
 	for i, id := range []plan.StepID{"await-api@hm1", "await-api@hm2", "await-api@hm3"} {
 		for _, wait := range []plan.StepID{"await-nodes@hm1", "await-balancer@load-balancer"} {
@@ -157,7 +157,7 @@ func TestNoAPIServerIsWaitedForWithoutItsMember(t *testing.T) {
 }
 
 // The members that were not seen to stop must not form a quorum of the old cluster.
-func TestNobodyServesTheOldDataOn(t *testing.T) {
+func TestUnstoppedMembersMustNotFormQuorum(t *testing.T) {
 	r := rebuild(t)
 	r.unreachable["hm3"] = errTest
 	r.plan.Config.Members = append(slices.Clone(r.plan.Config.Members), cluster.Member{Name: "m4", Host: "hm4"})
@@ -172,7 +172,7 @@ func TestNobodyServesTheOldDataOn(t *testing.T) {
 }
 
 // Stopped members and disabled components are rechecked until the plan itself starts them.
-func TestWhatHasToHoldOn(t *testing.T) {
+func TestNeedNotStayDown(t *testing.T) {
 	r := rebuild(t)
 	stop, fence := r.get(t, "stop-member@m1"), r.get(t, "fence-component@kube-apiserver.hm1")
 	none := map[plan.StepID]bool{}
@@ -201,7 +201,7 @@ func TestWhatHasToHoldOn(t *testing.T) {
 }
 
 // If a process is started again, only the waits for that process are repeated.
-func TestWhatIsWaitedForAgain(t *testing.T) {
+func TestWaitsRepeatAfterRestart(t *testing.T) {
 	r := rebuild(t)
 	for start, want := range map[plan.StepID][]plan.StepID{
 		"start-member@m2":                      {"await-quorum@m1"},
@@ -231,7 +231,7 @@ func TestWhatIsWaitedForAgain(t *testing.T) {
 
 // A step is skipped if the step that it completes on the same host was skipped. Other hosts and
 // other kinds of steps do not matter.
-func TestACompletionNeedsItsBeginning(t *testing.T) {
+func TestStepIsBlockedWithoutStepItCompletes(t *testing.T) {
 	for gone, want := range map[plan.StepID]bool{
 		"release-component@kube-apiserver.hm2": true, "release-component@kube-apiserver.hm3": false, "fence-component@kube-apiserver.hm2": false,
 	} {
@@ -246,9 +246,9 @@ func TestACompletionNeedsItsBeginning(t *testing.T) {
 
 // The run continues without correcting a member's startup files only if the plan has stopped that
 // member.
-func TestWhatMayStartByItselfIsStoppedFirst(t *testing.T) {
+func TestUncorrectedMemberMustBeStopped(t *testing.T) {
 	r := rebuild(t)
-	s := plan.Step{ID: "x", Host: "hm2", Action: action.CorrectStartup{Member: "m2"}, Spare: true}
+	s := plan.Step{ID: "x", Host: "hm2", Action: action.CorrectStartup{Member: "m2"}, Optional: true}
 	for stopped, want := range map[plan.StepID]bool{"stop-member@m2": true, "stop-member@m3": false, "salvage@m1": false} {
 		if err := r.mayGoOnWithout(s, map[plan.StepID]bool{stopped: true}, errTest); (err == nil) != want {
 			t.Errorf("after %s: got %v, want to continue: %t", stopped, err, want)

@@ -58,12 +58,12 @@ func (r *Runner) recheckDoneSteps(ctx context.Context, begun, done map[plan.Step
 func (r *Runner) repeatIncompleteGroups(done map[plan.StepID]bool) {
 	incomplete := map[string]bool{}
 	for _, s := range r.plan.Steps {
-		if group := s.Action.Traits().Whole; group != "" && !done[s.ID] {
+		if group := s.Action.Traits().Group; group != "" && !done[s.ID] {
 			incomplete[group] = true
 		}
 	}
 	for _, s := range r.plan.Steps {
-		if incomplete[s.Action.Traits().Whole] {
+		if incomplete[s.Action.Traits().Group] {
 			delete(done, s.ID)
 		}
 	}
@@ -116,7 +116,7 @@ func (r *Runner) exitedOnOwnData(ctx context.Context, done map[plan.StepID]bool)
 // waitsFor reports whether step x waits for the process that start starts: an etcd member on any host,
 // or a Kubernetes component on the same host.
 func waitsFor(x, start plan.Step) bool {
-	role := start.Action.Traits().Frees.Role
+	role := start.Action.Traits().Enables.Role
 	return role != "" && x.Action.Traits().Awaits == role && (role == action.RoleEtcd || x.Host == start.Host)
 }
 
@@ -127,7 +127,7 @@ func (r *Runner) stoppedLater(start plan.Step, begun map[plan.StepID]bool) bool 
 		switch {
 		case x.ID == start.ID:
 			later = true
-		case later && begun[x.ID] && x.Host == start.Host && x.Action.Traits().Stops == start.Action.Traits().Frees:
+		case later && begun[x.ID] && x.Host == start.Host && x.Action.Traits().Stops == start.Action.Traits().Enables:
 			return true
 		}
 	}
@@ -142,7 +142,7 @@ func (r *Runner) anyMemberStarted(begun map[plan.StepID]bool) bool {
 // startsMember returns the member that an action starts, or "".
 func startsMember(a action.Action) string {
 	if t := a.Traits(); t.Starts {
-		return t.Frees.Member
+		return t.Enables.Member
 	}
 	return ""
 }
@@ -155,7 +155,7 @@ func (r *Runner) needNotStayDown(s plan.Step, begun, done map[plan.StepID]bool) 
 		return true
 	}
 	for _, x := range r.plan.Steps {
-		if begun[x.ID] && x.Host == s.Host && x.Action.Traits().Frees == stopped {
+		if begun[x.ID] && x.Host == s.Host && x.Action.Traits().Enables == stopped {
 			return true
 		}
 	}

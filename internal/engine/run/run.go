@@ -16,7 +16,7 @@ import (
 // Runner executes one plan.
 type Runner struct {
 	Fleet *rpc.Fleet
-	Case  casefile.Folder
+	Case  casefile.Directory
 	// By identifies the operator, as user@host.
 	By string
 	// Accepted is what the operator approved. It is journaled once the locks are held. It is empty for

@@ -97,7 +97,7 @@ func (x *fixture) runner() *Runner {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		x.Fatal(err)
 	}
-	return &Runner{Fleet: fleet, Case: casefile.Folder{Dir: dir}, By: "test", Accepted: "everything"}
+	return &Runner{Fleet: fleet, Case: casefile.Directory{Dir: dir}, By: "test", Accepted: "everything"}
 }
 
 // switchableTransport connects to a host that the test can make unreachable.
@@ -169,7 +169,7 @@ func TestAStalePlanTouchesNothing(t *testing.T) {
 }
 
 // A resume continues until it needs the unreachable host. A lock held by another case stops both.
-func TestNoRunBeginsWithoutAMachine(t *testing.T) {
+func TestNewRunRequiresAllHosts(t *testing.T) {
 	x := twoHosts(t)
 	x.dead["b"] = true
 	r := x.runner()
@@ -209,7 +209,7 @@ func TestNoRunBeginsWithoutAMachine(t *testing.T) {
 }
 
 // The steps of another plan can have the same IDs.
-func TestAnotherPlansJournalIsNotTakenUp(t *testing.T) {
+func TestJournalOfAnotherPlanIsRefused(t *testing.T) {
 	x := twoHosts(t)
 	r := x.runner()
 	j, _, err := casefile.OpenJournal(r.Case.Path(casefile.JournalFile))
@@ -226,7 +226,7 @@ func TestAnotherPlansJournalIsNotTakenUp(t *testing.T) {
 }
 
 // Both directories exist, so the step is neither done nor safe to run.
-func TestWhatCannotBeToldIsForAPerson(t *testing.T) {
+func TestUnsureStepStopsRun(t *testing.T) {
 	x := twoHosts(t)
 	x.makeDir("b", "built")
 	x.p.Steps[1].Action = action.PutInPlace{From: x.at("b", "built"), To: x.at("b", "data")}
@@ -252,7 +252,7 @@ func TestWhatCannotBeToldIsForAPerson(t *testing.T) {
 
 // A host that missed a line gets the whole journal with the next one. Otherwise a resume from its
 // mirror would treat the missing step as not done.
-func TestAMirrorHasNoHole(t *testing.T) {
+func TestMirrorHasNoGaps(t *testing.T) {
 	x := twoHosts(t)
 	r := x.runner()
 	r.plan, r.unreachable = x.p, map[string]error{}
@@ -261,7 +261,7 @@ func TestAMirrorHasNoHole(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.close()
-	mirror := filepath.Join(transport.CasesDir(x.cfg.Hosts[1].State()), "case-1")
+	mirror := filepath.Join(transport.CasesDir(x.cfg.Hosts[1].StatePath()), "case-1")
 	note := func(step plan.StepID) {
 		t.Helper()
 		if err := l.write(t.Context(), casefile.Entry{Plan: "plan-1", Event: casefile.EventDone, Step: step}); err != nil {
@@ -297,7 +297,7 @@ func TestAMirrorHasNoHole(t *testing.T) {
 }
 
 // This holds even if all steps between the two are already done.
-func TestWhatFollowsAStepThatIsDoneAgainWaits(t *testing.T) {
+func TestSuccessorsWaitForRepeatedStep(t *testing.T) {
 	r := &Runner{plan: plan.Plan{Steps: []plan.Step{{ID: "stop"}, {ID: "read", Needs: []plan.StepID{"stop"}}, {ID: "build", Needs: []plan.StepID{"read"}}}}}
 	for done, want := range map[plan.StepID]string{"read": "stop", "stop": "read", "": "stop"} {
 		got := r.ready(map[plan.StepID]bool{done: true}, map[plan.StepID]bool{})
@@ -385,7 +385,7 @@ func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
 	stop := func() {
 		t.Helper()
 		env := action.Env{Config: x.cfg, Host: "a", CaseDir: x.at("a", "case")}
-		if _, err := action.Do(context.WithoutCancel(t.Context()), permit.Give(), env, action.StopMember{Member: "m1"}, nil); err != nil {
+		if _, err := action.Do(context.WithoutCancel(t.Context()), permit.Grant(), env, action.StopMember{Member: "m1"}, nil); err != nil {
 			t.Error(err)
 		}
 	}
@@ -437,7 +437,7 @@ func TestFilesAreCopiedFromHostToHost(t *testing.T) {
 }
 
 // A canceled step is journaled as interrupted.
-func TestAnInterruptionIsNoFault(t *testing.T) {
+func TestInterruptionIsNotAFailure(t *testing.T) {
 	x := twoHosts(t)
 	ctx, stop := context.WithCancel(t.Context())
 	r := x.runner()
@@ -474,7 +474,7 @@ func TestAnInterruptionIsNoFault(t *testing.T) {
 }
 
 // A killed run of the same case still holds a lock for a while.
-func TestWhatIsLeftOfARunIsWaitedFor(t *testing.T) {
+func TestRunWaitsForOrphanedLock(t *testing.T) {
 	x := twoHosts(t)
 	r, left := x.runner(), x.runner()
 	defer r.Fleet.Close()

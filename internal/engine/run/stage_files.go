@@ -26,7 +26,7 @@ type bringParams struct {
 
 // StageFiles copies the contents of files to a host's state directory, from which the case's plan
 // installs them.
-func Bring(ctx context.Context, h *rpc.Host, caseName string, files []bundle.File) error {
+func StageFiles(ctx context.Context, h *rpc.Host, caseName string, files []bundle.File) error {
 	c, err := h.Client(ctx)
 	if err != nil {
 		return err
@@ -59,5 +59,5 @@ func stageFiles(_ context.Context, raw json.RawMessage, _ func(transport.Progres
 	if err != nil {
 		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("case %q: %w", p.Case, err)}
 	}
-	return nil, install.Keep(p.Files, plan.BroughtTo(p.Host, p.Case))
+	return nil, install.Stage(p.Files, plan.FetchedDir(p.Host, p.Case))
 }

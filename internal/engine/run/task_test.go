@@ -11,7 +11,7 @@ import (
 
 // A full disk on one host does not keep the others from getting new certificates. The run continues
 // without a member only while the others have a quorum.
-func TestATaskGoesOnWithoutOneMachine(t *testing.T) {
+func TestTaskContinuesWithoutOneHost(t *testing.T) {
 	var cfg cluster.Config
 	var tasks []certs.Task
 	var hosts []string
@@ -21,7 +21,7 @@ func TestATaskGoesOnWithoutOneMachine(t *testing.T) {
 		tasks = append(tasks, certs.Task{Host: name, Files: []certs.Renewal{{Path: "/x.crt"}}, Restart: []string{"etcd"}})
 		hosts = append(hosts, name)
 	}
-	p, err := plan.RenewCertificates(cfg, tasks, hosts, plan.OneByOne, "case-1")
+	p, err := plan.RenewCertificates(cfg, tasks, hosts, plan.RestartRolling, "case-1")
 	if err != nil {
 		t.Fatal(err)
 	}

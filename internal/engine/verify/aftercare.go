@@ -74,15 +74,15 @@ func (v verifier) applications(ctx context.Context, found []casefile.Check) []ca
 	if slices.ContainsFunc(found, blocksVerdict) {
 		return []casefile.Check{skipped(name, "applications-later")}
 	}
-	all, err := v.Fleet.Applications(ctx, v.Plan.Config.ByPriority())
+	all, err := v.Fleet.Applications(ctx, v.Plan.Config.ApplicationsByPriority())
 	if err != nil {
 		return []casefile.Check{unknown(name, err)}
 	}
-	return OfApplications(all)
+	return ApplicationChecks(all)
 }
 
 // ApplicationChecks converts application results to checks.
-func OfApplications(all []appcheck.Result) (out []casefile.Check) {
+func ApplicationChecks(all []appcheck.Result) (out []casefile.Check) {
 	for _, r := range all {
 		c := casefile.Check{Name: string(plan.CheckApplications), Result: casefile.Failed, Text: r.Text()}
 		if r.Well {

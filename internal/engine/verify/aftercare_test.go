@@ -37,7 +37,7 @@ func wantCheck(t *testing.T, got casefile.Check, want casefile.Outcome, says str
 	}
 }
 
-func TestHowFarTheCanaryHasCome(t *testing.T) {
+func TestDataPlaneCheck(t *testing.T) {
 	const whole, untried = `{"dns":"10.96.0.10","ingress":"shop.example"}`, `{"untried":"it has no image"}`
 	for _, c := range []struct {
 		task     plan.Task
@@ -58,12 +58,12 @@ func TestHowFarTheCanaryHasCome(t *testing.T) {
 	}
 }
 
-func TestAHookThatFailedIsNamed(t *testing.T) {
+func TestHooksCheckReportsError(t *testing.T) {
 	wantCheck(t, verifierAfterRun(action.RunHook{}, "{}", "{}").hooks(t.Context()), casefile.Passed, "")
 	wantCheck(t, verifierAfterRun(action.RunHook{}, "{}", "exit status 3").hooks(t.Context()), casefile.NotKnown, "exit status 3")
 }
 
-func TestFinishedIsEveryStep(t *testing.T) {
+func TestFinishedRequiresEveryStep(t *testing.T) {
 	v := verifierAfterRun(action.Wake{}, "{}", "no route")
 	wantCheck(t, v.finished(t.Context()), casefile.NotKnown, "something else")
 	v.Plan.Steps = v.Plan.Steps[1:]
@@ -73,7 +73,7 @@ func TestFinishedIsEveryStep(t *testing.T) {
 }
 
 func TestEachApplicationHasItsCheck(t *testing.T) {
-	got := OfApplications([]appcheck.Result{{Name: "shop", Well: true}, {Name: "ledger", Said: []string{"db-0: refused"}}})
+	got := ApplicationChecks([]appcheck.Result{{Name: "shop", Well: true}, {Name: "ledger", Said: []string{"db-0: refused"}}})
 	wantCheck(t, got[0], casefile.Passed, "shop")
 	wantCheck(t, got[1], casefile.Failed, "db-0: refused")
 }

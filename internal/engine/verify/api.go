@@ -40,7 +40,7 @@ func (v verifier) api(ctx context.Context) []casefile.Check {
 			if err == nil {
 				r := v.apiRequest(all[i].node.Host)
 				r.Pods = i == 0
-				all[i].Answer, err = h.Proof(ctx, v.Plan.Config, r)
+				all[i].Answer, err = h.ProbeAPI(ctx, v.Plan.Config, r)
 			}
 			all[i].err = err
 		})

@@ -22,7 +22,7 @@ func healthyAPIResults() []apiResult {
 }
 
 // A fault on one API server must fail the corresponding check, even if the other server is healthy.
-func TestEachAPICheckHasItsFault(t *testing.T) {
+func TestAPIChecksDetectFaults(t *testing.T) {
 	rebuilt := verifier{Subject: Subject{Plan: plan.Plan{Expect: plan.Expect{WatchRefusedFrom: 80}}}}
 	checks := map[string]func([]apiResult) casefile.Check{"api-ready": apiReady, "api-identity": apiIdentity, "api-objects": apiObjects, "api-token": apiToken, "api-watch": rebuilt.apiWatch}
 	for name, check := range checks {
@@ -57,13 +57,13 @@ func TestEachAPICheckHasItsFault(t *testing.T) {
 			a.Objects, b.Objects = cluster.Unknown[int64]("no source"), cluster.Unknown[int64]("no source")
 		}},
 		{"old tokens are refused", "api-token", casefile.Failed, "401", func(a, b *apiResult) {
-			a.Token, b.Token = cluster.Unknown[string]("status 401: Unauthorized").For(cluster.ReasonLogin), cluster.Unknown[string]("no pod")
+			a.Token, b.Token = cluster.Unknown[string]("status 401: Unauthorized").WithReason(cluster.ReasonLogin), cluster.Unknown[string]("no pod")
 		}},
 		{"there is no old token", "api-token", casefile.NotApplicable, "no pod", func(a, b *apiResult) {
 			a.Token, b.Token = cluster.Unknown[string]("no pod"), cluster.Unknown[string]("no pod")
 		}},
 		{"one host has no valid token", "api-token", casefile.Passed, "system:serviceaccount", func(a, _ *apiResult) {
-			a.Token = cluster.Unknown[string]("status 401: Unauthorized").For(cluster.ReasonLogin)
+			a.Token = cluster.Unknown[string]("status 401: Unauthorized").WithReason(cluster.ReasonLogin)
 		}},
 		{"an old watch stays open", "api-watch", casefile.Failed, "https://b", func(_, b *apiResult) { b.TooOld = cluster.Is(false) }},
 		{"the watch could not be tested", "api-watch", casefile.NotKnown, "timed out", func(_, b *apiResult) { b.TooOld = cluster.Unknown[bool]("timed out") }},
@@ -84,7 +84,7 @@ func TestEachAPICheckHasItsFault(t *testing.T) {
 
 // The API is compared with the image on its own host, or else with the snapshot taken beforehand.
 // The cutoff is when the first run began.
-func TestWhatTheAPIIsHeldAgainst(t *testing.T) {
+func TestAPIRequestSource(t *testing.T) {
 	at := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC)
 	v := verifier{Subject: Subject{
 		Plan: plan.Plan{Expect: plan.Expect{WatchRefusedFrom: 80, BuiltBy: "build"}, Steps: []plan.Step{
@@ -106,7 +106,7 @@ func TestWhatTheAPIIsHeldAgainst(t *testing.T) {
 }
 
 // Without a ready API server, the node, endpoint and load balancer checks are unknown.
-func TestWithoutAnAPIServerThatIsReady(t *testing.T) {
+func TestServiceChecksWithoutReadyAPIServer(t *testing.T) {
 	all := healthyAPIResults()
 	all[0].err, all[1].Ready = errors.New("no route"), cluster.Known[bool]{OK: true, Why: "not ready"}
 	v := verifier{}

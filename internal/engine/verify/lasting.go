@@ -13,7 +13,7 @@ import (
 func (v verifier) lastingEffects(ctx context.Context) []casefile.Check {
 	var out []casefile.Check
 	for _, s := range v.Plan.Steps {
-		if s.Action.Traits().Lasts {
+		if s.Action.Traits().Persists {
 			out = append(out, v.checkLastingEffect(ctx, s))
 		}
 	}

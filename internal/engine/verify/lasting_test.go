@@ -15,7 +15,7 @@ import (
 )
 
 // A lasting effect is rechecked on its host, and is either present, absent or unknown.
-func TestWhatHasToLastIsAskedAgain(t *testing.T) {
+func TestLastingEffectsAreRechecked(t *testing.T) {
 	dir := t.TempDir()
 	old := filepath.Join(dir, "old.crt")
 	if err := os.WriteFile(old, []byte("old"), 0o600); err != nil {

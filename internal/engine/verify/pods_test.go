@@ -12,7 +12,7 @@ import (
 
 // Pods that were ready must be ready again. Pods that were already broken are listed but pass, and
 // a failed query is unknown.
-func TestPodsCount(t *testing.T) {
+func TestPodsCheck(t *testing.T) {
 	many := []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"}
 	for name, c := range map[string]struct {
 		pods apiprobe.Pods

@@ -12,7 +12,7 @@ import (
 )
 
 // A wait step that timed out does not fail verification if its condition holds in the end.
-func TestWhatIsMissingIsJudgedByWhatIsThere(t *testing.T) {
+func TestFailedWaitIsCoveredByChecks(t *testing.T) {
 	p := plan.Plan{Steps: []plan.Step{
 		{ID: "await-api@a", Action: action.AwaitAPI{Canary: "c"}}, {ID: "await-api@b", Action: action.AwaitAPI{}},
 		{ID: "await-nodes@a", Action: action.AwaitNodes{}}, {ID: "await-balancer@x", Action: action.AwaitBalancer{}},
@@ -57,11 +57,11 @@ func TestWhatIsMissingIsJudgedByWhatIsThere(t *testing.T) {
 
 // Problems from before the recovery are reported but pass. Anything else that is not back fails.
 func TestServiceChecks(t *testing.T) {
-	nodes := func(j action.JudgedNodes) casefile.Check { return nodesCheck(action.Service{Nodes: cluster.Is(j)}) }
-	ends := func(e action.JudgedEndpoints) casefile.Check {
+	nodes := func(j action.NodeReadiness) casefile.Check { return nodesCheck(action.Service{Nodes: cluster.Is(j)}) }
+	ends := func(e action.EndpointStatus) casefile.Check {
 		return endpointsCheck(action.Service{Endpoints: cluster.Is(e)})
 	}
-	lb := func(b action.Balanced) casefile.Check {
+	lb := func(b action.BalancerStatus) casefile.Check {
 		return balancerCheck(action.Service{Balancer: cluster.Is(b)}, "https://lb")
 	}
 	for _, c := range []struct {
@@ -69,17 +69,17 @@ func TestServiceChecks(t *testing.T) {
 		want casefile.Outcome
 		says string
 	}{
-		{nodes(action.JudgedNodes{Ready: []string{"a"}}), casefile.Passed, "a"},
-		{nodes(action.JudgedNodes{Ready: []string{"a"}, Before: []string{"w is not Ready"}}), casefile.Passed, "w is not Ready"},
-		{nodes(action.JudgedNodes{Ready: []string{"a"}, Missing: []string{"b is not Ready"}}), casefile.Failed, "b is not Ready"},
+		{nodes(action.NodeReadiness{Ready: []string{"a"}}), casefile.Passed, "a"},
+		{nodes(action.NodeReadiness{Ready: []string{"a"}, Before: []string{"w is not Ready"}}), casefile.Passed, "w is not Ready"},
+		{nodes(action.NodeReadiness{Ready: []string{"a"}, Missing: []string{"b is not Ready"}}), casefile.Failed, "b is not Ready"},
 		{nodesCheck(action.Service{}), casefile.NotKnown, ""},
-		{ends(action.JudgedEndpoints{Addresses: []string{"10.0.0.1"}}), casefile.Passed, "10.0.0.1"},
-		{ends(action.JudgedEndpoints{Stale: []string{"10.0.0.9:6443"}}), casefile.Failed, "10.0.0.9"},
-		{ends(action.JudgedEndpoints{Missing: []string{"https://b"}}), casefile.Failed, "https://b"},
-		{lb(action.Balanced{Seen: 3, Of: 3}), casefile.Passed, "all 3"},
-		{lb(action.Balanced{Seen: 1, Of: 3}), casefile.Passed, "1 of 3"},
-		{lb(action.Balanced{EndsTLS: true, Of: 3}), casefile.Passed, "terminates TLS"},
-		{balancerCheck(action.Service{Balancer: cluster.Unknown[action.Balanced]("status 503")}, "https://lb"), casefile.Failed, "503"},
+		{ends(action.EndpointStatus{Addresses: []string{"10.0.0.1"}}), casefile.Passed, "10.0.0.1"},
+		{ends(action.EndpointStatus{Stale: []string{"10.0.0.9:6443"}}), casefile.Failed, "10.0.0.9"},
+		{ends(action.EndpointStatus{Missing: []string{"https://b"}}), casefile.Failed, "https://b"},
+		{lb(action.BalancerStatus{Seen: 3, Of: 3}), casefile.Passed, "all 3"},
+		{lb(action.BalancerStatus{Seen: 1, Of: 3}), casefile.Passed, "1 of 3"},
+		{lb(action.BalancerStatus{EndsTLS: true, Of: 3}), casefile.Passed, "terminates TLS"},
+		{balancerCheck(action.Service{Balancer: cluster.Unknown[action.BalancerStatus]("status 503")}, "https://lb"), casefile.Failed, "503"},
 	} {
 		if c.got.Result != c.want || !strings.Contains(c.got.Text.String(), c.says) {
 			t.Errorf("got %+v, want %s with %q", c.got, c.want, c.says)

@@ -235,7 +235,7 @@ func (v verifier) revision(context.Context) casefile.Check {
 		return unknown("revision", noMemberResponds)
 	case low < v.Plan.Expect.MinRevision:
 		return failed("revision", "revision-low", low, v.Plan.Expect.MinRevision)
-	case v.Plan.KeepsOwnCount():
+	case v.Plan.KeepsRevision():
 		return passed("revision", "revision-own", low)
 	}
 	return passed("revision", "revision", low, v.Plan.Expect.MinRevision)

@@ -11,7 +11,7 @@ import (
 
 // Plans from older versions list no checks and get the defaults for their kind. A verdict with an
 // unknown check, or with no checks, does not pass.
-func TestThePlanSaysWhatIsChecked(t *testing.T) {
+func TestPlanSelectsChecks(t *testing.T) {
 	for _, p := range []plan.Plan{{}, {Task: plan.TaskPutBack}} {
 		if len(p.Checks()) == 0 {
 			t.Errorf("%+v has no checks", p)

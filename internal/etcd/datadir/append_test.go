@@ -112,7 +112,7 @@ func commonTxn(random *rand.Rand, key func() []byte, put func() *pb.PutRequest, 
 // TestAppenderMatchesApplier applies the same random requests twice: with an appender followed by
 // etcd's applier where that stops, and with etcd's applier alone. It starts from an empty db,
 // continues from each round's result, and compares every bucket.
-func TestAppenderIsTheApplier(t *testing.T) {
+func TestAppenderMatchesApplier(t *testing.T) {
 	for _, h := range requestMixes() {
 		for seed := range uint64(3) {
 			t.Run(fmt.Sprintf("%s, %d", h.name, seed), func(t *testing.T) {

@@ -32,7 +32,7 @@ func writeSource(t *testing.T, db, log []byte) Source {
 
 // TestSalvageFromWALAlone checks that, however the db is broken, a WAL that starts at the first
 // entry yields the same result as the intact db and WAL together.
-func TestLogAlone(t *testing.T) {
+func TestSalvageFromWALAlone(t *testing.T) {
 	for version := range seeds(t, ".db") {
 		db, log := seeds(t, ".db")[version], seeds(t, ".wal")[version]
 		want, err := Salvage(t.Context(), writeSource(t, db, log), filepath.Join(t.TempDir(), "x"), nil)
@@ -63,7 +63,7 @@ func TestLogAlone(t *testing.T) {
 
 // TestRestoredWALIsNotSalvagedAlone checks that a restored member's WAL is not enough on its own.
 // It also starts at entry 1, but the restored data is only in the db.
-func TestLogOfARestore(t *testing.T) {
+func TestRestoredWALIsNotSalvagedAlone(t *testing.T) {
 	s := writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
 	dir := filepath.Join(t.TempDir(), "m")
 	if _, err := Restore(t.Context(), RestoreOptions{Source: s.DB, SkipHashCheck: true, Members: []RestoreMember{{Name: "m", Dir: dir}},

@@ -59,7 +59,7 @@ type Built struct {
 // ComputeIDs returns the IDs that etcd assigns to a cluster and to its member called name. They
 // are hashes of the peer URLs and the token (server/etcdserver/api/membership, computeMemberID
 // and genID).
-func Identity(name, initialCluster, token string) (clusterID, memberID cluster.ID, err error) {
+func ComputeIDs(name, initialCluster, token string) (clusterID, memberID cluster.ID, err error) {
 	urls, err := types.NewURLsMap(initialCluster)
 	if err != nil {
 		return 0, 0, i18n.Errorf("parse initial cluster %q: %w", initialCluster, err)
@@ -90,7 +90,7 @@ func BuildMember(ctx context.Context, b Build, progress func(done, total int64))
 }
 
 func build(ctx context.Context, b Build, progress func(done, total int64)) (Built, error) {
-	verified, known := LandedAt(b.Image)
+	verified, known := LoadVerified(b.Image)
 	w, err := newRestorer(RestoreOptions{
 		Source: b.Image, SkipHashCheck: known, Members: []RestoreMember{{Name: b.Name, Dir: b.Dir, WALDir: b.WALDir, PeerURLs: b.PeerURLs}},
 		InitialCluster: b.InitialCluster, Token: b.Token,
@@ -124,7 +124,7 @@ func build(ctx context.Context, b Build, progress func(done, total int64)) (Buil
 	built.ImageSHA256 = w.result.SourceSHA256
 	if known {
 		built.ImageSHA256 = verified.Snapshot.SHA256
-		if again, ok := LandedAt(b.Image); !ok || again.File != verified.File {
+		if again, ok := LoadVerified(b.Image); !ok || again.File != verified.File {
 			return Built{}, i18n.Errorf("image %s changed while it was being read", b.Image)
 		}
 	}

@@ -130,7 +130,7 @@ func TestThreeMembers(t *testing.T) {
 			Image: image, Dir: m.dir, Name: m.name, PeerURLs: []string{m.peer}, InitialCluster: initial,
 			Token: "fresh", BumpRevision: 1_000_000, MarkCompacted: true,
 		}, nil))(t)
-		id, memberID, err := datadir.Identity(m.name, initial, "fresh")
+		id, memberID, err := datadir.ComputeIDs(m.name, initial, "fresh")
 		if err != nil || id != built.ClusterID || memberID != built.MemberID || uint64(id) == clusterID {
 			t.Errorf("got IDs %s and %s, %v; want new IDs that match %+v", id, memberID, err, built)
 		}

@@ -40,7 +40,7 @@ func TestChangedObjects(t *testing.T) {
 	live := liveContent(t, m.client)
 	m.stop()
 
-	newest := datadir.Naming{Tell: func(o *cluster.ChangedObject, value []byte) { o.Images = []string{string(value)} }}
+	newest := datadir.ChangeListOptions{Describe: func(o *cluster.ChangedObject, value []byte) { o.Images = []string{string(value)} }}
 	got := must(datadir.ChangesSince(ctx, path, since, newest))(t)
 	want := cluster.Changes{Since: since, Revisions: live.Revision - since, Changed: 3, Deleted: 1, Objects: []cluster.ChangedObject{
 		{Key: "again", Change: "changed", Images: []string{"2"}}, {Key: "edited", Change: "changed", Images: []string{"2"}},
@@ -49,13 +49,13 @@ func TestChangedObjects(t *testing.T) {
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
-	if db := must(datadir.Head(ctx, path))(t); db.Revision != live.Revision || len(db.Members) != 1 {
+	if db := must(datadir.ReadMetadata(ctx, path))(t); db.Revision != live.Revision || len(db.Members) != 1 {
 		t.Errorf("got metadata %+v, want revision %d and one member", db, live.Revision)
 	}
 }
 
 // TestRoutineChangesAreListedLast checks that events do not crowd out the objects that need restoring.
-func TestRoutineIsNamedLast(t *testing.T) {
+func TestRoutineChangesAreListedLast(t *testing.T) {
 	m := newMembers(t, t.TempDir(), 1)[0]
 	start(t, m)
 	since := must(m.client.Put(t.Context(), "first", "1"))(t).Header.Revision
@@ -64,7 +64,7 @@ func TestRoutineIsNamedLast(t *testing.T) {
 	}
 	must(m.client.Put(t.Context(), "secret", "1"))(t)
 	m.stop()
-	n := datadir.Naming{Routine: func(key string) bool { return strings.HasPrefix(key, "event") }}
+	n := datadir.ChangeListOptions{Routine: func(key string) bool { return strings.HasPrefix(key, "event") }}
 	got := must(datadir.ChangesSince(t.Context(), dbOf(m.cfg.Dir), since, n))(t)
 	if len(got.Objects) != cluster.MaxChangedObjects || got.Changed != cluster.MaxChangedObjects+1 || got.Objects[len(got.Objects)-1].Key != "secret" {
 		t.Errorf("got %+v, want a full list that includes the secret", got)
@@ -73,7 +73,7 @@ func TestRoutineIsNamedLast(t *testing.T) {
 
 // TestChangesSinceMatchesFullRead compares ChangesSince, which reads only the last pages, with a
 // full read, for a range of starting revisions.
-func TestChangesAreCountedAlike(t *testing.T) {
+func TestChangesSinceMatchesFullRead(t *testing.T) {
 	root := t.TempDir()
 	m := newMembers(t, root, 1)[0]
 	start(t, m)
@@ -97,7 +97,7 @@ func TestChangesAreCountedAlike(t *testing.T) {
 	}
 	after := list(revision)
 	for since := int64(0); since <= revision+1; since += 1 + since/9 {
-		got := must(datadir.ChangesSince(t.Context(), db, since, datadir.Naming{}))(t)
+		got := must(datadir.ChangesSince(t.Context(), db, since, datadir.ChangeListOptions{}))(t)
 		before := list(min(since, revision))
 		want := cluster.Changes{Since: since, Revisions: max(0, revision-since)}
 		for key, mod := range after {
@@ -114,7 +114,7 @@ func TestChangesAreCountedAlike(t *testing.T) {
 			t.Errorf("since %d: %s", since, cmp.Diff(want, got))
 		}
 	}
-	last := must(datadir.ChangesSince(t.Context(), db, revision-3, datadir.Naming{}))(t)
+	last := must(datadir.ChangesSince(t.Context(), db, revision-3, datadir.ChangeListOptions{}))(t)
 	b := must(os.ReadFile(db))(t)
 	size := int(binary.NativeEndian.Uint32(b[24:]))
 	leaf := keyLeaf(t, b, size)
@@ -122,10 +122,10 @@ func TestChangesAreCountedAlike(t *testing.T) {
 	if err := os.WriteFile(db, b, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got := must(datadir.ChangesSince(t.Context(), db, revision-3, datadir.Naming{}))(t); !cmp.Equal(last, got) {
+	if got := must(datadir.ChangesSince(t.Context(), db, revision-3, datadir.ChangeListOptions{}))(t); !cmp.Equal(last, got) {
 		t.Errorf("with damage in older pages: got %+v, want %+v", got, last)
 	}
-	if _, err := datadir.ChangesSince(t.Context(), db, 0, datadir.Naming{}); err == nil {
+	if _, err := datadir.ChangesSince(t.Context(), db, 0, datadir.ChangeListOptions{}); err == nil {
 		t.Error("ChangesSince across damaged pages succeeded, want an error")
 	}
 }

@@ -70,25 +70,25 @@ type CheckOptions struct {
 }
 
 // LevelState is the outcome of one level of a check.
-type RungState string
+type LevelState string
 
 // The outcomes of a level.
 const (
-	RungPassed  RungState = "passed"
-	RungFailed  RungState = "failed"
-	RungSkipped RungState = "skipped"
+	LevelPassed  LevelState = "passed"
+	LevelFailed  LevelState = "failed"
+	LevelSkipped LevelState = "skipped"
 )
 
 // LevelResult is the result of one level of a check.
-type Rung struct {
+type LevelResult struct {
 	Level Level `json:"-"`
 	// Name is the level, "L0" to "L4".
 	Name string `json:"level"`
 	// What describes what the level checks, in English.
 	What string `json:"what"`
 	// WhatText is What as a translatable message.
-	WhatText i18n.Text `json:"whatText,omitzero"`
-	State    RungState `json:"state"`
+	WhatText i18n.Text  `json:"whatText,omitzero"`
+	State    LevelState `json:"state"`
 	// Note gives statistics, or the reason why the level failed or was skipped, in English.
 	Note string `json:"note,omitempty"`
 	// NoteText is Note as a translatable message.
@@ -103,9 +103,9 @@ type CheckReport struct {
 	// PathBytes is the raw path. It is set only if the path is not valid UTF-8.
 	PathBytes []byte `json:"pathBytes,omitempty"`
 	// DB is the path of the db that was read.
-	DB     string `json:"db"`
-	Rungs  []Rung `json:"rungs"`
-	Passed bool   `json:"passed"`
+	DB     string        `json:"db"`
+	Rungs  []LevelResult `json:"rungs"`
+	Passed bool          `json:"passed"`
 	// SHA256 is the checksum of the whole file, and Trailer the state of its checksum trailer. Both
 	// are empty below L1.
 	SHA256  string          `json:"sha256,omitempty"`
@@ -125,7 +125,7 @@ type CheckReport struct {
 
 // Damaged reports whether any damage was found. A db from a newer etcd fails the check without damage.
 func (r CheckReport) Damaged() bool {
-	return slices.ContainsFunc(r.Rungs, func(x Rung) bool { return len(x.Damage) > 0 })
+	return slices.ContainsFunc(r.Rungs, func(x LevelResult) bool { return len(x.Damage) > 0 })
 }
 
 // Check verifies a snapshot file, a db file or a stopped member's data dir up to o.Level, without
@@ -133,7 +133,7 @@ func (r CheckReport) Damaged() bool {
 // result, and levels that depend on a failed one are skipped. An error, such as ErrInUse, means that
 // the files could not be examined.
 func Check(ctx context.Context, path string, o CheckOptions) (CheckReport, error) {
-	c := levelChecker{o: o, report: CheckReport{Path: path, PathBytes: cluster.Inexact(path), DB: path, Passed: true}}
+	c := levelChecker{o: o, report: CheckReport{Path: path, PathBytes: cluster.BytesIfInvalidUTF8(path), DB: path, Passed: true}}
 	if err := c.run(ctx); err != nil {
 		return c.report, i18n.Errorf("check %s: %w", path, err)
 	}
@@ -156,7 +156,7 @@ func (c *levelChecker) run(ctx context.Context) error {
 	}
 	if info.IsDir() {
 		c.dir, c.bare = true, true
-		c.report.DB = filepath.Join(MemberOf(c.report.Path), "snap", "db")
+		c.report.DB = filepath.Join(MemberDir(c.report.Path), "snap", "db")
 	}
 	abs, err := filepath.Abs(c.report.DB)
 	if err != nil {
@@ -178,14 +178,14 @@ func (c *levelChecker) run(ctx context.Context) error {
 }
 
 // add records the result of a level. The level fails if there is damage.
-func (c *levelChecker) add(l Level, note i18n.Text, damage []cluster.Damage) *Rung {
+func (c *levelChecker) add(l Level, note i18n.Text, damage []cluster.Damage) *LevelResult {
 	what := l.description()
-	r := Rung{
+	r := LevelResult{
 		Level: l, Name: l.String(), What: what.String(), WhatText: what,
-		State: RungPassed, Note: note.String(), NoteText: note, Damage: damage,
+		State: LevelPassed, Note: note.String(), NoteText: note, Damage: damage,
 	}
 	if len(damage) > 0 {
-		r.State, c.report.Passed = RungFailed, false
+		r.State, c.report.Passed = LevelFailed, false
 	}
 	c.report.Rungs = append(c.report.Rungs, r)
 	return &c.report.Rungs[len(c.report.Rungs)-1]
@@ -194,7 +194,7 @@ func (c *levelChecker) add(l Level, note i18n.Text, damage []cluster.Damage) *Ru
 // skip records every requested level starting at from as skipped.
 func (c *levelChecker) skip(from Level, why i18n.Text) {
 	for l := from; l <= c.o.Level; l++ {
-		c.add(l, why, nil).State = RungSkipped
+		c.add(l, why, nil).State = LevelSkipped
 	}
 }
 
@@ -229,7 +229,7 @@ func (c *levelChecker) checkFormat(ctx context.Context, p *pageFile) error {
 	if c.dir {
 		dir := c.o.WALDir
 		if dir == "" {
-			dir = filepath.Join(MemberOf(c.report.Path), "wal")
+			dir = filepath.Join(MemberDir(c.report.Path), "wal")
 		}
 		l, err := readWAL(ctx, dir, false)
 		switch {
@@ -315,7 +315,7 @@ func (c *levelChecker) decoder() func(key, value []byte) error {
 // checkChecksum runs level L1.
 func (c *levelChecker) checkChecksum(f fileScan) {
 	if !f.hash {
-		c.add(L1, i18n.Textf("a db in a data dir has no checksum"), nil).State = RungSkipped
+		c.add(L1, i18n.Textf("a db in a data dir has no checksum"), nil).State = LevelSkipped
 		return
 	}
 	c.report.SHA256, c.report.Trailer = f.sum, f.trailer
@@ -325,7 +325,7 @@ func (c *levelChecker) checkChecksum(f fileScan) {
 	}
 	given := strings.ToLower(c.o.SHA256)
 	if f.trailer == cluster.TrailerMissing && given == "" && c.o.SkipHashCheck {
-		c.add(L1, i18n.Textf("the file has no trailer, and none is required"), nil).State = RungSkipped
+		c.add(L1, i18n.Textf("the file has no trailer, and none is required"), nil).State = LevelSkipped
 		return
 	}
 	switch {
@@ -381,7 +381,7 @@ func (c *levelChecker) checkContent(ctx context.Context, p *pageFile, found chec
 	r := c.add(L3, note, defectsToDamage(c.report.DB, list))
 	if !newer.IsZero() {
 		note = joinNotes(note, newer)
-		r.State, r.Note, r.NoteText, c.report.Passed = RungFailed, note.String(), note, false
+		r.State, r.Note, r.NoteText, c.report.Passed = LevelFailed, note.String(), note, false
 	}
 	return nil
 }

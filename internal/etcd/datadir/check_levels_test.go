@@ -16,7 +16,7 @@ import (
 func failedLevels(r datadir.CheckReport) string {
 	var names []string
 	for _, x := range r.Rungs {
-		if x.State == datadir.RungFailed {
+		if x.State == datadir.LevelFailed {
 			names = append(names, x.Name)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 // LastCommitID identifies the last commit of the db that starts with b. Two files with the same ID
 // are copies of each other. ok is false if b is not the start of a db. It needs the first page
 // plus 80 bytes.
-func Commit(b []byte) (commit string, ok bool) {
+func LastCommitID(b []byte) (commit string, ok bool) {
 	m, _, err := readMeta(bytes.NewReader(b))
 	if err != nil {
 		return "", false

@@ -144,7 +144,7 @@ func recordsAbove(ctx context.Context, p *pageFile, all map[string]bucket, after
 // compaction removes tombstones. A key that was both created and deleted since counts as neither.
 // WAL entries that the db has not applied are not counted. Only the pages that lead to the later
 // records are read, so damage elsewhere does not matter.
-func ChangesSince(ctx context.Context, dbPath string, revision int64, n Naming) (cluster.Changes, error) {
+func ChangesSince(ctx context.Context, dbPath string, revision int64, n ChangeListOptions) (cluster.Changes, error) {
 	p, db, err := openIdle(ctx, dbPath)
 	if err != nil {
 		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
@@ -169,7 +169,7 @@ func ChangesSince(ctx context.Context, dbPath string, revision int64, n Naming) 
 		return nil
 	})
 	if !p.unchanged() && ctx.Err() == nil {
-		err = ErrCommits
+		err = ErrConcurrentWrite
 	}
 	if err != nil {
 		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
@@ -186,8 +186,8 @@ func ChangesSince(ctx context.Context, dbPath string, revision int64, n Naming) 
 	for _, key := range n.choose(slices.Sorted(maps.Keys(seen))) {
 		f := seen[key]
 		o := cluster.ChangedObject{Key: cluster.PrintableKey(key), Change: f.change()}
-		if value, ok := p.valueAt(all, f.last, key); ok && f.after && n.Tell != nil {
-			n.Tell(&o, value)
+		if value, ok := p.valueAt(all, f.last, key); ok && f.after && n.Describe != nil {
+			n.Describe(&o, value)
 		}
 		c.Objects = append(c.Objects, o)
 	}
@@ -196,15 +196,15 @@ func ChangesSince(ctx context.Context, dbPath string, revision int64, n Naming) 
 
 // ChangeListOptions controls which changed objects ChangesSince lists, and with what details. The
 // zero value lists the first objects in key order, without details.
-type Naming struct {
+type ChangeListOptions struct {
 	// Routine reports whether a key has low priority. Such keys are listed only if there is space left.
 	Routine func(key string) bool
 	// Describe adds details from an object's latest value. It is not called for deleted objects.
-	Tell func(o *cluster.ChangedObject, value []byte)
+	Describe func(o *cluster.ChangedObject, value []byte)
 }
 
 // choose returns up to cluster.MaxChangedObjects of the sorted keys, preferring non-routine ones.
-func (n Naming) choose(keys []string) []string {
+func (n ChangeListOptions) choose(keys []string) []string {
 	if len(keys) <= cluster.MaxChangedObjects {
 		return keys
 	}

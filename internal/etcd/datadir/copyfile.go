@@ -45,7 +45,7 @@ func cloneFile(ctx context.Context, from, to string, seen func(n int)) (err erro
 		}
 		at += int64(n)
 		seen(n)
-		begun = durable.StartWriting(dst, begun, at)
+		begun = durable.StartWriteback(dst, begun, at)
 	}
 	return dst.Sync()
 }

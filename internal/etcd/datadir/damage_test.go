@@ -56,7 +56,7 @@ type outcomes struct {
 type victim struct {
 	dir, work string
 	files     []string // relative to dir
-	entries   []datadir.EntryPlace
+	entries   []datadir.EntryLocation
 	applied   uint64
 	last      uint64
 	// truth is an image of the complete data. contents caches its fingerprint by revision.
@@ -85,7 +85,7 @@ func newVictim(t *testing.T) *victim {
 	if r.Content != live {
 		t.Fatalf("undamaged: %+v, the server had %+v", r.Content, live)
 	}
-	v.entries = must(datadir.EntryPlaces(ctx, walOf(v.dir)))(t)
+	v.entries = must(datadir.EntryLocations(ctx, walOf(v.dir)))(t)
 	v.applied, v.last = r.DBIndex, r.LastIndex
 	if v.applied+100 > v.last || v.applied < 50 {
 		t.Fatalf("the db had applied %d of %d entries: the test proves nothing", v.applied, v.last)

@@ -13,7 +13,7 @@ import (
 // ReadMetadata returns the revisions, members and other metadata of a stopped member's db or a
 // snapshot file. It reads only a few dozen pages, verifies nothing else and does not set InUse. It
 // returns ErrInUse if etcd has the db open.
-func Head(ctx context.Context, dbPath string) (cluster.DB, error) {
+func ReadMetadata(ctx context.Context, dbPath string) (cluster.DB, error) {
 	p, err := openPages(dbPath)
 	if err != nil {
 		return cluster.DB{}, i18n.Errorf("read %s: %w", dbPath, err)

@@ -3,23 +3,23 @@ package datadir
 import "context"
 
 // EntryLocation is the position of an entry in a WAL, for tests that damage it.
-type EntryPlace struct {
+type EntryLocation struct {
 	Index, Term uint64
 	File        string
 	From, To    int64
 }
 
 // EntryLocations returns the locations of the entries in an intact WAL.
-func EntryPlaces(ctx context.Context, walDir string) ([]EntryPlace, error) {
+func EntryLocations(ctx context.Context, walDir string) ([]EntryLocation, error) {
 	l, err := readWAL(ctx, walDir, false)
 	if err != nil {
 		return nil, err
 	}
-	var all []EntryPlace
+	var all []EntryLocation
 	for _, r := range l.runs {
 		for i := r.base + 1; i <= r.last(); i++ {
 			e := r.at(i)
-			all = append(all, EntryPlace{e.index, e.term, l.segments[e.segment].Name, int64(e.off), int64(e.off) + int64(e.size)})
+			all = append(all, EntryLocation{e.index, e.term, l.segments[e.segment].Name, int64(e.off), int64(e.off) + int64(e.size)})
 		}
 	}
 	return all, nil

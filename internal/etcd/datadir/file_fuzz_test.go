@@ -32,7 +32,7 @@ func FuzzDB(f *testing.F) {
 		eachErr := Each(ctx, path, 0, func(*mvccpb.KeyValue) error { keys++; return nil })
 		c, contentErr := ContentOf(ctx, path, 0)
 		st, statusErr := StatusOf(ctx, path)
-		_, changesErr := ChangesSince(ctx, path, 3, Naming{})
+		_, changesErr := ChangesSince(ctx, path, 3, ChangeListOptions{})
 		if !s.DB.OK || len(s.Damage) > 0 {
 			return
 		}

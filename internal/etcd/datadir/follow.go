@@ -41,7 +41,7 @@ type Follower struct {
 	dirs      []string
 
 	file  *os.File
-	at    LogFile
+	at    WALFile
 	off   int64
 	chain crcChain
 	buf   []byte
@@ -110,11 +110,11 @@ func (f *Follower) advance() (bool, error) {
 	if moved, _, err := f.readRecords(); moved || err != nil {
 		return moved, err
 	}
-	files, err := LogFiles(f.dirs...)
+	files, err := WALFiles(f.dirs...)
 	if err != nil {
 		return false, err
 	}
-	i := slices.IndexFunc(files, func(l LogFile) bool { return l.Seq > f.at.Seq })
+	i := slices.IndexFunc(files, func(l WALFile) bool { return l.Seq > f.at.Seq })
 	if i < 0 {
 		return false, f.checkNotReplaced()
 	}
@@ -131,7 +131,7 @@ func (f *Follower) advance() (bool, error) {
 
 // openFirst opens the file that contains index f.from, or else the oldest file.
 func (f *Follower) openFirst() error {
-	files, err := LogFiles(f.dirs...)
+	files, err := WALFiles(f.dirs...)
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func (f *Follower) openFirst() error {
 	return f.open(first)
 }
 
-func (f *Follower) open(l LogFile) (err error) {
+func (f *Follower) open(l WALFile) (err error) {
 	f.Close()
 	f.at, f.off = l, 0
 	f.file, err = os.Open(l.Path)

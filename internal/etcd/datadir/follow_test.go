@@ -55,7 +55,7 @@ func (g growingWAL) expectRead(f *Follower, applied Applied, want string) {
 	}
 }
 
-func TestFollowerGivesOnlyWhatIsCommitted(t *testing.T) {
+func TestFollowerReturnsOnlyCommittedEntries(t *testing.T) {
 	g := newGrowingWAL(t, filepath.Join(t.TempDir(), "wal"))
 	f := Follow(7, 2, g.dir)
 	defer f.Close()
@@ -85,7 +85,7 @@ func TestFollowerGivesOnlyWhatIsCommitted(t *testing.T) {
 	}
 }
 
-func TestFollowerKnowsAnotherLog(t *testing.T) {
+func TestFollowerDetectsAnotherWAL(t *testing.T) {
 	g := newGrowingWAL(t, filepath.Join(t.TempDir(), "wal"))
 	g.save(1, 1, 1, 1, 10)
 	f, other := Follow(7, 1, g.dir), Follow(8, 1, g.dir)
@@ -105,7 +105,7 @@ func TestFollowerKnowsAnotherLog(t *testing.T) {
 }
 
 // TestFollowerWaitsForACompleteRecord grows a file one byte at a time.
-func TestFollowerWaitsForAWholeRecord(t *testing.T) {
+func TestFollowerWaitsForACompleteRecord(t *testing.T) {
 	g := newGrowingWAL(t, filepath.Join(t.TempDir(), "wal"))
 	g.save(1, 1, 3, 3, 50)
 	const name = "0000000000000000-0000000000000000.wal"

@@ -113,7 +113,7 @@ func expectRejected(t *testing.T, path, want string) {
 	_, err := StatusOf(t.Context(), path)
 	holds("status", text(err))
 	r, err := Check(t.Context(), path, CheckOptions{Level: L2})
-	if err != nil || r.Passed != (want == "") || r.Rungs[len(r.Rungs)-1].State == RungPassed != r.Passed {
+	if err != nil || r.Passed != (want == "") || r.Rungs[len(r.Rungs)-1].State == LevelPassed != r.Passed {
 		t.Errorf("check: %+v %v", r, err)
 	}
 	s, err := InspectSnapshot(t.Context(), path)
@@ -125,7 +125,7 @@ func expectRejected(t *testing.T, path, want string) {
 		what += d.What
 	}
 	holds("inspect", what)
-	_, err = Land(t.Context(), path, Arrived{}, func(_, _ []byte) {})
+	_, err = VerifyReceived(t.Context(), path, Received{}, func(_, _ []byte) {})
 	holds("a received backup", text(err))
 }
 

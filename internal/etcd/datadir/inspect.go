@@ -28,21 +28,21 @@ func Inspect(ctx context.Context, dataDir, walDir string) (cluster.DataDir, erro
 
 // QuickInspect is like [Inspect], but reads only the WAL and a few dozen pages of the db, regardless
 // of its size. It does not set InUse, and finds db damage only in the pages that it reads.
-func Glance(ctx context.Context, dataDir, walDir string) (cluster.DataDir, error) {
+func QuickInspect(ctx context.Context, dataDir, walDir string) (cluster.DataDir, error) {
 	d, _, err := inspectDir(ctx, dataDir, walDir, checkOptions{quick: true})
 	return d, err
 }
 
 // InspectCopy is like [Inspect], or [QuickInspect] if quick is set, for a directory that an operator
 // copied or moved aside. dir is either a data dir or a renamed "member" directory.
-func InspectFolder(ctx context.Context, dir, walDir string, quick bool) (cluster.DataDir, error) {
-	d, _, err := inspectDir(ctx, dir, walDir, checkOptions{quick: quick, bare: MemberOf(dir) == dir})
+func InspectCopy(ctx context.Context, dir, walDir string, quick bool) (cluster.DataDir, error) {
+	d, _, err := inspectDir(ctx, dir, walDir, checkOptions{quick: quick, bare: MemberDir(dir) == dir})
 	return d, err
 }
 
 // MemberDir returns the directory that contains snap and wal: dir/member, or dir itself if it is a
 // renamed "member" directory.
-func MemberOf(dir string) string {
+func MemberDir(dir string) string {
 	member := filepath.Join(dir, "member")
 	if _, err := os.Stat(member); err != nil {
 		if info, err := os.Stat(filepath.Join(dir, "snap")); err == nil && info.IsDir() {
@@ -69,7 +69,7 @@ func inspectDir(ctx context.Context, dataDir, walDir string, opts checkOptions) 
 	if d.State = state; opts.bare && state == cluster.DirForeign {
 		d.State = cluster.DirData
 	}
-	d.MountPoint = MountPoint(dataDir)
+	d.MountPoint = IsMountPoint(dataDir)
 	if d.Bytes, err = totalSize(ctx, dataDir, walDir); err != nil {
 		return d, unavailableObjects(err), i18n.Errorf("inspect %s: %w", dataDir, err)
 	}
@@ -168,7 +168,7 @@ func examine(ctx context.Context, p *pageFile, path string, o checkOptions) (db 
 	}
 	c, checkErr := check(ctx, p, db.CompactRevision, o)
 	if p.inUse && !p.unchanged() {
-		checkErr = ErrCommits
+		checkErr = ErrConcurrentWrite
 	}
 	if checkErr != nil {
 		return db, nil, checkErr
@@ -387,7 +387,7 @@ func totalSize(ctx context.Context, dirs ...string) (int64, error) {
 }
 
 // IsMountPoint reports whether dir is a mount point, including a bind mount.
-func MountPoint(dir string) bool {
+func IsMountPoint(dir string) bool {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return false

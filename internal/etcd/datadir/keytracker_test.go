@@ -78,7 +78,7 @@ func writeLargeDB(t testing.TB, path string, n, keys int, wrong bool) {
 }
 
 // TestSpilledCheckMatchesInMemory checks that spilling to disk does not change the result of a check.
-func TestTallyInFile(t *testing.T) {
+func TestSpilledCheckMatchesInMemory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	writeLargeDB(t, path, 30_000, 5_000, true)
 	p, err := openPages(path)
@@ -194,7 +194,7 @@ func expectSameLiveIndex(t *testing.T, p *pageFile, slots int) {
 }
 
 // TestEntryRun compares an entryRun with a plain slice of entries, including truncation.
-func TestRunOfEntries(t *testing.T) {
+func TestEntryRun(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 7))
 	r := entryRun{base: 41}
 	var want []entryRef

@@ -50,7 +50,7 @@ func runOperation(t *testing.T, what, dir string) error {
 			Members: must(datadir.AllMembers(filepath.Join(dir, what+"d"), group))(t),
 		}
 		if what == "arrival" {
-			_, err := datadir.RestoreArrival(t.Context(), o, streamOfFile(t, image), nil)
+			_, err := datadir.RestoreStream(t.Context(), o, streamOfFile(t, image), nil)
 			return err
 		}
 		_, err := datadir.Restore(t.Context(), o, nil)

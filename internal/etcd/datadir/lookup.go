@@ -112,7 +112,7 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 			return err
 		}
 		if seen++; seen%recheckEvery == 0 && !l.p.unchanged() {
-			return ErrCommits
+			return ErrConcurrentWrite
 		}
 		_, value, err := r.at(l.bucket, location{uint64(p.page), int(p.index)})
 		if err != nil {
@@ -132,7 +132,7 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 	case ctx.Err() != nil:
 		return err
 	case seen > 0 && !l.p.unchanged():
-		return i18n.Errorf("read %s: %w", l.path, ErrCommits)
+		return i18n.Errorf("read %s: %w", l.path, ErrConcurrentWrite)
 	case err != nil && stopped == nil:
 		return i18n.Errorf("read %s: %w", l.path, err)
 	}

@@ -45,7 +45,7 @@ func InspectObjects(ctx context.Context, dataDir, walDir string) (cluster.DataDi
 // Soon after any commit it fails with ErrConcurrentWrite, which Objects.Each can also return.
 func InspectUnlocked(ctx context.Context, dataDir, walDir string) (cluster.DataDir, *Objects, error) {
 	d, o, err := inspectDir(ctx, dataDir, walDir, checkOptions{objects: true, unlocked: true})
-	if err == nil && errors.Is(o.unavailable, ErrCommits) {
+	if err == nil && errors.Is(o.unavailable, ErrConcurrentWrite) {
 		err = i18n.Errorf("inspect %s: %w", dataDir, o.unavailable)
 	}
 	return d, o, err
@@ -147,7 +147,7 @@ func (o *Objects) Each(ctx context.Context, fn func(key, value []byte) error) er
 		return stopped
 	})
 	if ctx.Err() == nil && !o.p.unchanged() {
-		return i18n.Errorf("read %s: %w", o.path, ErrCommits)
+		return i18n.Errorf("read %s: %w", o.path, ErrConcurrentWrite)
 	}
 	if err != nil && stopped == nil && ctx.Err() == nil {
 		return i18n.Errorf("read %s: %w", o.path, err)

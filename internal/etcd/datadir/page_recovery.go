@@ -118,7 +118,7 @@ func recoverPages(ctx context.Context, s Source, out string, progress func(done,
 	}
 	defer sc.p.close()
 	sc.m = &progressMeter{total: 3 * sc.p.size, report: progress}
-	if err := durable.Room(filepath.Dir(out), 3*sc.p.size+64<<20); err != nil {
+	if err := durable.CheckFreeSpace(filepath.Dir(out), 3*sc.p.size+64<<20); err != nil {
 		return RecoveredPages{}, err
 	}
 	if err := sc.collect(ctx); err != nil {

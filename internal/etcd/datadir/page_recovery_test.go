@@ -272,7 +272,7 @@ func TestPageRecoveryHiddenDamage(t *testing.T) {
 }
 
 // TestPageRecoveryRejectsNonDB checks that a text file is an error and leaves no files behind.
-func TestPageRecoveryNothing(t *testing.T) {
+func TestPageRecoveryRejectsNonDB(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x")
 	if err := os.WriteFile(path, []byte(strings.Repeat("hello\n", 9999)), 0o600); err != nil {
 		t.Fatal(err)

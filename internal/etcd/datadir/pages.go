@@ -163,7 +163,7 @@ func (p *pageFile) consistent() bool {
 }
 
 // ErrConcurrentWrite means that etcd wrote to a db while it was being read without a lock.
-var ErrCommits = i18n.Errorf("etcd wrote to the db while it was being read: stop etcd, or save a snapshot and inspect that instead")
+var ErrConcurrentWrite = i18n.Errorf("etcd wrote to the db while it was being read: stop etcd, or save a snapshot and inspect that instead")
 
 // unlock releases the lock, so that etcd can start. Later reads are valid only if etcd has committed
 // nothing.
@@ -197,7 +197,7 @@ func (p *pageFile) watching(visit visitor) visitor {
 		if at.page != leaf {
 			leaf = at.page
 			if leaves++; leaves%watchEvery == 0 && !p.unchanged() {
-				return ErrCommits
+				return ErrConcurrentWrite
 			}
 		}
 		return visit(at, key, value)

@@ -73,7 +73,7 @@ func (w *pageWriter) flush() error {
 		w.onProgress(len(w.buf))
 	}
 	w.buf = w.buf[:0]
-	w.begun = durable.StartWriting(w.f, w.begun, w.at)
+	w.begun = durable.StartWriteback(w.f, w.begun, w.at)
 	return nil
 }
 

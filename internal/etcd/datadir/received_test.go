@@ -21,8 +21,8 @@ import (
 // leader's snapshot: after writing the record, after committing it, and before renaming the db.
 func (c crashed) snapshotFromLeader(t *testing.T) {
 	dir := c.copy(t, c.dir)
-	old := must(datadir.Head(t.Context(), dbOf(dir)))(t)
-	sent := must(datadir.Head(t.Context(), dbOf(c.stopped)))(t)
+	old := must(datadir.ReadMetadata(t.Context(), dbOf(dir)))(t)
+	sent := must(datadir.ReadMetadata(t.Context(), dbOf(c.stopped)))(t)
 	applied, index := old.ConsistentIndex, sent.ConsistentIndex
 	if index <= applied+3 {
 		t.Fatalf("entries %d and %d: the test proves nothing", applied, index)

@@ -15,7 +15,7 @@ import (
 
 // TestDirectApplyMatchesApplier applies the same random requests with and without applyDirect, and
 // compares the contents of the dbs.
-func TestQuickIsTheApplier(t *testing.T) {
+func TestDirectApplyMatchesApplier(t *testing.T) {
 	for seed := range uint64(4) {
 		var dbs [2]map[string]string
 		var quick [2]int

@@ -15,7 +15,7 @@ import (
 )
 
 // SnapshotStream is a snapshot file that is read as a stream, such as a download from a vault.
-type Arrival struct {
+type SnapshotStream struct {
 	// Name takes the place of the file's path in messages.
 	Name string
 	// Size and SHA256 (in hex) describe the whole file, including its trailer. They are known in
@@ -33,7 +33,7 @@ type Arrival struct {
 //
 // A full restore streams directly into the new db. A compacting restore temporarily needs free
 // space for the whole snapshot, in an unlinked file next to the first target.
-func RestoreArrival(ctx context.Context, o RestoreOptions, a Arrival, progress func(done, total int64)) (Restored, error) {
+func RestoreStream(ctx context.Context, o RestoreOptions, a SnapshotStream, progress func(done, total int64)) (Restored, error) {
 	o.Source = a.Name
 	return runOperation(i18n.Textf("restore %s", a.Name), progress, func(progress func(done, total int64)) (Restored, error) {
 		if _, has := splitTrailer(a.Size); !has && !o.SkipHashCheck {
@@ -84,12 +84,12 @@ func (w *restorer) receive(ctx context.Context, db *os.File, m *progressMeter) (
 	body, _ := splitTrailer(w.stream.Size)
 	checkSpace := w.checkFreeSpace // checks every member's disk
 	if w.o.Compact {
-		checkSpace = func(size int64) error { return durable.Room(filepath.Dir(w.stages[0].dir), size) }
+		checkSpace = func(size int64) error { return durable.CheckFreeSpace(filepath.Dir(w.stages[0].dir), size) }
 	}
 	if err := checkSpace(body); err != nil {
 		return nil, err
 	}
-	to, into := db, io.Writer(&durable.Early{File: db})
+	to, into := db, io.Writer(&durable.WritebackWriter{File: db})
 	if w.o.Compact {
 		f, err := os.OpenFile(filepath.Join(w.stages[0].dir, "arriving"), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 		if err != nil {
@@ -127,7 +127,7 @@ func (w *restorer) copyStream(ctx context.Context, f *fileScan) (err error) {
 	}
 	s.end()
 	if s.at != a.Size || f.sum != strings.ToLower(a.SHA256) {
-		return i18n.Errorf("%s: received %d bytes with SHA-256 %s, expected %d bytes with %s: %w", a.Name, s.at, f.sum, a.Size, a.SHA256, ErrArrival)
+		return i18n.Errorf("%s: received %d bytes with SHA-256 %s, expected %d bytes with %s: %w", a.Name, s.at, f.sum, a.Size, a.SHA256, ErrStreamMismatch)
 	}
 	if !w.o.SkipHashCheck {
 		if f.trailer != cluster.TrailerGood {
@@ -139,7 +139,7 @@ func (w *restorer) copyStream(ctx context.Context, f *fileScan) (err error) {
 }
 
 // ErrStreamMismatch means that a stream does not have the expected size or checksum.
-var ErrArrival = i18n.Errorf("the data does not match the expected file")
+var ErrStreamMismatch = i18n.Errorf("the data does not match the expected file")
 
 // streamWriter hashes and writes each block of a stream concurrently.
 type streamWriter struct {
@@ -165,7 +165,7 @@ func (s *streamWriter) write(b []byte) error {
 		return err
 	}
 	if s.at+int64(len(b)) > s.size {
-		return i18n.Errorf("%s: received more than the expected %d bytes: %w", s.path, s.size, ErrArrival)
+		return i18n.Errorf("%s: received more than the expected %d bytes: %w", s.path, s.size, ErrStreamMismatch)
 	}
 	done := make(chan struct{})
 	go func() {

@@ -18,16 +18,16 @@ import (
 )
 
 // streamOfFile returns a stream with the contents of a file.
-func streamOfFile(t *testing.T, path string) datadir.Arrival {
+func streamOfFile(t *testing.T, path string) datadir.SnapshotStream {
 	t.Helper()
 	b := must(os.ReadFile(path))(t)
 	return streamOf(b, func(r io.Reader) io.Reader { return r })
 }
 
 // streamOf returns a stream of b that is read through the given wrapper.
-func streamOf(b []byte, through func(io.Reader) io.Reader) datadir.Arrival {
+func streamOf(b []byte, through func(io.Reader) io.Reader) datadir.SnapshotStream {
 	sum := sha256.Sum256(b)
-	return datadir.Arrival{Name: "the stream", Size: int64(len(b)), SHA256: hex.EncodeToString(sum[:]),
+	return datadir.SnapshotStream{Name: "the stream", Size: int64(len(b)), SHA256: hex.EncodeToString(sum[:]),
 		Open: func(context.Context) (io.ReadCloser, error) {
 			return io.NopCloser(through(struct{ io.Reader }{bytes.NewReader(b)})), nil
 		}}
@@ -46,7 +46,7 @@ func (c crashed) restoreStream(t *testing.T) {
 		} {
 			o.Members[0].Dir = filepath.Join(root, name+" "+way)
 			var last [2]int64
-			got := must(datadir.RestoreArrival(t.Context(), o, streamOf(b, through), func(done, total int64) { last = [2]int64{done, total} }))(t)
+			got := must(datadir.RestoreStream(t.Context(), o, streamOf(b, through), func(done, total int64) { last = [2]int64{done, total} }))(t)
 			want.Members[0].Dir = o.Members[0].Dir
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("%s, %s: %s", name, way, diff)
@@ -77,33 +77,33 @@ func (c crashed) restoreBadStream(t *testing.T) {
 	broken := errors.New("connection lost")
 	noDB := bytes.Repeat([]byte{1, 2, 3, 4, 5, 6, 7, 8}, 2048)
 	sum := sha256.Sum256(noDB)
-	as := func(with []byte) datadir.Arrival {
+	as := func(with []byte) datadir.SnapshotStream {
 		a := streamOf(with, same)
 		a.Size, a.SHA256 = streamOf(b, same).Size, streamOf(b, same).SHA256
 		return a
 	}
 	before := treeState(t, root)
 	for name, x := range map[string]struct {
-		a    datadir.Arrival
+		a    datadir.SnapshotStream
 		want string
 		is   error
 	}{
-		"flipped byte":                     {a: as(flipped), is: datadir.ErrArrival},
-		"too short":                        {a: as(b[:len(b)-100]), is: datadir.ErrArrival},
-		"nothing":                          {a: as(nil), is: datadir.ErrArrival},
-		"too long":                         {a: as(append(bytes.Clone(b), 0)), is: datadir.ErrArrival},
+		"flipped byte":                     {a: as(flipped), is: datadir.ErrStreamMismatch},
+		"too short":                        {a: as(b[:len(b)-100]), is: datadir.ErrStreamMismatch},
+		"nothing":                          {a: as(nil), is: datadir.ErrStreamMismatch},
+		"too long":                         {a: as(append(bytes.Clone(b), 0)), is: datadir.ErrStreamMismatch},
 		"expected checksum, wrong trailer": {a: streamOf(flipped, same), want: "trailer"},
 		"no trailer":                       {a: streamOf(b[:len(b)-32], same), want: "trailer"},
 		"no db":                            {a: streamOf(append(noDB, sum[:]...), same), want: "neither meta page"},
 		"breaks": {a: streamOf(b, func(r io.Reader) io.Reader {
 			return io.MultiReader(io.LimitReader(r, int64(len(b)/2)), iotest.ErrReader(broken))
 		}), is: broken},
-		"fails to open": {a: datadir.Arrival{Name: "x", Size: int64(len(b)), Open: func(context.Context) (io.ReadCloser, error) { return nil, broken }}, is: broken},
+		"fails to open": {a: datadir.SnapshotStream{Name: "x", Size: int64(len(b)), Open: func(context.Context) (io.ReadCloser, error) { return nil, broken }}, is: broken},
 	} {
 		for _, compact := range []bool{false, true} {
 			o := options("", filepath.Join(root, "new"))
 			o.Compact = compact
-			_, err := datadir.RestoreArrival(t.Context(), o, x.a, nil)
+			_, err := datadir.RestoreStream(t.Context(), o, x.a, nil)
 			if err == nil || x.is != nil && !errors.Is(err, x.is) || !strings.Contains(err.Error(), x.want) {
 				t.Errorf("%s: got error %v, want one that contains %q and wraps %v", name, err, x.want, x.is)
 			}

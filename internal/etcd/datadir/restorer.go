@@ -30,7 +30,7 @@ type restorer struct {
 	// trailer is the state of the source's trailer, once it has been read.
 	trailer cluster.Trailer
 	// stream is the source if it is not a file.
-	stream *Arrival
+	stream *SnapshotStream
 }
 
 func newRestorer(o RestoreOptions) (*restorer, error) {
@@ -61,7 +61,7 @@ func newRestorer(o RestoreOptions) (*restorer, error) {
 		s := stagingOf(m.Dir, m.WALDir)
 		s.note = note
 		w.stages = append(w.stages, s)
-		w.result.Members = append(w.result.Members, RestoredMember{m.Name, m.Dir, cluster.ID(id.ID), cluster.Inexact(m.Dir)})
+		w.result.Members = append(w.result.Members, RestoredMember{m.Name, m.Dir, cluster.ID(id.ID), cluster.BytesIfInvalidUTF8(m.Dir)})
 	}
 	return w, nil
 }
@@ -263,7 +263,7 @@ func (w *restorer) readFile(ctx context.Context, m *progressMeter) (_ *liveIndex
 	}()
 	if !w.o.Compact {
 		f.copyBytes = int64(p.meta.end) * int64(p.meta.pageSize)
-		f.copyTo = &durable.Early{File: db}
+		f.copyTo = &durable.WritebackWriter{File: db}
 		if err := w.checkFreeSpace(f.copyBytes); err != nil {
 			return nil, nil, err
 		}
@@ -327,14 +327,14 @@ func (w *restorer) checkFreeSpace(size int64) error {
 	for _, s := range w.stages {
 		parent := filepath.Dir(s.dir)
 		need[deviceOf(parent)] += size + size/50 + walBytes
-		if err := durable.Room(parent, need[deviceOf(parent)]); err != nil {
+		if err := durable.CheckFreeSpace(parent, need[deviceOf(parent)]); err != nil {
 			return err
 		}
 		if s.wal == "" || deviceOf(s.wal) == deviceOf(parent) {
 			continue
 		}
 		need[deviceOf(s.wal)] += walBytes
-		if err := durable.Room(nearestExisting(s.wal), need[deviceOf(s.wal)]); err != nil {
+		if err := durable.CheckFreeSpace(nearestExisting(s.wal), need[deviceOf(s.wal)]); err != nil {
 			return err
 		}
 	}
@@ -416,7 +416,7 @@ func (w *restorer) writeMembers(ctx context.Context, db *os.File, m *progressMet
 
 // verify reads back the new db's metadata and compares it with the expected values.
 func (w *restorer) verify(ctx context.Context, m *progressMeter) error {
-	db, err := Head(ctx, w.stages[0].db())
+	db, err := ReadMetadata(ctx, w.stages[0].db())
 	if err != nil {
 		return err
 	}

@@ -147,7 +147,7 @@ func buildImage(ctx context.Context, s Source, out string, progress func(done, t
 	}
 	debug.FreeOSMemory() // release the buffer of a whole WAL segment
 	body := int64(p.meta.end) * int64(p.meta.pageSize)
-	if err := durable.Room(filepath.Dir(out), 2*body+3*t.bytes+64<<20); err != nil {
+	if err := durable.CheckFreeSpace(filepath.Dir(out), 2*body+3*t.bytes+64<<20); err != nil {
 		return Report{}, err
 	}
 	m := &progressMeter{total: p.size + body + 2*t.bytes, report: progress}
@@ -202,7 +202,7 @@ func rebuildDB(ctx context.Context, path string, p *pageFile, work string, t wal
 
 // copyVerified copies the db's pages to f while verifying every page and record.
 func copyVerified(ctx context.Context, path string, p *pageFile, f *os.File, t walTail, m *progressMeter) (examinedDB, error) {
-	c := &fileScan{path: path, copyTo: &durable.Early{File: f}, copyBytes: int64(p.meta.end) * int64(p.meta.pageSize), onProgress: m.addInt}
+	c := &fileScan{path: path, copyTo: &durable.WritebackWriter{File: f}, copyBytes: int64(p.meta.end) * int64(p.meta.pageSize), onProgress: m.addInt}
 	var db examinedDB
 	feedErr, err := walkDuringScan(ctx, p, c, func(ctx context.Context) (err error) {
 		db, err = requireIntact(ctx, p, path, checkOptions{index: t.remaining() > 0, bound: t.revoked, dir: filepath.Dir(f.Name())})

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-func TestAGapNamesTheEntriesThatAreMissing(t *testing.T) {
+func TestGapErrorNamesMissingEntries(t *testing.T) {
 	l := &walLog{runs: []entryRun{{base: 10}}}
 	if err := gapError(l, 7); err == nil || !strings.Contains(err.Error(), "entries 8 to 10 ") {
 		t.Errorf("applied index 7: got %v, want entries 8 to 10 reported missing", err)
@@ -33,7 +33,7 @@ func TestAppliedEntriesAreCountedByKind(t *testing.T) {
 	}
 }
 
-func TestAPathThatIsNotThereYetHasTheDeviceAboveIt(t *testing.T) {
+func TestDeviceOfMissingPath(t *testing.T) {
 	dir := t.TempDir()
 	if got, want := deviceOf(filepath.Join(dir, "a", "b")), deviceOf(dir); got != want || want == 0 || want == deviceOf(os.DevNull) {
 		t.Errorf("got device %d, want %d as for its existing ancestor", got, want)
@@ -41,7 +41,7 @@ func TestAPathThatIsNotThereYetHasTheDeviceAboveIt(t *testing.T) {
 }
 
 // TestSalvageProgressTotal checks the number of remaining entries and the announced number of bytes.
-func TestASalvageKnowsWhatLiesAhead(t *testing.T) {
+func TestSalvageProgressTotal(t *testing.T) {
 	s := writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
 	p, err := openPages(s.DB)
 	if err != nil {
@@ -78,7 +78,7 @@ func TestASalvageKnowsWhatLiesAhead(t *testing.T) {
 	}
 }
 
-func TestOnlyARevocationEndsALease(t *testing.T) {
+func TestRevokedLease(t *testing.T) {
 	for want, request := range map[int64]*etcdserverpb.InternalRaftRequest{
 		7: {LeaseRevoke: &etcdserverpb.LeaseRevokeRequest{ID: 7}},
 		0: {LeaseGrant: &etcdserverpb.LeaseGrantRequest{ID: 7}},
@@ -91,7 +91,7 @@ func TestOnlyARevocationEndsALease(t *testing.T) {
 
 // TestSalvageDBWithoutWAL checks that a db on its own is salvaged completely or not at all, and
 // that rewriteMetas truncates it after its last page.
-func TestADBAloneIsSalvagedWholeOrNotAtAll(t *testing.T) {
+func TestSalvageDBWithoutWAL(t *testing.T) {
 	out := func() string { return filepath.Join(t.TempDir(), "image") }
 	want, err := Salvage(t.Context(), writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1]), out(), nil)
 	if err = errors.Join(err, rewriteMetas(t.Context(), want.Image)); err != nil {
@@ -110,7 +110,7 @@ func TestADBAloneIsSalvagedWholeOrNotAtAll(t *testing.T) {
 	}
 }
 
-func TestAReceivedDBDoesNotCountWithoutALog(t *testing.T) {
+func TestReceivedDBIsIgnoredWithoutWAL(t *testing.T) {
 	s := writeSource(t, nil, nil)
 	if err := os.WriteFile(filepath.Join(filepath.Dir(s.DB), "0000000000000032.snap.db"), nil, 0o600); err != nil {
 		t.Fatal(err)

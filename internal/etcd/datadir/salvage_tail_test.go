@@ -74,7 +74,7 @@ func withWAL(t *testing.T, from Report, requests ...*raftRequest) Source {
 	return Source{DB: from.Image, WALDir: writeWAL(t, from.LastIndex, from.LastTerm, requests...)}
 }
 
-func TestASalvageEndsWithTheRevisionThatIsWanted(t *testing.T) {
+func TestSalvageStopsAtRequestedRevision(t *testing.T) {
 	db := seedImage(t)
 	for applier, s := range map[string]Source{
 		"Salvor's": withWAL(t, db, putRequest("a", 0), putRequest("b", 0), putRequest("c", 0)),
@@ -89,14 +89,14 @@ func TestASalvageEndsWithTheRevisionThatIsWanted(t *testing.T) {
 	}
 }
 
-func TestALeaseThatTheLogEndsTakesItsKeysOutOfTheDB(t *testing.T) {
+func TestSalvageDeletesKeysOfRevokedLease(t *testing.T) {
 	db := salvaged(t, withWAL(t, seedImage(t), &raftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 77, TTL: 60}}, putRequest("a", 77), putRequest("b", 77)))
 	if r := salvaged(t, withWAL(t, db, putRequest("c", 0), &raftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: 77}})); r.Keys != db.Keys-1 || r.Applied != 2 {
 		t.Errorf("%d keys of %d after %d entries: want two gone and one new", r.Keys, db.Keys, r.Applied)
 	}
 }
 
-func TestUnderAnAlarmTheLogIsAppliedAsEtcdDid(t *testing.T) {
+func TestSalvageRejectsWritesDuringAlarm(t *testing.T) {
 	alarm := func(a pb.AlarmRequest_AlarmAction) *raftRequest {
 		return &raftRequest{Alarm: &pb.AlarmRequest{Action: a, MemberID: 1, Alarm: pb.AlarmType_NOSPACE}}
 	}
@@ -106,7 +106,7 @@ func TestUnderAnAlarmTheLogIsAppliedAsEtcdDid(t *testing.T) {
 	}
 }
 
-func TestACompactionInTheLogIsCarriedOut(t *testing.T) {
+func TestSalvageAppliesCompaction(t *testing.T) {
 	db := seedImage(t)
 	for _, more := range [][]*raftRequest{nil, {addRoleRequest()}} {
 		compaction := &raftRequest{Compaction: &pb.CompactionRequest{Revision: db.Revision + 2}}
@@ -132,7 +132,7 @@ func countRecords(t *testing.T, image string) (n int64) {
 }
 
 // TestAppenderHandlesAnOrdinaryWAL matters because etcd's applier would index the whole db in memory.
-func TestAnOrdinaryLogNeedsNoApplierOfEtcds(t *testing.T) {
+func TestAppenderHandlesAnOrdinaryWAL(t *testing.T) {
 	leased := salvaged(t, withWAL(t, seedImage(t), &raftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 77, TTL: 60}}, putRequest("a", 77)))
 	s := withWAL(t, leased, putRequest("b", 0), &raftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: 77}})
 	p, err := openPages(s.DB)
@@ -159,7 +159,7 @@ func TestAnOrdinaryLogNeedsNoApplierOfEtcds(t *testing.T) {
 
 // TestSalvageRejectsOneBadRecord also checks that a bad meta page is not counted, because the other
 // one is valid.
-func TestADBWithOneBadRecordIsRefused(t *testing.T) {
+func TestSalvageRejectsOneBadRecord(t *testing.T) {
 	db, err := os.ReadFile(salvaged(t, withWAL(t, seedImage(t), putRequest("the key", 0))).Image)
 	if err != nil {
 		t.Fatal(err)
@@ -172,7 +172,7 @@ func TestADBWithOneBadRecordIsRefused(t *testing.T) {
 	}
 }
 
-func TestBothMetaPagesOfAnImageTellTheSameTree(t *testing.T) {
+func TestImageMetaPagesAgree(t *testing.T) {
 	db := seedImage(t)
 	for _, request := range []*raftRequest{putRequest("a", 0), addRoleRequest()} {
 		b, err := os.ReadFile(salvaged(t, withWAL(t, db, request, putRequest("b", 0))).Image)
@@ -183,7 +183,7 @@ func TestBothMetaPagesOfAnImageTellTheSameTree(t *testing.T) {
 	}
 }
 
-func TestALogOfAnotherHistoryIsNotApplied(t *testing.T) {
+func TestSalvageRejectsWALOfAnotherHistory(t *testing.T) {
 	db := seedImage(t)
 	var requests []*raftRequest
 	for range db.LastIndex + 1 {
@@ -195,7 +195,7 @@ func TestALogOfAnotherHistoryIsNotApplied(t *testing.T) {
 	}
 }
 
-func TestAFinishedSalvageIsNotDoneAgain(t *testing.T) {
+func TestFinishedSalvageIsNotRepeated(t *testing.T) {
 	s := Source{DB: seedImage(t).Image}
 	first := salvaged(t, s)
 	again, err := Salvage(t.Context(), s, first.Image, func(int64, int64) { t.Error("progress was reported, so the salvage ran again") })
@@ -206,7 +206,7 @@ func TestAFinishedSalvageIsNotDoneAgain(t *testing.T) {
 
 // TestSalvageChecksFreeSpaceFirst checks the space that it requires: two copies of the db, three of
 // the WAL entries, and a margin.
-func TestASalvageAsksForItsRoomFirst(t *testing.T) {
+func TestSalvageChecksFreeSpaceFirst(t *testing.T) {
 	small := t.TempDir()
 	if err := unix.Mount("tmpfs", small, "tmpfs", 0, "size=1m"); err != nil {
 		t.Skipf("mounting needs root: %v", err)
@@ -223,7 +223,7 @@ func TestASalvageAsksForItsRoomFirst(t *testing.T) {
 	}
 }
 
-func TestOnlyADBBehindTheOneThatWasSentGivesWay(t *testing.T) {
+func TestReceivedDBReplacesOnlyAnOlderDB(t *testing.T) {
 	db := seedImage(t)
 	for ahead := range uint64(2) {
 		sent := filepath.Join(filepath.Dir(db.Image), fmt.Sprintf("%016x.snap.db", db.LastIndex+ahead))

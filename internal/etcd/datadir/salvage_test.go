@@ -17,7 +17,7 @@ import (
 
 // TestSalvageFailsIfSourceChanges checks that no image is published if the source is modified
 // meanwhile.
-func TestSourceChanges(t *testing.T) {
+func TestSalvageFailsIfSourceChanges(t *testing.T) {
 	for _, changed := range []string{"db", "log"} {
 		s := writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
 		path := s.DB
@@ -44,7 +44,7 @@ func TestSourceChanges(t *testing.T) {
 
 // TestReceivedDBCountsOnlyWhenStopped checks that a db received from the leader is used for a
 // stopped member, but not while etcd has its own db locked.
-func TestReceivedBesideEtcd(t *testing.T) {
+func TestReceivedDBCountsOnlyWhenStopped(t *testing.T) {
 	const sent = 50
 	s := writeSource(t, seeds(t, ".db")[1], nil)
 	if err := os.RemoveAll(s.WALDir); err != nil {

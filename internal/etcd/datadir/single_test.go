@@ -219,11 +219,11 @@ func (c crashed) inspectStopped(t *testing.T) {
 func (c crashed) changes(t *testing.T) {
 	d := must(datadir.Inspect(t.Context(), c.stopped, ""))(t)
 	since := d.DB.Value.CompactRevision
-	ch := must(datadir.ChangesSince(t.Context(), dbOf(c.stopped), since, datadir.Naming{}))(t)
+	ch := must(datadir.ChangesSince(t.Context(), dbOf(c.stopped), since, datadir.ChangeListOptions{}))(t)
 	if ch.Since != since || ch.Revisions != c.live.Revision-since || ch.Changed == 0 || ch.Deleted == 0 {
 		t.Errorf("got %+v, want changed and deleted keys", ch)
 	}
-	none := must(datadir.ChangesSince(t.Context(), dbOf(c.stopped), c.live.Revision, datadir.Naming{}))(t)
+	none := must(datadir.ChangesSince(t.Context(), dbOf(c.stopped), c.live.Revision, datadir.ChangeListOptions{}))(t)
 	if diff := cmp.Diff(cluster.Changes{Since: c.live.Revision}, none); diff != "" {
 		t.Error(diff)
 	}

@@ -41,7 +41,7 @@ func InspectContent(ctx context.Context, path string) (cluster.SnapshotFacts, cl
 		return s, found, i18n.Errorf("inspect snapshot: %w", ctx.Err())
 	}
 	if !o.p.unchanged() {
-		found = cluster.Unknown[cluster.Content]("%v", ErrCommits)
+		found = cluster.Unknown[cluster.Content]("%v", ErrConcurrentWrite)
 	}
 	return s, found, nil
 }
@@ -97,7 +97,7 @@ func inspectSnapshot(ctx context.Context, path string, opts checkOptions) (clust
 // QuickInspectSnapshot is like [InspectSnapshot], but reads only a few dozen pages of a db,
 // regardless of its size. It does not set Keys or SHA256, and Trailer is TrailerUnread if the file
 // should have one. A file that cannot be opened as a db is read in full.
-func GlanceSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
+func QuickInspectSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
 	s, no := peek(ctx, path)
 	if no != nil {
 		return InspectSnapshot(ctx, path)

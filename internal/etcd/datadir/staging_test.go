@@ -46,7 +46,7 @@ func layouts() map[string]func(t *testing.T, dir, wal string) {
 
 // TestRestoreWithSeparateWALDir restores into every layout, also after an interruption between
 // moving the WAL and the data dir.
-func TestLogOnItsOwn(t *testing.T) {
+func TestRestoreWithSeparateWALDir(t *testing.T) {
 	for name, prepare := range layouts() {
 		for moved := -1; moved <= 2; moved++ { // parts already moved when it was interrupted; -1 means no interruption
 			root := t.TempDir()
@@ -110,7 +110,7 @@ func interruptRestore(t *testing.T, o RestoreOptions, moved int) {
 
 // TestRestoreWithWALInsideDataDir checks that, as with etcdutl, the WAL directory may be inside the
 // data dir, whichever of the two already exists.
-func TestLogInsideTheDataDir(t *testing.T) {
+func TestRestoreWithWALInsideDataDir(t *testing.T) {
 	for below, existing := range map[string][]string{
 		"wal": {"", "etcd", "etcd/wal"}, "logs/wal": {"", "etcd", "etcd/logs"}, "member/log": {"", "etcd"},
 	} {
@@ -141,7 +141,7 @@ func TestLogInsideTheDataDir(t *testing.T) {
 }
 
 // TestRestoreRejectsOccupiedTargets checks that obstacles are reported before anything is written.
-func TestNoPlaceForARestore(t *testing.T) {
+func TestRestoreRejectsOccupiedTargets(t *testing.T) {
 	db := seeds(t, ".db")[1]
 	for name, c := range map[string]struct{ dir, wal, make, link, want string }{
 		"a file":                          {dir: "d", wal: "source", want: "not a directory"},
@@ -173,7 +173,7 @@ func TestNoPlaceForARestore(t *testing.T) {
 
 // TestRestoreStartsOverIfWALWasRemoved checks that an interrupted restore is not considered
 // complete once its WAL is gone.
-func TestLogTakenAway(t *testing.T) {
+func TestRestoreStartsOverIfWALWasRemoved(t *testing.T) {
 	root := t.TempDir()
 	dir, wal := filepath.Join(root, "etcd"), filepath.Join(root, "wal")
 	source := filepath.Join(root, "source")
@@ -195,7 +195,7 @@ func TestLogTakenAway(t *testing.T) {
 }
 
 // TestBuildWithSeparateWALDir checks the same layouts with BuildMember.
-func TestBuildWithItsLogElsewhere(t *testing.T) {
+func TestBuildWithSeparateWALDir(t *testing.T) {
 	image := filepath.Join(t.TempDir(), "image")
 	if _, err := Salvage(t.Context(), writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1]), image, nil); err != nil {
 		t.Fatal(err)
@@ -220,7 +220,7 @@ func TestBuildWithItsLogElsewhere(t *testing.T) {
 }
 
 // TestNonUTF8Paths checks that the JSON notes are still recognized if their paths are not valid UTF-8.
-func TestPathsAreBytes(t *testing.T) {
+func TestNonUTF8Paths(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "d\xff\xfe")
 	if err := os.Mkdir(root, 0o700); err != nil {
 		t.Fatal(err)
@@ -232,14 +232,14 @@ func TestPathsAreBytes(t *testing.T) {
 			t.Fatalf("%+v %v", r, err)
 		}
 	}
-	l, err := Land(t.Context(), image, Arrived{}, func(_, _ []byte) {})
+	l, err := VerifyReceived(t.Context(), image, Received{}, func(_, _ []byte) {})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := l.Keep(); err != nil {
+	if err := l.Save(); err != nil {
 		t.Fatal(err)
 	}
-	if again, ok := LandedAt(image); !ok || again.Path != image || again.Snapshot.Path != image {
+	if again, ok := LoadVerified(image); !ok || again.Path != image || again.Snapshot.Path != image {
 		t.Errorf("%q: got %+v, want the cached result", image, again)
 	}
 	b := Build{Image: image, Dir: filepath.Join(root, "built"), WALDir: filepath.Join(root, "log"), Name: "m",

@@ -45,11 +45,11 @@ func TargetOf(version string) Target {
 // member's db, or TargetAsIs if they are missing or unsupported. A WAL records no version, so if
 // the db is lost, use another member's db or ask the etcd binary (node.Version).
 func RecordedBy(ctx context.Context, path string) (Target, error) {
-	db, err := Head(ctx, path)
+	db, err := ReadMetadata(ctx, path)
 	if err != nil {
 		return TargetAsIs, err
 	}
-	return TargetOf(db.RecordedBy()), nil
+	return TargetOf(db.EtcdMinorVersion()), nil
 }
 
 func (t Target) check() error {

@@ -23,7 +23,7 @@ const minTempFree = 64 << 20
 func unlinkedTempFile(dir string) (*os.File, error) {
 	if dir == "" {
 		dir = TempDir("")
-		if err := durable.Room(dir, minTempFree); err != nil {
+		if err := durable.CheckFreeSpace(dir, minTempFree); err != nil {
 			return nil, i18n.Errorf("create a temporary file (set TMPDIR to use another directory): %w", err)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 
 // TestInspectUnlockedDuringWrites reads the db of an etcd that is writing constantly. Each read
 // must either fail or return exactly one revision.
-func TestUnlockedBesideAWriter(t *testing.T) {
+func TestInspectUnlockedDuringWrites(t *testing.T) {
 	m := newMembers(t, t.TempDir(), 1)[0]
 	m.cfg.BackendBatchInterval = 4 * time.Millisecond
 	start(t, m)
@@ -45,7 +45,7 @@ func TestUnlockedBesideAWriter(t *testing.T) {
 	for start := time.Now(); (whole < 15 || refused < 15) && time.Since(start) < wait.StallLimit; {
 		revision, n, err := countUnlocked(t, m.dir)
 		switch {
-		case errors.Is(err, datadir.ErrCommits):
+		case errors.Is(err, datadir.ErrConcurrentWrite):
 			refused++
 		case err != nil:
 			t.Fatal(err)
@@ -123,7 +123,7 @@ func (c crashed) unlocked(t *testing.T) {
 		t.Errorf("got objects %s, want %s", got, want)
 	}
 	simulateCommit(t, dbOf(dir))
-	if err := o.Each(t.Context(), func([]byte, []byte) error { return nil }); !errors.Is(err, datadir.ErrCommits) {
+	if err := o.Each(t.Context(), func([]byte, []byte) error { return nil }); !errors.Is(err, datadir.ErrConcurrentWrite) {
 		t.Errorf("after a commit: got %v, want ErrConcurrentWrite", err)
 	}
 	o.Close()

@@ -20,7 +20,7 @@ const verifiedFormat = 3
 // Verified caches the result of verifying a snapshot file when this host received it. It is stored
 // in PATH.landed.json and stays valid while the file is unchanged, which saves reading the whole file
 // again. It is written only for a snapshot that passed every check.
-type Landed struct {
+type Verified struct {
 	Format int            `json:"format"`
 	Path   string         `json:"path"`
 	File   durable.FileID `json:"file"`
@@ -32,7 +32,7 @@ type Landed struct {
 }
 
 // Received is what the receiver of a file learned about it while writing it.
-type Arrived struct {
+type Received struct {
 	// File identifies the state of the file when the write finished.
 	File   durable.FileID `json:"file,omitzero"`
 	SHA256 string         `json:"sha256"`
@@ -44,16 +44,16 @@ type Arrived struct {
 // computes the fingerprint of its live keys. It calls each for every live key in key order; key and
 // value are valid only during the call. The checksum in a is reused if the file has not changed since.
 // It fails if the snapshot is invalid or changes during the check.
-func Land(ctx context.Context, path string, a Arrived, each func(key, value []byte)) (Landed, error) {
+func VerifyReceived(ctx context.Context, path string, a Received, each func(key, value []byte)) (Verified, error) {
 	l, err := verifyReceived(ctx, path, a, each)
 	if err != nil {
-		return Landed{}, i18n.Errorf("verify the received snapshot: %w", err)
+		return Verified{}, i18n.Errorf("verify the received snapshot: %w", err)
 	}
 	return l, nil
 }
 
-func verifyReceived(ctx context.Context, path string, a Arrived, each func(key, value []byte)) (Landed, error) {
-	l := Landed{Format: verifiedFormat, Path: filepath.Clean(path)}
+func verifyReceived(ctx context.Context, path string, a Received, each func(key, value []byte)) (Verified, error) {
+	l := Verified{Format: verifiedFormat, Path: filepath.Clean(path)}
 	var err error
 	if l.File, err = settledFileID(ctx, path); err != nil {
 		return l, err
@@ -98,7 +98,7 @@ func settledFileID(ctx context.Context, path string) (durable.FileID, error) {
 }
 
 // read verifies the whole file in one walk, and then reads its live records.
-func (l *Landed) read(ctx context.Context, each func(key, value []byte)) error {
+func (l *Verified) read(ctx context.Context, each func(key, value []byte)) error {
 	p, err := openPages(l.Path)
 	if err != nil {
 		return err
@@ -132,7 +132,7 @@ func (l *Landed) read(ctx context.Context, each func(key, value []byte)) error {
 func verifiedPath(path string) string { return path + ".landed.json" }
 
 // Save atomically writes the result next to the snapshot.
-func (l Landed) Keep() error {
+func (l Verified) Save() error {
 	b, err := json.MarshalIndent(l, "", "  ")
 	if err != nil {
 		return err
@@ -145,14 +145,14 @@ func (l Landed) Keep() error {
 
 // LoadVerified returns the cached verification result for a snapshot file. ok is false if there is
 // none or the file has changed since, in which case it must be verified again.
-func LandedAt(path string) (l Landed, ok bool) {
+func LoadVerified(path string) (l Verified, ok bool) {
 	b, err := os.ReadFile(verifiedPath(path))
 	if err != nil || json.Unmarshal(b, &l) != nil {
-		return Landed{}, false
+		return Verified{}, false
 	}
 	id, err := durable.Identify(path)
 	if err != nil || l.Format != verifiedFormat || l.Path != jsonRoundTrip(filepath.Clean(path)) || id != l.File || l.Snapshot.SHA256 == "" {
-		return Landed{}, false
+		return Verified{}, false
 	}
 	l.Path, l.Snapshot.Path = filepath.Clean(path), path
 	return l, true

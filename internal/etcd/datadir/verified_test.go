@@ -35,14 +35,14 @@ func (c crashed) verifyReceived(t *testing.T) {
 		t.Fatal(err)
 	}
 	keys := map[string]int{}
-	want := datadir.Landed{Path: path, Snapshot: facts, Content: content.Value}
-	for name, a := range map[string]datadir.Arrived{
+	want := datadir.Verified{Path: path, Snapshot: facts, Content: content.Value}
+	for name, a := range map[string]datadir.Received{
 		"hashed on receipt":   {File: must(durable.Identify(path))(t), SHA256: facts.SHA256, Sealed: true},
 		"was there before":    {SHA256: "another", Sealed: true},
 		"touched since":       {File: durable.FileID{Inode: 1}, SHA256: "another", Sealed: true},
 		"trailer not checked": {File: must(durable.Identify(path))(t), SHA256: "another"},
 	} {
-		got := must(datadir.Land(t.Context(), path, a, func(key, value []byte) { keys[string(key)] = len(value) }))(t)
+		got := must(datadir.VerifyReceived(t.Context(), path, a, func(key, value []byte) { keys[string(key)] = len(value) }))(t)
 		want.Format, want.File = got.Format, must(durable.Identify(path))(t)
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s: %s", name, diff)
@@ -50,24 +50,24 @@ func (c crashed) verifyReceived(t *testing.T) {
 		if int64(len(keys)) != facts.Keys || len(keys) == 0 {
 			t.Errorf("%s: visited %d keys, want %d", name, len(keys), facts.Keys)
 		}
-		if _, ok := datadir.LandedAt(path); ok {
+		if _, ok := datadir.LoadVerified(path); ok {
 			t.Errorf("%s: got a cached result although none was saved", name)
 		}
 	}
-	l := must(datadir.Land(t.Context(), path, datadir.Arrived{}, func(_, _ []byte) {}))(t)
+	l := must(datadir.VerifyReceived(t.Context(), path, datadir.Received{}, func(_, _ []byte) {}))(t)
 	c.cacheInvalidation(t, l, b)
 }
 
 // cacheInvalidation saves a result, and then changes the file or the cache in each way that must
 // invalidate it.
-func (c crashed) cacheInvalidation(t *testing.T, l datadir.Landed, b []byte) {
-	keep := func() datadir.Landed {
+func (c crashed) cacheInvalidation(t *testing.T, l datadir.Verified, b []byte) {
+	keep := func() datadir.Verified {
 		t.Helper()
-		l = must(datadir.Land(t.Context(), l.Path, datadir.Arrived{}, func(_, _ []byte) {}))(t)
-		if err := l.Keep(); err != nil {
+		l = must(datadir.VerifyReceived(t.Context(), l.Path, datadir.Received{}, func(_, _ []byte) {}))(t)
+		if err := l.Save(); err != nil {
 			t.Fatal(err)
 		}
-		got, ok := datadir.LandedAt(l.Path)
+		got, ok := datadir.LoadVerified(l.Path)
 		if diff := cmp.Diff(l, got); diff != "" || !ok {
 			t.Fatalf("got ok = %v, want the saved result: %s", ok, diff)
 		}
@@ -77,7 +77,7 @@ func (c crashed) cacheInvalidation(t *testing.T, l datadir.Landed, b []byte) {
 	note := l.Path + ".landed.json"
 	nowhere := l
 	nowhere.Path = filepath.Join(t.TempDir(), "gone", "s.db")
-	if err := nowhere.Keep(); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "the snapshot is intact") {
+	if err := nowhere.Save(); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "the snapshot is intact") {
 		t.Errorf("saving to a missing directory: got %v, want ErrNotExist and a note that the snapshot is intact", err)
 	}
 	if info := must(os.Stat(note))(t); info.Mode().Perm() != 0o600 {
@@ -112,7 +112,7 @@ func (c crashed) cacheInvalidation(t *testing.T, l datadir.Landed, b []byte) {
 		if err := touch(); err != nil {
 			t.Fatal(err)
 		}
-		if got, ok := datadir.LandedAt(l.Path); ok {
+		if got, ok := datadir.LoadVerified(l.Path); ok {
 			t.Errorf("%s: got cached result %+v, want none", name, got)
 		}
 		writeBytes(t, l.Path, b)
@@ -124,13 +124,13 @@ func (c crashed) cacheInvalidation(t *testing.T, l datadir.Landed, b []byte) {
 
 // buildFromVerified checks that a build does not hash a verified image again until the file
 // changes. A fake checksum in the cache shows which was used.
-func (c crashed) buildFromVerified(t *testing.T, l datadir.Landed, flip func() error) {
+func (c crashed) buildFromVerified(t *testing.T, l datadir.Verified, flip func() error) {
 	root := t.TempDir()
 	b := datadir.Build{Image: l.Path, Dir: filepath.Join(root, "etcd"), Name: "n", PeerURLs: []string{"http://127.0.0.1:1"},
 		InitialCluster: "n=http://127.0.0.1:1", Token: "t1", BumpRevision: 1000, MarkCompacted: true}
 	noted := l
 	noted.Snapshot.SHA256 = "as it was noted"
-	if err := noted.Keep(); err != nil {
+	if err := noted.Save(); err != nil {
 		t.Fatal(err)
 	}
 	built := must(datadir.BuildMember(t.Context(), b, nil))(t)
@@ -149,10 +149,10 @@ func (c crashed) buildFromVerified(t *testing.T, l datadir.Landed, flip func() e
 	if _, err := datadir.BuildMember(t.Context(), b, nil); err == nil || !strings.Contains(err.Error(), string(cluster.TrailerWrong)) {
 		t.Errorf("image modified after verification: got %v, want a trailer error", err)
 	}
-	if _, err := datadir.Land(t.Context(), l.Path, datadir.Arrived{}, func(_, _ []byte) {}); err == nil {
+	if _, err := datadir.VerifyReceived(t.Context(), l.Path, datadir.Received{}, func(_, _ []byte) {}); err == nil {
 		t.Error("a snapshot with a flipped byte passed verification")
 	}
-	if _, err := datadir.Land(t.Context(), l.Path+".none", datadir.Arrived{}, func(_, _ []byte) {}); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := datadir.VerifyReceived(t.Context(), l.Path+".none", datadir.Received{}, func(_, _ []byte) {}); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("missing file: got %v, want ErrNotExist", err)
 	}
 }

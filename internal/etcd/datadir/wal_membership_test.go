@@ -59,7 +59,7 @@ func (c crashed) mismatchedDBAndWAL(t *testing.T) {
 
 // TestTermChecksumsDistinguishHistories checks that two histories that reuse a term differ in the
 // checksum of its first request. Entries that a later leader overwrote do not count.
-func TestTermsTellLivesApart(t *testing.T) {
+func TestTermChecksumsDistinguishHistories(t *testing.T) {
 	sums := func(key string, commit uint64) []cluster.TermStart {
 		dir := filepath.Join(t.TempDir(), "etcd")
 		l := newTestWAL(t, walOf(dir), 2)
@@ -84,7 +84,7 @@ func TestTermsTellLivesApart(t *testing.T) {
 
 // TestForcedRemovals checks that a member removal without a request ID is attributed to
 // --force-new-cluster, unless it was overwritten.
-func TestThrownOutByForce(t *testing.T) {
+func TestForcedRemovals(t *testing.T) {
 	forced := func(id *uint64, overwritten bool) []uint64 {
 		dir := filepath.Join(t.TempDir(), "etcd")
 		l := newTestWAL(t, walOf(dir), 2)

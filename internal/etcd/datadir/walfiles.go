@@ -11,7 +11,7 @@ import (
 )
 
 // WALFile is one segment file of a member's WAL.
-type LogFile struct {
+type WALFile struct {
 	Path string
 	// Seq is the file's sequence number, and Index the next raft index when the file was created.
 	Seq, Index uint64
@@ -19,8 +19,8 @@ type LogFile struct {
 
 // WALFiles lists the files of a WAL in order. The first directory is etcd's own and must not be empty.
 // The others contribute older files that etcd has purged.
-func LogFiles(dirs ...string) ([]LogFile, error) {
-	var all []LogFile
+func WALFiles(dirs ...string) ([]WALFile, error) {
+	var all []WALFile
 	for i, dir := range dirs {
 		names, err := segmentNames(dir)
 		if err != nil && (i == 0 || !errors.Is(err, fs.ErrNotExist)) {
@@ -31,10 +31,10 @@ func LogFiles(dirs ...string) ([]LogFile, error) {
 		}
 		for _, n := range names {
 			if i == 0 || n.seq < all[0].Seq {
-				all = append(all, LogFile{filepath.Join(dir, n.name), n.seq, n.index})
+				all = append(all, WALFile{filepath.Join(dir, n.name), n.seq, n.index})
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b LogFile) int { return cmp.Compare(a.Seq, b.Seq) })
+	slices.SortFunc(all, func(a, b WALFile) int { return cmp.Compare(a.Seq, b.Seq) })
 	return all, nil
 }

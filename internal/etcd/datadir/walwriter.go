@@ -12,10 +12,10 @@ import (
 
 // WALWriter writes committed entries to a temporary WAL for Salvage to replay on a db. It never syncs,
 // because only the resulting image must be durable.
-type LogWriter struct{ w *wal.WAL }
+type WALWriter struct{ w *wal.WAL }
 
 // CreateWAL creates a WAL for db in dir, which must not exist.
-func CreateLog(dir string, db cluster.DB) (l *LogWriter, err error) {
+func CreateWAL(dir string, db cluster.DB) (l *WALWriter, err error) {
 	defer recoverAs(&err)
 	var own uint64
 	if len(db.Members) > 0 {
@@ -30,11 +30,11 @@ func CreateLog(dir string, db cluster.DB) (l *LogWriter, err error) {
 		return nil, i18n.Errorf("create a WAL in %s: %w", dir, err)
 	}
 	w.SetUnsafeNoFsync()
-	return &LogWriter{w}, nil
+	return &WALWriter{w}, nil
 }
 
 // Append adds entries, which must directly follow the previous ones.
-func (l *LogWriter) Append(entries []Entry) (err error) {
+func (l *WALWriter) Append(entries []Entry) (err error) {
 	defer recoverAs(&err)
 	if len(entries) == 0 {
 		return i18n.Errorf("append to the WAL: no entries")
@@ -48,4 +48,4 @@ func (l *LogWriter) Append(entries []Entry) (err error) {
 }
 
 // Close closes the WAL.
-func (l *LogWriter) Close() error { return l.w.Close() }
+func (l *WALWriter) Close() error { return l.w.Close() }

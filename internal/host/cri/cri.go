@@ -158,7 +158,7 @@ func (c *Client) list(ctx context.Context, labels map[string]string) ([]Containe
 }
 
 // IsRunning reports whether a pod has a running container or a ready sandbox.
-func (c *Client) Runs(ctx context.Context, p Pod) (bool, error) {
+func (c *Client) IsRunning(ctx context.Context, p Pod) (bool, error) {
 	containers, err := c.Containers(ctx, p)
 	if err != nil {
 		return false, err
@@ -182,7 +182,7 @@ func (c *Client) Runs(ctx context.Context, p Pod) (bool, error) {
 const annotationSource = "kubernetes.io/config.source"
 
 // RunningPod is a pod that runs on this host.
-type Running struct {
+type RunningPod struct {
 	Pod
 	UID string
 	// Static is true for a static pod. The API server has at most a mirror pod for it.
@@ -191,7 +191,7 @@ type Running struct {
 }
 
 // Pods lists the pods that have a ready sandbox.
-func (c *Client) Pods(ctx context.Context) ([]Running, error) {
+func (c *Client) Pods(ctx context.Context) ([]RunningPod, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	ready := &cri.PodSandboxFilter{State: &cri.PodSandboxStateValue{State: cri.PodSandboxState_SANDBOX_READY}}
@@ -199,9 +199,9 @@ func (c *Client) Pods(ctx context.Context) ([]Running, error) {
 	if err != nil {
 		return nil, i18n.Errorf("list pods: %w", err)
 	}
-	var out []Running
+	var out []RunningPod
 	for _, s := range r.Items {
-		out = append(out, Running{Pod: Pod{s.Labels[labelNamespace], s.Labels[labelPod]}, UID: s.Labels[labelUID],
+		out = append(out, RunningPod{Pod: Pod{s.Labels[labelNamespace], s.Labels[labelPod]}, UID: s.Labels[labelUID],
 			Static: s.Annotations[annotationSource] != "" && s.Annotations[annotationSource] != "api", Created: time.Unix(0, s.CreatedAt)})
 	}
 	return out, nil

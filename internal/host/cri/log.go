@@ -9,7 +9,7 @@ import (
 // NormalizeLog converts a container log to the CRI format, "TIME STREAM TAG TEXT". With cri-dockerd,
 // the files in /var/log/pods are links to Docker's logs, which have one JSON object per line (moby
 // daemon/logger/jsonfilelog). Those lines are converted, and all others are left unchanged.
-func Lines(log []byte) []byte {
+func NormalizeLog(log []byte) []byte {
 	if !bytes.Contains(log, []byte(`{"log":"`)) {
 		return log
 	}

@@ -24,7 +24,7 @@ func (c *Client) InNamespace(ctx context.Context, namespace string) ([]Container
 }
 
 // ExitStatus describes how a container exited.
-type End struct {
+type ExitStatus struct {
 	// Exit is the exit code. The runtime reports a signal as 128 plus its number.
 	Exit int
 	// Reason is "Completed", "Error" or "OOMKilled". The last means that the kernel's OOM killer
@@ -34,18 +34,18 @@ type End struct {
 }
 
 // ExitStatus returns the exit status of a container that has exited.
-func (c *Client) End(ctx context.Context, id string) (End, error) {
+func (c *Client) ExitStatus(ctx context.Context, id string) (ExitStatus, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	r, err := c.runtime.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: id})
 	if err != nil {
-		return End{}, i18n.Errorf("get the exit status of container %s: %w", id, err)
+		return ExitStatus{}, i18n.Errorf("get the exit status of container %s: %w", id, err)
 	}
 	s := r.GetStatus()
 	if s.GetState() != cri.ContainerState_CONTAINER_EXITED {
-		return End{}, i18n.Errorf("get the exit status of container %s: its state is %s", id, s.GetState())
+		return ExitStatus{}, i18n.Errorf("get the exit status of container %s: its state is %s", id, s.GetState())
 	}
-	e := End{Exit: int(s.ExitCode), Reason: s.Reason, Finished: time.Unix(0, s.FinishedAt)}
+	e := ExitStatus{Exit: int(s.ExitCode), Reason: s.Reason, Finished: time.Unix(0, s.FinishedAt)}
 	if s.StartedAt > 0 {
 		e.Started = time.Unix(0, s.StartedAt)
 	}

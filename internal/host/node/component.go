@@ -126,7 +126,7 @@ func (c Component) Down(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	doubles, err := m.Doubles(pod)
+	doubles, err := m.Duplicates(pod)
 	return err == nil && len(doubles) == 0 && !exists(m.Enabled()), err
 }
 
@@ -180,7 +180,7 @@ func (c Component) Traces(ctx context.Context) (Traces, error) {
 	}
 	t.Port = endpoint.Accepting(ctx, c.URLs, dialTimeout)
 	if c.Run.StaticPod == "" {
-		u, err := AskUnit(ctx, c.Run.Systemd)
+		u, err := ShowUnit(ctx, c.Run.Systemd)
 		t.Unit = u.Active
 		return t, err
 	}
@@ -203,7 +203,7 @@ func sandboxOf(ctx context.Context, socket string, p cri.Pod) cluster.Known[bool
 		return cluster.Unknown[bool]("%v", err)
 	}
 	defer runtime.Close()
-	return cluster.From(runtime.Runs(ctx, p))
+	return cluster.From(runtime.IsRunning(ctx, p))
 }
 
 // ErrNoManifest indicates that a manifest is neither in the kubelet's manifest directory nor in the

@@ -10,7 +10,7 @@ import (
 
 // TestUnresponsiveRuntimeIsUnknown simulates a containerd with a damaged database, which accepts
 // connections but never responds.
-func TestASilentRuntimeIsNoAnswer(t *testing.T) {
+func TestUnresponsiveRuntimeIsUnknown(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "c.sock")
 	l, err := net.Listen("unix", socket)
 	if err != nil {

@@ -37,7 +37,7 @@ func Find(ctx context.Context, m cluster.Member) (cluster.ProcessFacts, error) {
 	if m.Run.Systemd == "" {
 		return facts, err
 	}
-	unit, uerr := AskUnit(ctx, m.Run.Systemd)
+	unit, uerr := ShowUnit(ctx, m.Run.Systemd)
 	if err != nil || uerr != nil {
 		return facts, errors.Join(err, uerr)
 	}
@@ -92,7 +92,7 @@ func newMatcher(m cluster.Member) matcher {
 	}
 	k.db, _ = identify(filepath.Join(m.DataDir, "member", "snap", "db"))
 	if m.Run.Process != nil {
-		k.command, _ = cmdline.Without(m.Run.Process.Command, cmdline.Joins)
+		k.command, _ = cmdline.Without(m.Run.Process.Command, cmdline.IsBootstrapFlag)
 		k.env = slices.DeleteFunc(slices.Clone(m.Run.Process.Env), func(e string) bool {
 			return !strings.HasPrefix(e, "ETCD_NAME=") && !strings.HasPrefix(e, "ETCD_DATA_DIR=/") && !strings.HasPrefix(e, "ETCD_CONFIG_FILE=/")
 		})
@@ -195,7 +195,7 @@ func (k matcher) matchesArguments(p process) bool {
 // host can have the same command, and differ only in their environment, their working directory or
 // the files that they have open.
 func (k matcher) matchesCommand(p process) bool {
-	if own, _ := cmdline.Without(p.command, cmdline.Joins); len(k.command) == 0 || !slices.Equal(own, k.command) {
+	if own, _ := cmdline.Without(p.command, cmdline.IsBootstrapFlag); len(k.command) == 0 || !slices.Equal(own, k.command) {
 		return false
 	}
 	if flags := cmdline.Flags(k.command[1:]); filepath.IsAbs(flags["data-dir"]) || filepath.IsAbs(flags["config-file"]) {

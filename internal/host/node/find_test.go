@@ -29,7 +29,7 @@ func run(t *testing.T, m cluster.Member) (cluster.ProcessFacts, error) {
 
 // TestFindByDataDir distinguishes two members whose data dirs share a prefix, and finds one through a
 // symbolic link and after its data dir was renamed.
-func TestPrefix(t *testing.T) {
+func TestFindByDataDir(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	one, two := nodetest.Member(t, filepath.Join(dir, "etcd")), nodetest.Member(t, filepath.Join(dir, "etcd-2"))
@@ -60,7 +60,7 @@ func TestPrefix(t *testing.T) {
 }
 
 // TestFindIgnoresReaders checks that a process that only reads the db is not the member.
-func TestReader(t *testing.T) {
+func TestFindIgnoresReaders(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"))
 	snap := filepath.Join(m.DataDir, "member", "snap")
@@ -82,7 +82,7 @@ func TestReader(t *testing.T) {
 }
 
 // TestMembersWithSameCommand checks that members are distinguished by their environment or open files.
-func TestNeighboursWithOneCommand(t *testing.T) {
+func TestMembersWithSameCommand(t *testing.T) {
 	t.Parallel()
 	running := nodetest.Member(t, filepath.Join(t.TempDir(), "data"))
 	running.Run.Process.Command[3] = "data"

@@ -12,7 +12,7 @@ import (
 // KubeletUnit returns the systemd state of the node's kubelet: "active", "activating" (which includes
 // a crash loop), "inactive" or "failed". It returns "" if there is no systemd or no such unit.
 func KubeletUnit(ctx context.Context, n cluster.Node) (string, error) {
-	u, err := AskUnit(ctx, n.Unit())
+	u, err := ShowUnit(ctx, n.Unit())
 	switch {
 	case errors.Is(err, exec.ErrNotFound) || err != nil && !HasSystemd():
 		return "", nil
@@ -26,7 +26,7 @@ func KubeletUnit(ctx context.Context, n cluster.Node) (string, error) {
 
 // Kubelet reports whether the node's kubelet is running, and since when.
 func Kubelet(ctx context.Context, n cluster.Node) (cluster.ProcessFacts, error) {
-	u, err := AskUnit(ctx, n.Unit())
+	u, err := ShowUnit(ctx, n.Unit())
 	if err != nil {
 		return cluster.ProcessFacts{}, err
 	}

@@ -114,7 +114,7 @@ func kubeletDropIns(root, dir string) []string {
 
 func kubeletFlags(root, hostname, unit string) map[string]string {
 	var lines [][2]string
-	for _, dir := range UnitFolders() {
+	for _, dir := range UnitDirs() {
 		b, err := os.ReadFile(filepath.Join(root, dir, unit))
 		if err != nil {
 			continue
@@ -150,7 +150,7 @@ func kubeletFlags(root, hostname, unit string) map[string]string {
 }
 
 // UnitDirs returns the directories that hold unit files, in order of precedence.
-func UnitFolders() []string {
+func UnitDirs() []string {
 	return []string{"/etc/systemd/system", "/run/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"}
 }
 
@@ -162,7 +162,7 @@ func DropIns(root, name string) []string {
 	if prefix, instance, ok := strings.Cut(name, "@"); ok && instance != ".service" {
 		dropInDirs = append(dropInDirs, prefix+"@.service.d")
 	}
-	for _, dir := range UnitFolders() {
+	for _, dir := range UnitDirs() {
 		for _, sub := range dropInDirs {
 			found, _ := filepath.Glob(filepath.Join(root, dir, sub, "*.conf"))
 			for _, f := range found {

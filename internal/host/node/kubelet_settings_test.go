@@ -11,7 +11,7 @@ import (
 
 // TestReadKubelet reads settings from the unit's flags and environment files, the configuration file
 // and its drop-ins.
-func TestWhatAKubeletIsTold(t *testing.T) {
+func TestReadKubelet(t *testing.T) {
 	const unit = "[Service]\nExecStart=/usr/bin/kubelet\n"
 	const dropIn = "[Service]\nEnvironment=\"KUBELET_CONFIG_ARGS=--config=/var/lib/kubelet/config.yaml\"\nEnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env\n" +
 		"EnvironmentFile=-/etc/sysconfig/kubelet\nExecStart=\nExecStart=/usr/bin/kubelet $KUBELET_CONFIG_ARGS $KUBELET_KUBEADM_ARGS $KUBELET_EXTRA_ARGS\n"

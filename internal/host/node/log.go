@@ -17,10 +17,10 @@ import (
 
 // FatalLogLine returns the line that best explains why etcd exited, from the part of a log file that
 // starts at the given offset.
-func LastWords(path string, from int64) string { return fatalLogLine(tail(path, from)) }
+func FatalLogLine(path string, from int64) string { return fatalLogLine(tail(path, from)) }
 
 // UnitFatalLogLine is like FatalLogLine, for a unit's journal since the given time.
-func UnitLastWords(ctx context.Context, unit string, since time.Time) string {
+func UnitFatalLogLine(ctx context.Context, unit string, since time.Time) string {
 	// An unreadable journal yields an empty result.
 	out, _ := exec.CommandContext(ctx, "journalctl", journalArgs(UnitName(unit), since)...).Output()
 	return fatalLogLine(string(out))
@@ -31,7 +31,7 @@ func journalArgs(name string, since time.Time) []string {
 }
 
 // PodFatalLogLine is like FatalLogLine, for the newest container log of a static pod.
-func PodLastWords(p cri.Pod) string { return fatalLogLine(podLog(p)) }
+func PodFatalLogLine(p cri.Pod) string { return fatalLogLine(podLog(p)) }
 
 // podLog reads a pod's newest log without the runtime's prefix (k8s.io/cri-client/pkg/logs:
 // TIME STREAM TAG LINE).
@@ -47,7 +47,7 @@ func podLog(p cri.Pod) string {
 		}
 	}
 	var b strings.Builder
-	for line := range strings.Lines(string(cri.Lines([]byte(tail(newest, 0))))) {
+	for line := range strings.Lines(string(cri.NormalizeLog([]byte(tail(newest, 0))))) {
 		if f := strings.SplitN(line, " ", 4); len(f) == 4 {
 			b.WriteString(f[3])
 		}

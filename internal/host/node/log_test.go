@@ -2,7 +2,7 @@ package node
 
 import "testing"
 
-func TestLastWords(t *testing.T) {
+func TestFatalLogLine(t *testing.T) {
 	for _, c := range []struct{ log, want string }{
 		{"", ""},
 		{"flag provided but not defined: -x\n", "flag provided but not defined: -x"},

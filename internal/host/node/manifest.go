@@ -16,7 +16,7 @@ import (
 // pod is disabled, in another directory on the same file system.
 type Manifest struct {
 	// Dir is the kubelet's manifest directory. DisabledDir holds the disabled manifests.
-	Dir, Kept string
+	Dir, DisabledDir string
 	// Name is the file name.
 	Name string
 }
@@ -27,7 +27,7 @@ func FindManifest(path string) (Manifest, error) {
 	if err != nil {
 		return Manifest{}, i18n.Errorf("resolve manifest directory: %w", err)
 	}
-	m := Manifest{Dir: dir, Name: filepath.Base(path), Kept: dir + ".salvor"}
+	m := Manifest{Dir: dir, Name: filepath.Base(path), DisabledDir: dir + ".salvor"}
 	var own, parent unix.Stat_t
 	if err := errors.Join(unix.Stat(dir, &own), unix.Stat(filepath.Dir(dir), &parent)); err != nil {
 		return Manifest{}, i18n.Errorf("stat manifest directory: %w", err)
@@ -35,7 +35,7 @@ func FindManifest(path string) (Manifest, error) {
 	if own.Dev != parent.Dev {
 		// The directory is a mount point, so a sibling would be on another file system. The kubelet ignores
 		// subdirectories and names that start with a dot (pkg/kubelet/config/file.go).
-		m.Kept = filepath.Join(dir, ".salvor")
+		m.DisabledDir = filepath.Join(dir, ".salvor")
 	}
 	return m, nil
 }
@@ -44,7 +44,7 @@ func FindManifest(path string) (Manifest, error) {
 func (m Manifest) Enabled() string { return filepath.Join(m.Dir, m.Name) }
 
 // Disabled returns the manifest's path while the pod is disabled.
-func (m Manifest) Disabled() string { return filepath.Join(m.Kept, m.Name) }
+func (m Manifest) Disabled() string { return filepath.Join(m.DisabledDir, m.Name) }
 
 // Path returns Enabled if that file exists, and Disabled otherwise.
 func (m Manifest) Path() string {
@@ -93,7 +93,7 @@ func readPod(path string) (staticpod.Pod, error) {
 
 // Duplicates returns the other files in the manifest directory that define the same pod, by file name.
 // The kubelet reads every file that does not start with a dot, and which duplicate wins is undefined.
-func (m Manifest) Doubles(of staticpod.Pod) (map[string]staticpod.Pod, error) {
+func (m Manifest) Duplicates(of staticpod.Pod) (map[string]staticpod.Pod, error) {
 	entries, err := os.ReadDir(m.Dir)
 	if err != nil {
 		return nil, i18n.Errorf("read manifest directory: %w", err)

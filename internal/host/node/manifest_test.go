@@ -12,7 +12,7 @@ import (
 
 // TestBrokenManifestOfSecondEtcd checks that a broken etcd-events manifest is never identified as etcd,
 // which would cause the wrong pod to be stopped.
-func TestASecondEtcdIsNotTheFirst(t *testing.T) {
+func TestBrokenManifestOfSecondEtcd(t *testing.T) {
 	events := strings.Replace(nodetest.Etcd, "name: etcd\n", "name: etcd-events\n", 1)
 	for what, text := range map[string]string{
 		"a key twice":     strings.Replace(events, "    - etcd\n", "    - etcd\n    image: a\n", 1),
@@ -27,7 +27,7 @@ func TestASecondEtcdIsNotTheFirst(t *testing.T) {
 		if err != nil || pod.Namespace != "kube-system" || pod.Name != "etcd-events" {
 			t.Errorf("%s: %+v, %v", what, pod, err)
 		}
-		if doubles, err := m.Doubles(pod); err != nil || len(doubles) > 0 {
+		if doubles, err := m.Duplicates(pod); err != nil || len(doubles) > 0 {
 			t.Errorf("%s: got duplicates %v, %v; want none", what, doubles, err)
 		}
 	}

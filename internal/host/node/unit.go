@@ -36,7 +36,7 @@ type Unit struct {
 }
 
 // ShowUnit queries systemd for a unit's properties.
-func AskUnit(ctx context.Context, name string) (Unit, error) {
+func ShowUnit(ctx context.Context, name string) (Unit, error) {
 	out, err := show(ctx, name, "LoadState,ActiveState,SubState,Result,MainPID,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,FragmentPath,DropInPaths")
 	if err != nil {
 		return Unit{}, err

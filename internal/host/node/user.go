@@ -12,7 +12,7 @@ import (
 )
 
 // LookupUser finds a user by name or numeric ID.
-func LookUp(name string) (uid, gid int, err error) {
+func LookupUser(name string) (uid, gid int, err error) {
 	u, err := user.Lookup(name)
 	if err != nil {
 		if u, err = user.LookupId(name); err != nil {
@@ -28,7 +28,7 @@ func LookUp(name string) (uid, gid int, err error) {
 // they cannot be determined.
 func User(ctx context.Context, m cluster.Member) (uid, gid int, ok bool) {
 	if p := m.Run.Process; p != nil && p.User != "" {
-		uid, gid, err := LookUp(p.User)
+		uid, gid, err := LookupUser(p.User)
 		return uid, gid, err == nil
 	}
 	if m.Run.Systemd == "" {

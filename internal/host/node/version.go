@@ -25,7 +25,7 @@ func Version(ctx context.Context, m cluster.Member, f cluster.ProcessFacts) stri
 	case m.Run.Process != nil:
 		argv = m.Run.Process.Command
 	case m.Run.Systemd != "":
-		if u, err := AskUnit(ctx, m.Run.Systemd); err == nil {
+		if u, err := ShowUnit(ctx, m.Run.Systemd); err == nil {
 			argv, _ = u.Argv()
 		}
 	}

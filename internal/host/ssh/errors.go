@@ -20,9 +20,9 @@ var (
 	// ErrSudo indicates that the user cannot run sudo without a password.
 	ErrSudo = i18n.Errorf("sudo failed")
 	// ErrPlatform indicates that this binary is not built for the host's OS or architecture.
-	ErrMachine = i18n.Errorf("unsupported platform")
+	ErrPlatform = i18n.Errorf("unsupported platform")
 	// ErrUpload indicates that the binary could not be uploaded, or arrived damaged.
-	ErrPlace = i18n.Errorf("cannot install salvor on the host")
+	ErrUpload = i18n.Errorf("cannot install salvor on the host")
 )
 
 // hintedError is an error with a hint. The hint is also part of the message, because observed facts
@@ -47,7 +47,7 @@ func withHint(err error, format string, args ...any) error {
 type HostKeyError struct {
 	// Host is the name to pass to "salvor known-hosts accept". Address is the host and port that
 	// presented the key.
-	Machine, Address string
+	Host, Address string
 	// Type and Fingerprint describe the key, as "ssh-keygen -l" prints them.
 	Type, Fingerprint string
 	// File and Line locate the conflicting key, or the revocation of this one. Line is 0 if no key is
@@ -86,10 +86,10 @@ func (e *HostKeyError) Hint() i18n.Text {
 		return i18n.Textf("nothing was sent; generate a new host key on the host")
 	case e.Line > 0:
 		return i18n.Textf("nothing was sent; either the host was reinstalled or this is a man-in-the-middle attack: "+
-			"find out which, and only then delete that line and run `salvor known-hosts accept %s`", e.Machine)
+			"find out which, and only then delete that line and run `salvor known-hosts accept %s`", e.Host)
 	}
 	return i18n.Textf("compare it with the output of `ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub` on the host, then run `salvor known-hosts accept %s`",
-		keyFileType(e.Type), e.Machine)
+		keyFileType(e.Type), e.Host)
 }
 
 // Unwrap returns ErrHostKey.

@@ -52,7 +52,7 @@ func (j *hostKeyChecker) callback(address string, remote net.Addr, key ssh.Publi
 
 func (j *hostKeyChecker) refuse(key ssh.PublicKey, err error) error {
 	key = trust.Plain(key)
-	e := &HostKeyError{Machine: j.host, Address: j.address, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), key: key}
+	e := &HostKeyError{Host: j.host, Address: j.address, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), key: key}
 	var bare *trust.UncertifiedError
 	if errors.As(err, &bare) {
 		e.Certificate = i18n.ErrorText(bare.Why)

@@ -105,7 +105,7 @@ func TestChangedHostKeyIsRefused(t *testing.T) {
 }
 
 // A host has several types of key. The known type must be requested, or the key would appear changed.
-func TestTheKnownKindOfHostKeyIsAskedFor(t *testing.T) {
+func TestKnownHostKeyTypeIsRequested(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	private, public := ecdsaKey(t)
@@ -123,7 +123,7 @@ func TestTheKnownKindOfHostKeyIsAskedFor(t *testing.T) {
 	}
 }
 
-func TestRememberKeepsWhatIsThere(t *testing.T) {
+func TestAppendKnownHostKeepsExistingLines(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "known_hosts")
@@ -153,7 +153,7 @@ func TestBrokenKnownHostsFileIsNamed(t *testing.T) {
 	checkError(t, "a revocation that cannot be read", err, nil, file+":2")
 }
 
-func TestOtherBrokenLinesArePassedOver(t *testing.T) {
+func TestOtherInvalidLinesAreSkipped(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file, own, other := filepath.Join(dir, "known_hosts"), sshtest.WriteKey(t, dir+"/own", ""), sshtest.WriteKey(t, dir+"/other", "")

@@ -88,7 +88,7 @@ func (o *offer) add(s ssh.Signer, from i18n.Text) {
 		}
 	}
 	o.signers = append(o.signers, s)
-	if until, expires := trust.Ends(s.PublicKey()); expires && time.Now().After(until) {
+	if until, expires := trust.Expiry(s.PublicKey()); expires && time.Now().After(until) {
 		from = i18n.Textf("%s; its certificate expired at %s", from, until.UTC().Format(time.RFC3339))
 	}
 	o.notes = append(o.notes, i18n.Textf("%s %s (%s)", s.PublicKey().Type(), fingerprint, from))

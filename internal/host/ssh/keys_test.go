@@ -144,7 +144,7 @@ func TestEncryptedKey(t *testing.T) {
 }
 
 // The time spent typing a passphrase does not count against the handshake timeout.
-func TestThePassphraseMayTakeTime(t *testing.T) {
+func TestPassphrasePromptPausesTimeout(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())

@@ -52,7 +52,7 @@ func (o Options) privileged(args ...string) []string {
 
 // ServeLauncher takes the launcher's place in a forced command. It reads and discards the requested
 // command line, prints the start marker, and returns the rest of the input.
-func Greet(in io.Reader, out io.Writer) (io.Reader, error) {
+func ServeLauncher(in io.Reader, out io.Writer) (io.Reader, error) {
 	r := bufio.NewReader(in)
 	for {
 		line, err := r.ReadSlice('\n')

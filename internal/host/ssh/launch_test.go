@@ -58,7 +58,7 @@ func TestLauncherLeavesTheInput(t *testing.T) {
 	}
 }
 
-func TestWordsThatCannotTravel(t *testing.T) {
+func TestEncodeArgsRejectsInvalidArguments(t *testing.T) {
 	for _, args := range [][]string{{}, {"a\nb"}, {"a", "\x00"}} {
 		if _, err := encodeArgs(args); err == nil {
 			t.Errorf("encodeArgs(%q) succeeded, want an error", args)

@@ -73,8 +73,8 @@ type Options struct {
 	Binary *Binary
 	// Uploaded, if not nil, is called after the binary has been uploaded. It may be called
 	// concurrently for different hosts.
-	Placed func(host string, p Placement)
-	Limits Limits
+	Uploaded func(host string, p Upload)
+	Limits   Limits
 }
 
 // Limits holds the timeouts. A zero field selects its default.
@@ -123,11 +123,11 @@ type Stats struct {
 	// Sent and Received count bytes, including SSH's overhead.
 	Sent, Received int64
 	// Upload describes the most recent check or upload of the binary.
-	Placement Placement
+	Upload Upload
 }
 
 // Upload describes how the binary was installed on a host.
-type Placement struct {
+type Upload struct {
 	Path   string
 	SHA256 string
 	// Size is the binary's size in bytes. Sent is how many bytes were transferred, after compression

@@ -30,7 +30,7 @@ func (o Options) startScript(ctx context.Context, c *conn, script string, args .
 	s, err := c.start(ctx, o, o.privileged(command...), func() {})
 	if err != nil {
 		stuck(nil)
-		return nil, i18n.Errorf("%w: %w", ErrPlace, err)
+		return nil, i18n.Errorf("%w: %w", ErrUpload, err)
 	}
 	w := &scriptSession{ctx: ctx, opts: o, s: s, r: bufio.NewReader(s), limit: orDefault(o.Limits.Step, time.Minute), cancel: stuck}
 	w.idleTimer = time.AfterFunc(w.limit, func() { stuck(i18n.Errorf("no progress for %s", w.limit)) })
@@ -63,9 +63,9 @@ func (w *scriptSession) finish(err error) error {
 	w.cancel(nil)
 	var known *hintedError
 	if errors.As(err, &known) {
-		return i18n.Errorf("%w: %w", ErrPlace, err)
+		return i18n.Errorf("%w: %w", ErrUpload, err)
 	}
-	return i18n.Errorf("%w: %w", ErrPlace, w.opts.explain(err, w.s.Stderr()))
+	return i18n.Errorf("%w: %w", ErrUpload, w.opts.explain(err, w.s.Stderr()))
 }
 
 // expect reads a line that starts with word, and returns the remaining fields.
@@ -101,10 +101,10 @@ func (w *scriptSession) checkPlatform() error {
 		return err
 	}
 	if len(f) != 2 || f[0] != "Linux" {
-		return i18n.Errorf("%w: the host runs %.80q, but Salvor supports only Linux", ErrMachine, strings.Join(f, " "))
+		return i18n.Errorf("%w: the host runs %.80q, but Salvor supports only Linux", ErrPlatform, strings.Join(f, " "))
 	}
 	if arch := goArch(f[1]); arch != runtime.GOARCH {
-		return withHint(i18n.Errorf("%w: the host is %s, but this salvor binary is built for %s", ErrMachine, f[1], runtime.GOARCH),
+		return withHint(i18n.Errorf("%w: the host is %s, but this salvor binary is built for %s", ErrPlatform, f[1], runtime.GOARCH),
 			"run Salvor from a host with the same architecture")
 	}
 	return nil

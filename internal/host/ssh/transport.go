@@ -146,13 +146,13 @@ func (t *Transport) ready(ctx context.Context) (*conn, string, error) {
 	}
 	p.Took = time.Since(began)
 	t.mu.Lock()
-	t.stats.Placement = p
+	t.stats.Upload = p
 	if u := t.all[c]; u != nil {
 		u.path = p.Path
 	}
 	t.mu.Unlock()
-	if p.Sent > 0 && t.opts.Placed != nil {
-		t.opts.Placed(t.opts.Name, p)
+	if p.Sent > 0 && t.opts.Uploaded != nil {
+		t.opts.Uploaded(t.opts.Name, p)
 	}
 	return c, p.Path, nil
 }

@@ -49,7 +49,7 @@ func listen(t *testing.T, serve func(net.Conn)) Address {
 	return Address{Host: a.IP.String(), Port: a.Port}
 }
 
-func TestMachinesThatDoNotAnswer(t *testing.T) {
+func TestUnresponsiveHosts(t *testing.T) {
 	t.Parallel()
 	closed := Address{Host: "127.0.0.1", Port: ports.Free(t)}
 	say := func(text string, end bool) func(net.Conn) {
@@ -85,7 +85,7 @@ func TestMachinesThatDoNotAnswer(t *testing.T) {
 	}
 }
 
-func TestSilentMachineIsFoundDead(t *testing.T) {
+func TestSilentHostIsDetected(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -109,7 +109,7 @@ func TestSilentMachineIsFoundDead(t *testing.T) {
 	}
 }
 
-func TestCutInTheMiddleOfACall(t *testing.T) {
+func TestDisconnectDuringCall(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	m := newTransport(t, optionsFor(s, t.TempDir()))
@@ -140,7 +140,7 @@ func TestCutInTheMiddleOfACall(t *testing.T) {
 	}
 }
 
-func TestBulkTransferResumesAfterACut(t *testing.T) {
+func TestBulkTransferResumesAfterDisconnect(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	dir := t.TempDir()
@@ -274,7 +274,7 @@ func TestFrozenSessionIsKilled(t *testing.T) {
 	}
 }
 
-func TestIdleConnectionIsGivenUp(t *testing.T) {
+func TestIdleConnectionIsClosed(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -317,7 +317,7 @@ func TestSudo(t *testing.T) {
 }
 
 // sudo asks for a password, refuses the user, or is not installed.
-func TestSudoThatRefuses(t *testing.T) {
+func TestSudoFailures(t *testing.T) {
 	t.Parallel()
 	for said, program := range map[string]string{
 		"sudo: a password is required":    "#!/bin/sh\necho 'sudo: a password is required' >&2\nexit 1\n",
@@ -341,7 +341,7 @@ func TestSudoThatRefuses(t *testing.T) {
 	}
 }
 
-func TestTheLoginShellMaySpeak(t *testing.T) {
+func TestLoginShellOutputIsSkipped(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t, `ForceCommand echo "Welcome aboard"; printf "no line break: "; sh -c "$SSH_ORIGINAL_COMMAND"`)
 	m := newTransport(t, optionsFor(s, t.TempDir()))
@@ -350,11 +350,11 @@ func TestTheLoginShellMaySpeak(t *testing.T) {
 		t.Error(err)
 	}
 	shut := sshtest.Start(t, `ForceCommand echo "This account is closed"; exit 1`)
-	checkError(t, "an account without a shell", start(t, newTransport(t, optionsFor(shut, t.TempDir()))), ErrPlace, "This account is closed")
+	checkError(t, "an account without a shell", start(t, newTransport(t, optionsFor(shut, t.TempDir()))), ErrUpload, "This account is closed")
 	endless := sshtest.Start(t, `ForceCommand yes`)
 	o := optionsFor(endless, t.TempDir())
 	o.Limits.Grace = 100 * time.Millisecond
-	checkError(t, "an endless greeting", start(t, newTransport(t, o)), ErrPlace, "prints too much output")
+	checkError(t, "an endless greeting", start(t, newTransport(t, o)), ErrUpload, "prints too much output")
 }
 
 // cuttingProxy starts a proxy to a server that disconnects after forwarding limit bytes to it.

@@ -16,16 +16,16 @@ import (
 func (o Options) binDir() string { return path.Join(o.StateDir, "bin") }
 
 // upload ensures that the host has an intact copy of the binary.
-func (o Options) upload(ctx context.Context, c *conn) (Placement, error) {
+func (o Options) upload(ctx context.Context, c *conn) (Upload, error) {
 	if o.Binary == nil || !path.IsAbs(o.StateDir) {
-		return Placement{}, i18n.Errorf("%w: a binary and an absolute state directory are required", ErrPlace)
+		return Upload{}, i18n.Errorf("%w: a binary and an absolute state directory are required", ErrUpload)
 	}
 	sha, size, err := o.Binary.digest()
 	if err != nil {
-		return Placement{}, err
+		return Upload{}, err
 	}
 	name := "salvor-" + sha[:12]
-	p := Placement{Path: path.Join(o.binDir(), name), SHA256: sha, Size: size}
+	p := Upload{Path: path.Join(o.binDir(), name), SHA256: sha, Size: size}
 	w, err := o.startScript(ctx, c, uploadScript, o.binDir(), name, sha, rand.Text()[:8])
 	if err != nil {
 		return p, err
@@ -39,16 +39,16 @@ func (o Options) upload(ctx context.Context, c *conn) (Placement, error) {
 
 // verify runs the uploaded binary to print its own digest. This also proves that the host can
 // execute it from that path.
-func (o Options) verify(ctx context.Context, c *conn, p Placement) error {
+func (o Options) verify(ctx context.Context, c *conn, p Upload) error {
 	got, err := c.output(ctx, o, o.privileged(p.Path, "host", "digest"))
 	switch {
 	case err != nil && (strings.Contains(err.Error(), "ermission denied")):
-		return withHint(i18n.Errorf("%w: cannot execute %s: %w", ErrPlace, p.Path, err),
+		return withHint(i18n.Errorf("%w: cannot execute %s: %w", ErrUpload, p.Path, err),
 			"the file system may be mounted noexec; set stateDir to a directory on another file system")
 	case err != nil:
-		return i18n.Errorf("%w: run %s: %w", ErrPlace, p.Path, err)
+		return i18n.Errorf("%w: run %s: %w", ErrUpload, p.Path, err)
 	case got != p.SHA256:
-		return i18n.Errorf("%w: %s reports the digest %.80q, want %s", ErrPlace, p.Path, got, p.SHA256)
+		return i18n.Errorf("%w: %s reports the digest %.80q, want %s", ErrUpload, p.Path, got, p.SHA256)
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func (t *Transport) remove(ctx context.Context) error {
 }
 
 // upload is the coordinator's side of uploadScript.
-func (w *scriptSession) upload(o Options, p *Placement) error {
+func (w *scriptSession) upload(o Options, p *Upload) error {
 	if err := w.checkPlatform(); err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (w *scriptSession) upload(o Options, p *Placement) error {
 
 // negotiateResume reads the codec and the state of any partial upload, and tells the script whether
 // to keep the partial file.
-func (w *scriptSession) negotiateResume(b *Binary, p *Placement) error {
+func (w *scriptSession) negotiateResume(b *Binary, p *Upload) error {
 	part, err := w.expect("part")
 	if err != nil {
 		return err
@@ -158,7 +158,7 @@ func (w *scriptSession) negotiateResume(b *Binary, p *Placement) error {
 }
 
 // send sends the compressed bytes and closes standard input.
-func (w *scriptSession) send(packed []byte, p *Placement) error {
+func (w *scriptSession) send(packed []byte, p *Upload) error {
 	for len(packed) > 0 {
 		n, err := w.s.Write(packed[:min(len(packed), 64<<10)])
 		p.Sent += int64(n)

@@ -27,14 +27,14 @@ func fileNames(t *testing.T, dir string) string {
 	return strings.Join(out, " ")
 }
 
-func TestPlacement(t *testing.T) {
+func TestUpload(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	state := filepath.Join(t.TempDir(), "new", "state")
 	o := optionsFor(s, state)
-	var told []Placement
+	var told []Upload
 	var m *Transport
-	o.Placed = func(_ string, p Placement) {
+	o.Uploaded = func(_ string, p Upload) {
 		if moved, travels := m.Travels(); len(told) == 0 && (!travels || moved < p.Size+p.Sent) {
 			t.Errorf("during the upload: uploading = %v, %d of %d bytes", travels, moved, p.Size+p.Sent)
 		}
@@ -47,7 +47,7 @@ func TestPlacement(t *testing.T) {
 	if _, travels := m.Travels(); travels {
 		t.Error("the upload is still reported as running after it finished")
 	}
-	p := m.Stats().Placement
+	p := m.Stats().Upload
 	t.Logf("first: %d of %d bytes by %s, %s; connect %s", p.Sent, p.Size, p.Codec, p.Took, m.Stats().Connect)
 	sha, size, err := o.Binary.digest()
 	if err != nil || p.SHA256 != sha || p.Size != size || p.Path != filepath.Join(state, "bin", "salvor-"+sha[:12]) {
@@ -68,8 +68,8 @@ func TestPlacement(t *testing.T) {
 		t.Fatal(err)
 	}
 	st := second.Stats()
-	t.Logf("second: %d bytes of SSH, %s", st.Sent+st.Received, st.Placement.Took)
-	if st.Placement.Sent != 0 || st.Sent > 20_000 || len(told) != 1 {
+	t.Logf("second: %d bytes of SSH, %s", st.Sent+st.Received, st.Upload.Took)
+	if st.Upload.Sent != 0 || st.Sent > 20_000 || len(told) != 1 {
 		t.Errorf("%+v", st)
 	}
 
@@ -81,7 +81,7 @@ func TestPlacement(t *testing.T) {
 	if err := start(t, third); err != nil {
 		t.Fatal(err)
 	}
-	if got := third.Stats().Placement; !got.Replaced || got.Sent == 0 {
+	if got := third.Stats().Upload; !got.Replaced || got.Sent == 0 {
 		t.Errorf("%+v", got)
 	}
 	if n := fileNames(t, filepath.Dir(p.Path)); !strings.Contains(n, ".bad.") {
@@ -104,7 +104,7 @@ func TestPlacement(t *testing.T) {
 	}
 }
 
-func TestPlacementResumes(t *testing.T) {
+func TestUploadResumes(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -115,7 +115,7 @@ func TestPlacementResumes(t *testing.T) {
 	direct, known := o.Address, o.KnownHosts
 	cut, cutKnown := cuttingProxy(t, s, 3<<20)
 	o.Address, o.KnownHosts = cut, []string{cutKnown}
-	checkError(t, "an interrupted upload", start(t, newTransport(t, o)), ErrPlace)
+	checkError(t, "an interrupted upload", start(t, newTransport(t, o)), ErrUpload)
 
 	part := filepath.Join(o.binDir(), "salvor-"+sha[:12]+".part")
 	var st fs.FileInfo
@@ -132,7 +132,7 @@ func TestPlacementResumes(t *testing.T) {
 	if err := start(t, m); err != nil {
 		t.Fatal(err)
 	}
-	p := m.Stats().Placement
+	p := m.Stats().Upload
 	t.Logf("resumed at %d of %d: %d bytes uploaded", p.Resumed, size, p.Sent)
 	if p.Resumed != st.Size() || p.Resumed < 1<<20 || p.Sent > size-p.Resumed {
 		t.Errorf("%+v, the part held %d", p, st.Size())
@@ -142,7 +142,7 @@ func TestPlacementResumes(t *testing.T) {
 	}
 }
 
-func TestPlacementIgnoresASpoiledPart(t *testing.T) {
+func TestUploadIgnoresCorruptPartialFile(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	whole, err := os.ReadFile("/proc/self/exe")
@@ -164,13 +164,13 @@ func TestPlacementIgnoresASpoiledPart(t *testing.T) {
 		if err := start(t, m); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		if p := m.Stats().Placement; (p.Resumed != 0) != (name == "whole") {
+		if p := m.Stats().Upload; (p.Resumed != 0) != (name == "whole") {
 			t.Errorf("%s: %+v", name, p)
 		}
 	}
 }
 
-func TestPlacementRefusesAFolderThatOthersCanWrite(t *testing.T) {
+func TestUploadRejectsWorldWritableDir(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	for name, mode := range map[string]fs.FileMode{"open": 0o777, "sticky is enough above": 0o777 | fs.ModeSticky} {
@@ -185,21 +185,21 @@ func TestPlacementRefusesAFolderThatOthersCanWrite(t *testing.T) {
 			}
 			continue
 		}
-		checkError(t, name, err, ErrPlace, dir+" is writable by other users")
+		checkError(t, name, err, ErrUpload, dir+" is writable by other users")
 		if _, err := os.Stat(dir + "/state/bin/salvor"); err == nil {
 			t.Error("the binary was uploaded anyway")
 		}
 	}
 }
 
-func TestPlacementErrors(t *testing.T) {
+func TestUploadErrors(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
 	if err := os.WriteFile(o.StateDir+"/bin", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	checkError(t, "a file in the way", start(t, newTransport(t, o)), ErrPlace, "mkdir")
+	checkError(t, "a file in the way", start(t, newTransport(t, o)), ErrUpload, "mkdir")
 
 	// A program that is not salvor is uploaded, and then reports the wrong digest.
 	other := filepath.Join(t.TempDir(), "other")
@@ -208,7 +208,7 @@ func TestPlacementErrors(t *testing.T) {
 	}
 	o = optionsFor(s, t.TempDir())
 	o.Binary = NewBinary(other)
-	checkError(t, "a wrong digest", start(t, newTransport(t, o)), ErrPlace, `"1234"`)
+	checkError(t, "a wrong digest", start(t, newTransport(t, o)), ErrUpload, `"1234"`)
 
 	tools := t.TempDir()
 	for _, name := range []string{"sh", "id", "find", "dirname", "cut", "mkdir", "chmod", "mv", "df", "tail", "wc", "rm", "sha256sum", "cat"} {
@@ -220,7 +220,7 @@ func TestPlacementErrors(t *testing.T) {
 		fakeProgram(t, tools+"/uname", `case $1 in -s) echo `+strings.Fields(machineSays)[0]+`;; *) echo `+strings.Fields(machineSays)[1]+`;; esac`)
 		odd := sshtest.Start(t, "SetEnv PATH="+tools)
 		o = optionsFor(odd, t.TempDir()+"/s")
-		checkError(t, what, start(t, newTransport(t, o)), ErrMachine, what)
+		checkError(t, what, start(t, newTransport(t, o)), ErrPlatform, what)
 		if _, err := os.Stat(o.StateDir); err == nil {
 			t.Errorf("%s: the state directory was created anyway", what)
 		}
@@ -229,14 +229,14 @@ func TestPlacementErrors(t *testing.T) {
 	fakeProgram(t, tools+"/uname", `exec /usr/bin/uname "$@"`)
 	bare := sshtest.Start(t, "SetEnv PATH="+tools)
 	m := newTransport(t, optionsFor(bare, t.TempDir()))
-	if err := start(t, m); err != nil || m.Stats().Placement.Codec != codecPlain {
-		t.Errorf("without gzip: %v, %+v", err, m.Stats().Placement)
+	if err := start(t, m); err != nil || m.Stats().Upload.Codec != codecPlain {
+		t.Errorf("without gzip: %v, %+v", err, m.Stats().Upload)
 	}
 	if err := os.Remove(tools + "/df"); err != nil {
 		t.Fatal(err)
 	}
 	fakeProgram(t, tools+"/df", `echo; echo /dev/x 100000 99000 1000 99% /var`)
-	checkError(t, "a full disk", start(t, newTransport(t, optionsFor(bare, t.TempDir()))), ErrPlace, "1000 KiB available", "stateDir")
+	checkError(t, "a full disk", start(t, newTransport(t, optionsFor(bare, t.TempDir()))), ErrUpload, "1000 KiB available", "stateDir")
 }
 
 // fakeProgram writes an executable shell script.

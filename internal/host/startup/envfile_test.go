@@ -2,7 +2,7 @@ package startup
 
 import "testing"
 
-func TestEnvironmentFilesThatSayNothing(t *testing.T) {
+func TestJoinEnvFile(t *testing.T) {
 	for text, want := range map[string]string{
 		"ETCD_NAME=a\n#ETCD_INITIAL_CLUSTER=b\n": "ETCD_NAME=a\n#ETCD_INITIAL_CLUSTER=b\n",
 		"":                                       "",

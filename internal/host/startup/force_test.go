@@ -20,7 +20,7 @@ func writeTemp(t *testing.T, name, text string) string {
 }
 
 // TestForceInConfigurationFile covers every spelling that makes etcd remove the other members.
-func TestAConfigurationFileIsReadAsEtcdDoes(t *testing.T) {
+func TestForceInConfigurationFile(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
 		"force-new-cluster: yes\n", "force-new-cluster: On # once\n", "Force-New-Cluster: true\n", "'force-new-cluster': y\n",
@@ -41,7 +41,7 @@ func TestAConfigurationFileIsReadAsEtcdDoes(t *testing.T) {
 }
 
 // TestForceInSourcedFile checks that the setting is found in a file that a script sources.
-func TestForceInAFileThatAScriptReads(t *testing.T) {
+func TestForceInSourcedFile(t *testing.T) {
 	t.Parallel()
 	env := writeTemp(t, "etcd.env", "export ETCD_FORCE_NEW_CLUSTER=true\n")
 	for script, forced := range map[string]bool{". " + env + "\nexec etcd": true, "set -a; source '" + env + "'; exec etcd": true, "# . " + env + "\nexec etcd": false} {
@@ -55,7 +55,7 @@ func TestForceInAFileThatAScriptReads(t *testing.T) {
 }
 
 // TestWithoutForceKeepsOtherSettings checks that the remaining text starts etcd as before.
-func TestNothingButForceIsTakenOut(t *testing.T) {
+func TestWithoutForceKeepsOtherSettings(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"ExecStart=etcd \\\n  --force-new-cluster\nRestart=always\n": "ExecStart=etcd \\\n\nRestart=always\n",
@@ -74,7 +74,7 @@ func TestNothingButForceIsTakenOut(t *testing.T) {
 }
 
 // TestWithoutForceKeepsScriptsValid checks that an edited script still runs, without the setting.
-func TestAScriptStillRuns(t *testing.T) {
+func TestWithoutForceKeepsScriptsValid(t *testing.T) {
 	t.Parallel()
 	for _, script := range []string{
 		"export ETCD_FORCE_NEW_CLUSTER=true;\n",

@@ -19,7 +19,7 @@ import (
 
 // JoinSettings override the cluster that a member joins at its next start. etcd reads these settings
 // only if it has no data.
-type Joining struct {
+type JoinSettings struct {
 	// Argv is the command, and Prefix is its ExecStart prefix in a unit. Changed reports whether Argv
 	// differs from the member's own command. That can be necessary because flags override variables.
 	Argv    []string
@@ -36,7 +36,7 @@ type Joining struct {
 
 // Join returns the settings that start the member with the given initial cluster (etcd's list of
 // name=peerURL) and the state "existing". It returns an error if etcd might not receive them.
-func (s Start) Join(initialCluster, dataDir string) (j Joining, err error) {
+func (s Start) Join(initialCluster, dataDir string) (j JoinSettings, err error) {
 	j.Argv, j.Prefix = s.argv, s.prefix
 	for _, e := range s.env {
 		if name, _, _ := strings.Cut(e, "="); joinsByVariable(e) && !slices.Contains(j.Unset, name) {
@@ -53,7 +53,7 @@ func (s Start) Join(initialCluster, dataDir string) (j Joining, err error) {
 		j.Env = []string{"ETCD_CONFIG_FILE=" + j.File}
 		flags = []string{"--config-file", j.File}
 	}
-	_, had := cmdline.Without(s.etcd, cmdline.Joins)
+	_, had := cmdline.Without(s.etcd, cmdline.IsBootstrapFlag)
 	if j.Changed = had || len(s.etcd) > 0 && (j.File != "" || !s.takesEnvironment()); j.Changed {
 		j.Env = nil
 	} else {
@@ -71,8 +71,8 @@ func (s Start) takesEnvironment() bool {
 }
 
 // command adds the flags to the command line, or returns an error if that is not possible.
-func (j *Joining) command(s Start, flags []string) error {
-	switch at := cmdline.Script(s.argv); {
+func (j *JoinSettings) command(s Start, flags []string) error {
+	switch at := cmdline.ScriptIndex(s.argv); {
 	case s.script != "":
 		return checkScriptUsesEnvironment(s.script)
 	case at < 0 && len(s.joinVariables()) > 0 && s.exports():
@@ -80,7 +80,7 @@ func (j *Joining) command(s Start, flags []string) error {
 	case s.configFile() == "" && strings.Contains(s.shellText(), "ETCD_CONFIG_FILE="):
 		return i18n.Errorf("its start script sets ETCD_CONFIG_FILE: pass --config-file to etcd instead")
 	case at < 0 && j.Changed:
-		own, _ := cmdline.Without(s.etcd, cmdline.Joins)
+		own, _ := cmdline.Without(s.etcd, cmdline.IsBootstrapFlag)
 		j.Argv = slices.Concat(slices.DeleteFunc(slices.Clone(s.launcher()), assignsJoin), own, flags)
 	case at >= 0 && len(s.etcd) == 0:
 		return i18n.Errorf("no etcd command found in its start script: %.200q", s.argv[at])
@@ -92,7 +92,7 @@ func (j *Joining) command(s Start, flags []string) error {
 
 // shell adds flags to the etcd command in an inline shell script. A flag that comes from one of the
 // script's variables cannot be removed, only overridden.
-func (j *Joining) shell(s Start, at int, flags []string) error {
+func (j *JoinSettings) shell(s Start, at int, flags []string) error {
 	var more []string
 	for _, w := range s.etcd[1:] {
 		switch name, _, _ := cmdline.Flag(w); name {
@@ -107,7 +107,7 @@ func (j *Joining) shell(s Start, at int, flags []string) error {
 	for i := 0; i+1 < len(flags); i += 2 {
 		more = append(more, flags[i]+"="+flags[i+1])
 	}
-	script, _ := cmdline.EditShell(s.argv[at], s.env, cmdline.Joins, more)
+	script, _ := cmdline.EditShell(s.argv[at], s.env, cmdline.IsBootstrapFlag, more)
 	j.Argv = slices.Clone(s.argv)
 	j.Argv[at] = cmdline.Unset(script, s.env, s.joinVariables())
 	return nil
@@ -144,7 +144,7 @@ func checkScriptUsesEnvironment(path string) error {
 }
 
 // Process returns p with the settings applied, for a member that runs as a plain process.
-func (j Joining) Process(p cluster.Process) cluster.Process {
+func (j JoinSettings) Process(p cluster.Process) cluster.Process {
 	p.Command, p.Env = j.Argv, slices.DeleteFunc(slices.Clone(p.Env), func(e string) bool {
 		name, _, _ := strings.Cut(e, "=")
 		return slices.Contains(j.Unset, name)
@@ -156,7 +156,7 @@ func (j Joining) Process(p cluster.Process) cluster.Process {
 // DropIn returns the contents of the drop-in and the environment file, both stored in dir, that apply
 // the settings to a unit. The environment file is read last, so it overrides the unit's own. If
 // ExecStart contains the flags, which take precedence over the environment, it is replaced.
-func (j Joining) DropIn(dir string) (conf, env string) {
+func (j JoinSettings) DropIn(dir string) (conf, env string) {
 	for _, e := range j.Env {
 		name, value, _ := strings.Cut(e, "=")
 		env += name + "=" + cmdline.QuoteEnv(value) + "\n"
@@ -185,7 +185,7 @@ func joinConfig(from, initialCluster string) ([]byte, error) {
 	if err != nil {
 		return nil, i18n.Errorf("read etcd's configuration file %s: %w", from, err)
 	}
-	maps.DeleteFunc(conf, func(name string, _ any) bool { return cmdline.Joins(name) })
+	maps.DeleteFunc(conf, func(name string, _ any) bool { return cmdline.IsBootstrapFlag(name) })
 	conf["initial-cluster"] = initialCluster
 	conf["initial-cluster-state"] = "existing"
 	return yaml.Marshal(conf)

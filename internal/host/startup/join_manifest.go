@@ -20,26 +20,28 @@ func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool
 	}
 	start := ofPod(p)
 	flags := cmdline.Flags(start.etcd)
-	_, more := cmdline.Without(start.etcd, func(f string) bool { return cmdline.Joins(f) && f != "initial-cluster" && f != "initial-cluster-state" })
+	_, more := cmdline.Without(start.etcd, func(f string) bool {
+		return cmdline.IsBootstrapFlag(f) && f != "initial-cluster" && f != "initial-cluster-state"
+	})
 	if flags["initial-cluster"] == initialCluster && flags["initial-cluster-state"] == "existing" && !more && !slices.ContainsFunc(start.env, joinsByVariable) {
 		return manifest, true, nil
 	}
 	if set := start.joinVariables(); len(set) > 0 && start.exports() {
 		return nil, false, i18n.Errorf("read manifest: its script sets %s, which would conflict with etcd's flag: move the variable to the container's env", set[0])
 	}
-	if at := cmdline.Script(start.argv); at >= 0 {
+	if at := cmdline.ScriptIndex(start.argv); at >= 0 {
 		if len(start.etcd) == 0 {
 			return nil, false, i18n.Errorf("read manifest: no etcd command found in its script: %.200q", start.argv[at])
 		}
-		if err := new(Joining).shell(start, at, nil); err != nil {
+		if err := new(JoinSettings).shell(start, at, nil); err != nil {
 			return nil, false, err
 		}
 	}
-	return staticpod.WithFlags(manifest, cmdline.Joins, []string{"--initial-cluster=" + initialCluster, "--initial-cluster-state=existing"})
+	return staticpod.WithFlags(manifest, cmdline.IsBootstrapFlag, []string{"--initial-cluster=" + initialCluster, "--initial-cluster-state=existing"})
 }
 
 // joinsByVariable reports whether an environment entry selects the cluster to join.
-func joinsByVariable(e string) bool { return cmdline.Joins(cmdline.FlagOf(e)) }
+func joinsByVariable(e string) bool { return cmdline.IsBootstrapFlag(cmdline.FlagOf(e)) }
 
 // assignsJoin reports whether a word in a command assigns a variable that selects the cluster.
-func assignsJoin(word string) bool { return cmdline.Assigns(word) && joinsByVariable(word) }
+func assignsJoin(word string) bool { return cmdline.IsAssignment(word) && joinsByVariable(word) }

@@ -61,7 +61,7 @@ const joinList = "a=http://127.0.0.1:1,b=http://127.0.0.1:2"
 
 // TestJoinOverridesEveryBootstrapMethod checks that a member without data joins the given cluster,
 // however it was bootstrapped and however it is started. etcd accepts only one bootstrap method.
-func TestEtcdJoinsHoweverItWasBorn(t *testing.T) {
+func TestJoinOverridesEveryBootstrapMethod(t *testing.T) {
 	t.Parallel()
 	bin, dir := etcd(t), filepath.Join(t.TempDir(), "a dir 50% $X")
 	own := "--name=a --initial-advertise-peer-urls=http://127.0.0.1:1 --listen-peer-urls=http://127.0.0.1:0 --listen-client-urls=http://127.0.0.1:0 --advertise-client-urls=http://127.0.0.1:9 "
@@ -130,7 +130,7 @@ func TestEtcdJoinsHoweverItWasBorn(t *testing.T) {
 }
 
 // TestJoinManifestOverridesEveryBootstrapMethod does the same for static pods.
-func TestManifestsJoinHoweverTheyWereWritten(t *testing.T) {
+func TestJoinManifestOverridesEveryBootstrapMethod(t *testing.T) {
 	t.Parallel()
 	bin, dir := etcd(t), t.TempDir()
 	own := []string{"--name=a", "--initial-advertise-peer-urls=http://127.0.0.1:1", "--listen-peer-urls=http://127.0.0.1:0", "--listen-client-urls=http://127.0.0.1:0",
@@ -161,7 +161,7 @@ func TestManifestsJoinHoweverTheyWereWritten(t *testing.T) {
 }
 
 // TestJoinRejectsSettingsItCannotOverride checks for an error before the member is removed from its cluster.
-func TestWhatCannotBeOutdoneIsRefused(t *testing.T) {
+func TestJoinRejectsSettingsItCannotOverride(t *testing.T) {
 	wrapper := nodetest.Write(t, filepath.Join(t.TempDir(), "start"), "#!/bin/sh\nexport ETCD_INITIAL_CLUSTER_STATE=new\nexec etcd \"$@\"\n")
 	for says, argv := range map[string][]string{
 		") sets ETCD_INITIAL_CLUSTER_STATE": {wrapper, "--name=a"},
@@ -179,7 +179,7 @@ func TestWhatCannotBeOutdoneIsRefused(t *testing.T) {
 
 // TestJoinWithUserNamedEtcd checks that a user named etcd is not mistaken for the executable, and that a
 // variable that is not exported is ignored.
-func TestAUserCalledEtcdIsNotTheProgram(t *testing.T) {
+func TestJoinWithUserNamedEtcd(t *testing.T) {
 	env := nodetest.Write(t, filepath.Join(t.TempDir(), "etcd.env"), "ETCD_INITIAL_CLUSTER=a=http://a\n")
 	wrapper := nodetest.Write(t, filepath.Join(t.TempDir(), "start"), "#!/bin/sh\n. "+env+"\nexec etcd \"$@\"\n")
 	for want, argv := range map[string][]string{

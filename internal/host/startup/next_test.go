@@ -16,7 +16,7 @@ import (
 
 // TestCommandsThatDeleteData checks that a command that removes the data at every start is reported
 // wherever it is defined, and that other commands are not.
-func TestWhatRunsBesideEtcd(t *testing.T) {
+func TestCommandsThatDeleteData(t *testing.T) {
 	const exec = "ExecStart=/usr/bin/etcd --data-dir /srv/etcd\n"
 	for text, want := range map[string]string{
 		"ExecStartPre=-/bin/rm -rf /srv/etcd/member\n" + exec:                                              "/bin/rm -rf /srv/etcd/member",
@@ -47,7 +47,7 @@ func TestWhatRunsBesideEtcd(t *testing.T) {
 }
 
 // TestMissingManifestOrResetHost distinguishes a host that was reset from one that only lacks a manifest.
-func TestNothingIsLeftToStart(t *testing.T) {
+func TestMissingManifestOrResetHost(t *testing.T) {
 	dir := nodetest.Manifests(t, nil)
 	ca := nodetest.Write(t, filepath.Join(t.TempDir(), "ca.crt"), "")
 	m := cluster.Member{Name: "cp-1", DataDir: "/var/lib/etcd", Run: cluster.Supervisor{StaticPod: filepath.Join(dir, "etcd.yaml")},
@@ -65,7 +65,7 @@ func TestNothingIsLeftToStart(t *testing.T) {
 }
 
 // TestUnitLeftAfterReset checks that a unit without settings, certificates or data counts as a reset host.
-func TestAUnitThatOutlastsItsMember(t *testing.T) {
+func TestUnitLeftAfterReset(t *testing.T) {
 	for left, reset := range map[string]bool{"other": true, "etcd.env": false, "server.crt": false, "data/member/x": false} {
 		dir := t.TempDir()
 		nodetest.Write(t, filepath.Join(dir, left), "ETCD_DATA_DIR="+dir+"/data\n")
@@ -82,7 +82,7 @@ func TestAUnitThatOutlastsItsMember(t *testing.T) {
 }
 
 // TestNextStartUsesOtherDirs checks that a dropped or changed WAL dir or data dir setting is detected.
-func TestTheLogOfTheNextStart(t *testing.T) {
+func TestNextStartUsesOtherDirs(t *testing.T) {
 	for text, want := range map[string]string{
 		"ExecStart=/usr/bin/etcd --data-dir /d --wal-dir /w":                "",
 		"ExecStart=/usr/bin/etcd --data-dir /d":                             "/d/member/wal",
@@ -103,7 +103,7 @@ func TestTheLogOfTheNextStart(t *testing.T) {
 
 // TestIneffectiveForceIsIgnored covers a false value, a comment, a flag with a similar name, and a
 // command that was replaced.
-func TestForceThatDoesNotCount(t *testing.T) {
+func TestIneffectiveForceIsIgnored(t *testing.T) {
 	for _, text := range []string{
 		"ExecStart=/usr/bin/etcd --force-new-cluster=false\n",
 		"# --force-new-cluster\nExecStart=/usr/bin/etcd\n",
@@ -128,7 +128,7 @@ func TestForceThatDoesNotCount(t *testing.T) {
 
 // TestNextStartOfManifest covers a manifest whose mounts and flags do not match, and directories that
 // differ from those in salvor.yaml.
-func TestWhereTheNextStartLooks(t *testing.T) {
+func TestNextStartOfManifest(t *testing.T) {
 	mounts := "    volumeMounts:\n    - {mountPath: /var/lib/etcd, name: data}\n  volumes:\n  - {name: data, hostPath: {path: /srv/etcd}}\n"
 	for _, c := range []struct {
 		flag, dataDir string
@@ -156,7 +156,7 @@ func TestWhereTheNextStartLooks(t *testing.T) {
 }
 
 // TestForceByVariableInCommand checks that the source is the unit's file, or salvor.yaml for a process.
-func TestForceByAVariableInTheCommand(t *testing.T) {
+func TestForceByVariableInCommand(t *testing.T) {
 	for _, command := range []string{
 		"/usr/bin/env ETCD_FORCE_NEW_CLUSTER=true /usr/bin/etcd",
 		"/usr/bin/sudo -u etcd ETCD_FORCE_NEW_CLUSTER=1 /usr/bin/etcd",
@@ -179,7 +179,7 @@ func TestForceByAVariableInTheCommand(t *testing.T) {
 }
 
 // TestStartUsesFilesInDataDir finds the files that prevent renaming the data dir as a whole.
-func TestWhatAStartNeedsOfTheDataDir(t *testing.T) {
+func TestStartUsesFilesInDataDir(t *testing.T) {
 	dir := t.TempDir()
 	nodetest.Write(t, dir+"/etcd.yaml", "data-dir: "+dir+"\npeer-transport-security: {key-file: '"+dir+"/peer.key'}\n")
 	for text, want := range map[string]string{

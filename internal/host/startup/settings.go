@@ -33,7 +33,7 @@ func (s Start) Files() []string {
 // scripts returns the text of the shell scripts that run before etcd.
 func (s Start) scripts() string {
 	text := ""
-	if at := cmdline.Script(s.argv); at >= 0 {
+	if at := cmdline.ScriptIndex(s.argv); at >= 0 {
 		text = strings.Join(s.argv[:at+1], "\n") // includes a launcher's variable assignments
 	}
 	if b, err := os.ReadFile(s.wrapper); err == nil { // an unreadable wrapper is skipped

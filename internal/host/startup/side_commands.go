@@ -46,8 +46,8 @@ func samePath(path string) (string, bool) { return path, true }
 // commandsOf returns the commands in a shell's inline script, or argv itself if it is not one.
 func commandsOf(argv, env []string, host func(string) (string, bool)) []command {
 	all := [][]string{argv}
-	if at := cmdline.Script(argv); at >= 0 {
-		all = cmdline.Always(argv[at], env)
+	if at := cmdline.ScriptIndex(argv); at >= 0 {
+		all = cmdline.UnconditionalCommands(argv[at], env)
 	}
 	var out []command
 	for _, words := range all {

@@ -50,11 +50,11 @@ func newStart(argv, env []string, dir string) Start {
 		s.dir = "/"
 	}
 	switch {
-	case cmdline.Script(argv) >= 0:
+	case cmdline.ScriptIndex(argv) >= 0:
 		s.etcd = cmdline.InsideShell(argv, env)
-	case cmdline.Launched(argv) > 0:
-		s.etcd = argv[cmdline.Launched(argv):]
-		s.env = slices.Concat(env, slices.DeleteFunc(slices.Clone(s.launcher()), func(w string) bool { return !cmdline.Assigns(w) }))
+	case cmdline.EtcdIndex(argv) > 0:
+		s.etcd = argv[cmdline.EtcdIndex(argv):]
+		s.env = slices.Concat(env, slices.DeleteFunc(slices.Clone(s.launcher()), func(w string) bool { return !cmdline.IsAssignment(w) }))
 	case len(argv) == 1 && isScript(argv[0]):
 		s.etcd, s.script, s.wrapper = nil, argv[0], argv[0] // the flags that the script passes to etcd are unknown
 	case len(argv) == 2 && cmdline.IsShell(argv[0]) && exists(argv[1]):
@@ -67,7 +67,7 @@ func newStart(argv, env []string, dir string) Start {
 }
 
 // launcher returns the words before the etcd command, such as `ionice -c2` or `env A=b`.
-func (s Start) launcher() []string { return s.argv[:cmdline.Launched(s.argv)] }
+func (s Start) launcher() []string { return s.argv[:cmdline.EtcdIndex(s.argv)] }
 
 func exists(path string) bool {
 	_, err := os.Lstat(path)
@@ -92,7 +92,7 @@ func Read(ctx context.Context, m cluster.Member) (Start, error) {
 	case m.Run.StaticPod != "":
 		return ofManifest(m.Run.StaticPod)
 	case m.Run.Systemd != "":
-		u, err := node.AskUnit(ctx, m.Run.Systemd)
+		u, err := node.ShowUnit(ctx, m.Run.Systemd)
 		if err != nil {
 			return Start{}, err
 		}
@@ -141,7 +141,7 @@ func OfUnit(u node.Unit) (Start, error) {
 	var written []string
 	if loaded, err := u.Argv(); err == nil && strings.Join(argv, " ") != strings.Join(loaded, " ") {
 		// The unit uses a specifier that is not supported here, or systemd has not reloaded its files.
-		if argv, written = loaded, start.Argv; cmdline.Script(loaded) >= 0 {
+		if argv, written = loaded, start.Argv; cmdline.ScriptIndex(loaded) >= 0 {
 			return Start{}, i18n.Errorf("the loaded unit %s differs from its files: run `systemctl daemon-reload` and try again", u.Name)
 		}
 	}
@@ -215,7 +215,7 @@ func ofPod(p staticpod.Pod) Start {
 // forcingDuplicates returns the other files in the manifest directory that define the same pod with
 // --force-new-cluster.
 func forcingDuplicates(m node.Manifest, pod staticpod.Pod) []string {
-	doubles, err := m.Doubles(pod)
+	doubles, err := m.Duplicates(pod)
 	if err != nil {
 		return nil
 	}

@@ -72,7 +72,7 @@ func changeCommand(c *yaml.Node, drop func(flag string) bool, more []string) (ch
 	for _, w := range words {
 		argv = append(argv, w.Value)
 	}
-	if at := cmdline.Script(argv); at >= 0 {
+	if at := cmdline.ScriptIndex(argv); at >= 0 {
 		next, ok := cmdline.EditShell(argv[at], variables(c), drop, more)
 		if !ok && len(more) > 0 {
 			return false, i18n.Errorf("read manifest: no etcd command found in its script: %.200q", argv[at])
@@ -126,7 +126,7 @@ func dropWords(list *yaml.Node, program bool, drop func(string) bool) bool {
 func dropAssignments(list *yaml.Node, drop func(string) bool) bool {
 	all := len(list.Content)
 	list.Content = slices.DeleteFunc(list.Content, func(w *yaml.Node) bool {
-		return cmdline.Assigns(w.Value) && len(strings.Fields(w.Value)) == 1 && drop(cmdline.FlagOf(w.Value)) // a single word, not a script
+		return cmdline.IsAssignment(w.Value) && len(strings.Fields(w.Value)) == 1 && drop(cmdline.FlagOf(w.Value)) // a single word, not a script
 	})
 	return len(list.Content) < all
 }

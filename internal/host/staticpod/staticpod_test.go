@@ -35,7 +35,7 @@ spec:
 `
 
 // TestRead checks that Read accepts exactly the manifests that a kubelet would start.
-func TestManifestsAsPeopleWriteThem(t *testing.T) {
+func TestRead(t *testing.T) {
 	const pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: etcd}\nspec: {containers: [{command: [etcd]}]}\n"
 	for text, want := range map[string]string{
 		kubeadm: "kube-system/etcd etcd --data-dir=/var/lib/etcd/data --cert-file=/etc/kubernetes/pki/etcd/server.crt",
@@ -68,7 +68,7 @@ func TestManifestsAsPeopleWriteThem(t *testing.T) {
 
 // TestOnHost checks that the deepest mount determines a path, and that a mount that is not a hostPath
 // hides everything below it.
-func TestPathsOnTheHost(t *testing.T) {
+func TestOnHost(t *testing.T) {
 	p, err := Read([]byte(`apiVersion: v1
 kind: Pod
 metadata: {name: etcd}
@@ -102,7 +102,7 @@ spec:
 }
 
 // TestWithFlagsChangesOnlyFlags checks that a diff of the two manifests shows only the changed flags.
-func TestFlagsAreChangedAlone(t *testing.T) {
+func TestWithFlagsChangesOnlyFlags(t *testing.T) {
 	drop := func(flag string) bool { return flag == "data-dir" }
 	out, same, err := WithFlags([]byte(kubeadm), drop, []string{"--name=a"})
 	if err != nil || same {
@@ -118,7 +118,7 @@ func TestFlagsAreChangedAlone(t *testing.T) {
 	}
 }
 
-func TestOnlyManifestsAreRead(t *testing.T) {
+func TestReadFileRejectsNonManifests(t *testing.T) {
 	dir := t.TempDir()
 	large := filepath.Join(dir, "large")
 	if err := os.WriteFile(large, make([]byte, maxSize+1), 0o600); err != nil {
@@ -132,7 +132,7 @@ func TestOnlyManifestsAreRead(t *testing.T) {
 }
 
 // TestWithFlagsEditsLastDuplicateKey covers a duplicate key, of which the kubelet uses the last.
-func TestTheCommandThatCountsIsChanged(t *testing.T) {
+func TestWithFlagsEditsLastDuplicateKey(t *testing.T) {
 	twice := strings.Replace(kubeadm, "  - command:\n", "  - command: [old]\n    command:\n", 1)
 	next, _, err := WithFlags([]byte(twice), func(flag string) bool { return flag == "cert-file" }, []string{"--name=b"})
 	if err != nil {
@@ -148,7 +148,7 @@ func TestTheCommandThatCountsIsChanged(t *testing.T) {
 }
 
 // TestWithFlagsKeepsLaterDocuments checks that documents that the kubelet ignores are preserved.
-func TestASecondDocumentStays(t *testing.T) {
+func TestWithFlagsKeepsLaterDocuments(t *testing.T) {
 	const (
 		first  = "apiVersion: v1\nkind: Pod\nmetadata: {name: etcd}\nspec:\n  containers:\n  - command: [etcd, --force-new-cluster]\n"
 		second = "--- # as it was\nkind: ConfigMap\n"

@@ -139,7 +139,7 @@ func (p *dataWriter) keepAlive(ctx context.Context, every time.Duration) (stop f
 
 // Download is a stream that a host generates. It is complete, and Result is available, only after
 // Read has returned io.EOF.
-type Poured struct {
+type Download struct {
 	ctx    context.Context
 	host   string
 	what   string
@@ -155,7 +155,7 @@ type Poured struct {
 
 // Download starts the named stream on the host, optionally compressed in transit. The caller must
 // close it.
-func (c *Client) Pour(ctx context.Context, name string, params any, compress bool) (*Poured, error) {
+func (c *Client) Download(ctx context.Context, name string, params any, compress bool) (*Download, error) {
 	raw, err := json.Marshal(params)
 	if err != nil {
 		return nil, i18n.Errorf("stream %s: encode parameters: %w", name, err)
@@ -164,7 +164,7 @@ func (c *Client) Pour(ctx context.Context, name string, params any, compress boo
 	if err != nil {
 		return nil, i18n.Errorf("stream %s from %s: %w", name, c.host, err)
 	}
-	p := &Poured{ctx: ctx, host: c.host, what: "stream " + name, stream: s, r: newFrameReader(s), idle: c.idle()}
+	p := &Download{ctx: ctx, host: c.host, what: "stream " + name, stream: s, r: newFrameReader(s), idle: c.idle()}
 	p.stop = context.AfterFunc(ctx, func() { _ = s.Close() })
 	if p.z, err = newDecompressor(); err == nil {
 		err = (&frameWriter{w: s}).json(frameRequest, downloadRequest{Protocol, c.opts.Version, compress, raw})
@@ -176,7 +176,7 @@ func (c *Client) Pour(ctx context.Context, name string, params any, compress boo
 }
 
 // Read reads from the stream. Any error other than io.EOF means that the data is incomplete.
-func (p *Poured) Read(b []byte) (int, error) {
+func (p *Download) Read(b []byte) (int, error) {
 	for len(p.cur) == 0 && p.err == nil {
 		p.cur, p.err = p.next()
 	}
@@ -189,7 +189,7 @@ func (p *Poured) Read(b []byte) (int, error) {
 }
 
 // next reads one frame. It fails if none arrives within the idle timeout.
-func (p *Poured) next() ([]byte, error) {
+func (p *Download) next() ([]byte, error) {
 	watch := newWatchdog(p.idle, func() { _ = p.stream.Close() })
 	f, err := p.r.next()
 	timedOut := !watch.timer.Stop()
@@ -222,7 +222,7 @@ func (p *Poured) next() ([]byte, error) {
 }
 
 // Result decodes the stream's metadata into v. Call it after Read has returned io.EOF.
-func (p *Poured) Result(v any) error {
+func (p *Download) Result(v any) error {
 	if p.result == nil {
 		return i18n.Errorf("%s: %s: the stream was not read to the end", p.host, p.what)
 	}
@@ -233,7 +233,7 @@ func (p *Poured) Result(v any) error {
 }
 
 // Close stops the stream, whether or not it is complete.
-func (p *Poured) Close() error {
+func (p *Download) Close() error {
 	p.stop()
 	return p.stream.Close()
 }

@@ -13,7 +13,7 @@ const methodAlive = "alive"
 
 // StaleLockTimeout is how long a host may keep the lock of a coordinator that has disappeared: the
 // time to detect the missing heartbeats, plus the time to stop the running work.
-const Vanished = silenceTimeout + 10*time.Second
+const StaleLockTimeout = silenceTimeout + 10*time.Second
 
 const (
 	// heartbeatInterval is how often a coordinator sends a heartbeat.

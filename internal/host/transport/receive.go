@@ -180,7 +180,7 @@ func (r *receiver) file(ctx context.Context, h header) error {
 	if err != nil {
 		return err
 	}
-	if err := durable.Room(filepath.Dir(r.part()), h.Size-h.From); err != nil { // fail early rather than fill etcd's disk
+	if err := durable.CheckFreeSpace(filepath.Dir(r.part()), h.Size-h.From); err != nil { // fail early rather than fill etcd's disk
 		return &Failure{Code: CodeNoSpace, Err: err}
 	}
 	if err := r.data(ctx, f, h, sum); err != nil {

@@ -9,7 +9,7 @@ import (
 
 // TestReceiveChecksFreeSpaceFirst announces a file of one exabyte. It must be rejected before the first
 // byte is written, not after etcd's disk is full.
-func TestReceiveAsksForRoomFirst(t *testing.T) {
+func TestReceiveChecksFreeSpaceFirst(t *testing.T) {
 	r := &receiver{path: filepath.Join(t.TempDir(), "x"), have: map[string]*prefix{}}
 	if err := r.create(); err != nil {
 		t.Fatal(err)

@@ -50,7 +50,7 @@ func TestBuiltinResources(t *testing.T) {
 }
 
 // TestStoredCRDIsConverted checks that a CRD stored as v1beta1 is returned as v1.
-func TestStoredDefinition(t *testing.T) {
+func TestStoredCRDIsConverted(t *testing.T) {
 	stored := `{"kind":"CustomResourceDefinition","apiVersion":"apiextensions.k8s.io/v1beta1","metadata":{"name":"w.e.com"},
 "spec":{"group":"e.com","version":"v1","names":{"plural":"w","kind":"W"},"scope":"Namespaced","validation":{"openAPIV3Schema":{"type":"object"}},
 "versions":[{"name":"v1","served":true,"storage":true},{"name":"v0","served":false,"storage":false}],"additionalPrinterColumns":[{"name":"A","type":"string","JSONPath":".a"}],
@@ -107,12 +107,12 @@ func TestConvert(t *testing.T) {
 	if e, ok := got.(*eventsv1.Event); !ok || e.Note != "m" || e.DeprecatedCount != 3 || e.Regarding.Name != "web" {
 		t.Errorf("got %+v, want the converted Event", got)
 	}
-	if now, ok := Current(budget).(interface{ GetName() string }); !ok || Current(budget).GetObjectKind().GroupVersionKind().Version != "v1" {
+	if now, ok := ToPreferredVersion(budget).(interface{ GetName() string }); !ok || ToPreferredVersion(budget).GetObjectKind().GroupVersionKind().Version != "v1" {
 		t.Errorf("got %T, want a v1 PodDisruptionBudget", now)
 	}
 }
 
-func TestWhatCannotBeDecoded(t *testing.T) {
+func TestDecodeErrors(t *testing.T) {
 	for value, want := range map[string]string{
 		"": "JSON", "{}": "lacks kind", "k8s\x00": "does not support", "k8s\x00\xff": "envelope", `{"kind":"Pod","apiVersion":"v1","spec":3}`: "Pod",
 		"k8s\x00\x0a\x0f\x0a\x04x/v1\x12\x07Strange": "does not support kind Strange in x/v1",
@@ -135,6 +135,6 @@ func FuzzDecode(f *testing.F) {
 		if _, err := JSON(obj); err != nil {
 			t.Errorf("%q decodes but cannot be encoded: %v", value, err)
 		}
-		Current(obj)
+		ToPreferredVersion(obj)
 	})
 }

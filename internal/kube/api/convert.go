@@ -63,7 +63,7 @@ func newEvent(e *corev1.Event) *eventsv1.Event {
 
 // ToPreferredVersion converts an object of a built-in kind to the version that a recent API server
 // prefers. It returns any object that it cannot convert unchanged.
-func Current(obj runtime.Object) runtime.Object {
+func ToPreferredVersion(obj runtime.Object) runtime.Object {
 	of := obj.GetObjectKind().GroupVersionKind()
 	if version := preferred()[of.GroupKind()]; version != "" && version != of.Version {
 		obj, _ = Convert(obj, of.GroupKind().WithVersion(version))

@@ -12,7 +12,7 @@ import (
 
 // DecodeLossless decodes a stored object that will be written back. It refuses protobuf in which an
 // unknown field holds a value, because decoding would drop that value.
-func Whole(value []byte) (map[string]any, error) {
+func DecodeLossless(value []byte) (map[string]any, error) {
 	raw, is := bytes.CutPrefix(value, []byte(protobufMagic))
 	if !is {
 		var out map[string]any

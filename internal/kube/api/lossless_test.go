@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-func TestWholeRefusesOnlyUnknownValues(t *testing.T) {
+func TestDecodeLosslessRejectsOnlyUnknownValues(t *testing.T) {
 	encode := func(m interface{ Marshal() ([]byte, error) }) []byte {
 		b, err := m.Marshal()
 		if err != nil {
@@ -38,7 +38,7 @@ func TestWholeRefusesOnlyUnknownValues(t *testing.T) {
 		"value in a short form": {slices.Concat(field(1, field(1, []byte("gc"))), field(unknown, []byte("x"))), true},
 	} {
 		envelope := &runtime.Unknown{TypeMeta: runtime.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRoleBinding"}, Raw: c.raw}
-		o, err := Whole(append([]byte(protobufMagic), encode(envelope)...))
+		o, err := DecodeLossless(append([]byte(protobufMagic), encode(envelope)...))
 		if (err != nil) != c.refused || err == nil && o["subjects"] == nil {
 			t.Errorf("%s: got %v, %v; want refused = %v", name, o, err, c.refused)
 		}

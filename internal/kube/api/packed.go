@@ -99,7 +99,7 @@ func pack(all map[string][]byte) ([]byte, error) {
 }
 
 // ReadDocument returns one document from a packed API description, or nil if it is not there.
-func Described(packed []byte, name string) ([]byte, error) {
+func ReadDocument(packed []byte, name string) ([]byte, error) {
 	if len(packed) == 0 {
 		return nil, nil
 	}

@@ -24,12 +24,12 @@ var published []byte
 // PublishedOpenAPI returns the OpenAPI v3 document for a path such as "api/v1" or "apis/apps/v1" as
 // JSON, or nil if there is none.
 func PublishedOpenAPI(path string) ([]byte, error) {
-	return Described(published, "openapi/"+strings.ReplaceAll(path, "/", "__")+"_openapi.json")
+	return ReadDocument(published, "openapi/"+strings.ReplaceAll(path, "/", "__")+"_openapi.json")
 }
 
 // PublishedDiscovery returns the resources of all built-in groups, starting with the core group.
 func PublishedDiscovery() ([]apidiscoveryv2.APIGroupDiscovery, error) {
-	core, err := Described(published, "api__v1.json")
+	core, err := ReadDocument(published, "api__v1.json")
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func PublishedDiscovery() ([]apidiscoveryv2.APIGroupDiscovery, error) {
 	if err := json.Unmarshal(core, &list); err != nil {
 		return nil, i18n.Errorf("read published discovery: %w", err)
 	}
-	grouped, err := Described(published, "aggregated_v2.json")
+	grouped, err := ReadDocument(published, "aggregated_v2.json")
 	if err != nil {
 		return nil, err
 	}

@@ -36,7 +36,7 @@ func (r Ref) String() string {
 
 // Key returns the object's key in etcd.
 func (r Ref) Key() string {
-	return kube.Place{Resource: api.Path(r.Group, r.Resource), Namespace: r.Namespace, Name: r.Name}.String()
+	return kube.ObjectKey{Resource: api.Path(r.Group, r.Resource), Namespace: r.Namespace, Name: r.Name}.String()
 }
 
 // Collection returns the API path at which such objects are created.
@@ -89,14 +89,14 @@ type Edit struct {
 }
 
 // Matches reports whether o satisfies the conditions in e.If.
-func (e Edit) Means(o Object) bool {
+func (e Edit) Matches(o Object) bool {
 	return !slices.ContainsFunc(e.If, func(f Field) bool { return !equalJSON(Get(o, f.Path...), f.To) })
 }
 
 // Apply sets the fields that are forced or still have their old value. others lists the fields that
 // have neither the old nor the new value: something else changed them, so they are left alone.
 func (e Edit) Apply(o Object) (changed bool, others []string) {
-	if !e.Means(o) {
+	if !e.Matches(o) {
 		return false, nil
 	}
 	for _, f := range e.Fields {
@@ -123,7 +123,7 @@ func Reverse(all []Edit) []Edit {
 		case Park:
 			e.Op = Add
 		case Change:
-			e.Fields = Back(e.Fields)
+			e.Fields = ReverseFields(e.Fields)
 		}
 		if e.Body != nil || e.Op == Change && len(e.Fields) > 0 {
 			out = append(out, e)
@@ -134,7 +134,7 @@ func Reverse(all []Edit) []Edit {
 
 // WithoutServerFields returns a copy of o without the fields that an API server sets, ready to be
 // created again.
-func Fresh(o Object) Object {
+func WithoutServerFields(o Object) Object {
 	out, _ := normalize(o).(Object)
 	delete(out, "status")
 	for _, name := range []string{"uid", "resourceVersion", "creationTimestamp", "generation", "managedFields", "deletionTimestamp", "deletionGracePeriodSeconds"} {
@@ -146,14 +146,14 @@ func Fresh(o Object) Object {
 // ApplyToStored applies the edit to a value stored in etcd and returns the new value. A nil value
 // means that the object does not exist, and a change does not recreate it. The result is JSON,
 // which API servers accept wherever they store protobuf.
-func (e Edit) Stored(value []byte) ([]byte, error) {
+func (e Edit) ApplyToStored(value []byte) ([]byte, error) {
 	switch {
 	case e.Op == Add:
 		return json.Marshal(e.Body)
 	case e.Op == Park || value == nil:
 		return nil, nil
 	}
-	o, err := api.Whole(value)
+	o, err := api.DecodeLossless(value)
 	if err != nil {
 		return nil, i18n.Errorf("edit %s: %w", e.Object, err)
 	}

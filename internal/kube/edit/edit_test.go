@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-func TestChangeAndBack(t *testing.T) {
+func TestApplyAndReverse(t *testing.T) {
 	const before = `{"big":9007199254740993,"list":[{"name":"a","v":1},{"name":"b","v":1}],"uid":"1"}`
 	for _, x := range []struct {
 		edit        Edit
@@ -23,12 +23,12 @@ func TestChangeAndBack(t *testing.T) {
 		{Edit{Fields: []Field{Force(nil, "list"), Force(nil, "big"), Set("1", "2", "uid")}}, `{"uid":"2"}`, `{"uid":"1"}`},
 	} {
 		x.edit.Op = Change
-		got, err := x.edit.Stored([]byte(before))
+		got, err := x.edit.ApplyToStored([]byte(before))
 		if string(got) != x.after {
 			t.Errorf("%v: got %s, %v; want %s", x.edit.Fields, got, err, x.after)
 		}
 		for _, e := range Reverse([]Edit{x.edit}) {
-			got, err = e.Stored(got)
+			got, err = e.ApplyToStored(got)
 		}
 		if string(got) != x.back {
 			t.Errorf("%v reversed: got %s, %v; want %s", x.edit.Fields, got, err, x.back)
@@ -43,15 +43,15 @@ func TestNothingUnknownIsDropped(t *testing.T) {
 		return append([]byte("k8s\x00"), b...)
 	}
 	e := Edit{Op: Change, Fields: []Field{Set("b", "c", "data", "a")}}
-	if got, err := e.Stored(stored("")); !bytes.Contains(got, []byte(`"data":{"a":"c"},"kind":"ConfigMap"`)) {
+	if got, err := e.ApplyToStored(stored("")); !bytes.Contains(got, []byte(`"data":{"a":"c"},"kind":"ConfigMap"`)) {
 		t.Errorf("got %s, %v; want the changed ConfigMap as JSON", got, err)
 	}
 	for _, value := range [][]byte{stored("\x78\x01"), []byte("k8s:enc:aescbc:v1:key:…")} {
-		if got, err := e.Stored(value); err == nil {
+		if got, err := e.ApplyToStored(value); err == nil {
 			t.Errorf("%q: got %s, want an error", value, got)
 		}
 	}
-	if got, err := e.Stored(nil); got != nil || err != nil {
+	if got, err := e.ApplyToStored(nil); got != nil || err != nil {
 		t.Errorf("missing object: got %s, %v; want nil", got, err)
 	}
 }

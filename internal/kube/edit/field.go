@@ -27,7 +27,7 @@ func Set(from, to any, path ...string) Field {
 func Force(to any, path ...string) Field { return Field{Path: path, To: normalize(to), Forced: true} }
 
 // ReverseFields returns the changes that undo all, omitting forced ones.
-func Back(all []Field) []Field {
+func ReverseFields(all []Field) []Field {
 	var out []Field
 	for _, f := range all {
 		if !f.Forced {

@@ -7,7 +7,7 @@ import (
 )
 
 // scanJSONKinds handles APIServices, CRDs and GitOps resources, which are stored as JSON.
-func (s *Scan) scanJSONKinds(key string, p kube.Place, value []byte) error {
+func (s *Scan) scanJSONKinds(key string, p kube.ObjectKey, value []byte) error {
 	switch {
 	case p.Resource == "apiregistration.k8s.io/apiservices":
 		b, err := kube.APIServiceBackend(value)
@@ -16,7 +16,7 @@ func (s *Scan) scanJSONKinds(key string, p kube.Place, value []byte) error {
 		}
 		return err
 	case p.Resource == crds:
-		d, err := kube.ReadDefinition(value)
+		d, err := kube.ReadCRD(value)
 		if err != nil {
 			return err
 		}
@@ -27,7 +27,7 @@ func (s *Scan) scanJSONKinds(key string, p kube.Place, value []byte) error {
 		if len(d.Unserved) > 0 {
 			s.out.Unserved.Add(p.Name + " (" + strings.Join(d.Unserved, ", ") + ")")
 		}
-	case kube.GitOps(p.Resource):
+	case kube.IsGitOps(p.Resource):
 		return addIfActive(&s.out.GitOps, key, value, func(b []byte) (bool, error) { return kube.Reconciles(p.Resource, b) })
 	}
 	return nil

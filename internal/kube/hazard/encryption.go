@@ -29,8 +29,8 @@ func (s *Scan) tryDecrypt(e *cluster.EncryptedWith, key string, value []byte) {
 	}
 	conf := s.in.Encryption.Value
 	e.Configured = cluster.Is(conf.Has(e.Provider, e.Key))
-	switch err := conf.Open(key, value); {
-	case errors.Is(err, kube.ErrNoTrial):
+	switch err := conf.CheckDecrypt(key, value); {
+	case errors.Is(err, kube.ErrKMSKey):
 		e.Opened = cluster.Unknown[bool]("%v", err)
 	case err != nil:
 		e.Opened = cluster.Known[bool]{OK: true, Why: err.Error(), WhyText: i18n.ErrorText(err)}

@@ -8,7 +8,7 @@ import (
 )
 
 func (s *Scan) external(key string, value []byte) error {
-	address, err := kube.OutsideAddress(value)
+	address, err := kube.ExternalAddress(value)
 	if address != "" {
 		s.out.External.Add(strings.TrimPrefix(key, kube.Root+"services/specs/") + " (" + address + ")")
 	}
@@ -17,7 +17,7 @@ func (s *Scan) external(key string, value []byte) error {
 
 // findExternalStore checks whether Calico or Cilium is configured to keep its state in a separate
 // store.
-func (s *Scan) findExternalStore(p kube.Place, value []byte) error {
+func (s *Scan) findExternalStore(p kube.ObjectKey, value []byte) error {
 	field, what := "", ""
 	switch p.Name {
 	case "calico-config":

@@ -79,7 +79,7 @@ func (s *Scan) Add(key string, value []byte) {
 	if !ok {
 		return
 	}
-	o, err := kube.Glimpse(key, value, place.Resource == "pods" || place.Resource == "namespaces")
+	o, err := kube.DecodeBrief(key, value, place.Resource == "pods" || place.Resource == "namespaces")
 	if err != nil {
 		s.out.Unreadable.Add(key)
 		return
@@ -104,7 +104,7 @@ func (s *Scan) Add(key string, value []byte) {
 	if len(o.Owners) > 0 {
 		s.owned = append(s.owned, owned{key, o.Owners})
 	}
-	if at := kube.Removed(o.Group, o.Version); at > 0 && s.in.Minor >= at {
+	if at := kube.RemovedInMinor(o.Group, o.Version); at > 0 && s.in.Minor >= at {
 		s.removedVersions[fmt.Sprintf("%s/%s %s (removed in 1.%d)", o.Group, o.Version, o.Kind, at)] = true
 	}
 	if err := s.scanKind(key, place, value, o); err != nil {

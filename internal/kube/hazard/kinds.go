@@ -10,7 +10,7 @@ import (
 )
 
 // scanKind handles the kinds that can cause trouble after a restore.
-func (s *Scan) scanKind(key string, p kube.Place, value []byte, o kube.Object) error {
+func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Object) error {
 	switch p.Resource {
 	case "masterleases":
 		s.out.MasterLeases = append(s.out.MasterLeases, p.Name)
@@ -64,7 +64,7 @@ func addIfActive(n *cluster.Names, key string, value []byte, runs func([]byte) (
 	return err
 }
 
-func (s *Scan) readRootCA(p kube.Place, value []byte) error {
+func (s *Scan) readRootCA(p kube.ObjectKey, value []byte) error {
 	if p.Namespace != "kube-system" || p.Name != "kube-root-ca.crt" {
 		return nil
 	}

@@ -15,8 +15,8 @@ func (s *Scan) strayLeases() []string {
 	var out []string
 	for name, l := range s.leases {
 		switch {
-		case l.Machine != "" && len(s.nodes) > 0 && !s.nodes[l.Machine]:
-			out = append(out, name+" (of "+l.Machine+")")
+		case l.Host != "" && len(s.nodes) > 0 && !s.nodes[l.Host]:
+			out = append(out, name+" (of "+l.Host+")")
 		case !s.in.Now.IsZero() && l.Renewed.After(s.in.Now.Add(maxSkew)):
 			out = append(out, name+" (renewed at "+l.Renewed.Format(time.RFC3339)+", later than now)")
 		case path.Dir(name) == "kube-system" && l.Holder != "" && len(s.inventory) > 0 && s.heldByUnknownNode(l.Holder):

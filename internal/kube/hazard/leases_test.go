@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-func TestTheTimeOfDataIsThatOfItsControlPlane(t *testing.T) {
+func TestRenewedUsesControlPlaneLeases(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
 	s := New(Inputs{Now: now})
 	renew := func(name string, ago time.Duration) {

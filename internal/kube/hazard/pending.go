@@ -34,7 +34,7 @@ func newPending(in Inputs) pending {
 }
 
 // collect records the kinds that are evaluated at the end of the scan.
-func (s *Scan) collect(key string, p kube.Place, value []byte, o kube.Object) error {
+func (s *Scan) collect(key string, p kube.ObjectKey, value []byte, o kube.Object) error {
 	switch p.Resource {
 	case "pods":
 		return s.pod(p, value, o)
@@ -48,7 +48,7 @@ func (s *Scan) collect(key string, p kube.Place, value []byte, o kube.Object) er
 			return err
 		}
 		if p.Namespace == "kube-node-lease" {
-			l.Machine = p.Name
+			l.Host = p.Name
 		}
 		s.leases[p.Namespace+"/"+p.Name] = l
 	case "volumeattachments":
@@ -62,7 +62,7 @@ func (s *Scan) collect(key string, p kube.Place, value []byte, o kube.Object) er
 		s.out.Admins = append(s.out.Admins, admins...)
 		return err
 	case "horizontalpodautoscalers":
-		return addIfActive(&s.out.Autoscalers, key, value, kube.Scales)
+		return addIfActive(&s.out.Autoscalers, key, value, kube.CanScale)
 	case "validatingadmissionpolicies":
 		policy, closed, err := kube.ReadPolicy(value)
 		if closed && policy.Kind != "" {

@@ -19,7 +19,7 @@ type pod struct {
 	labels    map[string]string
 }
 
-func (s *Scan) webhooks(p kube.Place, value []byte, o kube.Object) error {
+func (s *Scan) webhooks(p kube.ObjectKey, value []byte, o kube.Object) error {
 	hooks, err := kube.ReadHooks(value, p.Resource == "mutatingwebhookconfigurations")
 	for _, h := range hooks {
 		if h.Service != "" {
@@ -37,7 +37,7 @@ func (s *Scan) evaluateHook(h hook) (w cluster.Webhook, blocks bool) {
 		Backend: s.services[backend] && s.readyServices[backend]}
 	var in []string
 	for name, labels := range s.namespaces {
-		if h.InNamespace(withNameLabel(name, labels)) {
+		if h.MatchesNamespace(withNameLabel(name, labels)) {
 			in = append(in, name)
 		}
 	}
@@ -46,11 +46,11 @@ func (s *Scan) evaluateHook(h hook) (w cluster.Webhook, blocks bool) {
 		w.Namespaces.Add(name)
 	}
 	for _, p := range s.pods {
-		if slices.Contains(in, p.namespace) && h.OfObject(p.labels) {
+		if slices.Contains(in, p.namespace) && h.MatchesObject(p.labels) {
 			w.Pods++
 		}
 	}
-	if h.NarrowsObjects() && w.Pods == 0 {
+	if h.HasObjectSelector() && w.Pods == 0 {
 		w.Hits = slices.DeleteFunc(slices.Clone(w.Hits), func(hit string) bool { return hit == "pods" })
 	}
 	if len(in) == 0 && len(s.namespaces) > 0 {

@@ -10,7 +10,7 @@ import (
 // one node.
 const uidPrefixLen = 8
 
-func (s *Scan) pod(p kube.Place, value []byte, o kube.Object) error {
+func (s *Scan) pod(p kube.ObjectKey, value []byte, o kube.Object) error {
 	s.pods = append(s.pods, pod{p.Namespace, o.Labels})
 	if len(s.inventory) == 0 {
 		return nil
@@ -30,6 +30,6 @@ func (s *Scan) pod(p kube.Place, value []byte, o kube.Object) error {
 
 // dataPlaneRank returns a workload's position in the data plane's dependency order, starting at 1:
 // kube-proxy, the Pod network, DNS, ingress. It returns 0 for other workloads.
-func dataPlaneRank(p kube.Place) int {
+func dataPlaneRank(p kube.ObjectKey) int {
 	return slices.Index(kube.Layers(), kube.LayerOf(p.Namespace, p.Name)) + 1
 }

@@ -117,7 +117,7 @@ func (in *Inventory) Writers() []string {
 }
 
 // CAConfigMap is a ConfigMap entry that contains the cluster's CA certificate.
-type Published struct {
+type CAConfigMap struct {
 	Meta
 	Field, Text string
 }
@@ -125,9 +125,9 @@ type Published struct {
 func (in *Inventory) configMap(m Meta, data map[string]string) {
 	switch {
 	case m.Name == "kube-root-ca.crt":
-		in.Trust = append(in.Trust, Published{m, "ca.crt", data["ca.crt"]})
+		in.Trust = append(in.Trust, CAConfigMap{m, "ca.crt", data["ca.crt"]})
 	case m.ID() == "kube-public/cluster-info":
-		in.Trust = append(in.Trust, Published{m, "kubeconfig", data["kubeconfig"]})
+		in.Trust = append(in.Trust, CAConfigMap{m, "kubeconfig", data["kubeconfig"]})
 	case m.ID() == "kube-system/kubeadm-config" || m.ID() == "kube-system/kubelet-config":
 		in.Kubeadm = append(in.Kubeadm, data["ClusterConfiguration"]+data["kubelet"])
 	}

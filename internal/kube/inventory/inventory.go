@@ -36,13 +36,13 @@ type Meta struct {
 func (m Meta) ID() string { return m.Namespace + "/" + m.Name }
 
 // FullObject is an object with all its fields.
-type Whole struct {
+type FullObject struct {
 	Meta
 	Object edit.Object
 }
 
 // QuarantineLabel is the label on objects that a quarantine created or changed.
-const Mark = "salvor-quarantine"
+const QuarantineLabel = "salvor-quarantine"
 
 // Inventory holds a cluster's objects, in the order in which they were added.
 type Inventory struct {
@@ -67,10 +67,10 @@ type Inventory struct {
 	// APIServers lists the addresses of the API servers that have a master lease.
 	APIServers []string
 	// Marked holds the objects with QuarantineLabel, and Backups the Velero and volume snapshot objects.
-	Marked, Backups []Whole
+	Marked, Backups []FullObject
 	// Trust lists the ConfigMaps that publish the cluster's CA. Tokens holds the IDs of service
 	// account token Secrets. Kubeadm holds the text of the kubeadm and kubelet configurations.
-	Trust           []Published
+	Trust           []CAConfigMap
 	Tokens, Kubeadm []string
 	// Unread counts the objects that are encrypted or cannot be decoded, by resource.
 	Unread map[string]int
@@ -101,7 +101,7 @@ func (in *Inventory) Add(key string, value []byte) {
 	}
 	m := Meta{edit.Ref{Group: r.Group, Resource: r.Name, Namespace: at.Namespace, Name: at.Name}, o.UID, o.Created, o.Deleting, o.Owners}
 	in.All = append(in.All, m)
-	if err := in.decode(m, value, o.Labels[Mark] != ""); err != nil {
+	if err := in.decode(m, value, o.Labels[QuarantineLabel] != ""); err != nil {
 		in.Unread[r.Name]++
 	}
 }
@@ -115,15 +115,15 @@ func (in *Inventory) decode(m Meta, value []byte, marked bool) error {
 	if err != nil {
 		return err
 	}
-	in.addTyped(m, api.Current(obj))
+	in.addTyped(m, api.ToPreferredVersion(obj))
 	if !marked && !isBackup {
 		return nil
 	}
 	whole, err := api.Map(obj)
 	if isBackup {
-		in.Backups = append(in.Backups, Whole{m, whole})
+		in.Backups = append(in.Backups, FullObject{m, whole})
 	} else {
-		in.Marked = append(in.Marked, Whole{m, whole})
+		in.Marked = append(in.Marked, FullObject{m, whole})
 	}
 	return err
 }
@@ -200,7 +200,7 @@ func value[T any](p *T) (v T) {
 
 // PendingDeletion returns the UIDs of the objects that Kubernetes would delete on its own: those
 // that are being deleted, are in a namespace that is being deleted, or have no remaining owner.
-func (in *Inventory) Doomed() map[string]bool {
+func (in *Inventory) PendingDeletion() map[string]bool {
 	exists, terminating, doomed := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, m := range in.All {
 		exists[m.UID] = true

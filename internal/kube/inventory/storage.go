@@ -72,7 +72,7 @@ func IsHost(label string) bool {
 // Abandoned returns the names of the volumes that have lost their PVC or are about to. With the
 // reclaim policy Delete, their disks would be deleted.
 func (in *Inventory) Abandoned() map[string]bool {
-	doomed, out := in.Doomed(), map[string]bool{}
+	doomed, out := in.PendingDeletion(), map[string]bool{}
 	for _, v := range in.Volumes {
 		// The PVC is lost if it is missing, was recreated with another UID, or is about to be deleted.
 		lost := v.ClaimUID != "" && (in.Claims[v.Claim].UID != v.ClaimUID || doomed[v.ClaimUID])

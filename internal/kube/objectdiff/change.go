@@ -84,7 +84,7 @@ func describe(kind Kind, a, b *Object) Change {
 	// Controllers recreate owned objects and rewrite statuses, so neither needs to be restored.
 	owned := len(c.newest().meta.Owners) > 0
 	statusOnly := c.SameSpec && c.sameLabelsAndAnnotations()
-	c.Routine = kube.Routine(c.Key) || owned || statusOnly
+	c.Routine = kube.IsRoutine(c.Key) || owned || statusOnly
 	return c
 }
 
@@ -98,7 +98,7 @@ func (c *Change) sameLabelsAndAnnotations() bool {
 func (c *Change) version(o *Object) *Version {
 	v := &Version{CreateRevision: o.CreateRevision, ModRevision: o.ModRevision, Version: o.Version, Lease: o.Lease, Bytes: len(o.Value)}
 	c.Key = string(o.Key)
-	c.KeyBytes = cluster.Inexact(c.Key)
+	c.KeyBytes = cluster.BytesIfInvalidUTF8(c.Key)
 	place, ok := kube.Split(c.Key)
 	if ok {
 		c.Resource, c.Namespace, c.Name = place.Resource, place.Namespace, place.Name

@@ -68,7 +68,7 @@ func compare(t *testing.T, a, b objectdiff.Stream) []objectdiff.Change {
 	return got
 }
 
-func TestWhatWorkloadsTell(t *testing.T) {
+func TestWorkloadDetails(t *testing.T) {
 	got := compare(t, stream(deployment(t, 1, "web:1", "proxy:1", "web:1")), stream(deployment(t, 2, "web:2")))
 	want := []objectdiff.Change{{
 		Kind: objectdiff.Changed, Key: "/registry/deployments/shop/web", Resource: "deployments", Namespace: "shop", Name: "web",
@@ -193,7 +193,7 @@ func TestBrokenStreams(t *testing.T) {
 }
 
 // A name or an image that looks like a formula must not be evaluated by a spreadsheet.
-func TestSpreadsheet(t *testing.T) {
+func TestCSVEscapesFormulas(t *testing.T) {
 	var out bytes.Buffer
 	w := objectdiff.NewCSV(&out)
 	for _, i := range []string{"web:1", `=HYPERLINK("http://example.org","x")`, "+1", "-1", "@a", "\tb", "\rc", "a;=1+1", "a\xff", "grün", "two\nlines", `a "quoted", b`} {

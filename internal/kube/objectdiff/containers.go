@@ -12,7 +12,7 @@ import (
 )
 
 // PodPrefix is the prefix of all Pod keys.
-const Pods = kube.Root + "pods/"
+const PodPrefix = kube.Root + "pods/"
 
 // CompareRunning compares the Pods in a source with those that the container runtimes on nodes,
 // keyed by node name, are running. The runtimes provide evidence even if no etcd disk survived.
@@ -21,7 +21,7 @@ func CompareRunning(ctx context.Context, pods Stream, nodes map[string][]cluster
 	running, uids := map[string]Object{}, map[string]string{}
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
 		for _, p := range nodes[node] {
-			key := Pods + p.Namespace + "/" + p.Name
+			key := PodPrefix + p.Namespace + "/" + p.Name
 			value, err := asStored(p)
 			if err != nil {
 				return Summary{}, err

@@ -11,9 +11,9 @@ import (
 )
 
 // Container runtimes show which Pods were created, recreated and deleted, but only on their own nodes.
-func TestContainersAsWitnesses(t *testing.T) {
+func TestCompareRunning(t *testing.T) {
 	pod := func(name, node, phase, annotations string) objectdiff.Object {
-		return object(objectdiff.Pods+"shop/"+name, `{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"shop","name":"`+name+`","uid":"`+name+`","annotations":{`+annotations+`}},
+		return object(objectdiff.PodPrefix+"shop/"+name, `{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"shop","name":"`+name+`","uid":"`+name+`","annotations":{`+annotations+`}},
 			"spec":{"nodeName":"`+node+`","containers":[{"image":"web:1"}]},"status":{"phase":"`+phase+`"}}`, 7)
 	}
 	runs := func(name, uid string) cluster.RunningPod {

@@ -61,7 +61,7 @@ func TestCustomResources(t *testing.T) {
 }
 
 // CRDs are stored as v1beta1, in which columns shared by all versions are at the top of the spec.
-func TestColumnsOfStoredDefinition(t *testing.T) {
+func TestColumnsOfStoredCRD(t *testing.T) {
 	k, err := Custom([]byte(`{"spec":{"additionalPrinterColumns":[{"name":"Since","type":"date","JSONPath":".metadata.creationTimestamp"}],"versions":[{"name":"v1"}]}}`), "v1")
 	if err != nil {
 		t.Fatal(err)

@@ -53,7 +53,7 @@ func TestKindWithoutColumns(t *testing.T) {
 	}
 }
 
-func TestWhatARowCarries(t *testing.T) {
+func TestIncludeObject(t *testing.T) {
 	o := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "c"}, Data: map[string]string{"a": "b"}}
 	carries := func(include metav1.IncludeObjectPolicy) runtime.Object {
 		return For(schema.GroupKind{Kind: "ConfigMap"}).Of([]runtime.Object{o}, Options{Include: include}).Rows[0].Object.Object

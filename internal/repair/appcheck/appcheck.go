@@ -103,7 +103,7 @@ func checkPod(ctx context.Context, c *kube.Client, a cluster.Application, path s
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(time.Duration(a.Timeout), 5*time.Minute))
 	defer cancel()
 	if a.Kind == cluster.AppHTTP {
-		return c.Page(ctx, fmt.Sprintf("%s:%d/proxy/%s", path, a.Port, strings.TrimPrefix(a.Path, "/")))
+		return c.GetText(ctx, fmt.Sprintf("%s:%d/proxy/%s", path, a.Port, strings.TrimPrefix(a.Path, "/")))
 	}
 	name := cmp.Or(a.Container, edit.Text(pod, "metadata", "annotations", "kubectl.kubernetes.io/default-container"))
 	if all := edit.List(pod, "spec", "containers"); name == "" && len(all) > 0 {

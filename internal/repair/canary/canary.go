@@ -40,7 +40,7 @@ type Way struct {
 }
 
 // Result is the outcome of a canary pod's tests.
-type Walked struct {
+type Result struct {
 	Way
 	// Broken is the layer that failed, or empty if all passed.
 	Broken kube.Layer `json:"broken,omitempty"`
@@ -52,7 +52,7 @@ type Walked struct {
 }
 
 // Explain returns why a layer failed, for printing.
-func (w Walked) Explain() i18n.Text {
+func (w Result) Explain() i18n.Text {
 	if w.WhyText.String() != w.Why {
 		return i18n.Verbatim(w.Why)
 	}
@@ -72,7 +72,7 @@ func Handler(w Way) http.Handler {
 // tries is the number of requests per address, because an address can lead to several pods.
 const tries = 6
 
-func (w Way) testAll(ctx context.Context) Walked {
+func (w Way) testAll(ctx context.Context) Result {
 	for _, leg := range []struct {
 		layer   kube.Layer
 		address string
@@ -87,10 +87,10 @@ func (w Way) testAll(ctx context.Context) Walked {
 		case leg.layer == kube.LayerIngress && errors.Is(err, errGuarded):
 			w.Ingress = ""
 		case err != nil:
-			return Walked{Way: w, Broken: leg.layer, Why: err.Error(), WhyText: i18n.ErrorText(err), Partly: slices.Contains(failed, nil)}
+			return Result{Way: w, Broken: leg.layer, Why: err.Error(), WhyText: i18n.ErrorText(err), Partly: slices.Contains(failed, nil)}
 		}
 	}
-	return Walked{Way: w}
+	return Result{Way: w}
 }
 
 // errGuarded means that a server requires HTTPS, a login, the PROXY protocol or another source address.
@@ -110,10 +110,10 @@ func (w Way) try(ctx context.Context, address string) error {
 func (w Way) host() string { return w.Name + ".invalid" }
 
 // Ask runs the tests in the canary pod at address.
-func Ask(ctx context.Context, address string) (w Walked) {
+func Ask(ctx context.Context, address string) (w Result) {
 	_, body, err := get(ctx, "http://"+address+"/walk", "", 12*time.Second)
 	if err = cmp.Or(err, json.Unmarshal(body, &w)); err != nil {
-		return Walked{Broken: kube.LayerNetwork, Why: err.Error(), WhyText: i18n.ErrorText(err)}
+		return Result{Broken: kube.LayerNetwork, Why: err.Error(), WhyText: i18n.ErrorText(err)}
 	}
 	return w
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-func TestWhereItIsStuck(t *testing.T) {
+func TestReportsTheFailingLayer(t *testing.T) {
 	serve := func(h http.Handler) string {
 		s := httptest.NewServer(h)
 		t.Cleanup(s.Close)

@@ -12,7 +12,7 @@ import (
 )
 
 // HostReport is the result of listing one host's certificates.
-type Machine struct {
+type HostReport struct {
 	Host string `json:"host"`
 	// Why explains in English why the host has no list. In that case, the time and all other
 	// fields of the list are absent.
@@ -28,7 +28,7 @@ type Machine struct {
 }
 
 // Explain returns why the host has no list, for printing.
-func (m Machine) Explain() i18n.Text { return explain(m.Why, m.WhyText) }
+func (m HostReport) Explain() i18n.Text { return explain(m.Why, m.WhyText) }
 
 // explain returns text, unless why was set or changed without it.
 func explain(why string, text i18n.Text) i18n.Text {
@@ -117,7 +117,7 @@ type Unread struct {
 func (u Unread) Explain() i18n.Text { return explain(u.Why, u.WhyText) }
 
 // RealPath returns the path of the certificate's file, after following symbolic links.
-func (c Certificate) Place() string {
+func (c Certificate) RealPath() string {
 	if c.File != "" {
 		return c.File
 	}
@@ -136,7 +136,7 @@ const (
 
 // State returns a certificate's validity state according to the host's clock.
 func (l List) State(c cluster.Certificate, within time.Duration) pki.State {
-	return pki.Judge(c, l.At, within)
+	return pki.ValidityAt(c, l.At, within)
 }
 
 // Restart returns the components that still use a replaced certificate, or an expired one that they
@@ -172,4 +172,4 @@ func order(program string) int {
 
 // MaxClockSkew is the largest difference between a host's clock and the coordinator's that still
 // allows a renewal.
-const ClocksApart = time.Minute
+const MaxClockSkew = time.Minute

@@ -108,13 +108,13 @@ type Decision struct {
 
 // Decide selects every certificate that has expired or expires within the given time, except CAs.
 // It skips hosts without a list; the caller reports those.
-func Decide(hosts []Machine, within time.Duration) Decision {
+func Decide(hosts []HostReport, within time.Duration) Decision {
 	d := decider{hosts: hosts, within: within}
 	for _, m := range hosts {
 		if m.List == nil {
 			continue
 		}
-		if off := time.Duration(m.Behind); off.Abs() > ClocksApart {
+		if off := time.Duration(m.Behind); off.Abs() > MaxClockSkew {
 			d.refuse(WrongClock, m, off.Abs().String()) // with a wrong clock, expiry cannot be determined
 		}
 		for _, u := range m.Unread {
@@ -137,12 +137,12 @@ func Decide(hosts []Machine, within time.Duration) Decision {
 }
 
 type decider struct {
-	hosts  []Machine
+	hosts  []HostReport
 	within time.Duration
 	out    Decision
 }
 
-func (d *decider) refuse(why Reason, m Machine, args ...string) {
+func (d *decider) refuse(why Reason, m HostReport, args ...string) {
 	d.addRefusal(Refusal{Reason: why, Host: m.Host, Args: args})
 }
 
@@ -153,7 +153,7 @@ func (d *decider) addRefusal(r Refusal) {
 	}
 }
 
-func (d *decider) leaf(m Machine, c Certificate) {
+func (d *decider) leaf(m HostReport, c Certificate) {
 	state := m.State(c.Certificate, d.within)
 	due := state == pki.Expired || state == pki.Expiring
 	if why := d.skipReason(m, c); why != "" {
@@ -166,7 +166,7 @@ func (d *decider) leaf(m Machine, c Certificate) {
 		d.refuse(NotYet, m, c.Source, c.NotBefore.Format(time.RFC3339))
 		return
 	}
-	r := Renewal{Path: c.Place(), Digest: c.Digest, Key: c.Key, Own: c.SelfSigned, Lifetime: d.validity(m)}
+	r := Renewal{Path: c.RealPath(), Digest: c.Digest, Key: c.Key, Own: c.SelfSigned, Lifetime: d.validity(m)}
 	from := m.Host
 	if !r.Own {
 		host, ca, ok := d.signer(m, c)
@@ -179,7 +179,7 @@ func (d *decider) leaf(m Machine, c Certificate) {
 			d.refuse(NoKey, m, c.Source, c.Issuer)
 			return
 		}
-		r.Signer, r.SignerKey, from = ca.Place(), ca.Key, host
+		r.Signer, r.SignerKey, from = ca.RealPath(), ca.Key, host
 	}
 	if c.Embedded {
 		r.Key = ""
@@ -193,12 +193,12 @@ func (d *decider) leaf(m Machine, c Certificate) {
 }
 
 // skipReason returns why a certificate is not part of the renewal, or "" if it is.
-func (d *decider) skipReason(m Machine, c Certificate) Reason {
+func (d *decider) skipReason(m HostReport, c Certificate) Reason {
 	kubelet := func(u User) bool { return u.Program == programKubelet }
 	switch {
 	case c.Key == "" && !c.Embedded:
 		return Keyless
-	case c.SelfSigned && !slices.ContainsFunc(c.Users, kubelet), strings.HasPrefix(c.Place(), "/home/"):
+	case c.SelfSigned && !slices.ContainsFunc(c.Users, kubelet), strings.HasPrefix(c.RealPath(), "/home/"):
 		return Foreign
 	case len(c.Users) > 0 || c.SelfSigned:
 		return ""
@@ -214,8 +214,8 @@ func (d *decider) skipReason(m Machine, c Certificate) Reason {
 
 // validity returns kubeadm's validity period from this host, or else from any other. The kubeadm
 // configuration is usually only on the host where the cluster was created.
-func (d *decider) validity(m Machine) cluster.Duration {
-	for _, o := range append([]Machine{m}, d.hosts...) {
+func (d *decider) validity(m HostReport) cluster.Duration {
+	for _, o := range append([]HostReport{m}, d.hosts...) {
 		if o.List != nil && o.Validity > 0 {
 			return o.Validity
 		}
@@ -226,9 +226,9 @@ func (d *decider) validity(m Machine) cluster.Duration {
 // signer finds the valid CA that signed c, and a host with its private key, preferring m. host is
 // empty if none has the key. If the CA is expired or not valid yet, signer records a refusal and
 // returns false.
-func (d *decider) signer(m Machine, c Certificate) (host string, ca Certificate, ok bool) {
+func (d *decider) signer(m HostReport, c Certificate) (host string, ca Certificate, ok bool) {
 	var bad *Refusal
-	for _, o := range append([]Machine{m}, d.hosts...) {
+	for _, o := range append([]HostReport{m}, d.hosts...) {
 		if o.List == nil {
 			continue
 		}
@@ -250,7 +250,7 @@ func (d *decider) signer(m Machine, c Certificate) (host string, ca Certificate,
 		}
 	}
 	if !ok && bad != nil {
-		d.refuse(bad.Reason, Machine{Host: bad.Host}, bad.Args...)
+		d.refuse(bad.Reason, HostReport{Host: bad.Host}, bad.Args...)
 		return "", ca, false
 	}
 	return "", ca, true

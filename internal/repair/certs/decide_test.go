@@ -20,7 +20,7 @@ func TestDecide(t *testing.T) {
 	m := newTestHost(t, now.Add(-400*day), now.Add(-day))
 	m.pair("etcd-ca", "srv/pki/etcd/server", "cp-1", true, now.Add(-day), now.Add(300*day)) // renewed already
 	l := m.list()
-	d := Decide([]Machine{{Host: "cp-1", List: &l}, {Host: "cp-2", Why: "no route"}}, 30*day)
+	d := Decide([]HostReport{{Host: "cp-1", List: &l}, {Host: "cp-2", Why: "no route"}}, 30*day)
 	if len(d.Refusals)+len(d.Left) > 0 || len(d.Tasks) != 1 || d.Tasks[0].Host != "cp-1" || d.Tasks[0].From != "" {
 		t.Fatalf("got %+v", d)
 	}
@@ -40,7 +40,7 @@ func TestDecide(t *testing.T) {
 		t.Errorf("restart %q, want %q", d.Tasks[0].Restart, want)
 	}
 	l.Unread = []Unread{{Path: "/srv/pki/apiserver.crt", Why: "file does not exist"}}
-	if d := Decide([]Machine{{Host: "cp-1", List: &l}}, 0); len(d.Refusals) > 0 || len(d.Tasks) != 1 || len(d.Left) != 1 {
+	if d := Decide([]HostReport{{Host: "cp-1", List: &l}}, 0); len(d.Refusals) > 0 || len(d.Tasks) != 1 || len(d.Left) != 1 {
 		t.Errorf("with a missing file: got %+v, want one task and one skipped file", d)
 	}
 }
@@ -63,7 +63,7 @@ func TestDecideForAWorker(t *testing.T) {
 	cert, key := worker.leaf("kubernetes", "system:node:w-1", []string{"system:nodes"}, false, now.Add(-400*day), now.Add(-day))
 	worker.write("var/lib/kubelet/pki/kubelet-client-2026-01-01-00-00-00.pem", cert, key)
 	a, b := plane.list(), worker.list()
-	d := Decide([]Machine{{Host: "w-1", List: &b}, {Host: "cp-1", List: &a}}, 30*day)
+	d := Decide([]HostReport{{Host: "w-1", List: &b}, {Host: "cp-1", List: &a}}, 30*day)
 	if len(d.Refusals) > 0 || len(d.Tasks) != 1 || d.Tasks[0].Host != "w-1" || d.Tasks[0].From != "cp-1" || len(d.Tasks[0].Files) != 1 || d.Tasks[0].Files[0].SignerKey != "/srv/pki/ca.key" {
 		t.Errorf("got %+v", d)
 	}
@@ -74,28 +74,28 @@ func TestDecideRefuses(t *testing.T) {
 	now := time.Now()
 	for name, k := range map[string]struct {
 		from, to time.Time
-		change   func(*testHost, *Machine)
+		change   func(*testHost, *HostReport)
 		want     Reason
 	}{
-		"a wrong clock":                 {now.Add(-400 * day), now.Add(-day), func(_ *testHost, m *Machine) { m.Behind = cluster.Duration(-time.Hour) }, WrongClock},
-		"a clock that hides the expiry": {now.Add(-400 * day), now.Add(day), func(_ *testHost, m *Machine) { m.Behind = cluster.Duration(48 * time.Hour) }, WrongClock},
+		"a wrong clock":                 {now.Add(-400 * day), now.Add(-day), func(_ *testHost, m *HostReport) { m.Behind = cluster.Duration(-time.Hour) }, WrongClock},
+		"a clock that hides the expiry": {now.Add(-400 * day), now.Add(day), func(_ *testHost, m *HostReport) { m.Behind = cluster.Duration(48 * time.Hour) }, WrongClock},
 		"not yet valid":                 {now.Add(day), now.Add(400 * day), nil, NotYet},
-		"an expired CA":                 {now.Add(-400 * day), now.Add(-day), func(_ *testHost, m *Machine) { m.At = now.AddDate(20, 0, 0) }, CAExpired},
-		"an external CA": {now.Add(-400 * day), now.Add(-day), func(m *testHost, l *Machine) {
+		"an expired CA":                 {now.Add(-400 * day), now.Add(-day), func(_ *testHost, m *HostReport) { m.At = now.AddDate(20, 0, 0) }, CAExpired},
+		"an external CA": {now.Add(-400 * day), now.Add(-day), func(m *testHost, l *HostReport) {
 			if err := os.Remove(filepath.Join(m.root, "srv/pki/ca.key")); err != nil {
 				m.Fatal(err)
 			}
 			*l.List = m.list()
 		}, NoKey},
-		"not root": {now.Add(-400 * day), now.Add(-day), func(_ *testHost, m *Machine) { m.Unread = []Unread{{Path: "/x", Why: "run as root", Denied: true}} }, Denied},
+		"not root": {now.Add(-400 * day), now.Add(-day), func(_ *testHost, m *HostReport) { m.Unread = []Unread{{Path: "/x", Why: "run as root", Denied: true}} }, Denied},
 	} {
 		m := newTestHost(t, k.from, k.to)
 		l := m.list()
-		host := Machine{Host: "cp-1", List: &l}
+		host := HostReport{Host: "cp-1", List: &l}
 		if k.change != nil {
 			k.change(m, &host)
 		}
-		d := Decide([]Machine{host}, 0)
+		d := Decide([]HostReport{host}, 0)
 		if len(d.Refusals) == 0 || d.Refusals[0].Reason != k.want || len(d.Tasks) > 0 {
 			t.Errorf("%s: got %+v, want refusal %q and no tasks", name, d, k.want)
 			continue
@@ -109,7 +109,7 @@ func TestDecideRefuses(t *testing.T) {
 }
 
 // Certificates that do not belong to the control plane are not renewed, and do not block the renewal.
-func TestDecideLeavesAlone(t *testing.T) {
+func TestDecideSkipsUnrelatedCertificates(t *testing.T) {
 	now := time.Now()
 	ended := cluster.Certificate{NotBefore: now.Add(-400 * day), NotAfter: now.Add(-day), Use: useClient}
 	one := func(source string, change func(*Certificate)) Certificate {
@@ -130,7 +130,7 @@ func TestDecideLeavesAlone(t *testing.T) {
 		"a certificate without a key": {one("/srv/copy.crt", func(c *Certificate) { c.SelfSigned, c.Key = true, "" }), Keyless},
 		"used by a component":         {one("/srv/api.crt", func(c *Certificate) { c.Users = []User{{Program: programAPIServer}} }), ""},
 	} {
-		d := Decide([]Machine{{Host: "cp-1", List: &List{At: now, Certificates: []Certificate{k.c}}}}, 0)
+		d := Decide([]HostReport{{Host: "cp-1", List: &List{At: now, Certificates: []Certificate{k.c}}}}, 0)
 		if k.want == "" {
 			if len(d.Refusals) != 1 || d.Refusals[0].Reason != NoKey {
 				t.Errorf("%s: got %+v, want a NoKey refusal", name, d)

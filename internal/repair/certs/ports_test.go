@@ -15,7 +15,7 @@ import (
 )
 
 // The certificate is renewed on disk, but the component has not reloaded it.
-func TestAPortThatShowsTheFormerCertificate(t *testing.T) {
+func TestPortWithStaleCertificate(t *testing.T) {
 	now := time.Now()
 	m := newTestHost(t, now.Add(-300*day), now.Add(10*day))
 	file := filepath.Join(m.root, "srv/pki/apiserver.crt")
@@ -43,9 +43,9 @@ func TestAPortThatShowsTheFormerCertificate(t *testing.T) {
 	}
 	look := func() List {
 		r := &reader{root: m.root, list: List{At: time.Now()}}
-		p := config.Program{Name: programAPIServer, Flags: map[string]string{"secure-port": port, "tls-cert-file": "/srv/pki/apiserver.crt"}}
+		p := config.Component{Name: programAPIServer, Flags: map[string]string{"secure-port": port, "tls-cert-file": "/srv/pki/apiserver.crt"}}
 		r.program(p)
-		r.ports(t.Context(), []config.Program{p, {Name: programScheduler, Flags: map[string]string{"secure-port": "0"}}})
+		r.ports(t.Context(), []config.Component{p, {Name: programScheduler, Flags: map[string]string{"secure-port": "0"}}})
 		return r.list
 	}
 	if l := look(); len(l.Ports) != 1 || l.Ports[0].Former || l.Ports[0].File != "/srv/pki/apiserver.crt" || len(l.Restart()) > 0 {
@@ -64,8 +64,8 @@ func TestAPortThatShowsTheFormerCertificate(t *testing.T) {
 }
 
 // The TLS endpoints of a component are derived from its flags.
-func TestDoors(t *testing.T) {
-	for want, p := range map[string]config.Program{
+func TestTLSEndpoints(t *testing.T) {
+	for want, p := range map[string]config.Component{
 		"https://127.0.0.1:2379=s https://10.0.0.1:2379=s https://127.0.0.1:2380=p": {Name: "etcd", Flags: map[string]string{"cert-file": "s", "peer-cert-file": "p",
 			"listen-client-urls": "https://127.0.0.1:2379, https://10.0.0.1:2379,http://127.0.0.1:2381", "listen-peer-urls": "https://0.0.0.0:2380"}},
 		"https://127.0.0.1:6443=a": {Name: "kube-apiserver", Flags: map[string]string{"tls-cert-file": "a", "bind-address": "::"}},
@@ -84,7 +84,7 @@ func TestDoors(t *testing.T) {
 }
 
 // As with Kubespray, etcd's settings are in an environment file and paths are symbolic links.
-func TestReadWhereEverythingIsAUnit(t *testing.T) {
+func TestReadSystemdUnits(t *testing.T) {
 	now := time.Now()
 	m := &testHost{T: t, root: t.TempDir(), cas: map[string]*testCA{}}
 	m.ca("etcd-ca", "etc/ssl/etcd/ssl/ca.pem", "etc/ssl/etcd/ssl/ca-key.pem", now.Add(-day), now.Add(5000*day))

@@ -74,10 +74,10 @@ func ownsHost(cfg cluster.Config, host string) bool {
 	return slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == host && m.Run.Process == nil })
 }
 
-func (r *reader) programs(cfg cluster.Config, host string) []config.Program {
-	var out []config.Program
+func (r *reader) programs(cfg cluster.Config, host string) []config.Component {
+	var out []config.Component
 	if ownsHost(cfg, host) {
-		found, err := config.Programs(r.root)
+		found, err := config.Components(r.root)
 		if err != nil {
 			r.list.Unread = append(r.list.Unread, Unread{Path: "units and manifests", Why: err.Error(), WhyText: i18n.ErrorText(err), Denied: errors.Is(err, fs.ErrPermission)})
 		}
@@ -87,7 +87,7 @@ func (r *reader) programs(cfg cluster.Config, host string) []config.Program {
 		if m.Host != host || m.Run.Process == nil {
 			continue
 		}
-		p, err := config.ProgramOf(*m.Run.Process)
+		p, err := config.ComponentOf(*m.Run.Process)
 		if err != nil {
 			r.recordUnread(m.Name, err)
 		}
@@ -97,7 +97,7 @@ func (r *reader) programs(cfg cluster.Config, host string) []config.Program {
 }
 
 // program adds the files that a component's settings refer to.
-func (r *reader) program(p config.Program) {
+func (r *reader) program(p config.Component) {
 	for _, f := range pairs() {
 		if path := p.Flags[f.cert]; path != "" {
 			r.file(path, p.Flags[f.key], User{Program: p.Name, Reloads: true})
@@ -126,7 +126,7 @@ func (r *reader) program(p config.Program) {
 
 // kubelet adds the certificates that a kubelet manages itself: its client certificate, which it
 // rotates while it runs, and its serving certificate.
-func (r *reader) kubelet(p config.Program) {
+func (r *reader) kubelet(p config.Component) {
 	dir := p.Flags["cert-dir"]
 	if dir == "" {
 		dir = kubeletPKI
@@ -142,7 +142,7 @@ func (r *reader) kubelet(p config.Program) {
 }
 
 // startupUser returns the User for a component that reads a file only when it starts.
-func (r *reader) startupUser(path string, p config.Program) User {
+func (r *reader) startupUser(path string, p config.Component) User {
 	info, err := os.Stat(r.at(r.resolve(path)))
 	return User{Program: p.Name, Former: err == nil && !p.Since.IsZero() && info.ModTime().After(p.Since)}
 }
@@ -160,11 +160,11 @@ func (r *reader) configured(cfg cluster.Config, host string) {
 			r.addIfPresent(path, "", User{Program: programEtcd})
 		}
 	}
-	client := cfg.On(host).Client
+	client := cfg.ForHost(host).Client
 	r.addIfPresent(client.Cert, client.Key, User{Program: programSalvor, Reloads: true})
 	r.addIfPresent(client.CA, "", User{Program: programSalvor, Reloads: true})
 	if n, ok := cfg.Node(host); ok && n.Kubeconfig != "" && r.exists(n.Kubeconfig) {
-		r.kubeconfig(n.Kubeconfig, config.Program{Name: programSalvor}, true)
+		r.kubeconfig(n.Kubeconfig, config.Component{Name: programSalvor}, true)
 	}
 }
 
@@ -187,7 +187,7 @@ func (r *reader) standardKubeconfigs() {
 		}
 		for _, f := range found {
 			path := "/" + strings.TrimPrefix(strings.TrimPrefix(f, r.root), "/")
-			r.kubeconfig(path, config.Program{}, strings.HasPrefix(path, kubernetesDir))
+			r.kubeconfig(path, config.Component{}, strings.HasPrefix(path, kubernetesDir))
 		}
 	}
 }

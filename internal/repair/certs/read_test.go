@@ -17,7 +17,7 @@ import (
 )
 
 // The host is stopped, and its certificates are in a non-standard directory.
-func TestReadFindsEverythingWhereverItLies(t *testing.T) {
+func TestReadCustomCertificateDirectory(t *testing.T) {
 	m := newTestHost(t, time.Now().AddDate(-1, 0, -1), time.Now().AddDate(0, 0, -1))
 	// A user's copy of admin.conf is listed, but a kubeconfig for another cluster is not.
 	b, err := os.ReadFile(filepath.Join(m.root, "etc/kubernetes/admin.conf"))
@@ -76,7 +76,7 @@ func TestReadFindsEverythingWhereverItLies(t *testing.T) {
 	if l.Validity != cluster.Duration(90*24*time.Hour) {
 		t.Errorf("validity %v, want that of kubeadm-config.yaml", time.Duration(l.Validity))
 	}
-	if c := l.at(t, "/var/lib/kubelet/pki/kubelet-client-current.pem"); c.Place() != "/var/lib/kubelet/pki/kubelet-client-2026-01-01-00-00-00.pem" || c.Key != c.Place() {
+	if c := l.at(t, "/var/lib/kubelet/pki/kubelet-client-current.pem"); c.RealPath() != "/var/lib/kubelet/pki/kubelet-client-2026-01-01-00-00-00.pem" || c.Key != c.RealPath() {
 		t.Errorf("kubelet certificate: got %+v, want the link's target as path and key", c)
 	}
 	if c := l.at(t, "/srv/pki/apiserver-etcd-client.crt"); c.Signer != "/srv/pki/etcd/ca.crt" {
@@ -85,7 +85,7 @@ func TestReadFindsEverythingWhereverItLies(t *testing.T) {
 }
 
 // A referenced file that is missing or invalid must be reported.
-func TestReadNamesWhatItCannotRead(t *testing.T) {
+func TestReadReportsUnreadableFiles(t *testing.T) {
 	m := newTestHost(t, time.Now().AddDate(0, -1, 0), time.Now().AddDate(1, 0, 0))
 	if err := os.Remove(filepath.Join(m.root, "srv/pki/apiserver.crt")); err != nil {
 		t.Fatal(err)
@@ -103,11 +103,11 @@ func TestReadNamesWhatItCannotRead(t *testing.T) {
 }
 
 // A controller manager that started before its kubeconfig was renewed needs a restart.
-func TestWhoStillUsesTheFormerOne(t *testing.T) {
+func TestRestartAfterKubeconfigRenewal(t *testing.T) {
 	m := newTestHost(t, time.Now().AddDate(0, -1, 0), time.Now().AddDate(1, 0, 0))
 	for began, want := range map[time.Duration][]string{-time.Hour: {"kube-controller-manager"}, time.Hour: nil} {
 		r := &reader{root: m.root, list: List{At: time.Now()}}
-		r.program(config.Program{Name: programControllers, Since: time.Now().Add(began), Flags: map[string]string{
+		r.program(config.Component{Name: programControllers, Since: time.Now().Add(began), Flags: map[string]string{
 			"kubeconfig": "/etc/kubernetes/controller-manager.conf", "cluster-signing-cert-file": "/srv/pki/ca.crt"}})
 		if got := r.list.Restart(); !slices.Equal(got, want) {
 			t.Errorf("started %s from now: restart %q, want %q", began, got, want)
@@ -116,7 +116,7 @@ func TestWhoStillUsesTheFormerOne(t *testing.T) {
 }
 
 // A kubelet's CA may be in the system's store of public CAs, which must not be scanned.
-func TestAStoreOfPublicCAsIsNoControlPlane(t *testing.T) {
+func TestReadSkipsSystemCAStore(t *testing.T) {
 	m := &testHost{T: t, root: t.TempDir(), cas: map[string]*testCA{}}
 	m.ca("kubernetes", "etc/ssl/certs/kubernetes.pem", "", time.Now(), time.Now().Add(day))
 	for i := range maxDirEntries {

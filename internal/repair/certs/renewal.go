@@ -82,7 +82,7 @@ func (r Renewal) Issue(now time.Time) (pki.Pair, error) {
 		return pki.Pair{}, i18n.Errorf("renew %s: %w", r.Path, err)
 	}
 	if r.Own {
-		return Again(old, now)
+		return SelfSign(old, now)
 	}
 	cert, err := os.ReadFile(r.Signer)
 	if err != nil {

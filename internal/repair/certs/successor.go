@@ -108,7 +108,7 @@ func (s Signer) Successor(old *x509.Certificate, now time.Time, lifetime time.Du
 // SelfSign replaces a certificate that a component generated itself, such as a kubelet's serving
 // certificate. Like client-go's GenerateSelfSignedCertKey, it signs with a throwaway CA, whose
 // certificate follows the new one in the result.
-func Again(old *x509.Certificate, now time.Time) (pki.Pair, error) {
+func SelfSign(old *x509.Certificate, now time.Time) (pki.Pair, error) {
 	key, err := generateKeyLike(old.PublicKey)
 	if err != nil {
 		return pki.Pair{}, err

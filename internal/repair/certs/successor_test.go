@@ -59,7 +59,7 @@ func (m *testHost) fields(cert []byte) string {
 }
 
 // Both crypto/x509 and openssl must see only a new key and validity period.
-func TestSuccessorIsTheSameButForKeyAndTime(t *testing.T) {
+func TestSuccessorChangesOnlyKeyAndValidity(t *testing.T) {
 	now := time.Now()
 	m := newTestHost(t, now.Add(-400*day), now.Add(-day))
 	ca := m.signer("srv/pki/ca")
@@ -192,7 +192,7 @@ func TestRenewedKubeconfig(t *testing.T) {
 	}
 }
 
-func TestAKeyOfAnotherCASignsNothing(t *testing.T) {
+func TestNewSignerRejectsWrongKey(t *testing.T) {
 	m := newTestHost(t, time.Now().Add(-day), time.Now().Add(day))
 	cert := block("CERTIFICATE", m.cas["kubernetes"].cert.Raw)
 	key, err := os.ReadFile(filepath.Join(m.root, "srv/pki/etcd/ca.key"))

@@ -19,7 +19,7 @@ const nodeNamePrefix = "system:node:"
 // ForUnseen returns the tasks that issue kubelet certificates for unreachable workers. nodes maps
 // their host names to node names. Each certificate is modeled on that of a reachable kubelet, and
 // stays on the signing host until the operator copies it.
-func ForUnseen(hosts []Machine, nodes map[string]string) []Task {
+func ForUnseen(hosts []HostReport, nodes map[string]string) []Task {
 	d := decider{hosts: hosts}
 	like, from, ok := d.kubelet()
 	if !ok {
@@ -49,7 +49,7 @@ func (d *decider) kubelet() (like Renewal, from string, ok bool) {
 			if !ok || host == "" || host != m.Host && c.DER == nil {
 				continue
 			}
-			r := Renewal{Path: c.Place(), Digest: c.Digest, Key: c.Key, Signer: ca.Place(), SignerKey: ca.Key, Lifetime: d.validity(m)}
+			r := Renewal{Path: c.RealPath(), Digest: c.Digest, Key: c.Key, Signer: ca.RealPath(), SignerKey: ca.Key, Lifetime: d.validity(m)}
 			if c.Embedded {
 				r.Key = ""
 			}
@@ -74,13 +74,13 @@ func withCommonName(old *x509.Certificate, name string) (*x509.Certificate, erro
 }
 
 // Answers reports whether a component responded on one of its ports.
-func (m Machine) Answers(program string) bool {
+func (m HostReport) Answers(program string) bool {
 	return m.List != nil && slices.ContainsFunc(m.Ports, func(p Port) bool { return p.Program == program })
 }
 
 // Serves reports whether the host's API server presents a valid certificate, and no certificate
 // that the API server or etcd uses has expired.
-func (m Machine) Serves() bool {
+func (m HostReport) Serves() bool {
 	if m.List == nil {
 		return false
 	}

@@ -14,7 +14,7 @@ func TestForUnseen(t *testing.T) {
 	now := time.Now()
 	m := newTestHost(t, now.Add(-400*day), now.Add(-day))
 	l := m.list()
-	tasks := ForUnseen([]Machine{{Host: "w-1", Why: "no route"}, {Host: "cp-1", List: &l}}, map[string]string{"w-2": "node-2", "w-1": "node-1"})
+	tasks := ForUnseen([]HostReport{{Host: "w-1", Why: "no route"}, {Host: "cp-1", List: &l}}, map[string]string{"w-2": "node-2", "w-1": "node-1"})
 	if len(tasks) != 2 || tasks[0].Host != "w-1" || tasks[0].From != "cp-1" || !tasks[0].Unseen || len(tasks[0].Files) != 1 {
 		t.Fatalf("got %+v", tasks)
 	}
@@ -37,7 +37,7 @@ func TestForUnseen(t *testing.T) {
 	if err := c.CheckSignatureFrom(m.signer("srv/pki/ca").Certificate); err != nil {
 		t.Error(err)
 	}
-	if none := ForUnseen([]Machine{{Host: "cp-1"}}, map[string]string{"w-1": "node-1"}); none != nil {
+	if none := ForUnseen([]HostReport{{Host: "cp-1"}}, map[string]string{"w-1": "node-1"}); none != nil {
 		t.Errorf("without a signing host: got %+v, want no tasks", none)
 	}
 }

@@ -11,7 +11,7 @@ const (
 	programAPIServer   = string(cluster.RoleAPIServer)
 	programControllers = string(cluster.RoleControllerManager)
 	programScheduler   = string(cluster.RoleScheduler)
-	programKubelet     = config.KubeletProgram
+	programKubelet     = config.KubeletBinary
 	// programSalvor is Salvor itself, as a client.
 	programSalvor = "salvor"
 )

@@ -48,7 +48,7 @@ const (
 // Audited returns the deletions since a time from the audit log of this host's API server. root is
 // prepended to every path; only tests set it.
 func Audited(root string, since time.Time) (Requests, error) {
-	programs, err := config.Programs(root)
+	programs, err := config.Components(root)
 	for _, p := range programs {
 		path := p.Flags["audit-log-path"]
 		if p.Name != string(cluster.RoleAPIServer) || path == "" || path == "-" {

@@ -52,7 +52,7 @@ func For(pool []string, want []Server) []string {
 	first, _, _ = strings.Cut(first, "#")
 	options := slices.DeleteFunc(strings.Fields(first)[2:], func(o string) bool { return o == "disabled" || o == "backup" })
 	for _, s := range want {
-		if out = Switched(out, s.Address, true); !slices.ContainsFunc(pool, func(line string) bool { return address(line) == s.Address }) {
+		if out = SetEnabled(out, s.Address, true); !slices.ContainsFunc(pool, func(line string) bool { return address(line) == s.Address }) {
 			out = append(out, strings.Join(append([]string{indent + "server", s.Name, s.Address}, options...), " "))
 		}
 	}
@@ -64,7 +64,7 @@ const mark = " disabled # by salvor"
 
 // SetEnabled returns the pool with the server at an address enabled or disabled. It never enables a
 // server that Salvor did not disable.
-func Switched(pool []string, at string, on bool) []string {
+func SetEnabled(pool []string, at string, on bool) []string {
 	out := slices.Clone(pool)
 	for i, line := range pool {
 		options, _, _ := strings.Cut(line, "#")

@@ -5,22 +5,22 @@ import (
 	"testing"
 )
 
-func TestSwitched(t *testing.T) {
+func TestSetEnabled(t *testing.T) {
 	pool := []string{"  server a 10.0.0.1:6443 check\r", "\tserver b 10.0.0.2:6443 check  # rack 2", "  server c 10.0.0.3:6443 disabled"}
 	for i, want := range []string{"  server a 10.0.0.1:6443 check disabled # by salvor\r", "\tserver b 10.0.0.2:6443 check disabled # by salvor  # rack 2", pool[2]} {
 		at := Addresses(pool)[i]
-		off := Switched(pool, at, false)
-		if !slices.Equal(off, slices.Replace(slices.Clone(pool), i, i+1, want)) || !slices.Equal(off, Switched(off, at, false)) {
+		off := SetEnabled(pool, at, false)
+		if !slices.Equal(off, slices.Replace(slices.Clone(pool), i, i+1, want)) || !slices.Equal(off, SetEnabled(off, at, false)) {
 			t.Errorf("%s disabled: got %q, want the line %q", at, off, want)
 		}
 		if all := For(off, []Server{{"x", at}}); !slices.Equal(all, pool[i:i+1]) {
 			t.Errorf("For(%s): got %q, want %q", at, all, pool[i:i+1])
 		}
-		if on := Switched(off, at, true); !slices.Equal(on, pool) {
+		if on := SetEnabled(off, at, true); !slices.Equal(on, pool) {
 			t.Errorf("%s enabled again: got %q, want %q", at, on, pool)
 		}
 	}
-	if got := Switched(pool, "10.0.0.9:6443", true); !slices.Equal(got, pool) {
+	if got := SetEnabled(pool, "10.0.0.9:6443", true); !slices.Equal(got, pool) {
 		t.Errorf("unknown server: got %q, want the pool unchanged", got)
 	}
 }

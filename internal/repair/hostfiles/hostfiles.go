@@ -45,21 +45,21 @@ func EntryOf(f bundle.File) Entry {
 func Digest(b []byte) string { sum := sha256.Sum256(b); return hex.EncodeToString(sum[:]) }
 
 // Status is how a file in the backup compares with the one on the host.
-type Standing string
+type Status string
 
 // The statuses of a file.
 const (
-	Missing  Standing = "missing"  // the file does not exist and would be written
-	Same     Standing = "same"     // content, mode and owner all match
-	Differs  Standing = "differs"  // a different file exists; it is kept unless replacing is allowed
-	Written  Standing = "written"  // the file was missing and has been written
-	Replaced Standing = "replaced" // the previous file was moved aside, and this one written
+	Missing  Status = "missing"  // the file does not exist and would be written
+	Same     Status = "same"     // content, mode and owner all match
+	Differs  Status = "differs"  // a different file exists; it is kept unless replacing is allowed
+	Written  Status = "written"  // the file was missing and has been written
+	Replaced Status = "replaced" // the previous file was moved aside, and this one written
 )
 
 // State is the status of one file, with details.
 type State struct {
 	Path     string    `json:"path"`
-	Standing Standing  `json:"standing"`
+	Standing Status    `json:"standing"`
 	Why      string    `json:"why,omitempty"`    // how the file differs, in English
 	WhyText  i18n.Text `json:"whyText,omitzero"` // Why as a translatable message
 	Aside    string    `json:"aside,omitempty"`  // where the previous file was moved
@@ -155,6 +155,6 @@ func Covered(p string, by []string) bool {
 }
 
 // NoneInPlace reports whether none of the files is on the host in its restored form.
-func TakenBack(files []Entry) bool {
+func NoneInPlace(files []Entry) bool {
 	return !slices.ContainsFunc(files, func(e Entry) bool { return e.Compare().Standing == Same })
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // Facts describe a host before any file is restored, and how its files compare with the backup.
-type Bare struct {
+type Facts struct {
 	Hostname string `json:"hostname"`
 	// Expected are the IP addresses of the host's etcd and API server in salvor.yaml, except
 	// loopback and wildcard addresses. Has lists those that are assigned to the host.
@@ -25,8 +25,8 @@ type Bare struct {
 }
 
 // Observe compares files with those on this host, whose name in the configuration is host.
-func Look(ctx context.Context, cfg cluster.Config, host string, files []Entry) (Bare, error) {
-	var b Bare
+func Observe(ctx context.Context, cfg cluster.Config, host string, files []Entry) (Facts, error) {
+	var b Facts
 	var err error
 	if b.Hostname, err = os.Hostname(); err != nil {
 		return b, i18n.Errorf("get hostname: %w", err)

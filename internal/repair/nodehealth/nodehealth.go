@@ -37,7 +37,7 @@ const (
 )
 
 // NodeStatus is the status of one node.
-type Machine struct {
+type NodeStatus struct {
 	Name  string `json:"name"`
 	State State  `json:"state"`
 	// Since is when the node's Ready condition last changed.
@@ -60,7 +60,7 @@ type Machine struct {
 
 // Outage is the status of all nodes.
 type Outage struct {
-	Nodes []Machine `json:"nodes"`
+	Nodes []NodeStatus `json:"nodes"`
 	// Together are the nodes that failed within ten minutes of each other, if they are at least a
 	// third of all nodes. Shared are the attributes that they all have and most Ready nodes lack.
 	Together []string `json:"together,omitempty"`
@@ -70,21 +70,21 @@ type Outage struct {
 // Signs are the signs of life, by node name.
 type Signs struct {
 	// Own has the facts of the hosts that responded.
-	Own map[string]Own
+	Own map[string]HostFacts
 	// Heard is true if the control plane can connect to the host, and Gone if the operator has
 	// marked it as gone.
 	Heard, Gone map[string]bool
 }
 
 // Evaluate determines the state of every node.
-func Judge(in *inventory.Inventory, s Signs) Outage {
-	o := Outage{Nodes: []Machine{}}
+func Evaluate(in *inventory.Inventory, s Signs) Outage {
+	o := Outage{Nodes: []NodeStatus{}}
 	pods := map[string][]inventory.Pod{}
 	for _, p := range in.Pods {
 		pods[p.Node] = append(pods[p.Node], p)
 	}
 	for _, n := range in.Nodes {
-		m := Machine{Name: n.Name, State: s.state(n), Since: n.Since.UTC(), Released: slices.Contains(n.Taints, OutOfService), Pods: len(pods[n.Name]),
+		m := NodeStatus{Name: n.Name, State: s.state(n), Since: n.Since.UTC(), Released: slices.Contains(n.Taints, OutOfService), Pods: len(pods[n.Name]),
 			Address: n.Address, Zone: n.Zone(), ProviderID: n.ProviderID, Machine: n.Annotations["cluster.x-k8s.io/machine"]}
 		strays := maps.Clone(s.Own[n.Name].Pods.Value)
 		for _, p := range pods[n.Name] {
@@ -171,7 +171,7 @@ func count(traits map[string]int, n inventory.Node) {
 
 // Fill substitutes the node's attributes into a hook command. The kubelet controls some of them, so
 // only values made of safe characters are accepted.
-func (m Machine) Fill(hook []string) ([]string, error) {
+func (m NodeStatus) Fill(hook []string) ([]string, error) {
 	out, plain := slices.Clone(hook), regexp.MustCompile(`^[\w:][\w.:/@-]*$`)
 	for name, value := range map[string]string{"{node}": m.Name, "{address}": m.Address, "{zone}": m.Zone, "{providerID}": m.ProviderID} {
 		for i := range out {

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
-func TestIdleNeedsEveryProof(t *testing.T) {
+func TestIdleRequiresEveryCondition(t *testing.T) {
 	table := filepath.Join(t.TempDir(), "mounts")
 	mounts := func(more string) cluster.Known[[]string] {
 		if err := os.WriteFile(table, []byte("/dev/vda / ext4 rw 0 0\ntmpfs /var/lib/kubelet/pods/1/volumes/kubernetes.io~projected/token tmpfs rw 0 0\n"+more), 0o600); err != nil {
@@ -19,26 +19,26 @@ func TestIdleNeedsEveryProof(t *testing.T) {
 		}
 		return cluster.From(mounted(table))
 	}
-	for i, spoil := range []func(*Own){
-		func(*Own) {},
-		func(o *Own) { o.Kubelet.Value = "activating" },
-		func(o *Own) { o.Kubelet.OK = false },
-		func(o *Own) { o.Pods.OK = false },
-		func(o *Own) { o.Pods.Value["1"] = "shop/db" },
-		func(o *Own) { o.Mounted.OK = false },
-		func(o *Own) {
+	for i, spoil := range []func(*HostFacts){
+		func(*HostFacts) {},
+		func(o *HostFacts) { o.Kubelet.Value = "activating" },
+		func(o *HostFacts) { o.Kubelet.OK = false },
+		func(o *HostFacts) { o.Pods.OK = false },
+		func(o *HostFacts) { o.Pods.Value["1"] = "shop/db" },
+		func(o *HostFacts) { o.Mounted.OK = false },
+		func(o *HostFacts) {
 			o.Mounted = mounts("/dev/rbd0 /var/lib/kubelet/plugins/kubernetes.io/csi/rbd/1/globalmount ext4 rw 0 0\n")
 		},
 	} {
-		o := Own{Kubelet: cluster.Is("inactive"), Pods: cluster.Is(map[string]string{}), Mounted: mounts("")}
+		o := HostFacts{Kubelet: cluster.Is("inactive"), Pods: cluster.Is(map[string]string{}), Mounted: mounts("")}
 		spoil(&o)
-		if got := (Signs{Own: map[string]Own{"": o}}).state(inventory.Node{}); got != map[bool]State{true: Stopped, false: CutOff}[i == 0] {
+		if got := (Signs{Own: map[string]HostFacts{"": o}}).state(inventory.Node{}); got != map[bool]State{true: Stopped, false: CutOff}[i == 0] {
 			t.Errorf("case %d, %+v: got state %s; only case 0 is stopped, the others cut off", i, o, got)
 		}
 	}
 }
 
-func TestAThirdAtOnce(t *testing.T) {
+func TestDetectsCorrelatedFailures(t *testing.T) {
 	for _, x := range []struct {
 		minutes []int // when some of the nine nodes failed
 		want    string
@@ -51,15 +51,15 @@ func TestAThirdAtOnce(t *testing.T) {
 			}
 			in.Nodes = append(in.Nodes, n)
 		}
-		if o := Judge(in, Signs{}); fmt.Sprint(o.Together, o.Shared) != x.want {
+		if o := Evaluate(in, Signs{}); fmt.Sprint(o.Together, o.Shared) != x.want {
 			t.Errorf("%v: got %v %v, want %s", x.minutes, o.Together, o.Shared, x.want)
 		}
 	}
 }
 
-func TestAHookGetsPlainWordsOnly(t *testing.T) {
+func TestFillRejectsUnsafeValues(t *testing.T) {
 	for id, plain := range map[string]bool{"aws:///eu-1a/i-0a": true, "": false, "--all": false, "x; reboot": false} {
-		if got, err := (Machine{ProviderID: id}).Fill([]string{"off", "id={providerID}"}); (err == nil) != plain || plain && got[1] != "id="+id {
+		if got, err := (NodeStatus{ProviderID: id}).Fill([]string{"off", "id={providerID}"}); (err == nil) != plain || plain && got[1] != "id="+id {
 			t.Errorf("%q: got %q, %v; want accepted=%v", id, got, err, plain)
 		}
 	}

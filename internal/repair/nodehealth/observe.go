@@ -23,7 +23,7 @@ import (
 
 // Probe connects to the named addresses. The result is true if one accepts the connection, and false
 // if it refuses, which also shows that its host is up. Addresses that do not respond are omitted.
-func Listen(ctx context.Context, addresses map[string]string) map[string]bool {
+func Probe(ctx context.Context, addresses map[string]string) map[string]bool {
 	heard, slots := map[string]bool{}, make(chan struct{}, 256)
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -46,7 +46,7 @@ func Listen(ctx context.Context, addresses map[string]string) map[string]bool {
 }
 
 // HostFacts is what a node's host reports about itself.
-type Own struct {
+type HostFacts struct {
 	// Kubelet is the state of the kubelet's systemd unit.
 	Kubelet cluster.Known[string] `json:"kubelet"`
 	// Pods are the names of the running pods, by UID, excluding static pods.
@@ -57,7 +57,7 @@ type Own struct {
 }
 
 // Observe gathers the facts of this host.
-func Look(ctx context.Context, cfg cluster.Config, n cluster.Node) Own {
+func Observe(ctx context.Context, cfg cluster.Config, n cluster.Node) HostFacts {
 	urls := []string{cfg.Kubernetes.LoadBalancer}
 	for _, server := range cfg.APIServers() {
 		urls = append(urls, server.API)
@@ -68,8 +68,8 @@ func Look(ctx context.Context, cfg cluster.Config, n cluster.Node) Own {
 			addresses[raw] = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))
 		}
 	}
-	return Own{cluster.From(node.KubeletUnit(ctx, n)), cluster.From(running(ctx, n)), cluster.From(mounted("/proc/1/mounts")),
-		slices.Contains(slices.Collect(maps.Values(Listen(ctx, addresses))), true)}
+	return HostFacts{cluster.From(node.KubeletUnit(ctx, n)), cluster.From(running(ctx, n)), cluster.From(mounted("/proc/1/mounts")),
+		slices.Contains(slices.Collect(maps.Values(Probe(ctx, addresses))), true)}
 }
 
 // mounted returns the kubelet's block device mounts. They remain after the kubelet and its pods stop.
@@ -105,7 +105,7 @@ func running(ctx context.Context, n cluster.Node) (map[string]string, error) {
 
 // Idle returns nil if the host has no running pod, no mounted volume and no active kubelet. An
 // unresponsive container runtime is an error, because containers can outlive it.
-func (o Own) Idle() error {
+func (o HostFacts) Idle() error {
 	switch {
 	case !o.Kubelet.OK || !o.Pods.OK || !o.Mounted.OK:
 		for _, why := range []i18n.Text{o.Kubelet.Explain(), o.Pods.Explain()} {

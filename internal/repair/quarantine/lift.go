@@ -27,12 +27,12 @@ type Lifting struct {
 // An object named individually is released without that check.
 func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting, notes []i18n.Text, err error) {
 	for _, name := range names {
-		if name != "all" && !slices.Contains(Waves(), Wave(name)) && !slices.ContainsFunc(in.Marked, func(m inventory.Whole) bool { return m.String() == name }) {
+		if name != "all" && !slices.Contains(Waves(), Wave(name)) && !slices.ContainsFunc(in.Marked, func(m inventory.FullObject) bool { return m.String() == name }) {
 			return nil, nil, i18n.Errorf("%q is neither a wave %v nor an object in quarantine", name, Waves())
 		}
 	}
 	abandoned := in.Abandoned()
-	for _, h := range Look(in, now).Waves {
+	for _, h := range StatusOf(in, now).Waves {
 		l, whole := Lifting{Wave: h.Wave}, slices.Contains(names, "all") || slices.Contains(names, string(h.Wave))
 		for _, m := range in.Marked {
 			single := slices.Contains(names, m.String())
@@ -66,7 +66,7 @@ func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting
 }
 
 // reasonToStay returns why an object fails its wave's check, or the zero Text if it passes.
-func reasonToStay(in *inventory.Inventory, m inventory.Whole) i18n.Text {
+func reasonToStay(in *inventory.Inventory, m inventory.FullObject) i18n.Text {
 	for _, owner := range m.Owners { // a StatefulSet does not replace a Pending pod
 		if newest := in.Revisions[owner]; newest != "" && newest != edit.Text(m.Object, "metadata", "labels", "controller-revision-hash") {
 			return i18n.New("quarantine.outdated", m.Namespace, m.Name)
@@ -84,17 +84,17 @@ func reasonToStay(in *inventory.Inventory, m inventory.Whole) i18n.Text {
 
 // release returns the edit that removes an object's quarantine label and annotations and, unless
 // keep is true, undoes the quarantine's changes.
-func release(m inventory.Whole, keep bool) (edit.Edit, error) {
+func release(m inventory.FullObject, keep bool) (edit.Edit, error) {
 	e := edit.Edit{Op: edit.Change, Object: m.Ref, Why: i18n.New("edit.lifts", waveIn(m))}
 	if isPolicy(m) {
-		e.Op, e.Body = edit.Park, edit.Fresh(m.Object)
+		e.Op, e.Body = edit.Park, edit.WithoutServerFields(m.Object)
 		return e, nil
 	}
 	switch {
 	case keep:
 		e.Why = i18n.New("edit.keeps-retain")
 	case m.Resource == "pods":
-		e.Fields = []edit.Field{edit.Force(nil, "spec", "schedulingGates", "name="+inventory.Mark)}
+		e.Fields = []edit.Field{edit.Force(nil, "spec", "schedulingGates", "name="+inventory.QuarantineLabel)}
 	case m.Namespace != "" && m.Resource != "rolebindings": // a quarantine changes no such object, so the label was copied from elsewhere
 	default:
 		if err := json.Unmarshal([]byte(cmp.Or(annotation(m, annotationUndo), "[]")), &e.Fields); err != nil {
@@ -104,7 +104,7 @@ func release(m inventory.Whole, keep bool) (edit.Edit, error) {
 	if len(e.Fields) > 0 && slices.Equal(e.Fields[0].Path, []string{"subjects"}) {
 		e.Fields[0] = rejoin(e.Fields[0], edit.List(m.Object, "subjects"))
 	}
-	e.Fields = append(e.Fields, edit.Back(marks(waveIn(m), annotation(m, annotationUndo), annotation(m, kube.QuarantineSince)))...)
+	e.Fields = append(e.Fields, edit.ReverseFields(marks(waveIn(m), annotation(m, annotationUndo), annotation(m, kube.QuarantineSince)))...)
 	for i := range e.Fields { // a scheduled pod cannot be gated again
 		e.Fields[i].Forced = m.Resource == "pods"
 	}

@@ -76,7 +76,7 @@ func (p *proposer) gate(w Wave, pod inventory.Pod, why i18n.Text) {
 		return
 	}
 	const hostname = "kubernetes.io/hostname"
-	fields := []edit.Field{edit.Set(nil, edit.Object{"name": inventory.Mark}, "spec", "schedulingGates", "name="+inventory.Mark),
+	fields := []edit.Field{edit.Set(nil, edit.Object{"name": inventory.QuarantineLabel}, "spec", "schedulingGates", "name="+inventory.QuarantineLabel),
 		edit.Force(nil, "spec", "nodeName"), edit.Force("Pending", "status", "phase"),
 		edit.Force([]any{edit.Object{"type": "PodScheduled", "status": "False", "reason": "SchedulingGated"}}, "status", "conditions")} // what kubectl shows
 	for _, name := range []string{"containerStatuses", "initContainerStatuses", "podIP", "podIPs", "hostIP", "hostIPs", "startTime"} {

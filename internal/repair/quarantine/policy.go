@@ -20,9 +20,9 @@ const admission = "admissionregistration.k8s.io"
 
 // The annotations on objects in quarantine.
 const (
-	annotationCase = inventory.Mark + "/case"
-	annotationHeld = inventory.Mark + "/held"
-	annotationUndo = inventory.Mark + "/back"
+	annotationCase = inventory.QuarantineLabel + "/case"
+	annotationHeld = inventory.QuarantineLabel + "/held"
+	annotationUndo = inventory.QuarantineLabel + "/back"
 )
 
 // sharedIdentity is the user name of all controllers without --use-service-account-credentials.
@@ -135,7 +135,7 @@ func (b admissionPolicy) edits() []edit.Edit {
 			Body: edit.Object{"apiVersion": admission + "/v1", "kind": kind, "spec": spec, "metadata": edit.Object{
 				"name": b.wave.Name(), "uid": fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:16]), "generation": 1,
 				"creationTimestamp": b.now.UTC().Format(time.RFC3339),
-				"labels":            edit.Object{inventory.Mark: b.wave}, "annotations": edit.Object{annotationCase: b.caseName, annotationHeld: held}}}}
+				"labels":            edit.Object{inventory.QuarantineLabel: b.wave}, "annotations": edit.Object{annotationCase: b.caseName, annotationHeld: held}}}}
 	}
 	return []edit.Edit{object("validatingadmissionpolicies", "ValidatingAdmissionPolicy", b.spec(controllers)),
 		object("validatingadmissionpolicybindings", "ValidatingAdmissionPolicyBinding", edit.Object{"policyName": b.wave.Name(), "validationActions": []string{"Deny"}})}
@@ -149,8 +149,8 @@ func HoldEvictions(caseName string, now time.Time) []edit.Edit {
 // Enforced reports whether an API server enforces a wave's policy. As a probe, the policy denies
 // every dry run for an object with the policy's own name.
 func Enforced(ctx context.Context, c *kube.Client, w Wave) (bool, error) {
-	_, _, err := c.Create(ctx, "/api/v1/namespaces/kube-system/configmaps", edit.Object{"metadata": edit.Object{"name": w.Name()}}, kube.Written{Manager: "salvor", Dry: true})
-	if kube.Answered(err, http.StatusForbidden) && strings.Contains(err.Error(), "salvor quarantine lift "+string(w)) {
+	_, _, err := c.Create(ctx, "/api/v1/namespaces/kube-system/configmaps", edit.Object{"metadata": edit.Object{"name": w.Name()}}, kube.WriteOptions{Manager: "salvor", Dry: true})
+	if kube.HasStatus(err, http.StatusForbidden) && strings.Contains(err.Error(), "salvor quarantine lift "+string(w)) {
 		return true, nil
 	}
 	return false, err

@@ -97,12 +97,12 @@ func (p *proposer) change(w Wave, r edit.Ref, why i18n.Text, fields ...edit.Fiel
 		return
 	}
 	p.marked[r] = true
-	back, _ := json.Marshal(edit.Back(fields)) // cannot fail: the fields are plain data
+	back, _ := json.Marshal(edit.ReverseFields(fields)) // cannot fail: the fields are plain data
 	p.Edits = append(p.Edits, edit.Edit{Op: edit.Change, Object: r, Why: why, Fields: append(fields, marks(w, string(back), p.Now.UTC().Format(time.RFC3339))...)})
 }
 
 func marks(w Wave, back, since string) []edit.Field {
-	return []edit.Field{edit.Set(nil, w, "metadata", "labels", inventory.Mark), edit.Set(nil, back, "metadata", "annotations", annotationUndo),
+	return []edit.Field{edit.Set(nil, w, "metadata", "labels", inventory.QuarantineLabel), edit.Set(nil, back, "metadata", "annotations", annotationUndo),
 		edit.Set(nil, since, "metadata", "annotations", kube.QuarantineSince)}
 }
 

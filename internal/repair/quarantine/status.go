@@ -35,18 +35,18 @@ type Held struct {
 	Would []i18n.Text `json:"would,omitempty"`
 }
 
-func waveIn(m inventory.Whole) Wave {
-	return Wave(edit.Text(m.Object, "metadata", "labels", inventory.Mark))
+func waveIn(m inventory.FullObject) Wave {
+	return Wave(edit.Text(m.Object, "metadata", "labels", inventory.QuarantineLabel))
 }
 
-func annotation(m inventory.Whole, name string) string {
+func annotation(m inventory.FullObject, name string) string {
 	return edit.Text(m.Object, "metadata", "annotations", name)
 }
 
-func isPolicy(m inventory.Whole) bool { return m.Group == admission && m.Name == waveIn(m).Name() }
+func isPolicy(m inventory.FullObject) bool { return m.Group == admission && m.Name == waveIn(m).Name() }
 
 // StatusOf returns what is currently suspended.
-func Look(in *inventory.Inventory, now time.Time) Status {
+func StatusOf(in *inventory.Inventory, now time.Time) Status {
 	s := Status{Waves: []Held{}}
 	var who []string
 	for _, w := range Waves() {
@@ -60,7 +60,7 @@ func Look(in *inventory.Inventory, now time.Time) Status {
 			} else {
 				h.Objects = append(h.Objects, m.String())
 			}
-			if since := kube.HeldSince(m.Object); s.Since.IsZero() || since.Before(s.Since) {
+			if since := kube.QuarantinedSince(m.Object); s.Since.IsZero() || since.Before(s.Since) {
 				s.Since = since
 			}
 		}
@@ -139,7 +139,7 @@ func due(c inventory.CronJob, now time.Time) bool {
 }
 
 func garbage(in *inventory.Inventory) (out []i18n.Text) {
-	doomed := in.Doomed()
+	doomed := in.PendingDeletion()
 	for _, m := range in.All {
 		if doomed[m.UID] {
 			out = append(out, i18n.New("would.collect", m))

@@ -63,7 +63,7 @@ func silent(ctx context.Context, in *inventory.Inventory, today Present) (names 
 			unasked[n.Name] = n.Kubelet
 		}
 	}
-	heard := nodehealth.Listen(ctx, unasked)
+	heard := nodehealth.Probe(ctx, unasked)
 	for name := range unasked {
 		if !heard[name] {
 			names = append(names, name)
@@ -81,7 +81,7 @@ func (p *Proposal) try(ctx context.Context, db string) error {
 	}
 	err := datadir.EachLive(ctx, db, func(key, value []byte) error {
 		if e, ok := edits[string(key)]; ok {
-			if _, err := e.Stored(value); err != nil {
+			if _, err := e.ApplyToStored(value); err != nil {
 				failed[e.Object], p.Warnings = true, append(p.Warnings, i18n.New("quarantine.not-held", err))
 			}
 		}

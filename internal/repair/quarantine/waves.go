@@ -35,7 +35,7 @@ func Waves() []Wave {
 }
 
 // Name returns the name of the wave's admission policy.
-func (w Wave) Name() string { return inventory.Mark + "-" + string(w) }
+func (w Wave) Name() string { return inventory.QuarantineLabel + "-" + string(w) }
 
 // controllers returns the service accounts in kube-system that a wave suspends (kubernetes
 // plugin/pkg/auth/authorizer/rbac/bootstrappolicy/controller_policy.go).

@@ -33,7 +33,7 @@ type Change struct {
 }
 
 // Observe returns what is outdated on the host, and the changes that update it.
-func (h Host) Look(ctx context.Context) (facts cluster.AddressFacts, changes []Change, err error) {
+func (h Host) Observe(ctx context.Context) (facts cluster.AddressFacts, changes []Change, err error) {
 	kubelet, err := readAll(h.kubeletFiles())
 	if err != nil {
 		return facts, nil, err

@@ -70,7 +70,7 @@ func controlPlane(t *testing.T, moves ...cluster.Move) readdress.Host {
 // apply makes the changes, and returns the names of the changed files.
 func apply(t *testing.T, h readdress.Host) (cluster.AddressFacts, string) {
 	t.Helper()
-	facts, changes, err := h.Look(t.Context())
+	facts, changes, err := h.Observe(t.Context())
 	must(t, err)
 	var names []string
 	for _, c := range changes {
@@ -116,7 +116,7 @@ func TestCertificateWithoutCAKey(t *testing.T) {
 	}
 }
 
-func TestRenamedMachineKeepsItsNode(t *testing.T) {
+func TestRenamedHostKeepsItsNodeName(t *testing.T) {
 	h := controlPlane(t)
 	h.Hostname = "other"
 	if facts, changed := apply(t, h); facts.NodeName != "cp-1" || changed != "kubeadm-flags.env" {

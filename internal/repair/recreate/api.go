@@ -17,10 +17,10 @@ type API struct {
 }
 
 // NewAPI returns an API that uses c.
-func Ask(c *kube.Client) *API { return &API{Client: c, served: map[string][]kube.Served{}} }
+func NewAPI(c *kube.Client) *API { return &API{Client: c, served: map[string][]kube.Served{}} }
 
 // Invalidate clears the discovery cache. Call it after creating a CRD.
-func (a *API) Forget() { a.served = map[string][]kube.Served{} }
+func (a *API) Invalidate() { a.served = map[string][]kube.Served{} }
 
 // find returns the resource of a kind in a group version, or false if it is not served.
 func (a *API) find(ctx context.Context, r Ref) (kube.Served, bool, error) {
@@ -41,7 +41,7 @@ func (a *API) find(ctx context.Context, r Ref) (kube.Served, bool, error) {
 }
 
 // Live returns the current object with r's name, or false if there is none.
-func (a *API) Living(ctx context.Context, r Ref) (map[string]any, bool, error) {
+func (a *API) Live(ctx context.Context, r Ref) (map[string]any, bool, error) {
 	return a.Object(ctx, r.Path())
 }
 
@@ -55,7 +55,7 @@ func (a *API) UID(ctx context.Context, w Owned) (string, bool, error) {
 	if r.Resource = s.Name; s.Namespaced {
 		r.Namespace = w.Namespace
 	}
-	o, there, err := a.Living(ctx, r)
+	o, there, err := a.Live(ctx, r)
 	if err != nil || !there || field(o, "metadata", "deletionTimestamp") != nil {
 		return "", false, err
 	}
@@ -88,11 +88,11 @@ func Identity(o map[string]any) (uid, version string) {
 }
 
 // Terminating reports whether an object is being deleted.
-func Ending(o map[string]any) bool { return field(o, "metadata", "deletionTimestamp") != nil }
+func Terminating(o map[string]any) bool { return field(o, "metadata", "deletionTimestamp") != nil }
 
 // ForReplace returns a copy of body that can replace the live object. It takes the live object's
 // UID, resourceVersion and finalizers, and a Service's immutable cluster IPs.
-func Onto(r Ref, body, live map[string]any) map[string]any {
+func ForReplace(r Ref, body, live map[string]any) map[string]any {
 	out := copyOf(body)
 	m := object(out, "metadata")
 	delete(m, "managedFields") // the live object keeps its own
@@ -113,9 +113,9 @@ func Onto(r Ref, body, live map[string]any) map[string]any {
 // DropAllocated removes from a Service the cluster IPs and node ports that the API server rejected in
 // err, so that new ones are allocated. It returns the rejected fields, or nil if err is about
 // anything else.
-func Yield(body map[string]any, err error) []string {
+func DropAllocated(body map[string]any, err error) []string {
 	var status *kube.StatusError
-	if !kube.Answered(err, http.StatusUnprocessableEntity) || !errors.As(err, &status) {
+	if !kube.HasStatus(err, http.StatusUnprocessableEntity) || !errors.As(err, &status) {
 		return nil
 	}
 	var out []string
@@ -147,7 +147,7 @@ func Established(crd map[string]any) bool {
 
 // Contents returns the names of a few objects that would be deleted along with a namespace or CRD.
 // It ignores the objects that the control plane creates automatically.
-func (a *API) Holds(ctx context.Context, r Ref, live map[string]any) ([]string, error) {
+func (a *API) Contents(ctx context.Context, r Ref, live map[string]any) ([]string, error) {
 	switch {
 	case r.is("/Namespace"):
 		return a.namespaceContents(ctx, r.Name)
@@ -196,7 +196,7 @@ func (a *API) sample(ctx context.Context, r Ref) ([]string, error) {
 	for _, body := range all {
 		r.Name, r.Namespace = text(body, "metadata", "name"), text(body, "metadata", "namespace")
 		o := Object{Ref: r, Body: body}
-		if !Ending(body) && Left(o, false) == "" && !isDefaultAccount(o) {
+		if !Terminating(body) && SkipReason(o, false) == "" && !isDefaultAccount(o) {
 			out = append(out, r.String())
 		}
 	}

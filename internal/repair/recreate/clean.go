@@ -26,7 +26,7 @@ func Clean(o Object) {
 	case o.is("/PersistentVolumeClaim"):
 		dropAnnotations(m, "pv.kubernetes.io/", "volume.kubernetes.io/selected-node")
 	case o.is("/PersistentVolume"):
-		Keep(o.Body)
+		KeepVolume(o.Body)
 	}
 }
 
@@ -68,7 +68,7 @@ func cleanJob(body map[string]any) {
 // KeepVolume makes a PersistentVolume survive the deletion of its PVC, and reserves it for a new PVC
 // of the same name. A claimRef without a UID has that effect
 // (k8s.io/kubernetes pkg/controller/volume/persistentvolume).
-func Keep(volume map[string]any) {
+func KeepVolume(volume map[string]any) {
 	Retain(volume)
 	drop(volume, "spec", "claimRef", "uid")
 	drop(volume, "spec", "claimRef", "resourceVersion")
@@ -86,7 +86,7 @@ func Retain(volume map[string]any) bool {
 
 // UserFields returns a copy of an object without what the control plane writes. Comparing it shows
 // whether a user or another tool has changed the object.
-func Bare(r Ref, body map[string]any) map[string]any {
+func UserFields(r Ref, body map[string]any) map[string]any {
 	o := Object{Ref: r, Body: copyOf(body)}
 	Clean(o)
 	m := object(o.Body, "metadata")

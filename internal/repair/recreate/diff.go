@@ -19,7 +19,7 @@ type Difference struct {
 // Differences compares two versions of an object, ignoring what the control plane writes.
 func Differences(r Ref, before, after map[string]any) []Difference {
 	d := differ{secret: r.is("/Secret")}
-	d.compare("", Bare(r, before), Bare(r, after))
+	d.compare("", UserFields(r, before), UserFields(r, after))
 	return d.found
 }
 

@@ -105,7 +105,7 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 			return Answer{}, err
 		}
 		one.Ref, one.Beneath = o.Ref, o.Beneath
-		t.blocked[o.ID()] = o.is("/PersistentVolumeClaim") && slices.Contains([]Why{WhyRefused, WhyEnding}, one.Why)
+		t.blocked[o.ID()] = o.is("/PersistentVolumeClaim") && slices.Contains([]Why{WhyRefused, WhyTerminating}, one.Why)
 		out.Tried = append(out.Tried, t.volumes...)
 		out.Tried = append(out.Tried, one)
 		t.volumes = nil
@@ -148,12 +148,12 @@ func (t *dryRun) try(ctx context.Context, o Object) (Tried, error) {
 	if t.namespaces[o.Namespace] == missing { // so the object cannot exist either
 		return t.create(ctx, o)
 	}
-	live, there, err := t.Living(ctx, o.Ref)
+	live, there, err := t.Live(ctx, o.Ref)
 	switch {
 	case err != nil:
 		return Tried{}, err
-	case there && Ending(live):
-		return skipped(WhyEnding, ""), nil
+	case there && Terminating(live):
+		return skipped(WhyTerminating, ""), nil
 	case there:
 		return t.change(ctx, o, live)
 	}
@@ -171,7 +171,7 @@ func (t *dryRun) useServedVersion(ctx context.Context, o *Object) error {
 	if _, known, err := t.find(ctx, o.Ref); err != nil || known || t.crdComing(o.Ref) || !strings.Contains(o.Group, ".") {
 		return err
 	}
-	crd, there, err := t.Living(ctx, Ref{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions", Name: o.Resource + "." + o.Group})
+	crd, there, err := t.Live(ctx, Ref{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions", Name: o.Resource + "." + o.Group})
 	if err != nil || !there || text(crd, "spec", "conversion", "strategy") == "Webhook" {
 		return err
 	}
@@ -197,7 +197,7 @@ func (t *dryRun) create(ctx context.Context, o Object) (Tried, error) {
 		case err != nil:
 			return out, err
 		case is == terminating:
-			return skipped(WhyEnding, namespace), nil
+			return skipped(WhyTerminating, namespace), nil
 		case is == missing && !t.coming[namespaceOf(o.Ref).ID()]:
 			return refused(i18n.Textf("namespace %s does not exist", namespace)), nil
 		case is == missing:
@@ -214,7 +214,7 @@ func (t *dryRun) create(ctx context.Context, o Object) (Tried, error) {
 			return skipped(WhyClaim, claim.Name), nil
 		}
 	}
-	if note, held := Hold(Object{Ref: o.Ref, Body: out.Body}, t.goneIn(o.Namespace)); held {
+	if note, held := Suspend(Object{Ref: o.Ref, Body: out.Body}, t.goneIn(o.Namespace)); held {
 		out.Notes = append(out.Notes, note)
 	}
 	if note, managed := Managed(out.Body); managed {
@@ -244,14 +244,14 @@ func (t *dryRun) namespace(ctx context.Context, r Ref) (namespaceState, error) {
 	if is, known := t.namespaces[r.Namespace]; known {
 		return is, nil
 	}
-	ns, there, err := t.Living(ctx, namespaceOf(r))
+	ns, there, err := t.Live(ctx, namespaceOf(r))
 	is := active
 	switch {
 	case err != nil:
 		return missing, err
 	case !there:
 		is = missing
-	case Ending(ns):
+	case Terminating(ns):
 		is = terminating
 	}
 	t.namespaces[r.Namespace] = is
@@ -291,12 +291,12 @@ func (t *dryRun) post(ctx context.Context, r Ref, namespace string, out Tried) (
 		object(body, "metadata")["namespace"] = namespace
 	}
 	for range 4 {
-		_, warnings, err := t.Create(ctx, r.Collection(), body, kube.Written{Manager: t.Manager, Dry: true})
-		if fields := Yield(body, err); len(fields) > 0 {
+		_, warnings, err := t.Create(ctx, r.Collection(), body, kube.WriteOptions{Manager: t.Manager, Dry: true})
+		if fields := DropAllocated(body, err); len(fields) > 0 {
 			if strings.Contains(err.Error(), "port is already allocated") && !t.portTaken(out.Body) {
 				continue
 			}
-			Yield(out.Body, err)
+			DropAllocated(out.Body, err)
 			out.Notes = append(out.Notes, i18n.New("undelete.note.taken", strings.Join(slices.Compact(fields), ", ")))
 			continue
 		}
@@ -360,7 +360,7 @@ func nodePorts(service map[string]any) (ports []int) {
 func interpret(out Tried, err error, own bool) (Tried, error) {
 	var status *kube.StatusError
 	switch {
-	case err == nil, !own && kube.Answered(err, http.StatusConflict):
+	case err == nil, !own && kube.HasStatus(err, http.StatusConflict):
 		return out, nil
 	case !errors.As(err, &status):
 		return out, err
@@ -397,7 +397,7 @@ func (t *dryRun) change(ctx context.Context, o Object, live map[string]any) (Tri
 	if _, err := Link(body, o.Namespace, t.owner(ctx)); err != nil {
 		return out, err
 	}
-	w := kube.Written{Manager: t.Manager, Dry: true}
+	w := kube.WriteOptions{Manager: t.Manager, Dry: true}
 	var after map[string]any
 	var err error
 	if t.Conflict == Merge {
@@ -405,7 +405,7 @@ func (t *dryRun) change(ctx context.Context, o Object, live map[string]any) (Tri
 		after, _, err = t.Merge(ctx, o.Path(), body, w)
 	} else {
 		out.Change = Replaced
-		after, _, err = t.Replace(ctx, o.Path(), Onto(o.Ref, body, live), w)
+		after, _, err = t.Replace(ctx, o.Path(), ForReplace(o.Ref, body, live), w)
 	}
 	if out, err = interpret(out, err, true); err != nil || out.Change == "" || after == nil {
 		return out, err

@@ -16,7 +16,7 @@ func TestIntegrationTry(t *testing.T) {
 		t.Helper()
 		o := parseObject(t, group, written)
 		o.Version, o.Resource = strings.TrimPrefix(text(o.Body, "apiVersion"), group+"/"), resource
-		if _, _, err := c.Create(t.Context(), o.Collection(), o.Body, kube.Written{Manager: "people"}); err != nil {
+		if _, _, err := c.Create(t.Context(), o.Collection(), o.Body, kube.WriteOptions{Manager: "people"}); err != nil {
 			t.Fatal(err)
 		}
 		return o
@@ -55,7 +55,7 @@ func TestIntegrationTry(t *testing.T) {
 	} {
 		o := parseObject(t, x.group, x.text)
 		o.Version, o.Resource = x.version, x.resource
-		a, err := Ask(c).Try(t.Context(), Question{Objects: []Object{o}, Coming: []Ref{o.Ref}, Conflict: Skip, Manager: "test"})
+		a, err := NewAPI(c).Try(t.Context(), Question{Objects: []Object{o}, Coming: []Ref{o.Ref}, Conflict: Skip, Manager: "test"})
 		if err != nil || len(a.Tried) != 1 {
 			t.Errorf("%s: %+v, %v", name, a, err)
 			continue

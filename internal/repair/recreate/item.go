@@ -54,8 +54,8 @@ func Pack(contents [][]byte) [][]byte {
 }
 
 // Fingerprint returns the digest of an object's UserFields.
-func Mark(r Ref, body map[string]any) (string, error) {
-	b, err := Encode(Bare(r, body))
+func Fingerprint(r Ref, body map[string]any) (string, error) {
+	b, err := Encode(UserFields(r, body))
 	return Digest(b), err
 }
 

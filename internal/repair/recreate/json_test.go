@@ -35,8 +35,8 @@ func TestLargeIntegersDifferInTheirLastDigit(t *testing.T) {
 	if d := Differences(Ref{}, a, b); len(d) != 1 || d[0].After != "1234567890123456788" {
 		t.Errorf("got %+v, want one difference", d)
 	}
-	x, errA := Mark(Ref{}, a)
-	y, errB := Mark(Ref{}, b)
+	x, errA := Fingerprint(Ref{}, a)
+	y, errB := Fingerprint(Ref{}, b)
 	if x == y || errA != nil || errB != nil {
 		t.Errorf("got the fingerprints %s (%v) and %s (%v), want different ones", x, errA, y, errB)
 	}

@@ -62,7 +62,7 @@ func TestClean(t *testing.T) {
 }
 
 // TestSkipReason checks which objects are left for something else to recreate.
-func TestLeft(t *testing.T) {
+func TestSkipReason(t *testing.T) {
 	const owned = `"ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"web","uid":"u","controller":true}]`
 	const byOperator = `"ownerReferences":[{"apiVersion":"db.example.com/v1","kind":"Database","name":"main","uid":"u","controller":true}]`
 	bootstrapToken := func(expiration string) string {
@@ -90,14 +90,14 @@ func TestLeft(t *testing.T) {
 		{"", bootstrapToken("2020-01-01T00:00:00Z"), false, WhyExpired},
 		{"", bootstrapToken("2999-01-01T00:00:00Z"), false, ""},
 		{"", bootstrapToken(""), false, ""},
-		{"", `{"kind":"Endpoints","metadata":{"name":"web","managedFields":[{"manager":"kube-controller-manager"}]},"subsets":[{}]}`, false, WhyPassing},
+		{"", `{"kind":"Endpoints","metadata":{"name":"web","managedFields":[{"manager":"kube-controller-manager"}]},"subsets":[{}]}`, false, WhyEphemeral},
 		{"", `{"kind":"Endpoints","metadata":{"name":"outside","managedFields":[{"manager":"kubectl-create"}]},"subsets":[{}]}`, false, ""},
-		{"", `{"kind":"Event","metadata":{"name":"e"}}`, false, WhyPassing},
-		{"", `{"kind":"ConfigMap","metadata":{"name":"kube-root-ca.crt"}}`, false, WhyMade},
-		{"", `{"kind":"ServiceAccount","metadata":{"name":"default","namespace":"a","uid":"u","creationTimestamp":"x"}}`, false, WhyMade},
+		{"", `{"kind":"Event","metadata":{"name":"e"}}`, false, WhyEphemeral},
+		{"", `{"kind":"ConfigMap","metadata":{"name":"kube-root-ca.crt"}}`, false, WhyAutomatic},
+		{"", `{"kind":"ServiceAccount","metadata":{"name":"default","namespace":"a","uid":"u","creationTimestamp":"x"}}`, false, WhyAutomatic},
 		{"", `{"kind":"ServiceAccount","metadata":{"name":"default","namespace":"a"},"imagePullSecrets":[{"name":"s"}]}`, false, ""},
 	} {
-		if got := Left(parseObject(t, x.group, x.text), x.children); got != x.want {
+		if got := SkipReason(parseObject(t, x.group, x.text), x.children); got != x.want {
 			t.Errorf("%s: %q, want %q", x.text, got, x.want)
 		}
 	}
@@ -153,12 +153,12 @@ func TestLink(t *testing.T) {
 }
 
 // A workload whose volume is gone is scaled to zero or suspended; others are unchanged.
-func TestHold(t *testing.T) {
+func TestSuspend(t *testing.T) {
 	set := parseObject(t, "apps", `{"kind":"StatefulSet","metadata":{"name":"db","namespace":"a"},"spec":{"replicas":3,"volumeClaimTemplates":[{"metadata":{"name":"data"}}]}}`)
-	if _, held := Hold(set, []string{"data-db-x", "data-other-0", "data"}); held {
+	if _, held := Suspend(set, []string{"data-db-x", "data-other-0", "data"}); held {
 		t.Error("suspended because of another workload's PVCs")
 	}
-	note, held := Hold(set, []string{"data-db-1"})
+	note, held := Suspend(set, []string{"data-db-1"})
 	if d := cmp.Diff(i18n.New("undelete.note.held", "data-db-1", "statefulsets", "db", "a", 3), note); !held || d != "" {
 		t.Errorf("suspended=%v, want true; note: %s", held, d)
 	}
@@ -166,7 +166,7 @@ func TestHold(t *testing.T) {
 		t.Errorf("got %v replicas, want 0", field(set.Body, "spec", "replicas"))
 	}
 	cron := parseObject(t, "batch", `{"kind":"CronJob","metadata":{"name":"c","namespace":"a"},"spec":{"jobTemplate":{"spec":{"template":{"spec":{"volumes":[{"persistentVolumeClaim":{"claimName":"data"}}]}}}}}}`)
-	if _, held := Hold(cron, []string{"data"}); !held || field(cron.Body, "spec", "suspend") != true {
+	if _, held := Suspend(cron, []string{"data"}); !held || field(cron.Body, "spec", "suspend") != true {
 		t.Errorf("a CronJob runs without its volume: %v", cron.Body)
 	}
 }
@@ -207,11 +207,11 @@ func TestDifferences(t *testing.T) {
 }
 
 // Changes by controllers keep the fingerprint; any other change alters it.
-func TestMark(t *testing.T) {
+func TestFingerprint(t *testing.T) {
 	mark := func(text string) string {
 		t.Helper()
 		o := parseObject(t, "", text)
-		m, err := Mark(o.Ref, o.Body)
+		m, err := Fingerprint(o.Ref, o.Body)
 		if err != nil {
 			t.Fatal(err)
 		}

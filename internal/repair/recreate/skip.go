@@ -13,7 +13,7 @@ type Why string
 // The reasons. Their values are stable, and each has the message "undelete.why.REASON".
 const (
 	// WhyEphemeral is for events, leases and endpoints, which are recreated automatically.
-	WhyPassing Why = "passing"
+	WhyEphemeral Why = "passing"
 	// WhyNode is for objects that belong to a node, whose kubelet creates them.
 	WhyNode Why = "node"
 	// WhyToken is for service account tokens, which were signed for an account that is gone.
@@ -23,7 +23,7 @@ const (
 	// WhyChild is for objects that their controller recreates.
 	WhyChild Why = "child"
 	// WhyAutomatic is for objects that the control plane creates in each namespace or for itself.
-	WhyMade Why = "made"
+	WhyAutomatic Why = "made"
 	// WhyFinished is for finished Jobs and pods, which would run again.
 	WhyFinished Why = "finished"
 	// WhyCanary is for the objects of the canary that Salvor creates and removes after a recovery.
@@ -40,7 +40,7 @@ const (
 	// WhyExists is for objects that already exist with different content.
 	WhyExists Why = "exists"
 	// WhyTerminating is for objects whose predecessor or namespace is still being deleted.
-	WhyEnding Why = "ending"
+	WhyTerminating Why = "ending"
 	// WhyNotServed is for a kind or version that the API server does not serve.
 	WhyNotServed Why = "not-served"
 	// WhyRefused is for objects that the API server, a webhook or a quota rejects.
@@ -49,11 +49,11 @@ const (
 
 // SkipReason returns why an object should not be recreated, based only on the object itself, or ""
 // if it should be. If withChildren is true, objects that a controller creates are not skipped.
-func Left(o Object, withChildren bool) Why {
+func SkipReason(o Object, withChildren bool) Why {
 	switch {
 	case o.is("/Event", "events.k8s.io/Event", "coordination.k8s.io/Lease"), o.is("/Endpoints") && !isManualEndpoints(o.Body),
 		o.is("discovery.k8s.io/EndpointSlice") && len(owners(o.Body, o.Namespace)) > 0:
-		return WhyPassing
+		return WhyEphemeral
 	case o.is("/Node", "storage.k8s.io/CSINode", "storage.k8s.io/VolumeAttachment", "storage.k8s.io/CSIStorageCapacity", "resource.k8s.io/ResourceSlice"),
 		o.is("/Pod") && field(o.Body, "metadata", "annotations", "kubernetes.io/config.mirror") != nil:
 		return WhyNode
@@ -63,7 +63,7 @@ func Left(o Object, withChildren bool) Why {
 		return WhyExpired
 	case o.is("/ConfigMap") && o.Name == "kube-root-ca.crt", o.is("networking.k8s.io/IPAddress"), isDefaultAccount(o) && isUnmodifiedAccount(o.Body),
 		field(o.Body, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") != nil:
-		return WhyMade
+		return WhyAutomatic
 	case o.Namespace == "kube-system" && (field(o.Body, "metadata", "labels", "salvor-canary") != nil || strings.HasPrefix(o.Name, "salvor-canary-")):
 		return WhyCanary
 	case !withChildren && !o.Named && controlled(o):

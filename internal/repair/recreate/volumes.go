@@ -36,7 +36,7 @@ func (o Object) claims(all []string) []string {
 // Suspend keeps a workload from starting if its volumes are gone, because a database that starts
 // empty is worse than one that is down. gone lists the PVCs in its namespace that lost their
 // volumes. It returns a note for the operator, or false if the workload may start.
-func Hold(o Object, gone []string) (i18n.Text, bool) {
+func Suspend(o Object, gone []string) (i18n.Text, bool) {
 	missing := o.claims(gone)
 	spec := object(o.Body, "spec")
 	if len(missing) == 0 || spec == nil {
@@ -91,13 +91,13 @@ func (t *dryRun) claim(ctx context.Context, out *Tried, o Object) (Why, error) {
 	if !bound {
 		return "", nil
 	}
-	live, there, err := t.Living(ctx, volume)
+	live, there, err := t.Live(ctx, volume)
 	if err != nil || !there && t.coming[volume.ID()] { // a backup lists the volume as coming even if it still exists
 		return "", err
 	}
 	ref := object(live, "spec", "claimRef")
 	reservedForOther := ref != nil && (text(ref, "namespace") != o.Namespace || text(ref, "name") != o.Name)
-	if there && !Ending(live) && !reservedForOther {
+	if there && !Terminating(live) && !reservedForOther {
 		if text(ref, "uid") != "" || text(live, "spec", "persistentVolumeReclaimPolicy") != "Retain" {
 			t.volumes = append(t.volumes, Tried{Ref: volume, Change: Kept, Notes: []i18n.Text{i18n.New("undelete.note.kept")}})
 		}

@@ -36,7 +36,7 @@ const kubeletClient = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 // Files returns the node's files in groups that only work together, such as a certificate
 // and its key. Each certificate has a new key; the CAs and the service-account key are copied.
 func (c Clone) Files(source []bundle.File) ([][]bundle.File, error) {
-	m := &Machine{Files: source}
+	m := &HostFiles{Files: source}
 	var groups [][]bundle.File
 	var manifests []bundle.File
 	for _, f := range c.wanted(m) {
@@ -54,7 +54,7 @@ func (c Clone) Files(source []bundle.File) ([][]bundle.File, error) {
 }
 
 // wanted returns the files that every control plane node needs.
-func (c Clone) wanted(m *Machine) []bundle.File {
+func (c Clone) wanted(m *HostFiles) []bundle.File {
 	var named strings.Builder
 	for _, path := range c.Manifests {
 		named.Write(m.file(path).Data)
@@ -68,7 +68,7 @@ func (c Clone) wanted(m *Machine) []bundle.File {
 
 // derive returns the node's version of a file, with its key. It returns nothing for the key
 // of a certificate, which must never be copied.
-func (c Clone) derive(m *Machine, f bundle.File) ([]bundle.File, error) {
+func (c Clone) derive(m *HostFiles, f bundle.File) ([]bundle.File, error) {
 	f.Modified = time.Time{}
 	if f.Path == kubeletClient && f.Link != "" { // the kubelet can only rotate this file if it is a symbolic link
 		target := *m.file(filepath.Join(filepath.Dir(f.Path), filepath.Base(f.Link)))
@@ -97,7 +97,7 @@ func (c Clone) derive(m *Machine, f bundle.File) ([]bundle.File, error) {
 // An empty member must not bootstrap a new cluster, nor rejoin under its old ID: it would vote
 // without the writes that it has acknowledged. etcd notices that only until the next election.
 func RequireData(manifest []byte, m cluster.Member) ([]byte, error) {
-	out, _, err := staticpod.WithFlags(manifest, cmdline.Joins,
+	out, _, err := staticpod.WithFlags(manifest, cmdline.IsBootstrapFlag,
 		[]string{"--initial-cluster=" + cluster.InitialCluster([]cluster.Member{m}), "--initial-cluster-state=existing"})
 	return out, err
 }
@@ -110,7 +110,7 @@ func (c Clone) rename(data []byte) []byte {
 }
 
 // reissue returns a certificate or kubeconfig for the node, with a new key.
-func (c Clone) reissue(m *Machine, f bundle.File, old *x509.Certificate, embedded bool) ([]bundle.File, error) {
+func (c Clone) reissue(m *HostFiles, f bundle.File, old *x509.Certificate, embedded bool) ([]bundle.File, error) {
 	signer, ok := m.signerOf(old)
 	if !ok {
 		return nil, i18n.Errorf("%s does not have the key of the CA %q", c.From.Name, old.Issuer.CommonName)
@@ -134,7 +134,7 @@ func (c Clone) reissue(m *Machine, f bundle.File, old *x509.Certificate, embedde
 }
 
 // signerOf returns the CA that has signed a certificate, if the host has its key.
-func (m *Machine) signerOf(c *x509.Certificate) (certs.Signer, bool) {
+func (m *HostFiles) signerOf(c *x509.Certificate) (certs.Signer, bool) {
 	for _, f := range m.Files {
 		for _, ca := range authorities(f.Data) {
 			if c.CheckSignatureFrom(ca) != nil {

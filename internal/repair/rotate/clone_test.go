@@ -19,7 +19,7 @@ func TestIntegrationClone(t *testing.T) {
 		Manifests: []string{etcd, "/etc/kubernetes/manifests/kube-apiserver.yaml"}, Member: cluster.Member{Name: "c", PeerURLs: []string{"https://10.77.0.20:2380"}}}
 	c.Member.Run.StaticPod = etcd
 	files := slices.Concat(must(c.Files(source.Files))...)
-	clone := &Machine{Files: files}
+	clone := &HostFiles{Files: files}
 
 	for _, shared := range []string{"ca.crt", "ca.key", "etcd/ca.key", "front-proxy-ca.key", "sa.key", "sa.pub"} {
 		if got := clone.file(p + shared).Data; len(got) == 0 || !bytes.Equal(got, source.file(p+shared).Data) {

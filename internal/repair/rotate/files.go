@@ -61,14 +61,14 @@ func swapEmbedded(text []byte, old []*x509.Certificate, with []byte) []byte {
 }
 
 // trust replaces the old CAs in all of a host's bundles and kubeconfigs.
-func (m *Machine) trust(old []*x509.Certificate, with []byte) {
+func (m *HostFiles) trust(old []*x509.Certificate, with []byte) {
 	for _, f := range m.Files {
 		m.set(f.Path, swapEmbedded(Swap(f.Data, old, with), old, with))
 	}
 }
 
 // keyOf returns the path of a certificate's key, preferring one named like beside, or "".
-func (m *Machine) keyOf(c *x509.Certificate, beside string) (path string) {
+func (m *HostFiles) keyOf(c *x509.Certificate, beside string) (path string) {
 	for _, f := range m.Files {
 		if (path == "" || strings.HasPrefix(f.Path, stem(beside)+".")) && certs.HoldsKey(f.Data, c) {
 			path = f.Path
@@ -110,8 +110,8 @@ func serves(c *x509.Certificate) bool {
 }
 
 // apply reissues the matching certificates on a host, with new keys.
-func (i reissuer) apply(m *Machine) error {
-	before := Machine{Files: slices.Clone(m.Files)}
+func (i reissuer) apply(m *HostFiles) error {
+	before := HostFiles{Files: slices.Clone(m.Files)}
 	for _, f := range before.Files {
 		c, embedded := leaf(f)
 		if !i.wants(c) {

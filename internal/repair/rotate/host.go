@@ -22,7 +22,7 @@ import (
 )
 
 // HostFiles are one host's certificates, keys and kubeconfigs.
-type Machine struct {
+type HostFiles struct {
 	Host  string        `json:"host"`
 	At    time.Time     `json:"at"`
 	Files []bundle.File `json:"files"`
@@ -46,10 +46,10 @@ type Machine struct {
 }
 
 // Collect reads the files on this host.
-func Collect(ctx context.Context, cfg cluster.Config, name string) (*Machine, error) {
+func Collect(ctx context.Context, cfg cluster.Config, name string) (*HostFiles, error) {
 	n, _ := cfg.Node(name)
 	list := certs.Read(ctx, cfg, name, "")
-	m := &Machine{Host: name, At: list.At, Manifest: n.ControllerManager.StaticPod}
+	m := &HostFiles{Host: name, At: list.At, Manifest: n.ControllerManager.StaticPod}
 	if i := slices.IndexFunc(list.Unread, func(u certs.Unread) bool { return u.Denied }); i >= 0 {
 		return nil, i18n.Errorf("%s: %s", list.Unread[i].Path, list.Unread[i].Explain())
 	}
@@ -58,9 +58,9 @@ func Collect(ctx context.Context, cfg cluster.Config, name string) (*Machine, er
 		if strings.HasPrefix(c.Source, "/home/") && len(c.Users) == 0 {
 			continue // the operator decides which users keep their access
 		}
-		paths = append(paths, c.Place(), c.Key)
+		paths = append(paths, c.RealPath(), c.Key)
 		if c.CA() && slices.ContainsFunc(c.Users, func(u certs.User) bool { return u.Program == "etcd" }) {
-			m.EtcdCAs = append(m.EtcdCAs, resolved(c.Place()))
+			m.EtcdCAs = append(m.EtcdCAs, resolved(c.RealPath()))
 		}
 	}
 	for _, path := range paths {
@@ -70,12 +70,12 @@ func Collect(ctx context.Context, cfg cluster.Config, name string) (*Machine, er
 }
 
 // extraPaths returns the node's files that the certificate list may not include.
-func (m *Machine) extraPaths(n cluster.Node) ([]string, error) {
+func (m *HostFiles) extraPaths(n cluster.Node) ([]string, error) {
 	if n.Host == "" {
 		return nil, nil
 	}
 	paths := []string{m.Manifest, "/etc/kubernetes/kubelet.conf", kubeadmPKI + "ca.crt", kubeadmPKI + "ca.key", "/etc/kubernetes/ssl/ca.crt"}
-	programs, err := config.Programs("")
+	programs, err := config.Components("")
 	for _, p := range programs {
 		if p.Name == string(cluster.RoleAPIServer) {
 			m.ChecksKubelets = p.Flags["kubelet-certificate-authority"] != ""
@@ -95,7 +95,7 @@ func resolved(path string) string {
 	return ""
 }
 
-func (m *Machine) read(from, as string) error {
+func (m *HostFiles) read(from, as string) error {
 	if from == "" || m.file(as).Path != "" {
 		return nil
 	}
@@ -112,7 +112,7 @@ func (m *Machine) read(from, as string) error {
 	return err
 }
 
-func (m *Machine) file(path string) *bundle.File {
+func (m *HostFiles) file(path string) *bundle.File {
 	if i := slices.IndexFunc(m.Files, func(f bundle.File) bool { return f.Path == path }); i >= 0 {
 		return &m.Files[i]
 	}
@@ -120,7 +120,7 @@ func (m *Machine) file(path string) *bundle.File {
 }
 
 // set replaces a file's content. A new file gets mode 0600 and the service account key's owner.
-func (m *Machine) set(path string, data []byte) {
+func (m *HostFiles) set(path string, data []byte) {
 	if like := m.file(m.SAKey); m.file(path).Path == "" {
 		m.Files = append(m.Files, bundle.File{Path: path, Mode: 0o600, UID: like.UID, GID: like.GID})
 	}
@@ -135,7 +135,7 @@ func (m *Machine) set(path string, data []byte) {
 type Stage map[string][]bundle.File
 
 // stage applies a change to all hosts and returns the files that it modified.
-func stage(all []*Machine, change func(*Machine) error) (Stage, error) {
+func stage(all []*HostFiles, change func(*HostFiles) error) (Stage, error) {
 	s := Stage{}
 	for _, m := range all {
 		if err := change(m); err != nil {

@@ -29,7 +29,7 @@ const kubeadmPKI = "/etc/kubernetes/pki/"
 // Generate creates all control plane files with a dry run of this host's kubeadm, in a temporary
 // directory. configuration is the cluster and kubelet configuration that was stored in etcd. The
 // generated CAs are unique to this host.
-func Generate(ctx context.Context, cfg cluster.Config, name, configuration string) (m *Machine, err error) {
+func Generate(ctx context.Context, cfg cluster.Config, name, configuration string) (m *HostFiles, err error) {
 	n, _ := cfg.Node(name)
 	dir, done, err := tempdir.Make(os.TempDir(), "salvor-kubeadm-")
 	if err != nil {
@@ -51,7 +51,7 @@ func Generate(ctx context.Context, cfg cluster.Config, name, configuration strin
 	if found := regexp.MustCompile(`(?m)^certificatesDir: (/\S+)`).FindStringSubmatch(configuration); found != nil {
 		keys = filepath.Clean(found[1]) + "/"
 	}
-	m = &Machine{Host: name, At: time.Now(), CA: keys + "ca.crt", SAKey: keys + "sa.key", SAPub: keys + "sa.pub"}
+	m = &HostFiles{Host: name, At: time.Now(), CA: keys + "ca.crt", SAKey: keys + "sa.key", SAPub: keys + "sa.pub"}
 	err = filepath.WalkDir(dir+"/out", func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
@@ -96,7 +96,7 @@ func installPath(path, keys string) string {
 
 // finish points the kubelet at a certificate file that it can rotate, as kubeadm's kubelet-finalize
 // phase does. It also records the files that the API server needs but that do not exist.
-func (m *Machine) finish(n cluster.Node) error {
+func (m *HostFiles) finish(n cluster.Node) error {
 	const conf, current = "/etc/kubernetes/kubelet.conf", "/var/lib/kubelet/pki/kubelet-client-current.pem"
 	embedded := regexp.MustCompile(`(client-(?:certificate|key))-data: (\S+)`)
 	var pair []byte

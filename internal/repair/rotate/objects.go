@@ -55,7 +55,7 @@ func Outdated(in *inventory.Inventory, today []byte) []*x509.Certificate {
 }
 
 // InvalidatedSecrets returns warnings about the Secrets that become unusable without the old keys.
-func Dead(in *inventory.Inventory) []i18n.Text {
+func InvalidatedSecrets(in *inventory.Inventory) []i18n.Text {
 	out := []i18n.Text{i18n.New("warning.tokens-dead", len(in.Tokens), cmp.Or(strings.Join(in.Tokens[:min(len(in.Tokens), 20)], ", "), "–"))}
 	for _, resource := range slices.Sorted(maps.Keys(in.Unread)) {
 		out = append(out, i18n.New("warning.encrypted-dead", in.Unread[resource], resource))

@@ -18,7 +18,7 @@ type role struct {
 	old   []*x509.Certificate
 }
 
-func roles(all []*Machine, clusters string) (out []*role) {
+func roles(all []*HostFiles, clusters string) (out []*role) {
 	for _, m := range all {
 		for _, f := range m.Files {
 			cas := authorities(f.Data)
@@ -39,7 +39,7 @@ func roles(all []*Machine, clusters string) (out []*role) {
 }
 
 // usage reports whether the CA signed any certificate on the hosts, and whether a host has its key.
-func (r *role) usage(all []*Machine) (used, key bool) {
+func (r *role) usage(all []*HostFiles) (used, key bool) {
 	for _, m := range all {
 		key = key || slices.ContainsFunc(r.old, func(c *x509.Certificate) bool { return m.keyOf(c, "") != "" })
 		for _, f := range m.Files {
@@ -53,7 +53,7 @@ func (r *role) usage(all []*Machine) (used, key bool) {
 // repair replaces a CA that is in use if it has expired, has lost its key or differs between hosts.
 // It returns the new CA in PEM, or nil if the CA is kept. If the CA was extended on only some hosts,
 // the extended certificate replaces the expired copies.
-func (r *role) repair(all []*Machine, now time.Time) ([]byte, error) {
+func (r *role) repair(all []*HostFiles, now time.Time) ([]byte, error) {
 	slices.SortStableFunc(r.old, func(a, b *x509.Certificate) int { return b.NotAfter.Compare(a.NotAfter) })
 	switch used, key := r.usage(all); {
 	case !used:
@@ -69,8 +69,8 @@ func (r *role) repair(all []*Machine, now time.Time) ([]byte, error) {
 
 // Replace replaces the expired or lost CAs in a single stage, so it is meant for a cluster that is
 // already down. On the hosts listed in bare, all files are written.
-func Replace(all []*Machine, bare []string, now time.Time) (c Change, err error) {
-	i := max(0, slices.IndexFunc(all, func(m *Machine) bool { return m.CA != "" }))
+func Replace(all []*HostFiles, bare []string, now time.Time) (c Change, err error) {
+	i := max(0, slices.IndexFunc(all, func(m *HostFiles) bool { return m.CA != "" }))
 	first := all[i]
 	for _, r := range roles(all, first.CA) {
 		ca, err := r.repair(all, now)
@@ -83,10 +83,10 @@ func Replace(all []*Machine, bare []string, now time.Time) (c Change, err error)
 			c.Old, c.Bundle = r.old, ca
 		}
 	}
-	if len(bare) == 0 && !slices.ContainsFunc(all, func(m *Machine) bool { return len(m.changed) > 0 }) {
+	if len(bare) == 0 && !slices.ContainsFunc(all, func(m *HostFiles) bool { return len(m.changed) > 0 }) {
 		return c, i18n.Errorf("every CA is valid and has its key; `salvor certs renew` renews the certificates that they signed")
 	}
-	err = c.add(all, func(m *Machine) error {
+	err = c.add(all, func(m *HostFiles) error {
 		if !slices.Contains(bare, m.Host) {
 			return nil
 		}
@@ -106,7 +106,7 @@ func Replace(all []*Machine, bare []string, now time.Time) (c Change, err error)
 
 // replace creates a new CA and reissues its certificates. The new key goes wherever the old one was.
 // If no host had it (kept is false), it goes to the hosts whose API server or etcd uses the CA.
-func (r *role) replace(all []*Machine, kept bool, now time.Time) ([]byte, error) {
+func (r *role) replace(all []*HostFiles, kept bool, now time.Time) ([]byte, error) {
 	ca, err := certs.NewCA(r.old[0], now)
 	if err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ type Change struct {
 	Warnings []i18n.Text
 }
 
-func (c *Change) add(all []*Machine, changes ...func(*Machine) error) error {
+func (c *Change) add(all []*HostFiles, changes ...func(*HostFiles) error) error {
 	for _, change := range changes {
 		s, err := stage(all, change)
 		if err != nil {
@@ -38,7 +38,7 @@ func (c *Change) add(all []*Machine, changes ...func(*Machine) error) error {
 
 // agreedControlPlane returns the first host with an API server, after checking that a file is
 // identical on all such hosts.
-func agreedControlPlane(all []*Machine, file func(*Machine) string) (first *Machine, err error) {
+func agreedControlPlane(all []*HostFiles, file func(*HostFiles) string) (first *HostFiles, err error) {
 	for _, m := range all {
 		if file(m) == "" {
 			continue
@@ -53,14 +53,14 @@ func agreedControlPlane(all []*Machine, file func(*Machine) string) (first *Mach
 	return first, nil
 }
 
-func clusterCA(m *Machine) string { return m.CA }
+func clusterCA(m *HostFiles) string { return m.CA }
 
 // next returns the path, without extension, of the files with only the new CA. The controller manager
 // needs a file with exactly one certificate (kubernetes pkg/controller/certificates/signer/ca_provider.go).
-func (m *Machine) next() string { return filepath.Join(filepath.Dir(m.CA), "ca-next") }
+func (m *HostFiles) next() string { return filepath.Join(filepath.Dir(m.CA), "ca-next") }
 
 // signWith points the controller manager's signing flags at other files in the same directory.
-func (m *Machine) signWith(cert, key string) error {
+func (m *HostFiles) signWith(cert, key string) error {
 	text := m.file(m.Manifest).Data
 	for flag, path := range map[string]string{"cert": cert, "key": key} {
 		at := regexp.MustCompile(`(--cluster-signing-` + flag + `-file=\S*/)[\w.-]+`)
@@ -75,7 +75,7 @@ func (m *Machine) signWith(cert, key string) error {
 
 // PrepareCA makes all components trust a new CA in addition to the old one, and then reissues the
 // client certificates from the new CA.
-func PrepareCA(all []*Machine, now time.Time) (c Change, err error) {
+func PrepareCA(all []*HostFiles, now time.Time) (c Change, err error) {
 	first, err := agreedControlPlane(all, clusterCA)
 	if err != nil {
 		return c, err
@@ -92,7 +92,7 @@ func PrepareCA(all []*Machine, now time.Time) (c Change, err error) {
 		return c, err
 	}
 	c.Bundle, c.Warnings = append(certs.PEM(c.Old[0].Raw), ca.Cert...), []i18n.Text{i18n.New("warning.ca-prepared")}
-	err = c.add(all, func(m *Machine) error {
+	err = c.add(all, func(m *HostFiles) error {
 		if slices.ContainsFunc(m.EtcdCAs, func(path string) bool { return containsCA(authorities(m.file(path).Data), c.Old[0]) }) {
 			return i18n.Errorf("etcd uses the same CA and cannot reload it while running")
 		}
@@ -109,7 +109,7 @@ func PrepareCA(all []*Machine, now time.Time) (c Change, err error) {
 // CompleteCA reissues the server certificates from the new CA, and then removes the old CA from all
 // bundles. Servers also present the new CA cross-signed by the old one, so that clients that have
 // not reloaded their bundle keep working.
-func CompleteCA(all []*Machine, now time.Time) (c Change, err error) {
+func CompleteCA(all []*HostFiles, now time.Time) (c Change, err error) {
 	first, err := agreedControlPlane(all, clusterCA)
 	if err != nil {
 		return c, err
@@ -127,14 +127,14 @@ func CompleteCA(all []*Machine, now time.Time) (c Change, err error) {
 		return c, err
 	}
 	private := key.Data
-	err = c.add(all, func(m *Machine) error {
+	err = c.add(all, func(m *HostFiles) error {
 		for _, f := range m.Files {
 			if shown, _ := leaf(f); (reissuer{old: c.Old, clients: true}).wants(shown) && strings.HasPrefix(shown.Subject.CommonName, "system:") {
 				return i18n.Errorf("%s is still signed by the old CA: resume the case that prepared the rotation", f.Path)
 			}
 		}
 		return servers.apply(m)
-	}, func(m *Machine) error {
+	}, func(m *HostFiles) error {
 		if m.trust(c.Old, c.Bundle); m.CA == "" {
 			return nil
 		}
@@ -146,7 +146,7 @@ func CompleteCA(all []*Machine, now time.Time) (c Change, err error) {
 }
 
 // PrepareSAKey makes the API servers accept tokens signed by a new key, and then sign with it.
-func PrepareSAKey(all []*Machine, _ time.Time) (c Change, err error) {
+func PrepareSAKey(all []*HostFiles, _ time.Time) (c Change, err error) {
 	first, _, err := saKeys(all, 1, i18n.Textf("if a rotation is already prepared, run `salvor certs rotate-sa-key complete`"))
 	if err != nil {
 		return c, err
@@ -162,7 +162,7 @@ func PrepareSAKey(all []*Machine, _ time.Time) (c Change, err error) {
 }
 
 // CompleteSAKey makes the API servers accept only the key that they sign with.
-func CompleteSAKey(all []*Machine, _ time.Time) (c Change, err error) {
+func CompleteSAKey(all []*HostFiles, _ time.Time) (c Change, err error) {
 	first, public, err := saKeys(all, 2, i18n.Textf("run `salvor certs rotate-sa-key prepare` first"))
 	if err != nil {
 		return c, err
@@ -175,10 +175,10 @@ func CompleteSAKey(all []*Machine, _ time.Time) (c Change, err error) {
 	return c, err
 }
 
-func saKey(m *Machine) string { return m.SAKey }
-func saPub(m *Machine) string { return m.SAPub }
+func saKey(m *HostFiles) string { return m.SAKey }
+func saPub(m *HostFiles) string { return m.SAPub }
 
-func saKeys(all []*Machine, want int, hint i18n.Text) (first *Machine, public []byte, err error) {
+func saKeys(all []*HostFiles, want int, hint i18n.Text) (first *HostFiles, public []byte, err error) {
 	first, err = agreedControlPlane(all, saKey)
 	if _, differ := agreedControlPlane(all, saPub); err != nil || differ != nil {
 		return nil, nil, cmp.Or(err, differ)
@@ -190,8 +190,8 @@ func saKeys(all []*Machine, want int, hint i18n.Text) (first *Machine, public []
 	return first, public, err
 }
 
-func setOnControlPlanes(file func(*Machine) string, data []byte) func(*Machine) error {
-	return func(m *Machine) error {
+func setOnControlPlanes(file func(*HostFiles) string, data []byte) func(*HostFiles) error {
+	return func(m *HostFiles) error {
 		if file(m) != "" {
 			m.set(file(m), data)
 		}

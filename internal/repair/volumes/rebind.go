@@ -76,7 +76,7 @@ func Rebind(c inventory.Claim, v inventory.Volume, claim, volume edit.Object, to
 }
 
 func with(o edit.Object, fields ...edit.Field) edit.Object {
-	o = edit.Fresh(o)
+	o = edit.WithoutServerFields(o)
 	edit.Edit{Fields: fields}.Apply(o)
 	return o
 }

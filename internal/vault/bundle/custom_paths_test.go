@@ -49,7 +49,7 @@ func collectedPaths(b bundle.Bundle) []string {
 
 // The keys next to a referenced CA are collected under their host paths, and a missing one is
 // reported.
-func TestKeysThatNoFlagNames(t *testing.T) {
+func TestCollectsKeysNextToCA(t *testing.T) {
 	p := customCertsDir(t)
 	b := p.bundle()
 	for _, f := range []string{"/srv/pki/ca.key", "/srv/pki/etcd/ca.key", "/srv/pki/front-proxy-ca.key"} {
@@ -70,7 +70,7 @@ func TestKeysThatNoFlagNames(t *testing.T) {
 }
 
 // No private key is expected for the system's public CAs or for an external CA.
-func TestPublicCAsAreNotOurs(t *testing.T) {
+func TestExternalCAsNeedNoKey(t *testing.T) {
 	p := newPlane(t)
 	p.authority("/etc/ssl/certs/public", "A Public CA")
 	p.authority("/srv/dex/ca", "dex")
@@ -85,7 +85,7 @@ func TestPublicCAsAreNotOurs(t *testing.T) {
 
 // A link in /etc/kubernetes may point to the PKI directory. Files are collected under their real
 // paths, so that both the link and the files can be restored.
-func TestFoldersBehindLinks(t *testing.T) {
+func TestCollectsLinkedDirectories(t *testing.T) {
 	p := newPlane(t)
 	if err := os.MkdirAll(filepath.Join(p.root, "/data"), 0o755); err != nil {
 		t.Fatal(err)

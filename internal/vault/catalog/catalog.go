@@ -32,7 +32,7 @@ type Manifest struct {
 	Recipients []string          `json:"recipients,omitempty"` // fingerprints of the keys that can decrypt it; empty if it is not encrypted
 	Tools      map[string]string `json:"tools,omitempty"`      // versions, by tool name
 	Missing    []Note            `json:"missing,omitempty"`    // what should be in the backup but is not
-	Log        LogPlace          `json:"log,omitzero"`         // the position in the shipped log; absent if no log was shipped
+	Log        LogPosition       `json:"log,omitzero"`         // the position in the shipped log; absent if no log was shipped
 	History    History           `json:"history,omitzero"`
 }
 
@@ -70,7 +70,7 @@ func (m Manifest) PeerURLs() (urls []string) {
 func Misdated(t, now time.Time) bool { return t.After(now.Add(time.Minute)) }
 
 // LogPosition is a backup's position in the shipped log.
-type LogPlace struct {
+type LogPosition struct {
 	Timeline string `json:"timeline"`
 	Index    uint64 `json:"index"` // the raft index of an entry in the backup, shortly before its last one
 }
@@ -190,10 +190,10 @@ type CopyState string
 
 // The states of a copy.
 const (
-	Whole   CopyState = "whole"   // the manifest and all parts exist, with the expected sizes
-	Damaged CopyState = "damaged" // the manifest exists, but a part is missing or has the wrong size
-	Partly  CopyState = "partly"  // there is no valid manifest, so the copy is incomplete
-	Away    CopyState = "away"    // known only from a receipt, because the target is unavailable
+	Complete    CopyState = "whole"   // the manifest and all parts exist, with the expected sizes
+	Damaged     CopyState = "damaged" // the manifest exists, but a part is missing or has the wrong size
+	Incomplete  CopyState = "partly"  // there is no valid manifest, so the copy is incomplete
+	Unavailable CopyState = "away"    // known only from a receipt, because the target is unavailable
 )
 
 // Copy is a backup on one target.
@@ -247,7 +247,7 @@ func (e Entry) Proven(level int) (Proof, bool) {
 // Recoverable reports whether a complete copy is known, even on an unavailable target.
 func (e Entry) Recoverable() bool {
 	for _, c := range e.Copies {
-		if c.State == Whole || c.State == Away {
+		if c.State == Complete || c.State == Unavailable {
 			return true
 		}
 	}

@@ -20,7 +20,7 @@ func keys(t *testing.T) (ed25519.PrivateKey, []ed25519.PublicKey) {
 	return priv, []ed25519.PublicKey{pub}
 }
 
-func TestSignedIsReadAndNothingElse(t *testing.T) {
+func TestVerifyAcceptsOnlyValidSignatures(t *testing.T) {
 	priv, pubs := keys(t)
 	_, strangers := keys(t)
 	in := catalog.Proof{Backup: "b", Who: "agent", When: time.Unix(1, 0).UTC(), Level: 4, Passed: true}
@@ -66,7 +66,7 @@ func TestSignedIsReadAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestKeysAsText(t *testing.T) {
+func TestKeyEncoding(t *testing.T) {
 	priv, pubs := keys(t)
 	back, err := catalog.ParsePrivate(" " + catalog.FormatPrivate(priv) + "\n")
 	if err != nil || !back.Equal(priv) {
@@ -84,7 +84,7 @@ func TestKeysAsText(t *testing.T) {
 }
 
 // A manifest is validated even if its signature is valid.
-func TestManifestThatLeadsAstray(t *testing.T) {
+func TestCheckRejectsInvalidManifests(t *testing.T) {
 	good := func() catalog.Manifest {
 		return catalog.Manifest{Format: 1, ID: "b", Created: time.Unix(1, 0), Parts: []catalog.Part{
 			{Name: "p", Object: "p.zst", Chunk: 10, Sealed: catalog.Digest{Size: 25}, Chunks: []string{"a", "b", "c"}}}}

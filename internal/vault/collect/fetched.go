@@ -20,7 +20,7 @@ type Fetched struct {
 
 // AllFetched lists the backups that were downloaded to this host, sorted by case name.
 func AllFetched(h cluster.Host) ([]Fetched, error) {
-	entries, err := os.ReadDir(h.Fetched())
+	entries, err := os.ReadDir(h.FetchedPath())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, i18n.Errorf("list fetched backups: %w", err)
 	}
@@ -29,7 +29,7 @@ func AllFetched(h cluster.Host) ([]Fetched, error) {
 		if !e.IsDir() {
 			continue
 		}
-		f := Fetched{Case: e.Name(), Path: filepath.Join(h.Fetched(), e.Name())}
+		f := Fetched{Case: e.Name(), Path: filepath.Join(h.FetchedPath(), e.Name())}
 		files, err := os.ReadDir(f.Path)
 		if err != nil {
 			return nil, i18n.Errorf("list fetched backups: %w", err)

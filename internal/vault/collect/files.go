@@ -41,7 +41,7 @@ func Bundle(cfg cluster.Config, name string) bundle.Host {
 			o.Commands = append(o.Commands, "kubeconfig="+n.Kubeconfig)
 		}
 	}
-	c := cfg.On(name).Client
+	c := cfg.ForHost(name).Client
 	for word, f := range map[string]string{"ca-file": c.CA, "cert-file": c.Cert, "key-file": c.Key} {
 		if f != "" && cfg.IsControlPlane(name) { // a host that only runs hooks has no etcd client files
 			o.Commands = append(o.Commands, word+"="+f)

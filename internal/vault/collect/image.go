@@ -14,11 +14,11 @@ import (
 // that is a copy under scratchDir with the missing entries applied, which done removes.
 // An empty walDir selects the WAL in the data dir.
 func Image(ctx context.Context, dataDir, walDir, scratchDir string) (db string, applied int, done func() error, err error) {
-	member := datadir.MemberOf(dataDir)
+	member := datadir.MemberDir(dataDir)
 	walDir = cmp.Or(walDir, filepath.Join(member, "wal"))
 	db = filepath.Join(member, "snap", "db")
 	nothing := func() error { return nil }
-	d, err := datadir.InspectFolder(ctx, dataDir, walDir, true)
+	d, err := datadir.InspectCopy(ctx, dataDir, walDir, true)
 	if err != nil || d.DB.OK && d.Log.OK && d.Log.Value.ReachIndex <= d.DB.Value.ConsistentIndex {
 		return cmp.Or(d.Received, db), 0, nothing, err
 	}

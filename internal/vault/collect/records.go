@@ -63,13 +63,13 @@ func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source
 		dataDir, walDir = m.DataDir, m.WALDir
 	case cluster.SourceCopy:
 		dataDir = source.Name
-		disk, err := datadir.InspectFolder(ctx, dataDir, "", true)
+		disk, err := datadir.InspectCopy(ctx, dataDir, "", true)
 		if err != nil {
 			return nil, err
 		}
 		// Like a restore, ignore a WAL that is missing or does not continue the db.
 		if !disk.WALMatchesDB() {
-			return datadir.OpenLookup(ctx, filepath.Join(datadir.MemberOf(dataDir), "snap", "db"), revision)
+			return datadir.OpenLookup(ctx, filepath.Join(datadir.MemberDir(dataDir), "snap", "db"), revision)
 		}
 	default:
 		return datadir.OpenLookup(ctx, source.Name, revision)
@@ -88,7 +88,7 @@ func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source
 // checkSelfContained fails unless a member's WAL continues its db. Otherwise a restore replays
 // the WAL on another db, and the member's own db would misrepresent the result.
 func checkSelfContained(ctx context.Context, m cluster.Member) error {
-	d, err := datadir.InspectFolder(ctx, m.DataDir, m.WALDir, true)
+	d, err := datadir.InspectCopy(ctx, m.DataDir, m.WALDir, true)
 	if err != nil || !d.DB.OK {
 		return err // reading the db reports what is wrong with it
 	}

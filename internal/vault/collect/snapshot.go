@@ -54,14 +54,14 @@ func Salvage(ctx context.Context, cfg cluster.Config, name, member, wal string, 
 	if !ok || !there {
 		return made, i18n.Errorf("member %q is not in the configuration", member)
 	}
-	if err := os.MkdirAll(h.State(), 0o700); err != nil {
+	if err := os.MkdirAll(h.StatePath(), 0o700); err != nil {
 		return made, i18n.Errorf("salvage %s: %w", member, err)
 	}
-	dir, done, err := tempdir.Make(h.State(), "backup-")
+	dir, done, err := tempdir.Make(h.StatePath(), "backup-")
 	if err != nil {
 		return made, i18n.Errorf("salvage %s: %w", member, err)
 	}
-	defer func() { err = errors.Join(err, done(), removeLent(h.State(), wal)) }()
+	defer func() { err = errors.Join(err, done(), removeLent(h.StatePath(), wal)) }()
 	image := filepath.Join(dir, "salvaged.db")
 	report, err := datadir.Salvage(ctx, datadir.Source{DB: m.DB(), WALDir: cmp.Or(wal, m.WAL())}, image, nil)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 const maxBlock = 256 << 20
 
 // Encrypter compresses and encrypts many small, independent blocks. It is safe for concurrent use.
-type Sealer struct {
+type Encrypter struct {
 	// Key is the encrypted key of the blocks. It is set only for a passphrase: each use of one takes
 	// a second, so the passphrase encrypts a single generated key instead of every block.
 	Key []byte
@@ -28,12 +28,12 @@ type Sealer struct {
 }
 
 // NewEncrypter returns an Encrypter for recipients. Without recipients, blocks are only compressed.
-func NewSealer(recipients []Recipient) (*Sealer, error) {
+func NewEncrypter(recipients []Recipient) (*Encrypter, error) {
 	z, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(1<<20))
 	if err != nil {
 		return nil, i18n.Errorf("encrypt: %w", err)
 	}
-	s := &Sealer{zstd: z, Recipients: Fingerprints(recipients)}
+	s := &Encrypter{zstd: z, Recipients: Fingerprints(recipients)}
 	for _, r := range recipients {
 		s.to = append(s.to, r.Recipient)
 	}
@@ -53,10 +53,10 @@ func NewSealer(recipients []Recipient) (*Sealer, error) {
 }
 
 // Encrypts reports whether blocks are encrypted.
-func (s *Sealer) Encrypts() bool { return len(s.to) > 0 }
+func (s *Encrypter) Encrypts() bool { return len(s.to) > 0 }
 
 // Encrypt compresses and encrypts a block.
-func (s *Sealer) Seal(plain []byte) ([]byte, error) {
+func (s *Encrypter) Encrypt(plain []byte) ([]byte, error) {
 	packed := s.zstd.EncodeAll(plain, nil)
 	if !s.Encrypts() {
 		return packed, nil
@@ -78,7 +78,7 @@ func encrypt(plain []byte, to []age.Recipient) ([]byte, error) {
 }
 
 // Decrypter decrypts the blocks that an Encrypter produced. It is safe for concurrent use.
-type Opener struct {
+type Decrypter struct {
 	mu         sync.Mutex
 	identities []age.Identity
 	keys       map[string][]age.Identity // by Encrypter.Key
@@ -86,13 +86,13 @@ type Opener struct {
 }
 
 // NewDecrypter returns a Decrypter that uses the given private keys.
-func NewOpener(identities []age.Identity) (*Opener, error) {
+func NewDecrypter(identities []age.Identity) (*Decrypter, error) {
 	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxBlock))
-	return &Opener{identities: identities, keys: map[string][]age.Identity{"": identities}, zstd: z}, err
+	return &Decrypter{identities: identities, keys: map[string][]age.Identity{"": identities}, zstd: z}, err
 }
 
 // Decrypt returns a block's plaintext. encrypted and key are its Encrypter's Encrypts and Key.
-func (o *Opener) Open(block []byte, encrypted bool, key []byte) ([]byte, error) {
+func (o *Decrypter) Decrypt(block []byte, encrypted bool, key []byte) ([]byte, error) {
 	if encrypted {
 		with, err := o.key(key)
 		if err != nil {
@@ -105,7 +105,7 @@ func (o *Opener) Open(block []byte, encrypted bool, key []byte) ([]byte, error) 
 	return o.zstd.DecodeAll(block, nil)
 }
 
-func (o *Opener) key(sealed []byte) ([]age.Identity, error) {
+func (o *Decrypter) key(sealed []byte) ([]age.Identity, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if known, ok := o.keys[string(sealed)]; ok {

@@ -57,7 +57,7 @@ func decryptPart(b []byte, p catalog.Part, ids ...age.Identity) ([]byte, error) 
 	return io.ReadAll(r)
 }
 
-func TestThereAndBack(t *testing.T) {
+func TestRoundTrip(t *testing.T) {
 	id, to := identity(t)
 	for _, size := range []int{0, 1, 64 << 10, 3<<20 + 7} {
 		plain := bytes.Repeat([]byte("etcd "), size/5+1)[:size]

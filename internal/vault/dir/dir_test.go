@@ -30,7 +30,7 @@ func TestTarget(t *testing.T) {
 	})
 }
 
-func TestMissingFolderIsNotMade(t *testing.T) {
+func TestMissingRootIsNotCreated(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "not-mounted")
 	one := open(t, root)
 	if err := one.Put(t.Context(), "a/f", bytes.NewReader(nil), target.PutOptions{}); !errors.Is(err, target.ErrAbsent) {

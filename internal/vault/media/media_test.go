@@ -50,7 +50,7 @@ func TestEmptyMountPoint(t *testing.T) {
 }
 
 // Another target's medium is rejected, and a label is not overwritten.
-func TestMediaAreKnown(t *testing.T) {
+func TestMediumLabels(t *testing.T) {
 	mount := t.TempDir()
 	one := open(t, mount)
 	if err := one.Label("A", time.Unix(1, 0)); err != nil {

@@ -24,7 +24,7 @@ func kept(d policy.Decision) map[string]policy.Code {
 
 // A proven backup that has since been damaged cannot be restored, so the previous one counts as the
 // last proven.
-func TestADamagedProvenBackupLetsNothingGo(t *testing.T) {
+func TestDamagedBackupIsNotLastProven(t *testing.T) {
 	good := proven(entry("good", night.Add(-3*day), 10), 4)
 	between := entry("between", night.Add(-2*day), 20)
 	hurt := damaged(proven(entry("hurt", night.Add(-day), 30), 4))
@@ -36,7 +36,7 @@ func TestADamagedProvenBackupLetsNothingGo(t *testing.T) {
 }
 
 // Within a period, an intact backup is preferred to a damaged one that is newer and proven.
-func TestThinningKeepsTheWholeOne(t *testing.T) {
+func TestThinningPrefersIntactBackup(t *testing.T) {
 	noon := time.Date(2024, 3, 1, 12, 0, 0, 0, time.UTC)
 	all := []catalog.Entry{
 		entry("whole", noon, 10), damaged(proven(entry("hurt", noon.Add(hour), 20), 4)),
@@ -72,11 +72,11 @@ func TestWhatCountsAsACopy(t *testing.T) {
 	locked := ended
 	locked.LockedUntil = night.Add(hour)
 	e := on(proven(entry("b", night.Add(-hour), 1), 4), hurt, ended, whole("tape"))
-	s := policy.Judge([]catalog.Entry{e}, places(), policy.Objectives{ProofLevel: 4}, night)[0]
+	s := policy.Evaluate([]catalog.Entry{e}, places(), policy.Objectives{ProofLevel: 4}, night)[0]
 	if len(s.Newest.Copies) != 2 || s.Newest.Immutable != 0 || len(s.Newest.Media) != 2 {
 		t.Errorf("got %+v, want two copies on two media, none immutable", s.Newest)
 	}
-	if s := policy.Judge([]catalog.Entry{on(e, locked)}, places(), policy.Objectives{ProofLevel: 4}, night)[0]; s.Newest.Immutable != 1 {
+	if s := policy.Evaluate([]catalog.Entry{on(e, locked)}, places(), policy.Objectives{ProofLevel: 4}, night)[0]; s.Newest.Immutable != 1 {
 		t.Errorf("with an active lock: got %+v, want one immutable copy", s.Newest)
 	}
 	pass := catalog.Proof{Backup: "b", Level: 4, Passed: true, When: night.Add(-30 * time.Minute)}
@@ -87,7 +87,7 @@ func TestWhatCountsAsACopy(t *testing.T) {
 			proofs[0].When = night.Add(-50 * time.Minute)
 		}
 		e.Proofs = proofs
-		if s := policy.Judge([]catalog.Entry{e}, places(), policy.Objectives{ProofLevel: 4}, night)[0]; notes(s.Lacks) != lacks {
+		if s := policy.Evaluate([]catalog.Entry{e}, places(), policy.Objectives{ProofLevel: 4}, night)[0]; notes(s.Lacks) != lacks {
 			t.Errorf("proofs %+v: lacks %q, want %q", proofs, notes(s.Lacks), lacks)
 		}
 	}

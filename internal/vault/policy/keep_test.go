@@ -26,7 +26,7 @@ var night = time.Date(2024, 3, 15, 21, 15, 3, 0, time.UTC)
 // entry returns a backup with one complete copy.
 func entry(id string, created time.Time, rev int64) catalog.Entry {
 	return catalog.Entry{Manifest: catalog.Manifest{ID: id, Created: created, Revision: rev, Cluster: catalog.Cluster{ID: "1", KubeSystemUID: "u"}},
-		Copies: []catalog.Copy{{Target: "disk", State: catalog.Whole}}}
+		Copies: []catalog.Copy{{Target: "disk", State: catalog.Complete}}}
 }
 
 func proven(e catalog.Entry, level int) catalog.Entry {
@@ -100,7 +100,7 @@ func TestKeepGolden(t *testing.T) {
 }
 
 // This test generates random vaults, policies and clocks.
-func TestKeepNeverLosesWhatCounts(t *testing.T) {
+func TestKeepInvariants(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 7))
 	dropped := 0
 	for range 3000 {
@@ -116,7 +116,7 @@ func TestKeepNeverLosesWhatCounts(t *testing.T) {
 			case 2:
 				e.Copies[0].LockedUntil = night.Add(time.Duration(rng.Int64N(int64(60*day))) - 30*day)
 			case 3:
-				e.Copies[0].State = []catalog.CopyState{catalog.Damaged, catalog.Away, catalog.Partly}[rng.IntN(3)]
+				e.Copies[0].State = []catalog.CopyState{catalog.Damaged, catalog.Unavailable, catalog.Incomplete}[rng.IntN(3)]
 			}
 			all = append(all, e)
 		}
@@ -169,7 +169,7 @@ func mustStay(all []catalog.Entry, id string, now time.Time) string {
 		if e.Manifest.Cluster.KubeSystemUID != it.Manifest.Cluster.KubeSystemUID {
 			continue
 		}
-		if len(e.Proofs) == 1 && e.Proofs[0].Level >= 4 && (e.Copies[0].State == catalog.Whole || e.Copies[0].State == catalog.Away) {
+		if len(e.Proofs) == 1 && e.Proofs[0].Level >= 4 && (e.Copies[0].State == catalog.Complete || e.Copies[0].State == catalog.Unavailable) {
 			provenAny = true
 			if e.Manifest.Created.After(it.Manifest.Created) {
 				provenOlder = true
@@ -240,7 +240,7 @@ func TestThinningIsStable(t *testing.T) {
 // A typical cleanup script sorts backups by name and keeps the first 29. That removes the only full
 // backups, whose names sort after the half-hourly ones. Given the same backups, Keep must retain
 // the ones that matter.
-func TestTheSeedsCleanUp(t *testing.T) {
+func TestKeepRetainsWhatACleanupScriptDeletes(t *testing.T) {
 	var all []catalog.Entry
 	for i := range 40 {
 		at := night.Add(-time.Duration(40-i) * 30 * time.Minute)

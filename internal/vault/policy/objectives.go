@@ -31,14 +31,14 @@ func ThreeTwoOne() Objectives {
 }
 
 // TargetInfo is what Evaluate needs to know about a target.
-type Place struct {
+type TargetInfo struct {
 	Name       string
 	Properties target.Properties
 	Down       bool // unreachable, and not a removable target
 }
 
 // BackupStatus describes the copies of one backup.
-type Standing struct {
+type BackupStatus struct {
 	Backup    string         `json:"backup,omitempty"` // the backup's ID; empty if there is no such backup
 	Created   time.Time      `json:"created,omitzero"`
 	Age       time.Duration  `json:"age_ns"` // never negative
@@ -53,9 +53,9 @@ type Standing struct {
 // Status reports whether a cluster's backups meet the objectives.
 type Status struct {
 	Cluster     catalog.Cluster `json:"cluster"`
-	Newest      Standing        `json:"newest"`
-	Proven      Standing        `json:"proven"`       // the newest proven backup
-	LastOffline Standing        `json:"last_offline"` // the newest backup with an offline copy
+	Newest      BackupStatus    `json:"newest"`
+	Proven      BackupStatus    `json:"proven"`       // the newest proven backup
+	LastOffline BackupStatus    `json:"last_offline"` // the newest backup with an offline copy
 	// Lacks lists the problems of the vault as a whole. For an unreachable target, the argument
 	// "why" has the reason, and "unprepared" is set if the target has not been initialized.
 	Lacks []catalog.Note `json:"lacks"`
@@ -81,7 +81,7 @@ const (
 
 // Evaluate compares each cluster's backups with the objectives. The cluster with the newest backup
 // comes first. If there are no backups, it returns a single status that reports this.
-func Judge(all []catalog.Entry, places []Place, o Objectives, now time.Time) []Status {
+func Evaluate(all []catalog.Entry, places []TargetInfo, o Objectives, now time.Time) []Status {
 	sorted := append([]catalog.Entry(nil), all...)
 	sort.SliceStable(sorted, func(i, j int) bool { return catalog.Newer(sorted[i].Manifest, sorted[j].Manifest) })
 	clusters := map[string][]catalog.Entry{}
@@ -103,7 +103,7 @@ func Judge(all []catalog.Entry, places []Place, o Objectives, now time.Time) []S
 	return result
 }
 
-func evaluateCluster(entries []catalog.Entry, places []Place, o Objectives, now time.Time) Status {
+func evaluateCluster(entries []catalog.Entry, places []TargetInfo, o Objectives, now time.Time) Status {
 	var s Status
 	s.Newest, s.Proven, s.LastOffline = empty(), empty(), empty()
 	for _, p := range places {
@@ -145,11 +145,11 @@ func evaluateCluster(entries []catalog.Entry, places []Place, o Objectives, now 
 	return s
 }
 
-func empty() Standing {
-	return Standing{Copies: []string{}, Media: []string{}, Missing: []catalog.Note{}}
+func empty() BackupStatus {
+	return BackupStatus{Copies: []string{}, Media: []string{}, Missing: []catalog.Note{}}
 }
 
-func (s *Status) age(limit time.Duration, of Standing, code Code) {
+func (s *Status) age(limit time.Duration, of BackupStatus, code Code) {
 	if limit > 0 && of.Age > limit {
 		s.Lacks = append(s.Lacks, note(code, "backup", of.Backup, "age", of.Age.Round(time.Second).String(), "limit", limit.String()))
 	}
@@ -189,7 +189,7 @@ func without(all []catalog.Note, code Code) []catalog.Note {
 
 // backupStatus counts a backup's complete copies. Two media of one target, such as two tapes,
 // count as two copies.
-func backupStatus(e catalog.Entry, places []Place, o Objectives, now time.Time) Standing {
+func backupStatus(e catalog.Entry, places []TargetInfo, o Objectives, now time.Time) BackupStatus {
 	s := empty()
 	s.Backup, s.Created, s.Age = e.Manifest.ID, e.Manifest.Created, max(0, now.Sub(e.Manifest.Created))
 	props := map[string]target.Properties{}
@@ -199,7 +199,7 @@ func backupStatus(e catalog.Entry, places []Place, o Objectives, now time.Time) 
 	media := map[string]bool{}
 	for _, c := range e.Copies {
 		p, known := props[c.Target]
-		if !known || (c.State != catalog.Whole && c.State != catalog.Away) {
+		if !known || (c.State != catalog.Complete && c.State != catalog.Unavailable) {
 			continue
 		}
 		s.Copies = append(s.Copies, strings.TrimSuffix(c.Target+"/"+c.Medium, "/"))

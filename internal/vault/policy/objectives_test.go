@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-func places() []policy.Place {
-	return []policy.Place{
+func places() []policy.TargetInfo {
+	return []policy.TargetInfo{
 		{Name: "disk", Properties: target.Properties{Media: "disk"}},
 		{Name: "bucket", Properties: target.Properties{Media: "object", Offsite: true, Immutable: true}},
 		{Name: "tape", Properties: target.Properties{Media: "tape", Offline: true, Absent: true, Offsite: true}},
@@ -23,7 +23,7 @@ func on(e catalog.Entry, copies ...catalog.Copy) catalog.Entry {
 	return e
 }
 
-func whole(t string) catalog.Copy { return catalog.Copy{Target: t, State: catalog.Whole} }
+func whole(t string) catalog.Copy { return catalog.Copy{Target: t, State: catalog.Complete} }
 
 func notes(all []catalog.Note) string {
 	var codes []string
@@ -33,8 +33,8 @@ func notes(all []catalog.Note) string {
 	return strings.Join(codes, " ")
 }
 
-func TestJudge(t *testing.T) {
-	disk, bucket, tape := whole("disk"), whole("bucket"), catalog.Copy{Target: "tape", State: catalog.Away, Medium: "A"}
+func TestEvaluate(t *testing.T) {
+	disk, bucket, tape := whole("disk"), whole("bucket"), catalog.Copy{Target: "tape", State: catalog.Unavailable, Medium: "A"}
 	bucket.LockedUntil = night.Add(hour)
 	at := func(age time.Duration, copies ...catalog.Copy) catalog.Entry {
 		return on(proven(entry(age.String(), night.Add(-age), 1), 4), copies...)
@@ -48,7 +48,7 @@ func TestJudge(t *testing.T) {
 	strict.Immutable = 2
 	for name, c := range map[string]struct {
 		all                   []catalog.Entry
-		places                []policy.Place
+		places                []policy.TargetInfo
 		o                     policy.Objectives
 		lacks, newest, proven string
 		ok                    bool
@@ -70,7 +70,7 @@ func TestJudge(t *testing.T) {
 		"unknown target":    {[]catalog.Entry{at(0, disk, bucket, whole("sold"))}, places(), policy.Objectives{Copies: 3, ProofLevel: 4}, "", "too-few-copies", "too-few-copies", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := policy.Judge(c.all, c.places, c.o, night)[0]
+			s := policy.Evaluate(c.all, c.places, c.o, night)[0]
 			if notes(s.Lacks) != c.lacks || notes(s.Newest.Missing) != c.newest || notes(s.Proven.Missing) != c.proven || s.OK != c.ok {
 				t.Errorf("lacks %q, newest %q, proven %q, %v\nwant %q, %q, %q, %v",
 					notes(s.Lacks), notes(s.Newest.Missing), notes(s.Proven.Missing), s.OK, c.lacks, c.newest, c.proven, c.ok)
@@ -83,10 +83,10 @@ func TestJudge(t *testing.T) {
 }
 
 // One vault can hold the backups of several clusters.
-func TestJudgeClustersApart(t *testing.T) {
+func TestEvaluateClustersSeparately(t *testing.T) {
 	a, b := entry("a", night, 1), entry("b", night.Add(-hour), 1)
 	b.Manifest.Cluster = catalog.Cluster{ID: "other"}
-	all := policy.Judge([]catalog.Entry{b, a}, places(), policy.ThreeTwoOne(), night)
+	all := policy.Evaluate([]catalog.Entry{b, a}, places(), policy.ThreeTwoOne(), night)
 	if len(all) != 2 || all[0].Newest.Backup != "a" || all[1].Newest.Backup != "b" {
 		t.Errorf("got %+v", all)
 	}

@@ -82,7 +82,7 @@ type block struct {
 
 // encode fills in the header and returns the encoded block: the length of the signed header as four
 // big-endian bytes, the signed header, and the encrypted entries.
-func encode(h *Header, entries []Entry, sealer *crypt.Sealer, signer ed25519.PrivateKey) ([]byte, error) {
+func encode(h *Header, entries []Entry, sealer *crypt.Encrypter, signer ed25519.PrivateKey) ([]byte, error) {
 	size := 0
 	for _, e := range entries {
 		size += len(e.Data) + 16
@@ -91,7 +91,7 @@ func encode(h *Header, entries []Entry, sealer *crypt.Sealer, signer ed25519.Pri
 	for _, e := range entries {
 		plain = e.appendTo(plain)
 	}
-	sealed, err := sealer.Seal(plain)
+	sealed, err := sealer.Encrypt(plain)
 	if err != nil {
 		return nil, err
 	}
@@ -128,8 +128,8 @@ func decode(b []byte, trusted []ed25519.PublicKey) (k block, rest []byte, err er
 }
 
 // open decrypts a block and returns its entries.
-func (k block) open(o *crypt.Opener) ([]Entry, error) {
-	plain, err := o.Open(k.sealed, k.Encrypted, k.Key)
+func (k block) open(o *crypt.Decrypter) ([]Entry, error) {
+	plain, err := o.Decrypt(k.sealed, k.Encrypted, k.Key)
 	if err != nil {
 		return nil, i18n.Errorf("decrypt shipped log entries %d to %d: %w", k.First, k.Last, err)
 	}

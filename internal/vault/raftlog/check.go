@@ -63,7 +63,7 @@ type Keys struct {
 	// none pass, because older agents did not record them.
 	Recipients []string
 	// Decrypter, if set, must decrypt every block.
-	Opener *crypt.Opener
+	Decrypter *crypt.Decrypter
 }
 
 // check returns the fault of a block, if it has one.
@@ -75,10 +75,10 @@ func (keys Keys) check(k block) (Fault, bool) {
 			return f, true
 		}
 	}
-	if keys.Opener == nil {
+	if keys.Decrypter == nil {
 		return f, false
 	}
-	_, err := k.open(keys.Opener)
+	_, err := k.open(keys.Decrypter)
 	if errors.Is(err, crypt.ErrKey) {
 		f.setWhy(i18n.Textf("they are encrypted for another key"))
 	} else if err != nil {

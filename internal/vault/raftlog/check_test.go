@@ -46,7 +46,7 @@ func flipInBlock(n, offset int) func([]byte) []byte {
 	}
 }
 
-func TestDamageCostsOnlyItsBlock(t *testing.T) {
+func TestDamageAffectsOnlyItsBlock(t *testing.T) {
 	for name, change := range map[string]func([]byte) []byte{
 		"length":          flipInBlock(1, 1),
 		"start of header": flipInBlock(1, 4),
@@ -81,7 +81,7 @@ func (failingReads) Get(context.Context, string, int64, int64) (io.ReadCloser, e
 func TestCheck(t *testing.T) {
 	sealFor := func(s testStore, fingerprint string) {
 		other := must(age.GenerateX25519Identity())
-		s.Sealer = must(crypt.NewSealer([]crypt.Recipient{{Recipient: other.Recipient(), Fingerprint: fingerprint}}))
+		s.Encrypter = must(crypt.NewEncrypter([]crypt.Recipient{{Recipient: other.Recipient(), Fingerprint: fingerprint}}))
 	}
 	for name, c := range map[string]struct {
 		change func(s testStore, merged string, keys *Keys)
@@ -119,7 +119,7 @@ func TestCheck(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, merged := mergedLog(t)
-			keys := Keys{Opener: s.opener}
+			keys := Keys{Decrypter: s.opener}
 			c.change(s, merged, &keys)
 			got := s.Check(t.Context(), s.Targets[0], s.list(), first, Span{5, s.list().Furthest().Last}, keys)
 			if !slices.EqualFunc(got, c.want, func(a, b Fault) bool { return a.Span == b.Span && a.Kind == b.Kind && a.Why != "" }) {

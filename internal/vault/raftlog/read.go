@@ -100,7 +100,7 @@ var ErrChain = i18n.Errorf("shipped log segments are from different histories")
 
 // Read passes the entries of a span to visit, block by block, in order and without duplicates. If
 // visit fails, Read returns its error unchanged.
-func (r *Reader) Read(ctx context.Context, o *crypt.Opener, s Span, visit func(Header, []Entry) error) error {
+func (r *Reader) Read(ctx context.Context, o *crypt.Decrypter, s Span, visit func(Header, []Entry) error) error {
 	sum := "" // of the entry before s.First
 	for s.First <= s.Last {
 		blocks, err := r.blocks(ctx, s.First)

@@ -28,7 +28,7 @@ const (
 )
 
 // Status is the state of the shipped log on one target.
-type Standing struct {
+type Status struct {
 	Target   string   `json:"target"`
 	State    State    `json:"state"`
 	Timeline Timeline `json:"timeline,omitempty"`
@@ -45,7 +45,7 @@ type Standing struct {
 }
 
 // Explain returns the cause of the problem, for printing.
-func (s Standing) Explain() i18n.Text { return explain(s.Why, s.WhyText) }
+func (s Status) Explain() i18n.Text { return explain(s.Why, s.WhyText) }
 
 // Gap is a range of entries that is missing from a target.
 type Gap struct {
@@ -66,7 +66,7 @@ func (g Gap) Explain() i18n.Text { return explain(g.Why, g.WhyText) }
 
 // Evaluate sets the state from how long entries have been waiting and the shipping interval.
 // noBase is true if there is no backup to replay the newest entries on.
-func (s *Standing) Judge(waiting, every time.Duration, noBase bool) {
+func (s *Status) Evaluate(waiting, every time.Duration, noBase bool) {
 	switch s.BehindSeconds = waiting.Round(100 * time.Millisecond).Seconds(); {
 	case waiting > every+stoppedAfter:
 		s.State = Stopped

@@ -32,8 +32,8 @@ type Store struct {
 	// Prepared rejects a target that is not initialized, such as an empty mount point.
 	Prepared func(context.Context, target.Target) error
 	// Signer and Encrypter are required for writing.
-	Signer ed25519.PrivateKey
-	Sealer *crypt.Sealer
+	Signer    ed25519.PrivateKey
+	Encrypter *crypt.Encrypter
 	// LockFor is the object lock period of final segments, on targets that support it.
 	LockFor time.Duration
 
@@ -108,7 +108,7 @@ func (s *Store) ListAll(ctx context.Context) (all Segments, down map[string]erro
 // Prev, Gap and Marks in the header; Put returns it with the other fields filled in.
 func (s *Store) Put(ctx context.Context, t target.Target, h Header, entries []Entry) (Header, error) {
 	h.Cluster = s.Cluster
-	b, err := encode(&h, entries, s.Sealer, s.Signer)
+	b, err := encode(&h, entries, s.Encrypter, s.Signer)
 	if err != nil {
 		return h, err
 	}
@@ -129,7 +129,7 @@ func (s *Store) put(ctx context.Context, one Segment, b []byte) error {
 			return err
 		}
 	}
-	o := target.PutOptions{Fresh: true, Passing: one.Level < Final}
+	o := target.PutOptions{Fresh: true, Temporary: one.Level < Final}
 	if one.Level == Final && s.locks(t) {
 		o.RetainUntil = time.Now().Add(s.LockFor)
 	}

@@ -39,14 +39,14 @@ type testStore struct {
 	*Store
 	t      *testing.T
 	dirs   []string
-	opener *crypt.Opener
+	opener *crypt.Decrypter
 }
 
 func newTestStore(t *testing.T, targets int) testStore {
 	id, key := must(age.GenerateX25519Identity()), ed25519.NewKeyFromSeed(make([]byte, 32))
-	s := testStore{t: t, opener: must(crypt.NewOpener([]age.Identity{id})), Store: &Store{Cluster: "prod", Signer: key,
+	s := testStore{t: t, opener: must(crypt.NewDecrypter([]age.Identity{id})), Store: &Store{Cluster: "prod", Signer: key,
 		Trusted: []ed25519.PublicKey{key.Public().(ed25519.PublicKey)}, Prepared: func(context.Context, target.Target) error { return nil },
-		Sealer: must(crypt.NewSealer([]crypt.Recipient{{Recipient: id.Recipient()}}))}}
+		Encrypter: must(crypt.NewEncrypter([]crypt.Recipient{{Recipient: id.Recipient()}}))}}
 	for i := range targets {
 		s.dirs = append(s.dirs, t.TempDir())
 		s.Targets = append(s.Targets, must(dir.New(fmt.Sprint("disk", i), s.dirs[i], target.Properties{})))
@@ -104,7 +104,7 @@ func (s testStore) read(all Segments, from, to uint64) error {
 
 func (s testStore) merge() { must(0, s.Merge(s.t.Context(), s.list())) }
 
-func TestTwoDamagedTargetsMakeAWholeLog(t *testing.T) {
+func TestReadAcrossTwoDamagedTargets(t *testing.T) {
 	s := newTestStore(t, 2)
 	s.ship(0, "secret", 1, 10, 20, 30)
 	s.ship(1, "secret", 1, 7, 23, 30)
@@ -129,7 +129,7 @@ func TestTwoDamagedTargetsMakeAWholeLog(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotThisLogIsRefused(t *testing.T) {
+func TestForeignSegmentsAreRejected(t *testing.T) {
 	rename := func(s testStore, from, to string) {
 		old := must(filepath.Glob(s.dirs[0] + "/log/*/*/0/*11-0*"))[0]
 		to = s.dirs[0] + strings.Replace(strings.TrimPrefix(old, s.dirs[0]), from, to, 1)
@@ -189,12 +189,12 @@ func TestMerge(t *testing.T) {
 func TestPassphraseIsUsedOnce(t *testing.T) {
 	s, r := newTestStore(t, 1), must(age.NewScryptRecipient("open sesame"))
 	r.SetWorkFactor(10)
-	s.Sealer = must(crypt.NewSealer([]crypt.Recipient{{Recipient: r}}))
+	s.Encrypter = must(crypt.NewEncrypter([]crypt.Recipient{{Recipient: r}}))
 	s.ship(0, "secret", 1, 2, 4)
-	if err := s.read(s.list(), 1, 4); !errors.Is(err, crypt.ErrKey) || len(s.Sealer.Key) == 0 {
+	if err := s.read(s.list(), 1, 4); !errors.Is(err, crypt.ErrKey) || len(s.Encrypter.Key) == 0 {
 		t.Errorf("with another key: %v", err)
 	}
-	s.opener = must(crypt.NewOpener([]age.Identity{must(age.NewScryptIdentity("open sesame"))}))
+	s.opener = must(crypt.NewDecrypter([]age.Identity{must(age.NewScryptIdentity("open sesame"))}))
 	must(0, s.read(s.list(), 1, 4))
 }
 
@@ -238,7 +238,7 @@ func TestBucketWithLocks(t *testing.T) {
 
 func FuzzBlocks(f *testing.F) {
 	key := ed25519.NewKeyFromSeed(make([]byte, 32))
-	f.Add(must(encode(&Header{Marks: []Mark{{}}}, []Entry{entry("a", 1)}, must(crypt.NewSealer(nil)), key)))
+	f.Add(must(encode(&Header{Marks: []Mark{{}}}, []Entry{entry("a", 1)}, must(crypt.NewEncrypter(nil)), key)))
 	f.Add(entry("a", 1).appendTo(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		parseEntries(b, 1)
@@ -252,7 +252,7 @@ func FuzzBlocks(f *testing.F) {
 func TestFormat1(t *testing.T) {
 	s := newTestStore(t, 1)
 	must(0, os.CopyFS(s.dirs[0], os.DirFS("testdata/format1")))
-	s.opener = must(crypt.NewOpener([]age.Identity{must(age.NewScryptIdentity("open sesame"))}))
+	s.opener = must(crypt.NewDecrypter([]age.Identity{must(age.NewScryptIdentity("open sesame"))}))
 	s.assertSegments("1:1-4 0:5-6")
 	must(0, s.read(s.list(), 1, 6))
 }

@@ -71,7 +71,7 @@ func (t *Target) putSmall(ctx context.Context, key string, r *bytes.Reader, o ta
 	md, sha := sums(*r)
 	return t.writeIfAbsent(ctx, key, func(only func(*minio.PutObjectOptions)) error {
 		opts := t.options(o)
-		if o.Passing && t.hasDefaultRetention(ctx) {
+		if o.Temporary && t.hasDefaultRetention(ctx) {
 			t.lockBriefly(&opts)
 		}
 		only(&opts)

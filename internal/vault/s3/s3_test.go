@@ -65,7 +65,7 @@ func TestTarget(t *testing.T) {
 }
 
 // Overwriting or deleting an object in a versioned bucket does not hide the original.
-func TestOldestVersionCounts(t *testing.T) {
+func TestReadsOldestVersion(t *testing.T) {
 	s := s3server.Start(t)
 	c := admin(t, s)
 	if err := c.MakeBucket(t.Context(), "b", minio.MakeBucketOptions{}); err == nil {

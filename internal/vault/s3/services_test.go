@@ -86,7 +86,7 @@ func TestRegionIsFound(t *testing.T) {
 }
 
 // Backblaze returns 501 for If-None-Match.
-func TestServersWithoutConditions(t *testing.T) {
+func TestServerWithoutConditionalWrites(t *testing.T) {
 	s := s3server.Start(t)
 	bucket(t, s, "vault", minio.MakeBucketOptions{})
 	one := viaProxy(t, s, "vault", func(w http.ResponseWriter, r *http.Request) bool {
@@ -103,7 +103,7 @@ func TestServersWithoutConditions(t *testing.T) {
 
 // AWS returns 409 while another write to the same key is in progress. That does not mean that the
 // object exists.
-func TestConflictsPass(t *testing.T) {
+func TestConflictsAreRetried(t *testing.T) {
 	s := s3server.Start(t)
 	bucket(t, s, "vault", minio.MakeBucketOptions{})
 	var left atomic.Int32
@@ -126,7 +126,7 @@ func TestConflictsPass(t *testing.T) {
 }
 
 // An access key that may not read the bucket's versioning setting still reads the oldest version.
-func TestVersionsWithoutTheRightToAsk(t *testing.T) {
+func TestVersionsWithoutVersioningPermission(t *testing.T) {
 	s := s3server.Start(t)
 	denied := func(w http.ResponseWriter, r *http.Request) bool {
 		if !isQuery(r, "versioning") {
@@ -189,7 +189,7 @@ func TestDeniedNamesAllPermissions(t *testing.T) {
 }
 
 // In a bucket with default retention, temporary objects can be deleted and backups cannot.
-func TestBucketsThatLockByThemselves(t *testing.T) {
+func TestDefaultRetention(t *testing.T) {
 	s := s3server.Start(t)
 	c := bucket(t, s, "locked", minio.MakeBucketOptions{ObjectLocking: true})
 	mode, days, unit := minio.Compliance, uint(1), minio.Days
@@ -197,7 +197,7 @@ func TestBucketsThatLockByThemselves(t *testing.T) {
 		t.Fatal(err)
 	}
 	one := open(t, options(s, "locked"))
-	if err := one.Put(t.Context(), "a/lock.1.json", strings.NewReader("{}"), target.PutOptions{Passing: true}); err != nil {
+	if err := one.Put(t.Context(), "a/lock.1.json", strings.NewReader("{}"), target.PutOptions{Temporary: true}); err != nil {
 		t.Fatal(err)
 	}
 	if err := one.Put(t.Context(), "a/part", strings.NewReader("data"), target.PutOptions{}); err != nil {
@@ -212,7 +212,7 @@ func TestBucketsThatLockByThemselves(t *testing.T) {
 }
 
 // Objects written before versioning was enabled have no version ID.
-func TestVersionsSwitchedOnLater(t *testing.T) {
+func TestVersioningEnabledLater(t *testing.T) {
 	s := s3server.Start(t)
 	c := bucket(t, s, "vault", minio.MakeBucketOptions{})
 	pass := func(http.ResponseWriter, *http.Request) bool { return false }

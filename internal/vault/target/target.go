@@ -67,7 +67,7 @@ type Object struct {
 type PutOptions struct {
 	Offset      int64     // where r starts: the size of the partial upload, as reported by List
 	RetainUntil time.Time // when the object lock expires, if supported; zero uses the target's default
-	Passing     bool      // the object will be deleted soon, so the target's default retention must not apply
+	Temporary   bool      // the object will be deleted soon, so the target's default retention must not apply
 	Fresh       bool      // the key has never been used, so the target can skip the request that checks for it
 }
 

@@ -94,7 +94,7 @@ func listed(d document) string {
 	return strings.Join(all, " ")
 }
 
-func TestListsAreChosenAndPaged(t *testing.T) {
+func TestListSelectorsAndPagination(t *testing.T) {
 	c := newClient(t)
 	for path, want := range map[string]string{
 		"/api/v1/namespaces":                                  "kube-system shop",
@@ -131,7 +131,7 @@ func TestListsAreChosenAndPaged(t *testing.T) {
 	}
 }
 
-func TestForms(t *testing.T) {
+func TestFormats(t *testing.T) {
 	c := newClient(t)
 	d := c.get("/api/v1/secrets", tableFormat)
 	if d.Kind != "Table" || len(d.Rows) != 3 || d.ColumnDefinitions[0].Name != "Name" || d.Rows[0].Cells[0] != "password" || d.Rows[0].Object.Kind != "PartialObjectMetadata" {
@@ -155,7 +155,7 @@ func TestForms(t *testing.T) {
 	}
 }
 
-func TestNothingIsWritten(t *testing.T) {
+func TestWritesAreRejected(t *testing.T) {
 	c := newClient(t)
 	for method, path := range map[string]string{http.MethodPost: "/api/v1/namespaces", http.MethodPut: "/api/v1/namespaces/shop/pods/web-1", http.MethodPatch: "/apis/apps/v1/namespaces/shop/deployments/web",
 		http.MethodDelete: "/api/v1/namespaces/shop"} {

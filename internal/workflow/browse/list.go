@@ -223,7 +223,7 @@ func (s *Server) remaining(q request, after string) *int64 {
 
 // revision returns the resourceVersion of all lists.
 func (s *Server) revision() string {
-	return strconv.FormatInt(max(1, s.source.Moment().Revision), 10)
+	return strconv.FormatInt(max(1, s.source.Info().Revision), 10)
 }
 
 // listOptions parses the query parameters of a list request.

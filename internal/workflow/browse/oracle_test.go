@@ -29,7 +29,7 @@ import (
 
 // Every resource is listed from a real API server and from a browsed snapshot of its etcd, at the same
 // revision. The responses must be equal.
-func TestIntegrationLikeTheAPIServer(t *testing.T) {
+func TestIntegrationMatchesAPIServer(t *testing.T) {
 	s := apiserver.Start(t)
 	real := s.Client(t)
 	fillAPI(t, real)
@@ -159,7 +159,7 @@ func saveSnapshot(t *testing.T, endpoint string) (file, revision string) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	return file, url.QueryEscape(fmt.Sprint(s.Moment().Revision))
+	return file, url.QueryEscape(fmt.Sprint(s.Info().Revision))
 }
 
 // fillAPI creates an object of each common kind, in addition to those that the API server creates
@@ -210,7 +210,7 @@ func fillAPI(t *testing.T, c *kube.Client) {
 }
 
 // A backup is served with the discovery data of its own API server.
-func TestIntegrationBackupsKeepTheAPI(t *testing.T) {
+func TestIntegrationBackupIncludesDiscovery(t *testing.T) {
 	running := apiserver.Start(t)
 	w := objectstest.New(t)
 	w.Config.Kubernetes.Nodes = []cluster.Node{{Host: "h", API: running.URL, Kubeconfig: running.Kubeconfig}}

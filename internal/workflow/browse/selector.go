@@ -85,7 +85,7 @@ func (s selector) mayMatch(o objects.Object) bool {
 	if s.labels.Empty() {
 		return true
 	}
-	seen, err := kube.Glimpse(o.Key, o.Stored, true)
+	seen, err := kube.DecodeBrief(o.Key, o.Stored, true)
 	return err != nil || s.labels.Matches(labels.Set(seen.Labels))
 }
 

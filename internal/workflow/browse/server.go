@@ -30,9 +30,9 @@ type Server struct {
 func NewServer(ctx context.Context, s *objects.Source, token string) (*Server, error) {
 	all, err := newCatalog(ctx, s)
 	if err != nil {
-		return nil, i18n.Errorf("list the resources in %s: %w", s.Moment().Source, err)
+		return nil, i18n.Errorf("list the resources in %s: %w", s.Info().Source, err)
 	}
-	now := s.Moment().At
+	now := s.Info().At
 	if now.IsZero() {
 		now = time.Now()
 	}
@@ -100,7 +100,7 @@ func (s *Server) resource(w http.ResponseWriter, r *http.Request, of schema.Grou
 	}
 	switch watching := r.URL.Query().Get("watch"); {
 	case q.sub != "" && q.sub != "status":
-		fail(w, methodNotAllowed(fmt.Sprintf("%s contains only the data stored in etcd, so the %s subresource of %s is not available", s.source.Moment().What, q.sub, q.Name)))
+		fail(w, methodNotAllowed(fmt.Sprintf("%s contains only the data stored in etcd, so the %s subresource of %s is not available", s.source.Info().What, q.sub, q.Name)))
 	case q.name != "" && watching != "true" && watching != "1":
 		s.get(w, r, q)
 	case watching == "true" || watching == "1":
@@ -112,7 +112,7 @@ func (s *Server) resource(w http.ResponseWriter, r *http.Request, of schema.Grou
 
 // refuse rejects a write request.
 func (s *Server) refuse(w http.ResponseWriter) {
-	m := s.source.Moment()
+	m := s.source.Info()
 	fail(w, methodNotAllowed(fmt.Sprintf("%s is read-only; to restore one of its objects to a live cluster, run: salvor undelete KIND/NAME --from %s", m.What, m.Source)))
 }
 

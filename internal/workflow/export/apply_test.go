@@ -16,7 +16,7 @@ import (
 )
 
 // Exported objects can be created unchanged on another cluster, in the order of the parts.
-func TestIntegrationAnAPIServerTakesIt(t *testing.T) {
+func TestIntegrationExportCanBeApplied(t *testing.T) {
 	w := objectstest.New(t)
 	s, err := objects.Open(t.Context(), w.Snapshot(), w.Options())
 	if err != nil {

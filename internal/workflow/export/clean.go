@@ -15,7 +15,7 @@ func ref(o objects.Object) recreate.Ref {
 // skipReason returns why an object does not belong in an export, or "". Objects that the cluster
 // creates by itself are skipped.
 func skipReason(o objects.Object, body map[string]any) recreate.Why {
-	if why := recreate.Left(recreate.Object{Ref: ref(o), Body: body}, false); why != "" {
+	if why := recreate.SkipReason(recreate.Object{Ref: ref(o), Body: body}, false); why != "" {
 		return why
 	}
 	metadata, _ := body["metadata"].(map[string]any)
@@ -26,7 +26,7 @@ func skipReason(o objects.Object, body map[string]any) recreate.Why {
 		}
 	}
 	if isBootstrapped(metadata) {
-		return recreate.WhyMade
+		return recreate.WhyAutomatic
 	}
 	return ""
 }

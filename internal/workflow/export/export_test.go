@@ -115,7 +115,7 @@ func TestNothingIsOverwritten(t *testing.T) {
 	}
 }
 
-func TestSafeNames(t *testing.T) {
+func TestEscapeName(t *testing.T) {
 	seen := map[string]string{}
 	long := strings.Repeat("a", 250)
 	for _, name := range []string{"web", "Web", "web.", "system:node", "system%3Anode", ".git", "..", "aux", "aux.x", "com1", "con-x", "a b", "ä", long, long + "b", strings.Repeat(":", 250), "x/../../y"} {
@@ -131,7 +131,7 @@ func TestSafeNames(t *testing.T) {
 }
 
 // An existing empty directory may be a mount point or a symlink to another file system.
-func TestAnotherFileSystem(t *testing.T) {
+func TestExportToAnotherFileSystem(t *testing.T) {
 	w := objectstest.New(t)
 	s := w.Open(t.Context(), w.Snapshot(), w.Options())
 	elsewhere, err := os.MkdirTemp("/dev/shm", "salvor-test-")

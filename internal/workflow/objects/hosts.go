@@ -59,7 +59,7 @@ func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Option
 func locate(ctx context.Context, fleet *rpc.Fleet, source cluster.Source, o Options) (host *rpc.Host, running string, err error) {
 	switch source.Kind {
 	case cluster.SourceLive:
-		if host, running, _, err = backup.Living(ctx, fleet); err != nil {
+		if host, running, _, err = backup.BestLiveMember(ctx, fleet); err != nil {
 			err = i18n.Errorf("%w; to read one member, running or stopped, use survivor:MEMBER", err)
 		}
 		return host, running, err

@@ -59,7 +59,7 @@ func (k *keyring) decrypt(ctx context.Context) func(string, []byte) ([]byte, err
 		})
 		plain, err := k.own.Decrypt(key, value)
 		switch {
-		case err == nil || errors.Is(err, kube.ErrNoTrial):
+		case err == nil || errors.Is(err, kube.ErrKMSKey):
 			return plain, err
 		case k.err != nil && !errors.Is(k.err, fs.ErrNotExist): // without a salvor.yaml there are no hosts to ask
 			return nil, i18n.Errorf("%w; cannot fetch the keys from the hosts: %w", err, k.err)

@@ -49,7 +49,7 @@ func read(key string, value []byte, created, modified int64, decrypt func(key st
 			return o, true
 		}
 	}
-	says, err := kube.Glimpse(key, value, false)
+	says, err := kube.DecodeBrief(key, value, false)
 	if err != nil {
 		o.Unreadable = err
 		return o, true
@@ -100,7 +100,7 @@ func (o Object) Current() (map[string]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return api.Map(api.Current(obj))
+	return api.Map(api.ToPreferredVersion(obj))
 }
 
 // JSON returns the object as an API server would.

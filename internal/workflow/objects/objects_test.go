@@ -103,7 +103,7 @@ func suite(t *testing.T, s *objects.Source, w *objectstest.World, velero bool) {
 	if _, found, err := s.Get(t.Context(), "/registry/pods/shop/web"); found || err != nil {
 		t.Errorf("a prefix of a name: %v, %v", found, err)
 	}
-	m := s.Moment()
+	m := s.Info()
 	if !velero && m.Revision != w.Newest || m.What == "" || m.At.IsZero() || m.Estimated && !m.At.Equal(objectstest.Renewed()) || !m.Estimated && m.At.Before(testsStarted) {
 		t.Errorf("unexpected source info %+v", m)
 	}
@@ -179,7 +179,7 @@ func TestOlderRevision(t *testing.T) {
 			t.Errorf("%s: settings: %v", source, settings)
 		}
 		get(t, s, "/registry/pods/shop/gone")
-		if m := s.Moment(); m.Revision != w.Before || !m.Estimated {
+		if m := s.Info(); m.Revision != w.Before || !m.Estimated {
 			t.Errorf("%s: %+v", source, m)
 		}
 	}
@@ -245,7 +245,7 @@ func TestEtcdStartsOnOpenSource(t *testing.T) {
 	if err := db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte("meta")).Put([]byte("x"), []byte("y")) }); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := s.Get(t.Context(), "/registry/configmaps/shop/settings"); !errors.Is(err, datadir.ErrCommits) {
+	if _, _, err := s.Get(t.Context(), "/registry/configmaps/shop/settings"); !errors.Is(err, datadir.ErrConcurrentWrite) {
 		t.Errorf("after a commit: got %v, want ErrCommits", err)
 	}
 }

@@ -30,7 +30,7 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 	s.info.At, s.info.Estimated = info.ModTime().UTC(), true
 	db := path
 	if info.IsDir() {
-		if member, err := os.Stat(datadir.MemberOf(path)); err != nil || !member.IsDir() {
+		if member, err := os.Stat(datadir.MemberDir(path)); err != nil || !member.IsDir() {
 			return i18n.Errorf("%s is not an etcd data dir: it has no member subdirectory; specify etcd's --data-dir, such as /var/lib/etcd, or a directory that a recovery moved aside", path)
 		}
 		image, applied, remove, err := collect.Image(ctx, path, o.WALDir, o.Scratch)
@@ -60,7 +60,7 @@ func (s *Source) openDB(ctx context.Context, path string, revision int64) error 
 
 // inUse extends the error for files that a running etcd is using.
 func inUse(path string, err error) error {
-	if errors.Is(err, datadir.ErrInUse) || errors.Is(err, datadir.ErrCommits) {
+	if errors.Is(err, datadir.ErrInUse) || errors.Is(err, datadir.ErrConcurrentWrite) {
 		return i18n.Errorf("%w; use the source \"live\" to query the etcd that is running on %s", err, path)
 	}
 	return err
@@ -119,7 +119,7 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 
 // fetch downloads a backup to a directory, or builds a recovery point there from the shipped log.
 func fetch(ctx context.Context, v *backup.Vault, cluster, name, dir string, o Options) (img pitr.Image, err error) {
-	if !pitr.Names(name) {
+	if !pitr.IsRecoveryPoint(name) {
 		if img.Base, err = v.Choose(ctx, name, cluster, time.Now()); err == nil {
 			img.Image, img.At = filepath.Join(dir, "snapshot.db"), img.Base.Created
 			_, err = v.Fetch(ctx, img.Base, img.Image)

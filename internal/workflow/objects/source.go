@@ -48,7 +48,7 @@ type records interface {
 // Source is an open source of objects. It is safe for concurrent use.
 type Source struct {
 	records records
-	info    Moment
+	info    Info
 	keys    *keyring
 	// description is the discovery data that api.Describe packed.
 	description []byte
@@ -73,7 +73,7 @@ func Open(ctx context.Context, name string, o Options) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Source{keys: keys, info: Moment{Source: name}}
+	s := &Source{keys: keys, info: Info{Source: name}}
 	switch source := Parse(name); source.Kind {
 	case cluster.SourceLive, cluster.SourceSurvivor, cluster.SourceSnapshot, cluster.SourceCopy:
 		err = s.openOnHost(ctx, source, o)
@@ -106,7 +106,7 @@ func (s *Source) Close() error {
 }
 
 // Info describes a source and the point in time that it shows.
-type Moment struct {
+type Info struct {
 	// Source is the name under which the source was opened. What describes it in English, for example
 	// "backup 20260102T030405Z-ab12 of cluster prod".
 	Source string `json:"source"`
@@ -122,15 +122,15 @@ type Moment struct {
 }
 
 // describe sets What and WhatText.
-func (m *Moment) describe(what i18n.Text) { m.What, m.WhatText = what.String(), what }
+func (m *Info) describe(what i18n.Text) { m.What, m.WhatText = what.String(), what }
 
 // Info describes the source.
-func (s *Source) Moment() Moment { return s.info }
+func (s *Source) Info() Info { return s.info }
 
 // Described returns a discovery or OpenAPI document of the source's API server, by its name in
 // package api. It returns nil if the document was not saved. Only backups have these documents, and
 // older ones do not.
-func (s *Source) Described(name string) ([]byte, error) { return api.Described(s.description, name) }
+func (s *Source) Described(name string) ([]byte, error) { return api.ReadDocument(s.description, name) }
 
 // Each visits the objects whose key starts with prefix, in key order. An empty prefix selects all.
 // It skips keys that an API server does not serve, such as range allocations and master leases. If

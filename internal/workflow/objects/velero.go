@@ -102,7 +102,7 @@ func veleroKey(name string) (key string, rank int, ok bool) {
 		}
 		rest = rest[1:]
 	}
-	p := kube.Place{Resource: api.Path(group, resource)}
+	p := kube.ObjectKey{Resource: api.Path(group, resource)}
 	switch {
 	case len(rest) == 2 && rest[0] == "cluster":
 	case len(rest) == 3 && rest[0] == "namespaces":

@@ -24,21 +24,21 @@ type Wanted struct {
 }
 
 // SelectionError reports that the requested objects cannot be found or identified in a pool.
-type Missing struct {
+type SelectionError struct {
 	what, hint i18n.Text
 }
 
 // Error returns Text in English.
-func (m *Missing) Error() string { return m.Text().String() }
+func (m *SelectionError) Error() string { return m.Text().String() }
 
 // Text describes the problem.
-func (m *Missing) Text() i18n.Text { return m.what }
+func (m *SelectionError) Text() i18n.Text { return m.what }
 
 // Hint suggests alternatives.
-func (m *Missing) Hint() i18n.Text { return m.hint }
+func (m *SelectionError) Hint() i18n.Text { return m.hint }
 
 // suggest adds a line with similar names, if there are any, to the start of the hint.
-func (m *Missing) suggest(similar []string) *Missing {
+func (m *SelectionError) suggest(similar []string) *SelectionError {
 	if len(similar) > 0 {
 		m.hint = i18n.Textf("did you mean %s?\n%s", strings.Join(similar, ", "), m.hint)
 	}
@@ -113,7 +113,7 @@ func (p Pool) find(w Wanted) ([]hit, error) {
 	for _, text := range w.splitNames() {
 		kind, name, named := strings.Cut(text, "/")
 		if named && name == "" { // possibly from an empty shell variable, which must not select everything
-			return nil, &Missing{i18n.Textf("the name is missing in %s", text), i18n.Textf("use KIND/NAME, or KIND alone for all objects of a kind")}
+			return nil, &SelectionError{i18n.Textf("the name is missing in %s", text), i18n.Textf("use KIND/NAME, or KIND alone for all objects of a kind")}
 		}
 		some, err := p.named(kindName(kind), name, w.Namespace)
 		if err != nil {
@@ -177,19 +177,19 @@ func (p Pool) named(kind kindName, name, namespace string) ([]entry, error) {
 		return nil, m.suggest(append(nearest(name, names), elsewhere[:min(len(elsewhere), 3)]...))
 	case name != "" && len(out) > 1:
 		slices.Sort(in)
-		return nil, &Missing{i18n.Textf("%s %s is in several namespaces: %s", out[0].Kind, name, strings.Join(in, ", ")), i18n.Textf("select one with -n NAMESPACE")}
+		return nil, &SelectionError{i18n.Textf("%s %s is in several namespaces: %s", out[0].Kind, name, strings.Join(in, ", ")), i18n.Textf("select one with -n NAMESPACE")}
 	}
 	return out, nil
 }
 
 // notFound returns the error for something that is not in the pool. For etcd's history, it also
 // says how far back that goes.
-func (p Pool) notFound(what i18n.Text) *Missing {
+func (p Pool) notFound(what i18n.Text) *SelectionError {
 	if p.Since.IsZero() {
-		return &Missing{i18n.Textf("no %s in %s", what, p.Describe()),
+		return &SelectionError{i18n.Textf("no %s in %s", what, p.Describe()),
 			i18n.Textf("`salvor browse SOURCE` shows the contents of a source; `salvor vault ls` lists other backups")}
 	}
-	return &Missing{i18n.Textf("no %s in %s, which goes back to about %s", what, p.Describe(), p.Since.Local().Format("15:04:05")),
+	return &SelectionError{i18n.Textf("no %s in %s, which goes back to about %s", what, p.Describe(), p.Since.Local().Format("15:04:05")),
 		i18n.Textf("`salvor undelete` lists what was deleted since then; `--from vault:newest` searches the newest backup")}
 }
 
@@ -231,7 +231,7 @@ func (c *choice) take(o Object, named, beneath bool) {
 	r := recreate.Object{Ref: o.Ref, Body: o.Body, Named: named, Beneath: beneath}
 	why, detail := recreate.WhyUnreadable, o.Unreadable
 	if detail == "" {
-		why = recreate.Left(r, c.wanted.WithChildren)
+		why = recreate.SkipReason(r, c.wanted.WithChildren)
 	}
 	if why != "" {
 		if !beneath {

@@ -86,7 +86,7 @@ func TestPick(t *testing.T) {
 		{Wanted{Names: []string{"deploy/web"}, Namespace: "other"}, "no Deployment web", "did you mean -n shop"},
 		{Wanted{AllIn: "shoop"}, "no objects of namespace shoop", "did you mean shop"},
 	} {
-		var missing *Missing
+		var missing *SelectionError
 		if _, err := p.Pick(t.Context(), x.wanted); !errors.As(err, &missing) || !strings.Contains(missing.Error(), x.want) || !strings.Contains(missing.Hint().String(), x.hint) {
 			t.Errorf("%+v: %v, want %q with the hint %q", x.wanted, err, x.want, x.hint)
 		}

@@ -56,7 +56,7 @@ func (r Recent) Pool() Pool {
 
 // FromSource returns a pool of the objects in a source, which must stay open.
 func FromSource(ctx context.Context, s *objects.Source) (Pool, error) {
-	m := s.Moment()
+	m := s.Info()
 	p := Pool{What: m.What, whatText: m.WhatText, At: m.At}
 	p.get = func(ctx context.Context, e entry) (Object, error) {
 		o, there, err := s.Get(ctx, e.key)

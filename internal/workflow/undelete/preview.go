@@ -27,7 +27,7 @@ type Preview struct {
 
 // NoChangesError returns the error for a preview without changes. It is nil if every object already
 // exists unchanged.
-func (p Preview) Nothing() error {
+func (p Preview) NoChangesError() error {
 	for _, t := range p.Left {
 		if t.Why != recreate.WhySame {
 			return i18n.Errorf("%w: none of the objects can be restored", plan.ErrRefused)
@@ -72,16 +72,16 @@ type Choices struct {
 }
 
 // DryRun asks an API server what would happen to the objects that were picked from a pool.
-func Look(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choices) (Preview, error) {
+func DryRun(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choices) (Preview, error) {
 	h, system, err := findAPIServer(ctx, fleet)
 	if err != nil {
 		return Preview{}, err
 	}
 	if from.System != "" && from.System != system && !c.Elsewhere {
-		return Preview{}, &Missing{i18n.Textf("%s is from another cluster: its kube-system UID is %s, but this cluster's is %s", from.Describe(), from.System, system),
+		return Preview{}, &SelectionError{i18n.Textf("%s is from another cluster: its kube-system UID is %s, but this cluster's is %s", from.Describe(), from.System, system),
 			i18n.Textf("to restore the objects to a different cluster, specify it with --to KUBECONFIG")}
 	}
-	q := recreate.Question{Objects: p.Objects, Conflict: c.Conflict, Manager: plan.Manager(c.Case)}
+	q := recreate.Question{Objects: p.Objects, Conflict: c.Conflict, Manager: plan.FieldManager(c.Case)}
 	for _, o := range p.Objects {
 		q.Coming = append(q.Coming, o.Ref)
 	}
@@ -118,7 +118,7 @@ func omitted(why recreate.Why, named bool) bool {
 	switch why {
 	case recreate.WhySame, recreate.WhyExists:
 		return false
-	case recreate.WhyRefused, recreate.WhyNotServed, recreate.WhyEnding, recreate.WhyClaim, recreate.WhyUnreadable:
+	case recreate.WhyRefused, recreate.WhyNotServed, recreate.WhyTerminating, recreate.WhyClaim, recreate.WhyUnreadable:
 		return true
 	default:
 		return named

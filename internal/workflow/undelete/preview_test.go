@@ -20,7 +20,7 @@ func TestPlanListsWhatCannotBeRestored(t *testing.T) {
 		{recreate.WhyRefused, true, true},
 		{recreate.WhyRefused, false, true},
 		{recreate.WhyNotServed, false, true},
-		{recreate.WhyEnding, false, true},
+		{recreate.WhyTerminating, false, true},
 		{recreate.WhyUnreadable, false, true},
 		{recreate.WhyToken, true, true},
 		{recreate.WhyToken, false, false},

@@ -47,7 +47,7 @@ type Recent struct {
 // ReadRecent asks the live etcd what was deleted since its last compaction. That covers only a few
 // minutes, because the API server compacts every five.
 func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
-	host, member, _, err := backup.Living(ctx, fleet)
+	host, member, _, err := backup.BestLiveMember(ctx, fleet)
 	if err != nil {
 		return Recent{}, err
 	}
@@ -157,5 +157,5 @@ func requestFor(all []deletions.Request, d Deleted) *deletions.Request {
 // Child reports whether undelete leaves the object alone by default, mostly because a
 // controller recreates it.
 func (d Deleted) Child() bool {
-	return d.Unreadable == "" && recreate.Left(d.object(), false) != ""
+	return d.Unreadable == "" && recreate.SkipReason(d.object(), false) != ""
 }

@@ -9,7 +9,7 @@ import (
 
 // HealthyControlPlane returns three healthy members with Kubernetes on each host. Every fact is known.
 // The newest backup is in a vault, where it was test-restored, and also exists as a snapshot file.
-func Control() *World {
+func HealthyControlPlane() *World {
 	w := Serving()
 	for i := range w.Facts.Hosts {
 		h := &w.Facts.Hosts[i]
@@ -78,7 +78,9 @@ func (w *World) EachObjects(change func(*cluster.APIObjects)) *World {
 }
 
 // CoordinatorBalancer returns the coordinator's probe through the load balancer.
-func (w *World) Outer() *cluster.APIServer { return &w.Facts.Outside[len(w.Facts.Outside)-1] }
+func (w *World) CoordinatorBalancer() *cluster.APIServer {
+	return &w.Facts.Outside[len(w.Facts.Outside)-1]
+}
 
 func goodCert(path, use, name string) cluster.Certificate {
 	return cluster.Certificate{Source: path, Use: use, Subject: "CN=" + name, Issuer: "CN=ca", Serial: "1", NotBefore: at().Add(-24 * time.Hour),
@@ -104,12 +106,12 @@ func healthyHost(n string) cluster.NodeFacts {
 		Containers: cluster.Is([]cluster.Run{{Component: "etcd", Source: "cri:etcd-h" + n, State: "running"},
 			{Component: "kube-apiserver", Source: "cri:kube-apiserver-h" + n, State: "running", Restarts: 3,
 				Last: cluster.Is(cluster.RunEnd{Exit: 137, Reason: "Error", Started: at().Add(-25 * time.Minute), Ended: at().Add(-20 * time.Minute), Seconds: 300})}}),
-		Kernel: cluster.Is([]cluster.Sign{}),
-		Logs: []cluster.LogFacts{{Component: "etcd", Member: n, Source: "/log/etcd", Signs: cluster.Is([]cluster.Sign{})},
-			{Component: "kube-apiserver", Source: "/log/apiserver", Signs: cluster.Is([]cluster.Sign{})},
-			{Component: "kube-controller-manager", Source: "/log/kcm", Signs: cluster.Is([]cluster.Sign{})},
-			{Component: "kubelet", Source: "/log/kubelet", Signs: cluster.Is([]cluster.Sign{})},
-			{Component: "containerd", Source: "/log/containerd", Signs: cluster.Is([]cluster.Sign{})}},
+		Kernel: cluster.Is([]cluster.LogMatch{}),
+		Logs: []cluster.LogFacts{{Component: "etcd", Member: n, Source: "/log/etcd", Signs: cluster.Is([]cluster.LogMatch{})},
+			{Component: "kube-apiserver", Source: "/log/apiserver", Signs: cluster.Is([]cluster.LogMatch{})},
+			{Component: "kube-controller-manager", Source: "/log/kcm", Signs: cluster.Is([]cluster.LogMatch{})},
+			{Component: "kubelet", Source: "/log/kubelet", Signs: cluster.Is([]cluster.LogMatch{})},
+			{Component: "containerd", Source: "/log/containerd", Signs: cluster.Is([]cluster.LogMatch{})}},
 	}
 	for role, path := range map[string]string{"root": "/", "kubelet": "/var/lib/kubelet", "snapshots": "/b", "etcd-data": "/d/" + n} {
 		device := uint64(1)
@@ -123,11 +125,11 @@ func healthyHost(n string) cluster.NodeFacts {
 		Kubelet: cluster.Is(cluster.ServiceFacts{Unit: "kubelet", Active: "active", Sub: "running", Process: cluster.Is(true), Answers: cluster.Is(true)}),
 		Runtime: cluster.Is(cluster.ServiceFacts{Unit: "containerd", Active: "active", Sub: "running", Process: cluster.Is(true), Answers: cluster.Is(true), Endpoint: "/run/containerd/containerd.sock"}),
 		Encrypt: cluster.Is(cluster.EncryptionFacts{Path: "/etc/kubernetes/enc.yaml", Keys: []string{"aescbc/key1"}}),
-		Running: cluster.Is(map[string]cluster.Seen{})}
+		Running: cluster.Is(map[string]cluster.ProcessInfo{})}
 	k.Images = cluster.Is([]cluster.Image{{Name: "registry.k8s.io/pause:3.10", For: []string{cluster.SandboxImage}, Present: true}})
 	var manifests []cluster.Manifest
 	for _, p := range []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
-		k.Running.Value[p] = cluster.Seen{PID: 1, Command: []string{"/usr/bin/" + p, "--v=2"}}
+		k.Running.Value[p] = cluster.ProcessInfo{PID: 1, Command: []string{"/usr/bin/" + p, "--v=2"}}
 		k.Images.Value = append(k.Images.Value, cluster.Image{Name: "registry.k8s.io/" + p + ":v1", For: []string{p}, Present: true})
 		manifests = append(manifests, cluster.Manifest{Path: "/etc/kubernetes/manifests/" + p + ".yaml", Pod: cluster.Is(cluster.StaticPod{Name: p, Namespace: "kube-system", Command: []string{p, "--v=2"}})})
 	}
@@ -193,7 +195,7 @@ func (w *World) Image(n, pod string) *cluster.Image {
 }
 
 // Exited makes a component's container on a member's host exit a minute ago, without a restart.
-func (w *World) Ended(n, component, reason string, exit int, seconds float64) *World {
+func (w *World) Exited(n, component, reason string, exit int, seconds float64) *World {
 	delete(w.Kube(n).Running.Value, component)
 	e := cluster.RunEnd{Exit: exit, Reason: reason, Seconds: seconds, Ended: at().Add(-time.Minute)}
 	e.Started = e.Ended.Add(-time.Duration(seconds * float64(time.Second)))
@@ -216,7 +218,7 @@ func (w *World) NoLog(n, component string) *World {
 }
 
 // WithoutVault removes the vault, which leaves only the snapshot files.
-func (w *World) Unvaulted() *World {
+func (w *World) WithoutVault() *World {
 	w.Facts.Backups = cluster.Known[[]cluster.BackupFacts]{}
 	return w
 }
@@ -235,14 +237,14 @@ func (w *World) Node(n string) *cluster.NodeFacts {
 func (w *World) Kube(n string) *cluster.KubernetesFacts { return &w.Node(n).Kubernetes.Value }
 
 // Logged adds a line from a minute ago to a component's log on a member's host.
-func (w *World) Said(n, component string, cause cluster.Cause, count int) *World {
-	return w.SaidAt(n, component, cause, count, at().Add(-time.Minute))
+func (w *World) Logged(n, component string, cause cluster.Cause, count int) *World {
+	return w.LoggedAt(n, component, cause, count, at().Add(-time.Minute))
 }
 
 // LoggedAt is like Logged for a line with the given time.
-func (w *World) SaidAt(n, component string, cause cluster.Cause, count int, when time.Time) *World {
-	sign := cluster.Sign{Cause: cause, Count: count, Sample: "said: " + string(cause), Last: when}
-	sign.Names = cluster.Named(cause, sign.Sample)
+func (w *World) LoggedAt(n, component string, cause cluster.Cause, count int, when time.Time) *World {
+	sign := cluster.LogMatch{Cause: cause, Count: count, Sample: "said: " + string(cause), Last: when}
+	sign.Names = cluster.NamesInLogLine(cause, sign.Sample)
 	node := w.Node(n)
 	if component == "kernel" {
 		node.Kernel.Value = append(node.Kernel.Value, sign)
@@ -267,7 +269,7 @@ func (w *World) Cert(n, role string) *cluster.KubeCertificate {
 }
 
 // ExpireCert makes a certificate expire three hours ago on the hosts of the named members.
-func (w *World) Outdated(role string, ns ...string) *World {
+func (w *World) ExpireCert(role string, ns ...string) *World {
 	for _, n := range ns {
 		w.Cert(n, role).Certificate.Value.NotAfter = at().Add(-3 * time.Hour)
 	}
@@ -275,7 +277,7 @@ func (w *World) Outdated(role string, ns ...string) *World {
 }
 
 // Fingerprint returns the fingerprint of a CA, key or configuration file on a member's host.
-func (w *World) Finger(n, name string) *cluster.Fingerprint {
+func (w *World) Fingerprint(n, name string) *cluster.Fingerprint {
 	for i, f := range w.Kube(n).Identity {
 		if f.Name == name {
 			return &w.Kube(n).Identity[i]
@@ -292,7 +294,7 @@ func (w *World) Balancer(n string) *cluster.APIServer { return &w.Node(n).APISer
 
 // Restore removes all data except the snapshot, and returns the snapshot's hazards for modification.
 func (w *World) Restore() *cluster.Hazards {
-	w.Gone("m1", "m2", "m3").Unvaulted()
+	w.Gone("m1", "m2", "m3").WithoutVault()
 	return &w.Facts.Hosts[0].Snapshots[0].Hazards.Value
 }
 

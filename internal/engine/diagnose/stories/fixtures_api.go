@@ -9,7 +9,7 @@ import (
 
 func apiFixtures() []Fixture {
 	says := func(c diagnose.Code, component string, cause cluster.Cause) Fixture {
-		return Fixture{Code: c, Break: func(w *World) { w.Said("m2", component, cause, 60) }}
+		return Fixture{Code: c, Break: func(w *World) { w.Logged("m2", component, cause, 60) }}
 	}
 	unready := func(w *World, failed ...string) {
 		w.API("m2").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: failed, Passed: 30})
@@ -24,45 +24,45 @@ func apiFixtures() []Fixture {
 		{Code: diagnose.APINotReady, Break: func(w *World) { unready(w, "informer-sync") }},
 		{Code: diagnose.APIBadFlag, Break: func(w *World) {
 			layer(w.API("m2"), cluster.LayerNone)
-			w.Said("m2", "kube-apiserver", cluster.SaidBadFlag, 3)
+			w.Logged("m2", "kube-apiserver", cluster.CauseBadFlag, 3)
 		}},
 		{Code: diagnose.APIBadFlag, Break: func(w *World) {
 			layer(w.API("m2"), cluster.LayerNone)
-			w.NoLog("m2", "kube-apiserver").Ended("m2", "kube-apiserver", "Error", 1, 0.4)
+			w.NoLog("m2", "kube-apiserver").Exited("m2", "kube-apiserver", "Error", 1, 0.4)
 		}},
 		{Code: diagnose.APIEtcdUnreachable, Break: func(w *World) {
 			layer(w.API("m2"), cluster.LayerNone)
-			w.NoLog("m2", "kube-apiserver").Ended("m2", "kube-apiserver", "Error", 1, 20.6)
+			w.NoLog("m2", "kube-apiserver").Exited("m2", "kube-apiserver", "Error", 1, 20.6)
 		}},
 		{Code: diagnose.APIEtcdUnreachable, Break: func(w *World) {
 			layer(w.API("m2"), cluster.LayerNone)
-			w.Said("m2", "kube-apiserver", cluster.SaidEtcdUnreachable, 3)
+			w.Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 3)
 		}},
-		says(diagnose.APIOverloaded, "kube-controller-manager", cluster.SaidTooManyRequests),
+		says(diagnose.APIOverloaded, "kube-controller-manager", cluster.CauseTooManyRequests),
 		{Code: diagnose.APIOverloaded, Break: func(w *World) {
 			a, unsaid := w.API("m2"), cluster.Unknown[cluster.APIHealth]("it answers with status 429 and does not say")
 			a.Live, a.Ready, a.Refused = unsaid, unsaid, 429
 		}},
 		{Code: diagnose.APIOverloaded, Break: func(w *World) {
-			w.Objects("m2").Nodes = cluster.Unknown[[]cluster.NodeState]("GET /api/v1/nodes: status 429: Too many requests, please try again later.").For(cluster.ReasonTooMany)
+			w.Objects("m2").Nodes = cluster.Unknown[[]cluster.NodeState]("GET /api/v1/nodes: status 429: Too many requests, please try again later.").WithReason(cluster.ReasonTooMany)
 		}},
-		says(diagnose.APICannotDecrypt, "kube-apiserver", cluster.SaidNoEncryptionKey),
-		says(diagnose.TokenRejected, "kube-apiserver", cluster.SaidTokenSignature),
+		says(diagnose.APICannotDecrypt, "kube-apiserver", cluster.CauseNoEncryptionKey),
+		says(diagnose.TokenRejected, "kube-apiserver", cluster.CauseTokenSignature),
 		{Code: diagnose.TokenOutdated, Uncaptured: "needs API servers that have run for hours; the log lines are the same as for rejected tokens", Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.Started(n, "kube-apiserver", 48*time.Hour)
 			}
-			w.Said("m2", "kube-apiserver", cluster.SaidTokenSignature, 60)
+			w.Logged("m2", "kube-apiserver", cluster.CauseTokenSignature, 60)
 		}},
-		says(diagnose.WebhookDeadlock, "kube-apiserver", cluster.SaidWebhook),
+		says(diagnose.WebhookDeadlock, "kube-apiserver", cluster.CauseWebhook),
 		{Code: diagnose.AggregatedAPIDown, Break: func(w *World) {
-			w.Said("m2", "kube-apiserver", cluster.SaidAPIService, 60).EachObjects(func(o *cluster.APIObjects) { o.Unavailable = cluster.Known[cluster.Names]{} })
+			w.Logged("m2", "kube-apiserver", cluster.CauseAPIService, 60).EachObjects(func(o *cluster.APIObjects) { o.Unavailable = cluster.Known[cluster.Names]{} })
 		}},
-		says(diagnose.FrontProxyRejected, "kube-apiserver", cluster.SaidFrontProxy),
-		says(diagnose.RVRegressed, "kubelet", cluster.SaidRVTooLarge).uncaptured("needs a kubelet or a controller from an older Kubernetes; in 1.36 they list again without logging an error"),
-		says(diagnose.ControllersFight, "kube-controller-manager", cluster.SaidObjectModified).uncaptured("needs a controller with a cache that stays stale for a long time"),
-		says(diagnose.RBACMissing, "kube-controller-manager", cluster.SaidForbiddenRBAC),
-		says(diagnose.CannotReadClient, "kube-controller-manager", cluster.SaidUnauthorized),
+		says(diagnose.FrontProxyRejected, "kube-apiserver", cluster.CauseFrontProxy),
+		says(diagnose.RVRegressed, "kubelet", cluster.CauseRVTooLarge).uncaptured("needs a kubelet or a controller from an older Kubernetes; in 1.36 they list again without logging an error"),
+		says(diagnose.ControllersFight, "kube-controller-manager", cluster.CauseObjectModified).uncaptured("needs a controller with a cache that stays stale for a long time"),
+		says(diagnose.RBACMissing, "kube-controller-manager", cluster.CauseForbiddenRBAC),
+		says(diagnose.ClientsUnauthorized, "kube-controller-manager", cluster.CauseUnauthorized),
 		{Code: diagnose.BalancerDown, Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
 				layer(w.Balancer(n), cluster.LayerNone)
@@ -84,17 +84,17 @@ func balancerFixtures() []Fixture {
 		a.Certificate = cluster.Unknown[cluster.Certificate]("none was shown")
 	}
 	return []Fixture{
-		{Code: diagnose.BalancerNotFromUs, Uncaptured: needsBalancer, Break: func(w *World) { cut(w.Outer()) }},
+		{Code: diagnose.BalancerNotFromUs, Uncaptured: needsBalancer, Break: func(w *World) { cut(w.CoordinatorBalancer()) }},
 		{Code: diagnose.BalancerDown, Break: func(w *World) { // only the coordinator knows the address
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.Node(n).APIServers = w.Node(n).APIServers[:1]
 			}
-			cut(w.Outer())
+			cut(w.CoordinatorBalancer())
 		}},
 		{Code: diagnose.BalancerUnready, Break: func(w *World) {
-			w.Outer().Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"informer-sync"}})
-			w.Outer().Certificate.Value.SHA256 = "sha-of-a-fourth-server"
+			w.CoordinatorBalancer().Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"informer-sync"}})
+			w.CoordinatorBalancer().Certificate.Value.SHA256 = "sha-of-a-fourth-server"
 		}},
-		{Code: diagnose.BalancerOther, Break: func(w *World) { w.Outer().Certificate.Value.Issuer = "CN=another" }},
+		{Code: diagnose.BalancerOther, Break: func(w *World) { w.CoordinatorBalancer().Certificate.Value.Issuer = "CN=another" }},
 	}
 }

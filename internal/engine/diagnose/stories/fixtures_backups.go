@@ -26,7 +26,7 @@ func backupFixtures() []Fixture {
 		{Code: diagnose.BackupIncomplete, Break: func(w *World) {
 			w.Facts.Hosts[0].Node.Places[0].Parts = cluster.Is([]string{cluster.PartCA, cluster.PartEtcdCA})
 		}},
-		{Code: diagnose.BackupNeverProven, Break: func(w *World) { w.Unvaulted() }},
+		{Code: diagnose.BackupNeverProven, Break: func(w *World) { w.WithoutVault() }},
 		{Code: diagnose.BackupNeverProven, Break: func(w *World) { w.Facts.Backups.Value[0].Proven = time.Time{} }},
 		{Code: diagnose.BackupSameDisk, Break: func(w *World) {
 			for i, f := range w.Node("m1").FileSystems {

@@ -11,24 +11,24 @@ func certificateFixtures() []Fixture {
 	member := func(n string, from, to time.Time) func(*World) {
 		return func(w *World) {
 			w.Dead(n)
-			w.M(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
-			w.M(n).Certificates[1].Value.NotBefore, w.M(n).Certificates[1].Value.NotAfter = from, to
+			w.Member(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
+			w.Member(n).Certificates[1].Value.NotBefore, w.Member(n).Certificates[1].Value.NotAfter = from, to
 		}
 	}
 	kube := func(c diagnose.Code, role string) Fixture {
-		return Fixture{Code: c, Break: func(w *World) { w.Outdated(role, "m2") }}
+		return Fixture{Code: c, Break: func(w *World) { w.ExpireCert(role, "m2") }}
 	}
 	return []Fixture{
 		{Code: diagnose.CertExpired, Break: member("m2", at().Add(-time.Hour), at().Add(-time.Minute))},
 		{Code: diagnose.CertNotYetValid, Break: member("m2", at().Add(time.Hour), at().Add(2*time.Hour))},
-		{Code: diagnose.CertExpiring, Break: func(w *World) { w.M("m2").Certificates[0].Value.NotAfter = at().Add(48 * time.Hour) }},
+		{Code: diagnose.CertExpiring, Break: func(w *World) { w.Member("m2").Certificates[0].Value.NotAfter = at().Add(48 * time.Hour) }},
 		{Code: diagnose.ServesOldCert, Break: func(w *World) {
 			c := goodCert("served:https://m2:2379", "server", "m2")
-			w.M("m2").Certificates = append(w.M("m2").Certificates, cluster.Is(c))
+			w.Member("m2").Certificates = append(w.Member("m2").Certificates, cluster.Is(c))
 		}},
 		{Code: diagnose.CertWrongName, Break: func(w *World) {
 			w.Dead("m2")
-			w.M("m2").Certificates[1].Value.DNSNames = []string{"elsewhere"}
+			w.Member("m2").Certificates[1].Value.DNSNames = []string{"elsewhere"}
 		}},
 		kube(diagnose.CAExpired, "ca"),
 		kube(diagnose.APIEtcdClientExpired, "apiserver-etcd-client"),
@@ -41,13 +41,13 @@ func certificateFixtures() []Fixture {
 		{Code: diagnose.ComponentCertExpired, Uncaptured: "needs a kubelet, a controller manager or a scheduler with its own certificate in the lab", Break: func(w *World) { w.Kube("m2").Served[0].Certificate.Value.NotAfter = at().Add(-time.Hour) }},
 		{Code: diagnose.KubeCertExpiring, Break: func(w *World) { w.Cert("m2", "apiserver").Certificate.Value.NotAfter = at().Add(48 * time.Hour) }},
 		{Code: diagnose.APIServesOldCert, Break: func(w *World) { w.API("m2").Certificate.Value.SHA256 = "sha-old" }},
-		{Code: diagnose.RenewalPartial, Break: func(w *World) { w.Outdated("apiserver", "m2", "m3") }},
+		{Code: diagnose.RenewalPartial, Break: func(w *World) { w.ExpireCert("apiserver", "m2", "m3") }},
 	}
 }
 
 func identityFixtures() []Fixture {
 	other := func(c diagnose.Code, name string) Fixture {
-		return Fixture{Code: c, Break: func(w *World) { w.Finger("m2", name).Digest = cluster.Is("another-digest-here") }}
+		return Fixture{Code: c, Break: func(w *World) { w.Fingerprint("m2", name).Digest = cluster.Is("another-digest-here") }}
 	}
 	return []Fixture{
 		other(diagnose.CADiffers, "ca"),
@@ -64,14 +64,14 @@ func identityFixtures() []Fixture {
 				if n == "m2" {
 					c.SHA256 = "another-authority"
 				}
-				w.M(n).Certificates = append(w.M(n).Certificates, cluster.Is(c))
+				w.Member(n).Certificates = append(w.Member(n).Certificates, cluster.Is(c))
 			}
 		}},
-		{Code: diagnose.CertNotIssuedByCA, Break: func(w *World) { w.M("m2").Certificates[1].Value.Stranger = true }},
+		{Code: diagnose.CertNotIssuedByCA, Break: func(w *World) { w.Member("m2").Certificates[1].Value.Stranger = true }},
 		{Code: diagnose.CertNotIssuedByCA, Break: func(w *World) { w.Cert("m2", "apiserver").Issued = cluster.Is(false) }},
 		{Code: diagnose.CertKeyMismatch, Break: func(w *World) { w.Cert("m2", "apiserver").KeyFits = cluster.Is(false) }},
 		{Code: diagnose.KubeconfigOtherCA, Break: func(w *World) {
-			w.Finger("m2", "ca").Digest = cluster.Is("digest-long-enough")
+			w.Fingerprint("m2", "ca").Digest = cluster.Is("digest-long-enough")
 			w.Kube("m2").Configs[0].CA = cluster.Is("another-long-enough-digest")
 		}},
 	}

@@ -12,7 +12,7 @@ func dataFixtures() []Fixture {
 	return []Fixture{
 		{Code: diagnose.DataDirLost, Break: func(w *World) { w.Gone("m2") }},
 		{Code: diagnose.AllMembersLost, Break: func(w *World) { w.Gone("m1", "m2", "m3") }},
-		{Code: diagnose.DataDirForeign, Break: func(w *World) { w.Dead("m2"); w.M("m2").Disk.Value.State = cluster.DirForeign }},
+		{Code: diagnose.DataDirForeign, Break: func(w *World) { w.Dead("m2"); w.Member("m2").Disk.Value.State = cluster.DirForeign }},
 		damage(diagnose.WALMissing, cluster.DamageWALMissing),
 		damage(diagnose.WALDamaged, cluster.DamageWAL),
 		damage(diagnose.WALTornTail, cluster.DamageTornTail),
@@ -20,23 +20,23 @@ func dataFixtures() []Fixture {
 		damage(diagnose.DBTruncated, cluster.DamageDBTruncated),
 		damage(diagnose.SnapDBMissing, cluster.DamageDBMissing),
 		damage(diagnose.WALBehindDB, cluster.DamageBehind),
-		damage(diagnose.LogOfOtherLife, cluster.DamageOtherLog),
+		damage(diagnose.WALOfOtherHistory, cluster.DamageOtherLog),
 		damage(diagnose.OldMembers, cluster.DamageOldMembers),
 		{Code: diagnose.DiskReverted, Break: func(w *World) { w.Dead("m1", "m2", "m3").Reverted("m1", "m2") }},
-		{Code: diagnose.DirOfOtherMember, Break: func(w *World) { w.Dead("m2").M("m2").Disk.Value.MemberID = w.M("m1").Disk.Value.MemberID }},
+		{Code: diagnose.DirOfOtherMember, Break: func(w *World) { w.Dead("m2").Member("m2").Disk.Value.MemberID = w.Member("m1").Disk.Value.MemberID }},
 		{Code: diagnose.RestoredBeside, Break: func(w *World) {
-			d := &w.Dead("m2").M("m2").Disk.Value
+			d := &w.Dead("m2").Member("m2").Disk.Value
 			d.Log.Value = cluster.Log{Term: 1, Commit: 3, SnapshotIndex: 3, Restored: 3, FirstIndex: 1, LastIndex: 3, LastTerm: 1, Whole: true}
 			d.DB.Value.ConsistentIndex, d.DB.Value.Term, d.DB.Value.Revision = 3, 1, 50
 		}},
 		{Code: diagnose.VersionSkipped, Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
-				m := w.Dead(n).M(n)
+				m := w.Dead(n).Member(n)
 				m.Disk.Value.DB.Value.ClusterVersion, m.Process.Value.Version = "3.4.0", "3.7.3"
 			}
 		}},
-		{Code: diagnose.DBBehindLog, Break: func(w *World) { w.Dead("m2"); w.M("m2").Disk.Value.Log.Value.SnapshotIndex = 95 }},
-		{Code: diagnose.QuorumGone, Break: func(w *World) { w.Gone("m2", "m3").Alone("m1") }},
-		{Code: diagnose.SameIDOtherHistory, Break: func(w *World) { w.Dead("m2"); w.M("m2").Disk.Value.Log.Value.Commit = 5000 }},
+		{Code: diagnose.DBBehindLog, Break: func(w *World) { w.Dead("m2"); w.Member("m2").Disk.Value.Log.Value.SnapshotIndex = 95 }},
+		{Code: diagnose.QuorumGone, Break: func(w *World) { w.Gone("m2", "m3").NoQuorum("m1") }},
+		{Code: diagnose.SameIDOtherHistory, Break: func(w *World) { w.Dead("m2"); w.Member("m2").Disk.Value.Log.Value.Commit = 5000 }},
 	}
 }

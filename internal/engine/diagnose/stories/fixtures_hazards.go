@@ -31,7 +31,7 @@ func hazardFixtures() []Fixture {
 		names(diagnose.HazardJobs, func(h *cluster.Hazards) { h.Jobs = two }),
 		names(diagnose.HazardGroups, func(h *cluster.Hazards) { h.Gone = two }).uncaptured("needs data that a Kubernetes before 1.32 has written"),
 		names(diagnose.HazardDeleting, func(h *cluster.Hazards) { h.Deleting = two }),
-		{Code: diagnose.HazardSystem, Break: func(w *World) {
+		{Code: diagnose.HazardOtherCluster, Break: func(w *World) {
 			w.Restore().System = "another"
 			w.Snapshot(60)
 			s := &w.Facts.Hosts[0].Snapshots[1]
@@ -41,7 +41,7 @@ func hazardFixtures() []Fixture {
 			w.Restore()
 			w.Facts.Hosts[0].Snapshots[0].DB.Value.ClusterVersion = "3.6.0"
 			for _, n := range []string{"m1", "m2", "m3"} {
-				w.M(n).Process.Value.Version = "3.5.21"
+				w.Member(n).Process.Value.Version = "3.5.21"
 			}
 		}},
 		{Code: diagnose.HazardAdmin, Break: func(w *World) {
@@ -67,7 +67,7 @@ func hazardFixtures() []Fixture {
 		}},
 		names(diagnose.HazardCaches, func(*cluster.Hazards) {}).uncaptured(needsLab),
 		names(diagnose.HazardKubelets, func(*cluster.Hazards) {}),
-		names(diagnose.HazardPlane, func(h *cluster.Hazards) { h.DataPlane = []string{"daemonsets/kube-system/kube-proxy"} }),
+		names(diagnose.HazardDataPlane, func(h *cluster.Hazards) { h.DataPlane = []string{"daemonsets/kube-system/kube-proxy"} }),
 		{Code: diagnose.HazardQuota, Break: func(w *World) {
 			w.Restore()
 			w.Facts.Hosts[0].Snapshots[0].DB.Value.Size = 2 << 30

@@ -14,36 +14,36 @@ func hostFixtures() []Fixture {
 		{Code: diagnose.ClockSkew, Uncaptured: needsClock, Break: func(w *World) { w.Facts.Hosts[1].Reached.Value.Clock = at().Add(-2 * time.Hour) }},
 		{Code: diagnose.HardwareClock, Uncaptured: needsClock, Break: func(w *World) { w.Node("m1").Clock.Value.RTC = cluster.Is(at().AddDate(-6, 0, 0)) }},
 		{Code: diagnose.ClockUnsynced, Uncaptured: needsClock, Break: func(w *World) { w.Node("m1").Clock.Value.Synchronized = cluster.Is(false) }},
-		{Code: diagnose.DiskIOError, Uncaptured: "needs a disk that fails", Break: func(w *World) { w.Said("m2", "kernel", cluster.SaidIOError, 3) }},
-		{Code: diagnose.OutOfMemory, Uncaptured: "needs the kernel log of a host that runs out of memory", Break: func(w *World) { w.Said("m2", "kernel", cluster.SaidOOM, 1) }},
-		{Code: diagnose.OutOfMemory, Break: func(w *World) { w.Ended("m2", "kube-scheduler", cluster.ReasonOOM, 137, 900) }},
+		{Code: diagnose.DiskIOError, Uncaptured: "needs a disk that fails", Break: func(w *World) { w.Logged("m2", "kernel", cluster.CauseIOError, 3) }},
+		{Code: diagnose.OutOfMemory, Uncaptured: "needs the kernel log of a host that runs out of memory", Break: func(w *World) { w.Logged("m2", "kernel", cluster.CauseOOM, 1) }},
+		{Code: diagnose.OutOfMemory, Break: func(w *World) { w.Exited("m2", "kube-scheduler", cluster.ReasonOOM, 137, 900) }},
 		{Code: diagnose.OutOfMemory, Break: func(w *World) {
 			w.Node("m2").Units.Value[0].Last = cluster.Is(cluster.RunEnd{Exit: 137, Signal: 9, Reason: cluster.ResultOOM, Ended: at().Add(-time.Minute), Seconds: 40})
 		}},
 		{Code: diagnose.CPUStarved, Uncaptured: "needs a CPU-starved host in the lab", Break: func(w *World) {
-			w.Said("m2", "etcd", cluster.SaidLateHeartbeat, 40)
+			w.Logged("m2", "etcd", cluster.CauseLateHeartbeat, 40)
 			w.Node("m2").Pressure.Value.CPU.Value.Some = 91
 		}},
 		{Code: diagnose.CPUStarved, Break: func(w *World) {
-			w.Said("m2", "etcd", cluster.SaidSlowApply, 40)
+			w.Logged("m2", "etcd", cluster.CauseSlowApply, 40)
 			w.Node("m2").Pressure.Value.Throttled.Value = 70
 		}},
 		{Code: diagnose.CPUStarved, Break: func(w *World) {
-			w.Said("m2", "etcd", cluster.SaidLateHeartbeat, 40)
+			w.Logged("m2", "etcd", cluster.CauseLateHeartbeat, 40)
 			w.Node("m2").Pressure.Value.Steal.Value = 45
 		}},
 		{Code: diagnose.NotEnabled, Uncaptured: "needs systemd in the lab", Break: func(w *World) { w.Node("m2").Units.Value[0].Boot = "disabled" }},
 		{Code: diagnose.MemoryStarved, Uncaptured: "needs a memory-starved host in the lab", Break: func(w *World) { w.Node("m2").Pressure.Value.Memory.Value = cluster.Pressure{Some: 60, Full: 34} }},
-		{Code: diagnose.TooManyOpenFiles, Break: func(w *World) { w.Said("m2", "etcd", cluster.SaidTooManyFiles, 9) }},
-		{Code: diagnose.DiskReadOnly, Break: func(w *World) { w.Dead("m2"); w.M("m2").Space.Value.ReadOnly = true }},
-		{Code: diagnose.DiskFull, Break: func(w *World) { w.Dead("m2"); w.M("m2").Space.Value.FreeBytes = 1000 }},
-		{Code: diagnose.DiskFull, Break: func(w *World) { w.Dead("m2"); w.M("m2").WALSpace.Value.FreeBytes = 1000 }},
+		{Code: diagnose.TooManyOpenFiles, Break: func(w *World) { w.Logged("m2", "etcd", cluster.CauseTooManyFiles, 9) }},
+		{Code: diagnose.DiskReadOnly, Break: func(w *World) { w.Dead("m2"); w.Member("m2").Space.Value.ReadOnly = true }},
+		{Code: diagnose.DiskFull, Break: func(w *World) { w.Dead("m2"); w.Member("m2").Space.Value.FreeBytes = 1000 }},
+		{Code: diagnose.DiskFull, Break: func(w *World) { w.Dead("m2"); w.Member("m2").WALSpace.Value.FreeBytes = 1000 }},
 		{Code: diagnose.DiskFull, Break: func(w *World) {
 			w.Dead("m2")
-			w.M("m2").Space.Value.TotalInodes, w.M("m2").Space.Value.FreeInodes = 1<<20, 0
+			w.Member("m2").Space.Value.TotalInodes, w.Member("m2").Space.Value.FreeInodes = 1<<20, 0
 		}},
 		{Code: diagnose.DiskFilling, Break: func(w *World) {
-			w.M("m2").Space.Value.TotalBytes, w.M("m2").Space.Value.FreeBytes = 100<<30, 1<<30
+			w.Member("m2").Space.Value.TotalBytes, w.Member("m2").Space.Value.FreeBytes = 100<<30, 1<<30
 		}},
 		{Code: diagnose.NodeDiskFull, Break: func(w *World) {
 			for i, f := range w.Node("m2").FileSystems {
@@ -54,7 +54,7 @@ func hostFixtures() []Fixture {
 		}},
 		{Code: diagnose.DataDirUnmounted, Break: func(w *World) {
 			w.Gone("m2")
-			w.M("m2").Mount.Value.Expected, w.M("m2").Mount.Value.ExpectedBy = "/d", "/etc/fstab"
+			w.Member("m2").Mount.Value.Expected, w.Member("m2").Mount.Value.ExpectedBy = "/d", "/etc/fstab"
 		}},
 		{Code: diagnose.AddressOnTwoHosts, Uncaptured: needsLab, Break: func(w *World) {
 			for _, n := range []string{"m1", "m2"} {

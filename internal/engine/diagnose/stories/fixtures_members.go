@@ -6,13 +6,13 @@ import (
 )
 
 // OwnCluster makes a member a single-member cluster that reports itself as healthy.
-func Alone(w *World, n string) { ownCluster(w, n, other) }
+func OwnCluster(w *World, n string) { ownCluster(w, n, other) }
 
 func ownCluster(w *World, n string, id cluster.ID) {
 	list := []cluster.MemberEntry{{ID: 0x8e9e05c52164694d, Name: n, PeerURLs: []string{"http://localhost:2380"}}}
-	w.M(n).Live.Value.ClusterID, w.M(n).Live.Value.Members = id, cluster.Is(list)
-	w.M(n).Disk.Value.ClusterID = cluster.Is(id)
-	w.M(n).Disk.Value.DB.Value.Members = list
+	w.Member(n).Live.Value.ClusterID, w.Member(n).Live.Value.Members = id, cluster.Is(list)
+	w.Member(n).Disk.Value.ClusterID = cluster.Is(id)
+	w.Member(n).Disk.Value.DB.Value.Members = list
 }
 
 func memberFixtures() []Fixture {
@@ -20,44 +20,44 @@ func memberFixtures() []Fixture {
 		return func(w *World) {
 			list := append(entries("m1", "m2", "m3"), cluster.MemberEntry{ID: 9, Name: name, PeerURLs: []string{"https://m4:2380"}, Learner: true})
 			for _, n := range []string{"m1", "m2", "m3"} {
-				w.M(n).Live.Value.Members, w.M(n).Live.Value.AppliedIndex = cluster.Is(list), 101
+				w.Member(n).Live.Value.Members, w.Member(n).Live.Value.AppliedIndex = cluster.Is(list), 101
 			}
 		}
 	}
 	return []Fixture{
-		{Code: diagnose.SingleMemberBoot, Break: func(w *World) { Alone(w, "m3") }},
-		{Code: diagnose.ClusterIDMismatch, Break: func(w *World) { Alone(w, "m3") }},
+		{Code: diagnose.SingleMemberBoot, Break: func(w *World) { OwnCluster(w, "m3") }},
+		{Code: diagnose.ClusterIDMismatch, Break: func(w *World) { OwnCluster(w, "m3") }},
 		{Code: diagnose.RestoredAlone, Break: func(w *World) { ownCluster(w, "m1", 1); ownCluster(w, "m2", 2); ownCluster(w, "m3", 3) }},
-		{Code: diagnose.OtherLife, Break: func(w *World) {
-			w.M("m1").Disk.Value.Log.Value.FromBirth = true
-			w.Dead("m3").M("m3").Disk.Value.ClusterID = cluster.Is(cluster.ID(0xbad))
+		{Code: diagnose.DataLeftBehind, Break: func(w *World) {
+			w.Member("m1").Disk.Value.Log.Value.FromBirth = true
+			w.Dead("m3").Member("m3").Disk.Value.ClusterID = cluster.Is(cluster.ID(0xbad))
 		}},
 		{Code: diagnose.HistoryRewound, Break: func(w *World) { w.Facts.Hosts[0].Snapshots[0].DB.Value.Revision = 9_000_000 }},
 		Fixture{Code: diagnose.ClusterReplaced, Break: func(w *World) {
 			w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "uid", Backup: "b-proven"})
 			for _, n := range []string{"m1", "m2", "m3"} {
-				w.M(n).Live.Value.KubeSystemUID = cluster.Is("another")
+				w.Member(n).Live.Value.KubeSystemUID = cluster.Is("another")
 			}
 		}}.uncaptured("needs a vault: the tests of package cli replace a real cluster"),
 		{Code: diagnose.VoterNotConfigured, Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
-				w.M(n).Live.Value.Members = cluster.Is(append(entries("m1", "m2", "m3"), cluster.MemberEntry{ID: 9, Name: "m9", PeerURLs: []string{"https://m9:2380"}}))
+				w.Member(n).Live.Value.Members = cluster.Is(append(entries("m1", "m2", "m3"), cluster.MemberEntry{ID: 9, Name: "m9", PeerURLs: []string{"https://m9:2380"}}))
 			}
 		}},
-		{Code: diagnose.VoterUnstarted, Break: func(w *World) { w.Promised() }},
+		{Code: diagnose.VoterUnstarted, Break: func(w *World) { w.AddUnstartedVoter() }},
 		{Code: diagnose.MemberRemoved, Break: func(w *World) {
 			w.Dead("m3")
 			for _, n := range []string{"m1", "m2"} {
-				w.M(n).Live.Value.Members = cluster.Is(entries("m1", "m2"))
+				w.Member(n).Live.Value.Members = cluster.Is(entries("m1", "m2"))
 			}
 		}},
 		{Code: diagnose.LearnerUnstarted, Break: learner("")},
-		{Code: diagnose.LearnerWaiting, Break: func(w *World) { w.M("m3").Live.Value.Learner = true }},
+		{Code: diagnose.LearnerWaiting, Break: func(w *World) { w.Member("m3").Live.Value.Learner = true }},
 		{Code: diagnose.PeerURLDrift, Break: func(w *World) { w.Facts.Config.Members[1].PeerURLs = []string{"https://10.1.1.1:2380"} }},
-		{Code: diagnose.MembersDisagree, Break: func(w *World) { w.M("m2").Live.Value.Leader = '2' }},
+		{Code: diagnose.MembersDisagree, Break: func(w *World) { w.Member("m2").Live.Value.Leader = '2' }},
 		{Code: diagnose.Diverged, Break: func(w *World) { // only the common revision shows it
-			w.M("m3").Live.Value.HashKV.Value.Revision = 91
-			w.M("m3").Live.Value.CommonHash.Value.Hash = 8
+			w.Member("m3").Live.Value.HashKV.Value.Revision = 91
+			w.Member("m3").Live.Value.CommonHash.Value.Hash = 8
 		}},
 		{Code: diagnose.NoSpareMember, Break: func(w *World) { w.Dead("m3") }},
 	}

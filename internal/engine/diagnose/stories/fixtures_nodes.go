@@ -15,19 +15,19 @@ func nodeFixtures() []Fixture {
 		{Code: diagnose.KubeletDown, Break: func(w *World) { down(&w.Kube("m2").Kubelet.Value) }},
 		{Code: diagnose.KubeletRefuses, Break: func(w *World) {
 			down(&w.Kube("m2").Kubelet.Value)
-			w.Said("m2", "kubelet", cluster.SaidSwap, 4)
+			w.Logged("m2", "kubelet", cluster.CauseSwap, 4)
 		}},
 		{Code: diagnose.RuntimeDown, Break: func(w *World) { down(&w.Kube("m2").Runtime.Value) }},
 		{Code: diagnose.RuntimeDown, Break: func(w *World) { // the process runs, but its socket is missing
 			w.Kube("m2").Runtime.Value.Answers = cluster.Known[bool]{OK: true, Why: "no such file"}
 		}},
 		{Code: diagnose.RuntimeDBDamaged, Break: func(w *World) {
-			w.Said("m2", "containerd", cluster.SaidRuntimeDB, 2)
+			w.Logged("m2", "containerd", cluster.CauseRuntimeDB, 2)
 			w.Kube("m2").Runtime.Value.Answers = cluster.Is(false)
 		}},
-		{Code: diagnose.SandboxReserved, Uncaptured: needsRuntime, Break: func(w *World) { w.Said("m2", "kubelet", cluster.SaidSandboxReserved, 2) }},
+		{Code: diagnose.SandboxReserved, Uncaptured: needsRuntime, Break: func(w *World) { w.Logged("m2", "kubelet", cluster.CauseSandboxReserved, 2) }},
 		{Code: diagnose.ImageMissing, Break: func(w *World) {
-			w.Said("m2", "kubelet", cluster.SaidImage, 2)
+			w.Logged("m2", "kubelet", cluster.CauseImage, 2)
 			delete(w.Kube("m2").Running.Value, "kube-scheduler")
 		}},
 		{Code: diagnose.ImageMissing, Break: func(w *World) {
@@ -36,12 +36,12 @@ func nodeFixtures() []Fixture {
 		}},
 		{Code: diagnose.ImageMissing, Break: func(w *World) {
 			w.Image("m2", cluster.SandboxImage).Present = false
-			w.Said("m2", "kubelet", cluster.SaidImage, 2)
+			w.Logged("m2", "kubelet", cluster.CauseImage, 2)
 			delete(w.Kube("m2").Running.Value, "kube-scheduler")
 		}},
 		{Code: diagnose.ManifestBroken, Break: func(w *World) { (*manifests(w))[1].Pod = cluster.Unknown[cluster.StaticPod]("yaml: line 3") }},
 		{Code: diagnose.RunsOtherFlags, Uncaptured: needsRuntime, Break: func(w *World) {
-			w.Kube("m2").Running.Value["kube-apiserver"] = cluster.Seen{PID: 7, Command: []string{"kube-apiserver", "--v=2", "--insecure-port=0"}}
+			w.Kube("m2").Running.Value["kube-apiserver"] = cluster.ProcessInfo{PID: 7, Command: []string{"kube-apiserver", "--v=2", "--insecure-port=0"}}
 		}},
 		{Code: diagnose.ManifestDuplicate, Break: func(w *World) {
 			bak := (*manifests(w))[1]
@@ -55,13 +55,17 @@ func nodeFixtures() []Fixture {
 			kept.Path = "/etc/kubernetes/manifests.salvor/kube-scheduler.yaml"
 			k.Manifests.Value, k.DisabledManifests, k.ManifestsDisabledBy = k.Manifests.Value[:3], cluster.Is([]cluster.Manifest{kept}), "20261121-031502-prod-k3f9"
 		}},
-		{Code: diagnose.ForceLeft, Uncaptured: "covered with real files and a real etcd by the workflow tests and the demo", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}}) }},
-		{Code: diagnose.DataNotMounted, Uncaptured: needsRuntime, Break: func(w *World) {
-			w.M("m2").Start = cluster.Is(cluster.NextStart{DataDir: "/var/lib/other", Unmounted: true})
+		{Code: diagnose.ForceLeft, Uncaptured: "covered with real files and a real etcd by the workflow tests and the demo", Break: func(w *World) {
+			w.Member("m2").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}})
 		}},
-		{Code: diagnose.StartDeletes, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d/m2"}}) }},
+		{Code: diagnose.DataNotMounted, Uncaptured: needsRuntime, Break: func(w *World) {
+			w.Member("m2").Start = cluster.Is(cluster.NextStart{DataDir: "/var/lib/other", Unmounted: true})
+		}},
+		{Code: diagnose.StartDeletes, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) {
+			w.Member("m2").Start = cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d/m2"}})
+		}},
 		{Code: diagnose.NodeReset, Uncaptured: "covered with real files by the tests of package startup; a whole host needs the lab", Break: func(w *World) { w.Gone("m2").Reset("m2") }},
-		{Code: diagnose.StartsElsewhere, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) { w.M("m2").Start = cluster.Is(cluster.NextStart{Other: "/var/lib/other"}) }},
+		{Code: diagnose.StartsElsewhere, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) { w.Member("m2").Start = cluster.Is(cluster.NextStart{Other: "/var/lib/other"}) }},
 		{Code: diagnose.ManifestFiles, Break: func(w *World) { (*manifests(w))[1].Pod.Value.Missing = []string{"/etc/kubernetes/enc.yaml"} }},
 		{Code: diagnose.ControllersDown, Uncaptured: needsLab, Break: func(w *World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }},
 	}

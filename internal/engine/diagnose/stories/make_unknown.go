@@ -8,7 +8,7 @@ import (
 func setUnknown[T any](k *cluster.Known[T]) { *k = cluster.Unknown[T]("taken") }
 
 // MakeUnknown makes one kind of fact unknown on one host. It reports false if the host has no such fact.
-func (w *World) Take(n diagnose.Need, host int) bool {
+func (w *World) MakeUnknown(n diagnose.Need, host int) bool {
 	if n == diagnose.NeedOutside && host != 0 {
 		return false
 	}

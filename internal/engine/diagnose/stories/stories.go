@@ -47,8 +47,8 @@ func ServingMembers(names ...string) *World {
 				Space:   cluster.Is(cluster.Space{Path: "/d", TotalBytes: 1 << 40, FreeBytes: 1 << 39}),
 				Live:    cluster.Is(goodLive(n)),
 			}}})
-		w.M(n).Disk.Value.DB.Value.Members = entries(names...)
-		w.M(n).Live.Value.Members = cluster.Is(entries(names...))
+		w.Member(n).Disk.Value.DB.Value.Members = entries(names...)
+		w.Member(n).Live.Value.Members = cluster.Is(entries(names...))
 	}
 	return w
 }
@@ -65,7 +65,7 @@ func goodLive(n string) cluster.LiveMember {
 }
 
 // Member returns the facts of a member, for modification.
-func (w *World) M(n string) *cluster.MemberFacts {
+func (w *World) Member(n string) *cluster.MemberFacts {
 	for i := range w.Facts.Hosts {
 		for j := range w.Facts.Hosts[i].Members {
 			if w.Facts.Hosts[i].Members[j].Name == n {
@@ -79,8 +79,8 @@ func (w *World) M(n string) *cluster.MemberFacts {
 // Dead stops members.
 func (w *World) Dead(ns ...string) *World {
 	for _, n := range ns {
-		w.M(n).Process = cluster.Is(cluster.ProcessFacts{})
-		w.M(n).Live = cluster.Unknown[cluster.LiveMember]("connection refused").For(cluster.ReasonRefused)
+		w.Member(n).Process = cluster.Is(cluster.ProcessFacts{})
+		w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("connection refused").WithReason(cluster.ReasonRefused)
 	}
 	return w.failAPIsIfAllDown()
 }
@@ -88,7 +88,7 @@ func (w *World) Dead(ns ...string) *World {
 // failAPIsIfAllDown makes the API servers fail their etcd checks if no member responds.
 func (w *World) failAPIsIfAllDown() *World {
 	for _, n := range []string{"m1", "m2", "m3"} {
-		if w.M(n).Live.OK {
+		if w.Member(n).Live.OK {
 			return w
 		}
 	}
@@ -111,7 +111,7 @@ func (w *World) NoEtcd() *World {
 func (w *World) Gone(ns ...string) *World {
 	w.Dead(ns...)
 	for _, n := range ns {
-		w.M(n).Disk = cluster.Is(cluster.DataDir{Path: "/d/" + n, State: cluster.DirAbsent})
+		w.Member(n).Disk = cluster.Is(cluster.DataDir{Path: "/d/" + n, State: cluster.DirAbsent})
 	}
 	return w
 }
@@ -120,7 +120,7 @@ func (w *World) Gone(ns ...string) *World {
 // hosts, as `kubeadm reset` does.
 func (w *World) Reset(ns ...string) *World {
 	for _, n := range ns {
-		w.M(n).Start = cluster.Is(cluster.NextStart{Reset: true, Gone: []string{"/etc/kubernetes/manifests/etcd.yaml", "/etc/kubernetes/pki/etcd/server.crt"}})
+		w.Member(n).Start = cluster.Is(cluster.NextStart{Reset: true, Gone: []string{"/etc/kubernetes/manifests/etcd.yaml", "/etc/kubernetes/pki/etcd/server.crt"}})
 		for i, h := range w.Facts.Hosts {
 			if slices.ContainsFunc(h.Members, func(m cluster.MemberFacts) bool { return m.Name == n }) {
 				w.Facts.Hosts[i].ClientProblem = "read certificate authority: open /etc/kubernetes/pki/etcd/ca.crt: no such file or directory"
@@ -131,10 +131,10 @@ func (w *World) Reset(ns ...string) *World {
 }
 
 // NoQuorum leaves members running without a quorum.
-func (w *World) Alone(ns ...string) *World {
+func (w *World) NoQuorum(ns ...string) *World {
 	for _, n := range ns {
-		w.M(n).Live.Value.Linearizable = cluster.Is(false)
-		w.M(n).Live.Value.Leader = 0
+		w.Member(n).Live.Value.Linearizable = cluster.Is(false)
+		w.Member(n).Live.Value.Leader = 0
 	}
 	return w
 }
@@ -142,7 +142,7 @@ func (w *World) Alone(ns ...string) *World {
 // Reverted reverts the disks of members to an earlier point in the same history.
 func (w *World) Reverted(ns ...string) *World {
 	for _, n := range ns {
-		d := &w.M(n).Disk.Value
+		d := &w.Member(n).Disk.Value
 		d.Log.Value.Term, d.Log.Value.Commit, d.Log.Value.LastIndex, d.Log.Value.LastTerm = 2, 40, 41, 2
 		d.DB.Value.ConsistentIndex, d.DB.Value.Term, d.DB.Value.Revision = 38, 2, 30
 	}
@@ -151,7 +151,7 @@ func (w *World) Reverted(ns ...string) *World {
 
 // Damaged adds one kind of damage to a member's files.
 func (w *World) Damaged(n string, k cluster.DamageKind) *World {
-	d := &w.M(n).Disk.Value
+	d := &w.Member(n).Disk.Value
 	d.Damage = append(d.Damage, cluster.Damage{Kind: k, File: "/d/" + n + "/f", Offset: 4096, What: "bad"})
 	switch k {
 	case cluster.DamageWAL:
@@ -191,7 +191,7 @@ func (w *World) Witness(rev int64) *World {
 // Certs sets a server certificate with the given validity on every member.
 func (w *World) Certs(notBefore, notAfter time.Time) *World {
 	for _, n := range []string{"m1", "m2", "m3"} {
-		w.M(n).Certificates = []cluster.Known[cluster.Certificate]{cluster.Is(cluster.Certificate{Source: "/pki/" + n, Use: "server", NotBefore: notBefore, NotAfter: notAfter})}
+		w.Member(n).Certificates = []cluster.Known[cluster.Certificate]{cluster.Is(cluster.Certificate{Source: "/pki/" + n, Use: "server", NotBefore: notBefore, NotAfter: notAfter})}
 	}
 	return w
 }
@@ -230,7 +230,7 @@ func builders() map[string]func() Story {
 			return Story{Serving().Gone("m3"), diagnose.MemberLost, "T1 D0", "quorum", diagnose.DataDirLost}
 		},
 		"majority-lost": func() Story {
-			return Story{Serving().Gone("m2", "m3").Alone("m1").Snapshot(50), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
+			return Story{Serving().Gone("m2", "m3").NoQuorum("m1").Snapshot(50), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
 		},
 		"power-cut": func() Story {
 			return Story{powerCut(), diagnose.DataDamaged, "T3 D1", "survivor:m3", diagnose.WALDamaged}
@@ -255,20 +255,20 @@ func builders() map[string]func() Story {
 			return Story{notConfigured(), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.VoterNotConfigured}
 		},
 		"never-started": func() Story {
-			return Story{Serving().Gone("m3").Alone("m1", "m2").Promised(), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
+			return Story{Serving().Gone("m3").NoQuorum("m1", "m2").AddUnstartedVoter(), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
 		},
 		"grown-alone": func() Story {
 			return Story{grownAlone(), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.VoterUnstarted}
 		},
 		"promised": func() Story {
-			return Story{Serving().Promised(), diagnose.Healthy, "T0 D0", "quorum", diagnose.VoterUnstarted}
+			return Story{Serving().AddUnstartedVoter(), diagnose.Healthy, "T0 D0", "quorum", diagnose.VoterUnstarted}
 		},
 		"rewound": func() Story {
 			return Story{Serving().Witness(5_000_000), diagnose.Rewound, "T1 D?", "quorum", diagnose.HistoryRewound}
 		},
 		"twin": func() Story { return Story{twin(), diagnose.Degraded, "T1 D0", "quorum", diagnose.MembersDisagree} },
 		"survivor-behind": func() Story {
-			return Story{Serving().Gone("m2", "m3").Alone("m1").Witness(5_000_000), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
+			return Story{Serving().Gone("m2", "m3").NoQuorum("m1").Witness(5_000_000), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
 		},
 		"removed": func() Story { return Story{removed(), diagnose.MemberLost, "T1 D0", "quorum", diagnose.MemberRemoved} },
 		"no-vote": func() Story {
@@ -280,39 +280,39 @@ func builders() map[string]func() Story {
 		},
 		"disk-full": func() Story { return Story{fullDisks(), diagnose.Blocked, "T3 D0", "disks", diagnose.DiskFull} },
 		"two-unreached": func() Story {
-			return Story{Serving().Unreached("m2", "m3").Alone("m1"), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable}
+			return Story{Serving().Unreached("m2", "m3").NoQuorum("m1"), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable}
 		},
 		"all-unreached": func() Story {
 			return Story{Serving().Unreached("m1", "m2", "m3"), diagnose.Unreachable, "T? D?", "", diagnose.HostUnreachable}
 		},
 		"diverged": func() Story { return Story{diverged(), diagnose.Degraded, "T1 D?", "quorum", diagnose.Diverged} },
 		"two-given-up": func() Story {
-			return Story{Serving().Unreached("m2", "m3").Alone("m1").GivenUp("m2", "m3"), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.HostGivenUp}
+			return Story{Serving().Unreached("m2", "m3").NoQuorum("m1").GivenUp("m2", "m3"), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.HostGivenUp}
 		},
 		"given-up-spare": func() Story {
 			return Story{Serving().Unreached("m3").GivenUp("m3"), diagnose.Degraded, "T1 D0", "quorum", diagnose.HostGivenUp}
 		},
 		"given-up-heard": func() Story {
-			return Story{goneHostsRespond(Serving().Unreached("m2", "m3").Alone("m1").GivenUp("m2", "m3")), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable}
+			return Story{goneHostsRespond(Serving().Unreached("m2", "m3").NoQuorum("m1").GivenUp("m2", "m3")), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable}
 		},
 		"given-up-alive": func() Story { return Story{Serving().GivenUp("m3"), diagnose.Healthy, "T0 D0", "quorum", ""} },
 		"partition": func() Story {
-			return Story{Serving().Alone("m1", "m2", "m3"), diagnose.Blocked, "T2 D0", "disks", diagnose.NoQuorumThoughLive}
+			return Story{Serving().NoQuorum("m1", "m2", "m3"), diagnose.Blocked, "T2 D0", "disks", diagnose.NoQuorumThoughLive}
 		},
 	}
 }
 
 func impostor() *World {
 	w := Serving()
-	w.M("m3").Live = cluster.Is(cluster.LiveMember{ClusterID: other, MemberID: 9, Leader: 9, Revision: 2, Linearizable: cluster.Is(true), Members: cluster.Is(entries("m3")), Alarms: cluster.Is([]cluster.Alarm(nil))})
-	w.M("m3").Disk.Value.ClusterID = cluster.Is(other)
+	w.Member("m3").Live = cluster.Is(cluster.LiveMember{ClusterID: other, MemberID: 9, Leader: 9, Revision: 2, Linearizable: cluster.Is(true), Members: cluster.Is(entries("m3")), Alarms: cluster.Is([]cluster.Alarm(nil))})
+	w.Member("m3").Disk.Value.ClusterID = cluster.Is(other)
 	return w
 }
 
 func noSpace() *World {
 	w := Serving()
 	for _, n := range []string{"m1", "m2", "m3"} {
-		w.M(n).Live.Value.Alarms = cluster.Is([]cluster.Alarm{{MemberID: 1, Type: "NOSPACE"}})
+		w.Member(n).Live.Value.Alarms = cluster.Is([]cluster.Alarm{{MemberID: 1, Type: "NOSPACE"}})
 	}
 	return w
 }
@@ -320,24 +320,24 @@ func noSpace() *World {
 func expiredCerts() *World {
 	w := Serving().Dead("m1", "m2", "m3").Certs(at().Add(-time.Hour), at().Add(-time.Minute))
 	for _, n := range []string{"m1", "m2", "m3"} {
-		w.M(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
+		w.Member(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
 	}
 	return w
 }
 
 func powerCut() *World {
 	w := Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageWAL).Damaged("m2", cluster.DamageDB)
-	w.M("m1").Disk.Value.DB.Value.Revision = 95 // the largest db, the shortest log
-	w.M("m1").Disk.Value.Log.Value.LastIndex = 50
-	w.M("m3").Disk.Value.Log.Value.LastIndex = 130
-	w.M("m2").Disk.Value.Log.Value.LastIndex = 120
+	w.Member("m1").Disk.Value.DB.Value.Revision = 95 // the largest db, the shortest log
+	w.Member("m1").Disk.Value.Log.Value.LastIndex = 50
+	w.Member("m3").Disk.Value.Log.Value.LastIndex = 130
+	w.Member("m2").Disk.Value.Log.Value.LastIndex = 120
 	return w
 }
 
 func fullDisks() *World {
 	w := Serving().Dead("m1", "m2", "m3")
 	for _, n := range []string{"m1", "m2", "m3"} {
-		w.M(n).Space.Value.FreeBytes = 1000
+		w.Member(n).Space.Value.FreeBytes = 1000
 	}
 	return w
 }
@@ -345,7 +345,7 @@ func fullDisks() *World {
 func diverged() *World {
 	w := Serving()
 	for i, n := range []string{"m1", "m2", "m3"} {
-		w.M(n).Live.Value.HashKV = cluster.Is(cluster.HashKV{Revision: 90, Hash: uint32(i / 2)})
+		w.Member(n).Live.Value.HashKV = cluster.Is(cluster.HashKV{Revision: 90, Hash: uint32(i / 2)})
 	}
 	return w
 }
@@ -354,8 +354,8 @@ func diverged() *World {
 // certificate has expired.
 func oneExpiredCert() *World {
 	w := Serving().Dead("m2")
-	w.M("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
-	w.M("m2").Certificates = []cluster.Known[cluster.Certificate]{cluster.Is(cluster.Certificate{
+	w.Member("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
+	w.Member("m2").Certificates = []cluster.Known[cluster.Certificate]{cluster.Is(cluster.Certificate{
 		Source: "/pki/m2", Use: "peer", NotBefore: at().Add(-time.Hour), NotAfter: at().Add(-time.Minute)})}
 	return w
 }
@@ -368,10 +368,10 @@ func notConfigured() *World {
 }
 
 // AddUnstartedVoter adds a voting member that has never started.
-func (w *World) Promised() *World {
+func (w *World) AddUnstartedVoter() *World {
 	for _, h := range w.Facts.Hosts {
 		for _, m := range h.Members {
-			f := w.M(m.Name)
+			f := w.Member(m.Name)
 			list := append(slices.Clone(f.Disk.Value.DB.Value.Members), cluster.MemberEntry{ID: 9, PeerURLs: []string{"https://m4:2380"}})
 			if f.Disk.Value.DB.OK {
 				f.Disk.Value.DB.Value.Members = list
@@ -387,16 +387,16 @@ func (w *World) Promised() *World {
 // grownAlone returns a single-member cluster that lost its quorum when a second member was added and
 // never started.
 func grownAlone() *World {
-	w := Serving().Alone("m1")
+	w := Serving().NoQuorum("m1")
 	w.Facts.Config.Members, w.Facts.Config.Hosts, w.Facts.Hosts = w.Facts.Config.Members[:1], w.Facts.Config.Hosts[:1], w.Facts.Hosts[:1]
-	w.M("m1").Disk.Value.DB.Value.Members = entries("m1")
-	return w.Promised()
+	w.Member("m1").Disk.Value.DB.Value.Members = entries("m1")
+	return w.AddUnstartedVoter()
 }
 
 // twin returns a cluster in which m2's client URL leads to m1.
 func twin() *World {
 	w := Serving()
-	w.M("m2").Live = w.M("m1").Live
+	w.Member("m2").Live = w.Member("m1").Live
 	return w
 }
 
@@ -404,7 +404,7 @@ func twin() *World {
 func removed() *World {
 	w := Serving().Dead("m3")
 	for _, n := range []string{"m1", "m2"} {
-		w.M(n).Live.Value.Members = cluster.Is(entries("m1", "m2"))
+		w.Member(n).Live.Value.Members = cluster.Is(entries("m1", "m2"))
 	}
 	return w
 }
@@ -416,7 +416,7 @@ func noVote() *World {
 	list := entries("m1", "m2", "m3")
 	list[2].Learner = true
 	for _, n := range []string{"m2", "m3"} {
-		w.M(n).Disk.Value.DB.Value.Members = list
+		w.Member(n).Disk.Value.DB.Value.Members = list
 	}
 	return w
 }
@@ -425,7 +425,7 @@ func noVote() *World {
 func auth() *World {
 	w := Serving()
 	for _, n := range []string{"m1", "m2", "m3"} {
-		w.M(n).Live.Value.Linearizable = cluster.Unknown[bool]("permission denied")
+		w.Member(n).Live.Value.Linearizable = cluster.Unknown[bool]("permission denied")
 	}
 	return w
 }

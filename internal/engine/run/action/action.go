@@ -126,7 +126,7 @@ func Done(ctx context.Context, env Env, a Action) (State, json.RawMessage, error
 // Do performs an action and returns its result as JSON. It is idempotent, and progress may be nil.
 // Do changes the host, so the caller must journal the step first.
 func Do(ctx context.Context, by permit.Permit, env Env, a Action, progress Progress) (json.RawMessage, error) {
-	if !by.Given() {
+	if !by.Granted() {
 		return nil, i18n.Errorf("actions can only be performed by a plan runner")
 	}
 	if progress == nil {
@@ -178,7 +178,7 @@ func (env Env) member(name string) (cluster.Member, error) {
 	if p := m.Run.Process; p != nil && p.Log == "" {
 		h, _ := env.Config.Host(m.Host)
 		own := *p
-		own.Log = filepath.Join(h.State(), "log", m.Name+".log")
+		own.Log = filepath.Join(h.StatePath(), "log", m.Name+".log")
 		m.Run.Process = &own
 	}
 	return m, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 )
 
-func TestNothingIsDoneWithoutAPermit(t *testing.T) {
+func TestDoRequiresPermit(t *testing.T) {
 	path := nodetest.Write(t, filepath.Join(t.TempDir(), "left-by-c1"), "data")
 	if _, err := Do(t.Context(), permit.Permit{}, Env{}, Discard{Path: path, Case: "c1"}, nil); err == nil || !strings.Contains(err.Error(), "only be performed by a plan runner") {
 		t.Errorf("got %v, want a refusal", err)
@@ -20,7 +20,7 @@ func TestNothingIsDoneWithoutAPermit(t *testing.T) {
 	wantContent(t, path, "data")
 }
 
-func TestAnActionThatCannotBeReadIsRefused(t *testing.T) {
+func TestDecodeErrors(t *testing.T) {
 	for kind, want := range map[Kind]string{"of-tomorrow": "does not support action", KindDiscard: "decode action discard"} {
 		if a, err := Decode(kind, []byte(`{"path":1}`)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %+v, %v; want %q", kind, a, err, want)
@@ -29,7 +29,7 @@ func TestAnActionThatCannotBeReadIsRefused(t *testing.T) {
 }
 
 // Every action has a description, and a different one where its fields change what it does.
-func TestEveryActionHasASentence(t *testing.T) {
+func TestEveryActionHasAMessage(t *testing.T) {
 	seen := map[string]Action{}
 	for _, a := range append(Each(), AwaitAPI{Canary: "case"}, AwaitQuarantine{Lifted: true}, Cordon{Lift: true}, CorrectStartup{Original: "case"},
 		HaltPods{Wave: "stateful"}, HaltPods{Wave: "system"}, RestartKubelet{HeldUp: true}, Salvage{DB: "db", WALDir: "wal"}, Salvage{WALDir: "wal"}, Salvage{Scattered: true},
@@ -45,7 +45,7 @@ func TestEveryActionHasASentence(t *testing.T) {
 }
 
 // A resume must not skip a check whose result holds only at one point in time.
-func TestWhatHoldsOnlyAtTheTimeIsNeverFoundDone(t *testing.T) {
+func TestTransientActionsAreNeverDone(t *testing.T) {
 	for _, a := range []Action{AwaitAPI{}, AwaitBalancer{}, AwaitNodes{}, AwaitNotReady{}, AwaitPods{}, AwaitQuarantine{}, Canary{}, CheckImage{}, Cordon{},
 		EndCanary{}, ProveIdle{}, RestartComponent{}, RestartKubelet{}, RestartPods{}, RunHook{}, StartCanary{}, SwitchServer{}, Wake{}, WalkCanary{}} {
 		testHost{T: t}.is(a, No)
@@ -53,7 +53,7 @@ func TestWhatHoldsOnlyAtTheTimeIsNeverFoundDone(t *testing.T) {
 }
 
 // Actions that need a node fail on any other host, and are not reported as done.
-func TestAHostThatIsNoNodeRefuses(t *testing.T) {
+func TestNodeActionsFailOnOtherHosts(t *testing.T) {
 	m := testHost{t, Env{Host: "stranger", Config: cluster.Config{Members: []cluster.Member{{Name: "m1", Host: "stranger", Run: cluster.Supervisor{StaticPod: "etcd.yaml"}}}}}}
 	for _, a := range []Action{AwaitAPI{}, AwaitBalancer{}, AwaitField{}, AwaitNodes{}, AwaitNotReady{}, AwaitPods{}, AwaitQuarantine{}, Cordon{},
 		DisableComponent{}, EditObjects{}, EnableComponent{}, EndCanary{}, MakeObjects{}, ProveIdle{}, RecordPods{}, ReleaseNode{}, RestartComponent{},
@@ -65,24 +65,24 @@ func TestAHostThatIsNoNodeRefuses(t *testing.T) {
 	}
 }
 
-func TestWhatAMachineDoesForAnothersHealer(t *testing.T) {
+func TestAllowedForPeers(t *testing.T) {
 	waits := []Kind{KindAwaitQuorum, KindCanary, KindAwaitAPI, KindAwaitNodes, KindAwaitBalancer, KindSaveSnapshot}
 	joins := []Kind{KindRemoveMember, KindAddLearner, KindPromoteLearner}
 	for repair, own := range map[cluster.Repair][]Kind{cluster.ReplaceMember: joins, cluster.JoinMachine: joins,
 		cluster.FollowPool: {KindSwitchServer}, cluster.ClearSpace: {KindCompact, KindDefragment, KindDisarmAlarm}} {
 		for _, a := range Each() {
-			if got, want := ForPeers(a, []cluster.Repair{repair}), slices.Contains(slices.Concat(waits, own), a.Kind()); got != want {
+			if got, want := AllowedForPeers(a, []cluster.Repair{repair}), slices.Contains(slices.Concat(waits, own), a.Kind()); got != want {
 				t.Errorf("%s where %s is approved: got %v, want %v", a.Kind(), repair, got, want)
 			}
-			if ForPeers(a, nil) {
+			if AllowedForPeers(a, nil) {
 				t.Errorf("%s is allowed although no repair is approved", a.Kind())
 			}
 		}
 	}
 }
 
-func TestAMemberThatIsLeftEnabledIsNotHeldBack(t *testing.T) {
+func TestStopMemberTraits(t *testing.T) {
 	m, m1 := testHost{T: t}, Process{Role: RoleEtcd, Member: "m1"}
-	m.same("disabled", StopMember{Member: "m1"}.Traits(), Traits{Stops: m1, Spare: NeededForQuorum})
-	m.same("left enabled", StopMember{Member: "m1", Enabled: true}.Traits(), Traits{Frees: m1, Spare: NeededForQuorum})
+	m.same("disabled", StopMember{Member: "m1"}.Traits(), Traits{Stops: m1, Optional: OptionalWithQuorum})
+	m.same("left enabled", StopMember{Member: "m1", Enabled: true}.Traits(), Traits{Enables: m1, Optional: OptionalWithQuorum})
 }

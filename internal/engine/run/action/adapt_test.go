@@ -10,8 +10,8 @@ import (
 )
 
 // An action stays on its host as long as that host remains.
-func TestActionsMakeDoWithThoseThatAreLeft(t *testing.T) {
-	left := Left{Case: "case", Quorum: 2, First: "b", Lost: map[string]bool{"a": true},
+func TestAdapt(t *testing.T) {
+	left := Remaining{Case: "case", Quorum: 2, First: "b", Lost: map[string]bool{"a": true},
 		Members:    []cluster.Member{{Name: "m2", Host: "b"}, {Name: "m3", Host: "c"}},
 		APIServers: []cluster.Node{{Host: "b", API: "B"}, {Host: "c", API: "C"}}}
 	for _, x := range []struct {
@@ -29,17 +29,17 @@ func TestActionsMakeDoWithThoseThatAreLeft(t *testing.T) {
 		{WalkCanary{}, WalkCanary{}, "a", "a"},
 		{AwaitAPI{}, AwaitAPI{Canary: "case"}, "b", "b"},
 	} {
-		if got, host := With(x.planned, x.from, left); !cmp.Equal(got, x.want) || host != x.to {
+		if got, host := Adapt(x.planned, x.from, left); !cmp.Equal(got, x.want) || host != x.to {
 			t.Errorf("%+v on %s became %+v on %s, want %+v on %s", x.planned, x.from, got, host, x.want, x.to)
 		}
-		if got, host := With(x.planned, x.from, Left{}); !cmp.Equal(got, x.planned) || host != x.from {
+		if got, host := Adapt(x.planned, x.from, Remaining{}); !cmp.Equal(got, x.planned) || host != x.from {
 			t.Errorf("with nothing missing, %+v on %s became %+v on %s", x.planned, x.from, got, host)
 		}
 	}
 }
 
 // The message ID depends on the action's fields, and survives a JSON round trip.
-func TestAnActionIsReadBackAndSaysWhatItDoes(t *testing.T) {
+func TestActionJSONRoundTrip(t *testing.T) {
 	for key, a := range map[string]Action{
 		"action.await-api-write":   AwaitAPI{Canary: "case"},
 		"action.mend-start-undone": CorrectStartup{Original: "case"},

@@ -11,7 +11,7 @@ import (
 )
 
 // Every action type must be in the list that Decode uses, with a unique kind.
-func TestAllAreKnown(t *testing.T) {
+func TestAllListsEveryAction(t *testing.T) {
 	known, names := map[string]bool{}, map[Kind]bool{}
 	for _, a := range all() {
 		known[reflect.TypeOf(a).Name()] = true

@@ -41,7 +41,7 @@ func (env Env) retryAPI(ctx context.Context, limit time.Duration, try func(conte
 }
 
 // APIReady is the result of AwaitAPI.
-type APIServed struct {
+type APIReady struct {
 	URL string `json:"url"`
 	// Written is when the API server accepted the test write. It is absent if there was none.
 	Written time.Time `json:"written,omitzero"`
@@ -67,7 +67,7 @@ func (AwaitAPI) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
 func (AwaitAPI) Traits() Traits {
-	return Traits{Awaits: cluster.RoleAPIServer, Completes: KindEnableComponent, Spare: Dispensable}
+	return Traits{Awaits: cluster.RoleAPIServer, Completes: KindEnableComponent, Optional: AlwaysOptional}
 }
 
 // Text implements Action.
@@ -79,7 +79,7 @@ func (a AwaitAPI) Text() i18n.Text {
 }
 
 // adapt moves the test write to the first remaining API server, in case the planned one has failed.
-func (a AwaitAPI) adapt(host string, l Left) (Action, string) {
+func (a AwaitAPI) adapt(host string, l Remaining) (Action, string) {
 	if host == l.First {
 		a.Canary = l.Case
 	}
@@ -99,7 +99,7 @@ func (a AwaitAPI) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return nil, err
 	}
 	defer c.Close()
-	out := APIServed{URL: n.API}
+	out := APIReady{URL: n.API}
 	err = retry(ctx, apiTimeout, func(ctx context.Context) error {
 		if err := c.Ready(ctx); err != nil {
 			return err

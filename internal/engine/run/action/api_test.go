@@ -18,7 +18,7 @@ import (
 )
 
 // These subtests need only a real API server.
-func TestIntegrationThroughAnAPIServer(t *testing.T) {
+func TestIntegrationWithAPIServer(t *testing.T) {
 	t.Parallel()
 	share(t, apiserver.Start(t), map[string]func(realAPI){
 		"write":        realAPI.testAwaitAPIWrite,
@@ -51,7 +51,7 @@ const (
 )
 
 // These subtests also need systemd units, addresses or well-known ports.
-func TestIntegrationOnANodeOfItsOwn(t *testing.T) {
+func TestIntegrationOnIsolatedNode(t *testing.T) {
 	apiserver.Program(t) // a skip in the child process would not be reported
 	if !systemd.Inside(t) {
 		return

@@ -17,15 +17,15 @@ import (
 // testAwaitAPIWrite checks that an API server that rejects the write by policy still counts as
 // working.
 func (r realAPI) testAwaitAPIWrite() {
-	r.same("without a write", r.do(AwaitAPI{}), APIServed{URL: r.server.URL})
-	if got := r.do(AwaitAPI{Canary: "Case"}).(APIServed); got.Written.IsZero() || got.Note != "" {
+	r.same("without a write", r.do(AwaitAPI{}), APIReady{URL: r.server.URL})
+	if got := r.do(AwaitAPI{Canary: "Case"}).(APIReady); got.Written.IsZero() || got.Note != "" {
 		r.Errorf("got %+v, want a write", got)
 	}
 	r.gone(configMap("kube-system", "salvor-canary-case"))
 	r.forbid(configMap("kube-system", "salvor-canary-forbidden"), "{}")
 	r.deadWebhook(configMap("kube-system", "salvor-canary-hooked"), "{}")
 	for name, why := range map[string]string{"forbidden": "not here", "hooked": "webhook"} {
-		if got := r.do(AwaitAPI{Canary: name}).(APIServed); !got.Written.IsZero() || !strings.Contains(got.Note, why) {
+		if got := r.do(AwaitAPI{Canary: name}).(APIReady); !got.Written.IsZero() || !strings.Contains(got.Note, why) {
 			r.Errorf("got %+v, want no write and a note with %q", got, why)
 		}
 	}
@@ -33,7 +33,7 @@ func (r realAPI) testAwaitAPIWrite() {
 	r.waitsFor(AwaitAPI{}, "connection refused")
 }
 
-func TestWhichRefusalsAreTheClustersOwnBusiness(t *testing.T) {
+func TestRefusedByPolicy(t *testing.T) {
 	for code, want := range map[int]bool{http.StatusUnauthorized: true, http.StatusForbidden: true, http.StatusBadRequest: true,
 		http.StatusUnprocessableEntity: true, http.StatusInternalServerError: false, http.StatusServiceUnavailable: false} {
 		if got := refusedByPolicy(fmt.Errorf("write: %w", &kube.StatusError{Code: code, Message: "etcdserver: no space"})); got != want {
@@ -48,7 +48,7 @@ func TestAnAPIServerNeedsItsAddressAndAKubeconfig(t *testing.T) {
 	}
 }
 
-func TestTriesEndWithASuccessOrWithTheirTime(t *testing.T) {
+func TestRetry(t *testing.T) {
 	for limit, want := range map[time.Duration]int{time.Hour: 2, -time.Second: 1} {
 		tries := 0
 		err := retry(t.Context(), limit, func(context.Context) error {
@@ -65,14 +65,14 @@ func TestTriesEndWithASuccessOrWithTheirTime(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongWithEndpointsAndPods(t *testing.T) {
+func TestEndpointErrorsAndStuckPods(t *testing.T) {
 	one := []string{"a"}
-	for _, e := range []JudgedEndpoints{{Addresses: one}, {Missing: one}, {Stale: one}} {
+	for _, e := range []EndpointStatus{{Addresses: one}, {Missing: one}, {Stale: one}} {
 		if err := e.err(); (err == nil) != (e.Addresses != nil) {
 			t.Errorf("%+v: got %v, want an error only for missing or stale endpoints", e, err)
 		}
 	}
-	if held := HeldUp([]kube.Pod{{Well: true, Ready: true}, {Well: true}, {}}); len(held) != 1 {
+	if held := StuckPods([]kube.Pod{{ContainersReady: true, Ready: true}, {ContainersReady: true}, {}}); len(held) != 1 {
 		t.Errorf("%d pods are stuck, want only the one whose containers are ready", len(held))
 	}
 }

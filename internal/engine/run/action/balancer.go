@@ -22,7 +22,7 @@ import (
 const balancerTimeout = 60 * time.Second
 
 // BalancerStatus is the result of AwaitBalancer.
-type Balanced struct {
+type BalancerStatus struct {
 	// Seen is the number of API servers that were reached through the load balancer.
 	Seen int `json:"seen"`
 	Of   int `json:"of"`
@@ -50,14 +50,16 @@ func (AwaitBalancer) Kind() Kind { return KindAwaitBalancer }
 func (AwaitBalancer) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (AwaitBalancer) Traits() Traits { return Traits{Asks: cluster.RoleAPIServer, Spare: Dispensable} }
+func (AwaitBalancer) Traits() Traits {
+	return Traits{Queries: cluster.RoleAPIServer, Optional: AlwaysOptional}
+}
 
 // Text implements Action.
 func (a AwaitBalancer) Text() i18n.Text {
 	return i18n.New("action.await-balancer", a.URL, len(a.APIServers))
 }
 
-func (a AwaitBalancer) adapt(host string, l Left) (Action, string) {
+func (a AwaitBalancer) adapt(host string, l Remaining) (Action, string) {
 	a.APIServers, host = l.urls(host)
 	return a, host
 }
@@ -76,18 +78,18 @@ func (a AwaitBalancer) do(ctx context.Context, env Env, _ Progress) (any, error)
 // checkBalancer opens connections until it has reached every API server. That is impossible if the
 // load balancer uses source affinity or terminates TLS. The result then has a note, and the check
 // passes as long as the API responds through the load balancer.
-func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Duration) (Balanced, error) {
+func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Duration) (BalancerStatus, error) {
 	n, err := env.node()
 	if err != nil {
-		return Balanced{}, err
+		return BalancerStatus{}, err
 	}
 	c, err := kube.Open(n.Kubeconfig, a.URL)
 	if err != nil {
-		return Balanced{}, err
+		return BalancerStatus{}, err
 	}
 	defer c.Close()
 	want, seen := map[string]bool{}, map[string]bool{}
-	var out Balanced
+	var out BalancerStatus
 	err = retry(ctx, limit, func(ctx context.Context) error {
 		for _, u := range a.APIServers {
 			// An API server that does not respond is reported by other checks.

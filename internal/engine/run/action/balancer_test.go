@@ -70,20 +70,20 @@ func (r realAPI) testAwaitBalancer() {
 	const untold = "the load balancer terminates TLS, so the API servers behind it cannot be identified"
 	for name, x := range map[string]struct {
 		a    AwaitBalancer
-		want Balanced
+		want BalancerStatus
 	}{
-		"round robin":        {AwaitBalancer{r.relay(api, second), []string{api, second}}, Balanced{Seen: 2, Of: 2}},
-		"one of them rarely": {AwaitBalancer{r.relay(api, api, api, second), []string{api, second}}, Balanced{Seen: 2, Of: 2}},
-		"one is down":        {AwaitBalancer{r.relay(api), []string{api, dead}}, Balanced{Seen: 1, Of: 1}},
-		"always the same":    {AwaitBalancer{r.relay(api), []string{api, second}}, Balanced{Seen: 1, Of: 2, Note: "the load balancer responds, but always routes this host to the same API servers"}},
-		"it terminates TLS":  {AwaitBalancer{second, []string{api}}, Balanced{Of: 1, EndsTLS: true, Note: untold}},
-		"it has no TLS":      {AwaitBalancer{plain, []string{api}}, Balanced{Of: 1, EndsTLS: true, Note: untold}},
+		"round robin":        {AwaitBalancer{r.relay(api, second), []string{api, second}}, BalancerStatus{Seen: 2, Of: 2}},
+		"one of them rarely": {AwaitBalancer{r.relay(api, api, api, second), []string{api, second}}, BalancerStatus{Seen: 2, Of: 2}},
+		"one is down":        {AwaitBalancer{r.relay(api), []string{api, dead}}, BalancerStatus{Seen: 1, Of: 1}},
+		"always the same":    {AwaitBalancer{r.relay(api), []string{api, second}}, BalancerStatus{Seen: 1, Of: 2, Note: "the load balancer responds, but always routes this host to the same API servers"}},
+		"it terminates TLS":  {AwaitBalancer{second, []string{api}}, BalancerStatus{Of: 1, EndsTLS: true, Note: untold}},
+		"it has no TLS":      {AwaitBalancer{plain, []string{api}}, BalancerStatus{Of: 1, EndsTLS: true, Note: untold}},
 	} {
 		got, err := r.env.checkBalancer(r.Context(), x.a, -time.Second)
 		r.must(err)
 		r.same(name, got, x.want)
 	}
-	r.same("the step", r.do(AwaitBalancer{r.relay(api), []string{api}}), Balanced{Seen: 1, Of: 1})
+	r.same("the step", r.do(AwaitBalancer{r.relay(api), []string{api}}), BalancerStatus{Seen: 1, Of: 1})
 	r.waitsFor(AwaitBalancer{dead, []string{api}}, "connection refused")
 	if got, err := r.env.checkBalancer(r.Context(), AwaitBalancer{r.relay(dead, api), []string{api}}, -time.Second); err == nil {
 		r.Errorf("a balancer that reached no API server, but responds later: got %+v, want an error", got)
@@ -96,7 +96,7 @@ func (r realAPI) testAwaitBalancer() {
 }
 
 // 401 and 403 count as ready, because a client certificate does not get past TLS termination.
-func TestWhichAnswersThroughABalancerAreEnough(t *testing.T) {
+func TestReadyStatusCodesThroughBalancer(t *testing.T) {
 	m := testHost{T: t}
 	for status, want := range map[int]bool{http.StatusOK: true, http.StatusUnauthorized: true, http.StatusForbidden: true, http.StatusBadGateway: false} {
 		s := m.serve(answering(status), (*httptest.Server).StartTLS)

@@ -59,7 +59,7 @@ func (BuildMember) Kind() Kind { return KindBuildMember }
 func (BuildMember) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (BuildMember) Traits() Traits { return Traits{Reads: true, Spare: NeededForQuorum} }
+func (BuildMember) Traits() Traits { return Traits{Reads: true, Optional: OptionalWithQuorum} }
 
 // Text implements Action.
 func (a BuildMember) Text() i18n.Text { return i18n.New("action.build-member", a.Member, a.Dir) }
@@ -73,7 +73,7 @@ func (a BuildMember) done(ctx context.Context, env Env) (State, any, error) {
 		return Unsure, nil, err
 	}
 	want := Built{Dir: a.Dir}
-	if want.ClusterID, want.MemberID, err = datadir.Identity(a.Name, a.InitialCluster, a.Token); err != nil {
+	if want.ClusterID, want.MemberID, err = datadir.ComputeIDs(a.Name, a.InitialCluster, a.Token); err != nil {
 		return Unsure, nil, err
 	}
 	dirs := []string{a.Dir}
@@ -127,7 +127,7 @@ func (a BuildMember) do(ctx context.Context, env Env, progress Progress) (any, e
 	}
 	var edits []datadir.Edit
 	for _, e := range a.Edits {
-		edits = append(edits, datadir.Edit{Key: e.Object.Key(), Value: e.Stored})
+		edits = append(edits, datadir.Edit{Key: e.Object.Key(), Value: e.ApplyToStored})
 	}
 	b, err := datadir.BuildMember(ctx, datadir.Build{
 		Image: a.Image, Dir: a.Dir, WALDir: a.WALDir, Name: a.Name, PeerURLs: a.PeerURLs,

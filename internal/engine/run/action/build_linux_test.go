@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-func TestWhatAMemberIsBuiltWith(t *testing.T) {
+func TestBuildMember(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	image, _ := m.saved()
@@ -76,7 +76,7 @@ func (m testHost) checkBuiltNeighbor(a BuildMember) {
 
 // checkBuiltOwner checks that the owner is that of the old data, or the member's user if that is lost.
 func (m testHost) checkBuiltOwner(a BuildMember) {
-	uid, gid, err := node.LookUp("nobody")
+	uid, gid, err := node.LookupUser("nobody")
 	if err != nil || os.Geteuid() != 0 {
 		m.Skip("only root may give files away")
 	}

@@ -35,7 +35,7 @@ func (StartCanary) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (a StartCanary) Traits() Traits {
-	return Traits{Asks: cluster.RoleAPIServer, Spare: Dispensable, Partly: true, Whole: a.Name}
+	return Traits{Queries: cluster.RoleAPIServer, Optional: AlwaysOptional, NonAtomic: true, Group: a.Name}
 }
 
 // Text implements Action.
@@ -45,7 +45,7 @@ func (a StartCanary) Text() i18n.Text {
 
 func (a StartCanary) undo() []Action { return []Action{EndCanary{a.Name}} }
 
-func (a StartCanary) adapt(host string, l Left) (Action, string) {
+func (a StartCanary) adapt(host string, l Remaining) (Action, string) {
 	_, host = l.urls(host)
 	return a, host
 }
@@ -72,8 +72,8 @@ func (a StartCanary) create(ctx context.Context, c *kube.Client, image string) e
 	var made Edited
 	way := canary.Way{Name: a.Name}
 	service, pod := way.AddService(), way.AddPod("any", cluster.DefaultStateDir, image)
-	_, _, err := c.Create(ctx, pod.Object.Collection(), pod.Body, kube.Written{Manager: "salvor", Dry: true})
-	if refusedByPolicy(err) && !kube.Answered(err, http.StatusInternalServerError) { // an unresponsive webhook is a real failure
+	_, _, err := c.Create(ctx, pod.Object.Collection(), pod.Body, kube.WriteOptions{Manager: "salvor", Dry: true})
+	if refusedByPolicy(err) && !kube.HasStatus(err, http.StatusInternalServerError) { // an unresponsive webhook is a real failure
 		edit.Edit{Fields: []edit.Field{edit.Force(err.Error(), "metadata", "annotations", rejectedAnnotation)}}.Apply(service.Body)
 		return made.apply(ctx, c, service)
 	}
@@ -114,13 +114,13 @@ func (EndCanary) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
 func (a EndCanary) Traits() Traits {
-	return Traits{Asks: cluster.RoleAPIServer, Spare: Dispensable, Whole: a.Name}
+	return Traits{Queries: cluster.RoleAPIServer, Optional: AlwaysOptional, Group: a.Name}
 }
 
 // Text implements Action.
 func (a EndCanary) Text() i18n.Text { return i18n.New("action.end-canary", a.Name) }
 
-func (a EndCanary) adapt(host string, l Left) (Action, string) {
+func (a EndCanary) adapt(host string, l Remaining) (Action, string) {
 	_, host = l.urls(host)
 	return a, host
 }

@@ -193,7 +193,7 @@ func (r realAPI) testPodsWithoutNetworkRestarted() {
 	r.same("restarted", runtime.stopped(), want)
 }
 
-func TestWhichLayerIsSuspectedWhen(t *testing.T) {
+func TestLayerToRestart(t *testing.T) {
 	const turn = 2
 	for _, x := range []struct {
 		broken kube.Layer
@@ -212,7 +212,7 @@ func TestWhichLayerIsSuspectedWhen(t *testing.T) {
 	}
 }
 
-func TestOnlyThisNodesPartOfALayerIsRestarted(t *testing.T) {
+func TestRestartLayerSelectsLocalPods(t *testing.T) {
 	m := newTestHost(t, cluster.Node{})
 	runtime := m.runtime(sandbox{name: "kube-system/kube-proxy-x"}, sandbox{name: "kube-system/kube-proxy-static", static: true},
 		sandbox{name: "kube-system/calico-node-x"}, sandbox{name: "kube-system/calico-typha-x"}, sandbox{name: "kube-system/coredns-x"},

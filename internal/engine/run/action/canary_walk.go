@@ -58,7 +58,7 @@ func (WalkCanary) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (a WalkCanary) Traits() Traits {
-	return Traits{Asks: cluster.RoleAPIServer, Spare: Dispensable, Minor: true, Whole: a.Name}
+	return Traits{Queries: cluster.RoleAPIServer, Optional: AlwaysOptional, Minor: true, Group: a.Name}
 }
 
 // Text implements Action.
@@ -149,24 +149,24 @@ func (a WalkCanary) layerToRestart(broken kube.Layer, brokenFor time.Duration) k
 }
 
 // walk queries the canary pod on this node. An error is a failure that no layer is to blame for.
-func (a WalkCanary) walk(ctx context.Context, c *kube.Client, n cluster.Node) (canary.Walked, error) {
+func (a WalkCanary) walk(ctx context.Context, c *kube.Client, n cluster.Node) (canary.Result, error) {
 	pods, err := c.List(ctx, "/api/v1/pods?"+url.Values{"resourceVersion": {"0"}, "fieldSelector": {"spec.nodeName=" + n.NodeName()}, "labelSelector": {canary.Label + "=" + a.Name}}.Encode())
 	if len(pods) == 0 {
-		return canary.Walked{}, cmp.Or(err, i18n.Errorf("no canary pod was scheduled on this node; check the controller manager and the scheduler"))
+		return canary.Result{}, cmp.Or(err, i18n.Errorf("no canary pod was scheduled on this node; check the controller manager and the scheduler"))
 	}
 	ip, state := edit.Text(pods[0], "status", "podIP"), edit.Get(pods[0], "status", "containerStatuses", "name=canary", "state")
 	switch {
 	case ip == "" && state != nil:
-		return canary.Walked{Broken: kube.LayerNetwork, Why: "the pod has no IP address"}, nil
+		return canary.Result{Broken: kube.LayerNetwork, Why: "the pod has no IP address"}, nil
 	case edit.Get(state, "running") == nil:
-		return canary.Walked{}, i18n.Errorf("the canary pod is not running: %v", state)
+		return canary.Result{}, i18n.Errorf("the canary pod is not running: %v", state)
 	}
 	return canary.Ask(ctx, net.JoinHostPort(ip, strconv.Itoa(canary.Port))), nil
 }
 
 func (env Env) restartLayer(ctx context.Context, layer kube.Layer, ingress string) ([]string, error) {
 	central := regexp.MustCompile("typha|central|master|operator|controller|apiserver|-db") // network pods that serve all nodes
-	return env.restartPods(ctx, func(p cri.Running) bool {
+	return env.restartPods(ctx, func(p cri.RunningPod) bool {
 		sharedByAllNodes := layer == kube.LayerNetwork && central.MatchString(p.Name)
 		otherIngress := layer == kube.LayerIngress && p.Namespace != ingress
 		return !sharedByAllNodes && kube.LayerOf(p.Namespace, p.Name) == layer && !otherIngress
@@ -198,12 +198,12 @@ func (env Env) reconnect(ctx context.Context, c *kube.Client, n cluster.Node) []
 		}
 	}
 	wg.Wait()
-	names, _ := env.restartPods(ctx, func(p cri.Running) bool { is, _ := lost.Load(p.UID); return is == true })
+	names, _ := env.restartPods(ctx, func(p cri.RunningPod) bool { is, _ := lost.Load(p.UID); return is == true })
 	return names
 }
 
 // restartPods stops the matching pods on this host, except static pods, for the kubelet to restart.
-func (env Env) restartPods(ctx context.Context, which func(cri.Running) bool) (names []string, err error) {
+func (env Env) restartPods(ctx context.Context, which func(cri.RunningPod) bool) (names []string, err error) {
 	c, err := env.runtime(ctx)
 	if err != nil {
 		return nil, err

@@ -52,7 +52,7 @@ func (RenewCertificates) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (RenewCertificates) Traits() Traits {
-	return Traits{Spare: NeededForQuorum, Lasts: true, Partly: true}
+	return Traits{Optional: OptionalWithQuorum, Persists: true, NonAtomic: true}
 }
 
 // Text implements Action.
@@ -147,7 +147,7 @@ func (a RenewCertificates) generate(progress Progress) error {
 		}
 		progress(int64(i+1), int64(len(a.Files)), "files")
 	}
-	if err := install.Keep(files, a.Made); err != nil {
+	if err := install.Stage(files, a.Made); err != nil {
 		return err
 	}
 	var all []hostfiles.Entry
@@ -223,7 +223,7 @@ func (ReturnCertificates) Kind() Kind { return KindReturnCertificates }
 func (ReturnCertificates) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (ReturnCertificates) Traits() Traits { return Traits{Spare: Dispensable} }
+func (ReturnCertificates) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
 func (a ReturnCertificates) Text() i18n.Text { return i18n.New("action.return-certificates", a.Aside) }
@@ -236,7 +236,7 @@ func (a ReturnCertificates) done(context.Context, Env) (State, any, error) {
 		return Yes, note{"no new certificate was generated"}, nil
 	case err != nil:
 		return Unsure, nil, err
-	case !hostfiles.TakenBack(files):
+	case !hostfiles.NoneInPlace(files):
 		return No, nil, nil
 	}
 	return Yes, note{"the old certificates are in place"}, nil
@@ -250,6 +250,6 @@ func (a ReturnCertificates) do(ctx context.Context, env Env, _ Progress) (any, e
 	if err != nil {
 		return nil, err
 	}
-	out, err := install.TakeBack(files, a.Aside, a.Aside+".undone")
+	out, err := install.Undo(files, a.Aside, a.Aside+".undone")
 	return Renewed{Files: out}, err
 }

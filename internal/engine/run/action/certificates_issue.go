@@ -33,7 +33,7 @@ func (IssueCertificates) Kind() Kind { return KindIssueCertificates }
 func (IssueCertificates) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (IssueCertificates) Traits() Traits { return Traits{Spare: NeededForQuorum} }
+func (IssueCertificates) Traits() Traits { return Traits{Optional: OptionalWithQuorum} }
 
 // Text implements Action.
 func (a IssueCertificates) Text() i18n.Text {

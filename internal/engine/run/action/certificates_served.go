@@ -24,13 +24,13 @@ func (AwaitCertificates) Kind() Kind { return KindAwaitCertificates }
 func (AwaitCertificates) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (AwaitCertificates) Traits() Traits { return Traits{Spare: Dispensable, Lasts: true} }
+func (AwaitCertificates) Traits() Traits { return Traits{Optional: AlwaysOptional, Persists: true} }
 
 // Text implements Action.
 func (AwaitCertificates) Text() i18n.Text { return i18n.New("action.await-certificates") }
 
 // ServedCertificates is the result of AwaitCertificates: the certificate that each port serves.
-type Shown struct {
+type ServedCertificates struct {
 	Ports []certs.Port `json:"ports"`
 }
 
@@ -47,7 +47,7 @@ func (AwaitCertificates) done(ctx context.Context, env Env) (State, any, error) 
 const reloadTimeout = 100 * time.Second
 
 func (AwaitCertificates) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	var out Shown
+	var out ServedCertificates
 	err := retry(ctx, reloadTimeout, func(ctx context.Context) (err error) {
 		out, err = env.servedCertificates(ctx)
 		return err
@@ -58,15 +58,15 @@ func (AwaitCertificates) do(ctx context.Context, env Env, _ Progress) (any, erro
 	return out, nil
 }
 
-func (env Env) servedCertificates(ctx context.Context) (Shown, error) {
+func (env Env) servedCertificates(ctx context.Context) (ServedCertificates, error) {
 	list := certs.Read(ctx, env.Config, env.Host, "")
 	for _, p := range list.Ports {
 		if s := list.State(p.Certificate, 0); s == pki.Expired || s == pki.NotYetValid {
-			return Shown{}, i18n.Errorf("%s serves an expired or not yet valid certificate at %s", p.Program, p.URL)
+			return ServedCertificates{}, i18n.Errorf("%s serves an expired or not yet valid certificate at %s", p.Program, p.URL)
 		}
 	}
 	if former := list.Restart(); len(former) > 0 {
-		return Shown{}, i18n.Errorf("still using an old certificate: %s", strings.Join(former, ", "))
+		return ServedCertificates{}, i18n.Errorf("still using an old certificate: %s", strings.Join(former, ", "))
 	}
-	return Shown{list.Ports}, nil
+	return ServedCertificates{list.Ports}, nil
 }

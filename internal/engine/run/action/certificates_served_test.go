@@ -13,7 +13,7 @@ import (
 )
 
 // A port must serve the certificate that is on disk, and it must be valid.
-func TestAPortHasToShowTheCertificateThatLiesOnDisk(t *testing.T) {
+func TestAwaitCertificates(t *testing.T) {
 	x := newExpired(t)
 	m := testHost{t, Env{Config: x.cfg, Host: "h"}}
 	var loaded atomic.Pointer[tls.Config]
@@ -35,7 +35,7 @@ func TestAPortHasToShowTheCertificateThatLiesOnDisk(t *testing.T) {
 	m.counts(x.do, "1/2 files, 2/2 files")
 	m.is(a, No)
 	load()
-	if shown := m.do(a).(Shown); len(shown.Ports) != 1 || shown.Ports[0].URL != s.URL {
+	if shown := m.do(a).(ServedCertificates); len(shown.Ports) != 1 || shown.Ports[0].URL != s.URL {
 		t.Errorf("got %+v, want only the test server's port", shown)
 	}
 	m.is(a, Yes)
@@ -48,7 +48,7 @@ func TestAPortHasToShowTheCertificateThatLiesOnDisk(t *testing.T) {
 }
 
 // The mode of the certificate does not matter.
-func TestAKeyThatWasLostIsForItsOwnerAlone(t *testing.T) {
+func TestRecreatedKeyIsPrivate(t *testing.T) {
 	x := newExpired(t)
 	if f, err := withOwnerOfExisting(certs.File{Path: x.at("pki/lost.key")}, x.at("pki/server.crt")); err != nil || f.Mode != 0o600 || f.UID != os.Getuid() {
 		t.Errorf("got %+v, %v; want mode 0600 and the current user", f, err)
@@ -68,7 +68,7 @@ func TestCertificatesAreIssuedOnce(t *testing.T) {
 	wantContent(t, a.path(a.Files[0]), string(first))
 }
 
-func TestARenewalThatNeverBeganNeedsNoWayBack(t *testing.T) {
+func TestUndoOfUnstartedRenewal(t *testing.T) {
 	x := newExpired(t)
 	m, a, before := testHost{T: t}, ReturnCertificates{Made: x.do.Made, Aside: x.do.Aside}, x.read("pki/server.crt")
 	m.is(a, Yes)

@@ -111,7 +111,7 @@ func newExpired(t *testing.T) expired {
 
 func (x expired) decide() certs.Decision {
 	l := certs.Read(x.Context(), x.cfg, "h", "")
-	return certs.Decide([]certs.Machine{{Host: "h", List: &l}}, 24*time.Hour)
+	return certs.Decide([]certs.HostReport{{Host: "h", List: &l}}, 24*time.Hour)
 }
 
 func (x expired) read(name string) string {
@@ -132,7 +132,7 @@ func (x expired) state(a Action, want State) {
 
 func (x expired) run(a Action) {
 	x.Helper()
-	if _, err := Do(x.Context(), permit.Give(), Env{}, a, nil); err != nil {
+	if _, err := Do(x.Context(), permit.Grant(), Env{}, a, nil); err != nil {
 		x.Fatal(err)
 	}
 }
@@ -246,7 +246,7 @@ func TestRenewalKilledBetweenAKeyAndItsCertificate(t *testing.T) {
 }
 
 // A certificate that was replaced since the plan was made is not overwritten.
-func TestRenewalOfWhatSomebodyChanged(t *testing.T) {
+func TestRenewalRefusesChangedCertificate(t *testing.T) {
 	t.Parallel()
 	x := newExpired(t)
 	other := newExpired(t)
@@ -255,7 +255,7 @@ func TestRenewalOfWhatSomebodyChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	x.state(x.do, Unsure)
-	if _, err := Do(t.Context(), permit.Give(), Env{}, x.do, nil); !errors.Is(err, certs.ErrChanged) {
+	if _, err := Do(t.Context(), permit.Grant(), Env{}, x.do, nil); !errors.Is(err, certs.ErrChanged) {
 		t.Errorf("got %v, want ErrChanged", err)
 	}
 	if x.read("pki/server.crt") != other.read("pki/server.crt") {
@@ -264,20 +264,20 @@ func TestRenewalOfWhatSomebodyChanged(t *testing.T) {
 }
 
 // The CA file was replaced after the plan was made.
-func TestAnotherCASignsNothing(t *testing.T) {
+func TestRenewalRefusesDifferentCA(t *testing.T) {
 	t.Parallel()
 	x, other := newExpired(t), newExpired(t)
 	old := x.read("pki/server.crt")
 	for i := range x.do.Files {
 		x.do.Files[i].Signer, x.do.Files[i].SignerKey = other.at("pki/ca.crt"), other.at("pki/ca.key")
 	}
-	if _, err := Do(t.Context(), permit.Give(), Env{}, x.do, nil); err == nil || x.read("pki/server.crt") != old {
+	if _, err := Do(t.Context(), permit.Grant(), Env{}, x.do, nil); err == nil || x.read("pki/server.crt") != old {
 		t.Errorf("got %v, want an error and no renewal by another CA", err)
 	}
 }
 
 // A worker without the CA key has its certificates issued on another host.
-func TestCertificatesFromAnotherMachine(t *testing.T) {
+func TestCertificatesIssuedOnAnotherHost(t *testing.T) {
 	t.Parallel()
 	x := newExpired(t)
 	for i, f := range x.do.Files {
@@ -332,7 +332,7 @@ nodeRegistration: {name: cp-1, criSocket: "unix:///nowhere"}
 		"--client-key-file=" + dir + "/pki/apiserver-etcd-client.key", "--key-file=" + dir + "/pki/etcd/server.key"}
 	cfg := cluster.Config{Members: []cluster.Member{{Name: "m", Host: "h", Run: cluster.Supervisor{Process: &cluster.Process{Command: flags}}}}}
 	list := certs.Read(t.Context(), cfg, "h", "")
-	d := certs.Decide([]certs.Machine{{Host: "h", List: &list}}, 24*time.Hour)
+	d := certs.Decide([]certs.HostReport{{Host: "h", List: &list}}, 24*time.Hour)
 	if len(d.Tasks) != 1 || len(d.Refusals)+len(d.Left) > 0 || len(d.Tasks[0].Files) != 7 {
 		t.Fatalf("got %+v, want one task with seven files", d)
 	}
@@ -342,7 +342,7 @@ nodeRegistration: {name: cp-1, criSocket: "unix:///nowhere"}
 	}
 	sum := sha256.Sum256(admin)
 	files := append(d.Tasks[0].Files, certs.Renewal{Path: dir + "/admin.conf", Digest: hex.EncodeToString(sum[:]), Signer: dir + "/pki/ca.crt", SignerKey: dir + "/pki/ca.key"})
-	if _, err := Do(t.Context(), permit.Give(), Env{}, RenewCertificates{Files: files, Made: dir + "/made", Aside: dir + "/aside"}, nil); err != nil {
+	if _, err := Do(t.Context(), permit.Grant(), Env{}, RenewCertificates{Files: files, Made: dir + "/made", Aside: dir + "/aside"}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if now, err := os.ReadFile(dir + "/admin.conf"); err != nil || len(strings.Split(string(now), "\n")) != len(strings.Split(string(admin), "\n")) {

@@ -89,7 +89,7 @@ func (DisableComponent) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (a DisableComponent) Traits() Traits {
-	return Traits{Stops: Process{Role: a.Role}, Spare: Dispensable}
+	return Traits{Stops: Process{Role: a.Role}, Optional: AlwaysOptional}
 }
 
 // Text implements Action.
@@ -131,7 +131,7 @@ func (EnableComponent) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (a EnableComponent) Traits() Traits {
-	return Traits{Frees: Process{Role: a.Role}, Starts: true, Spare: Dispensable}
+	return Traits{Enables: Process{Role: a.Role}, Starts: true, Optional: AlwaysOptional}
 }
 
 // Text implements Action.

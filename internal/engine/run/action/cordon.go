@@ -34,7 +34,9 @@ func (Cordon) Kind() Kind { return KindCordon }
 func (Cordon) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (Cordon) Traits() Traits { return Traits{Asks: cluster.RoleAPIServer, Spare: Dispensable} }
+func (Cordon) Traits() Traits {
+	return Traits{Queries: cluster.RoleAPIServer, Optional: AlwaysOptional}
+}
 
 // Text implements Action.
 func (a Cordon) Text() i18n.Text {
@@ -44,7 +46,7 @@ func (a Cordon) Text() i18n.Text {
 	return i18n.New("action.cordon", strings.Join(a.Nodes, ", "))
 }
 
-func (a Cordon) adapt(host string, l Left) (Action, string) {
+func (a Cordon) adapt(host string, l Remaining) (Action, string) {
 	_, host = l.urls(host)
 	return a, host
 }

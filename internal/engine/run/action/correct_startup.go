@@ -11,7 +11,7 @@ import (
 )
 
 // StartupCorrected is the result of CorrectStartup.
-type Mended struct {
+type StartupCorrected struct {
 	// Files are the files that were changed. The originals are kept next to them.
 	Files []string `json:"files"`
 }
@@ -37,7 +37,7 @@ func (CorrectStartup) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (a CorrectStartup) Traits() Traits {
-	return Traits{Spare: NeededForQuorum, Once: member(a.Member), Partly: true}
+	return Traits{Optional: OptionalWithQuorum, OnceStopped: member(a.Member), NonAtomic: true}
 }
 
 // Text implements Action.
@@ -62,7 +62,7 @@ func (a CorrectStartup) done(ctx context.Context, env Env) (State, any, error) {
 	case len(s.Forced) > 0:
 		return No, nil, nil
 	}
-	return Yes, Mended{Files: []string{}}, nil
+	return Yes, StartupCorrected{Files: []string{}}, nil
 }
 
 func (a CorrectStartup) do(ctx context.Context, env Env, _ Progress) (any, error) {
@@ -72,12 +72,12 @@ func (a CorrectStartup) do(ctx context.Context, env Env, _ Progress) (any, error
 	}
 	var files []string
 	if a.Original != "" {
-		files, err = operate.ReturnFiles(ctx, m, a.Original)
+		files, err = operate.RestoreFiles(ctx, m, a.Original)
 	} else {
 		files, err = operate.RemoveForce(ctx, m, filepath.Base(env.CaseDir))
 	}
 	if err != nil {
 		return nil, err
 	}
-	return Mended{Files: files}, nil
+	return StartupCorrected{Files: files}, nil
 }

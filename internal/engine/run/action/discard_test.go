@@ -10,7 +10,7 @@ import (
 )
 
 // Discard refuses every path that does not contain the case name.
-func TestOnlyWhatACaseHasMadeIsDeleted(t *testing.T) {
+func TestDiscardRequiresCaseNameInPath(t *testing.T) {
 	dir := t.TempDir()
 	make := func(name string) string {
 		path := filepath.Join(dir, name)
@@ -29,7 +29,7 @@ func TestOnlyWhatACaseHasMadeIsDeleted(t *testing.T) {
 		{Path: "etcd.salvor-case-1", Case: "case-1"},
 	} {
 		t.Chdir(dir)
-		if _, err := Do(t.Context(), permit.Give(), Env{}, a, nil); err == nil || !strings.Contains(err.Error(), "refusing to delete") {
+		if _, err := Do(t.Context(), permit.Grant(), Env{}, a, nil); err == nil || !strings.Contains(err.Error(), "refusing to delete") {
 			t.Errorf("%+v: got %v, want a refusal", a, err)
 		}
 		for _, path := range []string{live, aside, other} {
@@ -43,7 +43,7 @@ func TestOnlyWhatACaseHasMadeIsDeleted(t *testing.T) {
 		if got, _, err := Done(t.Context(), Env{}, mine); got != before || err != nil {
 			t.Errorf("done is %s (%v), want %s", got, err, before)
 		}
-		if _, err := Do(t.Context(), permit.Give(), Env{}, mine, nil); err != nil {
+		if _, err := Do(t.Context(), permit.Grant(), Env{}, mine, nil); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -33,7 +33,9 @@ func (EditObjects) Kind() Kind { return KindEditObjects }
 func (EditObjects) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (EditObjects) Traits() Traits { return Traits{Changes: true, Lasts: true, Partly: true} }
+func (EditObjects) Traits() Traits {
+	return Traits{ChangesCluster: true, Persists: true, NonAtomic: true}
+}
 
 // Text implements Action.
 func (a EditObjects) Text() i18n.Text { return i18n.New("action.edit-objects", len(a.Edits)) }
@@ -71,7 +73,7 @@ func (r *Edited) pending(ctx context.Context, c *kube.Client, e edit.Edit) (o ed
 		// A Park is due while the object matches the edit, and an Add while it does not. An Add is
 		// also due if the existing object is being deleted.
 		beingDeleted := e.Op == edit.Add && edit.Get(o, "metadata", "deletionTimestamp") != nil
-		return o, e.Means(o) == (e.Op == edit.Park) || beingDeleted, nil
+		return o, e.Matches(o) == (e.Op == edit.Park) || beingDeleted, nil
 	}
 	due, others := e.Apply(o)
 	for i := 0; i < len(others) && !due; i++ {
@@ -125,9 +127,9 @@ func (r *Edited) apply(ctx context.Context, c *kube.Client, e edit.Edit) error {
 	if err != nil || !due {
 		return err
 	}
-	switch as := (kube.Written{Manager: "salvor"}); e.Op {
+	switch as := (kube.WriteOptions{Manager: "salvor"}); e.Op {
 	case edit.Add:
-		_, _, err = c.Create(ctx, e.Object.Collection(), edit.Fresh(e.Body), as)
+		_, _, err = c.Create(ctx, e.Object.Collection(), edit.WithoutServerFields(e.Body), as)
 	case edit.Park:
 		err = c.Delete(ctx, e.Object.Path(), edit.Text(o, "metadata", "uid"), edit.Text(o, "metadata", "resourceVersion"))
 	case edit.Change:
@@ -160,7 +162,7 @@ func (AwaitField) Kind() Kind { return KindAwaitField }
 func (AwaitField) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (AwaitField) Traits() Traits { return Traits{Lasts: true} }
+func (AwaitField) Traits() Traits { return Traits{Persists: true} }
 
 // Text implements Action.
 func (a AwaitField) Text() i18n.Text {

@@ -38,7 +38,7 @@ func (RunHook) Kind() Kind { return KindRunHook }
 func (RunHook) Risk() Risk { return RiskHigh }
 
 // Traits implements Action.
-func (RunHook) Traits() Traits { return Traits{Whole: fencing} }
+func (RunHook) Traits() Traits { return Traits{Group: fencing} }
 
 // Text implements Action.
 func (a RunHook) Text() i18n.Text { return i18n.New("action.run-hook", strings.Join(a.Command, " ")) }
@@ -58,7 +58,7 @@ func checkSilent(ctx context.Context, addresses []string) error {
 	for _, a := range addresses {
 		all[a] = a
 	}
-	for address := range nodehealth.Listen(ctx, all) {
+	for address := range nodehealth.Probe(ctx, all) {
 		return i18n.Errorf("the host is not powered off: %s still responds", address)
 	}
 	return ctx.Err()
@@ -79,7 +79,7 @@ func (AwaitNotReady) Kind() Kind { return KindAwaitNotReady }
 func (AwaitNotReady) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (AwaitNotReady) Traits() Traits { return Traits{Whole: fencing} }
+func (AwaitNotReady) Traits() Traits { return Traits{Group: fencing} }
 
 // Text implements Action.
 func (a AwaitNotReady) Text() i18n.Text { return i18n.New("action.await-not-ready", a.Node) }
@@ -109,7 +109,7 @@ func (ProveIdle) Kind() Kind { return KindProveIdle }
 func (ProveIdle) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (ProveIdle) Traits() Traits { return Traits{Whole: fencing} }
+func (ProveIdle) Traits() Traits { return Traits{Group: fencing} }
 
 // Text implements Action.
 func (ProveIdle) Text() i18n.Text { return i18n.New("action.prove-idle") }
@@ -121,7 +121,7 @@ func (ProveIdle) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, nodehealth.Look(ctx, cluster.Config{}, n).Idle()
+	return nil, nodehealth.Observe(ctx, cluster.Config{}, n).Idle()
 }
 
 // KindReleaseNode is the Kind of ReleaseNode.
@@ -144,7 +144,7 @@ func (ReleaseNode) Risk() Risk { return RiskHigh }
 
 // Traits implements Action.
 func (ReleaseNode) Traits() Traits {
-	return Traits{Changes: true, Lasts: true, Partly: true, Whole: fencing}
+	return Traits{ChangesCluster: true, Persists: true, NonAtomic: true, Group: fencing}
 }
 
 // Text implements Action.

@@ -87,7 +87,7 @@ func (r realAPI) testReplacementPodNotDeleted() {
 	first := r.get(r.pod("db-0", r.name, "", "")).(edit.Object)
 	r.must(forceDelete(r.Context(), r.Client, first))
 	next := r.pod("db-0", "another", "", "")
-	if err := forceDelete(r.Context(), r.Client, first); !kube.Answered(err, http.StatusConflict) || r.get(next, "metadata", "deletionTimestamp") != nil {
+	if err := forceDelete(r.Context(), r.Client, first); !kube.HasStatus(err, http.StatusConflict) || r.get(next, "metadata", "deletionTimestamp") != nil {
 		r.Errorf("got %v, want a conflict and the successor left alone", err)
 	}
 }
@@ -101,7 +101,7 @@ func (r realAPI) testFenceSilentHost() {
 }
 
 // synctest skips the ten-second timeout.
-func TestAFenceHasToSilenceItsMachine(t *testing.T) {
+func TestFenceHookMustPowerOffHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, ran := newTestHost(t, cluster.Node{}), filepath.Join(t.TempDir(), "ran")
 		m.refuses(RunHook{Command: []string{"sh", "-c", "echo no controller; exit 3"}}, "exit status 3: no controller")
@@ -110,7 +110,7 @@ func TestAFenceHasToSilenceItsMachine(t *testing.T) {
 	})
 }
 
-func TestAMachineIsIdleWithoutKubeletAndPods(t *testing.T) {
+func TestProveIdle(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}

@@ -39,7 +39,7 @@ func (PutFiles) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (PutFiles) Traits() Traits {
-	return Traits{Completes: KindStopKubelet, Spare: Dispensable, Lasts: true, Partly: true}
+	return Traits{Completes: KindStopKubelet, Optional: AlwaysOptional, Persists: true, NonAtomic: true}
 }
 
 // Text implements Action.
@@ -126,7 +126,7 @@ func (TakeFilesBack) Kind() Kind { return KindTakeFilesBack }
 func (TakeFilesBack) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (TakeFilesBack) Traits() Traits { return Traits{Spare: Dispensable} }
+func (TakeFilesBack) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
 func (a TakeFilesBack) Text() i18n.Text {
@@ -135,7 +135,7 @@ func (a TakeFilesBack) Text() i18n.Text {
 
 // done checks that none of the installed files is still in place.
 func (a TakeFilesBack) done(context.Context, Env) (State, any, error) {
-	if !hostfiles.TakenBack(a.Files) {
+	if !hostfiles.NoneInPlace(a.Files) {
 		return No, nil, nil
 	}
 	return Yes, note{"none of the installed files is still in place"}, nil
@@ -149,7 +149,7 @@ func (a TakeFilesBack) do(ctx context.Context, env Env, _ Progress) (any, error)
 			return nil, err
 		}
 	}
-	out, err := install.TakeBack(a.Files, a.Aside, a.undone())
+	out, err := install.Undo(a.Files, a.Aside, a.undone())
 	if err != nil || a.Live {
 		return PutFilesResult{out}, err
 	}
@@ -170,7 +170,7 @@ func (StopKubelet) Kind() Kind { return KindStopKubelet }
 func (StopKubelet) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (StopKubelet) Traits() Traits { return Traits{Spare: Dispensable} }
+func (StopKubelet) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
 func (StopKubelet) Text() i18n.Text { return i18n.New("action.stop-kubelet") }
@@ -219,7 +219,7 @@ func (StartKubelet) Kind() Kind { return KindStartKubelet }
 func (StartKubelet) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (StartKubelet) Traits() Traits { return Traits{Spare: Dispensable} }
+func (StartKubelet) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
 func (StartKubelet) Text() i18n.Text { return i18n.New("action.start-kubelet") }

@@ -23,7 +23,7 @@ func putting(t *testing.T) (a PutFiles, key string) {
 	e := hostfiles.EntryOf(f)
 	e.Replace = true
 	a = PutFiles{Files: []hostfiles.Entry{e}, From: filepath.Join(dir, "brought"), Aside: filepath.Join(dir, "aside")}
-	if err := errors.Join(os.WriteFile(key, []byte("theirs"), 0o600), install.Keep([]bundle.File{f}, a.From)); err != nil {
+	if err := errors.Join(os.WriteFile(key, []byte("theirs"), 0o600), install.Stage([]bundle.File{f}, a.From)); err != nil {
 		t.Fatal(err)
 	}
 	return a, key
@@ -38,7 +38,7 @@ func wantContent(t *testing.T, path, want string) {
 
 // Both actions run twice, and also after a killed run. No key stays in the staging directory, and
 // the first copy of a replaced file is never overwritten.
-func TestFilesArePutAndTakenBack(t *testing.T) {
+func TestPutFilesAndUndo(t *testing.T) {
 	a, key := putting(t)
 	state := func(x Action, want State) {
 		t.Helper()
@@ -48,7 +48,7 @@ func TestFilesArePutAndTakenBack(t *testing.T) {
 	}
 	do := func(x Action) {
 		t.Helper()
-		if _, err := Do(t.Context(), permit.Give(), Env{}, x, nil); err != nil {
+		if _, err := Do(t.Context(), permit.Grant(), Env{}, x, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -66,7 +66,7 @@ func TestFilesArePutAndTakenBack(t *testing.T) {
 	if err := os.WriteFile(key, []byte("changed since"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := install.Keep([]bundle.File{{Path: key, Data: []byte("of the backup")}}, a.From); err != nil {
+	if err := install.Stage([]bundle.File{{Path: key, Data: []byte("of the backup")}}, a.From); err != nil {
 		t.Fatal(err)
 	}
 	do(a)
@@ -87,14 +87,14 @@ func TestNoFileIsMovedUnderARunningEtcd(t *testing.T) {
 	s := newStory(t)
 	a, key := putting(t)
 	for _, x := range []Action{a, Undo(a)[0]} {
-		if _, err := Do(s.ctx, permit.Give(), s.env(s.cfg.Members[0].Host), x, nil); err == nil || !strings.Contains(err.Error(), "is running etcd member") {
+		if _, err := Do(s.ctx, permit.Grant(), s.env(s.cfg.Members[0].Host), x, nil); err == nil || !strings.Contains(err.Error(), "is running etcd member") {
 			t.Errorf("%s: got %v, want a refusal", x.Kind(), err)
 		}
 	}
 	wantContent(t, key, "theirs")
 }
 
-func TestFilesThatAreNotAsTheyShouldBeAreNoSuccess(t *testing.T) {
+func TestPutFilesDetectsMismatches(t *testing.T) {
 	m := testHost{T: t}
 	a, key := putting(t)
 	m.once(a)

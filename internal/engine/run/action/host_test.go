@@ -203,7 +203,7 @@ func TestOnlyTheAPIServersManifestHasToExist(t *testing.T) {
 	m.refuses(EnableComponent{Role: cluster.RoleAPIServer}, "nowhere")
 }
 
-func TestAKubeletIsStoppedBeforeFilesArePut(t *testing.T) {
+func TestPutFilesStopsKubelet(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -223,7 +223,7 @@ func TestAKubeletIsStoppedBeforeFilesArePut(t *testing.T) {
 	m.once(Undo(files)[0])
 }
 
-func TestAMembersUnitIsCorrectedStartedAndHeldBack(t *testing.T) {
+func TestMemberUnitIsCorrectedStartedAndDisabled(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -252,7 +252,7 @@ func TestAMembersUnitIsCorrectedStartedAndHeldBack(t *testing.T) {
 	m.is(correct, No)
 }
 
-func TestAStaticPodIsStoppedWhenItsManifestIsOut(t *testing.T) {
+func TestStaticPodIsStoppedByMovingManifest(t *testing.T) {
 	t.Parallel()
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	e := cluster.Member{Name: "m1", DataDir: t.TempDir(), Run: cluster.Supervisor{StaticPod: filepath.Join(dir, "etcd.yaml")}}

@@ -178,7 +178,7 @@ func (a CheckImage) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 // inspect checks a snapshot. It reuses the result from when the file was fetched, if the file has not
 // changed since.
 func inspect(ctx context.Context, path string) (s cluster.SnapshotFacts, content cluster.Known[cluster.Content], landed bool, err error) {
-	if l, ok := datadir.LandedAt(path); ok {
+	if l, ok := datadir.LoadVerified(path); ok {
 		return l.Snapshot, cluster.Is(l.Content), true, nil
 	}
 	s, content, err = datadir.InspectContent(ctx, path)
@@ -244,7 +244,7 @@ func (a SaveSnapshot) do(ctx context.Context, env Env, progress Progress) (any, 
 		return nil, i18n.Errorf("save snapshot: %w", err)
 	}
 	// The directory may share its disk with a serving member, which a full disk would stop.
-	if err := durable.Room(filepath.Dir(a.Out), own.DBSize+reservedBytes); err != nil {
+	if err := durable.CheckFreeSpace(filepath.Dir(a.Out), own.DBSize+reservedBytes); err != nil {
 		return nil, i18n.Errorf("save snapshot of %s: %w", a.Member, err)
 	}
 	return c.SaveSnapshot(ctx, a.Out, progress.bytes)

@@ -111,7 +111,7 @@ func (s story) do(host string, a Action) json.RawMessage {
 	s.Helper()
 	var raw json.RawMessage
 	err := s.retryTimeouts(func() (err error) {
-		raw, err = Do(s.ctx, permit.Give(), s.env(host), a, nil)
+		raw, err = Do(s.ctx, permit.Grant(), s.env(host), a, nil)
 		return err
 	})
 	if err != nil {
@@ -139,7 +139,7 @@ func (s story) all(a func(cluster.Member) Action) {
 	var wait sync.WaitGroup
 	for _, m := range s.cfg.Members {
 		wait.Go(func() {
-			if _, err := Do(s.ctx, permit.Give(), s.env(m.Name), a(m), nil); err != nil {
+			if _, err := Do(s.ctx, permit.Grant(), s.env(m.Name), a(m), nil); err != nil {
 				s.Error(err)
 			}
 		})

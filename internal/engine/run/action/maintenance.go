@@ -27,7 +27,7 @@ func (Compact) Kind() Kind { return KindCompact }
 func (Compact) Risk() Risk { return RiskHigh }
 
 // Traits implements Action.
-func (Compact) Traits() Traits { return Traits{Changes: true} }
+func (Compact) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
 func (a Compact) Text() i18n.Text { return i18n.New("action.compact", a.Revision) }
@@ -42,7 +42,7 @@ func (a Compact) done(ctx context.Context, env Env) (State, any, error) {
 		return Unsure, nil, err
 	}
 	defer c.Close()
-	err = c.Readable(ctx, a.Revision-1)
+	err = c.CheckRevision(ctx, a.Revision-1)
 	switch {
 	case errors.Is(err, etcd.ErrCompacted):
 		return Yes, compacted{a.Revision}, nil
@@ -90,7 +90,7 @@ func (Defragment) Kind() Kind { return KindDefragment }
 func (Defragment) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (Defragment) Traits() Traits { return Traits{Changes: true} }
+func (Defragment) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
 func (a Defragment) Text() i18n.Text { return i18n.New("action.defragment", a.Member) }

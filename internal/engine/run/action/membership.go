@@ -32,7 +32,7 @@ func (RemoveMember) Kind() Kind { return KindRemoveMember }
 func (RemoveMember) Risk() Risk { return RiskHigh }
 
 // Traits implements Action.
-func (RemoveMember) Traits() Traits { return Traits{Changes: true} }
+func (RemoveMember) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
 func (a RemoveMember) Text() i18n.Text { return i18n.New("action.remove-member", a.Name, a.ID) }
@@ -89,7 +89,7 @@ func (AddLearner) Kind() Kind { return KindAddLearner }
 func (AddLearner) Risk() Risk { return RiskHigh }
 
 // Traits implements Action.
-func (AddLearner) Traits() Traits { return Traits{Changes: true} }
+func (AddLearner) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
 func (a AddLearner) Text() i18n.Text { return i18n.New("action.add-learner", a.Name) }
@@ -146,7 +146,7 @@ func (PromoteLearner) Kind() Kind { return KindPromoteLearner }
 func (PromoteLearner) Risk() Risk { return RiskHigh }
 
 // Traits implements Action.
-func (PromoteLearner) Traits() Traits { return Traits{Changes: true} }
+func (PromoteLearner) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
 func (a PromoteLearner) Text() i18n.Text { return i18n.New("action.promote-learner", a.Name) }

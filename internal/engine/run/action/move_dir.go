@@ -50,7 +50,7 @@ func (SetAside) Kind() Kind { return KindSetAside }
 func (SetAside) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (a SetAside) Traits() Traits { return Traits{Empties: a.From, Spare: NeededForQuorum} }
+func (a SetAside) Traits() Traits { return Traits{Empties: a.From, Optional: OptionalWithQuorum} }
 
 // Text implements Action.
 func (a SetAside) Text() i18n.Text {
@@ -143,7 +143,7 @@ func (PutInPlace) Kind() Kind { return KindPutInPlace }
 func (PutInPlace) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (a PutInPlace) Traits() Traits { return Traits{Fills: a.To, Spare: NeededForQuorum} }
+func (a PutInPlace) Traits() Traits { return Traits{Fills: a.To, Optional: OptionalWithQuorum} }
 
 // Text implements Action.
 func (a PutInPlace) Text() i18n.Text { return i18n.New("action.put-in-place", a.To) }

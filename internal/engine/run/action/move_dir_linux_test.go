@@ -10,7 +10,7 @@ import (
 
 // Both parent directories must be synced. A directory without read permission allows the rename,
 // but cannot be opened for the sync.
-func TestARenameThatMayNotLastIsNoSuccess(t *testing.T) {
+func TestMoveFailsIfSyncFails(t *testing.T) {
 	const otherUID = 65534
 	for _, c := range []struct {
 		name     string

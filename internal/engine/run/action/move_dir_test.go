@@ -27,7 +27,7 @@ func makeDirs(t *testing.T, dir string, names ...string) {
 
 // The state depends only on which directories exist. An ambiguous state is Unsure, and nothing is
 // changed.
-func TestWhenAFolderIsInItsPlace(t *testing.T) {
+func TestPutInPlaceStates(t *testing.T) {
 	for _, c := range []struct {
 		there []string
 		want  State
@@ -46,7 +46,7 @@ func TestWhenAFolderIsInItsPlace(t *testing.T) {
 		if got, raw, err := Done(t.Context(), Env{}, a); got != c.want || err != nil || !strings.Contains(string(raw), c.says) {
 			t.Errorf("%v: done is %s (%s, %v), want %s", c.there, got, raw, err, c.want)
 		}
-		_, err := Do(t.Context(), permit.Give(), Env{}, a, nil)
+		_, err := Do(t.Context(), permit.Grant(), Env{}, a, nil)
 		if (err == nil) != (c.want != Unsure) || err != nil && !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%v: got %v, want an error only if unsure", c.there, err)
 		}
@@ -57,7 +57,7 @@ func TestWhenAFolderIsInItsPlace(t *testing.T) {
 }
 
 // A directory that appears there later was created by the recovery.
-func TestNothingToSetAsideIsRemembered(t *testing.T) {
+func TestSetAsideRecordsAbsence(t *testing.T) {
 	dir := t.TempDir()
 	env := Env{CaseDir: filepath.Join(dir, "case")}
 	a := SetAside{From: filepath.Join(dir, "live"), To: filepath.Join(dir, "aside")}
@@ -68,7 +68,7 @@ func TestNothingToSetAsideIsRemembered(t *testing.T) {
 		}
 		return m
 	}
-	if m := moved(Do(t.Context(), permit.Give(), env, a, nil)); !m.NothingThere() || m.Empty {
+	if m := moved(Do(t.Context(), permit.Grant(), env, a, nil)); !m.NothingThere() || m.Empty {
 		t.Errorf("got %+v, want NothingThere", m)
 	}
 	makeDirs(t, dir, "live")
@@ -76,7 +76,7 @@ func TestNothingToSetAsideIsRemembered(t *testing.T) {
 	if m := moved(raw, err); state != Yes || !m.NothingThere() {
 		t.Errorf("got %s, %+v; want Yes and NothingThere", state, m)
 	}
-	if m := moved(Do(t.Context(), permit.Give(), env, a, nil)); !m.NothingThere() {
+	if m := moved(Do(t.Context(), permit.Grant(), env, a, nil)); !m.NothingThere() {
 		t.Errorf("second run: got %+v, want NothingThere", m)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "live", "db")); err != nil {
@@ -86,7 +86,7 @@ func TestNothingToSetAsideIsRemembered(t *testing.T) {
 		makeDirs(t, dir, name, "wiped/member/")
 		a := SetAside{From: filepath.Join(dir, name), To: filepath.Join(dir, "aside-"+strings.Trim(name, "/"))}
 		for range 2 {
-			if m := moved(Do(t.Context(), permit.Give(), env, a, nil)); m.Empty != empty || m.NothingThere() {
+			if m := moved(Do(t.Context(), permit.Grant(), env, a, nil)); m.Empty != empty || m.NothingThere() {
 				t.Errorf("%s: got %+v, want Empty = %t", name, m, empty)
 			}
 		}
@@ -94,7 +94,7 @@ func TestNothingToSetAsideIsRemembered(t *testing.T) {
 }
 
 // The data dir, its member directory and the WAL dir belong to the member. No other path does.
-func TestWhoseFoldersAreMoved(t *testing.T) {
+func TestUsesAnyPath(t *testing.T) {
 	for path, want := range map[string]bool{"/d/m1": true, "/d/m1/": true, "/d/m1/member": true, "/wal/m1": true, "/d": false, "/d/m10": false, "/d/m1/other": false, ".": false} {
 		if got := usesAnyPath("/d/m1", "/wal/m1/", []string{"/elsewhere", path}); got != want {
 			t.Errorf("%s: got %v, want %v", path, got, want)
@@ -110,7 +110,7 @@ func TestNothingIsMovedUnderARunningMember(t *testing.T) {
 	s := newStory(t)
 	m := s.member("m1")
 	a := SetAside{From: m.DataDir, To: m.DataDir + ".aside"}
-	if _, err := Do(s.ctx, permit.Give(), s.env(m.Host), a, nil); err == nil || !strings.Contains(err.Error(), "is still running member m1") {
+	if _, err := Do(s.ctx, permit.Grant(), s.env(m.Host), a, nil); err == nil || !strings.Contains(err.Error(), "is still running member m1") {
 		t.Errorf("got %v, want a refusal", err)
 	}
 	if _, err := os.Stat(m.DataDir); err != nil {

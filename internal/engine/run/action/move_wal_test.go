@@ -12,7 +12,7 @@ import (
 )
 
 // The WAL is moved completely after an interruption at any point. Files that are not etcd's stay.
-func TestALogMovesWholeWhereverItWasInterrupted(t *testing.T) {
+func TestWALMoveResumes(t *testing.T) {
 	aside, place := SetAside{From: ".", To: "old", LogFiles: true}, PutInPlace{From: "new", To: ".", LogFiles: true}
 	for _, x := range []struct {
 		action Action
@@ -38,7 +38,7 @@ func TestALogMovesWholeWhereverItWasInterrupted(t *testing.T) {
 		if got, _, err := Done(t.Context(), Env{}, x.action); got != x.state || err != nil {
 			t.Errorf("%s with %s: done is %s (%v), want %s", x.action.Kind(), x.before, got, err, x.state)
 		}
-		_, err := Do(t.Context(), permit.Give(), Env{}, x.action, nil)
+		_, err := Do(t.Context(), permit.Grant(), Env{}, x.action, nil)
 		state, _, _ := Done(t.Context(), Env{}, x.action)
 		if got := filesHere(t); got != x.after || (err != nil) != (x.state == Unsure) || (state == Yes) != (err == nil) {
 			t.Errorf("%s with %s: got %s (%s, %v), want %s", x.action.Kind(), x.before, got, state, err, x.after)
@@ -47,7 +47,7 @@ func TestALogMovesWholeWhereverItWasInterrupted(t *testing.T) {
 }
 
 // The file is kept and reported, and its directory keeps the suffix for an unfinished move.
-func TestAStrangersFileInANewLogIsKept(t *testing.T) {
+func TestForeignFileInNewWALDirIsKept(t *testing.T) {
 	t.Chdir(t.TempDir())
 	m, a := testHost{T: t}, PutInPlace{From: "new", To: ".", LogFiles: true}
 	m.shell("mkdir new; touch new/1.wal new/notes")

@@ -57,14 +57,16 @@ func (AwaitNodes) Kind() Kind { return KindAwaitNodes }
 func (AwaitNodes) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (AwaitNodes) Traits() Traits { return Traits{Asks: cluster.RoleAPIServer, Spare: Dispensable} }
+func (AwaitNodes) Traits() Traits {
+	return Traits{Queries: cluster.RoleAPIServer, Optional: AlwaysOptional}
+}
 
 // Text implements Action.
 func (a AwaitNodes) Text() i18n.Text {
 	return i18n.New("action.await-nodes", strings.Join(a.Nodes, ", "))
 }
 
-func (a AwaitNodes) adapt(host string, l Left) (Action, string) {
+func (a AwaitNodes) adapt(host string, l Remaining) (Action, string) {
 	if len(l.APIServers) > 0 { // the list is empty if no step waits for an API server
 		a.URLs, host = l.urls(host)
 		a.APIServers = len(a.URLs)
@@ -119,7 +121,7 @@ func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, er
 }
 
 // NodeReadiness groups nodes by their status in the API.
-type JudgedNodes struct {
+type NodeReadiness struct {
 	Ready []string `json:"ready,omitempty"`
 	// Before lists the nodes that were already down before the recovery, and Missing those that have
 	// gone down since. Each entry includes the reason.
@@ -133,12 +135,12 @@ type JudgedNodes struct {
 // classifyNodes sorts the wanted nodes by status. A node is ready if it is Ready and has renewed
 // its lease after since. One that is unknown to the cluster, or became NotReady earlier than
 // before, is not blamed on the recovery, unless no node is ready at all.
-func classifyNodes(list []kube.Node, want []string, since, before time.Time) JudgedNodes {
+func classifyNodes(list []kube.Node, want []string, since, before time.Time) NodeReadiness {
 	byName := map[string]kube.Node{}
 	for _, n := range list {
 		byName[n.Name] = n
 	}
-	var j JudgedNodes
+	var j NodeReadiness
 	for _, name := range want {
 		n, ok := byName[name]
 		switch {
@@ -169,7 +171,7 @@ func inEnglish(texts []i18n.Text) (out []string) {
 }
 
 // EndpointStatus describes the endpoints of the "kubernetes" Service.
-type JudgedEndpoints struct {
+type EndpointStatus struct {
 	Addresses []string `json:"addresses,omitempty"`
 	// Missing lists the API servers that have no endpoint, and Stale the endpoints that do not
 	// respond.
@@ -177,7 +179,7 @@ type JudgedEndpoints struct {
 	Stale   []string `json:"stale,omitempty"`
 }
 
-func (e JudgedEndpoints) err() error {
+func (e EndpointStatus) err() error {
 	switch {
 	case len(e.Missing) > 0:
 		return i18n.Errorf("the service \"kubernetes\" has the endpoints %s, but none for %s", strings.Join(e.Addresses, ", "), strings.Join(e.Missing, ", "))
@@ -190,12 +192,12 @@ func (e JudgedEndpoints) err() error {
 // checkEndpoints compares the endpoints of the "kubernetes" Service with the API servers at urls. An
 // API server that advertises a different address is recognized by its certificate. An additional
 // endpoint is not an error as long as it responds.
-func checkEndpoints(ctx context.Context, c *kube.Client, urls []string) (JudgedEndpoints, error) {
+func checkEndpoints(ctx context.Context, c *kube.Client, urls []string) (EndpointStatus, error) {
 	found, err := c.Endpoints(ctx)
 	if err != nil {
-		return JudgedEndpoints{}, err
+		return EndpointStatus{}, err
 	}
-	var e JudgedEndpoints
+	var e EndpointStatus
 	at := slices.Clone(urls)
 	for _, f := range found {
 		host, _, err := net.SplitHostPort(f)

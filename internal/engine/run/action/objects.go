@@ -22,7 +22,9 @@ func (MakeObjects) Kind() Kind { return KindMakeObjects }
 func (MakeObjects) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (MakeObjects) Traits() Traits { return Traits{Changes: true, Lasts: true, Partly: true} }
+func (MakeObjects) Traits() Traits {
+	return Traits{ChangesCluster: true, Persists: true, NonAtomic: true}
+}
 
 // Text implements Action.
 func (a MakeObjects) Text() i18n.Text {
@@ -41,11 +43,11 @@ func (a MakeObjects) done(ctx context.Context, env Env) (State, any, error) {
 		return Unsure, nil, err
 	}
 	defer c.Close()
-	all, err := apiwrite.There(ctx, c, a.Work)
+	all, err := apiwrite.AllPresent(ctx, c, a.Work)
 	if err != nil || !all {
 		return No, nil, err
 	}
-	return Yes, apiwrite.Made{Made: len(a.Objects)}, nil
+	return Yes, apiwrite.CreateResult{Made: len(a.Objects)}, nil
 }
 
 func (a MakeObjects) do(ctx context.Context, env Env, progress Progress) (any, error) {
@@ -54,7 +56,7 @@ func (a MakeObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 		return nil, err
 	}
 	defer c.Close()
-	return apiwrite.Make(ctx, c, a.Work, func(n int) { progress(int64(n), int64(len(a.Objects)), "objects") })
+	return apiwrite.Create(ctx, c, a.Work, func(n int) { progress(int64(n), int64(len(a.Objects)), "objects") })
 }
 
 // KindTakeObjectsBack is the Kind of TakeObjectsBack.
@@ -71,7 +73,7 @@ func (TakeObjectsBack) Kind() Kind { return KindTakeObjectsBack }
 func (TakeObjectsBack) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (TakeObjectsBack) Traits() Traits { return Traits{Changes: true} }
+func (TakeObjectsBack) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
 func (a TakeObjectsBack) Text() i18n.Text {
@@ -85,7 +87,7 @@ func (a TakeObjectsBack) done(ctx context.Context, env Env) (State, any, error) 
 		return Unsure, nil, err
 	}
 	defer c.Close()
-	some, err := apiwrite.Standing(ctx, c, a.Work)
+	some, err := apiwrite.NeedsUndo(ctx, c, a.Work)
 	if err != nil || some {
 		return No, nil, err
 	}
@@ -98,5 +100,5 @@ func (a TakeObjectsBack) do(ctx context.Context, env Env, progress Progress) (an
 		return nil, err
 	}
 	defer c.Close()
-	return apiwrite.TakeBack(ctx, c, a.Work, func(n int) { progress(int64(n), int64(len(a.Objects)), "objects") })
+	return apiwrite.Undo(ctx, c, a.Work, func(n int) { progress(int64(n), int64(len(a.Objects)), "objects") })
 }

@@ -25,10 +25,10 @@ const (
 
 // StuckPods returns the pods that are not ready although their containers are, so that no Service
 // routes to them. This happens after a restore, when a kubelet relies on status that it cached before.
-func HeldUp(list []kube.Pod) []string {
+func StuckPods(list []kube.Pod) []string {
 	var out []string
 	for _, p := range list {
-		if p.Well && !p.Ready {
+		if p.ContainersReady && !p.Ready {
 			out = append(out, p.ID())
 		}
 	}
@@ -37,7 +37,7 @@ func HeldUp(list []kube.Pod) []string {
 }
 
 // KubeletRestarted is the result of restarting a kubelet because of stuck pods.
-type Freed struct {
+type KubeletRestarted struct {
 	Running
 	Pods []string `json:"pods"`
 }
@@ -59,7 +59,7 @@ func (env Env) restartIfPodsStuck(ctx context.Context, timeout time.Duration, pr
 		if err != nil {
 			return err
 		}
-		if stuck = HeldUp(list); len(stuck) > 0 {
+		if stuck = StuckPods(list); len(stuck) > 0 {
 			progress(int64(len(list)-len(stuck)), int64(len(list)), "pods")
 			return i18n.Errorf("pods are not ready although their containers are: %s", strings.Join(stuck, ", "))
 		}
@@ -81,7 +81,7 @@ func (env Env) restartIfPodsStuck(ctx context.Context, timeout time.Duration, pr
 		return nil, i18n.Errorf("wait for stuck pods after restarting the kubelet: %w", err)
 	}
 	r, _ := started.(Running)
-	return Freed{r, wereStuck}, nil
+	return KubeletRestarted{r, wereStuck}, nil
 }
 
 // nodeAPI returns a client for this host's own API server or, on other nodes, one that uses the
@@ -141,7 +141,7 @@ func (RestartKubelet) Kind() Kind { return KindRestartKubelet }
 func (RestartKubelet) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (RestartKubelet) Traits() Traits { return Traits{Spare: Dispensable, Minor: true} }
+func (RestartKubelet) Traits() Traits { return Traits{Optional: AlwaysOptional, Minor: true} }
 
 // Text implements Action.
 func (a RestartKubelet) Text() i18n.Text {

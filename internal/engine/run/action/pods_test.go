@@ -41,7 +41,7 @@ func (r realAPI) testStuckPods() {
 			r.send(http.MethodPatch, held.Path()+"/status", `{"status":{%s}}`, readiness("True", "True"))
 		}
 	})
-	freed, _ := got.(Freed)
+	freed, _ := got.(KubeletRestarted)
 	if err != nil || freed.PID == 0 || freed.PID == first.PID || strings.Join(freed.Pods, " ") != r.name+"/held" {
 		r.Fatalf("got %+v, %v; want a kubelet other than PID %d for one pod", got, err, first.PID)
 	}
@@ -53,7 +53,7 @@ func (r realAPI) testStuckPods() {
 }
 
 // A kubelet's kubeconfig is read from its command line.
-func TestToldConfig(t *testing.T) {
+func TestKubeconfigFlag(t *testing.T) {
 	for want, args := range map[string][]string{
 		"/etc/rancher/k": {"--v=2", "--kubeconfig=/etc/rancher/k"},
 		"/var/lib/k":     {"--kubeconfig", "/var/lib/k", "--v=2"},

@@ -29,7 +29,7 @@ func (SetPool) Kind() Kind { return KindSetPool }
 func (SetPool) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (SetPool) Traits() Traits { return Traits{Partly: true} }
+func (SetPool) Traits() Traits { return Traits{NonAtomic: true} }
 
 // Text implements Action.
 func (a SetPool) Text() i18n.Text {
@@ -118,7 +118,7 @@ func (SwitchServer) Kind() Kind { return KindSwitchServer }
 func (SwitchServer) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (SwitchServer) Traits() Traits { return Traits{Partly: true} }
+func (SwitchServer) Traits() Traits { return Traits{NonAtomic: true} }
 
 // Text implements Action.
 func (a SwitchServer) Text() i18n.Text {
@@ -141,8 +141,8 @@ func (a SwitchServer) do(ctx context.Context, env Env, _ Progress) (any, error) 
 	if !slices.Contains(haproxy.Addresses(p.Servers), a.Address) {
 		return nil, i18n.Errorf("%s has no server %s", p.file, a.Address)
 	}
-	if !a.On && nodehealth.Listen(ctx, map[string]string{a.Address: a.Address})[a.Address] {
+	if !a.On && nodehealth.Probe(ctx, map[string]string{a.Address: a.Address})[a.Address] {
 		return nil, i18n.Errorf("%s is reachable from the load balancer, so it stays in the pool", a.Address)
 	}
-	return p.setServers(ctx, env, haproxy.Switched(p.Servers, a.Address, a.On))
+	return p.setServers(ctx, env, haproxy.SetEnabled(p.Servers, a.Address, a.On))
 }

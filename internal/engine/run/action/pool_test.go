@@ -79,7 +79,7 @@ func TestIntegrationAPoolIsSetInARunningHAProxy(t *testing.T) {
 	wantContent(t, file, before)
 }
 
-func TestIntegrationAPoolThatCannotBeSetStaysAsItWas(t *testing.T) {
+func TestIntegrationFailedSetPoolKeepsFile(t *testing.T) {
 	integration.Installed(t, "/usr/sbin/haproxy")
 	m, dir := newTestHost(t, cluster.Node{}), t.TempDir()
 	a := SetPool{From: []string{"  server a " + m.closedPort()}, To: []string{"  server b " + m.closedPort()}}

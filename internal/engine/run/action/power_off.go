@@ -16,13 +16,13 @@ import (
 
 // BootSession identifies one boot of a host. An action that embeds it counts as done once the host has
 // a different boot ID, so a retried step does not stop a host that has already come back.
-type Life struct {
+type BootSession struct {
 	Boot string `json:"boot,omitempty"`
 }
 
-func (l Life) done(context.Context, Env) (State, any, error) {
+func (l BootSession) done(context.Context, Env) (State, any, error) {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	now := Life{strings.TrimSpace(string(id))}
+	now := BootSession{strings.TrimSpace(string(id))}
 	return stateOf(now != l), now, err
 }
 
@@ -35,7 +35,7 @@ const KindHalt Kind = "halt"
 // Halt stops a component on the step's host until the next boot, or until Wake starts it. For a static
 // pod, the kubelet must be halted first.
 type Halt struct {
-	Life
+	BootSession
 	Role cluster.Role `json:"role"`
 }
 
@@ -46,7 +46,7 @@ func (Halt) Kind() Kind { return KindHalt }
 func (Halt) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (Halt) Traits() Traits { return Traits{Spare: Dispensable} }
+func (Halt) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
 func (a Halt) Text() i18n.Text { return i18n.New("action.halt", a.Role) }
@@ -102,7 +102,7 @@ const KindHaltPods Kind = "halt-pods"
 // HaltPods stops pods without deleting them. The kubelet must be halted first, and starts them again
 // when it is back.
 type HaltPods struct {
-	Life
+	BootSession
 	// Wave is stateless, stateful or system.
 	Wave string `json:"wave"`
 	// Except lists the UIDs of the pods that a later step stops. Static pods are skipped too.
@@ -118,7 +118,7 @@ func (HaltPods) Kind() Kind { return KindHaltPods }
 func (HaltPods) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (HaltPods) Traits() Traits { return Traits{Spare: Dispensable} }
+func (HaltPods) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
 func (a HaltPods) Text() i18n.Text {
@@ -158,7 +158,7 @@ const KindSwitchOff Kind = "switch-off"
 
 // SwitchOff powers off or reboots the step's host after a delay of a few seconds.
 type SwitchOff struct {
-	Life
+	BootSession
 	Reboot bool `json:"reboot,omitempty"`
 }
 
@@ -169,7 +169,7 @@ func (SwitchOff) Kind() Kind { return KindSwitchOff }
 func (SwitchOff) Risk() Risk { return RiskHigh }
 
 // Traits implements Action.
-func (SwitchOff) Traits() Traits { return Traits{Spare: Dispensable} }
+func (SwitchOff) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
 func (a SwitchOff) Text() i18n.Text {

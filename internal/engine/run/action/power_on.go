@@ -17,7 +17,7 @@ import (
 )
 
 // BootTimeout is how long a host may take to boot.
-const BootLimit = 10 * time.Minute
+const BootTimeout = 10 * time.Minute
 
 // KindSwitchOn is the Kind of SwitchOn.
 const KindSwitchOn Kind = "switch-on"
@@ -37,7 +37,7 @@ func (SwitchOn) Kind() Kind { return KindSwitchOn }
 func (SwitchOn) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (SwitchOn) Traits() Traits { return Traits{Spare: Dispensable} }
+func (SwitchOn) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
 func (a SwitchOn) Text() i18n.Text { return i18n.New("action.switch-on", strings.Join(a.Command, " ")) }
@@ -47,7 +47,7 @@ func (a SwitchOn) done(ctx context.Context, _ Env) (State, any, error) {
 }
 
 func (a SwitchOn) answers(ctx context.Context) bool {
-	return nodehealth.Listen(ctx, map[string]string{"sshd": a.Address})["sshd"]
+	return nodehealth.Probe(ctx, map[string]string{"sshd": a.Address})["sshd"]
 }
 
 func (a SwitchOn) do(ctx context.Context, _ Env, _ Progress) (any, error) {
@@ -62,7 +62,7 @@ func (a SwitchOn) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 		return note{output}, err
 	}
 	last := time.Now()
-	return note{output}, retry(ctx, BootLimit, func(ctx context.Context) error {
+	return note{output}, retry(ctx, BootTimeout, func(ctx context.Context) error {
 		if a.answers(ctx) {
 			return nil
 		}
@@ -80,7 +80,7 @@ const KindAwaitBoot Kind = "await-boot"
 // AwaitBoot waits until the step's host responds, with a different boot ID if one is given. Its result
 // is the host's current BootSession.
 type AwaitBoot struct {
-	Life
+	BootSession
 }
 
 // Kind implements Action.
@@ -90,7 +90,7 @@ func (AwaitBoot) Kind() Kind { return KindAwaitBoot }
 func (AwaitBoot) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (AwaitBoot) Traits() Traits { return Traits{Boots: true, Spare: Dispensable} }
+func (AwaitBoot) Traits() Traits { return Traits{Boots: true, Optional: AlwaysOptional} }
 
 // Text implements Action.
 func (AwaitBoot) Text() i18n.Text { return i18n.New("action.await-boot") }
@@ -99,7 +99,7 @@ func (a AwaitBoot) done(ctx context.Context, env Env) (State, any, error) {
 	if operate.ShuttingDown(ctx) {
 		return No, nil, nil
 	}
-	return a.Life.done(ctx, env)
+	return a.BootSession.done(ctx, env)
 }
 
 func (AwaitBoot) do(context.Context, Env, Progress) (any, error) {
@@ -120,7 +120,7 @@ func (Wake) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (Wake) Traits() Traits {
-	return Traits{Completes: KindAwaitBoot, Spare: Dispensable}
+	return Traits{Completes: KindAwaitBoot, Optional: AlwaysOptional}
 }
 
 // Text implements Action.
@@ -129,7 +129,7 @@ func (Wake) Text() i18n.Text { return i18n.New("action.wake") }
 func (Wake) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (Wake) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	err := operate.StayOn(ctx)
+	err := operate.CancelSwitchOff(ctx)
 	for _, role := range append([]cluster.Role{RoleEtcd, RoleKubelet}, cluster.Roles()...) {
 		for _, c := range env.componentsWithRole(role) {
 			if c.Run.Systemd != "" {
@@ -170,7 +170,7 @@ func (a AwaitPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		started, _ := time.Parse(time.RFC3339, edit.Text(container, "state", "running", "startedAt"))
 		return started.Before(a.Since)
 	}
-	return nil, env.retryAPI(ctx, BootLimit, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, BootTimeout, func(ctx context.Context, c *kube.Client) error {
 		pods, err := c.List(ctx, "/api/v1/pods?fieldSelector="+url.QueryEscape("status.phase!=Succeeded,spec.nodeName="+a.Node))
 		for _, p := range pods {
 			if slices.Contains(a.UIDs, edit.Text(p, "metadata", "uid")) &&

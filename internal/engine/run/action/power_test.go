@@ -57,15 +57,15 @@ func (r realAPI) testAwaitPods() {
 }
 
 // A host that has not rebooted yet is waited for.
-func TestAMachineThatHasComeBackIsNotStoppedAgain(t *testing.T) {
+func TestRebootedHostIsNotStoppedAgain(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
 	m := newTestHost(t, cluster.Node{})
-	this := m.is(AwaitBoot{}, Yes).(Life)
+	this := m.is(AwaitBoot{}, Yes).(BootSession)
 	m.same("boot ID", this.Boot, m.shell("cat /proc/sys/kernel/random/boot_id"))
-	for boot, want := range map[Life]State{this: No, {Boot: "an earlier one"}: Yes} {
-		for _, a := range []Action{Halt{Life: boot}, HaltPods{Life: boot}, SwitchOff{Life: boot}, AwaitBoot{boot}} {
+	for boot, want := range map[BootSession]State{this: No, {Boot: "an earlier one"}: Yes} {
+		for _, a := range []Action{Halt{BootSession: boot}, HaltPods{BootSession: boot}, SwitchOff{BootSession: boot}, AwaitBoot{boot}} {
 			m.is(a, want)
 		}
 	}
@@ -110,7 +110,7 @@ func TestUnitsAreHaltedAndWoken(t *testing.T) {
 	m.same("active on a host that is not a node", active(), "etcd kubelet api")
 }
 
-func TestStaticPodsAreHaltedInTheirPlace(t *testing.T) {
+func TestHaltKeepsStaticPodManifests(t *testing.T) {
 	api := strings.ReplaceAll(nodetest.Etcd, "etcd", "kube-apiserver")
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd, "api.yaml": api})
 	at := func(name string) string { return filepath.Join(dir, name) }
@@ -137,7 +137,7 @@ func TestPodsAreHaltedInWaves(t *testing.T) {
 }
 
 // The commands and ports are real. synctest skips the waits.
-func TestAMachineIsSwitchedOnUntilItAnswers(t *testing.T) {
+func TestSwitchOnRetriesUntilHostResponds(t *testing.T) {
 	const never = 0
 	for name, x := range map[string]struct {
 		failures      int
@@ -152,7 +152,7 @@ func TestAMachineIsSwitchedOnUntilItAnswers(t *testing.T) {
 		"its controller starts too":      {failures: 2, noAddress: true, within: 20 * time.Second, runs: 3, want: "{sent} <nil>"},
 		"it comes up without a command":  {failures: 99, boots: 15 * time.Second, within: 20 * time.Second, runs: 2, want: "{the host is on} <nil>"},
 		"its controller does not answer": {failures: 99, within: 2 * time.Minute, runs: 13, want: "exit status 1"},
-		"it stays off":                   {within: BootLimit + time.Second, runs: 40, want: "does not respond"},
+		"it stays off":                   {within: BootTimeout + time.Second, runs: 40, want: "does not respond"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			m, log := testHost{T: t}, filepath.Join(t.TempDir(), "log")

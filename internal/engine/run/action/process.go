@@ -54,9 +54,9 @@ func (StopMember) Risk() Risk { return RiskLow }
 // Traits implements Action.
 func (a StopMember) Traits() Traits {
 	if a.Enabled {
-		return Traits{Frees: member(a.Member), Spare: NeededForQuorum}
+		return Traits{Enables: member(a.Member), Optional: OptionalWithQuorum}
 	}
-	return Traits{Stops: member(a.Member), Spare: NeededForQuorum}
+	return Traits{Stops: member(a.Member), Optional: OptionalWithQuorum}
 }
 
 // Text implements Action.
@@ -158,7 +158,7 @@ func (StartMember) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (a StartMember) Traits() Traits {
-	return Traits{Frees: member(a.Member), Starts: true, Completes: KindRestartKubelet, Spare: NeededForQuorum}
+	return Traits{Enables: member(a.Member), Starts: true, Completes: KindRestartKubelet, Optional: OptionalWithQuorum}
 }
 
 // Text implements Action.
@@ -208,7 +208,7 @@ func (a StartMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	}
 	operate.AwaitPeers(ctx, m, peerTimeout)
 	out := Started{PID: f.PID, Unit: f.Unit, InitialCluster: list}
-	if out.Files, err = operate.KeepInitialCluster(ctx, m, o); err != nil {
+	if out.Files, err = operate.PersistInitialCluster(ctx, m, o); err != nil {
 		// The member is running. Its environment file matters only if it loses its data later.
 		out.Note = err.Error()
 	}

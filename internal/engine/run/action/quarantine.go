@@ -30,7 +30,9 @@ func (AwaitQuarantine) Kind() Kind { return KindAwaitQuarantine }
 func (AwaitQuarantine) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (AwaitQuarantine) Traits() Traits { return Traits{Completes: KindAwaitAPI, Spare: Dispensable} }
+func (AwaitQuarantine) Traits() Traits {
+	return Traits{Completes: KindAwaitAPI, Optional: AlwaysOptional}
+}
 
 // Text implements Action.
 func (a AwaitQuarantine) Text() i18n.Text {
@@ -79,7 +81,7 @@ func (RecordPods) Kind() Kind { return KindRecordPods }
 func (RecordPods) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (RecordPods) Traits() Traits { return Traits{Spare: Dispensable, Minor: true} }
+func (RecordPods) Traits() Traits { return Traits{Optional: AlwaysOptional, Minor: true} }
 
 // Text implements Action.
 func (a RecordPods) Text() i18n.Text { return i18n.New("action.record-pods", len(a.UIDs), a.Out) }

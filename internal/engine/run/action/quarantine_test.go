@@ -31,7 +31,7 @@ func (r realAPI) testAwaitQuarantine() {
 	r.waitsFor(lifted, "connection refused")
 }
 
-func TestPodsAreRecordedForRootAlone(t *testing.T) {
+func TestRecordPods(t *testing.T) {
 	m := newTestHost(t, cluster.Node{CRI: filepath.Join(t.TempDir(), "none.sock")})
 	a := RecordPods{UIDs: []string{"lost"}, Out: filepath.Join(m.env.CaseDir, "pods.json")}
 	m.refuses(a, "ask container runtime")

@@ -43,7 +43,7 @@ func (AwaitQuorum) Traits() Traits { return Traits{Awaits: RoleEtcd} }
 // Text implements Action.
 func (a AwaitQuorum) Text() i18n.Text { return i18n.New("action.await-quorum", a.Member, a.Voters) }
 
-func (a AwaitQuorum) adapt(host string, l Left) (Action, string) {
+func (a AwaitQuorum) adapt(host string, l Remaining) (Action, string) {
 	if len(l.Members) > 0 {
 		a.Voters = min(a.Voters, l.Quorum)
 		host, a.Member = l.memberOrFirst(host, a.Member)
@@ -115,7 +115,7 @@ func (env Env) quorum(ctx context.Context, a AwaitQuorum) (Quorum, error) {
 }
 
 // CanaryResult is the result of Canary.
-type Sung struct {
+type CanaryResult struct {
 	Key      string   `json:"key"`
 	Revision int64    `json:"revision"`
 	Members  []string `json:"members"`
@@ -148,7 +148,7 @@ func (Canary) Traits() Traits { return Traits{} }
 // Text implements Action.
 func (a Canary) Text() i18n.Text { return i18n.New("action.canary", a.Through) }
 
-func (a Canary) adapt(host string, l Left) (Action, string) {
+func (a Canary) adapt(host string, l Remaining) (Action, string) {
 	if len(l.Members) > 0 {
 		a.Members = slices.DeleteFunc(slices.Clone(a.Members), func(name string) bool {
 			return !slices.ContainsFunc(l.Members, func(m cluster.Member) bool { return m.Name == name })
@@ -172,7 +172,7 @@ func (a Canary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	defer c.Close()
 	one, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	rev, err := c.PutSeen(one, key, value, canaryTTL)
+	rev, err := c.PutAndWatch(one, key, value, canaryTTL)
 	if err != nil {
 		return nil, i18n.Errorf("canary: %w", err)
 	}
@@ -181,7 +181,7 @@ func (a Canary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 			return nil, i18n.Errorf("canary: read through %s: %w", name, err)
 		}
 	}
-	return Sung{Key: key, Revision: rev, Members: a.Members}, nil
+	return CanaryResult{Key: key, Revision: rev, Members: a.Members}, nil
 }
 
 // awaitCanary reads the canary key linearizably through one member. It retries for a few seconds, in

@@ -36,7 +36,7 @@ func (ReaddressFiles) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (ReaddressFiles) Traits() Traits {
-	return Traits{Spare: NeededForQuorum, Lasts: true, Partly: true}
+	return Traits{Optional: OptionalWithQuorum, Persists: true, NonAtomic: true}
 }
 
 // Text implements Action.
@@ -46,7 +46,7 @@ func (a ReaddressFiles) Text() i18n.Text {
 
 // pending returns the changes that the step's files still lack.
 func (a ReaddressFiles) pending(ctx context.Context, env Env) ([]readdress.Change, error) {
-	facts, changes, err := readdress.Host{Config: env.Config, Name: env.Host}.Look(ctx)
+	facts, changes, err := readdress.Host{Config: env.Config, Name: env.Host}.Observe(ctx)
 	if err == nil && len(facts.Unsignable) > 0 {
 		err = i18n.Errorf("sign %s: the CA key is not on this host", facts.Unsignable[0])
 	}
@@ -84,7 +84,7 @@ func (RestoreAddresses) Kind() Kind { return KindRestoreAddresses }
 func (RestoreAddresses) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (RestoreAddresses) Traits() Traits { return Traits{Spare: NeededForQuorum} }
+func (RestoreAddresses) Traits() Traits { return Traits{Optional: OptionalWithQuorum} }
 
 // Text implements Action.
 func (a RestoreAddresses) Text() i18n.Text { return i18n.New("action.restore-addresses", a.Aside) }

@@ -26,13 +26,13 @@ func (ReaddressObjects) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (ReaddressObjects) Traits() Traits {
-	return Traits{Asks: cluster.RoleAPIServer, Spare: Dispensable, Partly: true}
+	return Traits{Queries: cluster.RoleAPIServer, Optional: AlwaysOptional, NonAtomic: true}
 }
 
 // Text implements Action.
 func (a ReaddressObjects) Text() i18n.Text { return i18n.New("action.readdress-objects", a.Moves) }
 
-func (a ReaddressObjects) adapt(host string, l Left) (Action, string) {
+func (a ReaddressObjects) adapt(host string, l Remaining) (Action, string) {
 	_, host = l.urls(host)
 	return a, host
 }
@@ -68,7 +68,7 @@ func (a ReaddressObjects) update(ctx context.Context, c *kube.Client, namespace,
 		data[key], changed, moved = text, changed || text != old, moved || a.Moves.Reverse().Mentioned(text)
 	}
 	if changed {
-		_, _, err = c.Replace(ctx, ref.Path(), o, kube.Written{Manager: "salvor"})
+		_, _, err = c.Replace(ctx, ref.Path(), o, kube.WriteOptions{Manager: "salvor"})
 	}
 	if err != nil {
 		return false, i18n.Errorf("change the addresses in %s: %w", ref, err)

@@ -28,7 +28,7 @@ type ReplaceFiles struct {
 func (ReplaceFiles) Kind() Kind { return KindReplaceFiles }
 
 // Traits implements Action.
-func (a ReplaceFiles) Traits() Traits { return Traits{Lasts: !a.Passing, Partly: true} }
+func (a ReplaceFiles) Traits() Traits { return Traits{Persists: !a.Passing, NonAtomic: true} }
 
 // Text implements Action.
 func (a ReplaceFiles) Text() i18n.Text {
@@ -69,7 +69,7 @@ func (RestartPods) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (RestartPods) Traits() Traits {
-	return Traits{Asks: cluster.RoleAPIServer, Spare: Dispensable, Minor: true}
+	return Traits{Queries: cluster.RoleAPIServer, Optional: AlwaysOptional, Minor: true}
 }
 
 // Text implements Action.
@@ -92,6 +92,6 @@ func (a RestartPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if _, err := c.Pods(ctx, n.NodeName()); err != nil {
 		return nil, i18n.Errorf("pods not restarted, because this node cannot reach the API and would not start them again: %w", err)
 	}
-	_, err = env.restartPods(ctx, func(p cri.Running) bool { return slices.Contains(a.Pods, p.Namespace+"/"+p.Name) })
+	_, err = env.restartPods(ctx, func(p cri.RunningPod) bool { return slices.Contains(a.Pods, p.Namespace+"/"+p.Name) })
 	return nil, err
 }

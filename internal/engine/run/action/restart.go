@@ -26,7 +26,7 @@ func (RestartComponent) Kind() Kind { return KindRestartComponent }
 func (RestartComponent) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (RestartComponent) Traits() Traits { return Traits{Spare: Dispensable, Partly: true} }
+func (RestartComponent) Traits() Traits { return Traits{Optional: AlwaysOptional, NonAtomic: true} }
 
 // Text implements Action.
 func (a RestartComponent) Text() i18n.Text { return i18n.New("action.restart-component", a.Role) }

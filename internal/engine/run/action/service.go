@@ -19,9 +19,9 @@ type ServiceWanted struct {
 
 // Service is what the control plane provides to its clients, as seen from one of its hosts.
 type Service struct {
-	Nodes     cluster.Known[JudgedNodes]     `json:"nodes"`
-	Endpoints cluster.Known[JudgedEndpoints] `json:"endpoints"`
-	Balancer  cluster.Known[Balanced]        `json:"balancer"`
+	Nodes     cluster.Known[NodeReadiness]  `json:"nodes"`
+	Endpoints cluster.Known[EndpointStatus] `json:"endpoints"`
+	Balancer  cluster.Known[BalancerStatus] `json:"balancer"`
 }
 
 // balancerCheckTimeout limits a check of the load balancer that does not wait for a change.
@@ -29,7 +29,7 @@ const balancerCheckTimeout = 5 * time.Second
 
 // CheckService checks the nodes, endpoints and load balancer once, through this host's own API server.
 // It changes nothing, and does not wait for them to recover.
-func LookService(ctx context.Context, env Env, w ServiceWanted) (Service, error) {
+func CheckService(ctx context.Context, env Env, w ServiceWanted) (Service, error) {
 	c, err := env.api()
 	if err != nil {
 		return Service{}, err
@@ -40,7 +40,7 @@ func LookService(ctx context.Context, env Env, w ServiceWanted) (Service, error)
 	s.Nodes = cluster.From(classifyNodes(list, w.Nodes, now.Add(-leaseDuration), w.Before), err)
 	s.Endpoints = cluster.From(checkEndpoints(ctx, c, w.APIServers))
 	if w.Balancer == "" {
-		s.Balancer = cluster.Unknown[Balanced]("no load balancer is configured")
+		s.Balancer = cluster.Unknown[BalancerStatus]("no load balancer is configured")
 		return s, nil
 	}
 	s.Balancer = cluster.From(env.checkBalancer(ctx, AwaitBalancer{URL: w.Balancer, APIServers: w.APIServers}, balancerCheckTimeout))

@@ -14,7 +14,7 @@ import (
 )
 
 // Nodes that were down before the recovery are distinguished from those that have not come back.
-func TestWhoseFaultANodeIs(t *testing.T) {
+func TestClassifyNodes(t *testing.T) {
 	now := time.Now()
 	old, fresh := now.Add(-time.Hour), now.Add(-5*time.Second)
 	list := []kube.Node{
@@ -58,7 +58,7 @@ func (r realAPI) port() string {
 
 func (r realAPI) service(w ServiceWanted) Service {
 	r.Helper()
-	s, err := LookService(r.Context(), r.env, w)
+	s, err := CheckService(r.Context(), r.env, w)
 	r.must(err)
 	return s
 }
@@ -83,8 +83,8 @@ func (r realAPI) testCheckService() {
 	}
 	// The API server advertises a different address than salvor.yaml has, and is recognized by its
 	// certificate.
-	r.same("endpoints", s.Endpoints.Value, JudgedEndpoints{Addresses: []string{ownAddress}})
-	r.same("balancer", s.Balancer.Value, Balanced{Seen: 1, Of: 1})
+	r.same("endpoints", s.Endpoints.Value, EndpointStatus{Addresses: []string{ownAddress}})
+	r.same("balancer", s.Balancer.Value, BalancerStatus{Seen: 1, Of: 1})
 	w.Balancer = ""
 	r.same("without a balancer", r.service(w).Balancer.Why, "no load balancer is configured")
 
@@ -122,13 +122,13 @@ func (r realAPI) testBrokenEndpoints() {
 	stale, live, dead := []string{lostAddress + ":" + r.port()}, r.server.URL, "https://"+r.closedPort()
 	r.endpoints(ownAddress, lostAddress)
 	r.same("a stale endpoint", r.service(ServiceWanted{APIServers: []string{live}}).Endpoints.Value,
-		JudgedEndpoints{Addresses: []string{ownAddress, lostAddress}, Stale: stale})
+		EndpointStatus{Addresses: []string{ownAddress, lostAddress}, Stale: stale})
 	r.waitsFor(AwaitNodes{Nodes: []string{"cp-1"}, APIServers: 2}, "that do not respond")
 	// The number of endpoints is right, but the addresses are not. Two addresses without a
 	// certificate do not match each other. An API server whose address is listed has its endpoint,
 	// even if it does not respond.
 	r.endpoints(lostAddress)
 	r.same("missing endpoints", r.service(ServiceWanted{APIServers: []string{live, dead, "https://" + stale[0]}}).Endpoints.Value,
-		JudgedEndpoints{Addresses: []string{lostAddress}, Missing: []string{live, dead}, Stale: stale})
+		EndpointStatus{Addresses: []string{lostAddress}, Missing: []string{live, dead}, Stale: stale})
 	r.waitsFor(AwaitNodes{Nodes: []string{"cp-1"}, URLs: []string{live}}, "but none for "+live)
 }

@@ -45,7 +45,7 @@ func serving(t *testing.T) testHost {
 	return m
 }
 
-func TestALearnerIsNoVoterAndIsNotAddedBesideItsOldSelf(t *testing.T) {
+func TestAddAndRemoveLearner(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	add := AddLearner{Through: "m1", Name: "m2", PeerURLs: oneEtcd(t).PeerURLs}
@@ -81,7 +81,7 @@ func TestSoleMemberIsReachedUnderAnyPeerURL(t *testing.T) {
 }
 
 // A running learner is not counted as a voter, and does not become the leader, until it is promoted.
-func TestALearnerThatRunsNeitherCountsNorLeads(t *testing.T) {
+func TestRunningLearnerIsNotAVoter(t *testing.T) {
 	t.Parallel()
 	m, e := serving(t), oneEtcd(t)
 	e.Name = "m2"
@@ -105,7 +105,7 @@ func TestALearnerThatRunsNeitherCountsNorLeads(t *testing.T) {
 	m.do(AwaitQuorum{Member: "m1", Voters: 2})
 }
 
-func TestUpkeepOfOneMember(t *testing.T) {
+func TestMaintenanceOfOneMember(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	m.is(Compact{Through: "m1", Revision: 1}, Yes)
@@ -158,7 +158,7 @@ func (m testHost) rangeRequests() (n int) {
 	return n
 }
 
-func TestACanaryIsNotHeardInAnotherCluster(t *testing.T) {
+func TestCanaryFailsThroughAnotherCluster(t *testing.T) {
 	t.Parallel()
 	m, other := serving(t), serving(t).env.Config.Members[0]
 	other.Name = "m2"
@@ -170,7 +170,7 @@ func TestACanaryIsNotHeardInAnotherCluster(t *testing.T) {
 }
 
 // synctest skips the timeouts.
-func TestAClusterThatDoesNotAnswerIsGivenUp(t *testing.T) {
+func TestUnresponsiveClusterTimesOut(t *testing.T) {
 	for words, x := range map[string]struct {
 		a     Action
 		limit time.Duration
@@ -192,7 +192,7 @@ func TestAClusterThatDoesNotAnswerIsGivenUp(t *testing.T) {
 	}
 }
 
-func TestAMemberThatDoesNotHearTheCanaryIsGivenUp(t *testing.T) {
+func TestCanaryReadTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, begin := newTestHost(t, cluster.Node{}, oneEtcd(t)), time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
@@ -203,7 +203,7 @@ func TestAMemberThatDoesNotHearTheCanaryIsGivenUp(t *testing.T) {
 	})
 }
 
-func TestABuiltMemberIsKnownByItsIdentityAndOwner(t *testing.T) {
+func TestBuildMemberDoneChecksIdentityAndOwner(t *testing.T) {
 	t.Parallel()
 	m, dir := serving(t), t.TempDir()
 	m.once(SaveSnapshot{Member: "m1", Out: dir + "/saved.db"})
@@ -245,7 +245,7 @@ func TestABuiltMemberIsKnownByItsIdentityAndOwner(t *testing.T) {
 	}
 }
 
-func TestWhichDBIsWorthDefragmenting(t *testing.T) {
+func TestWorthDefragmenting(t *testing.T) {
 	const mb = 1 << 20
 	for _, x := range []struct {
 		size, used, quota int64

@@ -24,7 +24,7 @@ import (
 
 // The test runs each action twice on one cluster: it replaces a lost member, clears a quota alarm, and
 // rebuilds the cluster from one survivor. It is a single test because starting a cluster is slow.
-func TestStory(t *testing.T) {
+func TestActionsOnRealCluster(t *testing.T) {
 	s := newStory(t)
 	s.replaceLost()
 	s.clearQuotaAlarm()
@@ -79,7 +79,7 @@ func (s story) replaceLost() {
 	s.twice("m3", aside)
 	s.checkUnknownMember(old)
 	s.twice("m1", RemoveMember{Through: "m2", ID: old, Name: "m3"})
-	if _, err := Do(s.ctx, permit.Give(), s.env("m1"), PromoteLearner{Through: "m1", Name: "m3", PeerURLs: m3.PeerURLs}, nil); err == nil {
+	if _, err := Do(s.ctx, permit.Grant(), s.env("m1"), PromoteLearner{Through: "m1", Name: "m3", PeerURLs: m3.PeerURLs}, nil); err == nil {
 		s.Error("a member that does not exist was promoted")
 	}
 	e := into[cluster.MemberEntry](s, s.twice("m1", AddLearner{Through: "m1", Name: "m3", PeerURLs: m3.PeerURLs, NotID: old}))
@@ -97,7 +97,7 @@ func (s story) replaceLost() {
 	s.twice("m1", PromoteLearner{Through: "m1", Name: "m3", PeerURLs: m3.PeerURLs})
 	s.do("m1", AwaitQuorum{Member: "m3", Voters: 3})
 	canary := Canary{Through: "m1", Members: []string{"m1", "m2", "m3"}, Case: "c1"}
-	first, again := into[Sung](s, s.do("m1", canary)), into[Sung](s, s.do("m1", canary))
+	first, again := into[CanaryResult](s, s.do("m1", canary)), into[CanaryResult](s, s.do("m1", canary))
 	if first.Revision == 0 || again.Revision <= first.Revision {
 		s.Errorf("got canary revisions %d and %d, want them to increase", first.Revision, again.Revision)
 	}
@@ -196,7 +196,7 @@ func (s story) leaderFirst() []string {
 // refuses checks that an image other than the planned one is rejected.
 func (s story) refuses(a CheckImage) {
 	s.Helper()
-	if _, err := Do(s.ctx, permit.Give(), s.env("m1"), a, nil); err == nil {
+	if _, err := Do(s.ctx, permit.Grant(), s.env("m1"), a, nil); err == nil {
 		s.Error("a file other than the planned one was accepted")
 	}
 }
@@ -218,7 +218,7 @@ func (s story) rebuild() {
 		s.Errorf("CheckImage returned %+v, want the salvaged content and revision", checked)
 	}
 	s.refuses(CheckImage{Path: salvage.Out, SHA256: "00"})
-	if landed, err := datadir.Land(s.ctx, salvage.Out, datadir.Arrived{}, func(_, _ []byte) {}); err != nil || landed.Keep() != nil {
+	if landed, err := datadir.VerifyReceived(s.ctx, salvage.Out, datadir.Received{}, func(_, _ []byte) {}); err != nil || landed.Save() != nil {
 		s.Fatal(err)
 	}
 	checked.Landed = true // the other fields are unchanged
@@ -242,7 +242,7 @@ func (s story) rebuild() {
 		s.all(func(m cluster.Member) Action { return StartMember{Member: m.Name} })
 	}
 	s.is("m1", StartMember{Member: "m1"}, Yes)
-	if _, err := Do(s.ctx, permit.Give(), s.env("m1"), SetAside{From: m1.DataDir, To: m1.DataDir + ".x"}, nil); err == nil {
+	if _, err := Do(s.ctx, permit.Grant(), s.env("m1"), SetAside{From: m1.DataDir, To: m1.DataDir + ".x"}, nil); err == nil {
 		s.Error("the data dir of a running member was moved aside")
 	}
 	s.do("m1", AwaitQuorum{Member: "m1", Voters: 3})
@@ -306,7 +306,7 @@ func (s story) content(name string) cluster.Content {
 }
 
 // The test moves directories without any etcd.
-func TestFolders(t *testing.T) {
+func TestMoveDirectories(t *testing.T) {
 	dir := t.TempDir()
 	from, to := filepath.Join(dir, "a"), filepath.Join(dir, "b")
 	s := story{T: t, ctx: t.Context(), cfg: cluster.Config{Members: []cluster.Member{{Name: "m", Host: "h", DataDir: from}}}}
@@ -315,7 +315,7 @@ func TestFolders(t *testing.T) {
 		st, _, err := Done(s.ctx, env, a)
 		return st, err
 	}
-	do := func(a Action) error { _, err := Do(s.ctx, permit.Give(), env, a, nil); return err }
+	do := func(a Action) error { _, err := Do(s.ctx, permit.Grant(), env, a, nil); return err }
 	expect := func(what string, a Action, want State) {
 		t.Helper()
 		if got, err := h(a); got != want || err != nil {
@@ -357,12 +357,12 @@ func TestFolders(t *testing.T) {
 }
 
 // Once SetAside has found nothing to move, it never moves a directory that appears later.
-func TestNothingThere(t *testing.T) {
+func TestSetAsideIgnoresLaterDirectory(t *testing.T) {
 	dir := t.TempDir()
 	env := Env{Config: cluster.Config{}, Host: "h", CaseDir: filepath.Join(dir, "case")}
 	a := SetAside{From: filepath.Join(dir, "a"), To: filepath.Join(dir, "b")}
 	for _, when := range []string{"first", "again", "with a later directory"} {
-		raw, err := Do(t.Context(), permit.Give(), env, a, nil)
+		raw, err := Do(t.Context(), permit.Grant(), env, a, nil)
 		var m Moved
 		if err != nil || json.Unmarshal(raw, &m) != nil || !m.NothingThere() {
 			t.Errorf("%s: got %s, %v; want NothingThere", when, raw, err)
@@ -396,7 +396,7 @@ func TestWrongHost(t *testing.T) {
 		}
 		synctest.Test(t, func(t *testing.T) {
 			begin := time.Now()
-			if _, err := Do(t.Context(), permit.Give(), env, a, nil); err == nil || time.Since(begin) > 0 {
+			if _, err := Do(t.Context(), permit.Grant(), env, a, nil); err == nil || time.Since(begin) > 0 {
 				t.Errorf("do %+v: %v after %s, want an error without retries", a, err, time.Since(begin))
 			}
 		})
@@ -404,7 +404,7 @@ func TestWrongHost(t *testing.T) {
 }
 
 // Both Do and Done report that a directory without files is empty.
-func TestEmptyAside(t *testing.T) {
+func TestSetAsideReportsEmptyDirectory(t *testing.T) {
 	for name, empty := range map[string]bool{"wiped": true, "filled": false} {
 		dir := filepath.Join(t.TempDir(), "etcd")
 		env := Env{Config: cluster.Config{}, Host: "h", CaseDir: t.TempDir()}
@@ -415,7 +415,7 @@ func TestEmptyAside(t *testing.T) {
 			mustWrite(t, filepath.Join(dir, "member", "snap", "db"))
 		}
 		a := SetAside{From: dir, To: dir + ".aside"}
-		raw, err := Do(t.Context(), permit.Give(), env, a, nil)
+		raw, err := Do(t.Context(), permit.Grant(), env, a, nil)
 		var m Moved
 		if err != nil || json.Unmarshal(raw, &m) != nil || m.Empty != empty {
 			t.Errorf("%s: Do returned %s, %v; want Empty = %t", name, raw, err, empty)

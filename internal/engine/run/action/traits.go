@@ -11,19 +11,19 @@ import (
 type Traits struct {
 	// Stops is the process that the action stops and disables. Enables is the process that it allows
 	// to run again, and Starts is true if that process is running when the action is done.
-	Stops, Frees Process
-	Starts       bool
+	Stops, Enables Process
+	Starts         bool
 	// Reads is true if the action reads the files of a member that was stopped for this purpose.
 	Reads bool
 	// Empties is the path that the action moves a directory away from. Fills is the path that it
 	// moves a directory to.
 	Empties, Fills string
 	// ChangesCluster is true if the action changes a live cluster. Such actions run one at a time.
-	Changes bool
+	ChangesCluster bool
 	// Awaits is the role of the processes that the action waits for. Other steps start them.
 	Awaits cluster.Role
 	// Queries is a role of which the action needs any one working process.
-	Asks cluster.Role
+	Queries cluster.Role
 	// Completes is the kind of a preceding step on the same host. If that step is skipped or fails,
 	// this one is pointless and is skipped too.
 	Completes Kind
@@ -31,20 +31,20 @@ type Traits struct {
 	From string
 	// Optional says when a run may continue without the action. If OnceStopped is set, that process
 	// must also have been stopped.
-	Spare Spare
-	Once  Process
+	Optional    Optionality
+	OnceStopped Process
 	// NonAtomic is true if the action can take partial effect, so a rollback must undo it as soon as
 	// it has started.
-	Partly bool
+	NonAtomic bool
 	// Persists is true if verification checks that the effect is still present.
-	Lasts bool
+	Persists bool
 	// Minor is true if a host that has only such actions may be unreachable when the run starts.
 	Minor bool
 	// Boots is true if the host may be powered off. The run waits for it, and does not mirror the
 	// journal there.
 	Boots bool
 	// Group names a set of steps that count only together. If one is not done, a resume repeats all.
-	Whole string
+	Group string
 }
 
 // Process identifies a control plane process on the step's host.
@@ -60,21 +60,21 @@ const RoleEtcd cluster.Role = "etcd"
 func member(name string) Process { return Process{Role: RoleEtcd, Member: name} }
 
 // Optionality says when a run may continue without an action.
-type Spare int
+type Optionality int
 
 // The values of Optionality.
 const (
 	// Required means that the run never continues without the action.
-	Needed Spare = iota
+	Required Optionality = iota
 	// OptionalWithQuorum means that the run continues as long as a quorum of members remains.
-	NeededForQuorum
+	OptionalWithQuorum
 	// AlwaysOptional means that the run always continues. etcd does not depend on the action, and
 	// verification reports what is missing.
-	Dispensable
+	AlwaysOptional
 )
 
 // Remaining describes what a run still has to work with after hosts or steps have failed.
-type Left struct {
+type Remaining struct {
 	Case string
 	// Members are the expected members that remain. The list is empty if none is missing. Quorum is
 	// the majority of all configured members.
@@ -91,11 +91,11 @@ type Left struct {
 // adapter is an action that uses or waits for other hosts. It can be adapted to those that remain, and
 // may then run on a different host.
 type adapter interface {
-	adapt(host string, l Left) (Action, string)
+	adapt(host string, l Remaining) (Action, string)
 }
 
 // Adapt returns the action and its host, adapted to the remaining members, API servers and nodes.
-func With(a Action, host string, l Left) (Action, string) {
+func Adapt(a Action, host string, l Remaining) (Action, string) {
 	if f, ok := a.(adapter); ok {
 		return f.adapt(host, l)
 	}
@@ -103,7 +103,7 @@ func With(a Action, host string, l Left) (Action, string) {
 }
 
 // memberOrFirst returns the given host and member if it remains, or else the first remaining member.
-func (l Left) memberOrFirst(host, name string) (h, m string) {
+func (l Remaining) memberOrFirst(host, name string) (h, m string) {
 	if len(l.Members) == 0 || slices.ContainsFunc(l.Members, func(m cluster.Member) bool { return m.Name == name }) {
 		return host, name
 	}
@@ -112,7 +112,7 @@ func (l Left) memberOrFirst(host, name string) (h, m string) {
 
 // urls returns the URLs of the remaining API servers, and the host to query: the given one if its API
 // server remains, or else the first that does.
-func (l Left) urls(host string) (urls []string, through string) {
+func (l Remaining) urls(host string) (urls []string, through string) {
 	for _, n := range l.APIServers {
 		urls = append(urls, n.API)
 	}

@@ -30,7 +30,7 @@ func (UpdateMember) Kind() Kind { return KindUpdateMember }
 func (UpdateMember) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (UpdateMember) Traits() Traits { return Traits{Changes: true} }
+func (UpdateMember) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
 func (a UpdateMember) Text() i18n.Text {

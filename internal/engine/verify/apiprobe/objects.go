@@ -40,7 +40,7 @@ const (
 func compareObjects(ctx context.Context, c *kube.Client, source map[string][]string, r Request) Compared {
 	var sum int64
 	var out Compared
-	for _, s := range kube.Steady() {
+	for _, s := range kube.StableResources() {
 		want := source[s.Stored]
 		if len(want) == 0 {
 			continue

@@ -12,7 +12,7 @@ import (
 
 // Comparing by name distinguishes objects that were created or deleted since from those that are
 // missing or unexpected.
-func TestObjectsAreHeldAgainstTheSource(t *testing.T) {
+func TestCompareObjectsWithSource(t *testing.T) {
 	begin := time.Now()
 	since, before := begin.Add(time.Minute), begin.Add(-time.Hour)
 	there := []kube.Name{{Name: "default/a", Created: before}, {Name: "default/new", Created: since}, {Name: "default/foreign", Created: before}}

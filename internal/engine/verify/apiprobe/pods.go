@@ -52,7 +52,7 @@ func comparePods(list []kube.Pod, was map[string]bool, began time.Time) Pods {
 			j.Ready++
 		case !before:
 			j.Before = append(j.Before, p.ID())
-		case p.Well:
+		case p.ContainersReady:
 			j.HeldUp = append(j.HeldUp, fmt.Sprintf("%s on %s", p.ID(), p.Node))
 		default:
 			j.Missing = append(j.Missing, fmt.Sprintf("%s on %s (%s)", p.ID(), p.Node, p.Why))

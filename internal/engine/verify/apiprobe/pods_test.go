@@ -21,7 +21,7 @@ import (
 
 // Pod readiness is read from a real etcd db, in both protobuf and JSON encoding. One undecodable
 // pod makes the whole set unknown.
-func TestWhichPodsWereReady(t *testing.T) {
+func TestReadSourcePodReadiness(t *testing.T) {
 	pod := func(name string, ready corev1.ConditionStatus) corev1.Pod {
 		return corev1.Pod{TypeMeta: metav1.TypeMeta{Kind: "Pod", APIVersion: "v1"}, ObjectMeta: metav1.ObjectMeta{Namespace: "web", Name: name},
 			Status: corev1.PodStatus{Phase: corev1.PodRunning, Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}}}
@@ -90,10 +90,10 @@ func dbWith(t *testing.T, values map[string]string) string {
 
 // Pods that were already broken do not count. The source shows which those are, or else the time at
 // which their condition changed.
-func TestWhatWasBrokenBeforeIsNotHeldAgainstTheRecovery(t *testing.T) {
+func TestPreviouslyBrokenPodsDoNotCount(t *testing.T) {
 	began := time.Now()
 	pod := func(name string, ready, well bool, changed time.Duration) kube.Pod {
-		return kube.Pod{Namespace: "web", Name: name, Node: "n1", Ready: ready, Well: well, Changed: began.Add(changed), Why: "CrashLoopBackOff"}
+		return kube.Pod{Namespace: "web", Name: name, Node: "n1", Ready: ready, ContainersReady: well, Changed: began.Add(changed), Why: "CrashLoopBackOff"}
 	}
 	list := []kube.Pod{pod("good", true, true, time.Minute), pod("held", false, true, time.Minute), pod("crashes", false, false, time.Minute),
 		pod("held-before", false, true, -time.Minute), pod("crashed-before", false, false, -time.Minute)}

@@ -52,7 +52,7 @@ type Answer struct {
 }
 
 // Probe runs the checks against this host's own API server. It changes nothing.
-func Ask(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
+func Probe(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
 	c, err := kube.Open(n.Kubeconfig, n.API)
 	if err != nil {
 		return Answer{}, err
@@ -99,7 +99,7 @@ func Ask(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
 // resource, and the set of ready pods. That set is nil if any pod cannot be decoded.
 func readSource(ctx context.Context, path string) (uid string, names map[string][]string, ready map[string]bool, err error) {
 	names, ready = map[string][]string{}, map[string]bool{}
-	steady := kube.Steady()
+	steady := kube.StableResources()
 	err = datadir.Each(ctx, path, 0, func(kv *mvccpb.KeyValue) error {
 		rest, ok := strings.CutPrefix(string(kv.Key), kube.Root)
 		if !ok {

@@ -20,7 +20,7 @@ func sum(t *testing.T, kvs ...*mvccpb.KeyValue) cluster.Content {
 }
 
 // TestEveryFieldAffectsTheHash changes one field at a time.
-func TestEveryFieldCounts(t *testing.T) {
+func TestEveryFieldAffectsTheHash(t *testing.T) {
 	seen := map[string]bool{}
 	variants := [][]*mvccpb.KeyValue{
 		nil,
@@ -44,7 +44,7 @@ func TestEveryFieldCounts(t *testing.T) {
 }
 
 // TestKeyOrderAndEmptyKey checks that keys must be ascending and that the empty key is ignored.
-func TestOrderAndPhantom(t *testing.T) {
+func TestKeyOrderAndEmptyKey(t *testing.T) {
 	if got, want := sum(t, &mvccpb.KeyValue{ModRevision: 5}, &mvccpb.KeyValue{Key: []byte("a")}), sum(t, &mvccpb.KeyValue{Key: []byte("a")}); got != want {
 		t.Errorf("with the empty key %+v, without %+v", got, want)
 	}

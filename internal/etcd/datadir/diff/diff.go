@@ -16,7 +16,7 @@ import (
 // also an error.
 func Compare(ctx context.Context, a, b objectdiff.Side, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
 	for _, side := range []*objectdiff.Side{&a, &b} {
-		db, err := datadir.Head(ctx, side.Path)
+		db, err := datadir.ReadMetadata(ctx, side.Path)
 		if err != nil {
 			return objectdiff.Summary{A: a, B: b}, err
 		}

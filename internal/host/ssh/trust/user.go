@@ -69,7 +69,7 @@ func certificate(key ssh.PublicKey) *ssh.Certificate {
 
 // Expiry returns when a user certificate expires. It returns false for a plain key, and for a
 // certificate that never expires.
-func Ends(key ssh.PublicKey) (time.Time, bool) {
+func Expiry(key ssh.PublicKey) (time.Time, bool) {
 	c := certificate(key)
 	if c == nil || c.ValidBefore == ssh.CertTimeInfinity || c.ValidBefore > 1<<40 {
 		return time.Time{}, false

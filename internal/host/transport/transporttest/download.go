@@ -52,7 +52,7 @@ func pattern(n int) []byte {
 func testDownload(t *testing.T, f fixture) {
 	c := f.dial(t)
 	for _, compress := range []bool{false, true} {
-		p, err := c.Pour(f.ctx, "bytes", sourceParams{Bytes: 3_500_000}, compress)
+		p, err := c.Download(f.ctx, "bytes", sourceParams{Bytes: 3_500_000}, compress)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -75,7 +75,7 @@ func testDownload(t *testing.T, f fixture) {
 
 func testDownloadFails(t *testing.T, f fixture) {
 	c := f.dial(t)
-	p, err := c.Pour(f.ctx, "bytes", sourceParams{Bytes: 100_000, Fail: true}, false)
+	p, err := c.Download(f.ctx, "bytes", sourceParams{Bytes: 100_000, Fail: true}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func testDownloadFails(t *testing.T, f fixture) {
 		t.Errorf("%d bytes, %v; want the source's error", n, err)
 	}
 	_ = p.Close() // returns the source's error, which is checked above
-	p, err = c.Pour(f.ctx, "no-such-source", nil, false)
+	p, err = c.Download(f.ctx, "no-such-source", nil, false)
 	if err == nil {
 		_, err = io.ReadAll(p)
 		_ = p.Close()
@@ -98,7 +98,7 @@ func testDownloadFails(t *testing.T, f fixture) {
 func testDownloadStops(t *testing.T, f fixture) {
 	c := f.dial(t)
 	stopped := filepath.Join(f.dir, "stopped")
-	p, err := c.Pour(f.ctx, "bytes", sourceParams{Bytes: 10, Stopped: stopped}, false)
+	p, err := c.Download(f.ctx, "bytes", sourceParams{Bytes: 10, Stopped: stopped}, false)
 	if err != nil {
 		t.Fatal(err)
 	}

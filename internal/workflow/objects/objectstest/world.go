@@ -146,7 +146,7 @@ func (w *World) Backup() {
 	}
 	w.Config.Vault = &cluster.Vault{SigningKey: sign, Identity: identity, Recipients: []string{recipient},
 		Targets: []cluster.VaultTarget{{Name: "one", Dir: w.TempDir()}}}
-	v, err := backup.Open(w.Config.Vault, backup.Options{Seal: true})
+	v, err := backup.Open(w.Config.Vault, backup.Options{Encrypt: true})
 	if err != nil {
 		w.Fatal(err)
 	}

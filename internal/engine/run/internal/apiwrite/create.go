@@ -16,7 +16,7 @@ import (
 )
 
 // CreateResult is the result of Create.
-type Made struct {
+type CreateResult struct {
 	Made int `json:"made"`
 	// There lists the objects that another client has created in the meantime.
 	There []string `json:"there,omitempty"`
@@ -24,17 +24,17 @@ type Made struct {
 
 // Create recreates all objects, in order. Objects that the API server rejects are retried after the
 // others, because they may depend on them. It returns an error for those that are still rejected.
-func Make(ctx context.Context, c *kube.Client, w recreate.Work, count func(int)) (Made, error) {
+func Create(ctx context.Context, c *kube.Client, w recreate.Work, count func(int)) (CreateResult, error) {
 	n, err := readWriteLog(w.Aside)
 	if err == nil {
 		err = n.begin()
 	}
 	if err != nil {
-		return Made{}, err
+		return CreateResult{}, err
 	}
-	m := creator{Work: w, api: recreate.Ask(c), log: n}
+	m := creator{Work: w, api: recreate.NewAPI(c), log: n}
 	if m.contents, err = readContents(w.From); err != nil {
-		return Made{}, errors.Join(err, n.close())
+		return CreateResult{}, errors.Join(err, n.close())
 	}
 	left, refused := w.Objects, []error(nil)
 	for try := range maxAttempts {
@@ -66,7 +66,7 @@ type creator struct {
 	recreate.Work
 	api    *recreate.API
 	log    *writeLog
-	result Made
+	result CreateResult
 	// contents maps digests to object contents.
 	contents map[string][]byte
 	// refused is the set of objects that the current pass could not create.
@@ -124,15 +124,15 @@ func (m *creator) createOne(ctx context.Context, i recreate.Item) error {
 		return nil
 	}
 	if i.Change == recreate.Created {
-		if err := m.write(ctx, i, nil, false); !kube.Answered(err, http.StatusConflict) {
+		if err := m.write(ctx, i, nil, false); !kube.HasStatus(err, http.StatusConflict) {
 			return err
 		}
 	}
-	live, there, err := m.api.Living(ctx, i.Ref)
+	live, there, err := m.api.Live(ctx, i.Ref)
 	switch {
 	case err != nil:
 		return err
-	case there && recreate.Ending(live):
+	case there && recreate.Terminating(live):
 		return rejectf(http.StatusConflict, "an object with this name is still being deleted")
 	case there && recreate.Wrote(live, m.Manager): // an earlier attempt was interrupted before it recorded the object
 		return m.adopt(i, live)
@@ -176,15 +176,15 @@ func (m *creator) write(ctx context.Context, i recreate.Item, live map[string]an
 		}
 	}
 	var after map[string]any
-	switch w := (kube.Written{Manager: m.Manager}); {
+	switch w := (kube.WriteOptions{Manager: m.Manager}); {
 	case i.Change == recreate.Merged:
 		after, _, err = m.api.Merge(ctx, i.Path(), body, w)
 	case there:
-		after, _, err = m.api.Replace(ctx, i.Path(), recreate.Onto(i.Ref, body, live), w)
+		after, _, err = m.api.Replace(ctx, i.Path(), recreate.ForReplace(i.Ref, body, live), w)
 	default:
 		after, _, err = m.api.Create(ctx, i.Collection(), body, w)
 		for range maxAttempts { // give up addresses and ports that another Service has taken since
-			if len(recreate.Yield(body, err)) == 0 {
+			if len(recreate.DropAllocated(body, err)) == 0 {
 				break
 			}
 			after, _, err = m.api.Create(ctx, i.Collection(), body, w)
@@ -202,7 +202,7 @@ func (m *creator) write(ctx context.Context, i recreate.Item, live map[string]an
 }
 
 func (m *creator) record(i recreate.Item, made map[string]any) error {
-	mark, err := recreate.Mark(i.Ref, made)
+	mark, err := recreate.Fingerprint(i.Ref, made)
 	if err != nil {
 		return err
 	}
@@ -224,7 +224,7 @@ func (m *creator) recordAs(i recreate.Item, made map[string]any, mark string) er
 		return err
 	}
 	m.result.Made++
-	return m.log.add(Note{Item: i, UID: uid, Mark: mark, Before: before && i.SHA256 != ""})
+	return m.log.add(Record{Item: i, UID: uid, Mark: mark, Before: before && i.SHA256 != ""})
 }
 
 // keepVolume retains a volume for its PVC. This is never undone, because the volume would be deleted.
@@ -232,8 +232,8 @@ func (m *creator) keepVolume(ctx context.Context, i recreate.Item, live map[stri
 	if !there {
 		return rejectf(http.StatusNotFound, "the volume has been deleted since the plan was made")
 	}
-	recreate.Keep(live)
-	after, _, err := m.api.Replace(ctx, i.Path(), live, kube.Written{Manager: m.Manager})
+	recreate.KeepVolume(live)
+	after, _, err := m.api.Replace(ctx, i.Path(), live, kube.WriteOptions{Manager: m.Manager})
 	if err != nil {
 		return err
 	}
@@ -246,12 +246,12 @@ const crdTimeout = 30 * time.Second
 // awaitEstablished waits until objects of a new CRD can be created.
 func (m *creator) awaitEstablished(ctx context.Context, i recreate.Item) error {
 	for end := time.Now().Add(crdTimeout); ; {
-		live, there, err := m.api.Living(ctx, i.Ref)
+		live, there, err := m.api.Live(ctx, i.Ref)
 		if err != nil {
 			return err
 		}
 		if there && recreate.Established(live) {
-			m.api.Forget()
+			m.api.Invalidate()
 			return nil
 		}
 		if time.Now().After(end) {
@@ -273,14 +273,14 @@ func pause(ctx context.Context, d time.Duration) error {
 }
 
 // AllPresent reports whether all objects exist, and those that existed before have been changed.
-func There(ctx context.Context, c *kube.Client, w recreate.Work) (bool, error) {
+func AllPresent(ctx context.Context, c *kube.Client, w recreate.Work) (bool, error) {
 	n, err := readWriteLog(w.Aside)
 	if err != nil || !n.begun {
 		return false, err
 	}
-	api := recreate.Ask(c)
+	api := recreate.NewAPI(c)
 	for _, i := range w.Objects {
-		live, there, err := api.Living(ctx, i.Ref)
+		live, there, err := api.Live(ctx, i.Ref)
 		if err != nil || !there {
 			return false, err
 		}

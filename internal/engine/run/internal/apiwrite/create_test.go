@@ -55,7 +55,7 @@ func (c *cluster) there(r recreate.Ref) (fields, bool) {
 	c.Helper()
 	o, there, err := c.Object(c.Context(), r.Path())
 	c.must(err)
-	if there && recreate.Ending(o) { // no controller finalizes a namespace here
+	if there && recreate.Terminating(o) { // no controller finalizes a namespace here
 		there = false
 	}
 	return o, there
@@ -77,14 +77,14 @@ func widgetCRD() (recreate.Ref, fields) {
 
 // The test creates a CRD, a namespace, an owner and its dependent, and changes an existing object.
 // It is interrupted and resumed. It then undoes everything that no other client has changed.
-func TestIntegrationMakeAndTakeBack(t *testing.T) {
+func TestIntegrationCreateAndUndo(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
 	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
 	ctx := t.Context()
 	inDefault := ref("", "v1", "configmaps", "ConfigMap", "default", "there")
-	before, _, err := c.Create(ctx, inDefault.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}, "data": fields{"a": "before", "b": "stays"}}, kube.Written{Manager: "people"})
+	before, _, err := c.Create(ctx, inDefault.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}, "data": fields{"a": "before", "b": "stays"}}, kube.WriteOptions{Manager: "people"})
 	c.must(err)
 
 	crd, body := widgetCRD()
@@ -99,18 +99,18 @@ func TestIntegrationMakeAndTakeBack(t *testing.T) {
 
 	// Interrupt after the fourth object.
 	cut, stop := context.WithCancel(ctx)
-	if _, err := Make(cut, c.Client, c.Work, func(n int) {
+	if _, err := Create(cut, c.Client, c.Work, func(n int) {
 		if n == 4 {
 			stop()
 		}
 	}); !errors.Is(err, context.Canceled) {
 		t.Fatalf("got %v, want context.Canceled", err)
 	}
-	if all, err := There(ctx, c.Client, c.Work); err != nil || all {
+	if all, err := AllPresent(ctx, c.Client, c.Work); err != nil || all {
 		t.Errorf("AllPresent after an interruption = %v, %v; want false", all, err)
 	}
 	c.must(os.Truncate(writeLogPath(c.Aside), 0)) // as after a power failure
-	made, err := Make(ctx, c.Client, c.Work, func(int) {})
+	made, err := Create(ctx, c.Client, c.Work, func(int) {})
 	c.must(err)
 	if made.Made != 6 || len(made.There) > 0 {
 		t.Errorf("got %+v, want 6 objects written", made)
@@ -118,7 +118,7 @@ func TestIntegrationMakeAndTakeBack(t *testing.T) {
 	if _, err := os.Stat(c.From); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the contents were not deleted: %v", err)
 	}
-	if all, err := There(ctx, c.Client, c.Work); err != nil || !all {
+	if all, err := AllPresent(ctx, c.Client, c.Work); err != nil || !all {
 		t.Errorf("AllPresent = %v, %v; want true", all, err)
 	}
 	w, _ := c.there(widget)
@@ -135,16 +135,16 @@ func TestIntegrationMakeAndTakeBack(t *testing.T) {
 	// Without the write log, nothing is touched.
 	lost := c.Work
 	lost.Aside = filepath.Join(dir, "cleaned-up")
-	if taken, err := TakeBack(ctx, c.Client, lost, func(int) {}); err != nil || taken.Removed+taken.Restored > 0 || len(taken.Left) != 1 {
+	if taken, err := Undo(ctx, c.Client, lost, func(int) {}); err != nil || taken.Removed+taken.Restored > 0 || len(taken.Left) != 1 {
 		t.Errorf("Undo without the log = %+v, %v; want no change and one note", taken, err)
 	}
 
 	// Another client changes one object, which also keeps its namespace from being deleted.
 	alone, _ := c.there(conf("alone"))
 	alone["data"] = fields{"x": "changed"}
-	_, _, err = c.Replace(ctx, conf("alone").Path(), alone, kube.Written{Manager: "people"})
+	_, _, err = c.Replace(ctx, conf("alone").Path(), alone, kube.WriteOptions{Manager: "people"})
 	c.must(err)
-	taken, err := TakeBack(ctx, c.Client, c.Work, func(int) {})
+	taken, err := Undo(ctx, c.Client, c.Work, func(int) {})
 	c.must(err)
 	if taken.Removed != 3 || taken.Restored != 1 || len(taken.Left) != 2 {
 		t.Errorf("Undo = %+v, want 3 removed, 1 restored and 2 left", taken)
@@ -155,13 +155,13 @@ func TestIntegrationMakeAndTakeBack(t *testing.T) {
 		}
 	}
 	now, _ := c.there(inDefault)
-	if d := cmp.Diff(recreate.Bare(inDefault, before), recreate.Bare(inDefault, now)); d != "" {
+	if d := cmp.Diff(recreate.UserFields(inDefault, before), recreate.UserFields(inDefault, now)); d != "" {
 		t.Errorf("the restored object differs: %s", d)
 	}
-	if some, err := Standing(ctx, c.Client, c.Work); err != nil || some {
+	if some, err := NeedsUndo(ctx, c.Client, c.Work); err != nil || some {
 		t.Errorf("NeedsUndo = %v, %v; want false", some, err)
 	}
-	again, err := TakeBack(ctx, c.Client, c.Work, func(int) {})
+	again, err := Undo(ctx, c.Client, c.Work, func(int) {})
 	if err != nil || again.Removed+again.Restored > 0 {
 		t.Errorf("second Undo = %+v, %v; want no change", again, err)
 	}
@@ -180,10 +180,10 @@ func TestIntegrationRefused(t *testing.T) {
 	}
 	thief := service()
 	thief["metadata"] = fields{"name": "thief"}
-	_, _, err := c.Create(t.Context(), good.Collection(), thief, kube.Written{Manager: "people"})
+	_, _, err := c.Create(t.Context(), good.Collection(), thief, kube.WriteOptions{Manager: "people"})
 	c.must(err)
 	c.add(recreate.Created, good, service()) // its address and port were taken since the plan was made
-	_, err = Make(t.Context(), c.Client, c.Work, func(int) {})
+	_, err = Create(t.Context(), c.Client, c.Work, func(int) {})
 	if err == nil || !strings.Contains(err.Error(), "1 of 2 objects could not be created") || !strings.Contains(err.Error(), `"shop" not found`) {
 		t.Errorf("got %v, want an error about the missing namespace", err)
 	}
@@ -193,9 +193,9 @@ func TestIntegrationRefused(t *testing.T) {
 	if _, err := os.Stat(c.From); err != nil {
 		t.Errorf("the contents were deleted, so a retry is impossible: %v", err)
 	}
-	_, _, err = c.Create(t.Context(), shop().Collection(), fields{"apiVersion": "v1", "kind": "Namespace", "metadata": fields{"name": "shop"}}, kube.Written{Manager: "people"})
+	_, _, err = c.Create(t.Context(), shop().Collection(), fields{"apiVersion": "v1", "kind": "Namespace", "metadata": fields{"name": "shop"}}, kube.WriteOptions{Manager: "people"})
 	c.must(err)
-	if made, err := Make(t.Context(), c.Client, c.Work, func(int) {}); err != nil || made.Made != 2 {
+	if made, err := Create(t.Context(), c.Client, c.Work, func(int) {}); err != nil || made.Made != 2 {
 		t.Errorf("after the fix: got %+v, %v; want 2 objects written", made, err)
 	}
 }
@@ -209,23 +209,23 @@ func TestIntegrationAdopted(t *testing.T) {
 	for _, name := range []string{"changed", "untouched"} {
 		c.add(recreate.Created, ref("", "v1", "configmaps", "ConfigMap", "default", name), fields{"data": fields{"a": "b"}})
 	}
-	_, err := Make(t.Context(), c.Client, c.Work, func(int) {})
+	_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
 	changed := c.Objects[0].Ref
 	o, _ := c.there(changed)
 	o["data"] = fields{"a": "changed"}
 	time.Sleep(1100 * time.Millisecond) // managed fields have timestamps in whole seconds
-	_, _, err = c.Replace(t.Context(), changed.Path(), o, kube.Written{Manager: "people"})
+	_, _, err = c.Replace(t.Context(), changed.Path(), o, kube.WriteOptions{Manager: "people"})
 	c.must(err)
 	c.must(os.Truncate(writeLogPath(c.Aside), 0))
-	taken, err := TakeBack(t.Context(), c.Client, c.Work, func(int) {})
+	taken, err := Undo(t.Context(), c.Client, c.Work, func(int) {})
 	if err != nil || taken.Removed != 1 || len(taken.Left) != 1 || !strings.Contains(taken.Left[0], "default/changed") {
 		t.Errorf("Undo = %+v, %v; want one removed and the changed one left", taken, err)
 	}
 }
 
 // Undoing a PVC keeps its volume, which may have new data.
-func TestIntegrationWrittenDataStays(t *testing.T) {
+func TestIntegrationUndoRetainsVolume(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
@@ -233,13 +233,13 @@ func TestIntegrationWrittenDataStays(t *testing.T) {
 	volume := ref("", "v1", "persistentvolumes", "PersistentVolume", "", "disk")
 	capacity := fields{"storage": "1Gi"}
 	_, _, err := c.Create(t.Context(), volume.Collection(), fields{"apiVersion": "v1", "kind": "PersistentVolume", "metadata": fields{"name": "disk"},
-		"spec": fields{"capacity": capacity, "accessModes": []any{"ReadWriteOnce"}, "persistentVolumeReclaimPolicy": "Delete", "hostPath": fields{"path": "/data"}}}, kube.Written{Manager: "people"})
+		"spec": fields{"capacity": capacity, "accessModes": []any{"ReadWriteOnce"}, "persistentVolumeReclaimPolicy": "Delete", "hostPath": fields{"path": "/data"}}}, kube.WriteOptions{Manager: "people"})
 	c.must(err)
 	claim := ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "default", "data")
 	c.add(recreate.Created, claim, fields{"spec": fields{"volumeName": "disk", "accessModes": []any{"ReadWriteOnce"}, "resources": fields{"requests": capacity}}})
-	_, err = Make(t.Context(), c.Client, c.Work, func(int) {})
+	_, err = Create(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
-	taken, err := TakeBack(t.Context(), c.Client, c.Work, func(int) {})
+	taken, err := Undo(t.Context(), c.Client, c.Work, func(int) {})
 	if err != nil || taken.Removed != 1 {
 		t.Errorf("Undo = %+v, %v; want one removed", taken, err)
 	}
@@ -255,27 +255,27 @@ func TestIntegrationUnchangedIsNotDone(t *testing.T) {
 	dir := t.TempDir()
 	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
 	there := ref("", "v1", "configmaps", "ConfigMap", "default", "there")
-	_, _, err := c.Create(t.Context(), there.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}}, kube.Written{Manager: "people"})
+	_, _, err := c.Create(t.Context(), there.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}}, kube.WriteOptions{Manager: "people"})
 	c.must(err)
 	c.add(recreate.Merged, there, fields{"data": fields{"a": "old"}})
 	c.must(os.Rename(c.From, c.From+".lost"))
-	if _, err := Make(t.Context(), c.Client, c.Work, func(int) {}); err == nil {
+	if _, err := Create(t.Context(), c.Client, c.Work, func(int) {}); err == nil {
 		t.Error("Create succeeded without contents, want an error")
 	}
-	if all, err := There(t.Context(), c.Client, c.Work); err != nil || all {
+	if all, err := AllPresent(t.Context(), c.Client, c.Work); err != nil || all {
 		t.Errorf("AllPresent before the change = %v, %v; want false", all, err)
 	}
 	c.must(os.Rename(c.From+".lost", c.From))
-	_, err = Make(t.Context(), c.Client, c.Work, func(int) {})
+	_, err = Create(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
-	if all, err := There(t.Context(), c.Client, c.Work); err != nil || !all {
+	if all, err := AllPresent(t.Context(), c.Client, c.Work); err != nil || !all {
 		t.Errorf("AllPresent after the change = %v, %v; want true", all, err)
 	}
 }
 
 // Otherwise a StatefulSet would create an empty PVC in place of its own, and a dependent would
 // permanently lose its owner.
-func TestIntegrationWhatIsRefusedHoldsOthersBack(t *testing.T) {
+func TestIntegrationRejectedObjectBlocksDependents(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	c := &cluster{t, apiserver.Start(t).Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
@@ -290,7 +290,7 @@ func TestIntegrationWhatIsRefusedHoldsOthersBack(t *testing.T) {
 	c.add(recreate.Created, set, body)
 	c.add(recreate.Created, conf("owned"), fields{"metadata": fields{"ownerReferences": []any{fields{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "old"}}}})
 	c.add(recreate.Created, conf("alone"), fields{})
-	if _, err := Make(t.Context(), c.Client, c.Work, func(int) {}); err == nil || !strings.Contains(err.Error(), "depends on PersistentVolumeClaim data-db-0") {
+	if _, err := Create(t.Context(), c.Client, c.Work, func(int) {}); err == nil || !strings.Contains(err.Error(), "depends on PersistentVolumeClaim data-db-0") {
 		t.Errorf("got %v, want an error that names the PVC", err)
 	}
 	for r, want := range map[recreate.Ref]bool{set: false, conf("owned"): false, conf("alone"): true} {
@@ -299,7 +299,7 @@ func TestIntegrationWhatIsRefusedHoldsOthersBack(t *testing.T) {
 		}
 	}
 	// Now that the namespace exists, a dry run predicts the same result.
-	a, err := recreate.Ask(c.Client).Try(t.Context(), recreate.Question{Objects: []recreate.Object{claim, {Ref: set, Body: body}}, Manager: c.Manager})
+	a, err := recreate.NewAPI(c.Client).Try(t.Context(), recreate.Question{Objects: []recreate.Object{claim, {Ref: set, Body: body}}, Manager: c.Manager})
 	if err != nil || len(a.Tried) != 2 || a.Tried[1].Why != recreate.WhyClaim {
 		t.Errorf("the dry run does not leave the set alone: %+v, %v", a.Tried, err)
 	}

@@ -31,16 +31,16 @@ func TestIntegrationLargeIntegers(t *testing.T) {
 			t.Errorf("want %s in %s", seconds, b)
 		}
 	}
-	created, _, err := c.Create(t.Context(), job.Collection(), body(2234567890123456789), kube.Written{Manager: "people"})
+	created, _, err := c.Create(t.Context(), job.Collection(), body(2234567890123456789), kube.WriteOptions{Manager: "people"})
 	c.must(err)
 	if got := created["spec"].(fields)["activeDeadlineSeconds"]; got != int64(2234567890123456789) {
 		t.Errorf("the response was decoded as %T %[1]v", got)
 	}
 	c.add(recreate.Replaced, job, body(1234567890123456789))
-	_, err = Make(t.Context(), c.Client, c.Work, func(int) {})
+	_, err = Create(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
 	expect("1234567890123456789")
-	_, err = TakeBack(t.Context(), c.Client, c.Work, func(int) {})
+	_, err = Undo(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
 	expect("2234567890123456789")
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // UndoResult is the result of Undo.
-type Taken struct {
+type UndoResult struct {
 	Removed  int `json:"removed"`
 	Restored int `json:"restored"`
 	// Left lists the objects that were left as they are, each with the reason.
@@ -22,28 +22,28 @@ type Taken struct {
 	LeftText []i18n.Text `json:"leftText,omitempty"`
 }
 
-func (t *Taken) leave(why i18n.Text) {
+func (t *UndoResult) leave(why i18n.Text) {
 	t.Left, t.LeftText = append(t.Left, why.String()), append(t.LeftText, why)
 }
 
 // Undo deletes the objects that Create created and restores those that it replaced, in reverse
 // order. It leaves an object that another client has changed since, and a namespace or CRD that
 // contains other objects. It is idempotent.
-func TakeBack(ctx context.Context, c *kube.Client, w recreate.Work, count func(int)) (Taken, error) {
+func Undo(ctx context.Context, c *kube.Client, w recreate.Work, count func(int)) (UndoResult, error) {
 	n, err := readWriteLog(w.Aside)
 	if err != nil {
-		return Taken{}, err
+		return UndoResult{}, err
 	}
 	if !n.begun {
-		some, err := Standing(ctx, c, w)
+		some, err := NeedsUndo(ctx, c, w)
 		if err != nil || !some {
-			return Taken{}, err // nothing was created
+			return UndoResult{}, err // nothing was created
 		}
-		var result Taken
+		var result UndoResult
 		result.leave(i18n.Textf("all recreated objects: their previous state is unknown, because %s is missing", w.Aside))
 		return result, nil
 	}
-	b := undoer{creator: creator{Work: w, api: recreate.Ask(c), log: n}}
+	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: n}}
 	for k, i := range slices.Backward(w.Objects) {
 		if err := b.undoOne(ctx, i); err != nil {
 			return b.result, errors.Join(i18n.Errorf("roll back %s: %w", i.Ref, err), n.close())
@@ -55,19 +55,19 @@ func TakeBack(ctx context.Context, c *kube.Client, w recreate.Work, count func(i
 
 type undoer struct {
 	creator
-	result Taken
+	result UndoResult
 	// dry only checks whether there is anything to undo, and sets found if so.
 	dry   bool
 	found bool
 }
 
 // NeedsUndo reports whether any object still exists as Create wrote it.
-func Standing(ctx context.Context, c *kube.Client, w recreate.Work) (bool, error) {
+func NeedsUndo(ctx context.Context, c *kube.Client, w recreate.Work) (bool, error) {
 	n, err := readWriteLog(w.Aside)
 	if err != nil {
 		return false, err
 	}
-	b := undoer{creator: creator{Work: w, api: recreate.Ask(c), log: n}, dry: true}
+	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: n}, dry: true}
 	for _, i := range slices.Backward(w.Objects) {
 		if err := b.undoOne(ctx, i); err != nil || b.found {
 			return b.found, err
@@ -84,8 +84,8 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 		return nil
 	}
 	for range maxConflicts {
-		live, there, err := b.api.Living(ctx, i.Ref)
-		if err != nil || !there || recreate.Ending(live) {
+		live, there, err := b.api.Live(ctx, i.Ref)
+		if err != nil || !there || recreate.Terminating(live) {
 			return err
 		}
 		note, ours := b.log.all[i.Ref]
@@ -111,7 +111,7 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 		if b.found = true; b.dry {
 			return nil
 		}
-		if err := b.undo(ctx, note, live); !kube.Answered(err, http.StatusConflict) {
+		if err := b.undo(ctx, note, live); !kube.HasStatus(err, http.StatusConflict) {
 			return err
 		}
 	}
@@ -119,7 +119,7 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 }
 
 // isRestored reports whether the object is back in the state from before Create.
-func (b *undoer) isRestored(n Note, live map[string]any) (bool, error) {
+func (b *undoer) isRestored(n Record, live map[string]any) (bool, error) {
 	if !n.Before {
 		return false, nil
 	}
@@ -127,18 +127,18 @@ func (b *undoer) isRestored(n Note, live map[string]any) (bool, error) {
 	if err != nil || !there {
 		return false, err
 	}
-	was, err := recreate.Mark(n.Ref, former)
+	was, err := recreate.Fingerprint(n.Ref, former)
 	if err != nil {
 		return false, err
 	}
-	is, err := recreate.Mark(n.Ref, live)
+	is, err := recreate.Fingerprint(n.Ref, live)
 	return is == was, err
 }
 
 // reasonToKeep returns why an object must not be undone, or the zero Text if it can be.
-func (b *undoer) reasonToKeep(ctx context.Context, n Note, live map[string]any) (i18n.Text, error) {
+func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any) (i18n.Text, error) {
 	uid, _ := recreate.Identity(live)
-	mark, err := recreate.Mark(n.Ref, live)
+	mark, err := recreate.Fingerprint(n.Ref, live)
 	switch {
 	case err != nil:
 		return i18n.Text{}, err
@@ -149,20 +149,20 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Note, live map[string]any) 
 	case n.Before:
 		return i18n.Text{}, nil
 	}
-	held, err := b.api.Holds(ctx, n.Ref, live)
+	held, err := b.api.Contents(ctx, n.Ref, live)
 	if err != nil || len(held) == 0 {
 		return i18n.Text{}, err
 	}
 	return i18n.Textf("it contains other objects: %s", strings.Join(held, ", ")), nil
 }
 
-func (b *undoer) undo(ctx context.Context, n Note, live map[string]any) error {
+func (b *undoer) undo(ctx context.Context, n Record, live map[string]any) error {
 	if n.Before {
 		former, _, err := b.log.loadSaved(n.Item)
 		if err != nil {
 			return err
 		}
-		_, _, err = b.api.Replace(ctx, n.Path(), recreate.Onto(n.Ref, former, live), kube.Written{Manager: b.Manager})
+		_, _, err = b.api.Replace(ctx, n.Path(), recreate.ForReplace(n.Ref, former, live), kube.WriteOptions{Manager: b.Manager})
 		if err == nil {
 			b.result.Restored++
 		}
@@ -185,10 +185,10 @@ func (b *undoer) retain(ctx context.Context, r recreate.Ref, live map[string]any
 	if !bound {
 		return nil
 	}
-	volume, there, err := b.api.Living(ctx, of)
+	volume, there, err := b.api.Live(ctx, of)
 	if err != nil || !there || !recreate.Retain(volume) {
 		return err
 	}
-	_, _, err = b.api.Replace(ctx, of.Path(), volume, kube.Written{Manager: b.Manager})
+	_, _, err = b.api.Replace(ctx, of.Path(), volume, kube.WriteOptions{Manager: b.Manager})
 	return err
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // Record describes one write of an object, so that it can be undone.
-type Note struct {
+type Record struct {
 	recreate.Item
 	UID string `json:"uid"`
 	// Mark is the fingerprint of the object as it was written. It is empty if another client changed
@@ -29,7 +29,7 @@ type Note struct {
 // in a power failure is written again, because the API server also knows who wrote each object.
 type writeLog struct {
 	dir   string
-	all   map[recreate.Ref]Note
+	all   map[recreate.Ref]Record
 	begun bool // the file exists
 	file  *os.File
 }
@@ -38,7 +38,7 @@ func writeLogPath(dir string) string { return filepath.Join(dir, "made.jsonl") }
 
 // readWriteLog reads the log. It returns an empty one if the file does not exist.
 func readWriteLog(dir string) (*writeLog, error) {
-	n := &writeLog{dir: dir, all: map[recreate.Ref]Note{}}
+	n := &writeLog{dir: dir, all: map[recreate.Ref]Record{}}
 	b, err := os.ReadFile(writeLogPath(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return n, nil
@@ -48,7 +48,7 @@ func readWriteLog(dir string) (*writeLog, error) {
 	}
 	n.begun = true
 	for lines := bufio.NewScanner(bytes.NewReader(b)); lines.Scan(); {
-		var one Note
+		var one Record
 		if json.Unmarshal(lines.Bytes(), &one) == nil { // the last line may be truncated
 			n.all[one.Ref] = one
 		}
@@ -72,7 +72,7 @@ func (n *writeLog) begin() error {
 	return durable.SyncDir(n.dir) // without the file, nothing can be undone
 }
 
-func (n *writeLog) add(one Note) error {
+func (n *writeLog) add(one Record) error {
 	if err := n.begin(); err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ import (
 
 // Stage writes the contents of files to a directory that only its owner can read, each named by its
 // digest. Put installs them from there.
-func Keep(files []bundle.File, dir string) error {
+func Stage(files []bundle.File, dir string) error {
 	if err := durable.MakeDir(dir); err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func put(e hostfiles.Entry, from, aside string) (hostfiles.State, error) {
 // Undo undoes Put. It restores the replaced files from aside, and keeps the installed ones under
 // undone. It leaves a file that already matched before Put, or that has been modified since. It is
 // idempotent.
-func TakeBack(files []hostfiles.Entry, aside, undone string) ([]hostfiles.State, error) {
+func Undo(files []hostfiles.Entry, aside, undone string) ([]hostfiles.State, error) {
 	var done []hostfiles.State
 	for _, e := range slices.Backward(files) {
 		s, err := undo(e, aside, undone)

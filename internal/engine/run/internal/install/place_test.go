@@ -24,7 +24,7 @@ func read(t *testing.T, path string) string {
 }
 
 // The test covers every status that an existing file can have, and checks that Put is idempotent.
-func TestPutBack(t *testing.T) {
+func TestPut(t *testing.T) {
 	dir, aside := t.TempDir(), filepath.Join(t.TempDir(), "replaced", "one")
 	at := func(name string) string { return filepath.Join(dir, name) }
 	uid, gid := os.Getuid(), os.Getgid()
@@ -67,7 +67,7 @@ func TestPutBack(t *testing.T) {
 	from := filepath.Join(dir, "..", "brought")
 	put := func(aside string, replace ...string) ([]hostfiles.State, error) {
 		t.Helper()
-		if err := Keep(files, from); err != nil {
+		if err := Stage(files, from); err != nil {
 			t.Fatal(err)
 		}
 		var all []hostfiles.Entry
@@ -120,7 +120,7 @@ func TestPutBack(t *testing.T) {
 
 // Replaced files are restored, created files are removed, and files that were modified since stay.
 // Copies of all installed files are kept.
-func TestTakeBack(t *testing.T) {
+func TestUndo(t *testing.T) {
 	dir, from := t.TempDir(), t.TempDir()
 	aside, undone := filepath.Join(t.TempDir(), "aside"), filepath.Join(t.TempDir(), "undone")
 	at := func(name string) string { return filepath.Join(dir, name) }
@@ -132,18 +132,18 @@ func TestTakeBack(t *testing.T) {
 		e.Replace = true
 		all = append(all, e)
 	}
-	if err := errors.Join(os.WriteFile(at("old"), []byte("theirs"), 0o640), Keep(files, from)); err != nil {
+	if err := errors.Join(os.WriteFile(at("old"), []byte("theirs"), 0o640), Stage(files, from)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Put(all, from, aside, func(int) {}); err != nil || hostfiles.TakenBack(all) {
-		t.Fatalf("Put: %v; undone: %v, want false", err, hostfiles.TakenBack(all))
+	if _, err := Put(all, from, aside, func(int) {}); err != nil || hostfiles.NoneInPlace(all) {
+		t.Fatalf("Put: %v; undone: %v, want false", err, hostfiles.NoneInPlace(all))
 	}
 	if err := os.WriteFile(at("changed"), []byte("by somebody"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if _, err := TakeBack(all, aside, undone); err != nil || !hostfiles.TakenBack(all) {
-			t.Fatalf("Undo: %v; undone: %v, want true", err, hostfiles.TakenBack(all))
+		if _, err := Undo(all, aside, undone); err != nil || !hostfiles.NoneInPlace(all) {
+			t.Fatalf("Undo: %v; undone: %v, want true", err, hostfiles.NoneInPlace(all))
 		}
 		if _, err := os.Stat(at("new")); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("the created file: got %v, want ErrNotExist", err)
@@ -158,13 +158,13 @@ func TestTakeBack(t *testing.T) {
 }
 
 // If Put finds a file that already matches, Undo leaves it, even though an earlier run installed it.
-func TestWhatWasThereAlreadyStays(t *testing.T) {
+func TestUndoLeavesFileThatAlreadyMatched(t *testing.T) {
 	dir, from, asides := t.TempDir(), t.TempDir(), t.TempDir()
 	key := filepath.Join(dir, "ca.key")
 	f := bundle.File{Path: key, Data: []byte("of the backup"), Mode: 0o600, UID: os.Getuid(), GID: os.Getgid()}
 	e := hostfiles.EntryOf(f)
 	e.Replace = true
-	if err := errors.Join(os.WriteFile(key, []byte("theirs"), 0o600), Keep([]bundle.File{f}, from)); err != nil {
+	if err := errors.Join(os.WriteFile(key, []byte("theirs"), 0o600), Stage([]bundle.File{f}, from)); err != nil {
 		t.Fatal(err)
 	}
 	runs := []string{filepath.Join(asides, "first"), filepath.Join(asides, "second")}
@@ -175,7 +175,7 @@ func TestWhatWasThereAlreadyStays(t *testing.T) {
 	}
 	for i, want := range []string{"of the backup", "theirs"} {
 		aside := runs[1-i]
-		if _, err := TakeBack([]hostfiles.Entry{e}, aside, aside+".undone"); err != nil || read(t, key) != want {
+		if _, err := Undo([]hostfiles.Entry{e}, aside, aside+".undone"); err != nil || read(t, key) != want {
 			t.Errorf("after undoing %s, the file is %q, want %q (%v)", filepath.Base(aside), read(t, key), want, err)
 		}
 	}

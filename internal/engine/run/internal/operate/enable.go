@@ -61,12 +61,12 @@ func startDisabledUnit(ctx context.Context, c node.Component) (cluster.ProcessFa
 		return cluster.ProcessFacts{}, err
 	}
 	for {
-		u, err := node.AskUnit(ctx, name)
+		u, err := node.ShowUnit(ctx, name)
 		if err != nil {
 			return cluster.ProcessFacts{}, err
 		}
 		if u.Active == "failed" || u.Sub == "auto-restart" {
-			return cluster.ProcessFacts{Unit: u.Active}, i18n.Errorf("unit %s is %s (%s): %s", name, u.Active, u.Result, node.UnitLastWords(ctx, name, begin))
+			return cluster.ProcessFacts{Unit: u.Active}, i18n.Errorf("unit %s is %s (%s): %s", name, u.Active, u.Result, node.UnitFatalLogLine(ctx, name, begin))
 		}
 		p, err := c.Process()
 		if err != nil {
@@ -89,7 +89,7 @@ func startPod(ctx context.Context, c node.Component, o Override) (cluster.Proces
 	if err := enableManifest(m, pod, o); err != nil {
 		return cluster.ProcessFacts{}, err
 	}
-	if u, err := node.AskUnit(ctx, c.Node.Unit()); err != nil || u.Active != "active" {
+	if u, err := node.ShowUnit(ctx, c.Node.Unit()); err != nil || u.Active != "active" {
 		if err := StartKubelet(ctx, c.Node); err != nil {
 			return cluster.ProcessFacts{}, err
 		}
@@ -173,11 +173,11 @@ func awaitPod(ctx context.Context, c node.Component, pod cri.Pod) (cluster.Proce
 		if p.Running && time.Since(p.Since) > startStableTime && (c.Member == nil || node.Accepts(ctx, *c.Member)) {
 			return p, nil
 		}
-		if len(seenPIDs) > 0 && !p.Running && isFatalDataError(node.PodLastWords(pod)) {
-			return p, i18n.Errorf("the process exited: %s", node.PodLastWords(pod))
+		if len(seenPIDs) > 0 && !p.Running && isFatalDataError(node.PodFatalLogLine(pod)) {
+			return p, i18n.Errorf("the process exited: %s", node.PodFatalLogLine(pod))
 		}
 		if len(seenPIDs) > 3 {
-			return p, i18n.Errorf("the process keeps crashing: %s", node.PodLastWords(pod))
+			return p, i18n.Errorf("the process keeps crashing: %s", node.PodFatalLogLine(pod))
 		}
 		if !p.Running && len(seenPIDs) == 0 && time.Since(begin) > manifestPickupTimeout {
 			if err := nudgeKubelet(ctx, c.Node); err != nil {
@@ -212,7 +212,7 @@ func nudgeKubelet(ctx context.Context, n cluster.Node) error {
 // explainStartTimeout returns an error that says why a pod is not running, as far as this host shows.
 func explainStartTimeout(n cluster.Node, pod cri.Pod, starts int) error {
 	if starts > 0 {
-		return i18n.Errorf("the process crashed or did not respond within %s: %s", enableTimeout, node.PodLastWords(pod))
+		return i18n.Errorf("the process crashed or did not respond within %s: %s", enableTimeout, node.PodFatalLogLine(pod))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
@@ -221,5 +221,5 @@ func explainStartTimeout(n cluster.Node, pod cri.Pod, starts int) error {
 	} else if err := runtime.Close(); err != nil {
 		return err
 	}
-	return i18n.Errorf("the kubelet did not start the pod within %s: %s", enableTimeout, node.UnitLastWords(ctx, n.Unit(), time.Now().Add(-time.Minute)))
+	return i18n.Errorf("the kubelet did not start the pod within %s: %s", enableTimeout, node.UnitFatalLogLine(ctx, n.Unit(), time.Now().Add(-time.Minute)))
 }

@@ -17,11 +17,11 @@ import (
 // original values, a member that later loses its disk would bootstrap a separate cluster. Each file
 // is replaced atomically, and the old one is kept next to it under the case's name. A running
 // member is not affected. It returns the changed files.
-func KeepInitialCluster(ctx context.Context, m cluster.Member, o Override) ([]string, error) {
+func PersistInitialCluster(ctx context.Context, m cluster.Member, o Override) ([]string, error) {
 	if m.Run.Systemd == "" || o.InitialCluster == "" {
 		return nil, nil
 	}
-	u, err := node.AskUnit(ctx, m.Run.Systemd)
+	u, err := node.ShowUnit(ctx, m.Run.Systemd)
 	if err != nil {
 		return nil, err
 	}

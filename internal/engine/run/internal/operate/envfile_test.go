@@ -9,7 +9,7 @@ import (
 )
 
 // Only the two initial cluster lines change, and the old file is kept.
-func TestEnvironmentFileOfKubespray(t *testing.T) {
+func TestEditKubesprayEnvFile(t *testing.T) {
 	const was = "# Environment file for etcd v3.5.21\nETCD_DATA_DIR=/var/lib/etcd\nETCD_INITIAL_CLUSTER_STATE=new\nETCD_INITIAL_CLUSTER_TOKEN=k8s_etcd\n\n" +
 		"ETCD_INITIAL_CLUSTER=\"etcd1=https://10.0.0.1:2380\"\nETCD_NAME=etcd1\n"
 	const want = "# Environment file for etcd v3.5.21\nETCD_DATA_DIR=/var/lib/etcd\nETCD_INITIAL_CLUSTER_STATE=existing\nETCD_INITIAL_CLUSTER_TOKEN=k8s_etcd\n\n" +

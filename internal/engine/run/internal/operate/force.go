@@ -76,7 +76,7 @@ func removeForceOfPod(manifest, file, caseName string) (bool, error) {
 	}
 	if file != m.Path() {
 		pod, _ := staticpod.Identify(b)
-		doubles, err := m.Doubles(pod)
+		doubles, err := m.Duplicates(pod)
 		if _, is := doubles[filepath.Base(file)]; is && filepath.Dir(file) == m.Dir {
 			return true, moveFileOut(m, filepath.Base(file))
 		}
@@ -96,7 +96,7 @@ func removeForceOfPod(manifest, file, caseName string) (bool, error) {
 }
 
 // RestoreFiles restores the files that RemoveForce changed for a case.
-func ReturnFiles(ctx context.Context, m cluster.Member, caseName string) ([]string, error) {
+func RestoreFiles(ctx context.Context, m cluster.Member, caseName string) ([]string, error) {
 	s, err := startup.Read(ctx, m)
 	if err != nil {
 		return nil, err

@@ -16,7 +16,7 @@ import (
 )
 
 // The flag is removed wherever it is set. The rest of the file is unchanged, and the original is kept.
-func TestForceNewClusterIsTakenOut(t *testing.T) {
+func TestRemoveForceFromUnits(t *testing.T) {
 	const exec = "ExecStart=/usr/bin/etcd --data-dir /d"
 	for what, c := range map[string]struct{ unit, env, conf, want string }{
 		"a flag of a unit": {unit: exec + " --force-new-cluster --name a\n", want: exec + " --name a\n"},
@@ -71,7 +71,7 @@ func TestForceNewClusterIsTakenOut(t *testing.T) {
 }
 
 // The manifest is replaced atomically, and a rollback restores the original.
-func TestManifestsLoseForceNewCluster(t *testing.T) {
+func TestRemoveForceFromManifests(t *testing.T) {
 	for what, with := range map[string]string{
 		"flag":  strings.Replace(nodetest.Etcd, "    - etcd\n", "    - etcd\n    - --force-new-cluster\n", 1),
 		"env":   strings.Replace(nodetest.Etcd, "    image:", "    env:\n    - name: ETCD_FORCE_NEW_CLUSTER\n      value: \"true\"\n    image:", 1),
@@ -170,7 +170,7 @@ func TestAnotherFileForTheSamePod(t *testing.T) {
 
 // etcd's configuration file may be in the kubelet's directory. It is edited in place, because etcd
 // needs it.
-func TestConfigurationBesideManifests(t *testing.T) {
+func TestRemoveForceFromConfigInManifestDir(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": "", ".etcd.conf.yml": "name: cp-1\nforce-new-cluster: true\n"})
 	conf := filepath.Join(dir, ".etcd.conf.yml")
 	pod := strings.Replace(nodetest.Etcd, "    - etcd\n", "    - etcd\n    - --config-file="+conf+"\n", 1)
@@ -186,7 +186,7 @@ func TestConfigurationBesideManifests(t *testing.T) {
 }
 
 // The error keeps the plan from starting the member.
-func TestForceThatStaysIsAnError(t *testing.T) {
+func TestRemoveForceFailsIfFlagRemains(t *testing.T) {
 	conf := nodetest.Write(t, filepath.Join(t.TempDir(), "etcd.yaml"), "force-new-cluster:\n  true\n")
 	m := cluster.Member{Name: "a", Run: cluster.Supervisor{Process: &cluster.Process{Command: []string{"etcd", "--config-file", conf}}}}
 	if _, err := RemoveForce(t.Context(), m, "/cases/case-1"); err == nil || !strings.Contains(err.Error(), "remove it manually") {

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 )
 
-func TestAHookGivesTheEndOfWhatItSaid(t *testing.T) {
+func TestRunHookReturnsEndOfOutput(t *testing.T) {
 	said, err := RunHook(t.Context(), []string{"sh", "-c", "seq 1000; echo done >&2"})
 	if err != nil || !strings.HasSuffix(said, "1000\ndone") || len(said) > 1000 || len(said) < 990 {
 		t.Errorf("got %q, %v; want the last 1000 bytes of the output", said, err)
@@ -28,7 +28,7 @@ func TestAHookMayLeaveSomethingRunning(t *testing.T) {
 	}
 }
 
-func TestHAProxyGetsOnlyWhatItHasChecked(t *testing.T) {
+func TestConfigureHAProxyValidatesFirst(t *testing.T) {
 	checker := nodetest.Write(t, filepath.Join(t.TempDir(), "haproxy"), "#!/bin/sh\n! grep nonsense \"$3\"\n")
 	must(t, os.Chmod(checker, 0o700)) //nolint:gosec // it must be executable
 	t.Setenv("PATH", filepath.Dir(checker)+":"+os.Getenv("PATH"))

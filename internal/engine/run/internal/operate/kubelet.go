@@ -40,7 +40,7 @@ func kubelet(ctx context.Context, n cluster.Node, verb string) error {
 		return i18n.Errorf("start kubelet: %w", err)
 	}
 	name := node.UnitName(n.Unit())
-	u, err := node.AskUnit(ctx, name)
+	u, err := node.ShowUnit(ctx, name)
 	if err != nil {
 		return fail(err)
 	}
@@ -80,7 +80,7 @@ func AwaitKubelet(ctx context.Context, n cluster.Node) (cluster.ProcessFacts, er
 		}
 		if err := sleep(ctx, 2*pollInterval); err != nil {
 			return p, i18n.Errorf("wait for kubelet: after %s, unit %s is %s: %s", kubeletTimeout, n.Unit(), p.Unit,
-				node.UnitLastWords(context.WithoutCancel(ctx), n.Unit(), begin))
+				node.UnitFatalLogLine(context.WithoutCancel(ctx), n.Unit(), begin))
 		}
 	}
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-func TestAKubeletIsAwaitedUntilItIsWell(t *testing.T) {
+func TestAwaitKubelet(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -83,7 +83,7 @@ func TestAStaticPodIsAwaitedUntilItsPortAccepts(t *testing.T) {
 	wantError(t, err, "the container runtime does not respond")
 }
 
-func TestAKubeletThatEndsIsStartedAgainAfterAWhile(t *testing.T) {
+func TestEnableRestartsExitedKubelet(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -95,7 +95,7 @@ func TestAKubeletThatEndsIsStartedAgainAfterAWhile(t *testing.T) {
 	}
 }
 
-func TestAStaticPodThatKeepsEndingIsGivenUp(t *testing.T) {
+func TestEnableFailsForCrashLoop(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -105,7 +105,7 @@ func TestAStaticPodThatKeepsEndingIsGivenUp(t *testing.T) {
 	wantError(t, err, "keeps crashing")
 }
 
-func TestAStaticPodThatRefusesItsDataIsNotWaitedFor(t *testing.T) {
+func TestEnableFailsEarlyOnFatalDataError(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -142,7 +142,7 @@ func TestOnlyTheProcessOfTheManifestIsKilled(t *testing.T) {
 	}
 }
 
-func TestAMemberHasLongerToEndThanOthers(t *testing.T) {
+func TestMemberHasLongerGracePeriod(t *testing.T) {
 	if member, other := grace(node.Component{Member: &cluster.Member{}}), grace(node.Component{}); member <= other {
 		t.Errorf("got a grace period of %s for a member and %s for others, want the first longer", member, other)
 	}

@@ -14,7 +14,7 @@ import (
 // moveOut renames the manifest, and every other file that defines its pod, out of the kubelet's
 // directory. It is idempotent.
 func moveOut(m node.Manifest, p staticpod.Pod) error {
-	doubles, err := m.Doubles(p)
+	doubles, err := m.Duplicates(p)
 	if err != nil {
 		return err
 	}
@@ -32,8 +32,8 @@ func moveOut(m node.Manifest, p staticpod.Pod) error {
 // moveFileOut moves one file from the kubelet's directory to the directory for disabled manifests. An
 // existing file with the same name is renamed, not replaced.
 func moveFileOut(m node.Manifest, name string) error {
-	to := filepath.Join(m.Kept, name)
-	err := durable.MakeDir(m.Kept)
+	to := filepath.Join(m.DisabledDir, name)
+	err := durable.MakeDir(m.DisabledDir)
 	if err == nil && exists(to) {
 		err = durable.Rename(to, to+olderTag())
 	}
@@ -67,25 +67,25 @@ func saveOriginal(m node.Manifest, caseName string) error {
 	if caseName == "" || exists(originalPath(m, caseName)) {
 		return nil
 	}
-	if err := durable.MakeDir(m.Kept); err != nil {
+	if err := durable.MakeDir(m.DisabledDir); err != nil {
 		return err
 	}
 	if err := os.Link(m.Path(), originalPath(m, caseName)); err != nil {
 		return i18n.Errorf("save the original manifest: %w", err)
 	}
-	return durable.SyncDir(m.Kept)
+	return durable.SyncDir(m.DisabledDir)
 }
 
 // replaceManifest atomically replaces the manifest at its current path, so that the kubelet never
 // reads a partial file. The old one is kept under another name.
 func replaceManifest(m node.Manifest, content []byte) error {
-	if err := durable.MakeDir(m.Kept); err != nil {
+	if err := durable.MakeDir(m.DisabledDir); err != nil {
 		return err
 	}
 	if err := os.Link(m.Path(), m.Disabled()+olderTag()); err != nil {
 		return i18n.Errorf("save the previous manifest: %w", err)
 	}
-	if err := replace(filepath.Join(m.Kept, "."+m.Name+".new"), m.Path(), content); err != nil {
+	if err := replace(filepath.Join(m.DisabledDir, "."+m.Name+".new"), m.Path(), content); err != nil {
 		return i18n.Errorf("replace manifest: %w", err)
 	}
 	return nil

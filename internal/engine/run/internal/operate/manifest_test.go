@@ -30,7 +30,7 @@ func names(t *testing.T, dir string) string {
 }
 
 // A kubelet reads every file in its directory, including backup copies.
-func TestEverythingThatDefinesThePodIsTakenOut(t *testing.T) {
+func TestMoveOutMovesAllManifestsOfPod(t *testing.T) {
 	other := strings.Replace(nodetest.Etcd, "name: etcd\n  namespace", "name: other\n  namespace", 1)
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd, "etcd.yaml.bak": nodetest.Etcd, "other.yaml": other, ".etcd.swp": nodetest.Etcd, "broken.yaml": "{"})
 	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}
@@ -81,7 +81,7 @@ func TestNoDisabledManifestIsReplaced(t *testing.T) {
 	if err := moveOut(s, pod); err != nil {
 		t.Fatal(err)
 	}
-	if got := names(t, s.Kept); got != "etcd.yaml etcd.yaml" {
+	if got := names(t, s.DisabledDir); got != "etcd.yaml etcd.yaml" {
 		t.Errorf("got %q, want both", got)
 	}
 	b, err := os.ReadFile(s.Disabled())
@@ -90,7 +90,7 @@ func TestNoDisabledManifestIsReplaced(t *testing.T) {
 	}
 }
 
-func TestAnOverrideMakesANewManifest(t *testing.T) {
+func TestOverrideRewritesManifest(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}
 	s, pod, err := c.Manifest()
@@ -120,7 +120,7 @@ func TestAnOverrideMakesANewManifest(t *testing.T) {
 		if strings.Contains(text, "cp-1=https://10.0.0.1:2380 #") {
 			t.Errorf("the old list is still there:\n%s", text)
 		}
-		if got := names(t, s.Kept); got != "etcd.yaml" {
+		if got := names(t, s.DisabledDir); got != "etcd.yaml" {
 			t.Errorf("got %q, want the old one", got)
 		}
 	}
@@ -138,7 +138,7 @@ func TestAnOverrideMakesANewManifest(t *testing.T) {
 
 // A rollback restores the manifest from before the case, whatever was written since, and is
 // idempotent.
-func TestARewrittenManifestReturns(t *testing.T) {
+func TestRewrittenManifestIsRestored(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}
 	s, pod, err := c.Manifest()
@@ -170,7 +170,7 @@ func TestARewrittenManifestReturns(t *testing.T) {
 	}
 }
 
-func TestAManifestThatIsNowhereIsAnError(t *testing.T) {
+func TestMissingManifestIsAnError(t *testing.T) {
 	dir := nodetest.Manifests(t, nil)
 	c := node.Component{Run: cluster.Component{StaticPod: filepath.Join(dir, "etcd.yaml")}, Program: "etcd"}
 	s, pod, err := c.Manifest()
@@ -208,7 +208,7 @@ func TestDisableWithADeadRuntime(t *testing.T) {
 }
 
 // An unrelated process, such as a backup job, has the member's files open.
-func TestDisableLeavesStrangersAlone(t *testing.T) {
+func TestDisableLeavesUnrelatedProcessesAlone(t *testing.T) {
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))
 	p, err := Start(t.Context(), m, Override{})
 	if err != nil {

@@ -93,7 +93,7 @@ const powerTimer = "salvor-power.timer"
 // SwitchOff schedules a poweroff or reboot with systemd. The delay leaves time to return the step's
 // result and journal it.
 func SwitchOff(ctx context.Context, verb string) error {
-	if err := StayOn(ctx); err != nil {
+	if err := CancelSwitchOff(ctx); err != nil {
 		return err
 	}
 	_, err := RunHook(ctx, []string{"systemd-run", "--collect", "--unit=" + powerTimer, "--on-active=8", "--timer-property=AccuracySec=100ms", "systemctl", "--no-block", "start", "--job-mode=replace-irreversibly", verb + ".target"})
@@ -101,7 +101,7 @@ func SwitchOff(ctx context.Context, verb string) error {
 }
 
 // CancelSwitchOff cancels a pending SwitchOff.
-func StayOn(ctx context.Context) error {
+func CancelSwitchOff(ctx context.Context) error {
 	return systemctl(ctx, "stop", powerTimer+"*") // unlike a name, a pattern may match nothing
 }
 

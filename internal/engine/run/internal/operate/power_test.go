@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/test/systemd"
 )
 
-func TestAHaltedUnitMayBeStartedByAnybody(t *testing.T) {
+func TestHaltedUnitStaysEnabled(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -22,7 +22,7 @@ func TestAHaltedUnitMayBeStartedByAnybody(t *testing.T) {
 	wantError(t, WakeUnit(t.Context(), "absent"), "absent.service")
 }
 
-func TestSwitchingOffWaitsAndCanBeTakenBack(t *testing.T) {
+func TestSwitchOffIsDelayedAndCancelable(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -36,13 +36,13 @@ func TestSwitchingOffWaitsAndCanBeTakenBack(t *testing.T) {
 		t.Errorf("got unit %s, %v; want nothing.target", out, err)
 	}
 	for range 2 {
-		if must(t, StayOn(t.Context())); due() {
+		if must(t, CancelSwitchOff(t.Context())); due() {
 			t.Error("the power-off is still scheduled")
 		}
 	}
 }
 
-func TestUnitsAreReadAnew(t *testing.T) {
+func TestReloadUnits(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -50,7 +50,7 @@ func TestUnitsAreReadAnew(t *testing.T) {
 	must(t, systemctl(t.Context(), "start", "store"))
 	must(t, writeDisableDropIn(node.DisablePaths("store")))
 	must(t, ReloadUnits(t.Context()))
-	if u, err := node.AskUnit(t.Context(), "store"); err != nil || len(u.DropIns) != 1 {
+	if u, err := node.ShowUnit(t.Context(), "store"); err != nil || len(u.DropIns) != 1 {
 		t.Errorf("systemd has the drop-ins %v, %v; want one", u.DropIns, err)
 	}
 }

@@ -65,7 +65,7 @@ func getsid(pid int) (int, error) {
 }
 
 // The member ignores SIGTERM.
-func TestStubborn(t *testing.T) {
+func TestTerminateEscalatesToSIGKILL(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"), "--stubborn=yes")
 	f, err := Start(t.Context(), m, Override{})
@@ -105,7 +105,7 @@ func TestWrapper(t *testing.T) {
 }
 
 // The parent has a file open without close-on-exec, which the member must not inherit.
-func TestInherit(t *testing.T) {
+func TestStartDoesNotLeakFileDescriptors(t *testing.T) {
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"))
 	fd, err := syscall.Open(os.DevNull, syscall.O_RDONLY, 0) // without O_CLOEXEC
 	if err != nil {
@@ -152,7 +152,7 @@ func TestStartFails(t *testing.T) {
 }
 
 // Stop fails if a supervisor restarts the member.
-func TestNanny(t *testing.T) {
+func TestStopReportsSupervisor(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"))
 	nanny := exec.Command(m.Run.Process.Command[0], append([]string{"nanny"}, m.Run.Process.Command...)...)

@@ -24,7 +24,7 @@ func TestWithoutAKubeletNoPodIsWaitedFor(t *testing.T) {
 	wantError(t, err, "is not-found")
 }
 
-func TestAForceThatCannotBeTakenOutIsTold(t *testing.T) {
+func TestRemoveForceReportsComputedFlag(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -34,7 +34,7 @@ func TestAForceThatCannotBeTakenOutIsTold(t *testing.T) {
 	wantError(t, err, "remove it manually")
 }
 
-func TestAManifestThatHasReturnedIsLeftInPlace(t *testing.T) {
+func TestRestoredManifestIsLeftInPlace(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	m, pod, err := node.Component{Run: cluster.Component{StaticPod: dir + "/etcd.yaml"}}.Manifest()
 	must(t, err)
@@ -44,7 +44,7 @@ func TestAManifestThatHasReturnedIsLeftInPlace(t *testing.T) {
 	}
 }
 
-func TestOnesOwnUserNeedsNoChange(t *testing.T) {
+func TestRunAsCurrentUser(t *testing.T) {
 	me, err := user.Current()
 	must(t, err)
 	cmd, dir := exec.Command("true"), filepath.Join(t.TempDir(), "etcd")
@@ -53,7 +53,7 @@ func TestOnesOwnUserNeedsNoChange(t *testing.T) {
 	}
 }
 
-func TestAStubbornProcessIsKilledWhenItsGraceIsOver(t *testing.T) {
+func TestProcessIsKilledAfterGracePeriod(t *testing.T) {
 	t.Parallel()
 	p, err := Start(t.Context(), nodetest.Member(t, filepath.Join(t.TempDir(), "etcd"), "--stubborn=yes"), Override{})
 	must(t, err)

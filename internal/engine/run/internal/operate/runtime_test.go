@@ -159,7 +159,7 @@ func TestPodsAreHaltedAsAKubeletWould(t *testing.T) {
 	}
 }
 
-func TestAContainerThatHangsKeepsNoOtherRunning(t *testing.T) {
+func TestHungContainerDoesNotBlockOthers(t *testing.T) {
 	r, c := serveRuntime(t, running("stuck", "a"), running("web", "b"))
 	_, err := HaltPods(t.Context(), c, []string{"a", "b"}, time.Minute)
 	if wantError(t, err, "hangs on a disk"); len(r.requests) != 1 {
@@ -169,7 +169,7 @@ func TestAContainerThatHangsKeepsNoOtherRunning(t *testing.T) {
 
 // A member is killed because it has the data dir open. Any other process that is left after the
 // runtime has stopped the pod is unrelated.
-func TestAMemberThatTheRuntimeDoesNotKnowIsEnded(t *testing.T) {
+func TestMemberOutsideRuntimeIsKilled(t *testing.T) {
 	t.Parallel()
 	r, _ := serveRuntime(t)
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))
@@ -186,7 +186,7 @@ func TestAMemberThatTheRuntimeDoesNotKnowIsEnded(t *testing.T) {
 	}
 }
 
-func TestAPodThatNeverCameIsLaidToTheKubeletIfTheRuntimeAnswers(t *testing.T) {
+func TestStartTimeoutBlamesKubeletIfRuntimeResponds(t *testing.T) {
 	r, _ := serveRuntime(t)
 	wantError(t, explainStartTimeout(cluster.Node{CRI: r.socket}, cri.Pod{}, 0), "the kubelet did not start the pod within "+enableTimeout.String()+": ")
 }

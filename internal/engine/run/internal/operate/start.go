@@ -116,7 +116,7 @@ func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, why func(
 			}
 		case <-time.After(time.Second):
 		}
-		line := node.LastWords(p.Log, from)
+		line := node.FatalLogLine(p.Log, from)
 		if line == "" {
 			return i18n.Textf("%s without logging anything", state)
 		}
@@ -140,7 +140,7 @@ func (o Override) process(m cluster.Member) (p cluster.Process, file string, err
 
 // writeConfig writes etcd's configuration file for one start. It is world-readable because the unit's
 // user must read it. It contains paths and addresses, but no secrets.
-func writeConfig(j startup.Joining) error {
+func writeConfig(j startup.JoinSettings) error {
 	if j.File == "" {
 		return nil
 	}

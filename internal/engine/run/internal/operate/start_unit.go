@@ -23,7 +23,7 @@ func startUnit(ctx context.Context, m cluster.Member, o Override) (started clust
 	if err := enableUnit(ctx, name); err != nil {
 		return fail(err)
 	}
-	u, err := node.AskUnit(ctx, name)
+	u, err := node.ShowUnit(ctx, name)
 	if err != nil {
 		return fail(err)
 	}
@@ -56,13 +56,13 @@ func startUnit(ctx context.Context, m cluster.Member, o Override) (started clust
 
 func awaitUnit(ctx context.Context, m cluster.Member, name string, begin time.Time) (cluster.ProcessFacts, error) {
 	for {
-		u, err := node.AskUnit(ctx, name)
+		u, err := node.ShowUnit(ctx, name)
 		if err != nil {
 			return cluster.ProcessFacts{}, i18n.Errorf("start %s: %w", m.Name, err)
 		}
 		if u.Active == "failed" || u.Sub == "auto-restart" || (u.Active == "inactive" && time.Since(begin) > startStableTime) {
 			return cluster.ProcessFacts{Unit: u.Active}, i18n.Errorf("start %s: unit %s is %s (%s, %s): %s",
-				m.Name, name, u.Active, u.Sub, u.Result, node.UnitLastWords(ctx, name, begin))
+				m.Name, name, u.Active, u.Sub, u.Result, node.UnitFatalLogLine(ctx, name, begin))
 		}
 		facts, err := node.Process(m)
 		if err != nil {

@@ -113,7 +113,7 @@ func stopUnit(ctx context.Context, name string, grace time.Duration) error {
 	}
 	killed := false
 	for begin := time.Now(); ; {
-		u, err := node.AskUnit(ctx, name)
+		u, err := node.ShowUnit(ctx, name)
 		if err != nil {
 			return err
 		}

@@ -58,7 +58,7 @@ func TestAUnitJoinsOnceAndIsKilledIfItDoesNotStop(t *testing.T) {
 	if err != nil || !strings.Contains(strings.Join(p.Command, " "), "new=http://b") || !node.Accepts(t.Context(), m) || time.Since(begin) < startStableTime {
 		t.Fatalf("started %+v, %v", p, err)
 	}
-	u, err := node.AskUnit(t.Context(), "etcd")
+	u, err := node.ShowUnit(t.Context(), "etcd")
 	if err != nil || len(u.DropIns) > 0 {
 		t.Fatalf("the override was not removed: %v, %v", u.DropIns, err)
 	}
@@ -128,7 +128,7 @@ func TestAComponentsUnitIsDisabledAndEnabled(t *testing.T) {
 	}
 }
 
-func TestTheFilesOfAUnitChangeAndSystemdKnows(t *testing.T) {
+func TestUnitFileEditsAreReloaded(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -137,7 +137,7 @@ func TestTheFilesOfAUnitChangeAndSystemdKnows(t *testing.T) {
 	// systemd rereads an inactive unit on every query, so start it first.
 	must(t, systemctl(t.Context(), "start", "etcd"))
 	forced := func() bool {
-		u, err := node.AskUnit(t.Context(), "etcd")
+		u, err := node.ShowUnit(t.Context(), "etcd")
 		must(t, err)
 		argv, err := u.Argv()
 		must(t, err)
@@ -146,13 +146,13 @@ func TestTheFilesOfAUnitChangeAndSystemdKnows(t *testing.T) {
 	if files, err := RemoveForce(t.Context(), m, "case"); err != nil || len(files) != 1 || forced() {
 		t.Errorf("removed from %v, %v; still forced: %v", files, err, forced())
 	}
-	if files, err := ReturnFiles(t.Context(), m, "case"); err != nil || len(files) != 1 || !forced() {
+	if files, err := RestoreFiles(t.Context(), m, "case"); err != nil || len(files) != 1 || !forced() {
 		t.Errorf("restored %v, %v; forced again: %v", files, err, forced())
 	}
-	if files, err := KeepInitialCluster(t.Context(), m, Override{Case: "case"}); err != nil || files != nil {
+	if files, err := PersistInitialCluster(t.Context(), m, Override{Case: "case"}); err != nil || files != nil {
 		t.Errorf("without a new list: changed %v, %v", files, err)
 	}
-	files, err := KeepInitialCluster(t.Context(), m, Override{Case: "case", InitialCluster: "new=http://b"})
+	files, err := PersistInitialCluster(t.Context(), m, Override{Case: "case", InitialCluster: "new=http://b"})
 	if b, _ := os.ReadFile(env); err != nil || !slices.Equal(files, []string{env}) || !strings.Contains(string(b), "new=http://b") {
 		t.Errorf("changed %v to %q, %v", files, b, err)
 	}
@@ -170,7 +170,7 @@ func TestAUnitIsNotStoppedWhileItCleansUp(t *testing.T) {
 }
 
 // The data dir is the unit's working directory, and its user lacks the permission to create it.
-func TestAUnitJoinsWithoutItsFolder(t *testing.T) {
+func TestUnitJoinsWithoutDataDir(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}

@@ -21,7 +21,7 @@ func runAs(cmd *exec.Cmd, dataDir, name string) error {
 	if name == "" {
 		return nil
 	}
-	uid, gid, err := node.LookUp(name)
+	uid, gid, err := node.LookupUser(name)
 	if err != nil || uid == os.Geteuid() {
 		return err
 	}

@@ -90,7 +90,7 @@ func copyBinary(t *testing.T, from, dir string) string {
 }
 
 // This applies if no user is configured, because the command switches users itself.
-func TestANewDataDirBelongsToWhoHadTheOld(t *testing.T) {
+func TestNewDataDirGetsOldOwner(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("starting a process as another user needs root")
 	}

@@ -44,7 +44,7 @@ func TestAnyAnswerOnAPeerPortCounts(t *testing.T) {
 	}
 }
 
-func TestAProcessStartsInItsFolderAndHasToAccept(t *testing.T) {
+func TestProcessStartsInWorkingDirAndMustAcceptConnections(t *testing.T) {
 	t.Parallel()
 	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))
 	m.Run.Process.Dir = t.TempDir()
@@ -67,9 +67,9 @@ func TestAProcessStartsInItsFolderAndHasToAccept(t *testing.T) {
 	}
 }
 
-func TestAConfigurationForOneStartComesAndGoes(t *testing.T) {
+func TestTemporaryConfigIsRemoved(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "join.yaml")
-	must(t, writeConfig(startup.Joining{File: file}))
+	must(t, writeConfig(startup.JoinSettings{File: file}))
 	must(t, endOverride(file))
 	wantError(t, endOverride(file), "no such file")
 }
@@ -78,7 +78,7 @@ func TestAnUnknownUserIsNotRoot(t *testing.T) {
 	wantError(t, runAs(exec.Command("true"), t.TempDir(), "nobody-of-this-name"), "nobody-of-this-name")
 }
 
-func TestWhatIsGoneIsWatchedAWhile(t *testing.T) {
+func TestDisableWatchesForRestart(t *testing.T) {
 	t.Parallel()
 	dir := nodetest.Manifests(t, nil)
 	c := node.Component{Program: "none", Run: cluster.Component{StaticPod: dir + "/none.yaml"}, Node: cluster.Node{CRI: dir + ".sock"}}

@@ -6,7 +6,7 @@ package permit
 type Permit struct{ granted bool }
 
 // Grant returns a valid Permit. Call it only for an action whose step has been journaled.
-func Give() Permit { return Permit{true} }
+func Grant() Permit { return Permit{true} }
 
 // Granted reports whether p came from Grant, and is not the zero value.
-func (p Permit) Given() bool { return p.granted }
+func (p Permit) Granted() bool { return p.granted }
