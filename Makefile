@@ -1,6 +1,6 @@
 # "make help" lists the targets. They need only Go and make, unless they say otherwise.
 export CGO_ENABLED := 0
-# The same flags for everything: what is compiled for the build serves the tests and the linter.
+# The build, the tests and the linter use the same flags, so that they share the build cache.
 export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
 
 GO       ?= go
@@ -9,14 +9,14 @@ BIN       = bin/salvor
 ARCHS    ?= amd64 arm64
 LDFLAGS   = -s -w -X main.version=$(VERSION)
 
-# The linter is built once for its version and that of Go, outside the tree.
+# The linter is built outside the tree, once for each combination of its version and the Go version.
 CACHE       = $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/salvor/tools
 LINTER_MOD := github.com/golangci/golangci-lint/v2
 LINTER      = $(CACHE)/golangci-lint-$(shell sed -n 's|^.*$(LINTER_MOD) \(v[^ ]*\).*$$|\1|p' tools/go.mod)-$(shell $(GO) env GOVERSION)/golangci-lint
 
 # Only a backstop: a test that waits fails by itself when it stops making progress.
 TEST_TIMEOUT ?= 2h
-# Tests wait for real servers about as much as they compute, so more run than there are processors.
+# Tests wait for real servers about as much as they compute, so run more of them than there are CPUs.
 # make test has many small packages; make test-integration has a few long ones.
 CPUS         := $(shell getconf _NPROCESSORS_ONLN)
 test:             TEST_FLAGS ?= -p $(shell expr $(CPUS) + 2) -parallel 3
@@ -26,7 +26,7 @@ SLOW_PKGS    := ./internal/cli ./test/e2e ./test/failures ./internal/etcd/datadi
 PKGS         ?= $(SLOW_PKGS) ./...
 FUZZTIME     ?= 20s
 DEMO_FLAGS   ?=
-# -sample 0 tries every mutation, -base REF names what a change is compared with.
+# -sample 0 tries every mutation. -base REF sets the commit to compare with.
 MUTANTS_FLAGS ?=
 
 .DEFAULT_GOAL := build
@@ -36,7 +36,7 @@ help: ## List the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
 
 .PHONY: build
-build: ## Build bin/salvor: static, reproducible
+build: ## Build bin/salvor, a static and reproducible binary
 	$(GO) build -buildvcs=false -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/salvor
 
 .PHONY: release
@@ -57,14 +57,14 @@ GO_TEST = $(GO) test $(GO_TEST_FLAGS)
 endif
 
 .PHONY: test
-test: ## Run the tests that need only Go (PKGS=./internal/engine/plan for some)
+test: ## Run the tests that need only Go (PKGS=./internal/engine/plan selects packages)
 	$(GO) run ./test/setup
 	$(GO_TEST) -skip '^TestIntegration' $(PKGS)
 
 INTEGRATION_PKGS = $(SLOW_PKGS) $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestIntegration' ./internal ./test)))
 
 .PHONY: test-integration
-test-integration: setup-integration ## Run the long scenarios, and the tests that need Kubernetes, databases or old etcds
+test-integration: setup-integration ## Run the long scenarios, and the tests that need Kubernetes, databases or older etcd versions
 	SALVOR_INTEGRATION=1 $(GO_TEST) -run '^TestIntegration' $(if $(findstring ./...,$(PKGS)),$(INTEGRATION_PKGS),$(PKGS))
 
 .PHONY: setup-integration
@@ -76,16 +76,16 @@ test-tools: ## Test the programs in tools/
 	$(GO) test -C tools ./...
 	$(GO) test -C tools/mutants ./...
 
-# Code that protects data is changed, one token at a time; the tests have to notice.
+# Changes the code that protects data, one token at a time, and checks that a test fails.
 .PHONY: mutants
-mutants: setup-integration ## Change the code and see whether the tests notice (PKGS=./internal/engine/plan for some)
+mutants: setup-integration ## Run the mutation tests (PKGS=./internal/engine/plan selects packages)
 	$(GO) run -C tools/mutants . -root ../.. -named ../../.ci/mutants.txt $(MUTANTS_FLAGS) $(if $(findstring ./...,$(PKGS)),,$(PKGS))
 
 .PHONY: check
-check: review test test-integration test-tools ## What a change has to pass
+check: review test test-integration test-tools ## Run everything that a change must pass
 
 .PHONY: review
-review: format vet lint tidy ## All checks that run no test
+review: format vet lint tidy ## Run the static checks
 
 .PHONY: format
 format: ## Fail if a file is not formatted
@@ -131,19 +131,19 @@ lab-kubeadm-%:
 lab-external-%:
 	$(GO) run ./lab test --again --layout external $*
 
-# What Salvor sees of real faults is kept for the tests of its rules. A fixture is
-# written anew by the test that its "by" names.
+# Facts captured from real failures are the fixtures of the diagnosis rules. The "by" field
+# of a fixture names the test that regenerates it.
 CAPTURED := internal/engine/diagnose/testdata/captured
 
 .PHONY: capture
-capture: setup-integration ## Break real programs and keep what Salvor sees, for the rules' tests
+capture: setup-integration ## Break real servers and save the observed facts as fixtures for the rule tests
 	@new=$$(mktemp -d) && trap 'rm -rf "$$new"' EXIT && export SALVOR_INTEGRATION=1 && \
 	SALVOR_CAPTURE="$$new" $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./test/failures && \
 	SALVOR_CAPTURE="$$new" $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/engine/observe -run '^TestIntegrationReal' && \
 	cp -v "$$new"/* $(CAPTURED)
 
 .PHONY: lab-capture
-lab-capture: ## The same with the lab's machines (root, Linux)
+lab-capture: ## Capture fixtures from the lab's hosts (root, Linux)
 	@new=$$(mktemp -d) && trap 'rm -rf "$$new"' EXIT && export SALVOR_CAPTURE="$$new" && \
 	$(GO) run ./lab test --again diagnosed diagnosed-more && cp -v "$$new"/* $(CAPTURED)
 
@@ -152,7 +152,7 @@ fmt: linter ## Format the code
 	$(LINTER) fmt ./...
 
 # Built under another name and renamed, so that an interrupted build leaves no
-# half a linter behind.
+# partial binary.
 .PHONY: linter
 linter:
 	@test -x '$(LINTER)' || { echo "building $(LINTER) (once, a few minutes)" && \
@@ -170,7 +170,7 @@ fuzz: ## Fuzz every target, each for FUZZTIME (20s)
 	done
 
 .PHONY: bench-diagnose
-bench-diagnose: ## Measure a full diagnosis of five hosts, two dead, 3 GB each (subjects: make bench once; SALVOR_BENCH=FOLDER)
+bench-diagnose: ## Measure a full diagnosis of five hosts, two dead, 3 GB each (run make bench first; SALVOR_BENCH=DIR)
 	SALVOR_BENCH=$${SALVOR_BENCH:-$$HOME/.cache/salvor/bench} $(GO) test -v -run '^$$' -bench . -benchtime 1x ./test/looktime
 
 .PHONY: bench
@@ -179,9 +179,9 @@ bench: setup-integration ## Run the Go benchmarks and test/bench/datadir (others
 	$(GO) run ./test/bench/datadir
 
 .PHONY: demo
-demo: build ## Wreck a real etcd and bring it back (DEMO_FLAGS='--scenario all')
+demo: build ## Break a real etcd cluster and recover it (DEMO_FLAGS='--scenario all')
 	bin/salvor demo $(DEMO_FLAGS)
 
 .PHONY: clean
-clean: ## Remove what the build made
+clean: ## Remove the build output
 	rm -rf bin dist

@@ -1,14 +1,14 @@
-# Backups of the control plane by the schedule of /etc/salvor/salvor.yaml, in a
-# pod on every control-plane node: the same as salvor-agent.service, for clusters
-# whose machines take no units. Of several agents, one makes each backup. A pod
-# that runs goes on while the API server is down.
+# Takes control plane backups on the schedule in /etc/salvor/salvor.yaml, in a pod on every
+# control plane node. Use it instead of salvor-agent.service if you cannot install systemd
+# units. Only one agent takes each backup. A running pod keeps working while the API
+# server is down.
 #
 #   skopeo copy --all oci-archive:salvor_VERSION.oci.tar docker://registry.example/salvor:VERSION
-#   kubectl apply -f salvor-agent.yaml        # with your image in it
+#   kubectl apply -f salvor-agent.yaml        # after you set the image
 #
-# On every node, before: /etc/salvor/salvor.yaml with backup.listen set to
-# 127.0.0.1:9379, and the files that it names (signing key, credentials, SSH key),
-# below /etc/salvor, owner root, mode 0600. No secret stands here.
+# First put /etc/salvor/salvor.yaml on every node, with backup.listen set to 127.0.0.1:9379.
+# Put the files that it refers to (signing key, credentials, SSH key) under /etc/salvor,
+# owned by root with mode 0600. This manifest contains no secrets.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -34,8 +34,8 @@ spec:
       priorityClassName: system-cluster-critical
       automountServiceAccountToken: false # it asks etcd, not the API server
       enableServiceLinks: false
-      # etcd on 127.0.0.1, the other machines, and the targets: as the node sees
-      # them, without the cluster's own network and DNS.
+      # Reach etcd on 127.0.0.1, the other hosts and the targets from the node's network,
+      # without depending on the cluster's network or DNS.
       hostNetwork: true
       dnsPolicy: Default
       terminationGracePeriodSeconds: 30 # to leave an upload in order
@@ -47,14 +47,14 @@ spec:
           env:
             - name: TMPDIR
               value: /var/lib/salvor
-          # healthz says whether backups work. A restart would not mend that, so
-          # it makes the pod unready and does not kill it.
+          # /healthz reports whether backups work. A restart would not fix them, so this is a
+          # readiness probe rather than a liveness probe.
           readinessProbe:
             httpGet: {host: 127.0.0.1, port: 9379, path: /healthz}
             periodSeconds: 60
             timeoutSeconds: 5
           securityContext:
-            # It reads keys and data dirs of other users.
+            # The agent reads keys and data dirs that belong to other users.
             runAsUser: 0
             runAsGroup: 0
             readOnlyRootFilesystem: true
@@ -67,23 +67,23 @@ spec:
           resources:
             requests: {cpu: 50m, memory: 64Mi}
             limits: {memory: 1Gi}
-          # What a backup collects, at the paths of the node: a file that is not
-          # mounted is one that the backup lacks, and says so. Add what is yours:
-          # /etc/etcd, /etc/containerd, /etc/haproxy, /etc/keepalived, /etc/pki.
+          # The files to back up, mounted at the same paths as on the node. A backup reports
+          # files that are not mounted as missing. Add the paths that you use, such as
+          # /etc/etcd, /etc/containerd, /etc/haproxy, /etc/keepalived and /etc/pki.
           volumeMounts:
             - {name: salvor, mountPath: /etc/salvor, readOnly: true}
             - {name: kubernetes, mountPath: /etc/kubernetes, readOnly: true}
             - {name: ssl, mountPath: /etc/ssl, readOnly: true}
             - {name: units, mountPath: /etc/systemd/system, readOnly: true}
             - {name: vendor-units, mountPath: /usr/lib/systemd/system, readOnly: true}
-            # The kubelet's folder and etcd's. It has to be the folder above etcd's data
-            # dir (and above a --wal-dir): a recovery renames that, and a mount of it
-            # would go on showing the old one.
+            # The directories of the kubelet and etcd. Mount the parent of etcd's data dir (and
+            # of a --wal-dir). A recovery renames the data dir, so a mount of the data dir
+            # itself would keep showing the old one.
             - {name: lib, mountPath: /var/lib, readOnly: true}
             - {name: state, mountPath: /var/lib/salvor}
-            # etcd as kubespray sets it up:
+            # For etcd installed by kubespray:
             # - {name: etcd-env, mountPath: /etc/etcd.env, readOnly: true}
-            # A target that is a folder of the node:
+            # For a target that is a directory on the node:
             # - {name: disk, mountPath: /mnt/backup}
       volumes:
         - name: salvor

@@ -1,4 +1,4 @@
-# Alert rules of Prometheus for salvor agent. Scrape the agents of each cluster as one job.
+# Prometheus alerting rules for salvor agent. Scrape the agents of each cluster as one job.
 groups:
   - name: salvor
     rules:
@@ -72,7 +72,7 @@ groups:
         annotations:
           summary: "The log on {{ $labels.target }} is not current: salvor vault status."
           runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/LOG.md"
-      # Only the agent that ships reads the log back, so the others still report "current".
+      # Only the agent that ships the log reads it back, so the others still report "current".
       - alert: SalvorLogNotReplayable
         expr: max by (job, target) (salvor_log_state{state=~"gap|unreadable"}) == 1
         for: 15m
