@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -158,7 +157,7 @@ func (c logChecker) check(ctx context.Context, t target.Target) LogCheck {
 	result := LogCheck{Target: t.Name(), Timeline: c.timeline, First: span.First, Last: span.Last}
 	for _, f := range c.store.Check(ctx, t, own, c.timeline, span, c.keys) {
 		if f.Kind != raftlog.NotShipped || f.Last >= needed {
-			result = result.withProblem(i18n.Verbatim(f.String()))
+			result = result.withProblem(f.Text())
 		}
 	}
 	result.OK = len(result.Problems) == 0
@@ -186,7 +185,7 @@ func (j logEvaluator) verify(ctx context.Context, t target.Target, s *raftlog.St
 	}
 	faults := []raftlog.Fault{{Kind: raftlog.ReadFailed}}
 	if all, err := j.store.List(ctx, t); err != nil {
-		faults[0].Why = err.Error()
+		faults[0].Why = i18n.ErrorText(err)
 	} else {
 		faults = j.store.Check(ctx, t, all, s.Timeline, raftlog.Span{First: min(bases[0].Index(), s.Last), Last: s.Last}, j.keys)
 	}
@@ -194,10 +193,11 @@ func (j logEvaluator) verify(ctx context.Context, t target.Target, s *raftlog.St
 		state := raftlog.Gapped
 		if f.Kind == raftlog.Lost || f.Kind == raftlog.NotShipped {
 			if s.Gap == nil || s.Gap.To < f.Last {
-				s.Gap = &raftlog.Gap{From: f.First, To: f.Last, Why: f.Why}
+				s.Gap = &raftlog.Gap{From: f.First, To: f.Last}
+				s.Gap.Why, s.Gap.WhyText = i18n.Record(f.Why)
 			}
 		} else if state = raftlog.Unreadable; s.Why == "" {
-			s.Why = fmt.Sprint(f)
+			s.SetWhy(f.Text())
 		}
 		if s.State == raftlog.UpToDate {
 			s.State = state

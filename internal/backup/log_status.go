@@ -55,7 +55,8 @@ func (j logEvaluator) await(ctx context.Context, t target.Target) raftlog.Status
 	for begin := time.Now(); ; {
 		s, err := j.evaluate(ctx, t, time.Since(begin))
 		if err != nil {
-			s.State, s.Why = raftlog.Stopped, err.Error()
+			s.State = raftlog.Stopped
+			s.SetWhy(i18n.ErrorText(err))
 		}
 		// Wait if the member has applied more than the target holds, or if a segment vanished while
 		// it was being read.
@@ -92,7 +93,7 @@ func (j logEvaluator) evaluate(ctx context.Context, t target.Target, waited time
 	age := time.Since(end.At)
 	switch {
 	case !j.live.OK:
-		s.Why = i18n.Textf("no member responded: %s", j.live.Explain()).String()
+		s.SetWhy(i18n.Textf("no member responded: %s", j.live.Explain()))
 	case end.Index > j.live.Value.AppliedIndex && age > waited+j.every+time.Minute:
 		return s, i18n.Errorf("the log ended %s ago at entry %d, but the cluster is at entry %d: the cluster has been restored since, or a clock is wrong", i18n.Ago(age), end.Index, j.live.Value.AppliedIndex)
 	case end.Index >= j.live.Value.AppliedIndex:
@@ -125,10 +126,10 @@ func LogText(s raftlog.Status) []i18n.Text {
 		all = append(all, i18n.New("log."+string(s.State), s.Target))
 	}
 	if g := s.Gap; g != nil {
-		all = append(all, i18n.New("log.missing", g.From, g.To, g.Why))
+		all = append(all, i18n.New("log.missing", g.From, g.To, g.Explain()))
 	}
 	if s.Why != "" && s.State != raftlog.UpToDate {
-		all = append(all, i18n.New("log.why", s.Why))
+		all = append(all, i18n.New("log.why", s.Explain()))
 	}
 	return all
 }

@@ -120,11 +120,8 @@ func ProblemText(p vault.Problem) i18n.Text {
 	return i18n.New("vault."+string(p.Code), p.Target, p.Backup, why)
 }
 
-// Sources is SourcesText in English.
-func Sources(all []vault.Fetched) string { return SourcesText(all).String() }
-
-// SourcesText lists the targets that data was fetched from, and how many bad responses each sent.
-func SourcesText(all []vault.Fetched) i18n.Text {
+// Sources lists the targets that data was fetched from, and how many bad responses each sent.
+func Sources(all []vault.Fetched) i18n.Text {
 	var parts []i18n.Text
 	for _, t := range all {
 		switch {

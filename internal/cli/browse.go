@@ -104,7 +104,7 @@ func (a *app) serveUntilInterrupted(ctx context.Context, session *browse.Session
 
 // describeSource returns the name, revision and point in time of a source.
 func describeSource(m objects.Info) i18n.Text {
-	what := i18n.Verbatim(m.What)
+	what := i18n.Recorded(m.What, m.WhatText)
 	if m.Revision > 0 {
 		what = i18n.Textf("%s at revision %d", what, m.Revision)
 	}

@@ -37,15 +37,15 @@ backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.
 			}
 			for _, l := range lines {
 				where := l.Where
-				if on, ok := strings.CutPrefix(where, "mirror on "); ok {
-					where = a.sprintf("mirror on %s", on)
+				if len(l.Mirrors) > 0 {
+					where = a.sprintf("mirror on %s", strings.Join(l.Mirrors, ", "))
 				}
 				if hosts := strings.Join(l.Fetched, ", "); hosts != "" && where != "" {
 					where = a.sprintf("%s, fetched backup on %s", where, hosts)
 				} else if hosts != "" {
 					where = a.sprintf("fetched backup on %s", hosts)
 				}
-				if err := a.printf("%-48s %s %-14s %s\n", l.Name, report.Pad(caseStateText(l.State).In(a.outputLanguage()), 12), l.Scenario, where); err != nil {
+				if err := a.printf("%-48s %s %-14s %s\n", l.Name, report.Pad(caseStateText(l).In(a.outputLanguage()), 12), l.Scenario, where); err != nil {
 					return err
 				}
 			}
@@ -55,15 +55,15 @@ backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.
 }
 
 // caseStateText returns the state of a case as a translatable message. For a host that could not
-// be queried, the state is an error message, which is returned as it is.
-func caseStateText(state string) i18n.Text {
+// be queried, the state is an error message.
+func caseStateText(l workflow.CaseLine) i18n.Text {
 	for _, t := range []i18n.Text{
 		i18n.Textf("fetched"), i18n.Textf("seen"), i18n.Textf("planned"), i18n.Textf("interrupted"), i18n.Textf("done"),
 		i18n.Textf("not proven"), i18n.Textf("passed"), i18n.Textf("rolled back"), i18n.Textf("unreadable"),
 	} {
-		if t.String() == state {
+		if t.String() == l.State {
 			return t
 		}
 	}
-	return i18n.Verbatim(state)
+	return i18n.Recorded(l.State, i18n.ErrorText(l.Err))
 }

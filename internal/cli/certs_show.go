@@ -114,11 +114,11 @@ func (a *app) certProblems(machines []certs.HostReport) (restart, clocks, unread
 			unread = append(unread, a.message("certs.gone", m.Host))
 			continue
 		case m.List == nil:
-			unread = append(unread, m.Host+": "+m.Why)
+			unread = append(unread, a.sprintf("%s: %s", m.Host, m.Explain()))
 			continue
 		}
 		for _, u := range m.Unread {
-			unread = append(unread, m.Host+": "+u.Path+": "+u.Why)
+			unread = append(unread, a.sprintf("%s: %s: %s", m.Host, u.Path, u.Explain()))
 		}
 		for _, p := range m.Restart() {
 			restart = append(restart, a.message("certs.restart", m.Host, p))

@@ -87,7 +87,7 @@ func (a *app) showExport(m objects.Info, r export.Result) error {
 	for _, l := range r.Left {
 		left[l.Why]++
 		if l.Why == recreate.WhyUnreadable {
-			a.printNotice("MISSING   %s %s: %s", l.Kind, strings.TrimPrefix(l.Namespace+"/"+l.Name, "/"), l.Error)
+			a.printNotice("MISSING   %s %s: %s", l.Kind, strings.TrimPrefix(l.Namespace+"/"+l.Name, "/"), l.Err)
 		}
 	}
 	if n := left[export.WhySecret]; n > 0 {

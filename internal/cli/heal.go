@@ -140,7 +140,7 @@ func (a *app) showHealers(ctx context.Context, cfg cluster.Config) error {
 		case !all[h.Name].OK:
 			text = i18n.New("heal.failed", all[h.Name].Explain())
 		case s.Off != "":
-			text = i18n.New("heal.is-off", h.Name, s.Off)
+			text = i18n.New("heal.is-off", h.Name, s.OffReason())
 		case time.Since(s.Last.At) > heal.MaxObservationGap(cfg.Heal):
 			text = i18n.New("heal.absent")
 		case s.Last.Doubt.Key != "":

@@ -111,7 +111,7 @@ func (a *app) writeConfig(found config.Found, path string, force bool) error {
 		if err := a.printf("%s", b); err != nil {
 			return err
 		}
-		return a.reportGaps(r, i18n.Textf("the printed configuration"))
+		return a.reportGaps(found, i18n.Textf("the printed configuration"))
 	}
 	var err error
 	if r.Kept, err = config.Save(path, found.Config, config.SaveOptions{Force: force, Notes: notes}); err != nil {
@@ -121,7 +121,7 @@ func (a *app) writeConfig(found config.Found, path string, force bool) error {
 		if err := report.JSON(a.out, "Init", r); err != nil {
 			return err
 		}
-		return a.reportGaps(r, i18n.Verbatim(path))
+		return a.reportGaps(found, i18n.Verbatim(path))
 	}
 	if r.Layout != "" {
 		if err := a.printf("layout: %s\n", r.Layout); err != nil {
@@ -137,7 +137,7 @@ func (a *app) writeConfig(found config.Found, path string, force bool) error {
 			return err
 		}
 	}
-	if err := a.reportGaps(r, i18n.Verbatim(path)); err != nil {
+	if err := a.reportGaps(found, i18n.Verbatim(path)); err != nil {
 		return err
 	}
 	return a.printf("Wrote %s. Next: salvor diagnose\n", path)
@@ -145,16 +145,16 @@ func (a *app) writeConfig(found config.Found, path string, force bool) error {
 
 // reportGaps prints the warnings and the settings that the operator must fill in. It returns an
 // error if there are any such settings.
-func (a *app) reportGaps(r initResult, what i18n.Text) error {
+func (a *app) reportGaps(found config.Found, what i18n.Text) error {
 	if a.output == "text" {
-		for _, w := range r.Warnings {
+		for _, w := range found.ExplainWarnings() {
 			fmt.Fprintln(a.err, a.sprintf("warning: %s", w))
 		}
-		for _, q := range r.Questions {
+		for _, q := range found.ExplainQuestions() {
 			fmt.Fprintln(a.err, a.sprintf("to be filled in: %s", q))
 		}
 	}
-	if len(r.Questions) == 0 {
+	if len(found.Questions) == 0 {
 		return nil
 	}
 	return i18n.WithHint(i18n.Errorf("%s is incomplete: some settings could not be discovered", what), "fill them in, then run `salvor diagnose`")

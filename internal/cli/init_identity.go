@@ -23,14 +23,14 @@ func (a *app) addIdentity(ctx context.Context, found *config.Found, path string,
 	found.Config.Identity = cfg.Identity
 	id, seen, err := a.workflow().Identify(ctx, cfg)
 	if err != nil {
-		found.Warnings = append(found.Warnings, a.sprintf("cannot read the cluster's identity (%v); run `salvor init --new-cluster` later to record it", err))
+		found.Warn(i18n.Textf("cannot read the cluster's identity (%v); run `salvor init --new-cluster` later to record it", err))
 		return ctx.Err()
 	}
 	switch {
 	case accept:
 		found.Config.Identity = id
 	case contradictsRecord(seen):
-		found.Warnings = append(found.Warnings, a.sprintf("the members hold a different cluster than before, so its identity was not recorded: run `salvor diagnose`, or `salvor init --new-cluster` if you rebuilt it on purpose"))
+		found.Warn(i18n.Textf("the members hold a different cluster than before, so its identity was not recorded: run `salvor diagnose`, or `salvor init --new-cluster` if you rebuilt it on purpose"))
 		if kept := seen.Facts.ExpectedIdentity().KubeSystemUID; kept != cfg.Identity.KubeSystemUID {
 			found.Config.Identity = cluster.RecordedIdentity{KubeSystemUID: kept}
 		}

@@ -115,6 +115,9 @@ type textForm struct {
 	Key string `json:"key"`
 	// Args are the message's arguments, always as strings.
 	Args []string `json:"args,omitempty"`
+	// Nested holds the arguments that are messages themselves, by their index in args. Salvor uses
+	// them to translate those arguments.
+	Nested map[int]i18n.Text `json:"nested,omitempty"`
 	// EN is the message in English, for display.
 	EN string `json:"en"`
 }

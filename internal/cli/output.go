@@ -44,14 +44,6 @@ func (a *app) translateAll(all []i18n.Text) (out []string) {
 	return out
 }
 
-// inEnglish returns each text in English, for a JSON document.
-func inEnglish(all []i18n.Text) (out []string) {
-	for _, t := range all {
-		out = append(out, t.String())
-	}
-	return out
-}
-
 // printf writes a message to standard output.
 func (a *app) printf(format string, args ...any) error {
 	_, err := io.WriteString(a.out, a.sprintf(format, args...))

@@ -185,11 +185,11 @@ func stepProgress(x *activeStep) i18n.Text {
 	return text
 }
 
-// truncate shortens s to one line of at most width characters.
+// truncate shortens s to one line of at most width terminal columns. Zero means no limit.
 func truncate(s string, width int) string {
-	r := []rune(strings.ReplaceAll(s, "\n", " "))
-	if width > 0 && len(r) > width {
-		return string(r[:width])
+	s = strings.ReplaceAll(s, "\n", " ")
+	if width <= 0 {
+		return s
 	}
-	return string(r)
+	return report.Truncate(s, width)
 }

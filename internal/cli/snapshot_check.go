@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -76,9 +77,9 @@ func (a *app) showCheck(r datadir.CheckReport) error {
 		return report.JSON(a.out, "SnapshotCheck", r)
 	}
 	for _, x := range r.Rungs {
-		line := fmt.Sprintf("%s  %-8s %s", x.Name, a.message("rung."+string(x.State)), a.message("rung."+x.Name, x.What))
+		line := fmt.Sprintf("%s  %-8s %s", x.Name, a.message("rung."+string(x.State)), a.message("rung."+x.Name, i18n.Recorded(x.What, x.WhatText)))
 		if x.Note != "" {
-			line += ": " + x.Note
+			line = a.sprintf("%s: %s", line, i18n.Recorded(x.Note, x.NoteText))
 		}
 		if err := a.printLine("%s", line); err != nil {
 			return err
@@ -88,7 +89,7 @@ func (a *app) showCheck(r datadir.CheckReport) error {
 			if d.Offset >= 0 {
 				at = a.message("rung.at", d.Offset)
 			}
-			if err := a.printLine("    %s: %s%s: %s", d.Kind, d.File, at, d.What); err != nil {
+			if err := a.printLine("    %s: %s%s: %s", d.Kind, d.File, at, d.Explain()); err != nil {
 				return err
 			}
 		}

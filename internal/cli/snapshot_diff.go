@@ -134,7 +134,7 @@ func (a *app) newDiffWriter(summary bool) diffWriter {
 	case a.output == "csv":
 		return objectdiff.NewCSV(a.out)
 	}
-	return objectdiff.NewText(a.out)
+	return objectdiff.NewText(a.out).In(a.outputLanguage())
 }
 
 func (a *app) diffSide(ctx context.Context, path, wal string, revision int64, scratch string) (objectdiff.Side, func(), error) {

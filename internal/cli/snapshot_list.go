@@ -50,6 +50,8 @@ type keyLine struct {
 	Unreadable string `json:"unreadable,omitempty"`
 	// Value is present for `snapshot get`, but not in a list.
 	Value []byte `json:"value,omitempty"`
+
+	unreadable error
 }
 
 // keyList is a list of keys in byte order, without their values.
@@ -64,7 +66,7 @@ func newKeyLine(kv *mvccpb.KeyValue) keyLine {
 	}
 	o, err := kube.Decode(l.Key, kv.Value)
 	if err != nil {
-		l.Encoding, l.Unreadable = "unreadable", err.Error()
+		l.Encoding, l.Unreadable, l.unreadable = "unreadable", err.Error(), err
 		return l
 	}
 	l.Encoding, l.Kind, l.Namespace, l.Name, l.UID, l.Created = string(o.Encoding), o.Kind, o.Namespace, o.Name, o.UID, o.Created
@@ -270,7 +272,7 @@ func (a *app) showKey(l keyLine, raw bool) error {
 		row(i18n.Textf("created"), l.Created.Format(time.RFC3339))
 	}
 	if l.Unreadable != "" {
-		row(i18n.Textf("unreadable"), cluster.PrintableLine(l.Unreadable))
+		row(i18n.Textf("unreadable"), cluster.PrintableLine(a.sprintf("%s", l.unreadable)))
 	}
 	row(i18n.Textf("bytes"), l.Bytes)
 	if isText(l.Value) {

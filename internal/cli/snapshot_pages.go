@@ -67,7 +67,7 @@ func (a *app) showRecoveredPages(s recoveredPagesDocument) error {
 	}
 	t.row(i18n.Textf("entries"), "%s", s.describeEntries())
 	listRows(&t, i18n.Textf("DAMAGE"), s.Damage, func(d cluster.Damage) i18n.Text {
-		return i18n.Textf("%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.What)
+		return i18n.Textf("%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.Explain())
 	})
 	listRows(&t, i18n.Textf("probable"), s.ProbableKeys, i18n.Verbatim)
 	t.row(i18n.Textf("report"), "%s", filepath.Clean(s.Image)+".json")
@@ -102,7 +102,7 @@ func (s recoveredPagesDocument) exitError() error {
 func (s recoveredPagesDocument) describeEntries() i18n.Text {
 	switch {
 	case s.LogProblem != "":
-		return i18n.Textf("the WAL was not applied: %s", s.LogProblem)
+		return i18n.Textf("the WAL was not applied: %s", i18n.Recorded(s.LogProblem, s.LogProblemText))
 	case !s.IndexProven:
 		return i18n.Textf("the last applied entry is unknown")
 	case s.Applied > 0:

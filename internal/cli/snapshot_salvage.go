@@ -92,7 +92,7 @@ func (a *app) salvage(ctx context.Context, dirs []string, wal, out string, lastR
 	for _, p := range pairs {
 		r, err := datadir.Salvage(ctx, p.source, out, a.bytesProgress(i18n.Textf("salvaging")))
 		if err == nil {
-			return a.showSalvaged(salvageDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.source.DB, p.source.WALDir, inEnglish(rejected), a.warnOfUnused(inputs, r.Revision)}, rejected)
+			return a.showSalvaged(salvageDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.source.DB, p.source.WALDir, i18n.Strings(rejected), a.warnOfUnused(inputs, r.Revision)}, rejected)
 		}
 		if ctx.Err() != nil {
 			return err
@@ -103,7 +103,7 @@ func (a *app) salvage(ctx context.Context, dirs []string, wal, out string, lastR
 		a.printNotice("rejected: %s", r)
 	}
 	if lastResort {
-		return a.recoverPages(ctx, pairs, out, inEnglish(rejected))
+		return a.recoverPages(ctx, pairs, out, i18n.Strings(rejected))
 	}
 	return i18n.WithHint(i18n.Errorf("these data dirs contain no intact db and WAL that belong together"),
 		"pass the data dirs of all members, including damaged ones, or a snapshot; if there is nothing else, try --last-resort")
@@ -122,7 +122,7 @@ func inspectInputs(ctx context.Context, paths []string, wal string) (inputs []sa
 			return nil, nil, err
 		}
 		for _, x := range in.facts.Damage {
-			damage = append(damage, i18n.Textf("%s: %s at byte %d: %s", x.File, x.Kind, x.Offset, x.What))
+			damage = append(damage, i18n.Textf("%s: %s at byte %d: %s", x.File, x.Kind, x.Offset, x.Explain()))
 		}
 		inputs = append(inputs, in)
 	}
@@ -174,7 +174,7 @@ func (a *app) showSalvaged(s salvageDocument, rejected []i18n.Text) error {
 	t.row(i18n.Verbatim("revision"), "%d, %d keys", s.Revision, s.Keys)
 	if s.LogAlone != "" {
 		t.row(i18n.Textf("from"), "%s alone, which starts at the first entry", s.WAL)
-		t.row(i18n.Textf("not used"), "%s: %s", s.DB, s.LogAlone)
+		t.row(i18n.Textf("not used"), "%s: %s", s.DB, i18n.Recorded(s.LogAlone, s.LogAloneText))
 	} else {
 		t.row(i18n.Textf("from"), "%s and %s", s.DB, nameOrNone(s.WAL))
 	}
@@ -187,7 +187,7 @@ func (a *app) showSalvaged(s salvageDocument, rejected []i18n.Text) error {
 		t.row(i18n.Textf("skipped"), "%d membership or version entries, %d v2 API entries", s.Membership, s.V2)
 	}
 	for _, d := range s.Damage {
-		t.row(i18n.Textf("DAMAGE"), "%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.What)
+		t.row(i18n.Textf("DAMAGE"), "%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.Explain())
 	}
 	for _, r := range rejected {
 		t.row(i18n.Textf("found"), "%s", r)

@@ -98,9 +98,9 @@ func (s *sheet) wal(d cluster.DataDir) {
 func (s *sheet) damage(list []cluster.Damage) {
 	for _, d := range list {
 		if d.Offset >= 0 {
-			s.row(i18n.Textf("DAMAGE"), "%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.What)
+			s.row(i18n.Textf("DAMAGE"), "%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.Explain())
 		} else {
-			s.row(i18n.Textf("DAMAGE"), "%s: %s: %s", d.Kind, d.File, d.What)
+			s.row(i18n.Textf("DAMAGE"), "%s: %s: %s", d.Kind, d.File, d.Explain())
 		}
 	}
 	if len(list) == 0 {

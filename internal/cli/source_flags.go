@@ -66,7 +66,7 @@ func (a *app) sourceOptions(s *sourceFlags) (objects.Options, error) {
 	}
 	o := s.options
 	o.WALDir, o.Scratch, o.Fleet = s.wal, s.scratch.dir, a.workflow().Fleet
-	o.Remark = func(line string) { a.printNotice("%s", line) }
+	o.Remark = func(line i18n.Text) { a.printNotice("%s", line) }
 	o.Config = func() (cluster.Config, error) {
 		cfg, err := a.vaultConfig(&s.vault)
 		if errors.Is(err, fs.ErrNotExist) {

@@ -32,7 +32,7 @@ func (a *app) sshTransport(h cluster.Host) (*ssh.Transport, error) {
 		return nil, i18n.Errorf("locate the home directory for known_hosts: %w", err)
 	}
 	if a.ssh.keys == nil {
-		a.ssh.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: home, Ask: a.passphrasePrompt()}
+		a.ssh.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: home, Ask: a.passphrasePrompt(), Language: a.language()}
 		a.ssh.binary = ssh.ThisBinary()
 	}
 	o := ssh.Options{
@@ -53,7 +53,7 @@ func (a *app) sshTransport(h cluster.Host) (*ssh.Transport, error) {
 		o.Identities = append(o.Identities, expandHome(home, f))
 	}
 	if a.ssh.forced != "" {
-		o.Forced, o.Identities, o.Keys = true, []string{expandHome(home, a.ssh.forced)}, &ssh.Keys{Home: home}
+		o.Forced, o.Identities, o.Keys = true, []string{expandHome(home, a.ssh.forced)}, &ssh.Keys{Home: home, Language: a.language()}
 	}
 	if h.KnownHosts != "" {
 		o.KnownHosts = []string{expandHome(home, h.KnownHosts)}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/repair/deletions"
@@ -61,7 +62,7 @@ func (a *app) listDeleted(ctx context.Context, f undeleteFlags) error {
 	}
 	lines, children := []deletedLine{}, 0
 	for _, d := range r.Deleted {
-		l := deletedLine{d.Ref, d.Revision, d.When.Middle(), d.When, d.By, d.Bytes, d.Child(), d.Unreadable}
+		l := deletedLine{d.Ref, d.Revision, d.When.Middle(), d.When, d.By, d.Bytes, d.Child(), d.Unreadable.String()}
 		switch {
 		case f.Namespace != "" && d.Namespace != f.Namespace:
 		case l.Child && !f.WithChildren:
@@ -71,7 +72,7 @@ func (a *app) listDeleted(ctx context.Context, f undeleteFlags) error {
 		}
 	}
 	if a.output == "json" {
-		return report.JSON(a.out, "Deleted", deletedDocument{r.From, r.Since, r.Audited, r.Unasked, children, lines})
+		return report.JSON(a.out, "Deleted", deletedDocument{r.From, r.Since, r.Audited, i18n.Strings(r.Unasked), children, lines})
 	}
 	return a.showDeleted(r, lines, children)
 }
@@ -180,7 +181,7 @@ func newUndeletePreview(from undelete.Pool, p undelete.Preview) undeletePreview 
 		}
 		return out
 	}
-	return undeletePreview{from.What, from.At, lines(p.Changes), lines(p.Left)}
+	return undeletePreview{from.What.String(), from.At, lines(p.Changes), lines(p.Left)}
 }
 
 // showPreview prints the objects that would be created, changed or skipped, and notes on them.
@@ -283,7 +284,7 @@ func (a *app) describeSkipped(all []recreate.Tried) []string {
 	var reasons []string
 	var out []string
 	for _, t := range all {
-		why := a.message("undelete.why."+string(t.Why), t.Detail)
+		why := a.message("undelete.why."+string(t.Why), t.ExplainDetail())
 		if len(t.Differences) > 0 {
 			out = append(out, why+": "+a.differences([]recreate.Tried{t})[0])
 			continue
@@ -307,10 +308,11 @@ func (a *app) showLeftInPlace(folder casefile.Directory) error {
 	}
 	for _, e := range entries {
 		var r struct {
-			Left []string `json:"left"`
+			Left     []string    `json:"left"`
+			LeftText []i18n.Text `json:"leftText"`
 		}
 		if e.Event == casefile.EventDone && json.Unmarshal(e.Result, &r) == nil && len(r.Left) > 0 {
-			return report.Items(a.out, a.message("undelete.head.stays", len(r.Left)), report.MarkWarn, r.Left, a.style())
+			return report.Items(a.out, a.message("undelete.head.stays", len(r.Left)), report.MarkWarn, a.translateAll(i18n.RecordedAll(r.Left, r.LeftText)), a.style())
 		}
 	}
 	return nil

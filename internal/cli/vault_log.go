@@ -19,7 +19,7 @@ func (a *app) showLogChecks(all []backup.LogCheck) error {
 		if c.OK {
 			lines = append(lines, a.message("log.checked", c.Target, c.First, c.Last))
 		}
-		for _, problem := range c.Problems {
+		for _, problem := range i18n.RecordedAll(c.Problems, c.ProblemTexts) {
 			lines = append(lines, a.message("log.check-failed", c.Target, problem))
 		}
 	}

@@ -37,7 +37,7 @@ func (a *app) showPutBack(lines []*workflow.PutBackLine, replace []string) error
 			if hostfiles.Covered(s.Path, replace) {
 				action = i18n.Textf("REPLACE")
 			}
-			if err := a.printUnlessJSON("  %s  %s: %s\n", report.Pad(action.In(a.outputLanguage()), 7), s.Path, s.Why); err != nil {
+			if err := a.printUnlessJSON("  %s  %s: %s\n", report.Pad(action.In(a.outputLanguage()), 7), s.Path, s.Explain()); err != nil {
 				return err
 			}
 		}
@@ -81,7 +81,7 @@ func (a *app) showPutBackResult(lines []*workflow.PutBackLine, written, caseName
 	stays, done := false, 0
 	for _, l := range lines {
 		if l.Why != "" {
-			if err := a.printf("NOT DONE  %s: %s\n", l.Host, l.Why); err != nil {
+			if err := a.printf("NOT DONE  %s: %s\n", l.Host, l.Explain()); err != nil {
 				return err
 			}
 			continue

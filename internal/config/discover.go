@@ -68,23 +68,10 @@ func (f *Found) Warn(warnings ...i18n.Text) {
 }
 
 // ExplainQuestions returns Questions for printing.
-func (f *Found) ExplainQuestions() []i18n.Text { return textsFor(f.Questions, f.QuestionTexts) }
+func (f *Found) ExplainQuestions() []i18n.Text { return i18n.RecordedAll(f.Questions, f.QuestionTexts) }
 
 // ExplainWarnings returns Warnings for printing.
-func (f *Found) ExplainWarnings() []i18n.Text { return textsFor(f.Warnings, f.WarningTexts) }
-
-// textsFor returns a message for each English line. A line that was added without one stays in
-// English.
-func textsFor(lines []string, texts []i18n.Text) []i18n.Text {
-	out := make([]i18n.Text, len(lines))
-	for i, line := range lines {
-		out[i] = i18n.Verbatim(line)
-		if j := slices.IndexFunc(texts, func(t i18n.Text) bool { return t.String() == line }); j >= 0 {
-			out[i] = texts[j]
-		}
-	}
-	return out
-}
+func (f *Found) ExplainWarnings() []i18n.Text { return i18n.RecordedAll(f.Warnings, f.WarningTexts) }
 
 // RemoteMember is a member on another host, known only from this host's files.
 type RemoteMember struct {

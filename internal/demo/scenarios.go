@@ -38,10 +38,8 @@ type Aftermath struct {
 	// Acknowledged and Revision are the writer's totals at the time of the failure.
 	Acknowledged int
 	Revision     int64
-	// Notes describe what was done and checked, in English.
-	Notes []string
-	// NoteTexts are the same notes as translatable messages.
-	NoteTexts []i18n.Text
+	// Notes describe what was done and checked.
+	Notes []i18n.Text
 }
 
 // Scenarios returns all scenarios, in the order in which the demo presents them.
@@ -71,8 +69,7 @@ func FindScenario(name string) (Scenario, error) {
 }
 
 func (a *Aftermath) note(format string, args ...any) {
-	text := i18n.Textf(format, args...)
-	a.Notes, a.NoteTexts = append(a.Notes, text.String()), append(a.NoteTexts, text)
+	a.Notes = append(a.Notes, i18n.Textf(format, args...))
 }
 
 // finish adds the writer's totals to a, and wraps err with the scenario's name.

@@ -190,9 +190,8 @@ func backupFacts(c backup.Candidate) cluster.BackupFacts {
 	if c.Proven != nil {
 		b.Proven = c.Proven.When
 	}
-	for _, n := range c.Missing {
-		b.Missing = append(b.Missing, backup.NoteText(n).String())
-	}
+	b.MissingText = textsOf(c.Missing)
+	b.Missing = i18n.Strings(b.MissingText)
 	return b
 }
 
@@ -252,7 +251,7 @@ func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster
 	path = filepath.Join(to.FetchedPath(), caseName, id+".db")
 	err = w.uploadSnapshot(ctx, fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
 		w.print("fetched %s from %s in %s; it is kept at %s on %s until `salvor cleanup %s`",
-			i18n.Size(in.Size), backup.SourcesText(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, caseName)
+			i18n.Size(in.Size), backup.Sources(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, caseName)
 	})
 	if err != nil {
 		return "", created, AdviseFetch(i18n.Errorf("copy backup %s to %s: %w", id, to.Name, err))

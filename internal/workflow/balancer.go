@@ -70,11 +70,11 @@ func poolOn(ctx context.Context, h *rpc.Host, cfg cluster.Config) (found action.
 
 // refuseRollback returns an error for a plan that must be undone by other means than a rollback.
 func refuseRollback(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
-	refuse := func(hint any) error {
+	refuse := func(hint i18n.Text) error {
 		return i18n.WithHint(i18n.Errorf("case %s %w", p.Case, plan.ErrIrreversible), "%s", hint)
 	}
-	if back := p.Task.WayBack(); back != "" {
-		return refuse(back)
+	if advice := p.Task.Advice(); !advice.IsZero() {
+		return refuse(advice)
 	}
 	if !p.TakesOver() {
 		return nil

@@ -24,6 +24,10 @@ type CaseLine struct {
 	State string `json:"state"`
 	// Fetched lists the hosts that hold a backup fetched for this case.
 	Fetched []string `json:"fetched,omitempty"`
+	// Mirrors lists the hosts that Where names. It is empty for a local case.
+	Mirrors []string `json:"-"`
+	// Err is the error that State holds if a host could not be queried.
+	Err error `json:"-"`
 
 	// cluster is the name of the cluster that the case's plan is for.
 	cluster string

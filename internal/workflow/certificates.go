@@ -45,7 +45,7 @@ func (w *Workflow) planRenewal(ctx context.Context, fleet *rpc.Fleet, within tim
 			seen = append(seen, m.Host)
 		} else if !m.Gone {
 			unseen++
-			w.print("%s: %s", m.Host, m.Why)
+			w.print("%s: %s", m.Host, m.Explain())
 		}
 	}
 	if len(seen) == 0 {

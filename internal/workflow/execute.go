@@ -32,8 +32,8 @@ func interrupted(ctx context.Context, caseDir casefile.Directory, p plan.Plan, e
 	if ctx.Err() == nil {
 		return err
 	}
-	if back := p.Task.WayBack(); back != "" {
-		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "%s", back)
+	if advice := p.Task.Advice(); !advice.IsZero() {
+		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "%s", advice)
 	}
 	if entries, rerr := casefile.ReadJournal(caseDir.Path(casefile.JournalFile)); rerr == nil && !casefile.Accepted(entries) {
 		switch {

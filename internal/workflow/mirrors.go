@@ -28,7 +28,7 @@ func mirrors(ctx context.Context, hosts []*rpc.Host) []CaseLine {
 	kept := map[string][]string{}
 	for i, h := range hosts {
 		if errs[i] != nil {
-			out = append(out, CaseLine{Name: "?", Where: h.Name, State: errs[i].Error()})
+			out = append(out, CaseLine{Name: "?", Where: h.Name, State: errs[i].Error(), Err: errs[i]})
 			continue
 		}
 		for _, l := range found[i] {
@@ -44,7 +44,7 @@ func mirrors(ctx context.Context, hosts []*rpc.Host) []CaseLine {
 	}
 	for i, l := range out {
 		if on := kept[l.Name]; len(on) > 0 {
-			out[i].Where = "mirror on " + strings.Join(on, ", ")
+			out[i].Where, out[i].Mirrors = "mirror on "+strings.Join(on, ", "), on
 		}
 	}
 	return markRolledBack(out)
@@ -124,8 +124,7 @@ func (w *Workflow) mirroredCase(ctx context.Context, name string) (found, from s
 		return "", "", i18n.WithHint(i18n.Errorf("no interrupted case found, locally or on any host"), "`salvor cases` lists all cases; `salvor recover` starts a new one")
 	}
 	i := slices.IndexFunc(lines, func(l CaseLine) bool { return l.Name == found })
-	from, _, _ = strings.Cut(strings.TrimPrefix(lines[i].Where, "mirror on "), ",")
-	return found, from, nil
+	return found, lines[i].Mirrors[0], nil
 }
 
 // onlyInterrupted returns the interrupted case in a list, or "" if there is none. It fails if there

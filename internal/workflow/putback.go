@@ -39,12 +39,15 @@ type PutBackLine struct {
 // fail records why the host does not get all of its files.
 func (l *PutBackLine) fail(why i18n.Text) { l.Why, l.WhyText = why.String(), why }
 
+// Explain returns why some or all of the files were not written, for printing.
+func (l *PutBackLine) Explain() i18n.Text { return i18n.Recorded(l.Why, l.WhyText) }
+
 // failure returns the recorded reason as an error, or fallback if there is none.
 func (l *PutBackLine) failure(fallback error) error {
 	if l.Why == "" {
 		return fallback
 	}
-	return l.WhyText.Err()
+	return l.Explain().Err()
 }
 
 // PutBackRequest describes a run of PutBack.
@@ -212,10 +215,10 @@ func (l *PutBackLine) read(journal []casefile.Entry) (failed bool) {
 		}
 		switch e.Event {
 		case casefile.EventFailed:
-			l.fail(i18n.Textf("%s; run the command again: files that were already written are skipped", e.Error))
+			l.fail(i18n.Textf("%s; run the command again: files that were already written are skipped", e.Explain()))
 			failed = true
 		case casefile.EventSkipped:
-			l.fail(i18n.Textf("%v; nothing was written to the host", e.Note))
+			l.fail(i18n.Textf("%v; nothing was written to the host", e.ExplainNote()))
 			failed = true
 		case casefile.EventDone:
 			var r action.PutFilesResult

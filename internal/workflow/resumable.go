@@ -126,8 +126,8 @@ func rolledBackOn(ctx context.Context, h *rpc.Host, prefix string) string {
 // CheckDeferred refuses a plan that is not safe to run later than it was made: a task that depends
 // on a fresh observation, or a takeover whose fence has been lifted.
 func (w *Workflow) CheckDeferred(p plan.Plan) error {
-	if back := p.Task.WayBack(); back != "" {
-		return i18n.WithHint(ErrCaseClosed, "%s", back)
+	if advice := p.Task.Advice(); !advice.IsZero() {
+		return i18n.WithHint(ErrCaseClosed, "%s", advice)
 	}
 	if !p.TakesOver() {
 		return nil

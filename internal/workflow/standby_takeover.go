@@ -50,7 +50,7 @@ func (s *Standby) Ready(ctx context.Context) (StandbyStatus, error) {
 			continue
 		}
 		if pool, err := poolOn(ctx, h, fleet.Config); err != nil || pool.Refused != "" {
-			return now, cmp.Or(err, s.refuse([]i18n.Text{i18n.New("standby.haproxy", h.Name, pool.Refused)}))
+			return now, cmp.Or(err, s.refuse([]i18n.Text{i18n.New("standby.haproxy", h.Name, i18n.Recorded(pool.Refused, pool.RefusedText))}))
 		}
 	}
 	return now, nil

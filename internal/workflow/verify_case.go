@@ -81,8 +81,8 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 		return i18n.WithHint(ErrIncomplete, "fix the cause, then run the same `salvor undelete` command again")
 	case v.Passed:
 		return nil
-	case p.Task.WayBack() != "":
-		return i18n.WithHint(ErrVerdict, "%s", p.Task.WayBack())
+	case !p.Task.Advice().IsZero():
+		return i18n.WithHint(ErrVerdict, "%s", p.Task.Advice())
 	case lacksSteps(v) && p.Scenario == diagnose.Stopped: // only the leader can detect a reverted disk
 		return i18n.WithHint(ErrVerdict, "see %s; some data problems only appear when a member starts: run `salvor recover` again to replace the affected member", report)
 	case lacksSteps(v), p.Task != "":

@@ -1,6 +1,10 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
 
 // Facts is the result of one observation, including what could not be observed. It is the only input
 // that diagnose and plan need.
@@ -51,6 +55,8 @@ type HostFacts struct {
 	// host's members. It is empty if there is none. If it is set, a member that does not respond may
 	// still be serving.
 	ClientProblem string `json:"clientProblem,omitempty"`
+	// ClientProblemText is ClientProblem as a translatable message. It can be absent even if ClientProblem is set.
+	ClientProblemText i18n.Text `json:"clientProblemText,omitzero"`
 	// ClientReason classifies ClientProblem.
 	ClientReason Reason `json:"clientReason,omitempty"`
 	// Asked and Answered are when the request was sent and its response arrived, by the coordinator's
@@ -59,6 +65,11 @@ type HostFacts struct {
 	Answered time.Time `json:"answered,omitzero"`
 	// Node has the facts about the host itself, as opposed to its members.
 	Node NodeFacts `json:"node,omitzero"`
+}
+
+// ExplainClientProblem returns ClientProblem, for printing.
+func (h HostFacts) ExplainClientProblem() i18n.Text {
+	return i18n.Recorded(h.ClientProblem, h.ClientProblemText)
 }
 
 // HostInfo identifies the host that responded.
@@ -164,8 +175,15 @@ type LiveMember struct {
 	CommonHash Known[HashKV] `json:"commonHash,omitzero"`
 	// HashSkipped explains why no hash was requested although there are other members to compare with.
 	// Salvor may skip the request because it stalls writes. It is empty if a hash was requested.
-	HashSkipped string   `json:"hashSkipped,omitempty"`
-	Errors      []string `json:"errors,omitempty"`
+	HashSkipped string `json:"hashSkipped,omitempty"`
+	// HashSkippedText is HashSkipped as a translatable message. It can be absent even if HashSkipped is set.
+	HashSkippedText i18n.Text `json:"hashSkippedText,omitzero"`
+	Errors          []string  `json:"errors,omitempty"`
+}
+
+// ExplainHashSkipped returns HashSkipped, for printing.
+func (l LiveMember) ExplainHashSkipped() i18n.Text {
+	return i18n.Recorded(l.HashSkipped, l.HashSkippedText)
 }
 
 // EtcdHealth has the responses of a member's HTTP health endpoints at one URL.

@@ -3,6 +3,8 @@ package cluster
 import (
 	"path/filepath"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // BackupFacts describes one backup in the vault, based on its signed manifest and the targets'
@@ -26,6 +28,8 @@ type BackupFacts struct {
 	Salvaged bool `json:"salvaged,omitempty"`
 	// Missing lists the keys, files and hosts that its manifest reports as missing.
 	Missing []string `json:"missing,omitempty"`
+	// MissingText is Missing as translatable messages. It is absent in older cases.
+	MissingText []i18n.Text `json:"missingText,omitempty"`
 	// Here lists the reachable targets that have a complete copy. Away lists the targets that have a
 	// copy but are not connected, such as tapes in a safe.
 	Here []string `json:"here,omitempty"`

@@ -35,11 +35,16 @@ type DataDir struct {
 	// Barred describes which files etcd's user cannot access, and why, based on owners and modes. It is
 	// empty if there is no problem or the user is unknown.
 	Barred string `json:"barred,omitempty"`
+	// BarredText is Barred as a translatable message. It can be absent even if Barred is set.
+	BarredText i18n.Text `json:"barredText,omitzero"`
 	// Modified is the newest modification time of the db and the WAL.
 	Modified time.Time `json:"modified,omitzero"`
 	// Bytes is the size of everything below Path (and WALDir).
 	Bytes int64 `json:"bytes"`
 }
+
+// ExplainBarred returns Barred, for printing.
+func (d DataDir) ExplainBarred() i18n.Text { return i18n.Recorded(d.Barred, d.BarredText) }
 
 // DirState classifies what is at a data dir's path.
 type DirState string
@@ -155,6 +160,9 @@ type Damage struct {
 	// WhatText is What as a translatable message. It is absent if an older version recorded the damage.
 	WhatText i18n.Text `json:"whatText,omitzero"`
 }
+
+// Explain returns What, for printing.
+func (d Damage) Explain() i18n.Text { return i18n.Recorded(d.What, d.WhatText) }
 
 // DamageKind classifies a defect.
 type DamageKind string

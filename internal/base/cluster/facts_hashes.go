@@ -1,6 +1,10 @@
 package cluster
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
 
 // HashComparison compares a stopped member's db with the serving members, at the db's revision.
 // A member that could not be compared, such as after a compaction, is in neither list.
@@ -11,7 +15,12 @@ type HashComparison struct {
 	Different []string `json:"different,omitempty"`
 	// Error says why the comparison did not finish, such as a timeout.
 	Error string `json:"error,omitempty"`
+	// ErrorText is Error as a translatable message. It can be absent even if Error is set.
+	ErrorText i18n.Text `json:"errorText,omitzero"`
 }
+
+// Explain returns why the comparison did not finish, for printing.
+func (h HashComparison) Explain() i18n.Text { return i18n.Recorded(h.Error, h.ErrorText) }
 
 // FailedCorruptionCheck reports whether a member's log says that its data differs from a peer's.
 // etcd stops the member that notices the difference, which need not be the damaged one.

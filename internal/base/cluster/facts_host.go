@@ -1,6 +1,10 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
 
 // NodeFacts is what was observed on a host apart from its etcd members: clock, disks, logs, and
 // Kubernetes files and processes. Each part can be unknown independently. A part that is unknown
@@ -294,6 +298,8 @@ type APIServer struct {
 	Layer string `json:"layer"`
 	// Why explains why the next layer failed.
 	Why string `json:"why,omitempty"`
+	// WhyText is Why as a translatable message. It can be absent even if Why is set.
+	WhyText i18n.Text `json:"whyText,omitzero"`
 	// Certificate is the certificate that it serves.
 	Certificate Known[Certificate] `json:"certificate"`
 	// Live and Ready are the responses of /livez and /readyz.
@@ -306,6 +312,9 @@ type APIServer struct {
 	// At is when the response arrived, by the clock of the probing host.
 	At time.Time `json:"at,omitzero"`
 }
+
+// Explain returns why the next layer failed, for printing.
+func (a APIServer) Explain() i18n.Text { return i18n.Recorded(a.Why, a.WhyText) }
 
 // The layers of APIServer.Layer.
 const (

@@ -1,6 +1,10 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
 
 // NextStart is the configuration that a member would next start with, according to its unit or
 // manifest. A change to those files has no effect while the member runs, but can break its next
@@ -38,7 +42,12 @@ type NextStart struct {
 	// Refuses explains why the member cannot be configured to join a running cluster, which it must do
 	// after losing its data. It is empty if it can.
 	Refuses string `json:"refuses,omitempty"`
+	// RefusesText is Refuses as a translatable message. It can be absent even if Refuses is set.
+	RefusesText i18n.Text `json:"refusesText,omitzero"`
 }
+
+// ExplainRefuses returns Refuses, for printing.
+func (n NextStart) ExplainRefuses() i18n.Text { return i18n.Recorded(n.Refuses, n.RefusesText) }
 
 // OwnCommand is the file name that is reported for a member whose start command is in salvor.yaml.
 const OwnCommand = "salvor.yaml"

@@ -1,6 +1,10 @@
 package cluster
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
 
 // RecordedIdentity is the cluster's identity as recorded by `salvor init`.
 type RecordedIdentity struct {
@@ -32,16 +36,16 @@ type Identity struct {
 }
 
 // Source names where the UID is recorded.
-func (id Identity) Source() string {
+func (id Identity) Source() i18n.Text {
 	switch {
 	case id.Backup != "":
-		return "backup " + id.Backup
+		return i18n.Textf("backup %s", id.Backup)
 	case id.Case != "":
-		return "case " + id.Case
+		return i18n.Textf("case %s", id.Case)
 	case id.Member != "":
-		return id.Member
+		return i18n.Verbatim(id.Member)
 	}
-	return "salvor.yaml"
+	return i18n.Verbatim("salvor.yaml")
 }
 
 // ExpectedIdentity returns the cluster that the members should hold. The vault comes before
@@ -55,7 +59,7 @@ func (f Facts) ExpectedIdentity() Identity {
 	}
 	id.KubeSystemUID, id.Partial = recorded.KubeSystemUID, id.Partial || f.Identity.Why != ""
 	if id.Revision == 0 && !id.Partial {
-		id.Revision, id.RevisionIn = recorded.Revision, id.Source()
+		id.Revision, id.RevisionIn = recorded.Revision, id.Source().String()
 	}
 	return id
 }

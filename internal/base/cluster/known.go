@@ -53,21 +53,12 @@ func UnknownLike[T, U any](k Known[U]) Known[T] {
 }
 
 func (k Known[T]) withWhy(why i18n.Text) Known[T] {
-	k.Why = why.String()
-	if why.IsTranslatable() {
-		k.WhyText = why
-	}
+	k.Why, k.WhyText = i18n.Record(why)
 	return k
 }
 
 // Explain returns why the fact is unknown, for printing.
-func (k Known[T]) Explain() i18n.Text {
-	// Why wins if it was changed on its own, for example by redaction.
-	if k.WhyText.String() != k.Why {
-		return i18n.Verbatim(k.Why)
-	}
-	return k.WhyText
-}
+func (k Known[T]) Explain() i18n.Text { return i18n.Recorded(k.Why, k.WhyText) }
 
 // WithReason returns k with the given Reason, for a failure that has no error to derive it from.
 func (k Known[T]) WithReason(r Reason) Known[T] {

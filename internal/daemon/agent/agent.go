@@ -102,12 +102,7 @@ type Event struct {
 }
 
 // Explain returns the event's text for printing.
-func (e Event) Explain() i18n.Text {
-	if e.Message.IsZero() {
-		return i18n.Verbatim(e.Text)
-	}
-	return e.Message
-}
+func (e Event) Explain() i18n.Text { return i18n.Recorded(e.Text, e.Message) }
 
 // Agent takes backups when they are due.
 type Agent struct {

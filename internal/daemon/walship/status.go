@@ -24,13 +24,15 @@ func (s *Shipper) Statuses() (all []raftlog.Status) {
 		one := raftlog.Status{Target: l.target.Name(), Timeline: v.Timeline, Last: p.last, Gap: p.gap}
 		one.Evaluate(s.marks.waiting(p.last, at), s.Every, v.ships() && (p.gap != nil || p.baseless) && p.first > p.based)
 		if inTheWay := p.based > 0 && p.unreadable.Last >= p.based; inTheWay && v.ships() && one.State == raftlog.UpToDate {
-			one.State, one.Why = raftlog.Unreadable, p.unreadable.String()
+			one.State = raftlog.Unreadable
+			one.SetWhy(p.unreadable.Text())
 		}
 		if p.err != nil {
-			one.Why = p.err.Error()
+			one.SetWhy(i18n.ErrorText(p.err))
 		}
 		if stopped {
-			one.State, one.Why = raftlog.Stopped, i18n.Textf("member %s is not responding", s.Member.Name).String()
+			one.State = raftlog.Stopped
+			one.SetWhy(i18n.Textf("member %s is not responding", s.Member.Name))
 		}
 		all = append(all, one)
 	}

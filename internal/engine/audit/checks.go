@@ -38,7 +38,7 @@ func (s Input) health(i *Item) {
 	}
 	for _, u := range s.Diagnosis.Unjudged {
 		if !u.Skipped && len(s.Diagnosis.Unknown) == 0 {
-			i.unknown(about(u.Subject, u.Why))
+			i.unknown(about(u.Subject, u.Explain()))
 		}
 	}
 }
@@ -103,14 +103,14 @@ func (s Input) certificates(i *Item) {
 	const day = 24 * time.Hour
 	for _, m := range s.Certificates {
 		if m.List == nil {
-			i.unknown(about(m.Host, m.Why))
+			i.unknown(about(m.Host, m.Explain()))
 			continue
 		}
 		if n, _ := s.Facts.Config.Node(m.Host); n.API != "" && len(m.Certificates) == 0 {
 			i.note(Unknown, i18n.New("audit.no-certificate", m.Host))
 		}
 		for _, u := range m.Unread {
-			i.unknown(about(m.Host, about(u.Path, u.Why)))
+			i.unknown(about(m.Host, about(u.Path, u.Explain())))
 		}
 		for _, c := range m.Certificates {
 			end := c.NotAfter.Format(time.DateOnly)

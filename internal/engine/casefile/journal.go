@@ -60,15 +60,15 @@ type Entry struct {
 	By string `json:"by,omitempty"`
 	// Note is what was approved, or why a step was skipped.
 	Note string `json:"note,omitempty"`
+	// NoteText is Note as a translatable message. It can be absent even if Note is set.
+	NoteText i18n.Text `json:"noteText,omitzero"`
 }
 
+// ExplainNote returns Note, for printing.
+func (e Entry) ExplainNote() i18n.Text { return i18n.Recorded(e.Note, e.NoteText) }
+
 // Explain returns the entry's error for printing.
-func (e Entry) Explain() i18n.Text {
-	if e.ErrorText.String() != e.Error {
-		return i18n.Verbatim(e.Error)
-	}
-	return e.ErrorText
-}
+func (e Entry) Explain() i18n.Text { return i18n.Recorded(e.Error, e.ErrorText) }
 
 // Journal appends to journal.jsonl. It is safe for concurrent use.
 type Journal struct {

@@ -32,7 +32,7 @@ func (v view) copyCandidate(host string, f cluster.CopyFacts, highest cluster.Kn
 	for _, x := range d.Damage {
 		switch x.Kind {
 		case cluster.DamageDB, cluster.DamageDBMissing, cluster.DamageDBTruncated:
-			return c.refuse(i18n.New("candidate.copy-broken", x.What))
+			return c.refuse(i18n.New("candidate.copy-broken", x.Explain()))
 		default: // a damaged WAL is replayed up to the damage
 		}
 	}

@@ -60,7 +60,7 @@ func (v view) snapshotCandidate(h cluster.HostFacts, s cluster.SnapshotFacts, hi
 	case s.Trailer == cluster.TrailerWrong:
 		return c.refuse(i18n.New("candidate.digest-wrong"))
 	case len(s.Damage) > 0:
-		return c.refuse(i18n.New("candidate.damaged", s.Damage[0].What))
+		return c.refuse(i18n.New("candidate.damaged", s.Damage[0].Explain()))
 	case !v.ofThisCluster(s.DB.Value.Members) && !v.standbyCopy(s):
 		c.OnlyByName = s.Trailer == cluster.TrailerGood
 		return c.refuse(i18n.New("candidate.other-cluster"))

@@ -65,7 +65,7 @@ func (v view) unknown(fs []Finding) []i18n.Text {
 	}
 	for _, h := range v.facts.Hosts {
 		if h.Reached.OK && h.ClientProblem != "" && len(h.ResetFiles()) == 0 && !v.lostFiles(h.Name, fs) {
-			out = append(out, i18n.New("unknown.client"+remedySuffix(h.ClientReason), h.Name, h.ClientProblem))
+			out = append(out, i18n.New("unknown.client"+remedySuffix(h.ClientReason), h.Name, h.ExplainClientProblem()))
 		}
 	}
 	if v.vaultSilent() {

@@ -7,18 +7,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// english renders messages in English.
-func english(texts []i18n.Text) []string {
-	if texts == nil {
-		return nil
-	}
-	out := make([]string, len(texts))
-	for i, t := range texts {
-		out[i] = t.String()
-	}
-	return out
-}
-
 // verbatim converts lines that need no translation, such as names and paths, to messages.
 func verbatim(lines []string) []i18n.Text {
 	if lines == nil {
@@ -29,15 +17,6 @@ func verbatim(lines []string) []i18n.Text {
 		out[i] = i18n.Verbatim(line)
 	}
 	return out
-}
-
-// preferTexts returns texts if they render as lines. Otherwise it returns the lines, because they
-// were recorded by an older version or changed on their own, for example by redaction.
-func preferTexts(lines []string, texts []i18n.Text) []i18n.Text {
-	if slices.Equal(lines, english(texts)) {
-		return texts
-	}
-	return verbatim(lines)
 }
 
 // prefixed returns the message "name: t".
@@ -57,7 +36,7 @@ func firstText(texts ...i18n.Text) i18n.Text {
 
 // containsText reports whether texts has a message that reads the same as t.
 func containsText(texts []i18n.Text, t i18n.Text) bool {
-	return slices.Contains(english(texts), t.String())
+	return slices.Contains(i18n.Strings(texts), t.String())
 }
 
 // compareTexts orders messages by their English text.

@@ -110,7 +110,7 @@ func rateByLogAge(v view, s occurrence) (Confidence, []i18n.Text) {
 		all := append([]cluster.LogFacts{{Component: "kernel", Source: "kernel", Signs: h.Node.Kernel}}, h.Node.Logs...)
 		for _, l := range all {
 			for _, sign := range l.Signs.Value {
-				if mentions(english(s.evidence), l.Source, sign.Sample) && sign.Last.After(newest) {
+				if mentions(i18n.Strings(s.evidence), l.Source, sign.Sample) && sign.Last.After(newest) {
 					newest, now = sign.Last, v.clockOf(h)
 				}
 			}

@@ -42,7 +42,7 @@ func (v view) skipped(codes map[Need][]Code) []Unjudged {
 	var out []Unjudged
 	for _, m := range v.members {
 		if why := m.facts.Live.Value.HashSkipped; m.facts.Live.OK && why != "" {
-			out = append(out, Unjudged{Fact: NeedHash, Subject: m.cfg.Name, Why: why, Codes: codes[NeedHash], Skipped: true})
+			out = append(out, Unjudged{Fact: NeedHash, Subject: m.cfg.Name, Why: why, WhyText: m.facts.Live.Value.HashSkippedText, Codes: codes[NeedHash], Skipped: true})
 		}
 	}
 	if v.onlyEncryptedBackups() {
@@ -85,7 +85,7 @@ func (v view) missing(n Need) []missingFact {
 	if n == NeedOutside {
 		for _, a := range v.facts.Outside {
 			if a.Layer == "" {
-				out = append(out, missingFact{a.URL, i18n.Verbatim(a.Why)})
+				out = append(out, missingFact{a.URL, a.Explain()})
 			}
 		}
 		return out
@@ -301,7 +301,7 @@ func kubeFact(node cluster.NodeFacts, n Need) []i18n.Text {
 	case NeedAPIServers:
 		for _, a := range node.APIServers {
 			if a.Layer == "" {
-				note(false, prefixed(a.URL, i18n.Verbatim(a.Why)))
+				note(false, prefixed(a.URL, a.Explain()))
 			} else if !a.Ready.OK && a.Layer == cluster.LayerHTTP {
 				note(false, prefixed(a.URL, a.Ready.Explain()))
 			}

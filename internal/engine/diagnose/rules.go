@@ -85,10 +85,10 @@ func (v view) findings() []Finding {
 			if r.extraEvidence != nil {
 				s.evidence = append(slices.Clip(s.evidence), r.extraEvidence(v, s)...)
 			}
-			f := Finding{Code: r.code, Severity: r.severity, Subject: s.subject, Evidence: english(s.evidence), EvidenceText: s.evidence, Confidence: Certain, Text: r.describe(s)}
+			f := Finding{Code: r.code, Severity: r.severity, Subject: s.subject, Evidence: i18n.Strings(s.evidence), EvidenceText: s.evidence, Confidence: Certain, Text: r.describe(s)}
 			if r.rate != nil {
 				f.Confidence, f.AgainstText = r.rate(v, s)
-				f.Against = english(f.AgainstText)
+				f.Against = i18n.Strings(f.AgainstText)
 			}
 			for _, c := range r.causes {
 				if v.causedBy(out, f, c) {

@@ -89,7 +89,7 @@ func findAPIDown(v view) []occurrence {
 	var out []occurrence
 	for _, a := range v.apis(true) {
 		if a.api.Layer == cluster.LayerNone {
-			out = append(out, occurrence{a.host, []any{a.api.URL, a.api.Why}, []i18n.Text{i18n.Textf("%s: no TCP connection: %s", a.api.URL, a.api.Why)}})
+			out = append(out, occurrence{a.host, []any{a.api.URL, a.api.Explain()}, []i18n.Text{i18n.Textf("%s: no TCP connection: %s", a.api.URL, a.api.Explain())}})
 		}
 	}
 	return out
@@ -101,7 +101,7 @@ func findAPIHangs(v view) []occurrence {
 	var out []occurrence
 	for _, a := range v.apis(true) {
 		if (a.api.Layer == cluster.LayerTCP || a.api.Layer == cluster.LayerTLS) && !v.apiStarved(a) {
-			out = append(out, occurrence{a.host, []any{a.api.URL, a.api.Layer, a.api.Why}, []i18n.Text{i18n.Textf("%s: failed after the %s layer: %s", a.api.URL, a.api.Layer, a.api.Why)}})
+			out = append(out, occurrence{a.host, []any{a.api.URL, a.api.Layer, a.api.Explain()}, []i18n.Text{i18n.Textf("%s: failed after the %s layer: %s", a.api.URL, a.api.Layer, a.api.Explain())}})
 		}
 	}
 	return out

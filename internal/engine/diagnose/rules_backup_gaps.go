@@ -88,8 +88,9 @@ func findBackupIncomplete(v view) []occurrence {
 			continue // report only the newest of the backups that lack the same files
 		}
 		seen[lacks] = true
-		s := occurrence{vaultID(b), []any{firstFew(b.Missing)}, nil}
-		for _, m := range b.Missing {
+		missing := i18n.RecordedAll(b.Missing, b.MissingText)
+		s := occurrence{vaultID(b), []any{firstFewTexts(missing)}, nil}
+		for _, m := range missing {
 			s.evidence = append(s.evidence, i18n.Textf("the backup's manifest lists as missing: %s", m))
 		}
 		out = append(out, s)

@@ -164,7 +164,7 @@ func findBackupUnusable(v view) []occurrence {
 		case b.Trailer == cluster.TrailerWrong:
 			why = i18n.Textf("its checksum does not match, so the file has changed since it was saved")
 		case len(b.Damage) > 0:
-			why = i18n.Verbatim(b.Damage[0].What)
+			why = b.Damage[0].Explain()
 		}
 		if !why.IsZero() {
 			out = append(out, occurrence{b.id(), []any{why}, []i18n.Text{i18n.Textf("%s: %d bytes, trailer %s: %s", b.Path, b.Size, b.Trailer, why)}})

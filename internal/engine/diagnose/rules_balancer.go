@@ -110,7 +110,7 @@ func findBalancerDown(v view) []occurrence {
 				readyCount = len(v.coordinatorProbes(true))
 			}
 		}
-		why := i18n.Verbatim(a.api.Why)
+		why := a.api.Explain()
 		if v.notAnAPIServer(a.api) {
 			why = i18n.Textf("not an API server of this control plane: it presents certificate %s issued by %s, and has no /readyz", a.api.Certificate.Value.Subject, a.api.Certificate.Value.Issuer)
 		} else if a.api.Layer == cluster.LayerHTTP {
@@ -141,8 +141,8 @@ func findBalancerNotFromUs(v view) []occurrence {
 			continue
 		}
 		seen[a.api.URL] = true
-		out = append(out, occurrence{a.api.URL, []any{a.api.Layer, a.api.Why},
-			[]i18n.Text{i18n.Textf("from the coordinator: %s: failed after the %s layer: %s; the hosts can reach it, and the coordinator can reach the API servers directly", a.api.URL, a.api.Layer, a.api.Why)}})
+		out = append(out, occurrence{a.api.URL, []any{a.api.Layer, a.api.Explain()},
+			[]i18n.Text{i18n.Textf("from the coordinator: %s: failed after the %s layer: %s; the hosts can reach it, and the coordinator can reach the API servers directly", a.api.URL, a.api.Layer, a.api.Explain())}})
 	}
 	return out
 }

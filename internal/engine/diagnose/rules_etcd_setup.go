@@ -166,15 +166,15 @@ func startSetupRules() []rule {
 func findDenied(v view) []occurrence {
 	out := findStartupErrors(cluster.CausePermission)(v)
 	for _, m := range v.inState(StateStopped, StateStuck, StateDamaged) {
-		why := m.facts.Disk.Value.Barred
-		if !m.facts.Disk.OK || why == "" {
+		why := m.facts.Disk.Value.ExplainBarred()
+		if !m.facts.Disk.OK || why.IsZero() {
 			continue
 		}
 		i := slices.IndexFunc(out, func(s occurrence) bool { return s.subject == m.cfg.Name })
 		if i < 0 {
 			i, out = len(out), append(out, occurrence{m.cfg.Name, []any{"etcd", why}, nil})
 		}
-		out[i].evidence = append(out[i].evidence, i18n.Verbatim(why))
+		out[i].evidence = append(out[i].evidence, why)
 	}
 	return out
 }
@@ -182,7 +182,7 @@ func findDenied(v view) []occurrence {
 // rateDenied trusts owners and modes, which are current, and rates log lines by their age.
 func rateDenied(v view, s occurrence) (Confidence, []i18n.Text) {
 	for _, m := range v.members {
-		if why := m.facts.Disk.Value.Barred; m.cfg.Name == s.subject && why != "" && containsText(s.evidence, i18n.Verbatim(why)) {
+		if why := m.facts.Disk.Value.ExplainBarred(); m.cfg.Name == s.subject && !why.IsZero() && containsText(s.evidence, why) {
 			return Likely, nil
 		}
 	}

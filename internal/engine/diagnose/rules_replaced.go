@@ -193,7 +193,7 @@ func (v view) reinstalled() bool {
 // After a restore by Salvor the operator has accepted what was lost, and revisions start higher.
 func (v view) reachedBefore() (revision int64, where string) {
 	id := v.facts.ExpectedIdentity()
-	if v.built(v.lineage.Value) && id.RevisionIn == id.Source() {
+	if v.built(v.lineage.Value) && id.RevisionIn == id.Source().String() {
 		return 0, ""
 	}
 	return id.Revision, id.RevisionIn
@@ -258,7 +258,7 @@ func findReplaced(v view) []occurrence {
 	if len(members) == 0 {
 		return nil
 	}
-	found, source := "", i18n.Verbatim(expected.Source())
+	found, source := "", expected.Source()
 	evidence := []i18n.Text{i18n.Textf("%s has the kube-system UID %s", source, expected.KubeSystemUID)}
 	if expected.KubeSystemUID == "" {
 		source, evidence[0] = i18n.Textf("the age of the running pods"), i18n.Textf("all running pods are older than the kube-system namespace")

@@ -103,9 +103,9 @@ func damageOf(m memberView, kinds []cluster.DamageKind) (occurrence, bool) {
 				if d.Offset >= 0 {
 					where = i18n.Textf("%s at offset %d", d.File, d.Offset)
 				}
-				s.evidence = append(s.evidence, i18n.Join([]i18n.Text{where, i18n.Verbatim(d.What)}, ": "))
+				s.evidence = append(s.evidence, i18n.Join([]i18n.Text{where, d.Explain()}, ": "))
 				if len(s.args) == 0 {
-					s.args = []any{d.File, d.Offset, d.What}
+					s.args = []any{d.File, d.Offset, d.Explain()}
 				}
 			}
 		}

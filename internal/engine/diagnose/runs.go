@@ -116,7 +116,7 @@ func (v view) hasLog(host, component string) bool {
 // It leaves all other occurrences to otherwise.
 func rateByRunTime(otherwise func(view, occurrence) (Confidence, []i18n.Text), against i18n.Text) func(view, occurrence) (Confidence, []i18n.Text) {
 	return func(v view, s occurrence) (Confidence, []i18n.Text) {
-		if slices.ContainsFunc(v.shortLivedAPIServers(0, etcdTimeoutMax), func(b occurrence) bool { return slices.Equal(english(b.evidence), english(s.evidence)) }) {
+		if slices.ContainsFunc(v.shortLivedAPIServers(0, etcdTimeoutMax), func(b occurrence) bool { return slices.Equal(i18n.Strings(b.evidence), i18n.Strings(s.evidence)) }) {
 			return Possible, []i18n.Text{against}
 		}
 		return otherwise(v, s)

@@ -132,10 +132,10 @@ type Finding struct {
 }
 
 // ExplainEvidence returns the finding's evidence, for printing.
-func (f Finding) ExplainEvidence() []i18n.Text { return preferTexts(f.Evidence, f.EvidenceText) }
+func (f Finding) ExplainEvidence() []i18n.Text { return i18n.RecordedAll(f.Evidence, f.EvidenceText) }
 
 // ExplainAgainst returns the reasons to doubt the finding, for printing.
-func (f Finding) ExplainAgainst() []i18n.Text { return preferTexts(f.Against, f.AgainstText) }
+func (f Finding) ExplainAgainst() []i18n.Text { return i18n.RecordedAll(f.Against, f.AgainstText) }
 
 // Confidence is how certain a finding is.
 type Confidence string
@@ -167,9 +167,7 @@ type Unjudged struct {
 }
 
 // Explain returns why the fact could not be read, for printing.
-func (u Unjudged) Explain() i18n.Text {
-	return cluster.Known[bool]{Why: u.Why, WhyText: u.WhyText}.Explain()
-}
+func (u Unjudged) Explain() i18n.Text { return i18n.Recorded(u.Why, u.WhyText) }
 
 // Judged reports whether the failure c would have been detected if it were present.
 func (d Diagnosis) Judged(c Code) bool {

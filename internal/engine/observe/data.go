@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -159,7 +160,7 @@ func inspectDataDir(ctx context.Context, m cluster.Member, inspect func(ctx cont
 		d, objects, err := inspect(ctx, m.DataDir, m.WALDir)
 		if err == nil {
 			recordLocation(&d, m)
-			d.Barred = permissionProblem(ctx, m)
+			d.Barred, d.BarredText = i18n.Record(permissionProblem(ctx, m))
 		}
 		if ctx.Err() != nil {
 			objects.Close() // the caller may have given up, and would never close them

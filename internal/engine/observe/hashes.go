@@ -2,10 +2,10 @@ package observe
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Hashes selects when members are asked for the hash of their data, which shows whether they all have
@@ -59,8 +59,8 @@ func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Target, f *c
 	eachMember(f, func(host int, m *cluster.MemberFacts) {
 		switch {
 		case !comparable(host, m):
-		case skipped != "":
-			m.Live.Value.HashSkipped = skipped
+		case !skipped.IsZero():
+			m.Live.Value.HashSkipped, m.Live.Value.HashSkippedText = i18n.Record(skipped)
 		case ctx.Err() != nil: // the previous member may still be hashing, so do not start another
 			m.Live.Value.CommonHash = cluster.Unknown[cluster.HashKV]("no time left to request the hash")
 		default:
@@ -79,15 +79,15 @@ func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Target, f *c
 }
 
 // skipReason returns why the members are not asked, given the size of the largest in bytes. It
-// returns "" if they are to be asked.
-func (h Hashes) skipReason(largest int64) string {
+// returns the zero Text if they are to be asked.
+func (h Hashes) skipReason(largest int64) i18n.Text {
 	switch {
 	case h == HashNone:
-		return "skipped during repeated observation, because hashing blocks writes"
+		return i18n.Textf("skipped during repeated observation, because hashing blocks writes")
 	case h == HashAll || largest <= maxQuickHashSize:
-		return ""
+		return i18n.Text{}
 	}
-	return fmt.Sprintf("skipped because a member has %d MiB of data, and hashing it blocks writes (use diagnose --hash to force it)", largest>>20)
+	return i18n.Textf("skipped because a member has %d MiB of data, and hashing it blocks writes (use diagnose --hash to force it)", largest>>20)
 }
 
 // inUse returns how many bytes a member has to hash. For an old etcd that does not report the size in

@@ -59,7 +59,8 @@ func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster
 	wg.Go(func() { f.Witnesses = witnesses(ctx, cfg, host) })
 	wg.Go(func() {
 		if err := inTime(ctx, nil, func() error { return clientProblem(cfg, host, time.Now()) }); err != nil {
-			f.ClientProblem, f.ClientReason = err.Error(), cluster.ReasonOf(err)
+			f.ClientProblem, f.ClientProblemText = i18n.Record(i18n.ErrorText(err))
+			f.ClientReason = cluster.ReasonOf(err)
 		}
 	})
 	if isRealHost {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/kube"
 )
@@ -67,7 +68,8 @@ func (m localHost) apiServers(ctx context.Context, k cluster.Known[cluster.Kuber
 
 func (m localHost) probe(ctx context.Context, a *cluster.APIServer) {
 	if !m.isLive() && !m.probeAPI {
-		a.Layer, a.Why = "", errOffline.Error()
+		a.Layer = ""
+		a.Why, a.WhyText = i18n.Record(i18n.ErrorText(errOffline))
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
@@ -100,7 +102,7 @@ func fillAPI(a *cluster.APIServer, p kube.ProbeResult) {
 		a.Layer = cluster.LayerTCP
 	}
 	if p.Err != nil {
-		a.Why = p.Err.Error()
+		a.Why, a.WhyText = i18n.Record(i18n.ErrorText(p.Err))
 	}
 	a.Certificate = cluster.Unknown[cluster.Certificate]("no certificate was presented")
 	if p.Served != nil {

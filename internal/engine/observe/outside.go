@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -73,7 +74,7 @@ func probeOutside(ctx context.Context, targets []cluster.APIServer) []cluster.AP
 	for i, a := range targets {
 		wg.Go(func() {
 			missed := a
-			missed.Why, missed.At = notFinished, time.Now().UTC()
+			missed.Why, missed.WhyText, missed.At = notFinished, i18n.Textf(notFinished), time.Now().UTC()
 			targets[i] = inTime(ctx, missed, func() cluster.APIServer {
 				fillAPI(&a, kube.Probe(ctx, a.URL))
 				a.At = time.Now().UTC()

@@ -2,7 +2,6 @@ package observe
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -10,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -23,21 +23,21 @@ const (
 // returns "". An etcd that cannot list its WAL directory assumes that it is a new member, and logs
 // nothing about permissions. ACLs and supplementary groups are not checked: if the group has access,
 // etcd is assumed to belong to it.
-func permissionProblem(ctx context.Context, m cluster.Member) string {
+func permissionProblem(ctx context.Context, m cluster.Member) i18n.Text {
 	paths := dataDirPaths(m)
 	if len(paths) == 0 || !suspicious(paths) && m.Run.Process == nil {
-		return ""
+		return i18n.Text{}
 	}
 	uid, gid, ok := node.User(ctx, m)
 	if !ok || uid == 0 {
-		return ""
+		return i18n.Text{}
 	}
 	for _, p := range paths {
 		if !p.accessibleBy(uint32(uid), uint32(gid)) {
-			return fmt.Sprintf("%s has mode %s and is owned by %s, but etcd runs as %s", p.path, p.info.Mode(), userName(p.owner), userName(uint32(uid)))
+			return i18n.Textf("%s has mode %s and is owned by %s, but etcd runs as %s", p.path, p.info.Mode(), userName(p.owner), userName(uint32(uid)))
 		}
 	}
-	return ""
+	return i18n.Text{}
 }
 
 // ownedPath is a file or directory with its owner and group.

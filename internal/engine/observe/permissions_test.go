@@ -34,14 +34,14 @@ func TestPermissionProblem(t *testing.T) {
 			must(os.Chown(p, stranger, stranger))
 		}
 	}
-	if got := permissionProblem(t.Context(), m); got != "" {
+	if got := permissionProblem(t.Context(), m).String(); got != "" {
 		t.Errorf("everything belongs to etcd's user: got %q, want no problem", got)
 	}
 	for _, p := range every {
 		info, err := os.Stat(p)
 		must(err)
 		must(os.Chmod(p, 0))
-		got := permissionProblem(t.Context(), m)
+		got := permissionProblem(t.Context(), m).String()
 		must(os.Chmod(p, info.Mode()))
 		if want := p + " has mode "; !strings.HasPrefix(got, want) && os.Geteuid() == 0 || got == "" {
 			t.Errorf("mode 0: got %q, want %s…", got, want)
@@ -52,16 +52,16 @@ func TestPermissionProblem(t *testing.T) {
 		return
 	}
 	must(os.Chown(wal, 0, 0))
-	if got, want := permissionProblem(t.Context(), m), wal+" has mode drwx------ and is owned by root, but etcd runs as "; !strings.HasPrefix(got, want) {
+	if got, want := permissionProblem(t.Context(), m).String(), wal+" has mode drwx------ and is owned by root, but etcd runs as "; !strings.HasPrefix(got, want) {
 		t.Errorf("got %q, want %s…", got, want)
 	}
 	must(os.Chmod(wal, 0o770))
-	if got := permissionProblem(t.Context(), m); got != "" {
+	if got := permissionProblem(t.Context(), m).String(); got != "" {
 		t.Errorf("group has access: got %q, want no problem", got)
 	}
 	must(os.Chmod(wal, 0o700))
 	m.Run.Process.User = "0"
-	if got := permissionProblem(t.Context(), m); got != "" {
+	if got := permissionProblem(t.Context(), m).String(); got != "" {
 		t.Errorf("etcd runs as root: got %q, want no problem", got)
 	}
 }

@@ -74,7 +74,7 @@ func probeFact[T any](ctx context.Context, probe func() cluster.Known[T]) cluste
 // explainTimeout replaces the context package's error messages in k with an explanation for operators.
 func explainTimeout[T any](ctx context.Context, k cluster.Known[T]) cluster.Known[T] {
 	if k.Reason == cluster.ReasonCutOff || k.Reason == cluster.ReasonSilent && errors.Is(ctx.Err(), context.Canceled) {
-		k = withWhy(k, i18n.Textf(cluster.CutOff)).WithReason(cluster.ReasonCutOff)
+		k = withWhy(k, cluster.CutOffText).WithReason(cluster.ReasonCutOff)
 	}
 	if strings.Contains(k.Why, context.DeadlineExceeded.Error()) {
 		k = withWhy(k, replaceInText(k.Explain(), context.DeadlineExceeded.Error(), i18n.Textf("no answer in time")))

@@ -1,14 +1,13 @@
 package observe
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"strings"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // DBHasher is an Asker that can hash the db of a stopped member at its newest revision.
@@ -24,8 +23,8 @@ func compareStoppedHashes(ctx context.Context, cfg cluster.Config, hosts []Targe
 		hasher, ok := hosts[host].Asker.(DBHasher)
 		switch {
 		case !ok || !stoppedByCorruptionCheck(f, stopped):
-		case failure != "":
-			stopped.HashComparison = &cluster.HashComparison{Error: failure}
+		case !failure.IsZero():
+			stopped.HashComparison = failedComparison(failure)
 		case differ:
 			db, err := hasher.HashDB(ctx, cfg, stopped.Name)
 			if err != nil {
@@ -41,7 +40,7 @@ func compareWithServing(ctx context.Context, hosts []Target, f *cluster.Facts, d
 		return &cluster.HashComparison{} // the member is starting again, and may pass this time
 	}
 	if !db.OK {
-		return &cluster.HashComparison{Error: "hash the stopped member's db: " + db.Why}
+		return failedComparison(i18n.Textf("hash the stopped member's db: %s", db.Explain()))
 	}
 	var c cluster.HashComparison
 	eachMember(f, func(host int, m *cluster.MemberFacts) {
@@ -50,7 +49,9 @@ func compareWithServing(ctx context.Context, hosts []Target, f *cluster.Facts, d
 		}
 		switch h, err := hosts[host].Asker.HashAt(ctx, f.Config, m.Name, db.Value.Revision); {
 		case err != nil && !isRevisionUnavailable(err):
-			c.Error = cmp.Or(c.Error, fmt.Sprintf("hash %s: %v", m.Name, err))
+			if c.Error == "" {
+				c.Error, c.ErrorText = i18n.Record(i18n.Textf("hash %s: %s", m.Name, err))
+			}
 		case err != nil || h.CompactRevision != db.Value.CompactRevision: // etcd's check skips this peer too
 		case h.Hash == db.Value.Hash:
 			c.Same = append(c.Same, m.Name)
@@ -61,31 +62,36 @@ func compareWithServing(ctx context.Context, hosts []Target, f *cluster.Facts, d
 	return &c
 }
 
+func failedComparison(why i18n.Text) *cluster.HashComparison {
+	return &cluster.HashComparison{Error: why.String(), ErrorText: why}
+}
+
 // isRevisionUnavailable matches by text, because an error from another host has lost its type.
 func isRevisionUnavailable(err error) bool {
 	return strings.Contains(err.Error(), rpctypes.ErrCompacted.Error()) || strings.Contains(err.Error(), rpctypes.ErrFutureRev.Error())
 }
 
 // servingHashesDiffer reports whether the serving members differ, or why their comparison failed.
-func servingHashesDiffer(f *cluster.Facts) (differ bool, failure string) {
+func servingHashesDiffer(f *cluster.Facts) (differ bool, failure i18n.Text) {
+	var failures []i18n.Text
 	var first cluster.Known[cluster.HashKV]
 	eachMember(f, func(_ int, m *cluster.MemberFacts) {
 		switch h := m.Live.Value.CommonHash; {
 		case h.Why != "":
-			failure = cmp.Or(failure, fmt.Sprintf("hash %s: %s", m.Name, h.Why))
+			failures = append(failures, i18n.Textf("hash %s: %s", m.Name, h.Explain()))
 		case !h.OK: // not requested
 		case !first.OK:
 			first = h
 		case h.Value.CompactRevision != first.Value.CompactRevision:
-			failure = cmp.Or(failure, "the serving members were hashed after different compactions")
+			failures = append(failures, i18n.Textf("the serving members were hashed after different compactions"))
 		case h.Value.Hash != first.Value.Hash:
 			differ = true
 		}
 	})
-	if majorityHasOneHash(f) {
-		return differ, ""
+	if len(failures) == 0 || majorityHasOneHash(f) {
+		return differ, i18n.Text{}
 	}
-	return differ, failure
+	return differ, failures[0]
 }
 
 func majorityHasOneHash(f *cluster.Facts) (found bool) {

@@ -79,7 +79,7 @@ func TestFailedHashDoesNotMatterIfAMajorityAgrees(t *testing.T) {
 			m := cluster.MemberFacts{Name: fmt.Sprint("m", i+1), Live: cluster.Is(cluster.LiveMember{CommonHash: h})}
 			f.Hosts = append(f.Hosts, cluster.HostFacts{Members: []cluster.MemberFacts{m}})
 		}
-		if differ, failure := servingHashesDiffer(&f); differ || failure != want {
+		if differ, failure := servingHashesDiffer(&f); differ || failure.String() != want {
 			t.Errorf("got %t and %q, want false and %q", differ, failure, want)
 		}
 	}

@@ -198,7 +198,7 @@ const startupTimeout = 3 * time.Minute
 func (b *builder) checkRestartable(m cluster.Member) error {
 	for _, x := range b.diag.Findings {
 		if x.Code == diagnose.MemberStuck && x.Subject == m.Name && x.Confidence != diagnose.Certain && b.recommendsQuorum() {
-			return i18n.Errorf("%w: %s does not respond, but may not be hung: %s", ErrInsufficientFacts, m.Name, strings.Join(x.Against, "; "))
+			return i18n.Errorf("%w: %s does not respond, but may not be hung: %s", ErrInsufficientFacts, m.Name, i18n.Join(x.ExplainAgainst(), "; "))
 		}
 	}
 	f, _ := b.facts.Member(m.Name)

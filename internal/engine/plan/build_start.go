@@ -112,7 +112,7 @@ func (p Plan) checkStartup(f cluster.Facts) error {
 			return i18n.Errorf("%w: %s must rejoin the cluster, but cannot start without %s; restore that file from a backup (`salvor vault put-back`), or copy it from another host and change the names and addresses in it",
 				ErrRefused, a.Member, start.Gone[0])
 		case start.Refuses != "" && len(a.Clients) > 0:
-			return i18n.Errorf("%w: %s must rejoin the cluster, but Salvor cannot configure it to join: %s", ErrRefused, a.Member, start.Refuses)
+			return i18n.Errorf("%w: %s must rejoin the cluster, but Salvor cannot configure it to join: %s", ErrRefused, a.Member, start.ExplainRefuses())
 		}
 	}
 	return nil

@@ -31,7 +31,7 @@ func (b *builder) checkCanStart() error {
 	for _, m := range b.membersIn(diagnose.StateStopped, diagnose.StateStuck) {
 		if c := b.memberFacts(m.Name).HashComparison; c != nil && c.Error != "" && b.recommendsQuorum() {
 			return i18n.Errorf("%w: %s failed etcd's corruption check, but which member is damaged is unknown (%s); run `salvor recover --budget 5m`, and if that fails too, rebuild from a member that you trust: %s",
-				ErrInsufficientFacts, m.Name, c.Error, diagnose.RebuildChoices(serving))
+				ErrInsufficientFacts, m.Name, c.Explain(), diagnose.RebuildChoices(serving))
 		}
 	}
 	return nil

@@ -15,7 +15,7 @@ import (
 func checkMembersQueried(f cluster.Facts) error {
 	for _, h := range f.Hosts {
 		if h.Reached.OK && h.ClientProblem != "" {
-			return i18n.Errorf("%w: cannot query the members on %s: %s; fix `client` in salvor.yaml", ErrInsufficientFacts, h.Name, h.ClientProblem)
+			return i18n.Errorf("%w: cannot query the members on %s: %s; fix `client` in salvor.yaml", ErrInsufficientFacts, h.Name, h.ExplainClientProblem())
 		}
 		for _, m := range h.Members {
 			if as := f.Config.ForHost(h.Name).Client; diagnose.MayServeUnqueried(m) && m.Live.Reason == cluster.ReasonLogin && as.User != "" {

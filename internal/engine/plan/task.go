@@ -21,9 +21,6 @@ const (
 	TaskPutBack Task = "put-back"
 )
 
-// WayBack returns Advice in English.
-func (t Task) WayBack() string { return t.Advice().String() }
-
 // Advice returns what to run instead of a resume or rollback, for tasks that support neither because
 // they need a fresh observation each time. It returns the zero Text for all other tasks.
 func (t Task) Advice() i18n.Text {

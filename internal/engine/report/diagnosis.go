@@ -148,6 +148,6 @@ func (s *screen) unjudged(d diagnose.Diagnosis) {
 		if u.Skipped {
 			key = "screen.unjudged-skipped"
 		}
-		s.item(MarkOpen, s.o.say(key, u.Subject, s.o.word("need", string(u.Fact)), u.Why, codes(u.Codes)))
+		s.item(MarkOpen, s.o.say(key, u.Subject, s.o.word("need", string(u.Fact)), u.Explain(), codes(u.Codes)))
 	}
 }

@@ -78,11 +78,11 @@ func (s *screen) finding(f diagnose.Finding) {
 // evidence writes a finding's code, the evidence for and against it, and its causes.
 func (s *screen) evidence(f diagnose.Finding) {
 	s.under("[" + string(f.Code) + "]")
-	for _, e := range f.Evidence {
-		s.under("- " + e)
+	for _, e := range f.ExplainEvidence() {
+		s.under("- " + s.o.text(e))
 	}
-	for _, e := range f.Against {
-		s.under("≠ " + e)
+	for _, e := range f.ExplainAgainst() {
+		s.under("≠ " + s.o.text(e))
 	}
 	if len(f.CausedBy) > 0 {
 		s.under(s.o.say("screen.silent", codes(f.CausedBy)))

@@ -39,8 +39,8 @@ func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Opt
 				note += ", " + o.say("screen.silent", codes(x.CausedBy))
 			}
 			fmt.Fprintf(&b, "- `%s` %s %s\n", x.Code, o.bracket(note), escapeInline(o.text(x.Text)))
-			for _, e := range append(append([]string{}, x.Evidence...), x.Against...) {
-				b.WriteString("  - " + escapeInline(e) + "\n")
+			for _, e := range append(x.ExplainEvidence(), x.ExplainAgainst()...) {
+				b.WriteString("  - " + escapeInline(o.text(e)) + "\n")
 			}
 		}
 	}

@@ -81,7 +81,7 @@ func (r *Run) apply(e casefile.Entry) {
 	case casefile.EventDone, casefile.EventFailed:
 		r.close(e)
 	case casefile.EventSkipped:
-		r.Attempts = append(r.Attempts, Attempt{Step: e.Step, Host: e.Host, Ended: e.At, Result: ResultSkipped, Error: e.Note})
+		r.Attempts = append(r.Attempts, Attempt{Step: e.Step, Host: e.Host, Ended: e.At, Result: ResultSkipped, Error: e.Note, ErrorText: e.NoteText})
 	case casefile.EventEnded:
 		r.Ended, r.Error, r.ErrorText = e.At, e.Error, e.ErrorText
 	}

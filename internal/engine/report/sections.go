@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -127,7 +126,7 @@ func (t builder) findings(s *Section) {
 		if len(f.CausedBy) > 0 {
 			weight += o.bracketed(o.say("found.silent", codes(f.CausedBy)))
 		}
-		tab.Rows = append(tab.Rows, Row{severityMark(f.Severity), []string{weight, o.text(f.Text), strings.Join(f.Evidence, "; ")}})
+		tab.Rows = append(tab.Rows, Row{severityMark(f.Severity), []string{weight, o.text(f.Text), o.text(i18n.Join(f.ExplainEvidence(), "; "))}})
 	}
 	s.table(tab)
 }
@@ -173,16 +172,12 @@ func (t builder) runEnd(s *Section, r Run) {
 	case r.Ended.IsZero():
 		s.text(MarkBad, o.say("did.cut", timestamp(r.Last)))
 	case r.Error != "":
-		s.text(MarkBad, o.say("did.ended-error", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began)), o.errorText(r.Error, r.ErrorText)))
+		s.text(MarkBad, o.say("did.ended-error", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began)), i18n.Recorded(r.Error, r.ErrorText)))
 	default:
 		s.text(MarkGood, o.say("did.ended", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began))))
 	}
 }
 
-// errorText renders an error from the journal, translated if text is the same message.
-func (o Options) errorText(english string, text i18n.Text) string {
-	return o.text(casefile.Entry{Error: english, ErrorText: text}.Explain())
-}
 func (t builder) attempts(r Run) Table {
 	o := t.o
 	tab := Table{Head: o.columnHeads("time", "took", "host", "step", "result")}
@@ -201,7 +196,7 @@ func (t builder) attempts(r Run) Table {
 		}
 		result := o.word("step", string(a.Result))
 		if a.Error != "" {
-			result = o.labelled(result, o.errorText(a.Error, a.ErrorText))
+			result = o.labelled(result, o.text(i18n.Recorded(a.Error, a.ErrorText)))
 		}
 		tab.Rows = append(tab.Rows, Row{a.Result.mark(), []string{timeOfDay(at), took, a.Host, text, result}})
 	}

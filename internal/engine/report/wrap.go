@@ -104,6 +104,16 @@ func padRight(s string, width int) string {
 	return s + strings.Repeat(" ", max(0, width-columns(s)))
 }
 
+// Truncate shortens s to at most width terminal columns.
+func Truncate(s string, width int) string {
+	for i, r := range s {
+		if width -= runeColumns(r); width < 0 {
+			return s[:i]
+		}
+	}
+	return s
+}
+
 // Pad pads s with spaces to a width in terminal columns, counting a Chinese character as two. A
 // negative width pads on the left.
 func Pad(s string, width int) string {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
@@ -50,7 +51,7 @@ func (f *Fleet) Certificates(ctx context.Context, timeout time.Duration) []certs
 			out[i] = certs.HostReport{Host: h.Name, Gone: h.Gone}
 			list, behind, err := h.Certificates(ctx, f.Config)
 			if err != nil {
-				out[i].Why = err.Error()
+				out[i].Why, out[i].WhyText = i18n.Record(i18n.ErrorText(err))
 				return
 			}
 			out[i].List, out[i].Behind = &list, cluster.Duration(behind.Round(time.Second))

@@ -140,9 +140,7 @@ func (r *Runner) Run(ctx context.Context, p plan.Plan) error {
 		err = r.runSteps(ctx, done)
 	}
 	end := casefile.Entry{Plan: p.ID, Event: casefile.EventEnded}
-	if err != nil {
-		end.Error = err.Error()
-	}
+	end.Error, end.ErrorText = i18n.Record(i18n.ErrorText(err))
 	return errors.Join(err, l.write(context.WithoutCancel(ctx), end))
 }
 
@@ -213,7 +211,9 @@ func (r *Runner) next(ctx context.Context, done, begun map[plan.StepID]bool) ([]
 			}
 			r.skipped[s.ID] = why
 			r.notify(Update{Step: s, Event: casefile.EventSkipped, Err: why})
-			if err := r.journal.write(ctx, casefile.Entry{Plan: r.plan.ID, Event: casefile.EventSkipped, Step: s.ID, Host: s.Host, Note: why.Error()}); err != nil {
+			e := casefile.Entry{Plan: r.plan.ID, Event: casefile.EventSkipped, Step: s.ID, Host: s.Host}
+			e.Note, e.NoteText = i18n.Record(i18n.ErrorText(why))
+			if err := r.journal.write(ctx, e); err != nil {
 				return nil, err
 			}
 		}

@@ -36,7 +36,8 @@ func (r *Runner) step(ctx context.Context, s plan.Step) error {
 	}
 	if err != nil {
 		r.notify(Update{Step: s, Event: casefile.EventFailed, Elapsed: time.Since(begin), Err: err})
-		note := casefile.Entry{Plan: r.plan.ID, Event: casefile.EventFailed, Step: s.ID, Host: s.Host, Error: err.Error()}
+		note := casefile.Entry{Plan: r.plan.ID, Event: casefile.EventFailed, Step: s.ID, Host: s.Host}
+		note.Error, note.ErrorText = i18n.Record(i18n.ErrorText(err))
 		return errors.Join(err, r.journal.write(context.WithoutCancel(ctx), note))
 	}
 	return nil
@@ -78,10 +79,7 @@ func unsure(result json.RawMessage) error {
 	if err := json.Unmarshal(result, &n); err != nil || n.Note == "" {
 		return ErrUnsure
 	}
-	if n.NoteText.IsZero() {
-		n.NoteText = i18n.Verbatim(n.Note)
-	}
-	return i18n.Errorf("%w: %s", ErrUnsure, n.NoteText)
+	return i18n.Errorf("%w: %s", ErrUnsure, i18n.Recorded(n.Note, n.NoteText))
 }
 
 func (r *Runner) finish(ctx context.Context, s plan.Step, result json.RawMessage, found bool, begin time.Time) error {

@@ -16,7 +16,8 @@ import (
 // dataPlane checks the results of the canary pods.
 func (v verifier) dataPlane(context.Context) casefile.Check {
 	const name = string(plan.CheckDataPlane)
-	var nodes, restarted, untried []string
+	var nodes, restarted []string
+	var untried []i18n.Text
 	route := "Deployment → pod → Service"
 	for _, s := range v.Plan.Steps {
 		var r action.CanaryWalked
@@ -26,7 +27,7 @@ func (v verifier) dataPlane(context.Context) casefile.Check {
 		case v.result(s.ID, &r) != nil:
 			return failed(name, "canary-stuck", s.Host, v.stepError(s.ID))
 		case r.Untried != "":
-			untried = append(untried, s.Host+": "+r.Untried)
+			untried = append(untried, i18n.Textf("%s: %s", s.Host, i18n.Recorded(r.Untried, r.UntriedText)))
 			continue
 		}
 		if len(nodes) == 0 && r.DNS != "" {
@@ -39,11 +40,14 @@ func (v verifier) dataPlane(context.Context) casefile.Check {
 	}
 	switch {
 	case len(nodes) > 0:
-		return passed(name, "canary-walked", route, shortList(nodes), cmp.Or(shortList(restarted), "–"), cmp.Or(shortList(untried), "–"))
+		if len(untried) == 0 {
+			untried = append(untried, i18n.Verbatim("–"))
+		}
+		return passed(name, "canary-walked", route, shortList(nodes), cmp.Or(shortList(restarted), "–"), shortTexts(untried))
 	case v.Plan.Task == plan.TaskCanary:
-		return unknown(name, shortList(untried))
+		return unknown(name, shortTexts(untried))
 	}
-	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: unknown("", shortList(untried)).Text}
+	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: unknown("", shortTexts(untried)).Text}
 }
 
 // stepError returns the last error of a step, or a dash if it has none.

@@ -1,9 +1,7 @@
 package verify
 
 import (
-	"fmt"
-	"strings"
-
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
@@ -33,10 +31,13 @@ func podsCheck(all []apiResult) casefile.Check {
 }
 
 // shortList joins items, truncating a long list.
-func shortList(list []string) string {
+func shortList(list []string) string { return shortTexts(i18n.RecordedAll(list, nil)).String() }
+
+// shortTexts is shortList for messages.
+func shortTexts(list []i18n.Text) i18n.Text {
 	const enough = 8
 	if len(list) <= enough {
-		return strings.Join(list, ", ")
+		return i18n.Join(list, ", ")
 	}
-	return fmt.Sprintf("%s, … (+%d)", strings.Join(list[:enough], ", "), len(list)-enough)
+	return i18n.Textf("%s, … (+%d)", i18n.Join(list[:enough], ", "), len(list)-enough)
 }

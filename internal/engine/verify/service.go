@@ -70,9 +70,9 @@ func nodesCheck(s action.Service) casefile.Check {
 	case !s.Nodes.OK:
 		return unknown("nodes", s.Nodes.Explain())
 	case len(j.Missing) > 0:
-		return failed("nodes", "nodes-missing", strings.Join(j.Missing, "; "))
+		return failed("nodes", "nodes-missing", i18n.Join(i18n.RecordedAll(j.Missing, j.MissingText), "; "))
 	case len(j.Before) > 0:
-		return passed("nodes", "nodes-before", strings.Join(j.Ready, ", "), strings.Join(j.Before, "; "))
+		return passed("nodes", "nodes-before", strings.Join(j.Ready, ", "), i18n.Join(i18n.RecordedAll(j.Before, j.BeforeText), "; "))
 	}
 	return passed("nodes", "nodes", strings.Join(j.Ready, ", "))
 }

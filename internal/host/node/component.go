@@ -16,10 +16,8 @@ import (
 // Component is one control plane process on this host. It runs as a static pod or a systemd unit,
 // and can be disabled and enabled.
 type Component struct {
-	// Name is the display name in English, such as "kube-apiserver on host cp-1".
-	Name string
-	// NameText is Name as a translatable message.
-	NameText i18n.Text
+	// Name is the display name, such as "kube-apiserver on host cp-1".
+	Name i18n.Text
 	// Program is the name of the executable.
 	Program string
 	Run     cluster.Component
@@ -33,7 +31,7 @@ type Component struct {
 // OfNode returns the component that has the given role on a node.
 func OfNode(n cluster.Node, r cluster.Role) Component {
 	name := i18n.Textf("%s on host %s", string(r), n.Host)
-	c := Component{Name: name.String(), NameText: name, Program: string(r), Run: n.Component(r), Node: n}
+	c := Component{Name: name, Program: string(r), Run: n.Component(r), Node: n}
 	if r == cluster.RoleAPIServer && n.API != "" {
 		c.URLs = []string{n.API}
 	}
@@ -43,7 +41,7 @@ func OfNode(n cluster.Node, r cluster.Role) Component {
 // OfMember returns the component for an etcd member that runs as a static pod.
 func OfMember(m cluster.Member, n cluster.Node) Component {
 	name := i18n.Textf("etcd member %s", m.Name)
-	return Component{Name: name.String(), NameText: name, Program: "etcd", Run: cluster.Component{StaticPod: m.Run.StaticPod}, Node: n,
+	return Component{Name: name, Program: "etcd", Run: cluster.Component{StaticPod: m.Run.StaticPod}, Node: n,
 		URLs: append(append([]string{}, m.ClientURLs...), m.PeerURLs...), Member: &m}
 }
 

@@ -72,7 +72,7 @@ func (s Start) Next(m cluster.Member) (cluster.NextStart, error) {
 	out.Forced = append(out.Forced, s.forcingDuplicates...)
 	out.Deletes, out.Uses = s.deletions(m), s.uses(m)
 	if err := s.joinable(m); err != nil {
-		out.Refuses = err.Error()
+		out.Refuses, out.RefusesText = i18n.Record(i18n.ErrorText(err))
 	}
 	s.checkDirs(m, set, &out)
 	out.PeerURLs, out.ListenURLs = urls(set["initial-advertise-peer-urls"]), urls(set["listen-client-urls"]+","+set["listen-peer-urls"])

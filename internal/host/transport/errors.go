@@ -154,15 +154,6 @@ func codeOf(err error) string {
 func (f fault) remoteError(host, method string) error {
 	return &RemoteError{
 		Host: host, Method: method, Code: f.Code, Detail: f.Detail,
-		Message: matchingText(f.MessageText, f.Message), Hint: matchingText(f.HintText, f.Hint),
+		Message: i18n.Recorded(f.Message, f.MessageText), Hint: i18n.Recorded(f.Hint, f.HintText),
 	}
-}
-
-// matchingText returns text if it renders as english, and english itself otherwise. They differ
-// if the other side sent no text, or used a message ID that this version does not know.
-func matchingText(text i18n.Text, english string) i18n.Text {
-	if text.String() == english {
-		return text
-	}
-	return i18n.Verbatim(english)
 }

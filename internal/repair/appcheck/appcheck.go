@@ -45,10 +45,7 @@ func (r Result) Text() i18n.Text {
 	if r.Priority > 0 {
 		priority = strconv.Itoa(r.Priority)
 	}
-	said := r.SaidText
-	if english := strings.Join(r.Said, "; "); said.String() != english {
-		said = i18n.Verbatim(english)
-	}
+	said := i18n.Recorded(strings.Join(r.Said, "; "), r.SaidText)
 	return i18n.New("verify.application", r.Name, priority, cmp.Or(r.Owner, "–"), said)
 }
 

@@ -52,12 +52,7 @@ type Result struct {
 }
 
 // Explain returns why a layer failed, for printing.
-func (w Result) Explain() i18n.Text {
-	if w.WhyText.String() != w.Why {
-		return i18n.Verbatim(w.Why)
-	}
-	return w.WhyText
-}
+func (w Result) Explain() i18n.Text { return i18n.Recorded(w.Why, w.WhyText) }
 
 // Handler responds with the canary's name. At /walk, it runs the tests and returns a Result.
 func Handler(w Way) http.Handler {

@@ -28,15 +28,7 @@ type HostReport struct {
 }
 
 // Explain returns why the host has no list, for printing.
-func (m HostReport) Explain() i18n.Text { return explain(m.Why, m.WhyText) }
-
-// explain returns text, unless why was set or changed without it.
-func explain(why string, text i18n.Text) i18n.Text {
-	if text.String() != why {
-		return i18n.Verbatim(why)
-	}
-	return text
-}
+func (m HostReport) Explain() i18n.Text { return i18n.Recorded(m.Why, m.WhyText) }
 
 // List is the certificates of one host.
 type List struct {
@@ -114,7 +106,7 @@ type Unread struct {
 }
 
 // Explain returns why the file could not be read, for printing.
-func (u Unread) Explain() i18n.Text { return explain(u.Why, u.WhyText) }
+func (u Unread) Explain() i18n.Text { return i18n.Recorded(u.Why, u.WhyText) }
 
 // RealPath returns the path of the certificate's file, after following symbolic links.
 func (c Certificate) RealPath() string {

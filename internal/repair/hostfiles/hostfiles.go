@@ -66,12 +66,7 @@ type State struct {
 }
 
 // Explain returns how the file differs, for printing.
-func (s State) Explain() i18n.Text {
-	if s.WhyText.String() != s.Why {
-		return i18n.Verbatim(s.Why)
-	}
-	return s.WhyText
-}
+func (s State) Explain() i18n.Text { return i18n.Recorded(s.Why, s.WhyText) }
 
 // Values of State.Why that callers compare with.
 const (

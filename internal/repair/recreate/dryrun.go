@@ -69,12 +69,7 @@ type Tried struct {
 }
 
 // ExplainDetail returns Detail, for printing.
-func (t Tried) ExplainDetail() i18n.Text {
-	if t.DetailText.String() != t.Detail {
-		return i18n.Verbatim(t.Detail)
-	}
-	return t.DetailText
-}
+func (t Tried) ExplainDetail() i18n.Text { return i18n.Recorded(t.Detail, t.DetailText) }
 
 // Answer is the result of a dry run.
 type Answer struct {

@@ -215,12 +215,7 @@ func (c *Copy) SetState(state CopyState, why i18n.Text) {
 }
 
 // Explain returns why the copy is damaged or incomplete, for printing.
-func (c Copy) Explain() i18n.Text {
-	if c.WhyText.String() != c.Why {
-		return i18n.Verbatim(c.Why)
-	}
-	return c.WhyText
-}
+func (c Copy) Explain() i18n.Text { return i18n.Recorded(c.Why, c.WhyText) }
 
 // Entry is everything that the vault knows about one backup.
 type Entry struct {

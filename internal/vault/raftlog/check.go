@@ -31,30 +31,16 @@ const (
 type Fault struct {
 	Span
 	Kind FaultKind
-	// Why is the cause in English, and WhyText is the same as a translatable message.
-	Why     string
-	WhyText i18n.Text
+	// Why is the cause.
+	Why i18n.Text
 }
-
-func (f *Fault) setWhy(why i18n.Text) { f.Why, f.WhyText = why.String(), why }
-
-// Explain returns the cause of the fault, for printing.
-func (f Fault) Explain() i18n.Text { return explain(f.Why, f.WhyText) }
 
 // Text describes the fault.
 func (f Fault) Text() i18n.Text {
-	return i18n.Textf("entries %d to %d: %s", f.First, f.Last, f.Explain())
+	return i18n.Textf("entries %d to %d: %s", f.First, f.Last, f.Why)
 }
 
 func (f Fault) String() string { return f.Text().String() }
-
-// explain returns text, unless why was set or changed without it.
-func explain(why string, text i18n.Text) i18n.Text {
-	if text.String() != why {
-		return i18n.Verbatim(why)
-	}
-	return text
-}
 
 // Keys are the keys that Check expects to decrypt the log. The zero value checks only signatures,
 // digests and the chain.
@@ -71,7 +57,7 @@ func (keys Keys) check(k block) (Fault, bool) {
 	f := Fault{Span: Span{k.First, k.Last}, Kind: WrongKey}
 	for _, want := range keys.Recipients {
 		if len(k.Recipients) > 0 && !slices.Contains(k.Recipients, want) {
-			f.setWhy(i18n.Textf("they are not encrypted for every recipient in salvor.yaml"))
+			f.Why = i18n.Textf("they are not encrypted for every recipient in salvor.yaml")
 			return f, true
 		}
 	}
@@ -80,9 +66,9 @@ func (keys Keys) check(k block) (Fault, bool) {
 	}
 	_, err := k.open(keys.Decrypter)
 	if errors.Is(err, crypt.ErrKey) {
-		f.setWhy(i18n.Textf("they are encrypted for another key"))
+		f.Why = i18n.Textf("they are encrypted for another key")
 	} else if err != nil {
-		f.setWhy(i18n.ErrorText(err))
+		f.Why = i18n.ErrorText(err)
 	}
 	return f, err != nil
 }
@@ -116,11 +102,11 @@ func (s *Store) Check(ctx context.Context, t target.Target, listed Segments, tim
 			}
 			if n := len(faults) - 1; k.Gap != "" && n >= 0 && faults[n].Kind == Lost && faults[n].Last+1 == k.First {
 				faults[n].Kind = NotShipped
-				faults[n].setWhy(i18n.Verbatim(k.Gap))
+				faults[n].Why = i18n.Verbatim(k.Gap)
 			}
 			if k.First == previous.Last+1 && k.Prev != "" && previous.Sum != "" && k.Prev != previous.Sum {
 				f := Fault{Span: Span{previous.Last, previous.Last}, Kind: Diverged}
-				f.setWhy(i18n.ErrorText(ErrChain))
+				f.Why = i18n.ErrorText(ErrChain)
 				add(f)
 			}
 			if f, found := keys.check(k); found {
@@ -137,13 +123,13 @@ func (s *Store) Check(ctx context.Context, t target.Target, listed Segments, tim
 // segment, or at last.
 func (r *Reader) skip(e *EntryError, last uint64) Fault {
 	f := Fault{Span: Span{e.Index, last}, Kind: Lost}
-	f.setWhy(i18n.Textf("their segments are missing"))
+	f.Why = i18n.Textf("their segments are missing")
 	held := slices.ContainsFunc(r.Segments, func(one Segment) bool { return one.Has(e.Index) })
 	if i := slices.IndexFunc(e.Errs, func(err error) bool { return errors.Is(err, ErrBad) }); i >= 0 {
-		f.setWhy(i18n.ErrorText(e.Errs[i]))
+		f.Why = i18n.ErrorText(e.Errs[i])
 	} else if held {
 		f.Kind = ReadFailed
-		f.setWhy(i18n.ErrorText(e.Errs[0]))
+		f.Why = i18n.ErrorText(e.Errs[0])
 		return f
 	}
 	r.Segments = r.store.Without(r.Segments, e)

@@ -122,7 +122,7 @@ func TestCheck(t *testing.T) {
 			keys := Keys{Decrypter: s.opener}
 			c.change(s, merged, &keys)
 			got := s.Check(t.Context(), s.Targets[0], s.list(), first, Span{5, s.list().Furthest().Last}, keys)
-			if !slices.EqualFunc(got, c.want, func(a, b Fault) bool { return a.Span == b.Span && a.Kind == b.Kind && a.Why != "" }) {
+			if !slices.EqualFunc(got, c.want, func(a, b Fault) bool { return a.Span == b.Span && a.Kind == b.Kind && !a.Why.IsZero() }) {
 				t.Errorf("got %#v, want %#v", got, c.want)
 			}
 		})

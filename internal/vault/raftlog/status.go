@@ -44,8 +44,11 @@ type Status struct {
 	WhyText i18n.Text `json:"whyText,omitzero"`
 }
 
+// SetWhy records the cause of the problem.
+func (s *Status) SetWhy(why i18n.Text) { s.Why, s.WhyText = i18n.Record(why) }
+
 // Explain returns the cause of the problem, for printing.
-func (s Status) Explain() i18n.Text { return explain(s.Why, s.WhyText) }
+func (s Status) Explain() i18n.Text { return i18n.Recorded(s.Why, s.WhyText) }
 
 // Gap is a range of entries that is missing from a target.
 type Gap struct {
@@ -62,7 +65,7 @@ type Gap struct {
 }
 
 // Explain returns the cause of the gap, for printing.
-func (g Gap) Explain() i18n.Text { return explain(g.Why, g.WhyText) }
+func (g Gap) Explain() i18n.Text { return i18n.Recorded(g.Why, g.WhyText) }
 
 // Evaluate sets the state from how long entries have been waiting and the shipping interval.
 // noBase is true if there is no backup to replay the newest entries on.

@@ -33,6 +33,8 @@ type Left struct {
 	Name      string       `json:"name"`
 	Why       recreate.Why `json:"why"`
 	Error     string       `json:"error,omitempty"` // set for an unreadable object
+	// Err is the error that Error holds.
+	Err error `json:"-"`
 }
 
 // WhySecret is the reason for a Secret that is skipped because no recipient was given.
@@ -112,16 +114,16 @@ func (w *writer) object(o objects.Object) error {
 	}
 	body, err := o.Current()
 	if err != nil {
-		w.skip(o, recreate.WhyUnreadable, err.Error())
+		w.skip(o, recreate.WhyUnreadable, err)
 		return nil
 	}
 	if why := skipReason(o, body); why != "" {
-		w.skip(o, why, "")
+		w.skip(o, why, nil)
 		return nil
 	}
 	secret := o.Group == "" && o.Resource == "secrets"
 	if secret && len(w.Recipients) == 0 {
-		w.skip(o, WhySecret, "")
+		w.skip(o, WhySecret, nil)
 		return nil
 	}
 	clean(o, body)
@@ -149,8 +151,8 @@ func (w *writer) object(o objects.Object) error {
 	return errors.Join(err, f.Close())
 }
 
-func (w *writer) skip(o objects.Object, why recreate.Why, err string) {
-	w.Left = append(w.Left, Left{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name, Why: why, Error: err})
+func (w *writer) skip(o objects.Object, why recreate.Why, err error) {
+	w.Left = append(w.Left, Left{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name, Why: why, Error: i18n.ErrorText(err).String(), Err: err})
 }
 
 // publish moves the parts from the staging directory to their destination.

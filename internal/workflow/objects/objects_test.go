@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
@@ -52,7 +53,7 @@ func TestSources(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, remarks := w.Options(), ""
-			o.Remark = func(line string) { remarks += line }
+			o.Remark = func(line i18n.Text) { remarks += line.String() }
 			s := w.Open(t.Context(), source, o)
 			if strings.Contains(remarks, "WAL entries that were not in the db yet") != (source == dir || source == aside) {
 				t.Errorf("got remarks %q, want one about the WAL only for a data dir", remarks)

@@ -67,11 +67,8 @@ func inUse(path string, err error) error {
 }
 
 func (o Options) remark(format string, args ...any) {
-	switch {
-	case o.RemarkText != nil:
-		o.RemarkText(i18n.Textf(format, args...))
-	case o.Remark != nil:
-		o.Remark(i18n.Textf(format, args...).String())
+	if o.Remark != nil {
+		o.Remark(i18n.Textf(format, args...))
 	}
 }
 

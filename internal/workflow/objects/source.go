@@ -32,10 +32,8 @@ type Options struct {
 	Config func() (cluster.Config, error)
 	// Fleet returns the hosts of a configuration.
 	Fleet func(cluster.Config) (*rpc.Fleet, error)
-	// Remark receives progress messages and warnings, in English. It may be nil.
-	Remark func(string)
-	// RemarkText is used instead of Remark if it is set, and receives translatable messages.
-	RemarkText func(i18n.Text)
+	// Remark receives progress messages and warnings. It may be nil.
+	Remark func(i18n.Text)
 }
 
 // records provides a source's key-value pairs in key order. It is a db or a spool.

@@ -3,6 +3,7 @@ package undelete
 import (
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
@@ -14,7 +15,7 @@ type Object struct {
 	// Bytes is its size in etcd.
 	Bytes int
 	// Unreadable is why the object could not be decoded. It is empty if Body is set.
-	Unreadable string
+	Unreadable i18n.Text
 }
 
 // decode decodes an object. It does not clean it yet, because its original fields decide how it is
@@ -22,12 +23,12 @@ type Object struct {
 func decode(o objects.Object) Object {
 	out := Object{Ref: recreate.Ref{Group: o.Group, Version: o.Version, Resource: o.Resource, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}, Bytes: len(o.Stored)}
 	if o.Unreadable != nil {
-		out.Unreadable = o.Unreadable.Error()
+		out.Unreadable = i18n.ErrorText(o.Unreadable)
 		return out
 	}
 	body, err := o.Map()
 	if err != nil {
-		out.Unreadable = err.Error()
+		out.Unreadable = i18n.ErrorText(err)
 		return out
 	}
 	out.Body = body

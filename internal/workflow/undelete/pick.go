@@ -186,10 +186,10 @@ func (p Pool) named(kind kindName, name, namespace string) ([]entry, error) {
 // says how far back that goes.
 func (p Pool) notFound(what i18n.Text) *SelectionError {
 	if p.Since.IsZero() {
-		return &SelectionError{i18n.Textf("no %s in %s", what, p.Describe()),
+		return &SelectionError{i18n.Textf("no %s in %s", what, p.What),
 			i18n.Textf("`salvor browse SOURCE` shows the contents of a source; `salvor vault ls` lists other backups")}
 	}
-	return &SelectionError{i18n.Textf("no %s in %s, which goes back to about %s", what, p.Describe(), p.Since.Local().Format("15:04:05")),
+	return &SelectionError{i18n.Textf("no %s in %s, which goes back to about %s", what, p.What, p.Since.Local().Format("15:04:05")),
 		i18n.Textf("`salvor undelete` lists what was deleted since then; `--from vault:newest` searches the newest backup")}
 }
 
@@ -230,12 +230,12 @@ func (c *choice) take(o Object, named, beneath bool) {
 	c.taken[o.ID()], c.out.named[o.ID()] = true, named
 	r := recreate.Object{Ref: o.Ref, Body: o.Body, Named: named, Beneath: beneath}
 	why, detail := recreate.WhyUnreadable, o.Unreadable
-	if detail == "" {
+	if detail.IsZero() {
 		why = recreate.SkipReason(r, c.wanted.WithChildren)
 	}
 	if why != "" {
 		if !beneath {
-			c.out.Left = append(c.out.Left, recreate.Tried{Ref: o.Ref, Why: why, Detail: detail})
+			c.out.Left = append(c.out.Left, recreate.Tried{Ref: o.Ref, Why: why, Detail: detail.String(), DetailText: detail})
 		}
 		return
 	}
@@ -283,7 +283,7 @@ func (c *choice) addDependencies(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if o.Unreadable == "" && !recreate.Lasting(o.object()) {
+		if o.Unreadable.IsZero() && !recreate.Lasting(o.object()) {
 			c.taken[n] = true // its disk was deleted along with it
 			continue
 		}

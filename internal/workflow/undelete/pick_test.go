@@ -9,13 +9,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
 // pool returns a pool of objects, each given as "group kind namespace/name JSON".
 func pool(t *testing.T, texts ...string) Pool {
 	t.Helper()
-	p := Pool{What: "the test", get: func(_ context.Context, e entry) (Object, error) { return *e.opened, nil }}
+	p := Pool{What: i18n.Verbatim("the test"), get: func(_ context.Context, e entry) (Object, error) { return *e.opened, nil }}
 	for _, text := range texts {
 		part := strings.SplitN(text, " ", 4)
 		group, kind := part[0], part[1]

@@ -11,26 +11,17 @@ import (
 
 // Pool is a set of objects that can be restored.
 type Pool struct {
-	// What describes the pool in English. At is the time of its objects. It is zero for etcd's history,
+	// What describes the pool. At is the time of its objects. It is zero for etcd's history,
 	// which has each object as it was just before its deletion.
-	What string
+	What i18n.Text
 	At   time.Time
 	// Since is how far back etcd's history goes. It is zero for other pools.
 	Since time.Time
 	// System is the UID of kube-system, which identifies the cluster. It is empty if the pool lacks it.
 	System string
 
-	whatText i18n.Text
-	all      []entry
-	get      func(context.Context, entry) (Object, error)
-}
-
-// Describe returns What for printing.
-func (p Pool) Describe() i18n.Text {
-	if p.whatText.IsZero() {
-		return i18n.Verbatim(p.What)
-	}
-	return p.whatText
+	all []entry
+	get func(context.Context, entry) (Object, error)
 }
 
 // entry is an object that may not have been decoded yet.
@@ -43,7 +34,7 @@ type entry struct {
 // Pool returns the most recently deleted version of each object.
 func (r Recent) Pool() Pool {
 	what := i18n.Textf("etcd's history")
-	p := Pool{What: what.String(), whatText: what, Since: r.Since, get: func(_ context.Context, e entry) (Object, error) { return *e.opened, nil }}
+	p := Pool{What: what, Since: r.Since, get: func(_ context.Context, e entry) (Object, error) { return *e.opened, nil }}
 	seen := map[recreate.Need]bool{}
 	for _, d := range r.Deleted {
 		if !seen[d.ID()] {
@@ -57,7 +48,7 @@ func (r Recent) Pool() Pool {
 // FromSource returns a pool of the objects in a source, which must stay open.
 func FromSource(ctx context.Context, s *objects.Source) (Pool, error) {
 	m := s.Info()
-	p := Pool{What: m.What, whatText: m.WhatText, At: m.At}
+	p := Pool{What: m.WhatText, At: m.At}
 	p.get = func(ctx context.Context, e entry) (Object, error) {
 		o, there, err := s.Get(ctx, e.key)
 		if err == nil && !there {

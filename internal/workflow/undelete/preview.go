@@ -78,7 +78,7 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choice
 		return Preview{}, err
 	}
 	if from.System != "" && from.System != system && !c.Elsewhere {
-		return Preview{}, &SelectionError{i18n.Textf("%s is from another cluster: its kube-system UID is %s, but this cluster's is %s", from.Describe(), from.System, system),
+		return Preview{}, &SelectionError{i18n.Textf("%s is from another cluster: its kube-system UID is %s, but this cluster's is %s", from.What, from.System, system),
 			i18n.Textf("to restore the objects to a different cluster, specify it with --to KUBECONFIG")}
 	}
 	q := recreate.Question{Objects: p.Objects, Conflict: c.Conflict, Manager: plan.FieldManager(c.Case)}

@@ -37,9 +37,7 @@ type Recent struct {
 	// Audited is true if an audit log was read.
 	Audited bool
 	// Unasked has an error for each host whose audit log could not be read.
-	Unasked []string
-	// UnaskedTexts are the same errors as translatable messages.
-	UnaskedTexts []i18n.Text
+	Unasked []i18n.Text
 
 	clock deletions.Clock
 }
@@ -124,17 +122,14 @@ func (r *Recent) readAuditLogs(ctx context.Context, fleet *rpc.Fleet) {
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				r.UnaskedTexts = append(r.UnaskedTexts, i18n.Textf("%s: %s", n.Host, err))
+				r.Unasked = append(r.Unasked, i18n.Textf("%s: %s", n.Host, err))
 			}
 			r.Audited = r.Audited || one.Log != "" && err == nil
 			all = append(all, one.List...)
 		})
 	}
 	wg.Wait()
-	slices.SortFunc(r.UnaskedTexts, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
-	for _, t := range r.UnaskedTexts {
-		r.Unasked = append(r.Unasked, t.String())
-	}
+	slices.SortFunc(r.Unasked, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
 	slices.SortFunc(all, func(a, b deletions.Request) int { return a.At.Compare(b.At) })
 	for i := range r.Deleted {
 		r.Deleted[i].By = requestFor(all, r.Deleted[i])
@@ -157,5 +152,5 @@ func requestFor(all []deletions.Request, d Deleted) *deletions.Request {
 // Child reports whether undelete leaves the object alone by default, mostly because a
 // controller recreates it.
 func (d Deleted) Child() bool {
-	return d.Unreadable == "" && recreate.SkipReason(d.object(), false) != ""
+	return d.Unreadable.IsZero() && recreate.SkipReason(d.object(), false) != ""
 }

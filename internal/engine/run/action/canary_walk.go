@@ -116,7 +116,7 @@ func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 			pods, err = env.restartLayer(ctx, layer, w.IngressNamespace)
 			restarted[layer], out.Restarted = true, append(out.Restarted, pods...)
 		}
-		return errors.Join(i18n.Errorf("the canary is stuck at %s: %s (restarted: %v)", w.Broken, w.Why, out.Restarted), err)
+		return errors.Join(i18n.Errorf("the canary is stuck at %s: %s (restarted: %v)", w.Broken, w.Explain(), out.Restarted), err)
 	})
 	return out, err
 }
@@ -157,7 +157,8 @@ func (a WalkCanary) walk(ctx context.Context, c *kube.Client, n cluster.Node) (c
 	ip, state := edit.Text(pods[0], "status", "podIP"), edit.Get(pods[0], "status", "containerStatuses", "name=canary", "state")
 	switch {
 	case ip == "" && state != nil:
-		return canary.Result{Broken: kube.LayerNetwork, Why: "the pod has no IP address"}, nil
+		why := i18n.Textf("the pod has no IP address")
+		return canary.Result{Broken: kube.LayerNetwork, Why: why.String(), WhyText: why}, nil
 	case edit.Get(state, "running") == nil:
 		return canary.Result{}, i18n.Errorf("the canary pod is not running: %v", state)
 	}

@@ -163,7 +163,7 @@ func (a CheckImage) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 		return nil, i18n.Errorf("check image %s: its sha256 trailer is %s, so it cannot be verified as the file that was saved", a.Path, s.Trailer)
 	case len(s.Damage) > 0:
 		d := s.Damage[0]
-		return nil, i18n.Errorf("check image %s: damaged in %d places, first at byte %d: %s", a.Path, len(s.Damage), d.Offset, d.What)
+		return nil, i18n.Errorf("check image %s: damaged in %d places, first at byte %d: %s", a.Path, len(s.Damage), d.Offset, d.Explain())
 	case !s.DB.OK:
 		return nil, i18n.Errorf("check image %s: %s", a.Path, s.DB.Explain())
 	}

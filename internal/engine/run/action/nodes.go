@@ -159,15 +159,8 @@ func classifyNodes(list []kube.Node, want []string, since, before time.Time) Nod
 	if len(j.Ready) == 0 {
 		j.MissingText, j.BeforeText = append(j.MissingText, j.BeforeText...), nil
 	}
-	j.Before, j.Missing = inEnglish(j.BeforeText), inEnglish(j.MissingText)
+	j.Before, j.Missing = i18n.Strings(j.BeforeText), i18n.Strings(j.MissingText)
 	return j
-}
-
-func inEnglish(texts []i18n.Text) (out []string) {
-	for _, t := range texts {
-		out = append(out, t.String())
-	}
-	return out
 }
 
 // EndpointStatus describes the endpoints of the "kubernetes" Service.

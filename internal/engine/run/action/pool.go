@@ -42,8 +42,10 @@ func (a SetPool) undo() []Action { return []Action{SetPool{From: a.To, To: a.Fro
 type Pool struct {
 	Servers []string `json:"servers"`
 	// Refused is HAProxy's error if it rejects the current configuration file.
-	Refused    string `json:"refused,omitempty"`
-	file, text string
+	Refused string `json:"refused,omitempty"`
+	// RefusedText is Refused as a translatable message.
+	RefusedText i18n.Text `json:"refusedText,omitzero"`
+	file, text  string
 }
 
 func (env Env) pool() (p Pool, err error) {
@@ -66,7 +68,7 @@ func (SetPool) done(ctx context.Context, env Env) (State, any, error) {
 		return No, p, err
 	}
 	if err := operate.CheckHAProxy(ctx, p.file); err != nil {
-		p.Refused = err.Error()
+		p.Refused, p.RefusedText = i18n.Record(i18n.ErrorText(err))
 	}
 	return No, p, nil
 }

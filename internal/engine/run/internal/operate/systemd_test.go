@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 	"github.com/salvor-project/salvor/test/systemd"
@@ -60,7 +61,7 @@ func TestSystemd(t *testing.T) {
 	if err := systemctl(t.Context(), "start", name); err != nil {
 		t.Fatal(err)
 	}
-	c := node.Component{Name: "test", Program: "none", Run: cluster.Component{Systemd: name}}
+	c := node.Component{Name: i18n.Verbatim("test"), Program: "none", Run: cluster.Component{Systemd: name}}
 	if err := Disable(t.Context(), c); err != nil {
 		t.Fatal(err)
 	}

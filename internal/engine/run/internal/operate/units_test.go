@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 	"github.com/salvor-project/salvor/test/systemd"
@@ -74,7 +75,7 @@ func TestAUnitThatCannotStartSaysWhy(t *testing.T) {
 		return
 	}
 	m := unitMember(t, "")
-	c := node.Component{Name: "test", Program: "none", Run: cluster.Component{Systemd: "etcd"}}
+	c := node.Component{Name: i18n.Verbatim("test"), Program: "none", Run: cluster.Component{Systemd: "etcd"}}
 	for state, unit := range map[string]string{
 		"is failed":     "ExecStart=/bin/false",
 		"is activating": "ExecStart=/bin/false\nRestart=always\nRestartSec=1h",
