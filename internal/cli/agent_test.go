@@ -59,7 +59,7 @@ func TestTwoAgents(t *testing.T) {
 	for _, d := range []string{"disk1", "disk2"} {
 		check(t, os.Rename(k.path(d), k.path(d+"-away")))
 	}
-	k.must(codeError, "agent", "--once").wantStderr(t, "no target can be written to")
+	k.must(codeError, "agent", "--once").wantStderr(t, "no target is writable")
 	k.must(codeError, "agent", "--once")
 	for _, d := range []string{"disk1", "disk2"} {
 		check(t, os.Rename(k.path(d+"-away"), k.path(d)))
@@ -68,7 +68,7 @@ func TestTwoAgents(t *testing.T) {
 	// With one target unavailable, backups still succeed. The failure and the recovery are each
 	// notified once.
 	check(t, os.Rename(k.path("disk2"), k.path("disk2-away")))
-	k.must(codeOK, "agent", "--once").wantStderr(t, "no copy on target disk2")
+	k.must(codeOK, "agent", "--once").wantStderr(t, "has not been copied to target disk2")
 	other := func() { k.execWithoutConfig([]string{"agent", "--once", "--config", k.path("1.yaml")}).must(t, codeOK) }
 	other() // it must know that the first agent has sent the notification
 	check(t, os.Rename(k.path("disk2-away"), k.path("disk2")))
@@ -193,7 +193,7 @@ func TestIntegrationStalledAgentYields(t *testing.T) {
 
 	check(t, first.cmd.Process.Signal(syscall.SIGCONT))
 	k.eventually(func() error {
-		if !strings.Contains(first.logText(), "another has made the backup meanwhile") {
+		if !strings.Contains(first.logText(), "another agent took the backup in the meantime") {
 			return errors.New("the stalled agent has not yielded")
 		}
 		return first.healthy()
@@ -300,7 +300,7 @@ func TestGuard(t *testing.T) {
 		t.Fatalf("code %d: %s%s", e.code, e.out, e.err)
 	}
 	check(t, os.Remove(mark))
-	k.runWithConfigFirst("guard", append([]string{"--within", "1h"}, dangerous...)...).wantStderr(t, "and proven")
+	k.runWithConfigFirst("guard", append([]string{"--within", "1h"}, dangerous...)...).wantStderr(t, "and was test-restored")
 	var list struct{ Backups []backupLine }
 	k.document(codeOK, &list, "vault", "ls")
 	if len(list.Backups) != 1 || list.Backups[0].Proof != "passed" {
@@ -308,7 +308,7 @@ func TestGuard(t *testing.T) {
 	}
 	check(t, os.Remove(mark))
 	check(t, os.Rename(k.path("key.txt"), k.path("usb.txt")))
-	k.runWithConfigFirst("guard", dangerous...).wantStderr(t, "could not be proven here", "was NOT run")
+	k.runWithConfigFirst("guard", dangerous...).wantStderr(t, "cannot test-restore a backup on this host", "was NOT run")
 	k.must(codeError, "backup", "--prove").wantStderr(t, "cannot test-restore backups on this host")
 	if k.document(codeOK, &list, "vault", "ls"); exists(mark) || len(list.Backups) != 1 {
 		t.Errorf("without the key, the command ran or a new backup was taken: %+v", list)

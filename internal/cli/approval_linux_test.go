@@ -24,7 +24,7 @@ func TestApprovalPrompt(t *testing.T) {
 		says        []string
 	}{
 		{"en", "yes\n", true, []string{"Type yes: "}},
-		{"en", "y\nyes\n", true, []string{"Type yes: ", "Type yes in full to agree"}},
+		{"en", "y\nyes\n", true, []string{"Type yes: ", "Type yes in full to continue"}},
 		{"en", "y\nno\n", false, []string{"in full"}},
 		{"en", "no\n", false, nil},
 		{"zh", "y\nyes\n", true, []string{"请输入 yes", "请完整输入 yes"}},
@@ -55,8 +55,8 @@ func TestApprovalPrompt(t *testing.T) {
 // each language.
 func TestRefusalSuggestsNextStep(t *testing.T) {
 	for lang, want := range map[string][]string{
-		"en": {"salvor refuses to act", "not valid now", "→ Check the clock, then renew", "`salvor certs renew`", "/c/x"},
-		"zh": {"salvor 拒绝操作", "证书", "→ 先核对时钟", "`salvor certs renew`", "诊断结果保存在 /c/x"},
+		"en": {"salvor refuses to act", "not currently valid", "→ Check the clock, then renew", "`salvor certs renew`", "/c/x"},
+		"zh": {"Salvor 拒绝执行", "证书", "→ 先核对时钟", "`salvor certs renew`", "诊断结果保存在 /c/x"},
 	} {
 		w := stories.Named("certs-expired").World
 		d := diagnose.Diagnose(w.Facts)

@@ -26,7 +26,7 @@ func TestCaseFromNewerVersionIsListed(t *testing.T) {
 		t.Errorf("cases: %d %s", code, text)
 	}
 	for _, args := range [][]string{{"report", f.Name()}, {"diagnose", "--from", f.Name()}} {
-		if code, text := run(args...); code != codeError || !strings.Contains(text, "go on with that Salvor") {
+		if code, text := run(args...); code != codeError || !strings.Contains(text, "continue with the newer version") {
 			t.Errorf("%s: %d %s", args[0], code, text)
 		}
 	}

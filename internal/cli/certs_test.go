@@ -101,7 +101,7 @@ members:
 		}
 	}
 	run(codeOK, "--fail-on", "9d")
-	if got := run(codeFindings, "--fail-on", "30d"); !strings.Contains(got, "1 of 2 certificates end within 30d") {
+	if got := run(codeFindings, "--fail-on", "30d"); !strings.Contains(got, "1 of 2 certificates expire within 30d") {
 		t.Errorf("certs --fail-on 30d:\n%s", got)
 	}
 	if got := run(codeOK); !strings.Contains(got, "! 10 ") || !strings.Contains(got, "! All 2") {

@@ -53,7 +53,7 @@ func TestIntegrationDiagnosisListsTheVaultOnce(t *testing.T) {
 
 	hangs.Store(true)
 	e := k.salvor(faults{}, "diagnose", "-o", "json")
-	if !strings.Contains(e.out, "target cloud does not answer within") || strings.Contains(e.out, "vault:"+id) {
+	if !strings.Contains(e.out, "target cloud did not respond within") || strings.Contains(e.out, "vault:"+id) {
 		t.Errorf("the vault is not reported as unknown:\n%s%s", e.out, e.err)
 	}
 }

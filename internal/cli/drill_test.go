@@ -77,22 +77,22 @@ func TestIntegrationDrill(t *testing.T) {
 	t.Parallel()
 	s := newDrillFixture(t)
 	calls := s.addExternalWebhooks()
-	s.wantOutput(codeOK, "drill --history", "no drill yet")
+	s.wantOutput(codeOK, "drill --history", "No drill has run yet")
 	s.wantOutput(codeUsage, "drill --scenario flood")
 	s.wantOutput(codeError, "drill --scenario all --programs /none", "find kube-apiserver")
-	s.wantOutput(codeError, "drill-inside", "has a network")
+	s.wantOutput(codeError, "drill-inside", "is not isolated from the network")
 	s.wantOutput(codeFindings, "backup")
 	s.wantOutput(codeError, "drill --identity /none/KEY.txt", "read identity")
 	s.wantOutput(codeError, "drill --target "+t.TempDir(), "!Restoring")
-	s.wantOutput(codeOK, "drill --scenario member-lost", "✓ A token of production", "✓ A pod is scheduled", "✓ member-lost", "outside: hats.example.com")
+	s.wantOutput(codeOK, "drill --scenario member-lost", "✓ Production token accepted", "✓ Pod scheduled", "✓ member-lost", "outside the drill: hats.example.com")
 
 	s.manifest("kubernetes.default.svc", "other.example")
 	s.wantOutput(codeFindings, "backup")
-	s.wantOutput(codeFindings, "drill", "refuses a token of production", "✓ A pod is scheduled", "!RTO")
+	s.wantOutput(codeFindings, "drill", "rejected a production token", "✓ Pod scheduled", "!RTO")
 	s.manifest("--encryption-provider-config", "--forgotten")
 	s.wantOutput(codeFindings, "backup")
 	s.wantOutput(codeFindings, "drill", "failed at api: GET /api/v1/secrets")
-	s.wantOutput(codeFindings, "audit", "The drill has failed at api", "!no drill within")
+	s.wantOutput(codeFindings, "audit", "The drill failed at api", "!No drill has run in the last")
 	s.wantOutput(codeOK, "drill --history -o json", `"secrets": 1,`, `"pods": 0,`, `"code": "failed"`)
 	if n := calls.Load(); n > 0 {
 		t.Errorf("got %d webhook calls from the drill, want 0", n)
@@ -103,7 +103,7 @@ func TestIntegrationDrill(t *testing.T) {
 	kept, _ := filepath.Glob(cfg.Vault.Targets[0].Dir + "/drills/*/*")
 	text, err := os.ReadFile(kept[1])
 	check(t, errors.Join(err, os.WriteFile(kept[1], bytes.ReplaceAll(text, []byte("failed"), []byte("passed")), 0o600)))
-	s.wantOutput(codeOK, "drill --history", "no trusted key has signed it", "!passed")
+	s.wantOutput(codeOK, "drill --history", "not signed by a trusted key", "!passed")
 }
 
 // BenchmarkDrill drills with 10,000 pods and 90,000 ConfigMaps, written directly to etcd.
@@ -140,12 +140,12 @@ func TestIntegrationDrillReplaysShippedLog(t *testing.T) {
 	text = []byte(strings.NewReplacer("vault: {", "vault: {log: {every: 1s}, ", "backup: {", "backup: {schedule: '0 0 1 1 *', ", "schedule: '* * * * *', ", "").Replace(string(text)))
 	check(t, errors.Join(err, os.WriteFile(s.at("salvor.yaml"), text, 0o600)))
 	s.wantOutput(codeFindings, "backup")
-	s.wantOutput(codeOK, "drill", "No shipped log goes on from this backup", "!is replayed")
+	s.wantOutput(codeOK, "drill", "No shipped log continues from this backup", "!log replayed", "!log was replayed")
 	// A drill that is slower than earlier ones is a finding, and the host's load varies.
 	cfg, err := config.Load(s.at("salvor.yaml"))
 	check(t, err)
 	check(t, os.RemoveAll(filepath.Join(cfg.Vault.Targets[0].Dir, "drills")))
-	s.wantOutput(codeOK, "drill --history", "no drill yet")
+	s.wantOutput(codeOK, "drill --history", "No drill has run yet")
 
 	ctx, stop := context.WithCancel(t.Context())
 	var agent sync.WaitGroup
@@ -164,6 +164,6 @@ func TestIntegrationDrillReplaysShippedLog(t *testing.T) {
 	shipped("/registry/secrets/default/sealed")
 	s.create(`/api/v1/namespaces/default/secrets {"metadata": {"name": "later"}}`)
 	shipped("/registry/secrets/default/later")
-	s.wantOutput(codeOK, "drill", "✓ The shipped log is replayed", "the backup alone would lose")
+	s.wantOutput(codeOK, "drill", "✓ Shipped log replayed", "the backup alone would lose")
 	s.wantOutput(codeOK, "drill --history -o json", `"secrets": 2,`, `"lostSeconds": `)
 }

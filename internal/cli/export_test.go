@@ -18,10 +18,10 @@ func TestExport(t *testing.T) {
 			t.Errorf("exit code %d: %s%s\nwant %s", r.code, r.out, r.err, want)
 		}
 	}
-	if !strings.Contains(r.err, "MISSING   Secret shop/password: open") || !strings.Contains(r.err, "--encryption-config") || !strings.Contains(r.err, "Secret shop/sealed: the key is held by a plugin") {
+	if !strings.Contains(r.err, "MISSING   Secret shop/password: decrypt") || !strings.Contains(r.err, "--encryption-config") || !strings.Contains(r.err, "Secret shop/sealed: the key is held by a KMS plugin") {
 		t.Errorf("unreadable objects are not reported: %s", r.err)
 	}
-	if r := runInProcess(t, "export", file, "--to", folder); r.code != codeError || !strings.Contains(r.err, "nothing is overwritten") {
+	if r := runInProcess(t, "export", file, "--to", folder); r.code != codeError || !strings.Contains(r.err, "an export never overwrites files") {
 		t.Errorf("a second time: exit code %d: %s", r.code, r.err)
 	}
 	var d struct {

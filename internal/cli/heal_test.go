@@ -61,7 +61,7 @@ func TestHealMember(t *testing.T) {
 	onM2(codeOK, "heal", "off")
 	wipe("m3")
 	awaits("heal", "")
-	replays("switched off on m2")
+	replays("turned off on m2")
 	onM2(codeFindings, "heal")
 	if _, err := os.Stat(k.cluster.DataDir("m3")); err == nil {
 		t.Fatal("the member was repaired despite the kill switch")
@@ -71,7 +71,7 @@ func TestHealMember(t *testing.T) {
 	awaits("heal-recovery", "")
 	check(t, k.cluster.Ready(t.Context()))
 	wipe("m1")
-	awaits("heal", ": Self-healing leaves this to a person. m1 needs replace-member, but heal.perDay is used up.")
+	awaits("heal", ": Self-healing needs an operator. m1 needs replace-member, but the heal.perDay limit has been reached.")
 }
 
 func TestIntegrationHealSpace(t *testing.T) {
@@ -89,7 +89,7 @@ func TestIntegrationHealLeavesTwoFaultsAlone(t *testing.T) {
 	check(t, errors.Join(k.cluster.Kill("m2"), k.cluster.Kill("m3"), os.RemoveAll(k.cluster.DataDir("m3"))))
 	awaits := k.events()
 	k.healers(cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember}})
-	awaits("heal", ": Self-healing leaves this to a person. Only 0 of 3 members are seen to serve: `salvor diagnose`.")
+	awaits("heal", ": Self-healing needs an operator. Only 0 of 3 members are known to be serving. Run `salvor diagnose`.")
 	if cases, _ := filepath.Glob(k.path("cases", "*")); len(cases) > 0 {
 		t.Errorf("got cases %v, want none", cases)
 	}

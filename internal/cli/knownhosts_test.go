@@ -39,7 +39,7 @@ members:
 		{[]string{"box"}, codeUsage, "not configured to use SSH"},
 		{[]string{"nobody"}, codeUsage, "neither in the configuration"},
 		{[]string{"cp-1", "--fingerprint", right}, codeOK, "accepted ssh-ed25519 " + right},
-		{[]string{"cp-1"}, codeOK, "nothing to accept"},
+		{[]string{"cp-1"}, codeOK, "its host key is already known"},
 	} {
 		var out bytes.Buffer
 		a := &app{in: strings.NewReader(""), out: &out, err: &out, version: version}
@@ -51,7 +51,7 @@ members:
 	s.Authorize(t) // a failed login must not affect host keys
 	var out bytes.Buffer
 	a := &app{in: strings.NewReader(""), out: &out, err: &out, version: version}
-	if code := execute(t.Context(), a, []string{"known-hosts", "accept", "--config", dir + "/salvor.yaml", "cp-1"}); code != codeOK || !strings.Contains(out.String(), "accepted no key") {
+	if code := execute(t.Context(), a, []string{"known-hosts", "accept", "--config", dir + "/salvor.yaml", "cp-1"}); code != codeOK || !strings.Contains(out.String(), "SSH authentication failed") {
 		t.Errorf("exit code %d: %s", code, out.String())
 	}
 }
@@ -82,7 +82,7 @@ func TestAcceptWithoutConfig(t *testing.T) {
 		a := &app{in: strings.NewReader(""), out: &out, err: &out, version: version}
 		args := append([]string{"known-hosts", "accept", address(s), "--identity", between.Identity, "--known-hosts", known,
 			"--fingerprint", ssh.FingerprintSHA256(s.HostKey)}, more...)
-		if code := execute(t.Context(), a, args); code != codeOK || !strings.Contains(out.String(), "accepted ssh-ed25519") || strings.Contains(out.String(), "accepted no key") {
+		if code := execute(t.Context(), a, args); code != codeOK || !strings.Contains(out.String(), "accepted ssh-ed25519") || strings.Contains(out.String(), "SSH authentication failed") {
 			t.Errorf("%v: exit code %d: %s", args, code, out.String())
 		}
 	}

@@ -54,8 +54,8 @@ func TestIntegrationDamagedLog(t *testing.T) {
 	s.must(codeOK, "vault", "check", "--all").wantStdout(t, "target disk1 is readable", "target disk2 is readable")
 
 	check(t, os.Rename(s.path("disk1", "log"), s.path("log-away")))
-	s.must(codeFindings, "vault", "check").wantStdout(t, "disk1 CANNOT BE REPLAYED: the target has none of it", "target disk2 is readable")
-	s.must(codeVerdict, "vault", "prove", "--from", "disk1").wantStdout(t, "the target has none of it")
+	s.must(codeFindings, "vault", "check").wantStdout(t, "disk1 CANNOT BE REPLAYED: the target has no shipped log", "target disk2 is readable")
+	s.must(codeVerdict, "vault", "prove", "--from", "disk1").wantStdout(t, "the target has no shipped log")
 	check(t, os.Symlink("log", s.path("disk1", "log"))) // a loop, which not even root can list
 	s.must(codeFindings, "vault", "check").wantStdout(t, "disk1 CANNOT BE REPLAYED", "symbolic links")
 	check(t, os.Remove(s.path("disk1", "log")))

@@ -57,7 +57,7 @@ func (s *shippingFixture) waitIdle() {
 // way, and restores a healthy cluster to it. It then rolls that back and recovers from a total loss.
 func TestIntegrationPointInTimeRecovery(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
-	s.must(codeNoCandidate, "recover", "--at", "1m").wantStderr(t, "holds no backup")
+	s.must(codeNoCandidate, "recover", "--at", "1m").wantStderr(t, "it has no backups")
 	s.run(0)
 	s.waitIdle()
 	before, at := s.deleteNamespace()
@@ -83,7 +83,7 @@ func TestIntegrationPointInTimeRecovery(t *testing.T) {
 	s.must(codeNoCandidate, "recover", "--at", "2h").wantStderr(t, "its log covers")
 	s.must(codeNoCandidate, "recover", "--revision", "99999999").wantStderr(t, fmt.Sprint("is ", end))
 	s.must(codeNoCandidate, "recover", "--before", "delete/namespaces/tilt").wantStderr(t, "no deletion")
-	s.must(codeStopped, "recover", "--before", "delete/namespaces/till", "--accept-loss", "1000").wantStdout(t, "The whole cluster goes back")
+	s.must(codeStopped, "recover", "--before", "delete/namespaces/till", "--accept-loss", "1000").wantStdout(t, "The whole cluster will be rewound")
 	rewind := s.newestCase().Dir
 	s.must(codeOK, "apply", rewind, "--accept-loss", "unknown")
 	s.connect()
@@ -122,7 +122,7 @@ func TestIntegrationShippedLogAndSurvivors(t *testing.T) {
 	s.waitCurrent()
 	s.lose("m1", "m2")
 	_, e := s.recoverFromLog()
-	e.wantStdout(t, "goes further than every surviving disk")
+	e.wantStdout(t, "is newer than every surviving disk")
 	s.wantValue("only", "in the vault")
 	s.must(codeOK, "cleanup", s.newestCase().Name(), "--yes")
 
@@ -203,7 +203,7 @@ func TestIntegrationUnmountedTargetAndClockChange(t *testing.T) {
 	s.wantRestoredRevision("newest@end", back)
 	s.waitForEvent("log-behind disk2")
 	check(t, s.agents[0].hasMetric(`salvor_log_state{target="disk2",state="behind"} 1`))
-	s.must(codeFindings, "vault", "status").wantStdout(t, "target disk1 is current", "target disk2 has stopped")
+	s.must(codeFindings, "vault", "status").wantStdout(t, "target disk1 is up to date", "target disk2 has stopped")
 	if written, _ := filepath.Glob(s.path("disk2", "log", "*", "*", "*", "*")); len(written) > 1 { // one may have been in flight
 		t.Errorf("written into an empty mount point: %v", written)
 	}
@@ -214,7 +214,7 @@ func TestIntegrationUnmountedTargetAndClockChange(t *testing.T) {
 	check(t, os.Remove(s.faults.ClockBack))
 	s.put("the clock", "is right again")
 	s.waitCurrent()
-	s.must(codeError, "plan", "--at", twice.Format(time.RFC3339Nano)).wantStderr(t, "came 2 times")
+	s.must(codeError, "plan", "--at", twice.Format(time.RFC3339Nano)).wantStderr(t, "occurs 2 times")
 
 	s.kill(0)
 	s.put("with", "no agent")

@@ -27,12 +27,12 @@ func TestIntegrationNodes(t *testing.T) {
 	s := newAPIFixture(t)
 	s.node("well", "True", "a", "127.0.0.1")
 	s.node("alive", "Unknown", "b", "127.0.0.1")
-	s.wantOutput(codeFindings, "nodes", "alive runs, unseen", "well ready", "!within ten minutes")
+	s.wantOutput(codeFindings, "nodes", "alive running, not reporting", "well ready", "!within ten minutes")
 	s.node("off", "Unknown", "b", nowhere)
-	s.wantOutput(codeFindings, "nodes", "off dead or cut off", "cloud://off", "2 of 3 nodes failed", "share: rack=b !")
+	s.wantOutput(codeFindings, "nodes", "off down or unreachable", "cloud://off", "2 of 3 nodes failed", "share: rack=b !")
 	s.wantOutput(codeFindings, "nodes release well --yes --gone", "is Ready")
-	s.wantOutput(codeFindings, "nodes release alive --yes --gone", "still runs")
-	s.wantOutput(codeFindings, "nodes release off --yes", "does not prove")
+	s.wantOutput(codeFindings, "nodes release alive --yes --gone", "is still running")
+	s.wantOutput(codeFindings, "nodes release off --yes", "may still be running")
 	s.wantOutput(codeUsage, "nodes release other --yes", "no node")
 	s.wantOutput(codeOK, "nodes hold --yes")
 	if got := s.dryRunAs("kube-system/node-controller", "DELETE", pods+"on-off", ""); got != "forbidden" {
@@ -40,10 +40,10 @@ func TestIntegrationNodes(t *testing.T) {
 	}
 
 	s.appendConfig(fmt.Sprintf(`hooks: {fence: [test, -e, "%s/{node}"], replace: [touch, "%[1]s/new-{node}"]}`, s.dir))
-	s.wantOutput(codeFindings, "nodes replace alive --yes", "comes first")
+	s.wantOutput(codeFindings, "nodes replace alive --yes", "run `salvor nodes release alive` first")
 	stopped := s.wantOutput(codeStopped, "nodes release alive --yes", "exit status 1")
 	check(t, os.WriteFile(s.at("alive"), nil, 0o600))
-	s.wantOutput(codeStopped, "resume "+stopped, "the machine is not off")
+	s.wantOutput(codeStopped, "resume "+stopped, "the host is not powered off")
 	s.wantField("/api/v1/nodes/alive", taint, absent)
 	s.wantField(pods+"on-alive", "kind", "Pod")
 	s.node("fenced", "Unknown", "b", nowhere)
@@ -60,7 +60,7 @@ func TestIntegrationNodes(t *testing.T) {
 	s.post(`- /apis/storage.k8s.io/v1/volumeattachments: {metadata: {name: disk}, spec: {attacher: disks.example.com, nodeName: "off", source: {persistentVolumeName: data}}}
 - /api/v1/namespaces/default/pods: {metadata: {name: daemon}, spec: {nodeName: "off", tolerations: [{operator: Exists}], containers: [{name: c, image: i}]}}`)
 	done := make(chan string, 1)
-	go func() { done <- s.wantOutput(codeOK, "nodes release off --gone --yes", "rests on your word") }()
+	go func() { done <- s.wantOutput(codeOK, "nodes release off --gone --yes", "relies on your statement") }()
 	s.waitForField(pods+"on-off", "kind", absent)
 	select {
 	case <-done:
@@ -71,9 +71,9 @@ func TestIntegrationNodes(t *testing.T) {
 	<-done
 	s.wantField(pods+"daemon", "kind", "Pod")
 	s.wantField(pods+"on-well", "kind", "Pod")
-	s.wantOutput(codeFindings, "nodes return off --yes", "is dead, not ready")
+	s.wantOutput(codeFindings, "nodes return off --yes", "is dead, not Ready")
 	s.send(http.MethodPatch, "/api/v1/nodes/off/status", fields{"status": fields{"conditions": []fields{{"type": "Ready", "status": "True"}}, "addresses": []fields{{"type": "InternalIP", "address": "127.0.0.1"}}}})
-	s.wantOutput(codeOK, "nodes return off --yes", "could not be asked")
+	s.wantOutput(codeOK, "nodes return off --yes", "could not check whether its old pods")
 	s.wantField("/api/v1/nodes/off", taint, absent)
 	s.wantOutput(codeOK, "quarantine lift evictions --yes")
 }

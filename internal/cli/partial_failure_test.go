@@ -143,10 +143,10 @@ func TestIntegrationHostDiesDuringRecovery(t *testing.T) {
 			s.killAt(at)
 			e := s.salvor(faults{Away: []string{"m3"}}, "resume", s.newestCase().Name())
 			e.must(t, codeVerdict)
-			e.wantStderr(t, "host away")
+			e.wantStderr(t, "host m3 is unreachable")
 			s.checkServing("m1", "m2")
 			s.wantFailedChecks("members", "steps")
-			if !strings.Contains(s.skipReasons(), "start-member@m3: host away: ") {
+			if !strings.Contains(s.skipReasons(), "start-member@m3: host m3 is unreachable: ") {
 				t.Errorf("the journal does not record the skipped step:\n%s", s.skipReasons())
 			}
 			if pids, err := s.cluster.PIDs("m3"); err != nil || len(pids) > 0 {
@@ -166,10 +166,10 @@ func TestIntegrationTooManyHostsDie(t *testing.T) {
 	s.killAt(action.KindSalvage)
 	e := s.salvor(faults{Away: []string{"m1"}}, "resume", s.newestCase().Name())
 	e.must(t, codeStopped)
-	e.wantStderr(t, "host away: m1", "cannot do without")
+	e.wantStderr(t, "host m1 is unreachable", "cannot do without")
 	e = s.salvor(faults{Away: []string{"m2", "m3"}}, "resume", s.newestCase().Name())
 	e.must(t, codeStopped)
-	e.wantStderr(t, "host away: m2", "no quorum", "resume")
+	e.wantStderr(t, "host m2 is unreachable", "no quorum", "resume")
 	for _, name := range demo.Names() {
 		if path := s.aside(s.load(), name); exists(path) || exists(path+".new") && name != "m1" {
 			t.Errorf("%s was changed", path)
@@ -205,7 +205,7 @@ func TestIntegrationRollbackContinuesAfterFailures(t *testing.T) {
 	check(t, os.Remove(o.Waiting))
 	e := finish()
 	e.must(t, codeStopped)
-	e.wantStderr(t, "m2 is left out", "everything else was done", "start-member@m1")
+	e.wantStderr(t, "m2 is excluded", "all other steps are done", "start-member@m1")
 	if got := tree(t, s.cluster.DataDir("m2"))["."]; got != built {
 		t.Errorf("the unreachable host was changed: got %s, want %s", got, built)
 	}

@@ -82,7 +82,7 @@ func (s apiFixture) dryRunAs(account, method, path, body string) string {
 func TestIntegrationQuarantine(t *testing.T) {
 	t.Parallel()
 	s, p := restoredInQuarantine(t)
-	if got := fmt.Sprint(p.Holds, p.Excused, p.Warnings); !strings.HasPrefix(got, "true [shop/csi shop/dns shop/operator] [Claim shop/data") || !strings.Contains(got, "Node new") || len(p.Warnings) != 2 {
+	if got := fmt.Sprint(p.Holds, p.Excused, p.Warnings); !strings.HasPrefix(got, "true [shop/csi shop/dns shop/operator] [The newer pod ") || !strings.Contains(got, "has written to PVC shop/data") || !strings.Contains(got, "Node new") || len(p.Warnings) != 2 {
 		t.Error(got)
 	}
 	const attachments, attach = "/apis/storage.k8s.io/v1/volumeattachments", `{"metadata":{"name":"x"},"spec":{"attacher":"x","nodeName":"n1","source":{"persistentVolumeName":`
@@ -170,7 +170,7 @@ func (s apiFixture) liftsOneByOne() {
 	s.wantField(inShop+"pods/payroll", "spec schedulingGates", "[map[name:salvor-quarantine]]")
 	s.wantOutput(codeOK, "rollback --yes "+lifted)
 	operators("held forbidden")
-	s.wantOutput(codeOK, "quarantine lift --yes all", "mutatingwebhookconfigurations/dead stays parked")
+	s.wantOutput(codeOK, "quarantine lift --yes all", "mutatingwebhookconfigurations/dead stays bypassed")
 	s.waitForField(shopWeb, "spec replicas", "3")
 	s.wantField(twoHooks, "webhooks name=stale.example.com timeoutSeconds", "10")
 	s.wantField(twoHooks, "metadata annotations", absent)

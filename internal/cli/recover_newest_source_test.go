@@ -61,7 +61,7 @@ func TestIntegrationBackupNewerThanSurvivor(t *testing.T) {
 			keep(s)
 			s.lose("m1", "m2")
 			s.must(codeStopped, "recover", "--accept-loss", "0")
-			s.must(codeOK, "recover", "--accept-loss", "unknown").wantStdout(t, "a backup goes further than every surviving disk")
+			s.must(codeOK, "recover", "--accept-loss", "unknown").wantStdout(t, "a backup is newer than every surviving disk")
 			s.connect()
 			s.wantValue("later19", "later")
 		})
@@ -85,7 +85,7 @@ func TestIntegrationDisksOlderThanLastBackup(t *testing.T) {
 	for _, m := range allMembers {
 		check(t, errors.Join(os.Rename(s.path("old", m), s.cluster.DataDir(m)), os.Chmod(s.cluster.DataDir(m), 0o700)))
 	}
-	s.must(codeFindings, "recover", "--yes").wantStderr(t, "newer data")
+	s.must(codeFindings, "recover", "--yes").wantStderr(t, "Newer data exists")
 	s.must(codeFindings, "diagnose").wantStdout(t, "vault:"+id)
 	s.must(codeOK, "recover", "--source", "vault:newest", "--accept-loss", "unknown")
 	s.connect()

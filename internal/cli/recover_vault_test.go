@@ -74,7 +74,7 @@ func TestRecoverFromTheVault(t *testing.T) {
 	secrets := filepath.Dir(brought)
 	// Another operator does not have the case, but the host's mirror does.
 	check(t, os.Rename(k.path("cases"), k.path("mine")))
-	k.must(codeError, "cleanup", filepath.Base(secrets), "--yes").wantStderr(t, "was begun from another machine", "salvor resume")
+	k.must(codeError, "cleanup", filepath.Base(secrets), "--yes").wantStderr(t, "was started from another host", "salvor resume")
 	if !exists(brought) {
 		t.Error("cleanup removed a backup that a started case needs")
 	}
@@ -94,7 +94,7 @@ func TestRecoverFromTheVault(t *testing.T) {
 func (k *vaultFixture) declineAndCleanUp() {
 	k.t.Helper()
 	host := k.cluster.Config().Hosts[0]
-	k.must(codeError, "cleanup", "20200101-000000-demo-0000", "--yes").wantStderr(k.t, "neither as a path nor below")
+	k.must(codeError, "cleanup", "20200101-000000-demo-0000", "--yes").wantStderr(k.t, "either as a path or below")
 	for i, want := range []string{"fetched", "planned"} {
 		k.must(codeStopped, "recover", "--yes").wantStderr(k.t, "until `salvor cleanup ")
 		left, err := filepath.Glob(host.StatePath() + "/fetched/*")

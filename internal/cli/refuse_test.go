@@ -110,7 +110,7 @@ func (s *fixture) checkEditedPlansRefused(unchanged func(string)) {
 			s.t.Errorf("the plan does not contain %s", edit[0])
 		}
 		check(s.t, os.WriteFile(path, bad, 0o600))
-		s.must(codeError, "apply", name, "--accept-loss", "unknown").wantStderr(s.t, "was changed after it was made")
+		s.must(codeError, "apply", name, "--accept-loss", "unknown").wantStderr(s.t, "was modified after it was created")
 		unchanged("apply of an edited plan")
 	}
 }
@@ -174,13 +174,13 @@ func TestIntegrationInterrupt(t *testing.T) {
 	s.checkLocksReleased()
 	// Remove the case directory too. The hosts' mirrors must be enough to find the case.
 	check(t, os.Rename(s.newestCase().Dir, s.path("gone")))
-	s.must(codeError, "resume", "20200101-000000-demo-none").wantStderr(t, "no interrupted case is known")
+	s.must(codeError, "resume", "20200101-000000-demo-none").wantStderr(t, "no interrupted case found")
 	if e := s.must(codeOK, "cases"); !strings.Contains(e.out, "interrupted") || !strings.Contains(e.out, "mirror on ") {
 		t.Errorf("cases says:\n%s", e.out)
 	}
-	s.must(codeOK, "resume").wantStderr(t, "taken from the mirror on ")
+	s.must(codeOK, "resume").wantStderr(t, "using the mirror on ")
 	s.checkRecovered(nil)
-	s.must(codeError, "resume").wantStderr(t, "no interrupted case is known")
+	s.must(codeError, "resume").wantStderr(t, "no interrupted case found")
 }
 
 // startedMember reports whether the run has begun to start a member.

@@ -35,7 +35,7 @@ func TestIntegrationRehearsalIsNoRecoverySource(t *testing.T) {
 	rehearsal.loseAll()
 	rehearsal.must(codeOK, "recover", "--accept-loss", "unknown")
 	rehearsal.marker("rehearsal")
-	rehearsal.must(codeOK, "backup", "--prove").wantStderr(t, "other machines")
+	rehearsal.must(codeOK, "backup", "--prove").wantStderr(t, "taken on other hosts")
 	prod.must(codeOK, "vault", "get", "--snapshot", prod.path("newest.db")).wantStdout(t, id)
 	prod.must(codeOK, "vault", "check").wantStdout(t, id)
 	prod.must(codeOK, "vault", "prove").wantStdout(t, id)

@@ -96,7 +96,7 @@ func TestIntegrationIdentityWithoutAVault(t *testing.T) {
 	}
 
 	e := k.must(codeOK, "restore", first, "--accept-loss", "unknown")
-	e.wantStdout(t, "This data is another cluster's")
+	e.wantStdout(t, "This data belongs to another cluster")
 	e.wantStderr(t, "Next: run `salvor init --new-cluster`")
 	k.must(codeOK, "init", "--new-cluster").wantStdout(t, "UID first")
 }

@@ -23,7 +23,7 @@ import (
 func TestRecoverRollBackAndCleanUp(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	s.must(codeStopped, "recover") // creates an unapproved case
-	s.must(codeError, "cleanup", s.newestCase().Name(), "--yes").wantStderr(t, "has done nothing")
+	s.must(codeError, "cleanup", s.newestCase().Name(), "--yes").wantStderr(t, "it never ran")
 
 	was := s.recoverAndFingerprint("--yes")
 	s.checkRecovered(was)
@@ -45,7 +45,7 @@ func TestRecoverRollBackAndCleanUp(t *testing.T) {
 	// The first case cannot be resumed, even without a record of its rollback.
 	alone := first.Dir + "-alone"
 	check(t, os.Rename(first.Dir, alone))
-	s.must(codeStale, "resume", alone).wantStderr(t, "this case has not brought it back")
+	s.must(codeStale, "resume", alone).wantStderr(t, "was not recovered by this case")
 	s.must(codeOK, "verify")
 }
 

@@ -187,8 +187,8 @@ func TestIntegrationUndelete(t *testing.T) {
 	s.remove(recreate.Ref{Version: "v1", Resource: "namespaces", Kind: "Namespace", Name: "shop"})
 
 	preview := s.salvor(codeOK, "undelete", "--all-in", "shop", "--dry-run")
-	for _, want := range []string{"CREATED: 14", "Deployment shop/web", "ReplicaSet shop/web-1: their controllers make them again", "PersistentVolumeClaim shop/data-old-0: the volume is gone (gone)",
-		"kubectl scale statefulsets/old -n shop --replicas=1", "PersistentVolume kept waits for its claim again"} {
+	for _, want := range []string{"TO CREATE: 14", "Deployment shop/web", "ReplicaSet shop/web-1: their controllers recreate them", "PersistentVolumeClaim shop/data-old-0: the volume is gone (gone)",
+		"kubectl scale statefulsets/old -n shop --replicas=1", "PersistentVolume kept waits for its PVC again"} {
 		if !strings.Contains(unwrapped(preview), want) {
 			t.Errorf("the preview lacks %q:\n%s", want, preview)
 		}
@@ -213,7 +213,7 @@ func TestIntegrationUndelete(t *testing.T) {
 	cases, err := os.ReadDir(s.at("cases"))
 	check(t, err)
 	out := s.salvor(codeOK, "rollback", cases[0].Name(), "--yes")
-	if !strings.Contains(unwrapped(out), "Custom resources are removed (Widget.example.com). Their operator may then delete") || strings.Contains(unwrapped(out), "othing is lost") {
+	if !strings.Contains(unwrapped(out), "Custom resources will be deleted (Widget.example.com). Their operator may then delete") || strings.Contains(unwrapped(out), "othing is lost") || strings.Contains(unwrapped(out), "no data is lost") {
 		t.Errorf("the plan does not warn of the operator:\n%s", out)
 	}
 	for r := range before {
@@ -315,7 +315,7 @@ func TestIntegrationUndeleteRefused(t *testing.T) {
 	})
 	s.salvor(codeFindings, "undelete", "cm/disliked", "--yes")
 	taken := recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "default", Name: "taken"}
-	if out := s.salvor(codeFindings, "undelete", "cm/taken", "--yes"); !strings.Contains(unwrapped(out), "they are there and differ") {
+	if out := s.salvor(codeFindings, "undelete", "cm/taken", "--yes"); !strings.Contains(unwrapped(out), "they already exist but differ") {
 		t.Errorf("taken:\n%s", out)
 	}
 	for _, x := range []struct {
@@ -327,7 +327,7 @@ func TestIntegrationUndeleteRefused(t *testing.T) {
 			t.Errorf("%s: %v\n%s", x.conflict, o["data"], out)
 		}
 	}
-	if out := s.salvor(codeOK, "undelete", "cm/taken", "--yes"); !strings.Contains(unwrapped(out), "they are there as they were") {
+	if out := s.salvor(codeOK, "undelete", "cm/taken", "--yes"); !strings.Contains(unwrapped(out), "they already exist and are identical") {
 		t.Errorf("nothing to do:\n%s", out)
 	}
 
@@ -387,7 +387,7 @@ func TestIntegrationUndeleteAt(t *testing.T) {
 	s.remove(settings)
 	s.salvor(codeOK, "undelete", "cm/settings", "--from", "velero:"+tarball, "--yes")
 	holds("good")
-	if out := s.salvor(codeError, "undelete", "cm/settings", "--from", s.foreignSnapshot(), "--yes"); !strings.Contains(out, "of another cluster") {
+	if out := s.salvor(codeError, "undelete", "cm/settings", "--from", s.foreignSnapshot(), "--yes"); !strings.Contains(out, "is from another cluster") {
 		t.Errorf("a source of another cluster was accepted:\n%s", out)
 	}
 }

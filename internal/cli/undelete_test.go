@@ -146,11 +146,11 @@ func TestListDeleted(t *testing.T) {
 		args []string
 		want []string
 	}{
-		{[]string{"deploy/wbe"}, []string{"no Deployment wbe", "reaches back to about", "did you mean web"}},
-		{[]string{"deploymint/web"}, []string{"nothing of a kind deploymint", "did you mean deployment"}},
-		{[]string{"--all-in", "shpo"}, []string{"nothing of a namespace shpo", "did you mean shop"}},
-		{[]string{"-l", "app=web"}, []string{"nothing with the labels app=web"}},
-		{[]string{"deploy/web"}, []string{"no API server answers"}},
+		{[]string{"deploy/wbe"}, []string{"no Deployment wbe", "which goes back to about", "did you mean web"}},
+		{[]string{"deploymint/web"}, []string{"no objects of kind deploymint", "did you mean deployment"}},
+		{[]string{"--all-in", "shpo"}, []string{"no objects of namespace shpo", "did you mean shop"}},
+		{[]string{"-l", "app=web"}, []string{"no objects with the labels app=web"}},
+		{[]string{"deploy/web"}, []string{"no API server responded"}},
 	} {
 		out := r.salvor(codeError, append([]string{"undelete"}, x.args...)...)
 		if slices.ContainsFunc(x.want, func(w string) bool { return !strings.Contains(out, w) }) {

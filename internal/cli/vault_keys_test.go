@@ -18,9 +18,9 @@ func TestVaultKeys(t *testing.T) {
 	id := k.backUp(codeOK)
 	k.must(codeOK, "vault", "init", "--new-identity", k.path("other.txt"))
 	k.must(codeFindings, "vault", "key", "check", "--identity", k.path("other.txt"))
-	k.must(codeError, "vault", "get", "--identity", k.path("other.txt"), "--snapshot", k.path("x.db")).wantStderr(t, "none of the keys opens this backup")
+	k.must(codeError, "vault", "get", "--identity", k.path("other.txt"), "--snapshot", k.path("x.db")).wantStderr(t, "none of the keys can decrypt this backup")
 	k.must(codeError, "vault", "prove", "--identity", k.path("other.txt")).wantStderr(t, "none of the keys")
-	k.must(codeError, "vault", "get", "--of", "8e9e05c52164694d", id, "--snapshot", k.path("x.db")).wantStderr(t, "backup of another cluster")
+	k.must(codeError, "vault", "get", "--of", "8e9e05c52164694d", id, "--snapshot", k.path("x.db")).wantStderr(t, "backup is from another cluster")
 	k.must(codeUsage, "vault", "ls", "--target", "ftp://x")
 	check(t, os.Chmod(k.path("key.txt"), 0o644))
 	k.must(codeError, "vault", "get", "--snapshot", k.path("x.db")).wantStderr(t, "chmod 600")
@@ -47,7 +47,7 @@ func TestVaultKeysOfSeveralHosts(t *testing.T) {
 	if !slices.Equal(second.Others, []string{first.Verify}) || second.Verify == first.Verify {
 		t.Errorf("first %+v, second %+v", first, second)
 	}
-	k.must(codeFindings, "vault", "ls").wantStderr(t, "disk1, backup "+id, "under vault.trusted", "`salvor vault init`")
+	k.must(codeFindings, "vault", "ls").wantStderr(t, "disk1, backup "+id, "add the key to vault.trusted", "`salvor vault init`")
 	e := k.must(codeOK, "vault", "init")
 	line := fmt.Sprintf("trusted: [%s, %s]\n", second.Verify, first.Verify)
 	if !strings.Contains(e.out, line) {

@@ -44,7 +44,7 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 		t.Errorf("want no changes while nothing is missing:\n%s", e.out)
 	}
 	check(t, os.Remove(pki))
-	if e := blank(codeUnseen, "--yes"); !strings.Contains(e.out, "it is not bare") || exists(pki) {
+	if e := blank(codeUnseen, "--yes"); !strings.Contains(e.out, "is running on the host") || exists(pki) {
 		t.Errorf("want a refusal while etcd is running:\n%s", e.out)
 	}
 	check(t, k.cluster.KillAll())

@@ -63,7 +63,7 @@ func TestVaultRemoteTargets(t *testing.T) {
 	k.must(codeFindings, "backup", "-o", "json")
 	k.must(codeFindings, "vault", "status")
 	e = k.must(codeError, "vault", "prune")
-	e.wantStderr(t, "nothing is dropped")
+	e.wantStderr(t, "nothing was deleted")
 	if strings.Contains(e.err+e.out, s3server.SecretKey) {
 		t.Error("a secret is in a message")
 	}

@@ -23,7 +23,7 @@ func TestIntegrationVaultWithoutQuorum(t *testing.T) {
 		t.Errorf("one of three: %+v", first)
 	}
 	// Without a quorum an agent cannot get the lease, and takes the backup anyway.
-	k.must(codeOK, "agent", "--once").wantStderr(t, "without a quorum", "is made")
+	k.must(codeOK, "agent", "--once").wantStderr(t, "without a quorum", "completed in")
 	check(t, k.cluster.KillAll())
 	id := k.backUp(codeOK)
 	if l := k.listedBackup(id); !l.Salvaged || !strings.HasPrefix(l.Source, "salvaged from the data dir of") || l.Revision < first.Revision {
@@ -33,7 +33,7 @@ func TestIntegrationVaultWithoutQuorum(t *testing.T) {
 	for _, m := range names {
 		check(t, os.RemoveAll(m.DataDir))
 	}
-	k.must(codeError, "backup").wantStderr(t, "no member answers, and no data dir can be salvaged")
+	k.must(codeError, "backup").wantStderr(t, "no member responded, and no data dir can be salvaged")
 }
 
 // TestVaultSalvagesFromTwoMembers backs up while every member is down. One has only a usable WAL, one
@@ -58,7 +58,7 @@ func TestVaultSalvagesFromTwoMembers(t *testing.T) {
 	check(t, os.WriteFile(m[0].DB(), make([]byte, 1<<16), 0o600))
 	check(t, os.RemoveAll(m[2].DataDir))
 	id := k.backUp(codeOK)
-	want := fmt.Sprintf("salvaged from the db of member %s on host %s and the log of member %s on host %s", m[1].Name, m[1].Host, m[0].Name, m[0].Host)
+	want := fmt.Sprintf("salvaged from the db of member %s on host %s and the WAL of member %s on host %s", m[1].Name, m[1].Host, m[0].Name, m[0].Host)
 	if l := k.listedBackup(id); !l.Salvaged || l.Source != want || l.Revision != revision {
 		t.Errorf("%+v; want revision %d, %s", l, revision, want)
 	}

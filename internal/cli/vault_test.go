@@ -213,7 +213,7 @@ func TestVaultMissingFiles(t *testing.T) {
 	k.configure(func(c *cluster.Config) { c.Backup.Absent = nil; c.Backup.Files = []string{"/nowhere/at-all"} })
 	k.must(codeOK, "vault", "init")
 	e := k.must(codeFindings, "backup")
-	for _, want := range []string{"/nowhere/at-all", "it does not exist"} {
+	for _, want := range []string{"/nowhere/at-all", "file does not exist"} {
 		if !strings.Contains(e.out, want) {
 			t.Errorf("the output lacks %q:\n%s", want, e.out)
 		}
@@ -231,11 +231,11 @@ func TestVaultUnmounted(t *testing.T) {
 	check(t, os.Rename(k.path("disk2"), k.path("away")))
 	check(t, os.Mkdir(k.path("disk2"), 0o700))
 	check(t, os.Mkdir(k.path("cases"), 0o700))
-	if e := k.must(codeFindings, "backup"); !strings.Contains(e.out, "NO COPY            disk2: target disk2: it has no README.txt") {
+	if e := k.must(codeFindings, "backup"); !strings.Contains(e.out, "NO COPY            disk2: target disk2: README.txt not found") {
 		t.Errorf("the output does not report that disk2 is not mounted:\n%s", e.out)
 	}
-	k.must(codeFindings, "vault", "ls").wantStderr(t, "disk2 is none of this vault")
-	k.must(codeError, "vault", "prune").wantStderr(t, "nothing is dropped")
+	k.must(codeFindings, "vault", "ls").wantStderr(t, "disk2 does not belong to this vault")
+	k.must(codeError, "vault", "prune").wantStderr(t, "nothing was deleted")
 	k.execWithoutConfig([]string{"vault", "ls", "--target", k.path("cases")}).must(t, codeUnseen)
 	if left := k.tree("disk2"); len(left) != 0 {
 		t.Errorf("written into an empty mount point: %v", left)
@@ -249,7 +249,7 @@ func TestVaultUnmounted(t *testing.T) {
 		t.Errorf("something is missing:\n%s", e.out)
 	}
 	k.configure(func(c *cluster.Config) { c.Vault.Objectives = cluster.VaultObjectives{} })
-	if e := k.must(codeFindings, "vault", "status"); strings.Count(e.out, "2 copies, wanted are 3") != 1 {
+	if e := k.must(codeFindings, "vault", "status"); strings.Count(e.out, "Copies: 2, required: 3") != 1 {
 		t.Errorf("want the unmet objective reported exactly once:\n%s", e.out)
 	}
 	k.configure(func(c *cluster.Config) { c.Vault.Recipients = nil })
@@ -278,11 +278,11 @@ func TestVaultDamage(t *testing.T) {
 
 	// With all copies of the newest backup damaged, an older proven one is used.
 	flip(t, part("disk2"), 1000)
-	k.must(codeError, "vault", "get", id, "--snapshot", k.path("two.db")).wantStderr(t, "digest is wrong")
+	k.must(codeError, "vault", "get", id, "--snapshot", k.path("two.db")).wantStderr(t, "checksum mismatch")
 	if _, err := os.Stat(k.path("two.db")); err == nil {
 		t.Error("a snapshot with a wrong byte was written")
 	}
-	k.must(codeError, "snapshot", "restore", "vault:"+id, "--data-dir", k.path("restored")).wantStderr(t, "digest is wrong")
+	k.must(codeError, "snapshot", "restore", "vault:"+id, "--data-dir", k.path("restored")).wantStderr(t, "checksum mismatch")
 	if left, err := filepath.Glob(k.path("restored*")); err != nil || len(left) > 0 {
 		t.Errorf("a backup with a wrong byte left %v, %v", left, err)
 	}
@@ -296,7 +296,7 @@ func TestVaultDamage(t *testing.T) {
 	b, err := os.ReadFile(manifest)
 	check(t, err)
 	check(t, os.WriteFile(manifest, bytes.Replace(b, []byte(`"revision": `), []byte(`"revision": 9`), 1), 0o600))
-	k.must(codeFindings, "vault", "ls").wantStderr(t, "changed by hand")
+	k.must(codeFindings, "vault", "ls").wantStderr(t, "the manifest was modified")
 	k.must(codeOK, "vault", "get", old, "--snapshot", k.path("three.db"))
 }
 
@@ -364,9 +364,9 @@ func TestVaultTargets(t *testing.T) {
 	k.must(codeOK, "vault", "init")
 	check(t, os.Rename(k.path("disk2"), k.path("away")))
 	k.must(codeFindings, "backup", "-o", "json")
-	k.must(codeFindings, "vault", "ls").wantStderr(t, "Target disk2 does not answer")
+	k.must(codeFindings, "vault", "ls").wantStderr(t, "Target disk2 does not respond")
 	e := k.must(codeFindings, "vault", "status")
-	if !strings.Contains(e.out, "No backup is proven") || !strings.Contains(e.out, "disk2") {
+	if !strings.Contains(e.out, "No backup has been test-restored") || !strings.Contains(e.out, "disk2") {
 		t.Errorf("status does not say what is missing:\n%s", e.out)
 	}
 	check(t, os.Rename(k.path("disk1"), k.path("away1")))
@@ -383,7 +383,7 @@ func TestVaultTargets(t *testing.T) {
 		}
 	}
 	check(t, os.RemoveAll(k.path("disk2", "backups", id))) // the target loses a copy that it had stored
-	k.must(codeFindings, "vault", "ls").wantStderr(t, "the copy is gone that was read back there")
+	k.must(codeFindings, "vault", "ls").wantStderr(t, "a copy that was verified on this target has disappeared")
 	k.must(codeFindings, "vault", "status")
 	k.must(codeOK, "vault", "complete")
 	k.must(codeOK, "vault", "ls")

@@ -42,19 +42,19 @@ func TestIntegrationVolumes(t *testing.T) {
 	s.post(shopVolumes + veleroObjects)
 	const claim = inShop + "persistentvolumeclaims/data"
 	s.waitForField(claim, "status phase", "Bound")
-	s.wantOutput(codeOK, "volumes", "shop/data old Bound disks.example.com vol-1 n1 east Delete velero monday", "✗ shop/lost", "vol-9 east Delete nobody")
-	s.wantOutput(codeFindings, "volumes rebind shop/data --to vol-2", "pod shop/db uses the claim")
+	s.wantOutput(codeOK, "volumes", "shop/data old Bound disks.example.com vol-1 n1 east Delete velero monday", "✗ shop/lost", "vol-9 east Delete none")
+	s.wantOutput(codeFindings, "volumes rebind shop/data --to vol-2", "pod shop/db uses the PVC")
 	s.send(http.MethodDelete, inShop+"pods/db?gracePeriodSeconds=0", nil)
-	s.wantOutput(codeFindings, "volumes rebind shop/data --to vol-9", "volume lost already")
+	s.wantOutput(codeFindings, "volumes rebind shop/data --to vol-9", "already used by volume lost")
 	s.wantOutput(codeFindings, "volumes rebind data --to vol-2", "NAMESPACE/NAME")
-	s.wantOutput(codeUsage, "volumes rebind shop/data --to vol-2 --node n2", "tied to nothing")
-	s.wantOutput(codeUsage, "volumes rebind shop/data --to vol-2", "subdir=vol-1 names the old disk")
+	s.wantOutput(codeUsage, "volumes rebind shop/data --to vol-2 --node n2", "has no zone or node affinity")
+	s.wantOutput(codeUsage, "volumes rebind shop/data --to vol-2", "subdir=vol-1 refers to the old disk")
 	rebound := s.wantOutput(codeOK, "volumes rebind shop/data --to vol-2 --attribute subdir=vol-2 --zone west --yes")
 	s.wantOutput(codeOK, "volumes", "Bound disks.example.com vol-2 west Retain", "vol-1 east Retain")
 	s.wantField(claim, "metadata labels a", "b")
 	s.wantField(pvs+s.field(claim, "spec volumeName"), "spec csi volumeAttributes", "map[fs:xfs subdir:vol-2]")
 	s.post(shopVolumes[strings.LastIndex(shopVolumes, "\n- "):])
-	s.wantOutput(codeStopped, "rollback --yes "+rebound, "pod db has the claim")
+	s.wantOutput(codeStopped, "rollback --yes "+rebound, "pod db uses the PVC")
 	s.wantField(claim, "metadata deletionTimestamp", absent)
 	s.send(http.MethodDelete, inShop+"pods/db?gracePeriodSeconds=0", nil)
 	s.wantOutput(codeOK, "rollback --yes "+rebound)
@@ -65,8 +65,8 @@ func TestIntegrationVolumes(t *testing.T) {
 
 func (s apiFixture) restoresByVelero() {
 	const restores = "/apis/velero.io/v1/namespaces/default/restores"
-	s.wantOutput(codeFindings, "volumes restore shop --backup tuesday", "no finished backup")
-	s.wantOutput(codeOK, "volumes restore shop", "backupName: monday", "shop/data is in monday, but exists", "shop/uploads comes back", "excludedResources")
+	s.wantOutput(codeFindings, "volumes restore shop --backup tuesday", "no finished Velero backup named tuesday")
+	s.wantOutput(codeOK, "volumes restore shop", "backupName: monday", "shop/data is in monday, but still exists", "shop/uploads and its data will be restored", "excludedResources")
 	s.wantField(restores, "items", "[]")
 	var wg sync.WaitGroup
 	defer wg.Wait()

@@ -66,7 +66,7 @@ func TestWatch(t *testing.T) {
 	const stopped = "etcd-member-stopped m3"
 	check(t, k.cluster.Kill("m3"))
 	came("finding", stopped)
-	k.must(codeVerdict, "verify", "--for", "1s").wantStderr(t, "only 2 answer")
+	k.must(codeVerdict, "verify", "--for", "1s").wantStderr(t, "only 2 responding")
 	came("verify-failure", "members")
 	one.stop()
 	k.agent(0, faults{}, yearly)

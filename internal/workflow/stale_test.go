@@ -30,10 +30,10 @@ func staleMessage(t *testing.T, was, is *stories.World, l i18n.Language) string 
 func TestStaleErrorListsChanges(t *testing.T) {
 	all := stories.All()
 	for _, c := range []struct{ was, is, want, not string }{
-		{"member-lost", "majority-lost", "\n- m1: etcd runs without a quorum now\n- the data would come from survivor:m1 now\n", "m2: etcd"},
+		{"member-lost", "majority-lost", "\n- m1: etcd is now running without quorum\n- the data would now come from survivor:m1\n", "m2: etcd"},
 		{"member-lost", "stopped", "- new: m1 is not running; its files in /d/m1 are intact. (also: m2, m3)\n", "m2 is not running"},
-		{"majority-lost", "healthy", "\n- m1, m2, m3: etcd serves now\n", "no longer found"},
-		{"majority-lost", "two-unreached", "- m2, m3: the state of etcd cannot be seen now", "no longer found"},
+		{"majority-lost", "healthy", "\n- m1, m2, m3: etcd is now serving\n", "no longer found"},
+		{"majority-lost", "two-unreached", "- m2, m3: the state of etcd is now unknown", "no longer found"},
 		{"no-space", "healthy", "- no longer found: ", "- now: "},
 	} {
 		if got := staleMessage(t, all[c.was].World, all[c.is].World, i18n.English); !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
@@ -95,7 +95,7 @@ func TestStaleErrorDetectsCrashLoop(t *testing.T) {
 	}
 	// A member that is serving has recovered from its crash loop.
 	was, is := with(stories.Serving().Dead("m2"), run("exited", 4, 2, 1)), with(stories.Serving(), run("running", 9, 2, 1))
-	if got := staleMessage(t, was, is, i18n.English); !strings.Contains(got, "- m2: etcd serves now") || strings.Contains(got, "restarting") {
+	if got := staleMessage(t, was, is, i18n.English); !strings.Contains(got, "- m2: etcd is now serving") || strings.Contains(got, "restarting") {
 		t.Errorf("a member that serves again: %s", got)
 	}
 }

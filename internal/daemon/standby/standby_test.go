@@ -57,7 +57,7 @@ func TestSpaceProblems(t *testing.T) {
 	got := State{Bytes: 1 << 30}.SpaceProblems(cluster.Facts{Hosts: []cluster.HostFacts{
 		on("roomy", cluster.Is(cluster.Space{FreeBytes: 3 << 30})), on("unseen", cluster.Known[cluster.Space]{}), on("full", cluster.Is(cluster.Space{Path: "/d", FreeBytes: 2 << 30})),
 	}})
-	if want := "[full: /d has 2048 MiB free, and a takeover needs 2304.]"; fmt.Sprint(got) != want {
+	if want := "[full: /d has 2048 MiB free, but a takeover needs 2304 MiB.]"; fmt.Sprint(got) != want {
 		t.Errorf("got %v, want %s", got, want)
 	}
 }

@@ -97,7 +97,7 @@ func TestUnreachableVaultIsNotEmpty(t *testing.T) {
 	w := stories.Serving().Gone("m1", "m2", "m3")
 	w.Facts.Backups = silent
 	d := diagnose.Diagnose(w.Facts)
-	if d.Level.Data != diagnose.DUnknown || d.Scenario != diagnose.AllLost || d.Next == "salvor plan" || !strings.Contains(d.Summary.String(), "does not answer") {
+	if d.Level.Data != diagnose.DUnknown || d.Scenario != diagnose.AllLost || d.Next == "salvor plan" || !strings.Contains(d.Summary.String(), "does not respond") {
 		t.Errorf("got level %s, next %q and summary %q, want an unknown data level", d.Level, d.Next, d.Summary)
 	}
 	said := false
@@ -111,14 +111,14 @@ func TestUnreachableVaultIsNotEmpty(t *testing.T) {
 	w = stories.Serving().Gone("m1", "m2", "m3").Snapshot(70).Witness(99)
 	w.Facts.Backups = silent
 	d = diagnose.Diagnose(w.Facts)
-	if c, ok := d.Chosen(); !ok || d.Level.Data != diagnose.D2 || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "may have a newer one") {
+	if c, ok := d.Chosen(); !ok || d.Level.Data != diagnose.D2 || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "may have a newer backup") {
 		t.Errorf("got level %s and %+v, want D2 with a doubt", d.Level, c)
 	}
 	// One target of several.
 	w = onlyVault(cluster.BackupFacts{ID: "b", Created: ago(w, time.Hour), Revision: 5})
 	w.Facts.BackupsDown = []string{"bucket"}
 	d = diagnose.Diagnose(w.Facts)
-	if c, ok := d.Chosen(); !ok || d.Level.Data != diagnose.D2 || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "Target bucket") {
+	if c, ok := d.Chosen(); !ok || d.Level.Data != diagnose.D2 || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "vault target bucket") {
 		t.Errorf("got level %s and %+v, want D2 with a doubt", d.Level, c)
 	}
 	for name, f := range map[string]struct {

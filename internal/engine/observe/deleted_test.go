@@ -55,7 +55,7 @@ func (c *controlPlane) checkDeletions() {
 	wait.For(c.t, "the CRD to be deleted", func() bool { return c.ask(http.MethodGet, definitions+"/orders.example.com", "") != nil })
 	f := c.clusterFacts(place)
 	d := diagnose.Diagnose(f)
-	for code, want := range map[diagnose.Code]string{diagnose.NamespaceDeleted: "the namespace shop;", diagnose.CRDDeleted: "the custom resource definition orders.example.com;"} {
+	for code, want := range map[diagnose.Code]string{diagnose.NamespaceDeleted: "has namespace shop,", diagnose.CRDDeleted: "has CRD orders.example.com,"} {
 		i := slices.IndexFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == code })
 		if i < 0 || len(d.Findings[i].Evidence) != 1 || !strings.Contains(d.Findings[i].Evidence[0], want) || d.Findings[i].Confidence != diagnose.Possible {
 			c.t.Errorf("%s: %v %+v", code, codesOf(d), f.Hosts[0].Node.Objects)

@@ -47,7 +47,7 @@ func TestSplitSnapshots(t *testing.T) {
 		for n := range commands {
 			d, all := look()
 			if c, ok := d.Chosen(); ok || len(all) != 2 || all[0].Unpack == "" || !strings.Contains(d.Allowed[0].Text.String(), all[0].Unpack) ||
-				n == 0 && !strings.Contains(d.Summary.String(), "split into pieces") {
+				n == 0 && !strings.Contains(d.Summary.String(), "split into parts") {
 				t.Fatalf("%s: chosen %q, %s, found %+v", line, c.ID, d.Summary, all)
 			}
 			sh(t, "/", all[0].Unpack)

@@ -227,7 +227,7 @@ func (c *controlPlane) checkClientCacheHazards(serving cluster.NodeFacts, h clus
 				c.t.Errorf("%s: %q (%s)", code, got[code], d.Scenario)
 			}
 		}
-		if e := got[diagnose.HazardKubelets]; e != "" && !strings.Contains(e, "node ghost is in the data and not in salvor.yaml") {
+		if e := got[diagnose.HazardKubelets]; e != "" && !strings.Contains(e, "node ghost is in the data but not in salvor.yaml") {
 			c.t.Error(e)
 		}
 	}

@@ -48,7 +48,7 @@ func TestAftercareAfterRestoringOldData(t *testing.T) {
 	}
 	c.Quarantine.Incomplete = true
 	incomplete, err := plan.Build(w.Facts, d, c)
-	if text := fmt.Sprint(incomplete.Warnings); err != nil || !strings.Contains(text, "INCOMPLETE") || strings.Contains(text, "all that deletes are held") {
+	if text := fmt.Sprint(incomplete.Warnings); err != nil || !strings.Contains(text, "INCOMPLETE") || strings.Contains(text, "controllers that delete things are suspended") {
 		t.Errorf("got error %v and warnings %s, want a warning of an incomplete quarantine", err, text)
 	}
 	for _, id := range []plan.StepID{"record-pods@hm1", "restart-pods@hm1"} {

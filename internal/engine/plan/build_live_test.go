@@ -65,7 +65,7 @@ func TestLiveRepairProtectsQuorum(t *testing.T) {
 		"all were started a moment ago":               {silentFor(silentFor(silentFor(stories.Serving(), "m1", 0), "m2", 0), "m3", 0), plan.ErrInsufficientFacts, "loading its data"},
 		"a learner never started":                     {withExtraEntries(stories.Serving().Gone("m3"), cluster.MemberEntry{ID: 8, Learner: true}), nil, ""},
 		"started long ago":                            {silentFor(stories.Serving(), "m3", 3*time.Minute), nil, ""},
-		"its host is overloaded":                      {withCPUPressure(silentFor(stories.HealthyControlPlane(), "m3", time.Hour), "m3"), plan.ErrInsufficientFacts, "had no time to answer"},
+		"its host is overloaded":                      {withCPUPressure(silentFor(stories.HealthyControlPlane(), "m3", time.Hour), "m3"), plan.ErrInsufficientFacts, "may only be slow"},
 		"a quorum serves that Salvor cannot query":    {silentFor(silentFor(stories.Serving(), "m2", time.Hour), "m3", time.Hour), plan.ErrInsufficientFacts, "only 1 of its 3 voters"},
 		"the same with five voters":                   {silentFor(withExtraEntries(stories.Serving(), strangers...), "m3", time.Hour), plan.ErrInsufficientFacts, "only 2 of its 5 voters"},
 	} {

@@ -79,7 +79,7 @@ func TestQuotaWarning(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if warned := strings.Contains(fmt.Sprint(p.Warnings), "may not fit the quota of m1"); warned != c.warns {
+		if warned := strings.Contains(fmt.Sprint(p.Warnings), "may exceed the quota of m1"); warned != c.warns {
 			t.Errorf("%d MiB, %s: got warnings %v, want a quota warning: %t", c.size>>20, c.flag, p.Warnings, c.warns)
 		}
 	}

@@ -53,7 +53,7 @@ func TestQuotaWarningUsesChosenSnapshot(t *testing.T) {
 		warns          bool
 	}{{big, small, true}, {small, big, false}, {cluster.DB{Size: 3 << 30}, small, true}} {
 		p := fromSnapshot(t, c.chosen, c.others)
-		if got := strings.Contains(fmt.Sprint(p.Warnings), "may not fit the quota of m1"); got != c.warns {
+		if got := strings.Contains(fmt.Sprint(p.Warnings), "may exceed the quota of m1"); got != c.warns {
 			t.Errorf("%d of %d MiB in use: got %v, want a quota warning: %t", c.chosen.InUse>>20, c.chosen.Size>>20, p.Warnings, c.warns)
 		}
 	}

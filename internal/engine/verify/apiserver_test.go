@@ -43,7 +43,7 @@ func TestIntegrationThroughARealAPIServer(t *testing.T) {
 	wantCheck(t, named(got, "load-balancer"), casefile.Passed, s.URL)
 
 	wantCheck(t, v.applications(t.Context(), got)[0], casefile.NotApplicable, "salvor apps")
-	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.Failed, "no pod with app=shop")
+	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.Failed, "matches app=shop")
 	cfg.Kubernetes.Nodes = cfg.Kubernetes.Nodes[:1]
 	v.Fleet = fleetOf(t, cfg)
 	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.NotKnown, "none of the 1 API servers")

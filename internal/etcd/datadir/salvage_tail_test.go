@@ -215,7 +215,7 @@ func TestSalvageChecksFreeSpaceFirst(t *testing.T) {
 	db := seedImage(t)
 	_, err := Salvage(t.Context(), withWAL(t, db, putRequest(strings.Repeat("k", 100_000), 0)), filepath.Join(small, "image"), nil)
 	var free, needed int64
-	if _, failed := fmt.Sscanf(fmt.Sprint(err), "salvage "+db.Image+": "+small+" has %d bytes free and %d are needed", &free, &needed); failed != nil {
+	if _, failed := fmt.Sscanf(fmt.Sprint(err), "salvage "+db.Image+": "+small+" has %d bytes free, but %d are needed", &free, &needed); failed != nil {
 		t.Fatalf("got %v, want an error about free space", err)
 	}
 	if want := 2*db.Bytes + 300_000 + 64<<20; needed < want-1000 || needed > want+1000 {

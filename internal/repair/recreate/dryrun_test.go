@@ -48,7 +48,7 @@ func TestIntegrationTry(t *testing.T) {
 			WhyNotServed, "", "policy/v1", nil},
 		"a namespace that is gone": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"nowhere"}}`, WhyRefused, "", "namespace nowhere does not exist", nil},
 		"an owner that is gone": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"default","ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"gone","uid":"u"}]}}`,
-			"", "its owner Deployment/gone is gone", "", nil},
+			"", "its owner Deployment/gone, which is gone", "", nil},
 		"managed by Argo CD": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"default","annotations":{"argocd.argoproj.io/tracking-id":"app:x"}}}`,
 			"", "Argo CD keeps it (app:x)", "", nil},
 		"invalid object": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"Upper","namespace":"default"}}`, WhyRefused, "", "lowercase", nil},

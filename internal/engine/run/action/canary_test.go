@@ -34,7 +34,7 @@ func (r realAPI) canaryObjects(name string) (out []string) {
 
 func (r realAPI) testStartAndEndCanary() {
 	a := StartCanary{Name: "bird", Programs: map[string]string{"w-2": "/two/salvor", "w-1": "/one/salvor"}}
-	r.refuses(a, "ask container runtime")
+	r.refuses(a, "get the version of the container runtime")
 	r.same("objects after a refusal", r.canaryObjects(a.Name), []string(nil))
 	r.runtime()
 	r.passes(StartCanary{Name: "another-bird"})

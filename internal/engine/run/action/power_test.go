@@ -116,7 +116,7 @@ func TestHaltKeepsStaticPodManifests(t *testing.T) {
 	at := func(name string) string { return filepath.Join(dir, name) }
 	m := newTestHost(t, cluster.Node{Name: "cp-1", CRI: at("none.sock"), APIServer: cluster.Component{StaticPod: at("api.yaml")}},
 		cluster.Member{Name: "m1", Run: cluster.Supervisor{StaticPod: at("etcd.yaml")}})
-	m.refuses(Halt{Role: RoleEtcd}, "ask container runtime")
+	m.refuses(Halt{Role: RoleEtcd}, "get the version of the container runtime")
 	runtime := m.runtime(sandbox{name: "kube-system/etcd-cp-1", static: true}, sandbox{name: "kube-system/kube-apiserver-cp-1", static: true})
 	m.passes(Halt{Role: cluster.RoleAPIServer})
 	m.same("stopped", runtime.gracePeriods(), map[string][]int64{"kube-system/kube-apiserver-cp-1": {5}})

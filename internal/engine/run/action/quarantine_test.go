@@ -34,7 +34,7 @@ func (r realAPI) testAwaitQuarantine() {
 func TestRecordPods(t *testing.T) {
 	m := newTestHost(t, cluster.Node{CRI: filepath.Join(t.TempDir(), "none.sock")})
 	a := RecordPods{UIDs: []string{"lost"}, Out: filepath.Join(m.env.CaseDir, "pods.json")}
-	m.refuses(a, "ask container runtime")
+	m.refuses(a, "get the version of the container runtime")
 	m.is(a, No)
 	m.runtime(sandbox{name: "shop/db", uid: "lost"}, sandbox{name: "shop/web"})
 	m.passes(a)
