@@ -109,7 +109,7 @@ func TestJSONPageExitCodes(t *testing.T) {
 // documents.
 func TestJSONPageForms(t *testing.T) {
 	step := plan.Step{ID: "discard@m1", Host: "h", Action: action.Discard{}, Needs: []plan.StepID{"a"}, Optional: true, Why: []diagnose.Code{"b"}}
-	for _, x := range []struct{ written, form any }{{step, stepForm{}}, {i18n.New("key", "argument"), textForm{}}} {
+	for _, x := range []struct{ written, form any }{{step, stepForm{}}, {i18n.New("key", i18n.New("argument")), textForm{}}} {
 		text, err := json.Marshal(x.written)
 		if err != nil {
 			t.Fatal(err)

@@ -99,5 +99,9 @@ func compareM3(t *testing.T, answers memberHashes, wanted Hashes) *cluster.HashC
 	if c := f.Hosts[0].Members[0].HashComparison; c != nil {
 		t.Errorf("the serving m1 was compared as a stopped member: %+v", c)
 	}
-	return f.Hosts[0].Members[2].HashComparison
+	c := f.Hosts[0].Members[2].HashComparison
+	if c == nil {
+		return nil
+	}
+	return &cluster.HashComparison{Same: c.Same, Different: c.Different, Error: c.ErrorText.String()}
 }
