@@ -16,39 +16,39 @@ import (
 	"github.com/salvor-project/salvor/lab/tell"
 )
 
-func breakIt(ctx context.Context, args []string, stdout, stderr io.Writer) error {
+func injectFault(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if len(args) == 0 || args[0] == "--list" {
-		list(stdout)
+		listFaults(stdout)
 		return nil
 	}
 	f, err := fault.Find(args[0])
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
-	lab, unlock, err := open()
+	lab, unlock, err := lockLab()
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	hosts, choices, err := words(lab, args[1:])
+	hosts, choices, err := splitArgs(lab, args[1:])
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
-	if f.Site {
+	if f.Shared {
 		hosts = []machine.Machine{machine.Balancer()}
 	}
 	if len(hosts) == 0 {
-		return fmt.Errorf("%w: %s needs machines", errUsage, f.Name)
+		return fmt.Errorf("%w: %s needs at least one machine", errUsage, f.Name)
 	}
-	keys, err := f.Choose(lab, choices)
+	keys, err := f.ParseOptions(lab, choices)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
 	t := tell.New(stderr)
-	scene := &fault.Scene{Site: state.Site(), Lab: lab, Named: hosts, Keys: keys}
+	scene := &fault.Env{Site: state.Site(), Lab: lab, Named: hosts, Options: keys}
 	for _, m := range hosts {
-		notes, err := f.Do(ctx, scene, m)
-		if notes != nil || err == nil { // also half a fault must be healed
+		notes, err := f.Inject(ctx, scene, m)
+		if notes != nil || err == nil { // a partly injected fault must be healed too
 			lab.Faults = append(lab.Faults, state.Applied{Fault: f.Name, Host: m.Name, At: time.Now().UTC(), Notes: notes})
 		}
 		if err := errors.Join(err, lab.Save()); err != nil {
@@ -59,21 +59,21 @@ func breakIt(ctx context.Context, args []string, stdout, stderr io.Writer) error
 	return nil
 }
 
-// list tells the faults.
-func list(w io.Writer) {
+// listFaults prints all faults with their options.
+func listFaults(w io.Writer) {
 	for _, f := range fault.All() {
-		fmt.Fprintf(w, "%s\n    %s\n", f.Name, f.What)
-		for _, k := range f.Keys {
-			fmt.Fprintf(w, "    %s=%s  %s\n", k.Name, k.Default, k.What)
+		fmt.Fprintf(w, "%s\n    %s\n", f.Name, f.Description)
+		for _, k := range f.Options {
+			fmt.Fprintf(w, "    %s=%s  %s\n", k.Name, k.Default, k.Description)
 		}
-		if f.Lost != "" {
-			fmt.Fprintf(w, "    heal cannot undo it: %s\n", f.Lost)
+		if f.Irreversible != "" {
+			fmt.Fprintf(w, "    heal cannot undo it: %s\n", f.Irreversible)
 		}
 	}
 }
 
-// open reads the lab to change it.
-func open() (*state.Lab, func(), error) {
+// lockLab loads the lab and locks it for changes.
+func lockLab() (*state.Lab, func(), error) {
 	if err := build.Privileged(); err != nil {
 		return nil, nil, err
 	}
@@ -88,8 +88,8 @@ func open() (*state.Lab, func(), error) {
 	return lab, unlock, nil
 }
 
-// words splits arguments into machines and choices (KEY=VALUE).
-func words(lab *state.Lab, args []string) (hosts []machine.Machine, choices []string, err error) {
+// splitArgs splits arguments into machines and KEY=VALUE options.
+func splitArgs(lab *state.Lab, args []string) (hosts []machine.Machine, choices []string, err error) {
 	for _, word := range args {
 		switch {
 		case strings.Contains(word, "="):
@@ -107,10 +107,9 @@ func words(lab *state.Lab, args []string) (hosts []machine.Machine, choices []st
 	return hosts, choices, nil
 }
 
-// heal undoes faults, the last first: all of them, or those of a name, or
-// those of some machines.
+// heal undoes faults in reverse order. The arguments can limit it to one fault or to some machines.
 func heal(ctx context.Context, args []string, _, stderr io.Writer) error {
-	lab, unlock, err := open()
+	lab, unlock, err := lockLab()
 	if err != nil {
 		return err
 	}
@@ -121,12 +120,12 @@ func heal(ctx context.Context, args []string, _, stderr io.Writer) error {
 			only, args = f.Name, args[1:]
 		}
 	}
-	hosts, _, err := words(lab, args)
+	hosts, _, err := splitArgs(lab, args)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
 	t := tell.New(stderr)
-	scene := &fault.Scene{Site: state.Site(), Lab: lab}
+	scene := &fault.Env{Site: state.Site(), Lab: lab}
 	var failed []error
 	for i := len(lab.Faults) - 1; i >= 0; i-- {
 		a := lab.Faults[i]
@@ -148,17 +147,17 @@ func heal(ctx context.Context, args []string, _, stderr io.Writer) error {
 	return errors.Join(failed...)
 }
 
-// undo heals one fault and says what came of it.
-func undo(ctx context.Context, scene *fault.Scene, lab *state.Lab, a state.Applied) (string, error) {
+// undo heals one fault and returns a message that describes the result.
+func undo(ctx context.Context, scene *fault.Env, lab *state.Lab, a state.Applied) (string, error) {
 	f, err := fault.Find(a.Fault)
 	if err != nil {
 		return "", err
 	}
 	if f.Heal == nil {
-		return a.Fault + " cannot be undone: " + f.Lost, nil
+		return a.Fault + " cannot be undone: " + f.Irreversible, nil
 	}
 	m := machine.Balancer()
-	if !f.Site {
+	if !f.Shared {
 		if m, err = lab.Find(a.Host); err != nil {
 			return "", err
 		}
@@ -166,17 +165,17 @@ func undo(ctx context.Context, scene *fault.Scene, lab *state.Lab, a state.Appli
 	return a.Fault + " healed", f.Heal(ctx, scene, m, a.Notes)
 }
 
-// power switches machines on, off (as a shutdown does) or cuts them off.
+// power boots machines, shuts them down, or cuts their power.
 func power(ctx context.Context, args []string, _, stderr io.Writer) error {
 	if len(args) < 2 {
 		return fmt.Errorf("%w: power on|off|cut HOST…", errUsage)
 	}
-	lab, unlock, err := open()
+	lab, unlock, err := lockLab()
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	hosts, _, err := words(lab, args[1:])
+	hosts, _, err := splitArgs(lab, args[1:])
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-// TestExternalFaults: etcd runs as kubespray's units, under Kubernetes.
+// TestExternalFaults tests the faults in the external layout, where etcd runs as systemd units.
 func TestExternalFaults(t *testing.T) {
 	labtest.Only(t, "external")
 	for _, version := range []string{"3.5.21", "3.5.4"} {
@@ -26,29 +26,29 @@ func TestExternalFaults(t *testing.T) {
 				t.Error(out)
 			}
 			b.lab("break", "stop-unit", "cp-1")
-			b.says("cp-1", stopped("etcd"), "stopped")
+			b.awaitOutput("cp-1", stopped("etcd"), "stopped")
 			b.lab("heal")
-			b.says("cp-1", "systemctl is-active etcd", "active")
-			before := b.bytesOf("cp-1", "/etc/systemd/system/etcd.service")
+			b.awaitOutput("cp-1", "systemctl is-active etcd", "active")
+			before := b.readFile("cp-1", "/etc/systemd/system/etcd.service")
 			b.lab("break", "mask-unit", "cp-1")
-			b.says("cp-1", "systemctl is-enabled etcd; "+stopped("etcd"), "masked\nstopped")
+			b.awaitOutput("cp-1", "systemctl is-enabled etcd; "+stopped("etcd"), "masked\nstopped")
 			b.lab("heal")
-			b.says("cp-1", "systemctl is-enabled etcd; systemctl is-active etcd", "enabled\nactive")
-			if differ(before, b.bytesOf("cp-1", "/etc/systemd/system/etcd.service")) != 0 {
-				t.Error("the unit file is not what it was")
+			b.awaitOutput("cp-1", "systemctl is-enabled etcd; systemctl is-active etcd", "enabled\nactive")
+			if countDifferences(before, b.readFile("cp-1", "/etc/systemd/system/etcd.service")) != 0 {
+				t.Error("healing did not restore the unit file")
 			}
 			b.lab("break", "expire-certs", "cp-1")
-			if end := b.endOf("cp-1", "/etc/ssl/etcd/ssl/member-cp-1.pem"); end.After(time.Now()) {
-				t.Errorf("the member's certificate is good until %s", end)
+			if end := b.fileExpiry("cp-1", "/etc/ssl/etcd/ssl/member-cp-1.pem"); end.After(time.Now()) {
+				t.Errorf("the member's certificate is valid until %s, want it expired", end)
 			}
 			b.lab("heal")
-			b.says("cp-1", etcdctl+"etcdctl endpoint health 2>&1 | grep -c 'is healthy'", "1")
+			b.awaitOutput("cp-1", etcdctl+"etcdctl endpoint health 2>&1 | grep -c 'is healthy'", "1")
 			b.ready(4)
 		})
 	}
 }
 
-// glob finds files of a machine, by their paths there.
+// glob returns the files on a machine that match pattern, as paths inside that machine.
 func glob(host, pattern string) ([]string, error) {
 	lab, err := state.Load()
 	if err != nil {

@@ -34,7 +34,7 @@ func newBench(t *testing.T, layout string, args ...string) bench {
 	return b
 }
 
-// lab runs a command of the lab and gives what it prints.
+// lab runs a lab command and returns its stdout.
 func (b bench) lab(args ...string) string {
 	b.Helper()
 	var out, said bytes.Buffer
@@ -44,7 +44,7 @@ func (b bench) lab(args ...string) string {
 	return out.String()
 }
 
-// try runs a shell line on a machine, as the lab and not by ssh.
+// try runs a shell command on a machine through nsenter, so it works without SSH.
 func (b bench) try(host, line string) (string, error) {
 	b.Helper()
 	lab, err := state.Load()
@@ -59,7 +59,7 @@ func (b bench) try(host, line string) (string, error) {
 	return strings.TrimSpace(out), err
 }
 
-// on is try for a line that must do.
+// on is like try, but fails the test on error.
 func (b bench) on(host, line string) string {
 	b.Helper()
 	out, err := b.try(host, line)
@@ -74,18 +74,18 @@ func (b bench) until(what string, check func() error) {
 	labtest.Until(b.T, what, check)
 }
 
-// says waits until a shell line on a machine prints what is wanted.
-func (b bench) says(host, line, want string) {
+// awaitOutput waits until a shell command on a machine prints want.
+func (b bench) awaitOutput(host, line, want string) {
 	b.Helper()
 	b.until(host+": "+line, func() error {
 		if out, _ := b.try(host, line); out != want {
-			return fmt.Errorf("it says %q, not %q", out, want)
+			return fmt.Errorf("got %q, want %q", out, want)
 		}
 		return nil
 	})
 }
 
-// stopped is a shell line that says so when a unit does not run.
+// stopped returns a shell command that prints "stopped" if a unit is not active.
 func stopped(unit string) string { return "systemctl is-active --quiet " + unit + " || echo stopped" }
 
 // kubectl runs kubectl through the load balancer until it succeeds.
@@ -103,7 +103,7 @@ func (b bench) kubectl(args ...string) string {
 	return out.String()
 }
 
-// ready waits until all nodes are Ready and all API servers are seen.
+// ready waits until all nodes are Ready and the load balancer reports all API servers as up.
 func (b bench) ready(nodes int) {
 	b.Helper()
 	b.until("nodes Ready", func() error {
@@ -118,7 +118,7 @@ func (b bench) ready(nodes int) {
 	})
 }
 
-// workload makes a Deployment's pods run and reaches them by their Service.
+// workload creates a Deployment and checks that its pods are reachable through a Service.
 func (b bench) workload() {
 	b.Helper()
 	b.kubectl("create", "deployment", "web", "--image="+build.WebImage(), "--replicas=3")
@@ -130,15 +130,15 @@ func (b bench) workload() {
 		b.until("service from "+host, func() error {
 			out, err := b.try(host, `exec 3<>/dev/tcp/`+address+`/80; printf 'GET / HTTP/1.0\r\n\r\n' >&3; timeout 5 tail -1 <&3`)
 			if err == nil && !strings.HasPrefix(out, "web-") {
-				err = fmt.Errorf("it says %q", out)
+				err = fmt.Errorf("got response %q, want a pod name", out)
 			}
 			return err
 		})
 	}
 }
 
-// bytesOf reads a file of a machine.
-func (b bench) bytesOf(host, path string) []byte {
+// readFile reads a file on a machine.
+func (b bench) readFile(host, path string) []byte {
 	b.Helper()
 	lab, err := state.Load()
 	if err != nil {
@@ -155,8 +155,8 @@ func (b bench) bytesOf(host, path string) []byte {
 	return data
 }
 
-// hears tells whether a datagram from one machine arrives at another.
-func (b bench) hears(to, from string) bool {
+// receives reports whether a UDP datagram from one machine reaches another.
+func (b bench) receives(to, from string) bool {
 	b.Helper()
 	lab, err := state.Load()
 	if err != nil {
@@ -175,18 +175,18 @@ func (b bench) hears(to, from string) bool {
 	return <-heard
 }
 
-// endOf is when the certificate in a machine's file ends.
-func (b bench) endOf(host, path string) time.Time {
+// fileExpiry returns when the certificate in a machine's file expires.
+func (b bench) fileExpiry(host, path string) time.Time {
 	b.Helper()
-	cert, err := sign.Parse(b.bytesOf(host, path))
+	cert, err := sign.Parse(b.readFile(host, path))
 	if err != nil {
 		b.Fatal(err)
 	}
 	return cert.NotAfter
 }
 
-// validUntil is when the certificate that an address serves ends.
-func (b bench) validUntil(url string) time.Time {
+// servedExpiry returns when the certificate served at url expires.
+func (b bench) servedExpiry(url string) time.Time {
 	b.Helper()
 	var end time.Time
 	b.until("TLS of "+url, func() error {
@@ -197,8 +197,8 @@ func (b bench) validUntil(url string) time.Time {
 	return end
 }
 
-// answers tells whether something listens at an address.
-func answers(address string) bool {
+// listening reports whether address accepts TCP connections.
+func listening(address string) bool {
 	conn, err := net.DialTimeout("tcp", address, time.Second)
 	if err != nil {
 		return false

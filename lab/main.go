@@ -1,5 +1,5 @@
-// Command lab puts up, breaks, heals and takes down a laboratory of real
-// machines on one Linux box; see README.md.
+// Command lab creates, breaks, heals and removes a Kubernetes test cluster on one Linux computer.
+// See README.md.
 package main
 
 import (
@@ -24,18 +24,18 @@ const usage = `usage: go run ./lab COMMAND
                               run the lab tests that have not passed at this commit
   results [--layout L]        show which lab tests have passed at which commit
   build [--layout …] [--etcd VERSION]
-                              only build what up needs
-  down                        take everything down again, also after a crash
-  status                      machines, load balancer, nodes, faults
+                              build what up needs, without booting a lab
+  down                        remove the lab, even after a crash
+  status                      show the machines, load balancer, nodes and faults
   ssh HOST [COMMAND…]         log in as root, or run a command
-  kubectl ARGS…               through the load balancer
+  kubectl ARGS…               run kubectl through the load balancer
   break FAULT [HOST…] [KEY=VALUE…]
-                              "break --list" tells the faults
-  heal [FAULT] [HOST…]        undo what can be undone
-  power on|off|cut HOST…      switch machines
+                              inject a fault; "break --list" lists them
+  heal [FAULT] [HOST…]        undo the faults that can be undone
+  power on|off|cut HOST…      boot machines, shut them down, or cut their power
 `
 
-// errUsage makes the exit code 2.
+// errUsage marks an invalid command line, which exits with code 2.
 var errUsage = errors.New("usage")
 
 func main() {
@@ -61,7 +61,7 @@ func main() {
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	commands := map[string]func(context.Context, []string, io.Writer, io.Writer) error{
 		"up": up, "build": buildOnly, "reset": reset, "test": runTests, "results": showResults, "down": down, "status": status, "ssh": ssh,
-		"kubectl": kubectl, "break": breakIt, "heal": heal, "power": power,
+		"kubectl": kubectl, "break": injectFault, "heal": heal, "power": power,
 	}
 	if len(args) == 0 || args[0] == "help" || args[0] == "-h" || args[0] == "--help" {
 		fmt.Fprint(stdout, usage)
@@ -69,7 +69,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	command, ok := commands[args[0]]
 	if !ok {
-		return fmt.Errorf("%w: no command %q", errUsage, args[0])
+		return fmt.Errorf("%w: unknown command %q", errUsage, args[0])
 	}
 	return command(ctx, args[1:], stdout, stderr)
 }

@@ -37,11 +37,11 @@ func status(ctx context.Context, args []string, stdout, stderr io.Writer) error 
 	}
 	fmt.Fprintf(stdout, "layout %s, Kubernetes %s, etcd %s, since %s\n", lab.Layout, lab.Kubernetes, lab.Etcd, lab.Made.Format(time.RFC3339))
 	if !lab.Complete {
-		fmt.Fprintln(stdout, "up did not come to its end")
+		fmt.Fprintln(stdout, "\"up\" did not finish, so the lab may be incomplete")
 	}
 	backends, lbErr := layout.Backends()
 	w := tabwriter.NewWriter(stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "machine\taddress\tpower\tmemory\tload balancer sees")
+	fmt.Fprintln(w, "machine\taddress\tpower\tmemory\tload balancer status")
 	for _, m := range lab.Machines {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", m.Name, m.Addr, machinePower(ctx, m), orElse(backends[m.Name], "-"))
 	}
@@ -63,9 +63,9 @@ func status(ctx context.Context, args []string, stdout, stderr io.Writer) error 
 	return nil
 }
 
-// machinePower is "on" or "off", and the memory in use.
+// machinePower returns two table cells: the machine's power state and its memory usage.
 func machinePower(ctx context.Context, m machine.Machine) string {
-	pid, err := machine.Init(ctx, m)
+	pid, err := machine.InitPID(ctx, m)
 	switch {
 	case err != nil:
 		return "unknown\t-"
@@ -109,7 +109,7 @@ func kubectl(ctx context.Context, args []string, stdout, stderr io.Writer) error
 	return attach(ctx, stdout, stderr, append([]string{path, "--kubeconfig", state.Kubeconfig()}, args...))
 }
 
-// attach runs a program with this one's streams.
+// attach runs a command with this process's stdin and the given output streams.
 func attach(ctx context.Context, stdout, stderr io.Writer, args []string) error {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, stdout, stderr

@@ -37,7 +37,7 @@ func selectTests(ctx context.Context, flags *flag.FlagSet, args []string) (s sel
 	case "kubeadm", "external":
 		layouts = []string{*layout}
 	default:
-		return s, fmt.Errorf("%w: no layout %q: use kubeadm or external", errUsage, *layout)
+		return s, fmt.Errorf("%w: unknown layout %q: use kubeadm or external", errUsage, *layout)
 	}
 	b, err := build.New(tell.New(io.Discard))
 	if err != nil {

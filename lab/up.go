@@ -31,7 +31,7 @@ func parsePlan(args []string, versions []string) (layout.Plan, error) {
 	flags.IntVar(&plan.DiskGiB, "disk", 10, "")
 	flags.BoolVar(&plan.Reuse, "reuse", false, "")
 	if err := flags.Parse(args); err != nil || flags.NArg() > 0 {
-		return plan, fmt.Errorf("%w: up: %w", errUsage, errors.Join(err, extra(flags.Args())))
+		return plan, fmt.Errorf("%w: up: %w", errUsage, errors.Join(err, unexpectedArg(flags.Args())))
 	}
 	switch plan.Layout {
 	case "kubeadm":
@@ -39,22 +39,22 @@ func parsePlan(args []string, versions []string) (layout.Plan, error) {
 	case "external":
 		plan.Etcd = strings.TrimPrefix(orElse(plan.Etcd, build.EtcdOld), "v")
 	default:
-		return plan, fmt.Errorf("%w: no layout %q: take kubeadm or external", errUsage, plan.Layout)
+		return plan, fmt.Errorf("%w: unknown layout %q: use kubeadm or external", errUsage, plan.Layout)
 	}
 	if plan.ControlPlanes < 1 || plan.ControlPlanes > 9 || plan.Workers < 0 || plan.Workers > 20 || plan.DiskGiB < 2 {
-		return plan, fmt.Errorf("%w: take 1 to 9 control planes, 0 to 20 workers, and disks of 2 GiB or more", errUsage)
+		return plan, fmt.Errorf("%w: use 1 to 9 control planes, 0 to 20 workers, and disks of 2 GiB or more", errUsage)
 	}
 	if !slices.Contains(versions, plan.Etcd) {
-		return plan, fmt.Errorf("%w: no etcd %s: take one of %s", errUsage, plan.Etcd, strings.Join(versions, ", "))
+		return plan, fmt.Errorf("%w: unsupported etcd version %s: use one of %s", errUsage, plan.Etcd, strings.Join(versions, ", "))
 	}
 	return plan, nil
 }
 
-func extra(args []string) error {
+func unexpectedArg(args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	return fmt.Errorf("what is %q?", args[0])
+	return fmt.Errorf("unexpected argument %q", args[0])
 }
 
 func orElse(s, other string) string {
@@ -101,9 +101,9 @@ func bringUp(ctx context.Context, b *build.Builder, plan layout.Plan, stdout io.
 		return err
 	}
 	defer unlock()
-	if plan.Reuse && layout.Stands(ctx, plan) {
-		b.Tell.Say("a lab like that is up")
-		return greet(stdout)
+	if plan.Reuse && layout.IsUp(ctx, plan) {
+		b.Tell.Say("reusing the running lab")
+		return printAccess(stdout)
 	}
 	saved, err := savedState(ctx, b, plan)
 	if err != nil {
@@ -120,7 +120,7 @@ func bringUp(ctx context.Context, b *build.Builder, plan layout.Plan, stdout io.
 		return err
 	}
 	b.Tell.Say("the lab is up: %s, Kubernetes %s, etcd %s", plan.Layout, build.Kubernetes, plan.Etcd)
-	return greet(stdout)
+	return printAccess(stdout)
 }
 
 // savedState returns the directory with a plan's clean state. The first call installs
@@ -159,8 +159,8 @@ func leftRunning(err error) error {
 	return fmt.Errorf("%w\nthe machines are left running for inspection; \"go run ./lab down\" removes them", err)
 }
 
-// greet tells how the lab is reached.
-func greet(w io.Writer) error {
+// printAccess prints the commands for accessing the lab.
+func printAccess(w io.Writer) error {
 	_, err := fmt.Fprintf(w, "export KUBECONFIG=%s\nssh -F %s cp-1\n", state.Kubeconfig(), state.Site().SSHConfig())
 	return err
 }
@@ -218,23 +218,23 @@ func down(ctx context.Context, args []string, _, stderr io.Writer) error {
 	if err := takeDown(ctx, t); err != nil {
 		return err
 	}
-	t.Say("nothing of a lab is left; the cache of what was built stays")
+	t.Say("the lab is removed; the build cache is kept")
 	return nil
 }
 
-// takeDown removes whatever there is of a lab.
+// takeDown removes the lab, even if it is incomplete.
 func takeDown(ctx context.Context, t *tell.Teller) error {
 	if _, err := os.Stat(state.Dir()); err == nil {
-		defer t.Step("take the old lab down")()
+		defer t.Step("remove the existing lab")()
 	}
 	if err := layout.StopBalancer(); err != nil {
 		return err
 	}
 	if err := machine.Clean(ctx, state.Dir()); err != nil {
-		return fmt.Errorf("take the lab down: %w", err)
+		return fmt.Errorf("remove the lab: %w", err)
 	}
 	if err := os.RemoveAll(state.Dir()); err != nil {
-		return fmt.Errorf("remove the lab's folder: %w", err)
+		return fmt.Errorf("remove the lab's directory: %w", err)
 	}
 	return nil
 }

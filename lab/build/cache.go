@@ -1,7 +1,6 @@
-// Package build makes what the tests and the lab's machines run: programs from
-// pinned Go modules, a root file system from Debian's packages, container images
-// and containerd's store. Everything is kept in a cache outside the tree, in
-// folders whose names say the versions, and made once.
+// Package build builds what the tests and the lab's machines run: binaries from pinned Go modules, a
+// root file system from Debian packages, container images and containerd's store. Each is built
+// once and cached outside the checkout, in a directory named after its version.
 package build
 
 import (
@@ -18,18 +17,18 @@ import (
 	"github.com/salvor-project/salvor/lab/tell"
 )
 
-// Builder makes things and remembers them in a cache.
+// Builder builds artifacts and caches them.
 type Builder struct {
 	Cache string // ${XDG_CACHE_HOME:-~/.cache}/salvor
 	Tree  string // the checkout
 	Tell  *tell.Teller
 }
 
-// New is a builder for the checkout that holds the working directory.
+// New returns a builder for the checkout that contains the working directory.
 func New(t *tell.Teller) (*Builder, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return nil, fmt.Errorf("find the cache folder: %w", err)
+		return nil, fmt.Errorf("find the cache directory: %w", err)
 	}
 	tree, err := checkout()
 	if err != nil {
@@ -38,7 +37,7 @@ func New(t *tell.Teller) (*Builder, error) {
 	return &Builder{Cache: filepath.Join(cache, "salvor"), Tree: tree, Tell: t}, nil
 }
 
-// checkout is the folder above the working directory that holds lab/modules.
+// checkout returns the nearest directory at or above the working directory that has lab/modules.
 func checkout() (string, error) {
 	dir, err := os.Getwd()
 	for ; err == nil; dir = filepath.Dir(dir) {
@@ -52,9 +51,9 @@ func checkout() (string, error) {
 	return "", fmt.Errorf("find the working directory: %w", err)
 }
 
-// once makes path with make, which is given a name beside it to make it under.
-// Only one process makes a path at a time.
-func (b *Builder) once(ctx context.Context, path, what string, make func(ctx context.Context, part string) error) error {
+// once creates path unless it exists. It calls create with a temporary path, which it then renames.
+// A lock keeps other processes from creating the same path at the same time.
+func (b *Builder) once(ctx context.Context, path, what string, create func(ctx context.Context, part string) error) error {
 	if _, err := os.Stat(path); err == nil {
 		return nil
 	}
@@ -67,15 +66,15 @@ func (b *Builder) once(ctx context.Context, path, what string, make func(ctx con
 	}
 	defer unlock()
 	if _, err := os.Stat(path); err == nil {
-		return nil // another process made it meanwhile
+		return nil // another process created it in the meantime
 	}
 	done := b.Tell.Step("%s", what)
 	part := path + ".part"
 	if err := os.RemoveAll(part); err != nil {
 		return err
 	}
-	if err := make(ctx, part); err != nil {
-		return fmt.Errorf("make %s: %w", what, err)
+	if err := create(ctx, part); err != nil {
+		return fmt.Errorf("create %s: %w", what, err)
 	}
 	if err := os.Rename(part, path); err != nil {
 		return err
@@ -84,7 +83,7 @@ func (b *Builder) once(ctx context.Context, path, what string, make func(ctx con
 	return nil
 }
 
-// lock waits until this process alone works in a folder.
+// lock takes an exclusive lock on a file, and blocks until it is available.
 func lock(path string) (unlock func(), err error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
@@ -97,7 +96,7 @@ func lock(path string) (unlock func(), err error) {
 	return func() { _ = f.Close() }, nil
 }
 
-// key is a short name for everything that something was made from.
+// key returns a short cache key for the inputs of an artifact.
 func key(parts ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return hex.EncodeToString(sum[:6])

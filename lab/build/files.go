@@ -1,10 +1,10 @@
 package build
 
-// file is a file of the machines' root.
+// file is a file in the machines' root file system.
 type file struct{ path, text string }
 
-// files are the units and settings that all machines share. The kubelet's are
-// those of Kubernetes' own packages.
+// files returns the units and settings that all machines share. The kubelet's are the same as in the
+// official Kubernetes packages.
 func files() []file {
 	return []file{
 		{"etc/systemd/system/lab-machine.service", machineUnit},
@@ -20,8 +20,8 @@ func files() []file {
 	}
 }
 
-// Unit files of the machines. A cgroup hierarchy of version 1 comes read only
-// into a container, and what containerd and the kubelet need is opened first.
+// machineUnit runs machineScript before containerd and the kubelet. A container gets the cgroup v1
+// hierarchies read-only, so the script remounts the ones that they need as writable.
 const machineUnit = `[Unit]
 Description=Open this machine's cgroups for containers
 Before=containerd.service kubelet.service
@@ -65,8 +65,8 @@ TasksMax=infinity
 WantedBy=multi-user.target
 `
 
-// containerdConfig pins the sandbox image. Without CAP_SYS_RESOURCE the score
-// of a sandbox cannot be lowered, so that is left out.
+// containerdConfig pins the sandbox image. It sets restrict_oom_score_adj, because a sandbox's OOM
+// score cannot be lowered without CAP_SYS_RESOURCE.
 const containerdConfig = `version = 3
 
 [plugins.'io.containerd.cri.v1.images']

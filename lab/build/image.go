@@ -15,15 +15,14 @@ import (
 	"sort"
 )
 
-// image describes a container image of one layer.
+// image describes a container image with a single layer.
 type image struct {
 	name       string // repository and tag
 	entrypoint []string
-	files      map[string]string // path in the image → file on this machine
+	files      map[string]string // maps each path in the image to a local file
 }
 
-// save writes an image as a docker archive that "ctr images import" reads.
-// The same files give the same bytes.
+// save writes the image as a Docker archive for "ctr images import". The output is reproducible.
 func (m image) save(to string) error {
 	layer := to + ".layer"
 	defer os.Remove(layer)
@@ -66,7 +65,7 @@ func (m image) save(to string) error {
 	return out.Close()
 }
 
-// layer writes the compressed layer and gives the digest of the plain one.
+// layer writes the compressed layer and returns the digest of its uncompressed content.
 func (m image) layer(to string) (diff string, err error) {
 	out, err := os.Create(to)
 	if err != nil {

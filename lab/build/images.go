@@ -10,22 +10,20 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// Repository is the image repository of the lab; nothing is ever pulled from
-// it, all images are imported.
+// Repository is the lab's image repository. Nothing is pulled from it; all images are imported.
 const Repository = "lab.salvor.invalid"
 
-// pause is the tag that this kubeadm gives the sandbox image.
+// pause is the tag of the sandbox image that the pinned kubeadm expects.
 const pause = "3.10.2"
 
-// Image names a container image of the lab.
+// Image returns the full name of one of the lab's container images.
 func Image(name, tag string) string { return Repository + "/" + name + ":" + tag }
 
-// images are the container images of a machine. etcd is left out when its
-// version is empty.
+// images returns the container images of a machine. It omits etcd if the etcd version is empty.
 func (b *Builder) images(ctx context.Context, etcd string) ([]image, error) {
 	kube := "v" + Kubernetes
 	want := []struct{ name, tag string }{
-		{"pause", pause}, {"web", own}, {"coredns", "v" + CoreDNS},
+		{"pause", pause}, {"web", ownVersion}, {"coredns", "v" + CoreDNS},
 		{"kube-apiserver", kube}, {"kube-controller-manager", kube}, {"kube-scheduler", kube}, {"kube-proxy", kube},
 	}
 	var all []image
@@ -57,8 +55,7 @@ func (b *Builder) images(ctx context.Context, etcd string) ([]image, error) {
 	return append(all, m), nil
 }
 
-// addNetfilter adds Debian's iptables and conntrack, with their libraries,
-// which kube-proxy calls.
+// addNetfilter adds Debian's iptables and conntrack, which kube-proxy runs, and their libraries.
 func (b *Builder) addNetfilter(ctx context.Context, files map[string]string) error {
 	system, err := b.system(ctx)
 	if err != nil {
@@ -88,15 +85,15 @@ func (b *Builder) addNetfilter(ctx context.Context, files map[string]string) err
 		if !strings.HasPrefix(word, "/") || strings.HasSuffix(word, ":") {
 			continue
 		}
-		if files[strings.TrimPrefix(word, "/")], err = inside(system, word); err != nil {
+		if files[strings.TrimPrefix(word, "/")], err = resolveInRoot(system, word); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// inside follows the symbolic links of a path within a root file system.
-func inside(root, path string) (string, error) {
+// resolveInRoot resolves the symbolic links of a path within a root file system.
+func resolveInRoot(root, path string) (string, error) {
 	for range 40 {
 		at := filepath.Join(root, path)
 		dir, err := filepath.EvalSymlinks(filepath.Dir(at)) // the links of Debian's merged /usr are relative
@@ -116,6 +113,5 @@ func inside(root, path string) (string, error) {
 	return "", fmt.Errorf("follow %s: too many links", path)
 }
 
-// WebImage is the image of the lab's workload: it answers HTTP on port 8080
-// with its host's name.
-func WebImage() string { return Image("web", own) }
+// WebImage returns the name of the lab's workload image, which serves its hostname on port 8080.
+func WebImage() string { return Image("web", ownVersion) }

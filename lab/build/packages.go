@@ -99,10 +99,10 @@ func (b *Builder) debianEtcd(ctx context.Context) (string, error) {
 	})
 }
 
-// Privileged says whether the lab may work here at all: on Linux, as root.
+// Privileged returns an error unless the process runs as root on Linux, which the lab requires.
 func Privileged() error {
 	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
-		return errors.New("the lab makes machines, networks and mounts: it must be run by root on Linux")
+		return errors.New("the lab creates containers, networks and mounts, so it must run as root on Linux")
 	}
 	return nil
 }

@@ -9,14 +9,15 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// PostgresImage is Debian's PostgreSQL with a shell. No machine has it until a test imports it.
-func PostgresImage() string { return Image("postgres", own) }
+// PostgresImage returns the name of an image with Debian's PostgreSQL and a shell. Tests that need it
+// must import it themselves.
+func PostgresImage() string { return Image("postgres", ownVersion) }
 
-// SavePostgres writes that image from this machine's own files, for "ctr images import".
+// SavePostgres builds that image from the local PostgreSQL installation, for "ctr images import".
 func SavePostgres(ctx context.Context, to string) error {
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
 	if len(found) == 0 {
-		return errors.New("this machine has no PostgreSQL: apt-get install postgresql")
+		return errors.New("PostgreSQL is not installed: run apt-get install postgresql")
 	}
 	home := filepath.Dir(filepath.Dir(found[0]))
 	programs := []string{"/bin/sh", "/bin/sleep", "/bin/cat"}

@@ -12,29 +12,28 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// The pinned versions; the modules that hold them are in lab/modules,
-// test/etcds and test/s3server.
+// The pinned versions. They must match the modules in lab/modules, test/etcds and test/s3server.
 const (
 	Kubernetes = "1.36.3"
 	Containerd = "2.4.2"
 	CoreDNS    = "1.14.7"
-	Etcd       = "3.7.3" // of the kubeadm layout, unless told otherwise
+	Etcd       = "3.7.3" // default of the kubeadm layout
 	EtcdOld    = "3.5.21"
 	EtcdDebian = "3.4.23"
 	versitygw  = "1.8.0"
-	own        = "1" // of the lab's own programs; count up to have them built again
+	ownVersion = "1" // version of the lab's pause and web binaries; increment it to rebuild them
 )
 
-// program says how one program is built.
+// program describes how to build a binary.
 type program struct {
-	cache   string // the folder under the cache, without the toolchain
-	dir     string // the module's folder in the checkout
+	cache   string // the directory in the cache, without the Go version
+	dir     string // the module's directory in the checkout
 	pkg     string
 	ldflags string
 	tags    string
 }
 
-// programs is everything that is built from modules but etcd.
+// programs returns all binaries that are built from Go modules, except those of etcd.
 func programs() map[string]program {
 	const meta = "k8s.io/component-base/version"
 	minor := strings.Split(Kubernetes, ".")[1]
@@ -42,8 +41,8 @@ func programs() map[string]program {
 	all := map[string]program{
 		"coredns":   {cache: "coredns-" + CoreDNS, dir: "lab/modules/coredns", pkg: "github.com/coredns/coredns", ldflags: "-s -w"},
 		"versitygw": {cache: "versitygw-" + versitygw, dir: "test/s3server/versitygw", pkg: "github.com/versity/versitygw/cmd/versitygw", ldflags: "-s -w"},
-		"pause":     {cache: "own-" + own, dir: ".", pkg: "./lab/build/pause", ldflags: "-s -w"},
-		"web":       {cache: "own-" + own, dir: ".", pkg: "./lab/build/web", ldflags: "-s -w"},
+		"pause":     {cache: "own-" + ownVersion, dir: ".", pkg: "./lab/build/pause", ldflags: "-s -w"},
+		"web":       {cache: "own-" + ownVersion, dir: ".", pkg: "./lab/build/web", ldflags: "-s -w"},
 	}
 	for _, name := range []string{"kube-apiserver", "kube-controller-manager", "kube-proxy", "kube-scheduler", "kubeadm", "kubectl", "kubelet"} {
 		all[name] = program{cache: "kubernetes-" + Kubernetes, dir: "lab/modules/kubernetes", pkg: "k8s.io/kubernetes/cmd/" + name, ldflags: kube}
@@ -56,21 +55,21 @@ func programs() map[string]program {
 	return all
 }
 
-// Program builds a program and gives its path.
+// Program builds a binary unless it is cached, and returns its path.
 func (b *Builder) Program(ctx context.Context, name string) (string, error) {
 	p, ok := programs()[name]
 	if !ok {
-		return "", fmt.Errorf("%q is no program of the lab", name)
+		return "", fmt.Errorf("unknown lab binary %q", name)
 	}
 	path := filepath.Join(b.Cache, "lab", "bin", p.cache, runtime.Version(), name)
 	return path, b.compile(ctx, p, name, path)
 }
 
-// EtcdProgram is Program for etcd, etcdctl and etcdutl of a version.
+// EtcdProgram is like Program, for a version of etcd, etcdctl or etcdutl.
 func (b *Builder) EtcdProgram(ctx context.Context, version, name string) (string, error) {
 	pkg := map[string]string{"etcd": "server", "etcdctl": "etcdctl", "etcdutl": "etcdutl"}[name]
 	if pkg == "" {
-		return "", fmt.Errorf("%q is no program of etcd", name)
+		return "", fmt.Errorf("unknown etcd binary %q", name)
 	}
 	if version == EtcdDebian && name == "etcd" {
 		return b.debianEtcd(ctx)
@@ -78,12 +77,12 @@ func (b *Builder) EtcdProgram(ctx context.Context, version, name string) (string
 	p := program{dir: filepath.Join("test", "etcds", "v"+version), pkg: "go.etcd.io/etcd/" + pkg + "/v3", ldflags: "-s -w"}
 	path := filepath.Join(b.Cache, "etcds", version, runtime.Version(), name)
 	if _, err := os.Stat(filepath.Join(b.Tree, p.dir, "go.mod")); err != nil {
-		return "", fmt.Errorf("etcd %s has no module: take one of %s", version, strings.Join(b.EtcdVersions(), ", "))
+		return "", fmt.Errorf("etcd %s has no module in test/etcds: use one of %s", version, strings.Join(b.EtcdVersions(), ", "))
 	}
 	return path, b.compile(ctx, p, name+" "+version, path)
 }
 
-// EtcdVersions are the versions that can be built, oldest first.
+// EtcdVersions returns the versions that can be built, oldest first.
 func (b *Builder) EtcdVersions() []string {
 	found, _ := filepath.Glob(filepath.Join(b.Tree, "test", "etcds", "v*", "go.mod"))
 	var all []string
@@ -94,7 +93,7 @@ func (b *Builder) EtcdVersions() []string {
 	return all
 }
 
-// older compares two versions of three numbers.
+// older reports whether version a is older than b. Both have the form X.Y.Z.
 func older(a, b string) bool {
 	var x, y [3]int
 	_, _ = fmt.Sscanf(a, "%d.%d.%d", &x[0], &x[1], &x[2])
@@ -107,8 +106,8 @@ func older(a, b string) bool {
 	return false
 }
 
-// compile builds one static program with all processors, but at low priority: the
-// machine may have other things to do.
+// compile builds a static binary. It uses all CPUs, but at low priority so that other work is not
+// starved.
 func (b *Builder) compile(ctx context.Context, p program, what, path string) error {
 	return b.once(ctx, path, "build "+what, func(ctx context.Context, part string) error {
 		_, err := proc.Cmd{

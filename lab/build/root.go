@@ -11,14 +11,14 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// suite is the Debian release of the machines; include its packages.
+// suite is the Debian release of the machines, and include lists the packages to install.
 const (
 	suite   = "bookworm"
 	include = "systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,procps,ca-certificates,runc,conntrack," +
 		"iptables,nftables,ethtool,socat,mount,util-linux,kmod,containernetworking-plugins,e2fsprogs"
 )
 
-// system is the bare root file system, made by debootstrap.
+// system returns the path of the base root file system, which debootstrap creates.
 func (b *Builder) system(ctx context.Context) (string, error) {
 	path := filepath.Join(b.Cache, "lab", "system-"+key(suite, include))
 	err := b.once(ctx, path, "root file system (debootstrap)", func(ctx context.Context, part string) error {
@@ -31,9 +31,8 @@ func (b *Builder) system(ctx context.Context) (string, error) {
 	return path, err
 }
 
-// Root is the root file system that all machines share, read only, under
-// their own files: Debian, containerd, the kubelet, kubeadm, and the units
-// that start them.
+// Root returns the path of the read-only root file system that all machines share below their own
+// files. It holds Debian, containerd, the kubelet, kubeadm, and the units that start them.
 func (b *Builder) Root(ctx context.Context) (string, error) {
 	system, err := b.system(ctx)
 	if err != nil {
@@ -53,7 +52,7 @@ func (b *Builder) Root(ctx context.Context) (string, error) {
 		parts = append(parts, f.path, f.text)
 	}
 	path := filepath.Join(b.Cache, "lab", "root-"+key(parts...))
-	err = b.once(ctx, path, "root of the machines", func(ctx context.Context, part string) error {
+	err = b.once(ctx, path, "the machines' shared root file system", func(ctx context.Context, part string) error {
 		if err := proc.Run(ctx, "cp", "-a", system, part); err != nil {
 			return err
 		}
@@ -67,14 +66,14 @@ func (b *Builder) Root(ctx context.Context) (string, error) {
 				return err
 			}
 		}
-		return settle(ctx, part)
+		return prepareRoot(ctx, part)
 	})
 	return path, err
 }
 
-// settle makes a root file system one that many machines can have: no host
-// keys, a user with sudo, and the lab's units enabled.
-func settle(ctx context.Context, root string) error {
+// prepareRoot prepares a root file system to be shared by many machines. It removes the SSH host
+// keys, adds the user ops, and enables the lab's units.
+func prepareRoot(ctx context.Context, root string) error {
 	keys, err := filepath.Glob(filepath.Join(root, "etc", "ssh", "ssh_host_*"))
 	if err != nil {
 		return err

@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// Store is a containerd store with the lab's images imported and unpacked.
-// Machines get hard links of it: only containerd's own databases are copied.
+// Store returns the path of a containerd store with the lab's images imported and unpacked. Machines
+// get hard links to its files; only containerd's databases are copied.
 func (b *Builder) Store(ctx context.Context, etcd string) (string, error) {
 	images, err := b.images(ctx, etcd)
 	if err != nil {
@@ -33,7 +33,7 @@ func (b *Builder) Store(ctx context.Context, etcd string) (string, error) {
 	return path, err
 }
 
-// fillStore runs a containerd over a new store, on this machine, and imports.
+// fillStore runs a local containerd on a new store and imports the images.
 func (b *Builder) fillStore(ctx context.Context, store string, images []image) error {
 	work, err := os.MkdirTemp(filepath.Dir(store), "import-")
 	if err != nil {
@@ -68,7 +68,7 @@ func (b *Builder) fillStore(ctx context.Context, store string, images []image) e
 	}
 	err = b.importAll(ctx, ctr, work, images)
 	_ = cmd.Process.Signal(syscall.SIGTERM)
-	_ = cmd.Wait() // it says "terminated"; what it did was checked by ctr
+	_ = cmd.Wait() // the exit status is irrelevant: ctr has already checked the imports
 	if err != nil {
 		return fmt.Errorf("import images (containerd's log: %s.log): %w", store, err)
 	}
@@ -80,7 +80,7 @@ func (b *Builder) importAll(ctx context.Context, ctr, work string, images []imag
 	limit := time.Now().Add(30 * time.Second)
 	for proc.Run(ctx, append(base, "version")...) != nil {
 		if time.Now().After(limit) || ctx.Err() != nil {
-			return fmt.Errorf("wait for containerd: no answer in 30 s")
+			return fmt.Errorf("wait for containerd: no response within 30 s")
 		}
 		time.Sleep(200 * time.Millisecond)
 	}

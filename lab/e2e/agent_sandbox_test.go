@@ -22,7 +22,7 @@ func TestAgentSandbox(t *testing.T) {
 	unit, pod := v.lab.ControlPlanes()[0], v.lab.ControlPlanes()[1]
 	hosts := []string{unit.Name, pod.Name}
 	v.install(unit, "salvor-agent", watch, ":")
-	v.equip(pod)
+	v.installAgentFiles(pod)
 	_, err := v.on(pod.Name, "echo '"+watch+"' >>/etc/salvor/salvor.yaml")
 	v.must(err)
 	v.must(v.api(http.MethodPost, daemonSets, v.daemonSet(pod.Name), nil))
@@ -44,12 +44,12 @@ func TestAgentSandbox(t *testing.T) {
 	}
 
 	for i, host := range hosts {
-		v.breaks("read-only", host)
+		v.inject("read-only", host)
 		want := string(diagnose.DiskReadOnly) + " " + v.members()[i]
 		v.until("a read-only disk: the agent on "+host, func() error {
 			found, err := v.agentFindings(host)
 			if err == nil && !slices.Contains(found, want) {
-				err = fmt.Errorf("it finds %q, want %q", found, want)
+				err = fmt.Errorf("got findings %q, want %q", found, want)
 			}
 			return err
 		})
@@ -58,15 +58,15 @@ func TestAgentSandbox(t *testing.T) {
 
 // agentAgrees fails if a host's agent lacks a finding with the given code, or has a warning
 // that `salvor diagnose` does not have from outside the sandbox.
-func (v *safe) agentAgrees(host, code string) error {
+func (v *testVault) agentAgrees(host, code string) error {
 	found, err := v.agentFindings(host)
 	if err != nil {
 		return err
 	}
 	if !slices.ContainsFunc(append(found, ""), func(f string) bool { return strings.HasPrefix(f, code) }) {
-		return fmt.Errorf("it finds %q, want %s", found, code)
+		return fmt.Errorf("got findings %q, want %s", found, code)
 	}
-	out, _, _ := v.try("salvor", "diagnose", "-o", "json") // findings are an exit code
+	out, _, _ := v.try("salvor", "diagnose", "-o", "json") // diagnose exits non-zero if it has findings
 	var outside struct {
 		Findings []struct{ Code, Subject string }
 	}
@@ -84,13 +84,13 @@ func (v *safe) agentAgrees(host, code string) error {
 
 // agentFindings returns the warnings and critical findings in an agent's metrics, as
 // "CODE SUBJECT".
-func (v *safe) agentFindings(host string) ([]string, error) {
+func (v *testVault) agentFindings(host string) ([]string, error) {
 	metrics, err := v.on(host, `exec 3<>/dev/tcp/127.0.0.1/9379 && printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3 && cat <&3`)
 	if err != nil {
 		return nil, err
 	}
 	if !strings.Contains(metrics, "salvor_diagnosis_timestamp_seconds") {
-		return nil, errors.New("it has no diagnosis yet")
+		return nil, errors.New("the agent has no diagnosis yet")
 	}
 	var found []string
 	series := regexp.MustCompile(`salvor_finding\{code="(.*?)",severity="(?:warning|critical)",subject="(.*?)"`)

@@ -22,8 +22,8 @@ import (
 
 const daemonSets = "/apis/apps/v1/namespaces/kube-system/daemonsets"
 
-// TestAgentPod runs the agent as packaging/salvor-agent.yaml has it, on every
-// control plane: together they make one backup, which lacks nothing, and prove it.
+// TestAgentPod runs the agent from packaging/salvor-agent.yaml on every control plane node.
+// Together, the agents must take exactly one complete backup and test-restore it.
 func TestAgentPod(t *testing.T) {
 	b := newBench(t)
 	v := b.vault()
@@ -32,7 +32,7 @@ func TestAgentPod(t *testing.T) {
 	b.until("a proven backup", func() error {
 		all, err := v.list()
 		if err == nil && (len(all) == 0 || all[0].Proof != "passed") {
-			err = fmt.Errorf("there are %+v", all)
+			err = fmt.Errorf("got backups %+v, want a proven one", all)
 		}
 		return err
 	})
@@ -42,27 +42,27 @@ func TestAgentPod(t *testing.T) {
 			Status struct{ NumberReady, DesiredNumberScheduled int }
 		}
 		err := b.api(http.MethodGet, daemonSets+"/salvor-agent", nil, &d)
-		if err == nil && (d.Status.NumberReady != len(b.planes()) || d.Status.DesiredNumberScheduled != len(b.planes())) {
+		if err == nil && (d.Status.NumberReady != len(b.controlPlanes()) || d.Status.DesiredNumberScheduled != len(b.controlPlanes())) {
 			err = fmt.Errorf("%+v", d.Status)
 		}
 		return err
 	})
 	all, err := v.list()
 	if err != nil || len(all) != 1 || len(all[0].Missing) != 0 {
-		t.Errorf("%d agents made %+v, %v", len(b.planes()), all, err)
+		t.Errorf("%d agents took the backups %+v (error: %v), want one complete backup", len(b.controlPlanes()), all, err)
 	}
 }
 
 // startAgents runs the agent's pod on every control-plane node.
-func (v *safe) startAgents() {
+func (v *testVault) startAgents() {
 	for _, m := range v.lab.ControlPlanes() {
-		v.equip(m)
+		v.installAgentFiles(m)
 	}
 	v.must(v.api(http.MethodPost, daemonSets, v.daemonSet(""), nil))
 }
 
-// backedUp is a backup in the list.
-type backedUp struct {
+// listedBackup is an entry in the output of `salvor vault ls -o json`.
+type listedBackup struct {
 	ID      string `json:"id"`
 	Proof   string `json:"proof"`
 	Source  string `json:"source"`
@@ -71,19 +71,19 @@ type backedUp struct {
 	} `json:"missing"`
 }
 
-func (v *safe) list() ([]backedUp, error) {
+func (v *testVault) list() ([]listedBackup, error) {
 	v.Helper()
 	out, said, err := v.try("salvor", "vault", "ls", "-o", "json")
-	var list struct{ Backups []backedUp }
+	var list struct{ Backups []listedBackup }
 	if uerr := json.Unmarshal([]byte(out), &list); uerr != nil {
 		return nil, fmt.Errorf("%w, %w: %s", err, uerr, said)
 	}
 	return list.Backups, nil
 }
 
-// equip puts onto a machine what its agent needs below /etc/salvor: itself is a
-// local host there, the others are reached over SSH.
-func (v *safe) equip(m machine.Machine) {
+// installAgentFiles copies the binary, configuration and keys that an agent needs to a machine.
+// In that configuration the machine itself is a local host, and the others are reached over SSH.
+func (v *testVault) installAgentFiles(m machine.Machine) {
 	v.Helper()
 	cfg, err := config.Load(filepath.Join(v.dir, "salvor.yaml"))
 	if err != nil {
@@ -125,16 +125,16 @@ func (v *safe) equip(m machine.Machine) {
 	}
 }
 
-// daemonSet is the manifest with the mount that its layout needs; only the image
-// is the lab's, and the program comes from the machine. By default it runs on all
-// control-plane nodes.
-func (v *safe) daemonSet(onlyOn string) map[string]any {
+// daemonSet returns the shipped DaemonSet with the mounts that the layout needs. It uses the lab's
+// image and mounts the salvor binary from the machine. It runs on the node onlyOn, or on all
+// control plane nodes if that is empty.
+func (v *testVault) daemonSet(onlyOn string) map[string]any {
 	v.Helper()
 	text, err := os.ReadFile("../../packaging/salvor-agent.yaml")
 	if err != nil {
 		v.Fatal(err)
 	}
-	if v.layout == "external" { // as its comments say
+	if v.layout == "external" { // uncomment the mount, as the manifest instructs
 		text = regexp.MustCompile(`(?m)^( *)# (- \{?name: etcd-env|  hostPath: \{path: /etc/etcd.env)`).ReplaceAll(text, []byte("$1$2"))
 	}
 	var d map[string]any

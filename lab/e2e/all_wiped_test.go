@@ -24,7 +24,7 @@ func TestAllWiped(t *testing.T) {
 	v.backUp()
 	b.ledger.close()
 	for _, line := range []string{"rm -rf /var/lib/etcd/*", "kill -9 $(pidof etcd) || :"} {
-		b.onPlanes(line)
+		b.onControlPlanes(line)
 	}
 	b.until("an empty cluster", func() error {
 		out, _, _ := b.try("salvor", "diagnose", "-o", "json")
@@ -51,8 +51,8 @@ func TestAllWiped(t *testing.T) {
 	if rpo := b.reportedRPO(); rpo < least || rpo > most {
 		t.Errorf("the report claims an RPO of at most %s, but the lost writes span %s and the backup is %s old", rpo, least, most)
 	}
-	b.grows()
-	b.sees("healthy")
+	b.scaleUp()
+	b.awaitScenario("healthy")
 }
 
 func (b *bench) kubeSystemUID() (string, error) {
@@ -67,6 +67,6 @@ func (b *bench) reportedRPO() time.Duration {
 	var report struct {
 		Times struct{ RPOAtMostSeconds float64 }
 	}
-	b.must(json.Unmarshal([]byte(b.run("salvor", "report", b.newest(), "-o", "json")), &report))
+	b.must(json.Unmarshal([]byte(b.run("salvor", "report", b.newestCase(), "-o", "json")), &report))
 	return time.Duration(report.Times.RPOAtMostSeconds * float64(time.Second))
 }

@@ -22,16 +22,16 @@ import (
 	"github.com/salvor-project/salvor/lab/tell"
 )
 
-// bench is a lab under test with the salvor that is to recover it.
+// bench is a lab under test, together with the salvor binary that recovers it.
 type bench struct {
 	*testing.T
 	ctx context.Context
-	// dir is the operator's folder: configuration, cases, what salvor said.
+	// dir is the operator's directory. It holds the configuration, the cases and salvor's output.
 	dir    string
 	layout string
 	lab    *state.Lab
 	ledger *ledger
-	// runs numbers the files that keep salvor's output.
+	// runs counts the salvor invocations, to number their log files.
 	runs int
 }
 
@@ -56,8 +56,8 @@ func (b *bench) program(name string) string {
 	return filepath.Join(dir, name)
 }
 
-// newBench is cleanLab with a workload and a
-// writer that keeps a ledger of what the API has acknowledged.
+// newBench is like cleanLab, but also starts a workload and a writer that records every
+// acknowledged write in a ledger.
 func newBench(t *testing.T) *bench {
 	t.Helper()
 	b := cleanLab(t)
@@ -82,22 +82,22 @@ func cleanLab(t *testing.T) *bench {
 	b.must(err)
 	t.Cleanup(func() {
 		if t.Failed() {
-			b.keep()
+			b.saveArtifacts()
 		}
 	})
 	return b
 }
 
-// keep saves what salvor did, for a person to look at.
-func (b *bench) keep() {
+// saveArtifacts copies the operator's directory to a place where it outlives the test.
+func (b *bench) saveArtifacts() {
 	to := filepath.Join(os.TempDir(), "salvor-e2e-failed-"+strings.ReplaceAll(b.Name(), "/", "-"))
 	_ = os.RemoveAll(to)
 	if err := os.CopyFS(to, os.DirFS(b.dir)); err == nil {
-		b.Logf("what salvor did is kept in %s", to)
+		b.Logf("salvor's cases and output are saved in %s", to)
 	}
 }
 
-// run runs one of the programs and demands success.
+// run runs salvor or lab and returns its stdout. It fails the test if the command fails.
 func (b *bench) run(name string, args ...string) string {
 	b.Helper()
 	out, said, err := b.try(name, args...)
@@ -114,7 +114,7 @@ func (b *bench) command(name string, args ...string) (*exec.Cmd, *bytes.Buffer, 
 	cmd.Dir, cmd.Stdout, cmd.Stderr = b.dir, &out, &said
 	cmd.Env = os.Environ()
 	if name == "lab" {
-		cmd.Dir = "../.." // it looks for its modules
+		cmd.Dir = "../.." // the lab must run inside the checkout to find its modules
 	} else {
 		cmd.Env = append(cmd.Env, "HOME="+b.dir, "SSH_AUTH_SOCK=", "SALVOR_CONFIG=")
 	}
@@ -133,13 +133,13 @@ func (b *bench) try(name string, args ...string) (stdout, stderr string, err err
 	return out.String(), said.String(), err
 }
 
-// breaks applies a fault to machines.
-func (b *bench) breaks(fault string, args ...string) {
+// inject applies a fault with `lab break`.
+func (b *bench) inject(fault string, args ...string) {
 	b.Helper()
 	b.run("lab", append([]string{"break", fault}, args...)...)
 }
 
-// on runs a shell line on a machine, as the lab and not by ssh.
+// on runs a shell command on a machine through nsenter, so it works without SSH.
 func (b *bench) on(host, line string) (string, error) {
 	b.Helper()
 	m, err := b.lab.Find(host)
@@ -152,8 +152,8 @@ func (b *bench) on(host, line string) (string, error) {
 	return strings.TrimSpace(out), err
 }
 
-// planes are the names of the control planes.
-func (b *bench) planes() []string {
+// controlPlanes returns the names of the control plane machines.
+func (b *bench) controlPlanes() []string {
 	var out []string
 	for _, m := range b.lab.ControlPlanes() {
 		out = append(out, m.Name)
@@ -161,10 +161,10 @@ func (b *bench) planes() []string {
 	return out
 }
 
-// members are the names of their etcd members.
+// members returns the names of the etcd members, in the order of controlPlanes.
 func (b *bench) members() []string {
 	if b.layout != "external" {
-		return b.planes()
+		return b.controlPlanes()
 	}
 	var out []string
 	for _, m := range b.lab.ControlPlanes() {
@@ -179,16 +179,16 @@ func (b *bench) until(what string, check func() error) {
 	labtest.Until(b.T, what, check)
 }
 
-// init writes salvor.yaml as the operator would: in the middle of the wreck,
-// from all machines, or from those that are named.
-func (b *bench) init(machines ...string) {
+// init runs `salvor init` against all machines, as an operator would during an outage. Each
+// argument is passed as a --snapshots directory.
+func (b *bench) init(snapshotDirs ...string) {
 	b.Helper()
 	ssh := filepath.Join(state.Dir(), "ssh")
 	args := []string{"init", "--force", "--identity", filepath.Join(ssh, "id_ed25519"), "--known-hosts", filepath.Join(ssh, "known_hosts")}
 	for _, m := range b.lab.Machines {
 		args = append(args, "--host", "root@"+m.Addr)
 	}
-	for _, f := range machines {
+	for _, f := range snapshotDirs {
 		args = append(args, "--snapshots", f)
 	}
 	begin := time.Now()
@@ -196,7 +196,7 @@ func (b *bench) init(machines ...string) {
 	b.Logf("init: %.1f s", time.Since(begin).Seconds())
 }
 
-// diagnosis is the part of a diagnosis that a test wants.
+// diagnosis holds the fields of `salvor diagnose -o json` that the recovery tests use.
 type diagnosis struct {
 	Scenario string                               `json:"scenario"`
 	Summary  struct{ En string }                  `json:"summary"`
@@ -207,7 +207,7 @@ type diagnosis struct {
 	} `json:"level"`
 }
 
-// diagnose asks what is wrong.
+// diagnose runs `salvor diagnose` once and returns the result.
 func (b *bench) diagnose() diagnosis {
 	b.Helper()
 	begin := time.Now()
@@ -221,18 +221,18 @@ func (b *bench) diagnose() diagnosis {
 	return d
 }
 
-// sees waits until salvor sees a scenario: a machine that was just wrecked is
-// still falling.
-func (b *bench) sees(scenarios ...string) {
+// awaitScenario waits until salvor diagnoses one of the scenarios. The symptoms of a fault can
+// take a while to appear.
+func (b *bench) awaitScenario(scenarios ...string) {
 	b.Helper()
-	b.until("see "+strings.Join(scenarios, " or "), func() error {
+	b.until("scenario "+strings.Join(scenarios, " or "), func() error {
 		d := b.diagnose()
 		for _, s := range scenarios {
 			if d.Scenario == s {
 				return nil
 			}
 		}
-		return fmt.Errorf("it sees %s: %s", d.Scenario, d.Summary.En)
+		return fmt.Errorf("got scenario %s: %s", d.Scenario, d.Summary.En)
 	})
 }
 
@@ -241,7 +241,7 @@ func (b *bench) sees(scenarios ...string) {
 func (b *bench) nextRepair(intact string) []string {
 	b.Helper()
 	var next string
-	b.until("get a command that repairs", func() error {
+	b.until("a repair command", func() error {
 		d := b.diagnose()
 		next = d.Next
 		if choice := "salvor restore survivor:" + intact; len(d.Allowed) > 0 && strings.Contains(d.Allowed[0].Text.En, "`"+choice+"`") {
@@ -255,34 +255,34 @@ func (b *bench) nextRepair(intact string) []string {
 	return strings.Fields(next)[1:]
 }
 
-// recover runs the command for three in the morning and splits its time.
+// recover runs `salvor recover` without prompts, checks the verdict and reports the timing.
 func (b *bench) recover(args ...string) {
 	b.Helper()
 	begin := time.Now()
 	out, said, err := b.try("salvor", append([]string{"recover", "--yes", "--accept-loss", "unknown"}, args...)...)
 	if err != nil {
-		b.Fatalf("recover: %v\n%s%s", err, last(out, 40), last(said, 40))
+		b.Fatalf("recover: %v\n%s%s", err, lastLines(out, 40), lastLines(said, 40))
 	}
-	b.split(begin)
+	b.checkVerdict(begin)
 }
 
-func last(text string, lines int) string {
+func lastLines(text string, lines int) string {
 	all := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	return strings.Join(all[max(0, len(all)-lines):], "\n") + "\n"
 }
 
-// whole demands that everything is as before: nodes, ledger, and a deployment
-// that grows.
-func (b *bench) whole() {
+// checkRecovered checks that all nodes are Ready, that no acknowledged write is lost, that a
+// Deployment can scale up, and that all static pod manifests are back in place.
+func (b *bench) checkRecovered() {
 	b.Helper()
 	b.nodesReady()
 	b.ledger.check()
-	b.grows()
-	b.until("no manifest is left aside", func() error {
+	b.scaleUp()
+	b.until("all manifests to be back in place", func() error {
 		if b.layout != "kubeadm" {
 			return nil
 		}
-		for _, m := range b.planes() {
+		for _, m := range b.controlPlanes() {
 			out, err := b.on(m, "ls /etc/kubernetes/manifests | sort | tr '\\n' ' '; ls /etc/kubernetes/manifests.salvor 2>/dev/null | grep -v '.older-' | tr '\\n' ' '")
 			if err != nil {
 				return err

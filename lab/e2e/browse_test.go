@@ -10,11 +10,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestBrowse: with all writers stopped, kubectl says the same of a snapshot as of the
-// living API, for every resource that discovery names.
+// TestBrowse checks that, with all writers stopped, kubectl prints the same for a snapshot as for
+// the live API, for every resource in API discovery.
 func TestBrowse(t *testing.T) {
 	b := cleanLab(t)
-	b.encrypts()
+	b.enableEncryption()
 	b.shop(7)
 	b.init()
 	b.stopWriters()
@@ -22,27 +22,27 @@ func TestBrowse(t *testing.T) {
 	resources := slices.DeleteFunc(strings.Fields(b.kubectl("api-resources --verbs=list -o name")),
 		func(r string) bool { return r == "componentstatuses" }) // not in etcd
 	if len(resources) < 50 {
-		t.Fatalf("discovery names only %v", resources)
+		t.Fatalf("discovery lists %v, want at least 50 resources", resources)
 	}
-	// API servers go on renewing leases of their own.
+	// Exclude the API servers' identity leases, which they keep renewing.
 	all := " -A -l !apiserver.kubernetes.io/identity " + strings.Join(resources, ",")
 	browse := []string{"browse", filepath.Join(b.dir, "snapshot", "s.db"), "--", b.kubectlPath()}
 	lines := 0
 	for _, line := range []string{"get -o yaml --show-managed-fields" + all, "get --chunk-size=20" + all, "get -o wide" + all, "describe" + all, "explain widgets.spec"} {
 		want, got := b.kubectl(line), b.run("salvor", slices.Concat(browse, strings.Fields(line))...)
 		if !strings.Contains(line, "yaml") {
-			want, got = ageless(want), ageless(got)
+			want, got = stripAges(want), stripAges(got)
 		}
 		if d := cmp.Diff(strings.Split(want, "\n"), strings.Split(got, "\n")); d != "" {
-			t.Errorf("kubectl %s (-API server +browse):\n%s", strings.TrimSuffix(line, all), last(d, 120))
+			t.Errorf("kubectl %s (-API server +browse):\n%s", strings.TrimSuffix(line, all), lastLines(d, 120))
 		}
 		lines += strings.Count(want, "\n")
 	}
-	b.figure("browse: %d resources and %d lines compared", len(resources), lines)
+	b.logMeasurement("browse: %d resources and %d lines compared", len(resources), lines)
 }
 
-// ageless takes ages out of a text, and the widths of columns, which follow them.
-func ageless(text string) string {
+// stripAges masks the ages in kubectl's output and collapses the padding, which depends on them.
+func stripAges(text string) string {
 	text = regexp.MustCompile(`\b(\d+[ydhms])+\b`).ReplaceAllString(text, "AGE")
 	return regexp.MustCompile(` +`).ReplaceAllString(text, " ")
 }

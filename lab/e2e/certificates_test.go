@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// pods gives the pods of the deployment that run, with how often they were started anew.
+// pods returns the restart counts of the Deployment's pods, by UID.
 func (b *bench) pods() (map[string]int, error) {
 	var list struct {
 		Items []struct {
@@ -30,50 +30,50 @@ func (b *bench) pods() (map[string]int, error) {
 	return out, nil
 }
 
-// TestCertificatesExpired: every certificate of every machine has ended, but for the CAs.
-// One command makes all nodes Ready again; the pods from before have run through, and
-// kubeadm agrees.
+// TestCertificatesExpired expires every certificate except the CAs on all machines. One command
+// must make all nodes Ready again without restarting the workload's pods, and kubeadm must
+// consider the new certificates valid.
 func TestCertificatesExpired(t *testing.T) {
 	b := newBench(t)
 	before, err := b.pods()
 	if err != nil || len(before) == 0 {
-		t.Fatalf("the pods before: %v %v", before, err)
+		t.Fatalf("list pods before the fault: got %v, %v", before, err)
 	}
 	var machines []string
 	for _, m := range b.lab.Machines {
 		machines = append(machines, m.Name)
 	}
-	b.breaks("expire-certs", append(machines, "of=all")...)
+	b.inject("expire-certs", append(machines, "of=all")...)
 	b.ledger.close()
 	b.init()
-	b.sees("certs-expired")
+	b.awaitScenario("certs-expired")
 	begin := time.Now()
 	out, said, err := b.try("salvor", "certs", "renew", "--yes")
 	command := time.Since(begin)
 	if err != nil {
-		t.Fatalf("certs renew: %v\n%s%s", err, last(out, 40), last(said, 60))
+		t.Fatalf("certs renew: %v\n%s%s", err, lastLines(out, 40), lastLines(said, 60))
 	}
 	b.nodesReady()
-	b.figure("all nodes Ready after %.1f s, the command took %.1f s", time.Since(begin).Seconds(), command.Seconds())
+	b.logMeasurement("all nodes Ready after %.1f s, the command took %.1f s", time.Since(begin).Seconds(), command.Seconds())
 	if after, err := b.pods(); err != nil || !maps.Equal(before, after) {
 		t.Errorf("pods before %v, after %v: %v", before, after, err)
 	}
-	for _, m := range b.planes() {
+	for _, m := range b.controlPlanes() {
 		seen, err := b.on(m, "kubeadm certs check-expiration 2>/dev/null")
 		if err != nil || strings.Contains(seen, "<invalid>") || !strings.Contains(seen, "apiserver") {
-			t.Errorf("%s: kubeadm sees %v:\n%s", m, err, seen)
+			t.Errorf("%s: kubeadm does not report valid certificates (error: %v):\n%s", m, err, seen)
 		}
 	}
-	b.whole()
-	b.renewalTakenBack()
+	b.checkRecovered()
+	b.checkRenewalRollback()
 }
 
-// renewalTakenBack: the old certificates return, ended as they were, and with them the
-// wreck; a second renewal mends it again.
-func (b *bench) renewalTakenBack() {
+// checkRenewalRollback checks that a rollback restores the expired certificates, and that a
+// second renewal repairs the cluster again.
+func (b *bench) checkRenewalRollback() {
 	b.Helper()
 	b.run("salvor", "rollback", b.caseDir(), "--yes")
-	b.sees("certs-expired")
+	b.awaitScenario("certs-expired")
 	b.run("salvor", "certs", "renew", "--yes")
 	b.nodesReady()
 }

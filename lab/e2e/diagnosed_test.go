@@ -19,30 +19,29 @@ import (
 	"github.com/salvor-project/salvor/test/captured"
 )
 
-// fault is one thing that is made wrong on real machines, and the answer that
-// it must get.
+// fault is a failure to inject on real machines, and the diagnosis expected for it.
 type fault struct {
-	name   string
-	breaks []string // words for `lab break`; none where do does it all
-	// do does what the lab has no fault for, after it; undo takes it back.
+	name      string
+	breakArgs []string // arguments of `lab break`; empty if do injects the fault
+	// do injects what `lab break` cannot, and runs after it. undo reverts do.
 	do, undo func(*bench)
-	want     diagnose.Code // the class, and the root cause unless cause names it
+	want     diagnose.Code // the expected finding; also the root cause, unless cause is set
 	cause    diagnose.Code
-	subject  string // of the root cause
-	// also are other classes that have to be found, whatever causes them.
+	subject  string // the subject of the root cause
+	// also lists other findings that must be reported, whatever their cause.
 	also     []diagnose.Code
-	says     string // what its evidence has to say
+	evidence string // text that the evidence of the finding must contain
 	scenario diagnose.Scenario
-	// allowed and forbidden are actions that have to be in the answer.
+	// allowed and forbidden are actions that the diagnosis must list as such.
 	allowed, forbidden string
-	// beside are classes that may be found without a cause of their own.
-	beside []diagnose.Code
-	// lingers is what logs go on saying of it for some time after it is healed.
-	lingers []diagnose.Code
+	// independent lists critical findings that may be reported without a cause.
+	independent []diagnose.Code
+	// lingering lists findings that the logs still produce for a while after the fault is healed.
+	lingering []diagnose.Code
 }
 
-// answer is what `salvor diagnose -o json` says, as far as tests want it.
-type answer struct {
+// diagnosisJSON holds the fields of `salvor diagnose -o json` that the diagnosis tests use.
+type diagnosisJSON struct {
 	Scenario diagnose.Scenario `json:"scenario"`
 	Level    diagnose.Level    `json:"level"`
 	Cause    *diagnose.Cause   `json:"cause"`
@@ -58,8 +57,8 @@ type answer struct {
 	Forbidden []struct{ Action string } `json:"forbidden"`
 }
 
-// String tells the findings and what they rest on.
-func (a answer) String() string {
+// String lists the findings with their evidence.
+func (a diagnosisJSON) String() string {
 	var out strings.Builder
 	fmt.Fprintf(&out, "%s %s, cause %+v, unknown %v\n", a.Scenario, a.Level, a.Cause, a.Unknown)
 	for _, f := range a.Findings {
@@ -68,30 +67,30 @@ func (a answer) String() string {
 	return out.String()
 }
 
-// asks runs diagnose once.
-func (b *bench) asks() (answer, time.Duration) {
+// diagnoseOnce runs diagnose and returns its result and duration.
+func (b *bench) diagnoseOnce() (diagnosisJSON, time.Duration) {
 	b.Helper()
 	begin := time.Now()
 	out, said, _ := b.try("salvor", "diagnose", "-o", "json")
-	var a answer
+	var a diagnosisJSON
 	if err := json.Unmarshal([]byte(out), &a); err != nil {
 		b.Fatalf("diagnose: %v\n%s%s", err, out, said)
 	}
 	return a, time.Since(begin)
 }
 
-// right tells what is wrong with an answer.
-func (f fault) right(a answer) error {
+// check returns an error if a is not the expected diagnosis of the fault.
+func (f fault) check(a diagnosisJSON) error {
 	cause := f.cause
 	if cause == "" {
 		cause = f.want
 	}
 	found := false
 	for _, x := range a.Findings {
-		found = found || x.Code == f.want && len(x.Evidence) > 0 && strings.Contains(strings.Join(x.Evidence, "\n"), f.says)
-		own := x.Code == f.want || x.Code == cause || slices.Contains(f.beside, x.Code)
+		found = found || x.Code == f.want && len(x.Evidence) > 0 && strings.Contains(strings.Join(x.Evidence, "\n"), f.evidence)
+		own := x.Code == f.want || x.Code == cause || slices.Contains(f.independent, x.Code)
 		if x.Severity == diagnose.Critical && len(x.CausedBy) == 0 && !own {
-			return fmt.Errorf("%s of %s stands beside the root cause", x.Code, x.Subject)
+			return fmt.Errorf("unexpected critical finding %s of %s, not explained by the root cause", x.Code, x.Subject)
 		}
 	}
 	named := func(all []struct{ Action string }, action string) bool {
@@ -107,16 +106,16 @@ func (f fault) right(a answer) error {
 	}
 	for _, c := range f.also {
 		if !shows(c) {
-			return fmt.Errorf("%s is not found beside it", c)
+			return fmt.Errorf("the additional finding %s is missing", c)
 		}
 	}
 	switch {
 	case !found:
-		return fmt.Errorf("%s is not found, or does not say %q", f.want, f.says)
+		return fmt.Errorf("the finding %s is missing, or its evidence lacks %q", f.want, f.evidence)
 	case a.Cause == nil || a.Cause.Code != cause || f.subject != "" && a.Cause.Subject != f.subject:
-		return fmt.Errorf("the root cause is %+v, not %s of %s", a.Cause, cause, f.subject)
+		return fmt.Errorf("the root cause is %+v, want %s of %s", a.Cause, cause, f.subject)
 	case f.scenario != "" && a.Scenario != f.scenario:
-		return fmt.Errorf("the scenario is %s, not %s", a.Scenario, f.scenario)
+		return fmt.Errorf("the scenario is %s, want %s", a.Scenario, f.scenario)
 	case a.Level.Data != diagnose.D0 || named(a.Allowed, diagnose.ActRestore) || !named(a.Forbidden, diagnose.ActRestore):
 		return fmt.Errorf("%s, allowed %v, forbidden %v: the data is intact, a restore must be forbidden", a.Level, a.Allowed, a.Forbidden)
 	case f.allowed != "" && !named(a.Allowed, f.allowed):
@@ -127,15 +126,15 @@ func (f fault) right(a answer) error {
 	return nil
 }
 
-// waits runs diagnose until the answer is right. It returns the number of runs and
+// awaitDiagnosis runs diagnose until check accepts the result. It returns the number of runs and
 // the duration of the last one.
-func (b *bench) waits(right func(answer) error) (asked int, last time.Duration) {
+func (b *bench) awaitDiagnosis(check func(diagnosisJSON) error) (asked int, last time.Duration) {
 	b.Helper()
-	var a answer
+	var a diagnosisJSON
 	err := labtest.Poller(time.Second).Poll(b.ctx, func() error {
 		asked++
-		a, last = b.asks()
-		return right(a)
+		a, last = b.diagnoseOnce()
+		return check(a)
 	})
 	if err != nil {
 		b.Fatalf("%v\n%s", err, a)
@@ -143,54 +142,54 @@ func (b *bench) waits(right func(answer) error) (asked int, last time.Duration) 
 	return asked, last
 }
 
-// healthy wants nothing wrong but for what logs remember, and for what a box
-// does to all machines that share its disk.
-func healthy(lingers []diagnose.Code) func(answer) error {
-	whole := len(lingers) == 0
-	lingers = append([]diagnose.Code{diagnose.DiskSlow, diagnose.CPUStarved, diagnose.LeaderUnstable, diagnose.LeaseLost}, lingers...)
-	return func(a answer) error {
+// healthy returns a check for a healthy cluster. It tolerates the lingering findings, and those
+// caused by machines that share the disk and CPUs of one computer.
+func healthy(lingering []diagnose.Code) func(diagnosisJSON) error {
+	wantHealthy := len(lingering) == 0
+	lingering = append([]diagnose.Code{diagnose.DiskSlow, diagnose.CPUStarved, diagnose.LeaderUnstable, diagnose.LeaseLost}, lingering...)
+	return func(a diagnosisJSON) error {
 		for _, f := range a.Findings {
-			if f.Severity != diagnose.Info && len(f.CausedBy) == 0 && !slices.Contains(lingers, f.Code) {
+			if f.Severity != diagnose.Info && len(f.CausedBy) == 0 && !slices.Contains(lingering, f.Code) {
 				return fmt.Errorf("%s of %s", f.Code, f.Subject)
 			}
 		}
-		if a.Scenario != diagnose.Healthy && whole || len(a.Unknown) > 0 {
+		if a.Scenario != diagnose.Healthy && wantHealthy || len(a.Unknown) > 0 {
 			return fmt.Errorf("%s, unknown %v", a.Scenario, a.Unknown)
 		}
 		return nil
 	}
 }
 
-// TestDiagnosed makes one fault after the other on one lab, and wants each named
-// as the root cause, its consequences silent, no restore allowed, and nothing
-// found once it is healed.
+// TestDiagnosed injects one fault after another into the same lab. Each must be reported as the
+// root cause, its consequences must be attributed to it, a restore must be forbidden, and the
+// findings must disappear once the fault is healed.
 func TestDiagnosed(t *testing.T) {
 	b := cleanLab(t)
 	if b.layout == "kubeadm" {
-		b.all(append(staticPodFaults(b), machineFaults(b)...))
+		b.runFaults(append(staticPodFaults(b), machineFaults(b)...))
 		return
 	}
-	b.all(externalFaults(b))
+	b.runFaults(externalFaults(b))
 }
 
-// TestDiagnosedMore: the same with faults that are rarer, or mild.
+// TestDiagnosedMore is like TestDiagnosed, for rarer or milder faults.
 func TestDiagnosedMore(t *testing.T) {
 	b := cleanLab(t)
-	b.all(rareFaults(b))
+	b.runFaults(rareFaults(b))
 }
 
-// all makes faults one after the other.
-func (b *bench) all(faults []fault) {
+// runFaults runs a subtest for each fault.
+func (b *bench) runFaults(faults []fault) {
 	b.Helper()
 	b.init()
-	b.waits(healthy(nil))
+	b.awaitDiagnosis(healthy(nil))
 	b.capture(fault{})
 	t := b.T
 	for _, f := range faults {
 		if !t.Run(f.name, func(t *testing.T) {
 			sub := *b
 			sub.T = t
-			sub.diagnoses(f)
+			sub.runFault(f)
 		}) {
 			b.run("lab", "reset") // the fault may not have been healed
 			b.init()
@@ -198,19 +197,19 @@ func (b *bench) all(faults []fault) {
 	}
 }
 
-// diagnoses makes one fault, asks, heals it, and asks again.
-func (b *bench) diagnoses(f fault) {
+// runFault injects a fault, waits for its diagnosis, heals it, and waits for a healthy cluster.
+func (b *bench) runFault(f fault) {
 	b.Helper()
 	begin := time.Now()
-	if len(f.breaks) > 0 {
-		b.breaks(f.breaks[0], f.breaks[1:]...)
+	if len(f.breakArgs) > 0 {
+		b.inject(f.breakArgs[0], f.breakArgs[1:]...)
 	}
 	if f.do != nil {
 		f.do(b)
 	}
 	made := time.Since(begin)
 	begin = time.Now()
-	asked, last := b.waits(f.right)
+	asked, last := b.awaitDiagnosis(f.check)
 	named := time.Since(begin)
 	b.capture(f)
 	begin = time.Now()
@@ -218,13 +217,13 @@ func (b *bench) diagnoses(f fault) {
 		f.undo(b)
 	}
 	b.run("lab", "heal")
-	b.waits(healthy(f.lingers))
-	b.Logf("made in %.1f s, named after %.1f s (look %d, which took %.1f s), well again after %.1f s",
+	b.awaitDiagnosis(healthy(f.lingering))
+	b.Logf("injected in %.1f s, diagnosed after %.1f s (run %d, which took %.1f s), healthy again after %.1f s",
 		made.Seconds(), named.Seconds(), asked, last.Seconds(), time.Since(begin).Seconds())
 }
 
-// capture makes a fixture of what is there now, with SALVOR_CAPTURE: from the
-// facts that the command line keeps as evidence.
+// capture saves the current facts as a fixture if SALVOR_CAPTURE is set. It takes them from
+// `salvor evidence`.
 func (b *bench) capture(f fault) {
 	b.Helper()
 	code, cause := f.want, f.cause
@@ -247,14 +246,14 @@ func (b *bench) capture(f fault) {
 		b.Fatal(err)
 	}
 	if d := diagnose.Diagnose(facts.Facts); code != "" && (d.Cause == nil || d.Cause.Code != cause) {
-		b.Logf("no fixture: a moment later the root cause was %+v", d.Cause)
+		b.Logf("no fixture: the root cause has changed to %+v", d.Cause)
 		return
 	}
 	captured.Keep(b.T, captured.Fixture{Code: code, Cause: cause, Also: f.also, Facts: facts.Facts}, captured.Where{Variant: b.layout, Redact: observe.Redact,
 		Names: map[string]string{b.dir: "/home/operator", state.Dir(): "/var/lib/salvor-lab"}})
 }
 
-// webhook makes a webhook that nobody answers and that no pod can do without.
+// webhook creates a mandatory admission webhook for pods that has no backend.
 func webhook(b *bench) {
 	b.workload()
 	const path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
@@ -265,7 +264,7 @@ func webhook(b *bench) {
 	if err := b.api(http.MethodPost, path, body, nil); err != nil {
 		b.Fatal(err)
 	}
-	time.Sleep(2 * time.Second) // API servers take it up
+	time.Sleep(2 * time.Second) // give the API servers time to load it
 	if err := b.api(http.MethodPatch, deployment+"/web", json.RawMessage(`{"spec":{"replicas":4}}`), nil); err != nil {
 		b.Fatal(err)
 	}

@@ -1,4 +1,3 @@
-// Package e2e wrecks the lab's control plane and lets salvor bring it back, as
-// an operator would: over SSH, from another machine, with the command line. Its
-// tests are run by `go run ./lab test`.
+// Package e2e breaks the lab's control plane and recovers it with salvor as an operator would:
+// from the command line of another host, over SSH. Run its tests with `go run ./lab test`.
 package e2e

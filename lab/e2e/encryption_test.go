@@ -9,36 +9,36 @@ import (
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-// encrypts has all API servers encrypt new Secrets.
-func (b *bench) encrypts() {
+// enableEncryption makes all API servers encrypt new Secrets.
+func (b *bench) enableEncryption() {
 	b.Helper()
 	const (
-		file = "/etc/kubernetes/pki/shop-keys.yaml" // a folder that the pod sees
+		file = "/etc/kubernetes/pki/shop-keys.yaml" // in a directory that the pod mounts
 		keys = `kind: EncryptionConfiguration
 apiVersion: apiserver.config.k8s.io/v1
 resources: [{resources: [secrets],
   providers: [{aescbc: {keys: [{name: shop, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}}, {identity: {}}]}]`
 		addFlag = `s|^\( *- \)kube-apiserver$|&\n\1--encryption-provider-config=` + file + `|`
 	)
-	b.onPlanes("echo '" + keys + "' >" + file)
+	b.onControlPlanes("echo '" + keys + "' >" + file)
 	b.editAPIServers(addFlag, "grep -q shop-keys")
 }
 
-func (b *bench) onPlanes(line string) {
+func (b *bench) onControlPlanes(line string) {
 	b.Helper()
-	for _, m := range b.planes() {
+	for _, m := range b.controlPlanes() {
 		_, err := b.on(m, line)
 		b.must(err)
 	}
 }
 
-// editAPIServers changes their manifests by a script of sed, and waits until each is ready
-// with a command line that passes a check. They are killed: a graceful end waits for all
-// watches.
+// editAPIServers applies a sed script to the API server manifests, and waits until each API server
+// is ready and its command line passes check. The old processes are killed, because a graceful
+// shutdown waits for all watches.
 func (b *bench) editAPIServers(script, check string) {
 	b.Helper()
-	b.onPlanes("cd /etc/kubernetes && sed '" + script + "' manifests/kube-apiserver.yaml >edited && mv edited manifests/kube-apiserver.yaml && kill -9 $(pidof kube-apiserver)")
-	b.onPlanes("systemctl restart --no-block kubelet") // or it waits for an API server before it starts one
+	b.onControlPlanes("cd /etc/kubernetes && sed '" + script + "' manifests/kube-apiserver.yaml >edited && mv edited manifests/kube-apiserver.yaml && kill -9 $(pidof kube-apiserver)")
+	b.onControlPlanes("systemctl restart --no-block kubelet") // otherwise it waits for an API server before it starts one
 	for _, m := range b.lab.ControlPlanes() {
 		c, err := kube.Open(state.Kubeconfig(), "https://"+m.Addr+":6443")
 		b.must(err)
@@ -50,7 +50,7 @@ func (b *bench) editAPIServers(script, check string) {
 				return err
 			}
 			if _, err := b.on(m.Name, "p=$(pidof -s kube-apiserver) && "+check+" /proc/$p/cmdline"); err != nil {
-				return fmt.Errorf("the old one runs: %w", err)
+				return fmt.Errorf("the old API server is still running: %w", err)
 			}
 			return nil
 		})

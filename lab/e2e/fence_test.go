@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// postgres notes five times a second on which node it has its volume.
+// postgres is a StatefulSet whose pod appends its node's name to its volume five times a second.
 const postgres = `{apiVersion: v1, kind: PersistentVolume, metadata: {name: pg}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /mnt/shared},
   claimRef: {namespace: default, name: data-pg-0}}}
 ---
@@ -44,7 +44,7 @@ spec:
           exec /usr/lib/postgresql/*/bin/postgres -k '' -c jit=off
 `
 
-// sharedDisk mounts one file system on some machines, with the image of PostgreSQL.
+// sharedDisk mounts the same file system on several machines and imports the PostgreSQL image.
 func (b *bench) sharedDisk(machines ...string) {
 	files, disk := b.TempDir(), filepath.Join(b.TempDir(), "disk")
 	b.must(build.SavePostgres(b.ctx, files+"/image.tar"))
@@ -52,7 +52,7 @@ func (b *bench) sharedDisk(machines ...string) {
 	out, err := exec.Command("losetup", "--find", "--show", disk).Output()
 	b.must(err)
 	device := strings.TrimSpace(string(out))
-	defer proc.Run(b.ctx, "losetup", "--detach", device) // once nobody has it mounted
+	defer proc.Run(b.ctx, "losetup", "--detach", device) // takes effect after the last unmount
 	for _, m := range machines {
 		_, err := b.on(m, "rm -f /dev/shared; mknod /dev/shared b $(tr : ' ' </sys/block/"+filepath.Base(device)+"/dev) && mkdir -p /mnt/shared && mount /dev/shared /mnt/shared && "+
 			"chmod 777 /mnt/shared && ctr -n k8s.io images import /mnt/shared/image.tar")
@@ -64,8 +64,8 @@ func (b *bench) sql(query string) string {
 	return b.run("lab", "kubectl", "exec", "pg-0", "--", "sh", "-c", `PGPASSWORD=$POSTGRES_PASSWORD psql -U postgres -Atc "$0"`, query)
 }
 
-// TestNodeFenced: the worker with a PostgreSQL is cut off and writes on. It is released only
-// once its power is cut, and the database goes on elsewhere.
+// TestNodeFenced partitions the worker that runs PostgreSQL, which keeps writing. The node must
+// only be released once it is powered off, and the database must then continue on another node.
 func TestNodeFenced(t *testing.T) {
 	b := cleanLab(t)
 	b.sharedDisk("worker-1", "cp-3")
@@ -77,36 +77,37 @@ func TestNodeFenced(t *testing.T) {
 - {name: orders, kind: postgresql, namespace: default, selector: app=pg, priority: 1, owner: Li Wei}
 - {name: broken, kind: command, namespace: default, selector: app=pg, command: [sh, -c, "echo no queue; exit 1"]}
 `)
-	b.shows("get statefulset pg", "1/1")
+	b.awaitKubectl("get statefulset pg", "1/1")
 	b.sql("create table orders as select generate_series(1, 5000) id; create index on orders (id)")
-	b.says(13, "apps", "✓ application: orders (priority 1, owner Li Wei)", "✓ application: web", "pg-0: no queue")
+	b.expect(13, "apps", "✓ application: orders (priority 1, owner Li Wei)", "✓ application: web", "pg-0: no queue")
 	b.kubectl("taint node cp-3 node-role.kubernetes.io/control-plane-")
-	b.breaks("partition", "worker-1")
-	b.says(3, "nodes", "runs, cut off", "default/data-pg-0")
-	b.says(3, "nodes release worker-1 --gone --yes", "still runs")
+	b.inject("partition", "worker-1")
+	b.expect(3, "nodes", "running, network cut off", "default/data-pg-0")
+	b.expect(3, "nodes release worker-1 --gone --yes", "is still running, and its pods may be writing")
 	fence := b.hook("fence")
 	fence("true")
-	b.says(20, "nodes release worker-1 --yes", "the machine is not off")
-	b.shows("get node worker-1", "NotReady")
-	b.shows("get pod pg-0 -o wide", "worker-1")
-	// The port too: this box's kernel would answer for the machine.
+	b.expect(20, "nodes release worker-1 --yes", "the host is not powered off")
+	b.awaitKubectl("get node worker-1", "NotReady")
+	b.awaitKubectl("get pod pg-0 -o wide", "worker-1")
+	// Take the port down too, or the shared kernel would keep responding at the machine's address.
 	fence(b.program("lab") + ` power cut "$1" && ip link set ` + b.lab.Machines[3].Port() + " down")
 	begin := time.Now()
-	b.says(0, "nodes release worker-1 --yes")
-	b.shows("get pod pg-0 -o wide", "cp-3")
-	b.shows("get pod pg-0", "1/1")
-	b.says(0, "apps orders", "pass amcheck")
-	b.figure("PostgreSQL runs elsewhere, checked, %.1f s after `nodes release` began", time.Since(begin).Seconds())
+	b.expect(0, "nodes release worker-1 --yes")
+	b.awaitKubectl("get pod pg-0 -o wide", "cp-3")
+	b.awaitKubectl("get pod pg-0", "1/1")
+	b.expect(0, "apps orders", "pass amcheck")
+	b.logMeasurement("PostgreSQL runs elsewhere, checked, %.1f s after `nodes release` began", time.Since(begin).Seconds())
 	b.run("lab", "heal")
 	b.run("lab", "power", "on", "worker-1")
-	b.says(0, "nodes return worker-1 --wait 2m --yes")
-	b.says(0, "nodes")
+	b.expect(0, "nodes return worker-1 --wait 2m --yes")
+	b.expect(0, "nodes")
 	if writers, err := b.on("cp-3", "uniq /mnt/shared/writers"); writers != "worker-1\ncp-3" || b.sql("select count(*) from orders") != "5000\n" {
 		t.Errorf("rows are lost, or the writers were %q, %v", writers, err)
 	}
 }
 
-// hook names a script on the operator's machine as one, and gives what writes it.
+// hook configures a hook that runs a script on the operator's host. It returns a function that
+// sets the script's content.
 func (b *bench) hook(name string) func(line string) {
 	path := filepath.Join(b.dir, "salvor.yaml")
 	text, err := os.ReadFile(path)

@@ -18,7 +18,7 @@ import (
 // requestTimeout ends a request to an API server that hangs because its etcd is down.
 const requestTimeout = 30 * time.Second
 
-// api asks the API through the load balancer, on a connection of its own.
+// api sends a request to the API through the load balancer, on a new connection.
 func (b *bench) api(method, path string, body, out any) error {
 	b.Helper()
 	c, err := kube.Open(state.Kubeconfig(), "")
@@ -65,7 +65,7 @@ func (b *bench) checkNodes() error {
 
 const deployment = "/apis/apps/v1/namespaces/default/deployments"
 
-// workload makes a deployment whose pods run.
+// workload creates a Deployment and waits for its pods.
 func (b *bench) workload() {
 	b.Helper()
 	name := "web"
@@ -76,11 +76,11 @@ func (b *bench) workload() {
 			"containers": []any{map[string]any{"name": name, "image": build.WebImage(), "imagePullPolicy": "Never"}}}},
 	}}
 	b.must(b.api(http.MethodPost, deployment, body, nil))
-	b.running(2)
+	b.awaitReplicas(2)
 }
 
-// running waits until so many pods of the deployment run.
-func (b *bench) running(n int64) {
+// awaitReplicas waits until the Deployment has n available replicas.
+func (b *bench) awaitReplicas(n int64) {
 	b.Helper()
 	b.until(fmt.Sprintf("%d pods", n), func() error {
 		var d struct {
@@ -92,23 +92,23 @@ func (b *bench) running(n int64) {
 			return err
 		}
 		if d.Status.AvailableReplicas != n {
-			return fmt.Errorf("%d run", d.Status.AvailableReplicas)
+			return fmt.Errorf("%d replicas are available", d.Status.AvailableReplicas)
 		}
 		return nil
 	})
 }
 
-// grows scales the deployment up: scheduler, controllers, kubelets and the
-// network all have to work for that.
-func (b *bench) grows() {
+// scaleUp scales the Deployment up, which needs a working scheduler, controllers, kubelets and
+// network.
+func (b *bench) scaleUp() {
 	b.Helper()
 	b.until("scale up", func() error {
 		return b.api(http.MethodPatch, deployment+"/web", json.RawMessage(`{"spec":{"replicas":5}}`), nil)
 	})
-	b.running(5)
+	b.awaitReplicas(5)
 }
 
-// ledger is what the API has acknowledged until the wreck.
+// ledger records the writes that the API has acknowledged.
 type ledger struct {
 	b     *bench
 	mu    sync.Mutex
@@ -124,7 +124,7 @@ type ledger struct {
 
 const configMaps = "/api/v1/namespaces/default/configmaps"
 
-// newLedger begins to write, about ten objects a second, until told to stop.
+// newLedger starts writing about ten objects a second, until the ledger is closed.
 func newLedger(b *bench) *ledger {
 	ctx, stop := context.WithCancel(b.ctx)
 	l := &ledger{b: b, acked: map[string]time.Duration{}, stop: stop, done: make(chan struct{}), begin: time.Now()}
@@ -170,8 +170,7 @@ func (l *ledger) ack(name string) {
 	l.names = append(l.names, name)
 }
 
-// close ends the writing, so that nothing is written between wreck and
-// recovery that a loss might be counted for.
+// close stops the writer, so that no write between the failure and the recovery counts as lost.
 func (l *ledger) close() {
 	l.stop()
 	<-l.done
@@ -191,14 +190,14 @@ func (l *ledger) span(names []string) time.Duration {
 	return l.acked[names[len(names)-1]] - l.acked[names[0]]
 }
 
-// gap is the longest time without an acknowledged write.
+// gap returns the longest time without an acknowledged write.
 func (l *ledger) gap() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.outage
 }
 
-// lost tells which acknowledged objects are not there.
+// lost returns the acknowledged objects that no longer exist.
 func (l *ledger) lost() ([]string, error) {
 	var list struct {
 		Items []struct {
@@ -217,7 +216,7 @@ func (l *ledger) lost() ([]string, error) {
 	return slices.DeleteFunc(slices.Clone(l.names), func(n string) bool { return there[n] }), nil
 }
 
-// check demands that nothing that was acknowledged is lost.
+// check fails the test if an acknowledged write is lost.
 func (l *ledger) check() {
 	l.b.Helper()
 	l.b.until("the ledger", func() error {

@@ -14,13 +14,13 @@ import (
 
 type fields = map[string]any
 
-// kubectl runs a line of words against the lab and demands success.
+// kubectl runs kubectl against the lab with space-separated arguments, and fails the test on error.
 func (b *bench) kubectl(line string) string {
 	b.Helper()
 	return b.run("lab", strings.Fields("kubectl "+line)...)
 }
 
-// kubectlPath is the program itself, for other clusters than the lab.
+// kubectlPath returns the path of the kubectl binary, for use with other clusters than the lab.
 func (b *bench) kubectlPath() string {
 	b.Helper()
 	builder, err := build.New(tell.New(io.Discard))
@@ -37,19 +37,19 @@ func (b *bench) must(err error) {
 	}
 }
 
-// create makes the objects of manifests.
+// create creates the objects in manifests.
 func (b *bench) create(manifests string) {
 	b.Helper()
 	cmd, _, said := b.command("lab", "kubectl", "create", "--validate=false", "-f", "-")
 	cmd.Stdin = strings.NewReader(manifests)
 	if err := cmd.Run(); err != nil {
-		b.Fatalf("kubectl create: %v\n%s", err, last(said.String(), 10))
+		b.Fatalf("kubectl create: %v\n%s", err, lastLines(said.String(), 10))
 	}
 }
 
-// written gives what `kubectl get` lists by kind and name, without what the control plane
-// sets. Every owner has to be among it.
-func (b *bench) written(what string) map[string]fields {
+// userFields returns the objects that `kubectl get` lists, by kind and name, without the fields
+// that the control plane sets. It fails the test if an object's owner is not in the list.
+func (b *bench) userFields(what string) map[string]fields {
 	b.Helper()
 	var list struct{ Items []fields }
 	b.must(json.Unmarshal([]byte(b.kubectl("get -o json "+what)), &list))
@@ -63,7 +63,7 @@ func (b *bench) written(what string) map[string]fields {
 		owners, _ := m["ownerReferences"].([]any)
 		for _, owner := range owners {
 			if !uids[owner.(fields)["uid"]] {
-				b.Errorf("%s has an owner that is not there: %v", name, owner)
+				b.Errorf("%s has an owner that does not exist: %v", name, owner)
 			}
 			delete(owner.(fields), "uid")
 		}
@@ -77,9 +77,9 @@ func (b *bench) written(what string) map[string]fields {
 	return out
 }
 
-// figure logs a measurement with the load average, for the test runner to print.
+// logMeasurement logs a measurement with the load average, for the test runner to print.
 // Tests report times and never assert them.
-func (b *bench) figure(format string, args ...any) {
+func (b *bench) logMeasurement(format string, args ...any) {
 	b.Helper()
 	load, err := os.ReadFile("/proc/loadavg")
 	b.must(err)

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestLastSecond has the agents ship the log from their pods. A namespace comes back
-// from before its deletion; then all three disks are lost, and with them a second.
+// TestLastSecond runs agent pods that ship the raft log. It restores a namespace from just before
+// its deletion, then wipes all three data dirs. No write that had been shipped may be lost.
 func TestLastSecond(t *testing.T) {
 	b := newBench(t)
 	v := b.vault()
@@ -22,44 +22,44 @@ func TestLastSecond(t *testing.T) {
 		}
 		return nil
 	}
-	b.until("the log is current", current)
+	b.until("the shipped log to be up to date", current)
 	v.undoMistake()
 
 	old := b.ledger.acknowledged()
 	v.deletionShipped("marker") // and with it every earlier write
-	b.loses(b.planes()...)
+	b.wipeDataDirs(b.controlPlanes()...)
 	b.ledger.close()
-	v.offers("vault:newest@end", nil)
+	v.awaitCandidate("vault:newest@end", nil)
 	b.recover()
 	lost, err := b.ledger.lost()
 	if err != nil || len(old) == 0 || slices.ContainsFunc(lost, func(name string) bool { return slices.Contains(old, name) }) {
-		t.Errorf("of %d objects that had been shipped some are lost: %v, %v", len(old), lost, err)
+		t.Errorf("want none of %d shipped objects lost, got lost objects %v (error: %v)", len(old), lost, err)
 	}
-	b.figure("%d of %d objects are lost", len(lost), len(b.ledger.names))
-	b.until("the new timeline is current", current)
+	b.logMeasurement("%d of %d objects are lost", len(lost), len(b.ledger.names))
+	b.until("the new timeline to be up to date", current)
 }
 
 // deletionShipped creates a namespace with a ConfigMap of the same name, deletes it, and
 // waits until the timeline of the shipped log shows that.
-func (v *safe) deletionShipped(name string) {
+func (v *testVault) deletionShipped(name string) {
 	v.kubectl("create namespace " + name)
 	v.kubectl("-n " + name + " create configmap " + name)
 	v.kubectl("delete namespace " + name + " --timeout=6m")
 	v.until("the deletion in the timeline", func() error {
 		if out, _, err := v.try("salvor", "timeline"); err != nil || !strings.Contains(out, "delete/namespaces/"+name) {
-			return errors.Join(errors.New("it is not there"), err)
+			return errors.Join(errors.New("the timeline does not list the deletion"), err)
 		}
 		return nil
 	})
 }
 
-// undoMistake deletes a namespace that no backup holds, and brings it back from the log.
-func (v *safe) undoMistake() {
+// undoMistake deletes a namespace that is in no backup, and restores it from the shipped log.
+func (v *testVault) undoMistake() {
 	const name = "mistake"
 	const path = "/api/v1/namespaces/" + name
 	v.deletionShipped(name)
 	v.run("salvor", "undelete", "--from", "vault:newest@delete/namespaces/"+name, "--all-in", name, "--yes")
 	if err := v.api(http.MethodGet, path+"/configmaps/"+name, nil, nil); err != nil {
-		v.Errorf("what the namespace held is not back: %v", err)
+		v.Errorf("the namespace's ConfigMap was not restored: %v", err)
 	}
 }

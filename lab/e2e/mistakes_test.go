@@ -32,7 +32,7 @@ func TestMistakes(t *testing.T) {
 	b.init(snapshotDir)
 	mistakes.Run(t, site, seed)
 	b.nodesReady()
-	b.grows()
+	b.scaleUp()
 }
 
 const (
@@ -57,7 +57,7 @@ type staticPods struct {
 func (s *staticPods) installTools() {
 	builder, err := build.New(tell.New(io.Discard))
 	s.must(err)
-	s.onPlanes("mkdir -p " + snapshotDir + " " + hiddenDir)
+	s.onControlPlanes("mkdir -p " + snapshotDir + " " + hiddenDir)
 	for _, name := range []string{"etcdctl", "etcdutl"} {
 		path, err := builder.EtcdProgram(s.ctx, s.lab.Etcd, name)
 		s.must(err)
@@ -88,7 +88,7 @@ func (s *staticPods) Shell(member int, script string) (string, error) {
 
 func (s *staticPods) Stop(member int) {
 	s.awaitStarts()
-	host, stop := s.planes()[member], "mv "+etcdManifest+" "+hiddenDir
+	host, stop := s.controlPlanes()[member], "mv "+etcdManifest+" "+hiddenDir
 	if s.stopsKubelet {
 		stop = "systemctl stop kubelet && { kill $(pidof etcd) || :; }"
 	}
@@ -116,7 +116,7 @@ func (s *staticPods) Start(member int) {
 func (s *staticPods) Kill(member int) { s.expectStart(member, "kill -KILL $(pidof etcd) || :") }
 
 func (s *staticPods) Signal(member int, signal string) {
-	s.shell(s.planes()[member], "kill -"+signal+" $(pidof etcd)")
+	s.shell(s.controlPlanes()[member], "kill -"+signal+" $(pidof etcd)")
 }
 
 // etcdLogs lists the log files of etcd's containers. Every start adds one.
@@ -124,7 +124,7 @@ const etcdLogs = `stat -c '%n %w' /var/log/pods/kube-system_etcd-*/etcd/*.log 2>
 
 // expectStart runs a command after which the kubelet starts a member.
 func (s *staticPods) expectStart(member int, command string) {
-	s.shell(s.planes()[member], etcdLogs+" >"+hiddenDir+"/logs; "+command)
+	s.shell(s.controlPlanes()[member], etcdLogs+" >"+hiddenDir+"/logs; "+command)
 	s.starting = append(s.starting, member)
 }
 
@@ -137,7 +137,7 @@ func (s *staticPods) awaitStarts() {
 	for _, member := range s.starting {
 		wg.Go(func() {
 			const await = "for i in $(seq 45); do " + etcdLogs + " | grep -qvxFf " + hiddenDir + "/logs && exit; sleep 1; done; false"
-			if _, err := s.on(s.planes()[member], await); err != nil {
+			if _, err := s.on(s.controlPlanes()[member], await); err != nil {
 				s.Logf("the kubelet has not started member %d yet", member)
 			}
 		})

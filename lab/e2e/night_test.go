@@ -17,16 +17,15 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// TestNight: the disks of all members are gone, and with them the machine on
-// which the operator worked. What is left is a bucket, its credentials, and the
-// private key in the safe.
+// TestNight loses the data dirs of all members, and the operator's host too. Only a bucket, its
+// credentials and the vault's private key are left.
 func TestNight(t *testing.T) {
 	b := newBench(t)
 	v := b.vault()
 	id := v.backUp()
-	b.loses(b.planes()...)
+	b.wipeDataDirs(b.controlPlanes()...)
 	b.ledger.close()
-	for _, m := range b.planes() {
+	for _, m := range b.controlPlanes() {
 		if out, err := b.on(m, "rm -rf /var/lib/salvor"); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
@@ -36,39 +35,38 @@ func TestNight(t *testing.T) {
 	v.recover(id)
 }
 
-// TestNightBare: the machines are installed anew. Not even the keys of the
-// cluster are left on them.
+// TestNightBare is like TestNight, but the machines are reinstalled, so the cluster's keys are
+// gone as well.
 func TestNightBare(t *testing.T) {
 	b := newBench(t)
 	v := b.vault()
 	id := v.backUp()
-	b.loses(b.planes()...)
+	b.wipeDataDirs(b.controlPlanes()...)
 	b.ledger.close()
-	v.reinstalled()
+	v.reinstallMachines()
 	b.newOperator()
 	out := b.run("salvor", "vault", "put-back", "--target", v.target, "--identity", v.key, "--yes")
 	b.Logf("%s", out)
 	v.recover(id)
-	for _, m := range b.planes() { // as put-back says in the end: else they stay down after a reboot
+	for _, m := range b.controlPlanes() { // put-back tells the operator to do this, so that the units start at boot
 		if out, err := b.on(m, "systemctl enable kubelet && if test -e /etc/systemd/system/etcd.service; then systemctl enable etcd && systemctl is-enabled etcd; fi"); err != nil {
 			t.Fatalf("%s: %v: %s", m, err, out)
 		}
 	}
 }
 
-// safe is a vault with one bucket, and what is kept of it away from the
-// cluster.
-type safe struct {
+// testVault is a vault with one S3 bucket, and what the operator keeps outside the cluster to
+// access it.
+type testVault struct {
 	*bench
-	target string // as on a command line
-	key    string // file of the private key
+	target string // the value of --target
+	key    string // the path of the private key
 	kept   []string
 	yaml   string // the vault's part of salvor.yaml
 }
 
-// vault starts an S3 server where all machines reach it, and makes a vault as
-// an operator would.
-func (b *bench) vault() *safe {
+// vault starts an S3 server that all machines can reach, and initializes a vault in it.
+func (b *bench) vault() *testVault {
 	b.Helper()
 	s3 := s3server.StartAt(b, machine.Gateway)
 	if err := os.Mkdir(filepath.Join(s3.Root, "plane"), 0o700); err != nil {
@@ -77,7 +75,7 @@ func (b *bench) vault() *safe {
 	b.Setenv("AWS_ACCESS_KEY_ID", s3server.AccessKey)
 	b.Setenv("AWS_SECRET_ACCESS_KEY", s3server.SecretKey)
 	endpoint := "http://" + s3.Endpoint
-	v := &safe{bench: b, key: filepath.Join(b.TempDir(), "KEY.txt"),
+	v := &testVault{bench: b, key: filepath.Join(b.TempDir(), "KEY.txt"),
 		target: "s3://plane/prod?pathStyle=true&endpoint=" + url.QueryEscape(endpoint)}
 	v.yaml = fmt.Sprintf(`vault:
   signingKey: ~/sign.key
@@ -111,9 +109,9 @@ func (b *bench) append(text string) {
 	}
 }
 
-// backUp makes a backup that lacks nothing, proves it, and lets the writer
-// write on for a while.
-func (v *safe) backUp() string {
+// backUp takes a complete backup, test-restores it and returns its ID. It then lets the writer
+// continue for a while, so that some writes are not in the backup.
+func (v *testVault) backUp() string {
 	v.Helper()
 	v.kept = v.ledger.acknowledged()
 	begin := time.Now()
@@ -131,7 +129,7 @@ func (v *safe) backUp() string {
 		v.Fatalf("backup: %v, %v\n%s%s", err, uerr, out, said)
 	}
 	if err != nil || len(done.Missing) > 0 {
-		v.Fatalf("the backup is not whole: %v\n%s%s", err, out, said)
+		v.Fatalf("the backup is incomplete: %v\n%s%s", err, out, said)
 	}
 	v.Logf("backup %s (%s): %.1f s", done.Manifest.ID, done.Manifest.Source, time.Since(begin).Seconds())
 	begin = time.Now()
@@ -142,21 +140,21 @@ func (v *safe) backUp() string {
 	return done.Manifest.ID
 }
 
-// newOperator gives the operator a machine on which there is nothing.
+// newOperator switches to an empty operator directory, as on a new host.
 func (b *bench) newOperator() {
 	b.Helper()
 	b.dir = b.TempDir()
 }
 
-// recover brings the control plane back from the bucket and demands that all of
-// the backup is there, and that the loss was said before.
-func (v *safe) recover(id string) {
+// recover restores the control plane from the bucket. It checks that the data loss is announced
+// beforehand, and that every write in the backup is restored.
+func (v *testVault) recover(id string) {
 	v.Helper()
 	flags := []string{"--target", v.target, "--identity", v.key}
 	if out := v.run("salvor", append([]string{"vault", "ls"}, flags...)...); !strings.Contains(out, id) {
 		v.Fatalf("the backup %s is not listed:\n%s", id, out)
 	}
-	v.offers("vault:"+id, flags)
+	v.awaitCandidate("vault:"+id, flags)
 	v.bench.recover(flags...)
 	v.nodesReady()
 	lost, err := v.ledger.lost()
@@ -165,21 +163,21 @@ func (v *safe) recover(id string) {
 	}
 	for _, name := range lost {
 		if slices.Contains(v.kept, name) {
-			v.Errorf("%s is lost, and the backup held it", name)
+			v.Errorf("%s is lost, although it was in the backup", name)
 		}
 	}
 	if len(lost) == 0 || len(v.kept) == 0 {
-		v.Errorf("%d objects were in the backup and %d are lost: this proves nothing", len(v.kept), len(lost))
+		v.Errorf("%d objects were in the backup and %d are lost, want at least one of each", len(v.kept), len(lost))
 	}
 	v.Logf("%d of %d objects were written after the backup and are lost", len(lost), len(v.ledger.names))
-	v.grows()
+	v.scaleUp()
 }
 
-// offers waits until diagnose proposes a candidate, with a loss that it does not
-// call nothing.
-func (v *safe) offers(candidate string, flags []string) {
+// awaitCandidate waits until diagnose chooses the candidate. It checks that diagnose does not claim
+// a lossless recovery, and that recover refuses to run until the loss is accepted.
+func (v *testVault) awaitCandidate(candidate string, flags []string) {
 	v.Helper()
-	v.until("see "+candidate, func() error {
+	v.until("candidate "+candidate, func() error {
 		out, said, _ := v.try("salvor", append([]string{"diagnose", "-o", "json"}, flags...)...)
 		var d struct {
 			Scenario   string `json:"scenario"`
@@ -197,12 +195,12 @@ func (v *safe) offers(candidate string, flags []string) {
 		for _, c := range d.Candidates {
 			if c.ID == candidate && c.Chosen && d.Scenario == "all-lost" {
 				if c.Loss.Proven {
-					v.Errorf("nothing was to be lost: %s", out)
+					v.Errorf("diagnose claims that no data is lost: %s", out)
 				}
 				return nil
 			}
 		}
-		return fmt.Errorf("it sees %s and offers %v", d.Scenario, d.Candidates)
+		return fmt.Errorf("got scenario %s with candidates %v", d.Scenario, d.Candidates)
 	})
 	if _, said, err := v.try("salvor", append([]string{"recover", "--yes"}, flags...)...); err == nil || exitCode(err) != 20 {
 		v.Errorf("recover did not ask whether the loss is accepted: %v\n%s", err, said)
@@ -217,16 +215,16 @@ func exitCode(err error) int {
 	return -1
 }
 
-// reinstalled takes away from the control planes what is the cluster's and not
-// the distribution's, and ends what runs of it.
-func (v *safe) reinstalled() {
+// reinstallMachines simulates a fresh OS on the control plane machines. It kills their containers
+// and removes the cluster's files, but keeps the installed packages.
+func (v *testVault) reinstallMachines() {
 	v.Helper()
 	const line = `systemctl stop kubelet
 for t in $(ctr -n k8s.io tasks ls -q); do ctr -n k8s.io tasks kill -s SIGKILL $t; done
 systemctl disable -q etcd 2>/dev/null; rm -f /etc/systemd/system/etcd.service; systemctl daemon-reload
 rm -rf /var/lib/salvor /etc/kubernetes /etc/etcd.env /etc/ssl/etcd /var/lib/kubelet/config.yaml /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pki
 ! pidof etcd`
-	for _, m := range v.planes() {
+	for _, m := range v.controlPlanes() {
 		if out, err := v.on(m, line); err != nil {
 			v.Fatalf("reinstall %s: %v: %s", m, err, out)
 		}

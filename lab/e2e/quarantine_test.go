@@ -16,7 +16,7 @@ import (
 
 const snapshots = "/var/backups/etcd"
 
-// pod is the manifest of one in the namespace traps.
+// pod returns the manifest of a pod in the namespace "traps".
 func pod(name, spec, container string) string {
 	return fmt.Sprintf("---\n{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: traps}, spec: {%s, terminationGracePeriodSeconds: 1, containers: [{name: c, image: %q, %s}]}}\n",
 		name, spec, build.WebImage(), container)
@@ -31,7 +31,8 @@ func volume(name, claim string) string {
 		"persistentVolumeReclaimPolicy: Delete, hostPath: {path: /tmp/%[1]s}, claimRef: {namespace: traps, %s}}}\n", name, claim)
 }
 
-// setTraps leaves a cluster as a backup may find it: controllers are about to act.
+// setTraps stops the controllers and creates objects on which they would act destructively as
+// soon as a backup of this state is restored.
 func (b *bench) setTraps() {
 	b.kubectl("create namespace traps")
 	b.kubectl("-n traps wait serviceaccount/default --for=create --timeout=6m")
@@ -45,7 +46,7 @@ func (b *bench) setTraps() {
 		database() + pod("payroll", "nodeName: cp-2, tolerations: [{operator: Exists}], restartPolicy: Never", ""))
 	b.kubectl("-n traps create deployment scaled --image " + build.WebImage())
 	b.kubectl("-n traps wait pod --all --for=condition=Ready --timeout=6m")
-	b.onPlanes("kill -STOP $(pidof kube-controller-manager)")
+	b.onControlPlanes("kill -STOP $(pidof kube-controller-manager)")
 	b.kubectl("-n traps autoscale deployment scaled --min 2 --max 3")
 	b.kubectl("delete node worker-1")
 	all := pod("stranded", "nodeName: gone, tolerations: [{operator: Exists, effect: NoExecute, tolerationSeconds: 1}]", "") + `---
@@ -66,8 +67,9 @@ func (b *bench) setTraps() {
 	b.create(all)
 }
 
-// insist sends a request until it succeeds, as the account of a token or as the operator.
-func (b *bench) insist(token, method, path string, body any) {
+// retryRequest repeats a request in the background until it succeeds. It authenticates with the
+// token, or as the operator if that is empty.
+func (b *bench) retryRequest(token, method, path string, body any) {
 	c, err := kube.Open(state.Kubeconfig(), "")
 	if b.must(err); token != "" {
 		c = c.WithToken(strings.TrimSpace(token))
@@ -81,19 +83,19 @@ func (b *bench) insist(token, method, path string, body any) {
 	}()
 }
 
-// audits has API servers write all changes into their logs from their next start on.
-func (b *bench) audits() {
-	b.onPlanes(`cd /etc/kubernetes && echo '{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": [
+// enableAuditLog makes the API servers log all changes from their next start.
+func (b *bench) enableAuditLog() {
+	b.onControlPlanes(`cd /etc/kubernetes && echo '{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": [
 {"level": "None", "resources": [{"group": "coordination.k8s.io"}]}, {"level": "Metadata", "verbs": ["create", "update", "patch", "delete", "deletecollection"]}]}' >pki/audit.json &&
 sed -i '/--audit-/d; s|^\( *- \)kube-apiserver$|&\n\1--audit-policy-file=/etc/kubernetes/pki/audit.json\n\1--audit-log-path=-|' manifests/kube-apiserver.yaml &&
 rm -f /var/log/pods/kube-system_kube-apiserver*/*/*`)
 }
 
-// touched gives what the audit logs show as deleted anywhere, or written among the traps, and
-// who was refused.
-func (b *bench) touched() (done []string, refused map[string]bool) {
+// auditedChanges reads the audit logs. It returns the deletions in any namespace, the writes to the
+// namespace "traps" and to PVs, and the users that had a request forbidden.
+func (b *bench) auditedChanges() (done []string, refused map[string]bool) {
 	refused = map[string]bool{}
-	for _, m := range b.planes() {
+	for _, m := range b.controlPlanes() {
 		text, err := b.on(m, `grep -ho '{"kind":"Event".*' /var/log/pods/kube-system_kube-apiserver*/*/*.log`)
 		b.must(err)
 		for line := range strings.Lines(text) {
@@ -119,8 +121,8 @@ func (b *bench) touched() (done []string, refused map[string]bool) {
 	return done, refused
 }
 
-// shows waits until kubectl prints something.
-func (b *bench) shows(line, want string) {
+// awaitKubectl waits until kubectl's output contains want.
+func (b *bench) awaitKubectl(line, want string) {
 	b.Helper()
 	b.until(line, func() error {
 		if out, said, _ := b.try("lab", strings.Fields("kubectl "+line)...); !strings.Contains(out+said, want) {
@@ -131,8 +133,9 @@ func (b *bench) shows(line, want string) {
 	})
 }
 
-// says runs salvor and demands an exit code and some words.
-func (b *bench) says(code int, line string, want ...string) {
+// expect runs salvor, and checks its exit code and that its output contains each of want. Runs of
+// white space in the output count as one space.
+func (b *bench) expect(code int, line string, want ...string) {
 	b.Helper()
 	out, said, err := b.try("salvor", strings.Fields(line)...)
 	if b.Logf("salvor %s\n%s%s", line, out, said); max(0, exitCode(err)) != code {
@@ -140,12 +143,13 @@ func (b *bench) says(code int, line string, want ...string) {
 	}
 	for _, w := range want {
 		if !strings.Contains(strings.Join(strings.Fields(out+said), " "), w) {
-			b.Errorf("salvor %s does not say %q", line, w)
+			b.Errorf("salvor %s did not print %q", line, w)
 		}
 	}
 }
 
-// TestQuarantine restores a backup full of traps. None springs until its wave is lifted.
+// TestQuarantine restores a backup on which controllers would act destructively. None of them may
+// act until its quarantine wave is lifted.
 func TestQuarantine(t *testing.T) {
 	b := cleanLab(t)
 	b.setTraps()
@@ -156,22 +160,22 @@ func TestQuarantine(t *testing.T) {
 	b.kubectl("-n traps wait pod db --for=condition=Ready --timeout=6m")
 	operator, gitops := b.kubectl("-n traps create token operator"), b.kubectl("-n traps create token gitops")
 	first := json.RawMessage(b.kubectl("create deployment first --dry-run=client -o json --image " + build.WebImage()))
-	b.loses(b.planes()...)
-	b.audits()
-	b.insist(operator, http.MethodDelete, "/api/v1/namespaces/traps/configmaps/unknown-to-operator", nil)
-	b.insist(gitops, http.MethodDelete, "/api/v1/namespaces/traps/configmaps/unknown-to-gitops", nil)
-	b.insist("", http.MethodPost, deployment, first)
+	b.wipeDataDirs(b.controlPlanes()...)
+	b.enableAuditLog()
+	b.retryRequest(operator, http.MethodDelete, "/api/v1/namespaces/traps/configmaps/unknown-to-operator", nil)
+	b.retryRequest(gitops, http.MethodDelete, "/api/v1/namespaces/traps/configmaps/unknown-to-gitops", nil)
+	b.retryRequest("", http.MethodPost, deployment, first)
 	b.init(snapshots)
-	b.says(20, "recover --accept-loss unknown --keep-pods", "Claim traps/data has been written by the newer pod db", "Node worker-1 is not in this data", "~ nodes/gone", "ends pods that run (1)")
+	b.expect(20, "recover --accept-loss unknown --keep-pods", "The newer pod db", "has written to PVC traps/data", "Node worker-1 is not in this data", "~ nodes/gone", "terminates running pods (1)")
 	b.recover()
-	b.shows("get deployment first", "1/1")
+	b.awaitKubectl("get deployment first", "1/1")
 	if out, err := b.on("cp-2", "grep -l /tmp/data /var/lib/salvor/cases/*/ended-pods.json"); err != nil {
-		t.Errorf("the pod that was ended is not recorded: %v %s", err, out)
+		t.Errorf("the terminated pod is not recorded: %v %s", err, out)
 	}
-	b.until("all have tried", func() error {
-		done, refused := b.touched()
+	b.until("all controllers to be refused", func() error {
+		done, refused := b.auditedChanges()
 		if len(done) > 0 {
-			t.Fatalf("before anything was lifted:\n%s", strings.Join(done, "\n"))
+			t.Fatalf("changes were made before any wave was lifted:\n%s", strings.Join(done, "\n"))
 		}
 		for _, who := range []string{"operator", "gitops", "cronjob-controller", "horizontal-pod-autoscaler", "node-controller"} {
 			if !refused[who] {
@@ -181,7 +185,7 @@ func TestQuarantine(t *testing.T) {
 		}
 		return nil
 	})
-	b.says(0, "quarantine show", "CronJob traps/due is due", "configmaps/traps/orphan would be deleted", "Pod traps/payroll would start", "Volume lost-9")
+	b.expect(0, "quarantine show", "CronJob traps/due is due", "configmaps/traps/orphan would be deleted", "Pod traps/payroll would start", "Volume lost-9")
 	b.liftWaves()
 }
 
@@ -194,25 +198,25 @@ func (b *bench) liftWaves() {
 		{"gitops", "configmap unknown-to-gitops", "AGE", "NotFound"},
 		{"cleanup", "configmap orphan", "AGE", "NotFound"},
 	} {
-		b.shows("-n traps get "+w.get, w.before)
-		b.says(0, "quarantine lift --yes "+w.wave)
-		b.shows("-n traps get "+w.get, w.after)
+		b.awaitKubectl("-n traps get "+w.get, w.before)
+		b.expect(0, "quarantine lift --yes "+w.wave)
+		b.awaitKubectl("-n traps get "+w.get, w.after)
 	}
-	b.says(3, "quarantine lift --yes all", "traps/dead has no ready pod")
+	b.expect(3, "quarantine lift --yes all", "traps/dead has no ready pod")
 	b.kubectl("delete mutatingwebhookconfiguration/dead node/gone")
-	b.says(0, "quarantine", "Nothing is held")
+	b.expect(0, "quarantine", "Nothing is suspended")
 	if out := b.kubectl("get pv"); strings.Count(out, "Retain") != 10 {
-		b.Errorf("ten volumes were to be retained:\n%s", out)
+		b.Errorf("want ten PVs with the Retain policy, got:\n%s", out)
 	}
 }
 
-// TestSecondDay: all machines lose their network and the bridge of their pods, a kube-proxy
-// stands still, and an old backup is restored. Nobody restarts a node.
+// TestSecondDay restores an old backup after all machines have lost their network link and their
+// pod bridge, and one kube-proxy has frozen. The cluster must work without rebooting a node.
 func TestSecondDay(t *testing.T) {
 	b := cleanLab(t)
 	b.workload()
 	b.snapshot("cp-1", snapshots)
-	b.loses(b.planes()...)
+	b.wipeDataDirs(b.controlPlanes()...)
 	for _, m := range b.lab.Machines {
 		_, err := b.on(m.Name, `set -- $(ip route show default); ip link set $5 down; ip link del cni0
 sleep 1; ip link set $5 up && ip route replace "$@" && /etc/lab-routes`)
@@ -224,9 +228,9 @@ sleep 1; ip link set $5 up && ip route replace "$@" && /etc/lab-routes`)
 	b.recover()
 	out := strings.Join(strings.Fields(b.run("salvor", "verify", b.caseDir())), " ")
 	if t.Log(out); strings.Count(out, "kube-system/kube-proxy-") != 1 || !strings.Contains(out, "default/web-") || !strings.Contains(out, "→ DNS works") {
-		t.Error("one kube-proxy, and the pods without a network, were to be restarted")
+		t.Error("want one kube-proxy and the pods without a network restarted, and working DNS")
 	}
-	b.shows("-n kube-system get all,endpointslices,networkpolicies -l salvor-canary", "No resources")
-	b.says(0, "quarantine lift all --yes")
-	b.says(0, "verify --canary --yes", "Restarted for it: –")
+	b.awaitKubectl("-n kube-system get all,endpointslices,networkpolicies -l salvor-canary", "No resources")
+	b.expect(0, "quarantine lift all --yes")
+	b.expect(0, "verify --canary --yes", "Restarted: –")
 }

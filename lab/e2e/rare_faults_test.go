@@ -8,40 +8,40 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// rareFaults are the rare ones, and mild ones that only warn.
+// rareFaults returns the rare faults, and the mild ones that only cause a warning.
 func rareFaults(b *bench) []fault {
-	p, m := b.planes(), b.members()
+	p, m := b.controlPlanes(), b.members()
 	var all []fault
 	add := func(f fault) { all = append(all, f) }
-	add(fault{name: "virtual address on two masters", breaks: []string{"take-address", p[0], p[1]}, want: diagnose.AddressOnTwoHosts, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
-	add(fault{name: "kubeconfig of another cluster", breaks: []string{"trust-other-ca", p[1]}, want: diagnose.KubeconfigOtherCA, subject: p[1]})
-	add(fault{name: "certificates renewed on two of three", breaks: []string{"expire-certs", p[2], "of=apiserver", "ends=480h"}, want: diagnose.RenewalPartial, cause: diagnose.KubeCertExpiring,
+	add(fault{name: "virtual address on two masters", breakArgs: []string{"take-address", p[0], p[1]}, want: diagnose.AddressOnTwoHosts, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
+	add(fault{name: "kubeconfig of another cluster", breakArgs: []string{"trust-other-ca", p[1]}, want: diagnose.KubeconfigOtherCA, subject: p[1]})
+	add(fault{name: "certificates renewed on two of three", breakArgs: []string{"expire-certs", p[2], "of=apiserver", "ends=480h"}, want: diagnose.RenewalPartial, cause: diagnose.KubeCertExpiring,
 		also: []diagnose.Code{diagnose.KubeCertExpiring}})
-	add(fault{name: "certificate of another key", breaks: []string{"change-key", p[0]}, want: diagnose.CertKeyMismatch, subject: p[0], scenario: diagnose.Degraded, allowed: diagnose.ActRepair,
+	add(fault{name: "certificate of another key", breakArgs: []string{"change-key", p[0]}, want: diagnose.CertKeyMismatch, subject: p[0], scenario: diagnose.Degraded, allowed: diagnose.ActRepair,
 		also: []diagnose.Code{diagnose.APIServesOldCert}})
-	add(fault{name: "encryption keys differ", breaks: []string{"lose-encryption-key", p[0], p[1], "leave=own"}, want: diagnose.EncryptionDiffers, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
-	add(fault{name: "balancer before the wrong port", breaks: []string{"mislead-balancer", "port=10250"}, want: diagnose.BalancerOther, cause: diagnose.BalancerDown, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
-	add(fault{name: "balancer without checks", breaks: []string{"mislead-balancer"}, want: diagnose.BalancerUnready, cause: diagnose.APICannotDecrypt,
-		do:   func(b *bench) { b.breaks("lose-encryption-key", p[2]) },
+	add(fault{name: "encryption keys differ", breakArgs: []string{"lose-encryption-key", p[0], p[1], "leave=own"}, want: diagnose.EncryptionDiffers, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
+	add(fault{name: "balancer before the wrong port", breakArgs: []string{"mislead-balancer", "port=10250"}, want: diagnose.BalancerOther, cause: diagnose.BalancerDown, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
+	add(fault{name: "balancer without checks", breakArgs: []string{"mislead-balancer"}, want: diagnose.BalancerUnready, cause: diagnose.APICannotDecrypt,
+		do:   func(b *bench) { b.inject("lose-encryption-key", p[2]) },
 		undo: func(b *bench) { b.run("lab", "heal", "lose-encryption-key") }})
-	add(fault{name: "disk filling", breaks: []string{"fill-disk", p[1], "left=400000000"}, want: diagnose.DiskFilling, subject: m[1]})
-	add(fault{name: "machine given up", breaks: []string{"power-cut", p[2]}, do: func(b *bench) { b.edit("  - name: "+p[2]+"\n    via:", "  - name: "+p[2]+"\n    gone: true\n    via:") },
+	add(fault{name: "disk filling", breakArgs: []string{"fill-disk", p[1], "left=400000000"}, want: diagnose.DiskFilling, subject: m[1]})
+	add(fault{name: "machine given up", breakArgs: []string{"power-cut", p[2]}, do: func(b *bench) { b.edit("  - name: "+p[2]+"\n    via:", "  - name: "+p[2]+"\n    gone: true\n    via:") },
 		undo: func(b *bench) { b.edit("    gone: true\n", "") }, want: diagnose.HostGivenUp, subject: p[2], scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
-	add(fault{name: "node not ready", breaks: []string{"stop-unit", "worker-1", "unit=kubelet"}, want: diagnose.NodesNotReady, cause: diagnose.KubeletDown, subject: "worker-1",
+	add(fault{name: "node not ready", breakArgs: []string{"stop-unit", "worker-1", "unit=kubelet"}, want: diagnose.NodesNotReady, cause: diagnose.KubeletDown, subject: "worker-1",
 		scenario: diagnose.Degraded})
-	add(fault{name: "all kubelets stopped", breaks: append([]string{"stop-unit"}, append(p, "worker-1", "unit=kubelet")...), want: diagnose.NodesDown, cause: diagnose.KubeletDown,
+	add(fault{name: "all kubelets stopped", breakArgs: append([]string{"stop-unit"}, append(p, "worker-1", "unit=kubelet")...), want: diagnose.NodesDown, cause: diagnose.KubeletDown,
 		scenario: diagnose.Degraded})
 	add(fault{name: "kubelet not enabled", do: systemctl(p[1], "disable"), undo: systemctl(p[1], "enable"),
 		want: diagnose.NotEnabled, subject: p[1]})
-	add(fault{name: "volume not mounted", breaks: []string{"hide-data-dir", p[2]}, want: diagnose.DataDirUnmounted, subject: m[2], allowed: diagnose.ActMount, forbidden: diagnose.ActReplace})
-	add(fault{name: "etcd as nobody", breaks: []string{"take-rights", p[1]}, want: diagnose.EtcdPermission, subject: m[1]})
+	add(fault{name: "volume not mounted", breakArgs: []string{"hide-data-dir", p[2]}, want: diagnose.DataDirUnmounted, subject: m[2], allowed: diagnose.ActMount, forbidden: diagnose.ActReplace})
+	add(fault{name: "etcd as nobody", breakArgs: []string{"take-rights", p[1]}, want: diagnose.EtcdPermission, subject: m[1]})
 	if b.layout == "kubeadm" {
-		add(fault{name: "key file missing", breaks: []string{"remove-file", p[1]}, want: diagnose.ManifestFiles, subject: p[1], scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
+		add(fault{name: "key file missing", breakArgs: []string{"remove-file", p[1]}, want: diagnose.ManifestFiles, subject: p[1], scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	}
 	return all
 }
 
-// systemctl does something to the kubelet of a machine.
+// systemctl returns a function that runs `systemctl VERB kubelet` on a machine.
 func systemctl(host, verb string) func(*bench) {
 	return func(b *bench) {
 		b.Helper()
@@ -61,7 +61,7 @@ func (b *bench) edit(from, to string) {
 	}
 	changed := strings.Replace(string(text), from, to, 1)
 	if changed == string(text) {
-		b.Fatalf("salvor.yaml does not say %q", from)
+		b.Fatalf("salvor.yaml does not contain %q", from)
 	}
 	if err := os.WriteFile(path, []byte(changed), 0o600); err != nil {
 		b.Fatal(err)

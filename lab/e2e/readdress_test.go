@@ -34,13 +34,13 @@ func TestReaddressOne(t *testing.T) {
 	}
 	b.run("salvor", "rollback", "--yes", filepath.Dir(cases[0]))
 	b.shell(m.Name, "ip addr del 10.77.0.22/24 dev eth0; ! grep -rF 10.77.0.22 /etc/kubernetes/manifests /etc/kubernetes/*.conf /var/lib/kubelet/*.env")
-	b.sees("healthy")
+	b.awaitScenario("healthy")
 
 	b.changeAddresses(moves)
 	b.readdress(moves)
 	b.ledger.close()
-	b.usesOnly(moves)
-	b.whole()
+	b.checkAddresses(moves)
+	b.checkRecovered()
 }
 
 // TestReaddressAll: all machines and the load balancer get new addresses while they run.
@@ -54,8 +54,8 @@ func TestReaddressAll(t *testing.T) {
 		t.Errorf("diagnose does not mention --readdress:\n%s", out)
 	}
 	b.readdress(moves)
-	b.usesOnly(moves)
-	b.whole()
+	b.checkAddresses(moves)
+	b.checkRecovered()
 }
 
 // TestNewMachines: the control planes are replaced by blank machines with other names and
@@ -64,9 +64,9 @@ func TestNewMachines(t *testing.T) {
 	b := newBench(t)
 	v := b.vault()
 	v.backUp()
-	b.loses(b.planes()...)
+	b.wipeDataDirs(b.controlPlanes()...)
 	b.ledger.close()
-	v.reinstalled()
+	v.reinstallMachines()
 	moves := b.newAddresses(b.lab.ControlPlanes())
 	b.changeAddresses(moves)
 	b.newOperator()
@@ -82,13 +82,13 @@ func TestNewMachines(t *testing.T) {
 	}
 	b.recover(append(flags, "--readdress", moves.String())...)
 	b.nodesReady()
-	b.usesOnly(moves)
+	b.checkAddresses(moves)
 	lost, err := b.ledger.lost()
 	b.must(err)
 	if i := slices.IndexFunc(lost, func(name string) bool { return slices.Contains(v.kept, name) }); i >= 0 {
-		t.Errorf("%s is lost, and the backup held it", lost[i])
+		t.Errorf("%s is lost, although it was in the backup", lost[i])
 	}
-	b.grows()
+	b.scaleUp()
 }
 
 // readdress recovers right after the addresses have changed. Members may lose their connections
@@ -134,8 +134,8 @@ func (b *bench) knowHosts(moves cluster.Moves) {
 	b.rewrite(filepath.Join(state.Dir(), "ssh", "known_hosts"), func(s string) string { return s + moves.Replace(s) })
 }
 
-// changeAddresses does what the owner of the network does: addresses, routes and the load
-// balancer change, and nothing of Kubernetes is stopped or told.
+// changeAddresses changes the addresses, routes and load balancer as a network administrator would,
+// without stopping or reconfiguring Kubernetes.
 func (b *bench) changeAddresses(moves cluster.Moves) {
 	b.Helper()
 	const change = "ip addr del %s/24 dev eth0 && ip addr add %s/24 dev eth0 && ip route replace default via " + machine.Gateway
@@ -156,9 +156,9 @@ func (b *bench) changeAddresses(moves cluster.Moves) {
 	b.must(proc.Run(b.ctx, machine.Inside(lb, "haproxy", "-D", "-f", conf)...))
 }
 
-// usesOnly checks that salvor.yaml, the nodes and the ConfigMaps have no old address, and that
+// checkAddresses checks that salvor.yaml, the nodes and the ConfigMaps have no old address, and that
 // a plain diagnosis finds the cluster healthy.
-func (b *bench) usesOnly(moves cluster.Moves) {
+func (b *bench) checkAddresses(moves cluster.Moves) {
 	b.Helper()
 	for _, path := range []string{"nodes", "namespaces/kube-system/configmaps/kubeadm-config", "namespaces/kube-system/configmaps/kube-proxy",
 		"namespaces/kube-public/configmaps/cluster-info", "namespaces/default/endpoints/kubernetes"} {
@@ -169,10 +169,10 @@ func (b *bench) usesOnly(moves cluster.Moves) {
 			}
 			text, _ := json.Marshal(o)
 			if moves.Mentioned(string(text)) {
-				return fmt.Errorf("it has one of %s", moves)
+				return fmt.Errorf("the object still has an old address of %s", moves)
 			}
 			return nil
 		})
 	}
-	b.sees("healthy")
+	b.awaitScenario("healthy")
 }

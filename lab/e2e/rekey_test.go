@@ -17,9 +17,10 @@ import (
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-// keepsAsking has a client ask ten times a second, each time on a new connection and with the CA that
-// it read at its start. The function gives how many requests there were, and those that failed.
-func (b *bench) keepsAsking(token string) func() (int, []error) {
+// startPolling starts a client that sends ten requests a second, each on a new connection and with
+// the CA that it loaded at startup. The returned function stops it, and returns the number of
+// requests and the errors.
+func (b *bench) startPolling(token string) func() (int, []error) {
 	c, err := kube.Open(state.Kubeconfig(), "")
 	b.must(err)
 	var n int
@@ -36,7 +37,7 @@ func (b *bench) keepsAsking(token string) func() (int, []error) {
 		for tick := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-tick {
 			err := ask()
 			if errors.Is(err, io.EOF) || kube.HasStatus(err, http.StatusServiceUnavailable) {
-				b.Logf("asked again, as client-go does when an API server shuts down: %v", err)
+				b.Logf("retrying, as client-go does when an API server shuts down: %v", err)
 				time.Sleep(time.Second) // its Retry-After
 				err = ask()
 			}
@@ -49,7 +50,7 @@ func (b *bench) keepsAsking(token string) func() (int, []error) {
 	return func() (int, []error) { stop(); wg.Wait(); return n, failed }
 }
 
-// newKubeconfig takes the operator's from a control plane.
+// newKubeconfig replaces the operator's kubeconfig with the admin.conf of cp-1.
 func (b *bench) newKubeconfig() {
 	text, err := b.on("cp-1", "cat /etc/kubernetes/admin.conf")
 	b.must(errors.Join(err, os.WriteFile(state.Kubeconfig(), []byte(text), 0o600)))
@@ -59,25 +60,25 @@ func TestRotateCa(t *testing.T) {
 	b := cleanLab(t)
 	b.workload()
 	b.init()
-	stop := b.keepsAsking(b.kubectl("create token default"))
-	b.says(3, "certs rotate-ca complete --yes", "no rotation is prepared")
-	b.says(0, "certs rotate-ca prepare --yes")
+	stop := b.startPolling(b.kubectl("create token default"))
+	b.expect(3, "certs rotate-ca complete --yes", "no rotation is prepared")
+	b.expect(0, "certs rotate-ca prepare --yes")
 	prepared := b.caseDir()
 	b.kubectl("get nodes")
-	b.says(3, "certs rotate-ca complete --yes", "--now")
-	b.says(0, "certs rotate-ca complete --yes --now")
+	b.expect(3, "certs rotate-ca complete --yes", "--now")
+	b.expect(0, "certs rotate-ca complete --yes --now")
 	n, failed := stop()
-	if b.figure("%d of %d requests failed while the CA was rotated", len(failed), n); len(failed) > 0 || n < 100 {
+	if b.logMeasurement("%d of %d requests failed while the CA was rotated", len(failed), n); len(failed) > 0 || n < 100 {
 		t.Error(failed)
 	}
 	if err := b.api(http.MethodGet, configMaps, nil, nil); err == nil {
 		t.Error("a certificate of the old CA still works")
 	}
 	b.newKubeconfig()
-	b.says(0, "verify --canary --yes", "Restarted for it: –")
-	b.says(0, "certs")
-	b.says(1, "rollback --yes "+prepared, "roll the later case back first")
-	b.onPlanes("kubeadm certs renew super-admin.conf")
+	b.expect(0, "verify --canary --yes", "Restarted: –")
+	b.expect(0, "certs")
+	b.expect(1, "rollback --yes "+prepared, "roll the later case back first")
+	b.onControlPlanes("kubeadm certs renew super-admin.conf")
 }
 
 func TestRotateSaKey(t *testing.T) {
@@ -85,24 +86,24 @@ func TestRotateSaKey(t *testing.T) {
 	b.init()
 	old := b.kubectl("create token default")
 	for _, half := range []string{"prepare", "complete --now"} {
-		stop := b.keepsAsking(b.kubectl("create token default"))
-		b.says(0, "certs rotate-sa-key --yes "+half)
+		stop := b.startPolling(b.kubectl("create token default"))
+		b.expect(0, "certs rotate-sa-key --yes "+half)
 		n, failed := stop()
-		if b.figure("%s: %d of %d requests failed", half, len(failed), n); len(failed) > 0 {
+		if b.logMeasurement("%s: %d of %d requests failed", half, len(failed), n); len(failed) > 0 {
 			t.Error(failed)
 		}
 	}
 	c, err := kube.Open(state.Kubeconfig(), "")
 	b.must(err)
 	if who, err := c.WithToken(strings.TrimSpace(old)).Whoami(b.ctx); !kube.HasStatus(err, http.StatusUnauthorized) {
-		t.Errorf("a token of the old key is taken for %q, %v", who, err)
+		t.Errorf("a token of the old key authenticates as %q (error: %v), want 401", who, err)
 	}
-	b.says(0, "verify --canary --yes")
+	b.expect(0, "verify --canary --yes")
 }
 
-// TestCaLost: of all three control planes only a snapshot is left, and salvor.yaml.
+// TestCaLost loses all three control plane machines. Only a snapshot and salvor.yaml are left.
 func TestCaLost(t *testing.T) {
-	labtest.Only(t, "kubeadm") // kubeadm makes no files for an etcd that is not its own
+	labtest.Only(t, "kubeadm") // kubeadm does not generate the files of an external etcd
 	b := cleanLab(t)
 	b.workload()
 	before, err := b.pods()
@@ -110,15 +111,15 @@ func TestCaLost(t *testing.T) {
 	b.create(`{"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/service-account-token", "metadata": {"generateName": "pipeline-", "annotations": {"kubernetes.io/service-account.name": "default"}}}`)
 	b.snapshot("cp-1", snapshots)
 	b.init(snapshots)
-	b.loses(b.planes()...)
-	(&safe{bench: b}).reinstalled()
-	b.says(3, "certs new-ca --yes", "--from")
+	b.wipeDataDirs(b.controlPlanes()...)
+	(&testVault{bench: b}).reinstallMachines()
+	b.expect(3, "certs new-ca --yes", "--from")
 	begin := time.Now()
-	b.says(0, "certs new-ca --yes --from snapshot/s.db", "default/pipeline-")
+	b.expect(0, "certs new-ca --yes --from snapshot/s.db", "default/pipeline-")
 	b.newKubeconfig()
 	b.recover()
 	b.nodesReady()
-	b.figure("a new CA, all nodes Ready and the verdict passed after %.1f s", time.Since(begin).Seconds())
+	b.logMeasurement("a new CA, all nodes Ready and the verdict passed after %.1f s", time.Since(begin).Seconds())
 	after, err := b.pods()
 	for uid, restarts := range after {
 		if was, there := before[uid]; !there || was != restarts {
@@ -126,6 +127,6 @@ func TestCaLost(t *testing.T) {
 		}
 	}
 	b.must(err)
-	b.says(0, "quarantine lift all --yes")
-	b.grows()
+	b.expect(0, "quarantine lift all --yes")
+	b.scaleUp()
 }

@@ -30,28 +30,28 @@ func TestRepairNode(t *testing.T) {
 	b.shell("cp-2", ": >/etc/kubernetes/scheduler.conf") // as a kubelet leaves a missing file
 	repair("cp-2", "rm -rf /etc/kubernetes/pki")
 	b.shell("cp-2", "test -s /etc/kubernetes/scheduler.conf")
-	b.sees("healthy")
+	b.awaitScenario("healthy")
 	loseMember := func(member int, damage string) {
 		// The next leader does not know how long this member's log was, and would accept it empty.
 		members.makeLeader(member)
-		host := b.planes()[member]
+		host := b.controlPlanes()[member]
 		repair(host, damage)
 		b.until("etcd to refuse to start on "+host, func() error {
 			_, err := b.on(host, "grep -q 'cannot fetch cluster info' /var/log/pods/kube-system_etcd-*/etcd/*.log")
 			return err
 		})
-		b.sees("member-lost")
+		b.awaitScenario("member-lost")
 		b.recover()
 	}
 	loseMember(0, "rm -rf /etc/kubernetes/* /var/lib/kubelet/pki /var/lib/etcd/member")
 	loseMember(2, "rm -rf /etc/kubernetes/pki /var/lib/etcd/member")
 	b.ledger.close()
-	b.sees("healthy")
-	b.whole()
+	b.awaitScenario("healthy")
+	b.checkRecovered()
 }
 
 func (s *staticPods) makeLeader(member int) {
-	s.until("a leader on "+s.planes()[member], func() error {
+	s.until("a leader on "+s.controlPlanes()[member], func() error {
 		_, err := s.Shell(member, `id=$(etcdctl member list | grep -F "$PEER_URL" | cut -d, -f1)
 all=$(etcdctl member list | cut -d, -f5 | tr -d ' ' | paste -sd,)
 ETCDCTL_ENDPOINTS=$all etcdctl move-leader "$id"`)

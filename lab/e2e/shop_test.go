@@ -25,7 +25,7 @@ import (
 // shop is the namespace of testdata/shop.yaml, with an operator and a webhook.
 type shop struct {
 	*bench
-	// lenient has the webhook admit everything.
+	// lenient makes the webhook admit everything.
 	lenient atomic.Bool
 }
 
@@ -37,19 +37,20 @@ type widgetList struct {
 	}
 }
 
-// shop makes one with so many objects each of seven sorts, and its workloads.
+// shop creates the namespace with its workloads and the given number of objects of each of seven
+// kinds.
 func (b *bench) shop(each int) *shop {
 	b.Helper()
 	s := &shop{bench: b}
-	s.operate()
+	s.startOperator()
 	s.make("around", nil)
 	b.kubectl("wait crd/widgets.example.com --for=condition=Established")
 	s.make("inside", fields{"Each": each, "Image": build.WebImage()})
 	var all widgetList
 	b.until("list the widgets", func() error { return b.api(http.MethodGet, widgets, nil, &all) })
 	s.make("owned", all.Items)
-	s.guard()
-	s.podsRun()
+	s.startWebhook()
+	s.awaitPods()
 	return s
 }
 
@@ -60,15 +61,15 @@ func (s *shop) make(part string, with any) {
 	s.create(text.String())
 }
 
-// operate does what an operator does with its finalizer: it lets deleted widgets go.
-func (s *shop) operate() {
+// startOperator runs a minimal operator that removes the finalizers of deleted widgets.
+func (s *shop) startOperator() {
 	c, err := kube.Open(state.Kubeconfig(), "")
 	s.must(err)
 	ctx, stop := context.WithCancel(s.ctx)
 	var wg sync.WaitGroup
 	s.Cleanup(func() { stop(); wg.Wait(); c.Close() })
 	wg.Go(func() {
-		for ; ctx.Err() == nil; time.Sleep(time.Second) { // what fails is tried again
+		for ; ctx.Err() == nil; time.Sleep(time.Second) { // failed requests are retried in the next round
 			var all widgetList
 			_, _ = c.Do(ctx, http.MethodGet, widgets, nil, &all)
 			for _, w := range all.Items {
@@ -80,8 +81,8 @@ func (s *shop) operate() {
 	})
 }
 
-// guard starts the webhook where the API servers reach it.
-func (s *shop) guard() {
+// startWebhook starts the admission webhook at an address that the API servers can reach.
+func (s *shop) startWebhook() {
 	now := time.Now()
 	ca, err := pki.NewAuthority("shop", now)
 	s.must(err)
@@ -119,19 +120,19 @@ func (s *shop) admit(w http.ResponseWriter, r *http.Request) {
 		"response": fields{"uid": review.Request.UID, "allowed": allowed, "status": fields{"message": refusal}}})
 }
 
-// podsRun waits for those of all workloads.
-func (s *shop) podsRun() {
+// awaitPods waits until the pods of all workloads are running.
+func (s *shop) awaitPods() {
 	s.Helper()
 	s.until("the shop's pods", func() error {
 		var list struct{ Items []struct{} }
 		if err := s.api(http.MethodGet, "/api/v1/namespaces/shop/pods?fieldSelector=status.phase%3DRunning", nil, &list); err != nil || len(list.Items) == 6 {
 			return err
 		}
-		return fmt.Errorf("%d of 6 run", len(list.Items))
+		return fmt.Errorf("%d of 6 pods are running", len(list.Items))
 	})
 }
 
-// inVolume runs a shell line in the volume of a pod, as its container sees that.
+// inVolume runs a shell command in a pod's volume, as mounted in its container.
 func (s *shop) inVolume(pod, line string) string {
 	s.Helper()
 	out, err := s.on("worker-1", `for p in $(pidof web); do grep -qzx HOSTNAME=`+pod+` /proc/$p/environ && cd /proc/$p/root/data && `+line+` && exit; done; false`)

@@ -37,7 +37,7 @@ func (b *bench) splitOff() func(string) {
 		b.must(err)
 	}
 	save("/first.yaml", first)
-	b.says(0, "balancer --config first.yaml --yes")
+	b.expect(0, "balancer --config first.yaml --yes")
 	text, err := b.on("cp-1", "cat /root/kubeadm.yaml")
 	cp1, cp3 := b.lab.Machines[0], b.lab.Machines[2]
 	b.must(errors.Join(err, state.Site().Write(cp3, "root/kubeadm.yaml", strings.NewReplacer(cp1.Name, cp3.Name, cp1.Addr, cp3.Addr, machine.Virtual+":", cp3.Addr+":", "[lb,", "["+machine.Virtual+",").Replace(text), 0o600)))
@@ -48,75 +48,76 @@ func (b *bench) splitOff() func(string) {
 	first.Hosts, first.Hooks, first.Balancer = first.Hosts[1:], cluster.Hooks{}, cluster.Balancer{}
 	save("/salvor.yaml", first)
 	v.install(cp1, "salvor-agent", "", ":")
-	v.logs("cp-1", "salvor-agent", "is made")
-	v.equip(cp3)
+	v.awaitLog("cp-1", "salvor-agent", "backup .* completed in")
+	v.installAgentFiles(cp3)
 	save("/salvor.yaml", own)
 	return fence
 }
 
-// gate installs on a machine of the first control plane what the standby has written for it.
+// gate installs and starts the standby's gate unit on a machine of the primary.
 func (b *bench) gate(m machine.Machine) {
 	program, err := os.ReadFile(b.program("salvor"))
 	b.must(errors.Join(err, state.Site().Write(m, "/usr/bin/salvor", string(program), 0o755),
 		state.Site().Write(m, "/etc/systemd/system/salvor-gate.service", b.run("salvor", "standby", "gate-unit"), 0o644)))
 	_, err = b.on(m.Name, "systemctl enable --now salvor-gate && sync")
 	b.must(err)
-	b.logs(m.Name, "salvor-gate", "may start")
+	b.awaitLog(m.Name, "salvor-gate", "may start")
 }
 
-// TestStandby: it takes over while the first control plane is cut off, and that comes back.
+// TestStandby fails over to the standby while the primary is cut off, and then lets the primary
+// come back.
 func TestStandby(t *testing.T) {
 	labtest.Only(t, "kubeadm") // the standby is split off a control plane with its own etcd
 	b := cleanLab(t)
 	b.workload()
 	fence := b.splitOff()
-	b.says(3, "standby", "no copy")
+	b.expect(3, "standby", "no copy")
 	pods := b.kubectl("get pods -o jsonpath={..containerID}")
-	b.says(0, "backup --prove --config first.yaml")
+	b.expect(0, "backup --prove --config first.yaml")
 	awaits, _ := b.daemon("standby", "follow")
 	awaits("behind")
-	b.says(0, "standby", "behind")
+	b.expect(0, "standby", "behind")
 	for _, m := range b.lab.Machines[:2] {
 		b.gate(m)
 	}
-	b.kubectl("create configmap last-write") // in the log alone
-	b.says(3, "standby takeover --gone cp-1,cp-2 --accept-loss unknown", "but it answers")
+	b.kubectl("create configmap last-write") // only in the shipped log, not in a backup
+	b.expect(3, "standby takeover --gone cp-1,cp-2 --accept-loss unknown", "but it still responds")
 	for _, m := range b.lab.Machines[:2] {
 		b.must(proc.Run(b.ctx, "ip", "link", "set", m.Port(), "down"))
 	}
 	fence("false")
-	b.says(20, "standby takeover --accept-loss unknown")
+	b.expect(20, "standby takeover --accept-loss unknown")
 	fence(`flock -o "$0" ` + b.program("lab") + ` power cut "$1"`)
 	begin := time.Now()
-	b.says(0, "standby takeover --accept-loss unknown", "Off, but not disabled", "takeover by the standby")
-	b.figure("the takeover took %.0f s", time.Since(begin).Seconds())
+	b.expect(0, "standby takeover --accept-loss unknown", "Powered off but not disabled", "failover to the standby")
+	b.logMeasurement("the takeover took %.0f s", time.Since(begin).Seconds())
 	taken := b.caseDir()
 	b.kubectl("delete configmap last-write")
-	b.says(3, "standby takeover --accept-loss unknown", "already serves")
+	b.expect(3, "standby takeover --accept-loss unknown", "is already serving")
 
 	begin = time.Now()
 	b.run("lab", "power", "on", "cp-1", "cp-2")
 	awaits("has come back")
 	awaits("has come back")
-	b.figure("the first one was disabled %.0f s after its power returned", time.Since(begin).Seconds())
+	b.logMeasurement("the primary was disabled %.0f s after its power returned", time.Since(begin).Seconds())
 	for _, m := range []string{"cp-1", "cp-2"} {
-		b.logs(m, "salvor-gate", "kept from starting")
+		b.awaitLog(m, "salvor-gate", "blocked from starting")
 		if started, _ := b.on(m, "systemctl show -P ExecMainPID kubelet"); started != "0" {
-			t.Errorf("the kubelet of %s has run beside the standby, as process %s", m, started)
+			t.Errorf("the kubelet of %s started while the standby was serving, as process %s", m, started)
 		}
 		if left, _ := b.on(m, "ls /etc/kubernetes/manifests; pidof etcd kube-apiserver kube-controller-manager"); left != "" {
 			t.Errorf("%s has %s", m, left)
 		}
 	}
-	b.says(0, "standby", "already serves")
-	b.says(3, "standby unfence --yes", "already serves")
-	if _, said, err := b.try("salvor", "rollback", "--accept-loss", "unknown", taken); err == nil || !strings.Contains(said, "end their pods") {
-		t.Fatalf("rollback under the nodes: %v: %s", err, said)
+	b.expect(0, "standby", "is already serving")
+	b.expect(3, "standby unfence --yes", "is already serving")
+	if _, said, err := b.try("salvor", "rollback", "--accept-loss", "unknown", taken); err == nil || !strings.Contains(said, "terminate their pods") {
+		t.Fatalf("rollback while the nodes use the standby: got %v, want a refusal: %s", err, said)
 	}
-	b.says(0, "balancer --config first.yaml --force --yes")
-	b.says(0, "rollback --accept-loss unknown "+taken)
-	b.says(0, "standby unfence --yes")
-	b.until("the first one's data", func() error {
+	b.expect(0, "balancer --config first.yaml --force --yes")
+	b.expect(0, "rollback --accept-loss unknown "+taken)
+	b.expect(0, "standby unfence --yes")
+	b.until("the primary's data", func() error {
 		return b.api(http.MethodGet, "/api/v1/namespaces/default/configmaps/last-write", nil, nil)
 	})
 	for id := range strings.FieldsSeq(strings.ReplaceAll(pods, "containerd://", "")) {

@@ -13,15 +13,15 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestUndeleteBackup: a namespace of 500 objects comes back from a sealed backup, and is
-// rolled back under running controllers.
+// TestUndeleteBackup restores a namespace of 500 objects from an encrypted backup, and rolls that
+// back while the controllers are running.
 func TestUndeleteBackup(t *testing.T) {
 	b := cleanLab(t)
-	b.encrypts()
+	b.enableEncryption()
 	s := b.shop(70)
-	key := b.backedUp()
-	before := s.deleted()
-	s.comesBack(before, "--from", "vault:newest", "--identity", key)
+	key := b.makeBackup()
+	before := s.deleteNamespace()
+	s.checkUndelete(before, "--from", "vault:newest", "--identity", key)
 	b.run("salvor", "rollback", b.caseDir(), "--yes")
 	b.kubectl("wait ns/shop --for=delete --timeout=6m")
 	if out, err := b.on("worker-1", "cat /var/lib/shop/*/row"); err != nil || !strings.Contains(out, before.rows["db-0"]) {
@@ -29,22 +29,24 @@ func TestUndeleteBackup(t *testing.T) {
 	}
 }
 
-// TestUndeleteHistory: the same without any backup, four minutes after the mistake.
+// TestUndeleteHistory restores the same namespace from etcd's history, without a backup, four
+// minutes after it was deleted.
 func TestUndeleteHistory(t *testing.T) {
 	b := cleanLab(t)
-	b.encrypts()
+	b.enableEncryption()
 	s := b.shop(70)
-	before := s.deleted()
+	before := s.deleteNamespace()
 	b.init()
 	if out := b.run("salvor", "undelete"); !strings.Contains(out, "salvor undelete --all-in shop") {
-		t.Errorf("the list does not lead to the namespace:\n%s", last(out, 20))
+		t.Errorf("the list does not suggest the command for the namespace:\n%s", lastLines(out, 20))
 	}
 	time.Sleep(time.Until(before.at.Add(4 * time.Minute)))
-	s.comesBack(before)
+	s.checkUndelete(before)
 }
 
-// backedUp makes a vault in a folder and a sealed backup in it, and gives the private key.
-func (b *bench) backedUp() string {
+// makeBackup creates a vault in a local directory and takes an encrypted backup. It returns the path
+// of the private key.
+func (b *bench) makeBackup() string {
 	b.Helper()
 	key := b.dir + "/KEY.txt"
 	b.init()
@@ -56,8 +58,8 @@ func (b *bench) backedUp() string {
 	return key
 }
 
-// stock is what a shop had when it was deleted.
-type stock struct {
+// shopState is the content of the namespace when it was deleted.
+type shopState struct {
 	at      time.Time
 	objects map[string]fields
 	rows    map[string]string // on the volumes, by pod
@@ -65,15 +67,15 @@ type stock struct {
 
 func (s *shop) objects() map[string]fields {
 	s.Helper()
-	all := s.written("-n shop widgets,secrets,cm,sa,roles,rolebindings,svc,deploy,sts,pvc,quota,pdb")
-	maps.Copy(all, s.written("-n shop ns/shop endpoints/outside"))
+	all := s.userFields("-n shop widgets,secrets,cm,sa,roles,rolebindings,svc,deploy,sts,pvc,quota,pdb")
+	maps.Copy(all, s.userFields("-n shop ns/shop endpoints/outside"))
 	return all
 }
 
-// deleted writes to the volumes, takes stock, and deletes the namespace.
-func (s *shop) deleted() stock {
+// deleteNamespace writes to the volumes, records the namespace's content, and deletes it.
+func (s *shop) deleteNamespace() shopState {
 	s.Helper()
-	was := stock{objects: s.objects(), rows: map[string]string{"db-0": rand.Text(), "db-1": rand.Text()}}
+	was := shopState{objects: s.objects(), rows: map[string]string{"db-0": rand.Text(), "db-1": rand.Text()}}
 	for pod, row := range was.rows {
 		s.inVolume(pod, "echo "+row+" >row")
 	}
@@ -85,27 +87,27 @@ func (s *shop) deleted() stock {
 	return was
 }
 
-// comesBack demands all but what the webhook refuses, and the rest by resume
-// once it relents.
-func (s *shop) comesBack(was stock, source ...string) {
+// checkUndelete checks that undelete restores everything except the objects that the webhook
+// rejects, and that resume restores those once the webhook admits them.
+func (s *shop) checkUndelete(was shopState, source ...string) {
 	s.Helper()
 	begin := time.Now()
 	out, said, err := s.try("salvor", append([]string{"undelete", "--all-in", "shop", "--yes"}, source...)...)
 	took := time.Since(begin)
 	plan, _, _ := strings.Cut(strings.Join(strings.Fields(said), " "), "STEPS")
 	if err == nil || strings.Count(plan, refusal) != 2 {
-		s.Fatalf("two refusals are not said before, or pass for success: %v\n%s%s", err, out, said)
+		s.Fatalf("want a plan that lists two rejections and a failed command, got error %v\n%s%s", err, out, said)
 	}
 	s.Logf("%v\n%s%s", err, said, out)
-	s.podsRun()
-	s.figure("undelete of %d objects: %.1f s, pods run after %.1f s", len(was.objects), took.Seconds(), time.Since(begin).Seconds())
+	s.awaitPods()
+	s.logMeasurement("undelete of %d objects: %.1f s, pods run after %.1f s", len(was.objects), took.Seconds(), time.Since(begin).Seconds())
 	if len(was.objects) < 500 {
 		s.Errorf("the namespace has %d objects, want at least 500", len(was.objects))
 	}
 	admitted := maps.Clone(was.objects)
 	delete(admitted, "ConfigMap/web-5")
 	delete(admitted, "ConfigMap/web-6")
-	s.same(admitted, s.objects())
+	s.checkSame(admitted, s.objects())
 	for pod, row := range was.rows {
 		if got := s.inVolume(pod, "cat row"); got != row {
 			s.Errorf("%s finds %q on its volume, want %q", pod, got, row)
@@ -113,18 +115,18 @@ func (s *shop) comesBack(was stock, source ...string) {
 	}
 	s.lenient.Store(true)
 	s.run("salvor", "resume")
-	s.same(was.objects, s.objects())
+	s.checkSame(was.objects, s.objects())
 }
 
-func (b *bench) same(before, after map[string]fields) {
+func (b *bench) checkSame(before, after map[string]fields) {
 	b.Helper()
 	if d := cmp.Diff(before, after); d != "" {
-		b.Errorf("objects (-before +after):\n%s", last(d, 150))
+		b.Errorf("objects (-before +after):\n%s", lastLines(d, 150))
 	}
 }
 
-// TestUndeleteSystem: what lives in kube-system is deleted, with the rights of CoreDNS and
-// kube-proxy. After one command, DNS knows a service that was made meanwhile.
+// TestUndeleteSystem deletes the workloads in kube-system and the RBAC objects of CoreDNS and
+// kube-proxy. After one command, DNS must resolve a Service that was created in the meantime.
 func TestUndeleteSystem(t *testing.T) {
 	const (
 		inside = "-n kube-system deploy,ds,svc,cm,roles,rolebindings"
@@ -133,7 +135,7 @@ func TestUndeleteSystem(t *testing.T) {
 	b := cleanLab(t)
 	b.init()
 	b.until("DNS before", func() error { return b.resolves("kubernetes") })
-	objects, granted := b.written(inside), b.written(rights)
+	objects, granted := b.userFields(inside), b.userFields(rights)
 	b.kubectl("delete --all --wait=false " + inside)
 	b.kubectl("delete " + rights)
 	b.kubectl("wait -n kube-system pods -l k8s-app --for=delete --timeout=6m")
@@ -147,13 +149,13 @@ func TestUndeleteSystem(t *testing.T) {
 	b.Logf("%s%s", said, out)
 	b.must(err)
 	b.until("DNS", func() error { return b.resolves("meanwhile") })
-	b.figure("undelete of kube-system: %.1f s, DNS answers after %.1f s", took.Seconds(), time.Since(begin).Seconds())
-	b.same(objects, b.written(inside))
-	b.same(granted, b.written(rights))
+	b.logMeasurement("undelete of kube-system: %.1f s, DNS answers after %.1f s", took.Seconds(), time.Since(begin).Seconds())
+	b.checkSame(objects, b.userFields(inside))
+	b.checkSame(granted, b.userFields(rights))
 }
 
-// resolves asks the cluster's DNS for a service in default, from the worker and at the
-// address that pods use, so that kube-proxy has to work too. The machines have no dig.
+// resolves queries the cluster DNS for a Service in the default namespace. It queries the address
+// that pods use, from the worker, so kube-proxy has to work too. The machines do not have dig.
 func (b *bench) resolves(service string) error {
 	query := `\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00` // RFC 1035, 4.1: one question
 	for _, label := range []string{service, "default", "svc", "cluster", "local"} {

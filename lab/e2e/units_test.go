@@ -17,11 +17,11 @@ func TestStandbyUnit(t *testing.T) {
 	labtest.Only(t, "kubeadm")
 	b := cleanLab(t)
 	b.splitOff()
-	b.says(0, "backup --prove --config first.yaml")
+	b.expect(0, "backup --prove --config first.yaml")
 	standby := b.lab.Machines[2]
 	b.shell(standby.Name, "cd /etc/salvor && mv salvor.yaml first.yaml && /opt/salvor/salvor init")
 	b.startUnit(standby, "salvor-standby", "standby: {of: /etc/salvor/first.yaml}", ":")
-	b.logs(standby.Name, "salvor-standby", "copy is .* behind")
+	b.awaitLog(standby.Name, "salvor-standby", "copy is .* behind")
 	b.shell(standby.Name, "salvor standby")
 }
 
@@ -32,9 +32,9 @@ func TestUpsUnit(t *testing.T) {
 	v.kubectl("cordon cp-3")
 	ups, host := nut.Start(t, machine.Gateway), v.lab.Machines[0]
 	v.install(host, "salvor-ups", "power: {flicker: 3s, ups: "+ups.Name+"}", "systemctl enable salvor-ups")
-	v.logs(host.Name, "salvor-ups", "following")
+	v.awaitLog(host.Name, "salvor-ups", "monitoring UPS")
 	ups.Set("OB", 3600)
-	v.logs(host.Name, "salvor-ups", "Backup 20")
+	v.awaitLog(host.Name, "salvor-ups", "Backup 20")
 	ups.Set("OB", 60)
 	v.until("all machines to be off", v.allOff)
 
@@ -42,13 +42,13 @@ func TestUpsUnit(t *testing.T) {
 	for _, m := range v.lab.Machines {
 		v.run("lab", "power", "on", m.Name)
 	}
-	v.logs(host.Name, "salvor-ups", "Mains are back")
-	v.asBefore()
+	v.awaitLog(host.Name, "salvor-ups", "Mains power is back")
+	v.checkNodesRestored()
 }
 
 // install puts Salvor and its configuration on a machine, and calls startUnit.
-func (v *safe) install(m machine.Machine, unit, settings, prepare string) {
-	v.equip(m)
+func (v *testVault) install(m machine.Machine, unit, settings, prepare string) {
+	v.installAgentFiles(m)
 	v.startUnit(m, unit, settings, prepare)
 }
 
@@ -70,8 +70,9 @@ func (b *bench) startUnit(m machine.Machine, unit, settings, prepare string) {
 		systemctl restart %[1]s`, unit, settings, prepare))
 }
 
-// logs waits until a unit has logged text since it was started.
-func (b *bench) logs(host, unit, text string) {
+// awaitLog waits until a unit has logged a line that matches the grep pattern text since it was
+// last started.
+func (b *bench) awaitLog(host, unit, text string) {
 	b.Helper()
 	b.until(host+" to log "+text, func() error {
 		time.Sleep(time.Second)

@@ -11,30 +11,30 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 )
 
-// corruptContainerd writes over containerd's own database.
+// corruptContainerd overwrites containerd's metadata database.
 func corruptContainerd() Fault {
 	return Fault{
-		Name: "corrupt-containerd-meta",
-		What: "write rubbish over containerd's metadata and kill it: it comes back without CRI, what runs goes on",
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Name:        "corrupt-containerd-meta",
+		Description: "overwrite containerd's metadata and kill it; it restarts without CRI, and containers keep running",
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			path := filepath.Join(s.Site.Containerd(m), "io.containerd.metadata.v1.bolt", "meta.db")
 			var kept string
-			err := still(ctx, m, "containerd", func() (err error) {
-				if kept, err = s.keep(m, path); err != nil {
+			err := whileFrozen(ctx, m, "containerd", func() (err error) {
+				if kept, err = s.saveCopy(m, path); err != nil {
 					return err
 				}
 				f, err := os.OpenFile(path, os.O_RDWR, 0)
 				if err != nil {
 					return err
 				}
-				// Both metas of the bbolt file: neither says where the tree begins.
+				// Overwrite both meta pages of the bbolt file, so that the root page cannot be found.
 				_, err = f.WriteAt([]byte(strings.Repeat("rubbish!", 1024)), 0)
 				return errors.Join(err, f.Close())
 			})
 			return map[string]string{"kept": kept, "path": path}, err
 		},
-		Heal: func(ctx context.Context, _ *Scene, m machine.Machine, notes map[string]string) error {
-			if err := giveBack(notes["kept"], notes["path"]); err != nil {
+		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
+			if err := restoreFile(notes["kept"], notes["path"]); err != nil {
 				return err
 			}
 			signal(ctx, m, "KILL", "containerd")
@@ -48,28 +48,28 @@ func corruptContainerd() Fault {
 func removeImage() Fault {
 	const archive = "/root/removed-image.tar"
 	return Fault{
-		Name: "remove-image",
-		What: "remove a container image; nothing can be pulled here, so its pod cannot start again",
-		Keys: []Key{{"image", "kube-apiserver", "a part of its name"}},
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Name:        "remove-image",
+		Description: "remove a container image; nothing can be pulled here, so its pod cannot start again",
+		Options:     []Option{{"image", "kube-apiserver", "the image name, without repository and tag"}},
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			out, err := machine.Exec(ctx, m, "ctr", "-n", "k8s.io", "images", "list", "-q")
 			if err != nil {
 				return nil, err
 			}
 			var named, same []string
 			for _, ref := range strings.Fields(out) {
-				if strings.Contains(ref, "/"+s.Keys["image"]+":") {
+				if strings.Contains(ref, "/"+s.Options["image"]+":") {
 					named = append(named, ref)
 				}
 			}
 			if len(named) == 0 {
-				return nil, fmt.Errorf("remove-image: %s has no image %q", m.Name, s.Keys["image"])
+				return nil, fmt.Errorf("remove-image: %s has no image %q", m.Name, s.Options["image"])
 			}
 			export := append([]string{"ctr", "-n", "k8s.io", "images", "export", "--local", archive}, named...)
 			if _, err := machine.Exec(ctx, m, export...); err != nil {
 				return nil, err
 			}
-			// The kubelet knows an image also by its digest; both names go.
+			// The kubelet also finds an image by its digest, so remove every reference with that digest.
 			out, err = machine.Exec(ctx, m, "sh", "-c", `ctr -n k8s.io images list | awk -v n="$1" '$1==n{d=$3} {r[NR]=$1; g[NR]=$3} END{for(i in r) if(g[i]==d) print r[i]}'`, "sh", named[0])
 			if err != nil {
 				return nil, err
@@ -79,7 +79,7 @@ func removeImage() Fault {
 			_, err = machine.Exec(ctx, m, remove...)
 			return nil, err
 		},
-		Heal: func(ctx context.Context, s *Scene, m machine.Machine, _ map[string]string) error {
+		Heal: func(ctx context.Context, s *Env, m machine.Machine, _ map[string]string) error {
 			if _, err := machine.Exec(ctx, m, "ctr", "-n", "k8s.io", "images", "import", "--local", archive); err != nil {
 				return err
 			}

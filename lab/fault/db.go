@@ -12,14 +12,14 @@ import (
 // dbPath is etcd's db in its data directory.
 const dbPath = etcdDir + "/member/snap/db"
 
-// flipDB flips a bit of a value that etcd holds.
+// flipDB flips a bit of a value stored in etcd.
 func flipDB() Fault {
 	return Fault{
-		Name: "flip-db",
-		What: "flip one bit of a stored value in the db (a page in use, found from the file's own tree)",
-		Lost: "the value is damaged; recover the member",
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			return nil, still(ctx, m, "etcd", func() error {
+		Name:         "flip-db",
+		Description:  "flip one bit of a stored value in the db (in a page that is in use, found by walking the B+tree)",
+		Irreversible: "the value is damaged; recover the member",
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			return nil, whileFrozen(ctx, m, "etcd", func() error {
 				path := s.root(m, dbPath)
 				data, err := os.ReadFile(path)
 				if err != nil {
@@ -38,11 +38,11 @@ func flipDB() Fault {
 // truncateDB cuts the db in half.
 func truncateDB() Fault {
 	return Fault{
-		Name: "truncate-db",
-		What: "cut the db to half of its size",
-		Lost: "the data is gone; recover the member",
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			return nil, still(ctx, m, "etcd", func() error {
+		Name:         "truncate-db",
+		Description:  "cut the db to half of its size",
+		Irreversible: "the data is gone; recover the member",
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			return nil, whileFrozen(ctx, m, "etcd", func() error {
 				path := s.root(m, dbPath)
 				info, err := os.Stat(path)
 				if err != nil {
@@ -63,9 +63,9 @@ const (
 	bboltMagic = 0xED0CDAED
 )
 
-var errNotBolt = errors.New("read db: not a bbolt file that can be walked")
+var errNotBolt = errors.New("read db: not a valid bbolt file")
 
-// valueInUse is the offset of the middle of a value in etcd's key bucket.
+// valueInUse returns the offset of the middle of a value in etcd's key bucket.
 func valueInUse(data []byte) (int64, error) {
 	b := bolt{data: data}
 	root, err := b.newestRoot()
@@ -78,7 +78,7 @@ func valueInUse(data []byte) (int64, error) {
 			continue
 		}
 		page := binary.LittleEndian.Uint64(value)
-		for b.flags(page) == branchPage { // down the middle
+		for b.flags(page) == branchPage { // descend through the middle child
 			page = b.child(page, b.count(page)/2)
 		}
 		if b.flags(page) != leafPage || b.count(page) == 0 {
@@ -95,10 +95,10 @@ func valueInUse(data []byte) (int64, error) {
 
 type bolt struct {
 	data []byte
-	size uint64 // of a page
+	size uint64 // page size
 }
 
-// newestRoot is the root page of the meta with the higher transaction.
+// newestRoot returns the root page of the meta page with the higher transaction ID.
 func (b *bolt) newestRoot() (uint64, error) {
 	var root, newest uint64
 	if len(b.data) < 2<<12 {
@@ -123,7 +123,7 @@ func (b *bolt) newestRoot() (uint64, error) {
 	return root, nil
 }
 
-// page is the rest of the file from a page's begin: it may overflow.
+// page returns the file from the start of a page to its end, because a page may overflow.
 func (b *bolt) page(id uint64) []byte {
 	if id >= uint64(len(b.data))/b.size {
 		return nil
@@ -143,12 +143,12 @@ func (b *bolt) count(id uint64) int {
 	return int(binary.LittleEndian.Uint16(b.page(id)[10:]))
 }
 
-// child is the page below element i of a branch page.
+// child returns the page that element i of a branch page points to.
 func (b *bolt) child(id uint64, i int) uint64 {
 	return binary.LittleEndian.Uint64(b.page(id)[pageHeader+i*element+8:])
 }
 
-// leaf is element i of a leaf page.
+// leaf returns element i of a leaf page.
 func (b *bolt) leaf(id uint64, i int) (key, value []byte) {
 	p := b.page(id)
 	at := pageHeader + i*element

@@ -18,17 +18,17 @@ const ballast = "/var/lib/ballast"
 // fillDisk fills the machine's root file system.
 func fillDisk() Fault {
 	return Fault{
-		Name: "fill-disk",
-		What: "fill the machine's disk with a file, " + ballast,
-		Keys: []Key{{"left", "0", "bytes that stay free"}},
-		Do: func(_ context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			left, err := strconv.ParseInt(s.Keys["left"], 10, 64)
+		Name:        "fill-disk",
+		Description: "fill the machine's disk with a file, " + ballast,
+		Options:     []Option{{"left", "0", "bytes to leave free"}},
+		Inject: func(_ context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			left, err := strconv.ParseInt(s.Options["left"], 10, 64)
 			if err != nil {
-				return nil, fmt.Errorf("fill-disk: left=%s is no number of bytes", s.Keys["left"])
+				return nil, fmt.Errorf("fill-disk: left=%s is not a number of bytes", s.Options["left"])
 			}
 			return nil, fill(s.Site.Disk(m), s.root(m, ballast), left)
 		},
-		Heal: func(_ context.Context, s *Scene, m machine.Machine, _ map[string]string) error {
+		Heal: func(_ context.Context, s *Env, m machine.Machine, _ map[string]string) error {
 			if err := os.Remove(s.root(m, ballast)); err != nil && !errors.Is(err, os.ErrNotExist) {
 				return err
 			}
@@ -37,8 +37,8 @@ func fillDisk() Fault {
 	}
 }
 
-// fill makes a file as large as the file system allows. The blocks are only
-// reserved, so that it costs this box nothing.
+// fill grows a file until only left bytes are free. The blocks are allocated but not written, so
+// the sparse disk image does not grow.
 func fill(disk, path string, left int64) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -68,16 +68,16 @@ func fill(disk, path string, left int64) error {
 	return nil
 }
 
-// readOnly makes the kernel find the disk in error, as it does when a real one
-// fails: the file system turns read only under everything that runs.
+// readOnly triggers a file system error, as a failing disk does. The kernel remounts the file system
+// read-only while all processes keep running.
 func readOnly() Fault {
 	return Fault{
-		Name: "read-only",
-		What: "an error of the disk: its file system turns read only (healing it needs a power cycle and fsck)",
-		Do: func(_ context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Name:        "read-only",
+		Description: "trigger a disk error that makes the file system read-only (healing power cycles the machine and runs fsck)",
+		Inject: func(_ context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			return nil, s.Site.FailDisk(m)
 		},
-		Heal: func(ctx context.Context, s *Scene, m machine.Machine, _ map[string]string) error {
+		Heal: func(ctx context.Context, s *Env, m machine.Machine, _ map[string]string) error {
 			if err := s.Site.RepairDisk(ctx, m); err != nil {
 				return err
 			}

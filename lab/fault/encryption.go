@@ -16,17 +16,16 @@ import (
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-const sealedSecret = "/api/v1/namespaces/default/secrets"
+const secretsPath = "/api/v1/namespaces/default/secrets"
 
-// loseEncryptionKey has a secret written under a key that no API server has
-// afterwards.
+// loseEncryptionKey writes a Secret that is encrypted with a key that no API server has afterwards.
 func loseEncryptionKey() Fault {
-	const file = "/etc/kubernetes/pki/encryption.yaml" // a folder that the pod sees
+	const file = "/etc/kubernetes/pki/encryption.yaml" // in a directory that the pod mounts
 	return Fault{
-		Name: "lose-encryption-key",
-		What: "have an API server encrypt a secret, then take the key away",
-		Keys: []Key{{"leave", "nothing", "nothing (no configuration), other (one with another key of the same name), or own (every machine a key of its own, and no secret written)"}},
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Name:        "lose-encryption-key",
+		Description: "make an API server encrypt a Secret, then remove the key",
+		Options:     []Option{{"leave", "nothing", "nothing (no encryption configuration), other (a different key with the same name), or own (a different key on each machine; no Secret is written)"}},
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			path := s.root(m, file)
 			if err := os.WriteFile(path, encryptionConfig(), 0o600); err != nil {
 				return nil, err
@@ -35,40 +34,40 @@ func loseEncryptionKey() Fault {
 			if notes == nil {
 				notes = map[string]string{}
 			}
-			if notes["config"] = path; err != nil || s.Keys["leave"] == "own" {
+			if notes["config"] = path; err != nil || s.Options["leave"] == "own" {
 				return notes, err
 			}
 			if err := writeSecret(ctx, m); err != nil {
 				return notes, err
 			}
-			if s.Keys["leave"] == "other" {
+			if s.Options["leave"] == "other" {
 				if err := replace(path, encryptionConfig()); err != nil {
 					return notes, err
 				}
-				return notes, again(ctx, m, "kube-apiserver")
+				return notes, restart(ctx, m, "kube-apiserver")
 			}
-			return notes, giveBack(notes["kept"], notes["path"])
+			return notes, restoreFile(notes["kept"], notes["path"])
 		},
-		Heal: func(ctx context.Context, s *Scene, m machine.Machine, notes map[string]string) error {
+		Heal: func(ctx context.Context, s *Env, m machine.Machine, notes map[string]string) error {
 			key := base64.StdEncoding.EncodeToString([]byte("/registry/secrets/default/sealed"))
-			if err := s.askEtcd(ctx, m, "kv/deleterange", map[string]any{"key": key}, nil); err != nil {
+			if err := s.callEtcd(ctx, m, "kv/deleterange", map[string]any{"key": key}, nil); err != nil {
 				return err
 			}
 			if notes["kept"] != "" {
-				if err := giveBack(notes["kept"], notes["path"]); err != nil {
+				if err := restoreFile(notes["kept"], notes["path"]); err != nil {
 					return err
 				}
 			}
 			if err := os.Remove(notes["config"]); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
-			return again(ctx, m, "kube-apiserver") // it begins to read anew only then
+			return restart(ctx, m, "kube-apiserver") // it only lists the Secrets again after a restart
 		},
 	}
 }
 
-// encryptionConfig is one with a new key, which also reads what is not encrypted:
-// without that no API server becomes ready over secrets that it has written before.
+// encryptionConfig returns a configuration with a new key. It includes the identity provider,
+// because an API server that cannot read the existing unencrypted Secrets never becomes ready.
 func encryptionConfig() []byte {
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // never fails
@@ -82,13 +81,13 @@ resources:
 `, base64.StdEncoding.EncodeToString(key)))
 }
 
-// writeSecret waits for a machine's own API server, which has the new
-// configuration once it takes a secret that is then stored encrypted.
+// writeSecret waits until the machine's API server runs with the encryption configuration, and
+// creates a Secret through it.
 func writeSecret(ctx context.Context, m machine.Machine) error {
 	var last error
 	for end := time.Now().Add(90 * time.Second); time.Now().Before(end); time.Sleep(500 * time.Millisecond) {
 		if out, err := machine.Exec(ctx, m, "pgrep", "-f", "^kube-apiserver .*--encryption-provider-config"); err != nil {
-			last = fmt.Errorf("no API server with the configuration runs: %s%w", out, err)
+			last = fmt.Errorf("no API server is running with the encryption configuration: %s%w", out, err)
 			continue
 		}
 		if last = postSecret(ctx, m); last == nil {
@@ -109,7 +108,7 @@ func postSecret(ctx context.Context, m machine.Machine) error {
 	if err := c.Ready(ctx); err != nil {
 		return err
 	}
-	_, err = c.Do(ctx, http.MethodPost, sealedSecret, map[string]any{"apiVersion": "v1", "kind": "Secret",
+	_, err = c.Do(ctx, http.MethodPost, secretsPath, map[string]any{"apiVersion": "v1", "kind": "Secret",
 		"metadata": map[string]any{"name": "sealed"}, "stringData": map[string]string{"a": "b"}}, nil)
 	return err
 }

@@ -16,24 +16,23 @@ import (
 	"github.com/salvor-project/salvor/lab/sign"
 )
 
-// expireCerts replaces certificates by ones for the same keys and names that
-// ended yesterday.
+// expireCerts replaces certificates with expired ones for the same keys and names.
 func expireCerts() Fault {
 	return Fault{
-		Name: "expire-certs",
-		What: "replace certificates by ones that ended yesterday, and kill what uses them",
-		Keys: []Key{
-			{"of", "etcd", "etcd, or etcd-peer, etcd-server, etcd-client (the API server's), apiserver, kubelet, kubeconfig (of controllers and scheduler) of kubeadm; all: every one but the CAs"},
-			{"ends", "-24h", "when they end, from now"},
+		Name:        "expire-certs",
+		Description: "replace certificates with ones that expired yesterday, and restart the processes that use them",
+		Options: []Option{
+			{"of", "etcd", "etcd, all (everything except the CAs), or one of kubeadm's: etcd-peer, etcd-server, etcd-client (the API server's), apiserver, kubelet, kubeconfig (controller manager and scheduler)"},
+			{"ends", "-24h", "when they expire, relative to now"},
 		},
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			sets, err := s.certificates(m, s.Keys["of"])
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			sets, err := s.certificates(m, s.Options["of"])
 			if err != nil {
 				return nil, err
 			}
-			left, err := time.ParseDuration(s.Keys["ends"])
+			left, err := time.ParseDuration(s.Options["ends"])
 			if err != nil {
-				return nil, fmt.Errorf("expire-certs: ends=%s: %w", s.Keys["ends"], err)
+				return nil, fmt.Errorf("expire-certs: ends=%s: %w", s.Options["ends"], err)
 			}
 			notes := map[string]string{}
 			var processes []string
@@ -44,25 +43,25 @@ func expireCerts() Fault {
 					return notes, err
 				}
 			}
-			return notes, again(ctx, m, notes["process"])
+			return notes, restart(ctx, m, notes["process"])
 		},
-		Heal: func(ctx context.Context, _ *Scene, m machine.Machine, notes map[string]string) error {
+		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
 			for name, kept := range notes {
 				if path, ok := strings.CutPrefix(name, "file "); ok {
-					if err := giveBack(kept, path); err != nil {
+					if err := restoreFile(kept, path); err != nil {
 						return err
 					}
 				}
 			}
-			return again(ctx, m, notes["process"])
+			return restart(ctx, m, notes["process"])
 		},
 	}
 }
 
-// expireSet replaces the certificates of a set and notes where the old ones are.
-func (s *Scene) expireSet(m machine.Machine, set certSet, end time.Time, notes map[string]string) error {
+// expireSet replaces the certificates of a set, and records in notes where the originals are saved.
+func (s *Env) expireSet(m machine.Machine, set certSet, end time.Time, notes map[string]string) error {
 	for _, path := range set.certs {
-		kept, err := s.keep(m, path)
+		kept, err := s.saveCopy(m, path)
 		if err != nil {
 			return err
 		}
@@ -74,9 +73,9 @@ func (s *Scene) expireSet(m machine.Machine, set certSet, end time.Time, notes m
 	return nil
 }
 
-// again has processes (comma-separated) started anew: by their supervisors
-// after a kill, the kubelet by systemd at once.
-func again(ctx context.Context, m machine.Machine, processes string) error {
+// restart restarts the processes in a comma-separated list. The kubelet is restarted through
+// systemd; the others are killed, so that their supervisors restart them.
+func restart(ctx context.Context, m machine.Machine, processes string) error {
 	for _, p := range strings.Split(processes, ",") {
 		if p == "kubelet" {
 			if _, err := machine.Exec(ctx, m, "systemctl", "restart", "--no-block", "kubelet"); err != nil {
@@ -89,14 +88,14 @@ func again(ctx context.Context, m machine.Machine, processes string) error {
 	return nil
 }
 
-// certSet are certificates of one authority that the same processes use.
+// certSet is a set of certificates that have the same CA and are used by the same processes.
 type certSet struct {
 	ca, key, process string
 	certs            []string
 }
 
-// certificates are those that a choice means, by their CAs.
-func (s *Scene) certificates(m machine.Machine, of string) ([]certSet, error) {
+// certificates returns the certificate sets that the option "of" selects.
+func (s *Env) certificates(m machine.Machine, of string) ([]certSet, error) {
 	if of != "all" {
 		set, err := s.certificatesOf(m, of)
 		return []certSet{set}, err
@@ -116,10 +115,10 @@ func (s *Scene) certificates(m machine.Machine, of string) ([]certSet, error) {
 	return sets, nil
 }
 
-func (s *Scene) certificatesOf(m machine.Machine, of string) (certSet, error) {
+func (s *Env) certificatesOf(m machine.Machine, of string) (certSet, error) {
 	dir := s.root(m, "etc/kubernetes/pki")
 	cluster := certSet{ca: filepath.Join(dir, "ca.crt"), key: filepath.Join(dir, "ca.key")}
-	if m.Role != machine.ControlPlane { // the CA's key lies on the control plane alone
+	if m.Role != machine.ControlPlane { // only control plane machines have the CA key
 		cluster.key = s.root(s.Lab.ControlPlanes()[0], "etc/kubernetes/pki/ca.key")
 	}
 	etcd := certSet{ca: filepath.Join(dir, "etcd/ca.crt"), key: filepath.Join(dir, "etcd/ca.key"), process: "etcd"}
@@ -153,13 +152,13 @@ func (s *Scene) certificatesOf(m machine.Machine, of string) (certSet, error) {
 		cluster.process = "kube-controller-manager,kube-scheduler"
 		return cluster.with(filepath.Dir(dir), "controller-manager.conf", "scheduler.conf")
 	case "admin":
-		cluster.process = "kube-scheduler" // nobody of the control plane uses them
+		cluster.process = "kube-scheduler" // no control plane component uses these files
 		return cluster.with(filepath.Dir(dir), "admin.conf", "super-admin.conf")
 	}
-	return cluster, fmt.Errorf("expire-certs: there are no certificates of=%s", of)
+	return cluster, fmt.Errorf("expire-certs: invalid option of=%s", of)
 }
 
-// with finds the certificates of a set.
+// with returns the set with the certificates in dir that match the patterns added.
 func (c certSet) with(dir string, patterns ...string) (certSet, error) {
 	for _, p := range patterns {
 		found, err := filepath.Glob(filepath.Join(dir, p))
@@ -178,8 +177,8 @@ func (c certSet) with(dir string, patterns ...string) (certSet, error) {
 	return c, nil
 }
 
-// resolve follows a machine's own symbolic link, as the machine sees it.
-func (s *Scene) resolve(m machine.Machine, path string) (string, error) {
+// resolve follows a symbolic link on a machine, relative to that machine's root.
+func (s *Env) resolve(m machine.Machine, path string) (string, error) {
 	at := s.root(m, path)
 	to, err := os.Readlink(at)
 	switch {
@@ -191,11 +190,11 @@ func (s *Scene) resolve(m machine.Machine, path string) (string, error) {
 	return filepath.Join(filepath.Dir(at), to), nil
 }
 
-// embedded is the certificate in a kubeconfig.
+// embedded matches the client certificate in a kubeconfig.
 var embedded = regexp.MustCompile(`(client-certificate-data: )(\S+)`)
 
-// expire issues a certificate anew that is good for a year until its end. It
-// stands alone in its file, before its key, or in a kubeconfig.
+// expire reissues the certificate at path so that it is valid for the year before end. The file may
+// hold only the certificate, the certificate followed by its key, or a kubeconfig.
 func expire(ca, key, path string, end time.Time) error {
 	read := map[string][]byte{ca: nil, key: nil, path: nil}
 	for name := range read {
@@ -216,7 +215,7 @@ func expire(ca, key, path string, end time.Time) error {
 			return err
 		}
 	}
-	ended, err := until(authority, old, end)
+	ended, err := reissuePEM(authority, old, end)
 	if err != nil {
 		return err
 	}
@@ -226,13 +225,13 @@ func expire(ca, key, path string, end time.Time) error {
 	return os.WriteFile(path, ended, 0o600)
 }
 
-// until replaces the certificate of a PEM file and leaves its keys.
-func until(authority *sign.Authority, file []byte, end time.Time) ([]byte, error) {
+// reissuePEM replaces the certificate in PEM data with one that expires at end, and keeps the keys.
+func reissuePEM(authority *sign.Authority, file []byte, end time.Time) ([]byte, error) {
 	old, err := sign.Parse(file)
 	if err != nil {
 		return nil, err
 	}
-	out, err := authority.Again(old, end.AddDate(-1, 0, 0), end)
+	out, err := authority.Reissue(old, end.AddDate(-1, 0, 0), end)
 	if err != nil {
 		return nil, err
 	}
@@ -242,7 +241,7 @@ func until(authority *sign.Authority, file []byte, end time.Time) ([]byte, error
 		}
 	}
 	if len(out) == 0 {
-		return nil, errors.New("no certificate was made")
+		return nil, errors.New("no certificate was issued")
 	}
 	return out, nil
 }

@@ -1,5 +1,4 @@
-// Package fault breaks a lab in the ways that real clusters break. Each fault
-// is in a file of its own.
+// Package fault injects the failures of real clusters into a lab, and heals them.
 package fault
 
 import (
@@ -16,33 +15,33 @@ import (
 
 // Fault is one way to break a machine.
 type Fault struct {
-	Name string
-	What string   // what it does, one line
-	Keys []Key    // what may be chosen
-	Site bool     // it needs no machine: it breaks what all share
-	Lost string   // why it cannot be healed; "" if it can
-	Do   Doer     // breaks
-	Heal HealFunc // undoes it; nil if Lost
+	Name         string
+	Description  string     // one-line description
+	Options      []Option   // options, given as KEY=VALUE
+	Shared       bool       // the fault affects the shared load balancer, so it takes no machine
+	Irreversible string     // why the fault cannot be healed; empty if it can
+	Inject       InjectFunc // injects the fault
+	Heal         HealFunc   // undoes the fault; nil if Irreversible is set
 }
 
-// Key is a choice with its default.
-type Key struct{ Name, Default, What string }
+// Option is a KEY=VALUE option of a fault, with its default.
+type Option struct{ Name, Default, Description string }
 
-// Doer breaks one machine and tells what healing needs to know.
-type Doer func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error)
+// InjectFunc injects a fault into one machine. It returns the notes that are needed to heal it.
+type InjectFunc func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error)
 
-// HealFunc undoes what a Doer did.
-type HealFunc func(ctx context.Context, s *Scene, m machine.Machine, notes map[string]string) error
+// HealFunc undoes what an InjectFunc did.
+type HealFunc func(ctx context.Context, s *Env, m machine.Machine, notes map[string]string) error
 
-// Scene is what a fault works on.
-type Scene struct {
-	Site  machine.Site
-	Lab   *state.Lab
-	Named []machine.Machine // all machines that are to be broken
-	Keys  map[string]string // choices, with defaults filled in
+// Env is the lab and the options that a fault works with.
+type Env struct {
+	Site    machine.Site
+	Lab     *state.Lab
+	Named   []machine.Machine // all machines named on the command line
+	Options map[string]string // option values, including defaults
 }
 
-// All is the registry, in the order in which it is listed.
+// All returns all faults, in the order of `break --list`.
 func All() []Fault {
 	return []Fault{
 		wipeDataDir(), powerCut(), partition(), freeze(), stopUnit(), maskUnit(),
@@ -53,7 +52,7 @@ func All() []Fault {
 	}
 }
 
-// Find gives the fault of that name, or of which it is the beginning.
+// Find returns the fault with the given name or unique name prefix.
 func Find(name string) (Fault, error) {
 	var found []Fault
 	for _, f := range All() {
@@ -65,15 +64,15 @@ func Find(name string) (Fault, error) {
 		}
 	}
 	if len(found) != 1 {
-		return Fault{}, fmt.Errorf("no fault %q, or more than one: see \"break --list\"", name)
+		return Fault{}, fmt.Errorf("unknown or ambiguous fault %q: see \"break --list\"", name)
 	}
 	return found[0], nil
 }
 
-// Choose checks choices of the form KEY=VALUE and fills in the defaults.
-func (f Fault) Choose(lab *state.Lab, words []string) (map[string]string, error) {
+// ParseOptions validates options of the form KEY=VALUE and fills in the defaults.
+func (f Fault) ParseOptions(lab *state.Lab, words []string) (map[string]string, error) {
 	chosen := map[string]string{}
-	for _, k := range f.Keys {
+	for _, k := range f.Options {
 		chosen[k.Name] = k.Default
 		if k.Name == "unit" && lab.Layout == "external" && k.Default == "" {
 			chosen[k.Name] = "etcd"
@@ -84,7 +83,7 @@ func (f Fault) Choose(lab *state.Lab, words []string) (map[string]string, error)
 	for _, word := range words {
 		name, value, _ := strings.Cut(word, "=")
 		if _, ok := chosen[name]; !ok {
-			return nil, fmt.Errorf("%s has no choice %q: see \"break --list\"", f.Name, name)
+			return nil, fmt.Errorf("%s has no option %q: see \"break --list\"", f.Name, name)
 		}
 		chosen[name] = value
 	}
@@ -94,21 +93,21 @@ func (f Fault) Choose(lab *state.Lab, words []string) (map[string]string, error)
 // etcdDir is etcd's data directory in both layouts.
 const etcdDir = "/var/lib/etcd"
 
-// root is the path of a machine's file on this box.
-func (s *Scene) root(m machine.Machine, path string) string {
+// root returns the local path of a file on a machine.
+func (s *Env) root(m machine.Machine, path string) string {
 	return filepath.Join(s.Site.Root(m), path)
 }
 
-// isNamed tells whether a machine is one of those to be broken.
-func (s *Scene) isNamed(m machine.Machine) bool {
+// isNamed reports whether m was named on the command line.
+func (s *Env) isNamed(m machine.Machine) bool {
 	return slices.ContainsFunc(s.Named, func(n machine.Machine) bool { return n.Name == m.Name })
 }
 
-// still runs do while no process of that name can act, and kills those
-// processes afterwards: their supervisor starts them over what do left. On a
-// machine without power only do is run.
-func still(ctx context.Context, m machine.Machine, process string, do func() error) error {
-	pid, err := machine.Init(ctx, m)
+// whileFrozen runs do while all processes with the given name are stopped, and then kills them.
+// Their supervisor restarts them on the files that do has changed. If the machine is off,
+// whileFrozen only runs do.
+func whileFrozen(ctx context.Context, m machine.Machine, process string, do func() error) error {
+	pid, err := machine.InitPID(ctx, m)
 	if err != nil {
 		return err
 	}
@@ -121,21 +120,20 @@ func still(ctx context.Context, m machine.Machine, process string, do func() err
 	return err
 }
 
-// signal sends a signal to all processes of a name; it tells whether there
-// were any.
+// signal sends a signal to all processes with the given name. It reports whether there were any.
 func signal(ctx context.Context, m machine.Machine, signal, process string) bool {
-	process = process[:min(len(process), 15)] // all that the kernel remembers of a name
+	process = process[:min(len(process), 15)] // the kernel truncates process names to 15 bytes
 	_, err := machine.Exec(ctx, m, "pkill", "-"+signal, "-x", process)
 	return err == nil
 }
 
-// keep copies a machine's file to a place that heal finds, whose path it gives.
-func (s *Scene) keep(m machine.Machine, path string) (string, error) {
+// saveCopy copies a machine's file to a place outside the machine, and returns the copy's path.
+func (s *Env) saveCopy(m machine.Machine, path string) (string, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return "", err
 	}
-	dir := s.Site.Kept(m)
+	dir := s.Site.SavedFiles(m)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}
@@ -150,8 +148,8 @@ func (s *Scene) keep(m machine.Machine, path string) (string, error) {
 	return f.Name(), f.Close()
 }
 
-// giveBack puts a kept file back by rename.
-func giveBack(kept, path string) error {
+// restoreFile atomically replaces path with a saved copy.
+func restoreFile(kept, path string) error {
 	data, err := os.ReadFile(kept)
 	if err != nil {
 		return err
@@ -159,8 +157,8 @@ func giveBack(kept, path string) error {
 	return replace(path, data)
 }
 
-// replace writes a file by rename; the rest of it lies beside the folder, where
-// no kubelet reads it.
+// replace writes a file atomically. The temporary file is created one directory higher, so that
+// a kubelet does not read it as a manifest.
 func replace(path string, data []byte) error {
 	part := filepath.Join(filepath.Dir(filepath.Dir(path)), "."+filepath.Base(path)+".lab")
 	if err := os.WriteFile(part, data, 0o600); err != nil {

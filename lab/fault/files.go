@@ -11,29 +11,29 @@ import (
 	"github.com/salvor-project/salvor/lab/sign"
 )
 
-// removeFile takes a file away that a process needs when it starts.
+// removeFile removes a file that a process needs at startup.
 func removeFile() Fault {
 	return Fault{
-		Name: "remove-file",
-		What: "remove a file, and kill who needs it",
-		Keys: []Key{
+		Name:        "remove-file",
+		Description: "remove a file, and kill the processes that need it",
+		Options: []Option{
 			{"path", "/etc/kubernetes/pki/etcd/server.key", "the file"},
 			{"kill", "etcd", "processes to kill afterwards, comma-separated"},
 		},
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			path := s.root(m, s.Keys["path"])
-			kept, err := s.keep(m, path)
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			path := s.root(m, s.Options["path"])
+			kept, err := s.saveCopy(m, path)
 			if err != nil {
 				return nil, err
 			}
-			notes := map[string]string{"kept": kept, "path": path, "kill": s.Keys["kill"]}
+			notes := map[string]string{"kept": kept, "path": path, "kill": s.Options["kill"]}
 			if err := os.Remove(path); err != nil {
 				return notes, err
 			}
 			return notes, killAll(ctx, m, notes["kill"])
 		},
-		Heal: func(ctx context.Context, _ *Scene, m machine.Machine, notes map[string]string) error {
-			if err := giveBack(notes["kept"], notes["path"]); err != nil {
+		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
+			if err := restoreFile(notes["kept"], notes["path"]); err != nil {
 				return err
 			}
 			return killAll(ctx, m, notes["kill"])
@@ -41,19 +41,19 @@ func removeFile() Fault {
 	}
 }
 
-// trusted is the authority in a kubeconfig.
+// trusted matches the CA certificate in a kubeconfig.
 var trusted = regexp.MustCompile(`(certificate-authority-data: )(\S+)`)
 
-// trustOther has a kubeconfig trust the authority of another cluster.
+// trustOther makes a kubeconfig trust the CA of another cluster.
 func trustOther() Fault {
 	return Fault{
-		Name: "trust-other-ca",
-		What: "put the authority of another cluster into a kubeconfig, and kill who uses it",
-		Keys: []Key{
+		Name:        "trust-other-ca",
+		Description: "put another cluster's CA into a kubeconfig, and kill the processes that use it",
+		Options: []Option{
 			{"file", "scheduler.conf", "a kubeconfig in /etc/kubernetes"},
 			{"kill", "kube-scheduler", "processes to kill afterwards, comma-separated"},
 		},
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			other, err := sign.New("kubernetes")
 			if err != nil {
 				return nil, err
@@ -62,29 +62,29 @@ func trustOther() Fault {
 			if err != nil {
 				return nil, err
 			}
-			notes, err := s.edit(m, s.root(m, "etc/kubernetes/"+s.Keys["file"]), func(text string) string {
+			notes, err := s.edit(m, s.root(m, "etc/kubernetes/"+s.Options["file"]), func(text string) string {
 				return trusted.ReplaceAllString(text, "${1}"+base64.StdEncoding.EncodeToString(cert))
 			})
 			if err != nil {
 				return notes, err
 			}
-			notes["kill"] = s.Keys["kill"]
+			notes["kill"] = s.Options["kill"]
 			return notes, killAll(ctx, m, notes["kill"])
 		},
-		Heal: func(ctx context.Context, _ *Scene, m machine.Machine, notes map[string]string) error {
-			return errors.Join(giveBack(notes["kept"], notes["path"]), killAll(ctx, m, notes["kill"]))
+		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
+			return errors.Join(restoreFile(notes["kept"], notes["path"]), killAll(ctx, m, notes["kill"]))
 		},
 	}
 }
 
-// changeKey gives an API server's certificate a key that is not its own: half of
-// a renewal that was copied by hand.
+// changeKey replaces the API server's certificate with one that does not match its key, as when
+// only one of the two files is copied during a manual renewal.
 func changeKey() Fault {
 	const path = "etc/kubernetes/pki/apiserver.crt"
 	return Fault{
-		Name: "change-key",
-		What: "replace the API server's certificate by one for another key; the running process goes on with the old one",
-		Do: func(_ context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Name:        "change-key",
+		Description: "replace the API server's certificate with one for another key; the running process keeps the old one",
+		Inject: func(_ context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			set, err := s.certificatesOf(m, "apiserver")
 			if err != nil {
 				return nil, err
@@ -105,12 +105,12 @@ func changeKey() Fault {
 			if err != nil {
 				return nil, err
 			}
-			kept, err := s.keep(m, s.root(m, path))
+			kept, err := s.saveCopy(m, s.root(m, path))
 			if err != nil {
 				return nil, err
 			}
 			return map[string]string{"kept": kept, "path": s.root(m, path)}, replace(s.root(m, path), cert)
 		},
-		Heal: returnManifest,
+		Heal: restoreSaved,
 	}
 }

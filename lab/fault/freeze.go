@@ -7,20 +7,20 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 )
 
-// freeze stops a process that stays there and answers nobody.
+// freeze suspends a process, so that it exists but does not respond.
 func freeze() Fault {
 	return Fault{
-		Name: "freeze",
-		What: "stop a process with SIGSTOP: it is there and answers nobody",
-		Keys: []Key{{"process", "etcd", "its name"}},
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			name := s.Keys["process"]
+		Name:        "freeze",
+		Description: "suspend a process with SIGSTOP, so that it exists but does not respond",
+		Options:     []Option{{"process", "etcd", "the process name"}},
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			name := s.Options["process"]
 			if !signal(ctx, m, "STOP", name) {
 				return nil, fmt.Errorf("freeze: no process %q on %s", name, m.Name)
 			}
 			return map[string]string{"process": name}, nil
 		},
-		Heal: func(ctx context.Context, _ *Scene, m machine.Machine, notes map[string]string) error {
+		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
 			signal(ctx, m, "CONT", notes["process"])
 			return nil
 		},

@@ -13,13 +13,13 @@ import (
 func refuseKubelet() Fault {
 	const swaps = "Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority\n/swapfile                               file\t\t2097148\t\t0\t\t-2\n"
 	return Fault{
-		Name: "refuse-kubelet",
-		What: "give the kubelet a reason not to start, and restart it",
-		Keys: []Key{{"for", "flag", "flag (one that it does not know), cgroup (v1, which it refuses) or swap (which is on)"}},
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Name:        "refuse-kubelet",
+		Description: "misconfigure the kubelet so that it refuses to start, and restart it",
+		Options:     []Option{{"for", "flag", "flag (an unknown flag), cgroup (it rejects cgroup v1) or swap (swap is on)"}},
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			path := s.root(m, "var/lib/kubelet/config.yaml")
 			var edit func(text string) string
-			switch s.Keys["for"] {
+			switch s.Options["for"] {
 			case "flag":
 				path = s.root(m, "var/lib/kubelet/kubeadm-flags.env")
 				edit = func(text string) string {
@@ -30,13 +30,13 @@ func refuseKubelet() Fault {
 			case "swap":
 				edit = func(text string) string { return strings.Replace(text, "failSwapOn: false", "failSwapOn: true", 1) }
 			default:
-				return nil, fmt.Errorf("refuse-kubelet: no reason for=%s", s.Keys["for"])
+				return nil, fmt.Errorf("refuse-kubelet: invalid option for=%s: use flag, cgroup or swap", s.Options["for"])
 			}
 			notes, err := s.edit(m, path, edit)
 			if err != nil {
 				return notes, err
 			}
-			if s.Keys["for"] == "swap" {
+			if s.Options["for"] == "swap" {
 				notes["swap"] = "yes"
 				if err := os.WriteFile(s.root(m, "var/lib/lab-swaps"), []byte(swaps), 0o644); err != nil {
 					return notes, err
@@ -45,25 +45,25 @@ func refuseKubelet() Fault {
 					return notes, err
 				}
 			}
-			return notes, again(ctx, m, "kubelet")
+			return notes, restart(ctx, m, "kubelet")
 		},
-		Heal: func(ctx context.Context, _ *Scene, m machine.Machine, notes map[string]string) error {
+		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
 			if notes["swap"] != "" {
 				if _, err := machine.Exec(ctx, m, "umount", "/proc/swaps"); err != nil {
 					return err
 				}
 			}
-			if err := giveBack(notes["kept"], notes["path"]); err != nil {
+			if err := restoreFile(notes["kept"], notes["path"]); err != nil {
 				return err
 			}
-			return again(ctx, m, "kubelet")
+			return restart(ctx, m, "kubelet")
 		},
 	}
 }
 
-// edit changes a file of a machine and keeps what it was.
-func (s *Scene) edit(m machine.Machine, path string, change func(string) string) (map[string]string, error) {
-	kept, err := s.keep(m, path)
+// edit changes a file on a machine after saving a copy. It returns the notes needed to restore it.
+func (s *Env) edit(m machine.Machine, path string, change func(string) string) (map[string]string, error) {
+	kept, err := s.saveCopy(m, path)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (s *Scene) edit(m machine.Machine, path string, change func(string) string)
 	}
 	text := change(string(data))
 	if text == string(data) {
-		return notes, fmt.Errorf("edit %s: it does not say what was expected", path)
+		return notes, fmt.Errorf("edit %s: the text to replace was not found", path)
 	}
 	return notes, replace(path, []byte(text))
 }

@@ -10,31 +10,31 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 )
 
-// manifests is the kubelet's folder of static pods.
+// manifests is the kubelet's static pod directory.
 const manifests = "/etc/kubernetes/manifests"
 
-func podKey() []Key {
-	return []Key{{"pod", "etcd", "etcd, kube-apiserver, kube-controller-manager or kube-scheduler"}}
+func podOption() []Option {
+	return []Option{{"pod", "etcd", "etcd, kube-apiserver, kube-controller-manager or kube-scheduler"}}
 }
 
-func (s *Scene) manifest(m machine.Machine) string {
-	return s.root(m, filepath.Join(manifests, s.Keys["pod"]+".yaml"))
+func (s *Env) manifest(m machine.Machine) string {
+	return s.root(m, filepath.Join(manifests, s.Options["pod"]+".yaml"))
 }
 
-// returnManifest heals all faults that kept a manifest.
-func returnManifest(_ context.Context, _ *Scene, _ machine.Machine, notes map[string]string) error {
-	return giveBack(notes["kept"], notes["path"])
+// restoreSaved heals a fault that saved a copy of a single file.
+func restoreSaved(_ context.Context, _ *Env, _ machine.Machine, notes map[string]string) error {
+	return restoreFile(notes["kept"], notes["path"])
 }
 
-// breakManifest writes half of a manifest in place.
+// breakManifest truncates a manifest in place, so that it cannot be parsed.
 func breakManifest() Fault {
 	return Fault{
-		Name: "break-manifest",
-		What: "cut a static pod's manifest in half, in place",
-		Keys: podKey(),
-		Do: func(_ context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Name:        "break-manifest",
+		Description: "cut a static pod's manifest in half, in place",
+		Options:     podOption(),
+		Inject: func(_ context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			path := s.manifest(m)
-			kept, err := s.keep(m, path)
+			kept, err := s.saveCopy(m, path)
 			if err != nil {
 				return nil, err
 			}
@@ -42,7 +42,7 @@ func breakManifest() Fault {
 			if err != nil {
 				return nil, err
 			}
-			// Half a manifest can still be read; an open quote cannot.
+			// Half a manifest may still be valid YAML, so also append an unterminated quote.
 			if err := os.Truncate(path, info.Size()/2); err != nil {
 				return nil, err
 			}
@@ -56,35 +56,35 @@ func breakManifest() Fault {
 			}
 			return map[string]string{"kept": kept, "path": path}, err
 		},
-		Heal: returnManifest,
+		Heal: restoreSaved,
 	}
 }
 
 // deleteManifest removes a manifest.
 func deleteManifest() Fault {
 	return Fault{
-		Name: "delete-manifest",
-		What: "remove a static pod's manifest",
-		Keys: podKey(),
-		Do: func(_ context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Name:        "delete-manifest",
+		Description: "remove a static pod's manifest",
+		Options:     podOption(),
+		Inject: func(_ context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			path := s.manifest(m)
-			kept, err := s.keep(m, path)
+			kept, err := s.saveCopy(m, path)
 			if err != nil {
 				return nil, err
 			}
 			return map[string]string{"kept": kept, "path": path}, os.Remove(path)
 		},
-		Heal: returnManifest,
+		Heal: restoreSaved,
 	}
 }
 
-// backupManifest leaves a second copy where the kubelet reads it too.
+// backupManifest leaves a backup copy of a manifest in the directory that the kubelet reads.
 func backupManifest() Fault {
 	return Fault{
-		Name: "backup-manifest-in-place",
-		What: "copy a static pod's manifest to NAME.yaml.bak in the same folder, which the kubelet reads too",
-		Keys: podKey(),
-		Do: func(_ context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Name:        "backup-manifest-in-place",
+		Description: "copy a static pod's manifest to NAME.yaml.bak in the same directory, which the kubelet reads too",
+		Options:     podOption(),
+		Inject: func(_ context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			path := s.manifest(m)
 			data, err := os.ReadFile(path)
 			if err != nil {
@@ -92,7 +92,7 @@ func backupManifest() Fault {
 			}
 			return map[string]string{"path": path + ".bak"}, os.WriteFile(path+".bak", data, 0o600)
 		},
-		Heal: func(_ context.Context, _ *Scene, _ machine.Machine, notes map[string]string) error {
+		Heal: func(_ context.Context, _ *Env, _ machine.Machine, notes map[string]string) error {
 			if err := os.Remove(notes["path"]); err != nil && !errors.Is(err, os.ErrNotExist) {
 				return err
 			}
@@ -101,22 +101,22 @@ func backupManifest() Fault {
 	}
 }
 
-// badFlag gives a static pod a flag that its program does not know.
+// badFlag adds an unknown flag to a static pod.
 func badFlag() Fault {
 	return Fault{
-		Name: "bad-flag",
-		What: "add a flag to a static pod's command that its program does not know",
-		Keys: append(podKey(), Key{"flag", "--insecure-port=0", "the flag"}),
-		Do: func(_ context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			return s.addFlag(m, s.Keys["pod"], s.Keys["flag"])
+		Name:        "bad-flag",
+		Description: "add an unknown flag to a static pod's command",
+		Options:     append(podOption(), Option{"flag", "--insecure-port=0", "the flag"}),
+		Inject: func(_ context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			return s.addFlag(m, s.Options["pod"], s.Options["flag"])
 		},
-		Heal: returnManifest,
+		Heal: restoreSaved,
 	}
 }
 
-// addFlag adds a flag to the command of a static pod, which is one word a line
-// as kubeadm writes it; a manifest that was written anew may be indented otherwise.
-func (s *Scene) addFlag(m machine.Machine, pod, flag string) (map[string]string, error) {
+// addFlag adds a flag to the command of a static pod. It expects one argument per line, as kubeadm
+// writes them, but accepts any indentation because the manifest may have been rewritten.
+func (s *Env) addFlag(m machine.Machine, pod, flag string) (map[string]string, error) {
 	word := regexp.MustCompile(`(?m)^( *- )` + regexp.QuoteMeta(pod) + `$`)
 	return s.edit(m, s.root(m, filepath.Join(manifests, pod+".yaml")), func(text string) string {
 		return word.ReplaceAllString(text, "${0}\n${1}"+flag)

@@ -9,22 +9,21 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 )
 
-// misleadBalancer gives the load balancer a configuration that somebody got
-// wrong.
+// misleadBalancer misconfigures the load balancer.
 func misleadBalancer() Fault {
 	return Fault{
-		Name: "mislead-balancer",
-		What: "restart the load balancer without health checks, and before another port of the machines",
-		Keys: []Key{{"port", "6443", "6443 (the API servers), 10250 (the kubelets) or another"}},
-		Site: true,
-		Do: func(ctx context.Context, s *Scene, _ machine.Machine) (map[string]string, error) {
-			port, err := strconv.Atoi(s.Keys["port"])
+		Name:        "mislead-balancer",
+		Description: "restart the load balancer without health checks, and optionally with the wrong backend port",
+		Options:     []Option{{"port", "6443", "6443 (the API servers), 10250 (the kubelets) or any other port"}},
+		Shared:      true,
+		Inject: func(ctx context.Context, s *Env, _ machine.Machine) (map[string]string, error) {
+			port, err := strconv.Atoi(s.Options["port"])
 			if err != nil {
-				return nil, fmt.Errorf("mislead-balancer: port=%s is no port", s.Keys["port"])
+				return nil, fmt.Errorf("mislead-balancer: port=%s is not a number", s.Options["port"])
 			}
 			return nil, layout.MisleadBalancer(ctx, s.Lab, port)
 		},
-		Heal: func(ctx context.Context, s *Scene, _ machine.Machine, _ map[string]string) error {
+		Heal: func(ctx context.Context, s *Env, _ machine.Machine, _ map[string]string) error {
 			if err := layout.StopBalancer(); err != nil {
 				return err
 			}

@@ -10,18 +10,18 @@ import (
 // partition separates the named machines from all others.
 func partition() Fault {
 	return Fault{
-		Name: "partition",
-		What: "drop all packets between the named machines and the others, load balancer included; the operator still reaches both",
-		Keys: []Key{
-			{"direction", "both", "both, in (the named hear nothing) or out (the named are not heard)"},
-			{"lb", "yes", "no leaves the way to the load balancer open"},
+		Name:        "partition",
+		Description: "drop all packets between the named machines and the others, load balancer included; the operator still reaches both",
+		Options: []Option{
+			{"direction", "both", "both, in (drop packets to the named machines) or out (drop packets from them)"},
+			{"lb", "yes", "yes, or no to keep the load balancer reachable"},
 		},
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			direction := s.Keys["direction"]
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			direction := s.Options["direction"]
 			if direction != "both" && direction != "in" && direction != "out" {
-				return nil, fmt.Errorf("partition: no direction %q", direction)
+				return nil, fmt.Errorf("partition: invalid direction %q: use both, in or out", direction)
 			}
-			for _, other := range s.others(s.Keys["lb"] != "no") {
+			for _, other := range s.others(s.Options["lb"] != "no") {
 				if direction != "in" {
 					if err := machine.Block(ctx, m, other); err != nil {
 						return nil, err
@@ -35,7 +35,7 @@ func partition() Fault {
 			}
 			return nil, nil
 		},
-		Heal: func(ctx context.Context, s *Scene, m machine.Machine, _ map[string]string) error {
+		Heal: func(ctx context.Context, s *Env, m machine.Machine, _ map[string]string) error {
 			for _, other := range append([]machine.Machine{machine.Balancer()}, s.Lab.Machines...) {
 				machine.Unblock(ctx, m, other)
 				machine.Unblock(ctx, other, m)
@@ -45,8 +45,8 @@ func partition() Fault {
 	}
 }
 
-// others are the machines on the far side.
-func (s *Scene) others(balancer bool) []machine.Machine {
+// others returns the machines on the other side of the partition.
+func (s *Env) others(balancer bool) []machine.Machine {
 	var all []machine.Machine
 	if balancer {
 		all = append(all, machine.Balancer())

@@ -10,12 +10,12 @@ import (
 // powerCut kills everything in a machine at once.
 func powerCut() Fault {
 	return Fault{
-		Name: "power-cut",
-		What: "take the power away: every process dies at once (what was written stays, synced or not)",
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Name:        "power-cut",
+		Description: "cut the power: kill every process at once (written data is kept, even if it was not synced)",
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			return nil, s.Site.Cut(ctx, m)
 		},
-		Heal: func(ctx context.Context, s *Scene, m machine.Machine, _ map[string]string) error {
+		Heal: func(ctx context.Context, s *Env, m machine.Machine, _ map[string]string) error {
 			if err := s.Site.Boot(ctx, m); err != nil {
 				return err
 			}

@@ -16,35 +16,35 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 )
 
-// raiseAlarm has a member say that it is full, as it does when its quota is:
-// from then on no member takes a write.
+// raiseAlarm raises the NOSPACE alarm for a member, as etcd does when its quota is exceeded. All
+// members then reject writes.
 func raiseAlarm() Fault {
-	alarm := func(ctx context.Context, s *Scene, m machine.Machine, action string) error {
+	alarm := func(ctx context.Context, s *Env, m machine.Machine, action string) error {
 		var status struct {
 			Header struct {
 				Member string `json:"member_id"`
 			} `json:"header"`
 		}
-		if err := s.askEtcd(ctx, m, "maintenance/status", map[string]any{}, &status); err != nil {
+		if err := s.callEtcd(ctx, m, "maintenance/status", map[string]any{}, &status); err != nil {
 			return err
 		}
-		return s.askEtcd(ctx, m, "maintenance/alarm", map[string]any{"action": action, "alarm": "NOSPACE", "memberID": status.Header.Member}, nil)
+		return s.callEtcd(ctx, m, "maintenance/alarm", map[string]any{"action": action, "alarm": "NOSPACE", "memberID": status.Header.Member}, nil)
 	}
 	return Fault{
-		Name: "raise-alarm",
-		What: "raise etcd's alarm NOSPACE for a member, as if its quota were full",
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			return map[string]string{}, alarm(ctx, s, m, "ACTIVATE") // what timed out may be done all the same
+		Name:        "raise-alarm",
+		Description: "raise etcd's NOSPACE alarm for a member, as if its quota were exceeded",
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			return map[string]string{}, alarm(ctx, s, m, "ACTIVATE") // return notes even on error: a request that timed out may have been applied
 		},
-		Heal: func(ctx context.Context, s *Scene, m machine.Machine, _ map[string]string) error {
+		Heal: func(ctx context.Context, s *Env, m machine.Machine, _ map[string]string) error {
 			return alarm(ctx, s, m, "DEACTIVATE")
 		},
 	}
 }
 
-// askEtcd asks a machine's member over its JSON gateway
+// callEtcd sends a request to a machine's member through etcd's JSON gateway
 // (go.etcd.io/etcd/api/v3/etcdserverpb/rpc.proto).
-func (s *Scene) askEtcd(ctx context.Context, m machine.Machine, method string, body, out any) error {
+func (s *Env) callEtcd(ctx context.Context, m machine.Machine, method string, body, out any) error {
 	dir := s.root(m, "etc/kubernetes/pki/etcd")
 	ca, cert, key := "ca.crt", "healthcheck-client.crt", "healthcheck-client.key"
 	if s.Lab.Layout == "external" {
@@ -73,15 +73,15 @@ func (s *Scene) askEtcd(ctx context.Context, m machine.Machine, method string, b
 	}
 	res, err := client.Do(req)
 	if err != nil {
-		return fmt.Errorf("ask etcd on %s: %w", m.Name, err)
+		return fmt.Errorf("call etcd on %s: %w", m.Name, err)
 	}
 	defer res.Body.Close()
 	answer, err := io.ReadAll(res.Body)
 	if err != nil {
-		return fmt.Errorf("ask etcd on %s: %w", m.Name, err)
+		return fmt.Errorf("call etcd on %s: %w", m.Name, err)
 	}
 	if res.StatusCode != http.StatusOK {
-		return fmt.Errorf("ask etcd on %s: %s: %s", m.Name, res.Status, answer)
+		return fmt.Errorf("call etcd on %s: %s: %s", m.Name, res.Status, answer)
 	}
 	if out == nil {
 		return nil

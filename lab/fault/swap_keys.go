@@ -15,25 +15,25 @@ import (
 	"github.com/salvor-project/salvor/lab/sign"
 )
 
-// swapKeys gives one master an authority or a key of its own: what a kubeadm
-// init on a second machine, or a copy that was forgotten, leaves.
+// swapKeys gives a control plane machine its own CA or service account key, as happens when
+// `kubeadm init` is run on a second machine or a file is not copied.
 func swapKeys() Fault {
 	return Fault{
-		Name: "swap-keys",
-		What: "replace what all masters share by new keys, on the named ones only",
-		Keys: []Key{
+		Name:        "swap-keys",
+		Description: "replace keys that all control plane machines share with new ones, on the named machines only",
+		Options: []Option{
 			{"of", "ca", "ca, etcd-ca, front-proxy-ca or service-account"},
 			{"kill", "", "processes to kill afterwards, comma-separated"},
 		},
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			files, err := newKeys(s.Keys["of"])
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			files, err := newKeys(s.Options["of"])
 			if err != nil {
 				return nil, err
 			}
-			notes := map[string]string{"kill": s.Keys["kill"]}
+			notes := map[string]string{"kill": s.Options["kill"]}
 			for name, data := range files {
 				path := s.root(m, filepath.Join("etc/kubernetes/pki", name))
-				kept, err := s.keep(m, path)
+				kept, err := s.saveCopy(m, path)
 				if err != nil {
 					return notes, err
 				}
@@ -44,10 +44,10 @@ func swapKeys() Fault {
 			}
 			return notes, killAll(ctx, m, notes["kill"])
 		},
-		Heal: func(ctx context.Context, _ *Scene, m machine.Machine, notes map[string]string) error {
+		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
 			for name, kept := range notes {
 				if path, ok := strings.CutPrefix(name, "file "); ok {
-					if err := giveBack(kept, path); err != nil {
+					if err := restoreFile(kept, path); err != nil {
 						return err
 					}
 				}
@@ -61,11 +61,11 @@ func killAll(ctx context.Context, m machine.Machine, processes string) error {
 	if processes == "" {
 		return nil
 	}
-	return again(ctx, m, processes)
+	return restart(ctx, m, processes)
 }
 
-// newKeys makes the files of a new authority or key, named below kubeadm's pki
-// folder.
+// newKeys returns the files of a new CA or service account key, by their paths relative to kubeadm's
+// pki directory.
 func newKeys(of string) (map[string][]byte, error) {
 	names := map[string][2]string{"ca": {"kubernetes", "ca"}, "etcd-ca": {"etcd-ca", "etcd/ca"}, "front-proxy-ca": {"front-proxy-ca", "front-proxy-ca"}}
 	if name, ok := names[of]; ok {
@@ -77,7 +77,7 @@ func newKeys(of string) (map[string][]byte, error) {
 		return map[string][]byte{name[1] + ".crt": cert, name[1] + ".key": key}, err
 	}
 	if of != "service-account" {
-		return nil, fmt.Errorf("swap-keys: there are no keys of=%s", of)
+		return nil, fmt.Errorf("swap-keys: invalid option of=%s", of)
 	}
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {

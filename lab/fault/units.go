@@ -9,22 +9,22 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 )
 
-func unitKey() []Key {
-	return []Key{{"unit", "", "etcd, kubelet or containerd (etcd where it is a unit, else kubelet)"}}
+func unitOption() []Option {
+	return []Option{{"unit", "", "etcd, kubelet or containerd (default: etcd in the external layout, otherwise kubelet)"}}
 }
 
 // stopUnit stops a systemd unit.
 func stopUnit() Fault {
 	return Fault{
-		Name: "stop-unit",
-		What: "stop a systemd unit",
-		Keys: unitKey(),
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			unit := s.Keys["unit"]
+		Name:        "stop-unit",
+		Description: "stop a systemd unit",
+		Options:     unitOption(),
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			unit := s.Options["unit"]
 			_, err := machine.Exec(ctx, m, "systemctl", "stop", unit)
 			return map[string]string{"unit": unit}, err
 		},
-		Heal: func(ctx context.Context, _ *Scene, m machine.Machine, notes map[string]string) error {
+		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
 			_, err := machine.Exec(ctx, m, "systemctl", "start", "--no-block", notes["unit"])
 			return err
 		},
@@ -33,20 +33,20 @@ func stopUnit() Fault {
 
 // maskUnit stops a unit and makes it impossible to start.
 func maskUnit() Fault {
-	aside := func(s *Scene, m machine.Machine, unit string) (file, saved string) {
+	aside := func(s *Env, m machine.Machine, unit string) (file, saved string) {
 		file = s.root(m, filepath.Join("etc/systemd/system", unit+".service"))
 		return file, s.root(m, filepath.Join("etc/systemd", unit+".service.lab"))
 	}
 	return Fault{
-		Name: "mask-unit",
-		What: "stop a systemd unit and mask it",
-		Keys: unitKey(),
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			unit := s.Keys["unit"]
+		Name:        "mask-unit",
+		Description: "stop a systemd unit and mask it",
+		Options:     unitOption(),
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			unit := s.Options["unit"]
 			file, saved := aside(s, m, unit)
 			enabled, _ := machine.Exec(ctx, m, "systemctl", "is-enabled", unit)
 			notes := map[string]string{"unit": unit, "enabled": strings.TrimSpace(enabled)}
-			// systemd does not mask a unit whose file lies in /etc.
+			// systemd cannot mask a unit whose file is in /etc, so move the file away.
 			if info, err := os.Lstat(file); err == nil && info.Mode().IsRegular() {
 				if err := os.Rename(file, saved); err != nil {
 					return nil, err
@@ -58,7 +58,7 @@ func maskUnit() Fault {
 			_, err := machine.Exec(ctx, m, "systemctl", "mask", unit)
 			return notes, err
 		},
-		Heal: func(ctx context.Context, s *Scene, m machine.Machine, notes map[string]string) error {
+		Heal: func(ctx context.Context, s *Env, m machine.Machine, notes map[string]string) error {
 			unit := notes["unit"]
 			if _, err := machine.Exec(ctx, m, "systemctl", "unmask", unit); err != nil {
 				return err
@@ -72,7 +72,7 @@ func maskUnit() Fault {
 					return err
 				}
 			}
-			if notes["enabled"] == "enabled" { // masking forgets it
+			if notes["enabled"] == "enabled" { // masking has disabled the unit
 				if _, err := machine.Exec(ctx, m, "systemctl", "enable", unit); err != nil {
 					return err
 				}

@@ -12,20 +12,19 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 )
 
-// tearWAL ends the newest log file in the middle of a record, as a power cut
-// during a write does.
+// tearWAL truncates the newest WAL file in the middle of a record, like a power cut during a write.
 func tearWAL() Fault {
 	return Fault{
-		Name: "tear-wal",
-		What: "cut the newest WAL file in the middle of one of its last records",
-		Keys: []Key{{"records", "1", "how many records from the end"}},
-		Lost: "the records are gone; recover the member",
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			n, err := strconv.Atoi(s.Keys["records"])
+		Name:         "tear-wal",
+		Description:  "truncate the newest WAL file in the middle of one of its last records",
+		Options:      []Option{{"records", "1", "how many records from the end"}},
+		Irreversible: "the records are gone; recover the member",
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			n, err := strconv.Atoi(s.Options["records"])
 			if err != nil || n < 1 {
-				return nil, fmt.Errorf("tear-wal: records=%s is no number", s.Keys["records"])
+				return nil, fmt.Errorf("tear-wal: records=%s is not a positive number", s.Options["records"])
 			}
-			return nil, still(ctx, m, "etcd", func() error {
+			return nil, whileFrozen(ctx, m, "etcd", func() error {
 				path, records, err := s.newestWAL(m)
 				if err != nil {
 					return err
@@ -37,14 +36,14 @@ func tearWAL() Fault {
 	}
 }
 
-// flipWAL flips one bit in a record of the log.
+// flipWAL flips one bit in a WAL record.
 func flipWAL() Fault {
 	return Fault{
-		Name: "flip-wal",
-		What: "flip one bit in a record in the middle of the newest WAL file",
-		Lost: "the record is damaged; recover the member",
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			return nil, still(ctx, m, "etcd", func() error {
+		Name:         "flip-wal",
+		Description:  "flip one bit in a record in the middle of the newest WAL file",
+		Irreversible: "the record is damaged; recover the member",
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			return nil, whileFrozen(ctx, m, "etcd", func() error {
 				path, records, err := s.newestWAL(m)
 				if err != nil {
 					return err
@@ -56,12 +55,12 @@ func flipWAL() Fault {
 	}
 }
 
-// record is one frame of a WAL file: its length field is at at.
+// record is one frame of a WAL file. at is the offset of its length field.
 type record struct{ at, size int64 }
 
-// newestWAL reads the frames of the last log file that has any; the format is
-// that of etcd's server/storage/wal/encoder.go.
-func (s *Scene) newestWAL(m machine.Machine) (string, []record, error) {
+// newestWAL returns the path and the frames of the last WAL file that is not empty. The format is
+// defined in etcd's server/storage/wal/encoder.go.
+func (s *Env) newestWAL(m machine.Machine) (string, []record, error) {
 	paths, err := filepath.Glob(s.root(m, etcdDir+"/member/wal/*.wal"))
 	if err != nil {
 		return "", nil, err
@@ -102,7 +101,7 @@ func frames(path string) ([]record, error) {
 	return all, nil
 }
 
-// flip turns one bit of a file over.
+// flip flips one bit of the byte at the given offset of a file.
 func flip(path string, at int64) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {

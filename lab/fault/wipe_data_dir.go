@@ -8,16 +8,16 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 )
 
-// wipeDataDir is a lost disk that was replaced by an empty one.
+// wipeDataDir simulates a failed disk that was replaced with an empty one.
 func wipeDataDir() Fault {
 	return Fault{
-		Name: "wipe-data-dir",
-		What: "empty etcd's data directory and kill etcd; its supervisor starts it over nothing",
-		Keys: []Key{{"dir", etcdDir, "the directory"}},
-		Lost: "the data is gone; recover the member",
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			return nil, still(ctx, m, "etcd", func() error {
-				dir := s.root(m, s.Keys["dir"])
+		Name:         "wipe-data-dir",
+		Description:  "empty etcd's data directory and kill etcd; its supervisor restarts it without data",
+		Options:      []Option{{"dir", etcdDir, "the directory"}},
+		Irreversible: "the data is gone; recover the member",
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			return nil, whileFrozen(ctx, m, "etcd", func() error {
+				dir := s.root(m, s.Options["dir"])
 				entries, err := os.ReadDir(dir)
 				if err != nil {
 					return err

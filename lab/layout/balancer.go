@@ -42,8 +42,7 @@ backend kube-apiservers
 	default-server check check-ssl verify none inter 1s fall 2 rise 1 on-marked-down shutdown-sessions
 `
 
-// StartBalancer starts HAProxy before the lab's API servers. It is no error
-// that it runs.
+// StartBalancer starts HAProxy in front of the API servers, unless it is already running.
 func StartBalancer(ctx context.Context, lab *state.Lab) error {
 	if pid := balancerPID(); pid != 0 {
 		return nil
@@ -51,8 +50,7 @@ func StartBalancer(ctx context.Context, lab *state.Lab) error {
 	return startBalancer(ctx, lab, fmt.Sprintf(balancerGlobal, state.Dir(), machine.Virtual), 6443)
 }
 
-// MisleadBalancer restarts HAProxy without checks, before a port of the API
-// servers' machines.
+// MisleadBalancer restarts HAProxy without health checks and with the given backend port.
 func MisleadBalancer(ctx context.Context, lab *state.Lab, port int) error {
 	if err := StopBalancer(); err != nil {
 		return err
@@ -73,7 +71,7 @@ func startBalancer(ctx context.Context, lab *state.Lab, conf string, port int) e
 	return proc.Run(ctx, machine.Inside(machine.Balancer(), "haproxy", "-D", "-f", path)...)
 }
 
-// StopBalancer kills HAProxy, and with it the API's virtual address.
+// StopBalancer kills HAProxy, so that the API's virtual IP refuses connections.
 func StopBalancer() error {
 	pid := balancerPID()
 	if pid == 0 {
@@ -82,22 +80,22 @@ func StopBalancer() error {
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return fmt.Errorf("stop haproxy: %w", err)
 	}
-	for end := time.Now().Add(5 * time.Second); !ended(pid); time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(5 * time.Second); !exited(pid); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {
-			return fmt.Errorf("stop haproxy: process %d does not end", pid)
+			return fmt.Errorf("stop haproxy: process %d did not exit", pid)
 		}
 	}
 	return nil
 }
 
-// ended tells whether a process is gone, or a zombie: its sockets are closed.
-func ended(pid int) bool {
+// exited reports whether a process is gone or a zombie. Either way, its sockets are closed.
+func exited(pid int) bool {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	_, state, _ := strings.Cut(string(data), ") ")
 	return err != nil || strings.HasPrefix(state, "Z")
 }
 
-// balancerPID is the process of the lab's HAProxy, or 0.
+// balancerPID returns the PID of the lab's HAProxy, or 0 if it is not running.
 func balancerPID() int {
 	data, err := os.ReadFile(filepath.Join(state.Dir(), "haproxy.pid"))
 	if err != nil {
@@ -114,12 +112,11 @@ func balancerPID() int {
 	return pid
 }
 
-// Backends tells what the load balancer thinks of each API server: its state
-// ("UP", "DOWN", …) by the machine's name.
+// Backends returns HAProxy's status of each API server, such as "UP" or "DOWN", by machine name.
 func Backends() (map[string]string, error) {
 	conn, err := net.DialTimeout("unix", filepath.Join(state.Dir(), "haproxy.sock"), time.Second)
 	if err != nil {
-		return nil, fmt.Errorf("ask haproxy: %w", err)
+		return nil, fmt.Errorf("query haproxy: %w", err)
 	}
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(2 * time.Second))
@@ -130,7 +127,7 @@ func Backends() (map[string]string, error) {
 	in.FieldsPerRecord = -1
 	rows, err := in.ReadAll()
 	if err != nil || len(rows) == 0 {
-		return nil, fmt.Errorf("read haproxy's answer: %w", err)
+		return nil, fmt.Errorf("read haproxy's response: %w", err)
 	}
 	column := -1
 	for i, name := range rows[0] {

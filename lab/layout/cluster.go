@@ -1,5 +1,5 @@
-// Package layout holds what the lab's layouts share: machines that stand, the
-// load balancer, and Kubernetes put on them by kubeadm.
+// Package layout holds what the lab's layouts share: creating the machines, running the load
+// balancer, and installing Kubernetes with kubeadm.
 package layout
 
 import (
@@ -19,14 +19,14 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// Plan is what an operator asks for.
+// Plan describes the requested lab.
 type Plan struct {
 	Layout        string
 	ControlPlanes int
 	Workers       int
 	Etcd          string // version
-	DiskGiB       int    // of each machine; sparse
-	Reuse         bool   // a whole lab of this plan may stay as it is
+	DiskGiB       int    // size of each machine's sparse disk
+	Reuse         bool   // keep a running lab with the same plan if it has no faults
 }
 
 // PlanOf returns the plan from which a lab was made.
@@ -49,7 +49,7 @@ func (p Plan) EtcdImage() string {
 	return p.Etcd
 }
 
-// Cluster is a lab that is being put up.
+// Cluster is a lab that is being created.
 type Cluster struct {
 	Site  machine.Site
 	Build *build.Builder
@@ -60,8 +60,8 @@ type Cluster struct {
 	token, certificateKey string
 }
 
-// New plans the machines and remembers them before anything is made, so that
-// down knows of everything.
+// New defines the machines and saves the lab's state before anything is created, so that a lab
+// whose installation fails is still fully recorded.
 func New(b *build.Builder, t *tell.Teller, plan Plan) (*Cluster, error) {
 	lab := &state.Lab{Layout: plan.Layout, Kubernetes: build.Kubernetes, Etcd: plan.Etcd, DiskGiB: plan.DiskGiB, Made: time.Now().UTC()}
 	for i := 1; i <= plan.ControlPlanes; i++ {
@@ -76,14 +76,14 @@ func New(b *build.Builder, t *tell.Teller, plan Plan) (*Cluster, error) {
 	return c, lab.Save()
 }
 
-// Stands tells whether a whole and unbroken lab of a plan is up.
-func Stands(ctx context.Context, plan Plan) bool {
+// IsUp reports whether a complete lab with this plan is running and has no faults.
+func IsUp(ctx context.Context, plan Plan) bool {
 	lab, err := state.Load()
 	if err != nil || !lab.Complete || len(lab.Faults) > 0 || PlanOf(lab).Name() != plan.Name() || lab.Kubernetes != build.Kubernetes {
 		return false
 	}
 	for _, m := range lab.Machines {
-		if pid, err := machine.Init(ctx, m); err != nil || pid == 0 {
+		if pid, err := machine.InitPID(ctx, m); err != nil || pid == 0 {
 			return false
 		}
 	}
@@ -115,13 +115,13 @@ func (c *Cluster) Filesystems(ctx context.Context) (root, store string, err erro
 	return root, store, err
 }
 
-// Stand creates the machines with empty disks and switches them on.
-func (c *Cluster) Stand(ctx context.Context) error {
+// CreateMachines creates the machines with empty disks and boots them.
+func (c *Cluster) CreateMachines(ctx context.Context) error {
 	root, store, err := c.Filesystems(ctx)
 	if err != nil {
 		return err
 	}
-	done := c.Tell.Step("make and boot %d machines", len(c.Lab.Machines))
+	done := c.Tell.Step("create and boot %d machines", len(c.Lab.Machines))
 	if err := c.connect(ctx); err != nil {
 		return err
 	}
@@ -132,12 +132,12 @@ func (c *Cluster) Stand(ctx context.Context) error {
 		if err := c.Site.Identify(m, c.Lab.Machines, machine.Virtual); err != nil {
 			return err
 		}
-		return c.settle(m)
+		return c.writePodNetwork(m)
 	})
 	if err != nil {
 		return err
 	}
-	if err := c.Site.Keys(ctx, c.Lab.Machines); err != nil {
+	if err := c.Site.SetUpSSH(ctx, c.Lab.Machines); err != nil {
 		return err
 	}
 	if err := c.boot(ctx); err != nil {
@@ -162,8 +162,8 @@ func (c *Cluster) boot(ctx context.Context) error {
 	})
 }
 
-// settle writes the machine's pod network.
-func (c *Cluster) settle(m machine.Machine) error {
+// writePodNetwork writes the machine's CNI configuration and the resolv.conf for its pods.
+func (c *Cluster) writePodNetwork(m machine.Machine) error {
 	conf := fmt.Sprintf(`{
   "cniVersion": "1.0.0",
   "name": "lab",
@@ -174,15 +174,15 @@ func (c *Cluster) settle(m machine.Machine) error {
     }
   ]
 }
-`, m.Pods())
+`, m.PodSubnet())
 	if err := c.Site.Write(m, "etc/cni/net.d/10-bridge.conflist", conf, 0o644); err != nil {
 		return err
 	}
-	// The name server that pods ask for the outside world: there is none.
+	// Pods need an upstream name server, although none is listening at this address.
 	return c.Site.Write(m, "etc/kubernetes-resolv.conf", "nameserver "+machine.Gateway+"\n", 0o644)
 }
 
-// Each does the same on several machines at once.
+// Each calls do for all machines in parallel, and joins the errors.
 func (c *Cluster) Each(ctx context.Context, all []machine.Machine, do func(context.Context, machine.Machine) error) error {
 	errs := make([]error, len(all))
 	var wg sync.WaitGroup
@@ -193,14 +193,14 @@ func (c *Cluster) Each(ctx context.Context, all []machine.Machine, do func(conte
 	return errors.Join(errs...)
 }
 
-// Finish remembers that the lab is complete.
+// Finish records that the lab is complete.
 func (c *Cluster) Finish() error {
 	c.Lab.Complete = true
 	return c.Lab.Save()
 }
 
-// saveKubeconfig keeps the first machine's admin.conf for the operator; it
-// points at the load balancer.
+// saveKubeconfig copies the first machine's admin.conf, which points to the load balancer, for the
+// operator.
 func (c *Cluster) saveKubeconfig(ctx context.Context) error {
 	text, err := machine.Exec(ctx, c.Lab.Machines[0], "cat", "/etc/kubernetes/admin.conf")
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 )
 
-// configuration of a cluster for kubeadm; etcd's part comes from the layout.
+// clusterConfiguration is the template of kubeadm's configuration. The layout supplies the etcd section.
 const clusterConfiguration = `---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
@@ -56,8 +56,8 @@ const nodeRegistration = `nodeRegistration:
   - {name: node-ip, value: %s}
 `
 
-// Init makes the first control plane. etcd is the value of kubeadm's etcd
-// key, indented by two.
+// Init runs `kubeadm init` on the first machine. etcd is the value of the etcd key in kubeadm's
+// configuration, indented by two spaces.
 func (c *Cluster) Init(ctx context.Context, etcd string) error {
 	m := c.Lab.Machines[0]
 	conf := fmt.Sprintf(`apiVersion: kubeadm.k8s.io/v1beta4
@@ -77,8 +77,8 @@ localAPIEndpoint: {advertiseAddress: %s, bindPort: 6443}
 	return c.saveKubeconfig(ctx)
 }
 
-// Join adds all other machines: control planes one after the other, because
-// each waits for an etcd member, and the workers meanwhile.
+// Join joins all other machines. Control plane machines join one at a time, because each waits for
+// its etcd member. Workers join in parallel.
 func (c *Cluster) Join(ctx context.Context) error {
 	workers := make(chan error, 1)
 	planes := c.Lab.ControlPlanes()
@@ -115,8 +115,7 @@ discovery:
 	return nil
 }
 
-// kubeadm runs kubeadm with a configuration; all it says stays in the
-// machine's /root/kubeadm.log.
+// kubeadm runs kubeadm with a configuration, and logs its output to /root/kubeadm.log on the machine.
 func (c *Cluster) kubeadm(ctx context.Context, m machine.Machine, conf string, args ...string) error {
 	if err := c.Site.Write(m, "root/kubeadm.yaml", conf, 0o600); err != nil {
 		return err

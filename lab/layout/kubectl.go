@@ -17,8 +17,8 @@ func (c *Cluster) Kubectl(ctx context.Context, args ...string) ([]byte, error) {
 	return proc.Cmd{Args: append(base, args...)}.Output(ctx)
 }
 
-// Settle lets pods run on control planes when there are no workers.
-func (c *Cluster) Settle(ctx context.Context) error {
+// UntaintIfNoWorkers allows pods on the control plane nodes if the lab has no workers.
+func (c *Cluster) UntaintIfNoWorkers(ctx context.Context) error {
 	if c.Plan.Workers > 0 {
 		return nil
 	}

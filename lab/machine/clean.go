@@ -14,9 +14,8 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// Clean removes everything that any lab left on this box but its folder:
-// processes, cgroups, networks and mounts. It goes by names, not by a state
-// file, and may be repeated.
+// Clean removes the processes, cgroups, networks and mounts that any lab has left behind, but not
+// its directory. It finds them by name, so it needs no state file, and it is idempotent.
 func Clean(ctx context.Context, dir string) error {
 	spaces, err := namespaces(ctx)
 	if err != nil {
@@ -26,7 +25,7 @@ func Clean(ctx context.Context, dir string) error {
 		if err := killAll(ctx, ns); err != nil {
 			return err
 		}
-		if err := forget(ctx, Machine{Name: strings.TrimPrefix(ns, prefix)}); err != nil {
+		if err := removeNspawnState(ctx, Machine{Name: strings.TrimPrefix(ns, prefix)}); err != nil {
 			return err
 		}
 	}
@@ -37,16 +36,16 @@ func Clean(ctx context.Context, dir string) error {
 	return disconnect(ctx)
 }
 
-// killAll kills all processes in a network namespace. Those are the machine's:
-// its init takes the others along.
+// killAll kills all processes in a network namespace. That includes the machine's init, whose
+// exit also kills the processes in nested namespaces.
 func killAll(ctx context.Context, namespace string) error {
 	for end := time.Now().Add(20 * time.Second); ; {
-		pids, err := members(ctx, namespace)
+		pids, err := namespacePIDs(ctx, namespace)
 		if err != nil || len(pids) == 0 {
 			return err
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("kill processes of %s: %v still run", namespace, pids)
+			return fmt.Errorf("kill processes of %s: %v are still running", namespace, pids)
 		}
 		for _, pid := range pids {
 			if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
@@ -57,9 +56,9 @@ func killAll(ctx context.Context, namespace string) error {
 	}
 }
 
-// forget removes what systemd-nspawn leaves behind when its machine is killed,
-// and refuses to boot over.
-func forget(ctx context.Context, m Machine) error {
+// removeNspawnState removes the directory that systemd-nspawn leaves behind when its machine is
+// killed. nspawn refuses to boot the machine while it exists.
+func removeNspawnState(ctx context.Context, m Machine) error {
 	dir := filepath.Join("/run/systemd/nspawn/propagate", m.namespace())
 	if _, err := os.Stat(dir); err != nil {
 		return nil //nolint:nilerr // nothing was left
@@ -68,7 +67,7 @@ func forget(ctx context.Context, m Machine) error {
 		return err
 	}
 	if err := os.Remove(dir); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("remove what nspawn left: %w", err)
+		return fmt.Errorf("remove leftover systemd-nspawn state: %w", err)
 	}
 	return nil
 }
@@ -91,7 +90,7 @@ func UnmountBelow(ctx context.Context, dir string) error {
 	return nil
 }
 
-// mounts are the mount points at and below a folder.
+// mounts returns the mount points at and below a directory.
 func mounts(dir string) ([]string, error) {
 	data, err := os.ReadFile("/proc/self/mountinfo")
 	if err != nil {
@@ -107,8 +106,8 @@ func mounts(dir string) ([]string, error) {
 	return all, nil
 }
 
-// removeGroups removes the lab's cgroups. Processes leave them a little after
-// they were killed; a group that stays busy does no harm.
+// removeGroups removes the lab's cgroups. It retries, because killed processes take a moment to
+// leave them. A cgroup that stays busy is harmless.
 func removeGroups() {
 	for end := time.Now().Add(3 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		tops, _ := filepath.Glob(cgroups + "/*/salvor-lab")

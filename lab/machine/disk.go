@@ -13,8 +13,7 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// FailDisk makes the kernel meet an error on a machine's disk, which turns its
-// file system read only.
+// FailDisk triggers an ext4 error on a machine's disk, which makes its file system read-only.
 func (s Site) FailDisk(m Machine) error {
 	device, err := deviceOf(s.Disk(m))
 	if err != nil {
@@ -27,7 +26,7 @@ func (s Site) FailDisk(m Machine) error {
 	return nil
 }
 
-// RepairDisk takes a machine's power, checks its disk and mounts it again.
+// RepairDisk cuts a machine's power, runs fsck on its disk and mounts it again.
 func (s Site) RepairDisk(ctx context.Context, m Machine) error {
 	if err := s.Cut(ctx, m); err != nil {
 		return err
@@ -46,7 +45,7 @@ func (s Site) RepairDisk(ctx context.Context, m Machine) error {
 // detachDisk unmounts the disk of a machine that is off. When it returns, nothing
 // uses the image any more, so that it can be checked or copied.
 func (s Site) detachDisk(ctx context.Context, m Machine) error {
-	if err := forget(ctx, m); err != nil {
+	if err := removeNspawnState(ctx, m); err != nil {
 		return err
 	}
 	for _, at := range []string{s.Root(m), s.Disk(m)} {
@@ -54,24 +53,24 @@ func (s Site) detachDisk(ctx context.Context, m Machine) error {
 			return err
 		}
 	}
-	return s.released(ctx, m)
+	return s.awaitRelease(ctx, m)
 }
 
-// released waits until nobody has a machine's disk mounted any more: the mount
-// namespaces of its processes end a little after they do.
-func (s Site) released(ctx context.Context, m Machine) error {
+// awaitRelease waits until a machine's disk is no longer mounted anywhere. The mount namespaces of
+// its processes are destroyed shortly after they exit.
+func (s Site) awaitRelease(ctx context.Context, m Machine) error {
 	for end := time.Now().Add(15 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		busy, err := proc.Cmd{Args: []string{"losetup", "--noheadings", "-j", s.Image(m)}}.Output(ctx)
 		if err != nil || len(busy) == 0 {
 			return err
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("another mount namespace still has it: %s", strings.TrimSpace(string(busy)))
+			return fmt.Errorf("the disk is still mounted in another mount namespace: %s", strings.TrimSpace(string(busy)))
 		}
 	}
 }
 
-// deviceOf is the block device that is mounted at a folder.
+// deviceOf returns the block device that is mounted at dir.
 func deviceOf(dir string) (string, error) {
 	data, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {

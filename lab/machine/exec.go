@@ -8,13 +8,13 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// Exec runs a command inside a machine, not over its sshd but from this box,
-// and gives its standard output. It works as long as the machine has power.
+// Exec runs a command inside a machine and returns its stdout. It uses nsenter instead of SSH, so it
+// works whenever the machine is on.
 func Exec(ctx context.Context, m Machine, args ...string) (string, error) {
 	return ExecInput(ctx, m, nil, args...)
 }
 
-// ExecInput is Exec with something on the command's standard input.
+// ExecInput is like Exec, but passes stdin to the command.
 func ExecInput(ctx context.Context, m Machine, stdin []byte, args ...string) (string, error) {
 	line, err := Enter(ctx, m)
 	if err != nil {
@@ -27,9 +27,9 @@ func ExecInput(ctx context.Context, m Machine, stdin []byte, args ...string) (st
 	return string(out), nil
 }
 
-// Enter is the beginning of a command line that runs another in a machine.
+// Enter returns the prefix of a command line that runs a command inside a machine.
 func Enter(ctx context.Context, m Machine) ([]string, error) {
-	pid, err := Init(ctx, m)
+	pid, err := InitPID(ctx, m)
 	if err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ func (s Site) SaveDisk(ctx context.Context, m Machine, file string) error {
 
 // Restore is Make with a disk that SaveDisk has written.
 func (s Site) Restore(ctx context.Context, m Machine, root, store, file string) error {
-	if err := os.MkdirAll(s.folder(m), 0o755); err != nil {
+	if err := os.MkdirAll(s.machineDir(m), 0o755); err != nil {
 		return err
 	}
 	if err := copySparse(ctx, file, s.Image(m)); err != nil {

@@ -10,12 +10,12 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// SSHConfig is the file for "ssh -F" that reaches all machines by name.
+// SSHConfig returns the path of a file for "ssh -F" that lists all machines by name.
 func (s Site) SSHConfig() string { return filepath.Join(s.Dir, "ssh", "config") }
 
-// Keys makes the operator's key and each machine's host key, lets the operator
-// in as root and as ops (who may sudo), and writes known_hosts and config.
-func (s Site) Keys(ctx context.Context, all []Machine) error {
+// SetUpSSH creates the operator's key and the machines' host keys, authorizes the operator as root
+// and as ops (a user with sudo), and writes known_hosts and the SSH configuration.
+func (s Site) SetUpSSH(ctx context.Context, all []Machine) error {
 	dir := filepath.Join(s.Dir, "ssh")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -30,9 +30,9 @@ func (s Site) Keys(ctx context.Context, all []Machine) error {
 	}
 	known, config := "", ""
 	for _, m := range all {
-		host, err := s.let(ctx, m, string(public))
+		host, err := s.installKeys(ctx, m, string(public))
 		if err != nil {
-			return fmt.Errorf("give keys to %s: %w", m.Name, err)
+			return fmt.Errorf("install SSH keys on %s: %w", m.Name, err)
 		}
 		known += fmt.Sprintf("%s,%s %s\n", m.Name, m.Addr, host)
 		config += fmt.Sprintf("Host %s %s\n\tHostName %s\n\tHostKeyAlias %s\n", m.Name, m.Addr, m.Addr, m.Name)
@@ -45,9 +45,9 @@ func (s Site) Keys(ctx context.Context, all []Machine) error {
 	return os.WriteFile(s.SSHConfig(), []byte(config), 0o600)
 }
 
-// let gives a machine its host key and lets the operator in. It returns type
-// and key as known_hosts wants them.
-func (s Site) let(ctx context.Context, m Machine, public string) (string, error) {
+// installKeys creates a machine's host key and authorizes the operator's key. It returns the type
+// and public key of the host key in known_hosts format.
+func (s Site) installKeys(ctx context.Context, m Machine, public string) (string, error) {
 	path := filepath.Join(s.Root(m), "etc", "ssh", "ssh_host_ed25519_key")
 	if err := newKey(ctx, path, "root@"+m.Name); err != nil {
 		return "", err

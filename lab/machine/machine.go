@@ -1,6 +1,6 @@
-// Package machine makes the lab's machines: each a Debian with its own systemd
-// and sshd in a container of systemd-nspawn, on a disk and in a network of its
-// own, that can lose its power and be switched on again.
+// Package machine creates the lab's machines. A machine is a systemd-nspawn container that runs
+// Debian with systemd and sshd. It has its own disk and network namespace, and can be powered off
+// and on.
 package machine
 
 import (
@@ -21,68 +21,68 @@ const (
 	Worker       = "worker"
 )
 
-// prefix marks everything on this box that belongs to the lab.
+// prefix starts the names of the lab's network namespaces, containers and overlay mounts.
 const prefix = "salvor-"
 
 // Machine is one machine of the lab.
 type Machine struct {
 	Name  string `json:"name"`
 	Role  string `json:"role"`
-	Index int    `json:"index"` // counts from 1; address and pod network follow from it
+	Index int    `json:"index"` // starts at 1; determines the address and the pod subnet
 	Addr  string `json:"addr"`
 }
 
-// New describes machine number index.
+// New returns the machine with the given index. It does not create anything.
 func New(name, role string, index int) Machine {
 	return Machine{Name: name, Role: role, Index: index, Addr: fmt.Sprintf("%s%d", network, 10+index)}
 }
 
-// Pods is the machine's pod network.
-func (m Machine) Pods() string { return fmt.Sprintf("10.244.%d.0/24", m.Index) }
+// PodSubnet returns the machine's pod CIDR.
+func (m Machine) PodSubnet() string { return fmt.Sprintf("10.244.%d.0/24", m.Index) }
 
-// namespace is the network namespace's name, and what systemd-nspawn calls
-// the machine.
+// namespace returns the name of the machine's network namespace, which is also its name in
+// systemd-nspawn.
 func (m Machine) namespace() string { return prefix + m.Name }
 
-// Port is the machine's port on the lab's bridge.
+// Port returns the name of the machine's port on the bridge.
 func (m Machine) Port() string { return "sv-" + m.Name }
 
-// Site is the folder where a lab's machines lie.
+// Site is the directory in which a lab's machines are stored.
 type Site struct{ Dir string }
 
-func (s Site) folder(m Machine) string { return filepath.Join(s.Dir, "machines", m.Name) }
+func (s Site) machineDir(m Machine) string { return filepath.Join(s.Dir, "machines", m.Name) }
 
-// Root is where the machine's root file system is mounted on this box.
-func (s Site) Root(m Machine) string { return filepath.Join(s.folder(m), "root") }
+// Root returns the mount point of the machine's root file system.
+func (s Site) Root(m Machine) string { return filepath.Join(s.machineDir(m), "root") }
 
-// Disk is the mount point of the machine's disk: the writable layer of Root.
-func (s Site) Disk(m Machine) string { return filepath.Join(s.folder(m), "disk") }
+// Disk returns the mount point of the machine's disk, which is the writable layer of Root.
+func (s Site) Disk(m Machine) string { return filepath.Join(s.machineDir(m), "disk") }
 
-// Image is the file that holds the machine's disk.
-func (s Site) Image(m Machine) string { return filepath.Join(s.folder(m), "disk.img") }
+// Image returns the path of the machine's disk image.
+func (s Site) Image(m Machine) string { return filepath.Join(s.machineDir(m), "disk.img") }
 
-// Containerd is the folder that the machine sees as /var/lib/containerd.
-func (s Site) Containerd(m Machine) string { return filepath.Join(s.folder(m), "containerd") }
+// Containerd returns the directory that is mounted at /var/lib/containerd in the machine.
+func (s Site) Containerd(m Machine) string { return filepath.Join(s.machineDir(m), "containerd") }
 
-// Console is the file that holds what the machine printed while it booted.
-func (s Site) Console(m Machine) string { return filepath.Join(s.folder(m), "console.log") }
+// Console returns the path of the machine's console log.
+func (s Site) Console(m Machine) string { return filepath.Join(s.machineDir(m), "console.log") }
 
-// Make creates a machine that is switched off: a disk of size bytes over the
+// Make creates a machine without booting it. The machine gets a disk of size bytes, overlaid on the
 // shared root, and its own copy of containerd's store.
 func (s Site) Make(ctx context.Context, m Machine, root, store string, size int64) error {
-	if err := os.MkdirAll(s.folder(m), 0o755); err != nil {
+	if err := os.MkdirAll(s.machineDir(m), 0o755); err != nil {
 		return err
 	}
 	disk, err := os.OpenFile(s.Image(m), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 	if err != nil {
-		return fmt.Errorf("make disk of %s: %w", m.Name, err)
+		return fmt.Errorf("create disk of %s: %w", m.Name, err)
 	}
 	err = disk.Truncate(size)
 	if cerr := disk.Close(); err == nil {
 		err = cerr
 	}
 	if err != nil {
-		return fmt.Errorf("make disk of %s: %w", m.Name, err)
+		return fmt.Errorf("create disk of %s: %w", m.Name, err)
 	}
 	if err := proc.Run(ctx, "mkfs.ext4", "-q", "-F", "-m", "0", "-L", m.Name, s.Image(m)); err != nil {
 		return err
@@ -98,7 +98,7 @@ func (s Site) assemble(ctx context.Context, m Machine, root, store string) error
 			return err
 		}
 	}
-	if err := os.WriteFile(filepath.Join(s.folder(m), "base"), []byte(root), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(s.machineDir(m), "base"), []byte(root), 0o600); err != nil {
 		return err
 	}
 	if err := copyStore(ctx, store, s.Containerd(m)); err != nil {
@@ -107,14 +107,13 @@ func (s Site) assemble(ctx context.Context, m Machine, root, store string) error
 	return s.Mount(ctx, m)
 }
 
-// copyStore links what never changes in a containerd store and copies its
-// databases.
+// copyStore hard-links the immutable files of a containerd store and copies its databases.
 func copyStore(ctx context.Context, from, to string) error {
 	if err := proc.Run(ctx, "cp", "-a", "--link", from, to); err != nil {
 		if err := os.RemoveAll(to); err != nil {
 			return err
 		}
-		return proc.Run(ctx, "cp", "-a", from, to) // another file system
+		return proc.Run(ctx, "cp", "-a", from, to) // hard links fail across file systems
 	}
 	return filepath.WalkDir(to, func(path string, d os.DirEntry, err error) error {
 		switch {
@@ -136,15 +135,15 @@ func copyStore(ctx context.Context, from, to string) error {
 	})
 }
 
-// Mount mounts a machine's disk and root; it is no error that they are.
+// Mount mounts a machine's disk and root, unless they are already mounted.
 func (s Site) Mount(ctx context.Context, m Machine) error {
-	mounted, err := mounts(s.folder(m))
+	mounted, err := mounts(s.machineDir(m))
 	if err != nil {
 		return err
 	}
 	has := strings.Join(mounted, "\n") + "\n"
 	if !strings.Contains(has, s.Disk(m)+"\n") {
-		// As distributions mount it: an error of the disk makes it read only.
+		// Like most distributions, remount the disk read-only after an error.
 		if err := proc.Run(ctx, "mount", "-o", "loop,errors=remount-ro", s.Image(m), s.Disk(m)); err != nil {
 			return err
 		}
@@ -152,7 +151,7 @@ func (s Site) Mount(ctx context.Context, m Machine) error {
 	if strings.Contains(has, s.Root(m)+"\n") {
 		return nil
 	}
-	base, err := os.ReadFile(filepath.Join(s.folder(m), "base"))
+	base, err := os.ReadFile(filepath.Join(s.machineDir(m), "base"))
 	if err != nil {
 		return err
 	}
@@ -165,10 +164,12 @@ func (s Site) Mount(ctx context.Context, m Machine) error {
 	return proc.Run(ctx, "mount", "-t", "overlay", "-o", fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", base, upper, work), prefix+m.Name, s.Root(m))
 }
 
-// Unmount takes root and disk of a machine that is off away again.
-func (s Site) Unmount(ctx context.Context, m Machine) error { return UnmountBelow(ctx, s.folder(m)) }
+// Unmount unmounts the root and disk of a machine that is off.
+func (s Site) Unmount(ctx context.Context, m Machine) error {
+	return UnmountBelow(ctx, s.machineDir(m))
+}
 
-// Write puts a file into a machine, running or not.
+// Write atomically writes a file on a machine, whether it is on or off.
 func (s Site) Write(m Machine, path, text string, mode os.FileMode) error {
 	at := filepath.Join(s.Root(m), path)
 	if err := os.MkdirAll(filepath.Dir(at), 0o755); err != nil {
@@ -184,8 +185,8 @@ func (s Site) Write(m Machine, path, text string, mode os.FileMode) error {
 	return os.Rename(part, at)
 }
 
-// Identify gives a machine its name, its neighbours' names, and a machine ID
-// that stays.
+// Identify writes a machine's hostname, /etc/hosts, routes to the other pod subnets, and a stable
+// machine ID.
 func (s Site) Identify(m Machine, all []Machine, balancer string) error {
 	sum := sha256.Sum256([]byte(prefix + m.Name))
 	hosts := "127.0.0.1 localhost\n" + balancer + " lb\n"
@@ -197,7 +198,7 @@ func (s Site) Identify(m Machine, all []Machine, balancer string) error {
 	routes := "#!/bin/sh\nip rule add iif cni0 to 10.96.0.0/12 unreachable 2>/dev/null\n"
 	for _, other := range all {
 		if other.Name != m.Name {
-			routes += fmt.Sprintf("ip route replace %s via %s\n", other.Pods(), other.Addr)
+			routes += fmt.Sprintf("ip route replace %s via %s\n", other.PodSubnet(), other.Addr)
 		}
 	}
 	for _, f := range []struct {
@@ -208,8 +209,8 @@ func (s Site) Identify(m Machine, all []Machine, balancer string) error {
 		{"etc/hosts", hosts, 0o644},
 		{"etc/machine-id", hex.EncodeToString(sum[:16]) + "\n", 0o444},
 		{"etc/lab-routes", routes, 0o755},
-		// The machines share this box's kernel: what it says of another one's
-		// disk must not stand in the journal of all.
+		// The machines share one kernel. Keep its messages out of the journal, or one machine's disk
+		// errors would appear on all of them.
 		{"etc/systemd/journald.conf.d/lab.conf", "[Journal]\nReadKMsg=no\n", 0o644},
 	} {
 		if err := s.Write(m, f.path, f.text, f.mode); err != nil {
@@ -219,5 +220,5 @@ func (s Site) Identify(m Machine, all []Machine, balancer string) error {
 	return nil
 }
 
-// Kept is a folder on this box for what faults set aside of a machine.
-func (s Site) Kept(m Machine) string { return filepath.Join(s.folder(m), "kept") }
+// SavedFiles returns the directory in which faults save the original files of a machine.
+func (s Site) SavedFiles(m Machine) string { return filepath.Join(s.machineDir(m), "kept") }

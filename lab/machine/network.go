@@ -11,20 +11,19 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// The lab's network. It exists only on this box: a bridge with a port for
-// each machine, and no way out of it.
+// The lab's network is a local bridge with one port for each machine. It has no route to the outside.
 const (
 	network = "10.77.0."
 	bridge  = "salvor0"
-	Gateway = network + "1"  // this box, where the operator sits
+	Gateway = network + "1"  // the computer that runs the lab, where the operator works
 	Virtual = network + "10" // the load balancer
 )
 
-// Balancer is the load balancer's place in the network. It is no machine, only
-// a network namespace.
+// Balancer returns the load balancer as a Machine. It is only a network namespace, without a disk or
+// an init process.
 func Balancer() Machine { return Machine{Name: "lb", Addr: Virtual} }
 
-// Connect makes the bridge, and a network namespace on it for each machine.
+// Connect creates the bridge, and a network namespace attached to it for each machine.
 func Connect(ctx context.Context, all []Machine) error {
 	if _, err := os.Stat("/sys/class/net/" + bridge); err != nil {
 		for _, args := range [][]string{
@@ -66,8 +65,8 @@ func connect(ctx context.Context, m Machine) error {
 	return nil
 }
 
-// reconnect gives a machine that is off a fresh network: a real one forgets
-// its addresses and rules with its power. Blocks stay: they are the bridge's.
+// reconnect recreates the network namespace of a machine that is off, because a real machine loses
+// its addresses and rules with its power. Rules added by Block are on the bridge, so they remain.
 func reconnect(ctx context.Context, m Machine) error {
 	_ = proc.Run(ctx, "ip", "link", "delete", m.Port())
 	if _, err := os.Stat(filepath.Join("/run/netns", m.namespace())); err == nil {
@@ -78,14 +77,14 @@ func reconnect(ctx context.Context, m Machine) error {
 	return connect(ctx, m)
 }
 
-// Inside is a command line that runs another in the machine's network. Unlike
-// "ip netns exec" it makes no mount namespace, whose copies of the machines'
-// mounts would keep their disks busy.
+// Inside returns a command line that runs args in the machine's network namespace. Unlike
+// "ip netns exec", it does not create a mount namespace, whose copies of the machines' mounts would
+// keep their disks busy.
 func Inside(m Machine, args ...string) []string {
 	return append([]string{"nsenter", "--net=/run/netns/" + m.namespace()}, args...)
 }
 
-// Link switches a machine's port on the bridge on or off.
+// Link sets a machine's bridge port up or down.
 func Link(ctx context.Context, m Machine, up bool) error {
 	state := "down"
 	if up {
@@ -94,19 +93,19 @@ func Link(ctx context.Context, m Machine, up bool) error {
 	return proc.Run(ctx, "ip", "link", "set", m.Port(), state)
 }
 
-// Block drops what goes from one machine to another, in this direction only.
+// Block drops the packets from one machine to another, in that direction only.
 func Block(ctx context.Context, from, to Machine) error {
 	rule := []string{"-i", from.Port(), "-o", to.Port(), "-j", "DROP"}
-	_ = proc.Run(ctx, append([]string{"ebtables", "-D", "FORWARD"}, rule...)...) // never twice
+	_ = proc.Run(ctx, append([]string{"ebtables", "-D", "FORWARD"}, rule...)...) // avoid a duplicate rule
 	return proc.Run(ctx, append([]string{"ebtables", "-A", "FORWARD"}, rule...)...)
 }
 
-// Unblock takes a Block back; it is no error that there is none.
+// Unblock undoes Block. It does nothing if the packets are not blocked.
 func Unblock(ctx context.Context, from, to Machine) {
 	_ = proc.Run(ctx, "ebtables", "-D", "FORWARD", "-i", from.Port(), "-o", to.Port(), "-j", "DROP")
 }
 
-// disconnect removes all that Connect and Block made, of any lab.
+// disconnect removes everything that Connect and Block have created for any lab.
 func disconnect(ctx context.Context) error {
 	if out, err := (proc.Cmd{Args: []string{"ebtables", "-L", "FORWARD"}}).Output(ctx); err == nil {
 		for _, line := range strings.Split(string(out), "\n") {
@@ -128,7 +127,7 @@ func disconnect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, port := range ports { // those without a peer; a deleted namespace takes its port along, a little later
+	for _, port := range ports { // ignore errors: a deleted namespace removes its port asynchronously
 		_ = proc.Run(ctx, "ip", "link", "delete", filepath.Base(port))
 	}
 	if _, err := os.Stat("/sys/class/net/" + bridge); err == nil {
@@ -137,7 +136,7 @@ func disconnect(ctx context.Context) error {
 	return nil
 }
 
-// namespaces are the lab's network namespaces.
+// namespaces returns the lab's network namespaces.
 func namespaces(ctx context.Context) ([]string, error) {
 	out, err := proc.Cmd{Args: []string{"ip", "-j", "netns", "list"}}.Output(ctx)
 	if err != nil {

@@ -16,18 +16,18 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// cgroups are the hierarchies in which each machine gets a folder of its own,
-// so that two machines' systemds and pods never meet.
+// cgroups is the root of the cgroup hierarchies. Each machine gets its own cgroup in them, which
+// keeps its systemd and pods apart from those of other machines.
 const cgroups = "/sys/fs/cgroup"
 
-// Boot switches a machine on and returns when its init runs. It does not wait
-// for anything in it; see Ready.
+// Boot powers a machine on and returns once its init process is running. It does not wait for any
+// service; see Ready.
 func (s Site) Boot(ctx context.Context, m Machine) error {
-	pid, err := Init(ctx, m)
+	pid, err := InitPID(ctx, m)
 	if err != nil || pid != 0 {
 		return err
 	}
-	if err := forget(ctx, m); err != nil {
+	if err := removeNspawnState(ctx, m); err != nil {
 		return err
 	}
 	if err := reconnect(ctx, m); err != nil {
@@ -41,21 +41,20 @@ func (s Site) Boot(ctx context.Context, m Machine) error {
 		return err
 	}
 	defer console.Close()
-	// The shell moves itself into the machine's cgroups, lets go of the other
-	// machines' disks and networks in a mount namespace of its own (nspawn would
-	// hold them, hidden under the machine's root, as long as it runs), and
-	// becomes nspawn.
+	// The shell joins the machine's cgroups, unmounts the other machines' disks and network
+	// namespaces in its private mount namespace, and execs systemd-nspawn. Otherwise nspawn would keep
+	// those mounts busy, hidden under the machine's root, for as long as it runs.
 	const enter = `for d in $1; do echo $$ > "$d/cgroup.procs" || exit 1; done; umount -l $2; shift 2; exec "$@"`
-	folders, err := groups(m)
+	cgroupDirs, err := createCgroups(m)
 	if err != nil {
 		return err
 	}
-	foreign, err := s.foreign(m)
+	foreign, err := s.foreignMounts(m)
 	if err != nil {
 		return err
 	}
 	cmd := exec.Command("unshare", "--mount", "--propagation", "private",
-		"sh", "-c", enter, "sh", strings.Join(folders, " "), strings.Join(foreign, " "),
+		"sh", "-c", enter, "sh", strings.Join(cgroupDirs, " "), strings.Join(foreign, " "),
 		"systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--resolv-conf=off", "--console=pipe",
 		"--machine="+m.namespace(), "--hostname="+m.Name,
 		"--network-namespace-path=/run/netns/"+m.namespace(), "--capability=all",
@@ -68,12 +67,12 @@ func (s Site) Boot(ctx context.Context, m Machine) error {
 		return fmt.Errorf("boot %s: %w", m.Name, err)
 	}
 	gone := make(chan error, 1)
-	go func() { gone <- cmd.Wait() }() // a machine may end while this process still runs
-	return s.initRuns(ctx, m, gone)
+	go func() { gone <- cmd.Wait() }() // reap nspawn if the machine stops before this process exits
+	return s.awaitInit(ctx, m, gone)
 }
 
-// foreign are the mounts of all machines but m.
-func (s Site) foreign(m Machine) ([]string, error) {
+// foreignMounts returns the mount points of all machines except m.
+func (s Site) foreignMounts(m Machine) ([]string, error) {
 	disks, err := mounts(filepath.Join(s.Dir, "machines"))
 	if err != nil {
 		return nil, err
@@ -84,7 +83,7 @@ func (s Site) foreign(m Machine) ([]string, error) {
 	}
 	var all []string
 	for _, at := range append(disks, networks...) {
-		own := strings.HasPrefix(at, s.folder(m)+"/") || at == "/run/netns/"+m.namespace()
+		own := strings.HasPrefix(at, s.machineDir(m)+"/") || at == "/run/netns/"+m.namespace()
 		if !own && (strings.HasPrefix(at, s.Dir) || strings.HasPrefix(at, "/run/netns/"+prefix)) {
 			all = append(all, at)
 		}
@@ -92,27 +91,27 @@ func (s Site) foreign(m Machine) ([]string, error) {
 	return all, nil
 }
 
-func (s Site) initRuns(ctx context.Context, m Machine, gone <-chan error) error {
+func (s Site) awaitInit(ctx context.Context, m Machine, gone <-chan error) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	limit := time.After(20 * time.Second)
 	for {
 		select {
 		case err := <-gone:
-			return fmt.Errorf("boot %s: systemd-nspawn ended (%w): read %s", m.Name, err, s.Console(m))
+			return fmt.Errorf("boot %s: systemd-nspawn exited (%w); see %s", m.Name, err, s.Console(m))
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-limit:
-			return fmt.Errorf("boot %s: no init in 20 s: read %s", m.Name, s.Console(m))
+			return fmt.Errorf("boot %s: init did not start within 20 s; see %s", m.Name, s.Console(m))
 		case <-tick.C:
-			if pid, err := Init(ctx, m); err != nil || pid != 0 {
+			if pid, err := InitPID(ctx, m); err != nil || pid != 0 {
 				return err
 			}
 		}
 	}
 }
 
-// Ready waits until a machine's sshd answers.
+// Ready waits until a machine's sshd accepts connections.
 func Ready(ctx context.Context, m Machine, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -130,14 +129,14 @@ func Ready(ctx context.Context, m Machine, limit time.Duration) error {
 	}
 }
 
-// Init is the process ID, on this box, of the machine's init; 0 means that
-// the machine is off. It is found by the machine's network namespace, so also
-// when systemd-nspawn itself is gone.
-func Init(ctx context.Context, m Machine) (int, error) {
+// InitPID returns the PID of the machine's init process as seen from outside, or 0 if the machine
+// is off. It searches the machine's network namespace, so it works even if systemd-nspawn has
+// exited.
+func InitPID(ctx context.Context, m Machine) (int, error) {
 	if _, err := os.Stat("/run/netns/" + m.namespace()); err != nil {
-		return 0, nil //nolint:nilerr // without a network there was never a machine
+		return 0, nil //nolint:nilerr // a machine without a network namespace is off
 	}
-	pids, err := members(ctx, m.namespace())
+	pids, err := namespacePIDs(ctx, m.namespace())
 	if err != nil {
 		return 0, err
 	}
@@ -149,8 +148,8 @@ func Init(ctx context.Context, m Machine) (int, error) {
 	return 0, nil
 }
 
-// members are all processes in a network namespace.
-func members(ctx context.Context, namespace string) ([]int, error) {
+// namespacePIDs returns all processes in a network namespace.
+func namespacePIDs(ctx context.Context, namespace string) ([]int, error) {
 	out, err := proc.Cmd{Args: []string{"ip", "netns", "pids", namespace}}.Output(ctx)
 	if err != nil {
 		return nil, err
@@ -164,7 +163,7 @@ func members(ctx context.Context, namespace string) ([]int, error) {
 	return pids, nil
 }
 
-// pidsOf are the IDs of a process in all PID namespaces from this one down.
+// pidsOf returns the IDs of a process in each PID namespace, from the current one inwards.
 func pidsOf(pid int) []string {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
@@ -178,22 +177,22 @@ func pidsOf(pid int) []string {
 	return nil
 }
 
-// Cut takes a machine's power away: every process in it is killed at once.
-// What it had written stays, also what it had not yet synced.
+// Cut cuts a machine's power by killing all its processes at once. Unlike in a real power cut,
+// writes that were not yet synced are kept.
 func (s Site) Cut(ctx context.Context, m Machine) error {
-	pid, err := Init(ctx, m)
+	pid, err := InitPID(ctx, m)
 	if err != nil || pid == 0 {
 		return err
 	}
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return fmt.Errorf("cut power of %s: %w", m.Name, err)
 	}
-	return off(ctx, m, 10*time.Second)
+	return awaitOff(ctx, m, 10*time.Second)
 }
 
-// Stop shuts a machine down as its own poweroff does.
+// Stop shuts a machine down cleanly, like poweroff.
 func (s Site) Stop(ctx context.Context, m Machine) error {
-	pid, err := Init(ctx, m)
+	pid, err := InitPID(ctx, m)
 	if err != nil || pid == 0 {
 		return err
 	}
@@ -201,52 +200,51 @@ func (s Site) Stop(ctx context.Context, m Machine) error {
 	if err := syscall.Kill(pid, syscall.Signal(34+4)); err != nil {
 		return fmt.Errorf("stop %s: %w", m.Name, err)
 	}
-	return off(ctx, m, 60*time.Second)
+	return awaitOff(ctx, m, 60*time.Second)
 }
 
-// off waits until nothing of a machine runs any more.
-func off(ctx context.Context, m Machine, limit time.Duration) error {
+// awaitOff waits until all processes of a machine have exited.
+func awaitOff(ctx context.Context, m Machine, limit time.Duration) error {
 	for end := time.Now().Add(limit); ; {
-		pids, err := members(ctx, m.namespace())
+		pids, err := namespacePIDs(ctx, m.namespace())
 		if err != nil || len(pids) == 0 {
 			return err
 		}
 		if time.Now().After(end) || ctx.Err() != nil {
-			return fmt.Errorf("switch off %s: processes %v still run", m.Name, pids)
+			return fmt.Errorf("power off %s: processes %v are still running", m.Name, pids)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
 }
 
-// groups makes the machine's cgroups and gives their folders.
-func groups(m Machine) ([]string, error) {
+// createCgroups creates the machine's cgroups and returns their directories.
+func createCgroups(m Machine) ([]string, error) {
 	all, err := filepath.Glob(cgroups + "/*/cgroup.procs")
 	if err != nil {
 		return nil, err
 	}
-	if len(all) == 0 { // one hierarchy of version 2
+	if len(all) == 0 { // cgroup v2 has a single hierarchy
 		all = []string{cgroups + "/cgroup.procs"}
 	}
-	var folders []string
+	var dirs []string
 	for _, path := range all {
 		top := filepath.Dir(path)
 		if filepath.Base(top) == "cpuset" {
-			continue // a new folder of it has no CPUs
+			continue // a new cpuset has no CPUs
 		}
 		dir := filepath.Join(top, "salvor-lab", m.Name)
-		// A real machine comes up without the groups of its earlier life. A
-		// kubelet spends three seconds on each container that is no more.
+		// A real machine boots without the cgroups of its previous boot. Remove them, because the
+		// kubelet spends three seconds on each cgroup whose container no longer exists.
 		removeTree(dir)
 		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return nil, fmt.Errorf("make cgroup of %s: %w", m.Name, err)
+			return nil, fmt.Errorf("create cgroup of %s: %w", m.Name, err)
 		}
-		folders = append(folders, dir)
+		dirs = append(dirs, dir)
 	}
-	return folders, nil
+	return dirs, nil
 }
 
-// Memory is what a machine's processes hold in memory, in bytes, without the
-// page cache.
+// Memory returns the resident memory of a machine's processes in bytes, excluding the page cache.
 func Memory(m Machine) (int64, error) {
 	data, err := os.ReadFile(filepath.Join(cgroups, "memory", "salvor-lab", m.Name, "memory.stat"))
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package proc runs the programs that the lab is made with.
+// Package proc runs the external commands that the lab depends on.
 package proc
 
 import (
@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Cmd is one program to run. Args[0] is its name.
+// Cmd is a command to run. Args[0] is its name.
 type Cmd struct {
 	Args  []string
 	Dir   string   // the working directory; "" is the caller's
@@ -18,14 +18,14 @@ type Cmd struct {
 	Stdin []byte
 }
 
-// Run runs a program and forgets what it says; its last lines are in the error.
+// Run runs a command and discards its output. An error includes the last lines of that output.
 func Run(ctx context.Context, args ...string) error {
 	_, err := Cmd{Args: args}.Output(ctx)
 	return err
 }
 
-// Output runs a program and gives its standard output. The last lines of its
-// standard error, or else of its output, are in the error.
+// Output runs the command and returns its stdout. An error includes the last lines of stderr, or of
+// stdout if stderr is empty.
 func (c Cmd) Output(ctx context.Context) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, c.Args[0], c.Args[1:]...)
 	cmd.Dir = c.Dir
@@ -45,7 +45,7 @@ func (c Cmd) Output(ctx context.Context) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// name is a command line, cut to what fits into an error.
+// name returns a command line, truncated for use in an error.
 func name(args []string) string {
 	s := strings.Join(args, " ")
 	if len(s) > 200 {

@@ -1,4 +1,4 @@
-// Package sign issues the lab's certificates, good ones and expired ones.
+// Package sign issues the lab's certificates, both valid and expired ones.
 package sign
 
 import (
@@ -16,13 +16,13 @@ import (
 	"time"
 )
 
-// Authority signs certificates.
+// Authority is a certificate authority.
 type Authority struct {
 	Cert *x509.Certificate
 	key  crypto.Signer
 }
 
-// New makes an authority that is good for ten years.
+// New creates a CA that is valid for ten years.
 func New(name string) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -42,7 +42,7 @@ func New(name string) (*Authority, error) {
 	return &Authority{Cert: cert, key: key}, err
 }
 
-// Load reads an authority from its PEM files' contents.
+// Load parses a CA from its PEM-encoded certificate and key.
 func Load(cert, key []byte) (*Authority, error) {
 	c, err := Parse(cert)
 	if err != nil {
@@ -50,11 +50,11 @@ func Load(cert, key []byte) (*Authority, error) {
 	}
 	block, _ := pem.Decode(key)
 	if block == nil {
-		return nil, errors.New("read authority's key: no PEM")
+		return nil, errors.New("parse CA key: no PEM block")
 	}
 	parsed, err := parseKey(block.Bytes)
 	if err != nil {
-		return nil, fmt.Errorf("read authority's key: %w", err)
+		return nil, fmt.Errorf("parse CA key: %w", err)
 	}
 	return &Authority{Cert: c, key: parsed}, nil
 }
@@ -72,12 +72,12 @@ func parseKey(der []byte) (crypto.Signer, error) {
 	}
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return nil, errors.New("a key that cannot sign")
+		return nil, errors.New("the key type does not support signing")
 	}
 	return signer, nil
 }
 
-// Parse reads the first certificate of a PEM file's content.
+// Parse parses the first certificate in PEM data.
 func Parse(data []byte) (*x509.Certificate, error) {
 	block, _ := pem.Decode(data)
 	if block == nil || block.Type != "CERTIFICATE" {
@@ -86,7 +86,7 @@ func Parse(data []byte) (*x509.Certificate, error) {
 	return x509.ParseCertificate(block.Bytes)
 }
 
-// PEM is the authority's certificate and key.
+// PEM returns the CA's PEM-encoded certificate and key.
 func (a *Authority) PEM() (cert, key []byte, err error) {
 	der, err := x509.MarshalPKCS8PrivateKey(a.key)
 	if err != nil {
@@ -95,7 +95,7 @@ func (a *Authority) PEM() (cert, key []byte, err error) {
 	return encode(a.Cert.Raw), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }
 
-// Issue makes a key and a certificate for servers and clients, for a year.
+// Issue creates a key and a certificate for server and client use, valid for a year.
 func (a *Authority) Issue(name string, hosts []string) (cert, keyPEM []byte, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -125,9 +125,8 @@ func (a *Authority) Issue(name string, hosts []string) (cert, keyPEM []byte, err
 	return encode(der), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: plain}), nil
 }
 
-// Again issues a certificate anew, for the same key and names, that is good
-// from and until other times.
-func (a *Authority) Again(old *x509.Certificate, from, until time.Time) ([]byte, error) {
+// Reissue issues a certificate with the key and names of old, and a different validity period.
+func (a *Authority) Reissue(old *x509.Certificate, from, until time.Time) ([]byte, error) {
 	template := &x509.Certificate{
 		SerialNumber: serial(), Subject: old.Subject, NotBefore: from, NotAfter: until,
 		KeyUsage: old.KeyUsage, ExtKeyUsage: old.ExtKeyUsage,

@@ -1,5 +1,4 @@
-// Package state remembers what a lab consists of and what was broken in it, in
-// a folder outside the tree.
+// Package state stores a lab's machines and active faults in a directory outside the checkout.
 package state
 
 import (
@@ -14,10 +13,10 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 )
 
-// DirEnv names the environment variable that puts the lab into another folder.
+// DirEnv is the environment variable that overrides the lab's directory.
 const DirEnv = "SALVOR_LAB_DIR"
 
-// Dir is the lab's folder.
+// Dir returns the lab's directory.
 func Dir() string {
 	if dir := os.Getenv(DirEnv); dir != "" {
 		return dir
@@ -25,36 +24,36 @@ func Dir() string {
 	return "/var/lib/salvor-lab"
 }
 
-// Lab is what runs.
+// Lab is the stored description of the current lab.
 type Lab struct {
 	Layout     string            `json:"layout"`
 	Kubernetes string            `json:"kubernetes"`
 	Etcd       string            `json:"etcd"`
 	DiskGiB    int               `json:"diskGiB"`
 	Made       time.Time         `json:"made"`
-	Complete   bool              `json:"complete"` // up came to its end
+	Complete   bool              `json:"complete"` // the up command has finished
 	Machines   []machine.Machine `json:"machines"`
 	Faults     []Applied         `json:"faults,omitempty"`
 }
 
-// Applied is a fault that was not healed yet.
+// Applied is a fault that has been injected and not yet healed.
 type Applied struct {
 	Fault string            `json:"fault"`
 	Host  string            `json:"host"`
 	At    time.Time         `json:"at"`
-	Notes map[string]string `json:"notes,omitempty"` // what healing needs to know
+	Notes map[string]string `json:"notes,omitempty"` // the data needed to heal it
 }
 
 // ErrNone means that there is no lab.
 var ErrNone = errors.New("there is no lab: run \"go run ./lab up\"")
 
-// Site is the lab's folder of machines.
+// Site returns the directory of the lab's machines.
 func Site() machine.Site { return machine.Site{Dir: Dir()} }
 
-// Kubeconfig is the operator's, through the load balancer.
+// Kubeconfig returns the path of the operator's kubeconfig, which points to the load balancer.
 func Kubeconfig() string { return filepath.Join(Dir(), "admin.conf") }
 
-// Load reads the lab; ErrNone if there is none.
+// Load reads the lab's state. It returns ErrNone if there is no lab.
 func Load() (*Lab, error) {
 	data, err := os.ReadFile(filepath.Join(Dir(), "lab.json"))
 	if errors.Is(err, os.ErrNotExist) {
@@ -70,7 +69,7 @@ func Load() (*Lab, error) {
 	return &lab, nil
 }
 
-// Save writes the lab's state, whole or not at all.
+// Save writes the lab's state atomically.
 func (l *Lab) Save() error {
 	if err := os.MkdirAll(Dir(), 0o755); err != nil {
 		return err
@@ -111,7 +110,7 @@ func lock(path, ifHeld string) (unlock func(), err error) {
 	return func() { _ = f.Close() }, nil
 }
 
-// Find gives a machine by its name or address.
+// Find returns the machine with the given name or address.
 func (l *Lab) Find(name string) (machine.Machine, error) {
 	for _, m := range l.Machines {
 		if m.Name == name || m.Addr == name {
@@ -121,7 +120,7 @@ func (l *Lab) Find(name string) (machine.Machine, error) {
 	return machine.Machine{}, fmt.Errorf("the lab has no machine %q", name)
 }
 
-// ControlPlanes are the machines that run etcd and the API servers.
+// ControlPlanes returns the machines that run etcd and the API servers.
 func (l *Lab) ControlPlanes() []machine.Machine {
 	var all []machine.Machine
 	for _, m := range l.Machines {

@@ -1,5 +1,4 @@
-// Command pause is the process that holds a pod's namespaces: it waits to be
-// told to end, and buries the children that were left to it.
+// Command pause holds a pod's namespaces. It reaps orphaned processes until it is terminated.
 package main
 
 import (

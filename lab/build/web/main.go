@@ -1,5 +1,4 @@
-// Command web is the workload of the lab's pods: it answers every request on
-// port 8080 with its host's name.
+// Command web is the lab's workload. It responds to every request on port 8080 with its hostname.
 package main
 
 import (

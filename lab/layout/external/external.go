@@ -1,6 +1,6 @@
-// Package external is the layout that kubespray makes: etcd as systemd units
-// on the control planes, with its environment file, certificates and names,
-// and the rest by kubeadm.
+// Package external installs kubespray's layout. etcd runs as systemd units on the control plane
+// machines, with kubespray's environment file, certificates and member names. kubeadm installs
+// the rest.
 package external
 
 import (
@@ -15,21 +15,21 @@ import (
 	"github.com/salvor-project/salvor/lab/sign"
 )
 
-// certificates is kubespray's folder for etcd's certificates.
+// certificates is kubespray's directory for etcd's certificates.
 const certificates = "/etc/ssl/etcd/ssl"
 
-// Up puts the whole cluster up.
+// Up installs the cluster and waits until it is ready.
 func Up(ctx context.Context, c *layout.Cluster) error {
 	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
 		if _, err := c.Build.EtcdProgram(ctx, c.Plan.Etcd, name); err != nil {
 			return err
 		}
 	}
-	if err := c.Stand(ctx); err != nil {
+	if err := c.CreateMachines(ctx); err != nil {
 		return err
 	}
-	done := c.Tell.Step("etcd %s on %d machines", c.Plan.Etcd, c.Plan.ControlPlanes)
-	if err := etcd(ctx, c); err != nil {
+	done := c.Tell.Step("install etcd %s on %d machines", c.Plan.Etcd, c.Plan.ControlPlanes)
+	if err := installEtcd(ctx, c); err != nil {
 		return err
 	}
 	done()
@@ -42,39 +42,39 @@ func Up(ctx context.Context, c *layout.Cluster) error {
 	if err := c.Join(ctx); err != nil {
 		return err
 	}
-	if err := c.Settle(ctx); err != nil {
+	if err := c.UntaintIfNoWorkers(ctx); err != nil {
 		return err
 	}
 	return c.WaitReady(ctx)
 }
 
-// kubeadmPart points the API servers at all members, with the certificates of
-// the machine's own node, as kubespray does.
+// kubeadmPart returns the etcd section of kubeadm's configuration. As with kubespray, each API
+// server connects to all members and uses its own machine's node certificate.
 func kubeadmPart(planes []machine.Machine) string {
 	part := "  external:\n    endpoints:\n"
 	for _, m := range planes {
 		part += "    - https://" + m.Addr + ":2379\n"
 	}
-	// The same path on all machines: kubeadm has one configuration for all.
+	// The paths are the same on all machines, because they share one kubeadm configuration.
 	for _, f := range [][2]string{{"caFile", "ca"}, {"certFile", "node"}, {"keyFile", "node-key"}} {
 		part += fmt.Sprintf("    %s: /etc/kubernetes/ssl-etcd/%s.pem\n", f[0], f[1])
 	}
 	return part
 }
 
-// etcd writes certificates, environment and unit on all machines and starts
-// all members.
-func etcd(ctx context.Context, c *layout.Cluster) error {
+// installEtcd installs etcd's binaries, certificates, environment file and unit on all control plane
+// machines, and starts the members.
+func installEtcd(ctx context.Context, c *layout.Cluster) error {
 	authority, err := sign.New("etcd-ca")
 	if err != nil {
 		return err
 	}
 	planes := c.Lab.ControlPlanes()
 	for _, m := range planes {
-		if err := programs(ctx, c, m); err != nil {
-			return fmt.Errorf("put etcd on %s: %w", m.Name, err)
+		if err := installBinaries(ctx, c, m); err != nil {
+			return fmt.Errorf("install etcd on %s: %w", m.Name, err)
 		}
-		if err := certify(c, authority, m, planes); err != nil {
+		if err := writeCertificates(c, authority, m, planes); err != nil {
 			return fmt.Errorf("write etcd's certificates on %s: %w", m.Name, err)
 		}
 		if err := c.Site.Write(m, "etc/etcd.env", environment(m, planes, c.Plan.Etcd), 0o640); err != nil {
@@ -96,7 +96,7 @@ func etcd(ctx context.Context, c *layout.Cluster) error {
 	})
 }
 
-func programs(ctx context.Context, c *layout.Cluster, m machine.Machine) error {
+func installBinaries(ctx context.Context, c *layout.Cluster, m machine.Machine) error {
 	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
 		path, err := c.Build.EtcdProgram(ctx, c.Plan.Etcd, name)
 		if err != nil {
@@ -113,9 +113,9 @@ func programs(ctx context.Context, c *layout.Cluster, m machine.Machine) error {
 	return nil
 }
 
-// certify writes a machine's certificates under kubespray's names: member for
+// writeCertificates writes a machine's certificates under kubespray's names: member for
 // the server and its peers, admin for etcdctl, node for the API server.
-func certify(c *layout.Cluster, a *sign.Authority, m machine.Machine, planes []machine.Machine) error {
+func writeCertificates(c *layout.Cluster, a *sign.Authority, m machine.Machine, planes []machine.Machine) error {
 	ca, key, err := a.PEM()
 	if err != nil {
 		return err
@@ -147,10 +147,10 @@ func certify(c *layout.Cluster, a *sign.Authority, m machine.Machine, planes []m
 	return nil
 }
 
-// member is the etcd member's name on a machine.
+// member returns the name of a machine's etcd member.
 func member(m machine.Machine) string { return fmt.Sprintf("etcd%d", m.Index) }
 
-// environment is kubespray's /etc/etcd.env.
+// environment returns kubespray's /etc/etcd.env for a machine.
 func environment(m machine.Machine, planes []machine.Machine, version string) string {
 	var peers []string
 	for _, other := range planes {

@@ -1,5 +1,5 @@
-// Package kubeadm is the layout that kubeadm makes by itself: etcd as static
-// pods on the control planes.
+// Package kubeadm installs kubeadm's default layout, in which etcd runs as static pods on the
+// control plane machines.
 package kubeadm
 
 import (
@@ -9,9 +9,9 @@ import (
 	"github.com/salvor-project/salvor/lab/layout"
 )
 
-// Up puts the whole cluster up.
+// Up installs the cluster and waits until it is ready.
 func Up(ctx context.Context, c *layout.Cluster) error {
-	if err := c.Stand(ctx); err != nil {
+	if err := c.CreateMachines(ctx); err != nil {
 		return err
 	}
 	if err := layout.StartBalancer(ctx, c.Lab); err != nil {
@@ -23,7 +23,7 @@ func Up(ctx context.Context, c *layout.Cluster) error {
 	if err := c.Join(ctx); err != nil {
 		return err
 	}
-	if err := c.Settle(ctx); err != nil {
+	if err := c.UntaintIfNoWorkers(ctx); err != nil {
 		return err
 	}
 	return c.WaitReady(ctx)

@@ -9,15 +9,15 @@ import (
 	"github.com/salvor-project/salvor/lab/machine"
 )
 
-// takeRights runs etcd as a user to whom its files do not belong.
+// takeRights runs etcd as a user that does not own its files.
 func takeRights() Fault {
 	return Fault{
-		Name: "take-rights",
-		What: "run etcd as nobody: it may not read its data",
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
+		Name:        "take-rights",
+		Description: "run etcd as the user nobody, which is not permitted to read its data",
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			if s.Lab.Layout != "external" {
 				return s.edit(m, s.root(m, filepath.Join(manifests, "etcd.yaml")), func(text string) string {
-					return strings.Replace(text, "\n  securityContext:\n", "\n  securityContext:\n    runAsUser: 65534\n", 1) // kubeadm's pods have one
+					return strings.Replace(text, "\n  securityContext:\n", "\n  securityContext:\n    runAsUser: 65534\n", 1) // kubeadm's pods always have a securityContext
 				})
 			}
 			dropIn := s.root(m, "etc/systemd/system/etcd.service.d/lab.conf")
@@ -30,9 +30,9 @@ func takeRights() Fault {
 			}
 			return notes, restartUnit(ctx, m, "etcd")
 		},
-		Heal: func(ctx context.Context, _ *Scene, m machine.Machine, notes map[string]string) error {
+		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
 			if notes["dropIn"] == "" {
-				return giveBack(notes["kept"], notes["path"])
+				return restoreFile(notes["kept"], notes["path"])
 			}
 			if err := os.RemoveAll(filepath.Dir(notes["dropIn"])); err != nil {
 				return err
@@ -42,7 +42,7 @@ func takeRights() Fault {
 	}
 }
 
-// restartUnit has systemd read its units anew and restart one.
+// restartUnit reloads systemd's configuration and restarts a unit.
 func restartUnit(ctx context.Context, m machine.Machine, unit string) error {
 	if _, err := machine.Exec(ctx, m, "systemctl", "daemon-reload"); err != nil {
 		return err
@@ -51,19 +51,19 @@ func restartUnit(ctx context.Context, m machine.Machine, unit string) error {
 	return err
 }
 
-// badSetting gives etcd's environment file a value that it does not accept.
+// badSetting puts an invalid value into etcd's environment file.
 func badSetting() Fault {
 	return Fault{
-		Name: "bad-setting",
-		What: "change a value of etcd's environment file (external) so that etcd does not accept it, and restart it",
-		Keys: []Key{{"line", "ETCD_HEARTBEAT_INTERVAL=250ms", "the line; it takes the place of the one of that name"}},
-		Do: func(ctx context.Context, s *Scene, m machine.Machine) (map[string]string, error) {
-			name, _, _ := strings.Cut(s.Keys["line"], "=")
+		Name:        "bad-setting",
+		Description: "put an invalid value into etcd's environment file and restart etcd (external layout only)",
+		Options:     []Option{{"line", "ETCD_HEARTBEAT_INTERVAL=250ms", "the line that replaces the existing one for that variable"}},
+		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
+			name, _, _ := strings.Cut(s.Options["line"], "=")
 			notes, err := s.edit(m, s.root(m, "etc/etcd.env"), func(text string) string {
 				var out []string
 				for _, line := range strings.Split(text, "\n") {
 					if strings.HasPrefix(line, name+"=") {
-						line = s.Keys["line"]
+						line = s.Options["line"]
 					}
 					out = append(out, line)
 				}
@@ -74,8 +74,8 @@ func badSetting() Fault {
 			}
 			return notes, restartUnit(ctx, m, "etcd")
 		},
-		Heal: func(ctx context.Context, _ *Scene, m machine.Machine, notes map[string]string) error {
-			if err := giveBack(notes["kept"], notes["path"]); err != nil {
+		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
+			if err := restoreFile(notes["kept"], notes["path"]); err != nil {
 				return err
 			}
 			return restartUnit(ctx, m, "etcd")

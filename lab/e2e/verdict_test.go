@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
-// caseDir is the newest case of the operator.
+// caseDir returns the directory of the operator's newest case.
 func (b *bench) caseDir() string {
 	b.Helper()
 	all, err := filepath.Glob(filepath.Join(b.dir, ".local/state/salvor/cases/*"))
@@ -23,8 +23,8 @@ func (b *bench) caseDir() string {
 	return all[len(all)-1]
 }
 
-// split checks the verdict of a recovery and reports how its time was spent.
-func (b *bench) split(begin time.Time) {
+// checkVerdict checks the verdict of a recovery and reports how its time was spent.
+func (b *bench) checkVerdict(begin time.Time) {
 	b.Helper()
 	dir := b.caseDir()
 	entries, err := casefile.ReadJournal(filepath.Join(dir, casefile.JournalFile))
@@ -55,9 +55,9 @@ func (b *bench) split(begin time.Time) {
 		at["seen"] = info.ModTime()
 	}
 	var v casefile.Verdict
-	folder, err := casefile.Open(dir)
+	caseDir, err := casefile.Open(dir)
 	if err == nil {
-		err = folder.Read(casefile.VerdictFile, &v)
+		err = caseDir.Read(casefile.VerdictFile, &v)
 	}
 	if err != nil || !v.Passed {
 		b.Errorf("verdict: passed %v, %v", v.Passed, err)
@@ -70,7 +70,7 @@ func (b *bench) split(begin time.Time) {
 		}
 	}
 	steps := spans(entries)
-	line += floor(steps, begin, at["serving"])
+	line += startupFloor(steps, begin, at["serving"])
 	b.Log(timeline(steps, begin))
-	b.figure("%s", line)
+	b.logMeasurement("%s", line)
 }

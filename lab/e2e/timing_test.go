@@ -8,13 +8,13 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
-// span is when a step of a recovery ran.
+// span is the period in which a step of a recovery ran.
 type span struct {
 	step       string
 	begin, end time.Time
 }
 
-// spans gives the steps that were carried out, in the order in which they ended.
+// spans returns the steps that were executed, in the order in which they finished.
 func spans(journal []casefile.Entry) []span {
 	var out []span
 	began := map[string]time.Time{}
@@ -39,10 +39,11 @@ func timeline(steps []span, begin time.Time) string {
 	return out.String()
 }
 
-// floor compares the time until the first write with what the programs took to start in
-// this run: the fastest kubelet until it was healthy, the fastest etcd until it answered
-// its peers, the API server until it took the write. Empty where no API server was started.
-func floor(steps []span, begin, serving time.Time) string {
+// startupFloor compares the time until the first write with the sum of the components' own startup
+// times in this run: the fastest kubelet until it was healthy, the fastest etcd until it responded
+// to its peers, and the API server until it accepted the write. It returns "" if no API server
+// was started.
+func startupFloor(steps []span, begin, serving time.Time) string {
 	fastest := func(prefix string) (best span) {
 		for _, s := range steps {
 			if strings.HasPrefix(s.step, prefix) && s.end.Before(serving) && (best.step == "" || s.seconds() < best.seconds()) {

@@ -18,8 +18,8 @@ import (
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-// silence stops what starts etcd on machines, and etcd itself by SIGKILL.
-func (b *bench) silence(machines ...string) {
+// killEtcd stops etcd's supervisor on the machines, and kills etcd with SIGKILL.
+func (b *bench) killEtcd(machines ...string) {
 	b.Helper()
 	unit := "kubelet"
 	if b.layout == "external" {
@@ -27,16 +27,16 @@ func (b *bench) silence(machines ...string) {
 	}
 	for _, m := range machines {
 		if out, err := b.on(m, "systemctl stop "+unit+"; for p in $(pidof etcd); do kill -9 $p; done; sleep 0.3; ! pidof etcd"); err != nil {
-			b.Fatalf("silence %s: %v: %s", m, err, out)
+			b.Fatalf("kill etcd on %s: %v: %s", m, err, out)
 		}
 	}
 }
 
-// loses empties machines' data dirs for good: nothing there starts an etcd
-// again before somebody acts.
-func (b *bench) loses(machines ...string) {
+// wipeDataDirs kills etcd on the machines and empties their data dirs. The supervisors are stopped,
+// so etcd does not restart by itself.
+func (b *bench) wipeDataDirs(machines ...string) {
 	b.Helper()
-	b.silence(machines...)
+	b.killEtcd(machines...)
 	for _, m := range machines {
 		if out, err := b.on(m, "find /var/lib/etcd -mindepth 1 -delete"); err != nil {
 			b.Fatalf("wipe %s: %v: %s", m, err, out)
@@ -46,19 +46,19 @@ func (b *bench) loses(machines ...string) {
 
 func TestStopped(t *testing.T) {
 	b := newBench(t)
-	b.silence(b.planes()...)
+	b.killEtcd(b.controlPlanes()...)
 	b.ledger.close()
 	b.init()
-	b.sees("stopped")
+	b.awaitScenario("stopped")
 	b.recover()
-	b.whole()
+	b.checkRecovered()
 }
 
 // TestMemberLost: the other two control plane nodes keep serving during the repair.
 func TestMemberLost(t *testing.T) {
 	b := newBench(t)
 	healthy := func() (pids string) {
-		for _, m := range []string{b.planes()[0], b.planes()[2]} {
+		for _, m := range []string{b.controlPlanes()[0], b.controlPlanes()[2]} {
 			out, err := b.on(m, "pidof etcd && pidof kube-apiserver")
 			b.must(err)
 			pids += m + ": " + strings.Join(strings.Fields(out), " ") + "; "
@@ -66,42 +66,42 @@ func TestMemberLost(t *testing.T) {
 		return pids
 	}
 	before := healthy()
-	b.loses(b.planes()[1])
+	b.wipeDataDirs(b.controlPlanes()[1])
 	b.init()
-	b.sees("member-lost")
+	b.awaitScenario("member-lost")
 	written := len(b.ledger.acknowledged())
 	b.recover()
 	b.ledger.close()
 	if after := healthy(); after != before || len(b.ledger.acknowledged()) == written {
 		t.Errorf("the healthy nodes were restarted, or took no write during the repair: PIDs before %s after %s", before, after)
 	}
-	b.figure("longest gap between writes: %.1f s", b.ledger.gap().Seconds())
-	b.whole()
+	b.logMeasurement("longest gap between writes: %.1f s", b.ledger.gap().Seconds())
+	b.checkRecovered()
 }
 
 func TestMajorityLost(t *testing.T) {
 	b := newBench(t)
-	b.loses(b.planes()[1:]...)
+	b.wipeDataDirs(b.controlPlanes()[1:]...)
 	b.ledger.close()
 	b.init()
-	b.sees("majority-lost")
+	b.awaitScenario("majority-lost")
 	b.recover()
-	b.whole()
+	b.checkRecovered()
 }
 
-// TestPowerCut: all machines lose their power; one comes back with a torn log
-// and one with a damaged db.
+// TestPowerCut cuts the power of all control plane machines. One comes back with a torn WAL and
+// another with a damaged db.
 func TestPowerCut(t *testing.T) {
 	b := newBench(t)
-	p := b.planes()
+	p := b.controlPlanes()
 	// A real power cut tears only a record that was not yet synced. tear-wal destroys a
 	// synced one, so its member stops first. A write can still be lost if that member was the
 	// leader and a follower lagged.
-	b.silence(p[1], p[0], p[2])
+	b.killEtcd(p[1], p[0], p[2])
 	b.ledger.close()
-	b.breaks("power-cut", p...)
-	b.breaks("tear-wal", p[1])
-	b.breaks("flip-db", p[2])
+	b.inject("power-cut", p...)
+	b.inject("tear-wal", p[1])
+	b.inject("flip-db", p[2])
 	b.run("lab", append([]string{"power", "on"}, p...)...)
 	b.init()
 	d := b.diagnose()
@@ -113,30 +113,30 @@ func TestPowerCut(t *testing.T) {
 		begin := time.Now()
 		_, said, err := b.try("salvor", append(args, "--yes", "--accept-loss", "unknown")...)
 		if err == nil {
-			b.split(begin)
+			b.checkVerdict(begin)
 			break
 		}
-		t.Logf("salvor %s: %v: %s", strings.Join(args, " "), err, last(said, 10))
+		t.Logf("salvor %s: %v: %s", strings.Join(args, " "), err, lastLines(said, 10))
 		if attempt == 3 {
 			t.Fatal("three commands did not repair the cluster")
 		}
 		args = b.nextRepair(b.members()[0])
 	}
-	b.whole()
+	b.checkRecovered()
 }
 
-// TestAllLost: what was written after the snapshot is lost, and nothing else;
-// salvor has said so before.
+// TestAllLost restores a snapshot after all data dirs are wiped. Only the writes made after the
+// snapshot may be lost.
 func TestAllLost(t *testing.T) {
 	b := newBench(t)
-	const folder = "/var/backups/etcd"
+	const dir = "/var/backups/etcd"
 	kept := b.ledger.acknowledged()
-	b.snapshot(b.planes()[0], folder)
+	b.snapshot(b.controlPlanes()[0], dir)
 	time.Sleep(2 * time.Second)
-	b.loses(b.planes()...)
+	b.wipeDataDirs(b.controlPlanes()...)
 	b.ledger.close()
-	b.init(folder)
-	b.sees("all-lost")
+	b.init(dir)
+	b.awaitScenario("all-lost")
 	b.recover()
 	b.nodesReady()
 	lost, err := b.ledger.lost()
@@ -146,17 +146,16 @@ func TestAllLost(t *testing.T) {
 	for _, name := range lost {
 		for _, k := range kept {
 			if name == k {
-				t.Errorf("%s is lost, and the snapshot held it", name)
+				t.Errorf("%s is lost, although it was in the snapshot", name)
 			}
 		}
 	}
 	t.Logf("%d of %d objects were written after the snapshot and are lost", len(lost), len(b.ledger.names))
-	b.grows()
+	b.scaleUp()
 }
 
-// snapshot takes one of a living member, from this box, and puts it on its
-// machine.
-func (b *bench) snapshot(host, folder string) {
+// snapshot takes a snapshot of a running member and stores it in a directory on its machine.
+func (b *bench) snapshot(host, dir string) {
 	b.Helper()
 	m, err := b.lab.Find(host)
 	if err != nil {
@@ -181,68 +180,67 @@ func (b *bench) snapshot(host, folder string) {
 	if _, err := c.SaveSnapshot(b.ctx, local, nil); err != nil {
 		b.Fatal(err)
 	}
-	if err := errors.Join(os.RemoveAll(root+folder), os.MkdirAll(root+folder, 0o700)); err != nil {
+	if err := errors.Join(os.RemoveAll(root+dir), os.MkdirAll(root+dir, 0o700)); err != nil {
 		b.Fatal(err)
 	}
-	if err := os.CopyFS(root+folder, os.DirFS(filepath.Dir(local))); err != nil {
+	if err := os.CopyFS(root+dir, os.DirFS(filepath.Dir(local))); err != nil {
 		b.Fatal(err)
 	}
 }
 
-// TestMachineDead: two disks are lost and one of those machines stays dead. The
-// cluster comes back without it, and takes it in when it is there again.
+// TestMachineDead wipes two data dirs, and one of those machines stays off. The cluster must
+// recover without it, and add it back when it returns.
 func TestMachineDead(t *testing.T) {
 	b := newBench(t)
-	p := b.planes()
-	b.loses(p[1:]...)
+	p := b.controlPlanes()
+	b.wipeDataDirs(p[1:]...)
 	b.ledger.close()
-	b.breaks("power-cut", p[2])
+	b.inject("power-cut", p[2])
 	b.init()
 	begin := time.Now()
 	b.diagnose()
-	b.figure("diagnose with a dead machine: %.1f s", time.Since(begin).Seconds())
+	b.logMeasurement("diagnose with a dead machine: %.1f s", time.Since(begin).Seconds())
 	b.recover("--gone", p[2])
 	b.ledger.check()
 	b.run("lab", "power", "on", p[2])
-	b.init() // what was assumed of the dead machine is known now
-	// A unit starts etcd on the empty disk, which founds a cluster of its own; a
-	// kubelet's may not have got so far.
-	b.sees("member-lost", "impostor")
+	b.init() // discover the machine that was unreachable before
+	// With a systemd unit, etcd starts on the empty data dir and forms a separate cluster. A static
+	// pod may not have started yet.
+	b.awaitScenario("member-lost", "impostor")
 	b.recover()
-	b.whole()
+	b.checkRecovered()
 }
 
-// TestResumed: the coordinator is killed at three moments, and another one goes
-// on with nothing but what it finds on the machines.
+// TestResumed kills the coordinator at three points. Each time, a new coordinator resumes the case
+// using only the state stored on the machines.
 func TestResumed(t *testing.T) {
 	b := newBench(t)
-	b.loses(b.planes()[1:]...)
+	b.wipeDataDirs(b.controlPlanes()[1:]...)
 	b.ledger.close()
 	b.init()
-	b.sees("majority-lost")
+	b.awaitScenario("majority-lost")
 	begin := time.Now()
 	b.killAt("fence-component", "recover", "--yes", "--accept-loss", "unknown")
 	b.capture(fault{want: diagnose.LeftDisabled})
-	for _, moment := range []string{"put-in-place", "await-api"} {
-		b.forget()
-		b.killAt(moment, "resume")
+	for _, step := range []string{"put-in-place", "await-api"} {
+		b.removeLocalCases()
+		b.killAt(step, "resume")
 	}
-	b.forget()
+	b.removeLocalCases()
 	b.run("salvor", "resume")
-	b.split(begin)
-	b.whole()
+	b.checkVerdict(begin)
+	b.checkRecovered()
 }
 
-// TestPartitioned: a machine loses its network to the others in the middle of
-// the recovery. Nothing is proven without it, so the run stops; healed, it goes
-// on.
+// TestPartitioned partitions a machine from the others in the middle of a recovery. The recovery
+// cannot be verified without it, so the run stops. It must resume once the partition is healed.
 func TestPartitioned(t *testing.T) {
 	b := newBench(t)
-	p := b.planes()
-	b.loses(p[1:]...)
+	p := b.controlPlanes()
+	b.wipeDataDirs(p[1:]...)
 	b.ledger.close()
 	b.init()
-	b.sees("majority-lost")
+	b.awaitScenario("majority-lost")
 	begin := time.Now()
 	cmd, out, said := b.command("salvor", "recover", "--yes", "--accept-loss", "unknown")
 	if err := cmd.Start(); err != nil {
@@ -253,32 +251,32 @@ func TestPartitioned(t *testing.T) {
 	for cut := false; !cut; {
 		select {
 		case err := <-ended:
-			t.Fatalf("recover ended before the partition: %v\n%s%s", err, last(out.String(), 30), last(said.String(), 30))
+			t.Fatalf("recover ended before the partition: %v\n%s%s", err, lastLines(out.String(), 30), lastLines(said.String(), 30))
 		case <-time.After(20 * time.Millisecond):
-			cut = b.has("put-in-place")
+			cut = b.stepStarted("put-in-place")
 		}
 	}
-	b.breaks("partition", p[2])
+	b.inject("partition", p[2])
 	err := <-ended
-	t.Logf("with %s cut off: %v: %s", p[2], err, last(said.String(), 2))
+	t.Logf("with %s cut off: %v: %s", p[2], err, lastLines(said.String(), 2))
 	b.run("lab", "heal", "partition")
 	if err != nil {
 		b.run("salvor", "resume")
 	}
-	b.split(begin)
-	b.whole()
+	b.checkVerdict(begin)
+	b.checkRecovered()
 }
 
-// forget takes away what the operator's machine knows of cases: the next
-// coordinator is another machine.
-func (b *bench) forget() {
+// removeLocalCases deletes the operator's copies of all cases, as if the next coordinator ran on
+// another host.
+func (b *bench) removeLocalCases() {
 	b.Helper()
 	if out, err := exec.Command("rm", "-rf", b.dir+"/.local").CombinedOutput(); err != nil {
 		b.Fatalf("%v: %s", err, out)
 	}
 }
 
-// killAt runs salvor and kills it as soon as it has done a step of a kind.
+// killAt runs salvor and kills it as soon as it has started a step of the given kind.
 func (b *bench) killAt(kind string, args ...string) {
 	b.Helper()
 	cmd, out, said := b.command("salvor", args...)
@@ -291,10 +289,10 @@ func (b *bench) killAt(kind string, args ...string) {
 	for {
 		select {
 		case err := <-ended:
-			b.Fatalf("salvor %s ended by itself before %s: %v\n%s%s", args[0], kind, err, last(out.String(), 30), last(said.String(), 30))
+			b.Fatalf("salvor %s ended by itself before %s: %v\n%s%s", args[0], kind, err, lastLines(out.String(), 30), lastLines(said.String(), 30))
 		case <-time.After(20 * time.Millisecond):
 		}
-		if b.has(kind) {
+		if b.stepStarted(kind) {
 			break
 		}
 	}
@@ -303,22 +301,22 @@ func (b *bench) killAt(kind string, args ...string) {
 	b.Logf("salvor %s was killed at %s", args[0], kind)
 }
 
-// has tells whether the newest case's journal knows that a step was begun.
-func (b *bench) has(kind string) bool {
+// stepStarted reports whether a case's journal records a step of the given kind.
+func (b *bench) stepStarted(kind string) bool {
 	out, err := exec.Command("bash", "-c", fmt.Sprintf(`cat %s/.local/state/salvor/cases/*/journal.jsonl 2>/dev/null`, b.dir)).Output()
 	return err == nil && strings.Contains(string(out), `"event":"started"`) && strings.Contains(string(out), `"step":"`+kind)
 }
 
-// TestLateMember: a machine is dead while the others are rebuilt, and returns
-// with its old data. It can neither join nor serve, until it is taken in anew.
+// TestLateMember rebuilds the cluster while one machine is off. That machine then returns with its
+// old data, and must neither join nor serve until it is added again.
 func TestLateMember(t *testing.T) {
 	b := newBench(t)
-	p := b.planes()
+	p := b.controlPlanes()
 	b.ledger.close()
-	b.breaks("power-cut", p[2])
-	b.loses(p[1])
+	b.inject("power-cut", p[2])
+	b.wipeDataDirs(p[1])
 	b.init()
-	b.sees("majority-lost", "unreachable")
+	b.awaitScenario("majority-lost", "unreachable")
 	b.recover("--gone", p[2])
 	b.run("lab", "power", "on", p[2])
 	b.until("the old member is up", func() error {
@@ -329,16 +327,15 @@ func TestLateMember(t *testing.T) {
 	})
 	time.Sleep(10 * time.Second)
 	b.ledger.check()
-	b.init() // what was assumed of the dead machine is known now
+	b.init() // discover the machine that was unreachable before
 	b.recover()
-	b.whole()
+	b.checkRecovered()
 }
 
-// hidesDisks takes machines' data dirs away as a lost disk does, but so that they
-// can be found again.
-func (b *bench) hidesDisks(machines ...string) {
+// hideDataDirs is like wipeDataDirs, but moves the data away so that the test can put it back.
+func (b *bench) hideDataDirs(machines ...string) {
 	b.Helper()
-	b.silence(machines...)
+	b.killEtcd(machines...)
 	for _, m := range machines {
 		if out, err := b.on(m, "mkdir /var/lib/etcd-found && mv /var/lib/etcd/member /var/lib/etcd-found/"); err != nil {
 			b.Fatalf("hide %s: %v: %s", m, err, out)
@@ -346,49 +343,49 @@ func (b *bench) hidesDisks(machines ...string) {
 	}
 }
 
-// state0 is what a rollback has to bring back on a machine: the manifests, the
-// units and whose data it is.
-func (b *bench) state0(machine string) string {
+// rollbackState returns what a rollback must restore on a machine: the manifests, the units, and
+// the inodes of the db and the WAL directory.
+func (b *bench) rollbackState(machine string) string {
 	b.Helper()
 	out, err := b.on(machine, "cd /etc/kubernetes/manifests && sha256sum *; ls -AR /etc/systemd/system; stat -c %i /var/lib/etcd/member/snap/db /var/lib/etcd/member/wal")
 	if err != nil {
-		b.Fatalf("look at %s: %v: %s", machine, err, out)
+		b.Fatalf("read the state of %s: %v: %s", machine, err, out)
 	}
 	return out
 }
 
-// TestRolledBack: the coordinator is killed with everything held back and the new
-// data in place on some machines. A rollback brings back what there was; with
-// the disks found, that is the cluster as it was before.
+// TestRolledBack kills the coordinator while the control plane is fenced and the new data is in
+// place on some machines. A rollback must restore the previous state. Once the hidden data dirs
+// are put back, the original cluster must recover.
 func TestRolledBack(t *testing.T) {
 	b := newBench(t)
-	p := b.planes()
-	was := b.state0(p[0])
-	b.hidesDisks(p[1:]...)
+	p := b.controlPlanes()
+	was := b.rollbackState(p[0])
+	b.hideDataDirs(p[1:]...)
 	b.ledger.close()
 	b.init()
-	b.sees("majority-lost")
+	b.awaitScenario("majority-lost")
 	b.killAt("put-in-place", "recover", "--yes", "--accept-loss", "unknown")
-	b.run("salvor", "rollback", b.newest(), "--yes", "--accept-loss", "unknown")
-	if now := b.state0(p[0]); now != was {
-		t.Errorf("%s is not what it was:\n%s\nbut\n%s", p[0], was, now)
+	b.run("salvor", "rollback", b.newestCase(), "--yes", "--accept-loss", "unknown")
+	if now := b.rollbackState(p[0]); now != was {
+		t.Errorf("state of %s before the case:\n%s\nafter the rollback:\n%s", p[0], was, now)
 	}
-	b.unfenced()
+	b.checkUnfenced()
 	for _, m := range p[1:] {
-		b.silence(m)
+		b.killEtcd(m)
 		if out, err := b.on(m, "rm -rf /var/lib/etcd/member && mkdir -p /var/lib/etcd && mv /var/lib/etcd-found/member /var/lib/etcd/ && rmdir /var/lib/etcd-found"); err != nil {
-			t.Fatalf("the disk of %s is found: %v: %s", m, err, out)
+			t.Fatalf("put back the data dir of %s: %v: %s", m, err, out)
 		}
 	}
-	b.silence(p[0]) // nobody has told the others from a crash
-	b.sees("stopped")
+	b.killEtcd(p[0]) // stop the last member too, so that all are stopped
+	b.awaitScenario("stopped")
 	b.recover()
-	b.unfenced()
-	b.whole()
+	b.checkUnfenced()
+	b.checkRecovered()
 }
 
-// newest is the newest case's name.
-func (b *bench) newest() string {
+// newestCase returns the name of the newest case.
+func (b *bench) newestCase() string {
 	b.Helper()
 	all, err := filepath.Glob(b.dir + "/.local/state/salvor/cases/*/journal.jsonl")
 	if err != nil || len(all) == 0 {
@@ -398,49 +395,49 @@ func (b *bench) newest() string {
 	return filepath.Base(filepath.Dir(all[len(all)-1]))
 }
 
-// fenced demands that what is held back on a machine cannot be brought back by
-// what usually does: its service manager, its kubelet, a person.
-func (b *bench) fenced(machine string) {
+// checkFenced checks that the fenced components on a machine stay down when the kubelet is
+// restarted or the etcd unit is started.
+func (b *bench) checkFenced(machine string) {
 	b.Helper()
 	line := "systemctl restart kubelet; sleep 6; ! pidof etcd kube-apiserver"
 	if b.layout == "external" {
 		line = "systemctl daemon-reload; systemctl start etcd && exit 1; " + line
 	}
 	if out, err := b.on(machine, line); err != nil {
-		b.Errorf("what is held back on %s runs again: %v: %s", machine, err, out)
+		b.Errorf("a fenced component on %s is running again: %v: %s", machine, err, out)
 	}
 }
 
-// unfenced demands that nothing keeps any unit from being started.
-func (b *bench) unfenced() {
+// checkUnfenced checks that no fence drop-in is left on any control plane machine.
+func (b *bench) checkUnfenced() {
 	b.Helper()
-	for _, m := range b.planes() {
+	for _, m := range b.controlPlanes() {
 		if out, err := b.on(m, "! ls /etc/systemd/system/*.d/90-salvor-fence.conf /run/systemd/system/*.d/90-salvor-fence.conf 2>/dev/null"); err != nil {
-			b.Errorf("%s still holds units back: %v: %s", m, err, out)
+			b.Errorf("%s still has fenced units: %v: %s", m, err, out)
 		}
 	}
 }
 
-// TestFenceHolds: the coordinator dies while everything is held back; one machine
-// loses its power and returns. Nothing of it runs before somebody goes on: with
-// kubeadm the manifests are out, with units a drop-in keeps them from starting.
+// TestFenceHolds kills the coordinator while the control plane is fenced, and power cycles a machine.
+// Its components must stay down until the case is resumed: static pod manifests are moved away,
+// and a drop-in keeps systemd units from starting.
 func TestFenceHolds(t *testing.T) {
 	b := newBench(t)
-	p := b.planes()
-	b.loses(p[1:]...)
+	p := b.controlPlanes()
+	b.wipeDataDirs(p[1:]...)
 	b.ledger.close()
 	b.init()
-	b.sees("majority-lost")
+	b.awaitScenario("majority-lost")
 	b.killAt("salvage", "recover", "--yes", "--accept-loss", "unknown")
-	b.fenced(p[0])
-	b.breaks("power-cut", p[1])
+	b.checkFenced(p[0])
+	b.inject("power-cut", p[1])
 	b.run("lab", "power", "on", p[1])
 	b.until("the machine is up", func() error {
 		_, err := b.on(p[1], "systemctl is-active kubelet")
 		return err
 	})
-	b.fenced(p[1])
+	b.checkFenced(p[1])
 	b.run("salvor", "resume")
-	b.unfenced()
-	b.whole()
+	b.checkUnfenced()
+	b.checkRecovered()
 }
