@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/test/integration"
 )
 
-// Program returns the path of kube-apiserver. The other Kubernetes programs are
+// Program returns the path of kube-apiserver. The other Kubernetes binaries are
 // built into the same directory.
 func Program(t testing.TB) string {
 	t.Helper()

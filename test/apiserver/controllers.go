@@ -8,8 +8,8 @@ import (
 	"github.com/salvor-project/salvor/test/integration"
 )
 
-// Controllers runs some of a real controller manager until the test ends. They share one
-// identity, as they do without --use-service-account-credentials.
+// Controllers runs a real controller manager with the named controllers until the test ends. They
+// share one identity, as they do without --use-service-account-credentials.
 func (s Server) Controllers(t testing.TB, names string) {
 	t.Helper()
 	text, err := os.ReadFile(s.Kubeconfig)

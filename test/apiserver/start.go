@@ -20,24 +20,23 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// Server is a real kube-apiserver with a real etcd of its own. Nothing else of a control
-// plane runs.
+// Server is a real kube-apiserver with its own etcd. No other control plane component runs.
 type Server struct {
-	// URL is the API server's, Kubeconfig a file with which it may be asked for anything.
+	// URL is the API server's address. Kubeconfig is the path of an admin kubeconfig.
 	URL, Kubeconfig string
-	// Etcd is the client URL of the etcd, Data its data dir.
+	// Etcd is etcd's client URL, and Data is its data dir.
 	Etcd, Data string
-	// Flags are those with which the API server was started.
+	// Flags are the API server's command-line flags.
 	Flags []string
 }
 
-// Start runs an API server until the test ends; more flags may be given.
+// Start runs an API server, with optional extra flags, until the test ends.
 func Start(t testing.TB, flags ...string) Server {
 	t.Helper()
 	return StartOn(t, filepath.Join(t.TempDir(), "etcd"), flags...)
 }
 
-// StartOn is Start with a data dir, which may be there.
+// StartOn is like Start, but uses the given data dir, which may already exist.
 func StartOn(t testing.TB, data string, flags ...string) Server {
 	t.Helper()
 	program, dir := Program(t), t.TempDir()
@@ -45,7 +44,7 @@ func StartOn(t testing.TB, data string, flags ...string) Server {
 	port := ports.Free(t)
 	s := Server{URL: fmt.Sprintf("https://127.0.0.1:%d", port), Kubeconfig: at("admin.conf"),
 		Etcd: fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t)), Data: data}
-	ca := keys(t, at)
+	ca := writeKeys(t, at)
 	write(t, at("tokens.csv"), []byte("secret-of-the-test,admin,1,\"system:masters\"\ncontrollers,system:kube-controller-manager,2,\"system:masters\"\n"))
 	write(t, s.Kubeconfig, fmt.Appendf(nil, `apiVersion: v1
 kind: Config
@@ -61,14 +60,14 @@ users: [{name: admin, user: {token: secret-of-the-test}}]
 		"--service-cluster-ip-range=10.96.0.0/16", "--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=" + at("sa.pub"),
 		"--service-account-signing-key-file=" + at("sa.key"), "--authorization-mode=RBAC", "--token-auth-file=" + at("tokens.csv"), "--endpoint-reconciler-type=none",
 		"--tls-cert-file=" + at("server.crt"), "--tls-private-key-file=" + at("server.key"),
-		// Without a controller manager no namespace gets its account.
+		// Without a controller manager, namespaces have no default ServiceAccount.
 		"--disable-admission-plugins=ServiceAccount"}, flags...)
 	run(t, at("apiserver.log"), program, s.Flags...)
 	s.await(t, at("apiserver.log"))
 	return s
 }
 
-// Client asks the API server for anything.
+// Client returns a client with admin permissions.
 func (s Server) Client(t testing.TB) *kube.Client {
 	t.Helper()
 	c, err := kube.Open(s.Kubeconfig, s.URL)
@@ -94,9 +93,9 @@ func (s Server) await(t testing.TB, log string) {
 	}
 }
 
-// keys makes the files of the server's certificate and of service accounts, and gives the
-// authority's.
-func keys(t testing.TB, at func(string) string) []byte {
+// writeKeys writes the serving certificate and the ServiceAccount key pair, and returns the CA
+// certificate.
+func writeKeys(t testing.TB, at func(string) string) []byte {
 	t.Helper()
 	now := time.Now()
 	ca, err := pki.NewAuthority("test", now)
@@ -130,7 +129,7 @@ func write(t testing.TB, path string, b []byte) {
 	}
 }
 
-// run starts a program that ends with the test.
+// run starts a process that is killed when the test ends.
 func run(t testing.TB, log, program string, args ...string) {
 	t.Helper()
 	f, err := os.Create(log)

@@ -1,7 +1,7 @@
-// Package captured keeps what Salvor saw of real faults. A test that breaks real
-// programs or machines hands the facts over (Keep), and with SALVOR_CAPTURE set
-// to a folder they are written there, so that the rules are tested against them
-// without the programs (Read). Nothing in such a file is written by hand.
+// Package captured stores the facts that Salvor observed during real faults, so that the diagnosis
+// rules can be tested without reproducing the faults. A test that breaks real processes or hosts
+// passes its facts to Keep, which writes a fixture if SALVOR_CAPTURE names a directory. Read loads
+// the fixtures. They are never edited by hand.
 package captured
 
 import (
@@ -19,40 +19,40 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// dirEnv names the folder into which fixtures are written.
+// dirEnv is the environment variable that names the directory for new fixtures.
 const dirEnv = "SALVOR_CAPTURE"
 
-// largest is how many bytes a fixture may have as text; larger ones, of whole
-// machines, are compressed (and read with zcat).
-const largest = 60 << 10
+// maxPlainSize is the size limit of an uncompressed fixture, in bytes. Larger fixtures, which
+// cover whole hosts, are compressed with gzip.
+const maxPlainSize = 60 << 10
 
-// Fixture is what Salvor saw of one real fault.
+// Fixture holds the facts that Salvor observed during one real fault.
 type Fixture struct {
-	// Code is the class that was made; empty when nothing was.
+	// Code is the finding that the test provoked. It is empty for a healthy cluster.
 	Code diagnose.Code `json:"code"`
-	// Cause is the root cause: Code, or another class where Code is what follows
-	// from it or is too mild to be a cause.
+	// Cause is the expected root cause. It differs from Code if Code is only a consequence, or is
+	// too minor to be a root cause.
 	Cause diagnose.Code `json:"cause"`
-	// Also are other classes that it shows.
+	// Also lists other findings that the facts must produce.
 	Also []diagnose.Code `json:"also,omitempty"`
-	// By is the test that made it.
+	// By is the name of the test that captured the fixture.
 	By    string        `json:"by"`
 	Facts cluster.Facts `json:"facts"`
 }
 
-// Where says how a fixture is called and what of its facts is this machine's.
+// Options says how to name a fixture, and which host-specific details to replace in it.
 type Where struct {
-	// Variant tells fixtures of the same class apart; may be empty.
+	// Variant distinguishes fixtures with the same finding code. It may be empty.
 	Variant string
-	// Names are folders and names of this machine, and what stands for them.
+	// Names maps paths and names of the test host to their placeholders.
 	Names map[string]string
-	// Redact cuts secrets out: observe.Redact. (Tests inside of observe keep
-	// fixtures, too, so that this package cannot import it.)
+	// Redact removes secrets. Callers pass observe.Redact, which this package cannot import
+	// because the tests of package observe import this one.
 	Redact func([]byte) []byte
 }
 
-// Keep writes a fixture when SALVOR_CAPTURE names a folder, unless one of that
-// name is there: the first that a run makes is the one that is kept.
+// Keep writes a fixture if SALVOR_CAPTURE names a directory. It never overwrites a fixture, so the
+// first one with a given name wins.
 func Keep(t testing.TB, f Fixture, w Where) {
 	t.Helper()
 	dir := os.Getenv(dirEnv)
@@ -72,29 +72,29 @@ func Keep(t testing.TB, f Fixture, w Where) {
 	}
 	f.By = t.Name()
 	var err error
-	if f.Facts, err = stable(f.Facts, w); err != nil {
+	if f.Facts, err = normalize(f.Facts, w); err != nil {
 		t.Fatalf("keep %s: %v", name, err)
 	}
-	b, err := short(f)
+	b, err := marshalCompact(f)
 	if err != nil {
 		t.Fatalf("keep %s: %v", name, err)
 	}
-	for _, own := range folders(t) {
+	for _, own := range localDirs(t) {
 		if i := strings.Index(string(b), own); i >= 0 {
-			t.Fatalf("keep %s: it names a folder of this machine: %s", name, b[max(0, i-100):min(len(b), i+100)])
+			t.Fatalf("keep %s: the fixture contains a local path: %s", name, b[max(0, i-100):min(len(b), i+100)])
 		}
 	}
-	if b = append(b, '\n'); len(b) > largest {
-		b, path = packed(b), path+".gz"
+	if b = append(b, '\n'); len(b) > maxPlainSize {
+		b, path = compress(b), path+".gz"
 	}
 	if err := os.WriteFile(path, b, 0o644); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// folders are those of this machine that no fixture may name: of the person, of
-// the checkout, and the temporary one.
-func folders(t testing.TB) []string {
+// localDirs returns the directories that must not appear in a fixture: the home directory, the
+// temporary directory and the checkout.
+func localDirs(t testing.TB) []string {
 	t.Helper()
 	home, err := os.UserHomeDir()
 	if err != nil {
@@ -104,10 +104,10 @@ func folders(t testing.TB) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return []string{home + "/", os.TempDir() + "/", filepath.Dir(filepath.Dir(here)) + "/"} // tests lie two folders below the checkout
+	return []string{home + "/", os.TempDir() + "/", filepath.Dir(filepath.Dir(here)) + "/"} // tests run two levels below the repository root
 }
 
-func packed(b []byte) []byte {
+func compress(b []byte) []byte {
 	var out bytes.Buffer
 	w, err := gzip.NewWriterLevel(&out, gzip.BestCompression)
 	if err == nil {
@@ -117,13 +117,13 @@ func packed(b []byte) []byte {
 		err = w.Close()
 	}
 	if err != nil {
-		return b // into memory: it cannot fail
+		return b // writing to memory cannot fail
 	}
 	return out.Bytes()
 }
 
-// text reads a fixture, compressed or not.
-func text(path string) ([]byte, error) {
+// readFile reads a fixture, and decompresses it if necessary.
+func readFile(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -139,7 +139,7 @@ func text(path string) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// Read gives all fixtures of a folder by their names.
+// Read returns all fixtures in a directory, keyed by name.
 func Read(dir string) (map[string]Fixture, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.json*"))
 	if err != nil {
@@ -147,7 +147,7 @@ func Read(dir string) (map[string]Fixture, error) {
 	}
 	out := map[string]Fixture{}
 	for _, path := range paths {
-		b, err := text(path)
+		b, err := readFile(path)
 		if err != nil {
 			return nil, err
 		}

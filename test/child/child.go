@@ -1,4 +1,4 @@
-// Package child starts programs that end with a test, also when the test is killed.
+// Package child starts processes that exit with their test, even if the test binary is killed.
 package child
 
 import (
@@ -9,11 +9,11 @@ import (
 	"testing"
 )
 
-// Start starts cmd, which is killed when the test has ended, or its process.
+// Start starts cmd, and kills it when the test ends or the test binary exits.
 //
-// The signal hangs on the thread that started the program, not on the process (prctl(2),
-// PR_SET_PDEATHSIG), and Go ends a thread whenever a goroutine ends locked to it, as
-// those of a look at a machine do. So the program gets a thread that runs nothing else.
+// The parent-death signal is tied to the thread that started the child, not to the process
+// (prctl(2), PR_SET_PDEATHSIG). Go terminates a thread whenever a goroutine exits while locked to
+// it, as some goroutines do during a host observation. The child therefore gets a dedicated thread.
 func Start(t testing.TB, cmd *exec.Cmd) error {
 	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, new(syscall.SysProcAttr))
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
@@ -26,7 +26,7 @@ func Start(t testing.TB, cmd *exec.Cmd) error {
 		started <- err
 		if err == nil {
 			<-ended
-			_ = cmd.Process.Kill() // it may have ended
+			_ = cmd.Process.Kill() // it may already have exited
 		}
 	}()
 	return <-started

@@ -12,7 +12,7 @@ import (
 
 func TestLivesAsLongAsTheTest(t *testing.T) {
 	ended := make(chan error, 20)
-	t.Run("while threads end", func(t *testing.T) {
+	t.Run("while threads exit", func(t *testing.T) {
 		for range cap(ended) {
 			cmd := exec.Command("sleep", "60")
 			if err := Start(t, cmd); err != nil {
@@ -27,7 +27,7 @@ func TestLivesAsLongAsTheTest(t *testing.T) {
 		}
 		select {
 		case err := <-ended:
-			t.Fatalf("a program has ended before its test: %v", err)
+			t.Fatalf("a child exited before its test ended: %v", err)
 		case <-time.After(100 * time.Millisecond):
 		}
 	})
@@ -35,7 +35,7 @@ func TestLivesAsLongAsTheTest(t *testing.T) {
 		select {
 		case <-ended:
 		case <-time.After(wait.StallLimit):
-			t.Fatal("a program outlives its test")
+			t.Fatal("a child outlived its test")
 		}
 	}
 }

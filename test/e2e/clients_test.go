@@ -12,13 +12,13 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// TestIntegrationWrongClientFiles: a cluster in good health that Salvor cannot ask,
-// because its own certificate, key or authority is wrong, is left alone.
+// Salvor must not touch a healthy cluster that it cannot query because its own certificate, key
+// or CA is wrong.
 func TestIntegrationWrongClientFiles(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	other := newLab(t, t.TempDir(), 1, ports.Several(t, 2))
-	other.issue()
+	other.issueCertificates()
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
@@ -27,27 +27,27 @@ func TestIntegrationWrongClientFiles(t *testing.T) {
 		change func(*cluster.Config)
 		says   string
 	}{
-		"missing key":      {func(c *cluster.Config) { c.Client.Key = "/nonexistent/client.key" }, "/nonexistent/client.key"},
-		"wrong key":        {func(c *cluster.Config) { c.Client.Key = other.client().Key }, "private key does not match"},
-		"wrong authority":  {func(c *cluster.Config) { c.Client.CA = other.caFile() }, "did not issue the server certificate"},
-		"other's files":    {func(c *cluster.Config) { c.Client.Cert, c.Client.Key = other.client().Cert, other.client().Key }, "did not issue the client certificate"},
-		"authority unsaid": {unsaid(other), "could not be asked"},
+		"missing key":             {func(c *cluster.Config) { c.Client.Key = "/nonexistent/client.key" }, "/nonexistent/client.key"},
+		"wrong key":               {func(c *cluster.Config) { c.Client.Key = other.client().Key }, "private key does not match"},
+		"wrong CA":                {func(c *cluster.Config) { c.Client.CA = other.caFile() }, "did not issue the server certificate"},
+		"another cluster's files": {func(c *cluster.Config) { c.Client.Cert, c.Client.Key = other.client().Cert, other.client().Key }, "did not issue the client certificate"},
+		"CA not configured":       {withUntrustedClient(other), "could not be queried"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.change = c.change
 			l.write()
 			l.salvor("recover", "--accept-loss", "unknown").want(t, 4, c.says, "salvor.yaml")
 			if is := fmt.Sprint(l.pids("m1"), l.pids("m2"), l.pids("m3")); is != was {
-				t.Fatalf("processes were %s, are %s", was, is)
+				t.Fatalf("PIDs changed from %s to %s", was, is)
 			}
 		})
 	}
 	l.ready(l.names()...)
 }
 
-// unsaid is a certificate of another authority where the configuration does
-// not tell whom the members trust: only they can say no.
-func unsaid(other *lab) func(*cluster.Config) {
+// withUntrustedClient uses a client certificate from another CA, and removes the members' CAs from
+// the configuration. Only the members themselves can then reject the certificate.
+func withUntrustedClient(other *lab) func(*cluster.Config) {
 	return func(c *cluster.Config) {
 		c.Client.Cert, c.Client.Key = other.client().Cert, other.client().Key
 		for i := range c.Members {
@@ -56,25 +56,24 @@ func unsaid(other *lab) func(*cluster.Config) {
 	}
 }
 
-// TestIntegrationWrongClientFilesOfTheDead: before anything is done to dead members it
-// must be clear that they can be asked afterwards.
+// Before Salvor changes stopped members, it must be sure that it can query them afterwards.
 func TestIntegrationWrongClientFilesOfTheDead(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
 	l.change = func(c *cluster.Config) { c.Client.Key = filepath.Join(l.pki, "member.key") }
 	l.write()
-	before := l.kept()
-	l.salvor("recover", "--accept-loss", "unknown").want(t, 4, "private key does not match", "mend `client` in salvor.yaml")
-	unchanged(t, before, l.kept())
+	before := l.dataTree()
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 4, "private key does not match", "fix `client` in salvor.yaml")
+	wantUnchanged(t, before, l.dataTree())
 }
 
-// TestIntegrationBadSnapshots: nothing is left but a snapshot that is none.
+// An invalid snapshot is the only source left.
 func TestIntegrationBadSnapshots(t *testing.T) {
 	t.Parallel()
 	good := snapshot(t, 3)
 	flipped := bytes.Clone(good)
-	flipped[bytes.LastIndex(good, []byte("/registry/"))+1] ^= 1 // in a record, so that only the checksum shows it
+	flipped[bytes.LastIndex(good, []byte("/registry/"))+1] ^= 1 // inside a record, so that only the checksum detects it
 	for name, c := range map[string]struct {
 		content []byte
 		says    string
@@ -91,16 +90,16 @@ func TestIntegrationBadSnapshots(t *testing.T) {
 			l.write()
 			path := filepath.Join(l.snapshots(), name+".db")
 			must(t, os.WriteFile(path, c.content, 0o600))
-			before := l.kept()
+			before := l.dataTree()
 			l.salvor("recover", "--accept-loss", "unknown").want(t, 10, path, c.says)
 			l.salvor("recover", "--accept-loss", "unknown", "--source", "snapshot:h-m1:"+path).want(t, 10, path, c.says)
-			unchanged(t, before, l.kept())
+			wantUnchanged(t, before, l.dataTree())
 		})
 	}
 }
 
-// TestIntegrationPackedSnapshot: nothing is left but a snapshot that has to be unpacked first. That
-// is said, and not that all is lost.
+// A compressed snapshot is the only source left. Salvor must ask the operator to extract it, and
+// must not report that all data is lost.
 func TestIntegrationPackedSnapshot(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
@@ -113,14 +112,14 @@ func TestIntegrationPackedSnapshot(t *testing.T) {
 	must(t, err)
 	must(t, w.Close())
 	must(t, os.WriteFile(path, packed.Bytes(), 0o600))
-	before := l.kept()
-	l.salvor("recover", "--accept-loss", "unknown").want(t, 4, path, "Unpack it, then look again")
+	before := l.dataTree()
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 4, path, "Extract it, then diagnose again")
 	l.salvor("recover", "--accept-loss", "unknown", "--source", "snapshot:h-m1:"+path).want(t, 10, path, "not usable yet", "gzip -dc")
-	unchanged(t, before, l.kept())
+	wantUnchanged(t, before, l.dataTree())
 }
 
-// TestIntegrationSnapshotOfAnotherCluster: it is sound, but none of its members is ours.
-// That it loses so and so many revisions cannot be said.
+// The snapshot is intact but has no member in common with the cluster, so the loss cannot be
+// counted in revisions.
 func TestIntegrationSnapshotOfAnotherCluster(t *testing.T) {
 	t.Parallel()
 	for name, lost := range map[string][]string{"nothing left": {"m1", "m2", "m3"}, "a survivor left": {"m2", "m3"}} {
@@ -130,10 +129,10 @@ func TestIntegrationSnapshotOfAnotherCluster(t *testing.T) {
 			l.write()
 			path := filepath.Join(l.snapshots(), "other.db")
 			must(t, os.WriteFile(path, snapshot(t, 1), 0o600))
-			before := l.kept()
+			before := l.dataTree()
 			l.salvor("recover", "--accept-loss", "100000", "--source", "snapshot:h-m1:"+path).
-				want(t, 20, "it may be another cluster's", "nothing was done")
-			unchanged(t, before, l.kept())
+				want(t, 20, "it may be from another cluster", "nothing was changed")
+			wantUnchanged(t, before, l.dataTree())
 		})
 	}
 }

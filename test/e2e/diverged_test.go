@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestIntegrationOutvotedMember: one member serves a value that the others do not have, and etcd says
-// nothing. It is replaced only when the operator says that the quorum counts.
+// One member serves a different value from the others, and etcd does not notice. The member is
+// replaced only if the operator selects the quorum as the source.
 func TestIntegrationOutvotedMember(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
@@ -20,13 +20,13 @@ func TestIntegrationOutvotedMember(t *testing.T) {
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 3, "different data", "--hash --source quorum")
 	l.salvor("recover", "--accept-loss", "unknown", "--hash", "--source", "quorum").want(t, 0, "Stop m1", "Recovered and verified")
 	l.salvor("diagnose").want(t, 0)
-	l.holdsAll()
+	l.wantAllData()
 	aside, err := filepath.Glob(l.node("m1").dataDir + ".salvor-*/member/snap/db")
 	if err != nil || len(aside) != 1 {
-		t.Fatalf("what m1 had is kept in %v, %v", aside, err)
+		t.Fatalf("copies of m1's old db = %v, %v; want exactly one", aside, err)
 	}
 	if b, err := os.ReadFile(aside[0]); err != nil || !bytes.Contains(b, []byte("BEFORE")) {
-		t.Errorf("its own value is not in what was kept: %v", err)
+		t.Errorf("the copy of m1's old db lacks the corrupted value: %v", err)
 	}
 }
 
@@ -57,7 +57,7 @@ func TestIntegrationCorruptionCheckPassesAfterACompaction(t *testing.T) {
 		t.Errorf("m3 was replaced: %v, %v", aside, err)
 	}
 	l.salvor("recover", "--accept-loss", "unknown", "--hash", "--source", "quorum").want(t, 0, "Stop m1", "Recovered and verified")
-	l.holdsAll()
+	l.wantAllData()
 }
 
 func TestIntegrationCorruptionCheckStopsTheIntactMember(t *testing.T) {
@@ -65,7 +65,7 @@ func TestIntegrationCorruptionCheckStopsTheIntactMember(t *testing.T) {
 	l := labWithFailedCheck(t)
 	l.salvor(append([]string{"recover", "--accept-loss", "unknown"}, unhurried()...)...).want(t, 3, "salvor restore survivor:m2")
 	l.salvor("restore", "survivor:m2", "--yes", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
-	l.holdsAll()
+	l.wantAllData()
 	for _, name := range l.names() {
 		db, err := os.ReadFile(filepath.Join(l.node(name).dataDir, "member", "snap", "db"))
 		must(t, err)
@@ -90,7 +90,7 @@ func TestIntegrationLostMemberIsNotReplacedWhileTheOthersDiffer(t *testing.T) {
 	l.salvor("snapshot", "diff", "survivor:m1", "survivor:m2").want(t, 3, "before-000")
 	l.salvor("restore", "survivor:m2", "--yes", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 	l.salvor("diagnose", "--hash").want(t, 0)
-	l.holdsAll()
+	l.wantAllData()
 }
 
 // corruptValues changes values in a stopped member's db and leaves its structure valid.

@@ -18,11 +18,11 @@ import (
 
 const (
 	heartbeat = 50 * time.Millisecond
-	election  = time.Second // etcd's default; with less, leaders change on a busy machine
+	election  = time.Second // etcd's default; shorter timeouts cause elections on a busy host
 )
 
-// node is one member of a lab: what its etcd is told and where its host's
-// state lies. Tests change the fields before writeConfig.
+// node is one member of a lab: its etcd settings and its host's state directory. Tests change the
+// fields before they call lab.write.
 type node struct {
 	name         string
 	client, peer int
@@ -30,13 +30,13 @@ type node struct {
 	walDir       string
 	stateDir     string
 	// cert and key are the member's server and peer certificate.
-	cert, key string
-	log       string
-	file      string // etcd's configuration file
-	quiet     bool   // listens, but not on the ports that it advertises
-	listen    [2]int // client and peer, when quiet
-	gone      bool   // not in salvor.yaml
-	fresh     string // initial cluster, when not that of the lab
+	cert, key        string
+	log              string
+	file             string // etcd's configuration file
+	listensElsewhere bool   // listens on other ports than it advertises
+	listen           [2]int // client and peer ports, if listensElsewhere is set
+	unconfigured     bool   // omitted from salvor.yaml
+	initialCluster   string // overrides the lab's initial cluster
 	// corruptCheck compares the member's data with its peers' at the start, as kubeadm configures it.
 	corruptCheck bool
 }
@@ -46,22 +46,22 @@ func (n *node) peerURL() string   { return local(n.peer) }
 
 func local(port int) string { return "https://127.0.0.1:" + strconv.Itoa(port) }
 
-// lab is one cluster in a folder of its own.
+// lab is one cluster in its own directory.
 type lab struct {
 	t     *testing.T
 	dir   string
 	pki   string
 	nodes []*node
 	guard *os.File
-	// change adapts salvor.yaml before it is written.
+	// change modifies salvor.yaml before it is written.
 	change func(*cluster.Config)
-	// password is the file with that of etcd's user root, where it has users.
+	// password is the path of the root user's password file, if authentication is enabled.
 	password string
-	// usual has etcd flush its files and hold elections as it does by itself.
-	usual bool
+	// etcdDefaults makes etcd use fsync and its default heartbeat and election timing.
+	etcdDefaults bool
 }
 
-// newLab lays a cluster of n members out; nothing runs and no data exists.
+// newLab prepares a cluster of n members. Nothing is started, and there is no data yet.
 func newLab(t *testing.T, dir string, n int, ports []int) *lab {
 	t.Helper()
 	l := &lab{t: t, dir: dir, pki: filepath.Join(dir, "pki")}
@@ -110,7 +110,7 @@ func (l *lab) node(name string) *node {
 	return nil
 }
 
-func (l *lab) issue() {
+func (l *lab) issueCertificates() {
 	l.t.Helper()
 	now := time.Now()
 	ca, err := pki.NewAuthority("lab", now)
@@ -135,12 +135,12 @@ func (l *lab) client() cluster.TLS {
 	return files
 }
 
-// config is the salvor.yaml of the lab.
+// config returns the lab's salvor.yaml.
 func (l *lab) config() cluster.Config {
 	cfg := cluster.Config{Cluster: "lab", Client: l.client(),
 		Snapshots: []cluster.SnapshotPlace{{Host: "h-m1", Path: l.snapshots()}}}
 	for _, n := range l.nodes {
-		if n.gone {
+		if n.unconfigured {
 			continue
 		}
 		cfg.Hosts = append(cfg.Hosts, cluster.Host{Name: "h-" + n.name, Via: cluster.ViaChild, StateDir: n.stateDir})
@@ -177,12 +177,12 @@ func (l *lab) writeEtcd(n *node) {
 	l.t.Helper()
 	security := map[string]any{"cert-file": n.cert, "key-file": n.key, "client-cert-auth": true, "trusted-ca-file": l.caFile()}
 	listen := [2]string{n.clientURL(), n.peerURL()}
-	if n.quiet {
+	if n.listensElsewhere {
 		listen = [2]string{local(n.listen[0]), local(n.listen[1])}
 	}
-	initial := n.fresh
+	initial := n.initialCluster
 	if initial == "" {
-		initial = cluster.InitialCluster(l.plain())
+		initial = cluster.InitialCluster(l.initialMembers())
 	}
 	doc := map[string]any{
 		"name": n.name, "data-dir": n.dataDir, "wal-dir": n.walDir,
@@ -192,12 +192,12 @@ func (l *lab) writeEtcd(n *node) {
 		"initial-cluster": initial, "initial-cluster-state": "new", "initial-cluster-token": "lab",
 		"client-transport-security": security, "peer-transport-security": security,
 		"log-level": "warn", "log-outputs": []string{"stderr"}, "enable-grpc-gateway": false,
-		"unsafe-no-fsync": true, // processes are killed here, machines are not
+		"unsafe-no-fsync": true, // these tests kill processes, not hosts
 	}
 	if n.corruptCheck {
 		doc["feature-gates"] = "InitialCorruptCheck=true"
 	}
-	if l.usual {
+	if l.etcdDefaults {
 		for _, own := range []string{"heartbeat-interval", "election-timeout", "unsafe-no-fsync"} {
 			delete(doc, own)
 		}
@@ -207,11 +207,11 @@ func (l *lab) writeEtcd(n *node) {
 	must(l.t, os.WriteFile(n.file, b, 0o600))
 }
 
-// plain lists the members with what an initial cluster needs.
-func (l *lab) plain() []cluster.Member {
+// initialMembers returns the members with only the fields that --initial-cluster needs.
+func (l *lab) initialMembers() []cluster.Member {
 	var out []cluster.Member
 	for _, n := range l.nodes {
-		if !n.gone {
+		if !n.unconfigured {
 			out = append(out, cluster.Member{Name: n.name, PeerURLs: []string{n.peerURL()}})
 		}
 	}

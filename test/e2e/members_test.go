@@ -53,7 +53,7 @@ func (l *lab) pids(name string) []int {
 	return out
 }
 
-// kill ends members with SIGKILL and waits until they are gone.
+// kill sends SIGKILL to members and waits until they have exited.
 func (l *lab) kill(names ...string) {
 	l.t.Helper()
 	for _, name := range names {
@@ -62,7 +62,7 @@ func (l *lab) kill(names ...string) {
 		}
 	}
 	for _, name := range names {
-		wait.For(l.t, "the member to end", func() bool { return len(l.pids(name)) == 0 })
+		wait.For(l.t, "the member to exit", func() bool { return len(l.pids(name)) == 0 })
 	}
 }
 
@@ -71,7 +71,7 @@ func (l *lab) dial(name string) *etcd.Client {
 	l.t.Helper()
 	n := l.node(name)
 	url := n.clientURL()
-	if n.quiet {
+	if n.listensElsewhere {
 		url = local(n.listen[0])
 	}
 	c, err := etcd.Dial(l.t.Context(), []string{url}, l.client())
@@ -80,7 +80,7 @@ func (l *lab) dial(name string) *etcd.Client {
 	return c
 }
 
-// ready waits until every named member reads through a quorum.
+// ready waits until every named member serves a linearizable read.
 func (l *lab) ready(names ...string) {
 	l.t.Helper()
 	for _, name := range names {
@@ -113,7 +113,7 @@ func (l *lab) tail(name string) string {
 	return string(b[max(0, len(b)-2000):])
 }
 
-// put writes keys through a member and gives the revision after them.
+// put writes n keys through a member and returns the resulting revision.
 func (l *lab) put(name, prefix string, n int) int64 {
 	l.t.Helper()
 	c := l.dial(name)
@@ -138,7 +138,7 @@ func (l *lab) status(name string) cluster.LiveMember {
 	l.t.Helper()
 	s, err := l.dial(name).Status(wait.Context(l.t))
 	if err != nil {
-		l.t.Fatalf("ask %s: %v\n%s", name, err, l.tail(name))
+		l.t.Fatalf("get the status of %s: %v\n%s", name, err, l.tail(name))
 	}
 	return s
 }

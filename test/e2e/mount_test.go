@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// tmpfs mounts an empty file system of so many bytes on dir, which is made.
+// tmpfs creates dir and mounts an empty file system of the given size on it.
 func tmpfs(t *testing.T, dir string, bytes int) {
 	t.Helper()
 	skipUnlessRoot(t)
@@ -22,8 +22,7 @@ func enlarge(t *testing.T, dir string, bytes int) {
 	must(t, syscall.Mount("tmpfs", dir, "tmpfs", syscall.MS_REMOUNT, "mode=0700,size="+strconv.Itoa(bytes)))
 }
 
-// readOnly makes a folder a file system of its own that cannot be written;
-// the function given back makes it writable again.
+// readOnly bind-mounts a directory read-only. The returned function makes it writable again.
 func readOnly(t *testing.T, dir string) (writable func()) {
 	t.Helper()
 	skipUnlessRoot(t)
@@ -33,25 +32,24 @@ func readOnly(t *testing.T, dir string) (writable func()) {
 	return func() { must(t, syscall.Mount("", dir, "", syscall.MS_REMOUNT|syscall.MS_BIND, "")) }
 }
 
-// resumes demands that a case that was stopped goes on to its proven end.
-func (l *lab) resumes() {
+// wantResumed resumes the last case and checks that it passes verification.
+func (l *lab) wantResumed() {
 	l.t.Helper()
 	l.salvor("resume", l.lastCase()).want(l.t, 0, "Recovered and verified")
-	l.holdsAll()
+	l.wantAllData()
 }
 
-// holdsAll demands the last write of the template from every member.
-func (l *lab) holdsAll() {
+// wantAllData checks that every member has the template's last write.
+func (l *lab) wantAllData() {
 	l.t.Helper()
 	for _, n := range l.nodes {
-		if !n.gone && !l.has(n.name, "before", keys-1) {
+		if !n.unconfigured && !l.has(n.name, "before", keys-1) {
 			l.t.Errorf("%s lacks the last write", n.name)
 		}
 	}
 }
 
-// TestIntegrationFullDisk: the disk of one member is full, or becomes full while its new
-// data dir is built.
+// One member's disk is full, first before the recovery and then while its new data dir is built.
 func TestIntegrationFullDisk(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
@@ -60,18 +58,18 @@ func TestIntegrationFullDisk(t *testing.T) {
 	home := filepath.Dir(l.node("m2").dataDir)
 	tmpfs(t, home, 1<<20)
 	l.write()
-	before := l.kept()
+	before := l.dataTree()
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 3, "the file system of "+home+" is full", "Free space")
-	unchanged(t, before, l.kept())
+	wantUnchanged(t, before, l.dataTree())
 	enlarge(t, home, 1<<30)
-	fill := func(*os.Process) { enlarge(t, home, 2<<20) } // as if something else had written
-	l.whenDone("salvage@m1", fill, "recover", "--accept-loss", "unknown").want(t, 20, "build-member@m2 on h-m2", "bytes free and", "are needed", "salvor resume")
-	l.sameBytes(before)
+	fill := func(*os.Process) { enlarge(t, home, 2<<20) } // as if another process had filled the disk
+	l.whenDone("salvage@m1", fill, "recover", "--accept-loss", "unknown").want(t, 20, "build-member@m2 on h-m2", "bytes free, but", "are needed", "salvor resume")
+	l.wantOldFilesUnchanged(before)
 	enlarge(t, home, 1<<30)
-	l.resumes()
+	l.wantResumed()
 }
 
-// TestIntegrationFullStateDir: there is no room for the case's mirror.
+// There is no free space for the mirror of the case.
 func TestIntegrationFullStateDir(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
@@ -79,14 +77,14 @@ func TestIntegrationFullStateDir(t *testing.T) {
 	l.lose("m2", "m3")
 	l.write()
 	tmpfs(t, l.node("m1").stateDir, 16<<10)
-	before := l.kept()
+	before := l.dataTree()
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 1, "no space left on device", "h-m1")
-	unchanged(t, before, l.kept())
+	wantUnchanged(t, before, l.dataTree())
 	enlarge(t, l.node("m1").stateDir, 1<<30)
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 }
 
-// TestIntegrationReadOnlyFolder: the disk of a lost data dir cannot be written.
+// The disk of a lost data dir is read-only.
 func TestIntegrationReadOnlyFolder(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
@@ -95,17 +93,16 @@ func TestIntegrationReadOnlyFolder(t *testing.T) {
 	l.node("m2").stateDir = filepath.Join(l.dir, "state-m2")
 	l.node("m2").log = filepath.Join(l.dir, "m2.log")
 	l.write()
-	before := l.kept()
+	before := l.dataTree()
 	home := filepath.Dir(l.node("m2").dataDir)
 	writable := readOnly(t, home)
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 3, "the file system of "+home+" is read-only")
-	unchanged(t, before, l.kept())
+	wantUnchanged(t, before, l.dataTree())
 	writable()
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 }
 
-// TestIntegrationMountedDataDir: data dirs are mount points and cannot be renamed; what is
-// in them is swapped.
+// Data dirs that are mount points cannot be renamed, so their contents are replaced instead.
 func TestIntegrationMountedDataDir(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
@@ -123,24 +120,24 @@ func TestIntegrationMountedDataDir(t *testing.T) {
 	}
 	l.kill(l.names()...)
 	aside := filepath.Join(l.node("m1").dataDir, "member.salvor-"+filepath.Base(l.lastCase()))
-	same(t, was, l.node("m1").dataDir+"/member", aside)
+	wantSameTree(t, was, l.node("m1").dataDir+"/member", aside)
 	l.salvor("rollback", l.lastCase(), "--accept-loss", "unknown").want(t, 0)
-	same(t, was, l.node("m1").dataDir+"/member", l.node("m1").dataDir+"/member")
+	wantSameTree(t, was, l.node("m1").dataDir+"/member", l.node("m1").dataDir+"/member")
 }
 
-// same demands that a tree is found elsewhere, byte for byte.
-func same(t *testing.T, was map[string]string, from, to string) {
+// wantSameTree checks that the tree recorded at from now exists at to, byte for byte.
+func wantSameTree(t *testing.T, was map[string]string, from, to string) {
 	t.Helper()
 	now := tree(t, to)
 	moved := map[string]string{}
 	for path, sum := range was {
 		moved[to+path[len(from):]] = sum
 	}
-	unchanged(t, moved, now)
+	wantUnchanged(t, moved, now)
 }
 
-// TestIntegrationMountedWALDir: a WAL dir that is a mount point or a link stays what it is; the
-// files in it are swapped, and back.
+// A WAL directory that is a mount point or a symbolic link stays one. Only the files in it are
+// replaced and rolled back.
 func TestIntegrationMountedWALDir(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
@@ -153,17 +150,17 @@ func TestIntegrationMountedWALDir(t *testing.T) {
 	tmpfs(t, l.node("m3").walDir, 1<<30)
 	was := tree(t, wal)
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
-	l.holdsAll()
+	l.wantAllData()
 	if logs, _ := filepath.Glob(filepath.Join(disk, "*.wal")); len(logs) == 0 {
-		t.Error("m2's log has left the disk that its link leads to")
+		t.Error("m2's WAL is no longer on the disk that its link points to")
 	}
 	l.kill(l.names()...)
 	recovery := l.lastCase()
 	aside := filepath.Join(wal, "wal.salvor-"+filepath.Base(recovery))
-	must(t, os.Mkdir(aside+".gathering", 0o700)) // as a power cut between two files leaves it
-	l.salvor("rollback", recovery, "--accept-loss", "unknown").want(t, 1, "only a part of the log")
+	must(t, os.Mkdir(aside+".gathering", 0o700)) // left by a power failure between moving two files
+	l.salvor("rollback", recovery, "--accept-loss", "unknown").want(t, 1, "only part of the WAL")
 	must(t, os.Remove(aside+".gathering"))
 	l.salvor("rollback", recovery, "--accept-loss", "unknown").want(t, 0)
 	must(t, os.RemoveAll(aside+".undone"))
-	unchanged(t, was, tree(t, wal))
+	wantUnchanged(t, was, tree(t, wal))
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/test/child"
 )
 
-// TestIntegrationMovedWhileRunning: two data dirs are moved away under their processes,
-// which go on serving from files that nobody finds any more.
+// Two data dirs are moved while their members run. The members keep serving from open files that
+// a restart would not find.
 func TestIntegrationMovedWhileRunning(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
@@ -25,16 +25,15 @@ func TestIntegrationMovedWhileRunning(t *testing.T) {
 		t.Errorf("diagnosed %+v", d)
 	}
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
-	l.holdsAll()
+	l.wantAllData()
 	if !l.has("m3", "unseen", 2) {
 		t.Error("a write to the moved files is lost")
 	}
 	l.salvor("diagnose").want(t, 0)
 }
 
-// TestIntegrationMovedAndDying: etcd notices within half a minute that its files are gone
-// and ends; here just when the other one has been taken out. The run is broken off,
-// and a new recovery starts from the only disk that is left.
+// etcd exits within half a minute when its files are gone. Here m3 exits just after m2 has been
+// removed from the cluster. The run is interrupted, and a new recovery uses the only remaining disk.
 func TestIntegrationMovedAndDying(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
@@ -45,17 +44,16 @@ func TestIntegrationMovedAndDying(t *testing.T) {
 	l.put("m1", "unseen", 3)
 	l.whenDone("remove-member@m2", func(salvor *os.Process) {
 		l.kill("m3")
-		must(t, salvor.Signal(os.Interrupt)) // nobody would wait for a quorum that cannot come
+		must(t, salvor.Signal(os.Interrupt)) // the quorum cannot return, so an operator would interrupt
 	}, "recover", "--accept-loss", "unknown").want(t, 130, "interrupted", "salvor resume")
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
-	l.holdsAll()
+	l.wantAllData()
 	if !l.has("m3", "unseen", 2) {
 		t.Error("an acknowledged write is lost")
 	}
 }
 
-// whenDone runs salvor and does something as soon as the journal shows a step
-// as done.
+// whenDone runs salvor and calls do as soon as the journal shows that the step is done.
 func (l *lab) whenDone(step string, do func(salvor *os.Process), args ...string) result {
 	l.t.Helper()
 	cmd, out, errs := child.Command(l.t, program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// identity is everything of a cluster that an old member could harm.
+// identity holds the properties of a cluster that an old member could disturb.
 type identity struct {
 	Cluster cluster.ID
 	Leader  cluster.ID
@@ -18,8 +18,8 @@ type identity struct {
 	Term    uint64
 }
 
-// whole gives the identity on which all members agree, and the revision.
-func (l *lab) whole(names ...string) (identity, int64) {
+// clusterState returns the identity that all members agree on, and the revision.
+func (l *lab) clusterState(names ...string) (identity, int64) {
 	l.t.Helper()
 	l.ready(names[0]) // after a linearizable read, a follower has applied all acknowledged writes
 	leader := l.leader(names...)
@@ -31,27 +31,26 @@ func (l *lab) whole(names ...string) (identity, int64) {
 	return identity{s.ClusterID, leader, strings.Join(list, ", "), s.Term}, s.Revision
 }
 
-// ghost makes an old member out of a data dir that was lost or set aside: with
-// its old identity and its old list of peers, on ports of its own because the
-// new member holds the old ones.
-func (l *lab) ghost(of, dataDir string) string {
+// addOldMember defines a member on a data dir that was lost or moved aside. It has its old identity
+// and peer list, but listens on other ports because the new member uses the old ones.
+func (l *lab) addOldMember(of, dataDir string) string {
 	l.t.Helper()
 	old := *l.node(of)
 	other := ports.Several(l.t, 2)
 	home := l.t.TempDir()
-	old.quiet, old.listen, old.gone = true, [2]int{other[0], other[1]}, true
+	old.listensElsewhere, old.listen, old.unconfigured = true, [2]int{other[0], other[1]}, true
 	old.dataDir, old.log, old.file, old.stateDir = dataDir, home+"/old.log", home+"/old.json", home+"/state"
-	old.fresh = cluster.InitialCluster(l.plain())
+	old.initialCluster = cluster.InitialCluster(l.initialMembers())
 	name := "old-" + of
-	l.writeEtcd(&old) // with the old member's own name inside
+	l.writeEtcd(&old) // the file must contain the original member name
 	old.name = name
 	l.nodes = append(l.nodes, &old)
 	l.t.Cleanup(func() { l.kill(name) })
 	return name
 }
 
-// rebuilt is a cluster that lost the data dirs of m2 and m3 and was recovered
-// from m1; it gives the three old data dirs.
+// rebuilt returns a cluster that lost the data dirs of m2 and m3 and was recovered from m1, along
+// with the three old data dirs.
 func rebuilt(t *testing.T) (*lab, map[string]string) {
 	t.Helper()
 	l := labOf(t, 3)
@@ -66,14 +65,14 @@ func rebuilt(t *testing.T) (*lab, map[string]string) {
 		}
 	}
 	if old["m1"] == "" {
-		t.Fatal("m1's old data dir was not set aside")
+		t.Fatal("m1's old data dir was not moved aside")
 	}
 	return l, old
 }
 
-// powerless watches an old member for several elections: it must never have a
-// leader, and nobody may be served through it.
-func (l *lab) powerless(names ...string) {
+// wantLockedOut watches old members for several election timeouts. They must never have a leader or
+// serve a client.
+func (l *lab) wantLockedOut(names ...string) {
 	l.t.Helper()
 	for _, name := range names {
 		l.eventually(func() bool { return strings.Contains(l.tail(name), "cluster ID mismatch") || len(l.pids(name)) == 0 },
@@ -82,10 +81,9 @@ func (l *lab) powerless(names ...string) {
 	for end := time.Now().Add(severalElections); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		for _, name := range names {
 			if len(l.pids(name)) == 0 {
-				l.t.Fatalf("%s ended, so that nothing is proven:\n%s", name, l.tail(name))
+				l.t.Fatalf("%s exited, so the test cannot observe it:\n%s", name, l.tail(name))
 			}
-			// Without a leader etcd opens its client port for no one, or answers
-			// without a leader.
+			// Without a leader, etcd either does not open its client port or reports leader 0.
 			if s, err := l.dial(name).Status(within(l.t, 300*time.Millisecond)); err == nil && s.Leader != 0 {
 				l.t.Fatalf("%s has leader %s", name, s.Leader)
 			}
@@ -93,19 +91,19 @@ func (l *lab) powerless(names ...string) {
 	}
 	for _, name := range names {
 		if k := l.dial(name).Linearizable(within(l.t, election)); k.OK && k.Value {
-			l.t.Errorf("%s reads through a quorum", name)
+			l.t.Errorf("%s serves linearizable reads", name)
 		}
 		if _, err := l.dial(name).PutAndWatch(within(l.t, election), "/registry/stolen", "x", time.Hour); err == nil {
-			l.t.Errorf("%s takes writes", name)
+			l.t.Errorf("%s accepts writes", name)
 		}
 	}
 }
 
-// sameAs demands that the new cluster did not notice anything. The canary may
-// have ended its life in between, which is one revision.
-func (l *lab) sameAs(was identity, rev int64, names ...string) {
+// wantUndisturbed checks that the new cluster has not changed. The revision may grow by one, because
+// the lease of the canary key may have expired.
+func (l *lab) wantUndisturbed(was identity, rev int64, names ...string) {
 	l.t.Helper()
-	is, now := l.whole(names...)
+	is, now := l.clusterState(names...)
 	if is != was {
 		l.t.Errorf("the new cluster has changed:\nwas %+v\nis  %+v", was, is)
 	}
@@ -119,33 +117,33 @@ func (l *lab) sameAs(was identity, rev int64, names ...string) {
 	}
 }
 
-// TestIntegrationOldMembersStayOut: all old disks come back, more than a quorum of the old
-// cluster, while the new members run. They join nothing and take no client.
+// All old members start again while the new ones run. Although they are a majority of the old
+// cluster, they must not join a cluster or serve clients.
 func TestIntegrationOldMembersStayOut(t *testing.T) {
 	t.Parallel()
 	l, old := rebuilt(t)
 	l.put("m2", "after", 3)
-	was, rev := l.whole("m1", "m2", "m3")
-	var ghosts []string
+	was, rev := l.clusterState("m1", "m2", "m3")
+	var oldMembers []string
 	for _, name := range []string{"m1", "m2", "m3"} {
-		ghosts = append(ghosts, l.ghost(name, old[name]))
+		oldMembers = append(oldMembers, l.addOldMember(name, old[name]))
 	}
-	l.start(ghosts[1], ghosts[2])
-	l.start(ghosts[0])
-	l.powerless(ghosts...)
-	l.sameAs(was, rev, "m1", "m2", "m3")
+	l.start(oldMembers[1], oldMembers[2])
+	l.start(oldMembers[0])
+	l.wantLockedOut(oldMembers...)
+	l.wantUndisturbed(was, rev, "m1", "m2", "m3")
 	l.salvor("diagnose").want(t, 0, "healthy")
 }
 
-// TestIntegrationOldMemberStartsFirst: the old member is there before any new one, on its
-// own ports. This is how a reused token let it become the leader of them all.
+// An old member starts before any new one, on its original ports. If the cluster token were reused,
+// it could become the leader of the new members.
 func TestIntegrationOldMemberStartsFirst(t *testing.T) {
 	t.Parallel()
 	l, old := rebuilt(t)
 	l.put("m2", "after", 3)
-	was, rev := l.whole("m1", "m2", "m3")
+	was, rev := l.clusterState("m1", "m2", "m3")
 	l.kill("m1", "m2", "m3")
-	first := l.ghost("m1", old["m1"])
+	first := l.addOldMember("m1", old["m1"])
 	n := l.node(first)
 	n.listen = [2]int{n.client, n.peer}
 	n.name = "m1"
@@ -155,8 +153,8 @@ func TestIntegrationOldMemberStartsFirst(t *testing.T) {
 	time.Sleep(2 * election)
 	l.start("m2", "m3")
 	l.ready("m2", "m3")
-	l.powerless(first)
-	if is, now := l.whole("m2", "m3"); is.Cluster != was.Cluster || is.Members != was.Members || now < rev || now > rev+1 {
+	l.wantLockedOut(first)
+	if is, now := l.clusterState("m2", "m3"); is.Cluster != was.Cluster || is.Members != was.Members || now < rev || now > rev+1 {
 		t.Errorf("the new cluster has changed:\nwas %+v at %d\nis  %+v at %d", was, rev, is, now)
 	}
 	if lead := l.leader("m2", "m3"); lead != l.status("m2").MemberID && lead != l.status("m3").MemberID {
@@ -166,10 +164,10 @@ func TestIntegrationOldMemberStartsFirst(t *testing.T) {
 	l.kill(first)
 	l.start("m1")
 	l.ready("m1", "m2", "m3")
-	if is, _ := l.whole("m1", "m2", "m3"); is.Cluster != was.Cluster || is.Members != was.Members {
+	if is, _ := l.clusterState("m1", "m2", "m3"); is.Cluster != was.Cluster || is.Members != was.Members {
 		t.Errorf("the new cluster has changed:\nwas %+v\nis  %+v", was, is)
 	}
 	if !l.has("m1", "after", 2) || !l.has("m1", "later", 1) {
-		t.Error("m1 lacks what was written since")
+		t.Error("m1 lacks the writes made after the recovery")
 	}
 }

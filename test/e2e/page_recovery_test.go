@@ -12,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// withoutTree wrecks every member: the branch pages of its db are gone, so that
-// nothing leads to a record any more, and its log is deleted.
-func (l *lab) withoutTree(keepTree bool) {
+// damageAll deletes every member's WAL. Unless keepTree is set, it also zeroes the branch pages of
+// each db, which makes all records unreachable.
+func (l *lab) damageAll(keepTree bool) {
 	l.t.Helper()
 	for _, n := range l.nodes {
 		path := filepath.Join(n.dataDir, "member", "snap", "db")
@@ -28,15 +28,14 @@ func (l *lab) withoutTree(keepTree bool) {
 			}
 		}
 		if branches == 0 && !keepTree {
-			l.t.Fatalf("the db of %s has no branch page: the test proves nothing", n.name)
+			l.t.Fatalf("the db of %s has no branch page, which the test needs", n.name)
 		}
 		must(l.t, os.WriteFile(path, b, 0o600))
 		must(l.t, os.RemoveAll(filepath.Join(n.dataDir, "member", "wal")))
 	}
 }
 
-// filled gives a cluster that was stopped with so many keys that its dbs have
-// branch pages.
+// filled returns a stopped cluster with enough keys for its dbs to have branch pages.
 func filled(t *testing.T) *lab {
 	t.Helper()
 	l := labOf(t, 3)
@@ -55,37 +54,37 @@ func filled(t *testing.T) *lab {
 	return l
 }
 
-// TestIntegrationPageRecoveryOfBrokenDBs: every db is broken in its tree, every log is gone, and
-// there is no snapshot. Nothing is taken by itself; named, what the pages still
-// hold comes back, with its doubt spelled out.
+// Every db has a broken B+tree, every WAL is gone, and there is no snapshot. Salvor must not choose
+// a source on its own. When the operator selects one, it recovers the readable pages and warns that
+// the data cannot be verified.
 func TestIntegrationPageRecoveryOfBrokenDBs(t *testing.T) {
 	t.Parallel()
 	l := filled(t)
-	l.withoutTree(false)
-	before := l.kept()
+	l.damageAll(false)
+	before := l.dataTree()
 	l.salvor("diagnose").want(t, 3, "remains:m", "salvor recover --source remains:m")
-	l.salvor("recover", "--accept-loss", "unknown").want(t, 10, "--source remains:m", "probable, not proven")
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 10, "--source remains:m", "and cannot be verified")
 	l.salvor("recover", "--yes", "--source", "remains:m2").want(t, 20, "--accept-loss unknown")
-	unchanged(t, before, l.kept())
+	wantUnchanged(t, before, l.dataTree())
 	l.salvor("recover", "--accept-loss", "unknown", "--source", "remains:m2").want(t, 0,
-		"Recover the readable pages of the damaged db", "probable, not proven", "The data comes from a damaged db")
-	l.comesBack()
+		"Recover the readable pages of the damaged db", "and cannot be verified", "The data comes from a damaged db")
+	l.wantKeysRecovered()
 }
 
-// TestIntegrationPageRecoveryWithoutLogs: the dbs hold, but every log is gone.
+// The dbs are intact, but every WAL is gone.
 func TestIntegrationPageRecoveryWithoutLogs(t *testing.T) {
 	t.Parallel()
 	l := filled(t)
-	l.withoutTree(true)
-	l.salvor("recover", "--accept-loss", "unknown").want(t, 10, "--source remains:m", "the log is gone")
-	l.salvor("recover", "--accept-loss", "unknown", "--source", "remains:m1").want(t, 0, "Make a new image from the db")
-	l.comesBack()
+	l.damageAll(true)
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 10, "--source remains:m", "the WAL with the last writes is missing")
+	l.salvor("recover", "--accept-loss", "unknown", "--source", "remains:m1").want(t, 0, "Create a new image from the db")
+	l.wantKeysRecovered()
 }
 
-// comesBack demands every key from every member.
-func (l *lab) comesBack() {
+// wantKeysRecovered checks that the template's last write and a sample of the later keys are back.
+func (l *lab) wantKeysRecovered() {
 	l.t.Helper()
-	l.holdsAll()
+	l.wantAllData()
 	var missing []string
 	for i := range 250 {
 		for _, n := range []string{"m1", "m3"} {

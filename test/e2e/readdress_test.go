@@ -6,8 +6,7 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// TestIntegrationPeerURLsChanged: first one member, then all three, restart with another
-// peer URL in their configuration and in salvor.yaml.
+// First one member, then all three, get a new peer URL in their configuration and in salvor.yaml.
 func TestIntegrationPeerURLsChanged(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
@@ -18,7 +17,7 @@ func TestIntegrationPeerURLsChanged(t *testing.T) {
 	for _, c := range []struct {
 		moved []string
 		says  string
-	}{{[]string{"m2"}, "Change the peer URL of m2"}, {l.names(), "Build the new data dir of m3"}} {
+	}{{[]string{"m2"}, "Change the peer URL of m2"}, {l.names(), "Build a new data dir for m3"}} {
 		l.kill(c.moved...)
 		for _, name := range c.moved {
 			l.node(name).peer = ports.Free(t)
@@ -28,8 +27,8 @@ func TestIntegrationPeerURLsChanged(t *testing.T) {
 			t.Errorf("with %v moved, diagnosed %+v", c.moved, d)
 		}
 		l.salvor("recover", "--yes").want(t, 0, c.says, "Recovered and verified")
-		l.holdsAll()
-		if d := l.diagnose(); d.Scenario != "healthy" || d.finds("etcd-peer-url-drift") {
+		l.wantAllData()
+		if d := l.diagnose(); d.Scenario != "healthy" || d.hasFinding("etcd-peer-url-drift") {
 			t.Errorf("after the repair of %v, diagnosed %+v", c.moved, d)
 		}
 	}

@@ -18,12 +18,12 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// releasedRoot is the folder that everything of released/keep.sh lies in: plans
-// name absolute paths, and their ID is a digest of all they hold.
+// releasedRoot is the directory that released/keep.sh works in. It is fixed because plans contain
+// absolute paths, and a plan's ID is a digest of its content.
 const releasedRoot = "/tmp/salvor-released"
 
-// eachReleased runs a test on what each released version has left. Its commands, documents,
-// cases and vaults must work for ever; released/keep.sh adds a version.
+// eachReleased runs a test on the archive of each released version. The commands, documents, cases
+// and vaults of a release must keep working forever. released/keep.sh adds a version.
 func eachReleased(t *testing.T, test func(t *testing.T, archive string)) {
 	t.Helper()
 	list, err := filepath.Glob("released/*.tar.gz")
@@ -39,14 +39,14 @@ func eachReleased(t *testing.T, test func(t *testing.T, archive string)) {
 	}
 }
 
-// unpackReleased lays out what a released version has left; one test at a time can.
+// unpackReleased extracts the archive of a released version. A lock admits one test at a time.
 func unpackReleased(t *testing.T, archive string) {
 	t.Helper()
 	lock, err := os.Open(filepath.Dir(releasedRoot)) // a lock file would belong to the first user who ran the tests
 	must(t, err)
 	t.Cleanup(func() { must(t, lock.Close()) })
 	must(t, syscall.Flock(int(lock.Fd()), syscall.LOCK_EX))
-	stopReleased() // of a run that was killed
+	stopReleased() // members may be left over from a killed test run
 	if err := os.RemoveAll(releasedRoot); err != nil {
 		t.Fatalf("%v: a killed test run of another user has left this directory; remove it as root", err)
 	}
@@ -73,7 +73,7 @@ func stopReleased() {
 	}
 }
 
-// onReleased runs a command on what a released version has left.
+// onReleased runs a salvor command on the extracted archive.
 func onReleased(t *testing.T, args ...string) result {
 	t.Helper()
 	cmd, out, errs := child.Command(t, program,
@@ -83,7 +83,7 @@ func onReleased(t *testing.T, args ...string) result {
 	return result{cmd.ProcessState.ExitCode(), out.String(), errs.String()}
 }
 
-// releasedCases gives the finished case and the one that was killed in the middle.
+// releasedCases returns the finished case and the interrupted one.
 func releasedCases(t *testing.T) (finished, interrupted string) {
 	t.Helper()
 	list, err := os.ReadDir(filepath.Join(releasedRoot, "cases"))
@@ -94,8 +94,8 @@ func releasedCases(t *testing.T) (finished, interrupted string) {
 	return list[0].Name(), list[1].Name()
 }
 
-// TestReleasedCommands wants every command and flag of released versions, with a
-// value of the same kind.
+// TestReleasedCommands checks that every released command and flag still exists, and that each flag
+// takes the same type of value.
 func TestReleasedCommands(t *testing.T) {
 	usageOf := regexp.MustCompile(`(?m)^  salvor(( [a-z][a-z-]*)*)`)
 	flag := regexp.MustCompile(`(?m)^ +(?:(-\w), )?(--[\w-]+)(?: ([a-zA-Z]+))?  `)
@@ -127,8 +127,8 @@ func TestReleasedCommands(t *testing.T) {
 	})
 }
 
-// TestReleasedDocuments wants every JSON field that released versions print, with a
-// value of the same type, in what the same commands say of the same things today.
+// TestReleasedDocuments checks that the same commands on the same data still print every released
+// JSON field, with the same type.
 func TestReleasedDocuments(t *testing.T) {
 	eachReleased(t, func(t *testing.T, archive string) {
 		pages, err := filepath.Glob(filepath.Join(releasedRoot, "json", "*.json"))
@@ -153,8 +153,8 @@ func TestReleasedDocuments(t *testing.T) {
 	})
 }
 
-// fieldsOf gives the type of every field of a document, by its path; entries of
-// lists are as one.
+// fieldsOf returns the type of every field in a document, keyed by path. All elements of a list
+// share one path.
 func fieldsOf(t *testing.T, doc []byte) map[string]string {
 	t.Helper()
 	var v any
@@ -182,8 +182,8 @@ func fieldsOf(t *testing.T, doc []byte) map[string]string {
 	return out
 }
 
-// TestReleasedCaseGoesOn: a run of a released version that was killed in the middle
-// is resumed and cleaned up; what another case has set aside stays.
+// An interrupted run of a released version is resumed and cleaned up. Data that another case moved
+// aside is kept.
 func TestReleasedCaseGoesOn(t *testing.T) {
 	eachReleased(t, func(t *testing.T, _ string) {
 		finished, interrupted := releasedCases(t)
@@ -201,7 +201,7 @@ func TestReleasedCaseGoesOn(t *testing.T) {
 	})
 }
 
-// TestReleasedCaseGoesBack: the same run is rolled back.
+// An interrupted run of a released version is rolled back.
 func TestReleasedCaseGoesBack(t *testing.T) {
 	eachReleased(t, func(t *testing.T, _ string) {
 		_, interrupted := releasedCases(t)
@@ -219,7 +219,7 @@ func TestReleasedCaseGoesBack(t *testing.T) {
 	})
 }
 
-// TestReleasedVault: a released version's vault opens whole.
+// A vault written by a released version can be read completely.
 func TestReleasedVault(t *testing.T) {
 	eachReleased(t, func(t *testing.T, _ string) {
 		identity := []string{"--identity", filepath.Join(releasedRoot, "identity.txt")}

@@ -22,13 +22,13 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// result is what one salvor command said.
+// result is the exit code and output of one salvor command.
 type result struct {
 	code     int
 	out, err string
 }
 
-// salvor runs the program with the lab's configuration.
+// salvor runs the binary with the lab's configuration.
 func (l *lab) salvor(args ...string) result {
 	l.t.Helper()
 	cmd, out, errs := child.Command(l.t, program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
@@ -40,7 +40,7 @@ func (l *lab) salvor(args ...string) result {
 	return result{cmd.ProcessState.ExitCode(), out.String(), errs.String()}
 }
 
-// want checks the exit code and that the complaint holds every phrase.
+// want checks the exit code, and that stdout or stderr contains each phrase.
 func (r result) want(t *testing.T, code int, phrases ...string) {
 	t.Helper()
 	if r.code != code {
@@ -49,12 +49,12 @@ func (r result) want(t *testing.T, code int, phrases ...string) {
 	flat := strings.Join(strings.Fields(r.out+"\n"+r.err), " ")
 	for _, p := range phrases {
 		if !strings.Contains(flat, p) {
-			t.Errorf("nothing says %q:\n%s\n%s", p, r.out, r.err)
+			t.Errorf("output does not contain %q:\n%s\n%s", p, r.out, r.err)
 		}
 	}
 }
 
-// diagnosis is what the tests read of `salvor diagnose -o json`.
+// diagnosis is the part of `salvor diagnose -o json` that the tests use.
 type diagnosis struct {
 	Scenario string
 	Level    struct{ Availability, Data string }
@@ -85,7 +85,7 @@ func (d diagnosis) state(member string) string {
 	return ""
 }
 
-// lastCase is the newest case folder.
+// lastCase returns the newest case directory.
 func (l *lab) lastCase() string {
 	l.t.Helper()
 	entries, err := os.ReadDir(l.cases())
@@ -104,8 +104,8 @@ func (l *lab) lastCase() string {
 	return newest
 }
 
-// tree gives a digest of every file below the roots, and the folders and
-// links as such. An absent root is in it as absent.
+// tree maps every path below the roots to its digest, or to a marker for a directory or link. A
+// missing root is recorded as "absent".
 func tree(t *testing.T, roots ...string) map[string]string {
 	t.Helper()
 	out := map[string]string{}
@@ -120,7 +120,7 @@ func tree(t *testing.T, roots ...string) map[string]string {
 			}
 			switch {
 			case e.IsDir():
-				out[path] = "folder"
+				out[path] = "directory"
 			case e.Type()&fs.ModeSymlink != 0:
 				to, err := os.Readlink(path)
 				out[path] = "link to " + to
@@ -136,8 +136,7 @@ func tree(t *testing.T, roots ...string) map[string]string {
 	return out
 }
 
-// digest hashes a file's size and whatever was ever written to it: most of a
-// log file is a hole.
+// digest hashes a file's size and data. It skips holes, which make up most of a WAL file.
 func digest(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -154,7 +153,7 @@ func digest(path string) (string, error) {
 	for at := int64(0); at < size; {
 		data, err := f.Seek(at, seekData)
 		if errors.Is(err, syscall.ENXIO) {
-			break // nothing but a hole from here on
+			break // the rest of the file is a hole
 		}
 		if err != nil {
 			return "", err
@@ -170,16 +169,16 @@ func digest(path string) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)[:8]), nil
 }
 
-// unchanged demands that every byte is as it was.
-func unchanged(t *testing.T, before, after map[string]string) {
+// wantUnchanged checks that two trees are identical.
+func wantUnchanged(t *testing.T, before, after map[string]string) {
 	t.Helper()
 	if diff := cmp.Diff(before, after); diff != "" {
 		t.Errorf("files have changed (-before +after):\n%s", diff)
 	}
 }
 
-// homes are the folders of all members' data and all snapshots.
-func (l *lab) homes() []string {
+// dataRoots returns the directories that contain the members' data and the snapshots.
+func (l *lab) dataRoots() []string {
 	out := []string{l.snapshots()}
 	for _, n := range l.nodes {
 		out = append(out, filepath.Dir(n.dataDir))
@@ -187,10 +186,10 @@ func (l *lab) homes() []string {
 	return out
 }
 
-// kept is the tree of all data without what belongs to Salvor and to the
-// processes: state folders, logs and configuration.
-func (l *lab) kept() map[string]string {
-	all := tree(l.t, l.homes()...)
+// dataTree returns the tree of all data. It omits files that may change: Salvor's state directories,
+// and the members' logs and configuration.
+func (l *lab) dataTree() map[string]string {
+	all := tree(l.t, l.dataRoots()...)
 	for path := range all {
 		for _, n := range l.nodes {
 			if path == n.log || path == n.file || path == n.stateDir || strings.HasPrefix(path, n.stateDir+"/") {

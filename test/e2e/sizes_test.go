@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// TestIntegrationFiveMembersThreeLost: the majority of five is rebuilt from the two that
-// are left.
+// Three of five members are lost, and the cluster is rebuilt from the remaining two.
 func TestIntegrationFiveMembersThreeLost(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 5)
@@ -17,14 +16,14 @@ func TestIntegrationFiveMembersThreeLost(t *testing.T) {
 		t.Errorf("diagnosed %+v", d)
 	}
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
-	l.holdsAll()
+	l.wantAllData()
 	if n := len(l.memberList("m5")); n != 5 {
-		t.Errorf("m5 lists %d members", n)
+		t.Errorf("m5 lists %d members, want 5", n)
 	}
 }
 
-// TestIntegrationFiveMembersTwoLost: a quorum of three lives on; the two are replaced one
-// after the other, and the cluster stays the one it is.
+// Three of five members keep the quorum. The other two are replaced one at a time, and the cluster
+// ID does not change.
 func TestIntegrationFiveMembersTwoLost(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 5)
@@ -38,17 +37,17 @@ func TestIntegrationFiveMembersTwoLost(t *testing.T) {
 		t.Errorf("diagnosed %+v", d)
 	}
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
-	l.holdsAll()
+	l.wantAllData()
 	if is := l.status("m5").ClusterID; is != was {
-		t.Errorf("cluster ID was %s, is %s", was, is)
+		t.Errorf("the cluster ID changed from %s to %s", was, is)
 	}
 	if !l.has("m4", "meanwhile", 4) {
 		t.Error("m4 lacks what was written before the recovery")
 	}
 }
 
-// TestIntegrationOneMemberDamagedLog: a cluster of one has nobody to ask. What its log
-// holds behind the damage may be lost, and that is said.
+// A single member has no peer to recover from. WAL entries after the damage may be lost, and Salvor
+// must report the damage.
 func TestIntegrationOneMemberDamagedLog(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 1)
@@ -67,6 +66,6 @@ func TestIntegrationOneMemberDamagedLog(t *testing.T) {
 	must(t, os.WriteFile(wals[0], b, 0o600))
 	was := tree(t, l.node("m1").dataDir)
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "the write-ahead log is damaged before its end", "Recovered and verified")
-	l.holdsAll() // the db had all of it
-	same(t, was, l.node("m1").dataDir, l.node("m1").dataDir+".salvor-"+filepath.Base(l.lastCase()))
+	l.wantAllData() // the db already had every write
+	wantSameTree(t, was, l.node("m1").dataDir, l.node("m1").dataDir+".salvor-"+filepath.Base(l.lastCase()))
 }

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// stage is a set of templates, by their number of members. Copies of a template have its
-// ports, so a stage serves one test at a time; there are as many as tests run in parallel.
+// stage is a set of templates, keyed by cluster size. A copy of a template uses the template's
+// ports, so a stage serves one test at a time. There is one stage for each parallel test.
 type stage map[int]template
 
 var stages = struct {
@@ -16,7 +16,7 @@ var stages = struct {
 	taken map[string]stage // by the name of a top-level test
 }{taken: map[string]stage{}}
 
-// stageOf gives the stage that a test shares with its subtests.
+// stageOf returns the stage that a test shares with its subtests.
 func stageOf(t *testing.T) stage {
 	t.Helper()
 	name, _, _ := strings.Cut(t.Name(), "/")

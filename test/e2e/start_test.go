@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// TestIntegrationMemberDiesAtStart: a member's certificate cannot be read, so that its
-// process ends at once.
+// A member exits right after its start, because its certificate is invalid.
 func TestIntegrationMemberDiesAtStart(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
@@ -17,8 +16,8 @@ func TestIntegrationMemberDiesAtStart(t *testing.T) {
 	n.cert = filepath.Join(l.dir, "broken.crt")
 	must(t, os.WriteFile(n.cert, []byte("broken"), 0o600))
 	l.write()
-	l.salvor("recover", "--accept-loss", "unknown").want(t, 13, "start-member@m3", "it ended", "salvor resume")
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 13, "start-member@m3", "the process exited", "salvor resume")
 	n.cert = good
 	l.writeEtcd(n)
-	l.resumes()
+	l.wantResumed()
 }

@@ -12,17 +12,17 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// templates is the folder of the clusters that labs are copied from.
+// templates is the directory of the clusters that labs are copied from.
 var templates string
 
-// keys is what every template holds under the prefix "before"; the snapshot
-// in it lacks the last lateKeys of them.
+// Every template has this many keys with the prefix "before". Its snapshot lacks the last lateKeys
+// of them.
 const (
 	keys     = 120
 	lateKeys = 20
 )
 
-// template is a cluster that was filled and killed once for all tests of a stage.
+// template is a cluster that is filled and killed once, and then copied by all tests of a stage.
 type template struct {
 	dir   string
 	ports *loopback.Reservation
@@ -40,7 +40,7 @@ func templateOf(t *testing.T, n int) template {
 	tm := template{dir: filepath.Join(templates, fmt.Sprint(ports.Ports[0])), ports: ports}
 	must(t, os.MkdirAll(tm.dir, 0o700))
 	l := newLab(t, tm.dir, n, tm.ports.Ports)
-	l.issue()
+	l.issueCertificates()
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
@@ -54,15 +54,15 @@ func templateOf(t *testing.T, n int) template {
 	l.kill(l.names()...)
 	spare, err := filepath.Glob(filepath.Join(tm.dir, "*", "etcd", "member", "wal", "*.tmp"))
 	must(t, err)
-	for _, path := range spare { // etcd makes them anew
+	for _, path := range spare { // etcd recreates these preallocated files
 		must(t, os.Remove(path))
 	}
 	made[n] = tm
 	return tm
 }
 
-// labOf copies the template of n members: everything killed, all disks sound.
-// The snapshot is left out; see snapshot.
+// labOf copies the template of n members. All members are stopped and all disks are intact. The
+// snapshot is not copied; see snapshot.
 func labOf(t *testing.T, n int) *lab {
 	t.Helper()
 	return labIn(t, t.TempDir(), n)
@@ -79,8 +79,7 @@ func labIn(t *testing.T, dir string, n int) *lab {
 	return l
 }
 
-// copyAll copies a tree and leaves its holes holes: most of a log file is
-// space that was only reserved.
+// copyAll makes a sparse copy of a tree, because most of a WAL file is only preallocated.
 func copyAll(t *testing.T, from, to string) {
 	t.Helper()
 	if out, err := exec.Command("cp", "-a", "--sparse=always", from, to).CombinedOutput(); err != nil {
@@ -88,7 +87,7 @@ func copyAll(t *testing.T, from, to string) {
 	}
 }
 
-// snapshot gives the bytes of the template's sound snapshot.
+// snapshot returns the content of the template's intact snapshot.
 func snapshot(t *testing.T, n int) []byte {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(templateOf(t, n).dir, "snapshots", "good.db"))
@@ -96,7 +95,7 @@ func snapshot(t *testing.T, n int) []byte {
 	return b
 }
 
-// lose moves data dirs out of the way and gives where they went.
+// lose moves data dirs away and returns their new paths.
 func (l *lab) lose(names ...string) map[string]string {
 	l.t.Helper()
 	gone := map[string]string{}

@@ -1,7 +1,7 @@
-// Package etcds provides tests with the real programs of etcd 3.4 to 3.7. Versions
-// from 3.5 on are built from the Go modules beside this file, which pin their
-// dependencies apart from Salvor's own. Version 3.4 comes from Debian's package.
-// Only integration tests may use another version than the newest.
+// Package etcds provides tests with real binaries of etcd 3.4 to 3.7. Versions 3.5 and later are
+// built from the Go modules next to this file, which pin their dependencies separately from
+// Salvor's. Version 3.4 comes from Debian's package. Only integration tests may use a version other
+// than the newest.
 package etcds
 
 import (
@@ -15,8 +15,8 @@ import (
 	"github.com/salvor-project/salvor/test/integration"
 )
 
-// The versions, oldest first. Etcd 3.5.4 and 3.5.21 are what broken clusters
-// were seen to run.
+// The versions, oldest first. 3.5.4 and 3.5.21 are included because reports of broken clusters
+// name them.
 const (
 	V3_4    = build.EtcdDebian
 	V3_5_4  = "3.5.4"
@@ -35,7 +35,7 @@ func Path(t testing.TB, version string) string {
 	return Program(t, version, "etcd")
 }
 
-// Program is Path for "etcd", "etcdctl" or "etcdutl"; etcd 3.4 has no etcdutl.
+// Program returns the path of "etcd", "etcdctl" or "etcdutl". etcd 3.4 has no etcdutl.
 func Program(t testing.TB, version, name string) string {
 	t.Helper()
 	if version != V3_7 {
@@ -55,7 +55,7 @@ func Program(t testing.TB, version, name string) string {
 	return path
 }
 
-// Prepare builds the programs of some versions that tests use.
+// Prepare builds the binaries that tests use for the given versions.
 func Prepare(ctx context.Context, b *build.Builder, versions ...string) error {
 	for _, version := range versions {
 		names := []string{"etcd", "etcdutl"}

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/test/etcds"
 )
 
-// TestIntegrationVersions: every server is the version that it was asked for.
+// Each binary reports the version that was requested.
 func TestIntegrationVersions(t *testing.T) {
 	for _, v := range etcds.All() {
 		t.Run(v, func(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// TestNoPlanWithoutAUser: whatever brings back data with authentication needs somebody
-// whom etcd lets in, by password or by certificate.
+// A plan that restores data with authentication enabled needs an etcd user, identified by password
+// or by certificate.
 func TestNoPlanWithoutAUser(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()

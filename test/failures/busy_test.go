@@ -49,14 +49,14 @@ func (l *lab) divergedUnderWrites() bool {
 func TestBusyMembersThatWereRestoredAtDifferentRevisions(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
-	snapshot := l.saved("s.db", 1)
+	snapshot := l.saveSnapshot("s.db", 1)
 	if l.divergedUnderWrites() {
 		t.Error("a healthy cluster is reported as diverged")
 	}
 	l.kill("m1", "m2", "m3")
-	l.restore("m1", snapshot, l.names("m1")...)
-	l.restore("m2", snapshot, l.names("m2")...)
-	l.restore("m3", snapshot, append(l.names("m3"), "--bump-revision=100000", "--mark-compacted")...)
+	l.restore("m1", snapshot, l.restoreFlags("m1")...)
+	l.restore("m2", snapshot, l.restoreFlags("m2")...)
+	l.restore("m3", snapshot, append(l.restoreFlags("m3"), "--bump-revision=100000", "--mark-compacted")...)
 	if !l.up().divergedUnderWrites() {
 		t.Error("members that are 100,000 revisions apart are not reported as diverged")
 	}

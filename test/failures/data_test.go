@@ -17,8 +17,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestRewound: everything was restored from an older snapshot, and a newer one
-// of the same cluster shows it.
+// All members were restored from an old snapshot. A newer snapshot of the same cluster reveals it.
 func TestRewound(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -29,74 +28,72 @@ func TestRewound(t *testing.T) {
 	l.mustCtl("m1", "snapshot", "save", filepath.Join(place, "second.db"))
 	l.kill("m1", "m2", "m3")
 	for _, n := range []string{"m1", "m2", "m3"} {
-		l.restore(n, first, l.names(n)...)
+		l.restore(n, first, l.restoreFlags(n)...)
 	}
 	l.up()
 	l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: place}}
-	l.shows(diagnose.HistoryRewound)
+	l.wantFinding(diagnose.HistoryRewound)
 }
 
-// TestOldFiles: files that were put back from an older copy.
+// A member's files were replaced with an older copy.
 func TestOldFiles(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up("--snapshot-count=10")
 	old := filepath.Join(l.dir, "old")
 	l.kill("m3")
-	copyOf(t, l.member("m3").DataDir, old)
-	// The leader that knows how far m3 had come must still lead: m3 did not,
-	// and the others stay.
+	copyDir(t, l.member("m3").DataDir, old)
+	// The test needs the leader that remembers m3's progress to stay leader, so only m3 is restarted.
 	for try := 0; ; try++ {
 		l.start("m3", "--snapshot-count=10")
 		l.await("m3")
 		l.put("m1", 30)
 		l.kill("m3")
 		l.must(os.RemoveAll(l.member("m3").DataDir))
-		copyOf(t, old, l.member("m3").DataDir)
+		copyDir(t, old, l.member("m3").DataDir)
 		l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
 		l.start("m3", "--snapshot-count=10")
-		if l.ends("m3", 5*time.Second) {
-			l.shows(diagnose.LogLostEntries, diagnose.WipedRejoin)
+		if l.exitsWithin("m3", 5*time.Second) {
+			l.wantFinding(diagnose.LogLostEntries, diagnose.WipedRejoin)
 			break
 		}
 		if try == 5 {
-			t.Error("a member whose log was put back from an older copy lives, six times")
+			t.Error("a member with an old copy of its WAL kept running in all six attempts")
 			break
 		}
 	}
-	// An old db under a newer log that begins after it.
+	// An old db is combined with a newer WAL that starts after it.
 	l.kill("m2")
 	db := filepath.Join(old, "member", "snap", "db")
 	data, err := os.ReadFile(db)
 	l.must(err)
 	l.must(os.WriteFile(l.member("m2").DB(), data, 0o600))
 	l.kill("m1")
-	l.shows(diagnose.DBBehindLog)
+	l.wantFinding(diagnose.DBBehindLog)
 }
 
-// TestStands: processes that are there and do not work.
+// A member's process exists but is suspended.
 func TestStands(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.must(l.run["m3"].Process.Signal(syscall.SIGSTOP))
-	d := l.shows(diagnose.MemberStuck)
+	d := l.wantFinding(diagnose.MemberStuck)
 	if want := fmt.Sprintf("`kill -CONT %d`", l.run["m3"].Process.Pid); !strings.Contains(fmt.Sprint(d.Findings), want) {
-		t.Errorf("nothing says %s: %v", want, d.Findings)
+		t.Errorf("no finding contains %s: %v", want, d.Findings)
 	}
 	l.must(l.run["m3"].Process.Signal(syscall.SIGCONT))
 	l.serving(3)
 }
 
-// TestIntegrationFullOfData fills the quota with what is in use. The quota is large enough
-// that the pages which a write has just left do not matter.
+// The quota is filled with live data. It is large enough that recently freed pages do not matter.
 func TestIntegrationFullOfData(t *testing.T) {
 	l := newLab(t).up("--quota-backend-bytes=16777216")
 	value := strings.Repeat("x", 100<<10)
 	for i := range 200 {
-		if i < 110 || !found(l.diagnose(), diagnose.NearQuota) {
+		if i < 110 || !hasFinding(l.diagnose(), diagnose.NearQuota) {
 			l.mustCtl("m1", "put", "near-"+strconv.Itoa(i), value)
 			continue
 		}
-		l.shows(diagnose.NearQuota, diagnose.NoSpaceAlarm)
+		l.wantFinding(diagnose.NearQuota, diagnose.NoSpaceAlarm)
 		break
 	}
 	for i := range 200 {
@@ -107,18 +104,18 @@ func TestIntegrationFullOfData(t *testing.T) {
 			break
 		}
 	}
-	l.under(diagnose.NoSpaceAlarm).eventually(diagnose.QuotaFullOfData)
-	// Put back, it would be as full.
+	l.withCause(diagnose.NoSpaceAlarm).eventually(diagnose.QuotaFullOfData)
+	// A restored snapshot would be just as full.
 	for i := range l.cfg.Members {
 		p := l.cfg.Members[i].Run.Process
 		p.Command = append(p.Command, "--quota-backend-bytes=16777216")
 	}
 	l.snapshotAndLose()
-	l.under(diagnose.DataDirLost).shows(diagnose.HazardQuota)
+	l.withCause(diagnose.DataDirLost).wantFinding(diagnose.HazardQuota)
 }
 
-// TestCorruptAlarm: members that differ, and an etcd that is told to look. It
-// only sees what differs at the same revision.
+// The members differ, and etcd's periodic corruption check is enabled. That check only detects
+// differences at the same revision.
 func TestCorruptAlarm(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -144,7 +141,7 @@ func TestCorruptAlarm(t *testing.T) {
 	}
 	l.mustCtl("m1", "snapshot", "save", other)
 	for n, s := range map[string]string{"m1": one, "m2": one, "m3": other} {
-		l.restore(n, s, l.names(n)...)
+		l.restore(n, s, l.restoreFlags(n)...)
 	}
 	for _, m := range l.cfg.Members { // the alarm may come before any write
 		l.start(m.Name, "--corrupt-check-time=1s")

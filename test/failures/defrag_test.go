@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestIntegrationDefragmentation looks while a member rewrites its db: it is named for what
-// it is, nothing is to be replaced for it, and afterwards nothing is left of it.
+// A running defragmentation is reported as such and does not lead to a recovery. The finding
+// disappears when it is over.
 func TestIntegrationDefragmentation(t *testing.T) {
 	l := newLab(t).up()
 	value := strings.Repeat("x", 1<<20)
@@ -24,7 +24,7 @@ func TestIntegrationDefragmentation(t *testing.T) {
 		}
 	}
 	done := make(chan struct{})
-	go func() { // again and again, until it was seen
+	go func() { // defragment repeatedly until a diagnosis has seen it
 		for seen := false; !seen; {
 			_, _ = l.ctl("m2", "defrag", "--command-timeout=30s")
 			select {
@@ -41,12 +41,12 @@ func TestIntegrationDefragmentation(t *testing.T) {
 			break
 		}
 		facts = l.facts()
-		ok = found(diagnose.Diagnose(facts), diagnose.Defragmenting)
+		ok = hasFinding(diagnose.Diagnose(facts), diagnose.Defragmenting)
 	}
 	done <- struct{}{}
 	<-done
 	if !ok {
-		t.Fatal("a member defragments over and over, and nothing is found")
+		t.Fatal("no diagnosis detected the repeated defragmentation")
 	}
 	d := diagnose.Diagnose(facts)
 	for _, f := range d.Findings {
@@ -55,10 +55,10 @@ func TestIntegrationDefragmentation(t *testing.T) {
 		}
 	}
 	if d.Next == "salvor recover" {
-		t.Errorf("%s: a recovery is proposed for it", d.Scenario)
+		t.Errorf("%s: a recovery is recommended for a defragmentation", d.Scenario)
 	}
 	l.keep(diagnose.Defragmenting, causeOf(d), facts)
-	if d = l.diagnose(); found(d, diagnose.Defragmenting) {
-		t.Errorf("it is over: %v", codesOf(d))
+	if d = l.diagnose(); hasFinding(d, diagnose.Defragmenting) {
+		t.Errorf("still reported after the defragmentation: %v", codesOf(d))
 	}
 }

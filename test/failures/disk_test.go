@@ -16,14 +16,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// ownMounts is set in the process that has mounts of its own.
-const ownMounts = "SALVOR_TEST_OWN_MOUNTS"
+// mountNamespaceEnv is set in the child process that has its own mount namespace.
+const mountNamespaceEnv = "SALVOR_TEST_OWN_MOUNTS"
 
-// apartFromMounts runs the test that calls it once more, in a process whose
-// mounts nobody else sees, and tells whether this is that process.
-func apartFromMounts(t *testing.T) bool {
+// inMountNamespace reports whether the test runs in a private mount namespace. If not, it reruns the
+// test in one, and the caller must return.
+func inMountNamespace(t *testing.T) bool {
 	t.Helper()
-	if os.Getenv(ownMounts) != "" {
+	if os.Getenv(mountNamespaceEnv) != "" {
 		if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
 			t.Fatal(err)
 		}
@@ -33,7 +33,7 @@ func apartFromMounts(t *testing.T) bool {
 		t.Skip("needs the right to mount")
 	}
 	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=5m")
-	cmd.Env = append(os.Environ(), ownMounts+"=1")
+	cmd.Env = append(os.Environ(), mountNamespaceEnv+"=1")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS}
 	out, err := cmd.CombinedOutput()
 	switch {
@@ -48,9 +48,9 @@ func apartFromMounts(t *testing.T) bool {
 	return false
 }
 
-// disk makes a file system of so many bytes in a file, mounts it, and notes it
-// in the machine's /etc/fstab, as only this process sees it.
-func (l *lab) disk(at string, size int64) {
+// mountDisk creates a file system of the given size in a file and mounts it. It also adds an entry
+// to /etc/fstab that only this process sees.
+func (l *lab) mountDisk(at string, size int64) {
 	l.t.Helper()
 	image, fstab := l.file("disk.img"), l.file("fstab")
 	l.must(os.WriteFile(image, nil, 0o600))
@@ -72,55 +72,53 @@ func (l *lab) disk(at string, size int64) {
 	l.must(syscall.Mount(fstab, "/etc/fstab", "", syscall.MS_BIND, ""))
 }
 
-// TestIntegrationOwnDisk gives a member a disk of its own, which fills, stands still, and
-// is not mounted any more.
+// A member's dedicated disk fills up, then stalls, and is finally unmounted.
 func TestIntegrationOwnDisk(t *testing.T) {
-	if !apartFromMounts(t) {
+	if !inMountNamespace(t) {
 		return
 	}
 	l := newLab(t)
 	dir := l.member("m3").DataDir
-	l.disk(dir, 4<<30)
+	l.mountDisk(dir, 4<<30)
 	l.up()
 	l.await("m3")
-	// All but 150 MB of 4 GiB is taken, by what is reserved and not written.
+	// Preallocate all but 150 MB of the 4 GiB.
 	var free syscall.Statfs_t
 	l.must(syscall.Statfs(dir, &free))
 	ballast, err := os.Create(filepath.Join(dir, "ballast"))
 	l.must(err)
 	l.must(syscall.Fallocate(int(ballast.Fd()), 0, 0, int64(free.Bavail)*free.Bsize-150<<20))
 	l.must(ballast.Close())
-	l.shows(diagnose.DiskFilling)
+	l.wantFinding(diagnose.DiskFilling)
 	l.must(os.Remove(ballast.Name()))
-	// The disk stands still for seconds, as one does that is overloaded or fails, while
-	// what was written right before is to be committed: again and again, until that
-	// is one in a hundred commits.
+	// Stall the disk for seconds during a commit, as an overloaded or failing disk does. Repeat until
+	// the slow commits show up in the 99th percentile.
 	l.stalled = true
-	for n := 0; n < 2 || n < 8 && !found(l.diagnose(), diagnose.DiskSlow); n++ {
+	for n := 0; n < 2 || n < 8 && !hasFinding(l.diagnose(), diagnose.DiskSlow); n++ {
 		l.await("m3")
 		l.stall(dir, 2500*time.Millisecond)
 	}
 	l.await("m3")
 	l.eventually(diagnose.DiskSlow)
-	// A defragmentation that its disk holds up.
+	// A frozen disk blocks a defragmentation.
 	asked := make(chan struct{})
 	thaw := l.freeze(dir)
 	go func() { defer close(asked); _, _ = l.ctl("m3", "defrag", "--command-timeout=12s") }()
-	l.under(diagnose.Defragmenting).eventually(diagnose.Defragmenting)
+	l.withCause(diagnose.Defragmenting).eventually(diagnose.Defragmenting)
 	thaw()
 	<-asked
 	l.kill("m3")
 	l.must(syscall.Unmount(dir, 0))
-	l.shows(diagnose.DataDirUnmounted)
+	l.wantFinding(diagnose.DataDirUnmounted)
 }
 
-// The requests to freeze and thaw a file system (linux/fs.h).
+// The ioctl requests that freeze and thaw a file system (linux/fs.h).
 const (
 	fiFreeze = 0xc0045877
 	fiThaw   = 0xc0045878
 )
 
-// freeze lets nothing be written to a file system until it is thawed.
+// freeze blocks all writes to a file system until thaw is called.
 func (l *lab) freeze(dir string) (thaw func()) {
 	l.t.Helper()
 	f, err := os.Open(dir)
@@ -137,7 +135,7 @@ func (l *lab) freeze(dir string) (thaw func()) {
 	return thaw
 }
 
-// stall lets nothing be written to a file system for a time.
+// stall freezes a file system for the given duration, while a client writes a key.
 func (l *lab) stall(dir string, lasts time.Duration) {
 	l.t.Helper()
 	thaw := l.freeze(dir)

@@ -18,19 +18,18 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestAtRest breaks the files of one stopped cluster in every way; each way has
-// a copy of its own.
+// Each case damages a fresh copy of one stopped member's files in a different way.
 func TestAtRest(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 30)
 	l.kill("m1", "m2", "m3")
 	whole := filepath.Join(l.dir, "whole")
-	copyOf(t, l.member("m2").DataDir, whole)
+	copyDir(t, l.member("m2").DataDir, whole)
 	wal := func() string {
 		files, err := filepath.Glob(filepath.Join(l.member("m2").WAL(), "*.wal"))
 		if err != nil || len(files) == 0 {
-			t.Fatalf("no log: %v", err)
+			t.Fatalf("no WAL file: %v", err)
 		}
 		return files[len(files)-1]
 	}
@@ -42,7 +41,7 @@ func TestAtRest(t *testing.T) {
 		_, err = f.WriteAt(b, at)
 		l.must(err)
 	}
-	used := func(path string) int64 { // where the log's preallocated zeros begin
+	used := func(path string) int64 { // offset at which the WAL's preallocated zeros begin
 		b, err := os.ReadFile(path)
 		l.must(err)
 		return int64(len(bytes.TrimRight(b, "\x00")))
@@ -54,16 +53,16 @@ func TestAtRest(t *testing.T) {
 		not  []diagnose.Code
 	}{
 		{"nothing", func() {}, diagnose.MemberStopped, []diagnose.Code{diagnose.WALDamaged, diagnose.DBDamaged, diagnose.DataDirLost}},
-		{"the last record torn", func() { // one that was on its way: what was synced before stays
+		{"the last record torn", func() { // a partly written record; earlier records stay intact
 			end := (used(wal()) + 7) / 8 * 8
 			l.must(os.Truncate(wal(), end))
 			write(wal(), end, append([]byte{200, 0, 0, 0, 0, 0, 0, 0}, "\x08\x02\x10\x01 and no more"...))
 		}, diagnose.WALTornTail, []diagnose.Code{diagnose.WALDamaged}},
 		{"a byte in the middle flipped", func() { write(wal(), used(wal())/2, []byte{0xff, 0xfe, 0xfd}) }, diagnose.WALDamaged, []diagnose.Code{diagnose.WALTornTail}},
-		{"the log's end gone", func() { l.must(os.Truncate(wal(), used(wal())/2)) }, diagnose.WALBehindDB, nil},
-		{"the log deleted, the db kept", func() { l.must(os.Remove(wal())) }, diagnose.WALMissing, nil},
+		{"the WAL truncated", func() { l.must(os.Truncate(wal(), used(wal())/2)) }, diagnose.WALBehindDB, nil},
+		{"the WAL deleted, the db kept", func() { l.must(os.Remove(wal())) }, diagnose.WALMissing, nil},
 		{"the db deleted", func() { l.must(os.Remove(db)) }, diagnose.SnapDBMissing, nil},
-		{"the db cut off", func() { l.must(os.Truncate(db, 3*4096)) }, diagnose.DBTruncated, nil},
+		{"the db truncated", func() { l.must(os.Truncate(db, 3*4096)) }, diagnose.DBTruncated, nil},
 		{"pages of the db zeroed", func() { write(db, 2*4096, make([]byte, 20*4096)) }, diagnose.DBDamaged, nil},
 		{"the data dir emptied", func() { l.must(os.RemoveAll(l.member("m2").DataDir)); l.must(os.Mkdir(l.member("m2").DataDir, 0o700)) }, diagnose.DataDirLost, nil},
 		{"another program's files", func() {
@@ -75,42 +74,42 @@ func TestAtRest(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			l.t = t
 			l.must(os.RemoveAll(l.member("m2").DataDir))
-			copyOf(t, whole, l.member("m2").DataDir)
+			copyDir(t, whole, l.member("m2").DataDir)
 			c.do()
 			if c.want == diagnose.WALTornTail {
-				l.under(diagnose.MemberStopped) // etcd mends it itself
+				l.withCause(diagnose.MemberStopped) // etcd repairs a torn tail itself
 			}
-			if d := l.shows(c.want, c.not...); d.Scenario != diagnose.Stopped || d.Level.Data != diagnose.D0 {
-				t.Errorf("two sound disks of three give %s %s", d.Scenario, d.Level)
+			if d := l.wantFinding(c.want, c.not...); d.Scenario != diagnose.Stopped || d.Level.Data != diagnose.D0 {
+				t.Errorf("with two of three disks intact, got %s %s; want stopped with D0", d.Scenario, d.Level)
 			}
 		})
 	}
 	l.t = t
 }
 
-// TestQuorum: temporary and permanent losses are told apart by the disks.
+// The disks show whether a loss of quorum is temporary or permanent.
 func TestQuorum(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.kill("m2", "m3")
-	d := l.under(diagnose.MemberStopped).shows(diagnose.QuorumLost, diagnose.QuorumGone)
+	d := l.withCause(diagnose.MemberStopped).wantFinding(diagnose.QuorumLost, diagnose.QuorumGone)
 	if d.Scenario != diagnose.Stopped || d.Level.Data != diagnose.D0 {
 		t.Errorf("temporary: %s %s", d.Scenario, d.Level)
 	}
 	l.must(os.RemoveAll(l.member("m2").DataDir))
 	l.must(os.RemoveAll(l.member("m3").DataDir))
-	d = l.under(diagnose.DataDirLost).shows(diagnose.QuorumGone)
+	d = l.withCause(diagnose.DataDirLost).wantFinding(diagnose.QuorumGone)
 	if d.Scenario != diagnose.MajorityLost || d.Level.Data != diagnose.D1 {
 		t.Errorf("permanent: %s %s", d.Scenario, d.Level)
 	}
 	l.kill("m1")
 	l.must(os.RemoveAll(l.member("m1").DataDir))
-	if d = l.under(diagnose.DataDirLost).shows(diagnose.AllMembersLost); d.Scenario != diagnose.AllLost || d.Level.Data != diagnose.D3 {
+	if d = l.withCause(diagnose.DataDirLost).wantFinding(diagnose.AllMembersLost); d.Scenario != diagnose.AllLost || d.Level.Data != diagnose.D3 {
 		t.Errorf("everything: %s %s", d.Scenario, d.Level)
 	}
 }
 
-// TestWipedMember comes back in the three wrong ways that operators try.
+// A wiped member is started in the three wrong ways that operators try.
 func TestWipedMember(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -121,42 +120,42 @@ func TestWipedMember(t *testing.T) {
 		l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
 	}
 	wipe()
-	l.shows(diagnose.DataDirLost)
+	l.wantFinding(diagnose.DataDirLost)
 	l.start("m3", "--initial-cluster-state=new")
-	l.ended("m3")
-	l.under(diagnose.DataDirLost).shows(diagnose.AlreadyBootstrapped, diagnose.WALDamaged, diagnose.WALMissing, diagnose.DBDamaged)
-	// A leader that was elected in between sends the whole log and the member
-	// lives: on a busy machine it may take some tries.
+	l.awaitExit("m3")
+	l.withCause(diagnose.DataDirLost).wantFinding(diagnose.AlreadyBootstrapped, diagnose.WALDamaged, diagnose.WALMissing, diagnose.DBDamaged)
+	// A newly elected leader sends its whole raft log, and the member then survives. On a busy host
+	// this can take several attempts.
 	for try := 0; ; try++ {
 		wipe()
 		l.start("m3", "--initial-cluster-state=existing")
-		if l.ends("m3", 5*time.Second) {
-			l.shows(diagnose.WipedRejoin)
+		if l.exitsWithin("m3", 5*time.Second) {
+			l.wantFinding(diagnose.WipedRejoin)
 			break
 		}
 		if try == 5 {
-			t.Error("a wiped member under its old identity lives, six times")
+			t.Error("a wiped member with its old identity kept running in all six attempts")
 			break
 		}
 	}
 	wipe()
 	l.start("m3", "--initial-cluster=m3="+l.member("m3").PeerURLs[0])
 	l.await("m3")
-	if d := l.shows(diagnose.SingleMemberBoot); d.Scenario != diagnose.OtherCluster {
+	if d := l.wantFinding(diagnose.SingleMemberBoot); d.Scenario != diagnose.OtherCluster {
 		t.Errorf("a cluster of one: %s", d.Scenario)
 	}
 }
 
-// TestIntegrationMembership: learners, removals.
+// Learners are added, and a member is removed.
 func TestIntegrationMembership(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up("--max-learners=2")
-	time.Sleep(6 * time.Second) // etcd refuses changes until its members have known one another for 5 s
+	time.Sleep(6 * time.Second) // etcd rejects changes until its members have been connected for 5 s
 	if out, err := l.ctl("m1", "member", "add", "m4", "--learner", "--peer-urls=http://127.0.0.1:1"); err != nil {
 		t.Fatal(out)
 	}
-	l.shows(diagnose.LearnerUnstarted)
-	// One learner more than a member is told to accept.
+	l.wantFinding(diagnose.LearnerUnstarted)
+	// The cluster gets one more learner than m3's --max-learners allows.
 	l.mustCtl("m1", "member", "add", "m5", "--learner", "--peer-urls=http://127.0.0.1:2")
 	l.await("m3")
 	wait.For(t, "m3 to write the learners into its db", func() bool {
@@ -165,8 +164,8 @@ func TestIntegrationMembership(t *testing.T) {
 	})
 	l.kill("m3")
 	l.start("m3", "--max-learners=1")
-	l.ended("m3")
-	l.under(diagnose.LearnerUnstarted).shows(diagnose.EtcdTooManyLearners)
+	l.awaitExit("m3")
+	l.withCause(diagnose.LearnerUnstarted).wantFinding(diagnose.EtcdTooManyLearners)
 	l.start("m3", "--max-learners=2")
 	l.await("m3")
 	l.serving(3)
@@ -180,11 +179,11 @@ func TestIntegrationMembership(t *testing.T) {
 	if out, err := l.ctl("m1", "member", "remove", id[1]); err != nil {
 		t.Fatal(out)
 	}
-	l.ended("m3")
-	l.shows(diagnose.MemberRemoved, diagnose.DataDirLost)
+	l.awaitExit("m3")
+	l.wantFinding(diagnose.MemberRemoved, diagnose.DataDirLost)
 }
 
-// TestRefusesToStart: flags, ports, names.
+// etcd exits at startup because of a bad flag, a port in use, or an unknown member name.
 func TestRefusesToStart(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -192,17 +191,17 @@ func TestRefusesToStart(t *testing.T) {
 		l.kill("m3")
 		l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
 		l.start("m3", flags...)
-		l.ended("m3")
+		l.awaitExit("m3")
 	}
 	again("--experimental-nonsense=true")
-	l.shows(diagnose.EtcdBadFlag)
+	l.wantFinding(diagnose.EtcdBadFlag)
 	again("--listen-client-urls=" + l.member("m1").ClientURLs[0])
-	l.shows(diagnose.PortInUse, diagnose.EtcdBadFlag)
+	l.wantFinding(diagnose.PortInUse, diagnose.EtcdBadFlag)
 	again("--data-dir="+l.member("m3").DataDir+"x", "--name=default")
-	l.shows(diagnose.MemberNameUnknown, diagnose.PortInUse)
+	l.wantFinding(diagnose.MemberNameUnknown, diagnose.PortInUse)
 }
 
-// TestQuota fills a small quota, once with air and once with data.
+// Old revisions of one key fill a small quota.
 func TestQuota(t *testing.T) {
 	l := newLab(t)
 	for i := range l.cfg.Members {
@@ -218,12 +217,12 @@ func TestQuota(t *testing.T) {
 			break
 		}
 	}
-	if d := l.shows(diagnose.NoSpaceAlarm); d.Scenario != diagnose.NoSpace || d.Cause.Code != diagnose.NoSpaceAlarm {
+	if d := l.wantFinding(diagnose.NoSpaceAlarm); d.Scenario != diagnose.NoSpace || d.Cause.Code != diagnose.NoSpaceAlarm {
 		t.Errorf("%s %+v", d.Scenario, d.Cause)
 	}
 }
 
-// TestAuth locks everybody out; every health check stays green.
+// Enabling authentication locks out all clients, while every health check still passes.
 func TestAuth(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -232,13 +231,13 @@ func TestAuth(t *testing.T) {
 			t.Fatalf("%v: %s", args, out)
 		}
 	}
-	d := l.shows(diagnose.AuthLockout)
+	d := l.wantFinding(diagnose.AuthLockout)
 	if d.Scenario != diagnose.Degraded {
 		t.Errorf("%s %s", d.Scenario, d.Level)
 	}
 }
 
-// restore makes data dirs of a snapshot, as etcdutl does it.
+// restore replaces a member's data dir by running etcdutl snapshot restore.
 func (l *lab) restore(n, snapshot string, args ...string) {
 	l.t.Helper()
 	l.kill(n)
@@ -249,11 +248,11 @@ func (l *lab) restore(n, snapshot string, args ...string) {
 	}
 }
 
-func (l *lab) names(n string) []string {
+func (l *lab) restoreFlags(n string) []string {
 	return []string{"--name=" + n, "--initial-cluster=" + cluster.InitialCluster(l.cfg.Members), "--initial-cluster-token=failures", "--initial-advertise-peer-urls=" + l.member(n).PeerURLs[0]}
 }
 
-// TestWrongRestores restores in the three ways that end badly.
+// A snapshot is restored by hand in three wrong ways.
 func TestWrongRestores(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -268,25 +267,25 @@ func TestWrongRestores(t *testing.T) {
 	l.put("m1", 5)
 	save(second)
 
-	// Each member from its own backup: one of them is older. Nobody raises an alarm.
-	l.restore("m1", second, l.names("m1")...)
-	l.restore("m2", second, l.names("m2")...)
-	l.restore("m3", first, l.names("m3")...)
+	// Each member is restored from its own backup, and one backup is older. etcd raises no alarm.
+	l.restore("m1", second, l.restoreFlags("m1")...)
+	l.restore("m2", second, l.restoreFlags("m2")...)
+	l.restore("m3", first, l.restoreFlags("m3")...)
 	l.up()
-	d := l.shows(diagnose.Diverged, diagnose.CorruptAlarm)
+	d := l.wantFinding(diagnose.Diverged, diagnose.CorruptAlarm)
 	if d.Scenario == diagnose.Healthy {
-		t.Error("members that differ count as healthy")
+		t.Error("diverged members are reported as healthy")
 	}
 
-	// The old token: a member that was left out still has the same cluster ID.
+	// The old token is reused, so a member that was not restored still has the same cluster ID.
 	l.put("m1", 40)
 	l.kill("m1", "m2", "m3")
-	l.restore("m1", first, l.names("m1")...)
-	l.restore("m2", first, l.names("m2")...)
+	l.restore("m1", first, l.restoreFlags("m1")...)
+	l.restore("m2", first, l.restoreFlags("m2")...)
 	l.start("m1")
 	l.start("m2")
 	l.await("m1")
-	l.shows(diagnose.SameIDOtherHistory)
+	l.wantFinding(diagnose.SameIDOtherHistory)
 	l.kill("m1", "m2")
 	f := l.facts()
 	d = diagnose.Diagnose(f)
@@ -294,15 +293,14 @@ func TestWrongRestores(t *testing.T) {
 		t.Errorf("all stopped: %s, members %+v, restored at entry %d", d.Scenario, d.Members, began)
 	}
 
-	// Without names: each is a cluster of its own.
+	// Without --name and --initial-cluster, each member becomes a separate cluster.
 	for _, n := range []string{"m1", "m2", "m3"} {
 		l.restore(n, first)
 	}
-	l.shows(diagnose.RestoredAlone)
+	l.wantFinding(diagnose.RestoredAlone)
 }
 
-// TestDisks fills a disk and takes the right to write away: it takes a file
-// system of its own.
+// A member's file system is first full and then read-only. The test mounts a tmpfs for it.
 func TestDisks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
@@ -323,7 +321,7 @@ func TestDisks(t *testing.T) {
 	}
 	l.must(f.Close())
 	l.kill("m3")
-	d := l.shows(diagnose.DiskFull, diagnose.DiskReadOnly)
+	d := l.wantFinding(diagnose.DiskFull, diagnose.DiskReadOnly)
 	for _, m := range d.Members {
 		if m.Name == "m3" && m.State != diagnose.StateHeld {
 			t.Errorf("m3 is %s", m.State)
@@ -331,21 +329,21 @@ func TestDisks(t *testing.T) {
 	}
 	l.must(os.Remove(ballast))
 	l.must(syscall.Mount("tmpfs", dir, "tmpfs", syscall.MS_REMOUNT|syscall.MS_RDONLY, "size=200m"))
-	l.shows(diagnose.DiskReadOnly, diagnose.DiskFull)
+	l.wantFinding(diagnose.DiskReadOnly, diagnose.DiskFull)
 	l.must(syscall.Mount("tmpfs", dir, "tmpfs", syscall.MS_REMOUNT, "size=200m"))
 	l.start("m3")
 	l.await("m3")
 	if d := l.diagnose(); d.Scenario != diagnose.Healthy {
-		t.Errorf("with room again: %s %v", d.Scenario, d.Findings)
+		t.Errorf("after freeing space: %s %v", d.Scenario, d.Findings)
 	}
 }
 
-// TestHealthy: a real cluster in order has nothing to be found.
+// A healthy cluster has no finding above info level.
 func TestHealthy(t *testing.T) {
 	l := newLab(t).up()
 	facts := l.facts()
 	d := diagnose.Diagnose(facts)
-	if d.Scenario != diagnose.Healthy || len(grave(d)) > 0 || len(d.Unjudged) > 0 {
+	if d.Scenario != diagnose.Healthy || len(seriousFindings(d)) > 0 || len(d.Unjudged) > 0 {
 		t.Errorf("%s %v %v", d.Scenario, d.Findings, d.Unjudged)
 	}
 	l.keep("", "", facts)

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// TestForcedAlone starts one member with --force-new-cluster: it lacks the last write that
-// the others have acknowledged, and has more than they have soon after.
+// One member is started with --force-new-cluster. It lacks the last write that the others
+// acknowledged, but soon has a higher revision than they do.
 func TestForcedAlone(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -38,11 +38,11 @@ func TestForcedAlone(t *testing.T) {
 	l.await(alone)
 	d := l.diagnose()
 	if c, _ := d.Chosen(); d.Scenario != diagnose.Degraded || c.Loss.NoneKnown() {
-		t.Errorf("it serves: %s %s, loss %+v, %+v", d.Scenario, d.Level, c.Loss, d.Members)
+		t.Errorf("while the forced member serves: %s %s, loss %+v, %+v", d.Scenario, d.Level, c.Loss, d.Members)
 	}
 }
 
-// TestForcedAndStopped: the others still list three voters, and are replaced all the same.
+// The other members still list three voters, but are replaced anyway.
 func TestForcedAndStopped(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -63,8 +63,8 @@ func TestForcedAndStopped(t *testing.T) {
 	}
 }
 
-// TestForcedOnAStaleMember: a lost data dir is not what to mend first while another member
-// has writes that the forced one lacks, and what is advised gives a plan.
+// Another member has writes that the forced member lacks. Choosing a history comes before replacing
+// the lost data dir, and the advised source must yield a plan.
 func TestForcedOnAStaleMember(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()

@@ -1,5 +1,5 @@
-// Package failures breaks real etcds of the newest version in the ways of
-// docs/FAILURES.md and wants Salvor to name each.
+// Package failures reproduces the failures in docs/FAILURES.md on real members of the newest etcd
+// version, and checks that Salvor identifies each one.
 package failures
 
 import (
@@ -32,33 +32,31 @@ type lab struct {
 	dir string
 	cfg cluster.Config
 	run map[string]*exec.Cmd
-	// cause is the root cause that is wanted where it is not the class itself,
-	// variant tells the fixture from others of that class, and also are classes
-	// that are wanted beside it. All hold once.
+	// cause, variant and also apply only to the next call of wantFinding. cause is the expected root
+	// cause, if it is not the finding itself. variant distinguishes the fixture from others with the
+	// same code. also lists other expected findings.
 	cause   *diagnose.Code
 	variant string
 	also    []diagnose.Code
-	// behind are the addresses at which members listen for their peers where
-	// that is not what they are known by, and down the hosts that cannot be
-	// reached.
-	behind map[string]string
-	down   map[string]error
-	// words are what else of this machine stands in the facts, and what stands
-	// for it in fixtures.
-	words map[string]string
-	// stalled tells that the test itself has made a disk slow.
+	// peerListenURLs holds the URLs that members really listen on, if they differ from their
+	// advertised peer URLs. down holds the errors of unreachable hosts.
+	peerListenURLs map[string]string
+	down           map[string]error
+	// placeholders maps other host-specific strings in the facts to their replacements in fixtures.
+	placeholders map[string]string
+	// stalled is set when the test has deliberately slowed down a disk.
 	stalled bool
 }
 
-// under names the root cause of what is shown next; none where that is too mild
-// to be one.
-func (l *lab) under(cause diagnose.Code) *lab { l.cause = &cause; return l }
+// withCause sets the root cause that the next wantFinding expects. An empty cause means that the
+// finding is too minor to be a root cause.
+func (l *lab) withCause(cause diagnose.Code) *lab { l.cause = &cause; return l }
 
-// as names the fixture of what is shown next.
-func (l *lab) as(variant string) *lab { l.variant = variant; return l }
+// withVariant sets the fixture variant for the next wantFinding.
+func (l *lab) withVariant(variant string) *lab { l.variant = variant; return l }
 
-// with names further classes that are wanted of what is shown next.
-func (l *lab) with(also ...diagnose.Code) *lab { l.also = also; return l }
+// withFindings sets additional findings that the next wantFinding expects.
+func (l *lab) withFindings(also ...diagnose.Code) *lab { l.also = also; return l }
 
 func newLab(t *testing.T) *lab {
 	t.Helper()
@@ -85,17 +83,17 @@ func (l *lab) member(n string) cluster.Member {
 	return m
 }
 
-// start runs a member; flags come after, and in place of, its own.
+// start runs a member. The given flags override its default ones.
 func (l *lab) start(n string, flags ...string) {
 	l.t.Helper()
-	l.begin(n, exec.Command(l.member(n).Run.Process.Command[0], l.flags(n, flags...)...))
+	l.startCommand(n, exec.Command(l.member(n).Run.Process.Command[0], l.flags(n, flags...)...))
 }
 
-// flags are a member's own, and others after them.
+// flags returns a member's default flags, followed by more.
 func (l *lab) flags(n string, more ...string) []string {
 	m := l.member(n)
 	peers := m.PeerURLs[0]
-	if at := l.behind[n]; at != "" {
+	if at := l.peerListenURLs[n]; at != "" {
 		peers = at
 	}
 	own := []string{"--name=" + n, "--data-dir=" + m.DataDir, "--listen-client-urls=" + m.ClientURLs[0], "--advertise-client-urls=" + m.ClientURLs[0],
@@ -104,8 +102,8 @@ func (l *lab) flags(n string, more ...string) []string {
 	return append(own, more...)
 }
 
-// begin runs a command as a member, with the member's log.
-func (l *lab) begin(n string, cmd *exec.Cmd) {
+// startCommand runs a command as a member, and sends its output to the member's log.
+func (l *lab) startCommand(n string, cmd *exec.Cmd) {
 	l.t.Helper()
 	log, err := os.OpenFile(l.member(n).Run.Process.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	l.must(err)
@@ -115,7 +113,7 @@ func (l *lab) begin(n string, cmd *exec.Cmd) {
 	l.run[n] = cmd
 }
 
-// kill ends a member as a power cut does.
+// kill sends SIGKILL to members and waits until they have exited.
 func (l *lab) kill(names ...string) {
 	for _, n := range names {
 		if c := l.run[n]; c != nil {
@@ -126,16 +124,16 @@ func (l *lab) kill(names ...string) {
 	}
 }
 
-// ended waits until a member has ended by itself.
-func (l *lab) ended(n string) {
+// awaitExit waits until a member exits on its own.
+func (l *lab) awaitExit(n string) {
 	l.t.Helper()
-	if !l.ends(n, wait.StallLimit) {
-		l.t.Fatalf("%s still runs", n)
+	if !l.exitsWithin(n, wait.StallLimit) {
+		l.t.Fatalf("%s is still running", n)
 	}
 }
 
-// ends tells whether a member ends by itself within a time.
-func (l *lab) ends(n string, within time.Duration) bool {
+// exitsWithin reports whether a member exits on its own in time. If it does not, it is killed.
+func (l *lab) exitsWithin(n string, within time.Duration) bool {
 	done := make(chan struct{})
 	c := l.run[n]
 	go func() { _ = c.Wait(); close(done) }()
@@ -182,7 +180,7 @@ func (l *lab) ctl(n string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// await waits until a member takes writes.
+// await waits until a member accepts writes.
 func (l *lab) await(n string) {
 	l.t.Helper()
 	var out string
@@ -192,7 +190,7 @@ func (l *lab) await(n string) {
 			return
 		}
 	}
-	l.t.Fatalf("%s takes no writes: %v %s", n, err, out)
+	l.t.Fatalf("%s does not accept writes: %v %s", n, err, out)
 }
 
 // put writes keys through a member, and waits until the running members have flushed them.
@@ -225,21 +223,21 @@ func (l *lab) awaitFlush(n string) {
 	}
 }
 
-// asker asks a host that is this machine.
-type asker struct{ host string }
+// localObserver observes a host in the test's own process.
+type localObserver struct{ host string }
 
-// Reach finds this machine at once.
-func (asker) Reach(context.Context) error { return nil }
+// Reach always succeeds.
+func (localObserver) Reach(context.Context) error { return nil }
 
-func (a asker) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
+func (a localObserver) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
 	return observe.Host(ctx, cfg, a.host, "test"), nil
 }
 
-func (a asker) Changes(ctx context.Context, cfg cluster.Config, since []int64) (map[string][]cluster.Changes, error) {
+func (a localObserver) Changes(ctx context.Context, cfg cluster.Config, since []int64) (map[string][]cluster.Changes, error) {
 	return observe.Changes(ctx, cfg, a.host, since), nil
 }
 
-func (a asker) Live(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.LiveMember], error) {
+func (a localObserver) Live(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.LiveMember], error) {
 	m, ok := cfg.Member(member)
 	if !ok {
 		return cluster.Known[cluster.LiveMember]{}, errors.New("no such member")
@@ -247,12 +245,12 @@ func (a asker) Live(ctx context.Context, cfg cluster.Config, member string) (clu
 	return etcd.Live(ctx, m, cfg.Client), nil
 }
 
-func (a asker) Glance(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.DataDir], error) {
+func (a localObserver) Glance(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.DataDir], error) {
 	m, _ := cfg.Member(member)
 	return cluster.From(datadir.QuickInspect(ctx, m.DataDir, m.WALDir)), nil
 }
 
-func (a asker) HashAt(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error) {
+func (a localObserver) HashAt(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error) {
 	m, ok := cfg.Member(member)
 	if !ok {
 		return cluster.HashKV{}, errors.New("no such member")
@@ -265,7 +263,7 @@ func (a asker) HashAt(ctx context.Context, cfg cluster.Config, member string, re
 	return c.HashKV(ctx, revision)
 }
 
-// facts looks at everything.
+// facts observes all hosts.
 func (l *lab) facts() cluster.Facts {
 	var hosts []observe.Target
 	for _, h := range l.cfg.Hosts {
@@ -273,10 +271,10 @@ func (l *lab) facts() cluster.Facts {
 			hosts = append(hosts, observe.Target{Host: h, Err: err})
 			continue
 		}
-		hosts = append(hosts, observe.Target{Host: h, Asker: asker{h.Name}})
+		hosts = append(hosts, observe.Target{Host: h, Asker: localObserver{h.Name}})
 	}
 	f := observe.Gather(context.Background(), l.cfg, hosts, time.Now(), 30*time.Second, observe.HashAll)
-	// Other tests make this machine's disk slow, which would rightly be named first.
+	// Other tests slow down the shared disk, which would be reported as the root cause.
 	for _, h := range f.Hosts {
 		for i := 0; i < len(h.Members) && !l.stalled; i++ {
 			m := &h.Members[i].Metrics.Value
@@ -288,20 +286,20 @@ func (l *lab) facts() cluster.Facts {
 
 func (l *lab) diagnose() diagnose.Diagnosis { return diagnose.Diagnose(l.facts()) }
 
-// keep makes a fixture of facts.
+// keep captures the facts as a fixture.
 func (l *lab) keep(code, cause diagnose.Code, f cluster.Facts) {
 	l.t.Helper()
 	names := map[string]string{l.dir: "/srv"}
-	maps.Copy(names, l.words)
+	maps.Copy(names, l.placeholders)
 	for _, m := range l.cfg.Members {
 		names[filepath.Dir(m.Run.Process.Command[0])] = "/usr/local/bin"
 	}
 	captured.Keep(l.t, captured.Fixture{Code: code, Cause: cause, Also: l.also, Facts: f}, captured.Where{Variant: l.variant, Redact: observe.Redact, Names: names})
 }
 
-// shows wants a class among the findings, with evidence, as the root cause, and
-// a restore never allowed while the data is there.
-func (l *lab) shows(want diagnose.Code, not ...diagnose.Code) diagnose.Diagnosis {
+// wantFinding diagnoses the cluster and checks that want is found, has evidence and is the root
+// cause, that none of not is found, and that no restore is advised while the data is intact.
+func (l *lab) wantFinding(want diagnose.Code, not ...diagnose.Code) diagnose.Diagnosis {
 	l.t.Helper()
 	cause := want
 	if l.cause != nil {
@@ -316,17 +314,17 @@ func (l *lab) shows(want diagnose.Code, not ...diagnose.Code) diagnose.Diagnosis
 		got[f.Code] = len(f.Evidence) > 0
 		for _, n := range not {
 			if f.Code == n {
-				l.t.Errorf("%s is found too: %v", n, f.Evidence)
+				l.t.Errorf("unexpected finding %s: %v", n, f.Evidence)
 			}
 		}
 	}
 	for _, c := range append([]diagnose.Code{want}, l.also...) {
 		if !got[c] {
-			l.t.Errorf("%s is not found: %s %s %v", c, d.Scenario, d.Level, codes)
+			l.t.Errorf("missing finding %s; got %s %s %v", c, d.Scenario, d.Level, codes)
 		}
 	}
 	if is := causeOf(d); is != cause {
-		l.t.Errorf("the root cause of %s is %q, not %q: %s", want, is, cause, strings.Join(codes, ", "))
+		l.t.Errorf("the root cause of %s is %q, want %q: %s", want, is, cause, strings.Join(codes, ", "))
 	}
 	for _, a := range d.Allowed {
 		if a.Action == diagnose.ActRestore && d.Level.Data == diagnose.D0 {
@@ -345,9 +343,9 @@ func causeOf(d diagnose.Diagnosis) diagnose.Code {
 	return d.Cause.Code
 }
 
-// grave are the findings that are more than information: a busy machine makes
-// heartbeats late.
-func grave(d diagnose.Diagnosis) []diagnose.Finding {
+// seriousFindings returns the findings above info level. Info findings, such as late heartbeats,
+// also occur on a busy test host.
+func seriousFindings(d diagnose.Diagnosis) []diagnose.Finding {
 	var out []diagnose.Finding
 	for _, f := range d.Findings {
 		if f.Severity != diagnose.Info {
@@ -357,8 +355,8 @@ func grave(d diagnose.Diagnosis) []diagnose.Finding {
 	return out
 }
 
-// copyOf copies a directory. The copy is sparse: most of a WAL file is only reserved.
-func copyOf(t *testing.T, from, to string) {
+// copyDir copies a directory. The copy is sparse: most of a WAL file is only reserved.
+func copyDir(t *testing.T, from, to string) {
 	t.Helper()
 	if out, err := exec.Command("sh", "-c", `mkdir -p -m 700 "$2" && cp -R --sparse=always "$1/." "$2"`, "sh", from, to).CombinedOutput(); err != nil {
 		t.Fatalf("copy %s: %v: %s", from, err, out)

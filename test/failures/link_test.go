@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// TestLinksToNothing: data dirs behind links that lead nowhere are not lost, until somebody
-// says so by making the folders.
+// A data dir behind a dangling symbolic link does not count as lost until the operator creates the
+// link's target.
 func TestLinksToNothing(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -28,19 +28,18 @@ func TestLinksToNothing(t *testing.T) {
 		l.must(os.RemoveAll(l.member(n).DataDir))
 		l.must(os.Symlink(filepath.Join("disks", n), l.member(n).DataDir))
 	}
-	if d, err := build(); !found(d, diagnose.DataDirUnmounted) || !errors.Is(err, plan.ErrRefused) {
-		t.Errorf("links to nothing: %s, %v: %v", d.Scenario, codesOf(d), err)
+	if d, err := build(); !hasFinding(d, diagnose.DataDirUnmounted) || !errors.Is(err, plan.ErrRefused) {
+		t.Errorf("dangling links: %s, %v: %v", d.Scenario, codesOf(d), err)
 	}
 	for _, n := range []string{"m1", "m2"} {
 		l.must(os.MkdirAll(filepath.Join(l.dir, "disks", n), 0o700))
 	}
 	if d, err := build(); d.Scenario != diagnose.MajorityLost || err != nil {
-		t.Errorf("links to empty folders: %s, %v: %v", d.Scenario, codesOf(d), err)
+		t.Errorf("links to empty directories: %s, %v: %v", d.Scenario, codesOf(d), err)
 	}
 }
 
-// TestLogBehindALinkToNothing: a log on a disk that is not mounted is not lost, and nothing
-// is built without it.
+// A WAL on an unmounted disk does not count as lost, and no plan is made without it.
 func TestLogBehindALinkToNothing(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -54,7 +53,7 @@ func TestLogBehindALinkToNothing(t *testing.T) {
 	}
 	f := l.facts()
 	d := diagnose.Diagnose(f)
-	if _, err := plan.Build(f, d, plan.Choices{Case: "case", Token: "token"}); !found(d, diagnose.DataDirUnmounted) || !errors.Is(err, plan.ErrRefused) {
+	if _, err := plan.Build(f, d, plan.Choices{Case: "case", Token: "token"}); !hasFinding(d, diagnose.DataDirUnmounted) || !errors.Is(err, plan.ErrRefused) {
 		t.Errorf("%s, %v: %v", d.Scenario, codesOf(d), err)
 	}
 	for _, x := range d.Findings {

@@ -12,36 +12,35 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// network stands between the members of a lab: what they say to one another
-// goes through it, and can be dropped.
+// network proxies the peer traffic of a lab, so that a test can partition the members.
 type network struct {
 	mu sync.Mutex
-	// lost tells whether what one member says to another does not arrive; from
-	// is the ID of the one, to the name of the other.
-	lost func(from, to string) bool
-	open map[*way]bool
+	// blocked reports whether traffic between two members is dropped. from is the sender's ID, and
+	// to is the receiver's name.
+	blocked func(from, to string) bool
+	open    map[*peerConn]bool
 }
 
-// way is one connection between two members.
-type way struct {
+// peerConn is one proxied connection between two members.
+type peerConn struct {
 	from, to string
 	in, out  net.Conn
 }
 
-// apart puts a network between the members, before they are started.
-func (l *lab) apart() *network {
+// proxyPeers puts a network between the members. Call it before they are started.
+func (l *lab) proxyPeers() *network {
 	l.t.Helper()
-	n := &network{open: map[*way]bool{}, lost: func(string, string) bool { return false }}
-	l.behind = map[string]string{}
+	n := &network{open: map[*peerConn]bool{}, blocked: func(string, string) bool { return false }}
+	l.peerListenURLs = map[string]string{}
 	for _, m := range l.cfg.Members {
 		own := "127.0.0.1:" + strconv.Itoa(ports.Free(l.t))
-		l.behind[m.Name] = "http://" + own
+		l.peerListenURLs[m.Name] = "http://" + own
 		n.serve(l.t, strings.TrimPrefix(m.PeerURLs[0], "http://"), own, m.Name)
 	}
 	return n
 }
 
-// serve takes connections to a member at one address and leads them to another.
+// serve accepts connections for a member at one address and forwards them to another.
 func (n *network) serve(t testing.TB, at, to, name string) {
 	t.Helper()
 	listener, err := net.Listen("tcp", at)
@@ -55,14 +54,14 @@ func (n *network) serve(t testing.TB, at, to, name string) {
 			if err != nil {
 				return
 			}
-			go n.carry(&way{to: name, in: c}, to)
+			go n.forward(&peerConn{to: name, in: c}, to)
 		}
 	}()
 }
 
-// carry leads one connection on. Who speaks stands in the header of its first
-// request (etcd server/etcdserver/api/rafthttp).
-func (n *network) carry(w *way, to string) {
+// forward proxies one connection. The sender's ID is in a header of the first request (etcd
+// server/etcdserver/api/rafthttp).
+func (n *network) forward(w *peerConn, to string) {
 	defer w.in.Close()
 	first := make([]byte, 64<<10)
 	got, err := w.in.Read(first)
@@ -77,37 +76,37 @@ func (n *network) carry(w *way, to string) {
 		return
 	}
 	defer w.out.Close()
-	if !n.take(w) {
+	if !n.admit(w) {
 		return
 	}
-	defer n.leave(w)
+	defer n.remove(w)
 	go func() { _, _ = io.Copy(w.in, w.out); _ = w.in.Close() }()
 	if _, err := w.out.Write(first[:got]); err == nil {
 		_, _ = io.Copy(w.out, w.in)
 	}
 }
 
-func (n *network) take(w *way) bool {
+func (n *network) admit(w *peerConn) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.lost(w.from, w.to) {
+	if n.blocked(w.from, w.to) {
 		return false
 	}
 	n.open[w] = true
 	return true
 }
 
-func (n *network) leave(w *way) {
+func (n *network) remove(w *peerConn) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.open, w)
 }
 
-// drop loses from now on what a test says is lost.
+// drop closes and, from now on, rejects the connections that the function selects.
 func (n *network) drop(lost func(from, to string) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.lost = lost
+	n.blocked = lost
 	for w := range n.open {
 		if lost(w.from, w.to) {
 			_ = w.in.Close()

@@ -23,12 +23,13 @@ import (
 	"github.com/salvor-project/salvor/test/sample"
 )
 
-// life is a cluster whose files were kept at two moments, "early" and "last", with a snapshot
-// between them. All that it has ever acknowledged is in whole.db.
-type life struct {
+// history is a cluster whose files were copied at two points, "early" and "last", with a snapshot in
+// between. whole.db contains every write that it acknowledged.
+type history struct {
 	*lab
 	early, saved, last int64
-	// abandoned is a snapshot with a higher revision, of the life before a restore; empty where there was none.
+	// abandoned is a snapshot with a higher revision, from before a restore. It is empty if the
+	// cluster was never restored.
 	abandoned string
 }
 
@@ -36,7 +37,7 @@ func (l *lab) path(parts ...string) string {
 	return filepath.Join(append([]string{l.dir}, parts...)...)
 }
 
-// sparseCopy leaves the holes of a log holes.
+// sparseCopy copies a file or directory and preserves the holes in WAL files.
 func (l *lab) sparseCopy(from, to string) {
 	l.t.Helper()
 	l.must(errors.Join(os.RemoveAll(to), os.MkdirAll(filepath.Dir(to), 0o700)))
@@ -45,7 +46,7 @@ func (l *lab) sparseCopy(from, to string) {
 	}
 }
 
-// writeAll writes new keys, waits until every member has them, and gives the revision.
+// writeAll writes new keys, waits until every member has them, and returns the revision.
 func (l *lab) writeAll(prefix string, count int) (revision int64) {
 	l.t.Helper()
 	for i, m := range l.cfg.Members {
@@ -62,16 +63,16 @@ func (l *lab) writeAll(prefix string, count int) (revision int64) {
 	return revision
 }
 
-func (l *lab) keepFiles(moment string) {
+func (l *lab) keepFiles(point string) {
 	l.kill("m1", "m2", "m3")
 	for _, m := range l.cfg.Members {
-		l.sparseCopy(m.DataDir, l.path(moment, m.Name))
+		l.sparseCopy(m.DataDir, l.path(point, m.Name))
 	}
 }
 
-func live(t *testing.T, restored bool) life {
+func newHistory(t *testing.T, restored bool) history {
 	t.Helper()
-	l := life{lab: newLab(t).up()}
+	l := history{lab: newLab(t).up()}
 	if restored {
 		l.writeAll("born", 10)
 		l.mustCtl("m1", "snapshot", "save", l.path("base.db"))
@@ -79,7 +80,7 @@ func live(t *testing.T, restored bool) life {
 		l.abandoned = l.path("abandoned.db")
 		l.mustCtl("m1", "snapshot", "save", l.abandoned)
 		for _, m := range l.cfg.Members {
-			l.restore(m.Name, l.path("base.db"), l.names(m.Name)...)
+			l.restore(m.Name, l.path("base.db"), l.restoreFlags(m.Name)...)
 		}
 		l.up()
 	}
@@ -96,35 +97,35 @@ func live(t *testing.T, restored bool) life {
 	return l
 }
 
-// edit rewrites what is written of a file, without the zeros that follow.
-func (l life) edit(path string, change func(b []byte) []byte) {
+// edit rewrites a file's content, without its trailing zeros.
+func (l history) edit(path string, change func(b []byte) []byte) {
 	b, err := os.ReadFile(path)
 	l.must(err)
 	l.must(os.WriteFile(path, change(bytes.TrimRight(b, "\x00")), 0o600))
 }
 
-// mishap is what happens to a part of a data dir. back tells that it looks like an earlier state.
-type mishap struct {
-	name string
-	back bool
-	do   func(m cluster.Member)
+// fault damages one part of a data dir. rewinds is set if the result looks like a valid earlier state.
+type fault struct {
+	name    string
+	rewinds bool
+	do      func(m cluster.Member)
 }
 
-func (l life) mishaps() (ofDB, ofLog []mishap) {
+func (l history) faults() (ofDB, ofLog []fault) {
 	segment := func(m cluster.Member) string {
 		all, err := filepath.Glob(filepath.Join(m.WAL(), "*.wal"))
 		l.must(err)
 		return all[len(all)-1]
 	}
-	none := mishap{"", false, func(cluster.Member) {}}
-	ofDB = []mishap{none, none, none,
+	none := fault{"", false, func(cluster.Member) {}}
+	ofDB = []fault{none, none, none,
 		{"db deleted", false, func(m cluster.Member) { l.must(os.Remove(m.DB())) }},
 		{"db zeros", false, func(m cluster.Member) { l.edit(m.DB(), func(b []byte) []byte { return make([]byte, len(b)) }) }},
 		{"db cut", false, func(m cluster.Member) { l.must(os.Truncate(m.DB(), 3*4096)) }},
 		{"early db", false, func(m cluster.Member) { l.sparseCopy(l.path("early", m.Name, "member", "snap", "db"), m.DB()) }},
 		{"snapshot as db", false, func(m cluster.Member) { l.sparseCopy(l.path("saved.db"), m.DB()) }},
 	}
-	ofLog = []mishap{none, none, none,
+	ofLog = []fault{none, none, none,
 		{"log deleted", false, func(m cluster.Member) { l.must(os.RemoveAll(m.WAL())) }},
 		{"log empty", false, func(m cluster.Member) { l.must(os.Truncate(segment(m), 0)) }},
 		{"log flipped", false, func(m cluster.Member) {
@@ -136,50 +137,50 @@ func (l life) mishaps() (ofDB, ofLog []mishap) {
 	return ofDB, ofLog
 }
 
-// wreck lays out the last files with mishaps. It gives the revision that "nothing is lost" would
-// promise, and one that can surely be had. Where two members look like an earlier state, only
-// what is left can be asked for.
-func (l life) wreck(r *rand.Rand) (told string, owed, atHand int64) {
-	ofDB, ofLog := l.mishaps()
+// damage restores the last files and applies random faults. It returns a description, the revision
+// that a claim of no loss must reach, and a revision that is certainly recoverable. If two members
+// look like an earlier state, later writes leave no trace, so only the recoverable one is required.
+func (l history) damage(r *rand.Rand) (description string, required, recoverable int64) {
+	ofDB, ofLog := l.faults()
 	back := 0
 	for _, m := range l.cfg.Members {
 		db, log := ofDB[r.IntN(len(ofDB))], ofLog[r.IntN(len(ofLog))]
 		switch r.IntN(6) {
 		case 0:
 			l.must(os.RemoveAll(m.DataDir))
-			told += "; " + m.Name + " gone"
+			description += "; " + m.Name + " gone"
 		case 1:
 			l.sparseCopy(l.path("early", m.Name), m.DataDir)
-			told, back, atHand = told+"; "+m.Name+" early", back+1, max(atHand, l.early)
+			description, back, recoverable = description+"; "+m.Name+" early", back+1, max(recoverable, l.early)
 		default:
 			l.sparseCopy(l.path("last", m.Name), m.DataDir)
 			db.do(m)
 			log.do(m)
-			if told += fmt.Sprintf("; %s %s %s", m.Name, db.name, log.name); log.back {
+			if description += fmt.Sprintf("; %s %s %s", m.Name, db.name, log.name); log.rewinds {
 				back++
 			}
 			if db.name == "" && log.name == "" {
-				atHand = l.last
+				recoverable = l.last
 			} else if db.name == "" {
-				atHand = max(atHand, l.saved)
+				recoverable = max(recoverable, l.saved)
 			}
 		}
 	}
 	l.cfg.Snapshots = nil
 	if host := fmt.Sprint("m", 1+r.IntN(6)); host <= "m3" {
-		l.cfg.Snapshots, told = []cluster.SnapshotPlace{{Host: host, Path: l.path("saved.db")}}, told+"; a snapshot on "+host
+		l.cfg.Snapshots, description = []cluster.SnapshotPlace{{Host: host, Path: l.path("saved.db")}}, description+"; a snapshot on "+host
 	}
 	if l.abandoned != "" && r.IntN(3) == 0 {
-		l.cfg.Snapshots, told = append(l.cfg.Snapshots, cluster.SnapshotPlace{Host: "m1", Path: l.abandoned}), told+"; the abandoned one"
+		l.cfg.Snapshots, description = append(l.cfg.Snapshots, cluster.SnapshotPlace{Host: "m1", Path: l.abandoned}), description+"; the abandoned one"
 	}
 	if back >= 2 {
-		return told, atHand, atHand
+		return description, recoverable, recoverable
 	}
-	return told, l.last, atHand
+	return description, l.last, recoverable
 }
 
-// image is the file that a plan would rebuild from.
-func (l life) image(p plan.Plan) (string, error) {
+// image returns the file that a plan would rebuild from.
+func (l history) image(p plan.Plan) (string, error) {
 	copied := map[string]string{}
 	for _, s := range p.Steps {
 		switch a := s.Action.(type) {
@@ -198,8 +199,9 @@ func (l life) image(p plan.Plan) (string, error) {
 	return "", nil
 }
 
-// judge holds what Salvor would recover against the truth; planned tells whether it would.
-func (l life) judge(owed, atHand int64) (planned bool, err error) {
+// checkPlan compares the data that Salvor would recover with the real history. planned is false if
+// Salvor refuses to make a plan.
+func (l history) checkPlan(required, recoverable int64) (planned bool, err error) {
 	f := l.facts()
 	p, err := plan.Build(f, diagnose.Diagnose(f), plan.Choices{Case: "c", Token: "t"})
 	if errors.Is(err, plan.ErrRefused) || errors.Is(err, plan.ErrNoCandidate) || err == nil && p.Source.Path == l.abandoned && l.abandoned != "" && !p.Loss.None() {
@@ -220,9 +222,9 @@ func (l life) judge(owed, atHand int64) (planned bool, err error) {
 			err = errors.Join(err, fmt.Errorf("the cluster has never had this content at revision %d", revision))
 		}
 	}
-	named := p.Loss.Doubt != nil && p.Loss.Doubt.Key == "candidate.behind-aside" // it may be of the life before
-	if revision < atHand && !(named && l.abandoned != "") || p.Loss.None() && revision < owed {
-		err = errors.Join(err, fmt.Errorf("revision %d, while %d is at hand and %d is owed; nothing is lost: %v", revision, atHand, owed, p.Loss.None()))
+	named := p.Loss.Doubt != nil && p.Loss.Doubt.Key == "candidate.behind-aside" // the newer snapshot may predate a restore
+	if revision < recoverable && !(named && l.abandoned != "") || p.Loss.None() && revision < required {
+		err = errors.Join(err, fmt.Errorf("got revision %d, but %d is recoverable and no loss requires %d; plan claims no loss: %v", revision, recoverable, required, p.Loss.None()))
 	}
 	if err != nil {
 		return true, fmt.Errorf("from %s on the db of %q: %w", p.Source.ID, p.Source.DB, err)
@@ -230,30 +232,31 @@ func (l life) judge(owed, atHand int64) (planned bool, err error) {
 	return true, nil
 }
 
-// TestIntegrationRandomWrecks mixes what people and disks do to real files. What Salvor would rebuild from
-// must be a state that the cluster has had, not older than a sound db, and as promised.
+// Real files are damaged by random operator mistakes and disk faults. The source that Salvor picks
+// must be a state that the cluster really had, must not be older than an intact db, and must match
+// the reported loss.
 func TestIntegrationRandomWrecks(t *testing.T) {
 	t.Parallel()
 	seeds := []uint64{0, 1, 2, 3, 4, 17, 25, 120, 149, 243}
 	for seed := uint64(1000); sample.Exhaustive() && seed < 1200; seed++ {
 		seeds = append(seeds, seed)
 	}
-	for name, restored := range map[string]bool{"born empty": false, "restored": true} {
+	for name, restored := range map[string]bool{"started empty": false, "restored": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			l, plans, begin := live(t, restored), 0, time.Now()
+			l, plans, begin := newHistory(t, restored), 0, time.Now()
 			for _, seed := range seeds {
-				told, owed, atHand := l.wreck(rand.New(rand.NewPCG(seed, 1))) //nolint:gosec // the same wrecks every time
-				planned, err := l.judge(owed, atHand)
+				description, required, recoverable := l.damage(rand.New(rand.NewPCG(seed, 1))) //nolint:gosec // a seed always produces the same damage
+				planned, err := l.checkPlan(required, recoverable)
 				if err != nil {
-					t.Errorf("wreck %d%s: %v", seed, told, err)
+					t.Errorf("seed %d%s: %v", seed, description, err)
 				}
 				if planned {
 					plans++
 				}
 			}
-			if t.Logf("%d plans for %d wrecks in %s", plans, len(seeds), time.Since(begin)); plans < len(seeds)/2 {
-				t.Error("too few of them have a plan")
+			if t.Logf("%d plans for %d seeds in %s", plans, len(seeds), time.Since(begin)); plans < len(seeds)/2 {
+				t.Error("fewer than half of the seeds have a plan")
 			}
 		})
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// TestRenamedInTheDataDir: a db and a log that were renamed where they lay are named, and
-// what etcd keeps there itself is not.
+// A db and a WAL that were renamed inside the data dir are reported, but etcd's own temporary files
+// are not.
 func TestRenamedInTheDataDir(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -32,13 +32,13 @@ func TestRenamedInTheDataDir(t *testing.T) {
 		}
 	}
 	if len(files) != 1 || files[0].Path != m1.DB()+".bak" || !strings.Contains(files[0].Why.String(), m1.DB()) {
-		t.Errorf("want db.bak alone, with where it belongs: %+v", files)
+		t.Errorf("got %+v, want only db.bak, with its original path", files)
 	}
 	said := ""
 	for _, f := range d.Findings {
 		said += f.Text.String()
 	}
 	if !strings.Contains(said, m2.WAL()+".bak") {
-		t.Errorf("wal.bak is not named: %s", said)
+		t.Errorf("no finding mentions wal.bak: %s", said)
 	}
 }

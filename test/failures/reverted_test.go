@@ -16,41 +16,41 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// putBack gives members the disks that were copied to a folder before.
-func (l *lab) putBack(from string, names ...string) {
+// revertDisks replaces the members' data dirs with copies that copyDisks made.
+func (l *lab) revertDisks(from string, names ...string) {
 	l.t.Helper()
 	for _, n := range names {
 		l.must(os.RemoveAll(l.member(n).DataDir))
-		copyOf(l.t, filepath.Join(from, n), l.member(n).DataDir)
+		copyDir(l.t, filepath.Join(from, n), l.member(n).DataDir)
 	}
 }
 
-// copies keeps the disks of all members, which are stopped.
-func (l *lab) copies(name string) string {
+// copyDisks copies the data dirs of all members, which must be stopped.
+func (l *lab) copyDisks(name string) string {
 	l.t.Helper()
 	to := filepath.Join(l.dir, name)
 	for _, m := range l.cfg.Members {
-		copyOf(l.t, m.DataDir, filepath.Join(to, m.Name))
+		copyDir(l.t, m.DataDir, filepath.Join(to, m.Name))
 	}
 	return to
 }
 
-// TestIntegrationDisksPutBackInTime: members whose disks come from snapshots of volumes are
-// sound one by one, and together they have forgotten writes.
+// Members are restored from volume snapshots. Each disk is intact, but together they have lost
+// acknowledged writes.
 func TestIntegrationDisksPutBackInTime(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
 	l.kill("m1", "m2", "m3")
-	monday := l.copies("monday")
+	monday := l.copyDisks("monday")
 	l.up()
 	l.put("m1", 10)
 	l.kill("m1", "m2", "m3")
-	tuesday := l.copies("tuesday")
+	tuesday := l.copyDisks("tuesday")
 	l.up()
 	l.put("m1", 10)
 	l.kill("m1", "m2", "m3")
-	today := l.copies("today")
+	today := l.copyDisks("today")
 
 	wants := func(what string, scenario diagnose.Scenario, data diagnose.Data, source string, proven bool) {
 		t.Helper()
@@ -60,60 +60,59 @@ func TestIntegrationDisksPutBackInTime(t *testing.T) {
 			t.Errorf("%s: %s %s from %s, loss %+v", what, d.Scenario, d.Level, c.ID, c.Loss)
 		}
 	}
-	wants("as they were", diagnose.Stopped, diagnose.D0, "disks", true)
+	wants("unchanged", diagnose.Stopped, diagnose.D0, "disks", true)
 
-	l.putBack(monday, "m1", "m2")
+	l.revertDisks(monday, "m1", "m2")
 	wants("two of three", diagnose.DataDamaged, diagnose.D1, "survivor:m3", false)
-	l.shows(diagnose.DiskReverted)
+	l.wantFinding(diagnose.DiskReverted)
 
-	l.putBack(tuesday, "m2")
-	wants("each of another moment", diagnose.DataDamaged, diagnose.D1, "survivor:m3", false)
+	l.revertDisks(tuesday, "m2")
+	wants("each from a different time", diagnose.DataDamaged, diagnose.D1, "survivor:m3", false)
 
-	l.start("m1") // somebody has begun to start them, one by one
+	l.start("m1") // the operator starts the members one at a time
 	wants("one of them started", diagnose.DataDamaged, diagnose.D1, "survivor:m3", false)
 	l.kill("m1")
 
-	l.putBack(today, "m2")
+	l.revertDisks(today, "m2")
 	wants("one of three", diagnose.Stopped, diagnose.D0, "disks", true)
 
 	l.must(os.RemoveAll(l.member("m2").DataDir))
 	wants("one of three, and one lost", diagnose.Stopped, diagnose.D0, "disks", false)
 
-	// What was put back went on by itself: two lives, and both have acknowledged writes.
-	l.putBack(monday, "m1", "m2")
-	for range 3 { // each start is a term of its own
+	// The reverted members run without m3. There are now two histories, both with acknowledged writes.
+	l.revertDisks(monday, "m1", "m2")
+	for range 3 { // each start begins a new term
 		l.start("m1")
 		l.start("m2")
 		l.await("m1")
 		l.kill("m1", "m2")
 	}
-	if d := l.under(diagnose.DiskReverted).as("forked").shows(diagnose.HistoryRewound); d.Scenario != diagnose.Rewound || d.Level.Data != diagnose.DUnknown {
-		t.Errorf("two lives: %s %s", d.Scenario, d.Level)
+	if d := l.withCause(diagnose.DiskReverted).withVariant("forked").wantFinding(diagnose.HistoryRewound); d.Scenario != diagnose.Rewound || d.Level.Data != diagnose.DUnknown {
+		t.Errorf("two histories: %s %s", d.Scenario, d.Level)
 	}
 
-	// The same, once: the term that follows is used twice, and the later life is longer.
-	l.putBack(monday, "m1", "m2")
+	// With a single start, both histories use the same term, and the later history is longer.
+	l.revertDisks(monday, "m1", "m2")
 	l.start("m1")
 	l.start("m2")
 	l.await("m1")
 	l.put("m1", 30)
 	if d := l.diagnose(); d.Scenario != diagnose.Degraded || d.Members[2].State != diagnose.StateHeld {
-		t.Errorf("two lives, one serves: %s %s, members %+v", d.Scenario, d.Level, d.Members)
+		t.Errorf("two histories, one serves: %s %s, members %+v", d.Scenario, d.Level, d.Members)
 	}
 	l.kill("m1", "m2")
 	if d := l.diagnose(); d.Scenario != diagnose.Rewound || d.Level.Data != diagnose.DUnknown {
-		t.Errorf("two lives, the later is longer: %s %s", d.Scenario, d.Level)
+		t.Errorf("two histories, the later is longer: %s %s", d.Scenario, d.Level)
 	}
 }
 
-// TestAllDisksPutBackTogether: the disks agree with one another; a snapshot that was
-// saved later knows better.
+// All disks are reverted together and agree with each other. Only a later snapshot shows the loss.
 func TestAllDisksPutBackTogether(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
 	l.kill("m1", "m2", "m3")
-	monday := l.copies("monday")
+	monday := l.copyDisks("monday")
 	l.up()
 	l.put("m1", 10)
 	snapshot := filepath.Join(l.dir, "s.db")
@@ -123,17 +122,17 @@ func TestAllDisksPutBackTogether(t *testing.T) {
 	l.kill("m1", "m2", "m3")
 	l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: snapshot}}
 	if d := l.diagnose(); d.Scenario != diagnose.Stopped {
-		t.Errorf("as they were: %s %s", d.Scenario, d.Level)
+		t.Errorf("unchanged: %s %s", d.Scenario, d.Level)
 	}
-	l.putBack(monday, "m1", "m2", "m3")
-	d := l.as("disks").shows(diagnose.HistoryRewound)
+	l.revertDisks(monday, "m1", "m2", "m3")
+	d := l.withVariant("disks").wantFinding(diagnose.HistoryRewound)
 	c, _ := d.Chosen()
 	if d.Scenario != diagnose.Rewound || c.Loss.None() || !c.Loss.Revisions.OK || c.Loss.Revisions.Value < 10 {
-		t.Errorf("put back together: %s %s, loss of %s %+v", d.Scenario, d.Level, c.ID, c.Loss)
+		t.Errorf("reverted together: %s %s, loss of %s %+v", d.Scenario, d.Level, c.ID, c.Loss)
 	}
 	choices := plan.Choices{Case: "c", Token: "t"}
 	if _, err := plan.Build(l.facts(), d, choices); !errors.Is(err, plan.ErrRefused) {
-		t.Errorf("nobody has said which history counts: %v", err)
+		t.Errorf("got error %v, want a refusal until a history is selected", err)
 	}
 	for _, source := range []string{"disks", "snapshot:m1:" + snapshot} {
 		choices.Source = source
@@ -143,38 +142,37 @@ func TestAllDisksPutBackTogether(t *testing.T) {
 	}
 }
 
-// TestPutBackBesideAQuorum: the others ask a member for what it once had, and it ends.
-// It is replaced.
+// A reverted member exits when the leader refers to entries that it no longer has. It is replaced.
 func TestPutBackBesideAQuorum(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
 	l.kill("m3")
 	old := filepath.Join(l.dir, "old")
-	copyOf(t, l.member("m3").DataDir, filepath.Join(old, "m3"))
+	copyDir(t, l.member("m3").DataDir, filepath.Join(old, "m3"))
 	l.start("m3")
 	l.await("m3")
 	l.put("m3", 10)
-	// A leader that was elected in between, or has lost sight of it, sends it all.
+	// A leader that is new, or has lost track of the member, resends everything instead, so retry.
 	for try := 0; ; try++ {
 		l.kill("m3")
-		l.putBack(old, "m3")
+		l.revertDisks(old, "m3")
 		l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
 		l.start("m3")
-		if l.ends("m3", 5*time.Second) {
+		if l.exitsWithin("m3", 5*time.Second) {
 			break
 		}
 		if try == 5 {
-			t.Fatal("a member that was put back lives, six times")
+			t.Fatal("the reverted member kept running in all six attempts")
 		}
 	}
-	d := l.shows(diagnose.LogLostEntries)
+	d := l.wantFinding(diagnose.LogLostEntries)
 	if d.Scenario != diagnose.MemberLost || d.Members[2].State != diagnose.StateReverted {
 		t.Errorf("%s %s, members %+v", d.Scenario, d.Level, d.Members)
 	}
 	p, err := plan.Build(l.facts(), d, plan.Choices{Case: "c", Token: "t"})
 	if _, ok := p.Step("remove-member@m3"); err != nil || !ok {
-		t.Errorf("it is not replaced: %v %+v", err, p.Steps)
+		t.Errorf("the plan does not replace m3: %v %+v", err, p.Steps)
 	}
 }
 
@@ -185,7 +183,7 @@ func TestIntegrationRevertedDisksReuseATerm(t *testing.T) {
 	l := newLab(t).up()
 	l.update("common", 3)
 	l.kill("m1", "m2", "m3")
-	old, snapshot := l.copies("old"), l.file("nightly.db")
+	old, snapshot := l.copyDisks("old"), l.file("nightly.db")
 	l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: snapshot}}
 	l.up().renew("lost", 5)
 	l.mustCtl("m1", "snapshot", "save", snapshot)
@@ -195,7 +193,7 @@ func TestIntegrationRevertedDisksReuseATerm(t *testing.T) {
 		t.Errorf("beside a snapshot of the same history, %s has the loss %+v", c.ID, c.Loss)
 	}
 
-	l.putBack(old, "m1", "m2", "m3")
+	l.revertDisks(old, "m1", "m2", "m3")
 	l.up().renew("other", 30)
 	l.kill("m1", "m2", "m3")
 	if c, ok := l.diagnose().Chosen(); !ok || c.Loss.Proven {

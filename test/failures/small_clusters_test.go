@@ -27,7 +27,7 @@ func TestRestoredIntoASubdirectory(t *testing.T) {
 	t.Parallel()
 	l := newLabOf(t, 1)
 	l.put("m1", 20)
-	snapshot, dataDir := l.saved("s.db", 0), l.member("m1").DataDir
+	snapshot, dataDir := l.saveSnapshot("s.db", 0), l.member("m1").DataDir
 	l.kill("m1")
 	l.must(os.RemoveAll(filepath.Join(dataDir, "member")))
 	restore := exec.Command(etcds.Program(t, etcds.V3_7, "etcdutl"), "snapshot", "restore", snapshot)

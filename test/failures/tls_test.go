@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// newTLSLab is a lab whose members speak TLS with one authority.
+// newTLSLab returns a lab whose members use TLS, and their CA.
 func newTLSLab(t *testing.T) (*lab, *pki.Authority) {
 	t.Helper()
 	l := newLab(t)
@@ -39,7 +39,7 @@ func newTLSLab(t *testing.T) (*lab, *pki.Authority) {
 
 func (l *lab) file(name string) string { return filepath.Join(l.dir, name) }
 
-// certify gives a member a new certificate; etcd takes it up by itself.
+// certify issues a new certificate for a member. etcd reloads it without a restart.
 func (l *lab) certify(ca *pki.Authority, n, use string, from, to time.Duration) {
 	l.t.Helper()
 	kind := pki.Server
@@ -56,7 +56,7 @@ func (l *lab) tls(n string) []string {
 		"--peer-cert-file=" + l.file(n+"-peer.crt"), "--peer-key-file=" + l.file(n+"-peer.key"), "--peer-trusted-ca-file=" + l.file("ca.crt"), "--peer-client-cert-auth"}
 }
 
-// serving waits until Salvor sees so many members serve.
+// serving waits until Salvor reports count members as serving.
 func (l *lab) serving(count int) diagnose.Diagnosis {
 	l.t.Helper()
 	var d diagnose.Diagnosis
@@ -72,26 +72,24 @@ func (l *lab) serving(count int) diagnose.Diagnosis {
 			return d
 		}
 	}
-	l.t.Fatalf("not %d members serve: %s %v", count, d.Scenario, d.Members)
+	l.t.Fatalf("want %d serving members, got %s %v", count, d.Scenario, d.Members)
 	return d
 }
 
-// healthy waits until nothing is wrong: members that have just started do not
-// have all their files yet, and a busy machine does not answer in time, nor does
-// its disk.
+// healthy waits for a healthy diagnosis. The first attempts may fail because members that have just
+// started lack some files, or because the test host or its disk is busy.
 func (l *lab) healthy() {
 	l.t.Helper()
 	var d diagnose.Diagnosis
 	for range wait.Attempts() {
-		if d = l.diagnose(); d.Scenario == diagnose.Healthy && len(grave(d)) == 0 {
+		if d = l.diagnose(); d.Scenario == diagnose.Healthy && len(seriousFindings(d)) == 0 {
 			return
 		}
 	}
 	l.t.Fatalf("not healthy: %s %v %v %v", d.Scenario, d.Unknown, d.Unjudged, codesOf(d))
 }
 
-// TestIntegrationCertificates lets certificates end, and begin too late, under real
-// members: one of three first, then all.
+// Members get expired or not yet valid certificates: first one member, then all three.
 func TestIntegrationCertificates(t *testing.T) {
 	t.Parallel()
 	l, ca := newTLSLab(t)
@@ -99,23 +97,23 @@ func TestIntegrationCertificates(t *testing.T) {
 		l.start(m.Name, l.tls(m.Name)...)
 	}
 	l.healthy()
-	// The time bomb: the peer certificate ends, and everything goes on working.
+	// The peer certificate expires, but existing connections keep working.
 	l.certify(ca, "m3", "peer", -2*time.Hour, -time.Hour)
-	d := l.shows(diagnose.CertExpired, diagnose.CertNotYetValid)
+	d := l.wantFinding(diagnose.CertExpired, diagnose.CertNotYetValid)
 	if d.Level.Data != diagnose.D0 || d.Scenario == diagnose.Healthy {
 		t.Errorf("an expired peer certificate that open connections hide: %s %s", d.Scenario, d.Level)
 	}
-	// A restart sets it off.
+	// A restart exposes the problem.
 	l.kill("m3")
 	l.start("m3", l.tls("m3")...)
 	d = l.serving(2)
 	if d.Scenario != diagnose.CertsExpired || d.Cause == nil || d.Cause.Code != diagnose.CertExpired {
-		t.Errorf("a barred member: %s, cause %+v", d.Scenario, d.Cause)
+		t.Errorf("a member that its peers reject: %s, cause %+v", d.Scenario, d.Cause)
 	}
-	// The alert is the same for a certificate that is not valid yet.
+	// A certificate that is not valid yet causes the same TLS alert.
 	l.certify(ca, "m3", "peer", time.Hour, 24*time.Hour)
-	l.shows(diagnose.CertNotYetValid, diagnose.CertExpired)
-	// All of them: a total outage, the data intact, and no restore.
+	l.wantFinding(diagnose.CertNotYetValid, diagnose.CertExpired)
+	// All certificates expire. The outage is total, but the data is intact, so no restore is advised.
 	for _, n := range []string{"m1", "m2", "m3"} {
 		l.certify(ca, n, "peer", -2*time.Hour, -time.Hour)
 		l.certify(ca, n, "server", -2*time.Hour, -time.Hour)
@@ -124,66 +122,66 @@ func TestIntegrationCertificates(t *testing.T) {
 	for _, n := range []string{"m1", "m2", "m3"} {
 		l.start(n, l.tls(n)...)
 	}
-	d = l.as("all").shows(diagnose.CertExpired)
+	d = l.withVariant("all").wantFinding(diagnose.CertExpired)
 	if d.Scenario != diagnose.CertsExpired || d.Level.Data != diagnose.D0 {
 		t.Errorf("all expired: %s %s", d.Scenario, d.Level)
 	}
-	// New files heal it without a restart.
+	// New certificates fix it without a restart.
 	for _, n := range []string{"m1", "m2", "m3"} {
 		l.certify(ca, n, "peer", -time.Hour, 24*365*time.Hour)
 		l.certify(ca, n, "server", -time.Hour, 24*365*time.Hour)
 	}
 	l.healthy()
-	// A member whose peer certificate is another authority's.
+	// A member's peer certificate is issued by another CA.
 	strange, err := pki.NewAuthority("another", time.Now())
 	l.must(err)
 	l.certify(strange, "m3", "peer", -time.Hour, 24*365*time.Hour)
-	l.shows(diagnose.CertNotIssuedByCA, diagnose.CertExpired)
+	l.wantFinding(diagnose.CertNotIssuedByCA, diagnose.CertExpired)
 	l.certify(ca, "m3", "peer", -time.Hour, 24*365*time.Hour)
-	// One that ends soon, and a new one that the member was not told of.
+	// A certificate expires soon. Then a new one is issued at a path that the member does not use.
 	l.certify(ca, "m3", "peer", -time.Hour, 10*24*time.Hour)
-	l.shows(diagnose.CertExpiring)
+	l.wantFinding(diagnose.CertExpiring)
 	l.certify(ca, "m3", "peer", -time.Hour, 24*365*time.Hour)
 	m3 := &l.cfg.Members[2]
 	m3.Certificates.Server = l.file("m3-new-server.crt")
 	l.certify(ca, "m3-new", "server", -time.Hour, 24*365*time.Hour)
-	l.shows(diagnose.ServesOldCert)
+	l.wantFinding(diagnose.ServesOldCert)
 	m3.Certificates.Server = l.file("m3-server.crt")
-	// A member that was given an authority of its own.
-	l.foreign("m3", strange)
-	l.shows(diagnose.EtcdCADiffers, diagnose.CertNotIssuedByCA)
+	// A member trusts a different CA from the others.
+	l.switchCA("m3", strange)
+	l.wantFinding(diagnose.EtcdCADiffers, diagnose.CertNotIssuedByCA)
 	m3.Certificates.CA, m3.Certificates.PeerCA = l.file("ca.crt"), l.file("ca.crt")
 	l.certify(ca, "m3", "peer", -time.Hour, 24*365*time.Hour)
 	l.certify(ca, "m3", "server", -time.Hour, 24*365*time.Hour)
 	l.kill("m3")
 	l.start("m3", l.tls("m3")...)
 	l.healthy()
-	// Files with which it cannot start: none, and a key of another certificate.
+	// The member cannot start: first a certificate is missing, then the key does not match.
 	l.kill("m3")
 	l.must(os.Truncate(m3.Run.Process.Log, 0))
 	l.start("m3", append(l.tls("m3"), "--peer-cert-file="+l.file("nowhere.crt"))...)
-	l.ended("m3")
-	l.as("missing").shows(diagnose.EtcdTLSFile, diagnose.AlreadyBootstrapped)
+	l.awaitExit("m3")
+	l.withVariant("missing").wantFinding(diagnose.EtcdTLSFile, diagnose.AlreadyBootstrapped)
 	l.must(os.Truncate(m3.Run.Process.Log, 0))
 	l.start("m3", append(l.tls("m3"), "--key-file="+l.file("m2-server.key"))...)
-	l.ended("m3")
-	if d = l.shows(diagnose.EtcdTLSFile, diagnose.CertNotIssuedByCA); d.Scenario != diagnose.Degraded {
+	l.awaitExit("m3")
+	if d = l.wantFinding(diagnose.EtcdTLSFile, diagnose.CertNotIssuedByCA); d.Scenario != diagnose.Degraded {
 		t.Errorf("a key of another certificate: %s", d.Scenario)
 	}
 	l.kill("m3")
 	l.start("m3", l.tls("m3")...)
 	l.healthy()
-	// The authority itself, and an old one beside a valid one, which does no harm.
+	// The CA expires. An expired CA next to a valid one is harmless.
 	ended, err := pki.NewAuthority("etcd-ca", time.Now().AddDate(-11, 0, 0))
 	l.must(err)
 	l.must(os.WriteFile(l.file("ca.crt"), append(ended.Certificate(), ca.Certificate()...), 0o600))
 	l.healthy()
 	l.must(os.WriteFile(l.file("ca.crt"), ended.Certificate(), 0o600))
-	l.shows(diagnose.CAExpired)
+	l.wantFinding(diagnose.CAExpired)
 }
 
-// foreign has a member trust another authority, and be certified by it.
-func (l *lab) foreign(n string, ca *pki.Authority) {
+// switchCA restarts a member with certificates from another CA, which it also trusts.
+func (l *lab) switchCA(n string, ca *pki.Authority) {
 	l.t.Helper()
 	l.must(pki.WriteFile(l.file(n+"-ca.crt"), ca.Certificate()))
 	for i := range l.cfg.Members {
@@ -197,13 +195,12 @@ func (l *lab) foreign(n string, ca *pki.Authority) {
 	l.start(n, append(l.tls(n), "--trusted-ca-file="+l.file(n+"-ca.crt"), "--peer-trusted-ca-file="+l.file(n+"-ca.crt"))...)
 }
 
-// TestIntegrationCertificateNames: members that speak to one another at an address which
-// their certificates do not name.
+// The members connect to each other at an address that their certificates do not include.
 func TestIntegrationCertificateNames(t *testing.T) {
 	t.Parallel()
-	own := address(t)
+	own := nonLoopbackAddress(t)
 	l, _ := newTLSLab(t)
-	l.words = map[string]string{own: "192.0.2.1"}
+	l.placeholders = map[string]string{own: "192.0.2.1"}
 	for i := range l.cfg.Members {
 		m := &l.cfg.Members[i]
 		m.PeerURLs[0] = strings.Replace(m.PeerURLs[0], "127.0.0.1", own, 1)
@@ -214,8 +211,8 @@ func TestIntegrationCertificateNames(t *testing.T) {
 	l.eventually(diagnose.CertWrongName)
 }
 
-// address is one of this machine that is not of loopback.
-func address(t *testing.T) string {
+// nonLoopbackAddress returns an IPv4 address of this host other than loopback.
+func nonLoopbackAddress(t *testing.T) string {
 	t.Helper()
 	all, err := net.InterfaceAddrs()
 	if err != nil {
@@ -230,7 +227,7 @@ func address(t *testing.T) string {
 	return ""
 }
 
-// TestBackups damages a real snapshot in every way that was seen.
+// A real snapshot is damaged in each way that has been seen in practice.
 func TestBackups(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -272,7 +269,7 @@ func TestBackups(t *testing.T) {
 				got, count = f.Code, count+1
 			}
 		}
-		if got != c.want || count > 1 || unproven != (c.want == "") { // what cannot be restored is not to be proven
+		if got != c.want || count > 1 || unproven != (c.want == "") { // only a usable backup is reported as never verified
 			t.Errorf("%s: %v, want %q", c.name, d.Findings, c.want)
 		}
 		if c.want != "" {
@@ -288,7 +285,7 @@ func TestBackups(t *testing.T) {
 	l.must(os.WriteFile(path, whole, 0o600))
 	old := time.Now().Add(-14 * 24 * time.Hour)
 	l.must(os.Chtimes(path, old, old))
-	l.shows(diagnose.BackupStale)
+	l.wantFinding(diagnose.BackupStale)
 	other := newLab(t)
 	other.cfg.Members[0].Name = "stranger"
 	other.cfg.Members[0].DataDir = filepath.Join(other.dir, "stranger")
@@ -301,5 +298,5 @@ func TestBackups(t *testing.T) {
 	foreign, err := os.ReadFile(other.dir + "/x.db")
 	l.must(err)
 	l.must(os.WriteFile(path, foreign, 0o600))
-	l.shows(diagnose.BackupOtherCluster)
+	l.wantFinding(diagnose.BackupOtherCluster)
 }

@@ -1,6 +1,6 @@
-// Package jsondoc writes a page about JSON documents for people who write scripts, from
-// the documents' Go types and the comments that stand there. Only a test needs it: the one
-// that holds the page against the types.
+// Package jsondoc generates a reference page of JSON documents for script authors, from the
+// documents' Go types and their comments. It is used only by the test that compares docs/JSON.md
+// with the types.
 package jsondoc
 
 import (
@@ -12,62 +12,62 @@ import (
 	"strings"
 )
 
-// Page is what a page is made of.
+// Page describes the page to generate.
 type Page struct {
-	// Module is the path of the Go module, Root its folder.
+	// Module is the path of the Go module, and Root is its directory.
 	Module, Root string
-	// Documents are in the order of the page.
+	// Documents are listed in page order.
 	Documents []Document
-	// Forms are of types that write their JSON by themselves, or that stand for several.
+	// Forms describes the types that have a custom JSON encoding, and interface types.
 	Forms map[reflect.Type]Form
-	// Lists are the constants that fields of plain strings may have, by the field's name:
-	// "cluster.BackupPlace.Parts".
+	// Lists holds the allowed values of plain string fields. The key is the qualified field name,
+	// such as "cluster.BackupPlace.Parts".
 	Lists map[string]List
-	// Names are headings of types whose own name would say nothing, or is another's too.
+	// Names overrides the heading of types whose Go name is unclear or ambiguous.
 	Names map[reflect.Type]string
 }
 
 // Document is one kind of document.
 type Document struct {
-	// Kind is the document's own word for itself; empty for what has none, such as a line
-	// of a file.
+	// Kind is the value of the document's kind field. It is empty if there is no such field, as in
+	// one line of a file.
 	Kind string
 	// By says which commands write it.
 	By string
 	Of reflect.Type
 }
 
-// Form is how a type looks in JSON where Go does not tell; one field is set.
+// Form describes a type whose JSON encoding does not follow from its Go type. Set exactly one field.
 type Form struct {
-	// Word stands in the column of types.
+	// Word is the text for the type column.
 	Word string
-	// As is a struct that is written in the same way.
+	// As is a struct with the same encoding.
 	As reflect.Type
-	// Kinds are the types of which one stands there, by the kind that tells them apart.
+	// Kinds lists the concrete types of an interface, each with the kind that identifies it.
 	Kinds []Kind
 }
 
-// List names constants: those of a named type or, without one, those in the field's own
-// package whose names begin alike.
+// List selects constants: those of the type Of or, if Of is nil, those in the field's package whose
+// names start with Begin.
 type List struct {
 	Of    reflect.Type
 	Begin string
 }
 
-// Kind is one of several types that may stand in one place.
+// Kind is one concrete type of an interface.
 type Kind struct {
 	Name string
 	Of   reflect.Type
 }
 
-// Where the generated parts stand in the text that is written by hand.
+// Markers in the handwritten text that the generated parts replace.
 const (
 	KindsHere     = "<!-- kinds -->\n"
 	DocumentsHere = "<!-- documents -->\n"
 )
 
-// Write puts the generated parts into a text. Its error names everything that the page
-// would leave out or that its readers would not understand.
+// Write inserts the generated parts into text. The error lists everything that the page cannot
+// describe, and every Go name that would leak into it.
 func (p Page) Write(text string) (string, error) {
 	w := writer{page: p, sources: map[string]*source{}, uses: map[reflect.Type]int{}, seen: map[reflect.Type]bool{}, heads: map[string]reflect.Type{}}
 	seen := map[reflect.Type]bool{}
@@ -82,7 +82,7 @@ func (p Page) Write(text string) (string, error) {
 		if d.Kind == "" {
 			continue
 		}
-		kinds += fmt.Sprintf("| %s | %s |\n", link("`"+d.Kind+"`", w.head(d.Of)), d.By)
+		kinds += fmt.Sprintf("| %s | %s |\n", link("`"+d.Kind+"`", w.heading(d.Of)), d.By)
 	}
 	var documents strings.Builder
 	for _, t := range w.order {
@@ -90,7 +90,7 @@ func (p Page) Write(text string) (string, error) {
 	}
 	for mark, with := range map[string]string{KindsHere: kinds, DocumentsHere: strings.TrimPrefix(documents.String(), "\n")} {
 		if strings.Count(text, mark) != 1 {
-			w.complain("the text has no place, or several, for %q", mark)
+			w.addProblem("the text must contain the marker %q exactly once", mark)
 		}
 		text = strings.Replace(text, mark, with, 1)
 	}
@@ -102,37 +102,37 @@ func (p Page) Write(text string) (string, error) {
 	return text, errors.Join(errs...)
 }
 
-// writer makes the sections of a page.
+// writer generates the sections of a page.
 type writer struct {
 	page    Page
 	sources map[string]*source
-	// uses counts the fields that have a type, other than by embedding it.
+	// uses counts the fields of each type, not counting embedded fields.
 	uses map[reflect.Type]int
 	seen map[reflect.Type]bool
-	// order are the types that have a section.
+	// order lists the types that have a section, in page order.
 	order []reflect.Type
-	// heads are the headings that are taken.
+	// heads records the headings that are in use.
 	heads    map[string]reflect.Type
 	problems []string
 }
 
-func (w *writer) complain(format string, args ...any) {
+func (w *writer) addProblem(format string, args ...any) {
 	w.problems = append(w.problems, fmt.Sprintf(format, args...))
 }
 
-// source gives the comments of a package.
+// source returns the parsed declarations of a package.
 func (w *writer) source(path string) *source {
 	if s := w.sources[path]; s != nil {
 		return s
 	}
 	dir, ours := strings.CutPrefix(path, w.page.Module)
 	if !ours {
-		w.complain("%s is not ours: its types need a form", path)
+		w.addProblem("%s is outside the module: add its types to Page.Forms", path)
 		return &source{}
 	}
 	s, err := read(filepath.Join(w.page.Root, filepath.FromSlash(dir)))
 	if err != nil {
-		w.complain("%v", err)
+		w.addProblem("%v", err)
 		s = &source{}
 	}
 	w.sources[path] = s

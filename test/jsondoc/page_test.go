@@ -25,7 +25,7 @@ func samplePage(of ...Document) Page {
 
 const places = "by hand\n\n" + KindsHere + "\n" + DocumentsHere
 
-// TestPage writes a page on types of every form.
+// TestPage generates a page for types of every form.
 func TestPage(t *testing.T) {
 	got, err := samplePage(Document{Of: reflect.TypeFor[sample.Maybe[int]]()}, Document{Kind: "Order", By: "`order`", Of: reflect.TypeFor[sample.Order]()}).Write(places)
 	if err != nil {
@@ -57,7 +57,7 @@ What somebody wants. It has to be ´paid´ before it goes.
 | ´made´, ´paid´ | time | by the till's clock |
 | ´dishes´ | list of [dish](#dish) | in their order, at most 9 |
 | ´table´ | Maybe number, *opt* | |
-| ´guests´ | by name: [dish](#dish), *opt* | |
+| ´guests´ | map of [dish](#dish), *opt* | |
 | ´size´ | string | see ´--size´: ´small´, ´large´ |
 | ´served´ | [object](#what-a-waiter-does) | |
 
@@ -84,7 +84,7 @@ One of what a waiter can do.
 	}
 }
 
-// TestComplaints: what the page cannot tell, or tells in words of the code, is an error.
+// A type that the page cannot describe, or a comment that uses a Go name, is an error.
 func TestComplaints(t *testing.T) {
 	p := samplePage(Document{Kind: "Strange", Of: reflect.TypeFor[sample.Strange]()}, Document{Kind: "Dish", Of: reflect.TypeFor[sample.Dish]()},
 		Document{Kind: "Dish", Of: reflect.TypeFor[sample.Brought]()})
@@ -92,21 +92,21 @@ func TestComplaints(t *testing.T) {
 	p.Lists["sample.Strange.Lost"] = List{Begin: "lost"}
 	_, err := p.Write(KindsHere)
 	for _, want := range []string{
-		"sample.Number writes its JSON by itself",
-		"interface {} can be anything",
-		"Plain has no name for JSON",
-		"speaks of NewOrder",
-		"speaks of kitchen.Cook",
-		"sample.Maybe[string] stands for many types",
-		"no constant begins with lost",
-		`are both called "Dish"`,
-		"no place, or several, for " + `"<!-- documents -->\n"`,
+		"sample.Number has a custom JSON encoding",
+		"interface {} is an interface",
+		"Plain has no JSON name",
+		"mentions NewOrder",
+		"mentions kitchen.Cook",
+		"sample.Maybe[string] is generic",
+		"no constant starts with lost",
+		`have the same heading "Dish"`,
+		"must contain the marker " + `"<!-- documents -->\n"`,
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("nobody says %q: %v", want, err)
+			t.Errorf("error does not contain %q: %v", want, err)
 		}
 	}
 	if err != nil && strings.Contains(err.Error(), "MaxDishes") {
-		t.Errorf("a constant has a value that readers know: %v", err)
+		t.Errorf("a constant was reported instead of being replaced by its value: %v", err)
 	}
 }

@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// section describes one type.
+// section returns the Markdown section for one type.
 func (w *writer) section(t reflect.Type) string {
 	var b strings.Builder
 	level := "###"
 	if _, is := w.document(t); is {
 		level = "##"
 	}
-	fmt.Fprintf(&b, "\n%s %s\n\n", level, w.head(t))
+	fmt.Fprintf(&b, "\n%s %s\n\n", level, w.heading(t))
 	if text := w.source(t.PkgPath()).types[goName(t)].text; text != "" {
-		text = words{w, t}.told(about(text, []string{goName(t)}))
+		text = rewriter{w, t}.rewrite(trimSubject(text, []string{goName(t)}))
 		fmt.Fprintf(&b, "%s.\n\n", strings.TrimSuffix(strings.ToUpper(text[:1])+text[1:], "."))
 	}
 	f, _ := w.form(t)
@@ -28,14 +28,14 @@ func (w *writer) section(t reflect.Type) string {
 	default:
 		b.WriteString("| field | type | meaning |\n|---|---|---|\n")
 		for _, r := range w.rows(t) {
-			b.WriteString(line(r.names, r.kind, r.text))
+			b.WriteString(tableRow(r.names, r.kind, r.text))
 		}
 	}
 	return b.String()
 }
 
-// line is one of a table.
-func line(cells ...string) string {
+// tableRow formats one row of a Markdown table.
+func tableRow(cells ...string) string {
 	text := "|"
 	for _, c := range cells {
 		text += strings.TrimSuffix(" "+c, " ") + " |"
@@ -43,18 +43,18 @@ func line(cells ...string) string {
 	return text + "\n"
 }
 
-// row is a line of a table: fields that one comment is about, or none.
+// row is one table row. It covers adjacent fields that share a comment or have none.
 type row struct{ names, kind, text string }
 
 func (w *writer) rows(t reflect.Type) []row {
 	own, others := w.members(t, false)
 	var out []row
 	for _, o := range others {
-		out = append(out, row{"…", w.word(o), "all of its fields"})
+		out = append(out, row{"…", w.typeText(o), "all fields of this type are included here"})
 	}
 	for len(own) > 0 {
 		first, n := own[0], 1
-		for n < len(own) && w.together(first, own[n]) {
+		for n < len(own) && w.sharesRow(first, own[n]) {
 			n++
 		}
 		r := row{kind: w.kind(first)}
@@ -63,15 +63,15 @@ func (w *writer) rows(t reflect.Type) []row {
 			goNames, names = append(goNames, m.name), append(names, "`"+m.json+"`")
 		}
 		r.names = strings.Join(names, ", ")
-		r.text = words{w, first.in}.told(about(first.text, goNames))
-		r.text = join(r.text, w.inner(first))
+		r.text = rewriter{w, first.in}.rewrite(trimSubject(first.text, goNames))
+		r.text = join(r.text, w.inlineDetails(first))
 		out = append(out, r)
 		own = own[n:]
 	}
 	return out
 }
 
-// join puts a list behind what is said of it.
+// join appends a list of values or fields to a description.
 func join(text, list string) string {
 	switch {
 	case text == "" || list == "":
@@ -82,18 +82,18 @@ func join(text, list string) string {
 	return text + ": " + list
 }
 
-// inner tells what a field holds where that has no section.
-func (w *writer) inner(m member) string {
-	of := w.core(m.of)
+// inlineDetails describes a field's values or subfields, if its type has no section of its own.
+func (w *writer) inlineDetails(m member) string {
+	of := w.elemType(m.of)
 	if of.Kind() == reflect.Struct {
-		return w.brief(of)
+		return w.inlineStruct(of)
 	}
-	return w.few(of, w.constants(m))
+	return w.inlineValues(of, w.constants(m))
 }
 
-// kind is what stands in the column of types.
+// kind returns the text of a field's type column.
 func (w *writer) kind(m member) string {
-	text := w.word(m.of)
+	text := w.typeText(m.of)
 	if m.any {
 		text = "any"
 	}
@@ -103,20 +103,20 @@ func (w *writer) kind(m member) string {
 	return text
 }
 
-// together tells whether a field stands in the line of one before it: it has no comment
-// and that one's speaks of it, or has none either.
-func (w *writer) together(first, m member) bool {
+// sharesRow reports whether m belongs in the same row as first. It must have the same type and no
+// comment, and first's comment must either mention it or be empty.
+func (w *writer) sharesRow(first, m member) bool {
 	speaks := regexp.MustCompile(`\b` + m.name + `\b`).MatchString(first.text)
-	return m.text == "" && (speaks || first.text == "") && m.in == first.in && w.kind(m) == w.kind(first) && w.inner(m) == w.inner(first)
+	return m.text == "" && (speaks || first.text == "") && m.in == first.in && w.kind(m) == w.kind(first) && w.inlineDetails(m) == w.inlineDetails(first)
 }
 
-// briefly is how long the description of what a field holds may be in the field's line,
-// and in the lines of all fields that hold the same.
-const briefly = 240
+// maxInlineLen limits the total length of a type's inline descriptions, summed over all fields of
+// that type. A type that exceeds it gets its own section.
+const maxInlineLen = 240
 
-// brief describes a small struct in the lines of the few fields that hold it; empty for
-// any other, which has a section.
-func (w *writer) brief(t reflect.Type) string {
+// inlineStruct returns the inline description of a small, rarely used struct. It returns "" for any
+// type that needs a section.
+func (w *writer) inlineStruct(t reflect.Type) string {
 	if _, formed := w.form(t); formed || t.Kind() != reflect.Struct || w.uses[t] == 0 {
 		return ""
 	}
@@ -125,7 +125,7 @@ func (w *writer) brief(t reflect.Type) string {
 	}
 	own, _ := w.members(t, false)
 	for _, m := range own {
-		if w.brief(w.core(m.of)) != "" {
+		if w.inlineStruct(w.elemType(m.of)) != "" {
 			return ""
 		}
 	}
@@ -137,20 +137,20 @@ func (w *writer) brief(t reflect.Type) string {
 		}
 		all = append(all, text+")")
 	}
-	if text := strings.Join(all, ", "); len(text)*w.uses[t] <= briefly {
+	if text := strings.Join(all, ", "); len(text)*w.uses[t] <= maxInlineLen {
 		return text
 	}
 	return ""
 }
 
-// kinds describes types of which one stands in a place.
+// kinds returns the table of an interface's concrete types.
 func (w *writer) kinds(all []Kind) string {
-	text := line("kind", "field", "type", "meaning") + "|---|---|---|---|\n"
+	text := tableRow("kind", "field", "type", "meaning") + "|---|---|---|---|\n"
 	for _, k := range all {
 		said := w.source(k.Of.PkgPath()).types[goName(k.Of)].text
-		text += line("`"+k.Name+"`", "", "", words{w, k.Of}.told(about(said, []string{goName(k.Of)})))
+		text += tableRow("`"+k.Name+"`", "", "", rewriter{w, k.Of}.rewrite(trimSubject(said, []string{goName(k.Of)})))
 		for _, r := range w.rows(k.Of) {
-			text += line("", r.names, r.kind, r.text)
+			text += tableRow("", r.names, r.kind, r.text)
 		}
 	}
 	return text

@@ -12,40 +12,40 @@ import (
 	"strings"
 )
 
-// source is what the files of one package say of its types and constants.
+// source holds the types and constants of one package, with their comments.
 type source struct {
-	types  map[string]structure
+	types  map[string]typeDecl
 	values []value
-	// names are all other names that only who reads the code knows.
+	// names holds the names of functions and constants, which mean nothing to readers of the page.
 	names map[string]bool
 }
 
-// structure is a type with what its comments say.
-type structure struct {
+// typeDecl is a type declaration with its comments.
+type typeDecl struct {
 	text   string
 	fields map[string]field
-	// order has the names of the fields as they stand.
+	// order lists the field names in declaration order.
 	order []string
 }
 
-// field is one field of a struct by its comment and its name in JSON.
+// field holds the comment and the JSON name of a struct field.
 type field struct {
 	text, json string
-	// any tells that its type is the struct's type parameter.
+	// any is set if the field's type is a type parameter of the struct.
 	any bool
 }
 
-// value is a constant whose value the code gives as it is.
+// value is a constant that is declared with a literal.
 type value struct {
 	name, of, text string
-	// is what it stands for: a text or a number.
-	is string
+	// literal is the constant's value: a string or a number.
+	literal string
 }
 
-// read parses the package of a folder. Files of tests tell of types alone: their
-// constants are no part of any contract.
+// read parses the package in a directory. Test files contribute types but not constants, because
+// their constants are not part of any document.
 func read(dir string) (*source, error) {
-	s := &source{types: map[string]structure{}, names: map[string]bool{}}
+	s := &source{types: map[string]typeDecl{}, names: map[string]bool{}}
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func (s *source) declaration(d ast.Decl, test bool) {
 		for _, spec := range d.Specs {
 			switch spec := spec.(type) {
 			case *ast.TypeSpec:
-				s.structure(spec, comment(d, spec.Doc, spec.Comment))
+				s.addType(spec, comment(d, spec.Doc, spec.Comment))
 			case *ast.ValueSpec:
 				if !test && d.Tok == token.CONST {
 					s.constant(spec, comment(d, spec.Doc, spec.Comment))
@@ -84,8 +84,8 @@ func (s *source) declaration(d ast.Decl, test bool) {
 	}
 }
 
-// comment is what stands over a declaration or behind it. What stands over a list of
-// them is about the list.
+// comment returns the doc comment or trailing comment of a declaration. The comment on a
+// parenthesized group describes the group, so it is ignored.
 func comment(of *ast.GenDecl, over, behind *ast.CommentGroup) string {
 	if over == nil && !of.Lparen.IsValid() {
 		over = of.Doc
@@ -93,18 +93,17 @@ func comment(of *ast.GenDecl, over, behind *ast.CommentGroup) string {
 	if over == nil {
 		over = behind
 	}
-	return plain(over)
+	return firstParagraph(over)
 }
 
-// plain is the first paragraph of a comment. What stands below it is for who works on the
-// code.
-func plain(c *ast.CommentGroup) string {
+// firstParagraph returns the first paragraph of a comment. Later paragraphs are for developers.
+func firstParagraph(c *ast.CommentGroup) string {
 	text, _, _ := strings.Cut(c.Text(), "\n\n")
 	return strings.Join(strings.Fields(text), " ")
 }
 
-func (s *source) structure(spec *ast.TypeSpec, text string) {
-	t := structure{text: text, fields: map[string]field{}}
+func (s *source) addType(spec *ast.TypeSpec, text string) {
+	t := typeDecl{text: text, fields: map[string]field{}}
 	parameters := map[string]bool{}
 	if spec.TypeParams != nil {
 		for _, p := range spec.TypeParams.List {
@@ -126,7 +125,7 @@ func (s *source) structure(spec *ast.TypeSpec, text string) {
 			name, _, _ := strings.Cut(reflect.StructTag(tag).Get("json"), ",")
 			kind, _ := f.Type.(*ast.Ident)
 			for _, n := range f.Names {
-				t.fields[n.Name] = field{text: plain(said), json: name, any: kind != nil && parameters[kind.Name]}
+				t.fields[n.Name] = field{text: firstParagraph(said), json: name, any: kind != nil && parameters[kind.Name]}
 				t.order = append(t.order, n.Name)
 			}
 		}
@@ -145,9 +144,9 @@ func (s *source) constant(spec *ast.ValueSpec, text string) {
 		if !is {
 			continue
 		}
-		v := value{name: n.Name, text: text, is: literal.Value}
+		v := value{name: n.Name, text: text, literal: literal.Value}
 		if literal.Kind == token.STRING {
-			v.is, _ = strconv.Unquote(literal.Value)
+			v.literal, _ = strconv.Unquote(literal.Value)
 		}
 		if of != nil {
 			v.of = of.Name

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// form is how a type looks where Go's rules for structs, lists and numbers do not tell.
+// form returns the Form of a type whose encoding does not follow from the default JSON rules.
 func (w *writer) form(t reflect.Type) (Form, bool) {
 	if f, ok := w.page.Forms[t]; ok {
 		return f, true
@@ -29,60 +29,60 @@ func (w *writer) form(t reflect.Type) (Form, bool) {
 	}
 	for _, own := range []reflect.Type{reflect.TypeFor[json.Marshaler](), reflect.TypeFor[encoding.TextMarshaler]()} {
 		if reflect.PointerTo(t).Implements(own) {
-			w.complain("%s writes its JSON by itself: the page needs its form", t)
+			w.addProblem("%s has a custom JSON encoding: add it to Page.Forms", t)
 			return Form{Word: "any"}, true
 		}
 	}
 	return Form{}, false
 }
 
-// word tells a type in the column of types.
-func (w *writer) word(t reflect.Type) string {
+// typeText returns the text for a type in the type column.
+func (w *writer) typeText(t reflect.Type) string {
 	if f, ok := w.form(t); ok {
 		switch {
 		case f.As != nil:
-			return w.word(f.As)
+			return w.typeText(f.As)
 		case f.Kinds != nil:
-			return link("object", w.head(t))
+			return link("object", w.heading(t))
 		}
 		return f.Word
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
-		return w.word(t.Elem())
+		return w.typeText(t.Elem())
 	case reflect.Slice, reflect.Array:
-		return several(w.word(t.Elem()))
+		return listOf(w.typeText(t.Elem()))
 	case reflect.Map:
-		return "by name: " + w.word(t.Elem())
+		return "map of " + w.typeText(t.Elem())
 	case reflect.Struct:
 		if argument, generic := w.argument(t); generic {
 			if _, is := w.document(t); !is {
-				w.complain("%s stands for many types: it has to be among the documents", t)
+				w.addProblem("%s is generic: add it to Page.Documents", t)
 			}
-			return w.head(t) + " " + w.word(argument)
+			return w.heading(t) + " " + w.typeText(argument)
 		}
-		if w.brief(t) != "" {
+		if w.inlineStruct(t) != "" {
 			return "object"
 		}
 		if d, is := w.document(t); is && d.Kind != "" {
-			return link("`"+d.Kind+"`", w.head(t))
+			return link("`"+d.Kind+"`", w.heading(t))
 		}
-		return link(small(w.head(t)), w.head(t))
+		return link(lowerFirst(w.heading(t)), w.heading(t))
 	case reflect.String:
-		if w.listed(t) {
-			return link("string", w.head(t))
+		if w.hasValueSection(t) {
+			return link("string", w.heading(t))
 		}
 		return "string"
 	case reflect.Bool:
 		return "bool"
 	case reflect.Interface:
-		w.complain("%s can be anything: the page needs its form", t)
+		w.addProblem("%s is an interface: add it to Page.Forms", t)
 		return "any"
 	}
 	return "number"
 }
 
-func several(word string) string {
+func listOf(word string) string {
 	switch word {
 	case "string", "number", "time", "ID", "object":
 		return word + "s"
@@ -90,7 +90,7 @@ func several(word string) string {
 	return "list of " + word
 }
 
-// argument gives the type that a generic struct was made for.
+// argument returns the type argument of a generic struct.
 func (w *writer) argument(t reflect.Type) (reflect.Type, bool) {
 	if t.Kind() != reflect.Struct || goName(t) == t.Name() {
 		return nil, false
@@ -103,7 +103,7 @@ func (w *writer) argument(t reflect.Type) (reflect.Type, bool) {
 	return nil, false
 }
 
-// document tells whether a type is one of the page's documents; of a generic one, any.
+// document returns the page's document for a type. Any instantiation of a generic type matches.
 func (w *writer) document(t reflect.Type) (Document, bool) {
 	for _, d := range w.page.Documents {
 		if d.Of.PkgPath() == t.PkgPath() && goName(d.Of) == goName(t) {
@@ -113,8 +113,8 @@ func (w *writer) document(t reflect.Type) (Document, bool) {
 	return Document{}, false
 }
 
-// head is the heading of a type's section.
-func (w *writer) head(t reflect.Type) string {
+// heading returns the heading of a type's section.
+func (w *writer) heading(t reflect.Type) string {
 	d, is := w.document(t)
 	if is {
 		t = d.Of
@@ -124,35 +124,35 @@ func (w *writer) head(t reflect.Type) string {
 		name = d.Kind
 	}
 	if name == "" {
-		name = spaced(goName(t))
+		name = splitCamelCase(goName(t))
 	}
 	if other := w.heads[name]; other != nil && other != t {
-		w.complain("%s and %s are both called %q: one needs another name", other, t, name)
+		w.addProblem("%s and %s have the same heading %q: add one to Page.Names", other, t, name)
 	}
 	w.heads[name] = t
 	return name
 }
 
-// spaced takes a Go name apart: "HostFacts" is "Host facts".
-func spaced(name string) string {
+// splitCamelCase splits a Go name into words: "HostFacts" becomes "Host facts".
+func splitCamelCase(name string) string {
 	words := strings.Fields(regexp.MustCompile(`([a-z0-9])([A-Z])|([A-Z]+)([A-Z][a-z])`).ReplaceAllString(name, "$1$3 $2$4"))
 	for i, word := range words {
 		if i > 0 {
-			words[i] = small(word)
+			words[i] = lowerFirst(word)
 		}
 	}
 	return strings.ToUpper(words[0][:1]) + words[0][1:] + strings.TrimPrefix(strings.Join(words, " "), words[0])
 }
 
-// small begins a text with a small letter, unless its first word is in capitals.
-func small(text string) string {
+// lowerFirst lowercases the first letter of text, unless it starts with an acronym.
+func lowerFirst(text string) string {
 	if len(text) < 2 || text[1] >= 'A' && text[1] <= 'Z' {
 		return text
 	}
 	return strings.ToLower(text[:1]) + text[1:]
 }
 
-// link leads to a section by its heading, as GitHub and GitLab make anchors.
+// link returns a Markdown link to a heading, with the anchor that GitHub and GitLab generate.
 func link(text, head string) string {
 	anchor := regexp.MustCompile(`[^a-z0-9 -]`).ReplaceAllString(strings.ToLower(head), "")
 	return "[" + text + "](#" + strings.ReplaceAll(anchor, " ", "-") + ")"

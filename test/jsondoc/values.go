@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// constants gives the values that a field may have: those of its type or, of a plain
-// string, those that the page names for it.
+// constants returns the allowed values of a field: the constants of its type or, for a plain
+// string, those that Page.Lists selects.
 func (w *writer) constants(m member) []value {
 	from, named := w.page.Lists[path.Base(m.in.PkgPath())+"."+goName(m.in)+"."+m.name]
 	switch {
 	case !named:
-		return w.typed(w.core(m.of))
+		return w.constantsOf(w.elemType(m.of))
 	case from.Of != nil:
-		return w.typed(from.Of)
+		return w.constantsOf(from.Of)
 	}
 	var out []value
 	for _, v := range w.source(m.in.PkgPath()).values {
@@ -24,13 +24,13 @@ func (w *writer) constants(m member) []value {
 		}
 	}
 	if len(out) == 0 {
-		w.complain("no constant begins with %s, as those of %s.%s should", from.Begin, m.in, m.name)
+		w.addProblem("no constant starts with %s, which Page.Lists specifies for %s.%s", from.Begin, m.in, m.name)
 	}
-	return w.explained(out, m.in)
+	return w.describeValues(out, m.in)
 }
 
-// typed gives the constants of a named type.
-func (w *writer) typed(t reflect.Type) []value {
+// constantsOf returns the constants of a named string type.
+func (w *writer) constantsOf(t reflect.Type) []value {
 	if _, formed := w.form(t); formed || t.Kind() != reflect.String || t.PkgPath() == "" {
 		return nil
 	}
@@ -40,35 +40,35 @@ func (w *writer) typed(t reflect.Type) []value {
 			out = append(out, v)
 		}
 	}
-	return w.explained(out, t)
+	return w.describeValues(out, t)
 }
 
-// explained puts what is said of values into the words of readers. The empty one is none, and
-// of two that are the same the one counts that is explained.
-func (w *writer) explained(all []value, in reflect.Type) []value {
+// describeValues rewrites the comments of constants for the page. It drops the empty value, and
+// merges constants with the same value, keeping the first comment.
+func (w *writer) describeValues(all []value, in reflect.Type) []value {
 	var out []value
 	for _, v := range all {
-		v.text = words{w, in}.told(about(v.text, []string{v.name}))
-		if i := slices.IndexFunc(out, func(o value) bool { return o.is == v.is }); i >= 0 {
+		v.text = rewriter{w, in}.rewrite(trimSubject(v.text, []string{v.name}))
+		if i := slices.IndexFunc(out, func(o value) bool { return o.literal == v.literal }); i >= 0 {
 			if out[i].text == "" {
 				out[i].text = v.text
 			}
-		} else if v.is != "" {
+		} else if v.literal != "" {
 			out = append(out, v)
 		}
 	}
 	return out
 }
 
-// listed tells whether the values of a type have a section.
-func (w *writer) listed(t reflect.Type) bool {
-	all := w.typed(t)
-	return len(all) > 0 && w.few(t, all) == ""
+// hasValueSection reports whether the values of a type have their own section.
+func (w *writer) hasValueSection(t reflect.Type) bool {
+	all := w.constantsOf(t)
+	return len(all) > 0 && w.inlineValues(t, all) == ""
 }
 
-// few names values in the line of a field; empty where they are too many for that.
-func (w *writer) few(t reflect.Type, all []value) string {
-	if text := list(all); t.PkgPath() == "" || len(text)*w.uses[t] <= briefly {
+// inlineValues lists values for a field's row. It returns "" if they need their own section.
+func (w *writer) inlineValues(t reflect.Type, all []value) string {
+	if text := list(all); t.PkgPath() == "" || len(text)*w.uses[t] <= maxInlineLen {
 		return text
 	}
 	return ""
@@ -78,7 +78,7 @@ func list(all []value) string {
 	var out []string
 	between := ", "
 	for _, v := range all {
-		text := "`" + v.is + "`"
+		text := "`" + v.literal + "`"
 		if v.text != "" {
 			text, between = text+" "+v.text, " · "
 		}
@@ -87,9 +87,9 @@ func list(all []value) string {
 	return strings.Join(out, between)
 }
 
-// values is the table of a type's values.
+// values returns a type's values: as a table if most of them have a comment, otherwise as a list.
 func (w *writer) values(t reflect.Type) string {
-	all, explained := w.typed(t), 0
+	all, explained := w.constantsOf(t), 0
 	for _, v := range all {
 		if v.text != "" {
 			explained++
@@ -98,9 +98,9 @@ func (w *writer) values(t reflect.Type) string {
 	if explained <= len(all)/2 {
 		return list(all) + "\n"
 	}
-	text := line("value", "meaning") + "|---|---|\n"
+	text := tableRow("value", "meaning") + "|---|---|\n"
 	for _, v := range all {
-		text += line("`"+v.is+"`", v.text)
+		text += tableRow("`"+v.literal+"`", v.text)
 	}
 	return text
 }

@@ -5,16 +5,16 @@ import "reflect"
 // member is one field of a JSON object.
 type member struct {
 	field
-	// name is the field's in Go.
+	// name is the field's Go name.
 	name string
 	of   reflect.Type
 	opt  bool
-	// in is the struct in which it is declared.
+	// in is the struct that declares the field.
 	in reflect.Type
 }
 
-// members gives the fields of a struct as JSON has them, those of embedded structs
-// among them; others are the embedded ones that have a section of their own.
+// members returns the JSON fields of a struct, including those of embedded structs. Embedded structs
+// that have their own section are returned in others instead.
 func (w *writer) members(t reflect.Type, opt bool) (own []member, others []reflect.Type) {
 	known := w.source(t.PkgPath()).types[goName(t)]
 	for i := range t.NumField() {
@@ -25,14 +25,14 @@ func (w *writer) members(t reflect.Type, opt bool) (own []member, others []refle
 			embedded = embedded.Elem()
 		}
 		switch {
-		case f.Anonymous && name == "" && w.uses[embedded] > 0 && w.brief(embedded) == "":
+		case f.Anonymous && name == "" && w.uses[embedded] > 0 && w.inlineStruct(embedded) == "":
 			others = append(others, embedded)
 		case f.Anonymous && name == "" && embedded.Kind() == reflect.Struct:
 			theirs, further := w.members(embedded, opt || f.Type.Kind() == reflect.Pointer)
 			own, others = append(own, theirs...), append(others, further...)
 		case !f.IsExported() || name == "-":
 		case name == "":
-			w.complain("%s.%s has no name for JSON", t, f.Name)
+			w.addProblem("%s.%s has no JSON name", t, f.Name)
 		default:
 			own = append(own, member{known.fields[f.Name], f.Name, f.Type, opt || options != "", t})
 		}
@@ -40,8 +40,8 @@ func (w *writer) members(t reflect.Type, opt bool) (own []member, others []refle
 	return own, others
 }
 
-// core is the type that a list, a pointer or a generic struct is made of.
-func (w *writer) core(t reflect.Type) reflect.Type {
+// elemType unwraps lists, maps, pointers and generic structs, and returns the type inside.
+func (w *writer) elemType(t reflect.Type) reflect.Type {
 	if f, formed := w.form(t); formed {
 		if f.As != nil {
 			return f.As
@@ -50,16 +50,16 @@ func (w *writer) core(t reflect.Type) reflect.Type {
 	}
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
-		return w.core(t.Elem())
+		return w.elemType(t.Elem())
 	}
 	if argument, generic := w.argument(t); generic {
-		return w.core(argument)
+		return w.elemType(argument)
 	}
 	return t
 }
 
-// count notes how many fields are made of a type, other than by embedding it: what is
-// used once may be described where it is used.
+// count records how many fields have each type, not counting embedded fields. A rarely used type can
+// be described inline.
 func (w *writer) count(t reflect.Type, seen map[reflect.Type]bool) {
 	if seen[t] {
 		return
@@ -80,7 +80,7 @@ func (w *writer) count(t reflect.Type, seen map[reflect.Type]bool) {
 		if name == "-" || !f.IsExported() && !f.Anonymous {
 			continue
 		}
-		of := w.core(f.Type)
+		of := w.elemType(f.Type)
 		if name != "" {
 			w.uses[of]++
 		}
@@ -88,32 +88,32 @@ func (w *writer) count(t reflect.Type, seen map[reflect.Type]bool) {
 	}
 }
 
-// visit puts a type and those that it leads to into the order of the page.
+// visit adds a type, and the types that it refers to, to the page order.
 func (w *writer) visit(t reflect.Type) {
 	if w.seen[t] {
 		return
 	}
 	w.seen[t] = true
 	f, formed := w.form(t)
-	if f.Kinds != nil || !formed && (t.Kind() == reflect.Struct && w.brief(t) == "" || w.listed(t)) {
+	if f.Kinds != nil || !formed && (t.Kind() == reflect.Struct && w.inlineStruct(t) == "" || w.hasValueSection(t)) {
 		w.order = append(w.order, t)
 	}
 	if formed || t.Kind() != reflect.Struct {
 		for _, k := range f.Kinds {
-			w.further(k.Of)
+			w.visitFields(k.Of)
 		}
 		return
 	}
-	w.further(t)
+	w.visitFields(t)
 }
 
-// further visits the types of a struct's fields.
-func (w *writer) further(t reflect.Type) {
+// visitFields visits the types of a struct's fields.
+func (w *writer) visitFields(t reflect.Type) {
 	own, others := w.members(t, false)
 	for _, o := range others {
 		w.visit(o)
 	}
 	for _, m := range own {
-		w.visit(w.core(m.of))
+		w.visit(w.elemType(m.of))
 	}
 }

@@ -9,35 +9,34 @@ import (
 	"time"
 )
 
-// ticks is how many the kernel counts in a second (sysconf(_SC_CLK_TCK)), which
-// is 100 on every platform that it runs on today.
+// ticks is the number of clock ticks per second (sysconf(_SC_CLK_TCK)). It is 100 on all current
+// Linux platforms.
 const ticks = 100
 
-// cost is what the machines of a stage spend: processor time tells what a
-// diagnosis takes of a machine whatever else runs on this one.
+// cost measures the CPU time and memory that a diagnosis uses on the hosts. Unlike wall time, CPU
+// time does not depend on other load.
 type cost struct {
-	// places are folders that hold the programs of the machines.
+	// places are the directories that contain the hosts' salvor binaries.
 	places []string
 	before time.Duration
 	stop   chan struct{}
 	most   chan int64
 }
 
-// count begins to count.
-func count(places []string) *cost {
-	c := &cost{places: places, before: settled(), stop: make(chan struct{}), most: make(chan int64, 1)}
+// startMeasuring starts a measurement.
+func startMeasuring(places []string) *cost {
+	c := &cost{places: places, before: childCPUTime(), stop: make(chan struct{}), most: make(chan int64, 1)}
 	go c.watch()
 	return c
 }
 
-// end gives the processor time of all machines, and the most anonymous memory
-// that one process of theirs had.
+// end returns the total CPU time of all hosts, and the peak anonymous memory of a single process.
 func (c *cost) end() (spent time.Duration, anonymous int64) {
 	close(c.stop)
-	return settled() - c.before, <-c.most
+	return childCPUTime() - c.before, <-c.most
 }
 
-// watch looks at the memory of the programs every 20 ms.
+// watch samples the memory of the salvor processes every 20 ms.
 func (c *cost) watch() {
 	most := int64(0)
 	for {
@@ -47,7 +46,7 @@ func (c *cost) watch() {
 			return
 		case <-time.After(20 * time.Millisecond):
 			for _, pid := range processes() {
-				if exe, err := os.Readlink("/proc/" + pid + "/exe"); err == nil && c.placed(exe) {
+				if exe, err := os.Readlink("/proc/" + pid + "/exe"); err == nil && c.isSalvor(exe) {
 					most = max(most, anonymousOf(pid))
 				}
 			}
@@ -55,7 +54,7 @@ func (c *cost) watch() {
 	}
 }
 
-func (c *cost) placed(exe string) bool {
+func (c *cost) isSalvor(exe string) bool {
 	for _, dir := range c.places {
 		if strings.HasPrefix(exe, dir+string(filepath.Separator)) {
 			return true
@@ -75,9 +74,9 @@ func anonymousOf(pid string) int64 {
 	return kb << 10
 }
 
-// settled is the processor time of the ended children of this process's children,
-// which are the sshd processes of the machines, once none of them has any left.
-func settled() time.Duration {
+// childCPUTime returns the CPU time of the exited children of the sshd processes, which are this
+// process's children. It first waits up to five seconds for running ones to exit.
+func childCPUTime() time.Duration {
 	for end := time.Now().Add(5 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		sum, left := int64(0), false
 		mine := map[string]bool{}
@@ -114,8 +113,8 @@ func processes() []string {
 	return pids
 }
 
-// statOf gives the fields of /proc/PID/stat behind the program's name
-// (proc_pid_stat(5)): state, ppid, and so on.
+// statOf returns the fields of /proc/PID/stat that follow the command name: state, ppid, and so on.
+// See proc_pid_stat(5).
 func statOf(pid string) []string {
 	b, err := os.ReadFile("/proc/" + pid + "/stat")
 	if err != nil {

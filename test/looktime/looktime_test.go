@@ -1,11 +1,10 @@
-// Package looktime measures how long a full diagnosis takes: five machines, of
-// which one refuses connections and one accepts them and says nothing, and three
-// with a data dir of gigabytes each.
+// Package looktime measures how long a full diagnosis of five hosts takes. One host refuses
+// connections, one accepts them but never responds, and three have a data dir of several gigabytes.
 //
 //	make bench-diagnose
 //
-// All machines are this one, over sshd processes of their own: three real
-// machines have three times its processors and disks.
+// Each host is a separate sshd process on the local machine. Three real hosts would have three
+// times the CPUs and disks.
 package looktime
 
 import (
@@ -26,28 +25,28 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
-// The goals of a full diagnosis.
+// The target durations of a full diagnosis, with a cold and a warm page cache.
 const (
 	goalCold = 10 * time.Second
 	goalWarm = 3 * time.Second
 )
 
-// memoryBound is what a diagnosis may have of a machine's memory, in bytes.
+// memoryBound is the most memory that a diagnosis may use on a host, in bytes.
 const memoryBound = 256 << 20
 
-// stage is the machines and their configuration.
+// stage holds the simulated hosts and their configuration.
 type stage struct {
 	t      testing.TB
 	dir    string
 	salvor string
 	db     string
-	// places are where the machines have their programs.
+	// places are the directories that contain the hosts' salvor binaries.
 	places []string
 }
 
-// subjects is the folder with the big snapshot, made by go run
-// ./test/bench/datadir; the test works beside it, on the same disk.
-func subjects(t testing.TB) string {
+// benchDir returns the directory with the large snapshot that go run ./test/bench/datadir
+// generates. The benchmark works in a subdirectory, on the same disk.
+func benchDir(t testing.TB) string {
 	dir := os.Getenv("SALVOR_BENCH")
 	if dir == "" {
 		t.Skip("set SALVOR_BENCH to the folder of the benchmarks' subjects")
@@ -55,10 +54,10 @@ func subjects(t testing.TB) string {
 	return dir
 }
 
-// BenchmarkDiagnose logs the duration of a diagnosis beside its goal, cold and warm, at rest and
-// with the snapshot beside it that could be restored.
+// BenchmarkDiagnose logs the duration of a diagnosis and its target, with a cold and a warm page
+// cache, and with and without a snapshot to inspect.
 func BenchmarkDiagnose(t *testing.B) {
-	cache := subjects(t)
+	cache := benchDir(t)
 	work := filepath.Join(cache, "looktime")
 	s := &stage{t: t, dir: work, salvor: filepath.Join(t.TempDir(), "salvor")}
 	s.run("go", "build", "-o", s.salvor, "github.com/salvor-project/salvor/cmd/salvor")
@@ -66,21 +65,21 @@ func BenchmarkDiagnose(t *testing.B) {
 	for _, c := range []struct {
 		name, snapshot string
 		alive          int
-	}{{"one machine", "", 1}, {"three machines", "", 3}, {"three machines and a snapshot", filepath.Join(cache, "live.db"), 3}} {
+	}{{"one host", "", 1}, {"three hosts", "", 3}, {"three hosts and a snapshot", filepath.Join(cache, "live.db"), 3}} {
 		config := s.configure(c.alive, c.snapshot)
-		s.diagnose(config) // places the programs
+		s.diagnose(config) // uploads the binaries
 		for _, mode := range []struct {
 			name string
 			goal time.Duration
 		}{{"cold", goalCold}, {"warm", goalWarm}, {"warm", goalWarm}} {
 			if mode.name == "cold" {
-				s.forget(c.snapshot)
+				s.dropCache(c.snapshot)
 			}
 			load := loadAverage()
-			spending := count(s.places)
+			spending := startMeasuring(s.places)
 			took, d := s.diagnose(config)
 			spent, anonymous := spending.end()
-			t.Logf("%s, %s: %.1f s (goal %s), load before %s; %.1f s of processor time on each machine, at most %d MiB; %s, %d facts not read", c.name, mode.name, took.Seconds(), mode.goal, load,
+			t.Logf("%s, %s: %.1f s (goal %s), load before %s; %.1f s of CPU time per host, at most %d MiB; %s, %d facts not read", c.name, mode.name, took.Seconds(), mode.goal, load,
 				spent.Seconds()/float64(c.alive), anonymous>>20, d.Scenario, len(d.Unjudged))
 			if anonymous > memoryBound {
 				t.Errorf("%s, %s: %d MiB, more than %d", c.name, mode.name, anonymous>>20, memoryBound>>20)
@@ -107,9 +106,8 @@ func (s *stage) run(name string, args ...string) string {
 
 func member(i int) string { return fmt.Sprintf("m%d", i) }
 
-// restore makes five members of one cluster from a snapshot. Their logs are
-// their own; their dbs, which are the same but for the machine they lie on, are
-// one file under several names.
+// restore creates the data dirs of the three reachable members of a five-member cluster. Each has
+// its own WAL. Their dbs are hard links to one file, which saves disk space.
 func (s *stage) restore(snapshot string) {
 	s.t.Helper()
 	var initial []string
@@ -141,12 +139,12 @@ func (s *stage) restore(snapshot string) {
 	}
 }
 
-// configure writes a salvor.yaml of five machines, some of them alive.
+// configure writes a salvor.yaml with five hosts, of which the first alive are reachable.
 func (s *stage) configure(alive int, snapshot string) string {
 	s.t.Helper()
 	var b strings.Builder
 	b.WriteString("cluster: looktime\nhosts:\n")
-	hang, err := net.Listen("tcp", "127.0.0.1:0") // accepts, and says nothing
+	hang, err := net.Listen("tcp", "127.0.0.1:0") // accepts connections but never responds
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -157,7 +155,7 @@ func (s *stage) configure(alive int, snapshot string) string {
 	_ = closed.Close()
 	s.t.Cleanup(func() { _ = hang.Close() })
 	go func() {
-		var held []net.Conn // one that nobody holds is closed by the collector
+		var held []net.Conn // the garbage collector would close unreferenced connections
 		for {
 			conn, err := hang.Accept()
 			if err != nil {
@@ -202,14 +200,14 @@ func (s *stage) configure(alive int, snapshot string) string {
 	return path
 }
 
-// answered is what of a diagnosis is looked at.
-type answered struct {
+// diagnosis is the part of `salvor diagnose -o json` that the benchmark uses.
+type diagnosis struct {
 	Scenario string `json:"scenario"`
 	Unjudged []struct{ Fact, Subject, Why string }
 }
 
-// diagnose runs the program as an operator does.
-func (s *stage) diagnose(config string) (time.Duration, answered) {
+// diagnose runs the binary as an operator does, and measures its duration.
+func (s *stage) diagnose(config string) (time.Duration, diagnosis) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
@@ -219,15 +217,15 @@ func (s *stage) diagnose(config string) (time.Duration, answered) {
 	began := time.Now()
 	out, err := cmd.Output()
 	took := time.Since(began)
-	var d answered
+	var d diagnosis
 	if jerr := json.Unmarshal(out, &d); jerr != nil {
 		s.t.Fatalf("diagnose: %v, %v: %s%s", err, jerr, out, stderr.String())
 	}
 	return took, d
 }
 
-// forget takes the files out of the page cache, and only them.
-func (s *stage) forget(snapshot string) {
+// dropCache evicts the data dirs and the snapshot from the page cache, and nothing else.
+func (s *stage) dropCache(snapshot string) {
 	s.t.Helper()
 	drop := func(path string) {
 		f, err := os.Open(path)

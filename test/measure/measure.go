@@ -1,4 +1,4 @@
-// Package measure says what a command costs: for the benchmarks. It needs Linux.
+// Package measure measures the time and memory of a command, for benchmarks. It requires Linux.
 package measure
 
 import (
@@ -11,21 +11,21 @@ import (
 	"time"
 )
 
-// Cost is what one run of a command took.
+// Cost holds the resources that one run of a command used.
 type Cost struct {
 	Took time.Duration
-	// CPU is user and system time: what a busy machine does not falsify.
+	// CPU is the user and system time. It does not depend on other load on the host.
 	CPU time.Duration
 	// Anonymous is the peak of anonymous memory in bytes, sampled every 10 ms.
 	Anonymous int64
 }
 
-// Add makes one cost of two commands that run one after the other.
+// Add returns the combined cost of two commands that run in sequence.
 func (c Cost) Add(d Cost) Cost {
 	return Cost{c.Took + d.Took, c.CPU + d.CPU, max(c.Anonymous, d.Anonymous)}
 }
 
-// Run runs a command to its end.
+// Run runs a command to completion and returns its cost.
 func Run(c *exec.Cmd) (Cost, error) {
 	begin := time.Now()
 	if err := c.Start(); err != nil {
@@ -65,7 +65,7 @@ func anonymous(pid int) int64 {
 	return 0
 }
 
-// Cold drops the page cache; it needs root.
+// Cold drops the page cache. It requires root.
 func Cold() error {
 	if err := exec.Command("sync").Run(); err != nil {
 		return err
@@ -73,8 +73,7 @@ func Cold() error {
 	return os.WriteFile("/proc/sys/vm/drop_caches", []byte("3"), 0)
 }
 
-// Load is how many processes wanted a core in the last minute, in the kernel's
-// own words; empty where it does not say.
+// Load returns the one-minute load average from /proc/loadavg, or "" if it cannot be read.
 func Load() string {
 	b, _ := os.ReadFile("/proc/loadavg")
 	first, _, _ := strings.Cut(string(b), " ")

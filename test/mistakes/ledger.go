@@ -41,8 +41,7 @@ type ledger struct {
 	states []writes
 }
 
-// bestIn returns the largest state that can be made of some writes. A WAL can also hold
-// entries of another history, which no restore can combine with the rest.
+// bestIn returns the largest served state whose writes are all in found. A WAL can also hold
 func (l *ledger) bestIn(found writes) (best writes) {
 	for _, state := range l.states {
 		if len(state) > len(best) && len(state.without(found)) == 0 {
@@ -85,7 +84,7 @@ func revisionIn(out string) (revision int64, err error) {
 
 var keyPattern = regexp.MustCompile(keyPrefix + `\d{4}`)
 
-// in returns the acknowledged writes that a text names.
+// in returns the acknowledged writes whose keys appear in text.
 func (l *ledger) in(text string) writes {
 	found := writes{}
 	for _, key := range keyPattern.FindAllString(text, -1) {

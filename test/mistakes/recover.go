@@ -57,7 +57,7 @@ func (t *trial) keptLongerHistory(result, other writes) bool {
 	return warned && !slices.ContainsFunc(t.sources, higher) && result.longerFork(revision, other)
 }
 
-// diagnose returns the next command, or nothing if Salvor finds the cluster healthy. It
+// diagnose returns the next command, or "" if Salvor finds the cluster healthy. It
 // diagnoses again for as long as Salvor's advice is to wait.
 func (t *trial) diagnose() (next string) {
 	wait.For(t, "the API servers to reconnect", func() (settled bool) {
@@ -100,7 +100,7 @@ var (
 )
 
 // run runs a printed command and approves its plan. If it fails, run returns the command
-// that its error message names, unless that one only reads.
+// that its error message suggests, unless that command is read-only.
 func (t *trial) run(command string) (hint string) {
 	args := strings.Fields(command)[1:]
 	if args[0] == "plan" { // the same plan, with its approval

@@ -40,7 +40,7 @@ func startUnits(t *testing.T) *units {
 	for _, object := range []string{"Namespace namespaces/default", "Namespace namespaces/kube-system", "Service services/specs/default/kubernetes",
 		"ClusterRole clusterroles/cluster-admin", "ClusterRoleBinding clusterrolebindings/cluster-admin"} {
 		kind, key, _ := strings.Cut(object, " ")
-		wait.Until(t, "the objects of every cluster", func() error {
+		wait.Until(t, "the default Kubernetes objects to be written", func() error {
 			_, err := u.Shell(0, fmt.Sprintf(`etcdctl put /registry/%s '{"kind":%q,"apiVersion":"v1","metadata":{"name":%q,"uid":%[1]q}}'`, key, kind, filepath.Base(key)))
 			return err
 		})
@@ -107,7 +107,7 @@ func (u *units) reconfigure(restart []int) {
 
 func (u *units) systemctl(args ...string) {
 	if out, err := exec.Command("systemctl", args...).CombinedOutput(); err != nil {
-		u.t.Logf("systemctl %v: %v: %s", args, err, out) // as when a member has just exited
+		u.t.Logf("systemctl %v: %v: %s", args, err, out) // expected if a member has just exited
 	}
 }
 

@@ -110,8 +110,8 @@ func (t *trial) write(count int) {
 	}
 }
 
-// keepWorking tries one write through each member, as clients do that know of no mistake.
-// A write that fails has given the supervisors time to restart what they can.
+// keepWorking tries one write through each member, like clients that are unaware of the mistake.
+// A write that times out also gives the supervisors time to restart the members.
 func (t *trial) keepWorking() {
 	var wg sync.WaitGroup
 	var failed [Members]error

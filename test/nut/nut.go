@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// UPS is one that says what a test wants.
+// UPS is a simulated UPS whose status the test controls.
 type UPS struct {
 	// Name is NAME@HOST:PORT.
 	Name string
@@ -46,7 +46,7 @@ func Start(t testing.TB, ip string) UPS {
 	return u
 }
 
-// Set changes its status, and the seconds that its battery lasts.
+// Set changes the UPS status and the remaining battery runtime, in seconds.
 func (u UPS) Set(status string, runtime int) {
 	u.write("ups.seq", fmt.Sprintf("battery.runtime: %d\nups.status: %s\n", runtime, status))
 }

@@ -7,14 +7,14 @@ import (
 	"github.com/salvor-project/salvor/internal/demo/loopback"
 )
 
-// Free gives a port of the loopback interface on which nothing listens now, and
-// that no other test or demo is given until this test ends.
+// Free returns an unused loopback port. It is reserved against other tests and demos until this
+// test ends.
 func Free(t testing.TB) int {
 	t.Helper()
 	return Several(t, 1)[0]
 }
 
-// Several is Free for n ports.
+// Several is like Free, but returns n ports.
 func Several(t testing.TB, n int) []int {
 	t.Helper()
 	r, err := loopback.Reserve(n)

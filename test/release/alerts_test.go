@@ -1,4 +1,4 @@
-// Package release tests what is shipped beside the program.
+// Package release tests the files that ship with the binary: alerts, dashboard and package scripts.
 package release
 
 import (
@@ -57,7 +57,7 @@ func TestIntegrationEveryAlertBothWays(t *testing.T) {
 	read(t, "testdata/alerts.yaml", &cases)
 	var tests []object
 	for _, r := range shipped.Groups[0].Rules {
-		leads(t, r.Annotations["runbook_url"])
+		checkLink(t, r.Annotations["runbook_url"])
 		for firing, way := range []string{"quiet", "fires"} {
 			var in []object
 			for series, values := range cases[r.Alert][way] {
@@ -73,13 +73,13 @@ func TestIntegrationEveryAlertBothWays(t *testing.T) {
 	promtool(t, "test", object{"rule_files": []string{path}, "tests": tests})
 }
 
-// leads demands that a link ends at a page of the docs, and at a heading there.
-func leads(t *testing.T, link string) {
+// checkLink checks that a link points to an existing page of the docs, and to a heading on it.
+func checkLink(t *testing.T, link string) {
 	_, at, _ := strings.Cut(strings.ReplaceAll(link, "{{ $labels.code }}", "etcd-quorum-lost"), "/blob/main/")
 	page, anchor, _ := strings.Cut(at, "#")
 	text := strings.ReplaceAll(strings.ToLower(read(t, "../../"+page, nil)), " ", "-")
 	if anchor != "" && !strings.Contains(text, "#-"+anchor+"\n") && !strings.Contains(text, `id="`+anchor+`"`) {
-		t.Errorf("%s leads nowhere", link)
+		t.Errorf("%s points to a heading that does not exist", link)
 	}
 }
 
@@ -93,6 +93,6 @@ func TestIntegrationQueriesOfTheDashboard(t *testing.T) {
 		rules = append(rules, object{"record": fmt.Sprint("panel", i), "expr": p.Targets[0].Expr})
 	}
 	if promtool(t, "check", object{"groups": []object{{"name": "all", "rules": rules}}}); len(rules) == 0 {
-		t.Error("there is no panel")
+		t.Error("the dashboard has no panels")
 	}
 }

@@ -1,6 +1,6 @@
-// Package s3server gives tests a real S3 server: versitygw over a folder. It is
-// built from source, from the Go module in the folder beside this file, which
-// pins its dependencies apart from Salvor's own.
+// Package s3server provides tests with a real S3 server: versitygw, backed by a directory. It is
+// built from the Go module in the subdirectory, which pins its dependencies separately from
+// Salvor's.
 package s3server
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// The keys of the server's owner.
+// The credentials of the server's root account.
 const (
 	AccessKey = "salvor-test"
 	SecretKey = "salvor-test-secret"
@@ -32,26 +32,26 @@ const Program = "versitygw"
 // Server is a running S3 server.
 type Server struct {
 	Endpoint string // host:port, http
-	Root     string // a bucket is a folder below it
+	Root     string // each bucket is a subdirectory
 	args     []string
 	program  string
 	cmd      *exec.Cmd
-	said     *bytes.Buffer
+	output   *bytes.Buffer
 }
 
-// Start runs a server that can keep versions and locks, until the test ends.
+// Start runs a server that supports versioning and object lock, until the test ends.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	return StartAt(t, "127.0.0.1")
 }
 
-// StartAt is Start on an address of this machine that others can reach too.
+// StartAt is like Start, but listens on the given local address, so that other hosts can connect.
 func StartAt(t testing.TB, address string) *Server {
 	t.Helper()
 	return start(t, address, "us-east-1")
 }
 
-// StartIn is Start of a server that wants its region in every signature.
+// StartIn is like Start, but the server requires the given region in every signature.
 func StartIn(t testing.TB, region string) *Server {
 	t.Helper()
 	return start(t, "127.0.0.1", region)
@@ -85,9 +85,9 @@ func start(t testing.TB, address, region string) *Server {
 // Run starts the server again after Stop, at the same address.
 func (s *Server) Run(t testing.TB) {
 	t.Helper()
-	s.said = new(bytes.Buffer)
+	s.output = new(bytes.Buffer)
 	s.cmd = exec.Command(s.program, s.args...)
-	s.cmd.Stdout, s.cmd.Stderr = s.said, s.said
+	s.cmd.Stdout, s.cmd.Stderr = s.output, s.output
 	if err := child.Start(t, s.cmd); err != nil {
 		t.Fatalf("start S3 server: %v", err)
 	}
@@ -99,18 +99,18 @@ func (s *Server) Run(t testing.TB) {
 		}
 		if last {
 			s.Stop()
-			t.Fatalf("S3 server does not answer: %v\n%s", err, s.said)
+			t.Fatalf("S3 server does not respond: %v\n%s", err, s.output)
 		}
 	}
 }
 
-// Grant makes a key that may do everything; Revoke takes it back at once.
+// Grant creates an access key with admin permissions.
 func (s *Server) Grant(t testing.TB, access, secret string) {
 	t.Helper()
 	s.admin(t, "create-user", "--access", access, "--secret", secret, "--role", "admin")
 }
 
-// Revoke takes a key back: the next request with it is refused.
+// Revoke deletes an access key. The next request that uses it is denied.
 func (s *Server) Revoke(t testing.TB, access string) {
 	t.Helper()
 	s.admin(t, "delete-user", "--access", access)
@@ -127,7 +127,7 @@ func (s *Server) admin(t testing.TB, args ...string) {
 // Stop kills the server.
 func (s *Server) Stop() {
 	if s.cmd != nil {
-		_ = s.cmd.Process.Kill() // it may have ended
+		_ = s.cmd.Process.Kill() // it may already have exited
 		_ = s.cmd.Wait()
 		s.cmd = nil
 	}

@@ -1,5 +1,5 @@
 // Package sample sizes the tests that repeat one check over many cases, such as random
-// seeds or moments of a crash. `make test` runs a few; `make exhaustive` runs them all.
+// seeds or crash points. `make test` runs a few; `make exhaustive` runs them all.
 package sample
 
 import "os"

@@ -1,6 +1,6 @@
 // Command setup builds the servers that the tests run, so that no test waits for a
 // compiler. With -integration it also builds Kubernetes and the old etcds, and
-// installs Debian packages. What is already there is not built again.
+// installs Debian packages. Cached binaries are not rebuilt.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Package systemd gives a test a real systemd of its own. It sees none of the machine's
-// units, processes or ports, and nothing of it outlives the test.
+// Package systemd gives a test its own real systemd. It is isolated from the host's units, processes
+// and ports, and is removed when the test ends.
 package systemd
 
 import (
@@ -15,10 +15,10 @@ import (
 
 const (
 	inside = "SALVOR_TEST_SYSTEMD"
-	// enter joins the control group $0 and leaves the machine's namespaces.
+	// enter joins the control group $0 and creates new namespaces.
 	enter = `echo 0 >"$0/cgroup.procs" && exec unshare --cgroup --net --pid --mount-proc --kill-child "$@"`
-	// boot starts a user's manager, which changes nothing in the kernel, where systemctl
-	// looks for the machine's.
+	// boot starts a user manager, because that changes no kernel settings, and places its socket
+	// where systemctl expects the system manager's.
 	boot = `set -e
 ip link set lo up
 mount -t tmpfs none /run
@@ -33,8 +33,8 @@ echo booted
 "$0" "$@"`
 )
 
-// Inside tells whether a top-level test has its systemd. If not, it runs the test in a
-// process that has one, and the caller returns. Where that cannot be had, it skips.
+// Inside reports whether the test runs under its own systemd. If not, Inside reruns the test in a
+// process that has one, and the caller must return. It skips the test if systemd cannot start.
 func Inside(t *testing.T) bool {
 	t.Helper()
 	if os.Getenv(inside) != "" {
@@ -45,8 +45,8 @@ func Inside(t *testing.T) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command("sh", "-c", enter, group(t), "sh", "-c", boot, self, "-test.run=^"+t.Name()+"$", "-test.timeout=5m")
-	cmd.Args = append(cmd.Args, passedOn()...)
+	cmd := exec.Command("sh", "-c", enter, newCgroup(t), "sh", "-c", boot, self, "-test.run=^"+t.Name()+"$", "-test.timeout=5m")
+	cmd.Args = append(cmd.Args, coverageFlags()...)
 	if testing.Verbose() {
 		cmd.Args = append(cmd.Args, "-test.v")
 	}
@@ -62,13 +62,13 @@ func Inside(t *testing.T) bool {
 	return false
 }
 
-// passedOn has what the other process runs count as covered.
-func passedOn() []string {
+// coverageFlags returns the flags that make the child process contribute to the coverage profile.
+func coverageFlags() []string {
 	return slices.DeleteFunc(slices.Clone(os.Args[1:]), func(a string) bool { return !strings.HasPrefix(a, "-test.gocoverdir=") })
 }
 
-// group makes a control group that goes with the test.
-func group(t *testing.T) string {
+// newCgroup creates a control group that is removed when the test ends.
+func newCgroup(t *testing.T) string {
 	t.Helper()
 	root := "/sys/fs/cgroup/unified"
 	if _, err := os.Stat(root); err != nil {
@@ -93,11 +93,11 @@ func group(t *testing.T) string {
 	return dir
 }
 
-// Service writes a unit with these lines in its section [Service].
+// Service writes a unit with the given lines in its [Service] section.
 func Service(t *testing.T, name string, lines ...string) {
 	t.Helper()
 	if os.Getenv(inside) == "" {
-		t.Fatal("this is the machine's own systemd")
+		t.Fatal("refusing to change the host's systemd: call Inside first")
 	}
 	text := "[Service]\n" + strings.Join(lines, "\n") + "\n"
 	if err := os.WriteFile("/etc/systemd/system/"+name+".service", []byte(text), 0o644); err != nil {
@@ -112,7 +112,7 @@ func Service(t *testing.T, name string, lines ...string) {
 func Journal(t *testing.T) {
 	t.Helper()
 	if os.Getenv(inside) == "" {
-		t.Fatal("this is the machine's own systemd")
+		t.Fatal("refusing to change the host's systemd: call Inside first")
 	}
 	const start = `set -e
 mount -t tmpfs none /var/log

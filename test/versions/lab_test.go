@@ -1,5 +1,5 @@
-// Package versions_test holds Salvor's reading and writing of data dirs against
-// real etcd servers of every supported minor.
+// Package versions_test checks how Salvor reads and writes data dirs against real etcd servers of
+// every supported minor version.
 package versions_test
 
 import (
@@ -79,7 +79,7 @@ func (s *server) start(t *testing.T) {
 		"--initial-cluster", s.initial, "--initial-cluster-token", s.token, "--initial-cluster-state", "new",
 		"--heartbeat-interval", "50", "--election-timeout", "1000", "--logger", "zap", "--log-outputs", "stderr"}
 	if s.hasV2() {
-		args = append(args, "--enable-v2") // as kubespray has it
+		args = append(args, "--enable-v2") // as kubespray configures it
 	}
 	s.cmd = exec.Command(etcds.Path(t, s.version), args...)
 	s.cmd.Env = append(os.Environ(), "ETCD_UNSAFE_NO_FSYNC="+map[bool]string{true: "", false: "true"}[s.version == etcds.V3_4])
@@ -93,17 +93,17 @@ func (s *server) start(t *testing.T) {
 	t.Cleanup(func() {
 		s.kill()
 		if t.Failed() {
-			t.Logf("etcd %s %s said:\n%s", s.version, s.name, tail(s.log()))
+			t.Logf("etcd %s %s logged:\n%s", s.version, s.name, tail(s.log()))
 		}
 	})
 }
 
-// hasV2 tells whether the server has the API before v3.
+// hasV2 reports whether the server has the v2 API.
 func (s *server) hasV2() bool { return s.version < "3.6" }
 
-// asked asks for the server's health, as monitoring does. One that has the v2 API
-// logs a request of it then.
-func (s *server) asked(t *testing.T) {
+// checkHealth requests /health, as monitoring does. A server with the v2 API then writes a v2
+// request to its WAL.
+func (s *server) checkHealth(t *testing.T) {
 	t.Helper()
 	if err := s.health(t.Context()); err != nil {
 		t.Fatalf("etcd %s: %v", s.version, err)
@@ -151,7 +151,7 @@ func (s *server) wait(t *testing.T) {
 		select {
 		case why := <-s.done:
 			s.cmd = nil
-			t.Fatalf("etcd %s %s ended: %v\n%s", s.version, s.name, why, tail(s.log()))
+			t.Fatalf("etcd %s %s exited: %v\n%s", s.version, s.name, why, tail(s.log()))
 		case <-time.After(50 * time.Millisecond):
 		}
 		if last {
@@ -160,7 +160,7 @@ func (s *server) wait(t *testing.T) {
 	}
 }
 
-// kill ends a server at once, as a power cut would.
+// kill sends SIGKILL to a server and waits until it has exited.
 func (s *server) kill() {
 	if s.cmd == nil {
 		return
@@ -170,9 +170,9 @@ func (s *server) kill() {
 	s.cmd = nil
 }
 
-// killAsked kills a server that is asked for its health over and over: whenever it wrote its
-// db last, its log has requests from after that.
-func (s *server) killAsked(t *testing.T) {
+// killDuringHealthChecks kills a server while /health is requested in a loop. This ensures that the
+// WAL has requests from after the last db commit.
+func (s *server) killDuringHealthChecks(t *testing.T) {
 	t.Helper()
 	ended := make(chan struct{})
 	go func() {
@@ -185,7 +185,7 @@ func (s *server) killAsked(t *testing.T) {
 	<-ended
 }
 
-// stop ends a server in order.
+// stop shuts a server down gracefully.
 func (s *server) stop(t *testing.T) {
 	t.Helper()
 	if s.cmd == nil {
@@ -215,7 +215,7 @@ func freeURL(t *testing.T) string {
 	return "http://127.0.0.1:" + strconv.Itoa(ports.Free(t))
 }
 
-// must gives v or ends the test.
+// must returns a function that returns v, or fails the test if err is not nil.
 func must[T any](v T, err error) func(t *testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
@@ -248,7 +248,7 @@ func liveContent(t *testing.T, c *clientv3.Client, revision int64) cluster.Conte
 	}
 }
 
-// hashKV asks one server for its hash at a revision, until it has got there.
+// hashKV returns a server's hash at a revision, retrying until the server has reached it.
 func (s *server) hashKV(t *testing.T, revision int64) cluster.HashKV {
 	t.Helper()
 	var last error

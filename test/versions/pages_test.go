@@ -13,7 +13,7 @@ import (
 )
 
 // TestIntegrationLargePages reads and restores a snapshot with the 16 KiB pages of some
-// arm64 and ppc64 machines.
+// arm64 and ppc64 hosts.
 func TestIntegrationLargePages(t *testing.T) {
 	t.Parallel()
 	s := newSource(t, etcds.V3_6)
@@ -21,7 +21,7 @@ func TestIntegrationLargePages(t *testing.T) {
 	s.image = withPages(t, s.image, 16<<10)
 	head := must(datadir.ReadMetadata(t.Context(), s.image))(t)
 	if head.PageSize != 16<<10 {
-		t.Fatalf("pages of %d bytes: the test proves nothing", head.PageSize)
+		t.Fatalf("page size = %d, want 16 KiB", head.PageSize)
 	}
 	after := must(datadir.StatusOf(t.Context(), s.image))(t)
 	if after.Hash != before.Hash || after.Revision != before.Revision || after.TotalKey != before.TotalKey {
@@ -34,10 +34,10 @@ func TestIntegrationLargePages(t *testing.T) {
 	if got := must(datadir.ContentOf(t.Context(), s.image, 0))(t); got != s.content {
 		t.Errorf("content %+v, want %+v", got, s.content)
 	}
-	s.restored(t, etcds.V3_6, false)
+	s.checkRestore(t, etcds.V3_6, false)
 }
 
-// withPages writes a snapshot anew with another page size.
+// withPages rewrites a snapshot with another page size.
 func withPages(t *testing.T, path string, size int) string {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), "pages.db")

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/test/etcds"
 )
 
-// versions are the servers that a run covers.
+// versions returns the etcd versions to test.
 func versions() []string {
 	if testing.Short() {
 		return []string{etcds.V3_5_4, etcds.V3_7}
@@ -19,7 +19,7 @@ func versions() []string {
 	return etcds.All()
 }
 
-// TestIntegrationVersions reads what each version wrote, and restores it for each minor.
+// TestIntegrationVersions reads the files of each version, and restores them for each minor version.
 func TestIntegrationVersions(t *testing.T) {
 	for i, v := range versions() {
 		t.Run("from-"+v, func(t *testing.T) {
@@ -27,25 +27,24 @@ func TestIntegrationVersions(t *testing.T) {
 			etcds.Path(t, v)
 			s := newSource(t, v)
 			t.Run("inspect", s.inspect)
-			t.Run("salvage", s.salvaged)
+			t.Run("salvage", s.checkSalvage)
 			t.Run("status", s.status)
-			t.Run("told", s.told)
+			t.Run("version", s.checkVersion)
 			for j, to := range targets(v) {
-				t.Run("to-"+to, func(t *testing.T) { s.restored(t, to, (i+j)%2 == 0) })
+				t.Run("to-"+to, func(t *testing.T) { s.checkRestore(t, to, (i+j)%2 == 0) })
 			}
 		})
 	}
 }
 
-// inspect: a killed server's files hold no damage, and what they say is what
-// the server said.
+// inspect checks that a killed server's files are undamaged and match what the server reported.
 func (s *source) inspect(t *testing.T) {
 	d := must(datadir.Inspect(t.Context(), s.dir, ""))(t)
 	if len(d.Damage) > 0 || !d.DB.OK || !d.Log.OK {
 		t.Fatalf("%+v", d)
 	}
 	if n := len(d.Log.Value.Segments); n < 2 {
-		t.Errorf("%d segments: the test proves nothing", n)
+		t.Errorf("got %d WAL segments, but the test needs at least 2", n)
 	}
 	db := d.DB.Value
 	if db.Revision > s.content.Revision || db.Revision+d.Log.Value.RevisionsBeyondDB < s.content.Revision {
@@ -55,8 +54,8 @@ func (s *source) inspect(t *testing.T) {
 	if !strings.HasPrefix(db.ClusterVersion, want) {
 		t.Errorf("cluster version %q of etcd %s", db.ClusterVersion, s.version)
 	}
-	// etcd 3.6 and later write it some seconds after their start, or never when
-	// they are killed before.
+	// etcd 3.6 and later record the storage version a few seconds after they start, so it may be
+	// missing.
 	if got := db.StorageVersion; got != "" && (want < "3.6" || !strings.HasPrefix(got, want)) {
 		t.Errorf("storage version %q of etcd %s", db.StorageVersion, s.version)
 	}
@@ -65,17 +64,17 @@ func (s *source) inspect(t *testing.T) {
 	}
 }
 
-// salvaged: everything that was acknowledged is in the image.
-func (s *source) salvaged(t *testing.T) {
+// checkSalvage checks that the image contains every acknowledged write.
+func (s *source) checkSalvage(t *testing.T) {
 	if s.report.Content != s.content {
 		t.Errorf("image %+v, server %+v", s.report.Content, s.content)
 	}
 	if len(s.report.Damage) > 0 {
 		t.Errorf("%+v", s.report)
 	}
-	t.Logf("%d entries came from the log, %d of them of the v2 API", s.report.Applied, s.report.V2)
+	t.Logf("%d entries came from the WAL, %d of them of the v2 API", s.report.Applied, s.report.V2)
 	if s.hasV2() && s.report.V2 == 0 {
-		t.Errorf("no request of the v2 API came from the log of etcd %s: the test proves nothing", s.version)
+		t.Errorf("no request of the v2 API came from the WAL of etcd %s, but the test needs one", s.version)
 	}
 	if got := must(datadir.ContentOf(t.Context(), s.image, 0))(t); got != s.content {
 		t.Errorf("image %+v, server %+v", got, s.content)
@@ -86,16 +85,16 @@ func (s *source) salvaged(t *testing.T) {
 	}
 }
 
-// told: the version is known from the program, without starting it, and from
-// the files; a member that is built for it boots.
-func (s *source) told(t *testing.T) {
+// checkVersion checks that the version is detected from the binary, without running it, and from
+// the files. A member that is built for that version must start.
+func (s *source) checkVersion(t *testing.T) {
 	m := cluster.Member{Run: cluster.Supervisor{Process: &cluster.Process{Command: []string{etcds.Path(t, s.version)}}}}
 	want := s.version
 	if want == etcds.V3_4 {
-		want = "" // it was built without modules
+		want = "" // Debian builds 3.4 without module information
 	}
 	if got := node.Version(t.Context(), m, cluster.ProcessFacts{}); got != want {
-		t.Errorf("the program of etcd %s says %q", s.version, got)
+		t.Errorf("the binary of etcd %s is detected as %q", s.version, got)
 	}
 	target := must(datadir.RecordedBy(t.Context(), s.image))(t)
 	if string(target) != minor(s.version) {
@@ -109,7 +108,7 @@ func (s *source) told(t *testing.T) {
 	}
 	start(t, n)
 	if got := node.Version(t.Context(), m, cluster.ProcessFacts{Running: true, PID: n.cmd.Process.Pid}); got != want {
-		t.Errorf("the process of etcd %s says %q", s.version, got)
+		t.Errorf("the process of etcd %s is detected as %q", s.version, got)
 	}
 	content := s.content
 	content.Revision += bump
@@ -119,7 +118,7 @@ func (s *source) told(t *testing.T) {
 	n.stop(t)
 }
 
-// status: the same numbers as that version's etcdutl, and the newest's.
+// status checks that Salvor reports the same numbers as this version's etcdutl and the newest one.
 func (s *source) status(t *testing.T) {
 	got := must(datadir.StatusOf(t.Context(), s.image))(t)
 	for _, v := range []string{s.version, etcds.V3_7} {
@@ -138,7 +137,7 @@ func (s *source) status(t *testing.T) {
 		}
 		for name, want := range checks {
 			if fields[name] != strings.TrimSpace(sprint(want)) {
-				t.Errorf("%s: etcdutl %s says %q, we say %v", name, v, fields[name], want)
+				t.Errorf("%s: etcdutl %s reports %q, Salvor reports %v", name, v, fields[name], want)
 			}
 		}
 	}

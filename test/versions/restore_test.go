@@ -15,8 +15,8 @@ import (
 
 func sprint(v any) string { return fmt.Sprint(v) }
 
-// targets are the versions for which a version's data is restored: one server
-// of each minor, older and newer, and of 3.5 each in its turn.
+// targets returns the versions to restore a version's data for: one release of each minor version,
+// older and newer. The 3.5 release varies with the source, so that all three are covered.
 func targets(from string) []string {
 	if testing.Short() {
 		return []string{etcds.V3_7}
@@ -31,16 +31,15 @@ func targets(from string) []string {
 	return list
 }
 
-// minor gives "3.5" of "3.5.21".
+// minor returns "3.5" for "3.5.21".
 func minor(version string) string { return version[:strings.LastIndex(version, ".")] }
 
-// bump is what a restore of every second pair adds to the revision, with
-// everything compacted.
+// bump is the revision bump of the restores that also compact, which is every second pair of versions.
 const bump = 1000
 
-// restored writes three members for a target version from one pass, boots
-// them, and holds them against the source.
-func (s *source) restored(t *testing.T, version string, compacted bool) {
+// checkRestore restores three members for a target version in one pass, starts them, and compares
+// them with the source.
+func (s *source) checkRestore(t *testing.T, version string, compacted bool) {
 	etcds.Path(t, version)
 	list := newServers(t, version, "restored-"+s.version, 3)
 	o := datadir.RestoreOptions{Source: s.image, InitialCluster: list[0].initial, Token: list[0].token, Target: datadir.Target(minor(version))}
@@ -57,29 +56,29 @@ func (s *source) restored(t *testing.T, version string, compacted bool) {
 		t.Errorf("%+v, want %+v", r, want)
 	}
 	start(t, list...)
-	s.sameOn(t, list, want)
+	s.checkContent(t, list, want)
 	if compacted {
-		s.watchers(t, list[1])
+		s.checkOldWatch(t, list[1])
 	}
-	s.writes(t, list, want.Revision)
+	s.checkWrites(t, list, want.Revision)
 }
 
-// watchers: a watch from before is told to start anew.
-func (s *source) watchers(t *testing.T, m *server) {
+// checkOldWatch checks that a watch from before the restore fails as compacted.
+func (s *source) checkOldWatch(t *testing.T, m *server) {
 	t.Helper()
 	ctx := wait.Context(t)
 	r := <-m.api.Watch(ctx, "leased", clientv3.WithRev(s.content.Revision))
 	if r.CompactRevision <= s.content.Revision {
-		t.Errorf("a watch from revision %d is told %+v, %v", s.content.Revision, r, r.Err())
+		t.Errorf("a watch from revision %d got %+v, %v; want it compacted", s.content.Revision, r, r.Err())
 	}
 }
 
-// sameOn: every member holds the source's content and the same hash.
-func (s *source) sameOn(t *testing.T, list []*server, want cluster.Content) {
+// checkContent checks that every member has the source's content and the same hash.
+func (s *source) checkContent(t *testing.T, list []*server, want cluster.Content) {
 	t.Helper()
 	at := want.Revision
 	if at > s.content.Revision {
-		at = 0 // the newest, which is compacted: older etcds refuse to hash it by its number
+		at = 0 // means the newest revision; older etcds refuse to hash a compacted revision by number
 	}
 	var first cluster.HashKV
 	for i, m := range list {
@@ -99,8 +98,8 @@ func (s *source) sameOn(t *testing.T, list []*server, want cluster.Content) {
 	}
 }
 
-// writes: writing, restarting and reading work, and the lease is alive.
-func (s *source) writes(t *testing.T, list []*server, revision int64) {
+// checkWrites checks that writes, a restart and reads work, and that the lease has survived.
+func (s *source) checkWrites(t *testing.T, list []*server, revision int64) {
 	ctx := wait.Context(t)
 	r := must(list[0].api.Put(ctx, "after", "restore"))(t)
 	if r.Header.Revision != revision+1 {

@@ -16,8 +16,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// source is a data dir that a real server left when it was killed, and what the
-// server said of it before.
+// source is the data dir of a real server that was killed, and what the server reported before that.
 type source struct {
 	*server
 	content   cluster.Content
@@ -28,8 +27,8 @@ type source struct {
 	report    datadir.Report
 }
 
-// fat is the size of the values that fill a WAL segment of 64 MB.
-const fat = 1 << 20
+// largeValueSize is the size of the values that are used to fill a 64 MB WAL segment.
+const largeValueSize = 1 << 20
 
 // newSource fills a single server and kills it.
 func newSource(t *testing.T, version string) *source {
@@ -37,11 +36,11 @@ func newSource(t *testing.T, version string) *source {
 	s := &source{server: newServers(t, version, "source", 1)[0]}
 	start(t, s.server)
 	s.fill(t)
-	s.inUse(t)
-	s.late(t)
+	s.checkInUse(t)
+	s.writeLate(t)
 	s.content = liveContent(t, s.api, 0)
 	s.hash = s.hashKV(t, s.content.Revision)
-	s.killAsked(t)
+	s.killDuringHealthChecks(t)
 	s.image = filepath.Join(t.TempDir(), "image.db")
 	s.report = must(datadir.Salvage(t.Context(), datadir.Source{DB: s.db(), WALDir: filepath.Join(s.dir, "member", "wal")}, s.image, nil))(t)
 	return s
@@ -49,24 +48,24 @@ func newSource(t *testing.T, version string) *source {
 
 func (s *server) db() string { return filepath.Join(s.dir, "member", "snap", "db") }
 
-// inUse: beside a running server nothing waits, and what needs a stopped one
-// says so.
-func (s *source) inUse(t *testing.T) {
+// checkInUse checks that no function blocks on a running server's files, and that those which need
+// a stopped server return ErrInUse.
+func (s *source) checkInUse(t *testing.T) {
 	t.Helper()
 	if d := must(datadir.Inspect(t.Context(), s.dir, ""))(t); !d.DB.OK || !d.Log.OK || len(d.Damage) > 0 {
-		t.Errorf("beside a running etcd %s: %+v", s.version, d)
+		t.Errorf("with a running etcd %s: %+v", s.version, d)
 	}
 	_, status := datadir.StatusOf(t.Context(), s.db())
 	_, head := datadir.ReadMetadata(t.Context(), s.db())
 	each := datadir.Each(t.Context(), s.db(), 0, func(*mvccpb.KeyValue) error { return nil })
 	for _, err := range []error{status, head, each} {
 		if !errors.Is(err, datadir.ErrInUse) {
-			t.Errorf("beside a running etcd %s: %v", s.version, err)
+			t.Errorf("with a running etcd %s: %v", s.version, err)
 		}
 	}
 }
 
-// fill writes everything that a log can hold, over more than one segment.
+// fill writes puts, deletes, transactions, leases and a compaction, over more than one WAL segment.
 func (s *source) fill(t *testing.T) {
 	t.Helper()
 	ctx := wait.Context(t)
@@ -75,30 +74,30 @@ func (s *source) fill(t *testing.T) {
 	short := must(c.Grant(ctx, 36000))(t).ID
 	must(c.Put(ctx, "leased", "kept", clientv3.WithLease(s.lease)))(t)
 	must(c.Put(ctx, "revoked", "gone", clientv3.WithLease(short)))(t)
-	pad := strings.Repeat("x", fat)
+	pad := strings.Repeat("x", largeValueSize)
 	for i := range 70 {
 		must(c.Put(ctx, "fat", fmt.Sprintf("%d %s", i, pad)))(t)
 	}
-	small(ctx, t, c, 0)
+	writeSmall(ctx, t, c, 0)
 	must(c.Revoke(ctx, short))(t)
 	now := must(c.Get(ctx, "x"))(t).Header.Revision
 	s.compacted = now - 40
 	must(c.Compact(ctx, s.compacted, clientv3.WithCompactPhysical()))(t)
-	small(ctx, t, c, 100)
+	writeSmall(ctx, t, c, 100)
 }
 
-// late writes what is perhaps in the log and not yet in the db when the server is
-// killed: it writes its db every 100 ms.
-func (s *source) late(t *testing.T) {
+// writeLate makes writes that are likely to be only in the WAL when the server is killed, because
+// etcd commits its db every 100 ms.
+func (s *source) writeLate(t *testing.T) {
 	t.Helper()
 	ctx := wait.Context(t)
-	s.asked(t)
-	small(ctx, t, s.api, 200)
-	s.asked(t)
+	s.checkHealth(t)
+	writeSmall(ctx, t, s.api, 200)
+	s.checkHealth(t)
 }
 
-// small writes a hundred small keys, with deletes and transactions.
-func small(ctx context.Context, t *testing.T, c *clientv3.Client, from int) {
+// writeSmall writes a hundred small keys, mixed with deletes and transactions.
+func writeSmall(ctx context.Context, t *testing.T, c *clientv3.Client, from int) {
 	t.Helper()
 	for i := from; i < from+100; i++ {
 		key := fmt.Sprintf("/registry/pods/default/p%03d", i%60)

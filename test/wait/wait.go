@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// ErrStalled reports that a wait was given up because nothing changed.
+// ErrStalled reports that a wait timed out because nothing changed.
 var ErrStalled = errors.New("no progress")
 
 // Until calls check until it returns nil. The error describes the current state,
@@ -100,7 +100,7 @@ func WhileProgressing(parent context.Context, progress func() int) (ctx context.
 	return ctx, func() { cancel(nil) }
 }
 
-// Poller is Until with other settings. The zero value has Until's.
+// Poller is a configurable Until. The zero value uses the defaults.
 type Poller struct {
 	// Interval is the shortest pause between two checks.
 	Interval time.Duration

@@ -13,13 +13,12 @@ import (
 	"syscall"
 )
 
-// realGo names the go command to this program where it stands in its place.
+// realGo is the environment variable with the path of the real go command.
 const realGo = "MUTANTS_GO"
 
-// asGo is what gremlins calls as "go". Gremlins leaves out what no test has run,
-// and to the coverage profile the conditions of a switch's cases belong to nothing.
-// So a function counts as run as a whole where any part of it was. With a change
-// in place, the tests run in rounds.
+// asGo is the wrapper that gremlins calls as "go". Gremlins skips code that no test covers, and a
+// coverage profile does not cover the conditions of switch cases. The wrapper therefore marks a
+// whole function as covered if any part of it is. For a mutation, it runs the tests in rounds.
 func asGo(args []string) error {
 	command := os.Getenv(realGo)
 	profile := ""
@@ -34,7 +33,7 @@ func asGo(args []string) error {
 	case profile == "":
 		return inRounds(command, os.Getenv(notes))
 	}
-	args[len(args)-1] = strings.TrimSuffix(args[len(args)-1], "/...") // not the packages below it
+	args[len(args)-1] = strings.TrimSuffix(args[len(args)-1], "/...") // exclude subpackages
 	said, err := output(context.Background(), ".", append([]string{command, "test", "-v", "-count=1"}, args[1:]...)...)
 	if err != nil {
 		return err
@@ -45,8 +44,8 @@ func asGo(args []string) error {
 	return widen(profile, ".")
 }
 
-// widen adds the whole of each function that was run to a coverage profile of the
-// module in root.
+// widen rewrites a coverage profile of the module in root, so that each partly covered function is
+// fully covered.
 func widen(profile, root string) error {
 	b, err := os.ReadFile(profile)
 	if err != nil {
@@ -58,7 +57,7 @@ func widen(profile, root string) error {
 	}
 	first, _, _ := strings.Cut(string(mod), "\n")
 	module := strings.TrimSpace(strings.TrimPrefix(first, "module ")) + "/"
-	run := map[string][]int{} // the lines at which run blocks begin, by file
+	run := map[string][]int{} // first lines of the covered blocks, by file
 	for l := range strings.Lines(string(b)) {
 		file, block, ok := strings.Cut(strings.TrimSpace(l), ":")
 		var line, column, toLine, toColumn, statements, count int

@@ -17,13 +17,13 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// place is where a token stands that gremlins can exchange.
+// place is the position of a token that gremlins can mutate.
 type place struct {
 	file         string
 	line, column int
 }
 
-// becomes says what gremlins makes of a token; nothing, where it leaves it alone.
+// becomes returns the token that a kind of mutation replaces t with, or "" if it does not apply.
 func becomes(t token.Token, kind string) string {
 	swap := map[string]map[token.Token]token.Token{
 		"ARITHMETIC_BASE":       {token.ADD: token.SUB, token.SUB: token.ADD, token.MUL: token.QUO, token.QUO: token.MUL, token.REM: token.MUL},
@@ -39,8 +39,8 @@ func becomes(t token.Token, kind string) string {
 	return ""
 }
 
-// places finds the tokens of a package that can be exchanged so that it still
-// compiles: gremlins would also take one text from another.
+// places returns the tokens of a package that can be mutated without breaking the build. It omits
+// string concatenation, which gremlins would turn into a subtraction.
 func places(ctx context.Context, root string, s subject) (map[place]token.Token, error) {
 	found, err := packages.Load(&packages.Config{Context: ctx, Dir: root,
 		Mode: packages.NeedName | packages.NeedFiles | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesInfo | packages.NeedImports}, "./"+s.dir)
@@ -76,8 +76,8 @@ func places(ctx context.Context, root string, s subject) (map[place]token.Token,
 	return out, nil
 }
 
-// declarations are the functions of files: what is declared beside them are limits
-// and names.
+// declarations returns the functions in files. Other declarations only define limits and names, so
+// they are not mutated.
 func declarations(files []*ast.File) []*ast.FuncDecl {
 	var out []*ast.FuncDecl
 	for _, f := range files {
@@ -90,9 +90,8 @@ func declarations(files []*ast.File) []*ast.FuncDecl {
 	return out
 }
 
-// pick takes the lines whose tokens are exchanged: the changed ones, and as many
-// others as the sample has room for. Which ones depends on nothing but their
-// text, so that two runs try the same.
+// pick selects the lines to mutate: changed lines first, then others, up to the sample size. The
+// selection depends only on the text of the lines, so repeated runs try the same mutations.
 func pick(root string, all map[place]token.Token, changed map[string]map[int]bool, sample int) (map[string]map[int]bool, error) {
 	type line struct {
 		file   string
@@ -145,8 +144,7 @@ func pick(root string, all map[place]token.Token, changed map[string]map[int]boo
 	return out, nil
 }
 
-// changedLines are the lines that the work since the base has touched, of files
-// that git knows and of new ones.
+// changedLines returns the lines that differ from the base commit, including untracked files.
 func changedLines(ctx context.Context, o options) (map[string]map[int]bool, error) {
 	base, err := since(ctx, o)
 	if err != nil {
@@ -207,8 +205,7 @@ func number(s string) int {
 	return n
 }
 
-// since is the commit that a change is compared with: where it left the main
-// branch, and on that branch the one before.
+// since returns the commit to compare with: the merge base with main or, on main, the parent commit.
 func since(ctx context.Context, o options) (string, error) {
 	if o.base != "" {
 		return o.base, nil

@@ -1,10 +1,11 @@
-// Command mutants asks whether the tests notice when code that protects data is
-// changed: it has gremlins reverse a comparison, move a bound or swap a logical
-// operator, one at a time, and runs the package's own tests against each. It
-// prints every change that they let pass, and fails when fewer than a share of
-// them was noticed or is named, with a reason, in a file as making no difference.
+// Command mutants runs mutation tests on the code that protects data. It uses gremlins to negate a
+// comparison, shift a boundary or swap a logical operator, one at a time, and runs the package's own
+// tests on each mutation. It prints the mutations that survive. It fails if too small a share is
+// either killed or listed, with a reason, as equivalent to the original code.
 //
-// Usage: mutants [flags] [PACKAGE…], without a package those that a change touches
+// Usage: mutants [flags] [PACKAGE…]
+//
+// Without arguments, it tests the guarded packages that have changed.
 package main
 
 import (
@@ -22,22 +23,22 @@ import (
 	"time"
 )
 
-// options are what the command line says.
+// options holds the command-line flags and arguments.
 type options struct {
 	root, base, named     string
 	sample, least, worker int
 	packages              []string
 }
 
-// subject is a package whose code is changed; all its files, where none is named.
+// subject is a package to mutate. If files is empty, all of its files are mutated.
 type subject struct {
 	dir   string
 	files []string
-	// long has tests run that leave something out with -short.
+	// long runs the tests without -short.
 	long bool
 }
 
-// guarded is the code that protects data: what `make mutants` looks at by itself.
+// guarded returns the packages that protect data, which `make mutants` tests by default.
 func guarded() []subject {
 	return []subject{
 		{dir: "internal/engine/plan"}, {dir: "internal/engine/diagnose"}, {dir: "internal/engine/verify"}, {dir: "internal/engine/run"},
@@ -52,19 +53,19 @@ func main() {
 		if err := asGo(os.Args[1:]); err != nil {
 			fmt.Fprintln(os.Stderr, "go:", err)
 			if errors.Is(err, errLate) {
-				os.Exit(2) // gremlins calls that "not viable", and nothing else ends so
+				os.Exit(2) // gremlins reports exit code 2 as "not viable"; nothing else here uses it
 			}
 			os.Exit(1)
 		}
 		return
 	}
 	o := options{}
-	flag.StringVar(&o.root, "root", ".", "the module")
-	flag.StringVar(&o.base, "base", "", "what a change is compared with: the main branch; on it, the commit before")
-	flag.StringVar(&o.named, "named", "", "file of the mutations that make no difference, each with its reason")
+	flag.StringVar(&o.root, "root", ".", "root directory of the module")
+	flag.StringVar(&o.base, "base", "", "commit to compare with (default: the merge base with main or, on main, the parent commit)")
+	flag.StringVar(&o.named, "named", "", "file that lists equivalent mutations, each with a reason")
 	flag.IntVar(&o.sample, "sample", 60, "mutations to try in a package, changed lines first; 0 tries all")
-	flag.IntVar(&o.least, "least", 90, "per cent of a package's mutations that have to be noticed or named")
-	flag.IntVar(&o.worker, "workers", 1, "how many to try at a time")
+	flag.IntVar(&o.least, "least", 90, "minimum percentage of a package's mutations that must be killed or listed as equivalent")
+	flag.IntVar(&o.worker, "workers", 1, "number of mutations to test in parallel")
 	flag.Parse()
 	o.packages = flag.Args()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -115,16 +116,16 @@ func run(ctx context.Context, o options, out io.Writer) error {
 		}
 	}
 	if len(list) == 0 {
-		fmt.Fprintln(out, "no package that protects data was changed; PKGS=./internal/engine/plan tries one")
+		fmt.Fprintln(out, "no package that protects data has changed; select one with PKGS=./internal/engine/plan")
 	}
 	if len(low) > 0 {
-		return fmt.Errorf("the tests of %s notice too little: write what is missing, or name a change that makes no difference in %s",
+		return fmt.Errorf("too many mutations survived in %s: add tests, or list equivalent mutations in %s",
 			strings.Join(low, ", "), o.named)
 	}
 	return nil
 }
 
-// standIn puts this program into a folder under the name of go.
+// standIn creates a symbolic link named go that points to this binary.
 func standIn(work string) error {
 	self, err := os.Executable()
 	if err != nil {
@@ -136,8 +137,7 @@ func standIn(work string) error {
 	return os.Symlink(self, filepath.Join(work, "bin", "go"))
 }
 
-// chosen are the packages that were asked for, else the guarded ones with a
-// changed line.
+// chosen returns the requested packages or, if there are none, the guarded packages that have changed.
 func chosen(asked []string, changed map[string]map[int]bool) []subject {
 	var out []subject
 	for _, p := range asked {
@@ -163,7 +163,7 @@ func chosen(asked []string, changed map[string]map[int]bool) []subject {
 	return out
 }
 
-// has tells whether a file of the module is one whose code is changed.
+// has reports whether a file of the module is to be mutated.
 func (s subject) has(file string) bool {
 	dir, name := filepath.Split(file)
 	if strings.TrimSuffix(dir, "/") != s.dir || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
@@ -177,7 +177,7 @@ func (s subject) has(file string) bool {
 	return len(s.files) == 0
 }
 
-// command runs a program and says what it said when it fails.
+// command runs a command. If it fails, the error includes its output.
 func command(ctx context.Context, dir string, argv ...string) error {
 	_, err := output(ctx, dir, argv...)
 	return err

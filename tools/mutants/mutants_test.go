@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestMain lets this test binary stand in the place of go, as the program does.
+// TestMain lets the test binary act as the go wrapper, as the real binary does.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "go" {
 		main()
@@ -17,8 +17,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// files writes a module with one package, whose tests know that a quorum of four
-// is three and nothing else.
+// files writes a module with one package, whose only assertion is that the quorum of four is three.
 func files(t *testing.T, code string) string {
 	t.Helper()
 	root := t.TempDir()
@@ -26,7 +25,7 @@ func files(t *testing.T, code string) string {
 		"go.mod":                     "module example.com/m\n\ngo 1.26\n",
 		"quorum/quorum.go":           code,
 		"quorum/q_test.go":           "package quorum\n\nimport \"testing\"\n\nfunc TestQuorum(t *testing.T) {\n\tif Quorum(4) != 3 {\n\t\tt.Fatal(Quorum(4))\n\t}\n\tLabel(4)\n}\n",
-		"quorum/other/other_test.go": "package other\n\nimport \"testing\"\n\nfunc TestOther(t *testing.T) { t.Fatal(\"tests of other packages are not asked\") }\n",
+		"quorum/other/other_test.go": "package other\n\nimport \"testing\"\n\nfunc TestOther(t *testing.T) { t.Fatal(\"tests of other packages must not run\") }\n",
 	} {
 		path := filepath.Join(root, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -65,8 +64,8 @@ func Label(n int) string {
 func Unused(n int) bool { return n == limit }
 `
 
-// TestSurvivorsArePrinted with their place and the changed line; what is named
-// with a reason counts as noticed, what joins texts is no mutation.
+// Survivors are printed with their position and the mutated line. A mutation that is listed with a
+// reason counts as killed, and string concatenation is not mutated.
 func TestSurvivorsArePrinted(t *testing.T) {
 	root := files(t, code)
 	named := filepath.Join(root, "named.txt")
@@ -79,25 +78,25 @@ func TestSurvivorsArePrinted(t *testing.T) {
 	o := options{root: root, named: named, least: 90, worker: 1, packages: []string{"./quorum"}}
 	write("# It is a label.\nquorum/quorum.go: case n >= 2 && n != 9:\nquorum/quorum.go: case n <= 2 && n != 9:\nquorum/quorum.go: case n > 2 || n != 9:\n")
 	var out strings.Builder
-	if err := run(t.Context(), o, &out); err == nil || !strings.Contains(err.Error(), "quorum notice too little") {
+	if err := run(t.Context(), o, &out); err == nil || !strings.Contains(err.Error(), "too many mutations survived in quorum") {
 		t.Errorf("got %v", err)
 	}
-	if want := "quorum/quorum.go:11: case n > 2 && n == 9:\nquorum/quorum.go:17: func Unused(n int) bool { return n != limit }   (no test of the package comes here)\n" +
-		"== quorum: 7 of 7 mutations tried, 2 noticed, 3 named, 2 passed unnoticed ("; !strings.HasPrefix(out.String(), want) {
+	if want := "quorum/quorum.go:11: case n > 2 && n == 9:\nquorum/quorum.go:17: func Unused(n int) bool { return n != limit }   (not covered by the package's tests)\n" +
+		"== quorum: 7 of 7 mutations tried, 2 killed, 3 equivalent, 2 survived ("; !strings.HasPrefix(out.String(), want) {
 		t.Errorf("printed\n%s\nwant\n%s", out.String(), want)
 	}
 	o.least = 70
 	if err := run(t.Context(), o, &out); err != nil {
-		t.Errorf("five of seven are 70 per cent: %v", err)
+		t.Errorf("five of seven should satisfy a minimum of 70%%: %v", err)
 	}
 	write("quorum/quorum.go: case n >= 2 && n != 9:\n")
 	if err := run(t.Context(), o, &out); err == nil || !strings.Contains(err.Error(), "no reason") {
-		t.Errorf("a mutation was named without a reason: %v", err)
+		t.Errorf("got %v, want an error for an entry without a reason", err)
 	}
 }
 
-// TestAChangeComesFirst: the lines that it touches are tried before all others.
-func TestAChangeComesFirst(t *testing.T) {
+// Changed lines are mutated before all others.
+func TestChangedLinesComeFirst(t *testing.T) {
 	root := files(t, code)
 	if err := os.WriteFile(filepath.Join(root, "quorum/quorum.go"), []byte(strings.Replace(code, "n != 9", "n != 8", 1)), 0o644); err != nil {
 		t.Fatal(err)
@@ -116,9 +115,9 @@ func TestAChangeComesFirst(t *testing.T) {
 	}
 }
 
-// TestWhichPackages: those that were asked for, else the guarded ones that a change
-// touches; of datadir only the files that salvage.
-func TestWhichPackages(t *testing.T) {
+// The requested packages are chosen, or else the guarded ones that have changed. In datadir, only
+// the salvage files count.
+func TestChosenPackages(t *testing.T) {
 	line := map[int]bool{1: true}
 	changed := map[string]map[int]bool{"internal/engine/plan/build.go": line, "internal/engine/run/run_test.go": line, "internal/etcd/datadir/page.go": line, "cmd/salvor/main.go": line}
 	names := func(list []subject) string {
@@ -141,11 +140,11 @@ func TestWhichPackages(t *testing.T) {
 	}
 }
 
-// TestATimeoutIsNotNoticing: on a busy machine every mutation would count.
-func TestATimeoutIsNotNoticing(t *testing.T) {
+// A timeout must not count as a kill, or a busy host would kill every mutation.
+func TestTimeoutIsNotAKill(t *testing.T) {
 	for _, status := range []string{"TIMED OUT", "NOT VIABLE"} {
 		var out strings.Builder
-		if (trial{tried: []mutation{{status: status}}}).report(&out, "quorum", nil, 90, 0) || !strings.Contains(out.String(), "did not end in time") {
+		if (trial{tried: []mutation{{status: status}}}).report(&out, "quorum", nil, 90, 0) || !strings.Contains(out.String(), "timed out") {
 			t.Errorf("%s: printed\n%s", status, out.String())
 		}
 	}

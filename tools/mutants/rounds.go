@@ -17,21 +17,21 @@ import (
 	"time"
 )
 
-// notes names the folder in which the runs of one package's tests leave word for
-// the next: what each test took, and which one noticed last.
+// notes is the environment variable that names the directory in which test runs share state: the
+// duration of each test, and the test that killed the last mutation.
 const notes = "MUTANTS_NOTES"
 
-// errLate says that no test failed, and some did not end.
-var errLate = errors.New("the tests did not end in time")
+// errLate reports that no test failed, but some timed out.
+var errLate = errors.New("the tests timed out")
 
-// round is some tests that run together, and what they took with the code unchanged.
+// round is a group of tests that run together, and their duration on unmutated code.
 type round struct {
 	tests []string
 	took  time.Duration
 }
 
-// timesOf reads from `go test -v` how long each test took. One whose parts run side by
-// side has ended before they begin, so their sum counts where that is more.
+// timesOf parses the duration of each test from `go test -v` output. A test's own time excludes its
+// parallel subtests, so the sum of the subtests is used if it is larger.
 func timesOf(said string) map[string]time.Duration {
 	own, parts := map[string]time.Duration{}, map[string]time.Duration{}
 	for _, m := range regexp.MustCompile(`(?m)^ *--- PASS: ([^/ ]+)(/\S*)? \((\S+)\)$`).FindAllStringSubmatch(said, -1) {
@@ -48,9 +48,8 @@ func timesOf(said string) map[string]time.Duration {
 	return own
 }
 
-// rounds orders tests so that a change is noticed soon: by the test that noticed its
-// neighbour, else by the quick ones. Tests that take about as long run together, since
-// many of them only wait.
+// rounds orders the tests to kill a mutation early: first the test that killed the previous one, then
+// the fastest. Tests of similar duration run together, because many of them mostly wait.
 func rounds(times map[string]time.Duration, last string) []round {
 	var out []round
 	if d, ok := times[last]; ok {
@@ -68,14 +67,14 @@ func rounds(times map[string]time.Duration, last string) []round {
 		r := &out[len(out)-1]
 		r.tests, r.took = append(r.tests, name), r.took+times[name]
 	}
-	// Behind the quickest, which cost less than a wrong guess.
+	// If the fastest round is shorter than the previous killer, run it first.
 	if len(out) > 1 && out[0].tests[0] == last && out[1].took < out[0].took {
 		out[0], out[1] = out[1], out[0]
 	}
 	return out
 }
 
-// inRounds builds the tests of the package in this folder once and runs them until one fails.
+// inRounds builds the tests in the current directory once, and runs them until one fails.
 func inRounds(goCommand, dir string) error {
 	said, err := os.ReadFile(filepath.Join(dir, "times"))
 	if err != nil {
@@ -86,7 +85,7 @@ func inRounds(goCommand, dir string) error {
 	if err := command(context.Background(), ".", goCommand, "test", "-c", "-o", program, "."); err != nil {
 		return err
 	}
-	last, _ := os.ReadFile(filepath.Join(dir, "last")) // none has noticed anything yet
+	last, _ := os.ReadFile(filepath.Join(dir, "last")) // missing until a mutation has been killed
 	var late error
 	for _, r := range rounds(timesOf(string(said)), string(last)) {
 		out, err := r.run(program)
@@ -102,8 +101,8 @@ func inRounds(goCommand, dir string) error {
 	return late
 }
 
-// run gives a round far more time than it needs, for a busy machine, and leaves
-// nothing of it running.
+// run runs a round with a generous timeout, to allow for a busy host, and then kills any processes
+// that it left behind.
 func (r round) run(program string) ([]byte, error) {
 	interrupted, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -114,7 +113,7 @@ func (r round) run(program string) ([]byte, error) {
 	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, time.Second
 	out, err := cmd.CombinedOutput()
 	if cmd.Process != nil {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // mostly nobody is left
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // usually no process is left
 	}
 	switch {
 	case interrupted.Err() != nil:

@@ -27,7 +27,7 @@ func TestQuickTestsComeFirst(t *testing.T) {
 			got = append(got, r.tests)
 		}
 		if fmt.Sprint(got) != want {
-			t.Errorf("after %q has noticed: %v, want %s", last, got, want)
+			t.Errorf("last killer %q: got %v, want %s", last, got, want)
 		}
 	}
 }

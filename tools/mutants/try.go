@@ -16,10 +16,10 @@ import (
 	"time"
 )
 
-// mutation is one change and what the tests said to it.
+// mutation is one change to the code, and its test result.
 type mutation struct {
 	place
-	// code is the line as the change leaves it.
+	// code is the mutated line.
 	code, status string
 }
 
@@ -28,7 +28,7 @@ type trial struct {
 	tried []mutation
 }
 
-// try changes a package, one token at a time, in a copy of the module.
+// try mutates a package, one token at a time, in a copy of the module.
 func try(ctx context.Context, o options, s subject, changed map[string]map[int]bool, tester, src string) (trial, error) {
 	all, err := places(ctx, o.root, s)
 	if err != nil {
@@ -43,8 +43,8 @@ func try(ctx context.Context, o options, s subject, changed map[string]map[int]b
 	}
 	defer os.RemoveAll(src)
 	report := filepath.Join(filepath.Dir(src), "report.json")
-	// The tests' own time is no measure for a change that makes them wait: the
-	// programs have to be built first. Each round has a limit of its own.
+	// Gremlins derives its timeout from the tests' duration, which excludes build time. Make it
+	// practically unlimited, because each round has its own timeout.
 	cmd := exec.CommandContext(ctx, tester, "unleash", filepath.Join(src, s.dir), "--diff", "HEAD", "--output", report, "--invert-logical",
 		"--workers", strconv.Itoa(o.worker), "--timeout-coefficient", "1000")
 	cmd.Dir = filepath.Join(src, s.dir)
@@ -52,8 +52,8 @@ func try(ctx context.Context, o options, s subject, changed map[string]map[int]b
 	if err != nil {
 		return trial{}, err
 	}
-	// What vet says of a changed line is no test, and a linker is faster that leaves
-	// out what only debuggers want. The tag makes a stuck test fail before its round's limit.
+	// Turn vet off, because a vet error is not a test failure, and omit debug information to link
+	// faster. The build tag makes a stuck test fail before its round times out.
 	flags := " -trimpath -vet=off -ldflags=-w -tags=mutants"
 	if !s.long {
 		flags += " -short"
@@ -73,7 +73,7 @@ func try(ctx context.Context, o options, s subject, changed map[string]map[int]b
 	return t, err
 }
 
-// progress keeps what gremlins says and tells a person now and then how far it is.
+// progress collects gremlins' output, and prints a progress line every ten mutations.
 type progress struct {
 	dir   string
 	text  strings.Builder
@@ -91,8 +91,8 @@ func (p *progress) Write(b []byte) (int, error) {
 	return p.text.Write(b)
 }
 
-// lay copies the module, with the tests of other packages: some tests read them. Gremlins
-// tries what differs from a commit, so the copy gets one in which just the chosen lines do.
+// lay copies the whole module, because some tests read other packages' tests. Gremlins mutates only
+// lines that differ from a commit, so the copy gets a commit in which only the chosen lines differ.
 func lay(ctx context.Context, root, src string, lines map[string]map[int]bool) error {
 	list, err := output(ctx, root, "git", "ls-files", "-co", "--exclude-standard", "-z")
 	if err != nil {
@@ -140,7 +140,7 @@ func lay(ctx context.Context, root, src string, lines map[string]map[int]bool) e
 	return nil
 }
 
-// read takes what gremlins found.
+// read parses gremlins' report.
 func read(report, src string, s subject, all map[place]token.Token) (trial, error) {
 	b, err := os.ReadFile(report)
 	if err != nil {
@@ -187,7 +187,7 @@ func read(report, src string, s subject, all map[place]token.Token) (trial, erro
 	return t, nil
 }
 
-// report prints what passed unnoticed, and tells whether enough was noticed.
+// report prints the surviving mutations, and reports whether enough were killed.
 func (t trial) report(out io.Writer, dir string, names map[string]bool, least int, took time.Duration) bool {
 	slices.SortFunc(t.tried, func(a, b mutation) int {
 		return strings.Compare(fmt.Sprintf("%s %6d %4d", a.file, a.line, a.column), fmt.Sprintf("%s %6d %4d", b.file, b.line, b.column))
@@ -199,22 +199,22 @@ func (t trial) report(out io.Writer, dir string, names map[string]bool, least in
 			good++
 		case names[m.file+": "+m.code]:
 			named++
-		case m.status == "TIMED OUT", m.status == "NOT VIABLE": // as well on a busy machine
-			fmt.Fprintf(out, "%s:%d: %s   (the tests did not end in time)\n", m.file, m.line, m.code)
+		case m.status == "TIMED OUT", m.status == "NOT VIABLE": // can also be caused by a busy host
+			fmt.Fprintf(out, "%s:%d: %s   (the tests timed out)\n", m.file, m.line, m.code)
 		case m.status == "NOT COVERED":
-			fmt.Fprintf(out, "%s:%d: %s   (no test of the package comes here)\n", m.file, m.line, m.code)
+			fmt.Fprintf(out, "%s:%d: %s   (not covered by the package's tests)\n", m.file, m.line, m.code)
 		default:
 			fmt.Fprintf(out, "%s:%d: %s\n", m.file, m.line, m.code)
 		}
 	}
 	n := len(t.tried)
-	fmt.Fprintf(out, "== %s: %d of %d mutations tried, %d noticed, %d named, %d passed unnoticed (%s)\n",
+	fmt.Fprintf(out, "== %s: %d of %d mutations tried, %d killed, %d equivalent, %d survived (%s)\n",
 		dir, n, t.all, good, named, n-good-named, took.Round(time.Second))
 	return (good+named)*100 >= least*n
 }
 
-// readNamed reads the changes that make no difference: "FILE: LINE AS CHANGED",
-// each below a comment that says why.
+// readNamed reads the list of equivalent mutations. Each entry has the form "FILE: MUTATED LINE" and
+// follows a comment that gives the reason.
 func readNamed(path string) (map[string]bool, error) {
 	out := map[string]bool{}
 	if path == "" {

@@ -2,7 +2,7 @@
 // reports them for a CI log: failures in full, every skipped test with its
 // reason, and one closing line "N passed, N failed, N skipped". It fails when
 // the command fails, when a test fails, when nothing ran, and when a test was
-// skipped for a reason that the skips file does not hold.
+// skipped for a reason that is not in the skips file.
 //
 // Usage: testreport [-dir DIR] [-skips FILE] -- COMMAND ARG…
 package main
@@ -19,8 +19,8 @@ import (
 )
 
 func main() {
-	dir := flag.String("dir", ".", "where the command runs")
-	skips := flag.String("skips", "", "file of the reasons for which a test may be skipped")
+	dir := flag.String("dir", ".", "working directory of the command")
+	skips := flag.String("skips", "", "file that lists the allowed skip reasons")
 	flag.Parse()
 	if err := run(*dir, *skips, flag.Args(), os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "testreport:", err)
@@ -49,7 +49,7 @@ func run(dir, skips string, argv []string, out io.Writer) error {
 	r := newReport(out)
 	readErr := r.read(events)
 	if readErr != nil {
-		// The command must not hang on a pipe that nobody reads.
+		// Drain the pipe, so that the command does not block on it.
 		_, _ = io.Copy(io.Discard, events)
 	}
 	waitErr := cmd.Wait()
@@ -60,7 +60,7 @@ func run(dir, skips string, argv []string, out io.Writer) error {
 	return errors.Join(readErr, closing)
 }
 
-// readSkips reads one reason a line; # starts a comment line.
+// readSkips reads one reason per line. Lines that start with # are comments.
 func readSkips(path string) ([]string, error) {
 	if path == "" {
 		return nil, nil

@@ -42,8 +42,7 @@ func newReport(out io.Writer) *report {
 	return &report{out: out, output: map[id][]string{}, failedTests: map[string]int{}}
 }
 
-// read reports events until the end of the stream. A line that is no event is
-// passed on as it is.
+// read reports events until the end of the stream. Other lines are printed unchanged.
 func (r *report) read(events io.Reader) error {
 	lines := bufio.NewReader(events)
 	for {
@@ -65,7 +64,7 @@ func (r *report) read(events io.Reader) error {
 	}
 }
 
-// event takes one event in.
+// event handles one event.
 func (r *report) event(e event) {
 	at := id{e.Package, e.Test}
 	switch e.Action {
@@ -115,7 +114,7 @@ func (r *report) endPackage(e event) {
 	}
 }
 
-// unended prints what the tests of a package said that never ended.
+// unended prints the output of a package's tests that never finished.
 func (r *report) unended(pkg string) {
 	for at, lines := range r.output {
 		if at.pkg == pkg && at.test != "" {
@@ -137,7 +136,7 @@ func reason(output []string) string {
 	return "no reason given"
 }
 
-// close lists the skips, prints the closing line and says what is wrong.
+// close lists the skipped tests, prints the summary line, and returns an error if the run failed.
 func (r *report) close(allowed []string) error {
 	var refused int
 	for _, s := range r.skips {
@@ -161,8 +160,7 @@ func (r *report) close(allowed []string) error {
 	return err
 }
 
-// allows tells whether reason is one of allowed, where a * at the end of an
-// entry stands for any rest.
+// allows reports whether reason is in allowed. An entry that ends with * matches by prefix.
 func allows(allowed []string, reason string) bool {
 	for _, a := range allowed {
 		prefix, open := strings.CutSuffix(a, "*")

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// module is a Go module with one test file, for a real "go test -json".
+// module writes a Go module with one test file, for a real "go test -json" run.
 func module(t *testing.T, tests string) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -14,14 +14,14 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// ranges is how many are downloaded at once, rangeSize how long each is.
+// ranges is the number of parallel downloads, and rangeSize is the size of each in bytes.
 const (
 	ranges    = 4
 	rangeSize = 4 << 20
 )
 
-// download fetches the newest sealed snapshot of a configuration's first target
-// into a file, in parallel ranges, and does nothing else with it.
+// download copies the newest encrypted snapshot from the first target to a file, in parallel ranges.
+// It does not decrypt or verify it.
 func download(ctx context.Context, configPath, to string) error {
 	cfg, err := config.Load(configPath)
 	if err != nil {
@@ -43,7 +43,7 @@ func download(ctx context.Context, configPath, to string) error {
 		}
 	}
 	if newest.Key == "" {
-		return errors.New("the target holds no snapshot")
+		return errors.New("the target has no snapshot")
 	}
 	f, err := os.Create(to)
 	if err != nil {
@@ -58,7 +58,7 @@ func download(ctx context.Context, configPath, to string) error {
 	return errors.Join(append(errs, f.Close(), v.Close())...)
 }
 
-// copyRanges copies every fourth range.
+// copyRanges copies one worker's share of an object: every fourth range, starting at first.
 func copyRanges(ctx context.Context, t target.Target, o target.Object, f *os.File, first int64) error {
 	b := make([]byte, rangeSize)
 	for at := first * rangeSize; at < o.Size; at += ranges * rangeSize {

@@ -1,17 +1,22 @@
-// Bench measures a backup to two targets against `etcdctl snapshot save` and
-// zstd, a fetch with its restore against the slower of the download and the
-// restore, from a folder and from an S3 server on this machine, a whole recovery
-// from a folder against one from the same snapshot on the machine, and a proof, on
-// an etcd that serves a large snapshot. It prints Markdown tables.
+// Command backup benchmarks the vault on an etcd that serves a large snapshot, and prints Markdown
+// tables. It measures:
+//
+//   - a backup to two targets, compared with `etcdctl snapshot save` and zstd;
+//   - a streaming restore from a directory and from a local S3 server, compared with the slower of
+//     the download and the restore;
+//   - a full recovery from the vault, compared with one from a local snapshot;
+//   - a test restore (`vault prove`).
+//
+// Usage:
 //
 //	go build -o /tmp/salvor ./cmd/salvor
-//	go run ./test/bench/datadir -dir CACHE -rows none    # makes the subject, CACHE/old.db
+//	go run ./test/bench/datadir -dir CACHE -rows none    # generates CACHE/old.db
 //	go run ./test/bench/backup -subject CACHE/old.db -salvor /tmp/salvor -etcd DIR-WITH-ETCD-AND-ETCDCTL \
 //	    -s3 PATH-OF-VERSITYGW -dir WORK [-rows backup,folder,s3,recover,prove] [-rounds 1]
 //
-// It needs the program zstd, root to drop the page cache, and 25 GB in WORK,
-// which has to be new; it stays, and more rows can be measured in it. The rows
-// but backup need a backup that was measured there.
+// It needs zstd, root permissions to drop the page cache, and 25 GB in WORK. WORK must not exist
+// before the first run, and is kept for later runs. Measure the backup row first, because all other
+// rows use its backup.
 package main
 
 import (
@@ -32,15 +37,15 @@ type options struct{ subject, salvor, etcd, s3, dir string }
 
 func main() {
 	var o options
-	flag.StringVar(&o.subject, "subject", "", "a snapshot file")
-	flag.StringVar(&o.salvor, "salvor", "", "the salvor program")
-	flag.StringVar(&o.etcd, "etcd", "", "the folder of etcd and etcdctl")
-	flag.StringVar(&o.s3, "s3", "", "the versitygw program; without it the row s3 is left out")
-	flag.StringVar(&o.dir, "dir", "", "where the work is done")
+	flag.StringVar(&o.subject, "subject", "", "snapshot file to measure with")
+	flag.StringVar(&o.salvor, "salvor", "", "path of the salvor binary")
+	flag.StringVar(&o.etcd, "etcd", "", "directory that contains etcd and etcdctl")
+	flag.StringVar(&o.s3, "s3", "", "path of the versitygw binary; without it, the s3 row is skipped")
+	flag.StringVar(&o.dir, "dir", "", "working directory")
 	rows := flag.String("rows", "backup,folder,s3,recover,prove", "what to measure")
-	rounds := flag.Int("rounds", 1, "how often each is measured")
-	task := flag.String("download", "", "used by the program itself: download the sealed snapshot of salvor.yaml's first target to this file")
-	config := flag.String("config", "", "with -download: the salvor.yaml")
+	rounds := flag.Int("rounds", 1, "number of times to measure each row")
+	task := flag.String("download", "", "internal: download the first target's encrypted snapshot to this file")
+	config := flag.String("config", "", "path of salvor.yaml, for -download")
 	flag.Parse()
 	var err error
 	if *task != "" {
@@ -67,7 +72,7 @@ func (o options) run(rows []string, rounds int) error {
 		for _, row := range rows {
 			do, ok := measures[row]
 			if !ok {
-				return fmt.Errorf("there is no row %q", row)
+				return fmt.Errorf("unknown row %q", row)
 			}
 			fmt.Printf("\nLoad at the start: %s\n\n| what | seconds | CPU | anonymous memory |\n|---|---|---|---|\n", measure.Load())
 			if err := do(); err != nil {
@@ -95,7 +100,7 @@ func cold(command ...string) (measure.Cost, error) {
 	return measure.Run(quiet(command...))
 }
 
-// quiet is a command whose complaints are seen only.
+// quiet returns a command whose stdout is discarded.
 func quiet(command ...string) *exec.Cmd {
 	c := exec.Command(command[0], command[1:]...)
 	c.Stderr = os.Stderr
@@ -108,5 +113,5 @@ func print(what string, c measure.Cost) {
 
 func (o options) path(name string) string { return filepath.Join(o.dir, name) }
 
-// config is the salvor.yaml with some of the targets.
+// config returns the path of the salvor.yaml for a set of targets; see configs.
 func (o options) config(targets string) string { return o.path(targets + ".yaml") }

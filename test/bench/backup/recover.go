@@ -12,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/test/measure"
 )
 
-// recover measures the recovery of a member whose disk is lost, from the vault
-// and from the same snapshot on its machine: from the command's start to its
-// verdict, with an etcd that serves.
+// recover measures the recovery of a member that lost its disk, once from the vault and once from a
+// local copy of the same snapshot. The time runs from the start of the command until etcd serves and
+// has been verified.
 func (o options) recover() error {
 	snap := o.path("snap.db")
 	got, err := row("`salvor vault get --snapshot`", o.salvor, "vault", "get", "-c", o.config("folder"), "--any-cluster", "--snapshot", snap)
@@ -27,26 +27,26 @@ func (o options) recover() error {
 		"file":  fmt.Sprintf("snapshots: [{host: h, path: %s}]", snap),
 	} {
 		from[name] = o.path("recover-" + name + ".yaml")
-		if err := os.WriteFile(from[name], []byte(o.lost()+source+"\n"), 0o600); err != nil {
+		if err := os.WriteFile(from[name], []byte(o.lostConfig()+source+"\n"), 0o600); err != nil {
 			return err
 		}
 	}
-	file, err := o.recovered("`salvor recover` from the snapshot on the machine", from["file"])
+	file, err := o.measureRecovery("`salvor recover` from a local snapshot", from["file"])
 	if err != nil {
 		return err
 	}
-	vault, err := o.recovered("`salvor recover` from the backup in the folder", from["vault"])
+	vault, err := o.measureRecovery("`salvor recover` from a backup in a directory", from["vault"])
 	if err != nil {
 		return err
 	}
 	slower := max(got.Took, file.Took).Seconds()
-	fmt.Printf("\nRecover from the vault: %.2f times the slower of `vault get` and recovering from the file (goal: 1.2); one after the other, %.2f times.\n",
+	fmt.Printf("\nRecover from the vault: %.2f times the slower of `vault get` and recovering from the file (goal: 1.2); run sequentially, %.2f times.\n",
 		vault.Took.Seconds()/slower, (got.Took+file.Took).Seconds()/slower)
 	return os.Remove(snap)
 }
 
-// lost describes a machine whose member is gone.
-func (o options) lost() string {
+// lostConfig returns the salvor.yaml of a host whose member has lost its data.
+func (o options) lostConfig() string {
 	client, peer := "http://127.0.0.1:"+clientPort, "http://127.0.0.1:"+peerPort
 	return fmt.Sprintf(`cluster: bench
 hosts: [{name: h, via: local, stateDir: %[1]s/state}]
@@ -63,8 +63,8 @@ members:
 
 func (o options) lostDir() string { return o.path("recovered/m") }
 
-// recovered measures one recovery, and loses everything again.
-func (o options) recovered(what, config string) (measure.Cost, error) {
+// measureRecovery measures one recovery, and then kills etcd and deletes the recovered data.
+func (o options) measureRecovery(what, config string) (measure.Cost, error) {
 	if err := os.Mkdir(o.path("recovered"), 0o700); err != nil {
 		return measure.Cost{}, err
 	}
@@ -72,7 +72,7 @@ func (o options) recovered(what, config string) (measure.Cost, error) {
 	return cost, errors.Join(err, killEtcd("--data-dir="+o.lostDir()), os.RemoveAll(o.path("recovered")))
 }
 
-// killEtcd ends the process that has this word on its command line.
+// killEtcd kills the processes that have the given command-line argument.
 func killEtcd(word string) error {
 	all, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {
@@ -81,14 +81,14 @@ func killEtcd(word string) error {
 	for _, path := range all {
 		words, err := os.ReadFile(path)
 		if err != nil || !strings.Contains("\x00"+string(words), "\x00"+word+"\x00") {
-			continue // it has ended, or is another
+			continue // already exited, or an unrelated process
 		}
 		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(path)))
 		if err != nil {
 			return err
 		}
 		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
-			return fmt.Errorf("end the etcd that was recovered: %w", err)
+			return fmt.Errorf("kill the recovered etcd: %w", err)
 		}
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/test/measure"
 )
 
-// backup measures a backup to two folders against etcdctl and zstd.
+// backup compares a backup to two directories with etcdctl and zstd.
 func (o options) backup() error {
 	endpoint, stop, err := o.serveEtcd()
 	if err != nil {
@@ -28,11 +28,11 @@ func (o options) backup() error {
 	}
 	against := saved.Add(packed)
 	print("`etcdctl snapshot save`, then `zstd`", against)
-	ours, err := row("`salvor backup` to two folders, sealed, read back", o.salvor, "backup", "-c", o.config("both"))
+	ours, err := row("`salvor backup` to two directories, encrypted and read back", o.salvor, "backup", "-c", o.config("both"))
 	if err != nil {
 		return err
 	}
-	part, err := o.sealed("one")
+	part, err := o.newestSnapshot("one")
 	if err != nil {
 		return err
 	}
@@ -40,16 +40,16 @@ func (o options) backup() error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("\nBackup: %.2f times `etcdctl snapshot save` and `zstd` by the clock, %.2f by CPU (goal: 1.5). Sealed: %d bytes; zstd alone: %d.\n",
+	fmt.Printf("\nBackup: %.2f times `etcdctl snapshot save` and `zstd` in wall time, %.2f in CPU time (goal: 1.5). Encrypted: %d bytes; zstd alone: %d.\n",
 		ours.Took.Seconds()/against.Took.Seconds(), ours.CPU.Seconds()/against.CPU.Seconds(), size(part), alone.Size())
 	return os.Remove(base + ".zst")
 }
 
-// sealed finds the newest sealed snapshot in a folder.
-func (o options) sealed(folder string) (string, error) {
+// newestSnapshot returns the path of the newest encrypted snapshot in a target directory.
+func (o options) newestSnapshot(folder string) (string, error) {
 	parts, err := filepath.Glob(o.path(folder + "/backups/*/etcd.snapshot.zst.age"))
 	if err != nil || len(parts) == 0 {
-		return "", errors.Join(errors.New("there is no sealed snapshot: measure the row backup first"), err)
+		return "", errors.Join(errors.New("no encrypted snapshot found: measure the backup row first"), err)
 	}
 	return parts[len(parts)-1], nil
 }
@@ -82,9 +82,9 @@ func (o options) bucket() error {
 	return o.fetch("bucket")
 }
 
-// fetch measures the download and the restore, each alone, and both as one.
+// fetch measures the download and the restore separately, and then as one streaming operation.
 func (o options) fetch(from string) error {
-	if _, err := o.sealed("one"); err != nil {
+	if _, err := o.newestSnapshot("one"); err != nil {
 		return err
 	}
 	self, err := os.Executable()
@@ -92,7 +92,7 @@ func (o options) fetch(from string) error {
 		return err
 	}
 	file, dir, snap := o.path("download"), o.path("restored"), o.path("snap.db")
-	downloaded, err := row("download of the sealed snapshot from the "+from, self, "-config", o.config(from), "-download", file)
+	downloaded, err := row("download of the encrypted snapshot from the "+from, self, "-config", o.config(from), "-download", file)
 	if err != nil {
 		return err
 	}
@@ -128,11 +128,11 @@ func (o options) fetch(from string) error {
 
 func ratio(from, name string, both, downloaded, restored, got measure.Cost) string {
 	slower := max(downloaded.Took, restored.Took).Seconds()
-	return fmt.Sprintf("\nFetch from the %s and %s: %.2f times the slower of download and restore (goal: 1.2); one after the other, with `vault get`, %.2f times.\n",
+	return fmt.Sprintf("\nFetch from the %s and %s: %.2f times the slower of download and restore (goal: 1.2); run sequentially with `vault get`, %.2f times.\n",
 		from, name, both.Took.Seconds()/slower, (got.Took+restored.Took).Seconds()/slower)
 }
 
-// prove measures a proof.
+// prove measures a test restore.
 func (o options) prove() error {
 	_, err := row("`salvor vault prove` (fetch, restore, check with an etcd, bundle)", o.salvor, "vault", "prove", "-c", o.config("folder"))
 	return err

@@ -1,9 +1,9 @@
-// Bench measures restore, check and replay side by side with etcdutl's library
-// and a live etcd, on subjects that it makes once, and prints a Markdown table.
+// Command datadir compares Salvor's restore, check and replay with etcdutl's library and a live etcd,
+// and prints a Markdown table. It generates its snapshots once and caches them.
 //
 //	go run ./test/bench/datadir -dir CACHE [-rows restore,three,check,replay] [-repeat 3]
 //
-// It needs root, to drop the page cache, and some 20 GB in CACHE.
+// It needs root permissions to drop the page cache, and about 20 GB in CACHE.
 package main
 
 import (
@@ -20,11 +20,11 @@ import (
 
 func main() {
 	cache, _ := os.UserCacheDir()
-	dir := flag.String("dir", filepath.Join(cache, "salvor", "bench"), "where the subjects are kept and the work is done")
+	dir := flag.String("dir", filepath.Join(cache, "salvor", "bench"), "working directory, which also caches the generated snapshots")
 	rows := flag.String("rows", "restore,three,check,replay", "what to measure")
-	revisions := flag.Int("revisions", 800_000, "the size of the subjects; goals are stated for the default")
-	repeat := flag.Int("repeat", 1, "how many times to measure everything; more than once, the medians follow")
-	task := flag.String("task", "", "used by the program itself: do one task and print how long it took")
+	revisions := flag.Int("revisions", 800_000, "revisions per snapshot; the performance goals assume the default")
+	repeat := flag.Int("repeat", 1, "number of rounds; with more than one, medians are also printed")
+	task := flag.String("task", "", "internal: run one task and print its duration")
 	flag.Parse()
 	ctx := context.Background()
 	var err error
@@ -39,11 +39,11 @@ func main() {
 	}
 }
 
-// perform does one task and prints its result.
+// perform runs one task and prints its result.
 func perform(ctx context.Context, task string, args []string) error {
 	do, ok := tasks()[task]
 	if !ok {
-		return fmt.Errorf("task %q is not known", task)
+		return fmt.Errorf("unknown task %q", task)
 	}
 	if path := os.Getenv("BENCH_PROFILE"); path != "" {
 		f, err := os.Create(path)

@@ -11,19 +11,18 @@ import (
 	"github.com/salvor-project/salvor/test/measure"
 )
 
-// result is one measured run in a process of its own.
+// result is the measurement of one task, which runs in its own process.
 type result struct {
 	Seconds float64 `json:"seconds"`
-	// Note is what the run has to say of itself.
+	// Note is a short summary that the task returns.
 	Note string `json:"note"`
-	// cpu is user and system time in seconds: what a busy machine does not
-	// falsify.
+	// cpu is the user and system time in seconds. It does not depend on other load on the host.
 	cpu float64
 	// anonymous is the peak of anonymous memory in bytes, sampled.
 	anonymous int64
 }
 
-// run starts this program again for one task, and watches its memory.
+// run re-executes this binary for one task, and measures its memory.
 func run(ctx context.Context, task string, args ...string) (result, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -40,7 +39,7 @@ func run(ctx context.Context, task string, args ...string) (result, error) {
 	return r, json.Unmarshal(out.Bytes(), &r)
 }
 
-// warm reads a file once.
+// warm reads a file into the page cache.
 func warm(path string) error {
 	_, err := cat(path)
 	return err

@@ -24,12 +24,12 @@ import (
 )
 
 const (
-	replayed = 400_000 // entries in the generated log
+	replayed = 400_000 // entries in the generated WAL
 	liveTxns = 5_000   // transactions sent to a live etcd, one at a time
 )
 
-// txn is what kube-apiserver sends for an update: a put, guarded by the
-// revision of what it read.
+// txn returns the kind of transaction that kube-apiserver sends for an update: a put, guarded by
+// the key's revision.
 func txn(random *rand.Rand, i int) *etcdserverpb.TxnRequest {
 	key := fmt.Appendf(nil, "/registry/pods/default/p%06d", random.IntN(50_000))
 	value := object(random, i, 1024)
@@ -41,7 +41,7 @@ func txn(random *rand.Rand, i int) *etcdserverpb.TxnRequest {
 	return &etcdserverpb.TxnRequest{Compare: []*etcdserverpb.Compare{guard}, Success: []*etcdserverpb.RequestOp{put}}
 }
 
-// generateLog writes a data dir whose db is empty and whose log holds entries.
+// generateLog writes a data dir with an empty db and a long WAL.
 func generateLog(dir string) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil
@@ -118,7 +118,7 @@ func replay(ctx context.Context, a []string) (string, error) {
 	return fmt.Sprintf("%d entries, revision %d", r.Applied, r.Revision), err
 }
 
-// replayLive sends transactions to a live etcd, one after the other.
+// replayLive sends transactions to a live etcd, one at a time.
 func replayLive(ctx context.Context, a []string) (string, error) {
 	e, err := startEtcd(a[0], 8<<10)
 	if err != nil {

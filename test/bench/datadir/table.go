@@ -12,37 +12,37 @@ import (
 	"github.com/salvor-project/salvor/test/measure"
 )
 
-// sheet is one bench.
-type sheet struct {
+// benchmark holds the state of one benchmark run.
+type benchmark struct {
 	ctx  context.Context
 	dir  string
-	peak int64 // of Salvor's own tasks
+	peak int64 // peak anonymous memory of Salvor's tasks
 	all  []measured
 }
 
-// measured is one line of the table.
+// measured is one row of the table.
 type measured struct {
-	what         string
-	cold         bool
-	against, own float64 // seconds or, of the replay, revisions a second
-	times        float64
+	what          string
+	cold          bool
+	baseline, own float64 // seconds, or revisions per second for the replay
+	speedup       float64
 }
 
 func bench(ctx context.Context, dir string, revisions int, rows []string, repeat int) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	s := &sheet{ctx: ctx, dir: dir}
+	s := &benchmark{ctx: ctx, dir: dir}
 	old, live := filepath.Join(dir, "old.db"), filepath.Join(dir, "live.db")
-	if err := generate(old, subject{revisions: revisions, keys: revisions / 8, valueSize: 2200, seed: 1}); err != nil {
+	if err := generate(old, snapshotSpec{revisions: revisions, keys: revisions / 8, valueSize: 2200, seed: 1}); err != nil {
 		return err
 	}
-	if err := generate(live, subject{revisions: revisions, keys: revisions * 9 / 10, valueSize: 2200, seed: 2}); err != nil {
+	if err := generate(live, snapshotSpec{revisions: revisions, keys: revisions * 9 / 10, valueSize: 2200, seed: 2}); err != nil {
 		return err
 	}
 	load := measure.Load()
 	fmt.Printf("Load at the start: %s\n", load)
-	fmt.Println("| what | page cache | against | Salvor | times | CPU, against | Salvor | anonymous memory, against | Salvor |\n|---|---|---|---|---|---|---|---|---|")
+	fmt.Println("| what | page cache | baseline | Salvor | speedup | CPU, baseline | Salvor | anonymous memory, baseline | Salvor |\n|---|---|---|---|---|---|---|---|---|")
 	for range repeat {
 		if err := s.round(old, live, rows); err != nil {
 			return err
@@ -56,7 +56,7 @@ func bench(ctx context.Context, dir string, revisions int, rows []string, repeat
 }
 
 // round measures all rows once.
-func (s *sheet) round(old, live string, rows []string) error {
+func (s *benchmark) round(old, live string, rows []string) error {
 	for _, x := range []struct {
 		name string
 		do   func() error
@@ -75,9 +75,9 @@ func (s *sheet) round(old, live string, rows []string) error {
 	return nil
 }
 
-// medians prints what several rounds came to; the ratio is that of each round.
-func (s *sheet) medians() {
-	fmt.Println("\n| what | page cache | against, median (least to most) | Salvor | times |\n|---|---|---|---|---|")
+// medians prints the median and range over all rounds. The speedup is computed per round.
+func (s *benchmark) medians() {
+	fmt.Println("\n| what | page cache | baseline, median (min to max) | Salvor | speedup |\n|---|---|---|---|---|")
 	for i, m := range s.all {
 		same := func(n measured) bool { return n.what == m.what && n.cold == m.cold }
 		if slices.IndexFunc(s.all, same) < i {
@@ -86,7 +86,7 @@ func (s *sheet) medians() {
 		var against, own, times []float64
 		for _, n := range s.all {
 			if same(n) {
-				against, own, times = append(against, n.against), append(own, n.own), append(times, n.times)
+				against, own, times = append(against, n.baseline), append(own, n.own), append(times, n.speedup)
 			}
 		}
 		fmt.Printf("| %s | %s | %s | %s | %s |\n", m.what, cache(m.cold), spread(against), spread(own), spread(times))
@@ -105,8 +105,8 @@ func cache(cold bool) string {
 	return "warm"
 }
 
-// one measures one task, cold or warm.
-func (s *sheet) one(isCold bool, task string, args ...string) (result, error) {
+// measure runs one task with a cold or warm page cache.
+func (s *benchmark) measure(isCold bool, task string, args ...string) (result, error) {
 	var err error
 	if isCold {
 		err = measure.Cold()
@@ -121,7 +121,7 @@ func (s *sheet) one(isCold bool, task string, args ...string) (result, error) {
 	return r, err
 }
 
-func (s *sheet) line(what string, isCold bool, against, own result) {
+func (s *benchmark) line(what string, isCold bool, against, own result) {
 	fmt.Printf("| %s | %s | %.1f s | %.1f s | %.1f | %.1f s | %.1f s | %d MiB | %d MiB |\n", what, cache(isCold),
 		against.Seconds, own.Seconds, against.Seconds/own.Seconds, against.cpu, own.cpu, against.anonymous>>20, own.anonymous>>20)
 	s.peak = max(s.peak, own.anonymous)
@@ -129,13 +129,13 @@ func (s *sheet) line(what string, isCold bool, against, own result) {
 }
 
 // serving restores with a task and starts an etcd on the result.
-func (s *sheet) serving(isCold bool, task, source string) (result, error) {
+func (s *benchmark) serving(isCold bool, task, source string) (result, error) {
 	out := filepath.Join(s.dir, "out")
 	if err := os.RemoveAll(out); err != nil {
 		return result{}, err
 	}
 	defer os.RemoveAll(out)
-	r, err := s.one(isCold, task, source, out)
+	r, err := s.measure(isCold, task, source, out)
 	if err != nil {
 		return r, err
 	}
@@ -146,7 +146,7 @@ func (s *sheet) serving(isCold bool, task, source string) (result, error) {
 	return r, err
 }
 
-func (s *sheet) restore(old, live string) error {
+func (s *benchmark) restore(old, live string) error {
 	for _, x := range []struct{ what, source string }{{"restore until serving, 12 % live", old}, {"restore until serving, 90 % live", live}} {
 		for _, isCold := range []bool{true, false} {
 			against, err := s.serving(isCold, "etcdutl-restore", x.source)
@@ -163,7 +163,7 @@ func (s *sheet) restore(old, live string) error {
 	return nil
 }
 
-func (s *sheet) three(old string) error {
+func (s *benchmark) three(old string) error {
 	out := filepath.Join(s.dir, "out")
 	defer os.RemoveAll(out)
 	for _, isCold := range []bool{true, false} {
@@ -173,7 +173,7 @@ func (s *sheet) three(old string) error {
 				return err
 			}
 			var err error
-			if results[i], err = s.one(isCold, task, old, out); err != nil {
+			if results[i], err = s.measure(isCold, task, old, out); err != nil {
 				return err
 			}
 		}
@@ -182,17 +182,17 @@ func (s *sheet) three(old string) error {
 	return nil
 }
 
-func (s *sheet) check(old string) error {
+func (s *benchmark) check(old string) error {
 	for _, x := range []struct{ what, against, own string }{
 		{"check L0-L2 against `etcdutl snapshot status`", "etcdutl-status", "check-L2"},
 		{"check L0-L3 against cat", "cat", "check-L3"},
 	} {
 		for _, isCold := range []bool{true, false} {
-			against, err := s.one(isCold, x.against, old)
+			against, err := s.measure(isCold, x.against, old)
 			if err != nil {
 				return err
 			}
-			own, err := s.one(isCold, x.own, old)
+			own, err := s.measure(isCold, x.own, old)
 			if err != nil {
 				return err
 			}
@@ -202,8 +202,8 @@ func (s *sheet) check(old string) error {
 	return nil
 }
 
-// replay compares revisions a second.
-func (s *sheet) replay() error {
+// replay compares revisions per second.
+func (s *benchmark) replay() error {
 	dir, out := filepath.Join(s.dir, "log"), filepath.Join(s.dir, "out")
 	if err := generateLog(dir); err != nil {
 		return err
@@ -214,7 +214,7 @@ func (s *sheet) replay() error {
 		}
 		defer os.RemoveAll(left)
 	}
-	own, err := s.one(false, "replay", filepath.Join(dir, "member", "snap", "db"), out)
+	own, err := s.measure(false, "replay", filepath.Join(dir, "member", "snap", "db"), out)
 	if err != nil {
 		return err
 	}

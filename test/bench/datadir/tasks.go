@@ -25,7 +25,7 @@ const (
 	bump  = 1_000_000_000
 )
 
-// tasks are what a process of its own measures; args are paths.
+// tasks returns the operations that are measured, each in its own process. Their arguments are paths.
 func tasks() map[string]func(ctx context.Context, args []string) (string, error) {
 	return map[string]func(context.Context, []string) (string, error){
 		"cat": func(_ context.Context, a []string) (string, error) {
@@ -114,7 +114,7 @@ func serve(ctx context.Context, a []string) (string, error) {
 	return fmt.Sprintf("revision %d", e.Server.KV().Rev()), err
 }
 
-// startEtcd starts etcd as its command does by default.
+// startEtcd starts an embedded etcd with the default settings of the etcd binary.
 func startEtcd(dir string, quotaMiB int64) (*embed.Etcd, error) {
 	cfg := embed.NewConfig()
 	at := func(port string) []url.URL { return []url.URL{{Scheme: "http", Host: "127.0.0.1:" + port}} }
@@ -131,7 +131,7 @@ func startEtcd(dir string, quotaMiB int64) (*embed.Etcd, error) {
 	case <-e.Server.ReadyNotify():
 		return e, nil
 	case <-time.After(5 * time.Minute):
-		return nil, errors.New("etcd does not become ready")
+		return nil, errors.New("etcd did not become ready")
 	}
 }
 
@@ -139,7 +139,7 @@ func checkTask(level datadir.Level) func(context.Context, []string) (string, err
 	return func(ctx context.Context, a []string) (string, error) {
 		r, err := datadir.Check(ctx, a[0], datadir.CheckOptions{Level: level, Scratch: filepath.Dir(a[0]), Decode: decode})
 		if err == nil && !r.Passed {
-			err = fmt.Errorf("not whole: %+v", r.Rungs)
+			err = fmt.Errorf("check failed: %+v", r.Rungs)
 		}
 		return fmt.Sprintf("%d revisions, %d live keys", r.Records, r.Keys), err
 	}

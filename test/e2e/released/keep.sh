@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
-# Keeps what a released salvor leaves on machines, for the tests of every later one:
+# Archives the files that a released salvor leaves on hosts, so that later versions can be tested on them:
 #
-#   test/e2e/released/keep.sh SALVOR ETCD     # programs; writes VERSION.tar.gz beside itself
+#   test/e2e/released/keep.sh SALVOR ETCD     # two binaries; writes VERSION.tar.gz next to this script
 #
-# In the archive: a control plane of three etcd members with a case that was finished
-# and one that was killed in the middle, a vault with its keys, the help of every
-# command, and what the commands print as JSON. Plans name absolute paths and
-# addresses, and their ID is a digest of all they hold: so everything lies in one
-# folder of a fixed name, and the members listen on a loopback address of their own.
+# The archive contains a three-member control plane with one finished case and one
+# interrupted case, a vault with its keys, the help of every command, and the JSON output
+# of the commands. Plans contain absolute paths and addresses, and their ID is a digest of
+# their content. Everything is therefore stored in one directory with a fixed name, and
+# the members listen on a dedicated loopback address.
 set -euo pipefail
 salvor=$(realpath "$1") etcd=$(realpath "$2") here=$(cd "$(dirname "$0")" && pwd)
 root=/tmp/salvor-released ip=127.75.34.250
-mkdir "$root" # fails when a test or another keep.sh works there
-export HOME=$root # help texts name it
+mkdir "$root" # fails if a test or another keep.sh is using it
+export HOME=$root # the help texts contain this path
 trap 'pkill -9 -f -- "--data-dir=$root/" || true; rm -rf "$root"' EXIT
 mkdir -p "$root"/{bin,help,json,vault,scratch}
 ln -s "$etcd" "$root/bin/etcd"
@@ -20,7 +20,7 @@ version=$("$salvor" version -o json | sed -n 's/.*"version": *"\([^"]*\)".*/\1/p
 s() { "$salvor" "$@" --config "$root/salvor.yaml" --cases "$root/cases" --no-color; }
 
 list=m1=http://$ip:2381,m2=http://$ip:2382,m3=http://$ip:2383
-member() { # I: its flags
+member() { # I: prints the flags of member I
   printf '%s\n' --name="m$1" --data-dir="$root/m$1/etcd" --listen-client-urls="http://$ip:239$1" --advertise-client-urls="http://$ip:239$1" \
     --listen-peer-urls="http://$ip:238$1" --initial-advertise-peer-urls="http://$ip:238$1" --initial-cluster="$list"
 }
@@ -61,7 +61,7 @@ for i in $(seq 20); do
 done
 s backup --prove --identity "$root/identity.txt" || [ $? = 3 ]
 
-# The finished case, and the one that was killed when its first folder was moved.
+# The finished case, and one that is killed after its first directory has been moved.
 lose() { stop; rm -rf "$root/m2/etcd" "$root/m3/etcd"; }
 lose
 s recover --accept-loss unknown >"$root/finished.txt"
@@ -73,7 +73,7 @@ done || true
 stop
 sleep 3
 
-json() { # NAME COMMAND…: what it prints, and the command itself
+json() { # NAME COMMAND…: saves the JSON output and the command line
   local name=$1; shift
   s "$@" -o json >"$root/json/$name.json" 2>/dev/null || [ $? -le 13 ]
   printf '%s\n' "$@" >"$root/json/$name.args"
@@ -92,7 +92,7 @@ json snapshot-check snapshot check "$aside/member/snap/db"
 json explain explain etcd-quorum-lost
 json version version
 
-help() { # COMMAND…: its help and that of all below it
+help() { # COMMAND…: saves the help of a command and its subcommands
   local name below
   name=$(IFS=-; echo "salvor${*:+-$*}")
   "$salvor" "$@" --help >"$root/help/$name.txt"
@@ -101,7 +101,7 @@ help() { # COMMAND…: its help and that of all below it
 }
 help
 
-# Evidence is of the machine on which this ran, and no version reads it again.
+# Evidence describes the host that ran this script, and no version reads it back.
 rm -rf "$root"/{bin,pid,.local,.cache} "$root"/cases/*/evidence*
 tar -C "$root" --sparse --owner=0 --group=0 --sort=name -cf - . | gzip -9n >"$here/$version.tar.gz"
 ls -l "$here/$version.tar.gz"

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// configs name the salvor.yaml files and their targets.
+// configs maps the name of each salvor.yaml file to its targets.
 func (o options) configs() map[string]string {
 	one, two := fmt.Sprintf("{name: one, dir: %s}", o.path("one")), fmt.Sprintf("{name: two, dir: %s}", o.path("two"))
 	bucket := fmt.Sprintf("{name: bucket, s3: {endpoint: 'http://127.0.0.1:%s', bucket: bench, pathStyle: true, credentials: %s}}", s3Port, o.path("credentials"))
@@ -23,13 +23,12 @@ const (
 	access, secret               = "bench", "bench-secret"
 )
 
-// prepare writes the subject as an etcd's data dir, the keys and the
-// configurations.
+// prepare restores the snapshot into a data dir, and writes the keys and the configuration files.
 func (o options) prepare() error {
 	peer := "http://127.0.0.1:" + peerPort
 	if err := quiet(o.salvor, "snapshot", "restore", o.subject, "--data-dir", o.path("etcd"), "--name", "m", "--new-token",
 		"--initial-cluster", "m="+peer, "--initial-advertise-peer-urls", peer).Run(); err != nil {
-		return fmt.Errorf("restore the subject: %w", err)
+		return fmt.Errorf("restore the snapshot: %w", err)
 	}
 	for _, d := range []string{"one", "two", "s3", "s3/bench"} {
 		if err := os.Mkdir(o.path(d), 0o700); err != nil {
@@ -52,7 +51,7 @@ func (o options) prepare() error {
 			return o.configure(word)
 		}
 	}
-	return errors.New("vault init named no recipient")
+	return errors.New("vault init printed no recipient")
 }
 
 func (o options) configure(recipient string) error {
@@ -82,7 +81,7 @@ backup:
 	return nil
 }
 
-// serveEtcd starts an etcd on the subject.
+// serveEtcd starts etcd on the restored snapshot.
 func (o options) serveEtcd() (endpoint string, stop func(), err error) {
 	endpoint, peer := "http://127.0.0.1:"+clientPort, "http://127.0.0.1:"+peerPort
 	stop, err = o.start("etcd.log", filepath.Join(o.etcd, "etcd"), "--name=m", "--data-dir="+o.path("etcd"), "--listen-client-urls="+endpoint,
@@ -90,7 +89,7 @@ func (o options) serveEtcd() (endpoint string, stop func(), err error) {
 	if err != nil {
 		return "", nil, err
 	}
-	return endpoint, stop, until(stop, func() bool {
+	return endpoint, stop, awaitServer(stop, func() bool {
 		return exec.Command(filepath.Join(o.etcd, "etcdctl"), "--endpoints="+endpoint, "get", "x").Run() == nil
 	})
 }
@@ -101,7 +100,7 @@ func (o options) serveS3() (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	return stop, until(stop, func() bool {
+	return stop, awaitServer(stop, func() bool {
 		c, err := net.Dial("tcp", "127.0.0.1:"+s3Port)
 		if err != nil {
 			return false
@@ -124,12 +123,12 @@ func (o options) start(log string, command ...string) (stop func(), err error) {
 	return func() { _ = c.Process.Kill(); _ = c.Wait() }, nil
 }
 
-// until waits for a server, and stops it when it does not come.
-func until(stop func(), serves func() bool) error {
+// awaitServer waits until a server responds, and stops it after a timeout.
+func awaitServer(stop func(), serves func() bool) error {
 	for deadline := time.Now().Add(3 * time.Minute); !serves(); time.Sleep(200 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			stop()
-			return errors.New("a server does not answer: see etcd.log or s3.log")
+			return errors.New("the server did not respond in time: see etcd.log or s3.log")
 		}
 	}
 	return nil

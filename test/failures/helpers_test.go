@@ -9,18 +9,18 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// eventually is shows for what needs a moment.
+// eventually waits for a finding to appear, and then calls wantFinding.
 func (l *lab) eventually(want diagnose.Code, not ...diagnose.Code) {
 	l.t.Helper()
 	for range wait.Attempts() {
-		if found(l.diagnose(), want) {
+		if hasFinding(l.diagnose(), want) {
 			break
 		}
 	}
-	l.shows(want, not...)
+	l.wantFinding(want, not...)
 }
 
-func found(d diagnose.Diagnosis, c diagnose.Code) bool {
+func hasFinding(d diagnose.Diagnosis, c diagnose.Code) bool {
 	for _, f := range d.Findings {
 		if f.Code == c {
 			return true
@@ -29,7 +29,7 @@ func found(d diagnose.Diagnosis, c diagnose.Code) bool {
 	return false
 }
 
-// mustCtl is ctl for a command that must do.
+// mustCtl is like ctl, but fails the test if the command fails.
 func (l *lab) mustCtl(n string, args ...string) string {
 	l.t.Helper()
 	out, err := l.ctl(n, args...)
@@ -39,7 +39,7 @@ func (l *lab) mustCtl(n string, args ...string) string {
 	return out
 }
 
-// idOf is a member's ID as etcdctl prints it.
+// idOf returns a member's ID as etcdctl prints it.
 func (l *lab) idOf(n string) string {
 	l.t.Helper()
 	for _, line := range strings.Split(l.mustCtl("m1", "member", "list"), "\n") {
@@ -51,16 +51,16 @@ func (l *lab) idOf(n string) string {
 	return ""
 }
 
-// anew wipes a member's data dir and its log.
-func (l *lab) anew(n string) {
+// wipe kills a member, deletes its data dir and empties its log file.
+func (l *lab) wipe(n string) {
 	l.t.Helper()
 	l.kill(n)
 	l.must(os.RemoveAll(l.member(n).DataDir))
 	l.must(os.Truncate(l.member(n).Run.Process.Log, 0))
 }
 
-// of has members run a version of etcd.
-func (l *lab) of(version string, names ...string) *lab {
+// useVersion makes members run the given etcd version at their next start.
+func (l *lab) useVersion(version string, names ...string) *lab {
 	l.t.Helper()
 	program := etcds.Path(l.t, version)
 	for _, n := range names {

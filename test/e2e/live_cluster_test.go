@@ -25,8 +25,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// raw is etcd's own client of a member, for what Salvor does not do.
-func (l *lab) raw(name string) *clientv3.Client {
+// rawClient returns an etcd client for a member, for operations that Salvor's client lacks.
+func (l *lab) rawClient(name string) *clientv3.Client {
 	l.t.Helper()
 	own, err := tls.LoadX509KeyPair(l.client().Cert, l.client().Key)
 	must(l.t, err)
@@ -41,27 +41,27 @@ func (l *lab) raw(name string) *clientv3.Client {
 	return c
 }
 
-// TestIntegrationAVoteForNobody: a voter was added and never started, and then another member
-// lost its disk. Two of four are no quorum, and what they hold is everything.
+// A voter was added but never started, and then another member lost its disk. The remaining two of
+// four voters have no quorum, but they have all the data.
 func TestIntegrationAVoteForNobody(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
-	c, why := l.raw("m1"), ""
-	l.eventually(func() bool { // etcd wants its members to have known one another for 5 s
+	c, why := l.rawClient("m1"), ""
+	l.eventually(func() bool { // etcd rejects the change until its members have been connected for 5 s
 		_, err := c.MemberAdd(wait.Context(t), []string{local(ports.Free(t))})
 		why = fmt.Sprint(err)
 		return err == nil
 	}, func() string { return "no member could be added: " + why })
-	if d := l.diagnose(); d.Scenario != "healthy" || !d.finds("etcd-voter-unstarted") {
-		t.Errorf("while all serve: %+v", d)
+	if d := l.diagnose(); d.Scenario != "healthy" || !d.hasFinding("etcd-voter-unstarted") {
+		t.Errorf("with all members serving, got %+v; want healthy with etcd-voter-unstarted", d)
 	}
 	l.kill("m3")
 	l.lose("m3")
-	if d := l.diagnose(); d.Scenario != "majority-lost" || !d.finds("etcd-voter-unstarted") {
-		t.Errorf("without the third disk: %+v", d)
+	if d := l.diagnose(); d.Scenario != "majority-lost" || !d.hasFinding("etcd-voter-unstarted") {
+		t.Errorf("without m3's disk, got %+v; want majority-lost with etcd-voter-unstarted", d)
 	}
 	l.salvor("recover", "--yes").want(t, 0, "Recovered and verified")
 	for i := range keys {
@@ -71,15 +71,15 @@ func TestIntegrationAVoteForNobody(t *testing.T) {
 	}
 }
 
-// TestIntegrationEtcdWithPasswords: Salvor says what it lacks, and with it a cluster that has
-// users is recovered like any other.
+// With authentication enabled, Salvor names the missing settings. Once they are set, it recovers
+// the cluster like any other.
 func TestIntegrationEtcdWithPasswords(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
-	c, ctx := l.raw("m1"), wait.Context(t)
+	c, ctx := l.rawClient("m1"), wait.Context(t)
 	for _, do := range []func() error{
 		func() error { _, err := c.RoleAdd(ctx, "root"); return err },
 		func() error { _, err := c.UserAdd(ctx, "root", "open sesame"); return err },
@@ -98,7 +98,7 @@ func TestIntegrationEtcdWithPasswords(t *testing.T) {
 	must(t, os.WriteFile(l.password, []byte("\ufeffopen sesame\r\n"), 0o600))
 	// Each member's hash needs a login of its own, and bcrypt is slow on a busy machine.
 	if d := l.diagnose(unhurried()...); d.Scenario != "healthy" {
-		t.Errorf("with its password: %+v", d)
+		t.Errorf("with the right password, got %+v; want healthy", d)
 	}
 	l.kill("m2", "m3")
 	l.lose("m2", "m3")
@@ -108,27 +108,26 @@ func TestIntegrationEtcdWithPasswords(t *testing.T) {
 	}
 	out, err := exec.Command("grep", "-r", "-l", "open sesame", l.cases(), filepath.Dir(l.node("m1").stateDir)).Output()
 	if len(out) > 0 {
-		t.Errorf("the password travelled (%v): %s", err, out)
+		t.Errorf("the password was written to these files (%v): %s", err, out)
 	}
 }
 
-// busyLooks names how often TestIntegrationNobodyIsAccused looks; a few times without it.
-const busyLooks = "SALVOR_BUSY_LOOKS"
+// busyRunsEnv sets how many diagnoses TestIntegrationNoFalseFindingsUnderLoad runs. The default is 3.
+const busyRunsEnv = "SALVOR_BUSY_LOOKS"
 
-// busyWrites is how many writes a second have to be acknowledged meanwhile, if busyLooks
-// is set: other tests beside it take the time that is needed for that.
+// busyWrites is the required rate of acknowledged writes per second. It is enforced only if
+// busyRunsEnv is set, because tests running in parallel otherwise use up the CPU.
 const busyWrites = 500
 
-// TestIntegrationNobodyIsAccused looks again and again at three healthy members that take 500
-// writes a second while every processor is busy with something else. That the machine
-// is starved may be said; nothing else is wrong, and nothing is to be done.
+// Three healthy members take 500 writes per second while other processes saturate every CPU.
+// Repeated diagnoses may report the resource shortage, but no other problem and no plan.
 func TestIntegrationNobodyIsAccused(t *testing.T) {
-	looks, full := 3, false
-	if n, err := strconv.Atoi(os.Getenv(busyLooks)); err == nil {
-		looks, full = n, true
+	runs, full := 3, false
+	if n, err := strconv.Atoi(os.Getenv(busyRunsEnv)); err == nil {
+		runs, full = n, true
 	}
 	l := labOf(t, 3)
-	l.usual = true
+	l.etcdDefaults = true
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
@@ -140,45 +139,45 @@ func TestIntegrationNobodyIsAccused(t *testing.T) {
 	}
 	time.Sleep(3 * time.Second)
 	measured := map[string]int{"cpu-starved": 0, "memory-starved": 0, "etcd-disk-slow": 0}
-	term, before, began, accused := l.status("m1").Term, written.Load(), time.Now(), 0
-	unsure := 0
-	for i := range looks {
+	term, before, began, falseFindings := l.status("m1").Term, written.Load(), time.Now(), 0
+	incomplete := 0
+	for i := range runs {
 		d := l.diagnose()
-		t.Logf("look %d after %s: %s", i+1, time.Since(began).Round(time.Second), d.Scenario)
+		t.Logf("diagnosis %d after %s: %s", i+1, time.Since(began).Round(time.Second), d.Scenario)
 		for _, f := range d.Findings {
 			if _, starved := measured[f.Code]; starved {
 				measured[f.Code]++
 			} else if f.Severity != "info" {
-				t.Errorf("look %d: %s, %s, of %s", i+1, f.Code, f.Severity, f.Subject)
-				accused++
+				t.Errorf("diagnosis %d: unexpected finding %s (%s) on %s", i+1, f.Code, f.Severity, f.Subject)
+				falseFindings++
 			}
 		}
-		if d.Scenario == "unreachable" { // the time of the look was over before everything was read
-			unsure++
+		if d.Scenario == "unreachable" { // the diagnosis timed out before it had read everything
+			incomplete++
 		} else if d.Scenario != "healthy" {
-			t.Errorf("look %d: %s, %v", i+1, d.Scenario, d.Members)
-			accused++
+			t.Errorf("diagnosis %d: scenario %s, want healthy; members: %v", i+1, d.Scenario, d.Members)
+			falseFindings++
 		}
 	}
-	if r := l.salvor("plan"); strings.Contains(r.out, "STEPS") || !strings.Contains(r.err, "nothing to recover") && unsure == 0 {
-		t.Errorf("a plan for members that serve:\n%s\n%s", r.out, r.err)
+	if r := l.salvor("plan"); strings.Contains(r.out, "STEPS") || !strings.Contains(r.err, "nothing to recover") && incomplete == 0 {
+		t.Errorf("got a plan for a healthy cluster:\n%s\n%s", r.out, r.err)
 	}
 	took := time.Since(began)
 	rate := float64(written.Load()-before) / took.Seconds()
 	if full && rate < busyWrites {
 		t.Errorf("%.1f writes a second were acknowledged, want %d", rate, busyWrites)
 	}
-	t.Logf("%d looks in %s, %d accusations, %d that did not see all, %.0f writes a second, %d elections; starvation measured: %v",
-		looks, took.Round(time.Second), accused, unsure, rate, l.status("m1").Term-term, measured)
+	t.Logf("%d diagnoses in %s, %d false findings, %d incomplete, %.0f writes/s, %d elections; resource findings: %v",
+		runs, took.Round(time.Second), falseFindings, incomplete, rate, l.status("m1").Term-term, measured)
 }
 
-// load writes some keys a second, until the test ends, and counts those that were
-// acknowledged. Each write is due at a time of its own: a ticker drops its ticks while its
-// process waits for a processor. With many in flight etcd syncs many at once.
+// load writes keys at a fixed rate until the test ends, and counts the acknowledged writes. Each
+// write has its own due time, because a ticker drops ticks while the process waits for a CPU. Many
+// concurrent writers let etcd batch its fsyncs.
 func (l *lab) load(perSecond int) *atomic.Int64 {
 	l.t.Helper()
 	const writers = 1000
-	c := l.raw("m1")
+	c := l.rawClient("m1")
 	ctx, stop := context.WithCancel(context.Background())
 	began, value := time.Now(), strings.Repeat("x", 200)
 	var next, done atomic.Int64
@@ -202,8 +201,8 @@ func (l *lab) load(perSecond int) *atomic.Int64 {
 	return &done
 }
 
-// finds tells whether a diagnosis has a class of findings.
-func (d diagnosis) finds(code string) bool {
+// hasFinding reports whether the diagnosis has a finding with the given code.
+func (d diagnosis) hasFinding(code string) bool {
 	b, err := json.Marshal(d.Findings)
 	return err == nil && strings.Contains(string(b), `"`+code+`"`)
 }

@@ -1,7 +1,6 @@
-// Package e2e tries the finished program as an operator would: real etcd
-// processes, real files, the built binary, and what it prints and exits with.
-// Everything here is about surroundings that are hostile or unusual; the
-// ordinary path is proven by the demo.
+// Package e2e tests the built binary as an operator uses it: against real etcd processes and real
+// files, checking its output and exit codes. These tests cover hostile or unusual environments.
+// The demo covers the ordinary path.
 package e2e
 
 import (
@@ -18,11 +17,11 @@ import (
 	"github.com/salvor-project/salvor/internal/demo"
 )
 
-// program is the salvor binary under test: $SALVOR_E2E_PROGRAM, or built here.
+// program is the salvor binary under test. TestMain builds it unless SALVOR_E2E_PROGRAM is set.
 var program string
 
-// TestMain builds the program once. This binary itself is what every etcd
-// member runs in.
+// TestMain builds salvor once. The test binary also serves as the etcd members: it runs one when
+// its first argument is demo-member.
 func TestMain(m *testing.M) {
 	wal.SegmentSizeBytes = 2 << 20 // instead of 64 MB, which every observation would read
 	if len(os.Args) > 1 && os.Args[1] == "demo-member" {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestIntegrationWhatARestoreHasUndone: somebody insists on a snapshot although a disk has more. The
-// report names the command that lists the rest, and the command does.
+// The operator restores a snapshot although a disk has newer data. The report must include a
+// working command that lists the lost changes.
 func TestIntegrationWhatARestoreHasUndone(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
@@ -29,13 +29,13 @@ func TestIntegrationWhatARestoreHasUndone(t *testing.T) {
 	}
 	report, err := os.ReadFile(cases[0])
 	must(t, err)
-	named := regexp.MustCompile("On h-m1, .*`salvor (snapshot diff [^`]*)`").FindSubmatch(report)
+	named := regexp.MustCompile("run this on h-m1: `salvor (snapshot diff [^`]*)`").FindSubmatch(report)
 	if named == nil {
 		t.Fatalf("no command in\n%s", report)
 	}
 	list := l.salvor(strings.Fields(string(named[1]))...)
 	list.want(t, 3, "change,resource,")
 	if n := strings.Count(list.out, "\ncreated,"); n != lateKeys+60 || strings.Contains(list.out, "\ndeleted,") {
-		t.Errorf("%d created:\n%s", n, list.out)
+		t.Errorf("got %d created objects, want %d and no deleted ones:\n%s", n, lateKeys+60, list.out)
 	}
 }

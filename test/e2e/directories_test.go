@@ -9,20 +9,20 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// sameBytes demands that every file that was there is there unchanged; beside
-// them only what Salvor has begun to build may have appeared.
-func (l *lab) sameBytes(before map[string]string) {
+// wantOldFilesUnchanged checks that no existing file has changed. The only new files allowed are
+// those that Salvor has started to build.
+func (l *lab) wantOldFilesUnchanged(before map[string]string) {
 	l.t.Helper()
-	now := l.kept()
+	now := l.dataTree()
 	for path := range now {
 		if _, was := before[path]; !was && strings.Contains(path, ".salvor-") {
 			delete(now, path)
 		}
 	}
-	unchanged(l.t, before, now)
+	wantUnchanged(l.t, before, now)
 }
 
-// TestIntegrationForeignFolder: where a data dir ought to be lies something else.
+// The data dir contains files that do not belong to etcd.
 func TestIntegrationForeignFolder(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
@@ -31,13 +31,12 @@ func TestIntegrationForeignFolder(t *testing.T) {
 	photo := filepath.Join(l.node("m2").dataDir, "photos", "cat.jpg")
 	must(t, os.MkdirAll(filepath.Dir(photo), 0o700))
 	must(t, os.WriteFile(photo, []byte("a cat"), 0o600))
-	before := l.kept()
-	l.salvor("recover", "--accept-loss", "unknown").want(t, 3, l.node("m2").dataDir, "not etcd's", "correct dataDir in salvor.yaml")
-	unchanged(t, before, l.kept())
+	before := l.dataTree()
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 3, l.node("m2").dataDir, "do not belong to etcd", "correct dataDir in salvor.yaml")
+	wantUnchanged(t, before, l.dataTree())
 }
 
-// TestIntegrationLinkedDataDir: a data dir is a symbolic link. The new data has to lie on
-// the disk to which it leads.
+// When a data dir is a symbolic link, the new data must be stored on the disk that it points to.
 func TestIntegrationLinkedDataDir(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
@@ -49,16 +48,16 @@ func TestIntegrationLinkedDataDir(t *testing.T) {
 	was := tree(t, disk+"/member")
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 	if to, err := os.Readlink(link); err != nil || to != disk {
-		t.Errorf("the link leads to %q (%v), want %q", to, err, disk)
+		t.Errorf("the link points to %q (%v), want %q", to, err, disk)
 	}
-	same(t, was, disk+"/member", filepath.Join(disk, "member.salvor-"+filepath.Base(l.lastCase())))
+	wantSameTree(t, was, disk+"/member", filepath.Join(disk, "member.salvor-"+filepath.Base(l.lastCase())))
 	if _, err := os.Stat(filepath.Join(disk, "member", "snap", "db")); err != nil {
 		t.Error(err)
 	}
 }
 
-// separateWAL is a dead cluster whose members keep their logs in folders of
-// their own, and of which only m1 is left.
+// separateWAL returns a stopped cluster whose members have separate WAL directories. Only m1 still
+// has its data.
 func separateWAL(t *testing.T) *lab {
 	t.Helper()
 	l := labOf(t, 3)
@@ -74,7 +73,7 @@ func separateWAL(t *testing.T) *lab {
 	return l
 }
 
-// TestIntegrationSeparateWAL: log and data dir are swapped together, and back.
+// The WAL directory and the data dir are replaced together, and rolled back together.
 func TestIntegrationSeparateWAL(t *testing.T) {
 	t.Parallel()
 	l := separateWAL(t)
@@ -86,14 +85,14 @@ func TestIntegrationSeparateWAL(t *testing.T) {
 	}
 	l.kill(l.names()...)
 	l.salvor("rollback", l.lastCase(), "--accept-loss", "unknown").want(t, 0)
-	unchanged(t, data, tree(t, n.dataDir))
-	unchanged(t, wal, tree(t, n.walDir))
+	wantUnchanged(t, data, tree(t, n.dataDir))
+	wantUnchanged(t, wal, tree(t, n.walDir))
 	if diff := tree(t, l.node("m2").dataDir, l.node("m2").walDir); len(diff) != 2 {
-		t.Errorf("m2 had nothing before: %v", diff)
+		t.Errorf("m2 has files after the rollback, want none: %v", diff)
 	}
 }
 
-// TestIntegrationStateDirIsAFile: Salvor has nowhere to keep its lock and its case.
+// Salvor cannot store its lock and its case on one host.
 func TestIntegrationStateDirIsAFile(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
@@ -101,14 +100,13 @@ func TestIntegrationStateDirIsAFile(t *testing.T) {
 	l.node("m2").stateDir = filepath.Join(l.dir, "state-m2")
 	must(t, os.WriteFile(l.node("m2").stateDir, nil, 0o600))
 	l.write()
-	before := l.kept()
+	before := l.dataTree()
 	r := l.salvor("recover", "--accept-loss", "unknown")
 	r.want(t, 1, "h-m2", l.node("m2").stateDir)
-	unchanged(t, before, l.kept())
+	wantUnchanged(t, before, l.dataTree())
 }
 
-// TestBadConfiguration: an error in salvor.yaml is named with its line, and
-// nothing is looked at.
+// An error in salvor.yaml is reported with its location, and nothing on the hosts is touched.
 func TestBadConfiguration(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, t.TempDir(), 3, ports.Several(t, 6))
@@ -117,17 +115,17 @@ func TestBadConfiguration(t *testing.T) {
 	must(t, err)
 	for name, c := range map[string]struct{ text, says string }{
 		"unknown field": {string(good) + "\nsnapshot: []\n", "snapshot"},
-		"not yaml":      {"cluster: [\n", "not valid YAML"},
+		"not yaml":      {"cluster: [\n", "invalid YAML"},
 		"empty":         {"", "the file is empty"},
 		"no such host":  {strings.Replace(string(good), "host: h-m2", "host: h-m9", 1), "h-m9"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			must(t, os.WriteFile(l.salvorYAML(), []byte(c.text), 0o600))
-			before := l.kept()
+			before := l.dataTree()
 			for _, command := range []string{"diagnose", "recover"} {
 				l.salvor(command).want(t, 1, l.salvorYAML()+":", c.says)
 			}
-			unchanged(t, before, l.kept())
+			wantUnchanged(t, before, l.dataTree())
 		})
 	}
 }

@@ -14,9 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
-// TestIntegrationDiagnoseLeavesOnlyItsProgram: a diagnosis of machines over SSH writes
-// nothing there but the program that it runs, and the next one nothing at all;
-// whether the data is whole, broken, or gone.
+// The first diagnosis over SSH writes only the salvor binary to the hosts, and the second writes
+// nothing. This holds for intact, damaged and missing data.
 func TestIntegrationDiagnoseLeavesOnlyItsProgram(t *testing.T) {
 	t.Parallel()
 	machine := sshtest.Start(t)
@@ -37,12 +36,12 @@ func TestIntegrationDiagnoseLeavesOnlyItsProgram(t *testing.T) {
 	for _, n := range l.nodes {
 		roots = append(roots, filepath.Dir(n.dataDir))
 	}
-	before := touched(t, roots)
+	before := fileStates(t, roots)
 	d := l.diagnose(unhurried()...)
 	if d.state("m1") != "stopped" || d.state("m2") != "lost" {
-		t.Errorf("nothing was looked at: %+v", d)
+		t.Errorf("got %+v, want m1 stopped and m2 lost", d)
 	}
-	after := touched(t, roots)
+	after := fileStates(t, roots)
 	for path, how := range after {
 		for _, n := range l.nodes {
 			program := strings.HasPrefix(path, filepath.Join(n.stateDir, "bin", "salvor-"))
@@ -52,7 +51,7 @@ func TestIntegrationDiagnoseLeavesOnlyItsProgram(t *testing.T) {
 			if program && !strings.HasPrefix(how, "-rwx------") {
 				t.Errorf("%s is %s", path, how)
 			}
-			if path == filepath.Dir(n.stateDir) { // it has a new folder in it
+			if path == filepath.Dir(n.stateDir) { // creating the state directory changes its parent's mtime
 				before[path] = how
 			}
 		}
@@ -60,15 +59,15 @@ func TestIntegrationDiagnoseLeavesOnlyItsProgram(t *testing.T) {
 	if diff := cmp.Diff(before, after); diff != "" {
 		t.Errorf("the first diagnosis left (-before +after):\n%s", diff)
 	}
-	before = touched(t, roots)
+	before = fileStates(t, roots)
 	l.diagnose(unhurried()...)
-	if diff := cmp.Diff(before, touched(t, roots)); diff != "" {
+	if diff := cmp.Diff(before, fileStates(t, roots)); diff != "" {
 		t.Errorf("the second diagnosis left (-before +after):\n%s", diff)
 	}
 }
 
-// touched tells of everything below the roots what a write would change.
-func touched(t *testing.T, roots []string) map[string]string {
+// fileStates returns the mode, size and modification time of everything below the roots.
+func fileStates(t *testing.T, roots []string) map[string]string {
 	t.Helper()
 	out := map[string]string{}
 	for _, root := range roots {

@@ -21,14 +21,14 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// alone leaves a lab one member.
-func (l *lab) alone() *lab {
+// singleMember reduces the lab to one member.
+func (l *lab) singleMember() *lab {
 	l.cfg.Hosts, l.cfg.Members = l.cfg.Hosts[:1], l.cfg.Members[:1]
 	return l
 }
 
-// everywhere runs etcdctl against all members.
-func (l *lab) everywhere(args ...string) string {
+// ctlAll runs etcdctl against all members.
+func (l *lab) ctlAll(args ...string) string {
 	l.t.Helper()
 	var all []string
 	for _, m := range l.cfg.Members {
@@ -41,7 +41,7 @@ func (l *lab) everywhere(args ...string) string {
 	return string(out)
 }
 
-// leader is the member that leads.
+// leader waits for a leader and returns its name.
 func (l *lab) leader() string {
 	l.t.Helper()
 	for range wait.Attempts() {
@@ -53,19 +53,19 @@ func (l *lab) leader() string {
 			}
 		}
 	}
-	l.t.Fatal("nobody leads")
+	l.t.Fatal("no leader was elected")
 	return ""
 }
 
-// TestIntegrationUnsteady: a cluster that serves, and not well.
+// The cluster serves, but is unstable in several ways.
 func TestIntegrationUnsteady(t *testing.T) {
 	l := newLab(t).up()
-	// Two names that lead to one member.
+	// Two configured members have the same client URL.
 	own := l.cfg.Members[1].ClientURLs
 	l.cfg.Members[1].ClientURLs = l.cfg.Members[0].ClientURLs
-	l.shows(diagnose.MembersDisagree)
+	l.wantFinding(diagnose.MembersDisagree)
 	l.cfg.Members[1].ClientURLs = own
-	// A leader that comes late, as on a machine with too little CPU.
+	// The leader sends its heartbeats late, as on a host that is short of CPU.
 	slow := l.leader()
 	for range 12 {
 		l.must(l.run[slow].Process.Signal(syscall.SIGSTOP))
@@ -74,23 +74,23 @@ func TestIntegrationUnsteady(t *testing.T) {
 		time.Sleep(150 * time.Millisecond)
 	}
 	l.await("m1")
-	l.under("").eventually(diagnose.LateHeartbeats)
-	// The leader changes again and again.
+	l.withCause("").eventually(diagnose.LateHeartbeats)
+	// The leader changes repeatedly.
 	for i := range 10 {
-		l.everywhere("move-leader", l.idOf([]string{"m1", "m2", "m3"}[i%3]))
+		l.ctlAll("move-leader", l.idOf([]string{"m1", "m2", "m3"}[i%3]))
 	}
-	l.with(diagnose.LateHeartbeats).eventually(diagnose.LeaderUnstable)
-	// A member that may not read its own files, and a cluster without a spare.
+	l.withFindings(diagnose.LateHeartbeats).eventually(diagnose.LeaderUnstable)
+	// A member lacks permission for its own files, so the cluster cannot tolerate another failure.
 	l.kill("m3")
 	l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
-	l.unprivileged("m3")
-	l.ended("m3")
-	l.with(diagnose.NoSpareMember).shows(diagnose.EtcdPermission, diagnose.DiskReadOnly)
+	l.startUnprivileged("m3")
+	l.awaitExit("m3")
+	l.withFindings(diagnose.NoSpareMember).wantFinding(diagnose.EtcdPermission, diagnose.DiskReadOnly)
 }
 
-// unprivileged starts a member that has no right to its data dir: as root it is
-// another user's, and the right to read everything is given up.
-func (l *lab) unprivileged(n string) {
+// startUnprivileged starts a member without permission for its data dir. As root, it gives the
+// directory to another user and drops the capabilities that bypass file permissions.
+func (l *lab) startUnprivileged(n string) {
 	l.t.Helper()
 	args := append([]string{l.member(n).Run.Process.Command[0]}, l.flags(n)...)
 	if os.Getuid() != 0 {
@@ -100,22 +100,22 @@ func (l *lab) unprivileged(n string) {
 		l.must(os.Chown(l.member(n).DataDir, 65534, 65534))
 		args = append([]string{"setpriv", "--bounding-set=-dac_override,-dac_read_search", "--"}, args...)
 	}
-	l.begin(n, exec.Command(args[0], args[1:]...))
+	l.startCommand(n, exec.Command(args[0], args[1:]...))
 }
 
-// TestIntegrationFewFiles: a member that may open too few files to start, and one whose
-// files are taken up by connections.
+// A member's file descriptor limit is first too low for it to start, and then exhausted by
+// connections.
 func TestIntegrationFewFiles(t *testing.T) {
 	l := newLab(t).up()
 	again := func(limit string) {
 		l.kill("m3")
 		l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
-		l.begin("m3", exec.Command("sh", append([]string{"-c", "ulimit -n " + limit + `; exec "$@"`, "sh", l.member("m3").Run.Process.Command[0]}, l.flags("m3")...)...))
+		l.startCommand("m3", exec.Command("sh", append([]string{"-c", "ulimit -n " + limit + `; exec "$@"`, "sh", l.member("m3").Run.Process.Command[0]}, l.flags("m3")...)...))
 	}
 	again("24")
-	l.ended("m3")
-	l.await("m1") // m3 may have led
-	l.as("start").shows(diagnose.TooManyOpenFiles)
+	l.awaitExit("m3")
+	l.await("m1") // m3 may have been the leader
+	l.withVariant("start").wantFinding(diagnose.TooManyOpenFiles)
 	again("200")
 	l.await("m3")
 	var taken []net.Conn
@@ -132,23 +132,23 @@ func TestIntegrationFewFiles(t *testing.T) {
 	l.eventually(diagnose.TooManyOpenFiles)
 }
 
-// TestIntegrationIsolated cuts one member off from its peers, and then all.
+// One member is cut off from its peers, and then all members are.
 func TestIntegrationIsolated(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
-	between := l.apart()
+	between := l.proxyPeers()
 	l.up()
 	l.await("m3")
 	id := l.idOf("m3")
 	between.drop(func(from, to string) bool { return from == id || to == "m3" })
 	l.eventually(diagnose.MemberIsolated)
 	between.drop(func(string, string) bool { return true })
-	l.with(diagnose.QuorumLost).eventually(diagnose.NoQuorumThoughLive)
+	l.withFindings(diagnose.QuorumLost).eventually(diagnose.NoQuorumThoughLive)
 }
 
-// TestIntegrationAir: a db that is mostly air after what filled it was deleted.
+// The db consists mostly of free pages after a large deletion.
 func TestIntegrationAir(t *testing.T) {
-	l := newLab(t).alone().up("--max-request-bytes=33554432")
+	l := newLab(t).singleMember().up("--max-request-bytes=33554432")
 	value := strings.Repeat("x", 4<<20)
 	for i := range 28 {
 		cmd := exec.Command(etcds.Program(t, etcds.V3_7, "etcdctl"), "--endpoints="+l.member("m1").ClientURLs[0], "--max-request-bytes=33554432", "--command-timeout=30s", "put", "big-"+strconv.Itoa(i))
@@ -160,11 +160,10 @@ func TestIntegrationAir(t *testing.T) {
 	l.mustCtl("m1", "del", "--prefix", "big-")
 	revision := regexp.MustCompile(`"revision":(\d+)`).FindStringSubmatch(l.mustCtl("m1", "get", "k", "-w=json"))
 	l.mustCtl("m1", "compact", revision[1], "--physical")
-	l.under("").eventually(diagnose.Fragmented)
+	l.withCause("").eventually(diagnose.Fragmented)
 }
 
-// TestUnreachable: a machine that refuses every connection, and one that is
-// given up.
+// A host refuses all connections, and is then declared gone.
 func TestUnreachable(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -177,30 +176,30 @@ func TestUnreachable(t *testing.T) {
 	l.must(err)
 	_, refused := transport.Start(context.Background(), "host", "serve")
 	if refused == nil {
-		t.Fatal("a port at which nobody listens takes a session")
+		t.Fatal("SSH to a closed port succeeded")
 	}
 	l.down = map[string]error{h.Name: refused}
-	l.await("m1") // m3 may have led
-	l.shows(diagnose.HostUnreachable)
+	l.await("m1") // m3 may have been the leader
+	l.wantFinding(diagnose.HostUnreachable)
 	l.kill("m1", "m2")
-	l.under(diagnose.MemberStopped).as("all").shows(diagnose.HostUnreachable)
+	l.withCause(diagnose.MemberStopped).withVariant("all").wantFinding(diagnose.HostUnreachable)
 	h.Gone = true
-	l.shows(diagnose.HostGivenUp, diagnose.HostUnreachable)
+	l.wantFinding(diagnose.HostGivenUp, diagnose.HostUnreachable)
 }
 
-// TestIntegrationOlderProgram: data of a newer etcd, and no program that could read it.
+// The data was written by a newer etcd than the installed one.
 func TestIntegrationOlderProgram(t *testing.T) {
-	l := newLab(t).alone().up()
+	l := newLab(t).singleMember().up()
 	l.put("m1", 3)
 	l.snapshotAndLose()
-	l.of(etcds.V3_5, "m1")
-	l.under(diagnose.DataDirLost).shows(diagnose.HazardNewer)
+	l.useVersion(etcds.V3_5, "m1")
+	l.withCause(diagnose.DataDirLost).wantFinding(diagnose.HazardNewer)
 }
 
-// TestShortData: a snapshot that ends before what a watcher has seen.
+// A snapshot is older than the revision that a watcher has seen.
 func TestShortData(t *testing.T) {
 	t.Parallel()
-	l := newLab(t).alone().up()
+	l := newLab(t).singleMember().up()
 	place := l.file("backups")
 	l.must(os.Mkdir(place, 0o700))
 	l.mustCtl("m1", "snapshot", "save", place+"/s.db")
@@ -211,13 +210,12 @@ func TestShortData(t *testing.T) {
 	l.must(os.RemoveAll(l.member("m1").DataDir))
 	l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: place}}
 	l.cfg.Witnesses = []cluster.WitnessPlace{{Host: "m1", Path: l.file("watcher.json")}}
-	l.under(diagnose.DataDirLost).shows(diagnose.HazardRevision)
+	l.withCause(diagnose.DataDirLost).wantFinding(diagnose.HazardRevision)
 }
 
-// TestIntegrationOldStore: data of the second kind of etcd's API, which no etcd of today
-// reads.
+// The data dir has v2 store content, which etcd 3.6 refuses to start with.
 func TestIntegrationOldStore(t *testing.T) {
-	l := newLab(t).alone().of(etcds.V3_5, "m1")
+	l := newLab(t).singleMember().useVersion(etcds.V3_5, "m1")
 	flags := []string{"--enable-v2", "--snapshot-count=10"}
 	l.up(flags...)
 	form := strings.NewReader("value=old")
@@ -228,17 +226,17 @@ func TestIntegrationOldStore(t *testing.T) {
 	l.must(err)
 	l.must(res.Body.Close())
 	if res.StatusCode != http.StatusCreated {
-		t.Fatalf("etcd 3.5 does not take a value over its old API: %s", res.Status)
+		t.Fatalf("etcd 3.5 rejected a write through the v2 API: %s", res.Status)
 	}
 	l.put("m1", 30)
 	l.kill("m1")
 	l.must(os.Truncate(l.member("m1").Run.Process.Log, 0))
-	l.of(etcds.V3_6, "m1").start("m1")
-	l.ended("m1")
-	l.shows(diagnose.EtcdOldStore)
+	l.useVersion(etcds.V3_6, "m1").start("m1")
+	l.awaitExit("m1")
+	l.wantFinding(diagnose.EtcdOldStore)
 }
 
-// snapshotAndLose saves a snapshot of m1 and loses everything else.
+// snapshotAndLose saves a snapshot of m1 and deletes all data dirs.
 func (l *lab) snapshotAndLose() {
 	l.t.Helper()
 	place := l.file("backups")

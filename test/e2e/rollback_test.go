@@ -9,23 +9,22 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestIntegrationRollbackAndCleanup: a rollback gives back what was there, also where
-// nothing was; a clean-up refuses a case whose cluster is no longer the one
-// that was proven, and otherwise leaves nothing behind.
+// A rollback restores the previous state, including missing data dirs. A cleanup refuses a case
+// whose cluster no longer passes verification, and otherwise leaves nothing behind.
 func TestIntegrationRollbackAndCleanup(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
 	l.write()
-	before := l.kept()
+	before := l.dataTree()
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0)
 	first := l.lastCase()
 	l.salvor("rollback", first).want(t, 20, "--accept-loss unknown")
 	l.kill(l.names()...) // a clean stop takes etcd many seconds
 	l.salvor("rollback", first, "--accept-loss", "unknown").want(t, 0)
-	l.sameBytes(before)
-	l.salvor("cleanup", first, "--yes").want(t, 13, "nothing is deleted")
-	l.sameBytes(before)
+	l.wantOldFilesUnchanged(before)
+	l.salvor("cleanup", first, "--yes").want(t, 13, "nothing was deleted")
+	l.wantOldFilesUnchanged(before)
 
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0)
 	second := l.lastCase()
@@ -44,10 +43,10 @@ func TestIntegrationRollbackAndCleanup(t *testing.T) {
 			t.Errorf("left behind: %v", left)
 		}
 	}
-	l.holdsAll()
-	l.salvor("rollback", second, "--accept-loss", "unknown").want(t, 1, "cannot be rolled back", "is not there any more")
+	l.wantAllData()
+	l.salvor("rollback", second, "--accept-loss", "unknown").want(t, 1, "cannot be rolled back", "no longer exists")
 	l.ready(l.names()...)
-	l.holdsAll()
+	l.wantAllData()
 }
 
 // compact does what kube-apiserver does every five minutes.
@@ -57,7 +56,7 @@ func (l *lab) compact(name string) {
 	must(l.t, l.dial(name).Compact(wait.Context(l.t), l.status(name).Revision))
 }
 
-// TestHealthy: where nothing is wrong, recover does nothing and says so.
+// On a healthy cluster, recover changes nothing and says so.
 func TestHealthy(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 1)
@@ -67,9 +66,9 @@ func TestHealthy(t *testing.T) {
 	pid := l.pids("m1")
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "nothing to recover")
 	if now := l.pids("m1"); len(now) != 1 || now[0] != pid[0] {
-		t.Errorf("m1 was %v, is %v", pid, now)
+		t.Errorf("the PID of m1 changed from %v to %v", pid, now)
 	}
 	if _, err := os.Stat(filepath.Join(l.lastCase(), "journal.jsonl")); err == nil {
-		t.Error("a run was begun")
+		t.Error("recover started a run on a healthy cluster")
 	}
 }

@@ -15,38 +15,37 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// at is when every fixture was observed.
-func at() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) }
+// fixtureTime returns the observation time that all fixtures use.
+func fixtureTime() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) }
 
-// stable takes out of facts what belongs to the machine and the moment at which
-// they were gathered: folders, names, addresses, ports, process numbers, IDs of
-// clusters and members, times. What equals stays equal, and all times keep their
-// distances.
-func stable(f cluster.Facts, w Where) (cluster.Facts, error) {
-	machines(&f)
+// normalize replaces the details that depend on where and when the facts were gathered: paths,
+// names, addresses, ports, PIDs, cluster and member IDs, and times. Equal values stay equal, and
+// the intervals between times are preserved.
+func normalize(f cluster.Facts, w Where) (cluster.Facts, error) {
+	normalizeHosts(&f)
 	b, err := json.Marshal(f)
 	if err != nil {
 		return f, err
 	}
 	text := string(b)
-	for _, r := range names(f, w.Names) {
+	for _, r := range replacements(f, w.Names) {
 		text = strings.ReplaceAll(text, r.from, r.to)
 	}
-	text = times(text, f.At)
-	text = each(text, `127\.0\.0\.1:\d{4,5}`, func(i int) string { return fmt.Sprintf("127.0.0.1:%d", 10001+i) })
-	text = each(text, `-port=\d{4,5}`, func(i int) string { return fmt.Sprintf("-port=%d", 20001+i) })
-	known := ids(reflect.ValueOf(f))
-	text = eachOf(text, `\b[0-9a-f]{12,16}\b`, func(s string) bool { return known[s] }, func(i int) string { return fmt.Sprintf("%x", uint64(0xe7cd)<<48+uint64(i)+1) })
-	text = uids(text)
-	if text, err = clean(text, w.Redact); err != nil {
+	text = shiftTimes(text, f.At)
+	text = renumber(text, `127\.0\.0\.1:\d{4,5}`, func(i int) string { return fmt.Sprintf("127.0.0.1:%d", 10001+i) })
+	text = renumber(text, `-port=\d{4,5}`, func(i int) string { return fmt.Sprintf("-port=%d", 20001+i) })
+	known := etcdIDs(reflect.ValueOf(f))
+	text = renumberIf(text, `\b[0-9a-f]{12,16}\b`, func(s string) bool { return known[s] }, func(i int) string { return fmt.Sprintf("%x", uint64(0xe7cd)<<48+uint64(i)+1) })
+	text = renumberUIDs(text)
+	if text, err = redactStrings(text, w.Redact); err != nil {
 		return f, err
 	}
 	var out cluster.Facts
 	return out, json.Unmarshal([]byte(text), &out)
 }
 
-// machines gives processes small numbers, and this machine a name of its own.
-func machines(f *cluster.Facts) {
+// normalizeHosts replaces PIDs with small numbers, and the local hostname with a placeholder.
+func normalizeHosts(f *cluster.Facts) {
 	next := 1000
 	own, err := os.Hostname()
 	for i := range f.Hosts {
@@ -67,27 +66,27 @@ func machines(f *cluster.Facts) {
 	}
 }
 
-type replaced struct{ from, to string }
+type replacement struct{ from, to string }
 
-// names are what has to be replaced as it stands, the longest first.
-func names(f cluster.Facts, given map[string]string) []replaced {
-	var out []replaced
+// replacements returns the literal strings to replace, longest first.
+func replacements(f cluster.Facts, given map[string]string) []replacement {
+	var out []replacement
 	for from, to := range given {
-		out = append(out, replaced{from, to})
+		out = append(out, replacement{from, to})
 	}
 	if host, err := os.Hostname(); err == nil && len(host) > 3 {
-		out = append(out, replaced{host, "machine"})
+		out = append(out, replacement{host, "machine"})
 	}
 	seen := map[string]bool{}
 	for _, h := range f.Hosts {
 		for _, a := range h.Node.Addresses.Value {
-			if ip, err := netip.ParseAddr(a); err == nil && !seen[a] && !public(ip) {
+			if ip, err := netip.ParseAddr(a); err == nil && !seen[a] && !isFixedAddress(ip) {
 				seen[a] = true
 				to := fmt.Sprintf("192.0.2.%d", len(seen))
 				if ip.Is6() {
 					to = fmt.Sprintf("2001:db8::%x", len(seen))
 				}
-				out = append(out, replaced{a, to})
+				out = append(out, replacement{a, to})
 			}
 		}
 	}
@@ -100,8 +99,8 @@ func names(f cluster.Facts, given map[string]string) []replaced {
 	return out
 }
 
-// public tells the addresses that are the same wherever the lab stands.
-func public(ip netip.Addr) bool {
+// isFixedAddress reports whether an address is the same wherever the lab runs.
+func isFixedAddress(ip netip.Addr) bool {
 	for _, p := range []string{"127.0.0.0/8", "10.77.0.0/24", "10.96.0.0/12", "10.244.0.0/16"} {
 		if netip.MustParsePrefix(p).Contains(ip) {
 			return true
@@ -110,9 +109,9 @@ func public(ip netip.Addr) bool {
 	return ip.IsLoopback() || ip.IsUnspecified()
 }
 
-// times moves every time by as much as makes from the moment of all fixtures.
-func times(text string, from time.Time) string {
-	by := at().Sub(from)
+// shiftTimes shifts every timestamp in text by the offset that moves from to fixtureTime.
+func shiftTimes(text string, from time.Time) string {
+	by := fixtureTime().Sub(from)
 	iso := regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)`)
 	text = iso.ReplaceAllStringFunc(text, func(s string) string {
 		t, err := time.Parse(time.RFC3339Nano, s)
@@ -121,7 +120,7 @@ func times(text string, from time.Time) string {
 		}
 		return t.Add(by).UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano)
 	})
-	// klog's, of the year and in the zone of this machine
+	// klog timestamps have no year or time zone, so use the observation's year and the local zone.
 	klog := regexp.MustCompile(`\b([IWEF])(\d{4} \d\d:\d\d:\d\d\.\d{6})`)
 	return klog.ReplaceAllStringFunc(text, func(s string) string {
 		t, err := time.ParseInLocation("2006 0102 15:04:05.000000", fmt.Sprintf("%d %s", from.Year(), s[1:]), time.Local)
@@ -132,12 +131,12 @@ func times(text string, from time.Time) string {
 	})
 }
 
-// each replaces every different text of a form by one of its own, counted.
-func each(text, form string, to func(i int) string) string {
-	return eachOf(text, form, func(string) bool { return true }, to)
+// renumber replaces each distinct match of a pattern with a numbered placeholder.
+func renumber(text, form string, to func(i int) string) string {
+	return renumberIf(text, form, func(string) bool { return true }, to)
 }
 
-func eachOf(text, form string, wanted func(string) bool, to func(i int) string) string {
+func renumberIf(text, form string, wanted func(string) bool, to func(i int) string) string {
 	given := map[string]string{}
 	return regexp.MustCompile(form).ReplaceAllStringFunc(text, func(s string) string {
 		if !wanted(s) {
@@ -150,17 +149,17 @@ func eachOf(text, form string, wanted func(string) bool, to func(i int) string) 
 	})
 }
 
-// uids gives Kubernetes' objects UIDs of their own, but for those whose beginning
-// alone stands elsewhere: it has to stay the same.
-func uids(text string) string {
+// renumberUIDs replaces Kubernetes UIDs with placeholders. A UID is kept if its first eight
+// characters appear on their own elsewhere, because the two must still match.
+func renumberUIDs(text string) string {
 	short := func(s string) bool { return strings.Contains(text, `"`+s[:8]+`"`) }
-	return eachOf(text, `\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b`, func(s string) bool { return !short(s) },
+	return renumberIf(text, `\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b`, func(s string) bool { return !short(s) },
 		func(i int) string { return fmt.Sprintf("%08x-0000-4000-8000-000000000000", i+1) })
 }
 
-// ids are the IDs of clusters and members that facts name, but for those that a
-// restore without names gives to everybody.
-func ids(v reflect.Value) map[string]bool {
+// etcdIDs returns the cluster and member IDs in the facts. It omits the default IDs that every
+// restore without --name produces.
+func etcdIDs(v reflect.Value) map[string]bool {
 	out := map[string]bool{}
 	var walk func(v reflect.Value)
 	walk = func(v reflect.Value) {
@@ -193,8 +192,8 @@ func ids(v reflect.Value) map[string]bool {
 	return out
 }
 
-// short writes a fixture without what is empty: reading it gives the same.
-func short(f Fixture) ([]byte, error) {
+// marshalCompact encodes a fixture without its empty values. It decodes to the same fixture.
+func marshalCompact(f Fixture) ([]byte, error) {
 	b, err := json.Marshal(f)
 	if err != nil {
 		return nil, err
@@ -209,7 +208,7 @@ func short(f Fixture) ([]byte, error) {
 	return json.MarshalIndent(doc, "", " ")
 }
 
-// prune takes what is empty out of objects; false when nothing is left.
+// prune removes empty values from objects, and reports whether anything is left.
 func prune(v any) (any, bool) {
 	switch v := v.(type) {
 	case nil:
@@ -222,7 +221,7 @@ func prune(v any) (any, bool) {
 		return v, v != "0"
 	case []any:
 		for i := range v {
-			v[i], _ = prune(v[i]) // its place counts
+			v[i], _ = prune(v[i]) // keep empty elements, so that indexes do not shift
 		}
 		return v, len(v) > 0
 	case map[string]any:
@@ -238,8 +237,8 @@ func prune(v any) (any, bool) {
 	return v, true
 }
 
-// clean cuts secrets out of every text of a JSON document.
-func clean(text string, redact func([]byte) []byte) (string, error) {
+// redactStrings removes secrets from every string in a JSON document.
+func redactStrings(text string, redact func([]byte) []byte) (string, error) {
 	in := json.NewDecoder(strings.NewReader(text))
 	in.UseNumber()
 	var doc any

@@ -23,8 +23,8 @@ func (l *lab) client() *clientv3.Client {
 	return c
 }
 
-// update writes keys as Kubernetes does, each after an attempt that its guard stops, and
-// compacts. It gives the revision.
+// update writes keys in guarded transactions as Kubernetes does, including some whose guard fails.
+// It then compacts, and returns the revision.
 func (l *lab) update(value string, count int) int64 {
 	l.t.Helper()
 	c := l.client()
@@ -43,7 +43,7 @@ func (l *lab) update(value string, count int) int64 {
 		}
 		write(key, guard)
 		if i%2 == 0 {
-			write(key, guard) // in vain
+			write(key, guard) // fails, because the guard is now stale
 		}
 	}
 	_, err := c.Put(ctx, "gone/"+value, value)
@@ -55,18 +55,18 @@ func (l *lab) update(value string, count int) int64 {
 	return gone.Header.Revision
 }
 
-// TestIntegrationSnapshotOverDB copies snapshots over the db of a cluster that was restored: the one
-// that it came from is of another life, whether the log has passed its index or not.
+// Snapshots are copied over the db of a restored cluster. The snapshot that it was restored from
+// belongs to another history, whether or not the WAL has passed its index.
 func TestIntegrationSnapshotOverDB(t *testing.T) {
 	t.Parallel()
-	for name, x := range map[string]struct{ before, after int }{"the log is further": {8, 20}, "the snapshot is further": {60, 4}} {
+	for name, x := range map[string]struct{ before, after int }{"the WAL is ahead": {8, 20}, "the snapshot is ahead": {60, 4}} {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t).up()
 			l.update("a", x.before)
 			earlier, same := filepath.Join(l.dir, "earlier.db"), filepath.Join(l.dir, "same.db")
 			l.mustCtl("m1", "snapshot", "save", earlier)
 			for _, m := range l.cfg.Members {
-				l.restore(m.Name, earlier, l.names(m.Name)...)
+				l.restore(m.Name, earlier, l.restoreFlags(m.Name)...)
 			}
 			l.up().update("b", x.after)
 			l.mustCtl("m1", "snapshot", "save", same)
@@ -94,19 +94,19 @@ func TestIntegrationSnapshotOverDB(t *testing.T) {
 				return datadir.Salvage(t.Context(), datadir.Source{DB: m1.DB(), WALDir: m1.WAL()}, filepath.Join(t.TempDir(), "image"), nil)
 			}
 
-			if d := plant(same, m1); found(d, diagnose.WALOfOtherHistory) || d.Scenario != diagnose.Stopped {
-				t.Errorf("a snapshot of the same life: %s, %v", d.Scenario, codesOf(d))
+			if d := plant(same, m1); hasFinding(d, diagnose.WALOfOtherHistory) || d.Scenario != diagnose.Stopped {
+				t.Errorf("a snapshot of the same history: %s, %v", d.Scenario, codesOf(d))
 			}
 			if r, err := salvage(); err != nil || r.Revision != revision {
-				t.Errorf("a snapshot of the same life is replayed to revision %d, want %d: %v", r.Revision, revision, err)
+				t.Errorf("a snapshot of the same history is replayed to revision %d, want %d: %v", r.Revision, revision, err)
 			}
 			l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: earlier}}
 			d := plant(earlier, l.cfg.Members...)
-			if c, ok := d.Chosen(); !found(d, diagnose.WALOfOtherHistory) || ok && c.Loss.NoneKnown() {
-				t.Errorf("a snapshot of the life before: %s from %s, loss %+v, %v", d.Scenario, c.ID, c.Loss, codesOf(d))
+			if c, ok := d.Chosen(); !hasFinding(d, diagnose.WALOfOtherHistory) || ok && c.Loss.NoneKnown() {
+				t.Errorf("a snapshot of the previous history: %s from %s, loss %+v, %v", d.Scenario, c.ID, c.Loss, codesOf(d))
 			}
 			if r, err := salvage(); err == nil && r.LastIndex > r.DBIndex {
-				t.Errorf("a part of the log was replayed on the life before: %+v", r)
+				t.Errorf("part of the WAL was replayed on the previous history: %+v", r)
 			}
 		})
 	}

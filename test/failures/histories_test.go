@@ -11,75 +11,76 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// planFrom plans from a source; "" is the one that Salvor would take.
+// planFrom builds a plan from a source. An empty source lets Salvor choose.
 func (l *lab) planFrom(source string) (plan.Plan, error) {
 	f := l.facts()
 	return plan.Build(f, diagnose.Diagnose(f), plan.Choices{Case: "case", Token: "token", Source: source})
 }
 
-// onlyByName wants no plan but from a source that is named, and no promise with that.
-func (l *lab) onlyByName(source string) {
+// wantExplicitSource checks that there is no plan unless the source is named, and that the plan
+// from that source does not claim to lose nothing.
+func (l *lab) wantExplicitSource(source string) {
 	l.t.Helper()
 	if p, err := l.planFrom(""); err == nil {
-		l.t.Errorf("it chooses %s by itself", p.Source.ID)
+		l.t.Errorf("%s was chosen automatically, want a refusal", p.Source.ID)
 	}
 	if p, err := l.planFrom(source); err != nil || p.Loss.NoneKnown() {
-		l.t.Errorf("from %s: %v, it loses %+v", source, err, p.Loss)
+		l.t.Errorf("from %s: error %v, loss %+v; want a plan that warns of loss", source, err, p.Loss)
 	}
 }
 
-// saved takes a snapshot, and writes on.
-func (l *lab) saved(name string, more int) string {
+// saveSnapshot saves a snapshot, writes more keys, and returns the snapshot's path.
+func (l *lab) saveSnapshot(name string, more int) string {
 	l.mustCtl("m1", "snapshot", "save", l.file(name))
 	l.put("m1", more)
 	return l.file(name)
 }
 
-// TestTwoBeganEmptyAndOvertookTheThird, which has the only real data.
+// Two members start empty and reach a higher revision than the third, which has the only real data.
 func TestTwoBeganEmptyAndOvertookTheThird(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m3", 4)
 	l.kill("m3")
 	for _, n := range []string{"m1", "m2"} {
-		l.anew(n)
+		l.wipe(n)
 	}
 	l.start("m1", "--initial-cluster-token=new")
 	l.start("m2", "--initial-cluster-token=new")
 	l.await("m1")
 	l.put("m1", 9)
-	l.under(diagnose.ClusterIDMismatch).shows(diagnose.DataLeftBehind)
-	l.onlyByName("quorum")
+	l.withCause(diagnose.ClusterIDMismatch).wantFinding(diagnose.DataLeftBehind)
+	l.wantExplicitSource("quorum")
 	l.kill("m1", "m2")
-	l.onlyByName("survivor:m3")
+	l.wantExplicitSource("survivor:m3")
 	l.must(os.Remove(l.member("m3").DB()))
-	l.onlyByName("disks") // its log alone still has the writes
+	l.wantExplicitSource("disks") // m3's WAL still has the writes
 }
 
-// TestRestoredByHandWithABump: the higher revision is the older data.
+// After a restore with a revision bump, the higher revision belongs to the older data.
 func TestRestoredByHandWithABump(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
-	snapshot := l.saved("s.db", 8)
+	snapshot := l.saveSnapshot("s.db", 8)
 	l.put("m3", 1)
 	l.kill("m1", "m2", "m3")
 	restore := func(n string) {
-		l.restore(n, snapshot, append(l.names(n), "--initial-cluster-token=new", "--bump-revision=1000000000", "--mark-compacted")...)
+		l.restore(n, snapshot, append(l.restoreFlags(n), "--initial-cluster-token=new", "--bump-revision=1000000000", "--mark-compacted")...)
 	}
 	restore("m1")
 	restore("m2")
-	l.onlyByName("disks")
+	l.wantExplicitSource("disks")
 
 	f := l.facts()
 	f.Hosts[0].Built = append(f.Hosts[0].Built, diagnose.Diagnose(f).ClusterID.Value)
 	if d := diagnose.Diagnose(f); d.Scenario == diagnose.Rewound {
-		t.Errorf("after a rebuild by Salvor a late member is asked about again: %v", d.Findings)
+		t.Errorf("a member left over from Salvor's own rebuild is reported as a second history: %v", d.Findings)
 	}
 
 	l.must(os.Rename(l.member("m3").DataDir, l.member("m3").DataDir+".bak"))
 	restore("m3")
 	if c, _ := l.diagnose().Chosen(); c.Loss.NoneKnown() {
-		t.Errorf("beside the old data dir %s loses nothing", c.ID)
+		t.Errorf("%s claims no loss, although the old data dir has newer writes", c.ID)
 	}
 }
 
@@ -90,12 +91,12 @@ func TestOldDataDirsAreFoundAfterARestoreAtAHighRevision(t *testing.T) {
 	restoreAll := func(snapshot string, flags ...string) {
 		l.kill("m1", "m2", "m3")
 		for _, m := range l.cfg.Members {
-			l.restore(m.Name, snapshot, append(l.names(m.Name), flags...)...)
+			l.restore(m.Name, snapshot, append(l.restoreFlags(m.Name), flags...)...)
 		}
 		l.up()
 	}
-	restoreAll(l.saved("first.db", 1), "--bump-revision=5000000", "--mark-compacted")
-	nightly, m1 := l.saved("nightly.db", 20), l.member("m1")
+	restoreAll(l.saveSnapshot("first.db", 1), "--bump-revision=5000000", "--mark-compacted")
+	nightly, m1 := l.saveSnapshot("nightly.db", 20), l.member("m1")
 	l.kill("m1")
 	l.must(os.Rename(m1.DataDir, m1.DataDir+".bak"))
 
@@ -108,19 +109,20 @@ func TestOldDataDirsAreFoundAfterARestoreAtAHighRevision(t *testing.T) {
 	}
 }
 
-// TestAllBeganEmptyAndOvertookTheirCopies is not healthy; a copy of the present life changes nothing.
+// Members that started empty are not healthy, even at a higher revision than a copy of their old
+// data dir. A copy from the current history causes no finding.
 func TestAllBeganEmptyAndOvertookTheirCopies(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 4)
 	l.kill("m1", "m2", "m3")
-	copyOf(t, l.member("m1").DataDir, l.member("m1").DataDir+".bak")
+	copyDir(t, l.member("m1").DataDir, l.member("m1").DataDir+".bak")
 	l.up().put("m1", 4)
 	if d := l.diagnose(); d.Scenario == diagnose.Rewound {
-		t.Errorf("beside a copy of its own: %v", d.Findings)
+		t.Errorf("a copy of the same history is reported as a second history: %v", d.Findings)
 	}
 	for _, n := range []string{"m1", "m2", "m3"} {
-		l.anew(n)
+		l.wipe(n)
 	}
 	l.up().put("m1", 12)
 	if d := l.diagnose(); d.Scenario != diagnose.Rewound {
@@ -129,18 +131,19 @@ func TestAllBeganEmptyAndOvertookTheirCopies(t *testing.T) {
 	l.kill("m1", "m2", "m3")
 	p, err := l.planFrom("copy:" + l.member("m1").Host + ":" + l.member("m1").DataDir + ".bak")
 	if lost := p.Loss.Revisions; err != nil || lost.OK && lost.Value < 12 {
-		t.Errorf("the copy lacks all 12 writes, and is said to lose %+v: %v", lost, err)
+		t.Errorf("the copy lacks all 12 writes, but the reported loss is %+v: %v", lost, err)
 	}
 }
 
-// TestRestoredFromTwoSnapshots, and gone on together: the logs are the same, the data is not.
+// Members were restored from two snapshots and then ran together. Their raft logs match, but their
+// data differs.
 func TestRestoredFromTwoSnapshots(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
-	first, second := l.saved("1.db", 3), l.saved("2.db", 0)
+	first, second := l.saveSnapshot("1.db", 3), l.saveSnapshot("2.db", 0)
 	l.kill("m1", "m2", "m3")
 	for n, from := range map[string]string{"m1": first, "m2": first, "m3": second} {
-		l.restore(n, from, l.names(n)...)
+		l.restore(n, from, l.restoreFlags(n)...)
 	}
 	l.up().put("m1", 5)
 	for _, n := range []string{"m1", "m2", "m3"} {
@@ -148,12 +151,12 @@ func TestRestoredFromTwoSnapshots(t *testing.T) {
 	}
 	l.kill("m1", "m2", "m3")
 	if p, err := l.planFrom(""); err == nil {
-		t.Errorf("they are started from %s, which loses %+v", p.Source.ID, p.Loss)
+		t.Errorf("got a plan from %s with loss %+v, want a refusal", p.Source.ID, p.Loss)
 	}
 }
 
-// TestASnapshotGoesFurtherThanTheSurvivor, which had been down. Nothing proves that it is of
-// the same life, so it is offered and not taken.
+// A snapshot is newer than the survivor, which had been down. Nothing shows that they share a
+// history, so the snapshot is offered but not chosen.
 func TestASnapshotGoesFurtherThanTheSurvivor(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -161,9 +164,9 @@ func TestASnapshotGoesFurtherThanTheSurvivor(t *testing.T) {
 	l.kill("m3")
 	l.await("m1")
 	l.put("m1", 8)
-	l.cfg.Snapshots = append(l.cfg.Snapshots, cluster.SnapshotPlace{Host: l.member("m1").Host, Path: l.saved("s.db", 0)})
-	l.anew("m1")
-	l.anew("m2")
+	l.cfg.Snapshots = append(l.cfg.Snapshots, cluster.SnapshotPlace{Host: l.member("m1").Host, Path: l.saveSnapshot("s.db", 0)})
+	l.wipe("m1")
+	l.wipe("m2")
 	d := l.diagnose()
 	restore := func(a diagnose.Advice) bool { return a.Action == diagnose.ActRestore }
 	if c, _ := d.Chosen(); c.Loss.Revisions.Value < 8 || slices.ContainsFunc(d.Forbidden, restore) || !slices.ContainsFunc(d.Allowed, restore) {
@@ -171,24 +174,25 @@ func TestASnapshotGoesFurtherThanTheSurvivor(t *testing.T) {
 	}
 }
 
-// TestASnapshotOfAHistoryThatWasGivenUp keeps no member from being replaced, and is no bar for the verdict.
+// A snapshot of an abandoned history neither prevents replacing a member nor raises the revision
+// that verification expects.
 func TestASnapshotOfAHistoryThatWasGivenUp(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
-	monday, tuesday := l.saved("monday.db", 20), l.saved("tuesday.db", 0)
+	monday, tuesday := l.saveSnapshot("monday.db", 20), l.saveSnapshot("tuesday.db", 0)
 	l.cfg.Snapshots = append(l.cfg.Snapshots, cluster.SnapshotPlace{Host: l.member("m1").Host, Path: tuesday})
 	l.kill("m1", "m2", "m3")
 	for _, n := range []string{"m1", "m2", "m3"} {
-		l.restore(n, monday, l.names(n)...)
+		l.restore(n, monday, l.restoreFlags(n)...)
 	}
 	l.up().put("m1", 2)
-	if _, err := l.planFrom("quorum"); err == nil || !strings.Contains(err.Error(), "all members serve") {
-		t.Errorf("with nobody to replace: %v", err)
+	if _, err := l.planFrom("quorum"); err == nil || !strings.Contains(err.Error(), "all members are serving") {
+		t.Errorf("with no member to replace, got error: %v", err)
 	}
-	l.anew("m3")
+	l.wipe("m3")
 	l.await("m1")
-	l.onlyByName("quorum")
+	l.wantExplicitSource("quorum")
 	if p, _ := l.planFrom("quorum"); p.Expect.MinRevision != p.Source.Revision.Value {
-		t.Errorf("a cluster at revision %d has to reach %d", p.Source.Revision.Value, p.Expect.MinRevision)
+		t.Errorf("the source has revision %d, but verification expects %d", p.Source.Revision.Value, p.Expect.MinRevision)
 	}
 }

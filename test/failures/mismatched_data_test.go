@@ -16,8 +16,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestADataDirCopiedToAnotherMember is no second vote and no second proof, and it is not
-// its owner who is removed for it.
+// A copy of another member's data dir counts neither as a second vote nor as independent evidence,
+// and the plan must not remove the member that it was copied from.
 func TestADataDirCopiedToAnotherMember(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -28,8 +28,8 @@ func TestADataDirCopiedToAnotherMember(t *testing.T) {
 	l.start("m1")
 	l.start("m2")
 	l.await("m1")
-	if d := l.shows(diagnose.DirOfOtherMember); d.Scenario != diagnose.MemberLost {
-		t.Errorf("beside a living quorum: %s", d.Scenario)
+	if d := l.wantFinding(diagnose.DirOfOtherMember); d.Scenario != diagnose.MemberLost {
+		t.Errorf("with a live quorum: %s", d.Scenario)
 	}
 	f := l.facts()
 	p, err := plan.Build(f, diagnose.Diagnose(f), plan.Choices{Case: "case", Token: "token"})
@@ -43,12 +43,12 @@ func TestADataDirCopiedToAnotherMember(t *testing.T) {
 	l.kill("m1", "m2")
 	l.must(os.RemoveAll(l.member("m2").DataDir))
 	if c, _ := l.diagnose().Chosen(); c.Kind != diagnose.FromSurvivor || c.Loss.None() {
-		t.Errorf("one log and its copy: %s, which loses %+v", c.ID, c.Loss)
+		t.Errorf("one WAL and its copy: %s, which loses %+v", c.ID, c.Loss)
 	}
 }
 
-// TestRestoredWithTheOldToken: such a member is started only beside those that began with
-// the same snapshot.
+// A member that was restored with the old token is started only together with members that were
+// restored from the same snapshot.
 func TestRestoredWithTheOldToken(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -58,16 +58,16 @@ func TestRestoredWithTheOldToken(t *testing.T) {
 		l.mustCtl("m1", "snapshot", "save", to)
 	}
 	l.kill("m1", "m2", "m3")
-	l.restore("m3", first, l.names("m3")...)
-	if d := l.shows(diagnose.RestoredBeside); d.Members[2].State != diagnose.StateDamaged || d.Level.Data != diagnose.D0 {
+	l.restore("m3", first, l.restoreFlags("m3")...)
+	if d := l.wantFinding(diagnose.RestoredBeside); d.Members[2].State != diagnose.StateDamaged || d.Level.Data != diagnose.D0 {
 		t.Errorf("one was restored: %s %+v", d.Level, d.Members)
 	}
-	l.restore("m1", first, l.names("m1")...)
+	l.restore("m1", first, l.restoreFlags("m1")...)
 	for _, x := range []struct {
 		snapshot string
 		want     diagnose.Scenario
 	}{{second, diagnose.Rewound}, {first, diagnose.Stopped}} {
-		l.restore("m2", x.snapshot, l.names("m2")...)
+		l.restore("m2", x.snapshot, l.restoreFlags("m2")...)
 		if d := l.diagnose(); d.Scenario != x.want {
 			t.Errorf("all were restored, m2 from %s: %s, want %s", filepath.Base(x.snapshot), d.Scenario, x.want)
 		}
@@ -76,31 +76,31 @@ func TestRestoredWithTheOldToken(t *testing.T) {
 	l.start("m2")
 	l.await("m1")
 	l.put("m1", 3)
-	for _, f := range l.shows(diagnose.RestoredBeside).Findings {
+	for _, f := range l.wantFinding(diagnose.RestoredBeside).Findings {
 		if f.Code == diagnose.RestoredBeside && f.Confidence != diagnose.Possible {
-			t.Errorf("all were restored, and m3 is late: it is %s that it differs", f.Confidence)
+			t.Errorf("all were restored and m3 is behind: confidence is %s, want possible", f.Confidence)
 		}
 	}
 }
 
-// TestIntegrationAVersionIsSkipped: starting them again and again leads nowhere, a rebuild does.
+// After an upgrade that skips minor versions, restarts keep failing and only a rebuild helps.
 func TestIntegrationAVersionIsSkipped(t *testing.T) {
-	l := newLab(t).of(etcds.V3_4, "m1", "m2", "m3").up()
+	l := newLab(t).useVersion(etcds.V3_4, "m1", "m2", "m3").up()
 	l.put("m1", 5)
 	for range wait.Attempts() {
 		if !slices.ContainsFunc(l.facts().Hosts, func(h cluster.HostFacts) bool { return h.Members[0].Disk.Value.DB.Value.ClusterVersion != "3.4.0" }) {
-			break // they have agreed on their version
+			break // all members have recorded the cluster version
 		}
 	}
 	l.kill("m1", "m2", "m3")
-	l.of(etcds.V3_7, "m1", "m2", "m3").start("m1")
-	l.ended("m1")
-	if c, _ := l.shows(diagnose.VersionSkipped).Chosen(); c.Kind != diagnose.FromSurvivor || !c.Loss.None() {
+	l.useVersion(etcds.V3_7, "m1", "m2", "m3").start("m1")
+	l.awaitExit("m1")
+	if c, _ := l.wantFinding(diagnose.VersionSkipped).Chosen(); c.Kind != diagnose.FromSurvivor || !c.Loss.None() {
 		t.Errorf("%s is chosen, which loses %+v", c.ID, c.Loss)
 	}
 }
 
-// TestDamagedDataWasMovedAway, and the members have begun empty.
+// Damaged data dirs were moved away, and the members started empty.
 func TestDamagedDataWasMovedAway(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -111,19 +111,19 @@ func TestDamagedDataWasMovedAway(t *testing.T) {
 		l.must(os.Rename(m.DataDir, m.DataDir+".bak"))
 	}
 	l.up()
-	if d := l.shows(diagnose.HistoryRewound); d.Scenario != diagnose.Rewound {
+	if d := l.wantFinding(diagnose.HistoryRewound); d.Scenario != diagnose.Rewound {
 		t.Errorf("while they serve: %s", d.Scenario)
 	}
 	l.kill("m1", "m2", "m3")
-	for _, c := range l.shows(diagnose.HistoryRewound).Candidates {
+	for _, c := range l.wantFinding(diagnose.HistoryRewound).Candidates {
 		if c.Integrity != diagnose.Unusable && c.Loss.None() {
-			t.Errorf("%s is said to lose nothing", c.ID)
+			t.Errorf("%s claims no loss", c.ID)
 		}
 	}
 }
 
-// TestDataDirIsNamedTooHigh, and a script hides which one etcd uses: the real one is no copy
-// to rebuild from.
+// salvor.yaml names the parent of the real data dir, and a wrapper script hides etcd's flags. The
+// real data dir must not be mistaken for a copy to rebuild from.
 func TestDataDirIsNamedTooHigh(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()

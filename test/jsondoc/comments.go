@@ -8,16 +8,16 @@ import (
 	"strings"
 )
 
-// words puts comments, which speak of Go's names, into those of JSON.
-type words struct {
+// rewriter replaces the Go names in comments with JSON names and values.
+type rewriter struct {
 	*writer
-	// in is the struct, or the named type, that a comment is about.
+	// in is the type that the comment belongs to.
 	in reflect.Type
 }
 
-// about takes the names off the beginning of a comment that is about them: "Term and
-// Vote are the last" is "the last". Where it is about others, or about more, it stays.
-func about(text string, names []string) string {
+// trimSubject removes the leading names from a doc comment: "Term and Vote are the last" becomes
+// "the last". The comment is unchanged unless it starts with exactly these names.
+func trimSubject(text string, names []string) string {
 	rest, named := text, 0
 	for {
 		word := regexp.MustCompile(`^[A-Za-z0-9]+`).FindString(rest)
@@ -45,16 +45,16 @@ func about(text string, names []string) string {
 	return text
 }
 
-// told gives a comment as a reader of JSON understands it.
-func (w words) told(text string) string {
+// rewrite converts a Go comment to Markdown for readers of the JSON.
+func (w rewriter) rewrite(text string) string {
 	text = regexp.MustCompile(`"([^" ][^"]*)"`).ReplaceAllString(text, "`$1`")
 	text = regexp.MustCompile("(^|[ (])(--[a-z][a-z-]+)").ReplaceAllString(text, "$1`$2`")
 	parts := strings.Split(text, "`")
-	for i := 0; i < len(parts); i += 2 { // the others are what is typed or written
+	for i := 0; i < len(parts); i += 2 { // odd parts are code spans
 		parts[i] = w.names(parts[i])
 	}
 	text = strings.Join(parts, "`")
-	// Known.OK, in the words of the code.
+	// "Not OK" refers to Known.OK, which the page calls unknown.
 	text = strings.ReplaceAll(strings.ReplaceAll(text, "not OK", "unknown"), "Not OK", "Unknown")
 	if !strings.Contains(text, ". ") {
 		text = strings.TrimSuffix(text, ".")
@@ -62,14 +62,14 @@ func (w words) told(text string) string {
 	return strings.ReplaceAll(text, "|", `\|`)
 }
 
-// names replaces the names of Go in a text.
-func (w words) names(text string) string {
+// names replaces the Go names in text.
+func (w rewriter) names(text string) string {
 	name := regexp.MustCompile(`\b(?:[a-z]+\.)?[A-Z][A-Za-z0-9]*(?:\.[A-Z][A-Za-z0-9]*)*`)
 	var out strings.Builder
 	end := 0
 	for _, at := range name.FindAllStringIndex(text, -1) {
 		out.WriteString(text[end:at[0]])
-		// A name in capitals is a word like any other unless a clause begins with it.
+		// An all-caps name counts as a field only at the start of a clause.
 		begins := at[0] == 0 || strings.ContainsAny(text[max(at[0]-2, 0):at[0]], ".;:,(")
 		out.WriteString(w.name(text[at[0]:at[1]], begins))
 		end = at[1]
@@ -77,7 +77,7 @@ func (w words) names(text string) string {
 	return out.String() + text[end:]
 }
 
-func (w words) name(name string, begins bool) string {
+func (w rewriter) name(name string, begins bool) string {
 	s := w.source(w.in.PkgPath())
 	parts := strings.Split(name, ".")
 	if parts[0] == strings.ToLower(parts[0]) {
@@ -85,24 +85,24 @@ func (w words) name(name string, begins bool) string {
 		parts = parts[1:]
 	}
 	if s == nil {
-		w.complain("a comment on %s speaks of %s, which only who reads the code knows", w.in, name)
+		w.addProblem("a comment on %s mentions the Go name %s, which readers of the page do not know", w.in, name)
 		return name
 	}
 	last := parts[len(parts)-1]
 	if len(parts) == 1 {
 		f, sibling := s.types[goName(w.in)].fields[last]
 		if last == "Kubernetes" || last == "Go" {
-			return name // whatever fields are called
+			return name // proper nouns, even if a field has the same name
 		}
 		if sibling && f.json != "" && f.json != "-" && (begins || strings.ToUpper(last) != last) {
 			return "`" + f.json + "`"
 		}
 		for _, v := range s.values {
 			if v.name == last {
-				if _, err := strconv.Atoi(v.is); err == nil {
-					return v.is
+				if _, err := strconv.Atoi(v.literal); err == nil {
+					return v.literal
 				}
-				return "`" + v.is + "`"
+				return "`" + v.literal + "`"
 			}
 		}
 	} else if f, ok := s.types[parts[len(parts)-2]].fields[last]; ok && f.json != "" && f.json != "-" {
@@ -110,13 +110,13 @@ func (w words) name(name string, begins bool) string {
 	}
 	_, structure := s.types[last]
 	if len(parts) > 1 || (structure || s.names[last]) && regexp.MustCompile(`[a-z][A-Z]`).MatchString(last) {
-		w.complain("a comment on %s speaks of %s, which only who reads the code knows", w.in, name)
+		w.addProblem("a comment on %s mentions the Go name %s, which readers of the page do not know", w.in, name)
 	}
 	return name
 }
 
-// imported finds a package by its short name among those of the page.
-func (w words) imported(name string) *source {
+// imported returns the already parsed package with the given short name, or nil.
+func (w rewriter) imported(name string) *source {
 	for p, s := range w.sources {
 		if path.Base(p) == name {
 			return s

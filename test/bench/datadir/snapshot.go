@@ -17,21 +17,20 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// subject says what a generated snapshot holds.
-type subject struct {
+// snapshotSpec describes a snapshot to generate.
+type snapshotSpec struct {
 	revisions, keys, valueSize int
-	// fresh is true when every key is written once before any is written again,
-	// in the order of the keys; otherwise the keys take turns.
+	// seed determines the values, and which keys are updated after each has been written once.
 	seed uint64
 }
 
-// batch is how many records a running etcd commits at once at most
+// batch is the most records that a running etcd commits at once
 // (server/storage/backend, defaultBatchLimit).
 const batch = 10000
 
-// generate writes a snapshot file as an etcd that was never compacted leaves
-// it: its own fill, its own order, every value a Kubernetes object.
-func generate(path string, s subject) error {
+// generate writes a snapshot file like that of an etcd that was never compacted, with etcd's page
+// fill and write order. Every value is a Kubernetes object.
+func generate(path string, s snapshotSpec) error {
 	if _, err := os.Stat(path); err == nil {
 		return nil
 	}
@@ -54,13 +53,13 @@ func generate(path string, s subject) error {
 	if err := db.Close(); err != nil {
 		return err
 	}
-	if err := seal(work, size); err != nil {
+	if err := appendDigest(work, size); err != nil {
 		return err
 	}
 	return os.Rename(work, path)
 }
 
-func fill(db *bolt.DB, s subject) error {
+func fill(db *bolt.DB, s snapshotSpec) error {
 	random := rand.New(rand.NewPCG(s.seed, 1))
 	versions := make([]int64, s.keys)
 	creates := make([]int64, s.keys)
@@ -112,7 +111,7 @@ func revisionKey(main int64) []byte {
 	return binary.BigEndian.AppendUint64(append(b, '_'), 0)
 }
 
-// object makes a stored Pod of about size bytes that does not compress well.
+// object returns an encoded Pod of about size bytes that does not compress well.
 func object(random *rand.Rand, k, size int) []byte {
 	filler := make([]byte, size-230)
 	for i := 0; i+8 <= len(filler); i += 8 {
@@ -141,8 +140,8 @@ func object(random *rand.Rand, k, size int) []byte {
 	return append([]byte("k8s\x00"), b...)
 }
 
-// seal cuts a db to its pages and adds the digest of a snapshot.
-func seal(path string, size int64) error {
+// appendDigest truncates a db to its used pages and appends a snapshot's SHA-256 trailer.
+func appendDigest(path string, size int64) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err

@@ -10,14 +10,13 @@ import (
 	"testing"
 )
 
-// Between puts an HTTP server before the S3 server, for answers that other services
-// give. It gives its endpoint. Whatever answer does not answer itself, by returning
-// false, goes on to the S3 server as it came.
+// Proxy starts an HTTP proxy in front of the S3 server and returns its endpoint. Tests use it to
+// imitate other S3 services. If answer returns false, the request is forwarded unchanged.
 func (s *Server) Between(t testing.TB, answer func(w http.ResponseWriter, r *http.Request) bool) string {
 	t.Helper()
 	pass := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(&url.URL{Scheme: "http", Host: s.Endpoint})
-		r.Out.Host = r.In.Host // it is signed
+		r.Out.Host = r.In.Host // the Host header is part of the signature
 	}}
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !answer(w, r) {
@@ -28,7 +27,7 @@ func (s *Server) Between(t testing.TB, answer func(w http.ResponseWriter, r *htt
 	return strings.TrimPrefix(front.URL, "http://")
 }
 
-// Refuse answers with an error in S3's form.
+// Refuse writes an S3 error response.
 func Refuse(w http.ResponseWriter, status int, code, message string) {
 	w.Header().Set("Content-Type", "application/xml")
 	w.WriteHeader(status)
