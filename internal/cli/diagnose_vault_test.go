@@ -23,7 +23,7 @@ func TestIntegrationDiagnosisListsTheVaultOnce(t *testing.T) {
 	k.credentials(s3server.SecretKey)
 	var lists atomic.Int32
 	var hangs atomic.Bool
-	endpoint := s3.Between(t, func(_ http.ResponseWriter, r *http.Request) bool {
+	endpoint := s3.Proxy(t, func(_ http.ResponseWriter, r *http.Request) bool {
 		if hangs.Load() {
 			<-r.Context().Done()
 			return true

@@ -54,7 +54,7 @@ func BenchmarkShipping(t *testing.B) {
 	check(t, err)
 	check(t, bucket.MakeBucket(t.Context(), "plane", minio.MakeBucketOptions{}))
 	every := time.Second
-	s := newShippingFixture(k, k.withBucket(server.Between(t, c.count)), func(c *cluster.Config) { c.Vault.Log.Every = cluster.Span(every) })
+	s := newShippingFixture(k, k.withBucket(server.Proxy(t, c.count)), func(c *cluster.Config) { c.Vault.Log.Every = cluster.Span(every) })
 	s.faults.LogRound = 0
 	restart := func(with time.Duration) {
 		s.agents[0].stop()

@@ -96,7 +96,7 @@ func TestExpiredKeyIsNamedAfterAConnectionReset(t *testing.T) {
 	w := newWorld(t, 1)
 	w.bucket(s)
 	var expired atomic.Bool
-	o := bucketOptions(s.Between(t, func(w http.ResponseWriter, r *http.Request) bool {
+	o := bucketOptions(s.Proxy(t, func(w http.ResponseWriter, r *http.Request) bool {
 		if r.URL.Query().Has("partNumber") {
 			expired.Store(true)
 			if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {

@@ -22,7 +22,7 @@ func TestCleansUpUploadsListedOnlyByExactKey(t *testing.T) {
 	s := s3server.Start(t)
 	w := newWorld(t, 0)
 	direct := w.bucket(s)
-	o := bucketOptions(s.Between(t, func(rw http.ResponseWriter, r *http.Request) bool {
+	o := bucketOptions(s.Proxy(t, func(rw http.ResponseWriter, r *http.Request) bool {
 		if !r.URL.Query().Has("uploads") || r.Method != http.MethodGet || strings.HasSuffix(r.URL.Query().Get("prefix"), ".age") {
 			return false
 		}

@@ -249,7 +249,7 @@ func (b *bench) capture(f fault) {
 		b.Logf("no fixture: the root cause has changed to %+v", d.Cause)
 		return
 	}
-	captured.Keep(b.T, captured.Fixture{Code: code, Cause: cause, Also: f.also, Facts: facts.Facts}, captured.Where{Variant: b.layout, Redact: observe.Redact,
+	captured.Keep(b.T, captured.Fixture{Code: code, Cause: cause, Also: f.also, Facts: facts.Facts}, captured.Options{Variant: b.layout, Redact: observe.Redact,
 		Names: map[string]string{b.dir: "/home/operator", state.Dir(): "/var/lib/salvor-lab"}})
 }
 

@@ -41,7 +41,7 @@ type Fixture struct {
 }
 
 // Options says how to name a fixture, and which host-specific details to replace in it.
-type Where struct {
+type Options struct {
 	// Variant distinguishes fixtures with the same finding code. It may be empty.
 	Variant string
 	// Names maps paths and names of the test host to their placeholders.
@@ -53,7 +53,7 @@ type Where struct {
 
 // Keep writes a fixture if SALVOR_CAPTURE names a directory. It never overwrites a fixture, so the
 // first one with a given name wins.
-func Keep(t testing.TB, f Fixture, w Where) {
+func Keep(t testing.TB, f Fixture, w Options) {
 	t.Helper()
 	dir := os.Getenv(dirEnv)
 	if dir == "" || t.Failed() {

@@ -21,7 +21,7 @@ func fixtureTime() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC
 // normalize replaces the details that depend on where and when the facts were gathered: paths,
 // names, addresses, ports, PIDs, cluster and member IDs, and times. Equal values stay equal, and
 // the intervals between times are preserved.
-func normalize(f cluster.Facts, w Where) (cluster.Facts, error) {
+func normalize(f cluster.Facts, w Options) (cluster.Facts, error) {
 	normalizeHosts(&f)
 	b, err := json.Marshal(f)
 	if err != nil {

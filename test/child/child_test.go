@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-func TestLivesAsLongAsTheTest(t *testing.T) {
+func TestChildExitsWithTest(t *testing.T) {
 	ended := make(chan error, 20)
 	t.Run("while threads exit", func(t *testing.T) {
 		for range cap(ended) {

@@ -57,7 +57,7 @@ func withUntrustedClient(other *lab) func(*cluster.Config) {
 }
 
 // Before Salvor changes stopped members, it must be sure that it can query them afterwards.
-func TestIntegrationWrongClientFilesOfTheDead(t *testing.T) {
+func TestIntegrationWrongClientFilesWithStoppedMembers(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")
@@ -100,7 +100,7 @@ func TestIntegrationBadSnapshots(t *testing.T) {
 
 // A compressed snapshot is the only source left. Salvor must ask the operator to extract it, and
 // must not report that all data is lost.
-func TestIntegrationPackedSnapshot(t *testing.T) {
+func TestIntegrationCompressedSnapshot(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m1", "m2", "m3")

@@ -23,7 +23,7 @@ func (l *lab) wantOldFilesUnchanged(before map[string]string) {
 }
 
 // The data dir contains files that do not belong to etcd.
-func TestIntegrationForeignFolder(t *testing.T) {
+func TestIntegrationUnrelatedFilesInDataDir(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.lose("m2", "m3")

@@ -16,7 +16,7 @@ import (
 
 // The first diagnosis over SSH writes only the salvor binary to the hosts, and the second writes
 // nothing. This holds for intact, damaged and missing data.
-func TestIntegrationDiagnoseLeavesOnlyItsProgram(t *testing.T) {
+func TestIntegrationDiagnoseWritesOnlyItsBinary(t *testing.T) {
 	t.Parallel()
 	machine := sshtest.Start(t)
 	l := labOf(t, 3)

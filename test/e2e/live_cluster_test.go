@@ -43,7 +43,7 @@ func (l *lab) rawClient(name string) *clientv3.Client {
 
 // A voter was added but never started, and then another member lost its disk. The remaining two of
 // four voters have no quorum, but they have all the data.
-func TestIntegrationAVoteForNobody(t *testing.T) {
+func TestIntegrationUnstartedVoter(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()
@@ -121,7 +121,7 @@ const busyWrites = 500
 
 // Three healthy members take 500 writes per second while other processes saturate every CPU.
 // Repeated diagnoses may report the resource shortage, but no other problem and no plan.
-func TestIntegrationNobodyIsAccused(t *testing.T) {
+func TestIntegrationNoFalseFindingsUnderLoad(t *testing.T) {
 	runs, full := 3, false
 	if n, err := strconv.Atoi(os.Getenv(busyRunsEnv)); err == nil {
 		runs, full = n, true

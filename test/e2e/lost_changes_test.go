@@ -10,7 +10,7 @@ import (
 
 // The operator restores a snapshot although a disk has newer data. The report must include a
 // working command that lists the lost changes.
-func TestIntegrationWhatARestoreHasUndone(t *testing.T) {
+func TestIntegrationReportListsLostChanges(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()

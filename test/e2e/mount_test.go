@@ -85,7 +85,7 @@ func TestIntegrationFullStateDir(t *testing.T) {
 }
 
 // The disk of a lost data dir is read-only.
-func TestIntegrationReadOnlyFolder(t *testing.T) {
+func TestIntegrationReadOnlyDirectory(t *testing.T) {
 	t.Parallel()
 	skipUnlessRoot(t)
 	l := labOf(t, 3)

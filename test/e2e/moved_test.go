@@ -34,7 +34,7 @@ func TestIntegrationMovedWhileRunning(t *testing.T) {
 
 // etcd exits within half a minute when its files are gone. Here m3 exits just after m2 has been
 // removed from the cluster. The run is interrupted, and a new recovery uses the only remaining disk.
-func TestIntegrationMovedAndDying(t *testing.T) {
+func TestIntegrationMovedMemberExitsDuringRecovery(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
 	l.write()

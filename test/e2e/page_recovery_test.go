@@ -72,7 +72,7 @@ func TestIntegrationPageRecoveryOfBrokenDBs(t *testing.T) {
 }
 
 // The dbs are intact, but every WAL is gone.
-func TestIntegrationPageRecoveryWithoutLogs(t *testing.T) {
+func TestIntegrationPageRecoveryWithoutWALs(t *testing.T) {
 	t.Parallel()
 	l := filled(t)
 	l.damageAll(true)

@@ -184,7 +184,7 @@ func fieldsOf(t *testing.T, doc []byte) map[string]string {
 
 // An interrupted run of a released version is resumed and cleaned up. Data that another case moved
 // aside is kept.
-func TestReleasedCaseGoesOn(t *testing.T) {
+func TestReleasedCaseResumes(t *testing.T) {
 	eachReleased(t, func(t *testing.T, _ string) {
 		finished, interrupted := releasedCases(t)
 		onReleased(t, "resume", interrupted).want(t, 0, "Recovered and verified")
@@ -202,7 +202,7 @@ func TestReleasedCaseGoesOn(t *testing.T) {
 }
 
 // An interrupted run of a released version is rolled back.
-func TestReleasedCaseGoesBack(t *testing.T) {
+func TestReleasedCaseRollsBack(t *testing.T) {
 	eachReleased(t, func(t *testing.T, _ string) {
 		_, interrupted := releasedCases(t)
 		was := tree(t, filepath.Join(releasedRoot, "m1/etcd.salvor-"+interrupted, "member/snap"))

@@ -48,7 +48,7 @@ func TestIntegrationFiveMembersTwoLost(t *testing.T) {
 
 // A single member has no peer to recover from. WAL entries after the damage may be lost, and Salvor
 // must report the damage.
-func TestIntegrationOneMemberDamagedLog(t *testing.T) {
+func TestIntegrationSingleMemberDamagedWAL(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 1)
 	l.write()

@@ -72,7 +72,7 @@ func TestOldFiles(t *testing.T) {
 }
 
 // A member's process exists but is suspended.
-func TestStands(t *testing.T) {
+func TestSuspendedProcess(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.must(l.run["m3"].Process.Signal(syscall.SIGSTOP))
@@ -85,7 +85,7 @@ func TestStands(t *testing.T) {
 }
 
 // The quota is filled with live data. It is large enough that recently freed pages do not matter.
-func TestIntegrationFullOfData(t *testing.T) {
+func TestIntegrationQuotaFullOfLiveData(t *testing.T) {
 	l := newLab(t).up("--quota-backend-bytes=16777216")
 	value := strings.Repeat("x", 100<<10)
 	for i := range 200 {

@@ -73,7 +73,7 @@ func (l *lab) mountDisk(at string, size int64) {
 }
 
 // A member's dedicated disk fills up, then stalls, and is finally unmounted.
-func TestIntegrationOwnDisk(t *testing.T) {
+func TestIntegrationDedicatedDiskFaults(t *testing.T) {
 	if !inMountNamespace(t) {
 		return
 	}

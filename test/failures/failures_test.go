@@ -19,7 +19,7 @@ import (
 )
 
 // Each case damages a fresh copy of one stopped member's files in a different way.
-func TestAtRest(t *testing.T) {
+func TestDamagedFilesOfStoppedMember(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 30)

@@ -13,7 +13,7 @@ import (
 
 // One member is started with --force-new-cluster. It lacks the last write that the others
 // acknowledged, but soon has a higher revision than they do.
-func TestForcedAlone(t *testing.T) {
+func TestForceNewClusterOnOneMember(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)

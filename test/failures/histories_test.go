@@ -37,7 +37,7 @@ func (l *lab) saveSnapshot(name string, more int) string {
 }
 
 // Two members start empty and reach a higher revision than the third, which has the only real data.
-func TestTwoBeganEmptyAndOvertookTheThird(t *testing.T) {
+func TestTwoEmptyMembersOvertakeTheThird(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m3", 4)
@@ -111,7 +111,7 @@ func TestOldDataDirsAreFoundAfterARestoreAtAHighRevision(t *testing.T) {
 
 // Members that started empty are not healthy, even at a higher revision than a copy of their old
 // data dir. A copy from the current history causes no finding.
-func TestAllBeganEmptyAndOvertookTheirCopies(t *testing.T) {
+func TestEmptyMembersOvertakeTheirOldCopy(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 4)
@@ -157,7 +157,7 @@ func TestRestoredFromTwoSnapshots(t *testing.T) {
 
 // A snapshot is newer than the survivor, which had been down. Nothing shows that they share a
 // history, so the snapshot is offered but not chosen.
-func TestASnapshotGoesFurtherThanTheSurvivor(t *testing.T) {
+func TestSnapshotNewerThanSurvivor(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m3", 3)
@@ -176,7 +176,7 @@ func TestASnapshotGoesFurtherThanTheSurvivor(t *testing.T) {
 
 // A snapshot of an abandoned history neither prevents replacing a member nor raises the revision
 // that verification expects.
-func TestASnapshotOfAHistoryThatWasGivenUp(t *testing.T) {
+func TestSnapshotOfAbandonedHistory(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	monday, tuesday := l.saveSnapshot("monday.db", 20), l.saveSnapshot("tuesday.db", 0)

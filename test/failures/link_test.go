@@ -13,7 +13,7 @@ import (
 
 // A data dir behind a dangling symbolic link does not count as lost until the operator creates the
 // link's target.
-func TestLinksToNothing(t *testing.T) {
+func TestDanglingDataDirLinks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m3", 3)
@@ -40,7 +40,7 @@ func TestLinksToNothing(t *testing.T) {
 }
 
 // A WAL on an unmounted disk does not count as lost, and no plan is made without it.
-func TestLogBehindALinkToNothing(t *testing.T) {
+func TestDanglingWALLinks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m3", 3)

@@ -10,7 +10,7 @@ import (
 )
 
 // etcd's member list differs from the configuration in several ways.
-func TestIntegrationLists(t *testing.T) {
+func TestIntegrationMemberListDrift(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	all := l.cfg

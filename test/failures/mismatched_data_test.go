@@ -84,7 +84,7 @@ func TestRestoredWithTheOldToken(t *testing.T) {
 }
 
 // After an upgrade that skips minor versions, restarts keep failing and only a rebuild helps.
-func TestIntegrationAVersionIsSkipped(t *testing.T) {
+func TestIntegrationSkippedVersion(t *testing.T) {
 	l := newLab(t).useVersion(etcds.V3_4, "m1", "m2", "m3").up()
 	l.put("m1", 5)
 	for range wait.Attempts() {
@@ -124,7 +124,7 @@ func TestDamagedDataWasMovedAway(t *testing.T) {
 
 // salvor.yaml names the parent of the real data dir, and a wrapper script hides etcd's flags. The
 // real data dir must not be mistaken for a copy to rebuild from.
-func TestDataDirIsNamedTooHigh(t *testing.T) {
+func TestConfiguredDataDirIsParentOfRealOne(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)

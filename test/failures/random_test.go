@@ -235,7 +235,7 @@ func (l history) checkPlan(required, recoverable int64) (planned bool, err error
 // Real files are damaged by random operator mistakes and disk faults. The source that Salvor picks
 // must be a state that the cluster really had, must not be older than an intact db, and must match
 // the reported loss.
-func TestIntegrationRandomWrecks(t *testing.T) {
+func TestIntegrationRandomFileDamage(t *testing.T) {
 	t.Parallel()
 	seeds := []uint64{0, 1, 2, 3, 4, 17, 25, 120, 149, 243}
 	for seed := uint64(1000); sample.Exhaustive() && seed < 1200; seed++ {

@@ -37,7 +37,7 @@ func (l *lab) copyDisks(name string) string {
 
 // Members are restored from volume snapshots. Each disk is intact, but together they have lost
 // acknowledged writes.
-func TestIntegrationDisksPutBackInTime(t *testing.T) {
+func TestIntegrationRevertedDisks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
@@ -107,7 +107,7 @@ func TestIntegrationDisksPutBackInTime(t *testing.T) {
 }
 
 // All disks are reverted together and agree with each other. Only a later snapshot shows the loss.
-func TestAllDisksPutBackTogether(t *testing.T) {
+func TestAllDisksRevertedTogether(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
@@ -143,7 +143,7 @@ func TestAllDisksPutBackTogether(t *testing.T) {
 }
 
 // A reverted member exits when the leader refers to entries that it no longer has. It is replaced.
-func TestPutBackBesideAQuorum(t *testing.T) {
+func TestRevertedMemberWithLiveQuorum(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)

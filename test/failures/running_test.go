@@ -58,7 +58,7 @@ func (l *lab) leader() string {
 }
 
 // The cluster serves, but is unstable in several ways.
-func TestIntegrationUnsteady(t *testing.T) {
+func TestIntegrationUnstableCluster(t *testing.T) {
 	l := newLab(t).up()
 	// Two configured members have the same client URL.
 	own := l.cfg.Members[1].ClientURLs
@@ -105,7 +105,7 @@ func (l *lab) startUnprivileged(n string) {
 
 // A member's file descriptor limit is first too low for it to start, and then exhausted by
 // connections.
-func TestIntegrationFewFiles(t *testing.T) {
+func TestIntegrationOpenFileLimit(t *testing.T) {
 	l := newLab(t).up()
 	again := func(limit string) {
 		l.kill("m3")
@@ -147,7 +147,7 @@ func TestIntegrationIsolated(t *testing.T) {
 }
 
 // The db consists mostly of free pages after a large deletion.
-func TestIntegrationAir(t *testing.T) {
+func TestIntegrationFragmentedDB(t *testing.T) {
 	l := newLab(t).singleMember().up("--max-request-bytes=33554432")
 	value := strings.Repeat("x", 4<<20)
 	for i := range 28 {
@@ -188,7 +188,7 @@ func TestUnreachable(t *testing.T) {
 }
 
 // The data was written by a newer etcd than the installed one.
-func TestIntegrationOlderProgram(t *testing.T) {
+func TestIntegrationOlderEtcdBinary(t *testing.T) {
 	l := newLab(t).singleMember().up()
 	l.put("m1", 3)
 	l.snapshotAndLose()
@@ -197,7 +197,7 @@ func TestIntegrationOlderProgram(t *testing.T) {
 }
 
 // A snapshot is older than the revision that a watcher has seen.
-func TestShortData(t *testing.T) {
+func TestSnapshotOlderThanWatcher(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).singleMember().up()
 	place := l.file("backups")
@@ -214,7 +214,7 @@ func TestShortData(t *testing.T) {
 }
 
 // The data dir has v2 store content, which etcd 3.6 refuses to start with.
-func TestIntegrationOldStore(t *testing.T) {
+func TestIntegrationV2Store(t *testing.T) {
 	l := newLab(t).singleMember().useVersion(etcds.V3_5, "m1")
 	flags := []string{"--enable-v2", "--snapshot-count=10"}
 	l.up(flags...)

@@ -85,7 +85,7 @@ One of what a waiter can do.
 }
 
 // A type that the page cannot describe, or a comment that uses a Go name, is an error.
-func TestComplaints(t *testing.T) {
+func TestPageErrors(t *testing.T) {
 	p := samplePage(Document{Kind: "Strange", Of: reflect.TypeFor[sample.Strange]()}, Document{Kind: "Dish", Of: reflect.TypeFor[sample.Dish]()},
 		Document{Kind: "Dish", Of: reflect.TypeFor[sample.Brought]()})
 	delete(p.Forms, reflect.TypeFor[sample.Number]())

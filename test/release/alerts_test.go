@@ -42,7 +42,7 @@ func promtool(t *testing.T, verb string, file object) {
 	}
 }
 
-func TestIntegrationEveryAlertBothWays(t *testing.T) {
+func TestIntegrationAlertsFireAndStayQuiet(t *testing.T) {
 	var shipped struct {
 		Groups []struct {
 			Rules []struct {
@@ -83,7 +83,7 @@ func checkLink(t *testing.T, link string) {
 	}
 }
 
-func TestIntegrationQueriesOfTheDashboard(t *testing.T) {
+func TestIntegrationDashboardQueries(t *testing.T) {
 	var board struct {
 		Panels []struct{ Targets []struct{ Expr string } }
 	}

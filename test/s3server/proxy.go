@@ -12,7 +12,7 @@ import (
 
 // Proxy starts an HTTP proxy in front of the S3 server and returns its endpoint. Tests use it to
 // imitate other S3 services. If answer returns false, the request is forwarded unchanged.
-func (s *Server) Between(t testing.TB, answer func(w http.ResponseWriter, r *http.Request) bool) string {
+func (s *Server) Proxy(t testing.TB, answer func(w http.ResponseWriter, r *http.Request) bool) string {
 	t.Helper()
 	pass := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(&url.URL{Scheme: "http", Host: s.Endpoint})

@@ -93,7 +93,7 @@ func (c *controlPlane) captureAs(x captured.Fixture) {
 	for _, m := range c.otherHosts {
 		names[m.root] = ""
 	}
-	captured.Keep(c.t, x, captured.Where{Variant: "apiserver", Redact: Redact, Names: names})
+	captured.Keep(c.t, x, captured.Options{Variant: "apiserver", Redact: Redact, Names: names})
 }
 
 func hasFinding(d diagnose.Diagnosis, code diagnose.Code) bool {

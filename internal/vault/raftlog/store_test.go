@@ -205,7 +205,7 @@ func TestBucketWithLocks(t *testing.T) {
 	must(0, client.MakeBucket(t.Context(), "plane", minio.MakeBucketOptions{ObjectLocking: true}))
 	var requests atomic.Int32
 	var forgets atomic.Bool
-	between := server.Between(t, func(_ http.ResponseWriter, r *http.Request) bool {
+	between := server.Proxy(t, func(_ http.ResponseWriter, r *http.Request) bool {
 		requests.Add(1)
 		return forgets.Load() && r.Method == http.MethodPut
 	})

@@ -32,7 +32,7 @@ func bucket(t *testing.T, s *s3server.Server, name string, o minio.MakeBucketOpt
 func viaProxy(t *testing.T, s *s3server.Server, name string, answer func(http.ResponseWriter, *http.Request) bool, change ...func(*s3.Options)) *s3.Target {
 	t.Helper()
 	o := options(s, name)
-	o.Endpoint = s.Between(t, answer)
+	o.Endpoint = s.Proxy(t, answer)
 	for _, c := range change {
 		c(&o)
 	}
