@@ -5,7 +5,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-func setUnknown[T any](k *cluster.Known[T]) { *k = cluster.Unknown[T]("taken") }
+func setUnknown[T any](k *cluster.Known[T]) { *k = cluster.Unknown[T]("not observed") }
 
 // MakeUnknown makes one kind of fact unknown on one host. It reports false if the host has no such fact.
 func (w *World) MakeUnknown(n diagnose.Need, host int) bool {
@@ -21,7 +21,7 @@ func (w *World) MakeUnknown(n diagnose.Need, host int) bool {
 	}
 	if n == diagnose.NeedOutside { // these facts belong to the coordinator, not to a host
 		for i, a := range w.Facts.Outside {
-			w.Facts.Outside[i] = cluster.APIServer{URL: a.URL, Direct: a.Direct, Named: a.Named, Why: "taken"}
+			w.Facts.Outside[i] = cluster.APIServer{URL: a.URL, Direct: a.Direct, Named: a.Named, Why: "not observed"}
 		}
 		return len(w.Facts.Outside) > 0
 	}
@@ -30,7 +30,7 @@ func (w *World) MakeUnknown(n diagnose.Need, host int) bool {
 		return false
 	}
 	if n == diagnose.NeedHost {
-		*h = cluster.HostFacts{Name: h.Name, Reached: cluster.Unknown[cluster.HostInfo]("taken")}
+		*h = cluster.HostFacts{Name: h.Name, Reached: cluster.Unknown[cluster.HostInfo]("not observed")}
 		return true
 	}
 	did := false
@@ -173,7 +173,7 @@ func unknownKubeFact(node *cluster.NodeFacts, n diagnose.Need) bool {
 		return had
 	case diagnose.NeedKubeCerts:
 		for i := range k.Certs {
-			k.Certs[i].Certificate = cluster.Unknown[cluster.Certificate]("taken")
+			k.Certs[i].Certificate = cluster.Unknown[cluster.Certificate]("not observed")
 			k.Certs[i].Issued, k.Certs[i].KeyFits = cluster.Known[bool]{}, cluster.Known[bool]{}
 		}
 		k.Served = nil
@@ -184,7 +184,7 @@ func unknownKubeFact(node *cluster.NodeFacts, n diagnose.Need) bool {
 	case diagnose.NeedAPIServers:
 		for i := range node.APIServers {
 			a := &node.APIServers[i]
-			*a = cluster.APIServer{URL: a.URL, Direct: a.Direct, Named: a.Named, Why: "taken"}
+			*a = cluster.APIServer{URL: a.URL, Direct: a.Direct, Named: a.Named, Why: "not observed"}
 		}
 	default:
 		return false
