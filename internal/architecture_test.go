@@ -69,9 +69,11 @@ func documentedLayers(t *testing.T) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	_, section, _ := strings.Cut(string(text), "\n## Layers\n")
+	section, _, _ = strings.Cut(section, "\n## ")
 	var layers []string
-	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z]+)/` \\|").FindAllSubmatch(text, -1) {
-		layers = append(layers, string(m[1]))
+	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z]+)/` \\|").FindAllStringSubmatch(section, -1) {
+		layers = append(layers, m[1])
 	}
 	return layers
 }

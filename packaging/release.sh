@@ -5,6 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022
+export LC_ALL=C # the man pages show the default of --lang
 version=$1
 shift
 

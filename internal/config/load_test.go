@@ -127,6 +127,17 @@ func TestSaveLoadRoundTrip(t *testing.T) {
 	}
 }
 
+// A file that an earlier release saved loads with all its fields.
+func TestLoadFormat1(t *testing.T) {
+	got, err := Load("testdata/format1.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if d := gocmp.Diff(full(), got); d != "" {
+		t.Errorf("testdata/format1.yaml (-want +got):\n%s", d)
+	}
+}
+
 func read(t *testing.T, path string) string {
 	t.Helper()
 	b, err := os.ReadFile(path)

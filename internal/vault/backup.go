@@ -41,8 +41,9 @@ type Result struct {
 	Failed   map[string]error
 }
 
-// Begin starts a backup on every reachable target, and fails if there is none. Targets with object
-// lock protect the backup until retainUntil, unless that is zero.
+// Begin starts a backup on every reachable target except those in Config.Later, which get a copy
+// afterwards. It fails if no target is left. Targets with object lock protect the backup until
+// retainUntil, unless that is zero.
 func (v *Vault) Begin(ctx context.Context, cluster catalog.Cluster, retainUntil time.Time) (*Backup, error) {
 	if len(v.cfg.Recipients) == 0 && !v.cfg.Plain {
 		return nil, i18n.Errorf("begin backup: no encryption recipient is configured, and unencrypted backups are not enabled")

@@ -29,7 +29,7 @@ func (e *messageError) Text() Text    { return e.text }
 func (e *messageError) Unwrap() error { return e.error }
 
 // ErrorText returns the message of err, or the zero Text if err is nil. In English it equals
-// err.Error(). The parts that come from the operating system or a library stay in English.
+// err.Error(). Most parts that come from the operating system or a library stay in English.
 func ErrorText(err error) Text {
 	if err == nil {
 		return Text{}
@@ -46,6 +46,9 @@ func ErrorText(err error) Text {
 	case interface{ Unwrap() []error }:
 		causes = e.Unwrap()
 	}
+	if len(causes) == 0 {
+		return systemErrorText(err)
+	}
 	var texts []Text
 	for _, cause := range causes {
 		texts = append(texts, ErrorText(cause))
@@ -59,6 +62,21 @@ func ErrorText(err error) Text {
 		return inner
 	}
 	return Join([]Text{Verbatim(prefix), inner}, "")
+}
+
+// systemErrorText translates the most common errors of the operating system and the standard
+// library, which have no Text of their own. Any other error stays verbatim.
+func systemErrorText(err error) Text {
+	message := err.Error()
+	for _, known := range []Text{
+		Textf("no such file or directory"), Textf("file does not exist"), Textf("permission denied"),
+		Textf("no space left on device"), Textf("read-only file system"), Textf("context deadline exceeded"),
+	} {
+		if known.Key == message {
+			return known
+		}
+	}
+	return Verbatim(message)
 }
 
 // WithHint attaches to err what the operator can do about it, usually the next command. Each line

@@ -31,6 +31,7 @@ func TestErrorTextTranslatesWrappedErrors(t *testing.T) {
 		"foreign wrapper": {&fs.PathError{Op: "open", Path: "/100%d", Err: cause}, "open /100%d: " + chinese},
 		"join":            {errors.Join(cause, fs.ErrClosed, cause), chinese + "\nfile already closed\n" + chinese},
 		"round trip":      {ErrorText(cause).Err(), chinese},
+		"system error":    {&fs.PathError{Op: "open", Path: "/a", Err: fs.ErrPermission}, "open /a: 权限不足"},
 		"foreign":         {fs.ErrClosed, "file already closed"},
 		"cause not last":  {fmt.Errorf("%w, twice", cause), cause.Error() + ", twice"},
 	} {

@@ -1,25 +1,25 @@
-# What Salvor knows of one control plane: its machines, its etcd members and
-# where its snapshots lie. Every field: docs/CONFIG.md; for editors:
-# docs/salvor.schema.json. Keep a copy of this file away from these machines.
+# Salvor's configuration for one control plane: its hosts, etcd members and
+# snapshot locations. Reference: docs/CONFIG.md. Schema for editors:
+# docs/salvor.schema.json. Keep a copy of this file outside the cluster.
 #
 # Next: salvor diagnose
 #
-# To look at:
+# To review:
 # - etcd-9 is elsewhere: a note so long that it has to be broken into two lines
 #   of comment
 
-# A name for people; it appears in reports.
+# The cluster's name, as shown in reports.
 cluster: prod
 
-# Which cluster this is, as `salvor init` saw it. `salvor init --new-cluster`
-# records it again.
+# The cluster's identity, as recorded by `salvor init`. `salvor init
+# --new-cluster` records it again.
 identity:
   kubeSystemUID: 5b0e-11
   ca: 9f86d081
   revision: 20361
 
-# The machines. via: ssh reaches another one, local works in the salvor process
-# itself, child in a child process on this machine. stateDir holds Salvor's
+# The hosts. via is ssh for a remote host, local to work in the salvor process
+# itself, or child to work in a local child process. stateDir holds Salvor's
 # lock, cases and images.
 hosts:
   - name: a
@@ -36,9 +36,9 @@ hosts:
     knownHosts: /etc/hosts-a
     sudo: true
 
-# The etcd members that the cluster ought to have. run says who starts and stops
-# a member: a systemd unit, a kubelet from a static pod's manifest, or Salvor
-# itself with a command.
+# The etcd members that the cluster should have. run sets how a member is
+# started and stopped: as a systemd unit, as a static pod, or by Salvor itself
+# with a command.
 members:
   - name: etcd-1
     host: a
@@ -82,15 +82,15 @@ members:
     run:
       staticPod: /etc/kubernetes/manifests/etcd.yaml
 
-# What Salvor shows etcd when it asks a live member.
+# The credentials with which Salvor connects to etcd.
 client:
   ca: /pki/ca.crt
   cert: /pki/c.crt
   key: /pki/c.key
 
-# What stands on the members: the load balancer before the API servers, and
-# every machine with a kubelet. api is the machine's own API server, kubeconfig
-# a file there with which Salvor may ask it.
+# The load balancer in front of the API servers, and every host with a kubelet.
+# api is the host's own API server, and kubeconfig is a file on that host with
+# which Salvor can query it.
 kubernetes:
   loadBalancer: https://lb.example
   nodes:
@@ -108,18 +108,17 @@ kubernetes:
         systemd: kube-scheduler.service
     - host: b
 
-# Files that are etcd snapshots, and folders that hold some.
+# etcd snapshot files, and directories that contain them.
 snapshots:
   - host: a
     path: /backup
 
-# Files that note the highest revision ever seen, for the day when etcd itself
-# is lost.
+# Files that record the highest revision ever seen, in case etcd itself is lost.
 witnesses:
   - host: a
     path: /var/lib/witness.json
 
-# What was promised: time until recovered (rto), and how much may be lost (rpo).
+# The recovery time objective (rto) and recovery point objective (rpo).
 objectives:
   rto: 15m
   rpo: 1m30s

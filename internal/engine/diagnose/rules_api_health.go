@@ -89,7 +89,7 @@ func findAPIDown(v view) []occurrence {
 	var out []occurrence
 	for _, a := range v.apis(true) {
 		if a.api.Layer == cluster.LayerNone {
-			out = append(out, occurrence{a.host, []any{a.api.URL, a.api.Explain()}, []i18n.Text{i18n.Textf("%s: no TCP connection: %s", a.api.URL, a.api.Explain())}})
+			out = append(out, occurrence{a.host, []any{a.api.URL, a.api.Explain()}, []i18n.Text{i18n.Textf("%s: no TCP connection{: %[2]s}", a.api.URL, a.api.Explain())}})
 		}
 	}
 	return out

@@ -136,7 +136,7 @@ func findIsolated(v view) []occurrence {
 	for _, m := range v.inState(StateNoQuorum) {
 		serve := names(v.inState(StateServing))
 		out = append(out, occurrence{m.cfg.Name, []any{serve}, []i18n.Text{
-			i18n.Textf("%s responds at %s but has no leader: %s", m.cfg.Name, m.facts.Live.Value.Endpoint, m.facts.Live.Value.Linearizable.Explain()), i18n.Textf("%s are serving with a quorum", serve)}})
+			i18n.Textf("%[1]s responds{ at %[2]s} but has no leader{: %[3]s}", m.cfg.Name, m.facts.Live.Value.Endpoint, m.facts.Live.Value.Linearizable.Explain()), i18n.Textf("%s are serving with a quorum", serve)}})
 	}
 	return out
 }

@@ -101,7 +101,7 @@ func findLeaderless(v view) []occurrence {
 	}
 	s := occurrence{subject: "etcd", args: []any{names(ms)}}
 	for _, m := range ms {
-		s.evidence = append(s.evidence, i18n.Textf("%s is running, leader %s: %s", m.cfg.Name, m.facts.Live.Value.Leader, m.facts.Live.Value.Linearizable.Explain()))
+		s.evidence = append(s.evidence, i18n.Textf("%s is running, leader %s{: %[3]s}", m.cfg.Name, m.facts.Live.Value.Leader, m.facts.Live.Value.Linearizable.Explain()))
 	}
 	return []occurrence{s}
 }

@@ -138,7 +138,7 @@ func serviceOccurrence(host string, s cluster.ServiceFacts) occurrence {
 	if why.IsZero() {
 		why = i18n.Textf("no process")
 	}
-	return occurrence{host, []any{s.Unit, state, why}, []i18n.Text{i18n.Textf("unit %s: %s; %s: %s", s.Unit, state, s.Endpoint, why)}}
+	return occurrence{host, []any{s.Unit, state, why}, []i18n.Text{i18n.Textf("unit %s: %s; {%[3]s: }%[4]s", s.Unit, state, s.Endpoint, why)}}
 }
 
 // findRuntimeDB finds container runtimes that log db damage and do not respond. For a runtime that

@@ -78,17 +78,18 @@ func (m localHost) parts(ctx context.Context, place string) ([]string, error) {
 	return out, err
 }
 
-// checkFile records what a file is, or what an archive contains.
+// checkFile looks in one file of a backup directory for the keys and configuration that a restore
+// needs besides the snapshot. It opens archives to search their contents.
 func (s *partSearch) checkFile(file string) error {
 	name := filepath.ToSlash(file)
 	if s.noteKey(name) {
 		return nil
 	}
-	configures, archive, opaque := kindOf(name)
+	isConfig, archive, opaque := kindOf(name)
 	switch {
 	case opaque:
 		return i18n.Errorf("cannot inspect this type of archive")
-	case !configures && archive == "":
+	case !isConfig && archive == "":
 		return nil
 	}
 	f, err := os.Open(file)
@@ -96,7 +97,7 @@ func (s *partSearch) checkFile(file string) error {
 		return err
 	}
 	defer f.Close()
-	if configures {
+	if isConfig {
 		return s.noteConfig(f)
 	}
 	return s.inArchive(f, archive == "gz")
@@ -104,7 +105,7 @@ func (s *partSearch) checkFile(file string) error {
 
 // kindOf classifies a file by its name. An archive that is encrypted or in an unsupported format is
 // opaque, and could contain anything.
-func kindOf(name string) (configures bool, archive string, opaque bool) {
+func kindOf(name string) (isConfig bool, archive string, opaque bool) {
 	switch strings.ToLower(path.Ext(name)) {
 	case ".yaml", ".yml", ".json", ".conf":
 		return true, "", false
@@ -175,8 +176,8 @@ func (s *partSearch) inArchive(r io.Reader, packed bool) error {
 		case err != nil:
 			return err
 		}
-		configures, _, _ := kindOf(h.Name)
-		if h.Typeflag != tar.TypeReg || s.noteKey(h.Name) || !configures {
+		isConfig, _, _ := kindOf(h.Name)
+		if h.Typeflag != tar.TypeReg || s.noteKey(h.Name) || !isConfig {
 			continue
 		}
 		if err := s.noteConfig(in); err != nil {

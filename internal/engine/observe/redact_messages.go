@@ -52,7 +52,7 @@ func redactMessagesIn(doc []byte) []byte {
 			return
 		}
 		for i, child := range n.children {
-			childName := ""
+			childName := name // the elements of a list belong to its field
 			if i < len(n.names) {
 				childName = n.names[i]
 			}

@@ -10,8 +10,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// overrides reports whether the operator's source replaces the data of all members, whatever
-// the diagnosis recommends. On a healthy cluster, naming a source is not enough for that.
+// overrides reports whether the data of all members is replaced, whatever the diagnosis recommends.
+// That is so for `salvor restore` (Rewind), for a failover to the standby (Takeover), and for
+// `salvor recover --source` unless the cluster is healthy.
 func (c Choices) overrides(d diagnose.Diagnosis) bool {
 	named := cluster.ParseSource(c.Source).ReplacesAll()
 	namedAfterFailure := named && d.Scenario != diagnose.Healthy

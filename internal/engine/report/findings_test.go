@@ -34,7 +34,7 @@ func TestFindingsSortedBySeverity(t *testing.T) {
 	if err := Diagnosis(&verbose, d, f, Options{Width: 400, Verbose: true}); err != nil {
 		t.Fatal(err)
 	}
-	if n := strings.Count(verbose.String(), "clock is not synchronized"); n != 4 {
+	if n := strings.Count(verbose.String(), "clock is not synchronized. It may drift"); n != 4 {
 		t.Errorf("with --verbose the clock finding appears %d times, want 4", n)
 	}
 }

@@ -108,7 +108,7 @@ func (in *Inventory) Add(key string, value []byte) {
 
 func (in *Inventory) decode(m Meta, value []byte, marked bool) error {
 	isBackup := m.Group == "velero.io" || m.Group == "snapshot.storage.k8s.io"
-	if !marked && !isBackup && !detailed(m.Resource) {
+	if !marked && !isBackup && !needsContent(m.Resource) {
 		return nil
 	}
 	obj, err := api.Decode(value, 0)
@@ -128,7 +128,8 @@ func (in *Inventory) decode(m Meta, value []byte, marked bool) error {
 	return err
 }
 
-func detailed(resource string) bool {
+// needsContent reports whether the inventory reads more than the metadata of this resource's objects.
+func needsContent(resource string) bool {
 	switch resource {
 	case "nodes", "pods", "persistentvolumes", "persistentvolumeclaims", "volumeattachments", "jobs", "cronjobs", "horizontalpodautoscalers", "leases", "configmaps", "secrets",
 		"endpointslices", "statefulsets", "validatingwebhookconfigurations", "mutatingwebhookconfigurations", "roles", "clusterroles", "rolebindings", "clusterrolebindings":

@@ -118,7 +118,7 @@ func TestProveIdle(t *testing.T) {
 	m := newTestHost(t, cluster.Node{CRI: filepath.Join(t.TempDir(), "none.sock")})
 	m.refuses(ProveIdle{}, "get the version of the container runtime") // containers outlive the runtime
 	m.runtime(sandbox{name: "shop/db"})
-	m.refuses(ProveIdle{}, "1 pods are still running there")
+	m.refuses(ProveIdle{}, "1 pod is still running there")
 	m.runtime(sandbox{name: "kube-system/etcd", static: true})
 	m.passes(ProveIdle{})
 	m.shell("systemctl start kubelet")

@@ -110,8 +110,8 @@ func (env Env) prepareToWrite(ctx context.Context) error {
 // KindTakeFilesBack is the Kind of TakeFilesBack.
 const KindTakeFilesBack Kind = "take-files-back"
 
-// TakeFilesBack undoes PutFiles. It restores the replaced files, and keeps copies of the installed
-// ones.
+// TakeFilesBack undoes the installation of files. It restores the replaced files, and keeps copies
+// of the installed ones.
 type TakeFilesBack struct {
 	Files []hostfiles.Entry `json:"files"`
 	Aside string            `json:"aside"`

@@ -200,7 +200,7 @@ func TestOnlyTheAPIServersManifestHasToExist(t *testing.T) {
 	gone := cluster.Component{StaticPod: filepath.Join(nodetest.Manifests(t, nil), "gone.yaml")}
 	m := newTestHost(t, cluster.Node{APIServer: gone, Scheduler: gone})
 	m.do(EnableComponent{Role: cluster.RoleScheduler})
-	m.refuses(EnableComponent{Role: cluster.RoleAPIServer}, "nowhere")
+	m.refuses(EnableComponent{Role: cluster.RoleAPIServer}, "static pod manifest not found")
 }
 
 func TestPutFilesStopsKubelet(t *testing.T) {

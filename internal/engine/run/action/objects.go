@@ -62,7 +62,7 @@ func (a MakeObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 // KindTakeObjectsBack is the Kind of TakeObjectsBack.
 const KindTakeObjectsBack Kind = "take-objects-back"
 
-// TakeObjectsBack undoes MakeObjects. It deletes the recreated objects and restores the replaced ones.
+// TakeObjectsBack deletes the objects that an undelete recreated, and restores those it replaced.
 // An object that another client has changed since is left as it is.
 type TakeObjectsBack struct{ recreate.Work }
 

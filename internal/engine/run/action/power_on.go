@@ -78,7 +78,7 @@ func (a SwitchOn) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 const KindAwaitBoot Kind = "await-boot"
 
 // AwaitBoot waits until the step's host responds, with a different boot ID if one is given. Its result
-// is the host's current BootSession.
+// identifies the host's current boot.
 type AwaitBoot struct {
 	BootSession
 }

@@ -24,7 +24,7 @@ func TestAwaitKubelet(t *testing.T) {
 		return
 	}
 	n := cluster.Node{}
-	wantError(t, StartKubelet(t.Context(), n), "is not-found")
+	wantError(t, StartKubelet(t.Context(), n), "as not-found")
 	wantError(t, StopKubelet(t.Context(), n), "stop kubelet")
 	systemd.Service(t, "kubelet", "ExecStart=/bin/sleep 300")
 	must(t, nudgeKubelet(t.Context(), n))

@@ -142,7 +142,7 @@ func TestStartFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := Start(t.Context(), m, Override{})
-	if err == nil || !strings.Contains(err.Error(), "exit status 1: discovery failed: member count is unequal") {
+	if err == nil || !strings.Contains(err.Error(), "(exit status 1): discovery failed: member count is unequal") {
 		t.Errorf("got %v, want the exit status and the fatal log line", err)
 	}
 	m.Run.Process.Command[0] = "/nonexistent/etcd"

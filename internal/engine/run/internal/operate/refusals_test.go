@@ -21,7 +21,7 @@ func TestWithoutAKubeletNoPodIsWaitedFor(t *testing.T) {
 	dir := nodetest.Manifests(t, map[string]string{"etcd.yaml": nodetest.Etcd})
 	c := node.Component{Program: "none", Run: cluster.Component{StaticPod: dir + "/etcd.yaml"}, Node: cluster.Node{CRI: dir + ".sock"}}
 	_, err := Enable(within(t, manifestPickupTimeout), c, Override{})
-	wantError(t, err, "is not-found")
+	wantError(t, err, "as not-found")
 }
 
 func TestRemoveForceReportsComputedFlag(t *testing.T) {

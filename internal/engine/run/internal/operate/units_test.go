@@ -95,7 +95,7 @@ func TestAUnitThatCannotStartSaysWhy(t *testing.T) {
 	}
 	m.Run.Systemd = "absent"
 	_, err = Start(t.Context(), m, Override{})
-	wantError(t, err, "is not-found")
+	wantError(t, err, "as not-found")
 	wantError(t, systemctl(t.Context(), "start", "absent"), "absent.service")
 }
 

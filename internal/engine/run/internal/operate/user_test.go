@@ -23,7 +23,7 @@ func TestOtherUser(t *testing.T) {
 	m := nodetest.Member(t, filepath.Join(dir, "etcd"))
 	m.Run.Process.Command[0] = copyBinary(t, m.Run.Process.Command[0], dir)
 	m.Run.Process.User = "no-such-user"
-	if _, err := Start(t.Context(), m, Override{}); err == nil || !strings.Contains(err.Error(), `no user "no-such-user"`) {
+	if _, err := Start(t.Context(), m, Override{}); err == nil || !strings.Contains(err.Error(), `user "no-such-user" does not exist`) {
 		t.Fatalf("unknown user: %v", err)
 	}
 	if os.Geteuid() != 0 {
