@@ -105,8 +105,8 @@ func (o *Decrypter) Decrypt(block []byte, encrypted bool, key []byte) ([]byte, e
 	return o.zstd.DecodeAll(block, nil)
 }
 
-// key decrypts the key of a block, which is stored with it, encrypted to the vault's recipients.
-// Many blocks share a key, so the result is cached.
+// key decrypts the generated key that a passphrase protects (see Encrypter.Key). Many blocks share
+// that key, so the result is cached.
 func (o *Decrypter) key(sealed []byte) ([]age.Identity, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
