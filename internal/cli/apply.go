@@ -36,15 +36,15 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 		if k.preapproved() {
 			a.surviveHangup()
 		}
-		folder, p, err := a.workflow().OpenPlan(list[0])
+		directory, p, err := a.workflow().OpenPlan(list[0])
 		if err != nil {
 			return err
 		}
-		if entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile)); err != nil || casefile.Begun(entries) {
-			return i18n.WithHint(errors.Join(i18n.Errorf("case %s has already been started", folder.Name()), err), "run `salvor resume %s` to continue it", folder.Dir)
+		if entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile)); err != nil || casefile.Begun(entries) {
+			return i18n.WithHint(errors.Join(i18n.Errorf("case %s has already been started", directory.Name()), err), "run `salvor resume %s` to continue it", directory.Dir)
 		}
 		if p.Undoes != "" {
-			return i18n.WithHint(i18n.Errorf("case %s is itself the rollback or cleanup of %s", folder.Name(), p.Undoes), "run `salvor rollback %s` to make a new plan", p.Undoes)
+			return i18n.WithHint(i18n.Errorf("case %s is itself the rollback or cleanup of %s", directory.Name(), p.Undoes), "run `salvor rollback %s` to make a new plan", p.Undoes)
 		}
 		fleet, err := a.workflow().Fleet(p.Config)
 		if err != nil {
@@ -52,16 +52,16 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 		}
 		defer fleet.Close()
 		_, err = a.runCase(c.Context(), fleet, workflow.Case{
-			Name: folder.Name(),
+			Name: directory.Name(),
 			Plan: func(ctx context.Context, _ string) (plan.Plan, error) {
 				if p.Task != "" { // a task's steps check the hosts themselves
 					return p, a.workflow().CheckDeferred(p)
 				}
-				return p, cmp.Or(a.workflow().CheckStale(ctx, fleet, folder, p), a.workflow().CheckDeferred(p))
+				return p, cmp.Or(a.workflow().CheckStale(ctx, fleet, directory, p), a.workflow().CheckDeferred(p))
 			},
 			Approve: a.approver(a.textOut(), k),
 			Prepare: func(context.Context) error { return a.saveCaseMoves(p, p.Config.Moves) },
-			Save:    func(plan.Plan) (casefile.Directory, error) { return folder, nil },
+			Save:    func(plan.Plan) (casefile.Directory, error) { return directory, nil },
 		})
 		return err
 	}

@@ -39,12 +39,12 @@ func TestEvidencePack(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	pack := s.path("pack.tgz")
 	s.must(0, "evidence", "--out", pack)
-	folder := s.newestCase()
+	directory := s.newestCase()
 	var want diagnose.Diagnosis
-	check(t, folder.Read(casefile.DiagnosisFile, &want))
-	stored, err := os.ReadFile(folder.Path(casefile.DiagnosisFile))
+	check(t, directory.Read(casefile.DiagnosisFile, &want))
+	stored, err := os.ReadFile(directory.Path(casefile.DiagnosisFile))
 	check(t, err)
-	for _, from := range []string{pack, folder.Dir, folder.Name(), folder.Path(casefile.FactsFile)} {
+	for _, from := range []string{pack, directory.Dir, directory.Name(), directory.Path(casefile.FactsFile)} {
 		e := s.must(3, "diagnose", "--from", from, "-o", "json")
 		doc := document(t, e.out)
 		delete(doc, "kind")

@@ -43,23 +43,23 @@ cluster is not changed. "salvor recover" always collects evidence first.
 			if err != nil {
 				return err
 			}
-			folder, err := a.workflow().BeginCase(c.Context(), fleet, name, workflow.Observe(c.Context(), fleet, workflow.DefaultTimeout, observe.HashSmall))
+			directory, err := a.workflow().BeginCase(c.Context(), fleet, name, workflow.Observe(c.Context(), fleet, workflow.DefaultTimeout, observe.HashSmall))
 			if err != nil {
 				return err
 			}
-			if err := a.workflow().WriteReports(folder); err != nil {
+			if err := a.workflow().WriteReports(directory); err != nil {
 				return err
 			}
 			if out == "" {
-				out = folder.Path(workflow.EvidencePack)
+				out = directory.Path(workflow.EvidencePack)
 			}
-			if err := workflow.Pack(folder, out); err != nil {
+			if err := workflow.Pack(directory, out); err != nil {
 				return err
 			}
 			if a.output == "json" {
-				return report.JSON(a.out, "Evidence", evidenceDocument{folder.Name(), folder.Dir, out})
+				return report.JSON(a.out, "Evidence", evidenceDocument{directory.Name(), directory.Dir, out})
 			}
-			return a.printf("%s\n%s\n", folder.Dir, out)
+			return a.printf("%s\n%s\n", directory.Dir, out)
 		},
 	}
 	c.Flags().StringVar(&out, "out", "", "write the archive to this file (default: evidence.tgz in the case directory)")

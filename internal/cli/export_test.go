@@ -11,9 +11,9 @@ import (
 
 func TestExport(t *testing.T) {
 	w := objectstest.New(t)
-	file, folder := w.Snapshot(), filepath.Join(t.TempDir(), "a b")
-	r := runInProcess(t, "export", file, "--to", folder)
-	for _, want := range []string{"8 objects written to " + folder, "1 Secret omitted", "for part in definitions cluster namespaces; do kubectl apply"} {
+	file, directory := w.Snapshot(), filepath.Join(t.TempDir(), "a b")
+	r := runInProcess(t, "export", file, "--to", directory)
+	for _, want := range []string{"8 objects written to " + directory, "1 Secret omitted", "for part in definitions cluster namespaces; do kubectl apply"} {
 		if r.code != 0 || !strings.Contains(r.out, want) {
 			t.Errorf("exit code %d: %s%s\nwant %s", r.code, r.out, r.err, want)
 		}
@@ -21,7 +21,7 @@ func TestExport(t *testing.T) {
 	if !strings.Contains(r.err, "MISSING   Secret shop/password: decrypt") || !strings.Contains(r.err, "--encryption-config") || !strings.Contains(r.err, "Secret shop/sealed: the key is held by a KMS plugin") {
 		t.Errorf("unreadable objects are not reported: %s", r.err)
 	}
-	if r := runInProcess(t, "export", file, "--to", folder); r.code != codeError || !strings.Contains(r.err, "an export never overwrites files") {
+	if r := runInProcess(t, "export", file, "--to", directory); r.code != codeError || !strings.Contains(r.err, "an export never overwrites files") {
 		t.Errorf("a second time: exit code %d: %s", r.code, r.err)
 	}
 	var d struct {

@@ -61,26 +61,26 @@ func TestIntegrationKilledCoordinator(t *testing.T) {
 // the case directory and uses a host's mirror, rotating through the hosts.
 func (s *fixture) resume(c casefile.Case, n int) []string {
 	s.t.Helper()
-	folder := casefile.Directory{Dir: s.path("cases", c.Name)}
+	directory := casefile.Directory{Dir: s.path("cases", c.Name)}
 	if n/2%2 == 0 {
 		return []string{"resume", c.Name}
 	}
 	hosts := c.Plan.Hosts()
 	from := hosts[n/4%len(hosts)]
-	s.checkMirror(folder, from)
+	s.checkMirror(directory, from)
 	check(s.t, os.MkdirAll(s.path("gone"), 0o700))
-	check(s.t, os.Rename(folder.Dir, s.path("gone", time.Now().Format("150405.000000"))))
+	check(s.t, os.Rename(directory.Dir, s.path("gone", time.Now().Format("150405.000000"))))
 	return []string{"resume", c.Name, "--from", from}
 }
 
 // checkMirror checks that a host's mirror equals the journal. Either may be ahead by the one line
 // that was being written when the coordinator died.
-func (s *fixture) checkMirror(folder casefile.Directory, host string) {
+func (s *fixture) checkMirror(directory casefile.Directory, host string) {
 	s.t.Helper()
 	h, _ := s.cluster.Config().Host(host)
-	own, err := os.ReadFile(folder.Path(casefile.JournalFile))
+	own, err := os.ReadFile(directory.Path(casefile.JournalFile))
 	check(s.t, err)
-	mirror, err := os.ReadFile(filepath.Join(h.StatePath(), "cases", folder.Name(), casefile.JournalFile))
+	mirror, err := os.ReadFile(filepath.Join(h.StatePath(), "cases", directory.Name(), casefile.JournalFile))
 	check(s.t, err)
 	long, short := own, mirror
 	if len(long) < len(short) {

@@ -66,7 +66,7 @@ planned restart.`,
 			}
 			return err
 		}
-		r.after = func(folder casefile.Directory) error { return r.AwaitOff(ctx, r.fleet, folder) }
+		r.after = func(directory casefile.Directory) error { return r.AwaitOff(ctx, r.fleet, directory) }
 		o.Until = time.Now().Add(time.Duration(downtime))
 		return r.PlanPowerOff(ctx, r.fleet, o, r.name)
 	})

@@ -26,8 +26,8 @@ func (a *app) explainNoPlan(err error, source cluster.Source) error {
 
 // refusal adds the reason and the next steps to the error of a refused recovery. They repeat the
 // diagnosis, which is long and may have scrolled off the screen.
-func (a *app) refusal(err error, d diagnose.Diagnosis, folder casefile.Directory) error {
-	kept := i18n.Textf("the diagnosis is saved in %s", folder.Dir)
+func (a *app) refusal(err error, d diagnose.Diagnosis, directory casefile.Directory) error {
+	kept := i18n.Textf("the diagnosis is saved in %s", directory.Dir)
 	if errors.Is(err, plan.ErrHealthy) {
 		return i18n.WithHint(err, "%s", kept)
 	}

@@ -15,11 +15,11 @@ func (a *app) reportCommand() *cobra.Command {
 			if err := a.requireFormat("text", "md", "html", "json"); err != nil {
 				return err
 			}
-			folder, err := a.workflow().OpenCase(list[0])
+			directory, err := a.workflow().OpenCase(list[0])
 			if err != nil {
 				return err
 			}
-			c, err := folder.Load()
+			c, err := directory.Load()
 			if err != nil {
 				return err
 			}

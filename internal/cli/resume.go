@@ -41,27 +41,27 @@ hosts is used. That requires salvor.yaml, and --from selects the host.
 		if err != nil {
 			return err
 		}
-		folder, p, err := w.OpenPlan(name)
+		directory, p, err := w.OpenPlan(name)
 		if err != nil {
 			return err
 		}
-		if entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile)); err != nil {
+		if entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile)); err != nil {
 			return err
 		} else if !casefile.Accepted(entries) {
-			return i18n.WithHint(i18n.Errorf("case %s was never approved", folder.Name()), "run `salvor apply %s` to approve and run it", folder.Dir)
+			return i18n.WithHint(i18n.Errorf("case %s was never approved", directory.Name()), "run `salvor apply %s` to approve and run it", directory.Dir)
 		}
 		fleet, err := w.Fleet(p.Config)
 		if err != nil {
 			return err
 		}
 		defer fleet.Close()
-		if err := workflow.SyncJournal(c.Context(), fleet, folder, p); err != nil {
+		if err := workflow.SyncJournal(c.Context(), fleet, directory, p); err != nil {
 			return err
 		}
-		if err := w.CheckResumable(c.Context(), fleet, folder, p); err != nil {
+		if err := w.CheckResumable(c.Context(), fleet, directory, p); err != nil {
 			return err
 		}
-		r, err := w.Finish(c.Context(), fleet, workflow.Result{Plan: p, CaseDir: folder}, "", a.showProgress)
+		r, err := w.Finish(c.Context(), fleet, workflow.Result{Plan: p, CaseDir: directory}, "", a.showProgress)
 		return errors.Join(a.showResult(r), err)
 	}
 	return c

@@ -55,29 +55,29 @@ func (a *app) followUpCase(ctx context.Context, arg string, k approval, planner 
 		a.surviveHangup()
 	}
 	w := a.workflow()
-	folder, p, err := w.OpenPlan(arg)
+	directory, p, err := w.OpenPlan(arg)
 	if err != nil {
 		return err
 	}
 	if p.Undoes != "" {
-		return i18n.Errorf("case %s is itself the rollback or cleanup of %s", folder.Name(), p.Undoes)
+		return i18n.Errorf("case %s is itself the rollback or cleanup of %s", directory.Name(), p.Undoes)
 	}
 	fleet, err := w.Fleet(p.Config)
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
-	return a.runFollowUp(ctx, fleet, folder, folder.Name(), k, func() (plan.Plan, error) { return planner(w, ctx, fleet, folder, p) })
+	return a.runFollowUp(ctx, fleet, directory, directory.Name(), k, func() (plan.Plan, error) { return planner(w, ctx, fleet, directory, p) })
 }
 
 // runFollowUp runs the rollback or the cleanup of a case. The hosts are locked under that case's
 // name, so that no other process can resume it in the meantime.
-func (a *app) runFollowUp(ctx context.Context, fleet *rpc.Fleet, folder casefile.Directory, name string, k approval, planner func() (plan.Plan, error)) error {
+func (a *app) runFollowUp(ctx context.Context, fleet *rpc.Fleet, directory casefile.Directory, name string, k approval, planner func() (plan.Plan, error)) error {
 	r, err := a.runCase(ctx, fleet, workflow.Case{
 		Name:    name,
 		Plan:    func(context.Context, string) (plan.Plan, error) { return planner() },
 		Approve: a.approver(a.err, k),
-		Save:    func(p plan.Plan) (casefile.Directory, error) { return workflow.SaveFollowUp(folder, p) },
+		Save:    func(p plan.Plan) (casefile.Directory, error) { return workflow.SaveFollowUp(directory, p) },
 	})
 	if err != nil {
 		return err

@@ -79,8 +79,8 @@ func (a *app) showResult(r workflow.Result) error {
 	return a.showRenewalFollowUp(r.Plan)
 }
 
-func (a *app) showVerdict(folder casefile.Directory, v casefile.Verdict) error {
-	c, err := folder.Load()
+func (a *app) showVerdict(directory casefile.Directory, v casefile.Verdict) error {
+	c, err := directory.Load()
 	if err != nil {
 		return err
 	}
@@ -88,5 +88,5 @@ func (a *app) showVerdict(folder casefile.Directory, v casefile.Verdict) error {
 	if a.output == "json" {
 		return report.JSON(a.out, "Report", doc)
 	}
-	return errors.Join(a.printf("\n"), report.Verdict(a.out, v, a.style()), a.printf("\n%s\n  %s\n", doc.Headline, folder.Path("report.md")))
+	return errors.Join(a.printf("\n"), report.Verdict(a.out, v, a.style()), a.printf("\n%s\n  %s\n", doc.Headline, directory.Path("report.md")))
 }

@@ -301,8 +301,8 @@ func (a *app) describeSkipped(all []recreate.Tried) []string {
 }
 
 // showLeftInPlace prints the objects that a case did not touch because they were modified since.
-func (a *app) showLeftInPlace(folder casefile.Directory) error {
-	entries, err := casefile.ReadJournal(folder.Path(casefile.JournalFile))
+func (a *app) showLeftInPlace(directory casefile.Directory) error {
+	entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile))
 	if err != nil || a.output == "json" {
 		return err
 	}

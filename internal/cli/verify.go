@@ -73,7 +73,7 @@ func (a *app) verifyCase(ctx context.Context, name string) error {
 	if err := a.requireFormat("text", "json"); err != nil {
 		return err
 	}
-	folder, p, err := a.workflow().OpenPlan(name)
+	directory, p, err := a.workflow().OpenPlan(name)
 	if err != nil {
 		return err
 	}
@@ -82,11 +82,11 @@ func (a *app) verifyCase(ctx context.Context, name string) error {
 		return err
 	}
 	defer fleet.Close()
-	v, err := a.workflow().VerifyCase(ctx, fleet, folder, p, workflow.SteadyTimeout)
+	v, err := a.workflow().VerifyCase(ctx, fleet, directory, p, workflow.SteadyTimeout)
 	if err != nil {
 		return err
 	}
-	return errors.Join(a.showVerdict(folder, v), a.showRenewalFollowUp(p), workflow.Outcome(folder, p, v))
+	return errors.Join(a.showVerdict(directory, v), a.showRenewalFollowUp(p), workflow.Outcome(directory, p, v))
 }
 
 // verifyLive compares the running cluster with the configuration, without a case.
