@@ -50,7 +50,7 @@ func TestIntegrationTry(t *testing.T) {
 		"an owner that is gone": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"default","ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"gone","uid":"u"}]}}`,
 			"", "its owner Deployment/gone, which is gone", "", nil},
 		"managed by Argo CD": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"default","annotations":{"argocd.argoproj.io/tracking-id":"app:x"}}}`,
-			"", "Argo CD keeps it (app:x)", "", nil},
+			"", "is managed by Argo CD (app:x)", "", nil},
 		"invalid object": {"", "v1", "configmaps", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"Upper","namespace":"default"}}`, WhyRefused, "", "lowercase", nil},
 	} {
 		o := parseObject(t, x.group, x.text)

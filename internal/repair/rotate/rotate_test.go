@@ -136,7 +136,7 @@ func TestIntegrationReplaceAndRotateKeys(t *testing.T) {
 		d.assertMutualTrust(t, now)
 		return c
 	}
-	if c := replace("a", "b"); !strings.Contains(fmt.Sprint(c.Warnings), "put back: /lost/keys.yaml") {
+	if c := replace("a", "b"); !strings.Contains(fmt.Sprint(c.Warnings), "restore manually: /lost/keys.yaml") {
 		t.Errorf("got warnings %v, want one about /lost/keys.yaml", c.Warnings)
 	}
 	if _, err := Replace(all, nil, now); err == nil {
