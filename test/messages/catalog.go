@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-var verb = regexp.MustCompile(`%[-+#.0-9]*(?:\[(\d+)\])?[a-zA-Z%]`) //nolint:gochecknoglobals // immutable
+var verb = regexp.MustCompile(`%[-+#.0-9]*(?:\[(\d+)\])?[a-zA-Z%]`)
 
 // HasWords reports whether a format has anything to translate, unlike "%s: %w".
 func HasWords(format string) bool {
