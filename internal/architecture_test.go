@@ -46,7 +46,7 @@ func TestLayers(t *testing.T) {
 func TestPurePackagesImportOnlyPurePackages(t *testing.T) {
 	pure := []string{
 		"internal/base/cluster", "internal/base/cmdline", "internal/base/cron", "internal/base/i18n",
-		"internal/engine/diagnose", "internal/vault/catalog", "internal/vault/policy", "internal/vault/target",
+		"internal/engine/diagnose", "internal/vault/catalog", "internal/vault/retention", "internal/vault/target",
 	}
 	all := productImports(t)
 	for _, pkg := range pure {

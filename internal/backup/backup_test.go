@@ -13,7 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // liveSource returns a running member with a quorum.
@@ -104,16 +104,16 @@ func TestParseTarget(t *testing.T) {
 func TestObjectivesAndPolicy(t *testing.T) {
 	zero, two := 0, 2
 	o := Objectives(cluster.Vault{Objectives: cluster.VaultObjectives{Copies: &two, Offline: &zero, ProofAge: cluster.Span(time.Hour)}}, 15*time.Minute)
-	want := policy.ThreeTwoOne()
+	want := retention.ThreeTwoOne()
 	want.Copies, want.Offline, want.ProofAge, want.RPO = 2, 0, time.Hour, 15*time.Minute
 	if d := cmp.Diff(want, o); d != "" {
 		t.Error(d)
 	}
-	if d := cmp.Diff(policy.Default(), Policy(cluster.Vault{})); d != "" {
+	if d := cmp.Diff(retention.Default(), Policy(cluster.Vault{})); d != "" {
 		t.Error(d)
 	}
 	got := Policy(cluster.Vault{Tiers: []cluster.VaultTier{{Name: "x", For: cluster.Span(time.Hour), Every: cluster.Span(time.Minute)}}})
-	if d := cmp.Diff([]policy.Tier{{Name: "x", For: time.Hour, Every: time.Minute}}, got.Tiers); d != "" || got.ProofLevel != 4 {
+	if d := cmp.Diff([]retention.Tier{{Name: "x", For: time.Hour, Every: time.Minute}}, got.Tiers); d != "" || got.ProofLevel != 4 {
 		t.Error(d)
 	}
 }

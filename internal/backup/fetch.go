@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // Candidate is a backup that a control plane could be recovered from.
@@ -50,7 +50,7 @@ type Candidate struct {
 	Missing []catalog.Note `json:"missing,omitempty"`
 
 	entry      catalog.Entry
-	origin     policy.Origin
+	origin     retention.Origin
 	superseded bool
 }
 
@@ -96,7 +96,7 @@ func (v *Vault) Named(ctx context.Context, id string, of catalog.Cluster, now ti
 
 // rank returns the backups that have a copy, the proven ones first. Backups of rehearsals
 // and of second clusters come last.
-func rank(entries []catalog.Entry, origins map[string]policy.Origin, proofLevel int, now time.Time) []Candidate {
+func rank(entries []catalog.Entry, origins map[string]retention.Origin, proofLevel int, now time.Time) []Candidate {
 	var proven, unproven, foreign []Candidate
 	for _, e := range entries {
 		c := candidate(e, proofLevel, now)

@@ -6,20 +6,20 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // Identity returns the cluster that the backups belong to, as seen from home. Only manifests
 // with a trusted signature count.
-func (l Listing) Identity(home policy.Home) cluster.Identity {
+func (l Listing) Identity(home retention.Home) cluster.Identity {
 	origins := l.origins(home)
 	trusted := slices.DeleteFunc(l.own(origins), func(e catalog.Entry) bool { return e.Trust != catalog.TrustConfigured })
 	m, _ := acceptedBackup(trusted, l.Name, l.at)
-	return cluster.Identity{KubeSystemUID: m.Cluster.KubeSystemUID, Backup: m.ID, Partial: len(l.Down) > 0 || origins[m.ID] == policy.Contested}
+	return cluster.Identity{KubeSystemUID: m.Cluster.KubeSystemUID, Backup: m.ID, Partial: len(l.Down) > 0 || origins[m.ID] == retention.Contested}
 }
 
 // own returns the entries that are not foreign, the newest first.
-func (l Listing) own(origins map[string]policy.Origin) []catalog.Entry {
+func (l Listing) own(origins map[string]retention.Origin) []catalog.Entry {
 	return slices.DeleteFunc(slices.Clone(l.entries), func(e catalog.Entry) bool { return origins[e.Manifest.ID].Excluded() })
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -72,14 +72,14 @@ func entriesNamed(cat vault.Catalogue, name string) []catalog.Entry {
 }
 
 // Candidates returns the backups in the order of Vault.Candidates, as seen from home.
-func (l Listing) Candidates(home policy.Home) []Candidate {
+func (l Listing) Candidates(home retention.Home) []Candidate {
 	all := rank(l.entries, l.origins(home), l.proofLevel, l.at)
 	markSuperseded(all, l.logEnds())
 	return all
 }
 
-func (l Listing) origins(home policy.Home) map[string]policy.Origin {
-	return policy.Origins(l.entries, l.logEnds(), home, l.at)
+func (l Listing) origins(home retention.Home) map[string]retention.Origin {
+	return retention.Origins(l.entries, l.logEnds(), home, l.at)
 }
 
 // ClusterIDOf returns the ID of the etcd cluster that a backup was taken from, or "" if unknown.
@@ -116,7 +116,7 @@ func (l Listing) logEnds() map[string]time.Time {
 
 // origins returns the origin of every backup in a catalog. It lists the log only for a name
 // with backups of several etcd clusters.
-func (v *Vault) origins(ctx context.Context, cat vault.Catalogue) (map[string]policy.Origin, error) {
+func (v *Vault) origins(ctx context.Context, cat vault.Catalogue) (map[string]retention.Origin, error) {
 	clusters := map[string]map[catalog.Cluster]bool{}
 	for _, e := range cat.Entries {
 		c := e.Manifest.Cluster
@@ -125,7 +125,7 @@ func (v *Vault) origins(ctx context.Context, cat vault.Catalogue) (map[string]po
 		}
 		clusters[c.Name][c] = true
 	}
-	all := map[string]policy.Origin{}
+	all := map[string]retention.Origin{}
 	for _, name := range slices.Sorted(maps.Keys(clusters)) {
 		if len(clusters[name]) == 1 {
 			continue

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
-	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // Log returns the store for a cluster's shipped log.
@@ -84,7 +84,7 @@ func (v *Vault) PruneLog(ctx context.Context, cluster string, now time.Time, dry
 	}
 	before := now.Add(-v.Config.Log.Retention())
 	from := map[raftlog.Timeline]uint64{}
-	for _, group := range policy.Groups(entriesNamed(cat, cluster), now) {
+	for _, group := range retention.Groups(entriesNamed(cat, cluster), now) {
 		ids := map[string]bool{}
 		for _, e := range group {
 			ids[e.Manifest.ID] = true

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // noteArgs returns the names of the arguments of a note's message, in order.
@@ -39,32 +39,32 @@ func noteArgs(code string) []string {
 	case ProofContent:
 		return []string{"revision", "keys", "hash"}
 	}
-	return policyArgs(policy.Code(code))
+	return policyArgs(retention.Code(code))
 }
 
-func policyArgs(code policy.Code) []string {
+func policyArgs(code retention.Code) []string {
 	switch code {
-	case policy.KeepHeld:
+	case retention.KeepHeld:
 		return []string{"who", "why"}
-	case policy.KeepLocked:
+	case retention.KeepLocked:
 		return []string{"until"}
-	case policy.KeepLastProven:
+	case retention.KeepLastProven:
 		return []string{"when"}
-	case policy.KeepUnproven:
+	case retention.KeepUnproven:
 		return []string{"proven"}
-	case policy.KeepTier:
+	case retention.KeepTier:
 		return []string{"tier"}
-	case policy.DropOld:
+	case retention.DropOld:
 		return []string{"age"}
-	case policy.DropThinned:
+	case retention.DropThinned:
 		return []string{"tier", "every"}
-	case policy.LackCopies, policy.LackMedia, policy.LackOffsite, policy.LackOffline, policy.LackImmutable:
+	case retention.LackCopies, retention.LackMedia, retention.LackOffsite, retention.LackOffline, retention.LackImmutable:
 		return []string{"have", "want"}
-	case policy.LackFresh, policy.LackProofFresh, policy.LackOfflineAge:
+	case retention.LackFresh, retention.LackProofFresh, retention.LackOfflineAge:
 		return []string{"backup", "age", "limit"}
-	case policy.LackTarget:
+	case retention.LackTarget:
 		return []string{"target"}
-	case policy.LackClock, policy.LackProof:
+	case retention.LackClock, retention.LackProof:
 		return []string{"backup"}
 	}
 	return nil
@@ -76,7 +76,7 @@ func NoteText(n catalog.Note) i18n.Text {
 	for _, name := range noteArgs(n.Code) {
 		list = append(list, n.Args[name])
 	}
-	if policy.Code(n.Code) == policy.LackTarget {
+	if retention.Code(n.Code) == retention.LackTarget {
 		why := ""
 		if n.Args["why"] != "" {
 			why = ": " + strings.TrimSuffix(n.Args["why"], ".")

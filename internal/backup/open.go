@@ -20,7 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -29,10 +29,10 @@ type Vault struct {
 	*vault.Vault
 	Config     cluster.Vault
 	Targets    []target.Target
-	Policy     policy.Policy
-	Objectives policy.Objectives
+	Policy     retention.Policy
+	Objectives retention.Objectives
 	// Home is the cluster whose backups are preferred to others of the same name.
-	Home policy.Home
+	Home retention.Home
 
 	listWithin time.Duration
 	keys       []age.Identity
@@ -55,7 +55,7 @@ type Options struct {
 	// ListWithin is the timeout for listing a target. Zero means five minutes.
 	ListWithin time.Duration
 	// Home becomes Vault.Home.
-	Home policy.Home
+	Home retention.Home
 	// Progress and Now are passed to vault.Config.
 	Progress func(target, object string, bytes int64)
 	Now      func() time.Time
@@ -226,21 +226,21 @@ func identities(c cluster.Vault) ([]age.Identity, error) {
 }
 
 // Policy returns the configured retention policy.
-func Policy(c cluster.Vault) policy.Policy {
-	p := policy.Default()
+func Policy(c cluster.Vault) retention.Policy {
+	p := retention.Default()
 	if len(c.Tiers) == 0 {
 		return p
 	}
 	p.Tiers = nil
 	for _, t := range c.Tiers {
-		p.Tiers = append(p.Tiers, policy.Tier{Name: t.Name, For: time.Duration(t.For), Every: time.Duration(t.Every)})
+		p.Tiers = append(p.Tiers, retention.Tier{Name: t.Name, For: time.Duration(t.For), Every: time.Duration(t.Every)})
 	}
 	return p
 }
 
 // Objectives returns the configured objectives, with the 3-2-1 rule as the default.
-func Objectives(c cluster.Vault, rpo time.Duration) policy.Objectives {
-	o := policy.ThreeTwoOne()
+func Objectives(c cluster.Vault, rpo time.Duration) retention.Objectives {
+	o := retention.ThreeTwoOne()
 	for _, f := range []struct {
 		from *int
 		to   *int

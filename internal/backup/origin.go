@@ -9,16 +9,16 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
-// HomeOf describes the configured cluster to policy.Origins.
-func HomeOf(cfg cluster.Config) policy.Home { return policy.Home{PeerURLs: cfg.KnownPeerURLs()} }
+// HomeOf describes the configured cluster to retention.Origins.
+func HomeOf(cfg cluster.Config) retention.Home { return retention.Home{PeerURLs: cfg.KnownPeerURLs()} }
 
-// Origin reports whether the backup is of the cluster that listed it. It is policy.Own for a
+// Origin reports whether the backup is of the cluster that listed it. It is retention.Own for a
 // backup that was listed by its ID.
-func (c Candidate) Origin() policy.Origin { return c.origin }
+func (c Candidate) Origin() retention.Origin { return c.origin }
 
 // Superseded reports whether the cluster has left the backup's history behind, by a restore or
 // a move. Only Listing.Candidates sets it.
@@ -35,10 +35,10 @@ func markSuperseded(all []Candidate, logEnds map[string]time.Time) {
 		t := c.Timeline()
 		if _, known := ended[t]; !known {
 			ended[t] = slices.ContainsFunc(all, func(o Candidate) bool {
-				return o.origin == policy.Own && o.Cluster.KubeSystemUID == c.Cluster.KubeSystemUID && o.Beyond(t, math.MaxUint64, active[t])
+				return o.origin == retention.Own && o.Cluster.KubeSystemUID == c.Cluster.KubeSystemUID && o.Beyond(t, math.MaxUint64, active[t])
 			})
 		}
-		all[i].superseded = ended[t] || c.origin == policy.Moved || c.origin.Excluded()
+		all[i].superseded = ended[t] || c.origin == retention.Moved || c.origin.Excluded()
 	}
 }
 
@@ -59,7 +59,7 @@ func Own(all []Candidate) ([]Candidate, error) {
 func Contenders(all []Candidate) (newest []Candidate) {
 	for _, c := range slices.SortedStableFunc(slices.Values(all), func(a, b Candidate) int { return b.Created.Compare(a.Created) }) {
 		listed := slices.ContainsFunc(newest, func(o Candidate) bool { return o.Cluster == c.Cluster })
-		if c.origin == policy.Contested && !c.Failed && !listed {
+		if c.origin == retention.Contested && !c.Failed && !listed {
 			newest = append(newest, c)
 		}
 	}

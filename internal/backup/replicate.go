@@ -8,7 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // kept returns the catalog, and the tiers of each backup that the retention policy keeps.
@@ -18,10 +18,10 @@ func (v *Vault) kept(ctx context.Context, now time.Time) (vault.Catalogue, map[s
 		return cat, nil, err
 	}
 	kept := map[string][]string{}
-	for _, k := range policy.Keep(cat.Entries, v.Policy, now).Keep {
+	for _, k := range retention.Keep(cat.Entries, v.Policy, now).Keep {
 		kept[k.Backup] = []string{}
 		for _, r := range k.Reasons {
-			if policy.Code(r.Code) == policy.KeepTier {
+			if retention.Code(r.Code) == retention.KeepTier {
 				kept[k.Backup] = append(kept[k.Backup], r.Args["tier"])
 			}
 		}

@@ -12,13 +12,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // Status is the health of a vault.
 type Status struct {
 	OK       bool
-	Clusters []policy.Status
+	Clusters []retention.Status
 	Problems []vault.Problem
 	Targets  []vault.TargetState
 	at       time.Time
@@ -32,11 +32,11 @@ func (v *Vault) Status(ctx context.Context, now time.Time) (Status, error) {
 		return Status{}, err
 	}
 	s := Status{OK: true, Problems: cat.Problems, Targets: cat.Targets, at: now}
-	var places []policy.TargetInfo
+	var places []retention.TargetInfo
 	for _, t := range cat.Targets {
-		places = append(places, policy.TargetInfo{Name: t.Name, Properties: t.Properties, Down: t.Err != nil && !t.Properties.Absent})
+		places = append(places, retention.TargetInfo{Name: t.Name, Properties: t.Properties, Down: t.Err != nil && !t.Properties.Absent})
 	}
-	s.Clusters = judgeIdentities(policy.Evaluate(cat.Entries, places, v.Objectives, now), cat.Entries, now)
+	s.Clusters = judgeIdentities(retention.Evaluate(cat.Entries, places, v.Objectives, now), cat.Entries, now)
 	for _, c := range s.Clusters {
 		s.OK = s.OK && c.OK
 		explainDownTargets(c.Lacks, cat.Targets)
@@ -56,7 +56,7 @@ func (v *Vault) Status(ctx context.Context, now time.Time) (Status, error) {
 func explainDownTargets(lacks []catalog.Note, targets []vault.TargetState) {
 	for _, n := range lacks {
 		i := slices.IndexFunc(targets, func(t vault.TargetState) bool { return t.Name == n.Args["target"] && t.Err != nil })
-		if policy.Code(n.Code) != policy.LackTarget || i < 0 {
+		if retention.Code(n.Code) != retention.LackTarget || i < 0 {
 			continue
 		}
 		n.Args["why"] = targets[i].Err.Error()
@@ -78,7 +78,7 @@ func (s Status) Metrics() string {
 		written[c.Cluster.Name] = true
 		for _, row := range []struct {
 			which string
-			of    policy.BackupStatus
+			of    retention.BackupStatus
 		}{{"newest", c.Newest}, {"proven", c.Proven}, {"offline", c.LastOffline}} {
 			if row.of.Backup == "" {
 				continue

@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // judgeIdentities handles names that more than one cluster was backed up under. A cluster
 // that has the newest backups, but was never accepted, fails. A cluster that was succeeded
 // by an accepted one is left out, since it is no longer backed up. Both slices are sorted
 // newest first.
-func judgeIdentities(clusters []policy.Status, entries []catalog.Entry, now time.Time) (judged []policy.Status) {
+func judgeIdentities(clusters []retention.Status, entries []catalog.Entry, now time.Time) (judged []retention.Status) {
 	seen := map[string]bool{}
 	for _, c := range clusters {
 		name := c.Cluster.Name
@@ -32,7 +32,7 @@ func judgeIdentities(clusters []policy.Status, entries []catalog.Entry, now time
 }
 
 // replacement returns the note that a cluster is not the accepted one, which may be zero.
-func replacement(c policy.Status, entries []catalog.Entry, accepted catalog.Manifest) (catalog.Note, bool) {
+func replacement(c retention.Status, entries []catalog.Entry, accepted catalog.Manifest) (catalog.Note, bool) {
 	if accepted.ID == "" && c.Cluster.KubeSystemUID == "" {
 		return catalog.Note{}, false // without Kubernetes there is only the etcd cluster ID, which a restore changes
 	}

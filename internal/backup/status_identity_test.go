@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 func TestStatusOfAReplacedCluster(t *testing.T) {
@@ -38,7 +38,7 @@ func TestStatusOfAReplacedCluster(t *testing.T) {
 				m.ID, m.Created = fmt.Sprint("backup-", i), now.Add(-time.Duration(i)*time.Minute)
 				entries = append(entries, catalog.Entry{Manifest: m, Copies: []catalog.Copy{{Target: "disk", State: catalog.Complete}}})
 			}
-			s := Status{Clusters: judgeIdentities(policy.Evaluate(entries, nil, policy.Objectives{}, now), entries, now)}
+			s := Status{Clusters: judgeIdentities(retention.Evaluate(entries, nil, retention.Objectives{}, now), entries, now)}
 			var judged []string
 			for _, one := range s.Clusters {
 				judged = append(judged, one.Cluster.KubeSystemUID)

@@ -27,8 +27,8 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/test/jsondoc"
 )
@@ -201,8 +201,8 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[targetLine]():              "Target",
 		reflect.TypeFor[backupLine]():              "Backup in a list",
 		reflect.TypeFor[problemLine]():             "Problem",
-		reflect.TypeFor[policy.Status]():           "State of a cluster's backups",
-		reflect.TypeFor[policy.Code]():             "Reason to keep or drop",
+		reflect.TypeFor[retention.Status]():        "State of a cluster's backups",
+		reflect.TypeFor[retention.Code]():          "Reason to keep or drop",
 		reflect.TypeFor[backup.Candidate]():        "Backup to recover from",
 		reflect.TypeFor[workflow.PutBackLine]():    "Files of a host",
 		reflect.TypeFor[hostfiles.Status]():        "Status of a file",

@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/vault"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/test/sample"
 )
 
@@ -95,7 +95,7 @@ func (k *vaultFixture) intactBackups(cfg cluster.Config) map[string]bool {
 		}
 	}
 	kept := map[string]bool{}
-	for _, d := range policy.Keep(cat.Entries, v.Policy, time.Now()).Keep {
+	for _, d := range retention.Keep(cat.Entries, v.Policy, time.Now()).Keep {
 		kept[d.Backup] = true
 	}
 	all := map[string]bool{}

@@ -13,17 +13,17 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // verdictLine is the retention decision for one backup.
 type verdictLine struct {
-	Backup  string      `json:"backup"`
-	Keep    bool        `json:"keep"`
-	Code    policy.Code `json:"code"`
-	Reasons []noteLine  `json:"reasons"`
+	Backup  string         `json:"backup"`
+	Keep    bool           `json:"keep"`
+	Code    retention.Code `json:"code"`
+	Reasons []noteLine     `json:"reasons"`
 }
 
 // removedLine is the removal of a backup from one target.

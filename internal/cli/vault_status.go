@@ -14,15 +14,15 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 	"github.com/salvor-project/salvor/internal/vault"
-	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // statusDocument is the status of a vault.
 type statusDocument struct {
-	Clusters []policy.Status `json:"clusters"`
+	Clusters []retention.Status `json:"clusters"`
 	// Objectives are the goals that the vault is compared with.
-	Objectives policy.Objectives `json:"objectives"`
+	Objectives retention.Objectives `json:"objectives"`
 	// OK is true if every objective is met and there are no problems.
 	OK       bool          `json:"ok"`
 	Problems []problemLine `json:"problems"`
@@ -121,7 +121,7 @@ func (a *app) showStatus(v *backup.Vault, s backup.Status, log []raftlog.Status)
 		t := sheet{lang: a.outputLanguage()}
 		for _, row := range []struct {
 			what i18n.Text
-			of   policy.BackupStatus
+			of   retention.BackupStatus
 		}{{i18n.Textf("newest"), c.Newest}, {i18n.Textf("newest proven"), c.Proven}, {i18n.Textf("newest offline"), c.LastOffline}} {
 			t.backupStatus(row.what, row.of)
 		}
@@ -152,7 +152,7 @@ func (a *app) showStatus(v *backup.Vault, s backup.Status, log []raftlog.Status)
 }
 
 // showUnmetObjectives prints the unmet objectives, and which backup each one concerns.
-func (a *app) showUnmetObjectives(c policy.Status) error {
+func (a *app) showUnmetObjectives(c retention.Status) error {
 	newest, proven := a.sprintf("newest backup: "), a.sprintf("newest proven backup: ")
 	if c.Newest.Backup == c.Proven.Backup {
 		newest, c.Proven.Missing = "", nil // it is the same backup, so report it once
@@ -170,7 +170,7 @@ func (a *app) showUnmetObjectives(c policy.Status) error {
 	return nil
 }
 
-func (t *sheet) backupStatus(what i18n.Text, s policy.BackupStatus) {
+func (t *sheet) backupStatus(what i18n.Text, s retention.BackupStatus) {
 	if s.Backup == "" {
 		t.row(what, "none")
 		return
@@ -180,7 +180,7 @@ func (t *sheet) backupStatus(what i18n.Text, s policy.BackupStatus) {
 		s.Offsite, s.Offline, s.Immutable)
 }
 
-func describeObjectives(o policy.Objectives) i18n.Text {
+func describeObjectives(o retention.Objectives) i18n.Text {
 	return i18n.Textf("objectives: %d copies, %d media, %d offsite, %d offline; newest within %s, proven within %s", o.Copies, o.Media, o.Offsite, o.Offline,
 		i18n.Ago(o.RPO), i18n.Ago(o.ProofAge))
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/dir"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/s3"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/test/s3server"
@@ -66,7 +66,7 @@ func TestLockedBucket(t *testing.T) {
 	if got := e.LockedUntil(); !got.Equal(until.UTC()) {
 		t.Errorf("locked until %s, want %s", got, until)
 	}
-	if d := policy.Keep(w.list().Entries, policy.Policy{}, w.now); len(d.Drop) != 0 || d.Keep[0].Code != policy.KeepLocked {
+	if d := retention.Keep(w.list().Entries, retention.Policy{}, w.now); len(d.Drop) != 0 || d.Keep[0].Code != retention.KeepLocked {
 		t.Errorf("got %+v", d)
 	}
 	later := until.Add(time.Hour)
@@ -107,7 +107,7 @@ func TestLockedBucket(t *testing.T) {
 	w.advanceClock(time.Hour)
 	w.backup(2)
 	w.prove(w.list().Entries[0].Manifest.ID)
-	_, dropped, err := w.vault().Prune(t.Context(), policy.Policy{ProofLevel: 4}, false)
+	_, dropped, err := w.vault().Prune(t.Context(), retention.Policy{ProofLevel: 4}, false)
 	if err != nil || len(dropped) != 1 || !errors.Is(dropped[0].Err, target.ErrLocked) {
 		t.Fatalf("dropped %+v, %v", dropped, err)
 	}
@@ -136,14 +136,14 @@ func TestPruneWithBucketDefaultRetention(t *testing.T) {
 	w.advanceClock(time.Hour)
 	w.backup(2)
 	w.prove(w.list().Entries[0].Manifest.ID)
-	_, dropped, err := w.vault().Prune(t.Context(), policy.Policy{ProofLevel: 4}, false)
+	_, dropped, err := w.vault().Prune(t.Context(), retention.Policy{ProofLevel: 4}, false)
 	if err != nil || len(dropped) != 2 || dropped[0].Err != nil || !errors.Is(dropped[1].Err, target.ErrLocked) {
 		t.Fatalf("dropped %+v, %v", dropped, err)
 	}
 	if cat := w.list(); codes(cat) != "leftover bucket drop.json" || states(cat.Entries[1]) != "bucket whole" {
 		t.Errorf("problems: %s; copies: %s", codes(cat), states(cat.Entries[1]))
 	}
-	_, _, err = w.vault().Prune(t.Context(), policy.Policy{ProofLevel: 4}, false)
+	_, _, err = w.vault().Prune(t.Context(), retention.Policy{ProofLevel: 4}, false)
 	must(t, err)
 	_, err = w.vault().Collect(t.Context())
 	must(t, err)

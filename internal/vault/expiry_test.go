@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/vault"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/s3"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/test/s3server"
@@ -141,11 +141,11 @@ func TestClockAnHourBack(t *testing.T) {
 	for _, e := range cat.Entries {
 		w.mustRead(e)
 	}
-	judged := policy.Evaluate(cat.Entries, nil, policy.Objectives{}, w.now)
-	if len(judged) != 1 || judged[0].Newest.Backup != before.ID || judged[0].Lacks[0].Code != string(policy.LackClock) || judged[0].OK {
+	judged := retention.Evaluate(cat.Entries, nil, retention.Objectives{}, w.now)
+	if len(judged) != 1 || judged[0].Newest.Backup != before.ID || judged[0].Lacks[0].Code != string(retention.LackClock) || judged[0].OK {
 		t.Errorf("got status %+v, want the clock problem reported", judged)
 	}
-	p := policy.Policy{ProofLevel: 4, Tiers: []policy.Tier{{Name: "hot", For: time.Minute}}}
+	p := retention.Policy{ProofLevel: 4, Tiers: []retention.Tier{{Name: "hot", For: time.Minute}}}
 	for range 4 { // while the clock catches up, and afterwards
 		if d, dropped, err := w.vault().Prune(t.Context(), p, false); err != nil || len(dropped) != 0 {
 			t.Fatalf("at %s: dropped %+v, %v: %+v", w.now, dropped, err, d)

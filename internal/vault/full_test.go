@@ -15,12 +15,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/salvor-project/salvor/internal/vault/dir"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
 // onlyNewest keeps the last proven backup and any newer ones.
-func onlyNewest() policy.Policy { return policy.Policy{ProofLevel: 4} }
+func onlyNewest() retention.Policy { return retention.Policy{ProofLevel: 4} }
 
 // Prune works on a completely full disk, and the next backup fits.
 func TestPruneOfAFullDisk(t *testing.T) {

@@ -22,7 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/dir"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/s3"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/test/s3server"
@@ -87,7 +87,7 @@ func child() error {
 		}
 	}
 	for left := 5; os.Getenv("PRUNE") != ""; left = max(0, left-1) { // keep one hour less each time, until nothing is left to prune
-		p := policy.Policy{ProofLevel: 4, Tiers: []policy.Tier{{Name: "hot", For: time.Duration(left) * time.Hour}}}
+		p := retention.Policy{ProofLevel: 4, Tiers: []retention.Tier{{Name: "hot", For: time.Duration(left) * time.Hour}}}
 		if _, _, err := v.Prune(ctx, p, false); err != nil {
 			return err
 		}
@@ -222,8 +222,8 @@ func skipIfShort(t *testing.T) {
 }
 
 // keepFive keeps only five hours of backups, so that pruning starts early.
-func keepFive() policy.Policy {
-	return policy.Policy{ProofLevel: 4, Tiers: []policy.Tier{{Name: "hot", For: 5 * time.Hour}}}
+func keepFive() retention.Policy {
+	return retention.Policy{ProofLevel: 4, Tiers: []retention.Tier{{Name: "hot", For: 5 * time.Hour}}}
 }
 
 func bucketOptions(endpoint string) s3.Options {
@@ -369,7 +369,7 @@ func (w *world) nothingLost(committed map[string]bool, thorough bool) {
 			w.t.Fatalf("after a kill: %+v", p)
 		}
 	}
-	d := policy.Keep(cat.Entries, keepFive(), w.cfg.Now().Add(-3*time.Hour))
+	d := retention.Keep(cat.Entries, keepFive(), w.cfg.Now().Add(-3*time.Hour))
 	here := map[string]bool{}
 	for _, e := range cat.Entries {
 		here[e.Manifest.ID] = true
@@ -393,7 +393,7 @@ func (w *world) nothingLost(committed map[string]bool, thorough bool) {
 	// A backup that is not listed must have been pruned, so it must be older than every kept one.
 	for id := range committed {
 		for _, k := range d.Keep {
-			if !here[id] && id > k.Backup && k.Code != policy.KeepHeld {
+			if !here[id] && id > k.Backup && k.Code != retention.KeepHeld {
 				w.t.Fatalf("backup %s was committed and is gone; older %s is kept", id, k.Backup)
 			}
 		}
@@ -490,9 +490,9 @@ func TestProofsAndHolds(t *testing.T) {
 	}
 }
 
-func verdicts(d policy.Decision, ids []string) string {
-	code := map[string]policy.Code{}
-	for _, v := range append(append([]policy.Verdict{}, d.Keep...), d.Drop...) {
+func verdicts(d retention.Decision, ids []string) string {
+	code := map[string]retention.Code{}
+	for _, v := range append(append([]retention.Verdict{}, d.Keep...), d.Drop...) {
 		code[v.Backup] = v.Code
 	}
 	var all []string

@@ -8,7 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -20,10 +20,10 @@ type Dropped struct {
 
 // Prune deletes the backups that the policy does not keep, unless dry is true. It deletes nothing
 // while a non-removable target is unreachable, because that target may have a hold or a proof.
-func (v *Vault) Prune(ctx context.Context, p policy.Policy, dry bool) (policy.Decision, []Dropped, error) {
+func (v *Vault) Prune(ctx context.Context, p retention.Policy, dry bool) (retention.Decision, []Dropped, error) {
 	cat, err := v.List(ctx)
 	if err != nil {
-		return policy.Decision{}, nil, err
+		return retention.Decision{}, nil, err
 	}
 	d, unreadable := v.decide(ctx, cat, p)
 	if dry || ctx.Err() != nil {
@@ -72,7 +72,7 @@ func hasManifestOn(e catalog.Entry, targetName string) bool {
 
 // dropAll deletes all reachable copies of a backup. It marks every copy first, so that a prune
 // interrupted between two targets is not mistaken for a lost copy.
-func (v *Vault) dropAll(ctx context.Context, e catalog.Entry, why policy.Verdict) []Dropped {
+func (v *Vault) dropAll(ctx context.Context, e catalog.Entry, why retention.Verdict) []Dropped {
 	text := marker{Why: string(why.Code), At: v.cfg.Now().UTC()}.bytes()
 	var done []Dropped
 	var marked, full []target.Target

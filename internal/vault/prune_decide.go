@@ -8,23 +8,23 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // decide applies the retention policy. Older backups may only be dropped because a newer one is
 // proven, so decide first reads that backup in full, from any intact copies: names and sizes do not
 // reveal bit rot. If it is unreadable, decide treats it as damaged and applies the policy again. It
 // then returns an error together with a decision that is still safe to carry out.
-func (v *Vault) decide(ctx context.Context, cat Catalogue, p policy.Policy) (policy.Decision, error) {
+func (v *Vault) decide(ctx context.Context, cat Catalogue, p retention.Policy) (retention.Decision, error) {
 	entries := slices.Clone(cat.Entries)
 	read := map[string]bool{}
 	var unreadable error
 	for {
-		d := policy.Keep(entries, p, v.cfg.Now())
+		d := retention.Keep(entries, p, v.cfg.Now())
 		again := false
 		for _, k := range d.Keep {
-			isLastProven := slices.ContainsFunc(k.Reasons, func(n catalog.Note) bool { return n.Code == string(policy.KeepLastProven) })
-			if !isLastProven || read[k.Backup] || ctx.Err() != nil || !slices.ContainsFunc(d.Drop, func(d policy.Verdict) bool { return hasReachableCopy(cat, d.Backup) }) {
+			isLastProven := slices.ContainsFunc(k.Reasons, func(n catalog.Note) bool { return n.Code == string(retention.KeepLastProven) })
+			if !isLastProven || read[k.Backup] || ctx.Err() != nil || !slices.ContainsFunc(d.Drop, func(d retention.Verdict) bool { return hasReachableCopy(cat, d.Backup) }) {
 				continue
 			}
 			read[k.Backup] = true

@@ -11,7 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
@@ -86,7 +86,7 @@ func (w *world) damagedDocument(where, how, kind, path string, before []byte) {
 			w.t.Errorf("%s: %+v", e.Manifest.ID, e)
 		}
 	}
-	d, dropped, err := w.vault().Prune(w.t.Context(), policy.Policy{ProofLevel: 4}, false)
+	d, dropped, err := w.vault().Prune(w.t.Context(), retention.Policy{ProofLevel: 4}, false)
 	if len(d.Drop)+len(dropped) > 0 || (err == nil) != (how == "delete") {
 		w.t.Errorf("prune with a damaged document: drops %+v, %v", d.Drop, err)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/s3server"
@@ -62,7 +62,7 @@ func TestListWithoutConfiguredKey(t *testing.T) {
 		t.Fatalf("got %+v, %s", cat.Entries, codes(cat))
 	}
 	w.mustRead(cat.Entries[0])
-	if _, dropped, err := w.vault().Prune(t.Context(), policy.Policy{}, false); err == nil || !strings.Contains(err.Error(), "vault.trusted") || len(dropped) > 0 {
+	if _, dropped, err := w.vault().Prune(t.Context(), retention.Policy{}, false); err == nil || !strings.Contains(err.Error(), "vault.trusted") || len(dropped) > 0 {
 		t.Errorf("prune without a configured key: got %v, %v; want a refusal", dropped, err)
 	}
 	if _, err := write(t.Context(), w.vault(), 2); err == nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // withBackups adds the vault's backups to an observation if the members may lack data that the
@@ -130,7 +130,7 @@ func backedUp(all []backup.Candidate, uid string) bool {
 }
 
 // homeOf describes the observed cluster, to distinguish its backups from others with the same name.
-func homeOf(s Observation) policy.Home {
+func homeOf(s Observation) retention.Home {
 	home := backup.HomeOf(s.Facts.Config)
 	// A replacement may have the same cluster ID as the real cluster.
 	if id := s.Diagnosis.ClusterID; id.OK && !s.Diagnosis.Replaced() {
@@ -183,7 +183,7 @@ func backupFacts(c backup.Candidate) cluster.BackupFacts {
 	b := cluster.BackupFacts{ID: c.ID, Created: c.Created, Revision: c.Revision, Failed: c.Failed, Salvaged: c.Salvaged,
 		Here: c.Here, Away: c.Away, Fetch: c.Fetch, Bytes: c.Bytes, SHA256: c.SHA256, Superseded: c.Superseded(),
 		Untrusted: c.Trust != catalog.TrustConfigured, ClusterID: c.Cluster.ID, KubeSystemUID: c.Cluster.KubeSystemUID,
-		Foreign: c.Origin().Excluded(), Contested: c.Origin() == policy.Contested}
+		Foreign: c.Origin().Excluded(), Contested: c.Origin() == retention.Contested}
 	if b.Foreign || b.Contested {
 		b.Machines = c.Location()
 	}

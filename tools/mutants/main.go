@@ -43,7 +43,7 @@ func guarded() []subject {
 	return []subject{
 		{dir: "internal/engine/plan"}, {dir: "internal/engine/diagnose"}, {dir: "internal/engine/verify"}, {dir: "internal/engine/run"},
 		{dir: "internal/engine/run/action", long: true}, {dir: "internal/engine/run/internal/operate"},
-		{dir: "internal/vault/policy"}, {dir: "internal/vault"},
+		{dir: "internal/vault/retention"}, {dir: "internal/vault"},
 		{dir: "internal/etcd/datadir", files: []string{"salvage.go", "received.go"}},
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // ErrOutOfRange reports that the vault does not cover a recovery point.
@@ -72,7 +72,7 @@ func Of(v *backup.Vault, listing backup.Listing) *Log {
 	l := &Log{others: map[raftlog.Timeline]bool{}, Down: listing.Down, vault: v, store: listing.Store, segments: listing.Segments}
 	l.listed = listing.Candidates(v.Home)
 	l.backups = slices.Clone(l.listed)
-	l.Only(func(c backup.Candidate) bool { return c.Origin() != policy.Foreign })
+	l.Only(func(c backup.Candidate) bool { return c.Origin() != retention.Foreign })
 	return l
 }
 

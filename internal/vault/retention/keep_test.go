@@ -1,4 +1,4 @@
-package policy_test
+package retention_test
 
 import (
 	"flag"
@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -44,11 +44,11 @@ func every(n int, step time.Duration, end time.Time) []catalog.Entry {
 	return all
 }
 
-func text(d policy.Decision) string {
+func text(d retention.Decision) string {
 	var b strings.Builder
 	for _, list := range []struct {
 		what string
-		all  []policy.Verdict
+		all  []retention.Verdict
 	}{{"keep", d.Keep}, {"drop", d.Drop}} {
 		for _, v := range list.all {
 			fmt.Fprintf(&b, "%s %s", list.what, v.Backup)
@@ -81,7 +81,7 @@ func TestKeepGolden(t *testing.T) {
 	years[79] = proven(years[79], 4)
 	for name, all := range map[string][]catalog.Entry{"half-hours": halfHours, "days": days, "future": future, "years": years, "none-proven": every(60, day, night)} {
 		t.Run(name, func(t *testing.T) {
-			got := text(policy.Keep(all, policy.Default(), night))
+			got := text(retention.Keep(all, retention.Default(), night))
 			path := filepath.Join("testdata", name+".txt")
 			if *update {
 				if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
@@ -120,17 +120,17 @@ func TestKeepInvariants(t *testing.T) {
 			}
 			all = append(all, e)
 		}
-		p := policy.Policy{ProofLevel: 4}
+		p := retention.Policy{ProofLevel: 4}
 		for range rng.IntN(3) {
-			p.Tiers = append(p.Tiers, policy.Tier{Name: "t", For: time.Duration(rng.Int64N(int64(400 * day))), Every: time.Duration(rng.IntN(3)) * day})
+			p.Tiers = append(p.Tiers, retention.Tier{Name: "t", For: time.Duration(rng.Int64N(int64(400 * day))), Every: time.Duration(rng.IntN(3)) * day})
 		}
 		now := night.Add(time.Duration(rng.Int64N(int64(10*day))) - 5*day)
-		d := policy.Keep(all, p, now)
+		d := retention.Keep(all, p, now)
 		dropped += len(d.Drop)
 		if len(d.Keep)+len(d.Drop) != len(all) {
 			t.Fatalf("%d kept and %d dropped of %d", len(d.Keep), len(d.Drop), len(all))
 		}
-		for _, v := range append(append([]policy.Verdict{}, d.Keep...), d.Drop...) {
+		for _, v := range append(append([]retention.Verdict{}, d.Keep...), d.Drop...) {
 			if v.Code == "" || len(v.Reasons) == 0 {
 				t.Fatalf("%s has no reason", v.Backup)
 			}
@@ -141,7 +141,7 @@ func TestKeepInvariants(t *testing.T) {
 			}
 		}
 		rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-		if diff := cmp.Diff(text(d), text(policy.Keep(all, p, now))); diff != "" {
+		if diff := cmp.Diff(text(d), text(retention.Keep(all, p, now))); diff != "" {
 			t.Fatalf("the decision depends on the order of the entries:\n%s", diff)
 		}
 	}
@@ -191,14 +191,14 @@ func mustStay(all []catalog.Entry, id string, now time.Time) string {
 func TestClockSetBack(t *testing.T) {
 	all := every(24*60, hour, night)
 	all[len(all)-5] = proven(all[len(all)-5], 4)
-	right := policy.Keep(all, policy.Default(), night)
-	back := policy.Keep(all, policy.Default(), night.Add(-hour))
+	right := retention.Keep(all, retention.Default(), night)
+	back := retention.Keep(all, retention.Default(), night.Add(-hour))
 	if len(back.Drop) > len(right.Drop) {
 		t.Errorf("a clock that is behind drops more: %d, %d", len(back.Drop), len(right.Drop))
 	}
 	// A backup taken with the clock behind has an older time but a higher revision than the proven one.
 	late := entry("late", all[len(all)-5].Manifest.Created.Add(-30*time.Minute), 99999)
-	d := policy.Keep(append(all, late), policy.Policy{ProofLevel: 4}, night)
+	d := retention.Keep(append(all, late), retention.Policy{ProofLevel: 4}, night)
 	for _, v := range d.Drop {
 		if v.Backup == "late" {
 			t.Error("the newest by revision was dropped")
@@ -212,7 +212,7 @@ func TestThinningIsStable(t *testing.T) {
 	begin := night.Add(-2 * 365 * day)
 	for at := begin; at.Before(night); at = at.Add(6 * hour) {
 		all = append(all, proven(entry(at.Format("20060102T1504"), at, at.Unix()), 4))
-		d := policy.Keep(all, policy.Default(), at)
+		d := retention.Keep(all, retention.Default(), at)
 		kept := map[string]bool{}
 		for _, v := range d.Keep {
 			kept[v.Backup] = true
@@ -259,13 +259,13 @@ func TestKeepRetainsWhatACleanupScriptDeletes(t *testing.T) {
 		t.Fatalf("the script removes %v, want 13 including both full backups", line)
 	}
 	// The strictest policy that the script could mean: 29 half hours.
-	p := policy.Policy{ProofLevel: 4, Tiers: []policy.Tier{{Name: "hot", For: 29 * 30 * time.Minute}}}
-	d := policy.Keep(all, p, night)
-	kept := map[string]policy.Code{}
+	p := retention.Policy{ProofLevel: 4, Tiers: []retention.Tier{{Name: "hot", For: 29 * 30 * time.Minute}}}
+	d := retention.Keep(all, p, night)
+	kept := map[string]retention.Code{}
 	for _, v := range d.Keep {
 		kept[v.Backup] = v.Code
 	}
-	if kept["etcd-snapshot-20240315.db"] != policy.KeepLastProven || kept["etcd-snapshot-20240315-2.db"] == "" {
+	if kept["etcd-snapshot-20240315.db"] != retention.KeepLastProven || kept["etcd-snapshot-20240315-2.db"] == "" {
 		t.Errorf("kept: %v", kept)
 	}
 	for _, e := range all {
@@ -277,7 +277,7 @@ func TestKeepRetainsWhatACleanupScriptDeletes(t *testing.T) {
 		t.Error("nothing was dropped: the test is vacuous")
 	}
 	all[40].Proofs = nil // without a proven backup, nothing is dropped
-	if d := policy.Keep(all, p, night); len(d.Drop) != 0 {
+	if d := retention.Keep(all, p, night); len(d.Drop) != 0 {
 		t.Errorf("dropped with nothing proven: %v", d.Drop)
 	}
 }

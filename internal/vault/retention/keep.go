@@ -1,6 +1,6 @@
-// Package policy decides which backups to keep, and whether they meet the backup objectives. It
-// does no I/O: the same entries and time always produce the same result.
-package policy
+// Package retention decides which backups to keep, which cluster each belongs to, and whether they
+// meet the backup objectives. It does no I/O: the same entries and time produce the same result.
+package retention
 
 import (
 	"sort"

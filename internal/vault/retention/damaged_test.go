@@ -1,11 +1,11 @@
-package policy_test
+package retention_test
 
 import (
 	"testing"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 func damaged(e catalog.Entry) catalog.Entry {
@@ -14,8 +14,8 @@ func damaged(e catalog.Entry) catalog.Entry {
 }
 
 // kept returns the reason code of each kept backup.
-func kept(d policy.Decision) map[string]policy.Code {
-	all := map[string]policy.Code{}
+func kept(d retention.Decision) map[string]retention.Code {
+	all := map[string]retention.Code{}
 	for _, v := range d.Keep {
 		all[v.Backup] = v.Code
 	}
@@ -28,9 +28,9 @@ func TestDamagedBackupIsNotLastProven(t *testing.T) {
 	good := proven(entry("good", night.Add(-3*day), 10), 4)
 	between := entry("between", night.Add(-2*day), 20)
 	hurt := damaged(proven(entry("hurt", night.Add(-day), 30), 4))
-	d := policy.Keep([]catalog.Entry{proven(entry("old", night.Add(-4*day), 5), 4), good, between, hurt}, policy.Policy{ProofLevel: 4}, night)
+	d := retention.Keep([]catalog.Entry{proven(entry("old", night.Add(-4*day), 5), 4), good, between, hurt}, retention.Policy{ProofLevel: 4}, night)
 	got := kept(d)
-	if got["good"] != policy.KeepLastProven || got["between"] != policy.KeepUnproven || got["hurt"] != policy.KeepUnproven || got["old"] != "" {
+	if got["good"] != retention.KeepLastProven || got["between"] != retention.KeepUnproven || got["hurt"] != retention.KeepUnproven || got["old"] != "" {
 		t.Errorf("kept %v", got)
 	}
 }
@@ -43,11 +43,11 @@ func TestThinningPrefersIntactBackup(t *testing.T) {
 		entry("plain", noon.Add(day+hour), 30), proven(entry("proven", noon.Add(day), 29), 4),
 		proven(entry("last", night, 40), 4),
 	}
-	got := kept(policy.Keep(all, policy.Policy{ProofLevel: 4, Tiers: []policy.Tier{{Name: "cold", For: 30 * day, Every: day}}}, night))
-	if got["whole"] != policy.KeepTier || got["hurt"] != "" {
+	got := kept(retention.Keep(all, retention.Policy{ProofLevel: 4, Tiers: []retention.Tier{{Name: "cold", For: 30 * day, Every: day}}}, night))
+	if got["whole"] != retention.KeepTier || got["hurt"] != "" {
 		t.Errorf("kept %v, want the intact backup rather than the damaged one", got)
 	}
-	if got["proven"] != policy.KeepTier || got["plain"] != "" {
+	if got["proven"] != retention.KeepTier || got["plain"] != "" {
 		t.Errorf("kept %v, want the proven one of two intact backups", got)
 	}
 }
@@ -58,8 +58,8 @@ func TestRevisionsOfTwoHistories(t *testing.T) {
 	before := entry("before the restore", night.Add(-2*day), 9000)
 	before.Manifest.Cluster.ID = "2"
 	same := entry("late clock", night.Add(-2*day), 9000)
-	got := kept(policy.Keep([]catalog.Entry{before, same, proven(entry("now", night.Add(-day), 50), 4)}, policy.Policy{ProofLevel: 4}, night))
-	if got["before the restore"] != "" || got["late clock"] != policy.KeepUnproven {
+	got := kept(retention.Keep([]catalog.Entry{before, same, proven(entry("now", night.Add(-day), 50), 4)}, retention.Policy{ProofLevel: 4}, night))
+	if got["before the restore"] != "" || got["late clock"] != retention.KeepUnproven {
 		t.Errorf("kept %v", got)
 	}
 }
@@ -72,11 +72,11 @@ func TestWhatCountsAsACopy(t *testing.T) {
 	locked := ended
 	locked.LockedUntil = night.Add(hour)
 	e := on(proven(entry("b", night.Add(-hour), 1), 4), hurt, ended, whole("tape"))
-	s := policy.Evaluate([]catalog.Entry{e}, places(), policy.Objectives{ProofLevel: 4}, night)[0]
+	s := retention.Evaluate([]catalog.Entry{e}, places(), retention.Objectives{ProofLevel: 4}, night)[0]
 	if len(s.Newest.Copies) != 2 || s.Newest.Immutable != 0 || len(s.Newest.Media) != 2 {
 		t.Errorf("got %+v, want two copies on two media, none immutable", s.Newest)
 	}
-	if s := policy.Evaluate([]catalog.Entry{on(e, locked)}, places(), policy.Objectives{ProofLevel: 4}, night)[0]; s.Newest.Immutable != 1 {
+	if s := retention.Evaluate([]catalog.Entry{on(e, locked)}, places(), retention.Objectives{ProofLevel: 4}, night)[0]; s.Newest.Immutable != 1 {
 		t.Errorf("with an active lock: got %+v, want one immutable copy", s.Newest)
 	}
 	pass := catalog.Proof{Backup: "b", Level: 4, Passed: true, When: night.Add(-30 * time.Minute)}
@@ -87,7 +87,7 @@ func TestWhatCountsAsACopy(t *testing.T) {
 			proofs[0].When = night.Add(-50 * time.Minute)
 		}
 		e.Proofs = proofs
-		if s := policy.Evaluate([]catalog.Entry{e}, places(), policy.Objectives{ProofLevel: 4}, night)[0]; notes(s.Lacks) != lacks {
+		if s := retention.Evaluate([]catalog.Entry{e}, places(), retention.Objectives{ProofLevel: 4}, night)[0]; notes(s.Lacks) != lacks {
 			t.Errorf("proofs %+v: lacks %q, want %q", proofs, notes(s.Lacks), lacks)
 		}
 	}

@@ -1,4 +1,4 @@
-package policy_test
+package retention_test
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/policy"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
 // taken returns a proven backup of an etcd cluster at a site, taken some hours after the first.
@@ -30,8 +30,8 @@ func hoursIn(n int) time.Time { return night.Add(time.Duration(n-1000) * hour) }
 
 func TestOrigins(t *testing.T) {
 	type backups = []catalog.Entry
-	type origins = []policy.Origin
-	const own, moved, contested, foreign = policy.Own, policy.Moved, policy.Contested, policy.Foreign
+	type origins = []retention.Origin
+	const own, moved, contested, foreign = retention.Own, retention.Moved, retention.Contested, retention.Foreign
 	accepted := func(m *catalog.Manifest) { m.History.Accepted = m.Created }
 	otherUID := func(m *catalog.Manifest) { m.Cluster.KubeSystemUID = "v" }
 	marked := func(m *catalog.Manifest) { m.Missing = []catalog.Note{{Code: catalog.OtherCluster}} }
@@ -48,7 +48,7 @@ func TestOrigins(t *testing.T) {
 		"restored in place":                 {backups{taken("p", "a", 0), taken("q", "a", 2)}, 1, "a", "", origins{own, own}},
 		"salvaged after a restore":          {backups{taken("p", "a", 0), taken("q", "a", 2), taken("p", "a", 3, salvaged)}, 0, "a", "", origins{own, own, own}},
 		"restored with the clock set back":  {backups{taken("p", "a", 5), taken("q", "a", 2, began(7))}, 6, "a", "", origins{own, own}},
-		"rolled back":                       {backups{taken("p", "a", 0), taken("q", "a", 2)}, 3, "a", "", origins{own, policy.Abandoned}},
+		"rolled back":                       {backups{taken("p", "a", 0), taken("q", "a", 2)}, 3, "a", "", origins{own, retention.Abandoned}},
 		"readdressed":                       {backups{taken("p", "a", 0), taken("p", "b", 2)}, 0, "b", "", origins{own, own}},
 		"restoring onto new hosts":          {backups{taken("p", "a", 0)}, 0, "b", "", origins{own}},
 		"moved":                             {backups{taken("p", "a", 0), taken("q", "b", 2)}, 0, "b", "", origins{moved, own}},
@@ -70,25 +70,25 @@ func TestOrigins(t *testing.T) {
 		"rehearsal, then production's move": {backups{taken("p", "a", 0), taken("r", "b", 2), taken("q", "b", 4)}, 3, "b", "", origins{moved, foreign, own}},
 		"rehearsal outlives a restore":      {backups{taken("p", "a", 0), taken("r", "b", 2), taken("q", "a", 4), taken("r", "b", 5)}, 0, "a", "", origins{own, foreign, own, foreign}},
 		"rehearsal at the same addresses":   {backups{taken("p", "a", 0), taken("r", "a", 2), taken("r", "a", 9)}, 3, "a", "", origins{contested, contested, contested}},
-		"rehearsal in an old vault":         {backups{taken("p", "", 0), taken("r", "", 2)}, 3, "a", "", origins{own, policy.Abandoned}},
+		"rehearsal in an old vault":         {backups{taken("p", "", 0), taken("r", "", 2)}, 3, "a", "", origins{own, retention.Abandoned}},
 		"rehearsal of an old backup":        {backups{taken("p", "", 0), taken("r", "b", 2)}, 0, "a", "", origins{contested, contested}},
 		"production accepted":               {backups{taken("p", "a", 0), taken("r", "b", 2), taken("p", "a", 3, accepted)}, 0, "a", "", origins{own, foreign, own}},
 		"accepted, the rehearsal goes on":   {backups{taken("p", "a", 0), taken("r", "b", 2), taken("p", "a", 3, accepted), taken("r", "b", 4)}, 0, "c", "", origins{own, foreign, own, foreign}},
-		"accepted at the same addresses":    {backups{taken("p", "a", 0), taken("r", "a", 2), taken("p", "a", 3, accepted), taken("r", "a", 4)}, 0, "a", "", origins{own, policy.Abandoned, own, policy.Abandoned}},
+		"accepted at the same addresses":    {backups{taken("p", "a", 0), taken("r", "a", 2), taken("p", "a", 3, accepted), taken("r", "a", 4)}, 0, "a", "", origins{own, retention.Abandoned, own, retention.Abandoned}},
 		"the fork accepted":                 {backups{taken("p", "a", 0), taken("r", "a", 2), taken("r", "a", 4, accepted)}, 3, "a", "", origins{own, own, own}},
 		"first backups pruned":              {backups{taken("r", "b", 2), taken("r", "b", 9), taken("p", "a", 8, began(0))}, 0, "a", "", origins{foreign, foreign, own}},
 		"second cluster":                    {backups{taken("p", "a", 0), taken("s", "b", 2, otherUID, accepted)}, 3, "a", "", origins{own, foreign}},
 		"second cluster, from its hosts":    {backups{taken("p", "a", 0), taken("s", "b", 2, otherUID, accepted)}, 3, "b", "", origins{foreign, own}},
 		"empty cluster on the new hosts":    {backups{taken("p", "a", 0), taken("e", "b", 2, otherUID, marked)}, 0, "b", "", origins{own, own}},
 	} {
-		ends, home := map[string]time.Time{}, policy.Home{ClusterID: c.holds}
+		ends, home := map[string]time.Time{}, retention.Home{ClusterID: c.holds}
 		if c.logEnd > 0 {
 			ends["p"] = hoursIn(c.logEnd)
 		}
 		if c.site != "" {
 			home.PeerURLs = []string{c.site}
 		}
-		byID := policy.Origins(c.backups, ends, home, night)
+		byID := retention.Origins(c.backups, ends, home, night)
 		var got origins
 		for _, e := range c.backups {
 			got = append(got, byID[e.Manifest.ID])
@@ -103,7 +103,7 @@ func TestARehearsalDisplacesNoBackup(t *testing.T) {
 	all := []catalog.Entry{taken("old", "a", 0), taken("p", "a", 1), taken("p", "a", 3),
 		taken("beside", "a", 2), taken("beside", "a", 4), taken("elsewhere", "b", 5), taken("elsewhere", "b", 6)}
 	var got []string
-	for _, v := range policy.Keep(all, policy.Policy{ProofLevel: 4}, night).Keep {
+	for _, v := range retention.Keep(all, retention.Policy{ProofLevel: 4}, night).Keep {
 		got = append(got, v.Backup)
 	}
 	if diff := cmp.Diff([]string{"elsewhere6", "beside4", "p3"}, got); diff != "" {
@@ -112,7 +112,7 @@ func TestARehearsalDisplacesNoBackup(t *testing.T) {
 }
 
 func TestExcludedOrigins(t *testing.T) {
-	for origin, want := range map[policy.Origin]bool{policy.Own: false, policy.Moved: false, policy.Contested: false, policy.Foreign: true, policy.Abandoned: true} {
+	for origin, want := range map[retention.Origin]bool{retention.Own: false, retention.Moved: false, retention.Contested: false, retention.Foreign: true, retention.Abandoned: true} {
 		if got := origin.Excluded(); got != want {
 			t.Errorf("origin %d: excluded is %t, want %t", origin, got, want)
 		}
@@ -130,7 +130,7 @@ func TestGroups(t *testing.T) {
 		"no peer URLs":            {taken("q", "", 2), 1},
 		"renamed and readdressed": {taken("p", "b", 2, renamed), 1},
 	} {
-		if got := len(policy.Groups([]catalog.Entry{taken("p", "a", 0), c.second}, night)); got != c.want {
+		if got := len(retention.Groups([]catalog.Entry{taken("p", "a", 0), c.second}, night)); got != c.want {
 			t.Errorf("%s: got %d groups, want %d", name, got, c.want)
 		}
 	}
