@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
@@ -73,7 +73,7 @@ func (s apiFixture) dryRunAs(account, method, path, body string) string {
 		return "done"
 	case strings.Contains(err.Error(), "held by Salvor since case night"):
 		return "held"
-	case kube.HasStatus(err, http.StatusForbidden):
+	case client.HasStatus(err, http.StatusForbidden):
 		return "forbidden"
 	}
 	return err.Error()

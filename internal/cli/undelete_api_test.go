@@ -20,7 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/etcd"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/wait"
@@ -29,7 +29,7 @@ import (
 // apiFixture is a real API server and etcd, with a salvor.yaml for them.
 type apiFixture struct {
 	etcdFixture
-	api    *kube.Client
+	api    *client.Client
 	etcd   string // its client URL
 	server apiserver.Server
 }
@@ -75,7 +75,7 @@ func (s apiFixture) create(texts ...string) map[recreate.Ref]fields {
 		if err := json.Unmarshal([]byte(text), &body); err != nil {
 			s.Fatalf("%v: %s", err, text)
 		}
-		made, _, err := s.api.Create(s.Context(), path, body, kube.WriteOptions{Manager: "people"})
+		made, _, err := s.api.Create(s.Context(), path, body, client.WriteOptions{Manager: "people"})
 		check(s.TB, err)
 		r := refOf(path, made)
 		uid, _ := recreate.Identity(made)
@@ -365,7 +365,7 @@ func TestIntegrationUndeleteAt(t *testing.T) {
 	time.Sleep(1100 * time.Millisecond)
 	for r, o := range made {
 		o["data"] = fields{"a": "bad"}
-		_, _, err := s.api.Replace(t.Context(), r.Path(), o, kube.WriteOptions{Manager: "people"})
+		_, _, err := s.api.Replace(t.Context(), r.Path(), o, client.WriteOptions{Manager: "people"})
 		check(t, err)
 	}
 	mark("two")
@@ -444,7 +444,7 @@ func TestIntegrationUndeleteFromVault(t *testing.T) {
 	first := time.Now()
 	for r, was := range made {
 		was["data"] = fields{"p": "bmV3"}
-		_, _, err := s.api.Replace(t.Context(), r.Path(), was, kube.WriteOptions{Manager: "people"})
+		_, _, err := s.api.Replace(t.Context(), r.Path(), was, client.WriteOptions{Manager: "people"})
 		check(t, err)
 	}
 	s.salvor(codeFindings, "backup") // there are no manifests

@@ -1,5 +1,6 @@
-// Package kube is a minimal Kubernetes API client. It also implements the way that kube-apiserver
-// stores objects in etcd: the keys under /registry and the encodings of their values.
+// Package kube implements the way that kube-apiserver stores objects in etcd: the keys under
+// /registry, and the encoding and encryption of their values. It does no I/O; package kube/client
+// talks to an API server.
 package kube
 
 import (

@@ -112,3 +112,27 @@ func Split(key string) (ObjectKey, bool) {
 	}
 	return p, p.Name != ""
 }
+
+// Collection is a resource's location in etcd and in the API.
+type Collection struct {
+	// Stored is its key prefix relative to Root, and Path its API path.
+	Stored, Path string
+}
+
+// StableResources returns the built-in resources that only users and their tools create and delete,
+// so their counts must be the same after a recovery. Pods, Leases, Events and Endpoints change on
+// their own.
+func StableResources() []Collection {
+	return []Collection{
+		{"namespaces", "/api/v1/namespaces"}, {"configmaps", "/api/v1/configmaps"}, {"secrets", "/api/v1/secrets"},
+		{"serviceaccounts", "/api/v1/serviceaccounts"}, {"services/specs", "/api/v1/services"}, {"minions", "/api/v1/nodes"},
+		{"persistentvolumes", "/api/v1/persistentvolumes"}, {"persistentvolumeclaims", "/api/v1/persistentvolumeclaims"},
+		{"resourcequotas", "/api/v1/resourcequotas"}, {"limitranges", "/api/v1/limitranges"},
+		{"deployments", "/apis/apps/v1/deployments"}, {"daemonsets", "/apis/apps/v1/daemonsets"}, {"statefulsets", "/apis/apps/v1/statefulsets"},
+		{"cronjobs", "/apis/batch/v1/cronjobs"}, {"ingress", "/apis/networking.k8s.io/v1/ingresses"},
+		{"networkpolicies", "/apis/networking.k8s.io/v1/networkpolicies"}, {"storageclasses", "/apis/storage.k8s.io/v1/storageclasses"},
+		{"roles", "/apis/rbac.authorization.k8s.io/v1/roles"}, {"rolebindings", "/apis/rbac.authorization.k8s.io/v1/rolebindings"},
+		{"clusterroles", "/apis/rbac.authorization.k8s.io/v1/clusterroles"}, {"clusterrolebindings", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"},
+		{"apiextensions.k8s.io/customresourcedefinitions", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"},
+	}
+}

@@ -1,10 +1,6 @@
 package kube
 
 import (
-	"context"
-	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -27,8 +23,8 @@ type Pod struct {
 // ID returns NAMESPACE/NAME.
 func (p Pod) ID() string { return p.Namespace + "/" + p.Name }
 
-// podOf returns the readiness of o. ok is false if it has terminated or is being deleted.
-func podOf(o *corev1.Pod) (p Pod, ok bool) {
+// PodOf returns the readiness of o. ok is false if it has terminated or is being deleted.
+func PodOf(o *corev1.Pod) (p Pod, ok bool) {
 	if o.DeletionTimestamp != nil || o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed {
 		return Pod{}, false
 	}
@@ -55,38 +51,12 @@ func podOf(o *corev1.Pod) (p Pod, ok bool) {
 	return p, true
 }
 
-// podPage is the number of Pods in each list request. A Pod is a few kilobytes.
-const podPage = 500
-
-// Pods returns the Pods that should be running on a node, or on all nodes if node is empty.
-func (c *Client) Pods(ctx context.Context, node string) ([]Pod, error) {
-	var out []Pod
-	filter := ""
-	if node != "" {
-		filter = "&fieldSelector=" + url.QueryEscape("spec.nodeName="+node)
-	}
-	for next := ""; ; {
-		var list corev1.PodList
-		if _, err := c.Do(ctx, http.MethodGet, fmt.Sprintf("/api/v1/pods?limit=%d%s&continue=%s", podPage, filter, url.QueryEscape(next)), nil, &list); err != nil {
-			return nil, err
-		}
-		for i := range list.Items {
-			if p, ok := podOf(&list.Items[i]); ok {
-				out = append(out, p)
-			}
-		}
-		if next = list.Continue; next == "" {
-			return out, nil
-		}
-	}
-}
-
 // StoredPod decodes a stored Pod. ok is false if it has terminated or is being deleted.
 func StoredPod(value []byte) (p Pod, ok bool, err error) {
 	var o corev1.Pod
 	if err := unmarshalStored(value, &o); err != nil {
 		return Pod{}, false, i18n.Errorf("read stored pod: %w", err)
 	}
-	p, ok = podOf(&o)
+	p, ok = PodOf(&o)
 	return p, ok, nil
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/lab/state"
 )
 
@@ -40,7 +40,7 @@ func (b *bench) editAPIServers(script, check string) {
 	b.onControlPlanes("cd /etc/kubernetes && sed '" + script + "' manifests/kube-apiserver.yaml >edited && mv edited manifests/kube-apiserver.yaml && kill -9 $(pidof kube-apiserver)")
 	b.onControlPlanes("systemctl restart --no-block kubelet") // otherwise it waits for an API server before it starts one
 	for _, m := range b.lab.ControlPlanes() {
-		c, err := kube.Open(state.Kubeconfig(), "https://"+m.Addr+":6443")
+		c, err := client.Open(state.Kubeconfig(), "https://"+m.Addr+":6443")
 		b.must(err)
 		defer c.Close()
 		b.until("the API server of "+m.Name, func() error {

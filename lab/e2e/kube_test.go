@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/lab/build"
 	"github.com/salvor-project/salvor/lab/state"
 )
@@ -21,7 +21,7 @@ const requestTimeout = 30 * time.Second
 // api sends a request to the API through the load balancer, on a new connection.
 func (b *bench) api(method, path string, body, out any) error {
 	b.Helper()
-	c, err := kube.Open(state.Kubeconfig(), "")
+	c, err := client.Open(state.Kubeconfig(), "")
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func (b *bench) nodesReady() {
 
 // checkNodes returns an error unless all nodes are Ready and renew their leases.
 func (b *bench) checkNodes() error {
-	c, err := kube.Open(state.Kubeconfig(), "")
+	c, err := client.Open(state.Kubeconfig(), "")
 	if err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func newLedger(b *bench) *ledger {
 	l := &ledger{b: b, acked: map[string]time.Duration{}, stop: stop, done: make(chan struct{}), begin: time.Now()}
 	go func() {
 		defer close(l.done)
-		c, err := kube.Open(state.Kubeconfig(), "")
+		c, err := client.Open(state.Kubeconfig(), "")
 		if err != nil {
 			return
 		}

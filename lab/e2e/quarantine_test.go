@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/lab/build"
 	"github.com/salvor-project/salvor/lab/state"
 )
@@ -70,7 +70,7 @@ func (b *bench) setTraps() {
 // retryRequest repeats a request in the background until it succeeds. It authenticates with the
 // token, or as the operator if that is empty.
 func (b *bench) retryRequest(token, method, path string, body any) {
-	c, err := kube.Open(state.Kubeconfig(), "")
+	c, err := client.Open(state.Kubeconfig(), "")
 	if b.must(err); token != "" {
 		c = c.WithToken(strings.TrimSpace(token))
 	}

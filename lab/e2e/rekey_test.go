@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/state"
 )
@@ -21,7 +21,7 @@ import (
 // the CA that it loaded at startup. The returned function stops it, and returns the number of
 // requests and the errors.
 func (b *bench) startPolling(token string) func() (int, []error) {
-	c, err := kube.Open(state.Kubeconfig(), "")
+	c, err := client.Open(state.Kubeconfig(), "")
 	b.must(err)
 	var n int
 	var failed []error
@@ -36,7 +36,7 @@ func (b *bench) startPolling(token string) func() (int, []error) {
 	wg.Go(func() {
 		for tick := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-tick {
 			err := ask()
-			if errors.Is(err, io.EOF) || kube.HasStatus(err, http.StatusServiceUnavailable) {
+			if errors.Is(err, io.EOF) || client.HasStatus(err, http.StatusServiceUnavailable) {
 				b.Logf("retrying, as client-go does when an API server shuts down: %v", err)
 				time.Sleep(time.Second) // its Retry-After
 				err = ask()
@@ -93,9 +93,9 @@ func TestRotateSaKey(t *testing.T) {
 			t.Error(failed)
 		}
 	}
-	c, err := kube.Open(state.Kubeconfig(), "")
+	c, err := client.Open(state.Kubeconfig(), "")
 	b.must(err)
-	if who, err := c.WithToken(strings.TrimSpace(old)).Whoami(b.ctx); !kube.HasStatus(err, http.StatusUnauthorized) {
+	if who, err := c.WithToken(strings.TrimSpace(old)).Whoami(b.ctx); !client.HasStatus(err, http.StatusUnauthorized) {
 		t.Errorf("a token of the old key authenticates as %q (error: %v), want 401", who, err)
 	}
 	b.expect(0, "verify --canary --yes")

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/lab/build"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/state"
@@ -63,7 +63,7 @@ func (s *shop) make(part string, with any) {
 
 // startOperator runs a minimal operator that removes the finalizers of deleted widgets.
 func (s *shop) startOperator() {
-	c, err := kube.Open(state.Kubeconfig(), "")
+	c, err := client.Open(state.Kubeconfig(), "")
 	s.must(err)
 	ctx, stop := context.WithCancel(s.ctx)
 	var wg sync.WaitGroup

@@ -11,7 +11,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/state"
 )
@@ -98,7 +98,7 @@ func writeSecret(ctx context.Context, m machine.Machine) error {
 }
 
 func postSecret(ctx context.Context, m machine.Machine) error {
-	c, err := kube.Open(state.Kubeconfig(), "https://"+m.Addr+":6443")
+	c, err := client.Open(state.Kubeconfig(), "https://"+m.Addr+":6443")
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
@@ -68,9 +68,9 @@ users: [{name: admin, user: {token: secret-of-the-test}}]
 }
 
 // Client returns a client with admin permissions.
-func (s Server) Client(t testing.TB) *kube.Client {
+func (s Server) Client(t testing.TB) *client.Client {
 	t.Helper()
-	c, err := kube.Open(s.Kubeconfig, s.URL)
+	c, err := client.Open(s.Kubeconfig, s.URL)
 	if err != nil {
 		t.Fatal(err)
 	}

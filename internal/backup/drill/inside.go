@@ -22,7 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/node"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -31,7 +31,7 @@ type plane struct {
 	Spec
 	Record
 	etcd     string
-	api      *kube.Client
+	api      *client.Client
 	programs sync.WaitGroup
 	memory   atomic.Int64
 	// end aborts the drill, for example when a component exits.
@@ -123,7 +123,7 @@ func (p *plane) startAPI(ctx, limit context.Context) (err error) {
 	return until(limit, func() error {
 		version, _, err := p.api.Object(limit, "/version")
 		p.Version = edit.Text(version, "gitVersion")
-		if _, _, unread := p.api.Object(limit, "/api/v1/secrets?limit=10"); kube.HasStatus(unread, http.StatusInternalServerError) {
+		if _, _, unread := p.api.Object(limit, "/api/v1/secrets?limit=10"); client.HasStatus(unread, http.StatusInternalServerError) {
 			p.end(unread) // it would never become ready
 		}
 		return cmp.Or(err, p.api.Ready(limit))
@@ -131,7 +131,7 @@ func (p *plane) startAPI(ctx, limit context.Context) (err error) {
 }
 
 // credentials generates credentials that are valid only for the drill, and returns a client.
-func (p *plane) credentials() (*kube.Client, error) {
+func (p *plane) credentials() (*client.Client, error) {
 	now, token := time.Now(), rand.Text()
 	ca, err := pki.NewAuthority("drill", now)
 	if err != nil {
@@ -151,7 +151,7 @@ users: [{name: drill, user: {token: "` + token + `"}}]`)} {
 	if err != nil {
 		return nil, err
 	}
-	return kube.Open(p.path("kubeconfig"), "")
+	return client.Open(p.path("kubeconfig"), "")
 }
 
 func until(ctx context.Context, try func() error) error {

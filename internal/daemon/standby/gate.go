@@ -10,7 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // Gate keeps a host of the primary from starting its control plane after a standby has taken over. It
@@ -31,7 +31,7 @@ type Gate struct {
 // If the kubeconfig is unusable or rejected, Wait fails. systemd then shows the failure and starts the
 // other units anyway.
 func (g Gate) Wait(ctx context.Context, report func(i18n.Text)) error {
-	c, err := kube.Open(g.Kubeconfig, "")
+	c, err := client.Open(g.Kubeconfig, "")
 	if err != nil {
 		return gateFailed(err)
 	}
@@ -70,7 +70,7 @@ func gateFailed(err error) error {
 // isAuthError reports whether a server was reached but authentication failed in either direction.
 func isAuthError(err error) bool {
 	var untrusted *tls.CertificateVerificationError
-	return kube.HasStatus(err, http.StatusUnauthorized) || kube.HasStatus(err, http.StatusForbidden) || errors.As(err, &untrusted)
+	return client.HasStatus(err, http.StatusUnauthorized) || client.HasStatus(err, http.StatusForbidden) || errors.As(err, &untrusted)
 }
 
 // ask returns the first API server that responds, and whether it serves the primary's data.
@@ -86,7 +86,7 @@ func (g Gate) ask(ctx context.Context) (at string, serves bool, err error) {
 }
 
 func (g Gate) kubeSystemUID(ctx context.Context, api string) (uid string, err error) {
-	c, err := kube.Open(g.Kubeconfig, api)
+	c, err := client.Open(g.Kubeconfig, api)
 	if err != nil {
 		return "", err
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/node"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // HostFacts holds the facts about a host that only an audit collects.
@@ -129,7 +129,7 @@ func portOf(address string) string {
 // deprecatedAPIsInUse reads the API server's metrics to find requested APIs that are scheduled for
 // removal.
 func deprecatedAPIsInUse(ctx context.Context, n cluster.Node) (map[string]string, error) {
-	c, err := kube.Open(n.Kubeconfig, n.API)
+	c, err := client.Open(n.Kubeconfig, n.API)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // Overload is reported only for current rejections by a responding API server's concurrency limit.
@@ -16,7 +16,7 @@ import (
 func TestAPIServerOverload(t *testing.T) {
 	answered := func(status int, reason, why string) func(*stories.World) {
 		return func(w *stories.World) {
-			w.Objects("m2").Nodes = cluster.Unknown[[]cluster.NodeState]("%v", &kube.StatusError{Code: status, Reason: reason, Message: why})
+			w.Objects("m2").Nodes = cluster.Unknown[[]cluster.NodeState]("%v", &client.StatusError{Code: status, Reason: reason, Message: why})
 		}
 	}
 	for name, c := range map[string]struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // probeTimeout limits the probe of one API server address, including TCP, TLS and HTTP.
@@ -74,7 +74,7 @@ func (m localHost) probe(ctx context.Context, a *cluster.APIServer) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	p := kube.Probe(ctx, a.URL)
+	p := client.Probe(ctx, a.URL)
 	fillAPI(a, p)
 	a.Certificate.Value.Stranger = p.Served != nil && m.notIssuedByClusterCA(p.Served)
 	a.At = time.Now().UTC()
@@ -91,7 +91,7 @@ func (m localHost) notIssuedByClusterCA(c *x509.Certificate) bool {
 	return err == nil && !issued
 }
 
-func fillAPI(a *cluster.APIServer, p kube.ProbeResult) {
+func fillAPI(a *cluster.APIServer, p client.ProbeResult) {
 	a.Layer = cluster.LayerNone
 	switch {
 	case p.HTTP:
@@ -112,7 +112,7 @@ func fillAPI(a *cluster.APIServer, p kube.ProbeResult) {
 	a.Version, a.Refused = p.Version, p.Refused
 }
 
-func apiHealth(h *kube.Health, err error) cluster.Known[cluster.APIHealth] {
+func apiHealth(h *client.Health, err error) cluster.Known[cluster.APIHealth] {
 	switch {
 	case h != nil:
 		return cluster.Is(cluster.APIHealth{OK: h.OK(), Status: h.Status, Failed: h.Failed, Passed: h.Passed})

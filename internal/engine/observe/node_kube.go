@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 )
 
 // The default locations that kubeadm and the kubelet use.
@@ -298,9 +299,9 @@ func (m localHost) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificat
 			continue
 		}
 		c := cluster.KubeConfig{Path: path}
-		var a kube.Access
+		var a kubeconfig.Access
 		if err == nil {
-			a, err = kube.ReadKubeconfig(path, b)
+			a, err = kubeconfig.Read(path, b)
 		}
 		if err != nil {
 			c.Server, c.CA = cluster.Unknown[string]("%v", err), cluster.Unknown[string]("%v", err)

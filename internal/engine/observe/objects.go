@@ -14,7 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/cri"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // objectsTimeout limits all object requests to an API server together, and cachedTimeout does so for
@@ -64,7 +64,7 @@ func (m localHost) objects(ctx context.Context, k cluster.Known[cluster.Kubernet
 	if server == "" {
 		return cluster.Unknown[cluster.APIObjects]("no API server is reachable from this host")
 	}
-	c, err := kube.Open(m.underRoot(conf), server)
+	c, err := client.Open(m.underRoot(conf), server)
 	if err != nil {
 		return cluster.Unknown[cluster.APIObjects]("%v", err)
 	}
@@ -128,7 +128,7 @@ func (m localHost) credentialFile(k cluster.KubernetesFacts) (path string, contr
 }
 
 // askObjects sends all object requests concurrently.
-func (m localHost) askObjects(ctx context.Context, c *kube.Client, server string, control bool) cluster.APIObjects {
+func (m localHost) askObjects(ctx context.Context, c *client.Client, server string, control bool) cluster.APIObjects {
 	o := cluster.APIObjects{URL: server}
 	var wg sync.WaitGroup
 	names := func(into *cluster.Known[cluster.Names], ask func(context.Context) ([]string, error)) {
@@ -169,7 +169,7 @@ func (m localHost) askObjects(ctx context.Context, c *kube.Client, server string
 }
 
 // namespaces returns all namespaces, and the UID of kube-system, which identifies the cluster.
-func namespaces(ctx context.Context, c *kube.Client) (cluster.Known[[]string], cluster.Known[string]) {
+func namespaces(ctx context.Context, c *client.Client) (cluster.Known[[]string], cluster.Known[string]) {
 	type answer struct {
 		names  []string
 		system string
@@ -205,7 +205,7 @@ func namesOf(list []string) cluster.Names {
 }
 
 // endpoints returns the distinct addresses of the "kubernetes" Service's endpoints, without ports.
-func endpoints(ctx context.Context, c *kube.Client) ([]string, error) {
+func endpoints(ctx context.Context, c *client.Client) ([]string, error) {
 	list, err := c.Endpoints(ctx)
 	out := []string{}
 	for _, e := range list {
@@ -220,7 +220,7 @@ func endpoints(ctx context.Context, c *kube.Client) ([]string, error) {
 	return out, err
 }
 
-func nodeStates(ctx context.Context, c *kube.Client) ([]cluster.NodeState, error) {
+func nodeStates(ctx context.Context, c *client.Client) ([]cluster.NodeState, error) {
 	list, _, err := c.Nodes(ctx)
 	out := []cluster.NodeState{}
 	for _, n := range list {
@@ -233,7 +233,7 @@ func nodeStates(ctx context.Context, c *kube.Client) ([]cluster.NodeState, error
 	return out, err
 }
 
-func closedHooks(ctx context.Context, c *kube.Client) ([]cluster.Webhook, error) {
+func closedHooks(ctx context.Context, c *client.Client) ([]cluster.Webhook, error) {
 	all, err := c.ClosedHooks(ctx)
 	out := []cluster.Webhook{}
 	for _, h := range all {
@@ -245,7 +245,7 @@ func closedHooks(ctx context.Context, c *kube.Client) ([]cluster.Webhook, error)
 }
 
 // leases returns the leader election leases of the controller manager and the scheduler.
-func leases(ctx context.Context, c *kube.Client) ([]cluster.LeaseState, error) {
+func leases(ctx context.Context, c *client.Client) ([]cluster.LeaseState, error) {
 	out := []cluster.LeaseState{}
 	for _, name := range []string{"kube-controller-manager", "kube-scheduler"} {
 		l, ok, err := c.ElectionLease(ctx, name)
@@ -267,7 +267,7 @@ func (m localHost) byKubeadm() bool {
 
 // missingKubeadmObjects lists the missing objects that kubeadm creates in kube-system. Nothing
 // recreates them, and the next join, upgrade or pod needs them.
-func missingKubeadmObjects(ctx context.Context, c *kube.Client) ([]string, error) {
+func missingKubeadmObjects(ctx context.Context, c *client.Client) ([]string, error) {
 	list, err := c.MissingKubeadmObjects(ctx)
 	for i, p := range list {
 		list[i] = strings.TrimPrefix(p, "/api/v1/namespaces/")

@@ -9,7 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // maxTries limits how many times a load balancer is probed. Each probe may reach another API server.
@@ -76,7 +76,7 @@ func probeOutside(ctx context.Context, targets []cluster.APIServer) []cluster.AP
 			missed := a
 			missed.Why, missed.WhyText, missed.At = notFinished, i18n.Textf(notFinished), time.Now().UTC()
 			targets[i] = inTime(ctx, missed, func() cluster.APIServer {
-				fillAPI(&a, kube.Probe(ctx, a.URL))
+				fillAPI(&a, client.Probe(ctx, a.URL))
 				a.At = time.Now().UTC()
 				return a
 			})

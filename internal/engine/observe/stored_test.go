@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -282,7 +282,7 @@ func (c *controlPlane) checkLiveObjects() {
 		}
 	}
 	// Simulate states that take time to develop: a lost PVC and a terminating namespace.
-	client, err := kube.Open(filepath.Join(c.root, "etc/kubernetes/super-admin.conf"), "")
+	client, err := client.Open(filepath.Join(c.root, "etc/kubernetes/super-admin.conf"), "")
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/transport"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/appcheck"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
@@ -39,12 +39,12 @@ func callWith[A, T any](ctx context.Context, h *Host, cfg cluster.Config, method
 }
 
 // api returns a client for the API server on the requested host.
-func (q request) api() (*kube.Client, error) {
+func (q request) api() (*client.Client, error) {
 	n, ok := q.Config.Node(q.Host)
 	if !ok || n.API == "" || n.Kubeconfig == "" {
 		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("host %s has no API server with a kubeconfig in the configuration", q.Host)}
 	}
-	return kube.Open(n.Kubeconfig, n.API)
+	return client.Open(n.Kubeconfig, n.API)
 }
 
 // API returns the first host whose API server responds, skipping the nodes named in except.

@@ -21,14 +21,14 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
 // server is a real kube-apiserver with a real etcd and all APIs enabled.
 type server struct {
-	*kube.Client
+	*client.Client
 	t *testing.T
 }
 

@@ -16,7 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -50,7 +50,7 @@ func (r Result) Text() i18n.Text {
 }
 
 // Check runs the application's check in each of its pods.
-func Check(ctx context.Context, c *kube.Client, a cluster.Application) Result {
+func Check(ctx context.Context, c *client.Client, a cluster.Application) Result {
 	r := Result{Name: a.Name, Priority: a.Priority, Owner: a.Owner}
 	at := edit.Ref{Resource: "pods", Namespace: a.Namespace}
 	listing, cancel := context.WithTimeout(ctx, 30*time.Second)
@@ -81,7 +81,7 @@ func Check(ctx context.Context, c *kube.Client, a cluster.Application) Result {
 // replaces the error, which would only give the exit code.
 func describe(output string, err error) i18n.Text {
 	output = tail(output)
-	if err == nil || output != "" && errors.As(err, new(kube.ExitError)) {
+	if err == nil || output != "" && errors.As(err, new(client.ExitError)) {
 		return i18n.Verbatim(cmp.Or(output, "ok"))
 	}
 	cause := i18n.ErrorText(err)
@@ -93,7 +93,7 @@ func describe(output string, err error) i18n.Text {
 	}
 	return i18n.Textf("%s: %s", cause, output)
 }
-func checkPod(ctx context.Context, c *kube.Client, a cluster.Application, path string, pod edit.Object) (string, error) {
+func checkPod(ctx context.Context, c *client.Client, a cluster.Application, path string, pod edit.Object) (string, error) {
 	if phase := edit.Text(pod, "status", "phase"); phase != "Running" {
 		return "", i18n.Errorf("pod is %s", cmp.Or(edit.Text(pod, "status", "conditions", "type=PodScheduled", "reason"), phase))
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 )
 
 // resolve returns the path that a symbolic link leads to.
@@ -172,7 +172,7 @@ func (r *reader) kubeconfig(path string, p config.Component, own bool) {
 		r.recordUnread(path, err)
 		return
 	}
-	access, err := kube.ReadKubeconfig(path, data)
+	access, err := kubeconfig.Read(path, data)
 	if err != nil {
 		if own {
 			r.recordUnread(path, err)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 )
 
 // ErrChanged is returned for a file that has changed since planning and does not contain a valid
@@ -55,7 +55,7 @@ func (r Renewal) Done(now time.Time) (bool, error) {
 
 func (r Renewal) certificate(data []byte) (*x509.Certificate, error) {
 	if r.Key == "" {
-		access, err := kube.ReadKubeconfig(r.Path, data)
+		access, err := kubeconfig.Read(r.Path, data)
 		if err != nil {
 			return nil, err
 		}
@@ -120,7 +120,7 @@ func (r Renewal) Files(p pki.Pair) ([]File, error) {
 	}
 	switch r.Key {
 	case "":
-		now, err := kube.RenewKubeconfig(r.Path, data, p.Cert, p.Key)
+		now, err := kubeconfig.Renew(r.Path, data, p.Cert, p.Key)
 		return []File{{r.Path, now}}, err
 	case r.Path:
 		return []File{{r.Path, Replace(data, p)}}, nil

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 )
 
 func (m *testHost) signer(ca string) Signer {
@@ -157,7 +157,7 @@ func TestRenewedKubeconfig(t *testing.T) {
 	}
 	folded := []byte(strings.Replace(string(b), "client-certificate-data: LS0t", "client-certificate-data: |\n      LS0t\n      ", 1))
 	for name, text := range map[string][]byte{"one line": b, "folded": folded} {
-		access, err := kube.ReadKubeconfig("x", text)
+		access, err := kubeconfig.Read("x", text)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -169,11 +169,11 @@ func TestRenewedKubeconfig(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := kube.RenewKubeconfig("x", text, p.Cert, p.Key)
+		got, err := kubeconfig.Renew("x", text, p.Cert, p.Key)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if access, err = kube.ReadKubeconfig("x", got); err != nil || !bytes.Equal(access.Client, p.Cert) || !strings.Contains(string(got), base64Of(p.Key)) {
+		if access, err = kubeconfig.Read("x", got); err != nil || !bytes.Equal(access.Client, p.Cert) || !strings.Contains(string(got), base64Of(p.Key)) {
 			t.Errorf("%s: the kubeconfig lacks the new pair (%v)", name, err)
 		}
 		if !strings.Contains(string(got), "# kept by hand") || !strings.Contains(string(got), "token: secret") {
@@ -187,7 +187,7 @@ func TestRenewedKubeconfig(t *testing.T) {
 			}
 		}
 	}
-	if _, err := kube.RenewKubeconfig("x", []byte(strings.Replace(string(b), "user: me", "user: other", 1)), nil, nil); err == nil {
+	if _, err := kubeconfig.Renew("x", []byte(strings.Replace(string(b), "user: me", "user: other", 1)), nil, nil); err == nil {
 		t.Error("a user with a token was given a certificate")
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -32,7 +32,7 @@ spec: {containers: [{name: kube-apiserver, command: [kube-apiserver, --audit-log
 	}
 	c := apiserver.Start(t, "--audit-log-path="+log, "--audit-policy-file="+policy).Client(t)
 	const maps = "/api/v1/namespaces/default/configmaps"
-	made, _, err := c.Create(t.Context(), maps, map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": "a"}}, kube.WriteOptions{Manager: "test"})
+	made, _, err := c.Create(t.Context(), maps, map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": "a"}}, client.WriteOptions{Manager: "test"})
 	if err != nil {
 		t.Fatal(err)
 	}

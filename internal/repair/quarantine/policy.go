@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
@@ -148,9 +148,9 @@ func HoldEvictions(caseName string, now time.Time) []edit.Edit {
 
 // Enforced reports whether an API server enforces a wave's policy. As a probe, the policy denies
 // every dry run for an object with the policy's own name.
-func Enforced(ctx context.Context, c *kube.Client, w Wave) (bool, error) {
-	_, _, err := c.Create(ctx, "/api/v1/namespaces/kube-system/configmaps", edit.Object{"metadata": edit.Object{"name": w.Name()}}, kube.WriteOptions{Manager: "salvor", Dry: true})
-	if kube.HasStatus(err, http.StatusForbidden) && strings.Contains(err.Error(), "salvor quarantine lift "+string(w)) {
+func Enforced(ctx context.Context, c *client.Client, w Wave) (bool, error) {
+	_, _, err := c.Create(ctx, "/api/v1/namespaces/kube-system/configmaps", edit.Object{"metadata": edit.Object{"name": w.Name()}}, client.WriteOptions{Manager: "salvor", Dry: true})
+	if client.HasStatus(err, http.StatusForbidden) && strings.Contains(err.Error(), "salvor quarantine lift "+string(w)) {
 		return true, nil
 	}
 	return false, err

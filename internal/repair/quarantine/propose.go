@@ -8,7 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/repair/rotate"
@@ -103,7 +103,7 @@ func (p *proposer) change(w Wave, r edit.Ref, why i18n.Text, fields ...edit.Fiel
 
 func marks(w Wave, back, since string) []edit.Field {
 	return []edit.Field{edit.Set(nil, w, "metadata", "labels", inventory.QuarantineLabel), edit.Set(nil, back, "metadata", "annotations", annotationUndo),
-		edit.Set(nil, since, "metadata", "annotations", kube.QuarantineSince)}
+		edit.Set(nil, since, "metadata", "annotations", client.QuarantineSince)}
 }
 
 // HasPolicies reports whether a cluster enforces ValidatingAdmissionPolicies (Kubernetes 1.30 and

@@ -7,35 +7,35 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // API is an API server client with a discovery cache.
 type API struct {
-	*kube.Client
-	served map[string][]kube.Served
+	*client.Client
+	served map[string][]client.Served
 }
 
 // NewAPI returns an API that uses c.
-func NewAPI(c *kube.Client) *API { return &API{Client: c, served: map[string][]kube.Served{}} }
+func NewAPI(c *client.Client) *API { return &API{Client: c, served: map[string][]client.Served{}} }
 
 // Invalidate clears the discovery cache. Call it after creating a CRD.
-func (a *API) Invalidate() { a.served = map[string][]kube.Served{} }
+func (a *API) Invalidate() { a.served = map[string][]client.Served{} }
 
 // find returns the resource of a kind in a group version, or false if it is not served.
-func (a *API) find(ctx context.Context, r Ref) (kube.Served, bool, error) {
+func (a *API) find(ctx context.Context, r Ref) (client.Served, bool, error) {
 	root := r.Root()
 	all, known := a.served[root]
 	if !known {
 		var err error
 		if all, err = a.Served(ctx, root); err != nil {
-			return kube.Served{}, false, err
+			return client.Served{}, false, err
 		}
 		a.served[root] = all
 	}
-	i := slices.IndexFunc(all, func(s kube.Served) bool { return s.Kind == r.Kind && !strings.Contains(s.Name, "/") })
+	i := slices.IndexFunc(all, func(s client.Served) bool { return s.Kind == r.Kind && !strings.Contains(s.Name, "/") })
 	if i < 0 {
-		return kube.Served{}, false, nil
+		return client.Served{}, false, nil
 	}
 	return all[i], true, nil
 }
@@ -114,8 +114,8 @@ func ForReplace(r Ref, body, live map[string]any) map[string]any {
 // err, so that new ones are allocated. It returns the rejected fields, or nil if err is about
 // anything else.
 func DropAllocated(body map[string]any, err error) []string {
-	var status *kube.StatusError
-	if !kube.HasStatus(err, http.StatusUnprocessableEntity) || !errors.As(err, &status) {
+	var status *client.StatusError
+	if !client.HasStatus(err, http.StatusUnprocessableEntity) || !errors.As(err, &status) {
 		return nil
 	}
 	var out []string

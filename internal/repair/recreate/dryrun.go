@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // Conflict selects what to do if an object already exists with different content.
@@ -286,7 +286,7 @@ func (t *dryRun) post(ctx context.Context, r Ref, namespace string, out Tried) (
 		object(body, "metadata")["namespace"] = namespace
 	}
 	for range 4 {
-		_, warnings, err := t.Create(ctx, r.Collection(), body, kube.WriteOptions{Manager: t.Manager, Dry: true})
+		_, warnings, err := t.Create(ctx, r.Collection(), body, client.WriteOptions{Manager: t.Manager, Dry: true})
 		if fields := DropAllocated(body, err); len(fields) > 0 {
 			if strings.Contains(err.Error(), "port is already allocated") && !t.portTaken(out.Body) {
 				continue
@@ -353,9 +353,9 @@ func nodePorts(service map[string]any) (ports []int) {
 // interpret evaluates the response to a dry run. own is false if it ran in the stand-in namespace.
 // A rejection there proves nothing, and a name conflict means success, because it is checked last.
 func interpret(out Tried, err error, own bool) (Tried, error) {
-	var status *kube.StatusError
+	var status *client.StatusError
 	switch {
-	case err == nil, !own && kube.HasStatus(err, http.StatusConflict):
+	case err == nil, !own && client.HasStatus(err, http.StatusConflict):
 		return out, nil
 	case !errors.As(err, &status):
 		return out, err
@@ -392,7 +392,7 @@ func (t *dryRun) change(ctx context.Context, o Object, live map[string]any) (Tri
 	if _, err := Link(body, o.Namespace, t.owner(ctx)); err != nil {
 		return out, err
 	}
-	w := kube.WriteOptions{Manager: t.Manager, Dry: true}
+	w := client.WriteOptions{Manager: t.Manager, Dry: true}
 	var after map[string]any
 	var err error
 	if t.Conflict == Merge {

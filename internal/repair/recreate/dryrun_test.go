@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -16,7 +16,7 @@ func TestIntegrationTry(t *testing.T) {
 		t.Helper()
 		o := parseObject(t, group, written)
 		o.Version, o.Resource = strings.TrimPrefix(text(o.Body, "apiVersion"), group+"/"), resource
-		if _, _, err := c.Create(t.Context(), o.Collection(), o.Body, kube.WriteOptions{Manager: "people"}); err != nil {
+		if _, _, err := c.Create(t.Context(), o.Collection(), o.Body, client.WriteOptions{Manager: "people"}); err != nil {
 			t.Fatal(err)
 		}
 		return o

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
@@ -119,7 +119,7 @@ func (c Clone) reissue(m *HostFiles, f bundle.File, old *x509.Certificate, embed
 	switch {
 	case err != nil:
 	case embedded:
-		f.Data, err = kube.RenewKubeconfig(f.Path, c.rename(f.Data), p.Cert, p.Key)
+		f.Data, err = kubeconfig.Renew(f.Path, c.rename(f.Data), p.Cert, p.Key)
 	case certs.HoldsKey(f.Data, old):
 		f.Data = append(p.Cert, p.Key...)
 	default:

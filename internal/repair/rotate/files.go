@@ -12,7 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
@@ -82,7 +82,7 @@ func stem(path string) string { return strings.TrimSuffix(path, filepath.Ext(pat
 // leaf returns the non-CA certificate in a file or kubeconfig, or nil if there is none.
 func leaf(f bundle.File) (c *x509.Certificate, embedded bool) {
 	data := f.Data
-	if access, err := kube.ReadKubeconfig(f.Path, f.Data); err == nil && len(access.Client) > 0 {
+	if access, err := kubeconfig.Read(f.Path, f.Data); err == nil && len(access.Client) > 0 {
 		data, embedded = access.Client, true
 	}
 	if all, err := pki.ParsePEM(data); err == nil && !all[0].IsCA {
@@ -126,7 +126,7 @@ func (i reissuer) apply(m *HostFiles) error {
 		}
 		switch key := before.keyOf(c, f.Path); {
 		case embedded:
-			if f.Data, err = kube.RenewKubeconfig(f.Path, f.Data, p.Cert, p.Key); err != nil {
+			if f.Data, err = kubeconfig.Renew(f.Path, f.Data, p.Cert, p.Key); err != nil {
 				return err
 			}
 			m.set(f.Path, f.Data)

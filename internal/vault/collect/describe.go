@@ -5,8 +5,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // Describe returns the discovery data of the API server on this host, as packed by api.Describe.
@@ -16,7 +16,7 @@ func Describe(ctx context.Context, cfg cluster.Config, name string) ([]byte, err
 	if !ok || n.API == "" || n.Kubeconfig == "" {
 		return nil, i18n.Errorf("cannot query the API server on host %q: salvor.yaml has no API server or no kubeconfig for it", name)
 	}
-	c, err := kube.Open(n.Kubeconfig, n.API)
+	c, err := client.Open(n.Kubeconfig, n.API)
 	if err != nil {
 		return nil, err
 	}

@@ -19,13 +19,13 @@ import (
 
 const tableFormat = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"
 
-// client queries a server that serves a snapshot of the test cluster.
-type client struct {
+// testClient queries a server that serves a snapshot of the test cluster.
+type testClient struct {
 	*testing.T
 	url, file string
 }
 
-func newClient(t *testing.T) client {
+func newClient(t *testing.T) testClient {
 	t.Helper()
 	w := objectstest.New(t)
 	file := w.Snapshot()
@@ -35,10 +35,10 @@ func newClient(t *testing.T) client {
 	}
 	h := httptest.NewServer(s)
 	t.Cleanup(h.Close)
-	return client{t, h.URL, file}
+	return testClient{t, h.URL, file}
 }
 
-func (c client) send(ctx context.Context, method, path, accept, body string) *http.Response {
+func (c testClient) send(ctx context.Context, method, path, accept, body string) *http.Response {
 	c.Helper()
 	r, err := http.NewRequestWithContext(ctx, method, c.url+path, strings.NewReader(body))
 	if err != nil {
@@ -72,12 +72,12 @@ type document struct {
 	Status            any
 }
 
-func (c client) get(path, accept string) document {
+func (c testClient) get(path, accept string) document {
 	c.Helper()
 	return c.read(c.send(c.Context(), http.MethodGet, path, accept, ""))
 }
 
-func (c client) read(r *http.Response) document {
+func (c testClient) read(r *http.Response) document {
 	c.Helper()
 	var d document
 	if err := json.NewDecoder(r.Body).Decode(&d); err != nil {

@@ -19,8 +19,8 @@ import (
 	apidiscoveryv2 "k8s.io/api/apidiscovery/v2"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 	"github.com/salvor-project/salvor/test/apiserver"
@@ -46,7 +46,7 @@ func TestIntegrationMatchesAPIServer(t *testing.T) {
 	server.now = time.Now()
 	h := httptest.NewServer(server)
 	defer h.Close()
-	ours := client{t, h.URL, file}
+	ours := testClient{t, h.URL, file}
 	kinds := 0
 	for _, root := range []string{"/api", "/apis"} {
 		b, err := real.Raw(t.Context(), root, "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList")
@@ -164,7 +164,7 @@ func saveSnapshot(t *testing.T, endpoint string) (file, revision string) {
 
 // fillAPI creates an object of each common kind, in addition to those that the API server creates
 // itself.
-func fillAPI(t *testing.T, c *kube.Client) {
+func fillAPI(t *testing.T, c *client.Client) {
 	t.Helper()
 	pod := `{"containers":[{"name":"web","image":"nginx:1","ports":[{"containerPort":80}],"resources":{"requests":{"cpu":"100m"}}}]}`
 	template := `{"metadata":{"labels":{"app":"web"}},"spec":` + pod + `}`
@@ -227,7 +227,7 @@ func TestIntegrationBackupIncludesDiscovery(t *testing.T) {
 	}
 	h := httptest.NewServer(server)
 	defer h.Close()
-	c := client{t, h.URL, ""}
+	c := testClient{t, h.URL, ""}
 	if d := c.get("/api/v1/secrets", "application/json"); listed(d) != "password plain sealed" {
 		t.Errorf("secrets: %+v", d)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -91,12 +91,12 @@ func (f From) recent(ctx context.Context) (Recent, error) {
 
 // Elsewhere returns a configuration for the cluster in a kubeconfig. All steps run on the local
 // host, with state as its state directory.
-func Elsewhere(kubeconfig, state string) (cluster.Config, error) {
-	path, err := filepath.Abs(kubeconfig)
+func Elsewhere(file, state string) (cluster.Config, error) {
+	path, err := filepath.Abs(file)
 	if err != nil {
 		return cluster.Config{}, err
 	}
-	url, err := kube.Server(path)
+	url, err := kubeconfig.Server(path)
 	if err != nil {
 		return cluster.Config{}, err
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 const (
@@ -19,7 +19,7 @@ const (
 )
 
 // api returns a client for this host's own API server.
-func (env Env) api() (*kube.Client, error) {
+func (env Env) api() (*client.Client, error) {
 	n, err := env.node()
 	if err != nil {
 		return nil, err
@@ -27,11 +27,11 @@ func (env Env) api() (*kube.Client, error) {
 	if n.API == "" || n.Kubeconfig == "" {
 		return nil, i18n.Errorf("salvor.yaml has no API server or no kubeconfig for host %s", env.Host)
 	}
-	return kube.Open(n.Kubeconfig, n.API)
+	return client.Open(n.Kubeconfig, n.API)
 }
 
 // retryAPI retries a call to this host's API server until it succeeds. If limit is 0, it tries once.
-func (env Env) retryAPI(ctx context.Context, limit time.Duration, try func(context.Context, *kube.Client) error) error {
+func (env Env) retryAPI(ctx context.Context, limit time.Duration, try func(context.Context, *client.Client) error) error {
 	c, err := env.api()
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func (a AwaitAPI) do(ctx context.Context, env Env, _ Progress) (any, error) {
 // has already accepted a write, and a webhook's pods may be waiting for the controller manager,
 // which starts later.
 func refusedByPolicy(err error) bool {
-	var status *kube.StatusError
+	var status *client.StatusError
 	if !errors.As(err, &status) {
 		return false
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/systemd"
@@ -76,7 +76,7 @@ func TestIntegrationOnIsolatedNode(t *testing.T) {
 // namespace are both called name.
 type realAPI struct {
 	testHost
-	*kube.Client
+	*client.Client
 	server apiserver.Server
 	name   string
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // testAwaitAPIWrite checks that an API server that rejects the write by policy still counts as
@@ -36,7 +37,7 @@ func (r realAPI) testAwaitAPIWrite() {
 func TestRefusedByPolicy(t *testing.T) {
 	for code, want := range map[int]bool{http.StatusUnauthorized: true, http.StatusForbidden: true, http.StatusBadRequest: true,
 		http.StatusUnprocessableEntity: true, http.StatusInternalServerError: false, http.StatusServiceUnavailable: false} {
-		if got := refusedByPolicy(fmt.Errorf("write: %w", &kube.StatusError{Code: code, Message: "etcdserver: no space"})); got != want {
+		if got := refusedByPolicy(fmt.Errorf("write: %w", &client.StatusError{Code: code, Message: "etcdserver: no space"})); got != want {
 			t.Errorf("status %d: got %v, want %v", code, got, want)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/endpoint"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // balancerTimeout is how long a load balancer may take to mark all API servers as healthy.
@@ -83,7 +83,7 @@ func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Du
 	if err != nil {
 		return BalancerStatus{}, err
 	}
-	c, err := kube.Open(n.Kubeconfig, a.URL)
+	c, err := client.Open(n.Kubeconfig, a.URL)
 	if err != nil {
 		return BalancerStatus{}, err
 	}
@@ -130,12 +130,12 @@ func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Du
 
 // checkReadyVia checks that the API is ready behind a load balancer. If the load balancer's
 // certificate cannot be verified, the check is repeated without credentials.
-func checkReadyVia(ctx context.Context, c *kube.Client, address string) error {
+func checkReadyVia(ctx context.Context, c *client.Client, address string) error {
 	err := c.Ready(ctx)
 	var authority x509.UnknownAuthorityError
 	var name x509.HostnameError
 	var invalid x509.CertificateInvalidError
-	var status *kube.StatusError
+	var status *client.StatusError
 	switch {
 	case errors.As(err, &authority), errors.As(err, &name), errors.As(err, &invalid):
 		return checkReadyAnonymously(ctx, address)
@@ -152,9 +152,9 @@ func checkReadyAnonymously(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true,
+	web := http.Client{Transport: &http.Transport{DisableKeepAlives: true,
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}}} //nolint:gosec // no secrets are sent, and the response is not trusted
-	res, err := client.Do(req)
+	res, err := web.Do(req)
 	if err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func checkReadyAnonymously(ctx context.Context, address string) error {
 	case http.StatusOK, http.StatusUnauthorized, http.StatusForbidden:
 		return nil
 	}
-	return &kube.StatusError{Code: res.StatusCode, Message: "GET /readyz: " + res.Status}
+	return &client.StatusError{Code: res.StatusCode, Message: "GET /readyz: " + res.Status}
 }
 
 // certificateDigest returns the digest of the certificate that an address serves. No data is sent, so

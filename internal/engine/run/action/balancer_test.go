@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // relay starts a round-robin load balancer with TLS passthrough, and returns its URL.
@@ -101,7 +101,7 @@ func TestReadyStatusCodesThroughBalancer(t *testing.T) {
 	for status, want := range map[int]bool{http.StatusOK: true, http.StatusUnauthorized: true, http.StatusForbidden: true, http.StatusBadGateway: false} {
 		s := m.serve(answering(status), (*httptest.Server).StartTLS)
 		authority := base64.StdEncoding.EncodeToString(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))
-		c, err := kube.Open(nodetest.Write(t, filepath.Join(t.TempDir(), "conf"), fmt.Sprintf(`current-context: x
+		c, err := client.Open(nodetest.Write(t, filepath.Join(t.TempDir(), "conf"), fmt.Sprintf(`current-context: x
 contexts: [{name: x, context: {cluster: c, user: u}}]
 clusters: [{name: c, cluster: {server: %q, certificate-authority-data: %s}}]
 users: [{name: u, user: {token: none}}]

@@ -11,7 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/canary"
 )
@@ -65,15 +65,15 @@ func (a StartCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *kube.Client) error { return a.create(ctx, c, image) })
+	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *client.Client) error { return a.create(ctx, c, image) })
 }
 
-func (a StartCanary) create(ctx context.Context, c *kube.Client, image string) error {
+func (a StartCanary) create(ctx context.Context, c *client.Client, image string) error {
 	var made Edited
 	way := canary.Way{Name: a.Name}
 	service, pod := way.AddService(), way.AddPod("any", cluster.DefaultStateDir, image)
-	_, _, err := c.Create(ctx, pod.Object.Collection(), pod.Body, kube.WriteOptions{Manager: "salvor", Dry: true})
-	if refusedByPolicy(err) && !kube.HasStatus(err, http.StatusInternalServerError) { // an unresponsive webhook is a real failure
+	_, _, err := c.Create(ctx, pod.Object.Collection(), pod.Body, client.WriteOptions{Manager: "salvor", Dry: true})
+	if refusedByPolicy(err) && !client.HasStatus(err, http.StatusInternalServerError) { // an unresponsive webhook is a real failure
 		edit.Edit{Fields: []edit.Field{edit.Force(err.Error(), "metadata", "annotations", rejectedAnnotation)}}.Apply(service.Body)
 		return made.apply(ctx, c, service)
 	}
@@ -128,7 +128,7 @@ func (a EndCanary) adapt(host string, l Remaining) (Action, string) {
 func (EndCanary) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a EndCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *kube.Client) (left error) {
+	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *client.Client) (left error) {
 		for _, r := range canary.Resources() {
 			all, err := c.Metadata(ctx, r.Collection()+"?labelSelector="+url.QueryEscape(canary.Label+"="+a.Name))
 			left = errors.Join(left, err)

@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/canary"
 )
@@ -122,7 +123,7 @@ func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 }
 
 // skipReason returns why the canary cannot run on this node, or the zero Text if it can.
-func (a WalkCanary) skipReason(ctx context.Context, c *kube.Client, n cluster.Node) (i18n.Text, error) {
+func (a WalkCanary) skipReason(ctx context.Context, c *client.Client, n cluster.Node) (i18n.Text, error) {
 	var service edit.Object
 	if _, err := c.Do(ctx, http.MethodGet, canary.Way{Name: a.Name}.AddService().Object.Path(), nil, &service); err != nil {
 		return i18n.Text{}, i18n.Errorf("the canary was not started: %w", err)
@@ -149,7 +150,7 @@ func (a WalkCanary) layerToRestart(broken kube.Layer, brokenFor time.Duration) k
 }
 
 // walk queries the canary pod on this node. An error is a failure that no layer is to blame for.
-func (a WalkCanary) walk(ctx context.Context, c *kube.Client, n cluster.Node) (canary.Result, error) {
+func (a WalkCanary) walk(ctx context.Context, c *client.Client, n cluster.Node) (canary.Result, error) {
 	pods, err := c.List(ctx, "/api/v1/pods?"+url.Values{"resourceVersion": {"0"}, "fieldSelector": {"spec.nodeName=" + n.NodeName()}, "labelSelector": {canary.Label + "=" + a.Name}}.Encode())
 	if len(pods) == 0 {
 		return canary.Result{}, cmp.Or(err, i18n.Errorf("no canary pod was scheduled on this node; check the controller manager and the scheduler"))
@@ -176,7 +177,7 @@ func (env Env) restartLayer(ctx context.Context, layer kube.Layer, ingress strin
 
 // reconnect restarts the pods that their own host has no route to, if their restart policy is Always.
 // It is best effort, because the canary and the verdict check the result.
-func (env Env) reconnect(ctx context.Context, c *kube.Client, n cluster.Node) []string {
+func (env Env) reconnect(ctx context.Context, c *client.Client, n cluster.Node) []string {
 	runtime, err := env.runtime(ctx)
 	if err != nil {
 		return nil

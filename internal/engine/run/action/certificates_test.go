@@ -26,7 +26,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/install"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/test/integration"
@@ -347,7 +347,7 @@ nodeRegistration: {name: cp-1, criSocket: "unix:///nowhere"}
 	}
 	if now, err := os.ReadFile(dir + "/admin.conf"); err != nil || len(strings.Split(string(now), "\n")) != len(strings.Split(string(admin), "\n")) {
 		t.Errorf("admin.conf has a different number of lines: %v", err)
-	} else if a, err := kube.ReadKubeconfig("admin.conf", now); err != nil {
+	} else if a, err := kubeconfig.Read("admin.conf", now); err != nil {
 		t.Error(err)
 	} else if c, err := pki.Parse(a.Client, "admin.conf", "client"); err != nil || c[0].Subject != "CN=kubernetes-admin,O=kubeadm:cluster-admins" || time.Until(c[0].NotAfter) < 364*24*time.Hour {
 		t.Errorf("admin.conf holds %+v, %v", c, err)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -59,7 +59,7 @@ func (a Cordon) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if !a.Lift {
 		mark, limit = filepath.Base(env.CaseDir), 5*time.Second
 	}
-	return nil, env.retryAPI(ctx, limit, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, limit, func(ctx context.Context, c *client.Client) error {
 		all, err := c.List(ctx, "/api/v1/nodes")
 		for _, n := range all {
 			name, due := edit.Text(n, "metadata", "name"), edit.Get(n, "spec", "unschedulable") != true

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -64,7 +64,7 @@ func (a EditObjects) done(ctx context.Context, env Env) (State, any, error) {
 
 // pending reports whether an edit still has to be applied. It returns the current object, with the
 // edit applied if it is a Change.
-func (r *Edited) pending(ctx context.Context, c *kube.Client, e edit.Edit) (o edit.Object, due bool, err error) {
+func (r *Edited) pending(ctx context.Context, c *client.Client, e edit.Edit) (o edit.Object, due bool, err error) {
 	o, there, err := c.Object(ctx, e.Object.Path())
 	switch {
 	case err != nil || !there:
@@ -106,7 +106,7 @@ func (a EditObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 
 // checkPVCUnused refuses to park a PVC that a pod uses, because it would stay Terminating until the
 // pod is gone. A PVC that the edit leaves alone may be in use.
-func checkPVCUnused(ctx context.Context, c *kube.Client, e edit.Edit) error {
+func checkPVCUnused(ctx context.Context, c *client.Client, e edit.Edit) error {
 	if e.Op != edit.Park || e.Object.Resource != "persistentvolumeclaims" {
 		return nil
 	}
@@ -122,12 +122,12 @@ func checkPVCUnused(ctx context.Context, c *kube.Client, e edit.Edit) error {
 	return err
 }
 
-func (r *Edited) apply(ctx context.Context, c *kube.Client, e edit.Edit) error {
+func (r *Edited) apply(ctx context.Context, c *client.Client, e edit.Edit) error {
 	o, due, err := r.pending(ctx, c, e)
 	if err != nil || !due {
 		return err
 	}
-	switch as := (kube.WriteOptions{Manager: "salvor"}); e.Op {
+	switch as := (client.WriteOptions{Manager: "salvor"}); e.Op {
 	case edit.Add:
 		_, _, err = c.Create(ctx, e.Object.Collection(), edit.WithoutServerFields(e.Body), as)
 	case edit.Park:
@@ -169,7 +169,7 @@ func (a AwaitField) Text() i18n.Text {
 	return i18n.New("action.await-field", a.Object, strings.Join(a.Path, "."), a.Value)
 }
 
-func (a AwaitField) check(ctx context.Context, c *kube.Client) error {
+func (a AwaitField) check(ctx context.Context, c *client.Client) error {
 	o, _, err := c.Object(ctx, a.Object.Path())
 	if is := edit.Text(o, a.Path...); err == nil && is != a.Value {
 		return i18n.Errorf("%s has %s %q", a.Object, strings.Join(a.Path, "."), is)

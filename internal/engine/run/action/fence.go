@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
@@ -87,7 +87,7 @@ func (a AwaitNotReady) Text() i18n.Text { return i18n.New("action.await-not-read
 func (AwaitNotReady) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitNotReady) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, env.retryAPI(ctx, nodesTimeout, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, nodesTimeout, func(ctx context.Context, c *client.Client) error {
 		o, there, err := c.Object(ctx, edit.Ref{Resource: "nodes", Name: a.Node}.Path())
 		if !there || edit.Text(o, "status", "conditions", "type=Ready", "status") == "True" {
 			return cmp.Or(err, i18n.Errorf("node %s is Ready, or no longer exists", a.Node))
@@ -169,7 +169,7 @@ func (a ReleaseNode) do(ctx context.Context, env Env, progress Progress) (any, e
 	if _, err := a.taint().do(ctx, env, progress); err != nil {
 		return nil, err
 	}
-	return nil, env.retryAPI(ctx, nodesTimeout, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, nodesTimeout, func(ctx context.Context, c *client.Client) error {
 		pods, err := a.pods(ctx, c)
 		for _, p := range pods {
 			err = errors.Join(err, forceDelete(ctx, c, p))
@@ -179,7 +179,7 @@ func (a ReleaseNode) do(ctx context.Context, env Env, progress Progress) (any, e
 }
 
 // notReady requires the kubelet to have stopped reporting. One that reports NotReady is still running.
-func (a ReleaseNode) notReady(ctx context.Context, c *kube.Client) error {
+func (a ReleaseNode) notReady(ctx context.Context, c *client.Client) error {
 	all, now, err := c.Nodes(ctx)
 	for _, n := range all {
 		if n.Name == a.Node && (n.Ready || now.Sub(n.Renewed) < leaseDuration/2) {
@@ -190,7 +190,7 @@ func (a ReleaseNode) notReady(ctx context.Context, c *kube.Client) error {
 }
 
 // pods returns the pods that the taint evicts.
-func (a ReleaseNode) pods(ctx context.Context, c *kube.Client) ([]edit.Object, error) {
+func (a ReleaseNode) pods(ctx context.Context, c *client.Client) ([]edit.Object, error) {
 	all, err := c.List(ctx, "/api/v1/pods?fieldSelector="+url.QueryEscape("spec.nodeName="+a.Node))
 	return slices.DeleteFunc(all, func(p edit.Object) bool {
 		return edit.Get(p, "metadata", "deletionTimestamp") == nil && slices.ContainsFunc(edit.List(p, "spec", "tolerations"), func(t any) bool {
@@ -200,7 +200,7 @@ func (a ReleaseNode) pods(ctx context.Context, c *kube.Client) ([]edit.Object, e
 	}), err
 }
 
-func forceDelete(ctx context.Context, c *kube.Client, pod edit.Object) error {
+func forceDelete(ctx context.Context, c *client.Client, pod edit.Object) error {
 	at := edit.Ref{Resource: "pods", Namespace: edit.Text(pod, "metadata", "namespace"), Name: edit.Text(pod, "metadata", "name")}
 	// Match the UID, because the replacement pod may have the same name.
 	_, err := c.Do(ctx, http.MethodDelete, at.Path(), edit.Object{"gracePeriodSeconds": 0, "preconditions": edit.Object{"uid": edit.Text(pod, "metadata", "uid")}}, nil)
@@ -208,7 +208,7 @@ func forceDelete(ctx context.Context, c *kube.Client, pod edit.Object) error {
 }
 
 // checkReleased returns an error while the node has pods to evict or attached volumes.
-func (a ReleaseNode) checkReleased(ctx context.Context, c *kube.Client) error {
+func (a ReleaseNode) checkReleased(ctx context.Context, c *client.Client) error {
 	pods, err := a.pods(ctx, c)
 	if err != nil || len(pods) > 0 {
 		return cmp.Or(err, i18n.Errorf("pods still on the node: %d", len(pods)))

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/test/systemd"
@@ -87,7 +87,7 @@ func (r realAPI) testReplacementPodNotDeleted() {
 	first := r.get(r.pod("db-0", r.name, "", "")).(edit.Object)
 	r.must(forceDelete(r.Context(), r.Client, first))
 	next := r.pod("db-0", "another", "", "")
-	if err := forceDelete(r.Context(), r.Client, first); !kube.HasStatus(err, http.StatusConflict) || r.get(next, "metadata", "deletionTimestamp") != nil {
+	if err := forceDelete(r.Context(), r.Client, first); !client.HasStatus(err, http.StatusConflict) || r.get(next, "metadata", "deletionTimestamp") != nil {
 		r.Errorf("got %v, want a conflict and the successor left alone", err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 const (
@@ -135,8 +135,8 @@ type NodeReadiness struct {
 // classifyNodes sorts the wanted nodes by status. A node is ready if it is Ready and has renewed
 // its lease after since. One that is unknown to the cluster, or became NotReady earlier than
 // before, is not blamed on the recovery, unless no node is ready at all.
-func classifyNodes(list []kube.Node, want []string, since, before time.Time) NodeReadiness {
-	byName := map[string]kube.Node{}
+func classifyNodes(list []client.Node, want []string, since, before time.Time) NodeReadiness {
+	byName := map[string]client.Node{}
 	for _, n := range list {
 		byName[n.Name] = n
 	}
@@ -185,7 +185,7 @@ func (e EndpointStatus) err() error {
 // checkEndpoints compares the endpoints of the "kubernetes" Service with the API servers at urls. An
 // API server that advertises a different address is recognized by its certificate. An additional
 // endpoint is not an error as long as it responds.
-func checkEndpoints(ctx context.Context, c *kube.Client, urls []string) (EndpointStatus, error) {
+func checkEndpoints(ctx context.Context, c *client.Client, urls []string) (EndpointStatus, error) {
 	found, err := c.Endpoints(ctx)
 	if err != nil {
 		return EndpointStatus{}, err

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 const (
@@ -86,19 +87,19 @@ func (env Env) restartIfPodsStuck(ctx context.Context, timeout time.Duration, pr
 
 // nodeAPI returns a client for this host's own API server or, on other nodes, one that uses the
 // kubelet's kubeconfig.
-func (env Env) nodeAPI(ctx context.Context) (*kube.Client, error) {
+func (env Env) nodeAPI(ctx context.Context) (*client.Client, error) {
 	n, err := env.node()
 	if err != nil {
 		return nil, err
 	}
 	if n.API != "" && n.Kubeconfig != "" {
-		return kube.Open(n.Kubeconfig, n.API)
+		return client.Open(n.Kubeconfig, n.API)
 	}
 	path := kubeletConf
 	if p, err := node.Kubelet(ctx, n); err == nil && p.Running {
 		path = kubeconfigFlag(p.PID, path)
 	}
-	return kube.Open(path, "")
+	return client.Open(path, "")
 }
 
 // kubeconfigFlag returns the --kubeconfig of a process, or otherwise if it has none.

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
@@ -170,7 +170,7 @@ func (a AwaitPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		started, _ := time.Parse(time.RFC3339, edit.Text(container, "state", "running", "startedAt"))
 		return started.Before(a.Since)
 	}
-	return nil, env.retryAPI(ctx, BootTimeout, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, BootTimeout, func(ctx context.Context, c *client.Client) error {
 		pods, err := c.List(ctx, "/api/v1/pods?fieldSelector="+url.QueryEscape("status.phase!=Succeeded,spec.nodeName="+a.Node))
 		for _, p := range pods {
 			if slices.Contains(a.UIDs, edit.Text(p, "metadata", "uid")) &&

@@ -9,7 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
@@ -46,7 +46,7 @@ func (a AwaitQuarantine) Text() i18n.Text {
 func (AwaitQuarantine) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitQuarantine) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *client.Client) error {
 		for _, w := range a.Waves {
 			switch is, err := quarantine.Enforced(ctx, c, w); {
 			case err != nil && !(a.Lifted && refusedByPolicy(err)):

@@ -5,7 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -41,7 +41,7 @@ func (a ReaddressObjects) adapt(host string, l Remaining) (Action, string) {
 func (ReaddressObjects) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a ReaddressObjects) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, env.retryAPI(ctx, apiTimeout, func(ctx context.Context, c *kube.Client) error {
+	return nil, env.retryAPI(ctx, apiTimeout, func(ctx context.Context, c *client.Client) error {
 		if _, err := a.update(ctx, c, "kube-system", "kubeadm-config"); err != nil {
 			return err
 		}
@@ -57,7 +57,7 @@ func (a ReaddressObjects) do(ctx context.Context, env Env, _ Progress) (any, err
 }
 
 // update changes a ConfigMap, if it exists, and reports whether it has a new address.
-func (a ReaddressObjects) update(ctx context.Context, c *kube.Client, namespace, name string) (moved bool, err error) {
+func (a ReaddressObjects) update(ctx context.Context, c *client.Client, namespace, name string) (moved bool, err error) {
 	ref := edit.Ref{Resource: "configmaps", Namespace: namespace, Name: name}
 	o, _, err := c.Object(ctx, ref.Path())
 	data, _ := edit.Get(o, "data").(edit.Object)
@@ -68,7 +68,7 @@ func (a ReaddressObjects) update(ctx context.Context, c *kube.Client, namespace,
 		data[key], changed, moved = text, changed || text != old, moved || a.Moves.Reverse().Mentioned(text)
 	}
 	if changed {
-		_, _, err = c.Replace(ctx, ref.Path(), o, kube.WriteOptions{Manager: "salvor"})
+		_, _, err = c.Replace(ctx, ref.Path(), o, client.WriteOptions{Manager: "salvor"})
 	}
 	if err != nil {
 		return false, i18n.Errorf("change the addresses in %s: %w", ref, err)
@@ -78,7 +78,7 @@ func (a ReaddressObjects) update(ctx context.Context, c *kube.Client, namespace,
 
 // restartProxies deletes all kube-proxy pods, or those on moved nodes. kube-proxy reads its
 // kubeconfig and its node's address only when it starts.
-func (a ReaddressObjects) restartProxies(ctx context.Context, c *kube.Client, all bool) error {
+func (a ReaddressObjects) restartProxies(ctx context.Context, c *client.Client, all bool) error {
 	ref := edit.Ref{Resource: "pods", Namespace: "kube-system"}
 	pods, err := c.List(ctx, ref.Collection())
 	if err != nil {

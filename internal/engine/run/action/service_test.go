@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -17,7 +17,7 @@ import (
 func TestClassifyNodes(t *testing.T) {
 	now := time.Now()
 	old, fresh := now.Add(-time.Hour), now.Add(-5*time.Second)
-	list := []kube.Node{
+	list := []client.Node{
 		{Name: "ready", Ready: true, Changed: old, Renewed: fresh},
 		{Name: "broken-before", Changed: old, Renewed: old, Why: "NodeStatusUnknown: "},
 		{Name: "broken-since", Changed: fresh, Renewed: fresh, Why: "KubeletNotReady: "},
@@ -89,7 +89,7 @@ func (r realAPI) testCheckService() {
 	r.same("without a balancer", r.service(w).Balancer.Why, "no load balancer is configured")
 
 	names, err := r.Names(r.Context(), "/api/v1/nodes")
-	if i := slices.IndexFunc(names, func(n kube.Name) bool { return n.Name == "cp-1" }); err != nil || i < 0 || time.Since(names[i].Created) > 5*time.Minute {
+	if i := slices.IndexFunc(names, func(n client.Name) bool { return n.Name == "cp-1" }); err != nil || i < 0 || time.Since(names[i].Created) > 5*time.Minute {
 		r.Errorf("names: %+v, %v", names, err)
 	}
 	if names, err = r.Names(r.Context(), "/apis/rbac.authorization.k8s.io/v1/roles"); err != nil || len(names) == 0 || !strings.Contains(names[0].Name, "/") {

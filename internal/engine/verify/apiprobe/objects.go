@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // Compared is the comparison of the API with the source, for the kinds whose objects rarely change.
@@ -37,7 +38,7 @@ const (
 // compareObjects compares the API with the source by the count of each kind, and by name if the
 // counts differ. Objects created since the recovery began are allowed, and so are objects deleted
 // from a cluster that never stopped serving.
-func compareObjects(ctx context.Context, c *kube.Client, source map[string][]string, r Request) Compared {
+func compareObjects(ctx context.Context, c *client.Client, source map[string][]string, r Request) Compared {
 	var sum int64
 	var out Compared
 	for _, s := range kube.StableResources() {
@@ -84,7 +85,7 @@ func (o *Compared) compareCounts(kind string, got, want int64, keptServing bool)
 }
 
 // compareNames compares a kind by the names of its objects.
-func (o *Compared) compareNames(kind string, want []string, there []kube.Name, r Request) {
+func (o *Compared) compareNames(kind string, want []string, there []client.Name, r Request) {
 	has := map[string]bool{}
 	for _, n := range there {
 		has[n.Name] = true

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // Comparing by name distinguishes objects that were created or deleted since from those that are
@@ -15,7 +15,7 @@ import (
 func TestCompareObjectsWithSource(t *testing.T) {
 	begin := time.Now()
 	since, before := begin.Add(time.Minute), begin.Add(-time.Hour)
-	there := []kube.Name{{Name: "default/a", Created: before}, {Name: "default/new", Created: since}, {Name: "default/foreign", Created: before}}
+	there := []client.Name{{Name: "default/a", Created: before}, {Name: "default/new", Created: since}, {Name: "default/foreign", Created: before}}
 	source := []string{"default/a", "default/b", "kube-system/bootstrap-token-abcdef"}
 	for _, c := range []struct {
 		kind   string

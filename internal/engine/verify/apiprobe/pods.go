@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // Pods compares the readiness of pods before and after a recovery.
@@ -24,7 +25,7 @@ type Pods struct {
 // checkPods compares the pods on Ready nodes; pods on other nodes are covered by the node check.
 // was is the set of pods that are ready in the source. If it is nil, a pod counts as having been
 // ready if its Ready condition changed after the recovery began.
-func checkPods(ctx context.Context, c *kube.Client, was map[string]bool, began time.Time) (Pods, error) {
+func checkPods(ctx context.Context, c *client.Client, was map[string]bool, began time.Time) (Pods, error) {
 	nodes, _, err := c.Nodes(ctx)
 	if err != nil {
 		return Pods{}, err

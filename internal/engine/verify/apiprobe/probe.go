@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
 // Request specifies what to check on an API server.
@@ -53,7 +54,7 @@ type Answer struct {
 
 // Probe runs the checks against this host's own API server. It changes nothing.
 func Probe(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
-	c, err := kube.Open(n.Kubeconfig, n.API)
+	c, err := client.Open(n.Kubeconfig, n.API)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -139,7 +140,7 @@ func readSource(ctx context.Context, path string) (uid string, names map[string]
 
 // tryOldToken authenticates with a token that this host's kubelet gave to a pod before the
 // recovery, and returns the user name. The token is sent only to the host's own API server.
-func tryOldToken(ctx context.Context, c *kube.Client, before time.Time) (string, error) {
+func tryOldToken(ctx context.Context, c *client.Client, before time.Time) (string, error) {
 	files, err := filepath.Glob("/var/lib/kubelet/pods/*/volumes/kubernetes.io~projected/*/token")
 	if err != nil {
 		return "", err

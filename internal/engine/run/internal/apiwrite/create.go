@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
@@ -24,7 +24,7 @@ type CreateResult struct {
 
 // Create recreates all objects, in order. Objects that the API server rejects are retried after the
 // others, because they may depend on them. It returns an error for those that are still rejected.
-func Create(ctx context.Context, c *kube.Client, w recreate.Work, count func(int)) (CreateResult, error) {
+func Create(ctx context.Context, c *client.Client, w recreate.Work, count func(int)) (CreateResult, error) {
 	n, err := readWriteLog(w.Aside)
 	if err == nil {
 		err = n.begin()
@@ -88,7 +88,7 @@ func rejectf(code int, format string, args ...any) error {
 
 func (e *rejection) Text() i18n.Text { return e.text }
 func (e *rejection) Error() string   { return e.Text().String() }
-func (e *rejection) Unwrap() error   { return &kube.StatusError{Code: e.code, Message: e.Error()} }
+func (e *rejection) Unwrap() error   { return &client.StatusError{Code: e.code, Message: e.Error()} }
 
 // pass tries to create each object once, and returns the rejected ones with the reasons. It stops
 // at any other error, such as an API server that does not respond.
@@ -96,7 +96,7 @@ func (m *creator) pass(ctx context.Context, all []recreate.Item, progress func()
 	m.refused, m.denied = map[recreate.Need]bool{}, 0
 	for _, i := range all {
 		err := m.createOne(ctx, i)
-		var status *kube.StatusError
+		var status *client.StatusError
 		switch {
 		case err == nil:
 			progress()
@@ -124,7 +124,7 @@ func (m *creator) createOne(ctx context.Context, i recreate.Item) error {
 		return nil
 	}
 	if i.Change == recreate.Created {
-		if err := m.write(ctx, i, nil, false); !kube.HasStatus(err, http.StatusConflict) {
+		if err := m.write(ctx, i, nil, false); !client.HasStatus(err, http.StatusConflict) {
 			return err
 		}
 	}
@@ -176,7 +176,7 @@ func (m *creator) write(ctx context.Context, i recreate.Item, live map[string]an
 		}
 	}
 	var after map[string]any
-	switch w := (kube.WriteOptions{Manager: m.Manager}); {
+	switch w := (client.WriteOptions{Manager: m.Manager}); {
 	case i.Change == recreate.Merged:
 		after, _, err = m.api.Merge(ctx, i.Path(), body, w)
 	case there:
@@ -233,7 +233,7 @@ func (m *creator) keepVolume(ctx context.Context, i recreate.Item, live map[stri
 		return rejectf(http.StatusNotFound, "the volume has been deleted since the plan was made")
 	}
 	recreate.KeepVolume(live)
-	after, _, err := m.api.Replace(ctx, i.Path(), live, kube.WriteOptions{Manager: m.Manager})
+	after, _, err := m.api.Replace(ctx, i.Path(), live, client.WriteOptions{Manager: m.Manager})
 	if err != nil {
 		return err
 	}
@@ -273,7 +273,7 @@ func pause(ctx context.Context, d time.Duration) error {
 }
 
 // AllPresent reports whether all objects exist, and those that existed before have been changed.
-func AllPresent(ctx context.Context, c *kube.Client, w recreate.Work) (bool, error) {
+func AllPresent(ctx context.Context, c *client.Client, w recreate.Work) (bool, error) {
 	n, err := readWriteLog(w.Aside)
 	if err != nil || !n.begun {
 		return false, err

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/test/apiserver"
 )
@@ -21,7 +21,7 @@ type fields = map[string]any
 // cluster is a real API server, and the objects to write through it.
 type cluster struct {
 	*testing.T
-	*kube.Client
+	*client.Client
 	recreate.Work
 }
 
@@ -84,7 +84,7 @@ func TestIntegrationCreateAndUndo(t *testing.T) {
 	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
 	ctx := t.Context()
 	inDefault := ref("", "v1", "configmaps", "ConfigMap", "default", "there")
-	before, _, err := c.Create(ctx, inDefault.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}, "data": fields{"a": "before", "b": "stays"}}, kube.WriteOptions{Manager: "people"})
+	before, _, err := c.Create(ctx, inDefault.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}, "data": fields{"a": "before", "b": "stays"}}, client.WriteOptions{Manager: "people"})
 	c.must(err)
 
 	crd, body := widgetCRD()
@@ -142,7 +142,7 @@ func TestIntegrationCreateAndUndo(t *testing.T) {
 	// Another client changes one object, which also keeps its namespace from being deleted.
 	alone, _ := c.there(conf("alone"))
 	alone["data"] = fields{"x": "changed"}
-	_, _, err = c.Replace(ctx, conf("alone").Path(), alone, kube.WriteOptions{Manager: "people"})
+	_, _, err = c.Replace(ctx, conf("alone").Path(), alone, client.WriteOptions{Manager: "people"})
 	c.must(err)
 	taken, err := Undo(ctx, c.Client, c.Work, func(int) {})
 	c.must(err)
@@ -180,7 +180,7 @@ func TestIntegrationRefused(t *testing.T) {
 	}
 	thief := service()
 	thief["metadata"] = fields{"name": "thief"}
-	_, _, err := c.Create(t.Context(), good.Collection(), thief, kube.WriteOptions{Manager: "people"})
+	_, _, err := c.Create(t.Context(), good.Collection(), thief, client.WriteOptions{Manager: "people"})
 	c.must(err)
 	c.add(recreate.Created, good, service()) // its address and port were taken since the plan was made
 	_, err = Create(t.Context(), c.Client, c.Work, func(int) {})
@@ -193,7 +193,7 @@ func TestIntegrationRefused(t *testing.T) {
 	if _, err := os.Stat(c.From); err != nil {
 		t.Errorf("the contents were deleted, so a retry is impossible: %v", err)
 	}
-	_, _, err = c.Create(t.Context(), shop().Collection(), fields{"apiVersion": "v1", "kind": "Namespace", "metadata": fields{"name": "shop"}}, kube.WriteOptions{Manager: "people"})
+	_, _, err = c.Create(t.Context(), shop().Collection(), fields{"apiVersion": "v1", "kind": "Namespace", "metadata": fields{"name": "shop"}}, client.WriteOptions{Manager: "people"})
 	c.must(err)
 	if made, err := Create(t.Context(), c.Client, c.Work, func(int) {}); err != nil || made.Made != 2 {
 		t.Errorf("after the fix: got %+v, %v; want 2 objects written", made, err)
@@ -215,7 +215,7 @@ func TestIntegrationAdopted(t *testing.T) {
 	o, _ := c.there(changed)
 	o["data"] = fields{"a": "changed"}
 	time.Sleep(1100 * time.Millisecond) // managed fields have timestamps in whole seconds
-	_, _, err = c.Replace(t.Context(), changed.Path(), o, kube.WriteOptions{Manager: "people"})
+	_, _, err = c.Replace(t.Context(), changed.Path(), o, client.WriteOptions{Manager: "people"})
 	c.must(err)
 	c.must(os.Truncate(writeLogPath(c.Aside), 0))
 	taken, err := Undo(t.Context(), c.Client, c.Work, func(int) {})
@@ -233,7 +233,7 @@ func TestIntegrationUndoRetainsVolume(t *testing.T) {
 	volume := ref("", "v1", "persistentvolumes", "PersistentVolume", "", "disk")
 	capacity := fields{"storage": "1Gi"}
 	_, _, err := c.Create(t.Context(), volume.Collection(), fields{"apiVersion": "v1", "kind": "PersistentVolume", "metadata": fields{"name": "disk"},
-		"spec": fields{"capacity": capacity, "accessModes": []any{"ReadWriteOnce"}, "persistentVolumeReclaimPolicy": "Delete", "hostPath": fields{"path": "/data"}}}, kube.WriteOptions{Manager: "people"})
+		"spec": fields{"capacity": capacity, "accessModes": []any{"ReadWriteOnce"}, "persistentVolumeReclaimPolicy": "Delete", "hostPath": fields{"path": "/data"}}}, client.WriteOptions{Manager: "people"})
 	c.must(err)
 	claim := ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "default", "data")
 	c.add(recreate.Created, claim, fields{"spec": fields{"volumeName": "disk", "accessModes": []any{"ReadWriteOnce"}, "resources": fields{"requests": capacity}}})
@@ -255,7 +255,7 @@ func TestIntegrationUnchangedIsNotDone(t *testing.T) {
 	dir := t.TempDir()
 	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
 	there := ref("", "v1", "configmaps", "ConfigMap", "default", "there")
-	_, _, err := c.Create(t.Context(), there.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}}, kube.WriteOptions{Manager: "people"})
+	_, _, err := c.Create(t.Context(), there.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}}, client.WriteOptions{Manager: "people"})
 	c.must(err)
 	c.add(recreate.Merged, there, fields{"data": fields{"a": "old"}})
 	c.must(os.Rename(c.From, c.From+".lost"))

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/test/apiserver"
 )
@@ -31,7 +31,7 @@ func TestIntegrationLargeIntegers(t *testing.T) {
 			t.Errorf("want %s in %s", seconds, b)
 		}
 	}
-	created, _, err := c.Create(t.Context(), job.Collection(), body(2234567890123456789), kube.WriteOptions{Manager: "people"})
+	created, _, err := c.Create(t.Context(), job.Collection(), body(2234567890123456789), client.WriteOptions{Manager: "people"})
 	c.must(err)
 	if got := created["spec"].(fields)["activeDeadlineSeconds"]; got != int64(2234567890123456789) {
 		t.Errorf("the response was decoded as %T %[1]v", got)

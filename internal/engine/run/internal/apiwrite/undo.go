@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
@@ -29,7 +29,7 @@ func (t *UndoResult) leave(why i18n.Text) {
 // Undo deletes the objects that Create created and restores those that it replaced, in reverse
 // order. It leaves an object that another client has changed since, and a namespace or CRD that
 // contains other objects. It is idempotent.
-func Undo(ctx context.Context, c *kube.Client, w recreate.Work, count func(int)) (UndoResult, error) {
+func Undo(ctx context.Context, c *client.Client, w recreate.Work, count func(int)) (UndoResult, error) {
 	n, err := readWriteLog(w.Aside)
 	if err != nil {
 		return UndoResult{}, err
@@ -62,7 +62,7 @@ type undoer struct {
 }
 
 // NeedsUndo reports whether any object still exists as Create wrote it.
-func NeedsUndo(ctx context.Context, c *kube.Client, w recreate.Work) (bool, error) {
+func NeedsUndo(ctx context.Context, c *client.Client, w recreate.Work) (bool, error) {
 	n, err := readWriteLog(w.Aside)
 	if err != nil {
 		return false, err
@@ -111,7 +111,7 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 		if b.found = true; b.dry {
 			return nil
 		}
-		if err := b.undo(ctx, note, live); !kube.HasStatus(err, http.StatusConflict) {
+		if err := b.undo(ctx, note, live); !client.HasStatus(err, http.StatusConflict) {
 			return err
 		}
 	}
@@ -162,7 +162,7 @@ func (b *undoer) undo(ctx context.Context, n Record, live map[string]any) error 
 		if err != nil {
 			return err
 		}
-		_, _, err = b.api.Replace(ctx, n.Path(), recreate.ForReplace(n.Ref, former, live), kube.WriteOptions{Manager: b.Manager})
+		_, _, err = b.api.Replace(ctx, n.Path(), recreate.ForReplace(n.Ref, former, live), client.WriteOptions{Manager: b.Manager})
 		if err == nil {
 			b.result.Restored++
 		}
@@ -189,6 +189,6 @@ func (b *undoer) retain(ctx context.Context, r recreate.Ref, live map[string]any
 	if err != nil || !there || !recreate.Retain(volume) {
 		return err
 	}
-	_, _, err = b.api.Replace(ctx, of.Path(), volume, kube.WriteOptions{Manager: b.Manager})
+	_, _, err = b.api.Replace(ctx, of.Path(), volume, client.WriteOptions{Manager: b.Manager})
 	return err
 }

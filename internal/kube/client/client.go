@@ -1,4 +1,6 @@
-package kube
+// Package client talks to a running Kubernetes API server. Package kube reads what that server
+// stores in etcd.
+package client
 
 import (
 	"bytes"
@@ -318,4 +320,13 @@ func (c *Client) Ready(ctx context.Context) error {
 		return nil
 	}
 	return err
+}
+
+// TrustedCAs returns the CA certificates of a kubeconfig's current context, in PEM.
+func TrustedCAs(path string) ([]byte, error) {
+	c, err := Open(path, "")
+	if err != nil {
+		return nil, err
+	}
+	return c.caPEM, nil
 }

@@ -1,4 +1,4 @@
-package kube
+package client
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // ErrTooMany means that a collection has more objects than the client lists in one request.
@@ -184,7 +185,7 @@ func (c *Client) PodsOn(ctx context.Context, node string) ([]string, error) {
 
 // ClosedHook is a fail-closed webhook in a running cluster.
 type ClosedHook struct {
-	Hook
+	kube.Hook
 	// Object is the KIND/NAME of the webhook configuration.
 	Object string
 	// Ready is true if its Service has a ready endpoint.
@@ -232,7 +233,7 @@ func (c *Client) ClosedHooks(ctx context.Context) ([]ClosedHook, error) {
 			var o struct {
 				Metadata objectMeta `json:"metadata"`
 			}
-			hooks, err := ReadHooks(raw, kind[0] == 'M')
+			hooks, err := kube.ReadHooks(raw, kind[0] == 'M')
 			if err = errors.Join(err, json.Unmarshal(raw, &o)); err != nil {
 				return nil, err
 			}
@@ -268,7 +269,7 @@ func (c *Client) serviceReady(ctx context.Context, namespace, name string) (read
 				Annotations map[string]string `json:"annotations"`
 			} `json:"metadata"`
 		}
-		_, is, err := ReadySlice(raw)
+		_, is, err := kube.ReadySlice(raw)
 		if err = errors.Join(err, json.Unmarshal(raw, &o)); err != nil {
 			return false, changed, err
 		}

@@ -1,4 +1,5 @@
-package kube
+// Package kubeconfig reads and renews kubeconfig files. It connects to nothing.
+package kubeconfig
 
 import (
 	"bytes"
@@ -48,9 +49,9 @@ type kubeconfig struct {
 	} `yaml:"users"`
 }
 
-// ReadKubeconfig parses a kubeconfig (k8s.io/client-go tools/clientcmd/api/v1). path is its
+// Read parses a kubeconfig (k8s.io/client-go tools/clientcmd/api/v1). path is its
 // location, which is used to resolve relative paths.
-func ReadKubeconfig(path string, b []byte) (Access, error) {
+func Read(path string, b []byte) (Access, error) {
 	var k kubeconfig
 	if err := yaml.Unmarshal(b, &k); err != nil {
 		return Access{}, i18n.Errorf("read kubeconfig %s: %w", path, err)
@@ -111,9 +112,9 @@ func resolvePath(path, file string) string {
 	return filepath.Join(filepath.Dir(path), file)
 }
 
-// RenewKubeconfig returns the kubeconfig b with a new client certificate and private key, both PEM,
+// Renew returns the kubeconfig b with a new client certificate and private key, both PEM,
 // for the user of its current context. Everything else is preserved, including comments.
-func RenewKubeconfig(path string, b, cert, key []byte) ([]byte, error) {
+func Renew(path string, b, cert, key []byte) ([]byte, error) {
 	var k kubeconfig
 	var doc yaml.Node
 	if err := errors.Join(yaml.Unmarshal(b, &k), yaml.Unmarshal(b, &doc)); err != nil {
@@ -175,15 +176,6 @@ func Server(path string) (string, error) {
 	if err != nil {
 		return "", i18n.Errorf("read kubeconfig: %w", err)
 	}
-	a, err := ReadKubeconfig(path, b)
+	a, err := Read(path, b)
 	return a.Server, err
-}
-
-// TrustedCAs returns the CA certificates of a kubeconfig's current context, in PEM.
-func TrustedCAs(path string) ([]byte, error) {
-	c, err := Open(path, "")
-	if err != nil {
-		return nil, err
-	}
-	return c.caPEM, nil
 }

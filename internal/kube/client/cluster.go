@@ -1,4 +1,4 @@
-package kube
+package client
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 type objectMeta struct {
@@ -154,7 +155,7 @@ func (c *Client) Canary(ctx context.Context, name, value string) error {
 
 // ElectionLease returns the leader election Lease of a control plane component, or false if there
 // is none.
-func (c *Client) ElectionLease(ctx context.Context, name string) (Lease, bool, error) {
+func (c *Client) ElectionLease(ctx context.Context, name string) (kube.Lease, bool, error) {
 	var l struct {
 		Spec struct {
 			HolderIdentity string    `json:"holderIdentity"`
@@ -163,9 +164,9 @@ func (c *Client) ElectionLease(ctx context.Context, name string) (Lease, bool, e
 	}
 	_, err := c.Do(ctx, http.MethodGet, "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/"+url.PathEscape(name), nil, &l)
 	if status := (*StatusError)(nil); errors.As(err, &status) && status.Code == http.StatusNotFound {
-		return Lease{}, false, nil
+		return kube.Lease{}, false, nil
 	}
-	return Lease{Holder: l.Spec.HolderIdentity, Renewed: l.Spec.RenewTime}, err == nil, err
+	return kube.Lease{Holder: l.Spec.HolderIdentity, Renewed: l.Spec.RenewTime}, err == nil, err
 }
 
 // MissingObjects returns the object paths for which the API server responds with 404.
@@ -180,20 +181,4 @@ func (c *Client) MissingObjects(ctx context.Context, paths []string) ([]string, 
 		}
 	}
 	return out, nil
-}
-
-// MissingKubeadmObjects returns the paths of the standard kubeadm objects that this cluster lacks.
-// The DNS Service may be named kube-dns or, with Kubespray, coredns.
-func (c *Client) MissingKubeadmObjects(ctx context.Context) ([]string, error) {
-	const core = "/api/v1/namespaces/kube-system/"
-	out, err := c.MissingObjects(ctx, []string{core + "configmaps/kubeadm-config", core + "configmaps/kubelet-config", "/api/v1/namespaces/kube-public/configmaps/cluster-info"})
-	if err != nil {
-		return nil, err
-	}
-	dns := []string{core + "services/kube-dns", core + "services/coredns"}
-	lacks, err := c.MissingObjects(ctx, dns)
-	if len(lacks) == len(dns) {
-		out = append(out, dns[0])
-	}
-	return out, err
 }

@@ -1,0 +1,80 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// KubeadmForcesNewCluster reports whether the kubeadm-config ConfigMap makes kubeadm add
+// --force-new-cluster to etcd's manifests. It returns false if the ConfigMap does not exist.
+func (c *Client) KubeadmForcesNewCluster(ctx context.Context) (bool, error) {
+	var config struct {
+		Data map[string]string `json:"data"`
+	}
+	_, err := c.Do(ctx, http.MethodGet, "/api/v1/namespaces/kube-system/configmaps/kubeadm-config", nil, &config)
+	if status := (*StatusError)(nil); errors.As(err, &status) && status.Code == http.StatusNotFound {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	return forcesNewCluster(config.Data["ClusterConfiguration"])
+}
+
+// forcesNewCluster checks the etcd.local section of a ClusterConfiguration.
+func forcesNewCluster(text string) (bool, error) {
+	var c struct {
+		Etcd struct {
+			Local struct {
+				Args extras `yaml:"extraArgs"`
+				Envs extras `yaml:"extraEnvs"`
+			} `yaml:"local"`
+		} `yaml:"etcd"`
+	}
+	if err := yaml.Unmarshal([]byte(text), &c); err != nil {
+		return false, i18n.Errorf("read kubeadm-config: %w", err)
+	}
+	// etcd does not start at all if the value is not a boolean.
+	flag, _ := strconv.ParseBool(c.Etcd.Local.Args["force-new-cluster"])
+	env, _ := strconv.ParseBool(c.Etcd.Local.Envs["ETCD_FORCE_NEW_CLUSTER"])
+	return flag || env, nil
+}
+
+// extras holds extraArgs or extraEnvs, which are a map up to kubeadm.k8s.io/v1beta3 and a list from
+// v1beta4 on.
+type extras map[string]string
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (e *extras) UnmarshalYAML(n *yaml.Node) error {
+	if n.Kind != yaml.SequenceNode {
+		return n.Decode((*map[string]string)(e))
+	}
+	var list []struct{ Name, Value string }
+	err := n.Decode(&list)
+	*e = extras{}
+	for _, x := range list {
+		(*e)[x.Name] = x.Value
+	}
+	return err
+}
+
+// MissingKubeadmObjects returns the paths of the standard kubeadm objects that this cluster lacks.
+// The DNS Service may be named kube-dns or, with Kubespray, coredns.
+func (c *Client) MissingKubeadmObjects(ctx context.Context) ([]string, error) {
+	const core = "/api/v1/namespaces/kube-system/"
+	out, err := c.MissingObjects(ctx, []string{core + "configmaps/kubeadm-config", core + "configmaps/kubelet-config", "/api/v1/namespaces/kube-public/configmaps/cluster-info"})
+	if err != nil {
+		return nil, err
+	}
+	dns := []string{core + "services/kube-dns", core + "services/coredns"}
+	lacks, err := c.MissingObjects(ctx, dns)
+	if len(lacks) == len(dns) {
+		out = append(out, dns[0])
+	}
+	return out, err
+}
