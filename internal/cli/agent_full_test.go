@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 )
 
 // TestAgentFreesSpaceOnFullTarget checks that an agent whose only target is full prunes expired
@@ -25,14 +26,14 @@ func TestAgentFreesSpaceOnFullTarget(t *testing.T) {
 		c.Vault.Targets = c.Vault.Targets[:1]
 		c.Vault.Tiers = []cluster.VaultTier{{Name: "hot", For: cluster.Span(time.Second)}}
 	})
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	for range 3 {
-		k.must(codeOK, "backup", "--prove")
+		k.must(exit.OK, "backup", "--prove")
 	}
 	if err := os.WriteFile(filepath.Join(disk, "ballast"), make([]byte, 64<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
 		t.Fatalf("the disk is not full: %v", err)
 	}
 	time.Sleep(time.Second) // wait for the backups to expire
-	k.must(codeError, "agent", "--once").wantStderr(t, "no space left")
-	k.must(codeOK, "agent", "--once")
+	k.must(exit.Error, "agent", "--once").wantStderr(t, "no space left")
+	k.must(exit.OK, "agent", "--once")
 }

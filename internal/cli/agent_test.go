@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
@@ -30,7 +32,7 @@ import (
 func TestTwoAgents(t *testing.T) {
 	k := newVaultFixture(t)
 	told := k.webhook()
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	var agents []*agentProcess
 	for i := range 2 {
 		agents = append(agents, k.agent(i, faults{}, func(b *cluster.Backup) { b.Schedule = "0 * * * *" }))
@@ -42,8 +44,8 @@ func TestTwoAgents(t *testing.T) {
 		a.stop()
 	}
 	check(t, os.Rename(k.path("0.yaml"), k.path("salvor.yaml")))
-	var list struct{ Backups []backupLine }
-	k.document(codeOK, &list, "vault", "ls")
+	var list struct{ Backups []vaultcmd.BackupLine }
+	k.document(exit.OK, &list, "vault", "ls")
 	hours := map[string]bool{}
 	for _, b := range list.Backups {
 		hours[b.Created.Format("15")] = true
@@ -59,21 +61,23 @@ func TestTwoAgents(t *testing.T) {
 	for _, d := range []string{"disk1", "disk2"} {
 		check(t, os.Rename(k.path(d), k.path(d+"-away")))
 	}
-	k.must(codeError, "agent", "--once").wantStderr(t, "no target is writable")
-	k.must(codeError, "agent", "--once")
+	k.must(exit.Error, "agent", "--once").wantStderr(t, "no target is writable")
+	k.must(exit.Error, "agent", "--once")
 	for _, d := range []string{"disk1", "disk2"} {
 		check(t, os.Rename(k.path(d+"-away"), k.path(d)))
 	}
-	k.must(codeOK, "agent", "--once")
+	k.must(exit.OK, "agent", "--once")
 	// With one target unavailable, backups still succeed. The failure and the recovery are each
 	// notified once.
 	check(t, os.Rename(k.path("disk2"), k.path("disk2-away")))
-	k.must(codeOK, "agent", "--once").wantStderr(t, "has not been copied to target disk2")
-	other := func() { k.execWithoutConfig([]string{"agent", "--once", "--config", k.path("1.yaml")}).must(t, codeOK) }
+	k.must(exit.OK, "agent", "--once").wantStderr(t, "has not been copied to target disk2")
+	other := func() {
+		k.execWithoutConfig([]string{"agent", "--once", "--config", k.path("1.yaml")}).must(t, exit.OK)
+	}
 	other() // it must know that the first agent has sent the notification
 	check(t, os.Rename(k.path("disk2-away"), k.path("disk2")))
 	other()
-	k.must(codeOK, "agent", "--once")
+	k.must(exit.OK, "agent", "--once")
 	if want := []string{"demo failure", "demo recovery", "demo target-failure disk2", "demo target-recovery disk2"}; !slices.Equal(told(), want) {
 		t.Errorf("got notifications %q, want %q", told(), want)
 	}
@@ -170,7 +174,7 @@ func (r *agentProcess) stop() {
 func TestIntegrationStalledAgentYields(t *testing.T) {
 	k := newVaultFixture(t)
 	told := k.webhook()
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	yearly := func(b *cluster.Backup) { b.Schedule = "0 0 1 1 *" }
 	first := k.agent(0, faults{TurnTTL: 3 * time.Second}, func(b *cluster.Backup) { yearly(b); b.Bandwidth = 40 << 10 })
 	var upload string
@@ -200,8 +204,8 @@ func TestIntegrationStalledAgentYields(t *testing.T) {
 	})
 	first.stop()
 	check(t, os.Rename(k.path("0.yaml"), k.path("salvor.yaml")))
-	var list struct{ Backups []backupLine }
-	k.document(codeOK, &list, "vault", "ls")
+	var list struct{ Backups []vaultcmd.BackupLine }
+	k.document(exit.OK, &list, "vault", "ls")
 	if len(list.Backups) != 1 || list.Backups[0].ID == upload || list.Backups[0].Proof != "passed" {
 		t.Errorf("got backups %+v, want one proven backup other than the stalled %s", list.Backups, upload)
 	}
@@ -235,9 +239,9 @@ func (k *vaultFixture) tree(dir string) map[string]string {
 // would. The agent must test it rather than take another backup.
 func TestAgentTestsUnprovenBackup(t *testing.T) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	k.configure(func(c *cluster.Config) { c.Backup.Schedule, c.Backup.StateDir = "0 0 1 1 *", k.path("agent") })
-	id := k.backUp(codeOK)
+	id := k.backUp(exit.OK)
 	self, err := os.Executable()
 	check(t, err)
 	cmd := exec.Command(self, "agent", "--config", k.path("salvor.yaml"))
@@ -252,8 +256,8 @@ func TestAgentTestsUnprovenBackup(t *testing.T) {
 	})
 	check(t, cmd.Process.Signal(syscall.SIGTERM))
 	check(t, cmd.Wait())
-	var list struct{ Backups []backupLine }
-	k.document(codeOK, &list, "vault", "ls")
+	var list struct{ Backups []vaultcmd.BackupLine }
+	k.document(exit.OK, &list, "vault", "ls")
 	if len(list.Backups) != 1 {
 		t.Errorf("got %+v, want exactly one backup", list)
 	}
@@ -291,7 +295,7 @@ func TestGuard(t *testing.T) {
 	mark := k.path("ran")
 	dangerous := []string{"--", "sh", "-c", "echo done; touch " + mark + "; exit 7"}
 	k.runWithConfigFirst("guard", dangerous...).wantStderr(t, "salvor vault init")
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	if exists(mark) {
 		t.Fatal("the command ran without a backup")
 	}
@@ -301,16 +305,16 @@ func TestGuard(t *testing.T) {
 	}
 	check(t, os.Remove(mark))
 	k.runWithConfigFirst("guard", append([]string{"--within", "1h"}, dangerous...)...).wantStderr(t, "and was test-restored")
-	var list struct{ Backups []backupLine }
-	k.document(codeOK, &list, "vault", "ls")
+	var list struct{ Backups []vaultcmd.BackupLine }
+	k.document(exit.OK, &list, "vault", "ls")
 	if len(list.Backups) != 1 || list.Backups[0].Proof != "passed" {
 		t.Errorf("got %+v, want one proven backup", list)
 	}
 	check(t, os.Remove(mark))
 	check(t, os.Rename(k.path("key.txt"), k.path("usb.txt")))
 	k.runWithConfigFirst("guard", dangerous...).wantStderr(t, "cannot test-restore a backup on this host", "was NOT run")
-	k.must(codeError, "backup", "--prove").wantStderr(t, "cannot test-restore backups on this host")
-	if k.document(codeOK, &list, "vault", "ls"); exists(mark) || len(list.Backups) != 1 {
+	k.must(exit.Error, "backup", "--prove").wantStderr(t, "cannot test-restore backups on this host")
+	if k.document(exit.OK, &list, "vault", "ls"); exists(mark) || len(list.Backups) != 1 {
 		t.Errorf("without the key, the command ran or a new backup was taken: %+v", list)
 	}
 	k.runWithConfigFirst("guard", append([]string{"--identity", k.path("usb.txt")}, dangerous...)...)
@@ -323,7 +327,7 @@ func TestGuard(t *testing.T) {
 // command must be able to finish, and salvor must exit with its exit code.
 func TestGuardedCommandIsNotKilled(t *testing.T) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	self, err := os.Executable()
 	check(t, err)
 	cmd := exec.Command(self, "guard", "--config", k.path("salvor.yaml"), "--", "sh", "-c",

@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
 )
 
@@ -19,18 +20,18 @@ func TestIntegrationAuditAndRunbook(t *testing.T) {
 	s.send(http.MethodGet, "/apis/networking.k8s.io/v1beta1/servicecidrs", nil)
 	s.appendConfig(`runbook: {keep: true, contacts: [{name: Boss, reach: "2", after: 30m}, {name: "<b>李伟</b>", reach: "1"}]}`)
 	s.appendConfig("heal: {approvedBy: me, may: [clear-space]}")
-	s.wantOutput(codeOK, "vault init")
-	s.wantOutput(codeFindings, "audit", "No drill has run in the last", "No healer is running on here")
-	s.wantOutput(codeUsage, "audit --fail-on pass")
-	s.wantOutput(codeFindings, "audit", "No recent backup has been test-restored", "--unsafe-no-fsync", "v1beta1 servicecidrs is in use and will be removed in Kubernetes 1.", "Losing one host", "✓ Every PVC")
-	s.wantOutput(codeFindings, "backup --prove")
-	s.wantOutput(codeFindings, "backup")
-	s.wantOutput(codeFindings, "audit -o html --lang zh", "<h1>test 巡检报告", "!近期没有通过验证的备份")
+	s.wantOutput(exit.OK, "vault init")
+	s.wantOutput(exit.Findings, "audit", "No drill has run in the last", "No healer is running on here")
+	s.wantOutput(exit.Usage, "audit --fail-on pass")
+	s.wantOutput(exit.Findings, "audit", "No recent backup has been test-restored", "--unsafe-no-fsync", "v1beta1 servicecidrs is in use and will be removed in Kubernetes 1.", "Losing one host", "✓ Every PVC")
+	s.wantOutput(exit.Findings, "backup --prove")
+	s.wantOutput(exit.Findings, "backup")
+	s.wantOutput(exit.Findings, "audit -o html --lang zh", "<h1>test 巡检报告", "!近期没有通过验证的备份")
 
 	cfg, err := config.Load(s.at("salvor.yaml"))
 	check(t, err)
 	disk := cfg.Vault.Targets[0].Dir
-	s.wantOutput(codeOK, "runbook", "`salvor recover --target "+disk+"`", "--gone here", "| 1 | | | after 30", s.server.URL)
+	s.wantOutput(exit.OK, "runbook", "`salvor recover --target "+disk+"`", "--gone here", "| 1 | | | after 30", s.server.URL)
 	kept, _ := filepath.Glob(disk + "/runbooks/*")
 	if len(kept) != 4 {
 		t.Fatalf("got runbooks %v after two backups, want 4", kept)

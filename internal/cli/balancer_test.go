@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/test/integration"
 )
 
@@ -28,14 +29,14 @@ balancer: {hosts: [new], backend: api, file: %[1]s/haproxy.cfg, reload: [cp, %[1
 		}
 	}
 	check(t, os.WriteFile(r.at("haproxy.cfg"), []byte(before+"nonsense\n"), 0o600))
-	r.wantOutput(codeFindings, "balancer --yes", "--force")
-	r.wantOutput(codeStopped, "balancer --force --yes", "unknown keyword")
+	r.wantOutput(exit.Findings, "balancer --yes", "--force")
+	r.wantOutput(exit.Stopped, "balancer --force --yes", "unknown keyword")
 	holds("haproxy.cfg", before+"nonsense\n")
 	check(t, errors.Join(os.WriteFile(r.at("haproxy.cfg"), []byte(before), 0o600), os.RemoveAll(r.at("cases"))))
-	r.wantOutput(codeOK, "balancer --force --yes")
+	r.wantOutput(exit.OK, "balancer --force --yes")
 	holds("loaded", strings.Replace(before, "old 127.0.0.1:5 check disabled # was", "new 127.0.0.1:3 check", 1))
-	r.wantOutput(codeOK, "balancer --force --yes", "nothing to do")
+	r.wantOutput(exit.OK, "balancer --force --yes", "nothing to do")
 	cases, _ := filepath.Glob(r.at("cases/*"))
-	r.wantOutput(codeOK, "rollback --yes "+cases[0])
+	r.wantOutput(exit.OK, "rollback --yes "+cases[0])
 	holds("loaded", before)
 }

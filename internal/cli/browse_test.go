@@ -12,6 +12,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 	"github.com/salvor-project/salvor/test/integration"
 )
@@ -25,7 +28,7 @@ type commandResult struct {
 func runInProcess(t *testing.T, list ...string) commandResult {
 	t.Helper()
 	var out, err strings.Builder
-	code := execute(t.Context(), &app{in: strings.NewReader(""), out: &out, err: &err, version: version}, list)
+	code := execute(t.Context(), &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &err}, Version: version}, list)
 	return commandResult{code, out.String(), err.String()}
 }
 
@@ -63,7 +66,7 @@ func TestIntegrationBrowse(t *testing.T) {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
 	for want, command := range map[string][]string{"after --": {"browse", file, "kubectl"}, "not found": {"browse", file, "--", "no-such-program"}, "negative": {"browse", file, "--revision", "-1"}} {
-		if r := runInProcess(t, command...); r.code != codeUsage || !strings.Contains(r.err, want) {
+		if r := runInProcess(t, command...); r.code != exit.Usage || !strings.Contains(r.err, want) {
 			t.Errorf("%v: exit code %d: %s", command, r.code, r.err)
 		}
 	}

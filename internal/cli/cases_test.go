@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
@@ -19,14 +22,14 @@ func TestCaseFromNewerVersionIsListed(t *testing.T) {
 	check(t, os.WriteFile(f.Path(casefile.FormatFile), []byte(`{"format":99}`), 0o600))
 	run := func(args ...string) (int, string) {
 		var out bytes.Buffer
-		a := &app{in: strings.NewReader(""), out: &out, err: &out, version: "test"}
-		return execute(t.Context(), a, append(args, "--cases", parent)), out.String()
+		sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &out}, Version: "test"}
+		return execute(t.Context(), sess, append(args, "--cases", parent)), out.String()
 	}
-	if code, text := run("cases"); code != codeOK || !strings.Contains(text, f.Name()) || !strings.Contains(text, "unreadable") {
+	if code, text := run("cases"); code != exit.OK || !strings.Contains(text, f.Name()) || !strings.Contains(text, "unreadable") {
 		t.Errorf("cases: %d %s", code, text)
 	}
 	for _, args := range [][]string{{"report", f.Name()}, {"diagnose", "--from", f.Name()}} {
-		if code, text := run(args...); code != codeError || !strings.Contains(text, "continue with the newer version") {
+		if code, text := run(args...); code != exit.Error || !strings.Contains(text, "continue with the newer version") {
 			t.Errorf("%s: %d %s", args[0], code, text)
 		}
 	}

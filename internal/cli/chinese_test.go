@@ -9,6 +9,9 @@ import (
 	"testing"
 	"unicode"
 
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/test/ports"
 )
 
@@ -56,14 +59,14 @@ func TestErrorsInChinese(t *testing.T) {
 	foreign := strings.NewReplacer("invalid trailing UTF-8 octet", "", `time: invalid duration "x"`, "")
 	for _, line := range invalidCommandLines() {
 		var output bytes.Buffer
-		a := &app{in: strings.NewReader(""), out: &output, err: &output, version: version}
-		if code := execute(t.Context(), a, strings.Fields(line+" --lang zh")); code == codeOK {
+		sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &output, Err: &output}, Version: version}
+		if code := execute(t.Context(), sess, strings.Fields(line+" --lang zh")); code == exit.OK {
 			t.Errorf("%s: got exit code 0, want an error: %s", line, output.String())
 		}
 		wantChinese(t, line, foreign.Replace(output.String()))
 	}
 	var output bytes.Buffer
-	execute(t.Context(), &app{out: &output, err: &output}, strings.Fields("snapshot restore bare.db --data-dir new --lang=zh"))
+	execute(t.Context(), &session.Session{UI: &console.UI{Out: &output, Err: &output}}, strings.Fields("snapshot restore bare.db --data-dir new --lang=zh"))
 	if want := "Error: snapshot missing hash but --skip-hash-check=false\n"; !strings.Contains(output.String(), want) {
 		t.Errorf("output lacks etcdutl's message %q: %s", want, output.String())
 	}
@@ -95,15 +98,15 @@ func invalidCommandLines() []string {
 // running cluster is in English.
 func TestRecoveryInChinese(t *testing.T) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
-	k.backUp(codeOK)
+	k.must(exit.OK, "vault", "init")
+	k.backUp(exit.OK)
 	check(t, k.cluster.KillAll())
 	for _, m := range k.cluster.Config().Members {
 		check(t, os.RemoveAll(m.DataDir))
 	}
 	inChinese := func(args ...string) {
 		t.Helper()
-		e := k.must(codeOK, append(args, "--lang", "zh")...)
+		e := k.must(exit.OK, append(args, "--lang", "zh")...)
 		names := regexp.MustCompile(`salvor apply|\S+@\S+|\S*/\S*`).ReplaceAllString(e.out+e.err, "…")
 		wantChinese(t, strings.Join(args, " "), names)
 		if word := regexp.MustCompile(`\b(done|found|planned|passed|none|BACKUP|trailer)\b`).FindString(names); word != "" {

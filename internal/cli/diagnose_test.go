@@ -16,10 +16,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -151,8 +151,8 @@ func modified(t *testing.T, path string) time.Time {
 func TestExplain(t *testing.T) {
 	run := func(args ...string) (int, string) {
 		var out, stderr bytes.Buffer
-		a := &app{in: strings.NewReader(""), out: &out, err: &stderr, version: "test"}
-		return execute(t.Context(), a, append([]string{"explain"}, args...)), out.String() + stderr.String()
+		sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &stderr}, Version: "test"}
+		return execute(t.Context(), sess, append([]string{"explain"}, args...)), out.String() + stderr.String()
 	}
 	for _, c := range diagnose.Codes() {
 		for lang, want := range map[string]string{"en": "**What to do**", "zh": "**处理方法**"} {
@@ -175,28 +175,5 @@ func TestExplain(t *testing.T) {
 	}
 	if code, text := run("disk-full", "-o", "json"); code != 0 || document(t, text)["code"] != "disk-full" {
 		t.Errorf("%d %s", code, text)
-	}
-}
-
-// TestDiagnosisErrorAtCritical checks that --fail-on critical ignores warnings, but still reports
-// an incomplete observation.
-func TestDiagnosisErrorAtCritical(t *testing.T) {
-	warning := []diagnose.Finding{{Severity: diagnose.Warning}}
-	critical := append([]diagnose.Finding{{Severity: diagnose.Critical}}, warning...)
-	unknown := []i18n.Text{i18n.New("unknown.hidden", "cp-1")}
-	for name, c := range map[string]struct {
-		d    diagnose.Diagnosis
-		want error
-	}{
-		"healthy":                       {diagnose.Diagnosis{Scenario: diagnose.Healthy}, nil},
-		"healthy, something unseen":     {diagnose.Diagnosis{Scenario: diagnose.Healthy, Unknown: unknown}, workflow.ErrUnobserved},
-		"a warning":                     {diagnose.Diagnosis{Scenario: diagnose.Degraded, Findings: warning}, nil},
-		"a warning, something unseen":   {diagnose.Diagnosis{Scenario: diagnose.Degraded, Findings: warning, Unknown: unknown}, workflow.ErrUnobserved},
-		"something critical and unseen": {diagnose.Diagnosis{Scenario: diagnose.Degraded, Findings: critical, Unknown: unknown}, errFindings},
-		"unreachable":                   {diagnose.Diagnosis{Scenario: diagnose.Unreachable, Findings: critical}, workflow.ErrUnobserved},
-	} {
-		if err := diagnosisErrorAt(c.d, diagnose.Critical); !errors.Is(err, c.want) {
-			t.Errorf("%s: %v, want %v", name, err, c.want)
-		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/test/s3server"
 )
@@ -37,16 +38,16 @@ func TestIntegrationDiagnosisListsTheVaultOnce(t *testing.T) {
 		c.Vault.Targets = []cluster.VaultTarget{{Name: "cloud",
 			S3: &cluster.VaultS3{Endpoint: "http://" + endpoint, Bucket: "plane", PathStyle: true, Credentials: k.path("credentials")}}}
 	})
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	k.startEmpty("real")
-	id := k.backUp(codeOK)
+	id := k.backUp(exit.OK)
 	lists.Store(0)
-	k.must(codeOK, "vault", "ls")
+	k.must(exit.OK, "vault", "ls")
 	perListing := lists.Swap(0)
 
 	k.startEmpty("accident")
 	var d diagnose.Diagnosis
-	k.document(codeFindings, &d, "diagnose", "--budget", "2m")
+	k.document(exit.Findings, &d, "diagnose", "--budget", "2m")
 	if n := lists.Load(); !d.Replaced() || n == 0 || n != perListing {
 		t.Errorf("%d list requests, want %d: %s", n, perListing, d.Summary)
 	}

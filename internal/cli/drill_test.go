@@ -19,6 +19,9 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/wait"
@@ -35,7 +38,7 @@ func newDrillFixture(t testing.TB) apiFixture {
 	s.create(`/api/v1/nodes {"metadata": {"name": "n"}, "status": {"capacity": {"pods": "110"}}}`,
 		`/api/v1/namespaces/kube-system/serviceaccounts {"metadata": {"name": "default"}}`,
 		`/api/v1/namespaces/default/secrets {"metadata": {"name": "sealed"}}`)
-	s.wantOutput(codeOK, "vault init")
+	s.wantOutput(exit.OK, "vault init")
 	return s
 }
 
@@ -77,23 +80,23 @@ func TestIntegrationDrill(t *testing.T) {
 	t.Parallel()
 	s := newDrillFixture(t)
 	calls := s.addExternalWebhooks()
-	s.wantOutput(codeOK, "drill --history", "No drill has run yet")
-	s.wantOutput(codeUsage, "drill --scenario flood")
-	s.wantOutput(codeError, "drill --scenario all --programs /none", "find kube-apiserver")
-	s.wantOutput(codeError, "drill-inside", "is not isolated from the network")
-	s.wantOutput(codeFindings, "backup")
-	s.wantOutput(codeError, "drill --identity /none/KEY.txt", "read identity")
-	s.wantOutput(codeError, "drill --target "+t.TempDir(), "!Restoring")
-	s.wantOutput(codeOK, "drill --scenario member-lost", "✓ Production token accepted", "✓ Pod scheduled", "✓ member-lost", "outside the drill: hats.example.com")
+	s.wantOutput(exit.OK, "drill --history", "No drill has run yet")
+	s.wantOutput(exit.Usage, "drill --scenario flood")
+	s.wantOutput(exit.Error, "drill --scenario all --programs /none", "find kube-apiserver")
+	s.wantOutput(exit.Error, "drill-inside", "is not isolated from the network")
+	s.wantOutput(exit.Findings, "backup")
+	s.wantOutput(exit.Error, "drill --identity /none/KEY.txt", "read identity")
+	s.wantOutput(exit.Error, "drill --target "+t.TempDir(), "!Restoring")
+	s.wantOutput(exit.OK, "drill --scenario member-lost", "✓ Production token accepted", "✓ Pod scheduled", "✓ member-lost", "outside the drill: hats.example.com")
 
 	s.manifest("kubernetes.default.svc", "other.example")
-	s.wantOutput(codeFindings, "backup")
-	s.wantOutput(codeFindings, "drill", "rejected a production token", "✓ Pod scheduled", "!RTO")
+	s.wantOutput(exit.Findings, "backup")
+	s.wantOutput(exit.Findings, "drill", "rejected a production token", "✓ Pod scheduled", "!RTO")
 	s.manifest("--encryption-provider-config", "--forgotten")
-	s.wantOutput(codeFindings, "backup")
-	s.wantOutput(codeFindings, "drill", "failed at api: GET /api/v1/secrets")
-	s.wantOutput(codeFindings, "audit", "The drill failed at api", "!No drill has run in the last")
-	s.wantOutput(codeOK, "drill --history -o json", `"secrets": 1,`, `"pods": 0,`, `"code": "failed"`)
+	s.wantOutput(exit.Findings, "backup")
+	s.wantOutput(exit.Findings, "drill", "failed at api: GET /api/v1/secrets")
+	s.wantOutput(exit.Findings, "audit", "The drill failed at api", "!No drill has run in the last")
+	s.wantOutput(exit.OK, "drill --history -o json", `"secrets": 1,`, `"pods": 0,`, `"code": "failed"`)
 	if n := calls.Load(); n > 0 {
 		t.Errorf("got %d webhook calls from the drill, want 0", n)
 	}
@@ -103,7 +106,7 @@ func TestIntegrationDrill(t *testing.T) {
 	kept, _ := filepath.Glob(cfg.Vault.Targets[0].Dir + "/drills/*/*")
 	text, err := os.ReadFile(kept[1])
 	check(t, errors.Join(err, os.WriteFile(kept[1], bytes.ReplaceAll(text, []byte("failed"), []byte("passed")), 0o600)))
-	s.wantOutput(codeOK, "drill --history", "not signed by a trusted key", "!passed")
+	s.wantOutput(exit.OK, "drill --history", "not signed by a trusted key", "!passed")
 }
 
 // BenchmarkDrill drills with 10,000 pods and 90,000 ConfigMaps, written directly to etcd.
@@ -125,11 +128,11 @@ func BenchmarkDrill(t *testing.B) {
 		_, err := c.Txn(t.Context()).Then(puts...).Commit()
 		check(t, err)
 	}
-	s.wantOutput(codeFindings, "backup")
+	s.wantOutput(exit.Findings, "backup")
 	for t.Loop() {
-		t.Log(s.salvor(codeOK, "drill"))
+		t.Log(s.salvor(exit.OK, "drill"))
 	}
-	s.wantOutput(codeOK, "drill --history -o json", `"pods": 10000,`)
+	s.wantOutput(exit.OK, "drill --history -o json", `"pods": 10000,`)
 }
 
 // TestIntegrationDrillReplaysShippedLog checks that the drill includes writes made after the backup.
@@ -139,31 +142,31 @@ func TestIntegrationDrillReplaysShippedLog(t *testing.T) {
 	text, err := os.ReadFile(s.at("salvor.yaml"))
 	text = []byte(strings.NewReplacer("vault: {", "vault: {log: {every: 1s}, ", "backup: {", "backup: {schedule: '0 0 1 1 *', ", "schedule: '* * * * *', ", "").Replace(string(text)))
 	check(t, errors.Join(err, os.WriteFile(s.at("salvor.yaml"), text, 0o600)))
-	s.wantOutput(codeFindings, "backup")
-	s.wantOutput(codeOK, "drill", "No shipped log continues from this backup", "!log replayed", "!log was replayed")
+	s.wantOutput(exit.Findings, "backup")
+	s.wantOutput(exit.OK, "drill", "No shipped log continues from this backup", "!log replayed", "!log was replayed")
 	// A drill that is slower than earlier ones is a finding, and the host's load varies.
 	cfg, err := config.Load(s.at("salvor.yaml"))
 	check(t, err)
 	check(t, os.RemoveAll(filepath.Join(cfg.Vault.Targets[0].Dir, "drills")))
-	s.wantOutput(codeOK, "drill --history", "No drill has run yet")
+	s.wantOutput(exit.OK, "drill --history", "No drill has run yet")
 
 	ctx, stop := context.WithCancel(t.Context())
 	var agent sync.WaitGroup
 	defer agent.Wait()
 	defer stop()
 	agent.Go(func() {
-		execute(ctx, &app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, version: "dev"}, []string{"agent", "-c", s.at("salvor.yaml")})
+		execute(ctx, &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: io.Discard, Err: io.Discard}, Version: "dev"}, []string{"agent", "-c", s.at("salvor.yaml")})
 	})
 	shipped := func(key string) {
 		wait.For(t, key+" is shipped", func() bool {
 			var out strings.Builder
-			execute(ctx, &app{out: &out, err: io.Discard, version: "dev"}, []string{"snapshot", "ls", "vault:newest@end", key, "-c", s.at("salvor.yaml")})
+			execute(ctx, &session.Session{UI: &console.UI{Out: &out, Err: io.Discard}, Version: "dev"}, []string{"snapshot", "ls", "vault:newest@end", key, "-c", s.at("salvor.yaml")})
 			return strings.Contains(out.String(), key)
 		})
 	}
 	shipped("/registry/secrets/default/sealed")
 	s.create(`/api/v1/namespaces/default/secrets {"metadata": {"name": "later"}}`)
 	shipped("/registry/secrets/default/later")
-	s.wantOutput(codeOK, "drill", "✓ Shipped log replayed", "the backup alone would lose")
-	s.wantOutput(codeOK, "drill --history -o json", `"secrets": 2,`, `"lostSeconds": `)
+	s.wantOutput(exit.OK, "drill", "✓ Shipped log replayed", "the backup alone would lose")
+	s.wantOutput(exit.OK, "drill --history -o json", `"secrets": 2,`, `"lostSeconds": `)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
@@ -21,7 +22,7 @@ func TestExport(t *testing.T) {
 	if !strings.Contains(r.err, "MISSING   Secret shop/password: decrypt") || !strings.Contains(r.err, "--encryption-config") || !strings.Contains(r.err, "Secret shop/sealed: the key is held by a KMS plugin") {
 		t.Errorf("unreadable objects are not reported: %s", r.err)
 	}
-	if r := runInProcess(t, "export", file, "--to", directory); r.code != codeError || !strings.Contains(r.err, "an export never overwrites files") {
+	if r := runInProcess(t, "export", file, "--to", directory); r.code != exit.Error || !strings.Contains(r.err, "an export never overwrites files") {
 		t.Errorf("a second time: exit code %d: %s", r.code, r.err)
 	}
 	var d struct {
@@ -35,7 +36,7 @@ func TestExport(t *testing.T) {
 		t.Errorf("%v: %s", err, r.out)
 	}
 	for _, wrong := range [][]string{{"export", file}, {"export", file, "--to", "x", "--recipient", "age1nobody"}} {
-		if r := runInProcess(t, wrong...); r.code != codeUsage {
+		if r := runInProcess(t, wrong...); r.code != exit.Usage {
 			t.Errorf("%v: exit code %d: %s", wrong, r.code, r.err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
 )
@@ -52,21 +53,21 @@ func TestHealMember(t *testing.T) {
 	wipe := func(name string) { check(t, errors.Join(k.cluster.Kill(name), os.RemoveAll(k.cluster.DataDir(name)))) }
 	replays := func(want string) {
 		k.eventually(func() error {
-			if got := onM2(codeOK, "heal", "--replay", "30d"); !strings.Contains(got, want) {
+			if got := onM2(exit.OK, "heal", "--replay", "30d"); !strings.Contains(got, want) {
 				return errors.New(got)
 			}
 			return nil
 		})
 	}
-	onM2(codeOK, "heal", "off")
+	onM2(exit.OK, "heal", "off")
 	wipe("m3")
 	awaits("heal", "")
 	replays("turned off on m2")
-	onM2(codeFindings, "heal")
+	onM2(exit.Findings, "heal")
 	if _, err := os.Stat(k.cluster.DataDir("m3")); err == nil {
 		t.Fatal("the member was repaired despite the kill switch")
 	}
-	onM2(codeOK, "heal", "on")
+	onM2(exit.OK, "heal", "on")
 	awaits("healed", "replace-member")
 	awaits("heal-recovery", "")
 	check(t, k.cluster.Ready(t.Context()))

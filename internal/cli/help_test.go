@@ -9,18 +9,22 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/test/messages"
 )
 
 // TestHelpIsTranslated checks that help.po has exactly the help of the visible commands. With
 // -update it rewrites the file, and new texts get an empty translation.
 func TestHelpIsTranslated(t *testing.T) {
-	root := (&app{version: version}).root()
+	root := newRoot(&session.Session{UI: &console.UI{}, Version: version})
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	var keys []string
 	collect := func(english string) string {
-		if key := helpKey(english); !slices.Contains(keys, key) {
+		if key := help.Key(english); !slices.Contains(keys, key) {
 			keys = append(keys, key)
 		}
 		return english
@@ -29,7 +33,7 @@ func TestHelpIsTranslated(t *testing.T) {
 	walk = func(c *cobra.Command) {
 		c.InitDefaultHelpFlag()
 		c.InitDefaultVersionFlag()
-		translatedHelp(c, i18n.English, collect)
+		help.Translate(c, i18n.English, collect)
 		for _, sub := range c.Commands() {
 			if !sub.Hidden {
 				walk(sub)
@@ -57,8 +61,8 @@ func TestHelpLanguage(t *testing.T) {
 	} {
 		t.Setenv("LC_ALL", tc.locale)
 		var out bytes.Buffer
-		code := execute(t.Context(), &app{out: &out, err: &out, version: version}, strings.Fields(tc.line))
-		if got := out.String(); code != codeOK || !strings.Contains(got, tc.want) || strings.Contains(got, tc.unwanted) {
+		code := execute(t.Context(), &session.Session{UI: &console.UI{Out: &out, Err: &out}, Version: version}, strings.Fields(tc.line))
+		if got := out.String(); code != exit.OK || !strings.Contains(got, tc.want) || strings.Contains(got, tc.unwanted) {
 			t.Errorf("LC_ALL=%s salvor %s: got exit code %d and\n%s\nwant exit code 0, with %q and without %q",
 				tc.locale, tc.line, code, got, tc.want, tc.unwanted)
 		}

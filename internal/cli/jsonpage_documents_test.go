@@ -8,6 +8,18 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/timeline"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/command/cases"
+	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
+	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
+	"github.com/salvor-project/salvor/internal/cli/command/diagnosis"
+	drillcmd "github.com/salvor-project/salvor/internal/cli/command/drill"
+	objectscmd "github.com/salvor-project/salvor/internal/cli/command/objects"
+	"github.com/salvor-project/salvor/internal/cli/command/services"
+	"github.com/salvor-project/salvor/internal/cli/command/setup"
+	"github.com/salvor-project/salvor/internal/cli/command/snapshot"
+	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command/workloads"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/audit"
@@ -44,49 +56,49 @@ func documents() []jsondoc.Document {
 		{Of: reflect.TypeFor[casefile.Entry]()},
 		{Kind: "Verdict", By: "`verify` without a case; the file `verdict.json` of a case", Of: reflect.TypeFor[casefile.Verdict]()},
 		{Kind: "Report", By: "`recover`, `apply`, `resume`, `certs renew`, `verify` of a case, `report`", Of: reflect.TypeFor[report.Document]()},
-		{Kind: "Cases", By: "`cases`", Of: reflect.TypeFor[casesDocument]()},
-		{Kind: "Certificates", By: "`certs`", Of: reflect.TypeFor[certsDocument]()},
-		{Kind: "Evidence", By: "`evidence`", Of: reflect.TypeFor[evidenceDocument]()},
-		{Kind: "Explanation", By: "`explain CODE`", Of: reflect.TypeFor[explanationDocument]()},
-		{Kind: "Explanations", By: "`explain`", Of: reflect.TypeFor[codesDocument]()},
-		{Kind: "Init", By: "`init`", Of: reflect.TypeFor[initResult]()},
-		{Kind: "Deleted", By: "`undelete` without names", Of: reflect.TypeFor[deletedDocument]()},
-		{Kind: "Undelete", By: "`undelete … --dry-run`", Of: reflect.TypeFor[undeletePreview]()},
+		{Kind: "Cases", By: "`cases`", Of: reflect.TypeFor[cases.ListDocument]()},
+		{Kind: "Certificates", By: "`certs`", Of: reflect.TypeFor[certscmd.Document]()},
+		{Kind: "Evidence", By: "`evidence`", Of: reflect.TypeFor[diagnosis.EvidenceDocument]()},
+		{Kind: "Explanation", By: "`explain CODE`", Of: reflect.TypeFor[diagnosis.ExplanationDocument]()},
+		{Kind: "Explanations", By: "`explain`", Of: reflect.TypeFor[diagnosis.CodesDocument]()},
+		{Kind: "Init", By: "`init`", Of: reflect.TypeFor[setup.InitResult]()},
+		{Kind: "Deleted", By: "`undelete` without names", Of: reflect.TypeFor[objectscmd.DeletedDocument]()},
+		{Kind: "Undelete", By: "`undelete … --dry-run`", Of: reflect.TypeFor[objectscmd.UndeletePreview]()},
 		{Kind: "Quarantine", By: "`quarantine show`", Of: reflect.TypeFor[quarantine.Status]()},
 		{Kind: "Nodes", By: "`nodes`", Of: reflect.TypeFor[nodehealth.Outage]()},
-		{Kind: "Volumes", By: "`volumes`", Of: reflect.TypeFor[volumesDocument]()},
-		{Kind: "Applications", By: "`apps`", Of: reflect.TypeFor[appsDocument]()},
+		{Kind: "Volumes", By: "`volumes`", Of: reflect.TypeFor[workloads.VolumesDocument]()},
+		{Kind: "Applications", By: "`apps`", Of: reflect.TypeFor[workloads.AppsDocument]()},
 		{Kind: "Drill", By: "`drill`", Of: reflect.TypeFor[drill.Record]()},
-		{Kind: "Drills", By: "`drill --history`", Of: reflect.TypeFor[Drills]()},
-		{Kind: "Healers", By: "`heal`", Of: reflect.TypeFor[Healers]()},
-		{Kind: "HealReplay", By: "`heal --replay`", Of: reflect.TypeFor[HealReplay]()},
+		{Kind: "Drills", By: "`drill --history`", Of: reflect.TypeFor[drillcmd.Drills]()},
+		{Kind: "Healers", By: "`heal`", Of: reflect.TypeFor[services.Healers]()},
+		{Kind: "HealReplay", By: "`heal --replay`", Of: reflect.TypeFor[services.HealReplay]()},
 		{Kind: "Standby", By: "`standby`", Of: reflect.TypeFor[workflow.StandbyStatus]()},
 		{Kind: "Audit", By: "`audit`", Of: reflect.TypeFor[audit.Audit]()},
-		{Kind: "Export", By: "`export`", Of: reflect.TypeFor[exportDocument]()},
-		{Kind: "DemoResult", By: "`demo`", Of: reflect.TypeFor[DemoResult]()},
-		{Kind: "SnapshotInspection", By: "`snapshot inspect`", Of: reflect.TypeFor[inspection]()},
+		{Kind: "Export", By: "`export`", Of: reflect.TypeFor[objectscmd.ExportDocument]()},
+		{Kind: "DemoResult", By: "`demo`", Of: reflect.TypeFor[democmd.Result]()},
+		{Kind: "SnapshotInspection", By: "`snapshot inspect`", Of: reflect.TypeFor[snapshot.Inspection]()},
 		{Kind: "SnapshotCheck", By: "`snapshot check`", Of: reflect.TypeFor[datadir.CheckReport]()},
-		{Kind: "SnapshotSalvage", By: "`snapshot salvage`", Of: reflect.TypeFor[salvageDocument]()},
-		{Kind: "SnapshotScavenge", By: "`snapshot salvage --last-resort`, if records were recovered from pages", Of: reflect.TypeFor[recoveredPagesDocument]()},
-		{Kind: "SnapshotRestore", By: "`snapshot restore`", Of: reflect.TypeFor[restoreDocument]()},
+		{Kind: "SnapshotSalvage", By: "`snapshot salvage`", Of: reflect.TypeFor[snapshot.SalvageDocument]()},
+		{Kind: "SnapshotScavenge", By: "`snapshot salvage --last-resort`, if records were recovered from pages", Of: reflect.TypeFor[snapshot.RecoveredPagesDocument]()},
+		{Kind: "SnapshotRestore", By: "`snapshot restore`", Of: reflect.TypeFor[snapshot.RestoreDocument]()},
 		{Kind: "SnapshotDiff", By: "`snapshot diff`", Of: reflect.TypeFor[objectdiff.Document]()},
-		{Kind: "SnapshotKeys", By: "`snapshot ls`", Of: reflect.TypeFor[keyList]()},
-		{Kind: "SnapshotKey", By: "`snapshot get`", Of: reflect.TypeFor[keyLine]()},
-		{Kind: "Backup", By: "`backup`", Of: reflect.TypeFor[backupDocument]()},
-		{Kind: "VaultInit", By: "`vault init`", Of: reflect.TypeFor[vaultInitDocument]()},
-		{Kind: "VaultList", By: "`vault ls`", Of: reflect.TypeFor[listDocument]()},
-		{Kind: "VaultStatus", By: "`vault status`", Of: reflect.TypeFor[statusDocument]()},
-		{Kind: "Timeline", By: "`timeline`", Of: reflect.TypeFor[timelineDocument]()},
-		{Kind: "VaultGet", By: "`vault get`", Of: reflect.TypeFor[fetchedDocument]()},
-		{Kind: "VaultPutBack", By: "`vault put-back`", Of: reflect.TypeFor[putBackDocument]()},
-		{Kind: "VaultCheck", By: "`vault check`", Of: reflect.TypeFor[checkDocument]()},
-		{Kind: "VaultProof", By: "`vault prove`, `backup --prove`", Of: reflect.TypeFor[proofDocument]()},
-		{Kind: "VaultPrune", By: "`vault prune`", Of: reflect.TypeFor[pruneDocument]()},
-		{Kind: "VaultCopies", By: "`vault complete`", Of: reflect.TypeFor[copiesDocument]()},
-		{Kind: "VaultKeyCheck", By: "`vault key check`", Of: reflect.TypeFor[keyCheckDocument]()},
+		{Kind: "SnapshotKeys", By: "`snapshot ls`", Of: reflect.TypeFor[snapshot.KeyList]()},
+		{Kind: "SnapshotKey", By: "`snapshot get`", Of: reflect.TypeFor[snapshot.KeyLine]()},
+		{Kind: "Backup", By: "`backup`", Of: reflect.TypeFor[vaultcmd.BackupDocument]()},
+		{Kind: "VaultInit", By: "`vault init`", Of: reflect.TypeFor[vaultcmd.InitDocument]()},
+		{Kind: "VaultList", By: "`vault ls`", Of: reflect.TypeFor[vaultcmd.ListDocument]()},
+		{Kind: "VaultStatus", By: "`vault status`", Of: reflect.TypeFor[vaultcmd.StatusDocument]()},
+		{Kind: "Timeline", By: "`timeline`", Of: reflect.TypeFor[vaultcmd.TimelineDocument]()},
+		{Kind: "VaultGet", By: "`vault get`", Of: reflect.TypeFor[vaultcmd.FetchedDocument]()},
+		{Kind: "VaultPutBack", By: "`vault put-back`", Of: reflect.TypeFor[vaultcmd.PutBackDocument]()},
+		{Kind: "VaultCheck", By: "`vault check`", Of: reflect.TypeFor[vaultcmd.CheckDocument]()},
+		{Kind: "VaultProof", By: "`vault prove`, `backup --prove`", Of: reflect.TypeFor[vaultcmd.ProofDocument]()},
+		{Kind: "VaultPrune", By: "`vault prune`", Of: reflect.TypeFor[vaultcmd.PruneDocument]()},
+		{Kind: "VaultCopies", By: "`vault complete`", Of: reflect.TypeFor[vaultcmd.CopiesDocument]()},
+		{Kind: "VaultKeyCheck", By: "`vault key check`", Of: reflect.TypeFor[vaultcmd.KeyCheckDocument]()},
 		{Of: reflect.TypeFor[agent.Event]()},
 		{Kind: "Version", By: "`version`", Of: reflect.TypeFor[versionDocument]()},
-		{Kind: "Error", By: "every command that fails, on standard error", Of: reflect.TypeFor[errorDocument]()},
+		{Kind: "Error", By: "every command that fails, on standard error", Of: reflect.TypeFor[exit.ErrorDocument]()},
 	}
 }
 
@@ -150,8 +162,8 @@ func lists() map[string]jsondoc.List {
 		"cluster.BackupPlace.Parts": {Begin: "Part"},
 		"diagnose.Advice.Action":    {Begin: "Act"},
 		"workflow.CaseLine.State":   {Begin: "state"},
-		"cli.keyLine.Encoding":      {Of: reflect.TypeFor[kube.Encoding]()},
-		"cli.ScenarioResult.Watch":  {Of: reflect.TypeFor[demo.Watch]()},
+		"snapshot.KeyLine.Encoding": {Of: reflect.TypeFor[kube.Encoding]()},
+		"demo.ScenarioResult.Watch": {Of: reflect.TypeFor[demo.Watch]()},
 	}
 }
 
@@ -192,22 +204,22 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[report.Run]():              "Run",
 		reflect.TypeFor[certs.HostReport]():        "Certificates of a host",
 		reflect.TypeFor[certs.Certificate]():       "Certificate in a file",
-		reflect.TypeFor[certsSummary]():            "Certificate summary",
+		reflect.TypeFor[certscmd.Summary]():        "Certificate summary",
 		reflect.TypeFor[objectdiff.Version]():      "Key on one side",
 		reflect.TypeFor[catalog.Manifest]():        "Manifest of a backup",
 		reflect.TypeFor[catalog.Cluster]():         "Cluster of a backup",
 		reflect.TypeFor[catalog.Member]():          "Member in a backup",
-		reflect.TypeFor[noteLine]():                "Note with text",
-		reflect.TypeFor[targetLine]():              "Target",
-		reflect.TypeFor[backupLine]():              "Backup in a list",
-		reflect.TypeFor[problemLine]():             "Problem",
+		reflect.TypeFor[vaultcmd.NoteLine]():       "Note with text",
+		reflect.TypeFor[vaultcmd.TargetLine]():     "Target",
+		reflect.TypeFor[vaultcmd.BackupLine]():     "Backup in a list",
+		reflect.TypeFor[vaultcmd.ProblemLine]():    "Problem",
 		reflect.TypeFor[retention.Status]():        "State of a cluster's backups",
 		reflect.TypeFor[retention.Code]():          "Reason to keep or drop",
 		reflect.TypeFor[backup.Candidate]():        "Backup to recover from",
 		reflect.TypeFor[workflow.PutBackLine]():    "Files of a host",
 		reflect.TypeFor[hostfiles.Status]():        "Status of a file",
 		reflect.TypeFor[workflow.CaseLine]():       "Case",
-		reflect.TypeFor[copiedLine]():              "Copy that was made",
+		reflect.TypeFor[vaultcmd.CopiedLine]():     "Copy that was made",
 		reflect.TypeFor[agent.Event]():             "The webhook",
 	}
 }

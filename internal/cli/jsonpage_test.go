@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"bytes"
 	"encoding/json"
-	"errors"
 	"flag"
 	"os"
 	"path/filepath"
@@ -16,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
@@ -58,11 +55,13 @@ func TestJSONPageKinds(t *testing.T) {
 	for _, d := range documents() {
 		told[d.Kind] = true
 	}
-	files, err := filepath.Glob("*.go")
-	if err != nil {
-		t.Fatal(err)
+	var files []string
+	for _, pattern := range []string{"*.go", "*/*.go", "command/*/*.go"} {
+		matches, err := filepath.Glob(pattern)
+		check(t, err)
+		files = append(files, matches...)
 	}
-	kind := regexp.MustCompile(`report\.JSON\([a-z.]+, "(\w+)", ([^\n]*)`)
+	kind := regexp.MustCompile(`\.JSON\((?:[\w.]+, )?"(\w+)", ([^\n]*)`)
 	found := 0
 	for _, path := range files {
 		text, err := os.ReadFile(path)
@@ -90,11 +89,11 @@ func TestJSONPageExitCodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	code, err := os.ReadFile("exit.go")
+	code, err := os.ReadFile(filepath.Join("exit", "exit.go"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := regexp.MustCompile(`(?m)^\tcode\w+ += (\d+)$`).FindAllStringSubmatch(string(code), -1)
+	all := regexp.MustCompile(`(?m)^\t\w+ += (\d+)$`).FindAllStringSubmatch(string(code), -1)
 	for _, m := range all {
 		if !strings.Contains(string(page), "\n| "+m[1]+" | ") {
 			t.Errorf("the table of exit codes lacks %s", m[1])
@@ -129,33 +128,6 @@ func TestJSONPageForms(t *testing.T) {
 		for name := range fields {
 			t.Errorf("%T writes %q, which %s lacks", x.written, name, form)
 		}
-	}
-}
-
-// TestJSONPageStreams checks that streamed documents have exactly the fields of their types.
-func TestJSONPageStreams(t *testing.T) {
-	var changes, keys bytes.Buffer
-	d, k := objectdiff.NewJSON(&changes), jsonList{w: &keys}
-	if err := errors.Join(d.Change(objectdiff.Change{Key: "a"}), d.Summary(objectdiff.Summary{}), k.line(keyLine{Key: "a"}), k.end()); err != nil {
-		t.Fatal(err)
-	}
-	var comparison struct {
-		Kind string
-		objectdiff.Document
-	}
-	var list struct {
-		Kind string
-		keyList
-	}
-	for text, into := range map[*bytes.Buffer]any{&changes: &comparison, &keys: &list} {
-		r := json.NewDecoder(text)
-		r.DisallowUnknownFields()
-		if err := r.Decode(into); err != nil {
-			t.Error(err)
-		}
-	}
-	if comparison.Kind != "SnapshotDiff" || len(comparison.Changes) != 1 || list.Kind != "SnapshotKeys" || len(list.Keys) != 1 {
-		t.Errorf("the streamed documents do not match their types: %+v, %+v", comparison, list)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run"
@@ -49,7 +50,7 @@ func TestIntegrationKilledCoordinator(t *testing.T) {
 				}
 				e = s.salvor(o, next...)
 			}
-			e.must(t, codeOK)
+			e.must(t, exit.OK)
 			s.checkRecovered(was)
 			s.checkKilledEverywhere(n)
 			s.checkNothingRepeated()
@@ -179,7 +180,7 @@ func TestKilledHost(t *testing.T) {
 					}
 				}
 			}
-			e.must(t, codeOK)
+			e.must(t, exit.OK)
 			s.checkRecovered(was)
 			s.checkHostsKilled()
 			if scenario == "member-lost" || scenario == "majority-lost" {
@@ -240,6 +241,6 @@ func (s *fixture) resumeFromStaleMirror() {
 	lines := bytes.SplitAfter(b, []byte("\n"))
 	check(s.t, os.WriteFile(mirror, bytes.Join(lines[:2], nil), 0o600))
 	check(s.t, os.Rename(s.newestCase().Dir, s.path("gone")))
-	s.must(codeOK, "resume", c.Name, "--from", host)
+	s.must(exit.OK, "resume", c.Name, "--from", host)
 	s.checkRecovered(was)
 }

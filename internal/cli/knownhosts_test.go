@@ -10,6 +10,9 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
@@ -33,25 +36,25 @@ members:
 		code int
 		want string
 	}{
-		{[]string{"cp-1"}, codeStopped, "--fingerprint " + right},
-		{[]string{"cp-1", "--fingerprint", "SHA256:other"}, codeError, right},
-		{[]string{"cp-1", "--fingerprint", "MD5:x"}, codeUsage, "SHA256:"},
-		{[]string{"box"}, codeUsage, "not configured to use SSH"},
-		{[]string{"nobody"}, codeUsage, "neither in the configuration"},
-		{[]string{"cp-1", "--fingerprint", right}, codeOK, "accepted ssh-ed25519 " + right},
-		{[]string{"cp-1"}, codeOK, "its host key is already known"},
+		{[]string{"cp-1"}, exit.Stopped, "--fingerprint " + right},
+		{[]string{"cp-1", "--fingerprint", "SHA256:other"}, exit.Error, right},
+		{[]string{"cp-1", "--fingerprint", "MD5:x"}, exit.Usage, "SHA256:"},
+		{[]string{"box"}, exit.Usage, "not configured to use SSH"},
+		{[]string{"nobody"}, exit.Usage, "neither in the configuration"},
+		{[]string{"cp-1", "--fingerprint", right}, exit.OK, "accepted ssh-ed25519 " + right},
+		{[]string{"cp-1"}, exit.OK, "its host key is already known"},
 	} {
 		var out bytes.Buffer
-		a := &app{in: strings.NewReader(""), out: &out, err: &out, version: version}
-		code := execute(t.Context(), a, append([]string{"known-hosts", "accept", "--config", dir + "/salvor.yaml"}, c.args...))
+		sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &out}, Version: version}
+		code := execute(t.Context(), sess, append([]string{"known-hosts", "accept", "--config", dir + "/salvor.yaml"}, c.args...))
 		if code != c.code || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%v: exit code %d, want %d; output:\n%s", c.args, code, c.code, out.String())
 		}
 	}
 	s.Authorize(t) // a failed login must not affect host keys
 	var out bytes.Buffer
-	a := &app{in: strings.NewReader(""), out: &out, err: &out, version: version}
-	if code := execute(t.Context(), a, []string{"known-hosts", "accept", "--config", dir + "/salvor.yaml", "cp-1"}); code != codeOK || !strings.Contains(out.String(), "SSH authentication failed") {
+	sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &out}, Version: version}
+	if code := execute(t.Context(), sess, []string{"known-hosts", "accept", "--config", dir + "/salvor.yaml", "cp-1"}); code != exit.OK || !strings.Contains(out.String(), "SSH authentication failed") {
 		t.Errorf("exit code %d: %s", code, out.String())
 	}
 }
@@ -79,10 +82,10 @@ func TestAcceptWithoutConfig(t *testing.T) {
 	accept := func(s *sshtest.Server, more ...string) {
 		t.Helper()
 		var out bytes.Buffer
-		a := &app{in: strings.NewReader(""), out: &out, err: &out, version: version}
+		sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &out}, Version: version}
 		args := append([]string{"known-hosts", "accept", address(s), "--identity", between.Identity, "--known-hosts", known,
 			"--fingerprint", ssh.FingerprintSHA256(s.HostKey)}, more...)
-		if code := execute(t.Context(), a, args); code != codeOK || !strings.Contains(out.String(), "accepted ssh-ed25519") || strings.Contains(out.String(), "SSH authentication failed") {
+		if code := execute(t.Context(), sess, args); code != exit.OK || !strings.Contains(out.String(), "accepted ssh-ed25519") || strings.Contains(out.String(), "SSH authentication failed") {
 			t.Errorf("%v: exit code %d: %s", args, code, out.String())
 		}
 	}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -51,28 +53,28 @@ func TestIntegrationDamagedLog(t *testing.T) {
 	_, damaged := s.shipped("damaged")
 	end, _ := s.shipped("after")
 	s.kill(0)
-	s.must(codeOK, "vault", "check", "--all").wantStdout(t, "target disk1 is readable", "target disk2 is readable")
+	s.must(exit.OK, "vault", "check", "--all").wantStdout(t, "target disk1 is readable", "target disk2 is readable")
 
 	check(t, os.Rename(s.path("disk1", "log"), s.path("log-away")))
-	s.must(codeFindings, "vault", "check").wantStdout(t, "disk1 CANNOT BE REPLAYED: the target has no shipped log", "target disk2 is readable")
-	s.must(codeVerdict, "vault", "prove", "--from", "disk1").wantStdout(t, "the target has no shipped log")
+	s.must(exit.Findings, "vault", "check").wantStdout(t, "disk1 CANNOT BE REPLAYED: the target has no shipped log", "target disk2 is readable")
+	s.must(exit.Verdict, "vault", "prove", "--from", "disk1").wantStdout(t, "the target has no shipped log")
 	check(t, os.Symlink("log", s.path("disk1", "log"))) // a loop, which not even root can list
-	s.must(codeFindings, "vault", "check").wantStdout(t, "disk1 CANNOT BE REPLAYED", "symbolic links")
+	s.must(exit.Findings, "vault", "check").wantStdout(t, "disk1 CANNOT BE REPLAYED", "symbolic links")
 	check(t, os.Remove(s.path("disk1", "log")))
 	check(t, os.Rename(s.path("log-away"), s.path("disk1", "log")))
 
 	s.damage("disk1", damaged)
-	s.must(codeFindings, "vault", "check").wantStdout(t, "target disk1 CANNOT BE REPLAYED", "target disk2 is readable")
+	s.must(exit.Findings, "vault", "check").wantStdout(t, "target disk1 CANNOT BE REPLAYED", "target disk2 is readable")
 	s.wantRestoredRevision("newest@end", end)
 
 	s.damage("disk2", damaged)
-	s.must(codeVerdict, "vault", "prove").wantStdout(t, "target disk2 CANNOT BE REPLAYED", "salvor backup")
-	var d statusDocument
-	if s.document(codeFindings, &d, "vault", "status"); d.Log[0].Gap == nil || d.Log[0].Gap.To != damaged {
+	s.must(exit.Verdict, "vault", "prove").wantStdout(t, "target disk2 CANNOT BE REPLAYED", "salvor backup")
+	var d vaultcmd.StatusDocument
+	if s.document(exit.Findings, &d, "vault", "status"); d.Log[0].Gap == nil || d.Log[0].Gap.To != damaged {
 		t.Errorf("the status is %+v, want a gap up to entry %d", d.Log[0], damaged)
 	}
 	s.wantRestoredRevision("newest@end", before)
-	s.must(codeOK, "timeline")
+	s.must(exit.OK, "timeline")
 
 	s.lose(allMembers...)
 	_, e := s.recoverFromLog()
@@ -98,7 +100,7 @@ func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
 	s.damage("disk1", damaged)
 	s.waitForEvent("log-gap disk1")
 	s.waitIdle()
-	s.must(codeOK, "vault", "check", "--all")
+	s.must(exit.OK, "vault", "check", "--all")
 	s.wantRestoredRevision(fmt.Sprint("newest@", revision), revision, "--target", s.path("disk1"))
 
 	for _, target := range []string{"disk1", "disk2"} {
@@ -119,7 +121,7 @@ func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
 		}
 		return nil
 	})
-	s.must(codeFindings, "vault", "key", "check").wantStdout(t, "encrypted for another key")
+	s.must(exit.Findings, "vault", "key", "check").wantStdout(t, "encrypted for another key")
 	_, err = config.Save(s.path("0.yaml"), cfg, config.SaveOptions{Force: true})
 	check(t, err)
 	s.configure(func(*cluster.Config) {})
@@ -127,7 +129,7 @@ func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
 	written, _ := s.shipped("for the new key")
 	// The agent may have written its own keys since.
 	var r datadir.Restored
-	if s.document(codeOK, &r, "snapshot", "restore", "vault:newest@end", "--data-dir", s.path("restored")); r.Revision < written {
+	if s.document(exit.OK, &r, "snapshot", "restore", "vault:newest@end", "--data-dir", s.path("restored")); r.Revision < written {
 		t.Errorf("newest@end has revision %d, want at least %d", r.Revision, written)
 	}
 }

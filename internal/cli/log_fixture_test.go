@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/etcd"
@@ -39,7 +40,7 @@ func newShippingFixture(k *vaultFixture, more ...func(*cluster.Config)) *shippin
 		}
 	}
 	k.configure(func(*cluster.Config) {})
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	s.connect()
 	k.t.Cleanup(func() { s.kill(0, 1, 2); s.client.Close() })
 	return s
@@ -164,7 +165,7 @@ func (s *shippingFixture) lose(members ...string) {
 // recoverFromLog runs a recovery, and returns the image on which it replayed the shipped log.
 func (s *shippingFixture) recoverFromLog(flags ...string) (image string, e processResult) {
 	s.t.Helper()
-	e = s.must(codeOK, append([]string{"recover", "--accept-loss", "unknown"}, flags...)...)
+	e = s.must(exit.OK, append([]string{"recover", "--accept-loss", "unknown"}, flags...)...)
 	var found []string
 	for _, h := range s.cluster.Config().Hosts {
 		images, _ := filepath.Glob(filepath.Join(h.FetchedPath(), s.newestCase().Name(), "replayed-*.db"))
@@ -181,7 +182,7 @@ func (s *shippingFixture) recoverFromLog(flags ...string) (image string, e proce
 func (s *shippingFixture) wantRestoredRevision(moment string, want int64, flags ...string) {
 	s.t.Helper()
 	var r datadir.Restored
-	s.document(codeOK, &r, append([]string{"snapshot", "restore", "vault:" + moment, "--data-dir", filepath.Join(s.t.TempDir(), "etcd")}, flags...)...)
+	s.document(exit.OK, &r, append([]string{"snapshot", "restore", "vault:" + moment, "--data-dir", filepath.Join(s.t.TempDir(), "etcd")}, flags...)...)
 	if r.Revision != want {
 		s.t.Errorf("%s has revision %d, want %d", moment, r.Revision, want)
 	}

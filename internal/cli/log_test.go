@@ -14,6 +14,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup/timeline"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
@@ -57,35 +59,35 @@ func (s *shippingFixture) waitIdle() {
 // way, and restores a healthy cluster to it. It then rolls that back and recovers from a total loss.
 func TestIntegrationPointInTimeRecovery(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
-	s.must(codeNoCandidate, "recover", "--at", "1m").wantStderr(t, "it has no backups")
+	s.must(exit.NoCandidate, "recover", "--at", "1m").wantStderr(t, "it has no backups")
 	s.run(0)
 	s.waitIdle()
 	before, at := s.deleteNamespace()
 	end := s.put("later", "work")
 	s.waitCurrent()
 
-	var d timelineDocument
-	s.document(codeOK, &d, "timeline")
+	var d vaultcmd.TimelineDocument
+	s.document(exit.OK, &d, "timeline")
 	if len(d.Events) != 1 || d.Events[0].Kind != timeline.NamespaceDeleted || d.Events[0].Count != 3 || d.Events[0].RevisionBefore != before ||
 		!slices.Contains(d.Writers, timeline.Writer{Manager: "helm", Resource: "configmaps", Writes: 3}) {
 		t.Errorf("the timeline is %+v, want one deletion after revision %d", d, before)
 	}
-	s.must(codeOK, "timeline").wantStdout(t, fmt.Sprint(before, " delete/namespaces/till"))
+	s.must(exit.OK, "timeline").wantStdout(t, fmt.Sprint(before, " delete/namespaces/till"))
 	s.wantRestoredRevision("newest@"+at.Format(time.RFC3339Nano), before)
 	s.wantRestoredRevision(fmt.Sprint("newest@", before-1), before-1)
 	s.wantRestoredRevision("newest@delete/configmaps/till/c1", before+2)
 	s.wantRestoredRevision("newest@end", end)
-	s.must(codeOK, "snapshot", "ls", "vault:newest@delete/ns/till", "/registry/configmaps/till/").wantStdout(t, "c0", "c2")
+	s.must(exit.OK, "snapshot", "ls", "vault:newest@delete/ns/till", "/registry/configmaps/till/").wantStdout(t, "c0", "c2")
 
-	s.must(codeUsage, "recover", "--at", "noon").wantStderr(t, "15:04")
-	s.must(codeUsage, "recover", "--at", "1m", "--revision", "5").wantStderr(t, "mutually exclusive")
-	s.must(codeUsage, "recover", "--before", "delete/pods/web").wantStderr(t, "delete/pods/NAMESPACE/NAME")
-	s.must(codeNoCandidate, "recover", "--at", "2h").wantStderr(t, "its log covers")
-	s.must(codeNoCandidate, "recover", "--revision", "99999999").wantStderr(t, fmt.Sprint("is ", end))
-	s.must(codeNoCandidate, "recover", "--before", "delete/namespaces/tilt").wantStderr(t, "no deletion")
-	s.must(codeStopped, "recover", "--before", "delete/namespaces/till", "--accept-loss", "1000").wantStdout(t, "The whole cluster will be rewound")
+	s.must(exit.Usage, "recover", "--at", "noon").wantStderr(t, "15:04")
+	s.must(exit.Usage, "recover", "--at", "1m", "--revision", "5").wantStderr(t, "mutually exclusive")
+	s.must(exit.Usage, "recover", "--before", "delete/pods/web").wantStderr(t, "delete/pods/NAMESPACE/NAME")
+	s.must(exit.NoCandidate, "recover", "--at", "2h").wantStderr(t, "its log covers")
+	s.must(exit.NoCandidate, "recover", "--revision", "99999999").wantStderr(t, fmt.Sprint("is ", end))
+	s.must(exit.NoCandidate, "recover", "--before", "delete/namespaces/tilt").wantStderr(t, "no deletion")
+	s.must(exit.Stopped, "recover", "--before", "delete/namespaces/till", "--accept-loss", "1000").wantStdout(t, "The whole cluster will be rewound")
 	rewind := s.newestCase().Dir
-	s.must(codeOK, "apply", rewind, "--accept-loss", "unknown")
+	s.must(exit.OK, "apply", rewind, "--accept-loss", "unknown")
 	s.connect()
 	s.wantValue("later", "")
 	if got := s.load().Plan.Source.Revision.Value; got != before {
@@ -98,7 +100,7 @@ func TestIntegrationPointInTimeRecovery(t *testing.T) {
 	abandoned := s.put("in", "the second timeline")
 	s.waitCurrent()
 
-	s.must(codeOK, "rollback", rewind, "--accept-loss", "unknown")
+	s.must(exit.OK, "rollback", rewind, "--accept-loss", "unknown")
 	check(t, s.cluster.KillAll())
 	check(t, s.cluster.Start(t.Context()))
 	s.connect()
@@ -124,7 +126,7 @@ func TestIntegrationShippedLogAndSurvivors(t *testing.T) {
 	_, e := s.recoverFromLog()
 	e.wantStdout(t, "is newer than every surviving disk")
 	s.wantValue("only", "in the vault")
-	s.must(codeOK, "cleanup", s.newestCase().Name(), "--yes")
+	s.must(exit.OK, "cleanup", s.newestCase().Name(), "--yes")
 
 	s.waitCurrent()
 	s.kill(0)
@@ -132,7 +134,7 @@ func TestIntegrationShippedLogAndSurvivors(t *testing.T) {
 	s.put("only", "on the disk")
 	s.put("and", "committed there")
 	s.lose("m1", "m2")
-	s.must(codeOK, "plan")
+	s.must(exit.OK, "plan")
 	if c := s.load().Plan.Source; c.ID != "survivor:m3" || c.Base != nil {
 		t.Errorf("got source %+v, want survivor:m3 without a base", c)
 	}
@@ -173,7 +175,7 @@ func TestIntegrationGapIsReportedAndFilled(t *testing.T) {
 	if g := s.waitCurrent()[0].Gap; g == nil || g.To-g.From < 1000 || !strings.Contains(g.Why, "member m3") {
 		t.Fatalf("the gap is %+v", g)
 	}
-	s.must(codeNoCandidate, "plan", "--revision", fmt.Sprint(inGap)).wantStderr(t, "the nearest revision")
+	s.must(exit.NoCandidate, "plan", "--revision", fmt.Sprint(inGap)).wantStderr(t, "the nearest revision")
 	s.run(1)
 	s.eventually(func() error {
 		if g := s.waitCurrent()[0].Gap; g != nil {
@@ -203,7 +205,7 @@ func TestIntegrationUnmountedTargetAndClockChange(t *testing.T) {
 	s.wantRestoredRevision("newest@end", back)
 	s.waitForEvent("log-behind disk2")
 	check(t, s.agents[0].hasMetric(`salvor_log_state{target="disk2",state="behind"} 1`))
-	s.must(codeFindings, "vault", "status").wantStdout(t, "target disk1 is up to date", "target disk2 has stopped")
+	s.must(exit.Findings, "vault", "status").wantStdout(t, "target disk1 is up to date", "target disk2 has stopped")
 	if written, _ := filepath.Glob(s.path("disk2", "log", "*", "*", "*", "*")); len(written) > 1 { // one may have been in flight
 		t.Errorf("written into an empty mount point: %v", written)
 	}
@@ -214,12 +216,12 @@ func TestIntegrationUnmountedTargetAndClockChange(t *testing.T) {
 	check(t, os.Remove(s.faults.ClockBack))
 	s.put("the clock", "is right again")
 	s.waitCurrent()
-	s.must(codeError, "plan", "--at", twice.Format(time.RFC3339Nano)).wantStderr(t, "occurs 2 times")
+	s.must(exit.Error, "plan", "--at", twice.Format(time.RFC3339Nano)).wantStderr(t, "occurs 2 times")
 
 	s.kill(0)
 	s.put("with", "no agent")
-	var d statusDocument
-	if s.document(codeFindings, &d, "vault", "status"); d.Log[0].State != raftlog.Behind || d.Log[0].BehindSeconds < 10 {
+	var d vaultcmd.StatusDocument
+	if s.document(exit.Findings, &d, "vault", "status"); d.Log[0].State != raftlog.Behind || d.Log[0].BehindSeconds < 10 {
 		t.Errorf("without an agent: %+v", d.Log)
 	}
 }
@@ -246,7 +248,7 @@ func TestIntegrationRevertedDisksStartNewTimeline(t *testing.T) {
 	for _, m := range allMembers {
 		check(t, os.Rename(s.path("volume", m), s.cluster.DataDir(m)))
 	}
-	s.must(codeFindings, "diagnose").wantStdout(t, "two histories", "--source vault:newest@end")
+	s.must(exit.Findings, "diagnose").wantStdout(t, "two histories", "--source vault:newest@end")
 	check(t, s.cluster.Start(t.Context()))
 	s.connect()
 	for range 80 {
@@ -260,10 +262,10 @@ func TestIntegrationRevertedDisksStartNewTimeline(t *testing.T) {
 	end := s.put("history", "second, to its end")
 	s.waitCurrent()
 	s.kill(0)
-	s.must(codeOK, "vault", "prune")
+	s.must(exit.OK, "vault", "prune")
 	kept := exists(s.path("disk1", "log", "demo", string(old)))
 	s.configure(func(c *cluster.Config) { c.Vault.Log.Keep = cluster.Span(time.Millisecond) })
-	s.must(codeOK, "vault", "prune")
+	s.must(exit.OK, "vault", "prune")
 	if !kept || exists(s.path("disk1", "log", "demo", string(old))) {
 		t.Errorf("want the old timeline kept during its retention (got %v) and removed afterwards", kept)
 	}

@@ -11,6 +11,10 @@ import (
 	"testing"
 
 	"go.etcd.io/etcd/server/v3/storage/wal"
+
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 )
 
 // version is the version of a build that is not a release.
@@ -45,22 +49,22 @@ func TestMain(m *testing.M) {
 func salvor(o faults) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	a := &app{in: os.Stdin, out: os.Stdout, err: os.Stderr, version: version, turnTTL: o.TurnTTL, logRound: o.LogRound, logClock: o.clock}
+	sess := &session.Session{UI: &console.UI{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}, Version: version, LeaseTTL: o.TurnTTL, LogRound: o.LogRound, LogClock: o.clock}
 	host := len(os.Args) > 2 && os.Args[1] == "host"
 	switch {
 	case host && o.isUnreachable(os.Args):
-		return codeError
+		return exit.Error
 	case host && o.HostMarks != "":
-		if err := o.hostSide(ctx, a, os.Args[1:]); err != nil {
+		if err := o.hostSide(ctx, sess, os.Args[1:]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
-			return codeError
+			return exit.Error
 		}
-		return codeOK
+		return exit.OK
 	case host:
 	case o.Marks != "":
-		a.at = newReaper(o).at
+		sess.At = newReaper(o).at
 	case o.WaitAt != "":
-		a.at = (&gate{faults: o, interrupted: ctx}).at
+		sess.At = (&gate{faults: o, interrupted: ctx}).at
 	}
-	return execute(ctx, a, os.Args[1:])
+	return execute(ctx, sess, os.Args[1:])
 }

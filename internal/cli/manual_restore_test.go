@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/test/etcds"
 )
@@ -31,31 +32,31 @@ func TestIntegrationManualRestoreIsComparedWithTheVault(t *testing.T) {
 	nightly := s.path("nightly.db")
 	check(t, os.Rename(s.snapshot(), nightly))
 	s.putSome("later")
-	source := "vault:" + s.backUp(codeOK)
+	source := "vault:" + s.backUp(exit.OK)
 
 	for _, flags := range [][]string{nil, {"--bump-revision=1000000000", "--mark-compacted"}} {
 		s.restoreByHand(nightly, "by-hand", flags...)
 		var d diagnose.Diagnosis
-		if s.document(codeFindings, &d, "diagnose"); d.Next != diagnose.RestoreCommand(source) {
+		if s.document(exit.Findings, &d, "diagnose"); d.Next != diagnose.RestoreCommand(source) {
 			t.Fatalf("restored with %v: next is %q, want a restore from %s", flags, d.Next, source)
 		}
 	}
-	s.must(codeOK, "restore", source, "--accept-loss", "unknown")
+	s.must(exit.OK, "restore", source, "--accept-loss", "unknown")
 	s.connect()
 	s.wantValue("later19", "later")
-	s.must(codeOK, "diagnose")
+	s.must(exit.OK, "diagnose")
 
 	// An operator who went back on purpose accepts the result.
 	s.restoreByHand(nightly, "on-purpose")
-	s.must(codeFindings, "diagnose")
-	s.must(codeOK, "backup", "--new-cluster")
-	s.must(codeOK, "diagnose")
+	s.must(exit.Findings, "diagnose")
+	s.must(exit.OK, "backup", "--new-cluster")
+	s.must(exit.OK, "diagnose")
 
 	// The backup of a restore that was rolled back is no evidence of loss.
-	s.must(codeOK, "restore", source, "--accept-loss", "unknown")
-	s.backUp(codeOK)
-	s.must(codeOK, "rollback", s.newestCase().Name(), "--accept-loss", "unknown")
+	s.must(exit.OK, "restore", source, "--accept-loss", "unknown")
+	s.backUp(exit.OK)
+	s.must(exit.OK, "rollback", s.newestCase().Name(), "--accept-loss", "unknown")
 	s.connect()
 	s.put("after", "the rollback")
-	s.must(codeOK, "diagnose")
+	s.must(exit.OK, "diagnose")
 }

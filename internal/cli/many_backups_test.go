@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -49,7 +50,7 @@ func (k *vaultFixture) planAmong(n int, newest string, add func(i int)) func() p
 		add(i)
 	}
 	return func() processResult {
-		e := k.must(codeOK, "plan", "--budget", wait.StallLimit.String())
+		e := k.must(exit.OK, "plan", "--budget", wait.StallLimit.String())
 		if lines := strings.Count(e.out+e.err, "\n"); lines > 60 || !strings.Contains(e.out, newest) {
 			k.t.Errorf("%d sources: want one screen that names %s, got %d lines:\n%.6000s", n, newest, lines, e.out+e.err)
 		}
@@ -59,10 +60,10 @@ func (k *vaultFixture) planAmong(n int, newest string, add func(i int)) func() p
 
 func amongSnapshots(t testing.TB, n int) (plan func() processResult) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
-	k.backUp(codeOK)
+	k.must(exit.OK, "vault", "init")
+	k.backUp(exit.OK)
 	check(t, os.Mkdir(k.path("snaps"), 0o700))
-	k.must(codeOK, "vault", "get", "--snapshot", k.path("snaps", "newest.db"))
+	k.must(exit.OK, "vault", "get", "--snapshot", k.path("snaps", "newest.db"))
 	k.configure(func(c *cluster.Config) {
 		c.Vault, c.Backup = nil, nil
 		c.Snapshots = []cluster.SnapshotPlace{{Host: c.Hosts[0].Name, Path: k.path("snaps")}}
@@ -79,8 +80,8 @@ func amongSnapshots(t testing.TB, n int) (plan func() processResult) {
 
 func amongBackups(t testing.TB, n int) (plan func() processResult) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
-	id := k.backUp(codeOK)
+	k.must(exit.OK, "vault", "init")
+	id := k.backUp(exit.OK)
 	line, err := os.ReadFile(k.path("sign"))
 	check(t, err)
 	key, err := catalog.ParsePrivate(string(line))

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/test/ports"
 )
@@ -27,40 +28,40 @@ func TestIntegrationNodes(t *testing.T) {
 	s := newAPIFixture(t)
 	s.node("well", "True", "a", "127.0.0.1")
 	s.node("alive", "Unknown", "b", "127.0.0.1")
-	s.wantOutput(codeFindings, "nodes", "alive running, not reporting", "well ready", "!within ten minutes")
+	s.wantOutput(exit.Findings, "nodes", "alive running, not reporting", "well ready", "!within ten minutes")
 	s.node("off", "Unknown", "b", nowhere)
-	s.wantOutput(codeFindings, "nodes", "off down or unreachable", "cloud://off", "2 of 3 nodes failed", "share: rack=b !")
-	s.wantOutput(codeFindings, "nodes release well --yes --gone", "is Ready")
-	s.wantOutput(codeFindings, "nodes release alive --yes --gone", "is still running")
-	s.wantOutput(codeFindings, "nodes release off --yes", "may still be running")
-	s.wantOutput(codeUsage, "nodes release other --yes", "no node")
-	s.wantOutput(codeOK, "nodes hold --yes")
+	s.wantOutput(exit.Findings, "nodes", "off down or unreachable", "cloud://off", "2 of 3 nodes failed", "share: rack=b !")
+	s.wantOutput(exit.Findings, "nodes release well --yes --gone", "is Ready")
+	s.wantOutput(exit.Findings, "nodes release alive --yes --gone", "is still running")
+	s.wantOutput(exit.Findings, "nodes release off --yes", "may still be running")
+	s.wantOutput(exit.Usage, "nodes release other --yes", "no node")
+	s.wantOutput(exit.OK, "nodes hold --yes")
 	if got := s.dryRunAs("kube-system/node-controller", "DELETE", pods+"on-off", ""); got != "forbidden" {
 		t.Errorf("eviction: got %s, want forbidden", got)
 	}
 
 	s.appendConfig(fmt.Sprintf(`hooks: {fence: [test, -e, "%s/{node}"], replace: [touch, "%[1]s/new-{node}"]}`, s.dir))
-	s.wantOutput(codeFindings, "nodes replace alive --yes", "run `salvor nodes release alive` first")
-	stopped := s.wantOutput(codeStopped, "nodes release alive --yes", "exit status 1")
+	s.wantOutput(exit.Findings, "nodes replace alive --yes", "run `salvor nodes release alive` first")
+	stopped := s.wantOutput(exit.Stopped, "nodes release alive --yes", "exit status 1")
 	check(t, os.WriteFile(s.at("alive"), nil, 0o600))
-	s.wantOutput(codeStopped, "resume "+stopped, "the host is not powered off")
+	s.wantOutput(exit.Stopped, "resume "+stopped, "the host is not powered off")
 	s.wantField("/api/v1/nodes/alive", taint, absent)
 	s.wantField(pods+"on-alive", "kind", "Pod")
 	s.node("fenced", "Unknown", "b", nowhere)
-	stopped = s.wantOutput(codeStopped, "nodes release fenced --yes", "exit status 1")
+	stopped = s.wantOutput(exit.Stopped, "nodes release fenced --yes", "exit status 1")
 	s.wantField("/api/v1/nodes/fenced", taint, absent)
 	check(t, os.WriteFile(s.at("fenced"), nil, 0o600))
-	s.wantOutput(codeOK, "resume "+stopped)
+	s.wantOutput(exit.OK, "resume "+stopped)
 	s.wantField("/api/v1/nodes/fenced", taint, "NoExecute")
 	s.wantField(pods+"on-fenced", "kind", absent)
-	s.wantOutput(codeError, "rollback --yes "+stopped, "cannot be rolled back")
-	s.wantOutput(codeOK, "nodes replace fenced --yes")
+	s.wantOutput(exit.Error, "rollback --yes "+stopped, "cannot be rolled back")
+	s.wantOutput(exit.OK, "nodes replace fenced --yes")
 	check(t, os.Remove(s.at("new-fenced")))
 
 	s.post(`- /apis/storage.k8s.io/v1/volumeattachments: {metadata: {name: disk}, spec: {attacher: disks.example.com, nodeName: "off", source: {persistentVolumeName: data}}}
 - /api/v1/namespaces/default/pods: {metadata: {name: daemon}, spec: {nodeName: "off", tolerations: [{operator: Exists}], containers: [{name: c, image: i}]}}`)
 	done := make(chan string, 1)
-	go func() { done <- s.wantOutput(codeOK, "nodes release off --gone --yes", "relies on your statement") }()
+	go func() { done <- s.wantOutput(exit.OK, "nodes release off --gone --yes", "relies on your statement") }()
 	s.waitForField(pods+"on-off", "kind", absent)
 	select {
 	case <-done:
@@ -71,9 +72,9 @@ func TestIntegrationNodes(t *testing.T) {
 	<-done
 	s.wantField(pods+"daemon", "kind", "Pod")
 	s.wantField(pods+"on-well", "kind", "Pod")
-	s.wantOutput(codeFindings, "nodes return off --yes", "is dead, not Ready")
+	s.wantOutput(exit.Findings, "nodes return off --yes", "is dead, not Ready")
 	s.send(http.MethodPatch, "/api/v1/nodes/off/status", fields{"status": fields{"conditions": []fields{{"type": "Ready", "status": "True"}}, "addresses": []fields{{"type": "InternalIP", "address": "127.0.0.1"}}}})
-	s.wantOutput(codeOK, "nodes return off --yes", "could not check whether its old pods")
+	s.wantOutput(exit.OK, "nodes return off --yes", "could not check whether its old pods")
 	s.wantField("/api/v1/nodes/off", taint, absent)
-	s.wantOutput(codeOK, "quarantine lift evictions --yes")
+	s.wantOutput(exit.OK, "quarantine lift evictions --yes")
 }

@@ -16,6 +16,9 @@ import (
 	"go.yaml.in/yaml/v3"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/session"
 )
 
 // TestPodManifest parses the agent's DaemonSet strictly, and checks its settings and command line.
@@ -100,8 +103,8 @@ func decodeDaemonSet(t *testing.T, text []byte) appsv1.DaemonSet {
 // commandOf checks that a command line and its flags are valid, without running it.
 func commandOf(t *testing.T, line []string) *cobra.Command {
 	t.Helper()
-	a := &app{version: version}
-	c, rest, err := a.root().Find(line)
+	sess := &session.Session{UI: &console.UI{}, Version: version}
+	c, rest, err := newRoot(sess).Find(line)
 	if err == nil {
 		err = c.ParseFlags(rest)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -29,7 +30,7 @@ func TestOneMemberDoesNotStart(t *testing.T) {
 	squatter := s.occupyPort("m2")
 	check(t, os.Remove(o.Waiting))
 	e := finish()
-	e.must(t, codeVerdict)
+	e.must(t, exit.Verdict)
 	e.wantStderr(t, "start m2", "address already in use", "salvor resume")
 	s.checkServing("m1", "m3")
 	s.wantFailedChecks("members", "steps")
@@ -38,7 +39,7 @@ func TestOneMemberDoesNotStart(t *testing.T) {
 	}
 
 	check(t, squatter.Close())
-	s.must(codeOK, "resume", s.newestCase().Name())
+	s.must(exit.OK, "resume", s.newestCase().Name())
 	s.checkServing("m1", "m2", "m3")
 	s.checkVerified(s.load())
 }
@@ -53,7 +54,7 @@ func TestIntegrationTooFewMembersStart(t *testing.T) {
 	}
 	check(t, os.Remove(o.Waiting))
 	e := finish()
-	e.must(t, codeStopped)
+	e.must(t, exit.Stopped)
 	e.wantStderr(t, "start-member@m3", "resume")
 }
 
@@ -142,7 +143,7 @@ func TestIntegrationHostDiesDuringRecovery(t *testing.T) {
 			s := newFixture(t, "majority-lost")
 			s.killAt(at)
 			e := s.salvor(faults{Away: []string{"m3"}}, "resume", s.newestCase().Name())
-			e.must(t, codeVerdict)
+			e.must(t, exit.Verdict)
 			e.wantStderr(t, "host m3 is unreachable")
 			s.checkServing("m1", "m2")
 			s.wantFailedChecks("members", "steps")
@@ -152,7 +153,7 @@ func TestIntegrationHostDiesDuringRecovery(t *testing.T) {
 			if pids, err := s.cluster.PIDs("m3"); err != nil || len(pids) > 0 {
 				t.Errorf("m3 runs: %v (%v)", pids, err)
 			}
-			s.must(codeOK, "resume", s.newestCase().Name())
+			s.must(exit.OK, "resume", s.newestCase().Name())
 			s.checkServing("m3")
 			s.checkVerified(s.load())
 		})
@@ -165,10 +166,10 @@ func TestIntegrationTooManyHostsDie(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	s.killAt(action.KindSalvage)
 	e := s.salvor(faults{Away: []string{"m1"}}, "resume", s.newestCase().Name())
-	e.must(t, codeStopped)
+	e.must(t, exit.Stopped)
 	e.wantStderr(t, "host m1 is unreachable", "cannot do without")
 	e = s.salvor(faults{Away: []string{"m2", "m3"}}, "resume", s.newestCase().Name())
-	e.must(t, codeStopped)
+	e.must(t, exit.Stopped)
 	e.wantStderr(t, "host m2 is unreachable", "no quorum", "resume")
 	for _, name := range demo.Names() {
 		if path := s.aside(s.load(), name); exists(path) || exists(path+".new") && name != "m1" {
@@ -180,9 +181,9 @@ func TestIntegrationTooManyHostsDie(t *testing.T) {
 // TestIntegrationFirstRunNeedsAllHosts checks that only a resume continues without a host.
 func TestIntegrationFirstRunNeedsAllHosts(t *testing.T) {
 	s := newFixture(t, "majority-lost")
-	s.must(codeStopped, "recover")
+	s.must(exit.Stopped, "recover")
 	e := s.salvor(faults{Away: []string{"m3"}}, "apply", s.newestCase().Name(), "--yes")
-	e.must(t, codeStale)
+	e.must(t, exit.Stale)
 	e.wantStderr(t, "m3")
 	if got := s.load().Journal; len(got) > 0 {
 		t.Errorf("got journal %+v, want it empty", got)
@@ -204,7 +205,7 @@ func TestIntegrationRollbackContinuesAfterFailures(t *testing.T) {
 	squatter := s.occupyPort("m1")
 	check(t, os.Remove(o.Waiting))
 	e := finish()
-	e.must(t, codeStopped)
+	e.must(t, exit.Stopped)
 	e.wantStderr(t, "m2 is excluded", "all other steps are done", "start-member@m1")
 	if got := tree(t, s.cluster.DataDir("m2"))["."]; got != built {
 		t.Errorf("the unreachable host was changed: got %s, want %s", got, built)
@@ -214,7 +215,7 @@ func TestIntegrationRollbackContinuesAfterFailures(t *testing.T) {
 	if err != nil || len(undo) != 1 {
 		t.Fatalf("rollbacks: %v (%v)", undo, err)
 	}
-	s.must(codeOK, "resume", undo[0])
+	s.must(exit.OK, "resume", undo[0])
 	if pids, err := s.cluster.PIDs("m1"); err != nil || len(pids) == 0 {
 		t.Errorf("m1 does not run (%v)", err)
 	}

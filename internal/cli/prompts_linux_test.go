@@ -9,22 +9,27 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
+	"github.com/salvor-project/salvor/test/pty"
 )
 
 // checkPrompt calls do on a terminal whose user first types "y", in each language. do reports
 // whether it was approved. question has the expected prompt by language.
-func checkPrompt(t *testing.T, question map[string]string, do func(a *app) (agreed bool)) {
+func checkPrompt(t *testing.T, question map[string]string, do func(sess *session.Session) (agreed bool)) {
 	t.Helper()
 	again := map[string]string{"en": "Type yes in full", "zh": "请完整输入 yes"}
 	for lang, asks := range question {
 		for typed, want := range map[string]bool{"y\nyes\n": true, "y\nno\n": false} {
-			program, person := openTerminal(t)
+			program, person := pty.Open(t)
 			_, err := io.WriteString(person, typed) // a terminal delivers input line by line
 			check(t, err)
 			var output bytes.Buffer
-			if got := do(&app{in: program, out: &output, err: &output, lang: lang, version: version}); got != want {
+			if got := do(&session.Session{UI: &console.UI{In: program, Out: &output, Err: &output, Lang: lang}, Version: version}); got != want {
 				t.Errorf("%s: input %q: approved = %v, want %v:\n%s", lang, typed, got, want, output.String())
 			}
 			for _, s := range []string{asks, again[lang]} {
@@ -42,11 +47,11 @@ func checkPrompt(t *testing.T, question map[string]string, do func(a *app) (agre
 func TestHostKeyPrompt(t *testing.T) {
 	s := sshtest.Start(t)
 	t.Chdir(t.TempDir())
-	checkPrompt(t, map[string]string{"en": "Type yes to accept it: ", "zh": "若接受，请输入 yes"}, func(a *app) bool {
+	checkPrompt(t, map[string]string{"en": "Type yes to accept it: ", "zh": "若接受，请输入 yes"}, func(sess *session.Session) bool {
 		known := filepath.Join(t.TempDir(), "known_hosts")
-		code := execute(t.Context(), a, []string{"known-hosts", "accept", s.User + "@" + s.Address(), "--identity", s.Identity, "--known-hosts", known, "--lang", a.lang})
+		code := execute(t.Context(), sess, []string{"known-hosts", "accept", s.User + "@" + s.Address(), "--identity", s.Identity, "--known-hosts", known, "--lang", sess.UI.Lang})
 		kept, _ := os.ReadFile(known) // the file does not exist after "no"
-		if want := map[bool]int{true: codeOK, false: codeStopped}[len(kept) > 0]; code != want {
+		if want := map[bool]int{true: exit.OK, false: exit.Stopped}[len(kept) > 0]; code != want {
 			t.Errorf("exit code %d, want %d with the known hosts %q", code, want, kept)
 		}
 		return len(kept) > 0
@@ -54,10 +59,10 @@ func TestHostKeyPrompt(t *testing.T) {
 }
 
 func TestPutBackPrompt(t *testing.T) {
-	checkPrompt(t, map[string]string{"en": "Write these files? Type yes: ", "zh": "写入这些文件？请输入 yes"}, func(a *app) bool {
-		_, err := a.putBackApprover(false)(t.Context(), plan.Plan{})
-		if err != nil && !errors.Is(err, errDeclined) {
-			t.Errorf("got error %v, want %v", err, errDeclined)
+	checkPrompt(t, map[string]string{"en": "Write these files? Type yes: ", "zh": "写入这些文件？请输入 yes"}, func(sess *session.Session) bool {
+		_, err := caserun.FilesApprover(sess.UI, false)(t.Context(), plan.Plan{})
+		if err != nil && !errors.Is(err, console.ErrDeclined) {
+			t.Errorf("got error %v, want %v", err, console.ErrDeclined)
 		}
 		return err == nil
 	})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube/client"
@@ -121,7 +122,7 @@ func TestIntegrationQuarantine(t *testing.T) {
 	s.wantField(twoHooks, "webhooks name=stale.example.com failurePolicy", "Ignore")
 	s.wantField(twoHooks, "webhooks name=alive.example.com failurePolicy", "Fail")
 	s.wantField("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler", "kind", absent)
-	s.wantOutput(codeOK, "quarantine show", "CronJob shop/due is due", "!shop/later", "scale Deployment/web from 0 to 3", "configmaps/shop/orphan would be deleted", "!configmaps/shop/old",
+	s.wantOutput(exit.OK, "quarantine show", "CronJob shop/due is due", "!shop/later", "scale Deployment/web from 0 to 3", "configmaps/shop/orphan would be deleted", "!configmaps/shop/old",
 		"accounts: kube-system/calico-node,", "shop/patroni, shop/pipeline Next: salvor quarantine lift storage", "1 pods would be evicted from gone")
 	if long, err := s.api.LongQuarantine(t.Context()); len(long) != 7 {
 		t.Errorf("LongQuarantine after two hours = %v, %v, want 7 items", long, err)
@@ -145,9 +146,9 @@ func (s apiFixture) sharedControllersAreHeld() {
 }
 
 func (s apiFixture) liftsOneByOne() {
-	s.wantOutput(codeUsage, "quarantine lift everything", "neither a wave")
-	s.wantOutput(codeStopped, "quarantine lift all", "!Nothing is lost")
-	s.wantOutput(codeOK, "quarantine lift --yes persistentvolumes/unwanted", "will be DELETED")
+	s.wantOutput(exit.Usage, "quarantine lift everything", "neither a wave")
+	s.wantOutput(exit.Stopped, "quarantine lift all", "!Nothing is lost")
+	s.wantOutput(exit.OK, "quarantine lift --yes persistentvolumes/unwanted", "will be DELETED")
 	s.wantField(pvs+"unwanted", reclaiming, "Delete")
 	operators := func(want string) {
 		s.Helper()
@@ -163,21 +164,21 @@ func (s apiFixture) liftsOneByOne() {
 	check(s.TB, err)
 	s.send(http.MethodPatch, programs, fields{"subjects": append(edit.List(binding, "subjects"), fields{"kind": "User", "name": "meanwhile"})})
 	defer s.wantField(programs, "subjects name=meanwhile kind", "User")
-	lifted := s.wantOutput(codeOK, "quarantine lift --yes operators storage")
+	lifted := s.wantOutput(exit.OK, "quarantine lift --yes operators storage")
 	operators("done done")
 	s.wantField(pvs+"lost", reclaiming, "Retain")
 	s.wantField(inShop+"pods/db", "spec schedulingGates", absent)
 	s.wantField(inShop+"pods/payroll", "spec schedulingGates", "[map[name:salvor-quarantine]]")
-	s.wantOutput(codeOK, "rollback --yes "+lifted)
+	s.wantOutput(exit.OK, "rollback --yes "+lifted)
 	operators("held forbidden")
-	s.wantOutput(codeOK, "quarantine lift --yes all", "mutatingwebhookconfigurations/dead stays bypassed")
+	s.wantOutput(exit.OK, "quarantine lift --yes all", "mutatingwebhookconfigurations/dead stays bypassed")
 	s.waitForField(shopWeb, "spec replicas", "3")
 	s.wantField(twoHooks, "webhooks name=stale.example.com timeoutSeconds", "10")
 	s.wantField(twoHooks, "metadata annotations", absent)
 	s.wantField("/api/v1/nodes/gone", "spec unschedulable", absent)
 	s.wantField("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/system:controller:namespace-controller", "subjects kind=ServiceAccount name", "namespace-controller")
-	s.wantOutput(codeFindings, "quarantine lift --yes webhooks", "shop/dead has no ready pod")
-	s.wantOutput(codeOK, "quarantine lift --yes mutatingwebhookconfigurations/dead")
-	s.wantOutput(codeOK, "quarantine --lang zh", "没有被隔离的内容")
-	s.wantOutput(codeOK, "quarantine lift --yes all", "nothing to do")
+	s.wantOutput(exit.Findings, "quarantine lift --yes webhooks", "shop/dead has no ready pod")
+	s.wantOutput(exit.OK, "quarantine lift --yes mutatingwebhookconfigurations/dead")
+	s.wantOutput(exit.OK, "quarantine --lang zh", "没有被隔离的内容")
+	s.wantOutput(exit.OK, "quarantine lift --yes all", "nothing to do")
 }

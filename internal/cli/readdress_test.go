@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -15,15 +16,15 @@ func TestAPlanKeepsItsReaddress(t *testing.T) {
 	k.configure(func(c *cluster.Config) { c.Backup.Absent = []string{"/srv/192.0.2.1"} })
 	planned := func() string {
 		check(t, k.cluster.KillAll())
-		k.must(codeOK, "plan", "--readdress", moves)
+		k.must(exit.OK, "plan", "--readdress", moves)
 		return k.newestCase().Name()
 	}
 
 	stale := planned()
 	check(t, k.cluster.Start(wait.Context(t)))
-	k.must(codeStale, "apply", stale, "--yes").wantStderr(t, "`salvor recover --readdress "+moves+"`")
+	k.must(exit.Stale, "apply", stale, "--yes").wantStderr(t, "`salvor recover --readdress "+moves+"`")
 
-	k.must(codeOK, "apply", planned(), "--yes")
+	k.must(exit.OK, "apply", planned(), "--yes")
 	if text, err := os.ReadFile(k.path("salvor.yaml")); err != nil || !strings.Contains(string(text), "/srv/192.0.2.2") {
 		t.Errorf("after apply, salvor.yaml lacks the new address (%v):\n%s", err, text)
 	}

@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -218,11 +219,11 @@ func exists(path string) bool {
 
 // hostSide runs `salvor host …` and dies once in every action: either while the action runs, or
 // after it finishes but before the response is sent.
-func (o faults) hostSide(ctx context.Context, a *app, args []string) error {
+func (o faults) hostSide(ctx context.Context, sess *session.Session, args []string) error {
 	if args[1] != "serve" {
-		return o.transfer(ctx, a, args)
+		return o.transfer(ctx, sess, args)
 	}
-	c := a.hostSide()
+	c := sess.HostSide()
 	honest := c.Methods
 	c.Methods = func(dir string) transport.Methods {
 		all := honest(dir)
@@ -243,13 +244,13 @@ func (o faults) hostSide(ctx context.Context, a *app, args []string) error {
 }
 
 // transfer runs one end of a file transfer, and dies once during it.
-func (o faults) transfer(ctx context.Context, a *app, args []string) error {
+func (o faults) transfer(ctx context.Context, sess *session.Session, args []string) error {
 	mark := transferMark(args[1], args[len(args)-1])
 	if marked(o.HostMarks, mark) {
-		return a.hostSide().Main(ctx, args)
+		return sess.HostSide().Main(ctx, args)
 	}
 	time.AfterFunc(randomDelayForKind(action.KindCopyFiles), func() { die(o.HostMarks, mark) })
-	err := a.hostSide().Main(ctx, args)
+	err := sess.HostSide().Main(ctx, args)
 	die(o.HostMarks, mark)
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
@@ -42,7 +43,7 @@ func (s *shippingFixture) snapshot() string {
 // TestIntegrationBackupNewerThanSurvivor loses all disks except that of a member that had been down.
 func TestIntegrationBackupNewerThanSurvivor(t *testing.T) {
 	for name, keep := range map[string]func(*shippingFixture){
-		"in the vault": func(s *shippingFixture) { s.backUp(codeOK) },
+		"in the vault": func(s *shippingFixture) { s.backUp(exit.OK) },
 		"on the survivor's host": func(s *shippingFixture) {
 			s.configure(func(c *cluster.Config) { c.Snapshots = []cluster.SnapshotPlace{{Host: "m3", Path: s.snapshot()}} })
 		},
@@ -60,8 +61,8 @@ func TestIntegrationBackupNewerThanSurvivor(t *testing.T) {
 			s.putSome("later")
 			keep(s)
 			s.lose("m1", "m2")
-			s.must(codeStopped, "recover", "--accept-loss", "0")
-			s.must(codeOK, "recover", "--accept-loss", "unknown").wantStdout(t, "a backup is newer than every surviving disk")
+			s.must(exit.Stopped, "recover", "--accept-loss", "0")
+			s.must(exit.OK, "recover", "--accept-loss", "unknown").wantStdout(t, "a backup is newer than every surviving disk")
 			s.connect()
 			s.wantValue("later19", "later")
 		})
@@ -78,16 +79,16 @@ func TestIntegrationDisksOlderThanLastBackup(t *testing.T) {
 	}
 	check(t, s.cluster.Start(t.Context()))
 	s.putSome("later")
-	id := s.backUp(codeOK)
+	id := s.backUp(exit.OK)
 	check(t, s.cluster.KillAll())
-	s.must(codeOK, "plan").wantStdout(t, "Nothing is lost")
+	s.must(exit.OK, "plan").wantStdout(t, "Nothing is lost")
 	s.lose(allMembers...)
 	for _, m := range allMembers {
 		check(t, errors.Join(os.Rename(s.path("old", m), s.cluster.DataDir(m)), os.Chmod(s.cluster.DataDir(m), 0o700)))
 	}
-	s.must(codeFindings, "recover", "--yes").wantStderr(t, "Newer data exists")
-	s.must(codeFindings, "diagnose").wantStdout(t, "vault:"+id)
-	s.must(codeOK, "recover", "--source", "vault:newest", "--accept-loss", "unknown")
+	s.must(exit.Findings, "recover", "--yes").wantStderr(t, "Newer data exists")
+	s.must(exit.Findings, "diagnose").wantStdout(t, "vault:"+id)
+	s.must(exit.OK, "recover", "--source", "vault:newest", "--accept-loss", "unknown")
 	s.connect()
 	s.wantValue("later19", "later")
 }
@@ -99,8 +100,8 @@ func TestIntegrationWALsReplayOntoSnapshot(t *testing.T) {
 	s.putSome("earlier")
 	check(t, os.Rename(s.snapshot(), s.path("earlier.db")))
 	s.lose("m1", "m2")
-	s.must(codeOK, "recover", "--accept-loss", "unknown")
-	s.must(codeOK, "cleanup", s.newestCase().Name(), "--yes")
+	s.must(exit.OK, "recover", "--accept-loss", "unknown")
+	s.must(exit.OK, "cleanup", s.newestCase().Name(), "--yes")
 	s.connect()
 	s.putSome("saved")
 	path := s.snapshot()
@@ -113,12 +114,12 @@ func TestIntegrationWALsReplayOntoSnapshot(t *testing.T) {
 
 	check(t, os.Rename(s.path("earlier.db"), path))
 	var d diagnose.Diagnosis
-	s.document(codeFindings, &d, "diagnose")
+	s.document(exit.Findings, &d, "diagnose")
 	if c, _ := d.Chosen(); c.Kind != diagnose.FromSnapshot || c.Loss.Proven {
 		t.Errorf("with a snapshot of an earlier history: got %+v, want that snapshot with an unproven loss", c)
 	}
 	check(t, os.Rename(s.path("same.db"), path))
-	s.must(codeOK, "recover", "--yes").wantStdout(t, "Nothing is lost")
+	s.must(exit.OK, "recover", "--yes").wantStdout(t, "Nothing is lost")
 	s.connect()
 	s.wantValue("logged19", "logged")
 	s.wantValue("earlier19", "earlier")
@@ -128,23 +129,23 @@ func TestIntegrationWALsReplayOntoSnapshot(t *testing.T) {
 func TestIntegrationTheOnlyWALIsReplayedOntoABackup(t *testing.T) {
 	s := newBackupOnlyFixture(t)
 	s.lose("m1", "m2")
-	s.must(codeOK, "recover", "--accept-loss", "unknown")
+	s.must(exit.OK, "recover", "--accept-loss", "unknown")
 	s.connect("m3")
 	s.putSome("saved")
-	s.backUp(codeOK)
+	s.backUp(exit.OK)
 	s.putSome("logged")
 	s.put("last", "so that m3 has logged all before it")
 	s.lose("m1", "m2")
 	check(t, os.Remove(filepath.Join(s.cluster.DataDir("m3"), "member", "snap", "db")))
 
-	s.must(codeOK, "recover", "--accept-loss", "unknown")
+	s.must(exit.OK, "recover", "--accept-loss", "unknown")
 	s.connect()
 	s.wantValue("logged19", "logged")
 
 	m3, _ := s.cluster.Config().Host("m3")
 	fetched := filepath.Join(m3.FetchedPath(), s.newestCase().Name())
 	before := exists(fetched)
-	s.must(codeOK, "cleanup", s.newestCase().Name(), "--yes")
+	s.must(exit.OK, "cleanup", s.newestCase().Name(), "--yes")
 	if !before || exists(fetched) {
 		t.Errorf("%s exists before the cleanup: %t, and after it: %t", fetched, before, exists(fetched))
 	}
@@ -153,14 +154,14 @@ func TestIntegrationTheOnlyWALIsReplayedOntoABackup(t *testing.T) {
 // TestIntegrationDBNewerThanBackup deletes every WAL. The dbs are newer than the backup.
 func TestIntegrationDBNewerThanBackup(t *testing.T) {
 	s := newBackupOnlyFixture(t)
-	s.backUp(codeOK)
+	s.backUp(exit.OK)
 	s.putSome("later")
 	check(t, s.cluster.Stop(t.Context()))
 	for _, m := range allMembers {
 		check(t, os.RemoveAll(filepath.Join(s.cluster.DataDir(m), "member", "wal")))
 	}
-	s.must(codeStopped, "recover", "--yes")
-	s.must(codeOK, "recover", "--accept-loss", "unknown").wantStdout(t, "newer than every backup")
+	s.must(exit.Stopped, "recover", "--yes")
+	s.must(exit.OK, "recover", "--accept-loss", "unknown").wantStdout(t, "newer than every backup")
 	s.connect()
 	s.wantValue("later19", "later")
 }

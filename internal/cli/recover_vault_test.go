@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -18,10 +19,10 @@ import (
 // itself, report the loss, and use the remaining copy.
 func TestRecoverFromTheVault(t *testing.T) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	revision, hash := k.hash()
-	id := k.backUp(codeOK)
-	k.must(codeOK, "vault", "prove")
+	id := k.backUp(exit.OK)
+	k.must(exit.OK, "vault", "prove")
 	check(t, k.cluster.KillAll())
 	for _, m := range k.cluster.Config().Members {
 		check(t, os.RemoveAll(m.DataDir))
@@ -30,14 +31,14 @@ func TestRecoverFromTheVault(t *testing.T) {
 
 	var d diagnose.Diagnosis
 	check(t, os.Rename(k.path("disk2"), k.path("away"))) // an unreachable vault must not count as empty
-	k.document(codeUnseen, &d, "diagnose")
+	k.document(exit.Unseen, &d, "diagnose")
 	if _, ok := d.Chosen(); ok || d.Level.Data != diagnose.DUnknown {
 		t.Errorf("level %s, candidates %+v", d.Level, d.Candidates)
 	}
-	k.must(codeUnseen, "plan")
+	k.must(exit.Unseen, "plan")
 	check(t, os.Rename(k.path("away"), k.path("disk2")))
 	d = diagnose.Diagnosis{}
-	k.document(codeFindings, &d, "diagnose")
+	k.document(exit.Findings, &d, "diagnose")
 	c, ok := d.Chosen()
 	if !ok || c.ID != "vault:"+id || c.Integrity != diagnose.Intact || c.Revision.Value < revision || d.Level.Data != diagnose.D2 {
 		t.Fatalf("level %s, candidates %+v", d.Level, d.Candidates)
@@ -46,8 +47,8 @@ func TestRecoverFromTheVault(t *testing.T) {
 		t.Errorf("the loss does not mention that disk1 may have a newer backup: %v", c.Loss.Doubt)
 	}
 	k.declineAndCleanUp()
-	k.must(codeError, "recover", "--source", "vault:none", "--accept-loss", "unknown").wantStderr(t, `there is no backup "none"`)
-	e := k.must(codeOK, "recover", "--accept-loss", "unknown")
+	k.must(exit.Error, "recover", "--source", "vault:none", "--accept-loss", "unknown").wantStderr(t, `there is no backup "none"`)
+	e := k.must(exit.OK, "recover", "--accept-loss", "unknown")
 	e.wantStderr(t, "fetching backup "+id, "from disk2")
 	if left, err := os.ReadDir(k.path("cases")); err != nil || strings.Contains(list(left), ".fetching-") {
 		t.Errorf("left behind: %s, %v", list(left), err)
@@ -74,13 +75,13 @@ func TestRecoverFromTheVault(t *testing.T) {
 	secrets := filepath.Dir(brought)
 	// Another operator does not have the case, but the host's mirror does.
 	check(t, os.Rename(k.path("cases"), k.path("mine")))
-	k.must(codeError, "cleanup", filepath.Base(secrets), "--yes").wantStderr(t, "was started from another host", "salvor resume")
+	k.must(exit.Error, "cleanup", filepath.Base(secrets), "--yes").wantStderr(t, "was started from another host", "salvor resume")
 	if !exists(brought) {
 		t.Error("cleanup removed a backup that a started case needs")
 	}
 	check(t, os.RemoveAll(k.path("cases")))
 	check(t, os.Rename(k.path("mine"), k.path("cases")))
-	k.must(codeOK, "cleanup", filepath.Base(secrets), "--yes")
+	k.must(exit.OK, "cleanup", filepath.Base(secrets), "--yes")
 	if exists(secrets) {
 		t.Errorf("%s is still there after the clean-up", secrets)
 	}
@@ -94,9 +95,9 @@ func TestRecoverFromTheVault(t *testing.T) {
 func (k *vaultFixture) declineAndCleanUp() {
 	k.t.Helper()
 	host := k.cluster.Config().Hosts[0]
-	k.must(codeError, "cleanup", "20200101-000000-demo-0000", "--yes").wantStderr(k.t, "either as a path or below")
+	k.must(exit.Error, "cleanup", "20200101-000000-demo-0000", "--yes").wantStderr(k.t, "either as a path or below")
 	for i, want := range []string{"fetched", "planned"} {
-		k.must(codeStopped, "recover", "--yes").wantStderr(k.t, "until `salvor cleanup ")
+		k.must(exit.Stopped, "recover", "--yes").wantStderr(k.t, "until `salvor cleanup ")
 		left, err := filepath.Glob(host.StatePath() + "/fetched/*")
 		if check(k.t, err); len(left) != 1 {
 			k.t.Fatalf("%d fetched backups", len(left))
@@ -108,8 +109,8 @@ func (k *vaultFixture) declineAndCleanUp() {
 		if l := k.caseLine(name); l.State != want || !slices.Equal(l.Fetched, []string{host.Name}) {
 			k.t.Errorf("listed as %+v, want it %s", l, want)
 		}
-		k.must(codeStopped, "cleanup", name)
-		k.must(codeOK, "cleanup", name, "--yes").wantStderr(k.t, "stays in the vault")
+		k.must(exit.Stopped, "cleanup", name)
+		k.must(exit.OK, "cleanup", name, "--yes").wantStderr(k.t, "stays in the vault")
 		if exists(left[0]) {
 			k.t.Errorf("%s is still there after the clean-up", left[0])
 		}
@@ -117,14 +118,14 @@ func (k *vaultFixture) declineAndCleanUp() {
 			k.t.Errorf("still listed as %+v", l)
 		}
 	}
-	k.must(codeError, "cleanup", k.newestCase().Name(), "--yes").wantStderr(k.t, "nothing to clean up")
+	k.must(exit.Error, "cleanup", k.newestCase().Name(), "--yes").wantStderr(k.t, "nothing to clean up")
 }
 
 // caseLine returns a case's entry in `salvor cases`, or the zero value if it is not listed.
 func (k *vaultFixture) caseLine(name string) workflow.CaseLine {
 	k.t.Helper()
 	var list struct{ Cases []workflow.CaseLine }
-	k.document(codeOK, &list, "cases")
+	k.document(exit.OK, &list, "cases")
 	for _, l := range list.Cases {
 		if l.Name == name {
 			return l
@@ -137,9 +138,9 @@ func (k *vaultFixture) caseLine(name string) workflow.CaseLine {
 // the signing key. The binary, the private key and the target must be enough.
 func TestIntegrationRecoverOnFreshHost(t *testing.T) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	revision, hash := k.hash()
-	id := k.backUp(codeOK)
+	id := k.backUp(exit.OK)
 	check(t, k.cluster.KillAll())
 	for _, m := range k.cluster.Config().Members {
 		check(t, os.RemoveAll(m.DataDir))
@@ -147,22 +148,22 @@ func TestIntegrationRecoverOnFreshHost(t *testing.T) {
 	check(t, os.Remove(k.path("sign")))
 	k.configure(func(c *cluster.Config) { c.Vault, c.Backup = nil, nil })
 
-	k.must(codeUsage, "recover", "--identity", k.path("key.txt")).wantStderr(t, "--target")
-	k.must(codeUsage, "recover", "--target", "ftp://x")
-	e := k.must(codeNoCandidate, "recover", "--yes")
+	k.must(exit.Usage, "recover", "--identity", k.path("key.txt")).wantStderr(t, "--target")
+	k.must(exit.Usage, "recover", "--target", "ftp://x")
+	e := k.must(exit.NoCandidate, "recover", "--yes")
 	if !strings.Contains(e.out, "--target") {
 		t.Errorf("the output does not mention --target:\n%s", e.out)
 	}
-	k.must(codeUnseen, "recover", "--yes", "--target", k.path("cases")) // a directory that is not a vault proves nothing
+	k.must(exit.Unseen, "recover", "--yes", "--target", k.path("cases")) // a directory that is not a vault proves nothing
 	blank := []string{"--target", k.path("disk2"), "--identity", k.path("key.txt")}
 	var d diagnose.Diagnosis
-	k.document(codeFindings, &d, append([]string{"diagnose"}, blank...)...)
+	k.document(exit.Findings, &d, append([]string{"diagnose"}, blank...)...)
 	if c, ok := d.Chosen(); !ok || c.ID != "vault:"+id || c.Loss.Doubt == nil || c.Loss.Proven {
 		t.Fatalf("candidates %+v", d.Candidates)
 	}
-	k.must(codeError, "recover", "--accept-loss", "unknown", "--target", k.path("disk2")).wantStderr(t, "no private key", "--identity")
-	k.must(codeStopped, append([]string{"recover", "--yes"}, blank...)...)
-	k.must(codeOK, append([]string{"recover", "--accept-loss", "unknown"}, blank...)...)
+	k.must(exit.Error, "recover", "--accept-loss", "unknown", "--target", k.path("disk2")).wantStderr(t, "no private key", "--identity")
+	k.must(exit.Stopped, append([]string{"recover", "--yes"}, blank...)...)
+	k.must(exit.OK, append([]string{"recover", "--accept-loss", "unknown"}, blank...)...)
 	if after, now := k.hash(); after <= revision || now == hash {
 		t.Errorf("revision %d after the recovery, %d before", after, revision)
 	}

@@ -3,7 +3,6 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,10 +14,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/test/wait"
@@ -62,24 +59,24 @@ func TestRefusals(t *testing.T) {
 	if loss < 2 {
 		t.Fatalf("the scenario lost only %d writes", loss)
 	}
-	e := s.must(codeStopped, "recover")
+	e := s.must(exit.Stopped, "recover")
 	e.wantStderr(t, fmt.Sprintf("--accept-loss %d", loss))
 	unchanged("recover without a flag or a terminal")
-	s.must(codeStopped, "recover", "--yes").wantStderr(t, fmt.Sprintf("--accept-loss %d", loss))
+	s.must(exit.Stopped, "recover", "--yes").wantStderr(t, fmt.Sprintf("--accept-loss %d", loss))
 	unchanged("recover --yes of a plan that loses something")
-	s.must(codeStopped, "recover", "--accept-loss", strconv.Itoa(loss-1)).wantStderr(t, fmt.Sprintf("--accept-loss %d", loss))
+	s.must(exit.Stopped, "recover", "--accept-loss", strconv.Itoa(loss-1)).wantStderr(t, fmt.Sprintf("--accept-loss %d", loss))
 	unchanged("recover with too small a loss")
-	s.must(codeUsage, "recover", "--accept-loss", "-1")
+	s.must(exit.Usage, "recover", "--accept-loss", "-1")
 
-	s.must(codeStopped, "apply", s.savePlan(), "--yes")
-	s.must(codeError, "resume", s.newestCase().Name()).wantStderr(t, "was never approved")
+	s.must(exit.Stopped, "apply", s.savePlan(), "--yes")
+	s.must(exit.Error, "resume", s.newestCase().Name()).wantStderr(t, "was never approved")
 	unchanged("apply --yes and resume of an unapproved plan")
 
 	s.checkEditedPlansRefused(unchanged)
 
 	name := s.savePlan()
 	check(t, os.Rename(s.after.Snapshot, s.path("elsewhere")))
-	s.must(codeStale, "apply", name, "--accept-loss", "unknown").wantStderr(t, "the plan is stale", "the data can no longer come from snapshot:")
+	s.must(exit.Stale, "apply", name, "--accept-loss", "unknown").wantStderr(t, "the plan is stale", "the data can no longer come from snapshot:")
 	if c := s.load(); casefile.Begun(c.Journal) {
 		t.Errorf("a stale plan was begun: %+v", c.Journal)
 	}
@@ -88,7 +85,7 @@ func TestRefusals(t *testing.T) {
 // savePlan runs `salvor plan` and returns the name of its case.
 func (s *fixture) savePlan() string {
 	s.t.Helper()
-	s.must(codeOK, "plan")
+	s.must(exit.OK, "plan")
 	return s.newestCase().Name()
 }
 
@@ -110,7 +107,7 @@ func (s *fixture) checkEditedPlansRefused(unchanged func(string)) {
 			s.t.Errorf("the plan does not contain %s", edit[0])
 		}
 		check(s.t, os.WriteFile(path, bad, 0o600))
-		s.must(codeError, "apply", name, "--accept-loss", "unknown").wantStderr(s.t, "was modified after it was created")
+		s.must(exit.Error, "apply", name, "--accept-loss", "unknown").wantStderr(s.t, "was modified after it was created")
 		unchanged("apply of an edited plan")
 	}
 }
@@ -121,7 +118,7 @@ func TestSecondRun(t *testing.T) {
 	o := faults{WaitAt: string(action.KindSalvage), Waiting: s.path("waiting")}
 	first, finish := s.startPaused(o, s.recoverArgs()...)
 	name := s.newestCase().Name()
-	e := s.must(codeLocked, s.recoverArgs()...)
+	e := s.must(exit.Locked, s.recoverArgs()...)
 	e.wantStderr(t, "locked by another run", fmt.Sprintf("process %d", first.Pid), name)
 	if c := s.load(); c.Name != name {
 		t.Errorf("the refused run has made a case of its own: %s", c.Name)
@@ -130,15 +127,15 @@ func TestSecondRun(t *testing.T) {
 
 	check(t, first.Signal(os.Interrupt))
 	e = finish()
-	e.must(t, codeCancelled)
+	e.must(t, exit.Cancelled)
 	e.wantStderr(t, "salvor resume "+s.newestCase().Dir)
 	s.checkLocksReleased()
 	s.holdLock("another case")
-	s.must(codeLocked, "resume", name)
+	s.must(exit.Locked, "resume", name)
 	// resume waits for a lock that a leftover process of the same case still holds.
 	release := s.holdLock(name)
 	time.AfterFunc(700*time.Millisecond, release)
-	s.must(codeOK, "resume", name)
+	s.must(exit.OK, "resume", name)
 	s.checkRecovered(was)
 }
 
@@ -169,18 +166,18 @@ func TestIntegrationInterrupt(t *testing.T) {
 	wait.For(t, "a member to start", func() bool { return s.startedMember() })
 	check(t, p.Signal(syscall.SIGINT))
 	e := finish()
-	e.must(t, codeCancelled)
+	e.must(t, exit.Cancelled)
 	e.wantStderr(t, "nothing is lost", "salvor resume "+s.newestCase().Dir)
 	s.checkLocksReleased()
 	// Remove the case directory too. The hosts' mirrors must be enough to find the case.
 	check(t, os.Rename(s.newestCase().Dir, s.path("gone")))
-	s.must(codeError, "resume", "20200101-000000-demo-none").wantStderr(t, "no interrupted case found")
-	if e := s.must(codeOK, "cases"); !strings.Contains(e.out, "interrupted") || !strings.Contains(e.out, "mirror on ") {
+	s.must(exit.Error, "resume", "20200101-000000-demo-none").wantStderr(t, "no interrupted case found")
+	if e := s.must(exit.OK, "cases"); !strings.Contains(e.out, "interrupted") || !strings.Contains(e.out, "mirror on ") {
 		t.Errorf("cases says:\n%s", e.out)
 	}
-	s.must(codeOK, "resume").wantStderr(t, "using the mirror on ")
+	s.must(exit.OK, "resume").wantStderr(t, "using the mirror on ")
 	s.checkRecovered(nil)
-	s.must(codeError, "resume").wantStderr(t, "no interrupted case found")
+	s.must(exit.Error, "resume").wantStderr(t, "no interrupted case found")
 }
 
 // startedMember reports whether the run has begun to start a member.
@@ -196,14 +193,4 @@ func (s *fixture) startedMember() bool {
 		}
 	}
 	return false
-}
-
-func TestRefusalDoesNotSuggestRefusedCommand(t *testing.T) {
-	for _, next := range []string{"salvor plan", "salvor recover"} {
-		var advice interface{ Hint() i18n.Text }
-		err := (&app{output: "json"}).refusal(plan.ErrRefused, diagnose.Diagnosis{Next: next}, casefile.Directory{})
-		if !errors.As(err, &advice) || strings.Contains(advice.Hint().String(), next) || !strings.Contains(advice.Hint().String(), "salvor diagnose") {
-			t.Errorf("with Next = %q: got %#v, want a hint to run salvor diagnose instead", next, err)
-		}
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -27,21 +28,21 @@ func (k *vaultFixture) loseAll() {
 
 func TestIntegrationRehearsalIsNoRecoverySource(t *testing.T) {
 	prod := newVaultFixture(t)
-	prod.must(codeOK, "vault", "init")
+	prod.must(exit.OK, "vault", "init")
 	prod.marker("production")
-	id := prod.backUp(codeOK)
+	id := prod.backUp(exit.OK)
 
 	rehearsal := prod.startTwin()
 	rehearsal.loseAll()
-	rehearsal.must(codeOK, "recover", "--accept-loss", "unknown")
+	rehearsal.must(exit.OK, "recover", "--accept-loss", "unknown")
 	rehearsal.marker("rehearsal")
-	rehearsal.must(codeOK, "backup", "--prove").wantStderr(t, "taken on other hosts")
-	prod.must(codeOK, "vault", "get", "--snapshot", prod.path("newest.db")).wantStdout(t, id)
-	prod.must(codeOK, "vault", "check").wantStdout(t, id)
-	prod.must(codeOK, "vault", "prove").wantStdout(t, id)
+	rehearsal.must(exit.OK, "backup", "--prove").wantStderr(t, "taken on other hosts")
+	prod.must(exit.OK, "vault", "get", "--snapshot", prod.path("newest.db")).wantStdout(t, id)
+	prod.must(exit.OK, "vault", "check").wantStdout(t, id)
+	prod.must(exit.OK, "vault", "prove").wantStdout(t, id)
 
 	prod.loseAll()
-	prod.must(codeOK, "recover", "--accept-loss", "unknown").wantStdout(t, "rehearsal or a second cluster")
+	prod.must(exit.OK, "recover", "--accept-loss", "unknown").wantStdout(t, "rehearsal or a second cluster")
 	if got := prod.marker(""); got != "production" {
 		t.Fatalf("production was recovered with the data of the %s", got)
 	}
@@ -50,29 +51,29 @@ func TestIntegrationRehearsalIsNoRecoverySource(t *testing.T) {
 // TestIntegrationRenamedRehearsalIsNotTheNewest uses a rehearsal with production's kube-system UID.
 func TestIntegrationRenamedRehearsalIsNotTheNewest(t *testing.T) {
 	prod := newVaultFixture(t)
-	prod.must(codeOK, "vault", "init")
+	prod.must(exit.OK, "vault", "init")
 	prod.startEmpty("production")
-	id := prod.backUp(codeOK)
+	id := prod.backUp(exit.OK)
 	prod.configure(func(c *cluster.Config) { c.Cluster = "rehearsal" })
-	prod.backUp(codeOK)
+	prod.backUp(exit.OK)
 	prod.configure(func(*cluster.Config) {})
-	prod.must(codeStopped, "restore", "vault:newest").wantStderr(t, "fetching backup "+id)
+	prod.must(exit.Stopped, "restore", "vault:newest").wantStderr(t, "fetching backup "+id)
 }
 
 // TestIntegrationRestoreOntoRehearsalHosts checks that their own backups are not taken for production's.
 func TestIntegrationRestoreOntoRehearsalHosts(t *testing.T) {
 	prod := newVaultFixture(t)
-	prod.must(codeOK, "vault", "init")
-	prod.backUp(codeOK)
+	prod.must(exit.OK, "vault", "init")
+	prod.backUp(exit.OK)
 	spare := prod.startTwin()
-	spare.must(codeOK, "restore", "vault:newest", "--accept-loss", "unknown")
-	spare.backUp(codeOK)
+	spare.must(exit.OK, "restore", "vault:newest", "--accept-loss", "unknown")
+	spare.backUp(exit.OK)
 	prod.marker("production")
-	id := prod.backUp(codeOK)
+	id := prod.backUp(exit.OK)
 
 	spare.loseAll()
-	spare.must(codeNoCandidate, "recover", "--accept-loss", "unknown").wantStdout(t, "salvor restore vault:"+id)
-	spare.must(codeOK, "restore", "vault:"+id, "--accept-loss", "unknown")
+	spare.must(exit.NoCandidate, "recover", "--accept-loss", "unknown").wantStdout(t, "salvor restore vault:"+id)
+	spare.must(exit.OK, "restore", "vault:"+id, "--accept-loss", "unknown")
 	if got := spare.marker(""); got != "production" {
 		t.Fatalf("got marker %q, want production", got)
 	}
@@ -96,7 +97,7 @@ func TestIntegrationBackupAfterGoingBackLeavesTheTimeline(t *testing.T) {
 	s.waitCurrent()
 	s.kill(0)
 	var made struct{ Manifest catalog.Manifest }
-	if s.document(codeOK, &made, "backup"); made.Manifest.Log.Timeline == "" {
+	if s.document(exit.OK, &made, "backup"); made.Manifest.Log.Timeline == "" {
 		t.Error("a backup of the same history has no timeline")
 	}
 	s.loseAll()
@@ -107,15 +108,15 @@ func TestIntegrationBackupAfterGoingBackLeavesTheTimeline(t *testing.T) {
 	s.connect()
 	s.put("history", "second")
 
-	s.must(codeFindings, "diagnose").wantStdout(t, "two histories", "vault:")
+	s.must(exit.Findings, "diagnose").wantStdout(t, "two histories", "vault:")
 	made.Manifest = catalog.Manifest{}
-	if s.document(codeOK, &made, "backup"); made.Manifest.Log.Timeline != "" {
+	if s.document(exit.OK, &made, "backup"); made.Manifest.Log.Timeline != "" {
 		t.Errorf("a backup of another history joined %+v", made.Manifest.Log)
 	}
-	s.must(codeOK, "recover", "--yes").wantStderr(t, "nothing to recover")
+	s.must(exit.OK, "recover", "--yes").wantStderr(t, "nothing to recover")
 	s.wantRestoredRevision("newest@end", made.Manifest.Revision)
 	s.loseAll()
-	s.must(codeOK, "recover", "--accept-loss", "unknown")
+	s.must(exit.OK, "recover", "--accept-loss", "unknown")
 	s.connect()
 	s.wantValue("history", "second")
 }

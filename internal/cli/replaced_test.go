@@ -12,6 +12,10 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/command/setup"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/test/wait"
@@ -35,29 +39,29 @@ func (k *vaultFixture) startEmpty(uid string) {
 
 func TestAnEmptyReplacementIsDataLoss(t *testing.T) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	k.startEmpty("first")
-	k.backUp(codeOK)
-	k.must(codeOK, "init", "--new-cluster")
+	k.backUp(exit.OK)
+	k.must(exit.OK, "init", "--new-cluster")
 	k.startEmpty("rebuilt on purpose")
 	k.marker("real")
-	k.must(codeOK, "backup", "--new-cluster")
+	k.must(exit.OK, "backup", "--new-cluster")
 	if cfg, err := config.Load(k.path("salvor.yaml")); err != nil || cfg.Identity.KubeSystemUID != "rebuilt on purpose" {
 		t.Errorf("salvor.yaml records %+v, %v", cfg.Identity, err)
 	}
-	k.must(codeOK, "recover", "--yes").wantStderr(t, "nothing to recover")
+	k.must(exit.OK, "recover", "--yes").wantStderr(t, "nothing to recover")
 
 	k.startEmpty("accident")
-	k.backUp(codeFindings)
-	k.backUp(codeFindings) // a second backup does not make it the real cluster
+	k.backUp(exit.Findings)
+	k.backUp(exit.Findings) // a second backup does not make it the real cluster
 	var d diagnose.Diagnosis
-	k.document(codeFindings, &d, "diagnose")
+	k.document(exit.Findings, &d, "diagnose")
 	if !d.Replaced() || d.Level.Data != diagnose.D2 {
 		t.Fatalf("level %s: %s", d.Level, d.Summary)
 	}
-	k.must(codeStopped, "recover", "--accept-loss", "1000000")
-	k.must(codeStopped, "restore", "vault:newest").wantStderr(t, "fetching backup "+d.Candidates[0].ID[len("vault:"):])
-	k.must(codeOK, "recover", "--accept-loss", "unknown")
+	k.must(exit.Stopped, "recover", "--accept-loss", "1000000")
+	k.must(exit.Stopped, "restore", "vault:newest").wantStderr(t, "fetching backup "+d.Candidates[0].ID[len("vault:"):])
+	k.must(exit.OK, "recover", "--accept-loss", "unknown")
 	if got := k.marker(""); got != "real" {
 		t.Errorf("the marker is %q after the recovery", got)
 	}
@@ -68,44 +72,44 @@ func TestIntegrationIdentityWithoutAVault(t *testing.T) {
 	k.configure(func(c *cluster.Config) { c.Vault, c.Backup, c.Witnesses = nil, nil, nil })
 	replaced := func(source string) {
 		t.Helper()
-		k.must(codeFindings, "diagnose").wantStdout(t, source, "salvor init --new-cluster")
+		k.must(exit.Findings, "diagnose").wantStdout(t, source, "salvor init --new-cluster")
 	}
 	k.startEmpty("first")
-	k.must(codeOK, "recover", "--yes") // leaves a case
+	k.must(exit.OK, "recover", "--yes") // leaves a case
 	first, err := k.cluster.SaveSnapshot(t.Context(), "m1")
 	check(t, err)
 	k.startEmpty("second")
 	replaced("case " + k.newestCase().Name())
-	k.must(codeOK, "init", "--new-cluster").wantStdout(t, "UID second")
-	k.must(codeOK, "recover", "--yes").wantStderr(t, "nothing to recover")
+	k.must(exit.OK, "init", "--new-cluster").wantStdout(t, "UID second")
+	k.must(exit.OK, "recover", "--yes").wantStderr(t, "nothing to recover")
 	k.startEmpty("accident")
 	replaced("salvor.yaml shows second")
 
 	// What init finds again must not replace the recorded identity.
-	a := &app{cases: k.path("cases"), err: io.Discard}
+	sess := &session.Session{UI: &console.UI{Err: io.Discard}, Cases: k.path("cases")}
 	found := config.Found{Config: k.cluster.Config()}
 	for i := range found.Config.Hosts {
 		found.Config.Hosts[i].Via = cluster.ViaLocal
 	}
 	for accept, want := range map[bool]string{false: "second", true: "accident"} {
 		found := found
-		check(t, a.addIdentity(t.Context(), &found, k.path("salvor.yaml"), accept))
+		check(t, setup.AddIdentity(t.Context(), sess, &found, k.path("salvor.yaml"), accept))
 		if got := found.Config.Identity; got.KubeSystemUID != want || (len(found.Warnings) == 0) != accept {
 			t.Errorf("--new-cluster=%v: %+v, warnings %q", accept, got, found.Warnings)
 		}
 	}
 
-	e := k.must(codeOK, "restore", first, "--accept-loss", "unknown")
+	e := k.must(exit.OK, "restore", first, "--accept-loss", "unknown")
 	e.wantStdout(t, "This data belongs to another cluster")
 	e.wantStderr(t, "Next: run `salvor init --new-cluster`")
-	k.must(codeOK, "init", "--new-cluster").wantStdout(t, "UID first")
+	k.must(exit.OK, "init", "--new-cluster").wantStdout(t, "UID first")
 }
 
 func TestIntegrationHealerLeavesAReplacementAlone(t *testing.T) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	k.startEmpty("real")
-	k.backUp(codeOK)
+	k.backUp(exit.OK)
 	k.startEmpty("accident")
 	cfg, err := config.Load(k.path("salvor.yaml"))
 	check(t, err)
@@ -133,14 +137,14 @@ func TestIntegrationHealerLeavesAReplacementAlone(t *testing.T) {
 func TestIntegrationAgentsAlertOnAReplacement(t *testing.T) {
 	const replaced = string(diagnose.ClusterReplaced) + " etcd"
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	k.startEmpty("real")
-	k.backUp(codeOK)
+	k.backUp(exit.OK)
 	k.startEmpty("accident")
 
 	came := k.events()
 	k.configure(func(c *cluster.Config) { c.Backup.WebhookFile, c.Backup.StateDir = k.path("hook"), k.path("agent") })
-	k.must(codeOK, "agent", "--once")
+	k.must(exit.OK, "agent", "--once")
 	came("finding", replaced)
 
 	came = k.events()
@@ -150,6 +154,6 @@ func TestIntegrationAgentsAlertOnAReplacement(t *testing.T) {
 	k.agent(0, faults{}, func(b *cluster.Backup) { b.Schedule = "0 0 1 1 *" })
 	came("finding", replaced)
 	k.configure(func(*cluster.Config) {})
-	k.must(codeOK, "backup", "--new-cluster")
+	k.must(exit.OK, "backup", "--new-cluster")
 	came("finding-recovery", replaced)
 }

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/test/wait"
@@ -43,13 +44,13 @@ func TestIntegrationOutdatedImageReplacesNothing(t *testing.T) {
 	s.killAt(action.KindSetAside)
 	s.revive("m1")
 	first := s.newestCase()
-	e := s.must(codeStopped, "resume", first.Name())
+	e := s.must(exit.Stopped, "resume", first.Name())
 	e.wantStderr(t, "ran again after its files were read", "rollback", "recover")
 	if exists(s.aside(s.load(), "m1")) {
 		t.Error("the files of m1 were moved aside anyway")
 	}
-	s.must(codeOK, "rollback", first.Name(), "--yes")
-	s.must(codeOK, s.recoverArgs()...)
+	s.must(exit.OK, "rollback", first.Name(), "--yes")
+	s.must(exit.OK, s.recoverArgs()...)
 	s.checkVerified(s.load())
 	s.checkLedger()
 }
@@ -66,10 +67,10 @@ func TestIntegrationLateMemberJoins(t *testing.T) {
 	check(t, p.Kill())
 	finish()
 	s.checkLocksReleased()
-	s.salvor(faults{Away: []string{"m3"}}, "resume", s.newestCase().Name()).must(t, codeVerdict)
+	s.salvor(faults{Away: []string{"m3"}}, "resume", s.newestCase().Name()).must(t, exit.Verdict)
 	s.checkServing("m1", "m2")
 	s.revive("m3")
-	s.must(codeOK, "resume", s.newestCase().Name())
+	s.must(exit.OK, "resume", s.newestCase().Name())
 	s.checkVerified(s.load())
 }
 
@@ -90,7 +91,7 @@ func TestResumeRestartsDeadMembers(t *testing.T) {
 			for _, name := range c.dead {
 				check(t, s.cluster.Kill(name))
 			}
-			s.must(codeOK, "resume", s.newestCase().Name())
+			s.must(exit.OK, "resume", s.newestCase().Name())
 			s.checkVerified(s.load())
 			s.checkServing("m1", "m2", "m3")
 		})
@@ -102,8 +103,8 @@ func TestResumeRestartsDeadMembers(t *testing.T) {
 // new plan, not a resume.
 func TestIntegrationStartRevealsRevertedDisk(t *testing.T) {
 	k := newVaultFixture(t)
-	first := processResult{code: codeOK}
-	for try := 0; first.code == codeOK; try++ { // a new leader does not know, and just resends everything
+	first := processResult{code: exit.OK}
+	for try := 0; first.code == exit.OK; try++ { // a new leader does not know, and just resends everything
 		if try == 5 {
 			t.Fatal("the reverted member started successfully five times")
 		}
@@ -113,7 +114,7 @@ func TestIntegrationStartRevealsRevertedDisk(t *testing.T) {
 	if !strings.Contains(first.err, "`salvor recover`") || strings.Contains(first.err, "salvor resume") {
 		t.Errorf("want a hint to recover rather than resume, got: %s", first.err)
 	}
-	k.must(codeOK, "recover", "--yes")
+	k.must(exit.OK, "recover", "--yes")
 	check(t, k.cluster.Ready(t.Context()))
 }
 

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
@@ -31,28 +32,28 @@ func TestRestoreAHealthyCluster(t *testing.T) {
 			t.Fatalf("after %s the marker is %q, want %q", after, got, value)
 		}
 	}
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	k.marker("last night")
-	id := k.backUp(codeOK)
+	id := k.backUp(exit.OK)
 	file := k.path("last night.txt")
-	k.must(codeOK, "vault", "get", id, "--snapshot", file)
+	k.must(exit.OK, "vault", "get", id, "--snapshot", file)
 	k.marker("today")
 
-	k.must(codeOK, "recover", "--source", "vault:"+id, "--accept-loss", "unknown").wantStderr(t, "salvor restore vault:"+id)
-	k.must(codeError, "recover", "--source", "vault:no-such-backup").wantStderr(t, "salvor vault ls")
-	k.must(codeUsage, "restore", "quorum")
-	k.must(codeError, "restore", k.path("missing.db")).wantStderr(t, "missing.db")
+	k.must(exit.OK, "recover", "--source", "vault:"+id, "--accept-loss", "unknown").wantStderr(t, "salvor restore vault:"+id)
+	k.must(exit.Error, "recover", "--source", "vault:no-such-backup").wantStderr(t, "salvor vault ls")
+	k.must(exit.Usage, "restore", "quorum")
+	k.must(exit.Error, "restore", k.path("missing.db")).wantStderr(t, "missing.db")
 	check(t, os.WriteFile(k.path("junk.db"), []byte("not a snapshot"), 0o600))
-	k.must(codeNoCandidate, "restore", k.path("junk.db"), "--accept-loss", "unknown")
-	k.must(codeStopped, "restore", "vault:"+id, "--yes").wantStderr(t, "--accept-loss unknown")
+	k.must(exit.NoCandidate, "restore", k.path("junk.db"), "--accept-loss", "unknown")
+	k.must(exit.Stopped, "restore", "vault:"+id, "--yes").wantStderr(t, "--accept-loss unknown")
 	declined := k.load().Plan
 	if copied, err := os.Stat(declined.Source.Path); err != nil || !declined.Loss.Since.Before(copied.ModTime()) {
 		t.Errorf("the loss begins at %s, not before the backup was fetched (%v)", declined.Loss.Since, err)
 	}
 	want("today", "commands that were refused")
 
-	k.must(codeOK, "restore", file, "--accept-loss", "unknown")
+	k.must(exit.OK, "restore", file, "--accept-loss", "unknown")
 	want("last night", "the restore")
-	k.must(codeOK, "rollback", filepath.Base(k.newestCase().Dir), "--accept-loss", "unknown")
+	k.must(exit.OK, "rollback", filepath.Base(k.newestCase().Dir), "--accept-loss", "unknown")
 	want("today", "the rollback")
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -22,15 +23,15 @@ import (
 // again, and cleans up the second case.
 func TestRecoverRollBackAndCleanUp(t *testing.T) {
 	s := newFixture(t, "majority-lost")
-	s.must(codeStopped, "recover") // creates an unapproved case
-	s.must(codeError, "cleanup", s.newestCase().Name(), "--yes").wantStderr(t, "it never ran")
+	s.must(exit.Stopped, "recover") // creates an unapproved case
+	s.must(exit.Error, "cleanup", s.newestCase().Name(), "--yes").wantStderr(t, "it never ran")
 
 	was := s.recoverAndFingerprint("--yes")
 	s.checkRecovered(was)
 	first := s.newestCase()
 	s.checkResumeIsNoOp(first)
 	s.checkRollback(first, was)
-	s.must(codeStale, "resume", first.Name()).wantStderr(t, "it was rolled back by case "+first.Name())
+	s.must(exit.Stale, "resume", first.Name()).wantStderr(t, "it was rolled back by case "+first.Name())
 	check(t, s.cluster.KillAll()) // a member without a quorum is slow to stop
 
 	// The rollback discarded the writes since the recovery, and clients have seen revisions far
@@ -45,8 +46,8 @@ func TestRecoverRollBackAndCleanUp(t *testing.T) {
 	// The first case cannot be resumed, even without a record of its rollback.
 	alone := first.Dir + "-alone"
 	check(t, os.Rename(first.Dir, alone))
-	s.must(codeStale, "resume", alone).wantStderr(t, "was not recovered by this case")
-	s.must(codeOK, "verify")
+	s.must(exit.Stale, "resume", alone).wantStderr(t, "was not recovered by this case")
+	s.must(exit.OK, "verify")
 }
 
 // checkRevisionBumped checks that the rebuilt cluster started above every revision that a client
@@ -74,7 +75,7 @@ func (s *fixture) recoverAndFingerprint(approval ...string) originals {
 	_, finish := s.startPaused(o, append([]string{"recover"}, approval...)...)
 	was := s.originals(s.load())
 	check(s.t, os.Remove(o.Waiting))
-	finish().must(s.t, codeOK)
+	finish().must(s.t, exit.OK)
 	if len(was) == 0 {
 		s.t.Fatal("nothing was set aside")
 	}
@@ -86,7 +87,7 @@ func (s *fixture) checkResumeIsNoOp(f casefile.Directory) {
 	s.t.Helper()
 	before, err := casefile.ReadJournal(f.Path(casefile.JournalFile))
 	check(s.t, err)
-	s.must(codeOK, "resume", f.Dir)
+	s.must(exit.OK, "resume", f.Dir)
 	after, err := casefile.ReadJournal(f.Path(casefile.JournalFile))
 	check(s.t, err)
 	for _, e := range after[len(before):] {
@@ -100,7 +101,7 @@ func (s *fixture) checkResumeIsNoOp(f casefile.Directory) {
 // then lets the rollback finish.
 func (s *fixture) checkRollback(f casefile.Directory, was originals) {
 	s.t.Helper()
-	s.must(codeStopped, "rollback", f.Name())
+	s.must(exit.Stopped, "rollback", f.Name())
 	o := faults{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting")}
 	_, finish := s.startPaused(o, "rollback", f.Name(), "--accept-loss", "unknown")
 	for _, name := range demo.Names() {
@@ -116,7 +117,7 @@ func (s *fixture) checkRollback(f casefile.Directory, was originals) {
 		}
 	}
 	check(s.t, os.Remove(o.Waiting))
-	finish().must(s.t, codeOK)
+	finish().must(s.t, exit.OK)
 	for _, name := range demo.Names() {
 		pids, err := s.cluster.PIDs(name)
 		check(s.t, err)
@@ -134,11 +135,11 @@ func (s *fixture) checkRollback(f casefile.Directory, was originals) {
 func (s *fixture) checkCleanup(f casefile.Directory) {
 	s.t.Helper()
 	before := s.paths()
-	s.must(codeStopped, "cleanup", f.Name())
+	s.must(exit.Stopped, "cleanup", f.Name())
 	if diff := cmp.Diff(before, s.paths()); diff != "" {
 		s.t.Errorf("an unapproved cleanup changed files:\n%s", diff)
 	}
-	s.must(codeOK, "cleanup", f.Name(), "--yes")
+	s.must(exit.OK, "cleanup", f.Name(), "--yes")
 	after := s.paths()
 	var gone []string
 	for _, p := range before {
@@ -205,7 +206,7 @@ func TestIntegrationRollbackOfInterruptedCase(t *testing.T) {
 				t.Errorf("m1 does not have its files back (-want +got):\n%s", diff)
 			}
 			check(t, os.Remove(o.Waiting))
-			finish().must(t, codeOK)
+			finish().must(t, exit.OK)
 			for _, name := range demo.Names() {
 				pids, err := s.cluster.PIDs(name)
 				check(t, err)
@@ -217,7 +218,7 @@ func TestIntegrationRollbackOfInterruptedCase(t *testing.T) {
 				}
 			}
 			check(t, s.cluster.KillAll())
-			s.must(codeOK, "recover", "--accept-loss", "unknown")
+			s.must(exit.OK, "recover", "--accept-loss", "unknown")
 			s.checkVerified(s.load())
 		})
 	}

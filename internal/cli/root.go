@@ -1,107 +1,81 @@
-// Package cli implements Salvor's command line. It parses flags, prompts for approval, prints
-// results as text or JSON (output.go), and chooses the exit code (exit.go).
+// Package cli is Salvor's command line. This package builds the command tree and defines the
+// global flags. The commands are in the packages below command/, and the other packages have what
+// the commands share.
 package cli
 
 import (
 	"context"
-	"errors"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/engine/observe"
-	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/report"
-	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/engine/run"
-	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/cli/command/audit"
+	"github.com/salvor-project/salvor/internal/cli/command/cases"
+	"github.com/salvor-project/salvor/internal/cli/command/certs"
+	"github.com/salvor-project/salvor/internal/cli/command/demo"
+	"github.com/salvor-project/salvor/internal/cli/command/diagnosis"
+	"github.com/salvor-project/salvor/internal/cli/command/drill"
+	"github.com/salvor-project/salvor/internal/cli/command/objects"
+	"github.com/salvor-project/salvor/internal/cli/command/power"
+	"github.com/salvor-project/salvor/internal/cli/command/recovery"
+	"github.com/salvor-project/salvor/internal/cli/command/services"
+	"github.com/salvor-project/salvor/internal/cli/command/setup"
+	"github.com/salvor-project/salvor/internal/cli/command/snapshot"
+	"github.com/salvor-project/salvor/internal/cli/command/standby"
+	"github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command/workloads"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
 )
-
-// app holds the state of one invocation: its streams and the flags that commands share.
-type app struct {
-	in       io.Reader
-	out, err io.Writer
-	version  string
-
-	configPath string
-	cases      string
-	lang       string
-	output     string
-	noColour   bool
-
-	ssh                    sshState
-	noQuarantine, noCanary bool
-
-	// budget is the timeout of an observation. Zero selects the default.
-	budget time.Duration
-	// hashes controls whether an observation compares the members' data by hash.
-	hashes observe.Hashes
-	// repeatFlags are the flags to repeat in a suggested next command.
-	repeatFlags []string
-	// at is a test hook that the runner calls around each step.
-	at func(run.Point, plan.StepID)
-	// turnTTL is the TTL of the agent's lease. Zero selects the default. Only tests set it.
-	turnTTL time.Duration
-	// logRound is how often the agent merges the shipped log, and logClock is its clock. Only tests
-	// set them.
-	logRound time.Duration
-	logClock func() time.Time
-	// childEnv is added to the environment of child processes. Only tests set it.
-	childEnv []string
-}
 
 // Run executes a command line and returns its exit code. version identifies the build.
 func Run(ctx context.Context, version string, args []string, in io.Reader, out, err io.Writer) int {
-	return execute(ctx, &app{in: in, out: out, err: err, version: version}, args)
+	return execute(ctx, &session.Session{UI: &console.UI{In: in, Out: out, Err: err}, Version: version}, args)
 }
 
 // execute runs a command line with a, prints any error, and returns the exit code.
-func execute(ctx context.Context, a *app, args []string) int {
-	root := a.root()
+func execute(ctx context.Context, sess *session.Session, args []string) int {
+	root := newRoot(sess)
 	root.SetArgs(args)
-	root.SetIn(a.in)
-	root.SetOut(a.out)
-	root.SetErr(a.err)
+	root.SetIn(sess.UI.In)
+	root.SetOut(sess.UI.Out)
+	root.SetErr(sess.UI.Err)
 	err := root.ExecuteContext(ctx)
 	if err != nil && strings.HasPrefix(err.Error(), "unknown command") {
-		err = i18n.WithHint(cobraError(err), "run `%s --help` for usage", root.Name())
+		err = i18n.WithHint(help.ParseError(err), "run `%s --help` for usage", root.Name())
 	}
-	code := exitCode(err)
-	if code == codeUsage {
-		a.readLanguage(args)
+	code := exit.Code(err)
+	if code == exit.Usage {
+		readLanguage(sess.UI, args)
 	}
 	if err != nil {
-		a.printError(err, code)
+		exit.Print(sess.UI, err, code)
 	}
 	return code
 }
 
 // readLanguage finds --lang in an invalid command line. cobra stops parsing at the first error,
 // so it may not have seen the flag.
-func (a *app) readLanguage(args []string) {
+func readLanguage(ui *console.UI, args []string) {
 	for i, arg := range args {
 		switch value, joined := strings.CutPrefix(arg, "--lang="); {
 		case arg == "--":
 			return
 		case joined:
-			a.lang = value
+			ui.Lang = value
 		case arg == "--lang" && i+1 < len(args):
-			a.lang = args[i+1]
+			ui.Lang = args[i+1]
 		}
 	}
 }
 
-func (a *app) root() *cobra.Command {
+func newRoot(sess *session.Session) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "salvor",
 		Short: "Disaster recovery for Kubernetes control planes",
@@ -112,46 +86,36 @@ and no other tools.
 
 During an outage, run "salvor diagnose" and then "salvor recover".
 
-` + exitCodesHelp,
-		SilenceUsage: true, SilenceErrors: true, Version: a.version,
+` + exit.Help,
+		SilenceUsage: true, SilenceErrors: true, Version: sess.Version,
 	}
 	f := root.PersistentFlags()
-	f.StringVarP(&a.configPath, "config", "c", "", "configuration file (default: $SALVOR_CONFIG, ./salvor.yaml, /etc/salvor/salvor.yaml)")
-	f.StringVar(&a.cases, "cases", defaultCases(), "directory in which cases are stored")
-	f.StringVar(&a.lang, "lang", string(i18n.FromLocale(os.Getenv)), "language of output and help: en or zh; the default comes from LC_ALL, LC_MESSAGES or LANG")
-	f.StringVarP(&a.output, "output", "o", "text", "output format: text or json (some commands support more)")
-	f.BoolVar(&a.noColour, "no-color", false, "disable colors (same as NO_COLOR=1 or TERM=dumb)")
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return cobraError(err) })
+	f.StringVarP(&sess.ConfigPath, "config", "c", "", "configuration file (default: $SALVOR_CONFIG, ./salvor.yaml, /etc/salvor/salvor.yaml)")
+	f.StringVar(&sess.Cases, "cases", defaultCases(), "directory in which cases are stored")
+	f.StringVar(&sess.UI.Lang, "lang", string(i18n.FromLocale(os.Getenv)), "language of output and help: en or zh; the default comes from LC_ALL, LC_MESSAGES or LANG")
+	f.StringVarP(&sess.UI.Format, "output", "o", "text", "output format: text or json (some commands support more)")
+	f.BoolVar(&sess.UI.NoColor, "no-color", false, "disable colors (same as NO_COLOR=1 or TERM=dumb)")
+	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return help.ParseError(err) })
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
 		setMemoryLimit(c)
-		if _, err := i18n.ParseLanguage(a.lang); err != nil {
-			return usageError{err}
+		if _, err := i18n.ParseLanguage(sess.UI.Lang); err != nil {
+			return exit.UsageError(err)
 		}
 		return nil
 	}
 	for _, c := range []*cobra.Command{
-		a.initCommand(), a.diagnoseCommand(), a.explainCommand(), a.certsCommand(), a.undeleteCommand(), a.planCommand(), a.recoverCommand(), a.restoreCommand(), a.applyCommand(), a.resumeCommand(),
-		a.rollbackCommand(), a.cleanupCommand(), a.verifyCommand(), a.reportCommand(), a.evidenceCommand(), a.casesCommand(),
-		a.knownHostsCommand(), a.backupCommand(), a.vaultCommand(), a.agentCommand(), a.guardCommand(),
-		a.timelineCommand(), a.browseCommand(), a.exportCommand(), a.snapshotCommand(), a.demoCommand(), a.versionCommand(), a.hostCommand(), a.demoMemberCommand(),
-		a.quarantineCommand(), a.nodesCommand(), a.volumesCommand(), a.appsCommand(), canaryPodCommand(), a.auditCommand(), a.runbookCommand(), manCommand(),
-		a.drillCommand(), a.drillInsideCommand(), a.powerCommand(), a.healCommand(), a.standbyCommand(), a.balancerCommand(),
+		setup.InitCommand(sess), diagnosis.DiagnoseCommand(sess), diagnosis.ExplainCommand(sess), certs.Command(sess), objects.UndeleteCommand(sess), recovery.PlanCommand(sess), recovery.RecoverCommand(sess), recovery.RestoreCommand(sess), cases.ApplyCommand(sess), cases.ResumeCommand(sess),
+		cases.RollbackCommand(sess), cases.CleanupCommand(sess), cases.VerifyCommand(sess), cases.ReportCommand(sess), diagnosis.EvidenceCommand(sess), cases.ListCommand(sess),
+		setup.KnownHostsCommand(sess), vault.BackupCommand(sess), vault.Command(sess), services.AgentCommand(sess), vault.GuardCommand(sess),
+		vault.TimelineCommand(sess), objects.BrowseCommand(sess), objects.ExportCommand(sess), snapshot.Command(sess), demo.Command(sess), versionCommand(sess), services.HostCommand(sess), demo.MemberCommand(sess),
+		workloads.QuarantineCommand(sess), workloads.NodesCommand(sess), workloads.VolumesCommand(sess), workloads.AppsCommand(sess), services.CanaryPodCommand(), audit.Command(sess), audit.RunbookCommand(sess), help.ManCommand(),
+		drill.Command(sess), drill.InsideCommand(sess), power.Command(sess), services.HealCommand(sess), standby.Command(sess), standby.BalancerCommand(sess),
 	} {
 		root.AddCommand(c)
 	}
 	addCommandGroups(root)
-	a.installHelp(root)
+	help.Install(sess.UI, root)
 	return root
-}
-
-// requireFormat returns a usage error unless --output is one of the given formats.
-func (a *app) requireFormat(known ...string) error {
-	for _, k := range known {
-		if a.output == k {
-			return nil
-		}
-	}
-	return usageError{i18n.Errorf("this command does not support output format %s: use one of %s", a.output, strings.Join(known, ", "))}
 }
 
 // defaultCases returns the default of --cases, which is in the user's state directory.
@@ -167,85 +131,4 @@ func defaultCases() string {
 		return filepath.Join(os.TempDir(), "salvor", "cases")
 	}
 	return filepath.Join(home, ".local", "state", "salvor", "cases")
-}
-
-// loadConfig reads the file that --config names, or else the first one in the default locations.
-func (a *app) loadConfig() (cluster.Config, error) {
-	path := a.configPath
-	if path == "" {
-		found, err := config.Find()
-		if err != nil {
-			return cluster.Config{}, i18n.WithHint(err, "run `salvor init` to discover the etcd members on this host and write salvor.yaml, or pass --config with the path of an existing file")
-		}
-		path = found
-	}
-	cfg, err := config.Load(path)
-	if errors.Is(err, fs.ErrPermission) {
-		err = i18n.WithHint(err, "run salvor as root, or as a user who can read the file")
-	}
-	return cfg, err
-}
-
-// fleet returns a Fleet for the hosts in salvor.yaml.
-func (a *app) fleet() (*rpc.Fleet, error) {
-	cfg, err := a.loadConfig()
-	if err != nil {
-		return nil, err
-	}
-	return a.workflow().Fleet(cfg)
-}
-
-// transport returns the transport that connects to a host.
-func (a *app) transport(h cluster.Host) (transport.Transport, error) {
-	switch h.Via {
-	case cluster.ViaLocal:
-		return transport.Local{Run: a.hostSide().Run, Name: h.Name}, nil
-	case cluster.ViaChild:
-		return transport.Child{Name: h.Name, Env: a.childEnv}, nil
-	case cluster.ViaSSH:
-		return a.sshTransport(h)
-	}
-	return nil, i18n.WithHint(i18n.Errorf("unknown transport %s", h.Via), "use ssh, local or child")
-}
-
-// hostSide returns the server that handles the coordinator's requests on a host.
-func (a *app) hostSide() transport.Command {
-	return transport.Command{Version: a.buildID(), Sources: rpc.Sources(),
-		Methods: func(string) transport.Methods { return run.Methods(a.buildID()) }}
-}
-
-// buildID identifies this exact build, so that the coordinator and a host can check that they
-// run the same one.
-func (a *app) buildID() string {
-	if info, ok := debug.ReadBuildInfo(); ok && a.version == "dev" {
-		return a.version + "+" + info.Main.Version
-	}
-	return a.version
-}
-
-// onTerminal reports whether standard output is a terminal.
-func (a *app) onTerminal() bool {
-	f, ok := fileOf(a.out)
-	return ok && term.IsTerminal(int(f.Fd()))
-}
-
-// supportsANSI reports whether w is a terminal that understands escape sequences for colors and
-// cursor movement. Serial consoles and shells in editors set TERM=dumb.
-func supportsANSI(w io.Writer) bool {
-	f, ok := fileOf(w)
-	kind := os.Getenv("TERM")
-	return ok && kind != "" && kind != "dumb" && term.IsTerminal(int(f.Fd()))
-}
-
-// style returns the rendering options for this terminal and language.
-func (a *app) style() report.Options {
-	width := 100
-	colour := false
-	if f, ok := fileOf(a.out); ok && a.onTerminal() {
-		colour = supportsANSI(a.out) && !a.noColour && os.Getenv("NO_COLOR") == ""
-		if w, _, err := term.GetSize(int(f.Fd())); err == nil {
-			width = w
-		}
-	}
-	return report.Options{Lang: i18n.Language(a.lang), Colour: colour, Width: width}
 }

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
@@ -23,7 +24,7 @@ func TestSnapshotDiffAsTable(t *testing.T) {
 	r := newEtcdFiles(t)
 	code, text, stderr := r.run("diff", "snap.db", "etcd", "-o", "csv")
 	lines, err := csv.NewReader(strings.NewReader(text)).ReadAll()
-	if code != codeFindings || err != nil || len(lines) < 2 || lines[0][0] != "change" || lines[0][15] != "key" {
+	if code != exit.Findings || err != nil || len(lines) < 2 || lines[0][0] != "change" || lines[0][15] != "key" {
 		t.Fatalf("%d %v\n%s%s", code, err, text, stderr)
 	}
 	changes := map[string]int{}
@@ -38,7 +39,7 @@ func TestSnapshotDiffAsTable(t *testing.T) {
 	if strings.Count(back, "\ndeleted,") != changes["created"] || changes["created"] == 0 {
 		t.Errorf("created %d, and the other way round:\n%s", changes["created"], back)
 	}
-	if code, _, stderr := r.run("diff", "snap.db", "etcd", "-o", "xlsx"); code != codeUsage || !strings.Contains(stderr, "text, json, csv") {
+	if code, _, stderr := r.run("diff", "snap.db", "etcd", "-o", "xlsx"); code != exit.Usage || !strings.Contains(stderr, "text, json, csv") {
 		t.Errorf("unknown format: %d %s", code, stderr)
 	}
 }
@@ -64,18 +65,18 @@ func TestSnapshotDiffOfSources(t *testing.T) {
 		}
 		return d
 	}
-	if d := compare(codeOK, file, "live"); d.Summary.Same == 0 || d.Summary.B.Path != "live" || d.Summary.B.Revision != w.Newest {
+	if d := compare(exit.OK, file, "live"); d.Summary.Same == 0 || d.Summary.B.Path != "live" || d.Summary.B.Revision != w.Newest {
 		t.Errorf("got %+v, want no changes", d)
 	}
 	w.Put(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "new"}})
-	if d := compare(codeFindings, file, "live"); len(d.Changes) != 1 || d.Changes[0].Name != "new" || d.Changes[0].Kind != objectdiff.Created {
+	if d := compare(exit.Findings, file, "live"); len(d.Changes) != 1 || d.Changes[0].Name != "new" || d.Changes[0].Kind != objectdiff.Created {
 		t.Errorf("got changes %+v, want one created Secret", d.Changes)
 	}
-	opened := compare(codeFindings, "--revision-a", fmt.Sprint(w.Before), file, file)
+	opened := compare(exit.Findings, "--revision-a", fmt.Sprint(w.Before), file, file)
 	if len(opened.Changes) == 0 || opened.Summary.A.Revision != w.Before {
 		t.Errorf("got %+v, want changes between the two revisions", opened)
 	}
-	if r := runInProcess(t, "snapshot", "diff", file, "vault:newest", "-c", yaml); r.code == codeOK || !strings.Contains(r.err, "vault") {
+	if r := runInProcess(t, "snapshot", "diff", file, "vault:newest", "-c", yaml); r.code == exit.OK || !strings.Contains(r.err, "vault") {
 		t.Errorf("there is no vault: exit code %d: %s", r.code, r.err)
 	}
 }
@@ -92,10 +93,10 @@ func TestSnapshotDiffOfContainers(t *testing.T) {
 	check(t, err)
 	check(t, os.WriteFile(kept, facts, 0o600))
 	r := runInProcess(t, "snapshot", "diff", "-o", "csv", file, "containers:"+kept)
-	if r.code != codeFindings || !strings.Contains(r.out, "\ncreated,pods,default,web,") || !strings.Contains(r.out, "web:2") || !strings.Contains(r.err, "skipping the pods of hm2: it hangs") {
+	if r.code != exit.Findings || !strings.Contains(r.out, "\ncreated,pods,default,web,") || !strings.Contains(r.out, "web:2") || !strings.Contains(r.err, "skipping the pods of hm2: it hangs") {
 		t.Errorf("exit code %d:\n%s%s", r.code, r.out, r.err)
 	}
-	if r := runInProcess(t, "snapshot", "diff", "containers", file); r.code != codeUsage {
+	if r := runInProcess(t, "snapshot", "diff", "containers", file); r.code != exit.Usage {
 		t.Errorf("containers as the first argument: exit code %d: %s", r.code, r.err)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cli/command/snapshot"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
@@ -18,8 +20,8 @@ func TestKeysOfAnySource(t *testing.T) {
 	keys := func(source string, flags ...string) []string {
 		t.Helper()
 		r := runInProcess(t, append([]string{"snapshot", "ls", source, "-o", "json"}, flags...)...)
-		var list keyList
-		if err := json.Unmarshal([]byte(r.out), &list); err != nil || r.code != codeOK {
+		var list snapshot.KeyList
+		if err := json.Unmarshal([]byte(r.out), &list); err != nil || r.code != exit.OK {
 			t.Fatalf("%s: exit code %d, %v: %s", source, r.code, err, r.err)
 		}
 		var out []string
@@ -38,17 +40,17 @@ func TestKeysOfAnySource(t *testing.T) {
 		if got := keys(source, flags...); !slices.Equal(got, want) {
 			t.Errorf("%s: %v\nwant %v", source, got, want)
 		}
-		if r := runInProcess(t, append([]string{"snapshot", "get", source, secret, "--raw"}, flags...)...); r.out != sealed || r.code != codeOK {
+		if r := runInProcess(t, append([]string{"snapshot", "get", source, secret, "--raw"}, flags...)...); r.out != sealed || r.code != exit.OK {
 			t.Errorf("%s: exit code %d: %q: %s", source, r.code, r.out, r.err)
 		}
 	}
 	aside := w.Aside()
 	for _, command := range [][]string{{"inspect"}, {"check"}, {"salvage", "--to", filepath.Join(t.TempDir(), "s.db")}} {
-		if r := runInProcess(t, append(append([]string{"snapshot"}, command...), aside)...); r.code != codeOK && !strings.Contains(r.out, "L2  passed") { // its synthetic objects may fail L3
+		if r := runInProcess(t, append(append([]string{"snapshot"}, command...), aside)...); r.code != exit.OK && !strings.Contains(r.out, "L2  passed") { // its synthetic objects may fail L3
 			t.Errorf("%s of a renamed member directory: exit code %d: %s%s", command[0], r.code, r.out, r.err)
 		}
 	}
-	if r := runInProcess(t, "snapshot", "ls", filepath.Join(t.TempDir(), "none")); r.code != codeError {
+	if r := runInProcess(t, "snapshot", "ls", filepath.Join(t.TempDir(), "none")); r.code != exit.Error {
 		t.Errorf("exit code %d: %s", r.code, r.err)
 	}
 }

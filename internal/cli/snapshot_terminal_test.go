@@ -12,6 +12,10 @@ import (
 	"go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/cli/command/snapshot"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/session"
 )
 
 // hostileName clears a terminal, rings its bell and fakes a line of output. It is also invalid UTF-8.
@@ -91,7 +95,7 @@ func TestSnapshotEscapesControlCharacters(t *testing.T) {
 func TestSnapshotKeyBytes(t *testing.T) {
 	r := newHostileFiles(t)
 	want := "/registry/configmaps/default/" + hostileName
-	var list struct{ Keys []keyLine }
+	var list struct{ Keys []snapshot.KeyLine }
 	code, text, stderr := r.run("ls", "snap"+hostileName, "-o", "json")
 	if err := json.Unmarshal([]byte(text), &list); err != nil {
 		t.Fatalf("%d %v %s%s", code, err, text, stderr)
@@ -104,7 +108,7 @@ func TestSnapshotKeyBytes(t *testing.T) {
 			t.Errorf("%q has keyBytes although it is valid UTF-8", l.Key)
 		}
 	}
-	var one keyLine
+	var one snapshot.KeyLine
 	_, text, stderr = r.run("get", "snap"+hostileName, want, "-o", "json")
 	if err := json.Unmarshal([]byte(text), &one); err != nil || found != 1 || string(one.KeyBytes) != want {
 		t.Errorf("%d in the list, %q alone: %v %s%s", found, one.KeyBytes, err, text, stderr)
@@ -155,8 +159,8 @@ func TestRestoreLikeEtcdutl(t *testing.T) {
 	}
 	// The flag comes before the command, as in etcd's own tests.
 	var out, stderr bytes.Buffer
-	a := &app{in: strings.NewReader(""), out: &out, err: &stderr, version: "test"}
-	if code := execute(t.Context(), a, []string{"--write-out", "json", "snapshot", "status", r.path("snap.db")}); code != 0 {
+	sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &stderr}, Version: "test"}
+	if code := execute(t.Context(), sess, []string{"--write-out", "json", "snapshot", "status", r.path("snap.db")}); code != 0 {
 		t.Errorf("status: %d %s%s", code, &out, &stderr)
 	}
 	// etcd's tests decode only the line with totalKey, and read these fields.

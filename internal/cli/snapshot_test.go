@@ -14,6 +14,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -96,7 +99,7 @@ func (r etcdFiles) run(args ...string) (code int, out, stderr string) {
 		list = append(list, a)
 	}
 	var o, e bytes.Buffer
-	code = execute(r.t.Context(), &app{in: strings.NewReader(""), out: &o, err: &e, version: "test"}, list)
+	code = execute(r.t.Context(), &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &o, Err: &e}, Version: "test"}, list)
 	return code, o.String(), e.String()
 }
 
@@ -201,7 +204,7 @@ func TestSnapshotSalvagePairsDBAndWAL(t *testing.T) {
 	if code, text, stderr := r.run("salvage", "only-wal", "--to", filepath.Join(t.TempDir(), "x")); code != 0 || !strings.Contains(text, "revision           13, 10 keys") || !strings.Contains(text, "alone, which starts at the first entry") {
 		t.Errorf("WAL without a db: %d %s%s", code, text, stderr)
 	}
-	if code, text, _ := r.run("inspect", "only-wal"); code != codeFindings || !strings.Contains(text, "db-missing") {
+	if code, text, _ := r.run("inspect", "only-wal"); code != exit.Findings || !strings.Contains(text, "db-missing") {
 		t.Errorf("WAL without a db: %d %s", code, text)
 	}
 }
@@ -233,7 +236,7 @@ func TestSnapshotWriters(t *testing.T) {
 		t.Errorf("%d %s%s", code, text, stderr)
 	}
 	for _, bad := range []string{"--bump-revision 5", "--target-version 2.3", "--target-version 3.9", "--all-members x --name y"} {
-		if code, text, _ := r.run(append([]string{"restore", out}, strings.Fields(bad)...)...); code != codeUsage {
+		if code, text, _ := r.run(append([]string{"restore", out}, strings.Fields(bad)...)...); code != exit.Usage {
 			t.Errorf("restore %s: %d %s", bad, code, text)
 		}
 	}
@@ -308,7 +311,7 @@ func TestSnapshotLastResort(t *testing.T) {
 	r.write("broken/member/snap/db", b)
 	code, text, stderr = r.run("salvage", "broken", "--to", out+"2", "--last-resort", "-o", "json")
 	var doc struct{ Kind string }
-	if code == 0 || code == codeFindings && (json.Unmarshal([]byte(text), &doc) != nil || doc.Kind != "SnapshotScavenge") {
+	if code == 0 || code == exit.Findings && (json.Unmarshal([]byte(text), &doc) != nil || doc.Kind != "SnapshotScavenge") {
 		t.Errorf("%d %s%s", code, text, stderr)
 	}
 }

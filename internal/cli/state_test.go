@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -149,9 +150,9 @@ func (s *fixture) checkVerified(c casefile.Case) {
 			s.t.Errorf("step %s is not done", step.ID)
 		}
 	}
-	want := expectations()[s.scenario]
-	if string(want.scenario) != string(c.Plan.Scenario) || want.kind != c.Plan.Source.Kind {
-		s.t.Errorf("recovered %s from %s, want %s from %s", c.Plan.Scenario, c.Plan.Source.Kind, want.scenario, want.kind)
+	want := democmd.Expectations()[s.scenario]
+	if string(want.Scenario) != string(c.Plan.Scenario) || want.Kind != c.Plan.Source.Kind {
+		s.t.Errorf("recovered %s from %s, want %s from %s", c.Plan.Scenario, c.Plan.Source.Kind, want.Scenario, want.Kind)
 	}
 }
 

@@ -17,6 +17,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/etcd"
@@ -186,7 +189,7 @@ func TestIntegrationUndelete(t *testing.T) {
 	}
 	s.remove(recreate.Ref{Version: "v1", Resource: "namespaces", Kind: "Namespace", Name: "shop"})
 
-	preview := s.salvor(codeOK, "undelete", "--all-in", "shop", "--dry-run")
+	preview := s.salvor(exit.OK, "undelete", "--all-in", "shop", "--dry-run")
 	for _, want := range []string{"TO CREATE: 14", "Deployment shop/web", "ReplicaSet shop/web-1: their controllers recreate them", "PersistentVolumeClaim shop/data-old-0: the volume is gone (gone)",
 		"kubectl scale statefulsets/old -n shop --replicas=1", "PersistentVolume kept waits for its PVC again"} {
 		if !strings.Contains(unwrapped(preview), want) {
@@ -198,21 +201,21 @@ func TestIntegrationUndelete(t *testing.T) {
 	}
 
 	ctx, stop := context.WithCancel(t.Context())
-	a := &app{in: strings.NewReader(""), out: &strings.Builder{}, err: &strings.Builder{}, version: "dev", at: func(p run.Point, _ plan.StepID) {
+	sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &strings.Builder{}, Err: &strings.Builder{}}, Version: "dev", At: func(p run.Point, _ plan.StepID) {
 		if p == run.AfterStarted {
 			stop()
 		}
 	}}
-	if code := execute(ctx, a, []string{"undelete", "--all-in", "shop", "--yes", "-c", s.at("salvor.yaml"), "--cases", s.at("cases")}); code == codeOK {
+	if code := execute(ctx, sess, []string{"undelete", "--all-in", "shop", "--yes", "-c", s.at("salvor.yaml"), "--cases", s.at("cases")}); code == exit.OK {
 		t.Fatal("undelete was not interrupted")
 	}
-	s.salvor(codeOK, "resume")
+	s.salvor(exit.OK, "resume")
 	s.checkRestored(before)
 	s.checkNoSecretLeaked()
 
 	cases, err := os.ReadDir(s.at("cases"))
 	check(t, err)
-	out := s.salvor(codeOK, "rollback", cases[0].Name(), "--yes")
+	out := s.salvor(exit.OK, "rollback", cases[0].Name(), "--yes")
 	if !strings.Contains(unwrapped(out), "Custom resources will be deleted (Widget.example.com). Their operator may then delete") || strings.Contains(unwrapped(out), "othing is lost") || strings.Contains(unwrapped(out), "no data is lost") {
 		t.Errorf("the plan does not warn of the operator:\n%s", out)
 	}
@@ -228,7 +231,7 @@ func TestIntegrationUndelete(t *testing.T) {
 func (s apiFixture) undeleteIntoOtherCluster() {
 	s.Helper()
 	other := apiserver.Start(s.TB)
-	out := unwrapped(s.salvor(codeFindings, "undelete", "--all-in", "shop", "--to", other.Kubeconfig, "--yes"))
+	out := unwrapped(s.salvor(exit.Findings, "undelete", "--all-in", "shop", "--to", other.Kubeconfig, "--yes"))
 	if !strings.Contains(out, "Widget.example.com shop/main: this API server does not serve that kind") {
 		s.Errorf("the output does not report the missing CRD:\n%s", out)
 	}
@@ -311,36 +314,36 @@ func TestIntegrationUndeleteRefused(t *testing.T) {
 	s.addRejectingWebhook()
 	s.create(core + `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"taken"},"data":{"a":"new","b":"more"}}`)
 	wait.For(t, "the webhook is asked", func() bool {
-		return strings.Contains(s.salvor(codeOK, "undelete", "cm/disliked", "--dry-run"), "strict.example.com")
+		return strings.Contains(s.salvor(exit.OK, "undelete", "cm/disliked", "--dry-run"), "strict.example.com")
 	})
-	s.salvor(codeFindings, "undelete", "cm/disliked", "--yes")
+	s.salvor(exit.Findings, "undelete", "cm/disliked", "--yes")
 	taken := recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "default", Name: "taken"}
-	if out := s.salvor(codeFindings, "undelete", "cm/taken", "--yes"); !strings.Contains(unwrapped(out), "they already exist but differ") {
+	if out := s.salvor(exit.Findings, "undelete", "cm/taken", "--yes"); !strings.Contains(unwrapped(out), "they already exist but differ") {
 		t.Errorf("taken:\n%s", out)
 	}
 	for _, x := range []struct {
 		conflict string
 		want     fields
 	}{{"merge", fields{"a": "old", "b": "more"}}, {"replace", fields{"a": "old"}}} {
-		out := s.salvor(codeOK, "undelete", "cm/taken", "--yes", "--conflict", x.conflict)
+		out := s.salvor(exit.OK, "undelete", "cm/taken", "--yes", "--conflict", x.conflict)
 		if o, _ := s.get(taken); cmp.Diff(x.want, o["data"]) != "" {
 			t.Errorf("%s: %v\n%s", x.conflict, o["data"], out)
 		}
 	}
-	if out := s.salvor(codeOK, "undelete", "cm/taken", "--yes"); !strings.Contains(unwrapped(out), "they already exist and are identical") {
+	if out := s.salvor(exit.OK, "undelete", "cm/taken", "--yes"); !strings.Contains(unwrapped(out), "they already exist and are identical") {
 		t.Errorf("nothing to do:\n%s", out)
 	}
 
 	// One rejected object does not block the others, and no command reports complete success.
 	s.remove(taken)
 	const partly = "Only partly done. Requested objects that are NOT restored (1): ConfigMap default/disliked."
-	folder := s.wantOutput(codeFindings, "undelete cm -n default --yes", partly, "!Done and verified")
+	folder := s.wantOutput(exit.Findings, "undelete cm -n default --yes", partly, "!Done and verified")
 	if _, there := s.get(taken); !there {
 		t.Errorf("%s was not restored", taken)
 	}
-	s.wantOutput(codeFindings, "verify "+folder, partly)
-	s.wantOutput(codeOK, "report "+folder+" -o json", `"outcome": "incomplete"`)
-	s.wantOutput(codeOK, "rollback --yes "+folder)
+	s.wantOutput(exit.Findings, "verify "+folder, partly)
+	s.wantOutput(exit.OK, "report "+folder+" -o json", `"outcome": "incomplete"`)
+	s.wantOutput(exit.OK, "rollback --yes "+folder)
 }
 
 // TestIntegrationUndeleteAt restores an earlier version of an object, and restores objects from a
@@ -376,18 +379,18 @@ func TestIntegrationUndeleteAt(t *testing.T) {
 			t.Errorf("got data %v, want %s", o["data"], want)
 		}
 	}
-	s.salvor(codeOK, "undelete", "cm/settings", "--at", good.UTC().Format(time.RFC3339), "--conflict", "replace", "--yes")
+	s.salvor(exit.OK, "undelete", "cm/settings", "--at", good.UTC().Format(time.RFC3339), "--conflict", "replace", "--yes")
 	holds("good")
-	s.salvor(codeError, "undelete", "cm/settings", "--at", "5h")
+	s.salvor(exit.Error, "undelete", "cm/settings", "--at", "5h")
 
 	s.remove(settings)
-	s.salvor(codeOK, "undelete", "cm/settings", "--from", file, "--yes")
+	s.salvor(exit.OK, "undelete", "cm/settings", "--from", file, "--yes")
 	holds("good")
 	tarball := s.velero(settings)
 	s.remove(settings)
-	s.salvor(codeOK, "undelete", "cm/settings", "--from", "velero:"+tarball, "--yes")
+	s.salvor(exit.OK, "undelete", "cm/settings", "--from", "velero:"+tarball, "--yes")
 	holds("good")
-	if out := s.salvor(codeError, "undelete", "cm/settings", "--from", s.foreignSnapshot(), "--yes"); !strings.Contains(out, "is from another cluster") {
+	if out := s.salvor(exit.Error, "undelete", "cm/settings", "--from", s.foreignSnapshot(), "--yes"); !strings.Contains(out, "is from another cluster") {
 		t.Errorf("a source of another cluster was accepted:\n%s", out)
 	}
 }
@@ -438,8 +441,8 @@ func TestIntegrationUndeleteFromVault(t *testing.T) {
 	t.Parallel()
 	s := newAPIFixture(t)
 	made := s.create(`/api/v1/namespaces/default/secrets {"apiVersion":"v1","kind":"Secret","metadata":{"name":"password"},"data":{"p":"b2xk"}}`)
-	s.salvor(codeOK, "vault", "init")
-	s.salvor(codeFindings, "backup")    // there are no manifests
+	s.salvor(exit.OK, "vault", "init")
+	s.salvor(exit.Findings, "backup")   // there are no manifests
 	time.Sleep(1100 * time.Millisecond) // --at has a resolution of one second here
 	first := time.Now()
 	for r, was := range made {
@@ -447,18 +450,18 @@ func TestIntegrationUndeleteFromVault(t *testing.T) {
 		_, _, err := s.api.Replace(t.Context(), r.Path(), was, client.WriteOptions{Manager: "people"})
 		check(t, err)
 	}
-	s.salvor(codeFindings, "backup") // there are no manifests
+	s.salvor(exit.Findings, "backup") // there are no manifests
 	for r := range made {
 		for _, x := range []struct {
 			want string
 			args []string
 		}{{"bmV3", nil}, {"b2xk", []string{"--at", first.UTC().Format(time.RFC3339)}}} {
 			s.remove(r)
-			s.salvor(codeOK, append([]string{"undelete", "secret/password", "--from", "vault:newest", "--yes"}, x.args...)...)
+			s.salvor(exit.OK, append([]string{"undelete", "secret/password", "--from", "vault:newest", "--yes"}, x.args...)...)
 			if now, _ := s.get(r); cmp.Diff(fields{"p": x.want}, now["data"]) != "" {
 				t.Errorf("%q restored %v, want %s", x.args, now["data"], x.want)
 			}
 		}
 	}
-	s.salvor(codeError, "undelete", "secret/password", "--from", "vault:newest", "--at", "2020-01-01T00:00:00Z")
+	s.salvor(exit.Error, "undelete", "secret/password", "--from", "vault:newest", "--at", "2020-01-01T00:00:00Z")
 }

@@ -11,17 +11,19 @@ import (
 	"testing"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
 	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
-
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // etcdFixture is a real etcd with Kubernetes objects, and a salvor.yaml for it.
@@ -83,8 +85,8 @@ func (r etcdFixture) renew(at time.Time) {
 func (r etcdFixture) salvor(code int, args ...string) string {
 	r.Helper()
 	var out, stderr strings.Builder
-	a := &app{in: strings.NewReader(""), out: &out, err: &stderr, version: "dev"}
-	if got := execute(r.Context(), a, append(args, "-c", r.at("salvor.yaml"), "--cases", r.at("cases"))); got != code {
+	sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &stderr}, Version: "dev"}
+	if got := execute(r.Context(), sess, append(args, "-c", r.at("salvor.yaml"), "--cases", r.at("cases"))); got != code {
 		r.Errorf("%q: exit code %d, want %d: %s%s", args, got, code, out.String(), stderr.String())
 	}
 	return out.String() + stderr.String()
@@ -115,7 +117,7 @@ func TestListDeleted(t *testing.T) {
 			Between    struct{ After, Before time.Time }
 		}
 	}
-	out := r.salvor(codeOK, "undelete", "-o", "json")
+	out := r.salvor(exit.OK, "undelete", "-o", "json")
 	if err := json.Unmarshal([]byte(out), &doc); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -131,13 +133,13 @@ func TestListDeleted(t *testing.T) {
 			t.Errorf("%d: %+v, want %s", i, o, want.name)
 		}
 	}
-	text := r.salvor(codeOK, "undelete")
+	text := r.salvor(exit.OK, "undelete")
 	for _, want := range []string{"about " + noon.Add(5*time.Second).Local().Format(time.TimeOnly), "Deployment shop/web", "1 more are not shown", "salvor undelete deployments/web -n shop"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the list lacks %q:\n%s", want, text)
 		}
 	}
-	if zh := r.salvor(codeOK, "undelete", "--lang", "zh"); !strings.Contains(zh, "删除时间") {
+	if zh := r.salvor(exit.OK, "undelete", "--lang", "zh"); !strings.Contains(zh, "删除时间") {
 		t.Errorf("in Chinese:\n%s", zh)
 	}
 
@@ -152,15 +154,15 @@ func TestListDeleted(t *testing.T) {
 		{[]string{"-l", "app=web"}, []string{"no objects with the labels app=web"}},
 		{[]string{"deploy/web"}, []string{"no API server responded"}},
 	} {
-		out := r.salvor(codeError, append([]string{"undelete"}, x.args...)...)
+		out := r.salvor(exit.Error, append([]string{"undelete"}, x.args...)...)
 		if slices.ContainsFunc(x.want, func(w string) bool { return !strings.Contains(out, w) }) {
 			t.Errorf("undelete %q says:\n%s\nwant %q", x.args, out, x.want)
 		}
 	}
-	r.salvor(codeUsage, "undelete", "deploy/web", "--conflict", "fight")
-	r.salvor(codeUsage, "undelete", "--all-in", "shop", "-n", "shop")
-	r.salvor(codeUsage, "undelete", "deploy/web", "--at", "noon")
-	r.salvor(codeUsage, "undelete", "--from", "vault:newest")
+	r.salvor(exit.Usage, "undelete", "deploy/web", "--conflict", "fight")
+	r.salvor(exit.Usage, "undelete", "--all-in", "shop", "-n", "shop")
+	r.salvor(exit.Usage, "undelete", "deploy/web", "--at", "noon")
+	r.salvor(exit.Usage, "undelete", "--from", "vault:newest")
 	if left, err := os.ReadDir(r.at("cases")); err == nil && len(left) > 0 {
 		t.Errorf("failed commands created cases: %v", left)
 	}

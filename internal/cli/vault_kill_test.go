@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/retention"
@@ -28,8 +29,8 @@ func TestIntegrationVaultKilled(t *testing.T) {
 		c.Backup.Scratch = k.path("scratch")
 	})
 	check(t, os.Mkdir(k.path("scratch"), 0o700))
-	k.must(codeOK, "vault", "init")
-	k.must(codeOK, "backup", "--prove")
+	k.must(exit.OK, "vault", "init")
+	k.must(exit.OK, "backup", "--prove")
 	cfg, err := config.Load(k.path("salvor.yaml"))
 	check(t, err)
 	kills := sample.Size(20, 50)
@@ -69,14 +70,14 @@ func TestIntegrationVaultKilled(t *testing.T) {
 	if total < kills/2 {
 		t.Errorf("only %d of %d were killed in time", total, kills)
 	}
-	k.must(codeOK, "backup", "--prove")
-	k.must(codeOK, "vault", "complete")
-	k.must(codeOK, "vault", "prune")
-	k.must(codeOK, "vault", "check", "--all")
+	k.must(exit.OK, "backup", "--prove")
+	k.must(exit.OK, "vault", "complete")
+	k.must(exit.OK, "vault", "prune")
+	k.must(exit.OK, "vault", "check", "--all")
 	if left, err := filepath.Glob(k.path("scratch", "*")); err != nil || len(left) != 0 {
 		t.Errorf("test restores left files behind: %v, %v", left, err)
 	}
-	if e := k.must(codeOK, "vault", "get", "--snapshot", k.path("snap.db")); !strings.Contains(e.out, "proven") {
+	if e := k.must(exit.OK, "vault", "get", "--snapshot", k.path("snap.db")); !strings.Contains(e.out, "proven") {
 		t.Errorf("no proven backup at the end:\n%s", e.out)
 	}
 }

@@ -5,6 +5,10 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
 )
 
 // TestVaultWithoutConfig checks that without salvor.yaml, the hint is to pass --target rather than to
@@ -17,8 +21,8 @@ func TestVaultWithoutConfig(t *testing.T) {
 	t.Setenv("SALVOR_CONFIG", "")
 	for _, command := range []string{"put-back", "ls", "status"} {
 		var out, stderr bytes.Buffer
-		a := &app{in: strings.NewReader(""), out: &out, err: &stderr, version: "test"}
-		if code := execute(t.Context(), a, []string{"vault", command}); code != codeError || !strings.Contains(stderr.String(), "--target") || strings.Contains(stderr.String(), "salvor init` to discover") {
+		sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &stderr}, Version: "test"}
+		if code := execute(t.Context(), sess, []string{"vault", command}); code != exit.Error || !strings.Contains(stderr.String(), "--target") || strings.Contains(stderr.String(), "salvor init` to discover") {
 			t.Errorf("vault %s: %d %s", command, code, stderr.String())
 		}
 	}

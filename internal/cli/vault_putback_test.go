@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
@@ -31,20 +32,20 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 			}
 		}
 	})
-	k.must(codeOK, "vault", "init")
-	id := k.backUp(codeOK)
-	k.must(codeOK, "vault", "prove")
+	k.must(exit.OK, "vault", "init")
+	id := k.backUp(exit.OK)
+	k.must(exit.OK, "vault", "prove")
 	names := []string{k.cluster.Config().Hosts[0].Name, k.cluster.Config().Hosts[1].Name}
 	hosts := []string{"--host", names[0], "--host", names[1]}
 	blank := func(code int, args ...string) processResult {
 		t.Helper()
 		return k.runWithoutConfig(code, slices.Concat([]string{"vault", "put-back", "--target", k.path("disk1"), "--identity", k.path("key.txt"), "--cases", k.path("cases")}, hosts, args)...)
 	}
-	if e := blank(codeOK, "--yes"); strings.Contains(e.out, " 0 identical") || !strings.Contains(e.out, names[0]+": 0 written, 0 replaced") {
+	if e := blank(exit.OK, "--yes"); strings.Contains(e.out, " 0 identical") || !strings.Contains(e.out, names[0]+": 0 written, 0 replaced") {
 		t.Errorf("want no changes while nothing is missing:\n%s", e.out)
 	}
 	check(t, os.Remove(pki))
-	if e := blank(codeUnseen, "--yes"); !strings.Contains(e.out, "is running on the host") || exists(pki) {
+	if e := blank(exit.Unseen, "--yes"); !strings.Contains(e.out, "is running on the host") || exists(pki) {
 		t.Errorf("want a refusal while etcd is running:\n%s", e.out)
 	}
 	check(t, k.cluster.KillAll())
@@ -52,16 +53,16 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 	for path, text := range map[string]string{k.path("plane", "hosts"): "of the new machine"} {
 		check(t, os.WriteFile(path, []byte(text), 0o644))
 	}
-	e := blank(codeOK, "--dry-run")
+	e := blank(exit.OK, "--dry-run")
 	if !strings.Contains(e.out, "2 missing") || !strings.Contains(e.out, "nothing was changed") || exists(pki) {
 		t.Errorf("the dry run:\n%s", e.out)
 	}
-	blank(codeStopped).wantStderr(t, "add --yes")
+	blank(exit.Stopped).wantStderr(t, "add --yes")
 	if exists(pki) {
 		t.Fatal("written without approval")
 	}
 	// All hosts share one file system, so the first one restores the files for the others.
-	e = blank(codeOK, "--yes")
+	e = blank(exit.OK, "--yes")
 	if !strings.Contains(e.out, names[0]+": 2 written, 0 replaced") || !strings.Contains(e.out, "Wrote salvor.yaml") || !strings.Contains(e.out, "salvor recover") {
 		t.Errorf("put back:\n%s%s", e.out, e.err)
 	}
@@ -72,12 +73,12 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 	}
 	// An existing file is kept unless --replace names it.
 	check(t, os.WriteFile(pki, []byte("another key"), 0o600))
-	if e := blank(codeOK, "--yes", id); !strings.Contains(e.out, "keep     "+pki+": content") || !strings.Contains(e.out, "0 written, 0 replaced") {
+	if e := blank(exit.OK, "--yes", id); !strings.Contains(e.out, "keep     "+pki+": content") || !strings.Contains(e.out, "0 written, 0 replaced") {
 		t.Errorf("want the differing file kept:\n%s", e.out)
 	}
 	both := hosts
 	hosts = hosts[:2] // two hosts on one file system would undo each other's rollback
-	e = blank(codeOK, "--yes", "--replace", k.path("plane"))
+	e = blank(exit.OK, "--yes", "--replace", k.path("plane"))
 	if b, err := os.ReadFile(pki); err != nil || !strings.HasPrefix(string(b), "of the backup") {
 		t.Errorf("not replaced: %q, %v\n%s", b, err, e.out)
 	}
@@ -88,17 +89,17 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 	}
 	_, rest, _ = strings.Cut(e.out, "`salvor rollback ")
 	caseName, _, _ := strings.Cut(rest, "`")
-	k.must(codeOK, "verify", caseName)
-	k.must(codeOK, "rollback", caseName, "--yes")
+	k.must(exit.OK, "verify", caseName)
+	k.must(exit.OK, "rollback", caseName, "--yes")
 	if b, err := os.ReadFile(pki); err != nil || string(b) != "another key" {
 		t.Errorf("rolled back: %q, %v", b, err)
 	}
-	k.must(codeVerdict, "verify", caseName)
-	blank(codeUsage, "--at", "nobody=root@10.0.0.1")
+	k.must(exit.Verdict, "verify", caseName)
+	blank(exit.Usage, "--at", "nobody=root@10.0.0.1")
 	hosts = both
 	// A host that was local when the backup was taken is remote now. --at gives its address, and it
 	// is then reached like any other host.
-	e = blank(codeFindings, "--yes", "--at", names[1]+"="+ssh.User+"@"+ssh.Address())
+	e = blank(exit.Findings, "--yes", "--at", names[1]+"="+ssh.User+"@"+ssh.Address())
 	if !strings.Contains(e.out, "NOT DONE  "+names[1]+": ") || !strings.Contains(e.out, "known-hosts accept "+names[1]) || !strings.Contains(e.out, names[0]+": 0 written") {
 		t.Errorf("want the unknown host key reported:\n%s", e.out)
 	}
@@ -110,16 +111,16 @@ func TestPutBackContinuesAfterAFailedCopy(t *testing.T) {
 	check(t, os.Mkdir(k.path("plane"), 0o755))
 	check(t, os.WriteFile(key, []byte("of the backup"), 0o600))
 	k.configure(func(c *cluster.Config) { c.Backup.Files = []string{k.path("plane")} })
-	k.must(codeOK, "vault", "init")
-	k.backUp(codeOK)
+	k.must(exit.OK, "vault", "init")
+	k.backUp(exit.OK)
 	check(t, k.cluster.KillAll())
 	check(t, os.Remove(key))
 	broken, other := k.cluster.Config().Hosts[0], k.cluster.Config().Hosts[1]
 	check(t, os.MkdirAll(broken.StatePath(), 0o700))
 	check(t, os.WriteFile(broken.FetchedPath(), nil, 0o600)) // a file where the directory belongs
 
-	k.must(codeUnseen, "vault", "put-back", "--yes", "--host", broken.Name).wantStdout(t, "NOT DONE "+broken.Name)
-	k.must(codeFindings, "vault", "put-back", "--yes", "--host", broken.Name, "--host", other.Name).
+	k.must(exit.Unseen, "vault", "put-back", "--yes", "--host", broken.Name).wantStdout(t, "NOT DONE "+broken.Name)
+	k.must(exit.Findings, "vault", "put-back", "--yes", "--host", broken.Name, "--host", other.Name).
 		wantStdout(t, "NOT DONE "+broken.Name, other.Name+": 1 written")
 	if !exists(key) {
 		t.Error("the file was not put back")

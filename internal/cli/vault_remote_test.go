@@ -12,6 +12,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 	"github.com/salvor-project/salvor/test/s3server"
@@ -41,47 +42,47 @@ func TestVaultRemoteTargets(t *testing.T) {
 		}
 	})
 	// An empty mount point must not be taken for a tape.
-	k.must(codeFindings, "vault", "init").wantStderr(t, "")
-	k.must(codeFindings, "backup", "-o", "json")
+	k.must(exit.Findings, "vault", "init").wantStderr(t, "")
+	k.must(exit.Findings, "backup", "-o", "json")
 	if left, err := os.ReadDir(k.path("tape")); err != nil || len(left) != 0 {
 		t.Errorf("something was written into an empty mount point: %v, %v", left, err)
 	}
-	k.must(codeOK, "vault", "init", "--label", "TAPE-07")
-	k.must(codeOK, "vault", "complete")
-	k.must(codeOK, "vault", "prove")
-	k.must(codeOK, "vault", "status")
+	k.must(exit.OK, "vault", "init", "--label", "TAPE-07")
+	k.must(exit.OK, "vault", "complete")
+	k.must(exit.OK, "vault", "prove")
+	k.must(exit.OK, "vault", "status")
 	check(t, os.Rename(k.path("tape"), k.path("safe"))) // the tape is taken out
 	check(t, os.Mkdir(k.path("tape"), 0o700))
-	e := k.must(codeOK, "vault", "status")
+	e := k.must(exit.OK, "vault", "status")
 	if !strings.Contains(e.out, "tape/TAPE-07") || !strings.Contains(e.out, "offline 1") {
 		t.Errorf("the removed tape is not counted:\n%s", e.out)
 	}
 
 	// The bucket's key expires.
 	k.credentials("wrong")
-	k.must(codeFindings, "vault", "ls").wantStderr(t, "the access key is wrong or has expired")
-	k.must(codeFindings, "backup", "-o", "json")
-	k.must(codeFindings, "vault", "status")
-	e = k.must(codeError, "vault", "prune")
+	k.must(exit.Findings, "vault", "ls").wantStderr(t, "the access key is wrong or has expired")
+	k.must(exit.Findings, "backup", "-o", "json")
+	k.must(exit.Findings, "vault", "status")
+	e = k.must(exit.Error, "vault", "prune")
 	e.wantStderr(t, "nothing was deleted")
 	if strings.Contains(e.err+e.out, s3server.SecretKey) {
 		t.Error("a secret is in a message")
 	}
 	k.credentials(s3server.SecretKey)
-	k.must(codeOK, "vault", "complete")
-	k.must(codeOK, "vault", "ls")
+	k.must(exit.OK, "vault", "complete")
+	k.must(exit.OK, "vault", "ls")
 	id := k.backUpAnyway()
-	k.must(codeOK, "vault", "prove", id)
+	k.must(exit.OK, "vault", "prove", id)
 
 	// Only the bucket is left, and a host without salvor.yaml.
 	check(t, k.cluster.KillAll())
 	check(t, os.RemoveAll(k.path("far")))
 	target := fmt.Sprintf("s3://plane/prod?endpoint=%s&pathStyle=true&credentials=%s", url.QueryEscape("http://"+s3.Endpoint), url.QueryEscape(k.path("credentials")))
-	e = k.runWithoutConfig(codeOK, "vault", "get", "--target", target, "--identity", k.path("key.txt"), "--snapshot", k.path("snap.db"), "--salvor-yaml", k.path("was.yaml"))
+	e = k.runWithoutConfig(exit.OK, "vault", "get", "--target", target, "--identity", k.path("key.txt"), "--snapshot", k.path("snap.db"), "--salvor-yaml", k.path("was.yaml"))
 	if !strings.Contains(e.out, id) {
 		t.Errorf("did not fetch the newest proven backup:\n%s", e.out)
 	}
-	k.runWithoutConfig(codeUsage, "vault", "ls", "--target", "s3://key:secret@plane?endpoint=x")
+	k.runWithoutConfig(exit.Usage, "vault", "ls", "--target", "s3://key:secret@plane?endpoint=x")
 }
 
 // credentials writes the bucket's credentials file.
@@ -94,7 +95,7 @@ func (k *vaultFixture) credentials(secret string) {
 // backUpAnyway takes a backup while one target, such as a removed tape, cannot get a copy.
 func (k *vaultFixture) backUpAnyway() string {
 	k.t.Helper()
-	return k.backUp(codeFindings)
+	return k.backUp(exit.Findings)
 }
 
 // TestIntegrationVaultOverSSH backs up a cluster whose snapshot and keys are read through a real sshd.
@@ -107,11 +108,11 @@ func TestIntegrationVaultOverSSH(t *testing.T) {
 				KnownHosts: ssh.KnownHosts, StateDir: h.StateDir}
 		}
 	})
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	revision, hash := k.hash()
-	id := k.backUp(codeOK)
-	k.must(codeOK, "vault", "prove", id)
-	k.must(codeOK, "vault", "get", "--snapshot", k.path("snap.db"), "--bundle", k.path("plane"))
+	id := k.backUp(exit.OK)
+	k.must(exit.OK, "vault", "prove", id)
+	k.must(exit.OK, "vault", "get", "--snapshot", k.path("snap.db"), "--bundle", k.path("plane"))
 	h, err := datadir.HashKVOf(t.Context(), k.path("snap.db"), revision)
 	check(t, err)
 	if h.Hash != hash {

@@ -14,9 +14,12 @@ import (
 	"filippo.io/age"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -91,7 +94,7 @@ func (k *vaultFixture) backUp(code int) string {
 			Missing  []struct{ Code string }
 			Cluster  struct{ Name, ID string }
 		}
-		Targets []targetLine
+		Targets []vaultcmd.TargetLine
 	}
 	k.document(code, &done, "backup")
 	if done.Manifest.Cluster.ID == "" || done.Manifest.Revision == 0 {
@@ -116,13 +119,13 @@ func (k *vaultFixture) hash() (int64, uint32) {
 // a fresh host from one target.
 func TestVaultAllLost(t *testing.T) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	revision, hash := k.hash()
-	id := k.backUp(codeOK)
-	k.must(codeOK, "vault", "prove")
-	k.must(codeOK, "vault", "status")
-	k.must(codeOK, "vault", "key", "check")
-	k.must(codeOK, "vault", "check")
+	id := k.backUp(exit.OK)
+	k.must(exit.OK, "vault", "prove")
+	k.must(exit.OK, "vault", "status")
+	k.must(exit.OK, "vault", "key", "check")
+	k.must(exit.OK, "vault", "check")
 
 	check(t, k.cluster.KillAll())
 	cfg := k.cluster.Config()
@@ -135,8 +138,8 @@ func TestVaultAllLost(t *testing.T) {
 	check(t, err)
 	check(t, os.Rename(k.path("salvor.yaml"), k.path("was.yaml")))
 	blank := []string{"--target", k.path("disk2"), "--identity", k.path("key.txt")}
-	k.runWithoutConfig(codeOK, append([]string{"vault", "ls"}, blank...)...)
-	e := k.runWithoutConfig(codeOK, append([]string{"vault", "get", "--snapshot", k.path("snap.db"), "--bundle", k.path("plane"), "--salvor-yaml", k.path("salvor.yaml")}, blank...)...)
+	k.runWithoutConfig(exit.OK, append([]string{"vault", "ls"}, blank...)...)
+	e := k.runWithoutConfig(exit.OK, append([]string{"vault", "get", "--snapshot", k.path("snap.db"), "--bundle", k.path("plane"), "--salvor-yaml", k.path("salvor.yaml")}, blank...)...)
 	if !strings.Contains(e.out, id) || !strings.Contains(e.out, "proven 20") {
 		t.Errorf("the output does not name the proven backup:\n%s", e.out)
 	}
@@ -152,7 +155,7 @@ func TestVaultAllLost(t *testing.T) {
 	if h.Hash != hash {
 		t.Errorf("HashKV at %d is %d, it was %d", revision, h.Hash, hash)
 	}
-	e = k.runWithoutConfig(codeOK, append([]string{"snapshot", "restore", "vault:newest", "--data-dir", k.path("restored"), "--new-token"}, blank...)...)
+	e = k.runWithoutConfig(exit.OK, append([]string{"snapshot", "restore", "vault:newest", "--data-dir", k.path("restored"), "--new-token"}, blank...)...)
 	if !strings.Contains(e.out, id) || !strings.Contains(e.out, "target1") {
 		t.Errorf("the output does not name the backup and its target:\n%s", e.out)
 	}
@@ -171,7 +174,7 @@ func (k *vaultFixture) recoverFrom(h datadir.KVHash) {
 	k.configure(func(c *cluster.Config) {
 		c.Snapshots = []cluster.SnapshotPlace{{Host: c.Hosts[0].Name, Path: k.path("snap.db")}}
 	})
-	k.must(codeOK, "recover", "--accept-loss", "unknown")
+	k.must(exit.OK, "recover", "--accept-loss", "unknown")
 	cfg := k.cluster.Config()
 	c, err := etcd.Dial(k.t.Context(), cfg.Members[1].ClientURLs, cfg.Client)
 	check(k.t, err)
@@ -211,49 +214,49 @@ func (k *vaultFixture) execWithoutConfig(args []string) processResult {
 func TestVaultMissingFiles(t *testing.T) {
 	k := newVaultFixture(t)
 	k.configure(func(c *cluster.Config) { c.Backup.Absent = nil; c.Backup.Files = []string{"/nowhere/at-all"} })
-	k.must(codeOK, "vault", "init")
-	e := k.must(codeFindings, "backup")
+	k.must(exit.OK, "vault", "init")
+	e := k.must(exit.Findings, "backup")
 	for _, want := range []string{"/nowhere/at-all", "file does not exist"} {
 		if !strings.Contains(e.out, want) {
 			t.Errorf("the output lacks %q:\n%s", want, e.out)
 		}
 	}
 	// Files that the manifest records as missing do not fail a test restore.
-	k.must(codeOK, "vault", "prove")
+	k.must(exit.OK, "vault", "prove")
 }
 
 // TestVaultUnmounted replaces a target with an empty mount point. Salvor must not write to it.
 func TestVaultUnmounted(t *testing.T) {
 	k := newVaultFixture(t)
-	if e := k.must(codeOK, "vault", "init"); strings.Contains(e.out, "NO RECIPIENT") {
+	if e := k.must(exit.OK, "vault", "init"); strings.Contains(e.out, "NO RECIPIENT") {
 		t.Errorf("the configured recipients are reported as missing:\n%s", e.out)
 	}
 	check(t, os.Rename(k.path("disk2"), k.path("away")))
 	check(t, os.Mkdir(k.path("disk2"), 0o700))
 	check(t, os.Mkdir(k.path("cases"), 0o700))
-	if e := k.must(codeFindings, "backup"); !strings.Contains(e.out, "NO COPY            disk2: target disk2: README.txt not found") {
+	if e := k.must(exit.Findings, "backup"); !strings.Contains(e.out, "NO COPY            disk2: target disk2: README.txt not found") {
 		t.Errorf("the output does not report that disk2 is not mounted:\n%s", e.out)
 	}
-	k.must(codeFindings, "vault", "ls").wantStderr(t, "disk2 does not belong to this vault")
-	k.must(codeError, "vault", "prune").wantStderr(t, "nothing was deleted")
-	k.execWithoutConfig([]string{"vault", "ls", "--target", k.path("cases")}).must(t, codeUnseen)
+	k.must(exit.Findings, "vault", "ls").wantStderr(t, "disk2 does not belong to this vault")
+	k.must(exit.Error, "vault", "prune").wantStderr(t, "nothing was deleted")
+	k.execWithoutConfig([]string{"vault", "ls", "--target", k.path("cases")}).must(t, exit.Unseen)
 	if left := k.tree("disk2"); len(left) != 0 {
 		t.Errorf("written into an empty mount point: %v", left)
 	}
 	check(t, os.Remove(k.path("disk2")))
 	check(t, os.Rename(k.path("away"), k.path("disk2")))
-	k.must(codeOK, "vault", "complete")
-	k.must(codeOK, "vault", "prove")
-	e := k.must(codeOK, "vault", "status")
+	k.must(exit.OK, "vault", "complete")
+	k.must(exit.OK, "vault", "prove")
+	e := k.must(exit.OK, "vault", "status")
 	if strings.Contains(e.out, "MISSING") {
 		t.Errorf("something is missing:\n%s", e.out)
 	}
 	k.configure(func(c *cluster.Config) { c.Vault.Objectives = cluster.VaultObjectives{} })
-	if e := k.must(codeFindings, "vault", "status"); strings.Count(e.out, "Copies: 2, required: 3") != 1 {
+	if e := k.must(exit.Findings, "vault", "status"); strings.Count(e.out, "Copies: 2, required: 3") != 1 {
 		t.Errorf("want the unmet objective reported exactly once:\n%s", e.out)
 	}
 	k.configure(func(c *cluster.Config) { c.Vault.Recipients = nil })
-	if e := k.must(codeOK, "vault", "init", "--new-identity", k.path("new.txt")); !strings.Contains(e.out, "  recipients: [age1") {
+	if e := k.must(exit.OK, "vault", "init", "--new-identity", k.path("new.txt")); !strings.Contains(e.out, "  recipients: [age1") {
 		t.Errorf("the output does not suggest a recipient:\n%s", e.out)
 	}
 }
@@ -262,32 +265,32 @@ func TestVaultUnmounted(t *testing.T) {
 // must stay readable as long as every byte has one intact copy.
 func TestVaultDamage(t *testing.T) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
-	old := k.backUp(codeOK)
-	k.must(codeOK, "vault", "prove")
-	id := k.backUp(codeOK)
-	k.must(codeOK, "vault", "prove")
+	k.must(exit.OK, "vault", "init")
+	old := k.backUp(exit.OK)
+	k.must(exit.OK, "vault", "prove")
+	id := k.backUp(exit.OK)
+	k.must(exit.OK, "vault", "prove")
 	part := func(disk string) string { return k.path(disk, "backups", id, "etcd.snapshot.zst.age") }
 	flip(t, part("disk1"), 1000)
-	k.must(codeOK, "vault", "ls") // its size and name are unchanged
-	k.must(codeFindings, "vault", "check")
-	k.must(codeOK, "vault", "get", "--snapshot", k.path("one.db"))
-	k.must(codeOK, "vault", "prove", "--from", "disk2")
-	k.must(codeVerdict, "vault", "prove", "--from", "disk1")
-	k.must(codeFindings, "vault", "status").wantStderr(t, "")
+	k.must(exit.OK, "vault", "ls") // its size and name are unchanged
+	k.must(exit.Findings, "vault", "check")
+	k.must(exit.OK, "vault", "get", "--snapshot", k.path("one.db"))
+	k.must(exit.OK, "vault", "prove", "--from", "disk2")
+	k.must(exit.Verdict, "vault", "prove", "--from", "disk1")
+	k.must(exit.Findings, "vault", "status").wantStderr(t, "")
 
 	// With all copies of the newest backup damaged, an older proven one is used.
 	flip(t, part("disk2"), 1000)
-	k.must(codeError, "vault", "get", id, "--snapshot", k.path("two.db")).wantStderr(t, "checksum mismatch")
+	k.must(exit.Error, "vault", "get", id, "--snapshot", k.path("two.db")).wantStderr(t, "checksum mismatch")
 	if _, err := os.Stat(k.path("two.db")); err == nil {
 		t.Error("a snapshot with a wrong byte was written")
 	}
-	k.must(codeError, "snapshot", "restore", "vault:"+id, "--data-dir", k.path("restored")).wantStderr(t, "checksum mismatch")
+	k.must(exit.Error, "snapshot", "restore", "vault:"+id, "--data-dir", k.path("restored")).wantStderr(t, "checksum mismatch")
 	if left, err := filepath.Glob(k.path("restored*")); err != nil || len(left) > 0 {
 		t.Errorf("a backup with a wrong byte left %v, %v", left, err)
 	}
-	k.must(codeVerdict, "vault", "prove", id)
-	e := k.must(codeOK, "vault", "get", "--snapshot", k.path("two.db"))
+	k.must(exit.Verdict, "vault", "prove", id)
+	e := k.must(exit.OK, "vault", "get", "--snapshot", k.path("two.db"))
 	if !strings.Contains(e.out, old) {
 		t.Errorf("did not fetch the older proven backup:\n%s", e.out)
 	}
@@ -296,8 +299,8 @@ func TestVaultDamage(t *testing.T) {
 	b, err := os.ReadFile(manifest)
 	check(t, err)
 	check(t, os.WriteFile(manifest, bytes.Replace(b, []byte(`"revision": `), []byte(`"revision": 9`), 1), 0o600))
-	k.must(codeFindings, "vault", "ls").wantStderr(t, "the manifest was modified")
-	k.must(codeOK, "vault", "get", old, "--snapshot", k.path("three.db"))
+	k.must(exit.Findings, "vault", "ls").wantStderr(t, "the manifest was modified")
+	k.must(exit.OK, "vault", "get", old, "--snapshot", k.path("three.db"))
 }
 
 func flip(t *testing.T, path string, at int64) {
@@ -319,8 +322,8 @@ func TestIntegrationVaultReadableWithStandardTools(t *testing.T) {
 	integration.Installed(t, "age")
 	integration.Installed(t, "zstd")
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
-	id := k.backUp(codeOK)
+	k.must(exit.OK, "vault", "init")
+	id := k.backUp(exit.OK)
 	revision, hash := k.hash()
 	readme, err := os.ReadFile(k.path("disk1", "README.txt"))
 	check(t, err)
@@ -346,7 +349,11 @@ func TestIntegrationVaultReadableWithStandardTools(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", line, err, out)
 		}
 	}
-	r, err := datadir.Check(t.Context(), filepath.Join(work, "snapshot.db"), datadir.CheckOptions{Level: datadir.L3, Decode: decodeObject})
+	decode := func(key, value []byte) (bool, error) {
+		o, err := kube.Decode(string(key), value)
+		return o.Encoding == kube.Encrypted, err
+	}
+	r, err := datadir.Check(t.Context(), filepath.Join(work, "snapshot.db"), datadir.CheckOptions{Level: datadir.L3, Decode: decode})
 	check(t, err)
 	h, err := datadir.HashKVOf(t.Context(), filepath.Join(work, "snapshot.db"), revision)
 	check(t, err)
@@ -361,39 +368,39 @@ func TestIntegrationVaultReadableWithStandardTools(t *testing.T) {
 // TestVaultTargets loses a target and then a copy, and checks that vault complete restores both.
 func TestVaultTargets(t *testing.T) {
 	k := newVaultFixture(t)
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	check(t, os.Rename(k.path("disk2"), k.path("away")))
-	k.must(codeFindings, "backup", "-o", "json")
-	k.must(codeFindings, "vault", "ls").wantStderr(t, "Target disk2 does not respond")
-	e := k.must(codeFindings, "vault", "status")
+	k.must(exit.Findings, "backup", "-o", "json")
+	k.must(exit.Findings, "vault", "ls").wantStderr(t, "Target disk2 does not respond")
+	e := k.must(exit.Findings, "vault", "status")
 	if !strings.Contains(e.out, "No backup has been test-restored") || !strings.Contains(e.out, "disk2") {
 		t.Errorf("status does not say what is missing:\n%s", e.out)
 	}
 	check(t, os.Rename(k.path("disk1"), k.path("away1")))
-	if e := k.must(codeUnseen, "vault", "ls"); strings.Contains(e.out, "no backup") {
+	if e := k.must(exit.Unseen, "vault", "ls"); strings.Contains(e.out, "no backup") {
 		t.Errorf("an unreachable vault is reported as empty:\n%s", e.out)
 	}
 	check(t, os.Rename(k.path("away1"), k.path("disk1")))
 	check(t, os.Rename(k.path("away"), k.path("disk2")))
-	k.must(codeOK, "vault", "complete")
-	id := k.backUp(codeOK)
+	k.must(exit.OK, "vault", "complete")
+	id := k.backUp(exit.OK)
 	for range 2 { // both targets have every backup now
-		if e := k.must(codeOK, "vault", "complete"); !strings.Contains(e.out, "nothing to copy") {
+		if e := k.must(exit.OK, "vault", "complete"); !strings.Contains(e.out, "nothing to copy") {
 			t.Errorf("copied again:\n%s", e.out)
 		}
 	}
 	check(t, os.RemoveAll(k.path("disk2", "backups", id))) // the target loses a copy that it had stored
-	k.must(codeFindings, "vault", "ls").wantStderr(t, "a copy that was verified on this target has disappeared")
-	k.must(codeFindings, "vault", "status")
-	k.must(codeOK, "vault", "complete")
-	k.must(codeOK, "vault", "ls")
-	k.must(codeOK, "vault", "hold", id, "--why", "the night of the fire")
-	if e := k.must(codeOK, "vault", "prune", "--dry-run"); !strings.Contains(e.out, "the night of the fire") {
+	k.must(exit.Findings, "vault", "ls").wantStderr(t, "a copy that was verified on this target has disappeared")
+	k.must(exit.Findings, "vault", "status")
+	k.must(exit.OK, "vault", "complete")
+	k.must(exit.OK, "vault", "ls")
+	k.must(exit.OK, "vault", "hold", id, "--why", "the night of the fire")
+	if e := k.must(exit.OK, "vault", "prune", "--dry-run"); !strings.Contains(e.out, "the night of the fire") {
 		t.Errorf("the hold is not named:\n%s", e.out)
 	}
-	k.must(codeOK, "vault", "release", id)
-	k.must(codeOK, "vault", "prune")
-	if e := k.must(codeFindings, "vault", "status", "-o", "prometheus"); !strings.Contains(e.out, "\nsalvor_vault_ok 0\n") ||
+	k.must(exit.OK, "vault", "release", id)
+	k.must(exit.OK, "vault", "prune")
+	if e := k.must(exit.Findings, "vault", "status", "-o", "prometheus"); !strings.Contains(e.out, "\nsalvor_vault_ok 0\n") ||
 		!strings.Contains(e.out, fmt.Sprintf("salvor_vault_backup_copies{cluster=%q,which=\"newest\"} 2", "demo")) {
 		t.Errorf("metrics:\n%s", e.out)
 	}

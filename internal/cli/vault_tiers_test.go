@@ -9,6 +9,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/test/s3server"
 )
@@ -28,16 +30,16 @@ func TestVaultTiers(t *testing.T) {
 		c.Vault.Targets[1] = cluster.VaultTarget{Name: "archive", Tiers: []string{"archive"}, S3: &cluster.VaultS3{Endpoint: "http://" + s3.Endpoint,
 			Bucket: "archive", PathStyle: true, Credentials: k.path("credentials"), Lock: "governance"}}
 	})
-	k.must(codeOK, "vault", "init")
-	k.backUp(codeOK)
-	id := k.backUp(codeOK)
+	k.must(exit.OK, "vault", "init")
+	k.backUp(exit.OK)
+	id := k.backUp(exit.OK)
 	if l := k.listedBackup(id); len(l.Copies) != 1 {
 		t.Errorf("a new backup was copied to the archive immediately: %+v", l.Copies)
 	}
-	k.must(codeOK, "vault", "complete")
-	k.must(codeOK, "vault", "prune")
-	var list struct{ Backups []backupLine }
-	k.document(codeOK, &list, "vault", "ls")
+	k.must(exit.OK, "vault", "complete")
+	k.must(exit.OK, "vault", "prune")
+	var list struct{ Backups []vaultcmd.BackupLine }
+	k.document(exit.OK, &list, "vault", "ls")
 	archived := 0
 	for _, l := range list.Backups {
 		for _, c := range l.Copies {
@@ -57,5 +59,5 @@ func TestVaultTiers(t *testing.T) {
 		t.Errorf("%d copies in the archive: %+v", archived, list.Backups)
 	}
 	check(t, os.RemoveAll(k.path("disk1", "backups")))
-	k.must(codeOK, "vault", "get", "--snapshot", k.path("snap.db"))
+	k.must(exit.OK, "vault", "get", "--snapshot", k.path("snap.db"))
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
@@ -18,16 +20,16 @@ type versionDocument struct {
 	Version  string `json:"version"`
 }
 
-func (a *app) versionCommand() *cobra.Command {
+func versionCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print the version",
-		Args:  usageArgs(cobra.NoArgs),
+		Args:  help.Args(cobra.NoArgs),
 		RunE: func(*cobra.Command, []string) error {
-			if a.output == "json" {
-				return report.JSON(a.out, "Version", versionDocument{runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH, a.buildID()})
+			if sess.UI.Format == "json" {
+				return report.JSON(sess.UI.Out, "Version", versionDocument{runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH, sess.BuildID()})
 			}
-			_, err := fmt.Fprintf(a.out, "salvor %s (%s, %s/%s)\n", a.buildID(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+			_, err := fmt.Fprintf(sess.UI.Out, "salvor %s (%s, %s/%s)\n", sess.BuildID(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 			return err
 		},
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -42,22 +43,22 @@ func TestIntegrationVolumes(t *testing.T) {
 	s.post(shopVolumes + veleroObjects)
 	const claim = inShop + "persistentvolumeclaims/data"
 	s.waitForField(claim, "status phase", "Bound")
-	s.wantOutput(codeOK, "volumes", "shop/data old Bound disks.example.com vol-1 n1 east Delete velero monday", "✗ shop/lost", "vol-9 east Delete none")
-	s.wantOutput(codeFindings, "volumes rebind shop/data --to vol-2", "pod shop/db uses the PVC")
+	s.wantOutput(exit.OK, "volumes", "shop/data old Bound disks.example.com vol-1 n1 east Delete velero monday", "✗ shop/lost", "vol-9 east Delete none")
+	s.wantOutput(exit.Findings, "volumes rebind shop/data --to vol-2", "pod shop/db uses the PVC")
 	s.send(http.MethodDelete, inShop+"pods/db?gracePeriodSeconds=0", nil)
-	s.wantOutput(codeFindings, "volumes rebind shop/data --to vol-9", "already used by volume lost")
-	s.wantOutput(codeFindings, "volumes rebind data --to vol-2", "NAMESPACE/NAME")
-	s.wantOutput(codeUsage, "volumes rebind shop/data --to vol-2 --node n2", "has no zone or node affinity")
-	s.wantOutput(codeUsage, "volumes rebind shop/data --to vol-2", "subdir=vol-1 refers to the old disk")
-	rebound := s.wantOutput(codeOK, "volumes rebind shop/data --to vol-2 --attribute subdir=vol-2 --zone west --yes")
-	s.wantOutput(codeOK, "volumes", "Bound disks.example.com vol-2 west Retain", "vol-1 east Retain")
+	s.wantOutput(exit.Findings, "volumes rebind shop/data --to vol-9", "already used by volume lost")
+	s.wantOutput(exit.Findings, "volumes rebind data --to vol-2", "NAMESPACE/NAME")
+	s.wantOutput(exit.Usage, "volumes rebind shop/data --to vol-2 --node n2", "has no zone or node affinity")
+	s.wantOutput(exit.Usage, "volumes rebind shop/data --to vol-2", "subdir=vol-1 refers to the old disk")
+	rebound := s.wantOutput(exit.OK, "volumes rebind shop/data --to vol-2 --attribute subdir=vol-2 --zone west --yes")
+	s.wantOutput(exit.OK, "volumes", "Bound disks.example.com vol-2 west Retain", "vol-1 east Retain")
 	s.wantField(claim, "metadata labels a", "b")
 	s.wantField(pvs+s.field(claim, "spec volumeName"), "spec csi volumeAttributes", "map[fs:xfs subdir:vol-2]")
 	s.post(shopVolumes[strings.LastIndex(shopVolumes, "\n- "):])
-	s.wantOutput(codeStopped, "rollback --yes "+rebound, "pod db uses the PVC")
+	s.wantOutput(exit.Stopped, "rollback --yes "+rebound, "pod db uses the PVC")
 	s.wantField(claim, "metadata deletionTimestamp", absent)
 	s.send(http.MethodDelete, inShop+"pods/db?gracePeriodSeconds=0", nil)
-	s.wantOutput(codeOK, "rollback --yes "+rebound)
+	s.wantOutput(exit.OK, "rollback --yes "+rebound)
 	s.waitForField(claim, "status phase", "Bound")
 	s.wantField(claim, "spec volumeName", "old")
 	s.restoresByVelero()
@@ -65,12 +66,12 @@ func TestIntegrationVolumes(t *testing.T) {
 
 func (s apiFixture) restoresByVelero() {
 	const restores = "/apis/velero.io/v1/namespaces/default/restores"
-	s.wantOutput(codeFindings, "volumes restore shop --backup tuesday", "no finished Velero backup named tuesday")
-	s.wantOutput(codeOK, "volumes restore shop", "backupName: monday", "shop/data is in monday, but still exists", "shop/uploads and its data will be restored", "excludedResources")
+	s.wantOutput(exit.Findings, "volumes restore shop --backup tuesday", "no finished Velero backup named tuesday")
+	s.wantOutput(exit.OK, "volumes restore shop", "backupName: monday", "shop/data is in monday, but still exists", "shop/uploads and its data will be restored", "excludedResources")
 	s.wantField(restores, "items", "[]")
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { s.wantOutput(codeOK, "volumes restore shop --run --yes --webhooks") })
+	wg.Go(func() { s.wantOutput(exit.OK, "volumes restore shop --run --yes --webhooks") })
 	for i, holds := range []string{"includedNamespaces:[shop]", "includedResources:[validating"} {
 		s.waitForField(restores, "items", holds)
 		all, err := s.api.List(s.Context(), restores)
@@ -80,6 +81,6 @@ func (s apiFixture) restoresByVelero() {
 		s.send(http.MethodPatch, restores+"/"+edit.Text(all[i], "metadata", "name"), fields{"status": fields{"phase": "Completed"}})
 	}
 	wg.Wait()
-	s.salvor(codeOK, "vault", "init")
-	s.wantOutput(codeFindings, "vault status", "backup tuesday: Failed", "backup monday: Completed", "!sunday")
+	s.salvor(exit.OK, "vault", "init")
+	s.wantOutput(exit.Findings, "vault status", "backup tuesday: Failed", "backup monday: Completed", "!sunday")
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 )
 
@@ -55,18 +56,18 @@ func TestWatch(t *testing.T) {
 	k.always = func(c *cluster.Config) {
 		c.Watch.Every, c.Vault.Log.Every, c.Backup.WebhookFile = cluster.Duration(2*time.Second), cluster.Span(time.Second), k.path("hook")
 	}
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	yearly := func(b *cluster.Backup) { b.Schedule = "0 0 1 1 *" }
 	one := k.agent(0, faults{}, yearly)
 	k.eventually(one.servesPackagedMetrics)
 	k.configure(func(*cluster.Config) {})
-	k.must(codeOK, "agent", "--test-webhook")
+	k.must(exit.OK, "agent", "--test-webhook")
 	came("test", "")
 
 	const stopped = "etcd-member-stopped m3"
 	check(t, k.cluster.Kill("m3"))
 	came("finding", stopped)
-	k.must(codeVerdict, "verify", "--for", "1s").wantStderr(t, "only 2 responding")
+	k.must(exit.Verdict, "verify", "--for", "1s").wantStderr(t, "only 2 responding")
 	came("verify-failure", "members")
 	one.stop()
 	k.agent(0, faults{}, yearly)
@@ -111,14 +112,14 @@ func TestChatWebhookDescribesFailure(t *testing.T) {
 	k.configure(func(c *cluster.Config) {
 		c.Backup.WebhookFile, c.Backup.WebhookFormat, c.Backup.StateDir = k.path("hook"), cluster.WeCom, k.path("agent")
 	})
-	k.must(codeOK, "vault", "init")
+	k.must(exit.OK, "vault", "init")
 	move := func(from, to string) {
 		check(t, errors.Join(os.Rename(k.path("disk1"+from), k.path("disk1"+to)), os.Rename(k.path("disk2"+from), k.path("disk2"+to))))
 	}
 	move("", "-away")
-	k.must(codeError, "agent", "--once", "--lang", "zh")
+	k.must(exit.Error, "agent", "--once", "--lang", "zh")
 	move("-away", "")
-	k.must(codeOK, "agent", "--once", "--lang", "zh")
+	k.must(exit.OK, "agent", "--once", "--lang", "zh")
 	close(heard)
 	for _, want := range []string{"✗ demo: 备份失败：", "✓ demo: 备份已恢复正常"} {
 		if got := <-heard; !strings.Contains(got, want) {

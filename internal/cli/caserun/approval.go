@@ -1,0 +1,140 @@
+package caserun
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Approval holds the flags that approve a plan without a prompt.
+type Approval struct {
+	Yes        bool
+	AcceptLoss string
+	keepPods   bool
+}
+
+func (k *Approval) AddKeepPods(c *cobra.Command) {
+	c.Flags().BoolVar(&k.keepPods, "keep-pods", false, "stop if running pods are missing from the recovered data; otherwise --accept-loss also accepts their termination")
+}
+
+func (k *Approval) AddFlags(c *cobra.Command) {
+	c.Flags().BoolVar(&k.Yes, "yes", false, "do not prompt; approves only a plan that loses no data")
+	c.Flags().StringVar(&k.AcceptLoss, "accept-loss", "", "do not prompt; approve a plan that loses up to this many revisions, or any amount with `unknown`")
+}
+
+// Validate rejects invalid flags before any host is contacted.
+func (k Approval) Validate() error {
+	if k.AcceptLoss == "" || k.AcceptLoss == "unknown" {
+		return nil
+	}
+	if n, err := strconv.ParseInt(k.AcceptLoss, 10, 64); err != nil || n < 0 {
+		return exit.Usagef("invalid --accept-loss %q: pass a number of revisions, or the word unknown", k.AcceptLoss)
+	}
+	return nil
+}
+
+// Preapproved reports whether the flags answer the prompt in advance, so that the command can
+// run unattended.
+func (k Approval) Preapproved() bool { return k.Yes || k.AcceptLoss != "" }
+
+// lossConfirmation returns what the operator must type, or pass to --accept-loss, to accept a
+// loss. A loss of zero that is not proven counts as unknown.
+func lossConfirmation(l diagnose.Loss) string {
+	if unprovenZero := l.NoneKnown() && !l.Proven; !l.Revisions.OK || unprovenZero {
+		return "unknown"
+	}
+	return strconv.FormatInt(l.Revisions.Value, 10)
+}
+
+// acceptsLoss reports whether the flags accept a plan's loss.
+func (k Approval) acceptsLoss(l diagnose.Loss) bool {
+	switch {
+	case l.None():
+		return k.Yes || k.AcceptLoss != ""
+	case k.AcceptLoss == "unknown":
+		return true
+	case k.AcceptLoss == "" || lossConfirmation(l) == "unknown":
+		return false
+	}
+	n, err := strconv.ParseInt(k.AcceptLoss, 10, 64)
+	return err == nil && l.Revisions.Value <= n
+}
+
+// approve prompts for approval of a plan, unless the flags decide. It returns a record of the
+// approval for the journal.
+func approve(ctx context.Context, ui *console.UI, p plan.Plan, k Approval) (string, error) {
+	accepted, pods := "loss "+lossConfirmation(p.Loss), len(p.Loss.Running)
+	if pods > 0 {
+		accepted += fmt.Sprintf(", the end of %d pods", pods)
+	}
+	if pods > 0 && k.keepPods {
+		return "", i18n.WithHint(console.ErrDeclined, "the plan terminates running pods (%d); to accept that, omit --keep-pods", pods)
+	}
+	if k.acceptsLoss(p.Loss) {
+		return "accepted by flag: " + accepted, nil
+	}
+	if !ui.Interactive() || k.Preapproved() {
+		return "", i18n.WithHint(console.ErrDeclined, "%s", approvalHint(p.Loss))
+	}
+	want, question := lossPrompt(p.Loss)
+	if err := ui.Confirm(ctx, want, question); err != nil {
+		return "", err
+	}
+	if pods > 0 {
+		if err := ui.Confirm(ctx, "end", i18n.New("ask.type-pods", pods)); err != nil {
+			return "", err
+		}
+	}
+	return "accepted at the terminal: " + accepted, nil
+}
+
+// lossPrompt returns the answer that accepts a loss, and the prompt that asks for it.
+func lossPrompt(l diagnose.Loss) (want string, text i18n.Text) {
+	want = lossConfirmation(l)
+	switch {
+	case l.None():
+		return "yes", i18n.New("ask.type")
+	case l.NoneKnown():
+		return want, i18n.New("ask.type-unproven")
+	case want == "unknown":
+		return want, i18n.New("ask.type-unknown")
+	}
+	return want, i18n.New("ask.type-loss", want)
+}
+
+// approvalHint returns the hint that names the flag that would accept a loss.
+func approvalHint(l diagnose.Loss) i18n.Text {
+	switch {
+	case l.None():
+		return i18n.Textf("to run the plan without a prompt, add --yes")
+	case l.NoneKnown():
+		return i18n.Textf("no data loss is expected, but that is not proven: to accept the risk, add --accept-loss unknown")
+	}
+	if lossConfirmation(l) == "unknown" {
+		return i18n.Textf("the amount of data loss is unknown: to accept it, add --accept-loss unknown")
+	}
+	return i18n.Textf("the plan loses %[1]s revisions: to accept this loss, add --accept-loss %[1]s", lossConfirmation(l))
+}
+
+// FilesApprover asks for approval of the differences that showPutBack has printed.
+func FilesApprover(ui *console.UI, yes bool) workflow.Approver {
+	const accepted = "accepted: files of a backup"
+	return func(ctx context.Context, _ plan.Plan) (string, error) {
+		switch {
+		case yes:
+			return accepted, nil
+		case !ui.Interactive():
+			return "", i18n.WithHint(console.ErrDeclined, "to write the files without a prompt, add --yes")
+		}
+		return accepted, ui.Confirm(ctx, "yes", i18n.New("ask.type-files"))
+	}
+}

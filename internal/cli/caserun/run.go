@@ -1,0 +1,116 @@
+// Package caserun runs a case from the command line. It shows the plan, asks for approval, and
+// prints the progress and the verdict. The lifecycle of the case is in package workflow.
+package caserun
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Approver shows a plan on out, unless that is nil, and asks for approval.
+func Approver(ui *console.UI, out io.Writer, k Approval) workflow.Approver {
+	return func(ctx context.Context, p plan.Plan) (string, error) {
+		if out != nil {
+			if err := report.Plan(out, p, ui.Style()); err != nil {
+				return "", err
+			}
+		}
+		return approve(ctx, ui, p, k)
+	}
+}
+
+// TextOut returns standard output, or nil if that is reserved for a JSON document.
+func TextOut(ui *console.UI) io.Writer {
+	if ui.Format != "text" {
+		return nil
+	}
+	return ui.Out
+}
+
+// Run runs a case and prints its progress and its result.
+func Run(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, c workflow.Case) (workflow.Result, error) {
+	c.Progress = sess.UI.ShowProgress
+	r, err := sess.Workflow().RunCase(ctx, fleet, c)
+	return r, errors.Join(ShowResult(sess.UI, r), err)
+}
+
+// ShowResult prints the verdict of a case that has just run, and what to do next.
+func ShowResult(ui *console.UI, r workflow.Result) error {
+	if r.Verdict == nil {
+		return nil
+	}
+	if err := ShowVerdict(ui, r.CaseDir, *r.Verdict); err != nil {
+		return err
+	}
+	if report.Quarantines(r.Plan) {
+		ui.Noticef("%s", ui.Message("next.quarantine"))
+	}
+	if r.Verdict.Passed && r.Plan.RestoresOtherCluster() {
+		ui.Noticef("%s", ui.Message("next.accept-cluster", r.Plan.Config.AcceptCommand()))
+	}
+	return ShowRenewalFollowUp(ui, r.Plan)
+}
+
+func ShowVerdict(ui *console.UI, directory casefile.Directory, v casefile.Verdict) error {
+	c, err := directory.Load()
+	if err != nil {
+		return err
+	}
+	doc := report.Report(c, ui.Style())
+	if ui.Format == "json" {
+		return report.JSON(ui.Out, "Report", doc)
+	}
+	return errors.Join(ui.Printf("\n"), report.Verdict(ui.Out, v, ui.Style()), ui.Printf("\n%s\n  %s\n", doc.Headline, directory.Path("report.md")))
+}
+
+// ShowRenewalFollowUp prints how to get the new kubeconfig, and how to deliver certificates to
+// workers that could not be reached.
+func ShowRenewalFollowUp(ui *console.UI, p plan.Plan) error {
+	if ui.Format != "text" || p.Task != plan.TaskCertificates {
+		return nil
+	}
+	var all []i18n.Text
+	if line := workflow.KubeconfigCommand(p); line != "" {
+		all = append(all, i18n.New("certs.kubeconfig", line))
+	}
+	for _, h := range p.Config.Hosts {
+		if line := workflow.FetchCertificateCommand(p, h.Name); line != "" {
+			all = append(all, i18n.New("certs.fetch", h.Name, line))
+		}
+	}
+	for _, text := range all {
+		if err := ui.Printf("%s\n", text.In(ui.Language())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ShowLeftInPlace prints the objects that a case did not touch because they were modified since.
+func ShowLeftInPlace(ui *console.UI, directory casefile.Directory) error {
+	entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile))
+	if err != nil || ui.Format == "json" {
+		return err
+	}
+	for _, e := range entries {
+		var r struct {
+			Left     []string    `json:"left"`
+			LeftText []i18n.Text `json:"leftText"`
+		}
+		if e.Event == casefile.EventDone && json.Unmarshal(e.Result, &r) == nil && len(r.Left) > 0 {
+			return report.Items(ui.Out, ui.Message("undelete.head.stays", len(r.Left)), report.MarkWarn, ui.TranslateAll(i18n.RecordedAll(r.Left, r.LeftText)), ui.Style())
+		}
+	}
+	return nil
+}

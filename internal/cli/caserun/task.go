@@ -1,0 +1,106 @@
+package caserun
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Request is the input of a task's planner, and holds the hooks that the planner sets.
+type Request struct {
+	*workflow.Workflow
+	Fleet *rpc.Fleet
+	Args  []string
+	// Name is the name of the new case.
+	Name string
+	// Files are uploaded to the hosts once the plan is approved.
+	Files plan.Rekeying
+	// Before runs once the plan is approved, and after runs once it has succeeded. Both may be nil.
+	Before func() error
+	After  func(casefile.Directory) error
+}
+
+// TaskFlags holds the flags that all task commands share.
+type TaskFlags struct {
+	Approval
+	DryRun bool
+}
+
+func (f *TaskFlags) AddFlags(c *cobra.Command) {
+	c.Flags().BoolVar(&f.Yes, "yes", false, "do not prompt for approval")
+	c.Flags().BoolVar(&f.DryRun, "dry-run", false, "show the plan without running it")
+}
+
+type Planner func(context.Context, *Request) (plan.Plan, error)
+
+// Task makes c a command that plans a task, shows the plan, asks for approval and runs it.
+func Task(sess *session.Session, c *cobra.Command, planner Planner) *cobra.Command {
+	var f TaskFlags
+	f.AddFlags(c)
+	c.Long += "\n\n" + exit.Help
+	c.RunE = func(c *cobra.Command, list []string) error { return RunTask(c.Context(), sess, f, list, planner) }
+	return c
+}
+
+func RunTask(ctx context.Context, sess *session.Session, f TaskFlags, list []string, planner Planner) error {
+	return sess.WithFleet(func(fleet *rpc.Fleet) error { return runTaskWith(ctx, sess, fleet, f, list, planner) })
+}
+
+// RunTaskOn runs a task on the hosts of cfg instead of those in salvor.yaml.
+func RunTaskOn(ctx context.Context, sess *session.Session, cfg cluster.Config, f TaskFlags, planner Planner) error {
+	fleet, err := sess.Workflow().Fleet(cfg)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	return runTaskWith(ctx, sess, fleet, f, nil, planner)
+}
+
+func runTaskWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f TaskFlags, list []string, planner Planner) error {
+	if f.Preapproved() {
+		sess.UI.SurviveHangup()
+	}
+	r := &Request{Workflow: sess.Workflow(), Fleet: fleet, Args: list}
+	result, err := Run(ctx, sess, fleet, workflow.Case{
+		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
+			r.Name = name
+			return planner(ctx, r)
+		},
+		DryRun:  f.DryRun,
+		Approve: Approver(sess.UI, TextOut(sess.UI), f.Approval),
+		Prepare: r.prepare,
+	})
+	switch {
+	case errors.Is(err, plan.ErrNothingToDo):
+		exit.Print(sess.UI, err, exit.OK)
+		return nil
+	case result.CaseDir.Dir != "":
+		if err == nil && r.After != nil {
+			err = r.After(result.CaseDir)
+		}
+		return errors.Join(err, ShowLeftInPlace(sess.UI, result.CaseDir))
+	case err != nil:
+		return err
+	case sess.UI.Format == "json":
+		return report.JSON(sess.UI.Out, "Plan", result.Plan)
+	}
+	return report.Plan(sess.UI.Out, result.Plan, sess.UI.Style())
+}
+
+// prepare uploads the planner's files and calls its hook, after approval and before the run.
+func (r *Request) prepare(ctx context.Context) error {
+	if err := workflow.UploadKeys(ctx, r.Fleet, r.Files); err != nil || r.Before == nil {
+		return err
+	}
+	return r.Before()
+}

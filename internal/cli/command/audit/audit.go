@@ -1,0 +1,59 @@
+// Package audit implements the commands that document readiness for a disaster: audit and runbook.
+package audit
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/audit"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func Command(sess *session.Session) *cobra.Command {
+	var golden, failOn string
+	c := &cobra.Command{
+		Use:   "audit",
+		Short: "Check how well the cluster is prepared for a disaster",
+		Long: `Grade backups and their keys, drills, certificates, failure domains, clocks, disk
+write caches, the load balancer, images, volumes and API versions, and also healers
+and the standby if they are configured. Nothing is changed. The exit code is 3 if
+a check reaches the grade in --fail-on. Use -o md or -o html to get a report.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+	}
+	c.Flags().StringVar(&failOn, "fail-on", "warn", "exit with 3 at this grade or worse: unknown, warn or fail")
+	c.Flags().StringVar(&golden, "golden", "", "also save the images and binaries of a control plane host in this new `FOLDER`")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if !audit.Grade(failOn).AtLeast(audit.Unknown) {
+			return exit.Usagef("invalid --fail-on %s: use unknown, warn or fail", failOn)
+		}
+		return sess.WithFleetIn([]string{"text", "json", "md", "html"}, func(fleet *rpc.Fleet) error {
+			found, err := sess.Workflow().Audit(c.Context(), fleet)
+			if err == nil {
+				err = showAudit(sess.UI, found)
+			}
+			if err == nil && golden != "" {
+				sess.UI.Noticef("%s", sess.UI.Message("audit.golden", golden))
+				err = workflow.Golden(c.Context(), fleet, golden)
+			}
+			return exit.IfFindings(found.Grade.AtLeast(audit.Grade(failOn)), err)
+		})
+	}
+	return c
+}
+
+func showAudit(ui *console.UI, found audit.Audit) error {
+	switch ui.Format {
+	case "json":
+		return report.JSON(ui.Out, "Audit", found)
+	case "text":
+		return report.Audit(ui.Out, found, ui.Style())
+	}
+	return ui.Page(report.AuditPage(found, ui.Style()))
+}

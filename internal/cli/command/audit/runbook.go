@@ -1,0 +1,34 @@
+package audit
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func RunbookCommand(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "runbook",
+		Short: "Generate a disaster recovery runbook for this cluster",
+		Long: `Print a runbook with the contacts, the commands for each kind of disaster with this
+cluster's names filled in, the hosts, the locations of the keys, and the power-on
+order. The output is Markdown, or a printable page with -o html. If salvor.yaml sets
+runbook.keep, every backup also stores the runbook on all targets of the vault.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			return sess.WithFleetIn([]string{"text", "md", "html"}, func(fleet *rpc.Fleet) error {
+				book := workflow.Runbook(c.Context(), fleet)
+				if err := c.Context().Err(); err != nil {
+					return err
+				}
+				return sess.UI.Page(book.Page(sess.UI.Style()))
+			})
+		},
+	}
+}

@@ -1,0 +1,73 @@
+package cases
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func ApplyCommand(sess *session.Session) *cobra.Command {
+	var k caserun.Approval
+	c := &cobra.Command{
+		Use:   "apply CASE",
+		Short: "Run a saved plan, unless the cluster has changed",
+		Long: `Run the plan that "salvor plan" saved in CASE. The cluster is observed again
+first. If the plan no longer matches it, nothing is changed and the exit code is 12.
+
+` + exit.Help,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}
+	k.AddFlags(c)
+	k.AddKeepPods(c)
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		if err := k.Validate(); err != nil {
+			return err
+		}
+		if k.Preapproved() {
+			sess.UI.SurviveHangup()
+		}
+		directory, p, err := sess.Workflow().OpenPlan(list[0])
+		if err != nil {
+			return err
+		}
+		if entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile)); err != nil || casefile.Begun(entries) {
+			return i18n.WithHint(errors.Join(i18n.Errorf("case %s has already been started", directory.Name()), err), "run `salvor resume %s` to continue it", directory.Dir)
+		}
+		if p.Undoes != "" {
+			return i18n.WithHint(i18n.Errorf("case %s is itself the rollback or cleanup of %s", directory.Name(), p.Undoes), "run `salvor rollback %s` to make a new plan", p.Undoes)
+		}
+		fleet, err := sess.Workflow().Fleet(p.Config)
+		if err != nil {
+			return err
+		}
+		defer fleet.Close()
+		_, err = caserun.Run(c.Context(), sess, fleet, workflow.Case{
+			Name: directory.Name(),
+			Plan: func(ctx context.Context, _ string) (plan.Plan, error) {
+				if p.Task != "" { // a task's steps check the hosts themselves
+					return p, sess.Workflow().CheckDeferred(p)
+				}
+				return p, cmp.Or(sess.Workflow().CheckStale(ctx, fleet, directory, p), sess.Workflow().CheckDeferred(p))
+			},
+			Approve: caserun.Approver(sess.UI, caserun.TextOut(sess.UI), k),
+			Prepare: func(context.Context) error { return sess.SaveCaseMoves(p, p.Config.Moves) },
+			Save:    func(plan.Plan) (casefile.Directory, error) { return directory, nil },
+		})
+		return err
+	}
+	return c
+}

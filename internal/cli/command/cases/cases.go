@@ -1,0 +1,74 @@
+// Package cases implements the commands that work on a saved case: cases, apply, resume, rollback,
+// cleanup, report and verify.
+package cases
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// ListDocument lists cases.
+type ListDocument struct {
+	Cases []workflow.CaseLine `json:"cases"`
+}
+
+func ListCommand(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "cases",
+		Short: "List local cases and their mirrors on the hosts",
+		Long: `List every case with its state. The list also shows the hosts that still store a
+backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			if err := sess.RequireFormat("text", "json"); err != nil {
+				return err
+			}
+			lines, err := sess.Workflow().ListCases(c.Context())
+			if err != nil {
+				return err
+			}
+			if sess.UI.Format == "json" {
+				return report.JSON(sess.UI.Out, "Cases", ListDocument{lines})
+			}
+			for _, l := range lines {
+				where := l.Where
+				if len(l.Mirrors) > 0 {
+					where = sess.UI.Sprintf("mirror on %s", strings.Join(l.Mirrors, ", "))
+				}
+				if hosts := strings.Join(l.Fetched, ", "); hosts != "" && where != "" {
+					where = sess.UI.Sprintf("%s, fetched backup on %s", where, hosts)
+				} else if hosts != "" {
+					where = sess.UI.Sprintf("fetched backup on %s", hosts)
+				}
+				if err := sess.UI.Printf("%-48s %s %-14s %s\n", l.Name, report.Pad(caseStateText(l).In(sess.UI.OutputLanguage()), 12), l.Scenario, where); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+}
+
+// caseStateText returns the state of a case as a translatable message. For a host that could not
+// be queried, the state is an error message.
+func caseStateText(l workflow.CaseLine) i18n.Text {
+	for _, t := range []i18n.Text{
+		i18n.Textf("fetched"), i18n.Textf("seen"), i18n.Textf("planned"), i18n.Textf("interrupted"), i18n.Textf("done"),
+		i18n.Textf("not proven"), i18n.Textf("passed"), i18n.Textf("rolled back"), i18n.Textf("unreadable"),
+	} {
+		if t.String() == l.State {
+			return t
+		}
+	}
+	return i18n.Recorded(l.State, i18n.ErrorText(l.Err))
+}

@@ -1,0 +1,59 @@
+package cases
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func CleanupCommand(sess *session.Session) *cobra.Command {
+	var k caserun.Approval
+	c := &cobra.Command{
+		Use:   "cleanup CASE",
+		Short: "Delete the old data that a verified case has moved aside",
+		Long: `Delete what CASE has moved aside. No other command deletes this data, and the case
+cannot be rolled back afterwards, so take a backup first. The case must have passed
+verification. If the case never ran, for example because its plan was declined,
+only the backup that was fetched for it is removed.
+
+` + exit.Help,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}
+	k.AddFlags(c)
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		if err := k.Validate(); err != nil {
+			return err
+		}
+		if idle, ok, err := sess.Workflow().OpenUnstarted(list[0]); ok {
+			return cleanUpIdleCase(c.Context(), sess, idle, k)
+		} else if err != nil {
+			return err
+		}
+		if err := followUpCase(c.Context(), sess, list[0], k, (*workflow.Workflow).PlanCleanup); err != nil {
+			return err
+		}
+		return sess.RemoveBinaries(c.Context())
+	}
+	return c
+}
+
+// cleanUpIdleCase removes the backup that was fetched for a case that never ran.
+func cleanUpIdleCase(ctx context.Context, sess *session.Session, c workflow.UnstartedCase, k caserun.Approval) error {
+	w := sess.Workflow()
+	fleet, err := w.Fleet(c.Config)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	return runFollowUp(ctx, sess, fleet, c.Directory, c.Name(), k, func() (plan.Plan, error) { return w.PlanForget(ctx, fleet, c) })
+}

@@ -1,0 +1,38 @@
+package cases
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+)
+
+func ReportCommand(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "report CASE",
+		Short: "Print the report of a case (-o text|md|html|json)",
+		Args:  help.Args(cobra.ExactArgs(1)),
+		RunE: func(_ *cobra.Command, list []string) error {
+			if err := sess.RequireFormat("text", "md", "html", "json"); err != nil {
+				return err
+			}
+			directory, err := sess.Workflow().OpenCase(list[0])
+			if err != nil {
+				return err
+			}
+			c, err := directory.Load()
+			if err != nil {
+				return err
+			}
+			doc := report.Report(c, sess.UI.Style())
+			switch sess.UI.Format {
+			case "json":
+				return report.JSON(sess.UI.Out, "Report", doc)
+			case "html":
+				return doc.HTML(sess.UI.Out)
+			}
+			return doc.Markdown(sess.UI.Out)
+		},
+	}
+}

@@ -1,0 +1,72 @@
+package cases
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func ResumeCommand(sess *session.Session) *cobra.Command {
+	var from string
+	c := &cobra.Command{
+		Use:   "resume [CASE]",
+		Short: "Continue an interrupted case",
+		Long: `Continue an interrupted case. Each step first checks whether it has already taken
+effect. Anything that was started and has stopped since is started again. Unreachable
+hosts are skipped as long as a quorum of members remains; resume again when they
+are back.
+
+CASE is a case directory or its name. It can be omitted if only one case was
+interrupted. If the directory was lost with its host, the mirror on the cluster's
+hosts is used. That requires salvor.yaml, and --from selects the host.
+
+` + exit.Help,
+		Args: help.Args(cobra.MaximumNArgs(1)),
+	}
+	c.Flags().StringVar(&from, "from", "", "use the mirror of the case on this host")
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		sess.UI.SurviveHangup() // the case is already approved
+		w, name := sess.Workflow(), ""
+		if len(list) > 0 {
+			name = list[0]
+		}
+		name, err := w.CaseToResume(c.Context(), name, from)
+		if err != nil {
+			return err
+		}
+		directory, p, err := w.OpenPlan(name)
+		if err != nil {
+			return err
+		}
+		if entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile)); err != nil {
+			return err
+		} else if !casefile.Accepted(entries) {
+			return i18n.WithHint(i18n.Errorf("case %s was never approved", directory.Name()), "run `salvor apply %s` to approve and run it", directory.Dir)
+		}
+		fleet, err := w.Fleet(p.Config)
+		if err != nil {
+			return err
+		}
+		defer fleet.Close()
+		if err := workflow.SyncJournal(c.Context(), fleet, directory, p); err != nil {
+			return err
+		}
+		if err := w.CheckResumable(c.Context(), fleet, directory, p); err != nil {
+			return err
+		}
+		r, err := w.Finish(c.Context(), fleet, workflow.Result{Plan: p, CaseDir: directory}, "", sess.UI.ShowProgress)
+		return errors.Join(caserun.ShowResult(sess.UI, r), err)
+	}
+	return c
+}

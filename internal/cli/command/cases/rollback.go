@@ -1,0 +1,102 @@
+package cases
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func RollbackCommand(sess *session.Session) *cobra.Command {
+	var k caserun.Approval
+	c := &cobra.Command{
+		Use:   "rollback CASE",
+		Short: "Undo a case and restore what it moved aside",
+		Long: `Undo the changes of CASE. After a recovery, this stops the members, moves the new
+data dirs aside without deleting them, renames the old ones back, and starts what
+was running before. A case that changed the membership of a running etcd cluster
+cannot be rolled back.
+
+Replaced files and certificates are restored. Objects that "salvor undelete" created
+are deleted, unless they have been modified since. The volumes of PVCs are kept.
+
+` + exit.Help,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}
+	k.AddFlags(c)
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		if err := k.Validate(); err != nil {
+			return err
+		}
+		if err := followUpCase(c.Context(), sess, list[0], k, (*workflow.Workflow).PlanRollback); err != nil {
+			return err
+		}
+		return revertMoves(sess, list[0])
+	}
+	return c
+}
+
+// followUpPlanner plans the rollback or the cleanup of a case.
+type followUpPlanner func(*workflow.Workflow, context.Context, *rpc.Fleet, casefile.Directory, plan.Plan) (plan.Plan, error)
+
+// followUpCase opens a case, and plans and runs its rollback or cleanup.
+func followUpCase(ctx context.Context, sess *session.Session, arg string, k caserun.Approval, planner followUpPlanner) error {
+	if k.Preapproved() {
+		sess.UI.SurviveHangup()
+	}
+	w := sess.Workflow()
+	directory, p, err := w.OpenPlan(arg)
+	if err != nil {
+		return err
+	}
+	if p.Undoes != "" {
+		return i18n.Errorf("case %s is itself the rollback or cleanup of %s", directory.Name(), p.Undoes)
+	}
+	fleet, err := w.Fleet(p.Config)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	return runFollowUp(ctx, sess, fleet, directory, directory.Name(), k, func() (plan.Plan, error) { return planner(w, ctx, fleet, directory, p) })
+}
+
+// runFollowUp runs the rollback or the cleanup of a case. The hosts are locked under that case's
+// name, so that no other process can resume it in the meantime.
+func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, name string, k caserun.Approval, planner func() (plan.Plan, error)) error {
+	r, err := caserun.Run(ctx, sess, fleet, workflow.Case{
+		Name:    name,
+		Plan:    func(context.Context, string) (plan.Plan, error) { return planner() },
+		Approve: caserun.Approver(sess.UI, sess.UI.Err, k),
+		Save:    func(p plan.Plan) (casefile.Directory, error) { return workflow.SaveFollowUp(directory, p) },
+	})
+	if err != nil {
+		return err
+	}
+	if sess.UI.Format == "json" {
+		return report.JSON(sess.UI.Out, "Plan", r.Plan)
+	}
+	return errors.Join(caserun.ShowLeftInPlace(sess.UI, r.CaseDir), sess.UI.Printf("Done. The journal is in %s\n", r.CaseDir.Dir))
+}
+
+// revertMoves restores the old addresses in salvor.yaml after the rollback of a case.
+func revertMoves(sess *session.Session, caseName string) error {
+	_, p, err := sess.Workflow().OpenPlan(caseName)
+	if err != nil {
+		return err
+	}
+	return sess.SaveCaseMoves(p, p.Config.Moves.Reverse())
+}

@@ -1,0 +1,117 @@
+package cases
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// verifyOptions holds the flags of `salvor verify`.
+type verifyOptions struct {
+	duration, every time.Duration
+	canary          bool
+	caserun.TaskFlags
+}
+
+func VerifyCommand(sess *session.Session) *cobra.Command {
+	var f verifyOptions
+	c := &cobra.Command{
+		Use:   "verify [CASE]",
+		Short: "Verify cluster health, or the result of a recovery",
+		Long: `Without CASE, compare the running cluster with salvor.yaml: it must have one leader,
+all members, equal hashes and no alarms. With CASE, compare it with what the case's plan
+expects, store the verdict in the case and update its reports. No host is changed.
+
+With --for, keep checking for that long, including the API, nodes, pods, applications
+and everything that diagnose detects. A problem that appears twice in a row is reported,
+and sent to the webhook in backup.webhookFile.
+
+With --canary, run a pod on every node that tests a Service, its DNS name and an
+Ingress, and restart the components that block it. This is a plan that needs approval.
+
+` + exit.Help,
+		Args: help.Args(cobra.MaximumNArgs(1)),
+	}
+	c.Flags().DurationVar(&f.duration, "for", 0, "keep checking for this long")
+	c.Flags().DurationVar(&f.every, "every", 5*time.Minute, "interval between checks with --for")
+	c.Flags().BoolVar(&f.canary, "canary", false, "test networking with a canary pod on every node")
+	c.Flags().BoolVar(&f.Yes, "yes", false, "do not prompt for approval of --canary")
+	c.RunE = func(c *cobra.Command, list []string) error {
+		switch {
+		case f.duration < 0 || f.every <= 0:
+			return exit.Usagef("--for and --every must be positive durations, such as 24h")
+		case f.canary && f.duration > 0, len(list) > 0 && (f.canary || f.duration > 0):
+			return exit.Usagef("CASE, --for and --canary are mutually exclusive")
+		case f.canary:
+			return caserun.RunTask(c.Context(), sess, f.TaskFlags, nil, planCanary)
+		case len(list) > 0:
+			return verifyCase(c.Context(), sess, list[0])
+		}
+		return sess.WithFleet(func(fleet *rpc.Fleet) error { return verifyLive(c.Context(), sess, fleet, f) })
+	}
+	return c
+}
+
+func planCanary(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+	h, err := r.Fleet.API(ctx)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	return plan.Canary(r.Fleet.Config, h.Name, r.Name)
+}
+
+func verifyCase(ctx context.Context, sess *session.Session, name string) error {
+	if err := sess.RequireFormat("text", "json"); err != nil {
+		return err
+	}
+	directory, p, err := sess.Workflow().OpenPlan(name)
+	if err != nil {
+		return err
+	}
+	fleet, err := sess.Workflow().Fleet(p.Config)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	v, err := sess.Workflow().VerifyCase(ctx, fleet, directory, p, workflow.SteadyTimeout)
+	if err != nil {
+		return err
+	}
+	return errors.Join(caserun.ShowVerdict(sess.UI, directory, v), caserun.ShowRenewalFollowUp(sess.UI, p), workflow.Outcome(directory, p, v))
+}
+
+// verifyLive compares the running cluster with the configuration, without a case.
+func verifyLive(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f verifyOptions) (err error) {
+	var v casefile.Verdict
+	if f.duration == 0 {
+		v = workflow.VerifyLive(ctx, fleet)
+	} else {
+		sess.UI.SurviveHangup()
+		sess.UI.Noticef("%s", sess.UI.Message("verify.baking", f.duration, min(f.every, f.duration/4)))
+		v, err = sess.Workflow().Bake(ctx, fleet, f.duration, min(f.every, f.duration/4))
+	}
+	switch {
+	case err != nil:
+	case sess.UI.Format == "json":
+		err = report.JSON(sess.UI.Out, "Verdict", v)
+	default:
+		err = report.Verdict(sess.UI.Out, v, sess.UI.Style())
+	}
+	if err == nil && !v.Passed {
+		err = i18n.WithHint(workflow.ErrVerdict, "run `salvor diagnose` to find out what is wrong")
+	}
+	return err
+}

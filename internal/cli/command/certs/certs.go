@@ -1,0 +1,177 @@
+// Package certs implements `salvor certs`, which lists, renews and rotates certificates.
+package certs
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// listOptions holds the flags of `salvor certs`.
+type listOptions struct {
+	failOn string
+	budget time.Duration
+}
+
+func Command(sess *session.Session) *cobra.Command {
+	var f listOptions
+	c := &cobra.Command{
+		Use:   "certs",
+		Short: "List certificates, their expiry dates and the components that use them",
+		Long: `List the control plane's certificates on all hosts in salvor.yaml: certificate
+files, kubeconfigs, kubelet certificates, CAs, and the certificate that each port
+actually serves. Components that have not loaded a renewed certificate are
+reported. The cluster does not need to be running, and nothing is changed.
+
+The exit code is 3 if a certificate is invalid, unreadable, not loaded, or expires
+within --fail-on. Use -o prometheus to get metrics.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+	}
+	list := &cobra.Command{Use: "list", Short: "List certificates (same as \"salvor certs\")", Long: c.Long, Args: help.Args(cobra.NoArgs)}
+	for _, each := range []*cobra.Command{c, list} {
+		each.Flags().StringVar(&f.failOn, "fail-on", "", "also exit with 3 if a certificate expires within this duration, such as 30d or 12h")
+		each.Flags().DurationVar(&f.budget, "budget", workflow.DefaultTimeout, "timeout for querying all hosts")
+		each.RunE = func(c *cobra.Command, _ []string) error { return listCerts(sess, c, f) }
+	}
+	c.AddCommand(rekeyCommands(sess)...)
+	c.AddCommand(list, renewCommand(sess))
+	return c
+}
+
+// parseDuration parses a non-negative duration such as 30d, 12h or 1h30m.
+func parseDuration(text string) (time.Duration, error) {
+	if days, ok := strings.CutSuffix(text, "d"); ok {
+		if n, err := strconv.ParseUint(days, 10, 16); err == nil {
+			return time.Duration(n) * 24 * time.Hour, nil
+		}
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 {
+		return 0, i18n.Errorf("invalid duration %q: use a value such as 30d or 12h", text)
+	}
+	return d, nil
+}
+
+func listCerts(sess *session.Session, c *cobra.Command, f listOptions) error {
+	if err := sess.RequireFormat("text", "json", "prometheus"); err != nil {
+		return err
+	}
+	if f.budget <= 0 {
+		return exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", f.budget)
+	}
+	var within time.Duration
+	if f.failOn != "" {
+		d, err := parseDuration(f.failOn)
+		if err != nil {
+			return exit.Usagef("--fail-on: %w", err)
+		}
+		within = d
+	}
+	fleet, err := sess.Fleet()
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	machines := fleet.Certificates(c.Context(), f.budget)
+	if err := c.Context().Err(); err != nil {
+		return err
+	}
+	sum := summarizeCerts(machines, within)
+	switch sess.UI.Format {
+	case "json":
+		err = report.JSON(sess.UI.Out, "Certificates", Document{machines, sum})
+	case "prometheus":
+		err = sess.UI.Printf("%s", metrics.Certificates(machines))
+	default:
+		err = showCerts(sess.UI, machines, sum, f.failOn)
+	}
+	if err != nil {
+		return err
+	}
+	return sum.exitError()
+}
+
+// Document lists the certificates of all hosts, in the order of salvor.yaml.
+type Document struct {
+	Hosts []certs.HostReport `json:"hosts"`
+	// Summary has the totals over all hosts.
+	Summary Summary `json:"summary"`
+}
+
+// Summary counts certificates by state.
+type Summary struct {
+	Certificates int `json:"certificates"`
+	Expired      int `json:"expired"`
+	NotYetValid  int `json:"notYetValid"`
+	// Ending counts the valid certificates that expire within --fail-on.
+	Ending int `json:"ending"`
+	// Restart counts the components that need a restart, once per host.
+	Restart int `json:"restart"`
+	// Unread counts the files that are referenced but missing or corrupt. Unseen counts the hosts
+	// that did not respond and the files that Salvor has no permission to read.
+	Unread int `json:"unread"`
+	Unseen int `json:"unseen"`
+	// First is the earliest expiry time of any valid certificate.
+	First time.Time `json:"first,omitzero"`
+}
+
+func summarizeCerts(machines []certs.HostReport, within time.Duration) Summary {
+	var s Summary
+	for _, m := range machines {
+		if m.List == nil {
+			if !m.Gone {
+				s.Unseen++
+			}
+			continue
+		}
+		s.Restart += len(m.Restart())
+		for _, u := range m.Unread {
+			if u.Denied {
+				s.Unseen++
+			} else {
+				s.Unread++
+			}
+		}
+		for _, c := range m.Certificates {
+			s.Certificates++
+			state := m.State(c.Certificate, within)
+			switch state {
+			case pki.Expired:
+				s.Expired++
+			case pki.NotYetValid:
+				s.NotYetValid++
+			case pki.Expiring:
+				s.Ending++
+			}
+			if (state == pki.Valid || state == pki.Expiring) && (s.First.IsZero() || c.NotAfter.Before(s.First)) {
+				s.First = c.NotAfter
+			}
+		}
+	}
+	return s
+}
+
+// exitError returns the error that selects the exit code.
+func (s Summary) exitError() error {
+	switch {
+	case s.Expired+s.NotYetValid+s.Ending+s.Restart+s.Unread > 0:
+		return exit.ErrFindings
+	case s.Unseen > 0 || s.Certificates == 0:
+		return workflow.ErrUnobserved
+	}
+	return nil
+}

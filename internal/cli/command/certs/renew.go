@@ -1,0 +1,70 @@
+package certs
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func renewCommand(sess *session.Session) *cobra.Command {
+	var k caserun.Approval
+	within := "30d"
+	c := &cobra.Command{
+		Use:   "renew",
+		Short: "Renew certificates on all hosts, even if they have all expired",
+		Long: `Renew every certificate that has expired or expires soon, including kubeconfigs and
+kubelet certificates. The new certificates are signed by the CAs on disk. They have
+new keys, and the same subjects, names and usages as the old ones. No API server is
+needed. CAs are never renewed, and etcd's data is not touched.
+
+The old files are moved aside, and only components that do not reload certificates
+are restarted. The plan is shown for approval and saved as a case, so
+"salvor resume" and "salvor rollback" work on it.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+	}
+	k.AddFlags(c)
+	c.Flags().StringVar(&within, "within", within, "also renew certificates that expire within this duration; 0 renews only expired ones")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if err := errors.Join(sess.RequireFormat("text", "json"), k.Validate()); err != nil {
+			return err
+		}
+		d, err := parseDuration(within)
+		if err != nil {
+			return exit.Usagef("--within: %w", err)
+		}
+		if k.Preapproved() {
+			sess.UI.SurviveHangup()
+		}
+		fleet, err := sess.Fleet()
+		if err != nil {
+			return err
+		}
+		defer fleet.Close()
+		return Renew(c.Context(), sess, fleet, "", d, k)
+	}
+	return c
+}
+
+// Renew runs a renewal as a case. name is set if a recovery has opened the case.
+func Renew(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, name string, within time.Duration, k caserun.Approval) error {
+	_, err := caserun.Run(ctx, sess, fleet, workflow.Case{
+		Name: name,
+		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
+			return sess.Workflow().PlanRenewal(ctx, fleet, within, name)
+		},
+		Approve: caserun.Approver(sess.UI, sess.UI.Err, k),
+	})
+	return err
+}

@@ -1,0 +1,228 @@
+package certs
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+)
+
+// expiryWarning is how long before its expiry a certificate is highlighted, unless --fail-on is set.
+const expiryWarning = 30 * 24 * time.Hour
+
+// certRow is a row of the certificate table. Identical rows of several hosts are merged.
+type certRow struct {
+	row     report.Row
+	hosts   []string
+	expires time.Time
+	ca      bool
+}
+
+// showCerts prints the certificate tables. Problems come last, so that they stay on the screen.
+func showCerts(ui *console.UI, machines []certs.HostReport, sum Summary, within string) error {
+	rows := certRows(ui, machines, within)
+	style := ui.Style()
+	for _, ca := range []bool{false, true} {
+		t := report.Table{Head: []string{ui.Message("certs.column.left"), ui.Message("certs.column.source"), ui.Message("certs.column.users"),
+			ui.Message("certs.column.signer"), ui.Message("certs.column.hosts")}}
+		for _, r := range rows {
+			if r.ca == ca {
+				r.row.Cells = append(r.row.Cells, strings.Join(r.hosts, " "))
+				t.Rows = append(t.Rows, r.row)
+			}
+		}
+		if len(t.Rows) == 0 {
+			continue
+		}
+		if ca {
+			if err := ui.Printf("\n%s\n", ui.Message("certs.head.cas")); err != nil {
+				return err
+			}
+		}
+		if err := report.WriteTable(ui.Out, t, style); err != nil {
+			return err
+		}
+	}
+	restart, clocks, unread := certProblems(ui, machines)
+	for _, part := range []struct {
+		head  string
+		mark  report.Mark
+		texts []string
+	}{{ui.Message("certs.head.unread"), report.MarkOpen, unread}, {ui.Message("certs.head.clock"), report.MarkBad, clocks},
+		{ui.Message("certs.head.restart"), report.MarkWarn, restart}} {
+		if len(part.texts) == 0 {
+			continue
+		}
+		if err := report.Items(ui.Out, part.head, part.mark, part.texts, style); err != nil {
+			return err
+		}
+	}
+	if err := ui.Printf("\n"); err != nil {
+		return err
+	}
+	for _, l := range certSummary(ui, sum, within) {
+		if err := report.Items(ui.Out, "", l.mark, []string{l.text}, style); err != nil {
+			return err
+		}
+	}
+	if sum.Expired+sum.Ending > 0 {
+		return ui.Printf("%s\n", ui.Message("certs.next"))
+	}
+	return nil
+}
+
+type markedLine struct {
+	mark report.Mark
+	text string
+}
+
+func certSummary(ui *console.UI, s Summary, within string) []markedLine {
+	var out []markedLine
+	if s.Expired > 0 {
+		out = append(out, markedLine{report.MarkBad, ui.Message("certs.sum.expired", s.Expired, s.Certificates)})
+	}
+	if s.NotYetValid > 0 {
+		out = append(out, markedLine{report.MarkBad, ui.Message("certs.sum.future", s.NotYetValid, s.Certificates)})
+	}
+	if s.Ending > 0 {
+		out = append(out, markedLine{report.MarkWarn, ui.Message("certs.sum.ending", s.Ending, s.Certificates, within)})
+	}
+	switch {
+	case s.Certificates == 0:
+		out = append(out, markedLine{report.MarkOpen, ui.Message("certs.sum.none")})
+	case len(out) == 0:
+		mark := report.MarkGood
+		if time.Until(s.First) < expiryWarning {
+			mark = report.MarkWarn
+		}
+		out = append(out, markedLine{mark, ui.Message("certs.sum.well", s.Certificates, s.First.Format("2006-01-02 15:04 UTC"))})
+	}
+	return out
+}
+
+// certProblems returns the lines that are printed below the table.
+func certProblems(ui *console.UI, machines []certs.HostReport) (restart, clocks, unread []string) {
+	for _, m := range machines {
+		switch {
+		case m.List == nil && m.Gone:
+			unread = append(unread, ui.Message("certs.gone", m.Host))
+			continue
+		case m.List == nil:
+			unread = append(unread, ui.Sprintf("%s: %s", m.Host, m.Explain()))
+			continue
+		}
+		for _, u := range m.Unread {
+			unread = append(unread, ui.Sprintf("%s: %s: %s", m.Host, u.Path, u.Explain()))
+		}
+		for _, p := range m.Restart() {
+			restart = append(restart, ui.Message("certs.restart", m.Host, p))
+		}
+		switch d := time.Duration(m.Behind); {
+		case d > certs.MaxClockSkew:
+			clocks = append(clocks, ui.Message("certs.clock", m.Host, i18n.Ago(d)))
+		case d < -certs.MaxClockSkew:
+			clocks = append(clocks, ui.Message("certs.ahead", m.Host, i18n.Ago(-d)))
+		}
+	}
+	return restart, clocks, unread
+}
+
+// certRows returns the rows for all hosts, sorted by expiry time.
+func certRows(ui *console.UI, machines []certs.HostReport, within string) []certRow {
+	limit, err := parseDuration(within)
+	if err != nil {
+		limit = expiryWarning
+	}
+	var rows []certRow
+	add := func(host string, r certRow) {
+		for i := range rows {
+			if slices.Equal(rows[i].row.Cells, r.row.Cells) {
+				if !slices.Contains(rows[i].hosts, host) {
+					rows[i].hosts = append(rows[i].hosts, host)
+				}
+				return
+			}
+		}
+		r.hosts = []string{host}
+		rows = append(rows, r)
+	}
+	for _, m := range machines {
+		if m.List == nil {
+			continue
+		}
+		for _, c := range m.Certificates {
+			add(m.Host, newCertRow(ui, m, c.Certificate, limit, certUsers(ui, c), c.SelfSigned && !c.CA()))
+		}
+		for _, p := range m.Ports {
+			if p.File == "" { // the component generated it in memory
+				c := p.Certificate
+				c.Source = p.URL
+				add(m.Host, newCertRow(ui, m, c, limit, p.Program, true))
+			}
+		}
+	}
+	slices.SortStableFunc(rows, func(x, y certRow) int { return x.expires.Compare(y.expires) })
+	return rows
+}
+
+func newCertRow(ui *console.UI, m certs.HostReport, c cluster.Certificate, within time.Duration, users string, selfSigned bool) certRow {
+	r := certRow{expires: c.NotAfter, ca: c.Use == "ca"}
+	left := c.NotAfter.Sub(m.At)
+	text := strconv.Itoa(int(left / (24 * time.Hour)))
+	if left < 48*time.Hour {
+		text = i18n.Ago(left)
+	}
+	switch m.State(c, within) {
+	case pki.Expired:
+		r.row.Mark, text = report.MarkBad, ui.Message("certs.expired", c.NotAfter.Format(time.DateOnly))
+	case pki.NotYetValid:
+		r.row.Mark, text = report.MarkBad, ui.Message("certs.future", c.NotBefore.Format(time.DateOnly))
+	case pki.Expiring:
+		r.row.Mark = report.MarkWarn
+	default:
+		r.row.Mark = report.MarkGood
+	}
+	signer := commonName(c.Issuer)
+	switch {
+	case selfSigned:
+		signer = ui.Message("certs.itself")
+	case r.ca && c.Issuer == c.Subject:
+		signer = ""
+	}
+	r.row.Cells = []string{text, c.Source, users, signer}
+	return r
+}
+
+// commonName returns the CN of a distinguished name, or dn itself if it has none.
+func commonName(dn string) string {
+	for part := range strings.SplitSeq(dn, ",") {
+		if cn, ok := strings.CutPrefix(part, "CN="); ok {
+			return cn
+		}
+	}
+	return dn
+}
+
+func certUsers(ui *console.UI, c certs.Certificate) string {
+	var out []string
+	for _, u := range c.Users {
+		out = append(out, u.Program)
+	}
+	switch {
+	case len(out) > 0:
+		slices.Sort(out)
+		return strings.Join(out, ", ")
+	case c.Embedded:
+		return ui.Message("certs.people")
+	case c.CA():
+		return ""
+	}
+	return ui.Message("certs.nobody")
+}

@@ -1,0 +1,217 @@
+package demo
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/command/recovery"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/demo"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Runner runs failure scenarios, each on its own copy of a template cluster.
+type Runner struct {
+	sess *session.Session
+	dir  string
+	// cases is the directory for all cases. If it is empty, each scenario gets its own below dir.
+	cases    string
+	template *demo.Template
+	quiet    bool
+}
+
+func NewRunner(ctx context.Context, sess *session.Session, dir string, o Options) (*Runner, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, i18n.Errorf("locate the salvor binary: %w", err)
+	}
+	s := &Runner{sess: sess, dir: dir, cases: o.cases, quiet: o.Scenario == "all" || sess.UI.Format == "json"}
+	s.progressf("creating three etcd members in %s with %d objects and %d revisions …\n", dir, o.Objects, 4*o.Objects)
+	s.template, err = demo.NewTemplate(ctx, filepath.Join(dir, "template"), []string{self, "demo-member"}, o.Objects, 4*o.Objects)
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *Runner) progressf(format string, args ...any) {
+	fmt.Fprint(s.sess.UI.Err, s.sess.UI.Sprintf(format, args...))
+}
+
+// CleanUp removes the clusters' data, unless keep is set. The cases remain.
+func (s *Runner) CleanUp(keep bool) error {
+	if keep {
+		return nil
+	}
+	var err error
+	for _, w := range demo.Scenarios() {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir, w.Name)))
+	}
+	return errors.Join(err, s.template.Remove())
+}
+
+// warmUp is the number of writes that must be acknowledged before the failure. A quarter as many
+// must be acknowledged after the recovery.
+const warmUp = 200
+
+// RunScenario runs one scenario, from starting the cluster to comparing its data with the ledger.
+func (s *Runner) RunScenario(ctx context.Context, name string) (ScenarioResult, error) {
+	result := ScenarioResult{Name: name}
+	failure, err := demo.FindScenario(name)
+	if err != nil {
+		return result, err
+	}
+	c, err := s.template.Copy(filepath.Join(s.dir, name))
+	if err != nil {
+		return result, err
+	}
+	defer func() { _ = errors.Join(c.KillAll(), c.Close()) }()
+	if failure.Tune != nil {
+		if err := failure.Tune(c); err != nil {
+			return result, err
+		}
+	}
+	if err := c.Start(ctx); err != nil {
+		return result, err
+	}
+	writer, err := c.StartWriter(ctx)
+	if err != nil {
+		return result, err
+	}
+	defer writer.Stop()
+	watcher, err := c.StartWatcher(ctx)
+	if err != nil {
+		return result, err
+	}
+	defer watcher.Stop()
+	if err := writer.WaitAcked(ctx, warmUp); err != nil {
+		return result, err
+	}
+	run := scenarioRun{Runner: s, cluster: c, writer: writer, watcher: watcher, result: &result}
+	return result, run.run(ctx, failure)
+}
+
+// scenarioRun is the state of a running scenario.
+type scenarioRun struct {
+	*Runner
+	cluster *demo.Cluster
+	writer  *demo.Writer
+	watcher *demo.Watcher
+	after   demo.Aftermath
+	result  *ScenarioResult
+}
+
+func (p *scenarioRun) run(ctx context.Context, failure demo.Scenario) error {
+	var err error
+	if p.after, err = failure.Do(ctx, p.cluster, p.writer); err != nil {
+		return err
+	}
+	for _, n := range p.after.Notes {
+		p.progressf("  %s\n", n)
+	}
+	p.watcher.Mark()
+	p.writer.ResetPause()
+	began := time.Now()
+	recoverErr := p.recover(ctx)
+	p.result.RTOSeconds = time.Since(began).Seconds()
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	want := Expectations()[failure.Name]
+	if want.refused {
+		if err := p.renewCertificates(ctx); err != nil {
+			return err
+		}
+	}
+	problems := p.check(ctx, want, recoverErr)
+	p.result.Outcome, p.result.outcomeText = OutcomePassed, i18n.Textf("passed")
+	if len(problems) > 0 {
+		p.result.outcomeText = i18n.Join(problems, "; ")
+		p.result.Outcome = p.result.outcomeText.String()
+	}
+	return nil
+}
+
+// recover runs the same code as `salvor recover` on the broken cluster, including reading its
+// salvor.yaml from disk.
+func (p *scenarioRun) recover(ctx context.Context) error {
+	path := filepath.Join(p.cluster.Dir(), "salvor.yaml")
+	if _, err := config.Save(path, p.cluster.Config(), config.SaveOptions{}); err != nil {
+		return err
+	}
+	op, ui := *p.sess, *p.sess.UI
+	op.UI = &ui
+	op.ConfigPath = path
+	op.Cases = cmp.Or(p.cases, filepath.Join(p.dir, "cases", p.result.Name))
+	if p.quiet {
+		op.UI.Out, op.UI.Format = discard{}, "text"
+		op.UI.Err = discard{}
+	}
+	cfg, err := op.LoadConfig()
+	if err != nil {
+		return err
+	}
+	fleet, err := op.Workflow().Fleet(cfg)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	err = recovery.RecoverWith(ctx, &op, fleet, caserun.Approval{Yes: true}, workflow.Recovery{})
+	if errors.Is(err, console.ErrDeclined) {
+		// The plan loses data, so --yes is not enough. Accept exactly the loss that the ledger shows.
+		err = recovery.RecoverWith(ctx, &op, fleet, caserun.Approval{AcceptLoss: fmt.Sprint(p.after.Newer)}, workflow.Recovery{})
+	}
+	p.recordCase(op.Cases)
+	return err
+}
+
+// discard drops the output of a quiet run. The case directory has the same information.
+type discard struct{}
+
+func (discard) Write(b []byte) (int, error) { return len(b), nil }
+
+// recordCase copies the path, diagnosis and predicted loss of the newest case into the result.
+func (p *scenarioRun) recordCase(cases string) {
+	entries, err := os.ReadDir(cases)
+	if err != nil || len(entries) == 0 {
+		return
+	}
+	newest := entries[0].Name()
+	for _, e := range entries {
+		info, err := e.Info()
+		if best, berr := os.Stat(filepath.Join(cases, newest)); err == nil && berr == nil && info.ModTime().After(best.ModTime()) {
+			newest = e.Name()
+		}
+	}
+	p.result.Case = filepath.Join(cases, newest)
+	c, err := casefile.Directory{Dir: p.result.Case}.Load()
+	if err != nil || c.Diagnosis == nil {
+		return
+	}
+	p.result.Level, p.result.Scenario = c.Diagnosis.Level.String(), string(c.Diagnosis.Scenario)
+	if c.Plan != nil {
+		p.result.Announced = c.Plan.Loss.Revisions.Value
+		if !c.Plan.Loss.Revisions.OK {
+			p.result.Announced = -1
+		}
+	}
+}
+
+// renewCertificates repairs the cluster after an expected refusal, so that its data can be
+// compared with the ledger.
+func (p *scenarioRun) renewCertificates(ctx context.Context) error {
+	if err := p.cluster.RenewCertificates(); err != nil {
+		return err
+	}
+	return p.cluster.Ready(ctx)
+}

@@ -1,0 +1,205 @@
+// Package diagnosis implements the commands that find out what is broken: diagnose, explain and
+// evidence.
+package diagnosis
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// diagnoseOptions holds the flags of `salvor diagnose`.
+type diagnoseOptions struct {
+	observe    flags.Observe
+	verbose    bool
+	watch      bool
+	every      time.Duration
+	failOn     string
+	prometheus string
+	from       string
+}
+
+func DiagnoseCommand(sess *session.Session) *cobra.Command {
+	var d diagnoseOptions
+	c := &cobra.Command{
+		Use:   "diagnose",
+		Short: "Find out what is broken, how serious it is, and what to do",
+		Long: `Inspect every host and etcd member, running or not, and report the problems found,
+what to do about them and what to avoid. Nothing is changed.
+Run "salvor explain CODE" for details on a finding.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+	}
+	d.observe.AddFlags(c)
+	f := c.Flags()
+	f.BoolVarP(&d.verbose, "verbose", "v", false, "show all evidence, and the findings that follow from each cause")
+	f.BoolVarP(&d.watch, "watch", "w", false, "repeat the diagnosis until interrupted")
+	f.DurationVar(&d.every, "every", 5*time.Second, "interval between diagnoses with --watch")
+	f.StringVar(&d.failOn, "fail-on", "warning", "exit with 3 at this severity or worse: warning or critical")
+	f.StringVar(&d.prometheus, "prometheus", "", "also write the findings as metrics to this file (for node_exporter's textfile collector)")
+	f.StringVar(&d.from, "from", "", "diagnose saved observations: a case directory, an evidence file (.tgz) or a facts.json")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if err := d.validate(sess); err != nil {
+			return err
+		}
+		if d.from != "" {
+			s, err := sess.Workflow().LoadObservation(d.from)
+			if err != nil {
+				return err
+			}
+			return showDiagnosis(sess, s, d)
+		}
+		cfg, err := d.observe.Load(sess)
+		if err != nil {
+			return err
+		}
+		fleet, err := sess.Workflow().Fleet(cfg)
+		if err != nil {
+			return err
+		}
+		defer fleet.Close()
+		if !d.watch {
+			return showDiagnosis(sess, sess.Workflow().Diagnose(c.Context(), fleet), d)
+		}
+		return watchDiagnosis(c.Context(), sess, d, func() workflow.Observation {
+			return sess.Workflow().ObserveWithIdentity(c.Context(), fleet)
+		})
+	}
+	return c
+}
+
+func (d diagnoseOptions) validate(sess *session.Session) error {
+	if err := sess.RequireFormat("text", "json", "md"); err != nil {
+		return err
+	}
+	switch {
+	case d.failOn != string(diagnose.Warning) && d.failOn != string(diagnose.Critical):
+		return exit.Usagef("invalid --fail-on %s: use warning or critical", d.failOn)
+	case d.observe.Hash && (d.watch || d.from != ""):
+		return exit.Usagef("--hash stalls writes and cannot be combined with --watch or --from")
+	case d.watch && d.from != "":
+		return exit.Usagef("--watch and --from cannot be combined")
+	case d.watch && sess.UI.Format != "text":
+		return exit.Usagef("--watch supports only text output")
+	case d.every < time.Second:
+		return exit.Usagef("invalid --every %s: must be at least 1s", d.every)
+	}
+	return nil
+}
+
+// showDiagnosis writes a diagnosis in every requested format, and returns the error that selects
+// the exit code.
+func showDiagnosis(sess *session.Session, s workflow.Observation, d diagnoseOptions) error {
+	s.Diagnosis = sess.RepeatFlagsIn(s.Diagnosis)
+	if d.prometheus != "" {
+		if err := durable.WriteFile(d.prometheus, []byte(metrics.Diagnosis(s.Diagnosis)), 0o644); err != nil {
+			return i18n.Errorf("write metrics: %w", err)
+		}
+	}
+	var err error
+	switch sess.UI.Format {
+	case "json":
+		err = report.JSON(sess.UI.Out, "Diagnosis", s.Diagnosis)
+	default:
+		o := sess.UI.Style()
+		o.Verbose = d.verbose
+		if sess.UI.Format == "md" {
+			o.Colour = false
+			err = report.DiagnosisMarkdown(sess.UI.Out, s.Diagnosis, s.Facts, o)
+		} else {
+			err = report.Diagnosis(sess.UI.Out, s.Diagnosis, s.Facts, o)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return diagnosisErrorAt(s.Diagnosis, diagnose.Severity(d.failOn))
+}
+
+// diagnosisErrorAt is like diagnosisError, but ignores findings below the given severity.
+func diagnosisErrorAt(d diagnose.Diagnosis, least diagnose.Severity) error {
+	err := diagnosisError(d)
+	if least != diagnose.Critical || !errors.Is(err, exit.ErrFindings) {
+		return err
+	}
+	for _, f := range d.Findings {
+		if f.Severity == diagnose.Critical {
+			return err
+		}
+	}
+	if len(d.Unknown) > 0 {
+		return workflow.ErrUnobserved // an unknown fact may hide a critical problem
+	}
+	return nil
+}
+
+// clearScreen moves a terminal's cursor to the top left and clears the screen.
+const clearScreen = "\x1b[H\x1b[2J"
+
+// watchDiagnosis repeats the diagnosis until ctx is done. On a terminal each one replaces the
+// previous one. In a file or pipe they follow each other.
+func watchDiagnosis(ctx context.Context, sess *session.Session, d diagnoseOptions, observe func() workflow.Observation) error {
+	between := ""
+	if console.SupportsANSI(sess.UI.Out) {
+		between = clearScreen
+	}
+	for {
+		s := observe()
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err := sess.UI.Printf("%s", between); err != nil {
+			return err
+		}
+		if between == "" {
+			between = "\n"
+		}
+		if err := showDiagnosis(sess, s, d); err != nil && !exit.AlreadyReported(err) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(d.every):
+		}
+	}
+}
+
+// diagnosisError returns the error that selects the exit code for a diagnosis.
+func diagnosisError(d diagnose.Diagnosis) error {
+	switch {
+	case d.Scenario == diagnose.Unreachable, d.Scenario == diagnose.AllLost && d.Level.Data == diagnose.DUnknown:
+		return workflow.ErrUnobserved
+	case d.Scenario == diagnose.Healthy && len(d.Unknown) == 0 && !hasWarnings(d):
+		return nil
+	case d.Scenario == diagnose.Healthy && !hasWarnings(d):
+		return workflow.ErrUnobserved
+	}
+	return exit.ErrFindings
+}
+
+// hasWarnings reports whether any finding is more than informational. Even a healthy cluster can
+// have one, such as a certificate that expires soon.
+func hasWarnings(d diagnose.Diagnosis) bool {
+	for _, f := range d.Findings {
+		if f.Severity != diagnose.Info {
+			return true
+		}
+	}
+	return false
+}

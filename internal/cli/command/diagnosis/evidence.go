@@ -1,0 +1,70 @@
+package diagnosis
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// EvidenceDocument says where the collected evidence is stored.
+type EvidenceDocument struct {
+	// Case is the name of the case, and Dir is its directory.
+	Case string `json:"case"`
+	Dir  string `json:"dir"`
+	// Pack is a gzipped tar file with the facts, diagnosis, report, evidence and SHA256SUMS.
+	// `salvor diagnose --from` reads it.
+	Pack string `json:"pack"`
+}
+
+func EvidenceCommand(sess *session.Session) *cobra.Command {
+	var out string
+	c := &cobra.Command{
+		Use:   "evidence",
+		Short: "Save the cluster's current state for later analysis",
+		Long: `Save the facts, diagnosis, logs, manifests, unit files, certificates, file listings
+with checksums, and kernel messages in a case directory, and pack them into one
+archive. Keys, tokens and passwords are redacted before they leave their host. The
+cluster is not changed. "salvor recover" always collects evidence first.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			if err := sess.RequireFormat("text", "json"); err != nil {
+				return err
+			}
+			fleet, err := sess.Fleet()
+			if err != nil {
+				return err
+			}
+			defer fleet.Close()
+			name, err := workflow.NewCase(fleet)
+			if err != nil {
+				return err
+			}
+			directory, err := sess.Workflow().BeginCase(c.Context(), fleet, name, workflow.Observe(c.Context(), fleet, workflow.DefaultTimeout, observe.HashSmall))
+			if err != nil {
+				return err
+			}
+			if err := sess.Workflow().WriteReports(directory); err != nil {
+				return err
+			}
+			if out == "" {
+				out = directory.Path(workflow.EvidencePack)
+			}
+			if err := workflow.Pack(directory, out); err != nil {
+				return err
+			}
+			if sess.UI.Format == "json" {
+				return report.JSON(sess.UI.Out, "Evidence", EvidenceDocument{directory.Name(), directory.Dir, out})
+			}
+			return sess.UI.Printf("%s\n%s\n", directory.Dir, out)
+		},
+	}
+	c.Flags().StringVar(&out, "out", "", "write the archive to this file (default: evidence.tgz in the case directory)")
+	return c
+}

@@ -1,0 +1,204 @@
+// Package drill implements `salvor drill`, which times the restore of a backup.
+package drill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/backup/drill"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/tempdir"
+	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/demo"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Drills is the history of drills, oldest first.
+type Drills struct {
+	Drills []drill.Record `json:"drills"`
+}
+
+func Command(sess *session.Session) *cobra.Command {
+	var programs string
+	var scenarios []string
+	var history bool
+	var keys flags.Vault
+	c := &cobra.Command{
+		Use:   "drill [BACKUP]",
+		Short: "Restore the newest backup into a temporary control plane and time it",
+		Long: `Start etcd, an API server and a scheduler on this host from a copy of a backup.
+They run in a network namespace with only loopback, so they cannot reach webhooks
+or cloud APIs. If there is a shipped log, it is replayed, and the RPO is the age of
+its last entry. The restored control plane must accept a production token, schedule
+a pod and read every object.
+
+The result is signed and stored in the vault, unless you name a BACKUP. The exit
+code is 3 after a failure or a regression (docs/DRILL.md).
+
+` + exit.Help,
+		Args: help.Args(cobra.MaximumNArgs(1)),
+	}
+	c.Flags().StringVar(&programs, "programs", "", "`FOLDER` with the kube-apiserver and kube-scheduler binaries (default: those running on this host, or PATH)")
+	c.Flags().StringSliceVar(&scenarios, "scenario", nil, "also run these demo scenarios, or all, on generated data of the backup's size")
+	c.Flags().BoolVar(&history, "history", false, "list the last 100 drills instead of running one")
+	keys.AddFlags(c)
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if slices.Equal(scenarios, []string{"all"}) {
+			scenarios = nil
+			for _, w := range demo.Scenarios() {
+				scenarios = append(scenarios, w.Name)
+			}
+		}
+		for _, name := range scenarios {
+			if _, err := demo.FindScenario(name); err != nil {
+				return i18n.WithHint(exit.UsageError(err), "`salvor demo --help` lists the scenarios")
+			}
+		}
+		cfg, err := sess.LoadConfig()
+		if err == nil && (cfg.Vault != nil || len(keys.Targets) > 0) {
+			cfg, err = keys.Apply(cfg)
+		}
+		if err = cmp.Or(sess.RequireFormat("text", "json"), err); err != nil {
+			return err
+		}
+		cfg.Drill.Programs = cmp.Or(programs, cfg.Drill.Programs)
+		v, err := workflow.OpenVault(cfg, backup.Options{Write: !history && len(list) == 0})
+		if err != nil {
+			return err
+		}
+		defer v.Close()
+		if history {
+			all, err := sess.Workflow().Drills(c.Context(), v, cfg.Cluster, 100)
+			if err != nil {
+				return err
+			}
+			return showDrills(sess.UI, all)
+		}
+		return runDrill(c.Context(), sess, v, cfg, strings.Join(list, ""), scenarios)
+	}
+	return c
+}
+
+func runDrill(ctx context.Context, sess *session.Session, v *backup.Vault, cfg cluster.Config, id string, scenarios []string) error {
+	r, err := sess.Workflow().Drill(ctx, v, cfg, id)
+	if err != nil {
+		return err
+	}
+	if len(scenarios) > 0 {
+		if err := runDrillScenarios(ctx, sess, cfg, &r, scenarios); ctx.Err() != nil {
+			return ctx.Err()
+		} else if err != nil {
+			r.Wrecks = append(r.Wrecks, drill.Phase{Name: "scenario", Error: err.Error()})
+		}
+	}
+	if r.Evaluate(nil, cfg.Objectives); id == "" {
+		err = sess.Workflow().SaveDrill(ctx, v, cfg, &r)
+	}
+	return exit.IfFindings(len(r.Findings) > 0, errors.Join(showDrill(sess.UI, r), err))
+}
+
+// demoObjectBytes is the approximate size of one demo object in a db, including its revisions.
+const demoObjectBytes = 8 << 10
+
+func runDrillScenarios(ctx context.Context, sess *session.Session, cfg cluster.Config, r *drill.Record, scenarios []string) (err error) {
+	dir, done, err := tempdir.Make(cmp.Or(workflow.ScratchDir(cfg), os.TempDir()), "salvor-drill-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, done()) }()
+	// Leave space for three members each of the template, the broken cluster and its replacement.
+	if err := cmp.Or(drill.CheckMemory(2*r.Bytes), durable.CheckFreeSpace(dir, 20*r.Bytes+1<<30)); err != nil {
+		return err
+	}
+	s, err := democmd.NewRunner(ctx, sess, dir, democmd.Options{Scenario: "all", Objects: max(300, int(r.Bytes/demoObjectBytes))})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.CleanUp(false)) }()
+	for _, name := range scenarios {
+		played, err := s.RunScenario(ctx, name)
+		if err = cmp.Or(err, os.RemoveAll(filepath.Join(dir, name))); err != nil {
+			return i18n.Errorf("run scenario %s: %w", name, err)
+		}
+		r.Wrecks = append(r.Wrecks, drill.Phase{Name: name, Seconds: played.RTOSeconds, Error: strings.TrimPrefix(played.Outcome, democmd.OutcomePassed)})
+	}
+	return nil
+}
+
+func showDrill(ui *console.UI, r drill.Record) error {
+	if ui.Format == "json" {
+		return report.JSON(ui.Out, "Drill", r)
+	}
+	t := ui.NewTable("step", "took")
+	for i, p := range slices.Concat(r.Phases, r.Wrecks) {
+		row := report.Row{Mark: console.MarkOf(p.Error == ""), Cells: []string{p.Name, i18n.Took(p.Took())}}
+		if p.Skipped {
+			row = report.Row{Cells: []string{ui.Message("drill.no-token"), ""}}
+		} else if i < len(r.Phases) {
+			row.Cells[0] = ui.Message("phase." + p.Name)
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	var below []i18n.Text
+	if r.Succeeded() {
+		below = append(below, i18n.New("drill.sum", i18n.Took(r.RTO()), r.Lost(), r.Total(), len(r.Objects), i18n.Size(r.Memory), r.Version))
+	}
+	if r.Log != nil {
+		below = append(below, i18n.New("drill.log", r.Log.Revision, time.Duration(r.RPO)*time.Second))
+	}
+	for _, kind := range slices.Sorted(maps.Keys(r.Objects)) {
+		if r.Objects[kind] < 0 {
+			below = append(below, i18n.New("drill.uncounted", kind))
+		}
+	}
+	for _, f := range r.Findings {
+		below = append(below, f.Text)
+	}
+	return errors.Join(report.WriteTable(ui.Out, t, ui.Style()), ui.PrintParagraphs(below...))
+}
+
+func showDrills(ui *console.UI, all []drill.Record) error {
+	switch {
+	case ui.Format == "json":
+		return report.JSON(ui.Out, "Drills", Drills{all})
+	case len(all) == 0:
+		return ui.Printf("%s\n", ui.Message("drill.none"))
+	}
+	t := ui.NewTable("time", "machine", "rto", "rpo", "objects", "finding")
+	for _, r := range all {
+		var codes []string
+		for _, f := range r.Findings {
+			codes = append(codes, f.Code)
+		}
+		t.Rows = append(t.Rows, report.Row{Mark: console.MarkOf(len(codes) == 0), Cells: []string{r.At.Format(time.RFC3339), r.Machine, i18n.Took(r.RTO()),
+			r.Lost().String(), strconv.Itoa(r.Total()), strings.Join(slices.Compact(codes), " ")}})
+	}
+	return report.WriteTable(ui.Out, t, ui.Style())
+}
+
+// InsideCommand returns the hidden command that runs inside a drill's Linux namespaces.
+func InsideCommand(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use: "drill-inside", Hidden: true, Short: "Run the control plane of a drill",
+		RunE: func(c *cobra.Command, _ []string) error { return drill.Inside(c.Context(), sess.UI.In, sess.UI.Out) },
+	}
+}

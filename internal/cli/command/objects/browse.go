@@ -1,0 +1,125 @@
+// Package objects implements the commands for single Kubernetes objects: browse, export and
+// undelete.
+package objects
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/workflow/browse"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
+)
+
+func BrowseCommand(sess *session.Session) *cobra.Command {
+	var s flags.Source
+	c := &cobra.Command{
+		Use:   "browse SOURCE [-- COMMAND [ARG...]]",
+		Short: "Browse a backup with kubectl, k9s or helm",
+		Long: `Serve the objects of SOURCE as a read-only Kubernetes API, reachable only from
+this host. Run COMMAND with KUBECONFIG pointing to it, and exit with COMMAND's exit
+code. Without COMMAND, open a shell; without a terminal, print the KUBECONFIG
+setting and wait. Object ages are relative to the source's point in time.
+
+` + flags.SourceHelp + `
+
+` + exit.Help,
+		Example: `  # List the pods in the newest backup
+  salvor browse vault:newest -- kubectl get pods -A
+
+  # Open a data dir in k9s
+  salvor browse /var/lib/etcd -- k9s`,
+		Args: help.Args(cobra.MinimumNArgs(1)),
+	}
+	s.AddFlags(c)
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text"); err != nil {
+			return err
+		}
+		command := list[1:]
+		if len(command) > 0 && c.ArgsLenAtDash() != 1 {
+			return i18n.WithHint(exit.Usagef("the command must come after --"), "for example: `salvor browse vault:newest -- kubectl get pods -A`")
+		}
+		if len(command) > 0 {
+			path, err := exec.LookPath(command[0])
+			if err != nil {
+				return exit.UsageError(err) // fail before reading the source
+			}
+			command[0] = path
+		}
+		return runBrowse(sess, c, list[0], &s, command)
+	}
+	return c
+}
+
+func runBrowse(sess *session.Session, c *cobra.Command, name string, s *flags.Source, argv []string) error {
+	ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGHUP) // remove the kubeconfig if the terminal closes
+	defer stop()
+	c.SetContext(ctx)
+	source, err := s.Open(sess, c, name)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	server, err := browse.Serve(context.WithoutCancel(ctx), source) // must outlive the command
+	if err != nil {
+		return err
+	}
+	defer server.Close()
+	if len(argv) == 0 {
+		sess.UI.Noticef("Serving %s (read-only).", describeSource(source.Info()))
+		if f, ok := sess.UI.In.(*os.File); !ok || !term.IsTerminal(int(f.Fd())) {
+			return serveUntilInterrupted(ctx, sess.UI, server)
+		}
+		argv = []string{shell()}
+		sess.UI.Noticef("Use kubectl, k9s or helm in this shell. Type exit to stop.")
+	}
+	run := exec.Command(argv[0], argv[1:]...)
+	run.Stdin, run.Stdout, run.Stderr = sess.UI.In, sess.UI.Out, sess.UI.Err
+	run.Env = append(os.Environ(), "KUBECONFIG="+server.Kubeconfig)
+	return exit.Quiet(exit.RunCommand(run))
+}
+
+// serveUntilInterrupted prints how to connect to the session, and blocks until ctx is done.
+func serveUntilInterrupted(ctx context.Context, ui *console.UI, server *browse.Session) error {
+	if err := ui.Linef("export KUBECONFIG=%s", cmdline.QuoteShell(server.Kubeconfig)); err != nil {
+		return err
+	}
+	<-ctx.Done()
+	return nil
+}
+
+// describeSource returns the name, revision and point in time of a source.
+func describeSource(m objects.Info) i18n.Text {
+	what := i18n.Recorded(m.What, m.WhatText)
+	if m.Revision > 0 {
+		what = i18n.Textf("%s at revision %d", what, m.Revision)
+	}
+	switch {
+	case m.At.IsZero():
+		return i18n.Textf("%s, time unknown", what)
+	case m.Estimated:
+		return i18n.Textf("%s, as of about %s", what, m.At.Format(time.RFC3339))
+	}
+	return i18n.Textf("%s, as of %s", what, m.At.Format(time.RFC3339))
+}
+
+func shell() string {
+	if s := os.Getenv("SHELL"); s != "" {
+		return s
+	}
+	return "/bin/sh"
+}

@@ -1,0 +1,109 @@
+package objects
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
+	"github.com/salvor-project/salvor/internal/workflow/export"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
+)
+
+func ExportCommand(sess *session.Session) *cobra.Command {
+	var s flags.Source
+	var o export.Options
+	var to string
+	var recipients []string
+	c := &cobra.Command{
+		Use:   "export SOURCE --to FOLDER",
+		Short: "Export the objects of a backup as manifests for Git or kubectl apply",
+		Long: `Write one file per object into definitions/, cluster/ and namespaces/, which must
+be applied in that order. Fields and objects that the API server or a controller
+generates are omitted. Secrets are omitted too, unless you pass --recipient: then
+each one is encrypted with age.
+
+` + flags.SourceHelp + `
+
+` + exit.Help,
+		Example: `  # Export the newest backup
+  salvor export vault:newest --to manifests/
+
+  # Apply a Secret that was exported with --recipient
+  age -d -i KEY.txt manifests/namespaces/shop/secrets/password.yaml.age | kubectl apply -f -`,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}
+	s.AddFlags(c)
+	f := c.Flags()
+	f.StringVar(&to, "to", "", "output directory; must be new, or a Git repository without files")
+	f.StringSliceVarP(&o.Namespaces, "namespace", "n", nil, "export only these namespaces")
+	f.StringArrayVar(&recipients, "recipient", nil, "encrypt Secrets to this age or SSH public key; may be repeated")
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		if to == "" {
+			return exit.Usagef("no output directory specified: pass --to FOLDER")
+		}
+		for _, text := range recipients {
+			r, err := crypt.ParseRecipient(text)
+			if err != nil {
+				return exit.Usagef("--recipient: %w", err)
+			}
+			o.Recipients = append(o.Recipients, r)
+		}
+		source, err := s.Open(sess, c, list[0])
+		if err != nil {
+			return err
+		}
+		defer source.Close()
+		r, err := export.To(c.Context(), source, to, o)
+		if err != nil {
+			return err
+		}
+		return showExport(sess.UI, source.Info(), r)
+	}
+	return c
+}
+
+// ExportDocument is the result of an export.
+type ExportDocument struct {
+	Source objects.Info `json:"source"`
+	export.Result
+}
+
+func showExport(ui *console.UI, m objects.Info, r export.Result) error {
+	if ui.Format == "json" {
+		return report.JSON(ui.Out, "Export", ExportDocument{m, r})
+	}
+	if err := ui.Linef("%s written to %s from %s", i18n.Plural(r.Written, "%d object", "%d objects"), r.Folder, describeSource(m)); err != nil {
+		return err
+	}
+	left := map[recreate.Why]int{}
+	for _, l := range r.Left {
+		left[l.Why]++
+		if l.Why == recreate.WhyUnreadable {
+			ui.Noticef("MISSING   %s %s: %s", l.Kind, strings.TrimPrefix(l.Namespace+"/"+l.Name, "/"), l.Err)
+		}
+	}
+	if n := left[export.WhySecret]; n > 0 {
+		if err := ui.Linef("%s omitted: pass --recipient age1… to export Secrets encrypted", i18n.Plural(n, "%d Secret", "%d Secrets")); err != nil {
+			return err
+		}
+	}
+	if n := len(r.Left) - left[export.WhySecret] - left[recreate.WhyUnreadable]; n > 0 {
+		if err := ui.Linef("%s omitted that Kubernetes generates itself; -o json lists them", i18n.Plural(n, "%d object", "%d objects")); err != nil {
+			return err
+		}
+	}
+	return ui.Linef("Next: cd %s && for part in %s; do kubectl apply --server-side -R -f $part; done", cmdline.QuoteShell(r.Folder), strings.Join(r.Parts, " "))
+}

@@ -1,0 +1,208 @@
+package objects
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/undelete"
+)
+
+// undeleteOptions holds the flags of `salvor undelete`.
+type undeleteOptions struct {
+	undelete.Wanted
+	from, at, to, conflict string
+	source                 flags.Source
+	dry                    bool
+	approval               caserun.Approval
+}
+
+func UndeleteCommand(sess *session.Session) *cobra.Command {
+	f := undeleteOptions{conflict: string(recreate.Skip)}
+	c := &cobra.Command{
+		Use:   "undelete [KIND/NAME …]",
+		Short: "List recently deleted Kubernetes objects, or restore them",
+		Long: `Without arguments, list the objects that were deleted in the last few minutes. They
+are read from etcd's own history, so no backup is needed. That history is compacted
+every few minutes.
+
+With KIND/NAME, -l or --all-in, restore objects together with what they depend on: their
+namespace, CRD, Secrets and PVCs. Owner references are relinked, volumes are bound
+again, and objects that controllers create are left to the controllers. The plan comes
+from a server-side dry run. It is shown for approval and saved as a case, so
+"salvor resume" and "salvor rollback" work on it.
+
+` + exit.Help,
+		Example: `  # List recently deleted objects
+  salvor undelete
+
+  # Restore a Deployment
+  salvor undelete deploy/web -n shop
+
+  # Restore a namespace with everything in it
+  salvor undelete --all-in shop
+
+  # Restore a ConfigMap from the newest backup
+  salvor undelete --from vault:newest configmap/coredns -n kube-system`,
+	}
+	l := c.Flags()
+	l.StringVarP(&f.Namespace, "namespace", "n", "", "only objects in this namespace")
+	l.StringVarP(&f.Labels, "selector", "l", "", "only objects that match this label selector, as in kubectl")
+	l.StringVar(&f.AllIn, "all-in", "", "restore this namespace with everything in it")
+	l.StringVar(&f.from, "from", "", "read the objects from this source: a snapshot, a data dir, vault:ID, vault:newest, live, velero:FILE, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH")
+	l.StringVar(&f.at, "at", "", "restore the objects as of this `TIME`: 15:04, 2026-01-02T15:04:05Z, or a duration ago such as 10m; with --from vault:newest, use the newest backup at that time")
+	l.StringVar(&f.to, "to", "", "restore into the cluster of this kubeconfig file")
+	l.StringVar(&f.conflict, "conflict", f.conflict, "what to do if an object exists and differs: skip, merge or replace")
+	l.BoolVar(&f.WithChildren, "with-children", false, "include objects that controllers create, such as ReplicaSets, Pods and a CronJob's Jobs")
+	l.BoolVar(&f.dry, "dry-run", false, "show what would be restored without changing anything")
+	f.source.AddFlags(c)
+	f.approval.AddFlags(c)
+	c.RunE = func(c *cobra.Command, list []string) error {
+		f.Names = list
+		if err := errors.Join(sess.RequireFormat("text", "json"), f.validate()); err != nil {
+			return err
+		}
+		if len(list) == 0 && f.Labels == "" && f.AllIn == "" {
+			if f.from+f.at+f.to != "" || f.dry || f.approval.Preapproved() {
+				return i18n.WithHint(exit.Usagef("no resources specified"), "pass KIND/NAME, -l LABELS or --all-in NAMESPACE")
+			}
+			return listDeleted(c.Context(), sess, f)
+		}
+		return runUndelete(c.Context(), sess, f)
+	}
+	return c
+}
+
+func (f undeleteOptions) validate() error {
+	if !slices.Contains([]recreate.Conflict{recreate.Skip, recreate.Merge, recreate.Replace}, recreate.Conflict(f.conflict)) {
+		return exit.Usagef("invalid --conflict %s: use skip, merge or replace", f.conflict)
+	}
+	if f.AllIn != "" && (len(f.Names) > 0 || f.Namespace != "") {
+		return exit.Usagef("--all-in restores a whole namespace and cannot be combined with -n or KIND/NAME")
+	}
+	if o := f.source.Options; f.from == "" && (o.Revision != 0 || o.EncryptionConfig+f.source.WALDir != "" || len(f.source.Vault.Targets) > 0) {
+		return exit.Usagef("--revision, --target, --wal-dir and --encryption-config require --from SOURCE")
+	}
+	if f.at != "" && f.source.Options.Revision != 0 {
+		return exit.Usagef("--at and --revision are mutually exclusive")
+	}
+	return f.approval.Validate()
+}
+
+// runUndelete selects the objects, previews them with a dry run, and restores them after approval.
+func runUndelete(ctx context.Context, sess *session.Session, f undeleteOptions) error {
+	if f.approval.Preapproved() {
+		sess.UI.SurviveHangup()
+	}
+	from, err := openPool(ctx, sess, f)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	picked, err := from.Pick(ctx, f.Wanted)
+	if err != nil {
+		return err
+	}
+	fleet, err := undeleteTarget(sess, f)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	var preview undelete.Preview
+	var files []bundle.File
+	var caseName string
+	_, err = caserun.Run(ctx, sess, fleet, workflow.Case{
+		Plan: func(ctx context.Context, name string) (p plan.Plan, err error) {
+			caseName = name
+			preview, err = undelete.DryRun(ctx, fleet, from.Pool, picked, undelete.Choices{Conflict: recreate.Conflict(f.conflict), Case: name, Elsewhere: f.to != ""})
+			if err != nil {
+				return p, err
+			}
+			if err := previewUndelete(sess.UI, from.Pool, preview, f.dry); err != nil || f.dry {
+				return p, err
+			}
+			if len(preview.Changes) == 0 {
+				return p, cmp.Or(preview.NoChangesError(), errNoChanges)
+			}
+			p, files, err = undelete.Plan(fleet.Config, preview, name)
+			return p, err
+		},
+		DryRun:  f.dry,
+		Approve: caserun.Approver(sess.UI, sess.UI.Err, f.approval),
+		Prepare: func(ctx context.Context) error {
+			h, err := fleet.Host(preview.Host)
+			if err != nil {
+				return err
+			}
+			return run.StageFiles(ctx, h, caseName, files)
+		},
+	})
+	if errors.Is(err, errNoChanges) {
+		return nil
+	}
+	return err
+}
+
+// errNoChanges ends an undelete whose objects all exist already.
+var errNoChanges = i18n.Errorf("no object needs to be created")
+
+// openPool opens the source of the objects.
+func openPool(ctx context.Context, sess *session.Session, f undeleteOptions) (*undelete.Opened, error) {
+	at, err := flags.Time("at", f.at)
+	if err != nil {
+		return nil, err
+	}
+	o, err := f.source.OpenOptions(sess)
+	if err != nil {
+		return nil, err
+	}
+	if f.from == "" {
+		o.Config = sess.LoadConfig // reading etcd's history needs salvor.yaml; --target is not enough
+	}
+	return undelete.Open(ctx, undelete.From{Source: cluster.ParseSource(f.from), At: at, Options: o})
+}
+
+// undeleteTarget returns the hosts of the cluster to restore into. With --to, that is only this
+// host, which reaches the cluster through the kubeconfig.
+func undeleteTarget(sess *session.Session, f undeleteOptions) (*rpc.Fleet, error) {
+	var cfg cluster.Config
+	var err error
+	if f.to == "" {
+		cfg, err = sess.LoadConfig()
+	} else {
+		cfg, err = undelete.Elsewhere(f.to, filepath.Join(filepath.Dir(sess.Cases), "state"))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return sess.Workflow().Fleet(cfg)
+}
+
+// previewUndelete shows what would be done. For a dry run that is the command's result.
+func previewUndelete(ui *console.UI, from undelete.Pool, p undelete.Preview, dry bool) error {
+	switch {
+	case dry && ui.Format == "json":
+		return report.JSON(ui.Out, "Undelete", newUndeletePreview(from, p))
+	case dry:
+		return showPreview(ui, ui.Out, from, p)
+	}
+	return showPreview(ui, ui.Err, from, p)
+}

@@ -1,0 +1,301 @@
+package objects
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/repair/deletions"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/workflow/undelete"
+)
+
+// deletedLine is one deleted object.
+type deletedLine struct {
+	recreate.Ref
+	Revision int64 `json:"revision"`
+	// At is the estimated time of the deletion. Between gives its earliest and latest possible time.
+	At      time.Time          `json:"at,omitzero"`
+	Between deletions.Span     `json:"between"`
+	By      *deletions.Request `json:"by,omitempty"`
+	Bytes   int                `json:"bytes"`
+	Child   bool               `json:"child,omitempty"`
+	Why     string             `json:"why,omitempty"` // why its content cannot be read
+}
+
+// DeletedDocument lists recently deleted objects.
+type DeletedDocument struct {
+	// FromRevision is the oldest revision in etcd's history.
+	FromRevision int64 `json:"fromRevision"`
+	// Since is the approximate time of that revision.
+	Since time.Time `json:"since"`
+	// Audited is true if audit logs were found. They show who deleted each object.
+	Audited bool `json:"audited"`
+	// Unasked lists the hosts whose audit logs could not be read, with the reason.
+	Unasked []string `json:"unasked"`
+	// Hidden counts the omitted objects that controllers create and delete themselves.
+	// --with-children includes them.
+	Hidden int `json:"hidden"`
+	// Objects lists the deleted objects, newest first.
+	Objects []deletedLine `json:"objects"`
+}
+
+// listDeleted prints the recently deleted objects.
+func listDeleted(ctx context.Context, sess *session.Session, f undeleteOptions) error {
+	fleet, err := sess.Fleet()
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	r, err := undelete.ReadRecent(ctx, fleet)
+	if err != nil {
+		return err
+	}
+	lines, children := []deletedLine{}, 0
+	for _, d := range r.Deleted {
+		l := deletedLine{d.Ref, d.Revision, d.When.Middle(), d.When, d.By, d.Bytes, d.Child(), d.Unreadable.String()}
+		switch {
+		case f.Namespace != "" && d.Namespace != f.Namespace:
+		case l.Child && !f.WithChildren:
+			children++
+		default:
+			lines = append(lines, l)
+		}
+	}
+	if sess.UI.Format == "json" {
+		return report.JSON(sess.UI.Out, "Deleted", DeletedDocument{r.From, r.Since, r.Audited, i18n.Strings(r.Unasked), children, lines})
+	}
+	return showDeleted(sess.UI, r, lines, children)
+}
+
+func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, children int) error {
+	since := r.Since.Local().Format(time.TimeOnly)
+	notes := []string{ui.Message("undelete.reach", since)}
+	if len(lines) == 0 {
+		notes = []string{ui.Message("undelete.none", since)}
+	} else {
+		t := report.Table{Head: []string{ui.Message("undelete.column.when"), ui.Message("undelete.column.object"), ui.Message("undelete.column.by"), ui.Message("undelete.column.size")}}
+		for _, l := range lines {
+			t.Rows = append(t.Rows, report.Row{Cells: []string{deletionTime(ui, l.Between), l.String(), requester(l.By), strconv.Itoa(l.Bytes)}})
+		}
+		if err := report.WriteTable(ui.Out, t, ui.Style()); err != nil {
+			return err
+		}
+		notes = append(notes, ui.Message("undelete.times"))
+		if !r.Audited {
+			notes = append(notes, ui.Message("undelete.no-audit"))
+		}
+	}
+	if children > 0 {
+		notes = append(notes, ui.Message("undelete.children", children))
+	}
+	for _, u := range r.Unasked {
+		notes = append(notes, ui.Message("undelete.unasked", u))
+	}
+	if err := report.Items(ui.Out, "", report.MarkNone, notes, ui.Style()); err != nil || len(lines) == 0 {
+		return err
+	}
+	return ui.Printf("%s\n", ui.Message("undelete.next", undeleteArgs(lines[0].Ref)))
+}
+
+// undeleteArgs returns the arguments of `salvor undelete` that select an object.
+func undeleteArgs(r recreate.Ref) string {
+	if r.Kind == "Namespace" {
+		return "--all-in " + r.Name
+	}
+	out := r.Resource + "/" + r.Name
+	if r.Namespace != "" {
+		out += " -n " + r.Namespace
+	}
+	return out
+}
+
+func deletionTime(ui *console.UI, s deletions.Span) string {
+	switch {
+	case s.After.IsZero() && s.Before.IsZero():
+		return ""
+	case s.After.IsZero():
+		return ui.Message("undelete.before", s.Before.Local().Format(time.TimeOnly))
+	}
+	return ui.Message("undelete.about", s.Middle().Local().Format(time.TimeOnly))
+}
+
+// requester returns a short description of who requested a deletion.
+func requester(q *deletions.Request) string {
+	if q == nil {
+		return ""
+	}
+	name := strings.TrimPrefix(q.User, "system:serviceaccount:")
+	if q.As != "" {
+		name += " (as " + q.As + ")"
+	}
+	if q.Program != "" {
+		name += ", " + q.Program
+	}
+	return name
+}
+
+// undeleteLine describes what would happen to one object.
+type undeleteLine struct {
+	recreate.Ref
+	Change recreate.Change `json:"change,omitempty"`
+	// Why is the reason why the object is skipped. Detail is the API server's message about it.
+	Why    recreate.Why `json:"why,omitempty"`
+	Detail string       `json:"detail,omitempty"`
+	// Notes are warnings for the operator about this object.
+	Notes []string `json:"notes,omitempty"`
+	// Differences lists how the existing object differs. For a Secret, only lengths are shown.
+	Differences []recreate.Difference `json:"differences,omitempty"`
+}
+
+// UndeletePreview is the result of the server-side dry run.
+type UndeletePreview struct {
+	// Source describes where the objects come from.
+	Source string `json:"source"`
+	// At is the source's point in time. From etcd's history, each object comes in its last version.
+	At time.Time `json:"at,omitzero"`
+	// Changes lists the objects that would be created or changed, and Left those that are skipped.
+	Changes []undeleteLine `json:"changes"`
+	Left    []undeleteLine `json:"left"`
+}
+
+// newUndeletePreview returns the JSON document of a preview. It omits the objects' contents.
+func newUndeletePreview(from undelete.Pool, p undelete.Preview) UndeletePreview {
+	lines := func(all []recreate.Tried) []undeleteLine {
+		out := []undeleteLine{}
+		for _, t := range all {
+			l := undeleteLine{Ref: t.Ref, Change: t.Change, Why: t.Why, Detail: t.Detail, Differences: t.Differences}
+			for _, n := range t.Notes {
+				l.Notes = append(l.Notes, n.String())
+			}
+			out = append(out, l)
+		}
+		return out
+	}
+	return UndeletePreview{from.What.String(), from.At, lines(p.Changes), lines(p.Left)}
+}
+
+// showPreview prints the objects that would be created, changed or skipped, and notes on them.
+func showPreview(ui *console.UI, w io.Writer, from undelete.Pool, p undelete.Preview) error {
+	what := from.What
+	source := ui.Message("undelete.source", what)
+	if !from.At.IsZero() {
+		source = ui.Message("undelete.source-at", what, from.At.Local().Format(time.DateTime))
+	}
+	var created, changed []recreate.Tried
+	var notes []string
+	for _, t := range p.Changes {
+		if t.Change == recreate.Created {
+			created = append(created, t)
+		} else {
+			changed = append(changed, t)
+		}
+		for _, n := range t.Notes {
+			notes = append(notes, t.String()+" "+n.In(ui.Language()))
+		}
+	}
+	parts := []struct {
+		head  string
+		mark  report.Mark
+		texts []string
+	}{
+		{source, report.MarkNone, nil},
+		{ui.Message("undelete.head.create", len(created)), report.MarkGood, byKind(ui, created)},
+		{ui.Message("undelete.head.change", len(changed)), report.MarkWarn, differences(ui, changed)},
+		{ui.Message("undelete.head.left", len(p.Left)), report.MarkNone, describeSkipped(ui, p.Left)},
+		{ui.Message("undelete.head.notes"), report.MarkWarn, notes},
+	}
+	for i, s := range parts {
+		if i > 0 && len(s.texts) == 0 {
+			continue
+		}
+		if err := report.Items(w, s.head, s.mark, s.texts, ui.Style()); err != nil {
+			return err
+		}
+	}
+	_, err := fmt.Fprintln(w)
+	return err
+}
+
+// namesShown is the maximum number of names that are printed for one kind.
+const namesShown = 12
+
+// byKind returns the names of the objects, with one line for each namespace and kind.
+func byKind(ui *console.UI, all []recreate.Tried) []string {
+	sorted := slices.Clone(all)
+	slices.SortStableFunc(sorted, func(x, y recreate.Tried) int {
+		return cmp.Or(cmp.Compare(x.Namespace, y.Namespace), recreate.Compare(x.Ref, y.Ref))
+	})
+	var out []string
+	for i := 0; i < len(sorted); {
+		first, names := sorted[i], []string(nil)
+		for ; i < len(sorted) && sorted[i].Kind == first.Kind && sorted[i].Group == first.Group && sorted[i].Namespace == first.Namespace; i++ {
+			names = append(names, sorted[i].Name)
+		}
+		if more := len(names) - namesShown; more > 0 {
+			names = append(names[:namesShown], ui.Message("undelete.more", more))
+		}
+		first.Name = strings.Join(names, ", ")
+		out = append(out, first.String())
+	}
+	return out
+}
+
+// fieldsShown is the maximum number of changed fields that are printed for one object.
+const fieldsShown = 20
+
+// differences returns a line for each object, with the fields that would change.
+func differences(ui *console.UI, all []recreate.Tried) []string {
+	var out []string
+	for _, t := range all {
+		lines := []string{t.String()}
+		for i, d := range t.Differences {
+			key, args := "undelete.field.change", []any{d.Path, d.Before, d.After}
+			switch {
+			case i == fieldsShown:
+				key, args = "undelete.more", []any{len(t.Differences) - i}
+			case d.Before == "":
+				key, args = "undelete.field.new", []any{d.Path, d.After}
+			case d.After == "":
+				key, args = "undelete.field.gone", []any{d.Path, d.Before}
+			}
+			lines = append(lines, ui.Message(key, args...))
+			if i == fieldsShown {
+				break
+			}
+		}
+		out = append(out, strings.Join(lines, "; "))
+	}
+	return out
+}
+
+// describeSkipped returns the skipped objects, grouped by reason.
+func describeSkipped(ui *console.UI, all []recreate.Tried) []string {
+	by := map[string][]recreate.Tried{}
+	var reasons []string
+	var out []string
+	for _, t := range all {
+		why := ui.Message("undelete.why."+string(t.Why), t.ExplainDetail())
+		if len(t.Differences) > 0 {
+			out = append(out, why+": "+differences(ui, []recreate.Tried{t})[0])
+			continue
+		}
+		if by[why] == nil {
+			reasons = append(reasons, why)
+		}
+		by[why] = append(by[why], t)
+	}
+	for _, why := range reasons {
+		out = append(out, strings.Join(byKind(ui, by[why]), "; ")+": "+why)
+	}
+	return out
+}

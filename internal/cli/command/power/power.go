@@ -1,0 +1,122 @@
+// Package power implements `salvor power`, which shuts down, starts and reboots the cluster.
+package power
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func Command(sess *session.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "power",
+		Short: "Shut down, start or reboot the cluster safely, or monitor a UPS",
+		Long: `Shut down and start the cluster in the right order. Pods are not rescheduled: they
+stop on their nodes and start there again (docs/POWER.md).
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	c.AddCommand(powerOffCommand(sess), rebootCommand(sess), upsCommand(sess), caserun.Task(sess, &cobra.Command{
+		Use:   "on",
+		Short: "Power on the hosts and start the cluster, until all nodes are Ready",
+		Long: `Run hooks.powerOn for the hosts that do not respond, wait for them, and start
+whatever is stopped. Nodes that were cordoned before the shutdown stay cordoned.
+This also undoes a shutdown that was interrupted.`,
+		Args: help.Args(cobra.NoArgs),
+	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		return workflow.PlanPowerOn(ctx, r.Fleet, r.Name)
+	}))
+	return c
+}
+
+func graceFlag(c *cobra.Command, grace *time.Duration) {
+	c.Flags().DurationVar(grace, "grace", 5*time.Minute, "upper limit on each pod's termination grace period")
+}
+
+func powerOffCommand(sess *session.Session) *cobra.Command {
+	var o workflow.StopOptions
+	var downtime cluster.Span
+	c := &cobra.Command{
+		Use:   "off",
+		Short: "Take a backup, then stop the pods, API servers, etcd and hosts",
+		Long: `Shut down the cluster. This is refused if the cluster might not start again: if there
+is a critical finding, a host does not respond, or a certificate expires before the
+planned restart.`,
+		Args: help.Args(cobra.NoArgs),
+	}
+	c.Flags().TextVar(&downtime, "for", cluster.Span(7*24*time.Hour), "`TIME` until the planned restart")
+	c.Flags().BoolVar(&o.Force, "force", false, "shut down all hosts that respond, despite warnings and failures")
+	graceFlag(c, &o.Grace)
+	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		r.Before = func() error {
+			err := r.FinalBackup(ctx, r.Fleet.Config)
+			if err != nil && o.Force {
+				exit.Print(sess.UI, err, exit.OK)
+				return ctx.Err()
+			}
+			return err
+		}
+		r.After = func(directory casefile.Directory) error { return r.AwaitOff(ctx, r.Fleet, directory) }
+		o.Until = time.Now().Add(time.Duration(downtime))
+		return r.PlanPowerOff(ctx, r.Fleet, o, r.Name)
+	})
+}
+
+func rebootCommand(sess *session.Session) *cobra.Command {
+	var workers bool
+	var grace time.Duration
+	c := &cobra.Command{
+		Use:   "reboot [HOST...]",
+		Short: "Reboot hosts one at a time",
+		Long: `Reboot each host after the previous one is back. Pods are not moved, and
+PodDisruptionBudgets are not checked. Run "kubectl drain" first if you need that.`,
+	}
+	c.Flags().BoolVar(&workers, "workers", false, "reboot all hosts that run neither etcd nor an API server")
+	graceFlag(c, &grace)
+	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		if workers == (len(r.Args) > 0) || len(slices.Compact(slices.Sorted(slices.Values(r.Args)))) < len(r.Args) {
+			return plan.Plan{}, exit.Usagef("pass either --workers or a list of hosts without duplicates")
+		}
+		if workers {
+			r.Args = slices.DeleteFunc(r.Fleet.Config.ClusterHosts(), r.Fleet.Config.IsControlPlane)
+		}
+		return r.PlanReboot(ctx, r.Fleet, grace, r.Args, r.Name)
+	})
+}
+
+func upsCommand(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "ups",
+		Short: "Monitor a UPS, and shut down and restart the cluster around a power outage",
+		Long: `Take a backup when the UPS switches to battery, shut the cluster down before the
+battery runs out, and start it when mains power returns. Run this on one host,
+preferably outside the cluster (packaging/salvor-ups.service). Setting power.ups in
+salvor.yaml selects the UPS and approves these actions.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			cfg, err := sess.LoadConfig()
+			if err = cmp.Or(sess.RequireFormat("text"), err); err != nil || cfg.Power.UPS == "" {
+				return cmp.Or(err, i18n.Errorf("salvor.yaml has no power.ups (docs/POWER.md)"))
+			}
+			sess.UI.SurviveHangup()
+			return sess.Workflow().FollowUPS(c.Context(), cfg)
+		},
+	}
+}

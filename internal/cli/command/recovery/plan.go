@@ -1,0 +1,67 @@
+package recovery
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func PlanCommand(sess *session.Session) *cobra.Command {
+	var from recoveryPointFlags
+	var observe flags.Observe
+	c := &cobra.Command{
+		Use:   "plan",
+		Short: "Show what recover would do, and save the plan as a case",
+		Long: `Do a dry run of "salvor recover". "salvor apply CASE" runs exactly the plan that is
+printed. The cluster is not changed. Only the case directory is written and, if the
+plan uses a backup from the vault, that backup is fetched to a member's host.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+	}
+	observe.AddFlags(c)
+	from.addFlags(c)
+	flags.AddPostRestore(sess, c)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		source, err := from.parse(c)
+		if err != nil {
+			return err
+		}
+		cfg, err := observe.Load(sess)
+		if err != nil {
+			return err
+		}
+		fleet, err := sess.Workflow().Fleet(cfg)
+		if err != nil {
+			return err
+		}
+		defer fleet.Close()
+		var fetchedTo string
+		r, err := sess.Workflow().Recover(c.Context(), fleet, workflow.Recovery{Case: workflow.Case{DryRun: true}, Source: source,
+			Diagnosed: func(s workflow.Observation) error { fetchedTo = s.StagedAt; return nil }})
+		if err != nil {
+			return explainNoPlan(sess, err, source)
+		}
+		p := r.Plan
+		if sess.UI.Format == "json" {
+			return report.JSON(sess.UI.Out, "Plan", p)
+		}
+		if err := report.Plan(sess.UI.Out, p, sess.UI.Style()); err != nil {
+			return err
+		}
+		changed := sess.UI.Sprintf("Nothing was changed.")
+		if fetchedTo != "" {
+			changed = sess.UI.Sprintf("Nothing was changed, except that the backup was fetched to %s.", fetchedTo)
+		}
+		return sess.UI.Printf("\n%s To run this plan:\n  salvor apply %s\n", changed, r.CaseDir.Dir)
+	}
+	return c
+}

@@ -1,0 +1,113 @@
+// Package recovery implements the commands that plan a recovery of etcd: recover, restore and plan.
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func RecoverCommand(sess *session.Session) *cobra.Command {
+	var k caserun.Approval
+	var from recoveryPointFlags
+	var observe flags.Observe
+	c := &cobra.Command{
+		Use:   "recover",
+		Short: "Diagnose the cluster, repair it after approval, and verify the result",
+		Long: `Diagnose the cluster, show a recovery plan, and run it after you approve. Then
+verify the result and write a report.
+
+Nothing is deleted: replaced data is moved aside, and "salvor rollback" restores it.
+You can interrupt the recovery at any time and continue with "salvor resume". Once
+the repair has started, a closed terminal or a broken connection does not stop it.
+
+If the agents ship etcd's WAL, lost data is recovered up to the last second. For a
+point-in-time recovery, pass --at, --revision or --before. These restore the whole
+cluster, even a healthy one. Use "salvor timeline" to find the recovery point.
+
+If the recovered data is older than what the cluster had, controllers are suspended
+until you resume them. See "salvor quarantine --help".
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+	}
+	k.AddFlags(c)
+	k.AddKeepPods(c)
+	observe.AddFlags(c)
+	from.addFlags(c)
+	flags.AddPostRestore(sess, c)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		if err := k.Validate(); err != nil {
+			return err
+		}
+		source, err := from.parse(c)
+		if err != nil {
+			return err
+		}
+		return recoverCluster(c.Context(), sess, observe, k, workflow.Recovery{Source: source})
+	}
+	return c
+}
+
+// recoverCluster runs a recovery on the hosts of salvor.yaml.
+func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Observe, k caserun.Approval, r workflow.Recovery) error {
+	cfg, err := observe.Load(sess)
+	if err != nil {
+		return err
+	}
+	fleet, err := sess.Workflow().Fleet(cfg)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	r.Prepare = func(context.Context) error { return sess.SaveMoves(cfg.Moves) }
+	if err = RecoverWith(ctx, sess, fleet, k, r); errors.Is(err, plan.ErrHealthy) { // only salvor.yaml may be out of date
+		return cmp.Or(sess.SaveMoves(cfg.Moves), err)
+	}
+	return err
+}
+
+// RecoverWith runs a recovery on a fleet and prints it. The demo calls it too.
+func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, k caserun.Approval, r workflow.Recovery) error {
+	if k.Preapproved() {
+		sess.UI.SurviveHangup()
+	}
+	r.Approve, r.Progress = caserun.Approver(sess.UI, caserun.TextOut(sess.UI), k), sess.UI.ShowProgress
+	if sess.UI.Format == "text" {
+		r.Diagnosed = func(s workflow.Observation) error {
+			return report.Diagnosis(sess.UI.Out, sess.RepeatFlagsIn(s.Diagnosis), s.Facts, sess.UI.Style())
+		}
+	}
+	result, err := sess.Workflow().Recover(ctx, fleet, r)
+	var refused *workflow.NoPlanError
+	if !errors.As(err, &refused) {
+		return errors.Join(caserun.ShowResult(sess.UI, result), err)
+	}
+	if sess.UI.Format == "json" { // without a plan, the diagnosis is the result
+		if err := report.JSON(sess.UI.Out, "Diagnosis", sess.RepeatFlagsIn(refused.Diagnosis)); err != nil {
+			return err
+		}
+	}
+	interactive := sess.UI.Interactive() && !k.Preapproved() && sess.UI.Format == "text"
+	if interactive && refused.Diagnosis.Scenario == diagnose.CertsExpired && errors.Is(err, plan.ErrRefused) {
+		return certscmd.Renew(ctx, sess, fleet, refused.CaseDir.Name(), workflow.RenewWithin, k)
+	}
+	return explainNoPlan(sess, err, r.Source)
+}

@@ -1,0 +1,53 @@
+package recovery
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// explainNoPlan adds the next command to the error of a recovery that made no plan.
+func explainNoPlan(sess *session.Session, err error, source cluster.Source) error {
+	var refused *workflow.NoPlanError
+	switch {
+	case !errors.As(err, &refused):
+		return err
+	case errors.Is(err, plan.ErrHealthy) && source.ReplacesAll():
+		return i18n.WithHint(err, "to discard the current data and go back to that source: `%s`", diagnose.RestoreCommand(source.String()))
+	}
+	return refusal(sess, err, refused.Diagnosis, refused.CaseDir)
+}
+
+// refusal adds the reason and the next steps to the error of a refused recovery. They repeat the
+// diagnosis, which is long and may have scrolled off the screen.
+func refusal(sess *session.Session, err error, d diagnose.Diagnosis, directory casefile.Directory) error {
+	kept := i18n.Textf("the diagnosis is saved in %s", directory.Dir)
+	if errors.Is(err, plan.ErrHealthy) {
+		return i18n.WithHint(err, "%s", kept)
+	}
+	if why := d.Summary.String(); !strings.Contains(err.Error(), why) {
+		err = i18n.Errorf("%w: %s", err, d.Summary)
+	}
+	var lines []i18n.Text
+	for i, advice := range d.Allowed {
+		if i == 0 || advice.Action == diagnose.ActGiveUp {
+			lines = append(lines, advice.Text)
+		}
+	}
+	switch next := d.Next; {
+	case next != "" && next != "salvor recover" && next != "salvor plan" && next != "salvor diagnose":
+		lines = append(lines, i18n.Textf("next, run `%s`", sess.RepeatFlagsIn(d).Next))
+	case d.Cause != nil:
+		lines = append(lines, i18n.Textf("run `salvor explain %s` for details, or `salvor diagnose` to check again", d.Cause.Code))
+	default:
+		lines = append(lines, i18n.Textf("next, run `%s`", "salvor diagnose"))
+	}
+	return i18n.WithHint(err, "%s", i18n.Join(append(lines, kept), "\n"))
+}

@@ -1,0 +1,55 @@
+package recovery
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func RestoreCommand(sess *session.Session) *cobra.Command {
+	var k caserun.Approval
+	var observe flags.Observe
+	c := &cobra.Command{
+		Use:   "restore SOURCE",
+		Short: "Restore the whole cluster from a snapshot or backup, even if it is healthy",
+		Long: `Replace the data of all etcd members with SOURCE. Salvor shows what will be lost
+and asks for approval, then stops the API servers and the members itself. The old
+data dirs are renamed, so "salvor rollback CASE" undoes the restore.
+
+SOURCE is one of:
+  FILE                  a snapshot file on this host
+  snapshot:HOST:PATH    a snapshot file on a host in salvor.yaml
+  vault:newest          the newest proven backup in the vault (or vault:ID)
+  vault:newest@POINT    a point in the shipped log, such as @15:04:05 or @end
+  any other candidate that "salvor diagnose" lists, such as survivor:MEMBER
+
+The member names and addresses come from salvor.yaml, so those in the snapshot may
+differ. To restore single objects and keep everything else, use "salvor undelete".
+
+` + exit.Help,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}
+	k.AddFlags(c)
+	k.AddKeepPods(c)
+	observe.AddFlags(c)
+	flags.AddPostRestore(sess, c)
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := errors.Join(sess.RequireFormat("text", "json"), k.Validate()); err != nil {
+			return err
+		}
+		source := cluster.ParseSource(list[0])
+		if !source.ReplacesAll() || source.Kind == cluster.SourceVelero {
+			return exit.Usagef("cannot restore etcd from %q: `salvor restore --help` lists the sources", list[0])
+		}
+		return recoverCluster(c.Context(), sess, observe, k, workflow.Recovery{Source: source, Restore: true})
+	}
+	return c
+}

@@ -1,0 +1,75 @@
+// Package services implements the commands that run on the hosts: agent, heal, and the hidden host
+// and canary-pod.
+package services
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+)
+
+func AgentCommand(sess *session.Session) *cobra.Command {
+	once, testWebhook := false, false
+	rank := -1
+	c := &cobra.Command{
+		Use:   "agent",
+		Short: "Take scheduled backups, test-restore them and maintain the vault",
+		Long: `Run the backup agent. It runs on every control plane host, under systemd
+(packaging/salvor-agent.service) or in a pod. A lease in etcd selects the agent
+that takes each backup, and a stalled agent cannot finish a backup that another
+has taken over. Without a quorum, the agents try one after another. Missed backups
+are caught up. Failures are retried with backoff, and the webhook is notified of
+both the failure and the recovery.
+
+If salvor.yaml sets vault.log.every, the agents also ship etcd's WAL between
+backups, so that a disaster loses about one second of writes (docs/LOG.md).
+
+If it sets watch.every, they also diagnose the cluster periodically, and report
+to /metrics and the webhook (docs/WATCH.md).
+
+Changes to the vault's keys in salvor.yaml take effect within seconds. Other
+settings need a restart.
+
+With --once, the agent takes one backup and exits. It also exits with 0 if another
+agent is already taking one.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+	}
+	c.Flags().BoolVar(&once, "once", false, "take one backup now, test-restore it, prune the vault, and exit")
+	c.Flags().BoolVar(&testWebhook, "test-webhook", false, "send a test notification to the webhook and exit")
+	c.Flags().IntVar(&rank, "rank", -1, "position of this agent, from 0, in the order used without a quorum (default: the local host's position in salvor.yaml)")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if err := sess.RequireFormat("text"); err != nil {
+			return err
+		}
+		cfg, err := sess.LoadConfig()
+		if err != nil {
+			return err
+		}
+		if cfg.Backup == nil {
+			cfg.Backup = &cluster.Backup{}
+		}
+		switch {
+		case testWebhook:
+			if err := sess.Workflow().TryWebhook(c.Context(), cfg); err != nil {
+				return err
+			}
+			return sess.UI.Printf("%s\n", sess.UI.Message("watch.sent"))
+		case cfg.Vault == nil:
+			return i18n.WithHint(i18n.Errorf("salvor.yaml has no vault to back up to"), "add a vault section (docs/CONFIG.md), then run `salvor vault init`")
+		case cfg.Backup.Schedule == "" && !once:
+			return i18n.WithHint(i18n.Errorf("salvor.yaml has no backup schedule"), "set backup.schedule, for example to \"0 * * * *\", or pass --once to take one backup now")
+		}
+		sess.UI.SurviveHangup()
+		if once {
+			return sess.Workflow().RunAgent(c.Context(), cfg, rank, true)
+		}
+		return sess.Workflow().RunAgentWithKeys(c.Context(), cfg, rank, sess.LoadConfig)
+	}
+	return c
+}

@@ -1,0 +1,40 @@
+package services
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/repair/canary"
+)
+
+// HostCommand returns the hidden command that the coordinator starts on each host.
+func HostCommand(sess *session.Session) *cobra.Command {
+	return &cobra.Command{
+		Use: "host", Hidden: true, DisableFlagParsing: true,
+		Short: "Serve a coordinator's requests on standard input and output",
+		RunE: func(c *cobra.Command, list []string) error {
+			return sess.HostSide().Main(c.Context(), append([]string{"host"}, list...))
+		},
+	}
+}
+
+// CanaryPodCommand returns the hidden command that runs in canary pods.
+func CanaryPodCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "canary-pod WAY", Hidden: true, Args: help.Args(cobra.ExactArgs(1)),
+		Short: "Serve HTTP requests in a canary pod",
+		RunE: func(c *cobra.Command, list []string) error {
+			var way canary.Way
+			if err := json.Unmarshal([]byte(list[0]), &way); err != nil {
+				return exit.UsageError(err)
+			}
+			return agent.Serve(c.Context(), fmt.Sprint(":", canary.Port), canary.Handler(way))
+		},
+	}
+}

@@ -1,0 +1,166 @@
+// Package setup implements the commands that prepare Salvor for a cluster: init and known-hosts.
+package setup
+
+import (
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/engine/report"
+)
+
+// InitResult is what `salvor init` discovered.
+type InitResult struct {
+	// Path is the file that was written.
+	Path string `json:"path,omitempty"`
+	// Kept is the path to which the previous file was moved.
+	Kept string `json:"kept,omitempty"`
+	// Layout is how the control plane was installed, such as "kubeadm". It is empty if unknown.
+	Layout  string               `json:"layout,omitempty"`
+	Members []config.FoundMember `json:"members"`
+	// Questions lists the settings that the operator must fill in. Warnings lists what was left
+	// out or may be unexpected. Both are English sentences.
+	Questions []string `json:"questions,omitempty"`
+	Warnings  []string `json:"warnings,omitempty"`
+}
+
+func InitCommand(sess *session.Session) *cobra.Command {
+	var o config.Options
+	var w sshFlags
+	var path string
+	var force, newCluster bool
+	c := &cobra.Command{
+		Use:   "init",
+		Short: "Discover the control plane and write salvor.yaml",
+		Long: `Discover etcd members (static pods, systemd units or plain processes), API servers
+and kubelets from the files on the hosts, and write salvor.yaml. The cluster does
+not need to be running, and no other file is changed.
+
+By default only this host is inspected. With --host, the given hosts and the peers
+that they refer to are inspected over SSH. A host that does not respond is assumed
+to be set up like the others. Settings that cannot be discovered are reported for
+you to fill in. The cluster's identity is recorded too, so that Salvor notices if
+an empty cluster replaces it.
+
+` + exit.Help,
+		Example: `  # Discover a three-node control plane over SSH
+  salvor init --host root@10.0.0.11 --host root@10.0.0.12 --host root@10.0.0.13
+
+  # Discover this host, and record where existing snapshots are stored
+  salvor init --snapshots /backup/etcd`,
+		Args: help.Args(cobra.NoArgs),
+	}
+	c.Flags().StringVar(&path, "to", "salvor.yaml", "file to write, or - for standard output")
+	c.Flags().StringVar(&o.Name, "name", "", "cluster name to use in reports (default: this host's name)")
+	c.Flags().Var((*pathList)(&o.DataDirs), "data-dir", "data dirs of members that are not running and have no systemd unit")
+	c.Flags().Var((*pathList)(&o.Snapshots), "snapshots", "directories and files that may contain etcd snapshots")
+	c.Flags().StringVar(&o.StateDir, "state-dir", "", "directory on each host for Salvor's lock, cases and images (default: /var/lib/salvor)")
+	c.Flags().StringArrayVar(&w.hosts, "host", nil, "control plane or worker host, as [user@]host[:port]; may be repeated")
+	c.Flags().StringArrayVar(&w.identities, "identity", nil, "SSH private key file for --host (default: ssh-agent and the standard key files)")
+	c.Flags().StringArrayVar(&w.jump, "jump", nil, "SSH jump host, as [user@]host[:port]; repeat for each hop")
+	c.Flags().StringVar(&w.knownHosts, "known-hosts", "", "SSH known_hosts file (default: the standard files)")
+	c.Flags().BoolVar(&w.sudo, "sudo", false, "run remote commands with sudo -n, if the SSH user is not root")
+	c.Flags().BoolVar(&force, "force", false, "replace an existing file, and keep the old one next to it")
+	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: record its identity in the existing file, and change nothing else")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		if len(w.hosts) == 0 && w.anySet() {
+			return exit.Usagef("--identity, --jump, --known-hosts and --sudo require --host")
+		}
+		if newCluster && !force {
+			existing := path
+			if !c.Flags().Changed("to") {
+				existing = sess.ConfigFile()
+			}
+			if _, err := os.Stat(existing); err == nil {
+				return acceptCluster(c.Context(), sess, existing)
+			}
+		}
+		var found config.Found
+		var err error
+		if len(w.hosts) == 0 {
+			found, err = config.Discover(c.Context(), o)
+		} else {
+			found, err = survey(c.Context(), sess, w, o)
+		}
+		if err != nil {
+			return err
+		}
+		if err := AddIdentity(c.Context(), sess, &found, path, newCluster); err != nil {
+			return err
+		}
+		return writeConfig(sess.UI, found, path, force)
+	}
+	return c
+}
+
+// writeConfig writes the discovered configuration and reports what is missing from it. An
+// incomplete file is written too, so that the operator can complete it.
+func writeConfig(ui *console.UI, found config.Found, path string, force bool) error {
+	r := InitResult{Path: path, Layout: found.Layout, Members: found.Members, Questions: found.Questions, Warnings: found.Warnings}
+	notes := append(append([]string{}, found.Questions...), found.Warnings...)
+	if path == "-" {
+		b, err := config.Render(found.Config, notes)
+		if err != nil {
+			return err
+		}
+		if err := ui.Printf("%s", b); err != nil {
+			return err
+		}
+		return reportGaps(ui, found, i18n.Textf("the printed configuration"))
+	}
+	var err error
+	if r.Kept, err = config.Save(path, found.Config, config.SaveOptions{Force: force, Notes: notes}); err != nil {
+		return err
+	}
+	if ui.Format == "json" {
+		if err := report.JSON(ui.Out, "Init", r); err != nil {
+			return err
+		}
+		return reportGaps(ui, found, i18n.Verbatim(path))
+	}
+	if r.Layout != "" {
+		if err := ui.Printf("layout: %s\n", r.Layout); err != nil {
+			return err
+		}
+	}
+	for _, m := range r.Members {
+		state := i18n.Textf("not running")
+		if m.PID != 0 {
+			state = i18n.Textf("process %d", m.PID)
+		}
+		if err := ui.Printf("  %-16s found as %s, %s, data dir: %s\n", m.Name, m.Source, state, m.Data); err != nil {
+			return err
+		}
+	}
+	if err := reportGaps(ui, found, i18n.Verbatim(path)); err != nil {
+		return err
+	}
+	return ui.Printf("Wrote %s. Next: salvor diagnose\n", path)
+}
+
+// reportGaps prints the warnings and the settings that the operator must fill in. It returns an
+// error if there are any such settings.
+func reportGaps(ui *console.UI, found config.Found, what i18n.Text) error {
+	if ui.Format == "text" {
+		for _, w := range found.ExplainWarnings() {
+			fmt.Fprintln(ui.Err, ui.Sprintf("warning: %s", w))
+		}
+		for _, q := range found.ExplainQuestions() {
+			fmt.Fprintln(ui.Err, ui.Sprintf("to be filled in: %s", q))
+		}
+	}
+	if len(found.Questions) == 0 {
+		return nil
+	}
+	return i18n.WithHint(i18n.Errorf("%s is incomplete: some settings could not be discovered", what), "fill them in, then run `salvor diagnose`")
+}

@@ -1,0 +1,74 @@
+package setup
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/config"
+)
+
+// sshFlags holds the flags that say how to reach hosts over SSH.
+type sshFlags struct {
+	hosts, identities, jump []string
+	knownHosts              string
+	sudo                    bool
+}
+
+func (w sshFlags) anySet() bool {
+	return len(w.identities)+len(w.jump) > 0 || w.knownHosts != "" || w.sudo
+}
+
+// acceptArgs returns the flags to repeat in a suggested `salvor known-hosts accept` command.
+func (w sshFlags) acceptArgs() string {
+	s := ""
+	for _, f := range w.identities {
+		s += " --identity " + f
+	}
+	for _, j := range w.jump {
+		s += " --jump " + j
+	}
+	if w.knownHosts != "" {
+		s += " --known-hosts " + w.knownHosts
+	}
+	return s
+}
+
+// survey inspects the given hosts and the peers that they refer to, and merges the results into
+// one configuration.
+func survey(ctx context.Context, sess *session.Session, w sshFlags, o config.Options) (config.Found, error) {
+	var next []cluster.Host
+	for _, address := range w.hosts {
+		if _, err := cluster.ParseSSHAddress(address); err != nil {
+			return config.Found{}, exit.UsageError(err)
+		}
+		h := cluster.Host{Via: cluster.ViaSSH, Address: address, Jump: w.jump, Sudo: w.sudo, StateDir: o.StateDir}
+		for _, f := range w.identities {
+			h.Identities = append(h.Identities, flags.AbsolutePath(f))
+		}
+		h.KnownHosts = flags.AbsolutePath(w.knownHosts)
+		next = append(next, h)
+	}
+	name := o.Name
+	o.Name, o.Survey = "", true
+	all := sess.Workflow().Survey(ctx, next, o)
+	if err := ctx.Err(); err != nil {
+		return config.Found{}, err
+	}
+	found, err := config.Merge(all, name)
+	if err != nil {
+		for _, s := range all {
+			if s.Err != nil {
+				fmt.Fprintf(sess.UI.Err, "%s: %s\n", s.Host.Address, i18n.ErrorText(s.Err).In(sess.UI.Language()))
+			}
+		}
+		if same := w.acceptArgs(); same != "" {
+			fmt.Fprintln(sess.UI.Err, sess.UI.Message("host-key.same-flags", same))
+		}
+	}
+	return found, err
+}

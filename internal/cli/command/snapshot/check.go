@@ -1,0 +1,109 @@
+package snapshot
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+func checkCommand(sess *session.Session) *cobra.Command {
+	o := datadir.CheckOptions{Decode: decodeObject}
+	var level string
+	c := &cobra.Command{
+		Use:   "check PATH",
+		Short: "Check the integrity of a snapshot, db file or data dir",
+		Long: `Run the checks up to --level, and report each one:
+  L0  file size and format
+  L1  checksum
+  L2  structure of every db page and of the WAL
+  L3  every record, every value as the Kubernetes object that its key implies,
+      and the metadata that etcd reads at startup
+  L4  start a built-in etcd on a copy
+
+The exit code is 3 if a level fails. L3 also fails for a db from a newer etcd than
+this version of Salvor supports.
+
+` + exit.Help,
+		Example: `  # Check a snapshot, including every object in it
+  salvor snapshot check /backup/etcd/snap.db --level L3`,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}
+	flags.AddWALDir(c, &o.WALDir)
+	f := c.Flags()
+	f.StringVar(&level, "level", "L3", "highest level to check: L0, L1, L2, L3 or L4")
+	f.StringVar(&o.SHA256, "sha256", "", "expected SHA-256 checksum of the whole file, for example from a manifest")
+	f.StringVar(&o.Scratch, "scratch", "", "directory for the copy that L4 needs (default: the system's temporary directory)")
+	f.BoolVar(&o.SkipHashCheck, "skip-hash-check", false, "accept a file without a sha256 trailer, such as a db copied from a data dir")
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		var err error
+		if o.Level, err = datadir.ParseLevel(level); err != nil {
+			return exit.UsageError(err)
+		}
+		s, err := newEtcdInput(list[0], o.WALDir)
+		if err != nil {
+			return err
+		}
+		r, err := datadir.Check(c.Context(), s.path, o)
+		if err != nil {
+			return err
+		}
+		if err := showCheck(sess.UI, r); err != nil {
+			return err
+		}
+		if !r.Passed {
+			return exit.ErrFindings
+		}
+		return nil
+	}
+	return c
+}
+
+// decodeObject checks that a stored value is the Kubernetes object that its key implies.
+func decodeObject(key, value []byte) (encrypted bool, err error) {
+	o, err := kube.Decode(string(key), value)
+	return o.Encoding == kube.Encrypted, err
+}
+
+func showCheck(ui *console.UI, r datadir.CheckReport) error {
+	if ui.Format == "json" {
+		return report.JSON(ui.Out, "SnapshotCheck", r)
+	}
+	for _, x := range r.Rungs {
+		line := fmt.Sprintf("%s  %-8s %s", x.Name, ui.Message("rung."+string(x.State)), ui.Message("rung."+x.Name, i18n.Recorded(x.What, x.WhatText)))
+		if x.Note != "" {
+			line = ui.Sprintf("%s: %s", line, i18n.Recorded(x.Note, x.NoteText))
+		}
+		if err := ui.Linef("%s", line); err != nil {
+			return err
+		}
+		for _, d := range x.Damage {
+			at := ""
+			if d.Offset >= 0 {
+				at = ui.Message("rung.at", d.Offset)
+			}
+			if err := ui.Linef("    %s: %s%s: %s", d.Kind, d.File, at, d.Explain()); err != nil {
+				return err
+			}
+		}
+	}
+	if !r.Passed && !r.Damaged() {
+		return ui.Linef("%s", ui.Message("rung.not-proven", r.Path))
+	}
+	if !r.Passed {
+		return ui.Linef("%s", ui.Message("rung.not-whole", r.Path))
+	}
+	return ui.Linef("%s", ui.Message("rung.whole", r.Path, r.Rungs[len(r.Rungs)-1].Name))
+}

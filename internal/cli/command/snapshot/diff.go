@@ -1,0 +1,155 @@
+package snapshot
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/diff"
+	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+)
+
+// diffOptions holds the flags of `salvor snapshot diff`.
+type diffOptions struct {
+	scratch    flags.Scratch
+	vault      flags.Vault
+	encryption string
+	walA, walB string
+	revA, revB int64
+	summary    bool
+	noRoutine  bool
+}
+
+func diffCommand(sess *session.Session) *cobra.Command {
+	var o diffOptions
+	c := &cobra.Command{
+		Use:   "diff A B",
+		Short: "Compare two snapshots, data dirs or backups",
+		Long: `List the objects that were created (+), changed (~) and deleted (-) between A and B,
+by resource, namespace and name, with their revisions, pod images and any timestamps
+that they carry. This is what you lose by restoring A instead of B. With --no-routine,
+only changes that would have to be redone by hand are listed. Use -o csv to get one
+row per object. The exit code is 3 if A and B differ.
+
+A and B can also be a backup (vault:newest, vault:ID, velero:FILE), the running etcd
+(live), or a source that diagnose lists (survivor:MEMBER, snapshot:HOST:PATH,
+copy:HOST:PATH). For these, only Kubernetes objects are compared.
+
+If no etcd data survives, B can be "containers" (the pods running on the hosts now) or
+containers:CASE (those running when the case was opened). Then only pods are compared.
+
+` + exit.Help,
+		Example: `  # Compare the pods in the newest backup with the running containers
+  salvor snapshot diff vault:newest containers
+
+  # Show what restoring the newest backup would lose
+  salvor snapshot diff --no-routine vault:newest live
+
+  # Compare a snapshot with a data dir, as text or for a spreadsheet
+  salvor snapshot diff /backup/etcd/snap.db /var/lib/etcd
+  salvor snapshot diff --no-routine -o csv /backup/etcd/snap.db /var/lib/etcd > lost.csv`,
+		Args: help.Args(cobra.ExactArgs(2)),
+	}
+	f := c.Flags()
+	f.BoolVar(&o.summary, "summary", false, "print only the counts by resource")
+	f.BoolVar(&o.noRoutine, "no-routine", false, "omit what Kubernetes recreates itself: events, leases, status and objects owned by controllers")
+	f.Int64Var(&o.revA, "revision-a", 0, "compare A as it was at this revision (default: the newest)")
+	f.Int64Var(&o.revB, "revision-b", 0, "compare B as it was at this revision (default: the newest)")
+	f.StringVar(&o.walA, "wal-dir-a", "", "WAL directory of A, if it is outside the data dir")
+	f.StringVar(&o.walB, "wal-dir-b", "", "WAL directory of B, if it is outside the data dir")
+	f.StringVar(&o.encryption, "encryption-config", "", flags.EncryptionConfigUsage)
+	f.StringArrayVar(&o.vault.Targets, "target", nil, flags.SourceTargetUsage)
+	o.vault.AddIdentity(c)
+	o.scratch.Add(c)
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text", "json", "csv"); err != nil {
+			return err
+		}
+		return runDiff(sess, c, list[0], list[1], o)
+	}
+	return c
+}
+
+// diffWriter writes the result of a comparison in one output format.
+type diffWriter interface {
+	Change(objectdiff.Change) error
+	Summary(objectdiff.Summary) error
+}
+
+func runDiff(sess *session.Session, c *cobra.Command, nameA, nameB string, o diffOptions) error {
+	w := newDiffWriter(sess.UI, o.summary)
+	visit := func(c objectdiff.Change) error {
+		if o.summary || o.noRoutine && c.Routine {
+			return nil
+		}
+		return w.Change(c)
+	}
+	compare := diffFiles
+	switch {
+	case isContainers(nameA) || isContainers(nameB):
+		compare = diffContainers
+	case !isFile(nameA) || !isFile(nameB) || o.encryption != "":
+		compare = diffSources
+	}
+	sum, err := compare(sess, c, nameA, nameB, o, visit)
+	if err != nil {
+		return err
+	}
+	sum.A.Path, sum.B.Path = nameA, nameB
+	if err := w.Summary(sum); err != nil {
+		return err
+	}
+	if !sum.Equal() {
+		return exit.ErrFindings
+	}
+	return nil
+}
+
+// diffFiles compares all keys of two snapshots, db files or data dirs.
+func diffFiles(sess *session.Session, c *cobra.Command, pathA, pathB string, o diffOptions, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
+	left, doneA, err := diffSide(c.Context(), sess.UI, pathA, o.walA, o.revA, o.scratch.Dir)
+	if err != nil {
+		return objectdiff.Summary{}, err
+	}
+	defer doneA()
+	right, doneB, err := diffSide(c.Context(), sess.UI, pathB, o.walB, o.revB, o.scratch.Dir)
+	if err != nil {
+		return objectdiff.Summary{}, err
+	}
+	defer doneB()
+	sum, err := diff.Compare(c.Context(), left, right, visit)
+	if err != nil {
+		return sum, i18n.WithHint(err, "run `salvor snapshot check` to see whether the files are intact")
+	}
+	return sum, nil
+}
+
+func newDiffWriter(ui *console.UI, summary bool) diffWriter {
+	switch {
+	case ui.Format == "json":
+		return objectdiff.NewJSON(ui.Out)
+	case ui.Format == "csv" && summary:
+		return objectdiff.NewCounts(ui.Out)
+	case ui.Format == "csv":
+		return objectdiff.NewCSV(ui.Out)
+	}
+	return objectdiff.NewText(ui.Out).In(ui.OutputLanguage())
+}
+
+func diffSide(ctx context.Context, ui *console.UI, path, wal string, revision int64, scratch string) (objectdiff.Side, func(), error) {
+	s, err := newEtcdInput(path, wal)
+	if err != nil {
+		return objectdiff.Side{}, nil, err
+	}
+	if revision < 0 {
+		return objectdiff.Side{}, nil, exit.Usagef("a revision must not be negative")
+	}
+	db, done, err := completeDB(ctx, ui, s, scratch)
+	return objectdiff.Side{Path: db, Revision: revision}, done, err
+}

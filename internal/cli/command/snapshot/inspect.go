@@ -1,0 +1,277 @@
+package snapshot
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+// Inspection describes the contents of a data dir or a snapshot file.
+type Inspection struct {
+	// Path is the path that was inspected.
+	Path string `json:"path"`
+	// PathBytes is the exact path if it is not valid UTF-8, which a JSON string cannot hold.
+	// Other fields that end in Bytes and accompany a string work the same way.
+	PathBytes []byte                 `json:"pathBytes,omitempty"`
+	DataDir   *cluster.DataDir       `json:"dataDir,omitempty"`
+	Snapshot  *cluster.SnapshotFacts `json:"snapshot,omitempty"`
+	// OpenedBy describes which etcd minor versions can open the data, in English.
+	OpenedBy string `json:"openedBy,omitempty"`
+	// Verified is true if every page and record was read, and for a file also its checksum. If it
+	// is false, in-use sizes are 0, damage is found only in the parts that were read, and a
+	// file's trailer is not checked and its keys are not counted.
+	Verified bool `json:"verified"`
+	// Content is present only with --content.
+	Content *inventory `json:"content,omitempty"`
+}
+
+// inventory counts live keys.
+type inventory struct {
+	Keys       int64         `json:"keys"`
+	LiveBytes  int64         `json:"liveBytes"`
+	Leased     int64         `json:"leased"`
+	Unreadable int64         `json:"unreadable"`
+	Resources  []prefixUsage `json:"resources"`
+	// Fattest lists the ten largest prefixes (resource and namespace) by bytes.
+	Fattest []prefixUsage `json:"fattest"`
+}
+
+// prefixUsage counts the keys and bytes of one resource or prefix.
+type prefixUsage struct {
+	Prefix      string `json:"prefix"`
+	PrefixBytes []byte `json:"prefixBytes,omitempty"`
+	Keys        int64  `json:"keys"`
+	Bytes       int64  `json:"bytes"`
+	// NewestRevision is the highest modification revision below the prefix.
+	NewestRevision int64 `json:"newestRevision"`
+}
+
+func inspectCommand(sess *session.Session) *cobra.Command {
+	var wal string
+	var content, full bool
+	c := &cobra.Command{
+		Use:   "inspect PATH",
+		Short: "Show the metadata of a snapshot, db file or data dir, and any damage",
+		Long: `Show the cluster and member IDs, members, versions, revisions, the last entries of the
+WAL and the db, alarms and sizes. Damage is listed with its file and offset, and the
+exit code is 3 if there is any. For a db larger than 256 MiB, only the metadata is
+read, which takes less than a second. Use --full to verify every page and record.
+
+` + exit.Help,
+		Example: `  # Inspect a data dir and count its keys by resource
+  salvor snapshot inspect /var/lib/etcd --content`,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}
+	flags.AddWALDir(c, &wal)
+	c.Flags().BoolVar(&full, "full", false, "read and verify every page and record, even in a large db")
+	c.Flags().BoolVar(&content, "content", false, "also count keys and bytes by resource, and list the ten largest prefixes")
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		s, err := newEtcdInput(list[0], wal)
+		if err != nil {
+			return err
+		}
+		i, damage, err := inspectInput(c.Context(), s, full)
+		if err != nil {
+			return err
+		}
+		if content {
+			if i.Content, err = takeInventory(c.Context(), s.db); err != nil {
+				sess.UI.Noticef("cannot count the keys: %v", err)
+			}
+		}
+		if err := showInspection(sess.UI, i, damage); err != nil {
+			return err
+		}
+		if len(damage) > 0 || unusable(i) {
+			return exit.ErrFindings
+		}
+		return nil
+	}
+	return c
+}
+
+// largeDBSize is the size from which a db is read completely only with --full.
+const largeDBSize = 256 << 20
+
+func inspectInput(ctx context.Context, s etcdInput, full bool) (Inspection, []cluster.Damage, error) {
+	if info, err := os.Stat(s.db); err != nil || info.Size() < largeDBSize {
+		full = true
+	}
+	i := Inspection{Path: s.path, PathBytes: cluster.BytesIfInvalidUTF8(s.path), Verified: full}
+	if s.isDataDir {
+		d, err := datadir.InspectCopy(ctx, s.path, s.wal, !full)
+		i.DataDir, i.OpenedBy = &d, compatibleVersions(d.DB).String()
+		return i, d.Damage, err
+	}
+	inspect := datadir.QuickInspectSnapshot
+	if full {
+		inspect = datadir.InspectSnapshot
+	}
+	f, err := inspect(ctx, s.path)
+	i.Snapshot, i.OpenedBy = &f, compatibleVersions(f.DB).String()
+	return i, f.Damage, err
+}
+
+// unusable reports whether the db is unreadable, or the snapshot does not match its checksum.
+func unusable(i Inspection) bool {
+	return !readable(i) || (i.Snapshot != nil && i.Snapshot.Trailer == cluster.TrailerWrong)
+}
+
+func readable(i Inspection) bool { return i.db().OK }
+
+// db returns the db of the inspected data dir or snapshot.
+func (i Inspection) db() cluster.Known[cluster.DB] {
+	if i.DataDir != nil {
+		return i.DataDir.DB
+	}
+	return i.Snapshot.DB
+}
+
+// compatibleVersions describes which etcd minor versions can open a db. A server refuses a cluster
+// or storage version above its own (server/etcdserver/version/downgrade.go, MustDetectDowngrade;
+// server/storage/schema/schema.go, Validate).
+func compatibleVersions(db cluster.Known[cluster.DB]) i18n.Text {
+	if !db.OK {
+		return i18n.Text{}
+	}
+	newest := minorVersion(db.Value.ClusterVersion)
+	if s := minorVersion(db.Value.StorageVersion); s > newest {
+		newest = s
+	}
+	if newest == 0 {
+		return i18n.Text{}
+	}
+	return i18n.Textf("etcd 3.%d, or later versions one minor at a time; older versions need restore --target-version", newest)
+}
+
+// minorVersion returns the minor version of "3.6.0" or "3.6", or 0 if it is not an etcd 3 version.
+func minorVersion(version string) int {
+	var major, m int
+	if _, err := fmt.Sscanf(version, "%d.%d", &major, &m); err != nil || major != 3 {
+		return 0
+	}
+	return m
+}
+
+// takeInventory counts the live keys of a db.
+func takeInventory(ctx context.Context, db string) (*inventory, error) {
+	v := &inventory{}
+	resources, prefixes := map[string]*prefixUsage{}, map[string]*prefixUsage{}
+	add := func(m map[string]*prefixUsage, prefix string, kv *mvccpb.KeyValue) {
+		s := m[prefix]
+		if s == nil {
+			s = &prefixUsage{Prefix: prefix, PrefixBytes: cluster.BytesIfInvalidUTF8(prefix)}
+			m[prefix] = s
+		}
+		s.Keys++
+		s.Bytes += int64(len(kv.Key) + len(kv.Value))
+		s.NewestRevision = max(s.NewestRevision, kv.ModRevision)
+	}
+	err := datadir.Each(ctx, db, 0, func(kv *mvccpb.KeyValue) error {
+		v.Keys++
+		v.LiveBytes += int64(len(kv.Key) + len(kv.Value))
+		if kv.Lease != 0 {
+			v.Leased++
+		}
+		if _, err := kube.Decode(string(kv.Key), kv.Value); err != nil {
+			v.Unreadable++
+		}
+		resource, prefix := "(other)", "(other)"
+		if p, ok := kube.Split(string(kv.Key)); ok {
+			resource, prefix = p.Resource, kube.Root+p.Resource+"/"
+			if p.Namespace != "" {
+				prefix += p.Namespace + "/"
+			}
+		}
+		add(resources, resource, kv)
+		add(prefixes, prefix, kv)
+		return nil
+	})
+	v.Resources, v.Fattest = largestFirst(resources), largestFirst(prefixes)
+	v.Fattest = v.Fattest[:min(10, len(v.Fattest))]
+	return v, err
+}
+
+// largestFirst returns the values of m, sorted by size in descending order.
+func largestFirst(m map[string]*prefixUsage) []prefixUsage {
+	out := []prefixUsage{}
+	for _, s := range m {
+		out = append(out, *s)
+	}
+	slices.SortFunc(out, func(a, b prefixUsage) int {
+		if a.Bytes != b.Bytes {
+			return int(min(max(b.Bytes-a.Bytes, -1), 1))
+		}
+		return strings.Compare(a.Prefix, b.Prefix)
+	})
+	return out
+}
+
+func showInspection(ui *console.UI, i Inspection, damage []cluster.Damage) error {
+	if ui.Format == "json" {
+		return report.JSON(ui.Out, "SnapshotInspection", i)
+	}
+	s := console.Sheet{Lang: ui.OutputLanguage()}
+	s.Row(i18n.Textf("path"), "%s", i.Path)
+	switch {
+	case i.DataDir != nil:
+		dataDirRows(&s, *i.DataDir)
+	default:
+		s.Row(i18n.Textf("size"), "%s", i18n.Size(i.Snapshot.Size))
+		s.Row(i18n.Verbatim("sha256"), "%s", checksumText(i.Snapshot.SHA256))
+		s.Row(i18n.Textf("trailer"), "%s", trailerText(i.Snapshot.Trailer))
+		dbRows(&s, i.Snapshot.DB)
+		if i.Verified {
+			s.Row(i18n.Textf("live keys"), "%d", i.Snapshot.Keys)
+		}
+		s.Row(i18n.Textf("modified"), "%s", i.Snapshot.Modified.UTC().Format(time.RFC3339))
+	}
+	if i.OpenedBy != "" {
+		s.Row(i18n.Textf("compatible with"), "%s", compatibleVersions(i.db()))
+	}
+	damageRows(&s, damage)
+	if !i.Verified {
+		s.Row(i18n.Textf("verified"), "no: use --full to read every page and record")
+	}
+	inventoryRows(&s, i.Content)
+	return ui.PrintEscaped("%s", s.String())
+}
+
+func trailerText(t cluster.Trailer) i18n.Text {
+	switch t {
+	case cluster.TrailerGood:
+		return i18n.Textf("good: the checksum matches what the server sent")
+	case cluster.TrailerUnread:
+		return i18n.Textf("not checked: use --full")
+	case cluster.TrailerWrong:
+		return i18n.Textf("WRONG: the checksum does not match what the server sent")
+	}
+	return i18n.Textf("missing: there is no checksum to verify (normal for a db file)")
+}
+
+func checksumText(sum string) i18n.Text {
+	if sum == "" {
+		return i18n.Textf("not computed: use --full")
+	}
+	return i18n.Verbatim(sum)
+}

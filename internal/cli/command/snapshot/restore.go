@@ -1,0 +1,283 @@
+package snapshot
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// restoreOptions holds the flags of `salvor snapshot restore`. Those that etcdutl also has keep
+// its names, defaults and meanings (etcdutl/etcdutl/snapshot_command.go).
+type restoreOptions struct {
+	dataDir, walDir   string
+	name              string
+	initialCluster    string
+	token             string
+	peerURLs          string
+	skipHashCheck     bool
+	bump              uint64
+	markCompacted     bool
+	mmapSize          uint64
+	target            string
+	allMembers        string
+	compact, newToken bool
+	vault             flags.Vault
+}
+
+func restoreCommand(sess *session.Session) *cobra.Command {
+	var o restoreOptions
+	c := &cobra.Command{
+		Use:   "restore FILE|vault:BACKUP",
+		Short: "Create data dirs from a snapshot, like \"etcdutl snapshot restore\"",
+		Long: `Create a data dir from a snapshot, a db file (with --skip-hash-check) or another
+data dir. It is written under a temporary name, synced, and then renamed. etcdutl's
+flags have the same meaning here. Leases are restored. Alarms, the old membership and
+a pending downgrade are not.
+
+vault:BACKUP restores a backup while it is being fetched from the vault in salvor.yaml
+or --target. vault:newest selects the newest proven backup. The data dir appears only
+after all data is verified. With --compact, the whole snapshot is temporarily stored
+in an unlinked file next to the result. vault:newest@POINT replays the shipped log up
+to a time (@15:04:05), a revision, @delete/namespaces/NAME or @end.
+
+` + exit.Help,
+		Example: `  # Create the data dirs of all three members in one pass
+  salvor snapshot restore snap.db --all-members /var/lib/restored \
+    --initial-cluster m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380,m3=https://10.0.0.3:2380 \
+    --initial-cluster-token $(uuidgen) --bump-revision 1000000000 --mark-compacted`,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}
+	o.addFlags(c)
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		if err := o.validate(c); err != nil {
+			return err
+		}
+		if source := cluster.ParseSource(list[0]); source.Kind == cluster.SourceVault {
+			return restoreBackup(c.Context(), sess, source.Name, o)
+		}
+		s, err := newEtcdInput(list[0], "")
+		if err != nil {
+			return err
+		}
+		return restore(c.Context(), sess.UI, s, o)
+	}
+	return c
+}
+
+func (o *restoreOptions) addFlags(c *cobra.Command) {
+	f := c.Flags()
+	f.StringVar(&o.dataDir, "data-dir", "", "data dir to create (default: NAME.etcd)")
+	f.StringVar(&o.walDir, "wal-dir", "", "WAL directory to create (default: inside the data dir)")
+	f.StringVar(&o.name, "name", "default", "name of the member")
+	f.StringVar(&o.initialCluster, "initial-cluster", "default=http://localhost:2380", "all members, as comma-separated NAME=PEER_URL pairs")
+	f.StringVar(&o.token, "initial-cluster-token", "etcd-cluster", "token of the new cluster; use a new one for each restore, so that members of the old cluster cannot join")
+	f.StringVar(&o.peerURLs, "initial-advertise-peer-urls", "http://localhost:2380", "comma-separated peer URLs of the member")
+	f.BoolVar(&o.skipHashCheck, "skip-hash-check", false, "accept a file without a sha256 trailer, such as a db copied from a data dir")
+	f.Uint64Var(&o.bump, "bump-revision", 0, "add this to the newest revision, so that no watcher sees a revision twice (requires --mark-compacted)")
+	f.BoolVar(&o.markCompacted, "mark-compacted", false, "mark everything up to the new revision as compacted, so that watchers list again (requires --bump-revision)")
+	f.Uint64Var(&o.mmapSize, "initial-memory-map-size", 0, "ignored; accepted for compatibility with etcdutl")
+	f.StringVar(&o.target, "target-version", "", "write the format of etcd 3.4, 3.5, 3.6 or 3.7 (default: the snapshot's version)")
+	f.StringVar(&o.allMembers, "all-members", "", "create the data dir of every member in --initial-cluster as DIR/NAME, in one pass over the data")
+	f.BoolVar(&o.compact, "compact", false, "keep only the latest revision of each key; the db is smaller, and etcd need not compact it at startup")
+	o.vault.AddFlags(c)
+	f.BoolVar(&o.newToken, "new-token", false, "generate a random --initial-cluster-token and print it")
+}
+
+// validate rejects conflicting flags, and fills in the token and the default data dir.
+func (o *restoreOptions) validate(c *cobra.Command) error {
+	given := c.Flags().Changed
+	switch {
+	case (o.bump > 0) != o.markCompacted:
+		return exit.Usagef("--bump-revision and --mark-compacted must be used together")
+	case o.bump > 1<<62:
+		return exit.Usagef("--bump-revision %d is too high", o.bump)
+	case o.allMembers != "" && (given("name") || given("data-dir") || given("wal-dir") || given("initial-advertise-peer-urls")):
+		return exit.Usagef("--all-members cannot be combined with --name, --data-dir, --wal-dir or --initial-advertise-peer-urls")
+	case o.newToken && given("initial-cluster-token"):
+		return exit.Usagef("--new-token and --initial-cluster-token are mutually exclusive")
+	case o.target != "" && !slices.Contains(datadir.Targets(), datadir.Target(o.target)):
+		return exit.Usagef("unsupported --target-version %s: use one of %v", o.target, datadir.Targets())
+	}
+	if o.newToken {
+		var b [16]byte
+		if _, err := rand.Read(b[:]); err != nil {
+			return err
+		}
+		o.token = hex.EncodeToString(b[:])
+	}
+	if o.dataDir == "" {
+		o.dataDir = o.name + ".etcd"
+	}
+	return nil
+}
+
+// members returns the members whose data dirs are to be created.
+func (o *restoreOptions) members() ([]datadir.RestoreMember, error) {
+	if o.allMembers == "" {
+		return []datadir.RestoreMember{{Name: o.name, Dir: o.dataDir, WALDir: o.walDir, PeerURLs: strings.Split(o.peerURLs, ",")}}, nil
+	}
+	list, err := datadir.AllMembers(o.allMembers, o.initialCluster)
+	if err != nil {
+		return nil, exit.UsageError(err)
+	}
+	return list, nil
+}
+
+// RestoreDocument describes the data dirs that were created from a snapshot.
+type RestoreDocument struct {
+	datadir.Restored
+	// Token is the cluster token.
+	Token string `json:"token"`
+	// Backup is the ID of the restored backup, if the source was the vault.
+	Backup string `json:"backup,omitempty"`
+}
+
+func restore(ctx context.Context, ui *console.UI, s etcdInput, o restoreOptions) error {
+	list, err := o.members()
+	if err != nil {
+		return err
+	}
+	source, done, err := completeDB(ctx, ui, s, nearestExistingDir(filepath.Dir(filepath.Clean(list[0].Dir))))
+	if err != nil {
+		return err
+	}
+	defer done()
+	warnIfWALAhead(ctx, ui, s)
+	options := o.datadirOptions(list)
+	// The db file of a data dir never has a checksum trailer.
+	ownDB := source == s.db && s.isDataDir
+	options.Source, options.SkipHashCheck = source, o.skipHashCheck || ownDB
+	r, err := datadir.Restore(ctx, options, ui.BytesProgress(i18n.Textf("restoring")))
+	if err != nil {
+		printEtcdutlError(ui, err)
+		return err
+	}
+	if len(r.SameIDs) > 0 {
+		ui.Noticef("warning: %d members of the new cluster have the same IDs as old members, so an old member that restarts can join and corrupt it; use --new-token to get new IDs", len(r.SameIDs))
+	}
+	return showRestored(ui, RestoreDocument{Restored: r, Token: o.token})
+}
+
+// printEtcdutlError prints etcdutl's message for a checksum error, because scripts written for
+// etcdutl match it (etcdutl/snapshot/v3_snapshot.go, copyAndVerifyDB).
+func printEtcdutlError(ui *console.UI, err error) {
+	var t *datadir.TrailerError
+	switch {
+	case ui.Format == "json" || !errors.As(err, &t):
+	case t.Trailer == cluster.TrailerMissing:
+		ui.Noticef("Error: snapshot missing hash but --skip-hash-check=false")
+	case t.Expected != nil:
+		ui.Noticef("Error: expected sha256 %x, got %x", t.Expected, t.Got)
+	}
+}
+
+// datadirOptions converts the flags into options for datadir.Restore.
+func (o *restoreOptions) datadirOptions(list []datadir.RestoreMember) datadir.RestoreOptions {
+	return datadir.RestoreOptions{
+		SkipHashCheck: o.skipHashCheck, Members: list, InitialCluster: o.initialCluster, Token: o.token,
+		BumpRevision: int64(o.bump), MarkCompacted: o.markCompacted, Compact: o.compact, Target: datadir.Target(o.target),
+	}
+}
+
+// restoreBackup restores a backup while fetching it from the vault.
+func restoreBackup(ctx context.Context, sess *session.Session, name string, o restoreOptions) error {
+	list, err := o.members()
+	if err != nil {
+		return err
+	}
+	if name == cluster.NewestBackup {
+		name = ""
+	}
+	return o.vault.With(ctx, sess, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		if pitr.IsRecoveryPoint(name) {
+			return restorePointInTime(ctx, sess, v, cfg.Cluster, name, o.datadirOptions(list))
+		}
+		c, err := sess.Workflow().ChooseBackup(ctx, v, workflow.Choice{Name: name})
+		if err != nil {
+			return err
+		}
+		r, err := v.Restore(ctx, c, o.datadirOptions(list), sess.UI.BytesProgress(i18n.Textf("restoring")))
+		if errors.Is(err, vault.ErrChunk) || errors.Is(err, crypt.ErrKey) {
+			return workflow.AdviseFetch(err)
+		}
+		if err != nil {
+			return err
+		}
+		if err := sess.UI.PrintUnlessJSON("backup      %s, %s from %s in %s\n", r.Backup, i18n.Size(c.Fetch), backup.Sources(r.Targets), i18n.Took(r.Took)); err != nil {
+			return err
+		}
+		return showRestored(sess.UI, RestoreDocument{r.Restored, o.token, r.Backup})
+	})
+}
+
+// restorePointInTime restores a backup and replays the shipped log on it.
+func restorePointInTime(ctx context.Context, sess *session.Session, v *backup.Vault, clusterName, name string, options datadir.RestoreOptions) error {
+	m, err := pitr.Parse(name, time.Now())
+	if err != nil {
+		return exit.UsageError(err)
+	}
+	img, done, err := sess.Workflow().Replay(ctx, v, catalog.Cluster{Name: clusterName}, m, nearestExistingDir(filepath.Dir(filepath.Clean(options.Members[0].Dir))))
+	if err != nil {
+		return err
+	}
+	defer done()
+	options.Source = img.Image
+	r, err := datadir.Restore(ctx, options, sess.UI.BytesProgress(i18n.Textf("restoring")))
+	if err != nil {
+		return err
+	}
+	return showRestored(sess.UI, RestoreDocument{r, options.Token, img.Base.ID})
+}
+
+// nearestExistingDir returns path if it is a directory, and otherwise its nearest ancestor that is.
+func nearestExistingDir(path string) string {
+	for {
+		info, err := os.Stat(path)
+		if err == nil && info.IsDir() || filepath.Dir(path) == path {
+			return path
+		}
+		path = filepath.Dir(path)
+	}
+}
+
+func showRestored(ui *console.UI, r RestoreDocument) error {
+	if ui.Format == "json" {
+		return report.JSON(ui.Out, "SnapshotRestore", r)
+	}
+	t := console.Sheet{Lang: ui.OutputLanguage()}
+	t.Row(i18n.Textf("cluster ID"), "%s", r.ClusterID)
+	t.Row(i18n.Textf("token"), "%s", r.Token)
+	t.Row(i18n.Verbatim("revision"), "%d, compacted at %d", r.Revision, r.CompactRevision)
+	t.Row(i18n.Textf("content"), "%d live keys, %d revisions, %s", r.Keys, r.Records, i18n.Size(r.Bytes))
+	for _, m := range r.Members {
+		t.Row(i18n.Verbatim("added member"), "%s %s in %s", m.MemberID, m.Name, m.Dir) // scripts written for etcdutl match this label
+	}
+	return ui.PrintEscaped("%s", t.String())
+}

@@ -1,0 +1,202 @@
+package snapshot
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+)
+
+// salvageInput is a data dir or snapshot file from the command line.
+type salvageInput struct {
+	etcdInput
+	facts cluster.DataDir
+}
+
+// pairing is the db of one input with the WAL of the same or another input.
+type pairing struct {
+	source datadir.Source
+	replay cluster.Replay
+}
+
+// SalvageDocument describes a snapshot that was salvaged from data dirs.
+type SalvageDocument struct {
+	datadir.Report
+	ImageBytes []byte `json:"imageBytes,omitempty"` // the exact path of the image, if it is not valid UTF-8
+	// DB and WAL are the files that were read.
+	DB  string `json:"db"`
+	WAL string `json:"walDir"`
+	// Rejected lists the data dirs and db/WAL pairs that could not be used, with the reason.
+	Rejected []string `json:"rejected,omitempty"`
+	// Unused lists the inputs whose db has a higher revision than the snapshot.
+	Unused []string `json:"unused,omitempty"`
+}
+
+func salvageCommand(sess *session.Session) *cobra.Command {
+	var out, wal string
+	var lastResort bool
+	c := &cobra.Command{
+		Use:   "salvage DIR... --to FILE",
+		Short: "Build the best possible snapshot from damaged data dirs",
+		Long: `Read the data dirs of one cluster's members, and choose the WAL with the highest
+(term, index) and a db that it continues, which may be another member's. Replay the
+WAL on that db to produce a snapshot with a valid checksum. The data dirs are not
+changed. A report is written next to the snapshot as FILE.json.
+
+An input can also be a snapshot file. If the latest term lacks writes that another
+input has applied, as after members were reverted to old disks, the highest revision
+is preferred. You are warned about every input with a higher revision than the result.
+
+With --last-resort, if no db is usable, records are recovered page by page from a db
+whose tree is damaged. The report then says which data is proven, which is only
+probable and which is missing. The exit code is 3 unless all data is proven.
+
+` + exit.Help,
+		Example: `  # Salvage a snapshot from the disks of two members
+  salvor snapshot salvage /mnt/m1/etcd /mnt/m2/etcd --to /backup/salvaged.db`,
+		Args: help.Args(cobra.MinimumNArgs(1)),
+	}
+	c.Flags().StringVar(&out, "to", "", "snapshot file to write (must not exist)")
+	c.Flags().BoolVar(&lastResort, "last-resort", false, "if no db is usable, recover records from the pages of a damaged one; uncertain data is reported (exit code 3)")
+	flags.AddWALDir(c, &wal)
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		if out == "" {
+			return exit.Usagef("no output file specified: pass --to FILE")
+		}
+		if wal != "" && len(list) > 1 {
+			return exit.Usagef("--wal-dir can only be used with a single data dir")
+		}
+		return salvage(c.Context(), sess.UI, list, wal, out, lastResort)
+	}
+	return c
+}
+
+func salvage(ctx context.Context, ui *console.UI, dirs []string, wal, out string, lastResort bool) error {
+	inputs, rejected, err := inspectInputs(ctx, dirs, wal)
+	if err != nil {
+		return err
+	}
+	pairs := pairings(inputs)
+	if p, found := cluster.RankReplays(pairs, func(p pairing) cluster.Replay { return p.replay }); found {
+		ui.Noticef("%s: %v", p.replay.WAL.Path, cluster.ErrReverted)
+	}
+	for _, p := range pairs {
+		r, err := datadir.Salvage(ctx, p.source, out, ui.BytesProgress(i18n.Textf("salvaging")))
+		if err == nil {
+			return showSalvaged(ui, SalvageDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.source.DB, p.source.WALDir, i18n.Strings(rejected), warnOfUnused(ui, inputs, r.Revision)}, rejected)
+		}
+		if ctx.Err() != nil {
+			return err
+		}
+		rejected = append(rejected, i18n.Textf("%s with %s: %v", p.source.DB, p.source.WALDir, err))
+	}
+	for _, r := range rejected {
+		ui.Noticef("rejected: %s", r)
+	}
+	if lastResort {
+		return recoverPages(ctx, ui, pairs, out, i18n.Strings(rejected))
+	}
+	return i18n.WithHint(i18n.Errorf("these data dirs contain no intact db and WAL that belong together"),
+		"pass the data dirs of all members, including damaged ones, or a snapshot; if there is nothing else, try --last-resort")
+}
+
+// inspectInputs reads each input, and describes the damage that it finds.
+func inspectInputs(ctx context.Context, paths []string, wal string) (inputs []salvageInput, damage []i18n.Text, err error) {
+	for _, path := range paths {
+		in := salvageInput{}
+		if in.etcdInput, err = newEtcdInput(path, wal); err != nil {
+			return nil, nil, err
+		}
+		if !in.isDataDir {
+			in.facts = snapshotAsDataDir(ctx, path)
+		} else if in.facts, err = datadir.InspectCopy(ctx, in.path, in.wal, false); err != nil {
+			return nil, nil, err
+		}
+		for _, x := range in.facts.Damage {
+			damage = append(damage, i18n.Textf("%s: %s at byte %d: %s", x.File, x.Kind, x.Offset, x.Explain()))
+		}
+		inputs = append(inputs, in)
+	}
+	return inputs, damage, nil
+}
+
+// snapshotAsDataDir describes a snapshot file for ranking. Its term is left out, because the
+// cluster may have been restored since, and a restore starts again at term 1.
+func snapshotAsDataDir(ctx context.Context, path string) cluster.DataDir {
+	db, err := datadir.ReadMetadata(ctx, path)
+	db.Term = 0
+	return cluster.DataDir{Path: path, DB: cluster.From(db, err)}
+}
+
+// pairings combines every db with every WAL.
+func pairings(inputs []salvageInput) []pairing {
+	var out []pairing
+	for i, log := range inputs {
+		if _, err := os.Stat(log.wal); err != nil {
+			log.wal = "" // salvage the db alone
+		}
+		for j, db := range inputs {
+			out = append(out, pairing{datadir.Source{DB: db.db, WALDir: log.wal}, cluster.Replay{DB: db.facts, WAL: log.facts, Own: i == j}})
+		}
+	}
+	return out
+}
+
+// warnOfUnused warns about the inputs whose db has a higher revision than the result, and returns
+// their paths. Such an input is damaged, or belongs to another cluster or history.
+func warnOfUnused(ui *console.UI, inputs []salvageInput, revision int64) (paths []string) {
+	for _, in := range inputs {
+		if db := in.facts.DB.Value; db.Revision > revision {
+			ui.Noticef("warning: %s has revision %d, but the result has only %d. To use that input, salvage it alone.", in.path, db.Revision, revision)
+			paths = append(paths, in.path)
+		}
+	}
+	return paths
+}
+
+func showSalvaged(ui *console.UI, s SalvageDocument, rejected []i18n.Text) error {
+	if ui.Format == "json" {
+		return report.JSON(ui.Out, "SnapshotSalvage", s)
+	}
+	t := console.Sheet{Lang: ui.OutputLanguage()}
+	t.Row(i18n.Textf("snapshot"), "%s", s.Image)
+	t.Row(i18n.Verbatim("sha256"), "%s", s.SHA256)
+	t.Row(i18n.Textf("size"), "%s", i18n.Size(s.Bytes))
+	t.Row(i18n.Verbatim("revision"), "%d, %d keys", s.Revision, s.Keys)
+	if s.LogAlone != "" {
+		t.Row(i18n.Textf("from"), "%s alone, which starts at the first entry", s.WAL)
+		t.Row(i18n.Textf("not used"), "%s: %s", s.DB, i18n.Recorded(s.LogAlone, s.LogAloneText))
+	} else {
+		t.Row(i18n.Textf("from"), "%s and %s", s.DB, console.NameOrNone(s.WAL))
+	}
+	t.Row(i18n.Textf("entries"), "the db had applied %d; %d more replayed from the WAL, up to %d of term %d", s.DBIndex, s.Applied, s.LastIndex, s.LastTerm)
+	t.Row(i18n.Textf("proven"), "up to entry %d, which the WAL records as committed", max(s.DBIndex, min(s.Commit, s.LastIndex)))
+	if s.AboveCommit > 0 {
+		t.Row(i18n.Textf("probable"), "%d later entries, which may have been acknowledged", s.AboveCommit)
+	}
+	if s.Membership > 0 || s.V2 > 0 {
+		t.Row(i18n.Textf("skipped"), "%d membership or version entries, %d v2 API entries", s.Membership, s.V2)
+	}
+	for _, d := range s.Damage {
+		t.Row(i18n.Textf("DAMAGE"), "%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.Explain())
+	}
+	for _, r := range rejected {
+		t.Row(i18n.Textf("found"), "%s", r)
+	}
+	t.Row(i18n.Textf("report"), "%s", filepath.Clean(s.Image)+".json")
+	return ui.PrintEscaped("%s", t.String())
+}

@@ -1,0 +1,105 @@
+package snapshot
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/dustin/go-humanize"
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+)
+
+func statusCommand(sess *session.Session) *cobra.Command {
+	var format string
+	c := &cobra.Command{
+		Use:   "status FILE",
+		Short: "Print the same output as \"etcdutl snapshot status\", for existing scripts",
+		Long: `Print the hash, revision, number of keys, size and storage version in etcdutl's
+formats. Like etcdutl, this ignores the sha256 trailer and misses damage that still
+decodes. To find out whether a file is intact, use "salvor snapshot check". For a
+data dir, only the db is read, and the WAL is ignored.
+
+` + exit.Help,
+		Example: `  # Print the status as a table
+  salvor snapshot status -w table /backup/etcd/snap.db`,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}
+	c.Flags().StringVarP(&format, "write-out", "w", "simple", "output format: simple, table, json or fields")
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		if sess.UI.Format == "json" && !c.Flags().Changed("write-out") {
+			format = "json"
+		}
+		write, ok := statusFormats()[format]
+		if !ok {
+			return exit.Usagef("unsupported --write-out %s: use one of simple, table, json, fields", format)
+		}
+		s, err := newEtcdInput(list[0], "")
+		if err != nil {
+			return err
+		}
+		st, err := datadir.StatusOf(c.Context(), s.db)
+		if err != nil {
+			return i18n.WithHint(err, "run `salvor snapshot check %s` for details", list[0])
+		}
+		return sess.UI.PrintEscaped("%s", write(st))
+	}
+	return c
+}
+
+// statusFormats returns printers that match etcdutl's (etcdutl/etcdutl/printer*.go).
+func statusFormats() map[string]func(datadir.Status) string {
+	return map[string]func(datadir.Status) string{
+		"simple": func(s datadir.Status) string { return strings.Join(statusRow(s), ", ") + "\n" },
+		"table":  func(s datadir.Status) string { return statusTable(statusRow(s)) },
+		"json": func(s datadir.Status) string {
+			b, _ := json.Marshal(s) // cannot fail for plain numbers and strings
+			return string(b) + "\n"
+		},
+		"fields": func(s datadir.Status) string {
+			return fmt.Sprintf("\"Hash\" : %d\n\"Revision\" : %d\n\"Keys\" : %d\n\"Size\" : %d\n\"Version\" : %s\n",
+				s.Hash, s.Revision, s.TotalKey, s.TotalSize, s.Version)
+		},
+	}
+}
+
+func statusRow(s datadir.Status) []string {
+	return []string{
+		fmt.Sprintf("%x", s.Hash), fmt.Sprint(s.Revision), fmt.Sprint(s.TotalKey),
+		humanize.Bytes(uint64(s.TotalSize)), s.Version,
+	}
+}
+
+// statusTable draws the same table as etcdutl 3.7.
+func statusTable(row []string) string {
+	head := []string{"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"}
+	lines := make([]strings.Builder, 5)
+	for i := range head {
+		width := max(utf8.RuneCountInString(head[i]), utf8.RuneCountInString(row[i]))
+		bar := strings.Repeat("─", width+2)
+		edge := [][2]string{{"┌", "┬"}, {"│", "│"}, {"├", "┼"}, {"│", "│"}, {"└", "┴"}}
+		padding := width - len(head[i])
+		cells := []string{
+			bar, " " + strings.Repeat(" ", padding/2) + head[i] + strings.Repeat(" ", padding-padding/2) + " ",
+			bar, " " + strings.Repeat(" ", width-len(row[i])) + row[i] + " ", bar,
+		}
+		for n := range lines {
+			lines[n].WriteString(edge[n][min(i, 1)] + cells[n])
+		}
+	}
+	end := []string{"┐", "│", "┤", "│", "┘"}
+	var out strings.Builder
+	for n := range lines {
+		out.WriteString(lines[n].String() + end[n] + "\n")
+	}
+	return out.String()
+}

@@ -1,0 +1,60 @@
+package standby
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/daemon/standby"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func gateUnitCommand(sess *session.Session) *cobra.Command {
+	return onStandby(sess, &cobra.Command{
+		Use:   "gate-unit",
+		Short: "Print a systemd unit that keeps the primary from starting after a takeover",
+		Long: `Install the output as salvor-gate.service on the primary's hosts. They need Salvor in
+/usr/local/bin or /usr/bin. Generate the unit again when the standby's addresses change.`,
+	}, func(_ context.Context, s *workflow.Standby) error {
+		unit, err := s.GateUnit()
+		if err = cmp.Or(sess.RequireFormat("text"), err); err != nil {
+			return err
+		}
+		return sess.UI.Printf("%s", unit)
+	})
+}
+
+func gateCommand(sess *session.Session) *cobra.Command {
+	var g standby.Gate
+	c := &cobra.Command{
+		Use:   "gate",
+		Short: "Block while the standby serves this cluster's data (run by salvor-gate.service)",
+		Long: `This runs when a host of the primary boots, before the kubelet and etcd start. It
+changes nothing and needs no salvor.yaml. To let the host start anyway, run
+"systemctl stop salvor-gate".
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			if len(g.APIs) == 0 || g.KubeSystemUID == "" {
+				return exit.Usagef("--api and --kube-system-uid are required: `salvor standby gate-unit` prints a unit that sets them")
+			}
+			if err := sess.RequireFormat("text"); err != nil {
+				return err
+			}
+			return g.Wait(c.Context(), func(t i18n.Text) { sess.UI.Noticef("%s", cluster.PrintableLine(t.In(sess.UI.Language()))) })
+		},
+	}
+	c.Flags().StringArrayVar(&g.APIs, "api", nil, "`URL` of an API server of the standby; may be repeated")
+	c.Flags().StringVar(&g.KubeSystemUID, "kube-system-uid", "", "`UID` of this cluster's kube-system namespace")
+	c.Flags().StringVar(&g.Kubeconfig, "kubeconfig", "/etc/kubernetes/admin.conf", "kubeconfig `FILE` on this host whose credentials the standby also accepts")
+	c.Flags().DurationVar(&g.Timeout, "patience", time.Minute, "how long to delay startup if the standby does not respond")
+	return c
+}

@@ -1,0 +1,163 @@
+// Package standby implements the commands for failover: standby and balancer.
+package standby
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func Command(sess *session.Session) *cobra.Command {
+	c := onStandby(sess, &cobra.Command{
+		Use:   "standby",
+		Short: "Show how far behind the standby is, and whether it can take over",
+		Long: `A standby is a separate control plane that has the primary's keys. In its
+salvor.yaml, standby.of names the primary's salvor.yaml. Run all standby commands on
+the one host that stores the copy of the primary's data (docs/STANDBY.md).`,
+	}, func(ctx context.Context, s *workflow.Standby) error { return showStandby(ctx, sess.UI, s) })
+	var f caserun.TaskFlags
+	unfence := onStandby(sess, &cobra.Command{
+		Use:   "unfence",
+		Short: "Let the primary run again after an abandoned takeover",
+		Long:  "Undo the fencing of the primary. This is refused while the standby serves the\nprimary's data.",
+	}, func(ctx context.Context, s *workflow.Standby) error {
+		return caserun.RunTaskOn(ctx, sess, s.Primary, f, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+			r.Before = s.MarkUnfenced
+			return s.PlanUnfence(ctx, r.Name)
+		})
+	})
+	f.AddFlags(unfence)
+	c.AddCommand(takeoverCommand(sess), gateCommand(sess), gateUnitCommand(sess), unfence, onStandby(sess, &cobra.Command{
+		Use:   "follow",
+		Short: "Continuously copy the primary's proven backups and shipped log",
+		Long: `Keep the standby's copy up to date. Run this under systemd
+(packaging/salvor-standby.service). After a takeover, it disables the primary's hosts
+as they come back.`,
+	}, func(ctx context.Context, s *workflow.Standby) error {
+		sess.UI.SurviveHangup()
+		s.Follow(ctx)
+		return nil
+	}))
+	return c
+}
+
+func onStandby(sess *session.Session, c *cobra.Command, do func(context.Context, *workflow.Standby) error) *cobra.Command {
+	c.Args, c.Long = help.Args(cobra.NoArgs), c.Long+"\n\n"+exit.Help
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		cfg, err := sess.LoadConfig()
+		if err = cmp.Or(sess.RequireFormat("text", "json"), err); err != nil {
+			return err
+		}
+		s, err := sess.Workflow().OpenStandby(cfg)
+		if err != nil {
+			return err
+		}
+		return do(c.Context(), s)
+	}
+	return c
+}
+
+func showStandby(ctx context.Context, ui *console.UI, s *workflow.Standby) error {
+	status, err := s.Status(ctx)
+	if err != nil {
+		return err
+	}
+	// Until a takeover completes, a stale copy or a fenced primary needs attention.
+	staleOrHalfway := !status.Serves && (status.Stale || !status.Fenced.IsZero())
+	bad, lines := len(status.Obstacles)+len(status.Pending) > 0 || staleOrHalfway, status.Obstacles
+	switch {
+	case ui.Format == "json":
+		return exit.IfFindings(bad, report.JSON(ui.Out, "Standby", status))
+	case status.Serves:
+		lines = append(lines, i18n.New("standby.serves"))
+	case !status.Fenced.IsZero():
+		lines = append(lines, i18n.New("standby.halfway"))
+	case status.Backup != "" && (status.Behind > 0 || len(lines) == 0):
+		lines = append(lines, status.Text())
+	}
+	if len(status.Pending) > 0 {
+		lines = append(lines, i18n.New("standby.pending", strings.Join(status.Pending, ", ")))
+	}
+	return exit.IfFindings(bad, ui.PrintParagraphs(lines...))
+}
+
+func takeoverCommand(sess *session.Session) *cobra.Command {
+	var f caserun.TaskFlags
+	var gone []string
+	c := onStandby(sess, &cobra.Command{
+		Use:   "takeover",
+		Short: "Fail over: fence the primary and serve its data from the standby",
+		Long: `Fail over with two plans, each of which needs approval. The first fences the primary
+by disabling its control plane, or by powering it off with hooks.fence. A host that
+merely does not respond is not considered fenced. The second restores the copy into
+the standby, suspends its controllers, and points the load balancer at it.`,
+	}, func(ctx context.Context, s *workflow.Standby) error {
+		if f.AcceptLoss != "" && f.AcceptLoss != "unknown" {
+			return exit.Usagef("the data loss of a takeover cannot be counted: pass --accept-loss unknown")
+		}
+		for _, name := range gone {
+			i := slices.IndexFunc(s.Primary.Hosts, func(h cluster.Host) bool { return h.Name == name })
+			if i < 0 {
+				return exit.Usagef("--gone %s: %s has no such host", name, s.Own.Standby.Of)
+			}
+			s.Primary.Hosts[i].Gone = true
+		}
+		return takeOver(ctx, sess, s, f)
+	})
+	c.Flags().StringVar(&f.AcceptLoss, "accept-loss", "", "do not prompt; the only accepted value is `unknown`")
+	c.Flags().BoolVar(&f.DryRun, "dry-run", false, "check the standby and show the first plan, without changing either cluster")
+	c.Flags().StringSliceVar(&gone, "gone", nil, "confirm that these `HOSTS` of the primary are powered off")
+	f.AddKeepPods(c)
+	flags.AddPostRestore(sess, c)
+	return c
+}
+
+func takeOver(ctx context.Context, sess *session.Session, s *workflow.Standby, f caserun.TaskFlags) error {
+	status, err := s.Ready(ctx)
+	if err != nil {
+		return err
+	}
+	var off []string
+	fenced := false
+	err = caserun.RunTaskOn(ctx, sess, s.Primary, f, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
+		r.Before = func() error { fenced = true; return s.MarkFenced(status.Pending) }
+		r.After = func(casefile.Directory) error { return s.MarkFenced(off) }
+		p, off, err = s.PlanFence(ctx, r.Fleet, status, r.Name)
+		return p, err
+	})
+	if err != nil || f.DryRun {
+		return err
+	}
+	err = caserun.RunTaskOn(ctx, sess, s.Joined(), f, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		r.Before = func() (err error) {
+			if !fenced { // all hosts were declared gone, so no fencing plan ran
+				err = s.MarkFenced(off)
+			}
+			return cmp.Or(err, s.MarkRestoring(r.Name))
+		}
+		return s.PlanTakeover(ctx, r.Fleet, r.Name)
+	})
+	if fenced && (errors.Is(err, console.ErrDeclined) || errors.Is(err, plan.ErrRefused)) {
+		sess.UI.Noticef("%s", sess.UI.Message("standby.halfway"))
+	} else if err == nil && len(off) > 0 {
+		sess.UI.Noticef("%s", sess.UI.Message("standby.pending", strings.Join(off, ", ")))
+	}
+	return err
+}

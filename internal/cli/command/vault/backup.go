@@ -1,0 +1,139 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"sort"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/command/setup"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func BackupCommand(sess *session.Session) *cobra.Command {
+	var prove, newCluster bool
+	var o flags.Vault
+	c := &cobra.Command{
+		Use:   "backup",
+		Short: "Back up etcd and the control plane's keys and configuration",
+		Long: `Stream a snapshot from the most up-to-date healthy member to all targets of the
+vault in parallel, encrypting it on the way. This also works without a quorum. If
+every member is down, the best data dir is salvaged and the backup is marked as such.
+
+The backup also includes the PKI, service account keys, encryption configuration,
+manifests, systemd units and kubeconfigs of all hosts, which are checked against
+the data. Anything that is missing is reported and recorded in the manifest. The
+exit code is 3 if something is missing, or if a target did not get its copy.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+	}
+	c.Flags().BoolVar(&prove, "prove", false, "test-restore the backup afterwards")
+	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt or moved on purpose: from now on, recover this one and not the one backed up before")
+	o.AddIdentity(c)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		return o.With(c.Context(), sess, backup.Options{Encrypt: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			if _, err := v.Identities(); err != nil && prove {
+				return i18n.Errorf("cannot test-restore backups on this host: %w", err) // fail before taking one
+			}
+			w := sess.Workflow()
+			w.NewCluster = newCluster
+			done, err := w.BackUp(ctx, v, cfg, nil)
+			if err != nil {
+				return err
+			}
+			if newCluster {
+				setup.UpdateIdentity(ctx, sess, cfg)
+			}
+			if err := showBackup(sess.UI, done); err != nil {
+				return err
+			}
+			if prove {
+				if err := proveNewBackup(ctx, sess.UI, v, cfg, done); err != nil {
+					return err
+				}
+			}
+			if len(done.Manifest.Missing)+len(done.Failed) > 0 {
+				return exit.ErrFindings
+			}
+			return nil
+		})
+	}
+	return c
+}
+
+func proveNewBackup(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster.Config, done backup.Done) error {
+	e, err := workflow.FindBackup(ctx, v, done)
+	if err != nil {
+		return err
+	}
+	return proveBackup(ctx, ui, v, cfg, e, proveOptions{})
+}
+
+// TargetLine is the result for one target.
+type TargetLine struct {
+	Target string `json:"target"`
+	OK     bool   `json:"ok"`
+	Why    string `json:"why,omitempty"`
+}
+
+// BackupDocument describes a completed backup.
+type BackupDocument struct {
+	// Manifest is the signed manifest.
+	Manifest catalog.Manifest `json:"manifest"`
+	// Missing lists what should be in the backup but is not. These are the manifest's notes,
+	// with their text.
+	Missing []NoteLine `json:"missing"`
+	// Seconds is the duration of the backup.
+	Seconds float64      `json:"seconds"`
+	Targets []TargetLine `json:"targets"`
+}
+
+func showBackup(ui *console.UI, done backup.Done) error {
+	m := done.Manifest
+	lines := []TargetLine{}
+	for _, r := range done.Receipts {
+		lines = append(lines, TargetLine{Target: r.Target, OK: true})
+	}
+	for name, err := range done.Failed {
+		lines = append(lines, TargetLine{Target: name, Why: err.Error()})
+	}
+	sort.Slice(lines, func(i, j int) bool { return lines[i].Target < lines[j].Target })
+	if ui.Format == "json" {
+		return report.JSON(ui.Out, "Backup", BackupDocument{m, noteLines(ui, m.Missing), done.Took.Seconds(), lines})
+	}
+	var names []string
+	var plain, sealed int64
+	for _, r := range done.Receipts {
+		names = append(names, r.Target)
+	}
+	for _, p := range m.Parts {
+		plain, sealed = plain+p.Plain.Size, sealed+p.Sealed.Size
+	}
+	sort.Strings(names)
+	t := console.Sheet{Lang: ui.OutputLanguage()}
+	t.Row(i18n.Textf("backup"), "%s, revision %d", m.ID, m.Revision)
+	t.Row(i18n.Textf("from"), "%s", m.Source)
+	t.Row(i18n.Textf("size"), "%s, %s encrypted", i18n.Size(plain), i18n.Size(sealed))
+	t.Row(i18n.Textf("copies"), "%d, verified on %s", len(names), strings.Join(names, ", "))
+	t.Row(i18n.Textf("took"), "%s", done.Took.Round(100*time.Millisecond))
+	for _, l := range lines {
+		if !l.OK {
+			t.Row(i18n.Textf("NO COPY"), "%s: %s (run `salvor vault complete` to copy it later)", l.Target, done.Failed[l.Target])
+		}
+	}
+	return errors.Join(ui.Printf("%s", t.String()), printNotes(ui, report.Pad(ui.Sprintf("MISSING"), console.SheetNameWidth+1), m.Missing))
+}

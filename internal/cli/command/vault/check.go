@@ -1,0 +1,322 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// checkedLine is the result of checking one copy of a backup.
+type checkedLine struct {
+	Backup string `json:"backup"`
+	Target string `json:"target"`
+	OK     bool   `json:"ok"`
+	Why    string `json:"why,omitempty"`
+}
+
+// CheckDocument lists the results of `salvor vault check`.
+type CheckDocument struct {
+	Copies   []checkedLine `json:"copies"`
+	Problems []ProblemLine `json:"problems"`
+	// Log is the shipped log that follows those backups, on each target.
+	Log []backup.LogCheck `json:"log,omitempty"`
+}
+
+func checkCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+	var all bool
+	c := &cobra.Command{
+		Use:   "check [BACKUP...]",
+		Short: "Verify the checksums of every copy of a backup",
+		Long: `Read the newest backup, the named backups or --all from every target, and compare the
+checksum of each chunk with the manifest. The shipped log that follows each backup is
+read too, up to the next backup. No key is needed. The exit code is 3 if a copy is
+damaged. Run "salvor vault complete" to repair it from another copy.
+
+` + exit.Help,
+	}
+	c.Flags().BoolVar(&all, "all", false, "check all backups")
+	c.RunE = func(c *cobra.Command, list []string) error {
+		return o.With(c.Context(), sess, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+			var cat vault.Catalogue
+			var err error
+			if all {
+				cat, err = v.List(ctx)
+			} else {
+				cat, err = v.ListFor(ctx, list...)
+			}
+			if err != nil {
+				return err
+			}
+			entries, err := selectBackups(cat, list, all)
+			if err != nil {
+				return err
+			}
+			return runCheck(ctx, sess.UI, v, cat, entries)
+		})
+	}
+	return c
+}
+
+// selectBackups returns all backups, the named ones, or else the newest.
+func selectBackups(cat vault.Catalogue, names []string, all bool) ([]catalog.Entry, error) {
+	if all {
+		return cat.Entries, nil
+	}
+	if len(names) == 0 {
+		names = []string{cluster.NewestBackup}
+	}
+	var entries []catalog.Entry
+	for _, n := range names {
+		e, err := workflow.PickBackup(cat, n)
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, e)
+	}
+	return entries, nil
+}
+
+func runCheck(ctx context.Context, ui *console.UI, v *backup.Vault, cat vault.Catalogue, entries []catalog.Entry) error {
+	lines := []checkedLine{}
+	bad := catalogError(cat) != nil
+	for _, e := range entries {
+		for _, c := range v.Check(ctx, e) {
+			l := checkedLine{Backup: e.Manifest.ID, Target: c.Target, OK: c.Err == nil}
+			status := i18n.Textf("intact")
+			if c.Err != nil {
+				l.Why, bad, status = c.Err.Error(), true, i18n.Textf("FAILED: %v", c.Err)
+			}
+			lines = append(lines, l)
+			if err := ui.PrintUnlessJSON("%-28s %-14s %s\n", l.Backup, l.Target, status); err != nil {
+				return err
+			}
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+	}
+	log, err := v.CheckLog(ctx, entries, backup.LogCheckOptions{})
+	if err != nil {
+		return err
+	}
+	if err := showLogChecks(ui, log); err != nil {
+		return err
+	}
+	if ui.Format == "json" {
+		if err := report.JSON(ui.Out, "VaultCheck", CheckDocument{lines, problemLines(ui, cat.Problems), log}); err != nil {
+			return err
+		}
+	}
+	printVaultProblems(ui, cat.Problems)
+	if bad || slices.ContainsFunc(log, logFailed) {
+		return exit.ErrFindings
+	}
+	return nil
+}
+
+// proveOptions holds the flags of `salvor vault prove`.
+type proveOptions struct {
+	from       []string
+	scratch    string
+	ifUnproven bool
+	// log also checks the shipped log that follows the backup.
+	log bool
+}
+
+func proveCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+	p := proveOptions{log: true}
+	c := &cobra.Command{
+		Use:   "prove [BACKUP]",
+		Short: "Test-restore a backup: fetch, decrypt and restore it, and start etcd on it",
+		Long: `Fetch the newest backup or the named one, decrypt it, and restore it into a scratch
+directory. Run all levels of "salvor snapshot check", including starting etcd, and
+check the bundle against the data. The result is signed and stored with the backup,
+which then counts as proven. The shipped log that follows the backup is read and
+decrypted too. The exit code is 13 if the backup fails the test, or if no target has
+an intact copy of that log.
+
+` + exit.Help,
+		Args: help.Args(cobra.MaximumNArgs(1)),
+	}
+	c.Flags().StringArrayVar(&p.from, "from", nil, "fetch from this target only; may be repeated")
+	c.Flags().StringVar(&p.scratch, "scratch", "", "directory for temporary copies; needs free space for three snapshots (default: backup.scratch, or scratch in the agent's directory)")
+	c.Flags().BoolVar(&p.ifUnproven, "if-unproven", false, "do nothing if the backup is already proven")
+	c.RunE = func(c *cobra.Command, list []string) error {
+		name := ""
+		if len(list) == 1 {
+			name = list[0]
+		}
+		return o.With(c.Context(), sess, backup.Options{Write: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			cat, err := v.ListFor(ctx, name)
+			if err != nil {
+				return err
+			}
+			e, err := workflow.PickBackup(cat, name)
+			if err != nil {
+				return err
+			}
+			if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && p.ifUnproven {
+				return showProof(sess.UI, proof, nil)
+			}
+			return proveBackup(ctx, sess.UI, v, cfg, e, p)
+		})
+	}
+	return c
+}
+
+// proveBackup test-restores a backup and prints the result.
+func proveBackup(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster.Config, e catalog.Entry, p proveOptions) error {
+	if p.scratch == "" {
+		p.scratch = workflow.ScratchDir(cfg)
+	}
+	proof, err := v.Prove(ctx, e, backup.ProveOptions{Targets: p.from, Scratch: p.scratch, Who: workflow.Operator(), Say: ui.Progressf})
+	if err != nil && !errors.Is(err, backup.ErrProof) {
+		return err
+	}
+	var log []backup.LogCheck
+	if p.log && err == nil {
+		if log, err = v.CheckLog(ctx, []catalog.Entry{e}, backup.LogCheckOptions{Targets: p.from, Decrypt: true}); err != nil {
+			return err
+		}
+	}
+	if err := showProof(ui, proof, log); err != nil {
+		return err
+	}
+	if err != nil {
+		return i18n.Errorf("%w: %w", workflow.ErrUnproven, err)
+	}
+	if len(log) > 0 && !slices.ContainsFunc(log, func(c backup.LogCheck) bool { return c.OK }) {
+		return exit.ErrLogUnproven
+	}
+	return nil
+}
+
+// ProofDocument is the result of a test restore, with the text of its notes.
+type ProofDocument struct {
+	Notes []NoteLine `json:"notes"`
+	// Proof is the signed result.
+	Proof catalog.Proof `json:"proof"`
+	// Log is the shipped log that follows the backup, on each target. It is not part of
+	// the signed proof.
+	Log []backup.LogCheck `json:"log,omitempty"`
+}
+
+func showProof(ui *console.UI, p catalog.Proof, log []backup.LogCheck) error {
+	if ui.Format == "json" {
+		return report.JSON(ui.Out, "VaultProof", ProofDocument{noteLines(ui, p.Notes), p, log})
+	}
+	verdict := i18n.Textf("PROVEN")
+	if !p.Passed {
+		verdict = i18n.Textf("NOT PROVEN")
+	}
+	if err := ui.Printf("%s  %s, up to L%d, from %s, fetched and restored in %s (%s, %s)\n", verdict, p.Backup, p.Level, p.From, i18n.Took(p.Duration), p.Who,
+		p.When.Format(time.RFC3339)); err != nil {
+		return err
+	}
+	if err := printNotes(ui, "  ", p.Notes); err != nil {
+		return err
+	}
+	return showLogChecks(ui, log)
+}
+
+func keyCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+	n := 3
+	check := &cobra.Command{
+		Use:   "check",
+		Short: "Check that the private key decrypts the newest backups",
+		Long: `Fetch and decrypt the start of every part of the newest backups, and the shipped log
+that follows the newest one. The exit code is 3 if any of them cannot be decrypted.
+Run this on the host where the key is stored, after every key change.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			return o.With(c.Context(), sess, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+				return keyCheck(ctx, sess.UI, v, n)
+			})
+		},
+	}
+	check.Flags().IntVar(&n, "backups", n, "number of recent backups to check")
+	c := &cobra.Command{Use: "key", Short: "Check the vault's keys", Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error { return c.Help() }}
+	c.AddCommand(check)
+	return c
+}
+
+// KeyCheckDocument lists what the private key can decrypt.
+type KeyCheckDocument struct {
+	Parts []keyCheckLine `json:"parts"`
+	// Log is the shipped log that follows the newest backup, on each target.
+	Log []backup.LogCheck `json:"log,omitempty"`
+}
+
+// keyCheckLine is the result for one part of a backup.
+type keyCheckLine struct {
+	Backup string `json:"backup"`
+	Part   string `json:"part"`
+	Plain  bool   `json:"plain,omitempty"`
+	OK     bool   `json:"ok"`
+	Why    string `json:"why,omitempty"`
+}
+
+func keyCheck(ctx context.Context, ui *console.UI, v *backup.Vault, n int) error {
+	keys, err := v.Identities()
+	if err != nil {
+		return err
+	}
+	tried, err := v.CheckKey(ctx, keys, n)
+	if err != nil {
+		return err
+	}
+	lines, bad := []keyCheckLine{}, false
+	for _, k := range tried {
+		l := keyCheckLine{Backup: k.Backup, Part: k.Part, Plain: k.Plain, OK: k.Err == nil}
+		status := i18n.Textf("decrypts")
+		if k.Plain {
+			status = i18n.Textf("not encrypted")
+		}
+		if k.Err != nil {
+			l.Why, bad, status = k.Err.Error(), true, i18n.Textf("CANNOT DECRYPT: %v", k.Err)
+		}
+		lines = append(lines, l)
+		if err := ui.PrintUnlessJSON("%-28s %-14s %s\n", l.Backup, l.Part, status); err != nil {
+			return err
+		}
+	}
+	cat, err := v.ListOne(ctx, tried[0].Backup)
+	if err != nil {
+		return err
+	}
+	log, err := v.CheckLog(ctx, cat.Entries, backup.LogCheckOptions{Decrypt: true})
+	if err != nil {
+		return err
+	}
+	if err := showLogChecks(ui, log); err != nil {
+		return err
+	}
+	if ui.Format == "json" {
+		if err := report.JSON(ui.Out, "VaultKeyCheck", KeyCheckDocument{lines, log}); err != nil {
+			return err
+		}
+	}
+	if bad || slices.ContainsFunc(log, logFailed) {
+		return exit.ErrFindings
+	}
+	return nil
+}

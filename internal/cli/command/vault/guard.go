@@ -1,0 +1,57 @@
+package vault
+
+import (
+	"context"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+)
+
+func GuardCommand(sess *session.Session) *cobra.Command {
+	within := time.Duration(0)
+	var o flags.Vault
+	c := &cobra.Command{
+		Use:   "guard [--within 10m] -- COMMAND [ARG...]",
+		Short: "Take and verify a backup, then run a risky command",
+		Long: `Back up the control plane, test-restore the backup, and then run COMMAND and exit
+with its exit code. If the backup or the test restore fails, COMMAND is not run.
+Files missing from the bundle are reported, but do not prevent it from running.
+
+` + exit.Help,
+		Example: `  # Upgrade only after a successful backup
+  salvor guard -- kubeadm upgrade apply v1.34.2`,
+		Args: help.Args(cobra.MinimumNArgs(1)),
+	}
+	c.Flags().SetInterspersed(false) // flags after COMMAND belong to it
+	c.Flags().DurationVar(&within, "within", 0, "skip the backup if a proven one is at most this old")
+	o.AddIdentity(c)
+	c.RunE = func(c *cobra.Command, list []string) error {
+		path, err := exec.LookPath(list[0])
+		if err != nil {
+			return exit.UsageError(err) // fail before taking a backup
+		}
+		err = o.With(c.Context(), sess, backup.Options{Encrypt: true, Write: true}, []string{"text"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			return sess.Workflow().Guard(ctx, v, cfg, within)
+		})
+		if err != nil {
+			return i18n.WithHint(err, "`%s` was NOT run", strings.Join(list, " "))
+		}
+		if err := c.Context().Err(); err != nil {
+			return i18n.WithHint(err, "`%s` was NOT run", strings.Join(list, " "))
+		}
+		run := exec.Command(path, list[1:]...)
+		run.Stdin, run.Stdout, run.Stderr = sess.UI.In, sess.UI.Out, sess.UI.Err
+		return exit.RunCommand(run)
+	}
+	return c
+}

@@ -1,0 +1,194 @@
+package vault
+
+import (
+	"cmp"
+	"context"
+	"crypto/ed25519"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+)
+
+// initOptions holds the flags of `salvor vault init`.
+type initOptions struct {
+	identity string
+	label    string
+	medium   string
+}
+
+// InitDocument describes an initialized vault.
+type InitDocument struct {
+	// Made is true if the signing key was newly generated.
+	Made bool `json:"made"`
+	// Others lists the verification keys that are in the vault but not trusted on this host.
+	Others []string `json:"others"`
+	// Recipient is the public key of the newly generated private key.
+	Recipient string       `json:"recipient,omitempty"`
+	Targets   []TargetLine `json:"targets"`
+	// Verify is the verification key for this host's backups.
+	Verify string `json:"verify"`
+}
+
+func initCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+	var i initOptions
+	c := &cobra.Command{
+		Use:   "init",
+		Short: "Create the signing key and initialize all targets",
+		Long: `Create the file that vault.signingKey names, if it does not exist. Test every target,
+and write to it the verification key and instructions for restoring without Salvor.
+It is safe to run this again.
+
+With --new-identity, also create the private key that decrypts backups. Print it, and
+store it away from the cluster. With --label, add the medium that is inserted in a
+removable target to the vault.
+
+If several hosts take backups, each with its own signing key, the keys that are missing
+from vault.trusted are listed, along with the line to add.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+	}
+	c.Flags().StringVar(&i.identity, "new-identity", "", "generate an age identity, write it to this new file, and print its recipient")
+	c.Flags().StringVar(&i.label, "label", "", "give the inserted medium this label")
+	c.Flags().StringVar(&i.medium, "medium", "", "removable target to label, if there are several")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if err := sess.RequireFormat("text", "json"); err != nil {
+			return err
+		}
+		cfg, err := o.Config(sess)
+		if err != nil {
+			return err
+		}
+		return runInit(c.Context(), sess.UI, cfg, i)
+	}
+	return c
+}
+
+func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, i initOptions) error {
+	var result InitDocument
+	if i.identity != "" {
+		var err error
+		if result.Recipient, err = backup.NewIdentity(i.identity, time.Now()); err != nil {
+			return err
+		}
+		if err := ui.PrintUnlessJSON("private key   %s: print it, store it away from the cluster, and test it with `salvor vault key check`\nrecipient     %s (for vault.recipients)\n",
+			i.identity, result.Recipient); err != nil {
+			return err
+		}
+	}
+	if c := cfg.Vault; len(c.Recipients) == 0 && c.PassphraseFile == "" && !c.Plain {
+		who := cmp.Or(result.Recipient, "age1…")
+		if err := ui.PrintUnlessJSON("%s\n  recipients: [%s]\n", ui.Message("vault.no-recipient"), who); err != nil {
+			return err
+		}
+	}
+	if cfg.Vault.SigningKey == "" {
+		return i18n.WithHint(i18n.Errorf("no signing key file is configured"), "set vault.signingKey, for example to /etc/salvor/vault.sign, or pass --signing-key")
+	}
+	public, made, err := backup.SigningKey(cfg.Vault.SigningKey)
+	if err != nil {
+		return err
+	}
+	result.Verify, result.Made = public, made
+	keyFile := i18n.Verbatim(cfg.Vault.SigningKey)
+	if made {
+		keyFile = i18n.Textf("%s, newly created", keyFile)
+	}
+	if err := ui.PrintUnlessJSON("signing key   %s\nverify with   %s (for vault.trusted, on every host)\n", keyFile, public); err != nil {
+		return err
+	}
+	v, err := backup.Open(cfg.Vault, backup.Options{Write: true})
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	if i.label != "" {
+		if err := v.Label(i.medium, i.label, time.Now()); err != nil {
+			return err
+		}
+	}
+	results := v.Prepare(ctx)
+	if err := showTrust(ui, v.Keys(ctx), cfg.Vault.Trusted, public, &result); err != nil {
+		return err
+	}
+	return showVaultInit(ui, results, result)
+}
+
+// showTrust prints the signing keys in the vault that salvor.yaml does not trust. It never trusts
+// them automatically, because anyone who can write to a target can add a key.
+func showTrust(ui *console.UI, inVault []ed25519.PublicKey, trusted []string, own string, result *InitDocument) error {
+	known := map[string]bool{own: true}
+	for _, text := range trusted {
+		known[text] = true
+	}
+	others, list := []string{}, []string{}
+	for _, key := range inVault {
+		if text := catalog.FormatPublic(key); !known[text] {
+			others = append(others, text)
+		}
+	}
+	result.Others = others
+	if missing := !slices.Contains(trusted, own); missing && len(trusted) > 0 {
+		if err := ui.PrintUnlessJSON("NOT TRUSTED   vault.trusted does not list this host's key, so other hosts will not trust its backups\n"); err != nil {
+			return err
+		}
+		list = append(list, own)
+	}
+	for _, text := range others {
+		if err := ui.PrintUnlessJSON("another key   %s is in the vault but is not trusted on this host\n", text); err != nil {
+			return err
+		}
+	}
+	if len(others) == 0 && len(list) == 0 {
+		return nil
+	}
+	if len(trusted) == 0 {
+		list = append(list, own)
+	}
+	list = slices.Concat(trusted, list, others)
+	return ui.PrintUnlessJSON("If all these keys belong to your hosts, add this under vault in salvor.yaml on every host:\n  trusted: [%s]\n", strings.Join(list, ", "))
+}
+
+func showVaultInit(ui *console.UI, results map[string]error, result InitDocument) error {
+	var names []string
+	for n := range results {
+		names = append(names, n)
+	}
+	sort.Strings(names)
+	lines, bad := []TargetLine{}, false
+	for _, n := range names {
+		l := TargetLine{Target: n, OK: results[n] == nil}
+		status := i18n.Textf("ready")
+		if err := results[n]; err != nil {
+			l.Why, bad, status = err.Error(), true, i18n.Textf("NOT READY: %v", err)
+		}
+		lines = append(lines, l)
+		if err := ui.PrintUnlessJSON("%-13s %s\n", n, status); err != nil {
+			return err
+		}
+	}
+	if ui.Format == "json" {
+		result.Targets = lines
+		if err := report.JSON(ui.Out, "VaultInit", result); err != nil {
+			return err
+		}
+	}
+	if bad {
+		return exit.ErrFindings
+	}
+	return nil
+}

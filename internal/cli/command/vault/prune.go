@@ -1,0 +1,281 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/retention"
+	"github.com/salvor-project/salvor/internal/vault/target"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// verdictLine is the retention decision for one backup.
+type verdictLine struct {
+	Backup  string         `json:"backup"`
+	Keep    bool           `json:"keep"`
+	Code    retention.Code `json:"code"`
+	Reasons []NoteLine     `json:"reasons"`
+}
+
+// removedLine is the removal of a backup from one target.
+type removedLine struct {
+	Backup string `json:"backup"`
+	Target string `json:"target"`
+	Why    string `json:"why,omitempty"` // why the removal failed
+}
+
+// PruneDocument lists the retention decisions and the removals.
+type PruneDocument struct {
+	Backups []verdictLine `json:"backups"`
+	DryRun  bool          `json:"dryRun"`
+	Removed []removedLine `json:"removed"`
+}
+
+func pruneCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+	dry := false
+	c := &cobra.Command{
+		Use:   "prune",
+		Short: "Delete the backups that the retention policy no longer keeps",
+		Long: `Delete the backups that no retention tier in salvor.yaml keeps, and print the reason
+for each decision. The last proven backup, all newer backups, and held or locked backups
+are always kept. While a target does not respond, nothing is deleted, because it may
+store a hold or a test restore result. Leftovers of interrupted uploads and prunes are
+removed too, as is the shipped log older than vault.log.keep.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+	}
+	c.Flags().BoolVar(&dry, "dry-run", false, "show what would be deleted and why, without deleting it")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		return o.With(c.Context(), sess, backup.Options{Write: !dry}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			if err := runPrune(ctx, sess.UI, v, dry); err != nil {
+				return err
+			}
+			n, err := v.PruneLog(ctx, cfg.Cluster, time.Now(), dry)
+			if n > 0 && dry {
+				sess.UI.Noticef("would delete %s of the shipped log", i18n.Plural(n, "%d segment", "%d segments"))
+			} else if n > 0 {
+				sess.UI.Noticef("deleted %s of the shipped log", i18n.Plural(n, "%d segment", "%d segments"))
+			}
+			return err
+		})
+	}
+	return c
+}
+
+func runPrune(ctx context.Context, ui *console.UI, v *backup.Vault, dry bool) error {
+	d, dropped, err := v.Prune(ctx, v.Policy, dry)
+	if err != nil && len(d.Keep)+len(d.Drop) == 0 {
+		return err
+	}
+	pruneErr := err
+	lines := []verdictLine{}
+	for _, verdict := range d.Keep {
+		lines = append(lines, verdictLine{verdict.Backup, true, verdict.Code, noteLines(ui, verdict.Reasons)})
+	}
+	for _, verdict := range d.Drop {
+		lines = append(lines, verdictLine{verdict.Backup, false, verdict.Code, noteLines(ui, verdict.Reasons)})
+	}
+	removed := []removedLine{}
+	failed := pruneErr
+	for _, x := range dropped {
+		l := removedLine{Backup: x.Backup, Target: x.Target}
+		if x.Err != nil {
+			l.Why = x.Err.Error()
+		}
+		if errors.Is(x.Err, target.ErrLocked) {
+			ui.Noticef("%s is kept for now: %v", x.Backup, x.Err)
+		} else {
+			failed = errors.Join(failed, x.Err)
+		}
+		removed = append(removed, l)
+	}
+	if !dry && pruneErr == nil {
+		failed = errors.Join(failed, v.LockKept(ctx, time.Now()))
+		left, err := v.Collect(ctx)
+		failed = errors.Join(failed, err)
+		for _, x := range left {
+			l := removedLine{Backup: x.Backup, Target: x.Target}
+			if x.Err != nil {
+				l.Why, failed = x.Err.Error(), errors.Join(failed, x.Err)
+			}
+			removed = append(removed, l)
+		}
+	}
+	if err := showPrune(ui, lines, removed, dry); err != nil {
+		return err
+	}
+	return failed
+}
+
+func showPrune(ui *console.UI, lines []verdictLine, removed []removedLine, dry bool) error {
+	if ui.Format == "json" {
+		return report.JSON(ui.Out, "VaultPrune", PruneDocument{lines, dry, removed})
+	}
+	drops := 0
+	for _, l := range lines {
+		decision := i18n.Textf("keep")
+		if !l.Keep {
+			decision, drops = i18n.Textf("DROP"), drops+1
+		}
+		var why []string
+		for _, r := range l.Reasons {
+			why = append(why, r.Text)
+		}
+		if err := ui.Printf("%s  %-28s %s\n", decision, l.Backup, strings.Join(why, "; ")); err != nil {
+			return err
+		}
+	}
+	for _, r := range removed {
+		if r.Why == "" {
+			if err := ui.Printf("removed %s from %s\n", r.Backup, r.Target); err != nil {
+				return err
+			}
+		}
+	}
+	if dry {
+		return ui.Printf("%d of %d would be deleted; nothing was changed\n", drops, len(lines))
+	}
+	return nil
+}
+
+func holdCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+	why := ""
+	c := &cobra.Command{
+		Use:   "hold BACKUP --why TEXT",
+		Short: "Protect a backup from pruning until it is released",
+		Args:  help.Args(cobra.ExactArgs(1)),
+	}
+	c.Flags().StringVar(&why, "why", "", "reason for the hold, which is stored with it")
+	c.RunE = func(c *cobra.Command, list []string) error {
+		if why == "" {
+			return exit.Usagef("--why is required: state the reason for the hold")
+		}
+		return withBackup(c.Context(), sess, o, list[0], func(ctx context.Context, v *backup.Vault, e catalog.Entry) error {
+			if err := v.Hold(ctx, catalog.Hold{Backup: e.Manifest.ID, Who: workflow.Operator(), When: time.Now().UTC(), Why: why}); err != nil {
+				return err
+			}
+			return sess.UI.Printf("held: %s\n", e.Manifest.ID)
+		})
+	}
+	return c
+}
+
+func releaseCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+	return &cobra.Command{
+		Use:   "release BACKUP",
+		Short: "Remove all holds from a backup",
+		Args:  help.Args(cobra.ExactArgs(1)),
+		RunE: func(c *cobra.Command, list []string) error {
+			return withBackup(c.Context(), sess, o, list[0], func(ctx context.Context, v *backup.Vault, e catalog.Entry) error {
+				if err := v.Release(ctx, e.Manifest.ID); err != nil {
+					return err
+				}
+				return sess.UI.Printf("released: %s\n", e.Manifest.ID)
+			})
+		},
+	}
+}
+
+// withBackup opens the vault for writing, which needs the signing key, and calls do with one backup.
+func withBackup(ctx context.Context, sess *session.Session, o *flags.Vault, name string, do func(context.Context, *backup.Vault, catalog.Entry) error) error {
+	return o.With(ctx, sess, backup.Options{Write: true}, []string{"text"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+		cat, err := v.ListFor(ctx, name)
+		if err != nil {
+			return err
+		}
+		e, err := workflow.PickBackup(cat, name)
+		if err != nil {
+			return err
+		}
+		return do(ctx, v, e)
+	})
+}
+
+// CopiedLine is one copy that was created or repaired.
+type CopiedLine struct {
+	Backup string `json:"backup"`
+	// Object is the single document that was damaged or could not be copied. It is empty if the
+	// line is about the whole copy.
+	Object string `json:"object,omitempty"`
+	OK     bool   `json:"ok"`
+	// Resumed is the number of bytes that an earlier upload had already stored.
+	Resumed int64  `json:"resumed"`
+	Target  string `json:"target"`
+	Why     string `json:"why,omitempty"`
+}
+
+// CopiesDocument lists the copies that were created or repaired.
+type CopiesDocument struct {
+	Copies []CopiedLine `json:"copies"`
+}
+
+func completeCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+	return &cobra.Command{
+		Use:   "complete",
+		Short: "Copy backups to the targets that lack them, and repair damaged copies",
+		Long: `Copy every retained backup to every target that has no intact copy of it. Interrupted
+uploads are resumed, and damaged copies are replaced. Run this after a target was down,
+or after you insert a removable medium. The exit code is 3 if a copy fails.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			return o.With(c.Context(), sess, backup.Options{Write: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+				return runComplete(ctx, sess.UI, v, cfg)
+			})
+		},
+	}
+}
+
+func runComplete(ctx context.Context, ui *console.UI, v *backup.Vault, _ cluster.Config) error {
+	done, err := v.CompleteKept(ctx, time.Now())
+	if err != nil {
+		return err
+	}
+	lines, bad := []CopiedLine{}, false
+	for _, c := range done {
+		l := CopiedLine{Backup: c.Backup, Object: c.Object, OK: c.Err == nil, Resumed: c.Resumed, Target: c.Target}
+		status := i18n.Textf("copied")
+		if c.Resumed > 0 {
+			status = i18n.Textf("copied, resumed after %s", i18n.Size(c.Resumed))
+		}
+		if c.Object != "" {
+			status = i18n.Textf("repaired: %s", c.Object)
+		}
+		if c.Err != nil {
+			l.Why, bad, status = c.Err.Error(), true, i18n.Textf("FAILED: %v", c.Err)
+		}
+		lines = append(lines, l)
+		if err := ui.PrintUnlessJSON("%-28s %-14s %s\n", c.Backup, c.Target, status); err != nil {
+			return err
+		}
+	}
+	if ui.Format == "json" {
+		if err := report.JSON(ui.Out, "VaultCopies", CopiesDocument{lines}); err != nil {
+			return err
+		}
+	} else if len(done) == 0 {
+		if err := ui.Printf("nothing to copy: every reachable target has all backups\n"); err != nil {
+			return err
+		}
+	}
+	if bad {
+		return exit.ErrFindings
+	}
+	return nil
+}

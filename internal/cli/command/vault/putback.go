@@ -1,0 +1,178 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// putBackOptions holds the flags of `salvor vault put-back`.
+type putBackOptions struct {
+	getOptions
+	hosts, at, replace []string
+	dry, yes, other    bool
+}
+
+// PutBackDocument describes the files that were restored from a backup.
+type PutBackDocument struct {
+	Backup string `json:"backup"`
+	// Case is the name of the case. It is empty if nothing was written.
+	Case   string                  `json:"case"`
+	DryRun bool                    `json:"dryRun"`
+	Hosts  []*workflow.PutBackLine `json:"hosts"`
+	// SalvorYAML is the path of the configuration that was written. It is empty if one existed.
+	SalvorYAML string `json:"salvorYAML"`
+}
+
+func putBackCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+	var p putBackOptions
+	c := &cobra.Command{
+		Use:   "put-back [BACKUP]",
+		Short: "Restore keys, manifests and systemd units to reinstalled hosts",
+		Long: `Compare the bundle of the newest proven backup, or of the named one, with every host.
+Show the differences and, after approval, write the missing files with their owners and
+modes. A file that exists and differs is kept, unless --replace names it. Then it is
+first moved to replaced/ in the host's state directory. This is saved as a case, so
+"salvor resume" and "salvor rollback" work on it.
+
+The kubelet is stopped before anything is written, so that it cannot start an empty
+etcd. A host on which etcd is running is skipped. etcd's data is not touched: run
+"salvor recover" afterwards to restore it and start the kubelet.
+
+If there is no salvor.yaml, the backup's is used and written to the current directory.
+A host that it describes as local may now be remote: pass its address with --at.
+
+` + exit.Help,
+		Example: `  # Restore the files, and then etcd's data
+  salvor vault put-back --target "$T" --identity KEY.txt
+  salvor recover        --target "$T" --identity KEY.txt`,
+		Args: help.Args(cobra.MaximumNArgs(1)),
+	}
+	f := c.Flags()
+	f.StringArrayVar(&p.hosts, "host", nil, "restore only this host from salvor.yaml; may be repeated")
+	f.StringArrayVar(&p.at, "at", nil, "current SSH address of a host, as NAME=[user@]host[:port]; may be repeated")
+	f.StringArrayVar(&p.replace, "replace", nil, "replace this file, or the files below this directory, if they differ; may be repeated")
+	f.BoolVar(&p.dry, "dry-run", false, "show the differences without writing anything")
+	f.BoolVar(&p.yes, "yes", false, "do not prompt for approval")
+	f.BoolVar(&p.other, "other-machine", false, "accept a host whose name and addresses all differ from those in the backup")
+	f.StringVar(&p.of, "of", "", "select the cluster by its kube-system UID or etcd cluster ID")
+	f.BoolVar(&p.any, "any-cluster", false, "accept a backup of any cluster")
+	c.RunE = func(c *cobra.Command, list []string) error {
+		name := ""
+		if len(list) == 1 && list[0] != cluster.NewestBackup {
+			name = list[0]
+		}
+		return o.With(c.Context(), sess, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			return runPutBack(ctx, sess, v, name, cfg, p)
+		})
+	}
+	return c
+}
+
+func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, name string, cfg cluster.Config, p putBackOptions) (err error) {
+	c, err := sess.Workflow().ChooseBackup(ctx, v, p.choice(name))
+	if err != nil {
+		return err
+	}
+	b, err := v.Bundle(ctx, c)
+	if err != nil {
+		return workflow.AdviseFetch(err)
+	}
+	useBackupConfig := len(cfg.Hosts) == 0
+	if useBackupConfig {
+		if cfg, err = config.Parse(sess.UI.Sprintf("salvor.yaml of backup %s", c.ID), b.Config); err != nil {
+			return i18n.WithHint(err, "create a salvor.yaml, for example with `salvor init --host …`, and try again")
+		}
+	}
+	if err := workflow.OverrideAddresses(&cfg, p.at); err != nil {
+		return err
+	}
+	if err := sess.UI.PrintUnlessJSON("backup  %s of cluster %s, taken %s (%s ago)\n", c.ID, console.NameOrNone(c.Cluster.Name), c.Created.Format(time.RFC3339), i18n.Ago(c.Age)); err != nil {
+		return err
+	}
+	fleet, err := sess.Workflow().Fleet(cfg)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, fleet.Close()) }()
+	lines, err := workflow.PutBackLines(fleet, b, p.hosts)
+	if err != nil {
+		return err
+	}
+	result, err := sess.Workflow().PutBack(ctx, fleet, workflow.PutBackRequest{
+		Case:  workflow.Case{DryRun: p.dry, Approve: caserun.FilesApprover(sess.UI, p.yes), Progress: sess.UI.ShowProgress},
+		Lines: lines, Replace: p.replace, OtherMachine: p.other,
+		Compared: func() error { return showPutBack(sess.UI, lines, p.replace) },
+	})
+	if err != nil {
+		return err
+	}
+	caseName := ""
+	if result.Verdict != nil {
+		caseName = result.Plan.Case
+	}
+	return finishPutBack(sess.UI, lines, c.ID, caseName, cfg, b, p, useBackupConfig)
+}
+
+// finishPutBack writes salvor.yaml if there was none, and prints the result and the next steps.
+func finishPutBack(ui *console.UI, lines []*workflow.PutBackLine, id, caseName string, cfg cluster.Config, b bundle.Bundle, p putBackOptions, useBackupConfig bool) error {
+	written := ""
+	if useBackupConfig && !p.dry {
+		err := writeBackupConfig("salvor.yaml", cfg, b.Config, len(p.at) > 0)
+		switch {
+		case errors.Is(err, fs.ErrExist):
+		case err != nil:
+			return err
+		default:
+			written = "salvor.yaml"
+		}
+	}
+	if ui.Format == "json" {
+		if err := report.JSON(ui.Out, "VaultPutBack", PutBackDocument{id, caseName, p.dry, lines, written}); err != nil {
+			return err
+		}
+	} else if err := showPutBackResult(ui, lines, written, caseName, p.dry); err != nil {
+		return err
+	}
+	failed := 0
+	for _, l := range lines {
+		if l.Why != "" {
+			failed++
+		}
+	}
+	switch failed {
+	case 0:
+		return nil
+	case len(lines):
+		return workflow.ErrUnobserved
+	}
+	return exit.ErrFindings
+}
+
+// writeBackupConfig writes the backup's salvor.yaml to path, with the changes from --at. It returns
+// fs.ErrExist rather than replace an existing file.
+func writeBackupConfig(path string, cfg cluster.Config, text []byte, changed bool) error {
+	if changed {
+		_, err := config.Save(path, cfg, config.SaveOptions{})
+		return err
+	}
+	return durable.NewFile(path, text, 0o600)
+}

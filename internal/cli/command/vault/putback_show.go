@@ -1,0 +1,137 @@
+package vault
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// showPutBack prints how the hosts differ from the backup.
+func showPutBack(ui *console.UI, lines []*workflow.PutBackLine, replace []string) error {
+	for _, l := range lines {
+		if l.Why != "" {
+			continue // showPutBackResult reports it
+		}
+		count := map[hostfiles.Status]int{}
+		for _, s := range l.Files {
+			count[s.Standing]++
+		}
+		if err := ui.PrintUnlessJSON("%s (%s): %d missing, %d identical, %d differ\n", l.Host, l.Hostname, count[hostfiles.Missing], count[hostfiles.Same], count[hostfiles.Differs]); err != nil {
+			return err
+		}
+		if count[hostfiles.Missing] > 0 {
+			if err := ui.PrintUnlessJSON("  write    %s\n", summarizeMissing(l.Files)); err != nil {
+				return err
+			}
+		}
+		for _, s := range l.Files {
+			if s.Standing != hostfiles.Differs {
+				continue
+			}
+			action := i18n.Textf("keep")
+			if hostfiles.Covered(s.Path, replace) {
+				action = i18n.Textf("REPLACE")
+			}
+			if err := ui.PrintUnlessJSON("  %s  %s: %s\n", report.Pad(action.In(ui.OutputLanguage()), 7), s.Path, s.Explain()); err != nil {
+				return err
+			}
+		}
+		if l.Changes(replace) && l.Kubelet != "" && l.Kubelet != "inactive" && l.Kubelet != "failed" {
+			if err := ui.PrintUnlessJSON("  STOP     the kubelet, which is %s\n", l.Kubelet); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// summarizeMissing counts the missing files by the first two components of their paths.
+func summarizeMissing(files []hostfiles.State) string {
+	var names []string
+	n := map[string]int{}
+	for _, s := range files {
+		if s.Standing != hostfiles.Missing {
+			continue
+		}
+		parts := strings.SplitN(s.Path, "/", 4)
+		name := s.Path
+		if len(parts) == 4 {
+			name = strings.Join(parts[:3], "/") + "/"
+		}
+		if n[name]++; n[name] == 1 {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	for i, name := range names {
+		if n[name] > 1 || strings.HasSuffix(name, "/") {
+			names[i] = fmt.Sprintf("%s (%d)", name, n[name])
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// showPutBackResult prints the result for each host, and the next steps.
+func showPutBackResult(ui *console.UI, lines []*workflow.PutBackLine, written, caseName string, dry bool) error {
+	stays, done := false, 0
+	for _, l := range lines {
+		if l.Why != "" {
+			if err := ui.Printf("NOT DONE  %s: %s\n", l.Host, l.Explain()); err != nil {
+				return err
+			}
+			continue
+		}
+		wrote, replaced, aside := 0, 0, ""
+		for _, s := range l.Files {
+			switch s.Standing {
+			case hostfiles.Written:
+				wrote++
+			case hostfiles.Replaced:
+				replaced++
+				aside = strings.TrimSuffix(s.Aside, s.Path)
+			case hostfiles.Differs:
+				stays = true
+			}
+		}
+		if dry {
+			continue
+		}
+		done++
+		if err := ui.Printf("%s: %d written, %d replaced\n", l.Host, wrote, replaced); err != nil {
+			return err
+		}
+		if aside != "" {
+			if err := ui.Printf("  the previous files are in %s\n", aside); err != nil {
+				return err
+			}
+		}
+	}
+	if stays {
+		if err := ui.Printf("Files that differ were kept. Use --replace PATH to move one aside and restore it from the backup.\n"); err != nil {
+			return err
+		}
+	}
+	if dry {
+		return ui.Printf("nothing was changed\n")
+	}
+	if written != "" {
+		if err := ui.Printf("Wrote %s from the backup. Review it before you continue.\n", written); err != nil {
+			return err
+		}
+	}
+	if done == 0 {
+		return nil
+	}
+	if caseName != "" {
+		if err := ui.Printf("To undo this, run `salvor rollback %s`.\n", caseName); err != nil {
+			return err
+		}
+	}
+	return ui.Printf("Next, run `salvor recover` with the same --target and --identity. Then, on reinstalled hosts, run `systemctl enable` for the kubelet, and for etcd if it is a systemd unit.\n")
+}

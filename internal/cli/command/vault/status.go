@@ -1,0 +1,193 @@
+package vault
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/repair/volumes"
+	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/vault/retention"
+)
+
+// StatusDocument is the status of a vault.
+type StatusDocument struct {
+	Clusters []retention.Status `json:"clusters"`
+	// Objectives are the goals that the vault is compared with.
+	Objectives retention.Objectives `json:"objectives"`
+	// OK is true if every objective is met and there are no problems.
+	OK       bool          `json:"ok"`
+	Problems []ProblemLine `json:"problems"`
+	// Log is the status of the shipped log on each target. It is absent if no log is shipped.
+	Log []raftlog.Status `json:"log,omitempty"`
+	// Velero lists Velero's newest backups, if an API server responded in time. They do not affect OK.
+	Velero []volumes.VeleroBackup `json:"velero,omitempty"`
+}
+
+func statusCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+	return &cobra.Command{
+		Use:   "status",
+		Short: "Check that the backups meet the 3-2-1 rule and the age limits in salvor.yaml",
+		Long: `Show the age of the newest backup and of the newest proven backup, and count their
+copies, media, and offsite, offline and locked copies. The newest backup must belong to
+the expected cluster. If the WAL is shipped, the shipped log must be up to date on every
+target, and readable from the newest backup on.
+
+The exit code is 0 if every objective is met, and 3 otherwise, so this is suitable for
+cron. Use -o prometheus to get metrics.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			return o.With(c.Context(), sess, backup.Options{}, []string{"text", "json", "prometheus"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+				return runStatus(ctx, sess, v, cfg)
+			})
+		},
+	}
+}
+
+func runStatus(ctx context.Context, sess *session.Session, v *backup.Vault, cfg cluster.Config) error {
+	s, err := v.Status(ctx, time.Now())
+	if err != nil {
+		return err
+	}
+	log, err := sess.Workflow().LogStatus(ctx, v, cfg)
+	if err != nil {
+		return err
+	}
+	for _, l := range log {
+		s.OK = s.OK && l.State == raftlog.UpToDate
+	}
+	switch sess.UI.Format {
+	case "prometheus":
+		if err := sess.UI.Printf("%s", s.Metrics()+backup.LogMetrics(log)); err != nil {
+			return err
+		}
+	case "json":
+		if err := report.JSON(sess.UI.Out, "VaultStatus", StatusDocument{s.Clusters, v.Objectives, s.OK, problemLines(sess.UI, s.Problems), log, veleroBackups(ctx, sess, cfg)}); err != nil {
+			return err
+		}
+	default:
+		for _, b := range veleroBackups(ctx, sess, cfg) {
+			fmt.Fprintln(sess.UI.Out, cluster.PrintableLine(b.Text(time.Now()).In(sess.UI.Language())))
+		}
+		if err := showStatus(sess.UI, v, s, log); err != nil {
+			return err
+		}
+	}
+	if !s.OK {
+		return exit.ErrFindings
+	}
+	return nil
+}
+
+// veleroBackups lists Velero's backups. Its timeout is short, so that a cluster that is down does
+// not delay the vault's status.
+func veleroBackups(ctx context.Context, sess *session.Session, cfg cluster.Config) []volumes.VeleroBackup {
+	if len(cfg.APIServers()) == 0 {
+		return nil
+	}
+	fleet, err := sess.Workflow().Fleet(cfg)
+	if err != nil {
+		return nil
+	}
+	defer fleet.Close()
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	all, err := fleet.Velero(ctx)
+	if err != nil && sess.UI.Format == "text" {
+		fmt.Fprintln(sess.UI.Out, sess.UI.Message("velero.unknown"))
+	}
+	return all
+}
+
+func showStatus(ui *console.UI, v *backup.Vault, s backup.Status, log []raftlog.Status) error {
+	for _, c := range s.Clusters {
+		name := c.Cluster.Name
+		if name == "" {
+			name = c.Cluster.Key()
+		}
+		if c.Newest.Backup != "" {
+			if err := ui.Printf("cluster %s\n", name); err != nil {
+				return err
+			}
+		}
+		t := console.Sheet{Lang: ui.OutputLanguage()}
+		for _, row := range []struct {
+			what i18n.Text
+			of   retention.BackupStatus
+		}{{i18n.Textf("newest"), c.Newest}, {i18n.Textf("newest proven"), c.Proven}, {i18n.Textf("newest offline"), c.LastOffline}} {
+			backupRows(&t, row.what, row.of)
+		}
+		if err := ui.Printf("%s", t.String()); err != nil {
+			return err
+		}
+		if err := showUnmetObjectives(ui, c); err != nil {
+			return err
+		}
+	}
+	for _, l := range log {
+		for _, line := range backup.LogText(l) {
+			fmt.Fprintln(ui.Out, cluster.PrintableLine(line.In(ui.Language())))
+		}
+	}
+	var serious []vault.Problem
+	for _, p := range s.Problems {
+		if p.Code != vault.TargetDown {
+			serious = append(serious, p)
+		}
+	}
+	printVaultProblems(ui, serious)
+	verdict := i18n.Textf("OK: every objective is met")
+	if !s.OK {
+		verdict = i18n.Textf("NOT OK")
+	}
+	return ui.Printf("%s (%s)\n", verdict, describeObjectives(v.Objectives))
+}
+
+// showUnmetObjectives prints the unmet objectives, and which backup each one concerns.
+func showUnmetObjectives(ui *console.UI, c retention.Status) error {
+	newest, proven := ui.Sprintf("newest backup: "), ui.Sprintf("newest proven backup: ")
+	if c.Newest.Backup == c.Proven.Backup {
+		newest, c.Proven.Missing = "", nil // it is the same backup, so report it once
+	}
+	for _, of := range []struct {
+		what  string
+		notes []NoteLine
+	}{{"", noteLines(ui, c.Lacks)}, {newest, noteLines(ui, c.Newest.Missing)}, {proven, noteLines(ui, c.Proven.Missing)}} {
+		for _, n := range of.notes {
+			if err := ui.Printf("MISSING  %s%s\n", of.what, n.Text); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func backupRows(t *console.Sheet, what i18n.Text, s retention.BackupStatus) {
+	if s.Backup == "" {
+		t.Row(what, "none")
+		return
+	}
+	t.Row(what, "%s, %s old", s.Backup, i18n.Ago(s.Age))
+	t.Row(i18n.Text{}, "%d copies on %d media (%s); offsite %d, offline %d, locked %d", len(s.Copies), len(s.Media), strings.Join(s.Copies, ", "),
+		s.Offsite, s.Offline, s.Immutable)
+}
+
+func describeObjectives(o retention.Objectives) i18n.Text {
+	return i18n.Textf("objectives: %d copies, %d media, %d offsite, %d offline; newest within %s, proven within %s", o.Copies, o.Media, o.Offsite, o.Offline,
+		i18n.Ago(o.RPO), i18n.Ago(o.ProofAge))
+}

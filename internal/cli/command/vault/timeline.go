@@ -1,0 +1,184 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/backup/timeline"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
+)
+
+// TimelineDocument summarizes the writes in the shipped log.
+type TimelineDocument struct {
+	// Reaches lists the time ranges in which point-in-time recovery is possible.
+	Reaches []pitr.Reach `json:"reaches"`
+	// Since is the time from which the shipped log was read.
+	Since time.Time `json:"since"`
+	timeline.Summary
+}
+
+// timelineRows is how many events fit on a screen.
+const timelineRows = 30
+
+func TimelineCommand(sess *session.Session) *cobra.Command {
+	var o flags.Vault
+	var since, until string
+	var all bool
+	c := &cobra.Command{
+		Use:   "timeline",
+		Short: "Show recent changes from the shipped log, to find a recovery point",
+		Long: `List deletions, bursts of writes and the busiest writers. The data comes from the WAL
+that the agents ship to the vault (vault.log in salvor.yaml), so this needs the private
+key but no running cluster. Each event shows the revision just before it.
+
+` + exit.Help,
+		Example: `  # Find the revision just before the mistake
+  salvor timeline --since 2h
+
+  # Look at the cluster as of that revision
+  salvor browse vault:newest@REVISION -- kubectl get pods -A
+
+  # Restore one namespace from that revision
+  salvor undelete --from vault:newest@REVISION --all-in shop
+
+  # Restore the whole cluster to that revision
+  salvor recover --revision REVISION`,
+		Args: help.Args(cobra.NoArgs),
+	}
+	o.AddFlags(c)
+	c.Flags().StringVar(&since, "since", "", "start time: 15:04, 2006-01-02T15:04:05Z, or a duration ago such as 10m (default: the last hour of the shipped log)")
+	c.Flags().StringVar(&until, "until", "", "end time (default: the end of the shipped log)")
+	c.Flags().BoolVar(&all, "all", false, "list all events, even if they do not fit on one screen")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		from, errFrom := flags.Time("since", since)
+		to, errTo := flags.Time("until", until)
+		if err := errors.Join(errFrom, errTo); err != nil {
+			return err
+		}
+		if !to.IsZero() && to.Before(from) {
+			return exit.Usagef("--until must not be earlier than --since")
+		}
+		return o.With(c.Context(), sess, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			d, err := readTimeline(ctx, sess.UI, v, cfg.Cluster, from, to)
+			if err != nil {
+				return err
+			}
+			if sess.UI.Format == "json" {
+				return report.JSON(sess.UI.Out, "Timeline", d)
+			}
+			return showTimeline(sess.UI, d, all)
+		})
+	}
+	return c
+}
+
+func readTimeline(ctx context.Context, ui *console.UI, v *backup.Vault, name string, since, until time.Time) (d TimelineDocument, err error) {
+	log, err := pitr.Open(ctx, v, name)
+	if err != nil {
+		return d, err
+	}
+	for _, t := range log.Down {
+		ui.Noticef("target %s does not respond: it may have more of the shipped log", t)
+	}
+	if d.Reaches, d.Since = log.Reaches(), since; since.IsZero() && len(d.Reaches) > 0 {
+		end := d.Reaches[len(d.Reaches)-1].To
+		if !until.IsZero() && until.Before(end) {
+			end = until
+		}
+		d.Since = end.Add(-time.Hour)
+	}
+	b := timeline.New()
+	err = log.Changes(ctx, d.Since, until, b.Add)
+	d.Summary = b.Summary()
+	return d, err
+}
+
+func showTimeline(ui *console.UI, d TimelineDocument, all bool) error {
+	local := func(t time.Time) string { return t.Local().Format(time.DateTime) }
+	for _, r := range d.Reaches {
+		fmt.Fprintln(ui.Out, ui.Message("timeline.reach", local(r.From), local(r.To), r.To.Local().Format("MST")))
+	}
+	fmt.Fprintf(ui.Out, "%s\n\n", ui.Message("timeline.read", d.Writes, local(d.Since)))
+	events := d.Events
+	if !all {
+		events = notableEvents(events)
+	}
+	t := report.Table{Head: []string{ui.Message("timeline.column.when"), ui.Message("timeline.column.before"), ui.Message("timeline.column.what")}}
+	for _, e := range events {
+		before := "?"
+		if e.RevisionBefore > 0 {
+			before = strconv.FormatInt(e.RevisionBefore, 10)
+		}
+		t.Rows = append(t.Rows, report.Row{Cells: []string{local(e.At), before, eventText(ui, e)}})
+	}
+	w := report.Table{Head: []string{ui.Message("timeline.column.writes"), ui.Message("timeline.column.writer")}}
+	for _, one := range d.Writers {
+		w.Rows = append(w.Rows, report.Row{Cells: []string{strconv.Itoa(one.Writes), cluster.PrintableLine(one.String())}})
+	}
+	for _, table := range []report.Table{t, w} {
+		if len(table.Rows) > 0 {
+			if err := errors.Join(report.WriteTable(ui.Out, table, ui.Style()), ui.Printf("\n")); err != nil {
+				return err
+			}
+		}
+	}
+	if hidden := len(d.Events) - len(events); hidden > 0 {
+		fmt.Fprintln(ui.Out, ui.Message("timeline.hidden", hidden))
+	}
+	if len(events) == 0 {
+		return ui.Printf("%s\n", ui.Message("timeline.none"))
+	}
+	return ui.Printf("%s\n", ui.Message("timeline.next"))
+}
+
+// notableEvents trims the events to one screen. It first drops small routine events, such as pod
+// deletions, and then bursts and other small deletions, oldest first. Deletions of namespaces and
+// key ranges always stay.
+func notableEvents(all []timeline.Event) []timeline.Event {
+	all = slices.Clone(all)
+	for _, minor := range []func(timeline.Event) bool{
+		func(e timeline.Event) bool { return e.Routine() && e.Count < 20 },
+		func(e timeline.Event) bool {
+			return e.Kind == timeline.Burst || e.Kind == timeline.Deleted && e.Count < 20
+		},
+	} {
+		over := len(all) - timelineRows
+		all = slices.DeleteFunc(all, func(e timeline.Event) bool {
+			if !minor(e) {
+				return false
+			}
+			over--
+			return over >= 0
+		})
+	}
+	return all
+}
+
+func eventText(ui *console.UI, e timeline.Event) string {
+	subject := cluster.PrintableLine(e.Subject)
+	switch {
+	case e.Kind == timeline.RangeDeleted:
+		return ui.Message("timeline.range-deleted", subject)
+	case e.Kind == timeline.Burst:
+		return ui.Message("timeline.burst", e.Count, max(time.Second, e.Until.Sub(e.At).Round(time.Second)), subject)
+	case e.Kind == timeline.NamespaceDeleted:
+		return ui.Message("timeline.namespace-deleted", subject, e.Count)
+	case e.Count > 1:
+		return ui.Message("timeline.deleted-many", subject, e.Count-1)
+	}
+	return ui.Message("timeline.deleted", subject)
+}

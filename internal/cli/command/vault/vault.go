@@ -1,0 +1,61 @@
+// Package vault implements the commands that take and manage backups: backup, guard, timeline and
+// vault.
+package vault
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/vault"
+)
+
+func Command(sess *session.Session) *cobra.Command {
+	var o flags.Vault
+	c := &cobra.Command{
+		Use:   "vault",
+		Short: "List, verify, copy, prune and fetch backups",
+		Long: `These commands work on all targets in salvor.yaml. On a host without salvor.yaml,
+pass the targets with --target and the private key with --identity.
+
+A target is one of:
+  DIRECTORY
+  s3://BUCKET[/PREFIX]?endpoint=URL   with keys from the environment
+                                      (AWS_ACCESS_KEY_ID) or from credentials=FILE
+  sftp://USER@HOST/PATH?identity=FILE&knownHosts=FILE
+
+` + exit.Help,
+		Example: `  # List the backups in an S3 bucket
+  salvor vault ls --target 's3://BUCKET/PREFIX?endpoint=https://HOST' --identity KEY.txt
+
+  # Fetch the etcd snapshot and the control plane's files
+  salvor vault get --target /mnt/tape --identity KEY.txt --snapshot snap.db --bundle plane/
+
+  # Restore keys and manifests to reinstalled hosts
+  salvor vault put-back --target /mnt/tape --identity KEY.txt`,
+		Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	f := c.PersistentFlags()
+	o.AddFlags(c)
+	f.StringVar(&o.SigningKey, "signing-key", "", "key file that signs backup manifests")
+	c.AddCommand(initCommand(sess, &o), listCommand(sess, &o), statusCommand(sess, &o), getCommand(sess, &o), putBackCommand(sess, &o), checkCommand(sess, &o),
+		proveCommand(sess, &o), pruneCommand(sess, &o), holdCommand(sess, &o), releaseCommand(sess, &o), completeCommand(sess, &o), keyCommand(sess, &o))
+	return c
+}
+
+// printVaultProblems writes the vault's problems to standard error, unless the output is JSON.
+func printVaultProblems(ui *console.UI, problems []vault.Problem) {
+	if ui.Format == "json" {
+		return
+	}
+	for _, p := range problems {
+		fmt.Fprintf(ui.Err, "%s\n", backup.ProblemText(p).In(ui.Language()))
+	}
+}

@@ -1,0 +1,165 @@
+// Package workloads implements the commands that bring workloads back once the control plane
+// runs: quarantine, nodes, volumes and apps.
+package workloads
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+)
+
+func NodesCommand(sess *session.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "nodes",
+		Short: "Show why nodes are not ready, and free the volumes of dead ones",
+		Long: `Show whether each node is ready, down, cut off from the network, or just not
+reporting. The evidence comes from etcd, from the hosts themselves, and from which
+nodes the control plane can reach. If a third of the nodes failed at once, what they
+have in common is reported. Nothing is changed. The exit code is 3 unless all nodes
+are ready and in service.
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			return sess.WithFleet(func(fleet *rpc.Fleet) error { return showNodes(c.Context(), sess, fleet) })
+		},
+	}
+	c.AddCommand(repairNodeCommand(sess), releaseCommand(sess), returnCommand(sess), caserun.Task(sess, &cobra.Command{
+		Use:   "hold",
+		Short: "Suspend pod eviction from nodes that are down",
+		Long: `Suspend pod eviction, so that the pods of many lost nodes do not overload the
+remaining ones. Run "salvor quarantine lift evictions" to resume it.`,
+		Args: help.Args(cobra.NoArgs),
+	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		return r.PlanHold(ctx, r.Fleet, r.Name)
+	}), caserun.Task(sess, &cobra.Command{
+		Use:   "replace NAME",
+		Short: "Request a replacement host for a released node",
+		Long:  "Run hooks.replace from salvor.yaml for the node.",
+		Args:  help.Args(cobra.ExactArgs(1)),
+	}, onNode(plan.Replace)))
+	return c
+}
+
+func onNode(planner func(cluster.Config, plan.FailedNode, string) (plan.Plan, error)) caserun.Planner {
+	return func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		d, _, err := r.DownNode(ctx, r.Fleet, r.Args[0])
+		if err != nil {
+			return plan.Plan{}, err
+		}
+		return planner(r.Fleet.Config, d, r.Name)
+	}
+}
+
+func releaseCommand(sess *session.Session) *cobra.Command {
+	gone := false
+	c := caserun.Task(sess, &cobra.Command{
+		Use:   "release NAME",
+		Short: "Confirm that a node is off, then let its pods and volumes move",
+		Long: `Set the out-of-service taint on a node, delete its pods, and wait for its volumes
+to detach. This requires evidence that nothing on the node can still write: a
+successful hooks.fence from salvor.yaml, an inspection of the host that finds no
+kubelet and no pods, or your confirmation with --gone.`,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		return r.PlanRelease(ctx, r.Fleet, r.Args[0], gone, r.Name)
+	})
+	c.Flags().BoolVar(&gone, "gone", false, "confirm that the host is powered off; refused if it responds")
+	return c
+}
+
+func returnCommand(sess *session.Session) *cobra.Command {
+	var wait time.Duration
+	c := caserun.Task(sess, &cobra.Command{
+		Use:   "return NAME",
+		Short: "Return a released node to service",
+		Long:  "Remove the out-of-service taint once the node is Ready and runs none of its old pods.",
+		Args:  help.Args(cobra.ExactArgs(1)),
+	}, onNode(plan.Return))
+	c.Flags().DurationVar(&wait, "wait", 0, "how long to wait for the node to become Ready without its old pods")
+	once := c.RunE
+	c.RunE = func(c *cobra.Command, list []string) error {
+		for end := time.Now().Add(wait); ; {
+			if err := once(c, list); !errors.Is(err, plan.ErrRefused) || time.Now().After(end) {
+				return err
+			}
+			select {
+			case <-c.Context().Done():
+				return c.Context().Err()
+			case <-time.After(min(wait/20, time.Minute)):
+			}
+		}
+	}
+	return c
+}
+
+func showNodes(ctx context.Context, sess *session.Session, fleet *rpc.Fleet) error {
+	all, unread := sess.Workflow().ObserveNodes(ctx, fleet)
+	if unread != nil {
+		all.Together, unread = nil, i18n.WithHint(unread, "run `salvor diagnose` to find out what is wrong")
+	}
+	t := sess.UI.NewTable("node", "state", "age", "pods", "claim", "zone", "machine")
+	var next []string
+	if len(all.Together) > 0 {
+		next = append(next, all.Cause().In(sess.UI.Language()), sess.UI.Message("nodes.hold"))
+	}
+	advised := map[string]bool{}
+	for _, m := range all.Nodes {
+		row := report.Row{Mark: report.MarkGood, Cells: []string{m.Name, sess.UI.Message("node." + string(m.State)), "", strconv.Itoa(m.Pods), "", m.Zone, ""}}
+		if !m.Since.IsZero() {
+			row.Cells[2] = i18n.Ago(time.Since(m.Since))
+		}
+		if advice := "nodes.if-" + string(m.State); m.State != nodehealth.Ready || m.Released {
+			row.Mark, row.Cells[4], row.Cells[6] = report.MarkBad, strings.Join(m.Claims, " "), cmp.Or(m.Machine, m.ProviderID)
+			if m.Released {
+				advice = "nodes.if-released"
+			}
+			if !advised[advice] {
+				advised[advice], next = true, append(next, sess.UI.Message(advice, m.Name))
+			}
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	if sess.UI.Format == "json" {
+		return exit.IfFindings(len(next) > 0, errors.Join(report.JSON(sess.UI.Out, "Nodes", all.Outage), unread))
+	}
+	err := errors.Join(report.WriteTable(sess.UI.Out, t, sess.UI.Style()), unread)
+	if err == nil && len(next) > 0 {
+		err = report.Items(sess.UI.Out, sess.UI.Message("nodes.next"), report.MarkWarn, next, sess.UI.Style())
+	}
+	return exit.IfFindings(len(next) > 0, err)
+}
+
+func repairNodeCommand(sess *session.Session) *cobra.Command {
+	return caserun.Task(sess, &cobra.Command{
+		Use:   "repair HOST",
+		Short: "Restore the lost keys and manifests of a control plane node from another node",
+		Long: `Restore the certificates, kubeconfigs and static pod manifests that a kubeadm control
+plane node has lost. The CAs are copied from another node, new certificates are issued,
+that node's manifests are adapted, and the static pods are restarted. Existing files
+are kept, except for empty ones and a certificate or key whose other half is lost.
+
+If the node has also lost its etcd data, the etcd manifest is changed so that it
+cannot start an empty cluster. Run "salvor recover" afterwards.`,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
+		p, r.Files, err = r.PlanNodeRepair(ctx, r.Fleet, r.Args[0], r.Name)
+		return p, err
+	})
+}

@@ -1,0 +1,84 @@
+package workloads
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func QuarantineCommand(sess *session.Session) *cobra.Command {
+	show := func(c *cobra.Command, _ []string) error {
+		return sess.WithFleet(func(fleet *rpc.Fleet) error { return showQuarantine(c.Context(), sess, fleet) })
+	}
+	c := &cobra.Command{
+		Use:   "quarantine",
+		Short: "Show or resume the controllers that were suspended after a restore",
+		Long: `When a recovery restores older data than the cluster had, Salvor suspends the
+controllers and operators that would delete, scale or sync resources based on it.
+The API stays usable, and Deployments keep running. Review what each controller would
+do, fix outdated objects, and then run "salvor quarantine lift".
+
+` + exit.Help,
+		Args: help.Args(cobra.NoArgs), RunE: show,
+	}
+	c.AddCommand(&cobra.Command{
+		Use:   "show",
+		Short: "Show what is suspended, and what each controller would do if resumed",
+		Long:  "Read the quarantine's state from the running etcd. Nothing is changed.\n\n" + exit.Help,
+		Args:  help.Args(cobra.NoArgs), RunE: show,
+	}, caserun.Task(sess, &cobra.Command{
+		Use:   "lift WAVE|OBJECT …",
+		Short: "Lift the quarantine for a wave, for single objects, or for everything",
+		Long: `The waves, in the recommended order, are storage, operators, webhooks, jobs,
+autoscaling, gitops, cleanup and evictions. Pass "all" to lift every wave. A webhook
+without a backend stays disabled, and a volume without a PVC keeps the Retain policy.
+An OBJECT, named as in "salvor quarantine show", is reverted without these checks.
+"salvor rollback CASE" suspends again what was lifted.`,
+		Args: help.Args(cobra.MinimumNArgs(1)),
+	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		return r.PlanLift(ctx, r.Fleet, r.Args, r.Name)
+	}))
+	return c
+}
+
+func showQuarantine(ctx context.Context, sess *session.Session, fleet *rpc.Fleet) error {
+	in, err := sess.Workflow().Inventory(ctx, fleet.Config)
+	if err != nil {
+		return err
+	}
+	s := quarantine.StatusOf(in, time.Now())
+	switch {
+	case sess.UI.Format == "json":
+		return report.JSON(sess.UI.Out, "Quarantine", s)
+	case len(s.Waves) == 0:
+		return sess.UI.Printf("%s\n", sess.UI.Message("quarantine.nothing"))
+	}
+	err = sess.UI.Printf("%s\n", sess.UI.Message("quarantine.since", s.Since.UTC().Format(time.RFC3339), i18n.Ago(time.Since(s.Since))))
+	for _, h := range s.Waves {
+		var lines []i18n.Text
+		if len(h.Who) > 0 {
+			lines = append(lines, i18n.New("quarantine.who", strings.Join(h.Who, ", ")))
+		}
+		for _, o := range h.Objects {
+			lines = append(lines, i18n.New("quarantine.object", o))
+		}
+		err = errors.Join(err, report.Items(sess.UI.Out, string(h.Wave), report.MarkNone, sess.UI.TranslateAll(workflow.LimitNotes(append(lines, h.Would...))), sess.UI.Style()))
+	}
+	return errors.Join(err, report.Items(sess.UI.Out, sess.UI.Message("quarantine.free"), report.MarkNone, []string{sess.UI.Message("quarantine.workloads", cmp.Or(strings.Join(s.Free, ", "), "–"))}, sess.UI.Style()),
+		sess.UI.Printf("\n%s\n", sess.UI.Message("quarantine.next", s.Waves[0].Wave)))
+}

@@ -1,0 +1,155 @@
+package workloads
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/repair/volumes"
+)
+
+// VolumesDocument lists the PVCs and volumes of a source.
+type VolumesDocument struct {
+	Volumes []volumes.Volume `json:"volumes"`
+	// Unread counts the PVCs and volumes that are not listed because they are encrypted or damaged.
+	Unread int `json:"unread,omitempty"`
+}
+
+func VolumesCommand(sess *session.Session) *cobra.Command {
+	var source flags.Source
+	c := &cobra.Command{
+		Use:   "volumes [SOURCE]",
+		Short: "Show where each PVC's data is stored and whether it has a backup",
+		Long: `List the PVCs and their volumes from etcd's data. No API server is needed, so this also
+works while the cluster is down. SOURCE defaults to the running etcd cluster.
+
+` + flags.SourceHelp + "\n\n" + exit.Help,
+		Args: help.Args(cobra.MaximumNArgs(1)),
+		RunE: func(c *cobra.Command, list []string) error {
+			if err := sess.RequireFormat("text", "json"); err != nil {
+				return err
+			}
+			s, err := source.Open(sess, c, append(list, string(cluster.SourceLive))[0])
+			if err != nil {
+				return err
+			}
+			defer s.Close()
+			in, err := s.Inventory(c.Context())
+			if err != nil {
+				return err
+			}
+			return showVolumes(sess.UI, VolumesDocument{volumes.List(in), in.Unread["persistentvolumes"] + in.Unread["persistentvolumeclaims"]})
+		},
+	}
+	source.AddFlags(c)
+	c.AddCommand(rebindCommand(sess), veleroCommand(sess))
+	return c
+}
+
+func showVolumes(ui *console.UI, d VolumesDocument) error {
+	if ui.Format == "json" {
+		return report.JSON(ui.Out, "Volumes", d)
+	}
+	t := ui.NewTable("claim", "volume", "state", "driver", "handle", "node", "zone", "reclaim", "copy")
+	withoutCopy, endangered := 0, 0
+	for _, v := range d.Volumes {
+		mark, copied := report.MarkWarn, ui.Message("volumes.nobody")
+		if len(v.Copies) > 0 {
+			c := v.Copies[0]
+			mark, copied = report.MarkGood, fmt.Sprintf("%s %s, %s", c.By, c.Name, i18n.Ago(time.Since(c.At)))
+		} else {
+			withoutCopy++
+		}
+		if v.Endangered {
+			mark, endangered = report.MarkBad, endangered+1
+		}
+		t.Rows = append(t.Rows, report.Row{Mark: mark, Cells: []string{v.Claim, v.Volume, v.Phase, v.Driver, v.Handle, strings.Join(v.Nodes, ","), v.Zone, v.Reclaim, copied}})
+	}
+	return errors.Join(report.WriteTable(ui.Out, t, ui.Style()), ui.Printf("%s\n", ui.Message("volumes.sum", len(d.Volumes), withoutCopy, endangered, d.Unread)))
+}
+
+func rebindCommand(sess *session.Session) *cobra.Command {
+	var to volumes.Disk
+	c := caserun.Task(sess, &cobra.Command{
+		Use:   "rebind NAMESPACE/CLAIM --to HANDLE",
+		Short: "Bind a PVC to a disk that was restored elsewhere",
+		Long: `Create a copy of the PVC's PersistentVolume that points to the other disk, and recreate
+the PVC on it. No pod may use the PVC in the meantime. Both disks are retained, and
+"salvor rollback CASE" binds the PVC to the old one again.`,
+		Args: help.Args(cobra.ExactArgs(1)),
+	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		if to.Handle == "" {
+			return plan.Plan{}, exit.Usagef("--to HANDLE is required: name the disk in the form that `salvor volumes` shows")
+		}
+		return r.PlanRebind(ctx, r.Fleet, r.Args[0], to, r.Name)
+	})
+	c.Flags().StringVar(&to.Handle, "to", "", "the new disk, as its driver identifies it: a volume handle or a path")
+	c.Flags().StringToStringVar(&to.Attributes, "attribute", nil, "CSI volume attribute to change, as `NAME=VALUE`")
+	c.Flags().StringVar(&to.Zone, "zone", "", "zone of the new disk, if it differs")
+	c.Flags().StringVar(&to.Node, "node", "", "node of the new disk, if it differs")
+	return c
+}
+
+func veleroCommand(sess *session.Session) *cobra.Command {
+	var f caserun.TaskFlags
+	var from string
+	var run, webhooks bool
+	planner := func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		return r.PlanVelero(ctx, r.Fleet, r.Args, from, webhooks, r.Name)
+	}
+	c := &cobra.Command{
+		Use:   "restore NAMESPACE …",
+		Short: "Print or run a Velero Restore for PVCs and their data",
+		Long: `Print a Velero Restore for the newest Velero backup that has data for these namespaces,
+or create it with --run. Velero skips objects that already exist, including PVCs.
+
+` + exit.Help,
+		Args: help.Args(cobra.MinimumNArgs(1)),
+		RunE: func(c *cobra.Command, list []string) error {
+			if f.DryRun = !run; run || sess.UI.Format == "json" {
+				return caserun.RunTask(c.Context(), sess, f, list, planner)
+			}
+			return sess.WithFleet(func(fleet *rpc.Fleet) error {
+				p, err := planner(c.Context(), &caserun.Request{Workflow: sess.Workflow(), Fleet: fleet, Args: list, Name: time.Now().String()})
+				return cmp.Or(err, printRestores(sess.UI, p))
+			})
+		},
+	}
+	c.Flags().StringVar(&from, "backup", "", "use this Velero backup")
+	c.Flags().BoolVar(&webhooks, "webhooks", false, "then restore the backup's admission webhooks, for all namespaces")
+	c.Flags().BoolVar(&run, "run", false, "create the Restore and wait for it to finish")
+	c.Flags().BoolVar(&f.Yes, "yes", false, "do not prompt for approval")
+	return c
+}
+
+func printRestores(ui *console.UI, p plan.Plan) error {
+	for _, t := range p.Warnings {
+		if strings.HasPrefix(t.Key, "velero.") {
+			fmt.Fprintln(ui.Out, "#", cluster.PrintableLine(t.In(ui.Language())))
+		}
+	}
+	for _, e := range p.Edits() {
+		text, err := kube.YAML(e.Body)
+		if err = cmp.Or(err, ui.Printf("---\n%s", text)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,90 @@
+package console
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+)
+
+// SurviveHangup keeps the command running if its output is no longer read, because the terminal
+// was closed, the connection broke or a pipe's reader exited. An approved repair must not stop
+// halfway for that; the journal and the report record the rest. Ctrl-C still interrupts it.
+func (ui *UI) SurviveHangup() {
+	if _, already := ui.Out.(hangupWriter); already {
+		return
+	}
+	// The channel is never read. The signals are caught rather than ignored, because child
+	// processes, such as etcd members, would inherit an ignored signal.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGPIPE)
+	ui.Out, ui.Err = hangupWriter{ui.Out}, hangupWriter{ui.Err}
+}
+
+// hangupWriter is a writer that silently discards output once its reader is gone.
+type hangupWriter struct{ io.Writer }
+
+func (l hangupWriter) Write(b []byte) (int, error) {
+	n, err := l.Writer.Write(b)
+	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.EIO) && isDevice(l.Writer) {
+		return len(b), nil
+	}
+	return n, err
+}
+
+// isDevice reports whether w is a character device. EIO means a hangup on a terminal, but a disk
+// failure on a regular file.
+func isDevice(w io.Writer) bool {
+	f, ok := fileOf(w)
+	if !ok {
+		return false
+	}
+	info, err := f.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}
+
+// fileOf returns the file that w writes to, if any.
+func fileOf(w io.Writer) (*os.File, bool) {
+	if l, ok := w.(hangupWriter); ok {
+		w = l.Writer
+	}
+	f, ok := w.(*os.File)
+	return f, ok
+}
+
+// asyncWriter is a writer that never blocks, so that a stalled reader, such as a pager or a
+// terminal after Ctrl-S, cannot delay a repair. It drops output when its queue is full.
+type asyncWriter struct {
+	queue chan []byte
+	ended chan struct{}
+}
+
+func newAsyncWriter(w io.Writer) *asyncWriter {
+	p := &asyncWriter{queue: make(chan []byte, 1024), ended: make(chan struct{})}
+	go func() {
+		defer close(p.ended)
+		for b := range p.queue {
+			_, _ = w.Write(b) // the journal records the same events
+		}
+	}()
+	return p
+}
+
+func (p *asyncWriter) Write(b []byte) (int, error) {
+	select {
+	case p.queue <- bytes.Clone(b):
+	default:
+	}
+	return len(b), nil
+}
+
+// close waits up to a second for queued output. Write must not be called afterwards.
+func (p *asyncWriter) close() {
+	close(p.queue)
+	select {
+	case <-p.ended:
+	case <-time.After(time.Second):
+	}
+}

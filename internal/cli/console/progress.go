@@ -1,0 +1,228 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/host/transport"
+)
+
+// progress displays a running plan on standard error. It prints a line for each finished step.
+// On a terminal, it also shows a line for each running step, which it updates in place.
+type progress struct {
+	mu    sync.Mutex
+	out   io.Writer
+	async *asyncWriter
+	live  bool
+	width int
+	lang  i18n.Language
+	// number maps each step to its position in the plan, starting at 1.
+	number map[plan.StepID]int
+	paths  report.Paths
+	active []*activeStep
+	drawn  int
+	quit   chan struct{}
+}
+
+// activeStep is a step that is running.
+type activeStep struct {
+	step  plan.Step
+	began time.Time
+	last  *transport.Progress
+}
+
+func (ui *UI) newProgress(p plan.Plan) *progress {
+	async := newAsyncWriter(ui.Err)
+	s := &progress{out: async, async: async, lang: i18n.Language(ui.Lang), number: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
+	for i, step := range p.Steps {
+		s.number[step.ID] = i + 1
+	}
+	if f, ok := fileOf(ui.Err); ok && SupportsANSI(f) {
+		s.live = true
+		if w, _, err := term.GetSize(int(f.Fd())); err == nil && w > 20 {
+			s.width = w
+		}
+		s.quit = make(chan struct{})
+		go s.tick()
+	}
+	return s
+}
+
+// tick redraws the running steps periodically, so that the elapsed time advances even if a step
+// reports no progress.
+func (s *progress) tick() {
+	t := time.NewTicker(500 * time.Millisecond)
+	defer t.Stop()
+	for {
+		select {
+		case <-s.quit:
+			return
+		case <-t.C:
+			s.mu.Lock()
+			s.erase()
+			s.draw()
+			s.mu.Unlock()
+		}
+	}
+}
+
+// update displays one event of the run.
+func (s *progress) update(u run.Update) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.erase()
+	switch u.Event {
+	case casefile.EventStarted:
+		s.markRunning(u)
+	case casefile.EventDone:
+		s.markFinished(u.Step.ID)
+		status := i18n.Textf("done")
+		if u.Found {
+			status = i18n.Textf("found")
+		}
+		s.line(u.Step, status, "  "+i18n.Took(u.Elapsed))
+	case casefile.EventSkipped:
+		s.line(u.Step, i18n.Textf("skipped"), SprintfIn(s.lang, ": %v", u.Err))
+	case casefile.EventFailed:
+		s.markFinished(u.Step.ID)
+		if errors.Is(u.Err, context.Canceled) {
+			s.line(u.Step, i18n.Textf("interrupted"), "")
+			break
+		}
+		s.line(u.Step, i18n.Textf("FAILED"), SprintfIn(s.lang, ": %v", u.Err))
+	}
+	s.draw()
+}
+
+func (s *progress) markRunning(u run.Update) {
+	for _, x := range s.active {
+		if x.step.ID == u.Step.ID {
+			x.last = u.Progress
+			return
+		}
+	}
+	s.active = append(s.active, &activeStep{step: u.Step, began: time.Now(), last: u.Progress})
+}
+
+func (s *progress) markFinished(id plan.StepID) {
+	for i, x := range s.active {
+		if x.step.ID == id {
+			s.active = append(s.active[:i], s.active[i+1:]...)
+			return
+		}
+	}
+}
+
+// describe returns the line for a step: its number, status, host and action, followed by suffix.
+func (s *progress) describe(step plan.Step, status, suffix string) string {
+	return fmt.Sprintf("[%2d/%d] %s %-10s %s%s", s.number[step.ID], len(s.number), report.Pad(status, 6), step.Host, s.paths.Short(step.Action.Text().In(s.lang)), suffix)
+}
+
+func (s *progress) line(step plan.Step, status i18n.Text, suffix string) {
+	fmt.Fprintln(s.out, s.describe(step, status.In(s.lang), suffix))
+}
+
+// erase removes the lines of the running steps. draw prints them again, below any new output.
+func (s *progress) erase() {
+	if s.live && s.drawn > 0 {
+		fmt.Fprintf(s.out, "\r\x1b[%dA\x1b[J", s.drawn) // \r, because an echoed ^C moves the cursor
+		s.drawn = 0
+	}
+}
+
+func (s *progress) draw() {
+	if !s.live {
+		return
+	}
+	for _, x := range s.active {
+		fmt.Fprintln(s.out, truncate(s.describe(x.step, "...", "  "+stepProgress(x).In(s.lang)), s.width-1))
+		s.drawn++
+	}
+}
+
+// end erases the running steps and flushes the output.
+func (s *progress) end() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.erase()
+	s.active = nil
+	if s.live {
+		close(s.quit)
+	}
+	s.async.close()
+	s.out = io.Discard
+}
+
+// stepProgress returns how far a step is. If its total is known, it includes the time remaining.
+func stepProgress(x *activeStep) i18n.Text {
+	p := x.last
+	if p == nil || p.Done == 0 {
+		return i18n.Verbatim(i18n.Took(time.Since(x.began)))
+	}
+	text := i18n.Textf("%d %s", p.Done, p.Unit)
+	switch p.Unit {
+	case "bytes":
+		text = i18n.Verbatim(i18n.Size(p.Done))
+	case "entries":
+		text = i18n.Textf("%d entries", p.Done)
+	}
+	if p.Total > p.Done {
+		rest := time.Duration(float64(time.Since(x.began)) * float64(p.Total-p.Done) / float64(p.Done))
+		return i18n.Textf("%s, %d%%, %s left", text, p.Done*100/p.Total, rest.Round(time.Second))
+	}
+	return text
+}
+
+// truncate shortens s to one line of at most width terminal columns. Zero means no limit.
+func truncate(s string, width int) string {
+	s = strings.ReplaceAll(s, "\n", " ")
+	if width <= 0 {
+		return s
+	}
+	return report.Truncate(s, width)
+}
+
+// BytesProgress returns a callback that shows the bytes done and the time remaining on one line
+// of standard error. It returns nil if that is not a terminal, or if the output is JSON.
+func (ui *UI) BytesProgress(what i18n.Text) func(done, total int64) {
+	f, ok := fileOf(ui.Err)
+	if !ok || ui.Format == "json" || !SupportsANSI(f) {
+		return nil
+	}
+	began, shown := time.Now(), time.Time{}
+	return func(done, total int64) {
+		now := time.Now()
+		if done < total && now.Sub(shown) < 200*time.Millisecond {
+			return
+		}
+		shown = now
+		line := ui.Sprintf("%s: %s of %s", what, i18n.Size(done), i18n.Size(total))
+		if done > 0 && done < total {
+			d := time.Duration(float64(now.Sub(began)) * float64(total-done) / float64(done))
+			line = ui.Sprintf("%s, %s left", line, d.Round(time.Second))
+		}
+		fmt.Fprint(f, "\r\x1b[K"+line)
+		if done >= total {
+			fmt.Fprint(f, "\r\x1b[K")
+		}
+	}
+}
+
+// ShowProgress displays the steps of a plan. From here on a closed terminal does not stop it.
+func (ui *UI) ShowProgress(p plan.Plan) (update func(run.Update), done func()) {
+	ui.SurviveHangup()
+	show := ui.newProgress(p)
+	return show.update, show.end
+}

@@ -1,0 +1,79 @@
+package console
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/term"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// Confirm prompts until the operator types want in full, or declines. Any other answer, such as
+// "y", repeats the prompt, up to five times in all.
+func (ui *UI) Confirm(ctx context.Context, want string, question i18n.Text) error {
+	for range 5 {
+		fmt.Fprint(ui.Err, question.In(ui.Language()))
+		line, err := ui.readLine(ctx)
+		if err != nil {
+			return err
+		}
+		switch answer := strings.ToLower(strings.TrimSpace(line)); answer {
+		case want:
+			return nil
+		case "", "n", "no", "q", "quit", "exit", "stop":
+			return ErrDeclined
+		}
+		question = i18n.New("ask.again", want)
+	}
+	return ErrDeclined
+}
+
+// Interactive reports whether standard input is a terminal.
+func (ui *UI) Interactive() bool {
+	f, ok := ui.In.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// readLine reads a line from standard input, or returns when ctx is done. In that case it leaks
+// the reading goroutine, because a read from a terminal cannot be canceled.
+func (ui *UI) readLine(ctx context.Context) (string, error) {
+	type answer struct {
+		line string
+		err  error
+	}
+	got := make(chan answer, 1)
+	go func() {
+		line, err := bufio.NewReader(ui.In).ReadString('\n')
+		got <- answer{line, err}
+	}()
+	select {
+	case <-ctx.Done():
+		return "", i18n.WithHint(i18n.Errorf("interrupted at the prompt: %w", ctx.Err()), "the plan was not approved, and nothing was changed")
+	case x := <-got:
+		if x.err != nil {
+			return "", ErrDeclined
+		}
+		return x.line, nil
+	}
+}
+
+// ErrDeclined means that the operator did not approve.
+var ErrDeclined = i18n.Errorf("stopped: not approved, so nothing was changed")
+
+// PassphrasePrompt returns a function that reads a passphrase from the terminal, or nil if there
+// is no terminal.
+func (ui *UI) PassphrasePrompt() func(string) ([]byte, error) {
+	terminal, ok := ui.In.(*os.File)
+	if !ok || !term.IsTerminal(int(terminal.Fd())) {
+		return nil
+	}
+	return func(prompt string) ([]byte, error) {
+		fmt.Fprint(ui.Err, prompt)
+		defer fmt.Fprintln(ui.Err)
+		return term.ReadPassword(int(terminal.Fd()))
+	}
+}

@@ -1,0 +1,42 @@
+// Package flags defines the groups of flags that several commands share, and opens what they
+// select: a vault, a source of objects, or the configuration to observe with.
+package flags
+
+import (
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
+)
+
+// AbsolutePath makes a relative path absolute, so that it can be stored in a configuration file.
+// It keeps a leading "~".
+func AbsolutePath(path string) string {
+	if path == "" || filepath.IsAbs(path) || path[0] == '~' {
+		return path
+	}
+	dir, err := os.Getwd()
+	if err != nil {
+		return path
+	}
+	return filepath.Join(dir, path)
+}
+
+func AddPostRestore(sess *session.Session, c *cobra.Command) {
+	c.Flags().BoolVar(&sess.NoQuarantine, "no-quarantine", false, "do not suspend controllers and operators after restoring older data")
+	c.Flags().BoolVar(&sess.NoCanary, "no-canary", false, "skip the canary pods after a restore, and the restarts that they can trigger")
+}
+
+// Time parses the value of a time flag. An empty value returns the zero time.
+func Time(name, value string) (time.Time, error) {
+	t, err := pitr.ParseTime(value, time.Now())
+	if err != nil {
+		return t, exit.Usagef("--%s %w", name, err)
+	}
+	return t, nil
+}

@@ -1,0 +1,116 @@
+package flags
+
+import (
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Observe controls how a command observes the cluster: the timeout, the hosts that are lost
+// for good, changed addresses, and the vault to search for backups.
+type Observe struct {
+	budget time.Duration
+	gone   []string
+	moves  []string
+	Hash   bool
+	vault  Vault
+}
+
+func (s *Observe) AddFlags(c *cobra.Command) {
+	c.Flags().DurationVar(&s.budget, "budget", workflow.DefaultTimeout, "timeout for observing all hosts; increase it for very large data dirs")
+	c.Flags().BoolVar(&s.Hash, "hash", false, "compare the members' data by hash at any size (default: only up to 256 MiB, or if a member failed etcd's corruption check); WARNING: blocks writes on each member in turn, for seconds if it has gigabytes")
+	c.Flags().StringSliceVar(&s.gone, "gone", nil, "hosts that you confirm are lost for good, including their disks; their data counts as lost instead of unknown")
+	c.Flags().StringSliceVar(&s.moves, "readdress", nil, "IP addresses or DNS names that have changed, as `OLD=NEW`; recover and restore update the hosts, the cluster and salvor.yaml")
+	c.Flags().StringArrayVar(&s.vault.Targets, "target", nil, "search this target for backups instead of those in salvor.yaml (see salvor vault --help); may be repeated")
+	c.Flags().StringVar(&s.vault.identity, "identity", "", identityUsage)
+}
+
+// Load reads the configuration and applies the flags to it.
+func (s Observe) Load(sess *session.Session) (cluster.Config, error) {
+	cfg, err := sess.LoadConfig()
+	if err != nil {
+		return cfg, err
+	}
+	if s.budget <= 0 {
+		return cfg, exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", s.budget)
+	}
+	sess.RepeatFlags = s.repeated()
+	if sess.Timeout = s.budget; s.Hash {
+		sess.Hashes = observe.HashAll
+	}
+	if cfg, err = readdressed(cfg, s.moves); err != nil {
+		return cfg, err
+	}
+	if cfg, err = s.applyVaultFlags(cfg); err != nil {
+		return cfg, err
+	}
+	for _, name := range s.gone {
+		if _, ok := cfg.Host(name); !ok {
+			var known []string
+			for _, h := range cfg.Hosts {
+				known = append(known, h.Name)
+			}
+			return cfg, exit.Usagef("--gone %s: no such host (known hosts: %s)", name, strings.Join(known, ", "))
+		}
+		for i := range cfg.Hosts {
+			cfg.Hosts[i].Gone = cfg.Hosts[i].Gone || cfg.Hosts[i].Name == name
+		}
+	}
+	return cfg, nil
+}
+
+// repeated returns the flags that the next command needs in order to see what this one sees.
+func (s Observe) repeated() (args []string) {
+	for _, name := range s.gone {
+		args = append(args, "--gone", cmdline.QuoteShell(name))
+	}
+	for _, target := range s.vault.Targets {
+		args = append(args, "--target", cmdline.QuoteShell(target))
+	}
+	if s.vault.identity != "" {
+		args = append(args, "--identity", cmdline.QuoteShell(s.vault.identity))
+	}
+	return args
+}
+
+// applyVaultFlags returns the configuration with --target and --identity applied. On a freshly
+// installed host, salvor.yaml has no vault.
+func (s Observe) applyVaultFlags(cfg cluster.Config) (cluster.Config, error) {
+	switch {
+	case s.vault.identity != "":
+		if cfg.Vault == nil && len(s.vault.Targets) == 0 {
+			return cfg, exit.Usagef("--identity requires --target, because salvor.yaml has no vault")
+		}
+		s.vault.identity = AbsolutePath(s.vault.identity)
+	case len(s.vault.Targets) == 0:
+		return cfg, nil
+	}
+	return s.vault.Apply(cfg)
+}
+
+// readdressed returns the configuration with the addresses of --readdress.
+func readdressed(cfg cluster.Config, pairs []string) (cluster.Config, error) {
+	if len(pairs) == 0 {
+		return cfg, nil
+	}
+	moves, err := cluster.ParseMoves(pairs)
+	if err != nil {
+		return cfg, exit.Usagef("--readdress: %w", err)
+	}
+	if cfg, err = cfg.Moved(moves); err != nil {
+		return cfg, err
+	}
+	if err := config.Validate(cfg); err != nil {
+		return cfg, exit.Usagef("--readdress: %w", err)
+	}
+	return cfg, nil
+}

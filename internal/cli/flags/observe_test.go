@@ -1,0 +1,22 @@
+package flags
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+func TestNextCommandRepeatsFlags(t *testing.T) {
+	sess := session.Session{UI: &console.UI{}, RepeatFlags: Observe{gone: []string{"cp-2"}, vault: Vault{Targets: []string{"/mnt/my vault"}, identity: "/key"}}.repeated()}
+	for next, want := range map[string]string{
+		"salvor recover":           "salvor recover --gone cp-2 --target '/mnt/my vault' --identity /key",
+		"salvor explain disk-full": "salvor explain disk-full",
+		"":                         "",
+	} {
+		if got := sess.RepeatFlagsIn(diagnose.Diagnosis{Next: next}).Next; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -1,0 +1,91 @@
+package flags
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
+)
+
+// SourceHelp is the help paragraph that all commands with a SOURCE argument share.
+const SourceHelp = `SOURCE is one of:
+  PATH                 a snapshot file or a data dir, even one that was moved aside
+  live                 the running etcd cluster
+  vault:newest         the newest backup in the vault (or vault:ID)
+  vault:newest@POINT   a point in the shipped log: @15:04:05, @REVISION, @end, or
+                       @delete/namespaces/NAME for just before that deletion
+  velero:FILE          a Velero backup
+  survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH   data on one of the hosts`
+
+// These flag usages are shared with `salvor snapshot diff`.
+const (
+	EncryptionConfigUsage = "API server's EncryptionConfiguration file, to decrypt objects (default: the one in the backup or on the hosts)"
+	SourceTargetUsage     = "read the backup from this target instead of those in salvor.yaml; may be repeated"
+)
+
+// Source holds the flags that locate and decrypt a source of Kubernetes objects.
+type Source struct {
+	Vault   Vault
+	Scratch Scratch
+	WALDir  string
+	Options objects.Options
+}
+
+func (s *Source) AddFlags(c *cobra.Command) {
+	s.AddLocationFlags(c)
+	c.Flags().StringVar(&s.Options.EncryptionConfig, "encryption-config", "", EncryptionConfigUsage)
+}
+
+// AddLocationFlags adds the flags that locate a source, but not --encryption-config.
+func (s *Source) AddLocationFlags(c *cobra.Command) {
+	f := c.Flags()
+	f.Int64Var(&s.Options.Revision, "revision", 0, "read the data as of this revision, which must not be compacted (default: the newest)")
+	f.StringArrayVar(&s.Vault.Targets, "target", nil, SourceTargetUsage)
+	s.Vault.AddIdentity(c)
+	AddWALDir(c, &s.WALDir)
+	s.Scratch.Add(c)
+}
+
+// Open opens the named source of objects.
+func (s *Source) Open(sess *session.Session, c *cobra.Command, name string) (*objects.Source, error) {
+	o, err := s.OpenOptions(sess)
+	if err != nil {
+		return nil, err
+	}
+	return objects.Open(c.Context(), name, o)
+}
+
+// OpenOptions converts the flags into options for objects.Open.
+func (s *Source) OpenOptions(sess *session.Session) (objects.Options, error) {
+	if s.Options.Revision < 0 {
+		return objects.Options{}, exit.Usagef("a revision must not be negative")
+	}
+	o := s.Options
+	o.WALDir, o.Scratch, o.Fleet = s.WALDir, s.Scratch.Dir, sess.Workflow().Fleet
+	o.Remark = func(line i18n.Text) { sess.UI.Noticef("%s", line) }
+	o.Config = func() (cluster.Config, error) {
+		cfg, err := s.Vault.Config(sess)
+		if errors.Is(err, fs.ErrNotExist) {
+			err = i18n.WithHint(err, "run `salvor init` to create salvor.yaml, or pass --target and --identity to read a backup without it")
+		}
+		return cfg, err
+	}
+	return o, nil
+}
+
+// Scratch is the --scratch flag, which several commands share.
+type Scratch struct{ Dir string }
+
+func (f *Scratch) Add(c *cobra.Command) {
+	c.Flags().StringVar(&f.Dir, "scratch", "", "directory for the temporary copy of a data dir whose WAL is ahead of its db (default: the system's temporary directory)")
+}
+
+func AddWALDir(c *cobra.Command, to *string) {
+	c.Flags().StringVar(to, "wal-dir", "", "WAL directory, if it is outside the data dir")
+}

@@ -1,0 +1,103 @@
+package flags
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Vault selects the vault. With these flags, no salvor.yaml is needed.
+type Vault struct {
+	Targets    []string
+	identity   string
+	SigningKey string
+}
+
+const identityUsage = "private key file that decrypts backups (age identity or SSH key)"
+
+// AddIdentity adds only --identity, for commands that use the vault in salvor.yaml.
+func (o *Vault) AddIdentity(c *cobra.Command) {
+	c.Flags().StringVar(&o.identity, "identity", "", identityUsage)
+}
+
+// AddFlags adds the flags for reading a vault.
+func (o *Vault) AddFlags(c *cobra.Command) {
+	f := c.PersistentFlags()
+	f.StringArrayVar(&o.Targets, "target", nil, "use this vault target instead of those in salvor.yaml; may be repeated")
+	f.StringVar(&o.identity, "identity", "", identityUsage)
+}
+
+// Config returns the configuration with the vault flags applied. With --target, salvor.yaml
+// is optional, and the rest of the configuration is empty without it.
+func (o *Vault) Config(sess *session.Session) (cluster.Config, error) {
+	cfg, err := sess.LoadConfig()
+	if err != nil {
+		// With --target, continue without the file, unless --config names one that exists but is unusable.
+		if len(o.Targets) == 0 && sess.ConfigPath == "" && errors.Is(err, fs.ErrNotExist) {
+			return cfg, i18n.WithHint(err, "without salvor.yaml, pass the vault's location with --target (a directory, s3://… or sftp://…) and the private key with --identity KEY.txt")
+		}
+		if len(o.Targets) == 0 || (sess.ConfigPath != "" && !errors.Is(err, fs.ErrNotExist)) {
+			return cfg, err
+		}
+		cfg = cluster.Config{}
+	}
+	return o.Apply(cfg)
+}
+
+// Apply returns cfg with its vault settings overridden by the flags.
+func (o *Vault) Apply(cfg cluster.Config) (cluster.Config, error) {
+	if cfg.Vault == nil {
+		cfg.Vault = &cluster.Vault{}
+	} else {
+		own := *cfg.Vault
+		cfg.Vault = &own
+	}
+	if len(o.Targets) > 0 {
+		cfg.Vault.Targets = nil
+		for i, text := range o.Targets {
+			t, err := backup.ParseTarget(text, i+1)
+			if err != nil {
+				return cfg, exit.UsageError(err)
+			}
+			cfg.Vault.Targets = append(cfg.Vault.Targets, t)
+		}
+	}
+	if o.identity != "" {
+		cfg.Vault.Identity, cfg.Vault.PassphraseFile = o.identity, ""
+	}
+	if o.SigningKey != "" {
+		cfg.Vault.SigningKey = o.SigningKey
+	}
+	return cfg, nil
+}
+
+// open opens the vault that the flags or salvor.yaml describe.
+func (o *Vault) open(sess *session.Session, b backup.Options) (*backup.Vault, cluster.Config, error) {
+	cfg, err := o.Config(sess)
+	if err != nil {
+		return nil, cfg, err
+	}
+	v, err := workflow.OpenVault(cfg, b)
+	return v, cfg, err
+}
+
+// With checks the output format, opens the vault, calls do, and closes the vault.
+func (o *Vault) With(ctx context.Context, sess *session.Session, b backup.Options, formats []string, do func(context.Context, *backup.Vault, cluster.Config) error) error {
+	if err := sess.RequireFormat(formats...); err != nil {
+		return err
+	}
+	v, cfg, err := o.open(sess, b)
+	if err != nil {
+		return err
+	}
+	return errors.Join(do(ctx, v, cfg), v.Close())
+}

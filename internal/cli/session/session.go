@@ -1,0 +1,142 @@
+// Package session holds the state that the commands of one invocation share. It reads salvor.yaml,
+// connects to the hosts and builds the workflow from the global flags.
+package session
+
+import (
+	"fmt"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// RepeatFlagsIn returns a diagnosis whose next command repeats the flags of the current one.
+func (sess *Session) RepeatFlagsIn(d diagnose.Diagnosis) diagnose.Diagnosis {
+	words := strings.Fields(strings.TrimPrefix(d.Next, "sudo "))
+	if len(words) > 1 && slices.Contains([]string{"diagnose", "plan", "recover", "restore"}, words[1]) {
+		d.Next = strings.Join(append([]string{d.Next}, sess.RepeatFlags...), " ")
+	}
+	return d
+}
+
+// Session holds the state of one invocation: its terminal and the flags that commands share.
+type Session struct {
+	UI      *console.UI
+	Version string
+
+	ConfigPath string
+	Cases      string
+
+	ssh                    sshState
+	NoQuarantine, NoCanary bool
+
+	// ForcedKey is the only SSH key to use, if set. The hosts restrict it to a forced command.
+	ForcedKey string
+	// Timeout is the timeout of an observation. Zero selects the default.
+	Timeout time.Duration
+	// Hashes controls whether an observation compares the members' data by hash.
+	Hashes observe.Hashes
+	// RepeatFlags are the flags to repeat in a suggested next command.
+	RepeatFlags []string
+	// At is a test hook that the runner calls around each step.
+	At func(run.Point, plan.StepID)
+	// LeaseTTL is the TTL of the agent's lease. Zero selects the default. Only tests set it.
+	LeaseTTL time.Duration
+	// LogRound is how often the agent merges the shipped log, and logClock is its clock. Only tests
+	// set them.
+	LogRound time.Duration
+	LogClock func() time.Time
+	// childEnv is added to the environment of child processes. Only tests set it.
+	childEnv []string
+}
+
+// RequireFormat returns a usage error unless --output is one of the given formats.
+func (sess *Session) RequireFormat(known ...string) error {
+	for _, k := range known {
+		if sess.UI.Format == k {
+			return nil
+		}
+	}
+	return exit.Usagef("this command does not support output format %s: use one of %s", sess.UI.Format, strings.Join(known, ", "))
+}
+
+// Fleet returns a Fleet for the hosts in salvor.yaml.
+func (sess *Session) Fleet() (*rpc.Fleet, error) {
+	cfg, err := sess.LoadConfig()
+	if err != nil {
+		return nil, err
+	}
+	return sess.Workflow().Fleet(cfg)
+}
+
+// transport returns the transport that connects to a host.
+func (sess *Session) transport(h cluster.Host) (transport.Transport, error) {
+	switch h.Via {
+	case cluster.ViaLocal:
+		return transport.Local{Run: sess.HostSide().Run, Name: h.Name}, nil
+	case cluster.ViaChild:
+		return transport.Child{Name: h.Name, Env: sess.childEnv}, nil
+	case cluster.ViaSSH:
+		return sess.SSHTransport(h)
+	}
+	return nil, i18n.WithHint(i18n.Errorf("unknown transport %s", h.Via), "use ssh, local or child")
+}
+
+// HostSide returns the server that handles the coordinator's requests on a host.
+func (sess *Session) HostSide() transport.Command {
+	return transport.Command{Version: sess.BuildID(), Sources: rpc.Sources(),
+		Methods: func(string) transport.Methods { return run.Methods(sess.BuildID()) }}
+}
+
+// BuildID identifies this exact build, so that the coordinator and a host can check that they
+// run the same one.
+func (sess *Session) BuildID() string {
+	if info, ok := debug.ReadBuildInfo(); ok && sess.Version == "dev" {
+		return sess.Version + "+" + info.Main.Version
+	}
+	return sess.Version
+}
+
+// Workflow returns a Workflow configured from the flags.
+func (sess *Session) Workflow() *workflow.Workflow {
+	return &workflow.Workflow{
+		Cases: sess.Cases, Config: sess.LoadConfig, Transport: sess.transport, Version: sess.BuildID(),
+		Timeout: sess.Timeout, Hashes: sess.Hashes, Lang: sess.UI.OutputLanguage(), Reports: sess.UI.Style(), NoQuarantine: sess.NoQuarantine, NoCanary: sess.NoCanary,
+		Print: func(format string, args ...any) {
+			fmt.Fprintln(sess.UI.Err, console.SprintfIn(sess.UI.OutputLanguage(), format, args...))
+		},
+		Quiet:    sess.UI.Format == "json",
+		Fetching: func() func(done, total int64) { return sess.UI.BytesProgress(i18n.Textf("fetching")) },
+		By:       workflow.Operator(), NextFlags: sess.RepeatFlags,
+		At: sess.At, LeaseTTL: sess.LeaseTTL, LogRound: sess.LogRound, LogClock: sess.LogClock,
+	}
+}
+
+// WithFleet calls do with the hosts in salvor.yaml, for a command that prints text or JSON.
+func (sess *Session) WithFleet(do func(*rpc.Fleet) error) error {
+	return sess.WithFleetIn([]string{"text", "json"}, do)
+}
+
+func (sess *Session) WithFleetIn(formats []string, do func(*rpc.Fleet) error) error {
+	if err := sess.RequireFormat(formats...); err != nil {
+		return err
+	}
+	fleet, err := sess.Fleet()
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	return do(fleet)
+}
