@@ -15,7 +15,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -81,7 +80,7 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o ProveOptions) (cat
 			return catalog.Proof{}, i18n.Errorf("test-restore backup %s: %w (choose another directory with --scratch, or backup.scratch in salvor.yaml)", e.Manifest.ID, err)
 		}
 	}
-	scratch, done, err := tempdir.Make(o.Scratch, "salvor-prove-")
+	scratch, done, err := durable.MakeTempDir(o.Scratch, "salvor-prove-")
 	if err != nil {
 		return catalog.Proof{}, i18n.Errorf("test-restore backup %s: %w", e.Manifest.ID, err)
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/etcd/datadir/content"
 )
 
 // contentPageSize is the number of keys in each Range request, a few megabytes of Kubernetes objects.
@@ -19,7 +18,7 @@ const contentPageSize = 500
 // compacted. The empty key left by a revision bump sorts before any key that the API can request,
 // so it is not included.
 func (c *Client) Content(ctx context.Context, rev int64) (cluster.Content, error) {
-	hasher := content.NewHasher()
+	hasher := cluster.NewContentHasher()
 	from := "\x00"
 	for {
 		r, err := c.c.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithLimit(contentPageSize),
@@ -34,7 +33,7 @@ func (c *Client) Content(ctx context.Context, rev int64) (cluster.Content, error
 			rev = r.Header.Revision
 		}
 		for _, kv := range r.Kvs {
-			if err := hasher.Add(kv); err != nil {
+			if err := hasher.Add(kv.Key, kv.Value, kv.CreateRevision, kv.ModRevision, kv.Version); err != nil {
 				return cluster.Content{}, err
 			}
 		}

@@ -17,7 +17,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -38,7 +37,7 @@ func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	r = drill.Record{Cluster: cfg.Cluster, Backup: c.ID, At: time.Now().UTC(), RPO: c.Age.Round(time.Second).Seconds(), Bytes: c.Bytes}
 	r.Machine, _ = os.Hostname() // only used to decide which timings are comparable
 	below := cmp.Or(ScratchDir(cfg), os.TempDir())
-	dir, done, err := tempdir.Make(below, "salvor-drill-")
+	dir, done, err := durable.MakeTempDir(below, "salvor-drill-")
 	if err != nil {
 		return r, err
 	}

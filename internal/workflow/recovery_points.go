@@ -12,12 +12,11 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -79,7 +78,7 @@ func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Clust
 	}
 	log.Remark = w.print
 	log.Only(sameCluster(of))
-	if dir, done, err = tempdir.Make(datadir.TempDir(dir), "salvor-replay-"); err != nil {
+	if dir, done, err = durable.MakeTempDir(durable.LargeTempDir(dir), "salvor-replay-"); err != nil {
 		return img, nil, err
 	}
 	w.remark("fetching a backup and the shipped log from the vault …")

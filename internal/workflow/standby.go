@@ -13,8 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/daemon/standby"
@@ -72,7 +72,7 @@ func (s *Standby) Refresh(ctx context.Context) error {
 		return cmp.Or(err, i18n.Errorf("no proven backup of %s is reachable: run `salvor backup --prove`", of.Name))
 	}
 	newest := slices.MaxFunc(all, func(a, b backup.Candidate) int { return a.Created.Compare(b.Created) })
-	dir, done, err := tempdir.Make(string(s.stateDir), "salvor-next-")
+	dir, done, err := durable.MakeTempDir(string(s.stateDir), "salvor-next-")
 	if err != nil {
 		return err
 	}

@@ -15,13 +15,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/etcd/datadir/content"
-	"github.com/salvor-project/salvor/test/etcds"
-	"github.com/salvor-project/salvor/test/ports"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -230,14 +229,14 @@ func must[T any](v T, err error) func(t *testing.T) T {
 func liveContent(t *testing.T, c *clientv3.Client, revision int64) cluster.Content {
 	t.Helper()
 	ctx := wait.Context(t)
-	h := content.NewHasher()
+	h := cluster.NewContentHasher()
 	for key := "\x00"; ; {
 		r := must(c.Get(ctx, key, clientv3.WithFromKey(), clientv3.WithLimit(50), clientv3.WithRev(revision)))(t)
 		if revision == 0 {
 			revision = r.Header.Revision
 		}
 		for _, kv := range r.Kvs {
-			if err := h.Add(kv); err != nil {
+			if err := h.Add(kv.Key, kv.Value, kv.CreateRevision, kv.ModRevision, kv.Version); err != nil {
 				t.Fatal(err)
 			}
 			key = string(kv.Key) + "\x00"

@@ -1,6 +1,6 @@
 // Package durable writes files and directories so that a power failure leaves either the old state or
 // the new one. It writes a temporary file in the same directory, fsyncs it, renames it, and fsyncs
-// the directory.
+// the directory. It also creates temporary directories that are cleaned up after a crash.
 package durable
 
 import (

@@ -11,7 +11,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/etcd/datadir/content"
 )
 
 // ErrInUse is returned when an operation needs a stopped member but its etcd is running.
@@ -90,16 +89,14 @@ func (s *liveIndex) content(ctx context.Context, revision int64) (cluster.Conten
 
 // contentFunc is like content, but also calls each with every live key and its value.
 func (s *liveIndex) contentFunc(ctx context.Context, revision int64, each func(key, value []byte)) (cluster.Content, error) {
-	h := content.NewHasher()
-	var kv mvccpb.KeyValue
+	h := cluster.NewContentHasher()
 	err := s.eachByKey(ctx, 0, func(value []byte) error {
 		rec, err := parseRecord(value)
 		if err != nil {
 			return err
 		}
 		each(rec.key, rec.value)
-		kv.Key, kv.Value, kv.CreateRevision, kv.ModRevision, kv.Version = rec.key, rec.value, rec.create, rec.mod, rec.version
-		return h.Add(&kv)
+		return h.Add(rec.key, rec.value, rec.create, rec.mod, rec.version)
 	})
 	if err != nil {
 		return cluster.Content{}, err

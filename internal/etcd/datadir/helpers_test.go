@@ -13,14 +13,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/etcd/datadir/content"
-	"github.com/salvor-project/salvor/test/ports"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.uber.org/zap"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -146,13 +145,13 @@ func must[T any](v T, err error) func(t *testing.T) T {
 // liveContent computes the content fingerprint through the etcd API.
 func liveContent(t *testing.T, c *clientv3.Client) cluster.Content {
 	t.Helper()
-	h := content.NewHasher()
+	h := cluster.NewContentHasher()
 	key, revision := "\x00", int64(0)
 	for {
 		r := must(c.Get(t.Context(), key, clientv3.WithFromKey(), clientv3.WithLimit(50), clientv3.WithRev(revision)))(t)
 		revision = r.Header.Revision
 		for _, kv := range r.Kvs {
-			if err := h.Add(kv); err != nil {
+			if err := h.Add(kv.Key, kv.Value, kv.CreateRevision, kv.ModRevision, kv.Version); err != nil {
 				t.Fatal(err)
 			}
 			key = string(kv.Key) + "\x00"

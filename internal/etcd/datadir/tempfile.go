@@ -10,10 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// diskTempDir is used for large temporary files if the default temporary directory is in memory
-// (file-hierarchy(7)).
-const diskTempDir = "/var/tmp"
-
 // minTempFree is the free space, in bytes, required to create a file in the system's temporary
 // directory. A read-only command should not use up the last free space on a host.
 const minTempFree = 64 << 20
@@ -22,7 +18,7 @@ const minTempFree = 64 << 20
 // the process exits. An empty dir means the system's temporary directory.
 func unlinkedTempFile(dir string) (*os.File, error) {
 	if dir == "" {
-		dir = TempDir("")
+		dir = durable.LargeTempDir("")
 		if err := durable.CheckFreeSpace(dir, minTempFree); err != nil {
 			return nil, i18n.Errorf("create a temporary file (set TMPDIR to use another directory): %w", err)
 		}
@@ -38,24 +34,4 @@ func unlinkedTempFile(dir string) (*os.File, error) {
 		return nil, errors.Join(i18n.Errorf("create a temporary file: %w", err), f.Close())
 	}
 	return f, nil
-}
-
-// TempDir returns the directory for temporary files that may be as large as a db. That is dir if it is
-// set. Otherwise it is the system's temporary directory, or /var/tmp if TMPDIR is unset and only
-// /var/tmp is on disk.
-func TempDir(dir string) string {
-	if dir != "" {
-		return dir
-	}
-	dir = os.TempDir()
-	if os.Getenv("TMPDIR") == "" && inMemory(dir) && !inMemory(diskTempDir) {
-		return diskTempDir
-	}
-	return dir
-}
-
-// inMemory reports whether dir is on tmpfs or ramfs. It also returns true if statfs fails.
-func inMemory(dir string) bool {
-	var s unix.Statfs_t
-	return unix.Statfs(dir, &s) != nil || int64(s.Type) == unix.TMPFS_MAGIC || int64(s.Type) == unix.RAMFS_MAGIC
 }

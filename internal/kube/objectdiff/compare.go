@@ -3,7 +3,7 @@
 // the backup would lose.
 //
 // [Compare] merges two streams of objects in key order, so it holds only one object from each in
-// memory. Package datadir/diff provides a stream for a db. Other sources can be adapted like this:
+// memory. objects.DiffFiles compares two db files. Other sources can be adapted like this:
 //
 //	before := func(ctx context.Context, visit func(objectdiff.Object) error) error {
 //		return backup.Each(ctx, "", func(o objects.Object) error {

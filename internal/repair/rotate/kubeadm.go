@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
@@ -31,7 +31,7 @@ const kubeadmPKI = "/etc/kubernetes/pki/"
 // generated CAs are unique to this host.
 func Generate(ctx context.Context, cfg cluster.Config, name, configuration string) (m *HostFiles, err error) {
 	n, _ := cfg.Node(name)
-	dir, done, err := tempdir.Make(os.TempDir(), "salvor-kubeadm-")
+	dir, done, err := durable.MakeTempDir(os.TempDir(), "salvor-kubeadm-")
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"path/filepath"
 
-	"github.com/salvor-project/salvor/internal/base/tempdir"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -22,7 +22,7 @@ func Image(ctx context.Context, dataDir, walDir, scratchDir string) (db string, 
 	if err != nil || d.DB.OK && d.Log.OK && d.Log.Value.ReachIndex <= d.DB.Value.ConsistentIndex {
 		return cmp.Or(d.Received, db), 0, nothing, err
 	}
-	work, done, err := tempdir.Make(scratchDir, "salvor-snapshot-")
+	work, done, err := durable.MakeTempDir(scratchDir, "salvor-snapshot-")
 	if err != nil {
 		return "", 0, nothing, err
 	}

@@ -14,8 +14,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
@@ -57,7 +57,7 @@ func Salvage(ctx context.Context, cfg cluster.Config, name, member, wal string, 
 	if err := os.MkdirAll(h.StatePath(), 0o700); err != nil {
 		return made, i18n.Errorf("salvage %s: %w", member, err)
 	}
-	dir, done, err := tempdir.Make(h.StatePath(), "backup-")
+	dir, done, err := durable.MakeTempDir(h.StatePath(), "backup-")
 	if err != nil {
 		return made, i18n.Errorf("salvage %s: %w", member, err)
 	}

@@ -20,8 +20,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -52,7 +52,7 @@ func Serve(ctx context.Context, s *objects.Source) (*Session, error) {
 	if err != nil {
 		return nil, i18n.Errorf("serve on loopback: %w", err)
 	}
-	dir, remove, err := tempdir.Make("", "salvor-browse-")
+	dir, remove, err := durable.MakeTempDir("", "salvor-browse-")
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
 	}

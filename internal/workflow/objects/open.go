@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/tempdir"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/collect"
 )
@@ -90,7 +90,7 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 		return err
 	}
 	defer v.Close()
-	dir, done, err := tempdir.Make(o.Scratch, "salvor-objects-")
+	dir, done, err := durable.MakeTempDir(o.Scratch, "salvor-objects-")
 	if err != nil {
 		return err
 	}

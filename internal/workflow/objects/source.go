@@ -9,9 +9,9 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
@@ -66,7 +66,7 @@ func Parse(name string) cluster.Source {
 // Open opens a source by name; docs/BROWSE.md lists the forms. It reads the whole source once
 // and keeps the keys in memory, but not the values. The caller must close the source.
 func Open(ctx context.Context, name string, o Options) (*Source, error) {
-	o.Scratch = datadir.TempDir(o.Scratch)
+	o.Scratch = durable.LargeTempDir(o.Scratch)
 	keys, err := newKeyring(o)
 	if err != nil {
 		return nil, err

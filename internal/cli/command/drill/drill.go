@@ -20,7 +20,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/tempdir"
 	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
@@ -120,7 +119,7 @@ func runDrill(ctx context.Context, sess *session.Session, v *backup.Vault, cfg c
 const demoObjectBytes = 8 << 10
 
 func runDrillScenarios(ctx context.Context, sess *session.Session, cfg cluster.Config, r *drill.Record, scenarios []string) (err error) {
-	dir, done, err := tempdir.Make(cmp.Or(workflow.ScratchDir(cfg), os.TempDir()), "salvor-drill-")
+	dir, done, err := durable.MakeTempDir(cmp.Or(workflow.ScratchDir(cfg), os.TempDir()), "salvor-drill-")
 	if err != nil {
 		return err
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/etcd/datadir/diff"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // diffOptions holds the flags of `salvor snapshot diff`.
@@ -123,7 +123,7 @@ func diffFiles(sess *session.Session, c *cobra.Command, pathA, pathB string, o d
 		return objectdiff.Summary{}, err
 	}
 	defer doneB()
-	sum, err := diff.Compare(c.Context(), left, right, visit)
+	sum, err := objects.DiffFiles(c.Context(), left, right, visit)
 	if err != nil {
 		return sum, i18n.WithHint(err, "run `salvor snapshot check` to see whether the files are intact")
 	}

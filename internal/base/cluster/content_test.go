@@ -1,18 +1,18 @@
-package content_test
+package cluster_test
 
 import (
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/etcd/datadir/content"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-func sum(t *testing.T, kvs ...*mvccpb.KeyValue) cluster.Content {
+func contentOf(t *testing.T, kvs ...*mvccpb.KeyValue) cluster.Content {
 	t.Helper()
-	h := content.NewHasher()
+	h := cluster.NewContentHasher()
 	for _, kv := range kvs {
-		if err := h.Add(kv); err != nil {
+		if err := h.Add(kv.Key, kv.Value, kv.CreateRevision, kv.ModRevision, kv.Version); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -32,7 +32,7 @@ func TestEveryFieldAffectsTheHash(t *testing.T) {
 		{{Key: []byte("a")}, {Key: []byte("b")}},
 	}
 	for i, v := range variants {
-		c := sum(t, v...)
+		c := contentOf(t, v...)
 		if c.Keys != int64(len(v)) || c.Revision != 9 {
 			t.Errorf("variant %d: got %+v, want %d keys at revision 9", i, c, len(v))
 		}
@@ -45,12 +45,12 @@ func TestEveryFieldAffectsTheHash(t *testing.T) {
 
 // TestKeyOrderAndEmptyKey checks that keys must be ascending and that the empty key is ignored.
 func TestKeyOrderAndEmptyKey(t *testing.T) {
-	if got, want := sum(t, &mvccpb.KeyValue{ModRevision: 5}, &mvccpb.KeyValue{Key: []byte("a")}), sum(t, &mvccpb.KeyValue{Key: []byte("a")}); got != want {
+	if got, want := contentOf(t, &mvccpb.KeyValue{ModRevision: 5}, &mvccpb.KeyValue{Key: []byte("a")}), contentOf(t, &mvccpb.KeyValue{Key: []byte("a")}); got != want {
 		t.Errorf("with the empty key %+v, without %+v", got, want)
 	}
-	h := content.NewHasher()
+	h := cluster.NewContentHasher()
 	for i, k := range []string{"b", "b", "a"} {
-		if err := h.Add(&mvccpb.KeyValue{Key: []byte(k)}); (err == nil) != (i == 0) {
+		if err := h.Add([]byte(k), nil, 0, 0, 0); (err == nil) != (i == 0) {
 			t.Errorf("key %d, %q: got error %v, want only the first key accepted", i, k, err)
 		}
 	}

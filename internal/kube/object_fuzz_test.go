@@ -1,4 +1,4 @@
-package datadir_test
+package kube_test
 
 import (
 	"strings"

@@ -1,6 +1,4 @@
-// Package tempdir creates temporary directories, and removes those that a killed process left behind.
-// A directory that is in use is locked, and the lock is released when its process exits.
-package tempdir
+package durable
 
 import (
 	"errors"
@@ -10,15 +8,18 @@ import (
 	"strings"
 	"syscall"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
+// lockName is the lock file in a temporary directory.
 const lockName = ".salvor-scratch"
 
-// Make creates a directory whose name begins with prefix in dir, or in os.TempDir if dir is empty. It
-// first removes directories with the same prefix that no process is using. Call done to remove the
-// new directory.
-func Make(dir, prefix string) (path string, done func() error, err error) {
+// MakeTempDir creates a directory whose name begins with prefix in dir, or in os.TempDir if dir is
+// empty. Call done to remove it. It stays locked until then or until the process exits, and unlocked
+// directories with the same prefix, which a killed process left behind, are removed first.
+func MakeTempDir(dir, prefix string) (path string, done func() error, err error) {
 	if dir == "" {
 		dir = os.TempDir()
 	}
@@ -44,11 +45,11 @@ func makeLocked(dir, prefix string) (path string, done func() error, err error) 
 	if err != nil {
 		return "", nil, errors.Join(i18n.Errorf("create temporary directory: %w", err), os.RemoveAll(path))
 	}
-	return path, func() error { return errors.Join(remove(path), lock.Close()) }, nil
+	return path, func() error { return errors.Join(removeTempDir(path), lock.Close()) }, nil
 }
 
 // sweep removes the directories that killed processes left behind: those with an unlocked lock file.
-// It skips directories that it cannot remove or that Make did not create.
+// It skips directories that it cannot remove or that MakeTempDir did not create.
 func sweep(dir, prefix string) {
 	old, err := filepath.Glob(filepath.Join(dir, prefix+"*"))
 	if err != nil {
@@ -63,15 +64,15 @@ func sweep(dir, prefix string) {
 			continue
 		}
 		if syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
-			_ = remove(p) // the next sweep retries
+			_ = removeTempDir(p) // the next sweep retries
 		}
 		_ = lock.Close() // nothing was written
 	}
 }
 
-// remove deletes a directory, with its lock file last. If it is interrupted, or a child process is
+// removeTempDir deletes a directory, with its lock file last. If it is interrupted, or a child process is
 // still writing, the lock file then marks the remainder for the next sweep.
-func remove(path string) error {
+func removeTempDir(path string) error {
 	entries, err := os.ReadDir(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -88,4 +89,28 @@ func remove(path string) error {
 		}
 	}
 	return os.RemoveAll(path)
+}
+
+// diskTempDir is used for large temporary files if the default temporary directory is in memory
+// (file-hierarchy(7)).
+const diskTempDir = "/var/tmp"
+
+// LargeTempDir returns the directory for temporary files that may be as large as a db. That is dir if
+// it is set. Otherwise it is the system's temporary directory, or /var/tmp if TMPDIR is unset and
+// only /var/tmp is on disk.
+func LargeTempDir(dir string) string {
+	if dir != "" {
+		return dir
+	}
+	dir = os.TempDir()
+	if os.Getenv("TMPDIR") == "" && inMemory(dir) && !inMemory(diskTempDir) {
+		return diskTempDir
+	}
+	return dir
+}
+
+// inMemory reports whether dir is on tmpfs or ramfs. It also returns true if statfs fails.
+func inMemory(dir string) bool {
+	var s syscall.Statfs_t
+	return syscall.Statfs(dir, &s) != nil || int64(s.Type) == unix.TMPFS_MAGIC || int64(s.Type) == unix.RAMFS_MAGIC
 }

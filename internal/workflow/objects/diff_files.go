@@ -1,5 +1,4 @@
-// Package diff compares the Kubernetes objects in two etcd db files.
-package diff
+package objects
 
 import (
 	"context"
@@ -10,11 +9,11 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 )
 
-// Compare calls visit for every key that differs between a and b, in ascending byte order, and
+// DiffFiles calls visit for every key that differs between a and b, in ascending byte order, and
 // returns a summary. Each side's path is a snapshot file or a stopped member's db, and revision 0
 // means the latest. An error from visit stops the comparison and is returned unchanged. Damage is
 // also an error.
-func Compare(ctx context.Context, a, b objectdiff.Side, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
+func DiffFiles(ctx context.Context, a, b objectdiff.Side, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
 	for _, side := range []*objectdiff.Side{&a, &b} {
 		db, err := datadir.ReadMetadata(ctx, side.Path)
 		if err != nil {
@@ -24,12 +23,13 @@ func Compare(ctx context.Context, a, b objectdiff.Side, visit func(objectdiff.Ch
 			side.Revision = db.Revision
 		}
 	}
-	s, err := objectdiff.Compare(ctx, stream(a), stream(b), visit)
+	s, err := objectdiff.Compare(ctx, dbStream(a), dbStream(b), visit)
 	s.A, s.B = a, b
 	return s, err
 }
 
-func stream(side objectdiff.Side) objectdiff.Stream {
+// dbStream returns the live keys of a db file.
+func dbStream(side objectdiff.Side) objectdiff.Stream {
 	return func(ctx context.Context, visit func(objectdiff.Object) error) error {
 		return datadir.Each(ctx, side.Path, side.Revision, func(kv *mvccpb.KeyValue) error {
 			return visit(objectdiff.Object{

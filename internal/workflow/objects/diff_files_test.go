@@ -1,4 +1,4 @@
-package diff_test
+package objects_test
 
 import (
 	"bytes"
@@ -14,14 +14,15 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/salvor-project/salvor/internal/etcd/datadir/diff"
-	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // store builds a db in etcd's format, one revision at a time.
@@ -118,7 +119,7 @@ func configMap(t testing.TB, namespace, name, data string) (key, value string) {
 func compare(t testing.TB, a, b objectdiff.Side) ([]objectdiff.Change, objectdiff.Summary) {
 	t.Helper()
 	var got []objectdiff.Change
-	s, err := diff.Compare(t.Context(), a, b, func(c objectdiff.Change) error { got = append(got, c); return nil })
+	s, err := objects.DiffFiles(t.Context(), a, b, func(c objectdiff.Change) error { got = append(got, c); return nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +145,7 @@ func pair(t *testing.T) (a, b *store) {
 	return a, b
 }
 
-func TestCompare(t *testing.T) {
+func TestDiffFiles(t *testing.T) {
 	left, right := pair(t)
 	a, b := left.write(), right.write()
 	got, sum := compare(t, a, b)
@@ -192,12 +193,12 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-func TestWriters(t *testing.T) {
+func TestDiffWriters(t *testing.T) {
 	left, right := pair(t)
 	a, b := left.write(), right.write()
 	var text, doc bytes.Buffer
 	w, j := objectdiff.NewText(&text), objectdiff.NewJSON(&doc)
-	sum, err := diff.Compare(t.Context(), a, b, func(c objectdiff.Change) error { return errors.Join(w.Change(c), j.Change(c)) })
+	sum, err := objects.DiffFiles(t.Context(), a, b, func(c objectdiff.Change) error { return errors.Join(w.Change(c), j.Change(c)) })
 	if err := errors.Join(err, w.Summary(sum), j.Summary(sum)); err != nil {
 		t.Fatal(err)
 	}
@@ -224,8 +225,8 @@ func TestWriters(t *testing.T) {
 	}
 }
 
-// TestDamage checks that unreadable keys are never reported as deleted.
-func TestDamage(t *testing.T) {
+// TestDiffOfDamagedFile checks that unreadable keys are never reported as deleted.
+func TestDiffOfDamagedFile(t *testing.T) {
 	a, b := newStore(t), newStore(t)
 	for i := range 2000 {
 		for _, s := range []*store{a, b} {
@@ -243,13 +244,13 @@ func TestDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := 0
-	if _, err := diff.Compare(t.Context(), left, right, func(objectdiff.Change) error { n++; return nil }); err == nil || n > 0 {
+	if _, err := objects.DiffFiles(t.Context(), left, right, func(objectdiff.Change) error { n++; return nil }); err == nil || n > 0 {
 		t.Errorf("got %d changes, %v; want none and an error", n, err)
 	}
 }
 
-// BenchmarkCompare compares two dbs of 100,000 objects each.
-func BenchmarkCompare(t *testing.B) {
+// BenchmarkDiffFiles compares two dbs of 100,000 objects each.
+func BenchmarkDiffFiles(t *testing.B) {
 	a, b := newStore(t), newStore(t)
 	_, value := configMap(t, "ns", "name", strings.Repeat("x", 300))
 	for i := range 100_000 {

@@ -1,4 +1,4 @@
-package tempdir_test
+package durable_test
 
 import (
 	"bufio"
@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/base/tempdir"
+	"github.com/salvor-project/salvor/internal/base/durable"
 )
 
 // TestMain lets the test binary act as the process that gets killed.
 func TestMain(m *testing.M) {
 	if dir := os.Getenv("SALVOR_SCRATCH_DIR"); dir != "" {
-		path, _, err := tempdir.Make(dir, "copy-")
+		path, _, err := durable.MakeTempDir(dir, "copy-")
 		if err != nil {
 			os.Exit(1)
 		}
@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestMakeRemovesOnlyLeftovers(t *testing.T) {
+func TestMakeTempDirRemovesOnlyLeftovers(t *testing.T) {
 	dir := t.TempDir()
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), "SALVOR_SCRATCH_DIR="+dir)
@@ -54,7 +54,7 @@ func TestMakeRemovesOnlyLeftovers(t *testing.T) {
 	if err := os.Mkdir(early, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	ours, done, err := tempdir.Make(dir, "copy-")
+	ours, done, err := durable.MakeTempDir(dir, "copy-")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func TestMakeRemovesOnlyLeftovers(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = cmd.Wait() // killed
-	_, done2, err := tempdir.Make(dir, "copy-")
+	_, done2, err := durable.MakeTempDir(dir, "copy-")
 	if err != nil {
 		t.Fatal(err)
 	}
