@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -61,12 +62,7 @@ func (j logEvaluator) await(ctx context.Context, t target.Target) raftlog.Status
 		// Wait if the member has applied more than the target holds, or if a segment vanished while
 		// it was being read.
 		coming := err == nil && j.live.OK && s.Last < j.live.Value.AppliedIndex || errors.Is(err, target.ErrNotFound)
-		if !coming || time.Since(begin) > j.every+raftlog.Slack+time.Second {
-			return s
-		}
-		select {
-		case <-time.After(time.Second / 2):
-		case <-ctx.Done():
+		if !coming || time.Since(begin) > j.every+raftlog.Slack+time.Second || wait.Sleep(ctx, time.Second/2) != nil {
 			return s
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // rateLimiter limits throughput to a number of bytes per second. Callers are served in order.
@@ -22,10 +24,5 @@ func (p *rateLimiter) wait(ctx context.Context, n int64) {
 	at := p.next
 	p.next = p.next.Add(time.Duration(float64(n) / float64(p.rate) * float64(time.Second)))
 	p.mu.Unlock()
-	t := time.NewTimer(at.Sub(now))
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
+	_ = wait.Sleep(ctx, at.Sub(now)) // the caller notices that ctx has ended
 }

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/backoff"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // Client returns a client for the named members, or for all members if none is named. It does not
@@ -83,29 +84,19 @@ func (c *Cluster) readyThrough(ctx context.Context, name string) error {
 	defer client.Close()
 	ctx, end := context.WithTimeout(ctx, readyTimeout) // the member may have crashed
 	defer end()
-	for {
+	for range wait.Every(ctx, 20*time.Millisecond) {
 		try, cancel := context.WithTimeout(ctx, 2*time.Second)
 		_, err = client.Get(clientv3.WithRequireLeader(try), "ready")
 		cancel()
-		if err == nil || ctx.Err() != nil {
-			return errors.Join(err, ctx.Err())
+		if err == nil {
+			break
 		}
-		pause(ctx, 20*time.Millisecond)
 	}
+	return errors.Join(err, ctx.Err())
 }
 
 // readyTimeout is how long a member may take to start serving.
 const readyTimeout = 30 * time.Second
-
-// pause sleeps until d has passed or ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
-	}
-}
 
 // Leader returns the name of the leader. It queries all members concurrently, so that a dead member
 // does not delay the result.
@@ -158,10 +149,9 @@ func (c *Cluster) MoveLeader(ctx context.Context, to string) error {
 		if err == nil {
 			err = c.moveLeader(ctx, now, to)
 		}
-		if ctx.Err() != nil {
+		if wait.Sleep(ctx, 50*time.Millisecond) != nil {
 			return i18n.Errorf("make %s the leader: %w", to, errors.Join(err, ctx.Err()))
 		}
-		pause(ctx, 50*time.Millisecond)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -42,7 +43,7 @@ func (a *Aftermath) cutPower(ctx context.Context, c *Cluster, w *Writer) error {
 	if err := w.WaitAcked(ctx, 50); err != nil {
 		return err
 	}
-	pause(ctx, 50*time.Millisecond) // m1 flushes
+	_ = wait.Sleep(ctx, 50*time.Millisecond) // m1 flushes
 	if err := c.Kill("m1"); err != nil {
 		return err
 	}

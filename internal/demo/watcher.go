@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // Watch is the outcome of a watch so far.
@@ -112,7 +113,7 @@ func (w *Watcher) run(ctx context.Context) {
 		if w.watchMember(ctx, names[i%len(names)]) {
 			return
 		}
-		pause(ctx, 50*time.Millisecond)
+		_ = wait.Sleep(ctx, 50*time.Millisecond)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // witnessEvery is the interval between updates of the witness file.
@@ -19,7 +20,7 @@ func (w *Writer) keepWitness(ctx context.Context) error {
 		if err := w.writeWitness(); err != nil {
 			return err
 		}
-		pause(ctx, witnessEvery)
+		_ = wait.Sleep(ctx, witnessEvery)
 	}
 	return nil
 }

@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // worker writes objects one at a time. No two workers write the same object.
@@ -46,7 +48,7 @@ func (k *worker) run(ctx context.Context) error {
 		if err := k.write(ctx, o); err != nil {
 			return err
 		}
-		pause(ctx, writeInterval)
+		_ = wait.Sleep(ctx, writeInterval)
 	}
 	return nil
 }
@@ -103,7 +105,7 @@ func (k *worker) write(ctx context.Context, o *workerObject) error {
 		if err != nil || done {
 			return err
 		}
-		pause(ctx, retryAfter)
+		_ = wait.Sleep(ctx, retryAfter)
 	}
 	return nil
 }

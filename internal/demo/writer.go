@@ -9,6 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -169,7 +170,7 @@ func (w *Writer) WaitAcked(ctx context.Context, n int) error {
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return i18n.Errorf("wait for %d writes (got %d): %w", n, w.Stats().Acked-goal+n, err)
 		}
-		pause(ctx, 10*time.Millisecond)
+		_ = wait.Sleep(ctx, 10*time.Millisecond)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // Errors that callers can test for with errors.Is.
@@ -81,28 +82,15 @@ func Expired(ctx context.Context) bool {
 // retry calls try until it succeeds, returns an error that is not retryable, or limit has passed. Each
 // attempt has a timeout of 5 s, and one that times out is always retried.
 func retry(ctx context.Context, limit time.Duration, retryable func(error) bool, try func(context.Context) error) error {
-	end := time.Now().Add(limit)
-	for {
+	var err error
+	for range wait.UpTo(ctx, limit, 250*time.Millisecond) {
 		one, cancel := context.WithTimeout(ctx, 5*time.Second)
-		err := try(one)
+		err = try(one)
 		late := Expired(one)
 		cancel()
-		if err == nil || ctx.Err() != nil || time.Now().After(end) || (!late && !retryable(err)) {
-			return err
-		}
-		if serr := sleep(ctx, 250*time.Millisecond); serr != nil {
-			return err
+		if err == nil || !late && !retryable(err) {
+			break
 		}
 	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-t.C:
-		return nil
-	}
+	return err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // changeTimeout is how long a membership change is retried after transient errors. It is well over
@@ -123,7 +124,7 @@ func (c *Client) Promote(ctx context.Context, id cluster.ID, appliedIndex func(c
 			return i18n.Errorf("promote learner %s: %w: it has been at raft index %d for %s; check its logs and its network connection to the leader",
 				id, ErrLearnerStuck, seen, promoteStall)
 		}
-		if serr := sleep(ctx, 250*time.Millisecond); serr != nil {
+		if serr := wait.Sleep(ctx, 250*time.Millisecond); serr != nil {
 			return wrapError(i18n.Textf("promote learner %s", id), err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/drill"
 	"github.com/salvor-project/salvor/internal/base/cron"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 )
@@ -36,7 +37,7 @@ func (w *agentWork) startDrills(ctx context.Context) (text func() string, stop f
 	var err error
 	if d.schedule, err = cron.Parse(w.cfg.Drill.Schedule); err == nil {
 		wg.Go(func() {
-			for more := true; more; more = pause(ctx, min(slowInterval, time.Until(d.schedule.Next(time.Now().UTC())))) {
+			for more := true; more; more = wait.Sleep(ctx, min(slowInterval, time.Until(d.schedule.Next(time.Now().UTC())))) == nil {
 				if err := d.round(ctx); err != nil && ctx.Err() == nil && !d.broken {
 					d.broken = d.notify(ctx, d.cfg, agent.Event{Event: "drill"}, i18n.New("drill.impossible", err))
 				}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // keyPoll is how often an agent reads salvor.yaml for changed keys.
@@ -37,7 +38,7 @@ func (w *Workflow) RunAgentWithKeys(ctx context.Context, cfg cluster.Config, ran
 // awaitNewKeys returns the vault with its new keys once they are usable, or nil if ctx ends.
 func (w *Workflow) awaitNewKeys(ctx context.Context, current cluster.Vault, passphrase []byte, load func() (cluster.Config, error)) *cluster.Vault {
 	var reported string
-	for pause(ctx, keyPoll) {
+	for wait.Sleep(ctx, keyPoll) == nil {
 		cfg, err := load()
 		if err != nil || cfg.Vault == nil {
 			continue // it may be half written

@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -57,7 +58,7 @@ func (w *Workflow) Bake(ctx context.Context, fleet *rpc.Fleet, long, every time.
 			v.Checks, v.Passed = append(v.Checks, pastFailures...), len(now)+len(pastFailures) == 0
 			return v, nil
 		}
-		pause(ctx, min(every, long-time.Since(began)))
+		_ = wait.Sleep(ctx, min(every, long-time.Since(began)))
 	}
 }
 

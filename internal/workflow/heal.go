@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/engine/heal"
 	"github.com/salvor-project/salvor/internal/engine/observe"
@@ -55,7 +56,7 @@ func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Ho
 	defer fleet.Close()
 	h.state, w.NoCanary = status.State, true
 	w.log("self-healing started on %s; allowed repairs: %v", h.me, cfg.Heal.May)
-	for pause(ctx, h.untilNextCheck()) {
+	for wait.Sleep(ctx, h.untilNextCheck()) == nil {
 		if h.stillHealthy(ctx, fleet) {
 			h.followPool(ctx)
 			continue

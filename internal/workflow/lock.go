@@ -1,10 +1,12 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
@@ -16,16 +18,13 @@ const orphanLimit = 10 * time.Second
 // Lock locks all reachable hosts for a case. It waits briefly for locks left over from an earlier
 // run of the same case. A lock held for another case is an immediate error.
 func Lock(ctx context.Context, fleet *rpc.Fleet, caseName string) error {
-	for end := time.Now().Add(orphanLimit); ; {
-		err := fleet.Lock(ctx, transport.NewOwner(caseName))
+	var err error
+	for range wait.UpTo(ctx, orphanLimit, 100*time.Millisecond) {
+		err = fleet.Lock(ctx, transport.NewOwner(caseName))
 		var held *transport.LockedError
-		if !errors.As(err, &held) || held.Owner.Case != caseName && held.Owner.PID != 0 || time.Now().After(end) {
+		if !errors.As(err, &held) || held.Owner.Case != caseName && held.Owner.PID != 0 {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(100 * time.Millisecond):
-		}
 	}
+	return cmp.Or(ctx.Err(), err)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/observe"
@@ -241,7 +242,7 @@ func (w *Workflow) AwaitOff(ctx context.Context, fleet *rpc.Fleet, caseDir casef
 			w.print("%s", i18n.New("power.killed", strings.Join(k.Pods, ", ")))
 		}
 	}
-	for end := time.Now().Add(3 * time.Minute); err == nil && pause(ctx, time.Second); {
+	for end := time.Now().Add(3 * time.Minute); err == nil && wait.Sleep(ctx, time.Second) == nil; {
 		up := stillOn(ctx, fleet)
 		if len(up) == 0 && ctx.Err() == nil {
 			w.print("%s", i18n.New("power.off"))

@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/daemon/ups"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -89,7 +90,7 @@ func (u *upsController) flushEvents() {
 
 func (u *upsController) follow(ctx context.Context) {
 	var onBattery, backedUp, off bool
-	for tries := 0; pause(ctx, 200*time.Millisecond); {
+	for tries := 0; wait.Sleep(ctx, 200*time.Millisecond) == nil; {
 		switch want := u.want(); {
 		case want == ups.Prepare && !onBattery && !u.saved.Stopped:
 			u.enqueue("power", i18n.New("ups.battery", u.runtimeNeeded()))
@@ -178,7 +179,7 @@ func (u *upsController) sendEvents(ctx context.Context) {
 
 func (u *upsController) read(ctx context.Context) {
 	const maxFailures = 5
-	for failures := 0; pause(ctx, time.Second); {
+	for failures := 0; wait.Sleep(ctx, time.Second) == nil; {
 		r, err := ups.Read(ctx, u.cfg.Power.UPS)
 		if err != nil {
 			if failures++; failures == maxFailures {
@@ -211,7 +212,7 @@ func (u *upsController) runUnless(ctx context.Context, overtaken func() bool, do
 					u.enqueue("power", i18n.New("ups.failed", err))
 				}
 				u.failed = err.Error()
-				pause(ctx, 5*time.Second)
+				_ = wait.Sleep(ctx, 5*time.Second)
 			}
 			return err == nil
 		case <-time.After(100 * time.Millisecond):

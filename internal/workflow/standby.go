@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/daemon/standby"
@@ -183,7 +184,8 @@ func (s *Standby) Follow(ctx context.Context) {
 	for _, h := range s.Primary.ControlPlanes().Hosts {
 		wg.Go(func() { s.guard(ctx, h) })
 	}
-	for more, alerted := true, false; more; more = pause(ctx, s.every()) {
+	alerted := false
+	for range wait.Every(ctx, s.every()) {
 		if state, err := s.stateDir.Read(); err == nil && !state.Fenced.IsZero() {
 			continue
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/daemon/standby"
 	"github.com/salvor-project/salvor/internal/engine/observe"
@@ -22,7 +23,7 @@ import (
 
 // guard disables a host of the primary as soon as it responds, if it is still pending from a fence.
 func (s *Standby) guard(ctx context.Context, h cluster.Host) {
-	for alerted := false; pause(ctx, 300*time.Millisecond); {
+	for alerted := false; wait.Sleep(ctx, 300*time.Millisecond) == nil; {
 		state, _ := s.stateDir.Read() // Follow reports the error
 		if at := sshdOf(h); !slices.Contains(state.Pending, h.Name) || at != "" && !nodehealth.Probe(ctx, map[string]string{at: at})[at] {
 			continue
@@ -33,7 +34,7 @@ func (s *Standby) guard(ctx context.Context, h cluster.Host) {
 				e, alerted = critical("fenced-recovery", h.Name), false
 			}
 			s.notify(ctx, s.Primary, e, i18n.New("standby.disabled", h.Name))
-		} else if pause(ctx, 2*time.Second) && !alerted && (sshdOf(h) != "" || !errors.Is(err, ErrUnobserved)) {
+		} else if wait.Sleep(ctx, 2*time.Second) == nil && !alerted && (sshdOf(h) != "" || !errors.Is(err, ErrUnobserved)) {
 			alerted = s.notify(ctx, s.Primary, critical("fenced", h.Name), i18n.New("standby.undisabled", h.Name, err))
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/observe"
@@ -51,10 +52,7 @@ func verifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 		if v.Passed || time.Since(well) > timeout || ctx.Err() != nil {
 			return v, ctx.Err()
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
+		_ = wait.Sleep(ctx, pause) // the next round reports that ctx has ended
 	}
 }
 

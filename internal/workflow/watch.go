@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -75,7 +76,7 @@ func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
 	var certificates string
 	var read time.Time
 	var seen Observation
-	for more := true; more; more = pause(ctx, x.every) {
+	for range wait.Every(ctx, x.every) {
 		identity := seen.Facts.Identity // listing a vault is too slow to repeat each time
 		if time.Since(read) > slowInterval || seen.Diagnosis.Replaced() {
 			identity = x.expectedIdentity(ctx, x.cfg)
@@ -94,7 +95,7 @@ func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
 }
 
 func (x *watcher) watchVault(ctx context.Context) {
-	for more := true; more; more = pause(ctx, slowInterval) {
+	for range wait.Every(ctx, slowInterval) {
 		v, err := OpenVault(x.cfg, backup.Options{})
 		if err == nil {
 			x.refreshMetrics(ctx, v)
@@ -103,15 +104,6 @@ func (x *watcher) watchVault(ctx context.Context) {
 		if err != nil {
 			x.log("%v", err)
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube/client"
@@ -155,15 +156,11 @@ users: [{name: drill, user: {token: "` + token + `"}}]`)} {
 }
 
 func until(ctx context.Context, try func() error) error {
-	for {
-		err := try()
-		if err == nil {
+	var err error
+	for range wait.Every(ctx, 100*time.Millisecond) {
+		if err = try(); err == nil {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
-			return i18n.Errorf("%w; last error: %w", context.Cause(ctx), err)
-		case <-time.After(100 * time.Millisecond):
-		}
 	}
+	return i18n.Errorf("%w; last error: %w", context.Cause(ctx), err)
 }

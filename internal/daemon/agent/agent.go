@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cron"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // Work is the work that an agent schedules.
@@ -186,8 +187,8 @@ func (a *Agent) Run(ctx context.Context) error {
 		at := a.nextRun(ctx, due, jitter, now)
 		a.busy.Unlock()
 		a.update(func(s *Status) { s.Due, s.Next = due, at })
-		if wait := at.Sub(now); wait > 0 {
-			if err := sleep(ctx, min(wait, maxSleep)); err != nil {
+		if left := at.Sub(now); left > 0 {
+			if err := wait.Sleep(ctx, min(left, maxSleep)); err != nil {
 				return err
 			}
 			continue
@@ -285,7 +286,7 @@ func (a *Agent) round(ctx context.Context, due time.Time, rank int) error {
 	a.update(func(s *Status) { s.Taken = time.Time{} })
 	if err != nil {
 		a.c.Log("cannot acquire the backup lease, possibly because etcd has no quorum: %v; continuing after the agents of lower rank", err)
-		if err := sleep(ctx, time.Duration(rank)*a.c.Stagger); err != nil {
+		if err := wait.Sleep(ctx, time.Duration(rank)*a.c.Stagger); err != nil {
 			return err
 		}
 	}
@@ -333,18 +334,4 @@ func (a *Agent) acquire(ctx context.Context) (Lease, error) {
 		return nil, nil
 	}
 	return a.c.Acquire(ctx)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

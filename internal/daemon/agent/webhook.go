@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // Webhook returns a Notify function that posts an event to the URL in a file, with up to three
@@ -37,7 +38,7 @@ func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context
 			return i18n.Errorf("encode webhook event: %w", err)
 		}
 		for try := range 3 {
-			if err = sleep(ctx, time.Duration(try)*time.Second); err != nil {
+			if err = wait.Sleep(ctx, time.Duration(try)*time.Second); err != nil {
 				return err
 			}
 			if err = post(ctx, client, format, to, body); err == nil {

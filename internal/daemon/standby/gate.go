@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
@@ -36,7 +37,8 @@ func (g Gate) Wait(ctx context.Context, report func(i18n.Text)) error {
 		return gateFailed(err)
 	}
 	c.Close()
-	for shut, end := false, time.Now().Add(g.Timeout); ; {
+	shut, end := false, time.Now().Add(g.Timeout)
+	for range wait.Every(ctx, time.Second) {
 		at, serves, err := g.ask(ctx)
 		switch {
 		case ctx.Err() != nil:
@@ -54,11 +56,8 @@ func (g Gate) Wait(ctx context.Context, report func(i18n.Text)) error {
 			report(i18n.New("standby.gate-unsure", err))
 			return nil
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
 	}
+	return ctx.Err()
 }
 
 func gateFailed(err error) error {

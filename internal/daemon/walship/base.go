@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -22,7 +23,7 @@ func (p progress) baseNeeded() uint64 {
 func (s *Shipper) maintainBase(ctx context.Context) {
 	var trouble errorLog
 	var checked time.Time
-	for wait := time.Second; pause(ctx, wait); {
+	for delay := time.Second; wait.Sleep(ctx, delay) == nil; {
 		v := s.currentView()
 		need, have := uint64(0), uint64(math.MaxUint64)
 		for _, l := range s.lanes {
@@ -31,18 +32,18 @@ func (s *Shipper) maintainBase(ctx context.Context) {
 		}
 		satisfied := need <= have && time.Since(checked) < s.Round
 		if !v.ships() || need == 0 || satisfied {
-			wait = time.Second
+			delay = time.Second
 			continue
 		}
 		checked = time.Now()
 		err := s.ensureBase(ctx, v.Timeline, need)
-		if err != nil && wait > s.Round {
+		if err != nil && delay > s.Round {
 			for _, l := range s.lanes {
 				l.update(v.Timeline, func(p *progress) { p.baseless = p.baseNeeded() > p.based })
 			}
 		}
-		if wait = min(2*wait, 30*s.Round); err == nil {
-			wait = time.Second
+		if delay = min(2*delay, 30*s.Round); err == nil {
+			delay = time.Second
 		}
 		trouble.note(s, i18n.Textf("taking a base backup"), err)
 	}

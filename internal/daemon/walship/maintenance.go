@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -23,7 +24,7 @@ func (l *lane) maintain(ctx context.Context) {
 	var of session
 	var tended time.Time
 	var state *maintenance
-	for pause(ctx, min(l.Round, time.Second)) {
+	for wait.Sleep(ctx, min(l.Round, time.Second)) == nil {
 		v := l.currentView()
 		// One extra round finds out whether another agent has taken over from a silent member.
 		probe := v.silent(takeoverGrace) && tended.Sub(v.answered) < takeoverGrace

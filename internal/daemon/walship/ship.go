@@ -127,16 +127,6 @@ func (s *Shipper) follow(v view, from uint64) *datadir.Follower {
 	return datadir.Follow(v.cluster, from, s.Member.WAL(), s.spoolDir(v))
 }
 
-// pause waits for d. It returns false if ctx is done first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // errorLog logs an error when it first occurs and when it clears, rather than on every attempt.
 type errorLog struct{ failing bool }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -31,7 +32,7 @@ func (s *Shipper) spoolDir(v view) string {
 // spool keeps the files and marks that a target still lacks.
 func (s *Shipper) spool(ctx context.Context) {
 	var trouble errorLog
-	for pause(ctx, min(s.Round, 2*time.Second)) {
+	for wait.Sleep(ctx, min(s.Round, 2*time.Second)) == nil {
 		v, settled := s.currentView(), uint64(math.MaxUint64)
 		if v.Timeline == "" {
 			continue

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
@@ -74,7 +75,7 @@ func (s *Shipper) sendAlerts(ctx context.Context) {
 	// private are the targets with an alert that could not be recorded in etcd. No other
 	// agent knows of it, so this one has to resolve it, with or without the lease.
 	private := map[string]bool{}
-	for s.Notify != nil && pause(ctx, time.Second) {
+	for s.Notify != nil && wait.Sleep(ctx, time.Second) == nil {
 		v := s.currentView()
 		if v.ships() && time.Since(v.shipping) < s.Round/6 { // let it catch up first
 			continue
@@ -102,7 +103,7 @@ func (s *Shipper) sendAlerts(ctx context.Context) {
 			}
 			err := s.Notify(ctx, one)
 			if trouble.note(s, i18n.Textf("calling the webhook"), err); err != nil {
-				pause(ctx, s.Round/6)
+				_ = wait.Sleep(ctx, s.Round/6)
 				break
 			}
 			sent[one.Target] = now

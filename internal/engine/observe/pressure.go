@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // stealWindow is how long CPU time is sampled to measure the steal time.
@@ -88,10 +89,8 @@ func (m localHost) steal(ctx context.Context) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	select {
-	case <-ctx.Done():
-		return 0, ctx.Err()
-	case <-time.After(stealWindow):
+	if err := wait.Sleep(ctx, stealWindow); err != nil {
+		return 0, err
 	}
 	allThen, stolenThen, err := m.cpuTimes()
 	if err != nil {

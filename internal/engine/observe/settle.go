@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // A status is a single sample: an election, a busy host or a write between two reads can look like a
@@ -36,11 +37,8 @@ func settle(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.
 		if settled || round > settleRounds && !extraRound {
 			return
 		}
-		if doubted {
-			select {
-			case <-ctx.Done():
-			case <-time.After(settlePause):
-			}
+		if doubted && wait.Sleep(ctx, settlePause) != nil {
+			return
 		}
 		if end, ok := ctx.Deadline(); ctx.Err() != nil || ok && time.Until(end) < minRetryTime {
 			return

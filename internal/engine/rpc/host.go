@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -65,18 +66,15 @@ func (h *Host) Client(ctx context.Context) (*transport.Client, error) {
 // relock takes a lock again on a new connection. It retries because the server of the broken
 // connection holds the lock until it notices that its client is gone.
 func relock(ctx context.Context, c *transport.Client, owner transport.Owner) error {
-	for end := time.Now().Add(transport.StaleLockTimeout); ; {
-		err := c.Lock(ctx, owner)
+	var err error
+	for range wait.UpTo(ctx, transport.StaleLockTimeout, 200*time.Millisecond) {
+		err = c.Lock(ctx, owner)
 		var held *transport.LockedError
-		if !errors.As(err, &held) || held.Owner.PID != owner.PID || held.Owner.Hostname != owner.Hostname || held.Owner.Case != owner.Case || time.Now().After(end) {
+		if !errors.As(err, &held) || held.Owner.PID != owner.PID || held.Owner.Hostname != owner.Hostname || held.Owner.Case != owner.Case {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return errors.Join(err, ctx.Err())
-		case <-time.After(200 * time.Millisecond):
-		}
 	}
+	return errors.Join(err, ctx.Err())
 }
 
 // Lock takes the host's lock for as long as this Host is open.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -30,7 +31,7 @@ func (r *Runner) awaitBoot(ctx context.Context, s plan.Step) error {
 		if state, _, err = r.done(ctx, s); state == action.Yes {
 			return r.lockOne(ctx, h)
 		}
-		if err := pause(ctx, 500*time.Millisecond); err != nil {
+		if err := wait.Sleep(ctx, 500*time.Millisecond); err != nil {
 			return err
 		}
 	}

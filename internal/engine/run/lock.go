@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
@@ -92,14 +93,13 @@ func (r *Runner) lockOne(ctx context.Context, h *rpc.Host) error {
 	if h.IsRemote() {
 		limit = transport.StaleLockTimeout
 	}
-	for end := time.Now().Add(limit); ; {
-		err := h.Lock(ctx, transport.NewOwner(r.Case.Name()))
+	var err error
+	for range wait.UpTo(ctx, limit, 100*time.Millisecond) {
+		err = h.Lock(ctx, transport.NewOwner(r.Case.Name()))
 		var held *transport.LockedError
-		if !errors.As(err, &held) || (held.Owner.Case != r.Case.Name() && held.Owner.PID != 0) || time.Now().After(end) {
+		if !errors.As(err, &held) || (held.Owner.Case != r.Case.Name() && held.Owner.PID != 0) {
 			return err
 		}
-		if perr := pause(ctx, 100*time.Millisecond); perr != nil {
-			return errors.Join(err, perr)
-		}
 	}
+	return errors.Join(err, ctx.Err())
 }

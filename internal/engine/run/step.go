@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -23,7 +24,7 @@ func (r *Runner) step(ctx context.Context, s plan.Step) error {
 	var err error
 	for n := range maxAttempts {
 		if n > 0 {
-			if err := pause(ctx, time.Duration(n)*500*time.Millisecond); err != nil {
+			if err := wait.Sleep(ctx, time.Duration(n)*500*time.Millisecond); err != nil {
 				return err
 			}
 		}
@@ -141,13 +142,4 @@ func (r *Runner) client(ctx context.Context, name string) (*transport.Client, er
 		return nil, err
 	}
 	return h.Client(ctx)
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/coreos/go-semver/semver"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/client/pkg/v3/types"
-	"go.etcd.io/etcd/pkg/v3/wait"
+	etcdwait "go.etcd.io/etcd/pkg/v3/wait"
 	"go.etcd.io/etcd/server/v3/auth"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3alarm"
@@ -26,6 +26,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // minLeaseTTL is the shortest TTL, in seconds, that etcd grants with its default election timeout
@@ -70,7 +71,7 @@ type replayer struct {
 	lg      *zap.Logger
 	alarms  *v3alarm.AlarmStore
 	users   auth.AuthStore
-	waiters wait.Wait
+	waiters etcdwait.Wait
 	// unrestricted is true while auth is disabled and no alarm is active. applierOnly disables
 	// applyDirect, for tests.
 	unrestricted, applierOnly bool
@@ -107,7 +108,7 @@ func openReplayer(ctx context.Context, path string, size int64) (r *replayer, er
 		return nil, err
 	}
 	users := auth.NewAuthStore(lg, schema.NewAuthBackend(lg, r.be), tokens, bcryptCost)
-	r.alarms, r.users, r.waiters = alarms, users, wait.New()
+	r.alarms, r.users, r.waiters = alarms, users, etcdwait.New()
 	r.applier = apply.NewUberApplier(apply.ApplierOptions{
 		Logger: lg, KV: r.kv, AlarmStore: alarms, AuthStore: users, Lessor: r.lessor, Cluster: group,
 		RaftStatus: r, SnapshotServer: r, ConsistentIndex: r.index, Backend: r.be,
@@ -136,7 +137,7 @@ var errCompaction = i18n.Errorf("compaction did not finish within %s: etcd's sto
 func (r *replayer) waitResumedCompaction(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, compactionTimeout, errCompaction)
 	defer cancel()
-	for {
+	for range wait.Every(ctx, 2*time.Millisecond) {
 		tx := r.be.ReadTx()
 		tx.RLock()
 		scheduled, _ := mvcc.UnsafeReadScheduledCompact(tx)
@@ -145,12 +146,8 @@ func (r *replayer) waitResumedCompaction(ctx context.Context) error {
 		if finished >= scheduled {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(2 * time.Millisecond):
-		}
 	}
+	return context.Cause(ctx)
 }
 
 // waitCompaction waits for an applied compaction to finish.

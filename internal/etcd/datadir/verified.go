@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // verifiedFormat must be increased whenever the checks on a snapshot change, so that the results
@@ -89,10 +90,8 @@ func settledFileID(ctx context.Context, path string) (durable.FileID, error) {
 		if err != nil || id.Settled(time.Now().UnixNano()) {
 			return id, err
 		}
-		select {
-		case <-ctx.Done():
-			return id, ctx.Err()
-		case <-time.After(5 * time.Millisecond):
+		if err := wait.Sleep(ctx, 5*time.Millisecond); err != nil {
+			return id, err
 		}
 	}
 }

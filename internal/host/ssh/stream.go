@@ -15,6 +15,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
@@ -44,15 +45,13 @@ type stream struct {
 // more than once. If the host refuses the session, start retries briefly, because sshd may still be
 // cleaning up a session that has just ended.
 func (c *conn) start(ctx context.Context, o Options, args []string, release func()) (*stream, error) {
-	for wait := 10 * time.Millisecond; ; wait *= 2 {
+	for delay := 10 * time.Millisecond; ; delay *= 2 {
 		s, err := c.tryStart(ctx, o, args, release)
-		if err == nil || !isSessionLimit(err) || wait > 200*time.Millisecond {
+		if err == nil || !isSessionLimit(err) || delay > 200*time.Millisecond {
 			return s, err
 		}
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, delay) != nil {
 			return nil, context.Cause(ctx)
-		case <-time.After(wait):
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // busyWait is how long a receiver waits for an earlier receiver of the same path, which may not
@@ -20,7 +21,8 @@ const busyWait = 5 * time.Second
 
 // inspect hashes the destination if it exists. Otherwise it locks and hashes PATH.part, if any.
 func (r *receiver) inspect(ctx context.Context) error {
-	for deadline := time.Now().Add(busyWait); ; {
+	deadline := time.Now().Add(busyWait)
+	for range wait.Every(ctx, 50*time.Millisecond) {
 		if _, err := os.Lstat(r.path); err == nil {
 			r.exists, r.complete = true, true
 			return r.scan(ctx, r.path)
@@ -39,12 +41,8 @@ func (r *receiver) inspect(ctx context.Context) error {
 		case time.Now().After(deadline):
 			return &Failure{Code: CodeBusy, Hint: i18n.Textf("wait for the other transfer to finish"), Err: i18n.Errorf("another transfer is writing to %s", r.part())}
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(50 * time.Millisecond):
-		}
 	}
+	return ctx.Err()
 }
 
 // openPart opens and locks an existing PATH.part. EWOULDBLOCK means that another receiver holds

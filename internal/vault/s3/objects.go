@@ -12,6 +12,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -280,12 +281,10 @@ func (t *Target) deleteVersion(ctx context.Context, key, id string) error {
 	// Servers also report an object lock as "access denied", so check for one.
 	if until, lookErr := t.lockedUntil(ctx, key, id); lookErr == nil && until.After(t.server.now()) {
 		if left := until.Sub(t.server.now()) + time.Second; left <= briefLock+time.Second && t.hasDefaultRetention(ctx) {
-			select { // wait for our own brief lock to expire
-			case <-time.After(left):
-				return t.deleteVersion(ctx, key, id)
-			case <-ctx.Done():
+			if wait.Sleep(ctx, left) != nil { // wait for our own brief lock to expire
 				return context.Cause(ctx)
 			}
+			return t.deleteVersion(ctx, key, id)
 		}
 		return &target.Error{Target: t.name, Op: "delete", Key: key,
 			Err: errors.Join(target.ErrLocked, err), Hint: t.withLockPermissionHint(i18n.Textf("the object lock expires at %s", until.UTC().Format(time.RFC3339)))}

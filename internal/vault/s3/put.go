@@ -18,6 +18,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -105,9 +106,7 @@ func (t *Target) writeIfAbsent(ctx context.Context, key string, write func(only 
 			t.unconditional = true
 			t.mu.Unlock()
 		case res.Code == "ConditionalRequestConflict" && try < maxConflicts:
-			select {
-			case <-time.After(time.Duration(try) * 200 * time.Millisecond):
-			case <-ctx.Done():
+			if wait.Sleep(ctx, time.Duration(try)*200*time.Millisecond) != nil {
 				return context.Cause(ctx)
 			}
 			t.forget(key)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
@@ -158,7 +159,7 @@ func watchDiagnosis(ctx context.Context, sess *session.Session, d diagnoseOption
 	if console.SupportsANSI(sess.UI.Out) {
 		between = clearScreen
 	}
-	for {
+	for range wait.Every(ctx, d.every) {
 		s := observe()
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -172,12 +173,8 @@ func watchDiagnosis(ctx context.Context, sess *session.Session, d diagnoseOption
 		if err := showDiagnosis(sess, s, d); err != nil && !exit.AlreadyReported(err) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(d.every):
-		}
 	}
+	return ctx.Err()
 }
 
 // diagnosisError returns the error that selects the exit code for a diagnosis.

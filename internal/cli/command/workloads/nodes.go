@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/help"
@@ -85,26 +86,22 @@ kubelet and no pods, or your confirmation with --gone.`,
 }
 
 func returnCommand(sess *session.Session) *cobra.Command {
-	var wait time.Duration
+	var limit time.Duration
 	c := caserun.Task(sess, &cobra.Command{
 		Use:   "return NAME",
 		Short: "Return a released node to service",
 		Long:  "Remove the out-of-service taint once the node is Ready and runs none of its old pods.",
 		Args:  help.Args(cobra.ExactArgs(1)),
 	}, onNode(plan.Return))
-	c.Flags().DurationVar(&wait, "wait", 0, "how long to wait for the node to become Ready without its old pods")
+	c.Flags().DurationVar(&limit, "wait", 0, "how long to wait for the node to become Ready without its old pods")
 	once := c.RunE
-	c.RunE = func(c *cobra.Command, list []string) error {
-		for end := time.Now().Add(wait); ; {
-			if err := once(c, list); !errors.Is(err, plan.ErrRefused) || time.Now().After(end) {
+	c.RunE = func(c *cobra.Command, list []string) (err error) {
+		for range wait.UpTo(c.Context(), limit, min(limit/20, time.Minute)) {
+			if err = once(c, list); !errors.Is(err, plan.ErrRefused) {
 				return err
 			}
-			select {
-			case <-c.Context().Done():
-				return c.Context().Err()
-			case <-time.After(min(wait/20, time.Minute)):
-			}
 		}
+		return cmp.Or(c.Context().Err(), err)
 	}
 	return c
 }

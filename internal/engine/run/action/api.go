@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
@@ -148,18 +149,13 @@ const attemptTimeout = 15 * time.Second
 
 // retry calls try until it succeeds or limit has passed, and then returns the last error.
 func retry(ctx context.Context, limit time.Duration, try func(context.Context) error) error {
-	for end := time.Now().Add(limit); ; {
+	err := wait.Retry(ctx, limit, retryInterval, func() error {
 		one, cancel := context.WithTimeout(ctx, attemptTimeout)
-		err := try(one)
-		cancel()
-		if err == nil || ctx.Err() != nil {
-			return err
-		}
-		if time.Now().After(end) {
-			return i18n.Errorf("timed out after %s: %w", limit, err)
-		}
-		if serr := sleep(ctx, retryInterval); serr != nil {
-			return err
-		}
+		defer cancel()
+		return try(one)
+	})
+	if err != nil && ctx.Err() == nil {
+		return i18n.Errorf("timed out after %s: %w", limit, err)
 	}
+	return err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
@@ -34,8 +35,9 @@ func (env Env) dialQuorum(ctx context.Context, through string) (c *etcd.Client, 
 			candidates = append(candidates, m)
 		}
 	}
-	for end := time.Now().Add(leaderTimeout); ; {
-		var why []error
+	var why []error
+	for range wait.UpTo(ctx, leaderTimeout, 250*time.Millisecond) {
+		why = nil
 		for _, m := range candidates {
 			c, list, err := env.quorumThrough(ctx, m, named)
 			if err == nil {
@@ -43,13 +45,8 @@ func (env Env) dialQuorum(ctx context.Context, through string) (c *etcd.Client, 
 			}
 			why = append(why, i18n.Errorf("%s: %w", m.Name, err))
 		}
-		if ctx.Err() != nil || time.Now().After(end) {
-			return nil, nil, i18n.Errorf("connect to the cluster of %s: %w", through, errors.Join(why...))
-		}
-		if err := sleep(ctx, 250*time.Millisecond); err != nil {
-			return nil, nil, i18n.Errorf("connect to the cluster of %s: %w", through, errors.Join(why...))
-		}
 	}
+	return nil, nil, i18n.Errorf("connect to the cluster of %s: %w", through, errors.Join(why...))
 }
 
 // leaderTimeout is how long a cluster may take to elect a new leader.
@@ -74,15 +71,4 @@ func (env Env) quorumThrough(ctx context.Context, m, named cluster.Member) (*etc
 		return nil, nil, errors.Join(err, c.Close())
 	}
 	return c, list, nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-t.C:
-		return nil
-	}
 }

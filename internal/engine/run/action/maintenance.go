@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
@@ -154,7 +155,7 @@ func awaitCompaction(ctx context.Context, c *etcd.Client) (cluster.LiveMember, e
 		return last, err
 	}
 	for end, quiet := time.Now().Add(time.Minute), 0; quiet < 2 && time.Now().Before(end); {
-		if err := sleep(ctx, 300*time.Millisecond); err != nil {
+		if err := wait.Sleep(ctx, 300*time.Millisecond); err != nil {
 			return last, err
 		}
 		now, err := c.Status(ctx)

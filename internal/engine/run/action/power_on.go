@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
@@ -52,7 +53,7 @@ func (a SwitchOn) answers(ctx context.Context) bool {
 
 func (a SwitchOn) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 	output, err := operate.RunHook(ctx, a.Command)
-	for tries := 0; err != nil && tries < 12 && sleep(ctx, 10*time.Second) == nil; tries++ { // its management controller may be starting too
+	for tries := 0; err != nil && tries < 12 && wait.Sleep(ctx, 10*time.Second) == nil; tries++ { // its management controller may be starting too
 		if a.answers(ctx) {
 			return note{"the host is on"}, nil
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
@@ -67,18 +68,13 @@ func (a AwaitQuorum) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return nil, i18n.Errorf("wait for quorum through %s: %w", a.Member, err)
 	}
 	_ = c.Close()
-	for end := time.Now().Add(quorumTimeout); ; {
-		q, err := env.quorum(ctx, a)
-		if err == nil {
+	for range wait.UpTo(ctx, quorumTimeout, 100*time.Millisecond) {
+		var q Quorum
+		if q, err = env.quorum(ctx, a); err == nil {
 			return q, nil
 		}
-		if ctx.Err() != nil || time.Now().After(end) {
-			return nil, i18n.Errorf("wait for quorum through %s: %w", a.Member, err)
-		}
-		if serr := sleep(ctx, 100*time.Millisecond); serr != nil {
-			return nil, i18n.Errorf("wait for quorum through %s: %w", a.Member, err)
-		}
 	}
+	return nil, i18n.Errorf("wait for quorum through %s: %w", a.Member, err)
 }
 
 // quorum queries the named member and counts the started voters. A member has a name in the member
@@ -192,15 +188,7 @@ func (env Env) awaitCanary(ctx context.Context, name, key, value string) error {
 		return err
 	}
 	defer c.Close()
-	for end := time.Now().Add(15 * time.Second); ; {
-		err := readCanary(ctx, c, key, value)
-		if err == nil || ctx.Err() != nil || time.Now().After(end) {
-			return err
-		}
-		if serr := sleep(ctx, 250*time.Millisecond); serr != nil {
-			return err
-		}
-	}
+	return wait.Retry(ctx, 15*time.Second, 250*time.Millisecond, func() error { return readCanary(ctx, c, key, value) })
 }
 
 func readCanary(ctx context.Context, c *etcd.Client, key, value string) error {

@@ -4,6 +4,7 @@
 package apiwrite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
@@ -39,7 +41,7 @@ func Create(ctx context.Context, c *client.Client, w recreate.Work, count func(i
 	left, refused := w.Objects, []error(nil)
 	for try := range maxAttempts {
 		if try > 0 {
-			if err := pause(ctx, time.Duration(try)*500*time.Millisecond); err != nil {
+			if err := wait.Sleep(ctx, time.Duration(try)*500*time.Millisecond); err != nil {
 				return m.result, errors.Join(err, n.close())
 			}
 		}
@@ -245,7 +247,7 @@ const crdTimeout = 30 * time.Second
 
 // awaitEstablished waits until objects of a new CRD can be created.
 func (m *creator) awaitEstablished(ctx context.Context, i recreate.Item) error {
-	for end := time.Now().Add(crdTimeout); ; {
+	for range wait.UpTo(ctx, crdTimeout, 100*time.Millisecond) {
 		live, there, err := m.api.Live(ctx, i.Ref)
 		if err != nil {
 			return err
@@ -254,22 +256,8 @@ func (m *creator) awaitEstablished(ctx context.Context, i recreate.Item) error {
 			m.api.Invalidate()
 			return nil
 		}
-		if time.Now().After(end) {
-			return rejectf(http.StatusConflict, "the CRD is not established after %s", crdTimeout)
-		}
-		if err := pause(ctx, 100*time.Millisecond); err != nil {
-			return err
-		}
 	}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
+	return cmp.Or[error](ctx.Err(), rejectf(http.StatusConflict, "the CRD is not established after %s", crdTimeout))
 }
 
 // AllPresent reports whether all objects exist, and those that existed before have been changed.

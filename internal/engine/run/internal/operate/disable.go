@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
@@ -119,7 +120,7 @@ func awaitGone(ctx context.Context, c node.Component, stop func() error) error {
 		default:
 			pause = min(pause, disableStableTime-time.Since(since))
 		}
-		if serr := sleep(ctx, pause); serr != nil {
+		if serr := wait.Sleep(ctx, pause); serr != nil {
 			if last != nil {
 				return i18n.Errorf("disable %s: timed out after %s (%s): %w", c.Name, disableTimeout, t, last)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
@@ -75,7 +76,7 @@ func startDisabledUnit(ctx context.Context, c node.Component) (cluster.ProcessFa
 		if p.Unit = u.Active; p.Running && time.Since(p.Since) > startStableTime {
 			return p, nil
 		}
-		if err := sleep(ctx, 4*pollInterval); err != nil {
+		if err := wait.Sleep(ctx, 4*pollInterval); err != nil {
 			return p, i18n.Errorf("unit %s is %s after %s", name, u.Active, enableTimeout)
 		}
 	}
@@ -184,7 +185,7 @@ func awaitPod(ctx context.Context, c node.Component, pod cri.Pod) (cluster.Proce
 				return p, err
 			}
 		}
-		if err := sleep(ctx, 2*pollInterval); err != nil {
+		if err := wait.Sleep(ctx, 2*pollInterval); err != nil {
 			return p, explainStartTimeout(c.Node, pod, len(seenPIDs))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -78,7 +79,7 @@ func AwaitKubelet(ctx context.Context, n cluster.Node) (cluster.ProcessFacts, er
 				return p, nil
 			}
 		}
-		if err := sleep(ctx, 2*pollInterval); err != nil {
+		if err := wait.Sleep(ctx, 2*pollInterval); err != nil {
 			return p, i18n.Errorf("wait for kubelet: after %s, unit %s is %s: %s", kubeletTimeout, n.Unit(), p.Unit,
 				node.UnitFatalLogLine(context.WithoutCancel(ctx), n.Unit(), begin))
 		}

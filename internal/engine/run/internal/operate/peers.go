@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/endpoint"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -19,7 +20,7 @@ import (
 func AwaitPeers(ctx context.Context, m cluster.Member, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	for {
+	for range wait.Every(ctx, 2*pollInterval) {
 		for _, raw := range m.PeerURLs {
 			if e, err := endpoint.Parse(raw); err == nil && answersPeers(ctx, e) {
 				return true
@@ -28,10 +29,8 @@ func AwaitPeers(ctx context.Context, m cluster.Member, limit time.Duration) bool
 		if f, err := node.Process(m); err == nil && !f.Running {
 			return false
 		}
-		if sleep(ctx, 2*pollInterval) != nil {
-			return false
-		}
 	}
+	return false
 }
 
 // answersPeers reports whether a peer port responds. Any response counts, including a TLS alert

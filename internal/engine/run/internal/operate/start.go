@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
@@ -192,7 +193,7 @@ func await(ctx context.Context, m cluster.Member, facts cluster.ProcessFacts, se
 		if time.Since(begin) > settle && node.Accepts(ctx, m) && node.Alive(facts) {
 			break
 		}
-		if err := sleep(ctx, pollInterval); err != nil {
+		if err := wait.Sleep(ctx, pollInterval); err != nil {
 			return facts, i18n.Errorf("start %s: %w", m.Name, context.Cause(ctx))
 		}
 	}
@@ -201,15 +202,4 @@ func await(ctx context.Context, m cluster.Member, facts cluster.ProcessFacts, se
 		return inner, nil
 	}
 	return facts, nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-t.C:
-		return nil
-	}
 }

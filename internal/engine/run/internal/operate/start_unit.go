@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
@@ -72,7 +73,7 @@ func awaitUnit(ctx context.Context, m cluster.Member, name string, begin time.Ti
 		if facts.Running && time.Since(begin) > startStableTime && node.Accepts(ctx, m) {
 			return facts, nil
 		}
-		if err := sleep(ctx, 4*pollInterval); err != nil {
+		if err := wait.Sleep(ctx, 4*pollInterval); err != nil {
 			return facts, i18n.Errorf("start %s: %w", m.Name, context.Cause(ctx))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -117,7 +118,7 @@ func terminate(ctx context.Context, old cluster.ProcessFacts, limit time.Duratio
 			if !node.Alive(old) {
 				return nil
 			}
-			if err := sleep(ctx, pollInterval); err != nil {
+			if err := wait.Sleep(ctx, pollInterval); err != nil {
 				return i18n.Errorf("process %d: %w", old.PID, err)
 			}
 		}
@@ -142,7 +143,7 @@ func checkStaysDown(ctx context.Context, m cluster.Member, wrappers []cluster.Pr
 		if time.Now().After(end) {
 			return nil
 		}
-		if err := sleep(ctx, 3*pollInterval); err != nil {
+		if err := wait.Sleep(ctx, 3*pollInterval); err != nil {
 			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -112,7 +113,8 @@ func stopUnit(ctx context.Context, name string, grace time.Duration) error {
 		return err
 	}
 	killed := false
-	for begin := time.Now(); ; {
+	begin := time.Now()
+	for range wait.Every(ctx, 2*pollInterval) {
 		u, err := node.ShowUnit(ctx, name)
 		if err != nil {
 			return err
@@ -128,8 +130,6 @@ func stopUnit(ctx context.Context, name string, grace time.Duration) error {
 			return i18n.Errorf("unit %s is still %s (%s) %s after SIGKILL: it is stuck in the kernel, probably on disk I/O; reboot the host",
 				name, u.Active, u.Sub, killTimeout)
 		}
-		if err := sleep(ctx, 2*pollInterval); err != nil {
-			return err
-		}
 	}
+	return ctx.Err()
 }
