@@ -46,7 +46,7 @@ func formats() []format {
 }
 
 // Command returns a shell command with which a user can extract a file of the given kind. The command
-// keeps the file and is meant not to overwrite existing ones. archive says that the content is a
+// keeps the file and does not overwrite existing ones. archive says that the content is a
 // collection of named files. Command returns "" if no single command can extract the file.
 func Command(file, kind string, archive bool) string {
 	all := formats()
@@ -69,5 +69,6 @@ func Command(file, kind string, archive bool) string {
 		return k.inPlace + " " + f
 	}
 	db := cmdline.QuoteShell(file + ".db")
-	return strings.Join(k.filter, " ") + " <" + f + " >" + db + " && touch -r " + f + " " + db
+	// With set -C, the shell refuses to overwrite an existing file.
+	return "(set -C; " + strings.Join(k.filter, " ") + " <" + f + " >" + db + ") && touch -r " + f + " " + db
 }
