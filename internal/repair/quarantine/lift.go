@@ -39,9 +39,9 @@ func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting
 			if waveIn(m) != h.Wave || !whole && !single {
 				continue
 			}
-			if why := reasonToStay(in, m); why.Key != "" && !single {
+			if why, stays := reasonToStay(in, m); stays && !single {
 				notes = append(notes, why)
-				h.Would = slices.DeleteFunc(h.Would, func(t i18n.Text) bool { return t.Key == "would.start" && t.Args[0] == m.ID() })
+				h.Objects = slices.DeleteFunc(h.Objects, func(name string) bool { return name == m.String() })
 				continue
 			}
 			loses := m.Resource == "persistentvolumes" && abandoned[m.Name]
@@ -59,27 +59,27 @@ func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting
 		}
 		l.Whole = whole
 		if out = append(out, l); whole {
-			notes = append(notes, h.Would...)
+			notes = append(notes, predictEffects(in, h, now)...)
 		}
 	}
 	return out, notes, nil
 }
 
-// reasonToStay returns why an object fails its wave's check, or the zero Text if it passes.
-func reasonToStay(in *inventory.Inventory, m inventory.FullObject) i18n.Text {
+// reasonToStay reports whether an object fails its wave's check, and why.
+func reasonToStay(in *inventory.Inventory, m inventory.FullObject) (why i18n.Text, stays bool) {
 	for _, owner := range m.Owners { // a StatefulSet does not replace a Pending pod
 		if newest := in.Revisions[owner]; newest != "" && newest != edit.Text(m.Object, "metadata", "labels", "controller-revision-hash") {
-			return i18n.New("quarantine.outdated", m.Namespace, m.Name)
+			return i18n.New("quarantine.outdated", m.Namespace, m.Name), true
 		}
 	}
 	for _, w := range in.Webhooks {
 		for _, h := range w.Hooks {
 			if w.Ref == m.Ref && h.Service != "" && len(in.Backends[h.Service]) == 0 && strings.Contains(annotation(m, annotationUndo), `"name=`+h.Name+`"`) {
-				return i18n.New("quarantine.stays", m, h.Service)
+				return i18n.New("quarantine.stays", m, h.Service), true
 			}
 		}
 	}
-	return i18n.Text{}
+	return i18n.Text{}, false
 }
 
 // release returns the edit that removes an object's quarantine label and annotations and, unless

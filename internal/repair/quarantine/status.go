@@ -77,11 +77,12 @@ func StatusOf(in *inventory.Inventory, now time.Time) Status {
 	return s
 }
 
+// predictEffects describes what happens when the wave is lifted and h.Objects are released.
 func predictEffects(in *inventory.Inventory, h Held, now time.Time) (out []i18n.Text) {
 	add := func(key string, args ...any) { out = append(out, i18n.New(key, args...)) }
-	for _, o := range h.Objects {
-		if pod, is := strings.CutPrefix(o, "pods/"); is {
-			add("would.start", pod)
+	for _, m := range in.Marked {
+		if m.Resource == "pods" && slices.Contains(h.Objects, m.String()) {
+			add("would.start", m.ID())
 		}
 	}
 	switch h.Wave {
@@ -138,6 +139,7 @@ func due(c inventory.CronJob, now time.Time) bool {
 	return s.Last(now.Add(ahead)).After(c.Last.Add(ahead))
 }
 
+// garbage names the objects that Kubernetes would delete on its own.
 func garbage(in *inventory.Inventory) (out []i18n.Text) {
 	doomed := in.PendingDeletion()
 	for _, m := range in.All {
@@ -148,6 +150,7 @@ func garbage(in *inventory.Inventory) (out []i18n.Text) {
 	return out
 }
 
+// evicted counts the pods that Kubernetes would evict from each node that is not ready.
 func evicted(in *inventory.Inventory) (out []i18n.Text) {
 	pods := map[string]int{}
 	for _, p := range in.Pods {
