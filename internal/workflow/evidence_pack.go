@@ -16,8 +16,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/observe"
 )
 
 // EvidencePack is the archive in a case directory that is safe to share outside the organization.
@@ -58,7 +58,7 @@ func Pack(caseDir casefile.Directory, to string) error {
 	for _, n := range names {
 		b, err := os.ReadFile(caseDir.Path(n))
 		if err == nil {
-			b, err = redact(n, b)
+			b, err = redactFile(n, b)
 		}
 		if err == nil {
 			sum := sha256.Sum256(b)
@@ -84,14 +84,14 @@ func Pack(caseDir casefile.Directory, to string) error {
 	return nil
 }
 
-// redact removes secrets from the facts and the documents derived from them. The configuration may
+// redactFile removes secrets from the facts and the documents derived from them. The configuration may
 // contain a process environment, and a URL may contain a password. Evidence files were already
 // redacted on their hosts.
-func redact(name string, b []byte) ([]byte, error) {
+func redactFile(name string, b []byte) ([]byte, error) {
 	if strings.HasPrefix(name, "evidence"+string(filepath.Separator)) {
 		return b, nil
 	}
-	if b = observe.Redact(b); filepath.Ext(name) == ".json" && !json.Valid(b) {
+	if b = redact.Secrets(b); filepath.Ext(name) == ".json" && !json.Valid(b) {
 		return nil, i18n.Errorf("cannot redact %s: the result is not valid JSON", name)
 	}
 	return b, nil

@@ -13,7 +13,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/test/captured"
@@ -249,7 +248,7 @@ func (b *bench) capture(f fault) {
 		b.Logf("no fixture: the root cause has changed to %+v", d.Cause)
 		return
 	}
-	captured.Keep(b.T, captured.Fixture{Code: code, Cause: cause, Also: f.also, Facts: facts.Facts}, captured.Options{Variant: b.layout, Redact: observe.Redact,
+	captured.Keep(b.T, captured.Fixture{Code: code, Cause: cause, Also: f.also, Facts: facts.Facts}, captured.Options{Variant: b.layout,
 		Names: map[string]string{b.dir: "/home/operator", state.Dir(): "/var/lib/salvor-lab"}})
 }
 

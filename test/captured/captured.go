@@ -46,9 +46,6 @@ type Options struct {
 	Variant string
 	// Names maps paths and names of the test host to their placeholders.
 	Names map[string]string
-	// Redact removes secrets. Callers pass observe.Redact, which this package cannot import
-	// because the tests of package observe import this one.
-	Redact func([]byte) []byte
 }
 
 // Keep writes a fixture if SALVOR_CAPTURE names a directory. It never overwrites a fixture, so the

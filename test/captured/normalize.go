@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/redact"
 )
 
 // fixtureTime returns the observation time that all fixtures use.
@@ -37,7 +38,7 @@ func normalize(f cluster.Facts, w Options) (cluster.Facts, error) {
 	known := etcdIDs(reflect.ValueOf(f))
 	text = renumberIf(text, `\b[0-9a-f]{12,16}\b`, func(s string) bool { return known[s] }, func(i int) string { return fmt.Sprintf("%x", uint64(0xe7cd)<<48+uint64(i)+1) })
 	text = renumberUIDs(text)
-	if text, err = redactStrings(text, w.Redact); err != nil {
+	if text, err = redactStrings(text); err != nil {
 		return f, err
 	}
 	var out cluster.Facts
@@ -238,7 +239,7 @@ func prune(v any) (any, bool) {
 }
 
 // redactStrings removes secrets from every string in a JSON document.
-func redactStrings(text string, redact func([]byte) []byte) (string, error) {
+func redactStrings(text string) (string, error) {
 	in := json.NewDecoder(strings.NewReader(text))
 	in.UseNumber()
 	var doc any
@@ -249,7 +250,7 @@ func redactStrings(text string, redact func([]byte) []byte) (string, error) {
 	walk = func(v any) any {
 		switch v := v.(type) {
 		case string:
-			return string(redact([]byte(v)))
+			return string(redact.Secrets([]byte(v)))
 		case []any:
 			for i := range v {
 				v[i] = walk(v[i])

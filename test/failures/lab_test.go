@@ -294,7 +294,7 @@ func (l *lab) keep(code, cause diagnose.Code, f cluster.Facts) {
 	for _, m := range l.cfg.Members {
 		names[filepath.Dir(m.Run.Process.Command[0])] = "/usr/local/bin"
 	}
-	captured.Keep(l.t, captured.Fixture{Code: code, Cause: cause, Also: l.also, Facts: f}, captured.Options{Variant: l.variant, Redact: observe.Redact, Names: names})
+	captured.Keep(l.t, captured.Fixture{Code: code, Cause: cause, Also: l.also, Facts: f}, captured.Options{Variant: l.variant, Names: names})
 }
 
 // wantFinding diagnoses the cluster and checks that want is found, has evidence and is the root

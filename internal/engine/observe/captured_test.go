@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -93,7 +94,7 @@ func (c *controlPlane) captureAs(x captured.Fixture) {
 	for _, m := range c.otherHosts {
 		names[m.root] = ""
 	}
-	captured.Keep(c.t, x, captured.Options{Variant: "apiserver", Redact: Redact, Names: names})
+	captured.Keep(c.t, x, captured.Options{Variant: "apiserver", Names: names})
 }
 
 func hasFinding(d diagnose.Diagnosis, code diagnose.Code) bool {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -21,7 +22,7 @@ func (m localHost) readCopies(ctx context.Context, all []dataDirCopy) []cluster.
 			return cluster.From(datadir.InspectCopy(ctx, c.path, "", true)), true
 		})
 		if !ok {
-			d = timedOut[cluster.DataDir]()
+			d = probe.TimedOut[cluster.DataDir]()
 		}
 		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.BytesIfInvalidUTF8(c.path), Disk: d, Stray: c.stray, Bare: c.bare}
 	}
@@ -39,8 +40,8 @@ func (m localHost) readCopies(ctx context.Context, all []dataDirCopy) []cluster.
 			break
 		}
 		c := &out[i]
-		whole := atLowPriority(ctx, timedOut[cluster.DataDir](), func() cluster.Known[cluster.DataDir] {
-			return explainTimeout(ctx, cluster.From(datadir.InspectCopy(ctx, c.Path, "", false)))
+		whole := probe.AtLowPriority(ctx, probe.TimedOut[cluster.DataDir](), func() cluster.Known[cluster.DataDir] {
+			return probe.ExplainTimeout(ctx, cluster.From(datadir.InspectCopy(ctx, c.Path, "", false)))
 		})
 		if whole.OK {
 			c.Disk = whole

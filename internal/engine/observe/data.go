@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -39,7 +40,7 @@ func (r *memberState) runs() bool {
 // serves waits for the state, and reports whether the member has quorum.
 func (r *memberState) serves() bool {
 	<-r.known
-	return serving(r.live)
+	return probe.Serving(r.live)
 }
 
 // young waits for the member's status, and reports whether its cluster has recently started
@@ -136,7 +137,7 @@ func (m localHost) dataInUse(ctx context.Context, c cluster.Member, state *membe
 			s = m.readHazards(reading, l.objects)
 		case reading.Err() != nil:
 			l.close()
-			s.hazards = timedOut[cluster.Hazards]()
+			s.hazards = probe.TimedOut[cluster.Hazards]()
 		case l.disk.OK:
 			l.close()
 			s.hazards = cluster.Unknown[cluster.Hazards]("%s", l.disk.Value.DB.Explain())
@@ -156,7 +157,7 @@ func (m localHost) dataInUse(ctx context.Context, c cluster.Member, state *membe
 
 // inspectDataDir inspects the data dir at low priority, and adds its location and permissions.
 func inspectDataDir(ctx context.Context, m cluster.Member, inspect func(ctx context.Context, dataDir, walDir string) (cluster.DataDir, *datadir.Objects, error)) inspection {
-	return atLowPriority(ctx, inspection{disk: timedOut[cluster.DataDir]()}, func() inspection {
+	return probe.AtLowPriority(ctx, inspection{disk: probe.TimedOut[cluster.DataDir]()}, func() inspection {
 		d, objects, err := inspect(ctx, m.DataDir, m.WALDir)
 		if err == nil {
 			recordLocation(&d, m)
@@ -165,7 +166,7 @@ func inspectDataDir(ctx context.Context, m cluster.Member, inspect func(ctx cont
 		if ctx.Err() != nil {
 			objects.Close() // the caller may have given up, and would never close them
 		}
-		return inspection{disk: explainTimeout(ctx, cluster.From(d, err)), objects: objects, err: err}
+		return inspection{disk: probe.ExplainTimeout(ctx, cluster.From(d, err)), objects: objects, err: err}
 	})
 }
 

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/host/cri"
 )
 
@@ -38,15 +40,15 @@ type EvidenceFile struct {
 // digests, manifests, unit files, certificates and kernel messages. It reads no etcd values. Keys,
 // tokens and passwords are redacted before it returns.
 func Evidence(ctx context.Context, cfg cluster.Config, host string) []EvidenceFile {
-	ctx, cancel := withEarlierDeadline(ctx)
+	ctx, cancel := probe.WithEarlierDeadline(ctx)
 	defer cancel()
 	var out []EvidenceFile
 	for _, m := range cfg.Members {
 		if m.Host != host {
 			continue
 		}
-		half, done := context.WithTimeout(ctx, defaultHostTimeout/2)
-		out = append(out, inTime(half, EvidenceFile{m.Name + "-files.json", []byte(notFinished + "\n")}, func() EvidenceFile { return listing(half, m) }))
+		half, done := context.WithTimeout(ctx, probe.DefaultHostTimeout/2)
+		out = append(out, probe.InTime(half, EvidenceFile{m.Name + "-files.json", []byte(probe.NotFinished + "\n")}, func() EvidenceFile { return listing(half, m) }))
 		done()
 		if p := m.Run.Process; p != nil && p.Log != "" {
 			out = append(out, textFile(m.Name+"-log.txt", func() ([]byte, error) { return tailBytes(p.Log, logTail) }))
@@ -56,7 +58,7 @@ func Evidence(ctx context.Context, cfg cluster.Config, host string) []EvidenceFi
 		out = append(out, m.evidence(ctx)...)
 	}
 	for i := range out {
-		out[i].Data = Redact(out[i].Data)
+		out[i].Data = redact.Secrets(out[i].Data)
 	}
 	return out
 }
@@ -84,12 +86,12 @@ func (m localHost) evidence(ctx context.Context) []EvidenceFile {
 	var out []EvidenceFile
 	add := func(name string, read func() ([]byte, error)) {
 		if ctx.Err() != nil {
-			out = append(out, EvidenceFile{name, []byte(notFinished + "\n")})
+			out = append(out, EvidenceFile{name, []byte(probe.NotFinished + "\n")})
 			return
 		}
 		ctx, cancel := context.WithTimeout(ctx, fileTimeout(ctx))
 		defer cancel()
-		out = append(out, inTime(ctx, EvidenceFile{name, []byte(notFinished + "\n")}, func() EvidenceFile { return textFile(name, read) }))
+		out = append(out, probe.InTime(ctx, EvidenceFile{name, []byte(probe.NotFinished + "\n")}, func() EvidenceFile { return textFile(name, read) }))
 	}
 	if m.isLive() {
 		units := []string{"kubelet"}

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/endpoint"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 )
 
 // goneDialTimeout is how long to wait for a connection to a host that is declared gone.
@@ -27,7 +28,7 @@ func ProbeGoneHosts(ctx context.Context, facts *cluster.Facts) {
 		}
 		wg.Go(func() {
 			if h.Heard = accepting(ctx, EndpointsOn(facts.Config, h.Name)); len(h.Heard) > 0 {
-				h.Reached = withWhy(h.Reached, i18n.Textf("%s; but the host is not gone: %s accepts connections", h.Reached.Explain(), strings.Join(h.Heard, ", ")))
+				h.Reached = probe.WithWhy(h.Reached, i18n.Textf("%s; but the host is not gone: %s accepts connections", h.Reached.Explain(), strings.Join(h.Heard, ", ")))
 			}
 		})
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/hazard"
@@ -35,14 +36,14 @@ func (m localHost) readHazards(ctx context.Context, objects *datadir.Objects) sc
 	}
 	ctx, cancel := context.WithTimeout(ctx, hazardTimeout)
 	defer cancel()
-	return atLowPriority(ctx, scanResult{hazards: timedOut[cluster.Hazards]()}, func() scanResult {
+	return probe.AtLowPriority(ctx, scanResult{hazards: probe.TimedOut[cluster.Hazards]()}, func() scanResult {
 		defer objects.Close()
 		h, err := m.scan(ctx, objects)
 		return scanResult{cluster.From(h, err), err}
 	})
 }
 
-// scan reads all objects of a db.
+// Scan reads all objects of a db.
 func (m localHost) scan(ctx context.Context, objects *datadir.Objects) (cluster.Hazards, error) {
 	scan := hazard.New(m.hazardInputs())
 	err := objects.Each(ctx, func(key, value []byte) error {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 )
 
 // healthTimeout limits the concurrent requests to one member's health endpoints. Without quorum,
@@ -112,19 +113,19 @@ func healthAt(ctx context.Context, base string, files cluster.TLS) cluster.EtcdH
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		h.Live = probeValue(ctx, func() (cluster.APIHealth, error) { return healthChecks(ask("/livez?verbose")) })
+		h.Live = probe.Value(ctx, func() (cluster.APIHealth, error) { return healthChecks(ask("/livez?verbose")) })
 		if !h.Live.OK {
 			h.Health = cluster.Unknown[cluster.HealthAnswer]("skipped because /livez is not served: %s", h.Live.Explain())
 			return
 		}
-		h.Health = probeValue(ctx, func() (cluster.HealthAnswer, error) { return healthAnswer(ask("/health")) })
+		h.Health = probe.Value(ctx, func() (cluster.HealthAnswer, error) { return healthAnswer(ask("/health")) })
 	})
 	wg.Go(func() {
-		h.Ready = probeValue(ctx, func() (cluster.APIHealth, error) { return healthChecks(ask("/readyz?verbose")) })
+		h.Ready = probe.Value(ctx, func() (cluster.APIHealth, error) { return healthChecks(ask("/readyz?verbose")) })
 	})
 	local := cluster.Known[cluster.APIHealth]{}
 	wg.Go(func() {
-		local = probeValue(ctx, func() (cluster.APIHealth, error) {
+		local = probe.Value(ctx, func() (cluster.APIHealth, error) {
 			return healthChecks(ask("/readyz?verbose&exclude=" + quorumCheck))
 		})
 	})

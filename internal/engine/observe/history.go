@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -15,10 +16,10 @@ const maxHistoryComparisons = 2
 // compareAllHistories compares snapshots with the WALs of the members that are not serving. It uses at
 // most half of the remaining time.
 func compareAllHistories(ctx context.Context, cfg cluster.Config, f cluster.HostFacts) {
-	ctx, cancel := withFractionOfTime(ctx, 2)
+	ctx, cancel := probe.WithFractionOfTime(ctx, 2)
 	defer cancel()
 	for _, facts := range f.Members {
-		if m, _ := cfg.Member(facts.Name); !serving(facts.Live) {
+		if m, _ := cfg.Member(facts.Name); !probe.Serving(facts.Live) {
 			compareHistories(ctx, m, facts.Disk.Value, f.Snapshots)
 		}
 	}
@@ -43,7 +44,7 @@ func compareHistories(ctx context.Context, m cluster.Member, disk cluster.DataDi
 	for _, i := range asked[:min(len(asked), maxHistoryComparisons)] {
 		files = append(files, all[i])
 	}
-	for n, relation := range atLowPriority(ctx, nil, func() []datadir.Relation { return datadir.CompareHistories(ctx, m.WAL(), files) }) {
+	for n, relation := range probe.AtLowPriority(ctx, nil, func() []datadir.Relation { return datadir.CompareHistories(ctx, m.WAL(), files) }) {
 		switch s := &all[asked[n]]; relation {
 		case datadir.SameHistory:
 			s.OfLogs = append(slices.Clone(s.OfLogs), m.Name)

@@ -16,18 +16,17 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
 
-// liveTimeout is how long a member may take to answer all status requests.
-const liveTimeout = 6 * time.Second
-
 // Host observes the local host, which the configuration calls host. It returns before ctx is done,
 // even if a probe hangs. Only the facts whose probes did not finish are then unknown.
 func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster.HostFacts {
-	ctx, cancel := withEarlierDeadline(ctx)
+	ctx, cancel := probe.WithEarlierDeadline(ctx)
 	defer cancel()
 	cfg = cfg.ForHost(host)
 	name, err := os.Hostname()
@@ -49,7 +48,7 @@ func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster
 		states[i] = &memberState{known: make(chan struct{})}
 		wg.Go(func() { f.Members[i] = here.member(ctx, m, cfg.Client, states[i]) })
 	}
-	built := sync.OnceValue(func() []cluster.ID { return inTime(ctx, nil, here.builtClusters) })
+	built := sync.OnceValue(func() []cluster.ID { return probe.InTime(ctx, nil, here.builtClusters) })
 	wg.Go(func() {
 		young := func(r *memberState) bool { return r.young(built()) }
 		k := here.findBackups(ctx, func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, young) })
@@ -58,7 +57,7 @@ func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster
 	wg.Go(func() { f.Built = built() })
 	wg.Go(func() { f.Witnesses = witnesses(ctx, cfg, host) })
 	wg.Go(func() {
-		if err := inTime(ctx, nil, func() error { return clientProblem(cfg, host, time.Now()) }); err != nil {
+		if err := probe.InTime(ctx, nil, func() error { return clientProblem(cfg, host, time.Now()) }); err != nil {
 			f.ClientProblem, f.ClientProblemText = i18n.Record(i18n.ErrorText(err))
 			f.ClientReason = cluster.ReasonOf(err)
 		}
@@ -70,7 +69,7 @@ func Host(ctx context.Context, cfg cluster.Config, host, version string) cluster
 	for i := range f.Members {
 		m, _ := cfg.Member(f.Members[i].Name)
 		if m.Run.Process != nil && m.Run.Process.Log != "" {
-			f.Node.Logs = append(f.Node.Logs, atLowPriority(ctx, timedOutLog("etcd", m.Name, m.Run.Process.Log), func() cluster.LogFacts { return memberLog(m) }))
+			f.Node.Logs = append(f.Node.Logs, probe.AtLowPriority(ctx, timedOutLog("etcd", m.Name, m.Run.Process.Log), func() cluster.LogFacts { return memberLog(m) }))
 		}
 	}
 	compareAllHistories(ctx, cfg, f)
@@ -82,38 +81,38 @@ func (h localHost) member(ctx context.Context, m cluster.Member, tls cluster.TLS
 	f := cluster.MemberFacts{Name: m.Name}
 	var wg, runs sync.WaitGroup
 	runs.Go(func() {
-		p := probeFact(ctx, func() cluster.Known[cluster.ProcessFacts] { return process(ctx, m) })
+		p := probe.Fact(ctx, func() cluster.Known[cluster.ProcessFacts] { return process(ctx, m) })
 		f.Process = p
 		wg.Go(func() {
-			f.Health = inTime(ctx, nil, func() []cluster.EtcdHealth { return etcdHealth(ctx, m, p, tls) })
+			f.Health = probe.InTime(ctx, nil, func() []cluster.EtcdHealth { return etcdHealth(ctx, m, p, tls) })
 		})
 	})
 	wg.Go(func() { f.Disk, f.Hazards = h.data(ctx, m, state) })
 	runs.Go(func() {
-		live, cancel := context.WithTimeout(ctx, liveTimeout)
+		live, cancel := context.WithTimeout(ctx, probe.LiveTimeout)
 		defer cancel()
-		f.Live = probeFact(live, func() cluster.Known[cluster.LiveMember] {
+		f.Live = probe.Fact(live, func() cluster.Known[cluster.LiveMember] {
 			return etcd.Live(live, h.beforeMove(live, m), tls, h.cfg.Members...)
 		})
 	})
 	wg.Go(func() {
-		f.Certificates = inTime(ctx, []cluster.Known[cluster.Certificate]{timedOut[cluster.Certificate]()},
+		f.Certificates = probe.InTime(ctx, []cluster.Known[cluster.Certificate]{probe.TimedOut[cluster.Certificate]()},
 			func() []cluster.Known[cluster.Certificate] { return certificates(ctx, m, tls) })
 	})
 	wg.Go(func() {
-		f.Space = probeValue(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.DataDir, state) })
+		f.Space = probe.Value(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.DataDir, state) })
 	})
 	wg.Go(func() {
-		f.Start = probeValue(ctx, func() (cluster.NextStart, error) { return startup.Next(ctx, m) })
+		f.Start = probe.Value(ctx, func() (cluster.NextStart, error) { return startup.Next(ctx, m) })
 	})
-	wg.Go(func() { f.Mount = probeFact(ctx, func() cluster.Known[cluster.FileSystem] { return mountOf(m) }) })
+	wg.Go(func() { f.Mount = probe.Fact(ctx, func() cluster.Known[cluster.FileSystem] { return mountOf(m) }) })
 	if m.WALDir != "" {
 		wg.Go(func() {
-			f.WALSpace = probeValue(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.WALDir, state) })
+			f.WALSpace = probe.Value(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.WALDir, state) })
 		})
 	}
 	wg.Go(func() {
-		f.Metrics = probeValue(ctx, func() (cluster.EtcdMetrics, error) { return metrics(ctx, m, tls) })
+		f.Metrics = probe.Value(ctx, func() (cluster.EtcdMetrics, error) { return metrics(ctx, m, tls) })
 	})
 	runs.Wait()
 	state.process, state.live = f.Process, f.Live
@@ -155,9 +154,9 @@ func (h localHost) refusesWrites(ctx context.Context, s cluster.Space, state *me
 	if serves() || ctx.Err() != nil {
 		return false
 	}
-	probe, cancel := context.WithTimeout(ctx, syncTimeout)
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
-	return inTime(probe, false, func() bool { return refusesSync(s.Path) })
+	return probe.InTime(ctx, false, func() bool { return refusesSync(s.Path) })
 }
 
 // process finds the member's process, and redacts any secrets in its command line.
@@ -169,7 +168,7 @@ func process(ctx context.Context, m cluster.Member) cluster.Known[cluster.Proces
 	if f.Value.Version = node.Version(ctx, m, f.Value); f.Value.Version == "" {
 		f.Value.Version = imageVersion(m)
 	}
-	f.Value.Command = RedactArgs(f.Value.Command)
+	f.Value.Command = redact.Args(f.Value.Command)
 	f.Value.Frozen = f.Value.Running && frozen(f.Value.PID)
 	return f
 }
@@ -247,7 +246,7 @@ func mountOf(m cluster.Member) cluster.Known[cluster.FileSystem] {
 	}
 	of := func(role, dir string) (cluster.FileSystem, error) {
 		f, err := here.fileSystem(role, dir, table)
-		if link, target, ok := danglingLink(dir); ok && f.Expected == "" {
+		if link, target, ok := probe.DanglingLink(dir); ok && f.Expected == "" {
 			f.Expected, f.ExpectedBy = target, link+" (symlink)"
 		}
 		return f, err
@@ -305,7 +304,7 @@ func witnesses(ctx context.Context, cfg cluster.Config, host string) []cluster.W
 	var out []cluster.WitnessFacts
 	for _, p := range cfg.Witnesses {
 		if p.Host == host {
-			out = append(out, inTime(ctx, cluster.WitnessFacts{Path: p.Path, Revision: timedOut[int64]()},
+			out = append(out, probe.InTime(ctx, cluster.WitnessFacts{Path: p.Path, Revision: probe.TimedOut[int64]()},
 				func() cluster.WitnessFacts { return witness(p.Path) }))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 )
 
 // mount is one line of the kernel's mount table.
@@ -268,7 +269,7 @@ func (m localHost) timedOutLocations() []cluster.BackupPlace {
 	var out []cluster.BackupPlace
 	for _, p := range m.cfg.Snapshots {
 		if p.Host == m.host {
-			out = append(out, cluster.BackupPlace{Path: p.Path, Files: timedOut[int](), Parts: timedOut[[]string]()})
+			out = append(out, cluster.BackupPlace{Path: p.Path, Files: probe.TimedOut[int](), Parts: probe.TimedOut[[]string]()})
 		}
 	}
 	return out
@@ -285,7 +286,7 @@ func (m localHost) snapshotLocations(ctx context.Context) []cluster.BackupPlace 
 		info, err := os.Stat(m.underRoot(p.Path))
 		switch {
 		case err != nil:
-			b.Files = inaccessible[int](m.underRoot(p.Path), err)
+			b.Files = probe.Inaccessible[int](m.underRoot(p.Path), err)
 		case !info.IsDir():
 			b.Files = cluster.Is(1)
 		default:
@@ -293,7 +294,7 @@ func (m localHost) snapshotLocations(ctx context.Context) []cluster.BackupPlace 
 				b.Files = cluster.Unknown[int]("%v", err)
 			} else {
 				b.Files = cluster.Is(len(regularFiles(m.underRoot(p.Path))))
-				b.Parts = probeValue(ctx, func() ([]string, error) { return m.parts(ctx, m.underRoot(p.Path)) })
+				b.Parts = probe.Value(ctx, func() ([]string, error) { return m.parts(ctx, m.underRoot(p.Path)) })
 			}
 		}
 		out = append(out, b)

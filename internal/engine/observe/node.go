@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 )
 
 // nodeTimeout limits the probes of the host itself, as opposed to its members.
@@ -72,51 +73,51 @@ func (m localHost) node(ctx context.Context) cluster.NodeFacts {
 	defer cancel()
 	var n cluster.NodeFacts
 	var wg sync.WaitGroup
-	wg.Go(func() { n.Clock = probeValue(ctx, m.clock) })
+	wg.Go(func() { n.Clock = probe.Value(ctx, m.clock) })
 	wg.Go(func() {
-		n.FileSystems = inTime(ctx, []cluster.Known[cluster.FileSystem]{timedOut[cluster.FileSystem]()}, m.fileSystems)
+		n.FileSystems = probe.InTime(ctx, []cluster.Known[cluster.FileSystem]{probe.TimedOut[cluster.FileSystem]()}, m.fileSystems)
 	})
 	wg.Go(func() {
 		n.Addresses, n.Quiet = m.addresses()
 	})
-	wg.Go(func() { n.Kernel = probeFact(ctx, func() cluster.Known[[]cluster.LogMatch] { return m.kernel(ctx) }) })
+	wg.Go(func() { n.Kernel = probe.Fact(ctx, func() cluster.Known[[]cluster.LogMatch] { return m.kernel(ctx) }) })
 	wg.Go(func() {
-		if n.DisabledUnits = probeValue(ctx, m.disabledUnits); len(n.DisabledUnits.Value) > 0 {
-			n.UnitsDisabledBy = inTime(ctx, "", func() string { return m.disabledBy(m.componentsOfDropIns(n.DisabledUnits.Value)) })
+		if n.DisabledUnits = probe.Value(ctx, m.disabledUnits); len(n.DisabledUnits.Value) > 0 {
+			n.UnitsDisabledBy = probe.InTime(ctx, "", func() string { return m.disabledBy(m.componentsOfDropIns(n.DisabledUnits.Value)) })
 		}
 	})
 	wg.Go(func() {
-		n.Pods = probeFact(ctx, func() cluster.Known[[]cluster.RunningPod] { return m.runningPods(ctx) })
+		n.Pods = probe.Fact(ctx, func() cluster.Known[[]cluster.RunningPod] { return m.runningPods(ctx) })
 	})
-	wg.Go(func() { n.Units = probeFact(ctx, func() cluster.Known[[]cluster.Run] { return m.units(ctx) }) })
+	wg.Go(func() { n.Units = probe.Fact(ctx, func() cluster.Known[[]cluster.Run] { return m.units(ctx) }) })
 	wg.Go(func() {
-		n.Containers = probeFact(ctx, func() cluster.Known[[]cluster.Run] { return m.containers(ctx) })
+		n.Containers = probe.Fact(ctx, func() cluster.Known[[]cluster.Run] { return m.containers(ctx) })
 	})
 	if m.isLive() {
-		wg.Go(func() { n.Hardware = probeValue(ctx, hardwareAddresses) })
+		wg.Go(func() { n.Hardware = probe.Value(ctx, hardwareAddresses) })
 		wg.Go(func() {
-			n.AddressUse = probeValue(ctx, func() (cluster.AddressFacts, error) { return m.addressUse(ctx) })
+			n.AddressUse = probe.Value(ctx, func() (cluster.AddressFacts, error) { return m.addressUse(ctx) })
 		})
 	}
 	wg.Go(func() {
-		n.Places = atLowPriority(ctx, m.timedOutLocations(), func() []cluster.BackupPlace { return m.snapshotLocations(ctx) })
+		n.Places = probe.AtLowPriority(ctx, m.timedOutLocations(), func() []cluster.BackupPlace { return m.snapshotLocations(ctx) })
 	})
 	wg.Go(func() {
-		n.Pressure = probeFact(ctx, func() cluster.Known[cluster.PressureFacts] { return m.pressure(ctx) })
+		n.Pressure = probe.Fact(ctx, func() cluster.Known[cluster.PressureFacts] { return m.pressure(ctx) })
 	})
 	wg.Go(func() {
 		n.Kubernetes = m.kubernetes(ctx)
 		var more sync.WaitGroup
 		more.Go(func() {
-			n.APIServers = inTime(ctx, []cluster.APIServer{{Why: notFinished}}, func() []cluster.APIServer { return m.apiServers(ctx, n.Kubernetes) })
+			n.APIServers = probe.InTime(ctx, []cluster.APIServer{{Why: probe.NotFinished}}, func() []cluster.APIServer { return m.apiServers(ctx, n.Kubernetes) })
 			// The probes have just contacted these addresses, so the kernel's neighbor entries are current.
 			if m.isLive() {
-				n.Neighbours = probeValue(ctx, func() ([]cluster.Neighbour, error) { return m.neighbours(n.Kubernetes.Value) })
+				n.Neighbours = probe.Value(ctx, func() ([]cluster.Neighbour, error) { return m.neighbours(n.Kubernetes.Value) })
 			}
-			n.Objects = probeFact(ctx, func() cluster.Known[cluster.APIObjects] { return m.objects(ctx, n.Kubernetes, n.APIServers) })
+			n.Objects = probe.Fact(ctx, func() cluster.Known[cluster.APIObjects] { return m.objects(ctx, n.Kubernetes, n.APIServers) })
 		})
 		more.Go(func() {
-			n.Logs = atLowPriority(ctx, []cluster.LogFacts{timedOutLog("other", "", podLogDir)}, func() []cluster.LogFacts { return m.logs(ctx, n.Kubernetes) })
+			n.Logs = probe.AtLowPriority(ctx, []cluster.LogFacts{timedOutLog("other", "", podLogDir)}, func() []cluster.LogFacts { return m.logs(ctx, n.Kubernetes) })
 		})
 		more.Wait()
 	})

@@ -12,11 +12,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
-// probeTimeout limits the probe of one API server address, including TCP, TLS and HTTP.
-const probeTimeout = 5 * time.Second
 
 // apiServers probes the host's own API server, as its manifest describes it, the load balancer, and
 // every address in the host's kubeconfigs.
@@ -72,10 +71,10 @@ func (m localHost) probe(ctx context.Context, a *cluster.APIServer) {
 		a.Why, a.WhyText = i18n.Record(i18n.ErrorText(errOffline))
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, probe.APITimeout)
 	defer cancel()
 	p := client.Probe(ctx, a.URL)
-	fillAPI(a, p)
+	probe.FillAPIServer(a, p)
 	a.Certificate.Value.Stranger = p.Served != nil && m.notIssuedByClusterCA(p.Served)
 	a.At = time.Now().UTC()
 }
@@ -89,35 +88,4 @@ func (m localHost) notIssuedByClusterCA(c *x509.Certificate) bool {
 	}
 	issued, err := pki.Issued(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}), ca)
 	return err == nil && !issued
-}
-
-func fillAPI(a *cluster.APIServer, p client.ProbeResult) {
-	a.Layer = cluster.LayerNone
-	switch {
-	case p.HTTP:
-		a.Layer = cluster.LayerHTTP
-	case p.TLS:
-		a.Layer = cluster.LayerTLS
-	case p.TCP:
-		a.Layer = cluster.LayerTCP
-	}
-	if p.Err != nil {
-		a.Why, a.WhyText = i18n.Record(i18n.ErrorText(p.Err))
-	}
-	a.Certificate = cluster.Unknown[cluster.Certificate]("no certificate was presented")
-	if p.Served != nil {
-		a.Certificate = cluster.Is(pki.Describe(p.Served, "served:"+a.URL, "apiserver"))
-	}
-	a.Live, a.Ready = apiHealth(p.Live, p.LiveErr), apiHealth(p.Ready, p.ReadyErr)
-	a.Version, a.Refused = p.Version, p.Refused
-}
-
-func apiHealth(h *client.Health, err error) cluster.Known[cluster.APIHealth] {
-	switch {
-	case h != nil:
-		return cluster.Is(cluster.APIHealth{OK: h.OK(), Status: h.Status, Failed: h.Failed, Passed: h.Passed})
-	case err != nil:
-		return cluster.Unknown[cluster.APIHealth]("%v", err)
-	}
-	return cluster.Unknown[cluster.APIHealth]("the API server was not reached")
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -42,7 +44,7 @@ func readLimited(r io.Reader, path string) ([]byte, error) {
 
 func (m localHost) kubernetes(ctx context.Context) cluster.Known[cluster.KubernetesFacts] {
 	var k cluster.KubernetesFacts
-	present := probeValue(ctx, m.hasKubernetes)
+	present := probe.Value(ctx, m.hasKubernetes)
 	if !present.OK {
 		return cluster.Unknown[cluster.KubernetesFacts]("%s", present.Explain())
 	}
@@ -50,29 +52,29 @@ func (m localHost) kubernetes(ctx context.Context) cluster.Known[cluster.Kuberne
 		return cluster.Is(k)
 	}
 	var wg sync.WaitGroup
-	wg.Go(func() { k.Manifests = probeValue(ctx, m.manifests) })
+	wg.Go(func() { k.Manifests = probe.Value(ctx, m.manifests) })
 	wg.Go(func() {
-		c := inTime(ctx, credentials{certs: []cluster.KubeCertificate{{Path: kubeDir, Certificate: timedOut[cluster.Certificate]()}}}, m.credentials)
+		c := probe.InTime(ctx, credentials{certs: []cluster.KubeCertificate{{Path: kubeDir, Certificate: probe.TimedOut[cluster.Certificate]()}}}, m.credentials)
 		k.Certs, k.Configs = c.certs, c.configs
 	})
 	wg.Go(func() {
-		k.Identity = inTime(ctx, []cluster.Fingerprint{{Path: kubeDir, Digest: timedOut[string]()}}, m.identity)
+		k.Identity = probe.InTime(ctx, []cluster.Fingerprint{{Path: kubeDir, Digest: probe.TimedOut[string]()}}, m.identity)
 	})
 	wg.Go(func() {
-		k.Kubelet = probeFact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.kubelet(ctx) })
+		k.Kubelet = probe.Fact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.kubelet(ctx) })
 	})
 	wg.Go(func() {
-		k.Runtime = probeFact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.runtime(ctx) })
+		k.Runtime = probe.Fact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.runtime(ctx) })
 	})
-	wg.Go(func() { k.Running = probeValue(ctx, m.running) })
+	wg.Go(func() { k.Running = probe.Value(ctx, m.running) })
 	wg.Go(func() { k.Served = m.servedByComponents(ctx) })
-	wg.Go(func() { k.Restarts = probeValue(ctx, m.restarts) })
+	wg.Go(func() { k.Restarts = probe.Value(ctx, m.restarts) })
 	wg.Wait()
-	k.Images = probeFact(ctx, func() cluster.Known[[]cluster.Image] { return m.images(ctx, k.Manifests) })
-	k.Encrypt = probeFact(ctx, func() cluster.Known[cluster.EncryptionFacts] { return m.encryption(k.Manifests) })
-	k.DisabledManifests = probeFact(ctx, func() cluster.Known[[]cluster.Manifest] { return m.disabledManifests(k.Manifests) })
+	k.Images = probe.Fact(ctx, func() cluster.Known[[]cluster.Image] { return m.images(ctx, k.Manifests) })
+	k.Encrypt = probe.Fact(ctx, func() cluster.Known[cluster.EncryptionFacts] { return m.encryption(k.Manifests) })
+	k.DisabledManifests = probe.Fact(ctx, func() cluster.Known[[]cluster.Manifest] { return m.disabledManifests(k.Manifests) })
 	if len(k.DisabledManifests.Value) > 0 {
-		k.ManifestsDisabledBy = inTime(ctx, "", func() string { return m.disabledBy(podsOf(k.DisabledManifests.Value)) })
+		k.ManifestsDisabledBy = probe.InTime(ctx, "", func() string { return m.disabledBy(podsOf(k.DisabledManifests.Value)) })
 	}
 	return cluster.Is(k)
 }
@@ -157,7 +159,7 @@ func (m localHost) staticPod(b []byte) cluster.Known[cluster.StaticPod] {
 		return cluster.Unknown[cluster.StaticPod]("%v", err)
 	}
 	c := p.Main()
-	out := cluster.StaticPod{Name: p.Name, Namespace: p.Namespace, Image: c.Image, Command: RedactArgs(c.Words())}
+	out := cluster.StaticPod{Name: p.Name, Namespace: p.Namespace, Image: c.Image, Command: redact.Args(c.Words())}
 	for _, f := range c.FileFlags() {
 		host, ok := c.OnHost(f)
 		if !ok {

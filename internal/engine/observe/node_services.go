@@ -16,6 +16,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
@@ -51,10 +53,10 @@ func (m localHost) servesCRI(ctx context.Context, socket string) cluster.Known[b
 	defer cancel()
 	c, err := cri.Dial(ctx, socket)
 	if errors.Is(err, cri.ErrNoCRI) && !m.needsCRI() {
-		return withWhy(cluster.Is(true), i18n.ErrorText(err)) // this containerd only serves Docker
+		return probe.WithWhy(cluster.Is(true), i18n.ErrorText(err)) // this containerd only serves Docker
 	}
 	if err != nil {
-		return withWhy(cluster.Is(false), i18n.ErrorText(err))
+		return probe.WithWhy(cluster.Is(false), i18n.ErrorText(err))
 	}
 	_ = c.Close()
 	return cluster.Is(true)
@@ -111,7 +113,7 @@ func (m localHost) acceptsConnections(ctx context.Context, network, address stri
 	case errors.Is(err, fs.ErrNotExist) && m.container:
 		return cluster.Unknown[bool]("%v", errContainer)
 	}
-	return withWhy(cluster.Is(false), i18n.ErrorText(err))
+	return probe.WithWhy(cluster.Is(false), i18n.ErrorText(err))
 }
 
 func (m localHost) service(ctx context.Context, unit, process string) cluster.ServiceFacts {
@@ -174,7 +176,7 @@ func (m localHost) running() (map[string]cluster.ProcessInfo, error) {
 		}
 		p := cluster.ProcessInfo{PID: pid}
 		if cluster.IsComponent(name) {
-			p.Command = RedactArgs(strings.Split(strings.TrimSuffix(string(b), "\x00"), "\x00"))
+			p.Command = redact.Args(strings.Split(strings.TrimSuffix(string(b), "\x00"), "\x00"))
 		}
 		if info, err := os.Stat(filepath.Join(proc, e.Name())); err == nil {
 			p.Since = info.ModTime().UTC()
@@ -236,7 +238,7 @@ func (m localHost) servedByComponents(ctx context.Context) []cluster.KubeCertifi
 	var wg sync.WaitGroup
 	for i, p := range ports {
 		wg.Go(func() {
-			found[i] = probeValue(ctx, func() (cluster.Certificate, error) { return pki.Served(ctx, p.url, p.role) })
+			found[i] = probe.Value(ctx, func() (cluster.Certificate, error) { return pki.Served(ctx, p.url, p.role) })
 		})
 	}
 	wg.Wait()

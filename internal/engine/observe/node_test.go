@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
@@ -234,7 +235,7 @@ func TestNoSecretLeavesTheHost(t *testing.T) {
 	all.Write(facts)
 	names := map[string]bool{}
 	for _, f := range m.evidence(context.Background()) {
-		f.Data = Redact(f.Data)
+		f.Data = redact.Secrets(f.Data)
 		names[f.Name] = true
 		all.WriteString(f.Name + "\n")
 		all.Write(f.Data)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
@@ -133,28 +134,28 @@ func (m localHost) askObjects(ctx context.Context, c *client.Client, server stri
 	var wg sync.WaitGroup
 	names := func(into *cluster.Known[cluster.Names], ask func(context.Context) ([]string, error)) {
 		wg.Go(func() {
-			*into = probeValue(ctx, func() (cluster.Names, error) {
+			*into = probe.Value(ctx, func() (cluster.Names, error) {
 				list, err := ask(ctx)
 				return namesOf(list), err
 			})
 		})
 	}
-	wg.Go(func() { o.Pods = probeValue(ctx, func() ([]string, error) { return c.PodsOn(ctx, m.nodeName()) }) })
+	wg.Go(func() { o.Pods = probe.Value(ctx, func() ([]string, error) { return c.PodsOn(ctx, m.nodeName()) }) })
 	if control {
-		wg.Go(func() { o.Nodes = probeValue(ctx, func() ([]cluster.NodeState, error) { return nodeStates(ctx, c) }) })
-		wg.Go(func() { o.Endpoints = probeValue(ctx, func() ([]string, error) { return endpoints(ctx, c) }) })
-		wg.Go(func() { o.Closed = probeValue(ctx, func() ([]cluster.Webhook, error) { return closedHooks(ctx, c) }) })
+		wg.Go(func() { o.Nodes = probe.Value(ctx, func() ([]cluster.NodeState, error) { return nodeStates(ctx, c) }) })
+		wg.Go(func() { o.Endpoints = probe.Value(ctx, func() ([]string, error) { return endpoints(ctx, c) }) })
+		wg.Go(func() { o.Closed = probe.Value(ctx, func() ([]cluster.Webhook, error) { return closedHooks(ctx, c) }) })
 		wg.Go(func() {
-			o.Leases = probeValue(ctx, func() ([]cluster.LeaseState, error) { return leases(ctx, c) })
+			o.Leases = probe.Value(ctx, func() ([]cluster.LeaseState, error) { return leases(ctx, c) })
 			o.LeasesAt = time.Now().UTC()
 		})
 		wg.Go(func() { o.Namespaces, o.System = namespaces(ctx, c) })
-		wg.Go(func() { o.Definitions = probeValue(ctx, func() ([]string, error) { return c.CRDNames(ctx) }) })
-		wg.Go(func() { o.Hooks = probeValue(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
+		wg.Go(func() { o.Definitions = probe.Value(ctx, func() ([]string, error) { return c.CRDNames(ctx) }) })
+		wg.Go(func() { o.Hooks = probe.Value(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
 		if m.byKubeadm() {
 			names(&o.Missing, func(ctx context.Context) ([]string, error) { return missingKubeadmObjects(ctx, c) })
 			wg.Go(func() {
-				o.KubeadmForces = probeValue(ctx, func() (bool, error) { return c.KubeadmForcesNewCluster(ctx) })
+				o.KubeadmForces = probe.Value(ctx, func() (bool, error) { return c.KubeadmForcesNewCluster(ctx) })
 			})
 		}
 		names(&o.Quarantine, c.LongQuarantine)
@@ -174,7 +175,7 @@ func namespaces(ctx context.Context, c *client.Client) (cluster.Known[[]string],
 		names  []string
 		system string
 	}
-	a := probeValue(ctx, func() (answer, error) {
+	a := probe.Value(ctx, func() (answer, error) {
 		names, system, err := c.Namespaces(ctx)
 		return answer{names, system}, err
 	})

@@ -9,8 +9,10 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
+
 
 // maxTries limits how many times a load balancer is probed. Each probe may reach another API server.
 const maxTries = 5
@@ -68,15 +70,15 @@ func OutsideNamed(ctx context.Context, f cluster.Facts) []cluster.APIServer {
 
 // probeOutside probes all addresses concurrently, and drops duplicate results.
 func probeOutside(ctx context.Context, targets []cluster.APIServer) []cluster.APIServer {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, probe.APITimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	for i, a := range targets {
 		wg.Go(func() {
 			missed := a
-			missed.Why, missed.WhyText, missed.At = notFinished, i18n.Textf(notFinished), time.Now().UTC()
-			targets[i] = inTime(ctx, missed, func() cluster.APIServer {
-				fillAPI(&a, client.Probe(ctx, a.URL))
+			missed.Why, missed.WhyText, missed.At = probe.NotFinished, i18n.Textf(probe.NotFinished), time.Now().UTC()
+			targets[i] = probe.InTime(ctx, missed, func() cluster.APIServer {
+				probe.FillAPIServer(&a, client.Probe(ctx, a.URL))
 				a.At = time.Now().UTC()
 				return a
 			})

@@ -15,7 +15,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 )
+
 
 // stealWindow is how long CPU time is sampled to measure the steal time.
 const stealWindow = 400 * time.Millisecond
@@ -24,10 +26,10 @@ const stealWindow = 400 * time.Millisecond
 // unknown if only the host's files are available, as in tests.
 func (m localHost) pressure(ctx context.Context) cluster.Known[cluster.PressureFacts] {
 	p := cluster.PressureFacts{CPU: m.psi("cpu"), IO: m.psi("io"), Memory: m.psi("memory")}
-	p.Steal = probeValue(ctx, func() (float64, error) { return m.steal(ctx) })
+	p.Steal = probe.Value(ctx, func() (float64, error) { return m.steal(ctx) })
 	if running, err := m.running(); err == nil {
 		if e, ok := running["etcd"]; ok {
-			p.Throttled = probeValue(ctx, func() (float64, error) { return m.throttled(e.PID) })
+			p.Throttled = probe.Value(ctx, func() (float64, error) { return m.throttled(e.PID) })
 		}
 	}
 	return cluster.Is(p)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -81,9 +82,9 @@ func TestHungDiskHidesOnlyItsOwnFacts(t *testing.T) {
 		got := f.Members[0]
 		is(f.Reached.OK && got.Disk.OK && got.Process.OK && got.Space.OK,
 			"facts that do not hang are missing: disk %+v, process %+v, space %+v", got.Disk, got.Process, got.Space)
-		is(len(got.Certificates) == 1 && !got.Certificates[0].OK && got.Certificates[0].Why == notFinished, "certificates: %+v", got.Certificates)
-		is(len(f.Witnesses) == 1 && f.Witnesses[0].Revision.Why == notFinished, "witnesses: %+v", f.Witnesses)
-		is(len(f.Node.Logs) == 1 && f.Node.Logs[0].Signs.Why == notFinished, "logs: %+v", f.Node.Logs)
+		is(len(got.Certificates) == 1 && !got.Certificates[0].OK && got.Certificates[0].Why == probe.NotFinished, "certificates: %+v", got.Certificates)
+		is(len(f.Witnesses) == 1 && f.Witnesses[0].Revision.Why == probe.NotFinished, "witnesses: %+v", f.Witnesses)
+		is(len(f.Node.Logs) == 1 && f.Node.Logs[0].Signs.Why == probe.NotFinished, "logs: %+v", f.Node.Logs)
 		is(len(f.Snapshots) == 1 && !f.Snapshots[0].DB.OK && f.Snapshots[0].DB.Why != "", "snapshots: %+v", f.Snapshots)
 		return wrong
 	})
@@ -101,7 +102,7 @@ func TestEvidenceSkipsHangingFile(t *testing.T) {
 		for _, f := range m.evidence(ctx) {
 			got[f.Name] = string(f.Data)
 		}
-		if got["fstab.txt"] != notFinished+"\n" || got["mounts.txt"] == "" || len(got["files/etc/kubernetes/manifests/kube-apiserver.yaml"]) < 20 {
+		if got["fstab.txt"] != probe.NotFinished+"\n" || got["mounts.txt"] == "" || len(got["files/etc/kubernetes/manifests/kube-apiserver.yaml"]) < 20 {
 			wrong = append(wrong, fmt.Sprintf("fstab %q, mounts %q, of %d files", got["fstab.txt"], got["mounts.txt"], len(got)))
 		}
 		return wrong

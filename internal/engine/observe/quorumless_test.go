@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
@@ -70,7 +71,7 @@ func (c *threeMembers) kill(i int) {
 
 // observe observes the third member's host.
 func (c *threeMembers) observe() cluster.MemberFacts {
-	ctx, cancel := context.WithTimeout(context.Background(), defaultHostTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), probe.DefaultHostTimeout)
 	defer cancel()
 	return Host(ctx, c.cfg, "h3", "test").Members[0]
 }
@@ -156,7 +157,7 @@ func (c *threeMembers) ready() {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 			l := etcd.Live(ctx, m, c.cfg.Client)
 			cancel()
-			all = all && serving(l) && len(l.Value.Members.Value) == len(c.cfg.Members)
+			all = all && probe.Serving(l) && len(l.Value.Members.Value) == len(c.cfg.Members)
 		}
 		if all {
 			return

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 )
 
 // maxRereads limits how many times the WALs are read again.
@@ -62,7 +63,7 @@ func lagging(f cluster.Facts) map[string]bool {
 	}
 	serves := false
 	eachMember(&f, func(_ int, m *cluster.MemberFacts) {
-		serves = serves || serving(m.Live)
+		serves = serves || probe.Serving(m.Live)
 		if d := m.Disk.Value; known(*m) {
 			e := furthest[d.ClusterID.Value]
 			furthest[d.ClusterID.Value] = end{max(e.index, d.Log.Value.Commit, d.DB.Value.ConsistentIndex, m.Live.Value.Index), max(e.term, d.Log.Value.LastTerm)}

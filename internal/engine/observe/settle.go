@@ -7,7 +7,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 )
+
 
 // A status is a single sample: an election, a busy host or a write between two reads can look like a
 // failure. A running member that appears unhealthy is therefore queried again after everything else
@@ -52,7 +54,7 @@ func settle(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.
 func askAgain(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts) {
 	limit := settleTimeout
 	if overloaded(*f) {
-		limit = liveTimeout
+		limit = probe.LiveTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -70,7 +72,7 @@ func askAgain(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluste
 			m.Live = later
 			mu.Lock()
 			defer mu.Unlock()
-			f.AskedLast = f.AskedLast || serving(later)
+			f.AskedLast = f.AskedLast || probe.Serving(later)
 		})
 	})
 	wg.Wait()
@@ -79,11 +81,7 @@ func askAgain(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluste
 // better reports whether a later status replaces an earlier one. A serving status always does, and any
 // response replaces one that was not serving. A quorum that was seen a moment ago is trusted.
 func better(later, earlier cluster.Known[cluster.LiveMember]) bool {
-	return serving(later) || later.OK && !serving(earlier)
-}
-
-func serving(l cluster.Known[cluster.LiveMember]) bool {
-	return l.OK && l.Value.Linearizable.OK && l.Value.Linearizable.Value
+	return probe.Serving(later) || later.OK && !probe.Serving(earlier)
 }
 
 // mayRun reports whether a member's etcd is running or might be.
@@ -104,7 +102,7 @@ func reasonsToRetry(cfg cluster.Config, f cluster.Facts) (doubted, ahead bool) {
 		if !h.Reached.OK || !known || mayRun(m) {
 			up++
 		}
-		if known && serving(m.Live) {
+		if known && probe.Serving(m.Live) {
 			index, revision = max(index, m.Live.Value.Index), max(revision, m.Live.Value.Revision)
 		} else if known && mayRun(m) && worthRetrying(m.Live) {
 			silent = true
@@ -133,7 +131,7 @@ func restoredMemberIsFarBehind(f cluster.Facts) (behind bool) {
 	var commit uint64
 	eachMember(&f, func(_ int, m *cluster.MemberFacts) { commit = max(commit, m.Disk.Value.Log.Value.Commit) })
 	eachMember(&f, func(_ int, m *cluster.MemberFacts) {
-		if serving(m.Live) && m.Disk.Value.Log.Value.Restored > 0 && commit > 2*m.Live.Value.Index {
+		if probe.Serving(m.Live) && m.Disk.Value.Log.Value.Restored > 0 && commit > 2*m.Live.Value.Index {
 			behind = true
 		}
 	})
@@ -148,7 +146,7 @@ func undecidable(cfg cluster.Config, f cluster.Facts) bool {
 	for _, c := range cfg.Members {
 		h, _ := cfg.Host(c.Host)
 		m, known := f.Member(c.Name)
-		if serving(m.Live) {
+		if probe.Serving(m.Live) {
 			return false
 		}
 		if h.Gone || known && mayRun(m) {

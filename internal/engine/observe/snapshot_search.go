@@ -17,6 +17,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -147,7 +148,7 @@ func (s *snapshotSearch) noteLink(f snapshotFile, cause error) {
 	if err != nil || own.Mode()&fs.ModeSymlink == 0 || !f.looksLikeSnapshot(cluster.SnapshotFacts{}) {
 		return // removed in the meantime, or not something that would be taken for a snapshot
 	}
-	db := inaccessible[cluster.DB](f.path, cause).WithReason(cluster.ReasonDangling)
+	db := probe.Inaccessible[cluster.DB](f.path, cause).WithReason(cluster.ReasonDangling)
 	facts := cluster.SnapshotFacts{Path: f.path, PathBytes: cluster.BytesIfInvalidUTF8(f.path), Modified: own.ModTime(), DB: db}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -209,7 +210,7 @@ func (s *snapshotSearch) search(ctx context.Context, place string, stray bool) {
 		var below []pendingDir
 		others, ok := s.listWithTimeout(ctx, f, stray)
 		if !ok {
-			s.fail(f.path, notFinishedText())
+			s.fail(f.path, probe.NotFinishedText())
 			hung++
 		}
 		for _, path := range others {
@@ -223,7 +224,7 @@ func (s *snapshotSearch) search(ctx context.Context, place string, stray bool) {
 			})
 			switch {
 			case !ok:
-				s.fail(path, notFinishedText())
+				s.fail(path, probe.NotFinishedText())
 				hung++
 			case info == nil:
 			case info.Mode().IsRegular():
@@ -236,7 +237,7 @@ func (s *snapshotSearch) search(ctx context.Context, place string, stray bool) {
 				below = append(below, pendingDir{path, info.ModTime(), f.depth + 1})
 			}
 			if hung > 2 {
-				s.fail(place, notFinishedText())
+				s.fail(place, probe.NotFinishedText())
 				return
 			}
 		}
@@ -266,15 +267,15 @@ func (s *snapshotSearch) listWithTimeout(ctx context.Context, in pendingDir, str
 
 // withFileTimeout runs a probe that could hang on a dead network mount. ok is false if it does not
 // finish within fileProbeTimeout.
-func withFileTimeout[T any](ctx context.Context, probe func() (T, bool)) (answer T, ok bool) {
+func withFileTimeout[T any](ctx context.Context, read func() (T, bool)) (answer T, ok bool) {
 	type result struct {
 		value T
 		ok    bool
 	}
 	ctx, cancel := context.WithTimeout(ctx, fileProbeTimeout)
 	defer cancel()
-	r := inTime(ctx, result{}, func() result {
-		v, ok := probe()
+	r := probe.InTime(ctx, result{}, func() result {
+		v, ok := read()
 		return result{v, ok}
 	})
 	return r.value, r.ok

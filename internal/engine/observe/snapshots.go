@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -36,7 +36,7 @@ type localBackups struct {
 // true. It spends part of the time on the search and on peeking at each file, and the rest on reading
 // the most relevant files in full.
 func (m localHost) findBackups(ctx context.Context, strays func() bool) localBackups {
-	s := inTime(ctx, &snapshotSearch{}, m.newSnapshotSearch)
+	s := probe.InTime(ctx, &snapshotSearch{}, m.newSnapshotSearch)
 	m.searchAll(ctx, s, strays)
 	files, copies, unread := s.found()
 	var k localBackups
@@ -62,31 +62,22 @@ func (m localHost) searchAll(ctx context.Context, s *snapshotSearch, strays func
 	}
 	s.searchLocations(ctx, named, false)
 	if strays() {
-		s.searchLocations(ctx, inTime(ctx, nil, m.strayLocations), true)
+		s.searchLocations(ctx, probe.InTime(ctx, nil, m.strayLocations), true)
 	}
 }
 
 func (s *snapshotSearch) searchLocations(ctx context.Context, places []string, stray bool) {
-	ctx, cancel := withFractionOfTime(ctx, 4)
+	ctx, cancel := probe.WithFractionOfTime(ctx, 4)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, p := range places {
 		wg.Go(func() {
-			if !inTime(ctx, false, func() bool { s.search(ctx, p, stray); return true }) && !stray {
-				s.fail(p, notFinishedText())
+			if !probe.InTime(ctx, false, func() bool { s.search(ctx, p, stray); return true }) && !stray {
+				s.fail(p, probe.NotFinishedText())
 			}
 		})
 	}
 	wg.Wait()
-}
-
-// withFractionOfTime returns a context that expires after 1/parts of the time that ctx has left.
-func withFractionOfTime(ctx context.Context, parts int) (context.Context, context.CancelFunc) {
-	end, ok := ctx.Deadline()
-	if !ok {
-		return context.WithTimeout(ctx, defaultHostTimeout/time.Duration(parts))
-	}
-	return context.WithTimeout(ctx, time.Until(end)/time.Duration(parts))
 }
 
 // readSnapshots peeks at every file, and reads the most relevant ones in full.
@@ -160,11 +151,11 @@ func (r *snapshotReader) unpackedCommits(ctx context.Context) map[string]bool {
 
 // peekAll reads a few pages of every file, newest first, using at most half of the remaining time.
 func (r *snapshotReader) peekAll(ctx context.Context) {
-	ctx, cancel := withFractionOfTime(ctx, 2)
+	ctx, cancel := probe.WithFractionOfTime(ctx, 2)
 	defer cancel()
 	first := map[fileID]int{}
 	for i, f := range r.files {
-		r.facts[i] = cluster.SnapshotFacts{Path: f.path, Modified: f.modified, DB: timedOut[cluster.DB]()}
+		r.facts[i] = cluster.SnapshotFacts{Path: f.path, Modified: f.modified, DB: probe.TimedOut[cluster.DB]()}
 		if ctx.Err() != nil || r.hung > 2 {
 			continue
 		}
@@ -226,7 +217,7 @@ func (m localHost) peek(ctx context.Context, path string) cluster.SnapshotFacts 
 // readBest reads in full, and scans for hazards, the snapshots that a recovery would prefer.
 func (r *snapshotReader) readBest(ctx context.Context) {
 	intact, extraBytes := 0, int64(0)
-	extra, cancel := withFractionOfTime(ctx, 3)
+	extra, cancel := probe.WithFractionOfTime(ctx, 3)
 	defer cancel()
 	read := map[fileID]int{} // the index of one name of each file that was read
 	for _, i := range r.order() {
@@ -261,7 +252,7 @@ func (r *snapshotReader) read(ctx context.Context, s *cluster.SnapshotFacts, haz
 		ok      bool
 	}
 	path, device := s.Path, s.Device
-	l := atLowPriority(ctx, look{}, func() look {
+	l := probe.AtLowPriority(ctx, look{}, func() look {
 		f, objects, err := datadir.InspectSnapshotObjects(ctx, path)
 		if err != nil || ctx.Err() != nil || !hazards {
 			objects.Close() // the caller may have given up, and would never close them

@@ -1,4 +1,4 @@
-package observe
+package probe
 
 import (
 	"errors"
@@ -9,9 +9,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// danglingLink returns the dangling symbolic link in path or one of its parents, and its target. This
+// DanglingLink returns the dangling symbolic link in path or one of its parents, and its target. This
 // is what a data dir looks like when its disk is not mounted.
-func danglingLink(path string) (link, target string, ok bool) {
+func DanglingLink(path string) (link, target string, ok bool) {
 	for link = filepath.Clean(path); link != filepath.Dir(link); link = filepath.Dir(link) {
 		if _, err := os.Stat(link); !errors.Is(err, fs.ErrNotExist) {
 			break
@@ -28,10 +28,10 @@ func danglingLink(path string) (link, target string, ok bool) {
 	return "", "", false
 }
 
-// inaccessible returns the unknown fact for a path that could not be read. If a dangling link is the
+// Inaccessible returns the unknown fact for a path that could not be read. If a dangling link is the
 // cause, it names the link's target, which the system's error does not.
-func inaccessible[T any](path string, err error) cluster.Known[T] {
-	if _, target, ok := danglingLink(path); ok {
+func Inaccessible[T any](path string, err error) cluster.Known[T] {
+	if _, target, ok := DanglingLink(path); ok {
 		return cluster.Unknown[T]("a symbolic link points to %s, which does not exist: mount its volume, or remove the link", target).WithReason(cluster.ReasonDangling)
 	}
 	return cluster.Unknown[T]("%v", err)

@@ -1,4 +1,4 @@
-package observe
+package probe
 
 import (
 	"runtime"
@@ -16,7 +16,7 @@ const niceIncrement = 5
 const lowestIOPriority = 2<<13 | 7
 
 // cpuAllowance is how much CPU time a read may use before its CPU priority is lowered. Inspecting a
-// serving member takes less than that. At a low priority, it might never finish on a saturated host.
+// Serving member takes less than that. At a low priority, it might never finish on a saturated host.
 const cpuAllowance = 300 * time.Millisecond
 
 // lowerPriority makes the calling goroutine yield to the host's own work. It lowers the I/O priority

@@ -1,4 +1,6 @@
-package observe
+// Package redact removes keys, tokens and passwords from logs, command lines and JSON documents,
+// before they are stored in a case or shown to anyone. It does no I/O.
+package redact
 
 import (
 	"encoding/base64"
@@ -12,14 +14,14 @@ import (
 // redacted replaces a secret.
 const redacted = "«cut out»"
 
-// isRedacted reports whether a value has already been redacted. It makes Redact idempotent.
+// isRedacted reports whether a value has already been redacted. It makes Secrets idempotent.
 func isRedacted(value string) bool { return strings.HasPrefix(value, "«cut") }
 
-// Redact removes keys, tokens and passwords from a text. It recognizes them by their format (PEM, JSON
+// Secrets removes keys, tokens and passwords from a text. It recognizes them by their format (PEM, JSON
 // Web Tokens, password hashes), by their position (URLs, headers, user:password), and by the name that
 // precedes them. It keeps the paths of files that hold secrets, and error messages about them. In a
 // JSON document, everything else is preserved byte for byte.
-func Redact(b []byte) []byte {
+func Secrets(b []byte) []byte {
 	b = redactMessages(b)
 	if out, ok := redactJSON(b); ok {
 		return out
@@ -208,8 +210,8 @@ func isNotIPv6Suffix(s string) bool {
 	return !strings.Contains(s, ":") || strings.Trim(s, "0123456789abcdef:/") != ""
 }
 
-// RedactArgs is Redact for a command line, where a flag and its value can be separate arguments.
-func RedactArgs(args []string) []string {
+// Args is Secrets for a command line, where a flag and its value can be separate arguments.
+func Args(args []string) []string {
 	var out []string
 	for i, a := range args {
 		if i > 1 && len(args[i-1]) == 2 && args[i-1][0] == '-' && takesPassword(args[:i]) {
@@ -236,13 +238,13 @@ func takesPassword(args []string) bool {
 	})
 }
 
-// redactWord is Redact for a single value, which may contain spaces: an argument, an environment
+// redactWord is Secrets for a single value, which may contain spaces: an argument, an environment
 // variable or a JSON string.
 func redactWord(s string) string {
 	if name, value, ok := strings.Cut(s, "="); ok && isName(name) {
 		return name + "=" + redactValue(name, value)
 	}
-	return string(Redact([]byte(s)))
+	return string(Secrets([]byte(s)))
 }
 
 // redactValue redacts a value according to its name and its content.
@@ -257,5 +259,5 @@ func redactValue(name, value string) string {
 			return value[:at] + redacted
 		}
 	}
-	return string(Redact([]byte(value)))
+	return string(Secrets([]byte(value)))
 }

@@ -1,4 +1,4 @@
-package observe_test
+package redact_test
 
 import (
 	"bytes"
@@ -8,13 +8,13 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/base/redact"
 )
 
-// TestDiagnosesStayReadable checks that Redact changes nothing in the captured failures, whose secrets
+// TestDiagnosesStayReadable checks that Secrets changes nothing in the captured failures, whose secrets
 // have already been removed.
 func TestDiagnosesStayReadable(t *testing.T) {
-	files, err := filepath.Glob("../diagnose/testdata/captured/*.json")
+	files, err := filepath.Glob("../../engine/diagnose/testdata/captured/*.json")
 	if err != nil || len(files) < 50 {
 		t.Fatalf("%d captured failures: %v", len(files), err)
 	}
@@ -23,7 +23,7 @@ func TestDiagnosesStayReadable(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := observe.Redact(b)
+		got := redact.Secrets(b)
 		if !json.Valid(got) {
 			t.Errorf("%s is no longer valid JSON", f)
 		}
@@ -46,7 +46,7 @@ func TestPagesStayReadable(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := observe.Redact(b)
+		got := redact.Secrets(b)
 		for _, at := range regexp.MustCompile(`«cut out»`).FindAllIndex(got, -1) {
 			t.Errorf("%s: …%s…", f, got[max(0, at[0]-80):min(len(got), at[1]+30)])
 		}

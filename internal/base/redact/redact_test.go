@@ -1,4 +1,4 @@
-package observe
+package redact
 
 import (
 	"encoding/json"
@@ -136,11 +136,11 @@ func TestRedact(t *testing.T) {
 		`密码：SECRETqz8`, "db.example.com:5432:shop:admin:SECRETqz8\n", `echo '*:*:*:postgres:SECRETqz8' >~/.pgpass`,
 		`<property><password>SECRETqz8</password></property>`,
 	} {
-		got := string(Redact([]byte(text)))
+		got := string(Secrets([]byte(text)))
 		if strings.Contains(got, "SECRETqz8") || !strings.Contains(got, redacted) {
 			t.Errorf("%s\nbecomes %s", text, got)
 		}
-		if again := string(Redact([]byte(got))); again != got {
+		if again := string(Secrets([]byte(got))); again != got {
 			t.Errorf("%s\nbecomes %s\nand then %s", text, got, again)
 		}
 		if json.Valid([]byte(text)) && !json.Valid([]byte(got)) {
@@ -180,7 +180,7 @@ func TestRedact(t *testing.T) {
 		`ssh://root@10.0.0.1 sftp://backup@nas/salvor`,
 		"tls.crt and --client-key=/etc/kubernetes/pki/etcd/server.key",
 	} {
-		if got := string(Redact([]byte(text))); got != text {
+		if got := string(Secrets([]byte(text))); got != text {
 			t.Errorf("%s\nbecomes %s", text, got)
 		}
 	}
@@ -188,7 +188,7 @@ func TestRedact(t *testing.T) {
 
 // TestRedactArgs covers a flag whose value is a separate argument.
 func TestRedactArgs(t *testing.T) {
-	got := strings.Join(RedactArgs([]string{"etcd", "--auth-token", "SECRETqz8", "--root-password=SECRETqz8", "--tls-private-key-file", "/k", "--name", "m"}), " ")
+	got := strings.Join(Args([]string{"etcd", "--auth-token", "SECRETqz8", "--root-password=SECRETqz8", "--tls-private-key-file", "/k", "--name", "m"}), " ")
 	if want := "etcd --auth-token " + redacted + " --root-password=" + redacted + " --tls-private-key-file /k --name m"; got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}

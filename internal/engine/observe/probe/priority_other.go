@@ -1,6 +1,6 @@
 //go:build !linux
 
-package observe
+package probe
 
 // lowerPriority does nothing on systems without per-thread priorities.
 func lowerPriority() (done func()) { return func() {} }

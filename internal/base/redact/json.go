@@ -1,4 +1,4 @@
-package observe
+package redact
 
 import (
 	"bytes"
@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// redactJSON is Redact for a complete JSON document, where names and values can be told apart
+// redactJSON is Secrets for a complete JSON document, where names and values can be told apart
 // reliably. Only the values that contain a secret are rewritten. It returns false if b is not JSON.
 func redactJSON(b []byte) ([]byte, bool) {
 	if start := bytes.TrimLeft(b, " \t\r\n"); len(start) == 0 || start[0] != '{' && start[0] != '[' || !json.Valid(b) {
@@ -181,7 +181,7 @@ func (n jsonNode) redactList(secret bool, put func(jsonNode, string)) {
 		}
 		return
 	}
-	for i, clean := range RedactArgs(texts) {
+	for i, clean := range Args(texts) {
 		if clean != texts[i] {
 			put(n.children[i], clean)
 		}

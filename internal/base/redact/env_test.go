@@ -1,4 +1,4 @@
-package observe
+package redact
 
 import (
 	"strings"
@@ -6,7 +6,7 @@ import (
 )
 
 func TestRedactEnvironmentKeepsEtcdSettings(t *testing.T) {
-	got := string(Redact([]byte(`{"process":{"env":["ETCD_NAME=m1","ETCD_ROOT_PASSWORD=hunter2qz8","UPLOAD=hunter2qz8"]}}`)))
+	got := string(Secrets([]byte(`{"process":{"env":["ETCD_NAME=m1","ETCD_ROOT_PASSWORD=hunter2qz8","UPLOAD=hunter2qz8"]}}`)))
 	if strings.Contains(got, "hunter2") || !strings.Contains(got, "ETCD_NAME=m1") {
 		t.Errorf("got %s", got)
 	}

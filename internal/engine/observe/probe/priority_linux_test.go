@@ -1,4 +1,4 @@
-package observe
+package probe
 
 import (
 	"fmt"
@@ -37,11 +37,11 @@ func TestLowPriorityIsTemporary(t *testing.T) {
 		}
 		return nice()
 	}
-	if during := atLowPriority(t.Context(), 0, much); during != min(before+niceIncrement, 19) {
+	if during := AtLowPriority(t.Context(), 0, much); during != min(before+niceIncrement, 19) {
 		t.Errorf("nice = %d during a long read, want it raised from %d", during, before)
 	}
 	for range 100 {
-		if after := inTime(t.Context(), before, nice); after != before {
+		if after := InTime(t.Context(), before, nice); after != before {
 			t.Fatalf("nice = %d after the read, want %d", after, before)
 		}
 	}

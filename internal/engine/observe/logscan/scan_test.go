@@ -1,4 +1,4 @@
-package observe
+package logscan
 
 import (
 	"slices"
@@ -114,7 +114,7 @@ func TestSigns(t *testing.T) {
 // times of CRI, zap and journal lines.
 func TestScan(t *testing.T) {
 	f := cluster.LogFacts{Component: "etcd"}
-	scan(&f, []byte(`{"level":"info","ts":"2026-01-02T03:00:00.000Z","msg":"starting etcd"}
+	Scan(&f, []byte(`{"level":"info","ts":"2026-01-02T03:00:00.000Z","msg":"starting etcd"}
 {"level":"fatal","ts":"2026-01-02T03:00:01.000Z","msg":"x","error":"no space left on device"}
 {"level":"info","ts":"2026-01-02T04:00:00.000Z","caller":"embed/etcd.go","msg":"Running: ","args":["etcd"]}
 {"level":"warn","ts":"2026-01-02T04:00:01.000Z","msg":"prober found high clock drift"}
@@ -137,36 +137,13 @@ func TestScan(t *testing.T) {
 	}
 }
 
-// TestPodLogs reads the current and previous logs of a static pod, and ignores other namespaces.
-func TestPodLogs(t *testing.T) {
-	m := newFakeHost(t, newCA(t))
-	dir := "/var/log/pods/kube-system_kube-apiserver-cp-1_0/kube-apiserver/"
-	m.write(dir+"3.log", []byte("2026-01-02T04:00:03Z stderr F Error: unknown flag: --insecure-port\n"))
-	m.write(dir+"2.log", []byte("2026-01-02T04:00:02Z stderr F error creating storage factory: context deadline exceeded\n"))
-	m.write("/var/log/pods/default_x_0/kube-apiserver/0.log", []byte("unknown flag: --x\n"))
-	logs := m.podLogs()
-	causes := map[cluster.Cause]bool{}
-	for _, l := range logs {
-		for _, s := range l.Signs.Value {
-			causes[s.Cause] = true
-		}
-	}
-	if len(logs) != 2 || !causes[cluster.CauseBadFlag] || !causes[cluster.CauseEtcdUnreachable] {
-		t.Fatalf("read %+v", logs)
-	}
-	r, err := m.restarts()
-	if err != nil || r["kube-apiserver"] != "3" {
-		t.Errorf("restarts %v, %v", r, err)
-	}
-}
-
 // TestScanCountsEarlierLines checks that old lines are counted separately from recent ones.
 func TestScanCountsEarlierLines(t *testing.T) {
 	f, log := cluster.LogFacts{Component: "kube-controller-manager"}, ""
 	for _, at := range []string{"01T04:00:00", "02T03:57:59", "02T03:58:00", "02T04:00:00"} {
 		log += "2026-01-" + at + "Z the object has been modified\n"
 	}
-	scan(&f, []byte("no time\n"+log))
+	Scan(&f, []byte("no time\n"+log))
 	if s := f.Signs.Value[0]; s.Count != 4 || s.Earlier != 2 || f.Oldest.Day() != 1 {
 		t.Errorf("%+v from %s on, want 4 lines, 2 earlier, from the first day on", s, f.Oldest)
 	}

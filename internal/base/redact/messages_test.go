@@ -1,8 +1,7 @@
-package observe
+package redact
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"testing"
 
@@ -22,12 +21,12 @@ func TestRedactRemovesSecretsFromWhyText(t *testing.T) {
 		"document":   doc,
 		"JSON lines": bytes.Join([][]byte{doc, doc}, []byte("\n")),
 	} {
-		got := Redact(in)
+		got := Secrets(in)
 		if bytes.Contains(got, []byte(secret)) {
-			t.Errorf("%s: Redact() = %s, want it without the secret", name, got)
+			t.Errorf("%s: Secrets() = %s, want it without the secret", name, got)
 		}
-		if again := Redact(got); !bytes.Equal(again, got) {
-			t.Errorf("%s: a second Redact() = %s, want %s", name, again, got)
+		if again := Secrets(got); !bytes.Equal(again, got) {
+			t.Errorf("%s: a second Secrets() = %s, want %s", name, again, got)
 		}
 	}
 }
@@ -37,14 +36,7 @@ func TestRedactKeepsMessagesWithoutSecrets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := Redact(doc); !bytes.Equal(got, doc) {
-		t.Errorf("Redact() = %s, want %s", got, doc)
-	}
-}
-
-func TestRewordedTimeoutStaysTranslatable(t *testing.T) {
-	got := explainTimeout(t.Context(), cluster.From(0, i18n.Errorf("read metrics: %w", context.DeadlineExceeded)))
-	if want := "read metrics: no answer in time"; got.Why != want || got.WhyText.String() != want {
-		t.Errorf("Why = %q, WhyText = %q, want %q for both", got.Why, got.WhyText, want)
+	if got := Secrets(doc); !bytes.Equal(got, doc) {
+		t.Errorf("Secrets() = %s, want %s", got, doc)
 	}
 }

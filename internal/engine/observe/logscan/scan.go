@@ -1,0 +1,144 @@
+// Package logscan finds the messages that prove the cause of a failure in the logs of etcd, the
+// Kubernetes components, the container runtime and the kernel. It does not read the logs.
+package logscan
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/redact"
+)
+
+// sampleLength is the maximum length of the sample line of a sign.
+const sampleLength = 300
+
+// Scan counts the known causes in the last run of a log, and stores them in f.
+func Scan(f *cluster.LogFacts, b []byte) {
+	lines := lastRun(f.Component, strings.Split(strings.ToValidUTF8(string(b), "?"), "\n"), time.Now())
+	counts := map[cluster.Cause]*cluster.LogMatch{}
+	times := map[cluster.Cause][]time.Time{}
+	var order []cluster.Cause
+	table, last := patterns(), ""
+	for _, l := range lines {
+		if l == "" {
+			continue
+		}
+		at := timeOf(l)
+		if f.Oldest.IsZero() {
+			f.Oldest = at
+		}
+		if at.After(f.Newest) {
+			f.Newest = at
+		}
+		if at.IsZero() {
+			at = f.Newest // a line without a timestamp, as in a panic, is as old as the lines before it
+		}
+		if fatal(l) {
+			last = l
+		}
+		for _, p := range signsOf(table, f.Component, l) {
+			s := counts[p]
+			if s == nil {
+				s = &cluster.LogMatch{Cause: p}
+				counts[p] = s
+				order = append(order, p)
+			}
+			s.Count++
+			times[p] = append(times[p], at)
+			s.Sample, s.Names, s.Last = l, cluster.NamesInLogLine(p, l), at
+		}
+	}
+	signs := []cluster.LogMatch{}
+	for _, c := range order {
+		s := counts[c]
+		s.Sample = sample(s.Sample)
+		for _, at := range times[c] {
+			if s.Last.Sub(at) > cluster.RecentWindow {
+				s.Earlier++
+			}
+		}
+		signs = append(signs, *s)
+	}
+	f.Signs = cluster.Is(signs)
+	if last != "" {
+		f.Fatal = sample(last)
+	}
+}
+
+// isStartLine reports whether line is one that a component logs at startup. Everything before the
+// last such line belongs to an earlier run.
+func isStartLine(line string) bool {
+	for _, s := range []string{"starting etcd\"", "\"msg\":\"Running: \"", "etcd Version:", "Starting kubelet.", "starting containerd", "Started kubelet", "Started kubelet.service"} {
+		if strings.Contains(line, s) {
+			return true
+		}
+	}
+	return false
+}
+
+// crashWithin is how long after its start an etcd in a crash loop may still be running.
+const crashWithin = 15 * time.Second
+
+// lastRun returns the lines of a component's last run. If etcd has only just been restarted
+// after a fatal error, it returns the run before too, since the error may not have recurred yet.
+func lastRun(component string, lines []string, now time.Time) []string {
+	if component != "etcd" && component != "kubelet" && component != "containerd" {
+		return lines
+	}
+	const serves = "ready to serve client requests"
+	last, crashed := 0, -1
+	for i, l := range lines {
+		if isStartLine(l) {
+			// A run has several first lines, so the fatal one decides where the crashed run began.
+			if slices.ContainsFunc(lines[last:i], fatal) {
+				crashed = last
+			} else if timeOf(l).Sub(timeOf(lines[last])) > crashWithin {
+				crashed = -1
+			}
+			last = i
+		}
+	}
+	undecided := !slices.ContainsFunc(lines[last:], func(l string) bool { return fatal(l) || strings.Contains(l, serves) })
+	if component == "etcd" && crashed >= 0 && undecided && now.Sub(timeOf(lines[last])) < crashWithin {
+		return lines[crashed:]
+	}
+	return lines[last:]
+}
+
+func fatal(line string) bool {
+	for _, s := range []string{`"level":"fatal"`, `"level":"panic"`, "\npanic: ", "fatal error: ", "SIGBUS", "level=fatal"} {
+		if strings.Contains(line, s) {
+			return true
+		}
+	}
+	return strings.HasPrefix(line, "panic: ") || strings.Contains(line, " F | ") || strings.Contains(line, " C | ")
+}
+
+func sample(line string) string {
+	line = string(redact.Secrets([]byte(strings.TrimSpace(line))))
+	if len(line) > sampleLength {
+		line = strings.ToValidUTF8(line[:sampleLength], "") + "…"
+	}
+	return line
+}
+
+// timestampPattern matches the timestamps at the start of CRI, zap and journal lines.
+var timestampPattern = regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?`)
+
+// timeOf returns the first timestamp in a line, or the zero time if there is none.
+func timeOf(line string) time.Time {
+	text := timestampPattern.FindString(line[:min(len(line), 120)])
+	if text == "" {
+		return time.Time{}
+	}
+	text = strings.Replace(strings.Replace(text, " ", "T", 1), ",", ".", 1)
+	for _, form := range []string{time.RFC3339Nano, "2006-01-02T15:04:05.999999999-0700", "2006-01-02T15:04:05.999999999"} {
+		if t, err := time.Parse(form, text); err == nil {
+			return t.UTC()
+		}
+	}
+	return time.Time{}
+}
