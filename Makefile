@@ -22,7 +22,7 @@ CPUS         := $(shell getconf _NPROCESSORS_ONLN)
 test:             TEST_FLAGS ?= -p $(shell expr $(CPUS) + 2) -parallel 3
 test-integration: TEST_FLAGS ?= -p $(shell expr $(CPUS) + 1) -parallel 4
 # The slowest packages start first.
-SLOW_PKGS    := ./internal/cli ./test/e2e ./test/failures ./internal/etcd/datadir ./internal/engine/observe ./internal/engine/run/action
+SLOW_PKGS    := ./internal/cli ./test/e2e ./test/failures ./internal/etcd/datadir ./internal/engine/observe ./internal/engine/observe/local ./internal/engine/run/action
 PKGS         ?= $(SLOW_PKGS) ./...
 FUZZTIME     ?= 20s
 DEMO_FLAGS   ?=
@@ -139,7 +139,7 @@ CAPTURED := internal/engine/diagnose/testdata/captured
 capture: setup-integration ## Break real servers and save the observed facts as fixtures for the rule tests
 	@new=$$(mktemp -d) && trap 'rm -rf "$$new"' EXIT && export SALVOR_INTEGRATION=1 && \
 	SALVOR_CAPTURE="$$new" $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./test/failures && \
-	SALVOR_CAPTURE="$$new" $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/engine/observe -run '^TestIntegrationReal' && \
+	SALVOR_CAPTURE="$$new" $(GO) test -count=1 -timeout $(TEST_TIMEOUT) ./internal/engine/observe/local -run '^TestIntegrationReal' && \
 	cp -v "$$new"/* $(CAPTURED)
 
 .PHONY: lab-capture

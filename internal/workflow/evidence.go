@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
@@ -68,7 +68,7 @@ const evidenceWriters = 16
 
 // saveEvidence stores one host's evidence, or the reason why it is missing. File names come from
 // the host, so names that would escape its directory are skipped.
-func saveEvidence(caseDir casefile.Directory, host string, files []observe.EvidenceFile, missing error) error {
+func saveEvidence(caseDir casefile.Directory, host string, files []local.EvidenceFile, missing error) error {
 	if missing != nil {
 		return caseDir.WriteBytes("evidence/"+host+"-missing.txt", []byte(missing.Error()+"\n"))
 	}

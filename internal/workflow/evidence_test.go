@@ -8,13 +8,13 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
 )
 
 // Evidence files with names such as ../plan.json are not written.
 func TestSaveEvidenceStaysInItsDirectory(t *testing.T) {
 	caseDir := casefile.Directory{Dir: t.TempDir()}
-	files := []observe.EvidenceFile{{Name: "../../plan.json", Data: []byte("{}")}, {Name: "/abs", Data: []byte("x")}, {Name: "files/etc/fstab", Data: []byte("ok")}}
+	files := []local.EvidenceFile{{Name: "../../plan.json", Data: []byte("{}")}, {Name: "/abs", Data: []byte("x")}, {Name: "files/etc/fstab", Data: []byte("ok")}}
 	if err := saveEvidence(caseDir, "cp-1", files, nil); err != nil {
 		t.Fatal(err)
 	}

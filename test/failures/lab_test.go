@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/test/captured"
@@ -230,11 +231,11 @@ type localObserver struct{ host string }
 func (localObserver) Reach(context.Context) error { return nil }
 
 func (a localObserver) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
-	return observe.Host(ctx, cfg, a.host, "test"), nil
+	return local.Observe(ctx, cfg, a.host, "test"), nil
 }
 
 func (a localObserver) Changes(ctx context.Context, cfg cluster.Config, since []int64) (map[string][]cluster.Changes, error) {
-	return observe.Changes(ctx, cfg, a.host, since), nil
+	return local.Changes(ctx, cfg, a.host, since), nil
 }
 
 func (a localObserver) Live(ctx context.Context, cfg cluster.Config, member string) (cluster.Known[cluster.LiveMember], error) {

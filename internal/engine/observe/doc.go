@@ -1,4 +1,5 @@
-// Package observe collects the facts about a cluster: cluster.HostFacts on each host, and
-// cluster.Facts for all of them. It only reads. Anything that cannot be read becomes an unknown fact
-// with a reason, and never fails the observation.
+// Package observe collects cluster.Facts on the coordinator. It asks every host for its facts, which
+// package local reads there, asks again where one sample could mislead, compares the members' hashes,
+// and probes the API servers from outside. It only reads. Anything that cannot be read becomes an
+// unknown fact with a reason, and never fails the observation.
 package observe

@@ -14,8 +14,10 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
@@ -73,7 +75,7 @@ func (c *threeMembers) kill(i int) {
 func (c *threeMembers) observe() cluster.MemberFacts {
 	ctx, cancel := context.WithTimeout(context.Background(), probe.DefaultHostTimeout)
 	defer cancel()
-	return Host(ctx, c.cfg, "h3", "test").Members[0]
+	return local.Observe(ctx, c.cfg, "h3", "test").Members[0]
 }
 
 // TestRunningWithoutQuorum checks that only the db header of a serving member is read. If a running
@@ -130,7 +132,10 @@ func TestRunningWithoutQuorum(t *testing.T) {
 	want("lost quorum", true)
 	c.kill(2)
 	c.start(2)
-	wait.For(t, "the member to start", func() bool { return process(ctx, c.cfg.Members[2]).Value.Running && isLocked(c.cfg.Members[2].DB()) })
+	wait.For(t, "the member to start", func() bool {
+		p, err := node.Find(ctx, c.cfg.Members[2])
+		return err == nil && p.Running && isLocked(c.cfg.Members[2].DB())
+	})
 	want("was started without a quorum", false)
 }
 

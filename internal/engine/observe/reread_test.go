@@ -51,6 +51,6 @@ func TestCrashLoopIsNotMistakenForRevertedDisks(t *testing.T) {
 	}
 	d := diagnose.Diagnose(Gather(context.Background(), c.cfg, hosts, time.Now(), 90*time.Second, HashNone))
 	if s, ok := d.Chosen(); d.Scenario != diagnose.Stopped || !ok || s.ID != "disks" || !s.Loss.None() {
-		t.Errorf("got %s %s from %s, loss %+v, findings %v; want a stopped cluster that restarts from its disks without loss", d.Scenario, d.Level, s.ID, s.Loss, codesOf(d))
+		t.Errorf("got %s %s from %s, loss %+v, findings %v; want a stopped cluster that restarts from its disks without loss", d.Scenario, d.Level, s.ID, s.Loss, d.Findings)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
@@ -21,7 +22,7 @@ type localAsker struct {
 }
 
 func (h localAsker) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
-	f := Host(ctx, cfg, h.host, "test")
+	f := local.Observe(ctx, cfg, h.host, "test")
 	f.Node = cluster.NodeFacts{}
 	if h.after != nil {
 		h.after()
@@ -74,7 +75,7 @@ func TestTransientFailureIsNotReported(t *testing.T) {
 			x.before(c)
 			d, asked := c.diagnosed(func() { x.between(c) })
 			if d.Scenario != x.want {
-				t.Errorf("%s %s: %v", d.Scenario, d.Level, codesOf(d))
+				t.Errorf("%s %s: %v", d.Scenario, d.Level, d.Findings)
 			}
 			if name == "nothing" && asked > 0 {
 				t.Errorf("a healthy cluster was queried %d more times, want 0", asked)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault/collect"
@@ -54,5 +54,5 @@ func inspectFetched(ctx context.Context, p landParams, _ func(transport.Progress
 	if in, err := filepath.Rel(h.FetchedPath(), p.Path); err != nil || !filepath.IsLocal(in) {
 		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("%s is outside the directory for fetched backups on host %q", p.Path, p.Host)}
 	}
-	return nil, observe.CheckReceivedSnapshot(ctx, p.Config, p.Host, p.Path, p.Arrived)
+	return nil, local.Snapshots(p.Config, p.Host).CheckReceived(ctx, p.Path, p.Arrived)
 }

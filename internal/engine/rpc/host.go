@@ -10,10 +10,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
-	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
+
 
 // Host is the client for one host in the configuration. It connects on first use, and reconnects if
 // the connection breaks.
@@ -189,8 +190,8 @@ func (h *Host) Glance(ctx context.Context, cfg cluster.Config, member string) (c
 }
 
 // Evidence collects the files from the host that are preserved with a case.
-func (h *Host) Evidence(ctx context.Context, cfg cluster.Config) ([]observe.EvidenceFile, error) {
-	var out []observe.EvidenceFile
+func (h *Host) Evidence(ctx context.Context, cfg cluster.Config) ([]local.EvidenceFile, error) {
+	var out []local.EvidenceFile
 	err := h.call(ctx, methodEvidence, h.request(cfg), &out, nil)
 	return out, err
 }

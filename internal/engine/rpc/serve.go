@@ -8,7 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -24,13 +24,13 @@ func Methods(version string) transport.Methods {
 				ctx, cancel = context.WithTimeout(ctx, q.Within)
 				defer cancel()
 			}
-			return observe.Host(ctx, q.Config, q.Host, version), nil
+			return local.Observe(ctx, q.Config, q.Host, version), nil
 		}),
 		methodChanges: method(func(ctx context.Context, p changesParams, _ func(transport.Progress)) (any, error) {
-			return observe.Changes(ctx, p.Config, p.Host, p.Since), nil
+			return local.Changes(ctx, p.Config, p.Host, p.Since), nil
 		}),
 		methodEvidence: method(func(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
-			return observe.Evidence(ctx, q.Config, q.Host), nil
+			return local.Evidence(ctx, q.Config, q.Host), nil
 		}),
 		methodProbe: method(probe),
 		methodDone:  method(done),

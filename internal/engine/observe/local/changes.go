@@ -1,0 +1,37 @@
+package local
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+// Changes counts the changes after each of the given revisions, for every member on this host whose
+// db is readable.
+func Changes(ctx context.Context, cfg cluster.Config, host string, since []int64) map[string][]cluster.Changes {
+	out := map[string][]cluster.Changes{}
+	for _, m := range cfg.Members {
+		if m.Host != host {
+			continue
+		}
+		for _, rev := range since {
+			if c, err := datadir.ChangesSince(ctx, m.DB(), rev, datadir.ChangeListOptions{Routine: kube.IsRoutine, Describe: describeChange}); err == nil {
+				out[m.Name] = append(out[m.Name], c)
+			}
+		}
+	}
+	return out
+}
+
+// describeChange adds the details that help to redo a lost change: the object's images, and when it
+// was written.
+func describeChange(o *cluster.ChangedObject, value []byte) {
+	if said, err := kube.Decode(o.Key, value); err == nil {
+		o.Written, o.Images = said.Written, kube.Images(value)
+		if o.Written.IsZero() {
+			o.Written = said.Created
+		}
+	}
+}

@@ -1,0 +1,257 @@
+package local
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sort"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/host/cri"
+)
+
+// logTail is how many bytes from the end of a log are preserved.
+const logTail = 512 << 10
+
+// digestLimit is the size of the largest data dir file that is hashed. Hashing a db of several
+// gigabytes would take longer than evidence collection is allowed to.
+const digestLimit = 128 << 20
+
+// EvidenceFile is one file to preserve in the case directory.
+type EvidenceFile struct {
+	Name string `json:"name"`
+	Data []byte `json:"data"`
+}
+
+// Evidence collects what could later be lost or overwritten: the ends of logs, data dir listings with
+// digests, manifests, unit files, certificates and kernel messages. It reads no etcd values. Keys,
+// tokens and passwords are redacted before it returns.
+func Evidence(ctx context.Context, cfg cluster.Config, host string) []EvidenceFile {
+	ctx, cancel := probe.WithEarlierDeadline(ctx)
+	defer cancel()
+	var out []EvidenceFile
+	for _, m := range cfg.Members {
+		if m.Host != host {
+			continue
+		}
+		half, done := context.WithTimeout(ctx, probe.DefaultHostTimeout/2)
+		out = append(out, probe.InTime(half, EvidenceFile{m.Name + "-files.json", []byte(probe.NotFinished + "\n")}, func() EvidenceFile { return listing(half, m) }))
+		done()
+		if p := m.Run.Process; p != nil && p.Log != "" {
+			out = append(out, textFile(m.Name+"-log.txt", func() ([]byte, error) { return tailBytes(p.Log, logTail) }))
+		}
+	}
+	if m, ok := localHostOf(cfg, host); ok {
+		out = append(out, m.evidence(ctx)...)
+	}
+	for i := range out {
+		out[i].Data = redact.Secrets(out[i].Data)
+	}
+	return out
+}
+
+func textFile(name string, read func() ([]byte, error)) EvidenceFile {
+	b, err := read()
+	if err != nil {
+		b = append(b, []byte("\n"+err.Error()+"\n")...)
+	}
+	return EvidenceFile{name, b}
+}
+
+// fileTimeout returns how long reading one file may take, so that one hung disk does not cost all
+// the other evidence.
+func fileTimeout(ctx context.Context) time.Duration {
+	const most = 5 * time.Second
+	if end, ok := ctx.Deadline(); ok {
+		return min(most, time.Until(end)/3)
+	}
+	return most
+}
+
+// evidence collects the evidence that belongs to the host rather than to a member.
+func (m localHost) evidence(ctx context.Context) []EvidenceFile {
+	var out []EvidenceFile
+	add := func(name string, read func() ([]byte, error)) {
+		if ctx.Err() != nil {
+			out = append(out, EvidenceFile{name, []byte(probe.NotFinished + "\n")})
+			return
+		}
+		ctx, cancel := context.WithTimeout(ctx, fileTimeout(ctx))
+		defer cancel()
+		out = append(out, probe.InTime(ctx, EvidenceFile{name, []byte(probe.NotFinished + "\n")}, func() EvidenceFile { return textFile(name, read) }))
+	}
+	if m.isLive() {
+		units := []string{"kubelet"}
+		_, runtime := m.runtimeSocket()
+		units = append(units, runtime)
+		if runtime == "cri-docker" {
+			units = append(units, "docker")
+		}
+		for _, c := range m.cfg.Members {
+			if c.Host == m.host && c.Run.Systemd != "" {
+				units = append(units, c.Run.Systemd)
+			}
+		}
+		for _, u := range units {
+			add("journal-"+u+".txt", func() ([]byte, error) { return journalctl(ctx, "--unit="+u) })
+		}
+		add("units.txt", func() ([]byte, error) {
+			out, err := showUnits(ctx, m.serviceUnits())
+			return []byte(out), err
+		})
+		add("containers.json", func() ([]byte, error) {
+			runs, images := m.containers(ctx), m.images(ctx, cluster.From(m.manifests()))
+			return json.MarshalIndent(map[string]any{"containers": runs, "images": images}, "", " ")
+		})
+		add("kernel.txt", func() ([]byte, error) { return journalctl(ctx, kernelLines) })
+	}
+	add("mounts.txt", func() ([]byte, error) { return os.ReadFile(m.underRoot("/proc/self/mountinfo")) })
+	add("fstab.txt", func() ([]byte, error) { return os.ReadFile(m.underRoot("/etc/fstab")) })
+	for _, f := range m.smallFiles() {
+		add("files"+f, func() ([]byte, error) { return m.read(f) })
+	}
+	for _, f := range m.certificateFiles() {
+		add("certificates"+f, func() ([]byte, error) {
+			b, err := m.read(f)
+			return onlyCertificates(b), err
+		})
+	}
+	for _, f := range m.podLogFiles() {
+		add("pods/"+strings.TrimPrefix(f, podLogDir+"/"), func() ([]byte, error) {
+			b, err := tailBytes(m.underRoot(f), logTail)
+			return cri.NormalizeLog(b), err
+		})
+	}
+	return out
+}
+
+// smallFiles returns the manifests, unit files and kubelet settings. It never includes a kubeconfig
+// or an encryption configuration.
+func (m localHost) smallFiles() []string {
+	var out []string
+	k := m.kubeletSettings()
+	for _, pattern := range append(k.Files, m.staticPodPath()+"/*", m.staticPodPath()+".salvor/*", "/etc/systemd/system/etcd*.service", "/etc/systemd/system/kubelet.service.d/*.conf",
+		"/etc/systemd/system/*.mount", "/usr/lib/systemd/system/kubelet.service.d/*.conf", kubeletDir+"/kubeadm-flags.env", "/etc/sysconfig/kubelet", "/etc/default/kubelet") {
+		found, err := filepath.Glob(m.underRoot(pattern))
+		if err != nil {
+			continue
+		}
+		for _, f := range found {
+			if info, err := os.Stat(f); err == nil && info.Mode().IsRegular() && info.Size() < 256<<10 {
+				out = append(out, m.hostPath(f))
+			}
+		}
+	}
+	sort.Strings(out)
+	return out
+}
+
+// certificateFiles returns the control plane's certificate files.
+func (m localHost) certificateFiles() []string {
+	var out []string
+	for _, dir := range append(m.pkiDirs(), kubeletDir+"/pki") {
+		for _, pattern := range []string{"/*.crt", "/etcd/*.crt", "/*.pem"} {
+			found, err := filepath.Glob(m.underRoot(dir + pattern))
+			if err != nil {
+				continue
+			}
+			for _, f := range found {
+				out = append(out, m.hostPath(f))
+			}
+		}
+	}
+	sort.Strings(out)
+	return out
+}
+
+// onlyCertificates returns the CERTIFICATE blocks of a PEM file and drops everything else.
+func onlyCertificates(b []byte) []byte {
+	var out bytes.Buffer
+	for block, rest := pem.Decode(b); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" {
+			_ = pem.Encode(&out, &pem.Block{Type: block.Type, Bytes: block.Bytes}) // writing to a buffer cannot fail
+		}
+	}
+	return out.Bytes()
+}
+
+// podLogFiles returns the last two log files of each control plane container.
+func (m localHost) podLogFiles() []string {
+	var out []string
+	for _, l := range m.podLogs() {
+		if strings.HasSuffix(l.Source, ".log") {
+			out = append(out, l.Source)
+		}
+	}
+	return out
+}
+
+// listingEntry is one entry in the listing of a data dir.
+type listingEntry struct {
+	Path     string    `json:"path"`
+	Size     int64     `json:"size"`
+	Mode     string    `json:"mode"`
+	Modified time.Time `json:"modified"`
+	SHA256   string    `json:"sha256,omitempty"`
+}
+
+func listing(ctx context.Context, m cluster.Member) EvidenceFile {
+	var all []listingEntry
+	roots := []string{m.DataDir}
+	if m.WALDir != "" {
+		roots = append(roots, m.WALDir)
+	}
+	for _, root := range roots {
+		err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+			if err != nil {
+				return fs.SkipDir
+			}
+			if info, err := d.Info(); err == nil {
+				l := listingEntry{Path: path, Size: info.Size(), Mode: info.Mode().String(), Modified: info.ModTime()}
+				if info.Mode().IsRegular() && info.Size() <= digestLimit {
+					l.SHA256 = digestOf(ctx, path)
+				}
+				all = append(all, l)
+			}
+			return nil
+		})
+		if err != nil && !errors.Is(err, fs.SkipDir) {
+			all = append(all, listingEntry{Path: fmt.Sprintf("%s: %v", root, err)})
+		}
+	}
+	b, err := json.MarshalIndent(all, "", " ")
+	if err != nil {
+		b = []byte(err.Error())
+	}
+	return EvidenceFile{m.Name + "-files.json", b}
+}
+
+// digestOf returns a file's SHA-256, or "" if it is unreadable or ctx is done.
+func digestOf(ctx context.Context, path string) string {
+	if ctx.Err() != nil {
+		return ""
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	h := sha256.New()
+	if _, err := io.Copy(h, f); err != nil {
+		return ""
+	}
+	return hex.EncodeToString(h.Sum(nil))
+}

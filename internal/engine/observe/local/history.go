@@ -1,0 +1,68 @@
+package local
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+)
+
+// maxHistoryComparisons limits how many snapshots are compared with a WAL, because each is read again.
+const maxHistoryComparisons = 2
+
+// compareAllHistories compares snapshots with the WALs of the members that are not serving. It uses at
+// most half of the remaining time.
+func compareAllHistories(ctx context.Context, cfg cluster.Config, f cluster.HostFacts) {
+	ctx, cancel := probe.WithFractionOfTime(ctx, 2)
+	defer cancel()
+	for _, facts := range f.Members {
+		if m, _ := cfg.Member(facts.Name); !probe.Serving(facts.Live) {
+			compareHistories(ctx, m, facts.Disk.Value, f.Snapshots)
+		}
+	}
+}
+
+// compareHistories compares a member's WAL with the snapshots that could change the choice of a source.
+func compareHistories(ctx context.Context, m cluster.Member, disk cluster.DataDir, all []cluster.SnapshotFacts) {
+	if !disk.Log.OK {
+		return
+	}
+	var asked []int
+	for i, s := range all {
+		if s.DB.OK && s.Trailer == cluster.TrailerGood && len(s.Damage) == 0 && worthComparing(s.DB.Value, disk) {
+			asked = append(asked, i)
+		}
+	}
+	if len(asked) == 0 {
+		return
+	}
+	slices.SortStableFunc(asked, func(a, b int) int { return cmp.Compare(all[b].DB.Value.Revision, all[a].DB.Value.Revision) })
+	var files []cluster.SnapshotFacts
+	for _, i := range asked[:min(len(asked), maxHistoryComparisons)] {
+		files = append(files, all[i])
+	}
+	for n, relation := range probe.AtLowPriority(ctx, nil, func() []datadir.Relation { return datadir.CompareHistories(ctx, m.WAL(), files) }) {
+		switch s := &all[asked[n]]; relation {
+		case datadir.SameHistory:
+			s.OfLogs = append(slices.Clone(s.OfLogs), m.Name)
+		case datadir.Forked:
+			s.ForkedFromLogs = append(slices.Clone(s.ForkedFromLogs), m.Name)
+		case datadir.Undecided:
+		}
+	}
+}
+
+// worthComparing reports whether a snapshot goes further than a member's WAL, could replace its
+// damaged db, or may have forked from it. Members whose disks were reverted hold an election, and
+// can reach the snapshot's term again. To spare most outages the cost of reading the snapshot,
+// a fork is looked for only while the WAL still has that election.
+func worthComparing(snapshot cluster.DB, disk cluster.DataDir) bool {
+	log := disk.Log.Value
+	further := snapshot.ConsistentIndex > log.LastIndex
+	replacesDB := (!disk.DB.OK || len(disk.Damage) > 0) && !log.FromBirth && snapshot.ConsistentIndex >= log.FirstIndex
+	mayHaveForked := log.Restored == 0 && log.TermAt(snapshot.ConsistentIndex) == snapshot.Term && log.TermAt(log.FirstIndex) < snapshot.Term
+	return further || replacesDB || mayHaveForked
+}

@@ -1,0 +1,319 @@
+package local
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/engine/observe/snapshots"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/startup"
+)
+
+// Observe observes the local host, which the configuration calls host. It returns before ctx is done,
+// even if a probe hangs. Only the facts whose probes did not finish are then unknown.
+func Observe(ctx context.Context, cfg cluster.Config, host, version string) cluster.HostFacts {
+	ctx, cancel := probe.WithEarlierDeadline(ctx)
+	defer cancel()
+	cfg = cfg.ForHost(host)
+	name, err := os.Hostname()
+	if err != nil {
+		name = host
+	}
+	f := cluster.HostFacts{Name: host, Reached: cluster.Is(cluster.HostInfo{
+		Hostname: name, OS: runtime.GOOS + "/" + runtime.GOARCH, Clock: time.Now(), Version: version})}
+	here, isRealHost := localHostOf(cfg, host)
+	var wg sync.WaitGroup
+	for _, m := range cfg.Members {
+		if m.Host == host {
+			f.Members = append(f.Members, cluster.MemberFacts{Name: m.Name})
+		}
+	}
+	states := make([]*memberState, len(f.Members))
+	for i := range f.Members {
+		m, _ := cfg.Member(f.Members[i].Name)
+		states[i] = &memberState{known: make(chan struct{})}
+		wg.Go(func() { f.Members[i] = here.member(ctx, m, cfg.Client, states[i]) })
+	}
+	built := sync.OnceValue(func() []cluster.ID { return probe.InTime(ctx, nil, here.builtClusters) })
+	wg.Go(func() {
+		young := func(r *memberState) bool { return r.young(built()) }
+		k := here.snapshots().Find(ctx, func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, young) })
+		f.Snapshots, f.Copies = k.Snapshots, k.Copies
+	})
+	wg.Go(func() { f.Built = built() })
+	wg.Go(func() { f.Witnesses = witnesses(ctx, cfg, host) })
+	wg.Go(func() {
+		if err := probe.InTime(ctx, nil, func() error { return clientProblem(cfg, host, time.Now()) }); err != nil {
+			f.ClientProblem, f.ClientProblemText = i18n.Record(i18n.ErrorText(err))
+			f.ClientReason = cluster.ReasonOf(err)
+		}
+	})
+	if isRealHost {
+		wg.Go(func() { f.Node = here.node(ctx) })
+	}
+	wg.Wait()
+	for i := range f.Members {
+		m, _ := cfg.Member(f.Members[i].Name)
+		if m.Run.Process != nil && m.Run.Process.Log != "" {
+			f.Node.Logs = append(f.Node.Logs, probe.AtLowPriority(ctx, timedOutLog("etcd", m.Name, m.Run.Process.Log), func() cluster.LogFacts { return memberLog(m) }))
+		}
+	}
+	compareAllHistories(ctx, cfg, f)
+	return f
+}
+
+// member observes one member, and publishes in state whether it is running.
+func (h localHost) member(ctx context.Context, m cluster.Member, tls cluster.TLS, state *memberState) cluster.MemberFacts {
+	f := cluster.MemberFacts{Name: m.Name}
+	var wg, runs sync.WaitGroup
+	runs.Go(func() {
+		p := probe.Fact(ctx, func() cluster.Known[cluster.ProcessFacts] { return process(ctx, m) })
+		f.Process = p
+		wg.Go(func() {
+			f.Health = probe.InTime(ctx, nil, func() []cluster.EtcdHealth { return etcdHealth(ctx, m, p, tls) })
+		})
+	})
+	wg.Go(func() { f.Disk, f.Hazards = h.data(ctx, m, state) })
+	runs.Go(func() {
+		live, cancel := context.WithTimeout(ctx, probe.LiveTimeout)
+		defer cancel()
+		f.Live = probe.Fact(live, func() cluster.Known[cluster.LiveMember] {
+			return etcd.Live(live, h.beforeMove(live, m), tls, h.cfg.Members...)
+		})
+	})
+	wg.Go(func() {
+		f.Certificates = probe.InTime(ctx, []cluster.Known[cluster.Certificate]{probe.TimedOut[cluster.Certificate]()},
+			func() []cluster.Known[cluster.Certificate] { return certificates(ctx, m, tls) })
+	})
+	wg.Go(func() {
+		f.Space = probe.Value(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.DataDir, state) })
+	})
+	wg.Go(func() {
+		f.Start = probe.Value(ctx, func() (cluster.NextStart, error) { return startup.Next(ctx, m) })
+	})
+	wg.Go(func() { f.Mount = probe.Fact(ctx, func() cluster.Known[cluster.FileSystem] { return mountOf(m) }) })
+	if m.WALDir != "" {
+		wg.Go(func() {
+			f.WALSpace = probe.Value(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.WALDir, state) })
+		})
+	}
+	wg.Go(func() {
+		f.Metrics = probe.Value(ctx, func() (cluster.EtcdMetrics, error) { return metrics(ctx, m, tls) })
+	})
+	runs.Wait()
+	state.process, state.live = f.Process, f.Live
+	close(state.known)
+	wg.Wait()
+	return f
+}
+
+// syncTimeout is how long the fsync probe of a file system may take. A file system that hangs is not
+// reported as read-only.
+const syncTimeout = 2 * time.Second
+
+// memberSpace measures the file system of a member's directory.
+func (h localHost) memberSpace(ctx context.Context, dir string, state *memberState) (cluster.Space, error) {
+	s, err := space(dir)
+	if err != nil {
+		return s, err
+	}
+	s.ReadOnly = h.refusesWrites(ctx, s, state)
+	return s, nil
+}
+
+// refusesWrites reports whether etcd cannot write to a file system. One that is mounted
+// read-write is probed with fsync, unless the member serves: such an etcd exits when its
+// writes fail, and the probe would delay it on a slow disk. One without a quorum writes
+// nothing, and would not notice.
+func (h localHost) refusesWrites(ctx context.Context, s cluster.Space, state *memberState) bool {
+	serves := func() bool {
+		select {
+		case <-state.known:
+			return state.serves()
+		case <-ctx.Done():
+			return false
+		}
+	}
+	if s.ReadOnly && h.readOnlyForEtcd(s.Path, serves) {
+		return true
+	}
+	if serves() || ctx.Err() != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
+	defer cancel()
+	return probe.InTime(ctx, false, func() bool { return refusesSync(s.Path) })
+}
+
+// process finds the member's process, and redacts any secrets in its command line.
+func process(ctx context.Context, m cluster.Member) cluster.Known[cluster.ProcessFacts] {
+	f := cluster.From(node.Find(ctx, m))
+	if !f.OK {
+		return f
+	}
+	if f.Value.Version = node.Version(ctx, m, f.Value); f.Value.Version == "" {
+		f.Value.Version = imageVersion(m)
+	}
+	f.Value.Command = redact.Args(f.Value.Command)
+	f.Value.Frozen = f.Value.Running && frozen(f.Value.PID)
+	return f
+}
+
+// frozen reports whether a process is stopped by a signal (state T) or a debugger (state t),
+// according to /proc/PID/stat (proc_pid_stat(5)).
+func frozen(pid int) bool {
+	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	if err != nil {
+		return false
+	}
+	end := bytes.LastIndex(b, []byte(") ")) // the process name is in parentheses, and can itself contain some
+	if end < 0 || end+2 >= len(b) {
+		return false
+	}
+	return b[end+2] == 'T' || b[end+2] == 't'
+}
+
+// certificates reads the member's certificates, both on disk and as served on its ports.
+func certificates(ctx context.Context, m cluster.Member, client cluster.TLS) []cluster.Known[cluster.Certificate] {
+	var out []cluster.Known[cluster.Certificate]
+	for _, f := range []struct{ path, use, authority string }{
+		{m.Certificates.Server, "server", m.Certificates.CA}, {m.Certificates.Peer, "peer", m.Certificates.PeerCA}, {m.Certificates.CA, "ca", ""},
+		{m.Certificates.PeerCA, "ca", ""}, {client.Cert, "client", ""},
+	} {
+		if f.path == "" {
+			continue
+		}
+		certs, err := pki.Read(f.path, f.use)
+		if err != nil {
+			out = append(out, cluster.Unknown[cluster.Certificate]("%v", err))
+		}
+		for _, c := range relevantCertificates(certs, f.use) {
+			c.Stranger = notIssuedBy(f.path, f.authority)
+			out = append(out, cluster.Is(c))
+		}
+	}
+	return append(out, servedCertificates(ctx, m)...)
+}
+
+// notIssuedBy reports whether a certificate was definitely not issued by the CA. It returns false if
+// either file is unreadable.
+func notIssuedBy(path, authority string) bool {
+	if authority == "" {
+		return false
+	}
+	leaf, err := localHost{}.read(path)
+	if err != nil {
+		return false
+	}
+	ca, err := localHost{}.read(authority)
+	if err != nil {
+		return false
+	}
+	issued, err := pki.Issued(leaf, ca)
+	return err == nil && !issued
+}
+
+// relevantCertificates reduces a CA bundle to the certificate that expires last, because an expired
+// CA next to a valid one is harmless. Other files are returned unchanged.
+func relevantCertificates(certs []cluster.Certificate, use string) []cluster.Certificate {
+	if use != "ca" || len(certs) < 2 {
+		return certs
+	}
+	return []cluster.Certificate{bestOf(use, certs)}
+}
+
+// mountOf returns the file system that holds a member's data dir, and any mount that the host's
+// configuration expects there or at the WAL dir.
+func mountOf(m cluster.Member) cluster.Known[cluster.FileSystem] {
+	here := localHost{host: m.Host, cfg: cluster.Config{Members: []cluster.Member{m}}}
+	table, err := here.mountTable()
+	if err != nil {
+		return cluster.Unknown[cluster.FileSystem]("%v", err)
+	}
+	of := func(role, dir string) (cluster.FileSystem, error) {
+		f, err := here.fileSystem(role, dir, table)
+		if link, target, ok := probe.DanglingLink(dir); ok && f.Expected == "" {
+			f.Expected, f.ExpectedBy = target, link+" (symlink)"
+		}
+		return f, err
+	}
+	f, err := of("etcd-data", m.DataDir)
+	if wal, _ := of("etcd-wal", m.WAL()); f.Expected == "" && wal.Expected != "" { // the disk facts report any error for the WAL dir
+		f.Expected, f.ExpectedBy, f.ExpectedFor = wal.Expected, wal.ExpectedBy, m.WAL()
+	}
+	return cluster.From(f, err)
+}
+
+// servedCertificates returns the certificate that each TLS port presents. It skips ports that do not
+// respond, which the process and live facts already show.
+func servedCertificates(ctx context.Context, m cluster.Member) []cluster.Known[cluster.Certificate] {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	var out []cluster.Known[cluster.Certificate]
+	for _, p := range []struct {
+		use  string
+		urls []string
+	}{{"server", m.ClientURLs}, {"peer", m.PeerURLs}} {
+		for _, u := range p.urls {
+			if c, err := pki.Served(ctx, u, p.use); err == nil {
+				out = append(out, cluster.Is(c))
+			}
+		}
+	}
+	return out
+}
+
+func witnesses(ctx context.Context, cfg cluster.Config, host string) []cluster.WitnessFacts {
+	var out []cluster.WitnessFacts
+	for _, p := range cfg.Witnesses {
+		if p.Host == host {
+			out = append(out, probe.InTime(ctx, cluster.WitnessFacts{Path: p.Path, Revision: probe.TimedOut[int64]()},
+				func() cluster.WitnessFacts { return witness(p.Path) }))
+		}
+	}
+	return out
+}
+
+func witness(path string) cluster.WitnessFacts {
+	f := cluster.WitnessFacts{Path: path}
+	var w struct {
+		Revision int64     `json:"revision"`
+		At       time.Time `json:"at"`
+	}
+	b, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(b, &w)
+	}
+	if err == nil && w.Revision <= 0 {
+		err = i18n.Errorf("the file contains no revision")
+	}
+	if err != nil {
+		f.Revision = cluster.Unknown[int64]("read witness: %v", err)
+		return f
+	}
+	f.Revision, f.At = cluster.Is(w.Revision), w.At
+	return f
+}
+
+// Snapshots returns the snapshots of the local host, which the configuration calls host.
+func Snapshots(cfg cluster.Config, host string) snapshots.Host {
+	m, _ := localHostOf(cfg.ForHost(host), host)
+	return m.snapshots()
+}
+
+func (m localHost) snapshots() snapshots.Host {
+	return snapshots.Host{Config: m.cfg, Name: m.host, Root: m.root, HazardInputs: m.hazardInputs}
+}

@@ -1,0 +1,76 @@
+package local
+
+import (
+	"context"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/cri"
+)
+
+// images checks whether the runtime has the image of each static pod on this host, and the sandbox
+// image. It makes the same request as the kubelet does before a pull. Without manifests, it checks nothing.
+func (m localHost) images(ctx context.Context, manifests cluster.Known[[]cluster.Manifest]) cluster.Known[[]cluster.Image] {
+	if !m.isLive() || len(manifests.Value) == 0 {
+		return cluster.Known[[]cluster.Image]{}
+	}
+	socket, _ := m.runtimeSocket()
+	return cluster.From(m.imagesAt(ctx, socket, manifests.Value))
+}
+
+func (m localHost) imagesAt(ctx context.Context, socket string, manifests []cluster.Manifest) ([]cluster.Image, error) {
+	c, err := cri.Dial(ctx, socket)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	out := []cluster.Image{}
+	add := func(name, pod string) {
+		if i := slices.IndexFunc(out, func(x cluster.Image) bool { return x.Name == name }); i >= 0 {
+			out[i].For = append(out[i].For, pod)
+		} else if name != "" {
+			out = append(out, cluster.Image{Name: name, For: []string{pod}})
+		}
+	}
+	for _, f := range manifests {
+		add(f.Pod.Value.Image, f.Pod.Value.Name)
+	}
+	sandbox := c.SandboxImage(ctx)
+	if sandbox == "" {
+		sandbox = m.configuredSandbox()
+	}
+	add(sandbox, cluster.SandboxImage)
+	for i := range out {
+		if out[i].Present, err = c.HasImage(ctx, out[i].Name); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// sandboxImageSetting matches the sandbox image in the configuration of containerd 2
+// ("sandbox" among the pinned images), containerd 1 ("sandbox_image") and CRI-O
+// ("pause_image").
+var sandboxImageSetting = regexp.MustCompile(`(?m)^\s*(?:sandbox|sandbox_image|pause_image)\s*=\s*["']([^"'\s]+)["']`)
+
+// configuredSandbox returns the sandbox image in the runtime's configuration files. It returns "" if
+// they leave it at the runtime's built-in default, which is unknown.
+func (m localHost) configuredSandbox() string {
+	found := ""
+	for _, pattern := range []string{"/etc/containerd/config.toml", "/etc/containerd/conf.d/*.toml", "/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*.conf"} {
+		files, err := filepath.Glob(m.underRoot(pattern))
+		if err != nil {
+			continue
+		}
+		for _, f := range files {
+			if b, err := m.read(m.hostPath(f)); err == nil {
+				if at := sandboxImageSetting.FindSubmatch(b); at != nil {
+					found = string(at[1])
+				}
+			}
+		}
+	}
+	return found
+}

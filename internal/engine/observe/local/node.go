@@ -1,0 +1,134 @@
+package local
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+)
+
+// nodeTimeout limits the probes of the host itself, as opposed to its members.
+const nodeTimeout = 6 * time.Second
+
+// localHost reads the files and state of the host that this process runs on. root is the root of its
+// file system, which only tests set to something other than "/".
+type localHost struct {
+	root string
+	cfg  cluster.Config
+	host string
+	// probeAPI enables the API server probes even though root is a directory. Tests put the files of
+	// a running API server there.
+	probeAPI bool
+	// container is set if Salvor is PID 1, as in the agent's pod. The host's processes and
+	// mounts are then hidden, so that their absence proves nothing.
+	container bool
+}
+
+// errContainer is the reason for facts that a container hides.
+var errContainer = i18n.Errorf("not visible from Salvor's container: connect to this host over SSH")
+
+// errOffline is the reason for facts that only a running host can provide.
+var errOffline = i18n.Errorf("only the host's files are available, not the running system")
+
+// underRoot converts a path on the host to the path under root.
+func (m localHost) underRoot(path string) string {
+	if m.root == "" || m.root == "/" {
+		return path
+	}
+	return filepath.Join(m.root, path)
+}
+
+// hostPath is the inverse of underRoot. Facts report paths in this form.
+func (m localHost) hostPath(path string) string {
+	if m.root == "" || m.root == "/" {
+		return path
+	}
+	if rel, err := filepath.Rel(m.root, path); err == nil {
+		return "/" + rel
+	}
+	return path
+}
+
+// isLive reports whether this is the running host, rather than a directory with its files.
+func (m localHost) isLive() bool { return m.root == "" || m.root == "/" }
+
+func (m localHost) read(path string) ([]byte, error) {
+	f, err := os.Open(m.underRoot(path))
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return readLimited(f, path)
+}
+
+// node observes everything about the host other than its members. It changes nothing, and reports
+// whatever it cannot read as unknown.
+func (m localHost) node(ctx context.Context) cluster.NodeFacts {
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
+	defer cancel()
+	var n cluster.NodeFacts
+	var wg sync.WaitGroup
+	wg.Go(func() { n.Clock = probe.Value(ctx, m.clock) })
+	wg.Go(func() {
+		n.FileSystems = probe.InTime(ctx, []cluster.Known[cluster.FileSystem]{probe.TimedOut[cluster.FileSystem]()}, m.fileSystems)
+	})
+	wg.Go(func() {
+		n.Addresses, n.Quiet = m.addresses()
+	})
+	wg.Go(func() { n.Kernel = probe.Fact(ctx, func() cluster.Known[[]cluster.LogMatch] { return m.kernel(ctx) }) })
+	wg.Go(func() {
+		if n.DisabledUnits = probe.Value(ctx, m.disabledUnits); len(n.DisabledUnits.Value) > 0 {
+			n.UnitsDisabledBy = probe.InTime(ctx, "", func() string { return m.disabledBy(m.componentsOfDropIns(n.DisabledUnits.Value)) })
+		}
+	})
+	wg.Go(func() {
+		n.Pods = probe.Fact(ctx, func() cluster.Known[[]cluster.RunningPod] { return m.runningPods(ctx) })
+	})
+	wg.Go(func() { n.Units = probe.Fact(ctx, func() cluster.Known[[]cluster.Run] { return m.units(ctx) }) })
+	wg.Go(func() {
+		n.Containers = probe.Fact(ctx, func() cluster.Known[[]cluster.Run] { return m.containers(ctx) })
+	})
+	if m.isLive() {
+		wg.Go(func() { n.Hardware = probe.Value(ctx, hardwareAddresses) })
+		wg.Go(func() {
+			n.AddressUse = probe.Value(ctx, func() (cluster.AddressFacts, error) { return m.addressUse(ctx) })
+		})
+	}
+	wg.Go(func() {
+		n.Places = probe.AtLowPriority(ctx, m.snapshots().TimedOutLocations(), func() []cluster.BackupPlace { return m.snapshots().Locations(ctx) })
+	})
+	wg.Go(func() {
+		n.Pressure = probe.Fact(ctx, func() cluster.Known[cluster.PressureFacts] { return m.pressure(ctx) })
+	})
+	wg.Go(func() {
+		n.Kubernetes = m.kubernetes(ctx)
+		var more sync.WaitGroup
+		more.Go(func() {
+			n.APIServers = probe.InTime(ctx, []cluster.APIServer{{Why: probe.NotFinished}}, func() []cluster.APIServer { return m.apiServers(ctx, n.Kubernetes) })
+			// The probes have just contacted these addresses, so the kernel's neighbor entries are current.
+			if m.isLive() {
+				n.Neighbours = probe.Value(ctx, func() ([]cluster.Neighbour, error) { return m.neighbours(n.Kubernetes.Value) })
+			}
+			n.Objects = probe.Fact(ctx, func() cluster.Known[cluster.APIObjects] { return m.objects(ctx, n.Kubernetes, n.APIServers) })
+		})
+		more.Go(func() {
+			n.Logs = probe.AtLowPriority(ctx, []cluster.LogFacts{timedOutLog("other", "", podLogDir)}, func() []cluster.LogFacts { return m.logs(ctx, n.Kubernetes) })
+		})
+		more.Wait()
+	})
+	wg.Wait()
+	return n
+}
+
+// localHostOf returns the localHost for a configured host, and reports whether it is a real host. A
+// host that is reached as a child process, as in the demo and in tests, is not: the files in /etc and
+// the running processes do not belong to it.
+func localHostOf(cfg cluster.Config, host string) (localHost, bool) {
+	h, ok := cfg.Host(host)
+	return localHost{cfg: cfg, host: host, container: os.Getpid() == 1}, ok && h.Via != cluster.ViaChild
+}

@@ -1,0 +1,91 @@
+package local
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/pem"
+	"net"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/kube/client"
+)
+
+
+// apiServers probes the host's own API server, as its manifest describes it, the load balancer, and
+// every address in the host's kubeconfigs.
+func (m localHost) apiServers(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.APIServer {
+	var out []cluster.APIServer
+	direct := map[string]bool{}
+	for _, f := range k.Value.Manifests.Value {
+		if !f.Pod.OK || !strings.HasPrefix(f.Pod.Value.Name, "kube-apiserver") {
+			continue
+		}
+		port, ok := f.Pod.Value.Flag("secure-port")
+		if !ok {
+			port = "6443"
+		}
+		address, ok := f.Pod.Value.Flag("advertise-address")
+		if !ok {
+			address = "127.0.0.1"
+		}
+		u := "https://" + net.JoinHostPort(address, port)
+		if !direct[u] {
+			direct[u], direct["https://"+net.JoinHostPort("127.0.0.1", port)] = true, true
+			out = append(out, cluster.APIServer{URL: u, Direct: true, Named: f.Path})
+		}
+	}
+	if n, ok := m.cfg.Node(m.host); ok && n.API != "" && len(out) == 0 {
+		direct[n.API] = true
+		out = append(out, cluster.APIServer{URL: n.API, Direct: true, Named: "salvor.yaml"})
+	}
+	seen := map[string]bool{}
+	if u := strings.TrimSuffix(m.cfg.Kubernetes.LoadBalancer, "/"); u != "" && !direct[u] {
+		seen[u] = true
+		out = append(out, cluster.APIServer{URL: u, Named: "salvor.yaml"})
+	}
+	for _, c := range k.Value.Configs {
+		u := strings.TrimSuffix(c.Server.Value, "/")
+		if !c.Server.OK || direct[u] || seen[u] {
+			continue
+		}
+		seen[u] = true
+		out = append(out, cluster.APIServer{URL: u, Named: c.Path})
+	}
+	var wg sync.WaitGroup
+	for i := range out {
+		wg.Go(func() { m.probe(ctx, &out[i]) })
+	}
+	wg.Wait()
+	return out
+}
+
+func (m localHost) probe(ctx context.Context, a *cluster.APIServer) {
+	if !m.isLive() && !m.probeAPI {
+		a.Layer = ""
+		a.Why, a.WhyText = i18n.Record(i18n.ErrorText(errOffline))
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, probe.APITimeout)
+	defer cancel()
+	p := client.Probe(ctx, a.URL)
+	probe.FillAPIServer(a, p)
+	a.Certificate.Value.Stranger = p.Served != nil && m.notIssuedByClusterCA(p.Served)
+	a.At = time.Now().UTC()
+}
+
+// notIssuedByClusterCA reports whether the host's cluster CA definitely did not issue a certificate.
+// It checks the signature, because the CAs of all kubeadm clusters have the same name.
+func (m localHost) notIssuedByClusterCA(c *x509.Certificate) bool {
+	ca, err := m.read(m.clusterCA())
+	if err != nil {
+		return false
+	}
+	issued, err := pki.Issued(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}), ca)
+	return err == nil && !issued
+}

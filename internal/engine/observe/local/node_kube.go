@@ -1,0 +1,417 @@
+package local
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sort"
+	"strings"
+	"sync"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/staticpod"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
+)
+
+// The default locations that kubeadm and the kubelet use.
+const (
+	kubeDir      = "/etc/kubernetes"
+	manifestDir  = "/etc/kubernetes/manifests"
+	kubeletDir   = "/var/lib/kubelet"
+	podLogDir    = "/var/log/pods"
+	maxSmallFile = 4 << 20
+)
+
+func readLimited(r io.Reader, path string) ([]byte, error) {
+	b, err := io.ReadAll(io.LimitReader(r, maxSmallFile+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(b) > maxSmallFile {
+		return nil, i18n.Errorf("%s is larger than %d MiB", path, maxSmallFile>>20)
+	}
+	return b, nil
+}
+
+func (m localHost) kubernetes(ctx context.Context) cluster.Known[cluster.KubernetesFacts] {
+	var k cluster.KubernetesFacts
+	present := probe.Value(ctx, m.hasKubernetes)
+	if !present.OK {
+		return cluster.Unknown[cluster.KubernetesFacts]("%s", present.Explain())
+	}
+	if k.Present = present.Value; !k.Present {
+		return cluster.Is(k)
+	}
+	var wg sync.WaitGroup
+	wg.Go(func() { k.Manifests = probe.Value(ctx, m.manifests) })
+	wg.Go(func() {
+		c := probe.InTime(ctx, credentials{certs: []cluster.KubeCertificate{{Path: kubeDir, Certificate: probe.TimedOut[cluster.Certificate]()}}}, m.credentials)
+		k.Certs, k.Configs = c.certs, c.configs
+	})
+	wg.Go(func() {
+		k.Identity = probe.InTime(ctx, []cluster.Fingerprint{{Path: kubeDir, Digest: probe.TimedOut[string]()}}, m.identity)
+	})
+	wg.Go(func() {
+		k.Kubelet = probe.Fact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.kubelet(ctx) })
+	})
+	wg.Go(func() {
+		k.Runtime = probe.Fact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.runtime(ctx) })
+	})
+	wg.Go(func() { k.Running = probe.Value(ctx, m.running) })
+	wg.Go(func() { k.Served = m.servedByComponents(ctx) })
+	wg.Go(func() { k.Restarts = probe.Value(ctx, m.restarts) })
+	wg.Wait()
+	k.Images = probe.Fact(ctx, func() cluster.Known[[]cluster.Image] { return m.images(ctx, k.Manifests) })
+	k.Encrypt = probe.Fact(ctx, func() cluster.Known[cluster.EncryptionFacts] { return m.encryption(k.Manifests) })
+	k.DisabledManifests = probe.Fact(ctx, func() cluster.Known[[]cluster.Manifest] { return m.disabledManifests(k.Manifests) })
+	if len(k.DisabledManifests.Value) > 0 {
+		k.ManifestsDisabledBy = probe.InTime(ctx, "", func() string { return m.disabledBy(podsOf(k.DisabledManifests.Value)) })
+	}
+	return cluster.Is(k)
+}
+
+// hasKubernetes reports whether the host has any Kubernetes files.
+func (m localHost) hasKubernetes() (bool, error) {
+	is := false
+	for _, dir := range []string{kubeDir, kubeletDir} {
+		_, err := os.Stat(m.underRoot(dir))
+		switch {
+		case err == nil:
+			is = true
+		case !errors.Is(err, fs.ErrNotExist):
+			return false, err
+		}
+	}
+	return is, nil
+}
+
+// credentials holds the certificates and kubeconfigs of a host.
+type credentials struct {
+	certs   []cluster.KubeCertificate
+	configs []cluster.KubeConfig
+}
+
+func (m localHost) credentials() credentials {
+	certs, configs := m.kubeCertificates()
+	return credentials{certs, configs}
+}
+
+// manifests reads every file that the kubelet would load.
+func (m localHost) manifests() ([]cluster.Manifest, error) {
+	dir := m.staticPodPath()
+	entries, err := os.ReadDir(m.underRoot(dir))
+	out := []cluster.Manifest{}
+	if errors.Is(err, fs.ErrNotExist) {
+		return out, nil // a worker may have no manifest directory, and so no static pods
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), ".") || e.IsDir() {
+			continue
+		}
+		out = append(out, m.manifest(dir, e))
+	}
+	return out, nil
+}
+
+func (m localHost) manifest(dir string, e fs.DirEntry) cluster.Manifest {
+	f := cluster.Manifest{Path: filepath.Join(dir, e.Name())}
+	if info, err := e.Info(); err == nil {
+		f.Size, f.Modified = info.Size(), info.ModTime().UTC()
+	}
+	b, err := m.read(f.Path)
+	if err != nil {
+		f.Pod = cluster.Unknown[cluster.StaticPod]("%v", err)
+		return f
+	}
+	f.Pod = m.staticPod(b)
+	return f
+}
+
+// staticPodPath returns the manifest directory from the kubelet's configuration, or the default.
+func (m localHost) staticPodPath() string {
+	if p := m.kubeletSettings().StaticPodPath; filepath.IsAbs(p) {
+		return p
+	}
+	return manifestDir
+}
+
+// kubeletSettings reads the settings of the host's kubelet.
+func (m localHost) kubeletSettings() node.KubeletSettings {
+	n, _ := m.cfg.Node(m.host)
+	return node.ReadKubelet(m.underRoot("/"), m.host, n.Kubelet)
+}
+
+func (m localHost) staticPod(b []byte) cluster.Known[cluster.StaticPod] {
+	p, err := staticpod.Read(b)
+	if err != nil {
+		return cluster.Unknown[cluster.StaticPod]("%v", err)
+	}
+	c := p.Main()
+	out := cluster.StaticPod{Name: p.Name, Namespace: p.Namespace, Image: c.Image, Command: redact.Args(c.Words())}
+	for _, f := range c.FileFlags() {
+		host, ok := c.OnHost(f)
+		if !ok {
+			continue // the file is inside the image, so it cannot be checked
+		}
+		if _, err := os.Stat(m.underRoot(host)); errors.Is(err, fs.ErrNotExist) {
+			out.Missing = append(out.Missing, host)
+		}
+	}
+	return cluster.Is(out)
+}
+
+// certificateFile is a control plane certificate, with its key and its CA.
+type certificateFile struct{ role, file, key, authority string }
+
+func kubeadmCertificates() []certificateFile {
+	return []certificateFile{
+		{"ca", "ca.crt", "ca.key", ""},
+		{"etcd-ca", "etcd/ca.crt", "etcd/ca.key", ""},
+		{"front-proxy-ca", "front-proxy-ca.crt", "front-proxy-ca.key", ""},
+		{"apiserver", "apiserver.crt", "apiserver.key", "ca.crt"},
+		{"apiserver-etcd-client", "apiserver-etcd-client.crt", "apiserver-etcd-client.key", "etcd/ca.crt"},
+		{"apiserver-kubelet-client", "apiserver-kubelet-client.crt", "apiserver-kubelet-client.key", "ca.crt"},
+		{"front-proxy-client", "front-proxy-client.crt", "front-proxy-client.key", "front-proxy-ca.crt"},
+		{"etcd-server", "etcd/server.crt", "etcd/server.key", "etcd/ca.crt"},
+		{"etcd-peer", "etcd/peer.crt", "etcd/peer.key", "etcd/ca.crt"},
+		{"etcd-healthcheck", "etcd/healthcheck-client.crt", "etcd/healthcheck-client.key", "etcd/ca.crt"},
+	}
+}
+
+// kubeCertificates reads the certificates in the PKI directories, the kubelet's certificates, and
+// those embedded in kubeconfigs.
+func (m localHost) kubeCertificates() ([]cluster.KubeCertificate, []cluster.KubeConfig) {
+	var out []cluster.KubeCertificate
+	for _, dir := range m.pkiDirs() {
+		for _, l := range kubeadmCertificates() {
+			path := filepath.Join(dir, l.file)
+			if _, err := os.Lstat(m.underRoot(path)); errors.Is(err, fs.ErrNotExist) {
+				continue
+			}
+			c := cluster.KubeCertificate{Role: l.role, Path: path}
+			authority := ""
+			if l.authority != "" {
+				authority = filepath.Join(dir, l.authority)
+			}
+			out = append(out, m.checkCertificateFile(c, authority, filepath.Join(dir, l.key)))
+		}
+	}
+	for role, file := range map[string]string{"kubelet-client": "kubelet-client-current.pem", "kubelet-server": "kubelet.crt"} {
+		path := filepath.Join(kubeletDir, "pki", file)
+		if _, err := os.Lstat(m.underRoot(path)); errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		key, authority := path, m.clusterCA()
+		if role == "kubelet-server" {
+			key, authority = strings.TrimSuffix(path, ".crt")+".key", ""
+		}
+		out = append(out, m.checkCertificateFile(cluster.KubeCertificate{Role: role, Path: path}, authority, key))
+	}
+	configs, embedded := m.kubeconfigs()
+	out = append(out, embedded...)
+	sort.Slice(out, func(i, j int) bool { return out[i].Path < out[j].Path })
+	return out, configs
+}
+
+// clusterCA returns the path of the cluster's CA certificate, or "" if there is none.
+func (m localHost) clusterCA() string {
+	for _, dir := range m.pkiDirs() {
+		path := filepath.Join(dir, "ca.crt")
+		if _, err := os.Stat(m.underRoot(path)); err == nil {
+			return path
+		}
+	}
+	return ""
+}
+
+// checkCertificateFile reads a certificate file, and checks it against its CA and its key.
+func (m localHost) checkCertificateFile(c cluster.KubeCertificate, authority, key string) cluster.KubeCertificate {
+	data, err := m.read(c.Path)
+	if err != nil {
+		c.Certificate = cluster.Unknown[cluster.Certificate]("%v", err)
+		return c
+	}
+	return m.checkCertificate(c, data, authority, key)
+}
+
+func (m localHost) checkCertificate(c cluster.KubeCertificate, data []byte, authority, key string) cluster.KubeCertificate {
+	certs, err := pki.Parse(data, c.Path, c.Role)
+	if err != nil {
+		c.Certificate = cluster.Unknown[cluster.Certificate]("%v", err)
+		return c
+	}
+	c.Certificate = cluster.Is(bestOf(c.Role, certs))
+	if authority != "" {
+		c.Authority = authority
+		ca, err := m.read(authority)
+		if err != nil {
+			c.Issued = cluster.Unknown[bool]("%v", err)
+		} else {
+			c.Issued = cluster.From(pki.Issued(data, ca))
+		}
+	}
+	if key != "" {
+		k, err := m.read(key)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			// a CA's key is often kept elsewhere
+		case err != nil:
+			c.KeyFits = cluster.Unknown[bool]("%v", err)
+		default:
+			c.KeyFits = cluster.From(pki.KeyMatches(data, k))
+		}
+	}
+	return c
+}
+
+// bestOf picks the certificate that matters in a file. For a leaf, that is the first one. For a CA
+// bundle, it is the one that expires last, because an expired CA next to a valid one is harmless.
+func bestOf(role string, certs []cluster.Certificate) cluster.Certificate {
+	best := certs[0]
+	if !strings.HasSuffix(role, "ca") {
+		return best
+	}
+	for _, c := range certs[1:] {
+		if c.NotAfter.After(best.NotAfter) {
+			best = c
+		}
+	}
+	return best
+}
+
+func (m localHost) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificate) {
+	var configs []cluster.KubeConfig
+	var certs []cluster.KubeCertificate
+	for _, name := range []string{"admin.conf", "super-admin.conf", "controller-manager.conf", "scheduler.conf", "kubelet.conf", "bootstrap-kubelet.conf"} {
+		path := filepath.Join(kubeDir, name)
+		b, err := m.read(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		c := cluster.KubeConfig{Path: path}
+		var a kubeconfig.Access
+		if err == nil {
+			a, err = kubeconfig.Read(path, b)
+		}
+		if err != nil {
+			c.Server, c.CA = cluster.Unknown[string]("%v", err), cluster.Unknown[string]("%v", err)
+			configs = append(configs, c)
+			continue
+		}
+		c.Server, c.ClientFile = cluster.Is(a.Server), a.ClientFile
+		ca := a.CA
+		if len(ca) == 0 && a.CAFile != "" {
+			ca, err = m.read(a.CAFile)
+		}
+		if err != nil {
+			c.CA = cluster.Unknown[string]("%v", err)
+		} else {
+			c.CA = cluster.From(pki.PublicDigest(ca))
+		}
+		configs = append(configs, c)
+		if len(a.Client) > 0 {
+			certs = append(certs, m.checkCertificate(cluster.KubeCertificate{Role: "kubeconfig", Path: path}, a.Client, m.clusterCA(), ""))
+		}
+	}
+	return configs, certs
+}
+
+// identity returns the fingerprints that must match on all hosts of a control plane.
+func (m localHost) identity() []cluster.Fingerprint {
+	var out []cluster.Fingerprint
+	for _, dir := range m.pkiDirs() {
+		for _, f := range []struct{ name, file string }{
+			{"ca", "ca.crt"}, {"etcd-ca", "etcd/ca.crt"}, {"front-proxy-ca", "front-proxy-ca.crt"},
+			{"service-account-public", "sa.pub"}, {"service-account-private", "sa.key"},
+		} {
+			path := filepath.Join(dir, f.file)
+			b, err := m.read(path)
+			if errors.Is(err, fs.ErrNotExist) {
+				continue
+			}
+			p := cluster.Fingerprint{Name: f.name, Path: path}
+			if err != nil {
+				p.Digest = cluster.Unknown[string]("%v", err)
+			} else {
+				p.Digest = cluster.From(pki.PublicDigest(b))
+			}
+			out = append(out, p)
+		}
+	}
+	if path := m.encryptionPath(cluster.From(m.manifests())); path != "" {
+		p := cluster.Fingerprint{Name: "encryption-config", Path: path}
+		b, err := m.read(path)
+		if err != nil {
+			p.Digest = cluster.Unknown[string]("%v", err)
+		} else {
+			e, err := kube.ReadEncryption(b)
+			p.Digest = cluster.From(e.Digest(), err)
+		}
+		out = append(out, p)
+	}
+	return out
+}
+
+// encryptionPath returns the host path of the API server's --encryption-provider-config, or "".
+func (m localHost) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
+	for _, f := range ms.Value {
+		if !f.Pod.OK || !strings.HasPrefix(f.Pod.Value.Name, "kube-apiserver") {
+			continue
+		}
+		inside, ok := f.Pod.Value.Flag("encryption-provider-config")
+		if !ok {
+			continue
+		}
+		b, err := m.read(f.Path)
+		if err != nil {
+			return inside
+		}
+		if p, err := staticpod.Read(b); err == nil {
+			if host, ok := p.Main().OnHost(inside); ok {
+				return host
+			}
+		}
+		return inside
+	}
+	if !hasAPIServerManifest(ms.Value) {
+		if s, ok := m.apiServerCommand(); ok {
+			path, _ := s.Flag("encryption-provider-config")
+			return path
+		}
+	}
+	return ""
+}
+
+func (m localHost) encryption(ms cluster.Known[[]cluster.Manifest]) cluster.Known[cluster.EncryptionFacts] {
+	if !ms.OK {
+		return cluster.Unknown[cluster.EncryptionFacts]("%s", ms.Explain())
+	}
+	path := m.encryptionPath(ms)
+	if path == "" {
+		if why := m.unknownAPIServerFlags(ms); !why.IsZero() {
+			return cluster.Unknown[cluster.EncryptionFacts]("%s", why)
+		}
+		return cluster.Is(cluster.EncryptionFacts{Keys: []string{}, Identity: true})
+	}
+	b, err := m.read(path)
+	if err != nil {
+		return cluster.Unknown[cluster.EncryptionFacts]("%v", err)
+	}
+	e, err := kube.ReadEncryption(b)
+	if err != nil {
+		return cluster.Unknown[cluster.EncryptionFacts]("%v", err)
+	}
+	return cluster.Is(cluster.EncryptionFacts{Path: path, Keys: e.Names, Identity: e.Identity})
+}

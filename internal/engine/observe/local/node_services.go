@@ -1,0 +1,267 @@
+package local
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/node"
+)
+
+// kubelet returns the state of the kubelet: its unit, its process, and whether its health port
+// accepts connections.
+func (m localHost) kubelet(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
+	unit := "kubelet"
+	if n, ok := m.cfg.Node(m.host); ok {
+		unit = strings.TrimSuffix(n.Unit(), ".service")
+	}
+	s := m.service(ctx, unit, "kubelet")
+	s.Endpoint = "127.0.0.1:10248"
+	s.Answers = m.acceptsConnections(ctx, "tcp", s.Endpoint)
+	return cluster.Is(s)
+}
+
+// runtime returns the state of the container runtime.
+func (m localHost) runtime(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
+	socket, unit := m.runtimeSocket()
+	s := m.service(ctx, unit, processOf(unit))
+	s.Endpoint = socket
+	if s.Answers = m.acceptsConnections(ctx, "unix", m.underRoot(socket)); s.Answers.OK && s.Answers.Value {
+		s.Answers = m.servesCRI(ctx, m.underRoot(socket))
+	}
+	return cluster.Is(s)
+}
+
+// servesCRI reports whether a runtime answers the CRI version request. A runtime with a damaged
+// database or a disabled CRI plugin does not, although its unit is active and it accepts connections.
+func (m localHost) servesCRI(ctx context.Context, socket string) cluster.Known[bool] {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	c, err := cri.Dial(ctx, socket)
+	if errors.Is(err, cri.ErrNoCRI) && !m.needsCRI() {
+		return probe.WithWhy(cluster.Is(true), i18n.ErrorText(err)) // this containerd only serves Docker
+	}
+	if err != nil {
+		return probe.WithWhy(cluster.Is(false), i18n.ErrorText(err))
+	}
+	_ = c.Close()
+	return cluster.Is(true)
+}
+
+// runtimeSocket returns the runtime socket that the kubelet is configured to use, or containerd's
+// default, and the unit that serves it.
+func (m localHost) runtimeSocket() (socket, unit string) {
+	socket = cluster.DefaultCRI
+	if n, ok := m.cfg.Node(m.host); ok && n.CRI != "" {
+		return n.Socket(), unitOf(n.Socket())
+	}
+	if s, ok := strings.CutPrefix(m.kubeletSettings().Runtime, "unix://"); ok {
+		socket = s
+	}
+	return socket, unitOf(socket)
+}
+
+// unitOf returns the systemd unit that listens on a runtime's socket.
+func unitOf(socket string) string {
+	switch {
+	case strings.Contains(socket, "crio"):
+		return "crio"
+	case strings.Contains(socket, "cri-docker"):
+		return "cri-docker" // the name of cri-dockerd's unit (packaging/systemd)
+	case strings.Contains(socket, "docker"):
+		return "docker"
+	}
+	return "containerd"
+}
+
+// processOf returns the name of the process that a runtime's unit starts.
+func processOf(unit string) string {
+	switch unit {
+	case "docker", "cri-docker":
+		return unit + "d"
+	}
+	return unit
+}
+
+func (m localHost) acceptsConnections(ctx context.Context, network, address string) cluster.Known[bool] {
+	if !m.isLive() {
+		return cluster.Unknown[bool]("%v", errOffline)
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
+	switch {
+	case err == nil:
+		_ = conn.Close()
+		return cluster.Is(true)
+	case errors.Is(err, fs.ErrPermission):
+		return cluster.Unknown[bool]("%v", err)
+	case errors.Is(err, fs.ErrNotExist) && m.container:
+		return cluster.Unknown[bool]("%v", errContainer)
+	}
+	return probe.WithWhy(cluster.Is(false), i18n.ErrorText(err))
+}
+
+func (m localHost) service(ctx context.Context, unit, process string) cluster.ServiceFacts {
+	s := cluster.ServiceFacts{Unit: unit}
+	if running, err := m.running(); err != nil {
+		s.Process = cluster.Unknown[bool]("%v", err)
+	} else {
+		_, is := running[process]
+		s.Process = cluster.Is(is)
+	}
+	if !m.isLive() {
+		return s
+	}
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	// Without systemd, only the process state is reported.
+	if u, err := node.ShowUnit(ctx, unit); err == nil {
+		s.Load, s.Active, s.Sub = u.Load, u.Active, u.Sub
+	}
+	return s
+}
+
+// isControlPlaneProcess reports whether name is a process that a control plane depends on.
+func isControlPlaneProcess(name string) bool {
+	switch name {
+	case "kubelet", "containerd", "crio", "dockerd", "cri-dockerd", "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler",
+		"haproxy", "keepalived", "kube-vip", "kube-controller", "nginx":
+		return true
+	}
+	return false
+}
+
+// running finds the control plane's processes in /proc.
+func (m localHost) running() (map[string]cluster.ProcessInfo, error) {
+	if !m.isLive() {
+		return nil, errOffline
+	}
+	if m.container {
+		return nil, errContainer
+	}
+	proc := m.underRoot("/proc")
+	entries, err := os.ReadDir(proc)
+	if err != nil {
+		return nil, err
+	}
+	out := map[string]cluster.ProcessInfo{}
+	for _, e := range entries {
+		pid, err := strconv.Atoi(e.Name())
+		if err != nil {
+			continue
+		}
+		b, err := os.ReadFile(filepath.Join(proc, e.Name(), "cmdline"))
+		if err != nil || len(b) == 0 {
+			continue
+		}
+		first, _, _ := strings.Cut(string(b), "\x00")
+		name := filepath.Base(first)
+		if _, seen := out[name]; !isControlPlaneProcess(name) || seen {
+			continue
+		}
+		p := cluster.ProcessInfo{PID: pid}
+		if cluster.IsComponent(name) {
+			p.Command = redact.Args(strings.Split(strings.TrimSuffix(string(b), "\x00"), "\x00"))
+		}
+		if info, err := os.Stat(filepath.Join(proc, e.Name())); err == nil {
+			p.Since = info.ModTime().UTC()
+		}
+		out[name] = p
+	}
+	return out, nil
+}
+
+// restarts returns the highest log file number of each static pod's container. The kubelet names the
+// log files after the restart count.
+func (m localHost) restarts() (map[string]string, error) {
+	pods, err := os.ReadDir(m.underRoot(podLogDir))
+	if err != nil {
+		return nil, err
+	}
+	out := map[string]string{}
+	for _, p := range pods {
+		parts := strings.SplitN(p.Name(), "_", 3)
+		if len(parts) != 3 || parts[0] != "kube-system" {
+			continue
+		}
+		containers, err := os.ReadDir(filepath.Join(m.underRoot(podLogDir), p.Name()))
+		if err != nil {
+			continue
+		}
+		for _, c := range containers {
+			if n, ok := newestLog(filepath.Join(m.underRoot(podLogDir), p.Name(), c.Name())); ok && isControlPlaneProcess(c.Name()) {
+				out[c.Name()] = strconv.Itoa(n)
+			}
+		}
+	}
+	return out, nil
+}
+
+// newestLog returns the highest N among the files N.log in a container's log directory.
+func newestLog(dir string) (int, bool) {
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return 0, false
+	}
+	best, found := 0, false
+	for _, f := range files {
+		if n, err := strconv.Atoi(strings.TrimSuffix(f.Name(), ".log")); err == nil && strings.HasSuffix(f.Name(), ".log") {
+			best, found = max(best, n), true
+		}
+	}
+	return best, found
+}
+
+// servedByComponents returns the certificates that the host's components present on their ports. It
+// skips ports that do not respond. Other facts show whether each component is running.
+func (m localHost) servedByComponents(ctx context.Context) []cluster.KubeCertificate {
+	if !m.isLive() {
+		return nil
+	}
+	ports := []struct{ role, url string }{{"kubelet", "https://127.0.0.1:10250"}, {"kube-controller-manager", "https://127.0.0.1:10257"}, {"kube-scheduler", "https://127.0.0.1:10259"}}
+	found := make([]cluster.Known[cluster.Certificate], len(ports))
+	var wg sync.WaitGroup
+	for i, p := range ports {
+		wg.Go(func() {
+			found[i] = probe.Value(ctx, func() (cluster.Certificate, error) { return pki.Served(ctx, p.url, p.role) })
+		})
+	}
+	wg.Wait()
+	var out []cluster.KubeCertificate
+	for i, p := range ports {
+		if found[i].OK {
+			out = append(out, cluster.KubeCertificate{Role: p.role, Path: found[i].Value.Source, Certificate: found[i]})
+		}
+	}
+	return out
+}
+
+// needsCRI reports whether the host has a kubelet that uses the CRI, rather than the dockershim of
+// versions before 1.24. The shim's socket disappears on reboot, and its directory remains even after
+// an upgrade, so the directory counts only together with a flag that was removed with the shim.
+func (m localHost) needsCRI() bool {
+	k := m.kubeletSettings()
+	if k.Runtime != "" || k.Flags["container-runtime"] == "remote" {
+		return !strings.Contains(k.Runtime, "dockershim")
+	}
+	_, noSocket := os.Stat(m.underRoot("/var/run/dockershim.sock"))
+	_, noState := os.Stat(m.underRoot("/var/lib/dockershim"))
+	old := slices.ContainsFunc([]string{"container-runtime", "network-plugin", "docker-endpoint", "cni-conf-dir", "cni-bin-dir"},
+		func(flag string) bool { return k.Flags[flag] != "" })
+	return k.Found && noSocket != nil && (noState != nil || !old)
+}

@@ -1,0 +1,277 @@
+package local
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"sort"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/kube/client"
+)
+
+// objectsTimeout limits all object requests to an API server together, and cachedTimeout does so for
+// an API server that has lost etcd. A namespace is reported once it has been terminating for
+// terminatingLimit.
+const (
+	objectsTimeout   = 4 * time.Second
+	cachedTimeout    = 300 * time.Millisecond
+	terminatingLimit = 5 * time.Minute
+)
+
+// runningPods asks the container runtime for its pods. It skips a host without Kubernetes.
+func (m localHost) runningPods(ctx context.Context) cluster.Known[[]cluster.RunningPod] {
+	if is, err := m.hasKubernetes(); err != nil || !is || !m.isLive() {
+		return cluster.Known[[]cluster.RunningPod]{}
+	}
+	socket, _ := m.runtimeSocket()
+	c, err := cri.Dial(ctx, socket)
+	if err != nil {
+		return cluster.Unknown[[]cluster.RunningPod]("%v", err)
+	}
+	defer c.Close()
+	all, err := c.Pods(ctx)
+	if err != nil {
+		return cluster.Unknown[[]cluster.RunningPod]("%v", err)
+	}
+	images, _ := c.RunningImages(ctx) // images and volumes are optional
+	written, _ := c.Volumes(ctx)
+	out := []cluster.RunningPod{}
+	for _, p := range all {
+		if !p.Static && p.UID != "" {
+			out = append(out, cluster.RunningPod{Namespace: p.Namespace, Name: p.Name, UID: p.UID, Created: p.Created.UTC(), Images: images[p.UID], Volumes: written[p.UID]})
+		}
+	}
+	sort.Slice(out, func(i, j int) bool { return out[i].Namespace+"/"+out[i].Name < out[j].Namespace+"/"+out[j].Name })
+	return cluster.Is(out)
+}
+
+// objects reads the API objects that show whether the cluster works, beyond its API responding. It
+// skips a host without credentials.
+func (m localHost) objects(ctx context.Context, k cluster.Known[cluster.KubernetesFacts], apis []cluster.APIServer) cluster.Known[cluster.APIObjects] {
+	conf, control := m.credentialFile(k.Value)
+	if conf == "" || !m.isLive() && !m.probeAPI {
+		return cluster.Known[cluster.APIObjects]{}
+	}
+	server := bestServer(apis)
+	if server == "" {
+		return cluster.Unknown[cluster.APIObjects]("no API server is reachable from this host")
+	}
+	c, err := client.Open(m.underRoot(conf), server)
+	if err != nil {
+		return cluster.Unknown[cluster.APIObjects]("%v", err)
+	}
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(ctx, objectsLimit(apis, server))
+	defer cancel()
+	return cluster.Is(m.askObjects(ctx, c, server, control))
+}
+
+// objectsLimit returns the timeout for the object requests to an API server. One that has just
+// reported a failed etcd check responds from its caches, either immediately or not at all.
+func objectsLimit(apis []cluster.APIServer, server string) time.Duration {
+	for _, a := range apis {
+		if a.URL == server && slices.Contains(a.Ready.Value.Failed, "etcd") {
+			return cachedTimeout
+		}
+	}
+	return objectsTimeout
+}
+
+// bestServer picks the API server to query. It prefers one that reports its readiness, then one that
+// requires authentication, then one that is rate limiting. Within each group, it prefers a direct
+// address to a load balancer.
+func bestServer(apis []cluster.APIServer) string {
+	server, best := "", 0
+	for _, a := range apis {
+		rank := 0
+		switch {
+		case a.Layer != cluster.LayerHTTP:
+		case a.Ready.OK:
+			rank = 6
+		case a.Refused == http.StatusTooManyRequests:
+			rank = 2
+		case a.Refused != 0:
+			rank = 4
+		}
+		if rank > 0 && a.Direct {
+			rank++
+		}
+		if rank > best {
+			server, best = a.URL, rank
+		}
+	}
+	return server
+}
+
+// credentialFile picks one of the host's kubeconfigs: an administrator's on a control plane host, and
+// the kubelet's elsewhere.
+func (m localHost) credentialFile(k cluster.KubernetesFacts) (path string, control bool) {
+	if n, ok := m.cfg.Node(m.host); ok && n.Kubeconfig != "" {
+		return n.Kubeconfig, true
+	}
+	for _, name := range []string{"super-admin.conf", "admin.conf", "kubelet.conf"} {
+		for _, c := range k.Configs {
+			if c.Server.OK && c.Path == filepath.Join(kubeDir, name) {
+				return c.Path, name != "kubelet.conf"
+			}
+		}
+	}
+	return "", false
+}
+
+// askObjects sends all object requests concurrently.
+func (m localHost) askObjects(ctx context.Context, c *client.Client, server string, control bool) cluster.APIObjects {
+	o := cluster.APIObjects{URL: server}
+	var wg sync.WaitGroup
+	names := func(into *cluster.Known[cluster.Names], ask func(context.Context) ([]string, error)) {
+		wg.Go(func() {
+			*into = probe.Value(ctx, func() (cluster.Names, error) {
+				list, err := ask(ctx)
+				return namesOf(list), err
+			})
+		})
+	}
+	wg.Go(func() { o.Pods = probe.Value(ctx, func() ([]string, error) { return c.PodsOn(ctx, m.nodeName()) }) })
+	if control {
+		wg.Go(func() { o.Nodes = probe.Value(ctx, func() ([]cluster.NodeState, error) { return nodeStates(ctx, c) }) })
+		wg.Go(func() { o.Endpoints = probe.Value(ctx, func() ([]string, error) { return endpoints(ctx, c) }) })
+		wg.Go(func() { o.Closed = probe.Value(ctx, func() ([]cluster.Webhook, error) { return closedHooks(ctx, c) }) })
+		wg.Go(func() {
+			o.Leases = probe.Value(ctx, func() ([]cluster.LeaseState, error) { return leases(ctx, c) })
+			o.LeasesAt = time.Now().UTC()
+		})
+		wg.Go(func() { o.Namespaces, o.System = namespaces(ctx, c) })
+		wg.Go(func() { o.Definitions = probe.Value(ctx, func() ([]string, error) { return c.CRDNames(ctx) }) })
+		wg.Go(func() { o.Hooks = probe.Value(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
+		if m.byKubeadm() {
+			names(&o.Missing, func(ctx context.Context) ([]string, error) { return missingKubeadmObjects(ctx, c) })
+			wg.Go(func() {
+				o.KubeadmForces = probe.Value(ctx, func() (bool, error) { return c.KubeadmForcesNewCluster(ctx) })
+			})
+		}
+		names(&o.Quarantine, c.LongQuarantine)
+		names(&o.LostClaims, c.LostClaims)
+		names(&o.Unavailable, c.Unavailable)
+		names(&o.Terminating, func(ctx context.Context) ([]string, error) {
+			return c.Terminating(ctx, time.Now().Add(-terminatingLimit))
+		})
+	}
+	wg.Wait()
+	return o
+}
+
+// namespaces returns all namespaces, and the UID of kube-system, which identifies the cluster.
+func namespaces(ctx context.Context, c *client.Client) (cluster.Known[[]string], cluster.Known[string]) {
+	type answer struct {
+		names  []string
+		system string
+	}
+	a := probe.Value(ctx, func() (answer, error) {
+		names, system, err := c.Namespaces(ctx)
+		return answer{names, system}, err
+	})
+	switch {
+	case !a.OK:
+		return cluster.Unknown[[]string]("%s", a.Explain()).WithReason(a.Reason), cluster.Unknown[string]("%s", a.Explain()).WithReason(a.Reason)
+	case a.Value.system == "":
+		return cluster.Is(a.Value.names), cluster.Unknown[string]("the kube-system namespace does not exist")
+	}
+	return cluster.Is(a.Value.names), cluster.Is(a.Value.system)
+}
+
+// nodeName returns the name of this host's Kubernetes Node.
+func (m localHost) nodeName() string {
+	if n, ok := m.cfg.Node(m.host); ok {
+		return n.NodeName()
+	}
+	return m.host
+}
+
+func namesOf(list []string) cluster.Names {
+	var n cluster.Names
+	sort.Strings(list)
+	for _, s := range list {
+		n.Add(s)
+	}
+	return n
+}
+
+// endpoints returns the distinct addresses of the "kubernetes" Service's endpoints, without ports.
+func endpoints(ctx context.Context, c *client.Client) ([]string, error) {
+	list, err := c.Endpoints(ctx)
+	out := []string{}
+	for _, e := range list {
+		host, _, splits := net.SplitHostPort(e)
+		if splits != nil {
+			host = e
+		}
+		if !slices.Contains(out, host) {
+			out = append(out, host)
+		}
+	}
+	return out, err
+}
+
+func nodeStates(ctx context.Context, c *client.Client) ([]cluster.NodeState, error) {
+	list, _, err := c.Nodes(ctx)
+	out := []cluster.NodeState{}
+	for _, n := range list {
+		s := cluster.NodeState{Name: n.Name, Ready: n.Ready, Renewed: n.Renewed.UTC()}
+		if !n.Ready {
+			s.Why = n.Why
+		}
+		out = append(out, s)
+	}
+	return out, err
+}
+
+func closedHooks(ctx context.Context, c *client.Client) ([]cluster.Webhook, error) {
+	all, err := c.ClosedHooks(ctx)
+	out := []cluster.Webhook{}
+	for _, h := range all {
+		out = append(out, cluster.Webhook{Object: h.Object, Name: h.Name, Service: h.Namespace + "/" + h.Service, Hits: h.Hits, Backend: h.Ready,
+			Changed: h.Changed, Conditions: h.Conditions})
+	}
+	slices.SortFunc(out, func(a, b cluster.Webhook) int { return strings.Compare(a.Object+a.Name, b.Object+b.Name) })
+	return out, err
+}
+
+// leases returns the leader election leases of the controller manager and the scheduler.
+func leases(ctx context.Context, c *client.Client) ([]cluster.LeaseState, error) {
+	out := []cluster.LeaseState{}
+	for _, name := range []string{"kube-controller-manager", "kube-scheduler"} {
+		l, ok, err := c.ElectionLease(ctx, name)
+		if err != nil {
+			return out, err
+		}
+		if ok {
+			out = append(out, cluster.LeaseState{Name: name, Holder: l.Holder, Renewed: l.Renewed.UTC()})
+		}
+	}
+	return out, nil
+}
+
+// byKubeadm reports whether the host was set up by kubeadm, directly or through kubespray.
+func (m localHost) byKubeadm() bool {
+	_, err := os.Stat(m.underRoot(kubeletDir + "/kubeadm-flags.env"))
+	return err == nil
+}
+
+// missingKubeadmObjects lists the missing objects that kubeadm creates in kube-system. Nothing
+// recreates them, and the next join, upgrade or pod needs them.
+func missingKubeadmObjects(ctx context.Context, c *client.Client) ([]string, error) {
+	list, err := c.MissingKubeadmObjects(ctx)
+	for i, p := range list {
+		list[i] = strings.TrimPrefix(p, "/api/v1/namespaces/")
+	}
+	return list, err
+}

@@ -1,0 +1,37 @@
+package local
+
+import (
+	"os"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/staticpod"
+)
+
+// imageVersion returns the etcd version in the image tag of a member's manifest, such as
+// "registry.k8s.io/etcd:3.5.21-0". It returns "" if there is no manifest or no such tag.
+func imageVersion(m cluster.Member) string {
+	if m.Run.StaticPod == "" {
+		return ""
+	}
+	b, err := os.ReadFile(m.Run.StaticPod)
+	if err != nil {
+		return ""
+	}
+	pod, err := staticpod.Read(b)
+	if err != nil {
+		return ""
+	}
+	return tagVersion(pod.Main().Image)
+}
+
+// tagVersion parses an image's tag as an etcd version.
+func tagVersion(image string) string {
+	image, _, _ = strings.Cut(image, "@")
+	_, tag, ok := strings.Cut(image[strings.LastIndex(image, "/")+1:], ":")
+	tag, _, _ = strings.Cut(strings.TrimPrefix(tag, "v"), "-")
+	if !ok || cluster.Minor(tag) == "" {
+		return ""
+	}
+	return tag
+}

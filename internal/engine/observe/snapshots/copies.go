@@ -1,0 +1,64 @@
+package snapshots
+
+import (
+	"context"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+)
+
+// maxCopies is how many copies of data dirs are inspected, newest first.
+const maxCopies = 12
+
+// readCopies reads data dirs that an operator has copied or moved aside. It first peeks at each, and
+// then reads them in full, the most advanced first, until time runs out.
+func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyFacts {
+	all = all[:min(len(all), maxCopies)]
+	out := make([]cluster.CopyFacts, len(all))
+	for i, c := range all {
+		d, ok := withFileTimeout(ctx, func() (cluster.Known[cluster.DataDir], bool) {
+			return cluster.From(datadir.InspectCopy(ctx, c.path, "", true)), true
+		})
+		if !ok {
+			d = probe.TimedOut[cluster.DataDir]()
+		}
+		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.BytesIfInvalidUTF8(c.path), Disk: d, Stray: c.stray, Bare: c.bare}
+	}
+	slices.SortStableFunc(out, func(a, b cluster.CopyFacts) int {
+		x, y := a.Disk.Value.Log.Value, b.Disk.Value.Log.Value
+		switch {
+		case x.ReachTerm != y.ReachTerm:
+			return int(max(-1, min(1, int64(y.ReachTerm)-int64(x.ReachTerm))))
+		default:
+			return int(max(-1, min(1, int64(y.ReachIndex)-int64(x.ReachIndex))))
+		}
+	})
+	for i := range out {
+		if ctx.Err() != nil {
+			break
+		}
+		c := &out[i]
+		whole := probe.AtLowPriority(ctx, probe.TimedOut[cluster.DataDir](), func() cluster.Known[cluster.DataDir] {
+			return probe.ExplainTimeout(ctx, cluster.From(datadir.InspectCopy(ctx, c.Path, "", false)))
+		})
+		if whole.OK {
+			c.Disk = whole
+		}
+	}
+	h.scanCopies(ctx, out)
+	return out
+}
+
+// scanCopies reads the objects of the copies. Only they show how old a copy is, because copying
+// changes the times of its files. All copies share the time that one scan may take.
+func (h Host) scanCopies(ctx context.Context, copies []cluster.CopyFacts) {
+	ctx, cancel := context.WithTimeout(ctx, probe.HazardTimeout)
+	defer cancel()
+	for i, c := range copies {
+		if c.Disk.Value.DB.OK && len(c.Disk.Value.Damage) == 0 {
+			copies[i].Hazards = probe.Hazards(ctx, datadir.ObjectsOf(c.DB()), h.HazardInputs).Hazards
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package snapshots
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube/hazard"
+)
+
+// CheckReceived runs every check that a recovery needs on a snapshot that has just been copied to the
+// host. It caches the result next to the file, so that later observations do not read it again unless
+// it changes. Only ctx limits its time. A problem with the snapshot is returned as an error, and later
+// observations report it.
+func (h Host) CheckReceived(ctx context.Context, path string, a datadir.Received) error {
+	in := h.HazardInputs()
+	scan := hazard.New(in)
+	l, err := datadir.VerifyReceived(ctx, path, a, func(key, value []byte) { scan.Add(string(key), value) })
+	if err != nil {
+		return err
+	}
+	l.Snapshot.Device = deviceOf(path)
+	l.Snapshot.Hazards, l.Inputs = cluster.Is(scan.Done()), fingerprint(in)
+	return l.Save()
+}
+
+// Cached returns the facts that CheckReceived cached for a snapshot. The hazards are
+// omitted if their inputs have changed since.
+func (h Host) Cached(path string) (cluster.SnapshotFacts, bool) {
+	l, ok := datadir.LoadVerified(path)
+	if ok && l.Inputs != fingerprint(h.HazardInputs()) {
+		l.Snapshot.Hazards = cluster.Known[cluster.Hazards]{}
+	}
+	return l.Snapshot, ok
+}
+
+// fingerprint returns a digest of the inputs of a hazard scan.
+func fingerprint(in hazard.Inputs) string {
+	in.Now = time.Time{}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%+v", in))
+	return hex.EncodeToString(sum[:])
+}

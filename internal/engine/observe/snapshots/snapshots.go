@@ -1,0 +1,350 @@
+// Package snapshots finds and checks the data on the local host that no member uses: snapshot files,
+// including archived and split ones, and copies of data dirs. It limits how much it reads, and skips
+// files that hang.
+package snapshots
+
+import (
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube/hazard"
+)
+
+// These limits keep the load of an observation low on a serving host. Snapshots are read in full,
+// newest first, until enoughIntact intact ones are found, and then up to maxExtraBytes more. A small
+// file costs more than its size suggests, so it counts as minFileCost.
+const (
+	enoughIntact  = 4
+	maxExtraBytes = 512 << 20
+	minFileCost   = 4 << 20
+)
+
+// partSuffix ends the name of a snapshot while it is being saved (etcd: client/v3/snapshot).
+const partSuffix = ".part"
+
+// Host is the local host, on which to search.
+type Host struct {
+	Config cluster.Config
+	// Name is the host's name in Config.
+	Name string
+	// Root is prefixed to the backup directories. Only tests set it.
+	Root string
+	// HazardInputs reads the host's settings and keys that the objects are checked against.
+	HazardInputs func() hazard.Inputs
+}
+
+// Found holds the data on a host other than its members': snapshots, newest first, and data dirs
+// that an operator has copied or moved aside.
+type Found struct {
+	Snapshots []cluster.SnapshotFacts
+	Copies    []cluster.CopyFacts
+}
+
+// Find searches the configured snapshot locations, and the stray locations too if strays returns
+// true. It spends part of the time on the search and on peeking at each file, and the rest on reading
+// the most relevant files in full.
+func (h Host) Find(ctx context.Context, strays func() bool) Found {
+	s := probe.InTime(ctx, &snapshotSearch{}, h.newSnapshotSearch)
+	h.searchAll(ctx, s, strays)
+	files, copies, unread := s.found()
+	var k Found
+	var wg sync.WaitGroup
+	wg.Go(func() { k.Copies = h.readCopies(ctx, copies) })
+	k.Snapshots = h.readSnapshots(ctx, files)
+	wg.Wait()
+	for _, place := range slices.Sorted(maps.Keys(unread)) {
+		k.Snapshots = append(k.Snapshots, cluster.SnapshotFacts{Path: place, DB: cluster.Unknown[cluster.DB]("%s", unread[place])})
+	}
+	k.Snapshots = append(k.Snapshots, s.deadLinks()...)
+	return k
+}
+
+// searchAll searches the configured locations concurrently, and then the stray ones. Each pass gets
+// only a fraction of the remaining time.
+func (h Host) searchAll(ctx context.Context, s *snapshotSearch, strays func() bool) {
+	var named []string
+	for _, p := range h.Config.Snapshots {
+		if p.Host == h.Name {
+			named = append(named, p.Path)
+		}
+	}
+	s.searchLocations(ctx, named, false)
+	if strays() {
+		s.searchLocations(ctx, probe.InTime(ctx, nil, h.strayLocations), true)
+	}
+}
+
+func (s *snapshotSearch) searchLocations(ctx context.Context, places []string, stray bool) {
+	ctx, cancel := probe.WithFractionOfTime(ctx, 4)
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, p := range places {
+		wg.Go(func() {
+			if !probe.InTime(ctx, false, func() bool { s.search(ctx, p, stray); return true }) && !stray {
+				s.fail(p, probe.NotFinishedText())
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// readSnapshots peeks at every file, and reads the most relevant ones in full.
+func (h Host) readSnapshots(ctx context.Context, files []snapshotFile) []cluster.SnapshotFacts {
+	files = gatherPieces(ctx, files)
+	r := snapshotReader{host: h, files: files, facts: make([]cluster.SnapshotFacts, len(files)), packed: map[int]string{}}
+	r.peekAll(ctx)
+	r.readBest(ctx)
+	plain := r.unpackedCommits(ctx)
+	var out []cluster.SnapshotFacts
+	for i, f := range r.facts {
+		f.Stray, f.PathBytes = files[i].stray, cluster.BytesIfInvalidUTF8(files[i].path)
+		if f.Unfinished && f.Trailer == "" {
+			continue // the save finished and the file was renamed in the meantime
+		}
+		if !f.DB.OK && !files[i].looksLikeSnapshot(f) || plain[r.packed[i]] {
+			continue // not a snapshot, or an archive of a snapshot that is also present unpacked
+		}
+		out = append(out, f)
+	}
+	return out
+}
+
+// looksLikeSnapshot reports whether a file must be reported even though it is not a snapshot or was not
+// read, because an operator might take it for one from its location and name.
+func (f snapshotFile) looksLikeSnapshot(s cluster.SnapshotFacts) bool {
+	unread := s.Trailer == ""
+	if s.Packed != "" && unread {
+		return true
+	}
+	switch strings.ToLower(filepath.Ext(strings.TrimSuffix(f.path, partSuffix))) {
+	case ".db", ".snap", ".snapshot", ".etcd":
+		return !f.stray
+	case ".json", ".yaml", ".yml", ".txt", ".md", ".log", ".sha256", ".sha256sum", ".sha512", ".md5", ".sum", ".asc", ".sig", ".key", ".crt", ".pem", ".pub", ".conf", ".env", ".sh":
+		return false
+	}
+	if s.Unfinished {
+		return len(s.Damage) > 0 // it starts like a db
+	}
+	return s.Packed == "" && (f.named || unread && !f.stray)
+}
+
+// snapshotReader reads a set of snapshots. facts[i] describes files[i].
+type snapshotReader struct {
+	host  Host
+	files []snapshotFile
+	facts []cluster.SnapshotFacts
+	// packed holds the last commit of the db in each archive, by index in files.
+	packed map[int]string
+	hung   int
+}
+
+// unpackedCommits returns the last commits of the unpacked snapshots that are intact as far as they were
+// read. An archive with one of these commits is a duplicate.
+func (r *snapshotReader) unpackedCommits(ctx context.Context) map[string]bool {
+	out := map[string]bool{}
+	if len(r.packed) == 0 {
+		return out
+	}
+	for i, s := range r.facts {
+		if ctx.Err() != nil {
+			break
+		}
+		if s.DB.OK && len(s.Damage) == 0 && (s.Trailer == cluster.TrailerGood || s.Trailer == cluster.TrailerUnread) {
+			commit, _ := withFileTimeout(ctx, func() (string, bool) { return commitOf(r.files[i].path), true })
+			out[commit] = commit != ""
+		}
+	}
+	return out
+}
+
+// peekAll reads a few pages of every file, newest first, using at most half of the remaining time.
+func (r *snapshotReader) peekAll(ctx context.Context) {
+	ctx, cancel := probe.WithFractionOfTime(ctx, 2)
+	defer cancel()
+	first := map[fileID]int{}
+	for i, f := range r.files {
+		r.facts[i] = cluster.SnapshotFacts{Path: f.path, Modified: f.modified, DB: probe.TimedOut[cluster.DB]()}
+		if ctx.Err() != nil || r.hung > 2 {
+			continue
+		}
+		if o, known := first[f.id]; known && f.id != (fileID{}) {
+			r.facts[i] = renamed(r.facts[o], f.path)
+			continue
+		}
+		first[f.id] = i
+		type look struct {
+			facts  cluster.SnapshotFacts
+			commit string
+		}
+		l, ok := withFileTimeout(ctx, func() (look, bool) {
+			if len(f.pieces) > 0 {
+				return look{f.splitFacts(), commitOf(f.pieces...)}, true
+			}
+			facts := r.host.peek(ctx, f.path)
+			commit := ""
+			facts.Unfinished = strings.HasSuffix(f.path, partSuffix) && (!facts.DB.OK || len(facts.Damage) > 0 || facts.Trailer == cluster.TrailerMissing)
+			if !facts.DB.OK && facts.Trailer != "" && !facts.Unfinished {
+				commit = inspectArchive(ctx, &facts)
+			}
+			return look{facts, commit}, true
+		})
+		if !ok {
+			r.hung++
+			continue
+		}
+		if r.facts[i] = l.facts; l.commit != "" {
+			r.packed[i] = l.commit
+		}
+	}
+}
+
+// renamed returns the facts of a file under another of its names.
+func renamed(s cluster.SnapshotFacts, path string) cluster.SnapshotFacts {
+	old := s.Path
+	s.Path, s.Damage = path, slices.Clone(s.Damage)
+	for i := range s.Damage {
+		if s.Damage[i].File == old {
+			s.Damage[i].File = path
+		}
+	}
+	return s
+}
+
+func (h Host) peek(ctx context.Context, path string) cluster.SnapshotFacts {
+	if f, ok := h.Cached(path); ok {
+		return f
+	}
+	f, err := datadir.PeekSnapshot(ctx, path)
+	if err != nil {
+		return cluster.SnapshotFacts{Path: path, Size: f.Size, Modified: f.Modified, DB: cluster.Unknown[cluster.DB]("%v", err)}
+	}
+	f.Device = deviceOf(path)
+	return f
+}
+
+// readBest reads in full, and scans for hazards, the snapshots that a recovery would prefer.
+func (r *snapshotReader) readBest(ctx context.Context) {
+	intact, extraBytes := 0, int64(0)
+	extra, cancel := probe.WithFractionOfTime(ctx, 3)
+	defer cancel()
+	read := map[fileID]int{} // the index of one name of each file that was read
+	for _, i := range r.order() {
+		if ctx.Err() != nil {
+			return
+		}
+		s, id := &r.facts[i], r.files[i].id
+		if o, known := read[id]; known && id != (fileID{}) {
+			*s = renamed(r.facts[o], s.Path)
+		} else if !s.ReadWhole() || !s.Hazards.OK && intact < enoughIntact {
+			if intact >= enoughIntact {
+				if extraBytes += max(s.Size, minFileCost); extraBytes > maxExtraBytes || extra.Err() != nil {
+					return
+				}
+			}
+			r.read(ctx, s, intact < enoughIntact)
+		}
+		if s.SHA256 != "" {
+			read[id] = i
+		}
+		if s.Trailer == cluster.TrailerGood && len(s.Damage) == 0 {
+			intact++
+		}
+	}
+}
+
+// read reads one snapshot in full and, if hazards is set, scans its objects.
+func (r *snapshotReader) read(ctx context.Context, s *cluster.SnapshotFacts, hazards bool) {
+	type look struct {
+		facts   cluster.SnapshotFacts
+		objects *datadir.Objects
+		ok      bool
+	}
+	path, device := s.Path, s.Device
+	l := probe.AtLowPriority(ctx, look{}, func() look {
+		f, objects, err := datadir.InspectSnapshotObjects(ctx, path)
+		if err != nil || ctx.Err() != nil || !hazards {
+			objects.Close() // the caller may have given up, and would never close them
+			objects = nil
+		}
+		return look{f, objects, err == nil}
+	})
+	if !l.ok {
+		return // keep the facts from peeking
+	}
+	known := s.Hazards
+	*s = l.facts
+	s.Device, s.Hazards = device, known
+	switch {
+	case l.objects == nil:
+	case s.DB.OK && len(s.Damage) == 0 && s.Trailer == cluster.TrailerGood:
+		s.Hazards = probe.Hazards(ctx, l.objects, r.host.HazardInputs).Hazards
+	default:
+		l.objects.Close()
+	}
+}
+
+// order returns the snapshots that are worth reading. This cluster's come before others. Within each
+// group, the most recently written one is first, followed by the rest in descending order of revision.
+func (r *snapshotReader) order() []int {
+	var out []int
+	for i, s := range r.facts {
+		if s.DB.OK && len(s.Damage) == 0 && s.Trailer != cluster.TrailerMissing {
+			out = append(out, i)
+		}
+	}
+	if len(out) == 0 {
+		return nil
+	}
+	newest := out[0]
+	slices.SortStableFunc(out, func(a, b int) int {
+		x, y := r.facts[a].DB.Value, r.facts[b].DB.Value
+		if ours := r.host.isThisCluster(x.Members); ours != r.host.isThisCluster(y.Members) {
+			if ours {
+				return -1
+			}
+			return 1
+		}
+		switch {
+		case a == newest:
+			return -1
+		case b == newest:
+			return 1
+		}
+		return int(max(-1, min(1, y.Revision-x.Revision)))
+	})
+	return out
+}
+
+// isThisCluster reports whether a member list is empty, or shares a name or a peer URL with the
+// configured members.
+func (h Host) isThisCluster(list []cluster.MemberEntry) bool {
+	for _, e := range list {
+		for _, c := range h.Config.Members {
+			if e.Name == c.Name || cluster.SharesURL(e.PeerURLs, c.PeerURLs) {
+				return true
+			}
+		}
+	}
+	return len(list) == 0
+}
+
+// deviceOf returns the device number of a file's file system, or 0 if it is unknown.
+func deviceOf(path string) uint64 {
+	info, err := os.Stat(path)
+	if err != nil {
+		return 0
+	}
+	if st, ok := info.Sys().(*syscall.Stat_t); ok {
+		return uint64(st.Dev)
+	}
+	return 0
+}
