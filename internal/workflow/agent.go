@@ -9,7 +9,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cron"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 )
 
@@ -24,7 +23,7 @@ func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, o
 	}
 	defer store.Close()
 	work := &agentWork{Workflow: w, cfg: cfg}
-	conf := agent.Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: store, Log: w.log, Rank: rank,
+	conf := agent.Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: store, Log: w.Progress.Log, Rank: rank,
 		Acquire: func(ctx context.Context) (agent.Lease, error) {
 			return acquireLease(ctx, localConfig(cfg), leaseKey, w.By, cmp.Or(w.LeaseTTL, leaseTTL))
 		}}
@@ -46,7 +45,7 @@ func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, o
 		if err := one.Once(ctx); !errors.Is(err, agent.ErrTaken) {
 			return err
 		}
-		w.log("another agent is already taking a backup")
+		w.Progress.Log("another agent is already taking a backup")
 		return nil
 	}
 	logMetrics, stopShipping, err := w.shipLog(ctx, cfg, conf, one)
@@ -61,7 +60,7 @@ func (w *Workflow) RunAgent(ctx context.Context, cfg cluster.Config, rank int, o
 	defer stopWatching()
 	drilled, stopDrilling := work.startDrills(ctx)
 	defer stopDrilling()
-	w.log("backup schedule: %s (UTC); state directory: %s", cfg.Backup.Schedule, state)
+	w.Progress.Log("backup schedule: %s (UTC); state directory: %s", cfg.Backup.Schedule, state)
 	return serveAgent(ctx, one, cfg.Backup.Listen, func() string { return work.metrics() + logMetrics() + seen() + drilled() })
 }
 
@@ -91,9 +90,4 @@ func serveAgent(ctx context.Context, one *agent.Agent, listen string, metrics fu
 		}
 		return err
 	}
-}
-
-// log prints a line with a timestamp, for the system journal.
-func (w *Workflow) log(format string, args ...any) {
-	w.print("%s %s", time.Now().UTC().Format(time.RFC3339), i18n.Textf(format, args...))
 }

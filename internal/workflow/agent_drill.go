@@ -29,13 +29,13 @@ type drillScheduler struct {
 
 // startDrills starts the scheduled drills, if salvor.yaml configures any. It returns a function
 // that renders their metrics and one that stops them.
-func (w *agentWork) startDrills(ctx context.Context) (text func() string, stop func()) {
-	d := &drillScheduler{agentWork: w}
+func (a *agentWork) startDrills(ctx context.Context) (text func() string, stop func()) {
+	d := &drillScheduler{agentWork: a}
 	d.text.Store(metrics.Drill(nil, 0))
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	var err error
-	if d.schedule, err = cron.Parse(w.cfg.Drill.Schedule); err == nil {
+	if d.schedule, err = cron.Parse(a.cfg.Drill.Schedule); err == nil {
 		wg.Go(func() {
 			for more := true; more; more = wait.Sleep(ctx, min(slowInterval, time.Until(d.schedule.Next(time.Now().UTC())))) == nil {
 				if err := d.round(ctx); err != nil && ctx.Err() == nil && !d.broken {
@@ -85,7 +85,7 @@ func (d *drillScheduler) notifyDrill(ctx context.Context, r drill.Record, wasBad
 	for _, f := range r.Findings {
 		d.notify(ctx, d.cfg, agent.Event{Event: "drill", Backup: r.Backup}, f.Text)
 	}
-	if d.log("drill of backup %s took %s; findings: %d", r.Backup, i18n.Took(r.RTO()), len(r.Findings)); wasBad && len(r.Findings) == 0 {
+	if d.Progress.Log("drill of backup %s took %s; findings: %d", r.Backup, i18n.Took(r.RTO()), len(r.Findings)); wasBad && len(r.Findings) == 0 {
 		d.notify(ctx, d.cfg, agent.Event{Event: "drill-recovery", Backup: r.Backup}, i18n.New("drill.passed"))
 	}
 }

@@ -13,15 +13,15 @@ import (
 // alertIfReplaced sends an alert for each backup of a cluster that has replaced the expected one.
 // An agent with watch.every leaves that to its watcher. Without a kube-system UID, a backup is
 // marked after every restore, so it raises no alert.
-func (w *agentWork) alertIfReplaced(ctx context.Context, m catalog.Manifest) {
-	if w.cfg.Watch.Every > 0 || m.Cluster.KubeSystemUID == "" {
+func (a *agentWork) alertIfReplaced(ctx context.Context, m catalog.Manifest) {
+	if a.cfg.Watch.Every > 0 || m.Cluster.KubeSystemUID == "" {
 		return
 	}
 	key := findingKey(diagnose.Finding{Code: diagnose.ClusterReplaced, Subject: "etcd"})
 	if i := slices.IndexFunc(m.Missing, func(n catalog.Note) bool { return n.Code == catalog.OtherCluster }); i >= 0 {
-		w.replaced.Store(true)
-		w.notify(ctx, w.cfg, critical("finding", key), backup.NoteText(m.Missing[i]))
-	} else if w.replaced.Load() && w.notify(ctx, w.cfg, critical("finding-recovery", key), i18n.New("verify.over", key)) {
-		w.replaced.Store(false)
+		a.replaced.Store(true)
+		a.notify(ctx, a.cfg, critical("finding", key), backup.NoteText(m.Missing[i]))
+	} else if a.replaced.Load() && a.notify(ctx, a.cfg, critical("finding-recovery", key), i18n.New("verify.over", key)) {
+		a.replaced.Store(false)
 	}
 }

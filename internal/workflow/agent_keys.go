@@ -31,7 +31,7 @@ func (w *Workflow) RunAgentWithKeys(ctx context.Context, cfg cluster.Config, ran
 		if cfg.Vault = <-changed; cfg.Vault == nil || ctx.Err() != nil {
 			return err
 		}
-		w.log("the vault's keys have changed: restarting with the new ones")
+		w.Progress.Log("the vault's keys have changed: restarting with the new ones")
 	}
 }
 
@@ -56,7 +56,7 @@ func (w *Workflow) awaitNewKeys(ctx context.Context, current cluster.Vault, pass
 		}
 		if err.Error() != reported {
 			reported = err.Error()
-			w.log("keeping the old keys, because the new ones cannot be used: %v", err)
+			w.Progress.Log("keeping the old keys, because the new ones cannot be used: %v", err)
 		}
 	}
 	return nil

@@ -25,7 +25,7 @@ func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.C
 	spool := filepath.Join(agentStateDir(cfg), "log-spool")
 	if cfg.Vault.Log.Every == 0 || !found {
 		if cfg.Vault.Log.Every > 0 {
-			w.log("log: this agent does not ship the WAL, because its salvor.yaml has no member on a local host")
+			w.Progress.Log("log: this agent does not ship the WAL, because its salvor.yaml has no member on a local host")
 		}
 		return func() string { return "" }, func() {}, os.RemoveAll(spool)
 	}
@@ -43,7 +43,7 @@ func (w *Workflow) shipLog(ctx context.Context, cfg cluster.Config, conf agent.C
 	s := walship.New(walship.Config{Member: member, Client: cfg.ForHost(member.Host).Client, Store: store, Who: w.By + " " + rand.Text()[:8],
 		Every: time.Duration(cfg.Vault.Log.Every), Spool: spool, SpoolBytes: cfg.Vault.Log.SpoolBytes(),
 		Keys: v.LogKeys(), FindBase: (&backup.BaseFinder{Vault: v}).Find, Backup: one.Extra,
-		Notify: w.notifyLog(cfg, conf), Log: w.log, Round: w.LogRound, Now: w.LogClock})
+		Notify: w.notifyLog(cfg, conf), Log: w.Progress.Log, Round: w.LogRound, Now: w.LogClock})
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() {
@@ -75,7 +75,7 @@ func (w *Workflow) notifyLog(cfg cluster.Config, conf agent.Config) func(context
 	}
 	lang := i18n.English
 	if forPeople(cfg) {
-		lang = w.Lang
+		lang = w.Progress.Lang
 	}
 	return func(ctx context.Context, s raftlog.Status) error {
 		var text []string

@@ -72,7 +72,7 @@ func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Observ
 	// With WAL shipping, a target that is down may hold newer data, so the diagnosis must see that.
 	if nothingNewer := len(newest) == 0 && (!ships || allResponded); nothingNewer {
 		if !allResponded {
-			w.print("some vault targets did not respond, so the data dirs were not compared with the newest backup")
+			w.Progress.Print("some vault targets did not respond, so the data dirs were not compared with the newest backup")
 		}
 		return s
 	}
@@ -217,8 +217,8 @@ func stagingHost(fleet *rpc.Fleet, f cluster.Facts, sourceNamed bool) (cluster.H
 // result as long as the file is unchanged.
 func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName, id string, s Observation) (path string, created time.Time, err error) {
 	var t Transfer
-	if w.Fetching != nil {
-		t.Show = w.Fetching()
+	if w.Progress.Fetching != nil {
+		t.Show = w.Progress.Fetching()
 	}
 	v, err := OpenVault(fleet.Config, backup.Options{Progress: t.Moved})
 	if err != nil {
@@ -245,12 +245,12 @@ func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster
 	if err != nil {
 		return "", created, err
 	}
-	w.print("fetching backup %s (%s) from the vault to %s …", id, i18n.Size(c.Fetch), to.Name)
+	w.Progress.Print("fetching backup %s (%s) from the vault to %s …", id, i18n.Size(c.Fetch), to.Name)
 	t.Expect(c)
 	begin := time.Now()
 	path = filepath.Join(to.FetchedPath(), caseName, id+".db")
 	err = w.uploadSnapshot(ctx, fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
-		w.print("fetched %s from %s in %s; it is kept at %s on %s until `salvor cleanup %s`",
+		w.Progress.Print("fetched %s from %s in %s; it is kept at %s on %s until `salvor cleanup %s`",
 			i18n.Size(in.Size), backup.Sources(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, caseName)
 	})
 	if err != nil {
@@ -274,13 +274,13 @@ func (w *Workflow) uploadSnapshot(ctx context.Context, fleet *rpc.Fleet, to stri
 		return err
 	}
 	arrived()
-	notice := time.AfterFunc(progressDelay, func() { w.print("checking the snapshot on %s …", to) })
+	notice := time.AfterFunc(progressDelay, func() { w.Progress.Print("checking the snapshot on %s …", to) })
 	defer notice.Stop()
 	if err := h.InspectFetched(ctx, fleet.Config, path, stored); err != nil {
 		if ctx.Err() != nil {
 			return err
 		}
-		w.print("%s will check the snapshot again before using it: %s", to, err)
+		w.Progress.Print("%s will check the snapshot again before using it: %s", to, err)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"context"
+	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -101,10 +102,17 @@ func (w *Workflow) Finish(ctx context.Context, fleet *rpc.Fleet, r Result, appro
 	return r, Outcome(r.CaseDir, r.Plan, v)
 }
 
+// savePlan stores a plan in its case directory, which it creates unless the planner already has.
 func (w *Workflow) savePlan(p plan.Plan) (casefile.Directory, error) {
-	caseDir, err := w.CaseDir(p.Case)
+	var caseDir casefile.Directory
+	dir, err := filepath.Abs(filepath.Join(w.Cases, p.Case))
+	if err == nil {
+		caseDir, err = casefile.Open(dir)
+	}
 	if err != nil {
-		return caseDir, err
+		if caseDir, err = casefile.Create(w.Cases, p.Case); err != nil {
+			return caseDir, err
+		}
 	}
 	return caseDir, caseDir.Write(casefile.PlanFile, p)
 }

@@ -45,7 +45,7 @@ func (w *Workflow) ListCases(ctx context.Context) ([]CaseLine, error) {
 		return lines, nil
 	}
 	if err != nil {
-		w.print("cannot list the case mirrors on the hosts: %v", err)
+		w.Progress.Print("cannot list the case mirrors on the hosts: %v", err)
 		return lines, nil
 	}
 	fleet, err := w.Fleet(cfg)

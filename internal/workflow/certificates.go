@@ -45,7 +45,7 @@ func (w *Workflow) planRenewal(ctx context.Context, fleet *rpc.Fleet, within tim
 			seen = append(seen, m.Host)
 		} else if !m.Gone {
 			unseen++
-			w.print("%s: %s", m.Host, m.Explain())
+			w.Progress.Print("%s: %s", m.Host, m.Explain())
 		}
 	}
 	if len(seen) == 0 {
@@ -54,7 +54,7 @@ func (w *Workflow) planRenewal(ctx context.Context, fleet *rpc.Fleet, within tim
 	fleet.Validity(ctx, machines)
 	d := certs.Decide(machines, within)
 	for _, r := range d.Left {
-		w.print("%s", r.Text())
+		w.Progress.Print("%s", r.Text())
 	}
 	if err := w.renewalRefusal(d, now.Diagnosis); err != nil {
 		return plan.Plan{}, err

@@ -73,7 +73,7 @@ func (w *Workflow) ChooseBackup(ctx context.Context, v *backup.Vault, want Choic
 		}
 	}
 	for _, p := range cat.Problems {
-		w.remark("%s", backup.ProblemText(p))
+		w.Progress.Remark("%s", backup.ProblemText(p))
 	}
 	for _, c := range all {
 		if (want.Name == "" || c.ID == want.Name) && len(c.Away) > 0 {
@@ -110,8 +110,8 @@ func (w *Workflow) noteHigherRevision(chosen backup.Candidate, all []backup.Cand
 		return
 	}
 	if best.Proven != nil {
-		w.remark("backup %s has more data (revision %d instead of %d) but an older timestamp, because a clock was set back. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
+		w.Progress.Remark("backup %s has more data (revision %d instead of %d) but an older timestamp, because a clock was set back. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
 		return
 	}
-	w.remark("backup %s has more data (revision %d instead of %d) but is not proven. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
+	w.Progress.Remark("backup %s has more data (revision %d instead of %d) but is not proven. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
 // The newest proven backup is chosen. A backup with more data is pointed out, whether it is
@@ -31,7 +32,7 @@ func TestNoteHigherRevision(t *testing.T) {
 		"clock":              {[]backup.Candidate{of("late", "e1", 12, true)}, "a clock was set back"},
 	} {
 		said := ""
-		w := Workflow{Print: func(format string, args ...any) { said += fmt.Sprintf(format, args...) }}
+		w := Workflow{Progress: progress.Reporter{Write: func(format string, args ...any) { said += fmt.Sprintf(format, args...) }}}
 		w.noteHigherRevision(chosen, append([]backup.Candidate{chosen}, k.others...))
 		if (k.want == "") != (said == "") || !strings.Contains(said, k.want) {
 			t.Errorf("%s: got %q, want %q", name, said, k.want)

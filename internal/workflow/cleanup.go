@@ -99,7 +99,7 @@ func (w *Workflow) PlanForget(ctx context.Context, fleet *rpc.Fleet, c Unstarted
 			err = i18n.WithHint(i18n.Errorf("case %s has nothing to clean up: it never ran, and no backup was fetched for it", c.Name()), "`salvor cases` lists all cases")
 		}
 		for _, name := range slices.Sorted(maps.Keys(away)) {
-			w.print("host %s is unreachable and may still hold files of this case: %v", name, away[name])
+			w.Progress.Print("host %s is unreachable and may still hold files of this case: %v", name, away[name])
 		}
 		return plan.Plan{}, err
 	}

@@ -50,7 +50,7 @@ func (w *Workflow) Drill(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 	if err := cmp.Or(noKey, drill.CheckMemory(c.Bytes), durable.CheckFreeSpace(below, room+256<<20)); err != nil {
 		return r, err
 	}
-	w.print("%s", i18n.New("drill.begins", c.ID))
+	w.Progress.Print("%s", i18n.New("drill.begins", c.ID))
 	o := drill.Spec{Dir: dir, Token: w.productionToken(ctx, cfg)}
 	var image string
 	if withLog {
@@ -68,10 +68,10 @@ func (w *Workflow) replayCopy(ctx context.Context, v *backup.Vault, c backup.Can
 	log, err := pitr.Open(ctx, v, c.Cluster.Name)
 	listed := time.Now()
 	if err == nil {
-		log.Remark = w.print
+		log.Remark = w.Progress.Print
 		log.From(c.ID)
 		if _, err = log.End(ctx); errors.Is(err, pitr.ErrOutOfRange) {
-			w.print("%s", i18n.New("drill.no-log"))
+			w.Progress.Print("%s", i18n.New("drill.no-log"))
 			return ""
 		}
 	}
@@ -146,7 +146,7 @@ func (w *Workflow) SaveDrill(ctx context.Context, v *backup.Vault, cfg cluster.C
 func (w *Workflow) Drills(ctx context.Context, v *backup.Vault, name string, last int) ([]drill.Record, error) {
 	found, doubtful, err := v.Drills(ctx, name, last)
 	for _, key := range doubtful {
-		w.print("%s", i18n.New("drill.doubtful", cluster.PrintableLine(key)))
+		w.Progress.Print("%s", i18n.New("drill.doubtful", cluster.PrintableLine(key)))
 	}
 	all := make([]drill.Record, len(found))
 	for i, raw := range found {

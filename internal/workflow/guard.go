@@ -28,17 +28,17 @@ func (w *Workflow) Guard(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 		return err
 	}
 	for _, n := range done.Manifest.Missing {
-		w.print("warning: %s", backup.NoteText(n))
+		w.Progress.Print("warning: %s", backup.NoteText(n))
 	}
 	e, err := FindBackup(ctx, v, done)
 	if err != nil {
 		return err
 	}
-	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: ScratchDir(cfg), Who: w.By, Say: w.remark})
+	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: ScratchDir(cfg), Who: w.By, Say: w.Progress.Remark})
 	if err != nil {
 		return i18n.Errorf("%w: %w", ErrUnproven, err)
 	}
-	w.print("backup %s passed its test restore up to level L%d", proof.Backup, proof.Level)
+	w.Progress.Print("backup %s passed its test restore up to level L%d", proof.Backup, proof.Level)
 	return nil
 }
 
@@ -46,7 +46,7 @@ func (w *Workflow) Guard(ctx context.Context, v *backup.Vault, cfg cluster.Confi
 func (w *Workflow) recentEnough(ctx context.Context, v *backup.Vault, cfg cluster.Config, within time.Duration) (bool, error) {
 	of, err := w.identity(ctx, cfg)
 	if err != nil {
-		w.print("ignoring earlier backups: %v", err)
+		w.Progress.Print("ignoring earlier backups: %v", err)
 		return false, ctx.Err()
 	}
 	cat, err := v.ListOwn(ctx)
@@ -56,7 +56,7 @@ func (w *Workflow) recentEnough(ctx context.Context, v *backup.Vault, cfg cluste
 	for _, e := range cat.Entries {
 		old := time.Since(e.Manifest.Created)
 		if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && e.Recoverable() && backup.BelongsTo(e.Manifest, of) && old >= 0 && old <= within {
-			w.print("backup %s is %s old and was test-restored at %s", e.Manifest.ID, i18n.Ago(old), proof.When.Format(time.RFC3339))
+			w.Progress.Print("backup %s is %s old and was test-restored at %s", e.Manifest.ID, i18n.Ago(old), proof.When.Format(time.RFC3339))
 			return true, nil
 		}
 	}
@@ -118,7 +118,7 @@ func (w *Workflow) BackUp(ctx context.Context, v *backup.Vault, cfg cluster.Conf
 		return backup.Done{}, err
 	}
 	defer fleet.Close()
-	done, err := backup.Job{Vault: v, Fleet: fleet, Version: w.Version, Fence: fence, NewCluster: w.NewCluster, Say: w.remark}.Run(ctx)
+	done, err := backup.Job{Vault: v, Fleet: fleet, Version: w.Version, Fence: fence, NewCluster: w.NewCluster, Say: w.Progress.Remark}.Run(ctx)
 	if err == nil && cfg.Runbook.Keep {
 		w.storeRunbook(ctx, v, fleet)
 	}

@@ -55,7 +55,7 @@ func (w *Workflow) Heal(ctx context.Context, whole cluster.Config, me cluster.Ho
 	}
 	defer fleet.Close()
 	h.state, w.NoCanary = status.State, true
-	w.log("self-healing started on %s; allowed repairs: %v", h.me, cfg.Heal.May)
+	w.Progress.Log("self-healing started on %s; allowed repairs: %v", h.me, cfg.Heal.May)
 	for wait.Sleep(ctx, h.untilNextCheck()) == nil {
 		if h.stillHealthy(ctx, fleet) {
 			h.followPool(ctx)

@@ -41,7 +41,7 @@ func (h *healer) followPool(ctx context.Context) {
 	})
 	if len(h.state.Disabled) < before {
 		if err := h.stateDir.Save(h.state); err != nil {
-			h.log("%v", err)
+			h.Progress.Log("%v", err)
 		}
 	}
 }

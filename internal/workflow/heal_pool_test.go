@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/workflow/progress"
 	"github.com/salvor-project/salvor/test/integration"
 )
 
@@ -96,7 +97,7 @@ balancer: {hosts: [lb], backend: api, file: %[1]s/haproxy.cfg, reload: [cp, %[1]
 	}
 	cfg.Backup, cfg.Heal.May = &cluster.Backup{WebhookFile: filepath.Join(dir, "hook")}, []cluster.Repair{cluster.FollowPool}
 	side := transport.Command{Version: "test", Sources: rpc.Sources(), Methods: func(string) transport.Methods { return run.Methods("test") }}
-	w := &Workflow{Cases: filepath.Join(dir, "cases"), Version: "test", Print: t.Logf,
+	w := &Workflow{Cases: filepath.Join(dir, "cases"), Version: "test", Progress: progress.Reporter{Write: t.Logf},
 		Transport: func(cluster.Host) (transport.Transport, error) { return transport.Local{Run: side.Run}, nil }}
 	return &healer{Workflow: w, whole: cfg, cfg: cfg, stateDir: heal.Store(filepath.Join(dir, "heal")), refused: map[string]poolFailure{},
 		state: heal.State{Ordered: []string{"gone"}, Disabled: []string{"gone"}}}

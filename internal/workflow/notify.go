@@ -29,13 +29,13 @@ func (w *Workflow) agentWebhook(cfg cluster.Config) func(context.Context, agent.
 	return func(ctx context.Context, e agent.Event) error {
 		switch e.Event {
 		case "failure":
-			e.Text = i18n.New("watch.failure", e.Explain()).In(w.Lang)
+			e.Text = i18n.New("watch.failure", e.Explain()).In(w.Progress.Lang)
 		case "recovery":
-			e.Text = i18n.New("watch.recovery").In(w.Lang)
+			e.Text = i18n.New("watch.recovery").In(w.Progress.Lang)
 		case "target-failure":
-			e.Text = i18n.New("watch.target-failure", e.Target, e.Explain()).In(w.Lang)
+			e.Text = i18n.New("watch.target-failure", e.Target, e.Explain()).In(w.Progress.Lang)
 		case "target-recovery":
-			e.Text = i18n.New("watch.target-recovery", e.Target).In(w.Lang)
+			e.Text = i18n.New("watch.target-recovery", e.Target).In(w.Progress.Lang)
 		}
 		return send(ctx, e)
 	}
@@ -47,7 +47,7 @@ func forPeople(cfg cluster.Config) bool {
 }
 
 func (w *Workflow) post(ctx context.Context, cfg cluster.Config, e agent.Event, text i18n.Text) error {
-	e.Cluster, e.Agent, e.At, e.Text = cfg.Cluster, w.By, time.Now().UTC(), text.In(w.Lang)
+	e.Cluster, e.Agent, e.At, e.Text = cfg.Cluster, w.By, time.Now().UTC(), text.In(w.Progress.Lang)
 	return webhook(cfg)(ctx, e)
 }
 
@@ -59,12 +59,12 @@ func critical(event, subject string) agent.Event {
 
 // notify logs an event and posts it to the webhook, if there is one. It returns false if that fails.
 func (w *Workflow) notify(ctx context.Context, cfg cluster.Config, e agent.Event, text i18n.Text) bool {
-	if w.log("%s", cluster.PrintableLine(text.In(w.Lang))); webhook(cfg) == nil {
+	if w.Progress.Log("%s", cluster.PrintableLine(text.In(w.Progress.Lang))); webhook(cfg) == nil {
 		return true
 	}
 	err := w.post(ctx, cfg, e, text)
 	if err != nil {
-		w.log("%v", err)
+		w.Progress.Log("%v", err)
 	}
 	return err == nil
 }

@@ -55,7 +55,7 @@ func (w *Workflow) Diagnose(ctx context.Context, f *rpc.Fleet) Observation {
 func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Observation) Observation {
 	budget := w.timeout()
 	notice := time.AfterFunc(progressDelay, func() {
-		w.print("observing %s for up to %s …", i18n.Plural(len(f.Hosts()), "%d host", "%d hosts"), budget)
+		w.Progress.Print("observing %s for up to %s …", i18n.Plural(len(f.Hosts()), "%d host", "%d hosts"), budget)
 	})
 	defer notice.Stop()
 	facts, listed := observeWithVault(ctx, f, budget, w.Hashes)
@@ -107,11 +107,11 @@ func (w *Workflow) correctAssumptions(ctx context.Context, f *rpc.Fleet, seen cl
 			err = i18n.Errorf("the host has no member with the expected peer URLs")
 		}
 		if err != nil {
-			w.print("%s is reachable, but its settings are still assumed from salvor.yaml: %s", h.Name, err)
+			w.Progress.Print("%s is reachable, but its settings are still assumed from salvor.yaml: %s", h.Name, err)
 			continue
 		}
 		cfg, corrected = next, true
-		w.print("%s is reachable: using its actual settings instead of those assumed in salvor.yaml; run `salvor init` to save them", h.Name)
+		w.Progress.Print("%s is reachable: using its actual settings instead of those assumed in salvor.yaml; run `salvor init` to save them", h.Name)
 	}
 	return cfg, corrected
 }

@@ -47,11 +47,3 @@ func (w *Workflow) OpenPlan(arg string) (casefile.Directory, plan.Plan, error) {
 	}
 	return caseDir, p, p.Check()
 }
-
-// CaseDir returns the directory of a new case, creating it unless the planner already has.
-func (w *Workflow) CaseDir(name string) (casefile.Directory, error) {
-	if caseDir, err := w.OpenCase(filepath.Join(w.Cases, name)); err == nil {
-		return caseDir, nil
-	}
-	return casefile.Create(w.Cases, name)
-}

@@ -228,7 +228,7 @@ func (w *Workflow) FinalBackup(ctx context.Context, cfg cluster.Config) error {
 	defer v.Close()
 	done, err := w.BackUp(ctx, v, cfg, nil)
 	if err == nil {
-		w.print("%s", i18n.New("power.backup", done.Manifest.ID))
+		w.Progress.Print("%s", i18n.New("power.backup", done.Manifest.ID))
 	}
 	return err
 }
@@ -239,13 +239,13 @@ func (w *Workflow) AwaitOff(ctx context.Context, fleet *rpc.Fleet, caseDir casef
 	for _, e := range entries {
 		var k action.Killed
 		if json.Unmarshal(e.Result, &k) == nil && len(k.Pods) > 0 {
-			w.print("%s", i18n.New("power.killed", strings.Join(k.Pods, ", ")))
+			w.Progress.Print("%s", i18n.New("power.killed", strings.Join(k.Pods, ", ")))
 		}
 	}
 	for end := time.Now().Add(3 * time.Minute); err == nil && wait.Sleep(ctx, time.Second) == nil; {
 		up := stillOn(ctx, fleet)
 		if len(up) == 0 && ctx.Err() == nil {
-			w.print("%s", i18n.New("power.off"))
+			w.Progress.Print("%s", i18n.New("power.off"))
 			break
 		} else if time.Now().After(end) {
 			return i18n.Errorf("%w: hosts still running: %s", ErrVerdict, strings.Join(up, ", "))

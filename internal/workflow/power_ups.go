@@ -61,10 +61,10 @@ func (w *Workflow) FollowUPS(ctx context.Context, cfg cluster.Config) error {
 		return err
 	}
 	if b, err := os.ReadFile(u.file()); err == nil && json.Unmarshal(b, &u.saved) != nil {
-		w.log("%s is damaged: if the cluster is off, start it with `salvor power on`", u.file())
+		w.Progress.Log("%s is damaged: if the cluster is off, start it with `salvor power on`", u.file())
 	}
 	u.save(u.saved.Stopped, 0) // create the file while the disk has free space
-	w.log("monitoring UPS %s: shutdown starts when the battery has %s left", cfg.Power.UPS, u.runtimeNeeded())
+	w.Progress.Log("monitoring UPS %s: shutdown starts when the battery has %s left", cfg.Power.UPS, u.runtimeNeeded())
 	// A shutdown in progress outlives ctx, and needs UPS readings and notifications until it ends.
 	last, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
@@ -162,7 +162,7 @@ func (u *upsController) enqueue(event string, text i18n.Text) {
 	select {
 	case u.events <- func(ctx context.Context) { u.notify(ctx, u.cfg, agent.Event{Event: event}, text) }:
 	default:
-		u.log("%s", text)
+		u.Progress.Log("%s", text)
 	}
 }
 
@@ -236,7 +236,7 @@ func (u *upsController) withCaseSpace() *Workflow {
 	}
 	dir, err := u.inMemory()
 	if err != nil {
-		u.log("%v", err)
+		u.Progress.Log("%v", err)
 		return u.Workflow
 	}
 	w := *u.Workflow

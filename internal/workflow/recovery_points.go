@@ -27,13 +27,13 @@ const verifyLogFor = 2 * time.Second
 
 // logEnd describes the end of the shipped log as if it were a backup. It returns nil if there is none.
 func (w *Workflow) logEnd(ctx context.Context, log *pitr.Log) []cluster.BackupFacts {
-	log.Remark = w.print
+	log.Remark = w.Progress.Print
 	verify, cancel := context.WithTimeout(ctx, verifyLogFor)
 	defer cancel()
 	end, err := log.ReadableEnd(ctx, verify)
 	if err != nil {
 		if !errors.Is(err, pitr.ErrOutOfRange) {
-			w.print("the shipped log is newer than the backups, but cannot be read: %s", err)
+			w.Progress.Print("the shipped log is newer than the backups, but cannot be read: %s", err)
 		}
 		return nil
 	}
@@ -76,18 +76,18 @@ func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Clust
 	if err != nil {
 		return img, nil, err
 	}
-	log.Remark = w.print
+	log.Remark = w.Progress.Print
 	log.Only(sameCluster(of))
 	if dir, done, err = durable.MakeTempDir(durable.LargeTempDir(dir), "salvor-replay-"); err != nil {
 		return img, nil, err
 	}
-	w.remark("fetching a backup and the shipped log from the vault …")
+	w.Progress.Remark("fetching a backup and the shipped log from the vault …")
 	if img, err = log.Image(ctx, m, dir); err != nil {
 		return img, nil, errors.Join(err, done())
 	}
-	w.remark("replayed %s", img.Text())
+	w.Progress.Remark("replayed %s", img.Text())
 	if img.Base.Trust != catalog.TrustConfigured {
-		w.print("the backup's signature was checked only against a key stored in the vault itself, because vault.trusted is not set")
+		w.Progress.Print("the backup's signature was checked only against a key stored in the vault itself, because vault.trusted is not set")
 	}
 	return img, done, nil
 }
@@ -124,7 +124,7 @@ func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to 
 	path := filepath.Join(to.FetchedPath(), caseName, cluster.ReplayedName(img.At))
 	content := transport.Content{Size: img.Bytes, SHA256: img.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(img.Image) }}
 	err = w.uploadSnapshot(ctx, fleet, to.Name, content, path, func() {
-		w.print("the snapshot is kept at %s on %s until `salvor cleanup %s`", path, to.Name, caseName)
+		w.Progress.Print("the snapshot is kept at %s on %s until `salvor cleanup %s`", path, to.Name, caseName)
 	})
 	if err != nil {
 		return "", i18n.Errorf("copy the replayed snapshot to %s: %w", to.Name, err)

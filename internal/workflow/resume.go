@@ -30,7 +30,7 @@ func (w *Workflow) CaseToResume(ctx context.Context, name, from string) (string,
 	if err != nil || from == "" {
 		return name, err
 	}
-	w.print("case %s: using the mirror on %s", name, from)
+	w.Progress.Print("case %s: using the mirror on %s", name, from)
 	return name, w.fetchCase(ctx, from, name)
 }
 

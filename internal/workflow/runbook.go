@@ -31,7 +31,7 @@ func (w *Workflow) storeRunbook(ctx context.Context, v *backup.Vault, fleet *rpc
 		var md, page bytes.Buffer
 		p := book.Page(report.Options{Lang: lang})
 		if err := errors.Join(p.Markdown(&md), p.HTML(&page), json.NewEncoder(sum).Encode(p.Sections)); err != nil {
-			w.remark("cannot render the runbook: %v", err)
+			w.Progress.Remark("cannot render the runbook: %v", err)
 			return
 		}
 		files[string(lang)+".md"], files[string(lang)+".html"] = md.Bytes(), page.Bytes()
@@ -41,7 +41,7 @@ func (w *Workflow) storeRunbook(ctx context.Context, v *backup.Vault, fleet *rpc
 			continue
 		}
 		if err := vault.SaveRunbook(ctx, t, book.At, hex.EncodeToString(sum.Sum(nil)[:4]), files); err != nil {
-			w.remark("cannot write the runbook to target %s: %v", t.Name(), err)
+			w.Progress.Remark("cannot write the runbook to target %s: %v", t.Name(), err)
 		}
 	}
 }

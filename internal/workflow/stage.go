@@ -115,7 +115,7 @@ func (w *Workflow) copyToHost(ctx context.Context, fleet *rpc.Fleet, to cluster.
 	case source.Kind == cluster.SourceFile:
 		staged.Name = filepath.Join(to.FetchedPath(), caseName, "snapshot.db")
 		err = w.uploadSnapshot(ctx, fleet, to.Name, content, staged.Name, func() {
-			w.print("the snapshot is kept at %s on %s until `salvor cleanup %s`", staged.Name, to.Name, caseName)
+			w.Progress.Print("the snapshot is kept at %s on %s until `salvor cleanup %s`", staged.Name, to.Name, caseName)
 		})
 	case pitr.IsRecoveryPoint(source.Name):
 		staged.Name, err = w.stageRecoveryPoint(ctx, fleet, to, caseName, s, m) // the file name contains the time

@@ -201,7 +201,7 @@ func (s *Standby) Follow(ctx context.Context) {
 		case alerted:
 			alerted = !s.notify(ctx, s.Primary, agent.Event{Event: "standby-recovery"}, now.Text())
 		default:
-			s.log("%s", now.Text())
+			s.Progress.Log("%s", now.Text())
 		}
 	}
 }

@@ -59,7 +59,7 @@ func (s *Standby) Ready(ctx context.Context) (StandbyStatus, error) {
 // tryRefresh refreshes the copy if it can. The vault may have been lost along with the primary.
 func (s *Standby) tryRefresh(ctx context.Context) {
 	if err := s.Refresh(ctx); err != nil {
-		s.print("%s", i18n.New("standby.unrefreshed", err))
+		s.Progress.Print("%s", i18n.New("standby.unrefreshed", err))
 	}
 }
 

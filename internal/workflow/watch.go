@@ -49,12 +49,12 @@ const slowInterval = 10 * time.Minute
 
 // startWatch starts the watcher, if salvor.yaml enables it. It returns a function that renders its
 // metrics and one that stops it.
-func (w *agentWork) startWatch(ctx context.Context, stateDir string) (text func() string, stop func(), err error) {
-	x := &watcher{agentWork: w, every: time.Duration(w.cfg.Watch.Every), file: filepath.Join(stateDir, "findings.json"), alerted: map[string]diagnose.Finding{}}
+func (a *agentWork) startWatch(ctx context.Context, stateDir string) (text func() string, stop func(), err error) {
+	x := &watcher{agentWork: a, every: time.Duration(a.cfg.Watch.Every), file: filepath.Join(stateDir, "findings.json"), alerted: map[string]diagnose.Finding{}}
 	if x.every == 0 {
 		return func() string { return "" }, func() {}, nil
 	}
-	fleet, err := w.Fleet(w.cfg)
+	fleet, err := a.Fleet(a.cfg)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -102,7 +102,7 @@ func (x *watcher) watchVault(ctx context.Context) {
 			err = v.Close()
 		}
 		if err != nil {
-			x.log("%v", err)
+			x.Progress.Log("%v", err)
 		}
 	}
 }
@@ -147,7 +147,7 @@ func (x *watcher) send(ctx context.Context, event, key string, f diagnose.Findin
 	}
 	b, err := json.Marshal(x.alerted)
 	if err = cmp.Or(err, durable.WriteFile(x.file, b, 0o600)); err != nil {
-		x.log("cannot save the alert state, so alerts may be repeated after a restart: %v", err)
+		x.Progress.Log("cannot save the alert state, so alerts may be repeated after a restart: %v", err)
 	}
 }
 

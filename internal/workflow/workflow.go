@@ -12,10 +12,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
 // Errors that callers test for.
@@ -49,16 +49,8 @@ type Workflow struct {
 	// Timeout limits an observation. Hashes selects which members are asked for a hash of their data.
 	Timeout time.Duration
 	Hashes  observe.Hashes
-	// Lang is the language of notifications. Reports configures the reports written to a case.
-	Lang    i18n.Language
-	Reports report.Options
-	// Print receives progress messages and warnings.
-	Print func(format string, args ...any)
-	// Quiet suppresses informational messages, for machine-readable output.
-	Quiet bool
-	// Fetching is called when a backup download starts, and returns its progress callback. Both it and
-	// its result may be nil.
-	Fetching func() func(done, total int64)
+	// Progress presents messages and reports.
+	Progress progress.Reporter
 	// NoQuarantine lets controllers act on restored data immediately. NoCanary skips the canary test.
 	NoQuarantine, NoCanary bool
 	// NewCluster makes a backup accept the cluster as the successor of the one backed up before.
@@ -96,18 +88,4 @@ func Operator() string {
 		}
 	}
 	return name + "@" + machine
-}
-
-// print passes the caller a message that the operator needs to see.
-func (w *Workflow) print(format string, args ...any) {
-	if w.Print != nil {
-		w.Print(format, args...)
-	}
-}
-
-// remark is print for informational messages, which Quiet suppresses.
-func (w *Workflow) remark(format string, args ...any) {
-	if !w.Quiet {
-		w.print(format, args...)
-	}
 }

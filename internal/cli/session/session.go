@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
 // RepeatFlagsIn returns a diagnosis whose next command repeats the flags of the current one.
@@ -113,13 +114,16 @@ func (sess *Session) BuildID() string {
 func (sess *Session) Workflow() *workflow.Workflow {
 	return &workflow.Workflow{
 		Cases: sess.Cases, Config: sess.LoadConfig, Transport: sess.transport, Version: sess.BuildID(),
-		Timeout: sess.Timeout, Hashes: sess.Hashes, Lang: sess.UI.OutputLanguage(), Reports: sess.UI.Style(), NoQuarantine: sess.NoQuarantine, NoCanary: sess.NoCanary,
-		Print: func(format string, args ...any) {
-			fmt.Fprintln(sess.UI.Err, console.SprintfIn(sess.UI.OutputLanguage(), format, args...))
+		Timeout: sess.Timeout, Hashes: sess.Hashes, NoQuarantine: sess.NoQuarantine, NoCanary: sess.NoCanary,
+		Progress: progress.Reporter{
+			Lang: sess.UI.OutputLanguage(), Style: sess.UI.Style(),
+			Write: func(format string, args ...any) {
+				fmt.Fprintln(sess.UI.Err, console.SprintfIn(sess.UI.OutputLanguage(), format, args...))
+			},
+			Quiet:    sess.UI.Format == "json",
+			Fetching: func() func(done, total int64) { return sess.UI.BytesProgress(i18n.Textf("fetching")) },
 		},
-		Quiet:    sess.UI.Format == "json",
-		Fetching: func() func(done, total int64) { return sess.UI.BytesProgress(i18n.Textf("fetching")) },
-		By:       workflow.Operator(), NextFlags: sess.RepeatFlags,
+		By: workflow.Operator(), NextFlags: sess.RepeatFlags,
 		At: sess.At, LeaseTTL: sess.LeaseTTL, LogRound: sess.LogRound, LogClock: sess.LogClock,
 	}
 }
