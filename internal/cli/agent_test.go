@@ -22,7 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -91,7 +91,7 @@ func (k *vaultFixture) webhook() func() []string {
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
-		var e agent.Event
+		var e notify.Event
 		if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
 			k.t.Error(err)
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/timeline"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/cli/command/cases"
+	casescmd "github.com/salvor-project/salvor/internal/cli/command/cases"
 	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
 	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
 	"github.com/salvor-project/salvor/internal/cli/command/diagnosis"
@@ -20,7 +20,6 @@ import (
 	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
 	"github.com/salvor-project/salvor/internal/cli/command/workloads"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/audit"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -41,7 +40,10 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
+	"github.com/salvor-project/salvor/internal/workflow/putback"
+	"github.com/salvor-project/salvor/internal/workflow/standby"
 	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
@@ -56,7 +58,7 @@ func documents() []jsondoc.Document {
 		{Of: reflect.TypeFor[casefile.Entry]()},
 		{Kind: "Verdict", By: "`verify` without a case; the file `verdict.json` of a case", Of: reflect.TypeFor[casefile.Verdict]()},
 		{Kind: "Report", By: "`recover`, `apply`, `resume`, `certs renew`, `verify` of a case, `report`", Of: reflect.TypeFor[report.Document]()},
-		{Kind: "Cases", By: "`cases`", Of: reflect.TypeFor[cases.ListDocument]()},
+		{Kind: "Cases", By: "`cases`", Of: reflect.TypeFor[casescmd.ListDocument]()},
 		{Kind: "Certificates", By: "`certs`", Of: reflect.TypeFor[certscmd.Document]()},
 		{Kind: "Evidence", By: "`evidence`", Of: reflect.TypeFor[diagnosis.EvidenceDocument]()},
 		{Kind: "Explanation", By: "`explain CODE`", Of: reflect.TypeFor[diagnosis.ExplanationDocument]()},
@@ -72,7 +74,7 @@ func documents() []jsondoc.Document {
 		{Kind: "Drills", By: "`drill --history`", Of: reflect.TypeFor[drillcmd.Drills]()},
 		{Kind: "Healers", By: "`heal`", Of: reflect.TypeFor[services.Healers]()},
 		{Kind: "HealReplay", By: "`heal --replay`", Of: reflect.TypeFor[services.HealReplay]()},
-		{Kind: "Standby", By: "`standby`", Of: reflect.TypeFor[workflow.StandbyStatus]()},
+		{Kind: "Standby", By: "`standby`", Of: reflect.TypeFor[standby.Status]()},
 		{Kind: "Audit", By: "`audit`", Of: reflect.TypeFor[audit.Audit]()},
 		{Kind: "Export", By: "`export`", Of: reflect.TypeFor[objectscmd.ExportDocument]()},
 		{Kind: "DemoResult", By: "`demo`", Of: reflect.TypeFor[democmd.Result]()},
@@ -96,7 +98,7 @@ func documents() []jsondoc.Document {
 		{Kind: "VaultPrune", By: "`vault prune`", Of: reflect.TypeFor[vaultcmd.PruneDocument]()},
 		{Kind: "VaultCopies", By: "`vault complete`", Of: reflect.TypeFor[vaultcmd.CopiesDocument]()},
 		{Kind: "VaultKeyCheck", By: "`vault key check`", Of: reflect.TypeFor[vaultcmd.KeyCheckDocument]()},
-		{Of: reflect.TypeFor[agent.Event]()},
+		{Of: reflect.TypeFor[notify.Event]()},
 		{Kind: "Version", By: "`version`", Of: reflect.TypeFor[versionDocument]()},
 		{Kind: "Error", By: "every command that fails, on standard error", Of: reflect.TypeFor[exit.ErrorDocument]()},
 	}
@@ -161,7 +163,7 @@ func lists() map[string]jsondoc.List {
 		"cluster.APIServer.Layer":   {Begin: "Layer"},
 		"cluster.BackupPlace.Parts": {Begin: "Part"},
 		"diagnose.Advice.Action":    {Begin: "Act"},
-		"workflow.CaseLine.State":   {Begin: "state"},
+		"cases.Line.State":          {Begin: "state"},
 		"snapshot.KeyLine.Encoding": {Of: reflect.TypeFor[kube.Encoding]()},
 		"demo.ScenarioResult.Watch": {Of: reflect.TypeFor[demo.Watch]()},
 	}
@@ -216,10 +218,10 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[retention.Status]():        "State of a cluster's backups",
 		reflect.TypeFor[retention.Code]():          "Reason to keep or drop",
 		reflect.TypeFor[backup.Candidate]():        "Backup to recover from",
-		reflect.TypeFor[workflow.PutBackLine]():    "Files of a host",
+		reflect.TypeFor[putback.Line]():            "Files of a host",
 		reflect.TypeFor[hostfiles.Status]():        "Status of a file",
-		reflect.TypeFor[workflow.CaseLine]():       "Case",
+		reflect.TypeFor[cases.Line]():              "Case",
 		reflect.TypeFor[vaultcmd.CopiedLine]():     "Copy that was made",
-		reflect.TypeFor[agent.Event]():             "The webhook",
+		reflect.TypeFor[notify.Event]():            "The webhook",
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
 // TestRecoverFromTheVault loses every disk and one of two targets. recover must find the backup by
@@ -122,16 +122,16 @@ func (k *vaultFixture) declineAndCleanUp() {
 }
 
 // caseLine returns a case's entry in `salvor cases`, or the zero value if it is not listed.
-func (k *vaultFixture) caseLine(name string) workflow.CaseLine {
+func (k *vaultFixture) caseLine(name string) cases.Line {
 	k.t.Helper()
-	var list struct{ Cases []workflow.CaseLine }
+	var list struct{ Cases []cases.Line }
 	k.document(exit.OK, &list, "cases")
 	for _, l := range list.Cases {
 		if l.Name == name {
 			return l
 		}
 	}
-	return workflow.CaseLine{}
+	return cases.Line{}
 }
 
 // TestIntegrationRecoverOnFreshHost recovers with a new salvor.yaml that has no vault, and without

@@ -16,7 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // events starts a webhook server. It returns a function that waits for an event and returns how
@@ -27,7 +27,7 @@ func (k *vaultFixture) events() func(event, subject string) int {
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
-		var e agent.Event
+		var e notify.Event
 		if json.NewDecoder(r.Body).Decode(&e) == nil {
 			seen[e.Event+e.Subject]++
 			seen[e.Event+": "+e.Text]++

@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
+	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
 // withBackups adds the vault's backups to an observation if the members may lack data that the
@@ -104,12 +105,12 @@ func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Observati
 	if listed.err != nil {
 		return nil, nil, listed.err
 	}
-	listed.vault.Home = homeOf(s)
+	listed.vault.Home = HomeOf(s)
 	all := listed.Candidates(listed.vault.Home)
 	if len(all) == 0 {
 		return nil, listed.Down, whyEmpty(listed.Listing)
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.timeout())
+	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout())
 	defer cancel()
 	if contenders := backup.Contenders(all); len(contenders) > 0 {
 		return append(contestedEnds(ctx, listed, contenders), factsOf(all)...), listed.Down, nil
@@ -120,7 +121,7 @@ func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Observati
 	if uid := expected.KubeSystemUID; (accepted || listed.vault.Home.ClusterID == "") && backedUp(all, uid) {
 		log.Only(func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
 	} else if i := slices.IndexFunc(all, func(c backup.Candidate) bool { return c.Cluster.ID == listed.vault.Home.ClusterID }); i >= 0 {
-		log.Only(sameCluster(all[i].Cluster))
+		log.Only(fetch.SameCluster(all[i].Cluster))
 	}
 	return append(w.logEnd(ctx, log), factsOf(all)...), listed.Down, nil
 }
@@ -129,8 +130,8 @@ func backedUp(all []backup.Candidate, uid string) bool {
 	return uid != "" && slices.ContainsFunc(all, func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
 }
 
-// homeOf describes the observed cluster, to distinguish its backups from others with the same name.
-func homeOf(s Observation) retention.Home {
+// HomeOf describes the observed cluster, to distinguish its backups from others with the same name.
+func HomeOf(s Observation) retention.Home {
 	home := backup.HomeOf(s.Facts.Config)
 	// A replacement may have the same cluster ID as the real cluster.
 	if id := s.Diagnosis.ClusterID; id.OK && !s.Diagnosis.Replaced() {
@@ -190,7 +191,7 @@ func backupFacts(c backup.Candidate) cluster.BackupFacts {
 	if c.Proven != nil {
 		b.Proven = c.Proven.When
 	}
-	b.MissingText = textsOf(c.Missing)
+	b.MissingText = backup.NoteTexts(c.Missing)
 	b.Missing = i18n.Strings(b.MissingText)
 	return b
 }
@@ -216,19 +217,19 @@ func stagingHost(fleet *rpc.Fleet, f cluster.Facts, sourceNamed bool) (cluster.H
 // coordinator. The host then runs all the checks that a recovery needs. Later steps reuse the
 // result as long as the file is unchanged.
 func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName, id string, s Observation) (path string, created time.Time, err error) {
-	var t Transfer
+	var t fetch.Transfer
 	if w.Progress.Fetching != nil {
 		t.Show = w.Progress.Fetching()
 	}
-	v, err := OpenVault(fleet.Config, backup.Options{Progress: t.Moved})
+	v, err := backup.OpenVault(fleet.Config, backup.Options{Progress: t.Moved})
 	if err != nil {
 		return "", created, err
 	}
 	defer v.Close()
-	v.Home = homeOf(s)
-	want := Choice{Name: id, Any: true}
+	v.Home = HomeOf(s)
+	want := fetch.Choice{Name: id, Any: true}
 	if expected := s.Facts.Identity.Value; id == "newest" && expected.Backup != "" {
-		want = Choice{Of: catalog.Cluster{Name: fleet.Config.Cluster, KubeSystemUID: expected.KubeSystemUID}}
+		want = fetch.Choice{Of: catalog.Cluster{Name: fleet.Config.Cluster, KubeSystemUID: expected.KubeSystemUID}}
 	} else if id == "newest" {
 		newest, err := v.Choose(ctx, id, fleet.Config.Cluster, time.Now())
 		if err != nil {
@@ -236,7 +237,7 @@ func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster
 		}
 		want.Name = newest.ID
 	}
-	c, err := w.ChooseBackup(ctx, v, want)
+	c, err := fetch.Choose(ctx, w.Progress, v, want)
 	if err != nil {
 		return "", created, err
 	}
@@ -249,18 +250,18 @@ func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster
 	t.Expect(c)
 	begin := time.Now()
 	path = filepath.Join(to.FetchedPath(), caseName, id+".db")
-	err = w.uploadSnapshot(ctx, fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
+	err = w.UploadSnapshot(ctx, fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
 		w.Progress.Print("fetched %s from %s in %s; it is kept at %s on %s until `salvor cleanup %s`",
 			i18n.Size(in.Size), backup.Sources(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, caseName)
 	})
 	if err != nil {
-		return "", created, AdviseFetch(i18n.Errorf("copy backup %s to %s: %w", id, to.Name, err))
+		return "", created, fetch.Advise(i18n.Errorf("copy backup %s to %s: %w", id, to.Name, err))
 	}
 	return path, c.Created, nil
 }
 
-// uploadSnapshot stores a snapshot on a host, calls arrived, and has the host check the file.
-func (w *Workflow) uploadSnapshot(ctx context.Context, fleet *rpc.Fleet, to string, c transport.Content, path string, arrived func()) error {
+// UploadSnapshot stores a snapshot on a host, calls arrived, and has the host check the file.
+func (w *Workflow) UploadSnapshot(ctx context.Context, fleet *rpc.Fleet, to string, c transport.Content, path string, arrived func()) error {
 	h, err := fleet.Host(to)
 	if err != nil {
 		return err
@@ -283,13 +284,4 @@ func (w *Workflow) uploadSnapshot(ctx context.Context, fleet *rpc.Fleet, to stri
 		w.Progress.Print("%s will check the snapshot again before using it: %s", to, err)
 	}
 	return nil
-}
-
-// backupsOf returns the backups of a cluster, matched by name if its UID is unknown.
-func backupsOf(ctx context.Context, v *backup.Vault, of catalog.Cluster) ([]backup.Candidate, error) {
-	all, _, _, err := v.Candidates(ctx, of, time.Now())
-	if err != nil {
-		return nil, err
-	}
-	return backup.Own(slices.DeleteFunc(all, func(c backup.Candidate) bool { return c.Cluster.Name != of.Name }))
 }

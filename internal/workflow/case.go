@@ -2,12 +2,15 @@ package workflow
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/workflow/evidence"
 )
 
 // Approver shows a plan and decides whether it may run. It returns the text of the approval, which
@@ -115,4 +118,32 @@ func (w *Workflow) savePlan(p plan.Plan) (casefile.Directory, error) {
 		}
 	}
 	return caseDir, caseDir.Write(casefile.PlanFile, p)
+}
+
+// BeginCase creates the case directory and collects the evidence, before anything is changed.
+func (w *Workflow) BeginCase(ctx context.Context, fleet *rpc.Fleet, name string, s Observation) (casefile.Directory, error) {
+	caseDir, err := w.SaveObservation(name, s)
+	if err != nil {
+		return caseDir, err
+	}
+	if err := evidence.Collect(ctx, fleet, caseDir); err != nil {
+		return caseDir, err
+	}
+	if err := evidence.Pack(caseDir, caseDir.Path(evidence.PackFile)); err != nil {
+		// The files exist, so failing to archive them must not delay the recovery.
+		return caseDir, caseDir.WriteBytes("evidence/pack-missing.txt", []byte(err.Error()+"\n"))
+	}
+	return caseDir, nil
+}
+
+// SaveObservation writes the facts and the diagnosis to a case directory, creating it if needed.
+func (w *Workflow) SaveObservation(name string, s Observation) (casefile.Directory, error) {
+	caseDir, err := casefile.Create(w.Cases, name)
+	if errors.Is(err, fs.ErrExist) {
+		caseDir, err = casefile.Open(filepath.Join(w.Cases, name))
+	}
+	if err != nil {
+		return caseDir, err
+	}
+	return caseDir, errors.Join(caseDir.Write(casefile.FactsFile, s.Facts), caseDir.Write(casefile.DiagnosisFile, s.Diagnosis))
 }

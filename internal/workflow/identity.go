@@ -17,15 +17,15 @@ import (
 // ObserveWithIdentity observes the hosts and, at the same time, finds out which cluster they
 // should hold.
 func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *rpc.Fleet) Observation {
-	facts, listed := observeWithVault(ctx, f, w.timeout(), observe.HashNone)
+	facts, listed := observeWithVault(ctx, f, w.ObserveTimeout(), observe.HashNone)
 	defer listed.close()
 	facts.Identity = w.identityIn(listed)
 	return Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 }
 
-// expectedIdentity is identityIn for a caller that has not listed the vault.
-func (w *Workflow) expectedIdentity(ctx context.Context, cfg cluster.Config) cluster.Known[cluster.Identity] {
-	listed := listVault(ctx, cfg, w.timeout()/4)
+// ExpectedIdentity is identityIn for a caller that has not listed the vault.
+func (w *Workflow) ExpectedIdentity(ctx context.Context, cfg cluster.Config) cluster.Known[cluster.Identity] {
+	listed := listVault(ctx, cfg, w.ObserveTimeout()/4)
 	defer listed.close()
 	return w.identityIn(listed)
 }
@@ -108,7 +108,7 @@ func (w *Workflow) revisionInVault(ctx context.Context, f *rpc.Fleet, listed *li
 	if !mayBeBehind(live) {
 		return cluster.BackupFacts{}, false
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.timeout()/4)
+	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout()/4)
 	defer cancel()
 	_, _, live, err := backup.BestLiveMember(ctx, f)
 	if err != nil || live.ClusterID != id || !mayBeBehind(live) {
@@ -134,17 +134,4 @@ func predecessor(l backup.Listing, f cluster.Facts, id cluster.ID, revision int6
 		return id.String()
 	}
 	return newest
-}
-
-// Identify observes a cluster for `salvor init`. It returns the identity that the members hold,
-// and the observation. Hosts that did not respond during discovery are not waited for again.
-func (w *Workflow) Identify(ctx context.Context, cfg cluster.Config) (cluster.RecordedIdentity, Observation, error) {
-	cfg.Snapshots, cfg.Hosts = nil, slices.DeleteFunc(slices.Clone(cfg.Hosts), func(h cluster.Host) bool { return h.Assumed })
-	fleet, err := w.Fleet(cfg)
-	if err != nil {
-		return cluster.RecordedIdentity{}, Observation{}, err
-	}
-	defer fleet.Close()
-	s := w.ObserveWithIdentity(ctx, fleet)
-	return diagnose.FoundIdentity(s.Facts), s, ctx.Err()
 }

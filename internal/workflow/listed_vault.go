@@ -39,7 +39,7 @@ func listVault(ctx context.Context, cfg cluster.Config, limit time.Duration) *li
 		return l
 	}
 	begin := time.Now()
-	if l.vault, l.err = OpenVault(cfg, backup.Options{ListWithin: limit}); l.err == nil {
+	if l.vault, l.err = backup.OpenVault(cfg, backup.Options{ListWithin: limit}); l.err == nil {
 		l.Listing, l.err = l.vault.ListCluster(ctx, cfg.Cluster)
 	}
 	l.timedOut = (l.err != nil || len(l.Down) > 0) && time.Since(begin) >= limit

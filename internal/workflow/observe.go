@@ -53,7 +53,7 @@ func (w *Workflow) Diagnose(ctx context.Context, f *rpc.Fleet) Observation {
 // diagnoseAgain is Diagnose shortly after the observation before. If the same cluster still needs a
 // backup, the earlier list of backups is reused.
 func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Observation) Observation {
-	budget := w.timeout()
+	budget := w.ObserveTimeout()
 	notice := time.AfterFunc(progressDelay, func() {
 		w.Progress.Print("observing %s for up to %s …", i18n.Plural(len(f.Hosts()), "%d host", "%d hosts"), budget)
 	})
@@ -79,8 +79,8 @@ func needsBackup(s Observation) bool {
 	return s.Diagnosis.Level.Data == diagnose.D2 || s.Diagnosis.Level.Data == diagnose.D3 || s.Diagnosis.Replaced()
 }
 
-// timeout returns the time limit for an observation.
-func (w *Workflow) timeout() time.Duration {
+// ObserveTimeout returns the time limit for an observation.
+func (w *Workflow) ObserveTimeout() time.Duration {
 	if w.Timeout > 0 {
 		return w.Timeout
 	}
@@ -115,3 +115,7 @@ func (w *Workflow) correctAssumptions(ctx context.Context, f *rpc.Fleet, seen cl
 	}
 	return cfg, corrected
 }
+
+// SurveyTimeout is how long it may take to connect to a host and discover what runs on it. The
+// salvor binary may have to be uploaded first.
+const SurveyTimeout = 60 * time.Second

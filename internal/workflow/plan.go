@@ -55,7 +55,7 @@ func (w *Workflow) replanCommand(p plan.Plan) string {
 // Plan builds the recovery plan for an observation. source is the candidate that the operator
 // chose, or the zero value for the recommended one.
 func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Observation, caseName string, source cluster.Source) (plan.Plan, error) {
-	token, err := randomHex(16)
+	token, err := RandomHex(16)
 	if err != nil {
 		return plan.Plan{}, err
 	}
@@ -73,7 +73,7 @@ func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Observation, ca
 	return plan.Build(s.Facts, s.Diagnosis, c)
 }
 
-func randomHex(n int) (string, error) {
+func RandomHex(n int) (string, error) {
 	b := make([]byte, n)
 	if _, err := rand.Read(b); err != nil {
 		return "", i18n.Errorf("generate a random token: %w", err)
@@ -83,7 +83,7 @@ func randomHex(n int) (string, error) {
 
 // NewCase generates a name for a new case.
 func NewCase(fleet *rpc.Fleet) (string, error) {
-	random, err := randomHex(2)
+	random, err := RandomHex(2)
 	if err != nil {
 		return "", err
 	}

@@ -2,9 +2,6 @@ package workflow
 
 import (
 	"context"
-	"slices"
-	"strings"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -72,8 +69,8 @@ func (w *Workflow) Inventory(ctx context.Context, cfg cluster.Config) (*inventor
 	return s.Inventory(ctx)
 }
 
-// liveInventory returns a cluster's objects, and a host whose API server can be used to change them.
-func (w *Workflow) liveInventory(ctx context.Context, fleet *rpc.Fleet) (*inventory.Inventory, *rpc.Host, error) {
+// LiveInventory returns a cluster's objects, and a host whose API server can be used to change them.
+func (w *Workflow) LiveInventory(ctx context.Context, fleet *rpc.Fleet) (*inventory.Inventory, *rpc.Host, error) {
 	h, err := fleet.API(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -84,38 +81,6 @@ func (w *Workflow) liveInventory(ctx context.Context, fleet *rpc.Fleet) (*invent
 
 // notesOnScreen limits how many warnings of one kind a plan shows.
 const notesOnScreen = 12
-
-// PlanLift plans lifting the named parts of a quarantine.
-func (w *Workflow) PlanLift(ctx context.Context, fleet *rpc.Fleet, names []string, caseName string) (plan.Plan, error) {
-	in, h, err := w.liveInventory(ctx, fleet)
-	if err != nil {
-		return plan.Plan{}, err
-	}
-	all, notes, err := quarantine.Lift(in, names, time.Now())
-	switch {
-	case err != nil:
-		return plan.Plan{}, UsageError{err}
-	case len(all) == 0 && len(notes) > 0:
-		return plan.Plan{}, i18n.Errorf("%w: %s", plan.ErrRefused, notes[0])
-	}
-	return plan.Lift(fleet.Config, h.Name, all, controllerLeaderHosts(fleet.Config, in), caseName, LimitNotes(notes))
-}
-
-// controllerLeaderHosts returns the host of the leading controller manager, whose lease identity is
-// HOSTNAME_UUID. If no host matches, it returns all hosts that run one.
-func controllerLeaderHosts(cfg cluster.Config, in *inventory.Inventory) (hosts []string) {
-	i := slices.IndexFunc(in.Leases, func(l inventory.Lease) bool { return l.ID() == "kube-system/kube-controller-manager" })
-	for _, n := range cfg.Kubernetes.Nodes {
-		switch h, _ := cfg.Host(n.Host); {
-		case i < 0 || h.Gone || n.ControllerManager == (cluster.Component{}):
-		case strings.HasPrefix(strings.ToLower(in.Leases[i].Holder), n.NodeName()+"_"):
-			return []string{n.Host}
-		default:
-			hosts = append(hosts, n.Host)
-		}
-	}
-	return hosts
-}
 
 // LimitNotes keeps the first few messages of each kind, and adds one that counts the rest.
 func LimitNotes(all []i18n.Text) (out []i18n.Text) {

@@ -12,13 +12,13 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
 // verifyLogFor is how long a diagnosis looks for damage in the shipped log. A replay finds
@@ -63,45 +63,16 @@ func endFacts(id string, end pitr.End) cluster.BackupFacts {
 	return b
 }
 
-// sameCluster returns a filter for the backups of a Kubernetes cluster. If the cluster's UID is
-// unknown, the filter accepts every backup.
-func sameCluster(of catalog.Cluster) func(backup.Candidate) bool {
-	return func(c backup.Candidate) bool { return of.KubeSystemUID == "" || c.Cluster.Match(of) == nil }
-}
-
-// Replay builds a snapshot file for a recovery point in a scratch directory below dir, which done
-// removes. If of has a UID, only the backups and log of that Kubernetes cluster are used.
-func (w *Workflow) Replay(ctx context.Context, v *backup.Vault, of catalog.Cluster, m pitr.RecoveryPoint, dir string) (img pitr.Image, done func() error, err error) {
-	log, err := pitr.Open(ctx, v, of.Name)
-	if err != nil {
-		return img, nil, err
-	}
-	log.Remark = w.Progress.Print
-	log.Only(sameCluster(of))
-	if dir, done, err = durable.MakeTempDir(durable.LargeTempDir(dir), "salvor-replay-"); err != nil {
-		return img, nil, err
-	}
-	w.Progress.Remark("fetching a backup and the shipped log from the vault …")
-	if img, err = log.Image(ctx, m, dir); err != nil {
-		return img, nil, errors.Join(err, done())
-	}
-	w.Progress.Remark("replayed %s", img.Text())
-	if img.Base.Trust != catalog.TrustConfigured {
-		w.Progress.Print("the backup's signature was checked only against a key stored in the vault itself, because vault.trusted is not set")
-	}
-	return img, done, nil
-}
-
 // stageRecoveryPoint replays the log locally, copies the result to a host and returns its path there.
 // If the log turns out to end earlier than s says, s is corrected.
 func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Observation, m pitr.RecoveryPoint) (string, error) {
 	cfg := fleet.Config
-	v, err := OpenVault(cfg, backup.Options{ListWithin: w.timeout()})
+	v, err := backup.OpenVault(cfg, backup.Options{ListWithin: w.ObserveTimeout()})
 	if err != nil {
 		return "", err
 	}
 	defer v.Close()
-	v.Home = homeOf(*s)
+	v.Home = HomeOf(*s)
 	of, dir := catalog.Cluster{Name: cfg.Cluster}, ""
 	if known := s.Facts.Backups.Value; len(known) > 0 && known[0].ID == pitr.Newest {
 		of.KubeSystemUID = known[0].KubeSystemUID
@@ -113,7 +84,7 @@ func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to 
 	if cfg.Backup != nil {
 		dir = backup.Expand(cfg.Backup.Scratch)
 	}
-	img, done, err := w.Replay(ctx, v, of, m, dir)
+	img, done, err := fetch.Replay(ctx, w.Progress, v, of, m, dir)
 	if err != nil {
 		return "", adviseReplay(err, s.Diagnosis)
 	}
@@ -123,7 +94,7 @@ func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to 
 	}
 	path := filepath.Join(to.FetchedPath(), caseName, cluster.ReplayedName(img.At))
 	content := transport.Content{Size: img.Bytes, SHA256: img.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(img.Image) }}
-	err = w.uploadSnapshot(ctx, fleet, to.Name, content, path, func() {
+	err = w.UploadSnapshot(ctx, fleet, to.Name, content, path, func() {
 		w.Progress.Print("the snapshot is kept at %s on %s until `salvor cleanup %s`", path, to.Name, caseName)
 	})
 	if err != nil {

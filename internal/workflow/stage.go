@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
 // stage makes the source of a recovery a candidate. A backup or a local file is copied to a
@@ -30,7 +31,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 	if source.Kind == cluster.SourceVault && pitr.IsRecoveryPoint(source.Name) {
 		var err error
 		if moment, err = pitr.Parse(source.Name, time.Now()); err != nil {
-			return s, source, UsageError{err}
+			return s, source, Usage(err)
 		}
 	}
 	if s.Rewind = r.Restore || !moment.IsEnd(); !s.Rewind && s.Diagnosis.Scenario == diagnose.Healthy {
@@ -40,7 +41,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 	switch {
 	case source.Kind == cluster.SourceSnapshot && !listed:
 		if _, ok := fleet.Config.Host(source.Host); !ok {
-			return s, source, UsageError{i18n.Errorf("%s: salvor.yaml has no host %s", source, source.Host)}
+			return s, source, Usage(i18n.Errorf("%s: salvor.yaml has no host %s", source, source.Host))
 		}
 		return w.diagnoseWithSnapshot(ctx, fleet, s, source), source, nil
 	case source.Kind != cluster.SourceVault && source.Kind != cluster.SourceFile:
@@ -73,16 +74,16 @@ func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source c
 	if source.Kind != cluster.SourceVault {
 		return nil
 	}
-	v, err := OpenVault(cfg, backup.Options{ListWithin: w.timeout()})
+	v, err := backup.OpenVault(cfg, backup.Options{ListWithin: w.ObserveTimeout()})
 	if err != nil {
 		return err
 	}
 	defer v.Close()
-	want := Choice{Name: source.Name, Any: true}
+	want := fetch.Choice{Name: source.Name, Any: true}
 	if pitr.IsRecoveryPoint(source.Name) || source.Name == "newest" {
 		want.Name = m.Backup
 	}
-	_, err = w.ChooseBackup(ctx, v, want)
+	_, err = fetch.Choose(ctx, w.Progress, v, want)
 	return err
 }
 
@@ -107,14 +108,14 @@ func (w *Workflow) copyToHost(ctx context.Context, fleet *rpc.Fleet, to cluster.
 		}
 	}
 	// The case exists before the copy does, so that cleanup finds both however this run ends.
-	if _, err := w.saveObservation(caseName, *s); err != nil {
+	if _, err := w.SaveObservation(caseName, *s); err != nil {
 		return staged, at, err
 	}
 	staged = cluster.Source{Kind: cluster.SourceSnapshot, Host: to.Name}
 	switch {
 	case source.Kind == cluster.SourceFile:
 		staged.Name = filepath.Join(to.FetchedPath(), caseName, "snapshot.db")
-		err = w.uploadSnapshot(ctx, fleet, to.Name, content, staged.Name, func() {
+		err = w.UploadSnapshot(ctx, fleet, to.Name, content, staged.Name, func() {
 			w.Progress.Print("the snapshot is kept at %s on %s until `salvor cleanup %s`", staged.Name, to.Name, caseName)
 		})
 	case pitr.IsRecoveryPoint(source.Name):

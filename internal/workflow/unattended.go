@@ -12,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run"
 )
 
-// unattended runs a case that salvor.yaml has approved in advance. The directory is empty if
+// RunUnattended runs a case that salvor.yaml has approved in advance. The directory is empty if
 // no plan was made.
-func (w *Workflow) unattended(ctx context.Context, fleet *rpc.Fleet, approval string, planner func(name string) (plan.Plan, error), watch func(run.Update)) (casefile.Directory, error) {
+func (w *Workflow) RunUnattended(ctx context.Context, fleet *rpc.Fleet, approval string, planner func(name string) (plan.Plan, error), watch func(run.Update)) (casefile.Directory, error) {
 	r, err := w.RunCase(ctx, fleet, Case{
 		Plan: func(_ context.Context, name string) (plan.Plan, error) { return planner(name) },
 		Approve: func(_ context.Context, p plan.Plan) (string, error) {

@@ -30,8 +30,8 @@ const (
 	podsPause = 5 * time.Second
 )
 
-// verifyUntilPassed repeats the verification until it passes or the timeout expires.
-func verifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, timeout time.Duration) (casefile.Verdict, error) {
+// VerifyUntilPassed repeats the verification until it passes or the timeout expires.
+func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, timeout time.Duration) (casefile.Verdict, error) {
 	var before, v casefile.Verdict
 	entries, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
 	if err != nil {
@@ -46,7 +46,7 @@ func verifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 		}
 		v = verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Journal: entries, Facts: facts, Before: before}, time.Now())
 		pause := settlePause
-		if timeout == SettleTimeout && failsOnly(v, "pods") && time.Since(begin) < podsSettle {
+		if timeout == SettleTimeout && FailsOnly(v, "pods") && time.Since(begin) < podsSettle {
 			well, pause = time.Now(), min(settlePause+time.Since(begin)/8, podsPause)
 		}
 		if v.Passed || time.Since(well) > timeout || ctx.Err() != nil {
@@ -59,7 +59,7 @@ func verifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 // VerifyCase compares the cluster with what the plan expects, retrying until the timeout. It stores
 // the verdict and writes the reports.
 func (w *Workflow) VerifyCase(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, timeout time.Duration) (casefile.Verdict, error) {
-	v, err := verifyUntilPassed(ctx, fleet, caseDir, p, timeout)
+	v, err := VerifyUntilPassed(ctx, fleet, caseDir, p, timeout)
 	if err != nil {
 		return v, interrupted(ctx, caseDir, p, err)
 	}
@@ -88,7 +88,7 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 	case v.DataDiffers():
 		return i18n.WithHint(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor rollback %s` puts the old data back",
 			report, caseDir.Dir)
-	case failsOnly(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):
+	case FailsOnly(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):
 		return i18n.WithHint(ErrVerdict, "see %s; etcd itself passed verification. Fix the cause, then run `salvor verify %s`", report, caseDir.Dir)
 	}
 	return i18n.WithHint(ErrVerdict, "see %s; some checks only need more time: run `salvor verify %s` again\nif they keep failing, `salvor rollback %s` restores the old data, which was moved aside",
@@ -105,8 +105,8 @@ func lacksSteps(v casefile.Verdict) bool {
 	return false
 }
 
-// failsOnly reports whether every check passed, apart from the named ones.
-func failsOnly(v casefile.Verdict, names ...string) bool {
+// FailsOnly reports whether every check passed, apart from the named ones.
+func FailsOnly(v casefile.Verdict, names ...string) bool {
 	for _, c := range v.Checks {
 		if c.Result != casefile.Passed && c.Result != casefile.NotApplicable && !slices.Contains(names, c.Name) {
 			return false

@@ -1,6 +1,9 @@
-// Package workflow runs each of Salvor's operations from start to end: observe, collect evidence,
-// plan, execute, verify and report, and later resume, roll back or clean up. It parses no flags and
-// does not prompt. The caller presents the results and supplies the operator's approval.
+// Package workflow is the core that all operations share: connecting to the hosts, observing and
+// diagnosing them, the lifecycle of a case (RunCase), and recovery (Recover). Every other operation
+// is a package below this one, whose functions take a Workflow.
+//
+// Nothing in this layer parses flags or prompts. The caller presents the results and supplies the
+// operator's approval.
 package workflow
 
 import (
@@ -34,6 +37,9 @@ var (
 
 // UsageError reports invalid arguments.
 type UsageError struct{ error }
+
+// Usage marks err as a UsageError.
+func Usage(err error) error { return UsageError{err} }
 
 func (u UsageError) Unwrap() error { return u.error }
 
@@ -88,4 +94,9 @@ func Operator() string {
 		}
 	}
 	return name + "@" + machine
+}
+
+// Refuse returns a plan.ErrRefused with one line for each reason.
+func Refuse(against []i18n.Text) error {
+	return i18n.Errorf("%w: %s", plan.ErrRefused, i18n.Join(against, "\n"))
 }

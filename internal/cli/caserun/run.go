@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/certificates"
 )
 
 // Approver shows a plan on out, unless that is nil, and asks for approval.
@@ -81,11 +82,11 @@ func ShowRenewalFollowUp(ui *console.UI, p plan.Plan) error {
 		return nil
 	}
 	var all []i18n.Text
-	if line := workflow.KubeconfigCommand(p); line != "" {
+	if line := certificates.KubeconfigCommand(p); line != "" {
 		all = append(all, i18n.New("certs.kubeconfig", line))
 	}
 	for _, h := range p.Config.Hosts {
-		if line := workflow.FetchCertificateCommand(p, h.Name); line != "" {
+		if line := certificates.FetchCertificateCommand(p, h.Name); line != "" {
 			all = append(all, i18n.New("certs.fetch", h.Name, line))
 		}
 	}

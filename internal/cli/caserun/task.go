@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/certificates"
 )
 
 // Request is the input of a task's planner, and holds the hooks that the planner sets.
@@ -99,7 +100,7 @@ func runTaskWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f
 
 // prepare uploads the planner's files and calls its hook, after approval and before the run.
 func (r *Request) prepare(ctx context.Context) error {
-	if err := workflow.UploadKeys(ctx, r.Fleet, r.Files); err != nil || r.Before == nil {
+	if err := certificates.UploadKeys(ctx, r.Fleet, r.Files); err != nil || r.Before == nil {
 		return err
 	}
 	return r.Before()

@@ -16,6 +16,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
+	"github.com/salvor-project/salvor/internal/workflow/certificates"
 )
 
 // The exit codes. Keep exitCodesHelp in step with them.
@@ -49,7 +51,7 @@ func Code(err error) int {
 	switch {
 	case errors.As(err, &command):
 		return command.code
-	case err == nil, errors.Is(err, plan.ErrHealthy), errors.Is(err, workflow.ErrNoneDue):
+	case err == nil, errors.Is(err, plan.ErrHealthy), errors.Is(err, certificates.ErrNoneDue):
 		return OK
 	case errors.As(err, &usage), errors.As(err, &workflowUsage):
 		return Usage
@@ -61,7 +63,7 @@ func Code(err error) int {
 		return Unseen
 	case errors.Is(err, plan.ErrNoCandidate):
 		return NoCandidate
-	case errors.Is(err, workflow.ErrStale), errors.Is(err, workflow.ErrCaseClosed):
+	case errors.Is(err, workflow.ErrStale), errors.Is(err, cases.ErrClosed):
 		return Stale
 	case errors.Is(err, workflow.ErrVerdict), errors.Is(err, workflow.ErrUnproven), errors.Is(err, ErrLogUnproven):
 		return Verdict

@@ -12,7 +12,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // Vault selects the vault. With these flags, no salvor.yaml is needed.
@@ -86,7 +85,7 @@ func (o *Vault) open(sess *session.Session, b backup.Options) (*backup.Vault, cl
 	if err != nil {
 		return nil, cfg, err
 	}
-	v, err := workflow.OpenVault(cfg, b)
+	v, err := backup.OpenVault(cfg, b)
 	return v, cfg, err
 }
 

@@ -1,7 +1,9 @@
-// Package agent schedules backups. It decides when one is due, which of several agents takes it, when
-// to retry, and when to send alerts. The backup itself is supplied as a Work. A backup counts as done
-// when it is in the vault, not when an agent remembers taking it, so agents only need to agree on who
-// holds the lease.
+// Package agent is the backup service. Run starts it on a host, together with WAL shipping, the
+// watcher that alerts on findings, and the scheduled drills.
+//
+// Agent is its scheduler. It decides when a backup is due, which of several agents takes it, when to
+// retry, and when to send alerts. A backup counts as done when it is in the vault, not when an agent
+// remembers taking it, so agents only need to agree on who holds the lease.
 package agent
 
 import (
@@ -14,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cron"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // Work is the work that an agent schedules.
@@ -58,7 +61,7 @@ type Config struct {
 	Rank    int
 	Stagger time.Duration
 	// Notify sends an alert or its resolution. It may be nil.
-	Notify func(ctx context.Context, e Event) error
+	Notify func(ctx context.Context, e notify.Event) error
 	// ReadAlerts and WriteAlerts access the alert state that a cluster's agents share. If they are nil
 	// or fail, each agent relies on its own state.
 	ReadAlerts  func(ctx context.Context) (AlertState, error)
@@ -72,38 +75,6 @@ type Config struct {
 	Limit time.Duration
 	Now   func() time.Time
 }
-
-// Event is an alert or its resolution. It is the body of the POST request to the URL in
-// backup.webhookFile.
-type Event struct {
-	// Event is the type. Backups send "failure" and "recovery". A target without a copy of the newest
-	// backup sends "target-failure" and "target-recovery". The shipped log on a target sends
-	// "log-behind", "log-gap", "log-stopped", "log-unreadable" and "log-current". `verify --for` sends
-	// "verify-failure" and "verify-recovery". The watcher sends "finding" and "finding-recovery".
-	// Self-healing sends "heal", "heal-recovery" and "healed". The others are "power", "ups", "standby"
-	// and "fenced", each also with the suffix "-recovery", and "test".
-	Event   string    `json:"event"`
-	Cluster string    `json:"cluster"`
-	Agent   string    `json:"agent"`
-	At      time.Time `json:"at"`
-	// Text is the message. It is in English for backups, and in the language of --lang for findings
-	// and checks.
-	Text string `json:"text"`
-	// Failures is the number of consecutive failures.
-	Failures int    `json:"failures"`
-	Backup   string `json:"backup,omitempty"`
-	// Subject is the check or finding that the event is about, if any.
-	Subject string `json:"subject,omitempty"`
-	// Severity is the severity of the finding.
-	Severity string `json:"severity,omitempty"`
-	// Target is the target that the event is about, if any.
-	Target string `json:"target,omitempty"`
-	// Message is Text as a translatable message. It is set for backup events, and is not sent.
-	Message i18n.Text `json:"-"`
-}
-
-// Explain returns the event's text for printing.
-func (e Event) Explain() i18n.Text { return i18n.Recorded(e.Text, e.Message) }
 
 // Agent takes backups when they are due.
 type Agent struct {

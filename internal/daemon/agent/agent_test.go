@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cron"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // fakeVault records when backups were taken.
@@ -186,7 +187,7 @@ func TestFailureAlertsOnceAndRetries(t *testing.T) {
 		s := &fakeVault{fails: 5}
 		var alerts []string
 		c := config(t, s, "a")
-		c.Notify = func(_ context.Context, e agent.Event) error {
+		c.Notify = func(_ context.Context, e notify.Event) error {
 			alerts = append(alerts, fmt.Sprintf("%s after %d at %s", e.Event, e.Failures, e.At.Format("15:04")))
 			return nil
 		}
@@ -214,7 +215,7 @@ func TestFailureAlertsOnceAndRetries(t *testing.T) {
 		if len(alerts) != 1 {
 			t.Errorf("got alerts %q, want one", alerts)
 		}
-		c.Notify = func(context.Context, agent.Event) error { return errors.New("connection refused") }
+		c.Notify = func(context.Context, notify.Event) error { return errors.New("connection refused") }
 		s.fails, c.State = 2, &memoryStore{}
 		run(t, time.Hour, c) // a webhook that is down must not stop backups
 		if s.fails != 0 {
@@ -323,7 +324,7 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 	s := &fakeVault{fails: 1}
 	c := config(t, s, "a")
 	var mu sync.Mutex
-	var got []agent.Event
+	var got []notify.Event
 	refuse := 1
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		mu.Lock()
@@ -333,7 +334,7 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 			http.Error(w, "later", http.StatusBadGateway)
 			return
 		}
-		var e agent.Event
+		var e notify.Event
 		if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
 			t.Error(err)
 		}
@@ -344,7 +345,7 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 	if err := os.WriteFile(file, []byte(hook.URL+"/secret-path\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c.Notify = agent.Webhook(file, "")
+	c.Notify = notify.Webhook(file, "")
 	a, err := agent.New(c)
 	if err != nil {
 		t.Fatal(err)
@@ -375,7 +376,7 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 		t.Errorf("got events %+v, want a failure and a recovery", got)
 	}
 	hook.Close()
-	if err := agent.Webhook(file, "")(t.Context(), agent.Event{}); err == nil || strings.Contains(err.Error(), "secret-path") {
+	if err := notify.Webhook(file, "")(t.Context(), notify.Event{}); err == nil || strings.Contains(err.Error(), "secret-path") {
 		t.Errorf("got %v, want an error without the URL", err)
 	}
 }
@@ -419,7 +420,7 @@ func TestUnprovenBackupIsRetried(t *testing.T) {
 		s := &fakeVault{unproven: 1}
 		var alerts []string
 		c := config(t, s, "a")
-		c.Notify = func(_ context.Context, e agent.Event) error {
+		c.Notify = func(_ context.Context, e notify.Event) error {
 			alerts = append(alerts, e.Event+" "+e.At.Format("15:04"))
 			return nil
 		}
@@ -437,7 +438,7 @@ func TestAnotherAgentsSuccessResolvesAlert(t *testing.T) {
 		var alerts []string
 		c := config(t, broken, "a")
 		c.Work = splitWork{fakeWork{well, "b"}, fakeWork{broken, "a"}}
-		c.Notify = func(_ context.Context, e agent.Event) error {
+		c.Notify = func(_ context.Context, e notify.Event) error {
 			alerts = append(alerts, e.Event)
 			return nil
 		}
@@ -468,7 +469,7 @@ func TestHangingBackupReleasesLease(t *testing.T) {
 		var alerts []string
 		c := config(t, s, "a")
 		c.Acquire, c.Limit = l.take("a"), 2*time.Hour
-		c.Notify = func(_ context.Context, e agent.Event) error {
+		c.Notify = func(_ context.Context, e notify.Event) error {
 			alerts = append(alerts, e.Text)
 			return nil
 		}

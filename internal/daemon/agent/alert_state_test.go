@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // fakeEtcd holds the shared alert state.
@@ -54,7 +55,7 @@ func newAgentGroup(t *testing.T) *agentGroup {
 	for rank, who := range []string{"a", "b", "c"} {
 		c := config(t, m.s, who)
 		c.Acquire, c.Rank, c.Jitter, c.ReadAlerts, c.WriteAlerts = m.l.take(who), rank, 10*time.Minute, m.b.read, m.b.write
-		c.Notify = func(_ context.Context, e agent.Event) error {
+		c.Notify = func(_ context.Context, e notify.Event) error {
 			m.mu.Lock()
 			defer m.mu.Unlock()
 			name := e.Event

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // Outcome is a backup's ID, and the targets that should have a copy but do not, each with the reason.
@@ -86,7 +87,7 @@ func withUnshared(all map[string]TargetAlert, alone bool) map[string]TargetAlert
 	return out
 }
 
-func (a *Agent) targetEvent(kind, target, id string, text i18n.Text) Event {
+func (a *Agent) targetEvent(kind, target, id string, text i18n.Text) notify.Event {
 	e := a.event(kind, text, 0, id)
 	e.Target = target
 	return e

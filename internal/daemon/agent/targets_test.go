@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // One of several targets fails while backups keep succeeding. The webhook is down at first.
@@ -20,7 +20,7 @@ func TestFailingTargetAlertsOnce(t *testing.T) {
 		c := config(t, s, "a")
 		store := &memoryStore{}
 		c.State = store
-		c.Notify = func(_ context.Context, e agent.Event) error {
+		c.Notify = func(_ context.Context, e notify.Event) error {
 			if down {
 				return errors.New("connection refused")
 			}
@@ -63,7 +63,7 @@ func TestTargetRecoveryThroughAnotherAgent(t *testing.T) {
 		var alerts []string
 		c := config(t, s, "a")
 		c.State = &memoryStore{}
-		c.Notify = func(_ context.Context, e agent.Event) error {
+		c.Notify = func(_ context.Context, e notify.Event) error {
 			alerts = append(alerts, e.Event+" "+e.Target)
 			return nil
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // grace is how long a backup has to return after its timeout.
@@ -96,7 +97,7 @@ func (a *Agent) leaseLost(ctx context.Context, due time.Time, err error) error {
 }
 
 func (a *Agent) failed(ctx context.Context, id string, err error) {
-	var event Event
+	var event notify.Event
 	now := a.c.Now()
 	alerts, shared := a.sharedAlerts(ctx)
 	a.update(func(s *Status) {
@@ -130,7 +131,7 @@ func (a *Agent) succeeded(ctx context.Context, id string, begin time.Time) {
 // recovered resets the failure count and resolves the alert, if one was sent. It does not matter which
 // agent took the successful backup.
 func (a *Agent) recovered(ctx context.Context, id string) {
-	var event Event
+	var event notify.Event
 	alerts, shared := a.sharedAlerts(ctx)
 	a.update(func(s *Status) {
 		if shared && !s.Unshared {
@@ -157,19 +158,19 @@ func (a *Agent) save() {
 	}
 }
 
-func (a *Agent) event(kind string, text i18n.Text, failures int, id string) Event {
-	return Event{Event: kind, Cluster: a.c.Cluster, Agent: a.c.Who, At: a.c.Now().UTC(), Text: text.String(), Message: text, Failures: failures, Backup: id}
+func (a *Agent) event(kind string, text i18n.Text, failures int, id string) notify.Event {
+	return notify.Event{Event: kind, Cluster: a.c.Cluster, Agent: a.c.Who, At: a.c.Now().UTC(), Text: text.String(), Message: text, Failures: failures, Backup: id}
 }
 
 // notify sends e, unless it is the zero event. If that fails, the next round tries again.
-func (a *Agent) notify(ctx context.Context, e Event) {
+func (a *Agent) notify(ctx context.Context, e notify.Event) {
 	if e.Event != "" && a.send(ctx, e) {
 		a.update(func(s *Status) { s.Notified = e.Event == "failure" })
 	}
 }
 
 // send sends an event and reports whether it was delivered.
-func (a *Agent) send(ctx context.Context, e Event) bool {
+func (a *Agent) send(ctx context.Context, e notify.Event) bool {
 	if a.c.Notify == nil {
 		return false
 	}

@@ -1,5 +1,5 @@
-// Package ups reads a UPS through Network UPS Tools (NUT), and decides when a cluster should stop and
-// start. It never sends commands to the UPS.
+// Package ups reads a UPS through Network UPS Tools (NUT), and stops and starts the cluster as power
+// fails and returns. It never sends commands to the UPS.
 package ups
 
 import (

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/audit"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/readiness"
 )
 
 func Command(sess *session.Session) *cobra.Command {
@@ -34,13 +34,13 @@ a check reaches the grade in --fail-on. Use -o md or -o html to get a report.
 			return exit.Usagef("invalid --fail-on %s: use unknown, warn or fail", failOn)
 		}
 		return sess.WithFleetIn([]string{"text", "json", "md", "html"}, func(fleet *rpc.Fleet) error {
-			found, err := sess.Workflow().Audit(c.Context(), fleet)
+			found, err := readiness.Audit(c.Context(), sess.Workflow(), fleet)
 			if err == nil {
 				err = showAudit(sess.UI, found)
 			}
 			if err == nil && golden != "" {
 				sess.UI.Noticef("%s", sess.UI.Message("audit.golden", golden))
-				err = workflow.Golden(c.Context(), fleet, golden)
+				err = readiness.Golden(c.Context(), fleet, golden)
 			}
 			return exit.IfFindings(found.Grade.AtLeast(audit.Grade(failOn)), err)
 		})

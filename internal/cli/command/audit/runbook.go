@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
 func RunbookCommand(sess *session.Session) *cobra.Command {
@@ -23,7 +23,7 @@ runbook.keep, every backup also stores the runbook on all targets of the vault.
 		Args: help.Args(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return sess.WithFleetIn([]string{"text", "md", "html"}, func(fleet *rpc.Fleet) error {
-				book := workflow.Runbook(c.Context(), fleet)
+				book := backups.Runbook(c.Context(), fleet)
 				if err := c.Context().Err(); err != nil {
 					return err
 				}

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
 func ApplyCommand(sess *session.Session) *cobra.Command {
@@ -40,7 +41,7 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 		if k.Preapproved() {
 			sess.UI.SurviveHangup()
 		}
-		directory, p, err := sess.Workflow().OpenPlan(list[0])
+		directory, p, err := cases.OpenPlan(sess.Workflow(), list[0])
 		if err != nil {
 			return err
 		}
@@ -59,9 +60,9 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 			Name: directory.Name(),
 			Plan: func(ctx context.Context, _ string) (plan.Plan, error) {
 				if p.Task != "" { // a task's steps check the hosts themselves
-					return p, sess.Workflow().CheckDeferred(p)
+					return p, cases.CheckDeferred(p)
 				}
-				return p, cmp.Or(sess.Workflow().CheckStale(ctx, fleet, directory, p), sess.Workflow().CheckDeferred(p))
+				return p, cmp.Or(sess.Workflow().CheckStale(ctx, fleet, directory, p), cases.CheckDeferred(p))
 			},
 			Approve: caserun.Approver(sess.UI, caserun.TextOut(sess.UI), k),
 			Prepare: func(context.Context) error { return sess.SaveCaseMoves(p, p.Config.Moves) },

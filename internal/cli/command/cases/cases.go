@@ -12,12 +12,12 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
 // ListDocument lists cases.
 type ListDocument struct {
-	Cases []workflow.CaseLine `json:"cases"`
+	Cases []cases.Line `json:"cases"`
 }
 
 func ListCommand(sess *session.Session) *cobra.Command {
@@ -33,7 +33,7 @@ backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.
 			if err := sess.RequireFormat("text", "json"); err != nil {
 				return err
 			}
-			lines, err := sess.Workflow().ListCases(c.Context())
+			lines, err := cases.List(c.Context(), sess.Workflow())
 			if err != nil {
 				return err
 			}
@@ -61,7 +61,7 @@ backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.
 
 // caseStateText returns the state of a case as a translatable message. For a host that could not
 // be queried, the state is an error message.
-func caseStateText(l workflow.CaseLine) i18n.Text {
+func caseStateText(l cases.Line) i18n.Text {
 	for _, t := range []i18n.Text{
 		i18n.Textf("fetched"), i18n.Textf("seen"), i18n.Textf("planned"), i18n.Textf("interrupted"), i18n.Textf("done"),
 		i18n.Textf("not proven"), i18n.Textf("passed"), i18n.Textf("rolled back"), i18n.Textf("unreadable"),

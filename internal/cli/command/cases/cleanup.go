@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
 func CleanupCommand(sess *session.Session) *cobra.Command {
@@ -34,12 +34,12 @@ only the backup that was fetched for it is removed.
 		if err := k.Validate(); err != nil {
 			return err
 		}
-		if idle, ok, err := sess.Workflow().OpenUnstarted(list[0]); ok {
+		if idle, ok, err := cases.OpenUnstarted(sess.Workflow(), list[0]); ok {
 			return cleanUpIdleCase(c.Context(), sess, idle, k)
 		} else if err != nil {
 			return err
 		}
-		if err := followUpCase(c.Context(), sess, list[0], k, (*workflow.Workflow).PlanCleanup); err != nil {
+		if err := followUpCase(c.Context(), sess, list[0], k, cases.PlanCleanup); err != nil {
 			return err
 		}
 		return sess.RemoveBinaries(c.Context())
@@ -48,12 +48,12 @@ only the backup that was fetched for it is removed.
 }
 
 // cleanUpIdleCase removes the backup that was fetched for a case that never ran.
-func cleanUpIdleCase(ctx context.Context, sess *session.Session, c workflow.UnstartedCase, k caserun.Approval) error {
+func cleanUpIdleCase(ctx context.Context, sess *session.Session, c cases.Unstarted, k caserun.Approval) error {
 	w := sess.Workflow()
 	fleet, err := w.Fleet(c.Config)
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
-	return runFollowUp(ctx, sess, fleet, c.Directory, c.Name(), k, func() (plan.Plan, error) { return w.PlanForget(ctx, fleet, c) })
+	return runFollowUp(ctx, sess, fleet, c.Directory, c.Name(), k, func() (plan.Plan, error) { return cases.PlanForget(ctx, w.Progress, fleet, c) })
 }

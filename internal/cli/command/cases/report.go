@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
 func ReportCommand(sess *session.Session) *cobra.Command {
@@ -17,7 +18,7 @@ func ReportCommand(sess *session.Session) *cobra.Command {
 			if err := sess.RequireFormat("text", "md", "html", "json"); err != nil {
 				return err
 			}
-			directory, err := sess.Workflow().OpenCase(list[0])
+			directory, err := cases.Open(sess.Workflow(), list[0])
 			if err != nil {
 				return err
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
 func ResumeCommand(sess *session.Session) *cobra.Command {
@@ -41,11 +42,11 @@ hosts is used. That requires salvor.yaml, and --from selects the host.
 		if len(list) > 0 {
 			name = list[0]
 		}
-		name, err := w.CaseToResume(c.Context(), name, from)
+		name, err := cases.ToResume(c.Context(), w, name, from)
 		if err != nil {
 			return err
 		}
-		directory, p, err := w.OpenPlan(name)
+		directory, p, err := cases.OpenPlan(w, name)
 		if err != nil {
 			return err
 		}
@@ -59,10 +60,10 @@ hosts is used. That requires salvor.yaml, and --from selects the host.
 			return err
 		}
 		defer fleet.Close()
-		if err := workflow.SyncJournal(c.Context(), fleet, directory, p); err != nil {
+		if err := cases.SyncJournal(c.Context(), fleet, directory, p); err != nil {
 			return err
 		}
-		if err := w.CheckResumable(c.Context(), fleet, directory, p); err != nil {
+		if err := cases.CheckResumable(c.Context(), w, fleet, directory, p); err != nil {
 			return err
 		}
 		r, err := w.Finish(c.Context(), fleet, workflow.Result{Plan: p, CaseDir: directory}, "", sess.UI.ShowProgress)

@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
 func RollbackCommand(sess *session.Session) *cobra.Command {
@@ -42,7 +43,7 @@ are deleted, unless they have been modified since. The volumes of PVCs are kept.
 		if err := k.Validate(); err != nil {
 			return err
 		}
-		if err := followUpCase(c.Context(), sess, list[0], k, (*workflow.Workflow).PlanRollback); err != nil {
+		if err := followUpCase(c.Context(), sess, list[0], k, cases.PlanRollback); err != nil {
 			return err
 		}
 		return revertMoves(sess, list[0])
@@ -51,7 +52,7 @@ are deleted, unless they have been modified since. The volumes of PVCs are kept.
 }
 
 // followUpPlanner plans the rollback or the cleanup of a case.
-type followUpPlanner func(*workflow.Workflow, context.Context, *rpc.Fleet, casefile.Directory, plan.Plan) (plan.Plan, error)
+type followUpPlanner func(context.Context, *rpc.Fleet, casefile.Directory, plan.Plan) (plan.Plan, error)
 
 // followUpCase opens a case, and plans and runs its rollback or cleanup.
 func followUpCase(ctx context.Context, sess *session.Session, arg string, k caserun.Approval, planner followUpPlanner) error {
@@ -59,7 +60,7 @@ func followUpCase(ctx context.Context, sess *session.Session, arg string, k case
 		sess.UI.SurviveHangup()
 	}
 	w := sess.Workflow()
-	directory, p, err := w.OpenPlan(arg)
+	directory, p, err := cases.OpenPlan(w, arg)
 	if err != nil {
 		return err
 	}
@@ -71,7 +72,7 @@ func followUpCase(ctx context.Context, sess *session.Session, arg string, k case
 		return err
 	}
 	defer fleet.Close()
-	return runFollowUp(ctx, sess, fleet, directory, directory.Name(), k, func() (plan.Plan, error) { return planner(w, ctx, fleet, directory, p) })
+	return runFollowUp(ctx, sess, fleet, directory, directory.Name(), k, func() (plan.Plan, error) { return planner(ctx, fleet, directory, p) })
 }
 
 // runFollowUp runs the rollback or the cleanup of a case. The hosts are locked under that case's
@@ -81,7 +82,7 @@ func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, d
 		Name:    name,
 		Plan:    func(context.Context, string) (plan.Plan, error) { return planner() },
 		Approve: caserun.Approver(sess.UI, sess.UI.Err, k),
-		Save:    func(p plan.Plan) (casefile.Directory, error) { return workflow.SaveFollowUp(directory, p) },
+		Save:    func(p plan.Plan) (casefile.Directory, error) { return cases.SaveFollowUp(directory, p) },
 	})
 	if err != nil {
 		return err
@@ -94,7 +95,7 @@ func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, d
 
 // revertMoves restores the old addresses in salvor.yaml after the rollback of a case.
 func revertMoves(sess *session.Session, caseName string) error {
-	_, p, err := sess.Workflow().OpenPlan(caseName)
+	_, p, err := cases.OpenPlan(sess.Workflow(), caseName)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
+	"github.com/salvor-project/salvor/internal/workflow/health"
 )
 
 // verifyOptions holds the flags of `salvor verify`.
@@ -77,7 +79,7 @@ func verifyCase(ctx context.Context, sess *session.Session, name string) error {
 	if err := sess.RequireFormat("text", "json"); err != nil {
 		return err
 	}
-	directory, p, err := sess.Workflow().OpenPlan(name)
+	directory, p, err := cases.OpenPlan(sess.Workflow(), name)
 	if err != nil {
 		return err
 	}
@@ -97,11 +99,11 @@ func verifyCase(ctx context.Context, sess *session.Session, name string) error {
 func verifyLive(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f verifyOptions) (err error) {
 	var v casefile.Verdict
 	if f.duration == 0 {
-		v = workflow.VerifyLive(ctx, fleet)
+		v = health.Verify(ctx, fleet)
 	} else {
 		sess.UI.SurviveHangup()
 		sess.UI.Noticef("%s", sess.UI.Message("verify.baking", f.duration, min(f.every, f.duration/4)))
-		v, err = sess.Workflow().Bake(ctx, fleet, f.duration, min(f.every, f.duration/4))
+		v, err = health.Bake(ctx, sess.Workflow(), fleet, f.duration, min(f.every, f.duration/4))
 	}
 	switch {
 	case err != nil:

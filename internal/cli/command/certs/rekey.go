@@ -10,13 +10,13 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/certificates"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 func rekeyCommands(sess *session.Session) []*cobra.Command {
 	return []*cobra.Command{newCACommand(sess),
-		rotateCommand(sess, workflow.Rotation{}, &cobra.Command{
+		rotateCommand(sess, certificates.Rotation{}, &cobra.Command{
 			Use:   "rotate-ca prepare|complete",
 			Short: "Rotate the cluster CA without downtime",
 			Long: `Rotate the cluster CA in two phases. "prepare" makes all components trust a new
@@ -24,7 +24,7 @@ CA in addition to the old one, and issues client certificates from it to the kub
 and the control plane. Distribute the new kubeconfigs after that. At least ten minutes
 later, "complete" switches the servers to the new CA and stops trusting the old one.
 The etcd CA and the front proxy CA are not changed.`}),
-		rotateCommand(sess, workflow.Rotation{SAKey: true}, &cobra.Command{
+		rotateCommand(sess, certificates.Rotation{SAKey: true}, &cobra.Command{
 			Use:   "rotate-sa-key prepare|complete",
 			Short: "Rotate the service account signing key without downtime",
 			Long: `Rotate the service account signing key in two phases. After "prepare", new tokens
@@ -32,12 +32,12 @@ are signed with a new key and old tokens stay valid. At least one hour later,
 "complete" invalidates the old tokens. Both restart the API servers one at a time.`})}
 }
 
-func rotateCommand(sess *session.Session, o workflow.Rotation, c *cobra.Command) *cobra.Command {
+func rotateCommand(sess *session.Session, o certificates.Rotation, c *cobra.Command) *cobra.Command {
 	c.ValidArgs, c.Args = []string{"prepare", "complete"}, help.Args(cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs))
 	c.Flags().BoolVar(&o.Early, "now", false, "complete without the waiting period, for example if the old key was stolen")
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
 		o.Completes = r.Args[0] == "complete"
-		p, r.Files, err = r.PlanRotation(ctx, r.Fleet, o, r.Name)
+		p, r.Files, err = certificates.PlanRotation(ctx, r.Workflow, r.Fleet, o, r.Name)
 		return p, err
 	})
 }
@@ -69,7 +69,7 @@ new CA.
 			}
 			defer data.Close()
 		}
-		p, r.Files, err = r.PlanNewCA(ctx, r.Fleet, data, r.Name)
+		p, r.Files, err = certificates.PlanNewCA(ctx, r.Workflow, r.Fleet, data, r.Name)
 		return p, err
 	})
 }

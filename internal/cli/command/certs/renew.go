@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/certificates"
 )
 
 func renewCommand(sess *session.Session) *cobra.Command {
@@ -62,7 +63,7 @@ func Renew(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, name st
 	_, err := caserun.Run(ctx, sess, fleet, workflow.Case{
 		Name: name,
 		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
-			return sess.Workflow().PlanRenewal(ctx, fleet, within, name)
+			return certificates.PlanRenewal(ctx, sess.Workflow(), fleet, within, name)
 		},
 		Approve: caserun.Approver(sess.UI, sess.UI.Err, k),
 	})

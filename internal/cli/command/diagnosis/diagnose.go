@@ -21,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
 // diagnoseOptions holds the flags of `salvor diagnose`.
@@ -59,7 +60,7 @@ Run "salvor explain CODE" for details on a finding.
 			return err
 		}
 		if d.from != "" {
-			s, err := sess.Workflow().LoadObservation(d.from)
+			s, err := cases.LoadObservation(sess.Workflow(), d.from)
 			if err != nil {
 				return err
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/evidence"
 )
 
 // EvidenceDocument says where the collected evidence is stored.
@@ -54,9 +55,9 @@ cluster is not changed. "salvor recover" always collects evidence first.
 				return err
 			}
 			if out == "" {
-				out = directory.Path(workflow.EvidencePack)
+				out = directory.Path(evidence.PackFile)
 			}
-			if err := workflow.Pack(directory, out); err != nil {
+			if err := evidence.Pack(directory, out); err != nil {
 				return err
 			}
 			if sess.UI.Format == "json" {

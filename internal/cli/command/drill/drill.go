@@ -28,7 +28,8 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/report"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
+	"github.com/salvor-project/salvor/internal/workflow/drills"
 )
 
 // Drills is the history of drills, oldest first.
@@ -80,13 +81,13 @@ code is 3 after a failure or a regression (docs/DRILL.md).
 			return err
 		}
 		cfg.Drill.Programs = cmp.Or(programs, cfg.Drill.Programs)
-		v, err := workflow.OpenVault(cfg, backup.Options{Write: !history && len(list) == 0})
+		v, err := backup.OpenVault(cfg, backup.Options{Write: !history && len(list) == 0})
 		if err != nil {
 			return err
 		}
 		defer v.Close()
 		if history {
-			all, err := sess.Workflow().Drills(c.Context(), v, cfg.Cluster, 100)
+			all, err := drills.History(c.Context(), sess.Workflow().Progress, v, cfg.Cluster, 100)
 			if err != nil {
 				return err
 			}
@@ -98,7 +99,7 @@ code is 3 after a failure or a regression (docs/DRILL.md).
 }
 
 func runDrill(ctx context.Context, sess *session.Session, v *backup.Vault, cfg cluster.Config, id string, scenarios []string) error {
-	r, err := sess.Workflow().Drill(ctx, v, cfg, id)
+	r, err := drills.Run(ctx, sess.Workflow(), v, cfg, id)
 	if err != nil {
 		return err
 	}
@@ -110,7 +111,7 @@ func runDrill(ctx context.Context, sess *session.Session, v *backup.Vault, cfg c
 		}
 	}
 	if r.Evaluate(nil, cfg.Objectives); id == "" {
-		err = sess.Workflow().SaveDrill(ctx, v, cfg, &r)
+		err = drills.Save(ctx, sess.Workflow().Progress, v, cfg, &r)
 	}
 	return exit.IfFindings(len(r.Findings) > 0, errors.Join(showDrill(sess.UI, r), err))
 }
@@ -119,7 +120,7 @@ func runDrill(ctx context.Context, sess *session.Session, v *backup.Vault, cfg c
 const demoObjectBytes = 8 << 10
 
 func runDrillScenarios(ctx context.Context, sess *session.Session, cfg cluster.Config, r *drill.Record, scenarios []string) (err error) {
-	dir, done, err := durable.MakeTempDir(cmp.Or(workflow.ScratchDir(cfg), os.TempDir()), "salvor-drill-")
+	dir, done, err := durable.MakeTempDir(cmp.Or(backups.ScratchDir(cfg), os.TempDir()), "salvor-drill-")
 	if err != nil {
 		return err
 	}

@@ -15,9 +15,10 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/daemon/ups"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/power"
 )
 
 func Command(sess *session.Session) *cobra.Command {
@@ -39,7 +40,7 @@ whatever is stopped. Nodes that were cordoned before the shutdown stay cordoned.
 This also undoes a shutdown that was interrupted.`,
 		Args: help.Args(cobra.NoArgs),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		return workflow.PlanPowerOn(ctx, r.Fleet, r.Name)
+		return power.PlanOn(ctx, r.Fleet, r.Name)
 	}))
 	return c
 }
@@ -49,7 +50,7 @@ func graceFlag(c *cobra.Command, grace *time.Duration) {
 }
 
 func powerOffCommand(sess *session.Session) *cobra.Command {
-	var o workflow.StopOptions
+	var o power.StopOptions
 	var downtime cluster.Span
 	c := &cobra.Command{
 		Use:   "off",
@@ -64,16 +65,18 @@ planned restart.`,
 	graceFlag(c, &o.Grace)
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		r.Before = func() error {
-			err := r.FinalBackup(ctx, r.Fleet.Config)
+			err := power.FinalBackup(ctx, r.Workflow, r.Fleet.Config)
 			if err != nil && o.Force {
 				exit.Print(sess.UI, err, exit.OK)
 				return ctx.Err()
 			}
 			return err
 		}
-		r.After = func(directory casefile.Directory) error { return r.AwaitOff(ctx, r.Fleet, directory) }
+		r.After = func(directory casefile.Directory) error {
+			return power.AwaitOff(ctx, r.Workflow.Progress, r.Fleet, directory)
+		}
 		o.Until = time.Now().Add(time.Duration(downtime))
-		return r.PlanPowerOff(ctx, r.Fleet, o, r.Name)
+		return power.PlanOff(ctx, r.Workflow, r.Fleet, o, r.Name)
 	})
 }
 
@@ -95,7 +98,7 @@ PodDisruptionBudgets are not checked. Run "kubectl drain" first if you need that
 		if workers {
 			r.Args = slices.DeleteFunc(r.Fleet.Config.ClusterHosts(), r.Fleet.Config.IsControlPlane)
 		}
-		return r.PlanReboot(ctx, r.Fleet, grace, r.Args, r.Name)
+		return power.PlanReboot(ctx, r.Workflow, r.Fleet, grace, r.Args, r.Name)
 	})
 }
 
@@ -116,7 +119,7 @@ salvor.yaml selects the UPS and approves these actions.
 				return cmp.Or(err, i18n.Errorf("salvor.yaml has no power.ups (docs/POWER.md)"))
 			}
 			sess.UI.SurviveHangup()
-			return sess.Workflow().FollowUPS(c.Context(), cfg)
+			return ups.Follow(c.Context(), sess.Workflow(), cfg)
 		},
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/certificates"
 )
 
 func RecoverCommand(sess *session.Session) *cobra.Command {
@@ -107,7 +108,7 @@ func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, k
 	}
 	interactive := sess.UI.Interactive() && !k.Preapproved() && sess.UI.Format == "text"
 	if interactive && refused.Diagnosis.Scenario == diagnose.CertsExpired && errors.Is(err, plan.ErrRefused) {
-		return certscmd.Renew(ctx, sess, fleet, refused.CaseDir.Name(), workflow.RenewWithin, k)
+		return certscmd.Renew(ctx, sess, fleet, refused.CaseDir.Name(), certificates.RenewWithin, k)
 	}
 	return explainNoPlan(sess, err, r.Source)
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 func AgentCommand(sess *session.Session) *cobra.Command {
@@ -56,7 +58,7 @@ agent is already taking one.
 		}
 		switch {
 		case testWebhook:
-			if err := sess.Workflow().TryWebhook(c.Context(), cfg); err != nil {
+			if err := notify.Test(c.Context(), sess.Workflow(), cfg); err != nil {
 				return err
 			}
 			return sess.UI.Printf("%s\n", sess.UI.Message("watch.sent"))
@@ -67,9 +69,9 @@ agent is already taking one.
 		}
 		sess.UI.SurviveHangup()
 		if once {
-			return sess.Workflow().RunAgent(c.Context(), cfg, rank, true)
+			return agent.Run(c.Context(), sess.Workflow(), cfg, rank, true)
 		}
-		return sess.Workflow().RunAgentWithKeys(c.Context(), cfg, rank, sess.LoadConfig)
+		return agent.RunWithKeys(c.Context(), sess.Workflow(), cfg, rank, sess.LoadConfig)
 	}
 	return c
 }

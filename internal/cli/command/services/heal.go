@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/daemon/healer"
 	"github.com/salvor-project/salvor/internal/engine/heal"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/run"
@@ -63,7 +64,7 @@ heal.may it only observes (docs/HEAL.md).
 	c.AddCommand(
 		healerCommand(sess, "run", "Run the healer on this host (packaging/salvor-heal.service)", func(ctx context.Context, cfg cluster.Config, me cluster.Host) error {
 			sess.UI.SurviveHangup()
-			return sess.Workflow().Heal(ctx, cfg, me)
+			return healer.Run(ctx, sess.Workflow(), cfg, me)
 		}),
 		healerCommand(sess, "off", "Set the kill switch on this host, so that no healer starts a repair", func(_ context.Context, _ cluster.Config, me cluster.Host) error {
 			return heal.StoreOf(me).Off(workflow.Operator() + ", " + time.Now().UTC().Format(time.RFC3339))

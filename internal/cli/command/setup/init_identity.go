@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/discover"
 )
 
 // AddIdentity records the cluster's identity in what init has found. Unless accept is set, it
@@ -22,7 +23,7 @@ func AddIdentity(ctx context.Context, sess *session.Session, found *config.Found
 		cfg.Cluster, cfg.Identity, cfg.Vault = old.Cluster, old.Identity, old.Vault
 	}
 	found.Config.Identity = cfg.Identity
-	id, seen, err := sess.Workflow().Identify(ctx, cfg)
+	id, seen, err := discover.Identify(ctx, sess.Workflow(), cfg)
 	if err != nil {
 		found.Warn(i18n.Textf("cannot read the cluster's identity (%v); run `salvor init --new-cluster` later to record it", err))
 		return ctx.Err()
@@ -61,7 +62,7 @@ func recordIdentity(ctx context.Context, sess *session.Session, path string) (cl
 	}
 	hosts := cfg
 	hosts.Vault = nil
-	if cfg.Identity, _, err = sess.Workflow().Identify(ctx, hosts); err != nil {
+	if cfg.Identity, _, err = discover.Identify(ctx, sess.Workflow(), hosts); err != nil {
 		return cfg, err
 	}
 	if cfg.Identity.KubeSystemUID == "" {

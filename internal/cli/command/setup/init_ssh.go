@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/workflow/discover"
 )
 
 // sshFlags holds the flags that say how to reach hosts over SSH.
@@ -55,7 +56,7 @@ func survey(ctx context.Context, sess *session.Session, w sshFlags, o config.Opt
 	}
 	name := o.Name
 	o.Name, o.Survey = "", true
-	all := sess.Workflow().Survey(ctx, next, o)
+	all := discover.Survey(ctx, sess.Workflow(), next, o)
 	if err := ctx.Err(); err != nil {
 		return config.Found{}, err
 	}

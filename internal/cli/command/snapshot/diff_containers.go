@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
 // isContainers reports whether name refers to the hosts' containers. An existing file takes precedence.
@@ -48,7 +49,7 @@ func diffContainers(sess *session.Session, c *cobra.Command, nameA, nameB string
 // containerFacts returns the saved facts for "containers:CASE", and otherwise observes the hosts.
 func containerFacts(ctx context.Context, sess *session.Session, name string) (cluster.Facts, error) {
 	if _, of, _ := strings.Cut(name, ":"); of != "" {
-		seen, err := sess.Workflow().LoadObservation(of)
+		seen, err := cases.LoadObservation(sess.Workflow(), of)
 		return seen.Facts, err
 	}
 	fleet, err := sess.Fleet()

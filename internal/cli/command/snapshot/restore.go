@@ -27,7 +27,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
 // restoreOptions holds the flags of `salvor snapshot restore`. Those that etcdutl also has keep
@@ -219,13 +219,13 @@ func restoreBackup(ctx context.Context, sess *session.Session, name string, o re
 		if pitr.IsRecoveryPoint(name) {
 			return restorePointInTime(ctx, sess, v, cfg.Cluster, name, o.datadirOptions(list))
 		}
-		c, err := sess.Workflow().ChooseBackup(ctx, v, workflow.Choice{Name: name})
+		c, err := fetch.Choose(ctx, sess.Workflow().Progress, v, fetch.Choice{Name: name})
 		if err != nil {
 			return err
 		}
 		r, err := v.Restore(ctx, c, o.datadirOptions(list), sess.UI.BytesProgress(i18n.Textf("restoring")))
 		if errors.Is(err, vault.ErrChunk) || errors.Is(err, crypt.ErrKey) {
-			return workflow.AdviseFetch(err)
+			return fetch.Advise(err)
 		}
 		if err != nil {
 			return err
@@ -243,7 +243,7 @@ func restorePointInTime(ctx context.Context, sess *session.Session, v *backup.Va
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	img, done, err := sess.Workflow().Replay(ctx, v, catalog.Cluster{Name: clusterName}, m, nearestExistingDir(filepath.Dir(filepath.Clean(options.Members[0].Dir))))
+	img, done, err := fetch.Replay(ctx, sess.Workflow().Progress, v, catalog.Cluster{Name: clusterName}, m, nearestExistingDir(filepath.Dir(filepath.Clean(options.Members[0].Dir))))
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/balancer"
 )
 
 func BalancerCommand(sess *session.Session) *cobra.Command {
@@ -32,7 +32,7 @@ keepalived and kube-vip have no server pool, so they need no change.`,
 		if _, err := r.Fleet.API(ctx); err != nil && !force {
 			return plan.Plan{}, i18n.WithHint(i18n.Errorf("%w: %w", plan.ErrRefused, err), "to point the load balancer there anyway, add --force")
 		}
-		pools, err := workflow.Pools(ctx, r.Fleet)
+		pools, err := balancer.Pools(ctx, r.Fleet)
 		if err != nil {
 			return plan.Plan{}, err
 		}

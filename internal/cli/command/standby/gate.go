@@ -12,8 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/daemon/standby"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/standby"
 )
 
 func gateUnitCommand(sess *session.Session) *cobra.Command {
@@ -22,7 +21,7 @@ func gateUnitCommand(sess *session.Session) *cobra.Command {
 		Short: "Print a systemd unit that keeps the primary from starting after a takeover",
 		Long: `Install the output as salvor-gate.service on the primary's hosts. They need Salvor in
 /usr/local/bin or /usr/bin. Generate the unit again when the standby's addresses change.`,
-	}, func(_ context.Context, s *workflow.Standby) error {
+	}, func(_ context.Context, s *standby.Standby) error {
 		unit, err := s.GateUnit()
 		if err = cmp.Or(sess.RequireFormat("text"), err); err != nil {
 			return err

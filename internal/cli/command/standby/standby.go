@@ -21,7 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/standby"
 )
 
 func Command(sess *session.Session) *cobra.Command {
@@ -31,13 +31,13 @@ func Command(sess *session.Session) *cobra.Command {
 		Long: `A standby is a separate control plane that has the primary's keys. In its
 salvor.yaml, standby.of names the primary's salvor.yaml. Run all standby commands on
 the one host that stores the copy of the primary's data (docs/STANDBY.md).`,
-	}, func(ctx context.Context, s *workflow.Standby) error { return showStandby(ctx, sess.UI, s) })
+	}, func(ctx context.Context, s *standby.Standby) error { return showStandby(ctx, sess.UI, s) })
 	var f caserun.TaskFlags
 	unfence := onStandby(sess, &cobra.Command{
 		Use:   "unfence",
 		Short: "Let the primary run again after an abandoned takeover",
 		Long:  "Undo the fencing of the primary. This is refused while the standby serves the\nprimary's data.",
-	}, func(ctx context.Context, s *workflow.Standby) error {
+	}, func(ctx context.Context, s *standby.Standby) error {
 		return caserun.RunTaskOn(ctx, sess, s.Primary, f, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 			r.Before = s.MarkUnfenced
 			return s.PlanUnfence(ctx, r.Name)
@@ -50,7 +50,7 @@ the one host that stores the copy of the primary's data (docs/STANDBY.md).`,
 		Long: `Keep the standby's copy up to date. Run this under systemd
 (packaging/salvor-standby.service). After a takeover, it disables the primary's hosts
 as they come back.`,
-	}, func(ctx context.Context, s *workflow.Standby) error {
+	}, func(ctx context.Context, s *standby.Standby) error {
 		sess.UI.SurviveHangup()
 		s.Follow(ctx)
 		return nil
@@ -58,14 +58,14 @@ as they come back.`,
 	return c
 }
 
-func onStandby(sess *session.Session, c *cobra.Command, do func(context.Context, *workflow.Standby) error) *cobra.Command {
+func onStandby(sess *session.Session, c *cobra.Command, do func(context.Context, *standby.Standby) error) *cobra.Command {
 	c.Args, c.Long = help.Args(cobra.NoArgs), c.Long+"\n\n"+exit.Help
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		cfg, err := sess.LoadConfig()
 		if err = cmp.Or(sess.RequireFormat("text", "json"), err); err != nil {
 			return err
 		}
-		s, err := sess.Workflow().OpenStandby(cfg)
+		s, err := standby.Open(sess.Workflow(), cfg)
 		if err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func onStandby(sess *session.Session, c *cobra.Command, do func(context.Context,
 	return c
 }
 
-func showStandby(ctx context.Context, ui *console.UI, s *workflow.Standby) error {
+func showStandby(ctx context.Context, ui *console.UI, s *standby.Standby) error {
 	status, err := s.Status(ctx)
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func takeoverCommand(sess *session.Session) *cobra.Command {
 by disabling its control plane, or by powering it off with hooks.fence. A host that
 merely does not respond is not considered fenced. The second restores the copy into
 the standby, suspends its controllers, and points the load balancer at it.`,
-	}, func(ctx context.Context, s *workflow.Standby) error {
+	}, func(ctx context.Context, s *standby.Standby) error {
 		if f.AcceptLoss != "" && f.AcceptLoss != "unknown" {
 			return exit.Usagef("the data loss of a takeover cannot be counted: pass --accept-loss unknown")
 		}
@@ -129,7 +129,7 @@ the standby, suspends its controllers, and points the load balancer at it.`,
 	return c
 }
 
-func takeOver(ctx context.Context, sess *session.Session, s *workflow.Standby, f caserun.TaskFlags) error {
+func takeOver(ctx context.Context, sess *session.Session, s *standby.Standby, f caserun.TaskFlags) error {
 	status, err := s.Ready(ctx)
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
 func BackupCommand(sess *session.Session) *cobra.Command {
@@ -51,7 +51,7 @@ exit code is 3 if something is missing, or if a target did not get its copy.
 			}
 			w := sess.Workflow()
 			w.NewCluster = newCluster
-			done, err := w.BackUp(ctx, v, cfg, nil)
+			done, err := backups.Take(ctx, w, v, cfg, nil)
 			if err != nil {
 				return err
 			}
@@ -76,7 +76,7 @@ exit code is 3 if something is missing, or if a target did not get its copy.
 }
 
 func proveNewBackup(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster.Config, done backup.Done) error {
-	e, err := workflow.FindBackup(ctx, v, done)
+	e, err := backups.Find(ctx, v, done)
 	if err != nil {
 		return err
 	}

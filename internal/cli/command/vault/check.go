@@ -20,6 +20,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
+	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
 // checkedLine is the result of checking one copy of a backup.
@@ -83,7 +85,7 @@ func selectBackups(cat vault.Catalogue, names []string, all bool) ([]catalog.Ent
 	}
 	var entries []catalog.Entry
 	for _, n := range names {
-		e, err := workflow.PickBackup(cat, n)
+		e, err := fetch.Pick(cat, n)
 		if err != nil {
 			return nil, err
 		}
@@ -167,7 +169,7 @@ an intact copy of that log.
 			if err != nil {
 				return err
 			}
-			e, err := workflow.PickBackup(cat, name)
+			e, err := fetch.Pick(cat, name)
 			if err != nil {
 				return err
 			}
@@ -183,7 +185,7 @@ an intact copy of that log.
 // proveBackup test-restores a backup and prints the result.
 func proveBackup(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster.Config, e catalog.Entry, p proveOptions) error {
 	if p.scratch == "" {
-		p.scratch = workflow.ScratchDir(cfg)
+		p.scratch = backups.ScratchDir(cfg)
 	}
 	proof, err := v.Prove(ctx, e, backup.ProveOptions{Targets: p.from, Scratch: p.scratch, Who: workflow.Operator(), Say: ui.Progressf})
 	if err != nil && !errors.Is(err, backup.ErrProof) {

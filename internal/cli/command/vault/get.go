@@ -18,7 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
 // getOptions holds the flags of `salvor vault get`.
@@ -67,7 +67,7 @@ clusters, select one with --of.
 		if len(list) == 1 && list[0] != cluster.NewestBackup {
 			name = list[0]
 		}
-		t := &workflow.Transfer{Show: sess.UI.BytesProgress(i18n.Textf("fetching"))}
+		t := &fetch.Transfer{Show: sess.UI.BytesProgress(i18n.Textf("fetching"))}
 		return o.With(c.Context(), sess, backup.Options{Progress: t.Moved}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 			return runGet(ctx, sess, v, name, g, t)
 		})
@@ -77,16 +77,16 @@ clusters, select one with --of.
 
 // choice returns the backup selection. --of is a kube-system UID if it has the length of a UUID,
 // and otherwise an etcd cluster ID.
-func (g getOptions) choice(name string) workflow.Choice {
-	c := workflow.Choice{Name: name, Of: catalog.Cluster{ID: g.of}, Any: g.any}
+func (g getOptions) choice(name string) fetch.Choice {
+	c := fetch.Choice{Name: name, Of: catalog.Cluster{ID: g.of}, Any: g.any}
 	if len(g.of) == 36 {
 		c.Of = catalog.Cluster{KubeSystemUID: g.of}
 	}
 	return c
 }
 
-func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name string, g getOptions, t *workflow.Transfer) error {
-	c, err := sess.Workflow().ChooseBackup(ctx, v, g.choice(name))
+func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name string, g getOptions, t *fetch.Transfer) error {
+	c, err := fetch.Choose(ctx, sess.Workflow().Progress, v, g.choice(name))
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name st
 		t.Expect(c)
 		got, err := v.Fetch(ctx, c, g.snapshot)
 		if err != nil {
-			return workflow.AdviseFetch(err)
+			return fetch.Advise(err)
 		}
 		result.Snapshot = &got
 		if err := sess.UI.PrintUnlessJSON("snapshot  %s, %s, from %s in %s\n", got.Path, i18n.Size(got.Bytes), backup.Sources(got.Targets), i18n.Took(got.Took)); err != nil {
@@ -131,7 +131,7 @@ func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name st
 func getBundle(ctx context.Context, ui *console.UI, v *backup.Vault, c backup.Candidate, g getOptions, result *FetchedDocument) error {
 	b, err := v.Bundle(ctx, c)
 	if err != nil {
-		return workflow.AdviseFetch(err)
+		return fetch.Advise(err)
 	}
 	if g.bundle != "" {
 		if err := b.Unpack(g.bundle); err != nil {

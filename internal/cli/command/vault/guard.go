@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
 func GuardCommand(sess *session.Session) *cobra.Command {
@@ -41,7 +42,7 @@ Files missing from the bundle are reported, but do not prevent it from running.
 			return exit.UsageError(err) // fail before taking a backup
 		}
 		err = o.With(c.Context(), sess, backup.Options{Encrypt: true, Write: true}, []string{"text"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
-			return sess.Workflow().Guard(ctx, v, cfg, within)
+			return backups.Guard(ctx, sess.Workflow(), v, cfg, within)
 		})
 		if err != nil {
 			return i18n.WithHint(err, "`%s` was NOT run", strings.Join(list, " "))

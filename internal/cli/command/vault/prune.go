@@ -21,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
 // verdictLine is the retention decision for one backup.
@@ -198,7 +199,7 @@ func withBackup(ctx context.Context, sess *session.Session, o *flags.Vault, name
 		if err != nil {
 			return err
 		}
-		e, err := workflow.PickBackup(cat, name)
+		e, err := fetch.Pick(cat, name)
 		if err != nil {
 			return err
 		}

@@ -22,6 +22,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/fetch"
+	"github.com/salvor-project/salvor/internal/workflow/putback"
 )
 
 // putBackOptions holds the flags of `salvor vault put-back`.
@@ -35,9 +37,9 @@ type putBackOptions struct {
 type PutBackDocument struct {
 	Backup string `json:"backup"`
 	// Case is the name of the case. It is empty if nothing was written.
-	Case   string                  `json:"case"`
-	DryRun bool                    `json:"dryRun"`
-	Hosts  []*workflow.PutBackLine `json:"hosts"`
+	Case   string          `json:"case"`
+	DryRun bool            `json:"dryRun"`
+	Hosts  []*putback.Line `json:"hosts"`
 	// SalvorYAML is the path of the configuration that was written. It is empty if one existed.
 	SalvorYAML string `json:"salvorYAML"`
 }
@@ -88,13 +90,13 @@ A host that it describes as local may now be remote: pass its address with --at.
 }
 
 func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, name string, cfg cluster.Config, p putBackOptions) (err error) {
-	c, err := sess.Workflow().ChooseBackup(ctx, v, p.choice(name))
+	c, err := fetch.Choose(ctx, sess.Workflow().Progress, v, p.choice(name))
 	if err != nil {
 		return err
 	}
 	b, err := v.Bundle(ctx, c)
 	if err != nil {
-		return workflow.AdviseFetch(err)
+		return fetch.Advise(err)
 	}
 	useBackupConfig := len(cfg.Hosts) == 0
 	if useBackupConfig {
@@ -102,7 +104,7 @@ func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, nam
 			return i18n.WithHint(err, "create a salvor.yaml, for example with `salvor init --host …`, and try again")
 		}
 	}
-	if err := workflow.OverrideAddresses(&cfg, p.at); err != nil {
+	if err := putback.OverrideAddresses(&cfg, p.at); err != nil {
 		return err
 	}
 	if err := sess.UI.PrintUnlessJSON("backup  %s of cluster %s, taken %s (%s ago)\n", c.ID, console.NameOrNone(c.Cluster.Name), c.Created.Format(time.RFC3339), i18n.Ago(c.Age)); err != nil {
@@ -113,11 +115,11 @@ func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, nam
 		return err
 	}
 	defer func() { err = errors.Join(err, fleet.Close()) }()
-	lines, err := workflow.PutBackLines(fleet, b, p.hosts)
+	lines, err := putback.Lines(fleet, b, p.hosts)
 	if err != nil {
 		return err
 	}
-	result, err := sess.Workflow().PutBack(ctx, fleet, workflow.PutBackRequest{
+	result, err := putback.Run(ctx, sess.Workflow(), fleet, putback.Request{
 		Case:  workflow.Case{DryRun: p.dry, Approve: caserun.FilesApprover(sess.UI, p.yes), Progress: sess.UI.ShowProgress},
 		Lines: lines, Replace: p.replace, OtherMachine: p.other,
 		Compared: func() error { return showPutBack(sess.UI, lines, p.replace) },
@@ -133,7 +135,7 @@ func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, nam
 }
 
 // finishPutBack writes salvor.yaml if there was none, and prints the result and the next steps.
-func finishPutBack(ui *console.UI, lines []*workflow.PutBackLine, id, caseName string, cfg cluster.Config, b bundle.Bundle, p putBackOptions, useBackupConfig bool) error {
+func finishPutBack(ui *console.UI, lines []*putback.Line, id, caseName string, cfg cluster.Config, b bundle.Bundle, p putBackOptions, useBackupConfig bool) error {
 	written := ""
 	if useBackupConfig && !p.dry {
 		err := writeBackupConfig("salvor.yaml", cfg, b.Config, len(p.at) > 0)

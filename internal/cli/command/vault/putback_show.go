@@ -9,11 +9,11 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/putback"
 )
 
 // showPutBack prints how the hosts differ from the backup.
-func showPutBack(ui *console.UI, lines []*workflow.PutBackLine, replace []string) error {
+func showPutBack(ui *console.UI, lines []*putback.Line, replace []string) error {
 	for _, l := range lines {
 		if l.Why != "" {
 			continue // showPutBackResult reports it
@@ -78,7 +78,7 @@ func summarizeMissing(files []hostfiles.State) string {
 }
 
 // showPutBackResult prints the result for each host, and the next steps.
-func showPutBackResult(ui *console.UI, lines []*workflow.PutBackLine, written, caseName string, dry bool) error {
+func showPutBackResult(ui *console.UI, lines []*putback.Line, written, caseName string, dry bool) error {
 	stays, done := false, 0
 	for _, l := range lines {
 		if l.Why != "" {

@@ -21,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
 // StatusDocument is the status of a vault.
@@ -64,7 +65,7 @@ func runStatus(ctx context.Context, sess *session.Session, v *backup.Vault, cfg 
 	if err != nil {
 		return err
 	}
-	log, err := sess.Workflow().LogStatus(ctx, v, cfg)
+	log, err := backups.LogStatus(ctx, sess.Workflow(), v, cfg)
 	if err != nil {
 		return err
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+	"github.com/salvor-project/salvor/internal/workflow/nodes"
 )
 
 func NodesCommand(sess *session.Session) *cobra.Command {
@@ -48,7 +49,7 @@ are ready and in service.
 remaining ones. Run "salvor quarantine lift evictions" to resume it.`,
 		Args: help.Args(cobra.NoArgs),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		return r.PlanHold(ctx, r.Fleet, r.Name)
+		return nodes.PlanHold(ctx, r.Workflow, r.Fleet, r.Name)
 	}), caserun.Task(sess, &cobra.Command{
 		Use:   "replace NAME",
 		Short: "Request a replacement host for a released node",
@@ -60,7 +61,7 @@ remaining ones. Run "salvor quarantine lift evictions" to resume it.`,
 
 func onNode(planner func(cluster.Config, plan.FailedNode, string) (plan.Plan, error)) caserun.Planner {
 	return func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		d, _, err := r.DownNode(ctx, r.Fleet, r.Args[0])
+		d, _, err := nodes.Down(ctx, r.Workflow, r.Fleet, r.Args[0])
 		if err != nil {
 			return plan.Plan{}, err
 		}
@@ -79,7 +80,7 @@ successful hooks.fence from salvor.yaml, an inspection of the host that finds no
 kubelet and no pods, or your confirmation with --gone.`,
 		Args: help.Args(cobra.ExactArgs(1)),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		return r.PlanRelease(ctx, r.Fleet, r.Args[0], gone, r.Name)
+		return nodes.PlanRelease(ctx, r.Workflow, r.Fleet, r.Args[0], gone, r.Name)
 	})
 	c.Flags().BoolVar(&gone, "gone", false, "confirm that the host is powered off; refused if it responds")
 	return c
@@ -107,7 +108,7 @@ func returnCommand(sess *session.Session) *cobra.Command {
 }
 
 func showNodes(ctx context.Context, sess *session.Session, fleet *rpc.Fleet) error {
-	all, unread := sess.Workflow().ObserveNodes(ctx, fleet)
+	all, unread := nodes.Observe(ctx, sess.Workflow(), fleet)
 	if unread != nil {
 		all.Together, unread = nil, i18n.WithHint(unread, "run `salvor diagnose` to find out what is wrong")
 	}
@@ -156,7 +157,7 @@ If the node has also lost its etcd data, the etcd manifest is changed so that it
 cannot start an empty cluster. Run "salvor recover" afterwards.`,
 		Args: help.Args(cobra.ExactArgs(1)),
 	}, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
-		p, r.Files, err = r.PlanNodeRepair(ctx, r.Fleet, r.Args[0], r.Name)
+		p, r.Files, err = nodes.PlanRepair(ctx, r.Workflow, r.Fleet, r.Args[0], r.Name)
 		return p, err
 	})
 }

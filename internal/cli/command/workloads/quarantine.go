@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/aftercare"
 )
 
 func QuarantineCommand(sess *session.Session) *cobra.Command {
@@ -51,7 +52,7 @@ An OBJECT, named as in "salvor quarantine show", is reverted without these check
 "salvor rollback CASE" suspends again what was lifted.`,
 		Args: help.Args(cobra.MinimumNArgs(1)),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		return r.PlanLift(ctx, r.Fleet, r.Args, r.Name)
+		return aftercare.PlanLift(ctx, r.Workflow, r.Fleet, r.Args, r.Name)
 	}))
 	return c
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
+	"github.com/salvor-project/salvor/internal/workflow/aftercare"
 )
 
 // VolumesDocument lists the PVCs and volumes of a source.
@@ -98,7 +99,7 @@ the PVC on it. No pod may use the PVC in the meantime. Both disks are retained, 
 		if to.Handle == "" {
 			return plan.Plan{}, exit.Usagef("--to HANDLE is required: name the disk in the form that `salvor volumes` shows")
 		}
-		return r.PlanRebind(ctx, r.Fleet, r.Args[0], to, r.Name)
+		return aftercare.PlanRebind(ctx, r.Workflow, r.Fleet, r.Args[0], to, r.Name)
 	})
 	c.Flags().StringVar(&to.Handle, "to", "", "the new disk, as its driver identifies it: a volume handle or a path")
 	c.Flags().StringToStringVar(&to.Attributes, "attribute", nil, "CSI volume attribute to change, as `NAME=VALUE`")
@@ -112,7 +113,7 @@ func veleroCommand(sess *session.Session) *cobra.Command {
 	var from string
 	var run, webhooks bool
 	planner := func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		return r.PlanVelero(ctx, r.Fleet, r.Args, from, webhooks, r.Name)
+		return aftercare.PlanVelero(ctx, r.Workflow, r.Fleet, r.Args, from, webhooks, r.Name)
 	}
 	c := &cobra.Command{
 		Use:   "restore NAMESPACE …",

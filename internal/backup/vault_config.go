@@ -1,0 +1,26 @@
+package backup
+
+import (
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+)
+
+// OpenVault opens the vault of a configuration.
+func OpenVault(cfg cluster.Config, o Options) (*Vault, error) {
+	o.RPO, o.Home = time.Duration(cfg.Objectives.RPO), HomeOf(cfg)
+	if cfg.Backup != nil {
+		o.Bandwidth = int64(cfg.Backup.Bandwidth)
+	}
+	return Open(cfg.Vault, o)
+}
+
+// NoteTexts returns the message of each note.
+func NoteTexts(notes []catalog.Note) (out []i18n.Text) {
+	for _, n := range notes {
+		out = append(out, NoteText(n))
+	}
+	return out
+}

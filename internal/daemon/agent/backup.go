@@ -1,0 +1,204 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/target"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
+)
+
+// agentWork implements agent.Work: it takes backups, test-restores them and maintains the vault.
+type agentWork struct {
+	w   *workflow.Workflow
+	cfg cluster.Config
+
+	mu   sync.Mutex
+	text string // the vault's metrics, as of the last check
+	// replaced is true while an alert about a replaced cluster is unresolved.
+	replaced atomic.Bool
+}
+
+// canProve reports whether this agent test-restores its backups. That requires the private key,
+// and can be disabled in salvor.yaml.
+func (a *agentWork) canProve() bool {
+	v := a.cfg.Vault
+	return !a.cfg.Backup.Unproven && (v.Identity != "" || v.PassphraseFile != "" || v.Plain)
+}
+
+// Newest returns the creation time of the cluster's newest backup. If this agent can test-restore,
+// only proven backups count.
+func (a *agentWork) Newest(ctx context.Context) (time.Time, error) {
+	v, err := backup.OpenVault(a.cfg, backup.Options{})
+	if err != nil {
+		return time.Time{}, err
+	}
+	defer v.Close()
+	return v.Newest(ctx, a.identity(ctx), time.Now(), a.canProve())
+}
+
+// identity returns as much of the cluster's identity as can be read from its data.
+func (a *agentWork) identity(ctx context.Context) catalog.Cluster {
+	of, err := backups.Identity(ctx, a.w, a.cfg)
+	if err != nil {
+		a.w.Progress.Log("cannot fully identify the cluster: %v", err)
+	}
+	return of
+}
+
+// Backup takes a backup, test-restores it and maintains the vault. If a backup was taken since due
+// but never test-restored, for example because the agent was killed, Backup test-restores that one
+// instead of taking another.
+func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (Outcome, error) {
+	v, err := backup.OpenVault(a.cfg, backup.Options{Encrypt: true, Write: true, CacheFor: 24 * time.Hour})
+	if err != nil {
+		return Outcome{}, err
+	}
+	defer v.Close()
+	if !due.IsZero() && a.canProve() {
+		e, ok, err := v.Untested(ctx, a.identity(ctx), due, time.Now())
+		if err != nil {
+			return Outcome{}, err
+		}
+		if ok {
+			a.w.Progress.Log("backup %s was never test-restored; doing that now", e.Manifest.ID)
+			err = a.prove(ctx, v, e.Manifest.ID)
+			a.maintainVault(ctx, v)
+			return a.outcome(ctx, v, e.Manifest.ID, nil), err
+		}
+	}
+	done, err := backups.Take(ctx, a.w, v, a.cfg, fence)
+	if errors.Is(err, target.ErrFull) {
+		a.maintainVault(ctx, v) // pruning frees space for the next attempt
+	}
+	if err != nil {
+		return Outcome{}, err
+	}
+	id := done.Manifest.ID
+	for name, err := range done.Failed {
+		a.w.Progress.Log("backup %s has not been copied to target %s yet: %v", id, name, err)
+	}
+	for _, n := range done.Manifest.Missing {
+		a.w.Progress.Log("backup %s: %s", id, backup.NoteText(n))
+	}
+	a.alertIfReplaced(ctx, done.Manifest)
+	err = a.prove(ctx, v, id)
+	a.maintainVault(ctx, v)
+	return a.outcome(ctx, v, id, done.Failed), err
+}
+
+// outcome returns the targets that still lack a backup after maintenance, each with the reason.
+func (a *agentWork) outcome(ctx context.Context, v *backup.Vault, id string, failed map[string]error) Outcome {
+	newest, lacking, err := v.Lacking(ctx, a.identity(ctx), time.Now())
+	if err != nil || newest != id { // fall back on the uploads that failed
+		lacking = map[string]i18n.Text{}
+		for _, t := range v.Targets {
+			if failed[t.Name()] != nil && !t.Properties().Absent {
+				lacking[t.Name()] = i18n.Text{}
+			}
+		}
+	}
+	for name, why := range failed {
+		if _, is := lacking[name]; is {
+			lacking[name] = i18n.ErrorText(why)
+		}
+	}
+	return Outcome{Backup: id, Lacking: lacking}
+}
+
+// Lacking returns the targets that have no copy of the cluster's newest backup.
+func (a *agentWork) Lacking(ctx context.Context) (Outcome, error) {
+	v, err := backup.OpenVault(a.cfg, backup.Options{})
+	if err != nil {
+		return Outcome{}, err
+	}
+	defer v.Close()
+	id, lacking, err := v.Lacking(ctx, a.identity(ctx), time.Now())
+	return Outcome{Backup: id, Lacking: lacking}, err
+}
+
+// prove test-restores a new backup, if this host has the private key.
+func (a *agentWork) prove(ctx context.Context, v *backup.Vault, id string) error {
+	if !a.canProve() {
+		if !a.cfg.Backup.Unproven {
+			a.w.Progress.Log("backup %s was not test-restored, because this host has no private key; run `salvor vault prove` on a host that has it", id)
+		}
+		return nil
+	}
+	cat, err := v.List(ctx)
+	if err != nil {
+		return err
+	}
+	e, ok := cat.Find(id)
+	if !ok {
+		return i18n.Errorf("backup %s was written but is missing from the vault: a target has lost it", id)
+	}
+	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: backups.ScratchDir(a.cfg), Who: "agent on " + a.w.By, Say: a.w.Progress.Log})
+	if errors.Is(err, backup.ErrProof) {
+		var why []i18n.Text
+		for _, n := range proof.Notes {
+			why = append(why, backup.NoteText(n))
+		}
+		err = i18n.Errorf("%a: %s", err, i18n.Join(why, " "))
+	}
+	return err
+}
+
+// maintainVault makes missing copies, sets locks, prunes and collects garbage. Failures are logged,
+// show up in the vault's status, and are retried after the next backup.
+func (a *agentWork) maintainVault(ctx context.Context, v *backup.Vault) {
+	copied, err := v.CompleteKept(ctx, time.Now())
+	for _, c := range copied {
+		err = errors.Join(err, c.Err)
+	}
+	if err != nil {
+		a.w.Progress.Log("cannot make all missing copies: %v", err)
+	}
+	if err := v.LockKept(ctx, time.Now()); err != nil {
+		a.w.Progress.Log("cannot set retention locks: %v", err)
+	}
+	if _, dropped, err := v.Prune(ctx, v.Policy, false); err != nil {
+		a.w.Progress.Log("%v", err)
+	} else {
+		for _, d := range dropped {
+			if d.Err != nil {
+				a.w.Progress.Log("cannot prune backup %s from target %s: %v", d.Backup, d.Target, d.Err)
+			} else {
+				a.w.Progress.Log("pruned backup %s from target %s", d.Backup, d.Target)
+			}
+		}
+	}
+	if _, err := v.PruneLog(ctx, a.cfg.Cluster, time.Now(), false); err != nil {
+		a.w.Progress.Log("cannot prune the shipped log: %v", err)
+	}
+	if _, err := v.Collect(ctx); err != nil {
+		a.w.Progress.Log("clean up the vault: %v", err)
+	}
+	a.refreshMetrics(ctx, v)
+}
+
+// refreshMetrics updates the vault's metrics.
+func (a *agentWork) refreshMetrics(ctx context.Context, v *backup.Vault) {
+	s, err := v.Status(ctx, time.Now())
+	if err != nil {
+		a.w.Progress.Log("%v", err)
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.text = s.Metrics()
+}
+
+func (a *agentWork) metrics() string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.text
+}

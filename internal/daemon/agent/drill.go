@@ -1,0 +1,92 @@
+package agent
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/backup/drill"
+	"github.com/salvor-project/salvor/internal/base/cron"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
+	"github.com/salvor-project/salvor/internal/workflow/drills"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
+)
+
+// drillScheduler runs an agent's scheduled drills. Agents coordinate through the vault: a
+// scheduled run counts as done if the vault has a drill record from that time or later.
+type drillScheduler struct {
+	*agentWork
+	schedule cron.Schedule
+	// tried is the last scheduled time for which this agent attempted a drill.
+	tried time.Time
+	// broken is true after an alert that a drill could not be started.
+	broken bool
+	text   atomic.Value
+}
+
+// startDrills starts the scheduled drills, if salvor.yaml configures any. It returns a function
+// that renders their metrics and one that stops them.
+func (a *agentWork) startDrills(ctx context.Context) (text func() string, stop func()) {
+	d := &drillScheduler{agentWork: a}
+	d.text.Store(metrics.Drill(nil, 0))
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	var err error
+	if d.schedule, err = cron.Parse(a.cfg.Drill.Schedule); err == nil {
+		wg.Go(func() {
+			for more := true; more; more = wait.Sleep(ctx, min(slowInterval, time.Until(d.schedule.Next(time.Now().UTC())))) == nil {
+				if err := d.round(ctx); err != nil && ctx.Err() == nil && !d.broken {
+					d.broken = notify.Send(ctx, d.w, d.cfg, notify.Event{Event: "drill"}, i18n.New("drill.impossible", err))
+				}
+			}
+		})
+	}
+	return func() string { s, _ := d.text.Load().(string); return s }, func() { cancel(); wg.Wait() }
+}
+
+func (d *drillScheduler) round(ctx context.Context) error {
+	v, err := backup.OpenVault(d.cfg, backup.Options{Write: true})
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	due := d.schedule.Last(time.Now().UTC())
+	t, leaseErr := acquireLease(ctx, localConfig(d.cfg), "/salvor/drill", d.w.By, leaseTTL)
+	if leaseErr == nil {
+		defer func() { _ = t.End(ctx) }() // otherwise the lease expires
+	}
+	last, err := drills.History(ctx, d.w.Progress, v, d.cfg.Cluster, 1)
+	late := time.Since(due)
+	if len(last) > 0 {
+		late = time.Since(d.schedule.Next(last[0].At))
+	}
+	d.text.Store(metrics.Drill(last, late))
+	// Only the lease holder runs the drill. Failing to get the lease can also mean that etcd is
+	// unhealthy, which is a bad time for a drill.
+	if mine := leaseErr == nil; !mine || err != nil || late < 0 || due.Equal(d.tried) || time.Since(due) > time.Hour {
+		return err
+	}
+	d.tried = due
+	r, err := drills.Run(ctx, d.w, v, d.cfg, "")
+	if err != nil {
+		return err
+	}
+	err = drills.Save(ctx, d.w.Progress, v, d.cfg, &r)
+	d.text.Store(metrics.Drill([]drill.Record{r}, 0))
+	d.notifyDrill(ctx, r, d.broken || len(last) > 0 && len(last[0].Findings) > 0)
+	return err
+}
+
+func (d *drillScheduler) notifyDrill(ctx context.Context, r drill.Record, wasBad bool) {
+	d.broken = false
+	for _, f := range r.Findings {
+		notify.Send(ctx, d.w, d.cfg, notify.Event{Event: "drill", Backup: r.Backup}, f.Text)
+	}
+	if d.w.Progress.Log("drill of backup %s took %s; findings: %d", r.Backup, i18n.Took(r.RTO()), len(r.Findings)); wasBad && len(r.Findings) == 0 {
+		notify.Send(ctx, d.w, d.cfg, notify.Event{Event: "drill-recovery", Backup: r.Backup}, i18n.New("drill.passed"))
+	}
+}

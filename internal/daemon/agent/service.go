@@ -1,0 +1,119 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cron"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
+	"github.com/salvor-project/salvor/internal/workflow/progress"
+)
+
+// Run takes backups on the configured schedule until ctx is done, or a single backup if once
+// is set. rank is this agent's position among the cluster's agents. If it is negative, the index of
+// the local host is used.
+func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, rank int, once bool) error {
+	state := backups.AgentStateDir(cfg)
+	store, err := OpenDir(state)
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	work := &agentWork{w: w, cfg: cfg}
+	conf := Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: store, Log: w.Progress.Log, Rank: rank,
+		Acquire: func(ctx context.Context) (Lease, error) {
+			return acquireLease(ctx, localConfig(cfg), leaseKey, w.By, cmp.Or(w.LeaseTTL, leaseTTL))
+		}}
+	if conf.Rank < 0 {
+		conf.Rank = max(0, slices.IndexFunc(cfg.Hosts, isLocal))
+	}
+	conf.ReadAlerts, conf.WriteAlerts = readAlertState(localConfig(cfg)), writeAlertState(localConfig(cfg))
+	conf.Notify = agentWebhook(w.Progress, cfg)
+	if cfg.Backup.Schedule != "" {
+		if conf.Schedule, err = cron.Parse(cfg.Backup.Schedule); err != nil {
+			return err
+		}
+	}
+	one, err := New(conf)
+	if err != nil {
+		return err
+	}
+	if once {
+		if err := one.Once(ctx); !errors.Is(err, ErrTaken) {
+			return err
+		}
+		w.Progress.Log("another agent is already taking a backup")
+		return nil
+	}
+	logMetrics, stopShipping, err := shipLog(ctx, w, cfg, conf, one)
+	if err != nil {
+		return err
+	}
+	defer stopShipping()
+	seen, stopWatching, err := work.startWatch(ctx, state)
+	if err != nil {
+		return err
+	}
+	defer stopWatching()
+	drilled, stopDrilling := work.startDrills(ctx)
+	defer stopDrilling()
+	w.Progress.Log("backup schedule: %s (UTC); state directory: %s", cfg.Backup.Schedule, state)
+	return serveAgent(ctx, one, cfg.Backup.Listen, func() string { return work.metrics() + logMetrics() + seen() + drilled() })
+}
+
+// serveAgent runs an agent and, if listen is set, serves its health and metrics endpoints.
+func serveAgent(ctx context.Context, one *Agent, listen string, metrics func() string) error {
+	serving := make(chan error, 1)
+	if listen != "" {
+		go func() { serving <- Serve(ctx, listen, one.Handler(metrics)) }()
+	}
+	working, stop := context.WithCancel(ctx)
+	defer stop()
+	done := make(chan error, 1)
+	go func() { done <- one.Run(working) }()
+	select {
+	case err := <-serving: // without its health endpoint, the agent would be presumed dead
+		stop()
+		if runErr := <-done; !errors.Is(runErr, context.Canceled) {
+			err = errors.Join(err, runErr)
+		}
+		return err
+	case err := <-done:
+		if ctx.Err() != nil {
+			if listen != "" {
+				return <-serving // wait until the port is released, because a restart needs it
+			}
+			return nil // a requested shutdown
+		}
+		return err
+	}
+}
+
+// agentWebhook returns the webhook for backup events. A chat or alerting service shows the text
+// without the event name, so the text is expanded to a full sentence in the operator's language.
+func agentWebhook(out progress.Reporter, cfg cluster.Config) func(context.Context, notify.Event) error {
+	send := notify.Configured(cfg)
+	if send == nil || !notify.ForPeople(cfg) {
+		return send
+	}
+	return func(ctx context.Context, e notify.Event) error {
+		switch e.Event {
+		case "failure":
+			e.Text = i18n.New("watch.failure", e.Explain()).In(out.Lang)
+		case "recovery":
+			e.Text = i18n.New("watch.recovery").In(out.Lang)
+		case "target-failure":
+			e.Text = i18n.New("watch.target-failure", e.Target, e.Explain()).In(out.Lang)
+		case "target-recovery":
+			e.Text = i18n.New("watch.target-recovery", e.Target).In(out.Lang)
+		}
+		return send(ctx, e)
+	}
+}

@@ -1,0 +1,168 @@
+// Package healer is the self-healing service. It diagnoses the control plane periodically from one
+// of its hosts, and runs the repairs that engine/heal allows.
+package healer
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/engine/heal"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/certificates"
+	"github.com/salvor-project/salvor/internal/workflow/nodes"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
+)
+
+// healer monitors and repairs the control plane from one of its hosts.
+type healer struct {
+	w *workflow.Workflow
+	// whole is all of salvor.yaml. cfg is limited to the control plane hosts.
+	whole, cfg cluster.Config
+	me         string
+	stateDir   heal.Store
+	state      heal.State
+	streak     heal.Streak
+	// diagnosedAt is the time of the last full diagnosis.
+	diagnosedAt time.Time
+	// refused holds the load balancer changes that failed and must be retried, by host.
+	refused map[string]poolFailure
+	// alerted holds the message keys of the alerts sent since the cluster was last healthy.
+	alerted map[string]bool
+}
+
+// Run runs the self-healing loop on host me until ctx is done.
+func Run(ctx context.Context, w *workflow.Workflow, whole cluster.Config, me cluster.Host) error {
+	cfg := whole.ControlPlanes()
+	h := &healer{w: w, whole: whole, cfg: cfg, me: me.Name, stateDir: heal.StoreOf(me), alerted: map[string]bool{}, refused: map[string]poolFailure{}}
+	only, err := agent.OpenDir(filepath.Join(string(h.stateDir), "lock"))
+	if err != nil {
+		return err
+	}
+	defer only.Close()
+	status, err := h.stateDir.Status()
+	if err != nil {
+		return err
+	}
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	h.state, w.NoCanary = status.State, true
+	w.Progress.Log("self-healing started on %s; allowed repairs: %v", h.me, cfg.Heal.May)
+	for wait.Sleep(ctx, h.untilNextCheck()) == nil {
+		if h.stillHealthy(ctx, fleet) {
+			h.followPool(ctx)
+			continue
+		}
+		switch _, d := h.diagnose(ctx, fleet, observe.HashNone); {
+		case ctx.Err() != nil:
+		case d.Act && d.By == h.me:
+			h.repair(ctx, d.Need)
+		case d.Call.Key != "":
+			h.alertOnce(ctx, d.Call)
+		case h.state.Last.Healthy() && len(h.alerted) > 0 && notify.Send(ctx, h.w, cfg, notify.Critical("heal-recovery", ""), i18n.New("heal.over")):
+			clear(h.alerted)
+		}
+		h.followPool(ctx)
+	}
+	return nil
+}
+
+// untilNextCheck staggers the healers over the check interval. Simultaneous checks would add load
+// to a struggling cluster, and would not be independent observations.
+func (h *healer) untilNextCheck() time.Duration {
+	every, all := h.cfg.Heal.Every.Or(time.Minute), h.cfg.ClusterHosts()
+	offset := every / time.Duration(len(h.cfg.Hosts)) * time.Duration(slices.Index(all, h.me))
+	return every - (time.Duration(time.Now().UnixNano())+offset)%every
+}
+
+func (h *healer) alertOnce(ctx context.Context, why i18n.Text) {
+	if !h.alerted[why.Key] {
+		h.alerted[why.Key] = notify.Send(ctx, h.w, h.cfg, notify.Critical("heal", ""), i18n.New("heal.call", why))
+	}
+}
+
+func (h *healer) diagnose(ctx context.Context, fleet *rpc.Fleet, hashes observe.Hashes) (workflow.Observation, heal.Decision) {
+	seen := workflow.Observe(ctx, fleet, h.w.ObserveTimeout(), hashes)
+	h.diagnosedAt = time.Now()
+	probeUnreachable(ctx, h.cfg, seen.Facts.Hosts)
+	s, all := heal.Assess(seen.Facts, seen.Diagnosis, expiring(ctx, fleet)), fleet.Healers(ctx)
+	h.state.RecallSwitches(all)
+	s.Confer(h.cfg.Heal, h.me, all)
+	back := h.state.Remember(seen.Facts, seen.Diagnosis, h.me, &s)
+	var repairs []heal.Decision
+	for _, other := range all {
+		repairs = append(repairs, other.Value.Repairs...)
+	}
+	for _, host := range back {
+		if !heal.Joined(host, repairs) {
+			notify.Send(ctx, h.w, h.cfg, notify.Event{Event: "heal", Subject: host}, i18n.New("heal.returned", host))
+		}
+	}
+	if s.OtherRepairInProgress(all) {
+		h.streak = heal.Streak{}
+	}
+	if err := errors.Join(h.stateDir.Save(h.state), h.stateDir.AppendObservation(s)); err != nil {
+		s.Doubt = i18n.New("heal.failed", err)
+	}
+	return seen, h.streak.Decide(h.cfg.Heal, s, repairs)
+}
+
+// expiring returns the first host with certificates that are due for renewal, or "".
+func expiring(ctx context.Context, fleet *rpc.Fleet) string {
+	if due := certs.Decide(fleet.Certificates(ctx, workflow.DefaultTimeout), certificates.RenewWithin).Tasks; len(due) > 0 {
+		return due[0].Host
+	}
+	return ""
+}
+
+// stillHealthy is a cheap check that a healthy cluster has not changed. While it passes, the full
+// diagnosis runs only once an hour.
+func (h *healer) stillHealthy(ctx context.Context, fleet *rpc.Fleet) bool {
+	if !h.state.Last.Healthy() || len(h.alerted) > 0 || time.Since(h.diagnosedAt) > time.Hour {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, h.w.ObserveTimeout())
+	defer cancel()
+	leaders := map[cluster.ID]bool{}
+	for _, m := range h.cfg.Members {
+		at, _ := fleet.Host(m.Host) // the host comes from the configuration
+		live, _ := at.Live(ctx, h.cfg, m.Name)
+		if leaders[live.Value.Leader] = true; !live.Value.Linearizable.Value || len(live.Value.Alarms.Value) > 0 || len(leaders) > 1 ||
+			live.Value.Term != h.state.Last.Term { // a member may have come back with different data
+			return false
+		}
+	}
+	all := fleet.Healers(ctx)
+	h.state.RecallSwitches(all)
+	for _, other := range all {
+		if other.Value.Abandoned() {
+			return false
+		}
+	}
+	h.state.Last.At = time.Now()
+	return expiring(ctx, fleet) == "" && h.stateDir.Save(h.state) == nil && h.stateDir.AppendObservation(h.state.Last) == nil
+}
+
+// probeUnreachable records which ports of each unreachable host show any sign of life, including a
+// refused connection. It may be only sshd that is down.
+func probeUnreachable(ctx context.Context, cfg cluster.Config, hosts []cluster.HostFacts) {
+	for i, f := range hosts {
+		if h, _ := cfg.Host(f.Name); !f.Reached.OK {
+			hosts[i].Heard = slices.Sorted(maps.Keys(nodehealth.Probe(ctx, nodes.Ports(cfg, h))))
+		}
+	}
+}

@@ -1,0 +1,60 @@
+// Package aftercare plans what follows a restore of old data: lifting the quarantine, binding a
+// claim to another disk, and restoring namespaces with Velero.
+package aftercare
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// PlanLift plans lifting the named parts of a quarantine.
+func PlanLift(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, names []string, caseName string) (plan.Plan, error) {
+	in, h, err := w.LiveInventory(ctx, fleet)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	all, notes, err := quarantine.Lift(in, names, time.Now())
+	switch {
+	case err != nil:
+		return plan.Plan{}, workflow.Usage(err)
+	case len(all) == 0 && len(notes) > 0:
+		return plan.Plan{}, i18n.Errorf("%w: %s", plan.ErrRefused, notes[0])
+	}
+	return plan.Lift(fleet.Config, h.Name, all, controllerLeaderHosts(fleet.Config, in), caseName, workflow.LimitNotes(notes))
+}
+
+// controllerLeaderHosts returns the host of the leading controller manager, whose lease identity is
+// HOSTNAME_UUID. If no host matches, it returns all hosts that run one.
+func controllerLeaderHosts(cfg cluster.Config, in *inventory.Inventory) (hosts []string) {
+	i := slices.IndexFunc(in.Leases, func(l inventory.Lease) bool { return l.ID() == "kube-system/kube-controller-manager" })
+	for _, n := range cfg.Kubernetes.Nodes {
+		switch h, _ := cfg.Host(n.Host); {
+		case i < 0 || h.Gone || n.ControllerManager == (cluster.Component{}):
+		case strings.HasPrefix(strings.ToLower(in.Leases[i].Holder), n.NodeName()+"_"):
+			return []string{n.Host}
+		default:
+			hosts = append(hosts, n.Host)
+		}
+	}
+	return hosts
+}
+
+// CheckLifted returns an error if any of the waves is still in quarantine.
+func CheckLifted(in *inventory.Inventory, waves ...quarantine.Wave) error {
+	for _, h := range quarantine.StatusOf(in, time.Now()).Waves {
+		if slices.Contains(waves, h.Wave) {
+			return i18n.Errorf("%s is in quarantine: run `salvor quarantine lift %[1]s` first", h.Wave)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,48 @@
+package aftercare
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/repair/volumes"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// PlanRebind makes the plan that binds a PVC to another disk.
+func PlanRebind(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, id string, to volumes.Disk, caseName string) (plan.Plan, error) {
+	in, h, err := w.LiveInventory(ctx, fleet)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	c, v, err := volumes.Bound(in, id, to)
+	if err = cmp.Or(err, CheckLifted(in, quarantine.Storage)); err != nil {
+		return plan.Plan{}, i18n.Errorf("%w: %w", plan.ErrRefused, err)
+	}
+	claim, err := h.Get(ctx, fleet.Config, c.Path())
+	volume, failed := h.Get(ctx, fleet.Config, v.Path())
+	if claim == nil || volume == nil {
+		return plan.Plan{}, cmp.Or(err, failed, workflow.ErrStale)
+	}
+	edits, err := volumes.Rebind(c, v, claim, volume, to, caseName)
+	if err != nil {
+		return plan.Plan{}, workflow.Usage(err)
+	}
+	return plan.Rebind(fleet.Config, h.Name, edits, caseName)
+}
+
+// PlanVelero makes the plan that restores namespaces with Velero.
+func PlanVelero(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, namespaces []string, from string, webhooks bool, caseName string) (plan.Plan, error) {
+	in, h, err := w.LiveInventory(ctx, fleet)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	edits, notes, err := volumes.Restores(in, namespaces, from, caseName, webhooks)
+	if err = cmp.Or(err, CheckLifted(in, quarantine.Storage, quarantine.Operators)); err != nil {
+		return plan.Plan{}, i18n.Errorf("%w: %w", plan.ErrRefused, err)
+	}
+	return plan.VeleroRestore(fleet.Config, h.Name, edits, caseName, notes)
+}

@@ -1,0 +1,62 @@
+package backups
+
+import (
+	"context"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Guard ensures that a proven backup exists. It takes and test-restores a new one, unless the vault
+// has one that is no older than within.
+func Guard(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster.Config, within time.Duration) error {
+	if within > 0 {
+		if ok, err := recentEnough(ctx, w, v, cfg, within); ok || err != nil {
+			return err
+		}
+	}
+	if _, err := v.Identities(); err != nil {
+		return i18n.Errorf("cannot test-restore a backup on this host: %w", err) // fail before taking one
+	}
+	done, err := Take(ctx, w, v, cfg, nil)
+	if err != nil {
+		return err
+	}
+	for _, n := range done.Manifest.Missing {
+		w.Progress.Print("warning: %s", backup.NoteText(n))
+	}
+	e, err := Find(ctx, v, done)
+	if err != nil {
+		return err
+	}
+	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: ScratchDir(cfg), Who: w.By, Say: w.Progress.Remark})
+	if err != nil {
+		return i18n.Errorf("%w: %w", workflow.ErrUnproven, err)
+	}
+	w.Progress.Print("backup %s passed its test restore up to level L%d", proof.Backup, proof.Level)
+	return nil
+}
+
+// recentEnough reports whether the current cluster has a proven backup that is no older than within.
+func recentEnough(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster.Config, within time.Duration) (bool, error) {
+	of, err := Identity(ctx, w, cfg)
+	if err != nil {
+		w.Progress.Print("ignoring earlier backups: %v", err)
+		return false, ctx.Err()
+	}
+	cat, err := v.ListOwn(ctx)
+	if err != nil {
+		return false, err
+	}
+	for _, e := range cat.Entries {
+		old := time.Since(e.Manifest.Created)
+		if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && e.Recoverable() && backup.BelongsTo(e.Manifest, of) && old >= 0 && old <= within {
+			w.Progress.Print("backup %s is %s old and was test-restored at %s", e.Manifest.ID, i18n.Ago(old), proof.When.Format(time.RFC3339))
+			return true, nil
+		}
+	}
+	return false, nil
+}

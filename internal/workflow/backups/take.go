@@ -1,0 +1,77 @@
+// Package backups takes backups, guards a risky change with a proven one, and stores the runbook.
+// The schedule is in daemon/agent.
+package backups
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Identity reads the cluster's identity from its data.
+func Identity(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (catalog.Cluster, error) {
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return catalog.Cluster{Name: cfg.Cluster}, err
+	}
+	defer fleet.Close()
+	return backup.Identity(ctx, fleet)
+}
+
+// Find returns the catalog entry of a backup that was just taken.
+func Find(ctx context.Context, v *backup.Vault, done backup.Done) (catalog.Entry, error) {
+	cat, err := v.List(ctx)
+	if err != nil {
+		return catalog.Entry{}, err
+	}
+	e, ok := cat.Find(done.Manifest.ID)
+	if !ok {
+		return e, i18n.Errorf("%w: backup %s was written but is missing from the vault", workflow.ErrUnproven, done.Manifest.ID)
+	}
+	return e, nil
+}
+
+// ScratchDir returns the directory for test restores. The default is below the agent's state
+// directory, because the system's temporary directory may be in memory. If that cannot be created,
+// ScratchDir returns "", which stands for the temporary directory.
+func ScratchDir(cfg cluster.Config) string {
+	if cfg.Backup != nil && cfg.Backup.Scratch != "" {
+		return backup.Expand(cfg.Backup.Scratch)
+	}
+	if len(cfg.Hosts) == 0 {
+		return ""
+	}
+	dir := filepath.Join(AgentStateDir(cfg), "scratch")
+	if err := durable.MakeDir(dir); err != nil {
+		return ""
+	}
+	return dir
+}
+
+// AgentStateDir returns the agent's state directory.
+func AgentStateDir(cfg cluster.Config) string {
+	if cfg.Backup != nil && cfg.Backup.StateDir != "" {
+		return backup.Expand(cfg.Backup.StateDir)
+	}
+	return filepath.Join(cfg.Hosts[0].StatePath(), "agent")
+}
+
+// Take takes one backup.
+func Take(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster.Config, fence backup.Fence) (backup.Done, error) {
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return backup.Done{}, err
+	}
+	defer fleet.Close()
+	done, err := backup.Job{Vault: v, Fleet: fleet, Version: w.Version, Fence: fence, NewCluster: w.NewCluster, Say: w.Progress.Remark}.Run(ctx)
+	if err == nil && cfg.Runbook.Keep {
+		storeRunbook(ctx, w.Progress, v, fleet)
+	}
+	return done, err
+}

@@ -1,0 +1,68 @@
+// Package balancer reads the pools of the load balancers, and works out the changes that route them
+// to the API servers.
+package balancer
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net"
+	"net/url"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/haproxy"
+)
+
+// Pools returns the changes that make the load balancers route to exactly the fleet's API servers.
+func Pools(ctx context.Context, fleet *rpc.Fleet) (plan.Pools, error) {
+	cfg, pools := fleet.Config, plan.Pools{}
+	var want []haproxy.Server
+	for _, n := range cfg.APIServers() {
+		if !slices.Contains(cfg.ClusterHosts(), n.Host) {
+			continue
+		}
+		server, err := ServerOf(n, cfg.IsRemote(n.Host))
+		if err != nil {
+			return nil, err
+		}
+		want = append(want, server)
+	}
+	if len(want) == 0 {
+		return nil, i18n.Errorf("salvor.yaml has no API server")
+	}
+	for _, h := range fleet.Hosts() {
+		if h.Gone || !slices.Contains(cfg.Balancer.Hosts, h.Name) {
+			continue
+		}
+		now, err := PoolOn(ctx, h, cfg)
+		if err != nil {
+			return nil, i18n.Errorf("read the load balancer's pool: %w", err)
+		}
+		if next := haproxy.For(now.Servers, want); !slices.Equal(now.Servers, next) {
+			pools[h.Name] = action.SetPool{From: now.Servers, To: next}
+		}
+	}
+	return pools, nil
+}
+
+// ServerOf returns the pool entry for a node's API server. If distant is set, loopback addresses
+// are rejected.
+func ServerOf(n cluster.Node, distant bool) (haproxy.Server, error) {
+	u, err := url.Parse(n.API)
+	if err != nil || u.Host == "" || distant && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()) {
+		return haproxy.Server{}, i18n.Errorf("the api of %s in salvor.yaml, %q, is not reachable from other hosts", n.Host, n.API)
+	}
+	return haproxy.Server{Name: n.Host, Address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))}, nil
+}
+
+// PoolOn reads the pool of the load balancer on a host.
+func PoolOn(ctx context.Context, h *rpc.Host, cfg cluster.Config) (found action.Pool, err error) {
+	_, raw, err := h.Done(ctx, cfg, "", action.SetPool{})
+	err = cmp.Or(err, json.Unmarshal(raw, &found))
+	return found, err
+}

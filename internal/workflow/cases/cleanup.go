@@ -1,0 +1,143 @@
+package cases
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/progress"
+)
+
+// PlanCleanup plans the deletion of everything that a case moved aside. It refuses if the case has
+// not passed verification, or if the cluster no longer does.
+func PlanCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) (plan.Plan, error) {
+	var v casefile.Verdict
+	if err := caseDir.Read(casefile.VerdictFile, &v); err != nil || !v.Passed {
+		return plan.Plan{}, i18n.WithHint(i18n.Errorf("case %s has not passed verification, so nothing was deleted", caseDir.Name()), "run `salvor verify %s` to verify it again", caseDir.Dir)
+	}
+	if err := verifyBeforeCleanup(ctx, fleet, caseDir, p); err != nil {
+		return plan.Plan{}, err
+	}
+	name, err := followUpName(caseDir, "cleanup")
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	return plan.Cleanup(p, plan.Choices{Case: name})
+}
+
+// verifyBeforeCleanup verifies the case again before anything is deleted. The stored verdict may
+// be old, and the case may since have been rolled back in whole or in part. Failed checks of nodes,
+// endpoints and the load balancer are ignored, because they say nothing about the data.
+func verifyBeforeCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) error {
+	if p.Task != "" {
+		return nil // a task only moves copies aside, and later plans may have changed its files
+	}
+	v, err := workflow.VerifyUntilPassed(ctx, fleet, caseDir, p, workflow.SteadyTimeout)
+	switch {
+	case err != nil:
+		return err
+	case !v.Passed && !workflow.FailsOnly(v, "nodes", "endpoints", "load-balancer"):
+		return i18n.WithHint(i18n.Errorf("%w, so nothing was deleted", workflow.ErrVerdict), "`salvor verify %s` shows the failed checks; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
+	}
+	return nil
+}
+
+// Unstarted is a case whose plan never ran, for example because it was declined.
+type Unstarted struct {
+	casefile.Directory
+	Config   cluster.Config
+	scenario diagnose.Scenario
+	missing  error // set if the case directory does not exist here
+}
+
+// OpenUnstarted opens a case whose plan never ran. ok is false if it has been started. A case
+// without a local directory counts as unstarted, because it may have left a backup on a host.
+func OpenUnstarted(w *workflow.Workflow, arg string) (c Unstarted, ok bool, err error) {
+	caseDir, err := Open(w, arg)
+	if errors.Is(err, fs.ErrNotExist) {
+		cfg, lerr := w.Config()
+		return Unstarted{Directory: casefile.Directory{Dir: filepath.Join(w.Cases, filepath.Base(arg))}, Config: cfg, missing: err}, lerr == nil, errors.Join(err, lerr)
+	}
+	if err != nil {
+		return Unstarted{}, false, err
+	}
+	entries, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
+	if err != nil || casefile.Begun(entries) {
+		return Unstarted{}, false, err
+	}
+	all, err := caseDir.Load()
+	switch {
+	case err != nil:
+		return Unstarted{}, false, err
+	case all.Plan != nil:
+		return Unstarted{caseDir, all.Plan.Config, all.Plan.Scenario, nil}, all.Plan.Undoes == "", nil
+	case all.Facts != nil && all.Diagnosis != nil:
+		return Unstarted{caseDir, all.Facts.Config, all.Diagnosis.Scenario, nil}, true, nil
+	}
+	return Unstarted{}, false, nil
+}
+
+// PlanForget plans the removal of the backups that were fetched for an unstarted case. No
+// verification is needed, since the case changed nothing.
+func PlanForget(ctx context.Context, out progress.Reporter, fleet *rpc.Fleet, c Unstarted) (plan.Plan, error) {
+	away, err := unreachableHosts(ctx, fleet)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	at := fetchedBackups(ctx, fleet)[c.Name()]
+	if len(at) == 0 {
+		err := c.missing
+		if err == nil {
+			err = i18n.WithHint(i18n.Errorf("case %s has nothing to clean up: it never ran, and no backup was fetched for it", c.Name()), "`salvor cases` lists all cases")
+		}
+		for _, name := range slices.Sorted(maps.Keys(away)) {
+			out.Print("host %s is unreachable and may still hold files of this case: %v", name, away[name])
+		}
+		return plan.Plan{}, err
+	}
+	if err := checkUnstarted(ctx, fleet, c.Name(), at); err != nil {
+		return plan.Plan{}, err
+	}
+	name, err := followUpName(c.Directory, "cleanup")
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	return plan.DiscardFetched(c.Config, c.Name(), c.scenario, at, plan.Choices{Case: name})
+}
+
+// checkUnstarted checks the case's mirrors on the hosts. If another coordinator has started the
+// case, it still needs the fetched backups.
+func checkUnstarted(ctx context.Context, fleet *rpc.Fleet, name string, at map[string]string) error {
+	for _, host := range slices.Sorted(maps.Keys(at)) {
+		h, err := fleet.Host(host)
+		if err != nil {
+			return err
+		}
+		client, err := h.Client(ctx)
+		if err != nil {
+			return err
+		}
+		b, err := client.GetCase(ctx, name, casefile.JournalFile)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return i18n.Errorf("check whether case %s was started: %w", name, err)
+		}
+		if entries, err := casefile.ParseJournal(b); err != nil || casefile.Begun(entries) {
+			return i18n.WithHint(errors.Join(i18n.Errorf("case %s was started from another host, according to the mirror on %s, so nothing was deleted", name, host), err),
+				"continue it with `salvor resume %s`", name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,139 @@
+package cases
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Line summarizes one case.
+type Line struct {
+	Name string `json:"name"`
+	// Where is the case directory, or "mirror on" followed by the hosts that have a mirror of it.
+	Where    string `json:"where"`
+	Scenario string `json:"scenario,omitempty"`
+	// State is the progress of the case, or "unreadable". If a host could not be queried, Name is
+	// "?" and State is the error.
+	State string `json:"state"`
+	// Fetched lists the hosts that hold a backup fetched for this case.
+	Fetched []string `json:"fetched,omitempty"`
+	// Mirrors lists the hosts that Where names. It is empty for a local case.
+	Mirrors []string `json:"-"`
+	// Err is the error that State holds if a host could not be queried.
+	Err error `json:"-"`
+
+	// cluster is the name of the cluster that the case's plan is for.
+	cluster string
+}
+
+// List lists the local cases. If salvor.yaml can be read, it adds the cases for which a host
+// has a mirror or a fetched backup.
+func List(ctx context.Context, w *workflow.Workflow) ([]Line, error) {
+	lines, err := localCases(w.Cases)
+	if err != nil {
+		return nil, err
+	}
+	cfg, err := w.Config()
+	if errors.Is(err, fs.ErrNotExist) {
+		return lines, nil
+	}
+	if err != nil {
+		w.Progress.Print("cannot list the case mirrors on the hosts: %v", err)
+		return lines, nil
+	}
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return nil, err
+	}
+	defer fleet.Close()
+	lines = append(lines, mirrors(ctx, fleet.Hosts())...)
+	return withFetched(lines, fetchedBackups(ctx, fleet)), nil
+}
+
+func localCases(parent string) ([]Line, error) {
+	entries, err := os.ReadDir(parent)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var out []Line
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), partialCasePrefix) {
+			continue // a fetch that was interrupted
+		}
+		caseDir, err := casefile.Open(filepath.Join(parent, e.Name()))
+		if errors.Is(err, casefile.ErrFormat) {
+			out = append(out, Line{Name: e.Name(), Where: filepath.Join(parent, e.Name()), State: "unreadable"})
+			continue
+		}
+		if err != nil {
+			continue // not a case
+		}
+		c, err := caseDir.Load()
+		if err != nil {
+			out = append(out, Line{Name: e.Name(), Where: caseDir.Dir, State: "unreadable"})
+			continue
+		}
+		l := Line{Name: c.Name, Where: caseDir.Dir, State: stateOf(c)}
+		if c.Plan != nil {
+			l.Scenario, l.cluster = cmp.Or(string(c.Plan.Task), string(c.Plan.Scenario)), c.Plan.Config.Cluster
+		} else if c.Diagnosis != nil {
+			l.Scenario = string(c.Diagnosis.Scenario)
+		}
+		out = append(out, l)
+	}
+	return markRolledBack(out), nil
+}
+
+// The states of a case.
+const (
+	stateFetched     = "fetched"     // only a fetched backup remains
+	stateSeen        = "seen"        // observed, but there is no plan
+	statePlanned     = "planned"     // the plan has not been started
+	stateInterrupted = "interrupted" // the run did not finish, or failed
+	stateDone        = "done"        // finished, without a verdict
+	stateUnproven    = "not proven"  // verification failed
+	statePassed      = "passed"      // verification passed
+	stateRolledBack  = "rolled back" // by another case
+)
+
+// stateOf returns the state of a case.
+func stateOf(c casefile.Case) string {
+	switch {
+	case c.Verdict != nil && c.Verdict.Passed:
+		return statePassed
+	case c.Verdict != nil:
+		return stateUnproven
+	case c.Plan == nil:
+		return stateSeen
+	case !casefile.Begun(c.Journal):
+		return statePlanned
+	}
+	if casefile.Ended(c.Journal) {
+		return stateDone
+	}
+	return stateInterrupted
+}
+
+// markRolledBack marks the cases that another case in the list has rolled back, so that they are
+// not resumed.
+func markRolledBack(lines []Line) []Line {
+	for i, l := range lines {
+		if slices.ContainsFunc(lines, func(o Line) bool {
+			return o.State == stateDone && strings.HasPrefix(o.Name, rollbackPrefix(l.Name))
+		}) {
+			lines[i].State = stateRolledBack
+		}
+	}
+	return lines
+}

@@ -1,0 +1,147 @@
+package cases
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// mirrors lists the cases mirrored on the hosts, one line per case. A host that cannot be queried
+// gets a line of its own, with the error.
+func mirrors(ctx context.Context, hosts []*rpc.Host) []Line {
+	found := make([][]Line, len(hosts))
+	errs := make([]error, len(hosts))
+	var wg sync.WaitGroup
+	for i, h := range hosts {
+		wg.Go(func() { found[i], errs[i] = mirrorsOn(ctx, h) })
+	}
+	wg.Wait()
+	var out []Line
+	kept := map[string][]string{}
+	for i, h := range hosts {
+		if errs[i] != nil {
+			out = append(out, Line{Name: "?", Where: h.Name, State: errs[i].Error(), Err: errs[i]})
+			continue
+		}
+		for _, l := range found[i] {
+			if kept[l.Name] = append(kept[l.Name], h.Name); len(kept[l.Name]) == 1 {
+				out = append(out, l)
+				continue
+			}
+			i := slices.IndexFunc(out, func(o Line) bool { return o.Name == l.Name })
+			if stateRank(l.State) > stateRank(out[i].State) {
+				out[i].State = l.State // this mirror has more of the journal
+			}
+		}
+	}
+	for i, l := range out {
+		if on := kept[l.Name]; len(on) > 0 {
+			out[i].Where, out[i].Mirrors = "mirror on "+strings.Join(on, ", "), on
+		}
+	}
+	return markRolledBack(out)
+}
+
+// stateRank orders case states by progress, to compare the mirrors of one case.
+func stateRank(state string) int {
+	return slices.Index([]string{stateSeen, statePlanned, stateInterrupted, stateDone}, state)
+}
+
+func mirrorsOn(ctx context.Context, h *rpc.Host) ([]Line, error) {
+	client, err := h.Client(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := client.ListCases(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var out []Line
+	for _, i := range all {
+		l := Line{Name: i.Case}
+		c := casefile.Case{Name: i.Case}
+		if b, err := client.GetCase(ctx, i.Case, casefile.PlanFile); err == nil {
+			var p plan.Plan
+			if json.Unmarshal(b, &p) == nil {
+				c.Plan, l.Scenario = &p, cmp.Or(string(p.Task), string(p.Scenario))
+			}
+		}
+		if b, err := client.GetCase(ctx, i.Case, casefile.JournalFile); err == nil {
+			c.Journal, _ = casefile.ParseJournal(b) // an unreadable journal counts as not started
+		}
+		l.State = stateOf(c)
+		out = append(out, l)
+	}
+	return out, nil
+}
+
+// interruptedCase finds the single interrupted case, locally or else on the hosts. from is the host
+// whose mirror must be fetched, or "" for a local case.
+func interruptedCase(ctx context.Context, w *workflow.Workflow) (name, from string, err error) {
+	lines, err := localCases(w.Cases)
+	if err != nil {
+		return "", "", err
+	}
+	if cfg, err := w.Config(); err == nil { // ignore the cases of other clusters
+		lines = slices.DeleteFunc(lines, func(l Line) bool { return l.cluster != "" && l.cluster != cfg.Cluster })
+	}
+	if name, err = onlyInterrupted(lines); name != "" || err != nil {
+		return name, "", err
+	}
+	return mirroredCase(ctx, w, "")
+}
+
+// mirroredCase finds the named case on the hosts, or the interrupted one if name is empty.
+func mirroredCase(ctx context.Context, w *workflow.Workflow, name string) (found, from string, err error) {
+	cfg, err := w.Config()
+	if err != nil {
+		return "", "", err
+	}
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return "", "", err
+	}
+	defer fleet.Close()
+	lines := mirrors(ctx, fleet.Hosts())
+	if name != "" {
+		lines = slices.DeleteFunc(lines, func(l Line) bool { return l.Name != name })
+		for i := range lines {
+			lines[i].State = stateInterrupted // a named case is accepted in any state
+		}
+	}
+	if found, err = onlyInterrupted(lines); err != nil {
+		return "", "", err
+	}
+	if found == "" {
+		return "", "", i18n.WithHint(i18n.Errorf("no interrupted case found, locally or on any host"), "`salvor cases` lists all cases; `salvor recover` starts a new one")
+	}
+	i := slices.IndexFunc(lines, func(l Line) bool { return l.Name == found })
+	return found, lines[i].Mirrors[0], nil
+}
+
+// onlyInterrupted returns the interrupted case in a list, or "" if there is none. It fails if there
+// are several.
+func onlyInterrupted(lines []Line) (string, error) {
+	var names []string
+	for _, l := range lines {
+		if l.State == stateInterrupted {
+			names = append(names, l.Name)
+		}
+	}
+	switch len(names) {
+	case 0:
+		return "", nil
+	case 1:
+		return names[0], nil
+	}
+	return "", i18n.WithHint(workflow.Usage(i18n.Errorf("%d cases were interrupted: %s", len(names), strings.Join(names, ", "))), "specify one, for example `salvor resume %s`", names[len(names)-1])
+}

@@ -1,0 +1,88 @@
+package cases
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"sync"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// ToResume returns the name of the case to resume, and fetches it from a host's mirror if it is
+// not stored locally. An empty name selects the interrupted case. from selects the host.
+func ToResume(ctx context.Context, w *workflow.Workflow, name, from string) (string, error) {
+	var err error
+	switch _, missing := Open(w, name); {
+	case name == "" && from != "":
+		return "", workflow.Usage(i18n.Errorf("--from needs the name of a case: `salvor cases` lists them"))
+	case name == "":
+		name, from, err = interruptedCase(ctx, w)
+	case from == "" && errors.Is(missing, fs.ErrNotExist) && filepath.Base(name) == name:
+		if _, from, err = mirroredCase(ctx, w, name); err != nil {
+			return "", errors.Join(missing, err)
+		}
+	}
+	if err != nil || from == "" {
+		return name, err
+	}
+	w.Progress.Print("case %s: using the mirror on %s", name, from)
+	return name, fetchCase(ctx, w, from, name)
+}
+
+// SyncJournal replaces the local journal with the longest one that any host has for the case. The
+// local one may come from a mirror that missed some, or nearly all, of the entries.
+func SyncJournal(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) error {
+	path := caseDir.Path(casefile.JournalFile)
+	own, err := casefile.ReadJournal(path)
+	if err != nil {
+		return err
+	}
+	longest, best := lastSeq(own), []byte(nil)
+	for _, b := range journalsOf(ctx, fleet, caseDir.Name(), p.Hosts()) {
+		entries, err := casefile.ParseJournal(b)
+		if err == nil && lastSeq(entries) > longest && entries[0].Plan == p.ID {
+			longest, best = lastSeq(entries), b
+		}
+	}
+	if best == nil {
+		return nil
+	}
+	return caseDir.WriteBytes(casefile.JournalFile, best)
+}
+
+// journalsOf fetches a case's journal from each host concurrently. The entry is nil for a host that
+// has none or is unreachable. The run itself reports unreachable hosts.
+func journalsOf(ctx context.Context, fleet *rpc.Fleet, name string, hosts []string) [][]byte {
+	out := make([][]byte, len(hosts))
+	var wg sync.WaitGroup
+	for i, host := range hosts {
+		wg.Go(func() {
+			h, err := fleet.Host(host)
+			if err != nil {
+				return
+			}
+			client, err := h.Client(ctx)
+			if err != nil {
+				return
+			}
+			if b, err := client.GetCase(ctx, name, casefile.JournalFile); err == nil {
+				out[i] = b
+			}
+		})
+	}
+	wg.Wait()
+	return out
+}
+
+func lastSeq(entries []casefile.Entry) int64 {
+	if len(entries) == 0 {
+		return 0
+	}
+	return entries[len(entries)-1].Seq
+}

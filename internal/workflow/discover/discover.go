@@ -1,0 +1,62 @@
+// Package discover finds out what runs on a set of hosts and which cluster they hold, for `salvor
+// init`.
+package discover
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// Survey discovers what runs on the given hosts, and then on the other hosts that they refer to.
+func Survey(ctx context.Context, w *workflow.Workflow, next []cluster.Host, o config.Options) []config.Surveyed {
+	var all []config.Surveyed
+	for len(next) > 0 {
+		all = append(all, surveyAll(ctx, w, next, o)...)
+		next = config.Unsurveyed(all)
+	}
+	return all
+}
+
+// surveyAll surveys hosts concurrently.
+func surveyAll(ctx context.Context, w *workflow.Workflow, hosts []cluster.Host, o config.Options) []config.Surveyed {
+	out := make([]config.Surveyed, len(hosts))
+	var wg sync.WaitGroup
+	for i, h := range hosts {
+		out[i] = config.Surveyed{Host: h}
+		h.Name = h.Address // until the host reports its name
+		t, err := w.Transport(h)
+		if err != nil {
+			out[i].Err = err
+			continue
+		}
+		wg.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, workflow.SurveyTimeout)
+			defer cancel()
+			machine := rpc.New(h, t, w.Version)
+			defer machine.Close()
+			out[i].Found, out[i].Err = machine.Survey(ctx, o)
+		})
+	}
+	wg.Wait()
+	return out
+}
+
+// Identify observes a cluster for `salvor init`. It returns the identity that the members hold,
+// and the observation. Hosts that did not respond during discovery are not waited for again.
+func Identify(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (cluster.RecordedIdentity, workflow.Observation, error) {
+	cfg.Snapshots, cfg.Hosts = nil, slices.DeleteFunc(slices.Clone(cfg.Hosts), func(h cluster.Host) bool { return h.Assumed })
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return cluster.RecordedIdentity{}, workflow.Observation{}, err
+	}
+	defer fleet.Close()
+	s := w.ObserveWithIdentity(ctx, fleet)
+	return diagnose.FoundIdentity(s.Facts), s, ctx.Err()
+}

@@ -1,0 +1,162 @@
+// Package drills restores a backup into a throwaway control plane, and keeps the records of these
+// drills in the vault.
+package drills
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"math"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/backup/drill"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
+	"github.com/salvor-project/salvor/internal/workflow/fetch"
+	"github.com/salvor-project/salvor/internal/workflow/progress"
+)
+
+// Run restores a backup into a throwaway control plane on this host. If id is empty, it uses the
+// newest backup and replays the shipped log on it, as a recovery would. An error means that the
+// drill could not be attempted. Failures during the drill are in the record.
+func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster.Config, id string) (r drill.Record, err error) {
+	n, _ := cfg.Node(cfg.LocalHost().Name)
+	programs, err := drill.Binaries(backup.Expand(cfg.Drill.Programs), n)
+	if err != nil {
+		return r, err
+	}
+	c, err := newestBackup(ctx, v, cfg.Cluster, id)
+	if err != nil {
+		return r, err
+	}
+	r = drill.Record{Cluster: cfg.Cluster, Backup: c.ID, At: time.Now().UTC(), RPO: c.Age.Round(time.Second).Seconds(), Bytes: c.Bytes}
+	r.Machine, _ = os.Hostname() // only used to decide which timings are comparable
+	below := cmp.Or(backups.ScratchDir(cfg), os.TempDir())
+	dir, done, err := durable.MakeTempDir(below, "salvor-drill-")
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, done()) }()
+	_, noKey := v.Identities()
+	withLog, room := id == "" && cfg.Vault.Log.Every > 0, c.Bytes
+	if withLog {
+		room *= 3
+	}
+	if err := cmp.Or(noKey, drill.CheckMemory(c.Bytes), durable.CheckFreeSpace(below, room+256<<20)); err != nil {
+		return r, err
+	}
+	w.Progress.Print("%s", i18n.New("drill.begins", c.ID))
+	o := drill.Spec{Dir: dir, Token: productionToken(ctx, w, cfg)}
+	var image string
+	if withLog {
+		image = replayCopy(ctx, w.Progress, v, c, dir, &r)
+	}
+	if r.Succeeded() && r.Try("restore", func() error { return restoreCopy(ctx, v, c, image, &o) }) {
+		err = r.Run(ctx, o, programs)
+	}
+	return r, cmp.Or(ctx.Err(), err)
+}
+
+// replayCopy replays the shipped log on a backup and returns the resulting snapshot file. It
+// returns "" if no log continues from that backup, or if the replay fails.
+func replayCopy(ctx context.Context, out progress.Reporter, v *backup.Vault, c backup.Candidate, dir string, r *drill.Record) (image string) {
+	log, err := pitr.Open(ctx, v, c.Cluster.Name)
+	listed := time.Now()
+	if err == nil {
+		log.Remark = out.Print
+		log.From(c.ID)
+		if _, err = log.End(ctx); errors.Is(err, pitr.ErrOutOfRange) {
+			out.Print("%s", i18n.New("drill.no-log"))
+			return ""
+		}
+	}
+	r.Try(drill.LogPhase, func() error {
+		if err != nil {
+			return err
+		}
+		img, err := log.Image(ctx, pitr.RecoveryPoint{}, dir)
+		if err = cmp.Or(err, img.Damage); err == nil {
+			image, r.Log = img.Image, &drill.Log{Revision: img.Revision, Lost: math.Ceil(max(listed.Sub(img.At), 0).Seconds())}
+		}
+		return err
+	})
+	return image
+}
+
+// newestBackup returns the backup with the given ID, or the newest one, even if it is unproven.
+func newestBackup(ctx context.Context, v *backup.Vault, name, id string) (backup.Candidate, error) {
+	if id == "" {
+		if all, _ := fetch.BackupsOf(ctx, v, catalog.Cluster{Name: name}); len(all) > 0 {
+			return slices.MaxFunc(all, func(a, b backup.Candidate) int { return a.Created.Compare(b.Created) }), nil
+		}
+	}
+	return v.Choose(ctx, id, name, time.Now())
+}
+
+// restoreCopy writes the drill's data dir from image, or from the backup if image is empty.
+func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, image string, o *drill.Spec) error {
+	b, err := v.Bundle(ctx, c)
+	if err != nil {
+		return err
+	}
+	command, err := backup.APIServer(b)
+	if err != nil {
+		return err
+	}
+	if o.Flags, err = drill.Flags(command, o.Dir); err != nil {
+		return err
+	}
+	m := o.Member()
+	to := datadir.RestoreOptions{Source: image, Members: []datadir.RestoreMember{m}, InitialCluster: m.Name + "=" + m.PeerURLs[0], Token: rand.Text(), Target: datadir.Target37}
+	if image != "" {
+		_, err = datadir.Restore(ctx, to, nil)
+	} else {
+		_, err = v.Restore(ctx, c, to, nil)
+	}
+	return err
+}
+
+// productionToken requests a token from the production cluster. It returns "" on failure, since a
+// drill can run without one.
+func productionToken(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) string {
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return ""
+	}
+	defer fleet.Close()
+	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout())
+	defer cancel()
+	token, _ := fleet.Token(ctx, drill.Audience)
+	return token
+}
+
+// Save compares a drill with earlier ones and stores its record in the vault.
+func Save(ctx context.Context, out progress.Reporter, v *backup.Vault, cfg cluster.Config, r *drill.Record) error {
+	earlier, err := History(ctx, out, v, cfg.Cluster, 30)
+	r.Evaluate(earlier, cfg.Objectives)
+	return errors.Join(err, v.SaveDrill(ctx, cfg.Cluster, r))
+}
+
+// History returns the most recent drill records, oldest first.
+func History(ctx context.Context, out progress.Reporter, v *backup.Vault, name string, last int) ([]drill.Record, error) {
+	found, doubtful, err := v.Drills(ctx, name, last)
+	for _, key := range doubtful {
+		out.Print("%s", i18n.New("drill.doubtful", cluster.PrintableLine(key)))
+	}
+	all := make([]drill.Record, len(found))
+	for i, raw := range found {
+		err = errors.Join(err, json.Unmarshal(raw, &all[i]))
+	}
+	return all, err
+}

@@ -1,0 +1,37 @@
+package evidence
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
+)
+
+// Evidence files with names such as ../plan.json are not written.
+func TestSaveEvidenceStaysInItsDirectory(t *testing.T) {
+	caseDir := casefile.Directory{Dir: t.TempDir()}
+	files := []local.EvidenceFile{{Name: "../../plan.json", Data: []byte("{}")}, {Name: "/abs", Data: []byte("x")}, {Name: "files/etc/fstab", Data: []byte("ok")}}
+	if err := saveEvidence(caseDir, "cp-1", files, nil); err != nil {
+		t.Fatal(err)
+	}
+	var found []string
+	err := filepath.WalkDir(caseDir.Dir, func(path string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			found = append(found, path)
+		}
+		return err
+	})
+	if err != nil || len(found) != 1 || found[0] != caseDir.Path("evidence/cp-1/files/etc/fstab") {
+		t.Errorf("got %v and files %v, want only fstab", err, found)
+	}
+	if err := saveEvidence(caseDir, "cp-2", nil, errors.New("no route to host")); err != nil {
+		t.Fatal(err)
+	}
+	if b, err := os.ReadFile(caseDir.Path("evidence/cp-2-missing.txt")); err != nil || string(b) != "no route to host\n" {
+		t.Errorf("got %q, %v; want the reason why the evidence is missing", b, err)
+	}
+}

@@ -1,0 +1,64 @@
+package nodes
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net"
+	"net/url"
+	"sync"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// SSHAddress returns the host and port of a host's sshd, or "" if it is not reached directly over SSH.
+func SSHAddress(h cluster.Host) string {
+	u, err := url.Parse("ssh://" + h.Address)
+	if err != nil || h.Via != cluster.ViaSSH || len(h.Jump) > 0 {
+		return ""
+	}
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "22"))
+}
+
+// Boots returns the current boot of each host that responds.
+func Boots(ctx context.Context, fleet *rpc.Fleet) map[string]action.BootSession {
+	ctx, cancel := context.WithTimeout(ctx, workflow.DefaultTimeout)
+	defer cancel()
+	all := map[string]action.BootSession{}
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	for _, name := range fleet.Config.ClusterHosts() {
+		h, _ := fleet.Host(name) // the host comes from the configuration
+		wg.Go(func() {
+			var l action.BootSession
+			if state, raw, _ := h.Done(ctx, fleet.Config, "", action.AwaitBoot{}); state == action.Yes && json.Unmarshal(raw, &l) == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				all[name] = l
+			}
+		})
+	}
+	wg.Wait()
+	return all
+}
+
+// Hook fills in a hook's placeholders with a host's settings from salvor.yaml.
+func Hook(cfg cluster.Config, h cluster.Host, hook []string) ([]string, error) {
+	n, _ := cfg.Node(h.Name)
+	at, _ := cluster.ParseSSHAddress(h.Address) // a local host has no address
+	return nodehealth.NodeStatus{Name: cmp.Or(n.NodeName(), h.Name), Address: at.Host, Zone: h.Zone}.Fill(hook)
+}
+
+// Ports returns the addresses on which a control plane host listens while it is up.
+func Ports(cfg cluster.Config, h cluster.Host) map[string]string {
+	ports := map[string]string{"sshd": SSHAddress(h)}
+	for _, e := range observe.EndpointsOn(cfg, h.Name) {
+		ports[e.Address] = e.Address
+	}
+	return ports
+}

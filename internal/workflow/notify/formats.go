@@ -1,0 +1,106 @@
+package notify
+
+import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// Resolves reports whether the event resolves an alert.
+func (e Event) Resolves() bool {
+	return strings.HasSuffix(e.Event, "recovery") || e.Event == "log-current"
+}
+
+// isInformational reports whether the event neither raises nor resolves an alert.
+func (e Event) isInformational() bool {
+	return e.Event == "test" || e.Event == "healed" || e.Event == "fenced" && e.Severity == ""
+}
+
+// topic returns a label that is the same for an alert and its resolution.
+func (e Event) topic() string {
+	if e.Event == "failure" || e.Event == "recovery" {
+		return "backup"
+	}
+	first, _, _ := strings.Cut(e.Event, "-")
+	return first
+}
+
+// maxLine is the smallest message size limit among the chat services, in bytes.
+const maxLine = 2000
+
+// line formats the event for a chat service. It starts with "Salvor", which can serve as a bot's
+// keyword. Angle brackets are replaced, because Slack and Feishu use them to mention users.
+func (e Event) line() string {
+	mark := "✗"
+	if e.Resolves() || e.isInformational() {
+		mark = "✓"
+	}
+	text := strings.NewReplacer("<", "‹", ">", "›").Replace(fmt.Sprintf("Salvor %s %s: %s (%s)", mark, e.Cluster, e.Text, e.Agent))
+	return strings.ToValidUTF8(text[:min(len(text), maxLine)], "")
+}
+
+type object = map[string]any
+
+// alert formats the event for Alertmanager's /api/v2/alerts. Only findings are sent repeatedly, so an
+// alert needs a long expiry time.
+func (e Event) alert() []object {
+	end := e.At.AddDate(0, 0, 30)
+	if e.Resolves() {
+		end = e.At
+	} else if e.isInformational() {
+		end = e.At.Add(5 * time.Minute)
+	}
+	return []object{{"startsAt": e.At.Add(-time.Second), "endsAt": end, "annotations": object{"summary": e.Text, "agent": e.Agent},
+		"labels": object{"alertname": "Salvor", "cluster": e.Cluster, "about": e.topic(), "subject": e.Subject + e.Target, "severity": cmp.Or(e.Severity, "warning")}}}
+}
+
+// request returns the URL and body in a service's format, signed if there is a secret.
+func (e Event) request(format cluster.WebhookFormat, to, secret string, now time.Time) (string, any) {
+	switch format {
+	case cluster.Alertmanager:
+		return to, e.alert()
+	case cluster.Slack:
+		return to, object{"text": strings.ReplaceAll(e.line(), "&", "&amp;"), "mrkdwn": false}
+	case cluster.Feishu:
+		body := object{"msg_type": "text", "content": object{"text": e.line()}}
+		if at := fmt.Sprint(now.Unix()); secret != "" {
+			body["timestamp"], body["sign"] = at, sign(at+"\n"+secret, "")
+		}
+		return to, body
+	case cluster.DingTalk, cluster.WeCom:
+		if at := fmt.Sprint(now.UnixMilli()); secret != "" && format == cluster.DingTalk {
+			to += "&timestamp=" + at + "&sign=" + url.QueryEscape(sign(secret, at+"\n"+secret))
+		}
+		return to, object{"msgtype": "text", "text": object{"content": e.line()}}
+	}
+	return to, e
+}
+
+func sign(key, text string) string {
+	mac := hmac.New(sha256.New, []byte(key))
+	mac.Write([]byte(text))
+	return base64.StdEncoding.EncodeToString(mac.Sum(nil))
+}
+
+// responseError returns the error from chat services that report errors with HTTP status 200.
+func responseError(format cluster.WebhookFormat, answer io.Reader) error {
+	var said struct {
+		ErrCode, Code int
+		ErrMsg, Msg   string
+	}
+	chat := format == cluster.DingTalk || format == cluster.Feishu || format == cluster.WeCom
+	if chat && json.NewDecoder(io.LimitReader(answer, 1<<16)).Decode(&said) == nil && cmp.Or(said.ErrCode, said.Code) != 0 {
+		return i18n.Errorf("call webhook: the service returned error %d: %s", cmp.Or(said.ErrCode, said.Code), said.ErrMsg+said.Msg)
+	}
+	return nil
+}
