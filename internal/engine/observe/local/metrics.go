@@ -2,14 +2,20 @@ package local
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"crypto/tls"
 	"io"
+	"maps"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -66,91 +72,79 @@ func transportWith(files cluster.TLS) (*http.Transport, error) {
 	return &http.Transport{TLSClientConfig: conf, DisableKeepAlives: true}, nil
 }
 
-// histogram maps the bucket bounds of a Prometheus histogram to their counts, summed over all labels.
-type histogram map[float64]float64
+// series holds the samples of one metric.
+type series model.Vector
 
-// p99 returns the upper bound of the bucket that holds the 99th percentile, or 0 if it is empty.
-func (h histogram) p99() float64 {
-	total := h[math.Inf(1)]
-	best := math.Inf(1)
-	for le, n := range h {
-		if n >= 0.99*total && le < best {
-			best = le
+// value returns the last sample, or 0 if there is none.
+func (s series) value() float64 {
+	if len(s) == 0 {
+		return 0
+	}
+	return float64(s[len(s)-1].Value)
+}
+
+// p99 returns the upper bound of the histogram bucket that holds the 99th percentile over all labels.
+// It returns twice the highest bound if the percentile is beyond it, and 0 for an empty histogram.
+func (s series) p99() float64 {
+	counts := map[float64]float64{}
+	for _, sample := range s {
+		if bound, err := strconv.ParseFloat(string(sample.Metric[model.BucketLabel]), 64); err == nil {
+			counts[bound] += float64(sample.Value)
 		}
 	}
+	total, highest := counts[math.Inf(1)], 0.0
+	delete(counts, math.Inf(1))
 	if total == 0 {
 		return 0
 	}
-	if math.IsInf(best, 1) {
-		best = 0
-		for le := range h {
-			if !math.IsInf(le, 1) {
-				best = max(best, 2*le) // beyond the last bucket
-			}
+	for _, highest = range slices.Sorted(maps.Keys(counts)) {
+		if counts[highest] >= 0.99*total {
+			return highest
 		}
 	}
-	return best
+	return 2 * highest
 }
 
-// parseMetrics parses the Prometheus text format 0.0.4, as far as etcd's metrics require.
+// parseMetrics extracts the metrics that a diagnosis uses from a page in the Prometheus text format.
 func parseMetrics(r io.Reader) (cluster.EtcdMetrics, error) {
-	hists := map[string]histogram{"etcd_disk_wal_fsync_duration_seconds_bucket": {}, "etcd_disk_backend_commit_duration_seconds_bucket": {},
-		"etcd_network_peer_round_trip_time_seconds_bucket": {}}
-	var m cluster.EtcdMetrics
-	seen := false
+	var hasLeader, leaderChanges, defragmenting, quota, slowApplies, fsync, commit, peerRTT series
+	err := readSeries(r, map[string]*series{
+		"etcd_server_has_leader":                           &hasLeader,
+		"etcd_server_leader_changes_seen_total":            &leaderChanges,
+		"etcd_disk_defrag_inflight":                        &defragmenting,
+		"etcd_server_quota_backend_bytes":                  &quota,
+		"etcd_server_slow_apply_total":                     &slowApplies,
+		"etcd_disk_wal_fsync_duration_seconds_bucket":      &fsync,
+		"etcd_disk_backend_commit_duration_seconds_bucket": &commit,
+		"etcd_network_peer_round_trip_time_seconds_bucket": &peerRTT,
+	})
+	if err != nil {
+		return cluster.EtcdMetrics{}, i18n.Errorf("read metrics: %w", err)
+	}
+	if len(hasLeader) == 0 {
+		return cluster.EtcdMetrics{}, i18n.Errorf("read metrics: the response contains no etcd metrics")
+	}
+	return cluster.EtcdMetrics{
+		HasLeader: hasLeader.value() == 1, LeaderChanges: int64(leaderChanges.value()), Defragmenting: defragmenting.value() == 1,
+		Quota: int64(quota.value()), SlowApplies: int64(slowApplies.value()),
+		FsyncP99: fsync.p99(), CommitP99: commit.p99(), PeerRTTP99: peerRTT.p99(),
+	}, nil
+}
+
+// readSeries collects the samples of the wanted metrics. It parses only their lines, and each on its
+// own, because a page has thousands of others and expfmt gives up at the first malformed one.
+func readSeries(r io.Reader, wanted map[string]*series) error {
+	parser := expfmt.NewTextParser(model.LegacyValidation)
 	in := bufio.NewScanner(r)
 	in.Buffer(nil, 1<<20)
 	for in.Scan() {
-		line := in.Text()
-		if !strings.HasPrefix(line, "etcd_") {
-			continue
-		}
-		at := strings.LastIndexByte(line, ' ')
-		if at < 0 {
-			continue
-		}
-		value, err := strconv.ParseFloat(line[at+1:], 64)
-		if err != nil {
-			continue
-		}
-		name, labels, _ := strings.Cut(line[:at], "{")
-		switch name {
-		case "etcd_server_leader_changes_seen_total":
-			m.LeaderChanges = int64(value)
-		case "etcd_server_has_leader":
-			m.HasLeader, seen = value == 1, true
-		case "etcd_disk_defrag_inflight":
-			m.Defragmenting = value == 1
-		case "etcd_server_quota_backend_bytes":
-			m.Quota = int64(value)
-		case "etcd_server_slow_apply_total":
-			m.SlowApplies = int64(value)
-		default:
-			if h, ok := hists[name]; ok {
-				if le, ok := bound(labels); ok {
-					h[le] += value
-				}
+		name := string(in.Bytes()[:max(0, bytes.IndexAny(in.Bytes(), "{ "))])
+		if to := wanted[name]; to != nil {
+			if families, err := parser.TextToMetricFamilies(strings.NewReader(in.Text() + "\n")); err == nil && families[name] != nil {
+				samples, _ := expfmt.ExtractSamples(&expfmt.DecodeOptions{}, families[name]) // fails only for an unknown metric type
+				*to = append(*to, samples...)
 			}
 		}
 	}
-	if err := in.Err(); err != nil {
-		return m, i18n.Errorf("read metrics: %w", err)
-	}
-	if !seen {
-		return m, i18n.Errorf("read metrics: the response contains no etcd metrics")
-	}
-	m.FsyncP99 = hists["etcd_disk_wal_fsync_duration_seconds_bucket"].p99()
-	m.CommitP99 = hists["etcd_disk_backend_commit_duration_seconds_bucket"].p99()
-	m.PeerRTTP99 = hists["etcd_network_peer_round_trip_time_seconds_bucket"].p99()
-	return m, nil
-}
-
-func bound(labels string) (float64, bool) {
-	_, rest, ok := strings.Cut(labels, `le="`)
-	if !ok {
-		return 0, false
-	}
-	text, _, _ := strings.Cut(rest, `"`)
-	le, err := strconv.ParseFloat(text, 64)
-	return le, err == nil
+	return in.Err()
 }
