@@ -6,6 +6,7 @@ package cli
 import (
 	"context"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/cli/command/audit"
 	"github.com/salvor-project/salvor/internal/cli/command/cases"
 	"github.com/salvor-project/salvor/internal/cli/command/certs"
@@ -95,12 +97,18 @@ During an outage, run "salvor diagnose" and then "salvor recover".
 	f.StringVar(&sess.UI.Lang, "lang", string(i18n.FromLocale(os.Getenv)), "language of output and help: en or zh; the default comes from LC_ALL, LC_MESSAGES or LANG")
 	f.StringVarP(&sess.UI.Format, "output", "o", "text", "output format: text or json (some commands support more)")
 	f.BoolVar(&sess.UI.NoColor, "no-color", false, "disable colors (same as NO_COLOR=1 or TERM=dumb)")
+	debug := f.Bool("debug", false, "log connections, requests and steps to standard error, for troubleshooting")
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return help.ParseError(err) })
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
 		setMemoryLimit(c)
 		if _, err := i18n.ParseLanguage(sess.UI.Lang); err != nil {
 			return exit.UsageError(err)
 		}
+		if *debug {
+			sess.UI.LogOptions.Level = slog.LevelDebug
+		}
+		sess.UI.Log = logging.New(sess.UI.Err, sess.UI.OutputLanguage(), sess.UI.LogOptions)
+		c.SetContext(logging.WithTraces(c.Context(), sess.UI.Log))
 		return nil
 	}
 	for _, c := range []*cobra.Command{

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"os"
+	"path"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 )
 
 // Client is a connection to one etcd member.
@@ -52,7 +54,7 @@ func Dial(_ context.Context, endpoints []string, files cluster.TLS) (*Client, er
 		// No retries here: each method decides what to retry.
 		MaxUnaryRetries: 1,
 		DialOptions: append(append(recorder.dialOptions(endpoints[0], conf), user.options()...),
-			grpc.WithChainUnaryInterceptor(failFastUnary, recorder.unary),
+			grpc.WithChainUnaryInterceptor(traceUnary, failFastUnary, recorder.unary),
 			grpc.WithChainStreamInterceptor(failFastStream)),
 	})
 	if err != nil {
@@ -66,6 +68,12 @@ func (c *Client) Close() error { return c.c.Close() }
 
 // Endpoints returns the member's client URLs.
 func (c *Client) Endpoints() []string { return c.c.Endpoints() }
+
+// traceUnary traces each request for --debug.
+func traceUnary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) (err error) {
+	defer logging.Trace(ctx, "etcd request", "endpoint", path.Base(cc.Target()), "method", method)(&err)
+	return invoke(ctx, method, req, reply, cc, opts...)
+}
 
 // failFastUnary overrides the etcd client's WaitForReady(true), which would turn "connection refused"
 // and certificate errors into a timeout.

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -49,7 +50,7 @@ func (ui *UI) newProgress(p plan.Plan) *progress {
 	for i, step := range p.Steps {
 		s.number[step.ID] = i + 1
 	}
-	if f, ok := fileOf(ui.Err); ok && SupportsANSI(f) {
+	if f, ok := fileOf(ui.Err); ok && ui.redraws() {
 		s.live = true
 		if w, _, err := term.GetSize(int(f.Fd())); err == nil && w > 20 {
 			s.width = w
@@ -59,6 +60,9 @@ func (ui *UI) newProgress(p plan.Plan) *progress {
 	}
 	return s
 }
+
+// redraws reports whether progress is updated in place. That would overwrite the lines of a log.
+func (ui *UI) redraws() bool { return SupportsANSI(ui.Err) && ui.LogOptions == logging.Options{} }
 
 // tick redraws the running steps periodically, so that the elapsed time advances even if a step
 // reports no progress.
@@ -197,8 +201,7 @@ func truncate(s string, width int) string {
 // BytesProgress returns a callback that shows the bytes done and the time remaining on one line
 // of standard error. It returns nil if that is not a terminal, or if the output is JSON.
 func (ui *UI) BytesProgress(what i18n.Text) func(done, total int64) {
-	f, ok := fileOf(ui.Err)
-	if !ok || ui.Format == "json" || !SupportsANSI(f) {
+	if ui.Format == "json" || !ui.redraws() {
 		return nil
 	}
 	began, shown := time.Now(), time.Time{}
@@ -213,9 +216,9 @@ func (ui *UI) BytesProgress(what i18n.Text) func(done, total int64) {
 			d := time.Duration(float64(now.Sub(began)) * float64(total-done) / float64(done))
 			line = ui.Sprintf("%s, %s left", line, d.Round(time.Second))
 		}
-		fmt.Fprint(f, "\r\x1b[K"+line)
+		fmt.Fprint(ui.Err, "\r\x1b[K"+line)
 		if done >= total {
-			fmt.Fprint(f, "\r\x1b[K")
+			fmt.Fprint(ui.Err, "\r\x1b[K")
 		}
 	}
 }

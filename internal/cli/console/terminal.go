@@ -7,6 +7,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
@@ -17,6 +18,9 @@ type UI struct {
 	// Lang, Format and NoColor are the values of --lang, --output and --no-color.
 	Lang, Format string
 	NoColor      bool
+	// LogOptions are the values of --debug, --log-level and --log-format. Log writes to Err with them.
+	LogOptions logging.Options
+	Log        logging.Logger
 }
 
 // onTerminal reports whether standard output is a terminal.

@@ -108,6 +108,10 @@ func Print(ui *console.UI, err error, code int) {
 	if advice.IsZero() && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EROFS)) {
 		advice = i18n.Textf("free up space, or write to another disk: use --cases FOLDER for cases, or the command's own flag for its output file")
 	}
+	if ui.LogOptions.JSON && code != Usage { // after a usage error, there may be no log
+		ui.Log.With("exitCode", code, "hint", advice.In(ui.Language())).Error("%s", text)
+		return
+	}
 	// Indent continuation lines, so that a name with a line break cannot fake another message.
 	text = cluster.Printable(text)
 	fmt.Fprintf(ui.Err, "salvor: %s\n", strings.ReplaceAll(text, "\n", "\n        "))

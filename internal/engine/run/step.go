@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -19,9 +20,9 @@ import (
 const maxAttempts = 4
 
 // step runs one step, and journals its failure.
-func (r *Runner) step(ctx context.Context, s plan.Step) error {
+func (r *Runner) step(ctx context.Context, s plan.Step) (err error) {
+	defer logging.Trace(ctx, "step", "step", s.ID, "host", s.Host, "action", s.Action.Kind())(&err)
 	begin := time.Now()
-	var err error
 	for n := range maxAttempts {
 		if n > 0 {
 			if err := wait.Sleep(ctx, time.Duration(n)*500*time.Millisecond); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/creachadair/jrpc2"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 )
 
 // DialOptions configures a connection to a host.
@@ -49,10 +50,11 @@ type Client struct {
 
 // Dial starts a server on the host and performs the handshake. ctx applies only to dialing. The
 // connection lasts until Close.
-func Dial(ctx context.Context, t Transport, opts DialOptions) (*Client, error) {
+func Dial(ctx context.Context, t Transport, opts DialOptions) (_ *Client, err error) {
 	if opts.Host == "" {
 		opts.Host = t.String()
 	}
+	defer logging.Trace(ctx, "connect", "host", opts.Host)(&err)
 	connCtx, end := context.WithCancelCause(context.WithoutCancel(ctx))
 	// Start can be slow if the host is far away or the binary must be uploaded.
 	bound := context.AfterFunc(ctx, func() { end(context.Cause(ctx)) })

@@ -12,6 +12,7 @@ import (
 	"github.com/creachadair/jrpc2"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 )
 
 // Call runs a method on the host and decodes its result into result, unless result is nil. If
@@ -24,7 +25,8 @@ import (
 //
 // An error from the method is a *RemoteError. After ErrDisconnected, it is unknown whether the
 // method did its work.
-func (c *Client) Call(ctx context.Context, method string, params, result any, progress func(Progress)) error {
+func (c *Client) Call(ctx context.Context, method string, params, result any, progress func(Progress)) (err error) {
+	defer logging.Trace(ctx, "rpc", "host", c.host, "method", method)(&err)
 	if err := ctx.Err(); err != nil {
 		return i18n.Errorf("%s: %s: not started: %w", c.host, method, err)
 	}

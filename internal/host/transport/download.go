@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 )
 
 // A download is a stream that a host generates while it is read, such as an etcd snapshot. It is
@@ -155,7 +156,8 @@ type Download struct {
 
 // Download starts the named stream on the host, optionally compressed in transit. The caller must
 // close it.
-func (c *Client) Download(ctx context.Context, name string, params any, compress bool) (*Download, error) {
+func (c *Client) Download(ctx context.Context, name string, params any, compress bool) (_ *Download, err error) {
+	defer logging.Trace(ctx, "open stream", "host", c.host, "stream", name)(&err)
 	raw, err := json.Marshal(params)
 	if err != nil {
 		return nil, i18n.Errorf("stream %s: encode parameters: %w", name, err)
