@@ -67,6 +67,8 @@ func Handler(w Way) http.Handler {
 // tries is the number of requests per address, because an address can lead to several pods.
 const tries = 6
 
+// testAll tests the Service, DNS and the ingress in that order, and returns the first layer that
+// fails.
 func (w Way) testAll(ctx context.Context) Result {
 	for _, leg := range []struct {
 		layer   kube.Layer

@@ -126,7 +126,7 @@ func Decide(hosts []HostReport, within time.Duration) Decision {
 		}
 		for _, c := range m.Certificates {
 			if !c.CA() {
-				d.leaf(m, c)
+				d.decideLeaf(m, c)
 			}
 		}
 	}
@@ -153,7 +153,9 @@ func (d *decider) addRefusal(r Refusal) {
 	}
 }
 
-func (d *decider) leaf(m HostReport, c Certificate) {
+// decideLeaf plans the renewal of a leaf certificate if it is due, or records why it cannot be
+// renewed.
+func (d *decider) decideLeaf(m HostReport, c Certificate) {
 	state := m.State(c.Certificate, d.within)
 	due := state == pki.Expired || state == pki.Expiring
 	if why := d.skipReason(m, c); why != "" {
@@ -188,7 +190,7 @@ func (d *decider) leaf(m HostReport, c Certificate) {
 		r.Old = c.DER
 	}
 	if due {
-		d.add(m.Host, from, r, c.Users)
+		d.addRenewal(m.Host, from, r, c.Users)
 	}
 }
 
@@ -256,7 +258,8 @@ func (d *decider) signer(m HostReport, c Certificate) (host string, ca Certifica
 	return "", ca, true
 }
 
-func (d *decider) add(host, from string, r Renewal, users []User) {
+// addRenewal adds r to the task for host. from is the host that has the CA key.
+func (d *decider) addRenewal(host, from string, r Renewal, users []User) {
 	if from == host {
 		from = ""
 	}

@@ -101,7 +101,7 @@ func Evaluate(in *inventory.Inventory, s Signs) Outage {
 	for _, n := range down {
 		o.Together = append(o.Together, n.Name)
 	}
-	o.Shared = shared(down, in.Nodes)
+	o.Shared = sharedTraits(down, in.Nodes)
 	return o
 }
 
@@ -137,14 +137,15 @@ func failedTogether(all []inventory.Node) (most []inventory.Node) {
 	return most
 }
 
-func shared(down, all []inventory.Node) (out []string) {
+// sharedTraits returns the traits that all down nodes have and most ready nodes lack.
+func sharedTraits(down, all []inventory.Node) (out []string) {
 	failed, healthy, ready := map[string]int{}, map[string]int{}, 0
 	for _, n := range down {
-		count(failed, n)
+		countTraits(failed, n)
 	}
 	for _, n := range all {
 		if n.Ready {
-			count(healthy, n)
+			countTraits(healthy, n)
 			ready++
 		}
 	}
@@ -156,7 +157,7 @@ func shared(down, all []inventory.Node) (out []string) {
 	return out
 }
 
-func count(traits map[string]int, n inventory.Node) {
+func countTraits(traits map[string]int, n inventory.Node) {
 	all := map[string]string{"kernel": n.Kernel, "image": n.Image, "runtime": n.Runtime, "kubelet": n.Version}
 	if ip := net.ParseIP(n.Address).To4(); ip != nil {
 		all["network"] = ip.Mask(net.CIDRMask(24, 32)).String() + "/24"

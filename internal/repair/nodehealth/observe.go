@@ -68,7 +68,7 @@ func Observe(ctx context.Context, cfg cluster.Config, n cluster.Node) HostFacts 
 			addresses[raw] = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))
 		}
 	}
-	return HostFacts{cluster.From(node.KubeletUnit(ctx, n)), cluster.From(running(ctx, n)), cluster.From(mounted("/proc/1/mounts")),
+	return HostFacts{cluster.From(node.KubeletUnit(ctx, n)), cluster.From(runningPods(ctx, n)), cluster.From(mounted("/proc/1/mounts")),
 		slices.Contains(slices.Collect(maps.Values(Probe(ctx, addresses))), true)}
 }
 
@@ -83,7 +83,8 @@ func mounted(table string) ([]string, error) {
 	return out, err
 }
 
-func running(ctx context.Context, n cluster.Node) (map[string]string, error) {
+// runningPods maps the UIDs of the node's pods, except static ones, to NAMESPACE/NAME.
+func runningPods(ctx context.Context, n cluster.Node) (map[string]string, error) {
 	c, err := cri.Dial(ctx, n.Socket())
 	if err != nil {
 		return nil, err

@@ -11,9 +11,9 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
-// pods gates the pods in the restored data that a kubelet would start but should not. An admission
+// gatePods gates the pods in the restored data that a kubelet would start but should not. An admission
 // policy cannot prevent that.
-func (p *proposer) pods(held map[Wave][]string) {
+func (p *proposer) gatePods(held map[Wave][]string) {
 	newer, warned := p.newerOnClaims(), map[string]bool{}
 	for _, old := range p.in.Pods {
 		if w := waveOf(old.Account); w != "" && slices.Contains(held[w], old.Account) {
@@ -94,9 +94,9 @@ func (p *proposer) gate(w Wave, pod inventory.Pod, why i18n.Text) {
 	}
 }
 
-// stranded removes the stateless pods of fenced nodes so that they are recreated. The quarantine
+// removeStrandedPods removes the stateless pods of fenced nodes so that they are recreated. The quarantine
 // suspends evictions, and these pods often include DNS.
-func (p *proposer) stranded() {
+func (p *proposer) removeStrandedPods() {
 	for _, old := range p.in.Pods {
 		if !slices.Contains(p.Fenced, old.Node) {
 			continue

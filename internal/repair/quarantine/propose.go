@@ -66,17 +66,17 @@ func Propose(in *inventory.Inventory, today Present) Proposal {
 			p.runs[r.UID] = true
 		}
 	}
-	p.leases()
-	p.stranded()
-	if p.trust(); today.Free {
+	p.removeLeases()
+	p.removeStrandedPods()
+	if p.updateCA(); today.Free {
 		return p.Proposal
 	}
 	held, fitted := accounts(in), len(p.Edits)
-	p.policies(held)
-	p.webhooks(p.bindings(held))
-	p.volumes()
-	p.pods(held)
-	p.nodes()
+	p.addPolicies(held)
+	p.bypassWebhooks(p.removeBindings(held))
+	p.retainAbandonedVolumes()
+	p.gatePods(held)
+	p.cordonUnreachableNodes()
 	p.Holds = len(p.Edits) > fitted
 	for _, resource := range slices.Sorted(maps.Keys(in.Unread)) {
 		if resource != "secrets" && resource != "configmaps" {
@@ -115,7 +115,7 @@ func HasPolicies(in *inventory.Inventory) bool {
 	return known && (in.Minor() == 0 || in.Minor() >= 30) && in.Unread["flowschemas"]+in.Unread["validatingadmissionpolicies"] == 0
 }
 
-func (p *proposer) policies(held map[Wave][]string) {
+func (p *proposer) addPolicies(held map[Wave][]string) {
 	if !HasPolicies(p.in) {
 		p.warn("quarantine.no-policies")
 		return
@@ -140,9 +140,9 @@ func (p *proposer) policies(held map[Wave][]string) {
 	}
 }
 
-// bindings removes the role bindings of the accounts that a policy does not reliably stop. It
+// removeBindings removes the role bindings of the accounts that a policy does not reliably stop. It
 // returns the wave of each such account.
-func (p *proposer) bindings(held map[Wave][]string) map[string]Wave {
+func (p *proposer) removeBindings(held map[Wave][]string) map[string]Wave {
 	policies, waves := len(p.Policies) > 0, map[string]Wave{}
 	for _, w := range Waves() {
 		for _, c := range w.unbound(policies) {
@@ -176,9 +176,9 @@ func (p *proposer) bindings(held map[Wave][]string) map[string]Wave {
 	return waves
 }
 
-// webhooks makes a webhook fail open if its backend is not known to be running, or may exit because
+// bypassWebhooks makes a webhook fail open if its backend is not known to be running, or may exit because
 // it lost its roles. If the webhook does respond, its decision still applies.
-func (p *proposer) webhooks(unbound map[string]Wave) {
+func (p *proposer) bypassWebhooks(unbound map[string]Wave) {
 	mayExit := map[string]bool{}
 	for _, pod := range p.in.Pods {
 		mayExit[pod.UID] = unbound[pod.Account] != ""
@@ -195,7 +195,7 @@ func (p *proposer) webhooks(unbound map[string]Wave) {
 	}
 }
 
-func (p *proposer) volumes() {
+func (p *proposer) retainAbandonedVolumes() {
 	for _, m := range p.in.All {
 		if m.Deleting && (m.Resource == "volumeattachments" || m.Resource == "volumesnapshotcontents") {
 			p.warn("quarantine.in-flight", m)
@@ -209,9 +209,9 @@ func (p *proposer) volumes() {
 	}
 }
 
-// nodes cordons the nodes that may be gone. They appear Ready for about a minute, and pods scheduled
+// cordonUnreachableNodes cordons the nodes that may be gone. They appear Ready for about a minute, and pods scheduled
 // there would not be evicted during the quarantine.
-func (p *proposer) nodes() {
+func (p *proposer) cordonUnreachableNodes() {
 	unasked := 0
 	for _, n := range p.in.Nodes {
 		if _, asked := p.Running[n.Name]; !asked && !slices.Contains(p.Silent, n.Name) {
@@ -231,9 +231,9 @@ func (p *proposer) nodes() {
 	}
 }
 
-// leases removes the leases of the components that were stopped for the restore. Otherwise the new
+// removeLeases removes the leases of the components that were stopped for the restore. Otherwise the new
 // processes would wait for them to expire.
-func (p *proposer) leases() {
+func (p *proposer) removeLeases() {
 	for _, address := range p.in.APIServers {
 		p.Edits = append(p.Edits, edit.Edit{Op: edit.Park, Object: edit.Ref{Resource: "masterleases", Name: address}, Why: i18n.New("edit.lease")})
 	}
@@ -244,9 +244,9 @@ func (p *proposer) leases() {
 	}
 }
 
-// trust adapts the data to a control plane whose CA has been replaced since. A pod is assumed to use
+// updateCA adapts the data to a control plane whose CA has been replaced since. A pod is assumed to use
 // the API, and to need a restart, if its service account has a role.
-func (p *proposer) trust() {
+func (p *proposer) updateCA() {
 	old := rotate.Outdated(p.in, p.CA)
 	if len(old) == 0 {
 		return

@@ -47,16 +47,16 @@ func Survey(ctx context.Context, q Question, listen bool) (Proposal, error) {
 		return Proposal{}, nil
 	}
 	if listen {
-		today.Silent = silent(ctx, in, today)
+		today.Silent = unreachableNodes(ctx, in, today)
 	}
 	p := Propose(in, today)
 	if unsupported {
 		p.Incomplete, p.Warnings = true, append(p.Warnings, i18n.New("quarantine.prefixes", strings.Join(others, ", ")))
 	}
-	return p, p.try(ctx, db)
+	return p, p.dropFailingEdits(ctx, db)
 }
 
-func silent(ctx context.Context, in *inventory.Inventory, today Present) (names []string) {
+func unreachableNodes(ctx context.Context, in *inventory.Inventory, today Present) (names []string) {
 	unasked := map[string]string{}
 	for _, n := range in.Nodes {
 		if _, asked := today.Running[n.Name]; !asked {
@@ -72,9 +72,9 @@ func silent(ctx context.Context, in *inventory.Inventory, today Present) (names 
 	return names
 }
 
-// try drops the edits that cannot be applied and adds a warning for each, so that they do not
+// dropFailingEdits drops the edits that cannot be applied and adds a warning for each, so that they do not
 // fail the restore.
-func (p *Proposal) try(ctx context.Context, db string) error {
+func (p *Proposal) dropFailingEdits(ctx context.Context, db string) error {
 	edits, failed := map[string]edit.Edit{}, map[edit.Ref]bool{}
 	for _, e := range p.Edits {
 		edits[e.Object.Key()] = e

@@ -86,7 +86,7 @@ func TestDroppedEditsMakeTheQuarantineIncomplete(t *testing.T) {
 		{Op: edit.Change, Object: volume},
 		{Op: edit.Change, Object: edit.Ref{Resource: "persistentvolumes", Name: "other"}},
 	}}
-	if err := p.try(t.Context(), writeDB(t, "damaged", volume.Key())); err != nil {
+	if err := p.dropFailingEdits(t.Context(), writeDB(t, "damaged", volume.Key())); err != nil {
 		t.Fatal(err)
 	}
 	// Holds stays set: the remaining edits still have to be lifted.

@@ -18,7 +18,9 @@ type role struct {
 	old   []*x509.Certificate
 }
 
-func roles(all []*HostFiles, clusters string) (out []*role) {
+// groupCAsByRole groups the hosts' CA files. Two files have the same role if they have the same path
+// or the same CA. clusters is the path of the cluster CA on the control plane hosts.
+func groupCAsByRole(all []*HostFiles, clusters string) (out []*role) {
 	for _, m := range all {
 		for _, f := range m.Files {
 			cas := authorities(f.Data)
@@ -72,7 +74,7 @@ func (r *role) repair(all []*HostFiles, now time.Time) ([]byte, error) {
 func Replace(all []*HostFiles, bare []string, now time.Time) (c Change, err error) {
 	i := max(0, slices.IndexFunc(all, func(m *HostFiles) bool { return m.CA != "" }))
 	first := all[i]
-	for _, r := range roles(all, first.CA) {
+	for _, r := range groupCAsByRole(all, first.CA) {
 		ca, err := r.repair(all, now)
 		if err != nil {
 			return c, err

@@ -178,6 +178,8 @@ func CompleteSAKey(all []*HostFiles, _ time.Time) (c Change, err error) {
 func saKey(m *HostFiles) string { return m.SAKey }
 func saPub(m *HostFiles) string { return m.SAPub }
 
+// saKeys checks that all control plane hosts have the same service account key and want public keys.
+// It returns one of the hosts and the public part of the signing key.
 func saKeys(all []*HostFiles, want int, hint i18n.Text) (first *HostFiles, public []byte, err error) {
 	first, err = agreedControlPlane(all, saKey)
 	if _, differ := agreedControlPlane(all, saPub); err != nil || differ != nil {
