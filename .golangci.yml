@@ -33,6 +33,13 @@ linters:
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
+        # These remember the first error, and the command fails with it when it ends.
+        - (*github.com/salvor-project/salvor/internal/cli/console.UI).Printf
+        - (*github.com/salvor-project/salvor/internal/cli/console.UI).Linef
+        - (*github.com/salvor-project/salvor/internal/cli/console.UI).Table
+        - (*github.com/salvor-project/salvor/internal/cli/console.UI).Items
+        - (*github.com/salvor-project/salvor/internal/cli/console.UI).JSON
+        - (*github.com/salvor-project/salvor/internal/cli/console.UI).Raw
 
     forbidigo:
       analyze-types: true

@@ -4,6 +4,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
@@ -41,7 +42,7 @@ func Run(ctx context.Context, version string, args []string, in io.Reader, out, 
 	return execute(ctx, &session.Session{UI: &console.UI{In: in, Out: out, Err: err}, Version: version}, args)
 }
 
-// execute runs a command line with a, prints any error, and returns the exit code.
+// execute runs a command line, prints any error, and returns the exit code.
 func execute(ctx context.Context, sess *session.Session, args []string) int {
 	root := newRoot(sess)
 	root.SetArgs(args)
@@ -51,6 +52,9 @@ func execute(ctx context.Context, sess *session.Session, args []string) int {
 	err := root.ExecuteContext(ctx)
 	if err != nil && strings.HasPrefix(err.Error(), "unknown command") {
 		err = i18n.WithHint(help.ParseError(err), "run `%s --help` for usage", root.Name())
+	}
+	if err == nil || exit.AlreadyReported(err) { // the output is the result, so it must be complete
+		err = cmp.Or(sess.UI.WriteError(), err)
 	}
 	code := exit.Code(err)
 	if code == exit.Usage {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
 // versionDocument identifies this build of Salvor.
@@ -26,11 +25,10 @@ func versionCommand(sess *session.Session) *cobra.Command {
 		Short: "Print the version",
 		Args:  help.Args(cobra.NoArgs),
 		RunE: func(*cobra.Command, []string) error {
-			if sess.UI.Format == "json" {
-				return report.JSON(sess.UI.Out, "Version", versionDocument{runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH, sess.BuildID()})
+			if sess.UI.IsJSON() {
+				return sess.UI.JSON("Version", versionDocument{runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH, sess.BuildID()})
 			}
-			_, err := fmt.Fprintf(sess.UI.Out, "salvor %s (%s, %s/%s)\n", sess.BuildID(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
-			return err
+			return sess.UI.Raw(fmt.Sprintf("salvor %s (%s, %s/%s)\n", sess.BuildID(), runtime.Version(), runtime.GOOS, runtime.GOARCH))
 		},
 	}
 }

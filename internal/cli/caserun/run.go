@@ -3,6 +3,7 @@
 package caserun
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -69,39 +70,34 @@ func ShowVerdict(ui *console.UI, directory casefile.Directory, v casefile.Verdic
 		return err
 	}
 	doc := report.Report(c, ui.Style())
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "Report", doc)
+	if ui.IsJSON() {
+		return ui.JSON("Report", doc)
 	}
-	return errors.Join(ui.Printf("\n"), report.Verdict(ui.Out, v, ui.Style()), ui.Printf("\n%s\n  %s\n", doc.Headline, directory.Path("report.md")))
+	ui.Printf("\n")
+	return cmp.Or(report.Verdict(ui.Out, v, ui.Style()), ui.Printf("\n%s\n  %s\n", doc.Headline, directory.Path("report.md")))
 }
 
 // ShowRenewalFollowUp prints how to get the new kubeconfig, and how to deliver certificates to
 // workers that could not be reached.
 func ShowRenewalFollowUp(ui *console.UI, p plan.Plan) error {
-	if ui.Format != "text" || p.Task != plan.TaskCertificates {
+	if p.Task != plan.TaskCertificates {
 		return nil
 	}
-	var all []i18n.Text
 	if line := certificates.KubeconfigCommand(p); line != "" {
-		all = append(all, i18n.New("certs.kubeconfig", line))
+		ui.Printf("%s\n", ui.Message("certs.kubeconfig", line))
 	}
 	for _, h := range p.Config.Hosts {
 		if line := certificates.FetchCertificateCommand(p, h.Name); line != "" {
-			all = append(all, i18n.New("certs.fetch", h.Name, line))
+			ui.Printf("%s\n", ui.Message("certs.fetch", h.Name, line))
 		}
 	}
-	for _, text := range all {
-		if err := ui.Printf("%s\n", text.In(ui.Language())); err != nil {
-			return err
-		}
-	}
-	return nil
+	return ui.WriteError()
 }
 
 // ShowLeftInPlace prints the objects that a case did not touch because they were modified since.
 func ShowLeftInPlace(ui *console.UI, directory casefile.Directory) error {
 	entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile))
-	if err != nil || ui.Format == "json" {
+	if err != nil || ui.IsJSON() {
 		return err
 	}
 	for _, e := range entries {
@@ -110,7 +106,7 @@ func ShowLeftInPlace(ui *console.UI, directory casefile.Directory) error {
 			LeftText []i18n.Text `json:"leftText"`
 		}
 		if e.Event == casefile.EventDone && json.Unmarshal(e.Result, &r) == nil && len(r.Left) > 0 {
-			return report.Items(ui.Out, ui.Message("undelete.head.stays", len(r.Left)), report.MarkWarn, ui.TranslateAll(i18n.RecordedAll(r.Left, r.LeftText)), ui.Style())
+			return ui.Items(ui.Message("undelete.head.stays", len(r.Left)), report.MarkWarn, ui.TranslateAll(i18n.RecordedAll(r.Left, r.LeftText)))
 		}
 	}
 	return nil

@@ -92,8 +92,8 @@ func runTaskWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f
 		return errors.Join(err, ShowLeftInPlace(sess.UI, result.CaseDir))
 	case err != nil:
 		return err
-	case sess.UI.Format == "json":
-		return report.JSON(sess.UI.Out, "Plan", result.Plan)
+	case sess.UI.IsJSON():
+		return sess.UI.JSON("Plan", result.Plan)
 	}
 	return report.Plan(sess.UI.Out, result.Plan, sess.UI.Style())
 }

@@ -3,10 +3,14 @@
 //
 // Each format is a message key (see i18n.Textf), so it must be a constant. Errors and Texts among
 // the arguments are translated too.
+//
+// With -o json, only UI.JSON and UI.Raw write to standard output. As with a bufio.Writer, the methods
+// that write to it remember the first error and return it. A command need not check each call,
+// because it fails with that error when it ends.
 package console
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"io"
 
@@ -15,25 +19,28 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
+// IsJSON reports whether standard output is reserved for a JSON document.
+func (ui *UI) IsJSON() bool { return ui.Format == "json" }
+
 // Language returns the language that --lang selects.
 func (ui *UI) Language() i18n.Language { return i18n.Language(ui.Lang) }
 
 // OutputLanguage is like language, but returns English with -o json, which scripts read.
 func (ui *UI) OutputLanguage() i18n.Language {
-	if ui.Format == "json" {
+	if ui.IsJSON() {
 		return i18n.English
 	}
 	return ui.Language()
 }
 
-// SprintfIn returns a formatted message in language l.
-func SprintfIn(l i18n.Language, format string, args ...any) string {
+// sprintfIn returns a formatted message in language l.
+func sprintfIn(l i18n.Language, format string, args ...any) string {
 	return i18n.Textf(format, args...).In(l)
 }
 
 // Sprintf returns a formatted message in the output language.
 func (ui *UI) Sprintf(format string, args ...any) string {
-	return SprintfIn(ui.OutputLanguage(), format, args...)
+	return sprintfIn(ui.OutputLanguage(), format, args...)
 }
 
 // Message returns the message with the given ID in the language of --lang.
@@ -49,50 +56,69 @@ func (ui *UI) TranslateAll(all []i18n.Text) (out []string) {
 	return out
 }
 
-// Printf writes a message to standard output.
+// Printf writes a message to standard output. Control characters other than line breaks and tabs
+// are escaped, because keys and file names are untrusted.
 func (ui *UI) Printf(format string, args ...any) error {
-	_, err := io.WriteString(ui.Out, ui.Sprintf(format, args...))
-	return err
+	return ui.text(func() error { return ui.Raw(cluster.Printable(ui.Sprintf(format, args...))) })
 }
 
-// PrintUnlessJSON is like printf, but prints nothing if standard output is reserved for a JSON
-// document.
-func (ui *UI) PrintUnlessJSON(format string, args ...any) error {
-	if ui.Format == "json" {
-		return nil
-	}
-	return ui.Printf(format, args...)
-}
-
-// PrintEscaped is like printf, but escapes control characters other than line breaks. Use it for
-// output that includes untrusted data, such as keys and file names.
-func (ui *UI) PrintEscaped(format string, args ...any) error {
-	_, err := io.WriteString(ui.Out, cluster.Printable(ui.Sprintf(format, args...)))
-	return err
-}
-
-// Linef writes exactly one line to standard output. Line breaks in the arguments are escaped.
+// Linef is like Printf for exactly one line. Line breaks in the arguments are escaped.
 func (ui *UI) Linef(format string, args ...any) error {
-	_, err := io.WriteString(ui.Out, cluster.PrintableLine(ui.Sprintf(format, args...))+"\n")
-	return err
+	return ui.Printf("%s\n", cluster.PrintableLine(ui.Sprintf(format, args...)))
 }
 
-// PrintParagraphs writes each text to standard output as one escaped line, after an empty line.
-func (ui *UI) PrintParagraphs(all ...i18n.Text) (err error) {
+// Paragraphs writes each text as one line, after an empty line.
+func (ui *UI) Paragraphs(all ...i18n.Text) error {
 	for _, s := range ui.TranslateAll(all) {
-		err = errors.Join(err, ui.Printf("\n%s\n", cluster.PrintableLine(s)))
+		ui.Printf("\n%s\n", cluster.PrintableLine(s))
 	}
-	return err
+	return ui.writeErr
 }
+
+// Table writes a table.
+func (ui *UI) Table(t report.Table) error {
+	return ui.text(func() error { return report.WriteTable(ui.Out, t, ui.Style()) })
+}
+
+// Items writes a list under a heading, which may be empty.
+func (ui *UI) Items(head string, mark report.Mark, items []string) error {
+	return ui.text(func() error { return report.Items(ui.Out, head, mark, items, ui.Style()) })
+}
+
+// JSON writes the command's result document with -o json, and otherwise nothing.
+func (ui *UI) JSON(kind string, document any) error {
+	if ui.IsJSON() {
+		ui.writeErr = cmp.Or(ui.writeErr, report.JSON(ui.Out, kind, document))
+	}
+	return ui.writeErr
+}
+
+// Raw writes data for other programs, such as YAML or metrics, unchanged and in any format.
+func (ui *UI) Raw(data string) error {
+	_, err := io.WriteString(ui.Out, data)
+	ui.writeErr = cmp.Or(ui.writeErr, err)
+	return ui.writeErr
+}
+
+// text calls write, unless standard output is reserved for a JSON document.
+func (ui *UI) text(write func() error) error {
+	if !ui.IsJSON() {
+		ui.writeErr = cmp.Or(ui.writeErr, write())
+	}
+	return ui.writeErr
+}
+
+// WriteError returns the first error in writing to standard output.
+func (ui *UI) WriteError() error { return ui.writeErr }
 
 // Noticef writes one escaped line to standard error, in the language of --lang.
 func (ui *UI) Noticef(format string, args ...any) {
-	_, _ = io.WriteString(ui.Err, cluster.PrintableLine(SprintfIn(ui.Language(), format, args...))+"\n")
+	_, _ = io.WriteString(ui.Err, cluster.PrintableLine(sprintfIn(ui.Language(), format, args...))+"\n")
 }
 
 // Progressf writes a progress message to standard error, unless the output is JSON.
 func (ui *UI) Progressf(format string, args ...any) {
-	if ui.Format != "json" {
+	if !ui.IsJSON() {
 		fmt.Fprintln(ui.Err, ui.Sprintf(format, args...))
 	}
 }
@@ -105,18 +131,12 @@ func NameOrNone(s string) i18n.Text {
 	return i18n.Verbatim(s)
 }
 
+// MarkOf returns the mark for a row that is good or bad.
 func MarkOf(good bool) report.Mark {
 	if good {
 		return report.MarkGood
 	}
 	return report.MarkBad
-}
-
-func (ui *UI) Page(p report.Page) error {
-	if ui.Format == "html" {
-		return p.HTML(ui.Out)
-	}
-	return p.Markdown(ui.Out)
 }
 
 // NewTable returns an empty table whose headers are the messages "column.NAME".

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -44,7 +45,9 @@ type activeStep struct {
 	last  *transport.Progress
 }
 
-func (ui *UI) newProgress(p plan.Plan) *progress {
+// ShowProgress displays the steps of a plan. From here on a closed terminal does not stop it.
+func (ui *UI) ShowProgress(p plan.Plan) (update func(run.Update), done func()) {
+	ui.SurviveHangup()
 	async := newAsyncWriter(ui.Err)
 	s := &progress{out: async, async: async, lang: i18n.Language(ui.Lang), number: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
 	for i, step := range p.Steps {
@@ -58,7 +61,7 @@ func (ui *UI) newProgress(p plan.Plan) *progress {
 		s.quit = make(chan struct{})
 		go s.tick()
 	}
-	return s
+	return s.update, s.end
 }
 
 // redraws reports whether progress is updated in place. That would overwrite the lines of a log.
@@ -98,14 +101,14 @@ func (s *progress) update(u run.Update) {
 		}
 		s.line(u.Step, status, "  "+i18n.Took(u.Elapsed))
 	case casefile.EventSkipped:
-		s.line(u.Step, i18n.Textf("skipped"), SprintfIn(s.lang, ": %v", u.Err))
+		s.line(u.Step, i18n.Textf("skipped"), sprintfIn(s.lang, ": %v", u.Err))
 	case casefile.EventFailed:
 		s.markFinished(u.Step.ID)
 		if errors.Is(u.Err, context.Canceled) {
 			s.line(u.Step, i18n.Textf("interrupted"), "")
 			break
 		}
-		s.line(u.Step, i18n.Textf("FAILED"), SprintfIn(s.lang, ": %v", u.Err))
+		s.line(u.Step, i18n.Textf("FAILED"), sprintfIn(s.lang, ": %v", u.Err))
 	}
 	s.draw()
 }
@@ -121,12 +124,7 @@ func (s *progress) markRunning(u run.Update) {
 }
 
 func (s *progress) markFinished(id plan.StepID) {
-	for i, x := range s.active {
-		if x.step.ID == id {
-			s.active = append(s.active[:i], s.active[i+1:]...)
-			return
-		}
-	}
+	s.active = slices.DeleteFunc(s.active, func(x *activeStep) bool { return x.step.ID == id })
 }
 
 // describe returns the line for a step: its number, status, host and action, followed by suffix.
@@ -151,7 +149,8 @@ func (s *progress) draw() {
 		return
 	}
 	for _, x := range s.active {
-		fmt.Fprintln(s.out, truncate(s.describe(x.step, "...", "  "+stepProgress(x).In(s.lang)), s.width-1))
+		line := s.describe(x.step, "...", "  "+stepProgress(x).In(s.lang))
+		fmt.Fprintln(s.out, report.Truncate(strings.ReplaceAll(line, "\n", " "), s.width-1))
 		s.drawn++
 	}
 }
@@ -189,19 +188,10 @@ func stepProgress(x *activeStep) i18n.Text {
 	return text
 }
 
-// truncate shortens s to one line of at most width terminal columns. Zero means no limit.
-func truncate(s string, width int) string {
-	s = strings.ReplaceAll(s, "\n", " ")
-	if width <= 0 {
-		return s
-	}
-	return report.Truncate(s, width)
-}
-
 // BytesProgress returns a callback that shows the bytes done and the time remaining on one line
 // of standard error. It returns nil if that is not a terminal, or if the output is JSON.
 func (ui *UI) BytesProgress(what i18n.Text) func(done, total int64) {
-	if ui.Format == "json" || !ui.redraws() {
+	if ui.IsJSON() || !ui.redraws() {
 		return nil
 	}
 	began, shown := time.Now(), time.Time{}
@@ -221,11 +211,4 @@ func (ui *UI) BytesProgress(what i18n.Text) func(done, total int64) {
 			fmt.Fprint(ui.Err, "\r\x1b[K")
 		}
 	}
-}
-
-// ShowProgress displays the steps of a plan. From here on a closed terminal does not stop it.
-func (ui *UI) ShowProgress(p plan.Plan) (update func(run.Update), done func()) {
-	ui.SurviveHangup()
-	show := ui.newProgress(p)
-	return show.update, show.end
 }

@@ -20,5 +20,5 @@ const SheetNameWidth = 18
 
 // Row adds a line. The zero label continues the previous row.
 func (s *Sheet) Row(label i18n.Text, format string, args ...any) {
-	fmt.Fprintf(s, "%s %s\n", report.Pad(label.In(s.Lang), SheetNameWidth), cluster.PrintableLine(SprintfIn(s.Lang, format, args...)))
+	fmt.Fprintf(s, "%s %s\n", report.Pad(label.In(s.Lang), SheetNameWidth), cluster.PrintableLine(sprintfIn(s.Lang, format, args...)))
 }

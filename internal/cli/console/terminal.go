@@ -18,15 +18,11 @@ type UI struct {
 	// Lang, Format and NoColor are the values of --lang, --output and --no-color.
 	Lang, Format string
 	NoColor      bool
+
+	writeErr error
 	// LogOptions are the values of --debug, --log-level and --log-format. Log writes to Err with them.
 	LogOptions logging.Options
 	Log        logging.Logger
-}
-
-// onTerminal reports whether standard output is a terminal.
-func (ui *UI) onTerminal() bool {
-	f, ok := fileOf(ui.Out)
-	return ok && term.IsTerminal(int(f.Fd()))
 }
 
 // SupportsANSI reports whether w is a terminal that understands escape sequences for colors and
@@ -41,7 +37,7 @@ func SupportsANSI(w io.Writer) bool {
 func (ui *UI) Style() report.Options {
 	width := 100
 	colour := false
-	if f, ok := fileOf(ui.Out); ok && ui.onTerminal() {
+	if f, ok := fileOf(ui.Out); ok && term.IsTerminal(int(f.Fd())) {
 		colour = SupportsANSI(ui.Out) && !ui.NoColor && os.Getenv("NO_COLOR") == ""
 		if w, _, err := term.GetSize(int(f.Fd())); err == nil {
 			width = w

@@ -94,7 +94,7 @@ type ErrorDocument struct {
 // Print writes an error and its hint to standard error.
 func Print(ui *console.UI, err error, code int) {
 	advice := i18n.Hint(err)
-	if ui.Format == "json" {
+	if ui.IsJSON() {
 		_ = report.JSON(ui.Err, "Error", ErrorDocument{code, err.Error(), advice.String()})
 		return
 	}

@@ -118,9 +118,9 @@ func (sess *Session) Workflow() *workflow.Workflow {
 		Progress: progress.Reporter{
 			Lang: sess.UI.OutputLanguage(), Style: sess.UI.Style(),
 			Write: func(format string, args ...any) {
-				fmt.Fprintln(sess.UI.Err, console.SprintfIn(sess.UI.OutputLanguage(), format, args...))
+				fmt.Fprintln(sess.UI.Err, sess.UI.Sprintf(format, args...))
 			},
-			Quiet:    sess.UI.Format == "json",
+			Quiet:    sess.UI.IsJSON(),
 			Fetching: func() func(done, total int64) { return sess.UI.BytesProgress(i18n.Textf("fetching")) },
 		},
 		By: workflow.Operator(), NextFlags: sess.RepeatFlags,

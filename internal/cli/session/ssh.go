@@ -76,7 +76,7 @@ func expandHome(home, path string) string {
 
 // reportUpload reports that the salvor binary was uploaded to a host.
 func (sess *Session) reportUpload(host string, p ssh.Upload) {
-	if sess.UI.Format == "json" {
+	if sess.UI.IsJSON() {
 		return
 	}
 	text := i18n.Textf("%s: uploaded salvor: %.1f MB in %s", host, float64(p.Sent)/1e6, p.Took.Round(100*time.Millisecond))

@@ -51,9 +51,9 @@ a check reaches the grade in --fail-on. Use -o md or -o html to get a report.
 func showAudit(ui *console.UI, found audit.Audit) error {
 	switch ui.Format {
 	case "json":
-		return report.JSON(ui.Out, "Audit", found)
+		return ui.JSON("Audit", found)
 	case "text":
 		return report.Audit(ui.Out, found, ui.Style())
 	}
-	return ui.Page(report.AuditPage(found, ui.Style()))
+	return writePage(ui, report.AuditPage(found, ui.Style()))
 }

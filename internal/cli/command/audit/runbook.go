@@ -3,9 +3,11 @@ package audit
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
@@ -27,8 +29,16 @@ runbook.keep, every backup also stores the runbook on all targets of the vault.
 				if err := c.Context().Err(); err != nil {
 					return err
 				}
-				return sess.UI.Page(book.Page(sess.UI.Style()))
+				return writePage(sess.UI, book.Page(sess.UI.Style()))
 			})
 		},
 	}
+}
+
+// writePage writes a page as HTML with -o html, and otherwise as Markdown.
+func writePage(ui *console.UI, p report.Page) error {
+	if ui.Format == "html" {
+		return p.HTML(ui.Out)
+	}
+	return p.Markdown(ui.Out)
 }

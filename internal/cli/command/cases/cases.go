@@ -37,8 +37,8 @@ backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.
 			if err != nil {
 				return err
 			}
-			if sess.UI.Format == "json" {
-				return report.JSON(sess.UI.Out, "Cases", ListDocument{lines})
+			if sess.UI.IsJSON() {
+				return sess.UI.JSON("Cases", ListDocument{lines})
 			}
 			for _, l := range lines {
 				where := l.Where
@@ -50,9 +50,7 @@ backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.
 				} else if hosts != "" {
 					where = sess.UI.Sprintf("fetched backup on %s", hosts)
 				}
-				if err := sess.UI.Printf("%-48s %s %-14s %s\n", l.Name, report.Pad(caseStateText(l).In(sess.UI.OutputLanguage()), 12), l.Scenario, where); err != nil {
-					return err
-				}
+				sess.UI.Printf("%-48s %s %-14s %s\n", l.Name, report.Pad(caseStateText(l).In(sess.UI.OutputLanguage()), 12), l.Scenario, where)
 			}
 			return nil
 		},

@@ -29,7 +29,7 @@ func ReportCommand(sess *session.Session) *cobra.Command {
 			doc := report.Report(c, sess.UI.Style())
 			switch sess.UI.Format {
 			case "json":
-				return report.JSON(sess.UI.Out, "Report", doc)
+				return sess.UI.JSON("Report", doc)
 			case "html":
 				return doc.HTML(sess.UI.Out)
 			}

@@ -1,8 +1,8 @@
 package cases
 
 import (
+	"cmp"
 	"context"
-	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
@@ -87,10 +86,10 @@ func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, d
 	if err != nil {
 		return err
 	}
-	if sess.UI.Format == "json" {
-		return report.JSON(sess.UI.Out, "Plan", r.Plan)
+	if sess.UI.IsJSON() {
+		return sess.UI.JSON("Plan", r.Plan)
 	}
-	return errors.Join(caserun.ShowLeftInPlace(sess.UI, r.CaseDir), sess.UI.Printf("Done. The journal is in %s\n", r.CaseDir.Dir))
+	return cmp.Or(caserun.ShowLeftInPlace(sess.UI, r.CaseDir), sess.UI.Printf("Done. The journal is in %s\n", r.CaseDir.Dir))
 }
 
 // revertMoves restores the old addresses in salvor.yaml after the rollback of a case.

@@ -107,8 +107,8 @@ func verifyLive(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f 
 	}
 	switch {
 	case err != nil:
-	case sess.UI.Format == "json":
-		err = report.JSON(sess.UI.Out, "Verdict", v)
+	case sess.UI.IsJSON():
+		err = sess.UI.JSON("Verdict", v)
 	default:
 		err = report.Verdict(sess.UI.Out, v, sess.UI.Style())
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -93,9 +92,9 @@ func listCerts(sess *session.Session, c *cobra.Command, f listOptions) error {
 	sum := summarizeCerts(machines, within)
 	switch sess.UI.Format {
 	case "json":
-		err = report.JSON(sess.UI.Out, "Certificates", Document{machines, sum})
+		err = sess.UI.JSON("Certificates", Document{machines, sum})
 	case "prometheus":
-		err = sess.UI.Printf("%s", metrics.Certificates(machines))
+		err = sess.UI.Raw(metrics.Certificates(machines))
 	default:
 		err = showCerts(sess.UI, machines, sum, f.failOn)
 	}

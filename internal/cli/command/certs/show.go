@@ -28,7 +28,6 @@ type certRow struct {
 // showCerts prints the certificate tables. Problems come last, so that they stay on the screen.
 func showCerts(ui *console.UI, machines []certs.HostReport, sum Summary, within string) error {
 	rows := certRows(ui, machines, within)
-	style := ui.Style()
 	for _, ca := range []bool{false, true} {
 		t := report.Table{Head: []string{ui.Message("certs.column.left"), ui.Message("certs.column.source"), ui.Message("certs.column.users"),
 			ui.Message("certs.column.signer"), ui.Message("certs.column.hosts")}}
@@ -42,13 +41,9 @@ func showCerts(ui *console.UI, machines []certs.HostReport, sum Summary, within 
 			continue
 		}
 		if ca {
-			if err := ui.Printf("\n%s\n", ui.Message("certs.head.cas")); err != nil {
-				return err
-			}
+			ui.Printf("\n%s\n", ui.Message("certs.head.cas"))
 		}
-		if err := report.WriteTable(ui.Out, t, style); err != nil {
-			return err
-		}
+		ui.Table(t)
 	}
 	restart, clocks, unread := certProblems(ui, machines)
 	for _, part := range []struct {
@@ -60,17 +55,11 @@ func showCerts(ui *console.UI, machines []certs.HostReport, sum Summary, within 
 		if len(part.texts) == 0 {
 			continue
 		}
-		if err := report.Items(ui.Out, part.head, part.mark, part.texts, style); err != nil {
-			return err
-		}
+		ui.Items(part.head, part.mark, part.texts)
 	}
-	if err := ui.Printf("\n"); err != nil {
-		return err
-	}
+	ui.Printf("\n")
 	for _, l := range certSummary(ui, sum, within) {
-		if err := report.Items(ui.Out, "", l.mark, []string{l.text}, style); err != nil {
-			return err
-		}
+		ui.Items("", l.mark, []string{l.text})
 	}
 	if sum.Expired+sum.Ending > 0 {
 		return ui.Printf("%s\n", ui.Message("certs.next"))

@@ -139,17 +139,10 @@ func showDemoResult(ui *console.UI, result Result) error {
 			failed = append(failed, i18n.Textf("%s: %s", r.Name, r.outcomeText))
 		}
 	}
-	if ui.Format == "json" {
-		if err := report.JSON(ui.Out, "DemoResult", result); err != nil {
-			return err
-		}
-	} else {
-		for _, r := range result.Scenarios {
-			if err := ui.Printf("\n%s: %s. Diagnosed %s %s. %d writes acknowledged, %d lost. Recovery and verification took %.1f s.\n  case: %s\n",
-				r.Name, r.outcomeText, r.Level, r.Scenario, r.Acknowledged, r.Lost, r.RTOSeconds, r.Case); err != nil {
-				return err
-			}
-		}
+	ui.JSON("DemoResult", result)
+	for _, r := range result.Scenarios {
+		ui.Printf("\n%s: %s. Diagnosed %s %s. %d writes acknowledged, %d lost. Recovery and verification took %.1f s.\n  case: %s\n",
+			r.Name, r.outcomeText, r.Level, r.Scenario, r.Acknowledged, r.Lost, r.RTOSeconds, r.Case)
 	}
 	if len(failed) > 0 {
 		return i18n.Errorf("%w: %s", workflow.ErrVerdict, i18n.Join(failed, "; "))

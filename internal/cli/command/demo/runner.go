@@ -35,7 +35,7 @@ func NewRunner(ctx context.Context, sess *session.Session, dir string, o Options
 	if err != nil {
 		return nil, i18n.Errorf("locate the salvor binary: %w", err)
 	}
-	s := &Runner{sess: sess, dir: dir, cases: o.cases, quiet: o.Scenario == "all" || sess.UI.Format == "json"}
+	s := &Runner{sess: sess, dir: dir, cases: o.cases, quiet: o.Scenario == "all" || sess.UI.IsJSON()}
 	s.progressf("creating three etcd members in %s with %d objects and %d revisions …\n", dir, o.Objects, 4*o.Objects)
 	s.template, err = demo.NewTemplate(ctx, filepath.Join(dir, "template"), []string{self, "demo-member"}, o.Objects, 4*o.Objects)
 	if err != nil {

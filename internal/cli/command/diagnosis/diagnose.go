@@ -116,7 +116,7 @@ func showDiagnosis(sess *session.Session, s workflow.Observation, d diagnoseOpti
 	var err error
 	switch sess.UI.Format {
 	case "json":
-		err = report.JSON(sess.UI.Out, "Diagnosis", s.Diagnosis)
+		err = sess.UI.JSON("Diagnosis", s.Diagnosis)
 	default:
 		o := sess.UI.Style()
 		o.Verbose = d.verbose
@@ -165,9 +165,7 @@ func watchDiagnosis(ctx context.Context, sess *session.Session, d diagnoseOption
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if err := sess.UI.Printf("%s", between); err != nil {
-			return err
-		}
+		sess.UI.Raw(between)
 		if between == "" {
 			between = "\n"
 		}

@@ -7,7 +7,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/observe"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/evidence"
 )
@@ -60,10 +59,10 @@ cluster is not changed. "salvor recover" always collects evidence first.
 			if err := evidence.Pack(directory, out); err != nil {
 				return err
 			}
-			if sess.UI.Format == "json" {
-				return report.JSON(sess.UI.Out, "Evidence", EvidenceDocument{directory.Name(), directory.Dir, out})
+			if sess.UI.IsJSON() {
+				return sess.UI.JSON("Evidence", EvidenceDocument{directory.Name(), directory.Dir, out})
 			}
-			return sess.UI.Printf("%s\n%s\n", directory.Dir, out)
+			return sess.UI.Raw(directory.Dir + "\n" + out + "\n")
 		},
 	}
 	c.Flags().StringVar(&out, "out", "", "write the archive to this file (default: evidence.tgz in the case directory)")

@@ -14,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
 // ExplanationDocument is the explanation of one finding code.
@@ -48,7 +47,7 @@ func ExplainCommand(sess *session.Session) *cobra.Command {
 			if err := sess.RequireFormat("text", "json", "md"); err != nil {
 				return err
 			}
-			lang := i18n.Language(sess.UI.Lang)
+			lang := sess.UI.Language()
 			if len(list) == 0 {
 				return explainAll(sess.UI, lang)
 			}
@@ -64,10 +63,10 @@ func ExplainCommand(sess *session.Session) *cobra.Command {
 				}
 				return err
 			}
-			if sess.UI.Format == "json" {
-				return report.JSON(sess.UI.Out, "Explanation", ExplanationDocument{code, page})
+			if sess.UI.IsJSON() {
+				return sess.UI.JSON("Explanation", ExplanationDocument{code, page})
 			}
-			return sess.UI.Printf("%s", page)
+			return sess.UI.Raw(page)
 		},
 	}
 }
@@ -116,14 +115,12 @@ func explainID(text string) (i18n.Text, bool) {
 func explainAll(ui *console.UI, lang i18n.Language) error {
 	switch ui.Format {
 	case "json":
-		return report.JSON(ui.Out, "Explanations", CodesDocument{diagnose.Codes()})
+		return ui.JSON("Explanations", CodesDocument{diagnose.Codes()})
 	case "md":
-		return ui.Printf("%s", diagnose.Pages(lang))
+		return ui.Raw(diagnose.Pages(lang))
 	}
 	for _, c := range diagnose.Codes() {
-		if err := ui.Printf("%-42s %s\n", c, i18n.New("title."+string(c)).In(lang)); err != nil {
-			return err
-		}
+		ui.Printf("%-42s %s\n", c, i18n.New("title."+string(c)).In(lang))
 	}
 	return nil
 }

@@ -145,8 +145,8 @@ func runDrillScenarios(ctx context.Context, sess *session.Session, cfg cluster.C
 }
 
 func showDrill(ui *console.UI, r drill.Record) error {
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "Drill", r)
+	if ui.IsJSON() {
+		return ui.JSON("Drill", r)
 	}
 	t := ui.NewTable("step", "took")
 	for i, p := range slices.Concat(r.Phases, r.Wrecks) {
@@ -173,13 +173,14 @@ func showDrill(ui *console.UI, r drill.Record) error {
 	for _, f := range r.Findings {
 		below = append(below, f.Text)
 	}
-	return errors.Join(report.WriteTable(ui.Out, t, ui.Style()), ui.PrintParagraphs(below...))
+	ui.Table(t)
+	return ui.Paragraphs(below...)
 }
 
 func showDrills(ui *console.UI, all []drill.Record) error {
 	switch {
-	case ui.Format == "json":
-		return report.JSON(ui.Out, "Drills", Drills{all})
+	case ui.IsJSON():
+		return ui.JSON("Drills", Drills{all})
 	case len(all) == 0:
 		return ui.Printf("%s\n", ui.Message("drill.none"))
 	}
@@ -192,7 +193,7 @@ func showDrills(ui *console.UI, all []drill.Record) error {
 		t.Rows = append(t.Rows, report.Row{Mark: console.MarkOf(len(codes) == 0), Cells: []string{r.At.Format(time.RFC3339), r.Machine, i18n.Took(r.RTO()),
 			r.Lost().String(), strconv.Itoa(r.Total()), strings.Join(slices.Compact(codes), " ")}})
 	}
-	return report.WriteTable(ui.Out, t, ui.Style())
+	return ui.Table(t)
 }
 
 // InsideCommand returns the hidden command that runs inside a drill's Linux namespaces.

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -81,7 +80,7 @@ func runBrowse(sess *session.Session, c *cobra.Command, name string, s *flags.So
 	defer server.Close()
 	if len(argv) == 0 {
 		sess.UI.Noticef("Serving %s (read-only).", describeSource(source.Info()))
-		if f, ok := sess.UI.In.(*os.File); !ok || !term.IsTerminal(int(f.Fd())) {
+		if !sess.UI.Interactive() {
 			return serveUntilInterrupted(ctx, sess.UI, server)
 		}
 		argv = []string{shell()}

@@ -12,7 +12,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/workflow/export"
@@ -82,12 +81,10 @@ type ExportDocument struct {
 }
 
 func showExport(ui *console.UI, m objects.Info, r export.Result) error {
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "Export", ExportDocument{m, r})
+	if ui.IsJSON() {
+		return ui.JSON("Export", ExportDocument{m, r})
 	}
-	if err := ui.Linef("%s written to %s from %s", i18n.Plural(r.Written, "%d object", "%d objects"), r.Folder, describeSource(m)); err != nil {
-		return err
-	}
+	ui.Linef("%s written to %s from %s", i18n.Plural(r.Written, "%d object", "%d objects"), r.Folder, describeSource(m))
 	left := map[recreate.Why]int{}
 	for _, l := range r.Left {
 		left[l.Why]++
@@ -96,14 +93,10 @@ func showExport(ui *console.UI, m objects.Info, r export.Result) error {
 		}
 	}
 	if n := left[export.WhySecret]; n > 0 {
-		if err := ui.Linef("%s omitted: pass --recipient age1… to export Secrets encrypted", i18n.Plural(n, "%d Secret", "%d Secrets")); err != nil {
-			return err
-		}
+		ui.Linef("%s omitted: pass --recipient age1… to export Secrets encrypted", i18n.Plural(n, "%d Secret", "%d Secrets"))
 	}
 	if n := len(r.Left) - left[export.WhySecret] - left[recreate.WhyUnreadable]; n > 0 {
-		if err := ui.Linef("%s omitted that Kubernetes generates itself; -o json lists them", i18n.Plural(n, "%d object", "%d objects")); err != nil {
-			return err
-		}
+		ui.Linef("%s omitted that Kubernetes generates itself; -o json lists them", i18n.Plural(n, "%d object", "%d objects"))
 	}
 	return ui.Linef("Next: cd %s && for part in %s; do kubectl apply --server-side -R -f $part; done", cmdline.QuoteShell(r.Folder), strings.Join(r.Parts, " "))
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
@@ -199,8 +198,8 @@ func undeleteTarget(sess *session.Session, f undeleteOptions) (*rpc.Fleet, error
 // previewUndelete shows what would be done. For a dry run that is the command's result.
 func previewUndelete(ui *console.UI, from undelete.Pool, p undelete.Preview, dry bool) error {
 	switch {
-	case dry && ui.Format == "json":
-		return report.JSON(ui.Out, "Undelete", newUndeletePreview(from, p))
+	case dry && ui.IsJSON():
+		return ui.JSON("Undelete", newUndeletePreview(from, p))
 	case dry:
 		return showPreview(ui, ui.Out, from, p)
 	}

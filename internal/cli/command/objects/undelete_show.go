@@ -71,8 +71,8 @@ func listDeleted(ctx context.Context, sess *session.Session, f undeleteOptions) 
 			lines = append(lines, l)
 		}
 	}
-	if sess.UI.Format == "json" {
-		return report.JSON(sess.UI.Out, "Deleted", DeletedDocument{r.From, r.Since, r.Audited, i18n.Strings(r.Unasked), children, lines})
+	if sess.UI.IsJSON() {
+		return sess.UI.JSON("Deleted", DeletedDocument{r.From, r.Since, r.Audited, i18n.Strings(r.Unasked), children, lines})
 	}
 	return showDeleted(sess.UI, r, lines, children)
 }
@@ -87,9 +87,7 @@ func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, childre
 		for _, l := range lines {
 			t.Rows = append(t.Rows, report.Row{Cells: []string{deletionTime(ui, l.Between), l.String(), requester(l.By), strconv.Itoa(l.Bytes)}})
 		}
-		if err := report.WriteTable(ui.Out, t, ui.Style()); err != nil {
-			return err
-		}
+		ui.Table(t)
 		notes = append(notes, ui.Message("undelete.times"))
 		if !r.Audited {
 			notes = append(notes, ui.Message("undelete.no-audit"))
@@ -101,7 +99,7 @@ func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, childre
 	for _, u := range r.Unasked {
 		notes = append(notes, ui.Message("undelete.unasked", u))
 	}
-	if err := report.Items(ui.Out, "", report.MarkNone, notes, ui.Style()); err != nil || len(lines) == 0 {
+	if err := ui.Items("", report.MarkNone, notes); err != nil || len(lines) == 0 {
 		return err
 	}
 	return ui.Printf("%s\n", ui.Message("undelete.next", undeleteArgs(lines[0].Ref)))

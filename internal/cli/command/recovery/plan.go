@@ -51,8 +51,8 @@ plan uses a backup from the vault, that backup is fetched to a member's host.
 			return explainNoPlan(sess, err, source)
 		}
 		p := r.Plan
-		if sess.UI.Format == "json" {
-			return report.JSON(sess.UI.Out, "Plan", p)
+		if sess.UI.IsJSON() {
+			return sess.UI.JSON("Plan", p)
 		}
 		if err := report.Plan(sess.UI.Out, p, sess.UI.Style()); err != nil {
 			return err

@@ -101,11 +101,7 @@ func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, k
 	if !errors.As(err, &refused) {
 		return errors.Join(caserun.ShowResult(sess.UI, result), err)
 	}
-	if sess.UI.Format == "json" { // without a plan, the diagnosis is the result
-		if err := report.JSON(sess.UI.Out, "Diagnosis", sess.RepeatFlagsIn(refused.Diagnosis)); err != nil {
-			return err
-		}
-	}
+	sess.UI.JSON("Diagnosis", sess.RepeatFlagsIn(refused.Diagnosis)) // without a plan, the diagnosis is the result
 	interactive := sess.UI.Interactive() && !k.Preapproved() && sess.UI.Format == "text"
 	if interactive && refused.Diagnosis.Scenario == diagnose.CertsExpired && errors.Is(err, plan.ErrRefused) {
 		return certscmd.Renew(ctx, sess, fleet, refused.CaseDir.Name(), certificates.RenewWithin, k)

@@ -3,7 +3,6 @@ package services
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"slices"
 	"time"
@@ -156,10 +155,8 @@ func showHealers(ctx context.Context, sess *session.Session, cfg cluster.Config)
 		healthy := text.Key == "heal.watches"
 		t.Rows, bad = append(t.Rows, report.Row{Mark: console.MarkOf(healthy), Cells: []string{h.Name, text.In(sess.UI.Language())}}), bad || !healthy
 	}
-	if sess.UI.Format == "json" {
-		return exit.IfFindings(bad, report.JSON(sess.UI.Out, "Healers", Healers{all}))
-	}
-	return exit.IfFindings(bad, report.WriteTable(sess.UI.Out, t, sess.UI.Style()))
+	sess.UI.JSON("Healers", Healers{all})
+	return exit.IfFindings(bad, sess.UI.Table(t))
 }
 
 func replayHealing(ui *console.UI, c cluster.Heal, f heal.Store, span time.Duration) error {
@@ -171,15 +168,15 @@ func replayHealing(ui *console.UI, c cluster.Heal, f heal.Store, span time.Durat
 		c.May = cluster.Repairs()
 	}
 	r := HealReplay{len(observations), heal.Replay(c, observations)}
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "HealReplay", r)
+	if ui.IsJSON() {
+		return ui.JSON("HealReplay", r)
 	}
 	for _, d := range r.Decisions {
 		text := ui.Message("heal.call", d.Call.In(ui.Language()))
 		if d.Act {
 			text = ui.Message("heal.would", d.Repair, d.Host)
 		}
-		err = errors.Join(err, ui.Printf("%s  %s\n", d.At.UTC().Format(time.RFC3339), cluster.PrintableLine(text)))
+		ui.Printf("%s  %s\n", d.At.UTC().Format(time.RFC3339), cluster.PrintableLine(text))
 	}
-	return errors.Join(err, ui.PrintParagraphs(i18n.New("heal.replayed", r.Looks, observations[0].At.UTC().Format(time.RFC3339))))
+	return ui.Paragraphs(i18n.New("heal.replayed", r.Looks, observations[0].At.UTC().Format(time.RFC3339)))
 }

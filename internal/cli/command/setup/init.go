@@ -2,7 +2,6 @@
 package setup
 
 import (
-	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -13,7 +12,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
 // InitResult is what `salvor init` discovered.
@@ -113,34 +111,23 @@ func writeConfig(ui *console.UI, found config.Found, path string, force bool) er
 		if err != nil {
 			return err
 		}
-		if err := ui.Printf("%s", b); err != nil {
-			return err
-		}
+		ui.Raw(string(b))
 		return reportGaps(ui, found, i18n.Textf("the printed configuration"))
 	}
 	var err error
 	if r.Kept, err = config.Save(path, found.Config, config.SaveOptions{Force: force, Notes: notes}); err != nil {
 		return err
 	}
-	if ui.Format == "json" {
-		if err := report.JSON(ui.Out, "Init", r); err != nil {
-			return err
-		}
-		return reportGaps(ui, found, i18n.Verbatim(path))
-	}
+	ui.JSON("Init", r)
 	if r.Layout != "" {
-		if err := ui.Printf("layout: %s\n", r.Layout); err != nil {
-			return err
-		}
+		ui.Printf("layout: %s\n", r.Layout)
 	}
 	for _, m := range r.Members {
 		state := i18n.Textf("not running")
 		if m.PID != 0 {
 			state = i18n.Textf("process %d", m.PID)
 		}
-		if err := ui.Printf("  %-16s found as %s, %s, data dir: %s\n", m.Name, m.Source, state, m.Data); err != nil {
-			return err
-		}
+		ui.Printf("  %-16s found as %s, %s, data dir: %s\n", m.Name, m.Source, state, m.Data)
 	}
 	if err := reportGaps(ui, found, i18n.Verbatim(path)); err != nil {
 		return err
@@ -151,13 +138,11 @@ func writeConfig(ui *console.UI, found config.Found, path string, force bool) er
 // reportGaps prints the warnings and the settings that the operator must fill in. It returns an
 // error if there are any such settings.
 func reportGaps(ui *console.UI, found config.Found, what i18n.Text) error {
-	if ui.Format == "text" {
-		for _, w := range found.ExplainWarnings() {
-			fmt.Fprintln(ui.Err, ui.Sprintf("warning: %s", w))
-		}
-		for _, q := range found.ExplainQuestions() {
-			fmt.Fprintln(ui.Err, ui.Sprintf("to be filled in: %s", q))
-		}
+	for _, w := range found.ExplainWarnings() {
+		ui.Progressf("warning: %s", w)
+	}
+	for _, q := range found.ExplainQuestions() {
+		ui.Progressf("to be filled in: %s", q)
 	}
 	if len(found.Questions) == 0 {
 		return nil

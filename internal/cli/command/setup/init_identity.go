@@ -8,7 +8,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/discover"
 )
@@ -80,9 +79,7 @@ func acceptCluster(ctx context.Context, sess *session.Session, path string) erro
 	if cfg.Vault != nil {
 		sess.UI.Noticef("%s", sess.UI.Message("next.accept-cluster", cfg.AcceptCommand()))
 	}
-	if sess.UI.Format == "json" {
-		return report.JSON(sess.UI.Out, "Init", InitResult{Path: path, Members: []config.FoundMember{}})
-	}
+	sess.UI.JSON("Init", InitResult{Path: path, Members: []config.FoundMember{}})
 	return sess.UI.Printf("%s\n", sess.UI.Message("next.identity-recorded", path, cfg.Identity.KubeSystemUID, cfg.Identity.Revision))
 }
 

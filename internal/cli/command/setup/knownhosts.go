@@ -104,9 +104,7 @@ func acceptHost(sess *session.Session, c *cobra.Command, name, fingerprint strin
 	}
 	accepted, err := t.Accept(c.Context(), func(k *ssh.HostKeyError) (bool, error) { return acceptKey(c.Context(), sess.UI, k, fingerprint) })
 	for _, k := range accepted {
-		if err := sess.UI.Printf("%s\n", i18n.New("host-key.accepted", k.Address, k.Type, k.Fingerprint).In(sess.UI.Language())); err != nil {
-			return err
-		}
+		sess.UI.Printf("%s\n", i18n.New("host-key.accepted", k.Address, k.Type, k.Fingerprint))
 	}
 	switch {
 	case errors.Is(err, ssh.ErrAuth): // the host keys were verified before authentication failed
@@ -114,7 +112,7 @@ func acceptHost(sess *session.Session, c *cobra.Command, name, fingerprint strin
 	case err != nil:
 		return err
 	case len(accepted) == 0:
-		return sess.UI.Printf("%s\n", i18n.New("host-key.known", name).In(sess.UI.Language()))
+		return sess.UI.Printf("%s\n", i18n.New("host-key.known", name))
 	}
 	return nil
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 )
@@ -60,13 +59,8 @@ this version of Salvor supports.
 		if err != nil {
 			return err
 		}
-		if err := showCheck(sess.UI, r); err != nil {
-			return err
-		}
-		if !r.Passed {
-			return exit.ErrFindings
-		}
-		return nil
+		showCheck(sess.UI, r)
+		return exit.IfFindings(!r.Passed, nil)
 	}
 	return c
 }
@@ -77,33 +71,28 @@ func decodeObject(key, value []byte) (encrypted bool, err error) {
 	return o.Encoding == kube.Encrypted, err
 }
 
-func showCheck(ui *console.UI, r datadir.CheckReport) error {
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "SnapshotCheck", r)
-	}
+func showCheck(ui *console.UI, r datadir.CheckReport) {
+	ui.JSON("SnapshotCheck", r)
 	for _, x := range r.Rungs {
 		line := fmt.Sprintf("%s  %-8s %s", x.Name, ui.Message("rung."+string(x.State)), ui.Message("rung."+x.Name, i18n.Recorded(x.What, x.WhatText)))
 		if x.Note != "" {
 			line = ui.Sprintf("%s: %s", line, i18n.Recorded(x.Note, x.NoteText))
 		}
-		if err := ui.Linef("%s", line); err != nil {
-			return err
-		}
+		ui.Linef("%s", line)
 		for _, d := range x.Damage {
 			at := ""
 			if d.Offset >= 0 {
 				at = ui.Message("rung.at", d.Offset)
 			}
-			if err := ui.Linef("    %s: %s%s: %s", d.Kind, d.File, at, d.Explain()); err != nil {
-				return err
-			}
+			ui.Linef("    %s: %s%s: %s", d.Kind, d.File, at, d.Explain())
 		}
 	}
-	if !r.Passed && !r.Damaged() {
-		return ui.Linef("%s", ui.Message("rung.not-proven", r.Path))
+	switch {
+	case r.Passed:
+		ui.Linef("%s", ui.Message("rung.whole", r.Path, r.Rungs[len(r.Rungs)-1].Name))
+	case r.Damaged():
+		ui.Linef("%s", ui.Message("rung.not-whole", r.Path))
+	default:
+		ui.Linef("%s", ui.Message("rung.not-proven", r.Path))
 	}
-	if !r.Passed {
-		return ui.Linef("%s", ui.Message("rung.not-whole", r.Path))
-	}
-	return ui.Linef("%s", ui.Message("rung.whole", r.Path, r.Rungs[len(r.Rungs)-1].Name))
 }

@@ -105,10 +105,7 @@ func runDiff(sess *session.Session, c *cobra.Command, nameA, nameB string, o dif
 	if err := w.Summary(sum); err != nil {
 		return err
 	}
-	if !sum.Equal() {
-		return exit.ErrFindings
-	}
-	return nil
+	return exit.IfFindings(!sum.Equal(), nil)
 }
 
 // diffFiles compares all keys of two snapshots, db files or data dirs.
@@ -132,7 +129,7 @@ func diffFiles(sess *session.Session, c *cobra.Command, pathA, pathB string, o d
 
 func newDiffWriter(ui *console.UI, summary bool) diffWriter {
 	switch {
-	case ui.Format == "json":
+	case ui.IsJSON():
 		return objectdiff.NewJSON(ui.Out)
 	case ui.Format == "csv" && summary:
 		return objectdiff.NewCounts(ui.Out)

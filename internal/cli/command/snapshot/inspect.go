@@ -18,7 +18,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 )
@@ -99,13 +98,8 @@ read, which takes less than a second. Use --full to verify every page and record
 				sess.UI.Noticef("cannot count the keys: %v", err)
 			}
 		}
-		if err := showInspection(sess.UI, i, damage); err != nil {
-			return err
-		}
-		if len(damage) > 0 || unusable(i) {
-			return exit.ErrFindings
-		}
-		return nil
+		showInspection(sess.UI, i, damage)
+		return exit.IfFindings(len(damage) > 0 || unusable(i), nil)
 	}
 	return c
 }
@@ -227,10 +221,8 @@ func largestFirst(m map[string]*prefixUsage) []prefixUsage {
 	return out
 }
 
-func showInspection(ui *console.UI, i Inspection, damage []cluster.Damage) error {
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "SnapshotInspection", i)
-	}
+func showInspection(ui *console.UI, i Inspection, damage []cluster.Damage) {
+	ui.JSON("SnapshotInspection", i)
 	s := console.Sheet{Lang: ui.OutputLanguage()}
 	s.Row(i18n.Textf("path"), "%s", i.Path)
 	switch {
@@ -254,7 +246,7 @@ func showInspection(ui *console.UI, i Inspection, damage []cluster.Damage) error
 		s.Row(i18n.Textf("verified"), "no: use --full to read every page and record")
 	}
 	inventoryRows(&s, i.Content)
-	return ui.PrintEscaped("%s", s.String())
+	ui.Printf("%s", s.String())
 }
 
 func trailerText(t cluster.Trailer) i18n.Text {

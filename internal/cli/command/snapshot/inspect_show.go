@@ -104,8 +104,8 @@ func inventoryRows(s *console.Sheet, v *inventory) {
 		title i18n.Text
 		list  []prefixUsage
 	}{{i18n.Textf("RESOURCE"), v.Resources}, {i18n.Textf("LARGEST PREFIXES"), v.Fattest}} {
-		fmt.Fprintf(s, "\n  %s %s %s %s\n", report.Pad(part.title.In(s.Lang), 52), report.Pad(console.SprintfIn(s.Lang, "KEYS"), -9),
-			report.Pad(console.SprintfIn(s.Lang, "BYTES"), -11), report.Pad(console.SprintfIn(s.Lang, "NEWEST"), -12))
+		fmt.Fprintf(s, "\n  %s %s %s %s\n", report.Pad(part.title.In(s.Lang), 52), report.Pad(i18n.Textf("KEYS").In(s.Lang), -9),
+			report.Pad(i18n.Textf("BYTES").In(s.Lang), -11), report.Pad(i18n.Textf("NEWEST").In(s.Lang), -12))
 		for _, x := range part.list {
 			fmt.Fprintf(s, "  %-52s %9d %11s %12d\n", cluster.PrintableKey(x.Prefix), x.Keys, i18n.Size(x.Bytes), x.NewestRevision)
 		}

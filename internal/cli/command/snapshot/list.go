@@ -111,7 +111,7 @@ A PREFIX that does not start with / is relative to /registry.
 			line(KeyLine) error
 			end() error
 		} = textList{sess.UI.Out}
-		if sess.UI.Format == "json" {
+		if sess.UI.IsJSON() {
 			w = &jsonList{w: sess.UI.Out}
 		}
 		err := eachKey(sess, c, list[0], &o, func(kv *mvccpb.KeyValue) error {
@@ -258,8 +258,8 @@ func showKey(ui *console.UI, l KeyLine, raw bool) error {
 	case raw:
 		_, err := ui.Out.Write(l.Value)
 		return err
-	case ui.Format == "json":
-		return report.JSON(ui.Out, "SnapshotKey", l)
+	case ui.IsJSON():
+		return ui.JSON("SnapshotKey", l)
 	}
 	var text string
 	row := func(name i18n.Text, value any) {
@@ -285,7 +285,7 @@ func showKey(ui *console.UI, l KeyLine, raw bool) error {
 	} else {
 		text += "\n" + ui.Sprintf("The value is binary. Use --raw to print it.") + "\n"
 	}
-	return ui.PrintEscaped("%s", text)
+	return ui.Printf("%s", text)
 }
 
 // isText reports whether a value is safe to print on a terminal.

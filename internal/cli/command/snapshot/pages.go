@@ -9,7 +9,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -42,12 +41,7 @@ func recoverPages(ctx context.Context, ui *console.UI, pairs []pairing, out stri
 }
 
 func showRecoveredPages(ui *console.UI, s RecoveredPagesDocument) error {
-	if ui.Format == "json" {
-		if err := report.JSON(ui.Out, "SnapshotScavenge", s); err != nil {
-			return err
-		}
-		return s.exitError()
-	}
+	ui.JSON("SnapshotScavenge", s)
 	t := console.Sheet{Lang: ui.OutputLanguage()}
 	t.Row(i18n.Textf("snapshot"), "%s", s.Image)
 	t.Row(i18n.Verbatim("sha256"), "%s", s.SHA256)
@@ -73,9 +67,7 @@ func showRecoveredPages(ui *console.UI, s RecoveredPagesDocument) error {
 	})
 	listRows(&t, i18n.Textf("probable"), s.ProbableKeys, i18n.Verbatim)
 	t.Row(i18n.Textf("report"), "%s", filepath.Clean(s.Image)+".json")
-	if err := ui.PrintEscaped("%s", t.String()); err != nil {
-		return err
-	}
+	ui.Printf("%s", t.String())
 	return s.exitError()
 }
 
@@ -94,10 +86,7 @@ func listRows[T any](t *console.Sheet, name i18n.Text, list []T, text func(T) i1
 
 // exitError returns errFindings unless all data is proven.
 func (s RecoveredPagesDocument) exitError() error {
-	if s.Missing > 0 || s.Probable > 0 || s.Broken > 0 || len(s.LostBuckets) > 0 || s.LogProblem != "" {
-		return exit.ErrFindings
-	}
-	return nil
+	return exit.IfFindings(s.Missing > 0 || s.Probable > 0 || s.Broken > 0 || len(s.LostBuckets) > 0 || s.LogProblem != "", nil)
 }
 
 // describeEntries describes which raft entries the snapshot includes.

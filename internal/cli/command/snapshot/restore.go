@@ -22,7 +22,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -190,7 +189,7 @@ func restore(ctx context.Context, ui *console.UI, s etcdInput, o restoreOptions)
 func printEtcdutlError(ui *console.UI, err error) {
 	var t *datadir.TrailerError
 	switch {
-	case ui.Format == "json" || !errors.As(err, &t):
+	case ui.IsJSON() || !errors.As(err, &t):
 	case t.Trailer == cluster.TrailerMissing:
 		ui.Noticef("Error: snapshot missing hash but --skip-hash-check=false")
 	case t.Expected != nil:
@@ -230,9 +229,7 @@ func restoreBackup(ctx context.Context, sess *session.Session, name string, o re
 		if err != nil {
 			return err
 		}
-		if err := sess.UI.PrintUnlessJSON("backup      %s, %s from %s in %s\n", r.Backup, i18n.Size(c.Fetch), backup.Sources(r.Targets), i18n.Took(r.Took)); err != nil {
-			return err
-		}
+		sess.UI.Printf("backup      %s, %s from %s in %s\n", r.Backup, i18n.Size(c.Fetch), backup.Sources(r.Targets), i18n.Took(r.Took))
 		return showRestored(sess.UI, RestoreDocument{r.Restored, o.token, r.Backup})
 	})
 }
@@ -268,8 +265,8 @@ func nearestExistingDir(path string) string {
 }
 
 func showRestored(ui *console.UI, r RestoreDocument) error {
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "SnapshotRestore", r)
+	if ui.IsJSON() {
+		return ui.JSON("SnapshotRestore", r)
 	}
 	t := console.Sheet{Lang: ui.OutputLanguage()}
 	t.Row(i18n.Textf("cluster ID"), "%s", r.ClusterID)
@@ -279,5 +276,5 @@ func showRestored(ui *console.UI, r RestoreDocument) error {
 	for _, m := range r.Members {
 		t.Row(i18n.Verbatim("added member"), "%s %s in %s", m.MemberID, m.Name, m.Dir) // scripts written for etcdutl match this label
 	}
-	return ui.PrintEscaped("%s", t.String())
+	return ui.Printf("%s", t.String())
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -169,8 +168,8 @@ func warnOfUnused(ui *console.UI, inputs []salvageInput, revision int64) (paths 
 }
 
 func showSalvaged(ui *console.UI, s SalvageDocument, rejected []i18n.Text) error {
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "SnapshotSalvage", s)
+	if ui.IsJSON() {
+		return ui.JSON("SnapshotSalvage", s)
 	}
 	t := console.Sheet{Lang: ui.OutputLanguage()}
 	t.Row(i18n.Textf("snapshot"), "%s", s.Image)
@@ -198,5 +197,5 @@ func showSalvaged(ui *console.UI, s SalvageDocument, rejected []i18n.Text) error
 		t.Row(i18n.Textf("found"), "%s", r)
 	}
 	t.Row(i18n.Textf("report"), "%s", filepath.Clean(s.Image)+".json")
-	return ui.PrintEscaped("%s", t.String())
+	return ui.Printf("%s", t.String())
 }

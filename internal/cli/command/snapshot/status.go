@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/help"
@@ -36,7 +37,7 @@ data dir, only the db is read, and the WAL is ignored.
 		if err := sess.RequireFormat("text", "json"); err != nil {
 			return err
 		}
-		if sess.UI.Format == "json" && !c.Flags().Changed("write-out") {
+		if sess.UI.IsJSON() && !c.Flags().Changed("write-out") {
 			format = "json"
 		}
 		write, ok := statusFormats()[format]
@@ -51,7 +52,7 @@ data dir, only the db is read, and the WAL is ignored.
 		if err != nil {
 			return i18n.WithHint(err, "run `salvor snapshot check %s` for details", list[0])
 		}
-		return sess.UI.PrintEscaped("%s", write(st))
+		return sess.UI.Raw(cluster.Printable(write(st)))
 	}
 	return c
 }

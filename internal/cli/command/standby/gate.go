@@ -26,7 +26,7 @@ func gateUnitCommand(sess *session.Session) *cobra.Command {
 		if err = cmp.Or(sess.RequireFormat("text"), err); err != nil {
 			return err
 		}
-		return sess.UI.Printf("%s", unit)
+		return sess.UI.Raw(unit)
 	})
 }
 

@@ -20,7 +20,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow/standby"
 )
 
@@ -83,8 +82,8 @@ func showStandby(ctx context.Context, ui *console.UI, s *standby.Standby) error 
 	staleOrHalfway := !status.Serves && (status.Stale || !status.Fenced.IsZero())
 	bad, lines := len(status.Obstacles)+len(status.Pending) > 0 || staleOrHalfway, status.Obstacles
 	switch {
-	case ui.Format == "json":
-		return exit.IfFindings(bad, report.JSON(ui.Out, "Standby", status))
+	case ui.IsJSON():
+		return exit.IfFindings(bad, ui.JSON("Standby", status))
 	case status.Serves:
 		lines = append(lines, i18n.New("standby.serves"))
 	case !status.Fenced.IsZero():
@@ -95,7 +94,7 @@ func showStandby(ctx context.Context, ui *console.UI, s *standby.Standby) error 
 	if len(status.Pending) > 0 {
 		lines = append(lines, i18n.New("standby.pending", strings.Join(status.Pending, ", ")))
 	}
-	return exit.IfFindings(bad, ui.PrintParagraphs(lines...))
+	return exit.IfFindings(bad, ui.Paragraphs(lines...))
 }
 
 func takeoverCommand(sess *session.Session) *cobra.Command {

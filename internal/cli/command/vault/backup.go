@@ -2,7 +2,6 @@ package vault
 
 import (
 	"context"
-	"errors"
 	"sort"
 	"strings"
 	"time"
@@ -58,18 +57,13 @@ exit code is 3 if something is missing, or if a target did not get its copy.
 			if newCluster {
 				setup.UpdateIdentity(ctx, sess, cfg)
 			}
-			if err := showBackup(sess.UI, done); err != nil {
-				return err
-			}
+			showBackup(sess.UI, done)
 			if prove {
 				if err := proveNewBackup(ctx, sess.UI, v, cfg, done); err != nil {
 					return err
 				}
 			}
-			if len(done.Manifest.Missing)+len(done.Failed) > 0 {
-				return exit.ErrFindings
-			}
-			return nil
+			return exit.IfFindings(len(done.Manifest.Missing)+len(done.Failed) > 0, nil)
 		})
 	}
 	return c
@@ -102,7 +96,7 @@ type BackupDocument struct {
 	Targets []TargetLine `json:"targets"`
 }
 
-func showBackup(ui *console.UI, done backup.Done) error {
+func showBackup(ui *console.UI, done backup.Done) {
 	m := done.Manifest
 	lines := []TargetLine{}
 	for _, r := range done.Receipts {
@@ -112,9 +106,7 @@ func showBackup(ui *console.UI, done backup.Done) error {
 		lines = append(lines, TargetLine{Target: name, Why: err.Error()})
 	}
 	sort.Slice(lines, func(i, j int) bool { return lines[i].Target < lines[j].Target })
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "Backup", BackupDocument{m, noteLines(ui, m.Missing), done.Took.Seconds(), lines})
-	}
+	ui.JSON("Backup", BackupDocument{m, noteLines(ui, m.Missing), done.Took.Seconds(), lines})
 	var names []string
 	var plain, sealed int64
 	for _, r := range done.Receipts {
@@ -135,5 +127,6 @@ func showBackup(ui *console.UI, done backup.Done) error {
 			t.Row(i18n.Textf("NO COPY"), "%s: %s (run `salvor vault complete` to copy it later)", l.Target, done.Failed[l.Target])
 		}
 	}
-	return errors.Join(ui.Printf("%s", t.String()), printNotes(ui, report.Pad(ui.Sprintf("MISSING"), console.SheetNameWidth+1), m.Missing))
+	ui.Printf("%s", t.String())
+	printNotes(ui, report.Pad(ui.Sprintf("MISSING"), console.SheetNameWidth+1), m.Missing)
 }

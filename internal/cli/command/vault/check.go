@@ -16,7 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -105,9 +104,7 @@ func runCheck(ctx context.Context, ui *console.UI, v *backup.Vault, cat vault.Ca
 				l.Why, bad, status = c.Err.Error(), true, i18n.Textf("FAILED: %v", c.Err)
 			}
 			lines = append(lines, l)
-			if err := ui.PrintUnlessJSON("%-28s %-14s %s\n", l.Backup, l.Target, status); err != nil {
-				return err
-			}
+			ui.Printf("%-28s %-14s %s\n", l.Backup, l.Target, status)
 		}
 		if err := ctx.Err(); err != nil {
 			return err
@@ -117,19 +114,10 @@ func runCheck(ctx context.Context, ui *console.UI, v *backup.Vault, cat vault.Ca
 	if err != nil {
 		return err
 	}
-	if err := showLogChecks(ui, log); err != nil {
-		return err
-	}
-	if ui.Format == "json" {
-		if err := report.JSON(ui.Out, "VaultCheck", CheckDocument{lines, problemLines(ui, cat.Problems), log}); err != nil {
-			return err
-		}
-	}
+	showLogChecks(ui, log)
+	ui.JSON("VaultCheck", CheckDocument{lines, problemLines(ui, cat.Problems), log})
 	printVaultProblems(ui, cat.Problems)
-	if bad || slices.ContainsFunc(log, logFailed) {
-		return exit.ErrFindings
-	}
-	return nil
+	return exit.IfFindings(bad || slices.ContainsFunc(log, logFailed), nil)
 }
 
 // proveOptions holds the flags of `salvor vault prove`.
@@ -174,7 +162,8 @@ an intact copy of that log.
 				return err
 			}
 			if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && p.ifUnproven {
-				return showProof(sess.UI, proof, nil)
+				showProof(sess.UI, proof, nil)
+				return nil
 			}
 			return proveBackup(ctx, sess.UI, v, cfg, e, p)
 		})
@@ -197,9 +186,7 @@ func proveBackup(ctx context.Context, ui *console.UI, v *backup.Vault, cfg clust
 			return err
 		}
 	}
-	if err := showProof(ui, proof, log); err != nil {
-		return err
-	}
+	showProof(ui, proof, log)
 	if err != nil {
 		return i18n.Errorf("%w: %w", workflow.ErrUnproven, err)
 	}
@@ -219,22 +206,16 @@ type ProofDocument struct {
 	Log []backup.LogCheck `json:"log,omitempty"`
 }
 
-func showProof(ui *console.UI, p catalog.Proof, log []backup.LogCheck) error {
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "VaultProof", ProofDocument{noteLines(ui, p.Notes), p, log})
-	}
+func showProof(ui *console.UI, p catalog.Proof, log []backup.LogCheck) {
+	ui.JSON("VaultProof", ProofDocument{noteLines(ui, p.Notes), p, log})
 	verdict := i18n.Textf("PROVEN")
 	if !p.Passed {
 		verdict = i18n.Textf("NOT PROVEN")
 	}
-	if err := ui.Printf("%s  %s, up to L%d, from %s, fetched and restored in %s (%s, %s)\n", verdict, p.Backup, p.Level, p.From, i18n.Took(p.Duration), p.Who,
-		p.When.Format(time.RFC3339)); err != nil {
-		return err
-	}
-	if err := printNotes(ui, "  ", p.Notes); err != nil {
-		return err
-	}
-	return showLogChecks(ui, log)
+	ui.Printf("%s  %s, up to L%d, from %s, fetched and restored in %s (%s, %s)\n", verdict, p.Backup, p.Level, p.From, i18n.Took(p.Duration), p.Who,
+		p.When.Format(time.RFC3339))
+	printNotes(ui, "  ", p.Notes)
+	showLogChecks(ui, log)
 }
 
 func keyCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
@@ -297,9 +278,7 @@ func keyCheck(ctx context.Context, ui *console.UI, v *backup.Vault, n int) error
 			l.Why, bad, status = k.Err.Error(), true, i18n.Textf("CANNOT DECRYPT: %v", k.Err)
 		}
 		lines = append(lines, l)
-		if err := ui.PrintUnlessJSON("%-28s %-14s %s\n", l.Backup, l.Part, status); err != nil {
-			return err
-		}
+		ui.Printf("%-28s %-14s %s\n", l.Backup, l.Part, status)
 	}
 	cat, err := v.ListOne(ctx, tried[0].Backup)
 	if err != nil {
@@ -309,16 +288,7 @@ func keyCheck(ctx context.Context, ui *console.UI, v *backup.Vault, n int) error
 	if err != nil {
 		return err
 	}
-	if err := showLogChecks(ui, log); err != nil {
-		return err
-	}
-	if ui.Format == "json" {
-		if err := report.JSON(ui.Out, "VaultKeyCheck", KeyCheckDocument{lines, log}); err != nil {
-			return err
-		}
-	}
-	if bad || slices.ContainsFunc(log, logFailed) {
-		return exit.ErrFindings
-	}
-	return nil
+	showLogChecks(ui, log)
+	ui.JSON("VaultKeyCheck", KeyCheckDocument{lines, log})
+	return exit.IfFindings(bad || slices.ContainsFunc(log, logFailed), nil)
 }

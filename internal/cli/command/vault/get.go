@@ -103,17 +103,15 @@ func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name st
 			return fetch.Advise(err)
 		}
 		result.Snapshot = &got
-		if err := sess.UI.PrintUnlessJSON("snapshot  %s, %s, from %s in %s\n", got.Path, i18n.Size(got.Bytes), backup.Sources(got.Targets), i18n.Took(got.Took)); err != nil {
-			return err
-		}
+		sess.UI.Printf("snapshot  %s, %s, from %s in %s\n", got.Path, i18n.Size(got.Bytes), backup.Sources(got.Targets), i18n.Took(got.Took))
 	}
 	if g.bundle != "" || g.config != "" {
 		if err := getBundle(ctx, sess.UI, v, c, g, &result); err != nil {
 			return err
 		}
 	}
-	if sess.UI.Format == "json" {
-		return report.JSON(sess.UI.Out, "VaultGet", result)
+	if sess.UI.IsJSON() {
+		return sess.UI.JSON("VaultGet", result)
 	}
 	state := sess.UI.Sprintf("never proven")
 	if c.Proven != nil {
@@ -121,11 +119,10 @@ func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name st
 	} else if c.Failed {
 		state = sess.UI.Sprintf("its last test restore FAILED")
 	}
-	if err := sess.UI.Printf("backup    %s of cluster %s, taken %s (%s ago), revision %d, %s\n", c.ID, console.NameOrNone(c.Cluster.Name), c.Created.Format(time.RFC3339),
-		i18n.Ago(c.Age), c.Revision, state); err != nil {
-		return err
-	}
-	return printNotes(sess.UI, report.Pad(sess.UI.Sprintf("MISSING"), 10), c.Missing)
+	sess.UI.Printf("backup    %s of cluster %s, taken %s (%s ago), revision %d, %s\n", c.ID, console.NameOrNone(c.Cluster.Name), c.Created.Format(time.RFC3339),
+		i18n.Ago(c.Age), c.Revision, state)
+	printNotes(sess.UI, report.Pad(sess.UI.Sprintf("MISSING"), 10), c.Missing)
+	return nil
 }
 
 func getBundle(ctx context.Context, ui *console.UI, v *backup.Vault, c backup.Candidate, g getOptions, result *FetchedDocument) error {
@@ -138,9 +135,7 @@ func getBundle(ctx context.Context, ui *console.UI, v *backup.Vault, c backup.Ca
 			return err
 		}
 		result.Bundle = g.bundle
-		if err := ui.PrintUnlessJSON("bundle    %s\n", g.bundle); err != nil {
-			return err
-		}
+		ui.Printf("bundle    %s\n", g.bundle)
 	}
 	if g.config == "" {
 		return nil
@@ -154,5 +149,5 @@ func getBundle(ctx context.Context, ui *console.UI, v *backup.Vault, c backup.Ca
 		return err
 	}
 	result.SalvorYAML = g.config
-	return ui.PrintUnlessJSON("%s  %s\n", "salvor.yaml", g.config)
+	return ui.Printf("%s  %s\n", "salvor.yaml", g.config)
 }

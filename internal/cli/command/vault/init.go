@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/ed25519"
+	"maps"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
@@ -19,7 +19,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
@@ -85,16 +84,12 @@ func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, i initOpti
 		if result.Recipient, err = backup.NewIdentity(i.identity, time.Now()); err != nil {
 			return err
 		}
-		if err := ui.PrintUnlessJSON("private key   %s: print it, store it away from the cluster, and test it with `salvor vault key check`\nrecipient     %s (for vault.recipients)\n",
-			i.identity, result.Recipient); err != nil {
-			return err
-		}
+		ui.Printf("private key   %s: print it, store it away from the cluster, and test it with `salvor vault key check`\nrecipient     %s (for vault.recipients)\n",
+			i.identity, result.Recipient)
 	}
 	if c := cfg.Vault; len(c.Recipients) == 0 && c.PassphraseFile == "" && !c.Plain {
 		who := cmp.Or(result.Recipient, "age1…")
-		if err := ui.PrintUnlessJSON("%s\n  recipients: [%s]\n", ui.Message("vault.no-recipient"), who); err != nil {
-			return err
-		}
+		ui.Printf("%s\n  recipients: [%s]\n", ui.Message("vault.no-recipient"), who)
 	}
 	if cfg.Vault.SigningKey == "" {
 		return i18n.WithHint(i18n.Errorf("no signing key file is configured"), "set vault.signingKey, for example to /etc/salvor/vault.sign, or pass --signing-key")
@@ -108,9 +103,7 @@ func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, i initOpti
 	if made {
 		keyFile = i18n.Textf("%s, newly created", keyFile)
 	}
-	if err := ui.PrintUnlessJSON("signing key   %s\nverify with   %s (for vault.trusted, on every host)\n", keyFile, public); err != nil {
-		return err
-	}
+	ui.Printf("signing key   %s\nverify with   %s (for vault.trusted, on every host)\n", keyFile, public)
 	v, err := backup.Open(cfg.Vault, backup.Options{Write: true})
 	if err != nil {
 		return err
@@ -122,15 +115,13 @@ func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, i initOpti
 		}
 	}
 	results := v.Prepare(ctx)
-	if err := showTrust(ui, v.Keys(ctx), cfg.Vault.Trusted, public, &result); err != nil {
-		return err
-	}
+	showTrust(ui, v.Keys(ctx), cfg.Vault.Trusted, public, &result)
 	return showVaultInit(ui, results, result)
 }
 
 // showTrust prints the signing keys in the vault that salvor.yaml does not trust. It never trusts
 // them automatically, because anyone who can write to a target can add a key.
-func showTrust(ui *console.UI, inVault []ed25519.PublicKey, trusted []string, own string, result *InitDocument) error {
+func showTrust(ui *console.UI, inVault []ed25519.PublicKey, trusted []string, own string, result *InitDocument) {
 	known := map[string]bool{own: true}
 	for _, text := range trusted {
 		known[text] = true
@@ -143,52 +134,34 @@ func showTrust(ui *console.UI, inVault []ed25519.PublicKey, trusted []string, ow
 	}
 	result.Others = others
 	if missing := !slices.Contains(trusted, own); missing && len(trusted) > 0 {
-		if err := ui.PrintUnlessJSON("NOT TRUSTED   vault.trusted does not list this host's key, so other hosts will not trust its backups\n"); err != nil {
-			return err
-		}
+		ui.Printf("NOT TRUSTED   vault.trusted does not list this host's key, so other hosts will not trust its backups\n")
 		list = append(list, own)
 	}
 	for _, text := range others {
-		if err := ui.PrintUnlessJSON("another key   %s is in the vault but is not trusted on this host\n", text); err != nil {
-			return err
-		}
+		ui.Printf("another key   %s is in the vault but is not trusted on this host\n", text)
 	}
 	if len(others) == 0 && len(list) == 0 {
-		return nil
+		return
 	}
 	if len(trusted) == 0 {
 		list = append(list, own)
 	}
 	list = slices.Concat(trusted, list, others)
-	return ui.PrintUnlessJSON("If all these keys belong to your hosts, add this under vault in salvor.yaml on every host:\n  trusted: [%s]\n", strings.Join(list, ", "))
+	ui.Printf("If all these keys belong to your hosts, add this under vault in salvor.yaml on every host:\n  trusted: [%s]\n", strings.Join(list, ", "))
 }
 
 func showVaultInit(ui *console.UI, results map[string]error, result InitDocument) error {
-	var names []string
-	for n := range results {
-		names = append(names, n)
-	}
-	sort.Strings(names)
 	lines, bad := []TargetLine{}, false
-	for _, n := range names {
+	for _, n := range slices.Sorted(maps.Keys(results)) {
 		l := TargetLine{Target: n, OK: results[n] == nil}
 		status := i18n.Textf("ready")
 		if err := results[n]; err != nil {
 			l.Why, bad, status = err.Error(), true, i18n.Textf("NOT READY: %v", err)
 		}
 		lines = append(lines, l)
-		if err := ui.PrintUnlessJSON("%-13s %s\n", n, status); err != nil {
-			return err
-		}
+		ui.Printf("%-13s %s\n", n, status)
 	}
-	if ui.Format == "json" {
-		result.Targets = lines
-		if err := report.JSON(ui.Out, "VaultInit", result); err != nil {
-			return err
-		}
-	}
-	if bad {
-		return exit.ErrFindings
-	}
-	return nil
+	result.Targets = lines
+	ui.JSON("VaultInit", result)
+	return exit.IfFindings(bad, nil)
 }

@@ -112,39 +112,27 @@ func runList(ctx context.Context, ui *console.UI, v *backup.Vault, _ cluster.Con
 		lines = append(lines, newBackupLine(ui, e, v.Objectives.ProofLevel))
 	}
 	slices.SortStableFunc(lines, func(x, y BackupLine) int { return strings.Compare(x.Cluster.Key(), y.Cluster.Key()) })
-	if ui.Format == "json" {
-		if err := report.JSON(ui.Out, "VaultList", ListDocument{lines, problemLines(ui, cat.Problems)}); err != nil {
-			return err
-		}
-		return catalogError(cat)
-	}
+	ui.JSON("VaultList", ListDocument{lines, problemLines(ui, cat.Problems)})
 	if len(lines) == 0 {
 		text := i18n.Textf("no backups")
 		if noTargetResponded(cat) {
 			text = i18n.Textf("cannot list backups: no target responds")
 		}
-		if err := ui.Printf("%s\n", text); err != nil {
-			return err
-		}
-	} else if err := backupRow(ui, ui.Sprintf("BACKUP"), ui.Sprintf("AGE"), "REVISION", ui.Sprintf("SIZE"), ui.Sprintf("PROOF"), ui.Sprintf("MISSING"), ui.Sprintf("COPIES")); err != nil {
-		return err
+		ui.Printf("%s\n", text)
+	} else {
+		backupRow(ui, ui.Sprintf("BACKUP"), ui.Sprintf("AGE"), "REVISION", ui.Sprintf("SIZE"), ui.Sprintf("PROOF"), ui.Sprintf("MISSING"), ui.Sprintf("COPIES"))
 	}
 	of := ""
 	for _, l := range lines {
 		if k := l.Cluster.Key(); severalClusters(lines) && k != of {
 			of = k
-			if err := ui.Printf("cluster %s (%s)\n", console.NameOrNone(l.Cluster.Name), k); err != nil {
-				return err
-			}
+			ui.Printf("cluster %s (%s)\n", console.NameOrNone(l.Cluster.Name), k)
 		}
-		if err := backupRow(ui, l.ID, i18n.Ago(max(0, time.Since(l.Created))), fmt.Sprint(l.Revision), i18n.Size(l.Sealed), l.proofText().In(ui.OutputLanguage()), fmt.Sprint(len(l.Missing)), describeCopies(ui, l)); err != nil {
-			return err
-		}
+		backupRow(ui, l.ID, i18n.Ago(max(0, time.Since(l.Created))), fmt.Sprint(l.Revision), i18n.Size(l.Sealed), l.proofText().In(ui.OutputLanguage()),
+			fmt.Sprint(len(l.Missing)), describeCopies(ui, l))
 	}
 	if len(lines) > 10 && !severalClusters(lines) { // the first lines have probably scrolled off the screen
-		if err := ui.Printf("%d backups; the newest %s (%s ago), %s\n", len(lines), lines[0].ID, i18n.Ago(max(0, time.Since(lines[0].Created))), newestProven(ui, lines)); err != nil {
-			return err
-		}
+		ui.Printf("%d backups; the newest %s (%s ago), %s\n", len(lines), lines[0].ID, i18n.Ago(max(0, time.Since(lines[0].Created))), newestProven(ui, lines))
 	}
 	printVaultProblems(ui, cat.Problems)
 	return catalogError(cat)
@@ -162,11 +150,11 @@ func (l BackupLine) proofText() i18n.Text {
 }
 
 // backupRow prints one row of the backup table.
-func backupRow(ui *console.UI, cells ...string) error {
+func backupRow(ui *console.UI, cells ...string) {
 	for i, width := range []int{28, 10, -10, -10, 8, 7} {
 		cells[i] = report.Pad(cells[i], width)
 	}
-	return ui.Printf("%s\n", strings.Join(cells, " "))
+	ui.Printf("%s\n", strings.Join(cells, " "))
 }
 
 func newestProven(ui *console.UI, lines []BackupLine) string {

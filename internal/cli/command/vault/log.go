@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 )
@@ -12,23 +11,16 @@ import (
 func logFailed(c backup.LogCheck) bool { return !c.OK }
 
 // showLogChecks prints a line for each target, and what to do about failures.
-func showLogChecks(ui *console.UI, all []backup.LogCheck) error {
-	var lines []string
+func showLogChecks(ui *console.UI, all []backup.LogCheck) {
 	for _, c := range all {
 		if c.OK {
-			lines = append(lines, ui.Message("log.checked", c.Target, c.First, c.Last))
+			ui.Linef("%s", ui.Message("log.checked", c.Target, c.First, c.Last))
 		}
 		for _, problem := range i18n.RecordedAll(c.Problems, c.ProblemTexts) {
-			lines = append(lines, ui.Message("log.check-failed", c.Target, problem))
+			ui.Linef("%s", ui.Message("log.check-failed", c.Target, problem))
 		}
 	}
 	if slices.ContainsFunc(all, logFailed) {
-		lines = append(lines, ui.Message("log.check-advice"))
+		ui.Linef("%s", ui.Message("log.check-advice"))
 	}
-	for _, line := range lines {
-		if err := ui.PrintUnlessJSON("%s\n", cluster.PrintableLine(line)); err != nil {
-			return err
-		}
-	}
-	return nil
 }

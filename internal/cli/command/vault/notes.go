@@ -2,7 +2,6 @@ package vault
 
 import (
 	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -17,17 +16,14 @@ type NoteLine struct {
 func noteLines(ui *console.UI, notes []catalog.Note) []NoteLine {
 	all := []NoteLine{}
 	for _, n := range notes {
-		all = append(all, NoteLine{n.Code, n.Args, backup.NoteText(n).In(i18n.Language(ui.Lang))})
+		all = append(all, NoteLine{n.Code, n.Args, backup.NoteText(n).In(ui.Language())})
 	}
 	return all
 }
 
 // printNotes prints each note on a line that starts with prefix.
-func printNotes(ui *console.UI, prefix string, notes []catalog.Note) error {
+func printNotes(ui *console.UI, prefix string, notes []catalog.Note) {
 	for _, n := range notes {
-		if err := ui.Printf("%s%s\n", prefix, backup.NoteText(n).In(i18n.Language(ui.Lang))); err != nil {
-			return err
-		}
+		ui.Printf("%s%s\n", prefix, backup.NoteText(n).In(ui.Language()))
 	}
-	return nil
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -117,16 +116,12 @@ func runPrune(ctx context.Context, ui *console.UI, v *backup.Vault, dry bool) er
 			removed = append(removed, l)
 		}
 	}
-	if err := showPrune(ui, lines, removed, dry); err != nil {
-		return err
-	}
+	showPrune(ui, lines, removed, dry)
 	return failed
 }
 
-func showPrune(ui *console.UI, lines []verdictLine, removed []removedLine, dry bool) error {
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "VaultPrune", PruneDocument{lines, dry, removed})
-	}
+func showPrune(ui *console.UI, lines []verdictLine, removed []removedLine, dry bool) {
+	ui.JSON("VaultPrune", PruneDocument{lines, dry, removed})
 	drops := 0
 	for _, l := range lines {
 		decision := i18n.Textf("keep")
@@ -137,21 +132,16 @@ func showPrune(ui *console.UI, lines []verdictLine, removed []removedLine, dry b
 		for _, r := range l.Reasons {
 			why = append(why, r.Text)
 		}
-		if err := ui.Printf("%s  %-28s %s\n", decision, l.Backup, strings.Join(why, "; ")); err != nil {
-			return err
-		}
+		ui.Printf("%s  %-28s %s\n", decision, l.Backup, strings.Join(why, "; "))
 	}
 	for _, r := range removed {
 		if r.Why == "" {
-			if err := ui.Printf("removed %s from %s\n", r.Backup, r.Target); err != nil {
-				return err
-			}
+			ui.Printf("removed %s from %s\n", r.Backup, r.Target)
 		}
 	}
 	if dry {
-		return ui.Printf("%d of %d would be deleted; nothing was changed\n", drops, len(lines))
+		ui.Printf("%d of %d would be deleted; nothing was changed\n", drops, len(lines))
 	}
-	return nil
 }
 
 func holdCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
@@ -262,21 +252,11 @@ func runComplete(ctx context.Context, ui *console.UI, v *backup.Vault, _ cluster
 			l.Why, bad, status = c.Err.Error(), true, i18n.Textf("FAILED: %v", c.Err)
 		}
 		lines = append(lines, l)
-		if err := ui.PrintUnlessJSON("%-28s %-14s %s\n", c.Backup, c.Target, status); err != nil {
-			return err
-		}
+		ui.Printf("%-28s %-14s %s\n", c.Backup, c.Target, status)
 	}
-	if ui.Format == "json" {
-		if err := report.JSON(ui.Out, "VaultCopies", CopiesDocument{lines}); err != nil {
-			return err
-		}
-	} else if len(done) == 0 {
-		if err := ui.Printf("nothing to copy: every reachable target has all backups\n"); err != nil {
-			return err
-		}
+	ui.JSON("VaultCopies", CopiesDocument{lines})
+	if len(done) == 0 {
+		ui.Printf("nothing to copy: every reachable target has all backups\n")
 	}
-	if bad {
-		return exit.ErrFindings
-	}
-	return nil
+	return exit.IfFindings(bad, nil)
 }

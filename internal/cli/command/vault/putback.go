@@ -19,7 +19,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
@@ -107,9 +106,7 @@ func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, nam
 	if err := putback.OverrideAddresses(&cfg, p.at); err != nil {
 		return err
 	}
-	if err := sess.UI.PrintUnlessJSON("backup  %s of cluster %s, taken %s (%s ago)\n", c.ID, console.NameOrNone(c.Cluster.Name), c.Created.Format(time.RFC3339), i18n.Ago(c.Age)); err != nil {
-		return err
-	}
+	sess.UI.Printf("backup  %s of cluster %s, taken %s (%s ago)\n", c.ID, console.NameOrNone(c.Cluster.Name), c.Created.Format(time.RFC3339), i18n.Ago(c.Age))
 	fleet, err := sess.Workflow().Fleet(cfg)
 	if err != nil {
 		return err
@@ -147,13 +144,8 @@ func finishPutBack(ui *console.UI, lines []*putback.Line, id, caseName string, c
 			written = "salvor.yaml"
 		}
 	}
-	if ui.Format == "json" {
-		if err := report.JSON(ui.Out, "VaultPutBack", PutBackDocument{id, caseName, p.dry, lines, written}); err != nil {
-			return err
-		}
-	} else if err := showPutBackResult(ui, lines, written, caseName, p.dry); err != nil {
-		return err
-	}
+	ui.JSON("VaultPutBack", PutBackDocument{id, caseName, p.dry, lines, written})
+	showPutBackResult(ui, lines, written, caseName, p.dry)
 	failed := 0
 	for _, l := range lines {
 		if l.Why != "" {

@@ -22,13 +22,9 @@ func showPutBack(ui *console.UI, lines []*putback.Line, replace []string) error 
 		for _, s := range l.Files {
 			count[s.Standing]++
 		}
-		if err := ui.PrintUnlessJSON("%s (%s): %d missing, %d identical, %d differ\n", l.Host, l.Hostname, count[hostfiles.Missing], count[hostfiles.Same], count[hostfiles.Differs]); err != nil {
-			return err
-		}
+		ui.Printf("%s (%s): %d missing, %d identical, %d differ\n", l.Host, l.Hostname, count[hostfiles.Missing], count[hostfiles.Same], count[hostfiles.Differs])
 		if count[hostfiles.Missing] > 0 {
-			if err := ui.PrintUnlessJSON("  write    %s\n", summarizeMissing(l.Files)); err != nil {
-				return err
-			}
+			ui.Printf("  write    %s\n", summarizeMissing(l.Files))
 		}
 		for _, s := range l.Files {
 			if s.Standing != hostfiles.Differs {
@@ -38,17 +34,13 @@ func showPutBack(ui *console.UI, lines []*putback.Line, replace []string) error 
 			if hostfiles.Covered(s.Path, replace) {
 				action = i18n.Textf("REPLACE")
 			}
-			if err := ui.PrintUnlessJSON("  %s  %s: %s\n", report.Pad(action.In(ui.OutputLanguage()), 7), s.Path, s.Explain()); err != nil {
-				return err
-			}
+			ui.Printf("  %s  %s: %s\n", report.Pad(action.In(ui.OutputLanguage()), 7), s.Path, s.Explain())
 		}
 		if l.Changes(replace) && l.Kubelet != "" && l.Kubelet != "inactive" && l.Kubelet != "failed" {
-			if err := ui.PrintUnlessJSON("  STOP     the kubelet, which is %s\n", l.Kubelet); err != nil {
-				return err
-			}
+			ui.Printf("  STOP     the kubelet, which is %s\n", l.Kubelet)
 		}
 	}
-	return nil
+	return ui.WriteError() // do not ask for approval of differences that were not shown
 }
 
 // summarizeMissing counts the missing files by the first two components of their paths.
@@ -78,13 +70,11 @@ func summarizeMissing(files []hostfiles.State) string {
 }
 
 // showPutBackResult prints the result for each host, and the next steps.
-func showPutBackResult(ui *console.UI, lines []*putback.Line, written, caseName string, dry bool) error {
+func showPutBackResult(ui *console.UI, lines []*putback.Line, written, caseName string, dry bool) {
 	stays, done := false, 0
 	for _, l := range lines {
 		if l.Why != "" {
-			if err := ui.Printf("NOT DONE  %s: %s\n", l.Host, l.Explain()); err != nil {
-				return err
-			}
+			ui.Printf("NOT DONE  %s: %s\n", l.Host, l.Explain())
 			continue
 		}
 		wrote, replaced, aside := 0, 0, ""
@@ -103,35 +93,26 @@ func showPutBackResult(ui *console.UI, lines []*putback.Line, written, caseName 
 			continue
 		}
 		done++
-		if err := ui.Printf("%s: %d written, %d replaced\n", l.Host, wrote, replaced); err != nil {
-			return err
-		}
+		ui.Printf("%s: %d written, %d replaced\n", l.Host, wrote, replaced)
 		if aside != "" {
-			if err := ui.Printf("  the previous files are in %s\n", aside); err != nil {
-				return err
-			}
+			ui.Printf("  the previous files are in %s\n", aside)
 		}
 	}
 	if stays {
-		if err := ui.Printf("Files that differ were kept. Use --replace PATH to move one aside and restore it from the backup.\n"); err != nil {
-			return err
-		}
+		ui.Printf("Files that differ were kept. Use --replace PATH to move one aside and restore it from the backup.\n")
 	}
 	if dry {
-		return ui.Printf("nothing was changed\n")
+		ui.Printf("nothing was changed\n")
+		return
 	}
 	if written != "" {
-		if err := ui.Printf("Wrote %s from the backup. Review it before you continue.\n", written); err != nil {
-			return err
-		}
+		ui.Printf("Wrote %s from the backup. Review it before you continue.\n", written)
 	}
 	if done == 0 {
-		return nil
+		return
 	}
 	if caseName != "" {
-		if err := ui.Printf("To undo this, run `salvor rollback %s`.\n", caseName); err != nil {
-			return err
-		}
+		ui.Printf("To undo this, run `salvor rollback %s`.\n", caseName)
 	}
-	return ui.Printf("Next, run `salvor recover` with the same --target and --identity. Then, on reinstalled hosts, run `systemctl enable` for the kubelet, and for etcd if it is a systemd unit.\n")
+	ui.Printf("Next, run `salvor recover` with the same --target and --identity. Then, on reinstalled hosts, run `systemctl enable` for the kubelet, and for etcd if it is a systemd unit.\n")
 }

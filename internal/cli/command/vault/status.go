@@ -2,7 +2,6 @@ package vault
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -74,25 +72,16 @@ func runStatus(ctx context.Context, sess *session.Session, v *backup.Vault, cfg 
 	}
 	switch sess.UI.Format {
 	case "prometheus":
-		if err := sess.UI.Printf("%s", s.Metrics()+backup.LogMetrics(log)); err != nil {
-			return err
-		}
+		sess.UI.Raw(s.Metrics() + backup.LogMetrics(log))
 	case "json":
-		if err := report.JSON(sess.UI.Out, "VaultStatus", StatusDocument{s.Clusters, v.Objectives, s.OK, problemLines(sess.UI, s.Problems), log, veleroBackups(ctx, sess, cfg)}); err != nil {
-			return err
-		}
+		sess.UI.JSON("VaultStatus", StatusDocument{s.Clusters, v.Objectives, s.OK, problemLines(sess.UI, s.Problems), log, veleroBackups(ctx, sess, cfg)})
 	default:
 		for _, b := range veleroBackups(ctx, sess, cfg) {
-			fmt.Fprintln(sess.UI.Out, cluster.PrintableLine(b.Text(time.Now()).In(sess.UI.Language())))
+			sess.UI.Linef("%s", b.Text(time.Now()))
 		}
-		if err := showStatus(sess.UI, v, s, log); err != nil {
-			return err
-		}
+		showStatus(sess.UI, v, s, log)
 	}
-	if !s.OK {
-		return exit.ErrFindings
-	}
-	return nil
+	return exit.IfFindings(!s.OK, nil)
 }
 
 // veleroBackups lists Velero's backups. Its timeout is short, so that a cluster that is down does
@@ -110,21 +99,19 @@ func veleroBackups(ctx context.Context, sess *session.Session, cfg cluster.Confi
 	defer cancel()
 	all, err := fleet.Velero(ctx)
 	if err != nil && sess.UI.Format == "text" {
-		fmt.Fprintln(sess.UI.Out, sess.UI.Message("velero.unknown"))
+		sess.UI.Printf("%s\n", sess.UI.Message("velero.unknown"))
 	}
 	return all
 }
 
-func showStatus(ui *console.UI, v *backup.Vault, s backup.Status, log []raftlog.Status) error {
+func showStatus(ui *console.UI, v *backup.Vault, s backup.Status, log []raftlog.Status) {
 	for _, c := range s.Clusters {
 		name := c.Cluster.Name
 		if name == "" {
 			name = c.Cluster.Key()
 		}
 		if c.Newest.Backup != "" {
-			if err := ui.Printf("cluster %s\n", name); err != nil {
-				return err
-			}
+			ui.Printf("cluster %s\n", name)
 		}
 		t := console.Sheet{Lang: ui.OutputLanguage()}
 		for _, row := range []struct {
@@ -133,16 +120,12 @@ func showStatus(ui *console.UI, v *backup.Vault, s backup.Status, log []raftlog.
 		}{{i18n.Textf("newest"), c.Newest}, {i18n.Textf("newest proven"), c.Proven}, {i18n.Textf("newest offline"), c.LastOffline}} {
 			backupRows(&t, row.what, row.of)
 		}
-		if err := ui.Printf("%s", t.String()); err != nil {
-			return err
-		}
-		if err := showUnmetObjectives(ui, c); err != nil {
-			return err
-		}
+		ui.Printf("%s", t.String())
+		showUnmetObjectives(ui, c)
 	}
 	for _, l := range log {
 		for _, line := range backup.LogText(l) {
-			fmt.Fprintln(ui.Out, cluster.PrintableLine(line.In(ui.Language())))
+			ui.Linef("%s", line)
 		}
 	}
 	var serious []vault.Problem
@@ -156,11 +139,11 @@ func showStatus(ui *console.UI, v *backup.Vault, s backup.Status, log []raftlog.
 	if !s.OK {
 		verdict = i18n.Textf("NOT OK")
 	}
-	return ui.Printf("%s (%s)\n", verdict, describeObjectives(v.Objectives))
+	ui.Printf("%s (%s)\n", verdict, describeObjectives(v.Objectives))
 }
 
 // showUnmetObjectives prints the unmet objectives, and which backup each one concerns.
-func showUnmetObjectives(ui *console.UI, c retention.Status) error {
+func showUnmetObjectives(ui *console.UI, c retention.Status) {
 	newest, proven := ui.Sprintf("newest backup: "), ui.Sprintf("newest proven backup: ")
 	if c.Newest.Backup == c.Proven.Backup {
 		newest, c.Proven.Missing = "", nil // it is the same backup, so report it once
@@ -170,12 +153,9 @@ func showUnmetObjectives(ui *console.UI, c retention.Status) error {
 		notes []NoteLine
 	}{{"", noteLines(ui, c.Lacks)}, {newest, noteLines(ui, c.Newest.Missing)}, {proven, noteLines(ui, c.Proven.Missing)}} {
 		for _, n := range of.notes {
-			if err := ui.Printf("MISSING  %s%s\n", of.what, n.Text); err != nil {
-				return err
-			}
+			ui.Printf("MISSING  %s%s\n", of.what, n.Text)
 		}
 	}
-	return nil
 }
 
 func backupRows(t *console.Sheet, what i18n.Text, s retention.BackupStatus) {

@@ -3,7 +3,6 @@ package vault
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -77,8 +76,8 @@ key but no running cluster. Each event shows the revision just before it.
 			if err != nil {
 				return err
 			}
-			if sess.UI.Format == "json" {
-				return report.JSON(sess.UI.Out, "Timeline", d)
+			if sess.UI.IsJSON() {
+				return sess.UI.JSON("Timeline", d)
 			}
 			return showTimeline(sess.UI, d, all)
 		})
@@ -110,9 +109,9 @@ func readTimeline(ctx context.Context, ui *console.UI, v *backup.Vault, name str
 func showTimeline(ui *console.UI, d TimelineDocument, all bool) error {
 	local := func(t time.Time) string { return t.Local().Format(time.DateTime) }
 	for _, r := range d.Reaches {
-		fmt.Fprintln(ui.Out, ui.Message("timeline.reach", local(r.From), local(r.To), r.To.Local().Format("MST")))
+		ui.Printf("%s\n", ui.Message("timeline.reach", local(r.From), local(r.To), r.To.Local().Format("MST")))
 	}
-	fmt.Fprintf(ui.Out, "%s\n\n", ui.Message("timeline.read", d.Writes, local(d.Since)))
+	ui.Printf("%s\n\n", ui.Message("timeline.read", d.Writes, local(d.Since)))
 	events := d.Events
 	if !all {
 		events = notableEvents(events)
@@ -131,13 +130,12 @@ func showTimeline(ui *console.UI, d TimelineDocument, all bool) error {
 	}
 	for _, table := range []report.Table{t, w} {
 		if len(table.Rows) > 0 {
-			if err := errors.Join(report.WriteTable(ui.Out, table, ui.Style()), ui.Printf("\n")); err != nil {
-				return err
-			}
+			ui.Table(table)
+			ui.Printf("\n")
 		}
 	}
 	if hidden := len(d.Events) - len(events); hidden > 0 {
-		fmt.Fprintln(ui.Out, ui.Message("timeline.hidden", hidden))
+		ui.Printf("%s\n", ui.Message("timeline.hidden", hidden))
 	}
 	if len(events) == 0 {
 		return ui.Printf("%s\n", ui.Message("timeline.none"))

@@ -3,8 +3,6 @@
 package vault
 
 import (
-	"fmt"
-
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
@@ -52,10 +50,7 @@ A target is one of:
 
 // printVaultProblems writes the vault's problems to standard error, unless the output is JSON.
 func printVaultProblems(ui *console.UI, problems []vault.Problem) {
-	if ui.Format == "json" {
-		return
-	}
 	for _, p := range problems {
-		fmt.Fprintf(ui.Err, "%s\n", backup.ProblemText(p).In(ui.Language()))
+		ui.Progressf("%s", backup.ProblemText(p))
 	}
 }

@@ -57,8 +57,8 @@ func checkApps(ctx context.Context, ui *console.UI, fleet *rpc.Fleet, names []st
 		return err
 	}
 	v := casefile.Verdict{At: time.Now(), Checks: verify.ApplicationChecks(results), Passed: !slices.ContainsFunc(results, func(r appcheck.Result) bool { return !r.Well })}
-	if ui.Format == "json" {
-		err = report.JSON(ui.Out, "Applications", AppsDocument{results})
+	if ui.IsJSON() {
+		err = ui.JSON("Applications", AppsDocument{results})
 	} else {
 		err = report.Verdict(ui.Out, v, ui.Style())
 	}

@@ -134,14 +134,12 @@ func showNodes(ctx context.Context, sess *session.Session, fleet *rpc.Fleet) err
 		}
 		t.Rows = append(t.Rows, row)
 	}
-	if sess.UI.Format == "json" {
-		return exit.IfFindings(len(next) > 0, errors.Join(report.JSON(sess.UI.Out, "Nodes", all.Outage), unread))
+	sess.UI.JSON("Nodes", all.Outage)
+	sess.UI.Table(t)
+	if unread == nil && len(next) > 0 {
+		sess.UI.Items(sess.UI.Message("nodes.next"), report.MarkWarn, next)
 	}
-	err := errors.Join(report.WriteTable(sess.UI.Out, t, sess.UI.Style()), unread)
-	if err == nil && len(next) > 0 {
-		err = report.Items(sess.UI.Out, sess.UI.Message("nodes.next"), report.MarkWarn, next, sess.UI.Style())
-	}
-	return exit.IfFindings(len(next) > 0, err)
+	return exit.IfFindings(len(next) > 0, unread)
 }
 
 func repairNodeCommand(sess *session.Session) *cobra.Command {

@@ -3,7 +3,6 @@ package workloads
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 	"time"
 
@@ -64,12 +63,12 @@ func showQuarantine(ctx context.Context, sess *session.Session, fleet *rpc.Fleet
 	}
 	s := quarantine.StatusOf(in, time.Now())
 	switch {
-	case sess.UI.Format == "json":
-		return report.JSON(sess.UI.Out, "Quarantine", s)
+	case sess.UI.IsJSON():
+		return sess.UI.JSON("Quarantine", s)
 	case len(s.Waves) == 0:
 		return sess.UI.Printf("%s\n", sess.UI.Message("quarantine.nothing"))
 	}
-	err = sess.UI.Printf("%s\n", sess.UI.Message("quarantine.since", s.Since.UTC().Format(time.RFC3339), i18n.Ago(time.Since(s.Since))))
+	sess.UI.Printf("%s\n", sess.UI.Message("quarantine.since", s.Since.UTC().Format(time.RFC3339), i18n.Ago(time.Since(s.Since))))
 	for _, h := range s.Waves {
 		var lines []i18n.Text
 		if len(h.Who) > 0 {
@@ -78,8 +77,8 @@ func showQuarantine(ctx context.Context, sess *session.Session, fleet *rpc.Fleet
 		for _, o := range h.Objects {
 			lines = append(lines, i18n.New("quarantine.object", o))
 		}
-		err = errors.Join(err, report.Items(sess.UI.Out, string(h.Wave), report.MarkNone, sess.UI.TranslateAll(workflow.LimitNotes(append(lines, h.Would...))), sess.UI.Style()))
+		sess.UI.Items(string(h.Wave), report.MarkNone, sess.UI.TranslateAll(workflow.LimitNotes(append(lines, h.Would...))))
 	}
-	return errors.Join(err, report.Items(sess.UI.Out, sess.UI.Message("quarantine.free"), report.MarkNone, []string{sess.UI.Message("quarantine.workloads", cmp.Or(strings.Join(s.Free, ", "), "–"))}, sess.UI.Style()),
-		sess.UI.Printf("\n%s\n", sess.UI.Message("quarantine.next", s.Waves[0].Wave)))
+	sess.UI.Items(sess.UI.Message("quarantine.free"), report.MarkNone, []string{sess.UI.Message("quarantine.workloads", cmp.Or(strings.Join(s.Free, ", "), "–"))})
+	return sess.UI.Printf("\n%s\n", sess.UI.Message("quarantine.next", s.Waves[0].Wave))
 }

@@ -3,7 +3,6 @@ package workloads
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -65,8 +64,8 @@ works while the cluster is down. SOURCE defaults to the running etcd cluster.
 }
 
 func showVolumes(ui *console.UI, d VolumesDocument) error {
-	if ui.Format == "json" {
-		return report.JSON(ui.Out, "Volumes", d)
+	if ui.IsJSON() {
+		return ui.JSON("Volumes", d)
 	}
 	t := ui.NewTable("claim", "volume", "state", "driver", "handle", "node", "zone", "reclaim", "copy")
 	withoutCopy, endangered := 0, 0
@@ -83,7 +82,8 @@ func showVolumes(ui *console.UI, d VolumesDocument) error {
 		}
 		t.Rows = append(t.Rows, report.Row{Mark: mark, Cells: []string{v.Claim, v.Volume, v.Phase, v.Driver, v.Handle, strings.Join(v.Nodes, ","), v.Zone, v.Reclaim, copied}})
 	}
-	return errors.Join(report.WriteTable(ui.Out, t, ui.Style()), ui.Printf("%s\n", ui.Message("volumes.sum", len(d.Volumes), withoutCopy, endangered, d.Unread)))
+	ui.Table(t)
+	return ui.Printf("%s\n", ui.Message("volumes.sum", len(d.Volumes), withoutCopy, endangered, d.Unread))
 }
 
 func rebindCommand(sess *session.Session) *cobra.Command {
@@ -124,7 +124,7 @@ or create it with --run. Velero skips objects that already exist, including PVCs
 ` + exit.Help,
 		Args: help.Args(cobra.MinimumNArgs(1)),
 		RunE: func(c *cobra.Command, list []string) error {
-			if f.DryRun = !run; run || sess.UI.Format == "json" {
+			if f.DryRun = !run; run || sess.UI.IsJSON() {
 				return caserun.RunTask(c.Context(), sess, f, list, planner)
 			}
 			return sess.WithFleet(func(fleet *rpc.Fleet) error {
@@ -143,12 +143,12 @@ or create it with --run. Velero skips objects that already exist, including PVCs
 func printRestores(ui *console.UI, p plan.Plan) error {
 	for _, t := range p.Warnings {
 		if strings.HasPrefix(t.Key, "velero.") {
-			fmt.Fprintln(ui.Out, "#", cluster.PrintableLine(t.In(ui.Language())))
+			ui.Linef("# %s", t)
 		}
 	}
 	for _, e := range p.Edits() {
 		text, err := kube.YAML(e.Body)
-		if err = cmp.Or(err, ui.Printf("---\n%s", text)); err != nil {
+		if err = cmp.Or(err, ui.Raw("---\n"+string(text))); err != nil {
 			return err
 		}
 	}
