@@ -16,21 +16,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/logging"
-	"github.com/salvor-project/salvor/internal/cli/command/audit"
-	"github.com/salvor-project/salvor/internal/cli/command/cases"
-	"github.com/salvor-project/salvor/internal/cli/command/certs"
-	"github.com/salvor-project/salvor/internal/cli/command/demo"
-	"github.com/salvor-project/salvor/internal/cli/command/diagnosis"
-	"github.com/salvor-project/salvor/internal/cli/command/drill"
-	"github.com/salvor-project/salvor/internal/cli/command/objects"
-	"github.com/salvor-project/salvor/internal/cli/command/power"
-	"github.com/salvor-project/salvor/internal/cli/command/recovery"
-	"github.com/salvor-project/salvor/internal/cli/command/services"
-	"github.com/salvor-project/salvor/internal/cli/command/setup"
-	"github.com/salvor-project/salvor/internal/cli/command/snapshot"
-	"github.com/salvor-project/salvor/internal/cli/command/standby"
-	"github.com/salvor-project/salvor/internal/cli/command/vault"
-	"github.com/salvor-project/salvor/internal/cli/command/workloads"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/help"
@@ -90,9 +75,7 @@ broken etcd cluster, shows how much data each recovery option would lose, repair
 all hosts together, verifies the result and writes a report. It needs no API server
 and no other tools.
 
-During an outage, run "salvor diagnose" and then "salvor recover".
-
-` + exit.Help,
+During an outage, run "salvor diagnose" and then "salvor recover".`,
 		SilenceUsage: true, SilenceErrors: true, Version: sess.Version,
 	}
 	f := root.PersistentFlags()
@@ -115,17 +98,8 @@ During an outage, run "salvor diagnose" and then "salvor recover".
 		c.SetContext(logging.WithTraces(c.Context(), sess.UI.Log))
 		return nil
 	}
-	for _, c := range []*cobra.Command{
-		setup.InitCommand(sess), diagnosis.DiagnoseCommand(sess), diagnosis.ExplainCommand(sess), certs.Command(sess), objects.UndeleteCommand(sess), recovery.PlanCommand(sess), recovery.RecoverCommand(sess), recovery.RestoreCommand(sess), cases.ApplyCommand(sess), cases.ResumeCommand(sess),
-		cases.RollbackCommand(sess), cases.CleanupCommand(sess), cases.VerifyCommand(sess), cases.ReportCommand(sess), diagnosis.EvidenceCommand(sess), cases.ListCommand(sess),
-		setup.KnownHostsCommand(sess), vault.BackupCommand(sess), vault.Command(sess), services.AgentCommand(sess), vault.GuardCommand(sess),
-		vault.TimelineCommand(sess), objects.BrowseCommand(sess), objects.ExportCommand(sess), snapshot.Command(sess), demo.Command(sess), versionCommand(sess), services.HostCommand(sess), demo.MemberCommand(sess),
-		workloads.QuarantineCommand(sess), workloads.NodesCommand(sess), workloads.VolumesCommand(sess), workloads.AppsCommand(sess), services.CanaryPodCommand(), audit.Command(sess), audit.RunbookCommand(sess), help.ManCommand(),
-		drill.Command(sess), drill.InsideCommand(sess), power.Command(sess), services.HealCommand(sess), standby.Command(sess), standby.BalancerCommand(sess),
-	} {
-		root.AddCommand(c)
-	}
-	addCommandGroups(root)
+	addCommands(sess, root)
+	applyDefaults(sess, root)
 	help.Install(sess.UI, root)
 	return root
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 )
 
@@ -21,9 +20,10 @@ type versionDocument struct {
 
 func versionCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:   "version",
-		Short: "Print the version",
-		Args:  help.Args(cobra.NoArgs),
+		Use:     "version",
+		Short:   "Print the version",
+		Args:    cobra.NoArgs,
+		PreRunE: func(*cobra.Command, []string) error { return nil }, // any other format prints text
 		RunE: func(*cobra.Command, []string) error {
 			if sess.UI.IsJSON() {
 				return sess.UI.JSON("Version", versionDocument{runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH, sess.BuildID()})

@@ -31,13 +31,16 @@ func (k *Approval) AddFlags(c *cobra.Command) {
 	c.Flags().StringVar(&k.AcceptLoss, "accept-loss", "", "do not prompt; approve a plan that loses up to this many revisions, or any amount with `unknown`")
 }
 
-// Validate rejects invalid flags before any host is contacted.
-func (k Approval) Validate() error {
-	if k.AcceptLoss == "" || k.AcceptLoss == "unknown" {
-		return nil
+// Begin rejects invalid flags before any host is contacted. If the flags approve in advance, the
+// command runs unattended, so from here on a closed terminal does not stop it.
+func (k Approval) Begin(ui *console.UI) error {
+	if k.AcceptLoss != "" && k.AcceptLoss != "unknown" {
+		if n, err := strconv.ParseInt(k.AcceptLoss, 10, 64); err != nil || n < 0 {
+			return exit.Usagef("invalid --accept-loss %q: pass a number of revisions, or the word unknown", k.AcceptLoss)
+		}
 	}
-	if n, err := strconv.ParseInt(k.AcceptLoss, 10, 64); err != nil || n < 0 {
-		return exit.Usagef("invalid --accept-loss %q: pass a number of revisions, or the word unknown", k.AcceptLoss)
+	if k.Preapproved() {
+		ui.SurviveHangup()
 	}
 	return nil
 }

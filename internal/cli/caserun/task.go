@@ -48,7 +48,6 @@ type Planner func(context.Context, *Request) (plan.Plan, error)
 func Task(sess *session.Session, c *cobra.Command, planner Planner) *cobra.Command {
 	var f TaskFlags
 	f.AddFlags(c)
-	c.Long += "\n\n" + exit.Help
 	c.RunE = func(c *cobra.Command, list []string) error { return RunTask(c.Context(), sess, f, list, planner) }
 	return c
 }

@@ -89,11 +89,8 @@ func (o *Vault) open(sess *session.Session, b backup.Options) (*backup.Vault, cl
 	return v, cfg, err
 }
 
-// With checks the output format, opens the vault, calls do, and closes the vault.
-func (o *Vault) With(ctx context.Context, sess *session.Session, b backup.Options, formats []string, do func(context.Context, *backup.Vault, cluster.Config) error) error {
-	if err := sess.RequireFormat(formats...); err != nil {
-		return err
-	}
+// With opens the vault, calls do, and closes the vault.
+func (o *Vault) With(ctx context.Context, sess *session.Session, b backup.Options, do func(context.Context, *backup.Vault, cluster.Config) error) error {
 	v, cfg, err := o.open(sess, b)
 	if err != nil {
 		return err

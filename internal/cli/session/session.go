@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
@@ -63,14 +65,14 @@ type Session struct {
 	childEnv []string
 }
 
-// RequireFormat returns a usage error unless --output is one of the given formats.
-func (sess *Session) RequireFormat(known ...string) error {
-	for _, k := range known {
-		if sess.UI.Format == k {
+// Formats returns a PreRunE hook that accepts only the given values of --output.
+func (sess *Session) Formats(known ...string) func(*cobra.Command, []string) error {
+	return func(*cobra.Command, []string) error {
+		if slices.Contains(known, sess.UI.Format) {
 			return nil
 		}
+		return exit.Usagef("this command does not support output format %s: use one of %s", sess.UI.Format, strings.Join(known, ", "))
 	}
-	return exit.Usagef("this command does not support output format %s: use one of %s", sess.UI.Format, strings.Join(known, ", "))
 }
 
 // Fleet returns a Fleet for the hosts in salvor.yaml.
@@ -128,15 +130,8 @@ func (sess *Session) Workflow() *workflow.Workflow {
 	}
 }
 
-// WithFleet calls do with the hosts in salvor.yaml, for a command that prints text or JSON.
+// WithFleet calls do with the hosts in salvor.yaml, and then disconnects.
 func (sess *Session) WithFleet(do func(*rpc.Fleet) error) error {
-	return sess.WithFleetIn([]string{"text", "json"}, do)
-}
-
-func (sess *Session) WithFleetIn(formats []string, do func(*rpc.Fleet) error) error {
-	if err := sess.RequireFormat(formats...); err != nil {
-		return err
-	}
 	fleet, err := sess.Fleet()
 	if err != nil {
 		return err

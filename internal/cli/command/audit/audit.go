@@ -6,7 +6,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/audit"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -22,10 +21,9 @@ func Command(sess *session.Session) *cobra.Command {
 		Long: `Grade backups and their keys, drills, certificates, failure domains, clocks, disk
 write caches, the load balancer, images, volumes and API versions, and also healers
 and the standby if they are configured. Nothing is changed. The exit code is 3 if
-a check reaches the grade in --fail-on. Use -o md or -o html to get a report.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+a check reaches the grade in --fail-on. Use -o md or -o html to get a report.`,
+		Args:    cobra.NoArgs,
+		PreRunE: sess.Formats("text", "json", "md", "html"),
 	}
 	c.Flags().StringVar(&failOn, "fail-on", "warn", "exit with 3 at this grade or worse: unknown, warn or fail")
 	c.Flags().StringVar(&golden, "golden", "", "also save the images and binaries of a control plane host in this new `FOLDER`")
@@ -33,7 +31,7 @@ a check reaches the grade in --fail-on. Use -o md or -o html to get a report.
 		if !audit.Grade(failOn).AtLeast(audit.Unknown) {
 			return exit.Usagef("invalid --fail-on %s: use unknown, warn or fail", failOn)
 		}
-		return sess.WithFleetIn([]string{"text", "json", "md", "html"}, func(fleet *rpc.Fleet) error {
+		return sess.WithFleet(func(fleet *rpc.Fleet) error {
 			found, err := readiness.Audit(c.Context(), sess.Workflow(), fleet)
 			if err == nil {
 				err = showAudit(sess.UI, found)

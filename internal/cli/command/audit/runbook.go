@@ -4,8 +4,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/cli/console"
-	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -19,12 +17,11 @@ func RunbookCommand(sess *session.Session) *cobra.Command {
 		Long: `Print a runbook with the contacts, the commands for each kind of disaster with this
 cluster's names filled in, the hosts, the locations of the keys, and the power-on
 order. The output is Markdown, or a printable page with -o html. If salvor.yaml sets
-runbook.keep, every backup also stores the runbook on all targets of the vault.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+runbook.keep, every backup also stores the runbook on all targets of the vault.`,
+		Args:    cobra.NoArgs,
+		PreRunE: sess.Formats("text", "md", "html"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return sess.WithFleetIn([]string{"text", "md", "html"}, func(fleet *rpc.Fleet) error {
+			return sess.WithFleet(func(fleet *rpc.Fleet) error {
 				book := backups.Runbook(c.Context(), fleet)
 				if err := c.Context().Err(); err != nil {
 					return err

@@ -9,8 +9,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
-	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -24,22 +22,14 @@ func ApplyCommand(sess *session.Session) *cobra.Command {
 		Use:   "apply CASE",
 		Short: "Run a saved plan, unless the cluster has changed",
 		Long: `Run the plan that "salvor plan" saved in CASE. The cluster is observed again
-first. If the plan no longer matches it, nothing is changed and the exit code is 12.
-
-` + exit.Help,
-		Args: help.Args(cobra.ExactArgs(1)),
+first. If the plan no longer matches it, nothing is changed and the exit code is 12.`,
+		Args: cobra.ExactArgs(1),
 	}
 	k.AddFlags(c)
 	k.AddKeepPods(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
+		if err := k.Begin(sess.UI); err != nil {
 			return err
-		}
-		if err := k.Validate(); err != nil {
-			return err
-		}
-		if k.Preapproved() {
-			sess.UI.SurviveHangup()
 		}
 		directory, p, err := cases.OpenPlan(sess.Workflow(), list[0])
 		if err != nil {

@@ -8,8 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
@@ -25,14 +23,9 @@ func ListCommand(sess *session.Session) *cobra.Command {
 		Use:   "cases",
 		Short: "List local cases and their mirrors on the hosts",
 		Long: `List every case with its state. The list also shows the hosts that still store a
-backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.`,
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := sess.RequireFormat("text", "json"); err != nil {
-				return err
-			}
 			lines, err := cases.List(c.Context(), sess.Workflow())
 			if err != nil {
 				return err

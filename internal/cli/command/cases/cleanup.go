@@ -6,8 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/cli/caserun"
-	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
@@ -21,17 +19,12 @@ func CleanupCommand(sess *session.Session) *cobra.Command {
 		Long: `Delete what CASE has moved aside. No other command deletes this data, and the case
 cannot be rolled back afterwards, so take a backup first. The case must have passed
 verification. If the case never ran, for example because its plan was declined,
-only the backup that was fetched for it is removed.
-
-` + exit.Help,
-		Args: help.Args(cobra.ExactArgs(1)),
+only the backup that was fetched for it is removed.`,
+		Args: cobra.ExactArgs(1),
 	}
 	k.AddFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
-		if err := k.Validate(); err != nil {
+		if err := k.Begin(sess.UI); err != nil {
 			return err
 		}
 		if idle, ok, err := cases.OpenUnstarted(sess.Workflow(), list[0]); ok {

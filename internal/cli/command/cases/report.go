@@ -3,7 +3,6 @@ package cases
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
@@ -11,13 +10,11 @@ import (
 
 func ReportCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:   "report CASE",
-		Short: "Print the report of a case (-o text|md|html|json)",
-		Args:  help.Args(cobra.ExactArgs(1)),
+		Use:     "report CASE",
+		Short:   "Print the report of a case (-o text|md|html|json)",
+		Args:    cobra.ExactArgs(1),
+		PreRunE: sess.Formats("text", "md", "html", "json"),
 		RunE: func(_ *cobra.Command, list []string) error {
-			if err := sess.RequireFormat("text", "md", "html", "json"); err != nil {
-				return err
-			}
 			directory, err := cases.Open(sess.Workflow(), list[0])
 			if err != nil {
 				return err

@@ -7,8 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
-	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -27,16 +25,11 @@ are back.
 
 CASE is a case directory or its name. It can be omitted if only one case was
 interrupted. If the directory was lost with its host, the mirror on the cluster's
-hosts is used. That requires salvor.yaml, and --from selects the host.
-
-` + exit.Help,
-		Args: help.Args(cobra.MaximumNArgs(1)),
+hosts is used. That requires salvor.yaml, and --from selects the host.`,
+		Args: cobra.MaximumNArgs(1),
 	}
 	c.Flags().StringVar(&from, "from", "", "use the mirror of the case on this host")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		sess.UI.SurviveHangup() // the case is already approved
 		w, name := sess.Workflow(), ""
 		if len(list) > 0 {

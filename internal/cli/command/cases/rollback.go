@@ -8,8 +8,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
-	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -29,17 +27,12 @@ was running before. A case that changed the membership of a running etcd cluster
 cannot be rolled back.
 
 Replaced files and certificates are restored. Objects that "salvor undelete" created
-are deleted, unless they have been modified since. The volumes of PVCs are kept.
-
-` + exit.Help,
-		Args: help.Args(cobra.ExactArgs(1)),
+are deleted, unless they have been modified since. The volumes of PVCs are kept.`,
+		Args: cobra.ExactArgs(1),
 	}
 	k.AddFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
-		if err := k.Validate(); err != nil {
+		if err := k.Begin(sess.UI); err != nil {
 			return err
 		}
 		if err := followUpCase(c.Context(), sess, list[0], k, cases.PlanRollback); err != nil {
@@ -55,9 +48,6 @@ type followUpPlanner func(context.Context, *rpc.Fleet, casefile.Directory, plan.
 
 // followUpCase opens a case, and plans and runs its rollback or cleanup.
 func followUpCase(ctx context.Context, sess *session.Session, arg string, k caserun.Approval, planner followUpPlanner) error {
-	if k.Preapproved() {
-		sess.UI.SurviveHangup()
-	}
 	w := sess.Workflow()
 	directory, p, err := cases.OpenPlan(w, arg)
 	if err != nil {

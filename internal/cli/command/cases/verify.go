@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -42,10 +41,8 @@ and everything that diagnose detects. A problem that appears twice in a row is r
 and sent to the webhook in backup.webhookFile.
 
 With --canary, run a pod on every node that tests a Service, its DNS name and an
-Ingress, and restart the components that block it. This is a plan that needs approval.
-
-` + exit.Help,
-		Args: help.Args(cobra.MaximumNArgs(1)),
+Ingress, and restart the components that block it. This is a plan that needs approval.`,
+		Args: cobra.MaximumNArgs(1),
 	}
 	c.Flags().DurationVar(&f.duration, "for", 0, "keep checking for this long")
 	c.Flags().DurationVar(&f.every, "every", 5*time.Minute, "interval between checks with --for")
@@ -76,9 +73,6 @@ func planCanary(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 }
 
 func verifyCase(ctx context.Context, sess *session.Session, name string) error {
-	if err := sess.RequireFormat("text", "json"); err != nil {
-		return err
-	}
 	directory, p, err := cases.OpenPlan(sess.Workflow(), name)
 	if err != nil {
 		return err

@@ -11,7 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/repair/certs"
@@ -35,15 +34,14 @@ actually serves. Components that have not loaded a renewed certificate are
 reported. The cluster does not need to be running, and nothing is changed.
 
 The exit code is 3 if a certificate is invalid, unreadable, not loaded, or expires
-within --fail-on. Use -o prometheus to get metrics.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+within --fail-on. Use -o prometheus to get metrics.`,
+		Args: cobra.NoArgs,
 	}
-	list := &cobra.Command{Use: "list", Short: "List certificates (same as \"salvor certs\")", Long: c.Long, Args: help.Args(cobra.NoArgs)}
+	list := &cobra.Command{Use: "list", Short: "List certificates (same as \"salvor certs\")", Long: c.Long, Args: cobra.NoArgs}
 	for _, each := range []*cobra.Command{c, list} {
 		each.Flags().StringVar(&f.failOn, "fail-on", "", "also exit with 3 if a certificate expires within this duration, such as 30d or 12h")
 		each.Flags().DurationVar(&f.budget, "budget", workflow.DefaultTimeout, "timeout for querying all hosts")
+		each.PreRunE = sess.Formats("text", "json", "prometheus")
 		each.RunE = func(c *cobra.Command, _ []string) error { return listCerts(sess, c, f) }
 	}
 	c.AddCommand(rekeyCommands(sess)...)
@@ -66,9 +64,6 @@ func parseDuration(text string) (time.Duration, error) {
 }
 
 func listCerts(sess *session.Session, c *cobra.Command, f listOptions) error {
-	if err := sess.RequireFormat("text", "json", "prometheus"); err != nil {
-		return err
-	}
 	if f.budget <= 0 {
 		return exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", f.budget)
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow/certificates"
@@ -33,7 +32,7 @@ are signed with a new key and old tokens stay valid. At least one hour later,
 }
 
 func rotateCommand(sess *session.Session, o certificates.Rotation, c *cobra.Command) *cobra.Command {
-	c.ValidArgs, c.Args = []string{"prepare", "complete"}, help.Args(cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs))
+	c.ValidArgs, c.Args = []string{"prepare", "complete"}, cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs)
 	c.Flags().BoolVar(&o.Early, "now", false, "complete without the waiting period, for example if the old key was stolen")
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
 		o.Completes = r.Args[0] == "complete"
@@ -57,7 +56,7 @@ configuration in that data. Then run "salvor recover" to restore the data for th
 new CA.
 
 ` + flags.SourceHelp,
-		Args: help.Args(cobra.NoArgs),
+		Args: cobra.NoArgs,
 	}
 	c.Flags().StringVar(&from, "from", "", "read the cluster's data from this `SOURCE`")
 	source.AddFlags(c)

@@ -2,14 +2,12 @@ package certs
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -30,23 +28,18 @@ needed. CAs are never renewed, and etcd's data is not touched.
 
 The old files are moved aside, and only components that do not reload certificates
 are restarted. The plan is shown for approval and saved as a case, so
-"salvor resume" and "salvor rollback" work on it.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+"salvor resume" and "salvor rollback" work on it.`,
+		Args: cobra.NoArgs,
 	}
 	k.AddFlags(c)
 	c.Flags().StringVar(&within, "within", within, "also renew certificates that expire within this duration; 0 renews only expired ones")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := errors.Join(sess.RequireFormat("text", "json"), k.Validate()); err != nil {
+		if err := k.Begin(sess.UI); err != nil {
 			return err
 		}
 		d, err := parseDuration(within)
 		if err != nil {
 			return exit.Usagef("--within: %w", err)
-		}
-		if k.Preapproved() {
-			sess.UI.SurviveHangup()
 		}
 		fleet, err := sess.Fleet()
 		if err != nil {

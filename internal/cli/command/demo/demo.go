@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -43,19 +42,14 @@ objects, and break them while a client keeps writing. Salvor then recovers them
 with the same code that it uses on real clusters. Every acknowledged write is
 recorded in a ledger, and the recovered data is compared with it.
 
-Scenarios: ` + strings.Join(all, ", ") + `, all.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+Scenarios: ` + strings.Join(all, ", ") + `, all.`,
+		Args: cobra.NoArgs,
 	}
 	c.Flags().StringVar(&o.Scenario, "scenario", "majority-lost", "failure scenario to run, or all")
 	c.Flags().IntVar(&o.Objects, "objects", demo.DefaultObjects, "number of objects to store in etcd; each has about four revisions")
 	c.Flags().StringVar(&o.dir, "dir", "", "empty directory to work in (default: a new temporary directory)")
 	c.Flags().BoolVar(&o.keep, "keep", false, "keep the members' data after a successful run")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		if c.Flags().Changed("cases") {
 			o.cases = sess.Cases
 		}

@@ -157,6 +157,7 @@ func (p *scenarioRun) recover(ctx context.Context) error {
 		op.UI.Out, op.UI.Format = discard{}, "text"
 		op.UI.Err = discard{}
 	}
+	op.UI.SurviveHangup()
 	cfg, err := op.LoadConfig()
 	if err != nil {
 		return err

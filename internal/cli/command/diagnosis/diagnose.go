@@ -15,7 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -42,10 +41,9 @@ func DiagnoseCommand(sess *session.Session) *cobra.Command {
 		Short: "Find out what is broken, how serious it is, and what to do",
 		Long: `Inspect every host and etcd member, running or not, and report the problems found,
 what to do about them and what to avoid. Nothing is changed.
-Run "salvor explain CODE" for details on a finding.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+Run "salvor explain CODE" for details on a finding.`,
+		Args:    cobra.NoArgs,
+		PreRunE: sess.Formats("text", "json", "md"),
 	}
 	d.observe.AddFlags(c)
 	f := c.Flags()
@@ -86,9 +84,6 @@ Run "salvor explain CODE" for details on a finding.
 }
 
 func (d diagnoseOptions) validate(sess *session.Session) error {
-	if err := sess.RequireFormat("text", "json", "md"); err != nil {
-		return err
-	}
 	switch {
 	case d.failOn != string(diagnose.Warning) && d.failOn != string(diagnose.Critical):
 		return exit.Usagef("invalid --fail-on %s: use warning or critical", d.failOn)

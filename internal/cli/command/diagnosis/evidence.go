@@ -3,8 +3,6 @@ package diagnosis
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -29,14 +27,9 @@ func EvidenceCommand(sess *session.Session) *cobra.Command {
 		Long: `Save the facts, diagnosis, logs, manifests, unit files, certificates, file listings
 with checksums, and kernel messages in a case directory, and pack them into one
 archive. Keys, tokens and passwords are redacted before they leave their host. The
-cluster is not changed. "salvor recover" always collects evidence first.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+cluster is not changed. "salvor recover" always collects evidence first.`,
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := sess.RequireFormat("text", "json"); err != nil {
-				return err
-			}
 			fleet, err := sess.Fleet()
 			if err != nil {
 				return err

@@ -11,7 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
@@ -30,12 +29,11 @@ type CodesDocument struct {
 
 func ExplainCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:   "explain [CODE]",
-		Short: "Explain a finding: what it means, what fixes it, and what to avoid",
-		Long: `Explain a finding code that "salvor diagnose" has reported. Without CODE, list all codes.
-
-` + exit.Help,
-		Args: help.Args(cobra.MaximumNArgs(1)),
+		Use:     "explain [CODE]",
+		Short:   "Explain a finding: what it means, what fixes it, and what to avoid",
+		Long:    `Explain a finding code that "salvor diagnose" has reported. Without CODE, list all codes.`,
+		Args:    cobra.MaximumNArgs(1),
+		PreRunE: sess.Formats("text", "json", "md"),
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			var out []string
 			for _, c := range diagnose.Codes() {
@@ -44,9 +42,6 @@ func ExplainCommand(sess *session.Session) *cobra.Command {
 			return out, cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(_ *cobra.Command, list []string) error {
-			if err := sess.RequireFormat("text", "json", "md"); err != nil {
-				return err
-			}
 			lang := sess.UI.Language()
 			if len(list) == 0 {
 				return explainAll(sess.UI, lang)

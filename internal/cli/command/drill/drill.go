@@ -24,7 +24,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -52,10 +51,8 @@ its last entry. The restored control plane must accept a production token, sched
 a pod and read every object.
 
 The result is signed and stored in the vault, unless you name a BACKUP. The exit
-code is 3 after a failure or a regression (docs/DRILL.md).
-
-` + exit.Help,
-		Args: help.Args(cobra.MaximumNArgs(1)),
+code is 3 after a failure or a regression (docs/DRILL.md).`,
+		Args: cobra.MaximumNArgs(1),
 	}
 	c.Flags().StringVar(&programs, "programs", "", "`FOLDER` with the kube-apiserver and kube-scheduler binaries (default: those running on this host, or PATH)")
 	c.Flags().StringSliceVar(&scenarios, "scenario", nil, "also run these demo scenarios, or all, on generated data of the backup's size")
@@ -77,7 +74,7 @@ code is 3 after a failure or a regression (docs/DRILL.md).
 		if err == nil && (cfg.Vault != nil || len(keys.Targets) > 0) {
 			cfg, err = keys.Apply(cfg)
 		}
-		if err = cmp.Or(sess.RequireFormat("text", "json"), err); err != nil {
+		if err != nil {
 			return err
 		}
 		cfg.Drill.Programs = cmp.Or(programs, cfg.Drill.Programs)

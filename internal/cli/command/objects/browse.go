@@ -17,7 +17,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/workflow/browse"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
@@ -33,21 +32,17 @@ this host. Run COMMAND with KUBECONFIG pointing to it, and exit with COMMAND's e
 code. Without COMMAND, open a shell; without a terminal, print the KUBECONFIG
 setting and wait. Object ages are relative to the source's point in time.
 
-` + flags.SourceHelp + `
-
-` + exit.Help,
+` + flags.SourceHelp,
 		Example: `  # List the pods in the newest backup
   salvor browse vault:newest -- kubectl get pods -A
 
   # Open a data dir in k9s
   salvor browse /var/lib/etcd -- k9s`,
-		Args: help.Args(cobra.MinimumNArgs(1)),
+		Args:    cobra.MinimumNArgs(1),
+		PreRunE: sess.Formats("text"),
 	}
 	s.AddFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text"); err != nil {
-			return err
-		}
 		command := list[1:]
 		if len(command) > 0 && c.ArgsLenAtDash() != 1 {
 			return i18n.WithHint(exit.Usagef("the command must come after --"), "for example: `salvor browse vault:newest -- kubectl get pods -A`")

@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
@@ -31,15 +30,13 @@ be applied in that order. Fields and objects that the API server or a controller
 generates are omitted. Secrets are omitted too, unless you pass --recipient: then
 each one is encrypted with age.
 
-` + flags.SourceHelp + `
-
-` + exit.Help,
+` + flags.SourceHelp,
 		Example: `  # Export the newest backup
   salvor export vault:newest --to manifests/
 
   # Apply a Secret that was exported with --recipient
   age -d -i KEY.txt manifests/namespaces/shop/secrets/password.yaml.age | kubectl apply -f -`,
-		Args: help.Args(cobra.ExactArgs(1)),
+		Args: cobra.ExactArgs(1),
 	}
 	s.AddFlags(c)
 	f := c.Flags()
@@ -47,9 +44,6 @@ each one is encrypted with age.
 	f.StringSliceVarP(&o.Namespaces, "namespace", "n", nil, "export only these namespaces")
 	f.StringArrayVar(&recipients, "recipient", nil, "encrypt Secrets to this age or SSH public key; may be repeated")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		if to == "" {
 			return exit.Usagef("no output directory specified: pass --to FOLDER")
 		}

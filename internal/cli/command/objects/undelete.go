@@ -47,9 +47,7 @@ With KIND/NAME, -l or --all-in, restore objects together with what they depend o
 namespace, CRD, Secrets and PVCs. Owner references are relinked, volumes are bound
 again, and objects that controllers create are left to the controllers. The plan comes
 from a server-side dry run. It is shown for approval and saved as a case, so
-"salvor resume" and "salvor rollback" work on it.
-
-` + exit.Help,
+"salvor resume" and "salvor rollback" work on it.`,
 		Example: `  # List recently deleted objects
   salvor undelete
 
@@ -76,7 +74,7 @@ from a server-side dry run. It is shown for approval and saved as a case, so
 	f.approval.AddFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
 		f.Names = list
-		if err := errors.Join(sess.RequireFormat("text", "json"), f.validate()); err != nil {
+		if err := f.validate(sess.UI); err != nil {
 			return err
 		}
 		if len(list) == 0 && f.Labels == "" && f.AllIn == "" {
@@ -90,7 +88,7 @@ from a server-side dry run. It is shown for approval and saved as a case, so
 	return c
 }
 
-func (f undeleteOptions) validate() error {
+func (f undeleteOptions) validate(ui *console.UI) error {
 	if !slices.Contains([]recreate.Conflict{recreate.Skip, recreate.Merge, recreate.Replace}, recreate.Conflict(f.conflict)) {
 		return exit.Usagef("invalid --conflict %s: use skip, merge or replace", f.conflict)
 	}
@@ -103,14 +101,11 @@ func (f undeleteOptions) validate() error {
 	if f.at != "" && f.source.Options.Revision != 0 {
 		return exit.Usagef("--at and --revision are mutually exclusive")
 	}
-	return f.approval.Validate()
+	return f.approval.Begin(ui)
 }
 
 // runUndelete selects the objects, previews them with a dry run, and restores them after approval.
 func runUndelete(ctx context.Context, sess *session.Session, f undeleteOptions) error {
-	if f.approval.Preapproved() {
-		sess.UI.SurviveHangup()
-	}
 	from, err := openPool(ctx, sess, f)
 	if err != nil {
 		return err

@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/ups"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -26,11 +25,8 @@ func Command(sess *session.Session) *cobra.Command {
 		Use:   "power",
 		Short: "Shut down, start or reboot the cluster safely, or monitor a UPS",
 		Long: `Shut down and start the cluster in the right order. Pods are not rescheduled: they
-stop on their nodes and start there again (docs/POWER.md).
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
-		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+stop on their nodes and start there again (docs/POWER.md).`,
+		Args: cobra.NoArgs,
 	}
 	c.AddCommand(powerOffCommand(sess), rebootCommand(sess), upsCommand(sess), caserun.Task(sess, &cobra.Command{
 		Use:   "on",
@@ -38,7 +34,7 @@ stop on their nodes and start there again (docs/POWER.md).
 		Long: `Run hooks.powerOn for the hosts that do not respond, wait for them, and start
 whatever is stopped. Nodes that were cordoned before the shutdown stay cordoned.
 This also undoes a shutdown that was interrupted.`,
-		Args: help.Args(cobra.NoArgs),
+		Args: cobra.NoArgs,
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		return power.PlanOn(ctx, r.Fleet, r.Name)
 	}))
@@ -58,7 +54,7 @@ func powerOffCommand(sess *session.Session) *cobra.Command {
 		Long: `Shut down the cluster. This is refused if the cluster might not start again: if there
 is a critical finding, a host does not respond, or a certificate expires before the
 planned restart.`,
-		Args: help.Args(cobra.NoArgs),
+		Args: cobra.NoArgs,
 	}
 	c.Flags().TextVar(&downtime, "for", cluster.Span(7*24*time.Hour), "`TIME` until the planned restart")
 	c.Flags().BoolVar(&o.Force, "force", false, "shut down all hosts that respond, despite warnings and failures")
@@ -109,13 +105,12 @@ func upsCommand(sess *session.Session) *cobra.Command {
 		Long: `Take a backup when the UPS switches to battery, shut the cluster down before the
 battery runs out, and start it when mains power returns. Run this on one host,
 preferably outside the cluster (packaging/salvor-ups.service). Setting power.ups in
-salvor.yaml selects the UPS and approves these actions.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+salvor.yaml selects the UPS and approves these actions.`,
+		Args:    cobra.NoArgs,
+		PreRunE: sess.Formats("text"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg, err := sess.LoadConfig()
-			if err = cmp.Or(sess.RequireFormat("text"), err); err != nil || cfg.Power.UPS == "" {
+			if err != nil || cfg.Power.UPS == "" {
 				return cmp.Or(err, i18n.Errorf("salvor.yaml has no power.ups (docs/POWER.md)"))
 			}
 			sess.UI.SurviveHangup()

@@ -3,9 +3,7 @@ package recovery
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -19,18 +17,13 @@ func PlanCommand(sess *session.Session) *cobra.Command {
 		Short: "Show what recover would do, and save the plan as a case",
 		Long: `Do a dry run of "salvor recover". "salvor apply CASE" runs exactly the plan that is
 printed. The cluster is not changed. Only the case directory is written and, if the
-plan uses a backup from the vault, that backup is fetched to a member's host.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+plan uses a backup from the vault, that backup is fetched to a member's host.`,
+		Args: cobra.NoArgs,
 	}
 	observe.AddFlags(c)
 	from.addFlags(c)
 	flags.AddPostRestore(sess, c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		source, err := from.parse(c)
 		if err != nil {
 			return err

@@ -10,9 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
-	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -41,10 +39,8 @@ point-in-time recovery, pass --at, --revision or --before. These restore the who
 cluster, even a healthy one. Use "salvor timeline" to find the recovery point.
 
 If the recovered data is older than what the cluster had, controllers are suspended
-until you resume them. See "salvor quarantine --help".
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+until you resume them. See "salvor quarantine --help".`,
+		Args: cobra.NoArgs,
 	}
 	k.AddFlags(c)
 	k.AddKeepPods(c)
@@ -52,10 +48,7 @@ until you resume them. See "salvor quarantine --help".
 	from.addFlags(c)
 	flags.AddPostRestore(sess, c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
-		if err := k.Validate(); err != nil {
+		if err := k.Begin(sess.UI); err != nil {
 			return err
 		}
 		source, err := from.parse(c)
@@ -87,9 +80,6 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 
 // RecoverWith runs a recovery on a fleet and prints it. The demo calls it too.
 func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, k caserun.Approval, r workflow.Recovery) error {
-	if k.Preapproved() {
-		sess.UI.SurviveHangup()
-	}
 	r.Approve, r.Progress = caserun.Approver(sess.UI, caserun.TextOut(sess.UI), k), sess.UI.ShowProgress
 	if sess.UI.Format == "text" {
 		r.Diagnosed = func(s workflow.Observation) error {

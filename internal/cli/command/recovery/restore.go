@@ -1,15 +1,12 @@
 package recovery
 
 import (
-	"errors"
-
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -32,17 +29,15 @@ SOURCE is one of:
   any other candidate that "salvor diagnose" lists, such as survivor:MEMBER
 
 The member names and addresses come from salvor.yaml, so those in the snapshot may
-differ. To restore single objects and keep everything else, use "salvor undelete".
-
-` + exit.Help,
-		Args: help.Args(cobra.ExactArgs(1)),
+differ. To restore single objects and keep everything else, use "salvor undelete".`,
+		Args: cobra.ExactArgs(1),
 	}
 	k.AddFlags(c)
 	k.AddKeepPods(c)
 	observe.AddFlags(c)
 	flags.AddPostRestore(sess, c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := errors.Join(sess.RequireFormat("text", "json"), k.Validate()); err != nil {
+		if err := k.Begin(sess.UI); err != nil {
 			return err
 		}
 		source := cluster.ParseSource(list[0])

@@ -7,8 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
@@ -37,18 +35,14 @@ Changes to the vault's keys in salvor.yaml take effect within seconds. Other
 settings need a restart.
 
 With --once, the agent takes one backup and exits. It also exits with 0 if another
-agent is already taking one.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+agent is already taking one.`,
+		Args:    cobra.NoArgs,
+		PreRunE: sess.Formats("text"),
 	}
 	c.Flags().BoolVar(&once, "once", false, "take one backup now, test-restore it, prune the vault, and exit")
 	c.Flags().BoolVar(&testWebhook, "test-webhook", false, "send a test notification to the webhook and exit")
 	c.Flags().IntVar(&rank, "rank", -1, "position of this agent, from 0, in the order used without a quorum (default: the local host's position in salvor.yaml)")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := sess.RequireFormat("text"); err != nil {
-			return err
-		}
 		cfg, err := sess.LoadConfig()
 		if err != nil {
 			return err

@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/healer"
 	"github.com/salvor-project/salvor/internal/engine/heal"
@@ -44,15 +43,13 @@ func HealCommand(sess *session.Session) *cobra.Command {
 		Long: `Show the status of the healers. A healer runs on each control plane host. It
 performs the repairs listed under heal.may in salvor.yaml, but only while etcd has a
 quorum and no data can be lost. For any other problem it alerts an operator. Without
-heal.may it only observes (docs/HEAL.md).
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+heal.may it only observes (docs/HEAL.md).`,
+		Args: cobra.NoArgs,
 	}
 	c.Flags().TextVar(&replay, "replay", replay, "on a control plane host, show what would have been repaired in this past `TIME`, such as 30d; without heal.may, assume that all repairs are allowed")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		cfg, me, err := loadHealConfig(sess, replay > 0)
-		switch err = cmp.Or(sess.RequireFormat("text", "json"), err); {
+		switch {
 		case err != nil:
 			return err
 		case replay > 0:
@@ -92,9 +89,9 @@ func notOnAControlPlane() error {
 }
 
 func healerCommand(sess *session.Session, use, short string, do func(context.Context, cluster.Config, cluster.Host) error) *cobra.Command {
-	return &cobra.Command{Use: use, Short: short, Long: short + ".\n\n" + exit.Help, Args: help.Args(cobra.NoArgs), RunE: func(c *cobra.Command, _ []string) error {
+	return &cobra.Command{Use: use, Short: short, Long: short + ".", Args: cobra.NoArgs, PreRunE: sess.Formats("text"), RunE: func(c *cobra.Command, _ []string) error {
 		cfg, me, err := loadHealConfig(sess, true)
-		if err = cmp.Or(sess.RequireFormat("text"), err); err != nil {
+		if err != nil {
 			return err
 		}
 		return do(c.Context(), cfg, me)
@@ -104,9 +101,9 @@ func healerCommand(sess *session.Session, use, short string, do func(context.Con
 // peerCommand returns `salvor heal peer`, which also works on a host that only runs the load balancer.
 func peerCommand(sess *session.Session) *cobra.Command {
 	const short = "Serve requests from another host's healer (the SSH forced command for heal.identity)"
-	return &cobra.Command{Use: "peer", Short: short, Long: short + ".\n\n" + exit.Help, Args: help.Args(cobra.NoArgs), RunE: func(c *cobra.Command, _ []string) error {
+	return &cobra.Command{Use: "peer", Short: short, Long: short + ".", Args: cobra.NoArgs, PreRunE: sess.Formats("text"), RunE: func(c *cobra.Command, _ []string) error {
 		all, err := sess.LoadConfig()
-		if err = cmp.Or(sess.RequireFormat("text"), err); err != nil {
+		if err != nil {
 			return err
 		}
 		me := all.ControlPlanes().LocalHost()

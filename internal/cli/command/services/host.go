@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/repair/canary"
@@ -27,7 +26,7 @@ func HostCommand(sess *session.Session) *cobra.Command {
 // CanaryPodCommand returns the hidden command that runs in canary pods.
 func CanaryPodCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "canary-pod WAY", Hidden: true, Args: help.Args(cobra.ExactArgs(1)),
+		Use: "canary-pod WAY", Hidden: true, Args: cobra.ExactArgs(1),
 		Short: "Serve HTTP requests in a canary pod",
 		RunE: func(c *cobra.Command, list []string) error {
 			var way canary.Way

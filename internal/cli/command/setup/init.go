@@ -9,7 +9,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
 )
@@ -45,15 +44,13 @@ By default only this host is inspected. With --host, the given hosts and the pee
 that they refer to are inspected over SSH. A host that does not respond is assumed
 to be set up like the others. Settings that cannot be discovered are reported for
 you to fill in. The cluster's identity is recorded too, so that Salvor notices if
-an empty cluster replaces it.
-
-` + exit.Help,
+an empty cluster replaces it.`,
 		Example: `  # Discover a three-node control plane over SSH
   salvor init --host root@10.0.0.11 --host root@10.0.0.12 --host root@10.0.0.13
 
   # Discover this host, and record where existing snapshots are stored
   salvor init --snapshots /backup/etcd`,
-		Args: help.Args(cobra.NoArgs),
+		Args: cobra.NoArgs,
 	}
 	c.Flags().StringVar(&path, "to", "salvor.yaml", "file to write, or - for standard output")
 	c.Flags().StringVar(&o.Name, "name", "", "cluster name to use in reports (default: this host's name)")
@@ -68,9 +65,6 @@ an empty cluster replaces it.
 	c.Flags().BoolVar(&force, "force", false, "replace an existing file, and keep the old one next to it")
 	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: record its identity in the existing file, and change nothing else")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		if len(w.hosts) == 0 && w.anySet() {
 			return exit.Usagef("--identity, --jump, --known-hosts and --sudo require --host")
 		}

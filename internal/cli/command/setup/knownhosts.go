@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/host/ssh"
 )
@@ -22,8 +21,7 @@ func KnownHostsCommand(sess *session.Session) *cobra.Command {
 	group := &cobra.Command{
 		Use:   "known-hosts",
 		Short: "Manage trusted SSH host keys",
-		Args:  help.Args(cobra.NoArgs),
-		RunE:  func(c *cobra.Command, _ []string) error { return c.Help() },
+		Args:  cobra.NoArgs,
 	}
 	fingerprint := ""
 	var w sshFlags
@@ -35,19 +33,15 @@ Compare it with the output of "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub"
 that host. The keys that you confirm are added to the known_hosts file. A key that
 differs from a known one is never accepted.
 
-HOST is a host name from salvor.yaml, or [user@]host[:port].
-
-` + exit.Help,
-		Args: help.Args(cobra.MinimumNArgs(1)),
+HOST is a host name from salvor.yaml, or [user@]host[:port].`,
+		Args:    cobra.MinimumNArgs(1),
+		PreRunE: sess.Formats("text"),
 	}
 	accept.Flags().StringVar(&fingerprint, "fingerprint", "", "do not prompt; accept only keys with this fingerprint (SHA256:…)")
 	accept.Flags().StringVar(&w.knownHosts, "known-hosts", "", "SSH known_hosts file; overrides salvor.yaml and the standard files")
 	accept.Flags().StringArrayVar(&w.identities, "identity", nil, "SSH private key file; overrides salvor.yaml and the standard key files")
 	accept.Flags().StringArrayVar(&w.jump, "jump", nil, "SSH jump host; repeat for each hop; overrides salvor.yaml")
 	accept.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text"); err != nil {
-			return err
-		}
 		if fingerprint != "" && !strings.HasPrefix(fingerprint, "SHA256:") {
 			return exit.Usagef("invalid --fingerprint %q: use the SHA256:… form that ssh-keygen -l prints", fingerprint)
 		}

@@ -9,7 +9,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -30,12 +29,10 @@ func checkCommand(sess *session.Session) *cobra.Command {
   L4  start a built-in etcd on a copy
 
 The exit code is 3 if a level fails. L3 also fails for a db from a newer etcd than
-this version of Salvor supports.
-
-` + exit.Help,
+this version of Salvor supports.`,
 		Example: `  # Check a snapshot, including every object in it
   salvor snapshot check /backup/etcd/snap.db --level L3`,
-		Args: help.Args(cobra.ExactArgs(1)),
+		Args: cobra.ExactArgs(1),
 	}
 	flags.AddWALDir(c, &o.WALDir)
 	f := c.Flags()
@@ -44,9 +41,6 @@ this version of Salvor supports.
 	f.StringVar(&o.Scratch, "scratch", "", "directory for the copy that L4 needs (default: the system's temporary directory)")
 	f.BoolVar(&o.SkipHashCheck, "skip-hash-check", false, "accept a file without a sha256 trailer, such as a db copied from a data dir")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		var err error
 		if o.Level, err = datadir.ParseLevel(level); err != nil {
 			return exit.UsageError(err)

@@ -9,7 +9,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
@@ -42,9 +41,7 @@ A and B can also be a backup (vault:newest, vault:ID, velero:FILE), the running 
 copy:HOST:PATH). For these, only Kubernetes objects are compared.
 
 If no etcd data survives, B can be "containers" (the pods running on the hosts now) or
-containers:CASE (those running when the case was opened). Then only pods are compared.
-
-` + exit.Help,
+containers:CASE (those running when the case was opened). Then only pods are compared.`,
 		Example: `  # Compare the pods in the newest backup with the running containers
   salvor snapshot diff vault:newest containers
 
@@ -54,7 +51,8 @@ containers:CASE (those running when the case was opened). Then only pods are com
   # Compare a snapshot with a data dir, as text or for a spreadsheet
   salvor snapshot diff /backup/etcd/snap.db /var/lib/etcd
   salvor snapshot diff --no-routine -o csv /backup/etcd/snap.db /var/lib/etcd > lost.csv`,
-		Args: help.Args(cobra.ExactArgs(2)),
+		Args:    cobra.ExactArgs(2),
+		PreRunE: sess.Formats("text", "json", "csv"),
 	}
 	f := c.Flags()
 	f.BoolVar(&o.summary, "summary", false, "print only the counts by resource")
@@ -68,9 +66,6 @@ containers:CASE (those running when the case was opened). Then only pods are com
 	o.vault.AddIdentity(c)
 	o.scratch.Add(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json", "csv"); err != nil {
-			return err
-		}
 		return runDiff(sess, c, list[0], list[1], o)
 	}
 	return c

@@ -16,7 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -71,20 +70,15 @@ func inspectCommand(sess *session.Session) *cobra.Command {
 		Long: `Show the cluster and member IDs, members, versions, revisions, the last entries of the
 WAL and the db, alarms and sizes. Damage is listed with its file and offset, and the
 exit code is 3 if there is any. For a db larger than 256 MiB, only the metadata is
-read, which takes less than a second. Use --full to verify every page and record.
-
-` + exit.Help,
+read, which takes less than a second. Use --full to verify every page and record.`,
 		Example: `  # Inspect a data dir and count its keys by resource
   salvor snapshot inspect /var/lib/etcd --content`,
-		Args: help.Args(cobra.ExactArgs(1)),
+		Args: cobra.ExactArgs(1),
 	}
 	flags.AddWALDir(c, &wal)
 	c.Flags().BoolVar(&full, "full", false, "read and verify every page and record, even in a large db")
 	c.Flags().BoolVar(&content, "content", false, "also count keys and bytes by resource, and list the ten largest prefixes")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		s, err := newEtcdInput(list[0], wal)
 		if err != nil {
 			return err

@@ -16,9 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
-	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -88,21 +86,16 @@ func listCommand(sess *session.Session) *cobra.Command {
 		Long: `List keys in byte order, with their modification revision, version, size and kind.
 A PREFIX that does not start with / is relative to /registry.
 
-` + flags.SourceHelp + `
-
-` + exit.Help,
+` + flags.SourceHelp,
 		Example: `  # List the Secrets of one namespace in a snapshot
   salvor snapshot ls /backup/etcd/snap.db secrets/kube-system/
 
   # List all ConfigMaps in the newest backup
   salvor snapshot ls vault:newest configmaps/`,
-		Args: help.Args(cobra.RangeArgs(1, 2)),
+		Args: cobra.RangeArgs(1, 2),
 	}
 	o.AddLocationFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		prefix := ""
 		if len(list) == 2 {
 			prefix = fullKey(list[1])
@@ -219,19 +212,14 @@ the bytes of the value, suitable for "etcdctl put". A KEY that does not start wi
 is relative to /registry. To see an object as YAML, use
 "salvor browse SOURCE -- kubectl get".
 
-` + flags.SourceHelp + `
-
-` + exit.Help,
+` + flags.SourceHelp,
 		Example: `  # Print the stored bytes of a ConfigMap
   salvor snapshot get /backup/etcd/snap.db configmaps/kube-system/coredns --raw`,
-		Args: help.Args(cobra.ExactArgs(2)),
+		Args: cobra.ExactArgs(2),
 	}
 	o.AddLocationFlags(c)
 	c.Flags().BoolVar(&o.raw, "raw", false, "print only the bytes of the value")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		key := fullKey(list[1])
 		var found KeyLine
 		err := eachKey(sess, c, list[0], &o, func(kv *mvccpb.KeyValue) error {

@@ -20,7 +20,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -61,20 +60,15 @@ vault:BACKUP restores a backup while it is being fetched from the vault in salvo
 or --target. vault:newest selects the newest proven backup. The data dir appears only
 after all data is verified. With --compact, the whole snapshot is temporarily stored
 in an unlinked file next to the result. vault:newest@POINT replays the shipped log up
-to a time (@15:04:05), a revision, @delete/namespaces/NAME or @end.
-
-` + exit.Help,
+to a time (@15:04:05), a revision, @delete/namespaces/NAME or @end.`,
 		Example: `  # Create the data dirs of all three members in one pass
   salvor snapshot restore snap.db --all-members /var/lib/restored \
     --initial-cluster m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380,m3=https://10.0.0.3:2380 \
     --initial-cluster-token $(uuidgen) --bump-revision 1000000000 --mark-compacted`,
-		Args: help.Args(cobra.ExactArgs(1)),
+		Args: cobra.ExactArgs(1),
 	}
 	o.addFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		if err := o.validate(c); err != nil {
 			return err
 		}
@@ -214,7 +208,7 @@ func restoreBackup(ctx context.Context, sess *session.Session, name string, o re
 	if name == cluster.NewestBackup {
 		name = ""
 	}
-	return o.vault.With(ctx, sess, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+	return o.vault.With(ctx, sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 		if pitr.IsRecoveryPoint(name) {
 			return restorePointInTime(ctx, sess, v, cfg.Cluster, name, o.datadirOptions(list))
 		}

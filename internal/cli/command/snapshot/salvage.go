@@ -12,7 +12,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
@@ -59,20 +58,15 @@ is preferred. You are warned about every input with a higher revision than the r
 
 With --last-resort, if no db is usable, records are recovered page by page from a db
 whose tree is damaged. The report then says which data is proven, which is only
-probable and which is missing. The exit code is 3 unless all data is proven.
-
-` + exit.Help,
+probable and which is missing. The exit code is 3 unless all data is proven.`,
 		Example: `  # Salvage a snapshot from the disks of two members
   salvor snapshot salvage /mnt/m1/etcd /mnt/m2/etcd --to /backup/salvaged.db`,
-		Args: help.Args(cobra.MinimumNArgs(1)),
+		Args: cobra.MinimumNArgs(1),
 	}
 	c.Flags().StringVar(&out, "to", "", "snapshot file to write (must not exist)")
 	c.Flags().BoolVar(&lastResort, "last-resort", false, "if no db is usable, recover records from the pages of a damaged one; uncertain data is reported (exit code 3)")
 	flags.AddWALDir(c, &wal)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		if out == "" {
 			return exit.Usagef("no output file specified: pass --to FILE")
 		}

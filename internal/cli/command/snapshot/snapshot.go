@@ -14,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/collect"
@@ -25,11 +24,8 @@ func Command(sess *session.Session) *cobra.Command {
 		Use:   "snapshot",
 		Short: "Inspect, check, salvage, restore and compare etcd's files offline",
 		Long: `Work with a snapshot file, a db file or a data dir. These commands never modify
-their input, do not need etcd to be running, and never wait for a running etcd.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
-		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+their input, do not need etcd to be running, and never wait for a running etcd.`,
+		Args: cobra.NoArgs,
 	}
 	c.AddCommand(inspectCommand(sess), checkCommand(sess), salvageCommand(sess), restoreCommand(sess),
 		diffCommand(sess), statusCommand(sess), listCommand(sess), getCommand(sess))

@@ -12,7 +12,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
@@ -25,18 +24,13 @@ func statusCommand(sess *session.Session) *cobra.Command {
 		Long: `Print the hash, revision, number of keys, size and storage version in etcdutl's
 formats. Like etcdutl, this ignores the sha256 trailer and misses damage that still
 decodes. To find out whether a file is intact, use "salvor snapshot check". For a
-data dir, only the db is read, and the WAL is ignored.
-
-` + exit.Help,
+data dir, only the db is read, and the WAL is ignored.`,
 		Example: `  # Print the status as a table
   salvor snapshot status -w table /backup/etcd/snap.db`,
-		Args: help.Args(cobra.ExactArgs(1)),
+		Args: cobra.ExactArgs(1),
 	}
 	c.Flags().StringVarP(&format, "write-out", "w", "simple", "output format: simple, table, json or fields")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		if sess.UI.IsJSON() && !c.Flags().Changed("write-out") {
 			format = "json"
 		}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow/balancer"
@@ -21,7 +20,7 @@ func BalancerCommand(sess *session.Session) *cobra.Command {
 		Long: `Replace the servers of one HAProxy backend with the API servers in salvor.yaml.
 On one host at a time, the configuration is validated and HAProxy is reloaded.
 keepalived and kube-vip have no server pool, so they need no change.`,
-		Args: help.Args(cobra.NoArgs),
+		Args: cobra.NoArgs,
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		if len(r.Fleet.Config.Balancer.Hosts) == 0 {
 			return plan.Plan{}, i18n.Errorf("salvor.yaml has no balancer (docs/STANDBY.md)")

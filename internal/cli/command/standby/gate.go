@@ -1,7 +1,6 @@
 package standby
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/workflow/standby"
 )
@@ -21,9 +19,10 @@ func gateUnitCommand(sess *session.Session) *cobra.Command {
 		Short: "Print a systemd unit that keeps the primary from starting after a takeover",
 		Long: `Install the output as salvor-gate.service on the primary's hosts. They need Salvor in
 /usr/local/bin or /usr/bin. Generate the unit again when the standby's addresses change.`,
+		PreRunE: sess.Formats("text"),
 	}, func(_ context.Context, s *standby.Standby) error {
 		unit, err := s.GateUnit()
-		if err = cmp.Or(sess.RequireFormat("text"), err); err != nil {
+		if err != nil {
 			return err
 		}
 		return sess.UI.Raw(unit)
@@ -37,16 +36,12 @@ func gateCommand(sess *session.Session) *cobra.Command {
 		Short: "Block while the standby serves this cluster's data (run by salvor-gate.service)",
 		Long: `This runs when a host of the primary boots, before the kubelet and etcd start. It
 changes nothing and needs no salvor.yaml. To let the host start anyway, run
-"systemctl stop salvor-gate".
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+"systemctl stop salvor-gate".`,
+		Args:    cobra.NoArgs,
+		PreRunE: sess.Formats("text"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if len(g.APIs) == 0 || g.KubeSystemUID == "" {
 				return exit.Usagef("--api and --kube-system-uid are required: `salvor standby gate-unit` prints a unit that sets them")
-			}
-			if err := sess.RequireFormat("text"); err != nil {
-				return err
 			}
 			return g.Wait(c.Context(), func(t i18n.Text) { sess.UI.Noticef("%s", cluster.PrintableLine(t.In(sess.UI.Language()))) })
 		},

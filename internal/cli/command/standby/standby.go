@@ -16,7 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -58,10 +57,10 @@ as they come back.`,
 }
 
 func onStandby(sess *session.Session, c *cobra.Command, do func(context.Context, *standby.Standby) error) *cobra.Command {
-	c.Args, c.Long = help.Args(cobra.NoArgs), c.Long+"\n\n"+exit.Help
+	c.Args = cobra.NoArgs
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		cfg, err := sess.LoadConfig()
-		if err = cmp.Or(sess.RequireFormat("text", "json"), err); err != nil {
+		if err != nil {
 			return err
 		}
 		s, err := standby.Open(sess.Workflow(), cfg)

@@ -15,7 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -35,16 +34,14 @@ every member is down, the best data dir is salvaged and the backup is marked as 
 The backup also includes the PKI, service account keys, encryption configuration,
 manifests, systemd units and kubeconfigs of all hosts, which are checked against
 the data. Anything that is missing is reported and recorded in the manifest. The
-exit code is 3 if something is missing, or if a target did not get its copy.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+exit code is 3 if something is missing, or if a target did not get its copy.`,
+		Args: cobra.NoArgs,
 	}
 	c.Flags().BoolVar(&prove, "prove", false, "test-restore the backup afterwards")
 	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt or moved on purpose: from now on, recover this one and not the one backed up before")
 	o.AddIdentity(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return o.With(c.Context(), sess, backup.Options{Encrypt: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return o.With(c.Context(), sess, backup.Options{Encrypt: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			if _, err := v.Identities(); err != nil && prove {
 				return i18n.Errorf("cannot test-restore backups on this host: %w", err) // fail before taking one
 			}

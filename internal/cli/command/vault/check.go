@@ -14,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -47,13 +46,11 @@ func checkCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 		Long: `Read the newest backup, the named backups or --all from every target, and compare the
 checksum of each chunk with the manifest. The shipped log that follows each backup is
 read too, up to the next backup. No key is needed. The exit code is 3 if a copy is
-damaged. Run "salvor vault complete" to repair it from another copy.
-
-` + exit.Help,
+damaged. Run "salvor vault complete" to repair it from another copy.`,
 	}
 	c.Flags().BoolVar(&all, "all", false, "check all backups")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		return o.With(c.Context(), sess, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+		return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 			var cat vault.Catalogue
 			var err error
 			if all {
@@ -139,10 +136,8 @@ directory. Run all levels of "salvor snapshot check", including starting etcd, a
 check the bundle against the data. The result is signed and stored with the backup,
 which then counts as proven. The shipped log that follows the backup is read and
 decrypted too. The exit code is 13 if the backup fails the test, or if no target has
-an intact copy of that log.
-
-` + exit.Help,
-		Args: help.Args(cobra.MaximumNArgs(1)),
+an intact copy of that log.`,
+		Args: cobra.MaximumNArgs(1),
 	}
 	c.Flags().StringArrayVar(&p.from, "from", nil, "fetch from this target only; may be repeated")
 	c.Flags().StringVar(&p.scratch, "scratch", "", "directory for temporary copies; needs free space for three snapshots (default: backup.scratch, or scratch in the agent's directory)")
@@ -152,7 +147,7 @@ an intact copy of that log.
 		if len(list) == 1 {
 			name = list[0]
 		}
-		return o.With(c.Context(), sess, backup.Options{Write: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return o.With(c.Context(), sess, backup.Options{Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			cat, err := v.ListFor(ctx, name)
 			if err != nil {
 				return err
@@ -225,19 +220,16 @@ func keyCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 		Short: "Check that the private key decrypts the newest backups",
 		Long: `Fetch and decrypt the start of every part of the newest backups, and the shipped log
 that follows the newest one. The exit code is 3 if any of them cannot be decrypted.
-Run this on the host where the key is stored, after every key change.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+Run this on the host where the key is stored, after every key change.`,
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return o.With(c.Context(), sess, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+			return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 				return keyCheck(ctx, sess.UI, v, n)
 			})
 		},
 	}
 	check.Flags().IntVar(&n, "backups", n, "number of recent backups to check")
-	c := &cobra.Command{Use: "key", Short: "Check the vault's keys", Args: help.Args(cobra.NoArgs),
-		RunE: func(c *cobra.Command, _ []string) error { return c.Help() }}
+	c := &cobra.Command{Use: "key", Short: "Check the vault's keys", Args: cobra.NoArgs}
 	c.AddCommand(check)
 	return c
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -46,12 +45,10 @@ func getCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 		Long: `Fetch the newest proven backup or the named one. It is downloaded in parallel from the
 fastest copies, and decrypted and verified on the way. A damaged chunk is fetched from
 another copy. Existing files are never overwritten. If the vault has backups of several
-clusters, select one with --of.
-
-` + exit.Help,
+clusters, select one with --of.`,
 		Example: `  # Fetch the etcd snapshot and the control plane's files
   salvor vault get --snapshot /var/lib/salvor/snap.db --bundle plane/`,
-		Args: help.Args(cobra.MaximumNArgs(1)),
+		Args: cobra.MaximumNArgs(1),
 	}
 	f := c.Flags()
 	f.StringVar(&g.snapshot, "snapshot", "", "write the etcd snapshot to this file")
@@ -68,7 +65,7 @@ clusters, select one with --of.
 			name = list[0]
 		}
 		t := &fetch.Transfer{Show: sess.UI.BytesProgress(i18n.Textf("fetching"))}
-		return o.With(c.Context(), sess, backup.Options{Progress: t.Moved}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+		return o.With(c.Context(), sess, backup.Options{Progress: t.Moved}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 			return runGet(ctx, sess, v, name, g, t)
 		})
 	}

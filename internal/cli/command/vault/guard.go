@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
@@ -26,12 +25,11 @@ func GuardCommand(sess *session.Session) *cobra.Command {
 		Short: "Take and verify a backup, then run a risky command",
 		Long: `Back up the control plane, test-restore the backup, and then run COMMAND and exit
 with its exit code. If the backup or the test restore fails, COMMAND is not run.
-Files missing from the bundle are reported, but do not prevent it from running.
-
-` + exit.Help,
+Files missing from the bundle are reported, but do not prevent it from running.`,
 		Example: `  # Upgrade only after a successful backup
   salvor guard -- kubeadm upgrade apply v1.34.2`,
-		Args: help.Args(cobra.MinimumNArgs(1)),
+		Args:    cobra.MinimumNArgs(1),
+		PreRunE: sess.Formats("text"),
 	}
 	c.Flags().SetInterspersed(false) // flags after COMMAND belong to it
 	c.Flags().DurationVar(&within, "within", 0, "skip the backup if a proven one is at most this old")
@@ -41,7 +39,7 @@ Files missing from the bundle are reported, but do not prevent it from running.
 		if err != nil {
 			return exit.UsageError(err) // fail before taking a backup
 		}
-		err = o.With(c.Context(), sess, backup.Options{Encrypt: true, Write: true}, []string{"text"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		err = o.With(c.Context(), sess, backup.Options{Encrypt: true, Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			return backups.Guard(ctx, sess.Workflow(), v, cfg, within)
 		})
 		if err != nil {

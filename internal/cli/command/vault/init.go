@@ -17,7 +17,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
@@ -56,18 +55,13 @@ store it away from the cluster. With --label, add the medium that is inserted in
 removable target to the vault.
 
 If several hosts take backups, each with its own signing key, the keys that are missing
-from vault.trusted are listed, along with the line to add.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+from vault.trusted are listed, along with the line to add.`,
+		Args: cobra.NoArgs,
 	}
 	c.Flags().StringVar(&i.identity, "new-identity", "", "generate an age identity, write it to this new file, and print its recipient")
 	c.Flags().StringVar(&i.label, "label", "", "give the inserted medium this label")
 	c.Flags().StringVar(&i.medium, "medium", "", "removable target to label, if there are several")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := sess.RequireFormat("text", "json"); err != nil {
-			return err
-		}
 		cfg, err := o.Config(sess)
 		if err != nil {
 			return err

@@ -15,7 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -90,12 +89,10 @@ func listCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 		Short: "List the backups on all targets, and any problems",
 		Long: `List the backups from the manifests on the targets. No key is needed. The exit code
 is 3 if there is a problem, such as an unreachable target, a damaged or forged manifest,
-or a missing copy. It is 4 if no target responds.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+or a missing copy. It is 4 if no target responds.`,
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return o.With(c.Context(), sess, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 				return runList(ctx, sess.UI, v, cfg)
 			})
 		},

@@ -14,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
@@ -54,14 +53,12 @@ func pruneCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 for each decision. The last proven backup, all newer backups, and held or locked backups
 are always kept. While a target does not respond, nothing is deleted, because it may
 store a hold or a test restore result. Leftovers of interrupted uploads and prunes are
-removed too, as is the shipped log older than vault.log.keep.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+removed too, as is the shipped log older than vault.log.keep.`,
+		Args: cobra.NoArgs,
 	}
 	c.Flags().BoolVar(&dry, "dry-run", false, "show what would be deleted and why, without deleting it")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return o.With(c.Context(), sess, backup.Options{Write: !dry}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return o.With(c.Context(), sess, backup.Options{Write: !dry}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			if err := runPrune(ctx, sess.UI, v, dry); err != nil {
 				return err
 			}
@@ -147,9 +144,10 @@ func showPrune(ui *console.UI, lines []verdictLine, removed []removedLine, dry b
 func holdCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 	why := ""
 	c := &cobra.Command{
-		Use:   "hold BACKUP --why TEXT",
-		Short: "Protect a backup from pruning until it is released",
-		Args:  help.Args(cobra.ExactArgs(1)),
+		Use:     "hold BACKUP --why TEXT",
+		Short:   "Protect a backup from pruning until it is released",
+		Args:    cobra.ExactArgs(1),
+		PreRunE: sess.Formats("text"),
 	}
 	c.Flags().StringVar(&why, "why", "", "reason for the hold, which is stored with it")
 	c.RunE = func(c *cobra.Command, list []string) error {
@@ -168,9 +166,10 @@ func holdCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 
 func releaseCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 	return &cobra.Command{
-		Use:   "release BACKUP",
-		Short: "Remove all holds from a backup",
-		Args:  help.Args(cobra.ExactArgs(1)),
+		Use:     "release BACKUP",
+		Short:   "Remove all holds from a backup",
+		Args:    cobra.ExactArgs(1),
+		PreRunE: sess.Formats("text"),
 		RunE: func(c *cobra.Command, list []string) error {
 			return withBackup(c.Context(), sess, o, list[0], func(ctx context.Context, v *backup.Vault, e catalog.Entry) error {
 				if err := v.Release(ctx, e.Manifest.ID); err != nil {
@@ -184,7 +183,7 @@ func releaseCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 
 // withBackup opens the vault for writing, which needs the signing key, and calls do with one backup.
 func withBackup(ctx context.Context, sess *session.Session, o *flags.Vault, name string, do func(context.Context, *backup.Vault, catalog.Entry) error) error {
-	return o.With(ctx, sess, backup.Options{Write: true}, []string{"text"}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+	return o.With(ctx, sess, backup.Options{Write: true}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 		cat, err := v.ListFor(ctx, name)
 		if err != nil {
 			return err
@@ -221,12 +220,10 @@ func completeCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 		Short: "Copy backups to the targets that lack them, and repair damaged copies",
 		Long: `Copy every retained backup to every target that has no intact copy of it. Interrupted
 uploads are resumed, and damaged copies are replaced. Run this after a target was down,
-or after you insert a removable medium. The exit code is 3 if a copy fails.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+or after you insert a removable medium. The exit code is 3 if a copy fails.`,
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return o.With(c.Context(), sess, backup.Options{Write: true}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			return o.With(c.Context(), sess, backup.Options{Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 				return runComplete(ctx, sess.UI, v, cfg)
 			})
 		},

@@ -16,7 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
@@ -59,13 +58,11 @@ etcd. A host on which etcd is running is skipped. etcd's data is not touched: ru
 "salvor recover" afterwards to restore it and start the kubelet.
 
 If there is no salvor.yaml, the backup's is used and written to the current directory.
-A host that it describes as local may now be remote: pass its address with --at.
-
-` + exit.Help,
+A host that it describes as local may now be remote: pass its address with --at.`,
 		Example: `  # Restore the files, and then etcd's data
   salvor vault put-back --target "$T" --identity KEY.txt
   salvor recover        --target "$T" --identity KEY.txt`,
-		Args: help.Args(cobra.MaximumNArgs(1)),
+		Args: cobra.MaximumNArgs(1),
 	}
 	f := c.Flags()
 	f.StringArrayVar(&p.hosts, "host", nil, "restore only this host from salvor.yaml; may be repeated")
@@ -81,7 +78,7 @@ A host that it describes as local may now be remote: pass its address with --at.
 		if len(list) == 1 && list[0] != cluster.NewestBackup {
 			name = list[0]
 		}
-		return o.With(c.Context(), sess, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			return runPutBack(ctx, sess, v, name, cfg, p)
 		})
 	}

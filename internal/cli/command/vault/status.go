@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -46,12 +45,11 @@ the expected cluster. If the WAL is shipped, the shipped log must be up to date 
 target, and readable from the newest backup on.
 
 The exit code is 0 if every objective is met, and 3 otherwise, so this is suitable for
-cron. Use -o prometheus to get metrics.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+cron. Use -o prometheus to get metrics.`,
+		Args:    cobra.NoArgs,
+		PreRunE: sess.Formats("text", "json", "prometheus"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return o.With(c.Context(), sess, backup.Options{}, []string{"text", "json", "prometheus"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 				return runStatus(ctx, sess, v, cfg)
 			})
 		},

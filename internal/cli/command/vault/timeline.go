@@ -16,7 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
@@ -42,9 +41,7 @@ func TimelineCommand(sess *session.Session) *cobra.Command {
 		Short: "Show recent changes from the shipped log, to find a recovery point",
 		Long: `List deletions, bursts of writes and the busiest writers. The data comes from the WAL
 that the agents ship to the vault (vault.log in salvor.yaml), so this needs the private
-key but no running cluster. Each event shows the revision just before it.
-
-` + exit.Help,
+key but no running cluster. Each event shows the revision just before it.`,
 		Example: `  # Find the revision just before the mistake
   salvor timeline --since 2h
 
@@ -56,7 +53,7 @@ key but no running cluster. Each event shows the revision just before it.
 
   # Restore the whole cluster to that revision
   salvor recover --revision REVISION`,
-		Args: help.Args(cobra.NoArgs),
+		Args: cobra.NoArgs,
 	}
 	o.AddFlags(c)
 	c.Flags().StringVar(&since, "since", "", "start time: 15:04, 2006-01-02T15:04:05Z, or a duration ago such as 10m (default: the last hour of the shipped log)")
@@ -71,7 +68,7 @@ key but no running cluster. Each event shows the revision just before it.
 		if !to.IsZero() && to.Before(from) {
 			return exit.Usagef("--until must not be earlier than --since")
 		}
-		return o.With(c.Context(), sess, backup.Options{}, []string{"text", "json"}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			d, err := readTimeline(ctx, sess.UI, v, cfg.Cluster, from, to)
 			if err != nil {
 				return err

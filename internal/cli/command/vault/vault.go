@@ -7,9 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/cli/console"
-	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/vault"
 )
@@ -26,9 +24,7 @@ A target is one of:
   DIRECTORY
   s3://BUCKET[/PREFIX]?endpoint=URL   with keys from the environment
                                       (AWS_ACCESS_KEY_ID) or from credentials=FILE
-  sftp://USER@HOST/PATH?identity=FILE&knownHosts=FILE
-
-` + exit.Help,
+  sftp://USER@HOST/PATH?identity=FILE&knownHosts=FILE`,
 		Example: `  # List the backups in an S3 bucket
   salvor vault ls --target 's3://BUCKET/PREFIX?endpoint=https://HOST' --identity KEY.txt
 
@@ -37,8 +33,7 @@ A target is one of:
 
   # Restore keys and manifests to reinstalled hosts
   salvor vault put-back --target /mnt/tape --identity KEY.txt`,
-		Args: help.Args(cobra.NoArgs),
-		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+		Args: cobra.NoArgs,
 	}
 	f := c.PersistentFlags()
 	o.AddFlags(c)

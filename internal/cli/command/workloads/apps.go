@@ -33,9 +33,7 @@ func AppsCommand(sess *session.Session) *cobra.Command {
 		Long: `Check each application from inside its own pods. PostgreSQL and MySQL check all
 their tables and perform a write that is rolled back. Other applications are
 checked with an HTTP request or a command. Every recovery ends with the same
-checks. The exit code is 13 if a check fails.
-
-` + exit.Help,
+checks. The exit code is 13 if a check fails.`,
 		RunE: func(c *cobra.Command, names []string) error {
 			return sess.WithFleet(func(fleet *rpc.Fleet) error { return checkApps(c.Context(), sess.UI, fleet, names) })
 		},

@@ -17,7 +17,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -34,10 +33,8 @@ func NodesCommand(sess *session.Session) *cobra.Command {
 reporting. The evidence comes from etcd, from the hosts themselves, and from which
 nodes the control plane can reach. If a third of the nodes failed at once, what they
 have in common is reported. Nothing is changed. The exit code is 3 unless all nodes
-are ready and in service.
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs),
+are ready and in service.`,
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return sess.WithFleet(func(fleet *rpc.Fleet) error { return showNodes(c.Context(), sess, fleet) })
 		},
@@ -47,14 +44,14 @@ are ready and in service.
 		Short: "Suspend pod eviction from nodes that are down",
 		Long: `Suspend pod eviction, so that the pods of many lost nodes do not overload the
 remaining ones. Run "salvor quarantine lift evictions" to resume it.`,
-		Args: help.Args(cobra.NoArgs),
+		Args: cobra.NoArgs,
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		return nodes.PlanHold(ctx, r.Workflow, r.Fleet, r.Name)
 	}), caserun.Task(sess, &cobra.Command{
 		Use:   "replace NAME",
 		Short: "Request a replacement host for a released node",
 		Long:  "Run hooks.replace from salvor.yaml for the node.",
-		Args:  help.Args(cobra.ExactArgs(1)),
+		Args:  cobra.ExactArgs(1),
 	}, onNode(plan.Replace)))
 	return c
 }
@@ -78,7 +75,7 @@ func releaseCommand(sess *session.Session) *cobra.Command {
 to detach. This requires evidence that nothing on the node can still write: a
 successful hooks.fence from salvor.yaml, an inspection of the host that finds no
 kubelet and no pods, or your confirmation with --gone.`,
-		Args: help.Args(cobra.ExactArgs(1)),
+		Args: cobra.ExactArgs(1),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		return nodes.PlanRelease(ctx, r.Workflow, r.Fleet, r.Args[0], gone, r.Name)
 	})
@@ -92,7 +89,7 @@ func returnCommand(sess *session.Session) *cobra.Command {
 		Use:   "return NAME",
 		Short: "Return a released node to service",
 		Long:  "Remove the out-of-service taint once the node is Ready and runs none of its old pods.",
-		Args:  help.Args(cobra.ExactArgs(1)),
+		Args:  cobra.ExactArgs(1),
 	}, onNode(plan.Return))
 	c.Flags().DurationVar(&limit, "wait", 0, "how long to wait for the node to become Ready without its old pods")
 	once := c.RunE
@@ -153,7 +150,7 @@ are kept, except for empty ones and a certificate or key whose other half is los
 
 If the node has also lost its etcd data, the etcd manifest is changed so that it
 cannot start an empty cluster. Run "salvor recover" afterwards.`,
-		Args: help.Args(cobra.ExactArgs(1)),
+		Args: cobra.ExactArgs(1),
 	}, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
 		p, r.Files, err = nodes.PlanRepair(ctx, r.Workflow, r.Fleet, r.Args[0], r.Name)
 		return p, err

@@ -10,8 +10,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
-	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -31,16 +29,14 @@ func QuarantineCommand(sess *session.Session) *cobra.Command {
 		Long: `When a recovery restores older data than the cluster had, Salvor suspends the
 controllers and operators that would delete, scale or sync resources based on it.
 The API stays usable, and Deployments keep running. Review what each controller would
-do, fix outdated objects, and then run "salvor quarantine lift".
-
-` + exit.Help,
-		Args: help.Args(cobra.NoArgs), RunE: show,
+do, fix outdated objects, and then run "salvor quarantine lift".`,
+		Args: cobra.NoArgs, RunE: show,
 	}
 	c.AddCommand(&cobra.Command{
 		Use:   "show",
 		Short: "Show what is suspended, and what each controller would do if resumed",
-		Long:  "Read the quarantine's state from the running etcd. Nothing is changed.\n\n" + exit.Help,
-		Args:  help.Args(cobra.NoArgs), RunE: show,
+		Long:  "Read the quarantine's state from the running etcd. Nothing is changed.",
+		Args:  cobra.NoArgs, RunE: show,
 	}, caserun.Task(sess, &cobra.Command{
 		Use:   "lift WAVE|OBJECT …",
 		Short: "Lift the quarantine for a wave, for single objects, or for everything",
@@ -49,7 +45,7 @@ autoscaling, gitops, cleanup and evictions. Pass "all" to lift every wave. A web
 without a backend stays disabled, and a volume without a PVC keeps the Retain policy.
 An OBJECT, named as in "salvor quarantine show", is reverted without these checks.
 "salvor rollback CASE" suspends again what was lifted.`,
-		Args: help.Args(cobra.MinimumNArgs(1)),
+		Args: cobra.MinimumNArgs(1),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		return aftercare.PlanLift(ctx, r.Workflow, r.Fleet, r.Args, r.Name)
 	}))

@@ -15,7 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
-	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -40,12 +39,9 @@ func VolumesCommand(sess *session.Session) *cobra.Command {
 		Long: `List the PVCs and their volumes from etcd's data. No API server is needed, so this also
 works while the cluster is down. SOURCE defaults to the running etcd cluster.
 
-` + flags.SourceHelp + "\n\n" + exit.Help,
-		Args: help.Args(cobra.MaximumNArgs(1)),
+` + flags.SourceHelp,
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, list []string) error {
-			if err := sess.RequireFormat("text", "json"); err != nil {
-				return err
-			}
 			s, err := source.Open(sess, c, append(list, string(cluster.SourceLive))[0])
 			if err != nil {
 				return err
@@ -94,7 +90,7 @@ func rebindCommand(sess *session.Session) *cobra.Command {
 		Long: `Create a copy of the PVC's PersistentVolume that points to the other disk, and recreate
 the PVC on it. No pod may use the PVC in the meantime. Both disks are retained, and
 "salvor rollback CASE" binds the PVC to the old one again.`,
-		Args: help.Args(cobra.ExactArgs(1)),
+		Args: cobra.ExactArgs(1),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		if to.Handle == "" {
 			return plan.Plan{}, exit.Usagef("--to HANDLE is required: name the disk in the form that `salvor volumes` shows")
@@ -119,10 +115,8 @@ func veleroCommand(sess *session.Session) *cobra.Command {
 		Use:   "restore NAMESPACE …",
 		Short: "Print or run a Velero Restore for PVCs and their data",
 		Long: `Print a Velero Restore for the newest Velero backup that has data for these namespaces,
-or create it with --run. Velero skips objects that already exist, including PVCs.
-
-` + exit.Help,
-		Args: help.Args(cobra.MinimumNArgs(1)),
+or create it with --run. Velero skips objects that already exist, including PVCs.`,
+		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, list []string) error {
 			if f.DryRun = !run; run || sess.UI.IsJSON() {
 				return caserun.RunTask(c.Context(), sess, f, list, planner)
