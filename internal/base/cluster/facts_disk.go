@@ -161,6 +161,11 @@ type Damage struct {
 	WhatText i18n.Text `json:"whatText,omitzero"`
 }
 
+// NewDamage returns damage with its description in both forms.
+func NewDamage(kind DamageKind, file string, offset int64, what i18n.Text) Damage {
+	return Damage{Kind: kind, File: file, Offset: offset, What: what.String(), WhatText: what}
+}
+
 // Explain returns What, for printing.
 func (d Damage) Explain() i18n.Text { return i18n.Recorded(d.What, d.WhatText) }
 

@@ -28,14 +28,13 @@ import (
 // Its output must match that of server/storage/mvcc/kvstore_txn.go, server/etcdserver/txn and
 // server/lease/lessor.go. TestAppenderMatchesApplier compares them.
 type appender struct {
-	p    *pageFile
-	f    *os.File
-	w    *pageWriter
-	tree *treeWriter
-	// bucketRefs holds the source's root entry for each bucket. rewritten holds the contents of the
-	// buckets that are written from scratch.
-	bucketRefs map[string][]byte
-	rewritten  map[string]smallBucket
+	p *pageFile
+	w *pageWriter
+	// tree is nil in an appender that only counts revisions. writeErr records a failed write to it.
+	tree     *treeWriter
+	writeErr error
+	// rewritten holds the contents of the buckets that are written from scratch.
+	rewritten map[string]smallBucket
 	// keys is the key index. bound holds the keys attached to each lease that the WAL revokes.
 	keys  *keyTable[keyState]
 	bound boundKeys
@@ -63,21 +62,16 @@ func newAppender(ctx context.Context, f *os.File, p *pageFile, db examinedDB) (*
 	if db.AuthEnabled || len(db.Alarms) > 0 || db.checked.checker == nil {
 		return nil, nil
 	}
-	a := &appender{
-		p: p, f: f, w: newPageWriter(ctx, f, p.meta.pageSize, p.meta.end, nil), rewritten: map[string]smallBucket{},
-		keys: db.checked.checker.keys, bound: boundKeys{}, rev: db.Revision, index: db.ConsistentIndex, term: db.Term,
-	}
+	a := &appender{p: p, keys: db.checked.checker.keys, bound: boundKeys{}, rev: db.Revision, index: db.ConsistentIndex, term: db.Term}
 	all, err := p.buckets(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if a.bucketRefs, err = readBucketRefs(ctx, p); err != nil {
+	if a.w, err = Extend(ctx, f, p); err != nil {
 		return nil, err
 	}
-	for _, name := range appenderBuckets() {
-		if a.rewritten[string(name)], err = readBucket(ctx, p, all, name); err != nil {
-			return nil, err
-		}
+	if a.rewritten, err = readBuckets(ctx, p, all, appenderBuckets()); err != nil {
+		return nil, err
 	}
 	if err := a.bind(db.checked.checker.bound, all[string(schema.Key.Name())]); err != nil {
 		return nil, err
@@ -93,7 +87,7 @@ func newAppender(ctx context.Context, f *os.File, p *pageFile, db examinedDB) (*
 	if a.rev >= math.MaxInt64/2 {
 		return nil, i18n.Errorf("revision %d is too high to apply more entries", a.rev)
 	}
-	a.tree, err = resumeTree(a.w, p, all[string(schema.Key.Name())])
+	a.tree, err = a.w.ResumeTree(string(schema.Key.Name()), p, all[string(schema.Key.Name())])
 	return a, err
 }
 
@@ -207,7 +201,7 @@ func (a *appender) applyRequest(data []byte) (entryKind, bool, error) {
 	if a.sub > 0 {
 		a.rev++
 	}
-	return kindRequest, done, a.writeErr()
+	return kindRequest, done, a.writeErr
 }
 
 // applyUncommon unmarshals and applies the less frequent requests: lease grants and revocations,
@@ -267,15 +261,7 @@ func (a *appender) revoke(id int64) error {
 		a.rev++
 	}
 	delete(a.rewritten[string(schema.Lease.Name())], leaseKey(id))
-	return a.writeErr()
-}
-
-// writeErr returns any error from writing pages. An appender that only counts revisions has no tree.
-func (a *appender) writeErr() error {
-	if a.tree == nil {
-		return nil
-	}
-	return a.tree.w.err
+	return a.writeErr
 }
 
 // deleteKey writes a tombstone for key if the key exists.
@@ -305,31 +291,22 @@ func (a *appender) putKey(key, value []byte, leaseID int64) {
 	h.lease = leaseID
 }
 
-// write appends a record to the tree. An error is stored in the page writer.
+// write appends a record to the tree. An error is stored in a.writeErr.
 func (a *appender) write(r revision, kv kvRecord) {
 	if a.tree == nil {
 		return
 	}
 	key := r.appendTo(make([]byte, 0, 18))
-	if err := a.tree.begin(0, len(key), kv.size()); err != nil {
-		a.w.err = err
-		return
+	if err := a.tree.AddFunc(key, kv.size(), kv.appendTo); err != nil {
+		a.writeErr = err
 	}
-	a.tree.leaf.data = kv.appendTo(append(a.tree.leaf.data, key...))
 }
 
 // finish writes the rest of the tree, the rewritten buckets and both meta pages.
 func (a *appender) finish(ctx context.Context) error {
-	root, err := a.tree.finish()
-	if err != nil {
+	if err := a.tree.Finish(); err != nil {
 		return err
 	}
-	key := string(schema.Key.Name())
-	var sequence uint64
-	if old := a.bucketRefs[key]; len(old) >= bucketHeader {
-		sequence = binary.NativeEndian.Uint64(old[8:])
-	}
-	a.bucketRefs[key] = bucketRef(root, sequence)
 	meta := a.rewritten[string(schema.Meta.Name())]
 	if a.applied > 0 {
 		meta[string(schema.MetaConsistentIndexKeyName)] = binary.BigEndian.AppendUint64(nil, a.index)
@@ -347,5 +324,5 @@ func (a *appender) finish(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return finishDB(a.w, a.bucketRefs, a.rewritten, a.p.meta.txid+1)
+	return finishDB(a.w, a.rewritten, a.p.meta.txid+1)
 }

@@ -7,8 +7,6 @@ import (
 	"path/filepath"
 
 	"go.etcd.io/etcd/server/v3/storage/schema"
-
-	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // compactTo writes p to f, compacted at revision at (server/storage/mvcc/key_index.go, compact).
@@ -19,8 +17,8 @@ func compactTo(ctx context.Context, f *os.File, p *pageFile, at int64) error {
 	if err != nil {
 		return err
 	}
-	w := newPageWriter(ctx, f, p.meta.pageSize, 2, nil)
-	t := newTreeWriter(w)
+	w := NewWriter(ctx, f, p.meta.pageSize, nil)
+	t := w.NewTree(string(schema.Key.Name()))
 	ordinal := -1
 	err = p.each(ctx, s.buckets[string(schema.Key.Name())], func(_ location, key, value []byte) error {
 		ordinal++
@@ -32,33 +30,22 @@ func compactTo(ctx context.Context, f *os.File, p *pageFile, at int64) error {
 		// tombstones at exactly that revision.
 		survivesCompaction := r.main > at || s.isLive(ordinal) || r.tombstone && r.main == at
 		if survivesCompaction {
-			return t.add(0, key, value)
+			return t.Add(key, value)
 		}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	root, err := t.finish()
-	if err != nil {
+	if err := t.Finish(); err != nil {
 		return err
 	}
-	refs := map[string][]byte{string(schema.Key.Name()): bucketRef(root, 0)}
 	meta, err := readBucket(ctx, p, s.buckets, schema.Meta.Name())
 	if err != nil {
 		return err
 	}
 	meta[string(schema.FinishedCompactKeyName)] = revision{main: at}.bytes()
-	rewritten := map[string]smallBucket{string(schema.Meta.Name()): meta}
-	for name, b := range s.buckets {
-		if refs[name] != nil || rewritten[name] != nil {
-			continue
-		}
-		if refs[name], err = copyBucket(ctx, w, p, b); err != nil {
-			return i18n.Errorf("bucket %q: %w", name, err)
-		}
-	}
-	return finishDB(w, refs, rewritten, p.meta.txid)
+	return finishCopy(w, s, map[string]smallBucket{string(schema.Meta.Name()): meta}, p.meta.txid)
 }
 
 // compactFile replaces the db at work with a copy compacted at revision at.

@@ -197,7 +197,7 @@ func appendTo(ctx context.Context, from, to string, index uint64, entries [][]by
 	}
 	defer f.Close()
 	defer db.checked.checker.close()
-	if spilled := db.checked.checker.keys.disk != nil; spilled != (slots == 1) && slots != 5000 {
+	if spilled := db.checked.checker.keys.Spilled(); spilled != (slots == 1) && slots != 5000 {
 		return 0, fmt.Errorf("unexpected spilled = %v with a limit of %d slots", spilled, slots)
 	}
 	a, err := newAppender(ctx, f, p, db)

@@ -1,11 +1,17 @@
 package datadir
 
-import "slices"
+import (
+	"encoding/binary"
+	"slices"
+)
 
-// resumeTree returns a treeWriter that appends to an existing bucket. Only the rightmost page of
-// each level is rewritten; all other pages stay where they are.
-func resumeTree(w *pageWriter, p *pageFile, b bucket) (*treeWriter, error) {
-	t := newTreeWriter(w)
+// ResumeTree returns a tree that appends to the named bucket, which is b in the db that w extends. Only
+// the rightmost page of each level is rewritten; all other pages stay where they are.
+func (w *pageWriter) ResumeTree(name string, p *pageFile, b bucket) (*treeWriter, error) {
+	t := w.NewTree(name)
+	if old := w.buckets[name]; len(old) >= bucketHeader {
+		t.sequence = binary.NativeEndian.Uint64(old[8:])
+	}
 	number := b.root
 	for depth := 0; ; depth++ {
 		pg, err := p.inlineOr(b, number, depth)
@@ -31,8 +37,7 @@ func (l *openLeaf) load(p *pageFile, pg page) error {
 		if !ok {
 			return newDefect(p.offset(location{page: pg.number}), "an element extends past the end of its page")
 		}
-		l.elements = append(l.elements, leafElement{flags, len(k), len(v)})
-		l.data = append(append(l.data, k...), v...)
+		l.add(flags, k, v)
 	}
 	return nil
 }
@@ -52,4 +57,63 @@ func (b *openBranch) load(p *pageFile, pg page) (last uint64, err error) {
 		b.children = append(b.children, child)
 	}
 	return 0, newDefect(p.offset(location{page: pg.number}), "empty branch page")
+}
+
+// AppendKey appends a record with an empty value to the named bucket of p, the db that w extends. key
+// must be greater than all others. It rewrites the pages on the path to the last record.
+func (w *pageWriter) AppendKey(name string, p *pageFile, key []byte) error {
+	old := w.buckets[name]
+	b, ok := asBucket(old, 0)
+	if !ok {
+		return newDefect(-1, "the \"key\" bucket cannot be read")
+	}
+	if b.root == 0 {
+		records, err := p.ReadAll(w.ctx, b)
+		if err != nil {
+			return err
+		}
+		records[string(key)] = nil
+		return w.Put(name, records)
+	}
+	root, err := appendBelow(w, p, b.root, 0, key)
+	w.buckets[name] = bucketRef(root, binary.NativeEndian.Uint64(old[8:]))
+	return err
+}
+
+// appendBelow rewrites the rightmost path of the subtree at page number, with the record appended,
+// and returns the page number of the new subtree.
+func appendBelow(w *pageWriter, p *pageFile, number uint64, depth int, key []byte) (uint64, error) {
+	pg, err := p.page(number, depth)
+	if err != nil {
+		return 0, err
+	}
+	if pg.flags == branchPage {
+		last := pg.count - 1
+		_, child, ok := pg.branch(last)
+		if !ok {
+			return 0, newDefect(p.offset(location{page: number}), "the last element extends past the end of its page")
+		}
+		child, err := appendBelow(w, p, child, depth+1, key)
+		if err != nil {
+			return 0, err
+		}
+		next, b, err := w.page(branchPage, pg.count, len(pg.data))
+		if err != nil {
+			return 0, err
+		}
+		copy(b[pageHeaderSize:], pg.data[pageHeaderSize:])
+		binary.NativeEndian.PutUint64(b[pageHeaderSize+last*elementSize+8:], child)
+		return next, nil
+	}
+	var l openLeaf
+	if err := l.load(p, pg); err != nil {
+		return 0, err
+	}
+	l.add(0, key, nil)
+	next, b, err := w.page(leafPage, len(l.elements), l.size())
+	if err != nil {
+		return 0, err
+	}
+	l.put(b)
+	return next, nil
 }

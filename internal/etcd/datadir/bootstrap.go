@@ -17,26 +17,6 @@ type brokenDBError struct {
 
 func (e *brokenDBError) Unwrap() error { return e.error }
 
-// startsAtBootstrap reports whether the WAL has every entry since the cluster was bootstrapped
-// with an empty keyspace.
-//
-// A restore also writes a WAL that starts at entry 1 (etcdutl/snapshot/v3_snapshot.go,
-// saveWALAndSnap), but puts a snapshot record right after the entries that add the members. Only
-// those entries are in term 1, because the first election starts term 2, and etcd never takes a
-// snapshot before an election. So a snapshot record in term 1 means a restore.
-func (l *walLog) startsAtBootstrap() bool {
-	r, ok := l.runFrom(0)
-	if !ok || r.at(r.last()).term <= firstTerm {
-		return false
-	}
-	for _, index := range l.snapshots {
-		if term, ok := r.term(index); ok && term <= firstTerm {
-			return false
-		}
-	}
-	return true
-}
-
 // replayFromBootstrap builds the image from the WAL alone, as an etcd without a db would. The WAL
 // must start at the cluster's bootstrap and reach at least as far as the broken db did. Otherwise
 // the result is the error why.
@@ -51,7 +31,7 @@ func replayFromBootstrap(ctx context.Context, s Source, why *brokenDBError, out 
 	if err != nil || !l.startsAtBootstrap() {
 		return Report{}, why
 	}
-	if r, _ := l.runFrom(0); r.last() < why.applied {
+	if t, _ := l.After(0); t.Last() < why.applied {
 		return Report{}, why
 	}
 	empty := out + ".empty"
@@ -70,5 +50,5 @@ func writeEmptyDB(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(finishDB(newPageWriter(ctx, f, os.Getpagesize(), 2, nil), map[string][]byte{}, nil, 1), f.Close())
+	return errors.Join(finishDB(NewWriter(ctx, f, os.Getpagesize(), nil), nil, 1), f.Close())
 }

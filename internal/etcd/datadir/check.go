@@ -4,16 +4,12 @@ import (
 	"bytes"
 	"context"
 	"maps"
-	"math/bits"
 	"slices"
 
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
-
-// maxDefects limits the number of defects reported for one file.
-const maxDefects = 32
 
 // checkResult is the result of walking a whole db.
 type checkResult struct {
@@ -68,14 +64,13 @@ type checkOptions struct {
 // per lease.
 func check(ctx context.Context, p *pageFile, compacted int64, o checkOptions) (checkResult, error) {
 	c := checkResult{defects: append([]*defect(nil), p.metaDefects...)}
-	p.seen = make([]uint64, p.meta.end/64+1)
+	p.TrackPages()
 	p.report = func(d *defect) {
 		if len(c.defects) < maxDefects {
 			c.defects = append(c.defects, d)
 		}
 	}
-	defer func() { p.seen, p.report = nil, nil }()
-	p.seen[0] |= 3
+	defer p.StopTracking()
 	free := p.freeList()
 	all, err := p.buckets(ctx)
 	if err != nil {
@@ -96,7 +91,7 @@ func check(ctx context.Context, p *pageFile, compacted int64, o checkOptions) (c
 		visit := func(location, []byte, []byte) error { return nil }
 		switch b.ID() {
 		case schema.Key.ID():
-			visit = p.watching(h.with(o.also))
+			visit = watching(p, h.with(o.also))
 		case schema.Lease.ID():
 			visit = h.addLease
 		}
@@ -109,12 +104,8 @@ func check(ctx context.Context, p *pageFile, compacted int64, o checkOptions) (c
 	}
 	free.verify(p, len(c.defects) == len(p.metaDefects))
 	c.free = free.defects
-	used := int64(0)
-	for _, word := range p.seen {
-		used += int64(bits.OnesCount64(word))
-	}
+	used := p.StopTracking() // finish may read pages again, to name the key in a defect
 	c.inUse, c.freePages = used*int64(p.meta.pageSize), int64(p.meta.end)-used
-	p.seen, p.report = nil, nil // finish may read pages again, to name the key in a defect
 	if err := h.finish(ctx, c.buckets[string(schema.Key.Name())], o); err != nil {
 		return c, err
 	}

@@ -44,11 +44,11 @@ func (c *levelChecker) checkBoot(ctx context.Context) error {
 	var refused *bootError
 	var damage []cluster.Damage
 	if errors.As(err, &refused) {
-		damage = append(damage, newDamage(cluster.DamageDB, c.report.DB, -1, refused.Text()))
+		damage = append(damage, cluster.NewDamage(cluster.DamageDB, c.report.DB, -1, refused.Text()))
 	} else if err != nil {
 		return err
 	} else if got != want {
-		damage = append(damage, newDamage(cluster.DamageDB, c.report.DB, -1,
+		damage = append(damage, cluster.NewDamage(cluster.DamageDB, c.report.DB, -1,
 			i18n.Textf("HashKV mismatch: etcd returns %+v, but the file has %+v", got, want)))
 	}
 	c.add(L4, i18n.Textf("HashKV %08x at revision %d (compacted %d), %d keys", want.Hash, want.Revision, want.CompactRevision, want.Keys), damage)

@@ -234,7 +234,7 @@ func (c *levelChecker) checkFormat(ctx context.Context, p *pageFile) error {
 		l, err := readWAL(ctx, dir, false)
 		switch {
 		case errors.Is(err, os.ErrNotExist):
-			damage = append(damage, newDamage(cluster.DamageWALMissing, dir, -1, i18n.Textf("the WAL directory does not exist")))
+			damage = append(damage, cluster.NewDamage(cluster.DamageWALMissing, dir, -1, i18n.Textf("the WAL directory does not exist")))
 		case err != nil:
 			return err
 		default:
@@ -246,7 +246,7 @@ func (c *levelChecker) checkFormat(ctx context.Context, p *pageFile) error {
 			}
 		}
 	}
-	pages := int64(p.meta.end) * int64(p.meta.pageSize)
+	pages := p.meta.Bytes()
 	note := i18n.Textf("%d bytes, %d pages of %d bytes", p.size, p.meta.end, p.meta.pageSize)
 	if over := p.size - pages; over > 0 && !c.bare && over != trailerSize {
 		note = joinNotes(note, i18n.Textf("%d extra bytes after the last page", over))
@@ -321,7 +321,7 @@ func (c *levelChecker) checkChecksum(f fileScan) {
 	c.report.SHA256, c.report.Trailer = f.sum, f.trailer
 	var damage []cluster.Damage
 	bad := func(off int64, what i18n.Text) {
-		damage = append(damage, newDamage(cluster.DamageDB, c.report.DB, off, what))
+		damage = append(damage, cluster.NewDamage(cluster.DamageDB, c.report.DB, off, what))
 	}
 	given := strings.ToLower(c.o.SHA256)
 	if f.trailer == cluster.TrailerMissing && given == "" && c.o.SkipHashCheck {
@@ -351,7 +351,7 @@ func (c *levelChecker) checkStructure(found checkResult, applied uint64) {
 		}
 		note = joinNotes(note, i18n.Plural(len(c.log.segments), "%d WAL segment", "%d WAL segments"))
 		if snap := c.log.snapshot(); snap > applied && len(found.defects) == 0 {
-			damage = append(damage, newDamage(cluster.DamageDB, c.report.DB, -1, i18n.Textf(
+			damage = append(damage, cluster.NewDamage(cluster.DamageDB, c.report.DB, -1, i18n.Textf(
 				"the db has applied entry %d, but the WAL's latest snapshot is at entry %d: etcd refuses to start from an outdated db; `salvor snapshot salvage` can replay the WAL if it goes back far enough", applied, snap)))
 		}
 	}

@@ -61,10 +61,7 @@ type recordEvent struct {
 
 func newRecordChecker(p *pageFile, compacted int64, o checkOptions) *recordChecker {
 	h := &recordChecker{p: p, compacted: compacted, extra: o.extra, leases: map[int64]bool{}}
-	h.tracker = newKeyTracker(h, o.dir)
-	if o.slots > 0 {
-		h.tracker.limit = o.slots
-	}
+	h.tracker = newKeyTracker(h, o.dir, o.slots)
 	if o.bound != nil {
 		h.bound = map[int64]map[keyID]location{}
 		for id := range o.bound {
@@ -242,42 +239,23 @@ func (h *recordChecker) unpack(b []byte) (recordEvent, bool) {
 // index if o.index is set. It reads pages again only to name the key in a defect.
 func (h *recordChecker) finish(ctx context.Context, keys bucket, o checkOptions) (err error) {
 	h.bucket = keys
-	t := h.tracker
-	var disk *spillTable[keyState]
-	if t.file != nil && o.index {
-		if disk, err = newSpillTable(o.dir, keyStateSize, putKeyState, getKeyState); err != nil {
-			return err
-		}
+	var index *valueCodec[keyState]
+	if o.index {
+		index = &valueCodec[keyState]{Size: keyStateSize, Put: putKeyState, Get: getKeyState}
 	}
-	err = t.finish(ctx, h.collectDefect, func(shard int, s *tableShard[keyState]) error {
-		s.each(func(_ keyID, v keyState) {
-			if v.version != 0 && v.lease != 0 && !h.leases[v.lease] {
-				h.orphans++
-			}
-		})
-		if disk == nil {
-			return nil
+	h.keys, err = h.tracker.Finish(ctx, h.collectDefect, func(v keyState) {
+		if v.version != 0 && v.lease != 0 && !h.leases[v.lease] {
+			h.orphans++
 		}
-		return disk.store(shard, s)
-	})
+	}, index)
 	h.tracker = nil
-	if o.index && err == nil {
-		h.keys, t.table.disk, t.table.limit = t.table, disk, t.limit
-		return nil
-	}
-	if disk != nil {
-		disk.close()
-	}
 	return err
 }
 
 // close releases the key index.
 func (h *recordChecker) close() {
-	if h == nil || h.keys == nil {
-		return
+	if h != nil {
+		h.keys.Close()
+		h.keys = nil
 	}
-	if h.keys.disk != nil {
-		h.keys.disk.close()
-	}
-	h.keys = nil
 }

@@ -90,7 +90,7 @@ func (s *liveIndex) content(ctx context.Context, revision int64) (cluster.Conten
 // contentFunc is like content, but also calls each with every live key and its value.
 func (s *liveIndex) contentFunc(ctx context.Context, revision int64, each func(key, value []byte)) (cluster.Content, error) {
 	h := cluster.NewContentHasher()
-	err := s.eachByKey(ctx, 0, func(value []byte) error {
+	err := s.eachByKey(ctx, func(value []byte) error {
 		rec, err := parseRecord(value)
 		if err != nil {
 			return err
@@ -118,7 +118,7 @@ func recordsAbove(ctx context.Context, p *pageFile, all map[string]bucket, after
 		return i18n.Errorf("the db has no \"key\" bucket")
 	}
 	var kv mvccpb.KeyValue
-	return p.eachFrom(ctx, keys, revision{main: after + 1}.bytes(), p.watching(func(at location, key, value []byte) error {
+	return p.eachFrom(ctx, keys, revision{main: after + 1}.bytes(), watching(p, func(at location, key, value []byte) error {
 		r, err := parseRevision(key)
 		if err != nil {
 			return newDefect(p.offset(at), "%v", err)
@@ -148,7 +148,7 @@ func ChangesSince(ctx context.Context, dbPath string, revision int64, n ChangeLi
 	}
 	defer p.close()
 	p.unlock() // do not block an etcd that starts in the meantime
-	p.window.on = true
+	p.ReadAhead = true
 	all, err := p.buckets(ctx)
 	if err != nil {
 		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
@@ -183,7 +183,7 @@ func ChangesSince(ctx context.Context, dbPath string, revision int64, n ChangeLi
 	for _, key := range n.choose(slices.Sorted(maps.Keys(seen))) {
 		f := seen[key]
 		o := cluster.ChangedObject{Key: cluster.PrintableKey(key), Change: f.change()}
-		if value, ok := p.valueAt(all, f.last, key); ok && f.after && n.Describe != nil {
+		if value, ok := valueAt(p, all, f.last, key); ok && f.after && n.Describe != nil {
 			n.Describe(&o, value)
 		}
 		c.Objects = append(c.Objects, o)
@@ -222,7 +222,7 @@ func (n ChangeListOptions) choose(keys []string) []string {
 }
 
 // valueAt reads the value of key's record again. It returns false if the record is no longer there.
-func (p *pageFile) valueAt(all map[string]bucket, at location, key string) ([]byte, bool) {
+func valueAt(p *pageFile, all map[string]bucket, at location, key string) ([]byte, bool) {
 	_, record, err := p.at(all[string(schema.Key.Name())], at)
 	if err != nil {
 		return nil, false

@@ -37,16 +37,11 @@ func dbFacts(ctx context.Context, p *pageFile) (cluster.DB, error) {
 
 // readBucket reads a small bucket into memory. A missing bucket is treated as empty.
 func readBucket(ctx context.Context, p *pageFile, all map[string]bucket, name []byte) (map[string][]byte, error) {
-	m := map[string][]byte{}
 	b, ok := all[string(name)]
 	if !ok {
-		return m, nil
+		return map[string][]byte{}, nil
 	}
-	err := p.each(ctx, b, func(_ location, key, value []byte) error {
-		m[string(key)] = append([]byte(nil), value...)
-		return nil
-	})
-	return m, err
+	return p.ReadAll(ctx, b)
 }
 
 func readMetaBucket(ctx context.Context, p *pageFile, all map[string]bucket, db *cluster.DB) error {
@@ -204,7 +199,7 @@ func stableDBFacts(ctx context.Context, p *pageFile) (cluster.DB, error) {
 		if p.consistent() || ctx.Err() != nil {
 			return db, err
 		}
-		if p.meta, p.metaDefects, err = readMeta(p.f); err != nil {
+		if err := p.Reload(); err != nil {
 			return db, err
 		}
 	}

@@ -1,29 +1,11 @@
 package datadir
 
 import (
+	"errors"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
-
-// defect is an error that reports damage at a byte offset of a db. The offset is -1 if the damage
-// has no particular location.
-type defect struct {
-	offset int64
-	what   i18n.Text
-}
-
-func newDefect(offset int64, format string, args ...any) *defect {
-	return &defect{offset: offset, what: i18n.Textf(format, args...)}
-}
-
-func (d *defect) Error() string { return d.Text().String() }
-
-func (d *defect) Text() i18n.Text { return i18n.Textf("at byte %d: %s", d.offset, d.what) }
-
-// damage returns d as damage of the db at path.
-func (d *defect) damage(path string) cluster.Damage {
-	return newDamage(cluster.DamageDB, path, d.offset, d.what)
-}
 
 // defectsToDamage returns defects as damage of the db at path, without duplicates.
 func defectsToDamage(path string, defects []*defect) []cluster.Damage {
@@ -32,14 +14,10 @@ func defectsToDamage(path string, defects []*defect) []cluster.Damage {
 	for _, d := range defects {
 		if key := d.Error(); !seen[key] {
 			seen[key] = true
-			damage = append(damage, d.damage(path))
+			damage = append(damage, cluster.NewDamage(cluster.DamageDB, path, d.offset, d.what))
 		}
 	}
 	return damage
-}
-
-func newDamage(kind cluster.DamageKind, file string, offset int64, what i18n.Text) cluster.Damage {
-	return cluster.Damage{Kind: kind, File: file, Offset: offset, What: what.String(), WhatText: what}
 }
 
 // describeDamage formats a list of damage as one message.
@@ -55,3 +33,22 @@ func describeDamage(list []cluster.Damage) i18n.Text {
 }
 
 func defectCount(n int) i18n.Text { return i18n.Plural(n, "%d defect", "%d defects") }
+
+// damage returns all defects as damage, including metadataErr if that is a defect.
+func (c checkResult) damage(path string, metadataErr error) []cluster.Damage {
+	var d *defect
+	if errors.As(metadataErr, &d) {
+		c.defects = append(c.defects, d)
+	}
+	return append(defectsToDamage(path, c.dataDefects()), c.freeListDamage(path)...)
+}
+
+// freeListDamage returns the defects of the freelist as damage.
+func (c checkResult) freeListDamage(path string) []cluster.Damage {
+	var damage []cluster.Damage
+	for _, d := range c.free {
+		damage = append(damage, cluster.NewDamage(cluster.DamageFreeList, path, d.offset,
+			i18n.Textf("%s: etcd would corrupt this file by writing to it, but Salvor can restore intact data from it", d.what)))
+	}
+	return damage
+}

@@ -54,7 +54,7 @@ func Each(ctx context.Context, dbPath string, atRevision int64, fn func(kv *mvcc
 	}
 	var kv mvccpb.KeyValue
 	var stopped error
-	err = live.eachByKey(ctx, 0, func(value []byte) error {
+	err = live.eachByKey(ctx, func(value []byte) error {
 		kv.Reset()
 		if err := proto.Unmarshal(value, &kv); err != nil {
 			return err

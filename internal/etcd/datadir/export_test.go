@@ -16,11 +16,10 @@ func EntryLocations(ctx context.Context, walDir string) ([]EntryLocation, error)
 		return nil, err
 	}
 	var all []EntryLocation
-	for _, r := range l.runs {
-		for i := r.base + 1; i <= r.last(); i++ {
-			e := r.at(i)
-			all = append(all, EntryLocation{e.index, e.term, l.segments[e.segment].Name, int64(e.off), int64(e.off) + int64(e.size)})
-		}
-	}
-	return all, nil
+	t, _ := l.Around(0)
+	err = t.each(ctx, func(e entryRef, _ rawEntry) error {
+		all = append(all, EntryLocation{e.index, e.term, l.segments[e.segment].Name, int64(e.off), int64(e.off) + int64(e.size)})
+		return nil
+	})
+	return all, err
 }

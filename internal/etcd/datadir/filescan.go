@@ -43,6 +43,9 @@ type fileScan struct {
 	trailer cluster.Trailer
 }
 
+// trailerSize is the size of a trailer. The db before it is a multiple of trailerBoundary bytes long.
+const trailerSize, trailerBoundary = 32, 512
+
 // splitTrailer returns the size of the db in a file of the given size, and whether a trailer follows
 // it. Like etcdutl, it assumes a trailer if the size is 32 more than a multiple of 512
 // (etcdutl/snapshot/v3_snapshot.go, hasChecksum).
@@ -269,4 +272,27 @@ func errTrailer(path string, t cluster.Trailer) error { return &TrailerError{Pat
 // trailerError returns the error for a scan that found a missing or wrong trailer.
 func (f *fileScan) trailerError(path string) error {
 	return &TrailerError{Path: path, Trailer: f.trailer, Expected: f.stored, Got: f.bodySum}
+}
+
+// walkDuringScan runs a sequential scan of the file and a tree walk concurrently. A failed scan
+// cancels the walk. A failed walk lets the scan finish, so that its checksums are still available.
+func walkDuringScan(ctx context.Context, p *pageFile, f *fileScan, walk func(ctx context.Context) error) (scanErr, walkErr error) {
+	p.ReadAhead = true
+	scanCtx, stopScan := context.WithCancel(ctx)
+	defer stopScan()
+	walkCtx, stopWalk := context.WithCancel(ctx)
+	defer stopWalk()
+	done := make(chan error, 1)
+	go func() {
+		err := f.run(scanCtx)
+		if err != nil {
+			stopWalk()
+		}
+		done <- err
+	}()
+	walkErr = walk(walkCtx)
+	if ctx.Err() != nil {
+		stopScan()
+	}
+	return <-done, walkErr
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/server/v3/storage/wal"
+	etcdwal "go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
@@ -204,18 +204,18 @@ func (f *Follower) readChunk() ([]byte, error) {
 
 func (f *Follower) addRecord(r frame) error {
 	switch r.kind {
-	case wal.MetadataType:
+	case etcdwal.MetadataType:
 		var m etcdserverpb.Metadata
 		if proto.Unmarshal(r.data, &m) != nil || cluster.ID(m.GetClusterID()) != f.clusterID {
 			return i18n.Errorf("%s does not belong to cluster %s", f.at.Path, f.clusterID)
 		}
-	case wal.StateType:
+	case etcdwal.StateType:
 		var s raftpb.HardState
 		if !isHardState(r.data) || proto.Unmarshal(r.data, &s) != nil {
 			return errRecord
 		}
 		f.commit(s.GetCommit())
-	case wal.SnapshotType:
+	case etcdwal.SnapshotType:
 		var s walpb.Snapshot
 		if proto.Unmarshal(r.data, &s) != nil {
 			return errRecord
@@ -224,7 +224,7 @@ func (f *Follower) addRecord(r frame) error {
 		if s.GetIndex() >= f.next && !own {
 			f.pending = nil // the leader sent this snapshot, so the next commit does not cover them
 		}
-	case wal.EntryType:
+	case etcdwal.EntryType:
 		return f.addEntry(r)
 	}
 	return nil

@@ -9,9 +9,10 @@ import (
 	"testing"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/server/v3/storage/wal"
+	etcdwal "go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
+	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -19,12 +20,12 @@ import (
 type growingWAL struct {
 	*testing.T
 	dir string
-	w   *wal.WAL
+	w   *etcdwal.WAL
 }
 
 func newGrowingWAL(t *testing.T, dir string) growingWAL {
 	metadata, _ := proto.Marshal(&etcdserverpb.Metadata{ClusterID: new(uint64(7))})
-	w, err := wal.Create(panicLogger(), dir, metadata)
+	w, err := etcdwal.Create(zap.NewNop(), dir, metadata)
 	if err != nil {
 		t.Fatal(err)
 	}

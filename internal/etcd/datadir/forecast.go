@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"google.golang.org/protobuf/encoding/protowire"
 )
 
 // maxForecast limits how many entries a forecast simulates. A db is normally only a few seconds
@@ -15,7 +14,7 @@ const maxForecast = 100_000
 // Counting entries is not enough: most are conditional transactions, and those that lose a conflict
 // change nothing. So it simulates them against the state of the keys that they refer to.
 type forecast struct {
-	t walTail
+	t logTail
 	// last holds the latest record of each key that the entries refer to, or that is attached to a
 	// lease that they revoke.
 	last    map[string]*lastRecord
@@ -34,11 +33,11 @@ type lastRecord struct {
 // newForecast collects the keys and leases used by the entries that db has not applied. It returns
 // nil if an exact count is not possible.
 func newForecast(ctx context.Context, l *walLog, db cluster.DB) *forecast {
-	r, ok := l.runFrom(db.ConsistentIndex)
+	t, ok := l.After(db.ConsistentIndex)
 	if !ok || !l.intact || db.AuthEnabled || len(db.Alarms) > 0 {
 		return nil
 	}
-	f := &forecast{t: walTail{log: l, run: r, next: db.ConsistentIndex + 1}, last: map[string]*lastRecord{}, revoked: map[int64]bool{}}
+	f := &forecast{t: t, last: map[string]*lastRecord{}, revoked: map[int64]bool{}}
 	if f.t.remaining() > maxForecast {
 		return nil
 	}
@@ -54,44 +53,6 @@ func newForecast(ctx context.Context, l *walLog, db cluster.DB) *forecast {
 		return nil
 	}
 	return f
-}
-
-// eachRequestKey calls name for each key that a request compares or writes. It understands the same
-// requests as an appender.
-func eachRequestKey(data []byte, name func(key []byte)) {
-	r, plain := parseRequest(data)
-	if !plain {
-		return
-	}
-	put := func(b []byte) {
-		if p, ok := parsePut(b); ok {
-			name(p.key)
-		}
-	}
-	remove := func(b []byte) {
-		if key, ok := parseDelete(b); ok {
-			name(key)
-		}
-	}
-	switch r.field {
-	case fieldPut:
-		put(r.body)
-	case fieldDeleteRange:
-		remove(r.body)
-	case fieldTxn:
-		_ = eachField(r.body, func(part protowire.Number, b []byte) {
-			_ = eachField(b, func(field protowire.Number, inner []byte) {
-				switch {
-				case part == txnCompare && field == compareKey:
-					name(inner)
-				case part != txnCompare && field == opPut:
-					put(inner)
-				case part != txnCompare && field == opDeleteRange:
-					remove(inner)
-				}
-			})
-		})
-	}
 }
 
 // visit is called for each record in the key bucket, and keeps those that the simulation needs.
@@ -128,11 +89,9 @@ func (f *forecast) run(ctx context.Context, p *pageFile, db cluster.DB) {
 	if err != nil {
 		return
 	}
-	a := &appender{p: p, rewritten: map[string]smallBucket{}, keys: newKeyTable[keyState](), bound: boundKeys{}, rev: db.Revision, compacted: -1}
-	for _, name := range appenderBuckets() {
-		if a.rewritten[string(name)], err = readBucket(ctx, p, all, name); err != nil {
-			return
-		}
+	a := &appender{p: p, keys: newKeyTable[keyState](), bound: boundKeys{}, rev: db.Revision, compacted: -1}
+	if a.rewritten, err = readBuckets(ctx, p, all, appenderBuckets()); err != nil {
+		return
 	}
 	for id := range f.revoked {
 		a.bound[id] = map[string]struct{}{}

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 
-	"go.etcd.io/etcd/server/v3/storage/wal"
+	etcdwal "go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -59,7 +59,7 @@ func parseFrame(buf []byte, off int64) (frame, error) {
 		return f, errRecord
 	}
 	f.kind, f.crc, f.data = kind, crc, data
-	if f.kind < wal.MetadataType || f.kind > wal.SnapshotType {
+	if f.kind < etcdwal.MetadataType || f.kind > etcdwal.SnapshotType {
 		return f, errRecord
 	}
 	return f, nil
@@ -80,15 +80,15 @@ var errTooLong = i18n.Errorf("the file is larger than any WAL file that etcd wri
 //   - A HardState has a term, and no fields other than its three numbers.
 func hasValidType(f frame, second bool) bool {
 	switch f.kind {
-	case wal.CrcType:
+	case etcdwal.CrcType:
 		return f.off == 0 && len(f.data) == 0
-	case wal.MetadataType:
+	case etcdwal.MetadataType:
 		return second
-	case wal.EntryType:
+	case etcdwal.EntryType:
 		e, _, _, err := wireEntry(f.data)
 		return f.off > 0 && !second && err == nil && (e.kind == raftpb.EntryNormal ||
 			len(e.data) > 0 && (e.kind == raftpb.EntryConfChange || e.kind == raftpb.EntryConfChangeV2))
-	case wal.StateType:
+	case etcdwal.StateType:
 		return f.off > 0 && !second && isHardState(f.data)
 	}
 	return f.off > 0 && !second
@@ -119,7 +119,7 @@ type crcChain struct {
 
 // accepts reports whether f continues the chain, and if so advances it.
 func (c *crcChain) accepts(f frame) bool {
-	if f.kind == wal.CrcType {
+	if f.kind == etcdwal.CrcType {
 		if c.known && c.sum != f.crc {
 			return false
 		}
@@ -163,7 +163,7 @@ func allZero(b []byte) bool {
 func resync(buf []byte, bad frame) (int64, crcChain, bool) {
 	if bad.end > bad.off && bad.crc != 0 {
 		c := crcChain{bad.crc, true}
-		if f, err := parseFrame(buf, bad.end); err == nil && f.kind != wal.CrcType && c.accepts(f) {
+		if f, err := parseFrame(buf, bad.end); err == nil && f.kind != etcdwal.CrcType && c.accepts(f) {
 			return f.off, crcChain{bad.crc, true}, true
 		}
 	}
@@ -172,7 +172,7 @@ func resync(buf []byte, bad frame) (int64, crcChain, bool) {
 			continue
 		}
 		f, err := parseFrame(buf, off)
-		if err != nil || f.kind == wal.CrcType {
+		if err != nil || f.kind == etcdwal.CrcType {
 			continue
 		}
 		next, err := parseFrame(buf, f.end)
@@ -188,5 +188,48 @@ func resync(buf []byte, bad frame) (int64, crcChain, bool) {
 // by the protobuf tag of the record type and one of its five values.
 func looksLikeFrame(b []byte) bool {
 	return b[3] < 0x40 && b[4]|b[5]|b[6] == 0 && (b[7] == 0 || (b[7] >= 0x81 && b[7] <= 0x87)) &&
-		b[8] == 0x08 && b[9] >= byte(wal.MetadataType) && b[9] <= byte(wal.SnapshotType) && b[0]|b[1]|b[2] != 0
+		b[8] == 0x08 && b[9] >= byte(etcdwal.MetadataType) && b[9] <= byte(etcdwal.SnapshotType) && b[0]|b[1]|b[2] != 0
+}
+
+// wireEntry parses a raftpb.Entry without copying (raft/v3/raftpb/raft.proto).
+func wireEntry(b []byte) (e rawEntry, index, term uint64, err error) {
+	for len(b) > 0 {
+		f, rest, ok := nextField(b)
+		if !ok {
+			return e, 0, 0, errWire
+		}
+		b = rest
+		switch {
+		case f.id == 1 && f.varint:
+			e.kind = raftpb.EntryType(f.number)
+		case f.id == 2 && f.varint:
+			term = f.number
+		case f.id == 3 && f.varint:
+			index = f.number
+		case f.id == 4 && f.bytes:
+			e.data = f.data
+		}
+	}
+	return e, index, term, nil
+}
+
+// wireRecord parses a walpb.Record without copying (server/storage/wal/walpb/record.proto). ok is
+// false if it is invalid or has no type.
+func wireRecord(b []byte) (kind int64, crc uint32, data []byte, ok bool) {
+	for len(b) > 0 {
+		f, rest, fine := nextField(b)
+		if !fine {
+			return 0, 0, nil, false
+		}
+		b = rest
+		switch {
+		case f.id == 1 && f.varint:
+			kind, ok = int64(f.number), true
+		case f.id == 2 && f.varint:
+			crc = uint32(f.number)
+		case f.id == 3 && f.bytes:
+			data = f.data
+		}
+	}
+	return kind, crc, data, ok
 }

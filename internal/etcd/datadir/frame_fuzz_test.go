@@ -2,12 +2,9 @@ package datadir
 
 import (
 	"context"
-	"encoding/binary"
 	"os"
 	"path/filepath"
 	"testing"
-
-	"go.etcd.io/etcd/server/v3/storage/mvcc"
 )
 
 // FuzzFrame parses the input as a WAL segment. Parsing must always advance and stay in bounds, and
@@ -67,33 +64,6 @@ func FuzzWAL(f *testing.F) {
 					t.Fatalf("the WAL is marked intact despite %+v", d)
 				}
 			}
-		}
-	})
-}
-
-// FuzzRevision parses the input as a record key. Any accepted key must match etcd's parser and
-// encode back to the same bytes.
-func FuzzRevision(f *testing.F) {
-	for _, r := range []struct{ main, sub int64 }{{1, 0}, {2, 1}, {1 << 40, 3}} {
-		b := mvcc.NewRevBytes()
-		b = mvcc.RevToBytes(mvcc.Revision{Main: r.main, Sub: r.sub}, b)
-		f.Add(b)
-		f.Add(append(b[:17:17], 't'))
-	}
-	f.Add([]byte("members"))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		r, err := parseRevision(b)
-		if err != nil {
-			return
-		}
-		out := binary.BigEndian.AppendUint64(nil, uint64(r.main))
-		out = binary.BigEndian.AppendUint64(append(out, '_'), uint64(r.sub))
-		if r.tombstone {
-			out = append(out, 't')
-		}
-		theirs := mvcc.BytesToBucketKey(b)
-		if string(out) != string(b) || theirs.Main != r.main || theirs.Sub != r.sub || mvcc.IsTombstone(b) != r.tombstone {
-			t.Fatalf("%x is read as %+v, by etcd as %+v", b, r, theirs)
 		}
 	})
 }

@@ -3,17 +3,13 @@ package datadir
 import (
 	"encoding/binary"
 	"math/bits"
-
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // freeList is the list of free pages stored in a db. On Linux, etcd does not store one and computes
 // it at startup. But etcd trusts a stored list, so a wrong one makes it overwrite pages that are in
 // use, or panic.
 type freeList struct {
-	stored bool
-	at     int64 // file offset of the list
+	at int64 // file offset of the list
 	// free has one bit set for each listed page.
 	free    []uint64
 	defects []*defect
@@ -28,8 +24,8 @@ func (l *freeList) addDefect(off int64, format string, args ...any) {
 // freeList reads the freelist and marks the pages that store it as used.
 func (p *pageFile) freeList() *freeList {
 	n := p.meta.freelist
-	l := &freeList{stored: n != noFreelist, at: int64(n) * int64(p.meta.pageSize)}
-	if !l.stored {
+	l := &freeList{at: int64(n) * int64(p.meta.pageSize)}
+	if n == noFreelist {
 		return l
 	}
 	if n < 2 || n >= p.meta.end {
@@ -109,14 +105,4 @@ func (l *freeList) verify(p *pageFile, whole bool) {
 	if whole && leaked > 0 {
 		l.addDefect(int64(first)*int64(p.meta.pageSize), "%d pages, starting with page %d, are neither in use nor in the freelist", leaked, first)
 	}
-}
-
-// freeListDamage returns the defects of the freelist as damage.
-func (c checkResult) freeListDamage(path string) []cluster.Damage {
-	var damage []cluster.Damage
-	for _, d := range c.free {
-		damage = append(damage, newDamage(cluster.DamageFreeList, path, d.offset,
-			i18n.Textf("%s: etcd would corrupt this file by writing to it, but Salvor can restore intact data from it", d.what)))
-	}
-	return damage
 }

@@ -47,7 +47,7 @@ func dbWithFreelist(t *testing.T) (path string, list int) {
 // every inspection. The data is still intact, so restoring or salvaging it must produce a clean db.
 func TestFreeList(t *testing.T) {
 	ne := binary.NativeEndian
-	entry := func(b []byte, i int) []byte { return b[pageHeaderSize+8*i:] }
+	entry := func(b []byte, i int) []byte { return b[rawHeaderSize+8*i:] }
 	for name, c := range map[string]struct {
 		change func(b, list []byte, root uint64)
 		want   string
@@ -65,7 +65,7 @@ func TestFreeList(t *testing.T) {
 		"one too many": {func(_, l []byte, _ uint64) { ne.PutUint16(l[10:], ne.Uint16(l[10:])+1) }, "outside the db", true},
 		"far too many": {func(_, l []byte, _ uint64) { ne.PutUint16(l[10:], 0xfff0) }, "exceeds its size", true},
 		"beyond":       {func(_, l []byte, _ uint64) { ne.PutUint64(entry(l, 0), 1<<40) }, "outside the db", false},
-		"no list":      {func(_, l []byte, _ uint64) { ne.PutUint16(l[8:], leafPage) }, "should be the freelist", true},
+		"no list":      {func(_, l []byte, _ uint64) { ne.PutUint16(l[8:], rawLeaf) }, "should be the freelist", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			path, list := dbWithFreelist(t)

@@ -58,7 +58,8 @@ func (k *KVHash) sum(ctx context.Context, s *liveIndex) error {
 	if s.emptyKeyRecord > 0 && s.isLive(s.emptyKeyRecord-1) {
 		k.Keys--
 	}
-	k.Hash = crc32.Update(0, castagnoli, schema.Key.Name())
+	table := crc32.MakeTable(crc32.Castagnoli)
+	k.Hash = crc32.Update(0, table, schema.Key.Name())
 	ordinal := -1
 	return s.p.each(ctx, s.buckets[string(schema.Key.Name())], func(_ location, key, value []byte) error {
 		ordinal++
@@ -72,8 +73,8 @@ func (k *KVHash) sum(ctx context.Context, s *liveIndex) error {
 			r.main == k.CompactRevision && r.tombstone:
 			return nil
 		}
-		k.Hash = crc32.Update(k.Hash, castagnoli, key)
-		k.Hash = crc32.Update(k.Hash, castagnoli, value)
+		k.Hash = crc32.Update(k.Hash, table, key)
+		k.Hash = crc32.Update(k.Hash, table, value)
 		return nil
 	})
 }

@@ -18,11 +18,11 @@ import (
 //
 // Neither etcd nor etcdutl leaves a db with a snapshot trailer, so dbs without one are not read.
 // Read errors are ignored here, because other checks report them as damage.
-func (l *walLog) checkCopiedSnapshot(ctx context.Context, path string, db cluster.DB) []cluster.Damage {
+func checkCopiedSnapshot(ctx context.Context, l *walLog, path string, db cluster.DB) []cluster.Damage {
 	if _, trailer := splitTrailer(db.Size); !trailer {
 		return nil
 	}
-	h := l.compareWrites(ctx, path, db)
+	h := compareWrites(ctx, l, path, db)
 	restored := l.restoredAt() > 0
 	// A missing write proves a mismatch unless the request may have failed. Even then, a snapshot that
 	// has none of a restored WAL's writes must be from before the restore.
@@ -39,7 +39,7 @@ func (l *walLog) checkCopiedSnapshot(ctx context.Context, path string, db cluste
 	default:
 		return nil
 	}
-	return []cluster.Damage{newDamage(cluster.DamageOtherLog, l.dir, -1, what)}
+	return []cluster.Damage{cluster.NewDamage(cluster.DamageOtherLog, l.dir, -1, what)}
 }
 
 // Relation is what the writes in a snapshot and in a WAL prove about their histories.
@@ -59,11 +59,11 @@ const (
 func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.SnapshotFacts) []Relation {
 	out := make([]Relation, len(snapshots))
 	l, err := readWAL(ctx, walDir, false)
-	if err != nil || len(l.runs) == 0 {
+	if err != nil {
 		return out
 	}
 	for i, s := range snapshots {
-		h := l.compareWrites(ctx, s.Path, s.DB.Value)
+		h := compareWrites(ctx, l, s.Path, s.DB.Value)
 		// The histories differ if the snapshot has a write that the WAL lacks, or lacks one that cannot
 		// have failed. Either is proof only if the WAL reaches the snapshot's applied index.
 		diverges := h.foreignWrite || h.firstMissing > 0 && !h.mayHaveFailed
@@ -91,15 +91,14 @@ type writeComparison struct {
 }
 
 // compareWrites looks in the db for the WAL's writes up to the db's applied index.
-func (l *walLog) compareWrites(ctx context.Context, path string, db cluster.DB) writeComparison {
-	r, reaches := l.runFrom(db.ConsistentIndex)
+func compareWrites(ctx context.Context, l *walLog, path string, db cluster.DB) writeComparison {
+	t, reaches := l.Around(db.ConsistentIndex)
 	last := db.ConsistentIndex
 	if !reaches {
-		r = l.runs[0]
-		last = min(last, r.last(), l.hard.GetCommit())
+		last = min(last, t.Last(), l.Commit())
 	}
 	c := expectedWrites{keys: map[string]*expectedWrite{}, values: map[[sha256.Size]byte]bool{}, mayHaveFailed: db.AuthEnabled || len(db.Alarms) > 0}
-	if last <= r.base || c.collect(ctx, walTail{log: l, run: r, next: r.base + 1}, last) != nil || len(c.keys) == 0 || c.readDB(ctx, path) != nil {
+	if last < t.next || c.collect(ctx, t, last) != nil || len(c.keys) == 0 || c.readDB(ctx, path) != nil {
 		return writeComparison{}
 	}
 	lacking, puts, found := c.compare(reaches, db.CompactRevision > 0)
@@ -136,7 +135,7 @@ type expectedWrite struct {
 }
 
 // collect records the writes of the entries up to index last.
-func (c *expectedWrites) collect(ctx context.Context, t walTail, last uint64) error {
+func (c *expectedWrites) collect(ctx context.Context, t logTail, last uint64) error {
 	return t.each(ctx, func(ref entryRef, raw rawEntry) error {
 		if ref.index > last || len(raw.data) == 0 {
 			return nil

@@ -120,7 +120,7 @@ func inspectDB(ctx context.Context, d *cluster.DataDir, path string, opts checkO
 			opts.forecast = newForecast(ctx, log, facts)
 		}
 	}
-	if info, err := p.f.Stat(); err == nil {
+	if info, err := os.Stat(path); err == nil {
 		d.Modified = info.ModTime()
 	}
 	db, damage, objects, err := examineWithObjects(ctx, p, path, opts)
@@ -146,7 +146,7 @@ func examine(ctx context.Context, p *pageFile, path string, o checkOptions) (db 
 	defer func() {
 		if r := recover(); r != nil {
 			err = i18n.Errorf("reading the db panicked: %v", r)
-			damage = append(damage, newDamage(cluster.DamageDB, path, -1, i18n.ErrorText(err)))
+			damage = append(damage, cluster.NewDamage(cluster.DamageDB, path, -1, i18n.ErrorText(err)))
 		}
 	}()
 	db.DB, err = stableDBFacts(ctx, p)
@@ -157,13 +157,13 @@ func examine(ctx context.Context, p *pageFile, path string, o checkOptions) (db 
 		return db, nil, nil
 	}
 	if o.quick {
-		c := checkResult{free: p.freeList().defects} // also only a few pages
-		return db, append(quickDamage(p, path, err), c.freeListDamage(path)...), err
+		c := checkResult{defects: slices.Clone(p.metaDefects), free: p.freeList().defects} // also only a few pages
+		return db, c.damage(path, err), err
 	}
 	switch {
 	case p.inUse: // its pages are cached already, and etcd needs the disk more than we do
-		p.window.on = true
-	case !p.window.on:
+		p.ReadAhead = true
+	case !p.ReadAhead:
 		p.warm(ctx)
 	}
 	c, checkErr := check(ctx, p, db.CompactRevision, o)
@@ -174,42 +174,23 @@ func examine(ctx context.Context, p *pageFile, path string, o checkOptions) (db 
 		return db, nil, checkErr
 	}
 	db.InUse, db.keys, db.checked = c.inUse, c.keys, c
-	var d *defect
-	if errors.As(err, &d) {
-		c.defects = append(c.defects, d)
-	}
-	damage = defectsToDamage(path, c.dataDefects())
-	return db, append(damage, c.freeListDamage(path)...), err
-}
-
-// quickDamage returns the damage found while reading a db's metadata.
-func quickDamage(p *pageFile, path string, err error) []cluster.Damage {
-	list := p.metaDefects
-	var d *defect
-	if errors.As(err, &d) {
-		list = append(slices.Clone(list), d)
-	}
-	var damage []cluster.Damage
-	for _, d := range list {
-		damage = append(damage, d.damage(path))
-	}
-	return damage
+	return db, c.damage(path, err), err
 }
 
 // asDamage converts an error from opening a db to damage. It returns false if err does not indicate
 // damage.
 func asDamage(path string, err error) (cluster.Damage, bool) {
-	d := newDamage(cluster.DamageDB, path, -1, i18n.ErrorText(err))
+	d := cluster.NewDamage(cluster.DamageDB, path, -1, i18n.ErrorText(err))
 	var short *truncatedError
 	var bad *defect
 	var no *notDBError
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		d = newDamage(cluster.DamageDBMissing, path, -1, i18n.Textf("the data dir has no db"))
+		d = cluster.NewDamage(cluster.DamageDBMissing, path, -1, i18n.Textf("the data dir has no db"))
 	case errors.As(err, &short):
 		d.Kind, d.Offset = cluster.DamageDBTruncated, short.size
 	case errors.As(err, &bad):
-		d = bad.damage(path)
+		d = cluster.NewDamage(cluster.DamageDB, path, bad.offset, bad.what)
 	case errors.As(err, &no):
 		d.Offset = 0
 	default:
@@ -231,7 +212,7 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 		why := i18n.ErrorText(err)
 		if errors.Is(err, fs.ErrNotExist) {
 			why = i18n.Textf("the WAL directory does not exist")
-			d.Damage = append(d.Damage, newDamage(cluster.DamageWALMissing, d.WALDir, -1, withMissingWALHint(why, d.WALDir)))
+			d.Damage = append(d.Damage, cluster.NewDamage(cluster.DamageWALMissing, d.WALDir, -1, withMissingWALHint(why, d.WALDir)))
 		}
 		d.ClusterID, d.MemberID = cluster.Unknown[cluster.ID]("%s", why), cluster.Unknown[cluster.ID]("%s", why)
 		d.Log = cluster.Unknown[cluster.Log]("%s", why)
@@ -251,20 +232,20 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 	if d.DB.OK && d.Received == "" {
 		mismatch = l.checkAgainstDB(&d.DB.Value, d.MemberID)
 		if len(mismatch) == 0 && !live {
-			mismatch = l.checkCopiedSnapshot(ctx, dbPath, d.DB.Value)
+			mismatch = checkCopiedSnapshot(ctx, l, dbPath, d.DB.Value)
 		}
 		if live && len(mismatch) > 0 && mismatch[0].Kind != cluster.DamageOldMembers {
 			mismatch = nil // the files are changing, so a mismatch proves nothing until etcd stops
 		}
 		d.Damage = append(d.Damage, mismatch...)
 	}
-	log := logFacts(l, d.DB)
+	log := l.Facts(d.DB)
 	log.Exact = log.RevisionsBeyondDB == 0
 	if predicted != nil && predicted.exact {
 		log.RevisionsBeyondDB, log.Exact = predicted.revisions, true
 	}
 	if len(mismatch) > 0 && mismatch[0].Kind == cluster.DamageOtherLog {
-		log = logFacts(l, cluster.Unknown[cluster.DB]("the db belongs to another history"))
+		log = l.Facts(cluster.Unknown[cluster.DB]("the db belongs to another history"))
 		log.RevisionsBeyondDB, log.Exact = 0, false // this WAL cannot be replayed on this db
 	}
 	// After its first snapshot, a leader sends new members its db. etcd 3.6 and later also take
@@ -272,7 +253,7 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 	log.Incomplete = d.DB.OK && log.SnapshotIndex == 0 && l.lacksWritesOf(d.DB.Value)
 	d.Log = cluster.Is(log)
 	if db := d.DB; db.OK && log.Whole && log.LastIndex < db.Value.ConsistentIndex && (!live || walRestartedAfterDB(log, db.Value)) {
-		d.Damage = append(d.Damage, newDamage(cluster.DamageBehind, d.WALDir, -1,
+		d.Damage = append(d.Damage, cluster.NewDamage(cluster.DamageBehind, d.WALDir, -1,
 			i18n.Textf("the WAL ends at entry %d, but the db has applied entry %d", log.LastIndex, db.Value.ConsistentIndex)))
 	}
 }
@@ -281,39 +262,6 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 // data. A db can briefly be ahead of its WAL, but then the WAL contains writes or a snapshot.
 func walRestartedAfterDB(log cluster.Log, db cluster.DB) bool {
 	return log.FirstIndex == 1 && log.SnapshotIndex == 0 && db.Revision > 2*(log.Writes+1)
-}
-
-func logFacts(l *walLog, db cluster.Known[cluster.DB]) cluster.Log {
-	first := l.runs[0]
-	log := cluster.Log{
-		Segments: l.segments, Whole: l.intact,
-		Term: l.hard.GetTerm(), Vote: cluster.ID(l.hard.GetVote()), Commit: l.hard.GetCommit(),
-		SnapshotIndex: l.snapshot(), LastIndex: first.last(), LastTerm: first.baseTerm, FromBirth: l.startsAtBootstrap(), Restored: l.restoredAt(), Forced: l.forced,
-	}
-	if first.count() > 0 {
-		log.FirstIndex, log.LastTerm = first.base+1, first.at(first.last()).term
-	}
-	log.ReachIndex, log.ReachTerm = log.LastIndex, log.LastTerm
-	var applied uint64
-	if db.OK {
-		applied = db.Value.ConsistentIndex
-		log.ReachIndex, log.ReachTerm = applied, db.Value.Term
-		if r, ok := l.runFrom(applied); ok && r.last() > applied {
-			log.ReachIndex, log.ReachTerm = r.last(), r.at(r.last()).term
-		}
-	}
-	log.Terms = first.terms(max(log.Commit, applied))
-	for _, r := range l.runs {
-		for i := r.base + 1; i <= r.last(); i++ {
-			if !r.at(i).writes {
-				continue
-			}
-			if log.Writes++; i > applied {
-				log.RevisionsBeyondDB++
-			}
-		}
-	}
-	return log
 }
 
 // dirState classifies what is at a data dir's path. A directory tree without any files counts as

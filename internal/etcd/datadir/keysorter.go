@@ -4,28 +4,23 @@ import (
 	"bufio"
 	"bytes"
 	"container/heap"
-	"context"
 	"encoding/binary"
 	"errors"
 	"io"
+	"math"
 	"os"
 	"slices"
-
-	"go.etcd.io/etcd/server/v3/storage/schema"
+	"sort"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
-
-// keysInMemory is how many bytes of keys and their locations are sorted in memory. Beyond that,
-// sorted runs are spilled to an unlinked temporary file and merged.
-const keysInMemory = 32 << 20
 
 // keySorter sorts record locations by key, using an external merge sort if necessary.
 type keySorter struct {
 	arena     []byte
 	locations []keyLocation
 	limit     int
-	dir       string // passed to unlinkedTempFile
+	dir       string
 	spill     *os.File
 	runEnds   []int64 // end offset of each sorted run in the spill file
 }
@@ -40,6 +35,10 @@ type keyLocation struct {
 // keyLocationSize is the size of a keyLocation in bytes.
 const keyLocationSize = 16
 
+// newKeySorter returns a sorter that spills to dir once it holds limit bytes. An empty dir means the
+// system's temporary directory.
+func newKeySorter(dir string, limit int) *keySorter { return &keySorter{limit: limit, dir: dir} }
+
 func (s *keySorter) name(p keyLocation) []byte { return s.arena[p.key : p.key+p.size] }
 
 func (s *keySorter) add(key []byte, at location) error {
@@ -50,6 +49,9 @@ func (s *keySorter) add(key []byte, at location) error {
 		if err := s.flush(); err != nil {
 			return err
 		}
+	}
+	if len(s.arena)+len(key) > math.MaxUint32 {
+		return i18n.Errorf("too many keys to index in memory")
 	}
 	s.locations = append(s.locations, keyLocation{uint32(len(s.arena)), uint32(len(key)), uint32(at.page), uint16(at.index)})
 	s.arena = append(s.arena, key...)
@@ -90,6 +92,25 @@ func (s *keySorter) flush() (err error) {
 	return nil
 }
 
+// Len returns the number of keys in memory.
+func (s *keySorter) Len() int { return len(s.locations) }
+
+// EachWithPrefix calls visit, in order, for the keys in memory that start with prefix and are not less
+// than from. They must have been sorted. It is safe for concurrent use.
+func (s *keySorter) EachWithPrefix(prefix, from string, visit func(key []byte, at location) error) error {
+	start := []byte(max(prefix, from))
+	first := sort.Search(len(s.locations), func(i int) bool { return bytes.Compare(s.name(s.locations[i]), start) >= 0 })
+	for _, p := range s.locations[first:] {
+		if !bytes.HasPrefix(s.name(p), []byte(prefix)) {
+			return nil
+		}
+		if err := visit(s.name(p), location{page: uint64(p.page), index: int(p.index)}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // runHeaderSize is the size of the header before each key in a run: key length, page and index.
 const runHeaderSize = 10
 
@@ -103,12 +124,7 @@ func (s *keySorter) close() {
 func (s *keySorter) each(visit func(at location) error) error {
 	if s.spill == nil {
 		s.sort()
-		for _, p := range s.locations {
-			if err := visit(location{page: uint64(p.page), index: int(p.index)}); err != nil {
-				return err
-			}
-		}
-		return nil
+		return s.EachWithPrefix("", "", func(_ []byte, at location) error { return visit(at) })
 	}
 	if err := s.flush(); err != nil {
 		return err
@@ -176,37 +192,4 @@ func (s *keySorter) merge(visit func(at location) error) error {
 		}
 	}
 	return nil
-}
-
-// eachByKey calls visit for each live record in key order. It sorts in at most limit bytes of
-// memory, or keysInMemory if limit is 0.
-func (s *liveIndex) eachByKey(ctx context.Context, limit int, visit func(value []byte) error) error {
-	if limit == 0 {
-		limit = keysInMemory
-	}
-	sorter := &keySorter{limit: limit, dir: s.dir}
-	defer sorter.close()
-	err := s.eachLive(ctx, func(at location, _, value []byte) error {
-		rec, err := parseRecord(value)
-		if err != nil {
-			return err
-		}
-		return sorter.add(rec.key, at)
-	})
-	if err != nil {
-		return err
-	}
-	s.p.window.on = false // key order means random access
-	b := s.buckets[string(schema.Key.Name())]
-	n := 0
-	return sorter.each(func(at location) error {
-		if n++; n%1024 == 0 && ctx.Err() != nil {
-			return ctx.Err()
-		}
-		_, value, err := s.p.at(b, at)
-		if err != nil {
-			return err
-		}
-		return visit(value)
-	})
 }

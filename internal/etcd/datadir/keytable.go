@@ -85,12 +85,23 @@ func (t *keyTable[V]) lookup(key []byte) (v V, known bool) {
 	return t.disk.lookup(id)
 }
 
-// err returns any error from the on-disk table.
+// Spilled reports whether some values may be on disk.
+func (t *keyTable[V]) Spilled() bool { return t != nil && t.disk != nil }
+
+// err returns any error from the disk. Callers must check it, because a failed read looks like a
+// missing key.
 func (t *keyTable[V]) err() error {
-	if t == nil || t.disk == nil {
+	if !t.Spilled() {
 		return nil
 	}
 	return t.disk.err
+}
+
+// Close releases the table's file, if it has one.
+func (t *keyTable[V]) Close() {
+	if t.Spilled() {
+		_ = t.disk.f.Close()
+	}
 }
 
 // at returns a pointer to id's value, inserting a zero value if id is new.

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"os"
@@ -23,10 +24,9 @@ type keyTracker[V comparable, E any] struct {
 	rules trackerRules[V, E]
 	table *keyTable[V]
 	limit int
-	// dir is the directory for the spill file. Empty means the system's temporary directory.
-	dir  string
-	file *spillFile
-	buf  []byte
+	dir   string
+	file  *spillFile
+	buf   []byte
 }
 
 // trackerRules defines the states and events of a keyTracker.
@@ -43,9 +43,14 @@ type trackerRules[V comparable, E any] interface {
 // maxEvent is the maximum size of a packed event.
 const maxEvent = 255
 
-func newKeyTracker[V comparable, E any](rules trackerRules[V, E], dir string) *keyTracker[V, E] {
-	return &keyTracker[V, E]{rules: rules, table: newKeyTable[V](), limit: slotsInMemory, dir: dir}
+// newKeyTracker returns a tracker that spills to dir once its table exceeds the given number of slots.
+// An empty dir means the system's temporary directory, and 0 slots a default of about a million keys.
+func newKeyTracker[V comparable, E any](rules trackerRules[V, E], dir string, slots int) *keyTracker[V, E] {
+	return &keyTracker[V, E]{rules: rules, table: newKeyTable[V](), limit: cmp.Or(slots, slotsInMemory), dir: dir}
 }
+
+// Spilled reports whether the states have been moved to disk.
+func (t *keyTracker[V, E]) Spilled() bool { return t.file != nil }
 
 // add applies or spills an event for key.
 func (t *keyTracker[V, E]) add(key []byte, e E) error { return t.addID(t.table.id(key), e) }
@@ -101,10 +106,34 @@ func (t *keyTracker[V, E]) evict() (err error) {
 	return nil
 }
 
-// finish applies the spilled events. onError, if not nil, receives each error from step, and
-// returns nil to continue. keep, if not nil, receives the final states of each shard. If the
-// tracker has spilled, any states that keep does not save are lost.
-func (t *keyTracker[V, E]) finish(ctx context.Context, onError func(error) error, keep func(shard int, s *tableShard[V]) error) error {
+// Finish applies the spilled events, and calls visit with the final state of each key. onError receives
+// each error from Step, and returns nil to continue. If codec is not nil, Finish also returns the
+// states as a table, which the caller must close.
+func (t *keyTracker[V, E]) Finish(ctx context.Context, onError func(error) error, visit func(V), codec *valueCodec[V]) (_ *keyTable[V], err error) {
+	var disk *spillTable[V]
+	if t.Spilled() && codec != nil {
+		if disk, err = newSpillTable(t.dir, *codec); err != nil {
+			return nil, err
+		}
+	}
+	t.table.disk, t.table.limit = disk, t.limit
+	err = t.finishShards(ctx, onError, func(shard int, s *tableShard[V]) error {
+		s.each(func(_ keyID, v V) { visit(v) })
+		if disk == nil {
+			return nil
+		}
+		return disk.store(shard, s)
+	})
+	if err != nil || codec == nil {
+		t.table.Close()
+		return nil, err
+	}
+	return t.table, nil
+}
+
+// finishShards applies the spilled events one shard at a time. onError and keep may be nil. keep receives
+// the final states of each shard. If the tracker has spilled, any states that it does not save are lost.
+func (t *keyTracker[V, E]) finishShards(ctx context.Context, onError func(error) error, keep func(shard int, s *tableShard[V]) error) error {
 	if t.file == nil {
 		for i := range t.table.shards {
 			if keep == nil {
@@ -252,44 +281,3 @@ func (s *spillFile) each(part int, visit func(id keyID, b []byte) error) error {
 }
 
 func (s *spillFile) close() { _ = s.f.Close() }
-
-// packFlags packs up to eight booleans into a byte.
-func packFlags(list ...bool) byte {
-	var f byte
-	for i, yes := range list {
-		if yes {
-			f |= 1 << i
-		}
-	}
-	return f
-}
-
-// unpacker decodes a packed event. After an error it returns zeros.
-type unpacker struct {
-	b   []byte
-	bad bool
-}
-
-func (u *unpacker) flags(list ...*bool) {
-	if len(u.b) == 0 {
-		u.bad = true
-		return
-	}
-	for i, yes := range list {
-		*yes = u.b[0]&(1<<i) != 0
-	}
-	u.b = u.b[1:]
-}
-
-func (u *unpacker) number() uint64 {
-	v, n := binary.Uvarint(u.b)
-	if n <= 0 {
-		u.bad, u.b = true, nil
-		return 0
-	}
-	u.b = u.b[n:]
-	return v
-}
-
-// done reports whether the input was consumed completely and without error.
-func (u *unpacker) done() bool { return !u.bad && len(u.b) == 0 }

@@ -58,7 +58,7 @@ func (l *asyncTracker[V, E]) wait() error {
 	return err
 }
 
-// finish processes the remaining events. See keyTracker.finish.
+// finish processes the remaining events.
 func (l *asyncTracker[V, E]) finish(ctx context.Context) error {
 	if err := l.wait(); err != nil {
 		return err
@@ -67,7 +67,7 @@ func (l *asyncTracker[V, E]) finish(ctx context.Context) error {
 		return err
 	}
 	l.batch, l.spare = nil, nil
-	return l.t.finish(ctx, nil, nil)
+	return l.t.finishShards(ctx, nil, nil)
 }
 
 // close releases the resources of an unfinished asyncTracker.

@@ -25,8 +25,8 @@ func writeLargeDB(t testing.TB, path string, n, keys int, wrong bool) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	w := newPageWriter(context.Background(), f, 4096, 2, nil)
-	tree := newTreeWriter(w)
+	w := NewWriter(context.Background(), f, 4096, nil)
+	tree := w.NewTree("key")
 	random := rand.New(rand.NewPCG(5, uint64(n)))
 	last := make([]keyState, keys)
 	for rev := int64(2); rev < int64(n)+2; rev++ {
@@ -51,11 +51,11 @@ func writeLargeDB(t testing.TB, path string, n, keys int, wrong bool) {
 			rec.version += 3
 		}
 		last[k] = h
-		if err := tree.add(0, r.bytes(), rec.appendTo(nil)); err != nil {
+		if err := tree.Add(r.bytes(), rec.appendTo(nil)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	root, err := tree.finish()
+	err = tree.Finish()
 	if err == nil {
 		number := func(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 		leases := smallBucket{}
@@ -67,7 +67,7 @@ func writeLargeDB(t testing.TB, path string, n, keys int, wrong bool) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = finishDB(w, map[string][]byte{string(schema.Key.Name()): bucketRef(root, 0)}, map[string]smallBucket{
+		err = finishDB(w, map[string]smallBucket{
 			string(schema.Meta.Name()):  {string(schema.MetaConsistentIndexKeyName): number(uint64(n)), string(schema.MetaTermKeyName): number(2)},
 			string(schema.Lease.Name()): leases,
 		}, 1)
@@ -109,7 +109,7 @@ func TestSpilledCheckMatchesInMemory(t *testing.T) {
 	}
 	for _, slots := range []int{1, 3_000, 6_000} {
 		got, also, boundAlso := judge(slots)
-		if got.checker.keys.disk == nil {
+		if !got.checker.keys.Spilled() {
 			t.Errorf("%d slots: nothing was spilled: the test proves nothing", slots)
 		}
 		if diff := cmp.Diff(said, also) + cmp.Diff(bound, boundAlso); diff != "" {
@@ -127,34 +127,8 @@ func TestSpilledCheckMatchesInMemory(t *testing.T) {
 				t.Fatalf("%d slots: %s is %+v and %+v, want %+v", slots, key, b, *c, a)
 			}
 		}
-		exerciseSpilledTable(t, got.checker.keys)
 		got.checker.close()
 		expectSameLiveIndex(t, p, slots)
-	}
-}
-
-// exerciseSpilledTable repeatedly updates and inserts keys in a table that has spilled to disk.
-func exerciseSpilledTable(t *testing.T, table *keyTable[keyState]) {
-	t.Helper()
-	table.limit = 4096
-	want := map[string]int64{}
-	random := rand.New(rand.NewPCG(8, 8))
-	for i := range 20_000 {
-		key := fmt.Sprintf("k%d", random.IntN(8_000)) // some are new
-		h, known := table.at([]byte(key))
-		if rev, changed := want[key]; changed && (!known || h.mod != rev) {
-			t.Fatalf("%s was changed to %d and is %+v", key, rev, *h)
-		}
-		h.mod = int64(1_000_000 + i)
-		want[key] = h.mod
-	}
-	if err := table.err(); err != nil || table.slots > 2*4096 {
-		t.Errorf("%d slots in memory, %v", table.slots, err)
-	}
-	for key, rev := range want {
-		if h, known := table.lookup([]byte(key)); !known || h.mod != rev {
-			t.Fatalf("%s is %+v, want %d", key, h, rev)
-		}
 	}
 }
 
@@ -170,16 +144,16 @@ func expectSameLiveIndex(t *testing.T, p *pageFile, slots int) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := newLiveIndex(p, at, t.TempDir())
-		s.tracker.t.limit = slots
+		s := newLiveIndex(p, at, "")
+		found := newKeyTracker(s, t.TempDir(), slots)
+		s.tracker = newAsyncTracker(found)
 		if err := p.each(t.Context(), all[string(schema.Key.Name())], s.visitor(true)); err != nil {
 			t.Fatal(err)
 		}
-		found := s.tracker.t
 		if err := s.finish(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if found.file == nil && at == 0 {
+		if !found.Spilled() && at == 0 {
 			t.Errorf("%d slots: nothing was spilled: the test proves nothing", slots)
 		}
 		if s.keys != want.keys || s.bytes != want.bytes || s.records != want.records || want.keys < 1000 {
@@ -189,37 +163,6 @@ func expectSameLiveIndex(t *testing.T, p *pageFile, slots int) {
 			if s.isLive(i) != want.isLive(i) {
 				t.Fatalf("%d slots at %d: liveness of record %d differs", slots, at, i)
 			}
-		}
-	}
-}
-
-// TestEntryRun compares an entryRun with a plain slice of entries, including truncation.
-func TestEntryRun(t *testing.T) {
-	random := rand.New(rand.NewPCG(7, 7))
-	r := entryRun{base: 41}
-	var want []entryRef
-	term, segment := uint64(1), uint32(0)
-	for range 60_000 {
-		switch random.IntN(20_000) {
-		case 0:
-			n := random.IntN(len(want) + 1)
-			want = want[:n]
-			r.truncateAfter(41 + uint64(n))
-			term++
-		case 1:
-			segment++
-		}
-		e := entryRef{index: 42 + uint64(len(want)), term: term, segment: segment, off: random.Uint32(), size: random.Uint32N(maxEntrySize),
-			writes: random.IntN(2) == 0, revokes: random.IntN(9) == 0}
-		want = append(want, e)
-		r.add(e)
-	}
-	if r.count() != len(want) || term < 2 || segment < 2 {
-		t.Fatalf("%d entries, want %d", r.count(), len(want))
-	}
-	for _, e := range want {
-		if got := r.at(e.index); got != e {
-			t.Fatalf("%+v, want %+v", got, e)
 		}
 	}
 }

@@ -67,9 +67,8 @@ func (b bitmap) clear(i int) { b[i/64] &^= 1 << (i % 64) }
 func buildLiveIndex(ctx context.Context, p *pageFile, at int64, withEmptyKey bool, dir string) (*liveIndex, error) {
 	s := newLiveIndex(p, at, dir)
 	defer s.close()
-	p.seen = make([]uint64, p.meta.end/64+1)
-	p.seen[0] |= 3
-	defer func() { p.seen = nil }()
+	p.TrackPages()
+	defer p.StopTracking()
 	var err error
 	if s.buckets, err = p.buckets(ctx); err != nil {
 		return nil, err
@@ -184,7 +183,7 @@ func (s *liveIndex) unpack(b []byte) (liveEvent, bool) {
 
 func newLiveIndex(p *pageFile, at int64, dir string) *liveIndex {
 	s := &liveIndex{p: p, at: at, dir: dir}
-	s.tracker = newAsyncTracker(newKeyTracker(s, dir))
+	s.tracker = newAsyncTracker(newKeyTracker(s, dir, 0))
 	if at == 0 {
 		s.at = math.MaxInt64
 	}
@@ -202,3 +201,36 @@ func (s *liveIndex) anyLive(from, to int) bool {
 	}
 	return false
 }
+
+// eachByKey calls visit for each live record in key order.
+func (s *liveIndex) eachByKey(ctx context.Context, visit func(value []byte) error) error {
+	sorter := newKeySorter(s.dir, keysInMemory)
+	defer sorter.close()
+	err := s.eachLive(ctx, func(at location, _, value []byte) error {
+		rec, err := parseRecord(value)
+		if err != nil {
+			return err
+		}
+		return sorter.add(rec.key, at)
+	})
+	if err != nil {
+		return err
+	}
+	s.p.ReadAhead = false // key order means random access
+	b := s.buckets[string(schema.Key.Name())]
+	n := 0
+	return sorter.each(func(at location) error {
+		if n++; n%1024 == 0 && ctx.Err() != nil {
+			return ctx.Err()
+		}
+		_, value, err := s.p.at(b, at)
+		if err != nil {
+			return err
+		}
+		return visit(value)
+	})
+}
+
+// keysInMemory is how many bytes of keys and their locations are sorted in memory. Beyond that,
+// sorted runs are spilled to an unlinked temporary file and merged.
+const keysInMemory = 32 << 20

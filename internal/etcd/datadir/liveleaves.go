@@ -21,7 +21,7 @@ const maxReusedBuffer = 16 << 10
 // own page buffers.
 type liveLeaves struct {
 	s    *liveIndex
-	p    pageFile
+	p    *pageFile
 	keys bucket
 	// leaf is the index of the next leaf, and ordinal the position of its first record among all
 	// records.
@@ -50,8 +50,7 @@ type liveLeaf struct {
 // eachLive calls visit for each live record in revision order. It reads only the leaves that
 // contain one.
 func (s *liveIndex) eachLive(ctx context.Context, visit visitor) error {
-	r := &liveLeaves{s: s, keys: s.buckets[string(schema.Key.Name())], spare: &leafBatch{}, ready: make(chan *leafBatch, 1)}
-	r.p = pageFile{f: s.p.f, size: s.p.size, meta: s.p.meta, window: readWindow{on: s.p.window.on}}
+	r := &liveLeaves{s: s, p: s.p.Clone(), keys: s.buckets[string(schema.Key.Name())], spare: &leafBatch{}, ready: make(chan *leafBatch, 1)}
 	defer r.close()
 	r.begin(&leafBatch{})
 	for {
@@ -88,7 +87,7 @@ func (r *liveLeaves) close() {
 	if r.reading {
 		<-r.ready
 	}
-	r.p.window.close()
+	r.p.close()
 }
 
 // fill reads leaves until the batch is full. last reports that there are no more.
@@ -106,13 +105,10 @@ func (r *liveLeaves) fill(b *leafBatch) (last bool, err error) {
 		if !r.s.anyLive(first, r.ordinal) {
 			continue
 		}
-		buf := &b.bufs[len(b.leaves)]
-		r.p.bufs[0] = *buf
-		pg, err := r.p.inlineOr(r.keys, uint64(leaf.page), 0)
+		pg, err := r.p.ReadLeaf(r.keys, uint64(leaf.page), &b.bufs[len(b.leaves)])
 		if err != nil {
 			return true, err
 		}
-		*buf, r.p.bufs[0] = r.p.bufs[0], nil // it may have grown
 		bytes += len(pg.data)
 		b.leaves = append(b.leaves, liveLeaf{pg, first, int(leaf.count)})
 	}

@@ -85,7 +85,7 @@ func indexedDB(t *testing.T) (path string, s *liveIndex) {
 		t.Fatal(err)
 	}
 	t.Cleanup(p.close)
-	p.window.on = true
+	p.ReadAhead = true
 	if s, err = buildLiveIndex(t.Context(), p, 0, false, ""); err != nil {
 		t.Fatal(err)
 	}
@@ -128,17 +128,17 @@ func TestLiveLeavesOfLargeValues(t *testing.T) {
 	}
 	defer f.Close()
 	const n, size = 60, 700_000
-	w := newPageWriter(t.Context(), f, 4096, 2, nil)
-	tree := newTreeWriter(w)
+	w := NewWriter(t.Context(), f, 4096, nil)
+	tree := w.NewTree("key")
 	for rev := int64(2); rev < n+2; rev++ {
 		rec := kvRecord{key: fmt.Appendf(nil, "k%d", rev), value: make([]byte, size), create: rev, mod: rev, version: 1}
-		if err := tree.add(0, revision{main: rev}.bytes(), rec.appendTo(nil)); err != nil {
+		if err := tree.Add(revision{main: rev}.bytes(), rec.appendTo(nil)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	root, err := tree.finish()
+	err = tree.Finish()
 	if err == nil {
-		err = finishDB(w, map[string][]byte{string(schema.Key.Name()): bucketRef(root, 0)}, map[string]smallBucket{}, 1)
+		err = finishDB(w, map[string]smallBucket{}, 1)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +153,7 @@ func TestLiveLeavesOfLargeValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := &liveLeaves{s: s, keys: s.buckets[string(schema.Key.Name())]}
-	r.p = pageFile{f: p.f, size: p.size, meta: p.meta}
+	r.p = p.Clone()
 	b, seen := &leafBatch{}, 0
 	for last := false; !last; {
 		if last, err = r.fill(b); err != nil {

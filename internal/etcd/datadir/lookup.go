@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"math"
-	"sort"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/server/v3/storage/schema"
@@ -21,7 +20,7 @@ type Lookup struct {
 	revision int64
 	p        *pageFile
 	bucket   bucket
-	keys     keySorter
+	keys     *keySorter
 }
 
 // OpenLookup indexes a stopped member's db or a snapshot file at atRevision, which must not be
@@ -32,7 +31,7 @@ func OpenLookup(ctx context.Context, dbPath string, atRevision int64) (*Lookup, 
 	if err != nil {
 		return nil, i18n.Errorf("read %s: %w", dbPath, err)
 	}
-	l := &Lookup{path: dbPath, revision: atRevision, p: p, keys: keySorter{limit: math.MaxInt}}
+	l := &Lookup{path: dbPath, revision: atRevision, p: p, keys: newKeySorter("", math.MaxInt)}
 	if l.revision == 0 {
 		l.revision = db.Revision
 	}
@@ -61,9 +60,6 @@ func (l *Lookup) index(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if len(l.keys.arena)+len(r.key) > math.MaxUint32 {
-			return i18n.Errorf("too many keys to index in memory")
-		}
 		return l.keys.add(r.key, at)
 	})
 	l.keys.sort()
@@ -80,13 +76,13 @@ func (l *Lookup) Close() {
 func (l *Lookup) Revision() int64 { return l.revision }
 
 // Len returns the number of live keys.
-func (l *Lookup) Len() int { return len(l.keys.locations) }
+func (l *Lookup) Len() int { return l.keys.Len() }
 
 // Keys calls visit, in order, for the live keys that start with prefix and are not less than from,
 // until visit returns false. It reads no values. key is valid only during the call.
 func (l *Lookup) Keys(prefix, from string, visit func(key []byte) bool) {
-	_ = l.each(prefix, from, func(p keyLocation) error {
-		if !visit(l.keys.name(p)) {
+	_ = l.keys.EachWithPrefix(prefix, from, func(key []byte, _ location) error {
+		if !visit(key) {
 			return errStopIteration
 		}
 		return nil
@@ -103,18 +99,19 @@ const recheckEvery = 64
 // unchanged. ErrConcurrentWrite means that etcd has since started and written to the file, so the last
 // records visited may be corrupt.
 func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *mvccpb.KeyValue) error) error {
-	r := pageFile{f: l.p.f, size: l.p.size, meta: l.p.meta}
+	r := l.p.Clone()
+	r.ReadAhead = false // key order means random access
 	var kv mvccpb.KeyValue
 	var stopped error
 	seen := 0
-	err := l.each(prefix, from, func(p keyLocation) error {
+	err := l.keys.EachWithPrefix(prefix, from, func(key []byte, at location) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		if seen++; seen%recheckEvery == 0 && !l.p.unchanged() {
 			return ErrConcurrentWrite
 		}
-		_, value, err := r.at(l.bucket, location{uint64(p.page), int(p.index)})
+		_, value, err := r.at(l.bucket, at)
 		if err != nil {
 			return err
 		}
@@ -122,7 +119,7 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 		if err := proto.Unmarshal(value, &kv); err != nil {
 			return err
 		}
-		if !bytes.Equal(kv.Key, l.keys.name(p)) {
+		if !bytes.Equal(kv.Key, key) {
 			return i18n.Errorf("a record has moved since the db was indexed")
 		}
 		stopped = visit(&kv)
@@ -137,19 +134,4 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 		return i18n.Errorf("read %s: %w", l.path, err)
 	}
 	return err
-}
-
-func (l *Lookup) each(prefix, from string, visit func(keyLocation) error) error {
-	start := []byte(max(prefix, from))
-	all := l.keys.locations
-	first := sort.Search(len(all), func(i int) bool { return bytes.Compare(l.keys.name(all[i]), start) >= 0 })
-	for _, p := range all[first:] {
-		if !bytes.HasPrefix(l.keys.name(p), []byte(prefix)) {
-			return nil
-		}
-		if err := visit(p); err != nil {
-			return err
-		}
-	}
-	return nil
 }

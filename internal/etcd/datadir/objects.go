@@ -166,5 +166,5 @@ func (o *Objects) each(ctx context.Context, visit visitor) error {
 		}
 		o.live, o.indexed = live, true
 	}
-	return o.live.eachLive(ctx, o.p.watching(visit))
+	return o.live.eachLive(ctx, watching(o.p, visit))
 }

@@ -1,9 +1,11 @@
 package datadir
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"io"
+	"math/bits"
 )
 
 // page is a bbolt page including its overflow pages, or the inline page of a small bucket. For an
@@ -60,7 +62,7 @@ func (p *pageFile) read(off int64, size, depth int) ([]byte, error) {
 		p.bufs[depth] = make([]byte, size)
 	}
 	buf := p.bufs[depth][:size]
-	if p.window.read(p.f, buf, off) {
+	if p.ReadAhead && p.window.read(p.f, buf, off) {
 		return buf, nil
 	}
 	if _, err := p.f.ReadAt(buf, off); err != nil {
@@ -70,6 +72,21 @@ func (p *pageFile) read(off int64, size, depth int) ([]byte, error) {
 		return nil, newDefect(off, "cannot read: %v", err)
 	}
 	return buf, nil
+}
+
+// TrackPages starts a full walk. Until StopTracking, reading a page for the second time is a defect.
+func (p *pageFile) TrackPages() {
+	p.seen = make([]uint64, p.meta.end/64+1)
+	p.seen[0] |= 3 // the meta pages
+}
+
+// StopTracking ends a full walk, clears OnDefect, and returns the number of pages in use.
+func (p *pageFile) StopTracking() (used int64) {
+	for _, word := range p.seen {
+		used += int64(bits.OnesCount64(word))
+	}
+	p.seen, p.report = nil, nil
+	return used
 }
 
 // mark records pg's pages as used during a full walk, and fails if one already is.
@@ -99,6 +116,9 @@ func (p *pageFile) inline(b bucket) (page, error) {
 	return page{number: b.parent, flags: flags, count: count, data: b.inline}, nil
 }
 
+// IsLeaf reports whether pg is a leaf rather than a branch.
+func (pg page) IsLeaf() bool { return pg.flags == leafPage }
+
 // leaf returns element i of a leaf page. ok is false if the element extends past the page.
 func (pg page) leaf(i int) (flags uint32, key, value []byte, ok bool) {
 	ne := binary.NativeEndian
@@ -119,10 +139,11 @@ func (pg page) leaf(i int) (flags uint32, key, value []byte, ok bool) {
 // hasZeroSector reports whether the first n bytes of a valid leaf element, key then value,
 // overlap a sector that is all zeros.
 func (pg page) hasZeroSector(i, n int) bool {
+	const sector = 512
 	at := pageHeaderSize + i*elementSize
 	from := at + int(binary.NativeEndian.Uint32(pg.data[at+4:]))
 	for start := from - from%sector; start < from+n; start += sector {
-		if allZero(pg.data[start:min(start+sector, len(pg.data))]) {
+		if len(bytes.TrimLeft(pg.data[start:min(start+sector, len(pg.data))], "\x00")) == 0 {
 			return true
 		}
 	}
@@ -140,4 +161,15 @@ func (pg page) branch(i int) (key []byte, child uint64, ok bool) {
 		return nil, 0, false
 	}
 	return pg.data[from:to:to], ne.Uint64(e[8:]), true
+}
+
+// Child returns child i of a branch page whose keys must be in [low, high), and the bounds of that
+// child's keys. ok is false if the element is out of order or out of bounds.
+func (pg page) Child(i int, low, high []byte) (number uint64, from, to []byte, ok bool) {
+	from, number, ok = pg.branch(i)
+	to = high
+	if ok && i+1 < pg.count {
+		to, _, ok = pg.branch(i + 1)
+	}
+	return number, from, to, ok && between(from, low, to)
 }

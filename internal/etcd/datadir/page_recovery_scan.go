@@ -5,10 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
-	"os"
 	"slices"
-	"syscall"
 
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
@@ -61,52 +58,6 @@ func openPageReader(path string) (*pageReader, error) {
 	return &pageReader{p: p, root: p.meta.root, r: RecoveredPages{PageSize: p.meta.pageSize}}, nil
 }
 
-// openBroken opens a file that has no valid meta page or is truncated. why is the error from
-// openPages, which is returned if the file is beyond use.
-func openBroken(path string, why error) (*pageFile, error) {
-	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return nil, err
-	}
-	info, err := f.Stat()
-	if err != nil || !info.Mode().IsRegular() {
-		_ = f.Close()
-		return nil, errors.Join(err, why)
-	}
-	p := &pageFile{f: f, size: info.Size()}
-	p.inUse = errors.Is(syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK)
-	if p.meta, p.metaDefects, err = readMeta(f); err != nil {
-		p.meta = boltMeta{}
-		if p.meta.pageSize = guessPageSize(f, p.size); p.meta.pageSize == 0 {
-			_ = f.Close()
-			return nil, why
-		}
-	}
-	p.meta.end = uint64(p.size) / uint64(p.meta.pageSize)
-	return p, nil
-}
-
-// guessPageSize returns the page size at which the most bytes are in pages whose header has the right
-// ID. It returns 0 if there are no such pages at any size.
-func guessPageSize(f *os.File, size int64) int {
-	best, most := 0, 0
-	for shift := 12; shift <= 16; shift++ {
-		n, b := 0, make([]byte, pageHeaderSize)
-		for i := int64(2); i < 4000 && i<<shift+pageHeaderSize <= size; i++ {
-			if _, err := f.ReadAt(b, i<<shift); err != nil {
-				break
-			}
-			if id, flags, _, _ := pageHeader(b); id == uint64(i) && (flags == leafPage || flags == branchPage) {
-				n++
-			}
-		}
-		if n<<shift > most {
-			best, most = 1<<shift, n<<shift
-		}
-	}
-	return best
-}
-
 // collect finds the root, the records still in the tree, and the records in unreachable pages.
 func (sc *pageReader) collect(ctx context.Context) error {
 	sc.r.Tree = "newest"
@@ -143,8 +94,8 @@ func (sc *pageReader) findRoot(ctx context.Context) error {
 	sc.r.Tree, sc.all = "none", nil
 	var best uint64
 	newest := uint64(0)
-	err := sc.eachPage(ctx, func(pg page) {
-		if !isRootPage(pg) {
+	err := sc.p.eachPage(ctx, func(pg page) {
+		if !pg.ListsBucket(schema.Key.Name()) {
 			return
 		}
 		sc.p.meta.root = pg.number
@@ -164,54 +115,6 @@ func (sc *pageReader) findRoot(ctx context.Context) error {
 	sc.root, sc.p.meta.root, sc.r.Tree = best, best, "stale"
 	sc.all, err = sc.p.buckets(ctx)
 	return err
-}
-
-// isRootPage reports whether pg is a leaf that lists only buckets, including the key bucket.
-func isRootPage(pg page) bool {
-	if pg.flags != leafPage || pg.count == 0 {
-		return false
-	}
-	keys := false
-	for i := range pg.count {
-		flags, key, _, ok := pg.leaf(i)
-		if !ok || flags&bucketFlag == 0 {
-			return false
-		}
-		keys = keys || bytes.Equal(key, schema.Key.Name())
-	}
-	return keys
-}
-
-// maxStray limits the size in bytes of a page that is found by scanning rather than through the tree.
-// It is far above etcd's request size limit.
-const maxStray = 32 << 20
-
-// eachPage calls visit, in file order, for every page that has a valid leaf or branch header.
-func (sc *pageReader) eachPage(ctx context.Context, visit func(pg page)) error {
-	p := sc.p
-	p.window.on = true
-	size := int64(p.meta.pageSize)
-	head := make([]byte, pageHeaderSize)
-	for n := uint64(2); n < p.meta.end; n++ {
-		if n%1024 == 0 && ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if !p.window.read(p.f, head, int64(n)*size) {
-			if _, err := p.f.ReadAt(head, int64(n)*size); err != nil && !errors.Is(err, io.EOF) {
-				continue // unreadable sector
-			}
-		}
-		id, flags, _, overflow := pageHeader(head)
-		if id != n || (flags != leafPage && flags != branchPage) || int64(overflow)*size > maxStray {
-			continue
-		}
-		pg, err := p.page(n, 0)
-		if err != nil {
-			continue
-		}
-		visit(pg)
-	}
-	return nil
 }
 
 // walkKeys collects the records in the tree and notes its broken pages.
@@ -261,7 +164,7 @@ func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low
 		sc.addBroken(number, low, high, what)
 		return false
 	}
-	if pg.flags == leafPage {
+	if pg.IsLeaf() {
 		if !sc.addLeaf(pg, false) {
 			sc.addBroken(number, low, high, i18n.Textf("page %d does not contain valid key records", number))
 			return false
@@ -272,12 +175,8 @@ func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low
 	}
 	sc.reach(pg)
 	for i := range pg.count {
-		key, child, ok := pg.branch(i)
-		next := high
-		if ok && i+1 < pg.count {
-			next, _, ok = pg.branch(i + 1)
-		}
-		if !ok || !between(key, low, next) {
+		child, key, next, ok := pg.Child(i, low, high)
+		if !ok {
 			sc.addBroken(number, low, high, i18n.Textf("page %d: branch key %d is out of order or out of bounds", number, i))
 			edge = false
 			continue
@@ -301,7 +200,7 @@ func (sc *pageReader) addBroken(number uint64, low, high []byte, what i18n.Text)
 	sc.r.Broken++
 	if len(sc.r.Damage) < MaxPageList {
 		offset := int64(number) * int64(sc.p.meta.pageSize)
-		sc.r.Damage = append(sc.r.Damage, newDamage(cluster.DamageDB, sc.p.f.Name(), offset, what))
+		sc.r.Damage = append(sc.r.Damage, cluster.NewDamage(cluster.DamageDB, sc.p.Name(), offset, what))
 	}
 	var lost RevisionRange
 	if r, err := parseRevision(low); err == nil {
@@ -358,9 +257,9 @@ func isRecord(key, value []byte) bool {
 // collectStrays collects the records of leaves outside the tree, and sorts all records by revision.
 func (sc *pageReader) collectStrays(ctx context.Context) error {
 	skip := uint64(0)
-	err := sc.eachPage(ctx, func(pg page) {
+	err := sc.p.eachPage(ctx, func(pg page) {
 		sc.m.add(int64(sc.p.meta.pageSize) * (1 + int64(pg.overflow)))
-		if pg.number < skip || pg.flags != leafPage || pg.count == 0 || sc.reached.at(pg.number) {
+		if pg.number < skip || !pg.IsLeaf() || pg.count == 0 || sc.reached.at(pg.number) {
 			return
 		}
 		if sc.addLeaf(pg, true) {
@@ -368,7 +267,7 @@ func (sc *pageReader) collectStrays(ctx context.Context) error {
 			skip = pg.number + uint64(pg.overflow) + 1
 		}
 	})
-	sc.p.window.on = false
+	sc.p.ReadAhead = false
 	slices.SortFunc(sc.records, func(a, b foundRecord) int {
 		if c := a.revision.compare(b.revision); c != 0 {
 			return c

@@ -116,8 +116,8 @@ func (w testDB) recoverDamaged(t *testing.T, damage func(b []byte) []byte) Recov
 	return s
 }
 
-// pagesOf returns the pages of one type in the key bucket's tree.
-func (w testDB) pagesOf(t *testing.T, kind uint16) []uint64 {
+// pagesOf returns the leaves, or else the branches, of the key bucket's tree.
+func (w testDB) pagesOf(t *testing.T, leaves bool) []uint64 {
 	t.Helper()
 	all, err := w.p.buckets(t.Context())
 	if err != nil {
@@ -130,12 +130,12 @@ func (w testDB) pagesOf(t *testing.T, kind uint16) []uint64 {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if pg.flags == kind {
+		if pg.IsLeaf() == leaves {
 			list = append(list, n)
 		}
 		for i := range pg.count {
-			if pg.flags == branchPage {
-				_, child, _ := pg.branch(i)
+			if !pg.IsLeaf() {
+				child, _, _, _ := pg.Child(i, nil, nil)
 				down(child, depth+1)
 			}
 		}
@@ -149,7 +149,7 @@ func (w testDB) pagesOf(t *testing.T, kind uint16) []uint64 {
 func TestPageRecovery(t *testing.T) {
 	w := newRandomDB(t, 1)
 	size := w.p.meta.pageSize
-	branches, leaves := w.pagesOf(t, branchPage), w.pagesOf(t, leafPage)
+	branches, leaves := w.pagesOf(t, false), w.pagesOf(t, true)
 	if len(branches) < 1 || len(leaves) < 20 {
 		t.Fatalf("%d branches, %d leaves: the test proves nothing", len(branches), len(leaves))
 	}
@@ -236,7 +236,7 @@ func TestPageRecoveryHiddenDamage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newDBFromRequests(t, c.requests)
 			s := w.recoverDamaged(t, func(b []byte) []byte {
-				leaf := b[int(w.pagesOf(t, leafPage)[0])*w.p.meta.pageSize:][:w.p.meta.pageSize]
+				leaf := b[int(w.pagesOf(t, true)[0])*w.p.meta.pageSize:][:w.p.meta.pageSize]
 				clear(leaf[bytes.LastIndex(leaf, []byte("x#"))/512*512:][:512])
 				return b
 			})
@@ -260,7 +260,7 @@ func TestPageRecoveryHiddenDamage(t *testing.T) {
 			requests = append(requests, put(fmt.Sprintf("/events/%050d", n), "v"))
 		}
 		w := newDBFromRequests(t, append(requests, remove("/events/", "/events0"), put("later", "v")))
-		leaves := w.pagesOf(t, leafPage)
+		leaves := w.pagesOf(t, true)
 		s := w.recoverDamaged(t, func(b []byte) []byte {
 			clear(b[int(leaves[len(leaves)-3])*w.p.meta.pageSize:][:w.p.meta.pageSize])
 			return b

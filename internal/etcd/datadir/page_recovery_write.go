@@ -32,8 +32,8 @@ func (sc *pageReader) write(ctx context.Context, path string) error {
 		return err
 	}
 	defer f.Close()
-	w := newPageWriter(ctx, f, sc.r.PageSize, 2, sc.m.addInt)
-	t := newTreeWriter(w)
+	w := NewWriter(ctx, f, sc.r.PageSize, sc.m.addInt)
+	t := w.NewTree(string(schema.Key.Name()))
 	certain, leases := sc.certainFrom(), own[string(schema.Lease.Name())]
 	for i := range sc.records {
 		if !live.at(uint64(i)) {
@@ -44,19 +44,18 @@ func (sc *pageReader) write(ctx context.Context, path string) error {
 			return err
 		}
 		sc.classify(sc.records[i], value, certain)
-		if err := t.add(0, key, sc.detachLostLease(value, leases)); err != nil {
+		if err := t.Add(key, sc.detachLostLease(value, leases)); err != nil {
 			return err
 		}
 	}
-	root, err := t.finish()
-	if err != nil {
+	if err := t.Finish(); err != nil {
 		return err
 	}
 	meta := own[string(schema.Meta.Name())]
 	for _, name := range [][]byte{schema.ScheduledCompactKeyName, schema.FinishedCompactKeyName} {
 		meta[string(name)] = revision{main: sc.r.Revision}.bytes()
 	}
-	return finishDB(w, map[string][]byte{string(schema.Key.Name()): bucketRef(root, 0)}, own, 1)
+	return finishDB(w, own, 1)
 }
 
 // buckets reads every bucket except the key bucket. A bucket that cannot be read completely is

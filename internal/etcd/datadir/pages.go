@@ -16,23 +16,21 @@ import (
 // The constants of bbolt's file format (bbolt internal/common/types.go,
 // meta.go and page.go).
 const (
-	boltMagic       = 0xED0CDAED
-	boltVersion     = 2
-	pageHeaderSize  = 16
-	metaSize        = 64
-	elementSize     = 16
-	bucketHeader    = 16
-	branchPage      = 0x01
-	leafPage        = 0x02
-	metaPage        = 0x04
-	freelistPage    = 0x10
-	bucketFlag      = 0x01
-	noFreelist      = ^uint64(0)
-	maxDepth        = 64
-	minPageShift    = 9
-	maxPageShift    = 24
-	trailerSize     = 32
-	trailerBoundary = 512
+	boltMagic      = 0xED0CDAED
+	boltVersion    = 2
+	pageHeaderSize = 16
+	metaSize       = 64
+	elementSize    = 16
+	bucketHeader   = 16
+	branchPage     = 0x01
+	leafPage       = 0x02
+	metaPage       = 0x04
+	freelistPage   = 0x10
+	bucketFlag     = 0x01
+	noFreelist     = ^uint64(0)
+	maxDepth       = 64
+	minPageShift   = 9
+	maxPageShift   = 24
 )
 
 // boltMeta is one meta page.
@@ -41,6 +39,9 @@ type boltMeta struct {
 	root, freelist, end uint64 // end is the number of pages in the db
 	txid                uint64
 }
+
+// Bytes returns the size of the db's pages.
+func (m boltMeta) Bytes() int64 { return int64(m.end) * int64(m.pageSize) }
 
 // parseMeta parses a meta page from the bytes after its header. It returns false if the magic number,
 // version, checksum or sizes are invalid.
@@ -92,8 +93,12 @@ type pageFile struct {
 	// report, if not nil, receives each defect and the walk continues. Otherwise the first defect
 	// stops the walk and is returned as its error.
 	report func(*defect)
-	bufs   [maxDepth + 1][]byte
-	window readWindow
+	// ReadAhead speeds up reading pages in file order. It may only be set if they do not change.
+	ReadAhead bool
+	bufs      [maxDepth + 1][]byte
+	window    readWindow
+	// borrowed is set in a clone, which does not own f.
+	borrowed bool
 	// stopWarm stops the background reads that warm started.
 	stopWarm func()
 }
@@ -129,13 +134,13 @@ func (p *pageFile) open() error {
 	}
 	p.size = info.Size()
 	p.inUse = errors.Is(syscall.Flock(int(p.f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK)
-	if p.meta, p.metaDefects, err = readMeta(p.f); err != nil {
+	if err := p.Reload(); err != nil {
 		return err
 	}
 	if info, err = p.f.Stat(); err == nil {
 		p.size = info.Size() // a running etcd may have grown the file before writing this meta page
 	}
-	if want := int64(p.meta.end) * int64(p.meta.pageSize); p.size < want {
+	if want := p.meta.Bytes(); p.size < want {
 		return &truncatedError{p.size, want}
 	}
 	return nil
@@ -147,8 +152,28 @@ func (p *pageFile) close() {
 		p.stopWarm = nil
 	}
 	p.window.close()
-	_ = p.f.Close()
+	if !p.borrowed {
+		_ = p.f.Close()
+	}
 }
+
+// Name returns the path of the file.
+func (p *pageFile) Name() string { return p.f.Name() }
+
+// Clone returns a reader of the same transaction for another goroutine. It is valid until p is closed,
+// and must itself be closed if it has read ahead.
+func (p *pageFile) Clone() *pageFile {
+	return &pageFile{f: p.f, size: p.size, meta: p.meta, ReadAhead: p.ReadAhead, borrowed: true}
+}
+
+// Reload switches to the latest transaction.
+func (p *pageFile) Reload() (err error) {
+	p.meta, p.metaDefects, err = readMeta(p.f)
+	return err
+}
+
+// Locked reports whether p holds the lock that keeps etcd from writing.
+func (p *pageFile) Locked() bool { return !p.inUse && !p.unlocked }
 
 // consistent reports whether everything read since the file was opened belongs to one transaction.
 // bbolt writes a transaction only to pages that the last committed one does not use. So the tree of
@@ -162,9 +187,6 @@ func (p *pageFile) consistent() bool {
 	return err == nil && now.txid == p.meta.txid
 }
 
-// ErrConcurrentWrite means that etcd wrote to a db while it was being read without a lock.
-var ErrConcurrentWrite = i18n.Errorf("etcd wrote to the db while it was being read: stop etcd, or save a snapshot and inspect that instead")
-
 // unlock releases the lock, so that etcd can start. Later reads are valid only if etcd has committed
 // nothing.
 func (p *pageFile) unlock() {
@@ -176,32 +198,11 @@ func (p *pageFile) unlock() {
 // and its meta pages are as valid as they were. If so, everything read from the tree belongs to one
 // transaction (see consistent).
 func (p *pageFile) unchanged() bool {
-	if !p.inUse && !p.unlocked {
+	if p.Locked() {
 		return true
 	}
 	now, bad, err := readMeta(p.f)
 	return err == nil && now == p.meta && len(bad) == len(p.metaDefects)
-}
-
-// watchEvery is the number of leaves, about 4 MiB, between checks for a commit during an unlocked
-// read.
-const watchEvery = 1024
-
-// watching wraps visit so that an unlocked walk stops with ErrConcurrentWrite soon after a commit.
-func (p *pageFile) watching(visit visitor) visitor {
-	if !p.inUse && !p.unlocked {
-		return visit
-	}
-	leaves, leaf := 0, uint64(0)
-	return func(at location, key, value []byte) error {
-		if at.page != leaf {
-			leaf = at.page
-			if leaves++; leaves%watchEvery == 0 && !p.unchanged() {
-				return ErrConcurrentWrite
-			}
-		}
-		return visit(at, key, value)
-	}
 }
 
 // readMeta returns the latest valid meta page, and the defects of both meta pages.
@@ -217,6 +218,9 @@ func readMeta(r io.ReaderAt) (boltMeta, []*defect, error) {
 	}
 	return m, bad, nil
 }
+
+// MetaHeaderDefects returns the defects in the headers of the two meta pages.
+func (p *pageFile) MetaHeaderDefects() []*defect { return metaHeaders(p.f, p.meta.pageSize) }
 
 // metaHeaders returns a defect for each of the first two pages whose header does not identify it as a
 // meta page. etcd starts anyway and repairs the header with its next writes, but any tool that checks

@@ -4,12 +4,14 @@ import (
 	"context"
 	"encoding/binary"
 	"hash/fnv"
+	"maps"
 	"os"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 )
 
-// pageWriter appends consecutive pages to a bbolt file.
+// pageWriter writes the buckets of a db page by page. The file is a valid db only after Commit.
 type pageWriter struct {
 	ctx        context.Context
 	f          *os.File
@@ -19,12 +21,95 @@ type pageWriter struct {
 	at         int64 // file offset of buf
 	begun      int64 // offset up to which writeback has been started
 	onProgress func(n int)
-	err        error // set by an appender when a write fails
+	// buckets holds each bucket's entry in the root bucket.
+	buckets map[string][]byte
 }
 
-func newPageWriter(ctx context.Context, f *os.File, pageSize int, next uint64, seen func(n int)) *pageWriter {
+// NewWriter starts an empty db in f. onProgress, if not nil, receives the size of each write.
+func NewWriter(ctx context.Context, f *os.File, pageSize int, onProgress func(n int)) *pageWriter {
+	w := newPageWriter(ctx, f, pageSize, 2)
+	w.onProgress = onProgress
+	return w
+}
+
+// Extend continues the db in f, a copy of p's pages. As in any bbolt transaction, the existing pages
+// are left alone; new ones are written after them.
+func Extend(ctx context.Context, f *os.File, p *pageFile) (*pageWriter, error) {
+	w := newPageWriter(ctx, f, p.meta.pageSize, p.meta.end)
+	walk := treeWalk{p: p, ctx: ctx, element: func(_ location, _ uint32, key, value []byte) error {
+		w.buckets[string(key)] = slices.Clone(value)
+		return nil
+	}}
+	return w, walk.bucket(p.root())
+}
+
+// WriteMetas makes both meta pages of f point to the state m, and truncates f after its last page.
+func WriteMetas(ctx context.Context, f *os.File, m boltMeta) error {
+	return newPageWriter(ctx, f, m.pageSize, m.end).writeMetas(m.root, m.txid)
+}
+
+func newPageWriter(ctx context.Context, f *os.File, pageSize int, next uint64) *pageWriter {
 	at := int64(next) * int64(pageSize)
-	return &pageWriter{ctx: ctx, f: f, pageSize: pageSize, next: next, buf: make([]byte, 0, 1<<20), at: at, begun: at, onProgress: seen}
+	return &pageWriter{ctx: ctx, f: f, pageSize: pageSize, next: next, buf: make([]byte, 0, 1<<20), at: at, begun: at, buckets: map[string][]byte{}}
+}
+
+// Has reports whether the db has the named bucket.
+func (w *pageWriter) Has(name string) bool { return w.buckets[name] != nil }
+
+// Put replaces the named bucket with records. Like bbolt, it stores a small enough bucket inline in
+// the root bucket (bucket.go, inlineable).
+func (w *pageWriter) Put(name string, records map[string][]byte) error {
+	keys := slices.Sorted(maps.Keys(records))
+	var l openLeaf
+	for _, k := range keys {
+		l.add(0, []byte(k), records[k])
+	}
+	if l.size() <= w.pageSize/4 {
+		b := make([]byte, bucketHeader+l.size())
+		putPageHeader(b[bucketHeader:], 0, leafPage, len(keys), 0)
+		l.put(b[bucketHeader:])
+		w.buckets[name] = b
+		return nil
+	}
+	t := w.NewTree(name)
+	for _, k := range keys {
+		if err := t.Add([]byte(k), records[k]); err != nil {
+			return err
+		}
+	}
+	return t.Finish()
+}
+
+// Copy replaces the named bucket with a copy of b.
+func (w *pageWriter) Copy(name string, p *pageFile, b bucket) error {
+	if b.root == 0 {
+		records, err := p.ReadAll(w.ctx, b)
+		if err != nil {
+			return err
+		}
+		return w.Put(name, records)
+	}
+	t := w.NewTree(name)
+	if err := p.each(w.ctx, b, func(_ location, key, value []byte) error { return t.Add(key, value) }); err != nil {
+		return err
+	}
+	return t.Finish()
+}
+
+// Commit writes the root bucket and both meta pages, with the transaction IDs txid and txid+1. It does
+// not sync the file.
+func (w *pageWriter) Commit(txid uint64) error {
+	t := &treeWriter{w: w}
+	for _, name := range slices.Sorted(maps.Keys(w.buckets)) {
+		if err := t.add(bucketFlag, []byte(name), w.buckets[name]); err != nil {
+			return err
+		}
+	}
+	root, err := t.finish()
+	if err != nil {
+		return err
+	}
+	return w.writeMetas(root, txid)
 }
 
 // page allocates a page of at least size bytes, with overflow pages as needed. It returns the page

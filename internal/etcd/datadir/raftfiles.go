@@ -8,14 +8,11 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/snap"
-	"go.etcd.io/etcd/server/v3/storage/wal"
+	etcdwal "go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 )
-
-// firstTerm is the term of the entries that a restore writes.
-const firstTerm = uint64(1)
 
 // writeRaftFiles writes a restored member's WAL, with one entry to add each member, and its .snap
 // file, exactly as etcdutl does (etcdutl/snapshot/v3_snapshot.go, saveWALAndSnap). etcd 3.4 and 3.5
@@ -36,7 +33,7 @@ func writeRaftFiles(group *membership.RaftCluster, name, snapDir, walDir string)
 	if err := os.RemoveAll(walDir + ".tmp"); err != nil { // left by an interrupted wal.Create
 		return err
 	}
-	w, err := wal.Create(lg, walDir, metadata)
+	w, err := etcdwal.Create(lg, walDir, metadata)
 	if err != nil {
 		return err
 	}

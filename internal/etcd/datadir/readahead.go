@@ -14,11 +14,9 @@ import (
 // in the file, as they mostly are in revision order.
 const windowSize = 256 << 10
 
-// readWindow buffers the part of a file that a tree walk is about to read. It does nothing until
-// on is set, and may only be used if the pages being read do not change. While the walk consumes
+// readWindow buffers the part of a file that a tree walk is about to read. While the walk consumes
 // one window, a goroutine prefetches the next; with a warm page cache, reading is half the work.
 type readWindow struct {
-	on   bool
 	buf  []byte
 	from int64
 	last int64 // offset of the previous read
@@ -57,7 +55,7 @@ func readAhead(f *os.File, off, hint int64) int64 {
 // read fills buf from the window, first moving the window if the walk is moving forward. It
 // returns false if the caller must read from the file instead.
 func (w *readWindow) read(f *os.File, buf []byte, off int64) bool {
-	if !w.on || len(buf) > windowSize/2 {
+	if len(buf) > windowSize/2 {
 		return false
 	}
 	forward := off >= w.last && off-w.last < windowSize
@@ -142,16 +140,19 @@ func (w *readWindow) copyOut(buf []byte, off int64) bool {
 	return true
 }
 
+// Warm reads chunks of warmChunk bytes with warmReaders goroutines, to use a cold disk's full throughput.
+const warmChunk, warmReaders = 2 << 20, 4
+
 // warm starts loading the whole file into the page cache in the background, so that a concurrent
 // tree walk does not wait for a cold disk, and enables the read window. It skips chunks that are
 // already cached and stops when the file is closed. Read errors are left for the walk to report,
 // page by page.
 func (p *pageFile) warm(ctx context.Context) {
-	p.window.on = true
+	p.ReadAhead = true
 	ctx, cancel := context.WithCancel(ctx)
 	var readers sync.WaitGroup
 	if f, err := os.Open(p.f.Name()); err == nil { // p.f may be closed while a read is in progress
-		for i := range scanReaders {
+		for i := range warmReaders {
 			readers.Go(func() { warmChunks(ctx, f, p.size, i) })
 		}
 		p.stopWarm = func() {
@@ -167,12 +168,12 @@ func (p *pageFile) warm(ctx context.Context) {
 // warmChunks reads one reader's share of the chunks, skipping those already in the page cache.
 func warmChunks(ctx context.Context, f *os.File, size int64, from int) {
 	var buf []byte
-	for off := int64(from) * scanChunk; off < size && ctx.Err() == nil; off += scanReaders * scanChunk {
-		if inPageCache(f, off, min(scanChunk, size-off)) {
+	for off := int64(from) * warmChunk; off < size && ctx.Err() == nil; off += warmReaders * warmChunk {
+		if inPageCache(f, off, min(warmChunk, size-off)) {
 			continue
 		}
 		if buf == nil {
-			buf = make([]byte, scanChunk)
+			buf = make([]byte, warmChunk)
 		}
 		if _, err := f.ReadAt(buf, off); err != nil && !errors.Is(err, io.EOF) {
 			return // warming is best effort
@@ -194,27 +195,4 @@ func inPageCache(f *os.File, off, size int64) bool {
 		}
 	}
 	return true
-}
-
-// walkDuringScan runs a sequential scan of the file and a tree walk concurrently. A failed scan
-// cancels the walk. A failed walk lets the scan finish, so that its checksums are still available.
-func walkDuringScan(ctx context.Context, p *pageFile, f *fileScan, walk func(ctx context.Context) error) (scanErr, walkErr error) {
-	p.window.on = true
-	scanCtx, stopScan := context.WithCancel(ctx)
-	defer stopScan()
-	walkCtx, stopWalk := context.WithCancel(ctx)
-	defer stopWalk()
-	done := make(chan error, 1)
-	go func() {
-		err := f.run(scanCtx)
-		if err != nil {
-			stopWalk()
-		}
-		done <- err
-	}()
-	walkErr = walk(walkCtx)
-	if ctx.Err() != nil {
-		stopScan()
-	}
-	return <-done, walkErr
 }

@@ -22,8 +22,6 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
-	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
@@ -173,16 +171,6 @@ func recoverAs(err *error) {
 	}
 }
 
-// entryKind classifies an entry for the report.
-type entryKind int
-
-const (
-	kindRequest entryKind = iota
-	kindEmpty
-	kindMembership
-	kindV2
-)
-
 // apply applies one entry as server/etcdserver/server.go does (apply and applyEntryNormal). It ignores
 // membership changes, because a restore replaces the members.
 func (r *replayer) apply(ctx context.Context, e *raftpb.Entry) (entryKind, error) {
@@ -210,22 +198,6 @@ func decode(e *raftpb.Entry) decodedEntry {
 	}
 	d.req, d.kind, d.err = unmarshalRequest(e.Data)
 	return d
-}
-
-// unmarshalRequest decodes and classifies a request. It returns a nil request for the v2 API. etcd 3.5
-// and earlier treat anything undecodable as a v2 request (server/etcdserver/server.go,
-// applyEntryNormal). Here isV2 identifies those, and any other decoding failure is an error, because
-// skipping it could silently lose a write.
-func unmarshalRequest(data []byte) (*etcdserverpb.InternalRaftRequest, entryKind, error) {
-	req := &etcdserverpb.InternalRaftRequest{}
-	if isV2(data) {
-		return nil, kindV2, nil
-	}
-	if err := proto.Unmarshal(data, req); err != nil {
-		return nil, kindRequest, i18n.Errorf("the request cannot be decoded: %w", err)
-	}
-	k, err := classify(req)
-	return req, k, err
 }
 
 func (r *replayer) applyDecoded(ctx context.Context, d decodedEntry) (k entryKind, err error) {
@@ -257,23 +229,6 @@ func (r *replayer) applyDecoded(ctx context.Context, d decodedEntry) (k entryKin
 		return d.kind, r.waitCompaction(ctx, result.Physc)
 	}
 	return d.kind, nil
-}
-
-// classify returns the kind of a request. It fails if the request has no operation that the linked
-// etcd packages know, which means that a newer etcd wrote it.
-func classify(req *etcdserverpb.InternalRaftRequest) (entryKind, error) {
-	if req.ClusterMemberAttrSet != nil || req.DowngradeInfoSet != nil || req.DowngradeVersionTest != nil {
-		return kindMembership, nil
-	}
-	known := false
-	req.ProtoReflect().Range(func(f protoreflect.FieldDescriptor, _ protoreflect.Value) bool {
-		known = known || (f.Name() != "header" && f.Name() != "ID")
-		return !known
-	})
-	if known {
-		return kindRequest, nil
-	}
-	return kindRequest, i18n.Errorf("unknown request type: it was written by a newer etcd than this version of Salvor supports")
 }
 
 // close commits the applied entries and closes the db.

@@ -64,7 +64,7 @@ func (w *restorer) readStream(ctx context.Context, m *progressMeter) (_ *liveInd
 	if err != nil {
 		return nil, nil, err
 	}
-	p.window.on = true
+	p.ReadAhead = true
 	synced := make(chan error, 1)
 	go func() { synced <- db.Sync() }() // flush to disk during the walk
 	s, err := buildLiveIndex(ctx, p, 0, false, filepath.Dir(w.stages[0].db()))

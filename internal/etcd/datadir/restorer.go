@@ -262,7 +262,7 @@ func (w *restorer) readFile(ctx context.Context, m *progressMeter) (_ *liveIndex
 		}
 	}()
 	if !w.o.Compact {
-		f.copyBytes = int64(p.meta.end) * int64(p.meta.pageSize)
+		f.copyBytes = p.meta.Bytes()
 		f.copyTo = &durable.WritebackWriter{File: db}
 		if err := w.checkFreeSpace(f.copyBytes); err != nil {
 			return nil, nil, err
@@ -356,7 +356,7 @@ func (w *restorer) writeDB(ctx context.Context, db *os.File, s *liveIndex, m *pr
 			w.result.SameIDs = append(w.result.SameIDs, m.ID)
 		}
 	}
-	own, err := readRewrittenBuckets(ctx, s.p, s.buckets)
+	own, err := readBuckets(ctx, s.p, s.buckets, rewrittenBuckets())
 	if err != nil {
 		return err
 	}

@@ -11,9 +11,6 @@ import (
 	"sync"
 	"syscall"
 
-	"go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/protobuf/proto"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -146,7 +143,7 @@ func buildImage(ctx context.Context, s Source, out string, progress func(done, t
 		return Report{}, err
 	}
 	debug.FreeOSMemory() // release the buffer of a whole WAL segment
-	body := int64(p.meta.end) * int64(p.meta.pageSize)
+	body := p.meta.Bytes()
 	if err := durable.CheckFreeSpace(filepath.Dir(out), 2*body+3*t.bytes+64<<20); err != nil {
 		return Report{}, err
 	}
@@ -180,7 +177,7 @@ func rebuildDB(ctx context.Context, path string, p *pageFile, work string, t wal
 	}
 	defer db.checked.checker.close()
 	if t.log != nil {
-		r.Damage, r.Commit = t.log.damage, t.log.hard.GetCommit()
+		r.Damage, r.Commit = t.log.damage, t.log.Commit()
 	}
 	r.DBIndex, r.LastIndex, r.LastTerm = db.ConsistentIndex, db.ConsistentIndex, db.Term
 	rest := 0
@@ -188,7 +185,7 @@ func rebuildDB(ctx context.Context, path string, p *pageFile, work string, t wal
 		if rest, err = appendTail(ctx, f, p, db, t, r, m); err != nil {
 			return err
 		}
-	} else if err := newPageWriter(ctx, f, p.meta.pageSize, p.meta.end, nil).writeMetas(p.meta.root, p.meta.txid); err != nil {
+	} else if err := WriteMetas(ctx, f, p.meta); err != nil {
 		return err
 	}
 	if rest == t.remaining() {
@@ -202,7 +199,7 @@ func rebuildDB(ctx context.Context, path string, p *pageFile, work string, t wal
 
 // copyVerified copies the db's pages to f while verifying every page and record.
 func copyVerified(ctx context.Context, path string, p *pageFile, f *os.File, t walTail, m *progressMeter) (examinedDB, error) {
-	c := &fileScan{path: path, copyTo: &durable.WritebackWriter{File: f}, copyBytes: int64(p.meta.end) * int64(p.meta.pageSize), onProgress: m.addInt}
+	c := &fileScan{path: path, copyTo: &durable.WritebackWriter{File: f}, copyBytes: p.meta.Bytes(), onProgress: m.addInt}
 	var db examinedDB
 	feedErr, err := walkDuringScan(ctx, p, c, func(ctx context.Context) (err error) {
 		db, err = requireIntact(ctx, p, path, checkOptions{index: t.remaining() > 0, bound: t.revoked, dir: filepath.Dir(f.Name())})
@@ -222,7 +219,7 @@ func appendTail(ctx context.Context, f *os.File, p *pageFile, db examinedDB, t w
 		return 0, err
 	}
 	if a == nil {
-		return 0, newPageWriter(ctx, f, p.meta.pageSize, p.meta.end, nil).writeMetas(p.meta.root, p.meta.txid)
+		return 0, WriteMetas(ctx, f, p.meta)
 	}
 	if err := a.applyAll(ctx, t, r, m); err != nil {
 		return 0, err
@@ -259,11 +256,9 @@ func requireIntact(ctx context.Context, p *pageFile, path string, o checkOptions
 	return db, nil
 }
 
-// walTail is the part of a WAL that a db has not applied: the entries of run, starting at index next.
+// walTail is the part of a WAL that a db has not applied.
 type walTail struct {
-	log   *walLog
-	run   entryRun
-	next  uint64
+	logTail
 	bytes int64
 	// revoked is the set of leases that the entries revoke.
 	revoked map[int64]bool
@@ -273,14 +268,6 @@ type walTail struct {
 
 // reached reports whether the replay must stop at this revision.
 func (t walTail) reached(revision int64) bool { return t.until > 0 && revision >= t.until }
-
-// remaining returns the number of entries.
-func (t walTail) remaining() int {
-	if t.log == nil || t.next == 0 || t.next > t.run.last() {
-		return 0
-	}
-	return int(t.run.last() - t.next + 1)
-}
 
 // tailOf returns the WAL entries after the db's applied index.
 func tailOf(ctx context.Context, s Source, p *pageFile) (walTail, error) {
@@ -295,61 +282,21 @@ func tailOf(ctx context.Context, s Source, p *pageFile) (walTail, error) {
 	if err != nil {
 		return walTail{}, i18n.Errorf("read the WAL: %w", err)
 	}
-	t := walTail{log: l, until: s.Until}
-	applied := db.ConsistentIndex
-	r, ok := l.runFrom(applied)
+	rest, ok := l.After(db.ConsistentIndex)
+	t := walTail{logTail: rest, until: s.Until}
 	if !ok {
-		return t, gapError(l, applied)
+		return t, l.GapError(db.ConsistentIndex)
 	}
 	_, own, idErr := l.ids()
 	mismatch := l.checkAgainstDB(&db, cluster.From(own, idErr))
 	if len(mismatch) == 0 {
-		mismatch = l.checkCopiedSnapshot(ctx, s.DB, db)
+		mismatch = checkCopiedSnapshot(ctx, l, s.DB, db)
 	}
 	if len(mismatch) > 0 && mismatch[0].Kind == cluster.DamageOtherLog && !s.Served {
 		return t, i18n.Errorf("the WAL belongs to another history: %s", mismatch[0].WhatText)
 	}
-	t.run, t.next, t.revoked = r, applied+1, map[int64]bool{}
-	reader := tailReader{log: l, segment: -1}
-	defer reader.close()
-	var buf []byte
-	for i := t.next; i <= r.last(); i++ {
-		e := r.at(i)
-		t.bytes += int64(e.size)
-		if !e.revokes {
-			continue
-		}
-		b := reader.read(&entryRun{base: i - 1, chunks: [][]entryLocation{{{e.off, e.size}}}, marks: []entryMark{{from: i, term: e.term, segment: e.segment}}}, i, buf)
-		if b.err != nil {
-			return t, b.err
-		}
-		buf = b.buf
-		if id := revokedLease(b.list[0].data); id != 0 {
-			t.revoked[id] = true
-		}
-	}
-	return t, nil
-}
-
-// revokedLease returns the lease that a request revokes, or 0.
-func revokedLease(data []byte) int64 {
-	req := &etcdserverpb.InternalRaftRequest{}
-	if proto.Unmarshal(data, req) != nil || req.LeaseRevoke == nil {
-		return 0
-	}
-	return req.LeaseRevoke.ID
-}
-
-// gapError explains why the WAL does not continue from the db's applied index. It returns nil if
-// the WAL simply ends before that index and has nothing to add.
-func gapError(l *walLog, applied uint64) error {
-	for _, r := range l.runs {
-		if r.base > applied {
-			return i18n.Errorf("the db has applied entry %d, but the WAL resumes only after entry %d: entries %d to %d are missing; use the db of a member that is further ahead, or a longer WAL",
-				applied, r.base, applied+1, r.base)
-		}
-	}
-	return nil
+	t.bytes, t.revoked, err = t.Survey()
+	return t, err
 }
 
 // replay applies the tail to the work file with etcd's own applier.
@@ -400,7 +347,7 @@ func rewriteMetas(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	return newPageWriter(ctx, f, meta.pageSize, meta.end, nil).writeMetas(meta.root, meta.txid)
+	return WriteMetas(ctx, f, meta)
 }
 
 // count adds an applied entry to the report.

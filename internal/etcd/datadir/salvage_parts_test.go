@@ -8,20 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/protobuf/proto"
 )
-
-func TestGapErrorNamesMissingEntries(t *testing.T) {
-	l := &walLog{runs: []entryRun{{base: 10}}}
-	if err := gapError(l, 7); err == nil || !strings.Contains(err.Error(), "entries 8 to 10 ") {
-		t.Errorf("applied index 7: got %v, want entries 8 to 10 reported missing", err)
-	}
-	if err := gapError(l, 10); err != nil {
-		t.Errorf("applied index 10: got %v, want no error", err)
-	}
-}
 
 func TestAppliedEntriesAreCountedByKind(t *testing.T) {
 	r := Report{Commit: 2}
@@ -68,23 +55,12 @@ func TestSalvageProgressTotal(t *testing.T) {
 	if err := rest.each(t.Context(), func(ref entryRef, _ rawEntry) error { entries += int64(ref.size); return nil }); err != nil {
 		t.Fatal(err)
 	}
-	if read, written := p.size+entries, int64(p.meta.end)*int64(p.meta.pageSize)+entries; announced != read+written {
+	if read, written := p.size+entries, p.meta.Bytes()+entries; announced != read+written {
 		t.Errorf("got a total of %d bytes, want %d read plus %d written", announced, read, written)
 	}
 	for next, want := range map[uint64]int{0: 0, r.LastIndex: 1, r.LastIndex + 5: 0} {
 		if rest.next = next; rest.remaining() != want {
 			t.Errorf("from entry %d of %d: got %d remaining, want %d", next, r.LastIndex, rest.remaining(), want)
-		}
-	}
-}
-
-func TestRevokedLease(t *testing.T) {
-	for want, request := range map[int64]*etcdserverpb.InternalRaftRequest{
-		7: {LeaseRevoke: &etcdserverpb.LeaseRevokeRequest{ID: 7}},
-		0: {LeaseGrant: &etcdserverpb.LeaseGrantRequest{ID: 7}},
-	} {
-		if b, err := proto.Marshal(request); err != nil || revokedLease(b) != want {
-			t.Errorf("revokedLease(%v) = %d, %v; want %d", request, revokedLease(b), err, want)
 		}
 	}
 }

@@ -21,17 +21,23 @@ type spillTable[V any] struct {
 	}
 	end int64
 	buf []byte
-	// err records a failed read, which otherwise looks like a missing key. Callers must check it.
+	// err records a failed read or write.
 	err error
 }
 
-// newSpillTable creates a spillTable for values of size bytes, encoded by put and decoded by get.
-func newSpillTable[V any](dir string, size int, put func(b []byte, v V), get func(b []byte) V) (*spillTable[V], error) {
+// valueCodec stores the values of a table on disk, in Size bytes each.
+type valueCodec[V any] struct {
+	Size int
+	Put  func(b []byte, v V)
+	Get  func(b []byte) V
+}
+
+func newSpillTable[V any](dir string, c valueCodec[V]) (*spillTable[V], error) {
 	f, err := unlinkedTempFile(dir)
 	if err != nil {
 		return nil, err
 	}
-	return &spillTable[V]{f: f, size: 16 + size, put: put, get: get}, nil
+	return &spillTable[V]{f: f, size: 16 + c.Size, put: c.Put, get: c.Get}, nil
 }
 
 // store writes a shard to the file.
@@ -117,5 +123,3 @@ func (s *spillTable[V]) lookup(id keyID) (v V, known bool) {
 	}
 	return v, false
 }
-
-func (s *spillTable[V]) close() { _ = s.f.Close() }

@@ -156,7 +156,7 @@ func (c *levelChecker) checkStartValues(ctx context.Context, p *pageFile, all ma
 	if c.o.ForRestore {
 		return nil, i18n.Text{}, nil
 	}
-	own, err := readRewrittenBuckets(ctx, p, all)
+	own, err := readBuckets(ctx, p, all, rewrittenBuckets())
 	if err != nil {
 		return nil, i18n.Text{}, err
 	}

@@ -36,13 +36,12 @@ func StatusOf(ctx context.Context, dbPath string) (Status, error) {
 		return Status{}, i18n.Errorf("read status of %s: %w", dbPath, err)
 	}
 	defer p.close()
-	if wrong := metaHeaders(p.f, p.meta.pageSize); len(wrong) > 0 {
+	if wrong := p.MetaHeaderDefects(); len(wrong) > 0 {
 		return Status{}, i18n.Errorf("read status of %s: damaged %w", dbPath, wrong[0])
 	}
-	p.seen = make([]uint64, p.meta.end/64+1) // to detect pages that are used twice
-	p.seen[0] |= 3
+	p.TrackPages()
 	free := p.freeList()
-	s := Status{TotalSize: int64(p.meta.end) * int64(p.meta.pageSize)}
+	s := Status{TotalSize: p.meta.Bytes()}
 	if v, err := semver.NewVersion(db.StorageVersion); err == nil {
 		s.Version = v.String()
 	}
@@ -62,12 +61,12 @@ func (s *Status) read(ctx context.Context, p *pageFile) error {
 	}
 	live := newLiveIndex(p, 0, "")
 	defer live.close()
-	note := live.visitor(true)
+	note, table := live.visitor(true), crc32.MakeTable(crc32.Castagnoli)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		s.Hash = crc32.Update(s.Hash, castagnoli, []byte(name))
+		s.Hash = crc32.Update(s.Hash, table, []byte(name))
 		err := p.each(ctx, all[name], func(at location, key, value []byte) error {
-			s.Hash = crc32.Update(s.Hash, castagnoli, key)
-			s.Hash = crc32.Update(s.Hash, castagnoli, value)
+			s.Hash = crc32.Update(s.Hash, table, key)
+			s.Hash = crc32.Update(s.Hash, table, value)
 			if name != string(schema.Key.Name()) {
 				return nil
 			}

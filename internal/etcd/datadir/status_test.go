@@ -104,6 +104,12 @@ func treeDB(t *testing.T) []byte {
 	return b
 }
 
+// The parts of bbolt's format that tests damage.
+const (
+	rawHeaderSize, rawElementSize = 16, 16
+	rawLeaf, rawMeta, rawFreelist = 0x02, 0x04, 0x10
+)
+
 // eachWrongField calls each with copies of a db in which one page field has a wrong value. The
 // values are small enough that etcdutl's error reports do not exhaust memory.
 func eachWrongField(b []byte, meta boltMeta, each func(name string, b []byte)) {
@@ -125,7 +131,7 @@ func eachWrongField(b []byte, meta boltMeta, each func(name string, b []byte)) {
 				ne.PutUint16(c[at:], uint16(f(uint64(ne.Uint16(c[at:])))))
 			}
 			if at < 2*meta.pageSize { // keep the meta page's checksum valid
-				m := c[at/meta.pageSize*meta.pageSize+pageHeaderSize:]
+				m := c[at/meta.pageSize*meta.pageSize+rawHeaderSize:]
 				h := fnv.New64a()
 				h.Write(m[:56])
 				ne.PutUint64(m[56:], h.Sum64())
@@ -138,7 +144,7 @@ func eachWrongField(b []byte, meta boltMeta, each func(name string, b []byte)) {
 	met := map[uint16]int{}
 	for n := range int(meta.end) {
 		page := n * meta.pageSize
-		id, flags, count, _ := pageHeader(b[page:])
+		id, flags, count := ne.Uint64(b[page:]), ne.Uint16(b[page+8:]), int(ne.Uint16(b[page+10:]))
 		if met[flags]++; id != uint64(n) || met[flags] > 2 {
 			continue // an overflow page, an unused page, or enough of this type already
 		}
@@ -149,17 +155,17 @@ func eachWrongField(b []byte, meta boltMeta, each func(name string, b []byte)) {
 			change(fmt.Sprintf("page %d (type %d): %s", n, flags, f.name), page+f.at, f.width)
 		}
 		switch flags {
-		case metaPage:
+		case rawMeta:
 			for at := 16; at < 56; at += 8 { // root, sequence, free list, end, transaction
-				change(fmt.Sprintf("meta %d: field at %d", n, at), page+pageHeaderSize+at, 8)
+				change(fmt.Sprintf("meta %d: field at %d", n, at), page+rawHeaderSize+at, 8)
 			}
 			continue
-		case freelistPage:
+		case rawFreelist:
 			continue // see TestFreeList
 		}
 		for _, i := range []int{count - 1} {
-			for at := 0; at < elementSize && count > 0; at += 4 {
-				change(fmt.Sprintf("page %d (type %d): element %d of %d: field at %d", n, flags, i, count, at), page+pageHeaderSize+i*elementSize+at, 4)
+			for at := 0; at < rawElementSize && count > 0; at += 4 {
+				change(fmt.Sprintf("page %d (type %d): element %d of %d: field at %d", n, flags, i, count, at), page+rawHeaderSize+i*rawElementSize+at, 4)
 			}
 		}
 	}

@@ -9,9 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	bolt "go.etcd.io/bbolt"
-	"go.etcd.io/etcd/api/v3/mvccpb"
-	"google.golang.org/protobuf/proto"
+	"go.etcd.io/bbolt"
 )
 
 // TestTreeWriter writes trees of many shapes, and has bbolt read, check and modify them.
@@ -34,31 +32,31 @@ func oneTree(t *testing.T, pageSize, n, size int) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	w := newPageWriter(context.Background(), f, pageSize, 2, nil)
-	tree := newTreeWriter(w)
+	w := NewWriter(context.Background(), f, pageSize, nil)
+	tree := w.NewTree("key")
 	random, sum := rand.New(rand.NewPCG(1, uint64(n))), 0
 	key := func(i int) []byte { return binary.BigEndian.AppendUint64(nil, uint64(i)) }
 	for i := range n {
 		value := make([]byte, random.IntN(size+1))
 		sum += len(value)
-		if err := tree.add(0, key(i), value); err != nil {
+		if err := tree.Add(key(i), value); err != nil {
 			t.Fatal(err)
 		}
 	}
-	root, err := tree.finish()
+	err = tree.Finish()
 	if err == nil {
-		err = finishDB(w, map[string][]byte{"key": bucketRef(root, 0)}, nil, 1)
+		err = w.Commit(1)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := bolt.Open(path, 0o600, nil)
+	db, err := bbolt.Open(path, 0o600, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer db.Close()
 	count, total := 0, 0
-	look := func(tx *bolt.Tx) error {
+	look := func(tx *bbolt.Tx) error {
 		for err := range tx.Check() {
 			t.Error(err)
 		}
@@ -71,7 +69,7 @@ func oneTree(t *testing.T, pageSize, n, size int) {
 	if err := db.View(look); err != nil || count != n || total != sum {
 		t.Fatalf("%d records of %d bytes, want %d of %d: %v", count, total, n, sum, err)
 	}
-	err = db.Update(func(tx *bolt.Tx) error {
+	err = db.Update(func(tx *bbolt.Tx) error {
 		b := tx.Bucket([]byte("key"))
 		for i := 0; i < n; i += 3 {
 			if err := b.Delete(key(i)); err != nil {
@@ -86,53 +84,4 @@ func oneTree(t *testing.T, pageSize, n, size int) {
 	if want := n - (n+2)/3 + 1; err != nil || count != want {
 		t.Errorf("after a change %d records, want %d: %v", count, want, err)
 	}
-}
-
-// TestKeyTable compares a keyTable with a map.
-func TestKeyTable(t *testing.T) {
-	table, want := newKeyTable[int](), map[string]int{}
-	random := rand.New(rand.NewPCG(2, 2))
-	for i := range 200_000 {
-		key := fmt.Sprint(random.IntN(60_000))
-		v, known := table.at([]byte(key))
-		if was, ok := want[key]; known != ok || *v != was {
-			t.Fatalf("%s: %d %v, want %d %v", key, *v, known, was, ok)
-		}
-		*v, want[key] = i, i
-	}
-	n := 0
-	for i := range table.shards {
-		table.shards[i].each(func(keyID, int) { n++ })
-	}
-	if n != len(want) {
-		t.Errorf("%d keys, want %d", n, len(want))
-	}
-}
-
-// FuzzRecord compares parseRecord with proto.Unmarshal.
-func FuzzRecord(f *testing.F) {
-	kv := &mvccpb.KeyValue{Key: []byte("k"), Value: []byte("v"), CreateRevision: 1, ModRevision: 2, Version: 2, Lease: 7}
-	seed, err := proto.Marshal(kv)
-	if err != nil {
-		f.Fatal(err)
-	}
-	f.Add(seed)
-	f.Add([]byte{})
-	f.Add(append(seed, 0x3a, 1, 0))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		var want mvccpb.KeyValue
-		wantErr := proto.Unmarshal(b, &want)
-		got, err := parseRecord(b)
-		if (err == nil) != (wantErr == nil) {
-			t.Fatalf("%v, want %v", err, wantErr)
-		}
-		if err != nil {
-			return
-		}
-		if string(got.key) != string(want.Key) || string(got.value) != string(want.Value) || got.create != want.CreateRevision ||
-			got.mod != want.ModRevision || got.version != want.Version || got.lease != want.Lease ||
-			got.unknown != (len(want.ProtoReflect().GetUnknown()) > 0) {
-			t.Fatalf("%+v, want %v", got, &want)
-		}
-	})
 }

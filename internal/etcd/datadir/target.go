@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
-	"maps"
 	"slices"
 
 	"github.com/coreos/go-semver/semver"
@@ -61,15 +60,6 @@ func (t Target) check() error {
 
 // smallBucket is the contents of a bucket that fits in memory.
 type smallBucket map[string][]byte
-
-// pairs returns the bucket's records in key order.
-func (b smallBucket) pairs() []pair {
-	list := make([]pair, 0, len(b))
-	for _, k := range slices.Sorted(maps.Keys(b)) {
-		list = append(list, pair{[]byte(k), b[k]})
-	}
-	return list
-}
 
 // rewrittenBuckets returns the names of the buckets that a restore rewrites. All others, such as
 // leases, users and roles, are copied unchanged.

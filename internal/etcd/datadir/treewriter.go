@@ -9,8 +9,10 @@ const maxLeafPages = 16
 // treeWriter bulk-loads one bucket's B+tree from records in key order. It fills pages completely and
 // writes each as soon as it is full, so it holds only one open page per level.
 type treeWriter struct {
-	w    *pageWriter
-	leaf openLeaf
+	w        *pageWriter
+	name     string
+	sequence uint64 // the bucket's sequence number
+	leaf     openLeaf
 	// levels are the branches above the leaves, lowest first.
 	levels []*openBranch
 }
@@ -34,27 +36,50 @@ type openBranch struct {
 	written  bool // a page of this level has already been written
 }
 
-func newTreeWriter(w *pageWriter) *treeWriter { return &treeWriter{w: w} }
+// NewTree starts a tree that replaces the named bucket when it is finished.
+func (w *pageWriter) NewTree(name string) *treeWriter { return &treeWriter{w: w, name: name} }
 
-// add appends a record.
-func (t *treeWriter) add(flags uint32, key, value []byte) error {
-	if err := t.begin(flags, len(key), len(value)); err != nil {
+// Add appends a record.
+func (t *treeWriter) Add(key, value []byte) error { return t.add(0, key, value) }
+
+// AddFunc is like Add, but avoids a copy: appendValue appends the value, which must have size bytes.
+func (t *treeWriter) AddFunc(key []byte, size int, appendValue func([]byte) []byte) error {
+	if err := t.makeRoom(len(key) + size); err != nil {
 		return err
 	}
-	t.leaf.data = append(append(t.leaf.data, key...), value...)
+	t.leaf.elements = append(t.leaf.elements, leafElement{0, len(key), size})
+	t.leaf.data = appendValue(append(t.leaf.data, key...))
 	return nil
 }
 
-// begin adds an element for a record with the given key and value lengths. The caller must then append
-// the key and the value to leaf.data.
-func (t *treeWriter) begin(flags uint32, key, value int) error {
-	if t.leaf.full(t.w.pageSize, elementSize+key+value) {
-		if err := t.closeLeaf(); err != nil {
-			return err
-		}
+// Finish writes the remaining pages and adds the bucket to the db.
+func (t *treeWriter) Finish() error {
+	root, err := t.finish()
+	if err == nil {
+		t.w.buckets[t.name] = bucketRef(root, t.sequence)
 	}
-	t.leaf.elements = append(t.leaf.elements, leafElement{flags, key, value})
+	return err
+}
+
+func (t *treeWriter) add(flags uint32, key, value []byte) error {
+	if err := t.makeRoom(len(key) + len(value)); err != nil {
+		return err
+	}
+	t.leaf.add(flags, key, value)
 	return nil
+}
+
+// makeRoom starts a new leaf if a record of size bytes should not be added to the open one.
+func (t *treeWriter) makeRoom(size int) error {
+	if t.leaf.full(t.w.pageSize, elementSize+size) {
+		return t.closeLeaf()
+	}
+	return nil
+}
+
+func (l *openLeaf) add(flags uint32, key, value []byte) {
+	l.elements = append(l.elements, leafElement{flags, len(key), len(value)})
+	l.data = append(append(l.data, key...), value...)
 }
 
 func (l *openLeaf) size() int { return pageHeaderSize + len(l.elements)*elementSize + len(l.data) }
@@ -165,36 +190,6 @@ func (t *treeWriter) finish() (uint64, error) {
 			}
 		}
 	}
-}
-
-// pair is a record of a small bucket.
-type pair struct{ key, value []byte }
-
-// writeSmallBucket writes a bucket from pairs in key order and returns its root entry. Like bbolt, it
-// stores a small enough bucket inline in that entry (bucket.go, inlineable).
-func writeSmallBucket(w *pageWriter, pairs []pair) ([]byte, error) {
-	var l openLeaf
-	for _, p := range pairs {
-		l.elements = append(l.elements, leafElement{0, len(p.key), len(p.value)})
-		l.data = append(append(l.data, p.key...), p.value...)
-	}
-	if l.size() <= w.pageSize/4 {
-		b := make([]byte, bucketHeader+l.size())
-		putPageHeader(b[bucketHeader:], 0, leafPage, len(pairs), 0)
-		l.put(b[bucketHeader:])
-		return b, nil
-	}
-	t := newTreeWriter(w)
-	for _, p := range pairs {
-		if err := t.add(0, p.key, p.value); err != nil {
-			return nil, err
-		}
-	}
-	root, err := t.finish()
-	if err != nil {
-		return nil, err
-	}
-	return bucketRef(root, 0), nil
 }
 
 // bucketRef returns the root entry of a bucket that has its own tree.

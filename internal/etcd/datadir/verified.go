@@ -106,7 +106,7 @@ func (l *Verified) read(ctx context.Context, each func(key, value []byte)) error
 	if p.inUse {
 		return ErrInUse
 	}
-	p.window.on = true // the file was just written, so it is in the page cache
+	p.ReadAhead = true // the file was just written, so it is in the page cache
 	live := newLiveIndex(p, 0, "")
 	defer live.close()
 	db, damage, err := examine(ctx, p, l.Path, checkOptions{also: live.visitor(false)})

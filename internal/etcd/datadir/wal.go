@@ -4,37 +4,20 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/server/v3/storage/wal"
+	etcdwal "go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
-	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
-
-// runFrom returns the run that continues from an applied index: one that contains the next entry,
-// or ends exactly at that index. Later runs take precedence, because later writes supersede earlier
-// ones.
-func (l *walLog) runFrom(applied uint64) (entryRun, bool) {
-	for _, r := range slices.Backward(l.runs) {
-		if r.count() > 0 && r.base <= applied && applied <= r.last() {
-			return r, true
-		}
-	}
-	return entryRun{}, false
-}
 
 // walLog is the result of reading a WAL frame by frame.
 type walLog struct {
@@ -91,61 +74,9 @@ func readWAL(ctx context.Context, dir string, live bool) (*walLog, error) {
 	return l, nil
 }
 
-// segmentName is the name of a WAL file: sequence number and first index.
-type segmentName struct {
-	name       string
-	seq, index uint64
-}
-
-// segmentNames lists the WAL files in dir in order. It ignores other files, including the *.tmp
-// files that etcd preallocates (server/storage/wal/util.go).
-func segmentNames(dir string) ([]segmentName, error) {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, err
-	}
-	var names []segmentName
-	for _, e := range entries {
-		n := segmentName{name: e.Name()}
-		if filepath.Ext(n.name) != ".wal" {
-			continue
-		}
-		if _, err := fmt.Sscanf(n.name, "%016x-%016x.wal", &n.seq, &n.index); err == nil {
-			names = append(names, n)
-		}
-	}
-	return names, nil
-}
-
-// withMissingWALHint appends to problem where the missing WAL directory dir may have gone: it is a
-// dangling symbolic link, or a sibling directory with a similar name contains a WAL. Directories
-// that Salvor moved aside are not mentioned, because they belong to a case.
-func withMissingWALHint(problem i18n.Text, dir string) i18n.Text {
-	if to, err := os.Readlink(dir); err == nil {
-		if _, err := os.Stat(dir); err != nil {
-			return i18n.Textf("%s; %s is a symbolic link to %s, whose disk is probably not mounted", problem, dir, to)
-		}
-	}
-	entries, _ := os.ReadDir(filepath.Dir(dir)) // the hint is best effort
-	var found []string
-	for _, e := range entries {
-		if !strings.Contains(e.Name(), filepath.Base(dir)) || strings.Contains(e.Name(), ".salvor") || e.Name() == filepath.Base(dir)+".tmp" {
-			continue
-		}
-		path := filepath.Join(filepath.Dir(dir), e.Name())
-		if names, err := segmentNames(path); err == nil && len(names) > 0 {
-			found = append(found, path)
-		}
-	}
-	if len(found) == 0 {
-		return problem
-	}
-	return i18n.Textf("%s; found a WAL in %s", problem, strings.Join(found, ", "))
-}
-
 // addDamage records damage. Anything but a torn tail means that the WAL is no longer intact.
 func (l *walLog) addDamage(kind cluster.DamageKind, file string, off int64, what i18n.Text) {
-	l.damage = append(l.damage, newDamage(kind, file, off, what))
+	l.damage = append(l.damage, cluster.NewDamage(kind, file, off, what))
 	if kind != cluster.DamageTornTail {
 		l.intact = false
 	}
@@ -206,7 +137,7 @@ func (l *walLog) readSegment(n segmentName, last, live bool, c *crcChain) {
 					continue
 				}
 			} else {
-				err = i18n.Errorf("%w: the record's stored checksum is %x", wal.ErrCRCMismatch, f.crc)
+				err = i18n.Errorf("%w: the record's stored checksum is %x", etcdwal.ErrCRCMismatch, f.crc)
 			}
 		}
 		resumeAt, ok := l.handleBadFrame(path, buf, f, err, last, live, c)
@@ -256,12 +187,12 @@ func (l *walLog) handleBadFrame(path string, buf []byte, f frame, err error, las
 // addRecord processes one record that has passed its checksum.
 func (l *walLog) addRecord(f frame) error {
 	switch f.kind {
-	case wal.MetadataType:
+	case etcdwal.MetadataType:
 		if l.metadata != nil && !bytes.Equal(l.metadata, f.data) {
-			return wal.ErrMetadataConflict
+			return etcdwal.ErrMetadataConflict
 		}
 		l.metadata = bytes.Clone(f.data)
-	case wal.StateType:
+	case etcdwal.StateType:
 		var s raftpb.HardState
 		if err := proto.Unmarshal(f.data, &s); err != nil {
 			return errRecord
@@ -271,13 +202,13 @@ func (l *walLog) addRecord(f frame) error {
 		if l.beforeSnapshot != nil && l.hard.GetCommit() >= l.runs[len(l.runs)-1].base {
 			l.beforeSnapshot = nil
 		}
-	case wal.SnapshotType:
+	case etcdwal.SnapshotType:
 		var s walpb.Snapshot
 		if err := proto.Unmarshal(f.data, &s); err != nil {
 			return errRecord
 		}
 		l.addSnapshot(&s)
-	case wal.EntryType:
+	case etcdwal.EntryType:
 		return l.addEntry(f)
 	}
 	return nil
@@ -304,16 +235,6 @@ func (l *walLog) undoUncommittedSnapshot() {
 	if l.beforeSnapshot != nil {
 		l.runs[len(l.runs)-1], l.beforeSnapshot = *l.beforeSnapshot, nil
 	}
-}
-
-// snapshot returns the index of the last committed snapshot record, which etcd would start from, or 0.
-func (l *walLog) snapshot() uint64 {
-	for _, index := range slices.Backward(l.snapshots) {
-		if index <= l.hard.GetCommit() {
-			return index
-		}
-	}
-	return 0
 }
 
 // addEntry adds an entry to the current run. If the run already has that index, a new leader
@@ -366,71 +287,4 @@ func (l *walLog) addEntry(f frame) error {
 		l.joined = append(slices.DeleteFunc(l.joined, func(old memberJoin) bool { return old.index >= c.index }), memberJoin{c.index, c.id, bytes.Clone(c.context)})
 	}
 	return nil
-}
-
-// ids returns the cluster and member IDs from the metadata record.
-func (l *walLog) ids() (clusterID, memberID cluster.ID, err error) {
-	if l.metadata == nil {
-		return 0, 0, i18n.Errorf("the WAL has no readable metadata record")
-	}
-	var m etcdserverpb.Metadata
-	if err := proto.Unmarshal(l.metadata, &m); err != nil {
-		return 0, 0, i18n.Errorf("the WAL's metadata record cannot be decoded: %w", err)
-	}
-	return cluster.ID(m.GetClusterID()), cluster.ID(m.GetNodeID()), nil
-}
-
-// readInto reads a whole file into a reusable buffer.
-func readInto(path string, buf *[]byte) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return nil, err
-	}
-	fresh := false
-	if info.Size() > int64(cap(*buf)) {
-		*buf, fresh = make([]byte, info.Size()), true
-	}
-	written := writtenLength(f, info.Size())
-	n, err := f.ReadAt((*buf)[:written], 0)
-	if errors.Is(err, io.EOF) {
-		return (*buf)[:n], nil // the file shrank in the meantime
-	}
-	if !fresh {
-		clear((*buf)[written:info.Size()])
-	}
-	return (*buf)[:info.Size()], err
-}
-
-// writtenLength returns where the preallocated space at the end of a file begins, or its
-// size if the file system cannot tell.
-func writtenLength(f *os.File, size int64) int64 {
-	hole, err := f.Seek(0, unix.SEEK_HOLE)
-	if err != nil || hole >= size {
-		return size
-	}
-	if _, err := f.Seek(hole, unix.SEEK_DATA); !errors.Is(err, unix.ENXIO) {
-		return size
-	}
-	return hole
-}
-
-// entry parses the entry that ref locates in buf. The entry's data points into buf.
-func (l *walLog) entry(buf []byte, ref entryRef) (rawEntry, error) {
-	f, err := parseFrame(buf, int64(ref.off))
-	if err != nil {
-		return rawEntry{}, err
-	}
-	e, index, term, err := wireEntry(f.data)
-	if err != nil {
-		return rawEntry{}, err
-	}
-	if index != ref.index || term != ref.term {
-		return rawEntry{}, i18n.Errorf("entry %d changed while the WAL was being read", ref.index)
-	}
-	return e, nil
 }

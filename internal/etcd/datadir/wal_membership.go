@@ -80,7 +80,7 @@ func (l *walLog) checkAgainstDB(db *cluster.DB, own cluster.Known[cluster.ID]) [
 		slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == own.Value }) ||
 		slices.ContainsFunc(l.joined, func(c memberJoin) bool { return c.id == own.Value && c.index > applied })
 	mismatch := func(kind cluster.DamageKind, what i18n.Text) []cluster.Damage {
-		return []cluster.Damage{newDamage(kind, l.dir, -1, what)}
+		return []cluster.Damage{cluster.NewDamage(kind, l.dir, -1, what)}
 	}
 	began := l.restoredAt()
 	if began > 0 && applied <= began && first.last() == began {
@@ -144,3 +144,26 @@ func (l *walLog) revisionsUpTo(index uint64) int64 {
 	}
 	return n
 }
+
+// startsAtBootstrap reports whether the WAL has every entry since the cluster was bootstrapped
+// with an empty keyspace.
+//
+// A restore also writes a WAL that starts at entry 1 (etcdutl/snapshot/v3_snapshot.go,
+// saveWALAndSnap), but puts a snapshot record right after the entries that add the members. Only
+// those entries are in term 1, because the first election starts term 2, and etcd never takes a
+// snapshot before an election. So a snapshot record in term 1 means a restore.
+func (l *walLog) startsAtBootstrap() bool {
+	r, ok := l.runFrom(0)
+	if !ok || r.at(r.last()).term <= firstTerm {
+		return false
+	}
+	for _, index := range l.snapshots {
+		if term, ok := r.term(index); ok && term <= firstTerm {
+			return false
+		}
+	}
+	return true
+}
+
+// firstTerm is the term of the entries that add the members at bootstrap or after a restore.
+const firstTerm = uint64(1)

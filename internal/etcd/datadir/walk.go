@@ -59,6 +59,15 @@ func (p *pageFile) each(ctx context.Context, b bucket, visit visitor) error {
 	return p.eachFrom(ctx, b, nil, visit)
 }
 
+// ReadAll reads a small bucket into memory. After an error, it returns the elements read so far.
+func (p *pageFile) ReadAll(ctx context.Context, b bucket) (map[string][]byte, error) {
+	m := map[string][]byte{}
+	return m, p.each(ctx, b, func(_ location, key, value []byte) error {
+		m[string(key)] = append([]byte(nil), value...)
+		return nil
+	})
+}
+
 // eachFrom visits the elements of b starting at the leaf that contains from, so it may also visit some
 // earlier keys.
 func (p *pageFile) eachFrom(ctx context.Context, b bucket, from []byte, visit visitor) error {
@@ -86,6 +95,15 @@ func (p *pageFile) at(b bucket, at location) (key, value []byte, err error) {
 	return key, value, nil
 }
 
+// ReadLeaf reads a leaf of b into *buf, which it grows if necessary. The page stays valid during later reads.
+func (p *pageFile) ReadLeaf(b bucket, number uint64, buf *[]byte) (page, error) {
+	p.bufs[0] = *buf
+	pg, err := p.inlineOr(b, number, 0)
+	*buf, p.bufs[0] = p.bufs[0], nil
+	return pg, err
+}
+
+// inlineOr returns the inline page of b if it has one, and otherwise the page with the given number.
 func (p *pageFile) inlineOr(b bucket, number uint64, depth int) (page, error) {
 	if b.root == 0 {
 		return p.inline(b)
@@ -165,12 +183,8 @@ func (w *treeWalk) page(number uint64, depth int, low, high []byte) error {
 		return w.leaf(pg, low, high)
 	}
 	for i := range pg.count {
-		key, child, ok := pg.branch(i)
-		next := high
-		if ok && i+1 < pg.count {
-			next, _, ok = pg.branch(i + 1)
-		}
-		if !ok || !between(key, low, next) {
+		child, key, next, ok := pg.Child(i, low, high)
+		if !ok {
 			err := newDefect(w.p.offset(location{page: number}), "page %d: branch key %d is out of order or out of bounds", number, i)
 			if err := w.fail(err); err != nil {
 				return err

@@ -2,7 +2,7 @@ package datadir
 
 import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/server/v3/storage/wal"
+	etcdwal "go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -12,7 +12,7 @@ import (
 
 // WALWriter writes committed entries to a temporary WAL for Salvage to replay on a db. It never syncs,
 // because only the resulting image must be durable.
-type WALWriter struct{ w *wal.WAL }
+type WALWriter struct{ w *etcdwal.WAL }
 
 // CreateWAL creates a WAL for db in dir, which must not exist.
 func CreateWAL(dir string, db cluster.DB) (l *WALWriter, err error) {
@@ -25,7 +25,7 @@ func CreateWAL(dir string, db cluster.DB) (l *WALWriter, err error) {
 	if err != nil {
 		return nil, err
 	}
-	w, err := wal.Create(panicLogger(), dir, metadata)
+	w, err := etcdwal.Create(panicLogger(), dir, metadata)
 	if err != nil {
 		return nil, i18n.Errorf("create a WAL in %s: %w", dir, err)
 	}
@@ -41,7 +41,7 @@ func (l *WALWriter) Append(entries []Entry) (err error) {
 	}
 	all := make([]*raftpb.Entry, len(entries))
 	for i, e := range entries {
-		all[i] = rawEntry{raftpb.EntryType(e.Type), e.Data}.entry(entryRef{index: e.Index, term: e.Term})
+		all[i] = &raftpb.Entry{Type: raftpb.EntryType(e.Type).Enum(), Term: &e.Term, Index: &e.Index, Data: e.Data}
 	}
 	last := entries[len(entries)-1]
 	return l.w.Save(&raftpb.HardState{Term: &last.Term, Commit: &last.Index}, all)
