@@ -231,7 +231,7 @@ linters:
       - path: ^internal/workflow/objects/objectstest/
         linters: [gochecknoglobals]
         text: ^definition is a global variable # a CRD as JSON
-      - path: ^internal/etcd/datadir/frame\.go$
+      - path: ^internal/etcd/datadir/internal/wal/frame\.go$
         linters: [gochecknoglobals]
         text: ^castagnoli is a global variable # the CRC table for WAL records
       - path: ^internal/base/cluster/known\.go$

@@ -136,7 +136,7 @@ func TestProveFailsIfDataIsUnreadable(t *testing.T) {
 // Damage to a value that a restore does not need must not fail the test. A backup that failed is never
 // chosen, and it may be the only one.
 func TestProveIgnoresUnneededValues(t *testing.T) {
-	packed, err := os.ReadFile(filepath.Join("..", "etcd", "datadir", "testdata", "hostile", "3.6.16.db.gz"))
+	packed, err := os.ReadFile(filepath.Join("..", "etcd", "datadir", "internal", "bolt", "testdata", "3.6.16.db.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -119,7 +119,7 @@ func TestChangedLinesComeFirst(t *testing.T) {
 // the salvage files count.
 func TestChosenPackages(t *testing.T) {
 	line := map[int]bool{1: true}
-	changed := map[string]map[int]bool{"internal/engine/plan/build.go": line, "internal/engine/run/run_test.go": line, "internal/etcd/datadir/page.go": line, "cmd/salvor/main.go": line}
+	changed := map[string]map[int]bool{"internal/engine/plan/build.go": line, "internal/engine/run/run_test.go": line, "internal/etcd/datadir/inspect.go": line, "cmd/salvor/main.go": line}
 	names := func(list []subject) string {
 		var out []string
 		for _, s := range list {
@@ -135,7 +135,7 @@ func TestChosenPackages(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	asked := chosen([]string{"./internal/etcd/datadir/", "internal/kube"}, changed)
-	if names(asked) != "internal/etcd/datadir internal/kube" || !asked[0].has("internal/etcd/datadir/salvage.go") || asked[0].has("internal/etcd/datadir/page.go") || !asked[1].has("internal/kube/key.go") {
+	if names(asked) != "internal/etcd/datadir internal/kube" || !asked[0].has("internal/etcd/datadir/salvage.go") || asked[0].has("internal/etcd/datadir/inspect.go") || !asked[1].has("internal/kube/key.go") {
 		t.Errorf("got %+v", asked)
 	}
 }

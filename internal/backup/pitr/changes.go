@@ -4,14 +4,14 @@ import (
 	"context"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
 // Change is a write in the log.
 type Change struct {
-	datadir.Write
+	walstream.Write
 	Index uint64
 	// At is the latest time at which it can have been committed. Before is a revision shortly before
 	// it, or 0 if none is known.
@@ -79,7 +79,7 @@ func (l *Log) changes(ctx context.Context, s logRange, span raftlog.Span, visit 
 			for len(marks) > 1 && marks[0].Index < e.Index {
 				before, marks = marks[0].Revision, marks[1:]
 			}
-			for _, w := range datadir.Entry(e).Writes() {
+			for _, w := range walstream.Entry(e).Writes() {
 				if seen.allow(w) {
 					visit(Change{w, e.Index, marks[0].At, before})
 				}
@@ -103,7 +103,7 @@ const maxGuards = 200_000
 
 // allow reports whether a write can have succeeded. If two writes expect the same revision of a key,
 // or both expect it to be missing, the second one failed.
-func (g guards) allow(w datadir.Write) bool {
+func (g guards) allow(w walstream.Write) bool {
 	last := g[string(w.Key)]
 	revisionReused, alreadyCreated := w.Guard > 0 && w.Guard <= last.revision, w.Guard == 0 && last.exists
 	if revisionReused || alreadyCreated {

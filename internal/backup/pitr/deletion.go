@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
@@ -76,7 +77,7 @@ func untouched(ctx context.Context, image, key string) (ok bool, err error) {
 		if kube.IsEncrypted(kv.Value) && !simple {
 			return i18n.Errorf("%s is encrypted at rest, so the log does not show when its deletion began: choose a time or a revision from `salvor timeline`", key)
 		}
-		ok = !Change{Write: datadir.Write{Key: kv.Key, Value: kv.Value}}.Deletes()
+		ok = !Change{Write: walstream.Write{Key: kv.Key, Value: kv.Value}}.Deletes()
 		return nil
 	})
 	return ok, err

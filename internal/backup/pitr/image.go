@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
@@ -254,9 +255,9 @@ func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (
 		if e := entries[0]; e.Index == db.ConsistentIndex && db.Term > 0 && e.Term != db.Term {
 			return i18n.Errorf("%w: entry %d has term %d in the backup and term %d in the log", errOtherHistory, e.Index, db.Term, e.Term)
 		}
-		all := make([]datadir.Entry, len(entries))
+		all := make([]walstream.Entry, len(entries))
 		for i, e := range entries {
-			all[i] = datadir.Entry(e)
+			all[i] = walstream.Entry(e)
 		}
 		if err := w.Append(all); err != nil {
 			return err

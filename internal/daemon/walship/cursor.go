@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -20,7 +20,7 @@ var errOtherHistory = i18n.Errorf("the member's WAL and the log on the target be
 // cursor reads the member's WAL from where a block on a target ends.
 type cursor struct {
 	lane *lane
-	log  *datadir.Follower
+	log  *walstream.Follower
 	// tail is the header of that block. It is zero if the target has no blocks.
 	tail raftlog.Header
 	// unsent holds the entries that were read from the WAL but are not on the target yet.
@@ -49,7 +49,7 @@ func (c *cursor) close() {
 }
 
 // read fills unsent if it is empty and the WAL has more entries.
-func (c *cursor) read(applied datadir.Applied) error {
+func (c *cursor) read(applied walstream.Applied) error {
 	for len(c.unsent) == 0 {
 		entries, err := c.log.Read(applied, blockBytes)
 		if err != nil || len(entries) == 0 {

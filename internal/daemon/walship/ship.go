@@ -16,7 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -62,7 +62,7 @@ type Shipper struct {
 // view is the latest state reported by the member.
 type view struct {
 	session
-	applied  datadir.Applied // zero while the member does not respond
+	applied  walstream.Applied // zero while the member does not respond
 	answered time.Time
 	// reached is the last entry that the member was seen to apply.
 	reached uint64
@@ -123,8 +123,8 @@ func (s *Shipper) Shipping() bool {
 func (s session) ships() bool { return !s.shipping.IsZero() && s.Timeline != "" }
 
 // follow reads the member's WAL, including the files in the spool.
-func (s *Shipper) follow(v view, from uint64) *datadir.Follower {
-	return datadir.Follow(v.cluster, from, s.Member.WAL(), s.spoolDir(v))
+func (s *Shipper) follow(v view, from uint64) *walstream.Follower {
+	return walstream.Follow(v.cluster, from, s.Member.WAL(), s.spoolDir(v))
 }
 
 // errorLog logs an error when it first occurs and when it clears, rather than on every attempt.

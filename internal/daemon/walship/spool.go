@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 )
 
 const (
@@ -57,7 +57,7 @@ var errSpoolFull = i18n.Errorf("the spool has reached vault.log.spool, or its di
 // keep makes the directory hold the files with entries after from. If they do not all fit, it keeps
 // the newest.
 func (s spool) keep(from uint64) error {
-	files, err := datadir.WALFiles(s.wal, s.dir)
+	files, err := walstream.Files(s.wal, s.dir)
 	if err != nil {
 		return err
 	}

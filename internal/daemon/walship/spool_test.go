@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -36,16 +36,16 @@ func writeAndPurge(t *testing.T, s spool) (last error) {
 	stop := make(chan struct{})
 	defer close(stop)
 	fileutil.PurgeFile(zap.NewNop(), s.wal, "wal", 3, time.Millisecond, stop)
-	reader := datadir.Follow(7, 1, s.wal)
+	reader := walstream.Follow(7, 1, s.wal)
 	defer reader.Close()
-	_, err = reader.Read(datadir.Applied{}, 1) // it holds the first file open
+	_, err = reader.Read(walstream.Applied{}, 1) // it holds the first file open
 	check(t, err)
 	for i := uint64(1); i <= 10; i++ {
 		check(t, w.Save(&raftpb.HardState{Term: new(uint64(1)), Commit: &i}, []*raftpb.Entry{{Term: new(uint64(1)), Index: &i, Data: make([]byte, 200<<10)}}))
 		last = s.keep(1)
 		check(t, w.ReleaseLockTo(i+1))
 		for last := range wait.Attempts() {
-			if files, _ := datadir.WALFiles(s.wal); len(files) <= 3 {
+			if files, _ := walstream.Files(s.wal); len(files) <= 3 {
 				break
 			} else if last {
 				t.Fatalf("etcd cannot purge: %v", files)
@@ -57,9 +57,9 @@ func writeAndPurge(t *testing.T, s spool) (last error) {
 
 func (s spool) reaches(t *testing.T, first uint64) {
 	t.Helper()
-	f := datadir.Follow(7, 1, s.wal, s.dir)
+	f := walstream.Follow(7, 1, s.wal, s.dir)
 	defer f.Close()
-	all, err := f.Read(datadir.Applied{}, 1<<30)
+	all, err := f.Read(walstream.Applied{}, 1<<30)
 	if check(t, err); all[0].Index != first || all[len(all)-1].Index != 10 {
 		t.Errorf("entries %d to %d can be read, want %d to 10", all[0].Index, all[len(all)-1].Index, first)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -97,7 +97,7 @@ func (w *watcher) publish() {
 
 // status records the member's applied index and revision.
 func (w *watcher) status(ctx context.Context) (err error) {
-	w.now.applied = datadir.Applied{}
+	w.now.applied = walstream.Applied{}
 	if w.client == nil {
 		if w.client, err = etcd.Dial(ctx, w.Member.ClientURLs, w.Client); err != nil {
 			return err
@@ -117,7 +117,7 @@ func (w *watcher) status(ctx context.Context) (err error) {
 		w.now = view{}
 		w.marks.forget()
 	}
-	w.now.cluster, w.now.member, w.now.applied = live.ClusterID, live.MemberID, datadir.Applied{Index: live.AppliedIndex, Term: live.Term}
+	w.now.cluster, w.now.member, w.now.applied = live.ClusterID, live.MemberID, walstream.Applied{Index: live.AppliedIndex, Term: live.Term}
 	w.now.answered, w.now.reached = time.Now(), live.AppliedIndex
 	if live.Index != live.AppliedIndex {
 		live.Revision-- // the revision may belong to the entry that is being applied

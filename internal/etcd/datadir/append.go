@@ -18,6 +18,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/spill"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
 // appender is the fast path of WAL replay. It handles the requests that make up most of a WAL:
@@ -28,15 +32,15 @@ import (
 // Its output must match that of server/storage/mvcc/kvstore_txn.go, server/etcdserver/txn and
 // server/lease/lessor.go. TestAppenderMatchesApplier compares them.
 type appender struct {
-	p *pageFile
-	w *pageWriter
+	p *bolt.File
+	w *bolt.Writer
 	// tree is nil in an appender that only counts revisions. writeErr records a failed write to it.
-	tree     *treeWriter
+	tree     *bolt.Tree
 	writeErr error
 	// rewritten holds the contents of the buckets that are written from scratch.
 	rewritten map[string]smallBucket
 	// keys is the key index. bound holds the keys attached to each lease that the WAL revokes.
-	keys  *keyTable[keyState]
+	keys  *spill.Table[keyState]
 	bound boundKeys
 	// rev is the current revision, and sub the sub-revision of the next change in the transaction
 	// being applied.
@@ -47,7 +51,7 @@ type appender struct {
 	pending     bool
 	index, term uint64
 	applied     int
-	scratch     txnParts
+	scratch     wire.Txn
 }
 
 // appenderBuckets returns the names of the buckets that an appender rewrites.
@@ -58,16 +62,16 @@ func appenderBuckets() [][]byte {
 // newAppender returns an appender that continues f, a copy of p's pages, using the results of
 // checking p. It returns nil if auth is enabled or an alarm is active, because only etcd's own
 // applier handles those states.
-func newAppender(ctx context.Context, f *os.File, p *pageFile, db examinedDB) (*appender, error) {
+func newAppender(ctx context.Context, f *os.File, p *bolt.File, db examinedDB) (*appender, error) {
 	if db.AuthEnabled || len(db.Alarms) > 0 || db.checked.checker == nil {
 		return nil, nil
 	}
 	a := &appender{p: p, keys: db.checked.checker.keys, bound: boundKeys{}, rev: db.Revision, index: db.ConsistentIndex, term: db.Term}
-	all, err := p.buckets(ctx)
+	all, err := p.Buckets(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if a.w, err = Extend(ctx, f, p); err != nil {
+	if a.w, err = bolt.Extend(ctx, f, p); err != nil {
 		return nil, err
 	}
 	if a.rewritten, err = readBuckets(ctx, p, all, appenderBuckets()); err != nil {
@@ -106,14 +110,14 @@ func (b boundKeys) move(key []byte, from, to int64) {
 }
 
 // bind fills a.bound by reading the key of each record that the check found attached to a lease.
-func (a *appender) bind(found map[int64]map[keyID]location, keys bucket) error {
+func (a *appender) bind(found map[int64]map[spill.KeyID]bolt.Location, keys bolt.Bucket) error {
 	for id, places := range found {
 		a.bound[id] = map[string]struct{}{}
 		if !a.leaseExists(id) {
 			continue // etcd does not attach keys to an unknown lease either
 		}
 		for _, at := range places {
-			_, value, err := a.p.at(keys, at)
+			_, value, err := a.p.At(keys, at)
 			if err != nil {
 				return err
 			}
@@ -137,15 +141,15 @@ func leaseKey(id int64) string { return string(binary.BigEndian.AppendUint64(nil
 
 // apply applies one entry. If the entry needs etcd's own applier, it does nothing and ok is false.
 // An error aborts the salvage.
-func (a *appender) apply(e rawEntry, index, term uint64) (k entryKind, ok bool, err error) {
+func (a *appender) apply(e wal.Entry, index, term uint64) (k wire.Kind, ok bool, err error) {
 	switch {
-	case e.kind != raftpb.EntryNormal:
-		k = kindMembership
-	case len(e.data) == 0:
-		k = kindEmpty
+	case e.Type != raftpb.EntryNormal:
+		k = wire.KindMembership
+	case len(e.Data) == 0:
+		k = wire.KindEmpty
 	default:
-		k, ok, err = a.applyRequest(e.data)
-		if err = errors.Join(err, a.keys.err()); !ok || err != nil {
+		k, ok, err = a.applyRequest(e.Data)
+		if err = errors.Join(err, a.keys.Err()); !ok || err != nil {
 			return k, ok, err
 		}
 	}
@@ -161,19 +165,19 @@ var errNeedsApplier = i18n.Errorf("the request needs etcd's own applier")
 
 // applyAll applies the entries of t up to the first one that the appender cannot handle.
 func (a *appender) applyAll(ctx context.Context, t walTail, r *Report, m *progressMeter) error {
-	err := t.each(ctx, func(ref entryRef, raw rawEntry) error {
+	err := t.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
 		if t.reached(a.rev) {
 			return errNeedsApplier
 		}
-		k, ok, err := a.apply(raw, ref.index, ref.term)
+		k, ok, err := a.apply(raw, ref.Index, ref.Term)
 		if err != nil {
-			return i18n.Errorf("apply entry %d: %w", ref.index, err)
+			return i18n.Errorf("apply entry %d: %w", ref.Index, err)
 		}
 		if !ok {
 			return errNeedsApplier
 		}
 		r.count(k, ref)
-		m.add(int64(ref.size))
+		m.add(int64(ref.Size))
 		return nil
 	})
 	if errors.Is(err, errNeedsApplier) {
@@ -183,42 +187,42 @@ func (a *appender) applyAll(ctx context.Context, t walTail, r *Report, m *progre
 }
 
 // applyRequest applies an encoded request, without unmarshaling it if it has a common form.
-func (a *appender) applyRequest(data []byte) (entryKind, bool, error) {
-	r, plain := parseRequest(data)
+func (a *appender) applyRequest(data []byte) (wire.Kind, bool, error) {
+	r, plain := wire.ParseRequest(data)
 	if !plain {
 		return a.applyUncommon(data)
 	}
 	a.sub = 0
 	done := false
-	switch r.field {
-	case fieldPut:
-		done = a.put(r.body)
-	case fieldDeleteRange:
-		done = a.remove(r.body)
-	case fieldTxn:
-		done = a.txn(r.body)
+	switch r.Field {
+	case wire.FieldPut:
+		done = a.put(r.Body)
+	case wire.FieldDeleteRange:
+		done = a.remove(r.Body)
+	case wire.FieldTxn:
+		done = a.txn(r.Body)
 	}
 	if a.sub > 0 {
 		a.rev++
 	}
-	return kindRequest, done, a.writeErr
+	return wire.KindRequest, done, a.writeErr
 }
 
 // applyUncommon unmarshals and applies the less frequent requests: lease grants and revocations,
 // compactions and cluster version changes.
-func (a *appender) applyUncommon(data []byte) (entryKind, bool, error) {
-	req, k, err := unmarshalRequest(data)
-	if err != nil || k != kindRequest {
+func (a *appender) applyUncommon(data []byte) (wire.Kind, bool, error) {
+	req, k, err := wire.Unmarshal(data)
+	if err != nil || k != wire.KindRequest {
 		return k, err == nil, nil // etcd's applier reports the error
 	}
 	switch {
 	case req.ClusterVersionSet != nil:
 		v, err := semver.NewVersion(req.ClusterVersionSet.Ver)
 		if err != nil {
-			return kindMembership, false, nil
+			return wire.KindMembership, false, nil
 		}
 		a.rewritten[string(schema.Cluster.Name())][string(schema.ClusterClusterVersionKeyName)] = []byte(v.String())
-		return kindMembership, true, nil
+		return wire.KindMembership, true, nil
 	case req.Compaction != nil:
 		a.compact(req.Compaction.Revision)
 		return k, true, nil
@@ -266,7 +270,7 @@ func (a *appender) revoke(id int64) error {
 
 // deleteKey writes a tombstone for key if the key exists.
 func (a *appender) deleteKey(key []byte) {
-	h, _ := a.keys.at(key)
+	h, _ := a.keys.At(key)
 	if h.version == 0 {
 		return
 	}
@@ -279,7 +283,7 @@ func (a *appender) deleteKey(key []byte) {
 
 // putKey writes a new version of key.
 func (a *appender) putKey(key, value []byte, leaseID int64) {
-	h, _ := a.keys.at(key)
+	h, _ := a.keys.At(key)
 	rev := a.rev + 1
 	if h.version == 0 {
 		h.create = rev
@@ -324,5 +328,5 @@ func (a *appender) finish(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return finishDB(a.w, a.rewritten, a.p.meta.txid+1)
+	return finishDB(a.w, a.rewritten, a.p.Meta.TxID+1)
 }

@@ -4,21 +4,23 @@ import (
 	"cmp"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
 func (a *appender) put(b []byte) bool {
-	p, ok := parsePut(b)
+	p, ok := wire.ParsePut(b)
 	if !ok {
 		return false
 	}
-	if p.lease == 0 || a.leaseExists(p.lease) { // a put with an unknown lease fails
-		a.putKey(p.key, p.value, p.lease)
+	if p.Lease == 0 || a.leaseExists(p.Lease) { // a put with an unknown lease fails
+		a.putKey(p.Key, p.Value, p.Lease)
 	}
 	return true
 }
 
 func (a *appender) remove(b []byte) bool {
-	key, ok := parseDelete(b)
+	key, ok := wire.ParseDelete(b)
 	if ok {
 		a.deleteKey(key)
 	}
@@ -32,32 +34,32 @@ func (a *appender) txn(b []byte) bool {
 	if !t.Parse(b) {
 		return false
 	}
-	ops := t.success
-	for _, c := range t.compares {
+	ops := t.Success
+	for _, c := range t.Compares {
 		holds, ok := a.compare(c)
 		if !ok {
 			return false
 		}
 		if !holds {
-			ops = t.failure
+			ops = t.Failure
 			break
 		}
 	}
 	for _, o := range ops {
-		if !t.addOp(o) {
+		if !t.AddOp(o) {
 			return false
 		}
 	}
-	for _, o := range t.ops {
-		if !o.remove && o.put.lease != 0 && !a.leaseExists(o.put.lease) {
+	for _, o := range t.Ops {
+		if !o.Delete && o.Put.Lease != 0 && !a.leaseExists(o.Put.Lease) {
 			return true // an unknown lease fails the whole transaction
 		}
 	}
-	for _, o := range t.ops {
-		if o.remove {
-			a.deleteKey(o.put.key)
+	for _, o := range t.Ops {
+		if o.Delete {
+			a.deleteKey(o.Put.Key)
 		} else {
-			a.putKey(o.put.key, o.put.value, o.put.lease)
+			a.putKey(o.Put.Key, o.Put.Value, o.Put.Lease)
 		}
 	}
 	return true
@@ -65,11 +67,11 @@ func (a *appender) txn(b []byte) bool {
 
 // compare evaluates one comparison of a transaction. ok is false if the key index cannot answer it.
 func (a *appender) compare(b []byte) (holds, ok bool) {
-	c, ok := ParseCompare(b)
+	c, ok := wire.ParseCompare(b)
 	if !ok {
 		return false, false
 	}
-	h, _ := a.keys.lookup(c.Key)
+	h, _ := a.keys.Lookup(c.Key)
 	var have int64
 	switch c.Target {
 	case etcdserverpb.Compare_VERSION:

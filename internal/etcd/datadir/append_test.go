@@ -14,6 +14,10 @@ import (
 	"go.etcd.io/etcd/api/v3/membershippb"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
 // requestMix is a generator of random requests for TestAppenderMatchesApplier.
@@ -176,15 +180,15 @@ func appendTo(ctx context.Context, from, to string, index uint64, entries [][]by
 	if err := os.WriteFile(to, b, 0o600); err != nil {
 		return 0, err
 	}
-	p, err := openPages(from)
+	p, err := bolt.Open(from)
 	if err != nil {
 		return 0, err
 	}
-	defer p.close()
+	defer p.Close()
 	revoked := map[int64]bool{}
 	for _, data := range entries {
-		if revokesLease(data) {
-			revoked[revokedLease(data)] = true
+		if wire.RevokesLease(data) {
+			revoked[wire.RevokedLease(data)] = true
 		}
 	}
 	db, err := requireIntact(ctx, p, from, checkOptions{index: true, bound: revoked, slots: slots})
@@ -205,7 +209,7 @@ func appendTo(ctx context.Context, from, to string, index uint64, entries [][]by
 		return 0, err
 	}
 	for _, data := range entries {
-		_, ok, err := a.apply(rawEntry{data: data}, index+uint64(taken), 3)
+		_, ok, err := a.apply(wal.Entry{Data: data}, index+uint64(taken), 3)
 		if err != nil {
 			return taken, err
 		}

@@ -6,6 +6,8 @@ import (
 	"os"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
 // brokenDBError reports that a db is missing or damaged.
@@ -24,11 +26,11 @@ func replayFromBootstrap(ctx context.Context, s Source, why *brokenDBError, out 
 	if s.WALDir == "" {
 		return Report{}, why
 	}
-	l, err := readWAL(ctx, s.WALDir, false)
+	l, err := wal.Read(ctx, s.WALDir, false)
 	if ctx.Err() != nil {
 		return Report{}, ctx.Err()
 	}
-	if err != nil || !l.startsAtBootstrap() {
+	if err != nil || !l.StartsAtBootstrap() {
 		return Report{}, why
 	}
 	if t, _ := l.After(0); t.Last() < why.applied {
@@ -50,5 +52,5 @@ func writeEmptyDB(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(finishDB(NewWriter(ctx, f, os.Getpagesize(), nil), nil, 1), f.Close())
+	return errors.Join(finishDB(bolt.NewWriter(ctx, f, os.Getpagesize(), nil), nil, 1), f.Close())
 }

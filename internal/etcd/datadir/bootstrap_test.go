@@ -6,10 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"go.etcd.io/etcd/server/v3/storage/wal"
+	etcdwal "go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
 // writeSource writes a db and a one-segment WAL. A nil argument omits that file.
@@ -89,7 +91,7 @@ func TestRestoredWALIsNotSalvagedAlone(t *testing.T) {
 // appendTerm appends the entry of a newly elected leader to a restored member's WAL.
 func appendTerm(t *testing.T, dir string, term uint64) {
 	t.Helper()
-	w, err := wal.Open(zap.NewNop(), dir, &walpb.Snapshot{Index: new(uint64(1)), Term: new(firstTerm)})
+	w, err := etcdwal.Open(zap.NewNop(), dir, &walpb.Snapshot{Index: new(uint64(1)), Term: new(wal.FirstTerm)})
 	if err != nil {
 		t.Fatal(err)
 	}

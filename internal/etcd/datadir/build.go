@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
 // Build describes a data dir to write.
@@ -165,11 +166,11 @@ func resumeBuild(ctx context.Context, s staging, want Built) (Built, bool, error
 	memberExists := err == nil
 	switch {
 	case sameNote && memberExists && state == cluster.DirData:
-		l, err := readWAL(ctx, walDir, true)
+		l, err := wal.Read(ctx, walDir, true)
 		if err != nil {
 			return Built{}, false, err
 		}
-		if c, m, err := l.ids(); err != nil || c != want.ClusterID || m != want.MemberID {
+		if c, m, err := l.IDs(); err != nil || c != want.ClusterID || m != want.MemberID {
 			return Built{}, false, i18n.Errorf("the data dir does not match its .salvor.json build record: move it aside first")
 		}
 		before.Dir, before.Build = want.Dir, want.Build

@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // checkResult is the result of walking a whole db.
@@ -17,18 +18,20 @@ type checkResult struct {
 	keys      int64 // live keys at the latest revision
 	records   int64
 	freePages int64 // unreachable pages, which in an intact db are the free ones
-	defects   []*defect
+	defects   []*bolt.Defect
 	// free holds the defects of the freelist. The data is intact despite them, but etcd would
 	// corrupt it by writing to this file.
-	free []*defect
+	free []*bolt.Defect
 	// content holds the defects in the contents of records, as opposed to the page structure.
-	content []*defect
+	content []*bolt.Defect
 	checker *recordChecker
-	buckets map[string]bucket
+	buckets map[string]bolt.Bucket
 }
 
 // dataDefects returns the page defects followed by the record defects.
-func (c checkResult) dataDefects() []*defect { return append(slices.Clone(c.defects), c.content...) }
+func (c checkResult) dataDefects() []*bolt.Defect {
+	return append(slices.Clone(c.defects), c.content...)
+}
 
 // checkOptions selects what a check does in addition to verifying the db.
 type checkOptions struct {
@@ -38,7 +41,7 @@ type checkOptions struct {
 	extra func(key, value []byte) error
 	// also, if not nil, is called for every record in the key bucket. objects makes
 	// examineWithObjects keep track of the live records.
-	also    visitor
+	also    bolt.Visitor
 	objects bool
 	// forecast, if not nil, also sees every record, and then counts the revisions that the WAL adds.
 	forecast *forecast
@@ -46,8 +49,8 @@ type checkOptions struct {
 	// the check; otherwise it may be discarded.
 	bound map[int64]bool
 	index bool
-	// dir is passed to unlinkedTempFile for spill files. slots limits the in-memory size of the key
-	// table; 0 means slotsInMemory.
+	// dir is the directory for spill files. slots limits the in-memory size of the key
+	// table; 0 means the default.
 	dir   string
 	slots int
 	// quick reads only the db's metadata and skips the walk.
@@ -60,52 +63,52 @@ type checkOptions struct {
 // check walks every page of a db and verifies its structure, as bbolt's tx.Check does. It also
 // decodes every record in the key bucket, and checks it against its revision and against the
 // previous record of the same key. The caller should read the file sequentially at the same time,
-// so that the walk does not wait for a cold disk. It needs the memory of a keyTracker plus 40 bytes
+// so that the walk does not wait for a cold disk. It needs the memory of a spill.Tracker plus 40 bytes
 // per lease.
-func check(ctx context.Context, p *pageFile, compacted int64, o checkOptions) (checkResult, error) {
-	c := checkResult{defects: append([]*defect(nil), p.metaDefects...)}
+func check(ctx context.Context, p *bolt.File, compacted int64, o checkOptions) (checkResult, error) {
+	c := checkResult{defects: append([]*bolt.Defect(nil), p.MetaDefects...)}
 	p.TrackPages()
-	p.report = func(d *defect) {
-		if len(c.defects) < maxDefects {
+	p.OnDefect = func(d *bolt.Defect) {
+		if len(c.defects) < bolt.MaxDefects {
 			c.defects = append(c.defects, d)
 		}
 	}
 	defer p.StopTracking()
-	free := p.freeList()
-	all, err := p.buckets(ctx)
+	free := p.ReadFreeList()
+	all, err := p.Buckets(ctx)
 	if err != nil {
 		return c, err
 	}
 	c.buckets = maps.Clone(all)
 	h := newRecordChecker(p, compacted, o)
-	defer h.tracker.close()
+	defer h.tracker.Close()
 	for _, b := range append(schema.AllBuckets, schema.Test) {
 		tree, ok := all[string(b.Name())]
 		delete(all, string(b.Name()))
 		if !ok {
 			if b.ID() == schema.Key.ID() {
-				p.report(newDefect(-1, "the db has no \"key\" bucket, so it was not written by etcd"))
+				p.OnDefect(bolt.NewDefect(-1, "the db has no \"key\" bucket, so it was not written by etcd"))
 			}
 			continue
 		}
-		visit := func(location, []byte, []byte) error { return nil }
+		visit := func(bolt.Location, []byte, []byte) error { return nil }
 		switch b.ID() {
 		case schema.Key.ID():
 			visit = watching(p, h.with(o.also))
 		case schema.Lease.ID():
 			visit = h.addLease
 		}
-		if err := p.each(ctx, tree, visit); err != nil {
+		if err := p.Each(ctx, tree, visit); err != nil {
 			return c, err
 		}
 	}
 	for name := range all {
-		p.report(newDefect(-1, "unknown bucket %q in the db", name))
+		p.OnDefect(bolt.NewDefect(-1, "unknown bucket %q in the db", name))
 	}
-	free.verify(p, len(c.defects) == len(p.metaDefects))
-	c.free = free.defects
+	free.Verify(p, len(c.defects) == len(p.MetaDefects))
+	c.free = free.Defects
 	used := p.StopTracking() // finish may read pages again, to name the key in a defect
-	c.inUse, c.freePages = used*int64(p.meta.pageSize), int64(p.meta.end)-used
+	c.inUse, c.freePages = used*int64(p.Meta.PageSize), int64(p.Meta.End)-used
 	if err := h.finish(ctx, c.buckets[string(schema.Key.Name())], o); err != nil {
 		return c, err
 	}

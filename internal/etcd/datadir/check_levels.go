@@ -12,6 +12,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
 // Level is the depth of a check. Each level includes those below it.
@@ -146,7 +148,7 @@ type levelChecker struct {
 	report CheckReport
 	// dir is set for a data dir. bare is set for a member's db, which is not expected to have a trailer.
 	dir, bare bool
-	log       *walLog
+	log       *wal.Log
 }
 
 func (c *levelChecker) run(ctx context.Context) error {
@@ -163,12 +165,12 @@ func (c *levelChecker) run(ctx context.Context) error {
 		return err
 	}
 	c.bare = c.bare || strings.HasSuffix(abs, filepath.Join("member", "snap", "db"))
-	p, err := openPages(c.report.DB)
+	p, err := bolt.Open(c.report.DB)
 	if err != nil {
 		return c.failOpen(err)
 	}
-	defer p.close()
-	if p.inUse {
+	defer p.Close()
+	if p.InUse {
 		return ErrInUse
 	}
 	if err := c.checkFormat(ctx, p); err != nil {
@@ -224,14 +226,14 @@ func (c *levelChecker) failOpen(err error) error {
 }
 
 // checkFormat runs level L0.
-func (c *levelChecker) checkFormat(ctx context.Context, p *pageFile) error {
+func (c *levelChecker) checkFormat(ctx context.Context, p *bolt.File) error {
 	var damage []cluster.Damage
 	if c.dir {
 		dir := c.o.WALDir
 		if dir == "" {
 			dir = filepath.Join(MemberDir(c.report.Path), "wal")
 		}
-		l, err := readWAL(ctx, dir, false)
+		l, err := wal.Read(ctx, dir, false)
 		switch {
 		case errors.Is(err, os.ErrNotExist):
 			damage = append(damage, cluster.NewDamage(cluster.DamageWALMissing, dir, -1, i18n.Textf("the WAL directory does not exist")))
@@ -239,16 +241,16 @@ func (c *levelChecker) checkFormat(ctx context.Context, p *pageFile) error {
 			return err
 		default:
 			c.log = l
-			for _, d := range l.damage {
+			for _, d := range l.Damage {
 				if d.Kind == cluster.DamageWALMissing {
 					damage = append(damage, d)
 				}
 			}
 		}
 	}
-	pages := p.meta.Bytes()
-	note := i18n.Textf("%d bytes, %d pages of %d bytes", p.size, p.meta.end, p.meta.pageSize)
-	if over := p.size - pages; over > 0 && !c.bare && over != trailerSize {
+	pages := p.Meta.Bytes()
+	note := i18n.Textf("%d bytes, %d pages of %d bytes", p.Size, p.Meta.End, p.Meta.PageSize)
+	if over := p.Size - pages; over > 0 && !c.bare && over != trailerSize {
 		note = joinNotes(note, i18n.Textf("%d extra bytes after the last page", over))
 	}
 	c.add(L0, note, damage)
@@ -256,12 +258,12 @@ func (c *levelChecker) checkFormat(ctx context.Context, p *pageFile) error {
 }
 
 // checkFile runs the levels above L0. L1, L2 and L3 share one read of the file.
-func (c *levelChecker) checkFile(ctx context.Context, p *pageFile) error {
+func (c *levelChecker) checkFile(ctx context.Context, p *bolt.File) error {
 	if c.o.Level < L1 || (c.o.Level == L1 && c.bare && c.o.SHA256 == "") {
 		c.skip(L1, i18n.Textf("a db in a data dir has no checksum"))
 		return nil
 	}
-	f := newHashScan(c.report.DB, p.size)
+	f := newHashScan(c.report.DB, p.Size)
 	f.hash = !c.bare || c.o.SHA256 != ""
 	if c.o.Level == L1 {
 		if err := f.run(ctx); err != nil {
@@ -280,14 +282,14 @@ func (c *levelChecker) checkFile(ctx context.Context, p *pageFile) error {
 		return errors.Join(ctx.Err(), scanErr)
 	}
 	c.checkChecksum(f)
-	var d *defect
+	var d *bolt.Defect
 	if errors.As(errors.Join(err, factErr), &d) {
 		found.defects = append(found.defects, d)
 	} else if err != nil || factErr != nil {
 		return errors.Join(err, factErr)
 	}
 	c.report.Revision, c.report.CompactRevision = db.Revision, db.CompactRevision
-	c.report.Keys, c.report.Records, c.report.Free = found.keys, found.records, found.freePages*int64(p.meta.pageSize)
+	c.report.Keys, c.report.Records, c.report.Free = found.keys, found.records, found.freePages*int64(p.Meta.PageSize)
 	c.checkStructure(found, db.ConsistentIndex)
 	if c.o.Level < L3 {
 		return nil
@@ -344,13 +346,13 @@ func (c *levelChecker) checkStructure(found checkResult, applied uint64) {
 	damage := append(defectsToDamage(c.report.DB, found.defects), found.freeListDamage(c.report.DB)...)
 	note := i18n.Textf("%d bytes in use, %d in free pages", found.inUse, c.report.Free)
 	if c.log != nil {
-		for _, d := range c.log.damage {
+		for _, d := range c.log.Damage {
 			if d.Kind != cluster.DamageWALMissing {
 				damage = append(damage, d)
 			}
 		}
-		note = joinNotes(note, i18n.Plural(len(c.log.segments), "%d WAL segment", "%d WAL segments"))
-		if snap := c.log.snapshot(); snap > applied && len(found.defects) == 0 {
+		note = joinNotes(note, i18n.Plural(len(c.log.Segments), "%d WAL segment", "%d WAL segments"))
+		if snap := c.log.Snapshot(); snap > applied && len(found.defects) == 0 {
 			damage = append(damage, cluster.NewDamage(cluster.DamageDB, c.report.DB, -1, i18n.Textf(
 				"the db has applied entry %d, but the WAL's latest snapshot is at entry %d: etcd refuses to start from an outdated db; `salvor snapshot salvage` can replay the WAL if it goes back far enough", applied, snap)))
 		}
@@ -359,7 +361,7 @@ func (c *levelChecker) checkStructure(found checkResult, applied uint64) {
 }
 
 // checkContent runs level L3.
-func (c *levelChecker) checkContent(ctx context.Context, p *pageFile, found checkResult) error {
+func (c *levelChecker) checkContent(ctx context.Context, p *bolt.File, found checkResult) error {
 	list, newer := found.content, i18n.Text{}
 	if found.buckets != nil && len(found.defects) == 0 {
 		more, err := checkReferences(ctx, p, found.buckets, found.checker)

@@ -8,6 +8,8 @@ import (
 	"strconv"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/spill"
 )
 
 // keyState is the metadata in a key's latest record. version is 0 if the key does not exist.
@@ -15,7 +17,7 @@ type keyState struct {
 	create, mod, version, lease int64
 }
 
-// keyStateSize is the size of a keyState in a spillTable, in bytes.
+// keyStateSize is the size of a keyState on disk, in bytes.
 const keyStateSize = 32
 
 func putKeyState(b []byte, h keyState) {
@@ -32,51 +34,51 @@ func getKeyState(b []byte) keyState {
 // recordChecker decodes every record in the key bucket and checks it against its revision. After
 // the compaction revision, it also checks each record against the previous one of the same key.
 type recordChecker struct {
-	p             *pageFile
+	p             *bolt.File
 	compacted     int64
-	tracker       *keyTracker[keyState, recordEvent]
+	tracker       *spill.Tracker[keyState, recordEvent]
 	live, records int64
 	extra         func(key, value []byte) error
-	defects       []*defect
+	defects       []*bolt.Defect
 	// bound collects the live keys of the leases in checkOptions.bound.
-	bound map[int64]map[keyID]location
+	bound map[int64]map[spill.KeyID]bolt.Location
 	// leases is the set of existing leases. orphans counts the live keys attached to other leases.
 	leases  map[int64]bool
 	orphans int
 	// keys is the key index, if checkOptions.index is set.
-	keys *keyTable[keyState]
+	keys *spill.Table[keyState]
 	// name is the key of the record being checked. If it is nil, the key is read from bucket again.
 	name   []byte
-	bucket bucket
+	bucket bolt.Bucket
 }
 
 // recordEvent is one record of a key: the state that it leads to, and its location.
 type recordEvent struct {
 	keyState
-	at location
+	at bolt.Location
 	// deleted marks a tombstone. invalid means that the record was already reported as invalid on
 	// its own. restored marks an event that only restores a spilled state.
 	deleted, invalid, restored bool
 }
 
-func newRecordChecker(p *pageFile, compacted int64, o checkOptions) *recordChecker {
+func newRecordChecker(p *bolt.File, compacted int64, o checkOptions) *recordChecker {
 	h := &recordChecker{p: p, compacted: compacted, extra: o.extra, leases: map[int64]bool{}}
-	h.tracker = newKeyTracker(h, o.dir, o.slots)
+	h.tracker = spill.NewTracker(h, o.dir, o.slots)
 	if o.bound != nil {
-		h.bound = map[int64]map[keyID]location{}
+		h.bound = map[int64]map[spill.KeyID]bolt.Location{}
 		for id := range o.bound {
-			h.bound[id] = map[keyID]location{}
+			h.bound[id] = map[spill.KeyID]bolt.Location{}
 		}
 	}
 	return h
 }
 
 // with returns a visitor for the key bucket that checks each record and then calls also, if not nil.
-func (h *recordChecker) with(also visitor) visitor {
+func (h *recordChecker) with(also bolt.Visitor) bolt.Visitor {
 	if also == nil {
 		return h.visit
 	}
-	return func(at location, key, value []byte) error {
+	return func(at bolt.Location, key, value []byte) error {
 		if err := h.visit(at, key, value); err != nil {
 			return err
 		}
@@ -85,15 +87,15 @@ func (h *recordChecker) with(also visitor) visitor {
 }
 
 // visit checks a record. A defect is recorded and does not stop the walk.
-func (h *recordChecker) visit(at location, key, value []byte) error {
+func (h *recordChecker) visit(at bolt.Location, key, value []byte) error {
 	return h.collectDefect(h.checkRecord(at, key, value))
 }
 
 // collectDefect records err and returns nil if err is a defect. It returns other errors unchanged.
 func (h *recordChecker) collectDefect(err error) error {
-	var d *defect
+	var d *bolt.Defect
 	if errors.As(err, &d) {
-		if len(h.defects) < maxDefects {
+		if len(h.defects) < bolt.MaxDefects {
 			h.defects = append(h.defects, d)
 		}
 		return nil
@@ -102,29 +104,29 @@ func (h *recordChecker) collectDefect(err error) error {
 }
 
 // addLease is the visitor for the lease bucket.
-func (h *recordChecker) addLease(_ location, key, _ []byte) error {
+func (h *recordChecker) addLease(_ bolt.Location, key, _ []byte) error {
 	if id, ok := leaseID(key); ok {
 		h.leases[id] = true
 	}
 	return nil
 }
 
-func (h *recordChecker) checkRecord(at location, key, value []byte) error {
+func (h *recordChecker) checkRecord(at bolt.Location, key, value []byte) error {
 	r, err := parseRevision(key)
 	if err != nil {
-		return newDefect(h.p.offset(at), "page %d: %v", at.page, err)
+		return bolt.NewDefect(h.p.Offset(at), "page %d: %v", at.Page, err)
 	}
 	h.records++
 	kv, err := parseRecord(value)
 	if err != nil {
-		return newDefect(h.p.offset(at), "page %d: the record of revision %d cannot be decoded: %v", at.page, r.main, err)
+		return bolt.NewDefect(h.p.Offset(at), "page %d: the record of revision %d cannot be decoded: %v", at.Page, r.main, err)
 	}
 	if len(value) == 0 && !r.tombstone {
 		return nil // left by etcdutl's revision bump
 	}
 	invalid := validateRecord(kv, r)
 	h.name = kv.key
-	err = h.tracker.add(kv.key, recordEvent{keyState{kv.create, r.main, kv.version, kv.lease}, at, r.tombstone, invalid != nil, false})
+	err = h.tracker.Add(kv.key, recordEvent{keyState{kv.create, r.main, kv.version, kv.lease}, at, r.tombstone, invalid != nil, false})
 	if h.name = nil; err != nil {
 		return err
 	}
@@ -132,15 +134,15 @@ func (h *recordChecker) checkRecord(at location, key, value []byte) error {
 		invalid = h.extra(kv.key, kv.value)
 	}
 	if invalid != nil {
-		return newDefect(h.p.offset(at), "page %d: revision %d: %v", at.page, r.main, invalid)
+		return bolt.NewDefect(h.p.Offset(at), "page %d: revision %d: %v", at.Page, r.main, invalid)
 	}
 	return nil
 }
 
-// The following methods implement trackerRules.
+// The following methods implement spill.Rules.
 
-// step makes e the latest record of its key, and checks it against the previous one.
-func (h *recordChecker) step(id keyID, now *keyState, e recordEvent) error {
+// Step makes e the latest record of its key, and checks it against the previous one.
+func (h *recordChecker) Step(id spill.KeyID, now *keyState, e recordEvent) error {
 	if e.restored {
 		*now = e.keyState
 		return nil
@@ -164,13 +166,13 @@ func (h *recordChecker) step(id keyID, now *keyState, e recordEvent) error {
 		return nil
 	}
 	if problem := checkSequence(e, before); !problem.IsZero() {
-		return newDefect(h.p.offset(e.at), "page %d: revision %d: %s %s", e.at.page, e.mod, h.nameOf(e.at), problem)
+		return bolt.NewDefect(h.p.Offset(e.at), "page %d: revision %d: %s %s", e.at.Page, e.mod, h.nameOf(e.at), problem)
 	}
 	return nil
 }
 
 // bind records that a key moved from one lease to another. Lease 0 means no lease.
-func (h *recordChecker) bind(id keyID, from, to int64, at location) {
+func (h *recordChecker) bind(id spill.KeyID, from, to int64, at bolt.Location) {
 	if keys := h.bound[from]; from != to && keys != nil {
 		delete(keys, id)
 	}
@@ -199,10 +201,10 @@ func checkSequence(e recordEvent, before keyState) i18n.Text {
 }
 
 // nameOf returns the quoted key of the record at the given location.
-func (h *recordChecker) nameOf(at location) i18n.Text {
+func (h *recordChecker) nameOf(at bolt.Location) i18n.Text {
 	name := h.name
 	if name == nil {
-		_, value, err := h.p.at(h.bucket, at)
+		_, value, err := h.p.At(h.bucket, at)
 		rec, wrong := parseRecord(value)
 		if err != nil || wrong != nil {
 			return i18n.Textf("an unreadable key")
@@ -212,36 +214,36 @@ func (h *recordChecker) nameOf(at location) i18n.Text {
 	return i18n.Verbatim(strconv.Quote(string(bytes.ToValidUTF8(name, nil))))
 }
 
-func (h *recordChecker) restored(v keyState) recordEvent {
+func (h *recordChecker) Restored(v keyState) recordEvent {
 	return recordEvent{keyState: v, restored: true}
 }
 
-func (h *recordChecker) pack(b []byte, e recordEvent) []byte {
+func (h *recordChecker) Pack(b []byte, e recordEvent) []byte {
 	b = append(b, packFlags(e.deleted, e.invalid, e.restored))
-	for _, n := range [...]uint64{uint64(e.create), uint64(e.mod), uint64(e.version), uint64(e.lease), e.at.page, uint64(e.at.index)} {
+	for _, n := range [...]uint64{uint64(e.create), uint64(e.mod), uint64(e.version), uint64(e.lease), e.at.Page, uint64(e.at.Index)} {
 		b = binary.AppendUvarint(b, n)
 	}
 	return b
 }
 
-func (h *recordChecker) unpack(b []byte) (recordEvent, bool) {
+func (h *recordChecker) Unpack(b []byte) (recordEvent, bool) {
 	u := unpacker{b: b}
 	var e recordEvent
 	u.flags(&e.deleted, &e.invalid, &e.restored)
 	for _, n := range [...]*int64{&e.create, &e.mod, &e.version, &e.lease} {
 		*n = int64(u.number())
 	}
-	e.at = location{u.number(), int(u.number())}
+	e.at = bolt.Location{u.number(), int(u.number())}
 	return e, u.done()
 }
 
 // finish checks the spilled records, counts the keys whose lease does not exist, and builds the key
 // index if o.index is set. It reads pages again only to name the key in a defect.
-func (h *recordChecker) finish(ctx context.Context, keys bucket, o checkOptions) (err error) {
+func (h *recordChecker) finish(ctx context.Context, keys bolt.Bucket, o checkOptions) (err error) {
 	h.bucket = keys
-	var index *valueCodec[keyState]
+	var index *spill.Codec[keyState]
 	if o.index {
-		index = &valueCodec[keyState]{Size: keyStateSize, Put: putKeyState, Get: getKeyState}
+		index = &spill.Codec[keyState]{Size: keyStateSize, Put: putKeyState, Get: getKeyState}
 	}
 	h.keys, err = h.tracker.Finish(ctx, h.collectDefect, func(v keyState) {
 		if v.version != 0 && v.lease != 0 && !h.leases[v.lease] {

@@ -9,24 +9,26 @@ import (
 	"go.etcd.io/etcd/server/v3/lease/leasepb"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // checkReferences validates the leases, and checks that the leases of keys and the roles of users
 // exist.
-func checkReferences(ctx context.Context, p *pageFile, all map[string]bucket, h *recordChecker) ([]*defect, error) {
-	var list []*defect
-	p.report = func(d *defect) { list = append(list, d) }
-	defer func() { p.report = nil }()
-	err := eachInBucket(ctx, p, all, schema.Lease.Name(), func(at location, key, value []byte) error {
+func checkReferences(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, h *recordChecker) ([]*bolt.Defect, error) {
+	var list []*bolt.Defect
+	p.OnDefect = func(d *bolt.Defect) { list = append(list, d) }
+	defer func() { p.OnDefect = nil }()
+	err := eachInBucket(ctx, p, all, schema.Lease.Name(), func(at bolt.Location, key, value []byte) error {
 		id, ok := leaseID(key)
 		var l leasepb.Lease
 		switch {
 		case !ok:
-			return newDefect(p.offset(at), "invalid lease ID %x", key)
+			return bolt.NewDefect(p.Offset(at), "invalid lease ID %x", key)
 		case proto.Unmarshal(value, &l) != nil:
-			return newDefect(p.offset(at), "lease %x cannot be decoded", id)
+			return bolt.NewDefect(p.Offset(at), "lease %x cannot be decoded", id)
 		case l.GetID() != id || l.GetTTL() <= 0:
-			return newDefect(p.offset(at), "lease %x has a mismatched ID or an invalid TTL (ID %x, TTL %d s)", id, l.GetID(), l.GetTTL())
+			return bolt.NewDefect(p.Offset(at), "lease %x has a mismatched ID or an invalid TTL (ID %x, TTL %d s)", id, l.GetID(), l.GetTTL())
 		}
 		return nil
 	})
@@ -34,37 +36,37 @@ func checkReferences(ctx context.Context, p *pageFile, all map[string]bucket, h 
 		return list, err
 	}
 	if h.orphans > 0 {
-		list = append(list, newDefect(-1, "%d live keys are attached to leases that do not exist, so they will never expire", h.orphans))
+		list = append(list, bolt.NewDefect(-1, "%d live keys are attached to leases that do not exist, so they will never expire", h.orphans))
 	}
 	more, err := checkAuth(ctx, p, all)
 	return append(list, more...), err
 }
 
-func eachInBucket(ctx context.Context, p *pageFile, all map[string]bucket, name []byte, visit visitor) error {
+func eachInBucket(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, name []byte, visit bolt.Visitor) error {
 	b, ok := all[string(name)]
 	if !ok {
 		return nil
 	}
-	return p.each(ctx, b, visit)
+	return p.Each(ctx, b, visit)
 }
 
 // checkAuth validates users and roles, reading them as the auth store does
 // (server/storage/schema/auth.go).
-func checkAuth(ctx context.Context, p *pageFile, all map[string]bucket) ([]*defect, error) {
-	var list []*defect
+func checkAuth(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket) ([]*bolt.Defect, error) {
+	var list []*bolt.Defect
 	roles, users := map[string]bool{}, map[string]*authpb.User{}
-	err := eachInBucket(ctx, p, all, schema.AuthRoles.Name(), func(at location, key, value []byte) error {
+	err := eachInBucket(ctx, p, all, schema.AuthRoles.Name(), func(at bolt.Location, key, value []byte) error {
 		var r authpb.Role
 		if proto.Unmarshal(value, &r) != nil || string(r.GetName()) != string(key) {
-			return newDefect(p.offset(at), "role %q cannot be decoded", key)
+			return bolt.NewDefect(p.Offset(at), "role %q cannot be decoded", key)
 		}
 		roles[string(key)] = true
 		return nil
 	})
-	err = errors.Join(err, eachInBucket(ctx, p, all, schema.AuthUsers.Name(), func(at location, key, value []byte) error {
+	err = errors.Join(err, eachInBucket(ctx, p, all, schema.AuthUsers.Name(), func(at bolt.Location, key, value []byte) error {
 		u := &authpb.User{}
 		if proto.Unmarshal(value, u) != nil || string(u.GetName()) != string(key) {
-			return newDefect(p.offset(at), "user %q cannot be decoded", key)
+			return bolt.NewDefect(p.Offset(at), "user %q cannot be decoded", key)
 		}
 		users[string(key)] = u
 		return nil
@@ -75,17 +77,17 @@ func checkAuth(ctx context.Context, p *pageFile, all map[string]bucket) ([]*defe
 	for name, u := range users {
 		for _, r := range u.GetRoles() {
 			if !roles[r] && r != "root" { // etcd allows granting "root" without creating the role
-				list = append(list, newDefect(-1, "user %q has role %q, which does not exist", name, r))
+				list = append(list, bolt.NewDefect(-1, "user %q has role %q, which does not exist", name, r))
 			}
 		}
 	}
 	flags, err := readBucket(ctx, p, all, schema.Auth.Name())
 	if v, there := flags[string(schema.AuthRevisionKeyName)]; there && !isNumber(v) {
-		list = append(list, newDefect(-1, "the auth revision is damaged: etcd may crash at startup"))
+		list = append(list, bolt.NewDefect(-1, "the auth revision is damaged: etcd may crash at startup"))
 	}
 	if enabled := flags[string(schema.AuthEnabledKeyName)]; len(enabled) == 1 && enabled[0] == 1 {
 		if root := users["root"]; root == nil || !slices.Contains(root.GetRoles(), "root") {
-			list = append(list, newDefect(-1, "auth is enabled, but there is no root user with the root role, so the cluster cannot be administered"))
+			list = append(list, bolt.NewDefect(-1, "auth is enabled, but there is no root user with the root role, so the cluster cannot be administered"))
 		}
 	}
 	return list, err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // ErrInUse is returned when an operation needs a stopped member but its etcd is running.
@@ -31,7 +32,7 @@ func ContentOf(ctx context.Context, dbPath string, atRevision int64) (cluster.Co
 	if err != nil {
 		return cluster.Content{}, i18n.Errorf("read content of %s: %w", dbPath, err)
 	}
-	defer p.close()
+	defer p.Close()
 	if atRevision == 0 {
 		atRevision = db.Revision
 	}
@@ -47,34 +48,34 @@ func ContentOf(ctx context.Context, dbPath string, atRevision int64) (cluster.Co
 }
 
 // openStopped is like openIdle, but also warms the page cache for reading the whole db.
-func openStopped(ctx context.Context, path string) (*pageFile, cluster.DB, error) {
+func openStopped(ctx context.Context, path string) (*bolt.File, cluster.DB, error) {
 	p, db, err := openIdle(ctx, path)
 	if err == nil {
-		p.warm(ctx)
+		p.Warm(ctx)
 	}
 	return p, db, err
 }
 
 // openIdle opens a db and reads its metadata. It returns ErrInUse if etcd has the db open.
-func openIdle(ctx context.Context, path string) (*pageFile, cluster.DB, error) {
-	p, err := openPages(path)
+func openIdle(ctx context.Context, path string) (*bolt.File, cluster.DB, error) {
+	p, err := bolt.Open(path)
 	if err != nil {
 		return nil, cluster.DB{}, err
 	}
-	if p.inUse {
-		p.close()
+	if p.InUse {
+		p.Close()
 		return nil, cluster.DB{}, ErrInUse
 	}
 	db, err := dbFacts(ctx, p)
 	if err != nil {
-		p.close()
+		p.Close()
 		return nil, db, err
 	}
 	return p, db, nil
 }
 
 // hashContent returns the fingerprint of the records that are live at revision.
-func hashContent(ctx context.Context, p *pageFile, revision int64) (cluster.Content, error) {
+func hashContent(ctx context.Context, p *bolt.File, revision int64) (cluster.Content, error) {
 	s, err := buildLiveIndex(ctx, p, revision, false, "")
 	if err != nil {
 		return cluster.Content{}, err
@@ -112,23 +113,23 @@ type decodedRecord struct {
 
 // recordsAbove calls visit for each record after the given revision, in revision order. It reads
 // only the pages that lead to those records.
-func recordsAbove(ctx context.Context, p *pageFile, all map[string]bucket, after int64, visit func(at location, r decodedRecord) error) error {
+func recordsAbove(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, after int64, visit func(at bolt.Location, r decodedRecord) error) error {
 	keys, ok := all[string(schema.Key.Name())]
 	if !ok {
 		return i18n.Errorf("the db has no \"key\" bucket")
 	}
 	var kv mvccpb.KeyValue
-	return p.eachFrom(ctx, keys, revision{main: after + 1}.bytes(), watching(p, func(at location, key, value []byte) error {
+	return p.EachFrom(ctx, keys, revision{main: after + 1}.bytes(), watching(p, func(at bolt.Location, key, value []byte) error {
 		r, err := parseRevision(key)
 		if err != nil {
-			return newDefect(p.offset(at), "%v", err)
+			return bolt.NewDefect(p.Offset(at), "%v", err)
 		}
 		if r.main <= after {
 			return nil
 		}
 		kv.Reset()
 		if err := proto.Unmarshal(value, &kv); err != nil {
-			return newDefect(p.offset(at), "revision %d cannot be decoded: %v", r.main, err)
+			return bolt.NewDefect(p.Offset(at), "revision %d cannot be decoded: %v", r.main, err)
 		}
 		return visit(at, decodedRecord{r, &kv})
 	}))
@@ -146,15 +147,15 @@ func ChangesSince(ctx context.Context, dbPath string, revision int64, n ChangeLi
 	if err != nil {
 		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
 	}
-	defer p.close()
-	p.unlock() // do not block an etcd that starts in the meantime
+	defer p.Close()
+	p.Unlock() // do not block an etcd that starts in the meantime
 	p.ReadAhead = true
-	all, err := p.buckets(ctx)
+	all, err := p.Buckets(ctx)
 	if err != nil {
 		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
 	}
 	seen := map[string]keyChange{}
-	err = recordsAbove(ctx, p, all, revision, func(at location, r decodedRecord) error {
+	err = recordsAbove(ctx, p, all, revision, func(at bolt.Location, r decodedRecord) error {
 		if len(r.kv.Key) > 0 {
 			f, again := seen[string(r.kv.Key)]
 			f.after, f.last = !r.tombstone, at
@@ -165,7 +166,7 @@ func ChangesSince(ctx context.Context, dbPath string, revision int64, n ChangeLi
 		}
 		return nil
 	})
-	if !p.unchanged() && ctx.Err() == nil {
+	if !p.Unchanged() && ctx.Err() == nil {
 		err = ErrConcurrentWrite
 	}
 	if err != nil {
@@ -222,8 +223,8 @@ func (n ChangeListOptions) choose(keys []string) []string {
 }
 
 // valueAt reads the value of key's record again. It returns false if the record is no longer there.
-func valueAt(p *pageFile, all map[string]bucket, at location, key string) ([]byte, bool) {
-	_, record, err := p.at(all[string(schema.Key.Name())], at)
+func valueAt(p *bolt.File, all map[string]bolt.Bucket, at bolt.Location, key string) ([]byte, bool) {
+	_, record, err := p.At(all[string(schema.Key.Name())], at)
 	if err != nil {
 		return nil, false
 	}
@@ -236,7 +237,7 @@ func valueAt(p *pageFile, all map[string]bucket, at location, key string) ([]byt
 // where its latest record is.
 type keyChange struct {
 	before, after bool
-	last          location
+	last          bolt.Location
 }
 
 // change returns what happened to the key, or "" if it was created and deleted again.

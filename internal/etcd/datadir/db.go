@@ -15,17 +15,18 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // dbFacts reads the small buckets of a db and the end of the key bucket. That takes a few dozen
 // pages regardless of the db's size. It does not set InUse.
-func dbFacts(ctx context.Context, p *pageFile) (cluster.DB, error) {
-	db := cluster.DB{Size: p.size, PageSize: p.meta.pageSize}
-	all, err := p.buckets(ctx)
+func dbFacts(ctx context.Context, p *bolt.File) (cluster.DB, error) {
+	db := cluster.DB{Size: p.Size, PageSize: p.Meta.PageSize}
+	all, err := p.Buckets(ctx)
 	if err != nil {
 		return db, err
 	}
-	for _, read := range []func(context.Context, *pageFile, map[string]bucket, *cluster.DB) error{
+	for _, read := range []func(context.Context, *bolt.File, map[string]bolt.Bucket, *cluster.DB) error{
 		readMetaBucket, readMembers, readAlarms, readRevision, readRootUsers,
 	} {
 		if err := read(ctx, p, all, &db); err != nil {
@@ -36,7 +37,7 @@ func dbFacts(ctx context.Context, p *pageFile) (cluster.DB, error) {
 }
 
 // readBucket reads a small bucket into memory. A missing bucket is treated as empty.
-func readBucket(ctx context.Context, p *pageFile, all map[string]bucket, name []byte) (map[string][]byte, error) {
+func readBucket(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, name []byte) (map[string][]byte, error) {
 	b, ok := all[string(name)]
 	if !ok {
 		return map[string][]byte{}, nil
@@ -44,7 +45,7 @@ func readBucket(ctx context.Context, p *pageFile, all map[string]bucket, name []
 	return p.ReadAll(ctx, b)
 }
 
-func readMetaBucket(ctx context.Context, p *pageFile, all map[string]bucket, db *cluster.DB) error {
+func readMetaBucket(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {
 	meta, err := readBucket(ctx, p, all, schema.Meta.Name())
 	if err != nil {
 		return err
@@ -71,7 +72,7 @@ func readMetaBucket(ctx context.Context, p *pageFile, all map[string]bucket, db 
 
 // readRootUsers lists the users with the root role (server/storage/schema/auth_users.go). No other
 // fact depends on them, so read errors are left for the page check to report.
-func readRootUsers(ctx context.Context, p *pageFile, all map[string]bucket, db *cluster.DB) error {
+func readRootUsers(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {
 	if !db.AuthEnabled {
 		return nil
 	}
@@ -94,7 +95,7 @@ func bigEndian(b []byte) uint64 {
 	return binary.BigEndian.Uint64(b)
 }
 
-func readMembers(ctx context.Context, p *pageFile, all map[string]bucket, db *cluster.DB) error {
+func readMembers(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {
 	members, err := readBucket(ctx, p, all, schema.Members.Name())
 	if err != nil {
 		return err
@@ -102,7 +103,7 @@ func readMembers(ctx context.Context, p *pageFile, all map[string]bucket, db *cl
 	for key, value := range members {
 		var m membership.Member
 		if err := json.Unmarshal(value, &m); err != nil {
-			return newDefect(-1, "member %q cannot be read: %v", key, err)
+			return bolt.NewDefect(-1, "member %q cannot be read: %v", key, err)
 		}
 		db.Members = append(db.Members, cluster.MemberEntry{
 			ID: cluster.ID(m.ID), Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs, Learner: m.IsLearner,
@@ -118,7 +119,7 @@ func readMembers(ctx context.Context, p *pageFile, all map[string]bucket, db *cl
 	for key := range removed {
 		id, err := types.IDFromString(key)
 		if err != nil {
-			return newDefect(-1, "invalid ID %q in the list of removed members", key)
+			return bolt.NewDefect(-1, "invalid ID %q in the list of removed members", key)
 		}
 		db.RemovedMembers = append(db.RemovedMembers, cluster.ID(id))
 	}
@@ -136,15 +137,15 @@ func compareIDs(a, b cluster.ID) int {
 	return 0
 }
 
-func readAlarms(ctx context.Context, p *pageFile, all map[string]bucket, db *cluster.DB) error {
+func readAlarms(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {
 	b, ok := all[string(schema.Alarm.Name())]
 	if !ok {
 		return nil
 	}
-	return p.each(ctx, b, func(at location, key, _ []byte) error {
+	return p.Each(ctx, b, func(at bolt.Location, key, _ []byte) error {
 		var m etcdserverpb.AlarmMember
 		if err := proto.Unmarshal(key, &m); err != nil {
-			return newDefect(p.offset(at), "an alarm cannot be decoded: %v", err)
+			return bolt.NewDefect(p.Offset(at), "an alarm cannot be decoded: %v", err)
 		}
 		db.Alarms = append(db.Alarms, cluster.Alarm{MemberID: cluster.ID(m.MemberID), Type: m.Alarm.String()})
 		return nil
@@ -153,19 +154,19 @@ func readAlarms(ctx context.Context, p *pageFile, all map[string]bucket, db *clu
 
 // readRevision computes the current revision as etcd does at startup (server/storage/mvcc/kvstore.go,
 // restore): the greater of the last record's revision and the compaction revision, and at least 1.
-func readRevision(_ context.Context, p *pageFile, all map[string]bucket, db *cluster.DB) error {
+func readRevision(_ context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {
 	db.Revision = max(1, db.CompactRevision)
 	b, ok := all[string(schema.Key.Name())]
 	if !ok {
 		return nil
 	}
-	key, err := p.lastKey(b)
+	key, err := p.LastKey(b)
 	if err != nil || key == nil {
 		return err
 	}
 	r, err := parseRevision(key)
 	if err != nil {
-		return newDefect(-1, "%v", err)
+		return bolt.NewDefect(-1, "%v", err)
 	}
 	db.Revision = max(db.Revision, r.main)
 	return nil
@@ -191,12 +192,12 @@ func parseRevision(b []byte) (revision, error) {
 }
 
 // stableDBFacts is like dbFacts, but retries if a running etcd commits during the read.
-func stableDBFacts(ctx context.Context, p *pageFile) (cluster.DB, error) {
+func stableDBFacts(ctx context.Context, p *bolt.File) (cluster.DB, error) {
 	var db cluster.DB
 	var err error
 	for range 20 {
 		db, err = dbFacts(ctx, p)
-		if p.consistent() || ctx.Err() != nil {
+		if p.Consistent() || ctx.Err() != nil {
 			return db, err
 		}
 		if err := p.Reload(); err != nil {

@@ -7,10 +7,11 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // readBuckets reads small buckets into memory. A missing bucket is treated as empty.
-func readBuckets(ctx context.Context, p *pageFile, all map[string]bucket, names [][]byte) (map[string]smallBucket, error) {
+func readBuckets(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, names [][]byte) (map[string]smallBucket, error) {
 	own := map[string]smallBucket{}
 	for _, name := range names {
 		m, err := readBucket(ctx, p, all, name)
@@ -25,9 +26,9 @@ func readBuckets(ctx context.Context, p *pageFile, all map[string]bucket, names 
 // writeCompact writes a new db to f that contains only the live records, as an mvcc compaction would
 // leave them, in full pages. The buckets in rewritten replace the source's; all others are copied.
 func writeCompact(ctx context.Context, f *os.File, s *liveIndex, rewritten map[string]smallBucket, seen func(int)) error {
-	w := NewWriter(ctx, f, s.p.meta.pageSize, seen)
+	w := bolt.NewWriter(ctx, f, s.p.Meta.PageSize, seen)
 	t := w.NewTree(string(schema.Key.Name()))
-	if err := s.eachLive(ctx, func(_ location, key, value []byte) error { return t.Add(key, value) }); err != nil {
+	if err := s.eachLive(ctx, func(_ bolt.Location, key, value []byte) error { return t.Add(key, value) }); err != nil {
 		return err
 	}
 	if err := t.Finish(); err != nil {
@@ -38,7 +39,7 @@ func writeCompact(ctx context.Context, f *os.File, s *liveIndex, rewritten map[s
 
 // finishCopy is like finishDB, but first copies the source's buckets that are neither written yet nor
 // rewritten.
-func finishCopy(w *pageWriter, source *liveIndex, rewritten map[string]smallBucket, txid uint64) error {
+func finishCopy(w *bolt.Writer, source *liveIndex, rewritten map[string]smallBucket, txid uint64) error {
 	for name, b := range source.buckets {
 		if w.Has(name) || rewritten[name] != nil {
 			continue
@@ -52,7 +53,7 @@ func finishCopy(w *pageWriter, source *liveIndex, rewritten map[string]smallBuck
 
 // finishDB writes the rewritten buckets and commits. It also creates any missing bucket that etcd
 // would create at startup.
-func finishDB(w *pageWriter, rewritten map[string]smallBucket, txid uint64) error {
+func finishDB(w *bolt.Writer, rewritten map[string]smallBucket, txid uint64) error {
 	for name, b := range rewritten {
 		if err := w.Put(name, b); err != nil {
 			return err
@@ -70,13 +71,13 @@ func finishDB(w *pageWriter, rewritten map[string]smallBucket, txid uint64) erro
 
 // writeOverlay modifies f, a copy of p's pages, by replacing the rewritten buckets and, if bump is
 // not nil, appending one record to the key bucket.
-func writeOverlay(ctx context.Context, f *os.File, p *pageFile, rewritten map[string]smallBucket, bump *revision) error {
-	w, err := Extend(ctx, f, p)
+func writeOverlay(ctx context.Context, f *os.File, p *bolt.File, rewritten map[string]smallBucket, bump *revision) error {
+	w, err := bolt.Extend(ctx, f, p)
 	if err == nil && bump != nil {
 		err = w.AppendKey(string(schema.Key.Name()), p, bump.bytes())
 	}
 	if err != nil {
 		return err
 	}
-	return finishDB(w, rewritten, p.meta.txid+1)
+	return finishDB(w, rewritten, p.Meta.TxID+1)
 }

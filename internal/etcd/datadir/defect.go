@@ -5,16 +5,17 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // defectsToDamage returns defects as damage of the db at path, without duplicates.
-func defectsToDamage(path string, defects []*defect) []cluster.Damage {
+func defectsToDamage(path string, defects []*bolt.Defect) []cluster.Damage {
 	var damage []cluster.Damage
 	seen := map[string]bool{}
 	for _, d := range defects {
 		if key := d.Error(); !seen[key] {
 			seen[key] = true
-			damage = append(damage, cluster.NewDamage(cluster.DamageDB, path, d.offset, d.what))
+			damage = append(damage, cluster.NewDamage(cluster.DamageDB, path, d.Offset, d.What))
 		}
 	}
 	return damage
@@ -36,7 +37,7 @@ func defectCount(n int) i18n.Text { return i18n.Plural(n, "%d defect", "%d defec
 
 // damage returns all defects as damage, including metadataErr if that is a defect.
 func (c checkResult) damage(path string, metadataErr error) []cluster.Damage {
-	var d *defect
+	var d *bolt.Defect
 	if errors.As(metadataErr, &d) {
 		c.defects = append(c.defects, d)
 	}
@@ -47,8 +48,8 @@ func (c checkResult) damage(path string, metadataErr error) []cluster.Damage {
 func (c checkResult) freeListDamage(path string) []cluster.Damage {
 	var damage []cluster.Damage
 	for _, d := range c.free {
-		damage = append(damage, cluster.NewDamage(cluster.DamageFreeList, path, d.offset,
-			i18n.Textf("%s: etcd would corrupt this file by writing to it, but Salvor can restore intact data from it", d.what)))
+		damage = append(damage, cluster.NewDamage(cluster.DamageFreeList, path, d.Offset,
+			i18n.Textf("%s: etcd would corrupt this file by writing to it, but Salvor can restore intact data from it", d.What)))
 	}
 	return damage
 }

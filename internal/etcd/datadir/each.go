@@ -8,18 +8,19 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // ReadMetadata returns the revisions, members and other metadata of a stopped member's db or a
 // snapshot file. It reads only a few dozen pages, verifies nothing else and does not set InUse. It
 // returns ErrInUse if etcd has the db open.
 func ReadMetadata(ctx context.Context, dbPath string) (cluster.DB, error) {
-	p, err := openPages(dbPath)
+	p, err := bolt.Open(dbPath)
 	if err != nil {
 		return cluster.DB{}, i18n.Errorf("read %s: %w", dbPath, err)
 	}
-	defer p.close()
-	if p.inUse {
+	defer p.Close()
+	if p.InUse {
 		return cluster.DB{}, i18n.Errorf("read %s: %w", dbPath, ErrInUse)
 	}
 	db, err := dbFacts(ctx, p)
@@ -41,7 +42,7 @@ func Each(ctx context.Context, dbPath string, atRevision int64, fn func(kv *mvcc
 	if err != nil {
 		return i18n.Errorf("read %s: %w", dbPath, err)
 	}
-	defer p.close()
+	defer p.Close()
 	if atRevision == 0 {
 		atRevision = db.Revision
 	}

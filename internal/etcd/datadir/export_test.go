@@ -1,6 +1,10 @@
 package datadir
 
-import "context"
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
+)
 
 // EntryLocation is the position of an entry in a WAL, for tests that damage it.
 type EntryLocation struct {
@@ -11,14 +15,14 @@ type EntryLocation struct {
 
 // EntryLocations returns the locations of the entries in an intact WAL.
 func EntryLocations(ctx context.Context, walDir string) ([]EntryLocation, error) {
-	l, err := readWAL(ctx, walDir, false)
+	l, err := wal.Read(ctx, walDir, false)
 	if err != nil {
 		return nil, err
 	}
 	var all []EntryLocation
 	t, _ := l.Around(0)
-	err = t.each(ctx, func(e entryRef, _ rawEntry) error {
-		all = append(all, EntryLocation{e.index, e.term, l.segments[e.segment].Name, int64(e.off), int64(e.off) + int64(e.size)})
+	err = t.Each(ctx, func(e wal.Ref, _ wal.Entry) error {
+		all = append(all, EntryLocation{e.Index, e.Term, l.Segments[e.Segment].Name, int64(e.Offset), int64(e.Offset) + int64(e.Size)})
 		return nil
 	})
 	return all, err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // scanChunk is the size of each read, and scanReaders the number of parallel readers. A single reader
@@ -276,7 +277,7 @@ func (f *fileScan) trailerError(path string) error {
 
 // walkDuringScan runs a sequential scan of the file and a tree walk concurrently. A failed scan
 // cancels the walk. A failed walk lets the scan finish, so that its checksums are still available.
-func walkDuringScan(ctx context.Context, p *pageFile, f *fileScan, walk func(ctx context.Context) error) (scanErr, walkErr error) {
+func walkDuringScan(ctx context.Context, p *bolt.File, f *fileScan, walk func(ctx context.Context) error) (scanErr, walkErr error) {
 	p.ReadAhead = true
 	scanCtx, stopScan := context.WithCancel(ctx)
 	defer stopScan()

@@ -4,6 +4,10 @@ import (
 	"context"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/spill"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
 // maxForecast limits how many entries a forecast simulates. A db is normally only a few seconds
@@ -14,7 +18,7 @@ const maxForecast = 100_000
 // Counting entries is not enough: most are conditional transactions, and those that lose a conflict
 // change nothing. So it simulates them against the state of the keys that they refer to.
 type forecast struct {
-	t logTail
+	t wal.Tail
 	// last holds the latest record of each key that the entries refer to, or that is attached to a
 	// lease that they revoke.
 	last    map[string]*lastRecord
@@ -32,21 +36,21 @@ type lastRecord struct {
 
 // newForecast collects the keys and leases used by the entries that db has not applied. It returns
 // nil if an exact count is not possible.
-func newForecast(ctx context.Context, l *walLog, db cluster.DB) *forecast {
+func newForecast(ctx context.Context, l *wal.Log, db cluster.DB) *forecast {
 	t, ok := l.After(db.ConsistentIndex)
-	if !ok || !l.intact || db.AuthEnabled || len(db.Alarms) > 0 {
+	if !ok || !l.Intact || db.AuthEnabled || len(db.Alarms) > 0 {
 		return nil
 	}
 	f := &forecast{t: t, last: map[string]*lastRecord{}, revoked: map[int64]bool{}}
-	if f.t.remaining() > maxForecast {
+	if f.t.Remaining() > maxForecast {
 		return nil
 	}
 	name := func(key []byte) { f.last[string(key)] = &lastRecord{} }
-	if err := f.t.each(ctx, func(ref entryRef, raw rawEntry) error {
-		if ref.revokes {
-			f.revoked[revokedLease(raw.data)] = true
-		} else if ref.writes {
-			eachRequestKey(raw.data, name)
+	if err := f.t.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
+		if ref.Revokes {
+			f.revoked[wire.RevokedLease(raw.Data)] = true
+		} else if ref.Writes {
+			wire.EachKey(raw.Data, name)
 		}
 		return nil
 	}); err != nil {
@@ -56,7 +60,7 @@ func newForecast(ctx context.Context, l *walLog, db cluster.DB) *forecast {
 }
 
 // visit is called for each record in the key bucket, and keeps those that the simulation needs.
-func (f *forecast) visit(_ location, key, value []byte) error {
+func (f *forecast) visit(_ bolt.Location, key, value []byte) error {
 	r, err := parseRevision(key)
 	if err != nil {
 		return nil // the check reports this
@@ -84,12 +88,12 @@ func (f *forecast) visit(_ location, key, value []byte) error {
 }
 
 // run simulates the entries on the collected state. It writes nothing.
-func (f *forecast) run(ctx context.Context, p *pageFile, db cluster.DB) {
-	all, err := p.buckets(ctx)
+func (f *forecast) run(ctx context.Context, p *bolt.File, db cluster.DB) {
+	all, err := p.Buckets(ctx)
 	if err != nil {
 		return
 	}
-	a := &appender{p: p, keys: newKeyTable[keyState](), bound: boundKeys{}, rev: db.Revision, compacted: -1}
+	a := &appender{p: p, keys: spill.NewTable[keyState](), bound: boundKeys{}, rev: db.Revision, compacted: -1}
 	if a.rewritten, err = readBuckets(ctx, p, all, appenderBuckets()); err != nil {
 		return
 	}
@@ -98,14 +102,14 @@ func (f *forecast) run(ctx context.Context, p *pageFile, db cluster.DB) {
 	}
 	for key, last := range f.last {
 		if last.version > 0 {
-			h, _ := a.keys.at([]byte(key))
+			h, _ := a.keys.At([]byte(key))
 			*h = last.keyState
 			a.bound.move([]byte(key), 0, a.leaseOrZero(last.lease))
 		}
 	}
-	err = f.t.each(ctx, func(ref entryRef, raw rawEntry) error {
-		_, ok, err := a.apply(raw, ref.index, ref.term)
-		if err == nil && !ok && (ref.writes || mayBlockWrites(raw.data)) {
+	err = f.t.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
+		_, ok, err := a.apply(raw, ref.Index, ref.Term)
+		if err == nil && !ok && (ref.Writes || mayBlockWrites(raw.Data)) {
 			err = errNeedsApplier
 		}
 		return err
@@ -116,7 +120,7 @@ func (f *forecast) run(ctx context.Context, p *pageFile, db cluster.DB) {
 // mayBlockWrites reports whether a request could make later ones fail, by enabling auth or raising
 // an alarm.
 func mayBlockWrites(data []byte) bool {
-	req, _, err := unmarshalRequest(data)
+	req, _, err := wire.Unmarshal(data)
 	return err != nil || req == nil || req.AuthEnable != nil || req.Alarm != nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // dbWithFreelist writes a real etcd db that stores its freelist, and returns its path and the
@@ -35,12 +36,12 @@ func dbWithFreelist(t *testing.T) (path string, list int) {
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	p, err := openPages(path)
+	p, err := bolt.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.close()
-	return path, int(p.meta.freelist) * p.meta.pageSize
+	defer p.Close()
+	return path, int(p.Meta.FreeList) * p.Meta.PageSize
 }
 
 // TestFreeList checks that a freelist that etcdutl rejects is also reported by StatusOf, Check and
@@ -73,12 +74,12 @@ func TestFreeList(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			meta, _, err := readMeta(strings.NewReader(string(b)))
+			meta, _, err := bolt.ReadMeta(strings.NewReader(string(b)))
 			if err != nil || ne.Uint16(b[list+10:]) < 3 {
 				t.Fatalf("no freelist, the test proves nothing: %v", err)
 			}
-			c.change(b, b[list:], meta.root)
-			b = b[:int(meta.end)*meta.pageSize]
+			c.change(b, b[list:], meta.Root)
+			b = b[:int(meta.End)*meta.PageSize]
 			sum := sha256.Sum256(b)
 			if err := os.WriteFile(path, append(b, sum[:]...), 0o600); err != nil {
 				t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // KVHash is the result of etcd's HashKV call, computed from a file.
@@ -32,7 +33,7 @@ func HashKVOf(ctx context.Context, dbPath string, atRevision int64) (KVHash, err
 	if err != nil {
 		return KVHash{}, i18n.Errorf("hash %s: %w", dbPath, err)
 	}
-	defer p.close()
+	defer p.Close()
 	if atRevision == 0 {
 		atRevision = db.Revision
 	}
@@ -61,7 +62,7 @@ func (k *KVHash) sum(ctx context.Context, s *liveIndex) error {
 	table := crc32.MakeTable(crc32.Castagnoli)
 	k.Hash = crc32.Update(0, table, schema.Key.Name())
 	ordinal := -1
-	return s.p.each(ctx, s.buckets[string(schema.Key.Name())], func(_ location, key, value []byte) error {
+	return s.p.Each(ctx, s.buckets[string(schema.Key.Name())], func(_ bolt.Location, key, value []byte) error {
 		ordinal++
 		r, err := parseRevision(key)
 		if err != nil {

@@ -9,6 +9,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
 // checkCopiedSnapshot detects a db that is really a snapshot from another history, copied into the
@@ -18,18 +21,18 @@ import (
 //
 // Neither etcd nor etcdutl leaves a db with a snapshot trailer, so dbs without one are not read.
 // Read errors are ignored here, because other checks report them as damage.
-func checkCopiedSnapshot(ctx context.Context, l *walLog, path string, db cluster.DB) []cluster.Damage {
+func checkCopiedSnapshot(ctx context.Context, l *wal.Log, path string, db cluster.DB) []cluster.Damage {
 	if _, trailer := splitTrailer(db.Size); !trailer {
 		return nil
 	}
 	h := compareWrites(ctx, l, path, db)
-	restored := l.restoredAt() > 0
+	restored := l.RestoredAt() > 0
 	// A missing write proves a mismatch unless the request may have failed. Even then, a snapshot that
 	// has none of a restored WAL's writes must be from before the restore.
 	lacksWrite := h.firstMissing > 0 && (!h.mayHaveFailed || restored && h.found == 0)
 	// If a restored WAL is intact but ends before the snapshot's index, the snapshot must have at
 	// least one of its writes.
-	sharesNoWrite := !h.reaches && l.intact && restored && h.puts > 0 && h.found == 0
+	sharesNoWrite := !h.reaches && l.Intact && restored && h.puts > 0 && h.found == 0
 	var what i18n.Text
 	switch {
 	case lacksWrite:
@@ -39,7 +42,7 @@ func checkCopiedSnapshot(ctx context.Context, l *walLog, path string, db cluster
 	default:
 		return nil
 	}
-	return []cluster.Damage{cluster.NewDamage(cluster.DamageOtherLog, l.dir, -1, what)}
+	return []cluster.Damage{cluster.NewDamage(cluster.DamageOtherLog, l.Dir, -1, what)}
 }
 
 // Relation is what the writes in a snapshot and in a WAL prove about their histories.
@@ -58,7 +61,7 @@ const (
 // and indexes cannot tell histories apart: a restore or a reverted disk uses them again.
 func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.SnapshotFacts) []Relation {
 	out := make([]Relation, len(snapshots))
-	l, err := readWAL(ctx, walDir, false)
+	l, err := wal.Read(ctx, walDir, false)
 	if err != nil {
 		return out
 	}
@@ -91,14 +94,14 @@ type writeComparison struct {
 }
 
 // compareWrites looks in the db for the WAL's writes up to the db's applied index.
-func compareWrites(ctx context.Context, l *walLog, path string, db cluster.DB) writeComparison {
+func compareWrites(ctx context.Context, l *wal.Log, path string, db cluster.DB) writeComparison {
 	t, reaches := l.Around(db.ConsistentIndex)
 	last := db.ConsistentIndex
 	if !reaches {
 		last = min(last, t.Last(), l.Commit())
 	}
 	c := expectedWrites{keys: map[string]*expectedWrite{}, values: map[[sha256.Size]byte]bool{}, mayHaveFailed: db.AuthEnabled || len(db.Alarms) > 0}
-	if last < t.next || c.collect(ctx, t, last) != nil || len(c.keys) == 0 || c.readDB(ctx, path) != nil {
+	if last < t.Next || c.collect(ctx, t, last) != nil || len(c.keys) == 0 || c.readDB(ctx, path) != nil {
 		return writeComparison{}
 	}
 	lacking, puts, found := c.compare(reaches, db.CompactRevision > 0)
@@ -135,20 +138,20 @@ type expectedWrite struct {
 }
 
 // collect records the writes of the entries up to index last.
-func (c *expectedWrites) collect(ctx context.Context, t logTail, last uint64) error {
-	return t.each(ctx, func(ref entryRef, raw rawEntry) error {
-		if ref.index > last || len(raw.data) == 0 {
+func (c *expectedWrites) collect(ctx context.Context, t wal.Tail, last uint64) error {
+	return t.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
+		if ref.Index > last || len(raw.Data) == 0 {
 			return nil
 		}
-		req, _, err := unmarshalRequest(raw.data)
+		req, _, err := wire.Unmarshal(raw.Data)
 		switch {
 		case err != nil || req == nil: // a membership change or a v2 request
-		case ref.revokes:
-			c.lastRevoke = ref.index
+		case ref.Revokes:
+			c.lastRevoke = ref.Index
 		case req.AuthDisable != nil, req.GetAlarm().GetAction() != etcdserverpb.AlarmRequest_GET:
 			c.mayHaveFailed = true
-		case ref.writes:
-			c.addWrite(expectedWrite{index: ref.index, plain: true, guard: -1}, req.GetPut(), req.GetDeleteRange(), req.GetTxn())
+		case ref.Writes:
+			c.addWrite(expectedWrite{index: ref.Index, plain: true, guard: -1}, req.GetPut(), req.GetDeleteRange(), req.GetTxn())
 		}
 		return nil
 	})
@@ -193,16 +196,16 @@ func guardOf(txn *etcdserverpb.TxnRequest) (revision int64, ok bool) {
 
 // readDB records the state of the expected keys in the db at path.
 func (c *expectedWrites) readDB(ctx context.Context, path string) error {
-	p, err := openPages(path)
+	p, err := bolt.Open(path)
 	if err != nil {
 		return err
 	}
-	defer p.close()
-	all, err := p.buckets(ctx)
+	defer p.Close()
+	all, err := p.Buckets(ctx)
 	if err != nil {
 		return err
 	}
-	return p.each(ctx, all[string(schema.Key.Name())], func(_ location, key, value []byte) error {
+	return p.Each(ctx, all[string(schema.Key.Name())], func(_ bolt.Location, key, value []byte) error {
 		r, err := parseRevision(key)
 		if err != nil {
 			return err

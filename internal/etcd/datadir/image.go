@@ -13,6 +13,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
 // sourceFingerprint hashes the paths, sizes and modification times of a source's files, so that any
@@ -30,12 +32,12 @@ func sourceFingerprint(s Source) (string, error) {
 		return "", err
 	}
 	if s.WALDir != "" {
-		names, err := segmentNames(s.WALDir)
+		names, err := wal.SegmentNames(s.WALDir)
 		if err != nil {
 			return "", i18n.Errorf("read the WAL: %w", err)
 		}
 		for _, n := range names {
-			if err := note(filepath.Join(s.WALDir, n.name)); err != nil {
+			if err := note(filepath.Join(s.WALDir, n.Name)); err != nil {
 				return "", err
 			}
 		}
@@ -79,16 +81,16 @@ func loadExistingImage(ctx context.Context, out string, report any, same func() 
 // appends the SHA-256 of the pages, as etcd's Snapshot call does
 // (server/etcdserver/api/v3rpc/maintenance.go). It syncs the file and describes it in r.
 func finalizeImage(ctx context.Context, part string, r *Report, m *progressMeter) error {
-	p, err := openPages(part)
+	p, err := bolt.Open(part)
 	if err != nil {
 		return err
 	}
-	defer p.close()
+	defer p.Close()
 	facts, err := dbFacts(ctx, p)
 	if err != nil {
 		return i18n.Errorf("the new snapshot failed verification: %w", err)
 	}
-	f := fileScan{path: part, body: p.size, hash: true, addsTrailer: true, onProgress: m.addInt}
+	f := fileScan{path: part, body: p.Size, hash: true, addsTrailer: true, onProgress: m.addInt}
 	var db examinedDB
 	var damage []cluster.Damage
 	dir := filepath.Dir(part)
@@ -114,9 +116,9 @@ func finalizeImage(ctx context.Context, part string, r *Report, m *progressMeter
 	if r.Content, err = s.content(ctx, facts.Revision); err != nil {
 		return err
 	}
-	r.SHA256, r.Bytes, r.Revision, r.Keys = f.sum, p.size+trailerSize, facts.Revision, db.keys
+	r.SHA256, r.Bytes, r.Revision, r.Keys = f.sum, p.Size+trailerSize, facts.Revision, db.keys
 	m.add(m.total)
-	return addTrailer(part, p.size, f.bodySum)
+	return addTrailer(part, p.Size, f.bodySum)
 }
 
 // addTrailer writes sum at offset at, after the last page, and syncs the file.

@@ -12,6 +12,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
 // Inspect reads a member's files without modifying them. An empty walDir means dataDir/member/wal.
@@ -103,8 +105,8 @@ func noDataReason(state cluster.DirState) i18n.Text {
 
 // inspectDB sets d's db facts and returns the db's objects. For a stopped member it reads the WAL
 // first, and returns it together with a forecast of the revisions that it will add.
-func inspectDB(ctx context.Context, d *cluster.DataDir, path string, opts checkOptions) (*Objects, *walLog, *forecast) {
-	p, err := openPages(path)
+func inspectDB(ctx context.Context, d *cluster.DataDir, path string, opts checkOptions) (*Objects, *wal.Log, *forecast) {
+	p, err := bolt.Open(path)
 	if err != nil {
 		d.DB = cluster.Unknown[cluster.DB]("%s", err)
 		if damage, ok := asDamage(path, err); ok {
@@ -112,9 +114,9 @@ func inspectDB(ctx context.Context, d *cluster.DataDir, path string, opts checkO
 		}
 		return unavailableObjects(err), nil, nil
 	}
-	var log *walLog
-	if !p.inUse && !opts.quick {
-		if log, err = readWAL(ctx, d.WALDir, false); err != nil {
+	var log *wal.Log
+	if !p.InUse && !opts.quick {
+		if log, err = wal.Read(ctx, d.WALDir, false); err != nil {
 			log = nil // inspectWAL reports the error
 		} else if facts, err := stableDBFacts(ctx, p); err == nil {
 			opts.forecast = newForecast(ctx, log, facts)
@@ -142,7 +144,7 @@ type examinedDB struct {
 
 // examine reads a db's metadata, and verifies every page if etcd does not have the db open or
 // o.unlocked is set. An error explains why the metadata is unknown; damage may be returned with it.
-func examine(ctx context.Context, p *pageFile, path string, o checkOptions) (db examinedDB, damage []cluster.Damage, err error) {
+func examine(ctx context.Context, p *bolt.File, path string, o checkOptions) (db examinedDB, damage []cluster.Damage, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = i18n.Errorf("reading the db panicked: %v", r)
@@ -150,24 +152,24 @@ func examine(ctx context.Context, p *pageFile, path string, o checkOptions) (db 
 		}
 	}()
 	db.DB, err = stableDBFacts(ctx, p)
-	if p.inUse && err != nil {
+	if p.InUse && err != nil {
 		return db, nil, i18n.Errorf("in use by a running etcd: %w", err)
 	}
-	if p.inUse && !o.unlocked {
+	if p.InUse && !o.unlocked {
 		return db, nil, nil
 	}
 	if o.quick {
-		c := checkResult{defects: slices.Clone(p.metaDefects), free: p.freeList().defects} // also only a few pages
+		c := checkResult{defects: slices.Clone(p.MetaDefects), free: p.ReadFreeList().Defects} // also only a few pages
 		return db, c.damage(path, err), err
 	}
 	switch {
-	case p.inUse: // its pages are cached already, and etcd needs the disk more than we do
+	case p.InUse: // its pages are cached already, and etcd needs the disk more than we do
 		p.ReadAhead = true
 	case !p.ReadAhead:
-		p.warm(ctx)
+		p.Warm(ctx)
 	}
 	c, checkErr := check(ctx, p, db.CompactRevision, o)
-	if p.inUse && !p.unchanged() {
+	if p.InUse && !p.Unchanged() {
 		checkErr = ErrConcurrentWrite
 	}
 	if checkErr != nil {
@@ -181,16 +183,16 @@ func examine(ctx context.Context, p *pageFile, path string, o checkOptions) (db 
 // damage.
 func asDamage(path string, err error) (cluster.Damage, bool) {
 	d := cluster.NewDamage(cluster.DamageDB, path, -1, i18n.ErrorText(err))
-	var short *truncatedError
-	var bad *defect
-	var no *notDBError
+	var short *bolt.TruncatedError
+	var bad *bolt.Defect
+	var no *bolt.NotDBError
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		d = cluster.NewDamage(cluster.DamageDBMissing, path, -1, i18n.Textf("the data dir has no db"))
 	case errors.As(err, &short):
-		d.Kind, d.Offset = cluster.DamageDBTruncated, short.size
+		d.Kind, d.Offset = cluster.DamageDBTruncated, short.Size
 	case errors.As(err, &bad):
-		d = cluster.NewDamage(cluster.DamageDB, path, bad.offset, bad.what)
+		d = cluster.NewDamage(cluster.DamageDB, path, bad.Offset, bad.What)
 	case errors.As(err, &no):
 		d.Offset = 0
 	default:
@@ -200,37 +202,37 @@ func asDamage(path string, err error) (cluster.Damage, bool) {
 }
 
 // inspectWAL sets d's WAL facts. It reads the WAL unless l is already set.
-func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live bool, l *walLog, predicted *forecast) {
+func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live bool, l *wal.Log, predicted *forecast) {
 	var err error
 	if l == nil {
-		l, err = readWAL(ctx, d.WALDir, live)
+		l, err = wal.Read(ctx, d.WALDir, live)
 	}
-	if err == nil && live && !l.intact {
-		l, err = readWAL(ctx, d.WALDir, live) // etcd may have rotated or purged a file during the read
+	if err == nil && live && !l.Intact {
+		l, err = wal.Read(ctx, d.WALDir, live) // etcd may have rotated or purged a file during the read
 	}
 	if err != nil {
 		why := i18n.ErrorText(err)
 		if errors.Is(err, fs.ErrNotExist) {
 			why = i18n.Textf("the WAL directory does not exist")
-			d.Damage = append(d.Damage, cluster.NewDamage(cluster.DamageWALMissing, d.WALDir, -1, withMissingWALHint(why, d.WALDir)))
+			d.Damage = append(d.Damage, cluster.NewDamage(cluster.DamageWALMissing, d.WALDir, -1, wal.WithMissingHint(why, d.WALDir)))
 		}
 		d.ClusterID, d.MemberID = cluster.Unknown[cluster.ID]("%s", why), cluster.Unknown[cluster.ID]("%s", why)
 		d.Log = cluster.Unknown[cluster.Log]("%s", why)
 		return
 	}
-	d.Damage = append(d.Damage, l.damage...)
-	if l.modified.After(d.Modified) {
-		d.Modified = l.modified
+	d.Damage = append(d.Damage, l.Damage...)
+	if l.Modified.After(d.Modified) {
+		d.Modified = l.Modified
 	}
-	c, m, err := l.ids()
+	c, m, err := l.IDs()
 	d.ClusterID, d.MemberID = cluster.From(c, err), cluster.From(m, err)
-	if len(l.segments) == 0 {
+	if len(l.Segments) == 0 {
 		d.Log = cluster.Unknown[cluster.Log]("the WAL has no readable file")
 		return
 	}
 	var mismatch []cluster.Damage
 	if d.DB.OK && d.Received == "" {
-		mismatch = l.checkAgainstDB(&d.DB.Value, d.MemberID)
+		mismatch = l.CheckAgainstDB(&d.DB.Value, d.MemberID)
 		if len(mismatch) == 0 && !live {
 			mismatch = checkCopiedSnapshot(ctx, l, dbPath, d.DB.Value)
 		}
@@ -250,7 +252,7 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 	}
 	// After its first snapshot, a leader sends new members its db. etcd 3.6 and later also take
 	// snapshots in memory, which the files do not show.
-	log.Incomplete = d.DB.OK && log.SnapshotIndex == 0 && l.lacksWritesOf(d.DB.Value)
+	log.Incomplete = d.DB.OK && log.SnapshotIndex == 0 && l.LacksWritesOf(d.DB.Value)
 	d.Log = cluster.Is(log)
 	if db := d.DB; db.OK && log.Whole && log.LastIndex < db.Value.ConsistentIndex && (!live || walRestartedAfterDB(log, db.Value)) {
 		d.Damage = append(d.Damage, cluster.NewDamage(cluster.DamageBehind, d.WALDir, -1,
@@ -276,7 +278,7 @@ func dirState(ctx context.Context, dataDir, walDir string) (cluster.DirState, er
 	case !info.IsDir():
 		return cluster.DirForeign, nil
 	}
-	if names, err := segmentNames(walDir); err == nil && len(names) > 0 {
+	if names, err := wal.SegmentNames(walDir); err == nil && len(names) > 0 {
 		return cluster.DirData, nil
 	}
 	files := 0

@@ -14,6 +14,9 @@ import (
 	"go.etcd.io/etcd/server/v3/lease/leasepb"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/spill"
 )
 
 // writeLargeDB writes a db with n revisions of random keys, at about a million records per second.
@@ -25,7 +28,7 @@ func writeLargeDB(t testing.TB, path string, n, keys int, wrong bool) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	w := NewWriter(context.Background(), f, 4096, nil)
+	w := bolt.NewWriter(context.Background(), f, 4096, nil)
 	tree := w.NewTree("key")
 	random := rand.New(rand.NewPCG(5, uint64(n)))
 	last := make([]keyState, keys)
@@ -81,11 +84,11 @@ func writeLargeDB(t testing.TB, path string, n, keys int, wrong bool) {
 func TestSpilledCheckMatchesInMemory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	writeLargeDB(t, path, 30_000, 5_000, true)
-	p, err := openPages(path)
+	p, err := bolt.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.close()
+	defer p.Close()
 	judge := func(slots int) (checkResult, []string, map[int64]int) {
 		bound := map[int64]bool{1: true, 2: true, 3: true}
 		c, err := check(t.Context(), p, 0, checkOptions{index: true, bound: bound, slots: slots})
@@ -120,9 +123,9 @@ func TestSpilledCheckMatchesInMemory(t *testing.T) {
 		}
 		for k := range 5_100 { // some do not exist
 			key := fmt.Appendf(nil, "k%d", k)
-			a, _ := want.checker.keys.lookup(key)
-			b, _ := got.checker.keys.lookup(key)
-			c, _ := got.checker.keys.at(key)
+			a, _ := want.checker.keys.Lookup(key)
+			b, _ := got.checker.keys.Lookup(key)
+			c, _ := got.checker.keys.At(key)
 			if a != b || a != *c {
 				t.Fatalf("%d slots: %s is %+v and %+v, want %+v", slots, key, b, *c, a)
 			}
@@ -133,9 +136,9 @@ func TestSpilledCheckMatchesInMemory(t *testing.T) {
 }
 
 // expectSameLiveIndex checks that spilling does not change which records are live.
-func expectSameLiveIndex(t *testing.T, p *pageFile, slots int) {
+func expectSameLiveIndex(t *testing.T, p *bolt.File, slots int) {
 	t.Helper()
-	all, err := p.buckets(t.Context())
+	all, err := p.Buckets(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,9 +148,9 @@ func expectSameLiveIndex(t *testing.T, p *pageFile, slots int) {
 			t.Fatal(err)
 		}
 		s := newLiveIndex(p, at, "")
-		found := newKeyTracker(s, t.TempDir(), slots)
-		s.tracker = newAsyncTracker(found)
-		if err := p.each(t.Context(), all[string(schema.Key.Name())], s.visitor(true)); err != nil {
+		found := spill.NewTracker(s, t.TempDir(), slots)
+		s.tracker = spill.NewAsyncTracker(found)
+		if err := p.Each(t.Context(), all[string(schema.Key.Name())], s.visitor(true)); err != nil {
 			t.Fatal(err)
 		}
 		if err := s.finish(t.Context()); err != nil {

@@ -10,14 +10,16 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/spill"
 )
 
 // liveIndex is the result of one walk through an intact db: the locations of its buckets and of the
 // key bucket's leaves, and which records are live at a given revision. Records are identified by
 // their ordinal, which is their position in revision order.
 type liveIndex struct {
-	p       *pageFile
-	buckets map[string]bucket
+	p       *bolt.File
+	buckets map[string]bolt.Bucket
 	// at is the revision that live refers to.
 	at      int64
 	leaves  []leafSpan
@@ -28,8 +30,8 @@ type liveIndex struct {
 	// keys is the number of live records, and bytes their total size.
 	keys, bytes int64
 	// tracker follows the latest record of each key during the walk.
-	tracker *asyncTracker[latestRecord, liveEvent]
-	dir     string // passed to unlinkedTempFile
+	tracker *spill.AsyncTracker[latestRecord, liveEvent]
+	dir     string // for spill files
 	// emptyKeyRecord is the ordinal plus one of the last record with an empty key, or 0.
 	emptyKeyRecord int
 }
@@ -62,23 +64,23 @@ func (b bitmap) clear(i int) { b[i/64] &^= 1 << (i % 64) }
 
 // buildLiveIndex walks the whole db and finds the records that are live at revision at; 0 means the
 // latest. It fails on the first damage. etcd treats the empty key left by etcdutl's revision bump
-// as live; here it counts only if withEmptyKey is set. dir is passed to unlinkedTempFile. It needs
-// the memory of a keyTracker, plus one bit per record and 8 bytes per leaf.
-func buildLiveIndex(ctx context.Context, p *pageFile, at int64, withEmptyKey bool, dir string) (*liveIndex, error) {
+// as live; here it counts only if withEmptyKey is set. Spill files go to dir. It needs
+// the memory of a spill.Tracker, plus one bit per record and 8 bytes per leaf.
+func buildLiveIndex(ctx context.Context, p *bolt.File, at int64, withEmptyKey bool, dir string) (*liveIndex, error) {
 	s := newLiveIndex(p, at, dir)
 	defer s.close()
 	p.TrackPages()
 	defer p.StopTracking()
 	var err error
-	if s.buckets, err = p.buckets(ctx); err != nil {
+	if s.buckets, err = p.Buckets(ctx); err != nil {
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.buckets)) {
-		visit := func(location, []byte, []byte) error { return nil }
+		visit := func(bolt.Location, []byte, []byte) error { return nil }
 		if name == string(schema.Key.Name()) {
 			visit = s.visitor(withEmptyKey)
 		}
-		if err := p.each(ctx, s.buckets[name], visit); err != nil {
+		if err := p.Each(ctx, s.buckets[name], visit); err != nil {
 			return nil, i18n.Errorf("bucket %q: %w", name, err)
 		}
 	}
@@ -86,27 +88,27 @@ func buildLiveIndex(ctx context.Context, p *pageFile, at int64, withEmptyKey boo
 		return nil, err
 	}
 	if _, ok := s.buckets[string(schema.Key.Name())]; !ok {
-		return nil, newDefect(-1, "the db has no \"key\" bucket, so it was not written by etcd")
+		return nil, bolt.NewDefect(-1, "the db has no \"key\" bucket, so it was not written by etcd")
 	}
 	return s, nil
 }
 
 // visitor returns the visitor for the key bucket. The caller must call finish after the walk.
-func (s *liveIndex) visitor(withEmptyKey bool) visitor {
-	return func(at location, key, value []byte) error {
+func (s *liveIndex) visitor(withEmptyKey bool) bolt.Visitor {
+	return func(at bolt.Location, key, value []byte) error {
 		r, err := parseRevision(key)
 		if err != nil {
-			return newDefect(s.p.offset(at), "%v", err)
+			return bolt.NewDefect(s.p.Offset(at), "%v", err)
 		}
 		rec, err := parseRecord(value)
 		if err != nil {
-			return newDefect(s.p.offset(at), "revision %d cannot be decoded: %v", r.main, err)
+			return bolt.NewDefect(s.p.Offset(at), "revision %d cannot be decoded: %v", r.main, err)
 		}
-		if at.page > math.MaxUint32 || s.records == math.MaxUint32-1 {
-			return i18n.Errorf("the db is too large: page %d, %d records", at.page, s.records)
+		if at.Page > math.MaxUint32 || s.records == math.MaxUint32-1 {
+			return i18n.Errorf("the db is too large: page %d, %d records", at.Page, s.records)
 		}
-		if n := len(s.leaves); n == 0 || s.leaves[n-1].page != uint32(at.page) { // the first element may be damaged
-			s.leaves = append(s.leaves, leafSpan{page: uint32(at.page)})
+		if n := len(s.leaves); n == 0 || s.leaves[n-1].page != uint32(at.Page) { // the first element may be damaged
+			s.leaves = append(s.leaves, leafSpan{page: uint32(at.Page)})
 		}
 		s.leaves[len(s.leaves)-1].count++
 		s.records++
@@ -117,13 +119,13 @@ func (s *liveIndex) visitor(withEmptyKey bool) visitor {
 		if r.main > s.at || (len(rec.key) == 0 && !withEmptyKey) {
 			return nil
 		}
-		return s.tracker.add(rec.key, liveEvent{latestRecord{uint32(s.records), uint32(len(key) + len(value))}, r.tombstone, false})
+		return s.tracker.Add(rec.key, liveEvent{latestRecord{uint32(s.records), uint32(len(key) + len(value))}, r.tombstone, false})
 	}
 }
 
 // finish completes the index.
 func (s *liveIndex) finish(ctx context.Context) error {
-	err := s.tracker.finish(ctx)
+	err := s.tracker.Finish(ctx)
 	if err == nil {
 		s.tracker = nil
 	}
@@ -133,7 +135,7 @@ func (s *liveIndex) finish(ctx context.Context) error {
 // close releases the resources of an unfinished index.
 func (s *liveIndex) close() {
 	if s.tracker != nil {
-		s.tracker.close()
+		s.tracker.Close()
 	}
 }
 
@@ -143,10 +145,10 @@ type liveEvent struct {
 	deleted, restored bool
 }
 
-// The following methods implement trackerRules.
+// The following methods implement spill.Rules.
 
-// step makes e the latest record of its key.
-func (s *liveIndex) step(_ keyID, n *latestRecord, e liveEvent) error {
+// Step makes e the latest record of its key.
+func (s *liveIndex) Step(_ spill.KeyID, n *latestRecord, e liveEvent) error {
 	if e.restored {
 		*n = e.latestRecord
 		return nil
@@ -166,14 +168,14 @@ func (s *liveIndex) step(_ keyID, n *latestRecord, e liveEvent) error {
 	return nil
 }
 
-func (s *liveIndex) restored(n latestRecord) liveEvent { return liveEvent{n, false, true} }
+func (s *liveIndex) Restored(n latestRecord) liveEvent { return liveEvent{n, false, true} }
 
-func (s *liveIndex) pack(b []byte, e liveEvent) []byte {
+func (s *liveIndex) Pack(b []byte, e liveEvent) []byte {
 	b = append(b, packFlags(e.deleted, e.restored))
 	return binary.AppendUvarint(binary.AppendUvarint(b, uint64(e.record)), uint64(e.size))
 }
 
-func (s *liveIndex) unpack(b []byte) (liveEvent, bool) {
+func (s *liveIndex) Unpack(b []byte) (liveEvent, bool) {
 	u := unpacker{b: b}
 	var e liveEvent
 	u.flags(&e.deleted, &e.restored)
@@ -181,9 +183,9 @@ func (s *liveIndex) unpack(b []byte) (liveEvent, bool) {
 	return e, u.done()
 }
 
-func newLiveIndex(p *pageFile, at int64, dir string) *liveIndex {
+func newLiveIndex(p *bolt.File, at int64, dir string) *liveIndex {
 	s := &liveIndex{p: p, at: at, dir: dir}
-	s.tracker = newAsyncTracker(newKeyTracker(s, dir, 0))
+	s.tracker = spill.NewAsyncTracker(spill.NewTracker(s, dir, 0))
 	if at == 0 {
 		s.at = math.MaxInt64
 	}
@@ -204,14 +206,14 @@ func (s *liveIndex) anyLive(from, to int) bool {
 
 // eachByKey calls visit for each live record in key order.
 func (s *liveIndex) eachByKey(ctx context.Context, visit func(value []byte) error) error {
-	sorter := newKeySorter(s.dir, keysInMemory)
-	defer sorter.close()
-	err := s.eachLive(ctx, func(at location, _, value []byte) error {
+	sorter := spill.NewSorter(s.dir, keysInMemory)
+	defer sorter.Close()
+	err := s.eachLive(ctx, func(at bolt.Location, _, value []byte) error {
 		rec, err := parseRecord(value)
 		if err != nil {
 			return err
 		}
-		return sorter.add(rec.key, at)
+		return sorter.Add(rec.key, at)
 	})
 	if err != nil {
 		return err
@@ -219,11 +221,11 @@ func (s *liveIndex) eachByKey(ctx context.Context, visit func(value []byte) erro
 	s.p.ReadAhead = false // key order means random access
 	b := s.buckets[string(schema.Key.Name())]
 	n := 0
-	return sorter.each(func(at location) error {
+	return sorter.Each(func(at bolt.Location) error {
 		if n++; n%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		_, value, err := s.p.at(b, at)
+		_, value, err := s.p.At(b, at)
 		if err != nil {
 			return err
 		}

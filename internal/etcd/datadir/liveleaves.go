@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // liveBatch and liveBytes limit a prefetched batch: it ends after liveBatch leaves, or with the leaf
@@ -21,8 +23,8 @@ const maxReusedBuffer = 16 << 10
 // own page buffers.
 type liveLeaves struct {
 	s    *liveIndex
-	p    *pageFile
-	keys bucket
+	p    *bolt.File
+	keys bolt.Bucket
 	// leaf is the index of the next leaf, and ordinal the position of its first record among all
 	// records.
 	leaf, ordinal int
@@ -43,13 +45,13 @@ type leafBatch struct {
 // liveLeaf is a leaf page with the ordinal of its first record and the record count from the first
 // walk.
 type liveLeaf struct {
-	page
+	bolt.Page
 	first, records int
 }
 
 // eachLive calls visit for each live record in revision order. It reads only the leaves that
 // contain one.
-func (s *liveIndex) eachLive(ctx context.Context, visit visitor) error {
+func (s *liveIndex) eachLive(ctx context.Context, visit bolt.Visitor) error {
 	r := &liveLeaves{s: s, p: s.p.Clone(), keys: s.buckets[string(schema.Key.Name())], spare: &leafBatch{}, ready: make(chan *leafBatch, 1)}
 	defer r.close()
 	r.begin(&leafBatch{})
@@ -87,7 +89,7 @@ func (r *liveLeaves) close() {
 	if r.reading {
 		<-r.ready
 	}
-	r.p.close()
+	r.p.Close()
 }
 
 // fill reads leaves until the batch is full. last reports that there are no more.
@@ -109,14 +111,14 @@ func (r *liveLeaves) fill(b *leafBatch) (last bool, err error) {
 		if err != nil {
 			return true, err
 		}
-		bytes += len(pg.data)
+		bytes += len(pg.Data)
 		b.leaves = append(b.leaves, liveLeaf{pg, first, int(leaf.count)})
 	}
 	return r.leaf == len(r.s.leaves), nil
 }
 
 // visit calls visit for each live record in b.
-func (r *liveLeaves) visit(ctx context.Context, b *leafBatch, visit visitor) error {
+func (r *liveLeaves) visit(ctx context.Context, b *leafBatch, visit bolt.Visitor) error {
 	for _, l := range b.leaves {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -125,11 +127,11 @@ func (r *liveLeaves) visit(ctx context.Context, b *leafBatch, visit visitor) err
 			if !r.s.isLive(l.first + i) {
 				continue
 			}
-			_, key, value, ok := l.leaf(i)
+			_, key, value, ok := l.Leaf(i)
 			if !ok {
-				return newDefect(r.p.offset(location{page: l.number}), "the page changed while it was being read")
+				return bolt.NewDefect(r.p.Offset(bolt.Location{Page: l.Number}), "the page changed while it was being read")
 			}
-			if err := visit(location{l.number, i}, key, value); err != nil {
+			if err := visit(bolt.Location{l.Number, i}, key, value); err != nil {
 				return err
 			}
 		}

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // TestLiveLeavesInOrder checks that the live records arrive complete and in revision order despite
@@ -24,7 +26,7 @@ func TestLiveLeavesInOrder(t *testing.T) {
 	enough := errors.New("enough")
 	for _, stop := range []int{1, 2_000, len(want), len(want) + 1} {
 		var got [][]byte
-		err := s.eachLive(t.Context(), func(_ location, key, value []byte) error {
+		err := s.eachLive(t.Context(), func(_ bolt.Location, key, value []byte) error {
 			if got = append(got, slices.Concat(key, value)); len(got) == stop {
 				return enough
 			}
@@ -36,7 +38,7 @@ func TestLiveLeavesInOrder(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	n := 0
-	err := s.eachLive(ctx, func(location, []byte, []byte) error {
+	err := s.eachLive(ctx, func(bolt.Location, []byte, []byte) error {
 		if n++; n == 3_000 {
 			cancel()
 		}
@@ -54,7 +56,7 @@ func TestLiveLeavesOfADamagedFile(t *testing.T) {
 	bad := s.leaves[3*liveBatch+7].page
 	before := 0
 	for _, at := range liveLocations(t, s) {
-		if at.page == uint64(bad) {
+		if at.Page == uint64(bad) {
 			break
 		}
 		before++
@@ -68,9 +70,9 @@ func TestLiveLeavesOfADamagedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := 0
-	err = s.eachLive(t.Context(), func(location, []byte, []byte) error { n++; return nil })
-	var d *defect
-	if !errors.As(err, &d) || d.offset != int64(bad)*4096 || n != before {
+	err = s.eachLive(t.Context(), func(bolt.Location, []byte, []byte) error { n++; return nil })
+	var d *bolt.Defect
+	if !errors.As(err, &d) || d.Offset != int64(bad)*4096 || n != before {
 		t.Errorf("%d records, %v; want %d and the damage at byte %d", n, err, before, int64(bad)*4096)
 	}
 }
@@ -80,11 +82,11 @@ func indexedDB(t *testing.T) (path string, s *liveIndex) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "db")
 	writeLargeDB(t, path, 300_000, 150_000, false)
-	p, err := openPages(path)
+	p, err := bolt.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(p.close)
+	t.Cleanup(p.Close)
 	p.ReadAhead = true
 	if s, err = buildLiveIndex(t.Context(), p, 0, false, ""); err != nil {
 		t.Fatal(err)
@@ -92,10 +94,10 @@ func indexedDB(t *testing.T) (path string, s *liveIndex) {
 	return path, s
 }
 
-func liveLocations(t *testing.T, s *liveIndex) []location {
+func liveLocations(t *testing.T, s *liveIndex) []bolt.Location {
 	t.Helper()
-	var all []location
-	if err := s.eachLive(t.Context(), func(at location, _, _ []byte) error { all = append(all, at); return nil }); err != nil {
+	var all []bolt.Location
+	if err := s.eachLive(t.Context(), func(at bolt.Location, _, _ []byte) error { all = append(all, at); return nil }); err != nil {
 		t.Fatal(err)
 	}
 	return all
@@ -106,7 +108,7 @@ func liveOneByOne(t *testing.T, s *liveIndex) [][]byte {
 	t.Helper()
 	var all [][]byte
 	ordinal := 0
-	err := s.p.each(t.Context(), s.buckets[string(schema.Key.Name())], func(_ location, key, value []byte) error {
+	err := s.p.Each(t.Context(), s.buckets[string(schema.Key.Name())], func(_ bolt.Location, key, value []byte) error {
 		if s.isLive(ordinal) {
 			all = append(all, slices.Concat(key, value))
 		}
@@ -128,7 +130,7 @@ func TestLiveLeavesOfLargeValues(t *testing.T) {
 	}
 	defer f.Close()
 	const n, size = 60, 700_000
-	w := NewWriter(t.Context(), f, 4096, nil)
+	w := bolt.NewWriter(t.Context(), f, 4096, nil)
 	tree := w.NewTree("key")
 	for rev := int64(2); rev < n+2; rev++ {
 		rec := kvRecord{key: fmt.Appendf(nil, "k%d", rev), value: make([]byte, size), create: rev, mod: rev, version: 1}
@@ -143,11 +145,11 @@ func TestLiveLeavesOfLargeValues(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := openPages(path)
+	p, err := bolt.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.close()
+	defer p.Close()
 	s, err := buildLiveIndex(t.Context(), p, 0, false, "")
 	if err != nil {
 		t.Fatal(err)

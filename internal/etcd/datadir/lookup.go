@@ -10,6 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/spill"
 )
 
 // Lookup is an index of the keys that are live at one revision of a db. It keeps the keys in memory,
@@ -18,9 +20,9 @@ import (
 type Lookup struct {
 	path     string
 	revision int64
-	p        *pageFile
-	bucket   bucket
-	keys     *keySorter
+	p        *bolt.File
+	bucket   bolt.Bucket
+	keys     *spill.Sorter
 }
 
 // OpenLookup indexes a stopped member's db or a snapshot file at atRevision, which must not be
@@ -31,7 +33,7 @@ func OpenLookup(ctx context.Context, dbPath string, atRevision int64) (*Lookup, 
 	if err != nil {
 		return nil, i18n.Errorf("read %s: %w", dbPath, err)
 	}
-	l := &Lookup{path: dbPath, revision: atRevision, p: p, keys: newKeySorter("", math.MaxInt)}
+	l := &Lookup{path: dbPath, revision: atRevision, p: p, keys: spill.NewSorter("", math.MaxInt)}
 	if l.revision == 0 {
 		l.revision = db.Revision
 	}
@@ -44,7 +46,7 @@ func OpenLookup(ctx context.Context, dbPath string, atRevision int64) (*Lookup, 
 		l.Close()
 		return nil, i18n.Errorf("read %s: %w", dbPath, err)
 	}
-	p.unlock() // a Lookup may stay open for hours, and must not block etcd from starting
+	p.Unlock() // a Lookup may stay open for hours, and must not block etcd from starting
 	return l, nil
 }
 
@@ -55,21 +57,21 @@ func (l *Lookup) index(ctx context.Context) error {
 		return err
 	}
 	l.bucket = live.buckets[string(schema.Key.Name())]
-	err = live.eachLive(ctx, func(at location, _, value []byte) error {
+	err = live.eachLive(ctx, func(at bolt.Location, _, value []byte) error {
 		r, err := parseRecord(value)
 		if err != nil {
 			return err
 		}
-		return l.keys.add(r.key, at)
+		return l.keys.Add(r.key, at)
 	})
-	l.keys.sort()
+	l.keys.Sort()
 	return err
 }
 
 // Close closes the file.
 func (l *Lookup) Close() {
-	l.p.close()
-	l.keys.close()
+	l.p.Close()
+	l.keys.Close()
 }
 
 // Revision returns the revision that was indexed.
@@ -81,7 +83,7 @@ func (l *Lookup) Len() int { return l.keys.Len() }
 // Keys calls visit, in order, for the live keys that start with prefix and are not less than from,
 // until visit returns false. It reads no values. key is valid only during the call.
 func (l *Lookup) Keys(prefix, from string, visit func(key []byte) bool) {
-	_ = l.keys.EachWithPrefix(prefix, from, func(key []byte, _ location) error {
+	_ = l.keys.EachWithPrefix(prefix, from, func(key []byte, _ bolt.Location) error {
 		if !visit(key) {
 			return errStopIteration
 		}
@@ -104,14 +106,14 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 	var kv mvccpb.KeyValue
 	var stopped error
 	seen := 0
-	err := l.keys.EachWithPrefix(prefix, from, func(key []byte, at location) error {
+	err := l.keys.EachWithPrefix(prefix, from, func(key []byte, at bolt.Location) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if seen++; seen%recheckEvery == 0 && !l.p.unchanged() {
+		if seen++; seen%recheckEvery == 0 && !l.p.Unchanged() {
 			return ErrConcurrentWrite
 		}
-		_, value, err := r.at(l.bucket, at)
+		_, value, err := r.At(l.bucket, at)
 		if err != nil {
 			return err
 		}
@@ -128,7 +130,7 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 	switch {
 	case ctx.Err() != nil:
 		return err
-	case seen > 0 && !l.p.unchanged():
+	case seen > 0 && !l.p.Unchanged():
 		return i18n.Errorf("read %s: %w", l.path, ErrConcurrentWrite)
 	case err != nil && stopped == nil:
 		return i18n.Errorf("read %s: %w", l.path, err)

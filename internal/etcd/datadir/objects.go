@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // Objects gives access to the live keys at the latest revision of an inspected db. The inspection has
@@ -13,7 +14,7 @@ import (
 // the file open (though not locked) and a few bytes of memory per record.
 type Objects struct {
 	path  string
-	p     *pageFile
+	p     *bolt.File
 	live  *liveIndex
 	inUse bool
 	// indexed means that live is complete. indexErr is the error that prevented that, if any.
@@ -53,8 +54,8 @@ func InspectUnlocked(ctx context.Context, dataDir, walDir string) (cluster.DataD
 
 // examineWithObjects is like examine, but also returns the objects, which take ownership of p. If
 // opts.objects is not set, it closes p.
-func examineWithObjects(ctx context.Context, p *pageFile, path string, opts checkOptions) (examinedDB, []cluster.Damage, *Objects, error) {
-	o := &Objects{path: path, p: p, inUse: p.inUse}
+func examineWithObjects(ctx context.Context, p *bolt.File, path string, opts checkOptions) (examinedDB, []cluster.Damage, *Objects, error) {
+	o := &Objects{path: path, p: p, inUse: p.InUse}
 	if opts.objects {
 		o.live = newLiveIndex(p, 0, "")
 		opts.also = o.deferErrors(o.live.visitor(false))
@@ -62,7 +63,7 @@ func examineWithObjects(ctx context.Context, p *pageFile, path string, opts chec
 	if f, others := opts.forecast, opts.also; f != nil {
 		opts.also = f.visit
 		if others != nil {
-			opts.also = func(at location, key, value []byte) error {
+			opts.also = func(at bolt.Location, key, value []byte) error {
 				return errors.Join(f.visit(at, key, value), others(at, key, value))
 			}
 		}
@@ -76,7 +77,7 @@ func examineWithObjects(ctx context.Context, p *pageFile, path string, opts chec
 		o.Close()
 	case err != nil:
 		o.fail(err)
-	case p.inUse && !opts.unlocked:
+	case p.InUse && !opts.unlocked:
 		o.fail(ErrInUse)
 	case len(db.checked.defects) == 0 && o.indexErr == nil:
 		o.live.buckets = db.checked.buckets
@@ -84,15 +85,15 @@ func examineWithObjects(ctx context.Context, p *pageFile, path string, opts chec
 		o.indexed = o.indexErr == nil
 	}
 	if o.p != nil {
-		o.p.unlock()
+		o.p.Unlock()
 	}
 	return db, damage, o, err
 }
 
 // deferErrors wraps the live index's visitor so that its first error is stored instead of returned.
 // The check already reports the same record as damage.
-func (o *Objects) deferErrors(visit visitor) visitor {
-	return func(at location, key, value []byte) error {
+func (o *Objects) deferErrors(visit bolt.Visitor) bolt.Visitor {
+	return func(at bolt.Location, key, value []byte) error {
 		if o.indexErr == nil {
 			o.indexErr = visit(at, key, value)
 		}
@@ -115,7 +116,7 @@ func (o *Objects) Close() {
 		o.live = nil
 	}
 	if o.p != nil {
-		o.p.close()
+		o.p.Close()
 		o.p = nil
 	}
 	if o.unavailable == nil {
@@ -138,7 +139,7 @@ func (o *Objects) Each(ctx context.Context, fn func(key, value []byte) error) er
 		o.p, o.live = p, newLiveIndex(p, 0, "")
 	}
 	var stopped error
-	err := o.each(ctx, func(_ location, _, value []byte) error {
+	err := o.each(ctx, func(_ bolt.Location, _, value []byte) error {
 		r, err := parseRecord(value)
 		if err != nil {
 			return err
@@ -146,7 +147,7 @@ func (o *Objects) Each(ctx context.Context, fn func(key, value []byte) error) er
 		stopped = fn(r.key, r.value)
 		return stopped
 	})
-	if ctx.Err() == nil && !o.p.unchanged() {
+	if ctx.Err() == nil && !o.p.Unchanged() {
 		return i18n.Errorf("read %s: %w", o.path, ErrConcurrentWrite)
 	}
 	if err != nil && stopped == nil && ctx.Err() == nil {
@@ -157,7 +158,7 @@ func (o *Objects) Each(ctx context.Context, fn func(key, value []byte) error) er
 
 // each visits the live records. If the inspection did not locate them, it first walks the db again,
 // and fails on the first damage.
-func (o *Objects) each(ctx context.Context, visit visitor) error {
+func (o *Objects) each(ctx context.Context, visit bolt.Visitor) error {
 	if !o.indexed {
 		o.live.close()
 		live, err := buildLiveIndex(ctx, o.p, 0, false, "")

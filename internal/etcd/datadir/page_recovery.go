@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // RecoveredPages reports what was recovered from the pages of a db with a broken B+tree, and how
@@ -116,9 +117,9 @@ func recoverPages(ctx context.Context, s Source, out string, progress func(done,
 	if err != nil {
 		return RecoveredPages{}, err
 	}
-	defer sc.p.close()
-	sc.m = &progressMeter{total: 3 * sc.p.size, report: progress}
-	if err := durable.CheckFreeSpace(filepath.Dir(out), 3*sc.p.size+64<<20); err != nil {
+	defer sc.p.Close()
+	sc.m = &progressMeter{total: 3 * sc.p.Size, report: progress}
+	if err := durable.CheckFreeSpace(filepath.Dir(out), 3*sc.p.Size+64<<20); err != nil {
 		return RecoveredPages{}, err
 	}
 	if err := sc.collect(ctx); err != nil {
@@ -172,13 +173,13 @@ func (sc *pageReader) applyWAL(ctx context.Context, walDir, bare, out string, re
 	if !sc.r.IndexProven {
 		return i18n.Errorf("the db's last applied entry is unknown, so there is no safe point to replay the WAL from")
 	}
-	p, err := openPages(bare)
+	p, err := bolt.Open(bare)
 	if err != nil {
 		return err
 	}
-	defer p.close()
+	defer p.Close()
 	t, err := tailOf(ctx, Source{DB: bare, WALDir: walDir}, p)
-	if err != nil || t.remaining() == 0 {
+	if err != nil || t.Remaining() == 0 {
 		return err
 	}
 	part := out + ".part"

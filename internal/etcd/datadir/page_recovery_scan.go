@@ -11,16 +11,17 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // pageReader collects the readable records of a broken db.
 type pageReader struct {
-	p *pageFile
+	p *bolt.File
 	m *progressMeter
 	r RecoveredPages
 	// root is the page number of the root bucket, and all the buckets that it lists.
 	root    uint64
-	all     map[string]bucket
+	all     map[string]bolt.Bucket
 	records []foundRecord
 	// reached marks the pages that are reachable in the tree. lost holds the revision ranges of its
 	// broken pages.
@@ -45,17 +46,17 @@ type foundRecord struct {
 
 // openPageReader opens a db in any condition, even without a valid meta page.
 func openPageReader(path string) (*pageReader, error) {
-	p, err := openPages(path)
+	p, err := bolt.Open(path)
 	if err != nil {
-		if p, err = openBroken(path, err); err != nil {
+		if p, err = bolt.OpenBroken(path, err); err != nil {
 			return nil, err
 		}
 	}
-	if p.inUse {
-		p.close()
+	if p.InUse {
+		p.Close()
 		return nil, ErrInUse
 	}
-	return &pageReader{p: p, root: p.meta.root, r: RecoveredPages{PageSize: p.meta.pageSize}}, nil
+	return &pageReader{p: p, root: p.Meta.Root, r: RecoveredPages{PageSize: p.Meta.PageSize}}, nil
 }
 
 // collect finds the root, the records still in the tree, and the records in unreachable pages.
@@ -76,10 +77,10 @@ func (sc *pageReader) collect(ctx context.Context) error {
 
 // readRoot reads the list of buckets and reports whether it includes the key bucket.
 func (sc *pageReader) readRoot(ctx context.Context) bool {
-	if sc.root < 2 || sc.root >= sc.p.meta.end {
+	if sc.root < 2 || sc.root >= sc.p.Meta.End {
 		return false
 	}
-	all, err := sc.p.buckets(ctx)
+	all, err := sc.p.Buckets(ctx)
 	if err != nil {
 		return false
 	}
@@ -94,26 +95,26 @@ func (sc *pageReader) findRoot(ctx context.Context) error {
 	sc.r.Tree, sc.all = "none", nil
 	var best uint64
 	newest := uint64(0)
-	err := sc.p.eachPage(ctx, func(pg page) {
+	err := sc.p.EachPage(ctx, func(pg bolt.Page) {
 		if !pg.ListsBucket(schema.Key.Name()) {
 			return
 		}
-		sc.p.meta.root = pg.number
-		all, err := sc.p.buckets(ctx)
+		sc.p.Meta.Root = pg.Number
+		all, err := sc.p.Buckets(ctx)
 		if err != nil {
 			return
 		}
 		meta, err := readBucket(ctx, sc.p, all, schema.Meta.Name())
 		index := bigEndian(meta[string(schema.MetaConsistentIndexKeyName)])
 		if err == nil && (best == 0 || index > newest) {
-			best, newest = pg.number, index
+			best, newest = pg.Number, index
 		}
 	})
 	if err != nil || best == 0 {
 		return err
 	}
-	sc.root, sc.p.meta.root, sc.r.Tree = best, best, "stale"
-	sc.all, err = sc.p.buckets(ctx)
+	sc.root, sc.p.Meta.Root, sc.r.Tree = best, best, "stale"
+	sc.all, err = sc.p.Buckets(ctx)
 	return err
 }
 
@@ -123,14 +124,14 @@ func (sc *pageReader) walkKeys(ctx context.Context) {
 	if !ok {
 		return
 	}
-	if b.root == 0 {
-		if pg, err := sc.p.inline(b); err == nil {
+	if b.Root == 0 {
+		if pg, err := sc.p.Inline(b); err == nil {
 			sc.addLeaf(pg, false)
 		}
 		sc.end = sc.last()
 		return
 	}
-	if sc.subtree(ctx, b.root, 0, nil, nil) {
+	if sc.subtree(ctx, b.Root, 0, nil, nil) {
 		sc.end = max(sc.last(), 1)
 	}
 }
@@ -150,16 +151,16 @@ func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low
 	if ctx.Err() != nil {
 		return false
 	}
-	if number < sc.p.meta.end && sc.reached.at(number) {
+	if number < sc.p.Meta.End && sc.reached.at(number) {
 		sc.addBroken(number, low, high, i18n.Textf("page %d is used twice", number))
 		return false
 	}
-	pg, err := sc.p.page(number, depth+1)
+	pg, err := sc.p.Page(number, depth+1)
 	if err != nil {
 		what := i18n.ErrorText(err)
-		var d *defect
+		var d *bolt.Defect
 		if errors.As(err, &d) {
-			what = d.what // the offset is reported separately
+			what = d.What // the offset is reported separately
 		}
 		sc.addBroken(number, low, high, what)
 		return false
@@ -174,7 +175,7 @@ func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low
 		return true
 	}
 	sc.reach(pg)
-	for i := range pg.count {
+	for i := range pg.Count {
 		child, key, next, ok := pg.Child(i, low, high)
 		if !ok {
 			sc.addBroken(number, low, high, i18n.Textf("page %d: branch key %d is out of order or out of bounds", number, i))
@@ -189,8 +190,8 @@ func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low
 // at is like has, but returns false for bits beyond the end.
 func (b bitmap) at(n uint64) bool { return int(n/64) < len(b) && b.has(int(n)) }
 
-func (sc *pageReader) reach(pg page) {
-	for n := pg.number; n <= pg.number+uint64(pg.overflow); n++ {
+func (sc *pageReader) reach(pg bolt.Page) {
+	for n := pg.Number; n <= pg.Number+uint64(pg.Overflow); n++ {
 		sc.reached.set(int(n))
 	}
 }
@@ -199,7 +200,7 @@ func (sc *pageReader) reach(pg page) {
 func (sc *pageReader) addBroken(number uint64, low, high []byte, what i18n.Text) {
 	sc.r.Broken++
 	if len(sc.r.Damage) < MaxPageList {
-		offset := int64(number) * int64(sc.p.meta.pageSize)
+		offset := int64(number) * int64(sc.p.Meta.PageSize)
 		sc.r.Damage = append(sc.r.Damage, cluster.NewDamage(cluster.DamageDB, sc.p.Name(), offset, what))
 	}
 	var lost RevisionRange
@@ -218,14 +219,14 @@ const kubernetesTrailer = "\x1a\x00\x22\x00"
 
 // addLeaf collects the records of a leaf of the key bucket. If any element is not a valid record, it
 // collects nothing and returns false.
-func (sc *pageReader) addLeaf(pg page, stray bool) bool {
-	if pg.number > 1<<32-1 {
+func (sc *pageReader) addLeaf(pg bolt.Page, stray bool) bool {
+	if pg.Number > 1<<32-1 {
 		return false
 	}
 	before := len(sc.records)
 	var last []byte
-	for i := range pg.count {
-		flags, key, value, ok := pg.leaf(i)
+	for i := range pg.Count {
+		flags, key, value, ok := pg.Leaf(i)
 		if !ok || flags != 0 || (i > 0 && bytes.Compare(last, key) >= 0) || !isRecord(key, value) {
 			sc.records = sc.records[:before]
 			return false
@@ -236,7 +237,7 @@ func (sc *pageReader) addLeaf(pg page, stray bool) bool {
 		if bytes.HasSuffix(value, []byte(kubernetesTrailer)) {
 			size-- // its final zero may be the only byte in a sector
 		}
-		sc.records = append(sc.records, foundRecord{revision: r, page: uint32(pg.number), index: uint16(i), stray: stray, suspect: pg.hasZeroSector(i, size)})
+		sc.records = append(sc.records, foundRecord{revision: r, page: uint32(pg.Number), index: uint16(i), stray: stray, suspect: pg.HasZeroSector(i, size)})
 	}
 	return true
 }
@@ -257,14 +258,14 @@ func isRecord(key, value []byte) bool {
 // collectStrays collects the records of leaves outside the tree, and sorts all records by revision.
 func (sc *pageReader) collectStrays(ctx context.Context) error {
 	skip := uint64(0)
-	err := sc.p.eachPage(ctx, func(pg page) {
-		sc.m.add(int64(sc.p.meta.pageSize) * (1 + int64(pg.overflow)))
-		if pg.number < skip || !pg.IsLeaf() || pg.count == 0 || sc.reached.at(pg.number) {
+	err := sc.p.EachPage(ctx, func(pg bolt.Page) {
+		sc.m.add(int64(sc.p.Meta.PageSize) * (1 + int64(pg.Overflow)))
+		if pg.Number < skip || !pg.IsLeaf() || pg.Count == 0 || sc.reached.at(pg.Number) {
 			return
 		}
 		if sc.addLeaf(pg, true) {
 			sc.r.Strays++
-			skip = pg.number + uint64(pg.overflow) + 1
+			skip = pg.Number + uint64(pg.Overflow) + 1
 		}
 	})
 	sc.p.ReadAhead = false

@@ -11,10 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // testDB is an intact db with a long history, together with its contents.
@@ -23,7 +25,7 @@ type testDB struct {
 	bytes    []byte
 	truth    map[string]string
 	revision int64 // the latest revision
-	p        *pageFile
+	p        *bolt.File
 }
 
 // newRandomDB has etcd's own applier build a db with free pages, compactions and leases.
@@ -59,10 +61,10 @@ func newDBFromRequests(t *testing.T, requests []*pb.InternalRaftRequest) testDB 
 		t.Fatal(err)
 	}
 	w.truth = objects(t, w.path)
-	if w.p, err = openPages(w.path); err != nil {
+	if w.p, err = bolt.Open(w.path); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(w.p.close)
+	t.Cleanup(w.p.Close)
 	db, err := dbFacts(t.Context(), w.p)
 	if err != nil {
 		t.Fatal(err)
@@ -119,28 +121,28 @@ func (w testDB) recoverDamaged(t *testing.T, damage func(b []byte) []byte) Recov
 // pagesOf returns the leaves, or else the branches, of the key bucket's tree.
 func (w testDB) pagesOf(t *testing.T, leaves bool) []uint64 {
 	t.Helper()
-	all, err := w.p.buckets(t.Context())
+	all, err := w.p.Buckets(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	var list []uint64
 	var down func(n uint64, depth int)
 	down = func(n uint64, depth int) {
-		pg, err := w.p.page(n, depth)
+		pg, err := w.p.Page(n, depth)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if pg.IsLeaf() == leaves {
 			list = append(list, n)
 		}
-		for i := range pg.count {
+		for i := range pg.Count {
 			if !pg.IsLeaf() {
 				child, _, _, _ := pg.Child(i, nil, nil)
 				down(child, depth+1)
 			}
 		}
 	}
-	down(all["key"].root, 0)
+	down(all["key"].Root, 0)
 	return list
 }
 
@@ -148,7 +150,7 @@ func (w testDB) pagesOf(t *testing.T, leaves bool) []uint64 {
 // everything is found if no leaf is lost.
 func TestPageRecovery(t *testing.T) {
 	w := newRandomDB(t, 1)
-	size := w.p.meta.pageSize
+	size := w.p.Meta.PageSize
 	branches, leaves := w.pagesOf(t, false), w.pagesOf(t, true)
 	if len(branches) < 1 || len(leaves) < 20 {
 		t.Fatalf("%d branches, %d leaves: the test proves nothing", len(branches), len(leaves))
@@ -163,8 +165,8 @@ func TestPageRecovery(t *testing.T) {
 		"a branch":           func(b []byte) []byte { return zero(b, branches[0]) },
 		"all branches":       func(b []byte) []byte { return zero(b, branches...) },
 		"both metas":         func(b []byte) []byte { return zero(b, 0, 1) },
-		"the root":           func(b []byte) []byte { return zero(b, w.p.meta.root) },
-		"all but the leaves": func(b []byte) []byte { return zero(b, append(branches, 0, 1, w.p.meta.root)...) },
+		"the root":           func(b []byte) []byte { return zero(b, w.p.Meta.Root) },
+		"all but the leaves": func(b []byte) []byte { return zero(b, append(branches, 0, 1, w.p.Meta.Root)...) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := w.recoverDamaged(t, damage)
@@ -236,7 +238,7 @@ func TestPageRecoveryHiddenDamage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newDBFromRequests(t, c.requests)
 			s := w.recoverDamaged(t, func(b []byte) []byte {
-				leaf := b[int(w.pagesOf(t, true)[0])*w.p.meta.pageSize:][:w.p.meta.pageSize]
+				leaf := b[int(w.pagesOf(t, true)[0])*w.p.Meta.PageSize:][:w.p.Meta.PageSize]
 				clear(leaf[bytes.LastIndex(leaf, []byte("x#"))/512*512:][:512])
 				return b
 			})
@@ -262,7 +264,7 @@ func TestPageRecoveryHiddenDamage(t *testing.T) {
 		w := newDBFromRequests(t, append(requests, remove("/events/", "/events0"), put("later", "v")))
 		leaves := w.pagesOf(t, true)
 		s := w.recoverDamaged(t, func(b []byte) []byte {
-			clear(b[int(leaves[len(leaves)-3])*w.p.meta.pageSize:][:w.p.meta.pageSize])
+			clear(b[int(leaves[len(leaves)-3])*w.p.Meta.PageSize:][:w.p.Meta.PageSize])
 			return b
 		})
 		if s.Missing != 0 || s.Proven != 1 || s.Probable == 0 {

@@ -12,6 +12,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/spill"
 )
 
 // write writes a compacted db with the latest record of each key, and classifies each object as
@@ -32,7 +34,7 @@ func (sc *pageReader) write(ctx context.Context, path string) error {
 		return err
 	}
 	defer f.Close()
-	w := NewWriter(ctx, f, sc.r.PageSize, sc.m.addInt)
+	w := bolt.NewWriter(ctx, f, sc.r.PageSize, sc.m.addInt)
 	t := w.NewTree(string(schema.Key.Name()))
 	certain, leases := sc.certainFrom(), own[string(schema.Lease.Name())]
 	for i := range sc.records {
@@ -174,7 +176,7 @@ func (sc *pageReader) certainFrom() int64 {
 // record, and counts a conflict if another copy differs.
 func (sc *pageReader) findLive(ctx context.Context) (bitmap, error) {
 	var live bitmap
-	keys := newKeyTable[uint32]()
+	keys := spill.NewTable[uint32]()
 	var last []byte
 	kept := 0
 	for i, f := range sc.records {
@@ -205,7 +207,7 @@ func (sc *pageReader) findLive(ctx context.Context) (bitmap, error) {
 	return live, nil
 }
 
-func (sc *pageReader) trackLatest(live *bitmap, keys *keyTable[uint32], i int, value []byte) {
+func (sc *pageReader) trackLatest(live *bitmap, keys *spill.Table[uint32], i int, value []byte) {
 	rec, err := parseRecord(value)
 	if err != nil {
 		return
@@ -213,7 +215,7 @@ func (sc *pageReader) trackLatest(live *bitmap, keys *keyTable[uint32], i int, v
 	if f := sc.records[i]; f.suspect && slices.Contains(rec.key, 0) {
 		sc.damagedKeyRevision = f.revision.main
 	}
-	n, _ := keys.at(rec.key)
+	n, _ := keys.At(rec.key)
 	if *n > 0 {
 		live.clear(int(*n - 1))
 	}
@@ -227,10 +229,10 @@ func (sc *pageReader) trackLatest(live *bitmap, keys *keyTable[uint32], i int, v
 // read reads a record from the file again.
 func (sc *pageReader) read(f foundRecord) (key, value []byte, err error) {
 	b := sc.all[string(schema.Key.Name())]
-	if f.stray || uint64(f.page) != b.parent {
-		b = bucket{root: 1}
+	if f.stray || uint64(f.page) != b.Parent {
+		b = bolt.Bucket{Root: 1}
 	}
-	return sc.p.at(b, location{page: uint64(f.page), index: int(f.index)})
+	return sc.p.At(b, bolt.Location{Page: uint64(f.page), Index: int(f.index)})
 }
 
 // detachLostLease removes the lease from a record if that lease no longer exists.

@@ -12,6 +12,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
 // writeRaftFiles writes a restored member's WAL, with one entry to add each member, and its .snap
@@ -39,19 +41,19 @@ func writeRaftFiles(group *membership.RaftCluster, name, snapDir, walDir string)
 	}
 	defer w.Close()
 	last := uint64(len(entries))
-	hard := raftpb.HardState{Term: new(firstTerm), Vote: new(voters[0]), Commit: new(last)}
+	hard := raftpb.HardState{Term: new(wal.FirstTerm), Vote: new(voters[0]), Commit: new(last)}
 	if err := w.Save(&hard, entries); err != nil {
 		return err
 	}
 	conf := &raftpb.ConfState{Voters: voters}
 	snapshot := raftpb.Snapshot{
 		Data:     etcdserver.GetMembershipInfoInV2Format(lg, group),
-		Metadata: &raftpb.SnapshotMetadata{Index: new(last), Term: new(firstTerm), ConfState: conf},
+		Metadata: &raftpb.SnapshotMetadata{Index: new(last), Term: new(wal.FirstTerm), ConfState: conf},
 	}
 	if err := snap.New(lg, snapDir).SaveSnap(&snapshot); err != nil {
 		return err
 	}
-	return w.SaveSnapshot(&walpb.Snapshot{Index: new(last), Term: new(firstTerm), ConfState: conf})
+	return w.SaveSnapshot(&walpb.Snapshot{Index: new(last), Term: new(wal.FirstTerm), ConfState: conf})
 }
 
 func memberEntries(group *membership.RaftCluster) (entries []*raftpb.Entry, voters []uint64, err error) {
@@ -67,7 +69,7 @@ func memberEntries(group *membership.RaftCluster) (entries []*raftpb.Entry, vote
 		}
 		voters = append(voters, uint64(id))
 		entries = append(entries, &raftpb.Entry{
-			Type: raftpb.EntryConfChange.Enum(), Term: new(firstTerm), Index: new(uint64(i + 1)), Data: data,
+			Type: raftpb.EntryConfChange.Enum(), Term: new(wal.FirstTerm), Index: new(uint64(i + 1)), Data: data,
 		})
 	}
 	return entries, voters, nil

@@ -7,6 +7,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
 // effectiveDB returns the file that etcd would use as its db at startup. That is path, unless the
@@ -20,23 +23,23 @@ func effectiveDB(ctx context.Context, path, walDir string) string {
 	if sent, err := filepath.Glob(filepath.Join(filepath.Dir(path), "*.snap.db")); err != nil || len(sent) == 0 || walDir == "" {
 		return path
 	}
-	l, err := readWAL(ctx, walDir, false)
-	if err != nil || l.snapshot() == 0 {
+	l, err := wal.Read(ctx, walDir, false)
+	if err != nil || l.Snapshot() == 0 {
 		return path
 	}
-	received := filepath.Join(filepath.Dir(path), fmt.Sprintf("%016x.snap.db", l.snapshot()))
+	received := filepath.Join(filepath.Dir(path), fmt.Sprintf("%016x.snap.db", l.Snapshot()))
 	if _, err := os.Stat(received); err != nil {
 		return path
 	}
-	p, err := openPages(path)
+	p, err := bolt.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return received
 	}
 	if err != nil {
 		return path
 	}
-	defer p.close()
-	if db, err := dbFacts(ctx, p); err != nil || p.inUse || db.ConsistentIndex >= l.snapshot() {
+	defer p.Close()
+	if db, err := dbFacts(ctx, p); err != nil || p.InUse || db.ConsistentIndex >= l.Snapshot() {
 		return path
 	}
 	return received

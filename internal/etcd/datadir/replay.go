@@ -25,6 +25,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
 // minLeaseTTL is the shortest TTL, in seconds, that etcd grants with its default election timeout
@@ -173,7 +174,7 @@ func recoverAs(err *error) {
 
 // apply applies one entry as server/etcdserver/server.go does (apply and applyEntryNormal). It ignores
 // membership changes, because a restore replaces the members.
-func (r *replayer) apply(ctx context.Context, e *raftpb.Entry) (entryKind, error) {
+func (r *replayer) apply(ctx context.Context, e *raftpb.Entry) (wire.Kind, error) {
 	return r.applyDecoded(ctx, decode(e))
 }
 
@@ -181,7 +182,7 @@ func (r *replayer) apply(ctx context.Context, e *raftpb.Entry) (entryKind, error
 type decodedEntry struct {
 	entry *raftpb.Entry
 	req   *etcdserverpb.InternalRaftRequest
-	kind  entryKind
+	kind  wire.Kind
 	err   error
 }
 
@@ -190,17 +191,17 @@ func decode(e *raftpb.Entry) decodedEntry {
 	d := decodedEntry{entry: e}
 	switch {
 	case e.GetType() != raftpb.EntryNormal:
-		d.kind = kindMembership
+		d.kind = wire.KindMembership
 		return d
 	case len(e.GetData()) == 0:
-		d.kind = kindEmpty
+		d.kind = wire.KindEmpty
 		return d
 	}
-	d.req, d.kind, d.err = unmarshalRequest(e.Data)
+	d.req, d.kind, d.err = wire.Unmarshal(e.Data)
 	return d
 }
 
-func (r *replayer) applyDecoded(ctx context.Context, d decodedEntry) (k entryKind, err error) {
+func (r *replayer) applyDecoded(ctx context.Context, d decodedEntry) (k wire.Kind, err error) {
 	defer recoverAs(&err)
 	e, req := d.entry, d.req
 	r.index.SetConsistentApplyingIndex(e.GetIndex(), e.GetTerm())
@@ -209,7 +210,7 @@ func (r *replayer) applyDecoded(ctx context.Context, d decodedEntry) (k entryKin
 			r.index.SetConsistentIndex(e.GetIndex(), e.GetTerm())
 		}
 	}()
-	if d.err != nil || d.kind != kindRequest {
+	if d.err != nil || d.kind != wire.KindRequest {
 		return d.kind, d.err
 	}
 	if req.ClusterVersionSet != nil {
@@ -217,7 +218,7 @@ func (r *replayer) applyDecoded(ctx context.Context, d decodedEntry) (k entryKin
 		if err == nil {
 			r.members.MustSaveClusterVersionToBackend(v)
 		}
-		return kindMembership, err
+		return wire.KindMembership, err
 	}
 	if r.applyDirect(req) {
 		r.directCount++

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // SnapshotStream is a snapshot file that is read as a stream, such as a download from a vault.
@@ -72,7 +73,7 @@ func (w *restorer) readStream(ctx context.Context, m *progressMeter) (_ *liveInd
 		err = w.damaged(ctx, err)
 	}
 	if err = errors.Join(err, <-synced); err != nil {
-		p.close()
+		p.Close()
 		return nil, nil, err
 	}
 	return s, db, nil
@@ -80,7 +81,7 @@ func (w *restorer) readStream(ctx context.Context, m *progressMeter) (_ *liveInd
 
 // receive writes the stream to db and opens the result. A compacting restore needs only the live
 // records, so it writes to a temporary file instead, which is unlinked and disappears when closed.
-func (w *restorer) receive(ctx context.Context, db *os.File, m *progressMeter) (*pageFile, error) {
+func (w *restorer) receive(ctx context.Context, db *os.File, m *progressMeter) (*bolt.File, error) {
 	body, _ := splitTrailer(w.stream.Size)
 	checkSpace := w.checkFreeSpace // checks every member's disk
 	if w.o.Compact {
@@ -102,7 +103,7 @@ func (w *restorer) receive(ctx context.Context, db *os.File, m *progressMeter) (
 	if err := w.copyStream(ctx, &fileScan{path: w.stream.Name, body: body, hash: true, copyTo: into, copyBytes: body, onProgress: m.addInt}); err != nil {
 		return nil, err
 	}
-	p, err := openPages(to.Name())
+	p, err := bolt.Open(to.Name())
 	if err != nil {
 		return nil, i18n.Errorf("%s: %w", w.stream.Name, err)
 	}

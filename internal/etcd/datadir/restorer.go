@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // restorer holds the state of one restore.
@@ -211,7 +212,7 @@ func (w *restorer) write(ctx context.Context, progress func(done, total int64)) 
 	if err != nil {
 		return err
 	}
-	defer s.p.close()
+	defer s.p.Close()
 	defer db.Close()
 	if err := w.writeDB(ctx, db, s, m); err != nil {
 		return err
@@ -235,23 +236,23 @@ func (w *restorer) stage() (*os.File, error) {
 // readFile reads and verifies the source file, and creates the first member's db. The caller must
 // close both the index's file and db.
 func (w *restorer) readFile(ctx context.Context, m *progressMeter) (_ *liveIndex, db *os.File, err error) {
-	p, err := openPages(w.o.Source)
+	p, err := bolt.Open(w.o.Source)
 	if err != nil {
 		return nil, nil, errors.Join(w.wrongTrailerError(ctx), err)
 	}
 	defer func() {
 		if err != nil {
-			p.close()
+			p.Close()
 		}
 	}()
-	if p.inUse {
+	if p.InUse {
 		return nil, nil, ErrInUse
 	}
-	body, trailer := splitTrailer(p.size)
+	body, trailer := splitTrailer(p.Size)
 	if !trailer && !w.o.SkipHashCheck {
 		return nil, nil, errTrailer(w.o.Source, cluster.TrailerMissing)
 	}
-	m.total = p.size + int64(len(w.stages))*p.size
+	m.total = p.Size + int64(len(w.stages))*p.Size
 	f := &fileScan{path: w.o.Source, body: body, hash: !w.o.SkipHashCheck, onProgress: m.addInt}
 	if db, err = w.stage(); err != nil {
 		return nil, nil, err
@@ -262,7 +263,7 @@ func (w *restorer) readFile(ctx context.Context, m *progressMeter) (_ *liveIndex
 		}
 	}()
 	if !w.o.Compact {
-		f.copyBytes = p.meta.Bytes()
+		f.copyBytes = p.Meta.Bytes()
 		f.copyTo = &durable.WritebackWriter{File: db}
 		if err := w.checkFreeSpace(f.copyBytes); err != nil {
 			return nil, nil, err
@@ -288,7 +289,7 @@ func (w *restorer) wrongTrailerError(ctx context.Context) error {
 
 // read makes the single pass over the source, which verifies its checksum and structure and locates
 // the live records.
-func (w *restorer) read(ctx context.Context, p *pageFile, f *fileScan) (*liveIndex, error) {
+func (w *restorer) read(ctx context.Context, p *bolt.File, f *fileScan) (*liveIndex, error) {
 	var s *liveIndex
 	scanErr, err := walkDuringScan(ctx, p, f, func(ctx context.Context) (err error) {
 		s, err = buildLiveIndex(ctx, p, 0, false, filepath.Dir(w.stages[0].db()))
@@ -385,7 +386,7 @@ func (w *restorer) writeDB(ctx context.Context, db *os.File, s *liveIndex, m *pr
 	if err := w.checkFreeSpace(out); err != nil {
 		return err
 	}
-	m.total = s.p.size + int64(len(w.stages))*out
+	m.total = s.p.Size + int64(len(w.stages))*out
 	return writeCompact(ctx, db, s, own, m.addInt)
 }
 

@@ -14,6 +14,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
 // Source identifies the files to salvage: one member's db, and the WAL of the same or another member
@@ -127,15 +130,15 @@ func buildImage(ctx context.Context, s Source, out string, progress func(done, t
 	if s.DB == "" {
 		return Report{}, &brokenDBError{i18n.Errorf("the db belongs to another history"), 0}
 	}
-	p, err := openPages(s.DB)
+	p, err := bolt.Open(s.DB)
 	if err != nil {
 		if _, damaged := asDamage(s.DB, err); damaged {
 			err = &brokenDBError{err, 0}
 		}
 		return Report{}, err
 	}
-	defer p.close()
-	if p.inUse {
+	defer p.Close()
+	if p.InUse {
 		return Report{}, ErrInUse
 	}
 	t, err := tailOf(ctx, s, p)
@@ -143,18 +146,18 @@ func buildImage(ctx context.Context, s Source, out string, progress func(done, t
 		return Report{}, err
 	}
 	debug.FreeOSMemory() // release the buffer of a whole WAL segment
-	body := p.meta.Bytes()
+	body := p.Meta.Bytes()
 	if err := durable.CheckFreeSpace(filepath.Dir(out), 2*body+3*t.bytes+64<<20); err != nil {
 		return Report{}, err
 	}
-	m := &progressMeter{total: p.size + body + 2*t.bytes, report: progress}
+	m := &progressMeter{total: p.Size + body + 2*t.bytes, report: progress}
 	r := Report{Image: out}
 	work := out + ".work"
 	defer os.Remove(work)
 	if err := rebuildDB(ctx, s.DB, p, work, t, &r, m); err != nil {
 		return Report{}, err
 	}
-	p.close()
+	p.Close()
 	if err := os.Rename(work, out+".part"); err != nil {
 		return Report{}, err
 	}
@@ -165,7 +168,7 @@ func buildImage(ctx context.Context, s Source, out string, progress func(done, t
 }
 
 // rebuildDB copies the db to work and applies the tail of the WAL to it.
-func rebuildDB(ctx context.Context, path string, p *pageFile, work string, t walTail, r *Report, m *progressMeter) error {
+func rebuildDB(ctx context.Context, path string, p *bolt.File, work string, t walTail, r *Report, m *progressMeter) error {
 	f, err := os.OpenFile(work, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
@@ -176,33 +179,33 @@ func rebuildDB(ctx context.Context, path string, p *pageFile, work string, t wal
 		return err
 	}
 	defer db.checked.checker.close()
-	if t.log != nil {
-		r.Damage, r.Commit = t.log.damage, t.log.Commit()
+	if t.Log != nil {
+		r.Damage, r.Commit = t.Log.Damage, t.Log.Commit()
 	}
 	r.DBIndex, r.LastIndex, r.LastTerm = db.ConsistentIndex, db.ConsistentIndex, db.Term
 	rest := 0
-	if t.remaining() > 0 {
+	if t.Remaining() > 0 {
 		if rest, err = appendTail(ctx, f, p, db, t, r, m); err != nil {
 			return err
 		}
-	} else if err := WriteMetas(ctx, f, p.meta); err != nil {
+	} else if err := bolt.WriteMetas(ctx, f, p.Meta); err != nil {
 		return err
 	}
-	if rest == t.remaining() {
+	if rest == t.Remaining() {
 		return nil
 	}
 	db.checked = checkResult{}
-	t.next += uint64(rest)
+	t.Next += uint64(rest)
 	debug.FreeOSMemory() // release our key index before etcd builds its own
 	return replay(ctx, work, t, r, m)
 }
 
 // copyVerified copies the db's pages to f while verifying every page and record.
-func copyVerified(ctx context.Context, path string, p *pageFile, f *os.File, t walTail, m *progressMeter) (examinedDB, error) {
-	c := &fileScan{path: path, copyTo: &durable.WritebackWriter{File: f}, copyBytes: p.meta.Bytes(), onProgress: m.addInt}
+func copyVerified(ctx context.Context, path string, p *bolt.File, f *os.File, t walTail, m *progressMeter) (examinedDB, error) {
+	c := &fileScan{path: path, copyTo: &durable.WritebackWriter{File: f}, copyBytes: p.Meta.Bytes(), onProgress: m.addInt}
 	var db examinedDB
 	feedErr, err := walkDuringScan(ctx, p, c, func(ctx context.Context) (err error) {
-		db, err = requireIntact(ctx, p, path, checkOptions{index: t.remaining() > 0, bound: t.revoked, dir: filepath.Dir(f.Name())})
+		db, err = requireIntact(ctx, p, path, checkOptions{index: t.Remaining() > 0, bound: t.revoked, dir: filepath.Dir(f.Name())})
 		return err
 	})
 	if ctx.Err() != nil {
@@ -213,13 +216,13 @@ func copyVerified(ctx context.Context, path string, p *pageFile, f *os.File, t w
 
 // appendTail applies as many entries as an appender can handle, and returns their number. It leaves f
 // as a valid db.
-func appendTail(ctx context.Context, f *os.File, p *pageFile, db examinedDB, t walTail, r *Report, m *progressMeter) (int, error) {
+func appendTail(ctx context.Context, f *os.File, p *bolt.File, db examinedDB, t walTail, r *Report, m *progressMeter) (int, error) {
 	a, err := newAppender(ctx, f, p, db)
 	if err != nil {
 		return 0, err
 	}
 	if a == nil {
-		return 0, WriteMetas(ctx, f, p.meta)
+		return 0, bolt.WriteMetas(ctx, f, p.Meta)
 	}
 	if err := a.applyAll(ctx, t, r, m); err != nil {
 		return 0, err
@@ -228,9 +231,9 @@ func appendTail(ctx context.Context, f *os.File, p *pageFile, db examinedDB, t w
 		return 0, err
 	}
 	if t.reached(a.rev) {
-		a.applied = t.remaining() // skip the remaining entries
+		a.applied = t.Remaining() // skip the remaining entries
 	}
-	if a.pending && a.applied == t.remaining() {
+	if a.pending && a.applied == t.Remaining() {
 		a.keys = nil
 		db.checked.checker.close()
 		return a.applied, compactFile(ctx, f.Name(), a.compacted)
@@ -239,8 +242,8 @@ func appendTail(ctx context.Context, f *os.File, p *pageFile, db examinedDB, t w
 }
 
 // requireIntact examines a db and fails with a brokenDBError if its data is damaged.
-func requireIntact(ctx context.Context, p *pageFile, path string, o checkOptions) (examinedDB, error) {
-	bad := len(p.metaDefects) // one invalid meta page is harmless, because the other is used
+func requireIntact(ctx context.Context, p *bolt.File, path string, o checkOptions) (examinedDB, error) {
+	bad := len(p.MetaDefects) // one invalid meta page is harmless, because the other is used
 	db, damage, err := examine(ctx, p, path, o)
 	if err != nil {
 		return db, err
@@ -258,7 +261,7 @@ func requireIntact(ctx context.Context, p *pageFile, path string, o checkOptions
 
 // walTail is the part of a WAL that a db has not applied.
 type walTail struct {
-	logTail
+	wal.Tail
 	bytes int64
 	// revoked is the set of leases that the entries revoke.
 	revoked map[int64]bool
@@ -270,7 +273,7 @@ type walTail struct {
 func (t walTail) reached(revision int64) bool { return t.until > 0 && revision >= t.until }
 
 // tailOf returns the WAL entries after the db's applied index.
-func tailOf(ctx context.Context, s Source, p *pageFile) (walTail, error) {
+func tailOf(ctx context.Context, s Source, p *bolt.File) (walTail, error) {
 	if s.WALDir == "" {
 		return walTail{}, nil
 	}
@@ -278,17 +281,17 @@ func tailOf(ctx context.Context, s Source, p *pageFile) (walTail, error) {
 	if err != nil {
 		return walTail{}, &brokenDBError{i18n.Errorf("the db is damaged: %w: use another member's db with this WAL", err), db.ConsistentIndex}
 	}
-	l, err := readWAL(ctx, s.WALDir, false)
+	l, err := wal.Read(ctx, s.WALDir, false)
 	if err != nil {
 		return walTail{}, i18n.Errorf("read the WAL: %w", err)
 	}
 	rest, ok := l.After(db.ConsistentIndex)
-	t := walTail{logTail: rest, until: s.Until}
+	t := walTail{Tail: rest, until: s.Until}
 	if !ok {
 		return t, l.GapError(db.ConsistentIndex)
 	}
-	_, own, idErr := l.ids()
-	mismatch := l.checkAgainstDB(&db, cluster.From(own, idErr))
+	_, own, idErr := l.IDs()
+	mismatch := l.CheckAgainstDB(&db, cluster.From(own, idErr))
 	if len(mismatch) == 0 {
 		mismatch = checkCopiedSnapshot(ctx, l, s.DB, db)
 	}
@@ -309,17 +312,17 @@ func replay(ctx context.Context, work string, t walTail, r *Report, m *progressM
 	if err != nil {
 		return i18n.Errorf("open the copy of the db: %w", err)
 	}
-	err = t.each(ctx, func(ref entryRef, raw rawEntry) error {
+	err = t.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
 		if t.until > 0 && t.reached(e.kv.Rev()) {
 			return nil
 		}
-		k, err := e.apply(ctx, raw.entry(ref))
+		k, err := e.apply(ctx, raw.Raft(ref))
 		if err != nil {
 			// Do not close the replayer: a panic in etcd's packages leaves their locks held.
-			return &fatalApplyError{i18n.Errorf("apply entry %d: %w", ref.index, err)}
+			return &fatalApplyError{i18n.Errorf("apply entry %d: %w", ref.Index, err)}
 		}
 		r.count(k, ref)
-		m.add(int64(ref.size))
+		m.add(int64(ref.Size))
 		return nil
 	})
 	var l *fatalApplyError
@@ -343,24 +346,24 @@ func rewriteMetas(ctx context.Context, path string) error {
 		return err
 	}
 	defer f.Close()
-	meta, _, err := readMeta(f)
+	meta, _, err := bolt.ReadMeta(f)
 	if err != nil {
 		return err
 	}
-	return WriteMetas(ctx, f, meta)
+	return bolt.WriteMetas(ctx, f, meta)
 }
 
 // count adds an applied entry to the report.
-func (r *Report) count(k entryKind, ref entryRef) {
+func (r *Report) count(k wire.Kind, ref wal.Ref) {
 	r.Applied++
-	r.LastIndex, r.LastTerm = ref.index, ref.term
-	if ref.index > r.Commit {
+	r.LastIndex, r.LastTerm = ref.Index, ref.Term
+	if ref.Index > r.Commit {
 		r.AboveCommit++
 	}
 	switch k {
-	case kindMembership:
+	case wire.KindMembership:
 		r.Membership++
-	case kindV2:
+	case wire.KindV2:
 		r.V2++
 	}
 }

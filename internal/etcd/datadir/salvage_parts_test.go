@@ -8,12 +8,16 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
 func TestAppliedEntriesAreCountedByKind(t *testing.T) {
 	r := Report{Commit: 2}
-	for i, k := range []entryKind{kindMembership, kindV2, kindV2} {
-		r.count(k, entryRef{index: uint64(i + 1)})
+	for i, k := range []wire.Kind{wire.KindMembership, wire.KindV2, wire.KindV2} {
+		r.count(k, wal.Ref{Index: uint64(i + 1)})
 	}
 	if got := fmt.Sprint(r.Applied, r.AboveCommit, r.Membership, r.V2); got != "3 1 1 2" {
 		t.Errorf("Applied, AboveCommit, Membership, V2 = %s, want 3 1 1 2", got)
@@ -30,11 +34,11 @@ func TestDeviceOfMissingPath(t *testing.T) {
 // TestSalvageProgressTotal checks the number of remaining entries and the announced number of bytes.
 func TestSalvageProgressTotal(t *testing.T) {
 	s := writeSource(t, seeds(t, ".db")[1], seeds(t, ".wal")[1])
-	p, err := openPages(s.DB)
+	p, err := bolt.Open(s.DB)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.close()
+	defer p.Close()
 	rest, err := tailOf(t.Context(), s, p)
 	if err != nil {
 		t.Fatal(err)
@@ -48,19 +52,19 @@ func TestSalvageProgressTotal(t *testing.T) {
 			announced = total
 		}
 	})
-	if err != nil || r.Applied == 0 || r.Commit == 0 || rest.remaining() != r.Applied {
-		t.Fatalf("%d entries were left and %d applied, %v", rest.remaining(), r.Applied, err)
+	if err != nil || r.Applied == 0 || r.Commit == 0 || rest.Remaining() != r.Applied {
+		t.Fatalf("%d entries were left and %d applied, %v", rest.Remaining(), r.Applied, err)
 	}
 	var entries int64
-	if err := rest.each(t.Context(), func(ref entryRef, _ rawEntry) error { entries += int64(ref.size); return nil }); err != nil {
+	if err := rest.Each(t.Context(), func(ref wal.Ref, _ wal.Entry) error { entries += int64(ref.Size); return nil }); err != nil {
 		t.Fatal(err)
 	}
-	if read, written := p.size+entries, p.meta.Bytes()+entries; announced != read+written {
+	if read, written := p.Size+entries, p.Meta.Bytes()+entries; announced != read+written {
 		t.Errorf("got a total of %d bytes, want %d read plus %d written", announced, read, written)
 	}
 	for next, want := range map[uint64]int{0: 0, r.LastIndex: 1, r.LastIndex + 5: 0} {
-		if rest.next = next; rest.remaining() != want {
-			t.Errorf("from entry %d of %d: got %d remaining, want %d", next, r.LastIndex, rest.remaining(), want)
+		if rest.Next = next; rest.Remaining() != want {
+			t.Errorf("from entry %d of %d: got %d remaining, want %d", next, r.LastIndex, rest.Remaining(), want)
 		}
 	}
 }

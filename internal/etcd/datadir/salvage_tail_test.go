@@ -17,6 +17,8 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 type raftRequest = pb.InternalRaftRequest
@@ -135,11 +137,11 @@ func countRecords(t *testing.T, image string) (n int64) {
 func TestAppenderHandlesAnOrdinaryWAL(t *testing.T) {
 	leased := salvaged(t, withWAL(t, seedImage(t), &raftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 77, TTL: 60}}, putRequest("a", 77)))
 	s := withWAL(t, leased, putRequest("b", 0), &raftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: 77}})
-	p, err := openPages(s.DB)
+	p, err := bolt.Open(s.DB)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.close()
+	defer p.Close()
 	work, err := os.Create(filepath.Join(t.TempDir(), "work"))
 	if err != nil {
 		t.Fatal(err)

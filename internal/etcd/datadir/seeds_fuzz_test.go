@@ -9,12 +9,12 @@ import (
 	"testing"
 )
 
-// seeds returns the files in testdata/hostile whose names end in suffix. They are the db and the
+// seeds returns the fixtures of bolt or wal whose names end in suffix. They are the db and the
 // WAL, without trailing zeros, that etcd 3.4.23 and 3.6.16 left when killed after a dozen writes, a
 // transaction, a lease and a compaction.
 func seeds(f testing.TB, suffix string) [][]byte {
 	f.Helper()
-	names, err := filepath.Glob(filepath.Join("testdata", "hostile", "*"+suffix+".gz"))
+	names, err := filepath.Glob(filepath.Join("internal", "*", "testdata", "*"+suffix+".gz"))
 	if err != nil || len(names) < 2 {
 		f.Fatalf("seeds %v: %v", names, err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // InspectSnapshot verifies every page and record of an etcd snapshot file, which is a db usually
@@ -40,7 +41,7 @@ func InspectContent(ctx context.Context, path string) (cluster.SnapshotFacts, cl
 	if ctx.Err() != nil {
 		return s, found, i18n.Errorf("inspect snapshot: %w", ctx.Err())
 	}
-	if !o.p.unchanged() {
+	if !o.p.Unchanged() {
 		found = cluster.Unknown[cluster.Content]("%v", ErrConcurrentWrite)
 	}
 	return s, found, nil
@@ -58,7 +59,7 @@ func inspectSnapshot(ctx context.Context, path string, opts checkOptions) (clust
 	if info.Mode().IsRegular() {
 		digests = newHashScan(path, info.Size())
 	}
-	p, err := openPages(path)
+	p, err := bolt.Open(path)
 	if err != nil {
 		s.DB = cluster.Unknown[cluster.DB]("%s", err)
 		if d, ok := asDamage(path, err); ok && !isNotDB(err) {
@@ -130,7 +131,7 @@ func peek(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
 	if info, err := os.Stat(path); err == nil {
 		s.Size, s.Modified = info.Size(), info.ModTime()
 	}
-	p, err := openPages(path)
+	p, err := bolt.Open(path)
 	if err != nil {
 		s.Trailer, s.DB = cluster.TrailerUnread, cluster.Unknown[cluster.DB]("%s", err)
 		if d, ok := asDamage(path, err); ok && !isNotDB(err) {
@@ -138,7 +139,7 @@ func peek(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
 		}
 		return s, err
 	}
-	defer p.close()
+	defer p.Close()
 	if _, expected := splitTrailer(s.Size); expected {
 		s.Trailer = cluster.TrailerUnread
 	}
@@ -148,7 +149,7 @@ func peek(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
 }
 
 func isNotDB(err error) bool {
-	var e *notDBError
+	var e *bolt.NotDBError
 	return errors.As(err, &e)
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
 // partName is the name of the staging directory inside an existing target, such as a mount point or a
@@ -141,7 +142,7 @@ func (p stagedPart) isInPlace() bool {
 		_, err := os.Stat(p.to)
 		return err == nil
 	}
-	names, err := segmentNames(p.to)
+	names, err := wal.SegmentNames(p.to)
 	return err == nil && len(names) > 0
 }
 
@@ -184,16 +185,16 @@ func (p stagedPart) moveDir() error {
 
 // moveSegments moves the WAL files one by one, and deletes any other files that etcd preallocated.
 func (p stagedPart) moveSegments() error {
-	names, err := segmentNames(p.from)
+	names, err := wal.SegmentNames(p.from)
 	if err != nil {
 		return err
 	}
 	for _, n := range names {
-		to := filepath.Join(p.to, n.name)
+		to := filepath.Join(p.to, n.Name)
 		if pathExists(to) {
 			return i18n.Errorf("%s was created by another process in the meantime: move it aside first", to)
 		}
-		if err := os.Rename(filepath.Join(p.from, n.name), to); err != nil {
+		if err := os.Rename(filepath.Join(p.from, n.Name), to); err != nil {
 			return err
 		}
 	}

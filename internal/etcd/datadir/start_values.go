@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // startValue is a value that etcd parses at startup, and usually panics on if it is invalid
@@ -79,9 +80,9 @@ func isMinorFrom(oldest semver.Version) func([]byte) bool {
 
 // startDefects returns the damage in the values that etcd parses at startup but a restore does not
 // need.
-func startDefects(own map[string]smallBucket) (list []*defect) {
+func startDefects(own map[string]smallBucket) (list []*bolt.Defect) {
 	note := func(bucket, key, value []byte) {
-		list = append(list, newDefect(-1,
+		list = append(list, bolt.NewDefect(-1,
 			"the value of %q in bucket %s is damaged (%.60q): etcd may crash at startup, but a restore by Salvor does not need it", key, bucket, value))
 	}
 	for _, s := range startValues() {
@@ -152,7 +153,7 @@ func repairedMark(b []byte) []byte { return revision{main: max(0, int64(bigEndia
 
 // checkStartValues is the part of L3 that checks the values that etcd parses at startup. It returns
 // the damage, and an explanation if the db may be too new for this version of Salvor.
-func (c *levelChecker) checkStartValues(ctx context.Context, p *pageFile, all map[string]bucket) (list []*defect, newer i18n.Text, err error) {
+func (c *levelChecker) checkStartValues(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket) (list []*bolt.Defect, newer i18n.Text, err error) {
 	if c.o.ForRestore {
 		return nil, i18n.Text{}, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // Status is the output of `etcdutl snapshot status`, with the same field names
@@ -35,27 +36,27 @@ func StatusOf(ctx context.Context, dbPath string) (Status, error) {
 	if err != nil {
 		return Status{}, i18n.Errorf("read status of %s: %w", dbPath, err)
 	}
-	defer p.close()
+	defer p.Close()
 	if wrong := p.MetaHeaderDefects(); len(wrong) > 0 {
 		return Status{}, i18n.Errorf("read status of %s: damaged %w", dbPath, wrong[0])
 	}
 	p.TrackPages()
-	free := p.freeList()
-	s := Status{TotalSize: p.meta.Bytes()}
+	free := p.ReadFreeList()
+	s := Status{TotalSize: p.Meta.Bytes()}
 	if v, err := semver.NewVersion(db.StorageVersion); err == nil {
 		s.Version = v.String()
 	}
 	if err := s.read(ctx, p); err != nil {
 		return Status{}, i18n.Errorf("read status of %s: %w", dbPath, err)
 	}
-	if free.verify(p, true); len(free.defects) > 0 {
-		return Status{}, i18n.Errorf("read status of %s: damaged %w", dbPath, free.defects[0])
+	if free.Verify(p, true); len(free.Defects) > 0 {
+		return Status{}, i18n.Errorf("read status of %s: damaged %w", dbPath, free.Defects[0])
 	}
 	return s, nil
 }
 
-func (s *Status) read(ctx context.Context, p *pageFile) error {
-	all, err := p.buckets(ctx)
+func (s *Status) read(ctx context.Context, p *bolt.File) error {
+	all, err := p.Buckets(ctx)
 	if err != nil {
 		return err
 	}
@@ -64,7 +65,7 @@ func (s *Status) read(ctx context.Context, p *pageFile) error {
 	note, table := live.visitor(true), crc32.MakeTable(crc32.Castagnoli)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		s.Hash = crc32.Update(s.Hash, table, []byte(name))
-		err := p.each(ctx, all[name], func(at location, key, value []byte) error {
+		err := p.Each(ctx, all[name], func(at bolt.Location, key, value []byte) error {
 			s.Hash = crc32.Update(s.Hash, table, key)
 			s.Hash = crc32.Update(s.Hash, table, value)
 			if name != string(schema.Key.Name()) {

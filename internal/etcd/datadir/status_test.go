@@ -20,6 +20,8 @@ import (
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 const statusEnv = "SALVOR_STATUS_CHILD"
@@ -112,7 +114,7 @@ const (
 
 // eachWrongField calls each with copies of a db in which one page field has a wrong value. The
 // values are small enough that etcdutl's error reports do not exhaust memory.
-func eachWrongField(b []byte, meta boltMeta, each func(name string, b []byte)) {
+func eachWrongField(b []byte, meta bolt.Meta, each func(name string, b []byte)) {
 	ne := binary.NativeEndian
 	change := func(name string, at, width int) {
 		if at+width > len(b) {
@@ -130,8 +132,8 @@ func eachWrongField(b []byte, meta boltMeta, each func(name string, b []byte)) {
 			case 2:
 				ne.PutUint16(c[at:], uint16(f(uint64(ne.Uint16(c[at:])))))
 			}
-			if at < 2*meta.pageSize { // keep the meta page's checksum valid
-				m := c[at/meta.pageSize*meta.pageSize+rawHeaderSize:]
+			if at < 2*meta.PageSize { // keep the meta page's checksum valid
+				m := c[at/meta.PageSize*meta.PageSize+rawHeaderSize:]
 				h := fnv.New64a()
 				h.Write(m[:56])
 				ne.PutUint64(m[56:], h.Sum64())
@@ -142,8 +144,8 @@ func eachWrongField(b []byte, meta boltMeta, each func(name string, b []byte)) {
 		}
 	}
 	met := map[uint16]int{}
-	for n := range int(meta.end) {
-		page := n * meta.pageSize
+	for n := range int(meta.End) {
+		page := n * meta.PageSize
 		id, flags, count := ne.Uint64(b[page:]), ne.Uint16(b[page+8:]), int(ne.Uint16(b[page+10:]))
 		if met[flags]++; id != uint64(n) || met[flags] > 2 {
 			continue // an overflow page, an unused page, or enough of this type already
@@ -175,7 +177,7 @@ func eachWrongField(b []byte, meta boltMeta, each func(name string, b []byte)) {
 // output for files that both accept.
 func TestStatusRefuses(t *testing.T) {
 	b := treeDB(t)
-	meta, _, err := readMeta(bytes.NewReader(b))
+	meta, _, err := bolt.ReadMeta(bytes.NewReader(b))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -188,7 +190,7 @@ func TestStatusRefuses(t *testing.T) {
 		}
 	}
 	add("as it was", b)
-	for _, size := range []int{0, 1, 100, 4096, 8192, 9000, int(meta.end-1) * meta.pageSize, len(b) - 1} {
+	for _, size := range []int{0, 1, 100, 4096, 8192, 9000, int(meta.End-1) * meta.PageSize, len(b) - 1} {
 		add(fmt.Sprintf("cut to %d", size), b[:size])
 	}
 	eachWrongField(b, meta, add)

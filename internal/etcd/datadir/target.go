@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
 // Target is the etcd minor version that a data dir is written for. The zero value keeps the versions
@@ -99,7 +100,7 @@ func (r clusterReset) apply(b map[string]smallBucket) error {
 	}
 	number := func(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 	meta[string(schema.MetaConsistentIndexKeyName)] = number(uint64(len(voters.Voters)))
-	meta[string(schema.MetaTermKeyName)] = number(firstTerm)
+	meta[string(schema.MetaTermKeyName)] = number(wal.FirstTerm)
 	meta[string(schema.MetaConfStateName)] = conf
 	if r.scheduled > 0 {
 		meta[string(schema.ScheduledCompactKeyName)] = revision{main: r.scheduled}.bytes()

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // verifiedFormat must be increased whenever the checks on a snapshot change, so that the results
@@ -98,12 +99,12 @@ func settledFileID(ctx context.Context, path string) (durable.FileID, error) {
 
 // read verifies the whole file in one walk, and then reads its live records.
 func (l *Verified) read(ctx context.Context, each func(key, value []byte)) error {
-	p, err := openPages(l.Path)
+	p, err := bolt.Open(l.Path)
 	if err != nil {
 		return err
 	}
-	defer p.close()
-	if p.inUse {
+	defer p.Close()
+	if p.InUse {
 		return ErrInUse
 	}
 	p.ReadAhead = true // the file was just written, so it is in the page cache

@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 )
 
 // WALWriter writes committed entries to a temporary WAL for Salvage to replay on a db. It never syncs,
@@ -34,7 +35,7 @@ func CreateWAL(dir string, db cluster.DB) (l *WALWriter, err error) {
 }
 
 // Append adds entries, which must directly follow the previous ones.
-func (l *WALWriter) Append(entries []Entry) (err error) {
+func (l *WALWriter) Append(entries []walstream.Entry) (err error) {
 	defer recoverAs(&err)
 	if len(entries) == 0 {
 		return i18n.Errorf("append to the WAL: no entries")

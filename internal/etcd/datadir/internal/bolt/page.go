@@ -1,0 +1,175 @@
+package bolt
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"io"
+	"math/bits"
+)
+
+// Page is a bbolt page including its overflow pages, or the inline page of a small bucket. For an
+// inline page, Number is that of the containing page.
+type Page struct {
+	Number   uint64
+	flags    uint16
+	Count    int
+	Overflow uint32
+	Data     []byte
+}
+
+// pageHeader parses the header of a page: its ID, type, element count and number of overflow pages.
+func pageHeader(b []byte) (id uint64, flags uint16, count int, overflow uint32) {
+	ne := binary.NativeEndian
+	return ne.Uint64(b), ne.Uint16(b[8:]), int(ne.Uint16(b[10:])), ne.Uint32(b[12:])
+}
+
+// Page reads page n into the buffer for the given tree depth and validates its header.
+func (p *File) Page(n uint64, depth int) (Page, error) {
+	size := p.Meta.PageSize
+	off := int64(n) * int64(size)
+	if n < 2 || n >= p.Meta.End {
+		return Page{}, NewDefect(off, "page %d is outside the db (pages 2 to %d)", n, p.Meta.End-1)
+	}
+	if depth > maxDepth {
+		return Page{}, NewDefect(off, "page %d exceeds the maximum tree depth", n)
+	}
+	buf, err := p.read(off, size, depth)
+	if err != nil {
+		return Page{}, err
+	}
+	id, flags, count, overflow := pageHeader(buf)
+	if id != n {
+		return Page{}, NewDefect(off, "page %d has ID %d in its header", n, id)
+	}
+	if n+uint64(overflow) >= p.Meta.End {
+		return Page{}, NewDefect(off, "page %d has %d overflow pages, which extend past the end of the db", n, overflow)
+	}
+	if overflow > 0 {
+		if buf, err = p.read(off, size*(1+int(overflow)), depth); err != nil {
+			return Page{}, err
+		}
+	}
+	pg := Page{n, flags, count, overflow, buf}
+	if (flags != branchPage && flags != leafPage) || pageHeaderSize+count*elementSize > len(buf) {
+		return Page{}, NewDefect(off, "page %d is not a valid branch or leaf (flags %#x, count %d)", n, flags, count)
+	}
+	return pg, p.mark(pg)
+}
+
+func (p *File) read(off int64, size, depth int) ([]byte, error) {
+	if cap(p.bufs[depth]) < size {
+		p.bufs[depth] = make([]byte, size)
+	}
+	buf := p.bufs[depth][:size]
+	if p.ReadAhead && p.window.read(p.f, buf, off) {
+		return buf, nil
+	}
+	if _, err := p.f.ReadAt(buf, off); err != nil {
+		if errors.Is(err, io.EOF) {
+			return nil, NewDefect(off, "the file ends inside this page")
+		}
+		return nil, NewDefect(off, "cannot read: %v", err)
+	}
+	return buf, nil
+}
+
+// TrackPages starts a full walk. Until StopTracking, reading a page for the second time is a defect.
+func (p *File) TrackPages() {
+	p.seen = make([]uint64, p.Meta.End/64+1)
+	p.seen[0] |= 3 // the meta pages
+}
+
+// StopTracking ends a full walk, clears OnDefect, and returns the number of pages in use.
+func (p *File) StopTracking() (used int64) {
+	for _, word := range p.seen {
+		used += int64(bits.OnesCount64(word))
+	}
+	p.seen, p.OnDefect = nil, nil
+	return used
+}
+
+// mark records pg's pages as used during a full walk, and fails if one already is.
+func (p *File) mark(pg Page) error {
+	if p.seen == nil {
+		return nil
+	}
+	for n := pg.Number; n <= pg.Number+uint64(pg.Overflow); n++ {
+		if p.seen[n/64]&(1<<(n%64)) != 0 {
+			return NewDefect(int64(n)*int64(p.Meta.PageSize), "page %d is used twice", n)
+		}
+		p.seen[n/64] |= 1 << (n % 64)
+	}
+	return nil
+}
+
+// Inline returns the page stored inside an inline bucket's value.
+func (p *File) Inline(b Bucket) (Page, error) {
+	off := int64(b.Parent) * int64(p.Meta.PageSize)
+	if len(b.inline) < pageHeaderSize {
+		return Page{}, NewDefect(off, "an inline bucket is shorter than a page header")
+	}
+	_, flags, count, _ := pageHeader(b.inline)
+	if flags != leafPage || pageHeaderSize+count*elementSize > len(b.inline) {
+		return Page{}, NewDefect(off, "an inline bucket is not a valid leaf (flags %#x, count %d)", flags, count)
+	}
+	return Page{Number: b.Parent, flags: flags, Count: count, Data: b.inline}, nil
+}
+
+// IsLeaf reports whether pg is a leaf rather than a branch.
+func (pg Page) IsLeaf() bool { return pg.flags == leafPage }
+
+// Leaf returns element i of a leaf page. ok is false if the element extends past the page.
+func (pg Page) Leaf(i int) (flags uint32, key, value []byte, ok bool) {
+	ne := binary.NativeEndian
+	at := pageHeaderSize + i*elementSize
+	if i < 0 || at+elementSize > len(pg.Data) {
+		return 0, nil, nil, false
+	}
+	e := pg.Data[at:]
+	from := uint64(at) + uint64(ne.Uint32(e[4:]))
+	mid := from + uint64(ne.Uint32(e[8:]))
+	to := mid + uint64(ne.Uint32(e[12:]))
+	if to > uint64(len(pg.Data)) {
+		return 0, nil, nil, false
+	}
+	return ne.Uint32(e), pg.Data[from:mid:mid], pg.Data[mid:to:to], true
+}
+
+// HasZeroSector reports whether the first n bytes of a valid leaf element, key then value,
+// overlap a sector that is all zeros.
+func (pg Page) HasZeroSector(i, n int) bool {
+	const sector = 512
+	at := pageHeaderSize + i*elementSize
+	from := at + int(binary.NativeEndian.Uint32(pg.Data[at+4:]))
+	for start := from - from%sector; start < from+n; start += sector {
+		if len(bytes.TrimLeft(pg.Data[start:min(start+sector, len(pg.Data))], "\x00")) == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// branch returns element i of a branch page. ok is false if the element extends past the page.
+func (pg Page) branch(i int) (key []byte, child uint64, ok bool) {
+	ne := binary.NativeEndian
+	at := pageHeaderSize + i*elementSize
+	e := pg.Data[at:]
+	from := uint64(at) + uint64(ne.Uint32(e))
+	to := from + uint64(ne.Uint32(e[4:]))
+	if to > uint64(len(pg.Data)) {
+		return nil, 0, false
+	}
+	return pg.Data[from:to:to], ne.Uint64(e[8:]), true
+}
+
+// Child returns child i of a branch page whose keys must be in [low, high), and the bounds of that
+// child's keys. ok is false if the element is out of order or out of bounds.
+func (pg Page) Child(i int, low, high []byte) (number uint64, from, to []byte, ok bool) {
+	from, number, ok = pg.branch(i)
+	to = high
+	if ok && i+1 < pg.Count {
+		to, _, ok = pg.branch(i + 1)
+	}
+	return number, from, to, ok && between(from, low, to)
+}

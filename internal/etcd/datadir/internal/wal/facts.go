@@ -1,0 +1,70 @@
+package wal
+
+import (
+	"slices"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// Facts summarizes the log, and how far it reaches beyond db.
+func (l *Log) Facts(db cluster.Known[cluster.DB]) cluster.Log {
+	first := l.runs[0]
+	log := cluster.Log{
+		Segments: l.Segments, Whole: l.Intact,
+		Term: l.hard.GetTerm(), Vote: cluster.ID(l.hard.GetVote()), Commit: l.hard.GetCommit(),
+		SnapshotIndex: l.Snapshot(), LastIndex: first.last(), LastTerm: first.baseTerm, FromBirth: l.StartsAtBootstrap(), Restored: l.RestoredAt(), Forced: l.forced,
+	}
+	if first.count() > 0 {
+		log.FirstIndex, log.LastTerm = first.base+1, first.at(first.last()).Term
+	}
+	log.ReachIndex, log.ReachTerm = log.LastIndex, log.LastTerm
+	var applied uint64
+	if db.OK {
+		applied = db.Value.ConsistentIndex
+		log.ReachIndex, log.ReachTerm = applied, db.Value.Term
+		if r, ok := l.runFrom(applied); ok && r.last() > applied {
+			log.ReachIndex, log.ReachTerm = r.last(), r.at(r.last()).Term
+		}
+	}
+	log.Terms = first.terms(max(log.Commit, applied))
+	for _, r := range l.runs {
+		for i := r.base + 1; i <= r.last(); i++ {
+			if !r.at(i).Writes {
+				continue
+			}
+			if log.Writes++; i > applied {
+				log.RevisionsBeyondDB++
+			}
+		}
+	}
+	return log
+}
+
+// Snapshot returns the index of the last committed snapshot record, which etcd would start from, or 0.
+func (l *Log) Snapshot() uint64 {
+	for _, index := range slices.Backward(l.snapshots) {
+		if index <= l.hard.GetCommit() {
+			return index
+		}
+	}
+	return 0
+}
+
+// IDs returns the cluster and member IDs from the metadata record.
+func (l *Log) IDs() (clusterID, memberID cluster.ID, err error) {
+	if l.metadata == nil {
+		return 0, 0, i18n.Errorf("the WAL has no readable metadata record")
+	}
+	var m etcdserverpb.Metadata
+	if err := proto.Unmarshal(l.metadata, &m); err != nil {
+		return 0, 0, i18n.Errorf("the WAL's metadata record cannot be decoded: %w", err)
+	}
+	return cluster.ID(m.GetClusterID()), cluster.ID(m.GetNodeID()), nil
+}
+
+// Commit returns the commit index of the last HardState.
+func (l *Log) Commit() uint64 { return l.hard.GetCommit() }

@@ -1,0 +1,169 @@
+package wal
+
+import (
+	"encoding/json"
+	"slices"
+
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// memberJoin is a WAL entry that adds a member.
+type memberJoin struct {
+	index uint64
+	id    cluster.ID
+	// context is the member in JSON, as written by server/etcdserver/server.go (configure).
+	context []byte
+}
+
+// parseJoin parses a configuration change. ok is false unless it adds a member or a learner.
+func parseJoin(index uint64, e Entry) (c memberJoin, ok bool) {
+	var cc raftpb.ConfChange
+	if e.Type != raftpb.EntryConfChange || proto.Unmarshal(e.Data, &cc) != nil {
+		return c, false
+	}
+	switch cc.GetType() {
+	case raftpb.ConfChangeAddNode, raftpb.ConfChangeAddLearnerNode:
+		return memberJoin{index, cluster.ID(cc.GetNodeId()), cc.GetContext()}, true
+	default:
+		return c, false
+	}
+}
+
+// isForcedRemoval reports whether e is a member removal written by --force-new-cluster. Only those
+// have no request ID (server/storage/util.go, CreateConfigChangeEnts; server/etcdserver/server.go,
+// configure).
+func isForcedRemoval(e Entry) bool {
+	var cc raftpb.ConfChange
+	return e.Type == raftpb.EntryConfChange && proto.Unmarshal(e.Data, &cc) == nil && cc.GetType() == raftpb.ConfChangeRemoveNode && cc.GetId() == 0
+}
+
+// RestoredAt returns the index of the last entry written by the restore that created this WAL. A
+// restore writes one entry for each member, followed by a snapshot record
+// (etcdutl/snapshot/v3_snapshot.go, saveWALAndSnap). It returns 0 if no restore created the WAL, or
+// if those entries have been purged.
+func (l *Log) RestoredAt() uint64 {
+	if len(l.runs) == 0 || l.runs[0].base != 0 || len(l.snapshots) == 0 {
+		return 0
+	}
+	for _, s := range l.snapshots {
+		n := 0
+		for _, c := range l.joined {
+			if c.index <= s {
+				n++
+			}
+		}
+		if s > 0 && uint64(n) == s {
+			return s
+		}
+	}
+	return 0
+}
+
+// CheckAgainstDB checks that db and this WAL, which belongs to member own, are from the same history.
+// Being in one data dir does not prove it: a restore may have missed a separate WAL directory, a file
+// may have been copied in, or only one of two volumes may have been reverted.
+//
+// After a restore by etcdctl 3.4 the two do belong together, even though the db still has the term
+// and the members from before the restore. In that case CheckAgainstDB corrects db.
+func (l *Log) CheckAgainstDB(db *cluster.DB, own cluster.Known[cluster.ID]) []cluster.Damage {
+	first, applied := &l.runs[0], db.ConsistentIndex
+	if first.last() < applied {
+		return nil // the WAL has nothing to add to the db
+	}
+	// The db knows the WAL's member if it lists it as current or removed, or if the member joins in an
+	// entry that the db has yet to apply. Without an ID or a member list there is nothing to contradict.
+	listed := !own.OK || len(db.Members) == 0 || slices.Contains(db.RemovedMembers, own.Value) ||
+		slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == own.Value }) ||
+		slices.ContainsFunc(l.joined, func(c memberJoin) bool { return c.id == own.Value && c.index > applied })
+	mismatch := func(kind cluster.DamageKind, what i18n.Text) []cluster.Damage {
+		return []cluster.Damage{cluster.NewDamage(kind, l.Dir, -1, what)}
+	}
+	began := l.RestoredAt()
+	if began > 0 && applied <= began && first.last() == began {
+		db.ConsistentIndex, db.Term = began, first.at(began).Term
+		if listed && applied > 0 {
+			return nil
+		}
+		if list := l.members(began); len(list) > 0 {
+			db.Members, db.RemovedMembers = list, nil
+		}
+		return mismatch(cluster.DamageOldMembers, i18n.Textf("etcdctl 3.4 restored this data dir, and its db still lists the members from before the restore: etcd 3.6 and later cannot find their own member in it"))
+	}
+	if term, ok := first.term(applied); ok && applied > 0 && db.Term > 0 && term != db.Term {
+		return mismatch(cluster.DamageOtherLog, i18n.Textf("WAL entry %d has term %d, but the db applied it with term %d", applied, term, db.Term))
+	}
+	if !listed {
+		return mismatch(cluster.DamageOtherLog, i18n.Textf("the WAL belongs to member %s, which the db does not list", own.Value))
+	}
+	if l.LacksWritesOf(*db) {
+		return mismatch(cluster.DamageOtherLog, i18n.Textf("the db is at revision %d, but the WAL up to its applied entry %d accounts for at most revision %d", db.Revision, applied, l.revisionsUpTo(applied)+1))
+	}
+	return nil
+}
+
+// LacksWritesOf reports whether a WAL that started with an empty cluster has too few writes to
+// explain a db's revision.
+func (l *Log) LacksWritesOf(db cluster.DB) bool {
+	writes := l.revisionsUpTo(db.ConsistentIndex)
+	return l.RestoredAt() == 0 && writes >= 0 && db.Revision > writes+1
+}
+
+// members returns the members that joined up to and including entry upTo.
+func (l *Log) members(upTo uint64) []cluster.MemberEntry {
+	var out []cluster.MemberEntry
+	for _, c := range l.joined {
+		var m struct {
+			Name       string   `json:"name"`
+			PeerURLs   []string `json:"peerURLs"`
+			ClientURLs []string `json:"clientURLs"`
+			Learner    bool     `json:"isLearner"`
+		}
+		if c.index <= upTo && json.Unmarshal(c.context, &m) == nil {
+			out = append(out, cluster.MemberEntry{ID: c.id, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs, Learner: m.Learner})
+		}
+	}
+	return out
+}
+
+// revisionsUpTo returns the maximum number of revisions that entries 1 to index can have created, or
+// -1 if the WAL does not have all of them.
+func (l *Log) revisionsUpTo(index uint64) int64 {
+	first := &l.runs[0]
+	if first.base != 0 || first.baseTerm != 0 || first.count() == 0 || index > first.last() {
+		return -1
+	}
+	n := int64(0)
+	for i := uint64(1); i <= index; i++ {
+		if first.at(i).Writes {
+			n++
+		}
+	}
+	return n
+}
+
+// StartsAtBootstrap reports whether the WAL has every entry since the cluster was bootstrapped
+// with an empty keyspace.
+//
+// A restore also writes a WAL that starts at entry 1 (etcdutl/snapshot/v3_snapshot.go,
+// saveWALAndSnap), but puts a snapshot record right after the entries that add the members. Only
+// those entries are in term 1, because the first election starts term 2, and etcd never takes a
+// snapshot before an election. So a snapshot record in term 1 means a restore.
+func (l *Log) StartsAtBootstrap() bool {
+	r, ok := l.runFrom(0)
+	if !ok || r.at(r.last()).Term <= FirstTerm {
+		return false
+	}
+	for _, index := range l.snapshots {
+		if term, ok := r.term(index); ok && term <= FirstTerm {
+			return false
+		}
+	}
+	return true
+}
+
+// FirstTerm is the term of the entries that add the members at bootstrap or after a restore.
+const FirstTerm = uint64(1)
