@@ -59,20 +59,13 @@ type Workflow struct {
 	Progress progress.Reporter
 	// NoQuarantine lets controllers act on restored data immediately. NoCanary skips the canary test.
 	NoQuarantine, NoCanary bool
-	// NewCluster makes a backup accept the cluster as the successor of the one backed up before.
-	NewCluster bool
 	// NextFlags are the flags that a suggested command needs in order to see what this run sees.
 	NextFlags []string
 	// By identifies the operator or agent in journals and test-restore records.
 	By string
 
-	// The remaining fields are set only by tests. At is passed to run.Runner. LeaseTTL is how long a
-	// stalled agent keeps its lease, and LogRound how often it merges the shipped log. Zero selects the
-	// default.
-	At                 func(run.Point, plan.StepID)
-	LeaseTTL, LogRound time.Duration
-	// LogClock supplies the timestamps of shipped entries.
-	LogClock func() time.Time
+	// At is passed to run.Runner. Tests use it to kill or pause the process in the middle of a step.
+	At func(run.Point, plan.StepID)
 }
 
 // Fleet returns the hosts of a configuration, without connecting to them.

@@ -126,7 +126,7 @@ func (sess *Session) Workflow() *workflow.Workflow {
 			Fetching: func() func(done, total int64) { return sess.UI.BytesProgress(i18n.Textf("fetching")) },
 		},
 		By: workflow.Operator(), NextFlags: sess.RepeatFlags,
-		At: sess.At, LeaseTTL: sess.LeaseTTL, LogRound: sess.LogRound, LogClock: sess.LogClock,
+		At: sess.At,
 	}
 }
 

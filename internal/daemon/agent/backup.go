@@ -14,12 +14,14 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // agentWork implements agent.Work: it takes backups, test-restores them and maintains the vault.
 type agentWork struct {
-	w   *workflow.Workflow
-	cfg cluster.Config
+	w      *workflow.Workflow
+	alerts notify.Notifier
+	cfg    cluster.Config
 
 	mu   sync.Mutex
 	text string // the vault's metrics, as of the last check
@@ -75,7 +77,7 @@ func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(contex
 			return a.outcome(ctx, v, e.Manifest.ID, nil), err
 		}
 	}
-	done, err := backups.Take(ctx, a.w, v, a.cfg, fence)
+	done, err := backups.Take(ctx, a.w, a.cfg, backup.Job{Vault: v, Fence: fence})
 	if errors.Is(err, target.ErrFull) {
 		a.maintainVault(ctx, v) // pruning frees space for the next attempt
 	}

@@ -40,7 +40,7 @@ func (a *agentWork) startDrills(ctx context.Context) (text func() string, stop f
 		wg.Go(func() {
 			for more := true; more; more = wait.Sleep(ctx, min(slowInterval, time.Until(d.schedule.Next(time.Now().UTC())))) == nil {
 				if err := d.round(ctx); err != nil && ctx.Err() == nil && !d.broken {
-					d.broken = notify.Send(ctx, d.w, d.cfg, notify.Event{Event: "drill"}, i18n.New("drill.impossible", err))
+					d.broken = d.alerts.Send(ctx, notify.Event{Event: "drill"}, i18n.New("drill.impossible", err))
 				}
 			}
 		})
@@ -84,9 +84,9 @@ func (d *drillScheduler) round(ctx context.Context) error {
 func (d *drillScheduler) notifyDrill(ctx context.Context, r drill.Record, wasBad bool) {
 	d.broken = false
 	for _, f := range r.Findings {
-		notify.Send(ctx, d.w, d.cfg, notify.Event{Event: "drill", Backup: r.Backup}, f.Text)
+		d.alerts.Send(ctx, notify.Event{Event: "drill", Backup: r.Backup}, f.Text)
 	}
 	if d.w.Progress.Log("drill of backup %s took %s; findings: %d", r.Backup, i18n.Took(r.RTO()), len(r.Findings)); wasBad && len(r.Findings) == 0 {
-		notify.Send(ctx, d.w, d.cfg, notify.Event{Event: "drill-recovery", Backup: r.Backup}, i18n.New("drill.passed"))
+		d.alerts.Send(ctx, notify.Event{Event: "drill-recovery", Backup: r.Backup}, i18n.New("drill.passed"))
 	}
 }

@@ -17,9 +17,9 @@ import (
 // keyPoll is how often an agent reads salvor.yaml for changed keys.
 const keyPoll = 2 * time.Second
 
-// RunWithKeys is RunAgent, restarted whenever load returns other keys for the vault.
+// RunWithKeys is Run, restarted whenever load returns other keys for the vault.
 // Otherwise the agent would keep encrypting for a key that was retired.
-func RunWithKeys(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, rank int, load func() (cluster.Config, error)) error {
+func RunWithKeys(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Options, load func() (cluster.Config, error)) error {
 	for {
 		running, stop := context.WithCancel(ctx)
 		changed := make(chan *cluster.Vault, 1)
@@ -28,7 +28,7 @@ func RunWithKeys(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, 
 			defer stop()
 			changed <- awaitNewKeys(running, w.Progress, current, passphrase, load)
 		}()
-		err := Run(running, w, cfg, rank, false)
+		err := Run(running, w, cfg, o)
 		stop()
 		if cfg.Vault = <-changed; cfg.Vault == nil || ctx.Err() != nil {
 			return err

@@ -21,8 +21,8 @@ func (a *agentWork) alertIfReplaced(ctx context.Context, m catalog.Manifest) {
 	key := findingKey(diagnose.Finding{Code: diagnose.ClusterReplaced, Subject: "etcd"})
 	if i := slices.IndexFunc(m.Missing, func(n catalog.Note) bool { return n.Code == catalog.OtherCluster }); i >= 0 {
 		a.replaced.Store(true)
-		notify.Send(ctx, a.w, a.cfg, notify.Critical("finding", key), backup.NoteText(m.Missing[i]))
-	} else if a.replaced.Load() && notify.Send(ctx, a.w, a.cfg, notify.Critical("finding-recovery", key), i18n.New("verify.over", key)) {
+		a.alerts.Send(ctx, notify.Critical("finding", key), backup.NoteText(m.Missing[i]))
+	} else if a.replaced.Load() && a.alerts.Send(ctx, notify.Critical("finding-recovery", key), i18n.New("verify.over", key)) {
 		a.replaced.Store(false)
 	}
 }

@@ -13,29 +13,39 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
-	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
-// Run takes backups on the configured schedule until ctx is done, or a single backup if once
-// is set. rank is this agent's position among the cluster's agents. If it is negative, the index of
-// the local host is used.
-func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, rank int, once bool) error {
+// Options are the settings of Run that are not in salvor.yaml.
+type Options struct {
+	// Rank is this agent's position among the cluster's agents. If it is negative, the index of the
+	// local host is used.
+	Rank int
+	// Once takes a single backup and returns.
+	Once bool
+	// LeaseTTL is how long a stalled agent keeps its lease, and LogRound how often it merges the
+	// shipped log. LogClock supplies the timestamps of shipped entries. Zero selects the default.
+	LeaseTTL, LogRound time.Duration
+	LogClock           func() time.Time
+}
+
+// Run takes backups on the configured schedule until ctx is done.
+func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Options) error {
 	state := backups.AgentStateDir(cfg)
 	store, err := OpenDir(state)
 	if err != nil {
 		return err
 	}
 	defer store.Close()
-	work := &agentWork{w: w, cfg: cfg}
-	conf := Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: store, Log: w.Progress.Log, Rank: rank,
+	work := &agentWork{w: w, alerts: notify.New(w, cfg), cfg: cfg}
+	conf := Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: store, Log: w.Progress.Log, Rank: o.Rank,
 		Acquire: func(ctx context.Context) (Lease, error) {
-			return acquireLease(ctx, localConfig(cfg), leaseKey, w.By, cmp.Or(w.LeaseTTL, leaseTTL))
+			return acquireLease(ctx, localConfig(cfg), leaseKey, w.By, cmp.Or(o.LeaseTTL, leaseTTL))
 		}}
 	if conf.Rank < 0 {
 		conf.Rank = max(0, slices.IndexFunc(cfg.Hosts, isLocal))
 	}
 	conf.ReadAlerts, conf.WriteAlerts = readAlertState(localConfig(cfg)), writeAlertState(localConfig(cfg))
-	conf.Notify = agentWebhook(w.Progress, cfg)
+	conf.Notify = agentWebhook(work.alerts, w.Progress.Lang)
 	if cfg.Backup.Schedule != "" {
 		if conf.Schedule, err = cron.Parse(cfg.Backup.Schedule); err != nil {
 			return err
@@ -45,14 +55,14 @@ func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, rank int
 	if err != nil {
 		return err
 	}
-	if once {
+	if o.Once {
 		if err := one.Once(ctx); !errors.Is(err, ErrTaken) {
 			return err
 		}
 		w.Progress.Log("another agent is already taking a backup")
 		return nil
 	}
-	logMetrics, stopShipping, err := shipLog(ctx, w, cfg, conf, one)
+	logMetrics, stopShipping, err := work.shipLog(ctx, conf, o, one)
 	if err != nil {
 		return err
 	}
@@ -98,22 +108,21 @@ func serveAgent(ctx context.Context, one *Agent, listen string, metrics func() s
 
 // agentWebhook returns the webhook for backup events. A chat or alerting service shows the text
 // without the event name, so the text is expanded to a full sentence in the operator's language.
-func agentWebhook(out progress.Reporter, cfg cluster.Config) func(context.Context, notify.Event) error {
-	send := notify.Configured(cfg)
-	if send == nil || !notify.ForPeople(cfg) {
-		return send
+func agentWebhook(n notify.Notifier, lang i18n.Language) func(context.Context, notify.Event) error {
+	if !n.ForPeople {
+		return n.Post
 	}
 	return func(ctx context.Context, e notify.Event) error {
 		switch e.Event {
 		case "failure":
-			e.Text = i18n.New("watch.failure", e.Explain()).In(out.Lang)
+			e.Text = i18n.New("watch.failure", e.Explain()).In(lang)
 		case "recovery":
-			e.Text = i18n.New("watch.recovery").In(out.Lang)
+			e.Text = i18n.New("watch.recovery").In(lang)
 		case "target-failure":
-			e.Text = i18n.New("watch.target-failure", e.Target, e.Explain()).In(out.Lang)
+			e.Text = i18n.New("watch.target-failure", e.Target, e.Explain()).In(lang)
 		case "target-recovery":
-			e.Text = i18n.New("watch.target-recovery", e.Target).In(out.Lang)
+			e.Text = i18n.New("watch.target-recovery", e.Target).In(lang)
 		}
-		return send(ctx, e)
+		return n.Post(ctx, e)
 	}
 }

@@ -15,15 +15,14 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/walship"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
-	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
-	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
 // shipLog starts shipping the WAL of this host's member, if salvor.yaml enables that. It returns
 // a function that renders the shipper's metrics and one that stops it.
-func shipLog(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, conf Config, one *Agent) (metrics func() string, stop func(), err error) {
+func (a *agentWork) shipLog(ctx context.Context, conf Config, o Options, one *Agent) (metrics func() string, stop func(), err error) {
+	w, cfg := a.w, a.cfg
 	member, found := localMember(cfg, conf.Rank)
 	spool := filepath.Join(backups.AgentStateDir(cfg), "log-spool")
 	if cfg.Vault.Log.Every == 0 || !found {
@@ -46,7 +45,7 @@ func shipLog(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, conf
 	s := walship.New(walship.Config{Member: member, Client: cfg.ForHost(member.Host).Client, Store: store, Who: w.By + " " + rand.Text()[:8],
 		Every: time.Duration(cfg.Vault.Log.Every), Spool: spool, SpoolBytes: cfg.Vault.Log.SpoolBytes(),
 		Keys: v.LogKeys(), FindBase: (&backup.BaseFinder{Vault: v}).Find, Backup: one.Extra,
-		Notify: notifyLog(w.Progress, cfg, conf), Log: w.Progress.Log, Round: w.LogRound, Now: w.LogClock})
+		Notify: a.notifyLog(conf), Log: w.Progress.Log, Round: o.LogRound, Now: o.LogClock})
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() {
@@ -72,13 +71,14 @@ func localMember(cfg cluster.Config, rank int) (cluster.Member, bool) {
 	return own[rank%len(own)], true
 }
 
-func notifyLog(out progress.Reporter, cfg cluster.Config, conf Config) func(context.Context, raftlog.Status) error {
+// notifyLog returns the function that announces a change in the state of the shipped log on a target.
+func (a *agentWork) notifyLog(conf Config) func(context.Context, raftlog.Status) error {
 	if conf.Notify == nil {
 		return nil
 	}
 	lang := i18n.English
-	if notify.ForPeople(cfg) {
-		lang = out.Lang
+	if a.alerts.ForPeople {
+		lang = a.w.Progress.Lang
 	}
 	return func(ctx context.Context, s raftlog.Status) error {
 		var text []string

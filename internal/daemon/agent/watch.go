@@ -137,7 +137,7 @@ func findingKey(f diagnose.Finding) string { return string(f.Code) + " " + f.Sub
 
 func (x *watcher) send(ctx context.Context, event, key string, f diagnose.Finding, text i18n.Text) {
 	e := notify.Event{Event: event, Subject: key, Severity: string(f.Severity)}
-	if !notify.Send(ctx, x.w, x.cfg, e, text) {
+	if !x.alerts.Send(ctx, e, text) {
 		x.failed = time.Now()
 		return
 	}
@@ -158,7 +158,7 @@ const notifierKey = "/salvor/watch"
 // isNotifier reports whether this agent is the one that sends alerts. If etcd is down, every agent
 // is, because duplicate alerts are better than none.
 func (x *watcher) isNotifier(ctx context.Context) bool {
-	if notify.Configured(x.cfg) == nil || time.Since(x.failed) < 2*(x.every+workflow.DefaultTimeout) {
+	if x.alerts.Post == nil || time.Since(x.failed) < 2*(x.every+workflow.DefaultTimeout) {
 		return true // an agent that cannot deliver alerts must not claim the key and silence the others
 	}
 	me, another := x.w.By+":"+x.file, false

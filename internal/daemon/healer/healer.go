@@ -27,7 +27,8 @@ import (
 
 // healer monitors and repairs the control plane from one of its hosts.
 type healer struct {
-	w *workflow.Workflow
+	w      *workflow.Workflow
+	alerts notify.Notifier
 	// whole is all of salvor.yaml. cfg is limited to the control plane hosts.
 	whole, cfg cluster.Config
 	me         string
@@ -45,7 +46,7 @@ type healer struct {
 // Run runs the self-healing loop on host me until ctx is done.
 func Run(ctx context.Context, w *workflow.Workflow, whole cluster.Config, me cluster.Host) error {
 	cfg := whole.ControlPlanes()
-	h := &healer{w: w, whole: whole, cfg: cfg, me: me.Name, stateDir: heal.StoreOf(me), alerted: map[string]bool{}, refused: map[string]poolFailure{}}
+	h := &healer{w: w, alerts: notify.New(w, cfg), whole: whole, cfg: cfg, me: me.Name, stateDir: heal.StoreOf(me), alerted: map[string]bool{}, refused: map[string]poolFailure{}}
 	only, err := agent.OpenDir(filepath.Join(string(h.stateDir), "lock"))
 	if err != nil {
 		return err
@@ -71,9 +72,9 @@ func Run(ctx context.Context, w *workflow.Workflow, whole cluster.Config, me clu
 		case ctx.Err() != nil:
 		case d.Act && d.By == h.me:
 			h.repair(ctx, d.Need)
-		case d.Call.Key != "":
+		case !d.Call.IsZero():
 			h.alertOnce(ctx, d.Call)
-		case h.state.Last.Healthy() && len(h.alerted) > 0 && notify.Send(ctx, h.w, cfg, notify.Critical("heal-recovery", ""), i18n.New("heal.over")):
+		case h.state.Last.Healthy() && len(h.alerted) > 0 && h.alerts.Send(ctx, notify.Critical("heal-recovery", ""), i18n.New("heal.over")):
 			clear(h.alerted)
 		}
 		h.followPool(ctx)
@@ -91,7 +92,7 @@ func (h *healer) untilNextCheck() time.Duration {
 
 func (h *healer) alertOnce(ctx context.Context, why i18n.Text) {
 	if !h.alerted[why.Key] {
-		h.alerted[why.Key] = notify.Send(ctx, h.w, h.cfg, notify.Critical("heal", ""), i18n.New("heal.call", why))
+		h.alerted[why.Key] = h.alerts.Send(ctx, notify.Critical("heal", ""), i18n.New("heal.call", why))
 	}
 }
 
@@ -109,7 +110,7 @@ func (h *healer) diagnose(ctx context.Context, fleet *rpc.Fleet, hashes observe.
 	}
 	for _, host := range back {
 		if !heal.Joined(host, repairs) {
-			notify.Send(ctx, h.w, h.cfg, notify.Event{Event: "heal", Subject: host}, i18n.New("heal.returned", host))
+			h.alerts.Send(ctx, notify.Event{Event: "heal", Subject: host}, i18n.New("heal.returned", host))
 		}
 	}
 	if s.OtherRepairInProgress(all) {

@@ -137,7 +137,7 @@ func (h *healer) joinMember(ctx context.Context, fleet *rpc.Fleet, need heal.Nee
 		if _, err := h.w.SaveObservation(name, seen); err != nil {
 			return plan.Plan{}, err
 		}
-		if doubt := heal.RecheckJoin(seen.Facts, seen.Diagnosis, need); doubt.Key != "" {
+		if doubt := heal.RecheckJoin(seen.Facts, seen.Diagnosis, need); !doubt.IsZero() {
 			return plan.Plan{}, doubt.Err()
 		}
 		p, err := h.w.Plan(ctx, fleet, seen, name, cluster.Source{})

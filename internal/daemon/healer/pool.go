@@ -60,7 +60,7 @@ func (h *healer) switchServer(ctx context.Context, host string, on bool) bool {
 	}
 	if err == nil {
 		if delete(h.refused, host); on {
-			notify.Send(ctx, h.w, h.cfg, notify.Critical("heal-recovery", host), i18n.New("heal.pooled", host))
+			h.alerts.Send(ctx, notify.Critical("heal-recovery", host), i18n.New("heal.pooled", host))
 		}
 		return true
 	}
@@ -75,7 +75,7 @@ func (h *healer) switchServer(ctx context.Context, host string, on bool) bool {
 }
 
 func (h *healer) alertPoolFailure(ctx context.Context, host string) {
-	if r := h.refused[host]; r.unsent.Key != "" && notify.Send(ctx, h.w, h.cfg, notify.Critical("heal", host), r.unsent) {
+	if r := h.refused[host]; !r.unsent.IsZero() && h.alerts.Send(ctx, notify.Critical("heal", host), r.unsent) {
 		r.unsent = i18n.Text{}
 		h.refused[host] = r
 	}

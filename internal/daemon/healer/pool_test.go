@@ -100,6 +100,6 @@ balancer: {hosts: [lb], backend: api, file: %[1]s/haproxy.cfg, reload: [cp, %[1]
 	side := transport.Command{Version: "test", Sources: rpc.Sources(), Methods: func(string) transport.Methods { return run.Methods("test") }}
 	w := &workflow.Workflow{Cases: filepath.Join(dir, "cases"), Version: "test", Progress: progress.Reporter{Write: t.Logf},
 		Transport: func(cluster.Host) (transport.Transport, error) { return transport.Local{Run: side.Run}, nil }}
-	return &healer{w: w, whole: cfg, cfg: cfg, stateDir: heal.Store(filepath.Join(dir, "heal")), refused: map[string]poolFailure{},
+	return &healer{w: w, alerts: notify.New(w, cfg), whole: cfg, cfg: cfg, stateDir: heal.Store(filepath.Join(dir, "heal")), refused: map[string]poolFailure{},
 		state: heal.State{Ordered: []string{"gone"}, Disabled: []string{"gone"}}}
 }

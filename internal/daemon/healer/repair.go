@@ -34,7 +34,7 @@ func (h *healer) repair(ctx context.Context, need heal.Need) {
 		}
 		h.alertOnce(context.WithoutCancel(ctx), i18n.New("heal.failed", i18n.Textf("%s %s: %v", need.Repair, caseDir.Dir, err)))
 	default:
-		notify.Send(ctx, h.w, h.cfg, notify.Event{Event: "healed", Subject: string(need.Repair)}, i18n.New("heal.done", need.Repair, need.Host, caseDir.Dir))
+		h.alerts.Send(ctx, notify.Event{Event: "healed", Subject: string(need.Repair)}, i18n.New("heal.done", need.Repair, need.Host, caseDir.Dir))
 		if slices.Contains(h.state.Disabled, need.Host) && need.Repair == cluster.OrderMachine {
 			h.switchServer(ctx, need.Host, false)
 		}
@@ -53,7 +53,7 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (caseDir casefile.
 	defer func() { end() }()
 	caseDir, err = h.w.RunUnattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
 		seen, d := h.diagnose(ctx, fleet, h.w.Hashes)
-		if doubt := h.state.Last.Doubt; doubt.Key != "" {
+		if doubt := h.state.Last.Doubt; !doubt.IsZero() {
 			return plan.Plan{}, doubt.Err()
 		} else if !d.Act || d.Need != need {
 			return plan.Plan{}, errChanged
@@ -125,7 +125,7 @@ func (h *healer) finish(ctx context.Context, fleet *rpc.Fleet, need heal.Need) e
 func (h *healer) plan(ctx context.Context, fleet *rpc.Fleet, seen workflow.Observation, need heal.Need, name string) (plan.Plan, error) {
 	switch need.Repair {
 	case cluster.RenewCertificates:
-		return certificates.PlanRenewalOn(ctx, h.w, fleet, certificates.RenewWithin, h.me, name)
+		return certificates.PlanRenewal(ctx, h.w, fleet, certificates.RenewWithin, h.me, name)
 	case cluster.OrderMachine:
 		gone, _ := h.cfg.Host(need.Host)
 		command, err := nodes.Hook(h.cfg, gone, h.cfg.Hooks.Replace)

@@ -29,6 +29,7 @@ import (
 // controller stops and starts a cluster according to the state of its UPS.
 type controller struct {
 	w      *workflow.Workflow
+	alerts notify.Notifier
 	cfg    cluster.Config
 	events chan func(context.Context)
 	// failed is the last error that was reported, to avoid repeating it.
@@ -50,7 +51,7 @@ const approval = "approved beforehand by power.ups"
 
 // Follow stops and starts the cluster as power fails and returns, until ctx is done.
 func Follow(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error {
-	u := &controller{w: w, cfg: cfg, events: make(chan func(context.Context), 64), mains: Mains{Flicker: cfg.Power.Flicker.Or(10 * time.Second)}}
+	u := &controller{w: w, alerts: notify.New(w, cfg), cfg: cfg, events: make(chan func(context.Context), 64), mains: Mains{Flicker: cfg.Power.Flicker.Or(10 * time.Second)}}
 	u.inMemory = sync.OnceValues(func() (string, error) {
 		dir, err := os.MkdirTemp("/dev/shm", "salvor-cases-")
 		if err == nil {
@@ -161,7 +162,7 @@ func (u *controller) want() Want {
 // enqueue queues a notification without waiting for the webhook, whose network may have no power.
 func (u *controller) enqueue(event string, text i18n.Text) {
 	select {
-	case u.events <- func(ctx context.Context) { notify.Send(ctx, u.w, u.cfg, notify.Event{Event: event}, text) }:
+	case u.events <- func(ctx context.Context) { u.alerts.Send(ctx, notify.Event{Event: event}, text) }:
 	default:
 		u.w.Progress.Log("%s", text)
 	}

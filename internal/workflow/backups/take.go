@@ -62,16 +62,17 @@ func AgentStateDir(cfg cluster.Config) string {
 	return filepath.Join(cfg.Hosts[0].StatePath(), "agent")
 }
 
-// Take takes one backup.
-func Take(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster.Config, fence backup.Fence) (backup.Done, error) {
+// Take takes one backup into job.Vault. It sets the job's Fleet, Version and Say.
+func Take(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, job backup.Job) (backup.Done, error) {
 	fleet, err := w.Fleet(cfg)
 	if err != nil {
 		return backup.Done{}, err
 	}
 	defer fleet.Close()
-	done, err := backup.Job{Vault: v, Fleet: fleet, Version: w.Version, Fence: fence, NewCluster: w.NewCluster, Say: w.Progress.Remark}.Run(ctx)
+	job.Fleet, job.Version, job.Say = fleet, w.Version, w.Progress.Remark
+	done, err := job.Run(ctx)
 	if err == nil && cfg.Runbook.Keep {
-		storeRunbook(ctx, w.Progress, v, fleet)
+		storeRunbook(ctx, w.Progress, job.Vault, fleet)
 	}
 	return done, err
 }

@@ -27,12 +27,8 @@ var ErrNoneDue = i18n.Errorf("no certificate is due for renewal")
 
 // PlanRenewal plans a certificate renewal. It observes the whole control plane first: a renewal
 // restarts components, and members that Salvor has disabled or that lost their disk must stay down.
-func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, within time.Duration, name string) (plan.Plan, error) {
-	return PlanRenewalOn(ctx, w, fleet, within, "", name)
-}
-
-// PlanRenewalOn is PlanRenewal, limited to the host only if that is not empty.
-func PlanRenewalOn(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, within time.Duration, only, name string) (plan.Plan, error) {
+// If only is not empty, the plan is limited to that host.
+func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, within time.Duration, only, name string) (plan.Plan, error) {
 	var now workflow.Observation
 	var wg sync.WaitGroup
 	wg.Go(func() { now = workflow.Observe(ctx, fleet, w.ObserveTimeout(), observe.HashNone) })

@@ -23,7 +23,7 @@ import (
 // nodes, pods and applications. A check that fails twice in a row raises an alert, which is resolved
 // when the check passes again. Bake returns the last verdict, which fails if any alert was raised.
 func Bake(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, long, every time.Duration) (casefile.Verdict, error) {
-	began := time.Now()
+	began, alerts := time.Now(), notify.New(w, fleet.Config)
 	var before, alerted map[string]casefile.Check
 	var pastFailures []casefile.Check
 	for {
@@ -44,14 +44,14 @@ func Bake(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, long, eve
 				continue
 			}
 			if still[key] = c; alerted[key].Name == "" {
-				notify.Send(ctx, w, fleet.Config, notify.Event{Event: "verify-failure", Subject: key}, c.Text)
+				alerts.Send(ctx, notify.Event{Event: "verify-failure", Subject: key}, c.Text)
 				c.Result, c.Text = casefile.Failed, i18n.New("verify.then", v.At.UTC().Format(time.RFC3339), c.Text)
 				pastFailures = append(pastFailures, c)
 			}
 		}
 		for _, key := range slices.Sorted(maps.Keys(alerted)) {
 			if now[key].Name == "" {
-				notify.Send(ctx, w, fleet.Config, notify.Event{Event: "verify-recovery", Subject: key}, i18n.New("verify.over", key))
+				alerts.Send(ctx, notify.Event{Event: "verify-recovery", Subject: key}, i18n.New("verify.over", key))
 			}
 		}
 		before, alerted = now, still

@@ -11,48 +11,56 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
-// Configured returns the configured webhook, or nil if there is none.
-func Configured(cfg cluster.Config) func(context.Context, Event) error {
-	if cfg.Backup == nil || cfg.Backup.WebhookFile == "" {
-		return nil
+// Notifier sends the events of one cluster to the webhook in its salvor.yaml.
+type Notifier struct {
+	// Post sends an event as it is. It is nil if no webhook is configured.
+	Post func(context.Context, Event) error
+	// ForPeople is true if the webhook uses a service's message format rather than the raw event.
+	ForPeople bool
+
+	cluster, sender string
+	out             progress.Reporter
+}
+
+// New returns the Notifier of a cluster.
+func New(w *workflow.Workflow, cfg cluster.Config) Notifier {
+	n := Notifier{cluster: cfg.Cluster, sender: w.By, out: w.Progress}
+	if b := cfg.Backup; b != nil && b.WebhookFile != "" {
+		n.Post, n.ForPeople = Webhook(backup.Expand(b.WebhookFile), b.WebhookFormat), b.WebhookFormat != ""
 	}
-	return Webhook(backup.Expand(cfg.Backup.WebhookFile), cfg.Backup.WebhookFormat)
+	return n
 }
 
-// ForPeople reports whether the webhook uses a service's message format rather than the raw event.
-func ForPeople(cfg cluster.Config) bool {
-	return cfg.Backup != nil && cfg.Backup.WebhookFormat != ""
+// Send logs an event and posts it to the webhook, if there is one. It returns false if that fails.
+func (n Notifier) Send(ctx context.Context, e Event, text i18n.Text) bool {
+	if n.out.Log("%s", cluster.PrintableLine(text.In(n.out.Lang))); n.Post == nil {
+		return true
+	}
+	err := n.deliver(ctx, e, text)
+	if err != nil {
+		n.out.Log("%v", err)
+	}
+	return err == nil
 }
 
-func deliver(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, e Event, text i18n.Text) error {
-	e.Cluster, e.Agent, e.At, e.Text = cfg.Cluster, w.By, time.Now().UTC(), text.In(w.Progress.Lang)
-	return Configured(cfg)(ctx, e)
+// Test sends a test event.
+func (n Notifier) Test(ctx context.Context) error {
+	if n.Post == nil {
+		return i18n.Errorf("salvor.yaml has no backup.webhookFile (docs/WATCH.md)")
+	}
+	return n.deliver(ctx, Event{Event: "test"}, i18n.New("watch.test"))
+}
+
+func (n Notifier) deliver(ctx context.Context, e Event, text i18n.Text) error {
+	e.Cluster, e.Agent, e.At, e.Text = n.cluster, n.sender, time.Now().UTC(), text.In(n.out.Lang)
+	return n.Post(ctx, e)
 }
 
 // Critical returns a critical alert or its resolution. Both need the same severity, because
 // Alertmanager pairs them by their labels.
 func Critical(event, subject string) Event {
 	return Event{Event: event, Subject: subject, Severity: string(diagnose.Critical)}
-}
-
-// Send logs an event and posts it to the webhook, if there is one. It returns false if that fails.
-func Send(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, e Event, text i18n.Text) bool {
-	if w.Progress.Log("%s", cluster.PrintableLine(text.In(w.Progress.Lang))); Configured(cfg) == nil {
-		return true
-	}
-	err := deliver(ctx, w, cfg, e, text)
-	if err != nil {
-		w.Progress.Log("%v", err)
-	}
-	return err == nil
-}
-
-// Test sends a test event.
-func Test(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error {
-	if Configured(cfg) == nil {
-		return i18n.Errorf("salvor.yaml has no backup.webhookFile (docs/WATCH.md)")
-	}
-	return deliver(ctx, w, cfg, Event{Event: "test"}, i18n.New("watch.test"))
 }

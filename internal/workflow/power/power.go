@@ -199,7 +199,7 @@ func FinalBackup(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) 
 		return err
 	}
 	defer v.Close()
-	done, err := backups.Take(ctx, w, v, cfg, nil)
+	done, err := backups.Take(ctx, w, cfg, backup.Job{Vault: v})
 	if err == nil {
 		w.Progress.Print("%s", i18n.New("power.backup", done.Manifest.ID))
 	}

@@ -35,9 +35,9 @@ func (s *Standby) guard(ctx context.Context, h cluster.Host) {
 			if alerted {
 				e, alerted = notify.Critical("fenced-recovery", h.Name), false
 			}
-			notify.Send(ctx, s.w, s.Primary, e, i18n.New("standby.disabled", h.Name))
+			s.alerts.Send(ctx, e, i18n.New("standby.disabled", h.Name))
 		} else if wait.Sleep(ctx, 2*time.Second) == nil && !alerted && (nodes.SSHAddress(h) != "" || !errors.Is(err, workflow.ErrUnobserved)) {
-			alerted = notify.Send(ctx, s.w, s.Primary, notify.Critical("fenced", h.Name), i18n.New("standby.undisabled", h.Name, err))
+			alerted = s.alerts.Send(ctx, notify.Critical("fenced", h.Name), i18n.New("standby.undisabled", h.Name, err))
 		}
 	}
 }

@@ -30,6 +30,7 @@ import (
 // Standby is a control plane, Own, that can take over from another, Primary.
 type Standby struct {
 	w            *workflow.Workflow
+	alerts       notify.Notifier
 	Own, Primary cluster.Config
 	stateDir     Dir
 }
@@ -50,7 +51,7 @@ func Open(w *workflow.Workflow, own cluster.Config) (*Standby, error) {
 		}
 	}
 	dir := DirOf(own.LocalHost(), primary.Cluster)
-	return &Standby{w, own, primary, dir}, os.MkdirAll(string(dir), 0o700)
+	return &Standby{w, notify.New(w, primary), own, primary, dir}, os.MkdirAll(string(dir), 0o700)
 }
 
 // Refresh updates the standby's copy from the newest proven backup, or from the end of the shipped
@@ -201,9 +202,9 @@ func (s *Standby) Follow(ctx context.Context) {
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			alerted = alerted || notify.Send(ctx, s.w, s.Primary, notify.Event{Event: "standby"}, i18n.New("standby.unready", err))
+			alerted = alerted || s.alerts.Send(ctx, notify.Event{Event: "standby"}, i18n.New("standby.unready", err))
 		case alerted:
-			alerted = !notify.Send(ctx, s.w, s.Primary, notify.Event{Event: "standby-recovery"}, now.Text())
+			alerted = !s.alerts.Send(ctx, notify.Event{Event: "standby-recovery"}, now.Text())
 		default:
 			s.w.Progress.Log("%s", now.Text())
 		}

@@ -52,7 +52,7 @@ agent is already taking one.`,
 		}
 		switch {
 		case testWebhook:
-			if err := notify.Test(c.Context(), sess.Workflow(), cfg); err != nil {
+			if err := notify.New(sess.Workflow(), cfg).Test(c.Context()); err != nil {
 				return err
 			}
 			return sess.UI.Printf("%s\n", sess.UI.Message("watch.sent"))
@@ -62,10 +62,11 @@ agent is already taking one.`,
 			return i18n.WithHint(i18n.Errorf("salvor.yaml has no backup schedule"), "set backup.schedule, for example to \"0 * * * *\", or pass --once to take one backup now")
 		}
 		sess.UI.SurviveHangup()
+		o := agent.Options{Rank: rank, Once: once, LeaseTTL: sess.LeaseTTL, LogRound: sess.LogRound, LogClock: sess.LogClock}
 		if once {
-			return agent.Run(c.Context(), sess.Workflow(), cfg, rank, true)
+			return agent.Run(c.Context(), sess.Workflow(), cfg, o)
 		}
-		return agent.RunWithKeys(c.Context(), sess.Workflow(), cfg, rank, sess.LoadConfig)
+		return agent.RunWithKeys(c.Context(), sess.Workflow(), cfg, o, sess.LoadConfig)
 	}
 	return c
 }

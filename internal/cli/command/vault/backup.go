@@ -45,9 +45,7 @@ exit code is 3 if something is missing, or if a target did not get its copy.`,
 			if _, err := v.Identities(); err != nil && prove {
 				return i18n.Errorf("cannot test-restore backups on this host: %w", err) // fail before taking one
 			}
-			w := sess.Workflow()
-			w.NewCluster = newCluster
-			done, err := backups.Take(ctx, w, v, cfg, nil)
+			done, err := backups.Take(ctx, sess.Workflow(), cfg, backup.Job{Vault: v, NewCluster: newCluster})
 			if err != nil {
 				return err
 			}
