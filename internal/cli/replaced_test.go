@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -87,7 +88,7 @@ func TestIntegrationIdentityWithoutAVault(t *testing.T) {
 
 	// What init finds again must not replace the recorded identity.
 	sess := &session.Session{UI: &console.UI{Err: io.Discard}, Cases: k.path("cases")}
-	found := config.Found{Config: k.cluster.Config()}
+	found := discover.Found{Config: k.cluster.Config()}
 	for i := range found.Config.Hosts {
 		found.Config.Hosts[i].Via = cluster.ViaLocal
 	}

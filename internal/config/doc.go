@@ -1,3 +1,2 @@
-// Package config loads, validates and saves salvor.yaml, and discovers a host's etcd members in
-// order to generate it. It writes nothing but configuration files.
+// Package config loads, validates and saves salvor.yaml. It writes nothing but configuration files.
 package config

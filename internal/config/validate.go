@@ -145,7 +145,7 @@ func (j *validator) hostExists(path []any, host string) {
 // must be set together, and a CA is required if a member uses https.
 func (j *validator) client() {
 	https := slices.ContainsFunc(j.cfg.Members, func(m cluster.Member) bool {
-		return slices.ContainsFunc(m.ClientURLs, secure)
+		return slices.ContainsFunc(m.ClientURLs, UsesTLS)
 	})
 	for i, h := range j.cfg.Hosts {
 		j.clientUser([]any{"hosts", i, "client"}, h.Client)
@@ -190,6 +190,7 @@ func (j *validator) clientFiles(path []any, c cluster.TLS, https bool) {
 	}
 }
 
-func secure(url string) bool {
+// UsesTLS reports whether a member's URL requires TLS.
+func UsesTLS(url string) bool {
 	return strings.HasPrefix(url, "https://") || strings.HasPrefix(url, "unixs://")
 }

@@ -2,12 +2,10 @@ package config
 
 import (
 	"net/url"
-	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
 // kubernetes checks the kubernetes section.
@@ -113,8 +111,7 @@ func (j *validator) manifest(path []any, value string) {
 	if !j.absolute(path, value) {
 		return
 	}
-	base := filepath.Base(value)
-	if strings.HasPrefix(base, ".") || !slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, filepath.Ext(base)) {
+	if !staticpod.IsManifestName(value) {
 		j.add(path, "%q is not a valid manifest name: it must not start with a dot, and must end in .yaml, .yml, .json or .manifest", value)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -100,9 +100,9 @@ func (w *Workflow) correctAssumptions(ctx context.Context, f *rpc.Fleet, seen cl
 			continue
 		}
 		one, cancel := context.WithTimeout(ctx, SurveyTimeout)
-		found, err := machine.Survey(one, config.Options{Survey: true, StateDir: h.StateDir})
+		found, err := machine.Survey(one, discover.Options{Survey: true, StateDir: h.StateDir})
 		cancel()
-		next, known := config.Correct(cfg, h.Name, found)
+		next, known := discover.Correct(cfg, h.Name, found)
 		if err == nil && !known {
 			err = i18n.Errorf("the host has no member with the expected peer URLs")
 		}

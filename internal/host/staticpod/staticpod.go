@@ -40,6 +40,11 @@ type mount struct{ inside, host string }
 // maxSize is larger than any real manifest.
 const maxSize = 1 << 20
 
+// IsManifestName reports whether a file is named like a manifest, rather than like a backup of one.
+func IsManifestName(path string) bool {
+	return !strings.HasPrefix(filepath.Base(path), ".") && slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, filepath.Ext(path))
+}
+
 // ReadFile returns the contents of a manifest file.
 func ReadFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)

@@ -8,28 +8,28 @@ import (
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // Survey discovers what runs on the given hosts, and then on the other hosts that they refer to.
-func Survey(ctx context.Context, w *workflow.Workflow, next []cluster.Host, o config.Options) []config.Surveyed {
-	var all []config.Surveyed
+func Survey(ctx context.Context, w *workflow.Workflow, next []cluster.Host, o discover.Options) []discover.Surveyed {
+	var all []discover.Surveyed
 	for len(next) > 0 {
 		all = append(all, surveyAll(ctx, w, next, o)...)
-		next = config.Unsurveyed(all)
+		next = discover.Unsurveyed(all)
 	}
 	return all
 }
 
 // surveyAll surveys hosts concurrently.
-func surveyAll(ctx context.Context, w *workflow.Workflow, hosts []cluster.Host, o config.Options) []config.Surveyed {
-	out := make([]config.Surveyed, len(hosts))
+func surveyAll(ctx context.Context, w *workflow.Workflow, hosts []cluster.Host, o discover.Options) []discover.Surveyed {
+	out := make([]discover.Surveyed, len(hosts))
 	var wg sync.WaitGroup
 	for i, h := range hosts {
-		out[i] = config.Surveyed{Host: h}
+		out[i] = discover.Surveyed{Host: h}
 		h.Name = h.Address // until the host reports its name
 		t, err := w.Transport(h)
 		if err != nil {

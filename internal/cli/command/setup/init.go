@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/config/discover"
 )
 
 // InitResult is what `salvor init` discovered.
@@ -20,8 +21,8 @@ type InitResult struct {
 	// Kept is the path to which the previous file was moved.
 	Kept string `json:"kept,omitempty"`
 	// Layout is how the control plane was installed, such as "kubeadm". It is empty if unknown.
-	Layout  string               `json:"layout,omitempty"`
-	Members []config.FoundMember `json:"members"`
+	Layout  string                 `json:"layout,omitempty"`
+	Members []discover.FoundMember `json:"members"`
 	// Questions lists the settings that the operator must fill in. Warnings lists what was left
 	// out or may be unexpected. Both are English sentences.
 	Questions []string `json:"questions,omitempty"`
@@ -29,7 +30,7 @@ type InitResult struct {
 }
 
 func InitCommand(sess *session.Session) *cobra.Command {
-	var o config.Options
+	var o discover.Options
 	var w sshFlags
 	var path string
 	var force, newCluster bool
@@ -77,10 +78,10 @@ an empty cluster replaces it.`,
 				return acceptCluster(c.Context(), sess, existing)
 			}
 		}
-		var found config.Found
+		var found discover.Found
 		var err error
 		if len(w.hosts) == 0 {
-			found, err = config.Discover(c.Context(), o)
+			found, err = discover.Host(c.Context(), o)
 		} else {
 			found, err = survey(c.Context(), sess, w, o)
 		}
@@ -97,7 +98,7 @@ an empty cluster replaces it.`,
 
 // writeConfig writes the discovered configuration and reports what is missing from it. An
 // incomplete file is written too, so that the operator can complete it.
-func writeConfig(ui *console.UI, found config.Found, path string, force bool) error {
+func writeConfig(ui *console.UI, found discover.Found, path string, force bool) error {
 	r := InitResult{Path: path, Layout: found.Layout, Members: found.Members, Questions: found.Questions, Warnings: found.Warnings}
 	notes := append(append([]string{}, found.Questions...), found.Warnings...)
 	if path == "-" {
@@ -131,7 +132,7 @@ func writeConfig(ui *console.UI, found config.Found, path string, force bool) er
 
 // reportGaps prints the warnings and the settings that the operator must fill in. It returns an
 // error if there are any such settings.
-func reportGaps(ui *console.UI, found config.Found, what i18n.Text) error {
+func reportGaps(ui *console.UI, found discover.Found, what i18n.Text) error {
 	for _, w := range found.ExplainWarnings() {
 		ui.Progressf("warning: %s", w)
 	}

@@ -7,22 +7,23 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/workflow"
-	"github.com/salvor-project/salvor/internal/workflow/discover"
+	remote "github.com/salvor-project/salvor/internal/workflow/discover"
 )
 
 // AddIdentity records the cluster's identity in what init has found. Unless accept is set, it
 // does not replace an identity that the file at path, its vault or an earlier case records:
 // init may be running on the empty cluster that a kubelet has started.
-func AddIdentity(ctx context.Context, sess *session.Session, found *config.Found, path string, accept bool) error {
+func AddIdentity(ctx context.Context, sess *session.Session, found *discover.Found, path string, accept bool) error {
 	cfg := found.Config
 	old, _ := config.Load(path) // an incomplete file may still have an identity
 	if !accept && (old.Cluster == cfg.Cluster || cluster.SharesURL(old.PeerURLs(), cfg.PeerURLs())) {
 		cfg.Cluster, cfg.Identity, cfg.Vault = old.Cluster, old.Identity, old.Vault
 	}
 	found.Config.Identity = cfg.Identity
-	id, seen, err := discover.Identify(ctx, sess.Workflow(), cfg)
+	id, seen, err := remote.Identify(ctx, sess.Workflow(), cfg)
 	if err != nil {
 		found.Warn(i18n.Textf("cannot read the cluster's identity (%v); run `salvor init --new-cluster` later to record it", err))
 		return ctx.Err()
@@ -61,7 +62,7 @@ func recordIdentity(ctx context.Context, sess *session.Session, path string) (cl
 	}
 	hosts := cfg
 	hosts.Vault = nil
-	if cfg.Identity, _, err = discover.Identify(ctx, sess.Workflow(), hosts); err != nil {
+	if cfg.Identity, _, err = remote.Identify(ctx, sess.Workflow(), hosts); err != nil {
 		return cfg, err
 	}
 	if cfg.Identity.KubeSystemUID == "" {
@@ -79,7 +80,7 @@ func acceptCluster(ctx context.Context, sess *session.Session, path string) erro
 	if cfg.Vault != nil {
 		sess.UI.Noticef("%s", sess.UI.Message("next.accept-cluster", cfg.AcceptCommand()))
 	}
-	sess.UI.JSON("Init", InitResult{Path: path, Members: []config.FoundMember{}})
+	sess.UI.JSON("Init", InitResult{Path: path, Members: []discover.FoundMember{}})
 	return sess.UI.Printf("%s\n", sess.UI.Message("next.identity-recorded", path, cfg.Identity.KubeSystemUID, cfg.Identity.Revision))
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/workflow/discover"
+	"github.com/salvor-project/salvor/internal/config/discover"
+	remote "github.com/salvor-project/salvor/internal/workflow/discover"
 )
 
 // sshFlags holds the flags that say how to reach hosts over SSH.
@@ -41,11 +41,11 @@ func (w sshFlags) acceptArgs() string {
 
 // survey inspects the given hosts and the peers that they refer to, and merges the results into
 // one configuration.
-func survey(ctx context.Context, sess *session.Session, w sshFlags, o config.Options) (config.Found, error) {
+func survey(ctx context.Context, sess *session.Session, w sshFlags, o discover.Options) (discover.Found, error) {
 	var next []cluster.Host
 	for _, address := range w.hosts {
 		if _, err := cluster.ParseSSHAddress(address); err != nil {
-			return config.Found{}, exit.UsageError(err)
+			return discover.Found{}, exit.UsageError(err)
 		}
 		h := cluster.Host{Via: cluster.ViaSSH, Address: address, Jump: w.jump, Sudo: w.sudo, StateDir: o.StateDir}
 		for _, f := range w.identities {
@@ -56,11 +56,11 @@ func survey(ctx context.Context, sess *session.Session, w sshFlags, o config.Opt
 	}
 	name := o.Name
 	o.Name, o.Survey = "", true
-	all := discover.Survey(ctx, sess.Workflow(), next, o)
+	all := remote.Survey(ctx, sess.Workflow(), next, o)
 	if err := ctx.Err(); err != nil {
-		return config.Found{}, err
+		return discover.Found{}, err
 	}
-	found, err := config.Merge(all, name)
+	found, err := discover.Merge(all, name)
 	if err != nil {
 		for _, s := range all {
 			if s.Err != nil {

@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"slices"
@@ -27,7 +27,7 @@ func TestDiscoverStaticPodVariants(t *testing.T) {
 	} {
 		root := unpack(t, "-- etc/kubernetes/manifests/etcd.yaml --\napiVersion: v1\nkind: Pod\nmetadata: {name: etcd}\nspec:\n  containers:\n  - name: etcd\n    "+c.container+rest+
 			"-- etc/etcd-a/etcd.yaml --\nname: a\ndata-dir: /data/x\nlisten-client-urls: http://127.0.0.1:7000\ninitial-advertise-peer-urls: http://127.0.0.1:7001\n")
-		found, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path})
+		found, err := Host(t.Context(), Options{Root: root, Proc: newTable(t).path})
 		if err != nil {
 			t.Errorf("%s: %v", what, err)
 			continue

@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"errors"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/config"
 )
 
 // kubeadmRoot is a stopped kubeadm control plane as kubeadm 1.36 leaves it.
@@ -90,7 +91,7 @@ func kubeadmPKI(t *testing.T, root string) {
 func TestDiscoverKubeadmFromFilesAlone(t *testing.T) {
 	root := unpack(t, kubeadmRoot)
 	kubeadmPKI(t, root)
-	found, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path, Survey: true})
+	found, err := Host(t.Context(), Options{Root: root, Proc: newTable(t).path, Survey: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +131,7 @@ func TestMergeGuessesUnreachableHost(t *testing.T) {
 		root := unpack(t, strings.NewReplacer("--name=cp-1", "--name="+name, "10.0.0.1:2379", ip+":2379", "urls=https://10.0.0.1:2380", "urls=https://"+ip+":2380",
 			"advertise-address=10.0.0.1", "advertise-address="+ip, `"--hostname-override=Node-1"`, `""`).Replace(kubeadmRoot))
 		kubeadmPKI(t, root)
-		f, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path, Survey: true})
+		f, err := Host(t.Context(), Options{Root: root, Proc: newTable(t).path, Survey: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -152,7 +153,7 @@ func TestMergeGuessesUnreachableHost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Validate(found.Config); err != nil {
+	if err := config.Validate(found.Config); err != nil {
 		t.Errorf("%v\n%+v", err, found.Questions)
 	}
 	m, ok := found.Config.Member("cp-3")
@@ -190,7 +191,7 @@ func checkCorrect(t *testing.T, cfg cluster.Config, surveyed func(name, ip strin
 		h.Client.Cert != "/other/client.crt" || n.API != "https://10.0.0.3:6443" || n.Host != "node-3" {
 		t.Errorf("corrected: %v, %+v, %+v, %+v", ok, m, h, n)
 	}
-	if err := Validate(next); err != nil {
+	if err := config.Validate(next); err != nil {
 		t.Error(err)
 	}
 	if fmt.Sprintf("%+v", cfg) != before {
@@ -218,14 +219,14 @@ func TestMergeKeepsPerHostClientFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Validate(found.Config); err != nil {
+	if err := config.Validate(found.Config); err != nil {
 		t.Error(err)
 	}
 	if h, _ := found.Config.Host("b"); h.Client.Cert != "/s/admin-b.pem" || found.Config.Client != (cluster.TLS{}) {
 		t.Errorf("%+v, %+v", h.Client, found.Config.Client)
 	}
 	found.Config.Hosts[1].Client = cluster.TLS{}
-	if err := Validate(found.Config); err == nil {
+	if err := config.Validate(found.Config); err == nil {
 		t.Error("Validate accepted an https member without client certificates")
 	}
 }
@@ -237,7 +238,7 @@ clusters: [{name: x, cluster: {server: "https://ABC.gr7.eu-west-1.eks.amazonaws.
 -- var/lib/kubelet/config.yaml --
 kind: KubeletConfiguration
 `)
-	if _, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path, Survey: true}); err == nil || !strings.Contains(err.Error(), "Amazon EKS") {
+	if _, err := Host(t.Context(), Options{Root: root, Proc: newTable(t).path, Survey: true}); err == nil || !strings.Contains(err.Error(), "Amazon EKS") {
 		t.Errorf("error %v; want one that names Amazon EKS", err)
 	}
 }
@@ -251,7 +252,7 @@ KUBELET_EXTRA_ARGS=--config-dir=/etc/kubernetes/kubelet.conf.d
 staticPodPath: /srv/pods
 `)
 	kubeadmPKI(t, root)
-	found, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path, Survey: true})
+	found, err := Host(t.Context(), Options{Root: root, Proc: newTable(t).path, Survey: true})
 	if err != nil || len(found.Config.Members) != 1 || found.Config.Members[0].Run.StaticPod != "/srv/pods/etcd.yaml" {
 		t.Errorf("got %v, %+v; want one member from /srv/pods/etcd.yaml", err, found.Config.Members)
 	}

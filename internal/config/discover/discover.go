@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-// Options configure Discover.
+// Options configure Host.
 type Options struct {
 	// Name is the cluster's name. The default is the name in a kubeconfig, or else the hostname.
 	Name string
@@ -92,7 +92,7 @@ type FoundMember struct {
 	Data cluster.DirState `json:"data"`
 }
 
-// ErrNoMembers is returned by Discover if it finds no member.
+// ErrNoMembers is returned by Host if it finds no member.
 var ErrNoMembers = i18n.Errorf("no etcd member was found on this host")
 
 // member is a discovered member, before it is added to the configuration.
@@ -134,11 +134,11 @@ func (d *discovery) warn(format string, args ...any) {
 	d.warnings = append(d.warnings, i18n.Textf(format, args...))
 }
 
-// Discover finds the etcd members on this host, from running processes, systemd units, static pod
+// Host finds the etcd members on this host, from running processes, systemd units, static pod
 // manifests and the given data dirs. It works whether or not anything is running, changes nothing,
 // and makes no network requests. It fails if the host has no member (ErrNoMembers), has an
 // unsupported layout, or has members of several clusters.
-func Discover(ctx context.Context, o Options) (Found, error) {
+func Host(ctx context.Context, o Options) (Found, error) {
 	d := &discovery{o: o}
 	if err := d.defaults(); err != nil {
 		return Found{}, i18n.Errorf("discover: %w", err)

@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"os"
@@ -178,7 +178,7 @@ func (p process) uses(dirs ...string) (yes, known bool) {
 	for _, fd := range fds {
 		path, err := os.Readlink(filepath.Join(p.root, "fd", fd.Name()))
 		for _, dir := range dirs {
-			if err == nil && dir != "" && within(path, dir) {
+			if err == nil && dir != "" && strings.HasPrefix(path, dir+"/") {
 				return true, true
 			}
 		}

@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"crypto/x509"
@@ -10,12 +10,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
 // defaultManifests is where kubeadm and kubespray put static pods.
@@ -139,11 +141,7 @@ func (d *discovery) pods(dir string) []pod {
 	return out
 }
 
-func manifestName(path string) bool {
-	j := validator{}
-	j.manifest(nil, path)
-	return len(j.problems) == 0
-}
+func manifestName(path string) bool { return utf8.ValidString(path) && staticpod.IsManifestName(path) }
 
 // staticMember adds a member for a static pod that runs etcd. A running process with the same data
 // dir is merged into that member.

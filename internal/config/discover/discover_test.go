@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"errors"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -152,7 +153,7 @@ func TestDiscoverReadsRunningMembersAndThenTheirDisks(t *testing.T) {
 	r := startTrio(t)
 	root := t.TempDir()
 	o := Options{Name: "trial", StateDir: filepath.Join(r.dir, "state"), Root: root, Proc: r.procs.path, Snapshots: []string{r.dir}}
-	found, err := Discover(t.Context(), o)
+	found, err := Host(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,13 +165,13 @@ func TestDiscoverReadsRunningMembersAndThenTheirDisks(t *testing.T) {
 	if d := cmp.Diff(want, found.Config); d != "" {
 		t.Errorf("configuration (-want +got):\n%s", d)
 	}
-	if err := Validate(found.Config); err != nil || len(found.Questions) > 0 {
+	if err := config.Validate(found.Config); err != nil || len(found.Questions) > 0 {
 		t.Errorf("not valid: %v, questions %q", err, found.Questions)
 	}
 	if w := strings.Join(found.Warnings, "\n"); strings.Count(w, "\n") != 0 || !strings.Contains(w, "ETCD_ROOT_PASSWORD") || strings.Contains(w, "geheim") {
 		t.Errorf("warnings %q: want only the one about ETCD_ROOT_PASSWORD, without its value", found.Warnings)
 	}
-	if text, err := Render(found.Config, nil); err != nil || strings.Contains(string(text), "geheim") {
+	if text, err := config.Render(found.Config, nil); err != nil || strings.Contains(string(text), "geheim") {
 		t.Errorf("a secret got into the file: %v", err)
 	}
 
@@ -180,7 +181,7 @@ func TestDiscoverReadsRunningMembersAndThenTheirDisks(t *testing.T) {
 	}
 	o.Proc = newTable(t).path
 	o.DataDirs = []string{r.members[1].DataDir, r.members[2].DataDir}
-	found, err = Discover(t.Context(), o)
+	found, err = Host(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -216,7 +217,7 @@ func TestDiscoverRecognizesEmbeddedEtcd(t *testing.T) {
 	awaitMembership(t, []cluster.Member{{DataDir: filepath.Join(dir, "e")}})
 
 	o := Options{Root: t.TempDir(), Proc: procs.path, StateDir: "/var/lib/salvor"}
-	found, err := Discover(t.Context(), o)
+	found, err := Host(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -227,7 +228,7 @@ func TestDiscoverRecognizesEmbeddedEtcd(t *testing.T) {
 	if got := found.Config.Members[0].Run.Process.Command[:2]; got[0] != self(t) || got[1] != "embedded" {
 		t.Errorf("command starts with %q, want the test binary and \"embedded\"", got)
 	}
-	if err := Validate(found.Config); err != nil {
+	if err := config.Validate(found.Config); err != nil {
 		t.Error(err)
 	}
 
@@ -240,7 +241,7 @@ ExecStart=/usr/bin/etcd --name e --data-dir %s/e
 [Service]
 ExecStart=/usr/bin/etcd --name never --data-dir %s/never --initial-advertise-peer-urls http://127.0.0.1:%s
 `, dir, dir, ports[1]))
-	found, err = Discover(t.Context(), o)
+	found, err = Host(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -257,11 +258,11 @@ ExecStart=/usr/bin/etcd --name never --data-dir %s/never --initial-advertise-pee
 	two := procs.start(filepath.Join(dir, "log3"), dir, nil, append([]string{etcdBinary(t)}, flags("f", ports[2], ports[3])...)...)
 	awaitPort(t, "127.0.0.1:"+ports[2], filepath.Join(dir, "log3"))
 	awaitMembership(t, []cluster.Member{{DataDir: filepath.Join(dir, "f")}})
-	if _, err := Discover(t.Context(), o); err == nil || !strings.Contains(err.Error(), "belong to 2 clusters") {
+	if _, err := Host(t.Context(), o); err == nil || !strings.Contains(err.Error(), "belong to 2 clusters") {
 		t.Errorf("error %v; want one about two clusters", err)
 	}
 	o.DataDirs = []string{filepath.Join(dir, "f")}
-	found, err = Discover(t.Context(), o)
+	found, err = Host(t.Context(), o)
 	if err != nil || len(found.Members) != 1 || found.Members[0].PID != two.Process.Pid {
 		t.Errorf("found %+v, %v; want only f", found.Members, err)
 	}
@@ -269,11 +270,11 @@ ExecStart=/usr/bin/etcd --name never --data-dir %s/never --initial-advertise-pee
 
 func TestDiscoverWithoutMembers(t *testing.T) {
 	o := Options{Root: t.TempDir(), Proc: newTable(t).path}
-	if _, err := Discover(t.Context(), o); !errors.Is(err, ErrNoMembers) {
+	if _, err := Host(t.Context(), o); !errors.Is(err, ErrNoMembers) {
 		t.Errorf("error %v, want ErrNothing", err)
 	}
 	o.DataDirs = []string{t.TempDir()}
-	if _, err := Discover(t.Context(), o); err == nil || !strings.Contains(err.Error(), "is not an etcd data dir") {
+	if _, err := Host(t.Context(), o); err == nil || !strings.Contains(err.Error(), "is not an etcd data dir") {
 		t.Errorf("error %v: want one that rejects the empty directory", err)
 	}
 }

@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"bytes"
@@ -10,12 +10,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/config"
 )
 
 // tlsSearch looks for the TLS files with which Salvor can connect to etcd: the CA that signed the
@@ -49,7 +51,7 @@ func (s *tlsSearch) find(members []*member) cluster.TLS {
 	var all []serverTLS
 	dirs := map[string]bool{}
 	for _, m := range members {
-		if !slices.ContainsFunc(m.client, secure) {
+		if !slices.ContainsFunc(m.client, config.UsesTLS) {
 			continue
 		}
 		s.root = m.root
@@ -295,7 +297,11 @@ func boolRank(b bool) int {
 	return 0
 }
 
-func truthy(s string) bool { return !falsy(s) }
+// truthy reports whether a boolean flag is set to anything but false.
+func truthy(s string) bool {
+	on, err := strconv.ParseBool(s)
+	return s != "" && (on || err != nil)
+}
 
 func orNone(path string) i18n.Text {
 	if path == "" {

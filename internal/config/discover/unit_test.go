@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"os"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/config"
 )
 
 // unpack lays out a txtar as a root directory. A file "PATH -> TARGET" with no
@@ -102,7 +103,7 @@ func kubesprayPKI(t *testing.T, root string, until time.Time) {
 func TestDiscoverStoppedKubesprayHost(t *testing.T) {
 	root := unpack(t, kubespray)
 	kubesprayPKI(t, root, time.Now().Add(time.Hour))
-	found, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path, StateDir: "/var/lib/salvor"})
+	found, err := Host(t.Context(), Options{Root: root, Proc: newTable(t).path, StateDir: "/var/lib/salvor"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +126,7 @@ func TestDiscoverStoppedKubesprayHost(t *testing.T) {
 	if w := strings.Join(found.Warnings, "\n"); !strings.Contains(w, "member etcd2") || !strings.Contains(w, "member etcd3") || len(found.Warnings) != 2 {
 		t.Errorf("warnings %q: want one for etcd2 and one for etcd3", found.Warnings)
 	}
-	if err := Validate(found.Config); err != nil || len(found.Questions) != 0 {
+	if err := config.Validate(found.Config); err != nil || len(found.Questions) != 0 {
 		t.Errorf("%v, questions %q", err, found.Questions)
 	}
 }
@@ -181,7 +182,7 @@ initial-advertise-peer-urls: http://127.0.0.1:7001
 `, "etcd@main.service"},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			found, err := Discover(t.Context(), Options{Root: unpack(t, c.root), Proc: newTable(t).path})
+			found, err := Host(t.Context(), Options{Root: unpack(t, c.root), Proc: newTable(t).path})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -202,7 +203,7 @@ func TestDiscoverRejectsUnsupportedLayouts(t *testing.T) {
 		{"rke2", "-- var/lib/rancher/rke2/server/db/etcd/name --\nx\n", "RKE2"},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			_, err := Discover(t.Context(), Options{Root: unpack(t, c.root), Proc: newTable(t).path})
+			_, err := Host(t.Context(), Options{Root: unpack(t, c.root), Proc: newTable(t).path})
 			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "systemd units (kubespray) or ordinary processes") {
 				t.Errorf("error %v; want one that names %s", err, c.want)
 			}
@@ -211,7 +212,7 @@ func TestDiscoverRejectsUnsupportedLayouts(t *testing.T) {
 	t.Run("next to a unit it is a warning", func(t *testing.T) {
 		root := unpack(t, kubespray+"-- var/lib/rancher/k3s/server/db/etcd/name --\nx\n")
 		kubesprayPKI(t, root, time.Now().Add(time.Hour))
-		found, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path})
+		found, err := Host(t.Context(), Options{Root: root, Proc: newTable(t).path})
 		if err != nil || !strings.Contains(strings.Join(found.Warnings, "\n"), "also has k3s") {
 			t.Errorf("%v, warnings %q", err, found.Warnings)
 		}
@@ -226,7 +227,7 @@ func TestDiscoverWarnsOfAMaskedUnitAndAMissingEnvironment(t *testing.T) {
 EnvironmentFile=/etc/etcd.env
 ExecStart=/usr/bin/etcd --data-dir /var/lib/etcd
 `)
-	found, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path})
+	found, err := Host(t.Context(), Options{Root: root, Proc: newTable(t).path})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -241,7 +242,7 @@ ExecStart=/usr/bin/etcd --data-dir /var/lib/etcd
 func TestDiscoverUsesExpiredButNotForeignCertificate(t *testing.T) {
 	root := unpack(t, kubespray)
 	kubesprayPKI(t, root, time.Now().Add(-time.Hour))
-	found, err := Discover(t.Context(), Options{Root: root, Proc: newTable(t).path})
+	found, err := Host(t.Context(), Options{Root: root, Proc: newTable(t).path})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -253,7 +254,7 @@ func TestDiscoverUsesExpiredButNotForeignCertificate(t *testing.T) {
 	if err := os.Rename(filepath.Join(root, "etc/ssl/etcd/ssl/ca.crt"), filepath.Join(root, "etc/ssl/etcd/ssl/ca.pem")); err != nil {
 		t.Fatal(err)
 	}
-	found, err = Discover(t.Context(), Options{Root: root, Proc: newTable(t).path})
+	found, err = Host(t.Context(), Options{Root: root, Proc: newTable(t).path})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -292,7 +293,7 @@ exec etcd "$@"
 	procs := t.TempDir()
 	entry(t, procs, "self", "0::/", "mnt:[1]", "/salvor")
 	entry(t, procs, "77", "0::/system.slice/etcd.service", "mnt:[1]", "/usr/bin/etcd", "--name", "a")
-	found, err := Discover(t.Context(), Options{Root: root, Proc: procs})
+	found, err := Host(t.Context(), Options{Root: root, Proc: procs})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -307,7 +308,7 @@ exec etcd "$@"
 	procs = t.TempDir()
 	entry(t, procs, "self", "0::/", "mnt:[1]", "/salvor")
 	entry(t, procs, "78", "0::/kubepods.slice/cri-containerd-0.scope", "mnt:[2]", "/usr/bin/etcd", "--name", "a")
-	if _, err := Discover(t.Context(), Options{Root: t.TempDir(), Proc: procs}); err == nil || !strings.Contains(err.Error(), "etcd in a Kubernetes pod (process 78)") {
+	if _, err := Host(t.Context(), Options{Root: t.TempDir(), Proc: procs}); err == nil || !strings.Contains(err.Error(), "etcd in a Kubernetes pod (process 78)") {
 		t.Errorf("error %v; want one about etcd in a pod", err)
 	}
 }
@@ -325,7 +326,7 @@ func TestDiscoverIgnoresLaunchers(t *testing.T) {
 	if err := os.Symlink("/var/lib/etcd-running/member/snap/db", filepath.Join(fd, "7")); err != nil {
 		t.Fatal(err)
 	}
-	found, err := Discover(t.Context(), Options{Root: t.TempDir(), Proc: procs})
+	found, err := Host(t.Context(), Options{Root: t.TempDir(), Proc: procs})
 	if err != nil || len(found.Members) != 1 || found.Members[0].PID != 81 {
 		t.Errorf("found %+v, %v; want process 81 alone", found.Members, err)
 	}

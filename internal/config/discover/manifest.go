@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"os"

@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"fmt"
@@ -41,7 +41,7 @@ func (d *discovery) checkSupported() error {
 		}
 		seen = append(seen, l.text())
 		for _, dir := range d.o.DataDirs {
-			if l.isDir && (dir == l.mark || within(dir, l.mark)) || !l.isDir && strings.Contains(string(b), dir) {
+			if l.isDir && (strings.HasPrefix(dir+"/", l.mark+"/")) || !l.isDir && strings.Contains(string(b), dir) {
 				return i18n.Errorf("%s belongs to %s: %s", dir, seen[len(seen)-1], handles)
 			}
 		}

@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"github.com/salvor-project/salvor/internal/base/cluster"

@@ -1,4 +1,4 @@
-package config
+package discover
 
 import (
 	"io"
@@ -121,7 +121,8 @@ func awaitPort(t *testing.T, address, log string) {
 			return
 		}
 	}
-	t.Fatalf("nothing listens on %s: %s", address, read(t, log))
+	text, _ := os.ReadFile(log)
+	t.Fatalf("nothing listens on %s: %s", address, text)
 }
 
 // freePorts returns unused ports below Linux's ephemeral range.
