@@ -143,7 +143,7 @@ func (d Diagnosis) rebuildAdvice() (out []Advice) {
 	default:
 		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild, c.Log, c.LastTerm, c.LastIndex)})
 	}
-	if c, ok := d.storedAheadOfSurvivor(); ok {
+	if c, ok := storedAheadOfSurvivor(d.Candidates); ok {
 		out = append(out, Advice{ActRestore, i18n.New("allow.restore-snapshot.further", c.ID, c.Revision.Value)})
 	}
 	return out
@@ -163,14 +163,21 @@ func (v view) withNewerPages(d Diagnosis, advice []Advice) []Advice {
 }
 
 // storedAheadOfSurvivor returns a stored candidate with a higher revision than the chosen survivor.
-func (d Diagnosis) storedAheadOfSurvivor() (Candidate, bool) {
-	chosen, _ := d.Chosen()
-	for _, c := range d.Candidates {
-		if chosen.Kind == FromSurvivor && chosen.Revision.OK && c.stored() && c.Integrity != Unusable && c.Revision.Value > chosen.Revision.Value {
-			return c, true
-		}
+func storedAheadOfSurvivor(cs []Candidate) (Candidate, bool) {
+	chosen, _ := firstCandidate(cs, isChosen)
+	if chosen.Kind != FromSurvivor || !chosen.Revision.OK {
+		return Candidate{}, false
 	}
-	return Candidate{}, false
+	return firstCandidate(cs, func(c Candidate) bool {
+		return c.stored() && c.Integrity != Unusable && c.Revision.Value > chosen.Revision.Value
+	})
+}
+
+// abandoned reports whether the stored candidate c belongs to another cluster than the chosen one,
+// or to a history that has been given up.
+func (v view) abandoned(c, chosen Candidate) bool {
+	own, its := v.leaseTimeOf(chosen), v.leaseTimeOf(c)
+	return own.otherCluster(its) || own.after(its) || v.superseded()[c.ID]
 }
 
 // quotaAlarmAction returns the action that resolves a NOSPACE alarm.
@@ -230,13 +237,13 @@ func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)
 	case d.Scenario == CertsExpired:
 		forbid(ActRestore, "certs")
 	case d.Replaced() && d.Scenario == Rewound: // a restore is one of the two valid choices
-	case dataMayDiffer(d.Findings), d.Scenario == Rewound:
+	case conflictsIn(d.Findings).DataMayDiffer(), d.Scenario == Rewound:
 		forbid(ActRestore, "split")
 	case d.Level.Data == D0:
 		forbid(ActRestore, "intact")
 	case d.Level.Data == D1:
 		_, waits := d.Waiting()
-		if _, further := d.storedAheadOfSurvivor(); !further && !waits {
+		if _, further := storedAheadOfSurvivor(d.Candidates); !further && !waits {
 			forbid(ActRestore, "survivor")
 		}
 	case d.Level.Data == DUnknown:

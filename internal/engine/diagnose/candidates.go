@@ -10,37 +10,28 @@ import (
 // quorum, the unmodified disks, the survivors, stored sources, and finally damaged dbs. At most one
 // is chosen.
 func (v view) candidates() []Candidate {
-	highest := v.highestRevision()
-	var out []Candidate
+	var out, overtaken []Candidate
+	newer := v.backupsNewerThanSurvivor()
 	if v.quorumServing {
-		out = append(out, v.quorumCandidate())
+		out = []Candidate{v.quorumCandidate()}
+	} else {
+		out, overtaken = v.splitSurvivors(newer)
 	}
 	if c, ok := v.disksCandidate(); ok {
-		out = append(out, c)
+		out = slices.Insert(out, 0, c)
 	}
-	var behind []Candidate
-	if !v.quorumServing {
-		for _, c := range v.survivors() {
-			if v.overtaken(c) {
-				c.Loss.Proven = false
-				behind = append(behind, c)
-			} else {
-				out = append(out, c)
-			}
-		}
-	}
-	out = slices.Concat(out, v.mergeOvertaken(behind, v.storedCandidates(highest)), v.remains())
+	out = slices.Concat(out, v.mergeOvertaken(overtaken, v.storedCandidates(), newer), v.remains(newer))
 	v.doubtIfCopyIsNewer(out)
 	v.doubtForked(out)
 	v.doubtShippedFork(out)
 	doubtBehindLogs(out)
-	v.decide(out)
+	v.decide(out, newer)
 	return out
 }
 
 // decide chooses the first eligible candidate, unless a snapshot that may be newer is still unread.
 // A stored source with more recent data, or an intact db with more writes, can then replace it.
-func (v view) decide(cs []Candidate) {
+func (v view) decide(cs []Candidate, newer map[string]bool) {
 	first := slices.IndexFunc(cs, Candidate.eligible)
 	if first < 0 {
 		return
@@ -51,7 +42,7 @@ func (v view) decide(cs []Candidate) {
 	}
 	choose(cs, first)
 	v.preferRecentData(cs)
-	v.explainOvertaken(cs)
+	v.explainOvertaken(cs, newer)
 	v.preferDB(cs)
 }
 
@@ -61,39 +52,35 @@ func (c Candidate) eligible() bool { return c.Integrity != Unusable && c.Kind !=
 
 // deferChoice leaves all candidates unchosen and explains that a snapshot must be read first.
 func deferChoice(cs []Candidate, unread backup) {
+	id := snapshotID(unread.host, unread.Path)
 	for i := range cs {
-		switch c := &cs[i]; {
+		c := &cs[i]
+		switch {
 		case !c.eligible():
+			continue
 		case unread.inPieces():
-			c.Why = i18n.New("candidate.newer-in-pieces", snapshotID(unread.host, unread.Path), c.ID)
+			c.Why = i18n.New("candidate.newer-in-pieces", id, c.ID)
 		case unread.Packed != "":
-			c.Why = i18n.New("candidate.newer-packed", snapshotID(unread.host, unread.Path), c.ID, unread.Packed)
-		case c.ID == snapshotID(unread.host, unread.Path):
-			c.Why = i18n.New("candidate.newest-unread", c.ID)
+			c.Why = i18n.New("candidate.newer-packed", id, c.ID, unread.Packed)
+		case c.ID == id:
+			c.Why = i18n.New("candidate.newest-unread", id)
 		default:
-			c.Why = i18n.New("candidate.newer-unread", snapshotID(unread.host, unread.Path), c.ID)
+			c.Why = i18n.New("candidate.newer-unread", id, c.ID)
 		}
+		c.Awaits = UnreadSnapshot{id, unread.Packed != ""}
 	}
 }
 
-// waitsFor returns the ID of the snapshot that must be read before anything is recommended.
+// waitsFor returns the ID of the snapshot that needs more time to be read before anything is recommended.
 func (d Diagnosis) waitsFor() (id string, ok bool) {
-	for _, c := range d.Candidates {
-		if k := c.Why.Key; k == "candidate.newest-unread" || k == "candidate.newer-unread" {
-			return c.Why.Args[0], true
-		}
-	}
-	return "", false
+	c, waits := d.Waiting()
+	return c.Awaits.ID, waits && !c.Awaits.Packed
 }
 
 // Waiting returns the candidate that would be recommended if no newer snapshot were unread. Its Why
 // tells the operator what to do.
 func (d Diagnosis) Waiting() (Candidate, bool) {
-	i := slices.IndexFunc(d.Candidates, Candidate.eligible)
-	if i < 0 || !slices.Contains([]string{"candidate.newest-unread", "candidate.newer-unread", "candidate.newer-packed", "candidate.newer-in-pieces"}, d.Candidates[i].Why.Key) {
-		return Candidate{}, false
-	}
-	return d.Candidates[i], true
+	return firstCandidate(d.Candidates, func(c Candidate) bool { return c.Awaits.ID != "" })
 }
 
 // choose marks one candidate as chosen, and explains for each of the others why it was not.
@@ -132,9 +119,17 @@ func choose(cs []Candidate, chosen int) {
 	}
 }
 
-// dataMayDiffer reports whether members of one cluster hold, or may hold, different data. No copy
-// is then known to be correct, even if a quorum is serving.
-func dataMayDiffer(fs []Finding) bool { return has(fs, Diverged, CorruptAlarm, SameIDOtherHistory) }
+// conflictsIn returns the findings that bear on the choice of data.
+func conflictsIn(fs []Finding) Conflicts {
+	k := Conflicts{Rewound: has(fs, HistoryRewound), LeftBehind: has(fs, DataLeftBehind), Diverged: has(fs, Diverged),
+		CorruptAlarm: has(fs, CorruptAlarm), RestoredAlone: has(fs, RestoredAlone)}
+	for _, f := range fs {
+		if f.Code == SameIDOtherHistory {
+			k.Forked = f.Subject
+		}
+	}
+	return k
+}
 
 // markAllUnproven marks every candidate's loss as unproven, because each may lack data that another
 // copy holds.
@@ -159,3 +154,42 @@ func (c Candidate) location() string {
 	}
 	return c.Path
 }
+
+// selectSource returns the sources that the data could be recovered from, best first, each with its
+// loss. At most one is chosen. Conflicts do not change that choice: they add sources, and cancel the
+// proof that nothing is lost.
+func (v view) selectSource(k Conflicts) []Candidate {
+	cs := v.candidates()
+	v.doubtMismatchedWAL(cs)
+	if _, two := v.twoHistories(); two || k.DataMayDiffer() || v.dbsDisagree() {
+		markAllUnproven(cs)
+	}
+	v.markReplacementLoss(cs)
+	v.markForkLossUnknown(cs, k)
+	if k.rivalHistory() {
+		doubtRivalHistories(cs, k)
+	}
+	if v.conflicting(k) {
+		cs = v.offerMembers(cs)
+	}
+	v.countSeparateWrites(cs)
+	for i, c := range cs {
+		if c.Kind == FromSnapshot { // a survivor's WAL has newer writes than the db that was inspected
+			objects := v.files[c.ID].Hazards.Value
+			cs[i].dateByData(objects.Renewed)
+			cs[i].Loss.Running = v.podsMissingFrom(objects)
+		}
+	}
+	v.markForked(cs, k)
+	return cs
+}
+
+// firstCandidate returns the first candidate that matches.
+func firstCandidate(cs []Candidate, match func(Candidate) bool) (Candidate, bool) {
+	if i := slices.IndexFunc(cs, match); i >= 0 {
+		return cs[i], true
+	}
+	return Candidate{}, false
+}
+
+func isChosen(c Candidate) bool { return c.Chosen }

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -15,60 +16,80 @@ func (v view) copyCandidates(highest cluster.Known[int64]) []Candidate {
 		return nil
 	}
 	var out []Candidate
+	for _, c := range v.dirCopies() {
+		out = append(out, copyCandidate(c, highest))
+	}
+	return out
+}
+
+// dirCopy is a data dir that an operator has copied or moved aside.
+type dirCopy struct {
+	cluster.CopyFacts
+	id, host string
+	// refusal explains why the copy cannot be restored. It is zero if the copy is usable.
+	refusal i18n.Text
+	// revision and end are what a usable copy reaches when its WAL is replayed.
+	revision int64
+	end      position
+}
+
+// dirCopies returns the copied data dirs on all hosts, usable or not.
+func (v view) dirCopies() (out []dirCopy) {
 	for _, h := range v.facts.Hosts {
-		for _, c := range h.Copies {
-			out = append(out, v.copyCandidate(h.Name, c, highest))
+		for _, f := range h.Copies {
+			db, log := f.Disk.Value.DB.Value, f.Disk.Value.Log.Value
+			c := dirCopy{f, cluster.Source{Kind: cluster.SourceCopy, Host: h.Name, Name: f.Path}.String(), h.Name, v.whyUnusable(f), db.Revision, position{db.Term, db.ConsistentIndex}}
+			if f.WAL() != "" {
+				c.revision += min(log.RevisionsBeyondDB, int64(log.ReachIndex-db.ConsistentIndex))
+				c.end = position{log.ReachTerm, log.ReachIndex}
+			}
+			out = append(out, c)
 		}
 	}
 	return out
 }
 
-func (v view) copyCandidate(host string, f cluster.CopyFacts, highest cluster.Known[int64]) Candidate {
+// whyUnusable explains why a copy cannot be restored, or returns the zero Text. A damaged WAL is no
+// obstacle, because it is replayed up to the damage.
+func (v view) whyUnusable(f cluster.CopyFacts) i18n.Text {
 	d := f.Disk.Value
-	c := Candidate{ID: cluster.Source{Kind: cluster.SourceCopy, Host: host, Name: f.Path}.String(), Kind: FromCopy, Host: host, Path: f.Path, At: d.Modified, Integrity: Partial}
-	if !f.Disk.OK {
-		return c.refuse(i18n.New("candidate.unread", f.Disk.Explain()))
+	switch i := slices.IndexFunc(d.Damage, affectsDB); {
+	case !f.Disk.OK:
+		return i18n.New("candidate.unread", f.Disk.Explain())
+	case i >= 0:
+		return i18n.New("candidate.copy-broken", d.Damage[i].Explain())
+	case !d.DB.OK:
+		return i18n.New("candidate.copy-broken", d.DB.Explain())
+	case !v.ofThisCluster(d.DB.Value.Members) && !restoredWithoutFlags(d.DB.Value.Members):
+		return i18n.New("candidate.other-cluster")
 	}
-	for _, x := range d.Damage {
-		switch x.Kind {
-		case cluster.DamageDB, cluster.DamageDBMissing, cluster.DamageDBTruncated:
-			return c.refuse(i18n.New("candidate.copy-broken", x.Explain()))
-		default: // a damaged WAL is replayed up to the damage
-		}
+	return i18n.Text{}
+}
+
+func copyCandidate(f dirCopy, highest cluster.Known[int64]) Candidate {
+	c := Candidate{ID: f.id, Kind: FromCopy, Host: f.host, Path: f.Path, At: f.Disk.Value.Modified, Integrity: Partial}
+	if !f.refusal.IsZero() {
+		return c.refuse(f.refusal)
 	}
-	if !d.DB.OK {
-		return c.refuse(i18n.New("candidate.copy-broken", d.DB.Explain()))
-	}
-	if !v.ofThisCluster(d.DB.Value.Members) && !restoredWithoutFlags(d.DB.Value.Members) {
-		return c.refuse(i18n.New("candidate.other-cluster"))
-	}
-	revision := d.DB.Value.Revision
-	c.LastTerm, c.LastIndex = d.DB.Value.Term, d.DB.Value.ConsistentIndex
-	if f.WAL() != "" {
-		revision += min(d.Log.Value.RevisionsBeyondDB, int64(d.Log.Value.ReachIndex-d.DB.Value.ConsistentIndex))
-		c.LastTerm, c.LastIndex = d.Log.Value.ReachTerm, d.Log.Value.ReachIndex
-	}
-	c.Revision = cluster.Is(revision)
-	c.Loss = Loss{Since: d.Modified, SinceIsFileTime: true, Revisions: cluster.Unknown[int64]("%s", highest.Explain()), Objects: cluster.Unknown[int64]("no copy of the lost data is left to compare with")}
-	if highest.OK {
-		c.Loss.Revisions = cluster.Is(max(0, highest.Value-revision))
-	}
-	doubt := i18n.New("candidate.copy-doubt", f.Path)
-	c.Loss.Doubt = &doubt
+	c.Revision, c.LastTerm, c.LastIndex = cluster.Is(f.revision), f.end.term, f.end.index
+	c.Loss = fileLoss(c.At, f.revision, highest)
+	c.Loss.Doubt = new(i18n.New("candidate.copy-doubt", f.Path))
 	c.dateByData(f.Hazards.Value.Renewed)
 	return c
 }
 
-// copyFacts returns the facts behind a candidate of the kind FromCopy.
-func (v view) copyFacts(c Candidate) cluster.CopyFacts {
-	for _, h := range v.facts.Hosts {
-		for _, f := range h.Copies {
-			if h.Name == c.Host && f.Path == c.Path {
-				return f
-			}
-		}
+// fileLoss returns the loss of restoring a file that holds the given revision.
+func fileLoss(modified time.Time, revision int64, highest cluster.Known[int64]) Loss {
+	return Loss{Since: modified, SinceIsFileTime: true, Revisions: revisionsBehind(revision, highest),
+		Objects: cluster.Unknown[int64]("no copy of the lost data is left to compare with")}
+}
+
+// revisionsBehind returns how far a revision is below the highest one, if that is known.
+func revisionsBehind(revision int64, highest cluster.Known[int64]) cluster.Known[int64] {
+	if !highest.OK {
+		return cluster.Unknown[int64]("%s", highest.Explain())
 	}
-	return cluster.CopyFacts{}
+	return cluster.Is(max(0, highest.Value-revision))
 }
 
 // restoredWithoutFlags reports whether a member list is etcdutl's default, which says
@@ -90,12 +111,12 @@ type newerData struct {
 func (v view) newerDataThan(revision int64, index uint64) (newerData, bool) {
 	best := newerData{revision: revision}
 	for _, h := range v.facts.Hosts {
-		for _, f := range h.Copies {
-			c, d := v.copyCandidate(h.Name, f, cluster.Known[int64]{}), f.Disk.Value
+		for _, c := range v.dirCopies() {
+			d := c.Disk.Value
 			// Uncommitted entries at the end of the copy's WAL may never have been acknowledged.
 			committedMore := d.DB.Value.Revision > revision || d.Log.Value.Commit > index
-			if c.Integrity != Unusable && c.Revision.Value > best.revision && committedMore {
-				best = newerData{id: c.ID, revision: c.Revision.Value}
+			if c.host == h.Name && c.refusal.IsZero() && c.revision > best.revision && committedMore {
+				best = newerData{id: c.id, revision: c.revision}
 			}
 		}
 		for _, s := range h.Snapshots {
@@ -113,17 +134,15 @@ func (v view) newerDataThan(revision int64, index uint64) (newerData, bool) {
 // newerDamagedCopy is like newerDataThan for copies with a damaged db, which is the most common
 // reason to move a data dir aside.
 func (v view) newerDamagedCopy(revision int64, index uint64) (best newerData) {
-	for _, h := range v.facts.Hosts {
-		for _, f := range h.Copies {
-			c, d := v.copyCandidate(h.Name, f, cluster.Known[int64]{}), f.Disk.Value
-			higherRevision := d.DB.OK && d.DB.Value.Revision > revision
-			// A restore restarts the raft index, so indexes are comparable only with a bootstrap WAL.
-			higherCommit := v.hasBootstrapWAL() && d.Log.Value.Commit > index
-			further := higherRevision || higherCommit
-			entry := max(d.Log.Value.Commit, d.DB.Value.ConsistentIndex)
-			if c.Integrity == Unusable && further && entry > best.entry && v.ofThisCluster(d.DB.Value.Members) {
-				best = newerData{id: c.ID, entry: entry}
-			}
+	for _, c := range v.dirCopies() {
+		d := c.Disk.Value
+		higherRevision := d.DB.OK && d.DB.Value.Revision > revision
+		// A restore restarts the raft index, so indexes are comparable only with a bootstrap WAL.
+		higherCommit := v.hasBootstrapWAL() && d.Log.Value.Commit > index
+		further := higherRevision || higherCommit
+		entry := max(d.Log.Value.Commit, d.DB.Value.ConsistentIndex)
+		if !c.refusal.IsZero() && further && entry > best.entry && v.ofThisCluster(d.DB.Value.Members) {
+			best = newerData{id: c.id, entry: entry}
 		}
 	}
 	return best

@@ -12,20 +12,19 @@ import (
 // remains returns the candidates of last resort: damaged dbs that need page recovery, and dbs
 // without a WAL. Their loss cannot be counted, so the operator must name them. See preferDB for the
 // exception.
-func (v view) remains() []Candidate {
+func (v view) remains(newer map[string]bool) []Candidate {
 	if v.quorumServing {
 		return nil
 	}
 	usable := v.usableSurvivors()
 	var out []Candidate
 	for _, m := range v.members {
-		// They are offered if nothing else is left on the disks. A db without a WAL is also offered
-		// if it is ahead of the best survivor.
-		wanted := len(usable) == 0 && len(v.intactVoters()) < v.quorum && !(v.sameLineage(m) && v.overtaken(v.survivor(m, Loss{})))
-		if len(usable) > 0 && v.hasDBWithoutWAL(m) {
-			wanted = m.facts.Disk.Value.DB.Value.Revision > usable[0].Revision.Value
-		}
-		if wanted && v.mayBeOurs(m) && hasDB(m) {
+		// The member's files are worth reading if nothing better is left on the disks, and no backup
+		// is known to be ahead of them.
+		behindBackup := v.sameLineage(m) && v.overtaken(v.survivor(m, Loss{}), newer)
+		lastResort := len(usable) == 0 && len(v.intactVoters()) < v.quorum && !behindBackup
+		aheadOfSurvivor := len(usable) > 0 && v.hasDBWithoutWAL(m) && m.facts.Disk.Value.DB.Value.Revision > usable[0].Revision.Value
+		if (lastResort || aheadOfSurvivor) && v.mayBeOurs(m) && hasDB(m) {
 			c := pageRecoveryOf(m)
 			if high := v.highestRevision(); c.Revision.OK && high.Value > c.Revision.Value {
 				c.Loss.Revisions = cluster.Unknown[int64]("at least %d revisions", high.Value-c.Revision.Value)
@@ -87,7 +86,7 @@ func (v view) preferDB(cs []Candidate) {
 	intact := func(c Candidate) bool {
 		return c.Kind == FromPages && !c.Scattered && v.hasDBWithoutWAL(v.member(c.Member))
 	}
-	chosen, best := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen }), slices.IndexFunc(cs, intact)
+	chosen, best := slices.IndexFunc(cs, isChosen), slices.IndexFunc(cs, intact)
 	if chosen < 0 || best < 0 || cs[chosen].Kind == FromDisks || cs[best].Revision.Value <= cs[chosen].Revision.Value {
 		return
 	}
@@ -130,16 +129,25 @@ func (v view) isFromOtherHistory(db, c Candidate) bool {
 // staleBackup is the age from which a backup loses more than a few damaged pages do.
 const staleBackup = 7 * 24 * time.Hour
 
-// newerPages returns a damaged db that is newer than the chosen backup, if there is one.
+// pagesAhead returns a damaged db that is newer than the chosen backup, if there is one.
 // better reports that the backup is so old that the db's readable pages keep more.
-func (v view) newerPages(d Diagnosis) (pages Candidate, better bool) {
-	backup, chosen := d.Chosen()
-	c, found := d.PageRecovery()
+func (v view) pagesAhead(cs []Candidate) (pages Candidate, better bool) {
+	backup, _ := firstCandidate(cs, isChosen)
+	c, _ := firstCandidate(cs, func(c Candidate) bool { return c.Kind == FromPages })
 	db := v.member(c.Member).facts.Disk.Value.DB
-	if d.Scenario != AllLost || !chosen || !backup.stored() || !found || !c.Scattered || !db.OK || db.Value.Revision <= backup.Revision.Value {
+	aheadOfBackup := backup.stored() && db.OK && db.Value.Revision > backup.Revision.Value
+	if !c.Scattered || !aheadOfBackup {
 		return Candidate{}, false
 	}
 	return c, c.At.Sub(backup.At) > staleBackup
+}
+
+// newerPages is pagesAhead for a cluster that has no usable data dir.
+func (v view) newerPages(d Diagnosis) (pages Candidate, better bool) {
+	if d.Scenario != AllLost {
+		return Candidate{}, false
+	}
+	return v.pagesAhead(d.Candidates)
 }
 
 // hasDB reports whether a member has a db file, even a damaged one.
@@ -188,10 +196,5 @@ func (d Diagnosis) choseDBWithoutWAL() bool {
 
 // PageRecovery returns the best candidate of the kind FromPages.
 func (d Diagnosis) PageRecovery() (Candidate, bool) {
-	for _, c := range d.Candidates {
-		if c.Kind == FromPages {
-			return c, true
-		}
-	}
-	return Candidate{}, false
+	return firstCandidate(d.Candidates, func(c Candidate) bool { return c.Kind == FromPages })
 }

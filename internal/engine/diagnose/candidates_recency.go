@@ -19,13 +19,34 @@ const clockLeeway = time.Minute
 // clearlyAfter reports whether both times are known and a is more than clockLeeway after b.
 func clearlyAfter(a, b time.Time) bool { return !b.IsZero() && a.After(b.Add(clockLeeway)) }
 
-// overtaken reports whether the shipped log, a snapshot or a backup is ahead of a survivor.
-func (v view) overtaken(c Candidate) bool {
-	behindBackup := len(v.newerThanSurvivor) > 0 && c.Integrity != Unusable
+// overtaken reports whether the shipped log, a snapshot or a backup is ahead of a survivor. newer is
+// the result of backupsNewerThanSurvivor.
+func (v view) overtaken(c Candidate, newer map[string]bool) bool {
+	behindBackup := len(newer) > 0 && c.Integrity != Unusable
 	return v.behindShipped(c) || behindBackup
 }
 
-func (v view) anyOvertaken() bool { return slices.ContainsFunc(v.survivors(), v.overtaken) }
+// splitSurvivors separates the survivors that no stored source is ahead of from the overtaken ones.
+func (v view) splitSurvivors(newer map[string]bool) (current, overtaken []Candidate) {
+	for _, c := range v.survivors() {
+		if v.overtaken(c, newer) {
+			c.Loss.Proven = false
+			overtaken = append(overtaken, c)
+		} else {
+			current = append(current, c)
+		}
+	}
+	return current, overtaken
+}
+
+// anyOvertaken reports whether the shipped log, a snapshot or a backup is ahead of any survivor.
+func (v view) anyOvertaken() bool {
+	_, overtaken := v.splitSurvivors(v.backupsNewerThanSurvivor())
+	return len(overtaken) > 0
+}
+
+// anyBehindShipped reports whether the shipped log is ahead of any survivor.
+func (v view) anyBehindShipped() bool { return slices.ContainsFunc(v.survivors(), v.behindShipped) }
 
 // backupsNewerThanSurvivor returns the IDs of the snapshots and backups that were taken while the
 // best survivor was down and the other members continued.
@@ -129,13 +150,13 @@ func (v view) hasReliableTime(b cluster.BackupFacts) bool {
 // mergeOvertaken orders the overtaken survivors and the stored candidates. If a survivor is behind
 // the shipped log, all stored candidates come first. Otherwise only those that are known to be newer
 // than the best survivor do.
-func (v view) mergeOvertaken(behind, stored []Candidate) []Candidate {
-	if len(v.newerThanSurvivor) == 0 || slices.ContainsFunc(behind, v.behindShipped) {
+func (v view) mergeOvertaken(behind, stored []Candidate, newer map[string]bool) []Candidate {
+	if len(newer) == 0 || slices.ContainsFunc(behind, v.behindShipped) {
 		return slices.Concat(stored, behind)
 	}
 	var before, after []Candidate
 	for _, c := range stored {
-		if v.newerThanSurvivor[c.ID] {
+		if newer[c.ID] {
 			before = append(before, c)
 		} else {
 			after = append(after, c)
@@ -146,8 +167,8 @@ func (v view) mergeOvertaken(behind, stored []Candidate) []Candidate {
 
 // explainOvertaken explains why a stored candidate was chosen although a member has data. That
 // member is out of date, so the loss cannot be measured against it.
-func (v view) explainOvertaken(cs []Candidate) {
-	chosen := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && v.newerThanSurvivor[c.ID] })
+func (v view) explainOvertaken(cs []Candidate, newer map[string]bool) {
+	chosen := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && newer[c.ID] })
 	survivor := slices.IndexFunc(cs, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Integrity != Unusable })
 	if chosen < 0 || survivor < 0 || v.behindShipped(cs[survivor]) {
 		return
@@ -190,7 +211,7 @@ func (v view) preferRecentData(cs []Candidate) {
 		}
 		c.Why = doubt
 	}
-	if doubt.Key != "" {
+	if !doubt.IsZero() {
 		unknown := cluster.Unknown[int64]("there may be two histories")
 		l := &recent.Loss
 		l.Doubt, l.Revisions, l.Objects, l.Sample = &doubt, unknown, unknown, nil
@@ -239,8 +260,8 @@ type leaseTime struct {
 }
 
 func (v view) leaseTimeOf(c Candidate) leaseTime {
-	h := v.hazardsOf(c).Value
-	return leaseTime{h.System, h.Renewed}
+	_, h := v.contentsOf(c)
+	return leaseTime{h.Value.System, h.Value.Renewed}
 }
 
 func (a leaseTime) comparable(b leaseTime) bool {
@@ -255,10 +276,10 @@ func (a leaseTime) otherCluster(b leaseTime) bool {
 	return a.kubeSystemUID != b.kubeSystemUID && a.kubeSystemUID != "" && b.kubeSystemUID != ""
 }
 
-// limit returns a file's time, capped at margin after the lease time. Copying a file or starting
-// etcd updates the file's time without adding data.
-func (a leaseTime) limit(file time.Time, margin time.Duration) time.Time {
-	if most := a.renewed.Add(margin); !a.renewed.IsZero() && file.After(most) {
+// dataTime returns a file's time, capped at margin after the last Lease renewal in its data, if that
+// is known. Copying a file or starting etcd updates the file's time without adding data.
+func dataTime(file, renewed time.Time, margin time.Duration) time.Time {
+	if most := renewed.Add(margin); !renewed.IsZero() && file.After(most) {
 		return most
 	}
 	return file

@@ -61,7 +61,7 @@ func (v view) intactVoters() []memberView {
 
 func (v view) isIntactVoter(m memberView) bool {
 	stateKnownAndCurrent := m.state != StateUnknown && m.state != StateReverted
-	filesUsable := m.unfit.code == "" && !dirGone(m) && !hasFatalDamage(m)
+	filesUsable := m.unfit.reason == fit && !dirGone(m) && !hasFatalDamage(m)
 	observed := m.facts.Disk.OK || m.facts.Live.OK // a response shows that the files work
 	return v.sameLineage(m) && v.isVoter(m) && stateKnownAndCurrent && filesUsable && observed
 }

@@ -106,8 +106,7 @@ func (v view) olderThanRead(s cluster.SnapshotFacts) bool {
 	if s.DB.OK {
 		return s.DB.Value.Revision <= v.newest.DB.Value.Revision || !v.ofThisCluster(s.DB.Value.Members)
 	}
-	h := v.newest.Hazards.Value
-	return s.Modified.Before(leaseTime{h.System, h.Renewed}.limit(v.newest.Modified, maxCompressTime)) && !s.Modified.IsZero()
+	return s.Modified.Before(dataTime(v.newest.Modified, v.newest.Hazards.Value.Renewed, maxCompressTime)) && !s.Modified.IsZero()
 }
 
 // maxCompressTime is how long it may take to save and compress a snapshot.
@@ -117,12 +116,12 @@ const maxCompressTime = time.Hour
 // its revision or file time. Nothing older is recommended until it is read. This also applies to a
 // survivor whose loss is unproven, because it may have been down when the snapshot was saved.
 func (v view) unreadNewerSnapshot(c Candidate) (newest backup, found bool) {
-	since := v.leaseTimeOf(c).limit(c.At, maxCompressTime)
+	since := dataTime(c.At, v.leaseTimeOf(c).renewed, maxCompressTime)
 	if !c.stored() {
 		if c.Kind != FromSurvivor || c.Loss.Proven {
 			return backup{}, false
 		}
-		since = v.ownLeaseTime(c).limit(c.At, clockLeeway)
+		since = dataTime(c.At, v.ownLeaseTime(c).renewed, clockLeeway)
 	}
 	for _, h := range v.facts.Hosts {
 		for _, s := range h.Snapshots {
@@ -184,12 +183,7 @@ func (d Diagnosis) onlyByName() (Candidate, bool) {
 	if c, ok := d.contested(); ok {
 		return c, true
 	}
-	for _, c := range d.Candidates {
-		if c.OnlyByName {
-			return c, true
-		}
-	}
-	return Candidate{}, false
+	return firstCandidate(d.Candidates, func(c Candidate) bool { return c.OnlyByName })
 }
 
 // RestoreCommand returns the command that restores the whole cluster from a source.
@@ -220,21 +214,14 @@ func (v view) ofThisCluster(list []cluster.MemberEntry) bool {
 }
 
 func (v view) snapshotLoss(s cluster.SnapshotFacts, highest cluster.Known[int64]) Loss {
-	l := Loss{Since: s.Modified, SinceIsFileTime: true, Revisions: cluster.Unknown[int64]("%s", highest.Explain()),
-		Objects: cluster.Unknown[int64]("no copy of the lost data is left to compare with")}
-	if highest.OK {
-		l.Revisions = cluster.Is(max(0, highest.Value-s.DB.Value.Revision))
-	}
+	l := fileLoss(s.Modified, s.DB.Value.Revision, highest)
+	l.Doubt = v.witnessDoubt(highest)
 	for _, m := range v.members {
 		for _, ch := range m.facts.Changes {
 			if ch.Since == s.DB.Value.Revision && (!l.Objects.OK || ch.Changed+ch.Deleted > l.Objects.Value) {
 				l.Objects, l.Sample = cluster.Is(ch.Changed+ch.Deleted), ch.Objects
 			}
 		}
-	}
-	if at := v.lastWitnessTime(); l.Revisions.OK && !at.IsZero() {
-		doubt := i18n.New("candidate.witnessed", highest.Value, at.UTC().Format(time.RFC3339))
-		l.Doubt = &doubt
 	}
 	return l
 }

@@ -240,14 +240,12 @@ func (v view) dbFor(m memberView) (memberView, bool) {
 
 // HostOfLogWithoutDB returns the host of the most advanced intact WAL that has no db to be
 // replayed onto, or "" if there is none.
-func HostOfLogWithoutDB(f cluster.Facts) string {
-	v := newView(f)
-	for _, c := range v.survivors() {
-		if c.Integrity == Unusable && walIntact(v.member(c.Member)) {
-			return c.Host
-		}
-	}
-	return ""
+func HostOfLogWithoutDB(f cluster.Facts) string { return newView(f).hostOfLogWithoutDB() }
+
+// hostOfLogWithoutDB returns the host of the most advanced intact WAL that has no base, or "".
+func (v view) hostOfLogWithoutDB() string {
+	c, _ := firstCandidate(v.survivors(), func(c Candidate) bool { return c.Integrity == Unusable && walIntact(v.member(c.Member)) })
+	return c.Host
 }
 
 // baseFor returns the newest snapshot that m's WAL can be replayed on, for a member without a db.

@@ -19,15 +19,8 @@ func (v view) vaultCandidates(highest cluster.Known[int64]) []Candidate {
 	for _, b := range v.facts.Backups.Value {
 		c := Candidate{ID: vaultID(b), Kind: FromVault, SHA256: b.SHA256, Revision: cluster.Is(b.Revision), At: b.Created,
 			LastTerm: b.LastTerm, LastIndex: b.LastIndex,
-			Integrity: Partial, Loss: Loss{Since: b.Created, Revisions: cluster.Unknown[int64]("%s", highest.Explain()),
-				Objects: cluster.Unknown[int64]("the backup has not been fetched")}}
-		if highest.OK {
-			c.Loss.Revisions = cluster.Is(max(0, highest.Value-b.Revision))
-		}
-		if at := v.lastWitnessTime(); c.Loss.Revisions.OK && !at.IsZero() {
-			doubt := i18n.New("candidate.witnessed", highest.Value, at.UTC().Format(time.RFC3339))
-			c.Loss.Doubt = &doubt
-		}
+			Integrity: Partial, Loss: Loss{Since: b.Created, Revisions: revisionsBehind(b.Revision, highest),
+				Objects: cluster.Unknown[int64]("the backup has not been fetched"), Doubt: v.witnessDoubt(highest)}}
 		why, foreign := otherClusters[b.ID]
 		switch {
 		case foreign:
@@ -134,7 +127,8 @@ func (v view) clusterIDNotBackedUp() bool {
 // storedCandidates returns the snapshots, vault backups and copied data dirs, highest revision first.
 // Among equals, a snapshot file comes first. If part of the vault did not respond, every candidate's
 // loss is in doubt.
-func (v view) storedCandidates(highest cluster.Known[int64]) []Candidate {
+func (v view) storedCandidates() []Candidate {
+	highest := v.highestRevision()
 	out := slices.Concat(v.snapshotCandidates(highest), v.vaultCandidates(highest), v.copyCandidates(highest))
 	doubt, doubted := v.vaultOutage()
 	if places := v.unreadLocations(); !doubted && len(places) > 0 {

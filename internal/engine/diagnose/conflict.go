@@ -12,9 +12,41 @@ import (
 // When copies of the data conflict, Salvor does not choose one by itself. It lists every
 // copy as a source, and prints the command for the one with the most writes.
 
+// Conflicts is what the diagnosis rules have found out about copies of the data that disagree.
+type Conflicts struct {
+	// Rewound is true if another source has seen writes that the members lack.
+	Rewound bool
+	// LeftBehind is true if the cluster was recreated, and its old data is still on the hosts.
+	LeftBehind bool
+	// Diverged is true if serving members hold different data.
+	Diverged bool
+	// CorruptAlarm is true if etcd itself has noticed such a difference.
+	CorruptAlarm bool
+	// RestoredAlone is true if members were restored as clusters of one.
+	RestoredAlone bool
+	// Forked names a member that has committed writes which the serving members lack, if any.
+	Forked string
+}
+
+// rivalHistory reports whether another history has writes that the members lack.
+func (k Conflicts) rivalHistory() bool { return k.Rewound || k.LeftBehind }
+
+// membersDiffer reports whether serving members are known to hold different data.
+func (k Conflicts) membersDiffer() bool { return k.Diverged || k.CorruptAlarm }
+
+// DataMayDiffer reports whether members of one cluster hold, or may hold, different data. No copy
+// is then known to be correct, even if a quorum is serving.
+func (k Conflicts) DataMayDiffer() bool { return k.membersDiffer() || k.Forked != "" }
+
 // conflicting reports whether no copy of the data is known to include all the others.
-func (v view) conflicting(fs []Finding) bool {
-	return hasRivalHistory(fs) || dataMayDiffer(fs) || has(fs, RestoredAlone) || v.quorumReliesOnOtherData()
+func (v view) conflicting(k Conflicts) bool {
+	return k.rivalHistory() || k.DataMayDiffer() || k.RestoredAlone || v.quorumReliesOnOtherData()
+}
+
+// mustChooseHistory reports whether there are two histories or two clusters, of which only the
+// operator can decide which to keep.
+func (v view) mustChooseHistory(k Conflicts) bool {
+	return k.rivalHistory() || v.replacementMayBeWanted() || v.quorumReliesOnOtherData()
 }
 
 // offerMembers adds the data dir of every member that is not a candidate yet, whatever its
@@ -48,8 +80,10 @@ func (v view) offerMembers(cs []Candidate) []Candidate {
 
 // MemberSources returns the data dir of every member as a source, for a restore that names
 // one which the diagnosis has no reason to list.
-func MemberSources(f cluster.Facts) []Candidate {
-	v := newView(f)
+func MemberSources(f cluster.Facts) []Candidate { return newView(f).memberSources() }
+
+// memberSources returns the data dir of every member as a source, without borrowing another's db.
+func (v view) memberSources() []Candidate {
 	sources := v.offerMembers(nil)
 	for i, c := range sources {
 		if v.member(c.Member).state == StateServing { // in a conflict, the diagnosis lists it
@@ -97,14 +131,14 @@ func (v view) forkedFrom(b backup, m memberView) bool {
 
 // markForked records that the time of a source does not limit its loss, because the histories may
 // have split before that time. An empty replacement cluster does not count: it started later.
-func (v view) markForked(d Diagnosis) {
-	if d.Replaced() {
+func (v view) markForked(cs []Candidate, k Conflicts) {
+	if len(v.replaced()) > 0 {
 		return
 	}
 	_, stoppedFork := v.twoHistories()
-	forked := stoppedFork || v.conflicting(d.Findings)
-	for i, c := range d.Candidates {
-		l := &d.Candidates[i].Loss
+	forked := stoppedFork || v.conflicting(k)
+	for i, c := range cs {
+		l := &cs[i].Loss
 		if l.Since.IsZero() {
 			continue
 		}
@@ -123,58 +157,60 @@ func uncountedLoss() Loss {
 	return Loss{Doubt: &doubt, Revisions: unknown, Objects: unknown}
 }
 
-// resolution returns the command that ends a conflict by keeping the most writes, and its source.
-func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool) {
+// resolve returns the command that ends a conflict by keeping the most writes, and its source.
+// onlyReplacements says that every member that is not serving has to be replaced.
+func (v view) resolve(cs []Candidate, k Conflicts, onlyReplacements bool) (command string, source Candidate, ok bool) {
 	// A cluster that was simply replaced is recovered from its backup, with no choice to make.
-	plainReplacement := d.Replaced() && d.Scenario != Rewound
-	if !v.conflicting(d.Findings) || plainReplacement {
+	plainReplacement := len(v.replaced()) > 0 && !v.mustChooseHistory(k)
+	if !v.conflicting(k) || plainReplacement {
 		return "", source, false
 	}
-	oneLog := shareOneLog(v.inState(StateServing)) && !has(d.Findings, SameIDOtherHistory)
-	source, ok = v.mostWrites(d)
+	oneLog := shareOneLog(v.inState(StateServing)) && k.Forked == ""
+	source, ok = v.mostWrites(cs, k)
 	// Replacing the one member that differs needs no outage, and is right if the others have more.
-	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted && m.Name != source.Member })
-	if has(d.Findings, Diverged, CorruptAlarm) && d.Scenario != Rewound && (oneLog || majorityHasMost) {
-		return v.resolveByMajority(d)
-	}
-	if !ok {
+	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(v.members, func(m memberView) bool { return v.outvoted(m, k) && m.cfg.Name != source.Member })
+	hashesDecide := k.membersDiffer() && !v.mustChooseHistory(k) && (oneLog || majorityHasMost)
+	switch {
+	case hashesDecide:
+		return v.resolveByMajority(cs, k)
+	case !ok:
 		return "", source, false
-	}
-	if source.Kind != FromQuorum {
+	case source.Kind != FromQuorum:
 		return RestoreCommand(source.ID), source, true
-	}
-	if onlyReplacements(d) && len(v.inState(StateServing)) >= v.quorum && v.canAddMember() {
+	case onlyReplacements && len(v.inState(StateServing)) >= v.quorum && v.canAddMember():
 		return "salvor recover --source quorum", source, true
 	}
-	source, ok = d.survivorOn(source.Member)
-	return RestoreCommand(source.ID), source, ok
+	return restoreSurvivor(cs, source.Member)
+}
+
+// resolution returns the command that ends the diagnosis's conflict, if it has one, and its source.
+func (v view) resolution(d Diagnosis) (command string, source Candidate, ok bool) {
+	return v.resolve(d.Candidates, conflictsIn(d.Findings), onlyReplacements(d))
 }
 
 // resolveByMajority handles members that have applied the same writes and hold different
 // data. Their revisions cannot show which is damaged, but a majority of hashes can.
-func (v view) resolveByMajority(d Diagnosis) (command string, source Candidate, ok bool) {
-	if slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted }) {
-		source, ok = d.Chosen()
+func (v view) resolveByMajority(cs []Candidate, k Conflicts) (command string, source Candidate, ok bool) {
+	if slices.ContainsFunc(v.members, func(m memberView) bool { return v.outvoted(m, k) }) {
+		source, ok = firstCandidate(cs, isChosen)
 		return "salvor recover --hash --source quorum", source, ok
 	}
 	_, groups := v.hashGroups()
 	for _, names := range groups {
 		if len(names) >= v.quorum {
-			source, ok = d.survivorOn(names[0])
-			return RestoreCommand(source.ID), source, ok
+			return restoreSurvivor(cs, names[0])
 		}
 	}
 	if m, found := v.tieBreaker(); found {
-		source, ok = d.survivorOn(m.facts.HashComparison.Same[0])
-		return RestoreCommand(source.ID), source, ok
+		return restoreSurvivor(cs, m.facts.HashComparison.Same[0])
 	}
 	return "", source, false
 }
 
 // mostWrites returns the usable source with the most writes. Among equals it prefers a member,
 // then one whose hash more members share, and then the first.
-func (v view) mostWrites(d Diagnosis) (best Candidate, found bool) {
-	members, stored := v.contenders(d)
+func (v view) mostWrites(cs []Candidate, k Conflicts) (best Candidate, found bool) {
+	members, stored := v.contenders(cs, k)
 	if len(members) > 0 {
 		best, found = slices.MaxFunc(members, func(a, b Candidate) int {
 			return cmp.Or(v.compareMemberWrites(a, b), cmp.Compare(v.sharingHash(a.Member), v.sharingHash(b.Member)))
@@ -209,11 +245,11 @@ func (v view) sharingHash(member string) int {
 
 // contenders returns the sources that could end a conflict: the members' data, and the backups
 // and copies of this cluster.
-func (v view) contenders(d Diagnosis) (members, stored []Candidate) {
+func (v view) contenders(cs []Candidate, k Conflicts) (members, stored []Candidate) {
 	// A quorum stands for its members only if they agree.
-	agreed := v.quorumServing && !has(d.Findings, Diverged, CorruptAlarm, RestoredAlone)
+	agreed := v.quorumServing && !k.membersDiffer() && !k.RestoredAlone
 	superseded, expected := v.superseded(), leaseTime{kubeSystemUID: v.facts.ExpectedIdentity().KubeSystemUID}
-	for _, c := range d.Candidates {
+	for _, c := range cs {
 		inQuorum := c.Kind == FromSurvivor && v.member(c.Member).state == StateServing
 		switch {
 		case c.Integrity == Unusable, !c.Revision.OK, superseded[c.ID]:
@@ -260,13 +296,10 @@ func onlyReplacements(d Diagnosis) bool {
 	return len(others) > 0 && !slices.ContainsFunc(others, func(m MemberState) bool { return !slices.Contains(replaceable, m.State) })
 }
 
-func (d Diagnosis) survivorOn(member string) (Candidate, bool) {
-	for _, c := range d.Candidates {
-		if c.Kind == FromSurvivor && c.Member == member && c.Integrity != Unusable {
-			return c, true
-		}
-	}
-	return Candidate{}, false
+// restoreSurvivor returns the command that rebuilds the cluster from a member, if its data is usable.
+func restoreSurvivor(cs []Candidate, member string) (command string, source Candidate, ok bool) {
+	source, ok = firstCandidate(cs, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Member == member && c.Integrity != Unusable })
+	return RestoreCommand(source.ID), source, ok
 }
 
 // countSeparateWrites adds to every loss the writes that members have accepted as clusters

@@ -13,37 +13,20 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	d := Diagnosis{At: f.At, ClusterID: v.lineage, HighestRevision: v.confirmedRevision()}
 	d.Findings = v.findings()
 	v.markRevertedFromFindings(d.Findings)
+	conflicts := conflictsIn(d.Findings)
 	for _, m := range v.members {
 		state := m.state
 		if v.cannotStart(m, d.Findings) {
 			state = StateHeld
 		}
-		d.Members = append(d.Members, MemberState{Name: m.cfg.Name, Host: m.cfg.Host, State: state, Outvoted: v.outvoted(m, d.Findings), OldPeerURLs: v.oldPeerURLs(m)})
+		d.Members = append(d.Members, MemberState{Name: m.cfg.Name, Host: m.cfg.Host, State: state, Outvoted: v.outvoted(m, conflicts), OldPeerURLs: v.oldPeerURLs(m)})
 	}
 	d.Unknown = v.unknown(d.Findings)
 	d.Unjudged = v.unjudged()
-	d.Candidates = v.candidates()
-	v.doubtMismatchedWAL(d.Candidates)
-	if _, two := v.twoHistories(); two || dataMayDiffer(d.Findings) || v.dbsDisagree() {
-		markAllUnproven(d.Candidates)
-	}
-	v.markReplacementLoss(d.Candidates)
-	v.markForkLossUnknown(d.Candidates, d.Findings)
-	if hasRivalHistory(d.Findings) {
-		doubtRivalHistories(d.Candidates, d.Findings)
-	}
-	if v.conflicting(d.Findings) {
-		d.Candidates = v.offerMembers(d.Candidates)
-	}
-	v.countSeparateWrites(d.Candidates)
+	d.Candidates = v.selectSource(conflicts)
 	for i, c := range d.Candidates {
 		d.Candidates[i].Hazards, d.Candidates[i].HazardsUnknown = v.hazardTexts(c)
-		if c.Kind == FromSnapshot { // a survivor's WAL has newer writes than the db that was inspected
-			d.Candidates[i].dateByData(v.leaseTimeOf(c).renewed)
-			d.Candidates[i].Loss.Running = v.podsMissingFrom(v.hazardsOf(c).Value)
-		}
 	}
-	v.markForked(d)
 	if f, ok := rootCause(d.Findings); ok {
 		d.Cause = &Cause{Code: f.Code, Subject: f.Subject, Confidence: f.Confidence, Against: f.Against}
 	}

@@ -29,38 +29,42 @@ type restoreData struct {
 
 // toRestore returns the data that a recovery would restore: the chosen candidate, if no quorum is
 // serving and the members cannot simply be started.
-func (v view) toRestore() []restoreData { return v.restore }
-
-func (v view) findRestore() []restoreData {
+func (v view) toRestore() []restoreData {
 	if v.quorumServing {
 		return nil
 	}
-	for _, c := range v.candidates() {
+	for _, c := range v.selectSource(Conflicts{}) { // conflicts do not change the choice
 		if !c.Chosen || c.Kind == FromQuorum || c.Kind == FromDisks {
 			continue
 		}
-		if h := v.hazardsOf(c); h.OK {
-			return []restoreData{{c.ID, c.Host, h.Value, v.dbOf(c), c.Revision.Value}}
+		if db, h := v.contentsOf(c); h.OK {
+			return []restoreData{{c.ID, c.Host, h.Value, db, c.Revision.Value}}
 		}
 	}
 	return nil
 }
 
-// hazardsOf returns the result of inspecting a candidate's objects.
-func (v view) hazardsOf(c Candidate) cluster.Known[cluster.Hazards] {
-	if c.Kind == FromSnapshot {
-		return v.files[c.ID].Hazards
+// contentsOf returns the facts about the db that a candidate is restored from, and about its objects.
+func (v view) contentsOf(c Candidate) (cluster.Known[cluster.DB], cluster.Known[cluster.Hazards]) {
+	id := c.ID
+	if c.Base != nil {
+		id = snapshotID(c.Base.Host, c.Base.Path)
+	}
+	if s, ok := v.files[id]; ok {
+		return s.DB, s.Hazards
 	}
 	if c.Kind == FromCopy {
-		return v.copyFacts(c).Hazards
+		for _, f := range v.dirCopies() {
+			if f.id == id {
+				return f.Disk.Value.DB, f.Hazards
+			}
+		}
 	}
-	if c.Base != nil {
-		return v.files[snapshotID(c.Base.Host, c.Base.Path)].Hazards
-	}
+	m := v.member(c.DB).facts
 	if c.Scattered || c.LogAlone() {
-		return cluster.Known[cluster.Hazards]{}
+		return m.Disk.Value.DB, cluster.Known[cluster.Hazards]{}
 	}
-	return v.member(c.DB).facts.Hazards
+	return m.Disk.Value.DB, m.Hazards
 }
 
 // hazardTexts describes a candidate's hazards. unknown explains why its objects were not inspected.
@@ -68,7 +72,7 @@ func (v view) hazardTexts(c Candidate) (texts []i18n.Text, unknown *i18n.Text) {
 	if c.Integrity == Unusable || c.Kind == FromQuorum || c.Kind == FromDisks {
 		return nil, nil // nothing is restored from it
 	}
-	h := v.hazardsOf(c)
+	db, h := v.contentsOf(c)
 	if !h.OK {
 		why := i18n.New("candidate.hazards-unread", h.Explain())
 		switch {
@@ -79,27 +83,13 @@ func (v view) hazardTexts(c Candidate) (texts []i18n.Text, unknown *i18n.Text) {
 		}
 		return nil, &why
 	}
-	one := []restoreData{{c.ID, c.Host, h.Value, v.dbOf(c), c.Revision.Value}}
+	one := []restoreData{{c.ID, c.Host, h.Value, db, c.Revision.Value}}
 	for _, r := range hazardRules() {
 		for _, s := range r.hazard(v, one) {
 			texts = append(texts, r.describe(s))
 		}
 	}
 	return texts, nil
-}
-
-// dbOf returns the facts about a candidate's db.
-func (v view) dbOf(c Candidate) cluster.Known[cluster.DB] {
-	if c.Kind == FromSnapshot {
-		return v.files[c.ID].DB
-	}
-	if c.Kind == FromCopy {
-		return v.copyFacts(c).Disk.Value.DB
-	}
-	if c.Base != nil {
-		return v.files[snapshotID(c.Base.Host, c.Base.Path)].DB
-	}
-	return v.member(c.DB).facts.Disk.Value.DB
 }
 
 // hazardNames returns a finder that reports the objects that of selects.

@@ -29,7 +29,7 @@ func (v view) joinIsUnsafe() bool {
 // In a conflict, resolution chooses the source.
 func (v view) rebuildSource(d Diagnosis) (member string, ok bool) {
 	needsVoter := d.Scenario == MemberLost || d.Scenario == OtherCluster || v.needsPromotion(d)
-	if !needsVoter || !v.joinIsUnsafe() || v.conflicting(d.Findings) {
+	if !needsVoter || !v.joinIsUnsafe() || v.conflicting(conflictsIn(d.Findings)) {
 		return "", false
 	}
 	return v.upToDateMember()
@@ -52,7 +52,7 @@ func RebuildCommand(f cluster.Facts, d Diagnosis) string {
 	if _, source, ok := v.resolution(d); ok && source.Kind != FromQuorum {
 		return RestoreCommand(source.ID)
 	}
-	if member, ok := v.upToDateMember(); ok && !v.conflicting(d.Findings) {
+	if member, ok := v.upToDateMember(); ok && !v.conflicting(conflictsIn(d.Findings)) {
 		return RestoreCommand("survivor:" + member)
 	}
 	return "salvor diagnose --verbose"

@@ -17,9 +17,7 @@ type kubeView struct {
 }
 
 // kubes returns the reachable hosts that have Kubernetes installed.
-func (v view) kubes() []kubeView { return v.kubeViews }
-
-func (v view) findKubes() []kubeView {
+func (v view) kubes() []kubeView {
 	var out []kubeView
 	for _, h := range v.facts.Hosts {
 		if k := h.Node.Kubernetes; h.Reached.OK && k.OK && k.Value.Present {

@@ -20,7 +20,7 @@ func (v view) availability(d Diagnosis) Availability {
 
 func (v view) data(d Diagnosis) Data {
 	switch {
-	case d.Scenario == Rewound, dataMayDiffer(d.Findings):
+	case d.Scenario == Rewound, conflictsIn(d.Findings).DataMayDiffer():
 		return DUnknown
 	case v.quorumServing, len(v.intactVoters()) >= v.quorum:
 		return D0

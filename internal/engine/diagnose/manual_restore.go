@@ -9,6 +9,7 @@ import (
 // RestoredByHand reports whether the members' WALs begin with a restore that Salvor did not do.
 func RestoredByHand(f cluster.Facts) bool { return newView(f).restoredByHand() }
 
+// restoredByHand reports whether the members' WALs begin with a restore that Salvor did not do.
 func (v view) restoredByHand() bool {
 	restored := func(m memberView) bool { return v.sameLineage(m) && m.facts.Disk.Value.Log.Value.Restored > 0 }
 	return slices.ContainsFunc(v.members, restored) && !v.built(v.lineage.Value)

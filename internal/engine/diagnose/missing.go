@@ -12,7 +12,7 @@ import (
 func (v view) unjudged() []Unjudged {
 	codes := map[Need][]Code{}
 	var order []Need
-	for _, r := range v.table {
+	for _, r := range rules() {
 		for _, n := range r.needs {
 			if codes[n] == nil {
 				order = append(order, n)

@@ -45,7 +45,7 @@ func (v view) tooManyMoved() bool {
 // has to repair. Plans for lost members and lost data repair them too.
 func (v view) withMoves(s Scenario, fs []Finding) Scenario {
 	changed := has(fs, AddressOutdated) || slices.ContainsFunc(v.members, v.hasMoved)
-	if !changed || has(fs, AddressNotHere, DataDirUnmounted) || dataMayDiffer(fs) {
+	if !changed || has(fs, AddressNotHere, DataDirUnmounted) || conflictsIn(fs).DataMayDiffer() {
 		return s
 	}
 	if slices.ContainsFunc(v.inState(StateStopped, StateStuck), func(m memberView) bool { return !v.startable(m, fs) }) {

@@ -106,11 +106,7 @@ func (v view) keepsMore(d Diagnosis) (Candidate, bool) {
 		return c, true
 	}
 	chosen, _ := d.Chosen()
-	c, ok := d.storedAheadOfSurvivor()
-	if !ok || d.Scenario != MajorityLost && d.Scenario != DataDamaged {
-		return c, false
-	}
-	own, its := v.leaseTimeOf(chosen), v.leaseTimeOf(c)
-	abandoned := own.otherCluster(its) || own.after(its) || v.superseded()[c.ID]
-	return c, !abandoned
+	c, ok := storedAheadOfSurvivor(d.Candidates)
+	rebuilds := d.Scenario == MajorityLost || d.Scenario == DataDamaged
+	return c, ok && rebuilds && !v.abandoned(c, chosen)
 }

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -64,18 +65,12 @@ func usableDB(m memberView) bool {
 	if !d.OK || !d.Value.DB.OK && !m.facts.Live.OK {
 		return false
 	}
-	return dbUndamaged(d.Value.Damage)
+	return !slices.ContainsFunc(d.Value.Damage, affectsDB)
 }
 
-// dbUndamaged reports whether none of the damage affects the db.
-func dbUndamaged(all []cluster.Damage) bool {
-	for _, dmg := range all {
-		switch dmg.Kind {
-		case cluster.DamageDB, cluster.DamageDBMissing, cluster.DamageDBTruncated:
-			return false
-		}
-	}
-	return true
+// affectsDB reports whether damage makes the db unreadable.
+func affectsDB(d cluster.Damage) bool {
+	return d.Kind == cluster.DamageDB || d.Kind == cluster.DamageDBMissing || d.Kind == cluster.DamageDBTruncated
 }
 
 // walIntact reports whether a member's WAL has entries and can be read to its end.

@@ -59,11 +59,9 @@ func (v view) hadQuorum(m memberView) bool {
 
 // copiesAsMembers returns each usable copied data dir as a member, named by its candidate ID.
 func (v view) copiesAsMembers() (out []memberView) {
-	for _, h := range v.facts.Hosts {
-		for _, f := range h.Copies {
-			if c := v.copyCandidate(h.Name, f, cluster.Known[int64]{}); c.Integrity != Unusable {
-				out = append(out, memberView{cfg: cluster.Member{Name: c.ID}, facts: cluster.MemberFacts{Disk: f.Disk}})
-			}
+	for _, c := range v.dirCopies() {
+		if c.refusal.IsZero() {
+			out = append(out, memberView{cfg: cluster.Member{Name: c.id}, facts: cluster.MemberFacts{Disk: c.Disk}})
 		}
 	}
 	return out
@@ -82,18 +80,14 @@ func (v view) whyOtherHistory(c memberView) (why i18n.Text) {
 	return why
 }
 
-// hasRivalHistory reports whether another history has writes that the members lack. Only the
-// operator can decide which one to keep.
-func hasRivalHistory(fs []Finding) bool { return has(fs, HistoryRewound, DataLeftBehind) }
-
 // doubtRivalHistories marks the candidates' loss as unknown when there is a rival history.
-func doubtRivalHistories(cs []Candidate, fs []Finding) {
+func doubtRivalHistories(cs []Candidate, k Conflicts) {
 	uncounted := uncountedLoss()
 	for i, c := range cs {
 		// A loss of zero ignores the other history. A recreated cluster counts revisions independently,
 		// so there every count is meaningless.
 		l := &cs[i].Loss
-		countMisleads := l.NoneKnown() || l.Revisions.OK && has(fs, DataLeftBehind)
+		countMisleads := l.NoneKnown() || l.Revisions.OK && k.LeftBehind
 		if countMisleads {
 			l.Proven, l.Doubt, l.Revisions, l.Objects = false, uncounted.Doubt, uncounted.Revisions, uncounted.Objects
 		}

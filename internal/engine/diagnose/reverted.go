@@ -176,8 +176,8 @@ func (v view) findLacking() (short []memberView, why []i18n.Text) {
 // isDuplicate reports whether a member runs on a copy of a data dir that its owner still has.
 func (v view) isDuplicate(m memberView) bool {
 	id := memberID(m)
-	return v.usesOthersDataDir(m).code != "" && slices.ContainsFunc(v.members, func(o memberView) bool {
-		return o.cfg.Name != m.cfg.Name && cluster.Equal(memberID(o), id) && v.usesOthersDataDir(o).code == ""
+	return v.usesOthersDataDir(m).reason != fit && slices.ContainsFunc(v.members, func(o memberView) bool {
+		return o.cfg.Name != m.cfg.Name && cluster.Equal(memberID(o), id) && v.usesOthersDataDir(o).reason == fit
 	})
 }
 

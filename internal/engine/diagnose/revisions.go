@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // highestRevision returns the highest revision that any source may have reached. It is unknown if
@@ -167,8 +168,9 @@ func (v view) confirmedRevision() cluster.Known[int64] {
 	return out
 }
 
-// lastWitnessTime returns the last time that any witness recorded a revision.
-func (v view) lastWitnessTime() time.Time {
+// witnessDoubt notes that a loss is counted only up to the last record of any witness. It returns
+// nil if there is no such record, or no count.
+func (v view) witnessDoubt(highest cluster.Known[int64]) *i18n.Text {
 	var at time.Time
 	for _, h := range v.facts.Hosts {
 		for _, w := range h.Witnesses {
@@ -177,5 +179,8 @@ func (v view) lastWitnessTime() time.Time {
 			}
 		}
 	}
-	return at
+	if !highest.OK || at.IsZero() {
+		return nil
+	}
+	return new(i18n.New("candidate.witnessed", highest.Value, at.UTC().Format(time.RFC3339)))
 }

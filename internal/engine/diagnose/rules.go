@@ -64,9 +64,9 @@ func rules() []rule {
 }
 
 // detect returns the rule's occurrences. A hazard rule inspects the data that would be restored.
-func (r rule) detect(v view) []occurrence {
+func (r rule) detect(v view, restore []restoreData) []occurrence {
 	if r.hazard != nil {
-		return r.hazard(v, v.toRestore())
+		return r.hazard(v, restore)
 	}
 	return r.find(v)
 }
@@ -79,9 +79,9 @@ func (r rule) describe(s occurrence) i18n.Text {
 // findings runs all rules. A finding is linked to a cause that was found on the same host or for
 // the whole cluster.
 func (v view) findings() []Finding {
-	out := []Finding{}
-	for _, r := range v.table {
-		for _, s := range r.detect(v) {
+	out, restore := []Finding{}, v.toRestore()
+	for _, r := range rules() {
+		for _, s := range r.detect(v, restore) {
 			if r.extraEvidence != nil {
 				s.evidence = append(slices.Clip(s.evidence), r.extraEvidence(v, s)...)
 			}

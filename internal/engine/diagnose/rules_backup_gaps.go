@@ -170,7 +170,7 @@ func findNeverProven(v view) []occurrence {
 		}
 	}
 	var usable []Candidate
-	for _, c := range v.storedCandidates(v.highestRevision()) {
+	for _, c := range v.storedCandidates() {
 		if c.Integrity != Unusable {
 			usable = append(usable, c)
 		}

@@ -216,7 +216,7 @@ func findBackupNone(v view) []occurrence {
 			}
 		}
 	}
-	if read == 0 || slices.ContainsFunc(v.copyCandidates(cluster.Known[int64]{}), func(c Candidate) bool { return c.Integrity != Unusable }) {
+	if read == 0 || slices.ContainsFunc(v.storedCandidates(), func(c Candidate) bool { return c.Kind == FromCopy && c.Integrity != Unusable }) {
 		return nil
 	}
 	for _, b := range v.backups() {
@@ -256,5 +256,5 @@ func findBackupStale(v view) []occurrence {
 // saved returns when a snapshot was taken. Copying it changes the file's time, but not the
 // last lease renewal in its data.
 func (b backup) saved() time.Time {
-	return leaseTime{renewed: b.Hazards.Value.Renewed}.limit(b.Modified, maxCompressTime)
+	return dataTime(b.Modified, b.Hazards.Value.Renewed, maxCompressTime)
 }

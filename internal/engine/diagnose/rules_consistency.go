@@ -89,8 +89,8 @@ func findOutOfStep(v view) []occurrence {
 }
 
 // outvoted reports whether all members serve, and only this one's data differs from the others'.
-func (v view) outvoted(m memberView, fs []Finding) bool {
-	if len(v.inState(StateServing)) < len(v.members) || has(fs, CorruptAlarm) || v.leftOutOfRestore(m) {
+func (v view) outvoted(m memberView, k Conflicts) bool {
+	if len(v.inState(StateServing)) < len(v.members) || k.CorruptAlarm || v.leftOutOfRestore(m) {
 		return false
 	}
 	_, groups := v.hashGroups()

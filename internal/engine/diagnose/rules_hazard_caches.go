@@ -148,7 +148,7 @@ func hazardKubelets(v view, in []restoreData) []occurrence {
 	var list []string
 	var evidence []i18n.Text
 	for _, k := range v.kubes() {
-		ours[v.nodeOf(k.host)] = true
+		ours[v.nodeName(k.host)] = true
 		if serviceUp(k.facts.Kubelet.Value) && k.facts.Kubelet.OK {
 			list = append(list, k.host)
 			evidence = append(evidence, i18n.Textf("%s: the kubelet is running", k.host))
@@ -192,14 +192,4 @@ func hazardDataPlane(_ view, in []restoreData) []occurrence {
 func (v view) markedGone(host string) bool {
 	h, ok := v.facts.Config.Host(host)
 	return ok && h.Gone
-}
-
-// nodeOf returns the Kubernetes node name of a host.
-func (v view) nodeOf(host string) string {
-	for _, n := range v.facts.Config.Kubernetes.Nodes {
-		if n.Host == host {
-			return n.NodeName()
-		}
-	}
-	return host
 }

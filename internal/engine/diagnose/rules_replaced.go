@@ -156,11 +156,7 @@ func (v view) podsOlderThan(m memberView) (n int) {
 // FoundIdentity returns the identity of the cluster that the members hold, whether or not it
 // is the expected one. It is zero if their data has no kube-system namespace.
 func FoundIdentity(f cluster.Facts) (id cluster.RecordedIdentity) {
-	v := view{facts: f}
-	for _, m := range f.Config.Members {
-		v.members = append(v.members, viewMember(f, m))
-	}
-	v.lineage = lineageOf(v.members)
+	v := viewOfMembers(f)
 	// Members that serve come first: a stopped one may still hold the cluster that they replaced.
 	serving := slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool { return !linearizable(m) })
 	for _, m := range slices.Concat(serving, v.members) {

@@ -19,7 +19,7 @@ func unfitRules() []rule {
 	return []rule{
 		{
 			code: DirOfOtherMember, severity: Critical, needs: []Need{NeedDisk},
-			find: findUnfit(DirOfOtherMember), params: []string{"owner"},
+			find: findUnfit(ownedByOther), params: []string{"owner"},
 			title: text{"Member has another member's data dir", "成员用的是另一个成员的数据目录"},
 			finding: text{
 				"{subject} has the data dir of {owner}: it was copied, or the disks were mixed up. A data dir holds its member's ID, so {subject} cannot join as itself with this one.",
@@ -36,7 +36,7 @@ func unfitRules() []rule {
 		},
 		{
 			code: RestoredBeside, severity: Critical, needs: []Need{NeedDisk, NeedLog},
-			find: findUnfit(RestoredBeside), params: []string{"other"}, rate: rateRestoredBeside,
+			find: findUnfit(restoredBesideOthers), params: []string{"other"}, rate: rateRestoredBeside,
 			title: text{"Member was restored from a snapshot that the others may not share", "某个成员从快照恢复，而其他成员未必始于同一快照"},
 			finding: text{
 				"{subject} was restored from a snapshot under the cluster's own ID, and {other} has continued without it. If it is started, the others' raft log is replayed onto the snapshot. Unless they started from the same snapshot, it holds different data from then on.",
@@ -53,7 +53,7 @@ func unfitRules() []rule {
 		},
 		{
 			code: VersionSkipped, severity: Critical, needs: []Need{NeedDisk, NeedDB, NeedProcess},
-			find: findUnfit(VersionSkipped), params: []string{"versions"},
+			find: findUnfit(binaryTooNew), params: []string{"versions"},
 			title: text{"etcd was upgraded past a minor version", "etcd 跨次版本升级"},
 			finding: text{
 				"{subject} cannot start on its data: the upgrade ({versions}) skips a minor version.",
@@ -72,27 +72,39 @@ func unfitRules() []rule {
 	}
 }
 
-// unfit is the reason that a member must not be started on its data dir. code is empty if it may be.
+// unfit is why a member must not be started on its intact data dir. It is zero if the member may be.
 type unfit struct {
-	code     Code
-	arg      string
+	reason unfitReason
+	// detail is the other member's name, or the two versions.
+	detail   string
 	evidence i18n.Text
 }
 
-func findUnfit(code Code) func(view) []occurrence {
+// unfitReason classifies why a data dir is unfit for its member.
+type unfitReason int
+
+// The reasons why a data dir is unfit.
+const (
+	fit unfitReason = iota
+	ownedByOther
+	restoredBesideOthers
+	binaryTooNew
+)
+
+func findUnfit(reason unfitReason) func(view) []occurrence {
 	return func(v view) []occurrence {
 		var out []occurrence
 		for _, m := range v.members {
-			if m.unfit.code == code {
-				out = append(out, occurrence{m.cfg.Name, []any{m.unfit.arg}, []i18n.Text{m.unfit.evidence}})
+			if m.unfit.reason == reason {
+				out = append(out, occurrence{m.cfg.Name, []any{m.unfit.detail}, []i18n.Text{m.unfit.evidence}})
 			}
 		}
 		return out
 	}
 }
 
-// markUnfit marks such members as damaged. They then do not count toward a quorum and are replaced,
-// but their data can still be salvaged.
+// markUnfit marks the members that must not be started on their data dir as damaged. They then do
+// not count toward a quorum and are replaced, but their data can still be salvaged.
 func (v *view) markUnfit() {
 	for i, m := range v.members {
 		notServing := m.state == StateStopped || m.state == StateStuck || m.state == StateNoQuorum
@@ -100,7 +112,7 @@ func (v *view) markUnfit() {
 			continue
 		}
 		for _, u := range []unfit{v.usesOthersDataDir(m), v.restoredBeside(m), v.tooNew(m)} {
-			if u.code != "" && v.members[i].unfit.code == "" {
+			if u.reason != fit && v.members[i].unfit.reason == fit {
 				v.members[i].unfit, v.members[i].state = u, StateDamaged
 			}
 		}
@@ -117,7 +129,7 @@ func (v view) usesOthersDataDir(m memberView) unfit {
 	}
 	for _, e := range v.list {
 		if owner := cluster.OtherOwner(e, m.cfg, all); id.OK && e.ID == id.Value && owner != "" {
-			return unfit{DirOfOtherMember, owner, i18n.Textf("%s has the member ID %s, which the member list assigns to %s", m.cfg.DataDir, e.ID, owner)}
+			return unfit{ownedByOther, owner, i18n.Textf("%s has the member ID %s, which the member list assigns to %s", m.cfg.DataDir, e.ID, owner)}
 		}
 	}
 	return unfit{}
@@ -145,7 +157,7 @@ func (v view) restoredBeside(m memberView) unfit {
 		log := o.facts.Disk.Value.Log.Value
 		together := log.Restored > 0 && d.DB.Value.CompactRevision >= revisionBump
 		if v.sameLineage(o) && log.FirstIndex == 1 && committedUpTo(o) > d.Log.Value.Restored && !together && !contradicts(m, o) {
-			return unfit{RestoredBeside, o.cfg.Name, i18n.Textf("the WAL of %s ends with a restore at revision %d; the WAL of %s has entries 1 to %d",
+			return unfit{restoredBesideOthers, o.cfg.Name, i18n.Textf("the WAL of %s ends with a restore at revision %d; the WAL of %s has entries 1 to %d",
 				m.cfg.Name, d.DB.Value.Revision, o.cfg.Name, log.LastIndex)}
 		}
 	}
@@ -179,5 +191,5 @@ func (v view) tooNew(m memberView) unfit {
 	if !died && (data[1] > 4 || binary[1] < 7) {
 		return unfit{}
 	}
-	return unfit{VersionSkipped, dataVersion + " → " + binaryVersion, i18n.Textf("%s has cluster version %s, but the binary is etcd %s", m.cfg.DB(), dataVersion, binaryVersion)}
+	return unfit{binaryTooNew, dataVersion + " → " + binaryVersion, i18n.Textf("%s has cluster version %s, but the binary is etcd %s", m.cfg.DB(), dataVersion, binaryVersion)}
 }

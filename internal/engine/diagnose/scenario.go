@@ -10,7 +10,7 @@ import (
 // fix come before those that it could.
 func (v view) scenario(fs []Finding) Scenario {
 	switch {
-	case hasRivalHistory(fs), v.replacementMayBeWanted(), v.quorumReliesOnOtherData():
+	case v.mustChooseHistory(conflictsIn(fs)):
 		return Rewound
 	case v.quorumServing:
 		return v.scenarioWithQuorum(fs)
@@ -150,7 +150,7 @@ func (v view) hasUnreadMemberData() bool {
 // missing permissions. That does not count as damage.
 func unreadDB(m memberView) bool {
 	d := m.facts.Disk
-	return d.OK && d.Value.State == cluster.DirData && !d.Value.DB.OK && dbUndamaged(d.Value.Damage)
+	return d.OK && d.Value.State == cluster.DirData && !d.Value.DB.OK && !slices.ContainsFunc(d.Value.Damage, affectsDB)
 }
 
 // hasCritical reports whether there is a critical finding that is more than merely possible.
@@ -292,11 +292,6 @@ func lockedOut(m memberView) bool {
 
 // usableSurvivors returns the survivors that a salvage could start from.
 func (v view) usableSurvivors() []Candidate {
-	var out []Candidate
-	for _, c := range v.survivors() {
-		if c.Integrity != Unusable && !v.overtaken(c) {
-			out = append(out, c)
-		}
-	}
-	return out
+	current, _ := v.splitSurvivors(v.backupsNewerThanSurvivor())
+	return slices.DeleteFunc(current, func(c Candidate) bool { return c.Integrity == Unusable })
 }

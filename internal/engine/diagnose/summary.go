@@ -24,7 +24,7 @@ func (v view) summary(d Diagnosis) i18n.Text {
 	if c, _ := d.Chosen(); s == AllLost && d.choseDBWithoutWAL() {
 		return i18n.New("scenario.logs-gone", c.Member)
 	}
-	if s == AllLost && slices.ContainsFunc(v.survivors(), v.behindShipped) {
+	if s == AllLost && v.anyBehindShipped() {
 		return i18n.New("scenario.log-ahead")
 	}
 	if s == AllLost && v.anyOvertaken() {

@@ -31,13 +31,18 @@ func (v view) tiedMembers() (tied []string) {
 
 // operatorMustChoose reports whether a member has to be replaced during a tie that no evidence breaks.
 func (v view) operatorMustChoose(d Diagnosis) bool {
-	if _, _, resolved := v.resolution(d); resolved || len(v.tiedMembers()) == 0 {
-		return false
-	}
-	return v.joinIsUnsafe() || slices.ContainsFunc(v.inState(StateStopped, StateStuck), func(m memberView) bool {
+	_, _, resolved := v.resolution(d)
+	return !resolved && v.tieBlocksRepair()
+}
+
+// tieBlocksRepair reports whether the serving members are tied, and another member must join them or
+// differs from all of them.
+func (v view) tieBlocksRepair() bool {
+	differsFromAll := slices.ContainsFunc(v.inState(StateStopped, StateStuck), func(m memberView) bool {
 		c := m.facts.HashComparison
 		return c != nil && len(c.Different) >= len(v.inState(StateServing))
 	})
+	return len(v.tiedMembers()) > 0 && (v.joinIsUnsafe() || differsFromAll)
 }
 
 // RebuildChoices lists, for each member, the command that rebuilds the cluster from it.

@@ -88,15 +88,13 @@ func shareRequest(a, b memberView) bool {
 
 // markForkLossUnknown marks the loss of the members' data as unknown if there are two histories.
 // The writes that exist only in the other history cannot be counted.
-func (v view) markForkLossUnknown(cs []Candidate, fs []Finding) {
+func (v view) markForkLossUnknown(cs []Candidate, k Conflicts) {
 	var why i18n.Text
 	if two, ok := v.twoHistories(); ok {
 		why = i18n.Textf("%s and %s have each committed writes that the other lacks", two.a.cfg.Name, two.b.cfg.Name)
 	}
-	for _, f := range fs {
-		if f.Code == SameIDOtherHistory {
-			why = i18n.Textf("%s has committed writes that the others lack", f.Subject)
-		}
+	if k.Forked != "" {
+		why = i18n.Textf("%s has committed writes that the others lack", k.Forked)
 	}
 	for i := range cs {
 		if l := &cs[i].Loss; !why.IsZero() && !cs[i].stored() {

@@ -307,6 +307,15 @@ type Candidate struct {
 	// OnlyByName marks an intact snapshot that may be another cluster's. It is
 	// never recommended, and is restored only if the operator names it.
 	OnlyByName bool `json:"onlyByName,omitempty"`
+	// Awaits is the snapshot that must be read before this candidate can be recommended, if any.
+	Awaits UnreadSnapshot `json:"-"`
+}
+
+// UnreadSnapshot is a snapshot that may be the newest source, but was not fully read.
+type UnreadSnapshot struct {
+	ID string
+	// Packed is true if the operator must unpack or join it. Otherwise more time is enough.
+	Packed bool
 }
 
 // Diagnosis describes what is wrong with a cluster and how it can be recovered.
@@ -397,12 +406,7 @@ const (
 
 // Chosen returns the recommended candidate.
 func (d Diagnosis) Chosen() (Candidate, bool) {
-	for _, c := range d.Candidates {
-		if c.Chosen {
-			return c, true
-		}
-	}
-	return Candidate{}, false
+	return firstCandidate(d.Candidates, func(c Candidate) bool { return c.Chosen })
 }
 
 // Fingerprint returns a digest of the parts of the diagnosis that a plan depends on. It leaves out

@@ -24,15 +24,8 @@ type view struct {
 	// about them. unstarted are such voters that were added but never started. They have no name,
 	// because a member publishes its name when it starts.
 	unconfigured, unstarted []cluster.MemberEntry
-	// table is the rule table, kubeViews is the Kubernetes installation on each host, and restore
-	// is the data that a recovery would restore. They are cached because many rules use them.
-	table     []rule
-	kubeViews []kubeView
-	restore   []restoreData
 	// files holds the snapshot files by candidate ID.
 	files map[string]cluster.SnapshotFacts
-	// newerThanSurvivor holds the IDs of the stored candidates that rank above every survivor.
-	newerThanSurvivor map[string]bool
 	// newest is the newest intact snapshot of this cluster. Its DB is unknown if there is none.
 	newest cluster.SnapshotFacts
 	// quorumServing is true if a linearizable read succeeded.
@@ -59,35 +52,42 @@ type memberView struct {
 	unfit    unfit
 }
 
-func newView(f cluster.Facts) view {
+// viewOfMembers returns a view with only the members and their lineage.
+func viewOfMembers(f cluster.Facts) view {
 	v := view{facts: f}
 	for _, m := range f.Config.Members {
 		v.members = append(v.members, viewMember(f, m))
 	}
 	v.lineage = lineageOf(v.members)
+	return v
+}
+
+// basicView derives the lineage, the membership and each member's state from the facts.
+func basicView(f cluster.Facts) view {
+	v := viewOfMembers(f)
 	v.inferIdentity()
 	v.markReplaced()
 	v.readMembership()
-	for _, m := range v.members {
-		if v.sameLineage(m) && linearizable(m) {
-			v.quorumServing = true
-		}
-	}
+	v.quorumServing = slices.ContainsFunc(v.members, func(m memberView) bool { return v.sameLineage(m) && linearizable(m) })
 	v.behindAPI = v.servingBehindAPI()
 	for i := range v.members {
 		v.members[i].state = v.stateOf(v.members[i])
 	}
-	v.markReverted()
-	v.markUnfit()
 	v.newest, v.files = v.newestSnapshot(), map[string]cluster.SnapshotFacts{}
 	for _, h := range f.Hosts {
 		for _, s := range h.Snapshots {
 			v.files[snapshotID(h.Name, s.Path)] = s
 		}
 	}
-	v.newerThanSurvivor = v.backupsNewerThanSurvivor()
-	v.table, v.kubeViews = rules(), v.findKubes()
-	v.restore = v.findRestore()
+	return v
+}
+
+// newView returns the view of the facts, including the states that only a comparison of the members'
+// histories shows.
+func newView(f cluster.Facts) view {
+	v := basicView(f)
+	v.markReverted()
+	v.markUnfit()
 	return v
 }
 
