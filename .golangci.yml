@@ -219,7 +219,7 @@ linters:
         linters: [gochecknoglobals]
         text: ^(addresses|unknowns|advice|words|scenarios|actions|reports|screens|verdicts|candidates|vaults|certificates|undeletes|logs|quarantines|aftercare|readiness|drills|powers|heals|standbys|pageWords|added|chineseFormats|poFiles) is a global variable # the message tables and the translations
       # A function that returns rules is a list of literals, so its length does not matter.
-      - path: ^internal/engine/diagnose/rules_[a-z_]*\.go$
+      - path: ^internal/engine/diagnose/rules/[a-z_]*\.go$
         linters: [funlen]
         text: Rules' is too long
       - path: ^internal/engine/diagnose/stories/stories\.go$

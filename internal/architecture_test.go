@@ -46,7 +46,9 @@ func TestLayers(t *testing.T) {
 func TestPurePackagesImportOnlyPurePackages(t *testing.T) {
 	pure := []string{
 		"internal/base/cluster", "internal/base/cmdline", "internal/base/cron", "internal/base/i18n",
-		"internal/engine/diagnose", "internal/vault/catalog", "internal/vault/retention", "internal/vault/target",
+		"internal/engine/diagnose", "internal/engine/diagnose/rules", "internal/engine/diagnose/selection",
+		"internal/engine/diagnose/internal/history", "internal/engine/diagnose/internal/view",
+		"internal/vault/catalog", "internal/vault/retention", "internal/vault/target",
 	}
 	all := productImports(t)
 	for _, pkg := range pure {

@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -58,7 +59,7 @@ func TestEvidencePack(t *testing.T) {
 			t.Errorf("--from %s differs from the live diagnosis:\n%s\n%s", from, got, as)
 		}
 	}
-	if want.Scenario != diagnose.MajorityLost || want.Cause == nil || want.Cause.Code != diagnose.DataDirLost {
+	if want.Scenario != diagnose.MajorityLost || want.Cause == nil || want.Cause.Code != rules.DataDirLost {
 		t.Errorf("got scenario %s and cause %+v, want a majority lost with its data dirs", want.Scenario, want.Cause)
 	}
 	if info, err := os.Stat(pack); err != nil || info.Mode().Perm() != 0o600 {
@@ -154,14 +155,14 @@ func TestExplain(t *testing.T) {
 		sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &stderr}, Version: "test"}
 		return execute(t.Context(), sess, append([]string{"explain"}, args...)), out.String() + stderr.String()
 	}
-	for _, c := range diagnose.Codes() {
+	for _, c := range rules.Codes() {
 		for lang, want := range map[string]string{"en": "**What to do**", "zh": "**处理方法**"} {
 			if code, text := run(string(c), "--lang", lang); code != 0 || !strings.HasPrefix(text, "## `"+string(c)+"` ") || !strings.Contains(text, want) {
 				t.Fatalf("%s in %s: %d %s", c, lang, code, text)
 			}
 		}
 	}
-	if code, text := run(); code != 0 || strings.Count(text, "\n") != len(diagnose.Codes()) {
+	if code, text := run(); code != 0 || strings.Count(text, "\n") != len(rules.Codes()) {
 		t.Errorf("the list: %d %s", code, text)
 	}
 	if code, text := run("no-such-code"); code != 2 || !strings.Contains(text, "no-such-code") {

@@ -24,6 +24,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/audit"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -115,7 +116,7 @@ func forms() map[reflect.Type]jsondoc.Form {
 		reflect.TypeFor[cluster.ID]():       {Word: "ID"},
 		reflect.TypeFor[cluster.Duration](): {Word: "duration"},
 		reflect.TypeFor[cluster.Config]():   {Word: "[configuration](#configuration)"},
-		reflect.TypeFor[diagnose.Code]():    {Word: "[code](FAILURES.md)"},
+		reflect.TypeFor[rules.Code]():       {Word: "[code](FAILURES.md)"},
 		reflect.TypeFor[i18n.Text]():        {As: reflect.TypeFor[textForm]()},
 		reflect.TypeFor[plan.Step]():        {As: reflect.TypeFor[stepForm]()},
 		reflect.TypeFor[action.Action]():    {Kinds: steps},
@@ -154,7 +155,7 @@ type stepForm struct {
 	// members is still possible.
 	Spare bool `json:"spare,omitempty"`
 	// Why lists the findings that the step addresses.
-	Why []diagnose.Code `json:"why,omitempty"`
+	Why []rules.Code `json:"why,omitempty"`
 }
 
 // lists returns where to find the possible values of fields that are plain strings.
@@ -196,8 +197,8 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[cluster.Cause]():           "Cause in a log",
 		reflect.TypeFor[cluster.Run]():             "Service or container",
 		reflect.TypeFor[cluster.Manifest]():        "Static pod's manifest",
-		reflect.TypeFor[diagnose.State]():          "Member's state",
-		reflect.TypeFor[diagnose.Need]():           "Kind of fact",
+		reflect.TypeFor[cluster.State]():           "Member's state",
+		reflect.TypeFor[rules.Need]():              "Kind of fact",
 		reflect.TypeFor[plan.Check]():              "What is checked",
 		reflect.TypeFor[hostfiles.Entry]():         "File of a backup",
 		reflect.TypeFor[certs.Renewal]():           "Renewed file",

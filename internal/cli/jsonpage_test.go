@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/test/jsondoc"
@@ -107,7 +107,7 @@ func TestJSONPageExitCodes(t *testing.T) {
 // TestJSONPageForms checks that each form has the same fields as the custom JSON encoding that it
 // documents.
 func TestJSONPageForms(t *testing.T) {
-	step := plan.Step{ID: "discard@m1", Host: "h", Action: action.Discard{}, Needs: []plan.StepID{"a"}, Optional: true, Why: []diagnose.Code{"b"}}
+	step := plan.Step{ID: "discard@m1", Host: "h", Action: action.Discard{}, Needs: []plan.StepID{"a"}, Optional: true, Why: []rules.Code{"b"}}
 	for _, x := range []struct{ written, form any }{{step, stepForm{}}, {i18n.New("key", i18n.New("argument")), textForm{}}} {
 		text, err := json.Marshal(x.written)
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/test/etcds"
 )
 
@@ -37,7 +38,7 @@ func TestIntegrationManualRestoreIsComparedWithTheVault(t *testing.T) {
 	for _, flags := range [][]string{nil, {"--bump-revision=1000000000", "--mark-compacted"}} {
 		s.restoreByHand(nightly, "by-hand", flags...)
 		var d diagnose.Diagnosis
-		if s.document(exit.Findings, &d, "diagnose"); d.Next != diagnose.RestoreCommand(source) {
+		if s.document(exit.Findings, &d, "diagnose"); d.Next != selection.RestoreCommand(source) {
 			t.Fatalf("restored with %v: next is %q, want a restore from %s", flags, d.Next, source)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // newBackupOnlyFixture returns a cluster with a vault and a snapshot directory, but no WAL shipping.
@@ -115,7 +116,7 @@ func TestIntegrationWALsReplayOntoSnapshot(t *testing.T) {
 	check(t, os.Rename(s.path("earlier.db"), path))
 	var d diagnose.Diagnosis
 	s.document(exit.Findings, &d, "diagnose")
-	if c, _ := d.Chosen(); c.Kind != diagnose.FromSnapshot || c.Loss.Proven {
+	if c, _ := d.Chosen(); c.Kind != selection.FromSnapshot || c.Loss.Proven {
 		t.Errorf("with a snapshot of an earlier history: got %+v, want that snapshot with an unproven loss", c)
 	}
 	check(t, os.Rename(s.path("same.db"), path))

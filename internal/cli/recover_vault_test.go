@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
@@ -40,7 +41,7 @@ func TestRecoverFromTheVault(t *testing.T) {
 	d = diagnose.Diagnosis{}
 	k.document(exit.Findings, &d, "diagnose")
 	c, ok := d.Chosen()
-	if !ok || c.ID != "vault:"+id || c.Integrity != diagnose.Intact || c.Revision.Value < revision || d.Level.Data != diagnose.D2 {
+	if !ok || c.ID != "vault:"+id || c.Integrity != selection.Intact || c.Revision.Value < revision || d.Level.Data != diagnose.D2 {
 		t.Fatalf("level %s, candidates %+v", d.Level, d.Candidates)
 	}
 	if c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "disk1") {

@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -136,7 +137,7 @@ func TestIntegrationHealerLeavesAReplacementAlone(t *testing.T) {
 }
 
 func TestIntegrationAgentsAlertOnAReplacement(t *testing.T) {
-	const replaced = string(diagnose.ClusterReplaced) + " etcd"
+	const replaced = string(rules.ClusterReplaced) + " etcd"
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	k.startEmpty("real")

@@ -18,7 +18,7 @@ import (
 	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/test/wait"
@@ -164,7 +164,7 @@ func (s *fixture) checkMembership(c casefile.Case) {
 	if diff := cmp.Diff(demo.Names(), names); diff != "" {
 		s.t.Errorf("members (-want +got):\n%s", diff)
 	}
-	rebuilt := c.Plan.Source.Kind == diagnose.FromSurvivor || c.Plan.Source.Kind == diagnose.FromSnapshot
+	rebuilt := c.Plan.Source.Kind == selection.FromSurvivor || c.Plan.Source.Kind == selection.FromSnapshot
 	if (id == s.id) == rebuilt {
 		s.t.Errorf("the cluster was %x and is %x, although rebuilt = %v", s.id, id, rebuilt)
 	}

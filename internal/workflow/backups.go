@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -28,8 +29,8 @@ func (w *Workflow) withBackups(ctx context.Context, f *rpc.Fleet, listed *listed
 		return s
 	}
 	switch c, _ := s.Diagnosis.Chosen(); {
-	case needsBackup(s) || c.Kind == diagnose.FromPages:
-	case c.Kind == diagnose.FromQuorum:
+	case needsBackup(s) || c.Kind == selection.FromPages:
+	case c.Kind == selection.FromQuorum:
 		newest, behind := w.revisionInVault(ctx, f, listed, s)
 		if !behind {
 			return s
@@ -55,13 +56,13 @@ func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Observ
 	if !chosen {
 		c, _ = s.Diagnosis.Waiting()
 	}
-	if c.Kind != diagnose.FromDisks && c.Kind != diagnose.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound {
+	if c.Kind != selection.FromDisks && c.Kind != selection.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound {
 		return s
 	}
 	ships := listed.cfg.Vault.Log.Every > 0
 	// If the members only need to be started, do not wait for a slow vault unless it may have a
 	// shipped log. That is unknown for a vault given by flags.
-	if byFlags := listed.cfg.Vault.SigningKey == ""; c.Kind != diagnose.FromDisks || ships || byFlags {
+	if byFlags := listed.cfg.Vault.SigningKey == ""; c.Kind != selection.FromDisks || ships || byFlags {
 		listed.extend(ctx, budget)
 	}
 	all, down, err := w.backups(ctx, listed, s)
@@ -117,7 +118,7 @@ func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Observati
 	}
 	log := pitr.Of(listed.vault, listed.Listing)
 	expected := s.Facts.ExpectedIdentity()
-	accepted := expected.Backup != "" && !diagnose.HoldsUnexpected(s.Facts)
+	accepted := expected.Backup != "" && !selection.HoldsUnexpected(s.Facts)
 	if uid := expected.KubeSystemUID; (accepted || listed.vault.Home.ClusterID == "") && backedUp(all, uid) {
 		log.Only(func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
 	} else if i := slices.IndexFunc(all, func(c backup.Candidate) bool { return c.Cluster.ID == listed.vault.Home.ClusterID }); i >= 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
@@ -72,7 +73,7 @@ func (w *Workflow) identityInCases(cfg cluster.Config) (uid, name string) {
 // identityOfCase returns the kube-system UID that a case found, unless that was a replacement.
 // What the case expected may have come from a much older one.
 func identityOfCase(f cluster.Facts) string {
-	found := diagnose.FoundIdentity(f).KubeSystemUID
+	found := selection.FoundIdentity(f).KubeSystemUID
 	if found == "" || diagnose.Diagnose(f).Replaced() {
 		return diagnose.ExpectedUID(f)
 	}
@@ -98,7 +99,7 @@ func (w *Workflow) revisionInVault(ctx context.Context, f *rpc.Fleet, listed *li
 		backedUpAs = predecessor(listed.Listing, s.Facts, id, live.Revision)
 	}
 	lacks := func(m cluster.LiveMember, revision int64) bool {
-		return revision > m.Revision || byHand && diagnose.HiddenByBump(m.Revision, revision)
+		return revision > m.Revision || byHand && cluster.HiddenByBump(m.Revision, revision)
 	}
 	revision, index := listed.End(backedUpAs)
 	mayBeBehind := func(m cluster.LiveMember) bool {
@@ -129,7 +130,7 @@ func predecessor(l backup.Listing, f cluster.Facts, id cluster.ID, revision int6
 	})
 	ownBackup, _ := l.End(id.String())
 	newestBackup, _ := l.End(newest)
-	rolledBack := built && ownBackup > 0 && diagnose.OneBumpBehind(newestBackup, revision)
+	rolledBack := built && ownBackup > 0 && cluster.OneBumpBehind(newestBackup, revision)
 	if rolledBack || newest == "" {
 		return id.String()
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -42,7 +43,7 @@ func (w *Workflow) CheckStale(ctx context.Context, fleet *rpc.Fleet, caseDir cas
 func (w *Workflow) replanCommand(p plan.Plan) string {
 	command := "salvor recover"
 	if p.Rewinds() {
-		command = diagnose.RestoreCommand(p.Source.ID)
+		command = selection.RestoreCommand(p.Source.ID)
 	} else if !p.Source.Chosen && p.Source.ID != "" {
 		command += " --source " + cmdline.QuoteShell(p.Source.ID)
 	}

@@ -3,13 +3,13 @@ package workflow
 import (
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 func TestReplanCommandKeepsTheOperatorsChoices(t *testing.T) {
 	w := Workflow{NextFlags: []string{"--gone", "cp-2"}}
-	got := w.replanCommand(plan.Plan{Source: diagnose.Candidate{ID: "survivor:cp-1"}})
+	got := w.replanCommand(plan.Plan{Source: selection.Candidate{ID: "survivor:cp-1"}})
 	if want := "salvor recover --source survivor:cp-1 --gone cp-2"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

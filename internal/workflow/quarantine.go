@@ -5,7 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
@@ -46,8 +46,8 @@ func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Ob
 	return out
 }
 
-func dbOf(f cluster.Facts, source diagnose.Candidate) (host, path string) {
-	if c, ok := f.Copy(source.Host, source.Path); ok && source.Kind == diagnose.FromCopy {
+func dbOf(f cluster.Facts, source selection.Candidate) (host, path string) {
+	if c, ok := f.Copy(source.Host, source.Path); ok && source.Kind == selection.FromCopy {
 		return source.Host, c.DB()
 	}
 	if source.Base != nil {

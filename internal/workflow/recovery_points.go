@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -122,9 +123,9 @@ func adviseReplay(err error, d diagnose.Diagnosis) error {
 	if errors.Is(err, pitr.ErrOutOfRange) {
 		err = noCandidate{err}
 	}
-	var best diagnose.Candidate
+	var best selection.Candidate
 	for _, c := range d.Candidates {
-		if c.Integrity != diagnose.Unusable && c.Kind != diagnose.FromPages && cluster.ParseSource(c.ID).Name != pitr.Newest && c.Revision.Value > best.Revision.Value {
+		if c.Integrity != selection.Unusable && c.Kind != selection.FromPages && cluster.ParseSource(c.ID).Name != pitr.Newest && c.Revision.Value > best.Revision.Value {
 			best = c
 		}
 	}

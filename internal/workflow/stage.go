@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
@@ -37,7 +38,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 	if s.Rewind = r.Restore || !moment.IsEnd(); !s.Rewind && s.Diagnosis.Scenario == diagnose.Healthy {
 		return s, r.Source, w.checkExists(ctx, fleet.Config, source, moment) // no plan will be made
 	}
-	listed := slices.ContainsFunc(s.Diagnosis.Candidates, func(c diagnose.Candidate) bool { return c.ID == source.String() })
+	listed := slices.ContainsFunc(s.Diagnosis.Candidates, func(c selection.Candidate) bool { return c.ID == source.String() })
 	switch {
 	case source.Kind == cluster.SourceSnapshot && !listed:
 		if _, ok := fleet.Config.Host(source.Host); !ok {

@@ -9,6 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
@@ -59,7 +61,7 @@ func (c *changes) addCrashLoops() (names []string) {
 	for _, m := range c.is.Diagnosis.Members {
 		now, ok := etcdRun(c.is.Facts, m)
 		before, known := etcdRun(c.was.Facts, m)
-		if !ok || m.State == diagnose.StateServing || !isCrashLoop(before, now, known) {
+		if !ok || m.State == cluster.StateServing || !isCrashLoop(before, now, known) {
 			continue
 		}
 		exit := ""
@@ -94,8 +96,8 @@ func etcdRun(f cluster.Facts, m diagnose.MemberState) (cluster.Run, bool) {
 
 // addNewFindings reports the new findings, most severe first, with one line per code.
 func (c *changes) addNewFindings(looping []string) {
-	found := slices.DeleteFunc(findingsNotIn(c.was.Diagnosis.Decisive(), c.is.Diagnosis), func(f diagnose.Finding) bool {
-		return slices.Contains(looping, f.Subject) && (f.Code == diagnose.MemberStopped || f.Code == diagnose.MemberStuck)
+	found := slices.DeleteFunc(findingsNotIn(c.was.Diagnosis.Decisive(), c.is.Diagnosis), func(f rules.Finding) bool {
+		return slices.Contains(looping, f.Subject) && (f.Code == rules.MemberStopped || f.Code == rules.MemberStuck)
 	})
 	for _, class := range byCode(found) {
 		for _, f := range class {
@@ -107,8 +109,8 @@ func (c *changes) addNewFindings(looping []string) {
 
 // addMemberStates reports the members whose state has changed and that no line mentions yet.
 func (c *changes) addMemberStates() {
-	var states []diagnose.State
-	became := map[diagnose.State][]string{}
+	var states []cluster.State
+	became := map[cluster.State][]string{}
 	for _, m := range c.is.Diagnosis.Members {
 		i := slices.IndexFunc(c.was.Diagnosis.Members, func(o diagnose.MemberState) bool { return o.Name == m.Name })
 		if c.reported[m.Name] || i < 0 || c.was.Diagnosis.Members[i].State == m.State {
@@ -135,7 +137,7 @@ func (c *changes) addDataChanges() {
 	switch {
 	case has && now.ID != before.ID:
 		c.add(i18n.New("changed.source", now.ID))
-	case had && !has && !slices.ContainsFunc(is.Candidates, func(o diagnose.Candidate) bool { return o.ID == before.ID }):
+	case had && !has && !slices.ContainsFunc(is.Candidates, func(o selection.Candidate) bool { return o.ID == before.ID }):
 		c.add(i18n.New("changed.no-source", before.ID))
 	}
 }
@@ -143,25 +145,25 @@ func (c *changes) addDataChanges() {
 // addResolved reports the findings that have disappeared. It skips members that a line already
 // mentions: the line would be redundant, or falsely reassuring if the member is now unreachable.
 func (c *changes) addResolved() {
-	gone := slices.DeleteFunc(findingsNotIn(c.is.Diagnosis.Findings, c.was.Diagnosis), func(f diagnose.Finding) bool { return c.reported[f.Subject] })
+	gone := slices.DeleteFunc(findingsNotIn(c.is.Diagnosis.Findings, c.was.Diagnosis), func(f rules.Finding) bool { return c.reported[f.Subject] })
 	for _, class := range byCode(gone) {
 		c.add(i18n.New("changed.over", i18n.New("title."+string(class[0].Code)), subjects(class)))
 	}
 }
 
 // findingsNotIn returns the decisive findings of d that are not in list, most severe first.
-func findingsNotIn(list []diagnose.Finding, d diagnose.Diagnosis) []diagnose.Finding {
+func findingsNotIn(list []rules.Finding, d diagnose.Diagnosis) []rules.Finding {
 	had := map[string]bool{}
 	for _, f := range list {
 		had[string(f.Code)+"@"+f.Subject] = true
 	}
-	return slices.DeleteFunc(report.SortedBySeverity(d.Decisive()), func(f diagnose.Finding) bool { return had[string(f.Code)+"@"+f.Subject] })
+	return slices.DeleteFunc(report.SortedBySeverity(d.Decisive()), func(f rules.Finding) bool { return had[string(f.Code)+"@"+f.Subject] })
 }
 
 // byCode groups findings by code, keeping their order otherwise.
-func byCode(all []diagnose.Finding) (classes [][]diagnose.Finding) {
+func byCode(all []rules.Finding) (classes [][]rules.Finding) {
 	for _, f := range all {
-		i := slices.IndexFunc(classes, func(class []diagnose.Finding) bool { return class[0].Code == f.Code })
+		i := slices.IndexFunc(classes, func(class []rules.Finding) bool { return class[0].Code == f.Code })
 		if i < 0 {
 			i, classes = len(classes), append(classes, nil)
 		}
@@ -171,7 +173,7 @@ func byCode(all []diagnose.Finding) (classes [][]diagnose.Finding) {
 }
 
 // subjects lists the subjects of the first few findings.
-func subjects(all []diagnose.Finding) string {
+func subjects(all []rules.Finding) string {
 	var out []string
 	for i, f := range all {
 		if i == maxChanges {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // TestAgentSandbox runs a watching agent from the shipped unit on cp-1, and from the shipped
@@ -40,12 +40,12 @@ func TestAgentSandbox(t *testing.T) {
 		v.must(err)
 	}
 	for _, host := range hosts {
-		v.until("stopped members: the agent on "+host, func() error { return v.agentAgrees(host, string(diagnose.QuorumLost)) })
+		v.until("stopped members: the agent on "+host, func() error { return v.agentAgrees(host, string(rules.QuorumLost)) })
 	}
 
 	for i, host := range hosts {
 		v.inject("read-only", host)
-		want := string(diagnose.DiskReadOnly) + " " + v.members()[i]
+		want := string(rules.DiskReadOnly) + " " + v.members()[i]
 		v.until("a read-only disk: the agent on "+host, func() error {
 			found, err := v.agentFindings(host)
 			if err == nil && !slices.Contains(found, want) {

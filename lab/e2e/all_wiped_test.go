@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // TestAllWiped: all data dirs are deleted and nothing is stopped, so an empty cluster starts.
@@ -28,8 +29,8 @@ func TestAllWiped(t *testing.T) {
 	}
 	b.until("an empty cluster", func() error {
 		out, _, _ := b.try("salvor", "diagnose", "-o", "json")
-		if !strings.Contains(out, `"`+string(diagnose.ClusterReplaced)+`"`) {
-			return fmt.Errorf("diagnose does not find %s", diagnose.ClusterReplaced)
+		if !strings.Contains(out, `"`+string(rules.ClusterReplaced)+`"`) {
+			return fmt.Errorf("diagnose does not find %s", rules.ClusterReplaced)
 		}
 		return nil
 	})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/test/captured"
@@ -24,19 +25,19 @@ type fault struct {
 	breakArgs []string // arguments of `lab break`; empty if do injects the fault
 	// do injects what `lab break` cannot, and runs after it. undo reverts do.
 	do, undo func(*bench)
-	want     diagnose.Code // the expected finding; also the root cause, unless cause is set
-	cause    diagnose.Code
+	want     rules.Code // the expected finding; also the root cause, unless cause is set
+	cause    rules.Code
 	subject  string // the subject of the root cause
 	// also lists other findings that must be reported, whatever their cause.
-	also     []diagnose.Code
+	also     []rules.Code
 	evidence string // text that the evidence of the finding must contain
 	scenario diagnose.Scenario
 	// allowed and forbidden are actions that the diagnosis must list as such.
 	allowed, forbidden string
 	// independent lists critical findings that may be reported without a cause.
-	independent []diagnose.Code
+	independent []rules.Code
 	// lingering lists findings that the logs still produce for a while after the fault is healed.
-	lingering []diagnose.Code
+	lingering []rules.Code
 }
 
 // diagnosisJSON holds the fields of `salvor diagnose -o json` that the diagnosis tests use.
@@ -45,11 +46,11 @@ type diagnosisJSON struct {
 	Level    diagnose.Level    `json:"level"`
 	Cause    *diagnose.Cause   `json:"cause"`
 	Findings []struct {
-		Code     diagnose.Code     `json:"code"`
-		Severity diagnose.Severity `json:"severity"`
-		Subject  string            `json:"subject"`
-		Evidence []string          `json:"evidence"`
-		CausedBy []diagnose.Code   `json:"causedBy"`
+		Code     rules.Code     `json:"code"`
+		Severity rules.Severity `json:"severity"`
+		Subject  string         `json:"subject"`
+		Evidence []string       `json:"evidence"`
+		CausedBy []rules.Code   `json:"causedBy"`
 	} `json:"findings"`
 	Unknown   []struct{ En string }     `json:"unknown"`
 	Allowed   []struct{ Action string } `json:"allowed"`
@@ -88,14 +89,14 @@ func (f fault) check(a diagnosisJSON) error {
 	for _, x := range a.Findings {
 		found = found || x.Code == f.want && len(x.Evidence) > 0 && strings.Contains(strings.Join(x.Evidence, "\n"), f.evidence)
 		own := x.Code == f.want || x.Code == cause || slices.Contains(f.independent, x.Code)
-		if x.Severity == diagnose.Critical && len(x.CausedBy) == 0 && !own {
+		if x.Severity == rules.Critical && len(x.CausedBy) == 0 && !own {
 			return fmt.Errorf("unexpected critical finding %s of %s, not explained by the root cause", x.Code, x.Subject)
 		}
 	}
 	named := func(all []struct{ Action string }, action string) bool {
 		return slices.Contains(all, struct{ Action string }{action})
 	}
-	shows := func(c diagnose.Code) bool {
+	shows := func(c rules.Code) bool {
 		for _, x := range a.Findings {
 			if x.Code == c && len(x.Evidence) > 0 {
 				return true
@@ -143,12 +144,12 @@ func (b *bench) awaitDiagnosis(check func(diagnosisJSON) error) (asked int, last
 
 // healthy returns a check for a healthy cluster. It tolerates the lingering findings, and those
 // caused by machines that share the disk and CPUs of one computer.
-func healthy(lingering []diagnose.Code) func(diagnosisJSON) error {
+func healthy(lingering []rules.Code) func(diagnosisJSON) error {
 	wantHealthy := len(lingering) == 0
-	lingering = append([]diagnose.Code{diagnose.DiskSlow, diagnose.CPUStarved, diagnose.LeaderUnstable, diagnose.LeaseLost}, lingering...)
+	lingering = append([]rules.Code{rules.DiskSlow, rules.CPUStarved, rules.LeaderUnstable, rules.LeaseLost}, lingering...)
 	return func(a diagnosisJSON) error {
 		for _, f := range a.Findings {
-			if f.Severity != diagnose.Info && len(f.CausedBy) == 0 && !slices.Contains(lingering, f.Code) {
+			if f.Severity != rules.Info && len(f.CausedBy) == 0 && !slices.Contains(lingering, f.Code) {
 				return fmt.Errorf("%s of %s", f.Code, f.Subject)
 			}
 		}

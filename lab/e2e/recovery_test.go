@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/lab/state"
 )
@@ -221,7 +221,7 @@ func TestResumed(t *testing.T) {
 	b.awaitScenario("majority-lost")
 	begin := time.Now()
 	b.killAt("fence-component", "recover", "--yes", "--accept-loss", "unknown")
-	b.capture(fault{want: diagnose.LeftDisabled})
+	b.capture(fault{want: rules.LeftDisabled})
 	for _, step := range []string{"put-in-place", "await-api"} {
 		b.removeLocalCases()
 		b.killAt(step, "resume")

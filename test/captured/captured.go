@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // dirEnv is the environment variable that names the directory for new fixtures.
@@ -29,12 +29,12 @@ const maxPlainSize = 60 << 10
 // Fixture holds the facts that Salvor observed during one real fault.
 type Fixture struct {
 	// Code is the finding that the test provoked. It is empty for a healthy cluster.
-	Code diagnose.Code `json:"code"`
+	Code rules.Code `json:"code"`
 	// Cause is the expected root cause. It differs from Code if Code is only a consequence, or is
 	// too minor to be a root cause.
-	Cause diagnose.Code `json:"cause"`
+	Cause rules.Code `json:"cause"`
 	// Also lists other findings that the facts must produce.
-	Also []diagnose.Code `json:"also,omitempty"`
+	Also []rules.Code `json:"also,omitempty"`
 	// By is the name of the test that captured the fixture.
 	By    string        `json:"by"`
 	Facts cluster.Facts `json:"facts"`

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -39,7 +40,7 @@ func (l *lab) divergedUnderWrites() bool {
 		}
 	}
 	for _, finding := range diagnose.Diagnose(f).Findings {
-		if finding.Code == diagnose.Diverged {
+		if finding.Code == rules.Diverged {
 			return true
 		}
 	}

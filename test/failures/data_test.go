@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -32,7 +32,7 @@ func TestRewound(t *testing.T) {
 	}
 	l.up()
 	l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: place}}
-	l.wantFinding(diagnose.HistoryRewound)
+	l.wantFinding(rules.HistoryRewound)
 }
 
 // A member's files were replaced with an older copy.
@@ -53,7 +53,7 @@ func TestOldFiles(t *testing.T) {
 		l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
 		l.start("m3", "--snapshot-count=10")
 		if l.exitsWithin("m3", 5*time.Second) {
-			l.wantFinding(diagnose.LogLostEntries, diagnose.WipedRejoin)
+			l.wantFinding(rules.LogLostEntries, rules.WipedRejoin)
 			break
 		}
 		if try == 5 {
@@ -68,7 +68,7 @@ func TestOldFiles(t *testing.T) {
 	l.must(err)
 	l.must(os.WriteFile(l.member("m2").DB(), data, 0o600))
 	l.kill("m1")
-	l.wantFinding(diagnose.DBBehindLog)
+	l.wantFinding(rules.DBBehindLog)
 }
 
 // A member's process exists but is suspended.
@@ -76,7 +76,7 @@ func TestSuspendedProcess(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.must(l.run["m3"].Process.Signal(syscall.SIGSTOP))
-	d := l.wantFinding(diagnose.MemberStuck)
+	d := l.wantFinding(rules.MemberStuck)
 	if want := fmt.Sprintf("`kill -CONT %d`", l.run["m3"].Process.Pid); !strings.Contains(fmt.Sprint(d.Findings), want) {
 		t.Errorf("no finding contains %s: %v", want, d.Findings)
 	}
@@ -89,11 +89,11 @@ func TestIntegrationQuotaFullOfLiveData(t *testing.T) {
 	l := newLab(t).up("--quota-backend-bytes=16777216")
 	value := strings.Repeat("x", 100<<10)
 	for i := range 200 {
-		if i < 110 || !hasFinding(l.diagnose(), diagnose.NearQuota) {
+		if i < 110 || !hasFinding(l.diagnose(), rules.NearQuota) {
 			l.mustCtl("m1", "put", "near-"+strconv.Itoa(i), value)
 			continue
 		}
-		l.wantFinding(diagnose.NearQuota, diagnose.NoSpaceAlarm)
+		l.wantFinding(rules.NearQuota, rules.NoSpaceAlarm)
 		break
 	}
 	for i := range 200 {
@@ -104,14 +104,14 @@ func TestIntegrationQuotaFullOfLiveData(t *testing.T) {
 			break
 		}
 	}
-	l.withCause(diagnose.NoSpaceAlarm).eventually(diagnose.QuotaFullOfData)
+	l.withCause(rules.NoSpaceAlarm).eventually(rules.QuotaFullOfData)
 	// A restored snapshot would be just as full.
 	for i := range l.cfg.Members {
 		p := l.cfg.Members[i].Run.Process
 		p.Command = append(p.Command, "--quota-backend-bytes=16777216")
 	}
 	l.snapshotAndLose()
-	l.withCause(diagnose.DataDirLost).wantFinding(diagnose.HazardQuota)
+	l.withCause(rules.DataDirLost).wantFinding(rules.HazardQuota)
 }
 
 // The members differ, and etcd's periodic corruption check is enabled. That check only detects
@@ -146,5 +146,5 @@ func TestCorruptAlarm(t *testing.T) {
 	for _, m := range l.cfg.Members { // the alarm may come before any write
 		l.start(m.Name, "--corrupt-check-time=1s")
 	}
-	l.eventually(diagnose.CorruptAlarm)
+	l.eventually(rules.CorruptAlarm)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -41,7 +42,7 @@ func TestIntegrationDefragmentation(t *testing.T) {
 			break
 		}
 		facts = l.facts()
-		ok = hasFinding(diagnose.Diagnose(facts), diagnose.Defragmenting)
+		ok = hasFinding(diagnose.Diagnose(facts), rules.Defragmenting)
 	}
 	done <- struct{}{}
 	<-done
@@ -50,15 +51,15 @@ func TestIntegrationDefragmentation(t *testing.T) {
 	}
 	d := diagnose.Diagnose(facts)
 	for _, f := range d.Findings {
-		if f.Code == diagnose.Defragmenting && (f.Subject != "m2" || f.Confidence != diagnose.Certain) {
+		if f.Code == rules.Defragmenting && (f.Subject != "m2" || f.Confidence != rules.Certain) {
 			t.Errorf("%+v", f)
 		}
 	}
 	if d.Next == "salvor recover" {
 		t.Errorf("%s: a recovery is recommended for a defragmentation", d.Scenario)
 	}
-	l.keep(diagnose.Defragmenting, causeOf(d), facts)
-	if d = l.diagnose(); hasFinding(d, diagnose.Defragmenting) {
+	l.keep(rules.Defragmenting, causeOf(d), facts)
+	if d = l.diagnose(); hasFinding(d, rules.Defragmenting) {
 		t.Errorf("still reported after the defragmentation: %v", codesOf(d))
 	}
 }

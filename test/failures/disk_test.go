@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // mountNamespaceEnv is set in the child process that has its own mount namespace.
@@ -89,27 +89,27 @@ func TestIntegrationDedicatedDiskFaults(t *testing.T) {
 	l.must(err)
 	l.must(syscall.Fallocate(int(ballast.Fd()), 0, 0, int64(free.Bavail)*free.Bsize-150<<20))
 	l.must(ballast.Close())
-	l.wantFinding(diagnose.DiskFilling)
+	l.wantFinding(rules.DiskFilling)
 	l.must(os.Remove(ballast.Name()))
 	// Stall the disk for seconds during a commit, as an overloaded or failing disk does. Repeat until
 	// the slow commits show up in the 99th percentile.
 	l.stalled = true
-	for n := 0; n < 2 || n < 8 && !hasFinding(l.diagnose(), diagnose.DiskSlow); n++ {
+	for n := 0; n < 2 || n < 8 && !hasFinding(l.diagnose(), rules.DiskSlow); n++ {
 		l.await("m3")
 		l.stall(dir, 2500*time.Millisecond)
 	}
 	l.await("m3")
-	l.eventually(diagnose.DiskSlow)
+	l.eventually(rules.DiskSlow)
 	// A frozen disk blocks a defragmentation.
 	asked := make(chan struct{})
 	thaw := l.freeze(dir)
 	go func() { defer close(asked); _, _ = l.ctl("m3", "defrag", "--command-timeout=12s") }()
-	l.withCause(diagnose.Defragmenting).eventually(diagnose.Defragmenting)
+	l.withCause(rules.Defragmenting).eventually(rules.Defragmenting)
 	thaw()
 	<-asked
 	l.kill("m3")
 	l.must(syscall.Unmount(dir, 0))
-	l.wantFinding(diagnose.DataDirUnmounted)
+	l.wantFinding(rules.DataDirUnmounted)
 }
 
 // The ioctl requests that freeze and thaw a file system (linux/fs.h).

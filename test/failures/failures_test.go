@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/wait"
@@ -49,35 +50,35 @@ func TestDamagedFilesOfStoppedMember(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		do   func()
-		want diagnose.Code
-		not  []diagnose.Code
+		want rules.Code
+		not  []rules.Code
 	}{
-		{"nothing", func() {}, diagnose.MemberStopped, []diagnose.Code{diagnose.WALDamaged, diagnose.DBDamaged, diagnose.DataDirLost}},
+		{"nothing", func() {}, rules.MemberStopped, []rules.Code{rules.WALDamaged, rules.DBDamaged, rules.DataDirLost}},
 		{"the last record torn", func() { // a partly written record; earlier records stay intact
 			end := (used(wal()) + 7) / 8 * 8
 			l.must(os.Truncate(wal(), end))
 			write(wal(), end, append([]byte{200, 0, 0, 0, 0, 0, 0, 0}, "\x08\x02\x10\x01 and no more"...))
-		}, diagnose.WALTornTail, []diagnose.Code{diagnose.WALDamaged}},
-		{"a byte in the middle flipped", func() { write(wal(), used(wal())/2, []byte{0xff, 0xfe, 0xfd}) }, diagnose.WALDamaged, []diagnose.Code{diagnose.WALTornTail}},
-		{"the WAL truncated", func() { l.must(os.Truncate(wal(), used(wal())/2)) }, diagnose.WALBehindDB, nil},
-		{"the WAL deleted, the db kept", func() { l.must(os.Remove(wal())) }, diagnose.WALMissing, nil},
-		{"the db deleted", func() { l.must(os.Remove(db)) }, diagnose.SnapDBMissing, nil},
-		{"the db truncated", func() { l.must(os.Truncate(db, 3*4096)) }, diagnose.DBTruncated, nil},
-		{"pages of the db zeroed", func() { write(db, 2*4096, make([]byte, 20*4096)) }, diagnose.DBDamaged, nil},
-		{"the data dir emptied", func() { l.must(os.RemoveAll(l.member("m2").DataDir)); l.must(os.Mkdir(l.member("m2").DataDir, 0o700)) }, diagnose.DataDirLost, nil},
+		}, rules.WALTornTail, []rules.Code{rules.WALDamaged}},
+		{"a byte in the middle flipped", func() { write(wal(), used(wal())/2, []byte{0xff, 0xfe, 0xfd}) }, rules.WALDamaged, []rules.Code{rules.WALTornTail}},
+		{"the WAL truncated", func() { l.must(os.Truncate(wal(), used(wal())/2)) }, rules.WALBehindDB, nil},
+		{"the WAL deleted, the db kept", func() { l.must(os.Remove(wal())) }, rules.WALMissing, nil},
+		{"the db deleted", func() { l.must(os.Remove(db)) }, rules.SnapDBMissing, nil},
+		{"the db truncated", func() { l.must(os.Truncate(db, 3*4096)) }, rules.DBTruncated, nil},
+		{"pages of the db zeroed", func() { write(db, 2*4096, make([]byte, 20*4096)) }, rules.DBDamaged, nil},
+		{"the data dir emptied", func() { l.must(os.RemoveAll(l.member("m2").DataDir)); l.must(os.Mkdir(l.member("m2").DataDir, 0o700)) }, rules.DataDirLost, nil},
 		{"another program's files", func() {
 			l.must(os.RemoveAll(l.member("m2").DataDir))
 			l.must(os.Mkdir(l.member("m2").DataDir, 0o700))
 			l.must(os.WriteFile(filepath.Join(l.member("m2").DataDir, "lost+found"), nil, 0o600))
-		}, diagnose.DataDirForeign, nil},
+		}, rules.DataDirForeign, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l.t = t
 			l.must(os.RemoveAll(l.member("m2").DataDir))
 			copyDir(t, whole, l.member("m2").DataDir)
 			c.do()
-			if c.want == diagnose.WALTornTail {
-				l.withCause(diagnose.MemberStopped) // etcd repairs a torn tail itself
+			if c.want == rules.WALTornTail {
+				l.withCause(rules.MemberStopped) // etcd repairs a torn tail itself
 			}
 			if d := l.wantFinding(c.want, c.not...); d.Scenario != diagnose.Stopped || d.Level.Data != diagnose.D0 {
 				t.Errorf("with two of three disks intact, got %s %s; want stopped with D0", d.Scenario, d.Level)
@@ -92,19 +93,19 @@ func TestQuorum(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.kill("m2", "m3")
-	d := l.withCause(diagnose.MemberStopped).wantFinding(diagnose.QuorumLost, diagnose.QuorumGone)
+	d := l.withCause(rules.MemberStopped).wantFinding(rules.QuorumLost, rules.QuorumGone)
 	if d.Scenario != diagnose.Stopped || d.Level.Data != diagnose.D0 {
 		t.Errorf("temporary: %s %s", d.Scenario, d.Level)
 	}
 	l.must(os.RemoveAll(l.member("m2").DataDir))
 	l.must(os.RemoveAll(l.member("m3").DataDir))
-	d = l.withCause(diagnose.DataDirLost).wantFinding(diagnose.QuorumGone)
+	d = l.withCause(rules.DataDirLost).wantFinding(rules.QuorumGone)
 	if d.Scenario != diagnose.MajorityLost || d.Level.Data != diagnose.D1 {
 		t.Errorf("permanent: %s %s", d.Scenario, d.Level)
 	}
 	l.kill("m1")
 	l.must(os.RemoveAll(l.member("m1").DataDir))
-	if d = l.withCause(diagnose.DataDirLost).wantFinding(diagnose.AllMembersLost); d.Scenario != diagnose.AllLost || d.Level.Data != diagnose.D3 {
+	if d = l.withCause(rules.DataDirLost).wantFinding(rules.AllMembersLost); d.Scenario != diagnose.AllLost || d.Level.Data != diagnose.D3 {
 		t.Errorf("everything: %s %s", d.Scenario, d.Level)
 	}
 }
@@ -120,17 +121,17 @@ func TestWipedMember(t *testing.T) {
 		l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
 	}
 	wipe()
-	l.wantFinding(diagnose.DataDirLost)
+	l.wantFinding(rules.DataDirLost)
 	l.start("m3", "--initial-cluster-state=new")
 	l.awaitExit("m3")
-	l.withCause(diagnose.DataDirLost).wantFinding(diagnose.AlreadyBootstrapped, diagnose.WALDamaged, diagnose.WALMissing, diagnose.DBDamaged)
+	l.withCause(rules.DataDirLost).wantFinding(rules.AlreadyBootstrapped, rules.WALDamaged, rules.WALMissing, rules.DBDamaged)
 	// A newly elected leader sends its whole raft log, and the member then survives. On a busy host
 	// this can take several attempts.
 	for try := 0; ; try++ {
 		wipe()
 		l.start("m3", "--initial-cluster-state=existing")
 		if l.exitsWithin("m3", 5*time.Second) {
-			l.wantFinding(diagnose.WipedRejoin)
+			l.wantFinding(rules.WipedRejoin)
 			break
 		}
 		if try == 5 {
@@ -141,7 +142,7 @@ func TestWipedMember(t *testing.T) {
 	wipe()
 	l.start("m3", "--initial-cluster=m3="+l.member("m3").PeerURLs[0])
 	l.await("m3")
-	if d := l.wantFinding(diagnose.SingleMemberBoot); d.Scenario != diagnose.OtherCluster {
+	if d := l.wantFinding(rules.SingleMemberBoot); d.Scenario != diagnose.OtherCluster {
 		t.Errorf("a cluster of one: %s", d.Scenario)
 	}
 }
@@ -154,7 +155,7 @@ func TestIntegrationMembership(t *testing.T) {
 	if out, err := l.ctl("m1", "member", "add", "m4", "--learner", "--peer-urls=http://127.0.0.1:1"); err != nil {
 		t.Fatal(out)
 	}
-	l.wantFinding(diagnose.LearnerUnstarted)
+	l.wantFinding(rules.LearnerUnstarted)
 	// The cluster gets one more learner than m3's --max-learners allows.
 	l.mustCtl("m1", "member", "add", "m5", "--learner", "--peer-urls=http://127.0.0.1:2")
 	l.await("m3")
@@ -165,7 +166,7 @@ func TestIntegrationMembership(t *testing.T) {
 	l.kill("m3")
 	l.start("m3", "--max-learners=1")
 	l.awaitExit("m3")
-	l.withCause(diagnose.LearnerUnstarted).wantFinding(diagnose.EtcdTooManyLearners)
+	l.withCause(rules.LearnerUnstarted).wantFinding(rules.EtcdTooManyLearners)
 	l.start("m3", "--max-learners=2")
 	l.await("m3")
 	l.serving(3)
@@ -180,7 +181,7 @@ func TestIntegrationMembership(t *testing.T) {
 		t.Fatal(out)
 	}
 	l.awaitExit("m3")
-	l.wantFinding(diagnose.MemberRemoved, diagnose.DataDirLost)
+	l.wantFinding(rules.MemberRemoved, rules.DataDirLost)
 }
 
 // etcd exits at startup because of a bad flag, a port in use, or an unknown member name.
@@ -194,11 +195,11 @@ func TestRefusesToStart(t *testing.T) {
 		l.awaitExit("m3")
 	}
 	again("--experimental-nonsense=true")
-	l.wantFinding(diagnose.EtcdBadFlag)
+	l.wantFinding(rules.EtcdBadFlag)
 	again("--listen-client-urls=" + l.member("m1").ClientURLs[0])
-	l.wantFinding(diagnose.PortInUse, diagnose.EtcdBadFlag)
+	l.wantFinding(rules.PortInUse, rules.EtcdBadFlag)
 	again("--data-dir="+l.member("m3").DataDir+"x", "--name=default")
-	l.wantFinding(diagnose.MemberNameUnknown, diagnose.PortInUse)
+	l.wantFinding(rules.MemberNameUnknown, rules.PortInUse)
 }
 
 // Old revisions of one key fill a small quota.
@@ -217,7 +218,7 @@ func TestQuota(t *testing.T) {
 			break
 		}
 	}
-	if d := l.wantFinding(diagnose.NoSpaceAlarm); d.Scenario != diagnose.NoSpace || d.Cause.Code != diagnose.NoSpaceAlarm {
+	if d := l.wantFinding(rules.NoSpaceAlarm); d.Scenario != diagnose.NoSpace || d.Cause.Code != rules.NoSpaceAlarm {
 		t.Errorf("%s %+v", d.Scenario, d.Cause)
 	}
 }
@@ -231,7 +232,7 @@ func TestAuth(t *testing.T) {
 			t.Fatalf("%v: %s", args, out)
 		}
 	}
-	d := l.wantFinding(diagnose.AuthLockout)
+	d := l.wantFinding(rules.AuthLockout)
 	if d.Scenario != diagnose.Degraded {
 		t.Errorf("%s %s", d.Scenario, d.Level)
 	}
@@ -272,7 +273,7 @@ func TestWrongRestores(t *testing.T) {
 	l.restore("m2", second, l.restoreFlags("m2")...)
 	l.restore("m3", first, l.restoreFlags("m3")...)
 	l.up()
-	d := l.wantFinding(diagnose.Diverged, diagnose.CorruptAlarm)
+	d := l.wantFinding(rules.Diverged, rules.CorruptAlarm)
 	if d.Scenario == diagnose.Healthy {
 		t.Error("diverged members are reported as healthy")
 	}
@@ -285,11 +286,11 @@ func TestWrongRestores(t *testing.T) {
 	l.start("m1")
 	l.start("m2")
 	l.await("m1")
-	l.wantFinding(diagnose.SameIDOtherHistory)
+	l.wantFinding(rules.SameIDOtherHistory)
 	l.kill("m1", "m2")
 	f := l.facts()
 	d = diagnose.Diagnose(f)
-	if began := f.Hosts[0].Members[0].Disk.Value.Log.Value.Restored; d.Scenario != diagnose.Rewound || began != 3 || d.Members[0].State == diagnose.StateReverted {
+	if began := f.Hosts[0].Members[0].Disk.Value.Log.Value.Restored; d.Scenario != diagnose.Rewound || began != 3 || d.Members[0].State == cluster.StateReverted {
 		t.Errorf("all stopped: %s, members %+v, restored at entry %d", d.Scenario, d.Members, began)
 	}
 
@@ -297,7 +298,7 @@ func TestWrongRestores(t *testing.T) {
 	for _, n := range []string{"m1", "m2", "m3"} {
 		l.restore(n, first)
 	}
-	l.wantFinding(diagnose.RestoredAlone)
+	l.wantFinding(rules.RestoredAlone)
 }
 
 // A member's file system is first full and then read-only. The test mounts a tmpfs for it.
@@ -321,15 +322,15 @@ func TestDisks(t *testing.T) {
 	}
 	l.must(f.Close())
 	l.kill("m3")
-	d := l.wantFinding(diagnose.DiskFull, diagnose.DiskReadOnly)
+	d := l.wantFinding(rules.DiskFull, rules.DiskReadOnly)
 	for _, m := range d.Members {
-		if m.Name == "m3" && m.State != diagnose.StateHeld {
+		if m.Name == "m3" && m.State != cluster.StateHeld {
 			t.Errorf("m3 is %s", m.State)
 		}
 	}
 	l.must(os.Remove(ballast))
 	l.must(syscall.Mount("tmpfs", dir, "tmpfs", syscall.MS_REMOUNT|syscall.MS_RDONLY, "size=200m"))
-	l.wantFinding(diagnose.DiskReadOnly, diagnose.DiskFull)
+	l.wantFinding(rules.DiskReadOnly, rules.DiskFull)
 	l.must(syscall.Mount("tmpfs", dir, "tmpfs", syscall.MS_REMOUNT, "size=200m"))
 	l.start("m3")
 	l.await("m3")

@@ -5,12 +5,13 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
 // eventually waits for a finding to appear, and then calls wantFinding.
-func (l *lab) eventually(want diagnose.Code, not ...diagnose.Code) {
+func (l *lab) eventually(want rules.Code, not ...rules.Code) {
 	l.t.Helper()
 	for range wait.Attempts() {
 		if hasFinding(l.diagnose(), want) {
@@ -20,7 +21,7 @@ func (l *lab) eventually(want diagnose.Code, not ...diagnose.Code) {
 	l.wantFinding(want, not...)
 }
 
-func hasFinding(d diagnose.Diagnosis, c diagnose.Code) bool {
+func hasFinding(d diagnose.Diagnosis, c rules.Code) bool {
 	for _, f := range d.Findings {
 		if f.Code == c {
 			return true

@@ -8,6 +8,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
@@ -49,7 +51,7 @@ func TestTwoEmptyMembersOvertakeTheThird(t *testing.T) {
 	l.start("m2", "--initial-cluster-token=new")
 	l.await("m1")
 	l.put("m1", 9)
-	l.withCause(diagnose.ClusterIDMismatch).wantFinding(diagnose.DataLeftBehind)
+	l.withCause(rules.ClusterIDMismatch).wantFinding(rules.DataLeftBehind)
 	l.wantExplicitSource("quorum")
 	l.kill("m1", "m2")
 	l.wantExplicitSource("survivor:m3")
@@ -103,7 +105,7 @@ func TestOldDataDirsAreFoundAfterARestoreAtAHighRevision(t *testing.T) {
 	for _, flags := range [][]string{nil, {"--bump-revision=1000000000", "--mark-compacted"}} {
 		restoreAll(nightly, flags...)
 		source := "copy:" + m1.Host + ":" + m1.DataDir + ".bak"
-		if d := l.diagnose(); d.Scenario != diagnose.Rewound || d.Next != diagnose.RestoreCommand(source) {
+		if d := l.diagnose(); d.Scenario != diagnose.Rewound || d.Next != selection.RestoreCommand(source) {
 			t.Errorf("restored with %v: scenario %s, next %q; want a restore from %s", flags, d.Scenario, d.Next, source)
 		}
 	}

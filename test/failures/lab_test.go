@@ -17,6 +17,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/etcd"
@@ -36,9 +37,9 @@ type lab struct {
 	// cause, variant and also apply only to the next call of wantFinding. cause is the expected root
 	// cause, if it is not the finding itself. variant distinguishes the fixture from others with the
 	// same code. also lists other expected findings.
-	cause   *diagnose.Code
+	cause   *rules.Code
 	variant string
-	also    []diagnose.Code
+	also    []rules.Code
 	// peerListenURLs holds the URLs that members really listen on, if they differ from their
 	// advertised peer URLs. down holds the errors of unreachable hosts.
 	peerListenURLs map[string]string
@@ -51,13 +52,13 @@ type lab struct {
 
 // withCause sets the root cause that the next wantFinding expects. An empty cause means that the
 // finding is too minor to be a root cause.
-func (l *lab) withCause(cause diagnose.Code) *lab { l.cause = &cause; return l }
+func (l *lab) withCause(cause rules.Code) *lab { l.cause = &cause; return l }
 
 // withVariant sets the fixture variant for the next wantFinding.
 func (l *lab) withVariant(variant string) *lab { l.variant = variant; return l }
 
 // withFindings sets additional findings that the next wantFinding expects.
-func (l *lab) withFindings(also ...diagnose.Code) *lab { l.also = also; return l }
+func (l *lab) withFindings(also ...rules.Code) *lab { l.also = also; return l }
 
 func newLab(t *testing.T) *lab {
 	t.Helper()
@@ -288,7 +289,7 @@ func (l *lab) facts() cluster.Facts {
 func (l *lab) diagnose() diagnose.Diagnosis { return diagnose.Diagnose(l.facts()) }
 
 // keep captures the facts as a fixture.
-func (l *lab) keep(code, cause diagnose.Code, f cluster.Facts) {
+func (l *lab) keep(code, cause rules.Code, f cluster.Facts) {
 	l.t.Helper()
 	names := map[string]string{l.dir: "/srv"}
 	maps.Copy(names, l.placeholders)
@@ -300,7 +301,7 @@ func (l *lab) keep(code, cause diagnose.Code, f cluster.Facts) {
 
 // wantFinding diagnoses the cluster and checks that want is found, has evidence and is the root
 // cause, that none of not is found, and that no restore is advised while the data is intact.
-func (l *lab) wantFinding(want diagnose.Code, not ...diagnose.Code) diagnose.Diagnosis {
+func (l *lab) wantFinding(want rules.Code, not ...rules.Code) diagnose.Diagnosis {
 	l.t.Helper()
 	cause := want
 	if l.cause != nil {
@@ -308,7 +309,7 @@ func (l *lab) wantFinding(want diagnose.Code, not ...diagnose.Code) diagnose.Dia
 	}
 	facts := l.facts()
 	d := diagnose.Diagnose(facts)
-	got := map[diagnose.Code]bool{}
+	got := map[rules.Code]bool{}
 	var codes []string
 	for _, f := range d.Findings {
 		codes = append(codes, fmt.Sprintf("%s of %s %v", f.Code, f.Subject, f.CausedBy))
@@ -319,7 +320,7 @@ func (l *lab) wantFinding(want diagnose.Code, not ...diagnose.Code) diagnose.Dia
 			}
 		}
 	}
-	for _, c := range append([]diagnose.Code{want}, l.also...) {
+	for _, c := range append([]rules.Code{want}, l.also...) {
 		if !got[c] {
 			l.t.Errorf("missing finding %s; got %s %s %v", c, d.Scenario, d.Level, codes)
 		}
@@ -337,7 +338,7 @@ func (l *lab) wantFinding(want diagnose.Code, not ...diagnose.Code) diagnose.Dia
 	return d
 }
 
-func causeOf(d diagnose.Diagnosis) diagnose.Code {
+func causeOf(d diagnose.Diagnosis) rules.Code {
 	if d.Cause == nil {
 		return ""
 	}
@@ -346,10 +347,10 @@ func causeOf(d diagnose.Diagnosis) diagnose.Code {
 
 // seriousFindings returns the findings above info level. Info findings, such as late heartbeats,
 // also occur on a busy test host.
-func seriousFindings(d diagnose.Diagnosis) []diagnose.Finding {
-	var out []diagnose.Finding
+func seriousFindings(d diagnose.Diagnosis) []rules.Finding {
+	var out []rules.Finding
 	for _, f := range d.Findings {
-		if f.Severity != diagnose.Info {
+		if f.Severity != rules.Info {
 			out = append(out, f)
 		}
 	}
@@ -364,8 +365,8 @@ func copyDir(t *testing.T, from, to string) {
 	}
 }
 
-func codesOf(d diagnose.Diagnosis) []diagnose.Code {
-	var out []diagnose.Code
+func codesOf(d diagnose.Diagnosis) []rules.Code {
+	var out []rules.Code
 	for _, f := range d.Findings {
 		out = append(out, f.Code)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
@@ -28,7 +29,7 @@ func TestDanglingDataDirLinks(t *testing.T) {
 		l.must(os.RemoveAll(l.member(n).DataDir))
 		l.must(os.Symlink(filepath.Join("disks", n), l.member(n).DataDir))
 	}
-	if d, err := build(); !hasFinding(d, diagnose.DataDirUnmounted) || !errors.Is(err, plan.ErrRefused) {
+	if d, err := build(); !hasFinding(d, rules.DataDirUnmounted) || !errors.Is(err, plan.ErrRefused) {
 		t.Errorf("dangling links: %s, %v: %v", d.Scenario, codesOf(d), err)
 	}
 	for _, n := range []string{"m1", "m2"} {
@@ -53,12 +54,12 @@ func TestDanglingWALLinks(t *testing.T) {
 	}
 	f := l.facts()
 	d := diagnose.Diagnose(f)
-	if _, err := plan.Build(f, d, plan.Choices{Case: "case", Token: "token"}); !hasFinding(d, diagnose.DataDirUnmounted) || !errors.Is(err, plan.ErrRefused) {
+	if _, err := plan.Build(f, d, plan.Choices{Case: "case", Token: "token"}); !hasFinding(d, rules.DataDirUnmounted) || !errors.Is(err, plan.ErrRefused) {
 		t.Errorf("%s, %v: %v", d.Scenario, codesOf(d), err)
 	}
 	for _, x := range d.Findings {
-		want := map[diagnose.Code]string{diagnose.DataDirUnmounted: "That is why the WAL dir " + l.dir, diagnose.WALMissing: "whose disk is probably not mounted"}[x.Code]
-		if !strings.Contains(x.Text.String(), want) || x.Code == diagnose.WALMissing && len(x.CausedBy) == 0 {
+		want := map[rules.Code]string{rules.DataDirUnmounted: "That is why the WAL dir " + l.dir, rules.WALMissing: "whose disk is probably not mounted"}[x.Code]
+		if !strings.Contains(x.Text.String(), want) || x.Code == rules.WALMissing && len(x.CausedBy) == 0 {
 			t.Errorf("want %q, and the mount as the cause: %s, caused by %v", want, x.Text, x.CausedBy)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // etcd's member list differs from the configuration in several ways.
@@ -15,11 +15,11 @@ func TestIntegrationMemberListDrift(t *testing.T) {
 	l := newLab(t).up()
 	all := l.cfg
 	l.cfg.Members, l.cfg.Hosts = all.Members[:2], all.Hosts[:2]
-	l.wantFinding(diagnose.VoterNotConfigured)
+	l.wantFinding(rules.VoterNotConfigured)
 	l.cfg = all
 	time.Sleep(6 * time.Second) // etcd rejects changes until its members have been connected for 5 s
 	l.mustCtl("m1", "member", "update", l.idOf("m3"), "--peer-urls=http://127.0.0.1:1")
-	l.wantFinding(diagnose.PeerURLDrift)
+	l.wantFinding(rules.PeerURLDrift)
 	l.mustCtl("m1", "member", "update", l.idOf("m3"), "--peer-urls="+l.member("m3").PeerURLs[0])
 	// The replacement for a removed member is never promoted from learner.
 	l.mustCtl("m1", "member", "remove", l.idOf("m3"))
@@ -28,9 +28,9 @@ func TestIntegrationMemberListDrift(t *testing.T) {
 	l.await("m1") // m3 may have been the leader
 	l.mustCtl("m1", "member", "add", "m3", "--learner", "--peer-urls="+l.member("m3").PeerURLs[0])
 	l.start("m3", "--initial-cluster-state=existing")
-	l.eventually(diagnose.LearnerWaiting, diagnose.LearnerUnstarted)
+	l.eventually(rules.LearnerWaiting, rules.LearnerUnstarted)
 	l.mustCtl("m1", "member", "add", "m4", "--peer-urls=http://127.0.0.1:1")
-	l.wantFinding(diagnose.VoterUnstarted)
+	l.wantFinding(rules.VoterUnstarted)
 }
 
 // One member was restored with another cluster token.
@@ -46,5 +46,5 @@ func TestIntegrationForeignCluster(t *testing.T) {
 	}
 	l.restore("m3", first, names...)
 	l.start("m3")
-	l.eventually(diagnose.ClusterIDMismatch, diagnose.SingleMemberBoot)
+	l.eventually(rules.ClusterIDMismatch, rules.SingleMemberBoot)
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/test/etcds"
@@ -28,7 +30,7 @@ func TestADataDirCopiedToAnotherMember(t *testing.T) {
 	l.start("m1")
 	l.start("m2")
 	l.await("m1")
-	if d := l.wantFinding(diagnose.DirOfOtherMember); d.Scenario != diagnose.MemberLost {
+	if d := l.wantFinding(rules.DirOfOtherMember); d.Scenario != diagnose.MemberLost {
 		t.Errorf("with a live quorum: %s", d.Scenario)
 	}
 	f := l.facts()
@@ -42,7 +44,7 @@ func TestADataDirCopiedToAnotherMember(t *testing.T) {
 	}
 	l.kill("m1", "m2")
 	l.must(os.RemoveAll(l.member("m2").DataDir))
-	if c, _ := l.diagnose().Chosen(); c.Kind != diagnose.FromSurvivor || c.Loss.None() {
+	if c, _ := l.diagnose().Chosen(); c.Kind != selection.FromSurvivor || c.Loss.None() {
 		t.Errorf("one WAL and its copy: %s, which loses %+v", c.ID, c.Loss)
 	}
 }
@@ -59,7 +61,7 @@ func TestRestoredWithTheOldToken(t *testing.T) {
 	}
 	l.kill("m1", "m2", "m3")
 	l.restore("m3", first, l.restoreFlags("m3")...)
-	if d := l.wantFinding(diagnose.RestoredBeside); d.Members[2].State != diagnose.StateDamaged || d.Level.Data != diagnose.D0 {
+	if d := l.wantFinding(rules.RestoredBeside); d.Members[2].State != cluster.StateDamaged || d.Level.Data != diagnose.D0 {
 		t.Errorf("one was restored: %s %+v", d.Level, d.Members)
 	}
 	l.restore("m1", first, l.restoreFlags("m1")...)
@@ -76,8 +78,8 @@ func TestRestoredWithTheOldToken(t *testing.T) {
 	l.start("m2")
 	l.await("m1")
 	l.put("m1", 3)
-	for _, f := range l.wantFinding(diagnose.RestoredBeside).Findings {
-		if f.Code == diagnose.RestoredBeside && f.Confidence != diagnose.Possible {
+	for _, f := range l.wantFinding(rules.RestoredBeside).Findings {
+		if f.Code == rules.RestoredBeside && f.Confidence != rules.Possible {
 			t.Errorf("all were restored and m3 is behind: confidence is %s, want possible", f.Confidence)
 		}
 	}
@@ -95,7 +97,7 @@ func TestIntegrationSkippedVersion(t *testing.T) {
 	l.kill("m1", "m2", "m3")
 	l.useVersion(etcds.V3_7, "m1", "m2", "m3").start("m1")
 	l.awaitExit("m1")
-	if c, _ := l.wantFinding(diagnose.VersionSkipped).Chosen(); c.Kind != diagnose.FromSurvivor || !c.Loss.None() {
+	if c, _ := l.wantFinding(rules.VersionSkipped).Chosen(); c.Kind != selection.FromSurvivor || !c.Loss.None() {
 		t.Errorf("%s is chosen, which loses %+v", c.ID, c.Loss)
 	}
 }
@@ -111,12 +113,12 @@ func TestDamagedDataWasMovedAway(t *testing.T) {
 		l.must(os.Rename(m.DataDir, m.DataDir+".bak"))
 	}
 	l.up()
-	if d := l.wantFinding(diagnose.HistoryRewound); d.Scenario != diagnose.Rewound {
+	if d := l.wantFinding(rules.HistoryRewound); d.Scenario != diagnose.Rewound {
 		t.Errorf("while they serve: %s", d.Scenario)
 	}
 	l.kill("m1", "m2", "m3")
-	for _, c := range l.wantFinding(diagnose.HistoryRewound).Candidates {
-		if c.Integrity != diagnose.Unusable && c.Loss.None() {
+	for _, c := range l.wantFinding(rules.HistoryRewound).Candidates {
+		if c.Integrity != selection.Unusable && c.Loss.None() {
 			t.Errorf("%s claims no loss", c.ID)
 		}
 	}

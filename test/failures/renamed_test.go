@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // A db and a WAL that were renamed inside the data dir are reported, but etcd's own temporary files
@@ -25,9 +25,9 @@ func TestRenamedInTheDataDir(t *testing.T) {
 	l.must(os.Rename(m1.DB(), m1.DB()+".bak"))
 	l.must(os.Rename(m2.WAL(), m2.WAL()+".bak"))
 	d := l.diagnose()
-	var files []diagnose.Candidate
+	var files []selection.Candidate
 	for _, c := range d.Candidates {
-		if c.Kind == diagnose.FromSnapshot {
+		if c.Kind == selection.FromSnapshot {
 			files = append(files, c)
 		}
 	}

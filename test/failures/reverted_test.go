@@ -8,12 +8,14 @@ import (
 	"testing"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/test/wait"
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // revertDisks replaces the members' data dirs with copies that copyDisks made.
@@ -64,7 +66,7 @@ func TestIntegrationRevertedDisks(t *testing.T) {
 
 	l.revertDisks(monday, "m1", "m2")
 	wants("two of three", diagnose.DataDamaged, diagnose.D1, "survivor:m3", false)
-	l.wantFinding(diagnose.DiskReverted)
+	l.wantFinding(rules.DiskReverted)
 
 	l.revertDisks(tuesday, "m2")
 	wants("each from a different time", diagnose.DataDamaged, diagnose.D1, "survivor:m3", false)
@@ -87,7 +89,7 @@ func TestIntegrationRevertedDisks(t *testing.T) {
 		l.await("m1")
 		l.kill("m1", "m2")
 	}
-	if d := l.withCause(diagnose.DiskReverted).withVariant("forked").wantFinding(diagnose.HistoryRewound); d.Scenario != diagnose.Rewound || d.Level.Data != diagnose.DUnknown {
+	if d := l.withCause(rules.DiskReverted).withVariant("forked").wantFinding(rules.HistoryRewound); d.Scenario != diagnose.Rewound || d.Level.Data != diagnose.DUnknown {
 		t.Errorf("two histories: %s %s", d.Scenario, d.Level)
 	}
 
@@ -97,7 +99,7 @@ func TestIntegrationRevertedDisks(t *testing.T) {
 	l.start("m2")
 	l.await("m1")
 	l.put("m1", 30)
-	if d := l.diagnose(); d.Scenario != diagnose.Degraded || d.Members[2].State != diagnose.StateHeld {
+	if d := l.diagnose(); d.Scenario != diagnose.Degraded || d.Members[2].State != cluster.StateHeld {
 		t.Errorf("two histories, one serves: %s %s, members %+v", d.Scenario, d.Level, d.Members)
 	}
 	l.kill("m1", "m2")
@@ -125,7 +127,7 @@ func TestAllDisksRevertedTogether(t *testing.T) {
 		t.Errorf("unchanged: %s %s", d.Scenario, d.Level)
 	}
 	l.revertDisks(monday, "m1", "m2", "m3")
-	d := l.withVariant("disks").wantFinding(diagnose.HistoryRewound)
+	d := l.withVariant("disks").wantFinding(rules.HistoryRewound)
 	c, _ := d.Chosen()
 	if d.Scenario != diagnose.Rewound || c.Loss.None() || !c.Loss.Revisions.OK || c.Loss.Revisions.Value < 10 {
 		t.Errorf("reverted together: %s %s, loss of %s %+v", d.Scenario, d.Level, c.ID, c.Loss)
@@ -166,8 +168,8 @@ func TestRevertedMemberWithLiveQuorum(t *testing.T) {
 			t.Fatal("the reverted member kept running in all six attempts")
 		}
 	}
-	d := l.wantFinding(diagnose.LogLostEntries)
-	if d.Scenario != diagnose.MemberLost || d.Members[2].State != diagnose.StateReverted {
+	d := l.wantFinding(rules.LogLostEntries)
+	if d.Scenario != diagnose.MemberLost || d.Members[2].State != cluster.StateReverted {
 		t.Errorf("%s %s, members %+v", d.Scenario, d.Level, d.Members)
 	}
 	p, err := plan.Build(l.facts(), d, plan.Choices{Case: "c", Token: "t"})

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/host/ssh"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
@@ -63,7 +63,7 @@ func TestIntegrationUnstableCluster(t *testing.T) {
 	// Two configured members have the same client URL.
 	own := l.cfg.Members[1].ClientURLs
 	l.cfg.Members[1].ClientURLs = l.cfg.Members[0].ClientURLs
-	l.wantFinding(diagnose.MembersDisagree)
+	l.wantFinding(rules.MembersDisagree)
 	l.cfg.Members[1].ClientURLs = own
 	// The leader sends its heartbeats late, as on a host that is short of CPU.
 	slow := l.leader()
@@ -74,18 +74,18 @@ func TestIntegrationUnstableCluster(t *testing.T) {
 		time.Sleep(150 * time.Millisecond)
 	}
 	l.await("m1")
-	l.withCause("").eventually(diagnose.LateHeartbeats)
+	l.withCause("").eventually(rules.LateHeartbeats)
 	// The leader changes repeatedly.
 	for i := range 10 {
 		l.ctlAll("move-leader", l.idOf([]string{"m1", "m2", "m3"}[i%3]))
 	}
-	l.withFindings(diagnose.LateHeartbeats).eventually(diagnose.LeaderUnstable)
+	l.withFindings(rules.LateHeartbeats).eventually(rules.LeaderUnstable)
 	// A member lacks permission for its own files, so the cluster cannot tolerate another failure.
 	l.kill("m3")
 	l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
 	l.startUnprivileged("m3")
 	l.awaitExit("m3")
-	l.withFindings(diagnose.NoSpareMember).wantFinding(diagnose.EtcdPermission, diagnose.DiskReadOnly)
+	l.withFindings(rules.NoSpareMember).wantFinding(rules.EtcdPermission, rules.DiskReadOnly)
 }
 
 // startUnprivileged starts a member without permission for its data dir. As root, it gives the
@@ -115,7 +115,7 @@ func TestIntegrationOpenFileLimit(t *testing.T) {
 	again("24")
 	l.awaitExit("m3")
 	l.await("m1") // m3 may have been the leader
-	l.withVariant("start").wantFinding(diagnose.TooManyOpenFiles)
+	l.withVariant("start").wantFinding(rules.TooManyOpenFiles)
 	again("200")
 	l.await("m3")
 	var taken []net.Conn
@@ -129,7 +129,7 @@ func TestIntegrationOpenFileLimit(t *testing.T) {
 		l.must(err)
 		taken = append(taken, c)
 	}
-	l.eventually(diagnose.TooManyOpenFiles)
+	l.eventually(rules.TooManyOpenFiles)
 }
 
 // One member is cut off from its peers, and then all members are.
@@ -141,9 +141,9 @@ func TestIntegrationIsolated(t *testing.T) {
 	l.await("m3")
 	id := l.idOf("m3")
 	between.drop(func(from, to string) bool { return from == id || to == "m3" })
-	l.eventually(diagnose.MemberIsolated)
+	l.eventually(rules.MemberIsolated)
 	between.drop(func(string, string) bool { return true })
-	l.withFindings(diagnose.QuorumLost).eventually(diagnose.NoQuorumThoughLive)
+	l.withFindings(rules.QuorumLost).eventually(rules.NoQuorumThoughLive)
 }
 
 // The db consists mostly of free pages after a large deletion.
@@ -160,7 +160,7 @@ func TestIntegrationFragmentedDB(t *testing.T) {
 	l.mustCtl("m1", "del", "--prefix", "big-")
 	revision := regexp.MustCompile(`"revision":(\d+)`).FindStringSubmatch(l.mustCtl("m1", "get", "k", "-w=json"))
 	l.mustCtl("m1", "compact", revision[1], "--physical")
-	l.withCause("").eventually(diagnose.Fragmented)
+	l.withCause("").eventually(rules.Fragmented)
 }
 
 // A host refuses all connections, and is then declared gone.
@@ -180,11 +180,11 @@ func TestUnreachable(t *testing.T) {
 	}
 	l.down = map[string]error{h.Name: refused}
 	l.await("m1") // m3 may have been the leader
-	l.wantFinding(diagnose.HostUnreachable)
+	l.wantFinding(rules.HostUnreachable)
 	l.kill("m1", "m2")
-	l.withCause(diagnose.MemberStopped).withVariant("all").wantFinding(diagnose.HostUnreachable)
+	l.withCause(rules.MemberStopped).withVariant("all").wantFinding(rules.HostUnreachable)
 	h.Gone = true
-	l.wantFinding(diagnose.HostGivenUp, diagnose.HostUnreachable)
+	l.wantFinding(rules.HostGivenUp, rules.HostUnreachable)
 }
 
 // The data was written by a newer etcd than the installed one.
@@ -193,7 +193,7 @@ func TestIntegrationOlderEtcdBinary(t *testing.T) {
 	l.put("m1", 3)
 	l.snapshotAndLose()
 	l.useVersion(etcds.V3_5, "m1")
-	l.withCause(diagnose.DataDirLost).wantFinding(diagnose.HazardNewer)
+	l.withCause(rules.DataDirLost).wantFinding(rules.HazardNewer)
 }
 
 // A snapshot is older than the revision that a watcher has seen.
@@ -210,7 +210,7 @@ func TestSnapshotOlderThanWatcher(t *testing.T) {
 	l.must(os.RemoveAll(l.member("m1").DataDir))
 	l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: place}}
 	l.cfg.Witnesses = []cluster.WitnessPlace{{Host: "m1", Path: l.file("watcher.json")}}
-	l.withCause(diagnose.DataDirLost).wantFinding(diagnose.HazardRevision)
+	l.withCause(rules.DataDirLost).wantFinding(rules.HazardRevision)
 }
 
 // The data dir has v2 store content, which etcd 3.6 refuses to start with.
@@ -233,7 +233,7 @@ func TestIntegrationV2Store(t *testing.T) {
 	l.must(os.Truncate(l.member("m1").Run.Process.Log, 0))
 	l.useVersion(etcds.V3_6, "m1").start("m1")
 	l.awaitExit("m1")
-	l.wantFinding(diagnose.EtcdOldStore)
+	l.wantFinding(rules.EtcdOldStore)
 }
 
 // snapshotAndLose saves a snapshot of m1 and deletes all data dirs.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -34,7 +34,7 @@ func TestRestoredIntoASubdirectory(t *testing.T) {
 	restore.Dir = dataDir
 	l.must(restore.Run())
 
-	want := diagnose.RestoreCommand("copy:m1:" + filepath.Join(dataDir, "default.etcd"))
+	want := selection.RestoreCommand("copy:m1:" + filepath.Join(dataDir, "default.etcd"))
 	if d := l.up().diagnose(); d.Next != want {
 		t.Errorf("scenario %s, next %q; want %q", d.Scenario, d.Next, want)
 	}

@@ -6,12 +6,13 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -94,7 +95,7 @@ func TestIntegrationSnapshotOverDB(t *testing.T) {
 				return datadir.Salvage(t.Context(), datadir.Source{DB: m1.DB(), WALDir: m1.WAL()}, filepath.Join(t.TempDir(), "image"), nil)
 			}
 
-			if d := plant(same, m1); hasFinding(d, diagnose.WALOfOtherHistory) || d.Scenario != diagnose.Stopped {
+			if d := plant(same, m1); hasFinding(d, rules.WALOfOtherHistory) || d.Scenario != diagnose.Stopped {
 				t.Errorf("a snapshot of the same history: %s, %v", d.Scenario, codesOf(d))
 			}
 			if r, err := salvage(); err != nil || r.Revision != revision {
@@ -102,7 +103,7 @@ func TestIntegrationSnapshotOverDB(t *testing.T) {
 			}
 			l.cfg.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: earlier}}
 			d := plant(earlier, l.cfg.Members...)
-			if c, ok := d.Chosen(); !hasFinding(d, diagnose.WALOfOtherHistory) || ok && c.Loss.NoneKnown() {
+			if c, ok := d.Chosen(); !hasFinding(d, rules.WALOfOtherHistory) || ok && c.Loss.NoneKnown() {
 				t.Errorf("a snapshot of the previous history: %s from %s, loss %+v, %v", d.Scenario, c.ID, c.Loss, codesOf(d))
 			}
 			if r, err := salvage(); err == nil && r.LastIndex > r.DBIndex {

@@ -11,6 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -64,7 +66,7 @@ func (l *lab) serving(count int) diagnose.Diagnosis {
 		d = l.diagnose()
 		n := 0
 		for _, m := range d.Members {
-			if m.State == diagnose.StateServing {
+			if m.State == cluster.StateServing {
 				n++
 			}
 		}
@@ -99,7 +101,7 @@ func TestIntegrationCertificates(t *testing.T) {
 	l.healthy()
 	// The peer certificate expires, but existing connections keep working.
 	l.certify(ca, "m3", "peer", -2*time.Hour, -time.Hour)
-	d := l.wantFinding(diagnose.CertExpired, diagnose.CertNotYetValid)
+	d := l.wantFinding(rules.CertExpired, rules.CertNotYetValid)
 	if d.Level.Data != diagnose.D0 || d.Scenario == diagnose.Healthy {
 		t.Errorf("an expired peer certificate that open connections hide: %s %s", d.Scenario, d.Level)
 	}
@@ -107,12 +109,12 @@ func TestIntegrationCertificates(t *testing.T) {
 	l.kill("m3")
 	l.start("m3", l.tls("m3")...)
 	d = l.serving(2)
-	if d.Scenario != diagnose.CertsExpired || d.Cause == nil || d.Cause.Code != diagnose.CertExpired {
+	if d.Scenario != diagnose.CertsExpired || d.Cause == nil || d.Cause.Code != rules.CertExpired {
 		t.Errorf("a member that its peers reject: %s, cause %+v", d.Scenario, d.Cause)
 	}
 	// A certificate that is not valid yet causes the same TLS alert.
 	l.certify(ca, "m3", "peer", time.Hour, 24*time.Hour)
-	l.wantFinding(diagnose.CertNotYetValid, diagnose.CertExpired)
+	l.wantFinding(rules.CertNotYetValid, rules.CertExpired)
 	// All certificates expire. The outage is total, but the data is intact, so no restore is advised.
 	for _, n := range []string{"m1", "m2", "m3"} {
 		l.certify(ca, n, "peer", -2*time.Hour, -time.Hour)
@@ -122,7 +124,7 @@ func TestIntegrationCertificates(t *testing.T) {
 	for _, n := range []string{"m1", "m2", "m3"} {
 		l.start(n, l.tls(n)...)
 	}
-	d = l.withVariant("all").wantFinding(diagnose.CertExpired)
+	d = l.withVariant("all").wantFinding(rules.CertExpired)
 	if d.Scenario != diagnose.CertsExpired || d.Level.Data != diagnose.D0 {
 		t.Errorf("all expired: %s %s", d.Scenario, d.Level)
 	}
@@ -136,20 +138,20 @@ func TestIntegrationCertificates(t *testing.T) {
 	strange, err := pki.NewAuthority("another", time.Now())
 	l.must(err)
 	l.certify(strange, "m3", "peer", -time.Hour, 24*365*time.Hour)
-	l.wantFinding(diagnose.CertNotIssuedByCA, diagnose.CertExpired)
+	l.wantFinding(rules.CertNotIssuedByCA, rules.CertExpired)
 	l.certify(ca, "m3", "peer", -time.Hour, 24*365*time.Hour)
 	// A certificate expires soon. Then a new one is issued at a path that the member does not use.
 	l.certify(ca, "m3", "peer", -time.Hour, 10*24*time.Hour)
-	l.wantFinding(diagnose.CertExpiring)
+	l.wantFinding(rules.CertExpiring)
 	l.certify(ca, "m3", "peer", -time.Hour, 24*365*time.Hour)
 	m3 := &l.cfg.Members[2]
 	m3.Certificates.Server = l.file("m3-new-server.crt")
 	l.certify(ca, "m3-new", "server", -time.Hour, 24*365*time.Hour)
-	l.wantFinding(diagnose.ServesOldCert)
+	l.wantFinding(rules.ServesOldCert)
 	m3.Certificates.Server = l.file("m3-server.crt")
 	// A member trusts a different CA from the others.
 	l.switchCA("m3", strange)
-	l.wantFinding(diagnose.EtcdCADiffers, diagnose.CertNotIssuedByCA)
+	l.wantFinding(rules.EtcdCADiffers, rules.CertNotIssuedByCA)
 	m3.Certificates.CA, m3.Certificates.PeerCA = l.file("ca.crt"), l.file("ca.crt")
 	l.certify(ca, "m3", "peer", -time.Hour, 24*365*time.Hour)
 	l.certify(ca, "m3", "server", -time.Hour, 24*365*time.Hour)
@@ -161,11 +163,11 @@ func TestIntegrationCertificates(t *testing.T) {
 	l.must(os.Truncate(m3.Run.Process.Log, 0))
 	l.start("m3", append(l.tls("m3"), "--peer-cert-file="+l.file("nowhere.crt"))...)
 	l.awaitExit("m3")
-	l.withVariant("missing").wantFinding(diagnose.EtcdTLSFile, diagnose.AlreadyBootstrapped)
+	l.withVariant("missing").wantFinding(rules.EtcdTLSFile, rules.AlreadyBootstrapped)
 	l.must(os.Truncate(m3.Run.Process.Log, 0))
 	l.start("m3", append(l.tls("m3"), "--key-file="+l.file("m2-server.key"))...)
 	l.awaitExit("m3")
-	if d = l.wantFinding(diagnose.EtcdTLSFile, diagnose.CertNotIssuedByCA); d.Scenario != diagnose.Degraded {
+	if d = l.wantFinding(rules.EtcdTLSFile, rules.CertNotIssuedByCA); d.Scenario != diagnose.Degraded {
 		t.Errorf("a key of another certificate: %s", d.Scenario)
 	}
 	l.kill("m3")
@@ -177,7 +179,7 @@ func TestIntegrationCertificates(t *testing.T) {
 	l.must(os.WriteFile(l.file("ca.crt"), append(ended.Certificate(), ca.Certificate()...), 0o600))
 	l.healthy()
 	l.must(os.WriteFile(l.file("ca.crt"), ended.Certificate(), 0o600))
-	l.wantFinding(diagnose.CAExpired)
+	l.wantFinding(rules.CAExpired)
 }
 
 // switchCA restarts a member with certificates from another CA, which it also trusts.
@@ -208,7 +210,7 @@ func TestIntegrationCertificateNames(t *testing.T) {
 	for _, m := range l.cfg.Members {
 		l.start(m.Name, l.tls(m.Name)...)
 	}
-	l.eventually(diagnose.CertWrongName)
+	l.eventually(rules.CertWrongName)
 }
 
 // nonLoopbackAddress returns an IPv4 address of this host other than loopback.
@@ -246,26 +248,26 @@ func TestBackups(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		file []byte
-		want diagnose.Code
+		want rules.Code
 	}{
 		{"whole", whole, ""},
-		{"cut off", whole[:len(whole)-1000], diagnose.BackupUnusable},
-		{"half", whole[:len(whole)/2/4096*4096], diagnose.BackupUnusable},
-		{"flipped", flipped, diagnose.BackupUnusable},
-		{"empty", nil, diagnose.BackupUnusable},
-		{"text", []byte("not a snapshot"), diagnose.BackupUnusable},
-		{"without digest", whole[:len(whole)-32], diagnose.BackupNoDigest},
+		{"cut off", whole[:len(whole)-1000], rules.BackupUnusable},
+		{"half", whole[:len(whole)/2/4096*4096], rules.BackupUnusable},
+		{"flipped", flipped, rules.BackupUnusable},
+		{"empty", nil, rules.BackupUnusable},
+		{"text", []byte("not a snapshot"), rules.BackupUnusable},
+		{"without digest", whole[:len(whole)-32], rules.BackupNoDigest},
 	} {
 		path := filepath.Join(place, "s.db")
 		l.must(os.WriteFile(path, c.file, 0o600))
 		facts := l.facts()
 		d := diagnose.Diagnose(facts)
-		got, count, unproven := diagnose.Code(""), 0, false
+		got, count, unproven := rules.Code(""), 0, false
 		for _, f := range d.Findings {
 			switch {
-			case f.Code == diagnose.BackupNeverProven:
+			case f.Code == rules.BackupNeverProven:
 				unproven = true
-			case strings.HasPrefix(string(f.Code), "backup-") && f.Code != diagnose.BackupNone:
+			case strings.HasPrefix(string(f.Code), "backup-") && f.Code != rules.BackupNone:
 				got, count = f.Code, count+1
 			}
 		}
@@ -276,7 +278,7 @@ func TestBackups(t *testing.T) {
 			l.keep(c.want, causeOf(d), facts)
 		}
 		for _, k := range d.Candidates {
-			if k.Kind == diagnose.FromSnapshot && (k.Integrity == diagnose.Unusable) != (c.want != "") {
+			if k.Kind == selection.FromSnapshot && (k.Integrity == selection.Unusable) != (c.want != "") {
 				t.Errorf("%s: the candidate is %s", c.name, k.Integrity)
 			}
 		}
@@ -285,7 +287,7 @@ func TestBackups(t *testing.T) {
 	l.must(os.WriteFile(path, whole, 0o600))
 	old := time.Now().Add(-14 * 24 * time.Hour)
 	l.must(os.Chtimes(path, old, old))
-	l.wantFinding(diagnose.BackupStale)
+	l.wantFinding(rules.BackupStale)
 	other := newLab(t)
 	other.cfg.Members[0].Name = "stranger"
 	other.cfg.Members[0].DataDir = filepath.Join(other.dir, "stranger")
@@ -298,5 +300,5 @@ func TestBackups(t *testing.T) {
 	foreign, err := os.ReadFile(other.dir + "/x.db")
 	l.must(err)
 	l.must(os.WriteFile(path, foreign, 0o600))
-	l.wantFinding(diagnose.BackupOtherCluster)
+	l.wantFinding(rules.BackupOtherCluster)
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -49,8 +50,8 @@ func (t *trial) keptLongerHistory(result, other writes) bool {
 	}
 	p := t.plans[0]
 	revision := p.Source.Revision.Value
-	higher := func(c diagnose.Candidate) bool {
-		return c.Integrity != diagnose.Unusable && c.Revision.Value > revision
+	higher := func(c selection.Candidate) bool {
+		return c.Integrity != selection.Unusable && c.Revision.Value > revision
 	}
 	limitedByTime := !p.Loss.Since.IsZero() && !p.Loss.Forked
 	warned := !p.Loss.Revisions.OK && !limitedByTime
@@ -74,7 +75,7 @@ func (t *trial) diagnoseOnce() (next string, settled bool) {
 		Next       string
 		Findings   []struct{ Code, Subject string }
 		Allowed    []action
-		Candidates []diagnose.Candidate
+		Candidates []selection.Candidate
 	}
 	if err := json.Unmarshal([]byte(out), &d); err != nil {
 		t.Fatalf("diagnose: exit %d: %v\n%s", code, err, stderr)
@@ -125,8 +126,8 @@ func (t *trial) run(command string) (hint string) {
 
 // recoveryPlan is what the checks need of a case's plan.json.
 type recoveryPlan struct {
-	Source diagnose.Candidate
-	Loss   diagnose.Loss
+	Source selection.Candidate
+	Loss   selection.Loss
 }
 
 func (t *trial) readPlan(caseDir string) (p recoveryPlan) {
@@ -141,7 +142,7 @@ func (t *trial) readPlan(caseDir string) (p recoveryPlan) {
 }
 
 // checkLoss compares what a plan said about loss with the writes that were left before it ran.
-func (t *trial) checkLoss(l diagnose.Loss, before map[string]writes) {
+func (t *trial) checkLoss(l selection.Loss, before map[string]writes) {
 	existed := writes{}
 	for _, w := range before {
 		maps.Copy(existed, w)

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -19,7 +19,7 @@ type trial struct {
 	// plans are the plans that have run.
 	plans []recoveryPlan
 	// sources are the candidates of the last diagnosis before the first plan.
-	sources []diagnose.Candidate
+	sources []selection.Candidate
 }
 
 // Run writes to a healthy cluster, makes one to three mistakes, and recovers it.

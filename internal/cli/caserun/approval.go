@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -51,7 +51,7 @@ func (k Approval) Preapproved() bool { return k.Yes || k.AcceptLoss != "" }
 
 // lossConfirmation returns what the operator must type, or pass to --accept-loss, to accept a
 // loss. A loss of zero that is not proven counts as unknown.
-func lossConfirmation(l diagnose.Loss) string {
+func lossConfirmation(l selection.Loss) string {
 	if unprovenZero := l.NoneKnown() && !l.Proven; !l.Revisions.OK || unprovenZero {
 		return "unknown"
 	}
@@ -59,7 +59,7 @@ func lossConfirmation(l diagnose.Loss) string {
 }
 
 // acceptsLoss reports whether the flags accept a plan's loss.
-func (k Approval) acceptsLoss(l diagnose.Loss) bool {
+func (k Approval) acceptsLoss(l selection.Loss) bool {
 	switch {
 	case l.None():
 		return k.Yes || k.AcceptLoss != ""
@@ -101,7 +101,7 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, k Approval) (stri
 }
 
 // lossPrompt returns the answer that accepts a loss, and the prompt that asks for it.
-func lossPrompt(l diagnose.Loss) (want string, text i18n.Text) {
+func lossPrompt(l selection.Loss) (want string, text i18n.Text) {
 	want = lossConfirmation(l)
 	switch {
 	case l.None():
@@ -115,7 +115,7 @@ func lossPrompt(l diagnose.Loss) (want string, text i18n.Text) {
 }
 
 // approvalHint returns the hint that names the flag that would accept a loss.
-func approvalHint(l diagnose.Loss) i18n.Text {
+func approvalHint(l selection.Loss) i18n.Text {
 	switch {
 	case l.None():
 		return i18n.Textf("to run the plan without a prompt, add --yes")

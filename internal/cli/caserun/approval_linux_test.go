@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/test/pty"
 )
@@ -39,7 +39,7 @@ func TestApprovalPrompt(t *testing.T) {
 				time.Sleep(50 * time.Millisecond)
 			}
 		}()
-		none := diagnose.Loss{Revisions: cluster.Is(int64(0)), Proven: true}
+		none := selection.Loss{Revisions: cluster.Is(int64(0)), Proven: true}
 		_, err := approve(t.Context(), sess.UI, plan.Plan{Loss: none}, Approval{})
 		if (err == nil) != c.agreed || err != nil && !errors.Is(err, console.ErrDeclined) {
 			t.Errorf("input %q: got error %v, want approved = %t", c.typed, err, c.agreed)

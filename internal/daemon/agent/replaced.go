@@ -6,7 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
@@ -18,7 +18,7 @@ func (a *agentWork) alertIfReplaced(ctx context.Context, m catalog.Manifest) {
 	if a.cfg.Watch.Every > 0 || m.Cluster.KubeSystemUID == "" {
 		return
 	}
-	key := findingKey(diagnose.Finding{Code: diagnose.ClusterReplaced, Subject: "etcd"})
+	key := findingKey(rules.Finding{Code: rules.ClusterReplaced, Subject: "etcd"})
 	if i := slices.IndexFunc(m.Missing, func(n catalog.Note) bool { return n.Code == catalog.OtherCluster }); i >= 0 {
 		a.replaced.Store(true)
 		a.alerts.Send(ctx, notify.Critical("finding", key), backup.NoteText(m.Missing[i]))

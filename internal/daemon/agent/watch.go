@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/etcd"
@@ -32,13 +33,13 @@ type watcher struct {
 	every time.Duration
 	// file persists alerted, the findings with an unresolved alert, across restarts.
 	file    string
-	alerted map[string]diagnose.Finding
+	alerted map[string]rules.Finding
 	// before holds the findings of the previous check. A finding must be present, or absent, twice in
 	// a row to raise or resolve an alert.
-	before map[string]diagnose.Finding
+	before map[string]rules.Finding
 	// fresh holds the alerted findings that have been present ever since. The others went away
 	// without proof that they were resolved, and are alerted again if they return.
-	fresh map[string]diagnose.Finding
+	fresh map[string]rules.Finding
 	// failed is when the webhook last failed.
 	failed time.Time
 
@@ -51,7 +52,7 @@ const slowInterval = 10 * time.Minute
 // startWatch starts the watcher, if salvor.yaml enables it. It returns a function that renders its
 // metrics and one that stops it.
 func (a *agentWork) startWatch(ctx context.Context, stateDir string) (text func() string, stop func(), err error) {
-	x := &watcher{agentWork: a, every: time.Duration(a.cfg.Watch.Every), file: filepath.Join(stateDir, "findings.json"), alerted: map[string]diagnose.Finding{}}
+	x := &watcher{agentWork: a, every: time.Duration(a.cfg.Watch.Every), file: filepath.Join(stateDir, "findings.json"), alerted: map[string]rules.Finding{}}
 	if x.every == 0 {
 		return func() string { return "" }, func() {}, nil
 	}
@@ -111,7 +112,7 @@ func (x *watcher) watchVault(ctx context.Context) {
 // compare sends alerts for new findings and resolves the alerts of those that are gone. A
 // notification that fails is retried at the next check.
 func (x *watcher) compare(ctx context.Context, d diagnose.Diagnosis) {
-	now, speaks := map[string]diagnose.Finding{}, x.isNotifier(ctx)
+	now, speaks := map[string]rules.Finding{}, x.isNotifier(ctx)
 	for _, f := range d.Findings {
 		now[findingKey(f)] = f
 	}
@@ -133,9 +134,9 @@ func (x *watcher) compare(ctx context.Context, d diagnose.Diagnosis) {
 	x.before = now
 }
 
-func findingKey(f diagnose.Finding) string { return string(f.Code) + " " + f.Subject }
+func findingKey(f rules.Finding) string { return string(f.Code) + " " + f.Subject }
 
-func (x *watcher) send(ctx context.Context, event, key string, f diagnose.Finding, text i18n.Text) {
+func (x *watcher) send(ctx context.Context, event, key string, f rules.Finding, text i18n.Text) {
 	e := notify.Event{Event: event, Subject: key, Severity: string(f.Severity)}
 	if !x.alerts.Send(ctx, e, text) {
 		x.failed = time.Now()

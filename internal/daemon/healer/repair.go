@@ -112,7 +112,7 @@ func (h *healer) finish(ctx context.Context, fleet *rpc.Fleet, need heal.Need) e
 	}
 	after := workflow.Observe(ctx, fleet, h.w.ObserveTimeout(), observe.HashNone)
 	for _, m := range after.Diagnosis.Members {
-		if m.State != diagnose.StateServing && !slices.Contains(h.state.Ordered, m.Host) {
+		if m.State != cluster.StateServing && !slices.Contains(h.state.Ordered, m.Host) {
 			return i18n.Errorf("after the repair, member %s is in state %s", m.Name, m.State)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // Diagnosis renders the scenario, findings and member states of a diagnosis.
@@ -24,7 +25,7 @@ func Diagnosis(d diagnose.Diagnosis) string {
 			label(string(f.Code)), label(string(f.Severity)), label(f.Subject), label(string(f.Confidence)), caused)
 	}
 	head(&b, "salvor_findings", "Number of findings by severity.")
-	for _, s := range []diagnose.Severity{diagnose.Critical, diagnose.Warning, diagnose.Info} {
+	for _, s := range []rules.Severity{rules.Critical, rules.Warning, rules.Info} {
 		n := 0
 		for _, f := range d.Findings {
 			if f.Severity == s {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/repair/certs"
@@ -48,10 +48,10 @@ func TestGrades(t *testing.T) {
 			s.Facts.Config.Kubernetes.Nodes[0].Host, s.Certificates = "hm1", []certs.HostReport{{Host: "hm1", List: &certs.List{}}}
 		}},
 		{"warn health", func(s *Input) {
-			s.Diagnosis.Findings = []diagnose.Finding{{Code: "a", Severity: diagnose.Info}, {Severity: diagnose.Warning, CausedBy: []diagnose.Code{"a"}}}
+			s.Diagnosis.Findings = []rules.Finding{{Code: "a", Severity: rules.Info}, {Severity: rules.Warning, CausedBy: []rules.Code{"a"}}}
 		}},
-		{"unknown health", func(s *Input) { s.Diagnosis.Unjudged = []diagnose.Unjudged{{Why: "no log"}} }},
-		{"fail health", func(s *Input) { s.Diagnosis.Findings = []diagnose.Finding{{Severity: diagnose.Critical}} }},
+		{"unknown health", func(s *Input) { s.Diagnosis.Unjudged = []rules.Unjudged{{Why: "no log"}} }},
+		{"fail health", func(s *Input) { s.Diagnosis.Findings = []rules.Finding{{Severity: rules.Critical}} }},
 		{"fail backups", func(s *Input) { s.Backups.Value.Proven = false }},
 		{"warn backups", func(s *Input) { s.Backups.Value.Unmet = []i18n.Text{{}} }},
 		{"fail keys", func(s *Input) { s.Backups.Value.Missing.Value = []i18n.Text{{}} }},

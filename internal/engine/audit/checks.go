@@ -9,21 +9,21 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 )
 
-func isClockFinding(c diagnose.Code) bool { return strings.Contains(string(c), "clock") }
+func isClockFinding(c rules.Code) bool { return strings.Contains(string(c), "clock") }
 
 // findings adds the selected findings of the diagnosis to the item. It skips findings that are
 // caused by another one, unless they raise an alert.
-func (s Input) findings(i *Item, wanted func(diagnose.Finding) bool) {
+func (s Input) findings(i *Item, wanted func(rules.Finding) bool) {
 	for _, f := range s.Diagnosis.Findings {
-		alarm := slices.ContainsFunc(s.Diagnosis.Alarms(), func(a diagnose.Finding) bool { return a.Code == f.Code && a.Subject == f.Subject })
+		alarm := slices.ContainsFunc(s.Diagnosis.Alarms(), func(a rules.Finding) bool { return a.Code == f.Code && a.Subject == f.Subject })
 		switch {
 		case len(f.CausedBy) > 0 && !alarm || !wanted(f):
-		case f.Severity == diagnose.Critical:
+		case f.Severity == rules.Critical:
 			i.note(Fail, f.Text)
 		default:
 			i.note(Warn, f.Text)
@@ -32,7 +32,7 @@ func (s Input) findings(i *Item, wanted func(diagnose.Finding) bool) {
 }
 
 func (s Input) health(i *Item) {
-	s.findings(i, func(f diagnose.Finding) bool { return f.Severity != diagnose.Info && !isClockFinding(f.Code) })
+	s.findings(i, func(f rules.Finding) bool { return f.Severity != rules.Info && !isClockFinding(f.Code) })
 	for _, t := range s.Diagnosis.Unknown {
 		i.note(Unknown, t)
 	}
@@ -44,7 +44,7 @@ func (s Input) health(i *Item) {
 }
 
 func (s Input) clocks(i *Item) {
-	s.findings(i, func(f diagnose.Finding) bool { return isClockFinding(f.Code) })
+	s.findings(i, func(f rules.Finding) bool { return isClockFinding(f.Code) })
 	for _, h := range s.Facts.Hosts {
 		if c, _ := s.Facts.Config.Host(h.Name); c.Gone || c.Via == cluster.ViaChild { // a child process shares this host's clock
 			continue

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -33,7 +34,7 @@ func TestAdaptManifestCommand(t *testing.T) {
 	}
 	line := ""
 	for _, f := range diagnose.Diagnose(w.Facts).Findings {
-		if f.Code == diagnose.ManifestMissing {
+		if f.Code == rules.ManifestMissing {
 			line = strings.Join(f.Evidence, "\n")
 		}
 	}
@@ -52,7 +53,7 @@ func TestAdaptManifestCommand(t *testing.T) {
 	w.Facts.Config.Hosts[0].Address = "root@10.0.0.11;reboot"
 	w.Facts.Config.Hosts[2].Address = "root@$(reboot)"
 	for _, f := range diagnose.Diagnose(w.Facts).Findings {
-		if f.Code == diagnose.ManifestMissing && strings.Contains(strings.Join(f.Evidence, "\n"), "reboot") {
+		if f.Code == rules.ManifestMissing && strings.Contains(strings.Join(f.Evidence, "\n"), "reboot") {
 			t.Errorf("got a command with an unsafe address: %q", f.Evidence)
 		}
 	}

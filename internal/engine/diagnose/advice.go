@@ -1,11 +1,16 @@
 package diagnose
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // The actions that advice allows or forbids. Their names are stable.
@@ -46,56 +51,56 @@ const (
 )
 
 // advice returns the actions to take and to avoid, each with its reason.
-func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
+func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 	allow := func(a string, args ...any) {
 		allowed = append(allowed, Advice{a, i18n.New("allow."+a, args...)})
 	}
 	forbid := func(a, why string, args ...any) {
 		forbidden = append(forbidden, Advice{a, i18n.New("forbid."+a+"."+why, args...)})
 	}
-	allowed = v.sourceAdvice(d)
+	allowed = sourceAdvice(v, d)
 	switch d.Scenario {
 	case Stopped:
-		if _, cannotStart := v.tieBreaker(); !cannotStart && !v.operatorMustChoose(d) {
+		if _, cannotStart := selection.TieBreaker(v); !cannotStart && !operatorMustChoose(v, d) {
 			allow(ActStart)
 		}
 	case MemberLost, OtherCluster:
-		v.allowReplace(allow, forbid)
+		allowReplace(v, allow, forbid)
 	case MajorityLost, DataDamaged:
 		if _, waits := d.Waiting(); waits {
-			v.allowSearch(d, allow)
+			allowSearch(v, d, allow)
 		}
 	case AllLost:
-		v.allowSearch(d, allow)
+		allowSearch(v, d, allow)
 	case NoSpace:
 		allow(quotaAlarmAction(d))
 		forbid(ActDisarmFirst, "rearms")
 	case CertsExpired:
-		if !has(d.Findings, ClockSkew) {
+		if !rules.Has(d.Findings, rules.ClockSkew) {
 			allow(ActRenewCerts)
 		}
 	case Blocked:
-		if has(d.Findings, DiskFull, DiskReadOnly, NoQuorumThoughLive) {
+		if rules.Has(d.Findings, rules.DiskFull, rules.DiskReadOnly, rules.NoQuorumThoughLive) {
 			allow(ActFreeSpace)
 		}
 	case Degraded:
-		if has(d.Findings, DiskFull) {
+		if rules.Has(d.Findings, rules.DiskFull) {
 			allow(ActFreeSpace)
 		}
-		if v.mayBeReconnecting(d) {
+		if mayBeReconnecting(v, d) {
 			allow(ActWait, d.Cause.Subject)
 		}
 	}
-	v.allowObserving(d, allow)
-	v.allowReaddress(d, allow)
-	if has(d.Findings, ClockSkew) {
+	allowObserving(v, d, allow)
+	allowReaddress(v, d, allow)
+	if rules.Has(d.Findings, rules.ClockSkew) {
 		allow(ActSetClock)
 		forbid(ActRenewCerts, "clock")
 	}
-	if names, from, ok := v.extractable(d.Findings); ok {
-		allow(ActExtract, firstFew(names), from.id())
+	if names, from, ok := rules.Extractable(v, d.Findings); ok {
+		allow(ActExtract, view.FirstFew(names), from.Place())
 	}
-	if has(d.Findings, DataDirUnmounted) {
+	if rules.Has(d.Findings, rules.DataDirUnmounted) {
 		allow(ActMount)
 		forbid(ActReplace, "unmounted")
 		forbid(ActRebuild, "unmounted")
@@ -104,7 +109,7 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 		allowed = append(allowed, Advice{ActRepair, i18n.New("repair." + string(c.Code))})
 		forbidden = append(forbidden, Advice{ActWrong, i18n.New("wrong." + string(c.Code))})
 	}
-	v.forbidRestore(d, forbid)
+	forbidRestore(v, d, forbid)
 	_, remains := d.PageRecovery()
 	if d.Scenario != Healthy && d.Level.Data != D2 && (d.Level.Data != D3 || remains) {
 		forbid(ActForceNew, "tail")
@@ -114,20 +119,20 @@ func (v view) advice(d Diagnosis) (allowed, forbidden []Advice) {
 }
 
 // sourceAdvice returns the advice on which data to continue with.
-func (v view) sourceAdvice(d Diagnosis) (out []Advice) {
-	if command, source, ok := v.resolution(d); ok {
+func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
+	if command, source, ok := resolution(v, d); ok {
 		out = append(out, Advice{ActChoose, i18n.New("allow."+ActChoose, source.ID, source.Revision.Value, command)})
 	}
-	if v.operatorMustChoose(d) {
-		tied := v.tiedMembers()
+	if operatorMustChoose(v, d) {
+		tied := selection.TiedMembers(v)
 		a, b := cmdline.QuoteShell("survivor:"+tied[0]), cmdline.QuoteShell("survivor:"+tied[1])
-		out = append(out, Advice{ActChoose, i18n.New("allow."+ActChoose+".tie", RebuildChoices(tied), a, b)})
+		out = append(out, Advice{ActChoose, i18n.New("allow."+ActChoose+".tie", selection.RebuildChoices(tied), a, b)})
 	}
-	if member, ok := v.rebuildSource(d); ok {
+	if member, ok := rebuildSource(v, d); ok {
 		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild+".incomplete-wal", member)})
 	}
 	if d.Scenario == MajorityLost || d.Scenario == DataDamaged || d.Scenario == AllLost {
-		out = append(out, v.withNewerPages(d, d.rebuildAdvice())...)
+		out = append(out, withNewerPages(v, d, d.rebuildAdvice())...)
 	}
 	return out
 }
@@ -136,22 +141,22 @@ func (v view) sourceAdvice(d Diagnosis) (out []Advice) {
 func (d Diagnosis) rebuildAdvice() (out []Advice) {
 	switch c, ok := d.Chosen(); {
 	case !ok:
-	case c.Kind == FromPages:
+	case c.Kind == selection.FromPages:
 		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild+".db", c.Member, c.Revision.Value)})
-	case c.stored():
-		out = append(out, Advice{ActRestore, i18n.New("allow."+ActRestore, c.location())})
+	case c.Stored():
+		out = append(out, Advice{ActRestore, i18n.New("allow."+ActRestore, c.Location())})
 	default:
 		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild, c.Log, c.LastTerm, c.LastIndex)})
 	}
-	if c, ok := storedAheadOfSurvivor(d.Candidates); ok {
+	if c, ok := selection.StoredAheadOfSurvivor(d.Candidates); ok {
 		out = append(out, Advice{ActRestore, i18n.New("allow.restore-snapshot.further", c.ID, c.Revision.Value)})
 	}
 	return out
 }
 
 // withNewerPages adds the readable pages of a damaged db to the advice, first if they keep more.
-func (v view) withNewerPages(d Diagnosis, advice []Advice) []Advice {
-	c, better := v.newerPages(d)
+func withNewerPages(v view.Cluster, d Diagnosis, advice []Advice) []Advice {
+	c, better := newerPages(v, d)
 	if c.ID == "" {
 		return advice
 	}
@@ -162,68 +167,50 @@ func (v view) withNewerPages(d Diagnosis, advice []Advice) []Advice {
 	return append(advice, pages)
 }
 
-// storedAheadOfSurvivor returns a stored candidate with a higher revision than the chosen survivor.
-func storedAheadOfSurvivor(cs []Candidate) (Candidate, bool) {
-	chosen, _ := firstCandidate(cs, isChosen)
-	if chosen.Kind != FromSurvivor || !chosen.Revision.OK {
-		return Candidate{}, false
-	}
-	return firstCandidate(cs, func(c Candidate) bool {
-		return c.stored() && c.Integrity != Unusable && c.Revision.Value > chosen.Revision.Value
-	})
-}
-
-// abandoned reports whether the stored candidate c belongs to another cluster than the chosen one,
-// or to a history that has been given up.
-func (v view) abandoned(c, chosen Candidate) bool {
-	own, its := v.leaseTimeOf(chosen), v.leaseTimeOf(c)
-	return own.otherCluster(its) || own.after(its) || v.superseded()[c.ID]
-}
-
 // quotaAlarmAction returns the action that resolves a NOSPACE alarm.
 func quotaAlarmAction(d Diagnosis) string {
 	switch {
-	case has(d.Findings, DiskFull): // a defragmentation writes a second db
+	case rules.Has(d.Findings, rules.DiskFull): // a defragmentation writes a second db
 		return ActFreeSpace
-	case has(d.Findings, QuotaFullOfData):
+	case rules.Has(d.Findings, rules.QuotaFullOfData):
 		return ActRaiseQuota
 	}
 	return ActCompact
 }
 
 // allowSearch advises how to read the backups that could not be inspected.
-func (v view) allowSearch(d Diagnosis, allow func(a string, args ...any)) {
-	if _, ok := v.vaultOutage(); ok || d.Level.Data == DUnknown && v.vaultHides() {
+func allowSearch(v view.Cluster, d Diagnosis, allow func(a string, args ...any)) {
+	if _, ok := selection.VaultOutage(v); ok || d.Level.Data == DUnknown && selection.VaultHides(v) {
 		allow(ActReachVault)
 	}
-	if b, packed := v.newestPacked(); packed {
+	if b, packed := v.NewestPacked(); packed {
 		switch {
-		case b.inPieces():
-			allow(ActJoinPieces, b.host, b.Path, b.Unpack)
+		case b.InPieces():
+			allow(ActJoinPieces, b.Host, b.Path, b.Unpack)
 		case b.Unpack != "":
-			allow(ActUnpack, b.host, b.Path, b.Unpack)
+			allow(ActUnpack, b.Host, b.Path, b.Unpack)
 		default:
-			allow(ActUnpack+"-somehow", b.host, b.Path, b.Packed)
+			allow(ActUnpack+"-somehow", b.Host, b.Path, b.Packed)
 		}
 	}
-	places, links := v.unreadByKind()
+	places, links := v.UnreadByKind()
 	if len(places) > 0 {
-		allow(ActReadRest, firstFewTexts(places))
+		allow(ActReadRest, view.FirstFewTexts(places))
 	}
 	if len(links) > 0 {
-		allow(ActFollowLinks, firstFewTexts(links))
+		allow(ActFollowLinks, view.FirstFewTexts(links))
 	}
 }
 
 // allowObserving advises how to observe the hosts and members that could not be observed.
-func (v view) allowObserving(d Diagnosis, allow func(a string, args ...any)) {
-	unreachable, unreadable := slices.Concat(v.unreachableMembers(), entryNames(v.unconfigured...)), v.unreadableMembers()
-	if hidden := v.partlyObserved(); v.quorumServing && len(hidden) > 0 && d.Scenario == Unreachable {
+func allowObserving(v view.Cluster, d Diagnosis, allow func(a string, args ...any)) {
+	unreachable, unreadable := slices.Concat(unreachableMembers(v), view.EntryNames(v.Unconfigured...)), unreadableMembers(v)
+	if hidden := rules.PartlyObserved(v); v.QuorumServing && len(hidden) > 0 && d.Scenario == Unreachable {
 		unreadable = hidden // all members are serving
 	}
 	if len(unreachable) > 0 && d.Scenario == Unreachable { // otherwise the host's finding gives this advice
 		allow(ActReachHosts, strings.Join(unreachable, ", "))
-		if hosts := v.unreachableHosts(); len(hosts) > 0 && !v.quorumServing && len(v.usableSurvivors()) > 0 {
+		if hosts := unreachableHosts(v); len(hosts) > 0 && !v.QuorumServing && len(selection.UsableSurvivors(v)) > 0 {
 			allow(ActGiveUp, strings.Join(hosts, ", "), "--gone "+strings.Join(hosts, " --gone "))
 		}
 	}
@@ -232,18 +219,18 @@ func (v view) allowObserving(d Diagnosis, allow func(a string, args ...any)) {
 	}
 }
 
-func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)) {
+func forbidRestore(v view.Cluster, d Diagnosis, forbid func(a, why string, args ...any)) {
 	switch {
 	case d.Scenario == CertsExpired:
 		forbid(ActRestore, "certs")
 	case d.Replaced() && d.Scenario == Rewound: // a restore is one of the two valid choices
-	case conflictsIn(d.Findings).DataMayDiffer(), d.Scenario == Rewound:
+	case rules.ConflictsIn(d.Findings).DataMayDiffer(), d.Scenario == Rewound:
 		forbid(ActRestore, "split")
 	case d.Level.Data == D0:
 		forbid(ActRestore, "intact")
 	case d.Level.Data == D1:
 		_, waits := d.Waiting()
-		if _, further := storedAheadOfSurvivor(d.Candidates); !further && !waits {
+		if _, further := selection.StoredAheadOfSurvivor(d.Candidates); !further && !waits {
 			forbid(ActRestore, "survivor")
 		}
 	case d.Level.Data == DUnknown:
@@ -253,23 +240,49 @@ func (v view) forbidRestore(d Diagnosis, forbid func(a, why string, args ...any)
 
 // allowReplace names the members to replace. A member on a host that was reset cannot be replaced,
 // and must join again instead.
-func (v view) allowReplace(allow func(string, ...any), forbid func(a, why string, args ...any)) {
-	if v.joinIsUnsafe() {
+func allowReplace(v view.Cluster, allow func(string, ...any), forbid func(a, why string, args ...any)) {
+	if selection.JoinIsUnsafe(v) {
 		return // only a rebuild is safe
 	}
 	forbid(ActRestartOthers, "quorum")
-	var replaceable, reset []memberView
-	for _, m := range v.inState(StateLost, StateDamaged, StateRemoved, StateReverted, StateOtherCluster) {
-		if v.wasReset(m) {
+	var replaceable, reset []view.Member
+	for _, m := range v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted, cluster.StateOtherCluster) {
+		if v.WasReset(m) {
 			reset = append(reset, m)
 		} else {
 			replaceable = append(replaceable, m)
 		}
 	}
 	if len(replaceable) > 0 {
-		allow(ActReplace, names(replaceable))
+		allow(ActReplace, view.Names(replaceable))
 	}
 	if len(reset) > 0 {
-		allow(ActRejoin, names(reset))
+		allow(ActRejoin, view.Names(reset))
 	}
+}
+
+// allowReaddress advises how to repair changed addresses.
+func allowReaddress(v view.Cluster, d Diagnosis, allow func(a string, args ...any)) {
+	if d.Scenario == Readdressed {
+		allow(ActReaddress)
+	}
+	if away := unreachableIPs(v); len(away) > 0 {
+		allow(ActReaddress+"-unreached", strings.Join(away, "=NEW,")+"=NEW")
+	}
+}
+
+// unreachableIPs returns the SSH addresses of unreachable hosts, if they are IP addresses.
+func unreachableIPs(v view.Cluster) (out []string) {
+	for _, h := range v.Facts.Config.Hosts {
+		facts, _ := v.Facts.Host(h.Name)
+		if ssh, err := cluster.ParseSSHAddress(h.Address); err == nil && isIP(ssh.Host) && !facts.Reached.OK && !h.Gone {
+			out = append(out, v.Facts.Config.Moves.Reverse().Host(ssh.Host))
+		}
+	}
+	return out
+}
+
+func isIP(s string) bool {
+	_, err := netip.ParseAddr(s)
+	return err == nil
 }

@@ -1,6 +1,7 @@
 package diagnose_test
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"slices"
@@ -10,7 +11,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
+
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 // TestAnswersChangeOnlyOnPurpose compares the whole diagnosis of every known incident with a golden
 // file. Other tests check that a finding is present. This one also notices extra findings, changed
@@ -23,7 +27,7 @@ func TestAnswersChangeOnlyOnPurpose(t *testing.T) {
 		got = append(got, name+": "+answer(diagnose.Diagnose(x.build().Facts), x.code))
 	}
 	slices.Sort(got)
-	if diagnose.Update() {
+	if *update {
 		if err := os.WriteFile(golden, []byte(strings.Join(got, "\n")), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +42,7 @@ func TestAnswersChangeOnlyOnPurpose(t *testing.T) {
 }
 
 // answer formats a diagnosis without its message texts, and with the evidence for one finding.
-func answer(d diagnose.Diagnosis, shown diagnose.Code) string {
+func answer(d diagnose.Diagnosis, shown rules.Code) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s, %s, highest %d, %d unknown, %d unjudged, next %q\n ", d.Level, d.Scenario, d.Summary.Key, d.HighestRevision.Value, len(d.Unknown), len(d.Unjudged), d.Next)
 	for _, m := range d.Members {

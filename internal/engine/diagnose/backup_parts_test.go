@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -17,7 +18,7 @@ func TestBackupIncomplete(t *testing.T) {
 		return w
 	}
 	found := func(w *stories.World) bool {
-		return has(diagnose.Diagnose(w.Facts).Findings, diagnose.BackupIncomplete)
+		return has(diagnose.Diagnose(w.Facts).Findings, rules.BackupIncomplete)
 	}
 	if !found(lacking()) {
 		t.Fatal("snapshots without keys: got no finding, want backup-incomplete")
@@ -48,7 +49,7 @@ func TestBackupIncomplete(t *testing.T) {
 	}
 	w = stories.HealthyControlPlane()
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b1", Created: w.Facts.At, Here: []string{"disk"}, Missing: []string{"cp-1: sa.key"}}})
-	if f, ok := find(diagnose.Diagnose(w.Facts), diagnose.BackupIncomplete); !ok || f.Subject != "vault:b1" {
+	if f, ok := find(diagnose.Diagnose(w.Facts), rules.BackupIncomplete); !ok || f.Subject != "vault:b1" {
 		t.Errorf("manifest lists missing files: got %+v, want a finding for vault:b1", f)
 	}
 }

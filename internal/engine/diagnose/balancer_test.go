@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -18,7 +19,7 @@ func TestBalancerIsReportedOnce(t *testing.T) {
 	w.API("m2").Ready = w.Balancer("m2").Ready
 	told := 0
 	for _, f := range diagnose.Diagnose(w.Facts).Findings {
-		if f.Code == diagnose.BalancerUnready {
+		if f.Code == rules.BalancerUnready {
 			if told++; len(f.Evidence) != 3 {
 				t.Errorf("got evidence %q, want 3 lines", f.Evidence)
 			}
@@ -50,7 +51,7 @@ func TestBalancerIsBlamedOnlyForAServerThatIsNotReady(t *testing.T) {
 		}
 		w.Balancer("m1").Ready = failing
 		c.change(w)
-		if got := has(diagnose.Diagnose(w.Facts).Findings, diagnose.BalancerUnready); got != c.want {
+		if got := has(diagnose.Diagnose(w.Facts).Findings, rules.BalancerUnready); got != c.want {
 			t.Errorf("%s: reported %v, want %v", c.name, got, c.want)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -39,7 +41,7 @@ func TestCopyWithOtherMembers(t *testing.T) {
 	} {
 		w := withCopy(allGone(), 0, 0, 0)
 		w.Facts.Hosts[0].Copies[0].Disk.Value.DB.Value.Members = tc.members
-		if c := candidate(w, "copy:hm1:/d/m1.old"); (c.Integrity == diagnose.Partial) != tc.usable {
+		if c := candidate(w, "copy:hm1:/d/m1.old"); (c.Integrity == selection.Partial) != tc.usable {
 			t.Errorf("%s: the copy is %s: %s", name, c.Integrity, c.Why)
 		}
 	}
@@ -123,7 +125,7 @@ func TestDamagedOrUnreadableCopy(t *testing.T) {
 			t.Errorf("%s: got %s %v, want %s", name, d.Scenario, codesOf(d), x.serving)
 		}
 		d := diagnose.Diagnose(w.Dead("m1", "m2", "m3").Facts)
-		disks := d.Candidates[slices.IndexFunc(d.Candidates, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromDisks })]
+		disks := d.Candidates[slices.IndexFunc(d.Candidates, func(c selection.Candidate) bool { return c.Kind == selection.FromDisks })]
 		if disks.Loss.None() == x.doubted {
 			t.Errorf("%s, stopped: got loss %+v, want doubted = %t", name, disks.Loss, x.doubted)
 		}
@@ -141,7 +143,7 @@ func TestCopyOfLaggingMemberIsNotARevert(t *testing.T) {
 		db.ConsistentIndex, db.Revision = db.ConsistentIndex-10, db.Revision-10
 	}
 	got := codesOf(diagnose.Diagnose(w.Facts))
-	if slices.Contains(got, diagnose.DiskReverted) || !slices.Contains(got, diagnose.DirOfOtherMember) {
+	if slices.Contains(got, rules.DiskReverted) || !slices.Contains(got, rules.DirOfOtherMember) {
 		t.Errorf("got %v, want etcd-data-dir-of-other-member and no etcd-disk-reverted", got)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -68,20 +69,20 @@ func TestDamagedDBMustBeNamed(t *testing.T) {
 		world     *stories.World
 		offered   int
 		scattered bool
-		chosen    diagnose.CandidateKind
+		chosen    selection.CandidateKind
 	}{
 		{"dbs damaged, WALs gone", withoutLogs(broken(stories.Serving().Dead("m1", "m2", "m3"))), 3, true, ""},
 		{"dbs intact, WALs gone", withoutLogs(stories.Serving().Dead("m1", "m2", "m3")), 3, false, ""},
 		{"dbs damaged, WALs intact", broken(stories.Serving().Dead("m1", "m2", "m3")), 3, true, ""},
-		{"a snapshot besides", withoutLogs(broken(stories.Serving().Dead("m1", "m2", "m3"))).Snapshot(900), 3, true, diagnose.FromSnapshot},
-		{"one db is intact", stories.Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageDB).Damaged("m2", cluster.DamageDB), 0, false, diagnose.FromSurvivor},
-		{"nothing is wrong", stories.Serving(), 0, false, diagnose.FromQuorum},
+		{"a snapshot besides", withoutLogs(broken(stories.Serving().Dead("m1", "m2", "m3"))).Snapshot(900), 3, true, selection.FromSnapshot},
+		{"one db is intact", stories.Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageDB).Damaged("m2", cluster.DamageDB), 0, false, selection.FromSurvivor},
+		{"nothing is wrong", stories.Serving(), 0, false, selection.FromQuorum},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := diagnose.Diagnose(c.world.Facts)
 			offered := 0
 			for _, x := range d.Candidates {
-				if x.Kind != diagnose.FromPages {
+				if x.Kind != selection.FromPages {
 					continue
 				}
 				offered++
@@ -107,10 +108,10 @@ func TestReceivedDBIsNotLentToOtherMembers(t *testing.T) {
 		w := stories.Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageDB).Damaged("m3", cluster.DamageDB)
 		w.Member("m2").Disk.Value.Received = received
 		for _, c := range diagnose.Diagnose(w.Facts).Candidates {
-			if c.ID == "survivor:m1" && (c.Integrity == diagnose.Unusable) != (received != "") {
+			if c.ID == "survivor:m1" && (c.Integrity == selection.Unusable) != (received != "") {
 				t.Errorf("received %q: got m1's WAL on db %q as %s, want it usable only without a received db", received, c.DB, c.Integrity)
 			}
-			if c.ID == "survivor:m2" && c.Integrity == diagnose.Unusable {
+			if c.ID == "survivor:m2" && c.Integrity == selection.Unusable {
 				t.Errorf("received %q: m2 is unusable, want it to use its own db", received)
 			}
 		}

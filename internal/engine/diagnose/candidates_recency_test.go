@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -72,7 +73,7 @@ func TestNewerSnapshotBeatsSurvivor(t *testing.T) {
 		w := lastSurvivor()
 		d := diagnose.Diagnose(withSnapshot(w, "/b/s.db", 5000, func(s file) { s.Hazards = renewed(w, time.Hour); x.change(w, s) }).Facts)
 		c, _ := d.Chosen()
-		if x.first != (c.Kind == diagnose.FromSnapshot) || x.first != (d.Summary.Key == "scenario.backup-ahead") {
+		if x.first != (c.Kind == selection.FromSnapshot) || x.first != (d.Summary.Key == "scenario.backup-ahead") {
 			t.Errorf("%s: chose %s (%s), want the snapshot = %t", name, c.ID, d.Summary, x.first)
 		}
 		if x.first && (c.Loss.Revisions.OK || c.Why.Key != "candidate.chosen.further" || d.Level.Data != diagnose.D2 || len(d.Candidates) != 2) {
@@ -238,7 +239,7 @@ func TestLeaseTimesRankOnlyBackups(t *testing.T) {
 
 func TestWALsWithoutDBExplainUnknownLoss(t *testing.T) {
 	w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageDB).Snapshot(70)
-	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != diagnose.FromSnapshot || !strings.Contains(c.Loss.Revisions.Why, "the WALs are intact") {
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != selection.FromSnapshot || !strings.Contains(c.Loss.Revisions.Why, "the WALs are intact") {
 		t.Errorf("chose %s with loss %+v, want the snapshot with the WALs as the reason", c.ID, c.Loss.Revisions)
 	}
 }
@@ -293,7 +294,7 @@ func TestIntactDBBeatsOlderSources(t *testing.T) {
 		if c.ID != x.chosen || doubt != x.doubt || c.Loss.NoneKnown() {
 			t.Errorf("beside %s: chose %s with doubt %q and loss %v, want %s with %q", name, c.ID, doubt, c.Loss.Revisions, x.chosen, x.doubt)
 		}
-		if c.Kind == diagnose.FromPages && (d.Level.Data != diagnose.D1 || !allows(d, diagnose.ActRebuild) || !forbids(d, diagnose.ActRestore)) {
+		if c.Kind == selection.FromPages && (d.Level.Data != diagnose.D1 || !allows(d, diagnose.ActRebuild) || !forbids(d, diagnose.ActRestore)) {
 			t.Errorf("beside %s: got %s with allowed %v, want D1 and a rebuild", name, d.Level, d.Allowed)
 		}
 	}
@@ -301,7 +302,7 @@ func TestIntactDBBeatsOlderSources(t *testing.T) {
 
 func TestOnlyIntactDBWithoutWALIsPreferred(t *testing.T) {
 	w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageOtherLog).Snapshot(70)
-	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != diagnose.FromSnapshot || candidate(w, "remains:m1").Revision.Value != 80 {
+	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != selection.FromSnapshot || candidate(w, "remains:m1").Revision.Value != 80 {
 		t.Errorf("beside a WAL of another history: chose %s, want the snapshot", c.ID)
 	}
 	w = logGone(logGone(stories.Serving().Gone("m3").Dead("m1", "m2"), "m1", 500), "m2", 600).Damaged("m2", cluster.DamageDBTruncated).Snapshot(70)
@@ -355,7 +356,7 @@ func TestFileFetchedFromNewerBackupRanksFirst(t *testing.T) {
 			ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-time.Hour)}})
 		all := diagnose.Diagnose(w.Facts).Candidates
 		at := func(id string) int {
-			return slices.IndexFunc(all, func(c diagnose.Candidate) bool { return c.ID == id })
+			return slices.IndexFunc(all, func(c selection.Candidate) bool { return c.ID == id })
 		}
 		if at("snapshot:hm1:fetched") < at("survivor:m1") != (sum != "") {
 			t.Errorf("digest %q: got order %v, want the file first only with a matching digest", sum, all)

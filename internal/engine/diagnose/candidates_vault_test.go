@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -54,7 +55,7 @@ func TestBackupOfPreviousClusterIsNotChosen(t *testing.T) {
 			t.Errorf("%s: chose %q, want %s (%s)", name, chosen.ID, c.want, d.Level)
 		}
 		for _, o := range d.Candidates {
-			if foreign := o.Kind == diagnose.FromVault && o.ID != c.want && o.ID != "vault:half" && o.ID != "vault:new"; foreign && (o.Integrity != diagnose.Unusable || !strings.Contains(o.Why.String(), "another cluster")) {
+			if foreign := o.Kind == selection.FromVault && o.ID != c.want && o.ID != "vault:half" && o.ID != "vault:new"; foreign && (o.Integrity != selection.Unusable || !strings.Contains(o.Why.String(), "another cluster")) {
 				t.Errorf("%s: %s is %s (%s), want it unusable as another cluster's", name, o.ID, o.Integrity, o.Why)
 			}
 		}
@@ -86,7 +87,7 @@ func TestBackupWithOtherClusterIDIsDoubted(t *testing.T) {
 	d.State, d.ClusterID = cluster.DirData, cluster.Is(cluster.ID(0xc))
 	d.Damage = []cluster.Damage{{Kind: cluster.DamageDBMissing}, {Kind: cluster.DamageWALMissing}}
 	c, ok := diagnose.Diagnose(w.Facts).Chosen()
-	if !ok || c.Integrity != diagnose.Partial || c.Loss.Revisions.OK || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "before a restore") {
+	if !ok || c.Integrity != selection.Partial || c.Loss.Revisions.OK || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "before a restore") {
 		t.Errorf("got %+v, want a partial candidate with a doubt", c)
 	}
 }
@@ -152,11 +153,11 @@ func TestUntrustedBackupIsDoubted(t *testing.T) {
 	}
 	n := 0
 	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
-		if c.Integrity == diagnose.Unusable {
+		if c.Integrity == selection.Unusable {
 			continue
 		}
 		n++
-		if c.Integrity != diagnose.Partial || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "vault.trusted") {
+		if c.Integrity != selection.Partial || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "vault.trusted") {
 			t.Errorf("%s is %s with doubt %v, want it partial and untrusted", c.ID, c.Integrity, c.Loss.Doubt)
 		}
 	}
@@ -168,12 +169,12 @@ func TestUntrustedBackupIsDoubted(t *testing.T) {
 	older := b
 	older.ID, older.Created = "older", at.Add(-2*time.Hour)
 	w.Facts.Backups.Value = []cluster.BackupFacts{b, again, older}
-	if c, ok := diagnose.Diagnose(w.Facts).Chosen(); !ok || c.Kind != diagnose.FromSnapshot || !c.At.Equal(again.Created) || !c.Loss.Since.Equal(again.Created) {
+	if c, ok := diagnose.Diagnose(w.Facts).Chosen(); !ok || c.Kind != selection.FromSnapshot || !c.At.Equal(again.Created) || !c.Loss.Since.Equal(again.Created) {
 		t.Errorf("the file that was fetched now: %s, of %s, loss since %s; want %s", c.ID, c.At, c.Loss.Since, again.Created)
 	}
 	w.Facts.Backups.Value = []cluster.BackupFacts{b}
 	w.Facts.Backups.Value[0].Untrusted = false
-	if c, ok := diagnose.Diagnose(w.Facts).Chosen(); !ok || c.Integrity != diagnose.Intact {
+	if c, ok := diagnose.Diagnose(w.Facts).Chosen(); !ok || c.Integrity != selection.Intact {
 		t.Errorf("with a trusted key: got %+v, want an intact candidate", c)
 	}
 }
@@ -187,7 +188,7 @@ func TestARehearsalsBackupIsNeverChosen(t *testing.T) {
 		if got := c.Loss.Doubt != nil && c.Loss.Doubt.Key == "candidate.vault-newer-elsewhere"; c.ID != "vault:own" || got != doubted {
 			t.Errorf("a rehearsal %s ago: chose %q with the doubt %v", age, c.ID, c.Loss.Doubt)
 		}
-		if r := candidate(w, "vault:rehearsal"); r.Integrity != diagnose.Unusable || r.Loss.Doubt != nil {
+		if r := candidate(w, "vault:rehearsal"); r.Integrity != selection.Unusable || r.Loss.Doubt != nil {
 			t.Errorf("a rehearsal %s ago: its backup is %s with the doubt %v", age, r.Integrity, r.Loss.Doubt)
 		}
 	}
@@ -202,7 +203,7 @@ func TestTheOperatorChoosesBetweenContestedBackups(t *testing.T) {
 		t.Errorf("chose %q, next command %q: %s", c.ID, d.Next, d.Summary)
 	}
 	withSnapshot(w, "fetched", 70, func(s *cluster.SnapshotFacts) { s.SHA256 = "new" }).Witness(99)
-	if c := candidate(w, "snapshot:hm1:fetched"); c.Integrity != diagnose.Partial || c.Loss.Revisions.OK {
+	if c := candidate(w, "snapshot:hm1:fetched"); c.Integrity != selection.Partial || c.Loss.Revisions.OK {
 		t.Errorf("the file of a contested backup is %s and loses %+v", c.Integrity, c.Loss.Revisions)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/test/captured"
 )
@@ -28,7 +29,7 @@ func worldOf(f captured.Fixture) *stories.World {
 // Real faults are found with evidence and the right root cause, and a healthy cluster has no findings.
 // Without the facts that a finding needs, it is reported as unjudged and the cluster is not healthy.
 func TestCaptured(t *testing.T) {
-	classes := map[diagnose.Code]bool{}
+	classes := map[rules.Code]bool{}
 	for name, x := range fixtures(t) {
 		t.Run(name, func(t *testing.T) {
 			d := diagnose.Diagnose(x.Facts)
@@ -51,23 +52,23 @@ func TestCaptured(t *testing.T) {
 }
 
 // checkCaptured checks that a finding is reported, and is unjudged without the facts that it needs.
-func checkCaptured(t *testing.T, x captured.Fixture, d diagnose.Diagnosis, c diagnose.Code) {
+func checkCaptured(t *testing.T, x captured.Fixture, d diagnose.Diagnosis, c rules.Code) {
 	t.Helper()
 	f, ok := find(d, c)
 	if !ok || len(f.Evidence) == 0 || f.Confidence == "" {
 		t.Fatalf("want %s with evidence, got %+v in %s %v", c, f, d.Scenario, codesOf(d))
 	}
 	w := worldOf(x)
-	for _, n := range diagnose.NeedsOf(c) {
+	for _, n := range rules.NeedsOf(c) {
 		makeUnknown(w, n, -1)
 	}
 	d = diagnose.Diagnose(w.Facts)
-	if _, still := find(d, c); still && c != diagnose.HostUnreachable && c != diagnose.HostGivenUp {
+	if _, still := find(d, c); still && c != rules.HostUnreachable && c != rules.HostGivenUp {
 		t.Errorf("%s is found without the facts it needs", c)
 	}
 	// As in checkWithoutFact: many members serve no metrics, so a warning that needs them may be
 	// missed, provided that this is reported.
-	minor := f.Severity == diagnose.Info || f.Severity == diagnose.Warning && slices.Contains(diagnose.NeedsOf(c), diagnose.NeedMetrics)
+	minor := f.Severity == rules.Info || f.Severity == rules.Warning && slices.Contains(rules.NeedsOf(c), rules.NeedMetrics)
 	if !minor && isHealthy(d) || !isUnjudged(d, c) {
 		t.Errorf("%s without the facts it needs: %s, unknown %v, not judged %v", c, d.Scenario, d.Unknown, d.Unjudged)
 	}
@@ -76,7 +77,7 @@ func checkCaptured(t *testing.T, x captured.Fixture, d diagnose.Diagnosis, c dia
 // A wrong clock on any host is found together with each real fault, and neither hides the other.
 func TestCapturedWithClockSkew(t *testing.T) {
 	for name, x := range fixtures(t) {
-		if x.Code == "" || x.Code == diagnose.ClockSkew || len(x.Facts.Hosts) < 3 {
+		if x.Code == "" || x.Code == rules.ClockSkew || len(x.Facts.Hosts) < 3 {
 			continue
 		}
 		for i, h := range x.Facts.Hosts {
@@ -88,7 +89,7 @@ func TestCapturedWithClockSkew(t *testing.T) {
 			*clock = clock.Add(30 * time.Minute) // within all certificates
 			d := diagnose.Diagnose(w.Facts)
 			_, ok := find(d, x.Code)
-			skew, also := find(d, diagnose.ClockSkew)
+			skew, also := find(d, rules.ClockSkew)
 			if !ok || !also || skew.Subject != h.Name || len(skew.CausedBy) > 0 {
 				t.Errorf("%s with a wrong clock on %s: got %s %v, want both findings", name, h.Name, d.Scenario, codesOf(d))
 			}

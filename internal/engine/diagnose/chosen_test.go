@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -29,7 +29,7 @@ func TestUnusableNewerBackupIsSkipped(t *testing.T) {
 			t.Errorf("%s: chose %s, want the older snapshot", name, c.ID)
 		}
 		for _, o := range d.Candidates {
-			if o.ID == "snapshot:hm1:/b/newer.db" && (o.Integrity != diagnose.Unusable || o.Why.Key == "") {
+			if o.ID == "snapshot:hm1:/b/newer.db" && (o.Integrity != selection.Unusable || o.Why.Key == "") {
 				t.Errorf("%s: got %+v, want it unusable with a reason", name, o)
 			}
 		}

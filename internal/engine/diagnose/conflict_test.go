@@ -6,6 +6,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -42,7 +44,7 @@ func TestRevisionsThatCannotComeFromOneLog(t *testing.T) {
 		"more revisions than entries": {positions(true, [3]int64{95, 90, 90}, [3]uint64{102, 101, 101}), "salvor restore survivor:m1"},
 	} {
 		d := diagnose.Diagnose(c.world.Facts)
-		if has(d.Findings, diagnose.Diverged) != (c.next != "") || d.Next != c.next {
+		if has(d.Findings, rules.Diverged) != (c.next != "") || d.Next != c.next {
 			t.Errorf("%s: next is %q, want %q; findings: %v", name, d.Next, c.next, codesOf(d))
 		}
 	}
@@ -55,7 +57,7 @@ func TestBusyMembersAreCompared(t *testing.T) {
 		for _, n := range []string{"m1", "m2", "m3"} {
 			w.Member(n).Live.Value.AppliedBefore, w.Member(n).Live.Value.Index = 96, 101
 		}
-		if got := has(diagnose.Diagnose(w.Facts).Findings, diagnose.Diverged); got != diverged {
+		if got := has(diagnose.Diagnose(w.Facts).Findings, rules.Diverged); got != diverged {
 			t.Errorf("revision %d beside 90: diverged is %t, want %t", revision, got, diverged)
 		}
 	}
@@ -141,7 +143,7 @@ func TestMemberThatRunsWithoutItsWAL(t *testing.T) {
 	w := stories.Serving().Dead("m3").Damaged("m3", cluster.DamageBehind)
 	w.Member("m3").Process.Value.Running = true
 	d := diagnose.Diagnose(w.Facts)
-	if d.Members[2].State != diagnose.StateDamaged || d.Scenario != diagnose.MemberLost {
+	if d.Members[2].State != cluster.StateDamaged || d.Scenario != diagnose.MemberLost {
 		t.Errorf("m3 is %s in scenario %s, want it damaged and replaced", d.Members[2].State, d.Scenario)
 	}
 }
@@ -201,7 +203,7 @@ func TestSnapshotRevealsRevertedDisks(t *testing.T) {
 		s.DB.Value.ConsistentIndex, s.DB.Value.Term, s.ForkedFromLogs = c.index, c.term, c.forkedFrom
 		disk.Log.Value.Terms, disk.Log.Value.Commit, disk.DB.Value.ConsistentIndex = []cluster.TermStart{{Term: 3, From: 10}}, 50, 50
 		disk.Log.Value.FromBirth = !strings.HasSuffix(name, "restore")
-		if got, _ := diagnose.Diagnose(w.Facts).Chosen(); got.Kind != diagnose.FromDisks || got.Loss.Proven != c.proven {
+		if got, _ := diagnose.Diagnose(w.Facts).Chosen(); got.Kind != selection.FromDisks || got.Loss.Proven != c.proven {
 			t.Errorf("%s: %s is chosen with %+v; want proven %v", name, got.ID, got.Loss, c.proven)
 		}
 	}
@@ -219,7 +221,7 @@ func TestWritesOfAMemberThatRanAloneAreCounted(t *testing.T) {
 	disk := &w.Member("m3").Disk.Value
 	disk.ClusterID, disk.Log.Value.Writes = cluster.Is(cluster.ID(0xbad)), 7
 	disk.DB.Value.Members, disk.DB.Value.Revision = disk.DB.Value.Members[2:], 8
-	if _, c := chosen(w); c.Kind != diagnose.FromQuorum || c.Loss.Separate != 7 {
+	if _, c := chosen(w); c.Kind != selection.FromQuorum || c.Loss.Separate != 7 {
 		t.Errorf("%s loses %+v, want 7 separate writes", c.ID, c.Loss)
 	}
 	if c := diagnose.MemberSources(w.Facts)[0]; c.Loss.Separate != 7 {

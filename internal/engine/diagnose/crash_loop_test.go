@@ -30,7 +30,7 @@ func TestEmptyMemberIsLostThroughoutItsCrashLoop(t *testing.T) {
 	for _, reason := range []cluster.Reason{cluster.ReasonRefused, cluster.ReasonSilent, cluster.ReasonRejected} {
 		w.Member("m3").Live.Reason = reason
 		starting := diagnose.Diagnose(w.Facts)
-		if got := starting.Members[2].State; got != diagnose.StateLost || starting.Next != "salvor recover" {
+		if got := starting.Members[2].State; got != cluster.StateLost || starting.Next != "salvor recover" {
 			t.Errorf("%s: m3 is %s and next is %q, want it lost and `salvor recover`", reason, got, starting.Next)
 		}
 		if starting.Fingerprint() != exited.Fingerprint() {
@@ -47,7 +47,7 @@ func TestBlankMemberThatCannotBeQueriedIsUnknown(t *testing.T) {
 	} {
 		w := withBlankMember()
 		preventQuery(w)
-		for running, want := range map[bool]diagnose.State{true: diagnose.StateUnknown, false: diagnose.StateLost} {
+		for running, want := range map[bool]cluster.State{true: cluster.StateUnknown, false: cluster.StateLost} {
 			w.Member("m3").Process.Value.Running = running
 			if got := diagnose.Diagnose(w.Facts).Members[2].State; got != want {
 				t.Errorf("%s, running %t: m3 is %s, want %s", name, running, got, want)

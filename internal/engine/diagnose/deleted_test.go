@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -71,11 +72,11 @@ func TestDeletedComparesOnlyOwnNewestBackup(t *testing.T) {
 		w := withoutNamespace()
 		c.change(w)
 		d := diagnose.Diagnose(w.Facts)
-		f, told := find(d, diagnose.NamespaceDeleted)
+		f, told := find(d, rules.NamespaceDeleted)
 		if told != c.told {
 			t.Errorf("%s: reported %v, want %v", name, told, c.told)
 		}
-		if told && (f.Confidence != diagnose.Possible || len(f.Against) == 0 || len(f.Evidence) != 1 || !strings.Contains(f.Evidence[0], "shop")) {
+		if told && (f.Confidence != rules.Possible || len(f.Against) == 0 || len(f.Evidence) != 1 || !strings.Contains(f.Evidence[0], "shop")) {
 			t.Errorf("%s: got %+v, want a possible finding about shop", name, f)
 		}
 		advised := slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActExtract })
@@ -93,7 +94,7 @@ func TestDeletedListsDoubts(t *testing.T) {
 	w := withoutNamespace()
 	w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-30 * 24 * time.Hour)
 	w.WithoutVault().Facts.Config.Vault = &cluster.Vault{}
-	f, _ := find(diagnose.Diagnose(w.Facts), diagnose.NamespaceDeleted)
+	f, _ := find(diagnose.Diagnose(w.Facts), rules.NamespaceDeleted)
 	if all := strings.Join(f.Against, "; "); !strings.Contains(all, "on purpose") || !strings.Contains(all, "720h") || !strings.Contains(all, "vault was not read") {
 		t.Errorf("got doubts %q, want the intent, the backup's age and the vault", all)
 	}
@@ -105,8 +106,8 @@ func TestDeletedSkipsEncryptedBackups(t *testing.T) {
 	w.Facts.Hosts[0].Snapshots = nil
 	w.Facts.Config.Vault = &cluster.Vault{}
 	d := diagnose.Diagnose(w.Facts)
-	i := slices.IndexFunc(d.Unjudged, func(u diagnose.Unjudged) bool { return slices.Contains(u.Codes, diagnose.NamespaceDeleted) })
-	if _, told := find(d, diagnose.NamespaceDeleted); told || i < 0 || !d.Unjudged[i].Skipped || d.Unread() != 0 {
+	i := slices.IndexFunc(d.Unjudged, func(u rules.Unjudged) bool { return slices.Contains(u.Codes, rules.NamespaceDeleted) })
+	if _, told := find(d, rules.NamespaceDeleted); told || i < 0 || !d.Unjudged[i].Skipped || d.Unread() != 0 {
 		t.Errorf("got finding = %v and unjudged %+v, want only a skipped check", told, d.Unjudged)
 	}
 }
@@ -117,8 +118,8 @@ func TestDeletedByAnOlderHistory(t *testing.T) {
 	w := withoutNamespace()
 	w.Facts.Hosts[0].Snapshots[0].DB.Value.Revision = 9_000_000
 	d := diagnose.Diagnose(w.Facts)
-	f, _ := find(d, diagnose.NamespaceDeleted)
-	if !slices.Contains(f.CausedBy, diagnose.HistoryRewound) || slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActExtract }) {
+	f, _ := find(d, rules.NamespaceDeleted)
+	if !slices.Contains(f.CausedBy, rules.HistoryRewound) || slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActExtract }) {
 		t.Errorf("got %+v with allowed %+v, want it caused by the rewind and no extraction", f, d.Allowed)
 	}
 }

@@ -5,73 +5,77 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // Diagnose returns the diagnosis for the observed facts.
 func Diagnose(f cluster.Facts) Diagnosis {
 	v := newView(f)
-	d := Diagnosis{At: f.At, ClusterID: v.lineage, HighestRevision: v.confirmedRevision()}
-	d.Findings = v.findings()
-	v.markRevertedFromFindings(d.Findings)
-	conflicts := conflictsIn(d.Findings)
-	for _, m := range v.members {
-		state := m.state
-		if v.cannotStart(m, d.Findings) {
-			state = StateHeld
+	d := Diagnosis{At: f.At, ClusterID: v.Lineage, HighestRevision: history.ConfirmedRevision(v)}
+	d.Findings = rules.Run(v)
+	markRevertedFromFindings(&v, d.Findings)
+	conflicts := rules.ConflictsIn(d.Findings)
+	for _, m := range v.Members {
+		state := m.State
+		if cannotStart(v, m, d.Findings) {
+			state = cluster.StateHeld
 		}
-		d.Members = append(d.Members, MemberState{Name: m.cfg.Name, Host: m.cfg.Host, State: state, Outvoted: v.outvoted(m, conflicts), OldPeerURLs: v.oldPeerURLs(m)})
+		d.Members = append(d.Members, MemberState{Name: m.Config.Name, Host: m.Config.Host, State: state, Outvoted: selection.Outvoted(v, m, conflicts), OldPeerURLs: v.OldPeerURLs(m)})
 	}
-	d.Unknown = v.unknown(d.Findings)
-	d.Unjudged = v.unjudged()
-	d.Candidates = v.selectSource(conflicts)
+	d.Unknown = unknown(v, d.Findings)
+	d.Unjudged = rules.ListUnjudged(v)
+	d.Candidates = selection.Select(v, conflicts)
 	for i, c := range d.Candidates {
-		d.Candidates[i].Hazards, d.Candidates[i].HazardsUnknown = v.hazardTexts(c)
+		d.Candidates[i].Hazards, d.Candidates[i].HazardsUnknown = rules.HazardTexts(v, c)
 	}
-	if f, ok := rootCause(d.Findings); ok {
+	if f, ok := rules.RootCause(d.Findings); ok {
 		d.Cause = &Cause{Code: f.Code, Subject: f.Subject, Confidence: f.Confidence, Against: f.Against}
 	}
-	d.Scenario, d.Moves = v.withMoves(v.scenario(d.Findings), d.Findings), v.suggestedMoves()
-	d.Level = v.level(d)
-	d.Summary = v.summary(d)
-	d.Allowed, d.Forbidden = v.advice(d)
-	d.Next = v.nextWithMoves(d, v.nextWithLostFiles(d, v.next(d, v.needsRoot())))
+	d.Scenario, d.Moves = withMoves(v, scenario(v, d.Findings), d.Findings), rules.SuggestedMoves(v)
+	d.Level = level(v, d)
+	d.Summary = summary(v, d)
+	d.Allowed, d.Forbidden = advice(v, d)
+	d.Next = nextWithMoves(v, d, nextWithLostFiles(v, d, next(v, d, needsRoot(v))))
 	return d
 }
 
 // unknown lists the failed observations that affect the diagnosis.
-func (v view) unknown(fs []Finding) []i18n.Text {
+func unknown(v view.Cluster, fs []rules.Finding) []i18n.Text {
 	var out []i18n.Text
-	for _, h := range v.facts.Hosts {
+	for _, h := range v.Facts.Hosts {
 		if !h.Reached.OK {
 			out = append(out, i18n.New("unknown.host", h.Name, h.Reached.Explain()))
 		}
 	}
-	for _, h := range v.facts.Hosts {
-		if h.Reached.OK && h.ClientProblem != "" && len(h.ResetFiles()) == 0 && !v.lostFiles(h.Name, fs) {
+	for _, h := range v.Facts.Hosts {
+		if h.Reached.OK && h.ClientProblem != "" && len(h.ResetFiles()) == 0 && !lostFiles(v, h.Name, fs) {
 			out = append(out, i18n.New("unknown.client"+remedySuffix(h.ClientReason), h.Name, h.ExplainClientProblem()))
 		}
 	}
-	if v.vaultSilent() {
-		out = append(out, i18n.New("unknown.vault", v.facts.Backups.Explain()))
+	if v.VaultSilent() {
+		out = append(out, i18n.New("unknown.vault", v.Facts.Backups.Explain()))
 	}
-	for _, t := range v.facts.BackupsDown {
+	for _, t := range v.Facts.BackupsDown {
 		out = append(out, i18n.New("unknown.target", t))
 	}
-	for _, h := range v.facts.Hosts {
+	for _, h := range v.Facts.Hosts {
 		for _, p := range h.Node.Places {
-			if h.Reached.OK && !v.quorumServing && !p.Files.OK {
+			if h.Reached.OK && !v.QuorumServing && !p.Files.OK {
 				out = append(out, i18n.New("unknown.place", h.Name, p.Path, p.Files.Explain()))
 			}
 		}
 	}
-	for _, e := range v.unconfigured {
-		out = append(out, i18n.New("unknown.stranger", entryNames(e)[0], strings.Join(e.PeerURLs, ",")))
+	for _, e := range v.Unconfigured {
+		out = append(out, i18n.New("unknown.stranger", view.EntryNames(e)[0], strings.Join(e.PeerURLs, ",")))
 	}
-	if v.quorumServing {
-		authErrors := v.authErrors()
-		for _, h := range v.partlyObserved() {
-			m, _ := v.facts.Config.Member(h)
-			switch why, as := authErrors[h], v.facts.Config.ForHost(m.Host).Client; {
+	if v.QuorumServing {
+		authErrors := authErrors(v)
+		for _, h := range rules.PartlyObserved(v) {
+			m, _ := v.Facts.Config.Member(h)
+			switch why, as := authErrors[h], v.Facts.Config.ForHost(m.Host).Client; {
 			case !why.IsZero() && as.User != "":
 				out = append(out, i18n.New("unknown.login", h, why, as.User, as.PasswordFile))
 			case !why.IsZero():
@@ -81,16 +85,45 @@ func (v view) unknown(fs []Finding) []i18n.Text {
 			}
 		}
 	}
-	for _, m := range v.members {
-		if !m.reached {
+	for _, m := range v.Members {
+		if !m.Reached {
 			continue
 		}
-		if !m.facts.Process.OK {
-			out = append(out, i18n.New("unknown.process"+remedySuffix(m.facts.Process.Reason), m.cfg.Name, m.facts.Process.Explain()))
+		if !m.Facts.Process.OK {
+			out = append(out, i18n.New("unknown.process"+remedySuffix(m.Facts.Process.Reason), m.Config.Name, m.Facts.Process.Explain()))
 		}
-		if !m.facts.Disk.OK && !m.facts.Live.OK {
-			out = append(out, i18n.New("unknown.disk"+remedySuffix(m.facts.Disk.Reason), m.cfg.Name, m.facts.Disk.Explain()))
+		if !m.Facts.Disk.OK && !m.Facts.Live.OK {
+			out = append(out, i18n.New("unknown.disk"+remedySuffix(m.Facts.Disk.Reason), m.Config.Name, m.Facts.Disk.Explain()))
 		}
 	}
 	return out
+}
+
+// newView returns the view of the facts, including the states that only a comparison of the members'
+// histories shows.
+func newView(f cluster.Facts) view.Cluster {
+	v := view.New(f)
+	history.MarkReverted(&v)
+	history.MarkUnfit(&v)
+	return v
+}
+
+// markRevertedFromFindings is like MarkReverted while a quorum serves. The leader then expects
+// entries that a reverted member had acknowledged, so that member logs an error and exits. It must
+// be replaced.
+func markRevertedFromFindings(v *view.Cluster, fs []rules.Finding) {
+	if !v.QuorumServing {
+		return
+	}
+	for _, f := range fs {
+		lostEntries := f.Code == rules.LogLostEntries || f.Code == rules.WipedRejoin
+		if !lostEntries || f.Confidence == rules.Possible {
+			continue
+		}
+		for i, m := range v.Members {
+			if m.Config.Name == f.Subject && v.SameLineage(m) && (m.State == cluster.StateStopped || m.State == cluster.StateStuck) {
+				v.Members[i].State = cluster.StateReverted
+			}
+		}
+	}
 }

@@ -8,10 +8,12 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-func has(fs []diagnose.Finding, c diagnose.Code) bool {
+func has(fs []rules.Finding, c rules.Code) bool {
 	for _, f := range fs {
 		if f.Code == c {
 			return true
@@ -82,7 +84,7 @@ func TestUnknownIsNeverHealthy(t *testing.T) {
 					if before.Scenario != diagnose.Healthy && after.Scenario == diagnose.Healthy {
 						t.Errorf("%s became healthy", before.Scenario)
 					}
-					if c, ok := after.Chosen(); ok && c.Kind == diagnose.FromSnapshot && before.Level.Data == diagnose.D0 {
+					if c, ok := after.Chosen(); ok && c.Kind == selection.FromSnapshot && before.Level.Data == diagnose.D0 {
 						t.Errorf("a snapshot became the choice though the data was intact: %s %s", after.Scenario, after.Level)
 					}
 				})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -18,7 +19,7 @@ func TestManifestMissingOnAllHosts(t *testing.T) {
 		k.Manifests.Value = k.Manifests.Value[:3]
 		w.Facts.Config.Kubernetes.Nodes = append(w.Facts.Config.Kubernetes.Nodes, cluster.Node{Host: "h" + n})
 	}
-	if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.ManifestMissing) {
+	if d := diagnose.Diagnose(w.Facts); has(d.Findings, rules.ManifestMissing) {
 		t.Error("got static-pod-manifest-missing, want none for a pod that is not configured")
 	}
 	for i := range w.Facts.Config.Kubernetes.Nodes {
@@ -27,7 +28,7 @@ func TestManifestMissingOnAllHosts(t *testing.T) {
 	d := diagnose.Diagnose(w.Facts)
 	n := 0
 	for _, f := range d.Findings {
-		if f.Code == diagnose.ManifestMissing {
+		if f.Code == rules.ManifestMissing {
 			n++
 		}
 	}
@@ -58,11 +59,11 @@ func TestOpenCaseComesFirst(t *testing.T) {
 	}
 }
 
-func openCaseFinding(t *testing.T, f cluster.Facts) diagnose.Finding {
+func openCaseFinding(t *testing.T, f cluster.Facts) rules.Finding {
 	t.Helper()
 	d := diagnose.Diagnose(f)
-	if d.Next != "salvor resume" || d.Cause == nil || d.Cause.Code != diagnose.LeftDisabled || has(d.Findings, diagnose.ManifestMissing) {
+	if d.Next != "salvor resume" || d.Cause == nil || d.Cause.Code != rules.LeftDisabled || has(d.Findings, rules.ManifestMissing) {
 		t.Fatalf("got next %q, cause %+v and scenario %s, want to resume the case", d.Next, d.Cause, d.Scenario)
 	}
-	return d.Findings[slices.IndexFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == diagnose.LeftDisabled })]
+	return d.Findings[slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.LeftDisabled })]
 }

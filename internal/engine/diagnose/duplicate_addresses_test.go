@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -23,7 +24,7 @@ func TestSharedAddressWithoutARP(t *testing.T) {
 			}
 		}
 		d := diagnose.Diagnose(w.Facts)
-		if f, found := find(d, diagnose.AddressOnTwoHosts); found == quiet {
+		if f, found := find(d, rules.AddressOnTwoHosts); found == quiet {
 			t.Errorf("quiet = %t: got %s with evidence %v, want a finding only if not quiet", quiet, d.Scenario, f.Evidence)
 		}
 	}
@@ -49,13 +50,13 @@ func TestDuplicateAddressOnUnreachableHost(t *testing.T) {
 	}
 	for name, x := range map[string]struct {
 		change func(*stories.World)
-		want   diagnose.Confidence
+		want   rules.Confidence
 		says   string
 	}{
-		"held by both": {func(*stories.World) {}, diagnose.Likely, "[hm2 hm3]"},
+		"held by both": {func(*stories.World) {}, rules.Likely, "[hm2 hm3]"},
 		"an unknown host": {func(w *stories.World) {
 			w.Neighbour("m1", "10.0.0.3").Hardware, w.Neighbour("m2", "10.0.0.3").Hardware = "02:00:00:00:00:44", "02:00:00:00:00:44"
-		}, diagnose.Possible, "[hm2 " + third + "]"},
+		}, rules.Possible, "[hm2 " + third + "]"},
 		"an old entry":                         {func(w *stories.World) { w.Neighbour("m1", address).Seconds = 20 }, "", ""},
 		"not confirmed":                        {func(w *stories.World) { w.Neighbour("m1", address).Confirmed = false }, "", ""},
 		"the holder's own":                     {func(w *stories.World) { w.Neighbour("m1", address).Hardware = "02:00:00:00:00:02" }, "", ""},
@@ -71,7 +72,7 @@ func TestDuplicateAddressOnUnreachableHost(t *testing.T) {
 	} {
 		w := world()
 		x.change(w)
-		f, found := find(diagnose.Diagnose(w.Facts), diagnose.AddressOnTwoHosts)
+		f, found := find(diagnose.Diagnose(w.Facts), rules.AddressOnTwoHosts)
 		switch {
 		case found != (x.want != ""):
 			t.Errorf("%s: found = %t with %v, want confidence %q", name, found, f.Evidence, x.want)

@@ -12,17 +12,19 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/test/sample"
 )
 
-func find(d diagnose.Diagnosis, c diagnose.Code) (diagnose.Finding, bool) {
+func find(d diagnose.Diagnosis, c rules.Code) (rules.Finding, bool) {
 	for _, f := range d.Findings {
 		if f.Code == c {
 			return f, true
 		}
 	}
-	return diagnose.Finding{}, false
+	return rules.Finding{}, false
 }
 
 // A fully observed, healthy cluster has no findings, no unknowns and no next command.
@@ -36,7 +38,7 @@ func TestHealthyControlPlaneHasNoFindings(t *testing.T) {
 // Each fixture produces its finding, with evidence. Without the facts that the finding needs, it is
 // reported as unjudged instead.
 func TestFixtures(t *testing.T) {
-	covered := map[diagnose.Code]bool{}
+	covered := map[rules.Code]bool{}
 	for i, x := range stories.Fixtures() {
 		covered[x.Code] = true
 		t.Run(fmt.Sprintf("%s/%d", x.Code, i), func(t *testing.T) {
@@ -50,21 +52,18 @@ func TestFixtures(t *testing.T) {
 			if len(f.Evidence) == 0 || f.Confidence == "" {
 				t.Errorf("no evidence or confidence: %+v", f)
 			}
-			if given := len(f.Text.Args) - 1; given != diagnose.ParamCount(x.Code) {
-				t.Errorf("the finding has %d values, but its rule names %d", given, diagnose.ParamCount(x.Code))
-			}
-			if d.Scenario == diagnose.Healthy && f.Severity == diagnose.Critical && f.Confidence != diagnose.Possible {
+			if d.Scenario == diagnose.Healthy && f.Severity == rules.Critical && f.Confidence != rules.Possible {
 				t.Errorf("the finding is critical, but the scenario is healthy")
 			}
 			w = stories.HealthyControlPlane()
 			x.Break(w)
-			for _, n := range diagnose.NeedsOf(x.Code) {
+			for _, n := range rules.NeedsOf(x.Code) {
 				for h := range w.Facts.Hosts {
 					w.MakeUnknown(n, h)
 				}
 			}
 			d = diagnose.Diagnose(w.Facts)
-			if _, still := find(d, x.Code); still && x.Code != diagnose.HostUnreachable && x.Code != diagnose.HostGivenUp {
+			if _, still := find(d, x.Code); still && x.Code != rules.HostUnreachable && x.Code != rules.HostGivenUp {
 				t.Errorf("still found without the facts it needs")
 			}
 			if !isUnjudged(d, x.Code) {
@@ -72,7 +71,7 @@ func TestFixtures(t *testing.T) {
 			}
 		})
 	}
-	for _, c := range diagnose.Codes() {
+	for _, c := range rules.Codes() {
 		if !covered[c] {
 			t.Errorf("no fixture shows %s", c)
 		}
@@ -80,7 +79,7 @@ func TestFixtures(t *testing.T) {
 }
 
 // isUnjudged reports whether a diagnosis says that a finding could not be checked.
-func isUnjudged(d diagnose.Diagnosis, c diagnose.Code) bool {
+func isUnjudged(d diagnose.Diagnosis, c rules.Code) bool {
 	if len(d.Unknown) > 0 {
 		return true
 	}
@@ -97,7 +96,7 @@ func isUnjudged(d diagnose.Diagnosis, c diagnose.Code) bool {
 // isHealthy reports whether a diagnosis results in exit code 0.
 func isHealthy(d diagnose.Diagnosis) bool {
 	for _, f := range d.Findings {
-		if f.Severity != diagnose.Info {
+		if f.Severity != rules.Info {
 			return false
 		}
 	}
@@ -113,7 +112,7 @@ func forbids(d diagnose.Diagnosis, action string) bool {
 }
 
 // makeUnknown makes one kind of fact unknown on one host, or on all hosts if host is -1.
-func makeUnknown(w *stories.World, n diagnose.Need, host int) bool {
+func makeUnknown(w *stories.World, n rules.Need, host int) bool {
 	if host >= 0 {
 		return w.MakeUnknown(n, host)
 	}
@@ -127,7 +126,7 @@ func makeUnknown(w *stories.World, n diagnose.Need, host int) bool {
 // world is one incident from a fixture, a story or a seed. code is the finding that a fixture shows.
 type world struct {
 	name  string
-	code  diagnose.Code
+	code  rules.Code
 	build func() *stories.World
 }
 
@@ -191,7 +190,7 @@ func checkWithoutEachFact(t *testing.T, x world) {
 	hosts := len(w.Facts.Hosts)
 	for _, n := range stories.Needs() {
 		for h := -1; h < hosts; h++ {
-			if h == 2 && n != diagnose.NeedHash && n != diagnose.NeedHost && n != diagnose.NeedDisk && n != diagnose.NeedLive {
+			if h == 2 && n != rules.NeedHash && n != rules.NeedHost && n != rules.NeedDisk && n != rules.NeedLive {
 				continue // host 2 behaves like host 1, so skip it to save time
 			}
 			if makeUnknown(w, n, h) {
@@ -202,13 +201,13 @@ func checkWithoutEachFact(t *testing.T, x world) {
 	}
 }
 
-func checkWithoutFact(t *testing.T, at string, x world, n diagnose.Need, h int, before, after diagnose.Diagnosis) {
+func checkWithoutFact(t *testing.T, at string, x world, n rules.Need, h int, before, after diagnose.Diagnosis) {
 	// A finding that only logs show may be missed without them. So may a warning that needs a fact
 	// which many hosts lack. Both must then be reported as unjudged.
 	f, named := find(before, x.code)
-	minor := named && (f.Confidence != diagnose.Certain || f.Severity == diagnose.Warning &&
-		(n == diagnose.NeedClock || n == diagnose.NeedMetrics || n == diagnose.NeedPlaces || n == diagnose.NeedPods || n == diagnose.NeedPressure || n == diagnose.NeedRuns))
-	if !isHealthy(before) && f.Severity != diagnose.Info && isHealthy(after) && !(minor && isUnjudged(after, x.code)) {
+	minor := named && (f.Confidence != rules.Certain || f.Severity == rules.Warning &&
+		(n == rules.NeedClock || n == rules.NeedMetrics || n == rules.NeedPlaces || n == rules.NeedPods || n == rules.NeedPressure || n == rules.NeedRuns))
+	if !isHealthy(before) && f.Severity != rules.Info && isHealthy(after) && !(minor && isUnjudged(after, x.code)) {
 		t.Errorf("%s: %s became healthy", at, before.Scenario)
 	}
 	for _, a := range after.Allowed {
@@ -217,7 +216,7 @@ func checkWithoutFact(t *testing.T, at string, x world, n diagnose.Need, h int, 
 		}
 	}
 	blind := h < 0 && forbids(after, diagnose.ActRestore)
-	if c, ok := after.Chosen(); ok && c.Kind == diagnose.FromSnapshot && before.Level.Data == diagnose.D0 && !blind {
+	if c, ok := after.Chosen(); ok && c.Kind == selection.FromSnapshot && before.Level.Data == diagnose.D0 && !blind {
 		t.Errorf("%s: a snapshot is chosen although the data was intact", at)
 	}
 	for _, f := range after.Findings {
@@ -249,11 +248,11 @@ func TestDiagnosisSurvivesFactsRoundTrip(t *testing.T) {
 // Two simultaneous faults are both reported as causes.
 func TestTwoFaults(t *testing.T) {
 	// These faults are independent of each other.
-	roots := map[diagnose.Code]bool{diagnose.ClockSkew: true, diagnose.DiskFull: true, diagnose.KubeletCertExpired: true, diagnose.SAKeyDiffers: true,
-		diagnose.EncryptionDiffers: true, diagnose.ManifestDuplicate: true, diagnose.BalancerDown: true, diagnose.BackupStale: true, diagnose.NoSpaceAlarm: true,
-		diagnose.Diverged: true, diagnose.AddressOnTwoHosts: true, diagnose.WebhookDeadlock: true, diagnose.VersionHazard: true, diagnose.OutOfMemory: true,
-		diagnose.APICannotDecrypt: true, diagnose.PeerURLDrift: true, diagnose.FrontProxyDiffers: true, diagnose.DiskSlow: true,
-		diagnose.PhantomPods: true, diagnose.PVCsLost: true, diagnose.NodesDown: true, diagnose.EndpointsStale: true, diagnose.HookBackendDown: true}
+	roots := map[rules.Code]bool{rules.ClockSkew: true, rules.DiskFull: true, rules.KubeletCertExpired: true, rules.SAKeyDiffers: true,
+		rules.EncryptionDiffers: true, rules.ManifestDuplicate: true, rules.BalancerDown: true, rules.BackupStale: true, rules.NoSpaceAlarm: true,
+		rules.Diverged: true, rules.AddressOnTwoHosts: true, rules.WebhookDeadlock: true, rules.VersionHazard: true, rules.OutOfMemory: true,
+		rules.APICannotDecrypt: true, rules.PeerURLDrift: true, rules.FrontProxyDiffers: true, rules.DiskSlow: true,
+		rules.PhantomPods: true, rules.PVCsLost: true, rules.NodesDown: true, rules.EndpointsStale: true, rules.HookBackendDown: true}
 	var all []stories.Fixture
 	for _, x := range stories.Fixtures() {
 		if roots[x.Code] {
@@ -269,7 +268,7 @@ func TestTwoFaults(t *testing.T) {
 			x.Break(w)
 			y.Break(w)
 			d := diagnose.Diagnose(w.Facts)
-			for _, c := range []diagnose.Code{x.Code, y.Code} {
+			for _, c := range []rules.Code{x.Code, y.Code} {
 				if f, ok := find(d, c); !ok {
 					t.Errorf("%s and %s: %s is not found", x.Code, y.Code, c)
 				} else if len(f.CausedBy) > 0 && !includesEither(f.CausedBy, x.Code, y.Code) {
@@ -281,7 +280,7 @@ func TestTwoFaults(t *testing.T) {
 }
 
 // includesEither reports whether a or b is among the causes.
-func includesEither(causes []diagnose.Code, a, b diagnose.Code) bool {
+func includesEither(causes []rules.Code, a, b rules.Code) bool {
 	for _, c := range causes {
 		if c == a || c == b {
 			return true

@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -33,7 +34,7 @@ func TestDisabledQuotaIsNeverNear(t *testing.T) {
 			w.Member(n).Live.Value.DBQuota, w.Member(n).Live.Value.DBSize, w.Member(n).Live.Value.DBInUse = quota, 19<<27, 19<<27
 		}
 		d := diagnose.Diagnose(w.Facts)
-		if has(d.Findings, diagnose.NearQuota) != (quota > 0) {
+		if has(d.Findings, rules.NearQuota) != (quota > 0) {
 			t.Errorf("quota %d: got %v, want etcd-db-near-quota only with a quota", quota, codesOf(d))
 		}
 	}
@@ -46,12 +47,12 @@ func TestFullDiskOfServingMember(t *testing.T) {
 		name string
 		free uint64
 		dead bool
-		want diagnose.Code
+		want rules.Code
 	}{
-		{"nothing is left, and it serves", 4096, false, diagnose.DiskFull},
-		{"too little to start, and it serves", 40 << 20, false, diagnose.DiskFilling},
-		{"too little to start", 40 << 20, true, diagnose.DiskFull},
-		{"enough to start, and it serves", 1 << 30, false, diagnose.DiskFilling},
+		{"nothing is left, and it serves", 4096, false, rules.DiskFull},
+		{"too little to start, and it serves", 40 << 20, false, rules.DiskFilling},
+		{"too little to start", 40 << 20, true, rules.DiskFull},
+		{"enough to start, and it serves", 1 << 30, false, rules.DiskFilling},
 	} {
 		w := stories.HealthyControlPlane()
 		w.Member("m2").Space.Value.TotalBytes, w.Member("m2").Space.Value.FreeBytes = 100<<30, c.free
@@ -59,12 +60,12 @@ func TestFullDiskOfServingMember(t *testing.T) {
 			w.Dead("m2")
 		}
 		d := diagnose.Diagnose(w.Facts)
-		for _, code := range []diagnose.Code{diagnose.DiskFull, diagnose.DiskFilling} {
+		for _, code := range []rules.Code{rules.DiskFull, rules.DiskFilling} {
 			if _, told := find(d, code); told != (code == c.want) {
 				t.Errorf("%s: %s reported = %v, want only %s", c.name, code, told, c.want)
 			}
 		}
-		if allows(d, diagnose.ActFreeSpace) != (c.want == diagnose.DiskFull) || allows(d, diagnose.ActRestore) {
+		if allows(d, diagnose.ActFreeSpace) != (c.want == rules.DiskFull) || allows(d, diagnose.ActRestore) {
 			t.Errorf("%s: got %s with wrong advice %v", c.name, d.Scenario, d.Allowed)
 		}
 	}

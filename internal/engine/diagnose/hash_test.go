@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -16,7 +17,7 @@ func TestSkippedHashIsNotUnknown(t *testing.T) {
 		l.HashKV, l.CommonHash, l.HashSkipped = cluster.Known[cluster.HashKV]{}, cluster.Known[cluster.HashKV]{}, "not asked: large"
 	}
 	d := diagnose.Diagnose(w.Facts)
-	if d.Scenario != diagnose.Healthy || len(d.Unknown) > 0 || d.Unread() != 0 || !isUnjudged(d, diagnose.Diverged) {
+	if d.Scenario != diagnose.Healthy || len(d.Unknown) > 0 || d.Unread() != 0 || !isUnjudged(d, rules.Diverged) {
 		t.Errorf("skipped on purpose: want healthy, got %s, unknown %v, unread %d, unjudged %v", d.Scenario, d.Unknown, d.Unread(), d.Unjudged)
 	}
 	w.Member("m2").Live.Value.HashSkipped = ""

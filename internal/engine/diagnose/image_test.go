@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -27,7 +28,7 @@ func TestOtherPodsImageDoesNotBlockMember(t *testing.T) {
 			w.Kube(n).Images.Value = images
 		}
 		d := diagnose.Diagnose(w.Facts)
-		if !has(d.Findings, diagnose.ImageMissing) || d.Scenario != c.want {
+		if !has(d.Findings, rules.ImageMissing) || d.Scenario != c.want {
 			t.Errorf("without the image of %s: got %s with %v, want %s", c.pod, d.Scenario, codesOf(d), c.want)
 		}
 	}
@@ -45,11 +46,11 @@ func TestRunningPodHasItsImage(t *testing.T) {
 	}
 	delete(w.Kube("m2").Running.Value, "etcd")
 	d := diagnose.Diagnose(w.Facts)
-	if has(d.Findings, diagnose.ImageMissing) || d.Scenario != diagnose.Stopped {
+	if has(d.Findings, rules.ImageMissing) || d.Scenario != diagnose.Stopped {
 		t.Errorf("running pod: got %s, want stopped without image-missing", d.Scenario)
 	}
 	delete(w.Kube("m2").Running.Value, "kube-apiserver")
-	if d := diagnose.Diagnose(w.Facts); !has(d.Findings, diagnose.ImageMissing) {
+	if d := diagnose.Diagnose(w.Facts); !has(d.Findings, rules.ImageMissing) {
 		t.Error("stopped pod: got no finding, want image-missing")
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -38,7 +39,7 @@ func TestLostLeaseIsIgnoredAfterRecovery(t *testing.T) {
 		w.LoggedAt("m2", "kube-controller-manager", cluster.CauseLeaseLost, 1, lost)
 		w.Kube("m2").Running.Value["kube-controller-manager"] = cluster.ProcessInfo{PID: 9, Since: lost.Add(time.Minute)}
 		c.then(w)
-		if _, ok := find(diagnose.Diagnose(w.Facts), diagnose.LeaseLost); ok != c.want {
+		if _, ok := find(diagnose.Diagnose(w.Facts), rules.LeaseLost); ok != c.want {
 			t.Errorf("%s: found = %v, want %v", name, ok, c.want)
 		}
 	}
@@ -49,20 +50,20 @@ func TestLostLeaseIsIgnoredAfterRecovery(t *testing.T) {
 func TestRecentlyLostLeaseExplainsStoppedController(t *testing.T) {
 	for name, c := range map[string]struct {
 		ago  time.Duration
-		want []diagnose.Code
+		want []rules.Code
 	}{
-		"two minutes ago": {2 * time.Minute, []diagnose.Code{diagnose.LeaseLost}},
+		"two minutes ago": {2 * time.Minute, []rules.Code{rules.LeaseLost}},
 		"an hour ago":     {time.Hour, nil},
 	} {
 		w := stories.HealthyControlPlane()
 		w.LoggedAt("m2", "kube-controller-manager", cluster.CauseLeaseLost, 1, w.Facts.At.Add(-c.ago))
 		delete(w.Kube("m2").Running.Value, "kube-controller-manager")
 		d := diagnose.Diagnose(w.Facts)
-		down, ok := find(d, diagnose.ControllersDown)
+		down, ok := find(d, rules.ControllersDown)
 		if !ok || !slices.Equal(down.CausedBy, c.want) {
 			t.Errorf("%s: got %+v (found = %v) among %v, want it caused by %v", name, down, ok, codesOf(d), c.want)
 		}
-		want := diagnose.ControllersDown
+		want := rules.ControllersDown
 		if c.want != nil {
 			want = c.want[0]
 		}
@@ -78,7 +79,7 @@ func TestLeaseTakeoverIsNotAConflict(t *testing.T) {
 	w := stories.HealthyControlPlane()
 	at := w.Facts.At
 	w.Objects("m1").Leases.Value[0] = cluster.LeaseState{Name: "kube-controller-manager", Holder: "hm9_gone", Renewed: at.Add(-25 * time.Second)}
-	if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.LeadersDisagree) || has(d.Findings, diagnose.LeaseUnrenewed) {
+	if d := diagnose.Diagnose(w.Facts); has(d.Findings, rules.LeadersDisagree) || has(d.Findings, rules.LeaseUnrenewed) {
 		t.Errorf("a lease that was taken over: got %v, want no lease finding", codesOf(d))
 	}
 	w = stories.HealthyControlPlane()
@@ -88,7 +89,7 @@ func TestLeaseTakeoverIsNotAConflict(t *testing.T) {
 			w.Kube("m1").Manifests.Value[i].Pod.Value.Command = []string{"kube-controller-manager", "--leader-elect=false"}
 		}
 	}
-	if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.LeaseUnrenewed) {
+	if d := diagnose.Diagnose(w.Facts); has(d.Findings, rules.LeaseUnrenewed) {
 		t.Error("leader election is disabled: got leader-lease-not-renewed, want none")
 	}
 }

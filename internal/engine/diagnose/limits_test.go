@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -23,7 +24,7 @@ func TestNodesAreDownTogether(t *testing.T) {
 				o.Nodes.Value = append(o.Nodes.Value, like)
 			}
 		})
-		if _, got := find(diagnose.Diagnose(w.Facts), diagnose.NodesDown); got != c.together {
+		if _, got := find(diagnose.Diagnose(w.Facts), rules.NodesDown); got != c.together {
 			t.Errorf("%d of %d nodes are not ready: together = %t, want %t", c.down, c.all, got, c.together)
 		}
 	}

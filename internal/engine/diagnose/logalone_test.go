@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -34,7 +35,7 @@ func TestLogAlone(t *testing.T) {
 		d := diagnose.Diagnose(w.Facts)
 		got := ""
 		for _, x := range d.Candidates {
-			if x.Kind == diagnose.FromSurvivor && x.Integrity != diagnose.Unusable {
+			if x.Kind == selection.FromSurvivor && x.Integrity != selection.Unusable {
 				got += x.Member + " with the db of " + x.DB
 			}
 		}

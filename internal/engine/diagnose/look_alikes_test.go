@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -20,8 +21,8 @@ type lookAlike struct {
 
 type lookAlikeCase struct {
 	fact func(*stories.World)
-	want diagnose.Code
-	not  []diagnose.Code
+	want rules.Code
+	not  []rules.Code
 }
 
 func nothing(*stories.World) {}
@@ -40,86 +41,86 @@ func TestLookAlikes(t *testing.T) {
 	}
 	checkLookAlikes(t, []lookAlike{
 		{"etcd exits with discovery failed", func(w *stories.World) { w.Dead("m2") }, []lookAlikeCase{
-			{func(w *stories.World) { w.Gone("m2").Logged("m2", "etcd", cluster.CauseBootstrapped, 1) }, diagnose.AlreadyBootstrapped, []diagnose.Code{diagnose.WALDamaged, diagnose.PortInUse}},
+			{func(w *stories.World) { w.Gone("m2").Logged("m2", "etcd", cluster.CauseBootstrapped, 1) }, rules.AlreadyBootstrapped, []rules.Code{rules.WALDamaged, rules.PortInUse}},
 			// The member has its WAL: a volume was unmounted and is back, or permissions were wrong.
-			{func(w *stories.World) { w.Logged("m2", "etcd", cluster.CauseBootstrapped, 1) }, diagnose.MemberStopped, []diagnose.Code{diagnose.AlreadyBootstrapped, diagnose.EtcdPermission}},
+			{func(w *stories.World) { w.Logged("m2", "etcd", cluster.CauseBootstrapped, 1) }, rules.MemberStopped, []rules.Code{rules.AlreadyBootstrapped, rules.EtcdPermission}},
 			{func(w *stories.World) {
 				w.Logged("m2", "etcd", cluster.CauseBootstrapped, 1)
 				w.Member("m2").Disk.Value.Barred = "/d/m2/member/wal is drwx------ of root, and etcd runs as etcd"
-			}, diagnose.EtcdPermission, []diagnose.Code{diagnose.AlreadyBootstrapped}},
-			{func(w *stories.World) { w.Logged("m2", "etcd", cluster.CauseTLSFile, 1) }, diagnose.EtcdTLSFile, []diagnose.Code{diagnose.AlreadyBootstrapped, diagnose.EtcdPermission}},
-			{func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL) }, diagnose.WALDamaged, []diagnose.Code{diagnose.AlreadyBootstrapped, diagnose.WALTornTail}},
-			{func(w *stories.World) { w.Damaged("m2", cluster.DamageTornTail) }, diagnose.WALTornTail, []diagnose.Code{diagnose.WALDamaged}},
-			{func(w *stories.World) { w.Logged("m2", "etcd", cluster.CausePortInUse, 1) }, diagnose.PortInUse, []diagnose.Code{diagnose.AlreadyBootstrapped}}}},
+			}, rules.EtcdPermission, []rules.Code{rules.AlreadyBootstrapped}},
+			{func(w *stories.World) { w.Logged("m2", "etcd", cluster.CauseTLSFile, 1) }, rules.EtcdTLSFile, []rules.Code{rules.AlreadyBootstrapped, rules.EtcdPermission}},
+			{func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL) }, rules.WALDamaged, []rules.Code{rules.AlreadyBootstrapped, rules.WALTornTail}},
+			{func(w *stories.World) { w.Damaged("m2", cluster.DamageTornTail) }, rules.WALTornTail, []rules.Code{rules.WALDamaged}},
+			{func(w *stories.World) { w.Logged("m2", "etcd", cluster.CausePortInUse, 1) }, rules.PortInUse, []rules.Code{rules.AlreadyBootstrapped}}}},
 		{"apply request took too long", func(w *stories.World) { w.Logged("m1", "etcd", cluster.CauseSlowApply, 50) }, []lookAlikeCase{
-			{func(w *stories.World) { w.Dead("m2", "m3").NoQuorum("m1") }, diagnose.QuorumLost, []diagnose.Code{diagnose.DiskSlow}},
-			{func(w *stories.World) { w.Member("m1").Metrics.Value.FsyncP99 = 4 }, diagnose.DiskSlow, []diagnose.Code{diagnose.QuorumLost}},
-			{func(w *stories.World) { w.Dead("m1").Damaged("m1", cluster.DamageBehind) }, diagnose.WALBehindDB, []diagnose.Code{diagnose.DiskSlow}}}},
+			{func(w *stories.World) { w.Dead("m2", "m3").NoQuorum("m1") }, rules.QuorumLost, []rules.Code{rules.DiskSlow}},
+			{func(w *stories.World) { w.Member("m1").Metrics.Value.FsyncP99 = 4 }, rules.DiskSlow, []rules.Code{rules.QuorumLost}},
+			{func(w *stories.World) { w.Dead("m1").Damaged("m1", cluster.DamageBehind) }, rules.WALBehindDB, []rules.Code{rules.DiskSlow}}}},
 		{"x509: certificate has expired", expire, []lookAlikeCase{
-			{nothing, diagnose.CertExpired, []diagnose.Code{diagnose.ClockSkew, diagnose.CertNotYetValid}},
+			{nothing, rules.CertExpired, []rules.Code{rules.ClockSkew, rules.CertNotYetValid}},
 			{func(w *stories.World) { // expired according to its own clock only
 				w.Member("m2").Certificates[1].Value.NotAfter = at.Add(24 * time.Hour)
 				w.Facts.Hosts[1].Reached.Value.Clock = at.AddDate(1, 0, 0)
-			}, diagnose.ClockSkew, nil},
+			}, rules.ClockSkew, nil},
 			{func(w *stories.World) { // the clock is in the past, as after a power cut
 				w.Member("m2").Certificates[1].Value.NotAfter = at.Add(24 * time.Hour)
 				w.Facts.Hosts[1].Reached.Value.Clock = at.AddDate(-6, 0, 0)
-			}, diagnose.ClockSkew, []diagnose.Code{diagnose.CertExpired}}}},
+			}, rules.ClockSkew, []rules.Code{rules.CertExpired}}}},
 		{"the API server restarts all the time", down, []lookAlikeCase{
-			{func(w *stories.World) { w.Logged("m2", "kube-apiserver", cluster.CauseBadFlag, 5) }, diagnose.APIBadFlag, []diagnose.Code{diagnose.APIEtcdUnreachable}},
-			{func(w *stories.World) { w.Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 5) }, diagnose.APIEtcdUnreachable, []diagnose.Code{diagnose.APIBadFlag}},
-			{func(w *stories.World) { w.Logged("m2", "kernel", cluster.CauseOOM, 1) }, diagnose.OutOfMemory, []diagnose.Code{diagnose.APIBadFlag, diagnose.APIEtcdUnreachable}},
-			{func(w *stories.World) { w.ExpireCert("apiserver-etcd-client", "m2") }, diagnose.APIEtcdClientExpired, []diagnose.Code{diagnose.APIBadFlag}}}},
+			{func(w *stories.World) { w.Logged("m2", "kube-apiserver", cluster.CauseBadFlag, 5) }, rules.APIBadFlag, []rules.Code{rules.APIEtcdUnreachable}},
+			{func(w *stories.World) { w.Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 5) }, rules.APIEtcdUnreachable, []rules.Code{rules.APIBadFlag}},
+			{func(w *stories.World) { w.Logged("m2", "kernel", cluster.CauseOOM, 1) }, rules.OutOfMemory, []rules.Code{rules.APIBadFlag, rules.APIEtcdUnreachable}},
+			{func(w *stories.World) { w.ExpireCert("apiserver-etcd-client", "m2") }, rules.APIEtcdClientExpired, []rules.Code{rules.APIBadFlag}}}},
 		{"401 Unauthorized", nothing, []lookAlikeCase{
-			{func(w *stories.World) { w.ExpireCert("kubeconfig", "m2") }, diagnose.KubeconfigExpired, []diagnose.Code{diagnose.SAKeyDiffers}},
+			{func(w *stories.World) { w.ExpireCert("kubeconfig", "m2") }, rules.KubeconfigExpired, []rules.Code{rules.SAKeyDiffers}},
 			{func(w *stories.World) {
 				w.Fingerprint("m2", "service-account-public").Digest = cluster.Is("another-digest-there")
-			}, diagnose.SAKeyDiffers, []diagnose.Code{diagnose.KubeconfigExpired}}}},
+			}, rules.SAKeyDiffers, []rules.Code{rules.KubeconfigExpired}}}},
 		{"pods are not created, the API is fine", nothing, []lookAlikeCase{
-			{func(w *stories.World) { w.Logged("m1", "kube-controller-manager", cluster.CauseWebhook, 9) }, diagnose.WebhookDeadlock, []diagnose.Code{diagnose.NoSpaceAlarm, diagnose.ControllersDown}},
-			{func(w *stories.World) { nospace(w) }, diagnose.NoSpaceAlarm, []diagnose.Code{diagnose.WebhookDeadlock, diagnose.ControllersDown}},
-			{func(w *stories.World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }, diagnose.ControllersDown, []diagnose.Code{diagnose.WebhookDeadlock}}}},
+			{func(w *stories.World) { w.Logged("m1", "kube-controller-manager", cluster.CauseWebhook, 9) }, rules.WebhookDeadlock, []rules.Code{rules.NoSpaceAlarm, rules.ControllersDown}},
+			{func(w *stories.World) { nospace(w) }, rules.NoSpaceAlarm, []rules.Code{rules.WebhookDeadlock, rules.ControllersDown}},
+			{func(w *stories.World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }, rules.ControllersDown, []rules.Code{rules.WebhookDeadlock}}}},
 		{"bbolt panics", func(w *stories.World) { w.Dead("m2") }, []lookAlikeCase{
-			{func(w *stories.World) { w.Damaged("m2", cluster.DamageDB) }, diagnose.DBDamaged, []diagnose.Code{diagnose.RuntimeDBDamaged}},
+			{func(w *stories.World) { w.Damaged("m2", cluster.DamageDB) }, rules.DBDamaged, []rules.Code{rules.RuntimeDBDamaged}},
 			{func(w *stories.World) {
 				w.Logged("m2", "containerd", cluster.CauseRuntimeDB, 3)
 				w.Kube("m2").Runtime.Value.Answers = cluster.Is(false)
-			}, diagnose.RuntimeDBDamaged, []diagnose.Code{diagnose.DBDamaged}}}},
+			}, rules.RuntimeDBDamaged, []rules.Code{rules.DBDamaged}}}},
 		{"the load balancer's address is dead", func(w *stories.World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.Balancer(n).Layer = cluster.LayerNone
 				w.Balancer(n).Ready = cluster.Unknown[cluster.APIHealth]("not reached")
 			}
 		}, []lookAlikeCase{
-			{nothing, diagnose.BalancerDown, []diagnose.Code{diagnose.APIDown}},
+			{nothing, rules.BalancerDown, []rules.Code{rules.APIDown}},
 			{func(w *stories.World) {
 				for _, n := range []string{"m1", "m2", "m3"} {
 					w.API(n).Layer, w.API(n).Ready = cluster.LayerNone, cluster.Unknown[cluster.APIHealth]("not reached")
 				}
-			}, diagnose.APIDown, []diagnose.Code{diagnose.BalancerDown}}}},
+			}, rules.APIDown, []rules.Code{rules.BalancerDown}}}},
 		{"the load balancer presents a foreign certificate", func(w *stories.World) { w.CoordinatorBalancer().Certificate.Value.Issuer = "CN=another" }, []lookAlikeCase{
-			{nothing, diagnose.BalancerOther, []diagnose.Code{diagnose.BalancerDown}},
+			{nothing, rules.BalancerOther, []rules.Code{rules.BalancerDown}},
 			{func(w *stories.World) { // all hosts reach a kubelet's port instead
 				for _, n := range []string{"m1", "m2", "m3"} {
 					w.Balancer(n).Certificate, w.Balancer(n).Ready = w.CoordinatorBalancer().Certificate, cluster.Is(cluster.APIHealth{Status: 404})
 				}
 				w.CoordinatorBalancer().Ready = cluster.Is(cluster.APIHealth{Status: 404})
-			}, diagnose.BalancerDown, []diagnose.Code{diagnose.BalancerUnready}}}},
+			}, rules.BalancerDown, []rules.Code{rules.BalancerUnready}}}},
 		{"a member's data dir is empty", func(w *stories.World) { w.Gone("m2") }, []lookAlikeCase{
-			{nothing, diagnose.DataDirLost, []diagnose.Code{diagnose.DataDirUnmounted}},
-			{func(w *stories.World) { w.Member("m2").Mount.Value.Expected = "/d/m2" }, diagnose.DataDirUnmounted, nil}}},
+			{nothing, rules.DataDirLost, []rules.Code{rules.DataDirUnmounted}},
+			{func(w *stories.World) { w.Member("m2").Mount.Value.Expected = "/d/m2" }, rules.DataDirUnmounted, nil}}},
 		{"etcd starts on an empty directory", func(w *stories.World) {
 			w.Dead("m2").Logged("m2", "etcd", cluster.CauseWiped, 3)
 			d := &w.Member("m2").Disk.Value
 			d.DB.Value.ConsistentIndex, d.DB.Value.Revision = 0, 1
 		}, []lookAlikeCase{
-			{nothing, diagnose.WipedRejoin, []diagnose.Code{diagnose.DataDirUnmounted}},
-			{func(w *stories.World) { w.Member("m2").Mount.Value.Expected = "/d/m2" }, diagnose.DataDirUnmounted, nil}}},
+			{nothing, rules.WipedRejoin, []rules.Code{rules.DataDirUnmounted}},
+			{func(w *stories.World) { w.Member("m2").Mount.Value.Expected = "/d/m2" }, rules.DataDirUnmounted, nil}}},
 		{"answers differ by member", nothing, []lookAlikeCase{
 			{func(w *stories.World) {
 				w.Member("m2").Live.Value.HashKV.Value.Hash, w.Member("m2").Live.Value.CommonHash.Value.Hash = 9, 9
-			}, diagnose.Diverged, []diagnose.Code{diagnose.SingleMemberBoot}},
-			{func(w *stories.World) { stories.OwnCluster(w, "m3") }, diagnose.SingleMemberBoot, []diagnose.Code{diagnose.Diverged}}}},
+			}, rules.Diverged, []rules.Code{rules.SingleMemberBoot}},
+			{func(w *stories.World) { stories.OwnCluster(w, "m3") }, rules.SingleMemberBoot, []rules.Code{rules.Diverged}}}},
 	})
 }
 
@@ -144,8 +145,8 @@ func checkLookAlikes(t *testing.T, rows []lookAlike) {
 	}
 }
 
-func codesOf(d diagnose.Diagnosis) []diagnose.Code {
-	var out []diagnose.Code
+func codesOf(d diagnose.Diagnosis) []rules.Code {
+	var out []rules.Code
 	for _, f := range d.Findings {
 		out = append(out, f.Code)
 	}
@@ -162,23 +163,23 @@ func nospace(w *stories.World) {
 func TestMisleadingLogMessages(t *testing.T) {
 	for name, c := range map[string]struct {
 		say func(*stories.World)
-		not diagnose.Code
+		not rules.Code
 	}{
-		"likely from slow disk, with a fast disk": {func(w *stories.World) { w.Logged("m1", "etcd", cluster.CauseLateHeartbeat, 99) }, diagnose.DiskSlow},
+		"likely from slow disk, with a fast disk": {func(w *stories.World) { w.Logged("m1", "etcd", cluster.CauseLateHeartbeat, 99) }, rules.DiskSlow},
 		"an alert of expiry for a certificate that is not valid yet": {func(w *stories.World) {
 			w.Logged("m1", "etcd", cluster.CauseAlertExpired, 99)
 			w.Member("m2").Certificates[1].Value.NotBefore = w.Facts.At.Add(time.Hour)
-		}, diagnose.CertExpired},
-		"already bootstrapped, from a serving member": {func(w *stories.World) { w.Logged("m1", "etcd", cluster.CauseBootstrapped, 1) }, diagnose.AlreadyBootstrapped},
-		"database space exceeded, with no alarm":      {func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseNoSpaceQuota, 1) }, diagnose.NoSpaceAlarm},
+		}, rules.CertExpired},
+		"already bootstrapped, from a serving member": {func(w *stories.World) { w.Logged("m1", "etcd", cluster.CauseBootstrapped, 1) }, rules.AlreadyBootstrapped},
+		"database space exceeded, with no alarm":      {func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseNoSpaceQuota, 1) }, rules.NoSpaceAlarm},
 		"no space left, with free space": {func(w *stories.World) {
 			w.Dead("m1").Logged("m1", "etcd", cluster.CauseDiskFull, 1)
-		}, diagnose.DiskFull},
-		"etcd unreachable, from a ready API server": {func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseEtcdUnreachable, 1) }, diagnose.APIEtcdUnreachable},
-		"a few conflicts": {func(w *stories.World) { w.Logged("m1", "kube-controller-manager", cluster.CauseObjectModified, 3) }, diagnose.ControllersFight},
+		}, rules.DiskFull},
+		"etcd unreachable, from a ready API server": {func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseEtcdUnreachable, 1) }, rules.APIEtcdUnreachable},
+		"a few conflicts": {func(w *stories.World) { w.Logged("m1", "kube-controller-manager", cluster.CauseObjectModified, 3) }, rules.ControllersFight},
 		"a webhook that failed three hours ago": {func(w *stories.World) {
 			w.LoggedAt("m1", "kube-apiserver", cluster.CauseWebhook, 3, w.Facts.At.Add(-3*time.Hour))
-		}, diagnose.WebhookDeadlock},
+		}, rules.WebhookDeadlock},
 	} {
 		w := stories.HealthyControlPlane()
 		c.say(w)
@@ -201,11 +202,11 @@ func TestMisleadingLogMessages(t *testing.T) {
 
 // Old log lines make a cause only possible, with a reason for the doubt.
 func TestConfidence(t *testing.T) {
-	for minutes, want := range map[int]diagnose.Confidence{1: diagnose.Likely, 60: diagnose.Possible} {
+	for minutes, want := range map[int]rules.Confidence{1: rules.Likely, 60: rules.Possible} {
 		w := stories.HealthyControlPlane()
 		w.LoggedAt("m1", "kube-apiserver", cluster.CauseWebhook, 3, w.Facts.At.Add(-time.Duration(minutes)*time.Minute))
-		f, ok := find(diagnose.Diagnose(w.Facts), diagnose.WebhookDeadlock)
-		if !ok || f.Confidence != want || (want == diagnose.Possible) != (len(f.Against) > 0) {
+		f, ok := find(diagnose.Diagnose(w.Facts), rules.WebhookDeadlock)
+		if !ok || f.Confidence != want || (want == rules.Possible) != (len(f.Against) > 0) {
 			t.Errorf("%d minutes old: %+v, want %s", minutes, f, want)
 		}
 	}
@@ -238,7 +239,7 @@ func TestRightAdvice(t *testing.T) {
 	w = stories.HealthyControlPlane()
 	w.Dead("m1", "m2", "m3")
 	w.Member("m1").WALSpace.Value.FreeBytes = 0
-	if d = diagnose.Diagnose(w.Facts); d.Scenario != diagnose.Stopped || d.Members[0].State != diagnose.StateHeld {
+	if d = diagnose.Diagnose(w.Facts); d.Scenario != diagnose.Stopped || d.Members[0].State != cluster.StateHeld {
 		t.Errorf("one full WAL disk: got %s with %v, want stopped with m1 held", d.Scenario, d.Members)
 	}
 	w.Member("m2").Space.Value.FreeBytes = 0
@@ -253,7 +254,7 @@ func TestRightAdvice(t *testing.T) {
 		w.Kube(n).Kubelet.Value.Process, w.Kube(n).Kubelet.Value.Answers = cluster.Is(false), cluster.Is(false)
 	}
 	d = diagnose.Diagnose(w.Facts)
-	if d.Scenario != diagnose.Blocked || d.Cause == nil || d.Cause.Code != diagnose.KubeletCertExpired || !forbidden(d, diagnose.ActRestore) {
+	if d.Scenario != diagnose.Blocked || d.Cause == nil || d.Cause.Code != rules.KubeletCertExpired || !forbidden(d, diagnose.ActRestore) {
 		t.Errorf("kubelets' certificates expired: got %s with cause %+v, want blocked by those certificates", d.Scenario, d.Cause)
 	}
 }

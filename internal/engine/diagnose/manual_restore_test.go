@@ -8,6 +8,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -42,7 +44,7 @@ func TestOldDataDirAfterARestoreWithABump(t *testing.T) {
 		if evidence := fmt.Sprint("the cluster is at revision ", c.revision-bump); c.lost && !strings.Contains(fmt.Sprint(d.Findings), evidence) {
 			t.Errorf("%s: no finding says %q: %v", name, evidence, d.Findings)
 		}
-		if has(d.Findings, diagnose.DataLeftBehind) != c.lost || (d.Next == "salvor restore copy:hm1:/d/m1.old") != c.lost {
+		if has(d.Findings, rules.DataLeftBehind) != c.lost || (d.Next == "salvor restore copy:hm1:/d/m1.old") != c.lost {
 			t.Errorf("%s: next is %q with findings %v; want the old data dir named: %t", name, d.Next, codesOf(d), c.lost)
 		}
 	}
@@ -54,7 +56,7 @@ func TestLossIsForkedOnlyWithTwoHistories(t *testing.T) {
 		w.Facts.AskedLast = true
 		restoredAt(w, revision, 101, 3)
 		sources := diagnose.Diagnose(w.Facts).Candidates
-		i := slices.IndexFunc(sources, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromSnapshot })
+		i := slices.IndexFunc(sources, func(c selection.Candidate) bool { return c.Kind == selection.FromSnapshot })
 		if i < 0 || sources[i].Loss.Forked != want {
 			t.Errorf("cluster at revision %d: want a snapshot with Forked = %t, got %+v", revision, want, sources)
 		}
@@ -64,7 +66,7 @@ func TestLossIsForkedOnlyWithTwoHistories(t *testing.T) {
 func TestOldDataDirStaysForkedAfterTheClusterPassesIt(t *testing.T) {
 	w := restoredAt(withCopy(stories.Serving(), 0, 0, 0), 5000, 101, 3)
 	sources := diagnose.Diagnose(w.Facts).Candidates
-	if !slices.ContainsFunc(sources, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromCopy && c.Loss.Forked }) {
+	if !slices.ContainsFunc(sources, func(c selection.Candidate) bool { return c.Kind == selection.FromCopy && c.Loss.Forked }) {
 		t.Errorf("want a forked copy, got %+v", sources)
 	}
 }
@@ -74,7 +76,7 @@ func TestSnapshotAtTheHighestRevisionMayLackAForksWrites(t *testing.T) {
 	w.Snapshot(w.Member("m1").Live.Value.Revision).Dead("m2")
 	w.Facts.AskedLast, w.Member("m2").Disk.Value.Log.Value.Commit = true, 500
 	sources := diagnose.Diagnose(w.Facts).Candidates
-	if !slices.ContainsFunc(sources, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromSnapshot && !c.Loss.Revisions.OK }) {
+	if !slices.ContainsFunc(sources, func(c selection.Candidate) bool { return c.Kind == selection.FromSnapshot && !c.Loss.Revisions.OK }) {
 		t.Errorf("want a snapshot with an unknown loss, got %+v", sources)
 	}
 }
@@ -105,7 +107,7 @@ func TestNewerBackupAfterARestoreWithABump(t *testing.T) {
 		w := restoredAt(stories.Serving(), 1_000_000_090, c.index, 3)
 		c.add(w)
 		d := diagnose.Diagnose(w.Facts)
-		if lost := has(d.Findings, diagnose.DataLeftBehind); lost != (c.next != "") || lost && d.Next != c.next {
+		if lost := has(d.Findings, rules.DataLeftBehind); lost != (c.next != "") || lost && d.Next != c.next {
 			t.Errorf("%s: next is %q, want %q; findings: %v", name, d.Next, c.next, codesOf(d))
 		}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -24,7 +26,7 @@ func TestMostAdvancedOfEachKindComesFirst(t *testing.T) {
 	}
 	w.Member("m2").Disk.Value.DB.Value.ConsistentIndex++
 	all := diagnose.Diagnose(w.Facts).Candidates
-	if i := slices.IndexFunc(all, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromPages }); i < 0 || all[i].Member != "m2" {
+	if i := slices.IndexFunc(all, func(c selection.Candidate) bool { return c.Kind == selection.FromPages }); i < 0 || all[i].Member != "m2" {
 		t.Errorf("want m2's pages before the others': %+v", all)
 	}
 }
@@ -34,7 +36,7 @@ func TestAlarmFromHealthOnlyWithoutAlarmList(t *testing.T) {
 		w := stories.Serving()
 		w.Member("m1").Live.Value.Alarms.OK = listed
 		w.Member("m1").Health = []cluster.EtcdHealth{{Health: cluster.Is(cluster.HealthAnswer{Reason: "ALARM NOSPACE"})}}
-		if _, found := find(diagnose.Diagnose(w.Facts), diagnose.NoSpaceAlarm); found == listed {
+		if _, found := find(diagnose.Diagnose(w.Facts), rules.NoSpaceAlarm); found == listed {
 			t.Errorf("alarm list was read = %v: found = %v, want the opposite", listed, found)
 		}
 	}
@@ -56,7 +58,7 @@ func TestDeletionIsDoubtedWithUnreadVault(t *testing.T) {
 		w := stories.HealthyControlPlane()
 		w.EachObjects(func(o *cluster.APIObjects) { o.Definitions = cluster.Is([]string{}) })
 		w.Facts.Config.Vault, w.Facts.Backups = vault, cluster.Known[[]cluster.BackupFacts]{}
-		if f, _ := find(diagnose.Diagnose(w.Facts), diagnose.CRDDeleted); strings.Contains(fmt.Sprint(f.Against), "vault") != (vault != nil) {
+		if f, _ := find(diagnose.Diagnose(w.Facts), rules.CRDDeleted); strings.Contains(fmt.Sprint(f.Against), "vault") != (vault != nil) {
 			t.Errorf("vault configured = %v: got doubts %v, want the vault mentioned only if configured", vault != nil, f.Against)
 		}
 	}
@@ -78,7 +80,7 @@ func TestAFetchedFileIsAsOldAsItsBackup(t *testing.T) {
 	made := w.Facts.At.Add(-48 * time.Hour)
 	w.Facts.Hosts[0].Snapshots[0].SHA256 = "same"
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", SHA256: "same", Revision: 70, Created: made}})
-	if _, c := chosen(w); c.Kind != diagnose.FromSnapshot || !c.Loss.Since.Equal(made) {
+	if _, c := chosen(w); c.Kind != selection.FromSnapshot || !c.Loss.Since.Equal(made) {
 		t.Errorf("%s loses what was written since %s, want %s", c.ID, c.Loss.Since, made)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -14,19 +15,19 @@ func TestNeverProvenConsidersAllBackups(t *testing.T) {
 	backup := func(w *stories.World) *cluster.BackupFacts { return &w.Facts.Backups.Value[0] }
 	for name, c := range map[string]struct {
 		change func(*stories.World)
-		want   diagnose.Confidence // empty for no finding
+		want   rules.Confidence // empty for no finding
 	}{
 		"proven":                    {func(*stories.World) {}, ""},
-		"files, and no vault":       {func(w *stories.World) { w.Facts.Backups = cluster.Known[[]cluster.BackupFacts]{} }, diagnose.Possible},
-		"a vault without any proof": {func(w *stories.World) { backup(w).Proven = time.Time{}; w.Facts.Hosts[0].Snapshots = nil }, diagnose.Certain},
-		"the proof did not pass":    {func(w *stories.World) { backup(w).Failed = true }, diagnose.Possible},
-		"an untrusted test restore": {func(w *stories.World) { backup(w).Untrusted = true }, diagnose.Possible},
+		"files, and no vault":       {func(w *stories.World) { w.Facts.Backups = cluster.Known[[]cluster.BackupFacts]{} }, rules.Possible},
+		"a vault without any proof": {func(w *stories.World) { backup(w).Proven = time.Time{}; w.Facts.Hosts[0].Snapshots = nil }, rules.Certain},
+		"the proof did not pass":    {func(w *stories.World) { backup(w).Failed = true }, rules.Possible},
+		"an untrusted test restore": {func(w *stories.World) { backup(w).Untrusted = true }, rules.Possible},
 		"the proof of another cluster's": {func(w *stories.World) {
 			old := *backup(w)
 			old.ID, old.KubeSystemUID, old.ClusterID = "old", "another", "a"
 			backup(w).Proven = time.Time{}
 			w.Facts.Backups.Value = append(w.Facts.Backups.Value, old)
-		}, diagnose.Possible},
+		}, rules.Possible},
 		"an older one was proven": {func(w *stories.World) {
 			old := *backup(w)
 			old.ID, old.Revision, old.SHA256 = "old", 50, "another"
@@ -49,7 +50,7 @@ func TestNeverProvenConsidersAllBackups(t *testing.T) {
 	} {
 		w := stories.HealthyControlPlane()
 		c.change(w)
-		f, _ := find(diagnose.Diagnose(w.Facts), diagnose.BackupNeverProven)
+		f, _ := find(diagnose.Diagnose(w.Facts), rules.BackupNeverProven)
 		if f.Confidence != c.want {
 			t.Errorf("%s: %q, want %q: %v", name, f.Confidence, c.want, f.Evidence)
 		}

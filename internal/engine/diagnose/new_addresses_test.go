@@ -6,6 +6,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -64,7 +66,7 @@ func TestSuggestedAddress(t *testing.T) {
 		if got := d.Moves.String(); got != tc.want {
 			t.Errorf("%s: suggested %q, want %q", name, got, tc.want)
 		}
-		if want := "salvor recover --readdress " + tc.want; tc.want != "" && (d.Next != want || !has(d.Findings, diagnose.AddressNotHere)) {
+		if want := "salvor recover --readdress " + tc.want; tc.want != "" && (d.Next != want || !has(d.Findings, rules.AddressNotHere)) {
 			t.Errorf("%s: next command %q, want %q; findings %v", name, d.Next, want, codesOf(d))
 		}
 	}
@@ -120,10 +122,10 @@ func TestMovedMember(t *testing.T) {
 
 // Only a quorum can change the member list, so a moved majority needs a rebuild.
 func TestMovedMajorityIsRebuilt(t *testing.T) {
-	for want, w := range map[diagnose.CandidateKind]*stories.World{
-		diagnose.FromQuorum:   moved("m2"),
-		diagnose.FromDisks:    moved("m2").Dead("m1", "m3"),
-		diagnose.FromSurvivor: moved("m2", "m3").Dead("m1"),
+	for want, w := range map[selection.CandidateKind]*stories.World{
+		selection.FromQuorum:   moved("m2"),
+		selection.FromDisks:    moved("m2").Dead("m1", "m3"),
+		selection.FromSurvivor: moved("m2", "m3").Dead("m1"),
 	} {
 		if d, c := chosen(w); c.Kind != want {
 			t.Errorf("%s: chose %q, want kind %s", d.Scenario, c.ID, want)

@@ -9,6 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -50,7 +52,7 @@ func TestChoiceWaitsForNewestSnapshot(t *testing.T) {
 				t.Errorf("%s: chose %q with %s, next %q and summary %q; want to wait for /b/x.db", name, chosen.ID, d.Level, d.Next, d.Summary)
 			}
 			for _, o := range d.Candidates {
-				if o.Integrity != diagnose.Unusable && !strings.Contains(o.Why.String(), "--source "+o.ID) {
+				if o.Integrity != selection.Unusable && !strings.Contains(o.Why.String(), "--source "+o.ID) {
 					t.Errorf("%s: the reason of %s does not say how to select it: %s", name, o.ID, o.Why)
 				}
 			}
@@ -122,7 +124,7 @@ func TestDanglingSymlinks(t *testing.T) {
 		w.Facts.Config.Snapshots = []cluster.SnapshotPlace{{Host: w.Facts.Hosts[0].Name, Path: "/b"}}
 		w.Facts.Hosts[0].Node.Places = []cluster.BackupPlace{{Path: "/b", Files: cluster.Is(0)}}
 		d := link(w)
-		if warns := slices.ContainsFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == diagnose.BackupNone }); d.Scenario != diagnose.Healthy || !warns {
+		if warns := slices.ContainsFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.BackupNone }); d.Scenario != diagnose.Healthy || !warns {
 			t.Errorf("%s old: want a healthy cluster without a backup, got %s, %+v", age, d.Scenario, d.Findings)
 		}
 	}
@@ -132,7 +134,7 @@ func TestCopiedSnapshotIsStillStale(t *testing.T) {
 	for age, want := range map[time.Duration]bool{2 * time.Hour: false, 30 * 24 * time.Hour: true} {
 		w := stories.Serving().Snapshot(40)
 		w.Facts.Hosts[0].Snapshots[0].Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At.Add(-age)})
-		if got := has(diagnose.Diagnose(w.Facts).Findings, diagnose.BackupStale); got != want {
+		if got := has(diagnose.Diagnose(w.Facts).Findings, rules.BackupStale); got != want {
 			t.Errorf("data %s old in a new file: stale is %v, want %v", age, got, want)
 		}
 	}

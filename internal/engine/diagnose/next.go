@@ -1,27 +1,35 @@
 package diagnose
 
 import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // next returns the command to run next, or "" if there is nothing to do.
-func (v view) next(d Diagnosis, asRoot bool) string {
-	if has(d.Findings, LeftDisabled) {
+func next(v view.Cluster, d Diagnosis, asRoot bool) string {
+	if rules.Has(d.Findings, rules.LeftDisabled) {
 		return "salvor resume" // a case is open, and a new one would start from its half-finished state
 	}
-	if c, ok := d.Chosen(); ok && v.replacementMayBeWanted() && !v.quorumReliesOnOtherData() {
-		return RestoreCommand(c.ID)
+	if c, ok := d.Chosen(); ok && selection.ReplacementMayBeWanted(v) && !selection.QuorumReliesOnOtherData(v) {
+		return selection.RestoreCommand(c.ID)
 	}
-	if command, _, ok := v.resolution(d); ok {
+	if command, _, ok := resolution(v, d); ok {
 		return command
 	}
-	if v.operatorMustChoose(d) {
-		return "salvor explain " + string(Diverged)
+	if operatorMustChoose(v, d) {
+		return "salvor explain " + string(rules.Diverged)
 	}
-	if member, ok := v.rebuildSource(d); ok {
-		return RestoreCommand("survivor:" + member)
+	if member, ok := rebuildSource(v, d); ok {
+		return selection.RestoreCommand("survivor:" + member)
 	}
-	if c, ok := v.keepsMore(d); ok {
+	if c, ok := keepsMore(v, d); ok {
 		return "salvor recover --source " + cmdline.QuoteShell(c.ID)
 	}
 	if d.Scenario == Healthy && d.FailedJoin() {
@@ -30,17 +38,17 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	if asRoot && (d.Scenario == Unreachable || d.Scenario == Degraded) {
 		return "sudo salvor diagnose"
 	}
-	if d.Scenario == NoSpace && has(d.Findings, DiskFull) {
-		return "salvor explain " + string(DiskFull) // a plan would be refused
+	if d.Scenario == NoSpace && rules.Has(d.Findings, rules.DiskFull) {
+		return "salvor explain " + string(rules.DiskFull) // a plan would be refused
 	}
-	if d.Scenario == Stopped && v.mayOnlyBeSlow() || v.mayBeReconnecting(d) {
+	if d.Scenario == Stopped && rules.MayOnlyBeSlow(v) || mayBeReconnecting(v, d) {
 		return "salvor diagnose" // observe again before anything is restarted
 	}
-	if onlyForceFlag := d.Scenario == Degraded && v.quorumServing && onlyForceFlagLeft(d.Findings); onlyForceFlag || v.needsPromotion(d) {
+	if onlyForceFlag := d.Scenario == Degraded && v.QuorumServing && onlyForceFlagLeft(d.Findings); onlyForceFlag || needsPromotion(v, d) {
 		return "salvor recover"
 	}
-	if d.Scenario == MemberLost && v.onlyResetHostsMissing() {
-		return "salvor explain " + string(NodeReset)
+	if d.Scenario == MemberLost && onlyResetHostsMissing(v) {
+		return "salvor explain " + string(rules.NodeReset)
 	}
 	if _, waits := d.Waiting(); waits && (d.Scenario == MajorityLost || d.Scenario == DataDamaged) {
 		return d.retryCommand()
@@ -53,7 +61,7 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 	case Stopped, MemberLost, MajorityLost, DataDamaged, NoSpace, OtherCluster, Readdressed:
 		return "salvor recover"
 	case AllLost:
-		return v.nextAfterTotalLoss(d)
+		return nextAfterTotalLoss(v, d)
 	case CertsExpired:
 		return "salvor certs renew"
 	case Unreachable:
@@ -66,12 +74,12 @@ func (v view) next(d Diagnosis, asRoot bool) string {
 }
 
 // nextAfterTotalLoss returns the next command when no member has usable data.
-func (v view) nextAfterTotalLoss(d Diagnosis) string {
+func nextAfterTotalLoss(v view.Cluster, d Diagnosis) string {
 	_, waits := d.Waiting()
-	if _, packed := v.newestPacked(); waits || packed && d.Level.Data == DUnknown {
+	if _, packed := v.NewestPacked(); waits || packed && d.Level.Data == DUnknown {
 		return d.retryCommand()
 	}
-	if d.Level.Data == DUnknown && v.vaultHides() {
+	if d.Level.Data == DUnknown && selection.VaultHides(v) {
 		return "salvor vault ls"
 	}
 	if d.Level.Data == DUnknown {
@@ -81,14 +89,14 @@ func (v view) nextAfterTotalLoss(d Diagnosis) string {
 		return "salvor recover --source " + c.ID
 	}
 	if c, ok := d.onlyByName(); ok && d.Level.Data == D3 {
-		return RestoreCommand(c.ID)
+		return selection.RestoreCommand(c.ID)
 	}
 	return "salvor plan"
 }
 
 // needsPromotion reports whether the cluster's only problem is a learner that was never promoted.
-func (v view) needsPromotion(d Diagnosis) bool {
-	return d.Scenario == Degraded && v.quorumServing && v.onlyLearners() && !hasCritical(d.Findings)
+func needsPromotion(v view.Cluster, d Diagnosis) bool {
+	return d.Scenario == Degraded && v.QuorumServing && onlyLearners(v) && !hasCritical(d.Findings)
 }
 
 // retryCommand returns the command that reads a snapshot which could not be read this time.
@@ -101,12 +109,154 @@ func (d Diagnosis) retryCommand() string {
 
 // keepsMore returns a source that has more of this cluster's data than the chosen one, but
 // is not certain enough to be used without being named.
-func (v view) keepsMore(d Diagnosis) (Candidate, bool) {
-	if c, better := v.newerPages(d); better {
+func keepsMore(v view.Cluster, d Diagnosis) (selection.Candidate, bool) {
+	if c, better := newerPages(v, d); better {
 		return c, true
 	}
 	chosen, _ := d.Chosen()
-	c, ok := storedAheadOfSurvivor(d.Candidates)
+	c, ok := selection.StoredAheadOfSurvivor(d.Candidates)
 	rebuilds := d.Scenario == MajorityLost || d.Scenario == DataDamaged
-	return c, ok && rebuilds && !v.abandoned(c, chosen)
+	return c, ok && rebuilds && !selection.Abandoned(v, c, chosen)
+}
+
+// nextWithMoves adds --readdress to the next command, or makes the repair of lost addresses
+// the next command, unless another decision comes first.
+func nextWithMoves(v view.Cluster, d Diagnosis, next string) string {
+	moves := d.Moves
+	if len(moves) == 0 {
+		moves = v.Facts.Config.Moves
+	}
+	verb, _, _ := strings.Cut(strings.TrimPrefix(next, "salvor "), " ")
+	switch {
+	case len(moves) == 0:
+		return next
+	case slices.Contains([]string{"recover", "restore", "plan"}, verb):
+		return next + " --readdress " + moves.String()
+	case len(d.Moves) == 0, verb == "resume", d.Scenario == Rewound, d.Scenario == CertsExpired:
+		return next
+	}
+	return "salvor recover --readdress " + moves.String()
+}
+
+// lostFiles reports whether a host lacks a manifest, or a file that a manifest names.
+func lostFiles(v view.Cluster, host string, fs []rules.Finding) bool {
+	return slices.ContainsFunc(fs, func(f rules.Finding) bool {
+		missing := slices.Contains([]rules.Code{rules.NodeReset, rules.ManifestMissing, rules.ManifestFiles}, f.Code)
+		return missing && rules.HostOf(v, f.Subject) == host && !slices.Contains(f.CausedBy, rules.ManifestBroken)
+	})
+}
+
+// repairableNode returns a kubeadm control plane node that has lost keys or manifests, if
+// another node has all of its own.
+func repairableNode(v view.Cluster, fs []rules.Finding) (host string, ok bool) {
+	hasSource := false
+	for _, m := range v.Members {
+		if n, _ := v.Facts.Config.Node(m.Config.Host); !m.Reached || m.Config.Run.StaticPod == "" || n.APIServer.StaticPod == "" {
+			continue
+		}
+		lost := lostFiles(v, m.Config.Host, fs)
+		if hasSource = hasSource || !lost; lost && host == "" {
+			host = m.Config.Host
+		}
+	}
+	return host, host != "" && hasSource
+}
+
+// nextWithLostFiles makes the repair of a node's files the next command, because no plan can
+// start its member without them. An open case comes first, and so does a lost quorum that can
+// be recovered without the node.
+func nextWithLostFiles(v view.Cluster, d Diagnosis, next string) string {
+	host, ok := repairableNode(v, d.Findings)
+	h, _ := v.Facts.Host(host)
+	recoverFirst := !v.QuorumServing && len(h.ResetFiles()) > 0
+	if !ok || recoverFirst || rules.Has(d.Findings, rules.LeftDisabled) {
+		return next
+	}
+	return "salvor nodes repair " + host
+}
+
+// onlyResetHostsMissing reports whether every missing member is on a host that was reset and is no
+// longer in the member list. A recovery plan has nothing left to do for them.
+func onlyResetHostsMissing(v view.Cluster) bool {
+	var list []cluster.MemberEntry
+	for _, m := range v.Members {
+		if v.SameLineage(m) && m.Linearizable() {
+			list = m.MemberList()
+		}
+	}
+	missing := v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted, cluster.StateStopped, cluster.StateStuck, cluster.StateLearner)
+	return v.QuorumServing && len(missing) > 0 && !slices.ContainsFunc(missing, func(m view.Member) bool {
+		_, listed := cluster.FindEntry(list, m.Config, cluster.Unknown[cluster.ID]("the data dir is missing"), v.Facts.Config.Members)
+		return listed || !v.WasReset(m)
+	})
+}
+
+// onlyForceFlagLeft reports whether a leftover --force-new-cluster is the only critical root cause.
+func onlyForceFlagLeft(fs []rules.Finding) bool {
+	n := 0
+	for _, f := range fs {
+		if f.Severity == rules.Critical && len(f.CausedBy) == 0 {
+			if f.Code != rules.ForceLeft {
+				return false
+			}
+			n++
+		}
+	}
+	return n > 0
+}
+
+// mayBeReconnecting reports whether the root cause is an API server that may only be waiting
+// for its next attempt to connect to an etcd that has just started.
+func mayBeReconnecting(v view.Cluster, d Diagnosis) bool {
+	if d.Scenario != Degraded || !v.QuorumServing || d.Cause == nil || d.Cause.Code != rules.APIEtcdUnreachable {
+		return false
+	}
+	// An API server uses the member on its own host, or else any member of an external etcd.
+	used := slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool { return m.Config.Host != d.Cause.Subject })
+	if len(used) == 0 {
+		used = v.Members
+	}
+	return !slices.ContainsFunc(used, func(m view.Member) bool {
+		return m.State != cluster.StateServing || m.Now.Sub(m.Facts.Process.Value.Since) >= maxReconnectDelay
+	})
+}
+
+// maxReconnectDelay is gRPC's longest pause between two connection attempts: two minutes
+// and 20 % of jitter.
+const maxReconnectDelay = 144 * time.Second
+
+// resolution returns the command that ends the diagnosis's conflict, if it has one, and its source.
+func resolution(v view.Cluster, d Diagnosis) (command string, source selection.Candidate, ok bool) {
+	return selection.Resolve(v, d.Candidates, rules.ConflictsIn(d.Findings), onlyReplacements(d))
+}
+
+// onlyReplacements reports whether some members have to be replaced, and all others serve.
+func onlyReplacements(d Diagnosis) bool {
+	replaceable := []cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster, cluster.StateRemoved, cluster.StateReverted, cluster.StateHeld}
+	others := slices.DeleteFunc(slices.Clone(d.Members), func(m MemberState) bool { return m.State == cluster.StateServing })
+	return len(others) > 0 && !slices.ContainsFunc(others, func(m MemberState) bool { return !slices.Contains(replaceable, m.State) })
+}
+
+// operatorMustChoose reports whether a member has to be replaced during a tie that no evidence breaks.
+func operatorMustChoose(v view.Cluster, d Diagnosis) bool {
+	_, _, resolved := resolution(v, d)
+	return !resolved && selection.TieBlocksRepair(v)
+}
+
+// rebuildSource returns the member to rebuild from, if another must join but cannot do so safely.
+// In a conflict, resolution chooses the source.
+func rebuildSource(v view.Cluster, d Diagnosis) (member string, ok bool) {
+	needsVoter := d.Scenario == MemberLost || d.Scenario == OtherCluster || needsPromotion(v, d)
+	if !needsVoter || !selection.JoinIsUnsafe(v) || selection.Conflicting(v, rules.ConflictsIn(d.Findings)) {
+		return "", false
+	}
+	return selection.UpToDateMember(v)
+}
+
+// newerPages is PagesAhead for a cluster that has no usable data dir.
+func newerPages(v view.Cluster, d Diagnosis) (pages selection.Candidate, better bool) {
+	if d.Scenario != AllLost {
+		return selection.Candidate{}, false
+	}
+	return selection.PagesAhead(v, d.Candidates)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -25,64 +26,64 @@ func TestOutdatedLogLinesAreIgnored(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		world func(*stories.World)
-		code  diagnose.Code
+		code  rules.Code
 		told  bool
 	}{
-		{"a webhook that is there", func(w *stories.World) { says(w, cluster.CauseWebhook, false, hook) }, diagnose.WebhookDeadlock, true},
+		{"a webhook that is there", func(w *stories.World) { says(w, cluster.CauseWebhook, false, hook) }, rules.WebhookDeadlock, true},
 		{"a webhook that was deleted", func(w *stories.World) {
 			says(w, cluster.CauseWebhook, false, hook)
 			w.EachObjects(func(o *cluster.APIObjects) { o.Hooks = cluster.Is([]string{"another.kb.io"}) })
-		}, diagnose.WebhookDeadlock, false},
+		}, rules.WebhookDeadlock, false},
 		{"a webhook of which nothing is known", func(w *stories.World) {
 			says(w, cluster.CauseWebhook, false, hook)
 			w.EachObjects(func(o *cluster.APIObjects) { o.Hooks = cluster.Unknown[[]string]("no answer") })
-		}, diagnose.WebhookDeadlock, true},
-		{"a line that names no webhook", func(w *stories.World) { says(w, cluster.CauseWebhook, false, "failed calling webhook") }, diagnose.WebhookDeadlock, true},
-		{"a key that is missing now", func(w *stories.World) { says(w, cluster.CauseNoEncryptionKey, false, "x") }, diagnose.APICannotDecrypt, true},
-		{"a key that an earlier run missed", func(w *stories.World) { says(w, cluster.CauseNoEncryptionKey, true, "x") }, diagnose.APICannotDecrypt, false},
+		}, rules.WebhookDeadlock, true},
+		{"a line that names no webhook", func(w *stories.World) { says(w, cluster.CauseWebhook, false, "failed calling webhook") }, rules.WebhookDeadlock, true},
+		{"a key that is missing now", func(w *stories.World) { says(w, cluster.CauseNoEncryptionKey, false, "x") }, rules.APICannotDecrypt, true},
+		{"a key that an earlier run missed", func(w *stories.World) { says(w, cluster.CauseNoEncryptionKey, true, "x") }, rules.APICannotDecrypt, false},
 		{"a key that an earlier run missed, and it is not ready", func(w *stories.World) {
 			says(w, cluster.CauseNoEncryptionKey, true, "x")
 			w.API("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"informer-sync"}})
-		}, diagnose.APICannotDecrypt, true},
+		}, rules.APICannotDecrypt, true},
 		{"a key that an earlier run missed, and it lacks only etcd", func(w *stories.World) {
 			says(w, cluster.CauseNoEncryptionKey, true, "x")
 			w.API("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd", "etcd-readiness"}, Passed: 35})
-		}, diagnose.APICannotDecrypt, false},
+		}, rules.APICannotDecrypt, false},
 		{"a key that was missed an hour ago", func(w *stories.World) {
 			w.LoggedAt("m1", "kube-apiserver", cluster.CauseNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
-		}, diagnose.APICannotDecrypt, false},
+		}, rules.APICannotDecrypt, false},
 		{"a key that was missed an hour ago, and etcd is gone now", func(w *stories.World) {
 			w.LoggedAt("m1", "kube-apiserver", cluster.CauseNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
 			w.API("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd"}})
-		}, diagnose.APICannotDecrypt, false},
+		}, rules.APICannotDecrypt, false},
 		{"a key that was missed an hour ago, and nobody answers", func(w *stories.World) {
 			w.LoggedAt("m1", "kube-apiserver", cluster.CauseNoEncryptionKey, 3, w.Facts.At.Add(-time.Hour))
 			w.API("m1").Layer = cluster.LayerNone
 			w.API("m1").Ready = cluster.Unknown[cluster.APIHealth]("not reached")
-		}, diagnose.APICannotDecrypt, true},
-		{"tokens that are refused", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseTokenSignature, 10) }, diagnose.TokenRejected, true},
+		}, rules.APICannotDecrypt, true},
+		{"tokens that are refused", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseTokenSignature, 10) }, rules.TokenRejected, true},
 		{"tokens that were refused four minutes ago", func(w *stories.World) {
 			w.LoggedAt("m1", "kube-apiserver", cluster.CauseTokenSignature, 20, w.Facts.At.Add(-4*time.Minute))
-		}, diagnose.TokenRejected, false},
+		}, rules.TokenRejected, false},
 		{"tokens that were refused, and nobody answers now", func(w *stories.World) {
 			w.LoggedAt("m1", "kube-apiserver", cluster.CauseTokenSignature, 20, w.Facts.At.Add(-4*time.Minute))
 			w.API("m1").Layer = cluster.LayerNone
 			w.API("m1").Ready = cluster.Unknown[cluster.APIHealth]("not reached")
-		}, diagnose.TokenRejected, true},
-		{"a cache that was behind for a moment", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseRVTooLarge, 1) }, diagnose.RVRegressed, false},
-		{"clients that have seen more", func(w *stories.World) { w.Logged("m1", "kubelet", cluster.CauseRVTooLarge, 20) }, diagnose.RVRegressed, true},
-		{"a role that an API server did not know yet", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseForbiddenRBAC, 1) }, diagnose.RBACMissing, false},
+		}, rules.TokenRejected, true},
+		{"a cache that was behind for a moment", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseRVTooLarge, 1) }, rules.RVRegressed, false},
+		{"clients that have seen more", func(w *stories.World) { w.Logged("m1", "kubelet", cluster.CauseRVTooLarge, 20) }, rules.RVRegressed, true},
+		{"a role that an API server did not know yet", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseForbiddenRBAC, 1) }, rules.RBACMissing, false},
 		{"a role that was missing an hour ago", func(w *stories.World) {
 			w.LoggedAt("m1", "kube-apiserver", cluster.CauseForbiddenRBAC, 100, w.Facts.At.Add(-time.Hour))
 			for _, n := range []string{"m1", "m2", "m3"} { // and now no API server answers
 				w.API(n).Ready = cluster.Unknown[cluster.APIHealth]("no answer")
 			}
-		}, diagnose.RBACMissing, false},
-		{"a role that is missing", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseForbiddenRBAC, 100) }, diagnose.RBACMissing, true},
-		{"another leader of the same term", func(w *stories.World) { w.Member("m2").Live.Value.Leader = '2' }, diagnose.MembersDisagree, true},
+		}, rules.RBACMissing, false},
+		{"a role that is missing", func(w *stories.World) { w.Logged("m1", "kube-apiserver", cluster.CauseForbiddenRBAC, 100) }, rules.RBACMissing, true},
+		{"another leader of the same term", func(w *stories.World) { w.Member("m2").Live.Value.Leader = '2' }, rules.MembersDisagree, true},
 		{"an election between two answers", func(w *stories.World) {
 			w.Member("m2").Live.Value.Leader, w.Member("m2").Live.Value.Term = '2', w.Member("m1").Live.Value.Term+1
-		}, diagnose.MembersDisagree, false},
+		}, rules.MembersDisagree, false},
 	} {
 		w := stories.HealthyControlPlane()
 		c.world(w)
@@ -96,8 +97,8 @@ func TestOutdatedLogLinesAreIgnored(t *testing.T) {
 // A starting API server rejects a scheduler's requests until it has loaded its roles. Those log lines
 // cause no finding, but later ones do.
 func TestClientErrorsDuringAPIServerStart(t *testing.T) {
-	for cause, code := range map[cluster.Cause]diagnose.Code{cluster.CauseForbiddenRBAC: diagnose.RBACMissing, cluster.CauseUnauthorized: diagnose.ClientsUnauthorized,
-		cluster.CauseRVTooLarge: diagnose.RVRegressed, cluster.CauseTooManyRequests: diagnose.APIOverloaded} {
+	for cause, code := range map[cluster.Cause]rules.Code{cluster.CauseForbiddenRBAC: rules.RBACMissing, cluster.CauseUnauthorized: rules.ClientsUnauthorized,
+		cluster.CauseRVTooLarge: rules.RVRegressed, cluster.CauseTooManyRequests: rules.APIOverloaded} {
 		for _, c := range []struct {
 			name, on, component string
 			ago                 time.Duration
@@ -132,7 +133,7 @@ func TestRealStartCausesNoFinding(t *testing.T) {
 		clock := &w.Facts.Hosts[i].Reached.Value.Clock
 		*clock = clock.Add(-2 * time.Minute)
 	}
-	if f, told := find(diagnose.Diagnose(w.Facts), diagnose.RBACMissing); told {
+	if f, told := find(diagnose.Diagnose(w.Facts), rules.RBACMissing); told {
 		t.Errorf("got rbac-bootstrap-missing with %v, want none", f.Evidence)
 	}
 }
@@ -166,41 +167,41 @@ func TestLinesOfAHealthyCluster(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		world func(world)
-		code  diagnose.Code
+		code  rules.Code
 		told  bool
 	}{
-		{"one old token", func(w world) { say(w, api, cluster.CauseTokenSignature, 1, time.Second) }, diagnose.TokenRejected, false},
-		{"an old token every day", func(w world) { say(w, api, cluster.CauseTokenSignature, 30, time.Second).Earlier = 29 }, diagnose.TokenRejected, false},
+		{"one old token", func(w world) { say(w, api, cluster.CauseTokenSignature, 1, time.Second) }, rules.TokenRejected, false},
+		{"an old token every day", func(w world) { say(w, api, cluster.CauseTokenSignature, 30, time.Second).Earlier = 29 }, rules.TokenRejected, false},
 		{"tokens that a balancer spreads", func(w world) {
 			w.Logged("m1", api, cluster.CauseTokenSignature, 4).Logged("m2", api, cluster.CauseTokenSignature, 3).Logged("m3", api, cluster.CauseTokenSignature, 3)
-		}, diagnose.TokenRejected, true},
-		{"the conflicts of a month", func(w world) { say(w, controllers, cluster.CauseObjectModified, 400, time.Second).Earlier = 398 }, diagnose.ControllersFight, false},
-		{"the conflicts of a rollout that is over", func(w world) { say(w, controllers, cluster.CauseObjectModified, 400, 5*time.Minute) }, diagnose.ControllersFight, false},
-		{"a cache that is behind once a day", func(w world) { say(w, api, cluster.CauseRVTooLarge, 20, time.Second).Earlier = 19 }, diagnose.RVRegressed, false},
-		{"a webhook whose backend has come up", func(w world) { hook(w, 20*time.Second, 25*time.Second, true) }, diagnose.WebhookDeadlock, false},
-		{"a webhook that controllers have not tried again yet", func(w world) { hook(w, 5*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, true},
-		{"a webhook that they have tried again", func(w world) { hook(w, 20*time.Minute, time.Hour, true) }, diagnose.WebhookDeadlock, false},
+		}, rules.TokenRejected, true},
+		{"the conflicts of a month", func(w world) { say(w, controllers, cluster.CauseObjectModified, 400, time.Second).Earlier = 398 }, rules.ControllersFight, false},
+		{"the conflicts of a rollout that is over", func(w world) { say(w, controllers, cluster.CauseObjectModified, 400, 5*time.Minute) }, rules.ControllersFight, false},
+		{"a cache that is behind once a day", func(w world) { say(w, api, cluster.CauseRVTooLarge, 20, time.Second).Earlier = 19 }, rules.RVRegressed, false},
+		{"a webhook whose backend has come up", func(w world) { hook(w, 20*time.Second, 25*time.Second, true) }, rules.WebhookDeadlock, false},
+		{"a webhook that controllers have not tried again yet", func(w world) { hook(w, 5*time.Minute, time.Hour, true) }, rules.WebhookDeadlock, true},
+		{"a webhook that they have tried again", func(w world) { hook(w, 20*time.Minute, time.Hour, true) }, rules.WebhookDeadlock, false},
 		{"a webhook that failed while the API server started", func(w world) {
 			hook(w, 5*time.Minute, time.Hour, true)
 			w.Started("m1", api, 330*time.Second)
-		}, diagnose.WebhookDeadlock, false},
-		{"a webhook that fails with a ready backend", func(w world) { hook(w, 20*time.Second, time.Minute, true) }, diagnose.WebhookDeadlock, true},
-		{"a webhook without a backend", func(w world) { hook(w, 10*time.Minute, time.Minute, false) }, diagnose.WebhookDeadlock, true},
-		{"an aggregated API that is available", func(w world) { say(w, api, cluster.CauseAPIService, 9, time.Second) }, diagnose.AggregatedAPIDown, false},
-		{"a front proxy that was fixed", func(w world) { say(w, api, cluster.CauseFrontProxy, 9, 5*time.Minute) }, diagnose.FrontProxyRejected, false},
-		{"a sandbox that was made since", func(w world) { say(w, "kubelet", cluster.CauseSandboxReserved, 2, 5*time.Minute) }, diagnose.SandboxReserved, false},
+		}, rules.WebhookDeadlock, false},
+		{"a webhook that fails with a ready backend", func(w world) { hook(w, 20*time.Second, time.Minute, true) }, rules.WebhookDeadlock, true},
+		{"a webhook without a backend", func(w world) { hook(w, 10*time.Minute, time.Minute, false) }, rules.WebhookDeadlock, true},
+		{"an aggregated API that is available", func(w world) { say(w, api, cluster.CauseAPIService, 9, time.Second) }, rules.AggregatedAPIDown, false},
+		{"a front proxy that was fixed", func(w world) { say(w, api, cluster.CauseFrontProxy, 9, 5*time.Minute) }, rules.FrontProxyRejected, false},
+		{"a sandbox that was made since", func(w world) { say(w, "kubelet", cluster.CauseSandboxReserved, 2, 5*time.Minute) }, rules.SandboxReserved, false},
 		{"a controller's flag that was fixed", func(w world) {
 			say(w, controllers, cluster.CauseBadFlag, 1, time.Minute)
 			w.Started("m1", controllers, 30*time.Second)
-		}, diagnose.APIBadFlag, false},
+		}, rules.APIBadFlag, false},
 		{"a controller's flag that is wrong", func(w world) {
 			say(w, controllers, cluster.CauseBadFlag, 1, time.Minute)
 			delete(w.Kube("m1").Running.Value, controllers)
-		}, diagnose.APIBadFlag, true},
-		{"a flag that was fixed, and etcd is gone", func(w world) { say(w, api, cluster.CauseBadFlag, 1, time.Minute); unready(w, "etcd") }, diagnose.APIBadFlag, false},
-		{"an etcd that is back", func(w world) { say(w, api, cluster.CauseEtcdUnreachable, 1, time.Minute); unready(w, "informer-sync") }, diagnose.APIEtcdUnreachable, false},
-		{"a port that a later run got", func(w world) { portOnce(w, 5*time.Minute) }, diagnose.PortInUse, false},
-		{"a port, and a later run that ended at once", func(w world) { portOnce(w, time.Second) }, diagnose.PortInUse, true},
+		}, rules.APIBadFlag, true},
+		{"a flag that was fixed, and etcd is gone", func(w world) { say(w, api, cluster.CauseBadFlag, 1, time.Minute); unready(w, "etcd") }, rules.APIBadFlag, false},
+		{"an etcd that is back", func(w world) { say(w, api, cluster.CauseEtcdUnreachable, 1, time.Minute); unready(w, "informer-sync") }, rules.APIEtcdUnreachable, false},
+		{"a port that a later run got", func(w world) { portOnce(w, 5*time.Minute) }, rules.PortInUse, false},
+		{"a port, and a later run that ended at once", func(w world) { portOnce(w, time.Second) }, rules.PortInUse, true},
 	} {
 		w := stories.HealthyControlPlane()
 		c.world(w)
@@ -215,7 +216,7 @@ func TestStoppedMemberWithAuth(t *testing.T) {
 	for user, want := range map[string]bool{"": true, "root": false} {
 		w := stories.Serving().Dead("m3")
 		w.Member("m3").Disk.Value.DB.Value.AuthEnabled, w.Facts.Config.Client.User = true, user
-		if _, told := find(diagnose.Diagnose(w.Facts), diagnose.AuthLockout); told != want {
+		if _, told := find(diagnose.Diagnose(w.Facts), rules.AuthLockout); told != want {
 			t.Errorf("as %q: reported = %v, want %v", user, told, want)
 		}
 	}
@@ -224,7 +225,7 @@ func TestStoppedMemberWithAuth(t *testing.T) {
 // Kubelets renew pod tokens within an hour, so all tokens can be rejected only if an API server has
 // loaded its keys recently.
 func TestAnOldTokenIsNoOutage(t *testing.T) {
-	for m2, want := range map[time.Duration]diagnose.Code{3 * time.Hour: diagnose.TokenOutdated, 90 * time.Minute: diagnose.TokenRejected} {
+	for m2, want := range map[time.Duration]rules.Code{3 * time.Hour: rules.TokenOutdated, 90 * time.Minute: rules.TokenRejected} {
 		w := stories.HealthyControlPlane().Logged("m1", "kube-apiserver", cluster.CauseTokenSignature, 60)
 		for n, ago := range map[string]time.Duration{"m1": 48 * time.Hour, "m2": m2, "m3": 48 * time.Hour} {
 			w.Started(n, "kube-apiserver", ago)
@@ -236,7 +237,7 @@ func TestAnOldTokenIsNoOutage(t *testing.T) {
 }
 
 func TestLogLineEndsWhenItsCauseIsFixed(t *testing.T) {
-	for changed, want := range map[time.Duration]diagnose.State{-time.Minute: diagnose.StateHeld, time.Minute: diagnose.StateStopped} {
+	for changed, want := range map[time.Duration]cluster.State{-time.Minute: cluster.StateHeld, time.Minute: cluster.StateStopped} {
 		w := stories.HealthyControlPlane().Dead("m2")
 		logged := w.Facts.At.Add(-5 * time.Minute)
 		w.LoggedAt("m2", "etcd", cluster.CausePermission, 1, logged)
@@ -252,7 +253,7 @@ func TestFaultOfOneMemberDoesNotHoldItsNeighbor(t *testing.T) {
 	w.Facts.Config.Members[1].Host = "hm1"
 	w.Facts.Hosts[0].Members, w.Facts.Hosts[1].Members = append(w.Facts.Hosts[0].Members, w.Facts.Hosts[1].Members...), nil
 	w.Logged("m1", "etcd", cluster.CausePermission, 1)
-	if m := diagnose.Diagnose(w.Facts).Members; m[0].State != diagnose.StateHeld || m[1].State != diagnose.StateStopped {
+	if m := diagnose.Diagnose(w.Facts).Members; m[0].State != cluster.StateHeld || m[1].State != cluster.StateStopped {
 		t.Errorf("got %v, want m1 held and m2 stopped", m)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
@@ -21,28 +22,28 @@ func TestAPIServerOverload(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		change func(*stories.World)
-		want   diagnose.Confidence // empty for no finding
+		want   rules.Confidence // empty for no finding
 	}{
-		"current log lines": {func(w *stories.World) { w.Logged("m2", "kubelet", cluster.CauseTooManyRequests, 5) }, diagnose.Likely},
+		"current log lines": {func(w *stories.World) { w.Logged("m2", "kubelet", cluster.CauseTooManyRequests, 5) }, rules.Likely},
 		"logged once":       {func(w *stories.World) { w.Logged("m2", "kubelet", cluster.CauseTooManyRequests, 1) }, ""},
 		"lines of ten minutes ago": {func(w *stories.World) {
 			w.LoggedAt("m2", "kubelet", cluster.CauseTooManyRequests, 50, w.Facts.At.Add(-10*time.Minute))
 		}, ""},
-		"lines without a time": {func(w *stories.World) { w.LoggedAt("m2", "kubelet", cluster.CauseTooManyRequests, 50, time.Time{}) }, diagnose.Possible},
+		"lines without a time": {func(w *stories.World) { w.LoggedAt("m2", "kubelet", cluster.CauseTooManyRequests, 50, time.Time{}) }, rules.Possible},
 		"no API server answers now": {func(w *stories.World) {
 			w.Logged("m2", "kubelet", cluster.CauseTooManyRequests, 5)
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.API(n).Layer = cluster.LayerNone
 			}
 		}, ""},
-		"Salvor alone": {answered(429, "", "Too many requests, please try again later."), diagnose.Likely},
+		"Salvor alone": {answered(429, "", "Too many requests, please try again later."), rules.Likely},
 		"Salvor and the others": {func(w *stories.World) {
 			answered(429, "", "Too many requests, please try again later.")(w)
 			w.Logged("m2", "kubelet", cluster.CauseTooManyRequests, 5)
-		}, diagnose.Certain},
+		}, rules.Certain},
 		"its health": {func(w *stories.World) {
 			w.API("m2").Ready, w.API("m2").Refused = cluster.Unknown[cluster.APIHealth]("429"), 429
-		}, diagnose.Likely},
+		}, rules.Likely},
 		"not ready for another reason": {func(w *stories.World) { w.API("m2").Ready = cluster.Is(cluster.APIHealth{Status: 500}) }, ""},
 		"its health check needs authentication": {func(w *stories.World) {
 			w.API("m2").Ready, w.API("m2").Refused = cluster.Unknown[cluster.APIHealth]("401"), 401
@@ -55,14 +56,14 @@ func TestAPIServerOverload(t *testing.T) {
 		w := stories.HealthyControlPlane()
 		c.change(w)
 		d := diagnose.Diagnose(w.Facts)
-		f, told := find(d, diagnose.APIOverloaded)
+		f, told := find(d, rules.APIOverloaded)
 		if told != (c.want != "") || f.Confidence != c.want {
 			t.Errorf("%s: %q, want %q: %v", name, f.Confidence, c.want, codesOf(d))
 		}
-		if told && (!forbids(d, diagnose.ActRestore) || c.want != diagnose.Possible && !forbids(d, diagnose.ActWrong)) {
+		if told && (!forbids(d, diagnose.ActRestore) || c.want != rules.Possible && !forbids(d, diagnose.ActWrong)) {
 			t.Errorf("%s: got forbidden %+v, want a restore and the wrong repair forbidden", name, d.Forbidden)
 		}
-		if n, not := find(d, diagnose.APINotReady); told && not && !slices.Contains(n.CausedBy, diagnose.APIOverloaded) {
+		if n, not := find(d, rules.APINotReady); told && not && !slices.Contains(n.CausedBy, rules.APIOverloaded) {
 			t.Errorf("%s: apiserver-not-ready is not attributed to the overload", name)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/test/sample"
 )
@@ -118,11 +119,11 @@ func newRandomFailure(seed uint64) randomFailure {
 }
 
 // reaches returns the last entry that a recovery from a candidate would reach.
-func (x randomFailure) reaches(c diagnose.Candidate) uint64 {
+func (x randomFailure) reaches(c selection.Candidate) uint64 {
 	switch c.Kind {
-	case diagnose.FromDisks:
+	case selection.FromDisks:
 		return x.disks[c.Member].last
-	case diagnose.FromPages:
+	case selection.FromPages:
 		return x.disks[c.DB].db
 	default:
 		return leadsTo(x.disks[c.Member], x.disks[c.DB])

@@ -8,22 +8,23 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
 func TestAlarmsOmitExplainedFindings(t *testing.T) {
-	const info, warning, critical = diagnose.Info, diagnose.Warning, diagnose.Critical
+	const info, warning, critical = rules.Info, rules.Warning, rules.Critical
 	for _, x := range []struct {
-		cause, effect diagnose.Severity
+		cause, effect rules.Severity
 		follows       bool
 		want          string
 	}{
 		{critical, critical, true, "cause"}, {critical, warning, true, "cause"}, {warning, warning, true, "cause"},
 		{warning, critical, true, "cause effect"}, {critical, warning, false, "cause effect"}, {info, warning, true, "effect"},
 	} {
-		d := diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: "cause", Severity: x.cause}, {Code: "effect", Severity: x.effect}}}
+		d := diagnose.Diagnosis{Findings: []rules.Finding{{Code: "cause", Severity: x.cause}, {Code: "effect", Severity: x.effect}}}
 		if x.follows {
-			d.Findings[1].CausedBy = []diagnose.Code{"cause"}
+			d.Findings[1].CausedBy = []rules.Code{"cause"}
 		}
 		var got []string
 		for _, f := range d.Alarms() {
@@ -36,7 +37,7 @@ func TestAlarmsOmitExplainedFindings(t *testing.T) {
 }
 
 func TestJudged(t *testing.T) {
-	d := diagnose.Diagnosis{Unjudged: []diagnose.Unjudged{{Codes: []diagnose.Code{"unread"}}, {Codes: []diagnose.Code{"skipped"}, Skipped: true}}}
+	d := diagnose.Diagnosis{Unjudged: []rules.Unjudged{{Codes: []rules.Code{"unread"}}, {Codes: []rules.Code{"skipped"}, Skipped: true}}}
 	if d.Judged("unread") || !d.Judged("skipped") || !d.Judged("other") || d.Unread() != 1 {
 		t.Errorf("Judged: unread %v, skipped %v, other %v, with %d unread; want false, true, true and 1", d.Judged("unread"), d.Judged("skipped"), d.Judged("other"), d.Unread())
 	}
@@ -46,10 +47,10 @@ func TestJudged(t *testing.T) {
 }
 
 func TestExplainAndNeedsOf(t *testing.T) {
-	if page, ok := diagnose.Explain(diagnose.DiskFull, i18n.English); !ok || !strings.Contains(page, string(diagnose.DiskFull)) || !slices.Contains(diagnose.NeedsOf(diagnose.DiskFull), diagnose.NeedSpace) {
-		t.Errorf("disk-full needs %v, want space; its page:\n%s", diagnose.NeedsOf(diagnose.DiskFull), page)
+	if page, ok := rules.Explain(rules.DiskFull, i18n.English); !ok || !strings.Contains(page, string(rules.DiskFull)) || !slices.Contains(rules.NeedsOf(rules.DiskFull), rules.NeedSpace) {
+		t.Errorf("disk-full needs %v, want space; its page:\n%s", rules.NeedsOf(rules.DiskFull), page)
 	}
-	if page, ok := diagnose.Explain("no-such-class", i18n.English); ok || diagnose.NeedsOf("no-such-class") != nil {
+	if page, ok := rules.Explain("no-such-class", i18n.English); ok || rules.NeedsOf("no-such-class") != nil {
 		t.Errorf("an unknown code has needs or a page:\n%s", page)
 	}
 }
@@ -70,8 +71,8 @@ func TestMayServeUnqueried(t *testing.T) {
 }
 
 func TestKnownEtcdVersionBugs(t *testing.T) {
-	const hazard, race, zombies = diagnose.VersionHazard, diagnose.VersionRace, diagnose.VersionZombies
-	for version, want := range map[string][]diagnose.Code{
+	const hazard, race, zombies = rules.VersionHazard, rules.VersionRace, rules.VersionZombies
+	for version, want := range map[string][]rules.Code{
 		"3.4.0": {race}, "3.4.37": {race}, "3.4.38": nil,
 		"3.5.5": {hazard}, "3.5.6": {race, zombies}, "3.5.22": {race, zombies}, "3.5.23": {zombies}, "3.5.25": {zombies}, "3.5.26": nil,
 		"3.6.4": {race}, "3.6.5": nil,
@@ -81,7 +82,7 @@ func TestKnownEtcdVersionBugs(t *testing.T) {
 			w.Member(m).Live.Value.Version = version
 		}
 		d := diagnose.Diagnose(w.Facts)
-		for _, c := range []diagnose.Code{hazard, race, zombies} {
+		for _, c := range []rules.Code{hazard, race, zombies} {
 			if has(d.Findings, c) != slices.Contains(want, c) {
 				t.Errorf("%s has %s = %v, want findings %v", version, c, has(d.Findings, c), want)
 			}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -36,7 +37,7 @@ func TestDataLeftBehindUnderOtherClusterID(t *testing.T) {
 		w.Member("m3").Disk.Value.ClusterID = cluster.Is(cluster.ID(0xbad))
 		x.change(&w.Member("m3").Disk.Value)
 		all := diagnose.Diagnose(w.Facts).Findings
-		i := slices.IndexFunc(all, func(f diagnose.Finding) bool { return f.Code == diagnose.DataLeftBehind })
+		i := slices.IndexFunc(all, func(f rules.Finding) bool { return f.Code == rules.DataLeftBehind })
 		if (i >= 0) != (x.revision != "") || i >= 0 && !slices.Contains(all[i].Text.Args, x.revision) {
 			t.Errorf("%s: want revision %q: %v", name, x.revision, all)
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -47,7 +48,7 @@ func TestRestoredWithTheOldToken(t *testing.T) {
 			setPosition(w, n, x.to, 2, x.revision, served...).Log.Value.Restored = x.restored
 		}
 		d, c := chosen(w)
-		_, accused := find(d, diagnose.DiskReverted)
+		_, accused := find(d, rules.DiskReverted)
 		if two := x.scenario == diagnose.Rewound; d.Scenario != x.scenario || accused == two || c.Loss.NoneKnown() == two || c.ID == "disks" {
 			t.Errorf("%s: got %s from %s with loss %+v and reverted = %v, want %s", name, d.Scenario, c.ID, c.Loss, accused, x.scenario)
 		}

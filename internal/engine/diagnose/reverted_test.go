@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -65,7 +66,7 @@ func TestReverted(t *testing.T) {
 		if d.Scenario != x.scenario || c.ID != x.source || c.Loss.None() != x.proven {
 			t.Errorf("%s: got %s %s from %s with loss %+v, want %s from %s with proven = %t", name, d.Scenario, d.Level, c.ID, c.Loss, x.scenario, x.source, x.proven)
 		}
-		if _, told := find(d, diagnose.DiskReverted); told != (x.scenario == diagnose.DataDamaged) {
+		if _, told := find(d, rules.DiskReverted); told != (x.scenario == diagnose.DataDamaged) {
 			t.Errorf("%s: etcd-disk-reverted reported = %v, want %v", name, told, !told)
 		}
 	}
@@ -144,7 +145,7 @@ func TestLaterTermWithoutACommittedEntryShowsARevert(t *testing.T) {
 			change(w)
 			d, got := chosen(w)
 			for _, f := range d.Findings {
-				if f.Code == diagnose.DiskReverted && f.Text.Args[3] != "m2" {
+				if f.Code == rules.DiskReverted && f.Text.Args[3] != "m2" {
 					t.Errorf("%s: the finding names %q as the member with the entry, want m2", name, f.Text.Args[3])
 				}
 			}
@@ -162,7 +163,7 @@ func TestDeposedLeaderIsNotReverted(t *testing.T) {
 		log := &w.Member(name).Disk.Value.Log.Value
 		log.Term, log.LastTerm = term, term
 	}
-	if d := diagnose.Diagnose(w.Facts); d.Members[0].State != diagnose.StateStopped {
+	if d := diagnose.Diagnose(w.Facts); d.Members[0].State != cluster.StateStopped {
 		t.Errorf("m1 is %s, want stopped", d.Members[0].State)
 	}
 }
@@ -179,7 +180,7 @@ func TestOnlyIntactLogsOfOneClusterShowAnInvalidElection(t *testing.T) {
 		}
 		change(w)
 		for _, f := range diagnose.Diagnose(w.Facts).Findings {
-			if f.Code == diagnose.DiskReverted {
+			if f.Code == rules.DiskReverted {
 				t.Errorf("%s: got %v, want no reverted disk", name, f.Evidence)
 			}
 		}

@@ -7,15 +7,16 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
 // With stacked etcd, an API server uses only the member on its own host.
 func TestBrokenMemberExplainsItsOwnAPIServer(t *testing.T) {
-	for cause, breakM2 := range map[diagnose.Code]func(*stories.World){
-		diagnose.DataDirLost: func(w *stories.World) { w.Gone("m2") },
-		diagnose.WALDamaged:  func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL) },
-		diagnose.DataDirUnmounted: func(w *stories.World) {
+	for cause, breakM2 := range map[rules.Code]func(*stories.World){
+		rules.DataDirLost: func(w *stories.World) { w.Gone("m2") },
+		rules.WALDamaged:  func(w *stories.World) { w.Damaged("m2", cluster.DamageWAL) },
+		rules.DataDirUnmounted: func(w *stories.World) {
 			mount := &w.Gone("m2").Member("m2").Mount.Value
 			mount.Expected, mount.ExpectedBy = "/d", "/etc/fstab"
 		},
@@ -23,7 +24,7 @@ func TestBrokenMemberExplainsItsOwnAPIServer(t *testing.T) {
 		for host, explained := range map[string]bool{"m2": true, "m3": false} {
 			w := unready(stories.HealthyControlPlane(), host).Logged(host, "kube-apiserver", cluster.CauseEtcdUnreachable, 3)
 			breakM2(w)
-			f, found := find(diagnose.Diagnose(w.Facts), diagnose.APIEtcdUnreachable)
+			f, found := find(diagnose.Diagnose(w.Facts), rules.APIEtcdUnreachable)
 			if !found || slices.Contains(f.CausedBy, cause) != explained {
 				t.Errorf("%s on m2, API server on %s: found %t, caused by %v, want explained %t", cause, host, found, f.CausedBy, explained)
 			}
@@ -35,8 +36,8 @@ func TestBrokenMemberExplainsItsOwnAPIServer(t *testing.T) {
 func TestOpenFilesWarningDoesNotExplainEtcdErrors(t *testing.T) {
 	w := unready(stories.HealthyControlPlane(), "m2").Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 3).Logged("m2", "kubelet", cluster.CauseTooManyFiles, 5)
 	d := diagnose.Diagnose(w.Facts)
-	f, found := find(d, diagnose.APIEtcdUnreachable)
-	if !has(d.Findings, diagnose.TooManyOpenFiles) || !found || len(f.CausedBy) > 0 {
+	f, found := find(d, rules.APIEtcdUnreachable)
+	if !has(d.Findings, rules.TooManyOpenFiles) || !found || len(f.CausedBy) > 0 {
 		t.Errorf("want both findings, and no cause for the etcd errors: %+v", d.Findings)
 	}
 }
@@ -45,8 +46,8 @@ func TestOpenFilesAreACauseOnlyInEtcdsOwnLog(t *testing.T) {
 	for component, want := range map[string]bool{"etcd": true, "kubelet": false} {
 		w := unready(stories.HealthyControlPlane().Dead("m2"), "m2").Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 3).Logged("m2", component, cluster.CauseTooManyFiles, 5)
 		d := diagnose.Diagnose(w.Facts)
-		for _, code := range []diagnose.Code{diagnose.MemberStopped, diagnose.APIEtcdUnreachable} {
-			if f, found := find(d, code); !found || slices.Contains(f.CausedBy, diagnose.TooManyOpenFiles) != want {
+		for _, code := range []rules.Code{rules.MemberStopped, rules.APIEtcdUnreachable} {
+			if f, found := find(d, code); !found || slices.Contains(f.CausedBy, rules.TooManyOpenFiles) != want {
 				t.Errorf("in the log of %s: %s is found: %v, with the causes %v", component, code, found, f.CausedBy)
 			}
 		}

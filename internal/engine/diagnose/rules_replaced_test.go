@@ -7,6 +7,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -76,7 +78,7 @@ func TestPodsOlderThanTheClusterRevealAReplacement(t *testing.T) {
 		if got := diagnose.Diagnose(w.Facts).Replaced(); got != tc.want {
 			t.Errorf("%s: replaced is %t, want %t", name, got, tc.want)
 		}
-		if tc.want && (!candidate(w, "snapshot:hm1:of-new").OnlyByName || candidate(w, "snapshot:hm1:/b/s.db").Integrity != diagnose.Intact) {
+		if tc.want && (!candidate(w, "snapshot:hm1:of-new").OnlyByName || candidate(w, "snapshot:hm1:/b/s.db").Integrity != selection.Intact) {
 			t.Errorf("%s: only the snapshot of the earlier cluster should be usable", name)
 		}
 	}
@@ -84,7 +86,7 @@ func TestPodsOlderThanTheClusterRevealAReplacement(t *testing.T) {
 
 func TestSnapshotOfAReplacementIsNotChosen(t *testing.T) {
 	w := withSnapshot(replacement(500), "cron", 400, func(s *cluster.SnapshotFacts) { s.Hazards = cluster.Is(cluster.Hazards{System: "new"}) })
-	if c := candidate(w, "snapshot:hm1:cron"); c.Integrity != diagnose.Unusable || !c.OnlyByName {
+	if c := candidate(w, "snapshot:hm1:cron"); c.Integrity != selection.Unusable || !c.OnlyByName {
 		t.Errorf("the replacement's snapshot is %s, only by name: %t", c.Integrity, c.OnlyByName)
 	}
 	if _, c := chosen(w); c.Revision.Value != 70 {
@@ -106,10 +108,10 @@ func TestFoundIdentity(t *testing.T) {
 		"a stopped member disagrees": {stoppedHasOld, cluster.RecordedIdentity{KubeSystemUID: "new", CA: "digest-ca", Revision: 500}},
 		"no kube-system":             {holding(replacement(1), "", 1), cluster.RecordedIdentity{}},
 	} {
-		if got := diagnose.FoundIdentity(tc.world.Facts); got != tc.want {
+		if got := selection.FoundIdentity(tc.world.Facts); got != tc.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)
 		}
-		if got, want := diagnose.HoldsUnexpected(tc.world.Facts), tc.want.KubeSystemUID == "new"; got != want {
+		if got, want := selection.HoldsUnexpected(tc.world.Facts), tc.want.KubeSystemUID == "new"; got != want {
 			t.Errorf("%s: HoldsUnexpected is %t, want %t", name, got, want)
 		}
 	}
@@ -122,7 +124,7 @@ func TestRecordedRevisionCountsUnlessSalvorRestored(t *testing.T) {
 		if restored {
 			w.Facts.Hosts[0].Built = []cluster.ID{w.Member("m1").Disk.Value.ClusterID.Value}
 		}
-		if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.HistoryRewound) == restored {
+		if d := diagnose.Diagnose(w.Facts); has(d.Findings, rules.HistoryRewound) == restored {
 			t.Errorf("restored by Salvor: %t; findings %v", restored, codesOf(d))
 		}
 	}
@@ -148,7 +150,7 @@ func TestUnknownPodsRevealARestoreByHand(t *testing.T) {
 			m := w.Member(n)
 			m.Disk.Value.Log.Value.Restored, m.Live.Value.Index, m.Live.Value.AppliedIndex = tc.restored, tc.index, tc.index
 		}
-		if d := diagnose.Diagnose(w.Facts); has(d.Findings, diagnose.HistoryRewound) != tc.want {
+		if d := diagnose.Diagnose(w.Facts); has(d.Findings, rules.HistoryRewound) != tc.want {
 			t.Errorf("%s: findings %v, want a rewound history: %t", name, codesOf(d), tc.want)
 		}
 	}
@@ -166,7 +168,7 @@ func TestIdentityIsUnknownWithoutTheVault(t *testing.T) {
 	} {
 		w := stories.HealthyControlPlane()
 		w.Facts.Identity = tc.identity
-		if got := isUnjudged(diagnose.Diagnose(w.Facts), diagnose.ClusterReplaced); got != tc.want {
+		if got := isUnjudged(diagnose.Diagnose(w.Facts), rules.ClusterReplaced); got != tc.want {
 			t.Errorf("%s: unknown is %t, want %t", name, got, tc.want)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -85,7 +87,7 @@ func mustForbidRestore(t *testing.T, d diagnose.Diagnosis) {
 func TestSeedQuota(t *testing.T) {
 	w := seedQuota()
 	d := diagnose.Diagnose(w.Facts)
-	if d.Scenario != diagnose.NoSpace || d.Cause.Code != diagnose.NoSpaceAlarm {
+	if d.Scenario != diagnose.NoSpace || d.Cause.Code != rules.NoSpaceAlarm {
 		t.Errorf("got %s with cause %+v, want no-space", d.Scenario, d.Cause)
 	}
 	mustForbidRestore(t, d)
@@ -95,7 +97,7 @@ func TestSeedQuota(t *testing.T) {
 func TestSeedFullDisks(t *testing.T) {
 	w := seedFullDisks()
 	d := diagnose.Diagnose(w.Facts)
-	if d.Scenario != diagnose.Blocked || d.Cause.Code != diagnose.DiskFull || d.Level.Data != diagnose.D0 {
+	if d.Scenario != diagnose.Blocked || d.Cause.Code != rules.DiskFull || d.Level.Data != diagnose.D0 {
 		t.Errorf("got %s %s with cause %+v, want blocked by disk-full with D0", d.Scenario, d.Level, d.Cause)
 	}
 	mustForbidRestore(t, d)
@@ -106,10 +108,10 @@ func TestSeedFullDisks(t *testing.T) {
 func TestSeedPowerCut(t *testing.T) {
 	w := seedPowerCut()
 	d := diagnose.Diagnose(w.Facts)
-	if _, ok := find(d, diagnose.ClockSkew); !ok {
+	if _, ok := find(d, rules.ClockSkew); !ok {
 		t.Errorf("got %v, want clock-skew", codesOf(d))
 	}
-	if c, ok := d.Chosen(); !ok || c.Kind != diagnose.FromDisks {
+	if c, ok := d.Chosen(); !ok || c.Kind != selection.FromDisks {
 		t.Errorf("chose %+v, want the disks as they are", c)
 	}
 	mustForbidRestore(t, d)
@@ -120,21 +122,21 @@ func TestSeedPowerCut(t *testing.T) {
 func TestSeedTwoWeeks(t *testing.T) {
 	w := seedTwoWeeks()
 	d := diagnose.Diagnose(w.Facts)
-	if c, ok := d.Chosen(); !ok || c.Kind != diagnose.FromSurvivor || c.Member != "m1" {
+	if c, ok := d.Chosen(); !ok || c.Kind != selection.FromSurvivor || c.Member != "m1" {
 		t.Errorf("chose %+v, want the running member", c)
 	}
 	mustForbidRestore(t, d)
 	warned := false
 	for _, c := range d.Candidates {
 		for _, h := range c.Hazards {
-			warned = warned || c.Kind == diagnose.FromSnapshot && h.Key == "finding."+string(diagnose.HazardWebhook)
+			warned = warned || c.Kind == selection.FromSnapshot && h.Key == "finding."+string(rules.HazardWebhook)
 		}
 	}
 	if !warned {
 		t.Error("the webhook in the snapshot is missing from the candidate's hazards")
 	}
 	w.Gone("m1") // if the snapshot is the only source, the hazard becomes a finding
-	if _, ok := find(diagnose.Diagnose(w.Facts), diagnose.HazardWebhook); !ok {
+	if _, ok := find(diagnose.Diagnose(w.Facts), rules.HazardWebhook); !ok {
 		t.Error("got no webhook finding, although the snapshot is to be restored")
 	}
 }
@@ -169,13 +171,13 @@ func TestSeedPowerCutCertificates(t *testing.T) {
 		}
 	}
 	d := diagnose.Diagnose(w.Facts)
-	if d.Scenario != diagnose.CertsExpired || d.Cause == nil || d.Cause.Code != diagnose.CertExpired || d.Level.Data != diagnose.D0 {
+	if d.Scenario != diagnose.CertsExpired || d.Cause == nil || d.Cause.Code != rules.CertExpired || d.Level.Data != diagnose.D0 {
 		t.Errorf("got %s %s with cause %+v, want certs-expired with D0", d.Scenario, d.Level, d.Cause)
 	}
-	if _, ok := find(d, diagnose.ClockSkew); ok {
+	if _, ok := find(d, rules.ClockSkew); ok {
 		t.Error("got clock-skew, although the clocks are correct")
 	}
-	if _, ok := find(d, diagnose.VersionHazard); !ok {
+	if _, ok := find(d, rules.VersionHazard); !ok {
 		t.Error("got no version warning for etcd 3.5.4 after a power cut")
 	}
 	mustForbidRestore(t, d)
@@ -206,8 +208,8 @@ func TestSeedSplit(t *testing.T) {
 	stories.OwnCluster(w, "m3")
 	w.Objects("m3").Leases.Value[0].Holder = "hm3_c"
 	d := diagnose.Diagnose(w.Facts)
-	f, ok := find(d, diagnose.LeadersDisagree)
-	if !ok || len(f.CausedBy) == 0 || d.Cause.Code != diagnose.SingleMemberBoot || d.Scenario != diagnose.OtherCluster {
+	f, ok := find(d, rules.LeadersDisagree)
+	if !ok || len(f.CausedBy) == 0 || d.Cause.Code != rules.SingleMemberBoot || d.Scenario != diagnose.OtherCluster {
 		t.Errorf("got %s with cause %+v and leases %+v, want a re-bootstrapped member as the cause", d.Scenario, d.Cause, f)
 	}
 	mustForbidRestore(t, d)
@@ -222,7 +224,7 @@ func TestSeedManyNodes(t *testing.T) {
 		}
 	})
 	d := diagnose.Diagnose(w.Facts)
-	if d.Cause == nil || d.Cause.Code != diagnose.NodesDown || d.Level.Data != diagnose.D0 {
+	if d.Cause == nil || d.Cause.Code != rules.NodesDown || d.Level.Data != diagnose.D0 {
 		t.Errorf("got %s %s with cause %+v, want nodes-not-ready-together with D0", d.Scenario, d.Level, d.Cause)
 	}
 	mustForbidRestore(t, d)

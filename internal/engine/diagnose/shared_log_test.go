@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -44,7 +45,7 @@ func TestPartialRestoreIsFoundWithoutHashes(t *testing.T) {
 			beginLogWithRestore(w, "m2")
 		}
 		d := diagnose.Diagnose(w.Facts)
-		if has(d.Findings, diagnose.Diverged) != c.diverged || (d.Next == "salvor restore survivor:m2") != c.diverged {
+		if has(d.Findings, rules.Diverged) != c.diverged || (d.Next == "salvor restore survivor:m2") != c.diverged {
 			t.Errorf("%s: findings are %v and next is %q; want diverged: %t", name, codesOf(d), d.Next, c.diverged)
 		}
 	}

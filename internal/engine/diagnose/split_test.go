@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -11,7 +12,7 @@ import (
 func TestDifferentHistoriesAreNotIntact(t *testing.T) {
 	seen := 0
 	for _, x := range stories.Fixtures() {
-		if x.Code != diagnose.Diverged && x.Code != diagnose.CorruptAlarm && x.Code != diagnose.SameIDOtherHistory {
+		if x.Code != rules.Diverged && x.Code != rules.CorruptAlarm && x.Code != rules.SameIDOtherHistory {
 			continue
 		}
 		seen++

@@ -8,16 +8,18 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-func candidate(w *stories.World, id string) diagnose.Candidate {
+func candidate(w *stories.World, id string) selection.Candidate {
 	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
 		if c.ID == id {
 			return c
 		}
 	}
-	return diagnose.Candidate{}
+	return selection.Candidate{}
 }
 
 func allGone() *stories.World { return stories.Serving().Gone("m1", "m2", "m3") }
@@ -77,7 +79,7 @@ func TestBackupsAreNotStaleWhileARecentOneIsUnread(t *testing.T) {
 	} {
 		w := stories.HealthyControlPlane().WithoutVault()
 		w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-2000 * time.Hour)
-		if got := has(diagnose.Diagnose(withSnapshot(w, "/b/x", 80, x.change).Facts).Findings, diagnose.BackupStale); got != x.stale {
+		if got := has(diagnose.Diagnose(withSnapshot(w, "/b/x", 80, x.change).Facts).Findings, rules.BackupStale); got != x.stale {
 			t.Errorf("beside one that is %s stale = %v, want %v", name, got, x.stale)
 		}
 	}
@@ -143,7 +145,7 @@ func TestRemainsAtSameIndexAreOrderedByRevision(t *testing.T) {
 	w.Member("m2").Disk.Value.DB.Value.Revision++
 	var got []string
 	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
-		if c.Kind == diagnose.FromPages {
+		if c.Kind == selection.FromPages {
 			got = append(got, c.Member)
 		}
 	}
@@ -160,7 +162,7 @@ func TestAReplayedFileOvertakesASurvivorOnlyWithTheShippedLog(t *testing.T) {
 		w.Member("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: created.Add(-time.Hour)})
 		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: created, Revision: 200, LastIndex: lastIndex,
 			ClusterID: w.Member("m3").Disk.Value.ClusterID.Value.String(), Here: []string{"nas"}}})
-		if _, c := chosen(w); (c.Path == replayed()) != want || c.Kind == diagnose.FromSurvivor {
+		if _, c := chosen(w); (c.Path == replayed()) != want || c.Kind == selection.FromSurvivor {
 			t.Errorf("with a log up to entry %d, chose %s, want the replayed file = %t", lastIndex, c.ID, want)
 		}
 	}
@@ -169,9 +171,9 @@ func TestAReplayedFileOvertakesASurvivorOnlyWithTheShippedLog(t *testing.T) {
 // The ID of a sole member proves nothing: etcd derives the same one for every default setup.
 func TestASnapshotIsRecognizedByMemberID(t *testing.T) {
 	renamed := cluster.MemberEntry{ID: '1', Name: "renamed"}
-	for want, list := range map[diagnose.Integrity][]cluster.MemberEntry{
-		diagnose.Intact:   {renamed, {ID: 9, Name: "other"}},
-		diagnose.Unusable: {renamed},
+	for want, list := range map[selection.Integrity][]cluster.MemberEntry{
+		selection.Intact:   {renamed, {ID: 9, Name: "other"}},
+		selection.Unusable: {renamed},
 	} {
 		w := withSnapshot(stories.Serving(), "s.db", 70, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = list })
 		if c := candidate(w, "snapshot:hm1:s.db"); c.Integrity != want {

@@ -4,128 +4,150 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
-func (v view) summary(d Diagnosis) i18n.Text {
+func summary(v view.Cluster, d Diagnosis) i18n.Text {
 	s := d.Scenario
-	if i := slices.IndexFunc(d.Findings, func(f Finding) bool { return f.Code == ClusterReplaced }); i >= 0 {
+	if i := slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.ClusterReplaced }); i >= 0 {
 		return d.Findings[i].Text
 	}
 	if s == AllLost && d.Level.Data == D3 {
-		return v.summaryWithoutData(d)
+		return summaryWithoutData(v, d)
 	}
 	if s == AllLost && d.Level.Data == DUnknown {
-		return v.summaryOfUnreadBackups(d)
+		return summaryOfUnreadBackups(v, d)
 	}
-	if c, _ := v.newerPages(d); c.ID != "" {
+	if c, _ := newerPages(v, d); c.ID != "" {
 		return i18n.New("scenario.pages-newer", c.Member)
 	}
 	if c, _ := d.Chosen(); s == AllLost && d.choseDBWithoutWAL() {
 		return i18n.New("scenario.logs-gone", c.Member)
 	}
-	if s == AllLost && v.anyBehindShipped() {
+	if s == AllLost && selection.AnyBehindShipped(v) {
 		return i18n.New("scenario.log-ahead")
 	}
-	if s == AllLost && v.anyOvertaken() {
+	if s == AllLost && selection.AnyOvertaken(v) {
 		return i18n.New("scenario.backup-ahead")
 	}
-	if back := v.inState(StateReverted); len(back) > 0 && (s == DataDamaged || s == MajorityLost) {
-		return i18n.New("scenario.reverted", names(back))
+	if back := v.InState(cluster.StateReverted); len(back) > 0 && (s == DataDamaged || s == MajorityLost) {
+		return i18n.New("scenario.reverted", view.Names(back))
 	}
-	if i := slices.IndexFunc(d.Findings, func(f Finding) bool { return f.Code == DataLeftBehind }); i >= 0 && !has(d.Findings, HistoryRewound) {
+	if i := slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.DataLeftBehind }); i >= 0 && !rules.Has(d.Findings, rules.HistoryRewound) {
 		return i18n.New("scenario.left-behind", d.Findings[i].Subject)
 	}
 	switch s {
 	case AllLost, Healthy:
-		return i18n.New("scenario."+string(s), len(v.members))
+		return i18n.New("scenario."+string(s), len(v.Members))
 	case Stopped:
-		return v.summaryOfStopped()
+		return summaryOfStopped(v)
 	case MajorityLost, MemberLost:
-		if s == MajorityLost && len(v.unstarted) > 0 {
-			return i18n.New("scenario.never-started", strings.Join(entryNames(v.unstarted...), ", "), names(v.inState(StateLost, StateDamaged, StateRemoved, StateReverted)))
+		if s == MajorityLost && len(v.Unstarted) > 0 {
+			return i18n.New("scenario.never-started", strings.Join(view.EntryNames(v.Unstarted...), ", "), view.Names(v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted)))
 		}
-		return i18n.New("scenario."+string(s), names(v.inState(StateLost, StateDamaged, StateRemoved, StateReverted)))
+		return i18n.New("scenario."+string(s), view.Names(v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted)))
 	case DataDamaged:
-		if broken := v.damagedMembers(); len(broken) > 0 {
-			return i18n.New("scenario.data-damaged", names(broken))
+		if broken := damagedMembers(v); len(broken) > 0 {
+			return i18n.New("scenario.data-damaged", view.Names(broken))
 		}
-		return i18n.New("scenario.no-quorum-left", names(slices.DeleteFunc(slices.Clone(v.members), v.isIntactVoter)))
+		return i18n.New("scenario.no-quorum-left", view.Names(slices.DeleteFunc(slices.Clone(v.Members), v.IsIntactVoter)))
 	case Readdressed:
-		return i18n.New("scenario.readdressed", strings.Join(v.movedNames(d.Findings), ", "))
+		return i18n.New("scenario.readdressed", strings.Join(movedNames(v, d.Findings), ", "))
 	case OtherCluster:
-		return i18n.New("scenario.impostor", names(v.inState(StateOtherCluster)))
+		return i18n.New("scenario.impostor", view.Names(v.InState(cluster.StateOtherCluster)))
 	case Unreachable:
-		if v.quorumServing && len(v.partlyObserved()) > 0 {
-			return i18n.New("scenario.hidden", strings.Join(v.partlyObserved(), ", "))
+		if v.QuorumServing && len(rules.PartlyObserved(v)) > 0 {
+			return i18n.New("scenario.hidden", strings.Join(rules.PartlyObserved(v), ", "))
 		}
-		if away := v.unreachableMembers(); len(away) > 0 && v.unobservedVoters() < v.quorum && len(v.unreadableMembers()) == 0 && !v.quorumServing {
+		if away := unreachableMembers(v); len(away) > 0 && v.UnobservedVoters() < v.Quorum && len(unreadableMembers(v)) == 0 && !v.QuorumServing {
 			return i18n.New("scenario.quorum-needs", strings.Join(away, ", "))
 		}
-		return i18n.New("scenario.unreachable", strings.Join(slices.Concat(v.unreachableMembers(), entryNames(v.unconfigured...), v.unreadableMembers()), ", "))
+		return i18n.New("scenario.unreachable", strings.Join(slices.Concat(unreachableMembers(v), view.EntryNames(v.Unconfigured...), unreadableMembers(v)), ", "))
 	}
-	if f, ok := rootCause(d.Findings); ok && (s == Degraded || s == Blocked) && (f.Severity == Critical || explainsCritical(d.Findings, f) || v.onlyLearners()) {
+	if f, ok := rules.RootCause(d.Findings); ok && (s == Degraded || s == Blocked) && (f.Severity == rules.Critical || explainsCritical(d.Findings, f) || onlyLearners(v)) {
 		return f.Text
 	}
-	if unseen := slices.Concat(v.unreachableMembers(), v.unreadableMembers()); s == Degraded && v.quorumServing && len(unseen) > 0 {
+	if unseen := slices.Concat(unreachableMembers(v), unreadableMembers(v)); s == Degraded && v.QuorumServing && len(unseen) > 0 {
 		return i18n.New("scenario.unseen", strings.Join(unseen, ", "))
 	}
 	return i18n.New("scenario." + string(s))
 }
 
 // summaryOfUnreadBackups says which backups could not be read, when no member has data.
-func (v view) summaryOfUnreadBackups(d Diagnosis) i18n.Text {
+func summaryOfUnreadBackups(v view.Cluster, d Diagnosis) i18n.Text {
 	if id, ok := d.waitsFor(); ok {
-		return i18n.New("scenario.newest-unread", len(v.members), id)
+		return i18n.New("scenario.newest-unread", len(v.Members), id)
 	}
-	if b, ok := v.newestPacked(); ok && b.inPieces() {
-		return i18n.New("scenario.in-pieces", len(v.members), b.host, b.Path)
+	if b, ok := v.NewestPacked(); ok && b.InPieces() {
+		return i18n.New("scenario.in-pieces", len(v.Members), b.Host, b.Path)
 	} else if ok {
-		return i18n.New("scenario.packed", len(v.members), b.host, b.Path, b.Packed)
+		return i18n.New("scenario.packed", len(v.Members), b.Host, b.Path, b.Packed)
 	}
-	if places := v.unreadLocations(); len(places) > 0 && !v.vaultHides() {
-		return i18n.New("scenario.places-unread", len(v.members), firstFewTexts(places))
+	if places := v.UnreadLocations(); len(places) > 0 && !selection.VaultHides(v) {
+		return i18n.New("scenario.places-unread", len(v.Members), view.FirstFewTexts(places))
 	}
-	return i18n.New("scenario.vault-silent", len(v.members))
+	return i18n.New("scenario.vault-silent", len(v.Members))
 }
 
 // summaryWithoutData says what the operator can still try when nothing is recommended.
-func (v view) summaryWithoutData(d Diagnosis) i18n.Text {
+func summaryWithoutData(v view.Cluster, d Diagnosis) i18n.Text {
 	if c, ok := d.PageRecovery(); ok {
-		return i18n.New("scenario.remains", len(v.members), c.Member, c.ID)
+		return i18n.New("scenario.remains", len(v.Members), c.Member, c.ID)
 	}
 	if c, ok := d.contested(); ok {
-		return i18n.New("scenario.contested", len(v.members), RestoreCommand(c.ID))
+		return i18n.New("scenario.contested", len(v.Members), selection.RestoreCommand(c.ID))
 	}
 	if c, ok := d.onlyByName(); ok {
-		return i18n.New("scenario.other-members", len(v.members), c.Path, RestoreCommand(c.ID))
+		return i18n.New("scenario.other-members", len(v.Members), c.Path, selection.RestoreCommand(c.ID))
 	}
-	return i18n.New("scenario.nothing-left", len(v.members))
+	return i18n.New("scenario.nothing-left", len(v.Members))
 }
 
 // damagedMembers returns the members whose files prevent a quorum from forming, including members
 // that hang on such files.
-func (v view) damagedMembers() []memberView {
-	return slices.DeleteFunc(slices.Clone(v.members), func(m memberView) bool {
-		return m.state != StateDamaged && m.state != StateRemoved && !hasFatalDamage(m)
+func damagedMembers(v view.Cluster) []view.Member {
+	return slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool {
+		return m.State != cluster.StateDamaged && m.State != cluster.StateRemoved && !m.HasFatalDamage()
 	})
 }
 
 // onlyLearners reports whether all members are serving, except for one or more learners.
-func (v view) onlyLearners() bool {
-	learners := len(v.inState(StateLearner))
-	return learners > 0 && learners+len(v.inState(StateServing)) == len(v.members)
+func onlyLearners(v view.Cluster) bool {
+	learners := len(v.InState(cluster.StateLearner))
+	return learners > 0 && learners+len(v.InState(cluster.StateServing)) == len(v.Members)
 }
 
 // explainsCritical reports whether f is the cause of a critical finding.
-func explainsCritical(fs []Finding, f Finding) bool {
-	return slices.ContainsFunc(fs, func(o Finding) bool { return o.Severity == Critical && slices.Contains(o.CausedBy, f.Code) })
+func explainsCritical(fs []rules.Finding, f rules.Finding) bool {
+	return slices.ContainsFunc(fs, func(o rules.Finding) bool { return o.Severity == rules.Critical && slices.Contains(o.CausedBy, f.Code) })
 }
 
-func (v view) summaryOfStopped() i18n.Text {
-	if m, ok := v.tieBreaker(); ok {
-		c := m.facts.HashComparison
-		return i18n.New("scenario.damaged-peer", m.cfg.Name, strings.Join(c.Same, ", "), strings.Join(c.Different, ", "))
+func summaryOfStopped(v view.Cluster) i18n.Text {
+	if m, ok := selection.TieBreaker(v); ok {
+		c := m.Facts.HashComparison
+		return i18n.New("scenario.damaged-peer", m.Config.Name, strings.Join(c.Same, ", "), strings.Join(c.Different, ", "))
 	}
-	return i18n.New("scenario.stopped", len(v.inState(StateServing, StateNoQuorum)), v.voters)
+	return i18n.New("scenario.stopped", len(v.InState(cluster.StateServing, cluster.StateNoQuorum)), v.Voters)
+}
+
+// movedNames returns the members that have moved, or else the hosts with outdated files.
+func movedNames(v view.Cluster, fs []rules.Finding) (out []string) {
+	for _, m := range v.Members {
+		if v.HasMoved(m) {
+			out = append(out, m.Config.Name)
+		}
+	}
+	if len(out) > 0 {
+		return out
+	}
+	for _, f := range fs {
+		if f.Code == rules.AddressOutdated {
+			out = append(out, f.Subject)
+		}
+	}
+	return out
 }

@@ -6,10 +6,11 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-func chosen(w *stories.World) (diagnose.Diagnosis, diagnose.Candidate) {
+func chosen(w *stories.World) (diagnose.Diagnosis, selection.Candidate) {
 	d := diagnose.Diagnose(w.Facts)
 	c, _ := d.Chosen()
 	return d, c
@@ -51,7 +52,7 @@ func TestProofOfNoLoss(t *testing.T) {
 		"a witness who cannot be read":   {blinded, false},
 		"a witness who has seen nothing": {stories.Serving().Gone("m2", "m3").Dead("m1"), false},
 	} {
-		if _, c := chosen(x.w); c.Kind != diagnose.FromSurvivor || c.Loss.None() != x.want || c.Loss.Doubt == nil == !x.want && c.Loss.NoneKnown() {
+		if _, c := chosen(x.w); c.Kind != selection.FromSurvivor || c.Loss.None() != x.want || c.Loss.Doubt == nil == !x.want && c.Loss.NoneKnown() {
 			t.Errorf("%s: chose %s with loss %+v, want proven = %t", name, c.ID, c.Loss, x.want)
 		}
 	}
@@ -93,7 +94,7 @@ func TestRebootstrappedMemberIsNotTheLineage(t *testing.T) {
 	home := w.Member("m1").Disk.Value.ClusterID.Value
 	stories.OwnCluster(w, "m3")
 	d, c := chosen(w)
-	if d.ClusterID.Value != home || d.Members[2].State != diagnose.StateOtherCluster || c.ID != "disks" {
+	if d.ClusterID.Value != home || d.Members[2].State != cluster.StateOtherCluster || c.ID != "disks" {
 		t.Errorf("got cluster %s, members %+v and source %s, want the disks of the original cluster", d.ClusterID.Value, d.Members, c.ID)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -43,18 +44,18 @@ func TestTwoHistoriesOfOneCluster(t *testing.T) {
 		}
 		d := diagnose.Diagnose(build().Dead("m1", "m2", "m3").Facts)
 		c, _ := d.Chosen()
-		if _, told := find(d, diagnose.HistoryRewound); told != x.two || (d.Scenario == diagnose.Rewound) != x.two || c.Loss.NoneKnown() == x.two || (c.ID == "disks") == x.two {
+		if _, told := find(d, rules.HistoryRewound); told != x.two || (d.Scenario == diagnose.Rewound) != x.two || c.Loss.NoneKnown() == x.two || (c.ID == "disks") == x.two {
 			t.Errorf("%s, all stopped: got %s from %s with loss %+v and reported = %v, want %v", name, d.Scenario, c.ID, c.Loss, told, x.two)
 		}
 		d = diagnose.Diagnose(build().Dead("m3").Facts)
 		c, _ = d.Chosen()
-		if _, told := find(d, diagnose.SameIDOtherHistory); told != x.two || (d.Scenario == diagnose.Degraded) != x.two || c.Loss.NoneKnown() == x.two {
+		if _, told := find(d, rules.SameIDOtherHistory); told != x.two || (d.Scenario == diagnose.Degraded) != x.two || c.Loss.NoneKnown() == x.two {
 			t.Errorf("%s, two serve: got %s with loss %+v and reported = %v, want %v", name, d.Scenario, c.Loss, told, x.two)
 		}
 		w := build().Dead("m3")
 		w.Member("m3").Process.Value.Running = true
 		stuck := diagnose.Diagnose(w.Facts)
-		if state := stuck.Members[2].State; (state == diagnose.StateHeld) != x.two || stuck.Next != d.Next {
+		if state := stuck.Members[2].State; (state == cluster.StateHeld) != x.two || stuck.Next != d.Next {
 			t.Errorf("%s, m3 runs without answering: it is %s and next is %q, want %q", name, state, stuck.Next, d.Next)
 		}
 	}
@@ -102,7 +103,7 @@ func TestOtherHistoryIsFoundWithoutTheQuorumsWAL(t *testing.T) {
 		if !readable {
 			w.Member("m1").Disk = cluster.Unknown[cluster.DataDir]("timed out")
 		}
-		if _, found := find(diagnose.Diagnose(w.Facts), diagnose.SameIDOtherHistory); found != (forked == "m3") {
+		if _, found := find(diagnose.Diagnose(w.Facts), rules.SameIDOtherHistory); found != (forked == "m3") {
 			t.Errorf("%s has forked: found is %t, want a finding only for m3", forked, found)
 		}
 	}

@@ -1,56 +1,42 @@
 package diagnose
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
 // unreachableMembers returns the members on hosts that are unreachable and not declared gone.
-func (v view) unreachableMembers() []string {
+func unreachableMembers(v view.Cluster) []string {
 	var out []string
-	for _, m := range v.inState(StateUnknown) {
-		if !m.reached && !m.gone {
-			out = append(out, m.cfg.Name)
+	for _, m := range v.InState(cluster.StateUnknown) {
+		if !m.Reached && !m.Gone {
+			out = append(out, m.Config.Name)
 		}
 	}
 	return out
 }
 
 // unreachableHosts returns the hosts of the unreachable members.
-func (v view) unreachableHosts() (hosts []string) {
-	for _, name := range v.unreachableMembers() {
-		if host := v.member(name).cfg.Host; !slices.Contains(hosts, host) {
+func unreachableHosts(v view.Cluster) (hosts []string) {
+	for _, name := range unreachableMembers(v) {
+		if host := v.Member(name).Config.Host; !slices.Contains(hosts, host) {
 			hosts = append(hosts, host)
 		}
 	}
 	return hosts
 }
 
-// entryNames returns the names of member list entries. A member that was added but never started has
-// no name yet, so its peer URL is used.
-func entryNames(list ...cluster.MemberEntry) []string {
-	var out []string
-	for _, e := range list {
-		if e.Name == "" && len(e.PeerURLs) > 0 {
-			out = append(out, e.PeerURLs[0])
-		} else {
-			out = append(out, cmp.Or(e.Name, e.ID.String()))
-		}
-	}
-	return out
-}
-
 // unreadableMembers returns the members on reachable hosts whose essential facts could not be read,
 // because of missing permissions, a timeout or a rejected certificate.
-func (v view) unreadableMembers() []string {
+func unreadableMembers(v view.Cluster) []string {
 	var out []string
-	for _, m := range v.members {
-		filesUnread := !m.facts.Disk.OK && m.state != StateServing && m.state != StateLearner || unreadDB(m)
-		if m.reached && !unmounted(m) && (m.state == StateUnknown || filesUnread && !v.quorumServing) {
-			out = append(out, m.cfg.Name)
+	for _, m := range v.Members {
+		filesUnread := !m.Facts.Disk.OK && m.State != cluster.StateServing && m.State != cluster.StateLearner || unreadDB(m)
+		if m.Reached && !m.Unmounted() && (m.State == cluster.StateUnknown || filesUnread && !v.QuorumServing) {
+			out = append(out, m.Config.Name)
 		}
 	}
 	return out
@@ -58,11 +44,11 @@ func (v view) unreadableMembers() []string {
 
 // authErrors returns the errors, by member name, of serving members that withhold information from
 // Salvor because it is not an authorized etcd user.
-func (v view) authErrors() map[string]i18n.Text {
+func authErrors(v view.Cluster) map[string]i18n.Text {
 	out := map[string]i18n.Text{}
-	for _, m := range v.members {
-		if l := m.facts.Live.Value.Linearizable; l.Value && l.Reason == cluster.ReasonLogin {
-			out[m.cfg.Name] = l.Explain()
+	for _, m := range v.Members {
+		if l := m.Facts.Live.Value.Linearizable; l.Value && l.Reason == cluster.ReasonLogin {
+			out[m.Config.Name] = l.Explain()
 		}
 	}
 	return out
@@ -70,14 +56,14 @@ func (v view) authErrors() map[string]i18n.Text {
 
 // needsRoot reports whether an essential fact on the local host could not be read, but root could
 // read it.
-func (v view) needsRoot() bool {
-	for _, m := range v.members {
-		h, _ := v.facts.Config.Host(m.cfg.Host)
-		if !m.reached || h.Via == cluster.ViaSSH {
+func needsRoot(v view.Cluster) bool {
+	for _, m := range v.Members {
+		h, _ := v.Facts.Config.Host(m.Config.Host)
+		if !m.Reached || h.Via == cluster.ViaSSH {
 			continue
 		}
-		facts, _ := v.facts.Host(m.cfg.Host)
-		if m.facts.Process.Reason == cluster.ReasonDenied || !m.facts.Live.OK && m.facts.Disk.Reason == cluster.ReasonDenied || facts.ClientReason == cluster.ReasonDenied {
+		facts, _ := v.Facts.Host(m.Config.Host)
+		if m.Facts.Process.Reason == cluster.ReasonDenied || !m.Facts.Live.OK && m.Facts.Disk.Reason == cluster.ReasonDenied || facts.ClientReason == cluster.ReasonDenied {
 			return true
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -77,7 +78,7 @@ func TestUnobservedFactsNameTheirRemedy(t *testing.T) {
 				}
 			}
 		}
-		if f, ok := find(d, diagnose.MemberStuck); ok && strings.Contains(f.Text.In(i18n.English), cluster.CutOff) {
+		if f, ok := find(d, rules.MemberStuck); ok && strings.Contains(f.Text.In(i18n.English), cluster.CutOff) {
 			t.Errorf("%s: a member whose query was cut off is reported as unresponsive: %+v", name, f)
 		}
 	}
@@ -113,7 +114,7 @@ func TestQuotaOfOlderEtcd(t *testing.T) {
 		if x.flag != nil {
 			m.Process.Value.Command = x.flag
 		}
-		if _, near := find(diagnose.Diagnose(w.Facts), diagnose.NearQuota); near != x.near {
+		if _, near := find(diagnose.Diagnose(w.Facts), rules.NearQuota); near != x.near {
 			t.Errorf("quota from %s: near it %v, want %v", name, near, x.near)
 		}
 	}
@@ -145,12 +146,12 @@ func TestUnreadableSnapshotLocation(t *testing.T) {
 		return false
 	}
 	d := diagnose.Diagnose(w.Facts)
-	if _, same := find(d, diagnose.BackupSameDisk); !same || has(d) {
+	if _, same := find(d, rules.BackupSameDisk); !same || has(d) {
 		t.Errorf("readable location: same disk = %v with unknown %v, want true and none", same, d.Unknown)
 	}
 	h.Node.Places[0].Files = cluster.Unknown[int]("no such file or directory")
 	d = diagnose.Diagnose(w.Facts)
-	if _, same := find(d, diagnose.BackupSameDisk); same || !has(d) {
+	if _, same := find(d, rules.BackupSameDisk); same || !has(d) {
 		t.Errorf("missing location: same disk = %v with unknown %v, want false and the location", same, d.Unknown)
 	}
 }

@@ -43,7 +43,7 @@ func TestVariationsChangeOnlyOnPurpose(t *testing.T) {
 			all = append(all, strings.Join(append(lines, effect...), "\n")+"\n")
 		}
 		got := strings.Join(all, "\n")
-		if diagnose.Update() {
+		if *update {
 			if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
 				t.Fatal(err)
 			}

@@ -26,15 +26,15 @@ func TestVotersDetermineScenario(t *testing.T) {
 	for name, x := range map[string]struct {
 		world    *stories.World
 		scenario diagnose.Scenario
-		m3       diagnose.State
+		m3       cluster.State
 	}{
-		"an unstarted voter, all others observed":        {stories.Serving().Gone("m3").NoQuorum("m1", "m2").AddUnstartedVoter(), diagnose.MajorityLost, diagnose.StateLost},
-		"an unstarted voter, one unreachable":            {stories.Serving().Unreached("m3").NoQuorum("m1", "m2").AddUnstartedVoter(), diagnose.Unreachable, diagnose.StateUnknown},
-		"an unstarted voter, all disks intact":           {stories.Serving().Dead("m1", "m2", "m3").AddUnstartedVoter(), diagnose.Stopped, diagnose.StateStopped},
-		"the newest list lacks one, and a quorum serves": {removedLive(), diagnose.MemberLost, diagnose.StateRemoved},
-		"the newest list lacks one, and nobody serves":   {without(stories.Serving().Dead("m1", "m2", "m3"), "m3", "m1", "m2"), diagnose.Stopped, diagnose.StateStopped},
-		"one re-bootstrapped, the others stopped":        {rebootstrapped(stories.Serving().Dead("m1", "m2")), diagnose.Stopped, diagnose.StateOtherCluster},
-		"one re-bootstrapped, the others serving":        {rebootstrapped(stories.Serving()), diagnose.OtherCluster, diagnose.StateOtherCluster},
+		"an unstarted voter, all others observed":        {stories.Serving().Gone("m3").NoQuorum("m1", "m2").AddUnstartedVoter(), diagnose.MajorityLost, cluster.StateLost},
+		"an unstarted voter, one unreachable":            {stories.Serving().Unreached("m3").NoQuorum("m1", "m2").AddUnstartedVoter(), diagnose.Unreachable, cluster.StateUnknown},
+		"an unstarted voter, all disks intact":           {stories.Serving().Dead("m1", "m2", "m3").AddUnstartedVoter(), diagnose.Stopped, cluster.StateStopped},
+		"the newest list lacks one, and a quorum serves": {removedLive(), diagnose.MemberLost, cluster.StateRemoved},
+		"the newest list lacks one, and nobody serves":   {without(stories.Serving().Dead("m1", "m2", "m3"), "m3", "m1", "m2"), diagnose.Stopped, cluster.StateStopped},
+		"one re-bootstrapped, the others stopped":        {rebootstrapped(stories.Serving().Dead("m1", "m2")), diagnose.Stopped, cluster.StateOtherCluster},
+		"one re-bootstrapped, the others serving":        {rebootstrapped(stories.Serving()), diagnose.OtherCluster, cluster.StateOtherCluster},
 	} {
 		d := diagnose.Diagnose(x.world.Facts)
 		state := d.Members[len(d.Members)-1].State

@@ -7,7 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
 // Confer updates the observation with the status of the healers on all hosts, including this one.
@@ -43,7 +42,7 @@ func (s *Observation) Confer(c cluster.Heal, me string, all map[string]cluster.K
 	// A healer may finish its own work on the host. Any other removal was an operator's decision.
 	ownWork := ordered || all[s.Host].Value.repairUnfinished()
 	if s.Removed != "" && s.Doubt.Key == "" && !ownWork {
-		s.Doubt = i18n.New(notRepairable, s.Removed, diagnose.StateRemoved)
+		s.Doubt = i18n.New(notRepairable, s.Removed, cluster.StateRemoved)
 	}
 }
 

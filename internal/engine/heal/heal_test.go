@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -225,7 +226,7 @@ func TestHostBeingInstalledDoesNotHideSecondFault(t *testing.T) {
 		w := worldWithFailures("host-unreachable")
 		w.Facts.Hosts[1].Heard = []string{"sshd"}
 		d := diagnose.Diagnose(w.Facts)
-		d.Findings = append(d.Findings, diagnose.Finding{Code: "kubelet-down", Subject: host})
+		d.Findings = append(d.Findings, rules.Finding{Code: "kubelet-down", Subject: host})
 		if got := Assess(w.Facts, d, ""); got.Doubt.Key != want || got.Down != "hm2" {
 			t.Errorf("no kubelet on %s: %+v, want %s", host, got, want)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // Need is a repair that the cluster needs.
@@ -52,7 +53,7 @@ func Assess(f cluster.Facts, d diagnose.Diagnosis, expiring string) Observation 
 	need := s.Need
 	if s.Doubt.Key == notRepairable { // this may be a replacement host, so only faults on other hosts count
 		need = Need{Repair: cluster.OrderMachine, Host: s.Down}
-		d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x diagnose.Finding) bool { return concernsHost(f.Config, x, s.Down) })
+		d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x rules.Finding) bool { return concernsHost(f.Config, x, s.Down) })
 	}
 	if second := secondFault(f.Config, d, need); second.Key != "" && need.Repair != "" {
 		s.Doubt = second
@@ -65,7 +66,7 @@ func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Obser
 	s := Observation{At: f.At}
 	var serving, others []diagnose.MemberState
 	for _, m := range d.Members {
-		if facts, _ := f.Member(m.Name); m.State == diagnose.StateServing {
+		if facts, _ := f.Member(m.Name); m.State == cluster.StateServing {
 			serving, s.Term = append(serving, m), max(s.Term, facts.Live.Value.Term)
 		} else {
 			others = append(others, m)
@@ -82,7 +83,7 @@ func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Obser
 		if removed(f, others[0].Name, serving) {
 			s.Removed = others[0].Name
 		}
-	case slices.ContainsFunc(d.Findings, func(x diagnose.Finding) bool { return x.Code == diagnose.MembersDisagree }):
+	case slices.ContainsFunc(d.Findings, func(x rules.Finding) bool { return x.Code == rules.MembersDisagree }):
 		s.Doubt = i18n.New("heal.disagree")
 	case d.Scenario == diagnose.NoSpace:
 		s.Need = Need{cluster.ClearSpace, serving[0].Host, serving[0].Host}
@@ -116,7 +117,7 @@ func secondFault(cfg cluster.Config, d diagnose.Diagnosis, n Need) i18n.Text {
 }
 
 // concernsHost reports whether a finding is about a host or its member.
-func concernsHost(cfg cluster.Config, x diagnose.Finding, host string) bool {
+func concernsHost(cfg cluster.Config, x rules.Finding, host string) bool {
 	m, _ := cfg.Member(x.Subject)
 	return x.Subject == host || m.Host == host
 }
@@ -130,8 +131,8 @@ func RecheckJoin(f cluster.Facts, d diagnose.Diagnosis, n Need) i18n.Text {
 	} else if s.Doubt.Key != "" {
 		return s.Doubt
 	}
-	d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x diagnose.Finding) bool {
-		return x.Code == diagnose.LeftDisabled && concernsHost(f.Config, x, n.Host) // disabled by the plan that restored the files
+	d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x rules.Finding) bool {
+		return x.Code == rules.LeftDisabled && concernsHost(f.Config, x, n.Host) // disabled by the plan that restored the files
 	})
 	return secondFault(f.Config, d, n)
 }
@@ -142,7 +143,7 @@ func needOf(f cluster.Facts, m diagnose.MemberState, servingHost string) (Need, 
 	switch {
 	case !h.Reached.OK && len(h.Heard) == 0:
 		return Need{cluster.OrderMachine, m.Host, servingHost}, i18n.Text{}
-	case !slices.Contains([]diagnose.State{diagnose.StateLost, diagnose.StateDamaged, diagnose.StateOtherCluster, diagnose.StateReverted}, m.State):
+	case !slices.Contains([]cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster, cluster.StateReverted}, m.State):
 		return Need{}, i18n.New(notRepairable, m.Name, m.State) // an operator may have stopped or removed it
 	case !facts.Mount.OK:
 		return Need{}, i18n.New("heal.mount", m.Host, "?")
@@ -155,7 +156,7 @@ func needOf(f cluster.Facts, m diagnose.MemberState, servingHost string) (Need, 
 // vetoes reports whether a finding is a second fault that rules out the repair. A critical finding
 // is, unless it is a known symptom of the fault being repaired. onHost is true if the finding is
 // about the host that needs the repair.
-func vetoes(x diagnose.Finding, n Need, onHost bool) bool {
+func vetoes(x rules.Finding, n Need, onHost bool) bool {
 	is := func(prefixes string) bool {
 		return slices.ContainsFunc(strings.Fields(prefixes), func(p string) bool { return strings.HasPrefix(string(x.Code), p) })
 	}
@@ -172,7 +173,7 @@ func vetoes(x diagnose.Finding, n Need, onHost bool) bool {
 	if n.Repair == cluster.ReplaceMember && x.Subject == n.Host && is("apiserver-etcd-unreachable apiserver-down apiserver-hangs apiserver-not-ready controller-processes-down leader-election-lost") {
 		return false // these depend on the broken member
 	}
-	return x.Severity == diagnose.Critical && len(x.CausedBy) == 0 && !is("backup- etcd-no-spare-member "+map[cluster.Repair]string{
+	return x.Severity == rules.Critical && len(x.CausedBy) == 0 && !is("backup- etcd-no-spare-member "+map[cluster.Repair]string{
 		cluster.ReplaceMember: "etcd-data-dir-lost etcd-db- etcd-wal- etcd-snap-db-missing etcd-silent-rebootstrap etcd-cluster-id-mismatch etcd-wiped-member-rejoined load-balancer-sends-to-unready",
 		cluster.ClearSpace:    "etcd-nospace-alarm etcd-quota-full-of-data", // uncompacted history counts as data in that finding
 		cluster.OrderMachine:  "host-unreachable node-not-ready",

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
@@ -16,7 +16,7 @@ const TaskCanary Task = "canary"
 // RestoresOldData reports whether the plan rebuilds a Kubernetes cluster's etcd from data that
 // lacks, or may lack, writes that Kubernetes has already acted on.
 func (p Plan) RestoresOldData() bool {
-	unprovenCopy := !p.Loss.Proven && p.Source.Kind != diagnose.FromSurvivor
+	unprovenCopy := !p.Loss.Proven && p.Source.Kind != selection.FromSurvivor
 	behind := !p.Loss.NoneKnown() || unprovenCopy
 	return behind && p.Expect.BuiltBy != "" && len(p.Config.APIServers()) > 0
 }

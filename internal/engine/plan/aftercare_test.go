@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -32,7 +33,7 @@ func TestAftercareAfterRestoringOldData(t *testing.T) {
 	}
 	d, c := diagnose.Diagnose(w.Facts), choices()
 	for i := range d.Candidates {
-		d.Candidates[i].Loss = diagnose.Loss{Revisions: cluster.Is(int64(5)), Running: []diagnose.UnknownPod{{Host: "worker"}}}
+		d.Candidates[i].Loss = selection.Loss{Revisions: cluster.Is(int64(5)), Running: []selection.UnknownPod{{Host: "worker"}}}
 	}
 	c.Quarantine = quarantine.Proposal{Holds: true, Edits: quarantine.HoldEvictions("case", time.Time{}), Policies: quarantine.Waves(), Restart: map[string][]string{"worker": {"a/b"}}}
 	p, err := plan.Build(w.Facts, d, c)

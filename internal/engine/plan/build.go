@@ -8,6 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -57,9 +59,9 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 		b.warnOfRewind()
 	}
 	switch {
-	case source.Kind == diagnose.FromSurvivor || source.Kind == diagnose.FromSnapshot || source.Kind == diagnose.FromCopy || source.Kind == diagnose.FromPages:
+	case source.Kind == selection.FromSurvivor || source.Kind == selection.FromSnapshot || source.Kind == selection.FromCopy || source.Kind == selection.FromPages:
 		b.rebuild()
-	case source.Kind == diagnose.FromVault:
+	case source.Kind == selection.FromVault:
 		return Plan{}, i18n.Errorf("%w: %s has not been fetched; use `salvor recover` or `salvor plan`, which fetch it first", ErrNoCandidate, source.ID)
 	case slices.Contains([]diagnose.Scenario{diagnose.Healthy, diagnose.Degraded, diagnose.Rewound, diagnose.Stopped, diagnose.MemberLost, diagnose.OtherCluster, diagnose.Readdressed}, d.Scenario):
 		b.repairLive()
@@ -111,7 +113,7 @@ func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 		}
 		return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
 	case diagnose.Rewound:
-		allServing := !slices.ContainsFunc(d.Members, func(m diagnose.MemberState) bool { return m.State != diagnose.StateServing })
+		allServing := !slices.ContainsFunc(d.Members, func(m diagnose.MemberState) bool { return m.State != cluster.StateServing })
 		if c.Source == "quorum" && allServing {
 			return i18n.Errorf("%w: all members are serving, so there is nothing to replace; to discard the other history, move its files elsewhere", ErrRefused)
 		}
@@ -131,7 +133,7 @@ func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 
 // hasQuorum reports whether a quorum is serving.
 func hasQuorum(d diagnose.Diagnosis) bool {
-	return slices.ContainsFunc(d.Candidates, func(c diagnose.Candidate) bool { return c.Kind == diagnose.FromQuorum })
+	return slices.ContainsFunc(d.Candidates, func(c selection.Candidate) bool { return c.Kind == selection.FromQuorum })
 }
 
 // membersWithExtraWrites returns the stopped or stuck members with committed writes that the quorum
@@ -139,7 +141,7 @@ func hasQuorum(d diagnose.Diagnosis) bool {
 func membersWithExtraWrites(d diagnose.Diagnosis) []string {
 	var out []string
 	for _, f := range d.Findings {
-		if f.Code == diagnose.SameIDOtherHistory {
+		if f.Code == rules.SameIDOtherHistory {
 			out = append(out, f.Subject)
 		}
 	}
@@ -162,9 +164,9 @@ func onlyNeedsPromotion(d diagnose.Diagnosis) bool {
 	learners := 0
 	for _, m := range d.Members {
 		switch m.State {
-		case diagnose.StateLearner:
+		case cluster.StateLearner:
 			learners++
-		case diagnose.StateServing:
+		case cluster.StateServing:
 		default:
 			return false
 		}
@@ -173,21 +175,21 @@ func onlyNeedsPromotion(d diagnose.Diagnosis) bool {
 }
 
 // chooseSource returns the candidate that the operator named, or else the recommended one.
-func chooseSource(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
+func chooseSource(d diagnose.Diagnosis, c Choices) (selection.Candidate, error) {
 	if c.Source == "" {
 		if s, ok := d.Chosen(); ok {
 			return s, nil
 		}
 		if d.Level.Data == diagnose.DUnknown {
-			return diagnose.Candidate{}, i18n.Errorf("%w: %s", ErrInsufficientFacts, d.Summary)
+			return selection.Candidate{}, i18n.Errorf("%w: %s", ErrInsufficientFacts, d.Summary)
 		}
 		if s, ok := d.Waiting(); ok {
-			return diagnose.Candidate{}, i18n.Errorf("%w: %s: %s", ErrInsufficientFacts, s.ID, s.Why)
+			return selection.Candidate{}, i18n.Errorf("%w: %s: %s", ErrInsufficientFacts, s.ID, s.Why)
 		}
 		if r, ok := d.PageRecovery(); ok {
-			return diagnose.Candidate{}, i18n.Errorf("%w; look for a backup first, and only if there is none use --source %s (%s)", ErrNoCandidate, r.ID, r.Loss.Doubt)
+			return selection.Candidate{}, i18n.Errorf("%w; look for a backup first, and only if there is none use --source %s (%s)", ErrNoCandidate, r.ID, r.Loss.Doubt)
 		}
-		return diagnose.Candidate{}, ErrNoCandidate
+		return selection.Candidate{}, ErrNoCandidate
 	}
 	for _, s := range d.Candidates {
 		if s.ID != c.Source {
@@ -196,15 +198,15 @@ func chooseSource(d diagnose.Diagnosis, c Choices) (diagnose.Candidate, error) {
 		if c.Takeover != nil {
 			s = c.Takeover.adopt(s)
 		}
-		if s.OnlyByName && s.Integrity == diagnose.Unusable {
-			s.Integrity, s.Why = diagnose.Partial, i18n.New("candidate.named")
+		if s.OnlyByName && s.Integrity == selection.Unusable {
+			s.Integrity, s.Why = selection.Partial, i18n.New("candidate.named")
 		}
-		if s.Integrity == diagnose.Unusable {
-			return diagnose.Candidate{}, i18n.Errorf("%w: %s: %s", ErrNoCandidate, s.ID, s.Why)
+		if s.Integrity == selection.Unusable {
+			return selection.Candidate{}, i18n.Errorf("%w: %s: %s", ErrNoCandidate, s.ID, s.Why)
 		}
 		return s, nil
 	}
-	return diagnose.Candidate{}, i18n.Errorf("unknown candidate %q: run `salvor diagnose` to list the candidates", c.Source)
+	return selection.Candidate{}, i18n.Errorf("unknown candidate %q: run `salvor diagnose` to list the candidates", c.Source)
 }
 
 // builder collects the steps of one plan.
@@ -242,10 +244,10 @@ func (b *builder) addOptional(host, subject string, a action.Action, needs ...St
 
 // why returns the codes of the findings that a step addresses: the critical root causes for its
 // subject or, if there are none, those of the whole cluster.
-func (b *builder) why(subject string) []diagnose.Code {
-	var own, whole []diagnose.Code
+func (b *builder) why(subject string) []rules.Code {
+	var own, whole []rules.Code
 	for _, f := range b.diag.Findings {
-		if f.Severity != diagnose.Critical || len(f.CausedBy) > 0 {
+		if f.Severity != rules.Critical || len(f.CausedBy) > 0 {
 			continue
 		}
 		whole = append(whole, f.Code)
@@ -259,9 +261,9 @@ func (b *builder) why(subject string) []diagnose.Code {
 	return unique(whole)
 }
 
-func unique(in []diagnose.Code) []diagnose.Code {
-	var out []diagnose.Code
-	seen := map[diagnose.Code]bool{}
+func unique(in []rules.Code) []rules.Code {
+	var out []rules.Code
+	seen := map[rules.Code]bool{}
 	for _, c := range in {
 		if !seen[c] {
 			seen[c] = true
@@ -271,17 +273,17 @@ func unique(in []diagnose.Code) []diagnose.Code {
 	return out
 }
 
-func (b *builder) state(member string) diagnose.State {
+func (b *builder) state(member string) cluster.State {
 	for _, m := range b.diag.Members {
 		if m.Name == member {
 			return m.State
 		}
 	}
-	return diagnose.StateUnknown
+	return cluster.StateUnknown
 }
 
 // membersIn returns the configured members that are in any of the given states.
-func (b *builder) membersIn(states ...diagnose.State) []cluster.Member {
+func (b *builder) membersIn(states ...cluster.State) []cluster.Member {
 	var out []cluster.Member
 	for _, m := range b.facts.Config.Members {
 		for _, s := range states {

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -49,7 +48,7 @@ func (b *builder) startPriority(n cluster.Node) int {
 			continue
 		}
 		switch s := b.state(m.Name); {
-		case m.Name == b.plan.Source.Log, s == diagnose.StateServing:
+		case m.Name == b.plan.Source.Log, s == cluster.StateServing:
 		case slices.Contains(statesToReplace(), s):
 			worst = max(worst, 2)
 		default:

@@ -9,12 +9,14 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // statesToReplace returns the states in which a member must be replaced.
-func statesToReplace() []diagnose.State {
-	return []diagnose.State{diagnose.StateLost, diagnose.StateDamaged, diagnose.StateOtherCluster, diagnose.StateRemoved, diagnose.StateReverted}
+func statesToReplace() []cluster.State {
+	return []cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster, cluster.StateRemoved, cluster.StateReverted}
 }
 
 // repairLive repairs a cluster that keeps its identity. It first starts the members that are only
@@ -33,7 +35,7 @@ func (b *builder) repairLive() {
 		needs = b.removeFailedJoins(b.snapshotFirst(needs))
 	}
 	needs = b.removeResetMembers(toRemove, needs)
-	if len(toReplace)+len(b.membersIn(diagnose.StateLearner)) > 0 && b.err == nil {
+	if len(toReplace)+len(b.membersIn(cluster.StateLearner)) > 0 && b.err == nil {
 		b.err = cmp.Or(b.checkNoTie(), b.checkCanAddMember())
 	}
 	for _, m := range toReplace {
@@ -54,7 +56,7 @@ func (b *builder) repairLive() {
 
 // checkCanAddMember refuses a new voter if a possible leader has an incomplete raft log.
 func (b *builder) checkCanAddMember() error {
-	for _, m := range b.membersIn(diagnose.StateServing) {
+	for _, m := range b.membersIn(cluster.StateServing) {
 		if m.Name != outvoted(b.diag) && b.memberFacts(m.Name).Disk.Value.Log.Value.Incomplete {
 			return i18n.Errorf("%w: a new member could miss data, because the WAL of %s does not contain all writes in its db; to rebuild all members, run `%s`",
 				ErrRefused, m.Name, diagnose.RebuildCommand(b.facts, b.diag))
@@ -74,7 +76,7 @@ func (b *builder) countVoters() {
 		b.voters = len(b.facts.Config.Members)
 	}
 	for _, m := range b.facts.Config.Members {
-		if f, ok := b.facts.Member(m.Name); ok && (b.isServingVoter(f) || b.state(m.Name) == diagnose.StateNoQuorum) {
+		if f, ok := b.facts.Member(m.Name); ok && (b.isServingVoter(f) || b.state(m.Name) == cluster.StateNoQuorum) {
 			b.votersUp++
 		}
 	}
@@ -82,7 +84,7 @@ func (b *builder) countVoters() {
 
 // promoteAll promotes the learners that an earlier attempt left behind.
 func (b *builder) promoteAll(needs []StepID) []StepID {
-	for _, m := range b.membersIn(diagnose.StateLearner) {
+	for _, m := range b.membersIn(cluster.StateLearner) {
 		through := b.contactMember()
 		if b.err != nil {
 			return nil
@@ -96,7 +98,7 @@ func (b *builder) promoteAll(needs []StepID) []StepID {
 // state of its disk.
 func (b *builder) isServingVoter(f cluster.MemberFacts) bool {
 	l := f.Live
-	ours := l.Value.ClusterID == b.diag.ClusterID.Value && b.state(f.Name) != diagnose.StateOtherCluster
+	ours := l.Value.ClusterID == b.diag.ClusterID.Value && b.state(f.Name) != cluster.StateOtherCluster
 	return l.OK && ours && !l.Value.Learner && l.Value.Leader != 0
 }
 
@@ -104,12 +106,12 @@ func (b *builder) isServingVoter(f cluster.MemberFacts) bool {
 // quorum's. They must not be started on that data, so they are replaced.
 func (b *builder) divergedMembers() []cluster.Member {
 	var out []cluster.Member
-	for _, m := range b.membersIn(diagnose.StateStopped, diagnose.StateStuck) {
+	for _, m := range b.membersIn(cluster.StateStopped, cluster.StateStuck) {
 		if b.isKnownCorrupt(m) {
 			out = append(out, m)
 		}
 	}
-	for _, m := range b.membersIn(diagnose.StateHeld) {
+	for _, m := range b.membersIn(cluster.StateHeld) {
 		if slices.Contains(membersWithExtraWrites(b.diag), m.Name) {
 			out = append(out, m)
 		}
@@ -156,14 +158,14 @@ func uniqueSteps(in []StepID) []StepID {
 // startAll starts the stopped members one at a time. It then restarts the unresponsive ones, also one
 // at a time, and only if the quorum does not depend on them.
 func (b *builder) startAll(needs []StepID) []StepID {
-	stopped := slices.DeleteFunc(b.membersIn(diagnose.StateStopped), b.startsLater)
+	stopped := slices.DeleteFunc(b.membersIn(cluster.StateStopped), b.startsLater)
 	b.sortByLogPosition(stopped)
 	started := needs
 	if len(stopped) > 0 {
 		started = b.startSequentially(stopped, needs, "")
 	}
 	b.votersUp += len(stopped)
-	stuck := slices.DeleteFunc(b.membersIn(diagnose.StateStuck), b.startsLater)
+	stuck := slices.DeleteFunc(b.membersIn(cluster.StateStuck), b.startsLater)
 	if len(stuck) == 0 {
 		return started
 	}
@@ -197,7 +199,7 @@ const startupTimeout = 3 * time.Minute
 // been slow to respond while the others are serving.
 func (b *builder) checkRestartable(m cluster.Member) error {
 	for _, x := range b.diag.Findings {
-		if x.Code == diagnose.MemberStuck && x.Subject == m.Name && x.Confidence != diagnose.Certain && b.recommendsQuorum() {
+		if x.Code == rules.MemberStuck && x.Subject == m.Name && x.Confidence != rules.Certain && b.recommendsQuorum() {
 			return i18n.Errorf("%w: %s does not respond, but may not be hung: %s", ErrInsufficientFacts, m.Name, i18n.Join(x.ExplainAgainst(), "; "))
 		}
 	}
@@ -213,7 +215,7 @@ func (b *builder) checkRestartable(m cluster.Member) error {
 // recommendsQuorum reports whether the diagnosis recommends a live quorum as the source.
 func (b *builder) recommendsQuorum() bool {
 	c, ok := b.diag.Chosen()
-	return ok && c.Kind == diagnose.FromQuorum
+	return ok && c.Kind == selection.FromQuorum
 }
 
 // downFirst sorts the members that are not serving first. Replacing them restores a voter before the
@@ -286,7 +288,7 @@ func (b *builder) removeFailedJoins(needs []StepID) []StepID {
 // contactMember returns the member that the plan sends its requests to. It is never one that the plan
 // replaces. If there is none, contactMember sets b.err.
 func (b *builder) contactMember() cluster.Member {
-	for _, s := range []diagnose.State{diagnose.StateServing, diagnose.StateStopped, diagnose.StateStuck, diagnose.StateNoQuorum} {
+	for _, s := range []cluster.State{cluster.StateServing, cluster.StateStopped, cluster.StateStuck, cluster.StateNoQuorum} {
 		if ms := slices.DeleteFunc(b.membersIn(s), func(m cluster.Member) bool { return m.Name == outvoted(b.diag) }); len(ms) > 0 {
 			return ms[0]
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -16,7 +17,7 @@ func (b *builder) rebuild() {
 	corrected := b.removeForceFlag(members, false)
 	var stops []StepID
 	var image StepID
-	if src.Kind == diagnose.FromSnapshot {
+	if src.Kind == selection.FromSnapshot {
 		image = b.add(src.Host, src.Host, action.CheckImage{Path: src.Path, SHA256: src.SHA256})
 		stops = b.stopAll(members, b.disableControlPlane(image)...)
 	} else {
@@ -84,7 +85,7 @@ func runsOnNewWAL(m cluster.MemberFacts) bool {
 // salvage copies the db to the host that has the WAL, if necessary, and builds the image there.
 func (b *builder) salvage(stops []StepID) StepID {
 	src := b.plan.Source
-	if c, ok := b.facts.Copy(src.Host, src.Path); ok && src.Kind == diagnose.FromCopy {
+	if c, ok := b.facts.Copy(src.Host, src.Path); ok && src.Kind == selection.FromCopy {
 		return b.add(src.Host, src.Host, action.Salvage{DB: c.DB(), WALDir: c.WAL(), Out: b.caseFile(src.Host, imageName)}, stops...)
 	}
 	db, _ := b.facts.Config.Member(src.DB)
@@ -174,7 +175,7 @@ func (b *builder) swapOne(m cluster.Member, subject string, mv dirSwap, builds [
 // KeepsRevision reports whether the plan continues one of two histories unchanged, so that its
 // revision is not raised above the other history's.
 func (p Plan) KeepsRevision() bool {
-	return p.Scenario == diagnose.Rewound && (p.Source.Kind == diagnose.FromQuorum || p.Source.Kind == diagnose.FromDisks)
+	return p.Scenario == diagnose.Rewound && (p.Source.Kind == selection.FromQuorum || p.Source.Kind == selection.FromDisks)
 }
 
 // verifyEtcd waits for a quorum and then checks a canary write through every member.
@@ -191,7 +192,7 @@ func (b *builder) verifyEtcd(members []cluster.Member, needs []StepID) StepID {
 		b.plan.Expect.MinRevision = 0
 		b.warn("other-history-seen")
 	}
-	if b.plan.Source.Kind != diagnose.FromDisks { // a WAL on disk may end with unacknowledged writes
+	if b.plan.Source.Kind != selection.FromDisks { // a WAL on disk may end with unacknowledged writes
 		b.plan.Expect.MinRevision = max(b.plan.Expect.MinRevision, b.plan.Source.Revision.Value)
 	}
 	return b.add(first.Host, first.Name, action.Canary{Through: first.Name, Members: all, Case: b.choices.Case}, await)

@@ -6,6 +6,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -13,13 +15,13 @@ import (
 // --force-new-cluster flag left in a file.
 func onlyForceFlagLeft(d diagnose.Diagnosis) bool {
 	c, ok := d.Chosen()
-	if !ok || c.Kind != diagnose.FromQuorum {
+	if !ok || c.Kind != selection.FromQuorum {
 		return false
 	}
 	found := false
 	for _, f := range d.Findings {
-		if f.Severity == diagnose.Critical && len(f.CausedBy) == 0 {
-			if f.Code != diagnose.ForceLeft {
+		if f.Severity == rules.Critical && len(f.CausedBy) == 0 {
+			if f.Code != rules.ForceLeft {
 				return false
 			}
 			found = true
@@ -56,7 +58,7 @@ func (b *builder) correctStartups() []StepID {
 	all := slices.DeleteFunc(slices.Clone(b.facts.Config.Members), func(m cluster.Member) bool {
 		return m.Run.StaticPod != "" && slices.ContainsFunc(replaced, func(r cluster.Member) bool { return r.Name == m.Name })
 	})
-	running := b.membersIn(diagnose.StateServing, diagnose.StateNoQuorum, diagnose.StateLearner)
+	running := b.membersIn(cluster.StateServing, cluster.StateNoQuorum, cluster.StateLearner)
 	runs := func(m cluster.Member) bool {
 		return m.Run.StaticPod != "" && slices.ContainsFunc(running, func(r cluster.Member) bool { return r.Name == m.Name })
 	}
@@ -101,13 +103,13 @@ func (p Plan) checkStartup(f cluster.Facts) error {
 		m, _ := f.Member(a.Member)
 		switch start := m.Start.Value; {
 		case start.Unmounted:
-			return i18n.Errorf("%w: the static pod of %s has no mount for its --data-dir %s, so etcd would write inside the container; see `salvor explain %s`", ErrRefused, a.Member, start.DataDir, diagnose.DataNotMounted)
+			return i18n.Errorf("%w: the static pod of %s has no mount for its --data-dir %s, so etcd would write inside the container; see `salvor explain %s`", ErrRefused, a.Member, start.DataDir, rules.DataNotMounted)
 		case start.WALUnmounted != "":
-			return i18n.Errorf("%w: the static pod of %s has no mount for its --wal-dir %s, so etcd would write inside the container; see `salvor explain %s`", ErrRefused, a.Member, start.WALUnmounted, diagnose.DataNotMounted)
+			return i18n.Errorf("%w: the static pod of %s has no mount for its --wal-dir %s, so etcd would write inside the container; see `salvor explain %s`", ErrRefused, a.Member, start.WALUnmounted, rules.DataNotMounted)
 		case start.Other != "":
-			return i18n.Errorf("%w: %s would start with %s, which does not match salvor.yaml; see `salvor explain %s`", ErrRefused, a.Member, start.Other, diagnose.StartsElsewhere)
+			return i18n.Errorf("%w: %s would start with %s, which does not match salvor.yaml; see `salvor explain %s`", ErrRefused, a.Member, start.Other, rules.StartsElsewhere)
 		case len(start.Deletes) > 0:
-			return i18n.Errorf("%w: every start of %s would remove its data with `%s`; see `salvor explain %s`", ErrRefused, a.Member, start.Deletes[0], diagnose.StartDeletes)
+			return i18n.Errorf("%w: every start of %s would remove its data with `%s`; see `salvor explain %s`", ErrRefused, a.Member, start.Deletes[0], rules.StartDeletes)
 		case len(start.Gone) > 0 && len(a.Clients) > 0:
 			return i18n.Errorf("%w: %s must rejoin the cluster, but cannot start without %s; restore that file from a backup (`salvor vault put-back`), or copy it from another host and change the names and addresses in it",
 				ErrRefused, a.Member, start.Gone[0])

@@ -2,7 +2,7 @@ package plan
 
 import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -105,7 +105,7 @@ func (p Plan) checkNames() error {
 		}
 		to[key] = s.ID
 	}
-	if p.Source.Kind == diagnose.FromSnapshot && p.Loss.None() && !p.Source.Loss.None() {
+	if p.Source.Kind == selection.FromSnapshot && p.Loss.None() && !p.Source.Loss.None() {
 		return i18n.Errorf("check plan: the plan does not declare the data loss of its source %s", p.Source.ID)
 	}
 	return nil

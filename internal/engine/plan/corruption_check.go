@@ -4,6 +4,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // isKnownCorrupt reports whether a member must be replaced because it failed etcd's corruption check.
@@ -14,7 +15,7 @@ func (b *builder) isKnownCorrupt(m cluster.Member) bool {
 		return false
 	}
 	c := b.memberFacts(m.Name).HashComparison
-	return c == nil || len(c.Different) >= len(b.membersIn(diagnose.StateServing))
+	return c == nil || len(c.Different) >= len(b.membersIn(cluster.StateServing))
 }
 
 // checkCanStart refuses to start or replace a member that failed the corruption check, if a serving
@@ -25,13 +26,13 @@ func (b *builder) checkCanStart() error {
 			ErrRefused, name, b.memberFacts(name).HashComparison.Different[0], diagnose.RebuildCommand(b.facts, b.diag))
 	}
 	var serving []string
-	for _, m := range b.membersIn(diagnose.StateServing) {
+	for _, m := range b.membersIn(cluster.StateServing) {
 		serving = append(serving, m.Name)
 	}
-	for _, m := range b.membersIn(diagnose.StateStopped, diagnose.StateStuck) {
+	for _, m := range b.membersIn(cluster.StateStopped, cluster.StateStuck) {
 		if c := b.memberFacts(m.Name).HashComparison; c != nil && c.Error != "" && b.recommendsQuorum() {
 			return i18n.Errorf("%w: %s failed etcd's corruption check, but which member is damaged is unknown (%s); run `salvor recover --budget 5m`, and if that fails too, rebuild from a member that you trust: %s",
-				ErrInsufficientFacts, m.Name, c.Explain(), diagnose.RebuildChoices(serving))
+				ErrInsufficientFacts, m.Name, c.Explain(), selection.RebuildChoices(serving))
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
@@ -35,7 +36,7 @@ func TestUncommittedEntriesAreNotExpected(t *testing.T) {
 		log.LastIndex = uint64(100 + beyond)
 	}
 	p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
-	if err != nil || p.Source.Kind != diagnose.FromDisks || p.Expect.MinRevision != 84 {
+	if err != nil || p.Source.Kind != selection.FromDisks || p.Expect.MinRevision != 84 {
 		t.Errorf("got error %v, source %s, MinRevision %d; want 84, which two WALs reach", err, p.Source.ID, p.Expect.MinRevision)
 	}
 }

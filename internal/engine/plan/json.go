@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -18,7 +18,7 @@ type stepJSON struct {
 	Risk  action.Risk     `json:"risk"`
 	Needs []StepID        `json:"needs,omitempty"`
 	Spare bool            `json:"spare,omitempty"`
-	Why   []diagnose.Code `json:"why,omitempty"`
+	Why   []rules.Code    `json:"why,omitempty"`
 }
 
 // MarshalJSON writes the step with its action's kind, data, risk and text.

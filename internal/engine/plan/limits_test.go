@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -92,7 +93,7 @@ func TestRecordedVersionComesFromSource(t *testing.T) {
 	h.Snapshots[0].DB.Value.ClusterVersion, w.Member("m2").Disk.Value.DB.Value.ClusterVersion, w.Member("m1").Disk.Value.DB.Value.ClusterVersion = "3.4.0", "3.5.0", "3.6.0"
 	h.Copies = []cluster.CopyFacts{{Path: "/old", Disk: cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{ClusterVersion: "3.7.0"})})}}
 	b := builderOf(w)
-	for want, source := range map[string]diagnose.Candidate{"3.6": {Host: "hm1", Path: "/d/m1", DB: "m1"}, "3.7": {Kind: diagnose.FromCopy, Host: "hm1", Path: "/old"}} {
+	for want, source := range map[string]selection.Candidate{"3.6": {Host: "hm1", Path: "/d/m1", DB: "m1"}, "3.7": {Kind: selection.FromCopy, Host: "hm1", Path: "/old"}} {
 		if b.plan.Source = source; b.recordedVersion() != want {
 			t.Errorf("%s was written by %s, want %s", source.Path, b.recordedVersion(), want)
 		}

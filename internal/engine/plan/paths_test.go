@@ -8,6 +8,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -73,7 +75,7 @@ func TestOnlyOwnDirectoriesBlockAJoin(t *testing.T) {
 		if err := p.checkMovedDirs(w.Facts); (err != nil) != refused {
 			t.Errorf("the data dir of %s holds other files: got %v, want a refusal: %t", member, err, refused)
 		}
-		if err := p.checkWritable(diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: diagnose.DiskFull, Subject: member}}}); (err != nil) != refused {
+		if err := p.checkWritable(diagnose.Diagnosis{Findings: []rules.Finding{{Code: rules.DiskFull, Subject: member}}}); (err != nil) != refused {
 			t.Errorf("the disk of %s is full: got %v, want a refusal: %t", member, err, refused)
 		}
 	}
@@ -107,7 +109,7 @@ func TestSalvageReadsCopiedDataDir(t *testing.T) {
 	w := stories.Serving()
 	w.Facts.Hosts[0].Copies = []cluster.CopyFacts{{Path: "/old", Disk: cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{Size: 7})})}}
 	b := builderOf(w)
-	b.plan.Source = diagnose.Candidate{Kind: diagnose.FromCopy, Host: "hm1", Path: "/old"}
+	b.plan.Source = selection.Candidate{Kind: selection.FromCopy, Host: "hm1", Path: "/old"}
 	s, _ := b.plan.Step(b.salvage(nil))
 	if a, _ := s.Action.(action.Salvage); a.DB != "/old/member/snap/db" || b.sourceBytes() != 7 {
 		t.Errorf("got %+v with %d bytes, want the copy's db with 7", a, b.sourceBytes())

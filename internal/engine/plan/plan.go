@@ -10,6 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
@@ -29,9 +31,9 @@ type Plan struct {
 	// Undoes names the case that this plan rolls back or cleans up.
 	Undoes string `json:"undoes,omitempty"`
 	// Source is the candidate that provides the data.
-	Source diagnose.Candidate `json:"source"`
+	Source selection.Candidate `json:"source"`
 	// Loss is the data that running the plan will lose.
-	Loss diagnose.Loss `json:"loss"`
+	Loss selection.Loss `json:"loss"`
 	// Config is the configuration of the control plane when the plan was built.
 	Config cluster.Config `json:"config"`
 	Steps  []Step         `json:"steps"`
@@ -50,8 +52,8 @@ type Step struct {
 	Needs  []StepID      `json:"needs,omitempty"`
 	// Optional is true if the run continues when the step fails. Verification then reports what is
 	// missing. Steps that start members may fail only as long as a quorum remains.
-	Optional bool            `json:"spare,omitempty"`
-	Why      []diagnose.Code `json:"why,omitempty"`
+	Optional bool         `json:"spare,omitempty"`
+	Why      []rules.Code `json:"why,omitempty"`
 }
 
 // StepID identifies a step within a plan, for example "set-aside@cp-2".

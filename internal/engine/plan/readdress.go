@@ -7,7 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -77,7 +77,7 @@ func (b *builder) readdressLive(needs []StepID) []StepID {
 		}
 		for _, m := range slices.DeleteFunc(stopped, b.isReplaced) {
 			needs = []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, needs...)}
-			if !b.isServingVoter(b.memberFacts(m.Name)) && b.state(m.Name) != diagnose.StateNoQuorum {
+			if !b.isServingVoter(b.memberFacts(m.Name)) && b.state(m.Name) != cluster.StateNoQuorum {
 				b.votersUp++
 			}
 		}
@@ -134,7 +134,7 @@ func (b *builder) checkAddresses() error {
 	moves := b.facts.Config.Moves
 	starts := slices.ContainsFunc(b.plan.Steps, func(s Step) bool {
 		_, start := s.Action.(action.StartMember)
-		return start && slices.ContainsFunc(b.diag.Findings, func(f diagnose.Finding) bool { return f.Code == diagnose.AddressNotHere && f.Subject == s.Host })
+		return start && slices.ContainsFunc(b.diag.Findings, func(f rules.Finding) bool { return f.Code == rules.AddressNotHere && f.Subject == s.Host })
 	})
 	if len(b.diag.Moves) > 0 && (starts || len(moves) > 0) {
 		return i18n.Errorf("%w: a host does not have the address in its configuration files; if the addresses have changed, pass `--readdress %s`", ErrRefused, b.diag.Moves)

@@ -7,6 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -93,7 +95,7 @@ func (p Plan) checkWritable(d diagnose.Diagnosis) error {
 		}
 		for _, f := range d.Findings {
 			m, ok := p.Config.Member(f.Subject)
-			if ok && m.Host == s.Host && (f.Code == diagnose.DiskFull || f.Code == diagnose.DiskReadOnly) {
+			if ok && m.Host == s.Host && (f.Code == rules.DiskFull || f.Code == rules.DiskReadOnly) {
 				return i18n.Errorf("%w: %s", ErrRefused, f.Text)
 			}
 		}
@@ -103,8 +105,8 @@ func (p Plan) checkWritable(d diagnose.Diagnosis) error {
 
 // lossOf returns the data loss of recovering from s. The loss is unknown for a snapshot that shares no
 // member with this cluster, because it may be from another cluster.
-func lossOf(f cluster.Facts, s diagnose.Candidate) diagnose.Loss {
-	if s.Kind != diagnose.FromSnapshot {
+func lossOf(f cluster.Facts, s selection.Candidate) selection.Loss {
+	if s.Kind != selection.FromSnapshot {
 		return s.Loss
 	}
 	for _, h := range f.Hosts {

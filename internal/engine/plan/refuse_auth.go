@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // checkAuth refuses a plan that would start an etcd for which Salvor has no credentials. The run would
@@ -30,7 +31,7 @@ func (p Plan) checkAuth(f cluster.Facts, d diagnose.Diagnosis) error {
 
 // sourceDB returns what is known about the db that the cluster would continue from. It returns the
 // zero DB for a live quorum, which has already accepted Salvor's credentials.
-func sourceDB(f cluster.Facts, d diagnose.Diagnosis, s diagnose.Candidate) (db cluster.DB) {
+func sourceDB(f cluster.Facts, d diagnose.Diagnosis, s selection.Candidate) (db cluster.DB) {
 	host, path := s.Host, s.Path
 	if s.Base != nil {
 		host, path = s.Base.Host, s.Base.Path
@@ -46,7 +47,7 @@ func sourceDB(f cluster.Facts, d diagnose.Diagnosis, s diagnose.Candidate) (db c
 		mf, _ := f.Member(m.Name)
 		own := mf.Disk.Value.DB.Value
 		// When stopped members restart from their own disks, the newest db prevails.
-		newestDisk := s.Kind == diagnose.FromDisks && m.State == diagnose.StateStopped && own.ConsistentIndex > db.ConsistentIndex
+		newestDisk := s.Kind == selection.FromDisks && m.State == cluster.StateStopped && own.ConsistentIndex > db.ConsistentIndex
 		if m.Name == s.DB || newestDisk {
 			db = own
 		}

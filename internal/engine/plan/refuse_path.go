@@ -9,12 +9,12 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // checkSourcePath refuses a source whose path is not valid UTF-8. JSON cannot represent that path, so
 // the steps would look for a different file, in some cases after the members were stopped.
-func checkSourcePath(f cluster.Facts, source diagnose.Candidate) error {
+func checkSourcePath(f cluster.Facts, source selection.Candidate) error {
 	path := pathBytes(f, source)
 	if path == nil {
 		return nil
@@ -31,7 +31,7 @@ func checkSourcePath(f cluster.Facts, source diagnose.Candidate) error {
 }
 
 // pathBytes returns the raw path of a snapshot or copied data dir if it is not valid UTF-8, or nil.
-func pathBytes(f cluster.Facts, source diagnose.Candidate) []byte {
+func pathBytes(f cluster.Facts, source selection.Candidate) []byte {
 	h, _ := f.Host(source.Host)
 	for _, s := range h.Snapshots {
 		if s.Path == source.Path {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -68,7 +68,7 @@ func (b *builder) removeResetMembers(members []cluster.Member, needs []StepID) [
 // refuseReset returns an error that points the operator to what a reset host needs first.
 func (b *builder) refuseReset() error {
 	for _, f := range b.diag.Findings {
-		if f.Code == diagnose.NodeReset {
+		if f.Code == rules.NodeReset {
 			return i18n.Errorf("%w: %s There is nothing else for Salvor to repair; see `salvor explain %s`", ErrRefused, f.Text, f.Code)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
@@ -17,7 +18,7 @@ import (
 func TestResetHost(t *testing.T) {
 	w := kubeadm(stories.Serving().Gone("m2").Reset("m2"))
 	d := diagnose.Diagnose(w.Facts)
-	if d.Cause == nil || d.Cause.Code != diagnose.NodeReset || d.Next != "salvor nodes repair hm2" || len(d.Unknown) > 0 {
+	if d.Cause == nil || d.Cause.Code != rules.NodeReset || d.Next != "salvor nodes repair hm2" || len(d.Unknown) > 0 {
 		t.Errorf("got cause %+v, next %q, unknown %v; want a node reset and nodes repair", d.Cause, d.Next, d.Unknown)
 	}
 	p, err := plan.Build(w.Facts, d, choices())

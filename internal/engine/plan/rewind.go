@@ -8,6 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // overrides reports whether the data of all members is replaced, whatever the diagnosis recommends.
@@ -37,11 +39,11 @@ func checkRestorable(f cluster.Facts, d diagnose.Diagnosis) error {
 		return nil
 	}
 	for _, m := range d.Members {
-		if m.State == diagnose.StateUnknown && !f.IsGone(m.Host) {
+		if m.State == cluster.StateUnknown && !f.IsGone(m.Host) {
 			return i18n.Errorf("%w: member %s is unreachable and would keep the current data; restore access to %s, or power it off and pass it to --gone", ErrInsufficientFacts, m.Name, m.Host)
 		}
 	}
-	unlisted := slices.ContainsFunc(d.Findings, func(x diagnose.Finding) bool { return x.Code == diagnose.VoterNotConfigured })
+	unlisted := slices.ContainsFunc(d.Findings, func(x rules.Finding) bool { return x.Code == rules.VoterNotConfigured })
 	// A quorum that Salvor cannot see would keep serving the old data.
 	hiddenQuorumPossible := d.Level.Availability == diagnose.TUnknown || d.Scenario == diagnose.Unreachable && !hasQuorum(d)
 	if unlisted || hiddenQuorumPossible {
@@ -61,7 +63,7 @@ func noQuorumLeft(d diagnose.Diagnosis) bool {
 
 // curedByRestore reports whether etcd is blocked by its data dirs, and not by its hosts.
 func curedByRestore(d diagnose.Diagnosis) bool {
-	inData := []diagnose.Code{diagnose.PeerURLDrift, diagnose.WipedRejoin, diagnose.LogLostEntries, diagnose.AlreadyBootstrapped, diagnose.EtcdOldStore}
+	inData := []rules.Code{rules.PeerURLDrift, rules.WipedRejoin, rules.LogLostEntries, rules.AlreadyBootstrapped, rules.EtcdOldStore}
 	return d.Cause != nil && slices.Contains(inData, d.Cause.Code)
 }
 
@@ -79,7 +81,7 @@ func (b *builder) warnOfRewind() {
 
 // warnOfOtherIdentity warns if the source is a snapshot of a different cluster.
 func (b *builder) warnOfOtherIdentity() {
-	expected := cmp.Or(b.facts.ExpectedIdentity().KubeSystemUID, diagnose.FoundIdentity(b.facts).KubeSystemUID)
+	expected := cmp.Or(b.facts.ExpectedIdentity().KubeSystemUID, selection.FoundIdentity(b.facts).KubeSystemUID)
 	h, _ := b.facts.Host(b.plan.Source.Host)
 	for _, s := range h.Snapshots {
 		if uid := s.Hazards.Value.System; s.Path == b.plan.Source.Path && uid != "" && expected != "" && uid != expected {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -45,9 +45,9 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 		return rollbackTask(p, effects, c)
 	}
 	b := &builder{facts: f, choices: c, plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Config: p.Config, Basis: p.ID,
-		Loss: diagnose.Loss{Revisions: cluster.Unknown[int64]("writes since the recovery, if there were any, are moved aside with their data dirs")}}}
+		Loss: selection.Loss{Revisions: cluster.Unknown[int64]("writes since the recovery, if there were any, are moved aside with their data dirs")}}}
 	if !installedData(p, effects) {
-		b.plan.Loss = diagnose.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
+		b.plan.Loss = selection.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
 	}
 	if b.onlyHosts = p.affectedHosts(); len(b.onlyHosts) == 0 && !p.readdresses() {
 		return Plan{}, i18n.Errorf("case %s %w: it did not stop, move or disable anything", p.Case, ErrIrreversible)

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -75,8 +76,8 @@ func TestForeignSnapshotHasUnknownLoss(t *testing.T) {
 // Each unusable source has its own message, and the sentinel error that selects the exit code.
 func TestUnusableSources(t *testing.T) {
 	w := stories.Serving().NoQuorum("m1").Gone("m2", "m3").Snapshot(10)
-	bad := diagnose.Candidate{ID: "snapshot:hm1:/b/bad.db", Kind: diagnose.FromSnapshot, Integrity: diagnose.Unusable, Why: i18n.New("candidate.digest-wrong")}
-	vault := diagnose.Candidate{ID: "vault:x", Kind: diagnose.FromVault, Integrity: diagnose.Intact}
+	bad := selection.Candidate{ID: "snapshot:hm1:/b/bad.db", Kind: selection.FromSnapshot, Integrity: selection.Unusable, Why: i18n.New("candidate.digest-wrong")}
+	vault := selection.Candidate{ID: "vault:x", Kind: selection.FromVault, Integrity: selection.Intact}
 	for _, c := range []struct {
 		name, source, says string
 		want               error
@@ -85,13 +86,13 @@ func TestUnusableSources(t *testing.T) {
 		{"an unusable candidate", bad.ID, "unusable", plan.ErrNoCandidate, nil},
 		{"an unknown one", "snapshot:hm1:/b/typo.db", "unknown candidate", nil, nil},
 		{"one that was not fetched", vault.ID, "has not been fetched", plan.ErrNoCandidate, nil},
-		{"nothing is recommended", "", "", plan.ErrNoCandidate, func(d *diagnose.Diagnosis) { d.Candidates = []diagnose.Candidate{bad} }},
+		{"nothing is recommended", "", "", plan.ErrNoCandidate, func(d *diagnose.Diagnosis) { d.Candidates = []selection.Candidate{bad} }},
 		{"too little was seen to recommend", "", "", plan.ErrInsufficientFacts, func(d *diagnose.Diagnosis) {
-			d.Candidates, d.Level.Data = []diagnose.Candidate{bad}, diagnose.DUnknown
+			d.Candidates, d.Level.Data = []selection.Candidate{bad}, diagnose.DUnknown
 		}},
 		{"only page recovery is possible", "", "--source remains:m1", plan.ErrNoCandidate, func(d *diagnose.Diagnosis) {
 			doubt := i18n.New("candidate.digest-wrong")
-			d.Candidates = []diagnose.Candidate{bad, {ID: "remains:m1", Kind: diagnose.FromPages, Integrity: diagnose.Intact, Loss: diagnose.Loss{Doubt: &doubt}}}
+			d.Candidates = []selection.Candidate{bad, {ID: "remains:m1", Kind: selection.FromPages, Integrity: selection.Intact, Loss: selection.Loss{Doubt: &doubt}}}
 		}},
 	} {
 		d := diagnose.Diagnose(w.Facts)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -111,12 +111,12 @@ func (p Plan) TakesOver() bool {
 
 // adopt marks c as the source of a takeover. Its loss is unknown, because the standby cannot tell what
 // the primary wrote after the copy was taken.
-func (t Takeover) adopt(c diagnose.Candidate) diagnose.Candidate {
-	if c.Integrity != diagnose.Unusable {
+func (t Takeover) adopt(c selection.Candidate) selection.Candidate {
+	if c.Integrity != selection.Unusable {
 		c.Why = i18n.New(standbyCopy)
 	}
 	unknown := cluster.Unknown[int64]("the primary may have newer writes")
-	c.At, c.Loss = t.At, diagnose.Loss{Revisions: unknown, Objects: unknown, Since: t.At, Running: c.Loss.Running}
+	c.At, c.Loss = t.At, selection.Loss{Revisions: unknown, Objects: unknown, Since: t.At, Running: c.Loss.Running}
 	return c
 }
 

@@ -2,7 +2,7 @@ package plan
 
 import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // targetVersion returns the etcd minor version to write the rebuilt data for: the oldest among the
@@ -26,7 +26,7 @@ func (b *builder) targetVersion() string {
 func (b *builder) recordedVersion() string {
 	src := b.plan.Source
 	v := sourceDB(b.facts, b.diag, src).EtcdMinorVersion()
-	if v != "" || src.Kind == diagnose.FromSnapshot || src.Kind == diagnose.FromCopy {
+	if v != "" || src.Kind == selection.FromSnapshot || src.Kind == selection.FromCopy {
 		return v
 	}
 	oldest := ""

@@ -7,7 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -57,8 +57,8 @@ func Compose(t Task, cfg cluster.Config, caseName string, steps []Step, warnings
 	return p, p.Check()
 }
 
-func lossless() diagnose.Loss {
-	return diagnose.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
+func lossless() selection.Loss {
+	return selection.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
 }
 
 // OneAfterAnother returns optional steps that run the actions in order on one host.

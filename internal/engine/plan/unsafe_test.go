@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -41,7 +42,7 @@ func TestEachCheckRule(t *testing.T) {
 			m2.Host, m2.Action = m1.Host, m1.Action
 		}},
 		{"the loss is hidden", "all-lost", "does not declare the data loss", func(p *plan.Plan) {
-			p.Loss = diagnose.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
+			p.Loss = selection.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
 		}},
 	} {
 		p, err := build(t, c.story)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -98,8 +100,8 @@ func forcedPod(w *stories.World) *stories.World {
 
 func TestHungMemberIsRestartedBeforeReplacement(t *testing.T) {
 	b := builderOf(stories.Serving().Dead("m2").Gone("m3").NoQuorum("m1"))
-	b.diag.Members[1].State = diagnose.StateStuck
-	b.diag.Findings = []diagnose.Finding{{Code: diagnose.MemberStuck, Subject: "m2", Confidence: diagnose.Certain}}
+	b.diag.Members[1].State = cluster.StateStuck
+	b.diag.Findings = []rules.Finding{{Code: rules.MemberStuck, Subject: "m2", Confidence: rules.Certain}}
 	b.snapshotFirst(b.startAll(nil))
 	s, _ := b.plan.Step("await-quorum@m2-quorum")
 	if s.Action != (action.AwaitQuorum{Member: "m2", Voters: 2}) || b.votersUp != 2 {
@@ -125,19 +127,19 @@ func TestOnlyOwnLogMarksMemberCorrupt(t *testing.T) {
 
 func TestOnlyCriticalRootCausesAreReasons(t *testing.T) {
 	b := builderOf(stories.Serving())
-	b.diag.Findings = []diagnose.Finding{
-		{Code: diagnose.ForceLeft, Subject: "m1", Severity: diagnose.Critical},
-		{Code: "warning", Subject: "m1", Severity: diagnose.Warning},
-		{Code: "effect", Subject: "m1", Severity: diagnose.Critical, CausedBy: []diagnose.Code{diagnose.ForceLeft}},
+	b.diag.Findings = []rules.Finding{
+		{Code: rules.ForceLeft, Subject: "m1", Severity: rules.Critical},
+		{Code: "warning", Subject: "m1", Severity: rules.Warning},
+		{Code: "effect", Subject: "m1", Severity: rules.Critical, CausedBy: []rules.Code{rules.ForceLeft}},
 	}
 	if !onlyForceFlagLeft(b.diag) {
 		t.Error("a warning or an effect keeps the flag from being removed")
 	}
-	if b.diag.Candidates[0].Kind = diagnose.FromDisks; onlyForceFlagLeft(b.diag) {
+	if b.diag.Candidates[0].Kind = selection.FromDisks; onlyForceFlagLeft(b.diag) {
 		t.Error("onlyForceFlagLeft = true for a cluster that is not serving")
 	}
-	b.diag.Findings = append(b.diag.Findings, diagnose.Finding{Code: diagnose.SameIDOtherHistory, Subject: "m2", Severity: diagnose.Critical})
-	for subject, want := range map[string][]diagnose.Code{"m1": {diagnose.ForceLeft}, "m3": {diagnose.ForceLeft, diagnose.SameIDOtherHistory}} {
+	b.diag.Findings = append(b.diag.Findings, rules.Finding{Code: rules.SameIDOtherHistory, Subject: "m2", Severity: rules.Critical})
+	for subject, want := range map[string][]rules.Code{"m1": {rules.ForceLeft}, "m3": {rules.ForceLeft, rules.SameIDOtherHistory}} {
 		if got := b.why(subject); !slices.Equal(got, want) {
 			t.Errorf("why(%s) = %v, want %v", subject, got, want)
 		}
@@ -212,14 +214,14 @@ func TestStartupFilesInDataDirAreNotMoved(t *testing.T) {
 
 func TestRestoreNeedsToSeeEveryPossibleQuorum(t *testing.T) {
 	type diag = diagnose.Diagnosis
-	unseen, unknown := []diagnose.MemberState{{State: diagnose.StateUnknown}}, diagnose.Level{Availability: diagnose.TUnknown}
+	unseen, unknown := []diagnose.MemberState{{State: cluster.StateUnknown}}, diagnose.Level{Availability: diagnose.TUnknown}
 	for name, c := range map[string]struct {
 		d    diag
 		want error
 	}{
 		"rewound, no quorum":        {diag{Scenario: diagnose.Rewound, Members: unseen}, nil},
 		"rewound, perhaps a quorum": {diag{Scenario: diagnose.Rewound, Level: unknown}, ErrInsufficientFacts},
-		"unconfigured voter":        {diag{Findings: []diagnose.Finding{{Code: diagnose.VoterNotConfigured}}}, ErrInsufficientFacts},
+		"unconfigured voter":        {diag{Findings: []rules.Finding{{Code: rules.VoterNotConfigured}}}, ErrInsufficientFacts},
 	} {
 		if err := checkRestorable(cluster.Facts{}, c.d); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)

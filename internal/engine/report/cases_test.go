@@ -8,6 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -45,8 +47,8 @@ func prodFacts() cluster.Facts {
 	return f
 }
 
-func finding(code diagnose.Code, s diagnose.Severity, subject string, evidence string, causes []diagnose.Code, args ...any) diagnose.Finding {
-	return diagnose.Finding{Code: code, Severity: s, Subject: subject, Evidence: []string{evidence}, CausedBy: causes,
+func finding(code rules.Code, s rules.Severity, subject string, evidence string, causes []rules.Code, args ...any) rules.Finding {
+	return rules.Finding{Code: code, Severity: s, Subject: subject, Evidence: []string{evidence}, CausedBy: causes,
 		Text: i18n.New("finding."+string(code), append([]any{subject}, args...)...)}
 }
 
@@ -54,33 +56,33 @@ func advice(action, key string, args ...any) diagnose.Advice {
 	return diagnose.Advice{Action: action, Text: i18n.New(key, args...)}
 }
 
-func noLoss() diagnose.Loss {
-	return diagnose.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
+func noLoss() selection.Loss {
+	return selection.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
 }
 
 func majorityDiagnosis() diagnose.Diagnosis {
 	doubt := i18n.New("candidate.unproven", 1, 3)
 	unproven := noLoss()
 	unproven.Proven, unproven.Doubt = false, &doubt
-	lost := []diagnose.Code{diagnose.DataDirLost}
+	lost := []rules.Code{rules.DataDirLost}
 	return diagnose.Diagnosis{At: caseTime(0), Level: diagnose.Level{Availability: diagnose.T2, Data: diagnose.D1}, Scenario: diagnose.MajorityLost,
 		Summary: i18n.New("scenario.majority-lost", "cp-2, cp-3"), ClusterID: cluster.Is(prodID), HighestRevision: cluster.Is(int64(20431)), Next: "salvor recover",
-		Members: []diagnose.MemberState{{Name: "cp-1", Host: "cp-1", State: diagnose.StateNoQuorum},
-			{Name: "cp-2", Host: "cp-2", State: diagnose.StateLost}, {Name: "cp-3", Host: "cp-3", State: diagnose.StateLost}},
-		Findings: []diagnose.Finding{
-			finding(diagnose.DataDirLost, diagnose.Critical, "cp-2", "/var/lib/etcd is absent", nil, "/var/lib/etcd", "absent"),
-			finding(diagnose.DataDirLost, diagnose.Critical, "cp-3", "/var/lib/etcd is absent", nil, "/var/lib/etcd", "absent"),
-			finding(diagnose.QuorumLost, diagnose.Critical, "etcd", "1 of 3 members answer, 2 are needed, no linearizable read succeeded", lost, 1, 3, 2),
+		Members: []diagnose.MemberState{{Name: "cp-1", Host: "cp-1", State: cluster.StateNoQuorum},
+			{Name: "cp-2", Host: "cp-2", State: cluster.StateLost}, {Name: "cp-3", Host: "cp-3", State: cluster.StateLost}},
+		Findings: []rules.Finding{
+			finding(rules.DataDirLost, rules.Critical, "cp-2", "/var/lib/etcd is absent", nil, "/var/lib/etcd", "absent"),
+			finding(rules.DataDirLost, rules.Critical, "cp-3", "/var/lib/etcd is absent", nil, "/var/lib/etcd", "absent"),
+			finding(rules.QuorumLost, rules.Critical, "etcd", "1 of 3 members answer, 2 are needed, no linearizable read succeeded", lost, 1, 3, 2),
 		},
-		Candidates: []diagnose.Candidate{
-			{ID: "survivor:cp-1", Kind: diagnose.FromSurvivor, Host: "cp-1", Member: "cp-1", Path: "/var/lib/etcd", Revision: cluster.Is(int64(20431)),
-				LastTerm: 7, LastIndex: 24518, At: caseTime(-3 * time.Second), Integrity: diagnose.Intact, Loss: unproven, Chosen: true,
+		Candidates: []selection.Candidate{
+			{ID: "survivor:cp-1", Kind: selection.FromSurvivor, Host: "cp-1", Member: "cp-1", Path: "/var/lib/etcd", Revision: cluster.Is(int64(20431)),
+				LastTerm: 7, LastIndex: 24518, At: caseTime(-3 * time.Second), Integrity: selection.Intact, Loss: unproven, Chosen: true,
 				Why: i18n.New("candidate.chosen.survivor"), Log: "cp-1", DB: "cp-1"},
-			{ID: "snapshot:cp-1:/var/backups/etcd-0300.db", Kind: diagnose.FromSnapshot, Host: "cp-1", Path: "/var/backups/etcd-0300.db",
-				Revision: cluster.Is(int64(19000)), At: caseTime(-15 * time.Minute), Integrity: diagnose.Intact, Why: i18n.New("candidate.loses-more", "survivor:cp-1"),
-				Loss: diagnose.Loss{Revisions: cluster.Is(int64(1431)), Objects: cluster.Is(int64(312)), Since: caseTime(-15 * time.Minute)}},
-			{ID: "snapshot:cp-1:/var/backups/etcd-0200.db", Kind: diagnose.FromSnapshot, Host: "cp-1", Path: "/var/backups/etcd-0200.db",
-				Revision: cluster.Is(int64(17200)), At: caseTime(-75 * time.Minute), Integrity: diagnose.Unusable, Why: i18n.New("candidate.digest-wrong")},
+			{ID: "snapshot:cp-1:/var/backups/etcd-0300.db", Kind: selection.FromSnapshot, Host: "cp-1", Path: "/var/backups/etcd-0300.db",
+				Revision: cluster.Is(int64(19000)), At: caseTime(-15 * time.Minute), Integrity: selection.Intact, Why: i18n.New("candidate.loses-more", "survivor:cp-1"),
+				Loss: selection.Loss{Revisions: cluster.Is(int64(1431)), Objects: cluster.Is(int64(312)), Since: caseTime(-15 * time.Minute)}},
+			{ID: "snapshot:cp-1:/var/backups/etcd-0200.db", Kind: selection.FromSnapshot, Host: "cp-1", Path: "/var/backups/etcd-0200.db",
+				Revision: cluster.Is(int64(17200)), At: caseTime(-75 * time.Minute), Integrity: selection.Unusable, Why: i18n.New("candidate.digest-wrong")},
 		},
 		Allowed: []diagnose.Advice{advice(diagnose.ActRebuild, "allow.rebuild-from-survivor", "cp-1", 7, 24518)},
 		Forbidden: []diagnose.Advice{advice(diagnose.ActRestore, "forbid.restore-snapshot.survivor"),
@@ -108,7 +110,7 @@ func rebuildPlan(d diagnose.Diagnosis, name string) plan.Plan {
 		stops = append(stops, add(h, action.StopMember{Member: h}, h))
 	}
 	var made plan.StepID
-	if c.Kind == diagnose.FromSnapshot {
+	if c.Kind == selection.FromSnapshot {
 		made = add("cp-1", action.CheckImage{Path: c.Path}, "cp-1", stops...)
 	} else {
 		made = add("cp-1", action.Salvage{DB: "/var/lib/etcd/member/snap/db", WALDir: "/var/lib/etcd/member/wal", Out: image}, "cp-1", stops...)
@@ -200,8 +202,8 @@ func allLost() casefile.Case {
 	d.Level, d.Scenario = diagnose.Level{Availability: diagnose.T3, Data: diagnose.D2}, diagnose.AllLost
 	d.Summary, d.Next = i18n.New("scenario.all-lost", 3), "salvor plan"
 	d.ClusterID = cluster.Unknown[cluster.ID]("no member shows an identity")
-	d.Members[0].State = diagnose.StateLost
-	d.Findings = append([]diagnose.Finding{finding(diagnose.DataDirLost, diagnose.Critical, "cp-1", "/var/lib/etcd is empty", nil, "/var/lib/etcd", "empty")}, d.Findings...)
+	d.Members[0].State = cluster.StateLost
+	d.Findings = append([]rules.Finding{finding(rules.DataDirLost, rules.Critical, "cp-1", "/var/lib/etcd is empty", nil, "/var/lib/etcd", "empty")}, d.Findings...)
 	d.Candidates = d.Candidates[1:]
 	d.Candidates[0].Chosen, d.Candidates[0].Why, d.Candidates[0].Loss.Doubt = true, i18n.New("candidate.chosen.snapshot"), &doubt
 	d.Allowed = []diagnose.Advice{advice(diagnose.ActRestore, "allow.restore-snapshot", "/var/backups/etcd-0300.db")}
@@ -227,14 +229,14 @@ func certsExpired() casefile.Case {
 	for i, n := range []string{"cp-1", "cp-2", "cp-3"} {
 		f.Hosts[i].Members[0] = cluster.MemberFacts{Name: n, Disk: cluster.Is(cluster.DataDir{Path: "/var/lib/etcd", State: cluster.DirData, ClusterID: cluster.Is(prodID),
 			Log: cluster.Is(cluster.Log{LastTerm: 7, LastIndex: 24518, RevisionsBeyondDB: 31}), DB: cluster.Is(cluster.DB{Revision: 20400, Term: 7, ConsistentIndex: 24480})})}
-		d.Members = append(d.Members, diagnose.MemberState{Name: n, Host: n, State: diagnose.StateStuck})
-		d.Findings = append(d.Findings, finding(diagnose.CertExpired, diagnose.Critical, n,
+		d.Members = append(d.Members, diagnose.MemberState{Name: n, Host: n, State: cluster.StateStuck})
+		d.Findings = append(d.Findings, finding(rules.CertExpired, rules.Critical, n,
 			"/etc/kubernetes/pki/etcd/server.crt (server, CN=etcd-"+n+"): valid "+from+" to "+to+", clock "+now, nil,
 			"/etc/kubernetes/pki/etcd/server.crt", from, to, now))
 	}
-	d.Findings = append(d.Findings, finding(diagnose.QuorumLost, diagnose.Critical, "etcd", "0 of 3 members answer", []diagnose.Code{diagnose.CertExpired}, 0, 3, 2))
-	d.Candidates = []diagnose.Candidate{{ID: "disks", Kind: diagnose.FromDisks, Member: "cp-1", Host: "cp-1", Revision: cluster.Is(int64(20431)), LastTerm: 7, LastIndex: 24518,
-		At: caseTime(-10 * time.Minute), Integrity: diagnose.Intact, Loss: noLoss(), Chosen: true, Why: i18n.New("candidate.chosen.disks")}}
+	d.Findings = append(d.Findings, finding(rules.QuorumLost, rules.Critical, "etcd", "0 of 3 members answer", []rules.Code{rules.CertExpired}, 0, 3, 2))
+	d.Candidates = []selection.Candidate{{ID: "disks", Kind: selection.FromDisks, Member: "cp-1", Host: "cp-1", Revision: cluster.Is(int64(20431)), LastTerm: 7, LastIndex: 24518,
+		At: caseTime(-10 * time.Minute), Integrity: selection.Intact, Loss: noLoss(), Chosen: true, Why: i18n.New("candidate.chosen.disks")}}
 	return casefile.Case{Name: "20261121-031502-prod-c2aa", Facts: &f, Diagnosis: &d}
 }
 

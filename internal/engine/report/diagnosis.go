@@ -8,6 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // Diagnosis writes a diagnosis for a terminal: the severity, the cause, the available data, what to
@@ -74,7 +76,7 @@ func (s *screen) candidates(d diagnose.Diagnosis) {
 		if cells[0] != "" {
 			cells[0] = s.o.say("screen.revision", cells[0])
 		}
-		if cells[1] != "" && c.Kind != diagnose.FromQuorum {
+		if cells[1] != "" && c.Kind != selection.FromQuorum {
 			cells[1] = s.o.say("screen.age", cells[1])
 		}
 		s.under(joinCells(cells))
@@ -91,8 +93,8 @@ func (s *screen) candidates(d diagnose.Diagnosis) {
 
 // hazards writes the risks of restoring a candidate. They are shown in full for the chosen candidate,
 // unless the findings already cover them, and otherwise only as codes.
-func (s *screen) hazards(d diagnose.Diagnosis, c diagnose.Candidate) {
-	inFindings := slices.ContainsFunc(d.Findings, func(f diagnose.Finding) bool { return f.Subject == c.ID })
+func (s *screen) hazards(d diagnose.Diagnosis, c selection.Candidate) {
+	inFindings := slices.ContainsFunc(d.Findings, func(f rules.Finding) bool { return f.Subject == c.ID })
 	switch {
 	case s.o.Verbose, c.Chosen && !inFindings:
 		for _, h := range c.Hazards {

@@ -5,14 +5,15 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // SortedBySeverity returns the findings with the most severe first. Within a severity it keeps their
 // order, in which causes come before their effects.
-func SortedBySeverity(all []diagnose.Finding) []diagnose.Finding {
-	rank := []diagnose.Severity{diagnose.Critical, diagnose.Warning, diagnose.Info}
+func SortedBySeverity(all []rules.Finding) []rules.Finding {
+	rank := []rules.Severity{rules.Critical, rules.Warning, rules.Info}
 	all = slices.Clone(all)
-	slices.SortStableFunc(all, func(a, b diagnose.Finding) int {
+	slices.SortStableFunc(all, func(a, b rules.Finding) int {
 		return cmp.Compare(slices.Index(rank, a.Severity), slices.Index(rank, b.Severity))
 	})
 	return all
@@ -20,21 +21,21 @@ func SortedBySeverity(all []diagnose.Finding) []diagnose.Finding {
 
 // findingRow is a finding to display, with the other subjects that have the same finding code.
 type findingRow struct {
-	diagnose.Finding
+	rules.Finding
 	others []string
 }
 
 // findingRows condenses findings to fit a screen. It hides those caused by another finding, and
 // shows each code once, or up to maxPerCode times if it is critical.
-func findingRows(all []diagnose.Finding) (shown []findingRow, hidden int) {
-	of := map[diagnose.Code]int{}
+func findingRows(all []rules.Finding) (shown []findingRow, hidden int) {
+	of := map[rules.Code]int{}
 	for _, f := range SortedBySeverity(all) {
 		if len(f.CausedBy) > 0 {
 			hidden++
 			continue
 		}
 		i := slices.IndexFunc(shown, func(r findingRow) bool { return r.Code == f.Code })
-		if of[f.Code]++; i < 0 || f.Severity == diagnose.Critical && of[f.Code] <= maxPerCode {
+		if of[f.Code]++; i < 0 || f.Severity == rules.Critical && of[f.Code] <= maxPerCode {
 			shown = append(shown, findingRow{Finding: f})
 			continue
 		}
@@ -67,16 +68,16 @@ func (s *screen) findings(d diagnose.Diagnosis) {
 	}
 }
 
-func (s *screen) finding(f diagnose.Finding) {
+func (s *screen) finding(f rules.Finding) {
 	text := s.o.word("severity", string(f.Severity)) + " · " + s.o.text(f.Text)
-	if f.Confidence != "" && f.Confidence != diagnose.Certain {
+	if f.Confidence != "" && f.Confidence != rules.Certain {
 		text += " " + s.o.bracket(s.o.word("confidence", string(f.Confidence)))
 	}
 	s.item(severityMark(f.Severity), text)
 }
 
 // evidence writes a finding's code, the evidence for and against it, and its causes.
-func (s *screen) evidence(f diagnose.Finding) {
+func (s *screen) evidence(f rules.Finding) {
 	s.under("[" + string(f.Code) + "]")
 	for _, e := range f.ExplainEvidence() {
 		s.under("- " + s.o.text(e))

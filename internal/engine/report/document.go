@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
@@ -30,7 +31,7 @@ type Document struct {
 	Plan   string `json:"plan,omitempty"`
 	Source string `json:"source,omitempty"`
 	// Loss is the data loss that the plan announced. It is absent if there is no plan.
-	Loss *diagnose.Loss `json:"loss,omitempty"`
+	Loss *selection.Loss `json:"loss,omitempty"`
 	// Accepted lists the operator's approvals.
 	Accepted []Acceptance `json:"accepted,omitempty"`
 	// StepsDone is the number of completed steps, out of Steps.

@@ -1,6 +1,6 @@
 package report
 
-import "github.com/salvor-project/salvor/internal/engine/diagnose"
+import "github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 
 // Display limits: stored candidates on a screen and on a page, names in one line, and separately
 // listed findings with the same code.
@@ -15,13 +15,13 @@ const (
 // omitted. It keeps the chosen candidate and all that are on members' disks. Of the snapshots,
 // backups and copies it keeps up to limit usable ones, and fills the rest with unusable ones,
 // allowing at least one.
-func limitCandidates(all []diagnose.Candidate, limit int) (shown []diagnose.Candidate, more int) {
-	stored := func(c diagnose.Candidate) bool {
-		return !c.Chosen && (c.Kind == diagnose.FromSnapshot || c.Kind == diagnose.FromVault || c.Kind == diagnose.FromCopy)
+func limitCandidates(all []selection.Candidate, limit int) (shown []selection.Candidate, more int) {
+	stored := func(c selection.Candidate) bool {
+		return !c.Chosen && (c.Kind == selection.FromSnapshot || c.Kind == selection.FromVault || c.Kind == selection.FromCopy)
 	}
 	left, usable := limit, 0
 	for _, c := range all {
-		if stored(c) && c.Integrity != diagnose.Unusable {
+		if stored(c) && c.Integrity != selection.Unusable {
 			usable++
 		}
 	}
@@ -29,9 +29,9 @@ func limitCandidates(all []diagnose.Candidate, limit int) (shown []diagnose.Cand
 	for _, c := range all {
 		switch {
 		case !stored(c):
-		case c.Integrity == diagnose.Unusable && unusable > 0:
+		case c.Integrity == selection.Unusable && unusable > 0:
 			unusable--
-		case c.Integrity != diagnose.Unusable && left > 0:
+		case c.Integrity != selection.Unusable && left > 0:
 			left--
 		default:
 			more++

@@ -5,11 +5,11 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // lossMark returns the mark for a loss.
-func lossMark(l diagnose.Loss) Mark {
+func lossMark(l selection.Loss) Mark {
 	switch {
 	case !l.Revisions.OK:
 		return MarkOpen
@@ -22,7 +22,7 @@ func lossMark(l diagnose.Loss) Mark {
 }
 
 // lossText describes a loss in full sentences, including any uncertainty about it.
-func (o Options) lossText(l diagnose.Loss) string {
+func (o Options) lossText(l selection.Loss) string {
 	var parts []string
 	switch {
 	case !l.Revisions.OK:
@@ -58,7 +58,7 @@ func (o Options) lossText(l diagnose.Loss) string {
 }
 
 // lossShort describes a loss in a few words, for a table.
-func (o Options) lossShort(l diagnose.Loss) string {
+func (o Options) lossShort(l selection.Loss) string {
 	switch {
 	case !l.Revisions.OK:
 		return o.say("loss.short.what")
@@ -73,7 +73,7 @@ func (o Options) lossShort(l diagnose.Loss) string {
 }
 
 // lossSample returns a heading and one line per lost object, or nothing if no objects are known.
-func (o Options) lossSample(l diagnose.Loss) (heading string, lines []string) {
+func (o Options) lossSample(l selection.Loss) (heading string, lines []string) {
 	for _, x := range l.Sample {
 		line := x.Key
 		if key := "loss." + x.Change; i18n.Has(key) {
@@ -108,7 +108,7 @@ const podsOnScreen = 10
 
 // lossRunning returns a heading and lines for up to limit running pods that the source lacks, or
 // nothing if there are none.
-func (o Options) lossRunning(l diagnose.Loss, limit int) (heading string, lines []string) {
+func (o Options) lossRunning(l selection.Loss, limit int) (heading string, lines []string) {
 	for _, p := range l.Running[:min(limit, len(l.Running))] {
 		parts := []string{o.say("loss.started", timestamp(p.Created))}
 		if len(p.Images) > 0 {

@@ -4,7 +4,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -43,7 +43,7 @@ func lossDiffCommand(c casefile.Case) (host, command string) {
 // lossDiffCommandBeforeRun is like lossDiffCommand for a plan that has not moved anything yet. It
 // applies only if the source is a snapshot on the same host as the most advanced data dir.
 func lossDiffCommandBeforeRun(c casefile.Case) (host, command string) {
-	if c.Plan == nil || c.Facts == nil || c.Plan.Source.Kind != diagnose.FromSnapshot {
+	if c.Plan == nil || c.Facts == nil || c.Plan.Source.Kind != selection.FromSnapshot {
 		return "", ""
 	}
 	m, ok := c.Plan.Config.Member(mostAdvancedMember(*c.Facts, c.Plan.Source.Revision.Value))
@@ -65,7 +65,7 @@ func diffCommand(a, b, walB string) string {
 // snapshot.
 func (t builder) addLossEvidence(s *Section) {
 	p := t.c.Plan
-	if p.Source.Kind != diagnose.FromSnapshot || t.c.Diagnosis == nil {
+	if p.Source.Kind != selection.FromSnapshot || t.c.Diagnosis == nil {
 		return
 	}
 	all := t.c.Diagnosis.Candidates
@@ -76,8 +76,8 @@ func (t builder) addLossEvidence(s *Section) {
 		s.text(MarkNone, t.o.say("lost.pods", diffCommand(source, "containers:"+t.c.Name, "")))
 	}
 	for _, c := range all { // the newest comes first
-		kept := c.Kind == diagnose.FromSnapshot || c.Kind == diagnose.FromVault
-		if kept && c.Integrity != diagnose.Unusable && c.Revision.Value > p.Source.Revision.Value {
+		kept := c.Kind == selection.FromSnapshot || c.Kind == selection.FromVault
+		if kept && c.Integrity != selection.Unusable && c.Revision.Value > p.Source.Revision.Value {
 			s.text(MarkNone, t.o.say("lost.newer", code(c.ID), diffCommand(source, sourceName(c, all), "")))
 			return
 		}
@@ -86,9 +86,9 @@ func (t builder) addLossEvidence(s *Section) {
 
 // sourceName returns a candidate's name for use in a command. It prefers the name of the same
 // backup in the vault, which every host can read, over a file path.
-func sourceName(c diagnose.Candidate, all []diagnose.Candidate) string {
+func sourceName(c selection.Candidate, all []selection.Candidate) string {
 	for _, b := range all {
-		if b.Kind == diagnose.FromVault && (b.ID == c.ID || c.SHA256 != "" && b.SHA256 == c.SHA256) {
+		if b.Kind == selection.FromVault && (b.ID == c.ID || c.SHA256 != "" && b.SHA256 == c.SHA256) {
 			return b.ID
 		}
 	}

@@ -10,13 +10,14 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
 // An operator who must accept a loss, or recreate the objects, sees each object's images and write
 // time.
 func TestLostObjects(t *testing.T) {
-	l := diagnose.Loss{Objects: cluster.Is(int64(312)), Sample: []cluster.ChangedObject{
+	l := selection.Loss{Objects: cluster.Is(int64(312)), Sample: []cluster.ChangedObject{
 		{Key: "/registry/configmaps/shop/a", Change: "deleted"},
 		{Key: "/registry/deployments/shop/web", Change: "changed", Written: time.Date(2026, 11, 21, 3, 10, 0, 0, time.UTC), Images: []string{"web:2", "proxy:1"}},
 		{Key: "/registry/secrets/shop/b", Change: "created", Written: time.Date(2026, 11, 21, 3, 11, 0, 0, time.UTC)},
@@ -72,7 +73,7 @@ func TestLossEvidenceFromPodsAndBackups(t *testing.T) {
 	chosen, _ := diagnose.Diagnose(w.Facts).Chosen()
 	c := allLost()
 	c.Plan.Loss = chosen.Loss
-	c.Diagnosis.Candidates = append(c.Diagnosis.Candidates, diagnose.Candidate{ID: "vault:later", Kind: diagnose.FromVault, Integrity: diagnose.Intact, Revision: cluster.Is(c.Plan.Source.Revision.Value + 1)})
+	c.Diagnosis.Candidates = append(c.Diagnosis.Candidates, selection.Candidate{ID: "vault:later", Kind: selection.FromVault, Integrity: selection.Intact, Revision: cluster.Is(c.Plan.Source.Revision.Value + 1)})
 	const pod = "shop/new on hm2 (started 2026-11-21 03:10:00 UTC, images web:2)"
 	var screen strings.Builder
 	if err := Plan(&screen, *c.Plan, Options{}); err != nil || !strings.Contains(screen.String(), pod) {

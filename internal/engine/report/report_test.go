@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -246,7 +247,7 @@ func TestPlanJSON(t *testing.T) {
 }
 
 func TestAsks(t *testing.T) {
-	lose := func(n int64) diagnose.Loss { return diagnose.Loss{Revisions: cluster.Is(n)} }
+	lose := func(n int64) selection.Loss { return selection.Loss{Revisions: cluster.Is(n)} }
 	high := []plan.Step{{ID: "a", Action: action.StopMember{}}, {ID: "b", Action: action.RemoveMember{}}, {ID: "c", Action: action.AddLearner{}}, {ID: "d", Action: action.PromoteLearner{}}}
 	for _, c := range []struct {
 		p    plan.Plan
@@ -256,7 +257,7 @@ func TestAsks(t *testing.T) {
 		{plan.Plan{Loss: noLoss(), Steps: high}, []string{"ask.once", "ask.irreversible"}},
 		{plan.Plan{Loss: lose(0)}, []string{"ask.unproven"}},
 		{plan.Plan{Loss: lose(7)}, []string{"ask.loss"}},
-		{plan.Plan{Loss: diagnose.Loss{}}, []string{"ask.loss-unknown"}},
+		{plan.Plan{Loss: selection.Loss{}}, []string{"ask.loss-unknown"}},
 	} {
 		var got []string
 		for _, x := range Asks(c.p) {

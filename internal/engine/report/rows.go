@@ -8,6 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // Row is one line of a table.
@@ -47,13 +49,13 @@ func (t Table) pruned() Table {
 	return out
 }
 
-func stateMark(s diagnose.State) Mark {
+func stateMark(s cluster.State) Mark {
 	switch s {
-	case diagnose.StateServing:
+	case cluster.StateServing:
 		return MarkGood
-	case diagnose.StateStopped, diagnose.StateHeld, diagnose.StateStuck, diagnose.StateNoQuorum, diagnose.StateLearner:
+	case cluster.StateStopped, cluster.StateHeld, cluster.StateStuck, cluster.StateNoQuorum, cluster.StateLearner:
 		return MarkWarn
-	case diagnose.StateDamaged, diagnose.StateLost, diagnose.StateOtherCluster, diagnose.StateRemoved, diagnose.StateReverted:
+	case cluster.StateDamaged, cluster.StateLost, cluster.StateOtherCluster, cluster.StateRemoved, cluster.StateReverted:
 		return MarkBad
 	}
 	return MarkOpen
@@ -116,29 +118,29 @@ func memberPosition(m cluster.MemberFacts) (revision, position string, id cluste
 	return revision, position, d.ClusterID
 }
 
-func candidateMark(c diagnose.Candidate) Mark {
+func candidateMark(c selection.Candidate) Mark {
 	switch {
 	case c.Chosen:
 		return MarkGood
-	case c.Integrity == diagnose.Unusable:
+	case c.Integrity == selection.Unusable:
 		return MarkBad
 	}
 	return MarkNone
 }
 
 // candidateCells returns a candidate's revision, age, integrity and loss.
-func (o Options) candidateCells(c diagnose.Candidate, at time.Time) []string {
+func (o Options) candidateCells(c selection.Candidate, at time.Time) []string {
 	revision, age, loss := "", "", ""
 	if c.Revision.OK {
 		revision = fmt.Sprint(c.Revision.Value)
 	}
 	switch {
-	case c.Kind == diagnose.FromQuorum:
+	case c.Kind == selection.FromQuorum:
 		age = o.say("screen.age-now")
 	case !c.At.IsZero():
 		age = o.formatDuration(max(0, at.Sub(c.At)))
 	}
-	if c.Integrity != diagnose.Unusable {
+	if c.Integrity != selection.Unusable {
 		loss = o.lossShort(c.Loss)
 	}
 	return []string{revision, age, o.word("integrity", string(c.Integrity)), loss}
@@ -156,17 +158,17 @@ func (o Options) candidates(d diagnose.Diagnosis) (t Table, more int) {
 	return t, more
 }
 
-func severityMark(s diagnose.Severity) Mark {
+func severityMark(s rules.Severity) Mark {
 	switch s {
-	case diagnose.Critical:
+	case rules.Critical:
 		return MarkBad
-	case diagnose.Warning:
+	case rules.Warning:
 		return MarkWarn
 	}
 	return MarkNone
 }
 
-func codes(cs []diagnose.Code) string {
+func codes(cs []rules.Code) string {
 	var out []string
 	for _, c := range cs {
 		out = append(out, string(c))

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -55,7 +56,7 @@ func CheckResumable(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 // hasQuorum reports whether a quorum of members is serving.
 func hasQuorum(d diagnose.Diagnosis) bool {
 	for _, c := range d.Candidates {
-		if c.Kind == diagnose.FromQuorum {
+		if c.Kind == selection.FromQuorum {
 			return true
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -80,7 +81,7 @@ func renewalRefusal(d certs.Decision, now diagnose.Diagnosis) error {
 		return i18n.Errorf("%w: %w", plan.ErrRefused, errors.Join(why...))
 	}
 	for _, f := range now.Findings {
-		if f.Code == diagnose.LeftDisabled && len(d.Tasks) > 0 {
+		if f.Code == rules.LeftDisabled && len(d.Tasks) > 0 {
 			return i18n.WithHint(i18n.Errorf("%w: %s", plan.ErrRefused, f.Text), "find the case with `salvor cases`, resume it or roll it back, then renew")
 		}
 	}
@@ -138,7 +139,7 @@ func completeTasks(cfg cluster.Config, machines []certs.HostReport, now diagnose
 
 // etcdDownButIntact reports whether a host's etcd does not respond although its data is intact.
 func etcdDownButIntact(cfg cluster.Config, m certs.HostReport, now diagnose.Diagnosis) bool {
-	intact := []diagnose.State{diagnose.StateServing, diagnose.StateNoQuorum, diagnose.StateStopped, diagnose.StateStuck}
+	intact := []cluster.State{cluster.StateServing, cluster.StateNoQuorum, cluster.StateStopped, cluster.StateStuck}
 	return !m.Answers("etcd") && slices.ContainsFunc(now.Members, func(s diagnose.MemberState) bool {
 		member, ok := cfg.Member(s.Name)
 		return ok && member.Host == m.Host && slices.Contains(intact, s.State)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/repair/certs"
@@ -23,13 +24,13 @@ func TestCompleteTasks(t *testing.T) {
 	silent := certs.HostReport{Host: "cp-2", List: &certs.List{}}
 	for _, k := range []struct {
 		how  plan.RestartMode
-		m2   diagnose.State
+		m2   cluster.State
 		want bool
 	}{
-		{plan.RestartRolling, diagnose.StateStopped, false}, {plan.RestartAll, diagnose.StateStopped, true},
-		{plan.RestartAll, diagnose.StateLost, false}, {plan.RestartAll, diagnose.StateReverted, false}, {plan.RestartNone, diagnose.StateStopped, false},
+		{plan.RestartRolling, cluster.StateStopped, false}, {plan.RestartAll, cluster.StateStopped, true},
+		{plan.RestartAll, cluster.StateLost, false}, {plan.RestartAll, cluster.StateReverted, false}, {plan.RestartNone, cluster.StateStopped, false},
 	} {
-		now := diagnose.Diagnosis{Members: []diagnose.MemberState{{Name: "m1", State: diagnose.StateNoQuorum}, {Name: "m2", State: k.m2}}}
+		now := diagnose.Diagnosis{Members: []diagnose.MemberState{{Name: "m1", State: cluster.StateNoQuorum}, {Name: "m2", State: k.m2}}}
 		tasks := completeTasks(cfg, []certs.HostReport{heard, silent}, now, []certs.Task{{Host: "cp-1"}, {Host: "cp-2", Restart: []string{"kubelet"}}}, k.how)
 		if len(tasks[0].Restart) > 0 || slices.Contains(tasks[1].Restart, "etcd") != k.want {
 			t.Errorf("%+v: got tasks %+v", k, tasks)
@@ -49,7 +50,7 @@ func TestRenewalRestartsAndRefusals(t *testing.T) {
 			t.Errorf("%s: %v, want %v", scenario, got, want)
 		}
 	}
-	held := diagnose.Diagnosis{Findings: []diagnose.Finding{{Code: diagnose.LeftDisabled}}}
+	held := diagnose.Diagnosis{Findings: []rules.Finding{{Code: rules.LeftDisabled}}}
 	if err := renewalRefusal(certs.Decision{Tasks: []certs.Task{{}}}, held); !errors.Is(err, plan.ErrRefused) {
 		t.Errorf("components disabled by a case: got %v, want ErrRefused", err)
 	}

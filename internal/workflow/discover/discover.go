@@ -9,7 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/config/discover"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -58,5 +58,5 @@ func Identify(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (cl
 	}
 	defer fleet.Close()
 	s := w.ObserveWithIdentity(ctx, fleet)
-	return diagnose.FoundIdentity(s.Facts), s, ctx.Err()
+	return selection.FoundIdentity(s.Facts), s, ctx.Err()
 }

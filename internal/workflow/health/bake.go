@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -81,7 +81,7 @@ func bakeOnce(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, began time.Tim
 	seen := workflow.Observe(ctx, fleet, workflow.DefaultTimeout, observe.HashNone)
 	v := verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Facts: seen.Facts, Journal: []casefile.Entry{{Event: casefile.EventBegan, At: began}}}, time.Now())
 	for _, f := range seen.Diagnosis.Findings {
-		if len(f.CausedBy) == 0 && f.Severity != diagnose.Info {
+		if len(f.CausedBy) == 0 && f.Severity != rules.Info {
 			v.Checks = append(v.Checks, casefile.Check{Name: string(f.Code), Result: casefile.Failed, Text: f.Text})
 		}
 	}

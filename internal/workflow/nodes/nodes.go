@@ -12,7 +12,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -159,7 +158,7 @@ func checkQuorumWithout(ctx context.Context, fleet *rpc.Fleet, d plan.FailedNode
 	}
 	others := 0
 	for _, m := range workflow.Observe(ctx, fleet, workflow.DefaultTimeout, observe.HashNone).Diagnosis.Members {
-		if m.Host != d.Host && m.State == diagnose.StateServing {
+		if m.Host != d.Host && m.State == cluster.StateServing {
 			others++
 		}
 	}

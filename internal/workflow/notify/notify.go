@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
@@ -62,5 +62,5 @@ func (n Notifier) deliver(ctx context.Context, e Event, text i18n.Text) error {
 // Critical returns a critical alert or its resolution. Both need the same severity, because
 // Alertmanager pairs them by their labels.
 func Critical(event, subject string) Event {
-	return Event{Event: event, Subject: subject, Severity: string(diagnose.Critical)}
+	return Event{Event: event, Subject: subject, Severity: string(rules.Critical)}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -77,12 +78,12 @@ func observeForStop(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 // StartBlockers returns the problems that could keep the cluster from starting again.
 func StartBlockers(d diagnose.Diagnosis) (out []i18n.Text) {
 	for _, f := range d.Alarms() {
-		if f.Severity == diagnose.Critical && !strings.HasPrefix(string(f.Code), "backup-") {
+		if f.Severity == rules.Critical && !strings.HasPrefix(string(f.Code), "backup-") {
 			out = append(out, f.Text)
 		}
 	}
 	for _, m := range d.Members {
-		if m.State != diagnose.StateServing {
+		if m.State != cluster.StateServing {
 			out = append(out, i18n.New("power.member", m.Name))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
@@ -19,7 +20,7 @@ import (
 type expectation struct {
 	level    string
 	Scenario diagnose.Scenario
-	Kind     diagnose.CandidateKind
+	Kind     selection.CandidateKind
 	// loses means that writes are lost, and that the plan must predict the same number as the ledger.
 	loses bool
 	// refused means that Salvor must refuse to recover, and change nothing.
@@ -31,14 +32,14 @@ type expectation struct {
 
 func Expectations() map[string]expectation {
 	return map[string]expectation{
-		"stopped":       {level: "T3 D0", Scenario: diagnose.Stopped, Kind: diagnose.FromDisks, watch: demo.WatchContinued},
-		"member-lost":   {level: "T1 D0", Scenario: diagnose.MemberLost, Kind: diagnose.FromQuorum, serves: true, watch: demo.WatchContinued},
-		"majority-lost": {level: "T2 D1", Scenario: diagnose.MajorityLost, Kind: diagnose.FromSurvivor, watch: demo.WatchCompacted},
-		"power-cut":     {level: "T3 D1", Scenario: diagnose.DataDamaged, Kind: diagnose.FromSurvivor, watch: demo.WatchCompacted},
-		"all-lost":      {level: "T3 D2", Scenario: diagnose.AllLost, Kind: diagnose.FromSnapshot, loses: true, watch: demo.WatchCompacted},
-		"no-space":      {level: "T1 D0", Scenario: diagnose.NoSpace, Kind: diagnose.FromQuorum},
+		"stopped":       {level: "T3 D0", Scenario: diagnose.Stopped, Kind: selection.FromDisks, watch: demo.WatchContinued},
+		"member-lost":   {level: "T1 D0", Scenario: diagnose.MemberLost, Kind: selection.FromQuorum, serves: true, watch: demo.WatchContinued},
+		"majority-lost": {level: "T2 D1", Scenario: diagnose.MajorityLost, Kind: selection.FromSurvivor, watch: demo.WatchCompacted},
+		"power-cut":     {level: "T3 D1", Scenario: diagnose.DataDamaged, Kind: selection.FromSurvivor, watch: demo.WatchCompacted},
+		"all-lost":      {level: "T3 D2", Scenario: diagnose.AllLost, Kind: selection.FromSnapshot, loses: true, watch: demo.WatchCompacted},
+		"no-space":      {level: "T1 D0", Scenario: diagnose.NoSpace, Kind: selection.FromQuorum},
 		"certs-expired": {level: "T3 D0", Scenario: diagnose.CertsExpired, refused: true, watch: demo.WatchContinued},
-		"impostor":      {level: "T1 D0", Scenario: diagnose.OtherCluster, Kind: diagnose.FromQuorum, serves: true, watch: demo.WatchContinued},
+		"impostor":      {level: "T1 D0", Scenario: diagnose.OtherCluster, Kind: selection.FromQuorum, serves: true, watch: demo.WatchContinued},
 	}
 }
 

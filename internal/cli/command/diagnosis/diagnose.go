@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
@@ -85,7 +86,7 @@ Run "salvor explain CODE" for details on a finding.`,
 
 func (d diagnoseOptions) validate(sess *session.Session) error {
 	switch {
-	case d.failOn != string(diagnose.Warning) && d.failOn != string(diagnose.Critical):
+	case d.failOn != string(rules.Warning) && d.failOn != string(rules.Critical):
 		return exit.Usagef("invalid --fail-on %s: use warning or critical", d.failOn)
 	case d.observe.Hash && (d.watch || d.from != ""):
 		return exit.Usagef("--hash stalls writes and cannot be combined with --watch or --from")
@@ -125,17 +126,17 @@ func showDiagnosis(sess *session.Session, s workflow.Observation, d diagnoseOpti
 	if err != nil {
 		return err
 	}
-	return diagnosisErrorAt(s.Diagnosis, diagnose.Severity(d.failOn))
+	return diagnosisErrorAt(s.Diagnosis, rules.Severity(d.failOn))
 }
 
 // diagnosisErrorAt is like diagnosisError, but ignores findings below the given severity.
-func diagnosisErrorAt(d diagnose.Diagnosis, least diagnose.Severity) error {
+func diagnosisErrorAt(d diagnose.Diagnosis, least rules.Severity) error {
 	err := diagnosisError(d)
-	if least != diagnose.Critical || !errors.Is(err, exit.ErrFindings) {
+	if least != rules.Critical || !errors.Is(err, exit.ErrFindings) {
 		return err
 	}
 	for _, f := range d.Findings {
-		if f.Severity == diagnose.Critical {
+		if f.Severity == rules.Critical {
 			return err
 		}
 	}
@@ -188,7 +189,7 @@ func diagnosisError(d diagnose.Diagnosis) error {
 // have one, such as a certificate that expires soon.
 func hasWarnings(d diagnose.Diagnosis) bool {
 	for _, f := range d.Findings {
-		if f.Severity != diagnose.Info {
+		if f.Severity != rules.Info {
 			return true
 		}
 	}

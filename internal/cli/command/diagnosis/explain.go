@@ -12,19 +12,19 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // ExplanationDocument is the explanation of one finding code.
 type ExplanationDocument struct {
-	Code diagnose.Code `json:"code"`
+	Code rules.Code `json:"code"`
 	// Page is Markdown, in the language of --lang.
 	Page string `json:"page"`
 }
 
 // CodesDocument lists the finding codes that have an explanation.
 type CodesDocument struct {
-	Codes []diagnose.Code `json:"codes"`
+	Codes []rules.Code `json:"codes"`
 }
 
 func ExplainCommand(sess *session.Session) *cobra.Command {
@@ -36,7 +36,7 @@ func ExplainCommand(sess *session.Session) *cobra.Command {
 		PreRunE: sess.Formats("text", "json", "md"),
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			var out []string
-			for _, c := range diagnose.Codes() {
+			for _, c := range rules.Codes() {
 				out = append(out, string(c))
 			}
 			return out, cobra.ShellCompDirectiveNoFileComp
@@ -49,8 +49,8 @@ func ExplainCommand(sess *session.Session) *cobra.Command {
 			if text, ok := explainID(list[0]); ok {
 				return exit.UsageError(text.Err())
 			}
-			code := diagnose.Code(strings.ToLower(strings.Trim(list[0], "`[] ")))
-			page, ok := diagnose.Explain(code, lang)
+			code := rules.Code(strings.ToLower(strings.Trim(list[0], "`[] ")))
+			page, ok := rules.Explain(code, lang)
 			if !ok {
 				err := exit.UsageError(i18n.New("page.unknown", list[0]).Err())
 				if near := similarCodes(string(code)); len(near) > 0 {
@@ -79,7 +79,7 @@ func similarCodes(word string) []string {
 	similarity := map[string]float64{}
 	var out []string
 	asked := pairs(word)
-	for _, c := range diagnose.Codes() {
+	for _, c := range rules.Codes() {
 		own, shared := pairs(string(c)), 0
 		for p := range asked {
 			if own[p] {
@@ -110,11 +110,11 @@ func explainID(text string) (i18n.Text, bool) {
 func explainAll(ui *console.UI, lang i18n.Language) error {
 	switch ui.Format {
 	case "json":
-		return ui.JSON("Explanations", CodesDocument{diagnose.Codes()})
+		return ui.JSON("Explanations", CodesDocument{rules.Codes()})
 	case "md":
-		return ui.Raw(diagnose.Pages(lang))
+		return ui.Raw(rules.Pages(lang))
 	}
-	for _, c := range diagnose.Codes() {
+	for _, c := range rules.Codes() {
 		ui.Printf("%-42s %s\n", c, i18n.New("title."+string(c)).In(lang))
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -20,7 +21,7 @@ func explainNoPlan(sess *session.Session, err error, source cluster.Source) erro
 	case !errors.As(err, &refused):
 		return err
 	case errors.Is(err, plan.ErrHealthy) && source.ReplacesAll():
-		return i18n.WithHint(err, "to discard the current data and go back to that source: `%s`", diagnose.RestoreCommand(source.String()))
+		return i18n.WithHint(err, "to discard the current data and go back to that source: `%s`", selection.RestoreCommand(source.String()))
 	}
 	return refusal(sess, err, refused.Diagnosis, refused.CaseDir)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/config/discover"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/workflow"
 	remote "github.com/salvor-project/salvor/internal/workflow/discover"
 )
@@ -51,7 +51,7 @@ func AddIdentity(ctx context.Context, sess *session.Session, found *discover.Fou
 func contradictsRecord(s workflow.Observation) bool {
 	expected := s.Facts.ExpectedIdentity()
 	recorded := expected.KubeSystemUID != "" && expected.Case == ""
-	return s.Diagnosis.Replaced() || recorded && diagnose.HoldsUnexpected(s.Facts)
+	return s.Diagnosis.Replaced() || recorded && selection.HoldsUnexpected(s.Facts)
 }
 
 // recordIdentity writes the identity that the members hold now into an existing file.

@@ -1,12 +1,10 @@
 package stories
 
-import (
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
-)
+import "github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 
 // Fixture reproduces one finding: Break applies the failure to a healthy world.
 type Fixture struct {
-	Code  diagnose.Code
+	Code  rules.Code
 	Break func(w *World)
 	// Uncaptured says what it would take to capture this failure from a real system, if that has
 	// not been done.

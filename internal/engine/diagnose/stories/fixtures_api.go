@@ -4,11 +4,11 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 func apiFixtures() []Fixture {
-	says := func(c diagnose.Code, component string, cause cluster.Cause) Fixture {
+	says := func(c rules.Code, component string, cause cluster.Cause) Fixture {
 		return Fixture{Code: c, Break: func(w *World) { w.Logged("m2", component, cause, 60) }}
 	}
 	unready := func(w *World, failed ...string) {
@@ -19,60 +19,60 @@ func apiFixtures() []Fixture {
 		a.Live, a.Ready = cluster.Unknown[cluster.APIHealth]("not reached"), cluster.Unknown[cluster.APIHealth]("not reached")
 	}
 	return []Fixture{
-		{Code: diagnose.APIDown, Break: func(w *World) { layer(w.API("m2"), cluster.LayerNone) }},
-		{Code: diagnose.APIHangs, Break: func(w *World) { layer(w.API("m2"), cluster.LayerTLS) }},
-		{Code: diagnose.APINotReady, Break: func(w *World) { unready(w, "informer-sync") }},
-		{Code: diagnose.APIBadFlag, Break: func(w *World) {
+		{Code: rules.APIDown, Break: func(w *World) { layer(w.API("m2"), cluster.LayerNone) }},
+		{Code: rules.APIHangs, Break: func(w *World) { layer(w.API("m2"), cluster.LayerTLS) }},
+		{Code: rules.APINotReady, Break: func(w *World) { unready(w, "informer-sync") }},
+		{Code: rules.APIBadFlag, Break: func(w *World) {
 			layer(w.API("m2"), cluster.LayerNone)
 			w.Logged("m2", "kube-apiserver", cluster.CauseBadFlag, 3)
 		}},
-		{Code: diagnose.APIBadFlag, Break: func(w *World) {
+		{Code: rules.APIBadFlag, Break: func(w *World) {
 			layer(w.API("m2"), cluster.LayerNone)
 			w.NoLog("m2", "kube-apiserver").Exited("m2", "kube-apiserver", "Error", 1, 0.4)
 		}},
-		{Code: diagnose.APIEtcdUnreachable, Break: func(w *World) {
+		{Code: rules.APIEtcdUnreachable, Break: func(w *World) {
 			layer(w.API("m2"), cluster.LayerNone)
 			w.NoLog("m2", "kube-apiserver").Exited("m2", "kube-apiserver", "Error", 1, 20.6)
 		}},
-		{Code: diagnose.APIEtcdUnreachable, Break: func(w *World) {
+		{Code: rules.APIEtcdUnreachable, Break: func(w *World) {
 			layer(w.API("m2"), cluster.LayerNone)
 			w.Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 3)
 		}},
-		says(diagnose.APIOverloaded, "kube-controller-manager", cluster.CauseTooManyRequests),
-		{Code: diagnose.APIOverloaded, Break: func(w *World) {
+		says(rules.APIOverloaded, "kube-controller-manager", cluster.CauseTooManyRequests),
+		{Code: rules.APIOverloaded, Break: func(w *World) {
 			a, unsaid := w.API("m2"), cluster.Unknown[cluster.APIHealth]("it answers with status 429 and does not say")
 			a.Live, a.Ready, a.Refused = unsaid, unsaid, 429
 		}},
-		{Code: diagnose.APIOverloaded, Break: func(w *World) {
+		{Code: rules.APIOverloaded, Break: func(w *World) {
 			w.Objects("m2").Nodes = cluster.Unknown[[]cluster.NodeState]("GET /api/v1/nodes: status 429: Too many requests, please try again later.").WithReason(cluster.ReasonTooMany)
 		}},
-		says(diagnose.APICannotDecrypt, "kube-apiserver", cluster.CauseNoEncryptionKey),
-		says(diagnose.TokenRejected, "kube-apiserver", cluster.CauseTokenSignature),
-		{Code: diagnose.TokenOutdated, Uncaptured: "needs API servers that have run for hours; the log lines are the same as for rejected tokens", Break: func(w *World) {
+		says(rules.APICannotDecrypt, "kube-apiserver", cluster.CauseNoEncryptionKey),
+		says(rules.TokenRejected, "kube-apiserver", cluster.CauseTokenSignature),
+		{Code: rules.TokenOutdated, Uncaptured: "needs API servers that have run for hours; the log lines are the same as for rejected tokens", Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.Started(n, "kube-apiserver", 48*time.Hour)
 			}
 			w.Logged("m2", "kube-apiserver", cluster.CauseTokenSignature, 60)
 		}},
-		says(diagnose.WebhookDeadlock, "kube-apiserver", cluster.CauseWebhook),
-		{Code: diagnose.AggregatedAPIDown, Break: func(w *World) {
+		says(rules.WebhookDeadlock, "kube-apiserver", cluster.CauseWebhook),
+		{Code: rules.AggregatedAPIDown, Break: func(w *World) {
 			w.Logged("m2", "kube-apiserver", cluster.CauseAPIService, 60).EachObjects(func(o *cluster.APIObjects) { o.Unavailable = cluster.Known[cluster.Names]{} })
 		}},
-		says(diagnose.FrontProxyRejected, "kube-apiserver", cluster.CauseFrontProxy),
-		says(diagnose.RVRegressed, "kubelet", cluster.CauseRVTooLarge).uncaptured("needs a kubelet or a controller from an older Kubernetes; in 1.36 they list again without logging an error"),
-		says(diagnose.ControllersFight, "kube-controller-manager", cluster.CauseObjectModified).uncaptured("needs a controller with a cache that stays stale for a long time"),
-		says(diagnose.RBACMissing, "kube-controller-manager", cluster.CauseForbiddenRBAC),
-		says(diagnose.ClientsUnauthorized, "kube-controller-manager", cluster.CauseUnauthorized),
-		{Code: diagnose.BalancerDown, Break: func(w *World) {
+		says(rules.FrontProxyRejected, "kube-apiserver", cluster.CauseFrontProxy),
+		says(rules.RVRegressed, "kubelet", cluster.CauseRVTooLarge).uncaptured("needs a kubelet or a controller from an older Kubernetes; in 1.36 they list again without logging an error"),
+		says(rules.ControllersFight, "kube-controller-manager", cluster.CauseObjectModified).uncaptured("needs a controller with a cache that stays stale for a long time"),
+		says(rules.RBACMissing, "kube-controller-manager", cluster.CauseForbiddenRBAC),
+		says(rules.ClientsUnauthorized, "kube-controller-manager", cluster.CauseUnauthorized),
+		{Code: rules.BalancerDown, Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
 				layer(w.Balancer(n), cluster.LayerNone)
 			}
 		}},
-		{Code: diagnose.BalancerUnready, Break: func(w *World) {
+		{Code: rules.BalancerUnready, Break: func(w *World) {
 			w.Balancer("m1").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd"}})
 			w.Balancer("m1").Certificate.Value.SHA256 = "sha-of-a-fourth-server"
 		}},
-		{Code: diagnose.BalancerOther, Break: func(w *World) { w.Balancer("m1").Certificate.Value.Issuer = "CN=another" }},
+		{Code: rules.BalancerOther, Break: func(w *World) { w.Balancer("m1").Certificate.Value.Issuer = "CN=another" }},
 	}
 }
 
@@ -84,17 +84,17 @@ func balancerFixtures() []Fixture {
 		a.Certificate = cluster.Unknown[cluster.Certificate]("none was shown")
 	}
 	return []Fixture{
-		{Code: diagnose.BalancerNotFromUs, Uncaptured: needsBalancer, Break: func(w *World) { cut(w.CoordinatorBalancer()) }},
-		{Code: diagnose.BalancerDown, Break: func(w *World) { // only the coordinator knows the address
+		{Code: rules.BalancerNotFromUs, Uncaptured: needsBalancer, Break: func(w *World) { cut(w.CoordinatorBalancer()) }},
+		{Code: rules.BalancerDown, Break: func(w *World) { // only the coordinator knows the address
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.Node(n).APIServers = w.Node(n).APIServers[:1]
 			}
 			cut(w.CoordinatorBalancer())
 		}},
-		{Code: diagnose.BalancerUnready, Break: func(w *World) {
+		{Code: rules.BalancerUnready, Break: func(w *World) {
 			w.CoordinatorBalancer().Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"informer-sync"}})
 			w.CoordinatorBalancer().Certificate.Value.SHA256 = "sha-of-a-fourth-server"
 		}},
-		{Code: diagnose.BalancerOther, Break: func(w *World) { w.CoordinatorBalancer().Certificate.Value.Issuer = "CN=another" }},
+		{Code: rules.BalancerOther, Break: func(w *World) { w.CoordinatorBalancer().Certificate.Value.Issuer = "CN=another" }},
 	}
 }

@@ -4,31 +4,31 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 func backupFixtures() []Fixture {
 	snap := func(w *World) *cluster.SnapshotFacts { return &w.Facts.Hosts[0].Snapshots[0] }
 	return []Fixture{
-		{Code: diagnose.BackupUnusable, Break: func(w *World) { snap(w).Trailer = cluster.TrailerWrong }},
-		{Code: diagnose.BackupUnusable, Break: func(w *World) {
+		{Code: rules.BackupUnusable, Break: func(w *World) { snap(w).Trailer = cluster.TrailerWrong }},
+		{Code: rules.BackupUnusable, Break: func(w *World) {
 			snap(w).Damage = []cluster.Damage{{Kind: cluster.DamageDB, What: "page 7 has the wrong type"}}
 		}},
-		{Code: diagnose.BackupNoDigest, Break: func(w *World) { snap(w).Trailer = cluster.TrailerMissing }},
-		{Code: diagnose.BackupOtherCluster, Break: func(w *World) {
+		{Code: rules.BackupNoDigest, Break: func(w *World) { snap(w).Trailer = cluster.TrailerMissing }},
+		{Code: rules.BackupOtherCluster, Break: func(w *World) {
 			snap(w).DB.Value.Members = []cluster.MemberEntry{{ID: 1, Name: "foreign", PeerURLs: []string{"https://foreign:2380"}}}
 		}},
-		{Code: diagnose.BackupNone, Break: func(w *World) {
+		{Code: rules.BackupNone, Break: func(w *World) {
 			w.Facts.Hosts[0].Snapshots = nil
 			w.Facts.Hosts[0].Node.Places[0].Files = cluster.Is(0)
 		}},
-		{Code: diagnose.BackupStale, Break: func(w *World) { snap(w).Modified = at().Add(-14 * 24 * time.Hour) }},
-		{Code: diagnose.BackupIncomplete, Break: func(w *World) {
+		{Code: rules.BackupStale, Break: func(w *World) { snap(w).Modified = at().Add(-14 * 24 * time.Hour) }},
+		{Code: rules.BackupIncomplete, Break: func(w *World) {
 			w.Facts.Hosts[0].Node.Places[0].Parts = cluster.Is([]string{cluster.PartCA, cluster.PartEtcdCA})
 		}},
-		{Code: diagnose.BackupNeverProven, Break: func(w *World) { w.WithoutVault() }},
-		{Code: diagnose.BackupNeverProven, Break: func(w *World) { w.Facts.Backups.Value[0].Proven = time.Time{} }},
-		{Code: diagnose.BackupSameDisk, Break: func(w *World) {
+		{Code: rules.BackupNeverProven, Break: func(w *World) { w.WithoutVault() }},
+		{Code: rules.BackupNeverProven, Break: func(w *World) { w.Facts.Backups.Value[0].Proven = time.Time{} }},
+		{Code: rules.BackupSameDisk, Break: func(w *World) {
 			for i, f := range w.Node("m1").FileSystems {
 				if f.Value.Role == "snapshots" {
 					w.Node("m1").FileSystems[i].Value.Device = 1

@@ -2,7 +2,7 @@ package stories
 
 import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 func nodeFixtures() []Fixture {
@@ -12,61 +12,61 @@ func nodeFixtures() []Fixture {
 	}
 	manifests := func(w *World) *[]cluster.Manifest { return &w.Kube("m2").Manifests.Value }
 	return []Fixture{
-		{Code: diagnose.KubeletDown, Break: func(w *World) { down(&w.Kube("m2").Kubelet.Value) }},
-		{Code: diagnose.KubeletRefuses, Break: func(w *World) {
+		{Code: rules.KubeletDown, Break: func(w *World) { down(&w.Kube("m2").Kubelet.Value) }},
+		{Code: rules.KubeletRefuses, Break: func(w *World) {
 			down(&w.Kube("m2").Kubelet.Value)
 			w.Logged("m2", "kubelet", cluster.CauseSwap, 4)
 		}},
-		{Code: diagnose.RuntimeDown, Break: func(w *World) { down(&w.Kube("m2").Runtime.Value) }},
-		{Code: diagnose.RuntimeDown, Break: func(w *World) { // the process runs, but its socket is missing
+		{Code: rules.RuntimeDown, Break: func(w *World) { down(&w.Kube("m2").Runtime.Value) }},
+		{Code: rules.RuntimeDown, Break: func(w *World) { // the process runs, but its socket is missing
 			w.Kube("m2").Runtime.Value.Answers = cluster.Known[bool]{OK: true, Why: "no such file"}
 		}},
-		{Code: diagnose.RuntimeDBDamaged, Break: func(w *World) {
+		{Code: rules.RuntimeDBDamaged, Break: func(w *World) {
 			w.Logged("m2", "containerd", cluster.CauseRuntimeDB, 2)
 			w.Kube("m2").Runtime.Value.Answers = cluster.Is(false)
 		}},
-		{Code: diagnose.SandboxReserved, Uncaptured: needsRuntime, Break: func(w *World) { w.Logged("m2", "kubelet", cluster.CauseSandboxReserved, 2) }},
-		{Code: diagnose.ImageMissing, Break: func(w *World) {
+		{Code: rules.SandboxReserved, Uncaptured: needsRuntime, Break: func(w *World) { w.Logged("m2", "kubelet", cluster.CauseSandboxReserved, 2) }},
+		{Code: rules.ImageMissing, Break: func(w *World) {
 			w.Logged("m2", "kubelet", cluster.CauseImage, 2)
 			delete(w.Kube("m2").Running.Value, "kube-scheduler")
 		}},
-		{Code: diagnose.ImageMissing, Break: func(w *World) {
+		{Code: rules.ImageMissing, Break: func(w *World) {
 			w.Image("m2", "kube-scheduler").Present = false
 			delete(w.Kube("m2").Running.Value, "kube-scheduler")
 		}},
-		{Code: diagnose.ImageMissing, Break: func(w *World) {
+		{Code: rules.ImageMissing, Break: func(w *World) {
 			w.Image("m2", cluster.SandboxImage).Present = false
 			w.Logged("m2", "kubelet", cluster.CauseImage, 2)
 			delete(w.Kube("m2").Running.Value, "kube-scheduler")
 		}},
-		{Code: diagnose.ManifestBroken, Break: func(w *World) { (*manifests(w))[1].Pod = cluster.Unknown[cluster.StaticPod]("yaml: line 3") }},
-		{Code: diagnose.RunsOtherFlags, Uncaptured: needsRuntime, Break: func(w *World) {
+		{Code: rules.ManifestBroken, Break: func(w *World) { (*manifests(w))[1].Pod = cluster.Unknown[cluster.StaticPod]("yaml: line 3") }},
+		{Code: rules.RunsOtherFlags, Uncaptured: needsRuntime, Break: func(w *World) {
 			w.Kube("m2").Running.Value["kube-apiserver"] = cluster.ProcessInfo{PID: 7, Command: []string{"kube-apiserver", "--v=2", "--insecure-port=0"}}
 		}},
-		{Code: diagnose.ManifestDuplicate, Break: func(w *World) {
+		{Code: rules.ManifestDuplicate, Break: func(w *World) {
 			bak := (*manifests(w))[1]
 			bak.Path += ".bak"
 			*manifests(w) = append(*manifests(w), bak)
 		}},
-		{Code: diagnose.ManifestMissing, Break: func(w *World) { *manifests(w) = (*manifests(w))[:3] }},
-		{Code: diagnose.LeftDisabled, Break: func(w *World) {
+		{Code: rules.ManifestMissing, Break: func(w *World) { *manifests(w) = (*manifests(w))[:3] }},
+		{Code: rules.LeftDisabled, Break: func(w *World) {
 			k := w.Kube("m2")
 			kept := k.Manifests.Value[3]
 			kept.Path = "/etc/kubernetes/manifests.salvor/kube-scheduler.yaml"
 			k.Manifests.Value, k.DisabledManifests, k.ManifestsDisabledBy = k.Manifests.Value[:3], cluster.Is([]cluster.Manifest{kept}), "20261121-031502-prod-k3f9"
 		}},
-		{Code: diagnose.ForceLeft, Uncaptured: "covered with real files and a real etcd by the workflow tests and the demo", Break: func(w *World) {
+		{Code: rules.ForceLeft, Uncaptured: "covered with real files and a real etcd by the workflow tests and the demo", Break: func(w *World) {
 			w.Member("m2").Start = cluster.Is(cluster.NextStart{Forced: []string{"/etc/etcd.env"}})
 		}},
-		{Code: diagnose.DataNotMounted, Uncaptured: needsRuntime, Break: func(w *World) {
+		{Code: rules.DataNotMounted, Uncaptured: needsRuntime, Break: func(w *World) {
 			w.Member("m2").Start = cluster.Is(cluster.NextStart{DataDir: "/var/lib/other", Unmounted: true})
 		}},
-		{Code: diagnose.StartDeletes, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) {
+		{Code: rules.StartDeletes, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) {
 			w.Member("m2").Start = cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d/m2"}})
 		}},
-		{Code: diagnose.NodeReset, Uncaptured: "covered with real files by the tests of package startup; a whole host needs the lab", Break: func(w *World) { w.Gone("m2").Reset("m2") }},
-		{Code: diagnose.StartsElsewhere, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) { w.Member("m2").Start = cluster.Is(cluster.NextStart{Other: "/var/lib/other"}) }},
-		{Code: diagnose.ManifestFiles, Break: func(w *World) { (*manifests(w))[1].Pod.Value.Missing = []string{"/etc/kubernetes/enc.yaml"} }},
-		{Code: diagnose.ControllersDown, Uncaptured: needsLab, Break: func(w *World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }},
+		{Code: rules.NodeReset, Uncaptured: "covered with real files by the tests of package startup; a whole host needs the lab", Break: func(w *World) { w.Gone("m2").Reset("m2") }},
+		{Code: rules.StartsElsewhere, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) { w.Member("m2").Start = cluster.Is(cluster.NextStart{Other: "/var/lib/other"}) }},
+		{Code: rules.ManifestFiles, Break: func(w *World) { (*manifests(w))[1].Pod.Value.Missing = []string{"/etc/kubernetes/enc.yaml"} }},
+		{Code: rules.ControllersDown, Uncaptured: needsLab, Break: func(w *World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }},
 	}
 }

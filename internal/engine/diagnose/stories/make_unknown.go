@@ -2,24 +2,24 @@ package stories
 
 import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 func setUnknown[T any](k *cluster.Known[T]) { *k = cluster.Unknown[T]("not observed") }
 
 // MakeUnknown makes one kind of fact unknown on one host. It reports false if the host has no such fact.
-func (w *World) MakeUnknown(n diagnose.Need, host int) bool {
-	if n == diagnose.NeedOutside && host != 0 {
+func (w *World) MakeUnknown(n rules.Need, host int) bool {
+	if n == rules.NeedOutside && host != 0 {
 		return false
 	}
-	if n == diagnose.NeedVault {
+	if n == rules.NeedVault {
 		if host != 0 || !w.Facts.Backups.OK {
 			return false
 		}
 		setUnknown(&w.Facts.Backups)
 		return true
 	}
-	if n == diagnose.NeedOutside { // these facts belong to the coordinator, not to a host
+	if n == rules.NeedOutside { // these facts belong to the coordinator, not to a host
 		for i, a := range w.Facts.Outside {
 			w.Facts.Outside[i] = cluster.APIServer{URL: a.URL, Direct: a.Direct, Named: a.Named, Why: "not observed"}
 		}
@@ -29,7 +29,7 @@ func (w *World) MakeUnknown(n diagnose.Need, host int) bool {
 	if !h.Reached.OK {
 		return false
 	}
-	if n == diagnose.NeedHost {
+	if n == rules.NeedHost {
 		*h = cluster.HostFacts{Name: h.Name, Reached: cluster.Unknown[cluster.HostInfo]("not observed")}
 		return true
 	}
@@ -40,53 +40,53 @@ func (w *World) MakeUnknown(n diagnose.Need, host int) bool {
 	return unknownHostFact(h, n) || did
 }
 
-func unknownMemberFact(m *cluster.MemberFacts, n diagnose.Need) bool {
+func unknownMemberFact(m *cluster.MemberFacts, n rules.Need) bool {
 	live, disk := m.Live.OK, m.Disk.OK
 	switch n {
-	case diagnose.NeedProcess:
+	case rules.NeedProcess:
 		setUnknown(&m.Process)
-	case diagnose.NeedDisk:
+	case rules.NeedDisk:
 		setUnknown(&m.Disk)
-	case diagnose.NeedLive:
+	case rules.NeedLive:
 		setUnknown(&m.Live)
-	case diagnose.NeedSpace:
+	case rules.NeedSpace:
 		setUnknown(&m.Space)
 		setUnknown(&m.WALSpace)
-	case diagnose.NeedMount:
+	case rules.NeedMount:
 		setUnknown(&m.Mount)
-	case diagnose.NeedStart:
+	case rules.NeedStart:
 		setUnknown(&m.Start)
-	case diagnose.NeedMetrics:
+	case rules.NeedMetrics:
 		setUnknown(&m.Metrics)
-	case diagnose.NeedHazards:
+	case rules.NeedHazards:
 		setUnknown(&m.Hazards)
-	case diagnose.NeedHealth:
+	case rules.NeedHealth:
 		for i := range m.Health {
 			setUnknown(&m.Health[i].Health)
 			setUnknown(&m.Health[i].Live)
 			setUnknown(&m.Health[i].Ready)
 		}
 		return len(m.Health) > 0
-	case diagnose.NeedCertificates:
+	case rules.NeedCertificates:
 		for i := range m.Certificates {
 			setUnknown(&m.Certificates[i])
 		}
-	case diagnose.NeedLog:
+	case rules.NeedLog:
 		setUnknown(&m.Disk.Value.Log)
 		return disk
-	case diagnose.NeedDB:
+	case rules.NeedDB:
 		setUnknown(&m.Disk.Value.DB)
 		return disk
-	case diagnose.NeedLinearizable:
+	case rules.NeedLinearizable:
 		setUnknown(&m.Live.Value.Linearizable)
 		return live
-	case diagnose.NeedMembers:
+	case rules.NeedMembers:
 		setUnknown(&m.Live.Value.Members)
 		return live
-	case diagnose.NeedAlarms:
+	case rules.NeedAlarms:
 		setUnknown(&m.Live.Value.Alarms)
 		return live
-	case diagnose.NeedHash:
+	case rules.NeedHash:
 		setUnknown(&m.Live.Value.HashKV)
 		setUnknown(&m.Live.Value.CommonHash)
 		return live
@@ -96,54 +96,54 @@ func unknownMemberFact(m *cluster.MemberFacts, n diagnose.Need) bool {
 	return true
 }
 
-func unknownHostFact(h *cluster.HostFacts, n diagnose.Need) bool {
+func unknownHostFact(h *cluster.HostFacts, n rules.Need) bool {
 	node := &h.Node
 	switch n {
-	case diagnose.NeedClock:
+	case rules.NeedClock:
 		setUnknown(&node.Clock)
-	case diagnose.NeedAddresses:
+	case rules.NeedAddresses:
 		setUnknown(&node.Addresses)
-	case diagnose.NeedKernel:
+	case rules.NeedKernel:
 		setUnknown(&node.Kernel)
-	case diagnose.NeedKubernetes:
+	case rules.NeedKubernetes:
 		setUnknown(&node.Kubernetes)
-	case diagnose.NeedFileSystems:
+	case rules.NeedFileSystems:
 		for i := range node.FileSystems {
 			setUnknown(&node.FileSystems[i])
 		}
-	case diagnose.NeedLogs:
+	case rules.NeedLogs:
 		for i := range node.Logs {
 			setUnknown(&node.Logs[i].Signs)
 		}
-	case diagnose.NeedSnapshots:
+	case rules.NeedSnapshots:
 		for i := range h.Snapshots {
 			setUnknown(&h.Snapshots[i].DB)
 			h.Snapshots[i].Trailer, h.Snapshots[i].Damage = "", nil
 		}
 		return len(h.Snapshots) > 0
-	case diagnose.NeedPlaces:
+	case rules.NeedPlaces:
 		for i := range node.Places {
 			setUnknown(&node.Places[i].Files)
 			setUnknown(&node.Places[i].Parts)
 		}
 		return len(node.Places) > 0
-	case diagnose.NeedPods:
+	case rules.NeedPods:
 		setUnknown(&node.Pods)
-	case diagnose.NeedPressure:
+	case rules.NeedPressure:
 		setUnknown(&node.Pressure)
-	case diagnose.NeedRuns:
+	case rules.NeedRuns:
 		had := node.Units.OK || node.Containers.OK
 		setUnknown(&node.Units)
 		setUnknown(&node.Containers)
 		return had
-	case diagnose.NeedNeighbours:
+	case rules.NeedNeighbours:
 		had := node.Neighbours.OK || node.Hardware.OK
 		setUnknown(&node.Neighbours)
 		setUnknown(&node.Hardware)
 		return had
-	case diagnose.NeedObjects:
+	case rules.NeedObjects:
 		setUnknown(&node.Objects)
-	case diagnose.NeedHazards:
+	case rules.NeedHazards:
 		for i := range h.Snapshots {
 			setUnknown(&h.Snapshots[i].Hazards)
 		}
@@ -154,34 +154,34 @@ func unknownHostFact(h *cluster.HostFacts, n diagnose.Need) bool {
 	return true
 }
 
-func unknownKubeFact(node *cluster.NodeFacts, n diagnose.Need) bool {
+func unknownKubeFact(node *cluster.NodeFacts, n rules.Need) bool {
 	k := &node.Kubernetes.Value
 	switch n {
-	case diagnose.NeedManifests:
+	case rules.NeedManifests:
 		setUnknown(&k.Manifests)
 		setUnknown(&k.DisabledManifests)
 		setUnknown(&node.DisabledUnits)
-	case diagnose.NeedKubelet:
+	case rules.NeedKubelet:
 		setUnknown(&k.Kubelet)
-	case diagnose.NeedRuntime:
+	case rules.NeedRuntime:
 		setUnknown(&k.Runtime)
-	case diagnose.NeedEncryption:
+	case rules.NeedEncryption:
 		setUnknown(&k.Encrypt)
-	case diagnose.NeedImages:
+	case rules.NeedImages:
 		had := k.Images.OK
 		setUnknown(&k.Images)
 		return had
-	case diagnose.NeedKubeCerts:
+	case rules.NeedKubeCerts:
 		for i := range k.Certs {
 			k.Certs[i].Certificate = cluster.Unknown[cluster.Certificate]("not observed")
 			k.Certs[i].Issued, k.Certs[i].KeyFits = cluster.Known[bool]{}, cluster.Known[bool]{}
 		}
 		k.Served = nil
-	case diagnose.NeedIdentity:
+	case rules.NeedIdentity:
 		for i := range k.Identity {
 			setUnknown(&k.Identity[i].Digest)
 		}
-	case diagnose.NeedAPIServers:
+	case rules.NeedAPIServers:
 		for i := range node.APIServers {
 			a := &node.APIServers[i]
 			*a = cluster.APIServer{URL: a.URL, Direct: a.Direct, Named: a.Named, Why: "not observed"}
@@ -193,12 +193,12 @@ func unknownKubeFact(node *cluster.NodeFacts, n diagnose.Need) bool {
 }
 
 // Needs returns the kinds of facts that MakeUnknown is tested with.
-func Needs() []diagnose.Need {
-	return []diagnose.Need{diagnose.NeedHost, diagnose.NeedClock, diagnose.NeedProcess, diagnose.NeedDisk, diagnose.NeedLog, diagnose.NeedDB, diagnose.NeedLive,
-		diagnose.NeedLinearizable, diagnose.NeedMembers, diagnose.NeedAlarms, diagnose.NeedHash, diagnose.NeedSpace, diagnose.NeedMount, diagnose.NeedFileSystems,
-		diagnose.NeedCertificates, diagnose.NeedMetrics, diagnose.NeedLogs, diagnose.NeedKernel, diagnose.NeedKubernetes, diagnose.NeedManifests,
-		diagnose.NeedKubeCerts, diagnose.NeedIdentity, diagnose.NeedKubelet, diagnose.NeedRuntime, diagnose.NeedEncryption, diagnose.NeedAPIServers,
-		diagnose.NeedAddresses, diagnose.NeedSnapshots, diagnose.NeedPlaces, diagnose.NeedHazards, diagnose.NeedVault,
-		diagnose.NeedObjects, diagnose.NeedPods, diagnose.NeedOutside, diagnose.NeedPressure,
-		diagnose.NeedRuns, diagnose.NeedHealth, diagnose.NeedImages, diagnose.NeedNeighbours}
+func Needs() []rules.Need {
+	return []rules.Need{rules.NeedHost, rules.NeedClock, rules.NeedProcess, rules.NeedDisk, rules.NeedLog, rules.NeedDB, rules.NeedLive,
+		rules.NeedLinearizable, rules.NeedMembers, rules.NeedAlarms, rules.NeedHash, rules.NeedSpace, rules.NeedMount, rules.NeedFileSystems,
+		rules.NeedCertificates, rules.NeedMetrics, rules.NeedLogs, rules.NeedKernel, rules.NeedKubernetes, rules.NeedManifests,
+		rules.NeedKubeCerts, rules.NeedIdentity, rules.NeedKubelet, rules.NeedRuntime, rules.NeedEncryption, rules.NeedAPIServers,
+		rules.NeedAddresses, rules.NeedSnapshots, rules.NeedPlaces, rules.NeedHazards, rules.NeedVault,
+		rules.NeedObjects, rules.NeedPods, rules.NeedOutside, rules.NeedPressure,
+		rules.NeedRuns, rules.NeedHealth, rules.NeedImages, rules.NeedNeighbours}
 }

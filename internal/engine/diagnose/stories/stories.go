@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // at returns the observation time of every story.
@@ -202,7 +203,7 @@ type Story struct {
 	Scenario diagnose.Scenario
 	Level    string
 	Source   string
-	Code     diagnose.Code
+	Code     rules.Code
 }
 
 // All builds a fresh copy of every story.
@@ -221,83 +222,83 @@ func builders() map[string]func() Story {
 	return map[string]func() Story{
 		"healthy": func() Story { return Story{Serving(), diagnose.Healthy, "T0 D0", "quorum", ""} },
 		"stopped": func() Story {
-			return Story{Serving().Dead("m1", "m2", "m3"), diagnose.Stopped, "T3 D0", "disks", diagnose.MemberStopped}
+			return Story{Serving().Dead("m1", "m2", "m3"), diagnose.Stopped, "T3 D0", "disks", rules.MemberStopped}
 		},
 		"one-stopped": func() Story {
-			return Story{Serving().Dead("m2"), diagnose.Stopped, "T1 D0", "quorum", diagnose.MemberStopped}
+			return Story{Serving().Dead("m2"), diagnose.Stopped, "T1 D0", "quorum", rules.MemberStopped}
 		},
 		"member-lost": func() Story {
-			return Story{Serving().Gone("m3"), diagnose.MemberLost, "T1 D0", "quorum", diagnose.DataDirLost}
+			return Story{Serving().Gone("m3"), diagnose.MemberLost, "T1 D0", "quorum", rules.DataDirLost}
 		},
 		"majority-lost": func() Story {
-			return Story{Serving().Gone("m2", "m3").NoQuorum("m1").Snapshot(50), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
+			return Story{Serving().Gone("m2", "m3").NoQuorum("m1").Snapshot(50), diagnose.MajorityLost, "T2 D1", "survivor:m1", rules.DataDirLost}
 		},
 		"power-cut": func() Story {
-			return Story{powerCut(), diagnose.DataDamaged, "T3 D1", "survivor:m3", diagnose.WALDamaged}
+			return Story{powerCut(), diagnose.DataDamaged, "T3 D1", "survivor:m3", rules.WALDamaged}
 		},
 		"torn-tail": func() Story {
-			return Story{Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageTornTail), diagnose.Stopped, "T3 D0", "disks", diagnose.WALTornTail}
+			return Story{Serving().Dead("m1", "m2", "m3").Damaged("m1", cluster.DamageTornTail), diagnose.Stopped, "T3 D0", "disks", rules.WALTornTail}
 		},
 		"all-lost": func() Story {
-			return Story{Serving().Gone("m1", "m2", "m3").Snapshot(70).Witness(99), diagnose.AllLost, "T3 D2", "snapshot:hm1:/b/s.db", diagnose.DataDirLost}
+			return Story{Serving().Gone("m1", "m2", "m3").Snapshot(70).Witness(99), diagnose.AllLost, "T3 D2", "snapshot:hm1:/b/s.db", rules.DataDirLost}
 		},
 		"nothing-left": func() Story {
-			return Story{Serving().Gone("m1", "m2", "m3"), diagnose.AllLost, "T3 D3", "", diagnose.DataDirLost}
+			return Story{Serving().Gone("m1", "m2", "m3"), diagnose.AllLost, "T3 D3", "", rules.DataDirLost}
 		},
-		"no-space": func() Story { return Story{noSpace(), diagnose.NoSpace, "T1 D0", "quorum", diagnose.NoSpaceAlarm} },
+		"no-space": func() Story { return Story{noSpace(), diagnose.NoSpace, "T1 D0", "quorum", rules.NoSpaceAlarm} },
 		"certs-expired": func() Story {
-			return Story{expiredCerts(), diagnose.CertsExpired, "T3 D0", "disks", diagnose.CertExpired}
+			return Story{expiredCerts(), diagnose.CertsExpired, "T3 D0", "disks", rules.CertExpired}
 		},
 		"one-barred": func() Story {
-			return Story{oneExpiredCert(), diagnose.CertsExpired, "T1 D0", "quorum", diagnose.CertExpired}
+			return Story{oneExpiredCert(), diagnose.CertsExpired, "T1 D0", "quorum", rules.CertExpired}
 		},
 		"not-configured": func() Story {
-			return Story{notConfigured(), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.VoterNotConfigured}
+			return Story{notConfigured(), diagnose.Unreachable, "T? D?", "survivor:m1", rules.VoterNotConfigured}
 		},
 		"never-started": func() Story {
-			return Story{Serving().Gone("m3").NoQuorum("m1", "m2").AddUnstartedVoter(), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
+			return Story{Serving().Gone("m3").NoQuorum("m1", "m2").AddUnstartedVoter(), diagnose.MajorityLost, "T2 D1", "survivor:m1", rules.DataDirLost}
 		},
 		"grown-alone": func() Story {
-			return Story{grownAlone(), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.VoterUnstarted}
+			return Story{grownAlone(), diagnose.MajorityLost, "T2 D1", "survivor:m1", rules.VoterUnstarted}
 		},
 		"promised": func() Story {
-			return Story{Serving().AddUnstartedVoter(), diagnose.Healthy, "T0 D0", "quorum", diagnose.VoterUnstarted}
+			return Story{Serving().AddUnstartedVoter(), diagnose.Healthy, "T0 D0", "quorum", rules.VoterUnstarted}
 		},
 		"rewound": func() Story {
-			return Story{Serving().Witness(5_000_000), diagnose.Rewound, "T1 D?", "quorum", diagnose.HistoryRewound}
+			return Story{Serving().Witness(5_000_000), diagnose.Rewound, "T1 D?", "quorum", rules.HistoryRewound}
 		},
-		"twin": func() Story { return Story{twin(), diagnose.Degraded, "T1 D0", "quorum", diagnose.MembersDisagree} },
+		"twin": func() Story { return Story{twin(), diagnose.Degraded, "T1 D0", "quorum", rules.MembersDisagree} },
 		"survivor-behind": func() Story {
-			return Story{Serving().Gone("m2", "m3").NoQuorum("m1").Witness(5_000_000), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.DataDirLost}
+			return Story{Serving().Gone("m2", "m3").NoQuorum("m1").Witness(5_000_000), diagnose.MajorityLost, "T2 D1", "survivor:m1", rules.DataDirLost}
 		},
-		"removed": func() Story { return Story{removed(), diagnose.MemberLost, "T1 D0", "quorum", diagnose.MemberRemoved} },
+		"removed": func() Story { return Story{removed(), diagnose.MemberLost, "T1 D0", "quorum", rules.MemberRemoved} },
 		"no-vote": func() Story {
-			return Story{noVote(), diagnose.MajorityLost, "T3 D1", "survivor:m2", diagnose.DataDirLost}
+			return Story{noVote(), diagnose.MajorityLost, "T3 D1", "survivor:m2", rules.DataDirLost}
 		},
 		"auth": func() Story { return Story{auth(), diagnose.Degraded, "T? D0", "disks", ""} },
 		"impostor": func() Story {
-			return Story{impostor(), diagnose.OtherCluster, "T1 D0", "quorum", diagnose.SingleMemberBoot}
+			return Story{impostor(), diagnose.OtherCluster, "T1 D0", "quorum", rules.SingleMemberBoot}
 		},
-		"disk-full": func() Story { return Story{fullDisks(), diagnose.Blocked, "T3 D0", "disks", diagnose.DiskFull} },
+		"disk-full": func() Story { return Story{fullDisks(), diagnose.Blocked, "T3 D0", "disks", rules.DiskFull} },
 		"two-unreached": func() Story {
-			return Story{Serving().Unreached("m2", "m3").NoQuorum("m1"), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable}
+			return Story{Serving().Unreached("m2", "m3").NoQuorum("m1"), diagnose.Unreachable, "T? D?", "survivor:m1", rules.HostUnreachable}
 		},
 		"all-unreached": func() Story {
-			return Story{Serving().Unreached("m1", "m2", "m3"), diagnose.Unreachable, "T? D?", "", diagnose.HostUnreachable}
+			return Story{Serving().Unreached("m1", "m2", "m3"), diagnose.Unreachable, "T? D?", "", rules.HostUnreachable}
 		},
-		"diverged": func() Story { return Story{diverged(), diagnose.Degraded, "T1 D?", "quorum", diagnose.Diverged} },
+		"diverged": func() Story { return Story{diverged(), diagnose.Degraded, "T1 D?", "quorum", rules.Diverged} },
 		"two-given-up": func() Story {
-			return Story{Serving().Unreached("m2", "m3").NoQuorum("m1").GivenUp("m2", "m3"), diagnose.MajorityLost, "T2 D1", "survivor:m1", diagnose.HostGivenUp}
+			return Story{Serving().Unreached("m2", "m3").NoQuorum("m1").GivenUp("m2", "m3"), diagnose.MajorityLost, "T2 D1", "survivor:m1", rules.HostGivenUp}
 		},
 		"given-up-spare": func() Story {
-			return Story{Serving().Unreached("m3").GivenUp("m3"), diagnose.Degraded, "T1 D0", "quorum", diagnose.HostGivenUp}
+			return Story{Serving().Unreached("m3").GivenUp("m3"), diagnose.Degraded, "T1 D0", "quorum", rules.HostGivenUp}
 		},
 		"given-up-heard": func() Story {
-			return Story{goneHostsRespond(Serving().Unreached("m2", "m3").NoQuorum("m1").GivenUp("m2", "m3")), diagnose.Unreachable, "T? D?", "survivor:m1", diagnose.HostUnreachable}
+			return Story{goneHostsRespond(Serving().Unreached("m2", "m3").NoQuorum("m1").GivenUp("m2", "m3")), diagnose.Unreachable, "T? D?", "survivor:m1", rules.HostUnreachable}
 		},
 		"given-up-alive": func() Story { return Story{Serving().GivenUp("m3"), diagnose.Healthy, "T0 D0", "quorum", ""} },
 		"partition": func() Story {
-			return Story{Serving().NoQuorum("m1", "m2", "m3"), diagnose.Blocked, "T2 D0", "disks", diagnose.NoQuorumThoughLive}
+			return Story{Serving().NoQuorum("m1", "m2", "m3"), diagnose.Blocked, "T2 D0", "disks", rules.NoQuorumThoughLive}
 		},
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/etcds"
@@ -218,10 +218,10 @@ func (c *controlPlane) checkLeases() {
 	if n := c.node(context.Background()).Objects.Value.Missing; n.Value.Count != 3 || n.Value.First[1] != "kube-system/configmaps/kubeadm-config" {
 		c.t.Errorf("missing: %+v", n)
 	}
-	if f := diagnosed(c.fakeHost)[diagnose.EssentialsMissing]; len(f.Evidence) != 3 {
+	if f := diagnosed(c.fakeHost)[rules.EssentialsMissing]; len(f.Evidence) != 3 {
 		c.t.Errorf("missing: %+v", f)
 	}
-	c.capture(diagnose.EssentialsMissing, diagnose.EssentialsMissing)
+	c.capture(rules.EssentialsMissing, rules.EssentialsMissing)
 	c.checkKubeadmForce()
 	if err := os.Remove(filepath.Join(c.root, "var/lib/kubelet/kubeadm-flags.env")); err != nil {
 		c.t.Fatal(err)
@@ -234,7 +234,7 @@ func (c *controlPlane) checkLeases() {
 	if l := o.Leases.Value; len(l) != 1 || l[0].Holder != "cp-1_x" || o.LeasesAt.Sub(l[0].Renewed).Abs() > time.Minute {
 		c.t.Errorf("held: %+v at %s", o.Leases, o.LeasesAt)
 	}
-	if f, ok := diagnosed(c.fakeHost)[diagnose.LeaseUnrenewed]; ok {
+	if f, ok := diagnosed(c.fakeHost)[rules.LeaseUnrenewed]; ok {
 		c.t.Errorf("a lease that was just renewed is reported as unrenewed: %v", f.Evidence)
 	}
 	if err := c.ask(http.MethodDelete, path+"/kube-controller-manager", ""); err != nil {
@@ -243,7 +243,7 @@ func (c *controlPlane) checkLeases() {
 	if err := c.post(path, lease(time.Now().Add(-time.Hour))); err != nil {
 		c.t.Fatal(err)
 	}
-	if f, ok := diagnosed(c.fakeHost)[diagnose.LeaseUnrenewed]; !ok || f.Subject != "kube-controller-manager" {
+	if f, ok := diagnosed(c.fakeHost)[rules.LeaseUnrenewed]; !ok || f.Subject != "kube-controller-manager" {
 		c.t.Error("an expired lease was not reported")
 	}
 	for _, p := range []string{path + "/kube-controller-manager", bindings + "/reader"} {
@@ -268,7 +268,7 @@ func TestIntegrationRealAPIServer(t *testing.T) {
 		t.Errorf("healthy: %+v", a)
 	}
 	found := diagnosed(c.fakeHost)
-	for _, not := range []diagnose.Code{diagnose.APIDown, diagnose.APINotReady, diagnose.APIHangs, diagnose.APIServesOldCert, diagnose.APIBadFlag} {
+	for _, not := range []rules.Code{rules.APIDown, rules.APINotReady, rules.APIHangs, rules.APIServesOldCert, rules.APIBadFlag} {
 		if f, ok := found[not]; ok {
 			t.Errorf("a healthy API server has the finding %s: %v", not, f.Evidence)
 		}
@@ -276,7 +276,7 @@ func TestIntegrationRealAPIServer(t *testing.T) {
 	c.checkLeases()
 	c.capture("", "")
 	c.write("/backups/.part", nil) // a backup that was never finished
-	c.captureAs(captured.Fixture{Code: diagnose.BackupNone, Cause: diagnose.BackupNone, Also: []diagnose.Code{diagnose.BackupSameDisk}, Facts: c.clusterFacts(filepath.Join(c.root, "backups"))})
+	c.captureAs(captured.Fixture{Code: rules.BackupNone, Cause: rules.BackupNone, Also: []rules.Code{rules.BackupSameDisk}, Facts: c.clusterFacts(filepath.Join(c.root, "backups"))})
 	c.checkDeletions()
 	if err := c.post("/api/v1/namespaces/default/secrets", `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"sealed"},"data":{"a":"Yg=="}}`); err != nil {
 		t.Fatal(err)
@@ -285,21 +285,21 @@ func TestIntegrationRealAPIServer(t *testing.T) {
 	// Without the encryption key, it never becomes ready, and its log shows why.
 	c.serve()
 	c.waitForAPI("an API server that cannot decrypt", func(a cluster.APIServer) bool {
-		_, said := diagnosed(c.fakeHost)[diagnose.APICannotDecrypt]
+		_, said := diagnosed(c.fakeHost)[rules.APICannotDecrypt]
 		return said && a.Ready.OK && !a.Ready.Value.OK
 	})
-	c.captureAs(captured.Fixture{Code: diagnose.APICannotDecrypt, Cause: diagnose.APICannotDecrypt, Also: []diagnose.Code{diagnose.APINotReady}, Facts: c.clusterFacts("")})
-	if f := diagnosed(c.fakeHost)[diagnose.APINotReady]; len(f.CausedBy) == 0 {
+	c.captureAs(captured.Fixture{Code: rules.APICannotDecrypt, Cause: rules.APICannotDecrypt, Also: []rules.Code{rules.APINotReady}, Facts: c.clusterFacts("")})
+	if f := diagnosed(c.fakeHost)[rules.APINotReady]; len(f.CausedBy) == 0 {
 		t.Errorf("not ready without its cause: %+v", f)
 	}
 	// A bad flag makes it exit immediately, and etcd must not be blamed.
 	c.serve("--insecure-port=0")
 	c.waitForAPI("an API server with a bad flag", func(a cluster.APIServer) bool {
-		return a.Layer == cluster.LayerNone && diagnosed(c.fakeHost)[diagnose.APIBadFlag].Code != ""
+		return a.Layer == cluster.LayerNone && diagnosed(c.fakeHost)[rules.APIBadFlag].Code != ""
 	})
-	c.capture(diagnose.APIBadFlag, diagnose.APIBadFlag)
+	c.capture(rules.APIBadFlag, rules.APIBadFlag)
 	found = diagnosed(c.fakeHost)
-	if f := found[diagnose.APIDown]; len(f.CausedBy) == 0 || found[diagnose.APIEtcdUnreachable].Code != "" {
+	if f := found[rules.APIDown]; len(f.CausedBy) == 0 || found[rules.APIEtcdUnreachable].Code != "" {
 		t.Errorf("down: %+v", f)
 	}
 	// An expired certificate is reported.
@@ -308,10 +308,10 @@ func TestIntegrationRealAPIServer(t *testing.T) {
 	q := c.issue("ended", time.Now().Add(-2*time.Hour), time.Now().Add(-time.Hour))
 	c.write("/etc/kubernetes/pki/apiserver.crt", q.Cert)
 	c.write("/etc/kubernetes/pki/apiserver.key", q.Key)
-	if found = diagnosed(c.fakeHost); found[diagnose.APICertExpired].Code == "" {
+	if found = diagnosed(c.fakeHost); found[rules.APICertExpired].Code == "" {
 		t.Errorf("an expired certificate was not reported: %v", found)
 	}
-	c.capture(diagnose.APICertExpired, diagnose.APICertExpired)
+	c.capture(rules.APICertExpired, rules.APICertExpired)
 	q = c.issue("kube-apiserver", time.Now().Add(-time.Hour), time.Now().Add(year))
 	c.write("/etc/kubernetes/pki/apiserver.crt", q.Cert)
 	c.write("/etc/kubernetes/pki/apiserver.key", q.Key)
@@ -325,5 +325,5 @@ func TestIntegrationRealAPIServer(t *testing.T) {
 	if a.Ready.OK && !strings.Contains(strings.Join(a.Ready.Value.Failed, " "), "etcd") {
 		t.Errorf("the failed checks do not name etcd: %+v", a.Ready.Value)
 	}
-	c.capture(diagnose.APIEtcdUnreachable, diagnose.MemberStopped)
+	c.capture(rules.APIEtcdUnreachable, rules.MemberStopped)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/etcds"
@@ -65,7 +66,7 @@ func (c *controlPlane) asConfigured(cfg cluster.Config) fakeHost {
 
 // capture records the current state as a fixture, and checks its root cause. An empty code means that
 // nothing should be wrong.
-func (c *controlPlane) capture(code, cause diagnose.Code) {
+func (c *controlPlane) capture(code, cause rules.Code) {
 	c.t.Helper()
 	c.captureAs(captured.Fixture{Code: code, Cause: cause, Facts: c.clusterFacts("")})
 }
@@ -74,7 +75,7 @@ func (c *controlPlane) captureAs(x captured.Fixture) {
 	c.t.Helper()
 	d := diagnose.Diagnose(x.Facts)
 	if x.Code != "" {
-		for _, code := range append([]diagnose.Code{x.Code}, x.Also...) {
+		for _, code := range append([]rules.Code{x.Code}, x.Also...) {
 			if !hasFinding(d, code) {
 				c.t.Errorf("missing finding %s, got: %v", code, codesOf(d))
 			}
@@ -97,8 +98,8 @@ func (c *controlPlane) captureAs(x captured.Fixture) {
 	captured.Keep(c.t, x, captured.Options{Variant: "apiserver", Names: names})
 }
 
-func hasFinding(d diagnose.Diagnosis, code diagnose.Code) bool {
-	return slices.ContainsFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == code && len(f.Evidence) > 0 })
+func hasFinding(d diagnose.Diagnosis, code rules.Code) bool {
+	return slices.ContainsFunc(d.Findings, func(f rules.Finding) bool { return f.Code == code && len(f.Evidence) > 0 })
 }
 
 // codesOf summarizes the findings of a diagnosis.
@@ -143,15 +144,15 @@ func TestIntegrationRealHazards(t *testing.T) {
 	c.destroy()
 	// Use a different key with the same name.
 	c.write("/etc/kubernetes/enc/encryption.yaml", []byte(otherEncryption))
-	want := []diagnose.Code{diagnose.HazardEncryption, diagnose.HazardCA, diagnose.HazardLeases, diagnose.HazardVolumes,
-		diagnose.HazardJobs, diagnose.HazardDeleting, diagnose.HazardEssentials, diagnose.HazardAdmin, diagnose.HazardOtherCluster, diagnose.BackupSameDisk, diagnose.BackupIncomplete}
+	want := []rules.Code{rules.HazardEncryption, rules.HazardCA, rules.HazardLeases, rules.HazardVolumes,
+		rules.HazardJobs, rules.HazardDeleting, rules.HazardEssentials, rules.HazardAdmin, rules.HazardOtherCluster, rules.BackupSameDisk, rules.BackupIncomplete}
 	f := c.clusterFacts(place)
-	got := map[diagnose.Code]bool{}
+	got := map[rules.Code]bool{}
 	d := diagnose.Diagnose(f)
 	for _, x := range d.Findings {
 		got[x.Code] = true
 	}
-	for _, code := range append(want, diagnose.HazardWebhook) {
+	for _, code := range append(want, rules.HazardWebhook) {
 		if !got[code] {
 			t.Errorf("missing finding %s; snapshots: %+v", code, f.Hosts[0].Snapshots)
 		}
@@ -159,7 +160,7 @@ func TestIntegrationRealHazards(t *testing.T) {
 	if d.Scenario != diagnose.AllLost || d.Level.Data != diagnose.D2 {
 		t.Errorf("%s %s", d.Scenario, d.Level)
 	}
-	c.captureAs(captured.Fixture{Code: diagnose.HazardWebhook, Cause: diagnose.DataDirLost, Also: want, Facts: f})
+	c.captureAs(captured.Fixture{Code: rules.HazardWebhook, Cause: rules.DataDirLost, Also: want, Facts: f})
 	c.checkCachedFacts(f.Hosts[0].Snapshots[0])
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -48,7 +49,7 @@ func TestServedByComponents(t *testing.T) {
 	h := m.facts()
 	h.Node.Kubernetes.Value.Served = served
 	f := cluster.Facts{At: time.Now(), Config: cluster.Config{Hosts: []cluster.Host{{Name: m.host, Via: cluster.ViaSSH}}}, Hosts: []cluster.HostFacts{h}}
-	if !slices.ContainsFunc(diagnose.Diagnose(f).Findings, func(x diagnose.Finding) bool { return x.Code == diagnose.ComponentCertExpired }) {
+	if !slices.ContainsFunc(diagnose.Diagnose(f).Findings, func(x rules.Finding) bool { return x.Code == rules.ComponentCertExpired }) {
 		t.Error("an expired serving certificate was not reported")
 	}
 }

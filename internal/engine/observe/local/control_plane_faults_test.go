@@ -14,7 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/ports"
 )
@@ -26,10 +26,10 @@ func (c *controlPlane) checkHangAndDown() {
 		c.t.Fatal(err)
 	}
 	c.waitForAPI("an API server that hangs", func(a cluster.APIServer) bool { return a.Layer == cluster.LayerTCP })
-	c.capture(diagnose.APIHangs, diagnose.APIHangs)
+	c.capture(rules.APIHangs, rules.APIHangs)
 	c.kill("kube-apiserver")
 	c.waitForAPI("no API server", func(a cluster.APIServer) bool { return a.Layer == cluster.LayerNone })
-	c.capture(diagnose.APIDown, diagnose.APIDown)
+	c.capture(rules.APIDown, rules.APIDown)
 }
 
 // checkWrongBackend points a kubeconfig at another API server, which is not ready and whose CA has the
@@ -46,7 +46,7 @@ func (c *controlPlane) checkWrongBackend() {
 	c.waitForAPI("an API server behind the address", func(cluster.APIServer) bool {
 		return slices.ContainsFunc(c.node(context.Background()).APIServers, func(a cluster.APIServer) bool { return !a.Direct && a.Ready.OK && !a.Ready.Value.OK })
 	})
-	c.captureAs(captured.Fixture{Code: diagnose.BalancerUnready, Cause: diagnose.BalancerUnready, Also: []diagnose.Code{diagnose.BalancerOther}, Facts: c.clusterFacts("")})
+	c.captureAs(captured.Fixture{Code: rules.BalancerUnready, Cause: rules.BalancerUnready, Also: []rules.Code{rules.BalancerOther}, Facts: c.clusterFacts("")})
 	c.kill("other")
 	c.kubeconfig("controller-manager", fmt.Sprintf("https://127.0.0.1:%d", c.port), c.issue("controller-manager", now.Add(-time.Hour), now.Add(year)))
 }
@@ -57,7 +57,7 @@ func (c *controlPlane) checkBrokenFiles() {
 	c.t.Helper()
 	now := time.Now()
 	until := func(role string, end time.Time) pki.Pair { return c.issue(role, now.Add(-2*time.Hour), end) }
-	show := func(code diagnose.Code, also ...diagnose.Code) {
+	show := func(code rules.Code, also ...rules.Code) {
 		c.t.Helper()
 		c.captureAs(captured.Fixture{Code: code, Cause: code, Also: also, Facts: c.clusterFacts("")})
 	}
@@ -67,18 +67,18 @@ func (c *controlPlane) checkBrokenFiles() {
 	for _, name := range []string{"controller-manager", "scheduler"} {
 		c.kubeconfig(name, "https://10.0.0.100:6443", until(name, now.Add(-time.Hour)))
 	}
-	c.captureAs(captured.Fixture{Code: diagnose.APIEtcdClientExpired, Cause: diagnose.APIEtcdClientExpired,
-		Also: []diagnose.Code{diagnose.APIClientExpired, diagnose.FrontProxyExpired, diagnose.KubeconfigExpired, diagnose.RenewalPartial}, Facts: c.clusterFacts("", other)})
+	c.captureAs(captured.Fixture{Code: rules.APIEtcdClientExpired, Cause: rules.APIEtcdClientExpired,
+		Also: []rules.Code{rules.APIClientExpired, rules.FrontProxyExpired, rules.KubeconfigExpired, rules.RenewalPartial}, Facts: c.clusterFacts("", other)})
 	undo()
 	for _, name := range []string{"controller-manager", "scheduler"} {
 		c.kubeconfig(name, "https://10.0.0.100:6443", until(name, now.Add(365*24*time.Hour)))
 	}
 	undo = c.replaceCertificates(map[string]pki.Pair{"front-proxy-client": until("x", now.Add(10*24*time.Hour)), "apiserver-kubelet-client": c.issue("x", now.Add(time.Hour), now.Add(24*365*time.Hour))})
-	show(diagnose.KubeCertNotYetValid, diagnose.KubeCertExpiring)
+	show(rules.KubeCertNotYetValid, rules.KubeCertExpiring)
 	undo()
 	// A certificate was copied without its key, so the API server keeps serving the old one.
 	undo = c.replaceCertificates(map[string]pki.Pair{"apiserver": {Cert: until("kube-apiserver", now.Add(365*24*time.Hour)).Cert}})
-	show(diagnose.CertKeyMismatch, diagnose.APIServesOldCert)
+	show(rules.CertKeyMismatch, rules.APIServesOldCert)
 	undo()
 	// A mismatched key pair, and a kubeconfig from another cluster.
 	pub := c.content("pki/sa.pub")
@@ -91,25 +91,25 @@ func (c *controlPlane) checkBrokenFiles() {
 	c.write("/etc/kubernetes/pki/sa.key", own)
 	stranger := fakeHost{localHost: c.localHost, t: c.t, ca: newNamedCA(c.t, "kubernetes")}
 	stranger.kubeconfig("scheduler", "https://10.0.0.100:6443", stranger.issue("scheduler", now.Add(-time.Hour), now.Add(365*24*time.Hour)))
-	show(diagnose.SAKeyPairBroken, diagnose.KubeconfigOtherCA)
+	show(rules.SAKeyPairBroken, rules.KubeconfigOtherCA)
 	c.write("/etc/kubernetes/pki/sa.pub", pub)
 	c.kubeconfig("scheduler", "https://10.0.0.100:6443", until("scheduler", now.Add(365*24*time.Hour)))
 	// Control plane hosts that were set up independently.
 	other.write("/etc/kubernetes/enc/encryption.yaml", []byte(strings.Replace(encryptionYAML, "YWFh", "YmFh", 1)))
 	other.write("/etc/kubernetes/pki/etcd/ca.crt", stranger.ca.Certificate())
-	c.captureAs(captured.Fixture{Code: diagnose.EtcdCADiffers, Cause: diagnose.EtcdCADiffers, Also: []diagnose.Code{diagnose.EncryptionDiffers}, Facts: c.clusterFacts("", other)})
+	c.captureAs(captured.Fixture{Code: rules.EtcdCADiffers, Cause: rules.EtcdCADiffers, Also: []rules.Code{rules.EncryptionDiffers}, Facts: c.clusterFacts("", other)})
 	c.checkMissingFiles(show)
 }
 
 // checkMissingFiles removes a file that a manifest refers to, and disables a pod as Salvor does.
-func (c *controlPlane) checkMissingFiles(show func(diagnose.Code, ...diagnose.Code)) {
+func (c *controlPlane) checkMissingFiles(show func(rules.Code, ...rules.Code)) {
 	c.t.Helper()
 	c.rename("/etc/kubernetes/enc/encryption.yaml", "/etc/kubernetes/enc/gone")
-	show(diagnose.ManifestFiles)
+	show(rules.ManifestFiles)
 	c.rename("/etc/kubernetes/enc/gone", "/etc/kubernetes/enc/encryption.yaml")
 	c.write("/etc/kubernetes/manifests.salvor/.keep", nil)
 	c.rename("/etc/kubernetes/manifests/kube-scheduler.yaml", "/etc/kubernetes/manifests.salvor/kube-scheduler.yaml")
-	show(diagnose.LeftDisabled)
+	show(rules.LeftDisabled)
 	c.rename("/etc/kubernetes/manifests.salvor/kube-scheduler.yaml", "/etc/kubernetes/manifests/kube-scheduler.yaml")
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -36,7 +37,7 @@ func (c *controlPlane) checkDeletions() {
 		"schema":{"openAPIV3Schema":{"type":"object"}}}]}}`)
 	place := c.snapshot("kept.db")
 	namespace("made-since")
-	both := []diagnose.Code{diagnose.NamespaceDeleted, diagnose.CRDDeleted}
+	both := []rules.Code{rules.NamespaceDeleted, rules.CRDDeleted}
 	none := func(when string) {
 		c.t.Helper()
 		for _, code := range both {
@@ -55,14 +56,14 @@ func (c *controlPlane) checkDeletions() {
 	wait.For(c.t, "the CRD to be deleted", func() bool { return c.ask(http.MethodGet, definitions+"/orders.example.com", "") != nil })
 	f := c.clusterFacts(place)
 	d := diagnose.Diagnose(f)
-	for code, want := range map[diagnose.Code]string{diagnose.NamespaceDeleted: "has namespace shop,", diagnose.CRDDeleted: "has CRD orders.example.com,"} {
-		i := slices.IndexFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == code })
-		if i < 0 || len(d.Findings[i].Evidence) != 1 || !strings.Contains(d.Findings[i].Evidence[0], want) || d.Findings[i].Confidence != diagnose.Possible {
+	for code, want := range map[rules.Code]string{rules.NamespaceDeleted: "has namespace shop,", rules.CRDDeleted: "has CRD orders.example.com,"} {
+		i := slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == code })
+		if i < 0 || len(d.Findings[i].Evidence) != 1 || !strings.Contains(d.Findings[i].Evidence[0], want) || d.Findings[i].Confidence != rules.Possible {
 			c.t.Errorf("%s: %v %+v", code, codesOf(d), f.Hosts[0].Node.Objects)
 		}
 	}
 	if !slices.ContainsFunc(d.Allowed, func(a diagnose.Advice) bool { return a.Action == diagnose.ActExtract }) {
 		c.t.Errorf("allowed: %+v", d.Allowed)
 	}
-	c.captureAs(captured.Fixture{Code: diagnose.NamespaceDeleted, Cause: diagnose.BackupIncomplete, Also: []diagnose.Code{diagnose.CRDDeleted, diagnose.BackupSameDisk, diagnose.BackupNeverProven}, Facts: f})
+	c.captureAs(captured.Fixture{Code: rules.NamespaceDeleted, Cause: rules.BackupIncomplete, Also: []rules.Code{rules.CRDDeleted, rules.BackupSameDisk, rules.BackupNeverProven}, Facts: f})
 }

@@ -3,7 +3,7 @@ package local
 import (
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // TestDisabledManifests checks that a manifest that Salvor disabled is reported with its directory and
@@ -17,8 +17,8 @@ func TestDisabledManifests(t *testing.T) {
 	}
 	m.write(kept+".older-20261121T031502.000000Z", b)
 	m.write(kept, b)
-	if f := diagnosed(m); f[diagnose.LeftDisabled].Code != "" {
-		t.Errorf("an enabled manifest is reported as disabled: %+v", f[diagnose.LeftDisabled])
+	if f := diagnosed(m); f[rules.LeftDisabled].Code != "" {
+		t.Errorf("an enabled manifest is reported as disabled: %+v", f[rules.LeftDisabled])
 	}
 	m.rename(live, kept)
 	// The journals determine which case disabled it. It is not simply the newest case.
@@ -55,7 +55,7 @@ func TestDisabledManifests(t *testing.T) {
 		t.Errorf("disabled units: %+v by %q", n.DisabledUnits, n.UnitsDisabledBy)
 	}
 	f := diagnosed(m)
-	if f[diagnose.LeftDisabled].Code == "" || f[diagnose.ManifestMissing].Code != "" {
-		t.Errorf("got LeftDisabled %+v and ManifestMissing %+v, want only the first", f[diagnose.LeftDisabled], f[diagnose.ManifestMissing])
+	if f[rules.LeftDisabled].Code == "" || f[rules.ManifestMissing].Code != "" {
+		t.Errorf("got LeftDisabled %+v and ManifestMissing %+v, want only the first", f[rules.LeftDisabled], f[rules.ManifestMissing])
 	}
 }

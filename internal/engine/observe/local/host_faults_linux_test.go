@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/wait"
@@ -30,7 +30,7 @@ func TestIntegrationRealFullRuntime(t *testing.T) {
 	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })
 	c.write("/var/lib/containerd/layer", make([]byte, 12<<20))
 	c.waitForEtcd(func(m cluster.MemberFacts) bool { return m.Live.OK && m.Live.Value.Linearizable.Value })
-	c.captureAs(captured.Fixture{Code: diagnose.NodeDiskFull, Cause: diagnose.NodeDiskFull, Also: []diagnose.Code{diagnose.APIDown}, Facts: c.clusterFacts("")})
+	c.captureAs(captured.Fixture{Code: rules.NodeDiskFull, Cause: rules.NodeDiskFull, Also: []rules.Code{rules.APIDown}, Facts: c.clusterFacts("")})
 }
 
 // TestIntegrationRealAddress starts an etcd on an address that the host no longer has.
@@ -50,7 +50,7 @@ func TestIntegrationRealAddress(t *testing.T) {
 	if err != nil || !strings.Contains(string(log), "cannot assign requested address") {
 		t.Fatalf("%v: %s", err, log)
 	}
-	c.capture(diagnose.AddressNotHere, diagnose.AddressNotHere)
+	c.capture(rules.AddressNotHere, rules.AddressNotHere)
 }
 
 // waitForEtcd waits until the observed member satisfies ok.

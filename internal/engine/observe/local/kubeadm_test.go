@@ -2,7 +2,7 @@ package local
 
 import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // checkKubeadmForce uploads a kubeadm configuration with force-new-cluster, as a manual repair leaves it.
@@ -16,5 +16,5 @@ func (c *controlPlane) checkKubeadmForce() {
 	if err := c.post("/api/v1/namespaces/kube-system/configmaps", config); err != nil {
 		c.t.Fatal(err)
 	}
-	c.capture(diagnose.ForceInKubeadm, diagnose.ForceInKubeadm)
+	c.capture(rules.ForceInKubeadm, rules.ForceInKubeadm)
 }

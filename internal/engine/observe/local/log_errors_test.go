@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -58,13 +58,13 @@ func (c *controlPlane) provokeLogErrors() {
 	c.kill("kube-scheduler")
 	c.scheduler("1.log", schedulerToken)
 	c.waitForLog("1.log", `RBAC: clusterrole.rbac.authorization.k8s.io \"system:kube-scheduler\" not found`, 4)
-	c.captureAs(captured.Fixture{Code: diagnose.TokenRejected, Cause: diagnose.TokenRejected, Also: []diagnose.Code{diagnose.RequestTooLarge, diagnose.WebhookDeadlock,
-		diagnose.FrontProxyRejected, diagnose.RBACMissing, diagnose.LeaseLost}, Facts: c.clusterFacts("")})
+	c.captureAs(captured.Fixture{Code: rules.TokenRejected, Cause: rules.TokenRejected, Also: []rules.Code{rules.RequestTooLarge, rules.WebhookDeadlock,
+		rules.FrontProxyRejected, rules.RBACMissing, rules.LeaseLost}, Facts: c.clusterFacts("")})
 	c.kill("kube-scheduler")
 	c.scheduler("2.log", "nobody's")
 	c.waitForLog("2.log", ": Unauthorized", 4)
 	c.kill("kube-scheduler")
-	c.captureAs(captured.Fixture{Code: diagnose.ClientsUnauthorized, Cause: diagnose.TokenRejected, Facts: c.clusterFacts("")})
+	c.captureAs(captured.Fixture{Code: rules.ClientsUnauthorized, Cause: rules.TokenRejected, Facts: c.clusterFacts("")})
 }
 
 // frontProxy gives the host a separate CA for its front proxy.

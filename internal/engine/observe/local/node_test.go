@@ -15,17 +15,18 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // diagnosed returns the findings for the files of the given hosts, by code.
-func diagnosed(ms ...fakeHost) map[diagnose.Code]diagnose.Finding {
+func diagnosed(ms ...fakeHost) map[rules.Code]rules.Finding {
 	f := cluster.Facts{At: time.Now()}
 	for _, m := range ms {
 		h := m.facts()
 		f.Config.Hosts = append(f.Config.Hosts, cluster.Host{Name: m.host, Via: cluster.ViaSSH})
 		f.Hosts = append(f.Hosts, h)
 	}
-	out := map[diagnose.Code]diagnose.Finding{}
+	out := map[rules.Code]rules.Finding{}
 	for _, x := range diagnose.Diagnose(f).Findings {
 		out[x.Code] = x
 	}
@@ -49,7 +50,7 @@ func TestHealthyFiles(t *testing.T) {
 	}
 	if got := diagnosed(m); len(got) > 0 {
 		for c, f := range got {
-			if f.Severity != diagnose.Info {
+			if f.Severity != rules.Info {
 				t.Errorf("found %s: %v", c, f.Evidence)
 			}
 		}
@@ -68,61 +69,61 @@ func TestBrokenFiles(t *testing.T) {
 		}
 	}
 	for _, c := range []struct {
-		code   diagnose.Code
+		code   rules.Code
 		damage func(fakeHost)
 	}{
-		{diagnose.APIEtcdClientExpired, func(m fakeHost) {
+		{rules.APIEtcdClientExpired, func(m fakeHost) {
 			old(m, "x", "/etc/kubernetes/pki/apiserver-etcd-client.crt", "/etc/kubernetes/pki/apiserver-etcd-client.key")
 		}},
-		{diagnose.APICertExpired, func(m fakeHost) {
+		{rules.APICertExpired, func(m fakeHost) {
 			old(m, "x", "/etc/kubernetes/pki/apiserver.crt", "/etc/kubernetes/pki/apiserver.key")
 		}},
-		{diagnose.KubeletCertExpired, func(m fakeHost) {
+		{rules.KubeletCertExpired, func(m fakeHost) {
 			p := m.issue("system:node:cp-1", now.Add(-2*time.Hour), now.Add(-time.Hour))
 			m.write("/var/lib/kubelet/pki/kubelet-client-current.pem", append(append([]byte{}, p.Cert...), p.Key...))
 		}},
-		{diagnose.KubeconfigExpired, func(m fakeHost) {
+		{rules.KubeconfigExpired, func(m fakeHost) {
 			m.kubeconfig("controller-manager", "https://10.0.0.100:6443", m.issue("x", now.Add(-2*time.Hour), now.Add(-time.Hour)))
 		}},
-		{diagnose.KubeCertNotYetValid, func(m fakeHost) {
+		{rules.KubeCertNotYetValid, func(m fakeHost) {
 			p := m.issue("x", now.Add(time.Hour), now.Add(year))
 			m.write("/etc/kubernetes/pki/apiserver.crt", p.Cert)
 			m.write("/etc/kubernetes/pki/apiserver.key", p.Key)
 		}},
-		{diagnose.KubeCertExpiring, func(m fakeHost) {
+		{rules.KubeCertExpiring, func(m fakeHost) {
 			p := m.issue("x", now.Add(-time.Hour), now.Add(24*time.Hour))
 			m.write("/etc/kubernetes/pki/apiserver.crt", p.Cert)
 			m.write("/etc/kubernetes/pki/apiserver.key", p.Key)
 		}},
-		{diagnose.CertKeyMismatch, func(m fakeHost) {
+		{rules.CertKeyMismatch, func(m fakeHost) {
 			m.write("/etc/kubernetes/pki/apiserver.key", m.issue("x", now, now.Add(year)).Key)
 		}},
-		{diagnose.CertNotIssuedByCA, func(m fakeHost) {
+		{rules.CertNotIssuedByCA, func(m fakeHost) {
 			m.write("/etc/kubernetes/pki/etcd/ca.crt", newCA(m.t).Certificate())
 		}},
-		{diagnose.SAKeyPairBroken, func(m fakeHost) {
+		{rules.SAKeyPairBroken, func(m fakeHost) {
 			a, _ := rsa.GenerateKey(rand.Reader, 2048)
 			b, _ := rsa.GenerateKey(rand.Reader, 2048)
 			m.serviceAccount(a, &b.PublicKey)
 		}},
-		{diagnose.KubeconfigOtherCA, func(m fakeHost) {
+		{rules.KubeconfigOtherCA, func(m fakeHost) {
 			m.write("/etc/kubernetes/pki/ca.crt", newCA(m.t).Certificate())
 		}},
-		{diagnose.ManifestBroken, func(m fakeHost) {
+		{rules.ManifestBroken, func(m fakeHost) {
 			m.write("/etc/kubernetes/manifests/kube-apiserver.yaml", []byte("apiVersion: v1\nkind: Pod\n\tmetadata: {"))
 		}},
-		{diagnose.ManifestBroken, func(m fakeHost) { m.write("/etc/kubernetes/manifests/etcd.yaml", nil) }},
-		{diagnose.ManifestDuplicate, func(m fakeHost) { // the kubelet loads any file whose name does not start with a dot
+		{rules.ManifestBroken, func(m fakeHost) { m.write("/etc/kubernetes/manifests/etcd.yaml", nil) }},
+		{rules.ManifestDuplicate, func(m fakeHost) { // the kubelet loads any file whose name does not start with a dot
 			m.manifest("kube-apiserver.yaml.bak", "kube-apiserver")
 		}},
-		{diagnose.ManifestMissing, func(m fakeHost) {
+		{rules.ManifestMissing, func(m fakeHost) {
 			m.rename("/etc/kubernetes/manifests/kube-scheduler.yaml", "/etc/kubernetes/kube-scheduler.yaml")
 		}},
-		{diagnose.LeftDisabled, func(m fakeHost) {
+		{rules.LeftDisabled, func(m fakeHost) {
 			m.write("/etc/kubernetes/manifests.salvor/.kube-scheduler.yaml.new", nil)
 			m.rename("/etc/kubernetes/manifests/kube-scheduler.yaml", "/etc/kubernetes/manifests.salvor/kube-scheduler.yaml")
 		}},
-		{diagnose.ManifestFiles, func(m fakeHost) {
+		{rules.ManifestFiles, func(m fakeHost) {
 			m.rename("/etc/kubernetes/enc/encryption.yaml", "/etc/kubernetes/enc/gone")
 		}},
 	} {
@@ -157,26 +158,26 @@ func TestFilesThatDifferBetweenHosts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f := diagnosed(a, b); f[diagnose.SAKeyDiffers].Code == "" || f[diagnose.CADiffers].Code != "" {
+	if f := diagnosed(a, b); f[rules.SAKeyDiffers].Code == "" || f[rules.CADiffers].Code != "" {
 		t.Errorf("different service account keys with the same CA: got %v, want only SAKeyDiffers", f)
 	}
 	b.write("/etc/kubernetes/pki/sa.pub", key)
-	if f := diagnosed(a, b); f[diagnose.SAKeyDiffers].Code != "" {
+	if f := diagnosed(a, b); f[rules.SAKeyDiffers].Code != "" {
 		t.Error("the same sa.pub counts as different")
 	}
 	b.write("/etc/kubernetes/enc/encryption.yaml", []byte("# the same, said otherwise\n"+encryptionYAML))
-	if f := diagnosed(a, b); f[diagnose.EncryptionDiffers].Code != "" {
+	if f := diagnosed(a, b); f[rules.EncryptionDiffers].Code != "" {
 		t.Error("a comment counts as a different encryption configuration")
 	}
 	b.write("/etc/kubernetes/enc/encryption.yaml", []byte(strings.Replace(encryptionYAML, "YWFh", "YmFh", 1)))
-	if f := diagnosed(a, b); f[diagnose.EncryptionDiffers].Code == "" {
+	if f := diagnosed(a, b); f[rules.EncryptionDiffers].Code == "" {
 		t.Error("another key is not noticed")
 	}
 	b.write("/etc/kubernetes/pki/front-proxy-ca.crt", newCA(t).Certificate())
 	b.write("/etc/kubernetes/pki/etcd/ca.crt", newCA(t).Certificate())
 	b.write("/etc/kubernetes/pki/ca.crt", newCA(t).Certificate())
 	f := diagnosed(a, b)
-	for _, c := range []diagnose.Code{diagnose.CADiffers, diagnose.EtcdCADiffers, diagnose.FrontProxyDiffers} {
+	for _, c := range []rules.Code{rules.CADiffers, rules.EtcdCADiffers, rules.FrontProxyDiffers} {
 		if f[c].Code == "" {
 			t.Errorf("missing finding %s", c)
 		}
@@ -196,7 +197,7 @@ func TestUnreadable(t *testing.T) {
 	m.write("/etc/kubernetes/manifests", []byte("a file, not a directory"))
 	h := m.facts()
 	d := diagnose.Diagnose(cluster.Facts{At: time.Now(), Hosts: []cluster.HostFacts{h}, Config: cluster.Config{Hosts: []cluster.Host{{Name: "cp-1"}}}})
-	want := map[diagnose.Need]bool{diagnose.NeedKubeCerts: true, diagnose.NeedManifests: true}
+	want := map[rules.Need]bool{rules.NeedKubeCerts: true, rules.NeedManifests: true}
 	for _, u := range d.Unjudged {
 		delete(want, u.Fact)
 		if u.Why == "" || len(u.Codes) == 0 {

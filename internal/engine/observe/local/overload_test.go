@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/captured"
 )
 
@@ -66,12 +67,12 @@ func TestIntegrationRealOverload(t *testing.T) {
 	}
 	f := c.clusterFacts("")
 	d := diagnose.Diagnose(f)
-	i := slices.IndexFunc(d.Findings, func(f diagnose.Finding) bool { return f.Code == diagnose.APIOverloaded })
-	if i < 0 || d.Findings[i].Confidence != diagnose.Certain || len(d.Findings[i].Evidence) < 3 {
+	i := slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.APIOverloaded })
+	if i < 0 || d.Findings[i].Confidence != rules.Certain || len(d.Findings[i].Evidence) < 3 {
 		t.Fatalf("%v %+v", codesOf(d), f.Hosts[0].Node.APIServers)
 	}
 	if a := f.Hosts[0].Node.APIServers; !slices.ContainsFunc(a, func(a cluster.APIServer) bool { return a.Refused == http.StatusTooManyRequests }) {
 		t.Errorf("its health: %+v", a)
 	}
-	c.captureAs(captured.Fixture{Code: diagnose.APIOverloaded, Cause: diagnose.APIOverloaded, Facts: f})
+	c.captureAs(captured.Fixture{Code: rules.APIOverloaded, Cause: rules.APIOverloaded, Facts: f})
 }

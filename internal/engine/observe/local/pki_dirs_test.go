@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // TestCustomCertificatesDir checks that an expired certificate is found in whichever host directory the
@@ -39,7 +39,7 @@ spec:
 			if k := m.node(context.Background()).Kubernetes.Value; len(k.Certs) != 14 || len(k.Identity) < 5 {
 				t.Errorf("read %d certificates and %d fingerprints, want 14 and at least 5", len(k.Certs), len(k.Identity))
 			}
-			if found := diagnosed(m); found[diagnose.APIEtcdClientExpired].Code == "" {
+			if found := diagnosed(m); found[rules.APIEtcdClientExpired].Code == "" {
 				t.Errorf("the expired certificate is not found: %v", found)
 			}
 		})

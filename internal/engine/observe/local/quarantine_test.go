@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -29,5 +29,5 @@ func (c *controlPlane) checkForgottenQuarantine() {
 	if !slices.Equal(got, []string{"webhooks"}) {
 		c.t.Errorf("long quarantines = %v, want [webhooks]", got)
 	}
-	c.capture(diagnose.QuarantineLong, diagnose.QuarantineLong)
+	c.capture(rules.QuarantineLong, rules.QuarantineLong)
 }

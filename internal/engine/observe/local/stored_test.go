@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/test/captured"
@@ -162,9 +163,9 @@ func TestIntegrationRealStoredHazards(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.serviceAccount(key, &key.PublicKey)
-	c.captureAs(captured.Fixture{Code: diagnose.HazardConverters, Cause: diagnose.DataDirLost, Also: []diagnose.Code{diagnose.HazardTokens, diagnose.HazardPolicies, diagnose.HazardUnserved,
-		diagnose.HazardAggregated, diagnose.HazardHolders, diagnose.HazardNodes, diagnose.HazardAttachments, diagnose.HazardAutoscalers, diagnose.HazardGitOps, diagnose.HazardStores,
-		diagnose.HazardExternal, diagnose.HazardDataPlane, diagnose.HazardDangling, diagnose.HazardKubelets}, Facts: c.clusterFacts(place)})
+	c.captureAs(captured.Fixture{Code: rules.HazardConverters, Cause: rules.DataDirLost, Also: []rules.Code{rules.HazardTokens, rules.HazardPolicies, rules.HazardUnserved,
+		rules.HazardAggregated, rules.HazardHolders, rules.HazardNodes, rules.HazardAttachments, rules.HazardAutoscalers, rules.HazardGitOps, rules.HazardStores,
+		rules.HazardExternal, rules.HazardDataPlane, rules.HazardDangling, rules.HazardKubelets}, Facts: c.clusterFacts(place)})
 }
 
 // storeLegacyObjects stores objects that a current API server would not create, and saves a snapshot.
@@ -215,23 +216,23 @@ func (c *controlPlane) checkClientCacheHazards(serving cluster.NodeFacts, h clus
 	f.Hosts = []cluster.HostFacts{{Name: "cp-1", Reached: cluster.Is(cluster.HostInfo{Clock: time.Now()}), Node: serving, Snapshots: []cluster.SnapshotFacts{s},
 		Members:   []cluster.MemberFacts{{Name: "cp-1", Process: cluster.Is(cluster.ProcessFacts{}), Disk: cluster.Is(cluster.DataDir{State: cluster.DirAbsent}), Live: cluster.Unknown[cluster.LiveMember]("refused")}},
 		Witnesses: []cluster.WitnessFacts{{Path: "/w", Revision: cluster.Is(s.DB.Value.Revision + 7), At: time.Now()}}}}
-	wants := func(codes ...diagnose.Code) {
+	wants := func(codes ...rules.Code) {
 		c.t.Helper()
 		d := diagnose.Diagnose(f)
-		got := map[diagnose.Code]string{}
+		got := map[rules.Code]string{}
 		for _, x := range d.Findings {
 			got[x.Code] = strings.Join(x.Evidence, "; ")
 		}
-		for _, code := range []diagnose.Code{diagnose.HazardRevision, diagnose.HazardCaches, diagnose.HazardKubelets} {
+		for _, code := range []rules.Code{rules.HazardRevision, rules.HazardCaches, rules.HazardKubelets} {
 			if (got[code] != "") != slices.Contains(codes, code) {
 				c.t.Errorf("%s: %q (%s)", code, got[code], d.Scenario)
 			}
 		}
-		if e := got[diagnose.HazardKubelets]; e != "" && !strings.Contains(e, "node ghost is in the data but not in salvor.yaml") {
+		if e := got[rules.HazardKubelets]; e != "" && !strings.Contains(e, "node ghost is in the data but not in salvor.yaml") {
 			c.t.Error(e)
 		}
 	}
-	wants(diagnose.HazardRevision, diagnose.HazardCaches, diagnose.HazardKubelets)
+	wants(rules.HazardRevision, rules.HazardCaches, rules.HazardKubelets)
 	// Now nothing is newer, no API server runs, and every node is configured and stopped.
 	f.Hosts[0].Witnesses, f.Hosts[0].Node.APIServers = nil, nil
 	f.Config.Kubernetes.Nodes = append(f.Config.Kubernetes.Nodes, cluster.Node{Host: "ghost"})
@@ -276,8 +277,8 @@ func (c *controlPlane) checkLiveObjects() {
 		}
 	}
 	found := diagnosed(c.fakeHost)
-	for _, code := range []diagnose.Code{diagnose.NodesNotReady, diagnose.AggregatedAPIDown, diagnose.HookBackendDown} {
-		if f := found[code]; len(f.Evidence) == 0 || f.Confidence != diagnose.Certain {
+	for _, code := range []rules.Code{rules.NodesNotReady, rules.AggregatedAPIDown, rules.HookBackendDown} {
+		if f := found[code]; len(f.Evidence) == 0 || f.Confidence != rules.Certain {
 			c.t.Errorf("%s: %+v", code, f)
 		}
 	}
@@ -308,14 +309,14 @@ func (c *controlPlane) checkLiveObjects() {
 		c.t.Errorf("terminating: %v %v", ending, err)
 	}
 	c.backdateDeletion("kruise", 10*time.Minute)
-	c.captureAs(captured.Fixture{Code: diagnose.PVCsLost, Cause: diagnose.LeaseUnrenewed, Also: []diagnose.Code{diagnose.LeaseUnrenewed, diagnose.NodesNotReady, diagnose.EndpointsStale, diagnose.NamespaceStuck,
-		diagnose.HookBackendDown, diagnose.AggregatedAPIDown}, Facts: c.clusterFacts("")})
+	c.captureAs(captured.Fixture{Code: rules.PVCsLost, Cause: rules.LeaseUnrenewed, Also: []rules.Code{rules.LeaseUnrenewed, rules.NodesNotReady, rules.EndpointsStale, rules.NamespaceStuck,
+		rules.HookBackendDown, rules.AggregatedAPIDown}, Facts: c.clusterFacts("")})
 	// With all but one node down, they are reported as having a common cause.
 	for _, n := range []string{"worker-1", "worker-2", "worker-3"} {
 		do("POST", "/api/v1/nodes", `{"kind":"Node","apiVersion":"v1","metadata":{"name":"`+n+`"}}`)
 	}
 	do("PATCH", "/api/v1/namespaces/default/persistentvolumeclaims/data/status", `{"status":{"phase":"Bound"}}`)
-	c.capture(diagnose.NodesDown, diagnose.LeaseUnrenewed)
+	c.capture(rules.NodesDown, rules.LeaseUnrenewed)
 	for _, n := range []string{"worker-1", "worker-2", "worker-3"} {
 		do("DELETE", "/api/v1/nodes/"+n, "")
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/test/wait"
@@ -47,7 +48,7 @@ func TestDataDirCopiesAreFound(t *testing.T) {
 		f := look()
 		d := diagnose.Diagnose(f)
 		c, ok := d.Chosen()
-		if !ok || c.Kind != diagnose.FromCopy || c.Path != want || d.Level.Data != diagnose.D2 {
+		if !ok || c.Kind != selection.FromCopy || c.Path != want || d.Level.Data != diagnose.D2 {
 			t.Fatalf("chosen %+v (%s), want %s; copies %+v", c, d.Level, want, f.Hosts[0].Copies)
 		}
 		p, err := plan.Build(f, d, plan.Choices{Case: "case-1", Token: "token-1"})
@@ -93,7 +94,7 @@ func TestACopyIsDatedByItsData(t *testing.T) {
 
 	h, _ := s.facts(wait.StallLimit)
 	c, _ := diagnose.Diagnose(cluster.Facts{At: time.Now(), Config: s.cfg, Hosts: []cluster.HostFacts{h}}).Chosen()
-	if c.Kind != diagnose.FromCopy || !c.At.Equal(renewed) || !c.Loss.Since.Equal(renewed) || c.Loss.SinceIsFileTime {
+	if c.Kind != selection.FromCopy || !c.At.Equal(renewed) || !c.Loss.Since.Equal(renewed) || c.Loss.SinceIsFileTime {
 		t.Errorf("want the copy with data of %s, got %+v", renewed, c)
 	}
 }

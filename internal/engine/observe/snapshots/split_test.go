@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // lostWithTwoSnapshots returns two functions. fill puts old.db in the location b, along with whatever a
@@ -70,7 +71,7 @@ func TestSnapshotsNamedPart(t *testing.T) {
 	fill, look := lostWithTwoSnapshots(t)
 	fill("cp snap.db b/snap.db.part; echo x >b/notes.tar.part")
 	d, all := look()
-	if c, _ := d.Chosen(); filepath.Base(c.Path) != "snap.db.part" || c.Integrity != diagnose.Intact || len(all) != 2 {
+	if c, _ := d.Chosen(); filepath.Base(c.Path) != "snap.db.part" || c.Integrity != selection.Intact || len(all) != 2 {
 		t.Errorf("a whole one: chosen %+v of %+v", c, all)
 	}
 	for _, line := range []string{"head -c 0 snap.db", "head -c 10000 snap.db", "head -c -32 snap.db", "gzip -c snap.db | head -c 500"} {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
@@ -27,7 +28,7 @@ func TestBackupPathThatIsNotUTF8(t *testing.T) {
 	if err := os.Rename(data, data+".\xe9t\xe9"); err != nil {
 		t.Fatal(err)
 	}
-	kinds := map[diagnose.CandidateKind]bool{}
+	kinds := map[selection.CandidateKind]bool{}
 	for range 2 {
 		_, err := s.plan()
 		if !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), "`mv ") {
@@ -45,7 +46,7 @@ func TestBackupPathThatIsNotUTF8(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if !kinds[diagnose.FromSnapshot] || !kinds[diagnose.FromCopy] {
+	if !kinds[selection.FromSnapshot] || !kinds[selection.FromCopy] {
 		t.Errorf("the sources were %v, want the snapshot and the data dir", kinds)
 	}
 }

@@ -1,0 +1,161 @@
+package history
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// DirCopy is a data dir that an operator has copied or moved aside.
+type DirCopy struct {
+	cluster.CopyFacts
+	ID, Host string
+	// Refusal explains why the copy cannot be restored. It is zero if the copy is usable.
+	Refusal i18n.Text
+	// Revision and end are what a usable copy reaches when its WAL is replayed.
+	Revision int64
+	End      view.Position
+}
+
+// DirCopies returns the copied data dirs on all hosts, usable or not.
+func DirCopies(v view.Cluster) (out []DirCopy) {
+	for _, h := range v.Facts.Hosts {
+		for _, f := range h.Copies {
+			db, log := f.Disk.Value.DB.Value, f.Disk.Value.Log.Value
+			c := DirCopy{f, cluster.Source{Kind: cluster.SourceCopy, Host: h.Name, Name: f.Path}.String(), h.Name, whyUnusable(v, f), db.Revision, view.Position{Term: db.Term, Index: db.ConsistentIndex}}
+			if f.WAL() != "" {
+				c.Revision += min(log.RevisionsBeyondDB, int64(log.ReachIndex-db.ConsistentIndex))
+				c.End = view.Position{Term: log.ReachTerm, Index: log.ReachIndex}
+			}
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// whyUnusable explains why a copy cannot be restored, or returns the zero Text. A damaged WAL is no
+// obstacle, because it is replayed up to the damage.
+func whyUnusable(v view.Cluster, f cluster.CopyFacts) i18n.Text {
+	d := f.Disk.Value
+	switch i := slices.IndexFunc(d.Damage, view.AffectsDB); {
+	case !f.Disk.OK:
+		return i18n.New("candidate.unread", f.Disk.Explain())
+	case i >= 0:
+		return i18n.New("candidate.copy-broken", d.Damage[i].Explain())
+	case !d.DB.OK:
+		return i18n.New("candidate.copy-broken", d.DB.Explain())
+	case !v.OfThisCluster(d.DB.Value.Members) && !restoredWithoutFlags(d.DB.Value.Members):
+		return i18n.New("candidate.other-cluster")
+	}
+	return i18n.Text{}
+}
+
+// restoredWithoutFlags reports whether a member list is etcdutl's default, which says
+// nothing about the cluster that the data came from.
+func restoredWithoutFlags(list []cluster.MemberEntry) bool {
+	return len(list) == 1 && list[0].Name == "default" && slices.Equal(list[0].PeerURLs, []string{"http://localhost:2380"})
+}
+
+// newerData is a copy outside the members' data dirs that has writes which the members lack.
+type newerData struct {
+	ID       string
+	Revision int64
+	// Entry is the last committed index in the copy. It is set only if the copy's db is damaged.
+	Entry uint64
+}
+
+// NewerDataThan returns the copied data dir or stray snapshot that is furthest ahead of revision.
+// index is the members' last raft index.
+func NewerDataThan(v view.Cluster, revision int64, index uint64) (newerData, bool) {
+	best := newerData{Revision: revision}
+	for _, h := range v.Facts.Hosts {
+		for _, c := range DirCopies(v) {
+			d := c.Disk.Value
+			// Uncommitted entries at the end of the copy's WAL may never have been acknowledged.
+			committedMore := d.DB.Value.Revision > revision || d.Log.Value.Commit > index
+			if c.Host == h.Name && c.Refusal.IsZero() && c.Revision > best.Revision && committedMore {
+				best = newerData{ID: c.ID, Revision: c.Revision}
+			}
+		}
+		for _, s := range h.Snapshots {
+			if s.Stray && s.DB.OK && s.DB.Value.Revision > best.Revision && v.OfThisCluster(s.DB.Value.Members) {
+				best = newerData{ID: view.SnapshotID(h.Name, s.Path), Revision: s.DB.Value.Revision}
+			}
+		}
+	}
+	if best.ID == "" {
+		best = newerDamagedCopy(v, revision, index)
+	}
+	return best, best.ID != ""
+}
+
+// newerDamagedCopy is like NewerDataThan for copies with a damaged db, which is the most common
+// reason to move a data dir aside.
+func newerDamagedCopy(v view.Cluster, revision int64, index uint64) (best newerData) {
+	for _, c := range DirCopies(v) {
+		d := c.Disk.Value
+		higherRevision := d.DB.OK && d.DB.Value.Revision > revision
+		// A restore restarts the raft index, so indexes are comparable only with a bootstrap WAL.
+		higherCommit := HasBootstrapWAL(v) && d.Log.Value.Commit > index
+		further := higherRevision || higherCommit
+		entry := max(d.Log.Value.Commit, d.DB.Value.ConsistentIndex)
+		if !c.Refusal.IsZero() && further && entry > best.Entry && v.OfThisCluster(d.DB.Value.Members) {
+			best = newerData{ID: c.ID, Entry: entry}
+		}
+	}
+	return best
+}
+
+// HasBootstrapWAL reports whether a member's WAL goes back to the bootstrap of an empty cluster.
+func HasBootstrapWAL(v view.Cluster) bool {
+	return slices.ContainsFunc(v.Members, func(m view.Member) bool {
+		log := m.Facts.Disk.Value.Log
+		return v.SameLineage(m) && log.OK && log.Value.FromBirth
+	})
+}
+
+// JustBootstrapped reports whether the cluster has just started empty. The kubelet causes this as
+// soon as an operator moves a data dir away.
+func JustBootstrapped(v view.Cluster) bool {
+	return HasBootstrapWAL(v) && OwnRevision(v) < cluster.YoungClusterLimit
+}
+
+// HostsWithUnreadCopies returns the hosts with a copied data dir that could not be read, if the
+// cluster has just started empty.
+func HostsWithUnreadCopies(v view.Cluster) (hosts []string) {
+	for _, h := range v.Facts.Hosts {
+		if slices.ContainsFunc(h.Copies, func(c cluster.CopyFacts) bool { return !c.Disk.OK }) && JustBootstrapped(v) {
+			hosts = append(hosts, h.Name)
+		}
+	}
+	return hosts
+}
+
+// WasRecreated reports whether the cluster has just started empty, or was restored by hand.
+func WasRecreated(v view.Cluster) bool { return JustBootstrapped(v) || RestoredByHand(v) }
+
+// DataBeforeRecreation returns the newer data that a recreated cluster has left behind.
+func DataBeforeRecreation(v view.Cluster, own int64) (newerData, bool) {
+	if !WasRecreated(v) || v.QuorumServing && !v.Facts.AskedLast {
+		return newerData{}, false
+	}
+	last := uint64(0)
+	for _, m := range v.Members {
+		if log := m.Facts.Disk.Value.Log; v.SameLineage(m) && log.OK {
+			last = max(last, log.Value.LastIndex, m.Facts.Live.Value.Index)
+		}
+	}
+	return NewerDataThan(v, own, last)
+}
+
+// CopiesAsMembers returns each usable copied data dir as a member, named by its candidate ID.
+func CopiesAsMembers(v view.Cluster) (out []view.Member) {
+	for _, c := range DirCopies(v) {
+		if c.Refusal.IsZero() {
+			out = append(out, view.Member{Config: cluster.Member{Name: c.ID}, Facts: cluster.MemberFacts{Disk: c.Disk}})
+		}
+	}
+	return out
+}

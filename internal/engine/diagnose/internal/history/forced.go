@@ -1,0 +1,32 @@
+package history
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// ForcedAlone returns the member that serves as a single-member cluster because it was started with
+// --force-new-cluster. It also returns the former members that still have data, or may. They can
+// have acknowledged writes that it lacks.
+func ForcedAlone(v view.Cluster) (alone view.Member, others []view.Member) {
+	for _, m := range v.Members {
+		if !m.Linearizable() || !v.SameLineage(m) || len(v.Members) < 2 || len(m.MemberList()) != 1 || !m.WasForced() {
+			continue
+		}
+		for _, o := range v.Members {
+			if o.Config.Name != m.Config.Name && !v.Foreign(o) && !o.DirGone() && !o.Gone {
+				others = append(others, o)
+			}
+		}
+		return m, others
+	}
+	return view.Member{}, nil
+}
+
+// ExcludedByForce reports whether another member removed m with --force-new-cluster. Their
+// histories have been separate since.
+func ExcludedByForce(v view.Cluster, m view.Member) bool {
+	_, others := ForcedAlone(v)
+	return slices.ContainsFunc(others, func(o view.Member) bool { return o.Config.Name == m.Config.Name })
+}

@@ -1,0 +1,192 @@
+// Package history compares the copies of the data: whether they are from one sequence of writes,
+// which disks were reverted, and which revisions are known to have existed. The rules report its
+// results, and source selection acts on them.
+package history
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Within one history, all members have the same committed entries. If two members differ, they have
+// diverged from a common past. Either disks were reverted and started without the other members, or
+// a snapshot was restored with the cluster token of the cluster that it came from.
+
+// fork is two members whose committed entries contradict each other.
+type fork struct {
+	A, B view.Member
+	Why  i18n.Text
+}
+
+// TwoHistories returns two members with different histories, if no quorum is serving. If they were
+// started together they would hold different data permanently, so their disks are not a candidate.
+func TwoHistories(v view.Cluster) (fork, bool) {
+	if v.QuorumServing || v.QuorumMayBeServing() {
+		return fork{}, false // see findOtherHistory
+	}
+	for i, a := range v.Members {
+		for _, b := range v.Members[i+1:] {
+			if !v.SameLineage(a) || !v.SameLineage(b) {
+				continue
+			}
+			if why := Contradiction(a, b); !why.IsZero() {
+				return fork{a, b, why}, true
+			}
+		}
+	}
+	lacking, _ := findLacking(v)
+	return restoredApart(v, lacking)
+}
+
+// restoredApart looks for a fork among the members that lack a committed entry. Such a member was
+// not reverted if it was restored with the original cluster token and has continued since.
+func restoredApart(v view.Cluster, lacking []view.Member) (fork, bool) {
+	for _, m := range lacking {
+		began, last := m.Facts.Disk.Value.Log.Value.Restored, m.CommittedUpTo()
+		for _, o := range v.Members {
+			if !v.SameLineage(o) || slices.ContainsFunc(lacking, func(l view.Member) bool { return l.Config.Name == o.Config.Name }) {
+				continue
+			}
+			if why := view.FirstText(impossibleRevision(m, o), impossibleRevision(o, m)); !why.IsZero() {
+				return fork{m, o, why}, true
+			}
+			if began > 0 && last > began && o.WALIntact() && !ShareRequest(m, o) {
+				return fork{m, o, i18n.Textf("the WAL of %s starts with a restore and continues to entry %d; nothing in the WAL of %s shows the same history", m.Config.Name, last, o.Config.Name)}, true
+			}
+		}
+	}
+	return fork{}, false
+}
+
+// DbsDisagree reports whether members that lost their WALs have different revisions at one raft
+// index. They had diverged before, and no WAL is left to show it.
+func DbsDisagree(v view.Cluster) bool {
+	revisions := map[uint64]int64{}
+	for _, m := range v.Members {
+		if !m.WALBehindDB() {
+			continue
+		}
+		db := m.Facts.Disk.Value.DB.Value
+		if revision, ok := revisions[db.ConsistentIndex]; ok && revision != db.Revision {
+			return true
+		}
+		revisions[db.ConsistentIndex] = db.Revision
+	}
+	return false
+}
+
+// ShareRequest reports whether the WALs of two members have a request in common.
+func ShareRequest(a, b view.Member) bool {
+	for _, s := range a.Facts.Disk.Value.Log.Value.Terms {
+		for _, t := range b.Facts.Disk.Value.Log.Value.Terms {
+			if s.Sum > 0 && s.Sum == t.Sum && s.Term == t.Term {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Contradicts reports whether the committed entries of two members cannot be from one history.
+func Contradicts(a, b view.Member) bool { return !Contradiction(a, b).IsZero() }
+
+// Contradiction explains why the committed entries of two members cannot be from one history. It
+// returns the zero Text if they can.
+func Contradiction(a, b view.Member) i18n.Text {
+	if why := termsOutOfOrder(a, b); !why.IsZero() {
+		return why
+	}
+	if why := termsOutOfOrder(b, a); !why.IsZero() {
+		return why
+	}
+	if why := view.FirstText(impossibleRevision(a, b), impossibleRevision(b, a), removedByForce(a, b), removedByForce(b, a)); !why.IsZero() {
+		return why
+	}
+	both := min(a.CommittedUpTo(), b.CommittedUpTo())
+	x, y := a.Facts.Disk.Value.Log.Value, b.Facts.Disk.Value.Log.Value
+	if x.FirstIndex == 1 && y.FirstIndex == 1 && x.Restored != y.Restored && both > max(x.Restored, y.Restored) {
+		return i18n.Textf("the WALs of %s and %s do not start with the same restore", a.Config.Name, b.Config.Name)
+	}
+	if s, t := x.TermAt(both), y.TermAt(both); s > 0 && t > 0 && s != t {
+		return i18n.Textf("%s committed entry %d in term %d, but %s committed it in term %d", a.Config.Name, both, s, b.Config.Name, t)
+	}
+	for i, s := range x.Terms {
+		for j, t := range y.Terms {
+			if i == 0 || j == 0 || s.Term != t.Term || max(s.From, t.From) > both {
+				continue // the oldest term in a WAL may have begun before the WAL does
+			}
+			if s.From != t.From {
+				return i18n.Textf("term %d starts at entry %d in the WAL of %s, but at entry %d in the WAL of %s", s.Term, s.From, a.Config.Name, t.From, b.Config.Name)
+			}
+			if s.Sum != t.Sum && s.Sum > 0 && t.Sum > 0 {
+				return i18n.Textf("the first request of term %d differs between the WALs of %s and %s", s.Term, a.Config.Name, b.Config.Name)
+			}
+		}
+	}
+	return i18n.Text{}
+}
+
+// termsOutOfOrder describes a committed entry of a that has a higher index but a lower term than a
+// committed entry of b. Terms never decrease within one history.
+func termsOutOfOrder(a, b view.Member) i18n.Text {
+	for _, p := range committed(a) {
+		for _, q := range committed(b) {
+			if p.Index > q.Index && p.Term > 0 && p.Term < q.Term {
+				return i18n.Textf("%s committed entry %d in term %d, but %s committed entry %d in term %d, so their histories differ", a.Config.Name, p.Index, p.Term, b.Config.Name, q.Index, q.Term)
+			}
+		}
+	}
+	return i18n.Text{}
+}
+
+// removedByForce describes the case that m has a different entry at the index where by, started with
+// --force-new-cluster, removed the other members. It is unknown whether that entry was acknowledged.
+func removedByForce(by, m view.Member) i18n.Text {
+	log := m.Facts.Disk.Value.Log.Value
+	for _, i := range by.Facts.Disk.Value.Log.Value.Forced {
+		if log.FirstIndex > 0 && log.FirstIndex <= i && i <= log.LastIndex && !slices.Contains(log.Forced, i) {
+			return i18n.Textf("%s was started with --force-new-cluster and diverges at entry %d; %s has entries up to %d", by.Config.Name, i, m.Config.Name, log.LastIndex)
+		}
+	}
+	return i18n.Text{}
+}
+
+// revisionSlack is how many revisions two readings may differ by if they were not simultaneous.
+const revisionSlack = 1000
+
+// impossibleRevision describes a revision of late that cannot follow from the state of early and the
+// entries in between. An entry adds at most one revision, and never removes one.
+func impossibleRevision(early, late view.Member) i18n.Text {
+	earlyIndex, earlyRevision := appliedState(early)
+	lateIndex, lateRevision := appliedState(late)
+	if most := late.Revision(); early.JustRestored() && earlyIndex > 0 && lateIndex >= earlyIndex && most.OK && most.Value < earlyRevision {
+		return i18n.Textf("%s was restored at revision %d, but %s has at most revision %d, so their histories differ", early.Config.Name, earlyRevision, late.Config.Name, most.Value)
+	}
+	slackBelow, slackAbove := int64(revisionSlack), int64(revisionSlack)
+	// Members that were restored from different snapshots have identical WALs, so only their exact
+	// revisions distinguish them. A db needs no slack: it stores both values in one transaction.
+	if !early.Facts.Live.OK && early.Facts.Disk.Value.Log.Value.Restored > 0 && late.Facts.Disk.Value.Log.Value.Restored > 0 {
+		if slackBelow = 0; !late.Facts.Live.OK {
+			slackAbove = 0
+		}
+	}
+	revisionPlausible := lateRevision >= earlyRevision-slackBelow && lateRevision-earlyRevision <= int64(lateIndex-earlyIndex)+slackAbove
+	if earlyIndex == 0 || lateIndex < earlyIndex || revisionPlausible {
+		return i18n.Text{}
+	}
+	return i18n.Textf("%s had revision %d at entry %d, but %s has revision %d at entry %d, so their histories differ", early.Config.Name, earlyRevision, earlyIndex, late.Config.Name, lateRevision, lateIndex)
+}
+
+// appliedState returns a member's applied index and the revision at that index, or 0 if unknown.
+func appliedState(m view.Member) (index uint64, revision int64) {
+	d := m.Facts.Disk.Value.DB
+	switch {
+	case m.Facts.Live.OK:
+		return m.Facts.Live.Value.AppliedIndex, m.Facts.Live.Value.Revision
+	case m.Facts.Disk.OK && d.OK && !m.Running() && m.UsableDB() && !m.HasMismatchedWAL():
+		return d.Value.ConsistentIndex, d.Value.Revision
+	}
+	return 0, 0
+}

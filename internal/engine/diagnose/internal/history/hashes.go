@@ -1,0 +1,42 @@
+package history
+
+import (
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// HashGroups groups the members by their hash at a revision where they differ. It compares each
+// member's newest hash, and the one at the lowest revision of all, which writes do not change.
+func HashGroups(v view.Cluster) (revision int64, byHash map[uint32][]string) {
+	type at struct{ rev, compact int64 }
+	seen := map[at]map[uint32][]string{}
+	var order []at
+	hashed := func(name string, k cluster.Known[cluster.HashKV]) {
+		if !k.OK {
+			return
+		}
+		p := at{k.Value.Revision, k.Value.CompactRevision}
+		if seen[p] == nil {
+			seen[p] = map[uint32][]string{}
+			order = append(order, p)
+		}
+		for _, n := range seen[p][k.Value.Hash] {
+			if n == name {
+				return
+			}
+		}
+		seen[p][k.Value.Hash] = append(seen[p][k.Value.Hash], name)
+	}
+	for _, m := range v.Members {
+		if v.SameLineage(m) && m.Facts.Live.OK {
+			hashed(m.Config.Name, m.Facts.Live.Value.HashKV)
+			hashed(m.Config.Name, m.Facts.Live.Value.CommonHash)
+		}
+	}
+	for _, k := range order {
+		if len(seen[k]) > 1 {
+			return k.rev, seen[k] // one differing revision is enough
+		}
+	}
+	return 0, nil
+}

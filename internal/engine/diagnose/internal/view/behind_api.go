@@ -1,0 +1,110 @@
+package view
+
+import (
+	"net/netip"
+	"net/url"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// servingBehindAPI returns the members that did not respond to Salvor, but serve a ready API server.
+// An API server is ready only while it can read from an etcd quorum, so such a member is neither
+// hung nor stopped. An API server that can also use a member that did respond proves nothing about
+// the other members.
+func servingBehindAPI(v Cluster) map[string]bool {
+	out := map[string]bool{}
+	for _, a := range v.APIProbes(true) {
+		if !Ready(a.API) {
+			continue
+		}
+		behind := membersUsedBy(v, a.Host)
+		answers := false
+		for _, m := range behind {
+			answers = answers || m.Facts.Live.OK
+		}
+		for _, m := range behind {
+			if !answers && m.Reached && !v.Foreign(m) {
+				out[m.Config.Name] = true
+			}
+		}
+	}
+	return out
+}
+
+// membersUsedBy returns the members that a host's API server may use: those in its --etcd-servers
+// flag, or all members if that is unknown.
+func membersUsedBy(v Cluster, host string) []Member {
+	h, _ := v.Facts.Host(host)
+	var out []Member
+	for _, server := range strings.Split(etcdServers(h.Node.Kubernetes.Value), ",") {
+		u, err := url.Parse(strings.TrimSpace(server))
+		if err != nil || u.Host == "" {
+			continue
+		}
+		for _, m := range v.Members {
+			if m.isAt(host, u) {
+				out = append(out, m)
+			}
+		}
+	}
+	if len(out) == 0 {
+		return v.Members
+	}
+	return out
+}
+
+// etcdServers returns the --etcd-servers flag of the running API server, or else of its manifest.
+func etcdServers(k cluster.KubernetesFacts) string {
+	const component = string(cluster.RoleAPIServer)
+	if list, ok := (cluster.StaticPod{Command: k.Running.Value[component].Command}).Flag("etcd-servers"); ok {
+		return list
+	}
+	for _, f := range k.Manifests.Value {
+		if list, ok := f.Pod.Value.Flag("etcd-servers"); ok && f.Pod.Value.Name == component {
+			return list
+		}
+	}
+	return ""
+}
+
+// isAt reports whether the URL u, when used on host, leads to the member. On the member's own host,
+// a loopback address with its port matches too.
+func (m Member) isAt(host string, u *url.URL) bool {
+	for _, raw := range m.Config.ClientURLs {
+		own, err := url.Parse(raw)
+		if err == nil && (own.Host == u.Host || m.Config.Host == host && own.Port() == u.Port() && (Loopback(u.Hostname()) || u.Hostname() == "localhost")) {
+			return true
+		}
+	}
+	return false
+}
+
+// APIProbe is the result of probing one API server URL from one host.
+type APIProbe struct {
+	Host string
+	API  cluster.APIServer
+}
+
+// APIProbes returns the hosts' probes of their own API servers if direct is true, and otherwise their
+// probes through a load balancer.
+func (v Cluster) APIProbes(direct bool) []APIProbe {
+	var out []APIProbe
+	for _, h := range v.Facts.Hosts {
+		for _, a := range h.Node.APIServers {
+			if h.Reached.OK && a.Direct == direct && a.Layer != "" {
+				out = append(out, APIProbe{h.Name, a})
+			}
+		}
+	}
+	return out
+}
+
+// Ready reports whether an API server passed its readiness check.
+func Ready(a cluster.APIServer) bool { return a.Ready.OK && a.Ready.Value.OK }
+
+// Loopback reports whether s is a loopback IP address.
+func Loopback(s string) bool {
+	a, err := netip.ParseAddr(s)
+	return err == nil && a.IsLoopback()
+}

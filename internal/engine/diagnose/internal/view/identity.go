@@ -1,0 +1,176 @@
+package view
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// DataUID returns the kube-system UID in a member's data. A missing namespace counts only
+// after a linearizable read, since a member that is catching up lacks it too.
+func DataUID(m Member) (uid string, known bool) {
+	if live := m.Facts.Live.Value.KubeSystemUID; m.Facts.Live.OK && live.OK {
+		return live.Value, live.Value != "" || m.Linearizable()
+	}
+	uid = m.Facts.Hazards.Value.System
+	return uid, uid != ""
+}
+
+// inferIdentity takes an unrecorded identity from the members, if some serve the kube-system
+// namespace and others serve without it. Members that started empty can rejoin the old leader
+// and skip its first entries. They must not outvote the member that has all the data.
+func inferIdentity(v *Cluster) {
+	if v.Facts.ExpectedIdentity().KubeSystemUID != "" {
+		return
+	}
+	id, missing := v.Facts.Identity.Value, false
+	for _, m := range v.Members {
+		switch uid, known := DataUID(m); {
+		case !known || !m.Linearizable() || !v.SameLineage(m):
+		case uid == "":
+			missing = true
+		default:
+			id.KubeSystemUID, id.Member = uid, m.Config.Name
+		}
+	}
+	if missing {
+		v.Facts.Identity.Value = id
+	}
+}
+
+// markReplaced finds members that would be mistaken for the cluster although their data is
+// another cluster's, and chooses the lineage among the others. Data that Salvor has built
+// is exempt, because an operator has approved that restore.
+func markReplaced(v *Cluster) {
+	expected := v.Facts.ExpectedIdentity().KubeSystemUID
+	differs := func(m Member) bool {
+		id, _ := m.ClusterID()
+		return !v.Built(id) && contradicted(*v, m)
+	}
+	if !slices.ContainsFunc(v.Members, func(m Member) bool { return v.SameLineage(m) && differs(m) }) {
+		return
+	}
+	for i, m := range v.Members {
+		uid, _ := DataUID(m)
+		// A peer of the replacement may not report its UID, for example while it is starting.
+		peer := v.SameLineage(m) && m.Facts.Process.Value.Running && (uid == "" || uid != expected) && !servesExpected(*v)
+		v.Members[i].Replaced = differs(m) || peer
+	}
+	v.Lineage = lineageOf(slices.DeleteFunc(slices.Clone(v.Members), func(m Member) bool { return m.Replaced }))
+}
+
+// servesExpected reports whether a member serves the expected kube-system UID with a quorum.
+func servesExpected(v Cluster) bool {
+	return slices.ContainsFunc(v.Members, func(m Member) bool {
+		uid, _ := DataUID(m)
+		return v.SameLineage(m) && m.Linearizable() && uid != "" && uid == v.Facts.ExpectedIdentity().KubeSystemUID
+	})
+}
+
+// Built reports whether a Salvor case created the etcd cluster with the given ID.
+func (v Cluster) Built(id cluster.ID) bool {
+	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool { return slices.Contains(h.Built, id) })
+}
+
+// contradicted reports whether there is evidence that a member's data is another cluster's.
+// Evidence that may be outdated counts only against a cluster that has just started empty.
+func contradicted(v Cluster, m Member) bool {
+	expected := v.Facts.ExpectedIdentity()
+	startedEmpty := m.Revision().Value < cluster.YoungClusterLimit && m.Facts.Disk.Value.Log.Value.Restored == 0
+	if expected.KubeSystemUID == "" {
+		return startedEmpty && podsOlderThan(v, m) > 0
+	}
+	uid, known := DataUID(m)
+	known = known || quorumIsEmpty(v, m)
+	mayBeOutdated := expected.Backup == "" && (expected.Case != "" || expected.Partial) && !servesExpected(v)
+	return known && uid != expected.KubeSystemUID && (startedEmpty || !mayBeOutdated)
+}
+
+// quorumIsEmpty reports whether a member and a quorum of its etcd cluster were bootstrapped
+// and have no kube-system namespace on disk. Such a member is not merely catching up.
+func quorumIsEmpty(v Cluster, m Member) bool {
+	id, _ := m.ClusterID()
+	isEmpty := func(o Member) bool {
+		its, _ := o.ClusterID()
+		log, objects := o.Facts.Disk.Value.Log.Value, o.Facts.Hazards
+		return its == id && objects.OK && objects.Value.System == "" && log.FromBirth && log.Restored == 0 && o.Revision().Value < cluster.YoungClusterLimit
+	}
+	list, empty := m.Facts.Disk.Value.DB.Value.Members, 0
+	for _, e := range list {
+		if slices.ContainsFunc(v.Members, func(o Member) bool { return cluster.Equal(o.ID(), cluster.Is(e.ID)) && isEmpty(o) }) {
+			empty++
+		}
+	}
+	return isEmpty(m) && empty > len(list)/2
+}
+
+// podsOlderThan returns the number of running pods if all of them started before a member's
+// kube-system namespace was created, and 0 otherwise. Such pods cannot be in its data.
+func podsOlderThan(v Cluster, m Member) (n int) {
+	const clockSkew = time.Minute
+	created := m.Facts.Live.Value.KubeSystemCreated
+	if created.After(v.Facts.At.Add(clockSkew)) {
+		return 0 // the creation time comes from a wrong clock
+	}
+	for _, h := range v.Facts.Hosts {
+		for _, p := range h.Node.Pods.Value {
+			if p.Created.IsZero() || !p.Created.Add(clockSkew).Before(created) {
+				return 0
+			}
+			n++
+		}
+	}
+	return n
+}
+
+// Reinstalled reports whether the hosts have lost the recorded CA to another, as after
+// `kubeadm reset` and `kubeadm init`.
+func (v Cluster) Reinstalled() bool {
+	recorded, cas := v.Facts.Config.Identity, v.Facts.CAs()
+	current := recorded.KubeSystemUID == v.Facts.ExpectedIdentity().KubeSystemUID
+	return current && recorded.CA != "" && len(cas) > 0 && !slices.Contains(cas, recorded.CA)
+}
+
+// Replaced returns the members that hold another Kubernetes cluster's data.
+func (v Cluster) Replaced() []Member {
+	return slices.DeleteFunc(slices.Clone(v.Members), func(m Member) bool { return !m.Replaced })
+}
+
+// OfThisCluster reports whether a snapshot's member list shares a name, ID or peer URL with the
+// configured members. An empty list matches.
+func (v Cluster) OfThisCluster(list []cluster.MemberEntry) bool {
+	if len(list) == 0 {
+		return true
+	}
+	for _, e := range list {
+		for _, m := range v.Members {
+			// An ID counts only in a list of several members. Unrelated single-member clusters with
+			// default flags all have the same member ID.
+			sameID := cluster.Equal(m.ID(), cluster.Is(e.ID)) && len(list) > 1
+			if e.Name == m.Config.Name || sameID || cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// MayBeOurs reports whether a stopped member's files can belong to this cluster. Either they have
+// its cluster ID, or the ID was lost with the WAL and the db's member list does not rule it out.
+func (v Cluster) MayBeOurs(m Member) bool {
+	d := m.Facts.Disk
+	if !d.OK || d.Value.State != cluster.DirData || v.Foreign(m) || m.Facts.Live.OK {
+		return false
+	}
+	if _, shown := m.ClusterID(); shown {
+		return true
+	}
+	return !d.Value.DB.OK || v.OfThisCluster(d.Value.DB.Value.Members)
+}
+
+// HasDBWithoutWAL reports whether a member has a db but has lost the WAL with its cluster ID.
+func (v Cluster) HasDBWithoutWAL(m Member) bool {
+	_, shown := m.ClusterID()
+	return !shown && m.Facts.Disk.Value.DB.OK && v.MayBeOurs(m)
+}

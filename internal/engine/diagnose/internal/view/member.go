@@ -1,0 +1,191 @@
+package view
+
+import (
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// Member is one configured member with its facts and diagnosed state.
+type Member struct {
+	Config cluster.Member
+	Facts  cluster.MemberFacts
+	// Now is the time on the member's host, or on the coordinator if that is unknown.
+	Now     time.Time
+	Reached bool
+	// Gone is true if the operator has declared the member's host permanently lost.
+	Gone bool
+	// badClientTLS is true if Salvor's own client certificate, key or CA on the member's host is
+	// unusable. A missing response then says nothing about the member.
+	badClientTLS bool
+	// Replaced is true if the data belongs to another Kubernetes cluster, whatever its cluster ID.
+	Replaced bool
+	State    cluster.State
+	Unfit    Unfit
+}
+
+func viewMember(f cluster.Facts, m cluster.Member) Member {
+	mv := Member{Config: m, Now: f.At, Facts: unobservedMember(m.Name)}
+	h, ok := f.Host(m.Host)
+	if !ok || !h.Reached.OK {
+		mv.Gone = f.IsGone(m.Host)
+		return mv
+	}
+	mv.Reached, mv.badClientTLS = true, h.ClientProblem != ""
+	if !h.Reached.Value.Clock.IsZero() {
+		mv.Now = h.Reached.Value.Clock
+	}
+	for _, mf := range h.Members {
+		if mf.Name == m.Name {
+			mv.Facts = mf
+		}
+	}
+	return mv
+}
+
+// unobservedMember returns the facts of a member about which nothing is known.
+func unobservedMember(name string) cluster.MemberFacts {
+	return cluster.MemberFacts{
+		Name:    name,
+		Process: cluster.Unknown[cluster.ProcessFacts]("not observed"),
+		Disk:    cluster.Unknown[cluster.DataDir]("not observed"),
+		Live:    cluster.Unknown[cluster.LiveMember]("not observed"),
+		Space:   cluster.Unknown[cluster.Space]("not observed"),
+	}
+}
+
+// Names returns the members' names, separated by commas.
+func Names(ms []Member) string {
+	var out []string
+	for _, m := range ms {
+		out = append(out, m.Config.Name)
+	}
+	return strings.Join(out, ", ")
+}
+
+// Linearizable reports whether a member served a linearizable read, which needs a quorum.
+func (m Member) Linearizable() bool {
+	l := m.Facts.Live
+	return l.OK && l.Value.Linearizable.OK && l.Value.Linearizable.Value
+}
+
+// ClusterID returns the cluster ID that a member reports, or else the one on its disk.
+func (m Member) ClusterID() (cluster.ID, bool) {
+	if m.Facts.Live.OK {
+		return m.Facts.Live.Value.ClusterID, true
+	}
+	if m.Facts.Disk.OK && m.Facts.Disk.Value.ClusterID.OK {
+		return m.Facts.Disk.Value.ClusterID.Value, true
+	}
+	return 0, false
+}
+
+// ID returns the ID that a member reports, or else the one on its disk.
+func (m Member) ID() cluster.Known[cluster.ID] {
+	if m.Facts.Live.OK {
+		return cluster.Is(m.Facts.Live.Value.MemberID)
+	}
+	if m.Facts.Disk.OK {
+		return m.Facts.Disk.Value.MemberID
+	}
+	return cluster.Unknown[cluster.ID]("not observed")
+}
+
+// MemberList returns the member list that a member reports, or else the one in its db.
+func (m Member) MemberList() []cluster.MemberEntry {
+	if m.Facts.Live.OK && m.Facts.Live.Value.Members.OK {
+		return m.Facts.Live.Value.Members.Value
+	}
+	if m.Facts.Disk.OK && m.Facts.Disk.Value.DB.OK {
+		return m.Facts.Disk.Value.DB.Value.Members
+	}
+	return nil
+}
+
+// appliedIndex returns the applied index of the state that MemberList reads.
+func (m Member) appliedIndex() uint64 {
+	if m.Facts.Live.OK {
+		return m.Facts.Live.Value.AppliedIndex
+	}
+	return m.Facts.Disk.Value.DB.Value.ConsistentIndex
+}
+
+// LockedOut reports whether a running member rejects Salvor because it requires authentication.
+func (m Member) LockedOut() bool {
+	return !m.Facts.Live.OK && m.Facts.Process.OK && m.Facts.Process.Value.Running && m.Facts.Live.Reason == cluster.ReasonLogin
+}
+
+// Unresponsive reports whether a member refused the connection or timed out. If the query failed
+// for any other reason, or for an unknown one, the member may still be serving.
+func Unresponsive(m cluster.MemberFacts) bool {
+	return m.Live.Reason == cluster.ReasonRefused || m.Live.Reason == cluster.ReasonSilent
+}
+
+// mayServeUnobserved reports whether a member that gave no status may be serving anyway: it is
+// running, and Salvor could not query it or was rejected.
+func (m Member) mayServeUnobserved() bool {
+	return m.Facts.Process.OK && m.Facts.Process.Value.Running && !m.HasInvalidCert() && (m.badClientTLS || !Unresponsive(m.Facts))
+}
+
+// HasInvalidCert reports whether a member's server or peer certificate is expired or not yet valid.
+// The member then cannot communicate, and a restart does not help.
+func (m Member) HasInvalidCert() bool {
+	for _, c := range m.Facts.Certificates {
+		if c.OK && c.Value.Use != "client" && (Expired(c.Value, m.Now) || NotYetValid(c.Value, m.Now)) {
+			return true
+		}
+	}
+	return false
+}
+
+// WasForced reports whether a member runs with --force-new-cluster, or would at its next start.
+func (m Member) WasForced() bool {
+	if len(m.Facts.Start.Value.Forced) > 0 {
+		return true
+	}
+	for _, a := range m.Facts.Process.Value.Command {
+		if name, value, _ := strings.Cut(strings.TrimLeft(a, "-"), "="); strings.HasPrefix(a, "-") && name == "force-new-cluster" && value != "false" {
+			return true
+		}
+	}
+	return false
+}
+
+// Unfit is why a member must not be started on its intact data dir. It is zero if the member may be.
+type Unfit struct {
+	Reason UnfitReason
+	// Detail is the other member's name, or the two versions.
+	Detail   string
+	Evidence i18n.Text
+}
+
+// UnfitReason classifies why a data dir is unfit for its member.
+type UnfitReason int
+
+// The reasons why a data dir is unfit.
+const (
+	Fit UnfitReason = iota
+	OwnedByOther
+	RestoredBesideOthers
+	BinaryTooNew
+)
+
+// Expired reports whether a certificate has expired at the given time.
+func Expired(c cluster.Certificate, now time.Time) bool { return now.After(c.NotAfter) }
+
+// NotYetValid reports whether the validity of a certificate starts after the given time.
+func NotYetValid(c cluster.Certificate, now time.Time) bool { return now.Before(c.NotBefore) }
+
+// Running reports whether a member is running, and so may write during the observation.
+func (m Member) Running() bool { return m.Facts.Live.OK || m.Facts.Process.Value.Running }
+
+// AppliedRevision returns the revision that a member has applied.
+func (m Member) AppliedRevision() int64 {
+	r := m.Facts.Live.Value.Revision
+	if d := m.Facts.Disk.Value.DB; m.Facts.Disk.OK && d.OK {
+		r = max(r, d.Value.Revision)
+	}
+	return r
+}

@@ -1,0 +1,64 @@
+package view
+
+import "github.com/salvor-project/salvor/internal/base/cluster"
+
+func stateOf(v Cluster, m Member) cluster.State {
+	switch {
+	case m.Gone && !v.QuorumServing:
+		return cluster.StateLost // while a quorum serves, no host needs to be given up
+	case !m.Reached:
+		return cluster.StateUnknown
+	case v.Foreign(m):
+		return cluster.StateOtherCluster
+	case m.Facts.Live.OK:
+		return liveState(v, m)
+	case m.Unmounted(), m.mayBeUnmounted():
+		return cluster.StateUnknown // the visible directory may only be the empty mount point
+	case m.DirGone():
+		return cluster.StateLost
+	case wasRemoved(v, m):
+		return cluster.StateRemoved
+	case v.BehindAPI[m.Config.Name]:
+		return cluster.StateUnknown // it serves an API server, although it did not respond to Salvor
+	case m.mayServeUnobserved():
+		return cluster.StateUnknown
+	case m.Facts.Process.OK && m.Facts.Process.Value.Running && !m.WALBehindDB():
+		return cluster.StateStuck
+	case !m.Facts.Disk.OK || !m.Facts.Process.OK:
+		return cluster.StateUnknown
+	case m.HasFatalDamage():
+		return cluster.StateDamaged
+	}
+	return cluster.StateStopped
+}
+
+func liveState(v Cluster, m Member) cluster.State {
+	switch {
+	case m.DirGone():
+		return cluster.StateLost // it runs on deleted files and will not survive a restart
+	case m.Facts.Live.Value.Learner:
+		return cluster.StateLearner
+	case m.Linearizable():
+		return cluster.StateServing
+	case v.QuorumServing && m.Facts.Live.Value.Leader != 0:
+		return cluster.StateServing
+	}
+	return cluster.StateNoQuorum
+}
+
+// wasRemoved reports whether a member's files belong to a member that was removed from the cluster.
+func wasRemoved(v Cluster, m Member) bool {
+	id := m.ID()
+	if !id.OK || !v.SameLineage(m) || m.Facts.Live.OK {
+		return false
+	}
+	if v.removed[id.Value] {
+		return true
+	}
+	for _, e := range v.MemberList {
+		if e.ID == id.Value {
+			return false
+		}
+	}
+	return len(v.MemberList) > 0 && v.QuorumServing
+}

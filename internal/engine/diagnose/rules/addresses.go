@@ -1,0 +1,209 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for IP addresses.
+const (
+	AddressOnTwoHosts Code = "address-on-two-hosts"
+	AddressNotHere    Code = "address-not-on-this-host"
+	AddressOutdated   Code = "address-outdated-in-files"
+)
+
+// addressRules detects IP addresses that are duplicated, lost or outdated.
+func addressRules() []rule {
+	return []rule{
+		{
+			code: AddressOnTwoHosts, severity: Critical, needs: []Need{NeedAddresses, NeedNeighbours},
+			find: findDuplicateAddresses, params: []string{"hosts"},
+			rate: rateDuplicateAddress, transient: true,
+			title: text{"Same IP address on two hosts", "两台主机使用同一 IP 地址"},
+			finding: text{
+				"The address {subject} is on {hosts} at the same time, so clients alternate between them.",
+				"地址 {subject} 同时出现在 {hosts} 上：客户端一会儿连到这台，一会儿连到那台。",
+			},
+			repair: text{
+				"Find out why both hosts claim it (VRRP blocked, kube-vip without a leader), and remove the address from one of them.",
+				"查明为何两台都持有它（VRRP 被阻断、kube-vip 选不出 leader），并从其中一台移除。",
+			},
+			wrong: text{
+				"Restarting API servers or etcd: they are healthy, and only the network path to them keeps changing.",
+				"重启 API server 或 etcd：它们没有问题，变来变去的只是通路。",
+			},
+			references: []string{"kube-vip/kube-vip#665"},
+		},
+		{
+			code: AddressNotHere, severity: Critical, needs: []Need{NeedAddresses},
+			find: findLostAddress, params: []string{"address", "where"},
+			title: text{"Host has lost its IP address", "主机的 IP 地址变了"},
+			finding: text{
+				"{subject} does not have the address {address}, which is set in {where}. Processes that listen on it cannot start.",
+				"{subject} 上没有地址 {address}，而 {where} 用的是它：监听该地址的进程无法启动。",
+			},
+			repair: text{
+				"If the address has changed permanently, run `salvor recover --readdress OLD=NEW`. If it was lost by accident, add it again: `ip addr add ADDRESS/32 dev DEVICE`.",
+				"如果地址已永久变更，执行 `salvor recover --readdress 旧=新`。如果是意外丢失，把它加回来：`ip addr add 地址/32 dev 网卡`。",
+			},
+			wrong: text{
+				"`kubeadm reset` or `kubeadm init`: that creates a new cluster with new CAs. Peer URLs are stored in the data, not only in flags.",
+				"执行 `kubeadm reset` 或 `kubeadm init`：那会生成带新 CA 的新集群。peer URL 保存在数据里，不只在启动参数中。",
+			},
+			messages:   []string{"bind: cannot assign requested address"},
+			references: []string{"kubernetes/kubeadm#338", "kubernetes/kubernetes#88648"},
+		},
+		{
+			code: AddressOutdated, severity: Critical, needs: []Need{NeedAddresses},
+			find: findOutdated, params: []string{"files"},
+			title: text{"Files have a host's old address or name", "文件中仍是主机的旧地址或旧主机名"},
+			finding: text{
+				"{subject} has files that lack the new address or name: {files}.",
+				"{subject} 上有文件尚未使用新地址或新主机名：{files}。",
+			},
+			repair: text{
+				"`salvor recover`, with the same `--readdress`, updates the files and certificates and restarts what uses them.",
+				"`salvor recover`（带相同的 `--readdress`）会更新这些文件和证书，并重启使用它们的组件。",
+			},
+			wrong: text{
+				"Editing only the manifests: certificates, kubeconfigs and etcd's member list have the address too.",
+				"只修改 manifest：证书、kubeconfig 和 etcd 成员列表中也有该地址。",
+			},
+			references: []string{"kubernetes/kubeadm#338"},
+		},
+	}
+}
+
+// findDuplicateAddresses finds API server and member addresses that two hosts have, such as a virtual
+// IP with two owners. An unreachable host counts if its MAC address answers for the address.
+func findDuplicateAddresses(v view.Cluster) []occurrence {
+	var order []string
+	consider := func(a string) {
+		if !slices.Contains(order, a) && isEndpoint(v, a) {
+			order = append(order, a)
+		}
+	}
+	for _, h := range v.Facts.Hosts {
+		if !h.Reached.OK {
+			continue
+		}
+		for _, a := range h.Node.Addresses.Value {
+			consider(a)
+		}
+	}
+	for _, h := range v.Facts.Hosts {
+		for _, n := range h.Node.Neighbours.Value {
+			consider(n.Address)
+		}
+	}
+	var out []occurrence
+	for _, a := range order {
+		names, evidence := holders(v, a), []i18n.Text{}
+		if len(names) > 0 {
+			evidence = append(evidence, i18n.Textf("%s is assigned to %v", a, names))
+		}
+		for _, c := range addressClaims(v, a, names) {
+			if !slices.Contains(names, c.name) {
+				names = append(slices.Clip(names), c.name)
+			}
+			evidence = append(evidence, c.line)
+		}
+		if len(names) > 1 {
+			out = append(out, occurrence{a, []any{fmt.Sprint(names)}, evidence})
+		}
+	}
+	return out
+}
+
+// rateDuplicateAddress is certain if two hosts report the address themselves. A neighbor table entry
+// may instead show an address that has just moved.
+func rateDuplicateAddress(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
+	if n := len(holders(v, s.subject)); n > 1 {
+		return Certain, nil
+	}
+	against := []i18n.Text{i18n.Textf("an address that moved to another host in the last few seconds looks the same; check again in a minute")}
+	for _, c := range addressClaims(v, s.subject, holders(v, s.subject)) {
+		if strings.Contains(c.name, ":") {
+			return Possible, append(against, i18n.Textf("MAC address %s belongs to an unknown host", c.name))
+		}
+	}
+	return Likely, against
+}
+
+// findLostAddress finds hosts that no longer have the address that their member or API server is
+// configured to listen on.
+func findLostAddress(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, h := range v.Facts.Hosts {
+		if !h.Node.Addresses.OK || len(h.Node.Addresses.Value) == 0 {
+			continue
+		}
+		s := occurrence{subject: h.Name}
+		stray := func(address string, where i18n.Text) {
+			if address = v.Facts.Config.Moves.Host(address); lacks(h, address) && len(s.args) == 0 {
+				s.args = []any{address, where}
+				s.evidence = []i18n.Text{i18n.Textf("%s is set to %s, but this host has %v", where, address, h.Node.Addresses.Value)}
+			}
+		}
+		for _, m := range v.Members {
+			if m.Config.Host == h.Name && m.State != cluster.StateServing && m.State != cluster.StateNoQuorum {
+				for _, u := range m.Config.PeerURLs {
+					stray(urlHost(u), i18n.Textf("peerURLs of %s", m.Config.Name))
+				}
+			}
+		}
+		for _, a := range h.Node.APIServers {
+			if a.Direct && a.Layer == cluster.LayerNone {
+				stray(urlHost(a.URL), i18n.Verbatim(a.Named))
+			}
+		}
+		for _, b := range lostAddresses(v, h) {
+			stray(b.address, b.where)
+		}
+		if len(s.args) > 0 {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// findOutdated finds hosts whose files lack a new address, or the node name that they must keep.
+func findOutdated(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, h := range v.Facts.Hosts {
+		use := h.Node.AddressUse.Value
+		if files := slices.Concat(use.Outdated, use.Unsignable); len(files) > 0 && h.Node.Addresses.OK {
+			out = append(out, occurrence{h.Name, []any{view.FirstFew(files)}, verbatim(files)})
+		}
+	}
+	return out
+}
+
+// isEndpoint reports whether clients use an address to reach an API server or a member.
+func isEndpoint(v view.Cluster, address string) bool {
+	for _, h := range v.Facts.Hosts {
+		for _, a := range h.Node.APIServers {
+			if urlHost(a.URL) == address {
+				return true
+			}
+		}
+	}
+	for _, a := range v.Facts.Outside {
+		if urlHost(a.URL) == address {
+			return true
+		}
+	}
+	for _, m := range v.Members {
+		for _, u := range append(append([]string{}, m.Config.PeerURLs...), m.Config.ClientURLs...) {
+			if urlHost(u) == address {
+				return true
+			}
+		}
+	}
+	return false
+}

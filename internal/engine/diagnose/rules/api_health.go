@@ -1,0 +1,126 @@
+package rules
+
+import (
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for API servers that do not respond or are not ready.
+const (
+	APIDown     Code = "apiserver-down"
+	APIHangs    Code = "apiserver-hangs"
+	APINotReady Code = "apiserver-not-ready"
+)
+
+// apiHealthRules detects API servers that do not respond or are not ready.
+func apiHealthRules() []rule {
+	return []rule{
+		{
+			code: APIDown, severity: Critical, needs: []Need{NeedAPIServers},
+			causes: apiCauses(),
+			find:   findAPIDown, params: []string{"url", "why"},
+			extraEvidence: lastRun("kube-apiserver"),
+			title:         text{"API server not running", "API server 未运行"},
+			finding: text{
+				"{subject}: nothing is listening at {url}{ ({why})}.",
+				"{subject}：{url} 上没有进程监听{（{why}）}。",
+			},
+			repair: text{
+				"Check how long it runs before it exits. Under 2 s points to a flag or a file, about 20 s to etcd, and minutes to a failing probe. Exit code 137 points to memory. Its log is in /var/log/pods/kube-system_kube-apiserver*.",
+				"看它运行多久后退出：不到 2 秒是参数或文件，约 20 秒是 etcd，退出码 137 是内存，几分钟是探针。日志在 /var/log/pods/kube-system_kube-apiserver*。",
+			},
+			wrong: text{
+				"Restoring etcd because the API is down.",
+				"因为 API 不可用就去恢复 etcd。",
+			},
+			messages: []string{"The connection to the server … was refused - did you specify the right host or port?"},
+		},
+		{
+			code: APIHangs, severity: Critical, needs: []Need{NeedAPIServers},
+			causes: append([]Code{OutOfMemory}, apiCauses()...),
+			find:   findAPIHangs, params: []string{"url", "layer", "why"},
+			title: text{"API server accepts connections but does not respond", "API server 能连上，但不响应"},
+			finding: text{
+				"{subject}: {url} hangs after {layer}: {why}.",
+				"{subject}：{url} 在 {layer} 之后卡住：{why}。",
+			},
+			repair: text{
+				"Check its etcd and its memory. A serving certificate that it cannot load causes the same symptom.",
+				"检查它的 etcd 和内存。加载不了服务端证书时，表现也一样。",
+			},
+			wrong: text{
+				"Restarting all API servers at once.",
+				"同时重启所有 API server。",
+			},
+			messages: []string{"net/http: TLS handshake timeout", "Timeout: request did not complete within requested timeout"},
+		},
+		{
+			code: APINotReady, severity: Critical, needs: []Need{NeedAPIServers},
+			causes: append([]Code{APICannotDecrypt, APIOverloaded, AggregatedAPIDown}, apiCauses()...),
+			find:   findAPINotReady, params: []string{"url", "checks"},
+			title: text{"API server not ready", "API server 未就绪"},
+			finding: text{
+				"{subject}: {url} responds but is not ready: {checks}.",
+				"{subject}：{url} 有应答但未就绪：{checks}。",
+			},
+			repair: text{
+				"Start from the failed check. For etcd, check etcd. For informer-sync or storage-readiness, look for objects that cannot be decrypted or decoded. For poststarthook/rbac, check the storage.",
+				"未通过的检查项会指明方向。etcd：查 etcd；informer-sync、storage-readiness：有对象无法解密或解码；poststarthook/rbac：查存储。",
+			},
+			wrong: text{
+				"Restarting it until it is ready.",
+				"反复重启，直到就绪。",
+			},
+			messages:   []string{"[-]etcd failed: reason withheld", "[-]informer-sync failed", "[-]poststarthook/… failed"},
+			references: []string{"kubernetes/kubernetes#107489"},
+		},
+	}
+}
+
+// apiCauses returns the findings that explain why an API server does not run or respond.
+func apiCauses() []Code {
+	return []Code{LeftDisabled, NodeReset, QuorumLost, QuorumGone, KubeletDown, RuntimeDown, ManifestBroken, ManifestMissing, ManifestDuplicate, ManifestFiles, APIBadFlag, APIEtcdUnreachable,
+		APIEtcdClientExpired, APICertExpired, ImageMissing, NodeDiskFull, DiskFull, AddressNotHere, AddressOutdated, OutOfMemory, CertKeyMismatch, MemberStopped, MemberStuck, MemberIsolated, CertExpired}
+}
+
+func findAPIDown(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, a := range v.APIProbes(true) {
+		if a.API.Layer == cluster.LayerNone {
+			out = append(out, occurrence{a.Host, []any{a.API.URL, a.API.Explain()}, []i18n.Text{i18n.Textf("%s: no TCP connection{: %[2]s}", a.API.URL, a.API.Explain())}})
+		}
+	}
+	return out
+}
+
+// findAPIHangs finds API servers that accept a connection but then send nothing, or fail the TLS
+// handshake.
+func findAPIHangs(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, a := range v.APIProbes(true) {
+		if (a.API.Layer == cluster.LayerTCP || a.API.Layer == cluster.LayerTLS) && !apiStarved(v, a) {
+			out = append(out, occurrence{a.Host, []any{a.API.URL, a.API.Layer, a.API.Explain()}, []i18n.Text{i18n.Textf("%s: failed after the %s layer: %s", a.API.URL, a.API.Layer, a.API.Explain())}})
+		}
+	}
+	return out
+}
+
+func findAPINotReady(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, a := range v.APIProbes(true) {
+		health, path := a.API.Ready, "readyz"
+		if !health.OK {
+			health, path = a.API.Live, "livez" // a server that is not live is not ready either
+		}
+		if a.API.Layer != cluster.LayerHTTP || !health.OK || health.Value.OK || apiStarved(v, a) {
+			continue
+		}
+		failed := strings.Join(health.Value.Failed, ", ")
+		out = append(out, occurrence{a.Host, []any{a.API.URL, failed},
+			[]i18n.Text{i18n.Textf("%s/%s: status %d, failed: %s, passed: %d", a.API.URL, path, health.Value.Status, failed, health.Value.Passed)}})
+	}
+	return out
+}

@@ -1,0 +1,176 @@
+package rules
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for requests that API servers reject.
+const (
+	APIOverloaded Code = "apiserver-overloaded"
+	TokenRejected Code = "service-account-tokens-rejected"
+	TokenOutdated Code = "service-account-token-outdated"
+)
+
+// apiRequestRules detects requests that API servers reject.
+func apiRequestRules() []rule {
+	return []rule{
+		{
+			code: APIOverloaded, severity: Critical, needs: []Need{NeedLogs, NeedAPIServers, NeedObjects},
+			causes: []Code{OutOfMemory, APICannotDecrypt, APIEtcdUnreachable},
+			find:   findOverloaded, params: []string{"who", "line"},
+			rate: rateOverloaded, transient: true,
+			title: text{"API server rejects requests (429)", "API server 过载，拒绝请求（429）"},
+			finding: text{
+				"{subject}: the API server rejects requests from {who} with status 429 ({line}). It receives more requests than its concurrency limits allow.",
+				"{subject}：API server 以 429 拒绝了 {who} 的请求（{line}）：请求量超过了它允许的并发。",
+			},
+			repair: text{
+				"Find the client: check apiserver_flowcontrol_rejected_requests_total by flow schema (`kubectl get --raw /metrics`), or the audit log by user agent. It is often an operator that lists everything, a crash-looping agent or a script. Pause it, and give it its own flow schema and a priority level with few seats (API Priority and Fairness). After an outage, or if API servers run out of memory, take them out of the load balancer and give them more memory for a while. Add them back one at a time, waiting until each is ready and stable, because every start makes clients list everything again.",
+				"先找出是谁在请求：按 flow schema 查看 apiserver_flowcontrol_rejected_requests_total（`kubectl get --raw /metrics`），或按 user agent 查审计日志。暂停该客户端：全量 LIST 的 operator、不断崩溃重启的 agent、脚本。为它单独设置 flow schema 和并发较小的优先级（API Priority and Fairness）。如果是故障之后，或 API server 因内存不足退出：先关闭负载均衡，再逐台放入，前一台就绪并平稳后再放下一台，并暂时增加内存；每次启动都会重新全量 LIST。",
+			},
+			wrong: text{
+				"Restarting all API servers at once: every client lists everything again. Restoring a snapshot: no data is missing, and it also makes every client list again. Raising --max-requests-inflight without enough memory, or disabling Priority and Fairness: the control plane's own requests then fail too.",
+				"同时重启所有 API server：所有客户端都会重新全量 LIST。恢复快照：数据没有丢，而且同样会让所有客户端重新 LIST。内存不够就调高 --max-requests-inflight，或关闭 Priority and Fairness：控制平面自己的请求也会被拒绝。",
+			},
+			messages:   []string{"the server has received too many requests and has asked us to try again later", "429 Too Many Requests", "Too many requests, please try again later."},
+			references: []string{"kubernetes/kubernetes#65954", "kubernetes/kubernetes#96082"},
+		},
+		{
+			code: TokenRejected, severity: Critical, needs: []Need{NeedLogs},
+			causes: []Code{SAKeyDiffers, SAKeyPairBroken, ClockSkew},
+			find:   findTokensRefused(false), params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
+			title: text{"ServiceAccount tokens are rejected", "ServiceAccount token 被拒绝"},
+			finding: text{
+				"{subject}: {component} rejects ServiceAccount tokens: {line}. CNI, CoreDNS and kube-proxy fail first.",
+				"{subject}：{component} 拒绝 ServiceAccount token：{line}。CNI、CoreDNS、kube-proxy 会最先失败。",
+			},
+			repair: text{
+				"Put the old sa.key and sa.pub back, or give the API servers the old sa.pub as a second --service-account-key-file.",
+				"放回旧的 sa.key 和 sa.pub，或把旧的 sa.pub 作为第二个 --service-account-key-file 传给 API server。",
+			},
+			wrong: text{
+				"Deleting all token Secrets.",
+				"删除所有 token Secret。",
+			},
+			messages: []string{"invalid bearer token, invalid signature, no keys found", "go-jose: error in cryptographic primitive"},
+		},
+		{
+			code: TokenOutdated, severity: Warning, needs: []Need{NeedLogs},
+			causes: []Code{SAKeyDiffers, SAKeyPairBroken},
+			find:   findTokensRefused(true), params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
+			title: text{"A client still uses a token signed by another key", "有客户端仍在使用其他密钥签发的 token"},
+			finding: text{
+				"{subject}: {component} repeatedly rejects a ServiceAccount token: {line}. The API servers' keys have not changed for hours, so this is not a token that a kubelet renews.",
+				"{subject}：{component} 反复拒绝某个 ServiceAccount token：{line}。API server 的密钥已数小时未变，因此它不是由 kubelet 自动续期的 token。",
+			},
+			repair: text{
+				"Issue a new token to the client that stores one in a Secret or a kubeconfig, such as a CI runner, a dashboard, or a pod from before Kubernetes 1.21. Its address is in the API server's audit log, with status 401.",
+				"为把 token 存在 Secret 或 kubeconfig 里的客户端换新 token：CI runner、dashboard、Kubernetes 1.21 之前的 Pod。API server 的审计日志中状态为 401 的记录有它的地址。",
+			},
+			wrong: text{
+				"Changing sa.key or sa.pub: every pod's token is then rejected.",
+				"更换 sa.key 或 sa.pub：那样所有 Pod 的 token 都会被拒绝。",
+			},
+			messages: []string{"invalid bearer token, invalid signature, no keys found"},
+		},
+	}
+}
+
+// statusTooManyRequests is HTTP status 429.
+const statusTooManyRequests = 429
+
+// throttledRequests returns Salvor's own requests that a host's API server rejected with status 429.
+func throttledRequests(v view.Cluster, host string) []i18n.Text {
+	var out []i18n.Text
+	for _, a := range v.APIProbes(true) {
+		if a.Host == host && a.API.Layer == cluster.LayerHTTP && a.API.Refused == statusTooManyRequests {
+			out = append(out, i18n.Textf("%s/readyz: status 429", a.API.URL))
+		}
+	}
+	for _, o := range objects(v) {
+		for _, u := range objectsFact(o.APIObjects) {
+			if o.host == host && u.Reason == cluster.ReasonTooMany {
+				out = append(out, u.Why)
+			}
+		}
+	}
+	return out
+}
+
+// findOverloaded finds API servers that reject requests with status 429: either Salvor's own, or
+// those of kubelets, controllers and schedulers. These retry ten times before they log an error, and
+// then log it again every minute.
+func findOverloaded(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, h := range v.Facts.Hosts {
+		if refused := throttledRequests(v, h.Name); len(refused) > 0 {
+			out = append(out, occurrence{h.Name, []any{"Salvor", i18n.Textf("status 429")}, refused})
+		}
+	}
+	if anyAPIResponds(v) {
+		out = append(out, groupBySubject(slices.DeleteFunc(ongoing(v, cluster.CauseTooManyRequests, minRejections), logMatch.past))...)
+	}
+	return merged(out)
+}
+
+// anyAPIResponds reports whether any API server responds to HTTP, ready or not.
+func anyAPIResponds(v view.Cluster) bool {
+	return slices.ContainsFunc(v.APIProbes(true), func(a view.APIProbe) bool { return a.API.Layer == cluster.LayerHTTP })
+}
+
+// rateOverloaded is certain if Salvor's own request was rejected and the logs agree. A rejection
+// without log evidence may come from a short burst.
+func rateOverloaded(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
+	confidence, against := rateByLogAge(v, s)
+	throttled := len(throttledRequests(v, s.subject)) > 0
+	switch {
+	case throttled && confidence == Likely:
+		return Certain, nil
+	case throttled:
+		return Likely, []i18n.Text{i18n.Textf("Salvor sent each request only once; a short burst of load looks the same")}
+	}
+	return confidence, against
+}
+
+// findTokensRefused returns a detector for API servers that reject ServiceAccount tokens. A rejected
+// client retries at once, so old errors from a responding API server are ignored.
+//
+// With a wrong key, the list requests of CoreDNS and kube-proxy fail every minute on some API server,
+// whereas a few errors come from a single old token. If the keys have been stable for hours, even
+// many errors come from old tokens. settled selects which of the two situations to report.
+func findTokensRefused(settled bool) func(view.Cluster) []occurrence {
+	return func(v view.Cluster) []occurrence {
+		refused := slices.DeleteFunc(logMatches(v, cluster.CauseTokenSignature), func(s logMatch) bool { return s.past() && apiResponds(v, s.host) })
+		n := 0
+		for _, s := range refused {
+			n += s.recentCount()
+		}
+		if n < minRejectedTokens || keysSettled(v) != settled {
+			return nil
+		}
+		return groupBySubject(refused)
+	}
+}
+
+// tokenRenewalTime is twice the time in which a kubelet gives every pod a new token.
+const tokenRenewalTime = 2 * time.Hour
+
+// keysSettled reports whether all API servers have run for so long that every token which kubelets
+// renew is signed with their current key. They read their keys only at startup.
+func keysSettled(v view.Cluster) (settled bool) {
+	for _, k := range kubes(v) {
+		if p, runs := k.facts.Running.Value["kube-apiserver"]; runs {
+			if settled = !p.Since.IsZero() && k.now.Sub(p.Since) > tokenRenewalTime; !settled {
+				return false
+			}
+		}
+	}
+	return settled
+}

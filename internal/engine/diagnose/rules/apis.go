@@ -1,0 +1,176 @@
+package rules
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// apiReady reports whether a host's own API server is ready.
+func apiReady(v view.Cluster, host string) bool {
+	for _, a := range v.APIProbes(true) {
+		if a.Host == host && view.Ready(a.API) {
+			return true
+		}
+	}
+	return false
+}
+
+// apiResponds reports whether a host's own API server responds to HTTP, ready or not.
+func apiResponds(v view.Cluster, host string) bool {
+	return slices.ContainsFunc(v.APIProbes(true), func(a view.APIProbe) bool { return a.Host == host && a.API.Layer == cluster.LayerHTTP })
+}
+
+// apiFailsOnlyEtcd reports whether a host's own API server fails its etcd checks and no others.
+func apiFailsOnlyEtcd(v view.Cluster, host string) bool {
+	return slices.ContainsFunc(v.APIProbes(true), func(a view.APIProbe) bool {
+		failed := a.API.Ready.Value.Failed
+		return a.Host == host && a.API.Ready.OK && len(failed) > 0 &&
+			!slices.ContainsFunc(failed, func(check string) bool { return !isEtcdCheck(check) })
+	})
+}
+
+// apiHasEtcd reports whether a host's own API server passes its etcd checks, even if others fail.
+func apiHasEtcd(v view.Cluster, host string) bool {
+	return slices.ContainsFunc(v.APIProbes(true), func(a view.APIProbe) bool {
+		r := a.API.Ready
+		return a.Host == host && (view.Ready(a.API) || r.OK && r.Value.Passed > 0 &&
+			!slices.ContainsFunc(r.Value.Failed, func(check string) bool { return strings.HasPrefix(check, "etcd") }))
+	})
+}
+
+// readyAPIServers returns the number of API servers that are ready when probed directly.
+func readyAPIServers(v view.Cluster) int {
+	n := 0
+	for _, a := range v.APIProbes(true) {
+		if view.Ready(a.API) {
+			n++
+		}
+	}
+	return n
+}
+
+// coordinatorName stands for the coordinator's host in a finding.
+const coordinatorName = "salvor"
+
+// coordinatorProbes is like apis for the probes that the coordinator made itself.
+func coordinatorProbes(v view.Cluster, direct bool) []view.APIProbe {
+	var out []view.APIProbe
+	for _, a := range v.Facts.Outside {
+		if a.Direct == direct && a.Layer != "" {
+			out = append(out, view.APIProbe{Host: coordinatorName, API: a})
+		}
+	}
+	return out
+}
+
+// coordinatorReachesAPI reports whether the coordinator reaches a ready API server directly. Only
+// then does its failure to reach a load balancer say anything about the load balancer.
+func coordinatorReachesAPI(v view.Cluster) bool {
+	for _, a := range coordinatorProbes(v, true) {
+		if view.Ready(a.API) {
+			return true
+		}
+	}
+	return false
+}
+
+// balancers returns the probes through a load balancer, from the hosts and from the coordinator.
+// It leaves out URLs that belong to a single API server.
+func balancers(v view.Cluster) []view.APIProbe {
+	direct := map[string]bool{}
+	for _, a := range append(v.APIProbes(true), coordinatorProbes(v, true)...) {
+		direct[a.API.URL] = true
+	}
+	var out []view.APIProbe
+	for _, a := range append(v.APIProbes(false), coordinatorProbes(v, false)...) {
+		if !direct[a.API.URL] {
+			out = append(out, a)
+		}
+	}
+	return out
+}
+
+// reachedFromHosts reports whether any host reaches an API server through the URL u.
+func reachedFromHosts(v view.Cluster, u string) bool {
+	for _, a := range v.APIProbes(false) {
+		if a.API.URL == u && a.API.Layer == cluster.LayerHTTP && !notAnAPIServer(v, a.API) {
+			return true
+		}
+	}
+	return false
+}
+
+// isolated reports whether a host's member is cut off while the others have a quorum. That host's
+// failure to reach other hosts then says nothing about them.
+func isolated(v view.Cluster, host string) bool {
+	for _, m := range v.InState(cluster.StateNoQuorum) {
+		if v.QuorumServing && m.Config.Host == host {
+			return true
+		}
+	}
+	return false
+}
+
+// foreignIssuer reports whether a's certificate has a different issuer than those of all API
+// servers. It compares issuer names. If the API servers use the hosts' own CA it also compares keys,
+// because all kubeadm CAs have the same name.
+func foreignIssuer(v view.Cluster, a cluster.APIServer) bool {
+	issuers, own := map[string]bool{}, true
+	for _, x := range v.APIProbes(true) {
+		if c := x.API.Certificate; c.OK {
+			issuers[c.Value.Issuer] = true
+			own = own && !c.Value.Stranger
+		}
+	}
+	c := a.Certificate
+	return len(issuers) > 0 && c.OK && (!issuers[c.Value.Issuer] || own && c.Value.Stranger)
+}
+
+// notAnAPIServer reports whether something other than an API server responded: the certificate has
+// a foreign issuer, and the response lists no health checks.
+func notAnAPIServer(v view.Cluster, a cluster.APIServer) bool {
+	checks := len(a.Ready.Value.Failed) + a.Ready.Value.Passed
+	return a.Layer == cluster.LayerHTTP && !view.Ready(a) && checks == 0 && foreignIssuer(v, a)
+}
+
+// kubeView is the Kubernetes installation on one host.
+type kubeView struct {
+	host  string
+	now   time.Time
+	node  cluster.NodeFacts
+	facts cluster.KubernetesFacts
+}
+
+// kubes returns the reachable hosts that have Kubernetes installed.
+func kubes(v view.Cluster) []kubeView {
+	var out []kubeView
+	for _, h := range v.Facts.Hosts {
+		if k := h.Node.Kubernetes; h.Reached.OK && k.OK && k.Value.Present {
+			out = append(out, kubeView{h.Name, clockOf(v, h), h.Node, k.Value})
+		}
+	}
+	return out
+}
+
+func kube(v view.Cluster, host string) (kubeView, bool) {
+	for _, k := range kubes(v) {
+		if k.host == host {
+			return k, true
+		}
+	}
+	return kubeView{}, false
+}
+
+// urlHost returns the host name in a URL, or "" if there is none.
+func urlHost(raw string) string {
+	u, err := url.Parse(raw)
+	if err != nil {
+		return ""
+	}
+	return u.Hostname()
+}

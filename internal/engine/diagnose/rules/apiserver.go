@@ -1,0 +1,157 @@
+package rules
+
+import (
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for API servers that cannot start.
+const (
+	APIBadFlag         Code = "apiserver-bad-flag"
+	APICannotDecrypt   Code = "apiserver-cannot-decrypt"
+	APIEtcdUnreachable Code = "apiserver-etcd-unreachable"
+)
+
+// apiServerRules detects API servers whose logs show why they cannot start.
+func apiServerRules() []rule {
+	return []rule{
+		{
+			code: APIBadFlag, severity: Critical, needs: []Need{NeedLogs, NeedRuns},
+			causes: []Code{ManifestDuplicate},
+			find:   findAPIBadFlag, params: []string{"component", "line"},
+			extraEvidence: lastRun("kube-apiserver"), rate: rateByRunTime(rateByLogAge, againstFlag()),
+			title: text{"Control plane process exits because of a flag or file", "控制平面进程因参数或文件问题退出"},
+			finding: text{
+				"{subject}: {component} exits immediately: {line}. etcd is not the cause.",
+				"{subject}：{component} 一启动就退出：{line}。原因不在 etcd。",
+			},
+			repair: text{
+				"Correct the flag or file in the manifest. Write the new manifest to another directory, then move it into place.",
+				"修正清单中的参数或文件：在别的目录写好新清单，再移动到位。",
+			},
+			wrong: text{
+				"Restoring etcd.",
+				"恢复 etcd。",
+			},
+			messages: []string{"Error: unknown flag: --insecure-port", "unrecognized feature gate"},
+		},
+		{
+			code: APICannotDecrypt, severity: Critical, needs: []Need{NeedLogs},
+			causes: []Code{EncryptionDiffers},
+			find:   findCannotDecrypt, params: []string{"component", "line"},
+			rate:  rateByLogAge,
+			title: text{"API server cannot decrypt stored objects", "API server 无法解密存储的对象"},
+			finding: text{
+				"{subject}: {component} cannot decrypt stored objects: {line}. It does not become ready until it has the key; the data is intact.",
+				"{subject}：{component} 无法解密存储的对象：{line}。没有密钥它就无法就绪；数据完好。",
+			},
+			repair: text{
+				"Each stored value starts with k8s:enc:PROVIDER:v1:KEY:, which names its key. Add that key back to the encryption configuration on all control plane nodes.",
+				"存储的值以 k8s:enc:PROVIDER:v1:KEY: 开头，其中写明了所用的密钥。把该密钥放回所有控制平面节点的加密配置。",
+			},
+			wrong: text{
+				"Deleting Secrets in etcd; making identity the first provider and rewriting all objects.",
+				"在 etcd 中删除 Secret；把 identity 放在最前并重写所有对象。",
+			},
+			messages:   []string{"identity transformer tried to read encrypted data", "storage is (re)initializing: … unable to transform key", "invalid padding on input", "no matching key was found for the provided AES transformer"},
+			references: []string{"kubernetes/kubernetes#53301", "kubernetes/kubernetes#66844"},
+		},
+		{
+			code: APIEtcdUnreachable, severity: Critical, needs: []Need{NeedLogs, NeedAPIServers, NeedRuns},
+			causes: etcdCauses(),
+			find:   findAPIEtcd, params: []string{"component", "line"},
+			extraEvidence: lastRun("kube-apiserver"), rate: rateByRunTime(rateAPIEtcd, againstEtcd()),
+			title: text{"API server cannot reach etcd", "API server 连不上 etcd"},
+			finding: text{
+				"{subject}: the API server cannot reach etcd: {line}.",
+				"{subject}：API server 连不上 etcd：{line}。",
+			},
+			repair: text{
+				"Check etcd first. If it has served for three minutes without a restart, check the API server's client certificate, --etcd-servers, and the network between them.",
+				"先检查 etcd。如果它已连续正常服务三分钟且没有重启，再检查 API server 的客户端证书、--etcd-servers 和两者之间的网络。",
+			},
+			wrong: text{
+				"Restarting API servers.",
+				"重启 API server。",
+			},
+			messages: []string{"error creating storage factory: context deadline exceeded", "[-]etcd failed: reason withheld"},
+		},
+	}
+}
+
+// etcdCauses returns the findings that explain why an API server cannot reach etcd.
+// MemberStopped covers only a member with intact files, so the other reasons for a
+// member to be down are listed too.
+func etcdCauses() []Code {
+	return append(startCauses(), DataDirLost, DataDirForeign, QuorumLost, QuorumGone, MemberStopped, MemberStuck, MemberIsolated, NoQuorumThoughLive,
+		CertExpired, CertNotYetValid, APIEtcdClientExpired, AuthLockout, CorruptAlarm, Defragmenting)
+}
+
+// findAPIBadFlag finds API servers, controller managers and schedulers that exit at startup because
+// of a flag or a file. A component that is running has accepted its flags.
+func findAPIBadFlag(v view.Cluster) []occurrence {
+	var out []logMatch
+	for _, s := range fromComponents(logMatches(v, cluster.CauseBadFlag, cluster.CauseFeatureGate, cluster.CauseFileMissing), "kube-apiserver", "kube-controller-manager", "kube-scheduler") {
+		if (s.component != "kube-apiserver" || !apiResponds(v, s.host)) && !startedSince(v, s) && !laterRunSucceeded(v, s) {
+			out = append(out, s)
+		}
+	}
+	return merged(append(groupBySubject(out), shortLivedAPIServers(v, 0, badFlagExit)...))
+}
+
+// findCannotDecrypt finds API servers that lack the key for stored objects. It ignores a stale error
+// if the server responds. It also ignores an error from an earlier run if the server is ready or
+// fails only its etcd checks, because it has then decrypted everything that it caches.
+func findCannotDecrypt(v view.Cluster) []occurrence {
+	var out []logMatch
+	for _, s := range logMatches(v, cluster.CauseNoEncryptionKey) {
+		if !s.past() || !s.previous && !apiResponds(v, s.host) || s.previous && !apiReady(v, s.host) && !apiFailsOnlyEtcd(v, s.host) {
+			out = append(out, s)
+		}
+	}
+	return groupBySubject(out)
+}
+
+// findAPIEtcd finds API servers that cannot reach etcd, according to their log or health check.
+func findAPIEtcd(v view.Cluster) []occurrence {
+	var out []logMatch
+	for _, s := range fromComponents(logMatches(v, cluster.CauseEtcdUnreachable), "kube-apiserver") {
+		if !apiHasEtcd(v, s.host) && !laterRunSucceeded(v, s) {
+			out = append(out, s)
+		}
+	}
+	all := groupBySubject(out)
+	for _, a := range v.APIProbes(true) {
+		if check, ok := failedEtcd(a); ok && !apiStarved(v, a) {
+			all = append(all, occurrence{a.Host, []any{"kube-apiserver", check}, []i18n.Text{check}})
+		}
+	}
+	return merged(append(all, shortLivedAPIServers(v, etcdTimeoutMin, etcdTimeoutMax)...))
+}
+
+// isEtcdCheck reports whether an API server health check queries etcd.
+func isEtcdCheck(check string) bool { return check == "etcd" || check == "etcd-readiness" }
+
+// failedEtcd describes an API server's failed etcd health check, if there is one.
+func failedEtcd(a view.APIProbe) (i18n.Text, bool) {
+	if a.API.Layer != cluster.LayerHTTP || !a.API.Ready.OK {
+		return i18n.Text{}, false
+	}
+	for _, check := range a.API.Ready.Value.Failed {
+		if isEtcdCheck(check) {
+			return i18n.Textf("%s/readyz: the check %s failed", a.API.URL, check), true
+		}
+	}
+	return i18n.Text{}, false
+}
+
+// rateAPIEtcd is certain of a failed health check, and otherwise rates the log lines by their age.
+func rateAPIEtcd(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
+	for _, a := range v.APIProbes(true) {
+		if check, ok := failedEtcd(a); ok && containsText(s.evidence, check) {
+			return Certain, nil
+		}
+	}
+	return rateByLogAge(v, s)
+}

@@ -1,0 +1,228 @@
+package rules
+
+import (
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+)
+
+// Finding codes for backups that may not be enough for a recovery.
+const (
+	BackupIncomplete  Code = "backup-incomplete"
+	BackupNeverProven Code = "backup-never-proven"
+	BackupSameDisk    Code = "backup-on-same-disk"
+)
+
+// backupGapRules detects backups that may not be enough for a recovery.
+func backupGapRules() []rule {
+	return []rule{
+		{
+			code: BackupIncomplete, severity: Warning, needs: []Need{NeedPlaces, NeedSnapshots},
+			find: findBackupIncomplete, params: []string{"missing"},
+			title: text{"Backup lacks keys that a new control plane needs", "备份缺少重建控制平面所需的密钥"},
+			finding: text{
+				"{subject}: the backup has the data, but lacks {missing}. After a restore on new hosts, the data could not be decrypted or clients could not authenticate.",
+				"{subject}：数据有备份，但缺少：{missing}。在新主机上，数据将无法读取，或无人能够登录。",
+			},
+			repair: text{
+				"Store the CA keys, the ServiceAccount key and the encryption configuration with the snapshots, in encrypted form. `salvor backup` does this and reports anything that is missing.",
+				"把各 CA 的私钥、ServiceAccount 密钥和加密配置与快照一起加密保存。`salvor backup` 会这样做，并指出缺少什么。",
+			},
+			wrong: text{
+				"Finding out during the outage.",
+				"故障当天才发现。",
+			},
+			messages:   []string{"bootstrap data already found and encrypted with different token"},
+			references: []string{"rancher/rke2#6281", "k3s-io/k3s#8824", "kubernetes/kubeadm#2027"},
+		},
+		{
+			code: BackupNeverProven, severity: Info, needs: []Need{NeedSnapshots, NeedVault},
+			find: findNeverProven, params: []string{"count"},
+			rate: rateNeverProven, transient: true,
+			title: text{"No backup has ever been test-restored", "备份从未做过恢复验证"},
+			finding: text{
+				"{count} backups look restorable (the newest: {subject}), but none has ever been restored as a test.",
+				"有 {count} 份备份看起来可以恢复（最新：{subject}），但没有一份实际做过恢复验证。",
+			},
+			repair: text{
+				"`salvor vault prove` restores the vault's newest backup into a scratch directory, starts etcd on it, checks keys and certificates against the data, and stores the signed result with the backup. The agent does this after each scheduled backup, unless backup.unproven is set. `salvor snapshot check FILE --level L4` also starts etcd on a snapshot file, but checks no keys and keeps no record. From time to time, restore a whole control plane on spare hosts (`salvor vault put-back`, `salvor recover`).",
+				"`salvor vault prove` 会把备份库中最新的一份恢复到临时目录，在上面启动 etcd，用数据核对密钥和证书，并把签名的结果与备份存放在一起。除非设置了 backup.unproven，agent 会在每次定时备份后自动执行。快照文件可用 `salvor snapshot check 文件 --level L4` 检查，同样会启动 etcd，但不核对密钥，也不保留记录。还应定期用备份在备用主机上重建整个控制平面（`salvor vault put-back`、`salvor recover`）。",
+			},
+			wrong: text{
+				"Treating a successful job, a file's size or `etcdutl snapshot status` as verification: that command accepts truncated and corrupted files. Trying a restore for the first time during an outage, or on the running cluster.",
+				"把任务成功、文件大小或 `etcdutl snapshot status` 当作验证：被截断或有字节出错的文件它也会通过。等到故障时、或在运行中的集群上才第一次恢复。",
+			},
+			references: []string{"etcd-io/etcd#18340"},
+		},
+		{
+			code: BackupSameDisk, severity: Info, needs: []Need{NeedFileSystems},
+			find: findBackupSameDisk, params: []string{"snapshots", "data"},
+			title: text{"Backups are on the same disk as the data", "备份与数据在同一块磁盘上"},
+			finding: text{
+				"{subject}: the snapshots in {snapshots} are on the same file system as the data dir {data}, so one disk failure destroys both.",
+				"{subject}：{snapshots} 中的快照与数据目录 {data} 在同一文件系统上：坏了会一起丢失。",
+			},
+			repair: text{
+				"Keep copies on another host, and at another site.",
+				"在另一台主机、另一个机房各保留一份副本。",
+			},
+			wrong: text{
+				"Relying on them.",
+				"把它们当成备份。",
+			},
+		},
+	}
+}
+
+// findBackupIncomplete finds snapshots that are stored without the control plane's keys, and vault
+// backups with missing files. Their data would be unusable on new hosts.
+func findBackupIncomplete(v view.Cluster) []occurrence {
+	out := incompletePlaces(v)
+	otherClusters, seen := selection.ForeignBackups(v), map[string]bool{}
+	for _, b := range v.Facts.Backups.Value {
+		lacks := strings.Join(b.Missing, "\n")
+		if _, foreign := otherClusters[b.ID]; len(b.Missing) == 0 || foreign || seen[lacks] {
+			continue // report only the newest of the backups that lack the same files
+		}
+		seen[lacks] = true
+		missing := i18n.RecordedAll(b.Missing, b.MissingText)
+		s := occurrence{view.VaultID(b), []any{view.FirstFewTexts(missing)}, nil}
+		for _, m := range missing {
+			s.evidence = append(s.evidence, i18n.Textf("the backup's manifest lists as missing: %s", m))
+		}
+		out = append(out, s)
+	}
+	return out
+}
+
+// incompletePlaces checks all snapshot locations together, because the keys may be in a different
+// directory than the snapshots. It is skipped if there is a vault, which stores the keys itself.
+func incompletePlaces(v view.Cluster) []occurrence {
+	wanted := wantedParts(v)
+	if v.Facts.Config.Vault != nil || len(wanted) == 0 || !slices.ContainsFunc(v.Snapshots(), v.IsIntactSnapshot) {
+		return nil
+	}
+	have, checked := map[string]bool{}, []string{}
+	for _, p := range v.Facts.Config.Snapshots {
+		h, ok := v.Facts.Host(p.Host)
+		at := slices.IndexFunc(h.Node.Places, func(b cluster.BackupPlace) bool { return b.Path == p.Path })
+		if !ok || !h.Reached.OK || at < 0 || !h.Node.Places[at].Parts.OK {
+			return nil // the keys may be in this unreadable location
+		}
+		for _, part := range h.Node.Places[at].Parts.Value {
+			have[part] = true
+		}
+		checked = append(checked, p.Host+":"+p.Path)
+	}
+	var lacks []string
+	for _, p := range wanted {
+		if !have[p] {
+			lacks = append(lacks, p)
+		}
+	}
+	if len(lacks) == 0 || len(checked) == 0 {
+		return nil
+	}
+	return []occurrence{{"snapshots", []any{strings.Join(lacks, ", ")}, []i18n.Text{i18n.Textf("%s: found restorable snapshots, but not %s", view.FirstFew(checked), strings.Join(lacks, ", "))}}}
+}
+
+// wantedParts returns the keys and configuration that the hosts use and a backup must include.
+func wantedParts(v view.Cluster) []string {
+	wanted := map[string]bool{}
+	for _, k := range kubes(v) {
+		for _, f := range k.facts.Identity {
+			switch {
+			case !f.Digest.OK:
+			case f.Name == "ca":
+				wanted[cluster.PartCA] = true
+			case f.Name == "etcd-ca":
+				wanted[cluster.PartEtcdCA] = true
+			case f.Name == "service-account-private":
+				wanted[cluster.PartAccounts] = true
+			}
+		}
+		if e := k.facts.Encrypt; e.OK && slices.ContainsFunc(e.Value.Keys, func(key string) bool { return key != "identity" }) {
+			wanted[cluster.PartEncryption] = true
+		}
+	}
+	var out []string
+	for p := range wanted {
+		out = append(out, p)
+	}
+	sort.Strings(out)
+	return out
+}
+
+// findNeverProven reports that there are usable backups, but none was ever test-restored. Only a
+// vault records test restores. Nothing is reported while part of the vault is unreadable, because
+// the record may be there.
+func findNeverProven(v view.Cluster) []occurrence {
+	if _, silent := selection.VaultOutage(v); silent || v.Facts.Config.Vault != nil && !v.Facts.Backups.OK {
+		return nil
+	}
+	otherClusters := selection.ForeignBackups(v)
+	for _, b := range v.Facts.Backups.Value {
+		if _, foreign := otherClusters[b.ID]; !foreign && !b.Proven.IsZero() && !b.Failed && !b.Untrusted {
+			return nil
+		}
+	}
+	var usable []selection.Candidate
+	for _, c := range selection.StoredCandidates(v) {
+		if c.Integrity != selection.Unusable {
+			usable = append(usable, c)
+		}
+	}
+	if len(usable) == 0 {
+		return nil
+	}
+	s := occurrence{subject: usable[0].ID, args: []any{len(usable)}}
+	for _, c := range usable[:min(len(usable), cluster.MaxHazardNames)] {
+		why := i18n.Textf("test restores of plain files are not recorded")
+		if c.Kind == selection.FromVault {
+			why = i18n.Textf("no test restore is recorded")
+		}
+		s.evidence = append(s.evidence, view.Prefixed(c.ID, why))
+	}
+	return []occurrence{s}
+}
+
+// rateNeverProven is not certain if there are snapshot files, whose test restores leave no record.
+func rateNeverProven(v view.Cluster, _ occurrence) (Confidence, []i18n.Text) {
+	for _, b := range v.Snapshots() {
+		if v.IsIntactSnapshot(b) {
+			return Possible, []i18n.Text{i18n.Textf("a manual test restore leaves no record that Salvor can read")}
+		}
+	}
+	return Certain, nil
+}
+
+// locationUnreadable reports whether a snapshot location could not be read. The file system of a
+// missing directory is only its parent's, which proves nothing.
+func locationUnreadable(h cluster.HostFacts, path string) bool {
+	return slices.ContainsFunc(h.Node.Places, func(p cluster.BackupPlace) bool { return p.Path == path && !p.Files.OK })
+}
+
+// findBackupSameDisk finds snapshots on the same file system as a data dir.
+func findBackupSameDisk(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, h := range v.Facts.Hosts {
+		devices := map[uint64]string{}
+		for _, f := range h.Node.FileSystems {
+			if f.OK && f.Value.Role == "etcd-data" && f.Value.Device != 0 {
+				devices[f.Value.Device] = f.Value.For
+			}
+		}
+		for _, f := range h.Node.FileSystems {
+			if data, same := devices[f.Value.Device]; f.OK && f.Value.Role == "snapshots" && same && !locationUnreadable(h, f.Value.For) {
+				out = append(out, occurrence{h.Name, []any{f.Value.For, data}, []i18n.Text{i18n.Textf("%s and %s are on the same file system (%s)", f.Value.For, data, f.Value.Path)}})
+				break
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,191 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for the load balancer in front of the API servers.
+const (
+	BalancerDown      Code = "load-balancer-down"
+	BalancerNotFromUs Code = "load-balancer-not-reached-from-here"
+	BalancerUnready   Code = "load-balancer-sends-to-unready"
+	BalancerOther     Code = "load-balancer-other-certificate"
+)
+
+// balancerRules detects problems with the load balancer in front of the API servers.
+func balancerRules() []rule {
+	return []rule{
+		{
+			code: BalancerDown, severity: Critical, needs: []Need{NeedAPIServers, NeedOutside},
+			causes: []Code{AddressOnTwoHosts},
+			find:   findBalancerDown, params: []string{"from", "layer", "why", "ready"},
+			title: text{"Load balancer does not reach any API server", "负载均衡到不了任何 API server"},
+			finding: text{
+				"No API server is reachable through {subject} (from {from}; {layer}: {why}), but {ready} are ready when queried directly. Only the network path to them is broken.",
+				"通过 {subject} 访问不到任何 API server（从 {from}；{layer}：{why}），而直接访问时有 {ready} 台就绪。有问题的只是通路。",
+			},
+			repair: text{
+				"Repair the load balancer or the virtual IP. Meanwhile use an API server directly.",
+				"修复负载均衡或 VIP。期间可以直接访问某台 API server。",
+			},
+			wrong: text{
+				"Touching etcd or the API servers.",
+				"去动 etcd 或 API server。",
+			},
+			references: []string{"kubernetes/kubeadm#2614", "lablabs/ansible-role-rke2#60"},
+		},
+		{
+			code: BalancerNotFromUs, severity: Info, needs: []Need{NeedAPIServers, NeedOutside},
+			causes: []Code{BalancerDown},
+			find:   findBalancerNotFromUs, params: []string{"layer", "why"},
+			transient: true,
+			title:     text{"Load balancer cannot be reached from this host", "从本机访问不到负载均衡"},
+			finding: text{
+				"{subject}: from the host that Salvor runs on, the connection fails after the {layer} layer: {why}. The control plane nodes can reach it.",
+				"{subject}：从运行 Salvor 的主机访问，{layer} 正常，之后：{why}。控制平面节点自己可以访问。",
+			},
+			repair: text{
+				"Check name resolution, routes and firewalls between this host and the address. The cluster itself is not affected.",
+				"检查本机到该地址的域名解析、路由和防火墙。集群本身没有问题。",
+			},
+			wrong: text{
+				"Repairing the load balancer.",
+				"去修负载均衡。",
+			},
+		},
+		{
+			code: BalancerUnready, severity: Warning, needs: []Need{NeedAPIServers, NeedOutside},
+			causes: []Code{BalancerDown, APIOverloaded},
+			find:   findBalancerUnready, params: []string{"from", "ready"},
+			transient: true,
+			title:     text{"Load balancer uses API servers that are not ready", "负载均衡把请求转发给未就绪的 API server"},
+			finding: text{
+				"{subject} forwarded a request from {from} to an API server that is not ready, although {ready} others are.",
+				"{subject}（从 {from}）转发到了未就绪的 API server，而另有 {ready} 台就绪。",
+			},
+			repair: text{
+				"Configure it to check /readyz over HTTPS on each API server, not only the TCP port.",
+				"让它检查每台 API server 的 HTTPS /readyz，而不只是 TCP 端口。",
+			},
+			wrong: text{
+				"Shortening its check intervals until it flaps.",
+				"不断缩短检查间隔，直到反复切换。",
+			},
+			references: []string{"openshift/machine-config-operator#3339"},
+		},
+		{
+			code: BalancerOther, severity: Warning, needs: []Need{NeedAPIServers, NeedOutside, NeedIdentity},
+			causes: []Code{CADiffers},
+			find:   findBalancerOther, params: []string{"certificate", "issuer"},
+			title: text{"Load balancer leads to another control plane", "负载均衡指向了另一个控制平面"},
+			finding: text{
+				"{subject} presents a certificate from another CA: {certificate}, issued by {issuer}.",
+				"{subject} 使用的是另一个 CA 的证书：{certificate}，由 {issuer} 签发。",
+			},
+			repair: text{
+				"Check its backends, and whether another host has this address.",
+				"检查它的后端，以及是否有其他主机使用了该地址。",
+			},
+			wrong: text{
+				"Making clients trust the other CA.",
+				"让客户端信任那个 CA。",
+			},
+		},
+	}
+}
+
+// findBalancerDown finds load balancer URLs that lead to no API server, although one is ready when
+// queried directly. A URL that only the coordinator cannot reach is not down.
+func findBalancerDown(v view.Cluster) []occurrence {
+	var out []occurrence
+	at := map[string]int{}
+	for _, a := range balancers(v) {
+		readyCount := readyAPIServers(v)
+		if a.Host == coordinatorName {
+			if readyCount = 0; coordinatorReachesAPI(v) && !reachedFromHosts(v, a.API.URL) {
+				readyCount = len(coordinatorProbes(v, true))
+			}
+		}
+		why := a.API.Explain()
+		if notAnAPIServer(v, a.API) {
+			why = i18n.Textf("not an API server of this control plane: it presents certificate %s issued by %s, and has no /readyz", a.API.Certificate.Value.Subject, a.API.Certificate.Value.Issuer)
+		} else if a.API.Layer == cluster.LayerHTTP {
+			continue
+		}
+		if readyCount == 0 || isolated(v, a.Host) && reachedFromHosts(v, a.API.URL) {
+			continue
+		}
+		line := i18n.Textf("from %s: %s (%s): failed after the %s layer: %s", a.Host, a.API.URL, a.API.Named, a.API.Layer, why)
+		if i, seen := at[a.API.URL]; seen {
+			out[i].evidence = append(out[i].evidence, line)
+			continue
+		}
+		at[a.API.URL] = len(out)
+		out = append(out, occurrence{a.API.URL, []any{a.Host, a.API.Layer, why, readyCount},
+			[]i18n.Text{i18n.Textf("API servers that are ready when queried directly: %d", readyCount), line}})
+	}
+	return out
+}
+
+// findBalancerNotFromUs finds load balancer URLs that the hosts can reach but the coordinator cannot,
+// although it reaches the API servers directly. The cause is a firewall, DNS or routing.
+func findBalancerNotFromUs(v view.Cluster) []occurrence {
+	var out []occurrence
+	seen := map[string]bool{}
+	for _, a := range coordinatorProbes(v, false) {
+		if a.API.Layer == cluster.LayerHTTP || seen[a.API.URL] || !coordinatorReachesAPI(v) || !reachedFromHosts(v, a.API.URL) {
+			continue
+		}
+		seen[a.API.URL] = true
+		out = append(out, occurrence{a.API.URL, []any{a.API.Layer, a.API.Explain()},
+			[]i18n.Text{i18n.Textf("from the coordinator: %s: failed after the %s layer: %s; the hosts can reach it, and the coordinator can reach the API servers directly", a.API.URL, a.API.Layer, a.API.Explain())}})
+	}
+	return out
+}
+
+// findBalancerUnready finds load balancers that forward to an API server that is not ready, although
+// another one is.
+func findBalancerUnready(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, a := range balancers(v) {
+		if a.API.Ready.OK && !a.API.Ready.Value.OK && readyAPIServers(v) > 0 && !notAnAPIServer(v, a.API) && mayBeUnreadyServer(v, a.API) {
+			out = append(out, occurrence{a.API.URL, []any{a.Host, readyAPIServers(v)},
+				[]i18n.Text{i18n.Textf("from %s: %s/readyz returned %d (%s); ready API servers: %d", a.Host, a.API.URL, a.API.Ready.Value.Status,
+					strings.Join(a.API.Ready.Value.Failed, ", "), readyAPIServers(v))}})
+		}
+	}
+	return merged(out)
+}
+
+// mayBeUnreadyServer reports whether a failed /readyz behind a load balancer can come from a
+// server that should be out of rotation: one that is not ready when asked directly, was not
+// asked, or is not in the configuration. Otherwise a ready server failed a single request,
+// as happens on a busy cluster, and the load balancer is not at fault.
+func mayBeUnreadyServer(v view.Cluster, answer cluster.APIServer) bool {
+	direct := v.APIProbes(true)
+	unready := func(d view.APIProbe) bool { return d.API.Layer != cluster.LayerNone && !view.Ready(d.API) }
+	if len(direct) < len(v.Facts.Config.APIServers()) || slices.ContainsFunc(direct, unready) {
+		return true
+	}
+	return !slices.ContainsFunc(append(direct, coordinatorProbes(v, true)...), func(d view.APIProbe) bool {
+		return d.API.Certificate.Value.SHA256 == answer.Certificate.Value.SHA256
+	})
+}
+
+// findBalancerOther finds load balancer URLs that present a certificate from another CA, which means
+// that another cluster responds there.
+func findBalancerOther(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, a := range append(v.APIProbes(false), coordinatorProbes(v, false)...) {
+		if c := a.API.Certificate; foreignIssuer(v, a.API) {
+			out = append(out, occurrence{a.API.URL, []any{c.Value.Subject, c.Value.Issuer},
+				[]i18n.Text{i18n.Textf("from %s: %s presents certificate %s issued by %s", a.Host, a.API.URL, c.Value.Subject, c.Value.Issuer)}})
+		}
+	}
+	return merged(out)
+}

@@ -1,0 +1,145 @@
+package rules
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for CAs that differ between control plane nodes.
+const (
+	CADiffers         Code = "ca-differs-between-masters"
+	EtcdCADiffers     Code = "etcd-ca-differs-between-masters"
+	FrontProxyDiffers Code = "front-proxy-ca-differs-between-masters"
+)
+
+// caRules detects CAs that differ between control plane nodes.
+func caRules() []rule {
+	return []rule{
+		{
+			code: CADiffers, severity: Critical, needs: []Need{NeedIdentity},
+			find: findDiffers("ca"), params: []string{"file", "groups"},
+			title: text{"Control plane nodes have different CAs", "各控制平面节点的 CA 不一致"},
+			finding: text{
+				"The control plane nodes do not have the same CA {file}: {groups}. Each rejects the certificates that the other has signed.",
+				"各控制平面节点的 CA {file} 不一致：{groups}。一个节点签发的证书，另一个会拒绝。",
+			},
+			repair: text{
+				"Find the CA that kubelets and kubeconfigs trust (ConfigMap kube-root-ca.crt). Copy it to every control plane node, and reissue that node's certificates.",
+				"找出 kubelet 和 kubeconfig 信任的 CA（ConfigMap kube-root-ca.crt），拷贝到每个控制平面节点，并在那里重签证书。",
+			},
+			wrong: text{
+				"`kubeadm init phase certs all` on each node: every run creates another CA.",
+				"在每个节点上执行 `kubeadm init phase certs all`：每执行一次就多一个 CA。",
+			},
+			messages:   []string{"x509: certificate signed by unknown authority"},
+			references: []string{"kubernetes/kubernetes#72026"},
+		},
+		{
+			code: EtcdCADiffers, severity: Critical, needs: []Need{NeedIdentity, NeedCertificates},
+			find: findEtcdCADiffers, params: []string{"file", "groups"},
+			title: text{"etcd members trust different CAs", "各 etcd 成员信任的 CA 不一致"},
+			finding: text{
+				"The etcd CA {file} is not the same everywhere: {groups}. The members reject each other.",
+				"各节点的 etcd CA {file} 不一致：{groups}。成员之间会互相拒绝。",
+			},
+			repair: text{
+				"Copy the CA of the majority to the others, and reissue their server and peer certificates.",
+				"把多数节点使用的 CA 拷贝到其余节点，并重签它们的 server 和 peer 证书。",
+			},
+			wrong: text{
+				"Restoring a snapshot: the members would still reject each other.",
+				"恢复快照：恢复之后成员仍然互相拒绝。",
+			},
+			messages: []string{"x509: certificate signed by unknown authority", "remote error: tls: bad certificate"},
+		},
+		{
+			code: FrontProxyDiffers, severity: Warning, needs: []Need{NeedIdentity},
+			find: findDiffers("front-proxy-ca"), params: []string{"file", "groups"},
+			title: text{"Control plane nodes have different front-proxy CAs", "各控制平面节点的 front-proxy CA 不一致"},
+			finding: text{
+				"The control plane nodes do not have the same front-proxy CA {file}: {groups}. Whether an aggregated API works depends on the node that handles the request.",
+				"各控制平面节点的 front-proxy CA {file} 不一致：{groups}。聚合 API 能否访问，取决于请求落到哪个节点。",
+			},
+			repair: text{
+				"Copy one CA with its key to all control plane nodes, reissue front-proxy-client, and restart the API servers and the pods behind the aggregated APIs.",
+				"把同一个 CA 及其私钥拷贝到所有控制平面节点，重签 front-proxy-client，重启 API server 和聚合 API 后端的 Pod。",
+			},
+			wrong: text{
+				"Looking for the fault in the pod behind the aggregated API.",
+				"一直在聚合 API 后端的 Pod 里找原因。",
+			},
+			messages:   []string{"x509: certificate signed by unknown authority (… \"front-proxy-ca\")"},
+			references: []string{"digitalrebar/provision-content#296"},
+		},
+	}
+}
+
+// findDiffers returns a detector for a CA or key file that differs between control plane nodes.
+func findDiffers(name string) func(view.Cluster) []occurrence {
+	return func(v view.Cluster) []occurrence {
+		by := map[string][]string{}
+		var order []string
+		path := ""
+		for _, k := range kubes(v) {
+			for _, f := range k.facts.Identity {
+				if f.Name != name || !f.Digest.OK {
+					continue
+				}
+				path = f.Path
+				if by[f.Digest.Value] == nil {
+					order = append(order, f.Digest.Value)
+				}
+				by[f.Digest.Value] = append(by[f.Digest.Value], k.host)
+			}
+		}
+		if len(order) < 2 {
+			return nil
+		}
+		var groups []string
+		for _, d := range order {
+			groups = append(groups, fmt.Sprintf("%s: %s", strings.Join(by[d], ", "), shortDigest(d)))
+		}
+		return []occurrence{{"kubernetes", []any{path, strings.Join(groups, "; ")}, verbatim(groups)}}
+	}
+}
+
+// findEtcdCADiffers finds members that trust different CAs. It compares the control plane nodes' PKI
+// first. The members' own CA files count only while some member is not serving, because they can
+// differ harmlessly during a CA rotation.
+func findEtcdCADiffers(v view.Cluster) []occurrence {
+	if out := findDiffers("etcd-ca")(v); len(out) > 0 {
+		return out
+	}
+	if len(v.InState(cluster.StateServing)) == len(v.Members) {
+		return nil
+	}
+	by := map[string][]string{}
+	var order []string
+	path := ""
+	for _, m := range v.Members {
+		for _, c := range m.Facts.Certificates {
+			if c.OK && c.Value.Use == "ca" && c.Value.SHA256 != "" {
+				path = c.Value.Source
+				if by[c.Value.SHA256] == nil {
+					order = append(order, c.Value.SHA256)
+				}
+				by[c.Value.SHA256] = append(by[c.Value.SHA256], m.Config.Name)
+				break
+			}
+		}
+	}
+	if len(order) < 2 {
+		return nil
+	}
+	var groups []string
+	for _, d := range order {
+		groups = append(groups, fmt.Sprintf("%s: %s", strings.Join(by[d], ", "), shortDigest(d)))
+	}
+	return []occurrence{{"etcd", []any{path, strings.Join(groups, "; ")}, verbatim(groups)}}
+}
+
+// shortDigest returns a prefix of a digest that is long enough to distinguish it.
+func shortDigest(digest string) string { return digest[:min(16, len(digest))] }

@@ -1,0 +1,168 @@
+package rules
+
+import (
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for clocks.
+const (
+	ClockSkew     Code = "clock-skew"
+	HardwareClock Code = "hardware-clock-wrong"
+	ClockUnsynced Code = "clock-not-synchronized"
+)
+
+// clockRules detects wrong clocks, which affect every check that depends on time.
+func clockRules() []rule {
+	return []rule{
+		{
+			code: ClockSkew, severity: Warning, needs: []Need{NeedHost},
+			find: findSkew, params: []string{"off"},
+			title: text{"Clock is wrong", "时钟不准"},
+			finding: text{
+				"The clock of {subject} differs from this host's by {off}. That alone can make valid certificates appear expired or not yet valid, so set the clock first.",
+				"{subject} 的时钟与本机相差 {off}。仅此一点就会让有效的证书显示为过期或尚未生效：先校时。",
+			},
+			repair: text{
+				"Set the clock of that host from a source that you trust (`chronyc makestep`, `timedatectl`). Check the certificates only after that.",
+				"用可信的时间源校准该主机的时钟（`chronyc makestep`、`timedatectl`），然后再看证书。",
+			},
+			wrong: text{
+				"Renewing certificates while the clock is wrong: the new ones get the wrong validity period and fail once the clock is right. Note that TLS reports \"expired\" for a certificate that is not yet valid, too.",
+				"时钟不准时续签证书：新证书的有效期也是错的，时钟修正后照样失效。另外，证书尚未生效时，TLS 报的也是 expired。",
+			},
+			messages:   []string{"prober found high clock drift", "the clock difference against peer … is too high", "certificate has expired or is not yet valid: current time … is before …"},
+			references: []string{"kubernetes-sigs/cluster-api#4304"},
+		},
+		{
+			code: HardwareClock, severity: Warning, needs: []Need{NeedClock},
+			find: findHardwareClock, params: []string{"off"},
+			transient: true,
+			title:     text{"Hardware clock is wrong", "硬件时钟不准"},
+			finding: text{
+				"The hardware clock of {subject} differs from its system clock by {off}. After the next power cut the host boots with that time, and valid certificates look invalid.",
+				"{subject} 的硬件时钟与系统时钟相差 {off}。下次断电后主机会以这个时间启动，有效的证书会显示为无效。",
+			},
+			repair: text{
+				"Once the system clock is right, write it to the hardware clock: `hwclock --systohc`.",
+				"确认系统时钟正确后，写入硬件时钟：`hwclock --systohc`。",
+			},
+			wrong: text{
+				"Ignoring it because everything works now: after the next power cut it appears as expired certificates on all hosts.",
+				"因为现在一切正常就不处理：下次断电后，表现出来的会是所有主机证书“过期”。",
+			},
+		},
+		{
+			code: ClockUnsynced, severity: Info, needs: []Need{NeedClock},
+			find:      findUnsynced,
+			transient: true,
+			title:     text{"Clock not synchronized", "时钟未同步"},
+			finding: text{
+				"{subject}: the kernel reports that the clock is not synchronized. It may drift far enough to break certificates and leader elections.",
+				"{subject}：内核报告时钟未同步。时钟可能逐渐漂移，最终影响证书和选举。",
+			},
+			repair: text{
+				"Start a time service (chrony, systemd-timesyncd) and check that it reaches its servers.",
+				"启动时间同步服务（chrony、systemd-timesyncd），并确认它能连上时间服务器。",
+			},
+			wrong: text{
+				"Setting the clock of one host by hand: then the hosts disagree with one another.",
+				"只手工改一台主机的时间：各主机之间反而不一致。",
+			},
+		},
+	}
+}
+
+// maxSkew is the largest tolerated clock difference. etcd warns at 1 s, and certificate validity has
+// a resolution of one second.
+const maxSkew = 5 * time.Second
+
+// observationTime is the assumed maximum time between the coordinator's and a host's clock reading,
+// if the request and response times were not recorded.
+const observationTime = 30 * time.Second
+
+// clockOffset returns the minimum difference between a host's clock and the coordinator's, given
+// that the host read its clock between the request and the response.
+func clockOffset(v view.Cluster, h cluster.HostFacts) (time.Duration, bool) {
+	if !h.Reached.OK || h.Reached.Value.Clock.IsZero() {
+		return 0, false
+	}
+	from, to := h.Asked, h.Answered
+	if from.IsZero() || to.IsZero() {
+		from, to = v.Facts.At.Add(-observationTime), v.Facts.At.Add(observationTime)
+	}
+	switch c := h.Reached.Value.Clock; {
+	case c.After(to):
+		return c.Sub(to), true
+	case c.Before(from):
+		return c.Sub(from), true
+	}
+	return 0, true
+}
+
+// findSkew finds hosts whose clock differs from the coordinator's. If all hosts agree with each other,
+// it reports the coordinator instead.
+func findSkew(v view.Cluster) []occurrence {
+	type one struct {
+		name string
+		off  time.Duration
+	}
+	var off []one
+	total := 0
+	for _, h := range v.Facts.Hosts {
+		d, ok := clockOffset(v, h)
+		if !ok {
+			continue
+		}
+		total++
+		if d.Abs() > maxSkew {
+			off = append(off, one{h.Name, d})
+		}
+	}
+	agree := len(off) > 1 && len(off) == total
+	for _, o := range off {
+		agree = agree && (o.off-off[0].off).Abs() <= maxSkew
+	}
+	if agree {
+		return []occurrence{{"coordinator", []any{(-off[0].off).Round(time.Second)},
+			[]i18n.Text{i18n.Textf("all %d hosts agree with each other, and the local clock differs from theirs by %s", total, (-off[0].off).Round(time.Second))}}}
+	}
+	var out []occurrence
+	for _, o := range off {
+		h, _ := v.Facts.Host(o.name)
+		out = append(out, occurrence{o.name, []any{o.off.Round(time.Second)},
+			[]i18n.Text{i18n.Textf("clock %s, coordinator %s", formatTime(h.Reached.Value.Clock), formatTime(v.Facts.At))}})
+	}
+	return out
+}
+
+// findHardwareClock finds hardware clocks that are far from the system clock. The host boots with
+// that time after the next power cut.
+func findHardwareClock(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, h := range v.Facts.Hosts {
+		c := h.Node.Clock
+		if !c.OK || !c.Value.RTC.OK || c.Value.System.IsZero() {
+			continue
+		}
+		// A hardware clock that runs in local time differs by the time zone offset, which is not a
+		// fault.
+		if d := c.Value.RTC.Value.Sub(c.Value.System).Round(time.Minute); d.Abs() > 15*time.Hour {
+			out = append(out, occurrence{h.Name, []any{d}, []i18n.Text{i18n.Textf("hardware clock %s, system clock %s", formatTime(c.Value.RTC.Value), formatTime(c.Value.System))}})
+		}
+	}
+	return out
+}
+
+func findUnsynced(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, h := range v.Facts.Hosts {
+		if c := h.Node.Clock; c.OK && c.Value.Synchronized.OK && !c.Value.Synchronized.Value {
+			out = append(out, occurrence{h.Name, []any{}, []i18n.Text{i18n.Textf("the kernel reports that the clock is not synchronized (adjtimex: STA_UNSYNC)")}})
+		}
+	}
+	return out
+}

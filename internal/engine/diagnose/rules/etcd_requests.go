@@ -1,0 +1,149 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for requests that etcd rejects or delays.
+const (
+	AuthLockout     Code = "etcd-auth-lockout"
+	Defragmenting   Code = "etcd-defragmenting"
+	RequestTooLarge Code = "etcd-request-too-large"
+)
+
+// etcdRequestRules detects requests that etcd rejects or delays.
+func etcdRequestRules() []rule {
+	return []rule{
+		{
+			code: AuthLockout, severity: Critical, needs: []Need{NeedLive, NeedLinearizable, NeedDB},
+			find: findAuth, params: []string{"why", "user", "file"},
+			title: text{"etcd authentication rejects Salvor", "etcd 认证拒绝了 Salvor"},
+			finding: text{
+				"{subject}: etcd's own authentication is enabled and rejects Salvor: {why}. Salvor needs a user with the role root (`client.user` and `client.passwordFile` in salvor.yaml).{ It tried {user}: check that name, its role, and the contents of {file} on that host.}",
+				"{subject}：etcd 启用了自身的认证，拒绝了 Salvor：{why}。Salvor 需要拥有 root 角色的用户（salvor.yaml 中的 `client.user` 和 `client.passwordFile`）。{已尝试用户 {user}：请检查用户名、角色，以及该主机上 {file} 的内容。}",
+			},
+			repair: text{
+				"Set a user with the role root in salvor.yaml (`client.user`, `client.passwordFile`), then run `salvor diagnose` again. If no password is known, sign a client certificate for CN=root with etcd's CA and run `etcdctl auth disable` with it.",
+				"在 salvor.yaml 中配置拥有 root 角色的用户（`client.user`、`client.passwordFile`），再运行 `salvor diagnose`。如果没人知道密码：用 etcd 的 CA 签发 CN=root 的客户端证书，并用它执行 `etcdctl auth disable`。",
+			},
+			wrong: text{
+				"Restoring a snapshot: it contains the same authentication settings. Wiping the cluster.",
+				"恢复快照：认证设置也在快照里；清空集群。",
+			},
+			messages:   []string{"etcdserver: user name is empty"},
+			references: []string{"etcd-io/etcd#8458"},
+		},
+		{
+			code: Defragmenting, severity: Warning, needs: []Need{NeedMetrics, NeedLogs},
+			find: findDefragmenting,
+			rate: rateDefragmenting, transient: true,
+			title: text{"Member is being defragmented", "成员正在 defrag"},
+			finding: text{
+				"{subject} is rewriting its db, and cannot serve requests that need the db until it is done. Nothing is broken, so wait for it to finish.",
+				"{subject} 正在重写 db，完成之前不会响应需要 db 的请求。它没有故障：请等待。",
+			},
+			repair: text{
+				"Wait: it takes a few seconds per GB. Next time, defragment the followers first, one at a time, and the leader last after `etcdctl move-leader`, with a long timeout and disk space for a second db.",
+				"等待即可：每 GB 约需数秒。下次先逐个处理 follower，最后在 `etcdctl move-leader` 之后处理原 leader；超时要设得够长，磁盘要放得下两份 db。",
+			},
+			wrong: text{
+				"Restarting or replacing it now, or restoring a snapshot: nothing is lost. Defragmenting all members at once with `etcdctl defrag --cluster`.",
+				"此时重启或替换它，或恢复快照：数据并没有丢。用 `etcdctl defrag --cluster` 一次处理全部成员。",
+			},
+			messages:   []string{"defragmenting", "etcdserver: too many requests", "leaderelection lost"},
+			versions:   "etcd ≥3.5.14 can refuse requests meanwhile (--experimental-stop-grpc-service-on-defrag)",
+			references: []string{"gardener/etcd-backup-restore#1061", "kubernetes/kubernetes#93280"},
+		},
+		{
+			code: RequestTooLarge, severity: Warning, needs: []Need{NeedLogs},
+			find: findInLogs(cluster.CauseTooLarge), params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
+			title: text{"Requests are too large for etcd", "请求超过 etcd 的大小限制"},
+			finding: text{
+				"{subject}: a request from {component} was rejected: {line}.",
+				"{subject}：{component} 的请求被拒绝：{line}。",
+			},
+			repair: text{
+				"Find the object that has grown beyond 1.5 MiB, and make it smaller.",
+				"找出超过 1.5 MiB 的对象，并减小它。",
+			},
+			wrong: text{
+				"Raising --max-request-bytes permanently.",
+				"长期调高 --max-request-bytes。",
+			},
+			messages: []string{"etcdserver: request is too large"},
+		},
+	}
+}
+
+// findAuth finds members with etcd authentication enabled, for which Salvor has no valid user.
+func findAuth(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, m := range v.Members {
+		l, as := m.Facts.Live, v.Facts.Config.ForHost(m.Config.Host).Client
+		if l.OK && !l.Value.Linearizable.OK && l.Value.Linearizable.Reason == cluster.ReasonLogin {
+			out = append(out, occurrence{m.Config.Name, []any{l.Value.Linearizable.Explain(), as.User, as.PasswordFile}, []i18n.Text{view.Prefixed(m.Config.Name, l.Value.Linearizable.Explain())}})
+		} else if m.LockedOut() {
+			out = append(out, occurrence{m.Config.Name, []any{l.Explain(), as.User, as.PasswordFile}, []i18n.Text{view.Prefixed(m.Config.Name, l.Explain())}})
+		} else if d := m.Facts.Disk; !l.OK && d.OK && d.Value.DB.OK && d.Value.DB.Value.AuthEnabled && as.User == "" {
+			out = append(out, occurrence{m.Config.Name, []any{i18n.Textf("auth is enabled in the db"), "", ""}, []i18n.Text{i18n.Textf("%s: auth is enabled", m.Config.DB())}})
+		}
+	}
+	return out
+}
+
+// findDefragmenting finds members that are being defragmented, according to their metrics or, if they
+// do not respond, their logs.
+func findDefragmenting(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, m := range v.Members {
+		switch k := m.Facts.Metrics; {
+		case k.OK && k.Value.Defragmenting:
+			out = append(out, occurrence{m.Config.Name, []any{}, append([]i18n.Text{defragMetric()}, logEvidence(defragInProgress(v, m))...)})
+		case !k.OK && m.Facts.Process.OK && m.Facts.Process.Value.Running && !m.Facts.Live.OK:
+			if begun := defragInProgress(v, m); len(begun) > 0 {
+				out = append(out, occurrence{m.Config.Name, []any{}, logEvidence(begun)})
+			}
+		}
+	}
+	return out
+}
+
+// defragMetric returns the evidence that a member's own metrics show a defragmentation.
+func defragMetric() i18n.Text { return i18n.Textf("its metrics show etcd_disk_defrag_inflight 1") }
+
+// rateDefragmenting is certain of the metrics, and otherwise rates the log lines by their age.
+func rateDefragmenting(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
+	if containsText(s.evidence, defragMetric()) {
+		return Certain, nil
+	}
+	return rateByLogAge(v, s)
+}
+
+// defragInProgress returns the log lines that show a defragmentation which has not finished.
+func defragInProgress(v view.Cluster, m view.Member) []logMatch {
+	var begun []logMatch
+	for _, s := range logMatches(v, cluster.CauseDefragBegun) {
+		if s.subject == m.Config.Name {
+			begun = append(begun, s)
+		}
+	}
+	for _, s := range logMatches(v, cluster.CauseDefragEnded) {
+		if s.subject == m.Config.Name {
+			begun = slices.DeleteFunc(begun, func(b logMatch) bool { return !b.sign.Last.After(s.sign.Last) })
+		}
+	}
+	return begun
+}
+
+func logEvidence(all []logMatch) []i18n.Text {
+	var out []i18n.Text
+	for _, s := range all {
+		out = append(out, s.evidence())
+	}
+	return out
+}

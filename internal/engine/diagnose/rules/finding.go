@@ -1,0 +1,122 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+)
+
+// Code identifies a kind of failure. Codes never change.
+type Code string
+
+// Severity orders findings.
+type Severity string
+
+// The severities.
+const (
+	Critical Severity = "critical"
+	Warning  Severity = "warning"
+	Info     Severity = "info"
+)
+
+// Finding is one detected problem, with its evidence.
+type Finding struct {
+	// Code identifies the kind of failure. Codes never change.
+	Code     Code     `json:"code"`
+	Severity Severity `json:"severity"`
+	// Subject is the affected member, host or file.
+	Subject string `json:"subject"`
+	// Text describes the problem.
+	Text i18n.Text `json:"text"`
+	// Evidence lists the observations that support the finding, in English.
+	Evidence []string `json:"evidence"`
+	// EvidenceText is Evidence as translatable messages. It is absent if an older version made the
+	// diagnosis.
+	EvidenceText []i18n.Text `json:"evidenceText,omitempty"`
+	// CausedBy lists the codes of findings that explain this one. The short output omits a finding
+	// that has a cause.
+	CausedBy []Code `json:"causedBy,omitempty"`
+	// Confidence is how certain the finding is.
+	Confidence Confidence `json:"confidence,omitempty"`
+	// Against lists the reasons to doubt the finding, in English.
+	Against []string `json:"against,omitempty"`
+	// AgainstText is Against as translatable messages.
+	AgainstText []i18n.Text `json:"againstText,omitempty"`
+}
+
+// ExplainEvidence returns the finding's evidence, for printing.
+func (f Finding) ExplainEvidence() []i18n.Text { return i18n.RecordedAll(f.Evidence, f.EvidenceText) }
+
+// ExplainAgainst returns the reasons to doubt the finding, for printing.
+func (f Finding) ExplainAgainst() []i18n.Text { return i18n.RecordedAll(f.Against, f.AgainstText) }
+
+// Confidence is how certain a finding is.
+type Confidence string
+
+// The confidence levels.
+const (
+	// Certain findings are based on directly observed facts.
+	Certain Confidence = "certain"
+	// Likely findings are based on recent log lines that nothing contradicts.
+	Likely Confidence = "likely"
+	// Possible findings are based on old log lines, or are contradicted by other evidence.
+	Possible Confidence = "possible"
+)
+
+// Has reports whether any finding has one of the codes.
+func Has(fs []Finding, cs ...Code) bool {
+	for _, f := range fs {
+		for _, c := range cs {
+			if f.Code == c {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// RootCause returns the first finding in table order that has no cause, preferring higher severity.
+// An informational finding counts only if it explains a more severe one.
+func RootCause(fs []Finding) (Finding, bool) {
+	for _, f := range fs {
+		if (f.Code == SameIDOtherHistory || f.Code == ClusterReplaced) && len(f.CausedBy) == 0 {
+			return f, true // no other repair is planned before the operator has chosen a history
+		}
+	}
+	for _, s := range []Severity{Critical, Warning} {
+		for _, f := range fs {
+			if f.Severity == s && len(f.CausedBy) == 0 {
+				return f, true
+			}
+		}
+	}
+	for _, f := range fs {
+		if f.Severity == Info && len(f.CausedBy) == 0 && explainsMoreSevere(f, fs) {
+			return f, true
+		}
+	}
+	return Finding{}, false
+}
+
+// explainsMoreSevere reports whether cause explains a warning or a critical finding.
+func explainsMoreSevere(cause Finding, fs []Finding) bool {
+	for _, f := range fs {
+		if f.Severity != Info && slices.Contains(f.CausedBy, cause.Code) {
+			return true
+		}
+	}
+	return false
+}
+
+// ConflictsIn returns the findings that bear on the choice of data.
+func ConflictsIn(fs []Finding) selection.Conflicts {
+	k := selection.Conflicts{Rewound: Has(fs, HistoryRewound), LeftBehind: Has(fs, DataLeftBehind), Diverged: Has(fs, Diverged),
+		CorruptAlarm: Has(fs, CorruptAlarm), RestoredAlone: Has(fs, RestoredAlone)}
+	for _, f := range fs {
+		if f.Code == SameIDOtherHistory {
+			k.Forked = f.Subject
+		}
+	}
+	return k
+}

@@ -1,0 +1,161 @@
+package rules
+
+import (
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for data that does not match the certificates and tokens in use.
+const (
+	HazardCA     Code = "hazard-authority-differs"
+	HazardTokens Code = "hazard-service-account-key-differs"
+	HazardAdmin  Code = "hazard-admin-without-rights"
+)
+
+// hazardAccessRules detects data that does not match the certificates and tokens in use.
+func hazardAccessRules() []rule {
+	return []rule{
+		{
+			code: HazardCA, severity: Warning, needs: []Need{NeedHazards},
+			hazard: hazardCA, params: []string{"file", "host"},
+			transient: true,
+			title:     text{"Data belongs to another CA", "数据对应的是另一个 CA"},
+			finding: text{
+				"{subject}: the data records a different CA than {file} on {host}. Kubelets and kubeconfigs from that time would not trust this API server.",
+				"{subject}：数据中记录的 CA 与 {host} 上的 {file} 不同：当时的 kubelet 和 kubeconfig 不会信任这个 API server。",
+			},
+			repair: text{
+				"Restore the PKI directory from the time of the backup.",
+				"放回当时的 PKI 目录。",
+			},
+			wrong: text{
+				"Running `kubeadm init` before the restore.",
+				"恢复之前先执行 `kubeadm init`。",
+			},
+			references: []string{"k0sproject/k0sctl#971", "kubernetes/kubeadm#2027"},
+		},
+		{
+			code: HazardTokens, severity: Warning, needs: []Need{NeedHazards},
+			hazard: hazardTokens, params: []string{"why"},
+			transient: true,
+			title:     text{"Tokens in the data were signed with another key", "数据中的 token 由另一个密钥签发"},
+			finding: text{
+				"{subject}: the ServiceAccount tokens in the data do not match the key on the hosts: {why}. Pods would get 401.",
+				"{subject}：数据中的 ServiceAccount token 与主机上的密钥不匹配：{why}。Pod 会得到 401。",
+			},
+			repair: text{
+				"Restore sa.key and sa.pub from the time of the backup.",
+				"放回当时的 sa.key 和 sa.pub。",
+			},
+			wrong: text{
+				"Deleting all token Secrets afterwards.",
+				"恢复后删除所有 token Secret。",
+			},
+			references: []string{"kubernetes/kops#7054"},
+		},
+		{
+			code: HazardAdmin, severity: Warning, needs: []Need{NeedHazards},
+			hazard: hazardAdmin, params: []string{"file", "groups"},
+			transient: true,
+			title:     text{"admin.conf would have no permissions", "admin.conf 将没有任何权限"},
+			finding: text{
+				"{subject}: {file} belongs to the group {groups}, which has no permissions in this data: kubectl would get Forbidden for everything.",
+				"{subject}：{file} 属于组 {groups}，而该组在这份数据中没有任何权限：kubectl 做什么都会得到 Forbidden。",
+			},
+			repair: text{
+				"Keep super-admin.conf available, because its group system:masters needs no binding. If you do not have it, create it after the restore with `kubeadm init phase kubeconfig super-admin`. Then bind the group again.",
+				"备好 super-admin.conf：system:masters 组不需要绑定。如果没有，恢复后用 `kubeadm init phase kubeconfig super-admin` 生成，再重新绑定该组。",
+			},
+			wrong: text{
+				"Mistaking Forbidden for a broken API server.",
+				"把 Forbidden 当成 API server 的故障。",
+			},
+		},
+	}
+}
+
+// hazardCA finds data that records a different CA than the one on the hosts.
+func hazardCA(v view.Cluster, in []restoreData) []occurrence {
+	var out []occurrence
+	for _, h := range in {
+		a := h.hazards.Authority
+		if !a.OK {
+			continue
+		}
+		for _, k := range kubes(v) {
+			for _, f := range k.facts.Identity {
+				if f.Name == "ca" && f.Digest.OK && f.Digest.Value != a.Value && len(out) == 0 {
+					out = append(out, occurrence{h.subject, []any{f.Path, k.host}, []i18n.Text{i18n.Textf("the data records CA %s, but %s on %s is %s", shortDigest(a.Value), f.Path, k.host, shortDigest(f.Digest.Value))}})
+				}
+			}
+		}
+	}
+	return out
+}
+
+func hazardTokens(_ view.Cluster, in []restoreData) []occurrence {
+	var out []occurrence
+	for _, h := range in {
+		if t := h.hazards.TokensSigned; t.OK && !t.Value {
+			out = append(out, occurrence{h.subject, []any{t.Explain()}, []i18n.Text{i18n.Textf("a stored ServiceAccount token cannot be verified: %s", t.Explain())}})
+		}
+	}
+	return out
+}
+
+// hazardAdmin finds data in which admin.conf would have no permissions. Since Kubernetes 1.29, kubeadm
+// grants them through a ClusterRoleBinding that older data lacks.
+func hazardAdmin(v view.Cluster, in []restoreData) []occurrence {
+	var out []occurrence
+	for _, h := range in {
+		if h.hazards.Objects == 0 {
+			continue
+		}
+		for _, k := range kubes(v) {
+			for _, c := range k.facts.Certs {
+				groups := groupsOf(c.Certificate.Value.Subject)
+				if c.Role != "kubeconfig" || !c.Certificate.OK || !strings.HasSuffix(c.Path, "/admin.conf") || len(groups) == 0 || isClusterAdmin(groups, h.hazards.Admins) || len(out) > 0 {
+					continue
+				}
+				out = append(out, occurrence{h.subject, []any{c.Path, strings.Join(groups, ", ")},
+					[]i18n.Text{i18n.Textf("%s on %s has subject %s; the data grants cluster-admin to %s", c.Path, k.host, c.Certificate.Value.Subject, orNobody(h.hazards.Admins))}})
+			}
+		}
+	}
+	return out
+}
+
+func orNobody(list []string) i18n.Text {
+	if len(list) == 0 {
+		return i18n.Textf("nobody")
+	}
+	return i18n.Verbatim(view.FirstFew(list))
+}
+
+// groupsOf returns the organizations in a certificate subject, which Kubernetes treats as groups.
+func groupsOf(subject string) []string {
+	var out []string
+	for _, part := range strings.FieldsFunc(subject, func(r rune) bool { return r == ',' || r == '+' }) {
+		if g, ok := strings.CutPrefix(strings.TrimSpace(part), "O="); ok {
+			out = append(out, g)
+		}
+	}
+	return out
+}
+
+// isClusterAdmin reports whether any of the groups has full permissions, built in or through admins.
+func isClusterAdmin(groups, admins []string) bool {
+	for _, g := range groups {
+		if g == "system:masters" {
+			return true // this group bypasses authorization
+		}
+		for _, a := range admins {
+			if a == "Group/"+g {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,193 @@
+package rules
+
+import (
+	"sort"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for data that does not match the hosts.
+const (
+	HazardOtherCluster Code = "hazard-data-of-other-cluster"
+	HazardEncryption   Code = "hazard-encryption-key-missing"
+	HazardNewer        Code = "hazard-data-of-newer-etcd"
+	HazardEssentials   Code = "hazard-essentials-missing"
+)
+
+// hazardIdentityRules detects data from another cluster, encryption key or etcd version.
+func hazardIdentityRules() []rule {
+	return []rule{
+		{
+			code: HazardOtherCluster, severity: Critical, needs: []Need{NeedHazards},
+			hazard: hazardOtherCluster, params: []string{"uid", "others"},
+			rate: rateOtherCluster, transient: true,
+			title: text{"Data belongs to another cluster", "数据属于另一个集群"},
+			finding: text{
+				"{subject}: its kube-system namespace has the UID {uid}, but other data has {others}. It belongs to another cluster, or the cluster has been recreated since.",
+				"{subject}：其中 kube-system 的 uid 为 {uid}，而其他数据中是 {others}。它属于另一个集群，或集群后来重建过。",
+			},
+			repair: text{
+				"Look for a backup of this cluster. `salvor snapshot inspect` shows which cluster a file belongs to.",
+				"找本集群的备份。`salvor snapshot inspect` 会显示文件属于哪个集群。",
+			},
+			wrong: text{
+				"Restoring it because the member names match.",
+				"因为成员名称对得上就用它恢复。",
+			},
+		},
+		{
+			code: HazardEncryption, severity: Critical, needs: []Need{NeedHazards},
+			hazard: hazardEncryption, params: []string{"count", "key", "why"},
+			transient: true,
+			title:     text{"Encryption key for the data is missing", "缺少解密数据所需的密钥"},
+			finding: text{
+				"{subject}: {count} values are encrypted with {key}: {why}. After a restore no API server becomes ready.",
+				"{subject}：{count} 个值用 {key} 加密：{why}。恢复后，没有 API server 能够就绪。",
+			},
+			repair: text{
+				"Find the encryption configuration from the time of the backup (in a copy of /etc/kubernetes) before you restore.",
+				"恢复之前，先找到当时的加密配置（/etc/kubernetes 的备份）。",
+			},
+			wrong: text{
+				"Restoring first: without the key these values can never be read.",
+				"先恢复再说：没有密钥，这些值永远读不出来。",
+			},
+			references: []string{"rancher/rke#2559", "kubernetes/kubernetes#66844"},
+		},
+		{
+			code: HazardNewer, severity: Critical, needs: []Need{NeedHazards},
+			hazard: hazardNewer, params: []string{"data", "oldest"},
+			transient: true,
+			title:     text{"Data was written by a newer etcd", "数据由更新版本的 etcd 写入"},
+			finding: text{
+				"{subject}: the data was written by etcd {data}, but a member runs the older version {oldest}, which refuses to start with this data.",
+				"{subject}：数据由 etcd {data} 写入，而版本最低的成员是 {oldest}：它会拒绝用这份数据启动。",
+			},
+			repair: text{
+				"Upgrade the members to that version of etcd (image or binary) before the data is restored.",
+				"恢复数据之前，先让各成员使用该版本的 etcd（镜像或二进制）。",
+			},
+			wrong: text{
+				"Changing version numbers in the db by hand.",
+				"手工修改 db 中的版本号。",
+			},
+			references: []string{"kubernetes/kubernetes#65580"},
+		},
+		{
+			code: HazardEssentials, severity: Warning, needs: []Need{NeedHazards},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return toNames(h.Missing) }), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Data lacks objects that every cluster has", "数据中缺少集群必有的对象"},
+			finding: text{
+				"{subject}: {count} objects that every cluster has are missing: {names}. It may be the snapshot of an empty cluster, or of another one.",
+				"{subject}：缺少 {count} 个集群必有的对象：{names}。它可能是空集群或其他集群的快照。",
+			},
+			repair: text{
+				"Look for another candidate; `salvor snapshot diff` compares them.",
+				"找其他候选；可用 `salvor snapshot diff` 对比。",
+			},
+			wrong: text{
+				"Restoring it because it is the newest.",
+				"因为它最新就用它恢复。",
+			},
+		},
+	}
+}
+
+// knownSystemUIDs maps the known kube-system UIDs to where they were seen. sure is true if they come
+// from the members' own data or their vault backups, and false if only from snapshot files.
+func knownSystemUIDs(v view.Cluster) (uids map[string]string, sure bool) {
+	uids = map[string]string{}
+	for _, m := range v.Members {
+		if h := m.Facts.Hazards; h.OK && h.Value.System != "" && v.SameLineage(m) {
+			uids[h.Value.System] = m.Config.Name
+		}
+	}
+	for _, b := range v.Facts.Backups.Value {
+		if v.Lineage.OK && b.ClusterID == v.Lineage.Value.String() && b.KubeSystemUID != "" {
+			uids[b.KubeSystemUID] = b.ID
+		}
+	}
+	if len(uids) > 0 {
+		return uids, true
+	}
+	for _, h := range v.Facts.Hosts {
+		for _, s := range h.Snapshots {
+			if s.Hazards.OK && s.Hazards.Value.System != "" {
+				uids[s.Hazards.Value.System] = h.Name + ":" + s.Path
+			}
+		}
+	}
+	return uids, false
+}
+
+// hazardOtherCluster finds data whose kube-system UID differs from that of the members' own data.
+func hazardOtherCluster(v view.Cluster, in []restoreData) []occurrence {
+	uids, sure := knownSystemUIDs(v)
+	var out []occurrence
+	for _, h := range in {
+		if _, same := uids[h.hazards.System]; sure && same || h.hazards.System == "" {
+			continue
+		}
+		var others []string
+		for uid, who := range uids {
+			if uid != h.hazards.System {
+				others = append(others, uid+" ("+who+")")
+			}
+		}
+		sort.Strings(others)
+		if len(others) > 0 {
+			out = append(out, occurrence{h.subject, []any{h.hazards.System, strings.Join(others, ", ")},
+				[]i18n.Text{i18n.Textf("kube-system has UID %s in this data, and %s in other data", h.hazards.System, strings.Join(others, ", "))}})
+		}
+	}
+	return out
+}
+
+// rateOtherCluster is certain only if the members or their backups show which UID is theirs.
+func rateOtherCluster(v view.Cluster, _ occurrence) (Confidence, []i18n.Text) {
+	if _, sure := knownSystemUIDs(v); !sure {
+		return Possible, []i18n.Text{i18n.Textf("the snapshots differ from each other, but it is unknown which one belongs to this cluster")}
+	}
+	return Certain, nil
+}
+
+// hazardEncryption finds encrypted values whose key is missing from the current encryption
+// configuration, or cannot decrypt them.
+func hazardEncryption(_ view.Cluster, in []restoreData) []occurrence {
+	var out []occurrence
+	for _, h := range in {
+		for _, e := range h.hazards.Encrypted {
+			if e.Configured.OK && !e.Configured.Value || e.Opened.OK && !e.Opened.Value {
+				why := i18n.Textf("no such key is configured")
+				if e.Opened.OK && !e.Opened.Value {
+					why = i18n.Textf("the configured key with that name cannot decrypt them: %s", e.Opened.Explain())
+				}
+				out = append(out, occurrence{h.subject, []any{e.Values, e.Provider + "/" + e.Key, why}, []i18n.Text{i18n.Textf("%s: encrypted with %s/%s: %s", e.Example, e.Provider, e.Key, why)}})
+				break
+			}
+		}
+	}
+	return out
+}
+
+// hazardNewer finds data that was written by a newer etcd than a member runs, which refuses it.
+func hazardNewer(v view.Cluster, in []restoreData) []occurrence {
+	var versions []string
+	for _, m := range v.Members {
+		versions = append(versions, m.Facts.Process.Value.Version, m.Facts.Live.Value.Version)
+	}
+	has := cluster.OldestMinor(versions...)
+	var out []occurrence
+	for _, h := range in {
+		wrote := h.db.Value.EtcdMinorVersion()
+		if has == "" || wrote == "" || wrote == has || cluster.OldestMinor(has, wrote) != has {
+			continue
+		}
+		out = append(out, occurrence{h.subject, []any{wrote, has}, []i18n.Text{i18n.Textf("the data was written by etcd %s; the oldest version among the members is %s", wrote, has)}})
+	}
+	return out
+}

@@ -1,0 +1,105 @@
+package rules
+
+import (
+	"fmt"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// HazardQuota is the finding code for data that nearly fills the quota.
+const (
+	HazardQuota Code = "hazard-db-near-quota"
+)
+
+// hazardQuotaRules detects data that nearly fills the quota.
+func hazardQuotaRules() []rule {
+	return []rule{
+		{
+			code: HazardQuota, severity: Warning, needs: []Need{NeedHazards},
+			hazard: hazardQuota, params: []string{"size", "quota", "from"},
+			rate: rateQuota, transient: true,
+			title: text{"Data nearly fills the quota", "数据几乎占满配额"},
+			finding: text{
+				"{subject}: the db is {size} MiB and the quota is {quota} MiB ({from}). etcd may reject writes soon after the restore.",
+				"{subject}：db 有 {size} MiB，配额为 {quota} MiB（{from}）：恢复后不久，etcd 可能拒绝写入。",
+			},
+			repair: text{
+				"Raise --quota-backend-bytes on all members before they start, or defragment them right after.",
+				"在成员启动之前，调高所有成员的 --quota-backend-bytes，或启动后立即 defrag。",
+			},
+			wrong: text{
+				"Responding to the NOSPACE alarm with another restore.",
+				"出现 NOSPACE 告警后再恢复一次。",
+			},
+			references: []string{"etcd-io/etcd#16779"},
+		},
+	}
+}
+
+// defaultQuota is etcd's default for --quota-backend-bytes
+// (etcd/server/storage/quota.go: DefaultQuotaBytes).
+const defaultQuota = 2 << 30
+
+// nearQuotaRatio is the fraction of the quota at which a restored db is too close to the alarm. A
+// rebuild adds writes, and a compaction needs free space.
+const nearQuotaRatio = 0.9
+
+// hazardQuota finds a db that would raise the NOSPACE alarm soon after it is restored.
+func hazardQuota(v view.Cluster, in []restoreData) []occurrence {
+	quota, from, _ := quota(v)
+	var out []occurrence
+	for _, h := range in {
+		if h.db.OK && float64(h.db.Value.Size) >= nearQuotaRatio*float64(quota) {
+			out = append(out, occurrence{h.subject, []any{h.db.Value.Size >> 20, quota >> 20, from},
+				[]i18n.Text{i18n.Textf("the db is %d bytes, %d in use; the quota is %d (%s)", h.db.Value.Size, h.db.Value.InUse, quota, from)}})
+		}
+	}
+	return out
+}
+
+// quota returns the lowest quota of any member and where it was found. If none was observed, it
+// returns etcd's default.
+func quota(v view.Cluster) (bytes int64, from i18n.Text, observed bool) {
+	note := func(n int64, who i18n.Text) {
+		if n > 0 && (bytes == 0 || n < bytes) {
+			bytes, from = n, who
+		}
+	}
+	for _, m := range v.Members {
+		note(m.Facts.Live.Value.DBQuota, i18n.Textf("reported by %s", m.Config.Name))
+		note(m.Facts.Metrics.Value.Quota, i18n.Textf("reported by %s", m.Config.Name))
+		commands := [][]string{m.Facts.Process.Value.Command}
+		if p := m.Config.Run.Process; p != nil {
+			commands = append(commands, p.Command)
+		}
+		if k, ok := kube(v, m.Config.Host); ok {
+			for _, f := range append(append([]cluster.Manifest{}, k.facts.Manifests.Value...), k.facts.DisabledManifests.Value...) {
+				if f.Pod.Value.Name == "etcd" {
+					commands = append(commands, f.Pod.Value.Command)
+				}
+			}
+		}
+		for _, c := range commands {
+			if flag, ok := (cluster.StaticPod{Command: c}).Flag("quota-backend-bytes"); ok {
+				var n int64
+				if _, err := fmt.Sscan(flag, &n); err == nil {
+					note(n, i18n.Textf("--quota-backend-bytes of %s", m.Config.Name))
+				}
+			}
+		}
+	}
+	if bytes == 0 {
+		return defaultQuota, i18n.Textf("etcd's default; no flag was found"), false
+	}
+	return bytes, from, true
+}
+
+// rateQuota is certain only if a quota was observed.
+func rateQuota(v view.Cluster, _ occurrence) (Confidence, []i18n.Text) {
+	if _, _, observed := quota(v); !observed {
+		return Likely, []i18n.Text{i18n.Textf("no quota was found on the members, but a unit or an environment file may set one")}
+	}
+	return Certain, nil
+}

@@ -1,0 +1,98 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+)
+
+// hazardFinder finds hazards in data that may be restored.
+type hazardFinder func(view.Cluster, []restoreData) []occurrence
+
+// hazardRules returns the rules about data that may be restored. They are always listed with each
+// candidate, but become findings only for the data that a recovery would restore.
+func hazardRules() []rule {
+	return slices.Concat(hazardIdentityRules(), hazardAccessRules(), hazardAdmissionRules(), hazardQuotaRules(), hazardNodeRules(), hazardControllerRules(), hazardCacheRules(), hazardObjectRules())
+}
+
+// restoreData is a candidate's data, as the hazard rules see it.
+type restoreData struct {
+	subject string
+	host    string
+	hazards cluster.Hazards
+	db      cluster.Known[cluster.DB]
+	// revision is the candidate's revision after its WAL is replayed, or 0 if unknown.
+	revision int64
+}
+
+// toRestore returns the data that a recovery would restore: the chosen candidate, if no quorum is
+// serving and the members cannot simply be started.
+func toRestore(v view.Cluster) []restoreData {
+	if v.QuorumServing {
+		return nil
+	}
+	for _, c := range selection.Select(v, selection.Conflicts{}) { // conflicts do not change the choice
+		if !c.Chosen || c.Kind == selection.FromQuorum || c.Kind == selection.FromDisks {
+			continue
+		}
+		if db, h := selection.ContentsOf(v, c); h.OK {
+			return []restoreData{{c.ID, c.Host, h.Value, db, c.Revision.Value}}
+		}
+	}
+	return nil
+}
+
+// HazardTexts describes a candidate's hazards. unknown explains why its objects were not inspected.
+func HazardTexts(v view.Cluster, c selection.Candidate) (texts []i18n.Text, unknown *i18n.Text) {
+	if c.Integrity == selection.Unusable || c.Kind == selection.FromQuorum || c.Kind == selection.FromDisks {
+		return nil, nil // nothing is restored from it
+	}
+	db, h := selection.ContentsOf(v, c)
+	if !h.OK {
+		why := i18n.New("candidate.hazards-unread", h.Explain())
+		switch {
+		case c.Kind == selection.FromVault:
+			why = i18n.New("candidate.hazards-fetch")
+		case h.Why == "":
+			why = i18n.New("candidate.hazards-unasked")
+		}
+		return nil, &why
+	}
+	one := []restoreData{{c.ID, c.Host, h.Value, db, c.Revision.Value}}
+	for _, r := range hazardRules() {
+		for _, s := range r.hazard(v, one) {
+			texts = append(texts, r.describe(s))
+		}
+	}
+	return texts, nil
+}
+
+// hazardNames returns a finder that reports the objects that of selects.
+func hazardNames(of func(cluster.Hazards) cluster.Names) hazardFinder {
+	return func(_ view.Cluster, in []restoreData) []occurrence {
+		var out []occurrence
+		for _, h := range in {
+			if n := of(h.hazards); n.Count > 0 {
+				out = append(out, occurrence{h.subject, []any{n.Count, view.FirstFew(n.First)}, verbatim(n.First)})
+			}
+		}
+		return out
+	}
+}
+
+// toNames converts a complete list to cluster.Names.
+func toNames(list []string) cluster.Names { return cluster.Names{Count: int64(len(list)), First: list} }
+
+// reportForEach returns the same occurrence for every item of in, unless list is empty.
+func reportForEach(in []restoreData, list []string, evidence []i18n.Text) []occurrence {
+	var out []occurrence
+	for _, h := range in {
+		if len(list) > 0 {
+			out = append(out, occurrence{h.subject, []any{len(list), view.FirstFew(list)}, evidence})
+		}
+	}
+	return out
+}

@@ -1,0 +1,249 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for data with two histories.
+const (
+	HistoryRewound     Code = "etcd-history-rewound"
+	DataLeftBehind     Code = "etcd-data-left-behind"
+	SameIDOtherHistory Code = "etcd-same-id-other-history"
+)
+
+// historyRules detects data with two histories.
+func historyRules() []rule {
+	return []rule{
+		{
+			code: HistoryRewound, severity: Critical, needs: []Need{NeedDB, NeedLive, NeedSnapshots},
+			find: findRewound, params: []string{"cluster", "revision", "who", "seen"},
+			title: text{"Data exists that is newer than this cluster's", "存在比该集群更新的数据"},
+			finding: text{
+				"There are two histories: cluster {cluster} has revisions up to {revision}, but {who} has seen {seen}. The cluster was bootstrapped again or restored from old data. You must choose which history to keep.",
+				"存在两段历史：集群 {cluster} 最高到 revision {revision}，而 {who} 见过 {seen}。该集群曾被重新引导，或由旧数据恢复。以哪一段为准，需要由你决定。",
+			},
+			repair: text{
+				"Decide before anything is written, and keep a copy of both; `salvor snapshot diff` compares them. Choose one with `salvor restore SOURCE`, using a source that `salvor diagnose` lists.",
+				"在有新的写入之前做决定，两份都留副本；`salvor snapshot diff` 可以对比。用 `salvor restore 来源` 指定，名称见 `salvor diagnose`。",
+			},
+			wrong: text{
+				"Letting both run.",
+				"让两边同时运行。",
+			},
+		},
+		{
+			code: DataLeftBehind, severity: Critical, needs: []Need{NeedDB, NeedLog},
+			find: findDataLeftBehind, params: []string{"revision"},
+			title: text{"The cluster was recreated, and its old data was left behind", "集群被重新建立，旧数据被留在了一边"},
+			finding: text{
+				"{subject} holds data from another history of this cluster, up to revision {revision}. The cluster was started empty or restored by hand, and may lack those writes even if its own revision is higher.",
+				"{subject} 保存着该集群另一段历史的数据，到 revision {revision} 为止。集群是从空数据启动或手工恢复的，无论它自己的 revision 多高，都可能缺少这些写入。",
+			},
+			repair: text{
+				"Compare the two (`salvor snapshot diff`), and choose one with `salvor restore SOURCE`. To keep the running cluster instead, move the old files to another directory, and run `salvor backup --new-cluster` if you have a vault.",
+				"先对比两份数据（`salvor snapshot diff`），再用 `salvor restore 来源` 指定以哪一份为准。如果要保留正在运行的集群，请把旧文件移到其他目录；如果配置了备份库，再执行 `salvor backup --new-cluster`。",
+			},
+			wrong: text{
+				"Assuming that the higher revision is the newer data.",
+				"把 revision 更高的一份当作更新的数据。",
+			},
+		},
+		{
+			code: SameIDOtherHistory, severity: Critical, needs: []Need{NeedLog, NeedLive},
+			find: findOtherHistory, params: []string{"committed", "serving"},
+			title: text{"Two histories under one cluster ID", "同一集群 ID 下有两段历史"},
+			finding: text{
+				"{subject} has committed writes, up to entry {committed}, that the serving members with the same cluster ID do not have. The cluster was restored with its old token, or disks were reverted to an earlier state. This member must not run: its WAL could be replayed onto the others.",
+				"{subject} 有已提交的写入（到 entry {committed}），而集群 ID 相同、正在服务的成员没有：集群是用旧 token 恢复的，或磁盘回退到了旧状态。该成员不得运行：它的 WAL 可能被重放到其他成员上。",
+			},
+			repair: text{
+				"Stop it if it is running, and compare the data (`salvor snapshot diff`), because it has writes that the others lost. To continue with the others' data, `salvor recover --source quorum` moves its data aside and adds it back.",
+				"若它仍在运行，先将其停止，再做对比（`salvor snapshot diff`）：它有其他成员丢失的写入。如果以其他成员的数据为准，`salvor recover --source quorum` 会让它重新加入，并保留它的数据。",
+			},
+			wrong: text{
+				"Starting it to complete the cluster. Every restore needs a new token.",
+				"为了凑齐集群而启动它。每次恢复都需要新的 token。",
+			},
+		},
+	}
+}
+
+// findRewound finds evidence of writes that the cluster lacks, whether it is serving or could be
+// started from its disks. The cluster was then bootstrapped again or restored from old data. There
+// are two histories, and the cluster ID cannot show which one to keep.
+func findRewound(v view.Cluster) []occurrence {
+	own := history.OwnRevision(v)
+	if own < 0 {
+		return nil
+	}
+	s := occurrence{subject: "etcd"}
+	note := func(r int64, who string) {
+		s.evidence = append(s.evidence, i18n.Textf("%s has seen revision %d, but cluster %s has only reached %d", who, r, v.Lineage.Value, own))
+		if len(s.args) == 0 {
+			s.args = []any{v.Lineage.Value, own, who, r}
+		}
+	}
+	for _, m := range v.Members {
+		if r := m.Revision(); (v.Foreign(m) || history.ExcludedByForce(v, m)) && r.OK && r.Value > own {
+			note(r.Value, m.Config.Name)
+		}
+	}
+	if v.QuorumServing || len(v.IntactVoters()) >= v.Quorum {
+		history.NoteNewerRevisions(v, own, note)
+	}
+	if more, ok := history.DataBeforeRecreation(v, own); ok && more.Entry == 0 {
+		note(more.Revision, more.ID)
+	} else if ok {
+		s.evidence = append(s.evidence, i18n.Textf("%s has a damaged db and %d committed entries; cluster %s was recreated without it", more.ID, more.Entry, v.Lineage.Value))
+		if len(s.args) == 0 {
+			s.args = []any{v.Lineage.Value, own, more.ID, i18n.Textf("entry %d", more.Entry)}
+		}
+	}
+	if two, ok := history.TwoHistories(v); ok {
+		s.evidence = append(s.evidence, two.Why)
+		less, more := two.A, two.B
+		if less.Revision().Value > more.Revision().Value {
+			less, more = more, less
+		}
+		if len(s.args) == 0 {
+			s.args = []any{v.Lineage.Value, less.Revision().Value, more.Config.Name, more.Revision().Value}
+		}
+	}
+	for _, pods := range podsLostByRestore(v) {
+		s.evidence = append(s.evidence, pods.evidence...)
+		if len(s.args) == 0 {
+			s.args = []any{v.Lineage.Value, own, pods.subject, pods.args[1]}
+		}
+	}
+	if len(s.evidence) == 0 {
+		return nil
+	}
+	return []occurrence{s}
+}
+
+// findOtherHistory finds stopped or stuck members that have committed entries which the serving
+// members lack, under the same cluster ID. That follows a restore with the old token, or an
+// election among members with reverted disks. If such a member runs, it can reject the leader's
+// entries forever and never finish starting, so a restart does not help.
+//
+// A longer WAL alone is evidence only if it cannot have grown since the others responded.
+func findOtherHistory(v view.Cluster) []occurrence {
+	if !v.QuorumServing {
+		return nil
+	}
+	var live uint64
+	for _, m := range v.Members {
+		if v.SameLineage(m) && m.Facts.Live.OK {
+			live = max(live, m.Facts.Live.Value.Index)
+		}
+	}
+	var out []occurrence
+	for _, m := range v.Members {
+		d := m.Facts.Disk
+		mayServe := m.Running() && m.State != cluster.StateStuck
+		if mayServe || !v.SameLineage(m) || history.ExcludedByForce(v, m) || !d.OK || !d.Value.Log.OK {
+			continue
+		}
+		commit := d.Value.Log.Value.Commit
+		if commit > live && v.Facts.AskedLast && !m.Running() {
+			out = append(out, occurrence{m.Config.Name, []any{commit, live},
+				[]i18n.Text{i18n.Textf("%s has committed index %d; the serving members are at index %d with the same cluster ID", m.Config.Name, commit, live)}})
+			continue
+		}
+		for _, o := range referenceMembers(v) {
+			if why := history.Contradiction(m, o); !why.IsZero() {
+				out = append(out, occurrence{m.Config.Name, []any{commit, live}, []i18n.Text{why}})
+				break
+			}
+		}
+	}
+	return out
+}
+
+// referenceMembers returns the members whose WALs represent the serving cluster. One that fails a
+// linearizable read may itself be on another history, so it counts only if no WAL was read from a
+// member that passes. That can hold back an intact member, which is safer than starting a fork.
+func referenceMembers(v view.Cluster) []view.Member {
+	answering := slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool { return !v.SameLineage(m) || !m.Facts.Live.OK })
+	if slices.ContainsFunc(answering, func(m view.Member) bool { return m.Linearizable() && m.Facts.Disk.Value.Log.OK }) {
+		return slices.DeleteFunc(answering, func(m view.Member) bool { return !m.Linearizable() })
+	}
+	return answering
+}
+
+// A cluster that was recreated, either empty or from a snapshot, counts revisions independently of
+// the old one. It can have a higher revision than the old data and still lack that data's writes.
+
+// findDataLeftBehind finds the members that had a quorum under another cluster ID, and the old data
+// of a cluster that has just started empty or was restored with a revision bump. After a
+// rebuild by Salvor, the operator has already accepted the loss.
+func findDataLeftBehind(v view.Cluster) []occurrence {
+	var out []occurrence
+	note := func(m view.Member, why i18n.Text) {
+		r := m.Revision().Value
+		if log := m.Facts.Disk.Value.Log.Value; r == 0 && log.FromBirth { // the db is gone, but the WAL has all writes
+			r = 1 + log.RevisionsBeyondDB
+		}
+		if r > 1 && (r <= history.OwnRevision(v) || !m.Revision().OK) { // a db with a higher revision is reported as HistoryRewound
+			out = append(out, occurrence{m.Config.Name, []any{r}, []i18n.Text{why}})
+		}
+	}
+	for _, m := range v.Members {
+		if id, _ := m.ClusterID(); v.Foreign(m) && hadQuorum(v, m) && (history.HasBootstrapWAL(v) || history.RestoredByHand(v)) {
+			note(m, i18n.Textf("%s has the data of cluster %s, which had the same members; cluster %s was created without that data", m.Config.Name, id, v.Lineage.Value))
+		}
+	}
+	if c, ok := history.LostByBump(v); ok {
+		why := i18n.Textf("%s has revision %d; without the one billion that a restore added, the cluster is at revision %d", c.ID, c.Revision, history.OwnRevision(v)-cluster.RevisionBump)
+		out = append(out, occurrence{c.ID, []any{c.Revision}, []i18n.Text{why}})
+	}
+	if !history.JustBootstrapped(v) {
+		return out
+	}
+	for _, c := range history.CopiesAsMembers(v) {
+		if why := whyOtherHistory(v, c); !why.IsZero() {
+			note(c, why)
+		}
+	}
+	return out
+}
+
+// hadQuorum reports whether several configured members wrote m's data together, or may have.
+func hadQuorum(v view.Cluster, m view.Member) bool {
+	configured := 0
+	for _, e := range m.MemberList() {
+		if slices.ContainsFunc(v.Members, func(c view.Member) bool { return cluster.SharesURL(e.PeerURLs, c.Config.PeerURLs) }) {
+			configured++
+		}
+	}
+	// A db that is damaged or was never flushed lists no members, so it cannot be ruled out.
+	listUnknown := len(m.MemberList()) == 0 && !m.Facts.Live.OK
+	return (configured > 1 || listUnknown) && !m.JustRestored()
+}
+
+// whyOtherHistory explains why a copy is not from the members' history, or returns the zero Text.
+func whyOtherHistory(v view.Cluster, c view.Member) (why i18n.Text) {
+	if v.Foreign(c) {
+		return i18n.Textf("%s has a different cluster ID than the members, which started empty", c.Config.Name)
+	}
+	for _, m := range v.Members {
+		if v.SameLineage(m) {
+			why = view.FirstText(why, history.Contradiction(c, m))
+		}
+	}
+	return why
+}
+
+// podsLostByRestore returns the running pods that a cluster does not know right after a restore
+// by hand. At any other time, such pods are more likely to have been force-deleted.
+func podsLostByRestore(v view.Cluster) []occurrence {
+	if !history.RecentlyRestoredByHand(v) {
+		return nil
+	}
+	return findPhantoms(v)
+}

@@ -1,0 +1,165 @@
+package rules
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for pods that the container runtime cannot create.
+const (
+	ImageMissing    Code = "image-missing"
+	SandboxReserved Code = "sandbox-name-reserved"
+)
+
+// imageRules detects pods that the container runtime cannot create.
+func imageRules() []rule {
+	return []rule{
+		{
+			code: ImageMissing, severity: Critical, needs: []Need{NeedLogs, NeedImages},
+			find: findImageMissing, params: []string{"component", "line"},
+			rate: rateImage, transient: true,
+			title: text{"Required image missing", "缺少所需镜像"},
+			finding: text{
+				"{subject}: a control plane pod needs an image that this host does not have: {line}.",
+				"{subject}：控制平面 Pod 所需的镜像在本机不存在：{line}。",
+			},
+			repair: text{
+				"Export the image on another node and import it here (`ctr -n k8s.io images export`, `import`). Check with `tar -tf` first that the file is complete, and do not forget the pause image.",
+				"从其他节点导出镜像，再导入本机（`ctr -n k8s.io images export`、`import`）。导入前先用 `tar -tf` 确认文件完整，别忘了 pause 镜像。",
+			},
+			wrong: text{
+				"Setting imagePullPolicy: Always where no registry can be reached.",
+				"在访问不到镜像仓库的主机上设置 imagePullPolicy: Always。",
+			},
+			messages:   []string{"ErrImagePull", "ImagePullBackOff"},
+			references: []string{"kubernetes/kubernetes#81756", "kubernetes/kubernetes#111796"},
+		},
+		{
+			code: SandboxReserved, severity: Warning, needs: []Need{NeedLogs},
+			find: findRepeated(cluster.CauseSandboxReserved), params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
+			title: text{"Pods do not start: sandbox name is reserved", "Pod 无法启动：sandbox 名称被占用"},
+			finding: text{
+				"{subject}: the container runtime cannot create new sandboxes: {line}.",
+				"{subject}：容器运行时无法创建新的 sandbox：{line}。",
+			},
+			repair: text{
+				"Restart the container runtime. If the sandbox in the error message still exists, remove it (`crictl rmp -f ID`).",
+				"重启容器运行时。若报错中的 sandbox 仍在，删除它（`crictl rmp -f ID`）。",
+			},
+			wrong: text{
+				"Rebooting all control plane nodes at once.",
+				"同时重启所有控制平面节点。",
+			},
+			messages:   []string{"failed to reserve sandbox name"},
+			references: []string{"containerd/cri#1014"},
+		},
+	}
+}
+
+// findImageMissing finds hosts that lack the image of a control plane pod that is not running,
+// according to the kubelet's log or the container runtime. A running pod has its image.
+func findImageMissing(v view.Cluster) []occurrence {
+	var out []logMatch
+	for _, s := range logMatches(v, cluster.CauseImage) {
+		if k, ok := kube(v, s.host); !ok || !k.facts.Running.OK || idlePod(k, s.sign.Names) {
+			out = append(out, s)
+		}
+	}
+	all := groupBySubject(out)
+	for _, k := range kubes(v) {
+		lines, first := absentImages(k)
+		if len(lines) > 0 && (!k.facts.Kubelet.OK || !serviceDown(k.facts.Kubelet.Value)) {
+			all = append(all, occurrence{k.host, []any{"kubelet", first}, lines})
+		}
+	}
+	return merged(all)
+}
+
+// absentImages describes the images that the runtime lacks for pods that are not running, including
+// the sandbox image. first is the name of the first of them.
+func absentImages(k kubeView) (lines []i18n.Text, first string) {
+	idle := map[string]bool{}
+	if k.facts.Running.OK {
+		idle = idlePods(k)
+	}
+	waits := slices.ContainsFunc(slices.Collect(maps.Keys(idle)), func(pod string) bool { return idle[pod] })
+	for _, i := range k.facts.Images.Value {
+		for _, pod := range i.For {
+			if i.Present || !idle[pod] && (pod != cluster.SandboxImage || !waits) {
+				continue
+			}
+			lines = append(lines, i18n.Textf("the runtime at %s does not have image %s, which %s needs", k.facts.Runtime.Value.Endpoint, i.Name, pod))
+			if first == "" {
+				first = i.Name
+			}
+		}
+	}
+	return lines, first
+}
+
+// mayLackImage reports whether the runtime may lack the etcd image or the sandbox image that a
+// member's pod needs.
+func mayLackImage(v view.Cluster, m view.Member) bool {
+	k, ok := kube(v, m.Config.Host)
+	if !ok || !k.facts.Images.OK {
+		return true
+	}
+	etcd := false
+	for _, i := range k.facts.Images.Value {
+		own := slices.Contains(i.For, "etcd")
+		etcd = etcd || own
+		if !i.Present && (own || slices.Contains(i.For, cluster.SandboxImage)) {
+			return true
+		}
+	}
+	return !etcd
+}
+
+// rateImage is certain if the kubelet logs a failed pull and the runtime lacks the image. Without the
+// log line, a pull may be in progress. If the runtime has the image, the log line may be outdated.
+func rateImage(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
+	k, ok := kube(v, s.subject)
+	lines, _ := absentImages(k)
+	switch {
+	case !ok || !k.facts.Images.OK:
+		return rateByLogAge(v, s)
+	case len(lines) == len(s.evidence):
+		return Likely, []i18n.Text{i18n.Textf("no log shows a failed pull, so the kubelet may be pulling the image now")}
+	case len(lines) > 0:
+		return Certain, nil
+	}
+	confidence, against := rateByLogAge(v, s)
+	if slices.ContainsFunc(k.facts.Images.Value, func(i cluster.Image) bool { return slices.Contains(i.For, cluster.SandboxImage) }) {
+		return Possible, append(against, i18n.Textf("the runtime now has the images of all static pods and their sandboxes"))
+	}
+	return confidence, against
+}
+
+// idlePod reports whether one of the named control plane pods has a manifest but no process. If named
+// is empty, any such pod counts. It is also true if there are no manifests.
+func idlePod(k kubeView, named []string) bool {
+	idle := idlePods(k)
+	for name, is := range idle {
+		if is && (len(named) == 0 || slices.Contains(named, name)) {
+			return true
+		}
+	}
+	return len(idle) == 0
+}
+
+// idlePods maps each control plane pod that has a manifest to whether it has no process.
+func idlePods(k kubeView) map[string]bool {
+	idle := map[string]bool{}
+	for _, f := range k.facts.Manifests.Value {
+		if name := f.Pod.Value.Name; f.Pod.OK && isControlPlanePod(name) {
+			_, runs := k.facts.Running.Value[name]
+			idle[name] = !runs
+		}
+	}
+	return idle
+}

@@ -1,0 +1,129 @@
+package rules
+
+import (
+	"fmt"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for a slow etcd.
+const (
+	DiskSlow       Code = "etcd-disk-slow"
+	LateHeartbeats Code = "etcd-late-heartbeats"
+	LeaderUnstable Code = "etcd-leader-unstable"
+)
+
+// latencyRules detects what slows down a running etcd.
+func latencyRules() []rule {
+	return []rule{
+		{
+			code: DiskSlow, severity: Warning, needs: []Need{NeedMetrics},
+			find: findSlowDisk, params: []string{"fsync", "commit"},
+			transient: true,
+			title:     text{"Disk is too slow for etcd", "磁盘太慢"},
+			finding: text{
+				"{subject}: the 99th percentile is {fsync} s for WAL fsyncs and {commit} s for db commits. This disk is too slow for etcd.",
+				"{subject}：WAL fsync 的 P99 为 {fsync} 秒，db commit 的 P99 为 {commit} 秒。磁盘对 etcd 来说太慢。",
+			},
+			repair: text{
+				"Move other load, such as a backup job, off that disk, or move the data dir to a faster disk.",
+				"移走该盘上的其他负载（备份任务？），或把数据目录迁到更快的盘。",
+			},
+			wrong: text{
+				"Restoring a backup because etcd seems broken.",
+				"以为 etcd 坏了，去恢复备份。",
+			},
+			messages:   []string{"slow fdatasync took", "wal: sync duration of …, expected less than 1s", "apply request took too long"},
+			references: []string{"etcd-io/etcd#13587", "etcd-io/etcd#15247", "k3s-io/k3s#2853"},
+		},
+		{
+			code: LateHeartbeats, severity: Info, needs: []Need{NeedLogs, NeedMetrics},
+			causes: []Code{CPUStarved, MemoryStarved, Defragmenting, DiskSlow},
+			find:   findLateHeartbeats, params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
+			title: text{"Leader's heartbeats are late", "leader 心跳延迟"},
+			finding: text{
+				"{subject}: the leader's heartbeats are late: {line}. The log blames the disk. If fsyncs are fast, the cause is the CPU, a paused VM, or the network.",
+				"{subject}：leader 的心跳延迟：{line}。日志把原因归结为磁盘；如果 fsync 不慢，原因就是 CPU、虚拟机暂停或网络。",
+			},
+			repair: text{
+				"Compare with the fsync times. Check for CPU steal, paused VMs and packet loss.",
+				"与 fsync 耗时对照；检查 CPU steal、虚拟机暂停、丢包。",
+			},
+			wrong: text{
+				"Blaming the disk because the log does.",
+				"日志说是磁盘，就认定是磁盘。",
+			},
+			messages: []string{"leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk"},
+		},
+		{
+			code: LeaderUnstable, severity: Warning, needs: []Need{NeedMetrics},
+			causes: []Code{CPUStarved, MemoryStarved, Defragmenting, DiskSlow, LateHeartbeats, ClockSkew},
+			find:   findElections, params: []string{"changes", "hourly"},
+			transient: true,
+			title:     text{"Leader changes too often", "leader 频繁切换"},
+			finding: text{
+				"{subject} has seen {changes} leader changes, {hourly} per hour.",
+				"{subject} 记录到 leader 切换 {changes} 次，每小时 {hourly} 次。",
+			},
+			repair: text{
+				"Find the cause: a slow disk, packet loss or too little CPU. Only then adjust the heartbeat and election timeouts, if at all.",
+				"查明原因：磁盘慢、丢包、CPU 不足。之后如有必要，再调整心跳和选举超时。",
+			},
+			wrong: text{
+				"Restarting members in turn: that causes more elections.",
+				"轮流重启成员：选举只会更多。",
+			},
+			messages:   []string{"lost leader", "etcdserver: leader changed", "leaderelection lost"},
+			references: []string{"kubernetes/kubernetes#74340"},
+		},
+	}
+}
+
+// slowFsync and slowCommit are the 99th percentile latencies, in seconds, above which a disk is too
+// slow. For comparison, etcd's own alerts (contrib/mixin) use 1 s for fsync and 0.25 s for commits.
+const (
+	slowFsync   = 1.0
+	slowCommit  = 1.0
+	manyLeaders = 50
+)
+
+func findSlowDisk(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, m := range v.Members {
+		k := m.Facts.Metrics
+		if k.OK && (k.Value.FsyncP99 > slowFsync || k.Value.CommitP99 > slowCommit) {
+			out = append(out, occurrence{m.Config.Name, []any{k.Value.FsyncP99, k.Value.CommitP99},
+				append([]i18n.Text{i18n.Textf("99th percentile since start: WAL fsync ≤%g s, backend commit ≤%g s", k.Value.FsyncP99, k.Value.CommitP99)}, ioPressure(v, m.Config.Host)...)})
+		}
+	}
+	return out
+}
+
+func findLateHeartbeats(v view.Cluster) []occurrence {
+	return groupBySubject(often(fromComponents(logMatches(v, cluster.CauseLateHeartbeat), "etcd"), minLateHeartbeats))
+}
+
+// findElections finds members that have seen abnormally frequent leader changes.
+func findElections(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, m := range v.Members {
+		k := m.Facts.Metrics
+		if !k.OK || k.Value.LeaderChanges < 4 {
+			continue
+		}
+		hours := 1.0
+		if p := m.Facts.Process; p.OK && !p.Value.Since.IsZero() {
+			hours = max(1, m.Now.Sub(p.Value.Since).Hours())
+		} else if k.Value.LeaderChanges < manyLeaders {
+			continue
+		}
+		if perHour := float64(k.Value.LeaderChanges) / hours; perHour >= 8 {
+			out = append(out, occurrence{m.Config.Name, []any{k.Value.LeaderChanges, fmt.Sprintf("%.0f", perHour)},
+				[]i18n.Text{i18n.Textf("%d leader changes seen, %.0f per hour", k.Value.LeaderChanges, perHour)}})
+		}
+	}
+	return out
+}

@@ -1,0 +1,283 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for leader election in the controller manager and the scheduler.
+const (
+	LeaseLost       Code = "leader-election-lost"
+	ControllersDown Code = "controller-processes-down"
+	LeadersDisagree Code = "leader-leases-disagree"
+	LeaseUnrenewed  Code = "leader-lease-not-renewed"
+)
+
+// leaseRules detects control plane components that have no leader, or two.
+func leaseRules() []rule {
+	return []rule{
+		{
+			code: LeaseLost, severity: Warning, needs: []Need{NeedLogs},
+			causes: []Code{Defragmenting, DiskSlow, LateHeartbeats, LeaderUnstable, QuorumLost, APIDown, APINotReady, APIOverloaded, NoSpaceAlarm},
+			find:   findLeaseLost, params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
+			title: text{"Controller lost its leader lease", "控制器失去了 leader 租约"},
+			finding: text{
+				"{subject}: {component} lost its leader lease: {line}. It could not reach the API server in time, so check the API server first.",
+				"{subject}：{component} 失去了 leader 租约：{line}。它没能及时访问 API server：先查那一侧。",
+			},
+			repair: text{
+				"Check the API server, and the etcd behind it.",
+				"检查 API server 及其背后的 etcd。",
+			},
+			wrong: text{
+				"Force-deleting the pods of kube-system.",
+				"强制删除 kube-system 中的 Pod。",
+			},
+			messages: []string{"leaderelection lost"},
+		},
+		{
+			code: ControllersDown, severity: Critical, needs: []Need{NeedManifests, NeedKubernetes},
+			causes: []Code{KubeletDown, RuntimeDown, ManifestBroken, ManifestDuplicate, ManifestFiles, KubeconfigExpired, KubeconfigOtherCA, APIDown, APIHangs, APINotReady, ImageMissing, QuorumLost, LeaseLost},
+			find:   findControllersDown, params: []string{"component"},
+			title: text{"Controller manager or scheduler not running", "controller-manager 或 scheduler 未运行"},
+			finding: text{
+				"{subject}: {component} has a manifest, but no running process.",
+				"{subject}：{component} 有清单，但没有进程在运行。",
+			},
+			repair: text{
+				"Read the end of its log. The cause is usually its kubeconfig or the API server.",
+				"查看它日志的最后几行。多数情况是 kubeconfig 或 API server 的问题。",
+			},
+			wrong: text{
+				"Force-deleting pods.",
+				"强制删除 Pod。",
+			},
+		},
+		{
+			code: LeadersDisagree, severity: Critical, needs: []Need{NeedObjects},
+			causes: []Code{Diverged, SingleMemberBoot, RestoredAlone, ClusterIDMismatch, SameIDOtherHistory, HistoryRewound, DataLeftBehind, RVRegressed, ClockSkew},
+			find:   findLeadersDisagree, params: []string{"url", "holder", "other", "rival"},
+			rate: rateLeaders, transient: true,
+			title: text{"API servers report different leaders", "各 API server 给出的 leader 不同"},
+			finding: text{
+				"{url} reports {holder} as the leader of {subject}, but {other} reports {rival}. Either the API servers serve different data, or two leaders are active at the same time.",
+				"{url} 显示 {subject} 的 leader 是 {holder}，{other} 显示是 {rival}：要么各 API server 的数据不同，要么有两个 leader 同时在工作。",
+			},
+			repair: text{
+				"Find the API server whose etcd belongs to another cluster or lags behind. Query each one directly, not through the load balancer, and compare the members' cluster ID, revision and hash. Stop that API server first.",
+				"找出其 etcd 属于另一个集群、或数据落后的 API server：绕过负载均衡逐台访问，并比较各成员的集群 ID、revision 和哈希。先停掉这台 API server。",
+			},
+			wrong: text{
+				"Force-deleting pods of kube-system, or deleting the lease.",
+				"强制删除 kube-system 中的 Pod，或删除 Lease。",
+			},
+			references: []string{"etcd-io/etcd#13766"},
+		},
+		{
+			code: LeaseUnrenewed, severity: Critical, needs: []Need{NeedObjects},
+			causes: []Code{LeftDisabled, ClockSkew, ControllersDown, ClientsUnauthorized, KubeconfigExpired, QuorumLost, NoSpaceAlarm, CorruptAlarm, APIDown, APIHangs, APINotReady, APIOverloaded, WebhookDeadlock, Defragmenting},
+			find:   findUnrenewed, params: []string{"holder", "age"},
+			transient: true,
+			title:     text{"Controller has no leader", "控制平面组件没有 leader"},
+			finding: text{
+				"{subject}: the lease is still held by {holder}, was last renewed {age} ago, and no other instance has taken it over. Until one does, nothing is scheduled or reconciled.",
+				"{subject}：Lease 的持有者仍是 {holder}，最后续约于 {age} 前，没有其他实例接手。在此之前不会有任何调度或调谐。",
+			},
+			repair: text{
+				"Find out why its instances do not take it over: they may be down, lack permissions, have a wrong clock, or be unable to reach the API server. After a restore the lease may name an instance that is gone; another one takes it within a minute.",
+				"查明各实例为何没有接手：没有运行、没有权限、时钟不准、连不上 API server。刚恢复的数据里，Lease 的持有者可能已不存在；一分钟内会有其他实例接手。",
+			},
+			wrong: text{
+				"Restoring a snapshot, or force-deleting pods of kube-system.",
+				"恢复快照，或强制删除 kube-system 中的 Pod。",
+			},
+			messages: []string{"failed to acquire lease kube-system/kube-controller-manager", "error retrieving resource lock kube-system/kube-scheduler"},
+		},
+	}
+}
+
+// findLeaseLost finds controllers that exited because they lost their lease. It ignores one that has
+// since restarted while the lease is being renewed. It also ignores one that the kubelet should have
+// restarted by now, because something else keeps it down.
+func findLeaseLost(v view.Cluster) []occurrence {
+	var out []logMatch
+	for _, s := range logMatches(v, cluster.CauseLeaseLost) {
+		if !leadsAgain(v, s) && !staysDown(v, s) {
+			out = append(out, s)
+		}
+	}
+	return groupBySubject(out)
+}
+
+// findControllersDown finds hosts where the controller manager or the scheduler has a manifest but no
+// process.
+func findControllersDown(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, k := range kubes(v) {
+		if !k.facts.Manifests.OK || !k.facts.Running.OK {
+			continue
+		}
+		for _, f := range k.facts.Manifests.Value {
+			name := f.Pod.Value.Name
+			if !f.Pod.OK || name != "kube-controller-manager" && name != "kube-scheduler" {
+				continue
+			}
+			if _, runs := k.facts.Running.Value[name]; !runs {
+				out = append(out, occurrence{k.host, []any{name}, []i18n.Text{i18n.Textf("%s exists, but no %s process is running", f.Path, name)}})
+				break
+			}
+		}
+	}
+	return out
+}
+
+// findLeadersDisagree finds API servers that report different leaders. Either both leaders are
+// active, or one API server serves older data.
+func findLeadersDisagree(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, c := range leaderElectedComponents() {
+		all := leases(v, c)
+		for i, l := range all {
+			at := slices.IndexFunc(all[:i], func(o leaseView) bool { return leasesConflict(o, l) })
+			if at < 0 {
+				continue
+			}
+			o := all[at]
+			out = append(out, occurrence{c, []any{o.url, o.Holder, l.url, l.Holder}, []i18n.Text{o.evidence(), l.evidence()}})
+			break
+		}
+	}
+	return out
+}
+
+// rateLeaders is never certain, because a released lease can be taken over immediately.
+func rateLeaders(view.Cluster, occurrence) (Confidence, []i18n.Text) {
+	return Likely, []i18n.Text{i18n.Textf("the API servers were not queried at exactly the same time, so the lease may have changed hands in between")}
+}
+
+// findUnrenewed finds leases that are not being renewed. No instance of the component is then doing
+// any work, even if its process is running.
+func findUnrenewed(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, c := range leaderElectedComponents() {
+		all := leases(v, c)
+		if len(all) == 0 || leaderElectionOff(v, c) {
+			continue
+		}
+		newest := slices.MaxFunc(all, func(a, b leaseView) int { return a.Renewed.Compare(b.Renewed) })
+		if newest.age() > leaseDead {
+			out = append(out, occurrence{c, []any{newest.Holder, newest.age().Round(time.Second)}, []i18n.Text{newest.evidence()}})
+		}
+	}
+	return out
+}
+
+// By default, the controller manager and the scheduler renew their lease every 2 s, and another
+// instance takes it over after 15 s (k8s.io/component-base/config: LeaseDuration, RetryPeriod).
+const (
+	// leaseLive is the maximum age of a lease that still counts as held.
+	leaseLive = 20 * time.Second
+	// leaseDead is the age at which another instance should have taken the lease over.
+	leaseDead = time.Minute
+)
+
+// leaseView is one lease as one API server returned it.
+type leaseView struct {
+	host, url string
+	at        time.Time
+	cluster.LeaseState
+}
+
+func (l leaseView) age() time.Duration { return l.at.Sub(l.Renewed) }
+
+func (l leaseView) evidence() i18n.Text {
+	return i18n.Textf("%s (queried from %s): lease kube-system/%s is held by %s and was renewed at %s, %s before the response", l.url, l.host, l.Name, l.Holder, formatTime(l.Renewed), l.age().Round(time.Second))
+}
+
+// leases returns a component's lease from every API server that returned it.
+func leases(v view.Cluster, component string) []leaseView {
+	var out []leaseView
+	for _, o := range objects(v) {
+		at := o.LeasesAt
+		if h, ok := v.Facts.Host(o.host); ok && at.IsZero() {
+			at = clockOf(v, h)
+		}
+		for _, l := range o.Leases.Value {
+			if o.Leases.OK && l.Name == component && l.Holder != "" && !l.Renewed.IsZero() {
+				out = append(out, leaseView{o.host, o.URL, at, l})
+			}
+		}
+	}
+	return out
+}
+
+// leaderElectedComponents returns the components that use leader election.
+func leaderElectedComponents() []string { return []string{"kube-controller-manager", "kube-scheduler"} }
+
+// leasesConflict reports whether two API servers returned leases that cannot come from the same
+// data. Different holders are a conflict only if both leases are live, because a lease passes from
+// one holder to the next.
+func leasesConflict(a, b leaseView) bool {
+	if a.url == b.url {
+		return false
+	}
+	if a.Holder != b.Holder && a.age().Abs() <= leaseLive && b.age().Abs() <= leaseLive {
+		return true
+	}
+	asked := a.at.Sub(b.at).Abs()
+	return a.Renewed.Sub(b.Renewed).Abs() > asked+leaseDead
+}
+
+// leaderElectionOff reports whether any instance of a component runs with --leader-elect=false.
+func leaderElectionOff(v view.Cluster, component string) bool {
+	for _, k := range kubes(v) {
+		for _, f := range k.facts.Manifests.Value {
+			if p := f.Pod.Value; f.Pod.OK && strings.HasPrefix(p.Name, component) {
+				if elect, ok := p.Flag("leader-elect"); ok && elect == "false" {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// backOff exceeds the kubelet's longest delay before it restarts a container, which is five minutes
+// (MaxContainerBackOff).
+const backOff = 6 * time.Minute
+
+// staysDown reports whether the component that logged s is not running, although the kubelet would
+// have restarted it by now.
+func staysDown(v view.Cluster, s logMatch) bool {
+	k, ok := kube(v, s.host)
+	if !ok || !k.facts.Running.OK || s.sign.Last.IsZero() {
+		return false
+	}
+	_, runs := k.facts.Running.Value[s.component]
+	return !runs && s.now.Sub(s.sign.Last) > backOff
+}
+
+// leadsAgain reports whether the component has restarted since it logged s, and its lease is held
+// again.
+func leadsAgain(v view.Cluster, s logMatch) bool {
+	if s.sign.Last.IsZero() {
+		return false
+	}
+	k, ok := kube(v, s.host)
+	if !ok || !k.facts.Running.OK {
+		return false
+	}
+	p, runs := k.facts.Running.Value[s.component]
+	if !runs || !p.Since.After(s.sign.Last) {
+		return false
+	}
+	return slices.ContainsFunc(leases(v, s.component), func(l leaseView) bool {
+		return l.Renewed.After(s.sign.Last) && l.age().Abs() <= leaseLive
+	})
+}

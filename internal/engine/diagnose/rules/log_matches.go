@@ -1,0 +1,281 @@
+package rules
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// A log line is ignored once it is older than logMaxAge. It makes a cause likely only while it is
+// newer than logFreshAge.
+const (
+	logMaxAge   = 2 * time.Hour
+	logFreshAge = 15 * time.Minute
+)
+
+// logMatch is a recognized log message, with the host and component that logged it.
+type logMatch struct {
+	host, subject, component, source string
+	// previous is true if an earlier run of the component logged it.
+	previous bool
+	sign     cluster.LogMatch
+	now      time.Time
+}
+
+// logMatches returns the recent log messages that indicate any of the given causes.
+func logMatches(v view.Cluster, causes ...cluster.Cause) []logMatch {
+	var out []logMatch
+	for _, h := range v.Facts.Hosts {
+		now := clockOf(v, h)
+		for _, l := range h.Node.Logs {
+			for _, s := range l.Signs.Value {
+				if !l.Signs.OK || !slices.Contains(causes, s.Cause) || (!s.Last.IsZero() && now.Sub(s.Last) > logMaxAge) {
+					continue
+				}
+				subject := h.Name
+				if l.Member != "" {
+					subject = l.Member
+				}
+				out = append(out, logMatch{h.Name, subject, l.Component, l.Source, l.Previous, s, now})
+			}
+		}
+	}
+	return out
+}
+
+// clockOf returns the time on a host, or on the coordinator if that is unknown.
+func clockOf(v view.Cluster, h cluster.HostFacts) time.Time {
+	if h.Reached.OK && !h.Reached.Value.Clock.IsZero() {
+		return h.Reached.Value.Clock
+	}
+	return v.Facts.At
+}
+
+// evidence formats the message with its source, count and last time. The English form must start
+// with the source and end with the sample, because mentions matches on both.
+func (s logMatch) evidence() i18n.Text {
+	if s.sign.Last.IsZero() {
+		return view.Prefixed(s.source, i18n.Verbatim(fmt.Sprintf("%d×: %s", s.sign.Count, s.sign.Sample)))
+	}
+	return i18n.Textf("%s: %d×, last at %s: %s", s.source, s.sign.Count, formatTime(s.sign.Last), s.sign.Sample)
+}
+
+// groupBySubject returns one occurrence for each subject that has log matches.
+func groupBySubject(all []logMatch) []occurrence {
+	var out []occurrence
+	at := map[string]int{}
+	for _, s := range all {
+		i, ok := at[s.subject]
+		if !ok {
+			i = len(out)
+			at[s.subject] = i
+			out = append(out, occurrence{s.subject, []any{s.component, s.message()}, nil})
+		}
+		out[i].evidence = append(out[i].evidence, s.evidence())
+	}
+	return out
+}
+
+// findInLogs returns a detector for hosts or members whose logs indicate one of the causes.
+func findInLogs(causes ...cluster.Cause) func(view.Cluster) []occurrence {
+	return func(v view.Cluster) []occurrence { return groupBySubject(logMatches(v, causes...)) }
+}
+
+// findInKernelLog returns a detector for hosts whose kernel log indicates one of the causes.
+func findInKernelLog(causes ...cluster.Cause) func(view.Cluster) []occurrence {
+	return func(v view.Cluster) []occurrence {
+		var out []logMatch
+		for _, h := range v.Facts.Hosts {
+			now := clockOf(v, h)
+			for _, s := range h.Node.Kernel.Value {
+				if h.Node.Kernel.OK && slices.Contains(causes, s.Cause) && (s.Last.IsZero() || now.Sub(s.Last) <= logMaxAge) {
+					out = append(out, logMatch{h.Name, h.Name, "kernel", "kernel", false, s, now})
+				}
+			}
+		}
+		return groupBySubject(out)
+	}
+}
+
+// rateByLogAge rates a cause that only log lines show. It is likely if they are fresh, and possible
+// if they are old or have no timestamp.
+func rateByLogAge(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
+	newest := time.Time{}
+	now := v.Facts.At
+	for _, h := range v.Facts.Hosts {
+		all := append([]cluster.LogFacts{{Component: "kernel", Source: "kernel", Signs: h.Node.Kernel}}, h.Node.Logs...)
+		for _, l := range all {
+			for _, sign := range l.Signs.Value {
+				if mentions(i18n.Strings(s.evidence), l.Source, sign.Sample) && sign.Last.After(newest) {
+					newest, now = sign.Last, clockOf(v, h)
+				}
+			}
+		}
+	}
+	switch {
+	case newest.IsZero():
+		return Possible, []i18n.Text{i18n.Textf("the log lines have no timestamp and may be old")}
+	case now.Sub(newest) > logFreshAge:
+		return Possible, []i18n.Text{i18n.Textf("the last matching log line is %s old", now.Sub(newest).Round(time.Minute))}
+	}
+	return Likely, nil
+}
+
+func mentions(evidence []string, source, sample string) bool {
+	for _, e := range evidence {
+		if strings.HasPrefix(e, source+": ") && strings.HasSuffix(e, ": "+sample) {
+			return true
+		}
+	}
+	return false
+}
+
+// fromComponents returns the log matches of the named components.
+func fromComponents(all []logMatch, names ...string) []logMatch {
+	var out []logMatch
+	for _, s := range all {
+		for _, n := range names {
+			if s.component == n {
+				out = append(out, s)
+			}
+		}
+	}
+	return out
+}
+
+// repeatInterval is the longest time between two log lines about an ongoing problem. Informers and
+// leader elections retry every few seconds.
+const repeatInterval = 2 * time.Minute
+
+// stale reports whether the message would have been logged again if the problem still existed.
+func (s logMatch) stale() bool {
+	return !s.sign.Last.IsZero() && s.now.Sub(s.sign.Last) > repeatInterval
+}
+
+// recentCount returns how often the message was logged in the two minutes up to its last line.
+func (s logMatch) recentCount() int { return s.sign.Count - s.sign.Earlier }
+
+// past reports whether the message is stale or comes from an earlier run.
+func (s logMatch) past() bool { return s.previous || s.stale() }
+
+// warmUp is how long an API server may take after its start to load RBAC roles and fill its caches.
+// It rejects clients until then.
+const warmUp = time.Minute
+
+// loggedDuringWarmUp reports whether a message was last logged before an API server had warmed up:
+// either the one on the same host, or one that is now ready. It compares ages instead of times,
+// because the hosts' clocks may differ.
+func loggedDuringWarmUp(v view.Cluster, s logMatch) bool {
+	return !s.sign.Last.IsZero() && slices.ContainsFunc(kubes(v), func(k kubeView) bool {
+		since := k.facts.Running.Value["kube-apiserver"].Since
+		return !since.IsZero() && (k.host == s.host || apiReady(v, k.host)) && k.now.Sub(since)-s.now.Sub(s.sign.Last) < warmUp
+	})
+}
+
+// startedSince reports whether the component is running and was started after it logged s.
+func startedSince(v view.Cluster, s logMatch) bool {
+	k, _ := kube(v, s.host)
+	return !s.sign.Last.IsZero() && k.facts.Running.Value[s.component].Since.After(s.sign.Last)
+}
+
+// startupTime is longer than a process runs if it fails during startup.
+const startupTime = time.Minute
+
+// laterRunSucceeded reports whether a later run of the same component got past its startup. The
+// error s is then not the reason why the component is down now.
+func laterRunSucceeded(v view.Cluster, s logMatch) bool {
+	h, _ := v.Facts.Host(s.host)
+	return !s.sign.Last.IsZero() && slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool {
+		return l.Component == s.component && (l.Member == "" || l.Member == s.subject) && l.Oldest.After(s.sign.Last) && l.Newest.Sub(l.Oldest) > startupTime
+	})
+}
+
+// findRepeated returns a detector for a cause that is logged repeatedly for as long as it lasts.
+func findRepeated(cause cluster.Cause) func(view.Cluster) []occurrence {
+	return func(v view.Cluster) []occurrence {
+		return groupBySubject(slices.DeleteFunc(logMatches(v, cause), logMatch.stale))
+	}
+}
+
+// ongoing returns the errors that API clients have logged at least least times and that have not
+// stopped. A client that is still rejected logs the error again, so a later observation finds it.
+func ongoing(v view.Cluster, cause cluster.Cause, least int) []logMatch {
+	return slices.DeleteFunc(logMatches(v, cause), func(s logMatch) bool {
+		return s.recentCount() < least || s.stale() || loggedDuringWarmUp(v, s) || startedSince(v, s)
+	})
+}
+
+// merged combines occurrences that have the same subject.
+func merged(all []occurrence) []occurrence {
+	var out []occurrence
+	at := map[string]int{}
+	for _, s := range all {
+		if i, ok := at[s.subject]; ok {
+			out[i].evidence = append(out[i].evidence, s.evidence...)
+			continue
+		}
+		at[s.subject] = len(out)
+		out = append(out, s)
+	}
+	return out
+}
+
+// How often a message must be logged to count. Each of them is normal in small numbers.
+const (
+	minConflicts      = 50 // update conflicts between controllers
+	minRegressions    = 5  // a cache that is behind
+	minRejections     = 3  // a rejected client
+	minLateHeartbeats = 5  // a late heartbeat
+	minRejectedTokens = 10 // rejected tokens; fewer may be a single user's old token
+)
+
+// often returns the log matches with a count of least or more.
+func often(all []logMatch, least int) []logMatch {
+	return slices.DeleteFunc(all, func(s logMatch) bool { return s.sign.Count < least })
+}
+
+// linePrefix matches what precedes the message in a log line: the container runtime's time and
+// stream, and the klog header (k8s.io/klog/v2, "Lmmdd hh:mm:ss.uuuuuu threadid file:line]").
+var linePrefix = regexp.MustCompile(`^(\d{4}-\d\d-\d\dT\S+ (stdout|stderr) [FP] )?([IWEF]\d{4} [\d:.]+ +\d+ [^\]\s]+:\d+\] )?`)
+
+// zapField matches a message field in a zap JSON line, even a truncated one.
+var zapField = regexp.MustCompile(`"(msg|error|err)":("(?:[^"\\]|\\.)*")`)
+
+// zapNumber matches a numeric field.
+var zapNumber = regexp.MustCompile(`"([\w-]+)":(\d+)[,}]`)
+
+// message returns the log line without timestamps, source locations and JSON syntax, for use in a
+// sentence. The evidence keeps the whole line.
+func (s logMatch) message() string {
+	line := linePrefix.ReplaceAllString(s.sign.Sample, "")
+	if !strings.HasPrefix(line, "{") {
+		return line
+	}
+	var out []string
+	for _, m := range zapField.FindAllStringSubmatch(line, -1) {
+		var text string
+		if json.Unmarshal([]byte(m[2]), &text) == nil && text != "" {
+			out = append(out, text)
+		}
+	}
+	if len(out) == 0 {
+		return line
+	}
+	if len(out) == 1 && strings.Contains(line, `"level":"fatal"`) { // with no error field, the numbers show what is wrong
+		var numbers []string
+		for _, m := range zapNumber.FindAllStringSubmatch(line, 3) {
+			numbers = append(numbers, m[1]+" "+m[2])
+		}
+		if len(numbers) > 0 {
+			return out[0] + " (" + strings.Join(numbers, ", ") + ")"
+		}
+	}
+	return strings.Join(out, ": ")
+}

@@ -1,0 +1,183 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for members that are not serving.
+const (
+	MemberStuck    Code = "etcd-member-not-answering"
+	MemberStopped  Code = "etcd-member-stopped"
+	MemberIsolated Code = "etcd-member-isolated"
+)
+
+// memberRules detects members that are not serving.
+func memberRules() []rule {
+	return []rule{
+		{
+			code: MemberStuck, severity: Critical, needs: []Need{NeedProcess, NeedLive},
+			causes: append(noResponseCauses(), SameIDOtherHistory),
+			find:   findStuck, params: []string{"pid", "why"},
+			extraEvidence: runAndHealth, rate: rateStuck,
+			title: text{"Member is running but does not respond", "成员在运行，但无应答"},
+			finding: text{
+				"{subject}: its process is running (PID {pid}) but does not respond: {why}.",
+				"{subject}：进程在运行（PID {pid}），但无应答：{why}。",
+			},
+			repair: text{
+				"Read the end of its log to see whether it has panicked or is still replaying its WAL. Restart it only while the other members have a quorum.",
+				"查看日志的最后几行：是 panic，还是仍在重放 WAL？只有其他成员能维持 quorum 时才重启它。",
+			},
+			wrong: text{
+				"Deleting its data.",
+				"删除它的数据。",
+			},
+		},
+		{
+			code: MemberStopped, severity: Critical, needs: []Need{NeedProcess},
+			causes: noResponseCauses(),
+			find:   findStopped, params: []string{"dir"},
+			extraEvidence: lastRun("etcd"),
+			title:         text{"Member is stopped", "成员已停止"},
+			finding: text{
+				"{subject} is not running; its files in {dir} are intact.",
+				"{subject} 没有运行；{dir} 中的文件完好。",
+			},
+			repair: text{
+				"Start it, or let `salvor recover` do it.",
+				"启动它，或执行 `salvor recover`。",
+			},
+			wrong: text{
+				"Restoring or replacing a member whose files are intact.",
+				"文件完好，却去恢复或替换该成员。",
+			},
+		},
+		{
+			code: MemberIsolated, severity: Critical, needs: []Need{NeedLive, NeedLinearizable},
+			causes: partitionCauses(),
+			find:   findIsolated, params: []string{"others"},
+			extraEvidence: healthEvidence,
+			title:         text{"Member cannot reach the other members", "成员与其他成员连不通"},
+			finding: text{
+				"{subject} has no leader, although {others} are serving. Packets between the peer ports are lost, perhaps in one direction only.",
+				"{subject} 在运行，但没有 leader，而 {others} 正常服务：peer 端口之间丢包，可能只是单向。",
+			},
+			repair: text{
+				"Check the network path between the peer ports (2380) in both directions: firewall, routes, MTU, network policy. The member catches up by itself.",
+				"双向检查 peer 端口（2380）之间的通路：防火墙、路由、MTU、网络策略。恢复连通后，该成员会自动追上。",
+			},
+			wrong: text{
+				"Removing the member or wiping its data: the cluster loses its redundancy. Using --force-new-cluster on it: that creates a second cluster.",
+				"移除该成员或清空其数据：会失去冗余；在它那一侧使用 --force-new-cluster：会产生第二个集群。",
+			},
+			messages: []string{"etcdserver: no leader", "is starting a new election at term", "lost TCP streaming connection with remote peer"},
+		},
+	}
+}
+
+// startCauses returns the findings that explain why etcd cannot start.
+func startCauses() []Code {
+	return []Code{DataDirUnmounted, WALMissing, WALDamaged, DBDamaged, DBTruncated, SnapDBMissing, DBBehindLog, WALBehindDB, WALOfOtherHistory, OldMembers, DiskReverted, AlreadyBootstrapped,
+		WipedRejoin, LogLostEntries, MemberNameUnknown, PortInUse, EtcdBadFlag, EtcdPermission, EtcdTLSFile, EtcdDowngrade, EtcdOldStore, EtcdTooManyLearners, TooManyOpenFiles, AddressNotHere, AddressOutdated,
+		MemberRemoved, DirOfOtherMember, RestoredBeside, VersionSkipped}
+}
+
+// noResponseCauses returns the findings that explain why etcd cannot start or respond.
+func noResponseCauses() []Code {
+	return slices.Concat([]Code{Defragmenting}, startCauses(), []Code{LeftDisabled, CertExpired, CertNotYetValid, CertWrongName, EtcdCADiffers, DiskFull, DiskReadOnly, DiskIOError, KubeletDown,
+		RuntimeDown, ManifestBroken, ManifestMissing, ManifestDuplicate, ManifestFiles, ImageMissing, KubeletCertExpired})
+}
+
+// partitionCauses returns the findings that explain why running members cannot reach each other.
+func partitionCauses() []Code {
+	return []Code{CertExpired, CertNotYetValid, CertWrongName, EtcdCADiffers, CertNotIssuedByCA, ClockSkew, PeerURLDrift}
+}
+
+func findStuck(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, m := range v.InState(cluster.StateStuck) {
+		pid, why := m.Facts.Process.Value.PID, m.Facts.Live.Explain()
+		if m.Facts.Process.Value.Frozen {
+			why = i18n.Textf("%s; a signal or a debugger has stopped it (state T), and `kill -CONT %d` resumes it", why, pid)
+		}
+		out = append(out, occurrence{m.Config.Name, []any{pid, why}, []i18n.Text{i18n.Textf("process %d is running; %s", pid, why)}})
+	}
+	return out
+}
+
+// rateStuck is less certain of a member on an overloaded host.
+func rateStuck(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
+	for _, m := range v.Members {
+		if why := overloadEvidence(v, m); m.Config.Name == s.subject && len(why) > 0 {
+			return Likely, append([]i18n.Text{i18n.Textf("its host is so busy that the member may only be slow; check again before restarting anything")}, why...)
+		}
+	}
+	return Certain, nil
+}
+
+func findStopped(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, m := range v.InState(cluster.StateStopped) {
+		out = append(out, occurrence{m.Config.Name, []any{m.Config.DataDir},
+			[]i18n.Text{i18n.Textf("no process is using %s", m.Config.DataDir), i18n.Textf("its files are intact")}})
+	}
+	return out
+}
+
+// findIsolated finds members that respond to Salvor but have no leader, while the others are serving.
+// They are cut off from their peers.
+func findIsolated(v view.Cluster) []occurrence {
+	var out []occurrence
+	if !v.QuorumServing {
+		return nil
+	}
+	for _, m := range v.InState(cluster.StateNoQuorum) {
+		serve := view.Names(v.InState(cluster.StateServing))
+		out = append(out, occurrence{m.Config.Name, []any{serve}, []i18n.Text{
+			i18n.Textf("%[1]s responds{ at %[2]s} but has no leader{: %[3]s}", m.Config.Name, m.Facts.Live.Value.Endpoint, m.Facts.Live.Value.Linearizable.Explain()), i18n.Textf("%s are serving with a quorum", serve)}})
+	}
+	return out
+}
+
+// healthFailures returns the failures that a member's health endpoints report. A healthy result is
+// ignored, because learners and clusters that reject all clients also report as healthy.
+func healthFailures(m view.Member) []i18n.Text {
+	var out []i18n.Text
+	for _, h := range m.Facts.Health {
+		switch a := h.Health; {
+		case !a.OK || a.Value.OK:
+		case a.Value.Reason == "":
+			out = append(out, i18n.Textf("%s/health: not healthy", h.URL))
+		default:
+			out = append(out, i18n.Textf("%s/health: not healthy %s", h.URL, strings.TrimSpace(a.Value.Reason)))
+		}
+		if r := h.Ready; r.OK && len(r.Value.Failed) > 0 {
+			out = append(out, i18n.Textf("%s/readyz: failed: %s", h.URL, strings.Join(r.Value.Failed, ", ")))
+		}
+		if l := h.Live; l.OK && len(l.Value.Failed) > 0 {
+			out = append(out, i18n.Textf("%s/livez: failed: %s", h.URL, strings.Join(l.Value.Failed, ", ")))
+		}
+	}
+	return out
+}
+
+// healthEvidence returns the health failures of the members that an occurrence is about.
+func healthEvidence(v view.Cluster, s occurrence) []i18n.Text {
+	var out []i18n.Text
+	for _, m := range v.Members {
+		if m.Config.Name == s.subject || s.subject == "etcd" {
+			out = append(out, healthFailures(m)...)
+		}
+	}
+	return out
+}
+
+// runAndHealth returns the extra evidence for a member that runs but does not respond.
+func runAndHealth(v view.Cluster, s occurrence) []i18n.Text {
+	return append(lastRun("etcd")(v, s), healthEvidence(v, s)...)
+}

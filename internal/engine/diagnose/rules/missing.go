@@ -1,0 +1,304 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// ListUnjudged lists the facts that could not be read, with the checks that need them. Unreachable hosts
+// are reported by unknown instead.
+func ListUnjudged(v view.Cluster) []Unjudged {
+	codes := map[Need][]Code{}
+	var order []Need
+	for _, r := range table() {
+		for _, n := range r.needs {
+			if codes[n] == nil {
+				order = append(order, n)
+			}
+			codes[n] = append(codes[n], r.code)
+		}
+	}
+	var out []Unjudged
+	for _, n := range order {
+		for _, m := range missing(v, n) {
+			out = append(out, newUnjudged(n, m.subject, m.why, codes[n]))
+		}
+	}
+	return append(out, skipped(v, codes)...)
+}
+
+func newUnjudged(fact Need, subject string, why i18n.Text, codes []Code) Unjudged {
+	u := Unjudged{Fact: fact, Subject: subject, Why: why.String(), Codes: codes}
+	if why.IsTranslatable() {
+		u.WhyText = why
+	}
+	return u
+}
+
+// skipped lists the facts that were left out on purpose.
+func skipped(v view.Cluster, codes map[Need][]Code) []Unjudged {
+	var out []Unjudged
+	for _, m := range v.Members {
+		if why := m.Facts.Live.Value.HashSkipped; m.Facts.Live.OK && why != "" {
+			out = append(out, Unjudged{Fact: NeedHash, Subject: m.Config.Name, Why: why, WhyText: m.Facts.Live.Value.HashSkippedText, Codes: codes[NeedHash], Skipped: true})
+		}
+	}
+	if onlyEncryptedBackups(v) {
+		why := i18n.Textf("the backups are encrypted and were not inspected; fetch one with `salvor vault get`")
+		u := newUnjudged(NeedHazards, "vault", why, []Code{CRDDeleted, NamespaceDeleted})
+		u.Skipped = true
+		out = append(out, u)
+	}
+	return out
+}
+
+// missingFact is a subject for which a fact could not be read, and the reason.
+type missingFact struct {
+	subject string
+	why     i18n.Text
+}
+
+// missing returns the subjects for which the fact n could not be read. An unknown fact without a
+// reason was never requested, and is left out.
+func missing(v view.Cluster, n Need) []missingFact {
+	var out []missingFact
+	for _, m := range v.Members {
+		if !m.Reached {
+			continue
+		}
+		if ok, why := memberFact(m.Facts, n); !ok && !why.IsZero() {
+			out = append(out, missingFact{m.Config.Name, why})
+		}
+	}
+	if n == NeedVault {
+		if v.VaultSilent() {
+			out = append(out, missingFact{"vault", v.Facts.Backups.Explain()})
+		} else if why := v.Facts.Identity.Explain(); !why.IsZero() {
+			out = append(out, missingFact{"vault", why})
+		} else if id := v.Facts.Identity.Value; id.Partial && id.Backup == "" {
+			out = append(out, missingFact{"vault", i18n.Textf("a target did not respond")})
+		}
+		return out
+	}
+	if n == NeedOutside {
+		for _, a := range v.Facts.Outside {
+			if a.Layer == "" {
+				out = append(out, missingFact{a.URL, a.Explain()})
+			}
+		}
+		return out
+	}
+	for _, h := range v.Facts.Hosts {
+		if !h.Reached.OK {
+			continue
+		}
+		if n == NeedPressure {
+			for _, why := range pressureMissing(v, h) {
+				out = append(out, missingFact{h.Name, why})
+			}
+			continue
+		}
+		for _, why := range hostFact(v, h, n) {
+			out = append(out, missingFact{h.Name, why})
+		}
+	}
+	return out
+}
+
+func known[T any](k cluster.Known[T]) (bool, i18n.Text) { return k.OK, k.Explain() }
+
+// memberFact reports whether a member's fact n is known, and if not, why. A part of an unknown fact
+// counts as known, so that the failure is reported only once.
+func memberFact(m cluster.MemberFacts, n Need) (bool, i18n.Text) {
+	live, disk := m.Live.Value, m.Disk.Value
+	switch n {
+	case NeedProcess:
+		return known(m.Process)
+	case NeedDisk:
+		return known(m.Disk)
+	case NeedLive:
+		return m.Live.OK || !m.Process.OK || !m.Process.Value.Running, m.Live.Explain() // a stopped member cannot respond
+	case NeedSpace:
+		if !m.Space.OK {
+			return known(m.Space)
+		}
+		return known(m.WALSpace)
+	case NeedMount:
+		return known(m.Mount)
+	case NeedStart:
+		return known(m.Start)
+	case NeedMetrics:
+		return m.Metrics.OK || !m.Live.OK, m.Metrics.Explain()
+	case NeedHazards:
+		return known(m.Hazards)
+	case NeedHealth:
+		return m.Live.OK || len(m.Health) == 0 || slices.ContainsFunc(m.Health, func(h cluster.EtcdHealth) bool { return h.Health.OK }), healthWhy(m)
+	case NeedCertificates:
+		for _, c := range m.Certificates {
+			if !c.OK {
+				return known(c)
+			}
+		}
+	}
+	if disk.State == cluster.DirData && m.Disk.OK {
+		switch n {
+		case NeedLog:
+			return known(disk.Log)
+		case NeedDB:
+			return disk.DB.OK || m.Live.OK || len(disk.Damage) > 0, disk.DB.Explain()
+		}
+	}
+	if m.Live.OK {
+		switch n {
+		case NeedLinearizable:
+			return known(live.Linearizable)
+		case NeedMembers:
+			return known(live.Members)
+		case NeedAlarms:
+			return known(live.Alarms)
+		case NeedHash:
+			return live.CommonHash.OK || live.HashKV.OK, hashWhy(live)
+		}
+	}
+	return true, i18n.Text{}
+}
+
+// hashWhy explains why a member's hashes are unknown.
+func hashWhy(live cluster.LiveMember) i18n.Text {
+	own, common := live.HashKV.Explain(), live.CommonHash.Explain()
+	if own.IsZero() || common.IsZero() {
+		return view.FirstText(own, common)
+	}
+	return i18n.Join([]i18n.Text{own, common}, "; ")
+}
+
+// healthWhy explains why a member's first health endpoint gave no result.
+func healthWhy(m cluster.MemberFacts) i18n.Text {
+	if len(m.Health) == 0 {
+		return i18n.Text{}
+	}
+	return view.Prefixed(m.Health[0].URL, m.Health[0].Health.Explain())
+}
+
+// hostFact returns the reasons why a host's fact n is unknown.
+func hostFact(v view.Cluster, h cluster.HostFacts, n Need) []i18n.Text {
+	var out []i18n.Text
+	note := func(ok bool, why i18n.Text) {
+		if !ok && !why.IsZero() {
+			out = append(out, why)
+		}
+	}
+	node, k := h.Node, h.Node.Kubernetes
+	switch n {
+	case NeedClock:
+		note(known(node.Clock))
+	case NeedAddresses:
+		note(known(node.Addresses))
+	case NeedKernel:
+		note(known(node.Kernel))
+	case NeedKubernetes:
+		note(known(k))
+	case NeedFileSystems:
+		for _, f := range node.FileSystems {
+			note(known(f))
+		}
+	case NeedLogs:
+		for _, l := range node.Logs {
+			note(l.Signs.OK, view.Prefixed(l.Source, l.Signs.Explain()))
+		}
+	case NeedSnapshots:
+		for _, s := range h.Snapshots {
+			note(s.DB.OK || s.Stray || s.Unfinished || s.Packed != "" || view.UnreadSnapshot(s) && v.OlderThanRead(s), view.Prefixed(s.Path, s.DB.Explain()))
+		}
+	case NeedPlaces:
+		for _, p := range node.Places {
+			note(p.Files.OK, view.Prefixed(p.Path, p.Files.Explain()))
+			note(p.Parts.OK || p.Parts.Why == "" || !p.Files.OK, view.Prefixed(p.Path, p.Parts.Explain()))
+		}
+	case NeedPods:
+		note(known(node.Pods))
+	case NeedRuns:
+		note(known(node.Units))
+		note(known(node.Containers))
+	case NeedNeighbours:
+		note(known(node.Neighbours))
+		note(known(node.Hardware))
+	case NeedObjects:
+		note(known(node.Objects))
+		for _, u := range objectsFact(node.Objects.Value) {
+			note(false, u.Why)
+		}
+	case NeedHazards:
+		for _, s := range h.Snapshots {
+			if !s.DB.OK {
+				continue
+			}
+			for _, why := range distinctReasons(s.Hazards.Explain(), s.Hazards.Value.Namespaces.Explain(), s.Hazards.Value.Definitions.Explain()) {
+				note(false, view.Prefixed(s.Path, why))
+			}
+		}
+	}
+	if !k.OK || !k.Value.Present {
+		return out
+	}
+	return append(out, kubeFact(h.Node, n)...)
+}
+
+// objectsFact returns the reasons why some of the objects could not be read from the API server.
+func objectsFact(o cluster.APIObjects) []view.ReadFailure {
+	var out []view.ReadFailure
+	for _, u := range []view.ReadFailure{view.FailureOf(o.Nodes), view.FailureOf(o.Endpoints), view.FailureOf(o.LostClaims), view.FailureOf(o.Terminating), view.FailureOf(o.Unavailable), view.FailureOf(o.Closed), view.FailureOf(o.Hooks),
+		view.FailureOf(o.Pods), view.FailureOf(o.Leases), view.FailureOf(o.Missing), view.FailureOf(o.KubeadmForces), view.FailureOf(o.Quarantine), view.FailureOf(o.Namespaces), view.FailureOf(o.Definitions), view.FailureOf(o.System)} {
+		if !u.Why.IsZero() {
+			out = append(out, view.ReadFailure{Why: view.Prefixed(o.URL, u.Why), Reason: u.Reason})
+		}
+	}
+	return out
+}
+
+// kubeFact returns the reasons why the Kubernetes fact n of a host is unknown.
+func kubeFact(node cluster.NodeFacts, n Need) []i18n.Text {
+	var out []i18n.Text
+	note := func(ok bool, why i18n.Text) {
+		if !ok && !why.IsZero() {
+			out = append(out, why)
+		}
+	}
+	k := node.Kubernetes
+	switch n {
+	case NeedManifests:
+		note(known(k.Value.Manifests))
+		note(known(k.Value.DisabledManifests))
+		note(known(node.DisabledUnits))
+	case NeedKubelet:
+		note(known(k.Value.Kubelet))
+		note(known(k.Value.Kubelet.Value.Answers))
+	case NeedRuntime:
+		note(known(k.Value.Runtime))
+		note(known(k.Value.Runtime.Value.Answers))
+	case NeedEncryption:
+		note(known(k.Value.Encrypt))
+	case NeedImages:
+		note(known(k.Value.Images))
+	case NeedKubeCerts:
+		for _, c := range k.Value.Certs {
+			note(c.Certificate.OK, view.Prefixed(c.Path, c.Certificate.Explain()))
+		}
+	case NeedIdentity:
+		for _, f := range k.Value.Identity {
+			note(f.Digest.OK, view.Prefixed(f.Path, f.Digest.Explain()))
+		}
+	case NeedAPIServers:
+		for _, a := range node.APIServers {
+			if a.Layer == "" {
+				note(false, view.Prefixed(a.URL, a.Explain()))
+			} else if !a.Ready.OK && a.Layer == cluster.LayerHTTP {
+				note(false, view.Prefixed(a.URL, a.Ready.Explain()))
+			}
+		}
+	}
+	return out
+}

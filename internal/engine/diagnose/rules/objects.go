@@ -1,0 +1,223 @@
+package rules
+
+import (
+	"sort"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for API objects that are missing, stale or stuck.
+const (
+	EndpointsStale    Code = "kubernetes-endpoints-stale"
+	PVCsLost          Code = "volume-claims-lost"
+	EssentialsMissing Code = "kube-system-objects-missing"
+	QuarantineLong    Code = "quarantine-not-lifted"
+	NamespaceStuck    Code = "namespace-stuck-terminating"
+)
+
+// objectRules detects API objects that are missing, stale or stuck.
+func objectRules() []rule {
+	return []rule{
+		{
+			code: EndpointsStale, severity: Warning, needs: []Need{NeedObjects, NeedAPIServers},
+			causes: []Code{APIDown, APIHangs, APINotReady, APIOverloaded},
+			find:   findEndpointsStale, params: []string{"dead", "deadNames", "missing", "missingNames"},
+			transient: true,
+			title:     text{"Service \"kubernetes\" does not match the running API servers", "Service“kubernetes”的端点与实际的 API server 不符"},
+			finding: text{
+				"The endpoints of the Service \"kubernetes\" do not match the ready API servers.{ {dead} have no ready API server ({deadNames}).}{ {missing} ready API servers are missing ({missingNames}).} Some connections from pods fail.",
+				"Service“kubernetes”的端点与就绪的 API server 不符。{{dead} 个端点没有就绪的 API server（{deadNames}）。}{缺少 {missing} 个就绪的 API server（{missingNames}）。}Pod 的部分连接会失败。",
+			},
+			repair: text{
+				"Wait a minute. If nothing changes, delete the key /registry/masterleases/ADDRESS of the API server that is gone, and check the one that is missing.",
+				"先等一分钟。如果没有变化，在 etcd 中删除已不存在的 API server 对应的键 /registry/masterleases/地址，并检查缺少的那台。",
+			},
+			wrong: text{
+				"Deleting the Service \"kubernetes\": it comes back with the same list.",
+				"删除 Service“kubernetes”：它会带着同样的端点重新出现。",
+			},
+			messages:   []string{"dial tcp 10.96.0.1:443: i/o timeout"},
+			references: []string{"kubernetes/kubernetes#86812", "kubernetes/kops#9327", "lf-edge/eve#5927"},
+		},
+		{
+			code: PVCsLost, severity: Critical, needs: []Need{NeedObjects},
+			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.LostClaims }, i18n.Textf("lost PVC")), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"PersistentVolumeClaims have lost their volumes", "PVC 丢失了对应的 PV"},
+			finding: text{
+				"{count} PersistentVolumeClaims are Lost: {names}. The PersistentVolume object is gone; the data may still be in the storage system.",
+				"{count} 个 PVC 处于 Lost 状态：{names}。PV 对象没有了，但存储上的数据可能还在。",
+			},
+			repair: text{
+				"Find the volume in the storage system. Recreate its PersistentVolume with reclaim policy Retain, and with the PVC's name and UID in claimRef.",
+				"在存储上找到对应的卷，重新创建 PV：回收策略设为 Retain，并在 claimRef 中写上该 PVC 的名称和 uid。",
+			},
+			wrong: text{
+				"Deleting the PVC to get a new one: the new volume is empty.",
+				"删掉 PVC 重建一个：新的是空卷。",
+			},
+			messages:   []string{"Bound claim has lost its PersistentVolume. Data on the volume is lost!"},
+			references: []string{"openshift/openshift-docs#33930"},
+		},
+		{
+			code: EssentialsMissing, severity: Warning, needs: []Need{NeedObjects},
+			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Missing }, i18n.Textf("missing object")), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"kubeadm's objects are missing from kube-system", "缺少 kubeadm 创建的对象"},
+			finding: text{
+				"{count} objects that kubeadm created are missing: {names}. They are not recreated automatically. Joins, upgrades and name resolution fail without them.",
+				"缺少 {count} 个 kubeadm 创建的对象：{names}。它们不会自动重建；没有它们，节点加入、升级和域名解析会失败。",
+			},
+			repair: text{
+				"Bring them back from a backup (`salvor undelete cm/NAME -n kube-system --from vault:newest`, or `--from FILE`), or create them again with `kubeadm init phase upload-config all`, `addon coredns` and `bootstrap-token`.",
+				"从备份中恢复（`salvor undelete cm/名称 -n kube-system --from vault:newest`，或 `--from 文件`），或用 `kubeadm init phase upload-config all`、`addon coredns`、`bootstrap-token` 重新创建。",
+			},
+			wrong: text{
+				"Restoring the whole cluster for a few objects.",
+				"为了几个对象恢复整个集群。",
+			},
+			messages: []string{"configmaps \"kubeadm-config\" not found", "configmaps \"kubelet-config\" not found", "server misbehaving", "configmaps \"cluster-info\" not found"},
+		},
+		{
+			code: QuarantineLong, severity: Warning, needs: []Need{NeedObjects},
+			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Quarantine }, i18n.Textf("not lifted")), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Quarantine not lifted", "隔离尚未解除"},
+			finding: text{
+				"{count} waves of Salvor's quarantine have been in effect for over an hour: {names}.",
+				"Salvor 的隔离中有 {count} 项已持续超过一小时：{names}。",
+			},
+			repair: text{
+				"`salvor quarantine show` shows what lifting each wave would do, and `salvor quarantine lift WAVE` lifts it.",
+				"`salvor quarantine show` 说明各项解除后会发生什么，`salvor quarantine lift WAVE` 解除隔离。",
+			},
+			wrong: text{
+				"Deleting its policies by hand: its changes to role bindings, webhooks and pods are not undone.",
+				"手动删除其准入策略：被修改的角色绑定、webhook 和 Pod 不会恢复。",
+			},
+			messages: []string{"held by Salvor since case"},
+		},
+		{
+			code: NamespaceStuck, severity: Warning, needs: []Need{NeedObjects},
+			causes: []Code{AggregatedAPIDown, ControllersDown},
+			find:   objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Terminating }, i18n.Textf("terminating namespace")), params: []string{"count", "names"},
+			transient: true,
+			title:     text{"Namespace stuck in Terminating", "命名空间卡在 Terminating"},
+			finding: text{
+				"{count} namespaces have been Terminating for minutes: {names}.",
+				"{count} 个命名空间处于 Terminating 已有数分钟：{names}。",
+			},
+			repair: text{
+				"Find what they wait for: an aggregated API that does not respond, or a finalizer whose controller is not running.",
+				"找出它们在等什么：没有应答的聚合 API，或控制器没有运行的 finalizer。",
+			},
+			wrong: text{
+				"Removing the namespace's finalizers: its objects stay behind in etcd, hidden.",
+				"去掉命名空间的 finalizer：里面的对象会残留下来，而且看不到。",
+			},
+			messages: []string{"NamespaceDeletionDiscoveryFailure", "NamespaceContentRemaining", "NamespaceFinalizersRemaining"},
+		},
+	}
+}
+
+// objectsView holds the objects that one host read from one API server.
+type objectsView struct {
+	host string
+	cluster.APIObjects
+}
+
+func objects(v view.Cluster) []objectsView {
+	var out []objectsView
+	for _, h := range v.Facts.Hosts {
+		if h.Reached.OK && h.Node.Objects.OK {
+			out = append(out, objectsView{h.Name, h.Node.Objects.Value})
+		}
+	}
+	return out
+}
+
+// findEndpointsStale compares the endpoints of the Service "kubernetes" with the API servers. An
+// endpoint without a ready API server still receives its share of connections, and an API server
+// without an endpoint receives none.
+func findEndpointsStale(v view.Cluster) []occurrence {
+	ready, known := map[string]bool{}, map[string]string{}
+	for _, a := range v.APIProbes(true) {
+		address := urlHost(a.API.URL)
+		known[address] = a.Host
+		ready[address] = ready[address] || a.API.Ready.OK && a.API.Ready.Value.OK
+	}
+	for _, o := range objects(v) {
+		if !o.Endpoints.OK || len(known) == 0 {
+			continue
+		}
+		var dead []string
+		var evidence []i18n.Text
+		listed := map[string]bool{}
+		for _, e := range o.Endpoints.Value {
+			listed[e] = true
+			host, ours := known[e]
+			switch {
+			case ours && !ready[e]:
+				dead = append(dead, e)
+				evidence = append(evidence, i18n.Textf("%s lists %s; the API server there (%s) is not ready", o.URL, e, host))
+			case !ours && allAPIServersProbed(v):
+				dead = append(dead, e)
+				evidence = append(evidence, i18n.Textf("%s lists %s, which is not an API server of this control plane", o.URL, e))
+			}
+		}
+		var missing []string
+		for a := range known {
+			if ready[a] && !listed[a] && !view.Loopback(a) {
+				missing = append(missing, a)
+			}
+		}
+		sort.Strings(missing)
+		for _, a := range missing {
+			evidence = append(evidence, i18n.Textf("%s does not list %s, where an API server is ready", o.URL, a))
+		}
+		if len(evidence) > 0 {
+			return []occurrence{{"kubernetes", []any{len(dead), view.FirstFew(dead), len(missing), view.FirstFew(missing)}, evidence}}
+		}
+	}
+	return nil
+}
+
+// allAPIServersProbed reports whether every host was reached and every API server was probed. Only
+// then is it certain that an unknown address is not one of them.
+func allAPIServersProbed(v view.Cluster) bool {
+	for _, h := range v.Facts.Hosts {
+		if !h.Reached.OK {
+			return false
+		}
+		for _, a := range h.Node.APIServers {
+			if a.Layer == "" {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// objectNames returns a detector for the list that of selects, taken from the first API server that
+// returned it. what labels each name in the evidence.
+func objectNames(of func(cluster.APIObjects) cluster.Known[cluster.Names], what i18n.Text) func(view.Cluster) []occurrence {
+	return func(v view.Cluster) []occurrence {
+		for _, o := range objects(v) {
+			n := of(o.APIObjects)
+			if !n.OK {
+				continue
+			}
+			if n.Value.Count == 0 {
+				return nil
+			}
+			s := occurrence{subject: "kubernetes", args: []any{n.Value.Count, view.FirstFew(n.Value.First)}}
+			for _, name := range n.Value.First {
+				s.evidence = append(s.evidence, i18n.Join([]i18n.Text{i18n.Verbatim(o.URL), what, i18n.Verbatim(name)}, ": "))
+			}
+			return []occurrence{s}
+		}
+		return nil
+	}
+}

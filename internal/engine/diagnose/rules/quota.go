@@ -1,0 +1,261 @@
+package rules
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for the size of a db.
+const (
+	NoSpaceAlarm    Code = "etcd-nospace-alarm"
+	QuotaFullOfData Code = "etcd-quota-full-of-data"
+	NearQuota       Code = "etcd-db-near-quota"
+	Fragmented      Code = "etcd-db-fragmented"
+)
+
+// quotaRules detects a db that is too large for its quota, or fragmented.
+func quotaRules() []rule {
+	return []rule{
+		{
+			code: NoSpaceAlarm, severity: Critical, needs: []Need{NeedAlarms, NeedHealth},
+			find: findAlarm("NOSPACE"), params: []string{"members"},
+			title: text{"NOSPACE alarm: the db has reached its quota", "NOSPACE 告警：db 达到配额"},
+			finding: text{
+				"etcd rejects writes because of a NOSPACE alarm on {members}. The db has reached its quota. No data is lost, and /readyz may still report ok.",
+				"etcd 拒绝写入：成员 {members} 触发 NOSPACE 告警，db 已达到配额。数据完好；/readyz 可能仍显示 ok。",
+			},
+			repair: text{
+				"`salvor recover` takes a snapshot, compacts, defragments one member at a time (the leader last), and disarms the alarm. Then raise the quota, or delete what fills it.",
+				"`salvor recover` 按此顺序处理：保存快照、compact、逐个成员 defrag（leader 最后）、解除告警。随后调高配额，或清理占用空间的对象。",
+			},
+			wrong: text{
+				"Restoring an old snapshot because of a quota. Disarming first: the next write raises the alarm again.",
+				"因为配额去恢复旧快照；先解除告警：下一次写入又会触发。",
+			},
+			messages:   []string{"etcdserver: mvcc: database space exceeded", "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}", "unable to sync kubernetes service"},
+			references: []string{"kubernetes/kubernetes#45037", "kubernetes/kubernetes#94029", "etcd-io/etcd#14595"},
+		},
+		{
+			code: QuotaFullOfData, severity: Critical, needs: []Need{NeedAlarms, NeedLive},
+			find: findFullOfData, params: []string{"used", "quota"},
+			title: text{"Quota is full of live data", "配额已被有效数据占满"},
+			finding: text{
+				"{subject}: {used} bytes of a quota of {quota} are in use. Defragmentation frees no space, and compaction frees only what old revisions use.",
+				"{subject}：配额 {quota} 字节，其中 {used} 字节是在用数据。defrag 腾不出空间，compact 也只能清理其中的旧 revision。",
+			},
+			repair: text{
+				"Raise --quota-backend-bytes (etcd recommends 8 GiB at most) and restart the members one at a time. Then find and delete the objects that keep growing, such as events, Jobs or custom resources. Deleting still works during the alarm.",
+				"调高 --quota-backend-bytes（etcd 建议不超过 8 GiB），并逐个重启成员。然后找出并清理不断增长的对象：event、Job、自定义资源。告警期间也可以删除。",
+			},
+			wrong: text{
+				"Defragmenting repeatedly.",
+				"反复 defrag。",
+			},
+		},
+		{
+			code: NearQuota, severity: Warning, needs: []Need{NeedLive},
+			causes: []Code{NoSpaceAlarm},
+			find:   findNearQuota, params: []string{"size", "quota", "used"},
+			transient: true,
+			title:     text{"db is close to its quota", "db 接近配额"},
+			finding: text{
+				"{subject}: the db is {size} bytes ({used} in use), and its quota is {quota} bytes. At the quota, etcd rejects every write.",
+				"{subject}：db 为 {size} 字节，配额 {quota} 字节（在用 {used}）。达到配额后，etcd 会拒绝所有写入。",
+			},
+			repair: text{
+				"Compact, then defragment one member at a time, or raise the quota before it is reached.",
+				"先 compact，再逐个成员 defrag；或在达到之前调高配额。",
+			},
+			wrong: text{
+				"Waiting for the alarm: Kubernetes' own compaction does not work during the alarm.",
+				"等到告警再处理：告警之后，Kubernetes 自带的 compact 也无法执行。",
+			},
+		},
+		{
+			code: Fragmented, severity: Info, needs: []Need{NeedLive},
+			find: findFragmented, params: []string{"size", "used"},
+			transient: true,
+			title:     text{"db is mostly free pages", "db 大部分是空闲页"},
+			finding: text{
+				"{subject}: only {used} of the db's {size} bytes are in use.",
+				"{subject}：db 共 {size} 字节，只有 {used} 字节在用。",
+			},
+			repair: text{
+				"Defragment at a quiet time, one member at a time and the leader last.",
+				"在负载低的时段逐个成员 defrag，leader 最后。",
+			},
+			wrong: text{
+				"Running `etcdctl defrag --cluster` under load: each member stops for seconds per GB.",
+				"业务高峰执行 `etcdctl defrag --cluster`：每 GB 数据会让成员停顿数秒。",
+			},
+			references: []string{"etcd-io/etcd#7551"},
+		},
+	}
+}
+
+// fullOfData is the fraction of the quota above which live data, and not fragmentation, fills the db.
+const fullOfData = 0.8
+
+// quotaOf returns a member's quota from its status (etcd 3.6 and later), its metrics or its command
+// line, or else etcd's default. A negative value disables the quota (server/storage/quota.go,
+// NewBackendQuota), and is returned as math.MaxInt64.
+func quotaOf(m view.Member) int64 {
+	for _, q := range []int64{m.Facts.Live.Value.DBQuota, m.Facts.Metrics.Value.Quota} {
+		switch {
+		case q > 0:
+			return q
+		case q < 0:
+			return math.MaxInt64
+		}
+	}
+	var n int64
+	flag, _ := cluster.StaticPod{Command: m.Facts.Process.Value.Command}.Flag("quota-backend-bytes")
+	if _, err := fmt.Sscan(flag, &n); err == nil && n < 0 {
+		return math.MaxInt64
+	} else if err == nil && n > 0 {
+		return n
+	}
+	return defaultQuota
+}
+
+func findFullOfData(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, m := range v.Members {
+		l := m.Facts.Live
+		if !l.OK || !v.SameLineage(m) || l.Value.DBInUse == 0 || len(l.Value.Alarms.Value) == 0 {
+			continue
+		}
+		for _, a := range l.Value.Alarms.Value {
+			if a.Type == "NOSPACE" && float64(l.Value.DBInUse) > fullOfData*float64(quotaOf(m)) {
+				out = append(out, occurrence{m.Config.Name, []any{l.Value.DBInUse, quotaOf(m)},
+					[]i18n.Text{i18n.Textf("%s: %d bytes in use of a quota of %d", m.Config.Name, l.Value.DBInUse, quotaOf(m))}})
+				break
+			}
+		}
+	}
+	return out
+}
+
+func findNearQuota(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, m := range v.Members {
+		if l := m.Facts.Live; l.OK && float64(l.Value.DBSize) > 0.8*float64(quotaOf(m)) {
+			out = append(out, occurrence{m.Config.Name, []any{l.Value.DBSize, quotaOf(m), l.Value.DBInUse},
+				[]i18n.Text{dbSizes(m)}})
+		}
+	}
+	return out
+}
+
+// findFragmented finds dbs that are larger than 100 MiB and less than half in use, like the alert in
+// etcd's contrib/mixin.
+func findFragmented(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, m := range v.Members {
+		if l := m.Facts.Live; l.OK && l.Value.DBSize > 100<<20 && l.Value.DBInUse > 0 && l.Value.DBInUse*2 < l.Value.DBSize {
+			out = append(out, occurrence{m.Config.Name, []any{l.Value.DBSize, l.Value.DBInUse},
+				[]i18n.Text{i18n.Textf("%s: db %d bytes, %d in use", m.Config.Name, l.Value.DBSize, l.Value.DBInUse)}})
+		}
+	}
+	return out
+}
+
+// findAlarm returns a detector for an alarm in any member's alarm list. For a member that does not
+// respond, it reads the alarms from the db.
+func findAlarm(kind string) func(view.Cluster) []occurrence {
+	return func(v view.Cluster) []occurrence {
+		holders := map[cluster.ID]bool{}
+		for _, m := range v.Members {
+			if !v.SameLineage(m) {
+				continue
+			}
+			for _, a := range alarms(m) {
+				if a.Type == kind {
+					holders[a.MemberID] = true
+				}
+			}
+		}
+		if len(holders) == 0 {
+			return alarmByHealth(v, kind)
+		}
+		var ids []string
+		for id := range holders {
+			ids = append(ids, nameOf(v, id))
+		}
+		sort.Strings(ids)
+		s := occurrence{subject: "etcd", args: []any{strings.Join(ids, ", ")}}
+		for _, id := range ids {
+			s.evidence = append(s.evidence, i18n.Textf("%s alarm on member %s", kind, id))
+		}
+		return append([]occurrence(nil), withSizes(v, s))
+	}
+}
+
+// alarmByHealth finds an alarm through the health endpoints on the members' metrics URLs. It is the
+// fallback for members that do not let Salvor list their alarms.
+func alarmByHealth(v view.Cluster, kind string) []occurrence {
+	s := occurrence{subject: "etcd", args: []any{"?"}}
+	for _, m := range v.Members {
+		if !v.SameLineage(m) || m.Facts.Live.OK && m.Facts.Live.Value.Alarms.OK {
+			continue
+		}
+		for _, h := range m.Facts.Health {
+			reported := h.Health.OK && h.Health.Value.Reason == "ALARM "+kind
+			failed := kind == "CORRUPT" && h.Ready.OK && slices.Contains(h.Ready.Value.Failed, "data_corruption")
+			if reported || failed {
+				s.evidence = append(s.evidence, healthFailures(m)...)
+				break
+			}
+		}
+	}
+	if len(s.evidence) == 0 {
+		return nil
+	}
+	return []occurrence{s}
+}
+
+// nameOf returns the name of the configured member with the given ID, or else the ID itself.
+func nameOf(v view.Cluster, id cluster.ID) string {
+	for _, m := range v.Members {
+		if own := m.ID(); own.OK && own.Value == id && v.SameLineage(m) {
+			return m.Config.Name
+		}
+	}
+	return id.String()
+}
+
+func alarms(m view.Member) []cluster.Alarm {
+	if m.Facts.Live.OK {
+		return m.Facts.Live.Value.Alarms.Value
+	}
+	if m.Facts.Disk.OK && m.Facts.Disk.Value.DB.OK {
+		return m.Facts.Disk.Value.DB.Value.Alarms
+	}
+	return nil
+}
+
+// dbSizes describes the size and the quota of a member's db.
+func dbSizes(m view.Member) i18n.Text {
+	l := m.Facts.Live.Value
+	if q := quotaOf(m); q != math.MaxInt64 {
+		return i18n.Textf("%s: db %d bytes, %d in use, quota %d", m.Config.Name, l.DBSize, l.DBInUse, q)
+	}
+	return i18n.Textf("%s: db %d bytes, %d in use, no quota", m.Config.Name, l.DBSize, l.DBInUse)
+}
+
+// withSizes adds each running member's db sizes, which distinguish real data from fragmentation.
+func withSizes(v view.Cluster, s occurrence) occurrence {
+	for _, m := range v.Members {
+		if m.Facts.Live.OK && v.SameLineage(m) {
+			s.evidence = append(s.evidence, dbSizes(m))
+		}
+	}
+	return s
+}

@@ -1,0 +1,189 @@
+// Package rules detects failures. Each rule is one literal with its detector and its texts, in the
+// file for its subject. Run applies all of them. No rule chooses the data to recover.
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// rule defines one kind of failure: how to detect it, what can cause it, and how to describe it.
+type rule struct {
+	code     Code
+	severity Severity
+	// needs lists the facts that the rule requires.
+	needs []Need
+	// causes lists the codes that can explain this failure. They come earlier in the table.
+	causes []Code
+	// find returns an occurrence for each affected subject. A rule about data that may be restored
+	// sets hazard instead.
+	find   func(view.Cluster) []occurrence
+	hazard hazardFinder
+	// params names an occurrence's args, in order. The order must never change, because stored
+	// diagnoses refer to the values by position.
+	params []string
+	// extraEvidence returns additional evidence for an occurrence. It does not affect detection.
+	extraEvidence func(view.Cluster, occurrence) []i18n.Text
+	// rate returns the confidence of an occurrence and the reasons to doubt it. If rate is nil,
+	// every occurrence is certain.
+	rate func(view.Cluster, occurrence) (Confidence, []i18n.Text)
+	// transient is true for a failure that can come and go from minute to minute. A plan does not
+	// depend on it.
+	transient bool
+	// title names the failure, and finding describes one occurrence. Both can use {subject} and the
+	// names in params. repair says what to do, and wrong says what would make things worse.
+	title, finding, repair, wrong text
+	// messages quotes the errors that operators see and search for. versions lists the affected
+	// versions, and references lists upstream issues and documentation.
+	messages   []string
+	versions   string
+	references []string
+}
+
+// text is one of a rule's messages in English and in Chinese.
+type text struct{ en, zh string }
+
+// Each rule holds its own messages. A stored diagnosis refers to them by ID, so they must be
+// registered before any diagnosis is read.
+func init() { //nolint:gochecknoinits // fills the i18n catalog once, before main runs
+	for _, r := range table() {
+		for part, t := range map[string]text{"title.": r.title, "finding.": r.finding, "repair.": r.repair, "wrong.": r.wrong} {
+			i18n.Add(part+string(r.code), t.en, t.zh, append([]string{"subject"}, r.params...)...)
+		}
+	}
+}
+
+// occurrence is one subject that a rule found to be affected, with the evidence.
+type occurrence struct {
+	subject  string
+	args     []any
+	evidence []i18n.Text
+}
+
+// table returns the rule table. Causes come before their effects.
+func table() []rule {
+	return slices.Concat(
+		hostRules(), clockRules(), diskRules(), loadRules(), addressRules(), resetRules(),
+		etcdCertificateRules(), kubernetesCertificateRules(), renewalRules(), caRules(), keyRules(),
+		serviceRules(), manifestRules(), staticPodRules(), imageRules(), nextStartRules(),
+		dataDirRules(), walRules(), dbRules(), revertedRules(), unfitRules(),
+		replacedRules(), clusterIdentityRules(), historyRules(), membershipRules(), memberListRules(),
+		quotaRules(), consistencyRules(), etcdRequestRules(), versionRules(),
+		startIdentityRules(), startSetupRules(), memberRules(), quorumRules(),
+		apiServerRules(), apiRequestRules(), webhookRules(), clientRules(), apiHealthRules(), balancerRules(),
+		latencyRules(), leaseRules(), nodeRules(), objectRules(), deletedRules(),
+		backupRules(), backupGapRules(), hazardRules(),
+	)
+}
+
+// detect returns the rule's occurrences. A hazard rule inspects the data that would be restored.
+func (r rule) detect(v view.Cluster, restore []restoreData) []occurrence {
+	if r.hazard != nil {
+		return r.hazard(v, restore)
+	}
+	return r.find(v)
+}
+
+// describe returns the finding's message for an occurrence.
+func (r rule) describe(s occurrence) i18n.Text {
+	return i18n.New("finding."+string(r.code), append([]any{s.subject}, s.args...)...)
+}
+
+// Run runs all rules. A finding is linked to a cause that was found on the same host or for
+// the whole cluster.
+func Run(v view.Cluster) []Finding {
+	out, restore := []Finding{}, toRestore(v)
+	for _, r := range table() {
+		for _, s := range r.detect(v, restore) {
+			if r.extraEvidence != nil {
+				s.evidence = append(slices.Clip(s.evidence), r.extraEvidence(v, s)...)
+			}
+			f := Finding{Code: r.code, Severity: r.severity, Subject: s.subject, Evidence: i18n.Strings(s.evidence), EvidenceText: s.evidence, Confidence: Certain, Text: r.describe(s)}
+			if r.rate != nil {
+				f.Confidence, f.AgainstText = r.rate(v, s)
+				f.Against = i18n.Strings(f.AgainstText)
+			}
+			for _, c := range r.causes {
+				if causedBy(v, out, f, c) {
+					f.CausedBy = append(f.CausedBy, c)
+				}
+			}
+			out = append(out, f)
+		}
+	}
+	return out
+}
+
+// weakCause reports whether a failure that is only possible is too weak to explain a certain
+// finding. That finding may have a different cause and must stay visible.
+func weakCause(c Code) bool { return c == OutOfMemory || c == AddressOnTwoHosts }
+
+func causedBy(v view.Cluster, found []Finding, f Finding, cause Code) bool {
+	host := HostOf(v, f.Subject)
+	for _, o := range found {
+		if o.Code != cause || weakCause(cause) && o.Confidence == Possible && f.Confidence == Certain {
+			continue
+		}
+		if cause == TooManyOpenFiles && !etcdOutOfFiles(v, o.Subject) {
+			continue
+		}
+		if h := HostOf(v, o.Subject); h == "" || host == "" || h == host {
+			return true
+		}
+	}
+	return false
+}
+
+// HostOf returns the host of a finding's subject, or "" if the subject is the whole cluster.
+func HostOf(v view.Cluster, subject string) string {
+	for _, m := range v.Members {
+		if m.Config.Name == subject {
+			return m.Config.Host
+		}
+	}
+	for _, h := range v.Facts.Config.Hosts {
+		if h.Name == subject {
+			return h.Name
+		}
+	}
+	if host, _, ok := strings.Cut(subject, ":"); ok {
+		for _, h := range v.Facts.Config.Hosts {
+			if h.Name == host {
+				return h.Name
+			}
+		}
+	}
+	return ""
+}
+
+// TransientCodes returns the codes of the findings that a plan does not depend on.
+func TransientCodes() map[Code]bool {
+	out := map[Code]bool{}
+	for _, r := range table() {
+		out[r.code] = r.transient
+	}
+	return out
+}
+
+// verbatim converts lines that need no translation, such as names and paths, to messages.
+func verbatim(lines []string) []i18n.Text {
+	if lines == nil {
+		return nil
+	}
+	out := make([]i18n.Text, len(lines))
+	for i, line := range lines {
+		out[i] = i18n.Verbatim(line)
+	}
+	return out
+}
+
+// containsText reports whether texts has a message that reads the same as t.
+func containsText(texts []i18n.Text, t i18n.Text) bool {
+	return slices.Contains(i18n.Strings(texts), t.String())
+}
+
+// compareTexts orders messages by their English text.
+func compareTexts(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) }

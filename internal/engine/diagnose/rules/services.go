@@ -1,0 +1,212 @@
+package rules
+
+import (
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for the kubelet and the container runtime.
+const (
+	RuntimeDBDamaged Code = "container-runtime-db-damaged"
+	RuntimeDown      Code = "container-runtime-down"
+	KubeletRefuses   Code = "kubelet-refuses-host"
+	KubeletDown      Code = "kubelet-down"
+	NotEnabled       Code = "service-not-enabled"
+)
+
+// serviceRules detects problems with the kubelet and the container runtime.
+func serviceRules() []rule {
+	return []rule{
+		{
+			code: RuntimeDBDamaged, severity: Critical, needs: []Need{NeedLogs},
+			find: findRuntimeDB, params: []string{"component", "line"},
+			rate:  rateByLogAge,
+			title: text{"Container runtime's own db is damaged", "容器运行时自己的 db 损坏"},
+			finding: text{
+				"{subject}: the container runtime's own db is damaged: {line}. etcd logs the same error for its own db, but this is a different process, and etcd's data is not affected.",
+				"{subject}：容器运行时自己的 db 损坏：{line}。etcd 的 db 损坏时报错相同，但这是另一个进程：etcd 数据不受影响。",
+			},
+			repair: text{
+				"Stop it, rename /var/lib/containerd, start it, and import the images again.",
+				"停止它，把 /var/lib/containerd 改名，启动后重新导入镜像。",
+			},
+			wrong: text{
+				"Repairing or restoring etcd because of this message.",
+				"因为这条报错去修复或恢复 etcd。",
+			},
+			messages:   []string{"freepages: failed to get all reachable pages", "assertion failed: Page expected to be"},
+			references: []string{"containerd/containerd#4838", "etcd-io/bbolt#705", "k3s-io/k3s#5669"},
+		},
+		{
+			code: RuntimeDown, severity: Critical, needs: []Need{NeedRuntime},
+			causes: []Code{RuntimeDBDamaged, NodeDiskFull, DiskReadOnly},
+			find:   findRuntimeDown, params: []string{"unit", "state", "why"},
+			extraEvidence: lastRun("containerd"),
+			title:         text{"Container runtime does not respond", "容器运行时无应答"},
+			finding: text{
+				"{subject}: the container runtime ({unit}) does not respond ({state}; {why}). No pod can be started; etcd's data on the host is not affected.",
+				"{subject}：容器运行时（{unit}）无应答（{state}；{why}）。无法启动任何 Pod；主机上的 etcd 数据不受影响。",
+			},
+			repair: text{
+				"Start it and read its log. If its own meta.db is damaged, rename /var/lib/containerd, start it, and import the images again.",
+				"启动它并查看日志。如果是它自己的 meta.db 损坏，把 /var/lib/containerd 改名，启动后重新导入镜像。",
+			},
+			wrong: text{
+				"Deleting /var/lib/etcd: it is unrelated, and nothing is wrong with it.",
+				"删除 /var/lib/etcd：那是另一个目录，没有任何问题。",
+			},
+			messages: []string{"validate CRI v1 runtime API for endpoint … connect: no such file or directory", "container runtime is down"},
+		},
+		{
+			code: KubeletRefuses, severity: Critical, needs: []Need{NeedLogs},
+			find: findKubeletRefuses, params: []string{"component", "line"},
+			rate:  rateByLogAge,
+			title: text{"Kubelet refuses to start on this host", "kubelet 拒绝在本机启动"},
+			finding: text{
+				"{subject}: the kubelet refuses to start: {line}.",
+				"{subject}：kubelet 拒绝启动：{line}。",
+			},
+			repair: text{
+				"Follow the log message: disable swap, use the runtime's cgroup driver, use cgroup v2, or remove the flag that it no longer supports.",
+				"按日志提示处理：关闭 swap、使用与容器运行时一致的 cgroup driver、改用 cgroup v2，或去掉已移除的参数。",
+			},
+			wrong: text{
+				"Reinstalling the node.",
+				"重装节点。",
+			},
+			messages: []string{"running with swap on is not supported", "kubelet is configured to not run on a host using cgroup v1", "failed to parse kubelet flag", "misconfiguration: kubelet cgroup driver"},
+		},
+		{
+			code: KubeletDown, severity: Critical, needs: []Need{NeedKubelet},
+			causes: []Code{NodeReset, KubeletCertExpired, KubeletRefuses, RuntimeDown, NodeDiskFull, DiskReadOnly, KubeCertNotYetValid},
+			find:   findKubeletDown, params: []string{"unit", "state", "why"},
+			extraEvidence: lastRun("kubelet"),
+			title:         text{"Kubelet not running", "kubelet 未运行"},
+			finding: text{
+				"{subject}: the kubelet ({unit}) is not running ({state}; {why}). No static pod is started or restarted.",
+				"{subject}：kubelet（{unit}）未运行（{state}；{why}）。静态 Pod 不会被启动，退出后也没人拉起。",
+			},
+			repair: text{
+				"Read the end of `journalctl -u kubelet`, fix the cause, and start it. Pods and data come back by themselves.",
+				"查看 `journalctl -u kubelet` 的最后几行，排除原因后启动：Pod 和数据会自行恢复。",
+			},
+			wrong: text{
+				"Deleting /var/lib/kubelet or /var/lib/etcd; `kubeadm reset`.",
+				"删除 /var/lib/kubelet 或 /var/lib/etcd；执行 `kubeadm reset`。",
+			},
+			messages: []string{"kubelet.service: Failed with result 'exit-code'"},
+		},
+		{
+			code: NotEnabled, severity: Warning, needs: []Need{NeedRuns},
+			find: findNotEnabled, params: []string{"units"},
+			rate: rateNotEnabled, transient: true,
+			title: text{"Service not enabled at boot", "服务未设为开机启动"},
+			finding: text{
+				"{subject}: {units} is running but not enabled, so systemd will not start it after the next reboot or power cut.",
+				"{subject}：{units} 正在运行，但未设为开机启动：下次重启或断电后，systemd 不会启动它。",
+			},
+			repair: text{
+				"Run `systemctl enable UNIT` now, while the cluster is healthy. It does not start or stop anything.",
+				"趁现在一切正常，执行 `systemctl enable UNIT`：它不会启动或停止任何东西。",
+			},
+			wrong: text{
+				"Waiting for the reboot to find out. On a host whose data dir is still empty, enabling etcd before the restore: at the next boot it would start a new, empty cluster.",
+				"等到重启才发现。数据目录还是空的就先 enable etcd：下次开机它会启动一个全新的空集群。",
+			},
+		},
+	}
+}
+
+// serviceUp reports whether a service is running or its socket responds.
+func serviceUp(s cluster.ServiceFacts) bool {
+	return s.Process.OK && s.Process.Value || s.Answers.OK && s.Answers.Value || s.Active == "active" && !s.Process.OK
+}
+
+// serviceDown reports whether a service is known to be down.
+func serviceDown(s cluster.ServiceFacts) bool {
+	return !serviceUp(s) && s.Process.OK && (s.Answers.OK || s.Active != "")
+}
+
+func serviceOccurrence(host string, s cluster.ServiceFacts) occurrence {
+	state := strings.Trim(s.Active+"/"+s.Sub, "/")
+	if state == "" {
+		state = "?"
+	}
+	why := s.Answers.Explain()
+	if why.IsZero() {
+		why = i18n.Textf("no process")
+	}
+	return occurrence{host, []any{s.Unit, state, why}, []i18n.Text{i18n.Textf("unit %s: %s; {%[3]s: }%[4]s", s.Unit, state, s.Endpoint, why)}}
+}
+
+// findRuntimeDB finds container runtimes that log db damage and do not respond. For a runtime that
+// responds, an old log line means nothing.
+func findRuntimeDB(v view.Cluster) []occurrence {
+	var out []logMatch
+	for _, s := range fromComponents(logMatches(v, cluster.CauseRuntimeDB), "containerd") {
+		if k, ok := kube(v, s.host); !ok || !k.facts.Runtime.OK || !k.facts.Runtime.Value.Answers.OK || !k.facts.Runtime.Value.Answers.Value {
+			out = append(out, s)
+		}
+	}
+	return groupBySubject(out)
+}
+
+// findRuntimeDown finds container runtimes that are not running, or whose socket does not respond.
+func findRuntimeDown(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, k := range kubes(v) {
+		s := k.facts.Runtime
+		if s.OK && (serviceDown(s.Value) || s.Value.Answers.OK && !s.Value.Answers.Value) {
+			out = append(out, serviceOccurrence(k.host, s.Value))
+		}
+	}
+	return out
+}
+
+func findKubeletRefuses(v view.Cluster) []occurrence {
+	var out []logMatch
+	for _, s := range fromComponents(logMatches(v, cluster.CauseSwap, cluster.CauseCgroup, cluster.CauseBadFlag), "kubelet") {
+		if k, ok := kube(v, s.host); !ok || !k.facts.Kubelet.OK || !serviceUp(k.facts.Kubelet.Value) {
+			out = append(out, s)
+		}
+	}
+	return groupBySubject(out)
+}
+
+func findKubeletDown(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, k := range kubes(v) {
+		if s := k.facts.Kubelet; s.OK && serviceDown(s.Value) {
+			out = append(out, serviceOccurrence(k.host, s.Value))
+		}
+	}
+	return out
+}
+
+// findNotEnabled finds running services that systemd will not start at boot, so the next power cut
+// would cause an outage. The state "enabled-runtime" lasts only until a reboot (see is-enabled in
+// systemctl(1)).
+func findNotEnabled(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, h := range v.Facts.Hosts {
+		var units []string
+		for _, r := range h.Node.Units.Value {
+			if strings.HasPrefix(r.State, "active/") && (r.Boot == "disabled" || r.Boot == "enabled-runtime") {
+				units = append(units, strings.TrimPrefix(r.Source, "systemd:"))
+			}
+		}
+		if len(units) > 0 {
+			list := strings.Join(units, " ")
+			out = append(out, occurrence{h.Name, []any{list}, []i18n.Text{i18n.Textf("systemd reports %s as active but not enabled (UnitFileState)", list)}})
+		}
+	}
+	return out
+}
+
+// rateNotEnabled is never certain, because something other than systemd may start the service.
+func rateNotEnabled(view.Cluster, occurrence) (Confidence, []i18n.Text) {
+	return Likely, []i18n.Text{i18n.Textf("it may be started by another unit (systemctl list-dependencies --reverse UNIT) or by a cluster manager such as Pacemaker")}
+}

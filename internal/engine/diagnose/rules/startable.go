@@ -1,0 +1,107 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Startable reports whether a member with intact files could be started: its disk is writable, and
+// no finding on its host prevents the start.
+func Startable(v view.Cluster, m view.Member, fs []Finding) bool {
+	if DiskBlocksStart(m) {
+		return false
+	}
+	for _, f := range fs {
+		ofNeighbor := f.Subject != m.Config.Name && f.Subject != m.Config.Host && v.Member(f.Subject).Config.Name != ""
+		if HostOf(v, f.Subject) != m.Config.Host || ofNeighbor || f.Confidence == Possible {
+			continue
+		}
+		switch f.Code {
+		case DataDirUnmounted, WipedRejoin, LogLostEntries, AlreadyBootstrapped, EtcdBadFlag, EtcdDowngrade, PortInUse, EtcdPermission, EtcdTLSFile, AddressNotHere, SameIDOtherHistory, EtcdOldStore, Defragmenting:
+			return false
+		case KubeletDown:
+			if m.Config.Run.StaticPod != "" && !kubeletIdle(v, m.Config.Host) {
+				return false
+			}
+		case RuntimeDown, ManifestBroken, ManifestMissing, ManifestDuplicate, ManifestFiles, NodeDiskFull:
+			if m.Config.Run.StaticPod != "" {
+				return false
+			}
+		case ImageMissing:
+			if m.Config.Run.StaticPod != "" && mayLackImage(v, m) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// kubeletIdle reports whether a host's kubelet is stopped but can be started, because it has neither
+// failed nor been masked. A plan that starts a static pod also starts the kubelet.
+func kubeletIdle(v view.Cluster, host string) bool {
+	for _, k := range kubes(v) {
+		if s := k.facts.Kubelet; k.host == host && s.OK {
+			return s.Value.Active == "inactive" && (s.Value.Load == "" || s.Value.Load == "loaded")
+		}
+	}
+	return false
+}
+
+// PartlyObserved returns the hosts and members for which an essential fact could not be read, so a
+// fault may have been missed. Logs are not essential: they explain faults but decide nothing.
+func PartlyObserved(v view.Cluster) []string {
+	var out []string
+	reported := map[string]bool{}
+	for _, h := range v.Facts.Hosts {
+		if h.Reached.OK && len(h.ResetFiles()) > 0 { // a host that was reset has nothing left to read
+			reported[h.Name] = true
+			for _, m := range h.Members {
+				reported[m.Name] = true
+			}
+		}
+	}
+	for _, n := range []Need{NeedKubernetes, NeedManifests, NeedKubeCerts, NeedIdentity, NeedKubelet, NeedRuntime, NeedEncryption,
+		NeedFileSystems, NeedAddresses, NeedHash, NeedLinearizable, NeedMembers, NeedAlarms, NeedCertificates, NeedSpace, NeedMount} {
+		for _, m := range missing(v, n) {
+			if !reported[m.subject] {
+				reported[m.subject] = true
+				out = append(out, m.subject)
+			}
+		}
+	}
+	for _, h := range v.Facts.Hosts {
+		incomplete := slices.Contains(history.HostsWithUnreadCopies(v), h.Name)
+		for _, a := range h.Node.APIServers {
+			incomplete = incomplete || a.Layer == ""
+		}
+		for _, s := range h.Snapshots {
+			incomplete = incomplete || view.UnreadSnapshot(s) && !view.DeadLink(s) && !s.Stray && !v.OlderThanRead(s) // it could reveal a newer history
+		}
+		if incomplete && !reported[h.Name] {
+			reported[h.Name] = true
+			out = append(out, h.Name)
+		}
+	}
+	return append(out, unobservedAPIs(v, reported)...)
+}
+
+// unobservedAPIs returns the hosts that could not read objects from the API, if no other host could
+// either, and the URLs that the coordinator could not probe. It skips the names in reported.
+func unobservedAPIs(v view.Cluster, reported map[string]bool) []string {
+	var out []string
+	answered := len(objects(v)) > 0
+	for _, h := range v.Facts.Hosts {
+		if h.Reached.OK && !answered && h.Node.Objects.Why != "" && !reported[h.Name] {
+			out = append(out, h.Name)
+		}
+	}
+	for _, a := range v.Facts.Outside {
+		if a.Layer == "" && !reported[a.URL] {
+			reported[a.URL] = true
+			out = append(out, a.URL)
+		}
+	}
+	return out
+}

@@ -1,0 +1,230 @@
+package rules
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for static pods that lack a manifest, a file or a flag.
+const (
+	ManifestMissing Code = "static-pod-manifest-missing"
+	RunsOtherFlags  Code = "static-pod-runs-other-flags"
+	ManifestFiles   Code = "static-pod-file-missing"
+)
+
+// staticPodRules detects static pods that lack a manifest, a file or a flag.
+func staticPodRules() []rule {
+	return []rule{
+		{
+			code: ManifestMissing, severity: Critical, needs: []Need{NeedManifests},
+			causes: []Code{ManifestBroken, NodeReset},
+			find:   findManifestMissing, params: []string{"pod"},
+			title: text{"Static pod manifest missing", "缺少静态 Pod 清单"},
+			finding: text{
+				"{subject} has no manifest for {pod}: the kubelet has nothing to start.",
+				"{subject} 上没有 {pod} 的清单：kubelet 无从启动它。",
+			},
+			repair: text{
+				"If it was moved, move it back. Otherwise create it from another control plane node's manifest. The finding's evidence includes the command, if enough is known. Review the result before you move it into place.",
+				"如果是被移走的，放回即可；否则根据其他控制平面节点的清单生成：信息足够时，诊断证据中会给出命令。移动到位之前先检查内容。",
+			},
+			wrong: text{
+				"Running `kubeadm init`.",
+				"执行 `kubeadm init`。",
+			},
+		},
+		{
+			code: RunsOtherFlags, severity: Warning, needs: []Need{NeedManifests, NeedKubernetes},
+			causes: []Code{ManifestDuplicate, LeftDisabled, RuntimeDown, KubeletDown, KubeletCertExpired},
+			find:   findOtherFlags, params: []string{"pod", "lacks", "has"},
+			transient: true,
+			title:     text{"Static pod runs with different flags than its manifest", "静态 Pod 的运行参数与清单不一致"},
+			finding: text{
+				"{subject}: {pod} runs without {lacks} and with {has}. This manifest has not taken effect yet, or another one is in use.",
+				"{subject}：{pod} 运行时缺少 {lacks}，却带有 {has}：该清单尚未生效，或生效的是另一个文件。",
+			},
+			repair: text{
+				"After a change, wait a minute. Then check that the kubelet is running and reads this directory. Moving the manifest away for 20 s and back restarts the pod.",
+				"修改后先等一分钟；再检查 kubelet 是否在运行、是否读取这个目录。把清单移走 20 秒再放回，Pod 会重启。",
+			},
+			wrong: text{
+				"Repeatedly editing a file that nothing reads.",
+				"反复修改一个没有组件读取的文件。",
+			},
+			references: []string{"kubernetes/kubernetes#55596"},
+		},
+		{
+			code: ManifestFiles, severity: Critical, needs: []Need{NeedManifests},
+			find: findManifestFiles, params: []string{"file", "missing"},
+			title: text{"File of a static pod is missing", "静态 Pod 引用的文件不存在"},
+			finding: text{
+				"{subject}: {file} refers to {missing}, which does not exist: the process exits immediately.",
+				"{subject}：{file} 引用的 {missing} 不存在：进程一启动就退出。",
+			},
+			repair: text{
+				"On kubeadm, `salvor nodes repair HOST` derives it from another control plane node. Otherwise, copy it from a backup.",
+				"在 kubeadm 集群上，`salvor nodes repair HOST` 可根据其他控制平面节点生成该文件；否则请从备份拷贝。",
+			},
+			wrong: text{
+				"Removing the flag: without the encryption configuration, for example, Secrets become unreadable.",
+				"去掉对应的参数：例如，没有加密配置，Secret 就读不出来。",
+			},
+			messages: []string{"open …: no such file or directory"},
+		},
+	}
+}
+
+// findManifestMissing finds control plane hosts that lack a manifest that the others have. An etcd
+// manifest is expected only on hosts with a member.
+func findManifestMissing(v view.Cluster) []occurrence {
+	all := map[string]int{}
+	controlPlaneHosts := 0
+	has := map[string]map[string]bool{}
+	for _, k := range kubes(v) {
+		if !k.facts.Manifests.OK || !isControlPlaneHost(k) {
+			continue
+		}
+		controlPlaneHosts++
+		has[k.host] = map[string]bool{}
+		for _, f := range k.facts.Manifests.Value {
+			if f.Pod.OK && isControlPlanePod(f.Pod.Value.Name) && !has[k.host][f.Pod.Value.Name] {
+				has[k.host][f.Pod.Value.Name] = true
+				all[f.Pod.Value.Name]++
+			}
+		}
+		for _, f := range k.facts.DisabledManifests.Value { // disabled by Salvor, not missing
+			has[k.host][f.Pod.Value.Name] = true
+		}
+	}
+	var out []occurrence
+	for _, k := range kubes(v) {
+		if has[k.host] == nil {
+			continue
+		}
+		for _, name := range []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
+			wanted := all[name] > 0 || controlPlaneHosts == 1 && name != "etcd"
+			if name == "etcd" {
+				wanted = wanted && hasMember(v, k.host)
+			}
+			wanted = wanted || configuredPod(v, k.host, name)
+			if wanted && !has[k.host][name] {
+				evidence := []i18n.Text{i18n.Textf("no manifest on this host defines pod %s; %d of %d control plane nodes have one", name, all[name], controlPlaneHosts)}
+				if line := adaptManifestCommand(v, k.host, name); line != "" {
+					evidence = append(evidence, i18n.Verbatim(line))
+				}
+				out = append(out, occurrence{k.host, []any{name}, evidence})
+				break
+			}
+		}
+	}
+	return out
+}
+
+// configuredPod reports whether the configuration places a static pod on a host. Its manifest is then
+// expected even if all hosts have lost it.
+func configuredPod(v view.Cluster, host, pod string) bool {
+	for _, m := range v.Members {
+		if pod == "etcd" && m.Config.Host == host && m.Config.Run.StaticPod != "" {
+			return true
+		}
+	}
+	n, ok := v.Facts.Config.Node(host)
+	if !ok {
+		return false
+	}
+	return map[string]string{"kube-apiserver": n.APIServer.StaticPod, "kube-controller-manager": n.ControllerManager.StaticPod,
+		"kube-scheduler": n.Scheduler.StaticPod}[pod] != ""
+}
+
+func hasMember(v view.Cluster, host string) bool {
+	for _, m := range v.Members {
+		if m.Config.Host == host {
+			return true
+		}
+	}
+	return false
+}
+
+// isControlPlaneHost reports whether a host should run an API server, because it has the API server's
+// certificate.
+func isControlPlaneHost(k kubeView) bool {
+	for _, c := range k.facts.Certs {
+		if c.Role == "apiserver" {
+			return true
+		}
+	}
+	return false
+}
+
+func isControlPlanePod(name string) bool { return cluster.IsComponent(name) }
+
+// findOtherFlags finds static pods that run with different flags than their manifest specifies.
+func findOtherFlags(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, k := range kubes(v) {
+		for _, f := range k.facts.Manifests.Value {
+			p, ok := f.Pod.Value, f.Pod.OK && isControlPlanePod(f.Pod.Value.Name) && f.Pod.Value.Name != "etcd" // a host may run several etcd processes
+			runs, seen := k.facts.Running.Value[p.Name]
+			if !ok || !k.facts.Running.OK || !seen || !isLiteralCommand(p.Command) || !isLiteralCommand(runs.Command) {
+				continue
+			}
+			added, gone := argsMissingFrom(p.Command, runs.Command), argsMissingFrom(runs.Command, p.Command)
+			if len(added)+len(gone) == 0 {
+				continue
+			}
+			s := occurrence{k.host + ":" + f.Path, []any{p.Name, orNothing(added), orNothing(gone)}, nil}
+			for _, a := range added {
+				s.evidence = append(s.evidence, i18n.Textf("%s sets %s, but %s (PID %d) runs without it", f.Path, a, p.Name, runs.PID))
+			}
+			for _, a := range gone {
+				s.evidence = append(s.evidence, i18n.Textf("%s (PID %d) runs with %s, which %s does not set", p.Name, runs.PID, a, f.Path))
+			}
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// isLiteralCommand reports whether a command runs a component directly, with no shell and no
+// environment variable references.
+func isLiteralCommand(command []string) bool {
+	return len(command) > 1 && cluster.IsComponent(path.Base(command[0])) &&
+		!slices.ContainsFunc(command, func(a string) bool { return strings.Contains(a, "$(") })
+}
+
+// argsMissingFrom returns the arguments in of that are not in than.
+func argsMissingFrom(of, than []string) []string {
+	var out []string
+	for _, a := range of[1:] {
+		if !slices.Contains(than, a) {
+			out = append(out, a)
+		}
+	}
+	return out
+}
+
+func orNothing(list []string) i18n.Text {
+	if len(list) == 0 {
+		return i18n.Textf("nothing")
+	}
+	return i18n.Verbatim(view.FirstFew(list))
+}
+
+func findManifestFiles(v view.Cluster) []occurrence {
+	var out []occurrence
+	for _, k := range kubes(v) {
+		for _, f := range k.facts.Manifests.Value {
+			if f.Pod.OK && len(f.Pod.Value.Missing) > 0 {
+				out = append(out, occurrence{k.host, []any{f.Path, strings.Join(f.Pod.Value.Missing, ", ")},
+					[]i18n.Text{i18n.Textf("%s refers to %s, which does not exist", f.Path, strings.Join(f.Pod.Value.Missing, ", "))}})
+				break
+			}
+		}
+	}
+	return out
+}

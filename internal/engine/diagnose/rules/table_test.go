@@ -1,0 +1,142 @@
+package rules
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"unicode"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+var update = flag.Bool("update", false, "rewrite docs/FAILURES*.md")
+
+// Causes come before their effects, codes are unique and in kebab case, and every rule has needs.
+func TestTable(t *testing.T) {
+	seen := map[Code]bool{}
+	form := regexp.MustCompile(`^[a-z]+(-[a-z0-9]+)*$`)
+	for _, r := range table() {
+		if seen[r.code] || !form.MatchString(string(r.code)) {
+			t.Errorf("%s is duplicated, or is not kebab case", r.code)
+		}
+		for _, c := range r.causes {
+			if !seen[c] {
+				t.Errorf("%s is caused by %s, which does not come before it", r.code, c)
+			}
+		}
+		seen[r.code] = true
+		if len(r.needs) == 0 || (r.find == nil) == (r.hazard == nil) {
+			t.Errorf("%s lacks its needs or exactly one detector", r.code)
+		}
+		for _, n := range r.needs {
+			if !i18n.Has("need." + string(n)) {
+				t.Errorf("%s needs %s, which has no name", r.code, n)
+			}
+		}
+	}
+}
+
+// Every rule has all four texts in both languages, with the same placeholders, and uses only
+// placeholders that are in its params.
+func TestTexts(t *testing.T) {
+	name := regexp.MustCompile(`\{([^{} ]*)\}`)
+	arguments := func(form string) []string {
+		var out []string
+		for _, m := range name.FindAllStringSubmatch(form, -1) {
+			out = append(out, m[1])
+		}
+		slices.Sort(out)
+		return slices.Compact(out)
+	}
+	for _, r := range table() {
+		for part, x := range map[string]text{"title": r.title, "finding": r.finding, "repair": r.repair, "wrong": r.wrong} {
+			if x.en == "" || x.zh == "" {
+				t.Errorf("%s: the %s lacks a language: %q, %q", r.code, part, x.en, x.zh)
+			}
+			if han(x.en) || !han(x.zh) && x.zh != x.en {
+				t.Errorf("%s: the %s is in the wrong language: %q, %q", r.code, part, x.en, x.zh)
+			}
+			en, zh := arguments(x.en), arguments(x.zh)
+			if !slices.Equal(en, zh) {
+				t.Errorf("%s: the %s names %v in English and %v in Chinese", r.code, part, en, zh)
+			}
+			if part != "finding" && len(en) > 0 {
+				t.Errorf("%s: the %s has no arguments, but uses %v", r.code, part, en)
+			}
+			for _, a := range en {
+				if a != "subject" && !slices.Contains(r.params, a) {
+					t.Errorf("%s: the %s uses %s, which is not in params: %v", r.code, part, a, r.params)
+				}
+			}
+			if half := regexp.MustCompile(`\p{Han}[,:;!?]|[,:;!?]\p{Han}`).FindString(x.zh); half != "" {
+				t.Errorf("%s: the %s has half-width punctuation in Chinese: %q", r.code, part, half)
+			}
+		}
+	}
+}
+
+func han(s string) bool {
+	return strings.ContainsFunc(s, func(r rune) bool { return unicode.Is(unicode.Han, r) })
+}
+
+// TestPages checks that docs/FAILURES*.md match the rule table.
+func TestPages(t *testing.T) {
+	for name, lang := range map[string]i18n.Language{"FAILURES.md": i18n.English, "FAILURES.zh.md": i18n.Chinese} {
+		path := filepath.Join("..", "..", "..", "..", "docs", name)
+		want := Pages(lang)
+		if *update {
+			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		got, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if string(got) != want {
+			t.Errorf("docs/%s is out of date; run go test ./internal/engine/diagnose/rules -run TestPages -update", name)
+		}
+	}
+}
+
+// The list of hazards in docs/PITFALLS.md matches the rule table: no number is skipped, every code in
+// it exists, and every hazard rule is listed.
+func TestHazardTable(t *testing.T) {
+	b, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", "PITFALLS.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	known := map[string]bool{}
+	for _, c := range Codes() {
+		known[string(c)] = true
+	}
+	told, numbers := map[string]bool{}, 0
+	_, text, _ := strings.Cut(string(b), "\n## Hazards after a restore")
+	named := regexp.MustCompile("`([a-z0-9]+(?:-[a-z0-9]+)+)`")
+	for line := range strings.Lines(text) {
+		found := named.FindAllStringSubmatch(line, -1)
+		if strings.HasPrefix(line, "| P") {
+			if numbers++; !strings.HasPrefix(line, fmt.Sprintf("| P%d |", numbers)) || len(found) == 0 {
+				t.Errorf("line %d of the list: %s", numbers, line)
+			}
+		}
+		for _, f := range found {
+			if told[f[1]] = true; !known[f[1]] {
+				t.Errorf("the list has the unknown code %s", f[1])
+			}
+		}
+	}
+	for c := range known {
+		if strings.HasPrefix(c, "hazard-") && !told[c] {
+			t.Errorf("%s is not in the list", c)
+		}
+	}
+	if numbers != 24 {
+		t.Errorf("the list ends at P%d, want P24", numbers)
+	}
+}

@@ -1,0 +1,237 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for webhooks and aggregated APIs.
+const (
+	HookBackendDown    Code = "webhook-backend-down"
+	WebhookDeadlock    Code = "webhook-deadlock"
+	AggregatedAPIDown  Code = "aggregated-api-down"
+	FrontProxyRejected Code = "front-proxy-rejected"
+)
+
+// webhookRules detects webhooks and aggregated APIs that an API server cannot reach.
+func webhookRules() []rule {
+	return []rule{
+		{
+			code: HookBackendDown, severity: Warning, needs: []Need{NeedObjects},
+			find: findHookBackends, params: []string{"count", "names"},
+			rate: rateHooks, transient: true,
+			title: text{"Webhook with failurePolicy Fail has no backend", "failurePolicy 为 Fail 的 webhook 没有后端"},
+			finding: text{
+				"{count} webhooks have failurePolicy Fail, and no endpoint of their Service is ready: {names}. Objects that they match cannot be created or changed.",
+				"{count} 个 webhook 的 failurePolicy 为 Fail，而其 Service 没有就绪的端点：{names}。它们匹配的对象无法创建或修改。",
+			},
+			repair: text{
+				"Save the webhook configuration and set failurePolicy to Ignore. This works because webhooks are not called for webhook configurations. Start the backend, then put the configuration back.",
+				"保存 webhook 配置，把 failurePolicy 设为 Ignore：这不会被拦截，webhook 配置本身不经过 webhook。启动后端之后，再恢复配置。",
+			},
+			wrong: text{
+				"Installing the operator again while its own webhook blocks it; deleting its CRDs.",
+				"在 operator 被自己的 webhook 阻塞时重装它；删除它的 CRD。",
+			},
+			messages:   []string{"failed calling webhook … no endpoints available for service \"…\""},
+			references: []string{"openkruise/kruise#343", "kyverno/kyverno#16177"},
+		},
+		{
+			code: WebhookDeadlock, severity: Critical, needs: []Need{NeedLogs},
+			causes: []Code{HookBackendDown},
+			find:   findDeadlock, params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
+			title: text{"Unreachable webhook blocks objects", "webhook 无法访问，阻塞了对象创建"},
+			finding: text{
+				"{subject}: {component} rejects objects because a webhook does not respond: {line}. The webhook's own pods may be among them.",
+				"{subject}：webhook 无应答，{component} 因此拒绝创建对象：{line}。被拒绝的可能就包括该 webhook 自己的 Pod。",
+			},
+			repair: text{
+				"Save the webhook configuration, then set its failurePolicy to Ignore or delete it. This works because webhooks are not called for webhook configurations. Start the backend, then put the configuration back.",
+				"先保存 webhook 配置，再把 failurePolicy 设为 Ignore 或删除该配置：这不会被拦截，webhook 配置本身不经过 webhook。启动后端之后，再恢复配置。",
+			},
+			wrong: text{
+				"Uninstalling the operator or its CRDs while it is blocked: the webhook stays, but the objects are gone.",
+				"在阻塞时卸载 operator 或它的 CRD：webhook 还在，对象却没了。",
+			},
+			messages:   []string{"failed calling webhook … service \"…\" not found", "failed calling webhook … no endpoints available", "failed calling webhook … context deadline exceeded"},
+			references: []string{"openkruise/kruise#634", "cozystack/cozystack#3125", "kubernetes/kubernetes#112765"},
+		},
+		{
+			code: AggregatedAPIDown, severity: Warning, needs: []Need{NeedLogs, NeedObjects},
+			causes: []Code{FrontProxyExpired, FrontProxyDiffers},
+			find:   findAggregated, params: []string{"component", "line"},
+			rate: rateAggregated, transient: true,
+			title: text{"Aggregated API does not respond", "聚合 API 无应答"},
+			finding: text{
+				"{subject}: an aggregated API does not respond: {line}. Discovery, garbage collection and the deletion of namespaces stop.",
+				"{subject}：聚合 API 无应答：{line}。API 发现、垃圾回收和命名空间删除都会停住。",
+			},
+			repair: text{
+				"Repair its backend, or delete the APIService for now.",
+				"修复它的后端，或暂时删除该 APIService。",
+			},
+			wrong: text{
+				"Removing the finalizers of namespaces.",
+				"去掉命名空间的 finalizer。",
+			},
+			messages: []string{"failing or missing response from https://…", "FailedDiscoveryCheck"},
+		},
+		{
+			code: FrontProxyRejected, severity: Warning, needs: []Need{NeedLogs},
+			causes: []Code{FrontProxyExpired, FrontProxyDiffers},
+			find:   findRepeated(cluster.CauseFrontProxy), params: []string{"component", "line"},
+			rate: rateByLogAge, transient: true,
+			title: text{"Aggregated API rejects the front-proxy certificate", "聚合 API 拒绝 front-proxy 证书"},
+			finding: text{
+				"{subject}: the front-proxy certificate is rejected: {line}.",
+				"{subject}：front-proxy 证书被拒绝：{line}。",
+			},
+			repair: text{
+				"Use the same front-proxy CA on all control plane nodes, then restart the pods behind the aggregated API.",
+				"让所有控制平面节点使用同一个 front-proxy CA，然后重启聚合 API 后端的 Pod。",
+			},
+			wrong: text{
+				"Restarting only metrics-server.",
+				"只重启 metrics-server。",
+			},
+			messages: []string{"x509: certificate signed by unknown authority (… \"front-proxy-ca\")"},
+		},
+	}
+}
+
+// webhookName formats a webhook for a list.
+func webhookName(w cluster.Webhook) i18n.Text {
+	if w.Conditions {
+		return i18n.Textf("%s (%s → %s; %s)", w.Object, strings.Join(w.Hits, "+"), w.Service, mayNotMatch())
+	}
+	return i18n.Verbatim(fmt.Sprintf("%s (%s → %s)", w.Object, strings.Join(w.Hits, "+"), w.Service))
+}
+
+// mayNotMatch returns the note for a webhook with matchConditions, which Salvor does not evaluate.
+func mayNotMatch() i18n.Text { return i18n.Textf("may not match (matchConditions)") }
+
+// rateHooks is certain only if some webhook has no matchConditions. It relies on webhookEvidence to
+// put the mayNotMatch note last.
+func rateHooks(_ view.Cluster, s occurrence) (Confidence, []i18n.Text) {
+	for _, e := range s.evidence {
+		if !strings.HasSuffix(e.String(), mayNotMatch().String()) {
+			return Certain, nil
+		}
+	}
+	return Likely, []i18n.Text{i18n.Textf("%s: Salvor does not evaluate these expressions, which may exempt all requests", mayNotMatch())}
+}
+
+// webhookEvidence describes which requests a webhook blocks.
+func webhookEvidence(w cluster.Webhook) i18n.Text {
+	parts := []i18n.Text{i18n.Textf("%s: webhook %s fails closed and calls Service %s for %s", w.Object, w.Name, w.Service, strings.Join(w.Hits, ", "))}
+	if w.Namespaces.Count > 0 {
+		parts = append(parts, i18n.Textf("it applies to %d namespaces (%s) with %d stored pods", w.Namespaces.Count, view.FirstFew(w.Namespaces.First), w.Pods))
+	}
+	if w.Own {
+		parts = append(parts, i18n.Textf("its own backend's namespace is among them, so the backend cannot start either"))
+	}
+	if !w.Backend {
+		parts = append(parts, i18n.Textf("its Service has no ready endpoint"))
+	}
+	if w.Conditions {
+		parts = append(parts, mayNotMatch())
+	}
+	return i18n.Join(parts, "; ")
+}
+
+// findHookBackends finds webhooks that fail closed and have no ready endpoint.
+func findHookBackends(v view.Cluster) []occurrence {
+	for _, o := range objects(v) {
+		if !o.Closed.OK {
+			continue
+		}
+		s := occurrence{subject: "kubernetes"}
+		var list []i18n.Text
+		for _, w := range o.Closed.Value {
+			if !w.Backend {
+				list = append(list, webhookName(w))
+				s.evidence = append(s.evidence, view.Prefixed(o.URL, webhookEvidence(w)))
+			}
+		}
+		if len(list) == 0 {
+			return nil
+		}
+		s.args = []any{len(list), view.FirstFewTexts(list)}
+		return []occurrence{s}
+	}
+	return nil
+}
+
+// findDeadlock finds failed webhook calls in the logs, unless the webhook has since been removed or
+// has recovered.
+func findDeadlock(v view.Cluster) []occurrence {
+	var out []logMatch
+	for _, s := range logMatches(v, cluster.CauseWebhook) {
+		if !hookGone(v, s.sign.Names) && !hookRecovered(v, s) {
+			out = append(out, s)
+		}
+	}
+	return groupBySubject(out)
+}
+
+// endpointDelay is how long a ready endpoint may take to become reachable through its Service.
+const endpointDelay = 15 * time.Second
+
+// longestBackoff is a little over the 1,000 s that a controller waits at most before it retries
+// (client-go: util/workqueue/default_rate_limiters.go).
+const longestBackoff = 17 * time.Minute
+
+// hookRecovered reports whether a webhook works again after a failed call, as happens after every
+// cluster start. That is so if its backend became ready after the error, if the error dates from the
+// start, or if it has not recurred for longer than controllers back off. A webhook without a backend
+// has not recovered.
+func hookRecovered(v view.Cluster, s logMatch) bool {
+	listed, over := false, s.stale() && loggedDuringWarmUp(v, s) || !s.sign.Last.IsZero() && s.now.Sub(s.sign.Last) > longestBackoff
+	for _, o := range objects(v) {
+		listed = listed || o.Closed.OK
+		if i := slices.IndexFunc(o.Closed.Value, func(w cluster.Webhook) bool { return slices.Contains(s.sign.Names, w.Name) }); o.Closed.OK && i >= 0 {
+			w := o.Closed.Value[i]
+			return w.Backend && (over || !s.sign.Last.IsZero() && s.sign.Last.Before(w.Changed.Add(endpointDelay)))
+		}
+	}
+	return listed && len(s.sign.Names) > 0 && over
+}
+
+// hookGone reports whether the API servers listed their webhooks, and none of the named ones exists.
+func hookGone(v view.Cluster, named []string) bool {
+	listed := false
+	for _, o := range objects(v) {
+		if listed = listed || o.Hooks.OK; slices.ContainsFunc(named, func(name string) bool { return slices.Contains(o.Hooks.Value, name) }) {
+			return false
+		}
+	}
+	return len(named) > 0 && listed
+}
+
+// findAggregated finds aggregated APIs that the API server reports as unavailable. It adds those from
+// the logs, unless the API server reports that all are available.
+func findAggregated(v view.Cluster) []occurrence {
+	unavailable := objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Unavailable }, i18n.Textf("unavailable API"))(v)
+	if len(unavailable) == 0 && slices.ContainsFunc(objects(v), func(o objectsView) bool { return o.Unavailable.OK }) {
+		return nil
+	}
+	for i := range unavailable {
+		unavailable[i].args = []any{"kube-apiserver", unavailable[i].args[1]}
+	}
+	return append(unavailable, groupBySubject(logMatches(v, cluster.CauseAPIService))...)
+}
+
+// rateAggregated is certain of what the API server reports, and rates log lines by their age.
+func rateAggregated(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
+	if s.subject == "kubernetes" {
+		return Certain, nil
+	}
+	return rateByLogAge(v, s)
+}

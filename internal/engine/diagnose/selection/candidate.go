@@ -1,0 +1,181 @@
+package selection
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// CandidateKind is the kind of source that data can be recovered from.
+type CandidateKind string
+
+// The kinds of candidates, best first.
+const (
+	// FromQuorum is the quorum that is currently serving.
+	FromQuorum CandidateKind = "quorum"
+	// FromDisks is the unmodified data dirs of a quorum of members.
+	FromDisks CandidateKind = "disks"
+	// FromSurvivor is one member's WAL, replayed on its own db or on another base.
+	FromSurvivor CandidateKind = "survivor"
+	// FromSnapshot is a snapshot file.
+	FromSnapshot CandidateKind = "snapshot"
+	// FromVault is a backup in the vault. It must be fetched before it can be restored.
+	FromVault CandidateKind = "vault"
+	// FromCopy is a data dir that an operator has copied or moved aside.
+	FromCopy CandidateKind = "copy"
+	// FromPages is a db without its WAL, or the readable pages of a damaged db. It is chosen only
+	// if it is intact and ahead of the best backup or survivor. Otherwise the operator must name it.
+	FromPages CandidateKind = "remains"
+)
+
+// Integrity is how much of a candidate can be trusted.
+type Integrity string
+
+// The integrity levels.
+const (
+	Intact   Integrity = "sound"
+	Partial  Integrity = "partial"
+	Unusable Integrity = "unusable"
+)
+
+// Candidate is a source that the data could be recovered from.
+type Candidate struct {
+	// ID is the stable name to pass to --source: "quorum", "disks", "survivor:cp-1",
+	// "snapshot:cp-1:/path", "copy:cp-1:/path", "vault:BACKUP", "remains:cp-1".
+	ID       string               `json:"id"`
+	Kind     CandidateKind        `json:"kind"`
+	Host     string               `json:"host,omitempty"`
+	Member   string               `json:"member,omitempty"`
+	Path     string               `json:"path,omitempty"`
+	SHA256   string               `json:"sha256,omitempty"`
+	Revision cluster.Known[int64] `json:"revision"`
+	// LastTerm and LastIndex are the candidate's position in the raft log.
+	LastTerm  uint64 `json:"lastTerm,omitempty"`
+	LastIndex uint64 `json:"lastIndex,omitempty"`
+	// At is when the candidate was last written.
+	At        time.Time `json:"at,omitzero"`
+	Integrity Integrity `json:"integrity"`
+	// Loss is what a recovery from this candidate would lose.
+	Loss Loss `json:"loss"`
+	// Chosen is true for the recommended candidate. At most one is chosen.
+	Chosen bool `json:"chosen"`
+	// Why explains why the candidate was or was not chosen.
+	Why i18n.Text `json:"why"`
+	// Hazards describes objects in the data that could cause problems after a restore.
+	Hazards []i18n.Text `json:"hazards,omitempty"`
+	// HazardsUnknown explains why the objects could not be inspected. It is absent if they were
+	// inspected, or if nothing would be restored from the candidate.
+	HazardsUnknown *i18n.Text `json:"hazardsUnknown,omitempty"`
+	// Log and DB name the members whose WAL and db a survivor candidate combines.
+	Log string `json:"log,omitempty"`
+	DB  string `json:"db,omitempty"`
+	// Base is the snapshot that the WAL is replayed on if no member has a suitable db.
+	Base *cluster.SnapshotPlace `json:"base,omitempty"`
+	// Scattered is true if the db is damaged and its records must be recovered page by page.
+	Scattered bool `json:"scattered,omitempty"`
+	// OnlyByName marks an intact snapshot that may be another cluster's. It is
+	// never recommended, and is restored only if the operator names it.
+	OnlyByName bool `json:"onlyByName,omitempty"`
+	// Awaits is the snapshot that must be read before this candidate can be recommended, if any.
+	Awaits UnreadSnapshot `json:"-"`
+}
+
+// UnreadSnapshot is a snapshot that may be the newest source, but was not fully read.
+type UnreadSnapshot struct {
+	ID string
+	// Packed is true if the operator must unpack or join it. Otherwise more time is enough.
+	Packed bool
+}
+
+// eligible reports whether a candidate can be recommended by its rank alone. Ineligible candidates
+// already have their Why set.
+func (c Candidate) eligible() bool { return c.Integrity != Unusable && c.Kind != FromPages }
+
+// Stored reports whether a candidate is a saved copy, rather than a member's current data.
+func (c Candidate) Stored() bool {
+	return c.Kind == FromSnapshot || c.Kind == FromVault || c.Kind == FromCopy
+}
+
+// Location returns the vault ID or the path of a stored candidate.
+func (c Candidate) Location() string {
+	if c.Kind == FromVault {
+		return c.ID
+	}
+	return c.Path
+}
+
+// LogAlone reports whether a survivor's data is rebuilt from its WAL, without any db.
+func (c Candidate) LogAlone() bool {
+	return c.Kind == FromSurvivor && c.Integrity != Unusable && c.DB == "" && c.Base == nil
+}
+
+func (c Candidate) position() view.Position {
+	return view.Position{Term: c.LastTerm, Index: c.LastIndex}
+}
+
+func (c Candidate) is(host string, s cluster.SnapshotFacts) bool {
+	return c.Kind == FromSnapshot && c.Host == host && c.Path == s.Path
+}
+
+func (c Candidate) refuse(why i18n.Text) Candidate {
+	c.Integrity, c.Why = Unusable, why
+	return c
+}
+
+// dateByData replaces a file's time by the last lease renewal in its data, if that is known,
+// because copying a file changes its time. A file that was written right after the renewal
+// is the original.
+func (c *Candidate) dateByData(renewed time.Time) {
+	_, replayed := cluster.ReplayedAt(c.Path)
+	switch {
+	case replayed || renewed.IsZero():
+	case view.ClearlyAfter(c.At, renewed):
+		c.setTime(renewed)
+	default:
+		c.setTime(c.At)
+	}
+}
+
+// setTime sets the time of a candidate's data, from better evidence than a file's time.
+func (c *Candidate) setTime(at time.Time) { c.At, c.Loss.Since, c.Loss.SinceIsFileTime = at, at, false }
+
+// First returns the first candidate that matches.
+func First(cs []Candidate, match func(Candidate) bool) (Candidate, bool) {
+	if i := slices.IndexFunc(cs, match); i >= 0 {
+		return cs[i], true
+	}
+	return Candidate{}, false
+}
+
+func isChosen(c Candidate) bool { return c.Chosen }
+
+// RestoreCommand returns the command that restores the whole cluster from a source.
+func RestoreCommand(source string) string { return "salvor restore " + cmdline.QuoteShell(source) }
+
+// ContentsOf returns the facts about the db that a candidate is restored from, and about its objects.
+func ContentsOf(v view.Cluster, c Candidate) (cluster.Known[cluster.DB], cluster.Known[cluster.Hazards]) {
+	id := c.ID
+	if c.Base != nil {
+		id = view.SnapshotID(c.Base.Host, c.Base.Path)
+	}
+	if s, ok := v.SnapshotFiles[id]; ok {
+		return s.DB, s.Hazards
+	}
+	if c.Kind == FromCopy {
+		for _, f := range history.DirCopies(v) {
+			if f.ID == id {
+				return f.Disk.Value.DB, f.Hazards
+			}
+		}
+	}
+	m := v.Member(c.DB).Facts
+	if c.Scattered || c.LogAlone() {
+		return m.Disk.Value.DB, cluster.Known[cluster.Hazards]{}
+	}
+	return m.Disk.Value.DB, m.Hazards
+}

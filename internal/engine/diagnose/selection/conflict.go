@@ -1,0 +1,248 @@
+package selection
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// When copies of the data conflict, Salvor does not choose one by itself. It lists every
+// copy as a source, and prints the command for the one with the most writes.
+
+// Conflicts is what the diagnosis rules have found out about copies of the data that disagree.
+type Conflicts struct {
+	// Rewound is true if another source has seen writes that the members lack.
+	Rewound bool
+	// LeftBehind is true if the cluster was recreated, and its old data is still on the hosts.
+	LeftBehind bool
+	// Diverged is true if serving members hold different data.
+	Diverged bool
+	// CorruptAlarm is true if etcd itself has noticed such a difference.
+	CorruptAlarm bool
+	// RestoredAlone is true if members were restored as clusters of one.
+	RestoredAlone bool
+	// Forked names a member that has committed writes which the serving members lack, if any.
+	Forked string
+}
+
+// rivalHistory reports whether another history has writes that the members lack.
+func (k Conflicts) rivalHistory() bool { return k.Rewound || k.LeftBehind }
+
+// membersDiffer reports whether serving members are known to hold different data.
+func (k Conflicts) membersDiffer() bool { return k.Diverged || k.CorruptAlarm }
+
+// DataMayDiffer reports whether members of one cluster hold, or may hold, different data. No copy
+// is then known to be correct, even if a quorum is serving.
+func (k Conflicts) DataMayDiffer() bool { return k.membersDiffer() || k.Forked != "" }
+
+// Conflicting reports whether no copy of the data is known to include all the others.
+func Conflicting(v view.Cluster, k Conflicts) bool {
+	return k.rivalHistory() || k.DataMayDiffer() || k.RestoredAlone || QuorumReliesOnOtherData(v)
+}
+
+// MustChooseHistory reports whether there are two histories or two clusters, of which only the
+// operator can decide which to keep.
+func MustChooseHistory(v view.Cluster, k Conflicts) bool {
+	return k.rivalHistory() || ReplacementMayBeWanted(v) || QuorumReliesOnOtherData(v)
+}
+
+// offerMembers adds the data dir of every member that is not a candidate yet, whatever its
+// cluster ID, and whether it runs or not.
+func offerMembers(v view.Cluster, cs []Candidate) []Candidate {
+	for _, m := range v.Members {
+		listed := slices.ContainsFunc(cs, func(c Candidate) bool {
+			return c.Member == m.Config.Name && (c.Kind == FromSurvivor || c.Kind == FromPages)
+		})
+		if listed || m.Replaced || m.Facts.Disk.Value.State != cluster.DirData {
+			continue
+		}
+		if v.HasDBWithoutWAL(m) {
+			cs = append(cs, pageRecoveryOf(m))
+			continue
+		}
+		// Another member's db may belong to another history, so it must not be borrowed.
+		c := survivor(v, m, uncountedLoss())
+		borrowsDB := c.DB != "" && c.DB != m.Config.Name
+		if c.Integrity == Unusable || c.Base != nil || borrowsDB {
+			continue
+		}
+		c.Loss, c.Why = uncountedLoss(), i18n.New("candidate.one-history", c.ID)
+		if v.Foreign(m) {
+			c.Why = i18n.New("candidate.other-history", c.ID)
+		}
+		cs = append(cs, c)
+	}
+	return cs
+}
+
+// MemberSources returns the data dir of every member as a source, without borrowing another's db.
+func MemberSources(v view.Cluster) []Candidate {
+	sources := offerMembers(v, nil)
+	for i, c := range sources {
+		if v.Member(c.Member).State == cluster.StateServing { // in a conflict, the diagnosis lists it
+			unknown := cluster.Unknown[int64]("the cluster is still accepting writes")
+			sources[i].Loss, sources[i].Why = Loss{Revisions: unknown, Objects: unknown}, i18n.New("candidate.chosen.quorum")
+		}
+	}
+	countSeparateWrites(v, sources)
+	return sources
+}
+
+// Resolve returns the command that ends a conflict by keeping the most writes, and its source.
+// onlyReplacements says that every member that is not serving has to be replaced.
+func Resolve(v view.Cluster, cs []Candidate, k Conflicts, onlyReplacements bool) (command string, source Candidate, ok bool) {
+	// A cluster that was simply replaced is recovered from its backup, with no choice to make.
+	plainReplacement := len(v.Replaced()) > 0 && !MustChooseHistory(v, k)
+	if !Conflicting(v, k) || plainReplacement {
+		return "", source, false
+	}
+	oneLog := history.ShareOneLog(v.InState(cluster.StateServing)) && k.Forked == ""
+	source, ok = mostWrites(v, cs, k)
+	// Replacing the one member that differs needs no outage, and is right if the others have more.
+	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, k) && m.Config.Name != source.Member })
+	hashesDecide := k.membersDiffer() && !MustChooseHistory(v, k) && (oneLog || majorityHasMost)
+	switch {
+	case hashesDecide:
+		return resolveByMajority(v, cs, k)
+	case !ok:
+		return "", source, false
+	case source.Kind != FromQuorum:
+		return RestoreCommand(source.ID), source, true
+	case onlyReplacements && len(v.InState(cluster.StateServing)) >= v.Quorum && canAddMember(v):
+		return "salvor recover --source quorum", source, true
+	}
+	return restoreSurvivor(cs, source.Member)
+}
+
+// resolveByMajority handles members that have applied the same writes and hold different
+// data. Their revisions cannot show which is damaged, but a majority of hashes can.
+func resolveByMajority(v view.Cluster, cs []Candidate, k Conflicts) (command string, source Candidate, ok bool) {
+	if slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, k) }) {
+		source, ok = First(cs, isChosen)
+		return "salvor recover --hash --source quorum", source, ok
+	}
+	_, groups := history.HashGroups(v)
+	for _, names := range groups {
+		if len(names) >= v.Quorum {
+			return restoreSurvivor(cs, names[0])
+		}
+	}
+	if m, found := TieBreaker(v); found {
+		return restoreSurvivor(cs, m.Facts.HashComparison.Same[0])
+	}
+	return "", source, false
+}
+
+// Outvoted reports whether all members serve, and only this one's data differs from the others'.
+func Outvoted(v view.Cluster, m view.Member, k Conflicts) bool {
+	if len(v.InState(cluster.StateServing)) < len(v.Members) || k.CorruptAlarm || history.LeftOutOfRestore(v, m) {
+		return false
+	}
+	_, groups := history.HashGroups(v)
+	alone, others := false, 0
+	for _, names := range groups {
+		if slices.Equal(names, []string{m.Config.Name}) {
+			alone = true
+		} else {
+			others = len(names)
+		}
+	}
+	// Equal hashes at the lowest revision say nothing about the revisions above it, and
+	// members with different logs may be unable to form a quorum once this one is stopped.
+	rest := slices.DeleteFunc(v.InState(cluster.StateServing), func(o view.Member) bool { return o.Config.Name == m.Config.Name })
+	canReplace := history.ShareOneLog(rest) && !slices.ContainsFunc(rest, view.Member.HasIncompleteWAL)
+	return alone && canReplace && len(groups) == 2 && others >= v.Quorum && others == len(v.Members)-1
+}
+
+// mostWrites returns the usable source with the most writes. Among equals it prefers a member,
+// then one whose hash more members share, and then the first.
+func mostWrites(v view.Cluster, cs []Candidate, k Conflicts) (best Candidate, found bool) {
+	members, stored := contenders(v, cs, k)
+	if len(members) > 0 {
+		best, found = slices.MaxFunc(members, func(a, b Candidate) int {
+			return cmp.Or(compareMemberWrites(v, a, b), cmp.Compare(sharingHash(v, a.Member), sharingHash(v, b.Member)))
+		}), true
+	}
+	_, bumped := history.LostByBump(v)
+	own := history.OwnRevision(v)
+	writes := func(c Candidate) int64 {
+		if bumped && cluster.HiddenByBump(own, c.Revision.Value) {
+			return c.Revision.Value + cluster.RevisionBump
+		}
+		return c.Revision.Value
+	}
+	for _, c := range stored {
+		if !found || writes(c) > writes(best) {
+			best, found = c, true
+		}
+	}
+	return best, found
+}
+
+// sharingHash returns how many members have a member's hash, or 0 if no hashes differ.
+func sharingHash(v view.Cluster, member string) int {
+	_, groups := history.HashGroups(v)
+	for _, names := range groups {
+		if slices.Contains(names, member) {
+			return len(names)
+		}
+	}
+	return 0
+}
+
+// contenders returns the sources that could end a conflict: the members' data, and the backups
+// and copies of this cluster.
+func contenders(v view.Cluster, cs []Candidate, k Conflicts) (members, stored []Candidate) {
+	// A quorum stands for its members only if they agree.
+	agreed := v.QuorumServing && !k.membersDiffer() && !k.RestoredAlone
+	superseded, expected := superseded(v), leaseTime{kubeSystemUID: v.Facts.ExpectedIdentity().KubeSystemUID}
+	for _, c := range cs {
+		inQuorum := c.Kind == FromSurvivor && v.Member(c.Member).State == cluster.StateServing
+		switch {
+		case c.Integrity == Unusable, !c.Revision.OK, superseded[c.ID]:
+		case c.Kind == FromDisks, c.Kind == FromQuorum && !agreed, inQuorum && agreed:
+		case !c.Stored():
+			members = append(members, c)
+		case !expected.otherCluster(leaseTimeOf(v, c)):
+			stored = append(stored, c)
+		}
+	}
+	return members, stored
+}
+
+// compareMemberWrites orders two members' data by the number of writes.
+//
+// A restore can raise a member's revision without a write; the manuals of etcd and Kubernetes
+// add one billion. Whole billions are therefore left out. That does not apply to a backup or a
+// copy that is a billion behind: it belongs to a history that the restore ended. The exception
+// is LostByBump.
+func compareMemberWrites(v view.Cluster, a, b Candidate) int {
+	return cmp.Compare(math.Remainder(float64(withoutRepeats(v, a)-withoutRepeats(v, b)), cluster.RevisionBump), 0)
+}
+
+// withoutRepeats returns a source's revision without the writes that it has applied twice. A
+// member that was restored on its own and then rejoined has applied the leader's whole log on
+// top of the snapshot. It has at least the snapshot's writes, and more than the leader's.
+func withoutRepeats(v view.Cluster, c Candidate) int64 {
+	m := v.Member(c.Member)
+	if c.Kind != FromSurvivor || m.Facts.Disk.Value.Log.Value.Restored == 0 {
+		return c.Revision.Value
+	}
+	for _, o := range v.InState(cluster.StateServing) {
+		if r := o.Revision().Value; o.Facts.Disk.Value.Log.Value.FromBirth && history.ShareRequest(m, o) && r < c.Revision.Value {
+			return max(c.Revision.Value-r, r) + 1
+		}
+	}
+	return c.Revision.Value
+}
+
+// restoreSurvivor returns the command that rebuilds the cluster from a member, if its data is usable.
+func restoreSurvivor(cs []Candidate, member string) (command string, source Candidate, ok bool) {
+	source, ok = First(cs, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Member == member && c.Integrity != Unusable })
+	return RestoreCommand(source.ID), source, ok
+}

@@ -1,0 +1,238 @@
+package selection
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// doubtIfCopyIsNewer marks the loss of the members' disks as unproven if a copy is ahead of them,
+// or may be. The copy is not chosen, because its history may have been abandoned on purpose.
+func doubtIfCopyIsNewer(v view.Cluster, cs []Candidate) {
+	for i, c := range cs {
+		fromMembers := c.Kind == FromDisks || c.Kind == FromSurvivor
+		if !fromMembers || !c.Revision.OK {
+			continue
+		}
+		var doubt i18n.Text
+		l, revisions := &cs[i].Loss, cluster.Unknown[int64]("not compared")
+		own := max(c.Revision.Value, history.OwnRevision(v))
+		newer, ok := history.NewerDataThan(v, own, c.LastIndex)
+		switch hiddenByBump, bumped := history.AheadOfBump(v, own, history.CopyRevisions(v)); {
+		case ok && newer.Entry == 0:
+			doubt = i18n.New("candidate.behind-aside", newer.ID, newer.Revision)
+			if slices.ContainsFunc(cs, func(o Candidate) bool { return o.ID == newer.ID && o.Integrity == Unusable }) {
+				doubt = i18n.New("candidate.behind-unusable", newer.ID, newer.Revision)
+			}
+			revisions = cluster.Is(max(l.Revisions.Value, newer.Revision-c.Revision.Value))
+		case ok:
+			doubt = i18n.New("candidate.behind-damaged", newer.ID, newer.Entry)
+		case bumped:
+			doubt = i18n.New("candidate.behind-aside", hiddenByBump.ID, hiddenByBump.Revision)
+		case len(history.HostsWithUnreadCopies(v)) > 0:
+			doubt = i18n.New("candidate.aside-unread", strings.Join(history.HostsWithUnreadCopies(v), ", "))
+		default:
+			continue
+		}
+		l.Proven, l.Doubt, l.Revisions, l.Objects = false, &doubt, revisions, cluster.Unknown[int64]("not compared")
+	}
+}
+
+// doubtBehindLogs marks the loss of a survivor as unproven if another member has a longer WAL with
+// no base to replay it on. That WAL may contain acknowledged writes that cannot be recovered.
+func doubtBehindLogs(cs []Candidate) {
+	var last Candidate
+	for _, c := range cs {
+		if c.Kind == FromSurvivor && c.Integrity == Unusable && last.position().Less(c.position()) {
+			last = c
+		}
+	}
+	for i, c := range cs {
+		if c.Kind != FromSurvivor || c.Integrity == Unusable || !c.position().Less(last.position()) {
+			continue
+		}
+		doubt := i18n.New("candidate.behind-log", last.Member, last.LastIndex, c.Member, c.LastIndex)
+		l := &cs[i].Loss
+		if l.Proven, l.Doubt = false, &doubt; l.NoneKnown() {
+			l.Revisions, l.Objects = cluster.Unknown[int64]("not compared"), cluster.Unknown[int64]("not compared")
+		}
+	}
+}
+
+// doubtForced marks the loss as unknown if the quorum is a single member that was forced.
+func doubtForced(v view.Cluster, c *Candidate) {
+	if m, others := history.ForcedAlone(v); len(others) > 0 {
+		doubt := i18n.New("candidate.forced", m.Config.Name, view.Names(others))
+		c.Loss.Proven, c.Loss.Doubt = false, &doubt
+		c.Loss.Revisions, c.Loss.Objects = cluster.Unknown[int64]("%s", doubt), cluster.Unknown[int64]("%s", doubt)
+	}
+}
+
+// doubtForked marks the loss of the members' disks as unproven if a snapshot contradicts their
+// WALs. All disks were then reverted, and other writes have replaced those in the snapshot.
+func doubtForked(v view.Cluster, cs []Candidate) {
+	for _, b := range v.Snapshots() {
+		if !v.IsIntactSnapshot(b) || !slices.ContainsFunc(v.Members, func(m view.Member) bool { return forkedFrom(v, b, m) }) {
+			continue
+		}
+		doubt := i18n.New("candidate.forked", b.Place())
+		for i, c := range cs {
+			if c.Loss.Proven && (c.Kind == FromDisks || c.Kind == FromSurvivor) {
+				cs[i].Loss.Proven, cs[i].Loss.Doubt = false, &doubt
+			}
+		}
+	}
+}
+
+// forkedFrom reports whether a snapshot and a member's WAL cannot come from one history. Restored
+// WALs and other clusters are skipped, because they count entries and terms from the start.
+func forkedFrom(v view.Cluster, b view.Snapshot, m view.Member) bool {
+	db, log := b.DB.Value, m.Facts.Disk.Value.Log.Value
+	otherCluster := leaseTime{kubeSystemUID: m.Facts.Hazards.Value.System}.otherCluster(leaseTime{kubeSystemUID: b.Hazards.Value.System})
+	if !v.SameLineage(m) || otherCluster || log.Restored > 0 || !listsMember(db, m) || db.Term == 0 {
+		return false
+	}
+	switch term := log.TermAt(db.ConsistentIndex); {
+	case term == db.Term:
+		return slices.Contains(b.ForkedFromLogs, m.Config.Name)
+	case db.ConsistentIndex <= m.CommittedUpTo():
+		return term > 0
+	}
+	// Terms never decrease. A WAL that has lost its beginning may still follow a restore.
+	return log.FromBirth && log.TermAt(m.CommittedUpTo()) > db.Term
+}
+
+// doubtMismatchedWAL marks the loss of stored candidates as unknown if a member's WAL and db come
+// from different histories. The db's revision does not show how many writes that WAL has.
+func doubtMismatchedWAL(v view.Cluster, cs []Candidate) {
+	at := slices.IndexFunc(v.Members, func(m view.Member) bool { return v.SameLineage(m) && m.HasMismatchedWAL() })
+	if at < 0 || v.QuorumServing || len(v.IntactVoters()) >= v.Quorum {
+		return
+	}
+	doubt := i18n.New("candidate.other-log", v.Members[at].Config.Name)
+	for i := range cs {
+		if l := &cs[i].Loss; cs[i].Stored() && l.Revisions.OK {
+			l.Proven, l.Doubt = false, &doubt
+			l.Revisions, l.Objects = cluster.Unknown[int64]("not compared"), cluster.Unknown[int64]("not compared")
+		}
+	}
+}
+
+// doubtOldLinks mentions dangling symlinks on every candidate that has no other doubt. They do not
+// block the choice, but even an old link may point to a directory of new snapshots.
+func doubtOldLinks(v view.Cluster, cs []Candidate) {
+	var links []i18n.Text
+	for _, b := range v.Snapshots() {
+		if view.DeadLink(b.SnapshotFacts) {
+			links = append(links, view.LinkName(b.Host+":"+b.Path, b.DB.Explain()))
+		}
+	}
+	if len(links) == 0 {
+		return
+	}
+	doubt := i18n.New("candidate.places-unread", view.FirstFewTexts(links))
+	for i := range cs {
+		if cs[i].Loss.Doubt == nil {
+			cs[i].Loss.Doubt = &doubt
+		}
+	}
+}
+
+// markAllUnproven marks every candidate's loss as unproven, because each may lack data that another
+// copy holds.
+func markAllUnproven(cs []Candidate) {
+	for i := range cs {
+		if l := &cs[i].Loss; l.Proven {
+			doubt := i18n.New("candidate.split")
+			l.Proven, l.Doubt = false, &doubt
+		}
+	}
+}
+
+// markReplacementLoss makes the loss of every candidate unknown. The replacement's writes are
+// discarded too, and revisions of two clusters cannot be subtracted.
+func markReplacementLoss(v view.Cluster, cs []Candidate) {
+	members := v.Replaced()
+	if len(members) == 0 {
+		return
+	}
+	doubt := i18n.New("candidate.discards-replacement", view.Names(members), members[0].Revision().Value)
+	unknown := cluster.Unknown[int64]("the cluster was replaced")
+	for i := range cs {
+		l := &cs[i].Loss
+		l.Revisions, l.Objects, l.Sample, l.Proven, l.Doubt = unknown, unknown, nil, false, cmp.Or(l.Doubt, &doubt)
+	}
+}
+
+// markForked records that the time of a source does not limit its loss, because the histories may
+// have split before that time. An empty replacement cluster does not count: it started later.
+func markForked(v view.Cluster, cs []Candidate, k Conflicts) {
+	if len(v.Replaced()) > 0 {
+		return
+	}
+	_, stoppedFork := history.TwoHistories(v)
+	forked := stoppedFork || Conflicting(v, k)
+	for i, c := range cs {
+		l := &cs[i].Loss
+		if l.Since.IsZero() {
+			continue
+		}
+		// The conflict is no longer reported once the cluster passes the copy's revision.
+		leftByRestore := c.Kind == FromCopy && history.RestoredByHand(v)
+		l.Forked = forked || leftByRestore
+		if forked && l.NoneKnown() { // the highest revision need not include the other history's writes
+			l.Revisions, l.Proven = uncountedLoss().Revisions, false
+		}
+	}
+}
+
+// countSeparateWrites adds to every loss the writes that members have accepted as clusters
+// of one. Replacing such a member moves them aside.
+func countSeparateWrites(v view.Cluster, cs []Candidate) {
+	for _, m := range v.InState(cluster.StateOtherCluster) {
+		for i := range cs {
+			if len(m.MemberList()) == 1 && cs[i].Member != m.Config.Name {
+				cs[i].Loss.Separate += m.Facts.Disk.Value.Log.Value.Writes
+			}
+		}
+	}
+}
+
+// markForkLossUnknown marks the loss of the members' data as unknown if there are two histories.
+// The writes that exist only in the other history cannot be counted.
+func markForkLossUnknown(v view.Cluster, cs []Candidate, k Conflicts) {
+	var why i18n.Text
+	if two, ok := history.TwoHistories(v); ok {
+		why = i18n.Textf("%s and %s have each committed writes that the other lacks", two.A.Config.Name, two.B.Config.Name)
+	}
+	if k.Forked != "" {
+		why = i18n.Textf("%s has committed writes that the others lack", k.Forked)
+	}
+	for i := range cs {
+		if l := &cs[i].Loss; !why.IsZero() && !cs[i].Stored() {
+			l.Revisions, l.Objects = cluster.Unknown[int64]("%s", why), cluster.Unknown[int64]("%s", why)
+		}
+	}
+}
+
+// doubtRivalHistories marks the candidates' loss as unknown when there is a rival history.
+func doubtRivalHistories(cs []Candidate, k Conflicts) {
+	uncounted := uncountedLoss()
+	for i, c := range cs {
+		// A loss of zero ignores the other history. A recreated cluster counts revisions independently,
+		// so there every count is meaningless.
+		l := &cs[i].Loss
+		countMisleads := l.NoneKnown() || l.Revisions.OK && k.LeftBehind
+		if countMisleads {
+			l.Proven, l.Doubt, l.Revisions, l.Objects = false, uncounted.Doubt, uncounted.Revisions, uncounted.Objects
+		}
+		if c.Chosen && !c.Stored() {
+			cs[i].Why = i18n.New("candidate.one-history", c.ID)
+		}
+	}
+}

@@ -1,0 +1,68 @@
+package selection
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// FoundIdentity returns the identity of the cluster that the members hold, whether or not it
+// is the expected one. It is zero if their data has no kube-system namespace.
+func FoundIdentity(f cluster.Facts) (id cluster.RecordedIdentity) {
+	v := view.OfMembers(f)
+	// Members that serve come first: a stopped one may still hold the cluster that they replaced.
+	serving := slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool { return !m.Linearizable() })
+	for _, m := range slices.Concat(serving, v.Members) {
+		if uid, _ := view.DataUID(m); v.SameLineage(m) && uid != "" && uid == cmp.Or(id.KubeSystemUID, uid) {
+			id.KubeSystemUID, id.Revision = uid, max(id.Revision, m.AppliedRevision())
+		}
+	}
+	if cas := f.CAs(); id.KubeSystemUID != "" && len(cas) == 1 {
+		id.CA = cas[0]
+	}
+	return id
+}
+
+// HoldsUnexpected reports whether the members' data shows another kube-system UID than the
+// expected one.
+func HoldsUnexpected(f cluster.Facts) bool {
+	found := FoundIdentity(f).KubeSystemUID
+	return found != "" && found != f.ExpectedIdentity().KubeSystemUID
+}
+
+// QuorumReliesOnOtherData reports whether the cluster serves only with the votes of members that
+// hold other data. Replacing those one at a time could copy their data to the new members.
+func QuorumReliesOnOtherData(v view.Cluster) bool {
+	voters := slices.DeleteFunc(v.Replaced(), func(m view.Member) bool { return !v.IsVoter(m) })
+	return v.QuorumServing && v.Voters-len(voters) < v.Quorum
+}
+
+// ReplacementMayBeWanted reports whether only the operator can decide to discard the replacement:
+// it has so many writes that people may depend on it, it was installed with a new CA, or it
+// may have been accepted on a target that does not respond.
+func ReplacementMayBeWanted(v view.Cluster) bool {
+	return slices.ContainsFunc(v.Replaced(), func(m view.Member) bool {
+		if uid, known := view.DataUID(m); known && uid == "" && v.QuorumServing {
+			return false // it is an incomplete copy of the cluster that serves
+		}
+		return m.Revision().Value >= cluster.YoungClusterLimit || v.Reinstalled() || v.Facts.ExpectedIdentity().Partial
+	})
+}
+
+// ofReplacement reports whether a snapshot was taken of the replacement, for example by a cron job
+// that kept running.
+func ofReplacement(v view.Cluster, s cluster.SnapshotFacts) bool {
+	members := v.Replaced()
+	if len(members) == 0 || !s.Hazards.OK {
+		return false
+	}
+	if expected := v.Facts.ExpectedIdentity().KubeSystemUID; expected != "" {
+		return s.Hazards.Value.System != expected
+	}
+	return slices.ContainsFunc(members, func(m view.Member) bool {
+		uid, _ := view.DataUID(m)
+		return s.Hazards.Value.System == uid
+	})
+}

@@ -1,0 +1,164 @@
+package selection
+
+import (
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// remains returns the candidates of last resort: damaged dbs that need page recovery, and dbs
+// without a WAL. Their loss cannot be counted, so the operator must name them. See preferDB for the
+// exception.
+func remains(v view.Cluster, newer map[string]bool) []Candidate {
+	if v.QuorumServing {
+		return nil
+	}
+	usable := UsableSurvivors(v)
+	var out []Candidate
+	for _, m := range v.Members {
+		// The member's files are worth reading if nothing better is left on the disks, and no backup
+		// is known to be ahead of them.
+		behindBackup := v.SameLineage(m) && isOvertaken(v, survivor(v, m, Loss{}), newer)
+		lastResort := len(usable) == 0 && len(v.IntactVoters()) < v.Quorum && !behindBackup
+		aheadOfSurvivor := len(usable) > 0 && v.HasDBWithoutWAL(m) && m.Facts.Disk.Value.DB.Value.Revision > usable[0].Revision.Value
+		if (lastResort || aheadOfSurvivor) && v.MayBeOurs(m) && hasDB(m) {
+			c := pageRecoveryOf(m)
+			if high := history.HighestRevision(v); c.Revision.OK && high.Value > c.Revision.Value {
+				c.Loss.Revisions = cluster.Unknown[int64]("at least %d revisions", high.Value-c.Revision.Value)
+			}
+			out = append(out, c)
+		}
+	}
+	sort.SliceStable(out, func(i, j int) bool {
+		a, b := out[i], out[j]
+		if a.Scattered != b.Scattered {
+			return b.Scattered
+		}
+		if a.position() != b.position() {
+			return b.position().Less(a.position())
+		}
+		return a.Revision.Value > b.Revision.Value
+	})
+	return out
+}
+
+// dbMatchesWAL reports whether a db is consistent with m's WAL. That does not prove a shared
+// history: a restore can produce the same IDs and terms again, and is detectable only while the WAL
+// still goes back to it.
+func dbMatchesWAL(db cluster.DB, m view.Member) bool {
+	log := m.Facts.Disk.Value.Log.Value
+	switch {
+	case log.Restored > 0, !listsMember(db, m):
+		return false
+	case db.ConsistentIndex > log.LastIndex:
+		return db.Term == 0 || db.Term >= log.TermAt(min(log.Commit, log.LastIndex)) // etcd 3.4 stores no term in the db
+	case db.ConsistentIndex < log.FirstIndex:
+		return db.Term > 0 && db.Term <= log.TermAt(log.FirstIndex)
+	}
+	return db.Term > 0 && db.Term == log.TermAt(db.ConsistentIndex)
+}
+
+// preferDB chooses an intact db without a WAL if it is ahead of the chosen candidate. If nothing
+// was chosen, it does not choose the db, because the operator should look for a backup first.
+func preferDB(v view.Cluster, cs []Candidate) {
+	intact := func(c Candidate) bool {
+		return c.Kind == FromPages && !c.Scattered && v.HasDBWithoutWAL(v.Member(c.Member))
+	}
+	chosen, best := slices.IndexFunc(cs, isChosen), slices.IndexFunc(cs, intact)
+	if chosen < 0 || best < 0 || cs[chosen].Kind == FromDisks || cs[best].Revision.Value <= cs[chosen].Revision.Value {
+		return
+	}
+	previous, c := &cs[chosen], &cs[best]
+	sameHistory := previous.Kind == FromSurvivor && dbMatchesWAL(v.Member(c.Member).Facts.Disk.Value.DB.Value, v.Member(previous.Member))
+	if sameHistory && c.LastIndex <= previous.LastIndex {
+		return // the survivor has these entries; its lower revision was read from its damaged db
+	}
+	// The db's higher revision may come from another history. Mention it, but keep the choice.
+	contradictsSurvivor := previous.Kind == FromSurvivor && !sameHistory
+	if contradictsSurvivor || isFromOtherHistory(v, *c, *previous) {
+		doubt := i18n.New("candidate.behind-aside", c.ID, c.Revision.Value)
+		previous.Loss.Proven, previous.Loss.Doubt = false, &doubt
+		return
+	}
+	for i := range cs {
+		if intact(cs[i]) {
+			cs[i].Why = i18n.New("candidate.loses-more", c.ID)
+		}
+	}
+	c.Chosen, c.Why = true, i18n.New("candidate.chosen.db", previous.ID)
+	previous.Chosen, previous.Why = false, i18n.New("candidate.loses-more", c.ID)
+	if doubt, silent := VaultOutage(v); silent {
+		c.Loss.Doubt = &doubt
+	}
+}
+
+// isFromOtherHistory reports whether db, despite its higher revision, belongs to another cluster
+// than c or to an abandoned history. The evidence is more recent data with a lower revision.
+func isFromOtherHistory(v view.Cluster, db, c Candidate) bool {
+	dbTime, other := leaseTimeOf(v, db), leaseTimeOf(v, c)
+	if dbTime.otherCluster(other) || other.after(dbTime) || view.ClearlyAfter(other.renewed, db.At) {
+		return true
+	}
+	return slices.ContainsFunc(v.Facts.Backups.Value, func(b cluster.BackupFacts) bool {
+		return hasReliableTime(v, b) && b.Revision < db.Revision.Value && view.ClearlyAfter(b.Created, db.At)
+	})
+}
+
+// staleBackup is the age from which a backup loses more than a few damaged pages do.
+const staleBackup = 7 * 24 * time.Hour
+
+// PagesAhead returns a damaged db that is newer than the chosen backup, if there is one.
+// better reports that the backup is so old that the db's readable pages keep more.
+func PagesAhead(v view.Cluster, cs []Candidate) (pages Candidate, better bool) {
+	backup, _ := First(cs, isChosen)
+	c, _ := First(cs, func(c Candidate) bool { return c.Kind == FromPages })
+	db := v.Member(c.Member).Facts.Disk.Value.DB
+	aheadOfBackup := backup.Stored() && db.OK && db.Value.Revision > backup.Revision.Value
+	if !c.Scattered || !aheadOfBackup {
+		return Candidate{}, false
+	}
+	return c, c.At.Sub(backup.At) > staleBackup
+}
+
+// hasDB reports whether a member has a db file, even a damaged one.
+func hasDB(m view.Member) bool {
+	for _, d := range m.Facts.Disk.Value.Damage {
+		if d.Kind == cluster.DamageDBMissing {
+			return false
+		}
+	}
+	return true
+}
+
+func pageRecoveryOf(m view.Member) Candidate {
+	d := m.Facts.Disk.Value
+	c := Candidate{ID: "remains:" + m.Config.Name, Kind: FromPages, Host: m.Config.Host, Member: m.Config.Name, Path: m.Config.DataDir,
+		At: modified(m), Revision: cluster.Unknown[int64]("the db is damaged; the revision is known only after page recovery"),
+		Integrity: Partial, DB: m.Config.Name, Scattered: !m.UsableDB(),
+		Loss: Loss{Revisions: cluster.Unknown[int64]("the loss is known only after the db is read"), Objects: cluster.Unknown[int64]("not known in advance")}}
+	if d.Log.OK && c.Scattered {
+		c.Log = m.Config.Name // replayed on the recovered db as far as possible
+	}
+	why := "candidate.remains-whole"
+	switch {
+	case c.Scattered:
+		why = "candidate.remains"
+	case m.HasMismatchedWAL():
+		why = "candidate.remains-alone"
+	}
+	if d.DB.OK {
+		c.LastTerm, c.LastIndex = d.DB.Value.Term, d.DB.Value.ConsistentIndex
+		if !c.Scattered {
+			c.Revision, c.Loss.Revisions = cluster.Is(d.DB.Value.Revision), cluster.Unknown[int64]("there is no WAL to compare with")
+		}
+	}
+	doubt := i18n.New(why+"-doubt", m.Config.Name)
+	c.Loss.Doubt = &doubt
+	c.Why = i18n.New(why, c.ID)
+	return c
+}

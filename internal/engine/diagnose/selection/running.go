@@ -1,0 +1,51 @@
+package selection
+
+import (
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+func quorumCandidate(v view.Cluster) Candidate {
+	c := Candidate{ID: "quorum", Kind: FromQuorum, Integrity: Intact, At: v.Facts.At,
+		Loss: Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}}
+	for _, m := range v.Members {
+		if v.SameLineage(m) && m.Linearizable() && m.Facts.Live.Value.Revision >= c.Revision.Value {
+			c.Revision = cluster.Is(m.Facts.Live.Value.Revision)
+			c.LastTerm, c.LastIndex = m.Facts.Live.Value.Term, m.Facts.Live.Value.Index
+			c.Member, c.Host = m.Config.Name, m.Config.Host
+		}
+	}
+	doubtForced(v, &c)
+	return c
+}
+
+// disksCandidate returns the members' own disks as a candidate, if enough of them are intact to
+// form a quorum when they are started.
+func disksCandidate(v view.Cluster) (Candidate, bool) {
+	if v.QuorumServing || len(v.IntactVoters()) < v.Quorum || v.TooManyMoved() {
+		return Candidate{}, false
+	}
+	if _, two := history.TwoHistories(v); two {
+		return Candidate{}, false
+	}
+	c := Candidate{ID: "disks", Kind: FromDisks, Integrity: Intact, Loss: lossOfDisks(v)}
+	for _, m := range v.IntactVoters() {
+		p := m.Position()
+		if c.Member == "" || c.position().Less(p) {
+			c.Member, c.Host = m.Config.Name, m.Config.Host
+			c.LastTerm, c.LastIndex = p.Term, p.Index
+			c.Revision = m.Revision()
+		}
+		if at := modified(m); at.After(c.At) {
+			c.At = at
+		}
+	}
+	seen := int64(0)
+	history.NoteNewerRevisions(v, history.OwnRevision(v), func(r int64, _ string) { seen = max(seen, r) })
+	if seen > 0 {
+		c.Loss.Revisions, c.Loss.Proven = cluster.Is(seen-history.OwnRevision(v)), false
+		c.Loss.Objects = cluster.Unknown[int64]("not compared")
+	}
+	return c, true
+}

@@ -1,0 +1,98 @@
+package selection
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// shipped returns the vault entry for the end of the shipped log.
+func shipped(v view.Cluster) (cluster.BackupFacts, bool) {
+	for _, b := range v.Facts.Backups.Value {
+		if b.LastIndex > 0 {
+			return b, true
+		}
+	}
+	return cluster.BackupFacts{}, false
+}
+
+// ownShipped is like shipped, but reports false unless the log is from the members' history.
+func ownShipped(v view.Cluster) (cluster.BackupFacts, bool) {
+	b, ok := shipped(v)
+	return b, ok && !b.Superseded && v.Lineage.OK && b.ClusterID == v.Lineage.Value.String()
+}
+
+// behindShipped reports whether a survivor lacks entries that the shipped log has. Shipped entries
+// were committed, so any entries that the survivor has in their place were not.
+func behindShipped(v view.Cluster, c Candidate) bool {
+	b, ok := ownShipped(v)
+	// A survivor that continued after shipping ended may have been restored under the same cluster
+	// ID. Its raft index then restarted and cannot be compared.
+	if c.At.Sub(b.Created) > time.Minute || c.Revision.Value > b.Revision+history.ObservationLead {
+		return false
+	}
+	if forkedFromShipped(v, c) && c.Revision.Value >= b.Revision {
+		return false
+	}
+	shippedIsAhead := b.LastIndex > c.LastIndex || b.LastTerm > c.LastTerm
+	return ok && !b.Untrusted && c.Integrity != Unusable && shippedIsAhead
+}
+
+// forkedFromShipped reports whether the shipped log ends in a later term than a survivor, at an
+// index that the survivor has committed. Both entries were committed, so there are two histories:
+// members on old disks have elected each other and continued to ship their log.
+func forkedFromShipped(v view.Cluster, c Candidate) bool {
+	b, ok := ownShipped(v)
+	if !ok || b.Untrusted || c.Kind != FromSurvivor {
+		return false
+	}
+	mayBeRestored := c.At.Sub(b.Created) > time.Minute // a restore starts again at term 1
+	return !mayBeRestored && b.LastTerm > c.LastTerm && b.LastIndex <= v.Member(c.Member).CommittedUpTo()
+}
+
+// doubtShippedFork marks the loss of both sides of such a fork as unknown.
+func doubtShippedFork(v view.Cluster, cs []Candidate) {
+	if !slices.ContainsFunc(cs, func(c Candidate) bool { return forkedFromShipped(v, c) }) {
+		return
+	}
+	b, _ := ownShipped(v)
+	for i, c := range cs {
+		if _, replayed := cluster.ReplayedAt(c.Path); replayed || c.ID == view.VaultID(b) || forkedFromShipped(v, c) {
+			cs[i].Loss = uncountedLoss()
+		}
+	}
+}
+
+// dateReplayed sets the time and the doubts of a candidate that comes from the shipped log.
+func dateReplayed(v view.Cluster, c *Candidate) {
+	at, replayed := cluster.ReplayedAt(c.Path)
+	if replayed {
+		c.setTime(at)
+	}
+	if !replayed && (c.Kind != FromVault || c.LastIndex == 0) {
+		return
+	}
+	b, ok := shipped(v)
+	if !ok {
+		return
+	}
+	if c.Loss.Doubt == nil && c.Revision.Value >= b.Revision {
+		doubt := i18n.New("candidate.log-end", b.Created.UTC().Format(time.RFC3339))
+		c.Loss.Doubt = &doubt
+	}
+	doubtOrigin(v, c, b, clusterIDNotBackedUp(v))
+}
+
+// superseded returns the IDs of backups whose timeline was replaced by a later one. They can have
+// higher revisions than the current timeline, for example after a recovery was rolled back.
+func superseded(v view.Cluster) map[string]bool {
+	ids := map[string]bool{}
+	for _, b := range v.Facts.Backups.Value {
+		ids[view.VaultID(b)] = b.Superseded && b.LastIndex == 0
+	}
+	return ids
+}

@@ -1,0 +1,200 @@
+package selection
+
+import (
+	"path/filepath"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// StoredCandidates returns the snapshots, vault backups and copied data dirs, highest revision first.
+// Among equals, a snapshot file comes first. If part of the vault did not respond, every candidate's
+// loss is in doubt.
+func StoredCandidates(v view.Cluster) []Candidate {
+	highest := history.HighestRevision(v)
+	out := slices.Concat(snapshotCandidates(v, highest), vaultCandidates(v, highest), copyCandidates(v, highest))
+	doubt, doubted := VaultOutage(v)
+	if places := v.UnreadLocations(); !doubted && len(places) > 0 {
+		doubt, doubted = i18n.New("candidate.places-unread", view.FirstFewTexts(places)), true
+	}
+	for i := range out {
+		if doubted {
+			out[i].Loss.Doubt = &doubt
+		}
+		dateReplayed(v, &out[i])
+	}
+	doubtOrigins(v, out)
+	if !doubted {
+		doubtOtherWriters(v, out)
+	}
+	doubtOldLinks(v, out)
+	superseded := superseded(v)
+	sort.SliceStable(out, func(i, j int) bool {
+		a, b := out[i], out[j]
+		if (a.Integrity == Unusable) != (b.Integrity == Unusable) {
+			return a.Integrity != Unusable
+		}
+		if superseded[a.ID] != superseded[b.ID] {
+			return superseded[b.ID]
+		}
+		return a.Revision.Value > b.Revision.Value
+	})
+	return out
+}
+
+// snapshotCandidates returns a candidate for each snapshot file. Usable ones come first, ordered by
+// highest revision and then by latest modification time.
+func snapshotCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidate {
+	var out []Candidate
+	for _, h := range v.Facts.Hosts {
+		for _, s := range h.Snapshots {
+			out = append(out, snapshotCandidate(v, h, s, highest))
+		}
+	}
+	sort.SliceStable(out, func(i, j int) bool {
+		a, b := out[i], out[j]
+		if (a.Integrity == Unusable) != (b.Integrity == Unusable) {
+			return a.Integrity != Unusable
+		}
+		if a.Revision.Value != b.Revision.Value {
+			return a.Revision.Value > b.Revision.Value
+		}
+		if !a.At.Equal(b.At) {
+			return a.At.After(b.At)
+		}
+		return a.ID < b.ID
+	})
+	return out
+}
+
+func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFacts, highest cluster.Known[int64]) Candidate {
+	c := Candidate{ID: view.SnapshotID(h.Name, s.Path), Kind: FromSnapshot, Host: h.Name,
+		Path: s.Path, SHA256: s.SHA256, At: s.Modified, Integrity: Intact}
+	switch {
+	case s.Unfinished:
+		return c.refuse(i18n.New("candidate.unfinished", s.Path))
+	case s.Packed == cluster.PackedSplit:
+		return c.refuse(i18n.New("candidate.in-pieces", h.Name, s.Unpack))
+	case s.Unpack != "" && view.UnreadSnapshot(s):
+		return c.refuse(i18n.New("candidate.packed", s.Packed, h.Name, s.Unpack))
+	case s.Packed != "" && view.UnreadSnapshot(s):
+		return c.refuse(i18n.New("candidate.packed-somehow", s.Packed))
+	case view.UnreadSnapshot(s):
+		return c.refuse(i18n.New("candidate.unread", s.DB.Explain()))
+	case !s.DB.OK:
+		return c.refuse(i18n.New("candidate.no-snapshot", s.DB.Explain()))
+	}
+	c.Revision = cluster.Is(s.DB.Value.Revision)
+	c.Loss = snapshotLoss(v, s, highest)
+	if view.PartlyRead(s) {
+		c.Integrity = Partial
+	}
+	switch {
+	case s.Trailer == cluster.TrailerWrong:
+		return c.refuse(i18n.New("candidate.digest-wrong"))
+	case len(s.Damage) > 0:
+		return c.refuse(i18n.New("candidate.damaged", s.Damage[0].Explain()))
+	case !v.OfThisCluster(s.DB.Value.Members) && !standbyCopy(v, s):
+		c.OnlyByName = s.Trailer == cluster.TrailerGood
+		return c.refuse(i18n.New("candidate.other-cluster"))
+	case ofReplacement(v, s):
+		c.OnlyByName = s.Trailer == cluster.TrailerGood
+		return c.refuse(i18n.New("candidate.replacement"))
+	case s.Trailer == cluster.TrailerMissing:
+		return c.refuse(noTrailer(v, c))
+	}
+	return c
+}
+
+// noTrailer explains why a db without a digest is not used as a snapshot. For a file in a member's
+// own data dir, it also explains how to use it.
+func noTrailer(v view.Cluster, c Candidate) i18n.Text {
+	for _, m := range v.Members {
+		if m.Config.Host == c.Host && strings.HasPrefix(c.Path, filepath.Join(m.Config.DataDir, "member")+"/") {
+			return i18n.New("candidate.renamed-db", m.Config.DB())
+		}
+	}
+	return i18n.New("candidate.no-trailer")
+}
+
+// standbyCopy reports whether a takeover produced the snapshot. It is expected to list the
+// primary's members.
+func standbyCopy(v view.Cluster, s cluster.SnapshotFacts) bool {
+	_, replayed := cluster.ReplayedAt(s.Path)
+	return replayed && v.Facts.Config.Standby.Of != ""
+}
+
+// unreadNewerSnapshot returns a snapshot that was not fully read and may be newer than c, judging by
+// its revision or file time. Nothing older is recommended until it is read. This also applies to a
+// survivor whose loss is unproven, because it may have been down when the snapshot was saved.
+func unreadNewerSnapshot(v view.Cluster, c Candidate) (newest view.Snapshot, found bool) {
+	since := view.DataTime(c.At, leaseTimeOf(v, c).renewed, view.MaxCompressTime)
+	if !c.Stored() {
+		if c.Kind != FromSurvivor || c.Loss.Proven {
+			return view.Snapshot{}, false
+		}
+		since = view.DataTime(c.At, ownLeaseTime(v, c).renewed, view.ClockLeeway)
+	}
+	for _, h := range v.Facts.Hosts {
+		for _, s := range h.Snapshots {
+			// Only the file time is known about a snapshot that was not read at all.
+			savedLater := view.UnreadSnapshot(s) && !view.DeadLink(s) && s.Modified.After(since) && (c.Stored() || !v.OlderThanRead(s))
+			// A partly read snapshot has a revision, but its digest is not verified. It must be read
+			// if it would beat c, or if it is c.
+			wouldWin := s.DB.Value.Revision > c.Revision.Value && !v.OlderThanRead(s)
+			needsVerifying := view.PartlyRead(s) && v.OfThisCluster(s.DB.Value.Members) && (wouldWin || c.is(h.Name, s))
+			if (savedLater || needsVerifying) && (!found || s.Modified.After(newest.Modified)) {
+				newest, found = view.Snapshot{Host: h.Name, SnapshotFacts: s}, true
+			}
+		}
+	}
+	return newest, found
+}
+
+// copyCandidates returns a candidate for each data dir that an operator has copied or moved aside.
+// While a quorum serves, they are listed only if the cluster was recreated.
+func copyCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidate {
+	if v.QuorumServing && !history.WasRecreated(v) {
+		return nil
+	}
+	var out []Candidate
+	for _, c := range history.DirCopies(v) {
+		out = append(out, copyCandidate(c, highest))
+	}
+	return out
+}
+
+func copyCandidate(f history.DirCopy, highest cluster.Known[int64]) Candidate {
+	c := Candidate{ID: f.ID, Kind: FromCopy, Host: f.Host, Path: f.Path, At: f.Disk.Value.Modified, Integrity: Partial}
+	if !f.Refusal.IsZero() {
+		return c.refuse(f.Refusal)
+	}
+	c.Revision, c.LastTerm, c.LastIndex = cluster.Is(f.Revision), f.End.Term, f.End.Index
+	c.Loss = fileLoss(c.At, f.Revision, highest)
+	c.Loss.Doubt = new(i18n.New("candidate.copy-doubt", f.Path))
+	c.dateByData(f.Hazards.Value.Renewed)
+	return c
+}
+
+// StoredAheadOfSurvivor returns a stored candidate with a higher revision than the chosen survivor.
+func StoredAheadOfSurvivor(cs []Candidate) (Candidate, bool) {
+	chosen, _ := First(cs, isChosen)
+	if chosen.Kind != FromSurvivor || !chosen.Revision.OK {
+		return Candidate{}, false
+	}
+	return First(cs, func(c Candidate) bool {
+		return c.Stored() && c.Integrity != Unusable && c.Revision.Value > chosen.Revision.Value
+	})
+}
+
+// Abandoned reports whether the stored candidate c belongs to another cluster than the chosen one,
+// or to a history that has been given up.
+func Abandoned(v view.Cluster, c, chosen Candidate) bool {
+	own, its := leaseTimeOf(v, chosen), leaseTimeOf(v, c)
+	return own.otherCluster(its) || own.after(its) || superseded(v)[c.ID]
+}
