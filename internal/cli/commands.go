@@ -52,7 +52,7 @@ func addCommands(sess *session.Session, root *cobra.Command) {
 	root.SetCompletionCommandGroupID("files")
 
 	// These are hidden. Only Salvor itself and its build run them.
-	root.AddCommand(services.HostCommand(sess), services.CanaryPodCommand(), demo.MemberCommand(sess), drill.InsideCommand(sess), help.ManCommand())
+	root.AddCommand(services.HostCommand(sess), services.CanaryPodCommand(), demo.MemberCommand(), drill.InsideCommand(sess), help.ManCommand())
 }
 
 // applyDefaults adds to c and its subcommands what all commands have in common.

@@ -22,10 +22,12 @@ type Approval struct {
 	keepPods   bool
 }
 
+// AddKeepPods adds --keep-pods, for commands that can restore older data.
 func (k *Approval) AddKeepPods(c *cobra.Command) {
 	c.Flags().BoolVar(&k.keepPods, "keep-pods", false, "stop if running pods are missing from the recovered data; otherwise --accept-loss also accepts their termination")
 }
 
+// AddFlags adds --yes and --accept-loss.
 func (k *Approval) AddFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&k.Yes, "yes", false, "do not prompt; approves only a plan that loses no data")
 	c.Flags().StringVar(&k.AcceptLoss, "accept-loss", "", "do not prompt; approve a plan that loses up to this many revisions, or any amount with `unknown`")
@@ -128,7 +130,8 @@ func approvalHint(l selection.Loss) i18n.Text {
 	return i18n.Textf("the plan loses %[1]s revisions: to accept this loss, add --accept-loss %[1]s", lossConfirmation(l))
 }
 
-// FilesApprover asks for approval of the differences that showPutBack has printed.
+// FilesApprover asks for approval of writing the files of a backup. The caller has printed
+// the differences instead of the plan.
 func FilesApprover(ui *console.UI, yes bool) workflow.Approver {
 	const accepted = "accepted: files of a backup"
 	return func(ctx context.Context, _ plan.Plan) (string, error) {

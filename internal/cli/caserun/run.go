@@ -64,6 +64,7 @@ func ShowResult(ui *console.UI, r workflow.Result) error {
 	return ShowRenewalFollowUp(ui, r.Plan)
 }
 
+// ShowVerdict prints the verdict and the path of the report, or with -o json the whole report.
 func ShowVerdict(ui *console.UI, directory casefile.Directory, v casefile.Verdict) error {
 	c, err := directory.Load()
 	if err != nil {

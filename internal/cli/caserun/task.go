@@ -26,7 +26,7 @@ type Request struct {
 	Name string
 	// Files are uploaded to the hosts once the plan is approved.
 	Files plan.Rekeying
-	// Before runs once the plan is approved, and after runs once it has succeeded. Both may be nil.
+	// Before runs once the plan is approved, and After runs once it has succeeded. Both may be nil.
 	Before func() error
 	After  func(casefile.Directory) error
 }
@@ -37,11 +37,13 @@ type TaskFlags struct {
 	DryRun bool
 }
 
+// AddFlags adds --yes and --dry-run.
 func (f *TaskFlags) AddFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&f.Yes, "yes", false, "do not prompt for approval")
 	c.Flags().BoolVar(&f.DryRun, "dry-run", false, "show the plan without running it")
 }
 
+// Planner makes the plan of a task, while the hosts are locked.
 type Planner func(context.Context, *Request) (plan.Plan, error)
 
 // Task makes c a command that plans a task, shows the plan, asks for approval and runs it.
@@ -52,6 +54,7 @@ func Task(sess *session.Session, c *cobra.Command, planner Planner) *cobra.Comma
 	return c
 }
 
+// RunTask runs a task on the hosts in salvor.yaml. The planner gets list as its arguments.
 func RunTask(ctx context.Context, sess *session.Session, f TaskFlags, list []string, planner Planner) error {
 	return sess.WithFleet(func(fleet *rpc.Fleet) error { return runTaskWith(ctx, sess, fleet, f, list, planner) })
 }

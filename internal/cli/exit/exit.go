@@ -20,7 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/certificates"
 )
 
-// The exit codes. Keep exitCodesHelp in step with them.
+// The exit codes. Keep Help in step with them.
 const (
 	OK          = 0
 	Error       = 1
@@ -35,12 +35,16 @@ const (
 	Cancelled   = 130
 )
 
+// Help is the paragraph that ends the help of a command.
 const Help = `Exit codes: 0 success, 1 error, 2 invalid usage, 3 problems found, 4 not enough
 could be observed, 10 no usable source, 11 locked by another run, 12 plan is stale,
 13 verification failed, 20 stopped for the operator (resumable), 130 canceled`
 
 // ErrFindings means that a command has found and printed problems.
 var ErrFindings = i18n.Errorf("problems were found")
+
+// ErrLogUnproven means that a test restore passed, except for the shipped log.
+var ErrLogUnproven = i18n.Errorf("the backup is intact, but the shipped log after it cannot be replayed")
 
 // Code returns the exit code for an error. No other code chooses exit codes.
 func Code(err error) int {
@@ -120,7 +124,7 @@ func Print(ui *console.UI, err error, code int) {
 	}
 }
 
-// IfFindings returns err if it is not nil, and otherwise errFindings if found is set.
+// IfFindings returns err if it is not nil, and otherwise ErrFindings if found is set.
 func IfFindings(found bool, err error) error {
 	if err == nil && found {
 		return ErrFindings
@@ -133,8 +137,6 @@ type usageError struct{ error }
 
 // Text returns the message of the embedded error, so that it stays translatable.
 func (e usageError) Text() i18n.Text { return i18n.ErrorText(e.error) }
-
-var ErrLogUnproven = i18n.Errorf("the backup is intact, but the shipped log after it cannot be replayed")
 
 // UsageError marks err as the result of an invalid command line.
 func UsageError(err error) error { return usageError{err} }

@@ -27,6 +27,7 @@ func AbsolutePath(path string) string {
 	return filepath.Join(dir, path)
 }
 
+// AddPostRestore adds the flags that skip the steps after a restore.
 func AddPostRestore(sess *session.Session, c *cobra.Command) {
 	c.Flags().BoolVar(&sess.NoQuarantine, "no-quarantine", false, "do not suspend controllers and operators after restoring older data")
 	c.Flags().BoolVar(&sess.NoCanary, "no-canary", false, "skip the canary pods after a restore, and the restarts that they can trigger")

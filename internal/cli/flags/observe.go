@@ -25,6 +25,7 @@ type Observe struct {
 	vault  Vault
 }
 
+// AddFlags adds the flags to c.
 func (s *Observe) AddFlags(c *cobra.Command) {
 	c.Flags().DurationVar(&s.budget, "budget", workflow.DefaultTimeout, "timeout for observing all hosts; increase it for very large data dirs")
 	c.Flags().BoolVar(&s.Hash, "hash", false, "compare the members' data by hash at any size (default: only up to 256 MiB, or if a member failed etcd's corruption check); WARNING: blocks writes on each member in turn, for seconds if it has gigabytes")

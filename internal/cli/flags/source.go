@@ -37,6 +37,7 @@ type Source struct {
 	Options objects.Options
 }
 
+// AddFlags adds all flags of a source to c.
 func (s *Source) AddFlags(c *cobra.Command) {
 	s.AddLocationFlags(c)
 	c.Flags().StringVar(&s.Options.EncryptionConfig, "encryption-config", "", EncryptionConfigUsage)
@@ -82,10 +83,12 @@ func (s *Source) OpenOptions(sess *session.Session) (objects.Options, error) {
 // Scratch is the --scratch flag, which several commands share.
 type Scratch struct{ Dir string }
 
+// Add adds the flag to c.
 func (f *Scratch) Add(c *cobra.Command) {
 	c.Flags().StringVar(&f.Dir, "scratch", "", "directory for the temporary copy of a data dir whose WAL is ahead of its db (default: the system's temporary directory)")
 }
 
+// AddWALDir adds --wal-dir.
 func AddWALDir(c *cobra.Command, to *string) {
 	c.Flags().StringVar(to, "wal-dir", "", "WAL directory, if it is outside the data dir")
 }

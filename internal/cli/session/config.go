@@ -11,7 +11,24 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// ConfigFile returns the path of the configuration that loadConfig reads, or "" if there is none.
+// LoadConfig reads the file that --config names, or else the first one in the default locations.
+func (sess *Session) LoadConfig() (cluster.Config, error) {
+	path := sess.ConfigPath
+	if path == "" {
+		found, err := config.Find()
+		if err != nil {
+			return cluster.Config{}, i18n.WithHint(err, "run `salvor init` to discover the etcd members on this host and write salvor.yaml, or pass --config with the path of an existing file")
+		}
+		path = found
+	}
+	cfg, err := config.Load(path)
+	if errors.Is(err, fs.ErrPermission) {
+		err = i18n.WithHint(err, "run salvor as root, or as a user who can read the file")
+	}
+	return cfg, err
+}
+
+// ConfigFile returns the path of the configuration that LoadConfig reads, or "" if there is none.
 func (sess *Session) ConfigFile() string {
 	if sess.ConfigPath != "" {
 		return sess.ConfigPath
@@ -38,7 +55,7 @@ func (sess *Session) SaveMoves(moves cluster.Moves) (err error) {
 	return err
 }
 
-// SaveCaseMoves is saveMoves for a stored plan. Such a plan has its own configuration, so
+// SaveCaseMoves is SaveMoves for a stored plan. Such a plan has its own configuration, so
 // salvor.yaml may be missing or describe a different cluster.
 func (sess *Session) SaveCaseMoves(p plan.Plan, moves cluster.Moves) error {
 	if len(moves) == 0 {
@@ -48,21 +65,4 @@ func (sess *Session) SaveCaseMoves(p plan.Plan, moves cluster.Moves) error {
 		return nil
 	}
 	return sess.SaveMoves(moves)
-}
-
-// LoadConfig reads the file that --config names, or else the first one in the default locations.
-func (sess *Session) LoadConfig() (cluster.Config, error) {
-	path := sess.ConfigPath
-	if path == "" {
-		found, err := config.Find()
-		if err != nil {
-			return cluster.Config{}, i18n.WithHint(err, "run `salvor init` to discover the etcd members on this host and write salvor.yaml, or pass --config with the path of an existing file")
-		}
-		path = found
-	}
-	cfg, err := config.Load(path)
-	if errors.Is(err, fs.ErrPermission) {
-		err = i18n.WithHint(err, "run salvor as root, or as a user who can read the file")
-	}
-	return cfg, err
 }

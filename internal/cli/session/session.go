@@ -25,24 +25,15 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
-// RepeatFlagsIn returns a diagnosis whose next command repeats the flags of the current one.
-func (sess *Session) RepeatFlagsIn(d diagnose.Diagnosis) diagnose.Diagnosis {
-	words := strings.Fields(strings.TrimPrefix(d.Next, "sudo "))
-	if len(words) > 1 && slices.Contains([]string{"diagnose", "plan", "recover", "restore"}, words[1]) {
-		d.Next = strings.Join(append([]string{d.Next}, sess.RepeatFlags...), " ")
-	}
-	return d
-}
-
 // Session holds the state of one invocation: its terminal and the flags that commands share.
 type Session struct {
 	UI      *console.UI
 	Version string
 
-	ConfigPath string
-	Cases      string
+	// ConfigPath and Cases are the values of --config and --cases.
+	ConfigPath, Cases string
 
-	ssh                    sshState
+	// NoQuarantine and NoCanary are the flags that skip these steps after a restore.
 	NoQuarantine, NoCanary bool
 
 	// ForcedKey is the only SSH key to use, if set. The hosts restrict it to a forced command.
@@ -57,12 +48,12 @@ type Session struct {
 	At func(run.Point, plan.StepID)
 	// LeaseTTL is the TTL of the agent's lease. Zero selects the default. Only tests set it.
 	LeaseTTL time.Duration
-	// LogRound is how often the agent merges the shipped log, and logClock is its clock. Only tests
+	// LogRound is how often the agent merges the shipped log, and LogClock is its clock. Only tests
 	// set them.
 	LogRound time.Duration
 	LogClock func() time.Time
-	// childEnv is added to the environment of child processes. Only tests set it.
-	childEnv []string
+
+	ssh sshState
 }
 
 // Formats returns a PreRunE hook that accepts only the given values of --output.
@@ -90,7 +81,7 @@ func (sess *Session) transport(h cluster.Host) (transport.Transport, error) {
 	case cluster.ViaLocal:
 		return transport.Local{Run: sess.HostSide().Run, Name: h.Name}, nil
 	case cluster.ViaChild:
-		return transport.Child{Name: h.Name, Env: sess.childEnv}, nil
+		return transport.Child{Name: h.Name}, nil
 	case cluster.ViaSSH:
 		return sess.SSHTransport(h)
 	}
@@ -138,4 +129,13 @@ func (sess *Session) WithFleet(do func(*rpc.Fleet) error) error {
 	}
 	defer fleet.Close()
 	return do(fleet)
+}
+
+// RepeatFlagsIn returns a diagnosis whose next command repeats the flags of the current one.
+func (sess *Session) RepeatFlagsIn(d diagnose.Diagnosis) diagnose.Diagnosis {
+	words := strings.Fields(strings.TrimPrefix(d.Next, "sudo "))
+	if len(words) > 1 && slices.Contains([]string{"diagnose", "plan", "recover", "restore"}, words[1]) {
+		d.Next = strings.Join(append([]string{d.Next}, sess.RepeatFlags...), " ")
+	}
+	return d
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/readiness"
 )
 
+// Command returns `salvor audit`.
 func Command(sess *session.Session) *cobra.Command {
 	var golden, failOn string
 	c := &cobra.Command{

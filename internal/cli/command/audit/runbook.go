@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
+// RunbookCommand returns `salvor runbook`.
 func RunbookCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "runbook",

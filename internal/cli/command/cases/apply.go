@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
+// ApplyCommand returns `salvor apply`.
 func ApplyCommand(sess *session.Session) *cobra.Command {
 	var k caserun.Approval
 	c := &cobra.Command{

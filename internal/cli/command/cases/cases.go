@@ -18,6 +18,7 @@ type ListDocument struct {
 	Cases []cases.Line `json:"cases"`
 }
 
+// ListCommand returns `salvor cases`.
 func ListCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "cases",

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
+// CleanupCommand returns `salvor cleanup`.
 func CleanupCommand(sess *session.Session) *cobra.Command {
 	var k caserun.Approval
 	c := &cobra.Command{

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
+// ReportCommand returns `salvor report`.
 func ReportCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "report CASE",

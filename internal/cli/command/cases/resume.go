@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
+// ResumeCommand returns `salvor resume`.
 func ResumeCommand(sess *session.Session) *cobra.Command {
 	var from string
 	c := &cobra.Command{

@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
+// RollbackCommand returns `salvor rollback`.
 func RollbackCommand(sess *session.Session) *cobra.Command {
 	var k caserun.Approval
 	c := &cobra.Command{

@@ -27,6 +27,7 @@ type verifyOptions struct {
 	caserun.TaskFlags
 }
 
+// VerifyCommand returns `salvor verify`.
 func VerifyCommand(sess *session.Session) *cobra.Command {
 	var f verifyOptions
 	c := &cobra.Command{

@@ -23,6 +23,7 @@ type listOptions struct {
 	budget time.Duration
 }
 
+// Command returns `salvor certs`.
 func Command(sess *session.Session) *cobra.Command {
 	var f listOptions
 	c := &cobra.Command{

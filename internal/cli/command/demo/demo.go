@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,21 +20,18 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// Options holds the flags of `salvor demo`.
-type Options struct {
-	Scenario string
-	Objects  int
+// options holds the flags of `salvor demo`.
+type options struct {
+	scenario string
+	objects  int
 	dir      string
 	cases    string
 	keep     bool
 }
 
+// Command returns `salvor demo`.
 func Command(sess *session.Session) *cobra.Command {
-	var o Options
-	var all []string
-	for _, w := range demo.Scenarios() {
-		all = append(all, w.Name)
-	}
+	var o options
 	c := &cobra.Command{
 		Use:   "demo",
 		Short: "Break a local etcd cluster and watch Salvor recover it",
@@ -42,18 +40,18 @@ objects, and break them while a client keeps writing. Salvor then recovers them
 with the same code that it uses on real clusters. Every acknowledged write is
 recorded in a ledger, and the recovered data is compared with it.
 
-Scenarios: ` + strings.Join(all, ", ") + `, all.`,
+Scenarios: ` + strings.Join(allScenarios(), ", ") + `, all.`,
 		Args: cobra.NoArgs,
 	}
-	c.Flags().StringVar(&o.Scenario, "scenario", "majority-lost", "failure scenario to run, or all")
-	c.Flags().IntVar(&o.Objects, "objects", demo.DefaultObjects, "number of objects to store in etcd; each has about four revisions")
+	c.Flags().StringVar(&o.scenario, "scenario", "majority-lost", "failure scenario to run, or all")
+	c.Flags().IntVar(&o.objects, "objects", demo.DefaultObjects, "number of objects to store in etcd; each has about four revisions")
 	c.Flags().StringVar(&o.dir, "dir", "", "empty directory to work in (default: a new temporary directory)")
 	c.Flags().BoolVar(&o.keep, "keep", false, "keep the members' data after a successful run")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if c.Flags().Changed("cases") {
 			o.cases = sess.Cases
 		}
-		return runDemo(c.Context(), sess, o, all)
+		return runDemo(c.Context(), sess, o)
 	}
 	return c
 }
@@ -89,32 +87,57 @@ type ScenarioResult struct {
 
 	// outcomeText is Outcome as a translatable message.
 	outcomeText i18n.Text
+	passed      bool
 }
 
-const OutcomePassed = "passed"
-
-func runDemo(ctx context.Context, sess *session.Session, o Options, all []string) (err error) {
-	names := []string{o.Scenario}
-	if o.Scenario == "all" {
-		names = all
-	} else if _, err := demo.FindScenario(o.Scenario); err != nil {
-		return i18n.WithHint(exit.UsageError(err), "`salvor demo --help` lists the scenarios")
+// Failure returns what went wrong, in English. It is empty if the scenario passed.
+func (r ScenarioResult) Failure() string {
+	if r.passed {
+		return ""
 	}
-	if o.Objects < 100 {
-		return exit.Usagef("invalid --objects %d: must be at least 100", o.Objects)
+	return r.Outcome
+}
+
+func allScenarios() (names []string) {
+	for _, s := range demo.Scenarios() {
+		names = append(names, s.Name)
+	}
+	return names
+}
+
+// ParseScenarios checks the values of a --scenario flag, and expands "all".
+func ParseScenarios(names ...string) ([]string, error) {
+	if slices.Equal(names, []string{"all"}) {
+		return allScenarios(), nil
+	}
+	for _, name := range names {
+		if _, err := demo.FindScenario(name); err != nil {
+			return nil, i18n.WithHint(exit.UsageError(err), "`salvor demo --help` lists the scenarios")
+		}
+	}
+	return names, nil
+}
+
+func runDemo(ctx context.Context, sess *session.Session, o options) (err error) {
+	names, err := ParseScenarios(o.scenario)
+	if err != nil {
+		return err
+	}
+	if o.objects < 100 {
+		return exit.Usagef("invalid --objects %d: must be at least 100", o.objects)
 	}
 	dir, err := demoDir(o.dir)
 	if err != nil {
 		return err
 	}
-	runner, err := NewRunner(ctx, sess, dir, o)
+	runner, err := newRunner(ctx, sess, dir, o)
 	if err != nil {
 		return err
 	}
 	var result Result
-	defer func() { err = errors.Join(err, runner.CleanUp(o.keep || err != nil)) }()
+	defer func() { err = errors.Join(err, runner.cleanUp(o.keep || err != nil)) }()
 	for _, name := range names {
-		r, err := runner.RunScenario(ctx, name)
+		r, err := runner.runScenario(ctx, name)
 		if err != nil {
 			return i18n.Errorf("demo %s: %w", name, err)
 		}
@@ -129,7 +152,7 @@ func runDemo(ctx context.Context, sess *session.Session, o Options, all []string
 func showDemoResult(ui *console.UI, result Result) error {
 	var failed []i18n.Text
 	for _, r := range result.Scenarios {
-		if r.Outcome != OutcomePassed {
+		if !r.passed {
 			failed = append(failed, i18n.Textf("%s: %s", r.Name, r.outcomeText))
 		}
 	}
@@ -159,7 +182,7 @@ func demoDir(dir string) (string, error) {
 }
 
 // MemberCommand returns the hidden command that runs one etcd member of the demo.
-func MemberCommand(sess *session.Session) *cobra.Command {
+func MemberCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "demo-member", Hidden: true, DisableFlagParsing: true,
 		Short: "Run one etcd member of the demo",

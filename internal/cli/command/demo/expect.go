@@ -16,8 +16,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// expectation is the expected diagnosis and outcome of a failure scenario.
-type expectation struct {
+// Expectation is the expected diagnosis and outcome of a failure scenario.
+type Expectation struct {
 	level    string
 	Scenario diagnose.Scenario
 	Kind     selection.CandidateKind
@@ -30,8 +30,9 @@ type expectation struct {
 	watch  demo.Watch
 }
 
-func Expectations() map[string]expectation {
-	return map[string]expectation{
+// Expectations returns the expectation of each scenario, by name.
+func Expectations() map[string]Expectation {
+	return map[string]Expectation{
 		"stopped":       {level: "T3 D0", Scenario: diagnose.Stopped, Kind: selection.FromDisks, watch: demo.WatchContinued},
 		"member-lost":   {level: "T1 D0", Scenario: diagnose.MemberLost, Kind: selection.FromQuorum, serves: true, watch: demo.WatchContinued},
 		"majority-lost": {level: "T2 D1", Scenario: diagnose.MajorityLost, Kind: selection.FromSurvivor, watch: demo.WatchCompacted},
@@ -49,7 +50,7 @@ func Expectations() map[string]expectation {
 const maxElection = 5 * time.Second
 
 // check compares the results with the expectation, and returns the differences.
-func (p *scenarioRun) check(ctx context.Context, want expectation, recoverErr error) []i18n.Text {
+func (p *scenarioRun) check(ctx context.Context, want Expectation, recoverErr error) []i18n.Text {
 	var problems []i18n.Text
 	add := func(format string, args ...any) { problems = append(problems, i18n.Textf(format, args...)) }
 	if p.result.Level != want.level || p.result.Scenario != string(want.Scenario) {
@@ -73,7 +74,7 @@ func (p *scenarioRun) check(ctx context.Context, want expectation, recoverErr er
 }
 
 // checkCase compares the case's plan and verdict with the expectation.
-func (p *scenarioRun) checkCase(want expectation) []i18n.Text {
+func (p *scenarioRun) checkCase(want Expectation) []i18n.Text {
 	c, err := casefile.Directory{Dir: p.result.Case}.Load()
 	switch {
 	case err != nil:
@@ -99,7 +100,7 @@ func (p *scenarioRun) checkCase(want expectation) []i18n.Text {
 
 // checkLedger waits for writes to resume, stops the writer, and compares etcd's data with the
 // ledger.
-func (p *scenarioRun) checkLedger(ctx context.Context, want expectation) []i18n.Text {
+func (p *scenarioRun) checkLedger(ctx context.Context, want Expectation) []i18n.Text {
 	var problems []i18n.Text
 	wait, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()

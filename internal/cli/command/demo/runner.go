@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -20,8 +21,8 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// Runner runs failure scenarios, each on its own copy of a template cluster.
-type Runner struct {
+// demoRunner runs failure scenarios, each on its own copy of a template cluster.
+type demoRunner struct {
 	sess *session.Session
 	dir  string
 	// cases is the directory for all cases. If it is empty, each scenario gets its own below dir.
@@ -30,26 +31,44 @@ type Runner struct {
 	quiet    bool
 }
 
-func NewRunner(ctx context.Context, sess *session.Session, dir string, o Options) (*Runner, error) {
+// RunQuietly runs scenarios in dir on generated objects, without printing the recoveries. It
+// removes each cluster before it starts the next. After an error, it returns the results so far.
+func RunQuietly(ctx context.Context, sess *session.Session, dir string, objects int, names []string) (results []ScenarioResult, err error) {
+	s, err := newRunner(ctx, sess, dir, options{scenario: "all", objects: objects})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, s.cleanUp(false)) }()
+	for _, name := range names {
+		r, err := s.runScenario(ctx, name)
+		if err = cmp.Or(err, os.RemoveAll(filepath.Join(dir, name))); err != nil {
+			return results, i18n.Errorf("run scenario %s: %w", name, err)
+		}
+		results = append(results, r)
+	}
+	return results, nil
+}
+
+func newRunner(ctx context.Context, sess *session.Session, dir string, o options) (*demoRunner, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, i18n.Errorf("locate the salvor binary: %w", err)
 	}
-	s := &Runner{sess: sess, dir: dir, cases: o.cases, quiet: o.Scenario == "all" || sess.UI.IsJSON()}
-	s.progressf("creating three etcd members in %s with %d objects and %d revisions …\n", dir, o.Objects, 4*o.Objects)
-	s.template, err = demo.NewTemplate(ctx, filepath.Join(dir, "template"), []string{self, "demo-member"}, o.Objects, 4*o.Objects)
+	s := &demoRunner{sess: sess, dir: dir, cases: o.cases, quiet: o.scenario == "all" || sess.UI.IsJSON()}
+	s.progressf("creating three etcd members in %s with %d objects and %d revisions …\n", dir, o.objects, 4*o.objects)
+	s.template, err = demo.NewTemplate(ctx, filepath.Join(dir, "template"), []string{self, "demo-member"}, o.objects, 4*o.objects)
 	if err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
-func (s *Runner) progressf(format string, args ...any) {
+func (s *demoRunner) progressf(format string, args ...any) {
 	fmt.Fprint(s.sess.UI.Err, s.sess.UI.Sprintf(format, args...))
 }
 
-// CleanUp removes the clusters' data, unless keep is set. The cases remain.
-func (s *Runner) CleanUp(keep bool) error {
+// cleanUp removes the clusters' data, unless keep is set. The cases remain.
+func (s *demoRunner) cleanUp(keep bool) error {
 	if keep {
 		return nil
 	}
@@ -64,8 +83,8 @@ func (s *Runner) CleanUp(keep bool) error {
 // must be acknowledged after the recovery.
 const warmUp = 200
 
-// RunScenario runs one scenario, from starting the cluster to comparing its data with the ledger.
-func (s *Runner) RunScenario(ctx context.Context, name string) (ScenarioResult, error) {
+// runScenario runs one scenario, from starting the cluster to comparing its data with the ledger.
+func (s *demoRunner) runScenario(ctx context.Context, name string) (ScenarioResult, error) {
 	result := ScenarioResult{Name: name}
 	failure, err := demo.FindScenario(name)
 	if err != nil {
@@ -97,13 +116,13 @@ func (s *Runner) RunScenario(ctx context.Context, name string) (ScenarioResult, 
 	if err := writer.WaitAcked(ctx, warmUp); err != nil {
 		return result, err
 	}
-	run := scenarioRun{Runner: s, cluster: c, writer: writer, watcher: watcher, result: &result}
+	run := scenarioRun{demoRunner: s, cluster: c, writer: writer, watcher: watcher, result: &result}
 	return result, run.run(ctx, failure)
 }
 
 // scenarioRun is the state of a running scenario.
 type scenarioRun struct {
-	*Runner
+	*demoRunner
 	cluster *demo.Cluster
 	writer  *demo.Writer
 	watcher *demo.Watcher
@@ -134,11 +153,11 @@ func (p *scenarioRun) run(ctx context.Context, failure demo.Scenario) error {
 		}
 	}
 	problems := p.check(ctx, want, recoverErr)
-	p.result.Outcome, p.result.outcomeText = OutcomePassed, i18n.Textf("passed")
-	if len(problems) > 0 {
+	p.result.passed, p.result.outcomeText = len(problems) == 0, i18n.Textf("passed")
+	if !p.result.passed {
 		p.result.outcomeText = i18n.Join(problems, "; ")
-		p.result.Outcome = p.result.outcomeText.String()
 	}
+	p.result.Outcome = p.result.outcomeText.String()
 	return nil
 }
 
@@ -154,8 +173,7 @@ func (p *scenarioRun) recover(ctx context.Context) error {
 	op.ConfigPath = path
 	op.Cases = cmp.Or(p.cases, filepath.Join(p.dir, "cases", p.result.Name))
 	if p.quiet {
-		op.UI.Out, op.UI.Format = discard{}, "text"
-		op.UI.Err = discard{}
+		op.UI.Out, op.UI.Err, op.UI.Format = io.Discard, io.Discard, "text" // the case directory has the same information
 	}
 	op.UI.SurviveHangup()
 	cfg, err := op.LoadConfig()
@@ -175,11 +193,6 @@ func (p *scenarioRun) recover(ctx context.Context) error {
 	p.recordCase(op.Cases)
 	return err
 }
-
-// discard drops the output of a quiet run. The case directory has the same information.
-type discard struct{}
-
-func (discard) Write(b []byte) (int, error) { return len(b), nil }
 
 // recordCase copies the path, diagnosis and predicted loss of the newest case into the result.
 func (p *scenarioRun) recordCase(cases string) {

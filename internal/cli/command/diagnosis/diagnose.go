@@ -35,6 +35,7 @@ type diagnoseOptions struct {
 	from       string
 }
 
+// DiagnoseCommand returns `salvor diagnose`.
 func DiagnoseCommand(sess *session.Session) *cobra.Command {
 	var d diagnoseOptions
 	c := &cobra.Command{

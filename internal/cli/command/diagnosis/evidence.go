@@ -19,6 +19,7 @@ type EvidenceDocument struct {
 	Pack string `json:"pack"`
 }
 
+// EvidenceCommand returns `salvor evidence`.
 func EvidenceCommand(sess *session.Session) *cobra.Command {
 	var out string
 	c := &cobra.Command{

@@ -27,6 +27,7 @@ type CodesDocument struct {
 	Codes []rules.Code `json:"codes"`
 }
 
+// ExplainCommand returns `salvor explain`.
 func ExplainCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "explain [CODE]",

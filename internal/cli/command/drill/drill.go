@@ -7,7 +7,6 @@ import (
 	"errors"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,12 +19,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
+	"github.com/salvor-project/salvor/internal/cli/command/demo"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 	"github.com/salvor-project/salvor/internal/workflow/drills"
@@ -36,11 +34,17 @@ type Drills struct {
 	Drills []drill.Record `json:"drills"`
 }
 
+// options holds the flags of `salvor drill`.
+type options struct {
+	programs  string
+	scenarios []string
+	history   bool
+	vault     flags.Vault
+}
+
+// Command returns `salvor drill`.
 func Command(sess *session.Session) *cobra.Command {
-	var programs string
-	var scenarios []string
-	var history bool
-	var keys flags.Vault
+	var o options
 	c := &cobra.Command{
 		Use:   "drill [BACKUP]",
 		Short: "Restore the newest backup into a temporary control plane and time it",
@@ -54,36 +58,29 @@ The result is signed and stored in the vault, unless you name a BACKUP. The exit
 code is 3 after a failure or a regression (docs/DRILL.md).`,
 		Args: cobra.MaximumNArgs(1),
 	}
-	c.Flags().StringVar(&programs, "programs", "", "`FOLDER` with the kube-apiserver and kube-scheduler binaries (default: those running on this host, or PATH)")
-	c.Flags().StringSliceVar(&scenarios, "scenario", nil, "also run these demo scenarios, or all, on generated data of the backup's size")
-	c.Flags().BoolVar(&history, "history", false, "list the last 100 drills instead of running one")
-	keys.AddFlags(c)
+	c.Flags().StringVar(&o.programs, "programs", "", "`FOLDER` with the kube-apiserver and kube-scheduler binaries (default: those running on this host, or PATH)")
+	c.Flags().StringSliceVar(&o.scenarios, "scenario", nil, "also run these demo scenarios, or all, on generated data of the backup's size")
+	c.Flags().BoolVar(&o.history, "history", false, "list the last 100 drills instead of running one")
+	o.vault.AddFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if slices.Equal(scenarios, []string{"all"}) {
-			scenarios = nil
-			for _, w := range demo.Scenarios() {
-				scenarios = append(scenarios, w.Name)
-			}
-		}
-		for _, name := range scenarios {
-			if _, err := demo.FindScenario(name); err != nil {
-				return i18n.WithHint(exit.UsageError(err), "`salvor demo --help` lists the scenarios")
-			}
+		scenarios, err := demo.ParseScenarios(o.scenarios...)
+		if err != nil {
+			return err
 		}
 		cfg, err := sess.LoadConfig()
-		if err == nil && (cfg.Vault != nil || len(keys.Targets) > 0) {
-			cfg, err = keys.Apply(cfg)
+		if err == nil && (cfg.Vault != nil || len(o.vault.Targets) > 0) {
+			cfg, err = o.vault.Apply(cfg)
 		}
 		if err != nil {
 			return err
 		}
-		cfg.Drill.Programs = cmp.Or(programs, cfg.Drill.Programs)
-		v, err := backup.OpenVault(cfg, backup.Options{Write: !history && len(list) == 0})
+		cfg.Drill.Programs = cmp.Or(o.programs, cfg.Drill.Programs)
+		v, err := backup.OpenVault(cfg, backup.Options{Write: !o.history && len(list) == 0})
 		if err != nil {
 			return err
 		}
 		defer v.Close()
-		if history {
+		if o.history {
 			all, err := drills.History(c.Context(), sess.Workflow().Progress, v, cfg.Cluster, 100)
 			if err != nil {
 				return err
@@ -126,19 +123,11 @@ func runDrillScenarios(ctx context.Context, sess *session.Session, cfg cluster.C
 	if err := cmp.Or(drill.CheckMemory(2*r.Bytes), durable.CheckFreeSpace(dir, 20*r.Bytes+1<<30)); err != nil {
 		return err
 	}
-	s, err := democmd.NewRunner(ctx, sess, dir, democmd.Options{Scenario: "all", Objects: max(300, int(r.Bytes/demoObjectBytes))})
-	if err != nil {
-		return err
+	results, err := demo.RunQuietly(ctx, sess, dir, max(300, int(r.Bytes/demoObjectBytes)), scenarios)
+	for _, s := range results {
+		r.Wrecks = append(r.Wrecks, drill.Phase{Name: s.Name, Seconds: s.RTOSeconds, Error: s.Failure()})
 	}
-	defer func() { err = errors.Join(err, s.CleanUp(false)) }()
-	for _, name := range scenarios {
-		played, err := s.RunScenario(ctx, name)
-		if err = cmp.Or(err, os.RemoveAll(filepath.Join(dir, name))); err != nil {
-			return i18n.Errorf("run scenario %s: %w", name, err)
-		}
-		r.Wrecks = append(r.Wrecks, drill.Phase{Name: name, Seconds: played.RTOSeconds, Error: strings.TrimPrefix(played.Outcome, democmd.OutcomePassed)})
-	}
-	return nil
+	return err
 }
 
 func showDrill(ui *console.UI, r drill.Record) error {

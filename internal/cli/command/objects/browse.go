@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
+// BrowseCommand returns `salvor browse`.
 func BrowseCommand(sess *session.Session) *cobra.Command {
 	var s flags.Source
 	c := &cobra.Command{

@@ -17,11 +17,17 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
+// exportOptions holds the flags of `salvor export`.
+type exportOptions struct {
+	source     flags.Source
+	export     export.Options
+	to         string
+	recipients []string
+}
+
+// ExportCommand returns `salvor export`.
 func ExportCommand(sess *session.Session) *cobra.Command {
-	var s flags.Source
-	var o export.Options
-	var to string
-	var recipients []string
+	var o exportOptions
 	c := &cobra.Command{
 		Use:   "export SOURCE --to FOLDER",
 		Short: "Export the objects of a backup as manifests for Git or kubectl apply",
@@ -38,28 +44,28 @@ each one is encrypted with age.
   age -d -i KEY.txt manifests/namespaces/shop/secrets/password.yaml.age | kubectl apply -f -`,
 		Args: cobra.ExactArgs(1),
 	}
-	s.AddFlags(c)
+	o.source.AddFlags(c)
 	f := c.Flags()
-	f.StringVar(&to, "to", "", "output directory; must be new, or a Git repository without files")
-	f.StringSliceVarP(&o.Namespaces, "namespace", "n", nil, "export only these namespaces")
-	f.StringArrayVar(&recipients, "recipient", nil, "encrypt Secrets to this age or SSH public key; may be repeated")
+	f.StringVar(&o.to, "to", "", "output directory; must be new, or a Git repository without files")
+	f.StringSliceVarP(&o.export.Namespaces, "namespace", "n", nil, "export only these namespaces")
+	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt Secrets to this age or SSH public key; may be repeated")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if to == "" {
+		if o.to == "" {
 			return exit.Usagef("no output directory specified: pass --to FOLDER")
 		}
-		for _, text := range recipients {
+		for _, text := range o.recipients {
 			r, err := crypt.ParseRecipient(text)
 			if err != nil {
 				return exit.Usagef("--recipient: %w", err)
 			}
-			o.Recipients = append(o.Recipients, r)
+			o.export.Recipients = append(o.export.Recipients, r)
 		}
-		source, err := s.Open(sess, c, list[0])
+		source, err := o.source.Open(sess, c, list[0])
 		if err != nil {
 			return err
 		}
 		defer source.Close()
-		r, err := export.To(c.Context(), source, to, o)
+		r, err := export.To(c.Context(), source, o.to, o.export)
 		if err != nil {
 			return err
 		}

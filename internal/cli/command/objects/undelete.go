@@ -34,6 +34,7 @@ type undeleteOptions struct {
 	approval               caserun.Approval
 }
 
+// UndeleteCommand returns `salvor undelete`.
 func UndeleteCommand(sess *session.Session) *cobra.Command {
 	f := undeleteOptions{conflict: string(recreate.Skip)}
 	c := &cobra.Command{

@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/power"
 )
 
+// Command returns `salvor power`.
 func Command(sess *session.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "power",

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
+// PlanCommand returns `salvor plan`.
 func PlanCommand(sess *session.Session) *cobra.Command {
 	var from recoveryPointFlags
 	var observe flags.Observe

@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/certificates"
 )
 
+// RecoverCommand returns `salvor recover`.
 func RecoverCommand(sess *session.Session) *cobra.Command {
 	var k caserun.Approval
 	var from recoveryPointFlags

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
+// RestoreCommand returns `salvor restore`.
 func RestoreCommand(sess *session.Session) *cobra.Command {
 	var k caserun.Approval
 	var observe flags.Observe

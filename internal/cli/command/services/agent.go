@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
+// AgentCommand returns `salvor agent`.
 func AgentCommand(sess *session.Session) *cobra.Command {
 	once, testWebhook := false, false
 	rank := -1

@@ -35,6 +35,7 @@ type HealReplay struct {
 	Decisions []heal.Decision `json:"decisions"`
 }
 
+// HealCommand returns `salvor heal`.
 func HealCommand(sess *session.Session) *cobra.Command {
 	var replay cluster.Span
 	c := &cobra.Command{
@@ -136,24 +137,32 @@ func showHealers(ctx context.Context, sess *session.Session, cfg cluster.Config)
 	defer fleet.Close()
 	all, t, bad := fleet.Healers(ctx), sess.UI.NewTable("host", "state"), false
 	for _, h := range cfg.Hosts {
-		s, text := all[h.Name].Value, i18n.New("heal.watches")
-		switch {
-		case !all[h.Name].OK:
-			text = i18n.New("heal.failed", all[h.Name].Explain())
-		case s.Off != "":
-			text = i18n.New("heal.is-off", h.Name, s.OffReason())
-		case time.Since(s.Last.At) > heal.MaxObservationGap(cfg.Heal):
-			text = i18n.New("heal.absent")
-		case s.Last.Doubt.Key != "":
-			text = s.Last.Doubt
-		case s.Last.Repair != "":
-			text = i18n.New("heal.need", s.Last.Repair, s.Last.Host)
+		text := healerProblem(h.Name, all[h.Name], cfg.Heal)
+		healthy := text.IsZero()
+		if healthy {
+			text = i18n.New("heal.watches")
 		}
-		healthy := text.Key == "heal.watches"
 		t.Rows, bad = append(t.Rows, report.Row{Mark: console.MarkOf(healthy), Cells: []string{h.Name, text.In(sess.UI.Language())}}), bad || !healthy
 	}
 	sess.UI.JSON("Healers", Healers{all})
 	return exit.IfFindings(bad, sess.UI.Table(t))
+}
+
+// healerProblem returns why the healer on a host needs attention, or the zero Text.
+func healerProblem(host string, status cluster.Known[heal.Status], c cluster.Heal) i18n.Text {
+	switch s := status.Value; {
+	case !status.OK:
+		return i18n.New("heal.failed", status.Explain())
+	case s.Off != "":
+		return i18n.New("heal.is-off", host, s.OffReason())
+	case time.Since(s.Last.At) > heal.MaxObservationGap(c):
+		return i18n.New("heal.absent")
+	case !s.Last.Doubt.IsZero():
+		return s.Last.Doubt
+	case s.Last.Repair != "":
+		return i18n.New("heal.need", s.Last.Repair, s.Last.Host)
+	}
+	return i18n.Text{}
 }
 
 func replayHealing(ui *console.UI, c cluster.Heal, f heal.Store, span time.Duration) error {

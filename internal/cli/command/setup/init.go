@@ -29,11 +29,17 @@ type InitResult struct {
 	Warnings  []string `json:"warnings,omitempty"`
 }
 
+// initOptions holds the flags of `salvor init`.
+type initOptions struct {
+	discovery         discover.Options
+	ssh               sshFlags
+	path              string
+	force, newCluster bool
+}
+
+// InitCommand returns `salvor init`.
 func InitCommand(sess *session.Session) *cobra.Command {
-	var o discover.Options
-	var w sshFlags
-	var path string
-	var force, newCluster bool
+	var o initOptions
 	c := &cobra.Command{
 		Use:   "init",
 		Short: "Discover the control plane and write salvor.yaml",
@@ -53,24 +59,24 @@ an empty cluster replaces it.`,
   salvor init --snapshots /backup/etcd`,
 		Args: cobra.NoArgs,
 	}
-	c.Flags().StringVar(&path, "to", "salvor.yaml", "file to write, or - for standard output")
-	c.Flags().StringVar(&o.Name, "name", "", "cluster name to use in reports (default: this host's name)")
-	c.Flags().Var((*pathList)(&o.DataDirs), "data-dir", "data dirs of members that are not running and have no systemd unit")
-	c.Flags().Var((*pathList)(&o.Snapshots), "snapshots", "directories and files that may contain etcd snapshots")
-	c.Flags().StringVar(&o.StateDir, "state-dir", "", "directory on each host for Salvor's lock, cases and images (default: /var/lib/salvor)")
-	c.Flags().StringArrayVar(&w.hosts, "host", nil, "control plane or worker host, as [user@]host[:port]; may be repeated")
-	c.Flags().StringArrayVar(&w.identities, "identity", nil, "SSH private key file for --host (default: ssh-agent and the standard key files)")
-	c.Flags().StringArrayVar(&w.jump, "jump", nil, "SSH jump host, as [user@]host[:port]; repeat for each hop")
-	c.Flags().StringVar(&w.knownHosts, "known-hosts", "", "SSH known_hosts file (default: the standard files)")
-	c.Flags().BoolVar(&w.sudo, "sudo", false, "run remote commands with sudo -n, if the SSH user is not root")
-	c.Flags().BoolVar(&force, "force", false, "replace an existing file, and keep the old one next to it")
-	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: record its identity in the existing file, and change nothing else")
+	c.Flags().StringVar(&o.path, "to", "salvor.yaml", "file to write, or - for standard output")
+	c.Flags().StringVar(&o.discovery.Name, "name", "", "cluster name to use in reports (default: this host's name)")
+	c.Flags().Var((*pathList)(&o.discovery.DataDirs), "data-dir", "data dirs of members that are not running and have no systemd unit")
+	c.Flags().Var((*pathList)(&o.discovery.Snapshots), "snapshots", "directories and files that may contain etcd snapshots")
+	c.Flags().StringVar(&o.discovery.StateDir, "state-dir", "", "directory on each host for Salvor's lock, cases and images (default: /var/lib/salvor)")
+	c.Flags().StringArrayVar(&o.ssh.hosts, "host", nil, "control plane or worker host, as [user@]host[:port]; may be repeated")
+	c.Flags().StringArrayVar(&o.ssh.identities, "identity", nil, "SSH private key file for --host (default: ssh-agent and the standard key files)")
+	c.Flags().StringArrayVar(&o.ssh.jump, "jump", nil, "SSH jump host, as [user@]host[:port]; repeat for each hop")
+	c.Flags().StringVar(&o.ssh.knownHosts, "known-hosts", "", "SSH known_hosts file (default: the standard files)")
+	c.Flags().BoolVar(&o.ssh.sudo, "sudo", false, "run remote commands with sudo -n, if the SSH user is not root")
+	c.Flags().BoolVar(&o.force, "force", false, "replace an existing file, and keep the old one next to it")
+	c.Flags().BoolVar(&o.newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: record its identity in the existing file, and change nothing else")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if len(w.hosts) == 0 && w.anySet() {
+		if len(o.ssh.hosts) == 0 && o.ssh.anySet() {
 			return exit.Usagef("--identity, --jump, --known-hosts and --sudo require --host")
 		}
-		if newCluster && !force {
-			existing := path
+		if o.newCluster && !o.force {
+			existing := o.path
 			if !c.Flags().Changed("to") {
 				existing = sess.ConfigFile()
 			}
@@ -80,18 +86,18 @@ an empty cluster replaces it.`,
 		}
 		var found discover.Found
 		var err error
-		if len(w.hosts) == 0 {
-			found, err = discover.Host(c.Context(), o)
+		if len(o.ssh.hosts) == 0 {
+			found, err = discover.Host(c.Context(), o.discovery)
 		} else {
-			found, err = survey(c.Context(), sess, w, o)
+			found, err = survey(c.Context(), sess, o.ssh, o.discovery)
 		}
 		if err != nil {
 			return err
 		}
-		if err := AddIdentity(c.Context(), sess, &found, path, newCluster); err != nil {
+		if err := AddIdentity(c.Context(), sess, &found, o.path, o.newCluster); err != nil {
 			return err
 		}
-		return writeConfig(sess.UI, found, path, force)
+		return writeConfig(sess.UI, found, o.path, o.force)
 	}
 	return c
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh"
 )
 
+// KnownHostsCommand returns `salvor known-hosts`.
 func KnownHostsCommand(sess *session.Session) *cobra.Command {
 	group := &cobra.Command{
 		Use:   "known-hosts",

@@ -61,9 +61,14 @@ type prefixUsage struct {
 	NewestRevision int64 `json:"newestRevision"`
 }
 
+// inspectOptions holds the flags of `salvor snapshot inspect`.
+type inspectOptions struct {
+	wal           string
+	content, full bool
+}
+
 func inspectCommand(sess *session.Session) *cobra.Command {
-	var wal string
-	var content, full bool
+	var o inspectOptions
 	c := &cobra.Command{
 		Use:   "inspect PATH",
 		Short: "Show the metadata of a snapshot, db file or data dir, and any damage",
@@ -75,19 +80,19 @@ read, which takes less than a second. Use --full to verify every page and record
   salvor snapshot inspect /var/lib/etcd --content`,
 		Args: cobra.ExactArgs(1),
 	}
-	flags.AddWALDir(c, &wal)
-	c.Flags().BoolVar(&full, "full", false, "read and verify every page and record, even in a large db")
-	c.Flags().BoolVar(&content, "content", false, "also count keys and bytes by resource, and list the ten largest prefixes")
+	flags.AddWALDir(c, &o.wal)
+	c.Flags().BoolVar(&o.full, "full", false, "read and verify every page and record, even in a large db")
+	c.Flags().BoolVar(&o.content, "content", false, "also count keys and bytes by resource, and list the ten largest prefixes")
 	c.RunE = func(c *cobra.Command, list []string) error {
-		s, err := newEtcdInput(list[0], wal)
+		s, err := newEtcdInput(list[0], o.wal)
 		if err != nil {
 			return err
 		}
-		i, damage, err := inspectInput(c.Context(), s, full)
+		i, damage, err := inspectInput(c.Context(), s, o.full)
 		if err != nil {
 			return err
 		}
-		if content {
+		if o.content {
 			if i.Content, err = takeInventory(c.Context(), s.db); err != nil {
 				sess.UI.Noticef("cannot count the keys: %v", err)
 			}

@@ -84,7 +84,7 @@ func listRows[T any](t *console.Sheet, name i18n.Text, list []T, text func(T) i1
 	}
 }
 
-// exitError returns errFindings unless all data is proven.
+// exitError returns exit.ErrFindings unless all data is proven.
 func (s RecoveredPagesDocument) exitError() error {
 	return exit.IfFindings(s.Missing > 0 || s.Probable > 0 || s.Broken > 0 || len(s.LostBuckets) > 0 || s.LogProblem != "", nil)
 }

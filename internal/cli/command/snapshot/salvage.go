@@ -41,9 +41,14 @@ type SalvageDocument struct {
 	Unused []string `json:"unused,omitempty"`
 }
 
+// salvageOptions holds the flags of `salvor snapshot salvage`.
+type salvageOptions struct {
+	out, wal   string
+	lastResort bool
+}
+
 func salvageCommand(sess *session.Session) *cobra.Command {
-	var out, wal string
-	var lastResort bool
+	var o salvageOptions
 	c := &cobra.Command{
 		Use:   "salvage DIR... --to FILE",
 		Short: "Build the best possible snapshot from damaged data dirs",
@@ -63,23 +68,23 @@ probable and which is missing. The exit code is 3 unless all data is proven.`,
   salvor snapshot salvage /mnt/m1/etcd /mnt/m2/etcd --to /backup/salvaged.db`,
 		Args: cobra.MinimumNArgs(1),
 	}
-	c.Flags().StringVar(&out, "to", "", "snapshot file to write (must not exist)")
-	c.Flags().BoolVar(&lastResort, "last-resort", false, "if no db is usable, recover records from the pages of a damaged one; uncertain data is reported (exit code 3)")
-	flags.AddWALDir(c, &wal)
+	c.Flags().StringVar(&o.out, "to", "", "snapshot file to write (must not exist)")
+	c.Flags().BoolVar(&o.lastResort, "last-resort", false, "if no db is usable, recover records from the pages of a damaged one; uncertain data is reported (exit code 3)")
+	flags.AddWALDir(c, &o.wal)
 	c.RunE = func(c *cobra.Command, list []string) error {
-		if out == "" {
+		if o.out == "" {
 			return exit.Usagef("no output file specified: pass --to FILE")
 		}
-		if wal != "" && len(list) > 1 {
+		if o.wal != "" && len(list) > 1 {
 			return exit.Usagef("--wal-dir can only be used with a single data dir")
 		}
-		return salvage(c.Context(), sess.UI, list, wal, out, lastResort)
+		return salvage(c.Context(), sess.UI, list, o)
 	}
 	return c
 }
 
-func salvage(ctx context.Context, ui *console.UI, dirs []string, wal, out string, lastResort bool) error {
-	inputs, rejected, err := inspectInputs(ctx, dirs, wal)
+func salvage(ctx context.Context, ui *console.UI, dirs []string, o salvageOptions) error {
+	inputs, rejected, err := inspectInputs(ctx, dirs, o.wal)
 	if err != nil {
 		return err
 	}
@@ -88,7 +93,7 @@ func salvage(ctx context.Context, ui *console.UI, dirs []string, wal, out string
 		ui.Noticef("%s: %v", p.replay.WAL.Path, cluster.ErrReverted)
 	}
 	for _, p := range pairs {
-		r, err := datadir.Salvage(ctx, p.source, out, ui.BytesProgress(i18n.Textf("salvaging")))
+		r, err := datadir.Salvage(ctx, p.source, o.out, ui.BytesProgress(i18n.Textf("salvaging")))
 		if err == nil {
 			return showSalvaged(ui, SalvageDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.source.DB, p.source.WALDir, i18n.Strings(rejected), warnOfUnused(ui, inputs, r.Revision)}, rejected)
 		}
@@ -100,8 +105,8 @@ func salvage(ctx context.Context, ui *console.UI, dirs []string, wal, out string
 	for _, r := range rejected {
 		ui.Noticef("rejected: %s", r)
 	}
-	if lastResort {
-		return recoverPages(ctx, ui, pairs, out, i18n.Strings(rejected))
+	if o.lastResort {
+		return recoverPages(ctx, ui, pairs, o.out, i18n.Strings(rejected))
 	}
 	return i18n.WithHint(i18n.Errorf("these data dirs contain no intact db and WAL that belong together"),
 		"pass the data dirs of all members, including damaged ones, or a snapshot; if there is nothing else, try --last-resort")

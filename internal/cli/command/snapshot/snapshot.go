@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/collect"
 )
 
+// Command returns `salvor snapshot`.
 func Command(sess *session.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "snapshot",

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/balancer"
 )
 
+// BalancerCommand returns `salvor balancer`.
 func BalancerCommand(sess *session.Session) *cobra.Command {
 	force := false
 	c := caserun.Task(sess, &cobra.Command{

@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/standby"
 )
 
+// Command returns `salvor standby`.
 func Command(sess *session.Session) *cobra.Command {
 	c := onStandby(sess, &cobra.Command{
 		Use:   "standby",

@@ -21,9 +21,15 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
+// backupOptions holds the flags of `salvor backup`.
+type backupOptions struct {
+	prove, newCluster bool
+	vault             flags.Vault
+}
+
+// BackupCommand returns `salvor backup`.
 func BackupCommand(sess *session.Session) *cobra.Command {
-	var prove, newCluster bool
-	var o flags.Vault
+	var o backupOptions
 	c := &cobra.Command{
 		Use:   "backup",
 		Short: "Back up etcd and the control plane's keys and configuration",
@@ -37,23 +43,23 @@ the data. Anything that is missing is reported and recorded in the manifest. The
 exit code is 3 if something is missing, or if a target did not get its copy.`,
 		Args: cobra.NoArgs,
 	}
-	c.Flags().BoolVar(&prove, "prove", false, "test-restore the backup afterwards")
-	c.Flags().BoolVar(&newCluster, "new-cluster", false, "the cluster was rebuilt or moved on purpose: from now on, recover this one and not the one backed up before")
-	o.AddIdentity(c)
+	c.Flags().BoolVar(&o.prove, "prove", false, "test-restore the backup afterwards")
+	c.Flags().BoolVar(&o.newCluster, "new-cluster", false, "the cluster was rebuilt or moved on purpose: from now on, recover this one and not the one backed up before")
+	o.vault.AddIdentity(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return o.With(c.Context(), sess, backup.Options{Encrypt: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
-			if _, err := v.Identities(); err != nil && prove {
+		return o.vault.With(c.Context(), sess, backup.Options{Encrypt: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			if _, err := v.Identities(); err != nil && o.prove {
 				return i18n.Errorf("cannot test-restore backups on this host: %w", err) // fail before taking one
 			}
-			done, err := backups.Take(ctx, sess.Workflow(), cfg, backup.Job{Vault: v, NewCluster: newCluster})
+			done, err := backups.Take(ctx, sess.Workflow(), cfg, backup.Job{Vault: v, NewCluster: o.newCluster})
 			if err != nil {
 				return err
 			}
-			if newCluster {
+			if o.newCluster {
 				setup.UpdateIdentity(ctx, sess, cfg)
 			}
 			showBackup(sess.UI, done)
-			if prove {
+			if o.prove {
 				if err := proveNewBackup(ctx, sess.UI, v, cfg, done); err != nil {
 					return err
 				}

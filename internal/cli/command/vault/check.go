@@ -284,3 +284,20 @@ func keyCheck(ctx context.Context, ui *console.UI, v *backup.Vault, n int) error
 	ui.JSON("VaultKeyCheck", KeyCheckDocument{lines, log})
 	return exit.IfFindings(bad || slices.ContainsFunc(log, logFailed), nil)
 }
+
+func logFailed(c backup.LogCheck) bool { return !c.OK }
+
+// showLogChecks prints a line for each target, and what to do about failures.
+func showLogChecks(ui *console.UI, all []backup.LogCheck) {
+	for _, c := range all {
+		if c.OK {
+			ui.Linef("%s", ui.Message("log.checked", c.Target, c.First, c.Last))
+		}
+		for _, problem := range i18n.RecordedAll(c.Problems, c.ProblemTexts) {
+			ui.Linef("%s", ui.Message("log.check-failed", c.Target, problem))
+		}
+	}
+	if slices.ContainsFunc(all, logFailed) {
+		ui.Linef("%s", ui.Message("log.check-advice"))
+	}
+}

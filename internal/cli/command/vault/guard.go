@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
+// GuardCommand returns `salvor guard`.
 func GuardCommand(sess *session.Session) *cobra.Command {
 	within := time.Duration(0)
 	var o flags.Vault

@@ -202,8 +202,8 @@ func describeCopies(ui *console.UI, l BackupLine) string {
 	return strings.Join(all, ", ")
 }
 
-// catalogError returns the error that selects the exit code: ErrUnseen if no target responded,
-// or errFindings if the vault has a problem that needs attention.
+// catalogError returns the error that selects the exit code: ErrUnobserved if no target responded,
+// or exit.ErrFindings if the vault has a problem that needs attention.
 func catalogError(cat vault.Catalogue) error {
 	if noTargetResponded(cat) {
 		return workflow.ErrUnobserved

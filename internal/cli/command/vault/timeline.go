@@ -32,10 +32,16 @@ type TimelineDocument struct {
 // timelineRows is how many events fit on a screen.
 const timelineRows = 30
 
+// timelineOptions holds the flags of `salvor timeline`.
+type timelineOptions struct {
+	vault        flags.Vault
+	since, until string
+	all          bool
+}
+
+// TimelineCommand returns `salvor timeline`.
 func TimelineCommand(sess *session.Session) *cobra.Command {
-	var o flags.Vault
-	var since, until string
-	var all bool
+	var o timelineOptions
 	c := &cobra.Command{
 		Use:   "timeline",
 		Short: "Show recent changes from the shipped log, to find a recovery point",
@@ -55,20 +61,20 @@ key but no running cluster. Each event shows the revision just before it.`,
   salvor recover --revision REVISION`,
 		Args: cobra.NoArgs,
 	}
-	o.AddFlags(c)
-	c.Flags().StringVar(&since, "since", "", "start time: 15:04, 2006-01-02T15:04:05Z, or a duration ago such as 10m (default: the last hour of the shipped log)")
-	c.Flags().StringVar(&until, "until", "", "end time (default: the end of the shipped log)")
-	c.Flags().BoolVar(&all, "all", false, "list all events, even if they do not fit on one screen")
+	o.vault.AddFlags(c)
+	c.Flags().StringVar(&o.since, "since", "", "start time: 15:04, 2006-01-02T15:04:05Z, or a duration ago such as 10m (default: the last hour of the shipped log)")
+	c.Flags().StringVar(&o.until, "until", "", "end time (default: the end of the shipped log)")
+	c.Flags().BoolVar(&o.all, "all", false, "list all events, even if they do not fit on one screen")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		from, errFrom := flags.Time("since", since)
-		to, errTo := flags.Time("until", until)
+		from, errFrom := flags.Time("since", o.since)
+		to, errTo := flags.Time("until", o.until)
 		if err := errors.Join(errFrom, errTo); err != nil {
 			return err
 		}
 		if !to.IsZero() && to.Before(from) {
 			return exit.Usagef("--until must not be earlier than --since")
 		}
-		return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return o.vault.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			d, err := readTimeline(ctx, sess.UI, v, cfg.Cluster, from, to)
 			if err != nil {
 				return err
@@ -76,7 +82,7 @@ key but no running cluster. Each event shows the revision just before it.`,
 			if sess.UI.IsJSON() {
 				return sess.UI.JSON("Timeline", d)
 			}
-			return showTimeline(sess.UI, d, all)
+			return showTimeline(sess.UI, d, o.all)
 		})
 	}
 	return c

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 )
 
+// Command returns `salvor vault`.
 func Command(sess *session.Session) *cobra.Command {
 	var o flags.Vault
 	c := &cobra.Command{

@@ -26,6 +26,7 @@ type AppsDocument struct {
 	Applications []appcheck.Result `json:"applications"`
 }
 
+// AppsCommand returns `salvor apps`.
 func AppsCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "apps [NAME …]",

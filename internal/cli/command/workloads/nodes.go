@@ -25,6 +25,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/nodes"
 )
 
+// NodesCommand returns `salvor nodes`.
 func NodesCommand(sess *session.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "nodes",

@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/aftercare"
 )
 
+// QuarantineCommand returns `salvor quarantine`.
 func QuarantineCommand(sess *session.Session) *cobra.Command {
 	show := func(c *cobra.Command, _ []string) error {
 		return sess.WithFleet(func(fleet *rpc.Fleet) error { return showQuarantine(c.Context(), sess, fleet) })

@@ -31,6 +31,7 @@ type VolumesDocument struct {
 	Unread int `json:"unread,omitempty"`
 }
 
+// VolumesCommand returns `salvor volumes`.
 func VolumesCommand(sess *session.Session) *cobra.Command {
 	var source flags.Source
 	c := &cobra.Command{
