@@ -29,7 +29,7 @@ type Copied struct {
 // missing proofs and receipts to every target that has the backup. Targets are processed
 // concurrently, each starting with the newest backup.
 //
-// want selects the copies to create; nil selects all. Select what policy.Keep keeps, to avoid
+// want selects the copies to create; nil selects all. Select what retention.Keep keeps, to avoid
 // copying a backup that is about to be pruned.
 func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target string) bool) ([]Copied, error) {
 	if v.cfg.Signer == nil {

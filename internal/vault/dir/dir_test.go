@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/targettest"
 )
 
-func open(t *testing.T, root string) *dir.Target {
+func open(t *testing.T, root string) target.Target {
 	t.Helper()
 	one, err := dir.New("disk", root, target.Properties{Media: "disk"})
 	if err != nil {

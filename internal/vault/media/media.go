@@ -32,7 +32,7 @@ type Medium struct {
 
 // Target stores backups on whichever medium is mounted at its mount point.
 type Target struct {
-	files *dir.Target
+	files target.Target
 	mount string
 }
 
