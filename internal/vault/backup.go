@@ -11,6 +11,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -111,13 +112,14 @@ func (b *Backup) lock(ctx context.Context) error {
 	}
 	b.renewed = now
 	if len(b.live) == 0 {
-		all := []error{i18n.Errorf("no target is writable")}
-		for _, err := range b.failed {
-			all = append(all, err)
-		}
-		return errors.Join(all...)
+		return b.failure(i18n.Errorf("no target is writable"))
 	}
 	return nil
+}
+
+// failure returns summary, followed by the error of each target.
+func (b *Backup) failure(summary error) error {
+	return errors.Join(slices.AppendSeq([]error{summary}, maps.Values(b.failed))...)
 }
 
 func (v *Vault) putLock(ctx context.Context, t target.Target, id, name string, until time.Time, why string) error {
@@ -132,13 +134,7 @@ func (v *Vault) putLock(ctx context.Context, t target.Target, id, name string, u
 // may still refer to the old one.
 func (b *Backup) fail(t target.Target, err error) {
 	b.failed[t.Name()] = err
-	var live []target.Target
-	for _, l := range b.live {
-		if l.Name() != t.Name() {
-			live = append(live, l)
-		}
-	}
-	b.live = live
+	b.live = slices.DeleteFunc(slices.Clone(b.live), func(l target.Target) bool { return l.Name() == t.Name() })
 }
 
 // Part compresses and encrypts a stream and uploads it to all remaining targets concurrently, in
@@ -232,7 +228,6 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 		err     error
 	}
 	answers := make(chan answer, len(b.live))
-	waiting := len(b.live)
 	for _, t := range b.live {
 		go func() {
 			r, err := b.v.withWatchdog(ctx, func(ctx context.Context, alive func()) (catalog.Receipt, error) {
@@ -242,7 +237,7 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 		}()
 	}
 	res := Result{Manifest: *m, Failed: b.failed}
-	for range waiting {
+	for range cap(answers) {
 		a := <-answers
 		if a.err != nil {
 			b.fail(a.t, a.err)
@@ -251,11 +246,7 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 		res.Receipts = append(res.Receipts, a.receipt)
 	}
 	if len(res.Receipts) == 0 {
-		all := []error{i18n.Errorf("no target has a complete copy")}
-		for _, err := range b.failed {
-			all = append(all, err)
-		}
-		return res, i18n.Errorf("commit backup %s: %w", m.ID, errors.Join(all...))
+		return res, i18n.Errorf("commit backup %s: %w", m.ID, b.failure(i18n.Errorf("no target has a complete copy")))
 	}
 	err = b.v.signAll(ctx, m.ID, receiptsName+b.v.stamp()+".json", catalog.KindReceipts, res.Receipts)
 	b.unlock(ctx)
@@ -327,8 +318,6 @@ func (v *Vault) commitOn(ctx context.Context, alive func(), fence func(context.C
 func (v *Vault) readBack(ctx context.Context, t target.Target, id string, p catalog.Part, alive func()) error {
 	ctx, beat, end := v.watch(ctx)
 	defer end()
-	also := alive
-	alive = func() { beat(); also() }
 	src, err := t.Get(ctx, key(id, p.Object), 0, -1)
 	if err != nil {
 		return err
@@ -337,7 +326,7 @@ func (v *Vault) readBack(ctx context.Context, t target.Target, id string, p cata
 	buf := make([]byte, min(p.Chunk, max(p.Sealed.Size, 1)))
 	for i, want := range p.Chunks {
 		n := min(p.Chunk, p.Sealed.Size-int64(i)*p.Chunk)
-		if _, err := io.ReadFull(heartbeatReader{src, alive}, buf[:n]); err != nil {
+		if _, err := io.ReadFull(observedReader{src, func(int64) { beat(); alive() }}, buf[:n]); err != nil {
 			return i18n.Errorf("read back %s from target %s: %w", p.Object, t.Name(), err)
 		}
 		sum := sha256.Sum256(buf[:n])
@@ -357,20 +346,6 @@ func (v *Vault) watch(ctx context.Context) (_ context.Context, alive, end func()
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(v.cfg.IdleTimeout, func() { cancel(errNotResponding) })
 	return ctx, func() { timer.Reset(v.cfg.IdleTimeout) }, func() { timer.Stop(); cancel(nil) }
-}
-
-// heartbeatReader calls alive whenever it reads data.
-type heartbeatReader struct {
-	io.Reader
-	alive func()
-}
-
-func (b heartbeatReader) Read(p []byte) (int, error) {
-	n, err := b.Reader.Read(p)
-	if n > 0 {
-		b.alive()
-	}
-	return n, err
 }
 
 // unlock removes this upload's locks from the targets where the backup is committed. Complete

@@ -199,21 +199,9 @@ func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p 
 func (v *Vault) putPart(ctx context.Context, from *sources, t target.Target, p catalog.Part, offset int64, until time.Time) error {
 	src := from.stream(ctx, p, offset)
 	defer src.Close()
-	return t.Put(ctx, key(from.id, p.Object), progressReader{throttled{ctx, v, src}, v, t.Name(), p.Object},
-		target.PutOptions{Offset: offset, RetainUntil: until})
-}
-
-// throttled is a reader that applies Config.Throttle.
-type throttled struct {
-	ctx context.Context
-	v   *Vault
-	r   io.Reader
-}
-
-func (t throttled) Read(p []byte) (int, error) {
-	n, err := t.r.Read(p)
-	if n > 0 {
-		t.v.cfg.Throttle(t.ctx, int64(n))
-	}
-	return n, err
+	r := observedReader{src, func(n int64) {
+		v.cfg.Throttle(ctx, n)
+		v.cfg.Progress(t.Name(), p.Object, n)
+	}}
+	return t.Put(ctx, key(from.id, p.Object), r, target.PutOptions{Offset: offset, RetainUntil: until})
 }

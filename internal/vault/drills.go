@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -67,15 +66,4 @@ func (v *Vault) Drills(ctx context.Context, cluster string, last int) (results [
 		}
 	}
 	return results, doubtful, err
-}
-
-// errorIfAllFailed returns nil if any target succeeded, and otherwise all errors.
-func errorIfAllFailed(of map[string]error) (all error) {
-	for _, err := range of {
-		if err == nil {
-			return nil
-		}
-		all = errors.Join(all, err)
-	}
-	return all
 }

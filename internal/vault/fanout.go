@@ -49,7 +49,7 @@ func (v *Vault) newFanout(ctx context.Context, object string, ts []target.Target
 		d := &upload{target: t, queue: make(chan []byte, queueChunks), done: make(chan struct{}), stop: stop}
 		go func() {
 			defer close(d.done)
-			r := progressReader{&queueReader{ctx: ctx, queue: d.queue}, v, t.Name(), object}
+			r := observedReader{&queueReader{ctx: ctx, queue: d.queue}, func(n int64) { v.cfg.Progress(t.Name(), object, n) }}
 			d.err = t.Put(ctx, object, r, target.PutOptions{RetainUntil: until})
 		}()
 		f.uploads = append(f.uploads, d)

@@ -126,7 +126,7 @@ func TestProgressResetsWatchdog(t *testing.T) {
 		v := &Vault{cfg: Config{IdleTimeout: time.Minute}}
 		ctx, alive, end := v.watch(t.Context())
 		defer end()
-		r := heartbeatReader{strings.NewReader("ab"), alive}
+		r := observedReader{strings.NewReader("ab"), func(int64) { alive() }}
 		for i, lives := range []bool{true, true, false} { // the third read returns no data
 			_, _ = r.Read(make([]byte, 1))
 			if time.Sleep(40 * time.Second); (ctx.Err() == nil) != lives {

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -43,7 +44,7 @@ func (v *Vault) OpenFrom(e catalog.Entry, identities []age.Identity, only []stri
 	s := &sources{v: v, id: e.Manifest.ID}
 	for _, c := range e.Copies {
 		t, ok := v.target(c.Target)
-		if ok && c.State != catalog.Unavailable && (only == nil || contains(only, c.Target)) {
+		if ok && c.State != catalog.Unavailable && (only == nil || slices.Contains(only, c.Target)) {
 			s.all = append(s.all, &source{t: t})
 		}
 	}
@@ -51,15 +52,6 @@ func (v *Vault) OpenFrom(e catalog.Entry, identities []age.Identity, only []stri
 		return nil, i18n.Errorf("open backup %s: no reachable target has a copy", e.Manifest.ID)
 	}
 	return &Opened{Manifest: e.Manifest, v: v, identities: identities, sources: s}, nil
-}
-
-func contains(all []string, s string) bool {
-	for _, a := range all {
-		if a == s {
-			return true
-		}
-	}
-	return false
 }
 
 // Part streams a part's plaintext. Chunks are fetched in parallel, verified and decrypted. The part
@@ -245,7 +237,7 @@ func (s *sources) chunkFrom(ctx context.Context, t target.Target, p catalog.Part
 		return nil, err
 	}
 	defer r.Close()
-	if _, err := io.ReadFull(heartbeatReader{r, alive}, b); err != nil {
+	if _, err := io.ReadFull(observedReader{r, func(int64) { alive() }}, b); err != nil {
 		return nil, i18n.Errorf("fetch chunk %d of %s from target %s: %w", i, p.Object, t.Name(), err)
 	}
 	if sum := sha256.Sum256(b); hex.EncodeToString(sum[:]) != p.Chunks[i] {

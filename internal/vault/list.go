@@ -221,12 +221,7 @@ func (b *builder) build() Catalogue {
 // visit calls do for every listing, in a deterministic order.
 func (b *builder) visit(do func(t, id string, l *listing)) {
 	for _, t := range b.v.cfg.Targets {
-		var ids []string
-		for id := range b.found[t.Name()] {
-			ids = append(ids, id)
-		}
-		sort.Strings(ids)
-		for _, id := range ids {
+		for _, id := range slices.Sorted(maps.Keys(b.found[t.Name()])) {
 			do(t.Name(), id, b.found[t.Name()][id])
 		}
 	}

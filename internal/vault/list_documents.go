@@ -3,7 +3,8 @@ package vault
 import (
 	"crypto/ed25519"
 	"fmt"
-	"sort"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,12 +20,7 @@ func (b *builder) documents(t, id string, l *listing) {
 	if row == nil {
 		return
 	}
-	var names []string
-	for name := range l.docs {
-		names = append(names, name)
-	}
-	sort.Strings(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(l.docs)) {
 		var err error
 		switch doc := l.docs[name]; {
 		case l.errs[name] != nil:

@@ -14,13 +14,7 @@ import (
 // Init writes the README and the verification key to every target, keeping existing ones. It
 // returns the errors by target name.
 func (v *Vault) Init(ctx context.Context) map[string]error {
-	failed := map[string]error{}
-	for name, err := range v.each(ctx, v.initTarget) {
-		if err != nil {
-			failed[name] = err
-		}
-	}
-	return failed
+	return failures(v.each(ctx, v.initTarget))
 }
 
 // ErrUnprepared means that a target has not been initialized as part of a vault. This check keeps
@@ -51,9 +45,8 @@ func (v *Vault) ready(ctx context.Context, t target.Target) error {
 // Try writes a small object to every target, reads it back and deletes it. It returns the errors
 // by target name. Targets with object lock are skipped, because the object could not be deleted.
 func (v *Vault) Try(ctx context.Context) map[string]error {
-	failed := map[string]error{}
 	k := tryPrefix + v.stamp()
-	for name, err := range v.each(ctx, func(ctx context.Context, t target.Target) error {
+	return failures(v.each(ctx, func(ctx context.Context, t target.Target) error {
 		if t.Properties().Immutable {
 			return nil
 		}
@@ -62,12 +55,7 @@ func (v *Vault) Try(ctx context.Context) map[string]error {
 			return err
 		}
 		return t.Delete(ctx, k)
-	}) {
-		if err != nil {
-			failed[name] = err
-		}
-	}
-	return failed
+	}))
 }
 
 func (v *Vault) initTarget(ctx context.Context, t target.Target) error {

@@ -15,6 +15,7 @@ package vault
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -71,12 +72,10 @@ func New(cfg Config) (*Vault, error) {
 		}
 		seen[t.Name()] = true
 	}
-	if cfg.Chunk == 0 {
-		cfg.Chunk = 4 << 20
-	}
-	cfg.SlowTargetTimeout = orDefault(cfg.SlowTargetTimeout, 30*time.Second)
-	cfg.IdleTimeout = orDefault(cfg.IdleTimeout, time.Minute)
-	cfg.LockFor = orDefault(cfg.LockFor, 24*time.Hour)
+	cfg.Chunk = cmp.Or(cfg.Chunk, 4<<20)
+	cfg.SlowTargetTimeout = cmp.Or(cfg.SlowTargetTimeout, 30*time.Second)
+	cfg.IdleTimeout = cmp.Or(cfg.IdleTimeout, time.Minute)
+	cfg.LockFor = cmp.Or(cfg.LockFor, 24*time.Hour)
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
@@ -87,13 +86,6 @@ func New(cfg Config) (*Vault, error) {
 		cfg.Progress = func(string, string, int64) {}
 	}
 	return &Vault{cfg: cfg}, nil
-}
-
-func orDefault(d, otherwise time.Duration) time.Duration {
-	if d == 0 {
-		return otherwise
-	}
-	return d
 }
 
 // NewKey generates a signing key. It is called when a vault is initialized.
@@ -176,6 +168,23 @@ func (v *Vault) eachWithin(ctx context.Context, limit time.Duration, do func(ctx
 	return errs
 }
 
+// failures returns the results of each without the targets that succeeded.
+func failures(results map[string]error) map[string]error {
+	maps.DeleteFunc(results, func(_ string, err error) bool { return err == nil })
+	return results
+}
+
+// errorIfAllFailed returns nil if any target succeeded, and otherwise all errors.
+func errorIfAllFailed(results map[string]error) (all error) {
+	for _, err := range results {
+		if err == nil {
+			return nil
+		}
+		all = errors.Join(all, err)
+	}
+	return all
+}
+
 // putDoc writes a small document and verifies it. Writing the same content again is not an error.
 func putDoc(ctx context.Context, t target.Target, k string, b []byte, until time.Time) error {
 	temporary := strings.HasPrefix(k, tryPrefix)
@@ -249,22 +258,14 @@ func (v *Vault) signAll(ctx context.Context, id, name string, kind catalog.Kind,
 	if err != nil {
 		return err
 	}
-	took := 0
-	var failed []error
-	for _, err := range v.each(ctx, func(ctx context.Context, t target.Target) error {
+	err = errorIfAllFailed(v.each(ctx, func(ctx context.Context, t target.Target) error {
 		if _, err := t.Stat(ctx, key(id, manifestName)); err != nil {
 			return err
 		}
 		return putDoc(ctx, t, key(id, name), b, time.Time{})
-	}) {
-		if err != nil {
-			failed = append(failed, err)
-			continue
-		}
-		took++
-	}
-	if took == 0 {
-		return i18n.Errorf("write %s of backup %s: failed on every target: %w", kind, id, errors.Join(failed...))
+	}))
+	if err != nil {
+		return i18n.Errorf("write %s of backup %s: failed on every target: %w", kind, id, err)
 	}
 	return nil
 }
@@ -286,17 +287,16 @@ func (m marker) bytes() []byte {
 	return append(b, '\n')
 }
 
-// progressReader reports the bytes that it reads to Config.Progress.
-type progressReader struct {
-	io.Reader
-	v              *Vault
-	target, object string
+// observedReader reports the size of every read that returns data.
+type observedReader struct {
+	r       io.Reader
+	observe func(bytes int64)
 }
 
-func (c progressReader) Read(p []byte) (int, error) {
-	n, err := c.Reader.Read(p)
+func (o observedReader) Read(p []byte) (int, error) {
+	n, err := o.r.Read(p)
 	if n > 0 {
-		c.v.cfg.Progress(c.target, c.object, int64(n))
+		o.observe(int64(n))
 	}
 	return n, err
 }

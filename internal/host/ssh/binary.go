@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"io"
+	"math"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -41,32 +42,22 @@ func (b *Binary) digest() (sha string, size int64, err error) {
 	if b.sha != "" {
 		return b.sha, b.size, nil
 	}
-	f, err := os.Open(b.path)
-	if err != nil {
-		return "", 0, i18n.Errorf("read the salvor binary: %w", err)
-	}
-	defer f.Close()
-	h := sha256.New()
-	n, err := io.Copy(h, f)
-	if err != nil {
-		return "", 0, i18n.Errorf("read the salvor binary: %w", err)
-	}
-	b.sha, b.size = hex.EncodeToString(h.Sum(nil)), n
-	return b.sha, b.size, nil
+	b.sha, b.size, err = b.prefixDigest(math.MaxInt64)
+	return b.sha, b.size, err
 }
 
-// prefixDigest returns the SHA-256 of the first n bytes.
-func (b *Binary) prefixDigest(n int64) (string, error) {
+// prefixDigest returns the SHA-256 of the first limit bytes, and how many there were.
+func (b *Binary) prefixDigest(limit int64) (sha string, size int64, err error) {
 	f, err := os.Open(b.path)
 	if err != nil {
-		return "", i18n.Errorf("read the salvor binary: %w", err)
+		return "", 0, i18n.Errorf("read the salvor binary: %w", err)
 	}
 	defer f.Close()
 	h := sha256.New()
-	if _, err := io.CopyN(h, f, n); err != nil {
-		return "", i18n.Errorf("read the salvor binary: %w", err)
+	if size, err = io.Copy(h, io.LimitReader(f, limit)); err != nil {
+		return "", 0, i18n.Errorf("read the salvor binary: %w", err)
 	}
-	return hex.EncodeToString(h.Sum(nil)), nil
+	return hex.EncodeToString(h.Sum(nil)), size, nil
 }
 
 // pack returns the binary from the given offset, compressed with codec.

@@ -1,6 +1,7 @@
 package ssh
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -87,7 +88,7 @@ func (o Options) dial(ctx context.Context, t *traffic) (*conn, error) {
 		c.end(i18n.Errorf("the connection to %s ended: %w", o.Address.hostPort(), err))
 		c.closeAll()
 	}()
-	go c.keepAlive(orDefault(o.Limits.Alive, 15*time.Second))
+	go c.keepAlive(cmp.Or(o.Limits.Alive, 15*time.Second))
 	return c, nil
 }
 
@@ -104,31 +105,26 @@ func (c *conn) closeAll() {
 
 // open opens a TCP connection to an address, through the previous jump host if there is one.
 func (o Options) open(ctx context.Context, last *ssh.Client, to Address) (net.Conn, error) {
-	limit := orDefault(o.Limits.Connect, 10*time.Second)
+	limit := o.Limits.connect()
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("no answer within %s", limit))
 	defer cancel()
-	if last == nil {
-		var d net.Dialer
-		raw, err := d.DialContext(ctx, "tcp", to.hostPort())
-		if err != nil {
-			if ctx.Err() != nil {
-				err = context.Cause(ctx)
-			}
-			return nil, i18n.Errorf("connect to %s: %w", to.hostPort(), err)
-		}
+	dial := new(net.Dialer).DialContext
+	if last != nil {
+		dial = last.DialContext
+	}
+	raw, err := dial(ctx, "tcp", to.hostPort())
+	if err == nil {
 		return raw, nil
 	}
-	raw, err := last.DialContext(ctx, "tcp", to.hostPort())
-	if err != nil {
-		if ctx.Err() != nil {
-			err = context.Cause(ctx)
-		}
-		err = i18n.Errorf("connect to %s through %s: %w", to.hostPort(), last.RemoteAddr(), err)
-		if strings.Contains(err.Error(), "administratively prohibited") {
-			err = withHint(err, "set AllowTcpForwarding to yes (or local) in sshd_config on the jump host")
-		}
+	err = cmp.Or(context.Cause(ctx), err)
+	if last == nil {
+		return nil, i18n.Errorf("connect to %s: %w", to.hostPort(), err)
 	}
-	return raw, err
+	err = i18n.Errorf("connect to %s through %s: %w", to.hostPort(), last.RemoteAddr(), err)
+	if strings.Contains(err.Error(), "administratively prohibited") {
+		err = withHint(err, "set AllowTcpForwarding to yes (or local) in sshd_config on the jump host")
+	}
+	return nil, err
 }
 
 // handshake verifies the host key and authenticates the user.
@@ -137,7 +133,7 @@ func (o Options) handshake(ctx context.Context, raw net.Conn, to Address, banner
 	if err != nil {
 		return nil, err
 	}
-	limit := orDefault(o.Limits.Connect, 10*time.Second)
+	limit := o.Limits.connect()
 	clock := newPausableTimer(limit, func() { _ = raw.Close() })
 	defer clock.stop()
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()

@@ -131,7 +131,7 @@ func (o Options) explain(err error, stderr string) error {
 	switch {
 	case err == nil:
 		return nil
-	case o.Sudo && (strings.Contains(stderr, "sudo:") || strings.Contains(stderr, "sudo: not found")):
+	case o.Sudo && strings.Contains(stderr, "sudo:"):
 		return withHint(i18n.Errorf("%w: %q", ErrSudo, lastLine(stderr)),
 			"allow %s to use sudo without a password (add `%s ALL=(root) NOPASSWD: ALL` to a file in /etc/sudoers.d), or log in as root",
 			o.Address.login(), o.Address.login())

@@ -1,6 +1,7 @@
 package ssh
 
 import (
+	"cmp"
 	"net"
 	"os"
 	"os/user"
@@ -93,12 +94,8 @@ type Limits struct {
 	Grace time.Duration
 }
 
-func orDefault(v, d time.Duration) time.Duration {
-	if v <= 0 {
-		return d
-	}
-	return v
-}
+// connect returns Connect or its default.
+func (l Limits) connect() time.Duration { return cmp.Or(l.Connect, 10*time.Second) }
 
 // DefaultIdentities returns the key files that ssh looks for in a user's home directory.
 func DefaultIdentities(home string) []string {

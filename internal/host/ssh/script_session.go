@@ -2,6 +2,7 @@ package ssh
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -32,7 +33,7 @@ func (o Options) startScript(ctx context.Context, c *conn, script string, args .
 		stuck(nil)
 		return nil, i18n.Errorf("%w: %w", ErrUpload, err)
 	}
-	w := &scriptSession{ctx: ctx, opts: o, s: s, r: bufio.NewReader(s), limit: orDefault(o.Limits.Step, time.Minute), cancel: stuck}
+	w := &scriptSession{ctx: ctx, opts: o, s: s, r: bufio.NewReader(s), limit: cmp.Or(o.Limits.Step, time.Minute), cancel: stuck}
 	w.idleTimer = time.AfterFunc(w.limit, func() { stuck(i18n.Errorf("no progress for %s", w.limit)) })
 	return w, nil
 }

@@ -3,6 +3,7 @@ package ssh
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -111,7 +112,7 @@ func (s *stream) open(ctx context.Context) (stdin io.WriteCloser, stdout io.Read
 		}
 		opened <- err
 	}()
-	limit := orDefault(s.opts.Limits.Connect, 10*time.Second)
+	limit := s.opts.Limits.connect()
 	select {
 	case err = <-opened:
 	case <-ctx.Done():
@@ -209,7 +210,7 @@ func (s *stream) Close() error {
 	s.once.Do(func() {
 		_ = s.in.CloseWithError(io.ErrClosedPipe)
 		_ = s.out.CloseWithError(io.ErrClosedPipe)
-		grace := orDefault(s.opts.Limits.Grace, transport.DefaultGrace)
+		grace := cmp.Or(s.opts.Limits.Grace, transport.DefaultGrace)
 		select {
 		case <-s.done:
 		case <-time.After(grace):

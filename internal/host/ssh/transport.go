@@ -1,6 +1,7 @@
 package ssh
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"sync"
@@ -94,7 +95,7 @@ func (t *Transport) retire(c *conn) {
 
 // kill kills a process group, possibly over another connection.
 func (t *Transport) kill(ctx context.Context, pid int64) error {
-	ctx, cancel := context.WithTimeout(ctx, orDefault(t.opts.Limits.Connect, 10*time.Second))
+	ctx, cancel := context.WithTimeout(ctx, t.opts.Limits.connect())
 	defer cancel()
 	return t.command(ctx, []string{"/bin/sh", "-c", `kill -s KILL -- "-$1"`, "sh", strconv.FormatInt(pid, 10)})
 }
@@ -219,7 +220,7 @@ func (t *Transport) release(c *conn) {
 	if u.sessions--; u.sessions > 0 {
 		return
 	}
-	u.idle = time.AfterFunc(orDefault(t.opts.Limits.Linger, 5*time.Second), func() {
+	u.idle = time.AfterFunc(cmp.Or(t.opts.Limits.Linger, 5*time.Second), func() {
 		t.mu.Lock()
 		unused := t.all[c] == u && u.sessions == 0
 		if unused {

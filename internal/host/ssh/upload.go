@@ -144,7 +144,7 @@ func (w *scriptSession) negotiateResume(b *Binary, p *Upload) error {
 	if len(part) == 2 {
 		n, err := strconv.ParseInt(part[0], 10, 64)
 		if err == nil && n > 0 && n <= p.Size {
-			sha, err := b.prefixDigest(n)
+			sha, _, err := b.prefixDigest(n)
 			if err != nil {
 				return err
 			}

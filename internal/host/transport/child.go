@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"os/exec"
@@ -59,7 +60,7 @@ func (c Child) Start(ctx context.Context, args ...string) (Stream, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	s := &childStream{
 		in: stdinW, out: stdoutR, cancel: cancel, done: make(chan struct{}),
-		grace: orDefault(c.Grace, DefaultGrace), name: c.String(),
+		grace: cmp.Or(c.Grace, DefaultGrace), name: c.String(),
 	}
 	s.cmd = exec.CommandContext(ctx, binary, args...)
 	s.cmd.Stdin, s.cmd.Stdout, s.cmd.Stderr = stdinR, stdoutW, &s.tail

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -79,15 +80,15 @@ func Dial(ctx context.Context, t Transport, opts DialOptions) (_ *Client, err er
 	if err := c.handshake(ctx); err != nil {
 		return nil, errors.Join(i18n.Errorf("handshake with %s: %w", opts.Host, err), c.Close())
 	}
-	go c.sendHeartbeats(orDefault(opts.Heartbeat, heartbeatInterval))
+	go c.sendHeartbeats(cmp.Or(opts.Heartbeat, heartbeatInterval))
 	return c, nil
 }
 
 // handshake checks the version on this side too, because an older host may not reject a mismatch.
 func (c *Client) handshake(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, orDefault(c.opts.HelloTimeout, 30*time.Second))
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.opts.HelloTimeout, 30*time.Second))
 	defer cancel()
-	if err := c.Call(ctx, methodHello, helloParams{Protocol: Protocol, Version: c.opts.Version, Silence: orDefault(c.opts.Silence, silenceTimeout)}, &c.hello, nil); err != nil {
+	if err := c.Call(ctx, methodHello, helloParams{Protocol: Protocol, Version: c.opts.Version, Silence: cmp.Or(c.opts.Silence, silenceTimeout)}, &c.hello, nil); err != nil {
 		return err
 	}
 	return sameVersion(c.hello.Protocol, c.hello.Version, c.opts.Version)

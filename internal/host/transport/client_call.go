@@ -2,6 +2,7 @@ package transport
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -69,7 +70,7 @@ func (c *Client) await(ctx context.Context, call int64, box chan Progress, answe
 			return a, nil
 		case <-cancelled:
 			cancelled = nil
-			limit := orDefault(c.opts.CancelGrace, 5*time.Second)
+			limit := cmp.Or(c.opts.CancelGrace, 5*time.Second)
 			grace = time.After(limit)
 			// Notify in a goroutine, because the write can block if the host hangs.
 			go func() {

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -45,7 +46,7 @@ func (l Local) Start(ctx context.Context, args ...string) (Stream, error) {
 	stdoutR, stdoutW := io.Pipe()
 	s := &localStream{
 		in: stdinW, out: stdoutR, cancel: cancel, done: make(chan struct{}),
-		grace: orDefault(l.Grace, DefaultGrace), name: l.String(),
+		grace: cmp.Or(l.Grace, DefaultGrace), name: l.String(),
 	}
 	go func() {
 		defer cancel() // after done is closed: see disconnect

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -42,7 +43,7 @@ func (c *Client) Put(ctx context.Context, localPath, remotePath string, progress
 	return err
 }
 
-func (c *Client) idle() time.Duration { return orDefault(c.opts.IdleTimeout, time.Minute) }
+func (c *Client) idle() time.Duration { return cmp.Or(c.opts.IdleTimeout, time.Minute) }
 
 // location is the source or the destination of a transfer.
 type location struct {

@@ -63,11 +63,3 @@ func (t *Tail) String() string {
 	defer t.mu.Unlock()
 	return strings.TrimSpace(string(t.buf))
 }
-
-// orDefault returns v if it is positive, and d otherwise.
-func orDefault(v, d time.Duration) time.Duration {
-	if v <= 0 {
-		return d
-	}
-	return v
-}

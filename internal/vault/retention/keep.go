@@ -3,6 +3,7 @@
 package retention
 
 import (
+	"slices"
 	"sort"
 	"strconv"
 	"time"
@@ -67,8 +68,7 @@ type Decision struct {
 // the policy, it keeps held and locked backups, the last proven backup that is recoverable, and
 // every backup newer than that one by time or revision. If none is proven, it keeps all.
 func Keep(all []catalog.Entry, p Policy, now time.Time) Decision {
-	sorted := append([]catalog.Entry(nil), all...)
-	sort.SliceStable(sorted, func(i, j int) bool { return catalog.Newer(sorted[i].Manifest, sorted[j].Manifest) })
+	sorted := newestFirst(all)
 	reasons := map[string][]catalog.Note{}
 	for _, entries := range Groups(sorted, now) {
 		addSafetyReasons(entries, p, now, reasons)
@@ -87,6 +87,12 @@ func Keep(all []catalog.Entry, p Policy, now time.Time) Decision {
 		d.Drop = append(d.Drop, v)
 	}
 	return d
+}
+
+func newestFirst(all []catalog.Entry) []catalog.Entry {
+	sorted := slices.Clone(all)
+	sort.SliceStable(sorted, func(i, j int) bool { return catalog.Newer(sorted[i].Manifest, sorted[j].Manifest) })
+	return sorted
 }
 
 func note(code Code, args ...string) catalog.Note {

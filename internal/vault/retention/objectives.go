@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -82,23 +83,13 @@ const (
 // Evaluate compares each cluster's backups with the objectives. The cluster with the newest backup
 // comes first. If there are no backups, it returns a single status that reports this.
 func Evaluate(all []catalog.Entry, places []TargetInfo, o Objectives, now time.Time) []Status {
-	sorted := append([]catalog.Entry(nil), all...)
-	sort.SliceStable(sorted, func(i, j int) bool { return catalog.Newer(sorted[i].Manifest, sorted[j].Manifest) })
-	clusters := map[string][]catalog.Entry{}
-	var order []string
-	for _, e := range sorted {
-		k := e.Manifest.Cluster.Key()
-		if clusters[k] == nil {
-			order = append(order, k)
-		}
-		clusters[k] = append(clusters[k], e)
-	}
-	if len(order) == 0 {
-		order = []string{""}
+	clusters := groupBy(newestFirst(all), func(e catalog.Entry) string { return e.Manifest.Cluster.Key() })
+	if len(clusters) == 0 {
+		clusters = append(clusters, nil)
 	}
 	var result []Status
-	for _, k := range order {
-		result = append(result, evaluateCluster(clusters[k], places, o, now))
+	for _, entries := range clusters {
+		result = append(result, evaluateCluster(entries, places, o, now))
 	}
 	return result
 }
@@ -139,7 +130,7 @@ func evaluateCluster(entries []catalog.Entry, places []TargetInfo, o Objectives,
 	// Offline copies are made with a delay, and their age was checked above. So as long as one
 	// exists, the newest backup does not need its own yet.
 	if ok && o.OfflineAge > 0 {
-		s.Newest.Missing = without(s.Newest.Missing, LackOffline)
+		s.Newest.Missing = slices.DeleteFunc(s.Newest.Missing, func(n catalog.Note) bool { return Code(n.Code) == LackOffline })
 	}
 	s.OK = len(s.Lacks)+len(s.Newest.Missing)+len(s.Proven.Missing) == 0
 	return s
@@ -175,16 +166,6 @@ func lastFailed(e catalog.Entry) (catalog.Proof, bool) {
 		}
 	}
 	return last, !last.Passed
-}
-
-func without(all []catalog.Note, code Code) []catalog.Note {
-	kept := []catalog.Note{}
-	for _, n := range all {
-		if n.Code != string(code) {
-			kept = append(kept, n)
-		}
-	}
-	return kept
 }
 
 // backupStatus counts a backup's complete copies. Two media of one target, such as two tapes,
