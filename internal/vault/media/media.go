@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
@@ -49,9 +50,10 @@ func New(name, mount string, props target.Properties) (*Target, error) {
 }
 
 // Label assigns the mounted medium to this target by writing its marker file. It fails if the
-// medium is already labelled for this target, or if its marker cannot be read.
+// medium already has a marker file, even one that is unreadable or belongs to another target.
 func (t *Target) Label(label string, now time.Time) error {
-	if _, err := t.Medium(); !errors.Is(err, target.ErrAbsent) {
+	if _, err := os.Lstat(filepath.Join(t.mount, MarkerFile)); !errors.Is(err, fs.ErrNotExist) {
+		_, err = t.Medium()
 		return errors.Join(i18n.Errorf("label the medium at %s: it already has a label", t.mount), err)
 	}
 	b, err := json.Marshal(Medium{Label: label, Target: t.Name(), Made: now.UTC()})
@@ -117,13 +119,7 @@ func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, erro
 		return nil, err
 	}
 	found, err := t.files.List(ctx, prefix)
-	kept := found[:0]
-	for _, o := range found {
-		if o.Key != MarkerFile {
-			kept = append(kept, o)
-		}
-	}
-	return kept, err
+	return slices.DeleteFunc(found, func(o target.Object) bool { return o.Key == MarkerFile }), err
 }
 
 // Delete removes an object; see target.Target. It returns ErrAbsent if no medium is mounted.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -68,5 +69,11 @@ func TestMediumLabels(t *testing.T) {
 	}
 	if _, err := one.List(t.Context(), ""); !errors.Is(err, target.ErrAbsent) {
 		t.Errorf("list: %v", err)
+	}
+	if err := one.Label("C", time.Unix(3, 0)); err == nil || !strings.Contains(err.Error(), "belongs to target usb") {
+		t.Errorf("labelling another target's medium: got %v, want a refusal that names that target", err)
+	}
+	if m, _ := one.Medium(); m.Label != "X" {
+		t.Errorf("the label is now %q, want X", m.Label)
 	}
 }
