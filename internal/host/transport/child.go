@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -39,11 +40,7 @@ func (c Child) String() string {
 func (c Child) Start(ctx context.Context, args ...string) (Stream, error) {
 	binary := c.Binary
 	if binary == "" {
-		self, err := os.Executable()
-		if err != nil {
-			return nil, i18n.Errorf("find the salvor binary for %s: %w", c, err)
-		}
-		binary = self
+		binary = runningBinary()
 	}
 	stdinR, stdinW, err := os.Pipe()
 	if err != nil {
@@ -79,6 +76,16 @@ func (c Child) Start(ctx context.Context, args ...string) (Stream, error) {
 		cancel()
 	}()
 	return s, nil
+}
+
+// runningBinary returns a path that starts this process's binary, even if its file has been replaced
+// or removed. It prefers the file's own path, because that gives the child its name in ps.
+func runningBinary() string {
+	const self = "/proc/self/exe"
+	if path, err := os.Readlink(self); err == nil && !strings.HasSuffix(path, " (deleted)") {
+		return path
+	}
+	return self
 }
 
 // childStream is a session in a child process.

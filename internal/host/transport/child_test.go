@@ -82,6 +82,30 @@ func TestCoordinatorKilled(t *testing.T) {
 	}
 }
 
+// dialAfterUpgrade replaces this process's binary with another program, and then starts a child.
+func dialAfterUpgrade(dir string) {
+	err := errors.Join(os.Remove(os.Args[0]), os.WriteFile(os.Args[0], []byte("#!/bin/sh\nexit 1\n"), 0o700))
+	if err == nil {
+		_, err = transport.Dial(context.Background(), transport.Child{}, transport.DialOptions{Version: transporttest.Version, StateDir: dir})
+	}
+	if err != nil {
+		fmt.Println(err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+func TestChildStartsAfterTheBinaryWasReplaced(t *testing.T) {
+	binary := t.TempDir() + "/salvor"
+	self, err := os.ReadFile("/proc/self/exe")
+	if err = errors.Join(err, os.WriteFile(binary, self, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.Command(binary, "upgraded", t.TempDir()).CombinedOutput(); err != nil {
+		t.Errorf("got %v, want the child to run the old binary: %s", err, out)
+	}
+}
+
 // zombie reports whether a process has exited, even if it has not been reaped.
 func zombie(pid int) bool {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))

@@ -22,6 +22,8 @@ func TestMain(m *testing.M) {
 			os.Exit(0)
 		case "coordinator":
 			coordinate(os.Args[2])
+		case "upgraded":
+			dialAfterUpgrade(os.Args[2])
 		}
 	}
 	os.Exit(m.Run())
