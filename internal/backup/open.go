@@ -52,6 +52,8 @@ type Options struct {
 	Bandwidth int64
 	// CacheFor is how long pruning relies on an earlier read of a copy, instead of reading it again.
 	CacheFor time.Duration
+	// VerifyCopies makes CompleteKept read every copy in full, and replace the corrupt ones.
+	VerifyCopies bool
 	// ListWithin is the timeout for listing a target. Zero means five minutes.
 	ListWithin time.Duration
 	// Home becomes Vault.Home.
@@ -71,7 +73,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 		return nil, ErrNoVault
 	}
 	v := &Vault{Config: *c, Policy: Policy(*c), Objectives: Objectives(*c, o.RPO), Home: o.Home, listWithin: o.ListWithin}
-	cfg := vault.Config{Plain: c.Plain, Prepared: true, ReverifyAfter: o.CacheFor, IdleTimeout: o.ListWithin / 5, Progress: o.Progress, Now: o.Now}
+	cfg := vault.Config{Plain: c.Plain, Prepared: true, ReverifyAfter: o.CacheFor, VerifyCopies: o.VerifyCopies, IdleTimeout: o.ListWithin / 5, Progress: o.Progress, Now: o.Now}
 	if o.Bandwidth > 0 {
 		cfg.Throttle = (&rateLimiter{rate: o.Bandwidth}).wait
 	}

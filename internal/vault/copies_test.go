@@ -93,6 +93,47 @@ func TestCheckVerifiesEveryReachableCopy(t *testing.T) {
 	assertErrorContains(t, got[2].Err, "differs from what was written")
 }
 
+func TestCompleteReadsCopiesOnlyWhenAsked(t *testing.T) {
+	w := newWorld(t, 2)
+	m := w.backup(1).Manifest
+	change(t, w.object("disk2", m.ID, m.Parts[0].Object), func(b []byte) []byte { b[0] ^= 1; return b })
+	if done := w.complete(); len(done) != 0 {
+		t.Errorf("without VerifyCopies: copied %+v, want nothing", done)
+	}
+	w.cfg.VerifyCopies = true
+	if done := w.complete(); len(done) != 1 || done[0].Target != "disk2" {
+		t.Errorf("with VerifyCopies: copied %+v, want only the copy on disk2", done)
+	}
+}
+
+// Together, the damaged copies still yield the backup, so none of them may be deleted.
+func TestCompleteKeepsDamagedPartsWithoutAnIntactCopy(t *testing.T) {
+	for name, damage := range map[string][]func([]byte) []byte{
+		"the only copy is too long": {func(b []byte) []byte { return append(b, 0) }},
+		"different chunks are corrupt": {
+			func(b []byte) []byte { b[0] ^= 1; return b },
+			func(b []byte) []byte { b[len(b)-1] ^= 1; return b },
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, len(damage))
+			m := w.backup(1).Manifest
+			for i, how := range damage {
+				change(t, w.object(fmt.Sprint("disk", i+1), m.ID, m.Parts[0].Object), how)
+			}
+			w.cfg.VerifyCopies = true
+			done, err := w.vault().Complete(t.Context(), nil)
+			if err != nil || len(done) != len(damage) {
+				t.Fatalf("got %+v, %v; want one result for each copy", done, err)
+			}
+			for _, c := range done {
+				assertErrorContains(t, c.Err, "no other target has an intact copy")
+			}
+			w.mustRead(w.list().Entries[0])
+		})
+	}
+}
+
 func TestCheckKeyUsesNewestBackups(t *testing.T) {
 	w := newWorld(t, 1)
 	_, err := w.vault().CheckKey(t.Context(), nil, 1)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
@@ -49,7 +50,7 @@ func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target 
 		}
 		wg.Go(func() {
 			for _, e := range cat.Entries {
-				if hasCompleteCopy(e, t.Name(), state.Medium) || (want != nil && !want(e, t.Name())) || ctx.Err() != nil {
+				if (want != nil && !want(e, t.Name())) || v.hasIntactCopy(ctx, e, t, state.Medium) || ctx.Err() != nil {
 					continue
 				}
 				c := v.copyTo(ctx, e, t)
@@ -68,14 +69,16 @@ func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target 
 	return done, ctx.Err()
 }
 
-// hasCompleteCopy reports whether a target has a complete copy on the given medium.
-func hasCompleteCopy(e catalog.Entry, name, medium string) bool {
-	for _, c := range e.Copies {
-		if c.Target == name && c.State == catalog.Complete && c.Medium == medium {
-			return true
-		}
+// hasIntactCopy reports whether a target has a complete copy on the given medium. It trusts names
+// and sizes, unless Config.VerifyCopies is set.
+func (v *Vault) hasIntactCopy(ctx context.Context, e catalog.Entry, t target.Target, medium string) bool {
+	complete := slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool {
+		return c.Target == t.Name() && c.State == catalog.Complete && c.Medium == medium
+	})
+	if !complete || !v.cfg.VerifyCopies {
+		return complete
 	}
-	return false
+	return !slices.ContainsFunc(e.Manifest.Parts, func(p catalog.Part) bool { return v.readBack(ctx, t, e.Manifest.ID, p, func() {}) != nil })
 }
 
 func (v *Vault) copyTo(ctx context.Context, e catalog.Entry, t target.Target) Copied {
@@ -170,6 +173,11 @@ func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p 
 	if err == nil {
 		if v.readBack(ctx, t, from.id, p, func() {}) == nil {
 			return p.Sealed.Size, nil
+		}
+		// The damaged part may hold the only good copy of some chunks. Chunks from several damaged
+		// copies cannot replace it, because those copies are being repaired at the same time.
+		if !slices.ContainsFunc(from.all, func(s *source) bool { return v.readBack(ctx, s.t, from.id, p, func() {}) == nil }) {
+			return 0, i18n.Errorf("%s is damaged, but was kept because no other target has an intact copy of it", p.Object)
 		}
 		if err := t.Delete(ctx, k); err != nil {
 			return 0, err

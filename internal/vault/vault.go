@@ -50,6 +50,7 @@ type Config struct {
 	IdleTimeout       time.Duration                            // the timeout for a small request or a stalled transfer; the default is 1 minute
 	LockFor           time.Duration                            // how long an upload's lock lasts; the default is 24 hours
 	ReverifyAfter     time.Duration                            // how long Prune relies on an earlier verification; zero always verifies again
+	VerifyCopies      bool                                     // Complete reads every copy in full, to find corruption that names and sizes do not reveal
 	Now               func() time.Time                         // the default is time.Now
 	Progress          func(target, object string, bytes int64) // optional; called frequently and concurrently
 	Throttle          func(ctx context.Context, bytes int64)   // optional; blocks until that many bytes may be sent

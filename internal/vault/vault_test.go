@@ -275,6 +275,7 @@ func damage(t *testing.T, s *s3server.Server, where, name, object string, how fu
 		t.Fatal(err)
 	}
 	w.assertDamageReported(says+" "+where, id)
+	w.cfg.VerifyCopies = says == "check" // the sizes match
 	done, err := w.vault().Complete(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -283,9 +284,6 @@ func damage(t *testing.T, s *s3server.Server, where, name, object string, how fu
 		if d.Err != nil {
 			t.Error(d.Err)
 		}
-	}
-	if strings.HasPrefix(says, "check") {
-		return // the sizes match, so Complete does not notice the damage
 	}
 	if after, err := os.ReadFile(path); err != nil || !bytes.Equal(after, before) {
 		t.Errorf("not repaired: %v", err)

@@ -46,7 +46,7 @@ func checkCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 		Long: `Read the newest backup, the named backups or --all from every target, and compare the
 checksum of each chunk with the manifest. The shipped log that follows each backup is
 read too, up to the next backup. No key is needed. The exit code is 3 if a copy is
-damaged. Run "salvor vault complete" to repair it from another copy.`,
+damaged. Run "salvor vault complete --verify" to repair it from another copy.`,
 	}
 	c.Flags().BoolVar(&all, "all", false, "check all backups")
 	c.RunE = func(c *cobra.Command, list []string) error {

@@ -215,7 +215,8 @@ type CopiesDocument struct {
 }
 
 func completeCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
-	return &cobra.Command{
+	options := backup.Options{Write: true}
+	c := &cobra.Command{
 		Use:   "complete",
 		Short: "Copy backups to the targets that lack them, and repair damaged copies",
 		Long: `Copy every retained backup to every target that has no intact copy of it. Interrupted
@@ -223,11 +224,13 @@ uploads are resumed, and damaged copies are replaced. Run this after a target wa
 or after you insert a removable medium. The exit code is 3 if a copy fails.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return o.With(c.Context(), sess, backup.Options{Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			return o.With(c.Context(), sess, options, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 				return runComplete(ctx, sess.UI, v, cfg)
 			})
 		},
 	}
+	c.Flags().BoolVar(&options.VerifyCopies, "verify", false, "read every copy in full, and also replace corrupt copies that have the right size")
+	return c
 }
 
 func runComplete(ctx context.Context, ui *console.UI, v *backup.Vault, _ cluster.Config) error {
