@@ -129,28 +129,3 @@ func LogText(s raftlog.Status) []i18n.Text {
 	}
 	return all
 }
-
-// LogMetrics renders log statuses in the Prometheus text format.
-func LogMetrics(all []raftlog.Status) string {
-	var m metrics
-	for _, s := range all {
-		m.add("salvor_log_unshipped_seconds", "Age of the oldest entry that is not on the target yet.", s.BehindSeconds, "target", s.Target)
-		m.add("salvor_log_last_index", "Index of the last entry on the target.", float64(s.Last), "target", s.Target)
-		for _, state := range []raftlog.State{raftlog.UpToDate, raftlog.Behind, raftlog.Gapped, raftlog.Stopped, raftlog.Unreadable} {
-			m.add("salvor_log_state", "1 for the current state of the shipped log on the target.", boolToFloat(s.State == state), "target", s.Target, "state", string(state))
-		}
-		if s.Gap != nil {
-			m.add("salvor_log_gap_from_index", "Index of the first entry of the newest gap.", float64(s.Gap.From), "target", s.Target)
-			m.add("salvor_log_gap_to_index", "Index of the last entry of the newest gap.", float64(s.Gap.To), "target", s.Target)
-		}
-	}
-	return m.String()
-}
-
-// ShipperMetrics renders the shipping metrics that only an agent knows.
-func ShipperMetrics(shipping bool, spooled int64) string {
-	var m metrics
-	m.add("salvor_log_shipping", "1 while this agent holds the lease to ship the WAL.", boolToFloat(shipping))
-	m.add("salvor_log_spool_bytes", "Size of the WAL files that are kept until all targets have them.", float64(spooled))
-	return m.String()
-}

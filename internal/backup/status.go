@@ -3,10 +3,7 @@ package backup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -21,7 +18,8 @@ type Status struct {
 	Clusters []retention.Status
 	Problems []vault.Problem
 	Targets  []vault.TargetState
-	at       time.Time
+	// At is when the vault was checked.
+	At time.Time
 }
 
 // Status compares the vault with its objectives. It is also not OK if anything in it is damaged or
@@ -31,7 +29,7 @@ func (v *Vault) Status(ctx context.Context, now time.Time) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
-	s := Status{OK: true, Problems: cat.Problems, Targets: cat.Targets, at: now}
+	s := Status{OK: true, Problems: cat.Problems, Targets: cat.Targets, At: now}
 	var places []retention.TargetInfo
 	for _, t := range cat.Targets {
 		places = append(places, retention.TargetInfo{Name: t.Name, Properties: t.Properties, Down: t.Err != nil && !t.Properties.Absent})
@@ -64,93 +62,6 @@ func explainDownTargets(lacks []catalog.Note, targets []vault.TargetState) {
 			n.Args["unprepared"] = "true"
 		}
 	}
-}
-
-// Metrics renders a status in the Prometheus text format
-// (prometheus.io/docs/instrumenting/exposition_formats).
-func (s Status) Metrics() string {
-	var m metrics
-	written := map[string]bool{}
-	for _, c := range s.Clusters {
-		if written[c.Cluster.Name] {
-			continue // Prometheus rejects a second series with the same labels
-		}
-		written[c.Cluster.Name] = true
-		for _, row := range []struct {
-			which string
-			of    retention.BackupStatus
-		}{{"newest", c.Newest}, {"proven", c.Proven}, {"offline", c.LastOffline}} {
-			if row.of.Backup == "" {
-				continue
-			}
-			l := []string{"cluster", c.Cluster.Name, "which", row.which}
-			m.add("salvor_vault_backup_created_seconds", "Creation time of the backup, in Unix seconds.", float64(row.of.Created.Unix()), l...)
-			m.add("salvor_vault_backup_age_seconds", "Age of the backup.", row.of.Age.Seconds(), l...)
-			m.add("salvor_vault_backup_copies", "Number of intact copies of the backup.", float64(len(row.of.Copies)), l...)
-			m.add("salvor_vault_backup_media", "Number of media that store the backup.", float64(len(row.of.Media)), l...)
-			m.add("salvor_vault_backup_offsite", "Number of offsite copies.", float64(row.of.Offsite), l...)
-			m.add("salvor_vault_backup_offline", "Number of offline copies.", float64(row.of.Offline), l...)
-			m.add("salvor_vault_backup_immutable", "Number of copies with a retention lock.", float64(row.of.Immutable), l...)
-		}
-		m.add("salvor_vault_missing", "Number of unmet objectives.", float64(len(c.Lacks)+len(c.Newest.Missing)+len(c.Proven.Missing)), "cluster", c.Cluster.Name)
-	}
-	for _, t := range s.Targets {
-		m.add("salvor_vault_target_up", "1 if the target responded.", boolToFloat(t.Err == nil), "target", t.Name)
-	}
-	counts := map[vault.ProblemCode]int{}
-	for _, p := range s.Problems {
-		counts[p.Code]++
-	}
-	for code, n := range counts {
-		m.add("salvor_vault_problems", "Number of problems in the vault, by code.", float64(n), "code", string(code))
-	}
-	m.add("salvor_vault_ok", "1 if every objective is met and there are no problems.", boolToFloat(s.OK))
-	m.add("salvor_vault_judged_seconds", "Time of this status check, in Unix seconds.", float64(s.at.Unix()))
-	return m.String()
-}
-
-func boolToFloat(yes bool) float64 {
-	if yes {
-		return 1
-	}
-	return 0
-}
-
-// metrics groups samples by metric name.
-type metrics struct {
-	order   []string
-	help    map[string]string
-	samples map[string][]string
-}
-
-func (m *metrics) add(name, help string, value float64, labels ...string) {
-	if m.help == nil {
-		m.help, m.samples = map[string]string{}, map[string][]string{}
-	}
-	if m.help[name] == "" {
-		m.order = append(m.order, name)
-		m.help[name] = help
-	}
-	var pairs []string
-	for i := 0; i+1 < len(labels); i += 2 {
-		pairs = append(pairs, fmt.Sprintf(`%s="%s"`, labels[i], strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(labels[i+1])))
-	}
-	text := ""
-	if len(pairs) > 0 {
-		text = "{" + strings.Join(pairs, ",") + "}"
-	}
-	m.samples[name] = append(m.samples[name], fmt.Sprintf("%s%s %s\n", name, text, strconv.FormatFloat(value, 'f', -1, 64)))
-}
-
-func (m *metrics) String() string {
-	var b strings.Builder
-	for _, name := range m.order {
-		fmt.Fprintf(&b, "# HELP %s %s\n# TYPE %s gauge\n", name, m.help[name], name)
-		for _, s := range m.samples[name] {
-			b.WriteString(s)
-		}
-	}
-	return b.String()
 }
 
 // Down returns the targets that did not respond, except removable media that are not inserted. It

@@ -47,9 +47,6 @@ func TestStatusOfAReplacedCluster(t *testing.T) {
 			if got := strings.Join(judged, " "); got != c.judged || replaced != c.replaced {
 				t.Errorf("got clusters %q, replaced: %v; want %q, %v", got, replaced, c.judged, c.replaced)
 			}
-			if n := strings.Count(s.Metrics(), "salvor_vault_missing{"); n != 1 {
-				t.Errorf("%d series of one name, want 1", n)
-			}
 		})
 	}
 }

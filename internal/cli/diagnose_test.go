@@ -116,8 +116,8 @@ func TestDiagnoseFlags(t *testing.T) {
 	s.must(3, "diagnose", "--prometheus", metrics, "--fail-on", "critical")
 	b, err := os.ReadFile(metrics)
 	check(t, err)
-	for _, want := range []string{`salvor_scenario{scenario="stopped",availability="T3",data="D0"} 1`, `salvor_finding{code="etcd-member-stopped",severity="critical",subject="m1",`,
-		`salvor_member_state{member="m1",host="m1",state="stopped"} 1`, `salvor_findings{severity="critical"} 4`} {
+	for _, want := range []string{`salvor_scenario{availability="T3",data="D0",scenario="stopped"} 1`, `code="etcd-member-stopped",confidence="certain",severity="critical",subject="m1"} 1`,
+		`salvor_member_state{host="m1",member="m1",state="stopped"} 1`, `salvor_findings{severity="critical"} 4`} {
 		if !strings.Contains(string(b), want) {
 			t.Errorf("the metrics lack %s:\n%s", want, b)
 		}

@@ -204,7 +204,7 @@ func TestIntegrationUnmountedTargetAndClockChange(t *testing.T) {
 	s.waitCurrent("disk1")
 	s.wantRestoredRevision("newest@end", back)
 	s.waitForEvent("log-behind disk2")
-	check(t, s.agents[0].hasMetric(`salvor_log_state{target="disk2",state="behind"} 1`))
+	check(t, s.agents[0].hasMetric(`salvor_log_state{state="behind",target="disk2"} 1`))
 	s.must(exit.Findings, "vault", "status").wantStdout(t, "target disk1 is up to date", "target disk2 has stopped")
 	if written, _ := filepath.Glob(s.path("disk2", "log", "*", "*", "*", "*")); len(written) > 1 { // one may have been in flight
 		t.Errorf("written into an empty mount point: %v", written)

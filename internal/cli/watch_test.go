@@ -90,7 +90,7 @@ func (r *agentProcess) servesPackagedMetrics() error {
 			}
 		}
 	}
-	for _, series := range []string{`salvor_etcd_quota_bytes{member="m2"}`, `salvor_log_state{target="disk1",state="current"}`, `salvor_vault_backup_created_seconds{cluster="demo",which="proven"}`} {
+	for _, series := range []string{`salvor_etcd_quota_bytes{member="m2"}`, `salvor_log_state{state="current",target="disk1"}`, `salvor_vault_backup_created_seconds{cluster="demo",which="proven"}`} {
 		if strings.Count(text, series) != 1 {
 			return fmt.Errorf("want %s exactly once in\n%s", series, text)
 		}

@@ -18,9 +18,9 @@ func (w *Workflow) RunUnattended(ctx context.Context, fleet *rpc.Fleet, approval
 	r, err := w.RunCase(ctx, fleet, Case{
 		Plan: func(_ context.Context, name string) (plan.Plan, error) { return planner(name) },
 		Approve: func(_ context.Context, p plan.Plan) (string, error) {
-			w.Progress.Log("%s: %s, %s", filepath.Join(w.Cases, p.Case), i18n.Plural(len(p.Steps), "%d step", "%d steps"), approval)
+			w.Progress.Log.With("case", p.Case).Info("%s: %s, %s", filepath.Join(w.Cases, p.Case), i18n.Plural(len(p.Steps), "%d step", "%d steps"), approval)
 			for _, warning := range p.Warnings {
-				w.Progress.Log("%s", cluster.PrintableLine(warning.In(w.Progress.Lang)))
+				w.Progress.Log.Warn("%s", cluster.PrintableLine(warning.In(w.Progress.Lang)))
 			}
 			return approval, nil
 		},

@@ -93,7 +93,7 @@ func (v *testVault) agentFindings(host string) ([]string, error) {
 		return nil, errors.New("the agent has no diagnosis yet")
 	}
 	var found []string
-	series := regexp.MustCompile(`salvor_finding\{code="(.*?)",severity="(?:warning|critical)",subject="(.*?)"`)
+	series := regexp.MustCompile(`salvor_finding\{caused="[01]",code="(.*?)",confidence=".*?",severity="(?:warning|critical)",subject="(.*?)"`)
 	for _, m := range series.FindAllStringSubmatch(metrics, -1) {
 		found = append(found, m[1]+" "+m[2])
 	}

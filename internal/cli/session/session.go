@@ -4,6 +4,7 @@ package session
 
 import (
 	"fmt"
+	"log/slog"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -105,14 +106,16 @@ func (sess *Session) BuildID() string {
 
 // Workflow returns a Workflow configured from the flags.
 func (sess *Session) Workflow() *workflow.Workflow {
+	write := func(format string, args ...any) { fmt.Fprintln(sess.UI.Err, sess.UI.Sprintf(format, args...)) }
+	if o := sess.UI.LogOptions; o.JSON || o.Level > slog.LevelInfo {
+		write = sess.UI.Log.Info // progress must obey --log-format and --log-level too
+	}
 	return &workflow.Workflow{
 		Cases: sess.Cases, Config: sess.LoadConfig, Transport: sess.transport, Version: sess.BuildID(),
 		Timeout: sess.Timeout, Hashes: sess.Hashes, NoQuarantine: sess.NoQuarantine, NoCanary: sess.NoCanary,
 		Progress: progress.Reporter{
 			Lang: sess.UI.OutputLanguage(), Style: sess.UI.Style(),
-			Write: func(format string, args ...any) {
-				fmt.Fprintln(sess.UI.Err, sess.UI.Sprintf(format, args...))
-			},
+			Write: write, Log: sess.UI.Log,
 			Quiet:    sess.UI.IsJSON(),
 			Fetching: func() func(done, total int64) { return sess.UI.BytesProgress(i18n.Textf("fetching")) },
 		},

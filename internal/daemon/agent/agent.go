@@ -7,6 +7,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -15,7 +16,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cron"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
@@ -67,7 +70,9 @@ type Config struct {
 	ReadAlerts  func(ctx context.Context) (AlertState, error)
 	WriteAlerts func(ctx context.Context, t AlertState) error
 	State       Store
-	Log         func(format string, args ...any)
+	Log         logging.Logger
+	// Metrics receives the agent's metrics. By default, the agent has an exporter of its own.
+	Metrics *metrics.Exporter
 	// Backoff is the delay after the first failure. It doubles up to MaxBackoff.
 	Backoff, MaxBackoff time.Duration
 	// Limit is the timeout for a backup and its test restore. It also limits how long another agent may
@@ -105,26 +110,20 @@ func New(c Config) (*Agent, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	if c.Log == nil {
-		c.Log = func(string, ...any) {}
+	if c.Metrics == nil {
+		c.Metrics = metrics.NewExporter()
 	}
-	if c.Backoff == 0 {
-		c.Backoff = time.Minute
-	}
-	if c.MaxBackoff == 0 {
-		c.MaxBackoff = time.Hour
-	}
-	if c.Limit == 0 {
-		c.Limit = 12 * time.Hour
-	}
-	if c.Stagger == 0 {
-		c.Stagger = 2 * time.Minute
-	}
+	c.Backoff = cmp.Or(c.Backoff, time.Minute)
+	c.MaxBackoff = cmp.Or(c.MaxBackoff, time.Hour)
+	c.Limit = cmp.Or(c.Limit, 12*time.Hour)
+	c.Stagger = cmp.Or(c.Stagger, 2*time.Minute)
 	r, err := c.State.Load()
 	if err != nil {
 		return nil, err
 	}
-	return &Agent{c: c, status: Status{SavedState: r}}, nil
+	a := &Agent{c: c, status: Status{SavedState: r}}
+	c.Metrics.Register(a.gauges)
+	return a, nil
 }
 
 // Status returns the agent's current state.
@@ -168,7 +167,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		err := a.round(ctx, due, a.c.Rank)
 		a.busy.Unlock()
 		if err != nil && ctx.Err() == nil {
-			a.c.Log("%v", err)
+			a.c.Log.Error("%v", err)
 		}
 	}
 	return ctx.Err()
@@ -256,7 +255,7 @@ func (a *Agent) round(ctx context.Context, due time.Time, rank int) error {
 	}
 	a.update(func(s *Status) { s.Taken = time.Time{} })
 	if err != nil {
-		a.c.Log("cannot acquire the backup lease, possibly because etcd has no quorum: %v; continuing after the agents of lower rank", err)
+		a.c.Log.Warn("cannot acquire the backup lease, possibly because etcd has no quorum: %v; continuing after the agents of lower rank", err)
 		if err := wait.Sleep(ctx, time.Duration(rank)*a.c.Stagger); err != nil {
 			return err
 		}
@@ -266,7 +265,7 @@ func (a *Agent) round(ctx context.Context, due time.Time, rank int) error {
 			end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 			defer cancel()
 			if err := lease.End(end); err != nil {
-				a.c.Log("cannot release the backup lease, which will expire instead: %v", err)
+				a.c.Log.Warn("cannot release the backup lease, which will expire instead: %v", err)
 			}
 		}()
 	}

@@ -21,7 +21,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cron"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/daemon/agent"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
@@ -126,7 +128,7 @@ func config(t *testing.T, s *fakeVault, who string) agent.Config {
 	if s.now == nil {
 		s.now = time.Now
 	}
-	return agent.Config{Cluster: "c", Who: who, Schedule: hourly, Work: fakeWork{s, who}, State: &memoryStore{}, Now: s.now, Log: t.Logf}
+	return agent.Config{Cluster: "c", Who: who, Schedule: hourly, Work: fakeWork{s, who}, State: &memoryStore{}, Now: s.now, Log: logging.New(t.Output(), i18n.English, logging.Options{})}
 }
 
 // run runs agents for a duration.
@@ -346,11 +348,15 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Notify = notify.Webhook(file, "")
+	c.Metrics = metrics.NewExporter()
+	var vault metrics.Set
+	vault.Add("salvor_vault_ok", "", 1)
+	c.Metrics.Publisher()(vault)
 	a, err := agent.New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := a.Handler(func() string { return "salvor_vault_ok 1\n" })
+	h := a.Handler()
 	ask := func(path string) (int, string) {
 		r := httptest.NewRecorder()
 		h.ServeHTTP(r, httptest.NewRequest(http.MethodGet, path, nil))
@@ -371,6 +377,11 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 	}
 	if _, text := ask("/metrics"); !strings.Contains(text, "\nsalvor_agent_healthy 1\n") || !strings.HasSuffix(text, "salvor_vault_ok 1\n") {
 		t.Errorf("metrics:\n%s", text)
+	}
+	for _, want := range []string{`salvor_agent_backups_total{result="failure"} 1`, `salvor_agent_backups_total{result="success"} 1`, "salvor_agent_backup_duration_seconds_count 1"} {
+		if _, text := ask("/metrics"); !strings.Contains(text, want+"\n") {
+			t.Errorf("the metrics lack %s:\n%s", want, text)
+		}
 	}
 	if len(got) != 2 || got[0].Event != "failure" || got[1].Event != "recovery" || got[1].Backup == "" {
 		t.Errorf("got events %+v, want a failure and a recovery", got)

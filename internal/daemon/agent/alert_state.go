@@ -20,7 +20,7 @@ func (a *Agent) sharedAlerts(ctx context.Context) (t AlertState, ok bool) {
 	}
 	t, err := a.c.ReadAlerts(ctx)
 	if err != nil {
-		a.c.Log("cannot read the shared alert state, so alerts may be repeated: %v", err)
+		a.c.Log.Warn("cannot read the shared alert state, so alerts may be repeated: %v", err)
 	}
 	return t, err == nil
 }
@@ -35,7 +35,7 @@ func (a *Agent) share(ctx context.Context, change func(*AlertState)) bool {
 	t.Targets = maps.Clone(t.Targets)
 	change(&t)
 	if err := a.c.WriteAlerts(ctx, t); err != nil {
-		a.c.Log("cannot write the shared alert state, so other agents may repeat alerts: %v", err)
+		a.c.Log.Warn("cannot write the shared alert state, so other agents may repeat alerts: %v", err)
 		return false
 	}
 	return true

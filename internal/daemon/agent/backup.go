@@ -3,13 +3,13 @@ package agent
 import (
 	"context"
 	"errors"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -23,8 +23,8 @@ type agentWork struct {
 	alerts notify.Notifier
 	cfg    cluster.Config
 
-	mu   sync.Mutex
-	text string // the vault's metrics, as of the last check
+	metrics      *metrics.Exporter
+	publishVault func(metrics.Set)
 	// replaced is true while an alert about a replaced cluster is unresolved.
 	replaced atomic.Bool
 }
@@ -51,7 +51,7 @@ func (a *agentWork) Newest(ctx context.Context) (time.Time, error) {
 func (a *agentWork) identity(ctx context.Context) catalog.Cluster {
 	of, err := backups.Identity(ctx, a.w, a.cfg)
 	if err != nil {
-		a.w.Progress.Log("cannot fully identify the cluster: %v", err)
+		a.w.Progress.Log.Warn("cannot fully identify the cluster: %v", err)
 	}
 	return of
 }
@@ -71,7 +71,7 @@ func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(contex
 			return Outcome{}, err
 		}
 		if ok {
-			a.w.Progress.Log("backup %s was never test-restored; doing that now", e.Manifest.ID)
+			a.w.Progress.Log.With("backup", e.Manifest.ID).Info("backup %s was never test-restored; doing that now", e.Manifest.ID)
 			err = a.prove(ctx, v, e.Manifest.ID)
 			a.maintainVault(ctx, v)
 			return a.outcome(ctx, v, e.Manifest.ID, nil), err
@@ -86,10 +86,10 @@ func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(contex
 	}
 	id := done.Manifest.ID
 	for name, err := range done.Failed {
-		a.w.Progress.Log("backup %s has not been copied to target %s yet: %v", id, name, err)
+		a.w.Progress.Log.With("backup", id, "target", name).Warn("backup %s has not been copied to target %s yet: %v", id, name, err)
 	}
 	for _, n := range done.Manifest.Missing {
-		a.w.Progress.Log("backup %s: %s", id, backup.NoteText(n))
+		a.w.Progress.Log.With("backup", id).Warn("backup %s: %s", id, backup.NoteText(n))
 	}
 	a.alertIfReplaced(ctx, done.Manifest)
 	err = a.prove(ctx, v, id)
@@ -131,7 +131,7 @@ func (a *agentWork) Lacking(ctx context.Context) (Outcome, error) {
 func (a *agentWork) prove(ctx context.Context, v *backup.Vault, id string) error {
 	if !a.canProve() {
 		if !a.cfg.Backup.Unproven {
-			a.w.Progress.Log("backup %s was not test-restored, because this host has no private key; run `salvor vault prove` on a host that has it", id)
+			a.w.Progress.Log.With("backup", id).Warn("backup %s was not test-restored, because this host has no private key; run `salvor vault prove` on a host that has it", id)
 		}
 		return nil
 	}
@@ -143,13 +143,13 @@ func (a *agentWork) prove(ctx context.Context, v *backup.Vault, id string) error
 	if !ok {
 		return i18n.Errorf("backup %s was written but is missing from the vault: a target has lost it", id)
 	}
-	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: backups.ScratchDir(a.cfg), Who: "agent on " + a.w.By, Say: a.w.Progress.Log})
+	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: backups.ScratchDir(a.cfg), Who: "agent on " + a.w.By, Say: a.w.Progress.Log.Info})
 	if errors.Is(err, backup.ErrProof) {
 		var why []i18n.Text
 		for _, n := range proof.Notes {
 			why = append(why, backup.NoteText(n))
 		}
-		err = i18n.Errorf("%a: %s", err, i18n.Join(why, " "))
+		err = i18n.Errorf("%w: %s", err, i18n.Join(why, " "))
 	}
 	return err
 }
@@ -162,27 +162,27 @@ func (a *agentWork) maintainVault(ctx context.Context, v *backup.Vault) {
 		err = errors.Join(err, c.Err)
 	}
 	if err != nil {
-		a.w.Progress.Log("cannot make all missing copies: %v", err)
+		a.w.Progress.Log.Warn("cannot make all missing copies: %v", err)
 	}
 	if err := v.LockKept(ctx, time.Now()); err != nil {
-		a.w.Progress.Log("cannot set retention locks: %v", err)
+		a.w.Progress.Log.Warn("cannot set retention locks: %v", err)
 	}
 	if _, dropped, err := v.Prune(ctx, v.Policy, false); err != nil {
-		a.w.Progress.Log("%v", err)
+		a.w.Progress.Log.Warn("%v", err)
 	} else {
 		for _, d := range dropped {
 			if d.Err != nil {
-				a.w.Progress.Log("cannot prune backup %s from target %s: %v", d.Backup, d.Target, d.Err)
+				a.w.Progress.Log.With("backup", d.Backup, "target", d.Target).Warn("cannot prune backup %s from target %s: %v", d.Backup, d.Target, d.Err)
 			} else {
-				a.w.Progress.Log("pruned backup %s from target %s", d.Backup, d.Target)
+				a.w.Progress.Log.With("backup", d.Backup, "target", d.Target).Info("pruned backup %s from target %s", d.Backup, d.Target)
 			}
 		}
 	}
 	if _, err := v.PruneLog(ctx, a.cfg.Cluster, time.Now(), false); err != nil {
-		a.w.Progress.Log("cannot prune the shipped log: %v", err)
+		a.w.Progress.Log.Warn("cannot prune the shipped log: %v", err)
 	}
 	if _, err := v.Collect(ctx); err != nil {
-		a.w.Progress.Log("clean up the vault: %v", err)
+		a.w.Progress.Log.Warn("clean up the vault: %v", err)
 	}
 	a.refreshMetrics(ctx, v)
 }
@@ -191,16 +191,8 @@ func (a *agentWork) maintainVault(ctx context.Context, v *backup.Vault) {
 func (a *agentWork) refreshMetrics(ctx context.Context, v *backup.Vault) {
 	s, err := v.Status(ctx, time.Now())
 	if err != nil {
-		a.w.Progress.Log("%v", err)
+		a.w.Progress.Log.Warn("%v", err)
 		return
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.text = s.Metrics()
-}
-
-func (a *agentWork) metrics() string {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.text
+	a.publishVault(metrics.Vault(s))
 }

@@ -2,8 +2,6 @@ package agent
 
 import (
 	"context"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
@@ -24,28 +22,26 @@ type drillScheduler struct {
 	// tried is the last scheduled time for which this agent attempted a drill.
 	tried time.Time
 	// broken is true after an alert that a drill could not be started.
-	broken bool
-	text   atomic.Value
+	broken  bool
+	publish func(metrics.Set)
 }
 
-// startDrills starts the scheduled drills, if salvor.yaml configures any. It returns a function
-// that renders their metrics and one that stops them.
-func (a *agentWork) startDrills(ctx context.Context) (text func() string, stop func()) {
-	d := &drillScheduler{agentWork: a}
-	d.text.Store(metrics.Drill(nil, 0))
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	var err error
-	if d.schedule, err = cron.Parse(a.cfg.Drill.Schedule); err == nil {
-		wg.Go(func() {
-			for more := true; more; more = wait.Sleep(ctx, min(slowInterval, time.Until(d.schedule.Next(time.Now().UTC())))) == nil {
-				if err := d.round(ctx); err != nil && ctx.Err() == nil && !d.broken {
-					d.broken = d.alerts.Send(ctx, notify.Event{Event: "drill"}, i18n.New("drill.impossible", err))
-				}
-			}
-		})
+// runDrills runs the scheduled drills until ctx is done, if salvor.yaml configures any.
+func (a *agentWork) runDrills(ctx context.Context) {
+	schedule, err := cron.Parse(a.cfg.Drill.Schedule)
+	d := &drillScheduler{agentWork: a, schedule: schedule, publish: a.metrics.Publisher()}
+	d.publish(metrics.Drill(nil, 0))
+	if err != nil {
+		return // no schedule; an invalid one is rejected with salvor.yaml
 	}
-	return func() string { s, _ := d.text.Load().(string); return s }, func() { cancel(); wg.Wait() }
+	for {
+		if err := d.round(ctx); err != nil && ctx.Err() == nil && !d.broken {
+			d.broken = d.alerts.Send(ctx, notify.Event{Event: "drill"}, i18n.New("drill.impossible", err))
+		}
+		if wait.Sleep(ctx, min(slowInterval, time.Until(schedule.Next(time.Now().UTC())))) != nil {
+			return
+		}
+	}
 }
 
 func (d *drillScheduler) round(ctx context.Context) error {
@@ -64,7 +60,7 @@ func (d *drillScheduler) round(ctx context.Context) error {
 	if len(last) > 0 {
 		late = time.Since(d.schedule.Next(last[0].At))
 	}
-	d.text.Store(metrics.Drill(last, late))
+	d.publish(metrics.Drill(last, late))
 	// Only the lease holder runs the drill. Failing to get the lease can also mean that etcd is
 	// unhealthy, which is a bad time for a drill.
 	if mine := leaseErr == nil; !mine || err != nil || late < 0 || due.Equal(d.tried) || time.Since(due) > time.Hour {
@@ -76,7 +72,7 @@ func (d *drillScheduler) round(ctx context.Context) error {
 		return err
 	}
 	err = drills.Save(ctx, d.w.Progress, v, d.cfg, &r)
-	d.text.Store(metrics.Drill([]drill.Record{r}, 0))
+	d.publish(metrics.Drill([]drill.Record{r}, 0))
 	d.notifyDrill(ctx, r, d.broken || len(last) > 0 && len(last[0].Findings) > 0)
 	return err
 }
@@ -86,7 +82,7 @@ func (d *drillScheduler) notifyDrill(ctx context.Context, r drill.Record, wasBad
 	for _, f := range r.Findings {
 		d.alerts.Send(ctx, notify.Event{Event: "drill", Backup: r.Backup}, f.Text)
 	}
-	if d.w.Progress.Log("drill of backup %s took %s; findings: %d", r.Backup, i18n.Took(r.RTO()), len(r.Findings)); wasBad && len(r.Findings) == 0 {
+	if d.w.Progress.Log.With("backup", r.Backup, "findings", len(r.Findings)).Info("drill of backup %s took %s; findings: %d", r.Backup, i18n.Took(r.RTO()), len(r.Findings)); wasBad && len(r.Findings) == 0 {
 		d.alerts.Send(ctx, notify.Event{Event: "drill-recovery", Backup: r.Backup}, i18n.New("drill.passed"))
 	}
 }

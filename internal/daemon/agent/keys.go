@@ -33,7 +33,7 @@ func RunWithKeys(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, 
 		if cfg.Vault = <-changed; cfg.Vault == nil || ctx.Err() != nil {
 			return err
 		}
-		w.Progress.Log("the vault's keys have changed: restarting with the new ones")
+		w.Progress.Log.Info("the vault's keys have changed: restarting with the new ones")
 	}
 }
 
@@ -58,7 +58,7 @@ func awaitNewKeys(ctx context.Context, out progress.Reporter, current cluster.Va
 		}
 		if err.Error() != reported {
 			reported = err.Error()
-			out.Log("keeping the old keys, because the new ones cannot be used: %v", err)
+			out.Log.Warn("keeping the old keys, because the new ones cannot be used: %v", err)
 		}
 	}
 	return nil

@@ -2,14 +2,13 @@ package agent
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
 )
 
 // Healthy returns an error if backups are failing or overdue.
@@ -24,9 +23,8 @@ func (a *Agent) Healthy(now time.Time) error {
 	return nil
 }
 
-// Handler serves /healthz and /metrics. more supplies additional metrics, such as the vault's, and may
-// be nil.
-func (a *Agent) Handler(more func() string) http.Handler {
+// Handler serves /healthz and /metrics.
+func (a *Agent) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		if err := a.Healthy(a.c.Now()); err != nil {
@@ -35,52 +33,25 @@ func (a *Agent) Handler(more func() string) http.Handler {
 		}
 		_, _ = io.WriteString(w, "ok\n") // the client has disconnected
 	})
-	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-		text := a.metrics()
-		if more != nil {
-			text += more()
-		}
-		_, _ = io.WriteString(w, text) // the client has disconnected
-	})
+	mux.Handle("GET /metrics", a.c.Metrics)
 	return mux
 }
 
-func (a *Agent) metrics() string {
+// gauges returns the agent's status as metrics.
+func (a *Agent) gauges() metrics.Set {
 	s := a.Status()
-	healthy := 0
-	if a.Healthy(a.c.Now()) == nil {
-		healthy = 1
-	}
-	working := 0
-	if s.Working {
-		working = 1
-	}
-	var b strings.Builder
-	for _, m := range []struct {
-		name, help string
-		value      any
-	}{
-		{"salvor_agent_healthy", "1 if backups are succeeding.", healthy},
-		{"salvor_agent_working", "1 while a backup is in progress.", working},
-		{"salvor_agent_failures", "Number of consecutive failures.", s.Failures},
-		{"salvor_agent_targets_lacking", "Number of targets known to have no copy of the newest backup.", len(s.Targets)},
-		{"salvor_agent_last_success_seconds", "Time of this agent's last successful backup, in Unix seconds.", unix(s.LastSuccess)},
-		{"salvor_agent_last_failure_seconds", "Time of this agent's last failure, in Unix seconds.", unix(s.LastFailure)},
-		{"salvor_agent_last_duration_seconds", "Duration of the last backup.", int64(s.Took.Seconds())},
-		{"salvor_agent_newest_backup_seconds", "Creation time of the newest backup in the vault, in Unix seconds.", unix(s.Newest)},
-		{"salvor_agent_next_seconds", "Time of this agent's next run, in Unix seconds.", unix(s.Next)},
-	} {
-		fmt.Fprintf(&b, "# HELP %s %s\n# TYPE %s gauge\n%s %v\n", m.name, m.help, m.name, m.name, m.value)
-	}
-	return b.String()
-}
-
-func unix(t time.Time) int64 {
-	if t.IsZero() {
-		return 0
-	}
-	return t.Unix()
+	unix := func(t time.Time) float64 { return float64(max(t.Unix(), 0)) } // 0 for the zero time
+	var m metrics.Set
+	m.Add("salvor_agent_healthy", "1 if backups are succeeding.", metrics.Bool(a.Healthy(a.c.Now()) == nil))
+	m.Add("salvor_agent_working", "1 while a backup is in progress.", metrics.Bool(s.Working))
+	m.Add("salvor_agent_failures", "Number of consecutive failures.", float64(s.Failures))
+	m.Add("salvor_agent_targets_lacking", "Number of targets known to have no copy of the newest backup.", float64(len(s.Targets)))
+	m.Add("salvor_agent_last_success_seconds", "Time of this agent's last successful backup, in Unix seconds.", unix(s.LastSuccess))
+	m.Add("salvor_agent_last_failure_seconds", "Time of this agent's last failure, in Unix seconds.", unix(s.LastFailure))
+	m.Add("salvor_agent_last_duration_seconds", "Duration of the last backup.", s.Took.Truncate(time.Second).Seconds())
+	m.Add("salvor_agent_newest_backup_seconds", "Creation time of the newest backup in the vault, in Unix seconds.", unix(s.Newest))
+	m.Add("salvor_agent_next_seconds", "Time of this agent's next run, in Unix seconds.", unix(s.Next))
+	return m
 }
 
 // Serve serves h on an address until ctx is done.

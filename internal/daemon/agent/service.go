@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cron"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
@@ -36,8 +38,9 @@ func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Option
 		return err
 	}
 	defer store.Close()
-	work := &agentWork{w: w, alerts: notify.New(w, cfg), cfg: cfg}
-	conf := Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: store, Log: w.Progress.Log, Rank: o.Rank,
+	exporter := metrics.NewExporter()
+	work := &agentWork{w: w, alerts: notify.New(w, cfg), cfg: cfg, metrics: exporter, publishVault: exporter.Publisher()}
+	conf := Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: store, Log: w.Progress.Log, Metrics: exporter, Rank: o.Rank,
 		Acquire: func(ctx context.Context) (Lease, error) {
 			return acquireLease(ctx, localConfig(cfg), leaseKey, w.By, cmp.Or(o.LeaseTTL, leaseTTL))
 		}}
@@ -45,6 +48,9 @@ func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Option
 		conf.Rank = max(0, slices.IndexFunc(cfg.Hosts, isLocal))
 	}
 	conf.ReadAlerts, conf.WriteAlerts = readAlertState(localConfig(cfg)), writeAlertState(localConfig(cfg))
+	if work.alerts.Post != nil {
+		work.alerts.Post = countFailures(work.alerts.Post, exporter)
+	}
 	conf.Notify = agentWebhook(work.alerts, w.Progress.Lang)
 	if cfg.Backup.Schedule != "" {
 		if conf.Schedule, err = cron.Parse(cfg.Backup.Schedule); err != nil {
@@ -59,30 +65,29 @@ func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Option
 		if err := one.Once(ctx); !errors.Is(err, ErrTaken) {
 			return err
 		}
-		w.Progress.Log("another agent is already taking a backup")
+		w.Progress.Log.Info("another agent is already taking a backup")
 		return nil
 	}
-	logMetrics, stopShipping, err := work.shipLog(ctx, conf, o, one)
-	if err != nil {
+	var background sync.WaitGroup
+	defer background.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	if err := work.startShipping(ctx, &background, one, o); err != nil {
 		return err
 	}
-	defer stopShipping()
-	seen, stopWatching, err := work.startWatch(ctx, state)
-	if err != nil {
+	if err := work.startWatch(ctx, &background, state); err != nil {
 		return err
 	}
-	defer stopWatching()
-	drilled, stopDrilling := work.startDrills(ctx)
-	defer stopDrilling()
-	w.Progress.Log("backup schedule: %s (UTC); state directory: %s", cfg.Backup.Schedule, state)
-	return serveAgent(ctx, one, cfg.Backup.Listen, func() string { return work.metrics() + logMetrics() + seen() + drilled() })
+	background.Go(func() { work.runDrills(ctx) })
+	w.Progress.Log.Info("backup schedule: %s (UTC); state directory: %s", cfg.Backup.Schedule, state)
+	return serveAgent(ctx, one, cfg.Backup.Listen)
 }
 
 // serveAgent runs an agent and, if listen is set, serves its health and metrics endpoints.
-func serveAgent(ctx context.Context, one *Agent, listen string, metrics func() string) error {
+func serveAgent(ctx context.Context, one *Agent, listen string) error {
 	serving := make(chan error, 1)
 	if listen != "" {
-		go func() { serving <- Serve(ctx, listen, one.Handler(metrics)) }()
+		go func() { serving <- Serve(ctx, listen, one.Handler()) }()
 	}
 	working, stop := context.WithCancel(ctx)
 	defer stop()
@@ -106,23 +111,37 @@ func serveAgent(ctx context.Context, one *Agent, listen string, metrics func() s
 	}
 }
 
-// agentWebhook returns the webhook for backup events. A chat or alerting service shows the text
-// without the event name, so the text is expanded to a full sentence in the operator's language.
+// countFailures returns a webhook that counts the events that post cannot deliver.
+func countFailures(post func(context.Context, notify.Event) error, m *metrics.Exporter) func(context.Context, notify.Event) error {
+	return func(ctx context.Context, e notify.Event) error {
+		err := post(ctx, e)
+		if err != nil {
+			m.NotificationFailed()
+		}
+		return err
+	}
+}
+
+// agentWebhook returns the webhook for events about backups and the shipped log. A chat or alerting
+// service shows the text without the event name, so the text is expanded to a full sentence in the
+// operator's language.
 func agentWebhook(n notify.Notifier, lang i18n.Language) func(context.Context, notify.Event) error {
 	if !n.ForPeople {
 		return n.Post
 	}
 	return func(ctx context.Context, e notify.Event) error {
+		text := e.Explain()
 		switch e.Event {
 		case "failure":
-			e.Text = i18n.New("watch.failure", e.Explain()).In(lang)
+			text = i18n.New("watch.failure", text)
 		case "recovery":
-			e.Text = i18n.New("watch.recovery").In(lang)
+			text = i18n.New("watch.recovery")
 		case "target-failure":
-			e.Text = i18n.New("watch.target-failure", e.Target, e.Explain()).In(lang)
+			text = i18n.New("watch.target-failure", e.Target, text)
 		case "target-recovery":
-			e.Text = i18n.New("watch.target-recovery", e.Target).In(lang)
+			text = i18n.New("watch.target-recovery", e.Target)
 		}
+		e.Text = text.In(lang)
 		return n.Post(ctx, e)
 	}
 }

@@ -107,7 +107,7 @@ func (a *Agent) recheckTargets(ctx context.Context) {
 	}
 	m, err := a.c.Work.Lacking(ctx)
 	if err != nil {
-		a.c.Log("cannot check which targets lack a copy: %v", err)
+		a.c.Log.Warn("cannot check which targets lack a copy: %v", err)
 		return
 	}
 	// New failures are reported by the agent that took the backup.

@@ -7,9 +7,9 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
@@ -42,40 +42,36 @@ type watcher struct {
 	fresh map[string]rules.Finding
 	// failed is when the webhook last failed.
 	failed time.Time
-
-	text atomic.Value
 }
 
 // slowInterval is how often certificates and the vault are checked.
 const slowInterval = 10 * time.Minute
 
-// startWatch starts the watcher, if salvor.yaml enables it. It returns a function that renders its
-// metrics and one that stops it.
-func (a *agentWork) startWatch(ctx context.Context, stateDir string) (text func() string, stop func(), err error) {
+// startWatch starts the watcher, if salvor.yaml enables it.
+func (a *agentWork) startWatch(ctx context.Context, background *sync.WaitGroup, stateDir string) error {
 	x := &watcher{agentWork: a, every: time.Duration(a.cfg.Watch.Every), file: filepath.Join(stateDir, "findings.json"), alerted: map[string]rules.Finding{}}
 	if x.every == 0 {
-		return func() string { return "" }, func() {}, nil
+		return nil
 	}
 	fleet, err := a.w.Fleet(a.cfg)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	if b, err := os.ReadFile(x.file); err == nil && json.Unmarshal(b, &x.before) == nil {
 		maps.Copy(x.alerted, x.before)
 	}
 	x.fresh = maps.Clone(x.alerted)
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	wg.Go(func() {
+	background.Go(func() {
 		defer fleet.Close()
 		x.run(ctx, fleet)
 	})
 	go x.watchVault(ctx) // a target may hang
-	return func() string { s, _ := x.text.Load().(string); return s }, func() { cancel(); wg.Wait() }, nil
+	return nil
 }
 
 func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
-	var certificates string
+	publish := x.metrics.Publisher()
+	var certificates metrics.Set
 	var read time.Time
 	var seen workflow.Observation
 	for range wait.Every(ctx, x.every) {
@@ -90,7 +86,7 @@ func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
 			certificates, read = metrics.Certificates(fleet.Certificates(ctx, workflow.DefaultTimeout)), time.Now()
 		}
 		if ctx.Err() == nil {
-			x.text.Store(metrics.Diagnosis(seen.Diagnosis) + metrics.Alarms(x.cfg.Cluster, seen.Diagnosis) + metrics.Margins(seen.Facts) + certificates)
+			publish(slices.Concat(metrics.Diagnosis(seen.Diagnosis), metrics.Alarms(x.cfg.Cluster, seen.Diagnosis), metrics.Margins(seen.Facts), certificates))
 			x.compare(ctx, seen.Diagnosis)
 		}
 	}
@@ -104,7 +100,7 @@ func (x *watcher) watchVault(ctx context.Context) {
 			err = v.Close()
 		}
 		if err != nil {
-			x.w.Progress.Log("%v", err)
+			x.w.Progress.Log.Warn("%v", err)
 		}
 	}
 }
@@ -149,7 +145,7 @@ func (x *watcher) send(ctx context.Context, event, key string, f rules.Finding, 
 	}
 	b, err := json.Marshal(x.alerted)
 	if err = cmp.Or(err, durable.WriteFile(x.file, b, 0o600)); err != nil {
-		x.w.Progress.Log("cannot save the alert state, so alerts may be repeated after a restart: %v", err)
+		x.w.Progress.Log.Warn("cannot save the alert state, so alerts may be repeated after a restart: %v", err)
 	}
 }
 

@@ -79,6 +79,7 @@ func (a *Agent) work(ctx context.Context, due time.Time, lease Lease) error {
 	case errors.Is(err, ErrLost):
 		return a.leaseLost(ctx, due, err)
 	default:
+		a.c.Metrics.BackupFailed()
 		a.failed(ctx, id, err)
 	}
 	return i18n.Errorf("backup failed %d times in a row: %w", a.Status().Failures, err)
@@ -89,7 +90,7 @@ func (a *Agent) work(ctx context.Context, due time.Time, lease Lease) error {
 func (a *Agent) leaseLost(ctx context.Context, due time.Time, err error) error {
 	if !due.IsZero() {
 		if done, err := a.done(ctx, due, a.c.Now()); err == nil && done {
-			a.c.Log("this agent stalled, and another agent took the backup in the meantime")
+			a.c.Log.Info("this agent stalled, and another agent took the backup in the meantime")
 			return nil
 		}
 	}
@@ -125,7 +126,8 @@ func (a *Agent) succeeded(ctx context.Context, id string, begin time.Time) {
 		s.Newest, s.CheckedAt = now, now
 	})
 	a.save()
-	a.c.Log("backup %s completed in %s", id, now.Sub(begin).Round(time.Second))
+	a.c.Metrics.BackupSucceeded(now.Sub(begin))
+	a.c.Log.With("backup", id, "seconds", now.Sub(begin).Seconds()).Info("backup %s completed in %s", id, now.Sub(begin).Round(time.Second))
 }
 
 // recovered resets the failure count and resolves the alert, if one was sent. It does not matter which
@@ -154,7 +156,7 @@ func (a *Agent) recovered(ctx context.Context, id string) {
 
 func (a *Agent) save() {
 	if err := a.c.State.Save(a.Status().SavedState); err != nil {
-		a.c.Log("cannot save the agent state: %v", err)
+		a.c.Log.Warn("cannot save the agent state: %v", err)
 	}
 }
 
@@ -175,7 +177,7 @@ func (a *Agent) send(ctx context.Context, e notify.Event) bool {
 		return false
 	}
 	if err := a.c.Notify(ctx, e); err != nil {
-		a.c.Log("cannot send the %s event: %v", e.Event, err)
+		a.c.Log.With("event", e.Event).Error("cannot send the %s event: %v", e.Event, err)
 		return false
 	}
 	return true

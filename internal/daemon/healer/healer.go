@@ -62,7 +62,7 @@ func Run(ctx context.Context, w *workflow.Workflow, whole cluster.Config, me clu
 	}
 	defer fleet.Close()
 	h.state, w.NoCanary = status.State, true
-	w.Progress.Log("self-healing started on %s; allowed repairs: %v", h.me, cfg.Heal.May)
+	w.Progress.Log.Info("self-healing started on %s; allowed repairs: %v", h.me, cfg.Heal.May)
 	for wait.Sleep(ctx, h.untilNextCheck()) == nil {
 		if h.stillHealthy(ctx, fleet) {
 			h.followPool(ctx)

@@ -43,7 +43,7 @@ func (h *healer) followPool(ctx context.Context) {
 	})
 	if len(h.state.Disabled) < before {
 		if err := h.stateDir.Save(h.state); err != nil {
-			h.w.Progress.Log("%v", err)
+			h.w.Progress.Log.Warn("%v", err)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func (h *healer) repair(ctx context.Context, need heal.Need) {
 	caseDir, err := h.attempt(ctx, need)
 	switch h.streak = (heal.Streak{}); {
 	case errors.Is(err, errChanged):
-		h.w.Progress.Log("skipping %s: %v", need.Repair, err)
+		h.w.Progress.Log.With("repair", need.Repair, "host", need.Host).Warn("skipping %s: %v", need.Repair, err)
 	case err != nil:
 		if caseDir.Dir != "" { // the repair had started
 			clear(h.alerted)

@@ -1,31 +1,22 @@
 package metrics
 
 import (
-	"fmt"
-	"strings"
+	"math"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup/drill"
 )
 
-// Drill renders the results of the last drill, if any, and how long the next one is overdue.
-func Drill(last []drill.Record, late time.Duration) string {
-	var b strings.Builder
-	head(&b, "salvor_drill_overdue_seconds", "How long the next drill is overdue.")
-	fmt.Fprintf(&b, "salvor_drill_overdue_seconds %.0f\n", max(late, 0).Seconds())
-	head(&b, "salvor_drill_findings", "Failures and regressions of the last drill.")
+// Drill returns the results of the last drill, if any, and how long the next one is overdue.
+func Drill(last []drill.Record, late time.Duration) Set {
+	var s Set
+	s.Add("salvor_drill_overdue_seconds", "How long the next drill is overdue.", math.RoundToEven(max(late, 0).Seconds()))
 	for _, r := range last {
-		fmt.Fprintf(&b, "salvor_drill_findings %d\n", len(r.Findings))
-	}
-	head(&b, "salvor_drill_rpo_seconds", "Longest period of writes that a recovery would have lost at the last drill.")
-	for _, r := range last {
-		fmt.Fprintf(&b, "salvor_drill_rpo_seconds %.0f\n", r.Lost().Seconds())
-	}
-	head(&b, "salvor_drill_phase_seconds", "How long the phases of the last drill took.")
-	for _, r := range last {
+		s.Add("salvor_drill_findings", "Failures and regressions of the last drill.", float64(len(r.Findings)))
+		s.Add("salvor_drill_rpo_seconds", "Longest period of writes that a recovery would have lost at the last drill.", math.RoundToEven(r.Lost().Seconds()))
 		for _, p := range r.Phases {
-			fmt.Fprintf(&b, "salvor_drill_phase_seconds{phase=%q} %g\n", p.Name, p.Seconds)
+			s.Add("salvor_drill_phase_seconds", "How long the phases of the last drill took.", p.Seconds, "phase", p.Name)
 		}
 	}
-	return b.String()
+	return s
 }

@@ -1,46 +1,57 @@
-// Package metrics renders observations of a cluster in the Prometheus text format 0.0.4, in a stable
-// order.
+// Package metrics defines Salvor's Prometheus metrics. Functions turn observations of a cluster or a
+// vault into a Set of gauges, which a command prints as text or an agent serves with an Exporter.
 package metrics
 
 import (
-	"cmp"
-	"fmt"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/common/expfmt"
 )
 
-func head(b *strings.Builder, name, help string) {
-	fmt.Fprintf(b, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name)
+// Set is a list of gauge values. If a series is in it twice, the first value counts, because
+// Prometheus rejects duplicates.
+type Set []prometheus.Metric
+
+// Add appends a gauge value. The labels alternate between names and values.
+func (s *Set) Add(name, help string, value float64, labels ...string) {
+	pairs := prometheus.Labels{}
+	for i := 0; i < len(labels); i += 2 {
+		pairs[labels[i]] = strings.ToValidUTF8(labels[i+1], "?")
+	}
+	*s = append(*s, prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, nil, pairs), prometheus.GaugeValue, value))
 }
 
-// label quotes a label's value: backslash, quote and line feed are escaped.
-func label(s string) string {
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(strings.ToValidUTF8(s, "?")) + `"`
-}
-
-// Margins renders how close the etcd members are to their limits. Unknown values are omitted.
-func Margins(f cluster.Facts) string {
+// Text renders the set in the Prometheus text format, sorted by name and labels. It adds no process
+// metrics, which would collide with node_exporter's own in its textfile collector.
+func (s Set) Text() string {
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(collector(func() Set { return s }))
+	families, _ := registry.Gather() // an error only lists the duplicates that were skipped
 	var b strings.Builder
-	for _, m := range []struct {
-		name, help string
-		of         func(cluster.MemberFacts) (any, bool)
-	}{
-		{"db_bytes", "Size of the db.", func(m cluster.MemberFacts) (any, bool) { return m.Live.Value.DBSize, m.Live.OK }},
-		{"quota_bytes", "Size of the db at which etcd rejects writes.", func(m cluster.MemberFacts) (any, bool) {
-			quota := cmp.Or(m.Live.Value.DBQuota, m.Metrics.Value.Quota)
-			return quota, quota > 0
-		}},
-		{"term", "The raft term, which increases with each election.", func(m cluster.MemberFacts) (any, bool) { return m.Live.Value.Term, m.Live.OK }},
-		{"fsync_p99_seconds", "99th percentile of the WAL fsync duration since the member started.", func(m cluster.MemberFacts) (any, bool) { return m.Metrics.Value.FsyncP99, m.Metrics.OK }},
-	} {
-		head(&b, "salvor_etcd_"+m.name, m.help)
-		for _, member := range f.Config.Members {
-			seen, _ := f.Member(member.Name)
-			if value, known := m.of(seen); known {
-				fmt.Fprintf(&b, "salvor_etcd_%s{member=%s} %v\n", m.name, label(member.Name), value)
-			}
-		}
+	for _, f := range families {
+		_, _ = expfmt.MetricFamilyToText(&b, f) // gathered metrics are valid, and a Builder cannot fail
 	}
 	return b.String()
+}
+
+// collector collects the set that a function returns.
+type collector func() Set
+
+// Describe announces nothing, which allows the metrics to differ between scrapes.
+func (collector) Describe(chan<- *prometheus.Desc) {}
+
+// Collect implements prometheus.Collector.
+func (c collector) Collect(out chan<- prometheus.Metric) {
+	for _, m := range c() {
+		out <- m
+	}
+}
+
+// Bool returns 1 for true and 0 for false.
+func Bool(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
 }

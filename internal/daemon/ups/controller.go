@@ -63,10 +63,10 @@ func Follow(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error
 		return err
 	}
 	if b, err := os.ReadFile(u.file()); err == nil && json.Unmarshal(b, &u.saved) != nil {
-		w.Progress.Log("%s is damaged: if the cluster is off, start it with `salvor power on`", u.file())
+		w.Progress.Log.Error("%s is damaged: if the cluster is off, start it with `salvor power on`", u.file())
 	}
 	u.save(u.saved.Stopped, 0) // create the file while the disk has free space
-	w.Progress.Log("monitoring UPS %s: shutdown starts when the battery has %s left", cfg.Power.UPS, u.runtimeNeeded())
+	w.Progress.Log.Info("monitoring UPS %s: shutdown starts when the battery has %s left", cfg.Power.UPS, u.runtimeNeeded())
 	// A shutdown in progress outlives ctx, and needs UPS readings and notifications until it ends.
 	last, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
@@ -164,7 +164,7 @@ func (u *controller) enqueue(event string, text i18n.Text) {
 	select {
 	case u.events <- func(ctx context.Context) { u.alerts.Send(ctx, notify.Event{Event: event}, text) }:
 	default:
-		u.w.Progress.Log("%s", text)
+		u.w.Progress.Log.Warn("%s", text)
 	}
 }
 
@@ -238,7 +238,7 @@ func (u *controller) withCaseSpace() *workflow.Workflow {
 	}
 	dir, err := u.inMemory()
 	if err != nil {
-		u.w.Progress.Log("%v", err)
+		u.w.Progress.Log.Warn("%v", err)
 		return u.w
 	}
 	w := *u.w

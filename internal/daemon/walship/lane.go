@@ -152,7 +152,7 @@ func (l *lane) resume(ctx context.Context, v view) (c *cursor, err error) {
 		if c, err = l.cursorAfter(ctx, v, all.Of(v.Timeline)); !errors.Is(err, raftlog.ErrBad) {
 			break
 		}
-		l.Log("log: %v", err)
+		l.Log.Warn("log: %v", err)
 	}
 	if err == nil {
 		l.update(v.Timeline, func(p *progress) { p.last, p.verified = c.tail.Last, c.tail.Last })

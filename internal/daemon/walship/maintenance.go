@@ -126,6 +126,6 @@ func (l *lane) fill(ctx context.Context, v view, all raftlog.Segments, gap raftl
 			return false, err
 		}
 	}
-	l.Log("log: filled the gap from entry %d to %d on target %s", gap.First, gap.Last, l.target.Name())
+	l.Log.With("target", l.target.Name()).Info("log: filled the gap from entry %d to %d on target %s", gap.First, gap.Last, l.target.Name())
 	return true, nil
 }

@@ -86,6 +86,6 @@ func (l *lane) noteFault(t raftlog.Timeline, f raftlog.Fault) {
 		}
 	})
 	if isNew {
-		l.Log("log: cannot be replayed from target %s: %s", l.target.Name(), f)
+		l.Log.With("target", l.target.Name()).Error("log: cannot be replayed from target %s: %s", l.target.Name(), f)
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
@@ -41,7 +42,7 @@ type Config struct {
 	Backup func(ctx context.Context, wanted func() bool) error
 	// Notify is called when a target's state changes. It may be nil.
 	Notify func(context.Context, raftlog.Status) error
-	Log    func(format string, args ...any)
+	Log    logging.Logger
 	// Round is how often targets are listed and segments merged. The default is one minute.
 	Round time.Duration
 	// Now supplies the timestamps of entries, and is not used for ordering or timeouts. The default is
@@ -133,9 +134,9 @@ type errorLog struct{ failing bool }
 func (c *errorLog) note(s *Shipper, what i18n.Text, err error) {
 	switch {
 	case err != nil && !c.failing:
-		s.Log("log: %s failed: %v", what, err)
+		s.Log.Error("log: %s failed: %v", what, err)
 	case err == nil && c.failing:
-		s.Log("log: %s is working again", what)
+		s.Log.Info("log: %s is working again", what)
 	}
 	c.failing = err != nil
 }

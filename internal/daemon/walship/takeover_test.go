@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/dir"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -35,7 +37,7 @@ func TestMemberDown(t *testing.T) {
 					must(store.Put(t.Context(), store.Targets[0], h, []raftlog.Entry{{Index: index}}))
 				}
 				put(10)
-				s := New(Config{Store: store, Every: time.Second, Log: t.Logf})
+				s := New(Config{Store: store, Every: time.Second, Log: logging.New(t.Output(), i18n.English, logging.Options{})})
 				s.view = view{session: session{Current: raftlog.Current{Timeline: timeline}, shipping: time.Now()}, answered: time.Now(), reached: 10}
 				w := watcher{Shipper: s, now: s.view, confirmed: time.Now()}
 				go s.lanes[0].maintain(t.Context())

@@ -59,7 +59,7 @@ func (w *watcher) run(ctx context.Context) {
 			return
 		}
 		if w.overtaken() {
-			w.Log("log: another agent has taken over")
+			w.Log.Info("log: another agent has taken over")
 			w.releaseLease(ctx)
 			w.now.shipping = time.Time{}
 			w.publish()
@@ -218,7 +218,7 @@ func (w *watcher) updateLease(ctx context.Context, holder string) (err error) {
 		return nil
 	}
 	if w.now.shipping.IsZero() { // even without the lease, which no agent can get while etcd has an alarm
-		w.Log("log: this agent is now shipping the WAL of member %s", w.Member.Name)
+		w.Log.With("member", w.Member.Name).Info("log: this agent is now shipping the WAL of member %s", w.Member.Name)
 		w.now.shipping = time.Now()
 	}
 	if err != nil {
@@ -257,7 +257,7 @@ func (w *watcher) startTimeline(ctx context.Context) error {
 	if err := w.client.Put(ask, raftlog.TimelineKey, string(value)); err != nil {
 		return err
 	}
-	w.Log("log: timeline %s starts at entry %d", next.Timeline, next.Start)
+	w.Log.With("timeline", next.Timeline).Info("log: timeline %s starts at entry %d", next.Timeline, next.Start)
 	w.now.Current, w.stale = next, false
 	return nil
 }

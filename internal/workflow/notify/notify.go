@@ -4,6 +4,7 @@ package notify
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
@@ -36,14 +37,27 @@ func New(w *workflow.Workflow, cfg cluster.Config) Notifier {
 
 // Send logs an event and posts it to the webhook, if there is one. It returns false if that fails.
 func (n Notifier) Send(ctx context.Context, e Event, text i18n.Text) bool {
-	if n.out.Log("%s", cluster.PrintableLine(text.In(n.out.Lang))); n.Post == nil {
+	log := n.out.Log.With("event", e.Event, "subject", e.Subject)
+	log.Log(e.level(), i18n.Verbatim(cluster.PrintableLine(text.In(n.out.Lang))))
+	if n.Post == nil {
 		return true
 	}
 	err := n.deliver(ctx, e, text)
 	if err != nil {
-		n.out.Log("%v", err)
+		log.Error("%v", err)
 	}
 	return err == nil
+}
+
+// level returns the level at which an event is logged.
+func (e Event) level() slog.Level {
+	switch {
+	case e.Resolves() || e.isInformational():
+		return slog.LevelInfo
+	case e.Severity == string(rules.Critical):
+		return slog.LevelError
+	}
+	return slog.LevelWarn
 }
 
 // Test sends a test event.

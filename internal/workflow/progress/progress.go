@@ -3,9 +3,8 @@
 package progress
 
 import (
-	"time"
-
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/engine/report"
 )
 
@@ -16,6 +15,8 @@ type Reporter struct {
 	Style report.Options
 	// Write receives each message.
 	Write func(format string, args ...any)
+	// Log receives the events of operations that run unattended.
+	Log logging.Logger
 	// Quiet suppresses informational messages, for machine-readable output.
 	Quiet bool
 	// Fetching is called when a backup download starts, and returns its progress callback. Both it and
@@ -35,9 +36,4 @@ func (r Reporter) Remark(format string, args ...any) {
 	if !r.Quiet {
 		r.Print(format, args...)
 	}
-}
-
-// Log prints a line with a timestamp, for the system journal.
-func (r Reporter) Log(format string, args ...any) {
-	r.Print("%s %s", time.Now().UTC().Format(time.RFC3339), i18n.Textf(format, args...))
 }

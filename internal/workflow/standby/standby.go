@@ -206,7 +206,7 @@ func (s *Standby) Follow(ctx context.Context) {
 		case alerted:
 			alerted = !s.alerts.Send(ctx, notify.Event{Event: "standby-recovery"}, now.Text())
 		default:
-			s.w.Progress.Log("%s", now.Text())
+			s.w.Progress.Log.Info("%s", now.Text())
 		}
 	}
 }

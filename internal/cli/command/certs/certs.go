@@ -90,7 +90,7 @@ func listCerts(sess *session.Session, c *cobra.Command, f listOptions) error {
 	case "json":
 		err = sess.UI.JSON("Certificates", Document{machines, sum})
 	case "prometheus":
-		err = sess.UI.Raw(metrics.Certificates(machines))
+		err = sess.UI.Raw(metrics.Certificates(machines).Text())
 	default:
 		err = showCerts(sess.UI, machines, sum, f.failOn)
 	}

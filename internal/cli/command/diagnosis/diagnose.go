@@ -106,7 +106,7 @@ func (d diagnoseOptions) validate(sess *session.Session) error {
 func showDiagnosis(sess *session.Session, s workflow.Observation, d diagnoseOptions) error {
 	s.Diagnosis = sess.RepeatFlagsIn(s.Diagnosis)
 	if d.prometheus != "" {
-		if err := durable.WriteFile(d.prometheus, []byte(metrics.Diagnosis(s.Diagnosis)), 0o644); err != nil {
+		if err := durable.WriteFile(d.prometheus, []byte(metrics.Diagnosis(s.Diagnosis).Text()), 0o644); err != nil {
 			return i18n.Errorf("write metrics: %w", err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -70,7 +71,7 @@ func runStatus(ctx context.Context, sess *session.Session, v *backup.Vault, cfg 
 	}
 	switch sess.UI.Format {
 	case "prometheus":
-		sess.UI.Raw(s.Metrics() + backup.LogMetrics(log))
+		sess.UI.Raw(append(metrics.Vault(s), metrics.Log(log)...).Text())
 	case "json":
 		sess.UI.JSON("VaultStatus", StatusDocument{s.Clusters, v.Objectives, s.OK, problemLines(sess.UI, s.Problems), log, veleroBackups(ctx, sess, cfg)})
 	default:
