@@ -22,6 +22,11 @@ func ReadLease(value []byte) (Lease, error) {
 	if err := decodeTyped(value, &l); err != nil {
 		return Lease{}, err
 	}
+	return LeaseOf(&l), nil
+}
+
+// LeaseOf summarizes a Lease.
+func LeaseOf(l *coordinationv1.Lease) Lease {
 	out := Lease{}
 	if l.Labels["apiserver.kubernetes.io/identity"] != "" {
 		out.Host = l.Labels[corev1.LabelHostname]
@@ -32,5 +37,5 @@ func ReadLease(value []byte) (Lease, error) {
 	if l.Spec.RenewTime != nil {
 		out.Renewed = l.Spec.RenewTime.UTC()
 	}
-	return out, nil
+	return out
 }

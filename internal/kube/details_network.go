@@ -1,6 +1,8 @@
 package kube
 
 import (
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 )
@@ -12,10 +14,12 @@ func ReadySlice(value []byte) (service string, ready bool, err error) {
 	if err := decodeTyped(value, &s); err != nil {
 		return "", false, err
 	}
-	for _, e := range s.Endpoints {
-		ready = ready || e.Conditions.Ready == nil || *e.Conditions.Ready
-	}
-	return s.Labels[discoveryv1.LabelServiceName], ready, nil
+	return s.Labels[discoveryv1.LabelServiceName], slices.ContainsFunc(s.Endpoints, EndpointReady), nil
+}
+
+// EndpointReady reports whether an endpoint receives traffic. An unknown state counts as ready.
+func EndpointReady(e discoveryv1.Endpoint) bool {
+	return e.Conditions.Ready == nil || *e.Conditions.Ready
 }
 
 // ExternalAddress returns a stored Service's load balancer address ("pending" if it has none yet)

@@ -31,10 +31,21 @@ type Node struct {
 	// API is the URL of this node's own API server, not of the load balancer. It is empty on a node
 	// without an API server.
 	API string `json:"api,omitempty" yaml:"api,omitempty"`
+	// Context is set only in a case that works on the cluster of the user's own kubeconfig. The node
+	// then stands for that cluster, and its host is the local one.
+	Context *KubeContext `json:"context,omitempty" yaml:"-"`
 	// The control plane components, which are unset on a worker.
 	APIServer         Component `json:"apiServer,omitzero" yaml:"apiServer,omitempty"`
 	ControllerManager Component `json:"controllerManager,omitzero" yaml:"controllerManager,omitempty"`
 	Scheduler         Component `json:"scheduler,omitzero" yaml:"scheduler,omitempty"`
+}
+
+// KubeContext is a context in the user's kubeconfig.
+type KubeContext struct {
+	// Files are the absolute paths of the kubeconfig files, in order of precedence.
+	Files []string `json:"files"`
+	// Name is the name of the context.
+	Name string `json:"name"`
 }
 
 // Component specifies how a control plane component is run. At most one field is set.

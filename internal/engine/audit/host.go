@@ -129,7 +129,7 @@ func portOf(address string) string {
 // deprecatedAPIsInUse reads the API server's metrics to find requested APIs that are scheduled for
 // removal.
 func deprecatedAPIsInUse(ctx context.Context, n cluster.Node) (map[string]string, error) {
-	c, err := client.Open(n.Kubeconfig, n.API)
+	c, err := client.ForNode(n)
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func (q request) api() (*client.Client, error) {
 	if !ok || n.API == "" || n.Kubeconfig == "" {
 		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("host %s has no API server with a kubeconfig in the configuration", q.Host)}
 	}
-	return client.Open(n.Kubeconfig, n.API)
+	return client.ForNode(n)
 }
 
 // API returns the first host whose API server responds, skipping the nodes named in except.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/transport"
-	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 	"github.com/salvor-project/salvor/internal/repair/rotate"
 )
 
@@ -33,5 +33,5 @@ func (h *Host) Trusted(ctx context.Context, cfg cluster.Config, n cluster.Node) 
 }
 
 func trusted(_ context.Context, p subjectRequest[cluster.Node], _ func(transport.Progress)) (any, error) {
-	return client.TrustedCAs(p.Subject.Kubeconfig)
+	return kubeconfig.TrustedCAs(p.Subject.Kubeconfig)
 }

@@ -2,33 +2,27 @@ package client
 
 import (
 	"context"
-	"errors"
 	"net"
 	"net/http"
 	"net/url"
 	"strconv"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-type objectMeta struct {
-	Name              string            `json:"name,omitempty"`
-	Namespace         string            `json:"namespace,omitempty"`
-	UID               string            `json:"uid,omitempty"`
-	ResourceVersion   string            `json:"resourceVersion,omitempty"`
-	Labels            map[string]string `json:"labels,omitempty"`
-	DeletionTimestamp *time.Time        `json:"deletionTimestamp,omitempty"`
-}
-
 // SystemUID returns the UID of the kube-system namespace, which identifies a Kubernetes cluster.
 func (c *Client) SystemUID(ctx context.Context) (string, error) {
-	var ns struct {
-		Metadata objectMeta `json:"metadata"`
-	}
-	_, err := c.Do(ctx, http.MethodGet, "/api/v1/namespaces/kube-system", nil, &ns)
-	return ns.Metadata.UID, err
+	var namespace metadata
+	err := c.get(ctx, "/api/v1/namespaces/kube-system", mediaJSON, &namespace)
+	return string(namespace.UID), err
 }
 
 // Node is the readiness of a node according to the API.
@@ -46,71 +40,47 @@ type Node struct {
 // Nodes lists the nodes with their Leases. now is the API server's time, for comparison with
 // Node.Renewed.
 func (c *Client) Nodes(ctx context.Context) (list []Node, now time.Time, err error) {
-	var nodes struct {
-		Items []struct {
-			Metadata objectMeta `json:"metadata"`
-			Status   struct {
-				Conditions []struct {
-					Type, Status, Reason, Message string
-					LastTransitionTime            time.Time
-				}
-			} `json:"status"`
-		} `json:"items"`
-	}
+	var nodes page[statusObject]
 	header, err := c.Do(ctx, http.MethodGet, "/api/v1/nodes", nil, &nodes)
 	if err != nil {
 		return nil, now, err
 	}
 	now, _ = http.ParseTime(header.Get("Date"))
-	var leases struct {
-		Items []struct {
-			Metadata objectMeta `json:"metadata"`
-			Spec     struct {
-				RenewTime time.Time `json:"renewTime"`
-			} `json:"spec"`
-		} `json:"items"`
-	}
-	if _, err := c.Do(ctx, http.MethodGet, "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases", nil, &leases); err != nil {
+	var leases coordinationv1.LeaseList
+	if err := c.get(ctx, "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases", mediaJSON, &leases); err != nil {
 		return nil, now, err
 	}
 	renewed := map[string]time.Time{}
 	for _, l := range leases.Items {
-		renewed[l.Metadata.Name] = l.Spec.RenewTime
+		renewed[l.Name] = kube.LeaseOf(&l).Renewed
 	}
 	for _, n := range nodes.Items {
 		out := Node{Name: n.Metadata.Name, Renewed: renewed[n.Metadata.Name], Why: "no Ready condition"}
-		for _, cond := range n.Status.Conditions {
-			if cond.Type == "Ready" {
-				out.Ready, out.Why, out.Changed = cond.Status == "True", cond.Reason+": "+cond.Message, cond.LastTransitionTime
-			}
+		if cond := meta.FindStatusCondition(n.Status.Conditions, "Ready"); cond != nil {
+			out.Ready, out.Why, out.Changed = cond.Status == "True", cond.Reason+": "+cond.Message, cond.LastTransitionTime.UTC()
 		}
 		list = append(list, out)
 	}
 	return list, now, nil
 }
 
+// endpointSlicesPath returns the API path of a Service's EndpointSlices.
+func endpointSlicesPath(namespace, service string) string {
+	return "/apis/discovery.k8s.io/v1/namespaces/" + url.PathEscape(namespace) + "/endpointslices?labelSelector=" + url.QueryEscape(discoveryv1.LabelServiceName+"="+service)
+}
+
 // Endpoints returns the host:port endpoints of the "kubernetes" Service, which are the API servers
 // that are considered alive.
 func (c *Client) Endpoints(ctx context.Context) ([]string, error) {
-	var slices struct {
-		Items []struct {
-			Endpoints []struct {
-				Addresses []string `json:"addresses"`
-			} `json:"endpoints"`
-			Ports []struct {
-				Port int `json:"port"`
-			} `json:"ports"`
-		} `json:"items"`
-	}
-	path := "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?labelSelector=" + url.QueryEscape("kubernetes.io/service-name=kubernetes")
-	if _, err := c.Do(ctx, http.MethodGet, path, nil, &slices); err != nil {
+	var slices discoveryv1.EndpointSliceList
+	if err := c.get(ctx, endpointSlicesPath("default", "kubernetes"), mediaJSON, &slices); err != nil {
 		return nil, err
 	}
 	var out []string
 	for _, s := range slices.Items {
 		port := 443
-		if len(s.Ports) > 0 && s.Ports[0].Port > 0 {
-			port = s.Ports[0].Port
+		if len(s.Ports) > 0 && s.Ports[0].Port != nil && *s.Ports[0].Port > 0 {
+			port = int(*s.Ports[0].Port)
 		}
 		for _, e := range s.Endpoints {
 			for _, a := range e.Addresses {
@@ -125,23 +95,17 @@ func (c *Client) Endpoints(ctx context.Context) ([]string, error) {
 // back and deleting it. It is safe to repeat.
 func (c *Client) Canary(ctx context.Context, name, value string) error {
 	const collection = "/api/v1/namespaces/kube-system/configmaps"
-	type configMap struct {
-		APIVersion string            `json:"apiVersion"`
-		Kind       string            `json:"kind"`
-		Metadata   objectMeta        `json:"metadata"`
-		Data       map[string]string `json:"data"`
-	}
-	want := configMap{"v1", "ConfigMap", objectMeta{Name: name, Labels: map[string]string{"app.kubernetes.io/managed-by": "salvor"}}, map[string]string{"written": value}}
-	var status *StatusError
+	want := corev1.ConfigMap{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}, Data: map[string]string{"written": value},
+		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"app.kubernetes.io/managed-by": "salvor"}}}
 	_, err := c.Do(ctx, http.MethodPost, collection, want, nil)
-	if errors.As(err, &status) && status.Code == http.StatusConflict {
+	if HasStatus(err, http.StatusConflict) {
 		_, err = c.Do(ctx, http.MethodPut, collection+"/"+name, want, nil)
 	}
 	if err != nil {
 		return i18n.Errorf("write a ConfigMap: %w", err)
 	}
-	var got configMap
-	if _, err := c.Do(ctx, http.MethodGet, collection+"/"+name, nil, &got); err != nil {
+	var got corev1.ConfigMap
+	if err := c.get(ctx, collection+"/"+name, mediaJSON, &got); err != nil {
 		return i18n.Errorf("read the ConfigMap back: %w", err)
 	}
 	if got.Data["written"] != value {
@@ -156,29 +120,7 @@ func (c *Client) Canary(ctx context.Context, name, value string) error {
 // ElectionLease returns the leader election Lease of a control plane component, or false if there
 // is none.
 func (c *Client) ElectionLease(ctx context.Context, name string) (kube.Lease, bool, error) {
-	var l struct {
-		Spec struct {
-			HolderIdentity string    `json:"holderIdentity"`
-			RenewTime      time.Time `json:"renewTime"`
-		} `json:"spec"`
-	}
-	_, err := c.Do(ctx, http.MethodGet, "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/"+url.PathEscape(name), nil, &l)
-	if status := (*StatusError)(nil); errors.As(err, &status) && status.Code == http.StatusNotFound {
-		return kube.Lease{}, false, nil
-	}
-	return kube.Lease{Holder: l.Spec.HolderIdentity, Renewed: l.Spec.RenewTime}, err == nil, err
-}
-
-// MissingObjects returns the object paths for which the API server responds with 404.
-func (c *Client) MissingObjects(ctx context.Context, paths []string) ([]string, error) {
-	var out []string
-	for _, p := range paths {
-		_, err := c.Do(ctx, http.MethodGet, p, nil, nil)
-		if status := (*StatusError)(nil); errors.As(err, &status) && status.Code == http.StatusNotFound {
-			out = append(out, p)
-		} else if err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
+	var l coordinationv1.Lease
+	found, err := c.find(ctx, "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/"+url.PathEscape(name), &l)
+	return kube.LeaseOf(&l), found, err
 }

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"io"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
-	"github.com/gorilla/websocket"
+	gorilla "github.com/gorilla/websocket"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/transport/websocket"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
@@ -23,14 +23,7 @@ const maxOutput = 1 << 20
 // (k8s.io/apimachinery/pkg/util/remotecommand, v4.channel.k8s.io).
 func (c *Client) Exec(ctx context.Context, pod, container string, command []string) (string, error) {
 	query := url.Values{"command": command, "container": {container}, "stdout": {"true"}, "stderr": {"true"}}
-	dialer := websocket.Dialer{TLSClientConfig: c.tls, Subprotocols: []string{"v4.channel.k8s.io"}, HandshakeTimeout: 20 * time.Second}
-	conn, res, err := dialer.DialContext(ctx, "ws"+strings.TrimPrefix(c.url, "http")+pod+"/exec?"+query.Encode(), c.header())
-	if res != nil {
-		defer res.Body.Close()
-		if body, _ := io.ReadAll(res.Body); err != nil {
-			err = statusOf(res.StatusCode, body)
-		}
-	}
+	conn, err := c.openStream(ctx, pod+"/exec?"+query.Encode())
 	if err != nil {
 		return "", i18n.Errorf("exec: %w", err)
 	}
@@ -56,44 +49,23 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 	}
 }
 
+// openStream upgrades a request to a WebSocket.
+func (c *Client) openStream(ctx context.Context, path string) (*gorilla.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second) // limits only the handshake
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url+path, nil)
+	if err != nil {
+		return nil, err
+	}
+	upgrader := &websocket.RoundTripper{TLSConfig: c.transport.TLSClientConfig, Proxier: c.transport.Proxy}
+	authenticated, err := rest.HTTPWrappersForConfig(c.config, upgrader)
+	if err != nil {
+		return nil, err
+	}
+	return websocket.Negotiate(authenticated, upgrader, req, "v4.channel.k8s.io")
+}
+
 // ExitError reports that a command in a Pod failed.
 type ExitError struct{ Message string }
 
 func (e ExitError) Error() string { return e.Message }
-
-func (c *Client) header() http.Header {
-	h := http.Header{"User-Agent": {"salvor"}}
-	if c.token != "" {
-		h.Set("Authorization", "Bearer "+c.token)
-	}
-	return h
-}
-
-// GetText fetches a response that is not JSON, such as a Pod's web page through the API server's
-// proxy. It does not follow redirects, so a Pod cannot send the client's credentials elsewhere.
-func (c *Client) GetText(ctx context.Context, path string) (string, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url+path, nil)
-	if err != nil {
-		return "", err
-	}
-	req.Header = c.header()
-	res, err := c.http.Transport.RoundTrip(req)
-	if err != nil {
-		return "", err
-	}
-	defer res.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(res.Body, 64*maxOutput))
-	if res.StatusCode/100 != 2 {
-		return "", statusOf(res.StatusCode, b)
-	}
-	return string(b), err
-}
-
-// List returns the objects in a collection, or nil if the API server does not serve it.
-func (c *Client) List(ctx context.Context, path string) ([]map[string]any, error) {
-	var l struct{ Items []map[string]any }
-	if _, err := c.Do(ctx, http.MethodGet, path, nil, &l); !HasStatus(err, http.StatusNotFound) {
-		return l.Items, err
-	}
-	return nil, nil
-}

@@ -2,8 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
-	"net/http"
 	"strconv"
 
 	"go.yaml.in/yaml/v3"
@@ -14,13 +12,8 @@ import (
 // KubeadmForcesNewCluster reports whether the kubeadm-config ConfigMap makes kubeadm add
 // --force-new-cluster to etcd's manifests. It returns false if the ConfigMap does not exist.
 func (c *Client) KubeadmForcesNewCluster(ctx context.Context) (bool, error) {
-	var config struct {
-		Data map[string]string `json:"data"`
-	}
-	_, err := c.Do(ctx, http.MethodGet, "/api/v1/namespaces/kube-system/configmaps/kubeadm-config", nil, &config)
-	if status := (*StatusError)(nil); errors.As(err, &status) && status.Code == http.StatusNotFound {
-		return false, nil
-	} else if err != nil {
+	var config struct{ Data map[string]string }
+	if found, err := c.find(ctx, "/api/v1/namespaces/kube-system/configmaps/kubeadm-config", &config); !found {
 		return false, err
 	}
 	return forcesNewCluster(config.Data["ClusterConfiguration"])
@@ -67,14 +60,27 @@ func (e *extras) UnmarshalYAML(n *yaml.Node) error {
 // The DNS Service may be named kube-dns or, with Kubespray, coredns.
 func (c *Client) MissingKubeadmObjects(ctx context.Context) ([]string, error) {
 	const core = "/api/v1/namespaces/kube-system/"
-	out, err := c.MissingObjects(ctx, []string{core + "configmaps/kubeadm-config", core + "configmaps/kubelet-config", "/api/v1/namespaces/kube-public/configmaps/cluster-info"})
+	out, err := c.missing(ctx, []string{core + "configmaps/kubeadm-config", core + "configmaps/kubelet-config", "/api/v1/namespaces/kube-public/configmaps/cluster-info"})
 	if err != nil {
 		return nil, err
 	}
 	dns := []string{core + "services/kube-dns", core + "services/coredns"}
-	lacks, err := c.MissingObjects(ctx, dns)
+	lacks, err := c.missing(ctx, dns)
 	if len(lacks) == len(dns) {
 		out = append(out, dns[0])
 	}
 	return out, err
+}
+
+// missing returns the object paths for which the API server responds with 404.
+func (c *Client) missing(ctx context.Context, paths []string) ([]string, error) {
+	var out []string
+	for _, p := range paths {
+		if found, err := c.find(ctx, p, nil); err != nil {
+			return nil, err
+		} else if !found {
+			out = append(out, p)
+		}
+	}
+	return out, nil
 }

@@ -2,8 +2,6 @@ package client
 
 import (
 	"context"
-	"fmt"
-	"net/http"
 	"net/url"
 
 	corev1 "k8s.io/api/core/v1"
@@ -11,28 +9,33 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// podPage is the number of Pods in each list request. A Pod is a few kilobytes.
-const podPage = 500
+// podsPath returns the API path of the Pods on a node, or on all nodes if node is empty.
+func podsPath(node string) string {
+	if node == "" {
+		return "/api/v1/pods"
+	}
+	return "/api/v1/pods?fieldSelector=" + url.QueryEscape("spec.nodeName="+node)
+}
 
 // Pods returns the Pods that should be running on a node, or on all nodes if node is empty.
-func (c *Client) Pods(ctx context.Context, node string) ([]kube.Pod, error) {
-	var out []kube.Pod
-	filter := ""
-	if node != "" {
-		filter = "&fieldSelector=" + url.QueryEscape("spec.nodeName="+node)
+func (c *Client) Pods(ctx context.Context, node string) (pods []kube.Pod, err error) {
+	err = listPaged(ctx, c, podsPath(node), mediaJSON, 500, func(o *corev1.Pod) {
+		if p, ok := kube.PodOf(o); ok {
+			pods = append(pods, p)
+		}
+	})
+	if err != nil {
+		return nil, err
 	}
-	for next := ""; ; {
-		var list corev1.PodList
-		if _, err := c.Do(ctx, http.MethodGet, fmt.Sprintf("/api/v1/pods?limit=%d%s&continue=%s", podPage, filter, url.QueryEscape(next)), nil, &list); err != nil {
-			return nil, err
-		}
-		for i := range list.Items {
-			if p, ok := kube.PodOf(&list.Items[i]); ok {
-				out = append(out, p)
-			}
-		}
-		if next = list.Continue; next == "" {
-			return out, nil
-		}
+	return pods, nil
+}
+
+// PodsOn returns the UIDs of the Pods on a node, including mirror Pods.
+func (c *Client) PodsOn(ctx context.Context, node string) ([]string, error) {
+	all, err := listSmall[metadata](ctx, c, podsPath(node), mediaJSON)
+	out := []string{}
+	for _, o := range all {
+		out = append(out, string(o.UID))
 	}
+	return out, err
 }

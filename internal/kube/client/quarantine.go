@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 )
@@ -24,12 +23,11 @@ func QuarantinedSince(o map[string]any) time.Time {
 
 // LongQuarantine returns the quarantine waves that have been suspended for more than an hour.
 func (c *Client) LongQuarantine(ctx context.Context) ([]string, error) {
-	const admission = "/apis/admissionregistration.k8s.io/v1/"
 	waves := map[string]bool{}
-	for _, at := range []string{admission + "validatingadmissionpolicybindings", admission + "validatingwebhookconfigurations",
-		admission + "mutatingwebhookconfigurations", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"} {
+	for _, at := range []string{admissionPath + "validatingadmissionpolicybindings", admissionPath + "validatingwebhookconfigurations",
+		admissionPath + "mutatingwebhookconfigurations", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"} {
 		all, err := c.Metadata(ctx, at+"?resourceVersion=0&labelSelector=salvor-quarantine")
-		if err != nil && !HasStatus(err, http.StatusNotFound) {
+		if ignoreNotFound(err) != nil {
 			return nil, err
 		}
 		for _, o := range all {

@@ -10,6 +10,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -41,7 +42,7 @@ func (w *Webhooks) add(name string, c admissionv1.WebhookClientConfig, p *admiss
 func (in *Inventory) backends(o *discoveryv1.EndpointSlice) {
 	service := o.Namespace + "/" + o.Labels[discoveryv1.LabelServiceName]
 	for _, e := range o.Endpoints {
-		if e.Conditions.Ready == nil || *e.Conditions.Ready {
+		if kube.EndpointReady(e) {
 			in.Backends[service] = append(in.Backends[service], string(value(e.TargetRef).UID))
 		}
 	}

@@ -1,14 +1,21 @@
-// Package kubeconfig reads and renews kubeconfig files. It connects to nothing.
+// Package kubeconfig reads and renews kubeconfig files, with client-go's clientcmd. It connects to
+// nothing and runs no credential plugin.
+//
+// A host's kubeconfig is always a single file, used with its current context. Only [Select] reads
+// KUBECONFIG.
 package kubeconfig
 
 import (
-	"bytes"
-	"encoding/base64"
-	"errors"
+	"cmp"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
@@ -23,159 +30,101 @@ type Access struct {
 	CAFile, ClientFile string
 }
 
-type kubeconfig struct {
-	CurrentContext string `yaml:"current-context"`
-	Clusters       []struct {
-		Name    string `yaml:"name"`
-		Cluster struct {
-			Server string `yaml:"server"`
-			CA     string `yaml:"certificate-authority"`
-			CAData string `yaml:"certificate-authority-data"`
-		} `yaml:"cluster"`
-	} `yaml:"clusters"`
-	Contexts []struct {
-		Name    string `yaml:"name"`
-		Context struct {
-			Cluster string `yaml:"cluster"`
-			User    string `yaml:"user"`
-		} `yaml:"context"`
-	} `yaml:"contexts"`
-	Users []struct {
-		Name string `yaml:"name"`
-		User struct {
-			Cert     string `yaml:"client-certificate"`
-			CertData string `yaml:"client-certificate-data"`
-		} `yaml:"user"`
-	} `yaml:"users"`
-}
-
-// Read parses a kubeconfig (k8s.io/client-go tools/clientcmd/api/v1). path is its
-// location, which is used to resolve relative paths.
+// Read parses a kubeconfig without opening the files that it refers to. path is its location, which
+// is used to resolve relative paths.
 func Read(path string, b []byte) (Access, error) {
-	var k kubeconfig
-	if err := yaml.Unmarshal(b, &k); err != nil {
-		return Access{}, i18n.Errorf("read kubeconfig %s: %w", path, err)
-	}
-	cluster, user := k.current()
-	if cluster == "" {
-		return Access{}, i18n.Errorf("read kubeconfig %s: no valid current-context is set", path)
-	}
-	a, found := Access{}, false
-	var err error
-	for _, c := range k.Clusters {
-		if c.Name == cluster {
-			found = true
-			a.Server, a.CAFile = c.Cluster.Server, resolvePath(path, c.Cluster.CA)
-			a.CA, err = decodePEM(c.Cluster.CAData, err)
-		}
-	}
-	for _, u := range k.Users {
-		if u.Name == user {
-			a.ClientFile = resolvePath(path, u.User.Cert)
-			a.Client, err = decodePEM(u.User.CertData, err)
-		}
-	}
-	switch {
-	case err != nil:
-		return a, i18n.Errorf("read kubeconfig %s: %w", path, err)
-	case !found || a.Server == "":
-		return a, i18n.Errorf("read kubeconfig %s: the current context has no server", path)
-	}
-	return a, nil
-}
-
-// current returns the cluster and the user of the current context.
-func (k kubeconfig) current() (cluster, user string) {
-	for _, c := range k.Contexts {
-		if c.Name == k.CurrentContext || k.CurrentContext == "" && len(k.Contexts) == 1 {
-			cluster, user = c.Context.Cluster, c.Context.User
-		}
-	}
-	return cluster, user
-}
-
-func decodePEM(data string, before error) ([]byte, error) {
-	if data == "" {
-		return nil, before
-	}
-	b, err := base64.StdEncoding.DecodeString(data)
+	config, err := parse(path, b)
 	if err != nil {
-		return nil, errors.Join(before, i18n.Errorf("invalid base64 in an embedded certificate: %w", err))
+		return Access{}, err
 	}
-	return b, before
+	cluster, user := current(config)
+	if cluster.Server == "" {
+		return Access{}, i18n.Errorf("read kubeconfig %s: the current context has no server", path)
+	}
+	return Access{Server: cluster.Server, CA: cluster.CertificateAuthorityData, CAFile: cluster.CertificateAuthority,
+		Client: user.ClientCertificateData, ClientFile: user.ClientCertificate}, nil
 }
 
-func resolvePath(path, file string) string {
-	if file == "" || filepath.IsAbs(file) {
-		return file
-	}
-	return filepath.Join(filepath.Dir(path), file)
-}
-
-// Renew returns the kubeconfig b with a new client certificate and private key, both PEM,
-// for the user of its current context. Everything else is preserved, including comments.
-func Renew(path string, b, cert, key []byte) ([]byte, error) {
-	var k kubeconfig
-	var doc yaml.Node
-	if err := errors.Join(yaml.Unmarshal(b, &k), yaml.Unmarshal(b, &doc)); err != nil {
-		return nil, i18n.Errorf("read kubeconfig %s: %w", path, err)
-	}
-	_, user := k.current()
-	var certAt, keyAt *yaml.Node
-	for _, u := range entries(child(&doc, "users")) {
-		if name := child(u, "name"); name != nil && name.Value == user {
-			certAt, keyAt = child(child(u, "user"), "client-certificate-data"), child(child(u, "user"), "client-key-data")
-		}
-	}
-	if certAt == nil || keyAt == nil {
-		return nil, i18n.Errorf("renew kubeconfig %s: the current user has no embedded certificate and key", path)
-	}
-	out := b
-	for _, r := range []struct {
-		at *yaml.Node
-		is []byte
-	}{{certAt, cert}, {keyAt, key}} {
-		old, now := []byte(r.at.Value), base64.StdEncoding.EncodeToString(r.is)
-		if len(old) == 0 || bytes.Count(out, old) != 1 {
-			// The value is folded across lines or appears twice, so re-encode the whole document.
-			certAt.SetString(base64.StdEncoding.EncodeToString(cert))
-			keyAt.SetString(base64.StdEncoding.EncodeToString(key))
-			return yaml.Marshal(&doc)
-		}
-		out = bytes.Replace(out, old, []byte(now), 1)
-	}
-	return out, nil
-}
-
-// child returns the value of key in a YAML mapping, or nil.
-func child(n *yaml.Node, key string) *yaml.Node {
-	if n != nil && n.Kind == yaml.DocumentNode && len(n.Content) == 1 {
-		n = n.Content[0]
-	}
-	if n == nil || n.Kind != yaml.MappingNode {
-		return nil
-	}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		if n.Content[i].Value == key {
-			return n.Content[i+1]
-		}
-	}
-	return nil
-}
-
-func entries(n *yaml.Node) []*yaml.Node {
-	if n == nil || n.Kind != yaml.SequenceNode {
-		return nil
-	}
-	return n.Content
-}
-
-// Server returns the server URL of a kubeconfig's current context.
-func Server(path string) (string, error) {
+// ForHost returns the client configuration in a host's kubeconfig, without its proxy. server, if set,
+// replaces the kubeconfig's server. It refuses a kubeconfig that needs a credential plugin.
+func ForHost(path, server string) (*rest.Config, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return "", i18n.Errorf("read kubeconfig: %w", err)
+		return nil, i18n.Errorf("read kubeconfig: %w", err)
 	}
-	a, err := Read(path, b)
-	return a.Server, err
+	config, err := parse(path, b)
+	if err != nil {
+		return nil, err
+	}
+	cluster, user := current(config)
+	if user.Exec != nil || user.AuthProvider != nil {
+		return nil, readError(path, i18n.Errorf("exec credential plugins are not run for a host's kubeconfig: use one with a client certificate, such as admin.conf"))
+	}
+	cluster.ProxyURL = ""
+	var overrides clientcmd.ConfigOverrides
+	if server != cluster.Server { // an override also drops tls-server-name, which belongs to the other address
+		overrides.ClusterInfo.Server = server
+	}
+	out, err := clientcmd.NewNonInteractiveClientConfig(*config, "", &overrides, nil).ClientConfig()
+	return out, readError(path, err)
+}
+
+// TrustedCAs returns the CA certificates of a host's kubeconfig, in PEM.
+func TrustedCAs(path string) ([]byte, error) {
+	config, err := ForHost(path, "")
+	if err != nil {
+		return nil, err
+	}
+	err = rest.LoadTLSFiles(config)
+	return config.CAData, readError(path, err)
+}
+
+// parse decodes a kubeconfig and resolves its relative paths. The result has a current context.
+func parse(path string, b []byte) (*clientcmdapi.Config, error) {
+	config, err := clientcmd.Load(b)
+	if err == nil {
+		err = useContext(config, "")
+	}
+	if err != nil {
+		return nil, readError(path, err)
+	}
+	cluster, user := current(config)
+	files := append(clientcmd.GetClusterFileReferences(cluster), clientcmd.GetAuthInfoFileReferences(user)...)
+	return config, clientcmd.ResolvePaths(files, filepath.Dir(path))
+}
+
+// useContext makes the named context the current one. An empty name keeps the current context, or
+// selects the only one.
+func useContext(config *clientcmdapi.Config, name string) error {
+	config.CurrentContext = cmp.Or(name, config.CurrentContext)
+	if config.CurrentContext == "" && len(config.Contexts) == 1 {
+		config.CurrentContext = slices.Collect(maps.Keys(config.Contexts))[0]
+	}
+	switch context := config.Contexts[config.CurrentContext]; {
+	case context != nil && context.Cluster != "":
+		return nil
+	case name != "":
+		return i18n.Errorf("context %q does not exist or has no cluster", name)
+	}
+	return i18n.Errorf("no valid current-context is set")
+}
+
+// current returns the cluster and the user of the current context. Either is empty if it is not defined.
+func current(config *clientcmdapi.Config) (*clientcmdapi.Cluster, *clientcmdapi.AuthInfo) {
+	context := config.Contexts[config.CurrentContext]
+	return cmp.Or(config.Clusters[context.Cluster], clientcmdapi.NewCluster()), cmp.Or(config.AuthInfos[context.AuthInfo], clientcmdapi.NewAuthInfo())
+}
+
+// readError adds the path to err, which may be nil. Some of clientcmd's errors end with a part of the
+// file, including its tokens and keys. That part is removed, because errors are stored in cases.
+func readError(path string, err error) error {
+	if err == nil {
+		return nil
+	}
+	for _, dump := range []string{" in list: ", ", value: "} {
+		if before, _, found := strings.Cut(err.Error(), dump); found {
+			return i18n.Errorf("read kubeconfig %s: %s", path, before)
+		}
+	}
+	return i18n.Errorf("read kubeconfig %s: %w", path, err)
 }

@@ -16,7 +16,7 @@ func Describe(ctx context.Context, cfg cluster.Config, name string) ([]byte, err
 	if !ok || n.API == "" || n.Kubeconfig == "" {
 		return nil, i18n.Errorf("cannot query the API server on host %q: salvor.yaml has no API server or no kubeconfig for it", name)
 	}
-	c, err := client.Open(n.Kubeconfig, n.API)
+	c, err := client.ForNode(n)
 	if err != nil {
 		return nil, err
 	}

@@ -92,11 +92,10 @@ func (g Gate) kubeSystemUID(ctx context.Context, api string) (uid string, err er
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	var namespace struct{ Metadata struct{ UID string } }
-	if _, err = c.Do(ctx, http.MethodGet, "/api/v1/namespaces/kube-system", nil, &namespace); err == nil && namespace.Metadata.UID == "" {
+	if uid, err = c.WithoutRetries().SystemUID(ctx); err == nil && uid == "" {
 		err = i18n.Errorf("%s is not a Kubernetes API server", api)
 	}
-	return namespace.Metadata.UID, err
+	return uid, err
 }
 
 // Unit returns a systemd unit that delays the units in before until the gate opens.

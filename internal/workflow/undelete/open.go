@@ -3,7 +3,6 @@ package undelete
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -89,20 +88,17 @@ func (f From) recent(ctx context.Context) (Recent, error) {
 	return ReadRecent(ctx, fleet)
 }
 
-// Elsewhere returns a configuration for the cluster in a kubeconfig. All steps run on the local
-// host, with state as its state directory.
-func Elsewhere(file, state string) (cluster.Config, error) {
-	path, err := filepath.Abs(file)
-	if err != nil {
-		return cluster.Config{}, err
-	}
-	url, err := kubeconfig.Server(path)
+// Elsewhere returns a configuration for the cluster in the user's kubeconfig. file and contextName are
+// as for kubeconfig.Select. All steps, and so any credential plugin, run on the local host, with state
+// as its state directory.
+func Elsewhere(file, contextName, state string) (cluster.Config, error) {
+	selected, url, err := kubeconfig.Select(file, contextName)
 	if err != nil {
 		return cluster.Config{}, err
 	}
 	const here = "here"
 	return cluster.Config{
 		Hosts:      []cluster.Host{{Name: here, Via: cluster.ViaLocal, StateDir: state}},
-		Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{{Host: here, API: url, Kubeconfig: path}}},
+		Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{{Host: here, API: url, Kubeconfig: selected.Files[0], Context: &selected}}},
 	}, nil
 }

@@ -183,7 +183,7 @@ func undeleteTarget(sess *session.Session, f undeleteOptions) (*rpc.Fleet, error
 	if f.to == "" {
 		cfg, err = sess.LoadConfig()
 	} else {
-		cfg, err = undelete.Elsewhere(f.to, filepath.Join(filepath.Dir(sess.Cases), "state"))
+		cfg, err = undelete.Elsewhere(f.to, "", filepath.Join(filepath.Dir(sess.Cases), "state"))
 	}
 	if err != nil {
 		return nil, err

@@ -72,7 +72,7 @@ func (m localHost) objects(ctx context.Context, k cluster.Known[cluster.Kubernet
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, objectsLimit(apis, server))
 	defer cancel()
-	return cluster.Is(m.askObjects(ctx, c, server, control))
+	return cluster.Is(m.askObjects(ctx, c.WithoutRetries(), server, control))
 }
 
 // objectsLimit returns the timeout for the object requests to an API server. One that has just

@@ -28,7 +28,7 @@ func (env Env) api() (*client.Client, error) {
 	if n.API == "" || n.Kubeconfig == "" {
 		return nil, i18n.Errorf("salvor.yaml has no API server or no kubeconfig for host %s", env.Host)
 	}
-	return client.Open(n.Kubeconfig, n.API)
+	return client.ForNode(n)
 }
 
 // retryAPI retries a call to this host's API server until it succeeds. If limit is 0, it tries once.

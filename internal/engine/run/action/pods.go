@@ -93,7 +93,7 @@ func (env Env) nodeAPI(ctx context.Context) (*client.Client, error) {
 		return nil, err
 	}
 	if n.API != "" && n.Kubeconfig != "" {
-		return client.Open(n.Kubeconfig, n.API)
+		return client.ForNode(n)
 	}
 	path := kubeletConf
 	if p, err := node.Kubelet(ctx, n); err == nil && p.Running {

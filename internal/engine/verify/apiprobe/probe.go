@@ -54,7 +54,7 @@ type Answer struct {
 
 // Probe runs the checks against this host's own API server. It changes nothing.
 func Probe(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
-	c, err := client.Open(n.Kubeconfig, n.API)
+	c, err := client.ForNode(n)
 	if err != nil {
 		return Answer{}, err
 	}

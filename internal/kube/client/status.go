@@ -1,0 +1,75 @@
+package client
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// StatusError is an error response from an API server.
+type StatusError struct {
+	Code   int
+	Reason string
+	// Message is the API server's message.
+	Message string
+	// Fields lists the object's invalid fields, if the response names them.
+	Fields []string
+}
+
+// Error returns the status code and the message.
+func (e *StatusError) Error() string { return e.Text().String() }
+
+// Text returns the translatable message.
+func (e *StatusError) Text() i18n.Text { return i18n.Textf("status %d: %s", e.Code, e.Message) }
+
+// Answered returns the HTTP status code and the reason from the Status object. The reason is empty
+// if the response had no such object.
+func (e *StatusError) Answered() (status int, reason string) { return e.Code, e.Reason }
+
+// HasStatus reports whether err is a StatusError with the given HTTP status code.
+func HasStatus(err error, status int) bool {
+	var e *StatusError
+	return errors.As(err, &e) && e.Code == status
+}
+
+// ignoreNotFound returns nil if err is a 404 response, and otherwise err.
+func ignoreNotFound(err error) error {
+	if HasStatus(err, http.StatusNotFound) {
+		return nil
+	}
+	return err
+}
+
+// statusOf returns the StatusError for a response.
+func statusOf(code int, body []byte) error {
+	e := &StatusError{Code: code}
+	var s struct {
+		Reason, Message string
+		Details         struct{ Causes []struct{ Field string } }
+	}
+	if json.Unmarshal(body, &s) == nil && s.Message != "" {
+		e.Reason, e.Message = s.Reason, s.Message
+		for _, c := range s.Details.Causes {
+			if c.Field != "" {
+				e.Fields = append(e.Fields, c.Field)
+			}
+		}
+		return e
+	}
+	// /readyz reports each check on its own line.
+	var failed []string
+	for line := range strings.Lines(string(body)) {
+		if name, ok := strings.CutPrefix(strings.TrimSpace(line), "[-]"); ok {
+			name, _, _ = strings.Cut(name, " ")
+			failed = append(failed, name)
+		}
+	}
+	e.Message = "failing: " + strings.Join(failed, ", ")
+	if len(failed) == 0 {
+		e.Message = strings.TrimSpace(string(body[:min(len(body), 200)]))
+	}
+	return e
+}
