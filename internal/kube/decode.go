@@ -56,6 +56,10 @@ const (
 // IsEncrypted reports whether a stored value is encrypted.
 func IsEncrypted(value []byte) bool { return bytes.HasPrefix(value, []byte(prefixEncrypted)) }
 
+func isJSONObject(value []byte) bool {
+	return bytes.HasPrefix(bytes.TrimLeft(value, " \t\r\n"), []byte("{"))
+}
+
 // Decode reads the metadata of a stored value. It fails if the value looks like an object but is
 // invalid, or if a key under /registry holds something that is neither an object nor encrypted.
 // Damage outside the metadata of a protobuf object can go unnoticed; see [Codec.DecodeInto].
@@ -63,9 +67,9 @@ func Decode(key string, value []byte) (Object, error) {
 	switch {
 	case bytes.HasPrefix(value, []byte(prefixProtobuf)):
 		return decodeProtobuf(key, value)
-	case bytes.HasPrefix(value, []byte(prefixEncrypted)):
+	case IsEncrypted(value):
 		return decodeEncrypted(key, value)
-	case bytes.HasPrefix(bytes.TrimLeft(value, " \t\r\n"), []byte("{")):
+	case isJSONObject(value):
 		o, err := decodeJSON(key, value)
 		if err != nil && !strings.HasPrefix(key, Root) { // flannel and others store their own JSON in the same etcd
 			return Object{Encoding: Plain}, nil

@@ -1,6 +1,8 @@
 package kube
 
 import (
+	"bytes"
+	"cmp"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/sha256"
@@ -23,7 +25,9 @@ type Encryption struct {
 	Names []string
 	// Identity is true if the identity provider, which does not encrypt, is listed anywhere.
 	Identity bool
-	keys     []encryptionKey
+	// Invalid lists the names of the keys whose secret is not base64. They are not in Names.
+	Invalid []string
+	keys    []encryptionKey
 }
 
 type encryptionKey struct {
@@ -44,23 +48,22 @@ type encryptionFile struct {
 	} `yaml:"resources"`
 }
 
-// ReadEncryption parses an encryption configuration. The result does not expose the keys.
+// ErrEncryptionSyntax reports a malformed encryption configuration. It stands in for the parser's
+// error, which could quote a secret.
+var ErrEncryptionSyntax = i18n.Errorf("read encryption configuration: the file is not a valid EncryptionConfiguration in YAML")
+
+// ReadEncryption parses an encryption configuration. The result does not expose the keys. If a key is
+// invalid, it returns the other keys together with the error.
 func ReadEncryption(b []byte) (Encryption, error) {
 	var f encryptionFile
 	if err := yaml.Unmarshal(b, &f); err != nil {
-		return Encryption{}, i18n.Errorf("read encryption configuration: the file is not a valid EncryptionConfiguration in YAML")
+		return Encryption{}, ErrEncryptionSyntax
 	}
 	if f.Kind != "EncryptionConfiguration" && f.Kind != "EncryptionConfig" {
 		return Encryption{}, i18n.Errorf("read encryption configuration: unexpected kind %q", f.Kind)
 	}
 	var e Encryption
-	seen := map[string]bool{}
-	note := func(name string) {
-		if !seen[name] {
-			seen[name] = true
-			e.Names = append(e.Names, name)
-		}
-	}
+	var invalid error
 	for _, r := range f.Resources {
 		for _, p := range r.Providers {
 			for provider, of := range p {
@@ -68,30 +71,33 @@ func ReadEncryption(b []byte) (Encryption, error) {
 				case provider == "identity":
 					e.Identity = true
 				case provider == "kms":
-					note("kms/" + of.Name)
+					e.addName("kms/" + of.Name)
 				}
 				for _, k := range of.Keys {
 					secret, err := base64.StdEncoding.DecodeString(k.Secret)
 					if err != nil {
-						return e, i18n.Errorf("read encryption configuration: invalid base64 in key %s of provider %s", k.Name, provider)
+						invalid = cmp.Or(invalid, i18n.Errorf("read encryption configuration: invalid base64 in key %s of provider %s", k.Name, provider))
+						e.Invalid = append(e.Invalid, k.Name)
+						continue
 					}
-					note(provider + "/" + k.Name)
+					e.addName(provider + "/" + k.Name)
 					e.keys = append(e.keys, encryptionKey{provider, k.Name, secret})
 				}
 			}
 		}
 	}
-	return e, nil
+	return e, invalid
+}
+
+func (e *Encryption) addName(name string) {
+	if !slices.Contains(e.Names, name) {
+		e.Names = append(e.Names, name)
+	}
 }
 
 // Has reports whether the configuration contains the provider's key.
 func (e Encryption) Has(provider, key string) bool {
-	for _, n := range e.Names {
-		if n == provider+"/"+key {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(e.Names, provider+"/"+key)
 }
 
 // Digest returns a hash of the keys and their order, which does not depend on the file's formatting.
@@ -108,15 +114,9 @@ func (e Encryption) Digest() string {
 // ErrKMSKey means that Salvor cannot decrypt a value because a KMS plugin holds its key.
 var ErrKMSKey = i18n.Errorf("the key is held by a KMS plugin")
 
-// CheckDecrypt returns nil if the stored value can be decrypted. It discards the plaintext.
-func (e Encryption) CheckDecrypt(key string, value []byte) error {
-	_, err := e.Decrypt(key, value)
-	return err
-}
-
 // Decrypt decrypts a stored value with the configured keys that match its provider and key name, as
 // kube-apiserver does (k8s.io/apiserver/pkg/storage/value/encrypt). key is the etcd key, which AES-GCM
-// authenticates. Decrypt fails unless the plaintext looks like a Kubernetes object.
+// authenticates.
 func (e Encryption) Decrypt(key string, value []byte) ([]byte, error) {
 	o, err := decodeEncrypted(key, value)
 	if err != nil {
@@ -133,9 +133,6 @@ func (e Encryption) Decrypt(key string, value []byte) ([]byte, error) {
 			continue
 		}
 		plain, err := k.decrypt(key, body)
-		if err == nil && !looksStored(plain) {
-			err = i18n.Errorf("the decrypted value is not a Kubernetes object")
-		}
 		if err == nil {
 			return plain, nil
 		}
@@ -148,15 +145,9 @@ func (e Encryption) Decrypt(key string, value []byte) ([]byte, error) {
 func (e Encryption) With(other Encryption) Encryption {
 	both := Encryption{Identity: e.Identity || other.Identity, Names: slices.Clone(e.Names), keys: slices.Concat(e.keys, other.keys)}
 	for _, n := range other.Names {
-		if !slices.Contains(both.Names, n) {
-			both.Names = append(both.Names, n)
-		}
+		both.addName(n)
 	}
 	return both
-}
-
-func looksStored(b []byte) bool {
-	return strings.HasPrefix(string(b), prefixProtobuf) || strings.HasPrefix(strings.TrimLeft(string(b), " \t\r\n"), "{")
 }
 
 func (k encryptionKey) decrypt(key string, body []byte) ([]byte, error) {
@@ -194,26 +185,22 @@ func (k encryptionKey) decryptCBC(body []byte) ([]byte, error) {
 	out := make([]byte, len(body)-aes.BlockSize)
 	cipher.NewCBCDecrypter(block, body[:aes.BlockSize]).CryptBlocks(out, body[aes.BlockSize:])
 	pad := int(out[len(out)-1])
-	if pad == 0 || pad > aes.BlockSize || pad > len(out) {
+	plain, padded := bytes.CutSuffix(out, bytes.Repeat([]byte{byte(pad)}, pad))
+	if pad == 0 || pad > aes.BlockSize || !padded {
 		return nil, i18n.Errorf("invalid padding: wrong key")
 	}
-	for _, b := range out[len(out)-pad:] {
-		if int(b) != pad {
-			return nil, i18n.Errorf("invalid padding: wrong key")
-		}
+	// CBC is not authenticated, and a wrong key yields valid padding once in 256 tries.
+	if !bytes.HasPrefix(plain, []byte(prefixProtobuf)) && !isJSONObject(plain) {
+		return nil, i18n.Errorf("the decrypted value is not a Kubernetes object")
 	}
-	return out[:len(out)-pad], nil
+	return plain, nil
 }
 
 func (k encryptionKey) decryptSecretbox(body []byte) ([]byte, error) {
 	if len(k.secret) != 32 || len(body) < 24 {
 		return nil, i18n.Errorf("key or value has the wrong length")
 	}
-	var secret [32]byte
-	var nonce [24]byte
-	copy(secret[:], k.secret)
-	copy(nonce[:], body[:24])
-	out, ok := secretbox.Open(nil, body[24:], &nonce, &secret)
+	out, ok := secretbox.Open(nil, body[24:], (*[24]byte)(body), (*[32]byte)(k.secret))
 	if !ok {
 		return nil, i18n.Errorf("authentication failed: wrong key")
 	}

@@ -1,7 +1,6 @@
 package kube
 
 import (
-	"bytes"
 	"encoding/json"
 	"slices"
 
@@ -17,7 +16,7 @@ type Backend struct {
 // fromJSON decodes a value that kube-apiserver always stores as JSON: a custom resource, a CRD or
 // an APIService. Those use the codecs of k8s.io/apiextensions-apiserver and k8s.io/kube-aggregator.
 func fromJSON(value []byte, into any) error {
-	if !bytes.HasPrefix(bytes.TrimLeft(value, " \t\r\n"), []byte("{")) {
+	if !isJSONObject(value) {
 		return i18n.Errorf("read stored object: the value is not JSON")
 	}
 	if err := json.Unmarshal(value, into); err != nil {

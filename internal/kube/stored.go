@@ -19,15 +19,6 @@ func ConfigMap(value []byte) (map[string]string, error) {
 	return c.Data, nil
 }
 
-// Secret returns the type and the data of a stored, unencrypted Secret.
-func Secret(value []byte) (kind string, data map[string][]byte, err error) {
-	var s corev1.Secret
-	if err := unmarshalStored(value, &s); err != nil {
-		return "", nil, i18n.Errorf("read stored Secret: %w", err)
-	}
-	return string(s.Type), s.Data, nil
-}
-
 // ServiceAccountToken is the type of Secrets that hold a service account token.
 const ServiceAccountToken = string(corev1.SecretTypeServiceAccountToken)
 

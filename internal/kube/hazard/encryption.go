@@ -29,7 +29,7 @@ func (s *Scan) tryDecrypt(e *cluster.EncryptedWith, key string, value []byte) {
 	}
 	conf := s.in.Encryption.Value
 	e.Configured = cluster.Is(conf.Has(e.Provider, e.Key))
-	switch err := conf.CheckDecrypt(key, value); {
+	switch _, err := conf.Decrypt(key, value); {
 	case errors.Is(err, kube.ErrKMSKey):
 		e.Opened = cluster.Unknown[bool]("%v", err)
 	case err != nil:

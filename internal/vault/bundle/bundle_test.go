@@ -230,17 +230,25 @@ func TestCollectAndCheck(t *testing.T) {
 		r.Add([]byte("/registry/secrets/a/d"), p.encrypt("kms", "vault", "", []byte("x")))
 		p.want(b, r.Data(), "bundle-encryption-key k0", "bundle-encryption-wrong k2", "bundle-kms vault")
 	})
+	t.Run("an invalid key next to valid ones", func(t *testing.T) {
+		other := newPlane(t)
+		other.write("/srv/keys/enc.conf", []byte("kind: EncryptionConfiguration\nresources: [{providers: [{aescbc: {keys: [{name: k0, secret: '!'}, {name: k1, secret: AAAA}]}}]}]"))
+		b := other.bundle()
+		if notes := bundle.Check(b, bundle.Data{}); len(notes) != 1 || notes[0].Code != bundle.BadEncryption || !b.Encryption().Has("aescbc", "k1") {
+			t.Errorf("got notes %v and keys %v, want a note about k0, and the key k1", notes, b.Encryption().Names)
+		}
+	})
 	t.Run("another cluster's keys", func(t *testing.T) {
 		other := newPlane(t)
 		b := other.bundle()
 		d := good
 		d.Encrypted, d.Sealed = nil, nil
 		_, v := stored(t, p.token(p.sa))
-		_, data, err := kube.Secret(v)
+		token, err := kube.LegacyToken(v)
 		if err != nil {
 			t.Fatal(err)
 		}
-		d.Tokens = []string{string(data["token"])}
+		d.Tokens = []string{token}
 		p.want(b, d, "bundle-account-key /etc/kubernetes/pki/sa.pub", "bundle-authority /etc/kubernetes/pki/ca.crtconfigmaps/kube-system/kube-root-ca.crt#ca.crt")
 	})
 	t.Run("files that are missing", func(t *testing.T) {

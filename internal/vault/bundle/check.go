@@ -31,7 +31,7 @@ func Check(b Bundle, d Data) []Note {
 		all = append(all, h.Missing...)
 	}
 	all = append(all, b.checkControlPlane()...)
-	keys, bad := b.encryptionKeys()
+	keys, bad := b.readEncryption()
 	all = append(all, bad...)
 	all = append(all, checkEncryption(keys, d)...)
 	all = append(all, b.checkAccountKey(keys, d)...)
@@ -91,29 +91,16 @@ func (b Bundle) keyFileOf(cert string) string {
 
 // checkEncryption reports the encryption keys that the data uses but that are missing from the
 // bundle or fail to decrypt it.
-func checkEncryption(keys []encryptionKey, d Data) []Note {
+func checkEncryption(keys kube.Encryption, d Data) []Note {
 	var all []Note
 	for _, e := range d.Encrypted {
-		if e.Provider == "kms" {
-			all = append(all, note(OutsideKMS, "key", e.KeyName))
-			continue
-		}
-		found, opens := false, false
-		for _, k := range keys {
-			if k.provider != e.Provider || k.name != e.KeyName {
-				continue
-			}
-			found = true
-			if e.Value == nil {
-				opens = true // every value was too large to keep as a sample
-			} else if _, err := k.decrypt(e); err == nil {
-				opens = true
-			}
-		}
+		_, err := keys.Decrypt(e.Key, e.Value)
 		switch {
-		case !found:
+		case e.Provider == "kms":
+			all = append(all, note(OutsideKMS, "key", e.KeyName))
+		case !keys.Has(e.Provider, e.KeyName):
 			all = append(all, note(MissingEncryption, "provider", e.Provider, "key", e.KeyName, "object", e.Key))
-		case !opens:
+		case err != nil && e.Value != nil: // there is no sample if every value was too large
 			all = append(all, note(WrongEncryption, "provider", e.Provider, "key", e.KeyName, "object", e.Key))
 		}
 	}
@@ -121,19 +108,12 @@ func checkEncryption(keys []encryptionKey, d Data) []Note {
 }
 
 // checkAccountKey checks that a key in the bundle verifies the data's service account tokens.
-func (b Bundle) checkAccountKey(keys []encryptionKey, d Data) []Note {
+func (b Bundle) checkAccountKey(keys kube.Encryption, d Data) []Note {
 	tokens := slices.Clone(d.Tokens)
 	for _, e := range d.Sealed {
-		for _, k := range keys {
-			if k.provider != e.Provider || k.name != e.KeyName || len(tokens) >= maxTokens {
-				continue
-			}
-			if plain, err := k.decrypt(e); err == nil {
-				if kind, data, err := kube.Secret(plain); err == nil && kind == kube.ServiceAccountToken && len(data["token"]) > 0 {
-					tokens = append(tokens, string(data["token"]))
-				}
-				break
-			}
+		plain, _ := keys.Decrypt(e.Key, e.Value) // checkEncryption reports a key that fails
+		if token, _ := kube.LegacyToken(plain); token != "" && len(tokens) < maxTokens {
+			tokens = append(tokens, token)
 		}
 	}
 	if len(tokens) == 0 {

@@ -64,8 +64,8 @@ func (r *Reader) Add(key, value []byte) {
 	case k == "configmaps/kube-system/extension-apiserver-authentication":
 		r.authorities(k, value, "client-ca-file", "requestheader-client-ca-file")
 	case strings.HasPrefix(k, "secrets/") && len(d.Tokens) < maxTokens:
-		if kind, data, err := kube.Secret(value); err == nil && kind == kube.ServiceAccountToken && len(data["token"]) > 0 {
-			d.Tokens = append(d.Tokens, string(data["token"]))
+		if token, _ := kube.LegacyToken(value); token != "" {
+			d.Tokens = append(d.Tokens, token)
 		}
 	case strings.HasPrefix(k, "minions/"):
 		if n, err := kube.StoredNode(value); err == nil {

@@ -1,7 +1,6 @@
 package objects
 
 import (
-	"bytes"
 	"hash/crc32"
 	"strings"
 
@@ -44,7 +43,7 @@ func read(key string, value []byte, created, modified int64, decrypt func(key st
 		return o, false
 	}
 	o.Created, o.Modified, o.Checksum = created, modified, crc32.ChecksumIEEE(value)
-	if bytes.HasPrefix(value, []byte("k8s:enc:")) {
+	if kube.IsEncrypted(value) {
 		if value, o.Unreadable = decrypt(key, value); o.Unreadable != nil {
 			return o, true
 		}
