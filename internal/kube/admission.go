@@ -1,11 +1,13 @@
 package kube
 
 import (
+	"slices"
 	"strings"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
 // Hook is an admission webhook that fails closed: requests are rejected while it is unreachable.
@@ -105,9 +107,8 @@ func criticalResource(resource string) (group, name string) {
 // critical subresources are those of pods and nodes, such as binding and status.
 func criticalHits(rules []admissionv1.RuleWithOperations) []string {
 	var out []string
-	seen := map[string]bool{}
 	for _, r := range rules {
-		if !createsOrUpdates(r.Operations) {
+		if !slices.ContainsFunc(r.Operations, createsOrUpdates) {
 			continue
 		}
 		for _, res := range r.Resources {
@@ -121,8 +122,7 @@ func criticalHits(rules []admissionv1.RuleWithOperations) []string {
 			case name == "" || !inGroups(r.APIGroups, group) || sub != "" && base != "pods" && base != "nodes":
 				continue
 			}
-			if !seen[name] {
-				seen[name] = true
+			if !slices.Contains(out, name) {
 				out = append(out, name)
 			}
 		}
@@ -131,21 +131,11 @@ func criticalHits(rules []admissionv1.RuleWithOperations) []string {
 }
 
 func inGroups(groups []string, group string) bool {
-	for _, g := range groups {
-		if g == "*" || g == group {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(groups, "*") || slices.Contains(groups, group)
 }
 
-func createsOrUpdates(ops []admissionv1.OperationType) bool {
-	for _, o := range ops {
-		if o == admissionv1.OperationAll || o == admissionv1.Create || o == admissionv1.Update {
-			return true
-		}
-	}
-	return false
+func createsOrUpdates(o admissionv1.OperationType) bool {
+	return o == admissionv1.OperationAll || o == admissionv1.Create || o == admissionv1.Update
 }
 
 // Policy is the parameter kind of a ValidatingAdmissionPolicy. It is empty if the policy takes no
@@ -160,11 +150,7 @@ func ReadPolicy(value []byte) (p Policy, closed bool, err error) {
 		return p, false, err
 	}
 	if k := v.Spec.ParamKind; k != nil {
-		p.Group, _, _ = strings.Cut(k.APIVersion, "/")
-		if !strings.Contains(k.APIVersion, "/") {
-			p.Group = ""
-		}
-		p.Kind = k.Kind
+		p = Policy{schema.FromAPIVersionAndKind(k.APIVersion, k.Kind).Group, k.Kind}
 	}
 	return p, v.Spec.FailurePolicy == nil || *v.Spec.FailurePolicy == admissionv1.Fail, nil
 }
@@ -176,8 +162,5 @@ func PolicyBinding(value []byte) (policy string, denies bool, err error) {
 	if err := decodeTyped(value, &b); err != nil {
 		return "", false, err
 	}
-	for _, a := range b.Spec.ValidationActions {
-		denies = denies || a == admissionv1.Deny
-	}
-	return b.Spec.PolicyName, denies, nil
+	return b.Spec.PolicyName, slices.Contains(b.Spec.ValidationActions, admissionv1.Deny), nil
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -30,15 +29,6 @@ func decodeTyped(value []byte, obj interface{ Unmarshal([]byte) error }) error {
 		return i18n.Errorf("read stored object: %w", err)
 	}
 	return nil
-}
-
-// ConfigValue returns one data entry of a stored ConfigMap.
-func ConfigValue(value []byte, field string) (string, error) {
-	var c corev1.ConfigMap
-	if err := decodeTyped(value, &c); err != nil {
-		return "", err
-	}
-	return c.Data[field], nil
 }
 
 // RemovedInMinor returns the Kubernetes 1.x minor version from which API servers can no longer

@@ -4,8 +4,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-
-	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Pod is the readiness of a Pod.
@@ -54,8 +52,8 @@ func PodOf(o *corev1.Pod) (p Pod, ok bool) {
 // StoredPod decodes a stored Pod. ok is false if it has terminated or is being deleted.
 func StoredPod(value []byte) (p Pod, ok bool, err error) {
 	var o corev1.Pod
-	if err := unmarshalStored(value, &o); err != nil {
-		return Pod{}, false, i18n.Errorf("read stored pod: %w", err)
+	if err := decodeTyped(value, &o); err != nil {
+		return Pod{}, false, err
 	}
 	p, ok = PodOf(&o)
 	return p, ok, nil

@@ -1,20 +1,14 @@
 package kube
 
 import (
-	"bytes"
-	"encoding/json"
-
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-
-	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // ConfigMap returns the data of a stored ConfigMap.
 func ConfigMap(value []byte) (map[string]string, error) {
 	var c corev1.ConfigMap
-	if err := unmarshalStored(value, &c); err != nil {
-		return nil, i18n.Errorf("read stored ConfigMap: %w", err)
+	if err := decodeTyped(value, &c); err != nil {
+		return nil, err
 	}
 	return c.Data, nil
 }
@@ -36,8 +30,8 @@ type NodeInfo struct {
 // StoredNode reads a stored Node.
 func StoredNode(value []byte) (NodeInfo, error) {
 	var n corev1.Node
-	if err := unmarshalStored(value, &n); err != nil {
-		return NodeInfo{}, i18n.Errorf("read stored node: %w", err)
+	if err := decodeTyped(value, &n); err != nil {
+		return NodeInfo{}, err
 	}
 	i := NodeInfo{Name: n.Name, Kubelet: n.Status.NodeInfo.KubeletVersion, Runtime: n.Status.NodeInfo.ContainerRuntimeVersion,
 		OS: n.Status.NodeInfo.OSImage, Kernel: n.Status.NodeInfo.KernelVersion}
@@ -52,19 +46,4 @@ func StoredNode(value []byte) (NodeInfo, error) {
 		}
 	}
 	return i, nil
-}
-
-// unmarshalStored decodes a stored protobuf or JSON value.
-func unmarshalStored(value []byte, into interface{ Unmarshal([]byte) error }) error {
-	if !bytes.HasPrefix(value, []byte(prefixProtobuf)) {
-		if bytes.HasPrefix(value, []byte(prefixEncrypted)) {
-			return i18n.Errorf("the value is encrypted")
-		}
-		return json.Unmarshal(value, into)
-	}
-	var envelope runtime.Unknown
-	if err := envelope.Unmarshal(value[len(prefixProtobuf):]); err != nil {
-		return err
-	}
-	return into.Unmarshal(envelope.Raw)
 }

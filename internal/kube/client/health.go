@@ -167,6 +167,11 @@ func parseHealth(status int, body string, err error) (*Health, error) {
 		status == http.StatusTooManyRequests, status == http.StatusBadRequest:
 		return nil, &noHealthError{status}
 	}
+	return parseChecks(status, body), nil
+}
+
+// parseChecks parses the verbose response of a health endpoint, which has a line for each check.
+func parseChecks(status int, body string) *Health {
 	h := &Health{Status: status}
 	for line := range strings.Lines(body) {
 		line = strings.TrimSpace(line)
@@ -178,5 +183,5 @@ func parseHealth(status int, body string, err error) (*Health, error) {
 			h.Failed = append(h.Failed, name)
 		}
 	}
-	return h, nil
+	return h
 }

@@ -59,14 +59,7 @@ func statusOf(code int, body []byte) error {
 		}
 		return e
 	}
-	// /readyz reports each check on its own line.
-	var failed []string
-	for line := range strings.Lines(string(body)) {
-		if name, ok := strings.CutPrefix(strings.TrimSpace(line), "[-]"); ok {
-			name, _, _ = strings.Cut(name, " ")
-			failed = append(failed, name)
-		}
-	}
+	failed := parseChecks(code, string(body)).Failed
 	e.Message = "failing: " + strings.Join(failed, ", ")
 	if len(failed) == 0 {
 		e.Message = strings.TrimSpace(string(body[:min(len(body), 200)]))

@@ -27,8 +27,8 @@ func (s *Scan) findExternalStore(p kube.ObjectKey, value []byte) error {
 	default:
 		return nil
 	}
-	v, err := kube.ConfigValue(value, field)
-	if v != "" && !strings.HasPrefix(v, "http://<") {
+	data, err := kube.ConfigMap(value)
+	if v := data[field]; v != "" && !strings.HasPrefix(v, "http://<") {
 		s.out.Stores = append(s.out.Stores, fmt.Sprintf("%s: ConfigMap %s/%s, %s: %s", what, p.Namespace, p.Name, field, v))
 	}
 	return err

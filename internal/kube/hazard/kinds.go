@@ -68,11 +68,11 @@ func (s *Scan) readRootCA(p kube.ObjectKey, value []byte) error {
 	if p.Namespace != "kube-system" || p.Name != "kube-root-ca.crt" {
 		return nil
 	}
-	ca, err := kube.ConfigValue(value, "ca.crt")
+	data, err := kube.ConfigMap(value)
 	if err != nil {
 		return err
 	}
-	s.out.Authority = cluster.From(pki.PublicDigest([]byte(ca)))
+	s.out.Authority = cluster.From(pki.PublicDigest([]byte(data["ca.crt"])))
 	return nil
 }
 
