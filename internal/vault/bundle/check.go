@@ -1,25 +1,14 @@
 package bundle
 
 import (
-	"crypto"
-	"crypto/ecdsa"
-	"crypto/ed25519"
-	"crypto/rsa"
-	"crypto/sha256"
-	"crypto/sha512"
 	"crypto/x509"
-	"encoding/asn1"
-	"encoding/base64"
-	"encoding/json"
 	"encoding/pem"
-	"hash"
-	"math/big"
 	"path"
 	"slices"
 	"sort"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -61,7 +50,8 @@ func (b Bundle) checkControlPlane() []Note {
 	}) {
 		cas := slices.DeleteFunc(certificates(f.Data), func(c *x509.Certificate) bool { return !c.IsCA })
 		if len(cas) == 0 || slices.ContainsFunc(cas, func(c *x509.Certificate) bool { // during a CA rotation, the file holds both the old and the new CA
-			return slices.ContainsFunc(private, func(k crypto.PublicKey) bool { return equal(k, c.PublicKey) })
+			digest, _ := pki.PublicDigest(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}))
+			return private[digest]
 		}) {
 			continue
 		}
@@ -119,9 +109,11 @@ func (b Bundle) checkAccountKey(keys kube.Encryption, d Data) []Note {
 	if len(tokens) == 0 {
 		return nil
 	}
-	public := b.publicKeys()
+	blocks := b.pemBlocks()
 	for _, t := range tokens { // one match is enough: old tokens may be signed by a replaced key
-		if slices.ContainsFunc(public, func(k crypto.PublicKey) bool { return verifies(t, k) }) {
+		if slices.ContainsFunc(blocks, func(key *pem.Block) bool {
+			return pki.TokenSigned(strings.TrimSpace(t), pem.EncodeToMemory(key)) == nil
+		}) {
 			return nil
 		}
 	}
@@ -162,107 +154,28 @@ func certificates(b []byte) []*x509.Certificate {
 	}
 }
 
-// privateKeys returns the public half of every private key in the bundle.
-func (b Bundle) privateKeys() []crypto.PublicKey {
-	var all []crypto.PublicKey
-	b.eachPEMBlock(func(block *pem.Block) {
-		if k, err := privateKey(block); err == nil {
-			all = append(all, k.Public())
+// privateKeys returns the pki.PublicDigest of every private key in the bundle.
+func (b Bundle) privateKeys() map[string]bool {
+	all := map[string]bool{}
+	for _, block := range b.pemBlocks() {
+		if !strings.HasSuffix(block.Type, "PRIVATE KEY") {
+			continue
 		}
-	})
+		if digest, err := pki.PublicDigest(pem.EncodeToMemory(block)); err == nil {
+			all[digest] = true
+		}
+	}
 	return all
 }
 
-// publicKeys returns all public keys, including those derived from private keys.
-func (b Bundle) publicKeys() []crypto.PublicKey {
-	all := b.privateKeys()
-	b.eachPEMBlock(func(block *pem.Block) {
-		if k, err := x509.ParsePKIXPublicKey(block.Bytes); block.Type == "PUBLIC KEY" && err == nil {
-			all = append(all, k)
-		} else if k, err := x509.ParsePKCS1PublicKey(block.Bytes); block.Type == "RSA PUBLIC KEY" && err == nil {
-			all = append(all, k)
-		} else if c, err := x509.ParseCertificate(block.Bytes); block.Type == "CERTIFICATE" && err == nil {
-			all = append(all, c.PublicKey)
+// pemBlocks returns every key and certificate in the bundle. A file may hold several.
+func (b Bundle) pemBlocks() (all []*pem.Block) {
+	for _, f := range b.find(func(File) bool { return true }) {
+		for block, rest := pem.Decode(f.Data); block != nil; block, rest = pem.Decode(rest) {
+			all = append(all, block)
 		}
-	})
+	}
 	return all
-}
-
-func (b Bundle) eachPEMBlock(each func(*pem.Block)) {
-	for _, f := range b.find(func(f File) bool { return strings.Contains(string(f.Data), "-----BEGIN") }) {
-		for rest := f.Data; ; {
-			var block *pem.Block
-			if block, rest = pem.Decode(rest); block == nil {
-				break
-			}
-			each(block)
-		}
-	}
-}
-
-func privateKey(block *pem.Block) (crypto.Signer, error) {
-	switch block.Type {
-	case "RSA PRIVATE KEY":
-		return x509.ParsePKCS1PrivateKey(block.Bytes)
-	case "EC PRIVATE KEY":
-		return x509.ParseECPrivateKey(block.Bytes)
-	case "PRIVATE KEY":
-		k, err := x509.ParsePKCS8PrivateKey(block.Bytes)
-		if s, ok := k.(crypto.Signer); ok && err == nil {
-			return s, nil
-		}
-	}
-	return nil, i18n.Errorf("PEM block is not a supported private key")
-}
-
-func equal(a, b crypto.PublicKey) bool {
-	k, ok := a.(interface{ Equal(crypto.PublicKey) bool })
-	return ok && k.Equal(b)
-}
-
-// verifies reports whether key signed a JWT (RFC 7515). It supports the algorithms that
-// kube-apiserver uses.
-func verifies(token string, key crypto.PublicKey) bool {
-	parts := strings.Split(strings.TrimSpace(token), ".")
-	if len(parts) != 3 {
-		return false
-	}
-	head, err := base64.RawURLEncoding.DecodeString(parts[0])
-	sig, sigErr := base64.RawURLEncoding.DecodeString(parts[2])
-	var h struct {
-		Alg string `json:"alg"`
-	}
-	if err != nil || sigErr != nil || json.Unmarshal(head, &h) != nil || len(h.Alg) != 5 {
-		return false
-	}
-	var sum hash.Hash
-	var kind crypto.Hash
-	switch h.Alg[2:] {
-	case "256":
-		sum, kind = sha256.New(), crypto.SHA256
-	case "384":
-		sum, kind = sha512.New384(), crypto.SHA384
-	case "512":
-		sum, kind = sha512.New(), crypto.SHA512
-	default:
-		return false
-	}
-	signed := parts[0] + "." + parts[1]
-	sum.Write([]byte(signed))
-	switch k := key.(type) {
-	case *rsa.PublicKey:
-		return h.Alg[:2] == "RS" && rsa.VerifyPKCS1v15(k, kind, sum.Sum(nil), sig) == nil
-	case *ecdsa.PublicKey:
-		if h.Alg[:2] != "ES" || len(sig)%2 != 0 {
-			return false
-		}
-		r, s := new(big.Int).SetBytes(sig[:len(sig)/2]), new(big.Int).SetBytes(sig[len(sig)/2:])
-		der, err := asn1.Marshal(struct{ R, S *big.Int }{r, s})
-		return err == nil && ecdsa.VerifyASN1(k, sum.Sum(nil), der)
-	case ed25519.PublicKey:
-		return h.Alg == "EdDSA" && ed25519.Verify(k, []byte(signed), sig)
-	}
-	return false
 }
 
 func dedup(all []Note) []Note {
