@@ -24,9 +24,9 @@ const (
 	Plain Encoding = "plain"
 )
 
-// Object is the metadata of a stored value, which can be read without knowing its Go type. Fields
+// Metadata is the metadata of a stored value, which can be read without knowing its Go type. Fields
 // that the value lacks are empty. An encrypted value has only Encoding, Provider and KeyName.
-type Object struct {
+type Metadata struct {
 	Encoding             Encoding
 	Group, Version, Kind string
 	Namespace, Name, UID string
@@ -63,7 +63,7 @@ func isJSONObject(value []byte) bool {
 // Decode reads the metadata of a stored value. It fails if the value looks like an object but is
 // invalid, or if a key under /registry holds something that is neither an object nor encrypted.
 // Damage outside the metadata of a protobuf object can go unnoticed; see [Codec.DecodeInto].
-func Decode(key string, value []byte) (Object, error) {
+func Decode(key string, value []byte) (Metadata, error) {
 	switch {
 	case bytes.HasPrefix(value, []byte(prefixProtobuf)):
 		return decodeProtobuf(key, value)
@@ -72,50 +72,50 @@ func Decode(key string, value []byte) (Object, error) {
 	case isJSONObject(value):
 		o, err := decodeJSON(key, value)
 		if err != nil && !strings.HasPrefix(key, Root) { // flannel and others store their own JSON in the same etcd
-			return Object{Encoding: Plain}, nil
+			return Metadata{Encoding: Plain}, nil
 		}
 		return o, err
 	case strings.HasPrefix(key, Root):
-		return Object{}, i18n.Errorf("decode %s: the value (%d bytes) is neither a Kubernetes object nor encrypted", key, len(value))
+		return Metadata{}, i18n.Errorf("decode %s: the value (%d bytes) is neither a Kubernetes object nor encrypted", key, len(value))
 	}
-	return Object{Encoding: Plain}, nil
+	return Metadata{Encoding: Plain}, nil
 }
 
 // decodeProtobuf decodes the envelope and the object's field 1, which is ObjectMeta in every kind.
 // PartialObjectMetadata has the same layout and skips all other fields.
-func decodeProtobuf(key string, value []byte) (Object, error) {
+func decodeProtobuf(key string, value []byte) (Metadata, error) {
 	var envelope runtime.Unknown
 	if err := envelope.Unmarshal(value[len(prefixProtobuf):]); err != nil {
-		return Object{}, i18n.Errorf("decode %s: protobuf envelope: %w", key, err)
+		return Metadata{}, i18n.Errorf("decode %s: protobuf envelope: %w", key, err)
 	}
 	if envelope.Kind == "" || envelope.APIVersion == "" {
-		return Object{}, i18n.Errorf("decode %s: the protobuf envelope has no kind", key)
+		return Metadata{}, i18n.Errorf("decode %s: the protobuf envelope has no kind", key)
 	}
 	var partial metav1.PartialObjectMetadata
 	if err := partial.Unmarshal(envelope.Raw); err != nil {
-		return Object{}, i18n.Errorf("decode %s: metadata of a %s: %w", key, envelope.Kind, err)
+		return Metadata{}, i18n.Errorf("decode %s: metadata of a %s: %w", key, envelope.Kind, err)
 	}
 	gvk := envelope.GroupVersionKind()
-	o := Object{Encoding: Protobuf, Group: gvk.Group, Version: gvk.Version, Kind: gvk.Kind}
+	o := Metadata{Encoding: Protobuf, Group: gvk.Group, Version: gvk.Version, Kind: gvk.Kind}
 	o.setMeta(partial.ObjectMeta)
 	return o, nil
 }
 
-func decodeJSON(key string, value []byte) (Object, error) {
+func decodeJSON(key string, value []byte) (Metadata, error) {
 	var partial metav1.PartialObjectMetadata
 	if err := json.Unmarshal(value, &partial); err != nil {
-		return Object{}, i18n.Errorf("decode %s: JSON: %w", key, err)
+		return Metadata{}, i18n.Errorf("decode %s: JSON: %w", key, err)
 	}
 	if partial.Kind == "" || partial.APIVersion == "" {
-		return Object{}, i18n.Errorf("decode %s: the JSON lacks kind or apiVersion", key)
+		return Metadata{}, i18n.Errorf("decode %s: the JSON lacks kind or apiVersion", key)
 	}
 	gvk := partial.GroupVersionKind()
-	o := Object{Encoding: JSON, Group: gvk.Group, Version: gvk.Version, Kind: gvk.Kind}
+	o := Metadata{Encoding: JSON, Group: gvk.Group, Version: gvk.Version, Kind: gvk.Kind}
 	o.setMeta(partial.ObjectMeta)
 	return o, nil
 }
 
-func (o *Object) setMeta(m metav1.ObjectMeta) {
+func (o *Metadata) setMeta(m metav1.ObjectMeta) {
 	o.Namespace, o.Name, o.UID = m.Namespace, m.Name, string(m.UID)
 	o.Created = m.CreationTimestamp.UTC()
 	o.Generation = m.Generation
@@ -132,10 +132,10 @@ func (o *Object) setMeta(m metav1.ObjectMeta) {
 
 // decodeEncrypted parses the prefix "k8s:enc:PROVIDER:v1:KEYNAME:", or "k8s:enc:kms:v2:NAME:" for
 // KMS v2.
-func decodeEncrypted(key string, value []byte) (Object, error) {
+func decodeEncrypted(key string, value []byte) (Metadata, error) {
 	parts := strings.SplitN(string(value[:min(len(value), 512)]), ":", 6)
 	if len(parts) < 6 || parts[2] == "" {
-		return Object{}, i18n.Errorf("decode %s: the prefix of the encrypted value is incomplete", key)
+		return Metadata{}, i18n.Errorf("decode %s: the prefix of the encrypted value is incomplete", key)
 	}
-	return Object{Encoding: Encrypted, Provider: parts[2], KeyName: parts[4]}, nil
+	return Metadata{Encoding: Encrypted, Provider: parts[2], KeyName: parts[4]}, nil
 }

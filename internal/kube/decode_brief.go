@@ -11,11 +11,11 @@ import (
 
 // DecodeBrief is a faster [Decode] that allocates little, for scanning many objects. From a
 // protobuf value it reads only the kind, UID, owners, deletion flag and, if requested, the labels.
-func DecodeBrief(key string, value []byte, labels bool) (Object, error) {
+func DecodeBrief(key string, value []byte, labels bool) (Metadata, error) {
 	if !bytes.HasPrefix(value, []byte(prefixProtobuf)) {
 		return Decode(key, value)
 	}
-	o := Object{Encoding: Protobuf}
+	o := Metadata{Encoding: Protobuf}
 	var raw []byte
 	err := eachField(value[len(prefixProtobuf):], func(number protowire.Number, v []byte) error {
 		switch number {
@@ -38,7 +38,7 @@ func DecodeBrief(key string, value []byte, labels bool) (Object, error) {
 		})
 	}
 	if err != nil {
-		return Object{}, i18n.Errorf("decode %s: protobuf: %w", key, err)
+		return Metadata{}, i18n.Errorf("decode %s: protobuf: %w", key, err)
 	}
 	return o, nil
 }
@@ -72,7 +72,7 @@ func eachField(b []byte, visit func(protowire.Number, []byte) error) error {
 	return nil
 }
 
-func (o *Object) parseTypeMeta(typeMeta []byte) error {
+func (o *Metadata) parseTypeMeta(typeMeta []byte) error {
 	return eachField(typeMeta, func(number protowire.Number, v []byte) error {
 		switch number {
 		case 1:
@@ -89,7 +89,7 @@ func (o *Object) parseTypeMeta(typeMeta []byte) error {
 }
 
 // parseMeta reads an ObjectMeta (k8s.io/apimachinery/pkg/apis/meta/v1/generated.proto).
-func (o *Object) parseMeta(b []byte, labels bool) error {
+func (o *Metadata) parseMeta(b []byte, labels bool) error {
 	return eachField(b, func(number protowire.Number, v []byte) error {
 		switch number {
 		case 5:
@@ -112,7 +112,7 @@ func (o *Object) parseMeta(b []byte, labels bool) error {
 	})
 }
 
-func (o *Object) parseLabel(entry []byte) error {
+func (o *Metadata) parseLabel(entry []byte) error {
 	var name, value string
 	err := eachField(entry, func(number protowire.Number, v []byte) error {
 		if number == 1 {

@@ -39,20 +39,20 @@ func TestKeysAndValuesOfBuiltInKinds(t *testing.T) {
 	for _, k := range []struct {
 		obj  runtime.Object
 		key  string
-		want Object
+		want Metadata
 	}{
-		{&corev1.Pod{ObjectMeta: testMeta("default", "x")}, "/registry/pods/default/x", Object{Version: "v1", Kind: "Pod", Namespace: "default"}},
-		{&corev1.Service{ObjectMeta: testMeta("default", "x")}, "/registry/services/specs/default/x", Object{Version: "v1", Kind: "Service", Namespace: "default"}},
-		{&corev1.Endpoints{ObjectMeta: testMeta("default", "x")}, "/registry/services/endpoints/default/x", Object{Version: "v1", Kind: "Endpoints", Namespace: "default"}}, //nolint:staticcheck // still stored by every cluster
-		{&corev1.Node{ObjectMeta: testMeta("", "x")}, "/registry/minions/x", Object{Version: "v1", Kind: "Node"}},
-		{&corev1.Namespace{ObjectMeta: testMeta("", "x")}, "/registry/namespaces/x", Object{Version: "v1", Kind: "Namespace"}},
-		{&corev1.Event{ObjectMeta: testMeta("default", "x")}, "/registry/events/default/x", Object{Version: "v1", Kind: "Event", Namespace: "default"}},
-		{&corev1.ServiceAccount{ObjectMeta: testMeta("default", "x")}, "/registry/serviceaccounts/default/x", Object{Version: "v1", Kind: "ServiceAccount", Namespace: "default"}},
-		{&appsv1.Deployment{ObjectMeta: testMeta("default", "x")}, "/registry/deployments/default/x", Object{Group: "apps", Version: "v1", Kind: "Deployment", Namespace: "default"}},
-		{&coordinationv1.Lease{ObjectMeta: testMeta("kube-node-lease", "x")}, "/registry/leases/kube-node-lease/x", Object{Group: "coordination.k8s.io", Version: "v1", Kind: "Lease", Namespace: "kube-node-lease"}},
-		{&discoveryv1.EndpointSlice{ObjectMeta: testMeta("default", "x")}, "/registry/endpointslices/default/x", Object{Group: "discovery.k8s.io", Version: "v1", Kind: "EndpointSlice", Namespace: "default"}},
-		{&rbacv1.ClusterRole{ObjectMeta: testMeta("", "x")}, "/registry/clusterroles/x", Object{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "ClusterRole"}},
-		{&rbacv1.RoleBinding{ObjectMeta: testMeta("default", "x")}, "/registry/rolebindings/default/x", Object{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "RoleBinding", Namespace: "default"}},
+		{&corev1.Pod{ObjectMeta: testMeta("default", "x")}, "/registry/pods/default/x", Metadata{Version: "v1", Kind: "Pod", Namespace: "default"}},
+		{&corev1.Service{ObjectMeta: testMeta("default", "x")}, "/registry/services/specs/default/x", Metadata{Version: "v1", Kind: "Service", Namespace: "default"}},
+		{&corev1.Endpoints{ObjectMeta: testMeta("default", "x")}, "/registry/services/endpoints/default/x", Metadata{Version: "v1", Kind: "Endpoints", Namespace: "default"}}, //nolint:staticcheck // still stored by every cluster
+		{&corev1.Node{ObjectMeta: testMeta("", "x")}, "/registry/minions/x", Metadata{Version: "v1", Kind: "Node"}},
+		{&corev1.Namespace{ObjectMeta: testMeta("", "x")}, "/registry/namespaces/x", Metadata{Version: "v1", Kind: "Namespace"}},
+		{&corev1.Event{ObjectMeta: testMeta("default", "x")}, "/registry/events/default/x", Metadata{Version: "v1", Kind: "Event", Namespace: "default"}},
+		{&corev1.ServiceAccount{ObjectMeta: testMeta("default", "x")}, "/registry/serviceaccounts/default/x", Metadata{Version: "v1", Kind: "ServiceAccount", Namespace: "default"}},
+		{&appsv1.Deployment{ObjectMeta: testMeta("default", "x")}, "/registry/deployments/default/x", Metadata{Group: "apps", Version: "v1", Kind: "Deployment", Namespace: "default"}},
+		{&coordinationv1.Lease{ObjectMeta: testMeta("kube-node-lease", "x")}, "/registry/leases/kube-node-lease/x", Metadata{Group: "coordination.k8s.io", Version: "v1", Kind: "Lease", Namespace: "kube-node-lease"}},
+		{&discoveryv1.EndpointSlice{ObjectMeta: testMeta("default", "x")}, "/registry/endpointslices/default/x", Metadata{Group: "discovery.k8s.io", Version: "v1", Kind: "EndpointSlice", Namespace: "default"}},
+		{&rbacv1.ClusterRole{ObjectMeta: testMeta("", "x")}, "/registry/clusterroles/x", Metadata{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "ClusterRole"}},
+		{&rbacv1.RoleBinding{ObjectMeta: testMeta("default", "x")}, "/registry/rolebindings/default/x", Metadata{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "RoleBinding", Namespace: "default"}},
 	} {
 		key, err := c.Key(k.obj)
 		if err != nil || key != k.key {
@@ -133,7 +133,7 @@ func TestCustomResourcesAreJSON(t *testing.T) {
 		t.Errorf("key %s", key)
 	}
 	got, err := Decode(key, value)
-	want := Object{Encoding: JSON, Group: "cert-manager.io", Version: "v1", Kind: "Certificate", Namespace: "shop", Name: "web", UID: "u1", Created: createdAt}
+	want := Metadata{Encoding: JSON, Group: "cert-manager.io", Version: "v1", Kind: "Certificate", Namespace: "shop", Name: "web", UID: "u1", Created: createdAt}
 	if d := cmp.Diff(want, got); err != nil || d != "" {
 		t.Errorf("%v (-want +got):\n%s", err, d)
 	}
@@ -145,21 +145,21 @@ func TestCustomResourcesAreJSON(t *testing.T) {
 func TestDecodeEncryptedAndInvalidValues(t *testing.T) {
 	for _, k := range []struct {
 		key, value string
-		want       Object
+		want       Metadata
 		err        string
 	}{
-		{"/registry/secrets/a/b", "k8s:enc:aescbc:v1:key1:\x00\x01:\x02", Object{Encoding: Encrypted, Provider: "aescbc", KeyName: "key1"}, ""},
-		{"/registry/secrets/a/b", "k8s:enc:kms:v2:vault:\x0a\x00", Object{Encoding: Encrypted, Provider: "kms", KeyName: "vault"}, ""},
-		{"/registry/secrets/a/b", "k8s:enc:aes", Object{}, "incomplete"},
-		{"compact_rev_key", "1234", Object{Encoding: Plain}, ""},
-		{"/registry/pods/a/b", "1234", Object{}, "neither"},
-		{"/registry/pods/a/b", "", Object{}, "neither"},
-		{"/registry/pods/a/b", "k8s\x00", Object{}, "has no kind"},
-		{"/registry/pods/a/b", "k8s\x00\xff\xff\xff", Object{}, "envelope"},
-		{"/registry/x.io/y/b", "{\"kind\":", Object{}, "JSON"},
-		{"/registry/x.io/y/b", "{}", Object{}, "lacks kind"},
-		{"/coreos.com/network/config", `{"Network":"10.0.0.0/8"}`, Object{Encoding: Plain}, ""},
-		{"/salvor/told", `{"failing":`, Object{Encoding: Plain}, ""},
+		{"/registry/secrets/a/b", "k8s:enc:aescbc:v1:key1:\x00\x01:\x02", Metadata{Encoding: Encrypted, Provider: "aescbc", KeyName: "key1"}, ""},
+		{"/registry/secrets/a/b", "k8s:enc:kms:v2:vault:\x0a\x00", Metadata{Encoding: Encrypted, Provider: "kms", KeyName: "vault"}, ""},
+		{"/registry/secrets/a/b", "k8s:enc:aes", Metadata{}, "incomplete"},
+		{"compact_rev_key", "1234", Metadata{Encoding: Plain}, ""},
+		{"/registry/pods/a/b", "1234", Metadata{}, "neither"},
+		{"/registry/pods/a/b", "", Metadata{}, "neither"},
+		{"/registry/pods/a/b", "k8s\x00", Metadata{}, "has no kind"},
+		{"/registry/pods/a/b", "k8s\x00\xff\xff\xff", Metadata{}, "envelope"},
+		{"/registry/x.io/y/b", "{\"kind\":", Metadata{}, "JSON"},
+		{"/registry/x.io/y/b", "{}", Metadata{}, "lacks kind"},
+		{"/coreos.com/network/config", `{"Network":"10.0.0.0/8"}`, Metadata{Encoding: Plain}, ""},
+		{"/salvor/told", `{"failing":`, Metadata{Encoding: Plain}, ""},
 	} {
 		got, err := Decode(k.key, []byte(k.value))
 		if (err == nil) != (k.err == "") || (err != nil && !strings.Contains(err.Error(), k.err)) {

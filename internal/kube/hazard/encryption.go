@@ -10,7 +10,7 @@ import (
 
 // countEncrypted counts an encrypted value under its key, and tries to decrypt the first value for
 // each key.
-func (s *Scan) countEncrypted(key string, value []byte, o kube.Object) {
+func (s *Scan) countEncrypted(key string, value []byte, o kube.Metadata) {
 	id := o.Provider + "/" + o.KeyName
 	e := s.encrypted[id]
 	if e == nil {

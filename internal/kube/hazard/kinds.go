@@ -10,7 +10,7 @@ import (
 )
 
 // scanKind handles the kinds that can cause trouble after a restore.
-func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Object) error {
+func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Metadata) error {
 	switch p.Resource {
 	case "masterleases":
 		s.out.MasterLeases = append(s.out.MasterLeases, p.Name)

@@ -34,7 +34,7 @@ func newPending(in Inputs) pending {
 }
 
 // collect records the kinds that are evaluated at the end of the scan.
-func (s *Scan) collect(key string, p kube.ObjectKey, value []byte, o kube.Object) error {
+func (s *Scan) collect(key string, p kube.ObjectKey, value []byte, o kube.Metadata) error {
 	switch p.Resource {
 	case "pods":
 		return s.pod(p, value, o)

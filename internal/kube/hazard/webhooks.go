@@ -19,7 +19,7 @@ type pod struct {
 	labels    map[string]string
 }
 
-func (s *Scan) webhooks(p kube.ObjectKey, value []byte, o kube.Object) error {
+func (s *Scan) webhooks(p kube.ObjectKey, value []byte, o kube.Metadata) error {
 	hooks, err := kube.ReadHooks(value, p.Resource == "mutatingwebhookconfigurations")
 	for _, h := range hooks {
 		if h.Service != "" {

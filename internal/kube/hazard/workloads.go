@@ -10,7 +10,7 @@ import (
 // one node.
 const uidPrefixLen = 8
 
-func (s *Scan) pod(p kube.ObjectKey, value []byte, o kube.Object) error {
+func (s *Scan) pod(p kube.ObjectKey, value []byte, o kube.Metadata) error {
 	s.pods = append(s.pods, pod{p.Namespace, o.Labels})
 	if len(s.inventory) == 0 {
 		return nil

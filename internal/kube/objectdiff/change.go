@@ -66,11 +66,11 @@ type Version struct {
 	// Unreadable explains why the value could not be decoded.
 	Unreadable string `json:"unreadable,omitempty"`
 
-	meta kube.Object
+	meta kube.Metadata
 }
 
 // describe builds a Change from the key's state on both sides.
-func describe(kind Kind, a, b *Object) Change {
+func describe(kind Kind, a, b *Entry) Change {
 	c := Change{Kind: kind}
 	if kind != Created {
 		c.A = c.version(a)
@@ -95,7 +95,7 @@ func (c *Change) sameLabelsAndAnnotations() bool {
 }
 
 // version returns the state of one side, and sets c's key, resource, namespace and name from it.
-func (c *Change) version(o *Object) *Version {
+func (c *Change) version(o *Entry) *Version {
 	v := &Version{CreateRevision: o.CreateRevision, ModRevision: o.ModRevision, Version: o.Version, Lease: o.Lease, Bytes: len(o.Value)}
 	c.Key = string(o.Key)
 	c.KeyBytes = cluster.BytesIfInvalidUTF8(c.Key)

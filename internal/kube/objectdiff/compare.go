@@ -5,9 +5,9 @@
 // [Compare] merges two streams of objects in key order, so it holds only one object from each in
 // memory. objects.DiffFiles compares two db files. Other sources can be adapted like this:
 //
-//	before := func(ctx context.Context, visit func(objectdiff.Object) error) error {
+//	before := func(ctx context.Context, visit func(objectdiff.Entry) error) error {
 //		return backup.Each(ctx, "", func(o objects.Object) error {
-//			return visit(objectdiff.Object{Key: []byte(o.Key), Value: o.Stored, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable, Checksum: o.Checksum})
+//			return visit(objectdiff.Entry{Key: []byte(o.Key), Value: o.Stored, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable, Checksum: o.Checksum})
 //		})
 //	}
 //	csv := objectdiff.NewCSV(file)
@@ -23,8 +23,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Object is one etcd key in a stream, usually a Kubernetes object.
-type Object struct {
+// Entry is one etcd key in a stream, usually a Kubernetes object.
+type Entry struct {
 	Key []byte
 	// Value is the stored value. Encrypted values are equal only if their bytes are, so decrypt them
 	// if possible.
@@ -40,7 +40,7 @@ type Object struct {
 
 // Stream calls visit for each object in ascending key order. An object is valid only during the
 // call. An error from visit must stop the stream and be returned, possibly wrapped.
-type Stream func(ctx context.Context, visit func(Object) error) error
+type Stream func(ctx context.Context, visit func(Entry) error) error
 
 // Compare calls visit, in key order, for every key that differs between a and b, and returns a
 // summary. An error from visit stops the comparison and is returned unchanged. An error from a
@@ -75,7 +75,7 @@ func Compare(ctx context.Context, a, b Stream, visit func(Change) error) (Summar
 
 // compareHeads compares the current objects of the two streams. It returns Deleted if a's key comes
 // first, Created if b's does, and otherwise Changed together with whether the objects are equal.
-func compareHeads(a, b *Object) (k Kind, same bool) {
+func compareHeads(a, b *Entry) (k Kind, same bool) {
 	switch {
 	case b == nil || (a != nil && bytes.Compare(a.Key, b.Key) < 0):
 		return Deleted, false
@@ -95,9 +95,9 @@ func compareHeads(a, b *Object) (k Kind, same bool) {
 
 // cursor iterates over one stream. head is nil at the end.
 type cursor struct {
-	head *Object
+	head *Entry
 	last []byte
-	next func() (Object, bool)
+	next func() (Entry, bool)
 	stop func()
 	err  error
 }
@@ -106,8 +106,8 @@ var errStopped = i18n.Errorf("stopped")
 
 func newCursor(ctx context.Context, stream Stream) *cursor {
 	p := &cursor{}
-	p.next, p.stop = iter.Pull(func(yield func(Object) bool) {
-		err := stream(ctx, func(o Object) error {
+	p.next, p.stop = iter.Pull(func(yield func(Entry) bool) {
+		err := stream(ctx, func(o Entry) error {
 			if !yield(o) {
 				return errStopped
 			}

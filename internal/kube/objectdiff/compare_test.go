@@ -23,8 +23,8 @@ import (
 func born() time.Time { return time.Date(2026, 2, 3, 4, 5, 6, 0, time.UTC) }
 
 // stream returns a Stream of the objects in the given order.
-func stream(objects ...objectdiff.Object) objectdiff.Stream {
-	return func(_ context.Context, visit func(objectdiff.Object) error) error {
+func stream(objects ...objectdiff.Entry) objectdiff.Stream {
+	return func(_ context.Context, visit func(objectdiff.Entry) error) error {
 		for _, o := range objects {
 			if err := visit(o); err != nil {
 				return err
@@ -34,11 +34,11 @@ func stream(objects ...objectdiff.Object) objectdiff.Stream {
 	}
 }
 
-func object(key, value string, revision int64) objectdiff.Object {
-	return objectdiff.Object{Key: []byte(key), Value: []byte(value), CreateRevision: 1, ModRevision: revision}
+func object(key, value string, revision int64) objectdiff.Entry {
+	return objectdiff.Entry{Key: []byte(key), Value: []byte(value), CreateRevision: 1, ModRevision: revision}
 }
 
-func deployment(t *testing.T, generation int64, images ...string) objectdiff.Object {
+func deployment(t *testing.T, generation int64, images ...string) objectdiff.Entry {
 	t.Helper()
 	c, err := kube.NewCodec()
 	if err != nil {
@@ -118,14 +118,14 @@ func TestRoutine(t *testing.T) {
 // A Velero archive has no revisions, which must not count as a difference.
 func TestWithoutRevisions(t *testing.T) {
 	o := object("/registry/configmaps/shop/c", "same", 7)
-	if got := compare(t, stream(o), stream(objectdiff.Object{Key: o.Key, Value: o.Value})); len(got) > 0 {
+	if got := compare(t, stream(o), stream(objectdiff.Entry{Key: o.Key, Value: o.Value})); len(got) > 0 {
 		t.Errorf("got changes %+v, want none", got)
 	}
 }
 
 // An object that cannot be decrypted on one side is unchanged if its revision is the same.
 func TestUnreadableObjects(t *testing.T) {
-	closed := func(key string, revision int64) objectdiff.Object {
+	closed := func(key string, revision int64) objectdiff.Entry {
 		o := object(key, "", revision)
 		o.Unreadable = errors.New("no key opens it")
 		return o
@@ -165,7 +165,7 @@ func TestTextMarksOnlyRecreatedObjects(t *testing.T) {
 // A stream that fails or is out of order must not make objects look deleted.
 func TestBrokenStreams(t *testing.T) {
 	whole := stream(object("a", "", 1), object("b", "", 1), object("c", "", 1))
-	broken := func(ctx context.Context, visit func(objectdiff.Object) error) error {
+	broken := func(ctx context.Context, visit func(objectdiff.Entry) error) error {
 		return errors.Join(stream(object("a", "", 1))(ctx, visit), errors.New("the disk is gone"))
 	}
 	for _, tt := range []struct {

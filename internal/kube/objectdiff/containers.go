@@ -18,7 +18,7 @@ const PodPrefix = kube.Root + "pods/"
 // keyed by node name, are running. The runtimes provide evidence even if no etcd disk survived.
 // Pods are matched by UID. Pods on other nodes, terminated Pods and static Pods are ignored.
 func CompareRunning(ctx context.Context, pods Stream, nodes map[string][]cluster.RunningPod, visit func(Change) error) (Summary, error) {
-	running, uids := map[string]Object{}, map[string]string{}
+	running, uids := map[string]Entry{}, map[string]string{}
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
 		for _, p := range nodes[node] {
 			key := PodPrefix + p.Namespace + "/" + p.Name
@@ -26,11 +26,11 @@ func CompareRunning(ctx context.Context, pods Stream, nodes map[string][]cluster
 			if err != nil {
 				return Summary{}, err
 			}
-			running[key], uids[key] = Object{Key: []byte(key), Value: value}, p.UID
+			running[key], uids[key] = Entry{Key: []byte(key), Value: value}, p.UID
 		}
 	}
-	stored := map[string]Object{}
-	err := pods(ctx, func(o Object) error {
+	stored := map[string]Entry{}
+	err := pods(ctx, func(o Entry) error {
 		key := string(o.Key)
 		uid, node, err := podPlacement(o)
 		if err != nil {
@@ -53,7 +53,7 @@ func CompareRunning(ctx context.Context, pods Stream, nodes map[string][]cluster
 
 // podPlacement returns a stored Pod's UID and its node. The node is empty for terminated and static
 // Pods.
-func podPlacement(o Object) (uid, node string, err error) {
+func podPlacement(o Entry) (uid, node string, err error) {
 	if o.Unreadable != nil {
 		return "", "", o.Unreadable
 	}
@@ -79,8 +79,8 @@ func asStored(p cluster.RunningPod) ([]byte, error) {
 		"metadata": fields{"namespace": p.Namespace, "name": p.Name, "uid": p.UID, "creationTimestamp": p.Created}})
 }
 
-func sorted(all map[string]Object) Stream {
-	return func(_ context.Context, visit func(Object) error) error {
+func sorted(all map[string]Entry) Stream {
+	return func(_ context.Context, visit func(Entry) error) error {
 		for _, key := range slices.Sorted(maps.Keys(all)) {
 			if err := visit(all[key]); err != nil {
 				return err

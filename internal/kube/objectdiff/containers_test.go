@@ -12,7 +12,7 @@ import (
 
 // Container runtimes show which Pods were created, recreated and deleted, but only on their own nodes.
 func TestCompareRunning(t *testing.T) {
-	pod := func(name, node, phase, annotations string) objectdiff.Object {
+	pod := func(name, node, phase, annotations string) objectdiff.Entry {
 		return object(objectdiff.PodPrefix+"shop/"+name, `{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"shop","name":"`+name+`","uid":"`+name+`","annotations":{`+annotations+`}},
 			"spec":{"nodeName":"`+node+`","containers":[{"image":"web:1"}]},"status":{"phase":"`+phase+`"}}`, 7)
 	}

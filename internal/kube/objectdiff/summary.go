@@ -53,7 +53,7 @@ type Summary struct {
 func (s Summary) Equal() bool { return s.Created+s.Changed+s.Deleted == 0 }
 
 // countKeys updates the key totals for one step of the comparison.
-func (s *Summary) countKeys(kind Kind, same bool, a, b *Object) {
+func (s *Summary) countKeys(kind Kind, same bool, a, b *Entry) {
 	if kind != Created {
 		s.KeysA++
 	}

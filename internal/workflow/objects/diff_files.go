@@ -30,9 +30,9 @@ func DiffFiles(ctx context.Context, a, b objectdiff.Side, visit func(objectdiff.
 
 // dbStream returns the live keys of a db file.
 func dbStream(side objectdiff.Side) objectdiff.Stream {
-	return func(ctx context.Context, visit func(objectdiff.Object) error) error {
+	return func(ctx context.Context, visit func(objectdiff.Entry) error) error {
 		return datadir.Each(ctx, side.Path, side.Revision, func(kv *mvccpb.KeyValue) error {
-			return visit(objectdiff.Object{
+			return visit(objectdiff.Entry{
 				Key: kv.Key, Value: kv.Value, CreateRevision: kv.CreateRevision, ModRevision: kv.ModRevision, Version: kv.Version, Lease: kv.Lease,
 			})
 		})

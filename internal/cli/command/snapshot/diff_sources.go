@@ -53,7 +53,7 @@ func diffSources(sess *session.Session, c *cobra.Command, nameA, nameB string, o
 // streamOf returns the objects of a source for comparison. If served is set, they are converted to
 // the JSON that an API server returns, which is the form that a Velero backup has.
 func streamOf(s *objects.Source, prefix string, served bool) objectdiff.Stream {
-	return func(ctx context.Context, visit func(objectdiff.Object) error) error {
+	return func(ctx context.Context, visit func(objectdiff.Entry) error) error {
 		return s.Each(ctx, prefix, func(o objects.Object) error {
 			value := o.Stored
 			if served {
@@ -65,7 +65,7 @@ func streamOf(s *objects.Source, prefix string, served bool) objectdiff.Stream {
 					return err
 				}
 			}
-			return visit(objectdiff.Object{Key: []byte(o.Key), Value: value, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable, Checksum: o.Checksum})
+			return visit(objectdiff.Entry{Key: []byte(o.Key), Value: value, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable, Checksum: o.Checksum})
 		})
 	}
 }
