@@ -176,9 +176,9 @@ func stepProgress(x *activeStep) i18n.Text {
 	}
 	text := i18n.Textf("%d %s", p.Done, p.Unit)
 	switch p.Unit {
-	case "bytes":
+	case transport.Bytes:
 		text = i18n.Verbatim(i18n.Size(p.Done))
-	case "entries":
+	case transport.Entries:
 		text = i18n.Textf("%d entries", p.Done)
 	}
 	if p.Total > p.Done {

@@ -31,7 +31,7 @@ func do(ctx context.Context, raw json.RawMessage, progress func(transport.Progre
 	if err != nil {
 		return nil, err
 	}
-	return action.Do(ctx, permit.Grant(), env, a, func(done, total int64, unit string) {
+	return action.Do(ctx, permit.Grant(), env, a, func(done, total int64, unit transport.Unit) {
 		progress(transport.Progress{Done: done, Total: total, Unit: unit})
 	})
 }

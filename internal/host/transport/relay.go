@@ -257,7 +257,7 @@ func (t *transfer) track(f frame) (ended bool, err error) {
 		err = i18n.Errorf("unexpected frame %q from the sender", f.kind)
 	}
 	if err == nil {
-		t.progress(Progress{Done: t.done, Total: t.total, Unit: "bytes", Note: t.name})
+		t.progress(Progress{Done: t.done, Total: t.total, Unit: Bytes, Note: t.name})
 	}
 	return false, err
 }

@@ -106,14 +106,22 @@ const (
 	methodProgress   = "progress" // a notification to the coordinator
 )
 
+// Unit is what a Progress counts.
+type Unit string
+
+// The units of progress.
+const (
+	Bytes   Unit = "bytes"
+	Entries Unit = "entries" // of a raft log
+)
+
 // Progress reports how far a call or a transfer has advanced.
 type Progress struct {
 	Done int64 `json:"done"`
 	// Total is 0 if it is unknown.
-	Total int64 `json:"total,omitempty"`
-	// Unit is what Done and Total count: "bytes" or "entries".
-	Unit string `json:"unit,omitempty"`
-	Note string `json:"note,omitempty"`
+	Total int64  `json:"total,omitempty"`
+	Unit  Unit   `json:"unit,omitempty"`
+	Note  string `json:"note,omitempty"`
 }
 
 // envelope wraps the parameters of every call on the wire.

@@ -34,15 +34,17 @@ func PlanRebind(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, id 
 	return plan.Rebind(fleet.Config, h.Name, edits, caseName)
 }
 
-// PlanVelero makes the plan that restores namespaces with Velero.
-func PlanVelero(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, namespaces []string, from string, webhooks bool, caseName string) (plan.Plan, error) {
+// PlanVelero makes the plan that restores namespaces with Velero. It also returns the notes
+// on each PVC, which are among the plan's warnings.
+func PlanVelero(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, namespaces []string, from string, webhooks bool, caseName string) (plan.Plan, []i18n.Text, error) {
 	in, h, err := w.LiveInventory(ctx, fleet)
 	if err != nil {
-		return plan.Plan{}, err
+		return plan.Plan{}, nil, err
 	}
 	edits, notes, err := volumes.Restores(in, namespaces, from, caseName, webhooks)
 	if err = cmp.Or(err, CheckLifted(in, quarantine.Storage, quarantine.Operators)); err != nil {
-		return plan.Plan{}, i18n.Errorf("%w: %w", plan.ErrRefused, err)
+		return plan.Plan{}, nil, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
-	return plan.VeleroRestore(fleet.Config, h.Name, edits, caseName, notes)
+	p, err := plan.VeleroRestore(fleet.Config, h.Name, edits, caseName, notes)
+	return p, notes, err
 }

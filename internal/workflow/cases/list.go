@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -73,7 +74,7 @@ func localCases(parent string) ([]Line, error) {
 		}
 		caseDir, err := casefile.Open(filepath.Join(parent, e.Name()))
 		if errors.Is(err, casefile.ErrFormat) {
-			out = append(out, Line{Name: e.Name(), Where: filepath.Join(parent, e.Name()), State: "unreadable"})
+			out = append(out, Line{Name: e.Name(), Where: filepath.Join(parent, e.Name()), State: unreadable})
 			continue
 		}
 		if err != nil {
@@ -81,7 +82,7 @@ func localCases(parent string) ([]Line, error) {
 		}
 		c, err := caseDir.Load()
 		if err != nil {
-			out = append(out, Line{Name: e.Name(), Where: caseDir.Dir, State: "unreadable"})
+			out = append(out, Line{Name: e.Name(), Where: caseDir.Dir, State: unreadable})
 			continue
 		}
 		l := Line{Name: c.Name, Where: caseDir.Dir, State: stateOf(c)}
@@ -106,6 +107,27 @@ const (
 	statePassed      = "passed"      // verification passed
 	stateRolledBack  = "rolled back" // by another case
 )
+
+// unreadable takes the place of the state if a case cannot be loaded.
+const unreadable = "unreadable"
+
+// StateText returns State as a translatable message.
+func (l Line) StateText() i18n.Text {
+	if l.Err != nil {
+		return i18n.ErrorText(l.Err)
+	}
+	return map[string]i18n.Text{
+		stateFetched:     i18n.Textf("fetched"),
+		stateSeen:        i18n.Textf("seen"),
+		statePlanned:     i18n.Textf("planned"),
+		stateInterrupted: i18n.Textf("interrupted"),
+		stateDone:        i18n.Textf("done"),
+		stateUnproven:    i18n.Textf("not proven"),
+		statePassed:      i18n.Textf("passed"),
+		stateRolledBack:  i18n.Textf("rolled back"),
+		unreadable:       i18n.Textf("unreadable"),
+	}[l.State]
+}
 
 // stateOf returns the state of a case.
 func stateOf(c casefile.Case) string {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
@@ -44,23 +43,9 @@ backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.`,
 				} else if hosts != "" {
 					where = sess.UI.Sprintf("fetched backup on %s", hosts)
 				}
-				sess.UI.Printf("%-48s %s %-14s %s\n", l.Name, report.Pad(caseStateText(l).In(sess.UI.OutputLanguage()), 12), l.Scenario, where)
+				sess.UI.Printf("%-48s %s %-14s %s\n", l.Name, report.Pad(l.StateText().In(sess.UI.OutputLanguage()), 12), l.Scenario, where)
 			}
 			return nil
 		},
 	}
-}
-
-// caseStateText returns the state of a case as a translatable message. For a host that could not
-// be queried, the state is an error message.
-func caseStateText(l cases.Line) i18n.Text {
-	for _, t := range []i18n.Text{
-		i18n.Textf("fetched"), i18n.Textf("seen"), i18n.Textf("planned"), i18n.Textf("interrupted"), i18n.Textf("done"),
-		i18n.Textf("not proven"), i18n.Textf("passed"), i18n.Textf("rolled back"), i18n.Textf("unreadable"),
-	} {
-		if t.String() == l.State {
-			return t
-		}
-	}
-	return i18n.Recorded(l.State, i18n.ErrorText(l.Err))
 }

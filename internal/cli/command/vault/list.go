@@ -42,6 +42,9 @@ type BackupLine struct {
 	Missing []NoteLine       `json:"missing"`
 	Trust   catalog.Trust    `json:"trust"`
 	Members []catalog.Member `json:"members,omitempty"`
+
+	// failed means that the backup was test-restored, but is not proven.
+	failed bool
 }
 
 // ListDocument lists the backups in a vault and its problems.
@@ -70,7 +73,7 @@ func newBackupLine(ui *console.UI, e catalog.Entry, level int) BackupLine {
 	if p, ok := e.Proven(level); ok {
 		l.Proven, l.Proof = &p, "passed"
 	} else if len(e.Proofs) > 0 {
-		l.Proof = "failed"
+		l.failed, l.Proof = true, "failed"
 	}
 	return l
 }
@@ -137,10 +140,10 @@ func runList(ctx context.Context, ui *console.UI, v *backup.Vault, _ cluster.Con
 
 // proofText returns the Proof field as a translatable message.
 func (l BackupLine) proofText() i18n.Text {
-	switch l.Proof {
-	case "passed":
+	switch {
+	case l.Proven != nil:
 		return i18n.Textf("passed")
-	case "failed":
+	case l.failed:
 		return i18n.Textf("failed")
 	}
 	return i18n.Textf("none")

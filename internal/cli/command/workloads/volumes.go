@@ -109,8 +109,10 @@ func veleroCommand(sess *session.Session) *cobra.Command {
 	var f caserun.TaskFlags
 	var from string
 	var run, webhooks bool
-	planner := func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		return aftercare.PlanVelero(ctx, r.Workflow, r.Fleet, r.Args, from, webhooks, r.Name)
+	var notes []i18n.Text
+	planner := func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
+		p, notes, err = aftercare.PlanVelero(ctx, r.Workflow, r.Fleet, r.Args, from, webhooks, r.Name)
+		return p, err
 	}
 	c := &cobra.Command{
 		Use:   "restore NAMESPACE …",
@@ -124,7 +126,7 @@ or create it with --run. Velero skips objects that already exist, including PVCs
 			}
 			return sess.WithFleet(func(fleet *rpc.Fleet) error {
 				p, err := planner(c.Context(), &caserun.Request{Workflow: sess.Workflow(), Fleet: fleet, Args: list, Name: time.Now().String()})
-				return cmp.Or(err, printRestores(sess.UI, p))
+				return cmp.Or(err, printRestores(sess.UI, p, notes))
 			})
 		},
 	}
@@ -135,11 +137,10 @@ or create it with --run. Velero skips objects that already exist, including PVCs
 	return c
 }
 
-func printRestores(ui *console.UI, p plan.Plan) error {
-	for _, t := range p.Warnings {
-		if strings.HasPrefix(t.Key, "velero.") {
-			ui.Linef("# %s", t)
-		}
+// printRestores prints the Restores of a plan as YAML, after the notes as comments.
+func printRestores(ui *console.UI, p plan.Plan, notes []i18n.Text) error {
+	for _, t := range notes {
+		ui.Linef("# %s", t)
 	}
 	for _, e := range p.Edits() {
 		text, err := kube.YAML(e.Body)

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
 // Action is the operation that one step performs. Its fields are plain data, which a plan stores as
@@ -88,10 +89,10 @@ type Env struct {
 	CaseDir string
 }
 
-// Progress receives the progress of a long action, in a unit such as "bytes" or "entries".
-type Progress func(done, total int64, unit string)
+// Progress receives the progress of a long action.
+type Progress func(done, total int64, unit transport.Unit)
 
-func (p Progress) bytes(done, total int64) { p(done, total, "bytes") }
+func (p Progress) bytes(done, total int64) { p(done, total, transport.Bytes) }
 
 // Decode decodes the JSON of an action of the given kind.
 func Decode(kind Kind, data []byte) (Action, error) {
@@ -130,7 +131,7 @@ func Do(ctx context.Context, by permit.Permit, env Env, a Action, progress Progr
 		return nil, i18n.Errorf("actions can only be performed by a plan runner")
 	}
 	if progress == nil {
-		progress = func(int64, int64, string) {}
+		progress = func(int64, int64, transport.Unit) {}
 	}
 	result, err := a.do(ctx, env, progress)
 	if err != nil {

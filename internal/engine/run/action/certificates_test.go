@@ -26,6 +26,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/install"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
@@ -214,7 +215,7 @@ func TestRenewalKilledBetweenAKeyAndItsCertificate(t *testing.T) {
 	t.Parallel()
 	x := newExpired(t)
 	cert, key := x.read("pki/server.crt"), x.read("pki/server.key")
-	if err := x.do.generate(func(int64, int64, string) {}); err != nil {
+	if err := x.do.generate(func(int64, int64, transport.Unit) {}); err != nil {
 		t.Fatal(err)
 	}
 	files, err := readList(x.do.Made)

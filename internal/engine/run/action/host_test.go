@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/systemd"
 	"github.com/salvor-project/salvor/test/wait"
@@ -33,7 +34,7 @@ func newTestHost(t *testing.T, n cluster.Node, members ...cluster.Member) testHo
 	return testHost{t, Env{CaseDir: filepath.Join(t.TempDir(), "case"), Config: cluster.Config{Members: members, Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{n}}}}}
 }
 
-func ignoreProgress(int64, int64, string) {}
+func ignoreProgress(int64, int64, transport.Unit) {}
 
 func (m testHost) must(err error) {
 	m.Helper()
@@ -80,7 +81,7 @@ func (m testHost) counts(a Action, want string) any {
 	m.Helper()
 	ctx := wait.Context(m)
 	var reported []string
-	result, err := a.do(ctx, m.env, func(done, total int64, unit string) {
+	result, err := a.do(ctx, m.env, func(done, total int64, unit transport.Unit) {
 		reported = append(reported, fmt.Sprintf("%d/%d %s", done, total, unit))
 	})
 	m.must(err)

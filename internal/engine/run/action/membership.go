@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
 // KindRemoveMember is the Kind of RemoveMember.
@@ -206,7 +207,7 @@ func (env Env) learnerIndex(ctx context.Context, through *etcd.Client, name stri
 		return 0
 	}
 	if lead, err := through.Status(ctx); err == nil {
-		progress(int64(s.AppliedIndex), int64(max(lead.Index, s.AppliedIndex)), "entries")
+		progress(int64(s.AppliedIndex), int64(max(lead.Index, s.AppliedIndex)), transport.Entries)
 	}
 	return s.AppliedIndex
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -103,7 +104,7 @@ func (r realAPI) testAwaitNodes() {
 	a := AwaitNodes{Nodes: []string{"cp-1", "w-new"}, APIServers: 3, URLs: []string{r.server.URL}}
 	ctx := wait.Context(r)
 	var told []string
-	got, err := a.do(ctx, r.env, func(done, total int64, _ string) {
+	got, err := a.do(ctx, r.env, func(done, total int64, _ transport.Unit) {
 		told = append(told, fmt.Sprint(done, " of ", total))
 		r.renew("w-new", time.Now().Add(time.Hour))
 	})

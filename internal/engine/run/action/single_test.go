@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
@@ -123,7 +124,7 @@ func TestMaintenanceOfOneMember(t *testing.T) {
 	defer c.Close()
 	m.must(retry(t.Context(), leaderTimeout, func(ctx context.Context) error {
 		told := int64(0)
-		if at := m.env.learnerIndex(ctx, c, "m1", func(done, _ int64, _ string) { told = done }); at == 0 || told != int64(at) {
+		if at := m.env.learnerIndex(ctx, c, "m1", func(done, _ int64, _ transport.Unit) { told = done }); at == 0 || told != int64(at) {
 			return fmt.Errorf("got index %d and progress %d, want the same nonzero index", at, told)
 		}
 		return nil
