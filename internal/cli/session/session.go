@@ -136,8 +136,7 @@ func (sess *Session) WithFleet(do func(*rpc.Fleet) error) error {
 
 // RepeatFlagsIn returns a diagnosis whose next command repeats the flags of the current one.
 func (sess *Session) RepeatFlagsIn(d diagnose.Diagnosis) diagnose.Diagnosis {
-	words := strings.Fields(strings.TrimPrefix(d.Next, "sudo "))
-	if len(words) > 1 && slices.Contains([]string{"diagnose", "plan", "recover", "restore"}, words[1]) {
+	if kind := d.NextKind(); kind == diagnose.NextPlain || kind == diagnose.NextSpecific {
 		d.Next = strings.Join(append([]string{d.Next}, sess.RepeatFlags...), " ")
 	}
 	return d

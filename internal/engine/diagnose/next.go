@@ -260,3 +260,31 @@ func newerPages(v view.Cluster, d Diagnosis) (pages selection.Candidate, better 
 	}
 	return selection.PagesAhead(v, d.Candidates)
 }
+
+// NextKind classifies the next command of a diagnosis.
+type NextKind int
+
+const (
+	// NextNone means that there is nothing to do.
+	NextNone NextKind = iota
+	// NextPlain is diagnose, plan or recover without arguments.
+	NextPlain
+	// NextSpecific is restore, or one of the plain commands with arguments or sudo.
+	NextSpecific
+	// NextOther is any other command. Unlike those above, it takes no flags for an observation.
+	NextOther
+)
+
+// NextKind parses Next, which cases store as a command line.
+func (d Diagnosis) NextKind() NextKind {
+	command, sudo := strings.CutPrefix(d.Next, "sudo ")
+	switch words := strings.Fields(command); {
+	case len(words) == 0:
+		return NextNone
+	case len(words) == 1 || !slices.Contains([]string{"diagnose", "plan", "recover", "restore"}, words[1]):
+		return NextOther
+	case len(words) == 2 && !sudo:
+		return NextPlain
+	}
+	return NextSpecific
+}

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -111,7 +112,7 @@ func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 		if onlyNeedsPromotion(d) || onlyForceFlagLeft(d) || replaceDiverged {
 			return nil
 		}
-		return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
+		return WithSummary(ErrRefused, d)
 	case diagnose.Rewound:
 		allServing := !slices.ContainsFunc(d.Members, func(m diagnose.MemberState) bool { return m.State != cluster.StateServing })
 		if c.Source == "quorum" && allServing {
@@ -120,13 +121,13 @@ func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 		// With two histories, only the operator can say which one to keep.
 		leavesLiveQuorum := hasQuorum(d) && c.Source != "quorum"
 		if c.Source == "" || leavesLiveQuorum {
-			return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
+			return WithSummary(ErrRefused, d)
 		}
 		return nil // the operator has chosen a history
 	case diagnose.CertsExpired, diagnose.Blocked:
-		return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
+		return WithSummary(ErrRefused, d)
 	case diagnose.Unreachable:
-		return i18n.Errorf("%w: %s", ErrInsufficientFacts, d.Summary)
+		return WithSummary(ErrInsufficientFacts, d)
 	}
 	return nil
 }
@@ -181,7 +182,7 @@ func chooseSource(d diagnose.Diagnosis, c Choices) (selection.Candidate, error) 
 			return s, nil
 		}
 		if d.Level.Data == diagnose.DUnknown {
-			return selection.Candidate{}, i18n.Errorf("%w: %s", ErrInsufficientFacts, d.Summary)
+			return selection.Candidate{}, WithSummary(ErrInsufficientFacts, d)
 		}
 		if s, ok := d.Waiting(); ok {
 			return selection.Candidate{}, i18n.Errorf("%w: %s: %s", ErrInsufficientFacts, s.ID, s.Why)
@@ -307,3 +308,20 @@ func (b *builder) clientURLs() []string {
 	}
 	return out
 }
+
+// WithSummary adds the summary of a diagnosis to an error as its reason, unless err has it already.
+func WithSummary(err error, d diagnose.Diagnosis) error {
+	if d.Summary.IsZero() || errors.As(err, new(summarizedError)) {
+		return err
+	}
+	return summarizedError{err, d.Summary}
+}
+
+type summarizedError struct {
+	err     error
+	summary i18n.Text
+}
+
+func (e summarizedError) Text() i18n.Text { return i18n.Textf("%s: %s", e.err, e.summary) }
+func (e summarizedError) Error() string   { return e.Text().String() }
+func (e summarizedError) Unwrap() error   { return e.err }

@@ -33,7 +33,7 @@ func (c Choices) discardsWrites(d diagnose.Diagnosis) bool {
 func checkRestorable(f cluster.Facts, d diagnose.Diagnosis) error {
 	blockedByHost := d.Scenario == diagnose.Blocked && !curedByRestore(d)
 	if d.Scenario == diagnose.CertsExpired || blockedByHost {
-		return i18n.Errorf("%w: %s", ErrRefused, d.Summary)
+		return WithSummary(ErrRefused, d)
 	}
 	if noQuorumLeft(d) {
 		return nil
@@ -47,7 +47,7 @@ func checkRestorable(f cluster.Facts, d diagnose.Diagnosis) error {
 	// A quorum that Salvor cannot see would keep serving the old data.
 	hiddenQuorumPossible := d.Level.Availability == diagnose.TUnknown || d.Scenario == diagnose.Unreachable && !hasQuorum(d)
 	if unlisted || hiddenQuorumPossible {
-		return i18n.Errorf("%w: %s", ErrInsufficientFacts, d.Summary)
+		return WithSummary(ErrInsufficientFacts, d)
 	}
 	return nil
 }

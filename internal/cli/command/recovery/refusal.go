@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"errors"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -33,22 +32,19 @@ func refusal(sess *session.Session, err error, d diagnose.Diagnosis, directory c
 	if errors.Is(err, plan.ErrHealthy) {
 		return i18n.WithHint(err, "%s", kept)
 	}
-	if why := d.Summary.String(); !strings.Contains(err.Error(), why) {
-		err = i18n.Errorf("%w: %s", err, d.Summary)
-	}
 	var lines []i18n.Text
 	for i, advice := range d.Allowed {
 		if i == 0 || advice.Action == diagnose.ActGiveUp {
 			lines = append(lines, advice.Text)
 		}
 	}
-	switch next := d.Next; {
-	case next != "" && next != "salvor recover" && next != "salvor plan" && next != "salvor diagnose":
+	switch kind := d.NextKind(); {
+	case kind == diagnose.NextSpecific || kind == diagnose.NextOther: // a plain command would be refused again
 		lines = append(lines, i18n.Textf("next, run `%s`", sess.RepeatFlagsIn(d).Next))
 	case d.Cause != nil:
 		lines = append(lines, i18n.Textf("run `salvor explain %s` for details, or `salvor diagnose` to check again", d.Cause.Code))
 	default:
 		lines = append(lines, i18n.Textf("next, run `%s`", "salvor diagnose"))
 	}
-	return i18n.WithHint(err, "%s", i18n.Join(append(lines, kept), "\n"))
+	return i18n.WithHint(plan.WithSummary(err, d), "%s", i18n.Join(append(lines, kept), "\n"))
 }
