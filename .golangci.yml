@@ -101,7 +101,13 @@ linters:
           files: [$all, "!**/internal/cli/**", "!**/cmd/salvor/**"]
           deny:
             - {pkg: github.com/salvor-project/salvor/cmd, desc: "do not import cmd; move the code into a package under internal"}
-            - {pkg: github.com/salvor-project/salvor/internal/cli, desc: "only cmd/salvor may import internal/cli"}
+            - {pkg: github.com/salvor-project/salvor/internal/cli, desc: "only cmd/salvor may import internal/cli and its packages"}
+        cli-shared:
+          # The commands use the shared packages, never the reverse.
+          list-mode: lax
+          files: ["**/internal/cli/*/*.go"]
+          deny:
+            - {pkg: github.com/salvor-project/salvor/internal/cli/command, desc: "move the code into a shared package, or pass it in as a parameter"}
 
         # Each library is confined to a few packages, so that it can be replaced.
         etcd-server:
