@@ -137,6 +137,12 @@ linters:
             - k8s.io/client-go/util/jsonpath$
           deny:
             - {pkg: k8s.io/client-go, desc: "use the much smaller client in package kube; only util/jsonpath is allowed, for the columns of custom resources"}
+        metrics:
+          list-mode: lax
+          files: [$all, "!$test", "!**/internal/daemon/metrics/**", "!**/internal/engine/observe/**"]
+          deny:
+            - {pkg: github.com/prometheus/client_golang, desc: "only daemon/metrics (writes metrics) and engine/observe (reads etcd's) may use the Prometheus libraries"}
+            - {pkg: github.com/prometheus/common, desc: "only daemon/metrics and engine/observe may use the Prometheus libraries"}
         wire:
           list-mode: lax
           files: [$all, "!$test", "!**/internal/host/transport/**"]

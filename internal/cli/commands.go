@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/command/vault"
 	"github.com/salvor-project/salvor/internal/cli/command/workloads"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
 )
@@ -43,8 +44,8 @@ func addCommands(sess *session.Session, root *cobra.Command) {
 		workloads.QuarantineCommand(sess), workloads.NodesCommand(sess), workloads.VolumesCommand(sess), workloads.AppsCommand(sess),
 		standby.BalancerCommand(sess))
 	group("before", "Setup and preparation:",
-		setup.InitCommand(sess), setup.KnownHostsCommand(sess), vault.BackupCommand(sess), vault.Command(sess), vault.GuardCommand(sess),
-		services.AgentCommand(sess), services.HealCommand(sess), audit.Command(sess), audit.RunbookCommand(sess),
+		setup.InitCommand(sess), setup.KnownHostsCommand(sess), vault.BackupCommand(sess), vault.Command(sess), flags.WithLog(sess, vault.GuardCommand(sess)),
+		flags.WithLog(sess, services.AgentCommand(sess)), services.HealCommand(sess), audit.Command(sess), audit.RunbookCommand(sess),
 		drill.Command(sess), power.Command(sess), standby.Command(sess))
 	group("objects", "Kubernetes objects in backups:", objects.BrowseCommand(sess), objects.ExportCommand(sess))
 	group("files", "etcd files and other commands:", snapshot.Command(sess), demo.Command(sess), versionCommand(sess))

@@ -80,12 +80,15 @@ func TestWatch(t *testing.T) {
 // servesPackagedMetrics returns an error unless the agent serves every metric that the packaged
 // alerts and dashboard use, without duplicate series.
 func (r *agentProcess) servesPackagedMetrics() error {
+	// A healthy cluster without TLS or drills has no series of these, so they are not listed. Package
+	// metrics checks that they exist.
+	withoutSeries := regexp.MustCompile(`^salvor_(alarm|finding|certificate_not_after_seconds|drill_(findings|rpo_seconds|phase_seconds))$`)
 	text, err := get(r.address + "/metrics")
 	for _, name := range []string{"alerts.yaml", "dashboard.json"} {
 		shipped, failed := os.ReadFile("../../packaging/salvor-" + name)
 		check(r.t, failed)
 		for _, metric := range regexp.MustCompile(`salvor_\w+`).FindAllString(string(shipped), -1) {
-			if !strings.Contains(text, "# TYPE "+metric+" ") {
+			if !withoutSeries.MatchString(metric) && !strings.Contains(text, "# TYPE "+metric+" ") {
 				return errors.Join(err, fmt.Errorf("no %s", metric))
 			}
 		}

@@ -80,35 +80,13 @@ func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Option
 	}
 	background.Go(func() { work.runDrills(ctx) })
 	w.Progress.Log.Info("backup schedule: %s (UTC); state directory: %s", cfg.Backup.Schedule, state)
-	return serveAgent(ctx, one, cfg.Backup.Listen)
-}
-
-// serveAgent runs an agent and, if listen is set, serves its health and metrics endpoints.
-func serveAgent(ctx context.Context, one *Agent, listen string) error {
-	serving := make(chan error, 1)
-	if listen != "" {
-		go func() { serving <- Serve(ctx, listen, one.Handler()) }()
+	background.Go(func() { _ = one.Run(ctx) }) // it only returns the error of ctx
+	if cfg.Backup.Listen == "" {
+		<-ctx.Done()
+		return nil
 	}
-	working, stop := context.WithCancel(ctx)
-	defer stop()
-	done := make(chan error, 1)
-	go func() { done <- one.Run(working) }()
-	select {
-	case err := <-serving: // without its health endpoint, the agent would be presumed dead
-		stop()
-		if runErr := <-done; !errors.Is(runErr, context.Canceled) {
-			err = errors.Join(err, runErr)
-		}
-		return err
-	case err := <-done:
-		if ctx.Err() != nil {
-			if listen != "" {
-				return <-serving // wait until the port is released, because a restart needs it
-			}
-			return nil // a requested shutdown
-		}
-		return err
-	}
+	// A failure to listen stops the agent, which would be presumed dead without its health endpoint.
+	return Serve(ctx, cfg.Backup.Listen, one.Handler())
 }
 
 // countFailures returns a webhook that counts the events that post cannot deliver.

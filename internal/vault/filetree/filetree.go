@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -87,7 +88,8 @@ func (t *Target) Name() string { return t.name }
 func (t *Target) Properties() target.Properties { return t.props }
 
 // withFile calls do with the file system and the path of an object.
-func (t *Target) withFile(ctx context.Context, op, key string, do func(files FS, name string) error) error {
+func (t *Target) withFile(ctx context.Context, op, key string, do func(files FS, name string) error) (err error) {
+	defer logging.Trace(ctx, "vault request", "target", t.name, "op", op, "key", key)(&err)
 	if err := target.CheckKey(key); err != nil {
 		return t.wrap(op, key, err)
 	}
@@ -180,7 +182,8 @@ func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
 }
 
 // List returns objects and partial uploads; see target.Target.
-func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, error) {
+func (t *Target) List(ctx context.Context, prefix string) (found []target.Object, err error) {
+	defer logging.Trace(ctx, "vault request", "target", t.name, "op", "list", "key", prefix)(&err)
 	files, err := t.backend.Connect(ctx, t.root)
 	if err != nil {
 		return nil, t.wrap("list", prefix, err)
@@ -189,7 +192,6 @@ func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, erro
 	if !strings.HasSuffix(prefix, "/") && prefix != "" {
 		start = path.Dir(start)
 	}
-	var found []target.Object
 	err = files.Walk(start, func(name string, info fs.FileInfo, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil // deleted in the meantime, or nothing has this prefix

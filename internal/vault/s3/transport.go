@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 )
 
 // serverTransport wraps the HTTP transport. It tracks the server's clock, and answers bucket
@@ -26,7 +29,13 @@ func (a *serverTransport) RoundTrip(q *http.Request) (*http.Response, error) {
 		return &http.Response{StatusCode: http.StatusOK, Status: "200 OK", Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1, Header: http.Header{},
 			Body: io.NopCloser(strings.NewReader("<LocationConstraint/>")), Request: q}, nil
 	}
+	end := logging.Trace(q.Context(), "s3 request", "server", q.URL.Host, "method", q.Method, "path", q.URL.Path)
 	r, err := a.RoundTripper.RoundTrip(q)
+	if err == nil && r.StatusCode >= http.StatusBadRequest {
+		end(new(i18n.Verbatim(r.Status).Err()))
+	} else {
+		end(&err)
+	}
 	if err != nil {
 		return nil, err
 	}

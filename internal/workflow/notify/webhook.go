@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
@@ -49,7 +50,8 @@ func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context
 	}
 }
 
-func post(ctx context.Context, client *http.Client, format cluster.WebhookFormat, to string, body []byte) error {
+func post(ctx context.Context, client *http.Client, format cluster.WebhookFormat, to string, body []byte) (err error) {
+	defer logging.Trace(ctx, "webhook", "format", format)(&err) // the URL is a secret
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
 	if err != nil {
 		return i18n.Errorf("call webhook: the file does not contain a valid URL")

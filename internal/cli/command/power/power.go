@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/ups"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -29,7 +30,7 @@ func Command(sess *session.Session) *cobra.Command {
 stop on their nodes and start there again (docs/POWER.md).`,
 		Args: cobra.NoArgs,
 	}
-	c.AddCommand(powerOffCommand(sess), rebootCommand(sess), upsCommand(sess), caserun.Task(sess, &cobra.Command{
+	c.AddCommand(powerOffCommand(sess), rebootCommand(sess), flags.WithLog(sess, upsCommand(sess)), caserun.Task(sess, &cobra.Command{
 		Use:   "on",
 		Short: "Power on the hosts and start the cluster, until all nodes are Ready",
 		Long: `Run hooks.powerOn for the hosts that do not respond, wait for them, and start

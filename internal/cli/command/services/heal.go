@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/healer"
 	"github.com/salvor-project/salvor/internal/engine/heal"
@@ -59,10 +60,10 @@ heal.may it only observes (docs/HEAL.md).`,
 		return showHealers(c.Context(), sess, cfg.ControlPlanes())
 	}
 	c.AddCommand(
-		healerCommand(sess, "run", "Run the healer on this host (packaging/salvor-heal.service)", func(ctx context.Context, cfg cluster.Config, me cluster.Host) error {
+		flags.WithLog(sess, healerCommand(sess, "run", "Run the healer on this host (packaging/salvor-heal.service)", func(ctx context.Context, cfg cluster.Config, me cluster.Host) error {
 			sess.UI.SurviveHangup()
 			return healer.Run(ctx, sess.Workflow(), cfg, me)
-		}),
+		})),
 		healerCommand(sess, "off", "Set the kill switch on this host, so that no healer starts a repair", func(_ context.Context, _ cluster.Config, me cluster.Host) error {
 			return heal.StoreOf(me).Off(workflow.Operator() + ", " + time.Now().UTC().Format(time.RFC3339))
 		}),

@@ -43,7 +43,7 @@ the one host that stores the copy of the primary's data (docs/STANDBY.md).`,
 		})
 	})
 	f.AddFlags(unfence)
-	c.AddCommand(takeoverCommand(sess), gateCommand(sess), gateUnitCommand(sess), unfence, onStandby(sess, &cobra.Command{
+	c.AddCommand(takeoverCommand(sess), gateCommand(sess), gateUnitCommand(sess), unfence, flags.WithLog(sess, onStandby(sess, &cobra.Command{
 		Use:   "follow",
 		Short: "Continuously copy the primary's proven backups and shipped log",
 		Long: `Keep the standby's copy up to date. Run this under systemd
@@ -53,7 +53,7 @@ as they come back.`,
 		sess.UI.SurviveHangup()
 		s.Follow(ctx)
 		return nil
-	}))
+	})))
 	return c
 }
 
