@@ -173,28 +173,6 @@ func candidate(e catalog.Entry, level int, now time.Time) Candidate {
 	return c
 }
 
-// Measure downloads up to 16 MiB of a candidate and sets c.Time to the estimate for all of it.
-func (v *Vault) Measure(ctx context.Context, c *Candidate) error {
-	opened, err := v.Vault.Open(c.entry, nil)
-	if err != nil {
-		return err
-	}
-	r, err := opened.Sealed(ctx, SnapshotPart)
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	begin := time.Now()
-	n, err := io.CopyN(io.Discard, r, min(c.Fetch, 16<<20))
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	if n > 0 {
-		c.Time = time.Duration(float64(time.Since(begin)) * float64(c.Fetch) / float64(n))
-	}
-	return nil
-}
-
 // Fetched is a snapshot that was fetched.
 type Fetched struct {
 	Path    string          `json:"path"`

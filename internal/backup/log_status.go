@@ -3,11 +3,11 @@ package backup
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -31,15 +31,11 @@ func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[c
 	if j.keys.Decrypter == nil && v.Config.Identity != "" {
 		j.keys.Decrypter, _ = v.LogOpener() // the key may be kept elsewhere
 	}
-	all := make([]raftlog.Status, len(store.Targets))
-	var wg sync.WaitGroup
-	for i, t := range store.Targets {
-		wg.Go(func() {
-			all[i] = j.await(ctx, t)
-			j.verify(ctx, t, &all[i])
-		})
-	}
-	wg.Wait()
+	all := parallel.Map(store.Targets, func(t target.Target) raftlog.Status {
+		s := j.await(ctx, t)
+		j.verify(ctx, t, &s)
+		return s
+	})
 	return all, ctx.Err()
 }
 

@@ -5,12 +5,11 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -95,20 +94,14 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 // collect fetches the files of all hosts except workers. A host that fails gets a note instead.
 func (j Job) collect(ctx context.Context) []bundle.Host {
 	hosts := slices.DeleteFunc(slices.Clone(j.Fleet.Hosts()), func(h *rpc.Host) bool { return isWorker(j.Fleet.Config, h.Name) })
-	all := make([]bundle.Host, len(hosts))
-	var wg sync.WaitGroup
-	for i, h := range hosts {
-		wg.Go(func() {
-			b, err := h.Bundle(ctx, j.Fleet.Config)
-			if err != nil {
-				b = bundle.Host{Name: h.Name, Files: []bundle.File{}, Missing: []bundle.Note{{Code: bundle.MissingHost,
-					Args: map[string]string{"host": h.Name, "why": err.Error()}}}}
-			}
-			all[i] = b
-		})
-	}
-	wg.Wait()
-	return all
+	return parallel.Map(hosts, func(h *rpc.Host) bundle.Host {
+		b, err := h.Bundle(ctx, j.Fleet.Config)
+		if err != nil {
+			b = bundle.Host{Name: h.Name, Files: []bundle.File{}, Missing: []bundle.Note{{Code: bundle.MissingHost,
+				Args: map[string]string{"host": h.Name, "why": err.Error()}}}}
+		}
+		return b
+	})
 }
 
 // isWorker reports whether a host is a Kubernetes node that runs neither etcd nor a control plane
@@ -226,7 +219,7 @@ func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, erro
 	_ = pr.CloseWithError(err) // unblocks the copier if the vault failed
 	readErr := <-done
 	if err != nil {
-		if readErr != nil && !errors.Is(err, io.ErrClosedPipe) && strings.Contains(err.Error(), readErr.Error()) {
+		if readErr != nil && !errors.Is(err, io.ErrClosedPipe) && errors.Is(err, readErr) {
 			a.readErr = readErr
 		}
 		return nil, err

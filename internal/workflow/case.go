@@ -49,9 +49,7 @@ type Result struct {
 // writes the report. A failed verification is an error, and the result has its verdict.
 func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Result, err error) {
 	if c.Name == "" {
-		if c.Name, err = NewCase(fleet); err != nil {
-			return r, err
-		}
+		c.Name = NewCase(fleet)
 	}
 	if !c.DryRun {
 		if err := Lock(ctx, fleet, c.Name); err != nil {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
@@ -56,11 +55,7 @@ func (w *Workflow) replanCommand(p plan.Plan) string {
 // Plan builds the recovery plan for an observation. source is the candidate that the operator
 // chose, or the zero value for the recommended one.
 func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Observation, caseName string, source cluster.Source) (plan.Plan, error) {
-	token, err := RandomHex(16)
-	if err != nil {
-		return plan.Plan{}, err
-	}
-	c := plan.Choices{Case: caseName, Token: "salvor-" + token, Source: source.String(), Rewind: s.Rewind, Takeover: s.Takeover, NoCanary: w.NoCanary}
+	c := plan.Choices{Case: caseName, Token: "salvor-" + RandomHex(16), Source: source.String(), Rewind: s.Rewind, Takeover: s.Takeover, NoCanary: w.NoCanary}
 	if source.Kind != "" {
 		c.SourceTime = s.StagedTime
 	}
@@ -74,19 +69,14 @@ func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Observation, ca
 	return plan.Build(s.Facts, s.Diagnosis, c)
 }
 
-func RandomHex(n int) (string, error) {
+// RandomHex returns n random bytes in hexadecimal.
+func RandomHex(n int) string {
 	b := make([]byte, n)
-	if _, err := rand.Read(b); err != nil {
-		return "", i18n.Errorf("generate a random token: %w", err)
-	}
-	return hex.EncodeToString(b), nil
+	_, _ = rand.Read(b) // never fails
+	return hex.EncodeToString(b)
 }
 
 // NewCase generates a name for a new case.
-func NewCase(fleet *rpc.Fleet) (string, error) {
-	random, err := RandomHex(2)
-	if err != nil {
-		return "", err
-	}
-	return casefile.NewName(time.Now(), fleet.Config.Cluster, random), nil
+func NewCase(fleet *rpc.Fleet) string {
+	return casefile.NewName(time.Now(), fleet.Config.Cluster, RandomHex(2))
 }

@@ -97,12 +97,7 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 
 // lacksSteps reports whether the run skipped optional steps.
 func lacksSteps(v casefile.Verdict) bool {
-	for _, c := range v.Checks {
-		if c.Name == "steps" && c.Result == casefile.Failed {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.Checks, func(c casefile.Check) bool { return c.Name == string(plan.CheckSteps) && c.Result == casefile.Failed })
 }
 
 // FailsOnly reports whether every check passed, apart from the named ones.

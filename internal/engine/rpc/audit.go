@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"slices"
-	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/audit"
@@ -18,19 +17,8 @@ const (
 
 // Audit collects the audit facts of all hosts that are not marked as gone.
 func (f *Fleet) Audit(ctx context.Context) map[string]cluster.Known[audit.HostFacts] {
-	out := map[string]cluster.Known[audit.HostFacts]{}
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for _, h := range slices.DeleteFunc(slices.Clone(f.hosts), func(h *Host) bool { return h.Gone }) {
-		wg.Go(func() {
-			m := cluster.From(callWith[audit.HostFacts](ctx, h, f.Config, methodAudit, ""))
-			mu.Lock()
-			defer mu.Unlock()
-			out[h.Name] = m
-		})
-	}
-	wg.Wait()
-	return out
+	hosts := slices.DeleteFunc(slices.Clone(f.hosts), func(h *Host) bool { return h.Gone })
+	return askEach[audit.HostFacts](ctx, hosts, f.Config, methodAudit)
 }
 
 func auditHere(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {

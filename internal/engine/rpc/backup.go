@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"io"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -48,14 +48,9 @@ func (h *Host) Members(ctx context.Context, cfg cluster.Config) ([]MemberStatus,
 func members(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	here := q.members()
-	out := make([]MemberStatus, len(here))
-	var wg sync.WaitGroup
-	for i, m := range here {
-		wg.Go(func() { out[i] = MemberStatus{m.Name, etcd.Live(ctx, m, q.Config.ForHost(q.Host).Client)} })
-	}
-	wg.Wait()
-	return out, nil
+	return parallel.Map(q.members(), func(m cluster.Member) MemberStatus {
+		return MemberStatus{m.Name, etcd.Live(ctx, m, q.Config.ForHost(q.Host).Client)}
+	}), nil
 }
 
 // Disk describes the data dir of a stopped member.

@@ -2,11 +2,11 @@ package rpc
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
@@ -44,21 +44,15 @@ func certificates(ctx context.Context, q request, _ func(transport.Progress)) (a
 func (f *Fleet) Certificates(ctx context.Context, timeout time.Duration) []certs.HostReport {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	out := make([]certs.HostReport, len(f.hosts))
-	var wg sync.WaitGroup
-	for i, h := range f.hosts {
-		wg.Go(func() {
-			out[i] = certs.HostReport{Host: h.Name, Gone: h.Gone}
-			list, behind, err := h.Certificates(ctx, f.Config)
-			if err != nil {
-				out[i].Why, out[i].WhyText = i18n.Record(i18n.ErrorText(err))
-				return
-			}
-			out[i].List, out[i].Behind = &list, cluster.Duration(behind.Round(time.Second))
-		})
-	}
-	wg.Wait()
-	return out
+	return parallel.Map(f.hosts, func(h *Host) certs.HostReport {
+		out := certs.HostReport{Host: h.Name, Gone: h.Gone}
+		if list, behind, err := h.Certificates(ctx, f.Config); err != nil {
+			out.Why, out.WhyText = i18n.Record(i18n.ErrorText(err))
+		} else {
+			out.List, out.Behind = &list, cluster.Duration(behind.Round(time.Second))
+		}
+		return out
+	})
 }
 
 func validity(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {

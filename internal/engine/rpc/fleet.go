@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
@@ -43,6 +44,15 @@ func (f *Fleet) Host(name string) (*Host, error) {
 	return nil, i18n.Errorf("host %q is not in the configuration", name)
 }
 
+// Client connects to the named host, unless it is already connected.
+func (f *Fleet) Client(ctx context.Context, name string) (*transport.Client, error) {
+	h, err := f.Host(name)
+	if err != nil {
+		return nil, err
+	}
+	return h.Client(ctx)
+}
+
 // Hosts returns all hosts in configuration order.
 func (f *Fleet) Hosts() []*Host { return f.hosts }
 
@@ -70,17 +80,12 @@ func (f *Fleet) Observe(ctx context.Context, now time.Time, timeout time.Duratio
 // plan that is based on it. It fails if another process holds a lock. An unreachable host is not an
 // error; its facts will be unknown.
 func (f *Fleet) Lock(ctx context.Context, owner transport.Owner) error {
-	errs := make([]error, len(f.hosts))
-	var wg sync.WaitGroup
-	for i, h := range f.hosts {
-		wg.Go(func() {
-			if err := h.Lock(ctx, owner); errors.Is(err, transport.ErrLocked) {
-				errs[i] = err
-			}
-		})
-	}
-	wg.Wait()
-	err := errors.Join(errs...)
+	err := errors.Join(parallel.Map(f.hosts, func(h *Host) error {
+		if err := h.Lock(ctx, owner); errors.Is(err, transport.ErrLocked) {
+			return err
+		}
+		return nil
+	})...)
 	f.locked = err == nil
 	return err
 }
@@ -95,4 +100,13 @@ func (f *Fleet) Close() error {
 		err = errors.Join(err, h.Close())
 	}
 	return err
+}
+
+// askEach calls a method on hosts in parallel, and returns the answers by host name.
+func askEach[A any](ctx context.Context, hosts []*Host, cfg cluster.Config, method string) map[string]cluster.Known[A] {
+	all := map[string]cluster.Known[A]{}
+	for i, answer := range parallel.Map(hosts, func(h *Host) cluster.Known[A] { return cluster.From(callWith[A](ctx, h, cfg, method, "")) }) {
+		all[hosts[i].Name] = answer
+	}
+	return all
 }

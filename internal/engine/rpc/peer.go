@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -21,19 +20,7 @@ const methodHealer = "heal.status"
 func (f *Fleet) Healers(ctx context.Context) map[string]cluster.Known[heal.Status] {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	all := map[string]cluster.Known[heal.Status]{}
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for _, h := range f.hosts {
-		wg.Go(func() {
-			s, err := callWith[heal.Status](ctx, h, f.Config, methodHealer, "")
-			mu.Lock()
-			defer mu.Unlock()
-			all[h.Name] = cluster.From(s, err)
-		})
-	}
-	wg.Wait()
-	return all
+	return askEach[heal.Status](ctx, f.hosts, f.Config, methodHealer)
 }
 
 func healer(_ context.Context, q request, _ func(transport.Progress)) (any, error) {

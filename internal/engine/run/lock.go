@@ -3,10 +3,10 @@ package run
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -46,19 +46,10 @@ func (r *Runner) lock(ctx context.Context) error {
 // connectAll connects to all hosts in parallel, because many may be down and each takes a while to
 // time out.
 func (r *Runner) connectAll(ctx context.Context, names []string) []error {
-	errs := make([]error, len(names))
-	var wg sync.WaitGroup
-	for i, name := range names {
-		wg.Go(func() {
-			h, err := r.Fleet.Host(name)
-			if err == nil {
-				_, err = h.Client(ctx)
-			}
-			errs[i] = err
-		})
-	}
-	wg.Wait()
-	return errs
+	return parallel.Map(names, func(name string) error {
+		_, err := r.Fleet.Client(ctx, name)
+		return err
+	})
 }
 
 // Unreachable reports whether err means that a host could not be reached, as opposed to an error

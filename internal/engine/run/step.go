@@ -122,11 +122,11 @@ type copied struct {
 
 // copy streams files from host to host through this process.
 func (r *Runner) copy(ctx context.Context, to string, a action.CopyFiles, progress func(transport.Progress)) (json.RawMessage, error) {
-	src, err := r.client(ctx, a.FromHost)
+	src, err := r.Fleet.Client(ctx, a.FromHost)
 	if err != nil {
 		return nil, err
 	}
-	dst, err := r.client(ctx, to)
+	dst, err := r.Fleet.Client(ctx, to)
 	if err != nil {
 		return nil, err
 	}
@@ -135,12 +135,4 @@ func (r *Runner) copy(ctx context.Context, to string, a action.CopyFiles, progre
 		return nil, err
 	}
 	return json.Marshal(copied{n, sum})
-}
-
-func (r *Runner) client(ctx context.Context, name string) (*transport.Client, error) {
-	h, err := r.Fleet.Host(name)
-	if err != nil {
-		return nil, err
-	}
-	return h.Client(ctx)
 }

@@ -28,11 +28,7 @@ func PlanCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directo
 	if err := verifyBeforeCleanup(ctx, fleet, caseDir, p); err != nil {
 		return plan.Plan{}, err
 	}
-	name, err := followUpName(caseDir, "cleanup")
-	if err != nil {
-		return plan.Plan{}, err
-	}
-	return plan.Cleanup(p, plan.Choices{Case: name})
+	return plan.Cleanup(p, plan.Choices{Case: followUpName(caseDir, "cleanup")})
 }
 
 // verifyBeforeCleanup verifies the case again before anything is deleted. The stored verdict may
@@ -108,22 +104,14 @@ func PlanForget(ctx context.Context, out progress.Reporter, fleet *rpc.Fleet, c 
 	if err := checkUnstarted(ctx, fleet, c.Name(), at); err != nil {
 		return plan.Plan{}, err
 	}
-	name, err := followUpName(c.Directory, "cleanup")
-	if err != nil {
-		return plan.Plan{}, err
-	}
-	return plan.DiscardFetched(c.Config, c.Name(), c.scenario, at, plan.Choices{Case: name})
+	return plan.DiscardFetched(c.Config, c.Name(), c.scenario, at, plan.Choices{Case: followUpName(c.Directory, "cleanup")})
 }
 
 // checkUnstarted checks the case's mirrors on the hosts. If another coordinator has started the
 // case, it still needs the fetched backups.
 func checkUnstarted(ctx context.Context, fleet *rpc.Fleet, name string, at map[string]string) error {
 	for _, host := range slices.Sorted(maps.Keys(at)) {
-		h, err := fleet.Host(host)
-		if err != nil {
-			return err
-		}
-		client, err := h.Client(ctx)
+		client, err := fleet.Client(ctx, host)
 		if err != nil {
 			return err
 		}

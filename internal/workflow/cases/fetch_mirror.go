@@ -7,19 +7,15 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // fetchCase copies a case's mirror from a host into the cases directory.
 func fetchCase(ctx context.Context, w *workflow.Workflow, from, name string) error {
-	cfg, err := w.Config()
-	if err != nil {
-		return err
-	}
-	fleet, err := w.Fleet(cfg)
+	fleet, err := configuredFleet(w)
 	if err != nil {
 		return err
 	}
@@ -28,15 +24,11 @@ func fetchCase(ctx context.Context, w *workflow.Workflow, from, name string) err
 	if err != nil {
 		return workflow.Usage(err)
 	}
-	return copyMirror(ctx, w, h, filepath.Base(name))
-}
-
-func copyMirror(ctx context.Context, w *workflow.Workflow, h *rpc.Host, name string) error {
 	client, err := h.Client(ctx)
 	if err != nil {
 		return err
 	}
-	docs := map[string][]byte{}
+	name, docs := filepath.Base(name), map[string][]byte{}
 	for _, doc := range []string{casefile.PlanFile, casefile.JournalFile, casefile.FormatFile, casefile.FactsFile, casefile.DiagnosisFile} {
 		b, err := client.GetCase(ctx, name, doc)
 		if errors.Is(err, fs.ErrNotExist) && docs[casefile.JournalFile] != nil {
@@ -57,11 +49,7 @@ func saveMirror(w *workflow.Workflow, name string, docs map[string][]byte) error
 	if _, err := os.Lstat(final); !errors.Is(err, fs.ErrNotExist) {
 		return i18n.WithHint(errors.Join(i18n.Errorf("case directory %s: %w", final, fs.ErrExist), err), "the case already exists locally: run `salvor resume %s` without --from", name)
 	}
-	random, err := workflow.RandomHex(4)
-	if err != nil {
-		return err
-	}
-	caseDir, err := casefile.Create(w.Cases, partialCasePrefix+name+"-"+random)
+	caseDir, err := casefile.Create(w.Cases, partialCasePrefix+name+"-"+workflow.RandomHex(4))
 	if err != nil {
 		return err
 	}
@@ -70,14 +58,13 @@ func saveMirror(w *workflow.Workflow, name string, docs map[string][]byte) error
 			return err
 		}
 	}
-	if err := os.Rename(caseDir.Dir, final); err != nil {
-		return i18n.Errorf("save the mirror of case %s: %w", name, err)
+	if err = os.Rename(caseDir.Dir, final); err == nil {
+		err = durable.SyncDir(w.Cases)
 	}
-	parent, err := os.Open(w.Cases)
 	if err != nil {
 		return i18n.Errorf("save the mirror of case %s: %w", name, err)
 	}
-	return errors.Join(parent.Sync(), parent.Close())
+	return nil
 }
 
 // partialCasePrefix starts the name of a case directory that is still being fetched.

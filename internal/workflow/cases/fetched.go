@@ -1,36 +1,31 @@
 package cases
 
 import (
+	"cmp"
 	"context"
-	"sort"
-	"sync"
+	"maps"
+	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/vault/collect"
 )
 
 // fetchedBackups returns the directories of fetched backups, by case and then by host. Unreachable
 // hosts are skipped, because the callers report them separately.
 func fetchedBackups(ctx context.Context, fleet *rpc.Fleet) map[string]map[string]string {
-	var mu sync.Mutex
-	var wg sync.WaitGroup
 	at := map[string]map[string]string{}
-	for _, h := range fleet.Hosts() {
-		wg.Go(func() {
-			all, err := h.Fetched(ctx, fleet.Config)
-			if err != nil {
-				return
+	for i, all := range parallel.Map(fleet.Hosts(), func(h *rpc.Host) []collect.Fetched {
+		all, _ := h.Fetched(ctx, fleet.Config)
+		return all
+	}) {
+		for _, f := range all {
+			if at[f.Case] == nil {
+				at[f.Case] = map[string]string{}
 			}
-			mu.Lock()
-			defer mu.Unlock()
-			for _, f := range all {
-				if at[f.Case] == nil {
-					at[f.Case] = map[string]string{}
-				}
-				at[f.Case][h.Name] = f.Path
-			}
-		})
+			at[f.Case][fleet.Hosts()[i].Name] = f.Path
+		}
 	}
-	wg.Wait()
 	return at
 }
 
@@ -38,12 +33,7 @@ func fetchedBackups(ctx context.Context, fleet *rpc.Fleet) map[string]map[string
 // case that is known only by such a backup.
 func withFetched(lines []Line, at map[string]map[string]string) []Line {
 	for name, paths := range at {
-		var hosts []string
-		for h := range paths {
-			hosts = append(hosts, h)
-		}
-		sort.Strings(hosts)
-		known := false
+		hosts, known := slices.Sorted(maps.Keys(paths)), false
 		for i := range lines {
 			if lines[i].Name == name {
 				lines[i].Fetched, known = hosts, true
@@ -53,6 +43,6 @@ func withFetched(lines []Line, at map[string]map[string]string) []Line {
 			lines = append(lines, Line{Name: name, State: stateFetched, Fetched: hosts})
 		}
 	}
-	sort.SliceStable(lines, func(i, j int) bool { return lines[i].Name < lines[j].Name })
+	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(a.Name, b.Name) })
 	return lines
 }

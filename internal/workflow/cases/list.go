@@ -73,16 +73,14 @@ func localCases(parent string) ([]Line, error) {
 			continue // a fetch that was interrupted
 		}
 		caseDir, err := casefile.Open(filepath.Join(parent, e.Name()))
-		if errors.Is(err, casefile.ErrFormat) {
-			out = append(out, Line{Name: e.Name(), Where: filepath.Join(parent, e.Name()), State: unreadable})
-			continue
-		}
-		if err != nil {
+		var c casefile.Case
+		if err == nil {
+			c, err = caseDir.Load()
+		} else if !errors.Is(err, casefile.ErrFormat) {
 			continue // not a case
 		}
-		c, err := caseDir.Load()
 		if err != nil {
-			out = append(out, Line{Name: e.Name(), Where: caseDir.Dir, State: unreadable})
+			out = append(out, Line{Name: e.Name(), Where: filepath.Join(parent, e.Name()), State: unreadable})
 			continue
 		}
 		l := Line{Name: c.Name, Where: caseDir.Dir, State: stateOf(c)}
@@ -140,8 +138,7 @@ func stateOf(c casefile.Case) string {
 		return stateSeen
 	case !casefile.Begun(c.Journal):
 		return statePlanned
-	}
-	if casefile.Ended(c.Journal) {
+	case casefile.Ended(c.Journal):
 		return stateDone
 	}
 	return stateInterrupted

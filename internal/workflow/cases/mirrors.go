@@ -6,46 +6,36 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // mirrors lists the cases mirrored on the hosts, one line per case. A host that cannot be queried
 // gets a line of its own, with the error.
 func mirrors(ctx context.Context, hosts []*rpc.Host) []Line {
-	found := make([][]Line, len(hosts))
-	errs := make([]error, len(hosts))
-	var wg sync.WaitGroup
-	for i, h := range hosts {
-		wg.Go(func() { found[i], errs[i] = mirrorsOn(ctx, h) })
-	}
-	wg.Wait()
 	var out []Line
-	kept := map[string][]string{}
-	for i, h := range hosts {
-		if errs[i] != nil {
-			out = append(out, Line{Name: "?", Where: h.Name, State: errs[i].Error(), Err: errs[i]})
-			continue
-		}
-		for _, l := range found[i] {
-			if kept[l.Name] = append(kept[l.Name], h.Name); len(kept[l.Name]) == 1 {
+	for i, lines := range parallel.Map(hosts, func(h *rpc.Host) []Line { return mirrorsOn(ctx, h) }) {
+		for _, l := range lines {
+			if l.Err != nil {
 				out = append(out, l)
 				continue
 			}
-			i := slices.IndexFunc(out, func(o Line) bool { return o.Name == l.Name })
-			if stateRank(l.State) > stateRank(out[i].State) {
-				out[i].State = l.State // this mirror has more of the journal
+			at := slices.IndexFunc(out, func(o Line) bool { return o.Name == l.Name })
+			if at < 0 {
+				at, out = len(out), append(out, l)
 			}
-		}
-	}
-	for i, l := range out {
-		if on := kept[l.Name]; len(on) > 0 {
-			out[i].Where, out[i].Mirrors = "mirror on "+strings.Join(on, ", "), on
+			known := &out[at]
+			if stateRank(l.State) > stateRank(known.State) {
+				known.State = l.State // this mirror has more of the journal
+			}
+			known.Mirrors = append(known.Mirrors, hosts[i].Name)
+			known.Where = "mirror on " + strings.Join(known.Mirrors, ", ")
 		}
 	}
 	return markRolledBack(out)
@@ -56,16 +46,21 @@ func stateRank(state string) int {
 	return slices.Index([]string{stateSeen, statePlanned, stateInterrupted, stateDone}, state)
 }
 
-func mirrorsOn(ctx context.Context, h *rpc.Host) ([]Line, error) {
+// listMirrors connects to a host and lists the cases that it mirrors.
+func listMirrors(ctx context.Context, h *rpc.Host) (*transport.Client, []transport.CaseInfo, error) {
 	client, err := h.Client(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	all, err := client.ListCases(ctx)
+	return client, all, err
+}
+
+func mirrorsOn(ctx context.Context, h *rpc.Host) (out []Line) {
+	client, all, err := listMirrors(ctx, h)
 	if err != nil {
-		return nil, err
+		return []Line{{Name: "?", Where: h.Name, State: err.Error(), Err: err}}
 	}
-	var out []Line
 	for _, i := range all {
 		l := Line{Name: i.Case}
 		c := casefile.Case{Name: i.Case}
@@ -81,7 +76,7 @@ func mirrorsOn(ctx context.Context, h *rpc.Host) ([]Line, error) {
 		l.State = stateOf(c)
 		out = append(out, l)
 	}
-	return out, nil
+	return out
 }
 
 // interruptedCase finds the single interrupted case, locally or else on the hosts. from is the host
@@ -102,29 +97,21 @@ func interruptedCase(ctx context.Context, w *workflow.Workflow) (name, from stri
 
 // mirroredCase finds the named case on the hosts, or the interrupted one if name is empty.
 func mirroredCase(ctx context.Context, w *workflow.Workflow, name string) (found, from string, err error) {
-	cfg, err := w.Config()
-	if err != nil {
-		return "", "", err
-	}
-	fleet, err := w.Fleet(cfg)
+	fleet, err := configuredFleet(w)
 	if err != nil {
 		return "", "", err
 	}
 	defer fleet.Close()
 	lines := mirrors(ctx, fleet.Hosts())
-	if name != "" {
-		lines = slices.DeleteFunc(lines, func(l Line) bool { return l.Name != name })
-		for i := range lines {
-			lines[i].State = stateInterrupted // a named case is accepted in any state
+	if found = name; name == "" { // a named case is accepted in any state
+		if found, err = onlyInterrupted(lines); err != nil {
+			return "", "", err
 		}
 	}
-	if found, err = onlyInterrupted(lines); err != nil {
-		return "", "", err
-	}
-	if found == "" {
+	i := slices.IndexFunc(lines, func(l Line) bool { return l.Name == found && l.Err == nil })
+	if i < 0 {
 		return "", "", i18n.WithHint(i18n.Errorf("no interrupted case found, locally or on any host"), "`salvor cases` lists all cases; `salvor recover` starts a new one")
 	}
-	i := slices.IndexFunc(lines, func(l Line) bool { return l.Name == found })
 	return found, lines[i].Mirrors[0], nil
 }
 
@@ -144,4 +131,13 @@ func onlyInterrupted(lines []Line) (string, error) {
 		return names[0], nil
 	}
 	return "", i18n.WithHint(workflow.Usage(i18n.Errorf("%d cases were interrupted: %s", len(names), strings.Join(names, ", "))), "specify one, for example `salvor resume %s`", names[len(names)-1])
+}
+
+// configuredFleet returns the hosts in salvor.yaml.
+func configuredFleet(w *workflow.Workflow) (*rpc.Fleet, error) {
+	cfg, err := w.Config()
+	if err != nil {
+		return nil, err
+	}
+	return w.Fleet(cfg)
 }

@@ -5,12 +5,13 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -55,12 +56,7 @@ func CheckResumable(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 
 // hasQuorum reports whether a quorum of members is serving.
 func hasQuorum(d diagnose.Diagnosis) bool {
-	for _, c := range d.Candidates {
-		if c.Kind == selection.FromQuorum {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.Candidates, func(c selection.Candidate) bool { return c.Kind == selection.FromQuorum })
 }
 
 // builtClusterID returns the ID of the cluster that a plan has built, or 0 if it has not yet.
@@ -79,39 +75,19 @@ func rollbackPrefix(name string) string { return name + "-" + rollback + "-" }
 // cases and the mirrors on the hosts.
 func rolledBackBy(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory) string {
 	prefix, parent := rollbackPrefix(caseDir.Name()), filepath.Dir(caseDir.Dir)
-	if here, err := os.ReadDir(parent); err == nil {
-		for _, e := range here {
-			if strings.HasPrefix(e.Name(), prefix) {
-				if entries, err := casefile.ReadJournal(filepath.Join(parent, e.Name(), casefile.JournalFile)); err == nil && casefile.Ended(entries) {
-					return e.Name()
-				}
+	here, _ := os.ReadDir(parent) // the mirrors are checked anyway
+	for _, e := range here {
+		if strings.HasPrefix(e.Name(), prefix) {
+			if entries, err := casefile.ReadJournal(filepath.Join(parent, e.Name(), casefile.JournalFile)); err == nil && casefile.Ended(entries) {
+				return e.Name()
 			}
 		}
 	}
-	hosts := fleet.Hosts()
-	found := make([]string, len(hosts))
-	var wg sync.WaitGroup
-	for i, h := range hosts {
-		wg.Go(func() { found[i] = rolledBackOn(ctx, h, prefix) })
-	}
-	wg.Wait()
-	for _, name := range found {
-		if name != "" {
-			return name
-		}
-	}
-	return ""
+	return cmp.Or(parallel.Map(fleet.Hosts(), func(h *rpc.Host) string { return rolledBackOn(ctx, h, prefix) })...)
 }
 
 func rolledBackOn(ctx context.Context, h *rpc.Host, prefix string) string {
-	client, err := h.Client(ctx)
-	if err != nil {
-		return ""
-	}
-	all, err := client.ListCases(ctx)
-	if err != nil {
-		return ""
-	}
+	client, all, _ := listMirrors(ctx, h) // an unreachable host has nothing to add
 	for _, c := range all {
 		if !strings.HasPrefix(c.Case, prefix) {
 			continue

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
-	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -59,25 +59,14 @@ func SyncJournal(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directo
 // journalsOf fetches a case's journal from each host concurrently. The entry is nil for a host that
 // has none or is unreachable. The run itself reports unreachable hosts.
 func journalsOf(ctx context.Context, fleet *rpc.Fleet, name string, hosts []string) [][]byte {
-	out := make([][]byte, len(hosts))
-	var wg sync.WaitGroup
-	for i, host := range hosts {
-		wg.Go(func() {
-			h, err := fleet.Host(host)
-			if err != nil {
-				return
-			}
-			client, err := h.Client(ctx)
-			if err != nil {
-				return
-			}
+	return parallel.Map(hosts, func(host string) []byte {
+		if client, err := fleet.Client(ctx, host); err == nil {
 			if b, err := client.GetCase(ctx, name, casefile.JournalFile); err == nil {
-				out[i] = b
+				return b
 			}
-		})
-	}
-	wg.Wait()
-	return out
+		}
+		return nil
+	})
 }
 
 func lastSeq(entries []casefile.Entry) int64 {

@@ -7,11 +7,11 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
-	"sync"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -64,11 +64,7 @@ func PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Direct
 			f.Hosts[i].Reached = cluster.Unknown[cluster.HostInfo]("%v", why)
 		}
 	}
-	name, err := followUpName(caseDir, rollback)
-	if err != nil {
-		return plan.Plan{}, err
-	}
-	made, err := plan.Rollback(p, f, effects, plan.Choices{Case: name})
+	made, err := plan.Rollback(p, f, effects, plan.Choices{Case: followUpName(caseDir, rollback)})
 	if errors.Is(err, plan.ErrIrreversible) {
 		err = i18n.WithHint(err, "the cluster is running: `salvor resume %s` finishes the case and re-enables what it has disabled; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
 	}
@@ -79,12 +75,10 @@ func PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Direct
 // responds but refuses access is an error.
 func unreachableHosts(ctx context.Context, fleet *rpc.Fleet) (map[string]error, error) {
 	hosts := fleet.Hosts()
-	errs := make([]error, len(hosts))
-	var wg sync.WaitGroup
-	for i, h := range hosts {
-		wg.Go(func() { _, errs[i] = h.Client(ctx) })
-	}
-	wg.Wait()
+	errs := parallel.Map(hosts, func(h *rpc.Host) error {
+		_, err := h.Client(ctx)
+		return err
+	})
 	away := map[string]error{}
 	for i, err := range errs {
 		switch {
@@ -107,13 +101,9 @@ func checkOldDataExists(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effe
 		if !ok || effects[s.ID] != plan.EffectApplied || away[s.Host] != nil {
 			continue
 		}
-		h, err := fleet.Host(s.Host)
-		if err != nil {
-			return err
-		}
 		gone := true
 		for _, path := range []string{a.To, a.To + ".undone"} {
-			state, _, err := h.Done(ctx, p.Config, p.Case, action.Discard{Path: path, Case: p.Case})
+			state, _, err := isDone(ctx, fleet, p, s.Host, action.Discard{Path: path, Case: p.Case})
 			if err != nil {
 				return i18n.Errorf("check for %s: %w", path, err)
 			}
@@ -135,11 +125,7 @@ func checkWALsComplete(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, away 
 		if !ok || !a.LogFiles || away[s.Host] != nil {
 			continue
 		}
-		h, err := fleet.Host(s.Host)
-		if err != nil {
-			return err
-		}
-		gone, _, err := h.Done(ctx, p.Config, p.Case, action.Discard{Path: a.Unfinished(), Case: p.Case})
+		gone, _, err := isDone(ctx, fleet, p, s.Host, action.Discard{Path: a.Unfinished(), Case: p.Case})
 		if err != nil {
 			return i18n.Errorf("check for %s: %w", a.Unfinished(), err)
 		}
@@ -177,11 +163,7 @@ func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []cas
 			}
 			continue
 		}
-		h, err := fleet.Host(s.Host)
-		if err != nil {
-			return nil, err
-		}
-		state, result, err := h.Done(ctx, p.Config, p.Case, s.Action)
+		state, result, err := isDone(ctx, fleet, p, s.Host, s.Action)
 		if err != nil {
 			return nil, i18n.Errorf("check whether step %s was done: %w", s.ID, err)
 		}
@@ -193,6 +175,15 @@ func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []cas
 		}
 	}
 	return effects, nil
+}
+
+// isDone asks a host of a plan whether an action has taken effect.
+func isDone(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, host string, a action.Action) (action.State, json.RawMessage, error) {
+	h, err := fleet.Host(host)
+	if err != nil {
+		return action.No, nil, err
+	}
+	return h.Done(ctx, p.Config, p.Case, a)
 }
 
 // effectOf reads from a step's result whether there was anything to stop or move aside, and whether
@@ -215,9 +206,8 @@ func effectOf(result json.RawMessage) plan.Effect {
 }
 
 // followUpName returns the name of a rollback or cleanup case, derived from the original case.
-func followUpName(of casefile.Directory, kind string) (string, error) {
-	random, err := workflow.RandomHex(2)
-	return of.Name() + "-" + kind + "-" + random, err
+func followUpName(of casefile.Directory, kind string) string {
+	return of.Name() + "-" + kind + "-" + workflow.RandomHex(2)
 }
 
 // SaveFollowUp creates the case of an approved rollback or cleanup plan, next to the original case.
@@ -270,11 +260,7 @@ func checkKeysUnchanged(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, jour
 		if a, ok := s.Action.(action.ReplaceFiles); !ok || a.Passing || casefile.Result(journal, s.ID, new(any)) != nil {
 			continue
 		}
-		h, err := fleet.Host(s.Host)
-		if err != nil {
-			return err
-		}
-		if state, _, err := h.Done(ctx, p.Config, p.Case, s.Action); state != action.Yes {
+		if state, _, err := isDone(ctx, fleet, p, s.Host, s.Action); state != action.Yes {
 			return i18n.Errorf("case %s %w: %s: %w", p.Case, plan.ErrIrreversible, s.Host, cmp.Or(err, i18n.Errorf("its files have changed since; roll the later case back first")))
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
-	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -21,19 +21,12 @@ const evidenceTimeout = 20 * time.Second
 // Collect fetches evidence from all hosts concurrently. An unreachable host is recorded in
 // the case and is not an error.
 func Collect(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory) error {
-	hosts := fleet.Hosts()
-	errs := make([]error, len(hosts))
-	var wg sync.WaitGroup
-	for i, h := range hosts {
-		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, evidenceTimeout)
-			defer cancel()
-			files, err := h.Evidence(ctx, fleet.Config)
-			errs[i] = saveEvidence(caseDir, h.Name, files, err)
-		})
-	}
-	wg.Wait()
-	return errors.Join(errs...)
+	ctx, cancel := context.WithTimeout(ctx, evidenceTimeout)
+	defer cancel()
+	return errors.Join(parallel.Map(fleet.Hosts(), func(h *rpc.Host) error {
+		files, err := h.Evidence(ctx, fleet.Config)
+		return saveEvidence(caseDir, h.Name, files, err)
+	})...)
 }
 
 // evidenceWriters is how many of a host's files are written at the same time.
@@ -46,19 +39,13 @@ func saveEvidence(caseDir casefile.Directory, host string, files []local.Evidenc
 		return caseDir.WriteBytes("evidence/"+host+"-missing.txt", []byte(missing.Error()+"\n"))
 	}
 	// Concurrent writes share the file system's flushes.
-	errs := make([]error, len(files))
 	slots := make(chan struct{}, evidenceWriters)
-	var wg sync.WaitGroup
-	for i, f := range files {
+	return cmp.Or(parallel.Map(files, func(f local.EvidenceFile) error {
 		if !filepath.IsLocal(f.Name) {
-			continue
+			return nil
 		}
 		slots <- struct{}{}
-		wg.Go(func() {
-			errs[i] = caseDir.WriteBytes("evidence/"+host+"/"+f.Name, f.Data)
-			<-slots
-		})
-	}
-	wg.Wait()
-	return cmp.Or(errs...)
+		defer func() { <-slots }()
+		return caseDir.WriteBytes("evidence/"+host+"/"+f.Name, f.Data)
+	})...)
 }

@@ -7,11 +7,12 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"sort"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
@@ -29,6 +30,17 @@ const digestList = "SHA256SUMS"
 // Pack archives the facts, diagnosis, reports and evidence of a case, with a list of checksums.
 // Files are sorted by name, so the same input produces the same archive.
 func Pack(caseDir casefile.Directory, to string) error {
+	b, err := archive(caseDir)
+	if err == nil {
+		err = durable.WriteFile(to, b, 0o600)
+	}
+	if err != nil {
+		return i18n.Errorf("pack evidence: %w", err)
+	}
+	return nil
+}
+
+func archive(caseDir casefile.Directory) ([]byte, error) {
 	var names []string
 	err := filepath.WalkDir(caseDir.Dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
@@ -41,9 +53,9 @@ func Pack(caseDir casefile.Directory, to string) error {
 		return err
 	})
 	if err != nil {
-		return i18n.Errorf("pack evidence: %w", err)
+		return nil, err
 	}
-	sort.Strings(names)
+	slices.Sort(names)
 	var out bytes.Buffer
 	z := gzip.NewWriter(&out)
 	t := tar.NewWriter(z)
@@ -66,22 +78,11 @@ func Pack(caseDir casefile.Directory, to string) error {
 			err = put(filepath.ToSlash(n), b)
 		}
 		if err != nil {
-			return i18n.Errorf("pack evidence: %w", err)
+			return nil, err
 		}
 	}
-	if err := put(digestList, []byte(sums.String())); err != nil {
-		return i18n.Errorf("pack evidence: %w", err)
-	}
-	if err := t.Close(); err != nil {
-		return i18n.Errorf("pack evidence: %w", err)
-	}
-	if err := z.Close(); err != nil {
-		return i18n.Errorf("pack evidence: %w", err)
-	}
-	if err := durable.WriteFile(to, out.Bytes(), 0o600); err != nil {
-		return i18n.Errorf("pack evidence: %w", err)
-	}
-	return nil
+	err = errors.Join(put(digestList, []byte(sums.String())), t.Close(), z.Close())
+	return out.Bytes(), err
 }
 
 // redactFile removes secrets from the facts and the documents derived from them. The configuration may

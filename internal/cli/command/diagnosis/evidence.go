@@ -36,10 +36,7 @@ cluster is not changed. "salvor recover" always collects evidence first.`,
 				return err
 			}
 			defer fleet.Close()
-			name, err := workflow.NewCase(fleet)
-			if err != nil {
-				return err
-			}
+			name := workflow.NewCase(fleet)
 			directory, err := sess.Workflow().BeginCase(c.Context(), fleet, name, workflow.Observe(c.Context(), fleet, workflow.DefaultTimeout, observe.HashSmall))
 			if err != nil {
 				return err

@@ -1,0 +1,15 @@
+// Package parallel runs a function on several items at once, such as the hosts of a cluster.
+package parallel
+
+import "sync"
+
+// Map calls f on all items concurrently, and returns the results in the order of the items.
+func Map[T, R any](items []T, f func(T) R) []R {
+	out := make([]R, len(items))
+	var wg sync.WaitGroup
+	for i, item := range items {
+		wg.Go(func() { out[i] = f(item) })
+	}
+	wg.Wait()
+	return out
+}
