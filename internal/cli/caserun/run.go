@@ -55,7 +55,7 @@ func ShowResult(ui *console.UI, r workflow.Result) error {
 	if err := ShowVerdict(ui, r.CaseDir, *r.Verdict); err != nil {
 		return err
 	}
-	if report.Quarantines(r.Plan) {
+	if r.Plan.Quarantines() {
 		ui.Noticef("%s", ui.Message("next.quarantine"))
 	}
 	if r.Verdict.Passed && r.Plan.RestoresOtherCluster() {

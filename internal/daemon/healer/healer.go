@@ -39,14 +39,14 @@ type healer struct {
 	diagnosedAt time.Time
 	// refused holds the load balancer changes that failed and must be retried, by host.
 	refused map[string]poolFailure
-	// alerted holds the message keys of the alerts sent since the cluster was last healthy.
-	alerted map[string]bool
+	// alerted holds the reasons for the alerts sent since the cluster was last healthy.
+	alerted map[heal.Reason]bool
 }
 
 // Run runs the self-healing loop on host me until ctx is done.
 func Run(ctx context.Context, w *workflow.Workflow, whole cluster.Config, me cluster.Host) error {
 	cfg := whole.ControlPlanes()
-	h := &healer{w: w, alerts: notify.New(w, cfg), whole: whole, cfg: cfg, me: me.Name, stateDir: heal.StoreOf(me), alerted: map[string]bool{}, refused: map[string]poolFailure{}}
+	h := &healer{w: w, alerts: notify.New(w, cfg), whole: whole, cfg: cfg, me: me.Name, stateDir: heal.StoreOf(me), alerted: map[heal.Reason]bool{}, refused: map[string]poolFailure{}}
 	only, err := agent.OpenDir(filepath.Join(string(h.stateDir), "lock"))
 	if err != nil {
 		return err
@@ -91,8 +91,8 @@ func (h *healer) untilNextCheck() time.Duration {
 }
 
 func (h *healer) alertOnce(ctx context.Context, why i18n.Text) {
-	if !h.alerted[why.Key] {
-		h.alerted[why.Key] = h.alerts.Send(ctx, notify.Critical("heal", ""), i18n.New("heal.call", why))
+	if reason := heal.ReasonOf(why); !h.alerted[reason] {
+		h.alerted[reason] = h.alerts.Send(ctx, notify.Critical("heal", ""), i18n.New("heal.call", why))
 	}
 }
 

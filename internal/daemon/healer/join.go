@@ -125,7 +125,7 @@ func (h *healer) join(ctx context.Context, fleet *rpc.Fleet, need heal.Need, cas
 func startedMember(caseDir casefile.Directory) bool {
 	entries, _ := casefile.ReadJournal(caseDir.Path(casefile.JournalFile)) // no journal means that nothing ran
 	return slices.ContainsFunc(entries, func(e casefile.Entry) bool {
-		return e.Event == casefile.EventDone && strings.HasPrefix(string(e.Step), string(action.KindStartMember)+"@")
+		return e.Event == casefile.EventDone && e.Step.Kind() == action.KindStartMember
 	})
 }
 

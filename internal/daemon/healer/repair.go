@@ -116,7 +116,7 @@ func (h *healer) finish(ctx context.Context, fleet *rpc.Fleet, need heal.Need) e
 			return i18n.Errorf("after the repair, member %s is in state %s", m.Name, m.State)
 		}
 	}
-	if now, err := h.stateDir.Status(); err != nil || now.Off != heal.Repairing { // an operator has set the switch meanwhile
+	if now, err := h.stateDir.Status(); err != nil || !now.OffForRepair() { // an operator has set the switch meanwhile
 		return err
 	}
 	return h.stateDir.On()

@@ -26,6 +26,8 @@ type Check struct {
 	Result Outcome `json:"result"`
 	// Text describes what was found, or why the check could not be made.
 	Text i18n.Text `json:"text"`
+	// Subject tells apart the checks of different applications, which share a name. It is not stored.
+	Subject string `json:"-"`
 }
 
 // Outcome is the result of a check.

@@ -29,20 +29,20 @@ func (s *Observation) Confer(c cluster.Heal, me string, all map[string]cluster.K
 			s.Doubt = i18n.New("heal.is-off", host, other.OffReason())
 		case other.Terminals > 0 && !c.DespiteLogins:
 			s.Doubt = i18n.New("heal.login", host)
-		case host != me && other.Last.Need == s.Need && other.Last.Doubt.Key == "" && s.At.Sub(other.Last.At).Abs() < MaxObservationGap(c):
+		case host != me && other.Last.Need == s.Need && other.Last.Doubt.IsZero() && s.At.Sub(other.Last.At).Abs() < MaxObservationGap(c):
 			s.Agreed = true
 		}
 	}
 	switch {
 	case s.Repair == cluster.JoinMachine && !ordered: // an operator may have reset it on purpose
 		s.Doubt = i18n.New("heal.unordered", s.Host)
-	case s.Repair == cluster.OrderMachine && ordered && s.Doubt.Key == "":
-		s.Doubt = i18n.New(notThereYet, s.Host)
+	case s.Repair == cluster.OrderMachine && ordered && s.Doubt.IsZero():
+		s.Doubt = notThereYet.text(s.Host)
 	}
 	// A healer may finish its own work on the host. Any other removal was an operator's decision.
 	ownWork := ordered || all[s.Host].Value.repairUnfinished()
-	if s.Removed != "" && s.Doubt.Key == "" && !ownWork {
-		s.Doubt = i18n.New(notRepairable, s.Removed, cluster.StateRemoved)
+	if s.Removed != "" && s.Doubt.IsZero() && !ownWork {
+		s.Doubt = notRepairable.text(s.Removed, cluster.StateRemoved)
 	}
 }
 
@@ -51,7 +51,7 @@ func (s *Observation) Confer(c cluster.Heal, me string, all map[string]cluster.K
 func (s Observation) OtherRepairInProgress(all map[string]cluster.Known[Status]) bool {
 	for _, other := range all {
 		if n := len(other.Value.Repairs); other.Value.Busy && n > 0 && s.At.Sub(other.Value.Repairs[n-1].At) < longestRepair {
-			return s.Doubt.Key != tooFew
+			return ReasonOf(s.Doubt) != tooFew
 		}
 	}
 	return false

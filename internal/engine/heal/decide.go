@@ -39,7 +39,7 @@ type Decision struct {
 // Decide adds an observation to the streak and decides what to do. repairs lists the repairs that any
 // healer has started.
 func (k *Streak) Decide(c cluster.Heal, s Observation, repairs []Decision) Decision {
-	if s.Need != k.last.Need || s.Term != k.last.Term || s.Doubt.Key != k.last.Doubt.Key || s.At.Sub(k.last.At).Abs() > MaxObservationGap(c) {
+	if s.Need != k.last.Need || s.Term != k.last.Term || ReasonOf(s.Doubt) != ReasonOf(k.last.Doubt) || s.At.Sub(k.last.At).Abs() > MaxObservationGap(c) {
 		k.same, k.since = 0, s.At
 	}
 	k.last, k.same, k.troubled = s, k.same+1, k.troubled+1
@@ -50,7 +50,7 @@ func (k *Streak) Decide(c cluster.Heal, s Observation, repairs []Decision) Decis
 		k.troubled = 0
 	case awaitsReplacement(c, s, repairs):
 		k.troubled = min(k.troubled, minObservations)
-	case s.Doubt.Key != "" && k.troubled >= minObservations:
+	case !s.Doubt.IsZero() && k.troubled >= minObservations:
 		d.Call = s.Doubt
 	case k.same < minObservations && k.troubled >= 4*minObservations:
 		d.Call = i18n.New("heal.unsteady")
@@ -75,13 +75,13 @@ func goneAfter(c cluster.Heal) time.Duration { return c.GoneAfter.Or(30 * time.M
 // awaitsReplacement reports whether a requested replacement host is still within its time to arrive
 // and be installed. It gets as long as the old host was given to come back.
 func awaitsReplacement(c cluster.Heal, s Observation, repairs []Decision) bool {
-	return (s.Doubt.Key == notThereYet || s.Doubt.Key == notRepairable) && slices.ContainsFunc(repairs, func(r Decision) bool {
+	return (ReasonOf(s.Doubt) == notThereYet || ReasonOf(s.Doubt) == notRepairable) && slices.ContainsFunc(repairs, func(r Decision) bool {
 		return r.Repair == cluster.OrderMachine && r.Host == s.Down && s.At.Sub(r.At) < goneAfter(c)
 	})
 }
 
 // Healthy reports whether there is nothing for a healer to do.
-func (s Observation) Healthy() bool { return s.Repair == "" && s.Doubt.Key == "" }
+func (s Observation) Healthy() bool { return s.Repair == "" && s.Doubt.IsZero() }
 
 // Replay returns the decisions that healers would have made for these observations, assuming that
 // every repair succeeds.
@@ -97,7 +97,7 @@ func Replay(c cluster.Heal, all []Observation) []Decision {
 		case last.Act && (last.Need == s.Need || s.Repair == ""):
 		case d.Act:
 			out, last, repairs = append(out, d), d, append(repairs, d)
-		case d.Call.Key != "" && d.Call.Key != last.Call.Key:
+		case !d.Call.IsZero() && ReasonOf(d.Call) != ReasonOf(last.Call):
 			out, last = append(out, d), d
 		}
 	}

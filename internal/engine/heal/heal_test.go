@@ -119,7 +119,7 @@ func TestConfer(t *testing.T) {
 		{"x", cluster.Is(Status{Off: "Li"}), "falseheal.is-off"}, {"-", cluster.Is(Status{Off: "Li"}), "false"},
 		{"x", cluster.Is(Status{Terminals: 1}), "falseheal.login"}, {"x", cluster.Unknown[Status]("away"), "falseheal.unasked"},
 		{"g", cluster.Is(Status{State: State{Ordered: []string{"b"}}}), "falseheal.ordered"}, {"G", cluster.Is(Status{State: State{Ordered: []string{"b"}}}), "falseheal.also"},
-		{"-", cluster.Is(Status{Off: Repairing}), "falseheal.is-off"}, {"-", cluster.Is(Status{Off: Repairing, Busy: true}), "false"},
+		{"-", cluster.Is(Status{Off: repairing}), "falseheal.is-off"}, {"-", cluster.Is(Status{Off: repairing, Busy: true}), "false"},
 		{"g", cluster.Unknown[Status]("away"), "false"},
 		{"j", cluster.Is(Status{State: last("j")}), "trueheal.unordered"}, {"j", cluster.Is(Status{State: State{Last: last("j").Last, Ordered: []string{"b"}}}), "true"},
 	} {
@@ -171,11 +171,11 @@ func TestWaitsOnlyForRunningRepair(t *testing.T) {
 	if err = errors.Join(err, f.Save(State{Repairs: []Decision{{At: s.At}}})); err != nil {
 		t.Fatal(err)
 	}
-	if !awaits(s) || awaits(Observation{At: s.At.Add(longestRepair)}) || awaits(Observation{At: s.At, Doubt: i18n.New(tooFew, 1, 3)}) {
+	if !awaits(s) || awaits(Observation{At: s.At.Add(longestRepair)}) || awaits(Observation{At: s.At, Doubt: tooFew.text(1, 3)}) {
 		t.Error("a repair is awaited while it runs, unless it hangs or the quorum is gone")
 	}
 	end()
-	if status, _ := f.Status(); awaits(s) || status.Off != Repairing {
+	if status, _ := f.Status(); awaits(s) || status.Off != repairing {
 		t.Errorf("after the repair ended: got %+v, want no waiting and the kill switch still set", status)
 	}
 }
@@ -184,7 +184,7 @@ func TestWaitsOnlyForRunningRepair(t *testing.T) {
 func TestJoinStopsAtSecondFault(t *testing.T) {
 	need := Need{cluster.JoinMachine, "hm2", "hm2"}
 	for codes, want := range map[string]string{
-		"etcd-data-dir-lost": "", "": "heal.unsteady", "etcd-cluster-id-mismatch": "heal.unsteady", "etcd-data-dir-lost etcd-cluster-id-mismatch": tooFew,
+		"etcd-data-dir-lost": "", "": "heal.unsteady", "etcd-cluster-id-mismatch": "heal.unsteady", "etcd-data-dir-lost etcd-cluster-id-mismatch": string(tooFew),
 		"etcd-data-dir-lost encryption-config-differs": "heal.also", "etcd-data-dir-lost service-account-key-differs": "heal.also",
 	} {
 		w := worldWithFailures(codes)
@@ -197,7 +197,7 @@ func TestJoinStopsAtSecondFault(t *testing.T) {
 func TestWaitsForReplacementHost(t *testing.T) {
 	c := cluster.Heal{GoneAfter: cluster.Duration(5 * time.Minute)}
 	order := []Decision{{At: time.Unix(0, 0), Need: Need{cluster.OrderMachine, "b", "a"}}}
-	for look, want := range map[[2]string]int{{"b", notThereYet}: 5, {"b", notRepairable}: 5, {"c", notRepairable}: 3, {"b", "heal.also"}: 3} {
+	for look, want := range map[[2]string]int{{"b", string(notThereYet)}: 5, {"b", string(notRepairable)}: 5, {"c", string(notRepairable)}: 3, {"b", "heal.also"}: 3} {
 		var k Streak
 		minute := 1
 		for minute < 10 && k.Decide(c, Observation{At: time.Unix(int64(60*minute), 0), Down: look[0], Doubt: i18n.New(look[1])}, order).Call.Key == "" {
@@ -222,7 +222,7 @@ func worldWithFailures(codes string) *stories.World {
 
 // A host that is being installed responds, but does not have Salvor yet.
 func TestHostBeingInstalledDoesNotHideSecondFault(t *testing.T) {
-	for host, want := range map[string]string{"hm2": notRepairable, "hm1": "heal.also"} {
+	for host, want := range map[string]string{"hm2": string(notRepairable), "hm1": "heal.also"} {
 		w := worldWithFailures("host-unreachable")
 		w.Facts.Hosts[1].Heard = []string{"sshd"}
 		d := diagnose.Diagnose(w.Facts)

@@ -4,7 +4,6 @@ package heal
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -37,25 +36,34 @@ type Observation struct {
 	Agreed bool `json:"agreed,omitempty"`
 }
 
-// The IDs of the doubts that the healer treats specially.
+// Reason is the kind of an Observation's Doubt or a Decision's Call, without its details. Healers
+// store and exchange only the message, so the value is the message's ID and must not change.
+type Reason string
+
+// The reasons that the healer treats specially.
 const (
 	// tooFew cannot be explained by a repair in progress.
-	tooFew = "heal.too-few"
+	tooFew Reason = "heal.too-few"
 	// notThereYet and notRepairable are expected while a replacement host is being installed.
-	notThereYet   = "heal.ordered"
-	notRepairable = "heal.state"
+	notThereYet   Reason = "heal.ordered"
+	notRepairable Reason = "heal.state"
 )
+
+// ReasonOf decodes the reason from a stored message. It is empty for the zero Text.
+func ReasonOf(t i18n.Text) Reason { return Reason(t.Key) }
+
+func (r Reason) text(args ...any) i18n.Text { return i18n.New(string(r), args...) }
 
 // Assess identifies the single repair that the cluster needs, or the reason to leave it to an
 // operator. expiring is the first host with certificates that are due for renewal, if any.
 func Assess(f cluster.Facts, d diagnose.Diagnosis, expiring string) Observation {
 	s := assessMembers(f, d, expiring)
 	need := s.Need
-	if s.Doubt.Key == notRepairable { // this may be a replacement host, so only faults on other hosts count
+	if ReasonOf(s.Doubt) == notRepairable { // this may be a replacement host, so only faults on other hosts count
 		need = Need{Repair: cluster.OrderMachine, Host: s.Down}
 		d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x rules.Finding) bool { return concernsHost(f.Config, x, s.Down) })
 	}
-	if second := secondFault(f.Config, d, need); second.Key != "" && need.Repair != "" {
+	if second := secondFault(f.Config, d, need); !second.IsZero() && need.Repair != "" {
 		s.Doubt = second
 	}
 	return s
@@ -74,7 +82,7 @@ func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Obser
 	}
 	switch {
 	case len(others) > 1, len(serving) <= len(d.Members)/2:
-		s.Doubt = i18n.New(tooFew, len(serving), len(d.Members))
+		s.Doubt = tooFew.text(len(serving), len(d.Members))
 	case d.Level.Data != diagnose.D0, d.Level.Availability != diagnose.T0 && d.Level.Availability != diagnose.T1:
 		s.Doubt = i18n.New("heal.level", d.Level)
 	case len(others) == 1:
@@ -126,9 +134,9 @@ func concernsHost(cfg cluster.Config, x rules.Finding, host string) bool {
 // added, or the zero Text if the join can continue.
 func RecheckJoin(f cluster.Facts, d diagnose.Diagnosis, n Need) i18n.Text {
 	s := assessMembers(f, d, "")
-	if s.Doubt.Key == "" && s.Need != (Need{cluster.ReplaceMember, n.Host, n.By}) {
+	if s.Doubt.IsZero() && s.Need != (Need{cluster.ReplaceMember, n.Host, n.By}) {
 		return i18n.New("heal.unsteady")
-	} else if s.Doubt.Key != "" {
+	} else if !s.Doubt.IsZero() {
 		return s.Doubt
 	}
 	d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x rules.Finding) bool {
@@ -144,7 +152,7 @@ func needOf(f cluster.Facts, m diagnose.MemberState, servingHost string) (Need, 
 	case !h.Reached.OK && len(h.Heard) == 0:
 		return Need{cluster.OrderMachine, m.Host, servingHost}, i18n.Text{}
 	case !slices.Contains([]cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster, cluster.StateReverted}, m.State):
-		return Need{}, i18n.New(notRepairable, m.Name, m.State) // an operator may have stopped or removed it
+		return Need{}, notRepairable.text(m.Name, m.State) // an operator may have stopped or removed it
 	case !facts.Mount.OK:
 		return Need{}, i18n.New("heal.mount", m.Host, "?")
 	case len(h.ResetFiles()) > 0:
@@ -157,25 +165,31 @@ func needOf(f cluster.Facts, m diagnose.MemberState, servingHost string) (Need, 
 // is, unless it is a known symptom of the fault being repaired. onHost is true if the finding is
 // about the host that needs the repair.
 func vetoes(x rules.Finding, n Need, onHost bool) bool {
-	is := func(prefixes string) bool {
-		return slices.ContainsFunc(strings.Fields(prefixes), func(p string) bool { return strings.HasPrefix(string(x.Code), p) })
-	}
-	if n.Repair == cluster.JoinMachine && onHost && is("node-reset node-not-ready kubelet-down static-pod-manifest-missing static-pod-file-missing") {
+	is := func(codes ...rules.Code) bool { return slices.Contains(codes, x.Code) }
+	if n.Repair == cluster.JoinMachine && onHost &&
+		is(rules.NodeReset, rules.NodesNotReady, rules.KubeletDown, rules.ManifestMissing, rules.ManifestFiles) {
 		return false // expected on a freshly installed host
 	}
-	if is("data-dir-unmounted disk-io-error disk-read-only disk-full clock-skew held-back-by-salvor node-reset etcd-restored-alone etcd-data-dir-foreign " +
-		"etcd-members-diverged etcd-corrupt-alarm etcd-versions-mixed etcd-voter- etcd-learner- kubelet-down static-pod-") {
+	if is(rules.DataDirUnmounted, rules.DiskIOError, rules.DiskReadOnly, rules.DiskFull, rules.ClockSkew, rules.LeftDisabled,
+		rules.NodeReset, rules.RestoredAlone, rules.DataDirForeign, rules.Diverged, rules.CorruptAlarm,
+		rules.VersionsMixed, rules.VoterNotConfigured, rules.VoterUnstarted, rules.LearnerUnstarted, rules.LearnerWaiting,
+		rules.KubeletDown, rules.ManifestMissing, rules.RunsOtherFlags, rules.ManifestFiles, rules.DataNotMounted,
+		rules.ManifestBroken, rules.ManifestDuplicate) {
 		return true
 	}
 	if n.Repair == cluster.JoinMachine {
 		n.Repair = cluster.ReplaceMember
 	}
-	if n.Repair == cluster.ReplaceMember && x.Subject == n.Host && is("apiserver-etcd-unreachable apiserver-down apiserver-hangs apiserver-not-ready controller-processes-down leader-election-lost") {
+	if n.Repair == cluster.ReplaceMember && x.Subject == n.Host &&
+		is(rules.APIEtcdUnreachable, rules.APIDown, rules.APIHangs, rules.APINotReady, rules.ControllersDown, rules.LeaseLost) {
 		return false // these depend on the broken member
 	}
-	return x.Severity == rules.Critical && len(x.CausedBy) == 0 && !is("backup- etcd-no-spare-member "+map[cluster.Repair]string{
-		cluster.ReplaceMember: "etcd-data-dir-lost etcd-db- etcd-wal- etcd-snap-db-missing etcd-silent-rebootstrap etcd-cluster-id-mismatch etcd-wiped-member-rejoined load-balancer-sends-to-unready",
-		cluster.ClearSpace:    "etcd-nospace-alarm etcd-quota-full-of-data", // uncompacted history counts as data in that finding
-		cluster.OrderMachine:  "host-unreachable node-not-ready",
-	}[n.Repair])
+	symptoms := map[cluster.Repair][]rules.Code{
+		cluster.ReplaceMember: {rules.DataDirLost, rules.DBDamaged, rules.DBTruncated, rules.DBBehindLog, rules.OldMembers, rules.NearQuota,
+			rules.Fragmented, rules.WALBehindDB, rules.WALMissing, rules.WALDamaged, rules.WALTornTail, rules.SnapDBMissing,
+			rules.SingleMemberBoot, rules.ClusterIDMismatch, rules.WipedRejoin, rules.BalancerUnready},
+		cluster.ClearSpace:   {rules.NoSpaceAlarm, rules.QuotaFullOfData}, // uncompacted history counts as data in that finding
+		cluster.OrderMachine: {rules.HostUnreachable, rules.NodesNotReady},
+	}[n.Repair]
+	return x.Severity == rules.Critical && len(x.CausedBy) == 0 && !x.Code.AboutBackups() && !is(rules.NoSpareMember) && !is(symptoms...)
 }

@@ -51,7 +51,7 @@ func TestRemovedMemberNeedsOperator(t *testing.T) {
 			for range minObservations {
 				d = streak.Decide(cluster.Heal{May: cluster.Repairs()}, s, nil)
 			}
-			if calls := d.Call.Key == notRepairable; d.Act != c.repair || calls == c.repair {
+			if calls := ReasonOf(d.Call) == notRepairable; d.Act != c.repair || calls == c.repair {
 				t.Errorf("got %+v, want a repair: %v, and otherwise a call", d, c.repair)
 			}
 		})

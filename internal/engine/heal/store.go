@@ -54,16 +54,20 @@ type Status struct {
 	Terminals int `json:"terminals"`
 }
 
+// OffForRepair reports whether the kill switch was set by a repair rather than by an operator. The
+// switch is stored only as text, which is decoded here.
+func (s Status) OffForRepair() bool { return s.Off == repairing }
+
 // OffReason returns Off for printing.
 func (s Status) OffReason() i18n.Text {
-	if s.Off == Repairing {
+	if s.OffForRepair() {
 		return i18n.Textf("a repair is in progress or has failed")
 	}
 	return i18n.Verbatim(s.Off)
 }
 
 // Abandoned reports whether a repair has failed, or its healer was killed.
-func (s Status) Abandoned() bool { return s.Off == Repairing && !s.Busy }
+func (s Status) Abandoned() bool { return s.OffForRepair() && !s.Busy }
 
 func (f Store) path(name string) string { return filepath.Join(string(f), name) }
 
@@ -99,17 +103,17 @@ func (f Store) write(name string, data []byte) error {
 // Off sets the kill switch, which turns self-healing off.
 func (f Store) Off(why string) error { return f.write("off", []byte(why+"\n")) }
 
-// Repairing is the content of the kill switch during a repair. The switch therefore stays set if the
+// repairing is the content of the kill switch during a repair. The switch therefore stays set if the
 // repair fails or is killed. The text is stored on disk and compared, so it must not change.
-const Repairing = "a repair has not ended well, or not yet"
+const repairing = "a repair has not ended well, or not yet"
 
-// Begin sets the kill switch to Repairing, and fails if it is already set. The healer is Busy until
+// Begin sets the kill switch to repairing, and fails if it is already set. The healer is Busy until
 // it calls end or exits.
 func (f Store) Begin() (end func(), err error) {
 	if end, err = f.lock(syscall.LOCK_EX); err != nil {
 		return nil, err
 	}
-	if err := durable.NewFile(f.path("off"), []byte(Repairing), 0o600); err != nil {
+	if err := durable.NewFile(f.path("off"), []byte(repairing), 0o600); err != nil {
 		end()
 		return nil, err
 	}

@@ -66,9 +66,9 @@ func (b *builder) aftercare() {
 	q := b.choices.Quarantine
 	switch {
 	case q.Holds && q.Incomplete:
-		b.warn("quarantine-incomplete")
+		b.mark(partlyQuarantined)
 	case q.Holds:
-		b.warn("quarantine")
+		b.mark(quarantined)
 	}
 	b.plan.Warnings, b.plan.Expect.Excused = append(b.plan.Warnings, q.Warnings...), q.Excused
 	if apis := b.apiServerNodes(); len(apis) > 0 && b.plan.RestoresOldData() {

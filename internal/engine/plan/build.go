@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -231,7 +230,7 @@ type builder struct {
 
 // add appends a step and returns its ID, which has the form KIND@SUBJECT.
 func (b *builder) add(host, subject string, a action.Action, needs ...StepID) StepID {
-	id := StepID(fmt.Sprintf("%s@%s", a.Kind(), subject))
+	id := stepID(a.Kind(), subject)
 	b.plan.Steps = append(b.plan.Steps, Step{ID: id, Host: host, Action: a, Needs: needs, Why: b.why(subject)})
 	return id
 }

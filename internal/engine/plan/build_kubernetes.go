@@ -97,7 +97,7 @@ func (b *builder) disableLocalAPIServer(m cluster.Member, needs []StepID) []Step
 	if m.Run.StaticPod == "" || !ok || n.APIServer == (cluster.Component{}) {
 		return needs
 	}
-	id := StepID(string(action.KindDisableComponent) + "@" + string(cluster.RoleAPIServer) + "." + n.Host)
+	id := stepID(action.KindDisableComponent, string(cluster.RoleAPIServer)+"."+n.Host)
 	if _, done := b.plan.Step(id); !done {
 		b.add(n.Host, apiServerOf(n), action.DisableComponent{Role: cluster.RoleAPIServer}, needs...)
 		b.warn("api-quiet", n.Host)
@@ -156,7 +156,7 @@ func (b *builder) restartMemberKubelets(members []cluster.Member, needs []StepID
 		if m.Run.StaticPod == "" || !ok {
 			continue
 		}
-		id := StepID(string(action.KindRestartKubelet) + "@" + n.Host)
+		id := stepID(action.KindRestartKubelet, n.Host)
 		if _, done := b.plan.Step(id); !done {
 			b.addOptional(n.Host, n.Host, action.RestartKubelet{}, needs...)
 		}
@@ -170,7 +170,7 @@ func (b *builder) restartMemberKubelets(members []cluster.Member, needs []StepID
 func (b *builder) restartKubelets(needs []StepID) []StepID {
 	var planes, workers []cluster.Node
 	for _, n := range b.reachableNodes() {
-		_, fresh := b.plan.Step(StepID(string(action.KindRestartKubelet) + "@" + n.Host))
+		_, fresh := b.plan.Step(stepID(action.KindRestartKubelet, n.Host))
 		switch {
 		case fresh:
 		case n.APIServer != (cluster.Component{}):

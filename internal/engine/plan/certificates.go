@@ -94,7 +94,7 @@ func unreachedWarnings(cfg cluster.Config, seen []string) []i18n.Text {
 }
 
 func (r *renewal) add(host, subject string, a action.Action, needs ...StepID) StepID {
-	id := StepID(string(a.Kind()) + "@" + subject)
+	id := stepID(a.Kind(), subject)
 	r.steps = append(r.steps, Step{ID: id, Host: host, Action: a, Needs: needs, Optional: true})
 	return id
 }

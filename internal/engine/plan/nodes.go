@@ -64,7 +64,7 @@ func Release(cfg cluster.Config, n FailedNode, hold []edit.Edit, caseName string
 		return Plan{}, i18n.Errorf("%w: node %s is still running, and its pods may be writing data; power it off first, or set hooks.fence in salvor.yaml", ErrRefused, n.Name)
 	}
 	s.then(n.Through, n.Name, release)
-	return Compose(TaskRelease, cfg, caseName, s.steps, append(notes, i18n.New("warning.release", n.Name, n.Pods, cmp.Or(strings.Join(n.Claims, ", "), "–")))...)
+	return Compose(TaskRelease, cfg, caseName, s.steps, append(notes, releasesNode.text(n.Name, n.Pods, cmp.Or(strings.Join(n.Claims, ", "), "–")))...)
 }
 
 // Return returns a plan that untaints a released node once it is Ready and its old pods are gone.
@@ -96,7 +96,7 @@ func Replace(cfg cluster.Config, n FailedNode, caseName string) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	return Compose(TaskReplace, cfg, caseName, []Step{step(cmp.Or(cfg.Hooks.Host, n.Through), n.Name, action.RunHook{Command: command})}, i18n.New("warning.replace", n.Name))
+	return Compose(TaskReplace, cfg, caseName, []Step{step(cmp.Or(cfg.Hooks.Host, n.Through), n.Name, action.RunHook{Command: command})}, replacesNode.text(n.Name))
 }
 
 // SuspendEvictions returns a plan that suspends evictions.

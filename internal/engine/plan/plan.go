@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -58,6 +59,14 @@ type Step struct {
 
 // StepID identifies a step within a plan, for example "set-aside@cp-2".
 type StepID string
+
+func stepID(kind action.Kind, subject string) StepID { return StepID(string(kind) + "@" + subject) }
+
+// Kind returns the kind of the step's action, for readers of a journal, which stores only the ID.
+func (id StepID) Kind() action.Kind {
+	kind, _, _ := strings.Cut(string(id), "@")
+	return action.Kind(kind)
+}
 
 // Expect is the state that verification compares the result with.
 type Expect struct {

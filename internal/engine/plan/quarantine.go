@@ -29,5 +29,5 @@ func Lift(cfg cluster.Config, through string, all []quarantine.Lifting, hosts []
 		s.then(hosts[i], hosts[i], action.RestartComponent{Role: cluster.RoleControllerManager})
 	}
 	s.markOptional(needed)
-	return Compose(TaskLift, cfg, caseName, s.steps, append(notes, i18n.New("warning.lift"))...)
+	return Compose(TaskLift, cfg, caseName, s.steps, append(notes, liftsQuarantine.text())...)
 }

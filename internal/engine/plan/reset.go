@@ -26,9 +26,9 @@ func withoutReset(f cluster.Facts) (cluster.Facts, map[string]bool) {
 // warnLeftOut adds a warning that explains why a member is not part of the plan.
 func (b *builder) warnLeftOut(m cluster.Member) {
 	if b.reset[m.Host] {
-		b.warn("reset", m.Name, m.Host)
+		b.mark(hostReset, m.Name, m.Host)
 	} else {
-		b.warn("left-out", m.Name, m.Host)
+		b.mark(memberLeftOut, m.Name, m.Host)
 	}
 }
 

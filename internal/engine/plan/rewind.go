@@ -70,7 +70,7 @@ func curedByRestore(d diagnose.Diagnosis) bool {
 // warnOfRewind adds the warning for restoring an earlier state. It marks the loss as unknown if the
 // cluster is serving, because writes continue until the cluster is stopped.
 func (b *builder) warnOfRewind() {
-	b.warn("rewind", b.plan.Source.At.UTC().Format(time.RFC3339))
+	b.mark(rewinds, b.plan.Source.At.UTC().Format(time.RFC3339))
 	if l := &b.plan.Loss; hasQuorum(b.diag) {
 		if l.Revisions.OK {
 			l.Revisions = cluster.Unknown[int64]("%d revisions so far, and the cluster is still accepting writes", l.Revisions.Value)
@@ -85,12 +85,7 @@ func (b *builder) warnOfOtherIdentity() {
 	h, _ := b.facts.Host(b.plan.Source.Host)
 	for _, s := range h.Snapshots {
 		if uid := s.Hazards.Value.System; s.Path == b.plan.Source.Path && uid != "" && expected != "" && uid != expected {
-			b.warn("other-identity", b.facts.Config.AcceptCommand())
+			b.mark(otherIdentity, b.facts.Config.AcceptCommand())
 		}
 	}
-}
-
-// RestoresOtherCluster reports whether the plan's source has a different kube-system UID.
-func (p Plan) RestoresOtherCluster() bool {
-	return slices.ContainsFunc(p.Warnings, func(t i18n.Text) bool { return t.Key == "warning.other-identity" })
 }

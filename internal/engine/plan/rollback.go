@@ -159,7 +159,7 @@ func (b *builder) membersToRestart(p Plan, members []cluster.Member, effects map
 	var out []cluster.Member
 	for _, m := range members {
 		process := b.memberFacts(m.Name).Process.Value
-		had := effects[StepID(string(action.KindStopMember)+"@"+m.Name)]
+		had := effects[stepID(action.KindStopMember, m.Name)]
 		ran := process.Running
 		switch {
 		case m.Run.StaticPod != "":

@@ -26,7 +26,7 @@ func (s *sequence) together(all []Step) {
 }
 
 func step(host, subject string, a action.Action) Step {
-	return Step{ID: StepID(string(a.Kind()) + "@" + subject), Host: host, Action: a}
+	return Step{ID: stepID(a.Kind(), subject), Host: host, Action: a}
 }
 
 // markOptional marks the steps from index from onward as optional.

@@ -100,20 +100,11 @@ type Takeover struct {
 	Nodes []string
 }
 
-// standbyCopy is the message ID of a takeover's reason for its source. It identifies stored takeover
-// plans, so it must not change.
-const standbyCopy = "standby.copy"
-
-// TakesOver reports whether the plan is a takeover by a standby.
-func (p Plan) TakesOver() bool {
-	return p.Source.Why.Key == standbyCopy && p.Expect.BuiltBy != "" && p.Undoes == ""
-}
-
 // adopt marks c as the source of a takeover. Its loss is unknown, because the standby cannot tell what
 // the primary wrote after the copy was taken.
 func (t Takeover) adopt(c selection.Candidate) selection.Candidate {
 	if c.Integrity != selection.Unusable {
-		c.Why = i18n.New(standbyCopy)
+		c.Why = standbyCopy.text()
 	}
 	unknown := cluster.Unknown[int64]("the primary may have newer writes")
 	c.At, c.Loss = t.At, selection.Loss{Revisions: unknown, Objects: unknown, Since: t.At, Running: c.Loss.Running}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
@@ -34,11 +33,6 @@ func (p Plan) StillValid(before, now cluster.Facts, d diagnose.Diagnosis) bool {
 	was, errBefore := Build(before, earlier, c)
 	is, errNow := Build(now, d, c)
 	return errBefore == nil && errNow == nil && sameSteps(was, is) && losesNoMore(was, is)
-}
-
-// Rewinds reports whether the operator asked to replace the cluster's data with the plan's source.
-func (p Plan) Rewinds() bool {
-	return slices.ContainsFunc(p.Warnings, func(t i18n.Text) bool { return t.Key == "warning.rewind" })
 }
 
 func sameSteps(a, b Plan) bool {

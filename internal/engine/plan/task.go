@@ -65,7 +65,7 @@ func lossless() selection.Loss {
 func OneAfterAnother(host string, all ...action.Action) []Step {
 	var out []Step
 	for _, a := range all {
-		s := Step{ID: StepID(string(a.Kind()) + "@" + host), Host: host, Action: a, Optional: true}
+		s := Step{ID: stepID(a.Kind(), host), Host: host, Action: a, Optional: true}
 		if len(out) > 0 {
 			s.Needs = []StepID{out[len(out)-1].ID}
 		}
@@ -83,7 +83,7 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	last := map[string]StepID{}
 	add := func(s Step, a action.Action) {
 		_, subject, _ := strings.Cut(string(s.ID), "@")
-		n := Step{ID: StepID(string(a.Kind()) + "@" + subject), Host: s.Host, Action: a, Optional: true}
+		n := Step{ID: stepID(a.Kind(), subject), Host: s.Host, Action: a, Optional: true}
 		if before, ok := last[s.Host]; ok {
 			n.Needs = []StepID{before}
 		}

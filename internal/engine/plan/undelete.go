@@ -28,10 +28,8 @@ func Undelete(cfg cluster.Config, host string, objects []recreate.Item, caseName
 	h, _ := cfg.Host(host)
 	a := action.MakeObjects{Work: recreate.Work{Objects: objects, From: FetchedDir(h, caseName),
 		Aside: filepath.Join(h.StatePath(), "replaced", caseName), Manager: FieldManager(caseName)}}
-	return Compose(TaskUndelete, cfg, caseName, []Step{{ID: StepID(string(a.Kind()) + "@" + host), Host: host, Action: a}}, omittedWarnings(omitted)...)
+	return Compose(TaskUndelete, cfg, caseName, []Step{{ID: stepID(a.Kind(), host), Host: host, Action: a}}, omittedWarnings(omitted)...)
 }
-
-const omittedKey = "undelete.warning.omitted"
 
 func omittedWarnings(omitted []string) []i18n.Text {
 	const shown = 20
@@ -42,17 +40,7 @@ func omittedWarnings(omitted []string) []i18n.Text {
 	if len(omitted) > shown {
 		names += ", …"
 	}
-	return []i18n.Text{i18n.New(omittedKey, len(omitted), names)}
-}
-
-// Omitted returns the warning that lists what was requested but is not in the plan. A plan
-// that has one is never reported as a full success.
-func (p Plan) Omitted() (warning i18n.Text, found bool) {
-	i := slices.IndexFunc(p.Warnings, func(t i18n.Text) bool { return t.Key == omittedKey })
-	if i < 0 {
-		return i18n.Text{}, false
-	}
-	return p.Warnings[i], true
+	return []i18n.Text{omitsObjects.text(len(omitted), names)}
 }
 
 // operatorWarnings lists the kinds of custom resources that steps delete, because Salvor cannot
@@ -71,5 +59,5 @@ func operatorWarnings(steps []Step) []i18n.Text {
 		return nil
 	}
 	slices.Sort(kinds)
-	return []i18n.Text{i18n.New("undelete.warning.operators", strings.Join(slices.Compact(kinds), ", "))}
+	return []i18n.Text{upsetsOperators.text(strings.Join(slices.Compact(kinds), ", "))}
 }

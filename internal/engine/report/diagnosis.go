@@ -101,11 +101,7 @@ func (s *screen) hazards(d diagnose.Diagnosis, c selection.Candidate) {
 			s.under("! " + s.o.text(h))
 		}
 	case len(c.Hazards) > 0:
-		var codes []string
-		for _, h := range c.Hazards {
-			codes = append(codes, strings.TrimPrefix(h.Key, "finding."))
-		}
-		s.under("! " + s.o.say("screen.hazards", strings.Join(codes, ", ")))
+		s.under("! " + s.o.say("screen.hazards", codes(rules.HazardCodes(c))))
 	}
 	if c.HazardsUnknown != nil {
 		s.under("? " + s.o.text(*c.HazardsUnknown))

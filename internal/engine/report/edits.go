@@ -1,10 +1,8 @@
 package report
 
 import (
-	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
@@ -62,13 +60,4 @@ func (t builder) editsSection() Section {
 	}
 	s.table(tab)
 	return s
-}
-
-// Quarantines reports whether a plan leaves the cluster in quarantine.
-func Quarantines(p plan.Plan) bool {
-	return hasWarning(p, "warning.quarantine", "warning.quarantine-incomplete")
-}
-
-func hasWarning(p plan.Plan, keys ...string) bool {
-	return slices.ContainsFunc(p.Warnings, func(t i18n.Text) bool { return slices.Contains(keys, t.Key) })
 }

@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
@@ -30,7 +29,7 @@ func PathsOf(p plan.Plan) Paths {
 	absolute := regexp.MustCompile(`(?:^|[\s(])(/[^\s,;:)]+)`)
 	first := true
 	for _, s := range p.Steps {
-		for _, m := range absolute.FindAllStringSubmatch(s.Action.Text().In(i18n.English), -1) {
+		for _, m := range absolute.FindAllStringSubmatch(strings.Join(s.Action.Text().Args, " "), -1) {
 			dir := path.Dir(m[1])
 			if first {
 				out.Below, first = dir, false

@@ -19,7 +19,7 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 	s := &screen{w: w, o: o}
 	s.line(s.paint("1", o.say("screen.plan")+" "+p.ID) + "  " + o.word("name", nameOf(p)))
 	s.item(MarkNone, o.say("screen.case", p.Case))
-	if !mayLoseIndirectly(p) {
+	if !p.MayLoseIndirectly() {
 		s.item(lossMark(p.Loss), o.lossText(p.Loss))
 	}
 	s.lost(o.lossSample(p.Loss))
@@ -59,13 +59,6 @@ func nameOf(p plan.Plan) string {
 		return "takeover"
 	}
 	return cmp.Or(string(p.Task), string(p.Scenario))
-}
-
-// mayLoseIndirectly reports whether a plan must not promise that nothing is lost, although it loses
-// nothing itself. Kubernetes operators, or the plan that follows it, may lose data as a result of
-// it.
-func mayLoseIndirectly(p plan.Plan) bool {
-	return hasWarning(p, "undelete.warning.operators", "warning.lift", "warning.release", "warning.replace", "warning.takeover")
 }
 
 // lost writes a list of lost items under a heading, if there are any.
@@ -108,7 +101,7 @@ func Asks(p plan.Plan) []i18n.Text {
 		out = append(out, i18n.New("ask.loss", p.Loss.Revisions.Value))
 	case !p.Loss.Proven:
 		out = append(out, i18n.New("ask.unproven"))
-	case mayLoseIndirectly(p):
+	case p.MayLoseIndirectly():
 		out = append(out, i18n.New("ask.plain"))
 	default:
 		out = append(out, i18n.New("ask.once"))

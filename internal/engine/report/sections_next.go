@@ -84,7 +84,7 @@ func (t builder) afterFailure() []string {
 func (t builder) afterRecovery() []string {
 	o, p := t.o, *t.c.Plan
 	out := []string{o.say("next.backup")}
-	if Quarantines(p) {
+	if p.Quarantines() {
 		out = append(out, o.say("next.quarantine"))
 	}
 	if !p.Loss.NoneKnown() {
@@ -96,12 +96,11 @@ func (t builder) afterRecovery() []string {
 	case diagnose.Stopped:
 		out = append(out, o.say("next.restarts"))
 	}
-	for _, w := range p.Warnings {
-		if w.Key == "warning.left-out" && len(w.Args) > 0 {
-			out = append(out, o.say("next.left-out", w.Args[0]))
-		}
-		if w.Key == "warning.reset" && len(w.Args) > 1 {
-			out = append(out, o.say("next.reset", w.Args[1]))
+	for _, m := range p.LeftOut() {
+		if m.Reset {
+			out = append(out, o.say("next.reset", m.Host))
+		} else {
+			out = append(out, o.say("next.left-out", m.Member))
 		}
 	}
 	if keepsOldFiles(p) {

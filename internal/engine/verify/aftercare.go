@@ -88,7 +88,7 @@ func (v verifier) applications(ctx context.Context, found []casefile.Check) []ca
 // ApplicationChecks converts application results to checks.
 func ApplicationChecks(all []appcheck.Result) (out []casefile.Check) {
 	for _, r := range all {
-		c := casefile.Check{Name: string(plan.CheckApplications), Result: casefile.Failed, Text: r.Text()}
+		c := casefile.Check{Name: string(plan.CheckApplications), Result: casefile.Failed, Text: r.Text(), Subject: r.Name}
 		if r.Well {
 			c.Result = casefile.Passed
 		}

@@ -68,13 +68,19 @@ type State struct {
 // Explain returns how the file differs, for printing.
 func (s State) Explain() i18n.Text { return i18n.Recorded(s.Why, s.WhyText) }
 
-// Values of State.Why that callers compare with.
+// Journals and the JSON output have these two differences only as the text of State.Why, so it must
+// not change. The methods below decode it.
 const (
-	// Empty means that the file on the host is empty.
-	Empty = "it is empty"
-	// OtherContent means that the file on the host has different content.
-	OtherContent = "content"
+	empty        = "it is empty"
+	otherContent = "content"
 )
+
+// Lost reports whether the file is missing or empty. A kubelet creates an empty file in place of a
+// missing one that a static pod mounts.
+func (s State) Lost() bool { return s.Standing == Missing || s.Why == empty }
+
+// OtherContent reports whether the file has different content, and is not empty.
+func (s State) OtherContent() bool { return s.Why == otherContent }
 
 // Compare compares files with those on this host.
 func Compare(all []Entry) ([]State, error) {
@@ -124,9 +130,9 @@ func (e Entry) Compare() State {
 	}
 	if Digest(b) != e.SHA256 {
 		if len(b) == 0 {
-			return differs(i18n.Textf(Empty))
+			return differs(i18n.Textf(empty))
 		}
-		return differs(i18n.Textf(OtherContent))
+		return differs(i18n.Textf(otherContent))
 	}
 	var why []i18n.Text
 	if info.Mode().Perm() != e.Mode {

@@ -149,7 +149,7 @@ func stateOf(c casefile.Case) string {
 func markRolledBack(lines []Line) []Line {
 	for i, l := range lines {
 		if slices.ContainsFunc(lines, func(o Line) bool {
-			return o.State == stateDone && strings.HasPrefix(o.Name, rollbackPrefix(l.Name))
+			return o.State == stateDone && rollsBack(o.Name, l.Name)
 		}) {
 			lines[i].State = stateRolledBack
 		}

@@ -68,28 +68,29 @@ func builtClusterID(p plan.Plan, entries []casefile.Entry) cluster.ID {
 	return r.ClusterID
 }
 
-// rollbackPrefix returns the name prefix of the cases that roll back the named case.
-func rollbackPrefix(name string) string { return name + "-" + rollback + "-" }
+// rollsBack reports whether the case named later is a rollback of the case named of. The hosts list
+// their mirrors only by name, so this decodes what followUpName has made.
+func rollsBack(later, of string) bool { return strings.HasPrefix(later, of+"-"+rollback+"-") }
 
 // rolledBackBy returns the name of the case that rolled this one back, or "". It checks the local
 // cases and the mirrors on the hosts.
 func rolledBackBy(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory) string {
-	prefix, parent := rollbackPrefix(caseDir.Name()), filepath.Dir(caseDir.Dir)
+	name, parent := caseDir.Name(), filepath.Dir(caseDir.Dir)
 	here, _ := os.ReadDir(parent) // the mirrors are checked anyway
 	for _, e := range here {
-		if strings.HasPrefix(e.Name(), prefix) {
+		if rollsBack(e.Name(), name) {
 			if entries, err := casefile.ReadJournal(filepath.Join(parent, e.Name(), casefile.JournalFile)); err == nil && casefile.Ended(entries) {
 				return e.Name()
 			}
 		}
 	}
-	return cmp.Or(parallel.Map(fleet.Hosts(), func(h *rpc.Host) string { return rolledBackOn(ctx, h, prefix) })...)
+	return cmp.Or(parallel.Map(fleet.Hosts(), func(h *rpc.Host) string { return rolledBackOn(ctx, h, name) })...)
 }
 
-func rolledBackOn(ctx context.Context, h *rpc.Host, prefix string) string {
+func rolledBackOn(ctx context.Context, h *rpc.Host, name string) string {
 	client, all, _ := listMirrors(ctx, h) // an unreachable host has nothing to add
 	for _, c := range all {
-		if !strings.HasPrefix(c.Case, prefix) {
+		if !rollsBack(c.Case, name) {
 			continue
 		}
 		if b, err := client.GetCase(ctx, c.Case, casefile.JournalFile); err == nil {

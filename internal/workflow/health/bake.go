@@ -67,8 +67,8 @@ func failingChecks(v casefile.Verdict) map[string]casefile.Check {
 	out := map[string]casefile.Check{}
 	for _, c := range v.Checks {
 		key := c.Name
-		if c.Text.Key == "verify.application" {
-			key += " " + c.Text.Args[0]
+		if c.Subject != "" {
+			key += " " + c.Subject
 		}
 		if c.Result == casefile.Failed || c.Result == casefile.NotKnown {
 			out[key] = c

@@ -97,7 +97,7 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *rpc.Hos
 			return nil, i18n.Errorf("%s is missing", path)
 		}
 	}
-	if i := slices.IndexFunc(all, func(f bundle.File) bool { return rotate.IsShared(f) && states[f.Path].Why == "content" }); i >= 0 {
+	if i := slices.IndexFunc(all, func(f bundle.File) bool { return rotate.IsShared(f) && states[f.Path].OtherContent() }); i >= 0 {
 		return nil, i18n.Errorf("%s differs from the file on %s", all[i].Path, host.Name)
 	}
 	for _, group := range groups {
@@ -105,7 +105,7 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *rpc.Hos
 		if last.Link != "" && states[last.Path].Standing != hostfiles.Missing {
 			continue
 		}
-		if slices.ContainsFunc(group, func(f bundle.File) bool { return isLost(states[f.Path]) }) {
+		if slices.ContainsFunc(group, func(f bundle.File) bool { return states[f.Path].Lost() }) {
 			out = append(out, group...)
 		}
 	}
@@ -132,10 +132,4 @@ func keepEmptyMemberDown(ctx context.Context, seen workflow.Observation, host *r
 		return nil, i18n.Errorf("%s: %s: %w", host.Name, manifest.Path, err)
 	}
 	return slices.Insert(files, 0, manifest), nil
-}
-
-// isLost reports whether a file is missing or empty. A kubelet creates an empty file in place
-// of a missing one that a static pod mounts.
-func isLost(s hostfiles.State) bool {
-	return s.Standing == hostfiles.Missing || s.Why == hostfiles.Empty
 }

@@ -78,7 +78,7 @@ func observeForStop(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 // StartBlockers returns the problems that could keep the cluster from starting again.
 func StartBlockers(d diagnose.Diagnosis) (out []i18n.Text) {
 	for _, f := range d.Alarms() {
-		if f.Severity == rules.Critical && !strings.HasPrefix(string(f.Code), "backup-") {
+		if f.Severity == rules.Critical && !f.Code.AboutBackups() {
 			out = append(out, f.Text)
 		}
 	}

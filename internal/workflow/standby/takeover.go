@@ -91,7 +91,7 @@ func (s *Standby) Joined() cluster.Config {
 // cannot be disabled now because they do not respond.
 func (s *Standby) PlanFence(ctx context.Context, fleet *rpc.Fleet, now Status, caseName string) (p plan.Plan, off []string, err error) {
 	cfg, answering, hooks := s.Primary, nodes.Boots(ctx, fleet), map[string]action.RunHook{}
-	hookHost, notes := cmp.Or(cfg.Hooks.Host, cfg.LocalHost().Name), []i18n.Text{now.Text(), i18n.New("warning.takeover")}
+	hookHost, notes := cmp.Or(cfg.Hooks.Host, cfg.LocalHost().Name), []i18n.Text{now.Text(), plan.TakeoverWarning()}
 	var up []string
 	for _, h := range cfg.ControlPlanes().Hosts {
 		ports := nodes.Ports(cfg, h)

@@ -19,6 +19,12 @@ const (
 	BackupStale        Code = "backup-stale"
 )
 
+// AboutBackups reports whether a code describes the backups rather than the cluster.
+func (c Code) AboutBackups() bool {
+	return slices.Contains([]Code{BackupIncomplete, BackupNeverProven, BackupSameDisk, BackupUnusable, BackupNoDigest, BackupOtherCluster,
+		BackupNone, BackupStale}, c)
+}
+
 // backupRules detects backups that cannot be restored or are too old.
 func backupRules() []rule {
 	return []rule{

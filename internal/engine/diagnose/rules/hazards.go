@@ -2,6 +2,7 @@ package rules
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -68,6 +69,14 @@ func HazardTexts(v view.Cluster, c selection.Candidate) (texts []i18n.Text, unkn
 		}
 	}
 	return texts, nil
+}
+
+// HazardCodes decodes the codes of a candidate's hazards, which are stored only as messages.
+func HazardCodes(c selection.Candidate) (codes []Code) {
+	for _, h := range c.Hazards {
+		codes = append(codes, Code(strings.TrimPrefix(h.Key, "finding.")))
+	}
+	return codes
 }
 
 // hazardNames returns a finder that reports the objects that of selects.

@@ -25,7 +25,8 @@ type Moved struct {
 	Empty bool `json:"empty,omitempty"`
 }
 
-// nothingThere is stored in journals and compared later, so it must not change.
+// nothingThere is the only record that journals have of a missing directory, so it must not change.
+// NothingThere decodes it.
 const nothingThere = "nothing there"
 
 // NothingThere reports whether there was no directory to move aside.
