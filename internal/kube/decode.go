@@ -139,3 +139,11 @@ func decodeEncrypted(key string, value []byte) (Metadata, error) {
 	}
 	return Metadata{Encoding: Encrypted, Provider: parts[2], KeyName: parts[4]}, nil
 }
+
+// SplitAPIVersion splits the value of an apiVersion field. The core group is empty.
+func SplitAPIVersion(apiVersion string) (group, version string) {
+	if g, v, ok := strings.Cut(apiVersion, "/"); ok {
+		return g, v
+	}
+	return "", apiVersion
+}

@@ -2,7 +2,6 @@ package kube
 
 import (
 	"bytes"
-	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -76,11 +75,7 @@ func (o *Metadata) parseTypeMeta(typeMeta []byte) error {
 	return eachField(typeMeta, func(number protowire.Number, v []byte) error {
 		switch number {
 		case 1:
-			group, version, grouped := strings.Cut(string(v), "/")
-			if !grouped {
-				group, version = "", group
-			}
-			o.Group, o.Version = group, version
+			o.Group, o.Version = SplitAPIVersion(string(v))
 		case 2:
 			o.Kind = string(v)
 		}

@@ -90,6 +90,12 @@ func List(v any, path ...string) []any {
 	return l
 }
 
+// Map is like Get, but returns a nested object.
+func Map(v any, path ...string) Object {
+	m, _ := Get(v, path...).(Object)
+	return m
+}
+
 func entryIndex(list []any, step string) int {
 	key, value, _ := strings.Cut(step, "=")
 	return slices.IndexFunc(list, func(e any) bool { return Get(e, key) == value })

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // API is an API server client with a discovery cache.
@@ -56,53 +58,53 @@ func (a *API) UID(ctx context.Context, w Owned) (string, bool, error) {
 		r.Namespace = w.Namespace
 	}
 	o, there, err := a.Live(ctx, r)
-	if err != nil || !there || field(o, "metadata", "deletionTimestamp") != nil {
+	if err != nil || !there || Terminating(o) {
 		return "", false, err
 	}
-	return text(o, "metadata", "uid"), true, nil
+	return edit.Text(o, "metadata", "uid"), true, nil
 }
 
 // Wrote reports whether a field manager appears in an object's managedFields.
 func Wrote(o map[string]any, manager string) bool {
-	return slices.ContainsFunc(list(o, "metadata", "managedFields"), func(e any) bool { return text(e, "manager") == manager })
+	return slices.ContainsFunc(edit.List(o, "metadata", "managedFields"), func(e any) bool { return edit.Text(e, "manager") == manager })
 }
 
 // Overwritten reports whether another field manager wrote to an object after the given one. It
 // ignores status updates and writes by the control plane.
 func Overwritten(o map[string]any, manager string) bool {
 	own := ""
-	for _, e := range list(o, "metadata", "managedFields") {
-		if text(e, "manager") == manager {
-			own = max(own, text(e, "time")) // RFC 3339 times in one zone sort as strings
+	for _, e := range edit.List(o, "metadata", "managedFields") {
+		if edit.Text(e, "manager") == manager {
+			own = max(own, edit.Text(e, "time")) // RFC 3339 times in one zone sort as strings
 		}
 	}
-	return slices.ContainsFunc(list(o, "metadata", "managedFields"), func(e any) bool {
-		by := text(e, "manager")
-		return by != manager && text(e, "subresource") != "status" && !strings.HasPrefix(by, "kube-") && text(e, "time") > own
+	return slices.ContainsFunc(edit.List(o, "metadata", "managedFields"), func(e any) bool {
+		by := edit.Text(e, "manager")
+		return by != manager && edit.Text(e, "subresource") != "status" && !strings.HasPrefix(by, "kube-") && edit.Text(e, "time") > own
 	})
 }
 
 // Identity returns an object's UID and resourceVersion.
 func Identity(o map[string]any) (uid, version string) {
-	return text(o, "metadata", "uid"), text(o, "metadata", "resourceVersion")
+	return edit.Text(o, "metadata", "uid"), edit.Text(o, "metadata", "resourceVersion")
 }
 
 // Terminating reports whether an object is being deleted.
-func Terminating(o map[string]any) bool { return field(o, "metadata", "deletionTimestamp") != nil }
+func Terminating(o map[string]any) bool { return edit.Get(o, "metadata", "deletionTimestamp") != nil }
 
 // ForReplace returns a copy of body that can replace the live object. It takes the live object's
 // UID, resourceVersion and finalizers, and a Service's immutable cluster IPs.
 func ForReplace(r Ref, body, live map[string]any) map[string]any {
 	out := copyOf(body)
-	m := object(out, "metadata")
+	m := edit.Map(out, "metadata")
 	delete(m, "managedFields") // the live object keeps its own
 	m["uid"], m["resourceVersion"] = Identity(live)
-	if f := field(live, "metadata", "finalizers"); f != nil {
+	if f := edit.Get(live, "metadata", "finalizers"); f != nil {
 		m["finalizers"] = f
 	}
-	if spec := object(out, "spec"); r.is("/Service") && spec != nil {
+	if spec := edit.Map(out, "spec"); r.is("/Service") && spec != nil {
 		for _, name := range []string{"clusterIP", "clusterIPs"} {
-			if is := field(live, "spec", name); is != nil {
+			if is := edit.Get(live, "spec", name); is != nil {
 				spec[name] = is
 			}
 		}
@@ -121,12 +123,12 @@ func DropAllocated(body map[string]any, err error) []string {
 	var out []string
 	for _, f := range status.Fields {
 		switch {
-		case strings.HasPrefix(f, "spec.clusterIP") && text(body, "spec", "clusterIP") != "None":
+		case strings.HasPrefix(f, "spec.clusterIP") && edit.Text(body, "spec", "clusterIP") != "None":
 			drop(body, "spec", "clusterIP")
 			drop(body, "spec", "clusterIPs")
 		case strings.HasPrefix(f, "spec.ports") && strings.HasSuffix(f, "nodePort"):
-			for _, p := range list(body, "spec", "ports") {
-				drop(object(p), "nodePort")
+			for _, p := range edit.List(body, "spec", "ports") {
+				drop(edit.Map(p), "nodePort")
 			}
 		case f == "spec.healthCheckNodePort":
 			drop(body, "spec", "healthCheckNodePort")
@@ -140,9 +142,7 @@ func DropAllocated(body map[string]any, err error) []string {
 
 // Established reports whether a CRD has the Established condition.
 func Established(crd map[string]any) bool {
-	return slices.ContainsFunc(list(crd, "status", "conditions"), func(c any) bool {
-		return text(c, "type") == "Established" && text(c, "status") == "True"
-	})
+	return edit.Text(crd, "status", "conditions", "type=Established", "status") == "True"
 }
 
 // Contents returns the names of a few objects that would be deleted along with a namespace or CRD.
@@ -152,9 +152,9 @@ func (a *API) Contents(ctx context.Context, r Ref, live map[string]any) ([]strin
 	case r.is("/Namespace"):
 		return a.namespaceContents(ctx, r.Name)
 	case r.is("apiextensions.k8s.io/CustomResourceDefinition"):
-		for _, v := range list(live, "spec", "versions") {
-			if is, _ := field(v, "served").(bool); is {
-				of := Ref{Group: text(live, "spec", "group"), Version: text(v, "name"), Resource: text(live, "spec", "names", "plural"), Kind: text(live, "spec", "names", "kind")}
+		for _, v := range edit.List(live, "spec", "versions") {
+			if is, _ := edit.Get(v, "served").(bool); is {
+				of := Ref{Group: edit.Text(live, "spec", "group"), Version: edit.Text(v, "name"), Resource: edit.Text(live, "spec", "names", "plural"), Kind: edit.Text(live, "spec", "names", "kind")}
 				return a.sample(ctx, of)
 			}
 		}
@@ -172,7 +172,7 @@ func (a *API) namespaceContents(ctx context.Context, name string) ([]string, err
 		if err != nil {
 			continue //nolint:nilerr // an unavailable API extension cannot be listed, and it blocks the namespace's deletion too
 		}
-		group, version := split(strings.TrimPrefix(strings.TrimPrefix(root, "/apis/"), "/api/"))
+		group, version := kube.SplitAPIVersion(strings.TrimPrefix(strings.TrimPrefix(root, "/apis/"), "/api/"))
 		for _, s := range all {
 			if !s.Namespaced || strings.Contains(s.Name, "/") || !slices.Contains(s.Verbs, "list") {
 				continue
@@ -194,7 +194,7 @@ func (a *API) sample(ctx context.Context, r Ref) ([]string, error) {
 	}
 	var out []string
 	for _, body := range all {
-		r.Name, r.Namespace = text(body, "metadata", "name"), text(body, "metadata", "namespace")
+		r.Name, r.Namespace = edit.Text(body, "metadata", "name"), edit.Text(body, "metadata", "namespace")
 		o := Object{Ref: r, Body: body}
 		if !Terminating(body) && SkipReason(o, false) == "" && !isDefaultAccount(o) {
 			out = append(out, r.String())

@@ -2,13 +2,16 @@ package recreate
 
 import (
 	"maps"
+	"slices"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // Clean removes the fields that the API server or a controller sets, including status, which its
 // controller recomputes. Finalizers are kept, unless the object was already being deleted.
 func Clean(o Object) {
-	m := object(o.Body, "metadata")
+	m := edit.Map(o.Body, "metadata")
 	if m["deletionTimestamp"] != nil {
 		delete(m, "finalizers")
 	}
@@ -37,14 +40,9 @@ func serverSet() []string {
 
 // dropAnnotations removes the annotations that start with one of the prefixes.
 func dropAnnotations(metadata map[string]any, prefixes ...string) {
-	all := object(metadata, "annotations")
+	all := edit.Map(metadata, "annotations")
 	maps.DeleteFunc(all, func(name string, _ any) bool {
-		for _, p := range prefixes {
-			if strings.HasPrefix(name, p) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 	})
 	if all != nil && len(all) == 0 {
 		delete(metadata, "annotations")
@@ -54,7 +52,7 @@ func dropAnnotations(metadata map[string]any, prefixes ...string) {
 // cleanJob removes the selector and labels that the API server generated from the Job's old UID
 // (k8s.io/kubernetes pkg/registry/batch/job, generateSelector).
 func cleanJob(body map[string]any) {
-	if manual, _ := field(body, "spec", "manualSelector").(bool); manual {
+	if manual, _ := edit.Get(body, "spec", "manualSelector").(bool); manual {
 		return
 	}
 	drop(body, "spec", "selector")
@@ -76,7 +74,7 @@ func KeepVolume(volume map[string]any) {
 
 // Retain sets a volume's reclaim policy to Retain, and reports whether that changed it.
 func Retain(volume map[string]any) bool {
-	spec := object(volume, "spec")
+	spec := edit.Map(volume, "spec")
 	if spec == nil || spec["persistentVolumeReclaimPolicy"] == "Retain" {
 		return false
 	}
@@ -89,7 +87,7 @@ func Retain(volume map[string]any) bool {
 func UserFields(r Ref, body map[string]any) map[string]any {
 	o := Object{Ref: r, Body: copyOf(body)}
 	Clean(o)
-	m := object(o.Body, "metadata")
+	m := edit.Map(o.Body, "metadata")
 	delete(m, "finalizers")
 	dropAnnotations(m, "deployment.kubernetes.io/", "pv.kubernetes.io/", "volume.kubernetes.io/", "volume.beta.kubernetes.io/", "deprecated.daemonset.template.generation")
 	switch {

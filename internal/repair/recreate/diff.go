@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // Difference is one field that would change. For a Secret, it has only the lengths of the values.
@@ -56,7 +58,7 @@ func (d *differ) lists(path string, a, b []any) {
 	names := func(l []any) map[string]any {
 		out := map[string]any{}
 		for _, v := range l {
-			if name := text(v, "name"); name != "" {
+			if name := edit.Text(v, "name"); name != "" {
 				out[name] = v
 			}
 		}

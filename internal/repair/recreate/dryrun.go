@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // Conflict selects what to do if an object already exists with different content.
@@ -167,12 +168,12 @@ func (t *dryRun) useServedVersion(ctx context.Context, o *Object) error {
 		return err
 	}
 	crd, there, err := t.Live(ctx, Ref{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions", Name: o.Resource + "." + o.Group})
-	if err != nil || !there || text(crd, "spec", "conversion", "strategy") == "Webhook" {
+	if err != nil || !there || edit.Text(crd, "spec", "conversion", "strategy") == "Webhook" {
 		return err
 	}
-	for _, v := range list(crd, "spec", "versions") {
-		if served, _ := field(v, "served").(bool); served {
-			o.Version = text(v, "name")
+	for _, v := range edit.List(crd, "spec", "versions") {
+		if served, _ := edit.Get(v, "served").(bool); served {
+			o.Version = edit.Text(v, "name")
 			o.Body["apiVersion"] = o.APIVersion()
 			return nil
 		}
@@ -201,7 +202,7 @@ func (t *dryRun) create(ctx context.Context, o Object) (Tried, error) {
 	}
 	if o.is("/PersistentVolumeClaim") {
 		if why, err := t.claim(ctx, &out, o); err != nil || why != "" {
-			return skipped(why, text(o.Body, "spec", "volumeName")), err
+			return skipped(why, edit.Text(o.Body, "spec", "volumeName")), err
 		}
 	}
 	for _, claim := range templateClaims(o) {
@@ -216,7 +217,7 @@ func (t *dryRun) create(ctx context.Context, o Object) (Tried, error) {
 		out.Notes = append(out.Notes, note)
 	}
 	if o.Beneath && o.ClusterBinding() {
-		out.Notes = append(out.Notes, i18n.New("undelete.note.rights", text(o.Body, "roleRef", "name")))
+		out.Notes = append(out.Notes, i18n.New("undelete.note.rights", edit.Text(o.Body, "roleRef", "name")))
 	}
 	if isDefaultAccount(o) { // the control plane may create it first
 		out.Change = Merged
@@ -283,7 +284,7 @@ func (t *dryRun) post(ctx context.Context, r Ref, namespace string, out Tried) (
 	own := namespace == r.Namespace
 	if !own {
 		r.Namespace = namespace
-		object(body, "metadata")["namespace"] = namespace
+		edit.Map(body, "metadata")["namespace"] = namespace
 	}
 	for range 4 {
 		_, warnings, err := t.Create(ctx, r.Collection(), body, client.WriteOptions{Manager: t.Manager, Dry: true})
@@ -305,20 +306,18 @@ func (t *dryRun) post(ctx context.Context, r Ref, namespace string, out Tried) (
 
 // checkClusterIP drops a Service's cluster IP if it is in use. A dry run does not detect that.
 func (t *dryRun) checkClusterIP(ctx context.Context, r Ref, body map[string]any, out *Tried) error {
-	ip := text(body, "spec", "clusterIP")
+	ip := edit.Text(body, "spec", "clusterIP")
 	if !r.is("/Service") || ip == "" || ip == "None" {
 		return nil
 	}
 	if t.addresses == nil {
-		var all struct {
-			Items []map[string]any `json:"items"`
-		}
-		if _, err := t.Do(ctx, http.MethodGet, "/api/v1/services", nil, &all); err != nil {
+		all, err := t.List(ctx, "/api/v1/services")
+		if err != nil {
 			return err
 		}
 		t.addresses = map[string]bool{}
-		for _, s := range all.Items {
-			t.addresses[text(s, "spec", "clusterIP")] = true
+		for _, s := range all {
+			t.addresses[edit.Text(s, "spec", "clusterIP")] = true
 			t.ports = append(t.ports, nodePorts(s)...)
 		}
 	}
@@ -339,11 +338,11 @@ func (t *dryRun) portTaken(service map[string]any) bool {
 }
 
 func nodePorts(service map[string]any) (ports []int) {
-	if n, ok := number(field(service, "spec", "healthCheckNodePort")); ok {
+	if n, ok := number(edit.Get(service, "spec", "healthCheckNodePort")); ok {
 		ports = append(ports, n)
 	}
-	for _, p := range list(service, "spec", "ports") {
-		if n, ok := number(field(p, "nodePort")); ok {
+	for _, p := range edit.List(service, "spec", "ports") {
+		if n, ok := number(edit.Get(p, "nodePort")); ok {
 			ports = append(ports, n)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -15,7 +16,7 @@ func TestIntegrationTry(t *testing.T) {
 	make := func(group, resource, written string) Object {
 		t.Helper()
 		o := parseObject(t, group, written)
-		o.Version, o.Resource = strings.TrimPrefix(text(o.Body, "apiVersion"), group+"/"), resource
+		o.Version, o.Resource = strings.TrimPrefix(edit.Text(o.Body, "apiVersion"), group+"/"), resource
 		if _, _, err := c.Create(t.Context(), o.Collection(), o.Body, client.WriteOptions{Manager: "people"}); err != nil {
 			t.Fatal(err)
 		}
@@ -40,7 +41,7 @@ func TestIntegrationTry(t *testing.T) {
 	}{
 		"addresses are taken": {"", "v1", "services", `{"apiVersion":"v1","kind":"Service","metadata":{"name":"web","namespace":"default"},"spec":{"type":"NodePort","clusterIP":"10.96.5.5","clusterIPs":["10.96.5.5"],"ports":[{"port":80,"nodePort":30555}]}}`,
 			"", "gets a new spec.clusterIP", "", func(t Tried) bool {
-				return field(t.Body, "spec", "clusterIP") == nil && field(t.Body, "spec", "clusterIPs") == nil && field(list(t.Body, "spec", "ports")[0], "nodePort") == nil
+				return edit.Get(t.Body, "spec", "clusterIP") == nil && edit.Get(t.Body, "spec", "clusterIPs") == nil && edit.Get(edit.List(t.Body, "spec", "ports")[0], "nodePort") == nil
 			}},
 		"an old version of a CRD": {"example.com", "v1", "widgets", `{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"w","namespace":"default"}}`,
 			"", "", "", func(t Tried) bool { return t.Version == "v2" && t.Body["apiVersion"] == "example.com/v2" }},

@@ -4,13 +4,14 @@ import (
 	"cmp"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // Managed returns a note if a GitOps tool manages the object. Such a tool deletes the object again
 // unless it is also in the tool's source repository.
 func Managed(body map[string]any) (i18n.Text, bool) {
 	mark := func(name string) string {
-		return cmp.Or(text(body, "metadata", "annotations", name), text(body, "metadata", "labels", name))
+		return cmp.Or(edit.Text(body, "metadata", "annotations", name), edit.Text(body, "metadata", "labels", name))
 	}
 	for _, t := range []struct{ tool, mark string }{
 		{"Argo CD", "argocd.argoproj.io/tracking-id"},

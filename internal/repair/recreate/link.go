@@ -1,5 +1,10 @@
 package recreate
 
+import (
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+)
+
 // Owned identifies an object's owner, for Link.
 type Owned struct {
 	Group, Version, Kind string
@@ -13,7 +18,7 @@ type Owned struct {
 func Link(body map[string]any, namespace string, uid func(Owned) (string, bool, error)) (gone []string, err error) {
 	var kept []any
 	for _, w := range owners(body, namespace) {
-		_, version := split(text(w.entry, "apiVersion"))
+		_, version := kube.SplitAPIVersion(edit.Text(w.entry, "apiVersion"))
 		u, there, err := uid(Owned{w.Group, version, w.Kind, namespace, w.Name})
 		if err != nil {
 			return nil, err
@@ -25,7 +30,7 @@ func Link(body map[string]any, namespace string, uid func(Owned) (string, bool, 
 		w.entry["uid"] = u
 		kept = append(kept, w.entry)
 	}
-	m := object(body, "metadata")
+	m := edit.Map(body, "metadata")
 	switch {
 	case len(kept) > 0:
 		m["ownerReferences"] = kept

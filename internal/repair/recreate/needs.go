@@ -3,6 +3,8 @@ package recreate
 import (
 	"fmt"
 	"slices"
+
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // Need identifies an object that another one depends on.
@@ -26,32 +28,32 @@ func Needs(o Object) []Need {
 	if o.Group != "" {
 		out = append(out, Need{"apiextensions.k8s.io", "CustomResourceDefinition", "", o.Resource + "." + o.Group})
 	}
-	if o.is("/PersistentVolumeClaim") && text(o.Body, "spec", "volumeName") != "" {
-		out = append(out, Need{Kind: "PersistentVolume", Name: text(o.Body, "spec", "volumeName")})
+	if o.is("/PersistentVolumeClaim") && edit.Text(o.Body, "spec", "volumeName") != "" {
+		out = append(out, Need{Kind: "PersistentVolume", Name: edit.Text(o.Body, "spec", "volumeName")})
 	}
-	spec := field(o.template(), "spec")
-	core("ServiceAccount", text(spec, "serviceAccountName"))
-	for _, v := range list(spec, "imagePullSecrets") {
-		core("Secret", text(v, "name"))
+	spec := edit.Get(o.template(), "spec")
+	core("ServiceAccount", edit.Text(spec, "serviceAccountName"))
+	for _, v := range edit.List(spec, "imagePullSecrets") {
+		core("Secret", edit.Text(v, "name"))
 	}
-	for _, v := range list(spec, "volumes") {
-		core("Secret", text(v, "secret", "secretName"))
-		core("ConfigMap", text(v, "configMap", "name"))
-		core("PersistentVolumeClaim", text(v, "persistentVolumeClaim", "claimName"))
-		for _, s := range list(v, "projected", "sources") {
-			core("Secret", text(s, "secret", "name"))
-			core("ConfigMap", text(s, "configMap", "name"))
+	for _, v := range edit.List(spec, "volumes") {
+		core("Secret", edit.Text(v, "secret", "secretName"))
+		core("ConfigMap", edit.Text(v, "configMap", "name"))
+		core("PersistentVolumeClaim", edit.Text(v, "persistentVolumeClaim", "claimName"))
+		for _, s := range edit.List(v, "projected", "sources") {
+			core("Secret", edit.Text(s, "secret", "name"))
+			core("ConfigMap", edit.Text(s, "configMap", "name"))
 		}
 	}
 	for _, containers := range []string{"initContainers", "containers"} {
-		for _, c := range list(spec, containers) {
-			for _, e := range list(c, "envFrom") {
-				core("Secret", text(e, "secretRef", "name"))
-				core("ConfigMap", text(e, "configMapRef", "name"))
+		for _, c := range edit.List(spec, containers) {
+			for _, e := range edit.List(c, "envFrom") {
+				core("Secret", edit.Text(e, "secretRef", "name"))
+				core("ConfigMap", edit.Text(e, "configMapRef", "name"))
 			}
-			for _, e := range list(c, "env") {
-				core("Secret", text(e, "valueFrom", "secretKeyRef", "name"))
-				core("ConfigMap", text(e, "valueFrom", "configMapKeyRef", "name"))
+			for _, e := range edit.List(c, "env") {
+				core("Secret", edit.Text(e, "valueFrom", "secretKeyRef", "name"))
+				core("ConfigMap", edit.Text(e, "valueFrom", "configMapKeyRef", "name"))
 			}
 		}
 	}
@@ -78,15 +80,15 @@ func templateClaims(o Object) []Need {
 	}
 	var out []Need
 	replicas, first := 1, 0
-	if n, ok := number(field(o.Body, "spec", "replicas")); ok {
+	if n, ok := number(edit.Get(o.Body, "spec", "replicas")); ok {
 		replicas = n
 	}
-	if n, ok := number(field(o.Body, "spec", "ordinals", "start")); ok {
+	if n, ok := number(edit.Get(o.Body, "spec", "ordinals", "start")); ok {
 		first = n
 	}
-	for _, t := range list(o.Body, "spec", "volumeClaimTemplates") {
+	for _, t := range edit.List(o.Body, "spec", "volumeClaimTemplates") {
 		for i := range min(replicas, 10000) {
-			out = append(out, Need{Kind: "PersistentVolumeClaim", Namespace: o.Namespace, Name: fmt.Sprintf("%s-%s-%d", text(t, "metadata", "name"), o.Name, first+i)})
+			out = append(out, Need{Kind: "PersistentVolumeClaim", Namespace: o.Namespace, Name: fmt.Sprintf("%s-%s-%d", edit.Text(t, "metadata", "name"), o.Name, first+i)})
 		}
 	}
 	return out
@@ -95,5 +97,5 @@ func templateClaims(o Object) []Need {
 // Lasting is false for a PersistentVolume whose disk is deleted along with it, and true for every
 // other object.
 func Lasting(o Object) bool {
-	return !o.is("/PersistentVolume") || text(o.Body, "spec", "persistentVolumeReclaimPolicy") == "Retain"
+	return !o.is("/PersistentVolume") || edit.Text(o.Body, "spec", "persistentVolumeReclaimPolicy") == "Retain"
 }

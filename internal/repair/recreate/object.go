@@ -5,7 +5,9 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // Ref identifies an object and its API path.
@@ -85,40 +87,13 @@ type Object struct {
 	Beneath bool `json:"beneath,omitempty"`
 }
 
-// field returns the value at a path in decoded JSON, or nil if there is none.
-func field(v any, path ...string) any {
-	for _, p := range path {
-		m, ok := v.(map[string]any)
-		if !ok {
-			return nil
-		}
-		v = m[p]
-	}
-	return v
-}
-
-func text(v any, path ...string) string {
-	s, _ := field(v, path...).(string)
-	return s
-}
-
-func list(v any, path ...string) []any {
-	l, _ := field(v, path...).([]any)
-	return l
-}
-
-func object(v any, path ...string) map[string]any {
-	m, _ := field(v, path...).(map[string]any)
-	return m
-}
-
 // drop removes a field, and any parent that becomes empty.
 func drop(m map[string]any, path ...string) {
 	if m == nil || len(path) == 0 {
 		return
 	}
 	if len(path) > 1 {
-		below := object(m, path[0])
+		below := edit.Map(m, path[0])
 		if drop(below, path[1:]...); below == nil || len(below) > 0 {
 			return
 		}
@@ -135,14 +110,14 @@ type owner struct {
 
 func owners(body map[string]any, namespace string) []owner {
 	var out []owner
-	for _, v := range list(body, "metadata", "ownerReferences") {
+	for _, v := range edit.List(body, "metadata", "ownerReferences") {
 		e, ok := v.(map[string]any)
 		if !ok {
 			continue
 		}
-		group, _ := split(text(e, "apiVersion"))
+		group, _ := kube.SplitAPIVersion(edit.Text(e, "apiVersion"))
 		is, _ := e["controller"].(bool)
-		out = append(out, owner{Need{group, text(e, "kind"), namespace, text(e, "name")}, is, e})
+		out = append(out, owner{Need{group, edit.Text(e, "kind"), namespace, edit.Text(e, "name")}, is, e})
 	}
 	return out
 }
@@ -153,9 +128,9 @@ func (o Object) template() map[string]any {
 	case o.is("/Pod"):
 		return o.Body
 	case o.is("batch/CronJob"):
-		return object(o.Body, "spec", "jobTemplate", "spec", "template")
+		return edit.Map(o.Body, "spec", "jobTemplate", "spec", "template")
 	case o.is("apps/Deployment", "apps/StatefulSet", "apps/DaemonSet", "apps/ReplicaSet", "batch/Job", "/ReplicationController"):
-		return object(o.Body, "spec", "template")
+		return edit.Map(o.Body, "spec", "template")
 	}
 	return nil
 }
@@ -163,12 +138,4 @@ func (o Object) template() map[string]any {
 // Compare orders references by kind, namespace and name.
 func Compare(a, b Ref) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
-}
-
-// split splits an apiVersion into group and version.
-func split(apiVersion string) (group, version string) {
-	if g, v, ok := strings.Cut(apiVersion, "/"); ok {
-		return g, v
-	}
-	return "", apiVersion
 }

@@ -1,6 +1,10 @@
 package recreate
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/kube/edit"
+)
 
 const rbac = "rbac.authorization.k8s.io"
 
@@ -10,9 +14,9 @@ func (r Ref) ClusterBinding() bool { return r.is(rbac + "/ClusterRoleBinding") }
 // GrantsOnlyTo reports whether all subjects of a binding are service accounts in one namespace. Such
 // a binding belongs to that namespace, even if it is cluster-scoped.
 func GrantsOnlyTo(binding Object, namespace string) bool {
-	all := list(binding.Body, "subjects")
+	all := edit.List(binding.Body, "subjects")
 	return len(all) > 0 && !slices.ContainsFunc(all, func(s any) bool {
-		return text(s, "kind") != "ServiceAccount" || text(s, "namespace") != namespace
+		return edit.Text(s, "kind") != "ServiceAccount" || edit.Text(s, "namespace") != namespace
 	})
 }
 
@@ -21,7 +25,7 @@ func role(o Object) []Need {
 	if !o.ClusterBinding() && !o.is(rbac+"/RoleBinding") {
 		return nil
 	}
-	n := Need{Group: rbac, Kind: text(o.Body, "roleRef", "kind"), Name: text(o.Body, "roleRef", "name")}
+	n := Need{Group: rbac, Kind: edit.Text(o.Body, "roleRef", "kind"), Name: edit.Text(o.Body, "roleRef", "name")}
 	if n.Kind == "Role" {
 		n.Namespace = o.Namespace
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // parseObject builds an Object from JSON. Its resource is the plural of its kind.
@@ -18,7 +19,7 @@ func parseObject(t *testing.T, group, text string) Object {
 	if err := json.Unmarshal([]byte(text), &body); err != nil {
 		t.Fatalf("%v: %s", err, text)
 	}
-	m := object(body, "metadata")
+	m := edit.Map(body, "metadata")
 	kind, _ := body["kind"].(string)
 	namespace, _ := m["namespace"].(string)
 	name, _ := m["name"].(string)
@@ -162,11 +163,11 @@ func TestSuspend(t *testing.T) {
 	if d := cmp.Diff(i18n.New("undelete.note.held", "data-db-1", "statefulsets", "db", "a", 3), note); !held || d != "" {
 		t.Errorf("suspended=%v, want true; note: %s", held, d)
 	}
-	if n, ok := number(field(set.Body, "spec", "replicas")); !ok || n != 0 {
-		t.Errorf("got %v replicas, want 0", field(set.Body, "spec", "replicas"))
+	if n, ok := number(edit.Get(set.Body, "spec", "replicas")); !ok || n != 0 {
+		t.Errorf("got %v replicas, want 0", edit.Get(set.Body, "spec", "replicas"))
 	}
 	cron := parseObject(t, "batch", `{"kind":"CronJob","metadata":{"name":"c","namespace":"a"},"spec":{"jobTemplate":{"spec":{"template":{"spec":{"volumes":[{"persistentVolumeClaim":{"claimName":"data"}}]}}}}}}`)
-	if _, held := Suspend(cron, []string{"data"}); !held || field(cron.Body, "spec", "suspend") != true {
+	if _, held := Suspend(cron, []string{"data"}); !held || edit.Get(cron.Body, "spec", "suspend") != true {
 		t.Errorf("a CronJob runs without its volume: %v", cron.Body)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // Why is the reason that an object is skipped.
@@ -55,16 +57,16 @@ func SkipReason(o Object, withChildren bool) Why {
 		o.is("discovery.k8s.io/EndpointSlice") && len(owners(o.Body, o.Namespace)) > 0:
 		return WhyEphemeral
 	case o.is("/Node", "storage.k8s.io/CSINode", "storage.k8s.io/VolumeAttachment", "storage.k8s.io/CSIStorageCapacity", "resource.k8s.io/ResourceSlice"),
-		o.is("/Pod") && field(o.Body, "metadata", "annotations", "kubernetes.io/config.mirror") != nil:
+		o.is("/Pod") && edit.Get(o.Body, "metadata", "annotations", "kubernetes.io/config.mirror") != nil:
 		return WhyNode
-	case o.is("/Secret") && text(o.Body, "type") == "kubernetes.io/service-account-token":
+	case o.is("/Secret") && edit.Text(o.Body, "type") == "kubernetes.io/service-account-token":
 		return WhyToken
 	case expiredBootstrapToken(o):
 		return WhyExpired
 	case o.is("/ConfigMap") && o.Name == "kube-root-ca.crt", o.is("networking.k8s.io/IPAddress"), isDefaultAccount(o) && isUnmodifiedAccount(o.Body),
-		field(o.Body, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") != nil:
+		edit.Get(o.Body, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") != nil:
 		return WhyAutomatic
-	case o.Namespace == "kube-system" && (field(o.Body, "metadata", "labels", "salvor-canary") != nil || strings.HasPrefix(o.Name, "salvor-canary-")):
+	case o.Namespace == "kube-system" && (edit.Get(o.Body, "metadata", "labels", "salvor-canary") != nil || strings.HasPrefix(o.Name, "salvor-canary-")):
 		return WhyCanary
 	case !withChildren && !o.Named && controlled(o):
 		return WhyChild
@@ -87,18 +89,18 @@ func controlled(o Object) bool {
 // isManualEndpoints reports whether Endpoints were written by a user, for a Service without a
 // selector. Nothing recreates those.
 func isManualEndpoints(endpoints map[string]any) bool {
-	writers := list(endpoints, "metadata", "managedFields")
-	return len(writers) > 0 && len(list(endpoints, "subsets")) > 0 &&
-		!slices.ContainsFunc(writers, func(w any) bool { return strings.HasPrefix(text(w, "manager"), "kube-") })
+	writers := edit.List(endpoints, "metadata", "managedFields")
+	return len(writers) > 0 && len(edit.List(endpoints, "subsets")) > 0 &&
+		!slices.ContainsFunc(writers, func(w any) bool { return strings.HasPrefix(edit.Text(w, "manager"), "kube-") })
 }
 
 // expiredBootstrapToken reports whether o is a kubeadm join token that has expired.
 // kube-controller-manager deletes such tokens as soon as it sees them.
 func expiredBootstrapToken(o Object) bool {
-	if !o.is("/Secret") || text(o.Body, "type") != "bootstrap.kubernetes.io/token" {
+	if !o.is("/Secret") || edit.Text(o.Body, "type") != "bootstrap.kubernetes.io/token" {
 		return false
 	}
-	value, err := base64.StdEncoding.DecodeString(text(o.Body, "data", "expiration"))
+	value, err := base64.StdEncoding.DecodeString(edit.Text(o.Body, "data", "expiration"))
 	if err != nil {
 		return false
 	}
@@ -108,11 +110,11 @@ func expiredBootstrapToken(o Object) bool {
 
 func isFinished(o Object) bool {
 	if o.is("/Pod") {
-		phase := text(o.Body, "status", "phase")
+		phase := edit.Text(o.Body, "status", "phase")
 		return phase == "Succeeded" || phase == "Failed"
 	}
-	return o.is("batch/Job") && slices.ContainsFunc(list(o.Body, "status", "conditions"), func(c any) bool {
-		return text(c, "status") == "True" && (text(c, "type") == "Complete" || text(c, "type") == "Failed")
+	return o.is("batch/Job") && slices.ContainsFunc(edit.List(o.Body, "status", "conditions"), func(c any) bool {
+		return edit.Text(c, "status") == "True" && (edit.Text(c, "type") == "Complete" || edit.Text(c, "type") == "Failed")
 	})
 }
 
@@ -121,5 +123,5 @@ func isDefaultAccount(o Object) bool { return o.is("/ServiceAccount") && o.Name 
 
 // isUnmodifiedAccount reports whether a service account has no pull secrets, labels or annotations.
 func isUnmodifiedAccount(account map[string]any) bool {
-	return account["imagePullSecrets"] == nil && field(account, "metadata", "labels") == nil && field(account, "metadata", "annotations") == nil
+	return account["imagePullSecrets"] == nil && edit.Get(account, "metadata", "labels") == nil && edit.Get(account, "metadata", "annotations") == nil
 }

@@ -7,22 +7,23 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
 // claims returns those of the PVC names in all that a workload uses, including through its
 // volumeClaimTemplates.
 func (o Object) claims(all []string) []string {
 	var out []string
-	for _, v := range list(o.template(), "spec", "volumes") {
-		if name := text(v, "persistentVolumeClaim", "claimName"); name != "" && slices.Contains(all, name) {
+	for _, v := range edit.List(o.template(), "spec", "volumes") {
+		if name := edit.Text(v, "persistentVolumeClaim", "claimName"); name != "" && slices.Contains(all, name) {
 			out = append(out, name)
 		}
 	}
 	if !o.is("apps/StatefulSet") {
 		return out
 	}
-	for _, t := range list(o.Body, "spec", "volumeClaimTemplates") {
-		prefix := text(t, "metadata", "name") + "-" + o.Name + "-"
+	for _, t := range edit.List(o.Body, "spec", "volumeClaimTemplates") {
+		prefix := edit.Text(t, "metadata", "name") + "-" + o.Name + "-"
 		for _, name := range all {
 			ordinal, ok := strings.CutPrefix(name, prefix)
 			if _, err := strconv.Atoi(ordinal); ok && err == nil {
@@ -38,7 +39,7 @@ func (o Object) claims(all []string) []string {
 // volumes. It returns a note for the operator, or false if the workload may start.
 func Suspend(o Object, gone []string) (i18n.Text, bool) {
 	missing := o.claims(gone)
-	spec := object(o.Body, "spec")
+	spec := edit.Map(o.Body, "spec")
 	if len(missing) == 0 || spec == nil {
 		return i18n.Text{}, false
 	}
@@ -79,7 +80,7 @@ func float(v any) (float64, bool) {
 
 // VolumeOf returns a PVC's volume. It returns false for an unbound PVC and for other objects.
 func VolumeOf(r Ref, body map[string]any) (Ref, bool) {
-	name := text(body, "spec", "volumeName")
+	name := edit.Text(body, "spec", "volumeName")
 	return Ref{Version: "v1", Resource: "persistentvolumes", Kind: "PersistentVolume", Name: name}, r.is("/PersistentVolumeClaim") && name != ""
 }
 
@@ -95,10 +96,10 @@ func (t *dryRun) claim(ctx context.Context, out *Tried, o Object) (Why, error) {
 	if err != nil || !there && t.coming[volume.ID()] { // a backup lists the volume as coming even if it still exists
 		return "", err
 	}
-	ref := object(live, "spec", "claimRef")
-	reservedForOther := ref != nil && (text(ref, "namespace") != o.Namespace || text(ref, "name") != o.Name)
+	ref := edit.Map(live, "spec", "claimRef")
+	reservedForOther := ref != nil && (edit.Text(ref, "namespace") != o.Namespace || edit.Text(ref, "name") != o.Name)
 	if there && !Terminating(live) && !reservedForOther {
-		if text(ref, "uid") != "" || text(live, "spec", "persistentVolumeReclaimPolicy") != "Retain" {
+		if edit.Text(ref, "uid") != "" || edit.Text(live, "spec", "persistentVolumeReclaimPolicy") != "Retain" {
 			t.volumes = append(t.volumes, Tried{Ref: volume, Change: Kept, Notes: []i18n.Text{i18n.New("undelete.note.kept")}})
 		}
 		return "", nil

@@ -4,28 +4,23 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-func ref(o objects.Object) recreate.Ref {
-	return recreate.Ref{Group: o.Group, Version: o.Version, Resource: o.Resource, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
-}
-
 // skipReason returns why an object does not belong in an export, or "". Objects that the cluster
 // creates by itself are skipped.
 func skipReason(o objects.Object, body map[string]any) recreate.Why {
-	if why := recreate.SkipReason(recreate.Object{Ref: ref(o), Body: body}, false); why != "" {
+	if why := recreate.SkipReason(recreate.Object{Ref: o.Ref, Body: body}, false); why != "" {
 		return why
 	}
-	metadata, _ := body["metadata"].(map[string]any)
-	owners, _ := metadata["ownerReferences"].([]any)
-	for _, w := range owners {
-		if owner, _ := w.(map[string]any); owner["controller"] == true {
+	for _, owner := range edit.List(body, "metadata", "ownerReferences") {
+		if edit.Get(owner, "controller") == true {
 			return recreate.WhyChild
 		}
 	}
-	if isBootstrapped(metadata) {
+	if isBootstrapped(body) {
 		return recreate.WhyAutomatic
 	}
 	return ""
@@ -33,11 +28,10 @@ func skipReason(o objects.Object, body map[string]any) recreate.Why {
 
 // isBootstrapped reports whether an object, such as a default role, was created by the API server at
 // startup and has no other field manager.
-func isBootstrapped(metadata map[string]any) bool {
-	writers, _ := metadata["managedFields"].([]any)
+func isBootstrapped(body map[string]any) bool {
+	writers := edit.List(body, "metadata", "managedFields")
 	for _, w := range writers {
-		entry, _ := w.(map[string]any)
-		switch entry["manager"] {
+		switch edit.Text(w, "manager") {
 		case "kube-apiserver", "clusterrole-aggregation-controller", "api-priority-and-fairness-config-producer-v1", "api-priority-and-fairness-config-consumer-v1",
 			"kubernetes-service-cidr-controller":
 		default:
@@ -50,7 +44,7 @@ func isBootstrapped(metadata map[string]any) bool {
 // clean removes the fields that are specific to one cluster, so that "kubectl apply" works on any
 // other.
 func clean(o objects.Object, body map[string]any) {
-	recreate.Clean(recreate.Object{Ref: ref(o), Body: body})
+	recreate.Clean(recreate.Object{Ref: o.Ref, Body: body})
 	metadata, _ := body["metadata"].(map[string]any)
 	delete(metadata, "ownerReferences") // they contain UIDs from the source cluster
 	if annotations, ok := metadata["annotations"].(map[string]any); ok {

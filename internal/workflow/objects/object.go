@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
 // Object is one Kubernetes object as it is stored.
@@ -13,11 +14,8 @@ type Object struct {
 	// Key is the etcd key, such as "/registry/deployments/shop/web". An object from a Velero tarball has
 	// the key that an API server would use.
 	Key string
-	// Group, Version and Kind are those of the stored form. Resource is the name in API paths, such as
-	// "deployments". Version is empty for an unreadable object.
-	Group, Version, Resource, Kind string
-	// Namespace is empty for a cluster-scoped object.
-	Namespace, Name string
+	// Ref has the group, version and kind of the stored form. Version is empty for an unreadable object.
+	recreate.Ref
 	// Created and Modified are the revisions of the first and the last write. Modified is also the
 	// resourceVersion. They are 0 if the source does not record them.
 	Created, Modified int64
@@ -63,7 +61,7 @@ func fromKey(key string) (Object, bool) {
 	if !ok {
 		return Object{}, false
 	}
-	o := Object{Key: key, Namespace: place.Namespace, Name: place.Name}
+	o := Object{Key: key, Ref: recreate.Ref{Namespace: place.Namespace, Name: place.Name}}
 	r, known := api.ByPath(place.Resource)
 	switch {
 	case known:

@@ -223,7 +223,7 @@ type choice struct {
 	out    Picked
 }
 
-func (c *choice) take(o Object, named, beneath bool) {
+func (c *choice) take(o Decoded, named, beneath bool) {
 	if c.taken[o.ID()] {
 		return
 	}
@@ -258,7 +258,7 @@ func (c *choice) addClusterBindings(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if recreate.GrantsOnlyTo(o.object(), c.wanted.AllIn) {
+		if recreate.GrantsOnlyTo(o.Object, c.wanted.AllIn) {
 			c.take(o, false, true)
 		}
 	}
@@ -283,7 +283,7 @@ func (c *choice) addDependencies(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if o.Unreadable.IsZero() && !recreate.Lasting(o.object()) {
+		if o.Unreadable.IsZero() && !recreate.Lasting(o.Object) {
 			c.taken[n] = true // its disk was deleted along with it
 			continue
 		}

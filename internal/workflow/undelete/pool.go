@@ -21,25 +21,25 @@ type Pool struct {
 	System string
 
 	all []entry
-	get func(context.Context, entry) (Object, error)
+	get func(context.Context, entry) (Decoded, error)
 }
 
 // entry is an object that may not have been decoded yet.
 type entry struct {
 	recreate.Ref
 	key    string
-	opened *Object
+	opened *Decoded
 }
 
 // Pool returns the most recently deleted version of each object.
 func (r Recent) Pool() Pool {
 	what := i18n.Textf("etcd's history")
-	p := Pool{What: what, Since: r.Since, get: func(_ context.Context, e entry) (Object, error) { return *e.opened, nil }}
+	p := Pool{What: what, Since: r.Since, get: func(_ context.Context, e entry) (Decoded, error) { return *e.opened, nil }}
 	seen := map[recreate.Need]bool{}
 	for _, d := range r.Deleted {
 		if !seen[d.ID()] {
 			seen[d.ID()] = true
-			p.all = append(p.all, entry{Ref: d.Ref, opened: &d.Object})
+			p.all = append(p.all, entry{Ref: d.Ref, opened: &d.Decoded})
 		}
 	}
 	return p
@@ -49,7 +49,7 @@ func (r Recent) Pool() Pool {
 func FromSource(ctx context.Context, s *objects.Source) (Pool, error) {
 	m := s.Info()
 	p := Pool{What: m.WhatText, At: m.At}
-	p.get = func(ctx context.Context, e entry) (Object, error) {
+	p.get = func(ctx context.Context, e entry) (Decoded, error) {
 		o, there, err := s.Get(ctx, e.key)
 		if err == nil && !there {
 			err = i18n.Errorf("%s is no longer in %s", e.Ref, m.WhatText)
@@ -57,10 +57,9 @@ func FromSource(ctx context.Context, s *objects.Source) (Pool, error) {
 		return decode(o), err
 	}
 	err := s.Each(ctx, "", func(o objects.Object) error {
-		e := entry{Ref: recreate.Ref{Group: o.Group, Version: o.Version, Resource: o.Resource, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}, key: o.Key}
-		if p.all = append(p.all, e); o.Group == "" && o.Resource == "namespaces" && o.Name == "kube-system" {
-			m, _ := decode(o).Body["metadata"].(map[string]any)
-			p.System, _ = m["uid"].(string)
+		p.all = append(p.all, entry{Ref: o.Ref, key: o.Key})
+		if o.Group == "" && o.Resource == "namespaces" && o.Name == "kube-system" {
+			p.System, _ = recreate.Identity(decode(o).Body)
 		}
 		return nil
 	})

@@ -19,7 +19,7 @@ import (
 
 // Deleted is a recently deleted object.
 type Deleted struct {
-	Object
+	Decoded
 	// Revision is the revision of the deletion. When is the period in which it happened.
 	Revision int64
 	When     deletions.Span
@@ -62,7 +62,7 @@ func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 		}
 		for _, d := range p.Deleted {
 			if o, is := read(d, keys); is {
-				r.Deleted = append(r.Deleted, Deleted{Object: o, Revision: d.Revision})
+				r.Deleted = append(r.Deleted, Deleted{Decoded: o, Revision: d.Revision})
 			}
 		}
 		next, p.Deleted = p.Next, nil
@@ -97,7 +97,7 @@ func hostKeys(ctx context.Context, fleet *rpc.Fleet) kube.Encryption {
 }
 
 // read decodes a deleted object. It calls keys only if the value is encrypted.
-func read(d deletions.Deleted, keys func() kube.Encryption) (Object, bool) {
+func read(d deletions.Deleted, keys func() kube.Encryption) (Decoded, bool) {
 	var own kube.Encryption
 	if kube.IsEncrypted(d.Value) {
 		own = keys()
@@ -152,5 +152,5 @@ func requestFor(all []deletions.Request, d Deleted) *deletions.Request {
 // Child reports whether undelete leaves the object alone by default, mostly because a
 // controller recreates it.
 func (d Deleted) Child() bool {
-	return d.Unreadable.IsZero() && recreate.SkipReason(d.object(), false) != ""
+	return d.Unreadable.IsZero() && recreate.SkipReason(d.Object, false) != ""
 }
