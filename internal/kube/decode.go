@@ -42,6 +42,8 @@ type Metadata struct {
 	Deleting            bool
 	Owners              []string
 	Labels, Annotations map[string]string
+	// OwnerRefs holds the references behind Owners. DecodeBrief may leave it empty.
+	OwnerRefs []metav1.OwnerReference
 	// Provider and KeyName identify the key of an encrypted value, for example "aescbc" and "key1".
 	Provider, KeyName string
 }
@@ -125,6 +127,7 @@ func (o *Metadata) setMeta(m metav1.ObjectMeta) {
 		}
 	}
 	o.Deleting, o.Labels, o.Annotations = m.DeletionTimestamp != nil, m.Labels, m.Annotations
+	o.OwnerRefs = m.OwnerReferences
 	for _, r := range m.OwnerReferences {
 		o.Owners = append(o.Owners, string(r.UID))
 	}

@@ -76,12 +76,16 @@ type Inventory struct {
 	Unread map[string]int
 
 	writes map[edit.Ref]bool // whether each role allows writes
+	// An unreadable object has no known UID, so an owner is looked up among them by name.
+	unreadable map[objectName]bool
+	owners     map[string]objectName // by UID; the namespace is that of a dependent
 }
 
 // New returns an empty Inventory.
 func New() *Inventory {
 	return &Inventory{Claims: map[string]Claim{}, Backends: map[string][]string{}, Attached: map[string][]string{},
-		Revisions: map[string]string{}, Unread: map[string]int{}, writes: map[edit.Ref]bool{}}
+		Revisions: map[string]string{}, Unread: map[string]int{}, writes: map[edit.Ref]bool{},
+		unreadable: map[objectName]bool{}, owners: map[string]objectName{}}
 }
 
 // Add adds the object stored under an etcd key. value is not retained.
@@ -97,7 +101,12 @@ func (in *Inventory) Add(key string, value []byte) {
 	o, err := kube.Decode(key, value)
 	if err != nil || o.Encoding == kube.Encrypted {
 		in.Unread[r.Name]++
+		in.unreadable[objectName{r.Group, r.Kind, at.Namespace, at.Name}] = true
 		return
+	}
+	for _, w := range o.OwnerRefs {
+		group, _ := kube.SplitAPIVersion(w.APIVersion)
+		in.owners[string(w.UID)] = objectName{group, w.Kind, at.Namespace, w.Name}
 	}
 	m := Meta{edit.Ref{Group: r.Group, Resource: r.Name, Namespace: at.Namespace, Name: at.Name}, o.UID, o.Created, o.Deleting, o.Owners}
 	in.All = append(in.All, m)
@@ -197,28 +206,4 @@ func value[T any](p *T) (v T) {
 		v = *p
 	}
 	return v
-}
-
-// PendingDeletion returns the UIDs of the objects that Kubernetes would delete on its own: those
-// that are being deleted, are in a namespace that is being deleted, or have no remaining owner.
-func (in *Inventory) PendingDeletion() map[string]bool {
-	exists, terminating, doomed := map[string]bool{}, map[string]bool{}, map[string]bool{}
-	for _, m := range in.All {
-		exists[m.UID] = true
-		if m.Resource == "namespaces" && m.Deleting {
-			terminating[m.Name] = true
-		}
-	}
-	stays := func(uid string) bool { return exists[uid] && !doomed[uid] }
-	for more := true; more; {
-		more = false
-		for _, m := range in.All {
-			// The garbage collector deletes an object once all its owners are gone, which can cascade.
-			orphaned := func() bool { return len(m.Owners) > 0 && !slices.ContainsFunc(m.Owners, stays) }
-			if !doomed[m.UID] && (m.Deleting || terminating[m.Namespace] || orphaned()) {
-				doomed[m.UID], more = true, true
-			}
-		}
-	}
-	return doomed
 }

@@ -70,9 +70,10 @@ func IsHost(label string) bool {
 }
 
 // Abandoned returns the names of the volumes that have lost their PVC or are about to. With the
-// reclaim policy Delete, their disks would be deleted.
+// reclaim policy Delete, their disks would be deleted. An unreadable PVC or owner may be on its way
+// out, so it counts as lost: protecting a volume needlessly costs no data.
 func (in *Inventory) Abandoned() map[string]bool {
-	doomed, out := in.PendingDeletion(), map[string]bool{}
+	doomed, out := in.pendingDeletion(func(string) bool { return false }), map[string]bool{}
 	for _, v := range in.Volumes {
 		// The PVC is lost if it is missing, was recreated with another UID, or is about to be deleted.
 		lost := v.ClaimUID != "" && (in.Claims[v.Claim].UID != v.ClaimUID || doomed[v.ClaimUID])
