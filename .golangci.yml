@@ -132,11 +132,17 @@ linters:
             - {pkg: k8s.io, desc: "only kube, workflow/browse (serves the API), host/cri and engine/run/internal/operate (call the container runtime) and demo may use Kubernetes types"}
         client-go:
           list-mode: lax
-          files: [$all, "!$test"]
+          files: [$all, "!$test", "!**/internal/kube/client/**", "!**/internal/kube/kubeconfig/**"]
           allow:
-            - k8s.io/client-go/util/jsonpath$
+            - k8s.io/client-go/util/jsonpath$ # for the columns of custom resources
           deny:
-            - {pkg: k8s.io/client-go, desc: "use the much smaller client in package kube; only util/jsonpath is allowed, for the columns of custom resources"}
+            - {pkg: k8s.io/client-go, desc: "use kube/client and kube/kubeconfig"}
+        clientset:
+          list-mode: lax
+          files: [$all, "!$test"]
+          deny:
+            - {pkg: k8s.io/client-go/kubernetes, desc: "the typed clients and their scheme make the binary larger and slower to start"}
+            - {pkg: k8s.io/client-go/discovery, desc: "it imports the scheme of the typed clients; use kube/client"}
         metrics:
           list-mode: lax
           files: [$all, "!$test", "!**/internal/daemon/metrics/**", "!**/internal/engine/observe/**"]
@@ -175,9 +181,9 @@ linters:
             - {pkg: golang.org/x/crypto/ssh, desc: "only host/ssh and vault/sftp may use SSH"}
         yaml:
           list-mode: lax
-          files: [$all, "!$test", "!**/internal/config/**", "!**/internal/demo/**", "!**/internal/host/node/**", "!**/internal/host/startup/**", "!**/internal/host/staticpod/**", "!**/internal/kube/**", "!**/internal/vault/bundle/**"]
+          files: [$all, "!$test", "!**/internal/config/**", "!**/internal/demo/**", "!**/internal/host/node/**", "!**/internal/host/startup/**", "!**/internal/host/staticpod/**", "!**/internal/kube/**"]
           deny:
-            - {pkg: go.yaml.in, desc: "only config (salvor.yaml), host/node (kubelet configuration), host/startup (etcd configuration), host/staticpod (manifests), kube (kubeconfigs), vault/bundle (EncryptionConfiguration) and demo may parse YAML"}
+            - {pkg: go.yaml.in, desc: "only config (salvor.yaml), host/node (kubelet configuration), host/startup (etcd configuration), host/staticpod (manifests), kube (kubeconfigs, EncryptionConfiguration) and demo may parse YAML"}
             - {pkg: gopkg.in/yaml.v3, desc: "use go.yaml.in/yaml/v3, in the packages where it is allowed"}
             - {pkg: github.com/goccy/go-yaml, desc: "use go.yaml.in/yaml/v3, in the packages where it is allowed"}
             - {pkg: sigs.k8s.io/yaml, desc: "use go.yaml.in/yaml/v3, in the packages where it is allowed"}

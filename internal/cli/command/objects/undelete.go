@@ -28,10 +28,12 @@ import (
 // undeleteOptions holds the flags of `salvor undelete`.
 type undeleteOptions struct {
 	undelete.Wanted
-	from, at, to, conflict string
-	source                 flags.Source
-	dry                    bool
-	approval               caserun.Approval
+	from, at, conflict string
+	// to and context select another cluster than that of salvor.yaml.
+	to, context string
+	source      flags.Source
+	dry         bool
+	approval    caserun.Approval
 }
 
 // UndeleteCommand returns `salvor undelete`.
@@ -68,6 +70,7 @@ from a server-side dry run. It is shown for approval and saved as a case, so
 	l.StringVar(&f.from, "from", "", "read the objects from this source: a snapshot, a data dir, vault:ID, vault:newest, live, velero:FILE, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH")
 	l.StringVar(&f.at, "at", "", "restore the objects as of this `TIME`: 15:04, 2026-01-02T15:04:05Z, or a duration ago such as 10m; with --from vault:newest, use the newest backup at that time")
 	l.StringVar(&f.to, "to", "", "restore into the cluster of this kubeconfig file")
+	l.StringVar(&f.context, "context", "", "restore into the cluster of this context, from the --to file, or else from KUBECONFIG or ~/.kube/config")
 	l.StringVar(&f.conflict, "conflict", f.conflict, "what to do if an object exists and differs: skip, merge or replace")
 	l.BoolVar(&f.WithChildren, "with-children", false, "include objects that controllers create, such as ReplicaSets, Pods and a CronJob's Jobs")
 	l.BoolVar(&f.dry, "dry-run", false, "show what would be restored without changing anything")
@@ -75,11 +78,14 @@ from a server-side dry run. It is shown for approval and saved as a case, so
 	f.approval.AddFlags(c)
 	c.RunE = func(c *cobra.Command, list []string) error {
 		f.Names = list
+		if c.Flags().Changed("context") && f.context == "" { // an empty shell variable must not select the cluster of salvor.yaml
+			return exit.Usagef("--context needs the name of a context")
+		}
 		if err := f.validate(sess.UI); err != nil {
 			return err
 		}
 		if len(list) == 0 && f.Labels == "" && f.AllIn == "" {
-			if f.from+f.at+f.to != "" || f.dry || f.approval.Preapproved() {
+			if f.from+f.at != "" || f.elsewhere() || f.dry || f.approval.Preapproved() {
 				return i18n.WithHint(exit.Usagef("no resources specified"), "pass KIND/NAME, -l LABELS or --all-in NAMESPACE")
 			}
 			return listDeleted(c.Context(), sess, f)
@@ -105,6 +111,9 @@ func (f undeleteOptions) validate(ui *console.UI) error {
 	return f.approval.Begin(ui)
 }
 
+// elsewhere reports whether a flag selects the target cluster. KUBECONFIG alone never does.
+func (f undeleteOptions) elsewhere() bool { return f.to != "" || f.context != "" }
+
 // runUndelete selects the objects, previews them with a dry run, and restores them after approval.
 func runUndelete(ctx context.Context, sess *session.Session, f undeleteOptions) error {
 	from, err := openPool(ctx, sess, f)
@@ -127,7 +136,7 @@ func runUndelete(ctx context.Context, sess *session.Session, f undeleteOptions) 
 	_, err = caserun.Run(ctx, sess, fleet, workflow.Case{
 		Plan: func(ctx context.Context, name string) (p plan.Plan, err error) {
 			caseName = name
-			preview, err = undelete.DryRun(ctx, fleet, from.Pool, picked, undelete.Choices{Conflict: recreate.Conflict(f.conflict), Case: name, Elsewhere: f.to != ""})
+			preview, err = undelete.DryRun(ctx, fleet, from.Pool, picked, undelete.Choices{Conflict: recreate.Conflict(f.conflict), Case: name, Elsewhere: f.elsewhere()})
 			if err != nil {
 				return p, err
 			}
@@ -175,15 +184,15 @@ func openPool(ctx context.Context, sess *session.Session, f undeleteOptions) (*u
 	return undelete.Open(ctx, undelete.From{Source: cluster.ParseSource(f.from), At: at, Options: o})
 }
 
-// undeleteTarget returns the hosts of the cluster to restore into. With --to, that is only this
+// undeleteTarget returns the hosts of the cluster to restore into. With --to or --context, that is only this
 // host, which reaches the cluster through the kubeconfig.
 func undeleteTarget(sess *session.Session, f undeleteOptions) (*rpc.Fleet, error) {
 	var cfg cluster.Config
 	var err error
-	if f.to == "" {
+	if !f.elsewhere() {
 		cfg, err = sess.LoadConfig()
 	} else {
-		cfg, err = undelete.Elsewhere(f.to, "", filepath.Join(filepath.Dir(sess.Cases), "state"))
+		cfg, err = undelete.Elsewhere(f.to, f.context, filepath.Join(filepath.Dir(sess.Cases), "state"))
 	}
 	if err != nil {
 		return nil, err
