@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/spelling"
 )
 
 // problem is one validation error in a configuration.
@@ -210,7 +211,7 @@ func suggestion(name string, t reflect.Type) i18n.Text {
 	names := fieldNames(t)
 	best, distance := "", len(name)/2+2
 	for _, n := range names {
-		if d := editDistance(normalize(name), normalize(n)); d < distance {
+		if d := spelling.Distance(normalize(name), normalize(n)); d < distance {
 			best, distance = n, d
 		}
 	}
@@ -223,24 +224,4 @@ func suggestion(name string, t reflect.Type) i18n.Text {
 // normalize makes spellings such as data-dir, data_dir and DataDir equal.
 func normalize(s string) string {
 	return strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(s))
-}
-
-// editDistance returns the Levenshtein distance between two strings.
-func editDistance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := 1
-			if a[i] == b[j] {
-				cost = 0
-			}
-			diagonal, row[j+1] = row[j+1], min(row[j+1]+1, row[j]+1, diagonal+cost)
-		}
-	}
-	return row[len(b)]
 }

@@ -5,8 +5,9 @@ package hazard
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -85,7 +86,7 @@ func (s *Scan) Add(key string, value []byte) {
 		return
 	}
 	s.out.Objects++
-	if essential(key) {
+	if slices.Contains(essentials(), key) {
 		s.names[key] = true
 	}
 	if compared(place.Resource) && !o.Deleting {
@@ -156,24 +157,15 @@ func (s *Scan) Done() cluster.Hazards {
 	}
 	if len(s.encrypted) == 0 { // otherwise an owner may be among the encrypted objects
 		for _, o := range s.owned {
-			if !s.anyOwner(o.owners) {
+			if !slices.ContainsFunc(o.owners, func(uid string) bool { return s.uids[uid] }) {
 				s.out.Dangling.Add(o.name)
 			}
 		}
 	}
-	for _, e := range s.encrypted {
-		s.out.Encrypted = append(s.out.Encrypted, *e)
+	for _, id := range slices.Sorted(maps.Keys(s.encrypted)) {
+		s.out.Encrypted = append(s.out.Encrypted, *s.encrypted[id])
 	}
-	sort.Slice(s.out.Encrypted, func(i, j int) bool {
-		a, b := s.out.Encrypted[i], s.out.Encrypted[j]
-		return strings.Compare(a.Provider+"/"+a.Key, b.Provider+"/"+b.Key) < 0
-	})
-	var gone []string
-	for g := range s.removedVersions {
-		gone = append(gone, g)
-	}
-	sort.Strings(gone)
-	for _, g := range gone {
+	for _, g := range slices.Sorted(maps.Keys(s.removedVersions)) {
 		s.out.Gone.Add(g)
 	}
 	if s.out.Objects > 0 {
@@ -184,22 +176,4 @@ func (s *Scan) Done() cluster.Hazards {
 		}
 	}
 	return s.out
-}
-
-func essential(key string) bool {
-	for _, k := range essentials() {
-		if k == key {
-			return true
-		}
-	}
-	return false
-}
-
-func (s *Scan) anyOwner(owners []string) bool {
-	for _, o := range owners {
-		if s.uids[o] {
-			return true
-		}
-	}
-	return false
 }

@@ -1,6 +1,7 @@
 package hazard
 
 import (
+	"maps"
 	"slices"
 	"sort"
 
@@ -68,17 +69,11 @@ func withNameLabel(name string, labels map[string]string) map[string]string {
 		return labels
 	}
 	out := map[string]string{label: name}
-	for k, v := range labels {
-		out[k] = v
-	}
+	maps.Copy(out, labels)
 	return out
 }
 
 // mayBeClusterScoped reports whether an entry of Hits can match cluster-scoped objects.
 func mayBeClusterScoped(hit string) bool {
-	switch hit {
-	case "nodes", "customresourcedefinitions", "everything":
-		return true
-	}
-	return false
+	return hit == "nodes" || hit == "customresourcedefinitions" || hit == "everything"
 }

@@ -1,6 +1,7 @@
 package objectdiff
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -72,10 +73,7 @@ func (s *Summary) count(c Change) {
 	if c.Routine {
 		s.Routine++
 	}
-	name := c.Resource
-	if name == "" {
-		name = Other
-	}
+	name := cmp.Or(c.Resource, Other)
 	n := s.resources[name]
 	if n == nil {
 		n = &Count{Resource: name}

@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"bytes"
 	"crypto/x509"
 	"encoding/pem"
 	"path"
@@ -122,16 +123,11 @@ func (b Bundle) checkAccountKey(keys kube.Encryption, d Data) []Note {
 
 // checkAuthorities checks that the CAs found in the data are in the bundle.
 func (b Bundle) checkAuthorities(d Data) []Note {
-	var have [][]byte
-	for _, f := range b.find(func(f File) bool { return strings.Contains(string(f.Data), "CERTIFICATE") }) {
-		for _, c := range certificates(f.Data) {
-			have = append(have, c.Raw)
-		}
-	}
+	blocks := b.pemBlocks()
 	var all []Note
 	for where, text := range d.Authorities {
 		ok := slices.ContainsFunc(certificates([]byte(text)), func(c *x509.Certificate) bool {
-			return slices.ContainsFunc(have, func(h []byte) bool { return string(h) == string(c.Raw) })
+			return slices.ContainsFunc(blocks, func(have *pem.Block) bool { return bytes.Equal(have.Bytes, c.Raw) })
 		})
 		if !ok {
 			all = append(all, note(WrongCA, "where", where, "path", kubernetesDir+"/pki/ca.crt"))

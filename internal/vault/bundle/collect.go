@@ -87,10 +87,7 @@ type collector struct {
 // Collect reads the control plane files on this host. It never fails: unreadable files are listed
 // in Host.Missing.
 func Collect(o Options) Host {
-	name, err := os.Hostname()
-	if err != nil {
-		name = ""
-	}
+	name, _ := os.Hostname() // the name is optional
 	c := &collector{o: o, seen: map[string]bool{}, scanned: map[string]bool{}, reference: regexp.MustCompile(reference), requiredSetting: regexp.MustCompile(requiredSetting), host: Host{Name: o.Host, Hostname: name, OS: runtime.GOOS + "/" + runtime.GOARCH, Files: []File{}}}
 	for _, p := range append(defaultPaths(o.Units), o.Files...) {
 		matches, err := filepath.Glob(c.at(p))

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -156,11 +157,7 @@ func fieldOf(content map[string]any, path string) string {
 	case "status.successful":
 		path = "status.succeeded"
 	}
-	var at any = content
-	for step := range strings.SplitSeq(path, ".") {
-		fields, _ := at.(map[string]any)
-		at = fields[step]
-	}
+	at := edit.Get(content, strings.Split(path, ".")...)
 	switch value := at.(type) {
 	case nil:
 		switch path {
@@ -173,9 +170,7 @@ func fieldOf(content map[string]any, path string) string {
 	case []any: // status.podIPs
 		var all []string
 		for _, v := range value {
-			if ip, ok := v.(map[string]any); ok {
-				all = append(all, fmt.Sprint(ip["ip"]))
-			}
+			all = append(all, edit.Text(v, "ip"))
 		}
 		return strings.Join(all, ",")
 	}

@@ -2,18 +2,12 @@ package browse
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"io"
 	"log"
-	"math/big"
 	"net"
 	"net/http"
 	"os"
@@ -22,6 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -69,24 +64,18 @@ func Serve(ctx context.Context, s *objects.Source) (*Session, error) {
 // Close ends all connections and removes the kubeconfig.
 func (s *Session) Close() error { return errors.Join(s.server.Close(), s.remove()) }
 
-// certificate generates a self-signed certificate for the loopback address.
+// certificate generates a certificate for the loopback address, and returns it with its CA in PEM.
 func certificate(now time.Time) (tls.Certificate, []byte, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	ca, err := pki.NewAuthority(user+"-ca", now)
 	if err != nil {
 		return tls.Certificate{}, nil, err
 	}
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 100))
+	issued, err := ca.Issue(pki.Request{Use: pki.Server, CommonName: user, Hosts: []string{"127.0.0.1"}, NotBefore: now.Add(-time.Hour), NotAfter: now.AddDate(1, 0, 0)})
 	if err != nil {
 		return tls.Certificate{}, nil, err
 	}
-	about := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: user}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
-		NotBefore: now.Add(-time.Hour), NotAfter: now.AddDate(1, 0, 0), IsCA: true, BasicConstraintsValid: true,
-		KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
-	der, err := x509.CreateCertificate(rand.Reader, about, about, key.Public(), key)
-	if err != nil {
-		return tls.Certificate{}, nil, err
-	}
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), nil
+	pair, err := tls.X509KeyPair(issued.Cert, issued.Key)
+	return pair, ca.Certificate(), err
 }
 
 // kubeconfig returns a kubeconfig as JSON, which is also valid YAML.

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"path"
-	"strconv"
 	"strings"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -118,15 +117,11 @@ func veleroKey(name string) (key string, rank int, ok bool) {
 func resourceVersion(value []byte) int64 {
 	var o struct {
 		Metadata struct {
-			ResourceVersion string `json:"resourceVersion"`
-		} `json:"metadata"`
+			ResourceVersion int64 `json:",string"`
+		}
 	}
 	if json.Unmarshal(value, &o) != nil {
 		return 0
 	}
-	n, err := strconv.ParseInt(o.Metadata.ResourceVersion, 10, 64)
-	if err != nil {
-		return 0
-	}
-	return n
+	return o.Metadata.ResourceVersion
 }

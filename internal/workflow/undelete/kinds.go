@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/spelling"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
@@ -41,7 +42,7 @@ func nearest(name string, all []string) []string {
 		if n == "" || name == "" {
 			continue
 		}
-		far := distance(name, n)
+		far := spelling.Distance(name, n)
 		if strings.Contains(n, name) || strings.Contains(name, n) {
 			far = min(far, 1)
 		}
@@ -57,25 +58,4 @@ func nearest(name string, all []string) []string {
 		}
 	}
 	return out
-}
-
-// distance returns the Levenshtein distance between two strings.
-func distance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			change := diagonal
-			if a[i] != b[j] {
-				change++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(change, row[j]+1, diagonal+1)
-		}
-	}
-	return row[len(b)]
 }
