@@ -1,15 +1,24 @@
 package workflow
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"path/filepath"
+	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/workflow/evidence"
 )
 
@@ -144,4 +153,58 @@ func (w *Workflow) SaveObservation(name string, s Observation) (casefile.Directo
 		return caseDir, err
 	}
 	return caseDir, errors.Join(caseDir.Write(casefile.FactsFile, s.Facts), caseDir.Write(casefile.DiagnosisFile, s.Diagnosis))
+}
+
+// WriteReports writes a case's report as Markdown, HTML and JSON.
+func (w *Workflow) WriteReports(caseDir casefile.Directory) error {
+	c, err := caseDir.Load()
+	if err != nil {
+		return err
+	}
+	doc := report.Report(c, w.Progress.Style)
+	for name, render := range map[string]func(io.Writer) error{"report.md": doc.Markdown, "report.html": doc.HTML} {
+		var b bytes.Buffer
+		if err := render(&b); err != nil {
+			return err
+		}
+		if err := caseDir.WriteBytes(name, b.Bytes()); err != nil {
+			return err
+		}
+	}
+	return caseDir.Write("report.json", doc)
+}
+
+// RunUnattended runs a case that salvor.yaml has approved in advance. The directory is empty if
+// no plan was made.
+func (w *Workflow) RunUnattended(ctx context.Context, fleet *rpc.Fleet, approval string, planner func(name string) (plan.Plan, error), watch func(run.Update)) (casefile.Directory, error) {
+	r, err := w.RunCase(ctx, fleet, Case{
+		Plan: func(_ context.Context, name string) (plan.Plan, error) { return planner(name) },
+		Approve: func(_ context.Context, p plan.Plan) (string, error) {
+			w.Progress.Log.With("case", p.Case).Info("%s: %s, %s", filepath.Join(w.Cases, p.Case), i18n.Plural(len(p.Steps), "%d step", "%d steps"), approval)
+			for _, warning := range p.Warnings {
+				w.Progress.Log.Warn("%s", cluster.PrintableLine(warning.In(w.Progress.Lang)))
+			}
+			return approval, nil
+		},
+		Progress: func(plan.Plan) (func(run.Update), func()) { return watch, func() {} },
+	})
+	return r.CaseDir, err
+}
+
+// orphanLimit is how long the remote processes of a killed run may keep their locks. They need time
+// to notice that the coordinator is gone and to stop.
+const orphanLimit = 10 * time.Second
+
+// Lock locks all reachable hosts for a case. It waits briefly for locks left over from an earlier
+// run of the same case. A lock held for another case is an immediate error.
+func Lock(ctx context.Context, fleet *rpc.Fleet, caseName string) error {
+	var err error
+	for range wait.UpTo(ctx, orphanLimit, 100*time.Millisecond) {
+		err = fleet.Lock(ctx, transport.NewOwner(caseName))
+		var held *transport.LockedError
+		if !errors.As(err, &held) || held.Owner.Case != caseName && held.Owner.PID != 0 {
+			return err
+		}
+	}
+	return cmp.Or(ctx.Err(), err)
 }

@@ -2,12 +2,24 @@ package workflow
 
 import (
 	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/retention"
+	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
 // listedVault is the listing of the vault that one observation uses for all its queries.
@@ -58,4 +70,278 @@ func (l *listedVault) close() {
 	if l.vault != nil {
 		_ = l.vault.Close() // it was only read
 	}
+}
+
+// withBackups adds the vault's backups to an observation if the members may lack data that the
+// vault has, and then diagnoses again.
+func (w *Workflow) withBackups(ctx context.Context, f *rpc.Fleet, listed *listedVault, s Observation, budget time.Duration) Observation {
+	if listed.cfg.Vault == nil {
+		return s
+	}
+	switch c, _ := s.Diagnosis.Chosen(); {
+	case needsBackup(s) || c.Kind == selection.FromPages:
+	case c.Kind == selection.FromQuorum:
+		newest, behind := w.revisionInVault(ctx, f, listed, s)
+		if !behind {
+			return s
+		}
+		s.Facts.Identity.Value.Revision, s.Facts.Identity.Value.RevisionIn = newest.Revision, cluster.VaultSource(newest.ID).String()
+	default:
+		return w.withNewest(ctx, listed, s, budget/2)
+	}
+	if listed.timedOut && s.Facts.Identity.Value.Revision == 0 {
+		listed.extend(ctx, budget)
+		s.Facts.Identity = w.identityIn(listed)
+	}
+	all, down, err := w.backups(ctx, listed, s)
+	s.Facts.Backups, s.Facts.BackupsDown = cluster.From(all, err), down
+	s.Diagnosis = diagnose.Diagnose(s.Facts)
+	return s
+}
+
+// withNewest compares the data dirs of a stopped cluster with the newest data in the vault: the
+// end of the shipped log, or the last backup. The data dirs may be older than that.
+func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Observation, budget time.Duration) Observation {
+	c, chosen := s.Diagnosis.Chosen()
+	if !chosen {
+		c, _ = s.Diagnosis.Waiting()
+	}
+	if c.Kind != selection.FromDisks && c.Kind != selection.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound {
+		return s
+	}
+	ships := listed.cfg.Vault.Log.Every > 0
+	// If the members only need to be started, do not wait for a slow vault unless it may have a
+	// shipped log. That is unknown for a vault given by flags.
+	if byFlags := listed.cfg.Vault.SigningKey == ""; c.Kind != selection.FromDisks || ships || byFlags {
+		listed.extend(ctx, budget)
+	}
+	all, down, err := w.backups(ctx, listed, s)
+	newest := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded })
+	if b := lastBackup(all, s.Diagnosis.ClusterID.Value.String()); len(newest) == 0 && c.Revision.OK && b.Revision > c.Revision.Value {
+		newest = append(newest, b)
+	}
+	allResponded := err == nil && len(down) == 0
+	// With WAL shipping, a target that is down may hold newer data, so the diagnosis must see that.
+	if nothingNewer := len(newest) == 0 && (!ships || allResponded); nothingNewer {
+		if !allResponded {
+			w.Progress.Print("some vault targets did not respond, so the data dirs were not compared with the newest backup")
+		}
+		return s
+	}
+	if s.Facts.BackupsDown = down; len(newest) > 0 || err != nil {
+		s.Facts.Backups = cluster.From(newest, err)
+	}
+	if s.Diagnosis = diagnose.Diagnose(s.Facts); s.Diagnosis.Level.Data == diagnose.D2 { // a backup may be even newer
+		s.Facts.Backups = cluster.Is(all)
+		s.Diagnosis = diagnose.Diagnose(s.Facts)
+	}
+	return s
+}
+
+// lastBackup returns the newest backup of an etcd cluster. Earlier ones may have higher
+// revisions, from a history that a restore has ended.
+func lastBackup(all []cluster.BackupFacts, clusterID string) (last cluster.BackupFacts) {
+	for _, b := range all {
+		if b.ClusterID == clusterID && !b.Failed && !b.Superseded && b.Created.After(last.Created) {
+			last = b
+		}
+	}
+	return last
+}
+
+// backups describes the end of the shipped log, followed by the listed backups under this
+// cluster's name. down names the targets that did not respond. An error means that nothing is
+// known about the vault's contents.
+func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Observation) (found []cluster.BackupFacts, down []string, err error) {
+	if listed.err != nil {
+		return nil, nil, listed.err
+	}
+	listed.vault.Home = HomeOf(s)
+	all := listed.Candidates(listed.vault.Home)
+	if len(all) == 0 {
+		return nil, listed.Down, whyEmpty(listed.Listing)
+	}
+	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout())
+	defer cancel()
+	if contenders := backup.Contenders(all); len(contenders) > 0 {
+		return append(contestedEnds(ctx, listed, contenders), factsOf(all)...), listed.Down, nil
+	}
+	log := pitr.Of(listed.vault, listed.Listing)
+	expected := s.Facts.ExpectedIdentity()
+	accepted := expected.Backup != "" && !selection.HoldsUnexpected(s.Facts)
+	if uid := expected.KubeSystemUID; (accepted || listed.vault.Home.ClusterID == "") && backedUp(all, uid) {
+		log.Only(func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
+	} else if i := slices.IndexFunc(all, func(c backup.Candidate) bool { return c.Cluster.ID == listed.vault.Home.ClusterID }); i >= 0 {
+		log.Only(fetch.SameCluster(all[i].Cluster))
+	}
+	return append(w.logEnd(ctx, log), factsOf(all)...), listed.Down, nil
+}
+
+func backedUp(all []backup.Candidate, uid string) bool {
+	return uid != "" && slices.ContainsFunc(all, func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
+}
+
+// HomeOf describes the observed cluster, to distinguish its backups from others with the same name.
+func HomeOf(s Observation) retention.Home {
+	home := backup.HomeOf(s.Facts.Config)
+	// A replacement may have the same cluster ID as the real cluster.
+	if id := s.Diagnosis.ClusterID; id.OK && !s.Diagnosis.Replaced() {
+		home.ClusterID = id.Value.String()
+	}
+	return home
+}
+
+// whyEmpty returns why a vault that is not empty has no backup under the cluster's name.
+func whyEmpty(l backup.Listing) error {
+	if err := rejectedBackups(l.Catalogue.Problems); err != nil {
+		return err
+	}
+	others := map[string]bool{}
+	for _, e := range l.Catalogue.Entries {
+		if name := e.Manifest.Cluster.Name; name != l.Name && name != "" {
+			others[name] = true
+		}
+	}
+	if len(others) == 0 {
+		return nil
+	}
+	return i18n.Errorf("the vault has no backup of cluster %s, only of %s: check the cluster name in salvor.yaml", l.Name, strings.Join(slices.Sorted(maps.Keys(others)), ", "))
+}
+
+// rejectedBackups returns an error that lists the backups with a damaged, forged, misplaced or
+// missing manifest, or nil if there are none.
+func rejectedBackups(problems []vault.Problem) error {
+	var all []i18n.Text
+	for _, p := range problems {
+		switch p.Code {
+		case vault.ManifestDamaged, vault.ManifestForged, vault.ManifestMisplaced, vault.Orphan:
+			all = append(all, backup.ProblemText(p))
+		}
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	return i18n.Errorf("no trusted backup found: %s", i18n.Join(all, " "))
+}
+
+func factsOf(all []backup.Candidate) (out []cluster.BackupFacts) {
+	for _, c := range all {
+		out = append(out, backupFacts(c))
+	}
+	return out
+}
+
+func backupFacts(c backup.Candidate) cluster.BackupFacts {
+	b := cluster.BackupFacts{ID: c.ID, Created: c.Created, Revision: c.Revision, Failed: c.Failed, Salvaged: c.Salvaged,
+		Here: c.Here, Away: c.Away, Fetch: c.Fetch, Bytes: c.Bytes, SHA256: c.SHA256, Superseded: c.Superseded(),
+		Untrusted: c.Trust != catalog.TrustConfigured, ClusterID: c.Cluster.ID, KubeSystemUID: c.Cluster.KubeSystemUID,
+		Foreign: c.Origin().Excluded(), Contested: c.Origin() == retention.Contested}
+	if b.Foreign || b.Contested {
+		b.Machines = c.Location()
+	}
+	if c.Proven != nil {
+		b.Proven = c.Proven.When
+	}
+	b.MissingText = backup.NoteTexts(c.Missing)
+	b.Missing = i18n.Strings(b.MissingText)
+	return b
+}
+
+// verifyLogFor is how long a diagnosis looks for damage in the shipped log. A replay finds
+// the rest.
+const verifyLogFor = 2 * time.Second
+
+// logEnd describes the end of the shipped log as if it were a backup. It returns nil if there is none.
+func (w *Workflow) logEnd(ctx context.Context, log *pitr.Log) []cluster.BackupFacts {
+	log.Remark = w.Progress.Print
+	verify, cancel := context.WithTimeout(ctx, verifyLogFor)
+	defer cancel()
+	end, err := log.ReadableEnd(ctx, verify)
+	if err != nil {
+		if !errors.Is(err, pitr.ErrOutOfRange) {
+			w.Progress.Print("the shipped log is newer than the backups, but cannot be read: %s", err)
+		}
+		return nil
+	}
+	if end.Base.Superseded() {
+		return nil
+	}
+	b := endFacts(pitr.Newest, end)
+	b.LastTerm, b.LastIndex, b.Superseded = end.Term, end.Index, end.Superseded
+	return []cluster.BackupFacts{b}
+}
+
+// contestedEnds describes the end of each contender's log, so that the operator can name it.
+func contestedEnds(ctx context.Context, listed *listedVault, contenders []backup.Candidate) (ends []cluster.BackupFacts) {
+	log := pitr.Of(listed.vault, listed.Listing)
+	for _, c := range contenders {
+		log.From(c.ID)
+		if end, err := log.End(ctx); err == nil {
+			ends = append(ends, endFacts(c.ID+"@end", end))
+		}
+	}
+	return ends
+}
+
+func endFacts(id string, end pitr.End) cluster.BackupFacts {
+	b := backupFacts(end.Base)
+	b.ID, b.SHA256, b.Created, b.Revision = id, "", end.At, max(b.Revision, end.Revision)
+	return b
+}
+
+// revisionInVault returns the newest backup or end of the log, if it has writes that the running
+// cluster lacks. Either may have been written after the members were observed, so they are asked
+// again.
+func (w *Workflow) revisionInVault(ctx context.Context, f *rpc.Fleet, listed *listedVault, s Observation) (cluster.BackupFacts, bool) {
+	id := s.Diagnosis.ClusterID.Value
+	var live cluster.LiveMember
+	for _, h := range s.Facts.Hosts {
+		for _, m := range h.Members {
+			if l := m.Live.Value; l.ClusterID == id {
+				live.Index, live.Revision = max(live.Index, l.Index), max(live.Revision, l.Revision)
+			}
+		}
+	}
+	// A restore by hand usually changes the etcd cluster ID, and may raise the revision.
+	byHand, backedUpAs := diagnose.RestoredByHand(s.Facts), id.String()
+	if byHand {
+		backedUpAs = predecessor(listed.Listing, s.Facts, id, live.Revision)
+	}
+	lacks := func(m cluster.LiveMember, revision int64) bool {
+		return revision > m.Revision || byHand && cluster.HiddenByBump(m.Revision, revision)
+	}
+	revision, index := listed.End(backedUpAs)
+	mayBeBehind := func(m cluster.LiveMember) bool {
+		otherLog := index > 0 && backedUpAs != id.String() // its indexes cannot be compared
+		return lacks(m, revision) || index > m.Index || otherLog
+	}
+	if !mayBeBehind(live) {
+		return cluster.BackupFacts{}, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout()/4)
+	defer cancel()
+	_, _, live, err := backup.BestLiveMember(ctx, f)
+	if err != nil || live.ClusterID != id || !mayBeBehind(live) {
+		return cluster.BackupFacts{}, false
+	}
+	all, _, _ := w.backups(ctx, listed, s)
+	newest := lastBackup(all, backedUpAs)
+	return newest, !newest.Untrusted && lacks(live, newest.Revision)
+}
+
+// predecessor returns the etcd cluster ID that a cluster had in its newest backup. If Salvor built
+// that one, and the cluster is back at an ID and a revision from before, the rebuild was rolled
+// back. Its backups then do not count.
+func predecessor(l backup.Listing, f cluster.Facts, id cluster.ID, revision int64) string {
+	newest := l.ClusterIDOf(f.Identity.Value.Backup)
+	built := slices.ContainsFunc(f.Hosts, func(h cluster.HostFacts) bool {
+		return slices.ContainsFunc(h.Built, func(b cluster.ID) bool { return b.String() == newest })
+	})
+	ownBackup, _ := l.End(id.String())
+	newestBackup, _ := l.End(newest)
+	rolledBack := built && ownBackup > 0 && cluster.OneBumpBehind(newestBackup, revision)
+	if rolledBack || newest == "" {
+		return id.String()
+	}
+	return newest
 }

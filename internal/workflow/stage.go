@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -16,8 +17,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
@@ -149,3 +152,171 @@ func fileContent(path string) (c transport.Content, modified time.Time, err erro
 	c.Open = func(context.Context) (io.ReadCloser, error) { return os.Open(path) }
 	return c, info.ModTime(), nil
 }
+
+// stagingHost chooses the host to which a backup is fetched. If the operator named no source, it
+// prefers the host with the most advanced WAL that lacks a db: that WAL can be replayed onto the
+// backup only there. Otherwise it is the first member's host that was reached.
+func stagingHost(fleet *rpc.Fleet, f cluster.Facts, sourceNamed bool) (cluster.Host, error) {
+	if host, ok := fleet.Config.Host(diagnose.HostOfLogWithoutDB(f)); ok && !sourceNamed {
+		return host, nil
+	}
+	for _, m := range f.Config.Members {
+		if h, ok := f.Host(m.Host); ok && h.Reached.OK {
+			host, _ := fleet.Config.Host(m.Host)
+			return host, nil
+		}
+	}
+	return cluster.Host{}, i18n.WithHint(i18n.Errorf("cannot copy the backup: no etcd host is reachable"), "start at least one of the hosts, then try again")
+}
+
+// stageBackup copies a backup's snapshot to a host, and returns its path there and its creation
+// time. The snapshot is streamed from the vault and hashed on the host, so nothing is stored on the
+// coordinator. The host then runs all the checks that a recovery needs. Later steps reuse the
+// result as long as the file is unchanged.
+func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName, id string, s Observation) (path string, created time.Time, err error) {
+	var t fetch.Transfer
+	if w.Progress.Fetching != nil {
+		t.Show = w.Progress.Fetching()
+	}
+	v, err := backup.OpenVault(fleet.Config, backup.Options{Progress: t.Moved})
+	if err != nil {
+		return "", created, err
+	}
+	defer v.Close()
+	v.Home = HomeOf(s)
+	want := fetch.Choice{Name: id, Any: true}
+	if expected := s.Facts.Identity.Value; id == "newest" && expected.Backup != "" {
+		want = fetch.Choice{Of: catalog.Cluster{Name: fleet.Config.Cluster, KubeSystemUID: expected.KubeSystemUID}}
+	} else if id == "newest" {
+		newest, err := v.Choose(ctx, id, fleet.Config.Cluster, time.Now())
+		if err != nil {
+			return "", created, err
+		}
+		want.Name = newest.ID
+	}
+	c, err := fetch.Choose(ctx, w.Progress, v, want)
+	if err != nil {
+		return "", created, err
+	}
+	id = c.ID
+	in, err := v.Incoming(c)
+	if err != nil {
+		return "", created, err
+	}
+	w.Progress.Print("fetching backup %s (%s) from the vault to %s …", id, i18n.Size(c.Fetch), to.Name)
+	t.Expect(c)
+	begin := time.Now()
+	path = filepath.Join(to.FetchedPath(), caseName, id+".db")
+	err = w.UploadSnapshot(ctx, fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
+		w.Progress.Print("fetched %s from %s in %s; it is kept at %s on %s until `salvor cleanup %s`",
+			i18n.Size(in.Size), backup.Sources(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, caseName)
+	})
+	if err != nil {
+		return "", created, fetch.Advise(i18n.Errorf("copy backup %s to %s: %w", id, to.Name, err))
+	}
+	return path, c.Created, nil
+}
+
+// UploadSnapshot stores a snapshot on a host, calls arrived, and has the host check the file.
+func (w *Workflow) UploadSnapshot(ctx context.Context, fleet *rpc.Fleet, to string, c transport.Content, path string, arrived func()) error {
+	h, err := fleet.Host(to)
+	if err != nil {
+		return err
+	}
+	client, err := h.Client(ctx)
+	if err != nil {
+		return err
+	}
+	stored, err := client.PutContent(ctx, c, path, nil)
+	if err != nil {
+		return err
+	}
+	arrived()
+	notice := time.AfterFunc(progressDelay, func() { w.Progress.Print("checking the snapshot on %s …", to) })
+	defer notice.Stop()
+	if err := h.InspectFetched(ctx, fleet.Config, path, stored); err != nil {
+		if ctx.Err() != nil {
+			return err
+		}
+		w.Progress.Print("%s will check the snapshot again before using it: %s", to, err)
+	}
+	return nil
+}
+
+// stageRecoveryPoint replays the log locally, copies the result to a host and returns its path there.
+// If the log turns out to end earlier than s says, s is corrected.
+func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Observation, m pitr.RecoveryPoint) (string, error) {
+	cfg := fleet.Config
+	v, err := backup.OpenVault(cfg, backup.Options{ListWithin: w.ObserveTimeout()})
+	if err != nil {
+		return "", err
+	}
+	defer v.Close()
+	v.Home = HomeOf(*s)
+	of, dir := catalog.Cluster{Name: cfg.Cluster}, ""
+	if known := s.Facts.Backups.Value; len(known) > 0 && known[0].ID == pitr.Newest {
+		of.KubeSystemUID = known[0].KubeSystemUID
+	} else if s.Diagnosis.Replaced() {
+		of.KubeSystemUID = s.Facts.ExpectedIdentity().KubeSystemUID
+	} else {
+		of, _ = backup.Identity(ctx, fleet) // may fail if the cluster is down
+	}
+	if cfg.Backup != nil {
+		dir = backup.Expand(cfg.Backup.Scratch)
+	}
+	img, done, err := fetch.Replay(ctx, w.Progress, v, of, m, dir)
+	if err != nil {
+		return "", adviseReplay(err, s.Diagnosis)
+	}
+	defer done()
+	if img.Damage != nil && m.IsEnd() {
+		s.readableLog = &img
+	}
+	path := filepath.Join(to.FetchedPath(), caseName, cluster.ReplayedName(img.At))
+	content := transport.Content{Size: img.Bytes, SHA256: img.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(img.Image) }}
+	err = w.UploadSnapshot(ctx, fleet, to.Name, content, path, func() {
+		w.Progress.Print("the snapshot is kept at %s on %s until `salvor cleanup %s`", path, to.Name, caseName)
+	})
+	if err != nil {
+		return "", i18n.Errorf("copy the replayed snapshot to %s: %w", to.Name, err)
+	}
+	return path, nil
+}
+
+// withReadableLog corrects the end of the shipped log to where its replay had to stop.
+// Otherwise a disk with more data than the replay could be passed over.
+func withReadableLog(s Observation, img *pitr.Image) Observation {
+	i := slices.IndexFunc(s.Facts.Backups.Value, func(b cluster.BackupFacts) bool { return b.ID == pitr.Newest })
+	if img == nil || i < 0 {
+		return s
+	}
+	s.Facts.Backups.Value = slices.Clone(s.Facts.Backups.Value)
+	b := &s.Facts.Backups.Value[i]
+	b.Created, b.Revision, b.LastTerm, b.LastIndex = img.At, img.Revision, img.LastTerm, img.LastIndex
+	s.Diagnosis = diagnose.Diagnose(s.Facts)
+	return s
+}
+
+// adviseReplay adds a hint to a failed replay, naming the best source that does not need the log.
+func adviseReplay(err error, d diagnose.Diagnosis) error {
+	if errors.Is(err, pitr.ErrOutOfRange) {
+		err = noCandidate{err}
+	}
+	var best selection.Candidate
+	for _, c := range d.Candidates {
+		if c.Integrity != selection.Unusable && c.Kind != selection.FromPages && cluster.ParseSource(c.ID).Name != pitr.Newest && c.Revision.Value > best.Revision.Value {
+			best = c
+		}
+	}
+	if best.ID == "" || d.Level.Data == diagnose.D0 {
+		return err
+	}
+	return i18n.WithHint(err, "pass --revision N to stop earlier in the log, or --source %s to recover without the log", best.ID)
+}
+
+// noCandidate makes an error match plan.ErrNoCandidate without changing its message.
+type noCandidate struct{ error }
+
+// Text returns the message of the wrapped error.
+func (e noCandidate) Text() i18n.Text    { return i18n.ErrorText(e.error) }
+func (noCandidate) Is(target error) bool { return target == plan.ErrNoCandidate }

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -195,4 +197,20 @@ func (a *agentWork) refreshMetrics(ctx context.Context, v *backup.Vault) {
 		return
 	}
 	a.publishVault(metrics.Vault(s))
+}
+
+// alertIfReplaced sends an alert for each backup of a cluster that has replaced the expected one.
+// An agent with watch.every leaves that to its watcher. Without a kube-system UID, a backup is
+// marked after every restore, so it raises no alert.
+func (a *agentWork) alertIfReplaced(ctx context.Context, m catalog.Manifest) {
+	if a.cfg.Watch.Every > 0 || m.Cluster.KubeSystemUID == "" {
+		return
+	}
+	key := findingKey(rules.Finding{Code: rules.ClusterReplaced, Subject: "etcd"})
+	if i := slices.IndexFunc(m.Missing, func(n catalog.Note) bool { return n.Code == catalog.OtherCluster }); i >= 0 {
+		a.replaced.Store(true)
+		a.alerts.Send(ctx, notify.Critical("finding", key), backup.NoteText(m.Missing[i]))
+	} else if a.replaced.Load() && a.alerts.Send(ctx, notify.Critical("finding-recovery", key), i18n.New("verify.over", key)) {
+		a.replaced.Store(false)
+	}
 }

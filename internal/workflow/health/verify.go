@@ -3,14 +3,21 @@ package health
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/verify"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // Verify verifies a cluster against its configuration, without a case. It observes twice.
@@ -24,4 +31,73 @@ func Verify(ctx context.Context, fleet *rpc.Fleet) casefile.Verdict {
 	}
 	facts := fleet.Observe(ctx, time.Now(), workflow.DefaultTimeout, observe.HashNone) // verify asks for its own hashes
 	return verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: plan.Plan{Config: fleet.Config, Expect: expect}, Facts: facts}, time.Now())
+}
+
+// Bake verifies a live cluster repeatedly for the duration long: etcd, the diagnosis, the API,
+// nodes, pods and applications. A check that fails twice in a row raises an alert, which is resolved
+// when the check passes again. Bake returns the last verdict, which fails if any alert was raised.
+func Bake(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, long, every time.Duration) (casefile.Verdict, error) {
+	began, alerts := time.Now(), notify.New(w, fleet.Config)
+	var before, alerted map[string]casefile.Check
+	var pastFailures []casefile.Check
+	for {
+		cfg, last := fleet.Config, time.Since(began) >= long
+		// A database check reads all the data, so it runs only in the first and last round, and while
+		// it is failing.
+		cfg.Applications = slices.DeleteFunc(slices.Clone(cfg.Applications), func(a cluster.Application) bool {
+			return a.Kind != cluster.AppHTTP && a.Kind != cluster.AppCommand && before != nil && !last && before["applications "+a.Name].Name == ""
+		})
+		v := bakeOnce(ctx, fleet, plan.HealthCheck(cfg), began)
+		if ctx.Err() != nil {
+			return v, ctx.Err()
+		}
+		now, still := failingChecks(v), map[string]casefile.Check{}
+		for _, key := range slices.Sorted(maps.Keys(now)) {
+			c := now[key]
+			if _, twice := before[key]; !twice {
+				continue
+			}
+			if still[key] = c; alerted[key].Name == "" {
+				alerts.Send(ctx, notify.Event{Event: "verify-failure", Subject: key}, c.Text)
+				c.Result, c.Text = casefile.Failed, i18n.New("verify.then", v.At.UTC().Format(time.RFC3339), c.Text)
+				pastFailures = append(pastFailures, c)
+			}
+		}
+		for _, key := range slices.Sorted(maps.Keys(alerted)) {
+			if now[key].Name == "" {
+				alerts.Send(ctx, notify.Event{Event: "verify-recovery", Subject: key}, i18n.New("verify.over", key))
+			}
+		}
+		before, alerted = now, still
+		if last {
+			v.Checks, v.Passed = append(v.Checks, pastFailures...), len(now)+len(pastFailures) == 0
+			return v, nil
+		}
+		_ = wait.Sleep(ctx, min(every, long-time.Since(began)))
+	}
+}
+
+func failingChecks(v casefile.Verdict) map[string]casefile.Check {
+	out := map[string]casefile.Check{}
+	for _, c := range v.Checks {
+		key := c.Name
+		if c.Subject != "" {
+			key += " " + c.Subject
+		}
+		if c.Result == casefile.Failed || c.Result == casefile.NotKnown {
+			out[key] = c
+		}
+	}
+	return out
+}
+
+func bakeOnce(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, began time.Time) casefile.Verdict {
+	seen := workflow.Observe(ctx, fleet, workflow.DefaultTimeout, observe.HashNone)
+	v := verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Facts: seen.Facts, Journal: []casefile.Entry{{Event: casefile.EventBegan, At: began}}}, time.Now())
+	for _, f := range seen.Diagnosis.Findings {
+		if len(f.CausedBy) == 0 && f.Severity != rules.Info {
+			v.Checks = append(v.Checks, casefile.Check{Name: string(f.Code), Result: casefile.Failed, Text: f.Text})
+		}
+	}
+	return v
 }

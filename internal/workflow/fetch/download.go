@@ -3,6 +3,8 @@ package fetch
 import (
 	"context"
 	"errors"
+	"strings"
+	"sync"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
@@ -38,4 +40,32 @@ func Replay(ctx context.Context, out progress.Reporter, v *backup.Vault, of cata
 		out.Print("the backup's signature was checked only against a key stored in the vault itself, because vault.trusted is not set")
 	}
 	return img, done, nil
+}
+
+// Transfer tracks the progress of a snapshot download.
+type Transfer struct {
+	// Show receives the progress. It may be nil.
+	Show func(done, total int64)
+
+	mu    sync.Mutex
+	total int64
+	done  int64
+}
+
+// Expect sets the total size. Nothing is shown until it is called.
+func (t *Transfer) Expect(c backup.Candidate) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.total = c.Fetch
+}
+
+// Moved counts transferred bytes. It is meant for backup.Options.Progress.
+func (t *Transfer) Moved(_, object string, n int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.Show == nil || t.total == 0 || !strings.Contains(object, "/"+backup.SnapshotPart) {
+		return
+	}
+	t.done = min(t.done+n, t.total)
+	t.Show(t.done, t.total)
 }
