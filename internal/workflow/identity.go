@@ -18,29 +18,30 @@ import (
 // ObserveWithIdentity observes the hosts and, at the same time, finds out which cluster they
 // should hold.
 func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *rpc.Fleet) Observation {
-	facts, listed := observeWithVault(ctx, f, w.ObserveTimeout(), observe.HashNone)
+	facts, listed := w.observeWithVault(ctx, f, observe.HashNone)
 	defer listed.close()
-	facts.Identity = w.identityIn(listed)
+	facts.Identity = listed.identity()
 	return Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 }
 
-// ExpectedIdentity is identityIn for a caller that has not listed the vault.
+// ExpectedIdentity returns the identity that a cluster should have, according to its vault or an
+// earlier case.
 func (w *Workflow) ExpectedIdentity(ctx context.Context, cfg cluster.Config) cluster.Known[cluster.Identity] {
-	listed := listVault(ctx, cfg, w.ObserveTimeout()/4)
+	listed := listVault(ctx, w, cfg, w.ObserveTimeout()/4)
 	defer listed.close()
-	return w.identityIn(listed)
+	return listed.identity()
 }
 
-// identityIn returns the cluster's identity according to the vault. If neither the vault nor
+// identity returns the cluster's identity according to the vault. If neither the vault nor
 // salvor.yaml records one, it is taken from an earlier case.
-func (w *Workflow) identityIn(l *listedVault) (id cluster.Known[cluster.Identity]) {
+func (l *listedVault) identity() (id cluster.Known[cluster.Identity]) {
 	if l.cfg.Vault != nil {
 		id = cluster.From(l.Identity(backup.HomeOf(l.cfg)), l.err)
 	}
 	if id.Value.KubeSystemUID != "" || l.cfg.Identity.KubeSystemUID != "" {
 		return id
 	}
-	if uid, name := w.identityInCases(l.cfg); uid != "" {
+	if uid, name := identityInCases(l.w.Cases, l.cfg); uid != "" {
 		return cluster.Is(cluster.Identity{KubeSystemUID: uid, Case: name, Partial: id.Value.Partial || l.err != nil})
 	}
 	return id
@@ -51,12 +52,12 @@ const casesSearched = 5
 
 // identityInCases returns the kube-system UID of the newest case of this cluster, and the name
 // of that case.
-func (w *Workflow) identityInCases(cfg cluster.Config) (uid, name string) {
-	entries, _ := os.ReadDir(w.Cases) // no cases, no identity
+func identityInCases(cases string, cfg cluster.Config) (uid, name string) {
+	entries, _ := os.ReadDir(cases) // no cases, no identity
 	read := 0
 	for _, e := range slices.Backward(entries) { // names start with a timestamp
 		var f cluster.Facts
-		caseDir, err := casefile.Open(filepath.Join(w.Cases, e.Name()))
+		caseDir, err := casefile.Open(filepath.Join(cases, e.Name()))
 		if err != nil || caseDir.Read(casefile.FactsFile, &f) != nil {
 			continue
 		}

@@ -37,7 +37,7 @@ func TestIdentityFromAnEarlierCase(t *testing.T) {
 		}
 		cfg := s.Facts.Config
 		cfg.Vault = &cluster.Vault{}
-		got := w.identityIn(&listedVault{cfg: cfg, err: c.vault}).Value
+		got := (&listedVault{w: w, cfg: cfg, err: c.vault}).identity().Value
 		if got.KubeSystemUID != c.want || got.Partial != (c.vault != nil) {
 			t.Errorf("%s: got %+v, want the UID %q", name, got, c.want)
 		}

@@ -26,6 +26,7 @@ import (
 // The vault stays open, so that the end of the log can be read.
 type listedVault struct {
 	backup.Listing
+	w     *Workflow
 	cfg   cluster.Config
 	vault *backup.Vault
 	// err is set if nothing is known of the vault, which is not the same as an empty one.
@@ -37,16 +38,16 @@ type listedVault struct {
 
 // observeWithVault observes the hosts and lists the vault at the same time. The vault gets a
 // quarter of the timeout, so that it cannot delay the diagnosis of a healthy cluster for long.
-func observeWithVault(ctx context.Context, f *rpc.Fleet, budget time.Duration, hashes observe.Hashes) (cluster.Facts, *listedVault) {
-	listed, cfg := make(chan *listedVault, 1), f.Config
-	go func() { listed <- listVault(ctx, cfg, budget/4) }()
+func (w *Workflow) observeWithVault(ctx context.Context, f *rpc.Fleet, hashes observe.Hashes) (cluster.Facts, *listedVault) {
+	listed, cfg, budget := make(chan *listedVault, 1), f.Config, w.ObserveTimeout()
+	go func() { listed <- listVault(ctx, w, cfg, budget/4) }()
 	facts := f.Observe(ctx, time.Now(), budget, hashes)
 	return facts, <-listed
 }
 
 // listVault lists the configured vault, if there is one. The caller closes the result.
-func listVault(ctx context.Context, cfg cluster.Config, limit time.Duration) *listedVault {
-	l := &listedVault{cfg: cfg, limit: limit}
+func listVault(ctx context.Context, w *Workflow, cfg cluster.Config, limit time.Duration) *listedVault {
+	l := &listedVault{w: w, cfg: cfg, limit: limit}
 	if cfg.Vault == nil {
 		return l
 	}
@@ -62,7 +63,7 @@ func listVault(ctx context.Context, cfg cluster.Config, limit time.Duration) *li
 func (l *listedVault) extend(ctx context.Context, limit time.Duration) {
 	if l.timedOut && limit > l.limit {
 		l.close()
-		*l = *listVault(ctx, l.cfg, limit)
+		*l = *listVault(ctx, l.w, l.cfg, limit)
 	}
 }
 
@@ -74,26 +75,26 @@ func (l *listedVault) close() {
 
 // withBackups adds the vault's backups to an observation if the members may lack data that the
 // vault has, and then diagnoses again.
-func (w *Workflow) withBackups(ctx context.Context, f *rpc.Fleet, listed *listedVault, s Observation, budget time.Duration) Observation {
-	if listed.cfg.Vault == nil {
+func (l *listedVault) withBackups(ctx context.Context, f *rpc.Fleet, s Observation, budget time.Duration) Observation {
+	if l.cfg.Vault == nil {
 		return s
 	}
 	switch c, _ := s.Diagnosis.Chosen(); {
 	case needsBackup(s) || c.Kind == selection.FromPages:
 	case c.Kind == selection.FromQuorum:
-		newest, behind := w.revisionInVault(ctx, f, listed, s)
+		newest, behind := l.revisionInVault(ctx, f, s)
 		if !behind {
 			return s
 		}
 		s.Facts.Identity.Value.Revision, s.Facts.Identity.Value.RevisionIn = newest.Revision, cluster.VaultSource(newest.ID).String()
 	default:
-		return w.withNewest(ctx, listed, s, budget/2)
+		return l.withNewest(ctx, s, budget/2)
 	}
-	if listed.timedOut && s.Facts.Identity.Value.Revision == 0 {
-		listed.extend(ctx, budget)
-		s.Facts.Identity = w.identityIn(listed)
+	if l.timedOut && s.Facts.Identity.Value.Revision == 0 {
+		l.extend(ctx, budget)
+		s.Facts.Identity = l.identity()
 	}
-	all, down, err := w.backups(ctx, listed, s)
+	all, down, err := l.backups(ctx, s)
 	s.Facts.Backups, s.Facts.BackupsDown = cluster.From(all, err), down
 	s.Diagnosis = diagnose.Diagnose(s.Facts)
 	return s
@@ -101,7 +102,7 @@ func (w *Workflow) withBackups(ctx context.Context, f *rpc.Fleet, listed *listed
 
 // withNewest compares the data dirs of a stopped cluster with the newest data in the vault: the
 // end of the shipped log, or the last backup. The data dirs may be older than that.
-func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Observation, budget time.Duration) Observation {
+func (l *listedVault) withNewest(ctx context.Context, s Observation, budget time.Duration) Observation {
 	c, chosen := s.Diagnosis.Chosen()
 	if !chosen {
 		c, _ = s.Diagnosis.Waiting()
@@ -109,13 +110,13 @@ func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Observ
 	if c.Kind != selection.FromDisks && c.Kind != selection.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound {
 		return s
 	}
-	ships := listed.cfg.Vault.Log.Every > 0
+	ships := l.cfg.Vault.Log.Every > 0
 	// If the members only need to be started, do not wait for a slow vault unless it may have a
 	// shipped log. That is unknown for a vault given by flags.
-	if byFlags := listed.cfg.Vault.SigningKey == ""; c.Kind != selection.FromDisks || ships || byFlags {
-		listed.extend(ctx, budget)
+	if byFlags := l.cfg.Vault.SigningKey == ""; c.Kind != selection.FromDisks || ships || byFlags {
+		l.extend(ctx, budget)
 	}
-	all, down, err := w.backups(ctx, listed, s)
+	all, down, err := l.backups(ctx, s)
 	newest := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded })
 	if b := lastBackup(all, s.Diagnosis.ClusterID.Value.String()); len(newest) == 0 && c.Revision.OK && b.Revision > c.Revision.Value {
 		newest = append(newest, b)
@@ -124,7 +125,7 @@ func (w *Workflow) withNewest(ctx context.Context, listed *listedVault, s Observ
 	// With WAL shipping, a target that is down may hold newer data, so the diagnosis must see that.
 	if nothingNewer := len(newest) == 0 && (!ships || allResponded); nothingNewer {
 		if !allResponded {
-			w.Progress.Print("some vault targets did not respond, so the data dirs were not compared with the newest backup")
+			l.w.Progress.Print("some vault targets did not respond, so the data dirs were not compared with the newest backup")
 		}
 		return s
 	}
@@ -152,29 +153,29 @@ func lastBackup(all []cluster.BackupFacts, clusterID string) (last cluster.Backu
 // backups describes the end of the shipped log, followed by the listed backups under this
 // cluster's name. down names the targets that did not respond. An error means that nothing is
 // known about the vault's contents.
-func (w *Workflow) backups(ctx context.Context, listed *listedVault, s Observation) (found []cluster.BackupFacts, down []string, err error) {
-	if listed.err != nil {
-		return nil, nil, listed.err
+func (l *listedVault) backups(ctx context.Context, s Observation) (found []cluster.BackupFacts, down []string, err error) {
+	if l.err != nil {
+		return nil, nil, l.err
 	}
-	listed.vault.Home = HomeOf(s)
-	all := listed.Candidates(listed.vault.Home)
+	l.vault.Home = HomeOf(s)
+	all := l.Candidates(l.vault.Home)
 	if len(all) == 0 {
-		return nil, listed.Down, whyEmpty(listed.Listing)
+		return nil, l.Down, whyEmpty(l.Listing)
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout())
+	ctx, cancel := context.WithTimeout(ctx, l.w.ObserveTimeout())
 	defer cancel()
 	if contenders := backup.Contenders(all); len(contenders) > 0 {
-		return append(contestedEnds(ctx, listed, contenders), factsOf(all)...), listed.Down, nil
+		return append(l.contestedEnds(ctx, contenders), factsOf(all)...), l.Down, nil
 	}
-	log := pitr.Of(listed.vault, listed.Listing)
+	log := pitr.Of(l.vault, l.Listing)
 	expected := s.Facts.ExpectedIdentity()
 	accepted := expected.Backup != "" && !selection.HoldsUnexpected(s.Facts)
-	if uid := expected.KubeSystemUID; (accepted || listed.vault.Home.ClusterID == "") && backedUp(all, uid) {
+	if uid := expected.KubeSystemUID; (accepted || l.vault.Home.ClusterID == "") && backedUp(all, uid) {
 		log.Only(func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
-	} else if i := slices.IndexFunc(all, func(c backup.Candidate) bool { return c.Cluster.ID == listed.vault.Home.ClusterID }); i >= 0 {
+	} else if i := slices.IndexFunc(all, func(c backup.Candidate) bool { return c.Cluster.ID == l.vault.Home.ClusterID }); i >= 0 {
 		log.Only(fetch.SameCluster(all[i].Cluster))
 	}
-	return append(w.logEnd(ctx, log), factsOf(all)...), listed.Down, nil
+	return append(l.logEnd(ctx, log), factsOf(all)...), l.Down, nil
 }
 
 func backedUp(all []backup.Candidate, uid string) bool {
@@ -252,14 +253,14 @@ func backupFacts(c backup.Candidate) cluster.BackupFacts {
 const verifyLogFor = 2 * time.Second
 
 // logEnd describes the end of the shipped log as if it were a backup. It returns nil if there is none.
-func (w *Workflow) logEnd(ctx context.Context, log *pitr.Log) []cluster.BackupFacts {
-	log.Remark = w.Progress.Print
+func (l *listedVault) logEnd(ctx context.Context, log *pitr.Log) []cluster.BackupFacts {
+	log.Remark = l.w.Progress.Print
 	verify, cancel := context.WithTimeout(ctx, verifyLogFor)
 	defer cancel()
 	end, err := log.ReadableEnd(ctx, verify)
 	if err != nil {
 		if !errors.Is(err, pitr.ErrOutOfRange) {
-			w.Progress.Print("the shipped log is newer than the backups, but cannot be read: %s", err)
+			l.w.Progress.Print("the shipped log is newer than the backups, but cannot be read: %s", err)
 		}
 		return nil
 	}
@@ -272,8 +273,8 @@ func (w *Workflow) logEnd(ctx context.Context, log *pitr.Log) []cluster.BackupFa
 }
 
 // contestedEnds describes the end of each contender's log, so that the operator can name it.
-func contestedEnds(ctx context.Context, listed *listedVault, contenders []backup.Candidate) (ends []cluster.BackupFacts) {
-	log := pitr.Of(listed.vault, listed.Listing)
+func (l *listedVault) contestedEnds(ctx context.Context, contenders []backup.Candidate) (ends []cluster.BackupFacts) {
+	log := pitr.Of(l.vault, l.Listing)
 	for _, c := range contenders {
 		log.From(c.ID)
 		if end, err := log.End(ctx); err == nil {
@@ -292,25 +293,25 @@ func endFacts(id string, end pitr.End) cluster.BackupFacts {
 // revisionInVault returns the newest backup or end of the log, if it has writes that the running
 // cluster lacks. Either may have been written after the members were observed, so they are asked
 // again.
-func (w *Workflow) revisionInVault(ctx context.Context, f *rpc.Fleet, listed *listedVault, s Observation) (cluster.BackupFacts, bool) {
+func (l *listedVault) revisionInVault(ctx context.Context, f *rpc.Fleet, s Observation) (cluster.BackupFacts, bool) {
 	id := s.Diagnosis.ClusterID.Value
 	var live cluster.LiveMember
 	for _, h := range s.Facts.Hosts {
 		for _, m := range h.Members {
-			if l := m.Live.Value; l.ClusterID == id {
-				live.Index, live.Revision = max(live.Index, l.Index), max(live.Revision, l.Revision)
+			if own := m.Live.Value; own.ClusterID == id {
+				live.Index, live.Revision = max(live.Index, own.Index), max(live.Revision, own.Revision)
 			}
 		}
 	}
 	// A restore by hand usually changes the etcd cluster ID, and may raise the revision.
 	byHand, backedUpAs := diagnose.RestoredByHand(s.Facts), id.String()
 	if byHand {
-		backedUpAs = predecessor(listed.Listing, s.Facts, id, live.Revision)
+		backedUpAs = predecessor(l.Listing, s.Facts, id, live.Revision)
 	}
 	lacks := func(m cluster.LiveMember, revision int64) bool {
 		return revision > m.Revision || byHand && cluster.HiddenByBump(m.Revision, revision)
 	}
-	revision, index := listed.End(backedUpAs)
+	revision, index := l.End(backedUpAs)
 	mayBeBehind := func(m cluster.LiveMember) bool {
 		otherLog := index > 0 && backedUpAs != id.String() // its indexes cannot be compared
 		return lacks(m, revision) || index > m.Index || otherLog
@@ -318,13 +319,13 @@ func (w *Workflow) revisionInVault(ctx context.Context, f *rpc.Fleet, listed *li
 	if !mayBeBehind(live) {
 		return cluster.BackupFacts{}, false
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout()/4)
+	ctx, cancel := context.WithTimeout(ctx, l.w.ObserveTimeout()/4)
 	defer cancel()
 	_, _, live, err := backup.BestLiveMember(ctx, f)
 	if err != nil || live.ClusterID != id || !mayBeBehind(live) {
 		return cluster.BackupFacts{}, false
 	}
-	all, _, _ := w.backups(ctx, listed, s)
+	all, _, _ := l.backups(ctx, s)
 	newest := lastBackup(all, backedUpAs)
 	return newest, !newest.Untrusted && lacks(live, newest.Revision)
 }

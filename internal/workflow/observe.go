@@ -58,20 +58,20 @@ func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Obser
 		w.Progress.Print("observing %s for up to %s …", i18n.Plural(len(f.Hosts()), "%d host", "%d hosts"), budget)
 	})
 	defer notice.Stop()
-	facts, listed := observeWithVault(ctx, f, budget, w.Hashes)
+	facts, listed := w.observeWithVault(ctx, f, w.Hashes)
 	defer listed.close()
 	if cfg, corrected := w.correctAssumptions(ctx, f, facts); corrected {
 		f.Config, listed.cfg = cfg, cfg
 		facts = f.Observe(ctx, time.Now(), budget, w.Hashes)
 	}
-	facts.Identity = w.identityIn(listed)
+	facts.Identity = listed.identity()
 	s := Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 	if before.Facts.Backups.OK && needsBackup(before) && needsBackup(s) && cluster.Equal(before.Diagnosis.ClusterID, s.Diagnosis.ClusterID) {
 		s.Facts.Backups, s.Facts.BackupsDown, s.Facts.Identity = before.Facts.Backups, before.Facts.BackupsDown, before.Facts.Identity
 		s.Diagnosis = diagnose.Diagnose(s.Facts)
 		return s
 	}
-	return w.withBackups(ctx, f, listed, s, budget)
+	return listed.withBackups(ctx, f, s, budget)
 }
 
 // needsBackup reports whether the cluster's data is neither being served nor on the members' disks.

@@ -36,7 +36,7 @@ func (e *NoPlanError) Unwrap() error { return e.error }
 func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (Result, error) {
 	var caseDir casefile.Directory
 	r.Plan = func(ctx context.Context, name string) (p plan.Plan, err error) {
-		seen, source, err := w.stage(ctx, fleet, name, w.Diagnose(ctx, fleet), r)
+		seen, source, err := stager{w, fleet, name}.stage(ctx, w.Diagnose(ctx, fleet), r)
 		if err != nil {
 			return p, err
 		}

@@ -24,9 +24,16 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
+// stager brings the source of one recovery to the hosts.
+type stager struct {
+	w        *Workflow
+	fleet    *rpc.Fleet
+	caseName string
+}
+
 // stage makes the source of a recovery a candidate. A backup or a local file is copied to a
 // member's host, where it is checked like any snapshot; stage then returns its new name.
-func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string, s Observation, r Recovery) (Observation, cluster.Source, error) {
+func (st stager) stage(ctx context.Context, s Observation, r Recovery) (Observation, cluster.Source, error) {
 	source := r.Source
 	if c, ok := s.Diagnosis.Chosen(); ok && source.Kind == "" {
 		source = cluster.ParseSource(c.ID)
@@ -39,27 +46,27 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 		}
 	}
 	if s.Rewind = r.Restore || !moment.IsEnd(); !s.Rewind && s.Diagnosis.Scenario == diagnose.Healthy {
-		return s, r.Source, w.checkExists(ctx, fleet.Config, source, moment) // no plan will be made
+		return s, r.Source, st.checkExists(ctx, source, moment) // no plan will be made
 	}
 	listed := slices.ContainsFunc(s.Diagnosis.Candidates, func(c selection.Candidate) bool { return c.ID == source.String() })
 	switch {
 	case source.Kind == cluster.SourceSnapshot && !listed:
-		if _, ok := fleet.Config.Host(source.Host); !ok {
+		if _, ok := st.fleet.Config.Host(source.Host); !ok {
 			return s, source, Usage(i18n.Errorf("%s: salvor.yaml has no host %s", source, source.Host))
 		}
-		return w.diagnoseWithSnapshot(ctx, fleet, s, source), source, nil
+		return st.diagnoseWithSnapshot(ctx, s, source), source, nil
 	case source.Kind != cluster.SourceVault && source.Kind != cluster.SourceFile:
 		return s, r.Source, nil
 	}
-	to, err := stagingHost(fleet, s.Facts, r.Source.Kind != "")
+	to, err := stagingHost(st.fleet, s.Facts, r.Source.Kind != "")
 	if err != nil {
 		return s, source, err
 	}
-	staged, at, err := w.copyToHost(ctx, fleet, to, caseName, &s, source, moment)
+	staged, at, err := st.copyToHost(ctx, to, &s, source, moment)
 	if err != nil {
 		return s, source, err
 	}
-	s = w.diagnoseWithSnapshot(ctx, fleet, s, staged)
+	s = st.diagnoseWithSnapshot(ctx, s, staged)
 	s.StagedAt, s.StagedTime = staged.Host+":"+staged.Name, at
 	if r.Source.Kind == "" {
 		return s, r.Source, nil // now that the backup is read, the diagnosis chooses again
@@ -69,7 +76,7 @@ func (w *Workflow) stage(ctx context.Context, fleet *rpc.Fleet, caseName string,
 
 // checkExists fails if a source names a backup or a local file that does not exist, so that no
 // command to restore it is suggested.
-func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source cluster.Source, m pitr.RecoveryPoint) error {
+func (st stager) checkExists(ctx context.Context, source cluster.Source, m pitr.RecoveryPoint) error {
 	if source.Kind == cluster.SourceFile {
 		if _, err := os.Stat(source.Name); err != nil {
 			return i18n.WithHint(i18n.Errorf("read the source: %w", err), "specify a snapshot file, or a candidate that `salvor diagnose` lists")
@@ -78,7 +85,7 @@ func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source c
 	if source.Kind != cluster.SourceVault {
 		return nil
 	}
-	v, err := backup.OpenVault(cfg, backup.Options{ListWithin: w.ObserveTimeout()})
+	v, err := backup.OpenVault(st.fleet.Config, backup.Options{ListWithin: st.w.ObserveTimeout()})
 	if err != nil {
 		return err
 	}
@@ -87,24 +94,24 @@ func (w *Workflow) checkExists(ctx context.Context, cfg cluster.Config, source c
 	if pitr.IsRecoveryPoint(source.Name) || source.Name == "newest" {
 		want.Name = m.Backup
 	}
-	_, err = fetch.Choose(ctx, w.Progress, v, want)
+	_, err = fetch.Choose(ctx, st.w.Progress, v, want)
 	return err
 }
 
 // diagnoseWithSnapshot observes the cluster again, with one more snapshot file to read.
-func (w *Workflow) diagnoseWithSnapshot(ctx context.Context, fleet *rpc.Fleet, before Observation, snapshot cluster.Source) Observation {
+func (st stager) diagnoseWithSnapshot(ctx context.Context, before Observation, snapshot cluster.Source) Observation {
 	place := cluster.SnapshotPlace{Host: snapshot.Host, Path: snapshot.Name}
-	if !slices.Contains(fleet.Config.Snapshots, place) {
-		fleet.Config.Snapshots = append(slices.Clone(fleet.Config.Snapshots), place)
+	if !slices.Contains(st.fleet.Config.Snapshots, place) {
+		st.fleet.Config.Snapshots = append(slices.Clone(st.fleet.Config.Snapshots), place)
 	}
-	s := w.diagnoseAgain(ctx, fleet, before)
+	s := st.w.diagnoseAgain(ctx, st.fleet, before)
 	s.Rewind = before.Rewind
 	return withReadableLog(s, before.readableLog)
 }
 
 // copyToHost copies a source to a member's host, and returns the copy and when its data was
 // saved. The copy holds the cluster's secrets, so it belongs to the case: cleanup removes it.
-func (w *Workflow) copyToHost(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Observation, source cluster.Source, m pitr.RecoveryPoint) (staged cluster.Source, at time.Time, err error) {
+func (st stager) copyToHost(ctx context.Context, to cluster.Host, s *Observation, source cluster.Source, m pitr.RecoveryPoint) (staged cluster.Source, at time.Time, err error) {
 	var content transport.Content
 	if source.Kind == cluster.SourceFile {
 		if content, at, err = fileContent(source.Name); err != nil {
@@ -112,20 +119,20 @@ func (w *Workflow) copyToHost(ctx context.Context, fleet *rpc.Fleet, to cluster.
 		}
 	}
 	// The case exists before the copy does, so that cleanup finds both however this run ends.
-	if _, err := w.SaveObservation(caseName, *s); err != nil {
+	if _, err := st.w.SaveObservation(st.caseName, *s); err != nil {
 		return staged, at, err
 	}
 	staged = cluster.Source{Kind: cluster.SourceSnapshot, Host: to.Name}
 	switch {
 	case source.Kind == cluster.SourceFile:
-		staged.Name = filepath.Join(to.FetchedPath(), caseName, "snapshot.db")
-		err = w.UploadSnapshot(ctx, fleet, to.Name, content, staged.Name, func() {
-			w.Progress.Print("the snapshot is kept at %s on %s until `salvor cleanup %s`", staged.Name, to.Name, caseName)
+		staged.Name = filepath.Join(to.FetchedPath(), st.caseName, "snapshot.db")
+		err = st.w.UploadSnapshot(ctx, st.fleet, to.Name, content, staged.Name, func() {
+			st.w.Progress.Print("the snapshot is kept at %s on %s until `salvor cleanup %s`", staged.Name, to.Name, st.caseName)
 		})
 	case pitr.IsRecoveryPoint(source.Name):
-		staged.Name, err = w.stageRecoveryPoint(ctx, fleet, to, caseName, s, m) // the file name contains the time
+		staged.Name, err = st.stageRecoveryPoint(ctx, to, s, m) // the file name contains the time
 	default:
-		staged.Name, at, err = w.stageBackup(ctx, fleet, to, caseName, source.Name, *s)
+		staged.Name, at, err = st.stageBackup(ctx, to, source.Name, *s)
 	}
 	return staged, at, err
 }
@@ -173,12 +180,12 @@ func stagingHost(fleet *rpc.Fleet, f cluster.Facts, sourceNamed bool) (cluster.H
 // time. The snapshot is streamed from the vault and hashed on the host, so nothing is stored on the
 // coordinator. The host then runs all the checks that a recovery needs. Later steps reuse the
 // result as long as the file is unchanged.
-func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName, id string, s Observation) (path string, created time.Time, err error) {
+func (st stager) stageBackup(ctx context.Context, to cluster.Host, id string, s Observation) (path string, created time.Time, err error) {
 	var t fetch.Transfer
-	if w.Progress.Fetching != nil {
-		t.Show = w.Progress.Fetching()
+	if st.w.Progress.Fetching != nil {
+		t.Show = st.w.Progress.Fetching()
 	}
-	v, err := backup.OpenVault(fleet.Config, backup.Options{Progress: t.Moved})
+	v, err := backup.OpenVault(st.fleet.Config, backup.Options{Progress: t.Moved})
 	if err != nil {
 		return "", created, err
 	}
@@ -186,15 +193,15 @@ func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster
 	v.Home = HomeOf(s)
 	want := fetch.Choice{Name: id, Any: true}
 	if expected := s.Facts.Identity.Value; id == "newest" && expected.Backup != "" {
-		want = fetch.Choice{Of: catalog.Cluster{Name: fleet.Config.Cluster, KubeSystemUID: expected.KubeSystemUID}}
+		want = fetch.Choice{Of: catalog.Cluster{Name: st.fleet.Config.Cluster, KubeSystemUID: expected.KubeSystemUID}}
 	} else if id == "newest" {
-		newest, err := v.Choose(ctx, id, fleet.Config.Cluster, time.Now())
+		newest, err := v.Choose(ctx, id, st.fleet.Config.Cluster, time.Now())
 		if err != nil {
 			return "", created, err
 		}
 		want.Name = newest.ID
 	}
-	c, err := fetch.Choose(ctx, w.Progress, v, want)
+	c, err := fetch.Choose(ctx, st.w.Progress, v, want)
 	if err != nil {
 		return "", created, err
 	}
@@ -203,13 +210,13 @@ func (w *Workflow) stageBackup(ctx context.Context, fleet *rpc.Fleet, to cluster
 	if err != nil {
 		return "", created, err
 	}
-	w.Progress.Print("fetching backup %s (%s) from the vault to %s …", id, i18n.Size(c.Fetch), to.Name)
+	st.w.Progress.Print("fetching backup %s (%s) from the vault to %s …", id, i18n.Size(c.Fetch), to.Name)
 	t.Expect(c)
 	begin := time.Now()
-	path = filepath.Join(to.FetchedPath(), caseName, id+".db")
-	err = w.UploadSnapshot(ctx, fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
-		w.Progress.Print("fetched %s from %s in %s; it is kept at %s on %s until `salvor cleanup %s`",
-			i18n.Size(in.Size), backup.Sources(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, caseName)
+	path = filepath.Join(to.FetchedPath(), st.caseName, id+".db")
+	err = st.w.UploadSnapshot(ctx, st.fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
+		st.w.Progress.Print("fetched %s from %s in %s; it is kept at %s on %s until `salvor cleanup %s`",
+			i18n.Size(in.Size), backup.Sources(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, st.caseName)
 	})
 	if err != nil {
 		return "", created, fetch.Advise(i18n.Errorf("copy backup %s to %s: %w", id, to.Name, err))
@@ -245,9 +252,9 @@ func (w *Workflow) UploadSnapshot(ctx context.Context, fleet *rpc.Fleet, to stri
 
 // stageRecoveryPoint replays the log locally, copies the result to a host and returns its path there.
 // If the log turns out to end earlier than s says, s is corrected.
-func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to cluster.Host, caseName string, s *Observation, m pitr.RecoveryPoint) (string, error) {
-	cfg := fleet.Config
-	v, err := backup.OpenVault(cfg, backup.Options{ListWithin: w.ObserveTimeout()})
+func (st stager) stageRecoveryPoint(ctx context.Context, to cluster.Host, s *Observation, m pitr.RecoveryPoint) (string, error) {
+	cfg := st.fleet.Config
+	v, err := backup.OpenVault(cfg, backup.Options{ListWithin: st.w.ObserveTimeout()})
 	if err != nil {
 		return "", err
 	}
@@ -259,12 +266,12 @@ func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to 
 	} else if s.Diagnosis.Replaced() {
 		of.KubeSystemUID = s.Facts.ExpectedIdentity().KubeSystemUID
 	} else {
-		of, _ = backup.Identity(ctx, fleet) // may fail if the cluster is down
+		of, _ = backup.Identity(ctx, st.fleet) // may fail if the cluster is down
 	}
 	if cfg.Backup != nil {
 		dir = backup.Expand(cfg.Backup.Scratch)
 	}
-	img, done, err := fetch.Replay(ctx, w.Progress, v, of, m, dir)
+	img, done, err := fetch.Replay(ctx, st.w.Progress, v, of, m, dir)
 	if err != nil {
 		return "", adviseReplay(err, s.Diagnosis)
 	}
@@ -272,10 +279,10 @@ func (w *Workflow) stageRecoveryPoint(ctx context.Context, fleet *rpc.Fleet, to 
 	if img.Damage != nil && m.IsEnd() {
 		s.readableLog = &img
 	}
-	path := filepath.Join(to.FetchedPath(), caseName, cluster.ReplayedName(img.At))
+	path := filepath.Join(to.FetchedPath(), st.caseName, cluster.ReplayedName(img.At))
 	content := transport.Content{Size: img.Bytes, SHA256: img.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(img.Image) }}
-	err = w.UploadSnapshot(ctx, fleet, to.Name, content, path, func() {
-		w.Progress.Print("the snapshot is kept at %s on %s until `salvor cleanup %s`", path, to.Name, caseName)
+	err = st.w.UploadSnapshot(ctx, st.fleet, to.Name, content, path, func() {
+		st.w.Progress.Print("the snapshot is kept at %s on %s until `salvor cleanup %s`", path, to.Name, st.caseName)
 	})
 	if err != nil {
 		return "", i18n.Errorf("copy the replayed snapshot to %s: %w", to.Name, err)
