@@ -9,23 +9,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// layout is a way of running etcd that this version does not support.
-type layout struct {
-	name, mark string
-	// isDir is true if mark is a directory rather than a manifest.
-	isDir bool
-}
+// layout is a way of running etcd that this version does not support, and the directory that reveals it.
+type layout struct{ name, dir string }
 
 func layouts() []layout {
 	return []layout{
-		{"k3s with embedded etcd", "/var/lib/rancher/k3s/server/db/etcd", true},
-		{"RKE2", "/var/lib/rancher/rke2/server/db/etcd", true},
-		{"k0s", "/var/lib/k0s/etcd", true},
-		{"MicroK8s", "/var/snap/microk8s/current/var/kubernetes/backend", true},
-		{"Talos", "/system/state", true},
+		{"k3s with embedded etcd", "/var/lib/rancher/k3s/server/db/etcd"},
+		{"RKE2", "/var/lib/rancher/rke2/server/db/etcd"},
+		{"k0s", "/var/lib/k0s/etcd"},
+		{"MicroK8s", "/var/snap/microk8s/current/var/kubernetes/backend"},
+		{"Talos", "/system/state"},
 	}
 }
 
@@ -35,26 +32,24 @@ func (d *discovery) checkSupported() error {
 	handles := i18n.Textf("this version of Salvor supports etcd members that run as static pods (kubeadm), systemd units (kubespray) or ordinary processes; nothing was written")
 	var seen []i18n.Text
 	for _, l := range layouts() {
-		b, err := os.ReadFile(filepath.Join(d.o.Root, l.mark))
-		if os.IsNotExist(err) || l.isDir && !isDir(filepath.Join(d.o.Root, l.mark)) {
+		if !isDir(filepath.Join(d.o.Root, l.dir)) {
 			continue
 		}
-		seen = append(seen, l.text())
+		seen = append(seen, i18n.Textf("%s (%s)", l.name, l.dir))
 		for _, dir := range d.o.DataDirs {
-			if l.isDir && (strings.HasPrefix(dir+"/", l.mark+"/")) || !l.isDir && strings.Contains(string(b), dir) {
+			if strings.HasPrefix(dir+"/", l.dir+"/") {
 				return i18n.Errorf("%s belongs to %s: %s", dir, seen[len(seen)-1], handles)
 			}
 		}
 	}
 	for _, p := range d.foreign {
-		s := fromFlags(p.command[1:])
-		if slices.ContainsFunc(d.members, func(m *member) bool { return m.dataDir == s.dataDir(p.dir) }) {
+		if slices.ContainsFunc(d.members, func(m *member) bool { return m.dataDir == dataDirOf(p) }) {
 			continue // a systemd unit starts the container, and was found already
 		}
-		if p.pod && len(seen) == 0 {
-			seen = append(seen, i18n.Textf("etcd in a Kubernetes pod (process %d)", p.pid))
-		} else if !p.pod {
-			seen = append(seen, i18n.Textf("etcd in a container (process %d)", p.pid))
+		if pod := p.Group().Pod; pod && len(seen) == 0 {
+			seen = append(seen, i18n.Textf("etcd in a Kubernetes pod (process %d)", p.PID))
+		} else if !pod {
+			seen = append(seen, i18n.Textf("etcd in a container (process %d)", p.PID))
 		}
 	}
 	if name := d.kube.managed(); name != "" {
@@ -75,8 +70,6 @@ func (d *discovery) checkSupported() error {
 	return nil
 }
 
-// text names the layout and the path that revealed it.
-func (l layout) text() i18n.Text { return i18n.Textf("%s (%s)", l.name, l.mark) }
 func isDir(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
@@ -152,7 +145,7 @@ func (d *discovery) groups() [][]*member {
 func (d *discovery) dropDuplicates() {
 	var kept []*member
 	for _, m := range d.members {
-		i := slices.IndexFunc(d.members, func(o *member) bool { return o != m && o.alive() && overlap(o.peer, m.peer) })
+		i := slices.IndexFunc(d.members, func(o *member) bool { return o != m && o.alive() && cluster.SharesURL(o.peer, m.peer) })
 		if i >= 0 && !m.alive() {
 			d.warn("ignoring %s: it is not running, has no data, and %s has the same peer URL", describe([]*member{m}), d.members[i].name)
 			continue
@@ -166,23 +159,15 @@ func related(a, b *member) bool {
 	if a.disk.ClusterID.OK && b.disk.ClusterID.OK && a.disk.ClusterID.Value == b.disk.ClusterID.Value {
 		return true
 	}
-	return slices.ContainsFunc(a.peers(), func(p peer) bool { return overlap(p.urls, b.peer) })
-}
-
-func overlap(a, b []string) bool {
-	return slices.ContainsFunc(a, func(u string) bool { return slices.Contains(b, u) })
+	return slices.ContainsFunc(a.peers(), func(p cluster.MemberEntry) bool { return cluster.SharesURL(p.PeerURLs, b.peer) })
 }
 
 // peers returns the member list from a member's db, or else from its --initial-cluster.
-func (m *member) peers() []peer {
+func (m *member) peers() []cluster.MemberEntry {
 	if !m.disk.DB.OK || len(m.disk.DB.Value.Members) == 0 {
-		return m.set.initialCluster()
+		return m.set.InitialCluster()
 	}
-	var out []peer
-	for _, e := range m.disk.DB.Value.Members {
-		out = append(out, peer{name: e.Name, urls: e.PeerURLs})
-	}
-	return out
+	return m.disk.DB.Value.Members
 }
 
 // findRemoteMembers records the cluster's members that were not found on this host. If such a
@@ -191,17 +176,17 @@ func (d *discovery) findRemoteMembers() {
 	reported := map[string]bool{}
 	for _, m := range d.members {
 		for _, p := range m.peers() {
-			key := strings.Join(p.urls, ",")
-			if reported[key] || slices.ContainsFunc(d.members, func(o *member) bool { return overlap(p.urls, o.peer) || o.name == p.name }) {
+			key := strings.Join(p.PeerURLs, ",")
+			if reported[key] || slices.ContainsFunc(d.members, func(o *member) bool { return cluster.SharesURL(p.PeerURLs, o.peer) || o.name == p.Name }) {
 				continue
 			}
 			reported[key] = true
-			if slices.ContainsFunc(p.urls, isLocalURL) {
-				d.ask("member %s of this cluster (%s) has an address of this host, but no process or unit shows where its data dir is: specify it with --data-dir, or add it to the file", p.name, key)
+			if slices.ContainsFunc(p.PeerURLs, isLocalURL) {
+				d.ask("member %s of this cluster (%s) has an address of this host, but no process or unit shows where its data dir is: specify it with --data-dir, or add it to the file", p.Name, key)
 			} else {
-				d.elsewhere = append(d.elsewhere, RemoteMember{Name: p.name, PeerURLs: p.urls, Host: d.hostsName(peerHost(p.urls))})
+				d.elsewhere = append(d.elsewhere, RemoteMember{Name: p.Name, PeerURLs: p.PeerURLs, Host: d.hostsName(peerHost(p.PeerURLs))})
 				if !d.o.Survey {
-					d.warn("member %s of this cluster (%s) is on another host: specify all hosts with --host, or Salvor will not see it", p.name, key)
+					d.warn("member %s of this cluster (%s) is on another host: specify all hosts with --host, or Salvor will not see it", p.Name, key)
 				}
 			}
 		}
@@ -249,7 +234,7 @@ func (d *discovery) warnIfMoved(m *member) {
 		return
 	}
 	for _, e := range m.disk.DB.Value.Members {
-		if e.ID == m.disk.MemberID.Value && !overlap(e.PeerURLs, m.peer) {
+		if e.ID == m.disk.MemberID.Value && !cluster.SharesURL(e.PeerURLs, m.peer) {
 			d.warn("%s: its flags have the peer URL %s, but the member list has %s", m.name, strings.Join(m.peer, ","), strings.Join(e.PeerURLs, ","))
 		}
 	}

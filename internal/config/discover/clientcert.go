@@ -1,7 +1,6 @@
 package discover
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
@@ -57,7 +56,7 @@ func (s *tlsSearch) find(members []*member) cluster.TLS {
 		s.root = m.root
 		v := serverTLS{member: m.name, cert: m.path("cert-file"), key: m.path("key-file"), ca: m.path("trusted-ca-file")}
 		v.demands = v.ca != "" || truthy(m.set["client-cert-auth"])
-		v.leaf, v.trust = s.read(v.cert), s.read(v.ca)
+		v.leaf, v.trust = certificatesIn(s.root, v.cert), certificatesIn(s.root, v.ca)
 		all = append(all, v)
 		for _, f := range []string{"cert-file", "client-cert-file", "trusted-ca-file", "peer-cert-file"} {
 			if p := m.path(f); p != "" {
@@ -89,7 +88,7 @@ func (s *tlsSearch) authority(all []serverTLS, files []string) string {
 	}
 	unread := slices.ContainsFunc(all, func(v serverTLS) bool { return len(v.leaf) == 0 })
 	for _, f := range append(slices.Clone(tries), files...) {
-		cas := s.read(f)
+		cas := certificatesIn(s.root, f)
 		if len(cas) == 0 || !cas[0].IsCA {
 			continue
 		}
@@ -113,7 +112,7 @@ func (s *tlsSearch) certificate(all []serverTLS, files []string) candidate {
 	var good []candidate
 	unreadable := map[string]bool{}
 	for _, f := range files {
-		chain := s.read(f)
+		chain := certificatesIn(s.root, f)
 		if len(chain) == 0 || chain[0].IsCA {
 			continue
 		}
@@ -134,15 +133,11 @@ func (s *tlsSearch) certificate(all []serverTLS, files []string) candidate {
 		s.questions = append(s.questions, s.missing(all, unreadable))
 		return candidate{}
 	}
-	slices.SortStableFunc(good, func(a, b candidate) int {
-		if a.expired != b.expired {
-			return cmp.Compare(boolRank(a.expired), boolRank(b.expired))
-		}
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.cert, b.cert))
-	})
-	if good[0].expired {
-		s.warnings = append(s.warnings, i18n.Textf("the client certificate %s is expired or not yet valid, and no valid one was found", good[0].cert))
+	slices.SortFunc(good, func(a, b candidate) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.cert, b.cert)) })
+	if i := slices.IndexFunc(good, func(c candidate) bool { return !c.expired }); i >= 0 {
+		return good[i]
 	}
+	s.warnings = append(s.warnings, i18n.Textf("the client certificate %s is expired or not yet valid, and no valid one was found", good[0].cert))
 	return good[0]
 }
 
@@ -265,36 +260,19 @@ func (s *tlsSearch) list(dirs []string) []string {
 
 func (s *tlsSearch) at(path string) string { return filepath.Join(s.root, path) }
 
-// read returns the certificates in a PEM file, or nil if it is not one.
-func (s *tlsSearch) read(path string) []*x509.Certificate {
-	if path == "" {
+// certificatesIn returns the valid certificates in a PEM file, or nil if it is not one.
+func certificatesIn(root, path string) (out []*x509.Certificate) {
+	path = filepath.Join(root, path)
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > 1<<20 {
 		return nil
 	}
-	info, err := os.Stat(s.at(path))
-	if err != nil || !info.Mode().IsRegular() || info.Size() > 1<<20 {
-		return nil
-	}
-	rest, err := os.ReadFile(s.at(path))
-	if err != nil || !bytes.Contains(rest, []byte("CERTIFICATE")) {
-		return nil
-	}
-	var out []*x509.Certificate
-	for {
-		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
-			return out
-		}
+	b, _ := os.ReadFile(path)
+	for block, rest := pem.Decode(b); block != nil; block, rest = pem.Decode(rest) {
 		if c, err := x509.ParseCertificate(block.Bytes); block.Type == "CERTIFICATE" && err == nil {
 			out = append(out, c)
 		}
 	}
-}
-
-func boolRank(b bool) int {
-	if b {
-		return 1
-	}
-	return 0
+	return out
 }
 
 // truthy reports whether a boolean flag is set to anything but false.

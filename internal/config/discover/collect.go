@@ -1,8 +1,8 @@
 package discover
 
 import (
+	"cmp"
 	"context"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -10,51 +10,52 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/etcdflags"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/proc"
+	"github.com/salvor-project/salvor/internal/host/unitfile"
 )
 
 // collect finds the members that run as processes or are defined by systemd units.
-func (d *discovery) collect() error {
-	services, err := units(d.o.Root, d.host)
-	if err != nil {
+func (d *discovery) collect() (err error) {
+	if d.defined, err = node.ReadDefinitions(d.o.Root, d.host); err != nil {
 		return err
 	}
-	table, err := processes(d.o.Proc)
+	table, err := proc.List(cmp.Or(d.o.Proc, proc.Root))
 	if err != nil {
 		return err
 	}
 	running := map[string]bool{}
 	for _, p := range table {
-		sure := recognize(p.command, p.exe)
-		if sure == notEtcd {
+		m, ok := d.fromProcess(p)
+		if !ok {
 			continue
 		}
-		m, ok := d.fromProcess(p, sure)
-		switch u, isUnit := services[p.unit]; {
-		case !ok:
-		case p.container:
+		switch group := p.Group(); {
+		case group.Container:
 			d.foreign = append(d.foreign, p)
-		case isUnit && u.runsEtcd():
-			running[u.name] = true
-			m.run, m.source = cluster.Supervisor{Systemd: u.name}, "unit "+u.name
-			d.members = append(d.members, m)
+			continue
+		case slices.ContainsFunc(d.defined.Units, func(u unitfile.Unit) bool { return u.Name == group.Unit && runsEtcd(d.o.Root, u) }):
+			running[group.Unit] = true
+			m.run, m.source = cluster.Supervisor{Systemd: group.Unit}, "unit "+group.Unit
 		default:
-			d.asProcess(m, p)
-			d.members = append(d.members, m)
+			d.asProcess(m, group.Unit)
 		}
+		d.members = append(d.members, m)
 	}
-	d.dropLaunchers(table)
-	for _, name := range slices.Sorted(maps.Keys(services)) {
-		u := services[name]
+	d.dropLaunchers()
+	for _, u := range d.defined.Units {
 		switch {
-		case running[name]:
-		case u.masked && strings.Contains(name, "etcd"):
-			d.warn("unit %s is masked (linked to /dev/null): it cannot be started until you run `systemctl unmask`", name)
-		case u.isEtcd():
+		case running[u.Name]:
+		case u.Masked && strings.Contains(u.Name, "etcd"):
+			d.warn("unit %s is masked (linked to /dev/null): it cannot be started until you run `systemctl unmask`", u.Name)
+		case etcdflags.IsServer(u.Command()):
 			d.fromUnit(u)
-		case regexp.MustCompile(`^etcd[0-9]*(@.*|-events)?\.service$`).MatchString(name):
-			d.warn("unit %s runs %q: cannot determine which member that is while the unit is stopped", name, strings.Join(u.command, " "))
+		case regexp.MustCompile(`^etcd[0-9]*(@.*|-events)?\.service$`).MatchString(u.Name):
+			d.warn("unit %s runs %q: cannot determine which member that is while the unit is stopped", u.Name, strings.Join(u.Command(), " "))
 		}
 	}
 	return nil
@@ -62,37 +63,37 @@ func (d *discovery) collect() error {
 
 // dropLaunchers handles several processes with the same data dir. It keeps the one that has the
 // files open, because the others only launched it.
-func (d *discovery) dropLaunchers(table []process) {
+func (d *discovery) dropLaunchers() {
 	user := map[string]int{}
 	for _, m := range d.members {
-		i := slices.IndexFunc(table, func(p process) bool { return p.pid == m.pid })
-		if i < 0 {
-			continue
-		}
-		if yes, _ := table[i].uses(m.dataDir, m.wal); yes || user[m.dataDir] == 0 {
-			user[m.dataDir] = m.pid
+		if yes, _ := m.hasFilesOpen(); yes || user[m.dataDir] == 0 {
+			user[m.dataDir] = m.process.PID
 		}
 	}
-	d.members = slices.DeleteFunc(d.members, func(m *member) bool { return user[m.dataDir] != m.pid })
+	d.members = slices.DeleteFunc(d.members, func(m *member) bool { return user[m.dataDir] != m.process.PID })
 }
 
 // fromProcess reads a running etcd's settings. ok is false when the process
 // turns out to be something else.
-func (d *discovery) fromProcess(p process, sure confidence) (*member, bool) {
-	flags := fromFlags(p.command[1:])
-	env := p.env
-	if sure == maybeEtcd {
+func (d *discovery) fromProcess(p proc.Process) (*member, bool) {
+	sure := etcdflags.Recognize(p.Command, p.Link("exe"))
+	if sure == etcdflags.NotEtcd {
+		return nil, false
+	}
+	flags, dir := cmdline.Flags(p.Command[1:]), p.Link("cwd")
+	env, envErr := p.Environ()
+	if sure == etcdflags.MaybeEtcd {
 		env = nil // only etcd's own main function reads the environment
 	}
-	set, err := combine(flags, env, p.dir, os.ReadFile)
+	set, err := etcdflags.Read(p.Command[1:], env, dir, os.ReadFile)
 	if err != nil {
-		if sure == surelyEtcd {
-			d.warn("process %d (%s) is etcd, but its settings cannot be read (%s): run salvor init as root or as the process's user", p.pid, p.command[0], err)
+		if sure == etcdflags.SurelyEtcd {
+			d.warn("process %d (%s) is etcd, but its settings cannot be read (%s): run salvor init as root or as the process's user", p.PID, p.Command[0], err)
 		}
 		return nil, false
 	}
-	if sure == maybeEtcd && flags["config-file"] != "" {
-		if !set.looksLikeEtcd() {
+	if sure == etcdflags.MaybeEtcd && flags["config-file"] != "" {
+		if !set.LooksLikeEtcd() {
 			return nil, false
 		}
 		// A binary that embeds etcd decides for itself how flags and the file combine. Assume that the
@@ -103,73 +104,71 @@ func (d *discovery) fromProcess(p process, sure confidence) (*member, bool) {
 			}
 		}
 	}
-	m := d.newMember(set, p.dir, "")
-	m.pid, m.source = p.pid, "process"
-	if sure == maybeEtcd {
-		yes, known := p.uses(m.dataDir, m.wal)
-		if !known {
-			d.warn("process %d (%s) has etcd's flags, but its open files cannot be inspected: run salvor init as root", p.pid, p.command[0])
+	m := newMember(set, dir, "")
+	m.process, m.source = p, "process"
+	if sure == etcdflags.MaybeEtcd {
+		yes, err := m.hasFilesOpen()
+		if err != nil {
+			d.warn("process %d (%s) has etcd's flags, but its open files cannot be inspected: run salvor init as root", p.PID, p.Command[0])
 		}
 		return m, yes
 	}
-	if p.dir == "" && (set["data-dir"] == "" || !filepath.IsAbs(set["data-dir"])) {
-		d.ask("%s: its data dir is relative to the working directory of process %d, which cannot be read: run salvor init as root", m.name, p.pid)
+	if dir == "" && !filepath.IsAbs(set["data-dir"]) {
+		d.ask("%s: its data dir is relative to the working directory of process %d, which cannot be read: run salvor init as root", m.name, p.PID)
 	}
-	if !p.envKnown {
-		d.warn("%s: the environment of process %d cannot be read, so its ETCD_ variables are unknown: run salvor init as root", m.name, p.pid)
+	if envErr != nil {
+		d.warn("%s: the environment of process %d cannot be read, so its ETCD_ variables are unknown: run salvor init as root", m.name, p.PID)
 	}
 	return m, true
 }
 
-func (d *discovery) newMember(set settings, dir, root string) *member {
-	if dir == "" {
-		dir = "/"
-	}
+func newMember(set etcdflags.Settings, dir, root string) *member {
+	dir = cmp.Or(dir, "/")
 	return &member{
-		name: set.name(), set: set, dir: dir, root: root, dataDir: set.dataDir(dir), wal: set.walDir(dir),
-		client: set.clientURLs(), peer: set.peerURLs(),
+		name: set.Name(), set: set, dir: dir, root: root, dataDir: set.DataDir(dir), wal: set.WALDir(dir),
+		client: set.ClientURLs(), peer: set.PeerURLs(),
 	}
 }
 
-// asProcess records how Salvor can restart the process.
-func (d *discovery) asProcess(m *member, p process) {
-	program, err := p.program()
+// asProcess records how Salvor can restart the member's process. unit is the unit of its cgroup.
+func (d *discovery) asProcess(m *member, unit string) {
+	p := m.process
+	env, _ := p.Environ() // fromProcess has reported a failure
+	program, err := binaryOf(p, env)
 	if err != nil {
-		d.ask("%s: run.process.command: process %d was started as %q, but %s. Which binary should start it?", m.name, p.pid, p.command[0], err)
+		d.ask("%s: run.process.command: process %d was started as %q, but %s. Which binary should start it?", m.name, p.PID, p.Command[0], err)
 	}
-	command, leftFlags := safeCommand(p.command)
+	command, leftFlags := safeCommand(p.Command)
 	command = append([]string{program}, command[1:]...)
-	env, leftEnv := neededEnv(p.env)
+	env, leftEnv := neededEnv(env)
 	if left := append(leftFlags, leftEnv...); len(left) > 0 {
 		d.warn("%s: omitted from its command and environment because they are secret or dangerous: %s", m.name, strings.Join(left, ", "))
 	}
 	if program == "" {
 		command = nil
 	}
-	m.run = cluster.Supervisor{Process: &cluster.Process{Command: command, Env: env, Dir: p.dir, User: p.user(), Log: p.log()}}
-	if p.unit != "" {
+	m.run = cluster.Supervisor{Process: &cluster.Process{Command: command, Env: env, Dir: p.Link("cwd"), User: userOf(p), Log: logOf(p)}}
+	if unit != "" {
 		d.warn("%s: process %d belongs to the systemd unit %s, which is not an etcd unit; if that unit restarts it when it is stopped, set run.systemd to the unit",
-			m.name, p.pid, p.unit)
+			m.name, p.PID, unit)
 	}
 }
 
 // fromUnit reads the settings of a unit that is not running.
-func (d *discovery) fromUnit(u unit) {
-	set, err := combine(fromFlags(u.command[1:]), u.env, u.dir, func(path string) ([]byte, error) {
-		return os.ReadFile(filepath.Join(d.o.Root, path))
-	})
+func (d *discovery) fromUnit(u unitfile.Unit) {
+	set, err := node.UnitEtcdSettings(d.o.Root, u)
 	if err != nil {
-		d.ask("unit %s runs etcd, but its settings cannot be read: %s", u.name, err)
+		d.ask("unit %s runs etcd, but its settings cannot be read: %s", u.Name, err)
 		return
 	}
-	m := d.newMember(set, u.dir, d.o.Root)
-	m.run, m.source = cluster.Supervisor{Systemd: u.name}, "unit "+u.name
-	for _, f := range u.missing {
-		d.warn("unit %s: environment file %s: its variables are unknown, and systemd will not start the unit without it", u.name, f)
+	m := newMember(set, u.Dir(), d.o.Root)
+	m.run, m.source = cluster.Supervisor{Systemd: u.Name}, "unit "+u.Name
+	for _, f := range u.EnvFiles.Missing {
+		d.warn("unit %s: environment file %s: its variables are unknown, and systemd will not start the unit without it", u.Name, f)
 	}
-	if i := slices.IndexFunc(d.members, func(o *member) bool { return o.pid != 0 && o.dataDir == m.dataDir }); i >= 0 {
+	if i := slices.IndexFunc(d.members, func(o *member) bool { return o.process.PID != 0 && o.dataDir == m.dataDir }); i >= 0 {
 		d.warn("unit %s is configured for %s, but process %d is using that data dir outside the unit, so it is recorded as a process; if the unit should run it, set run.systemd",
-			u.name, m.dataDir, d.members[i].pid)
+			u.Name, m.dataDir, d.members[i].process.PID)
 		return
 	}
 	d.members = append(d.members, m)
@@ -189,7 +188,7 @@ func (d *discovery) namedDirs(ctx context.Context) error {
 		if disk.State != cluster.DirData {
 			return i18n.Errorf("%s is not an etcd data dir: its state is %s", dir, disk.State)
 		}
-		m := &member{name: filepath.Base(dir), set: settings{}, dir: "/", dataDir: dir, disk: disk, source: "data dir"}
+		m := &member{name: filepath.Base(dir), dir: "/", dataDir: dir, disk: disk, source: "data dir"}
 		d.identify(m)
 		d.ask("%s: run: cannot determine how the member in %s is started: specify a systemd unit, or a process and its command", m.name, dir)
 		d.members = append(d.members, m)

@@ -14,7 +14,7 @@ func Correct(cfg cluster.Config, host string, f Found) (cluster.Config, bool) {
 	known := false
 	for i, m := range members {
 		for _, x := range f.Config.Members {
-			if m.Host == host && overlap(m.PeerURLs, x.PeerURLs) {
+			if m.Host == host && cluster.SharesURL(m.PeerURLs, x.PeerURLs) {
 				x.Name, x.Host = m.Name, m.Host
 				members[i], known = x, true
 			}

@@ -1,6 +1,7 @@
 package discover
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -11,6 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/etcdflags"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
 // Options configure Host.
@@ -98,28 +102,29 @@ var ErrNoMembers = i18n.Errorf("no etcd member was found on this host")
 // member is a discovered member, before it is added to the configuration.
 type member struct {
 	name         string
-	set          settings
+	set          etcdflags.Settings
 	dir          string // the base for relative paths
 	root         string
 	dataDir, wal string
 	client, peer []string
 	run          cluster.Supervisor
-	pid          int
+	process      proc.Process // zero if it is not running
 	source       string
 	disk         cluster.DataDir
 }
 
 // path returns the value of a file flag as an absolute path.
-func (m *member) path(flag string) string { return absolute(m.dir, m.set[flag]) }
+func (m *member) path(flag string) string { return m.set.Path(flag, m.dir) }
 
 // alive reports whether the member is running or has data, rather than only being configured.
-func (m *member) alive() bool { return m.pid != 0 || m.disk.State == cluster.DirData }
+func (m *member) alive() bool { return m.process.PID != 0 || m.disk.State == cluster.DirData }
 
 type discovery struct {
 	o         Options
 	host      string
 	members   []*member
-	foreign   []process // etcd in containers
+	defined   node.Definitions
+	foreign   []proc.Process // etcd in containers
 	kube      kubeHost
 	elsewhere []RemoteMember
 	questions []i18n.Text
@@ -169,9 +174,6 @@ func (d *discovery) defaults() error {
 		return i18n.Errorf("read the hostname: %w", err)
 	}
 	d.host = host
-	if d.o.Proc == "" {
-		d.o.Proc = "/proc"
-	}
 	if d.o.StateDir == "" && os.Geteuid() != 0 {
 		home, err := os.UserHomeDir()
 		if err != nil {
@@ -215,29 +217,21 @@ func (d *discovery) inspect(ctx context.Context) error {
 // found builds the result from the chosen members.
 func (d *discovery) found() Found {
 	slices.SortStableFunc(d.members, func(a, b *member) int { return strings.Compare(a.name, b.name) })
-	cfg := cluster.Config{Cluster: d.o.Name, Hosts: []cluster.Host{{Name: d.host, Via: cluster.ViaLocal, StateDir: d.o.StateDir}}}
-	if cfg.Cluster == "" {
-		cfg.Cluster = d.host
-	}
-	if cfg.Hosts[0].StateDir == "" {
-		cfg.Hosts[0].StateDir = cluster.DefaultStateDir
-	}
+	host := cluster.Host{Name: d.host, Via: cluster.ViaLocal, StateDir: cmp.Or(d.o.StateDir, cluster.DefaultStateDir)}
+	cfg := cluster.Config{Cluster: cmp.Or(d.o.Name, d.kube.cluster, d.host), Hosts: []cluster.Host{host}}
 	f := Found{Layout: d.layout(), Strangers: d.elsewhere}
 	if d.kube.found {
 		cfg.Kubernetes = cluster.ControlPlane{LoadBalancer: d.kube.loadBalancer, Nodes: []cluster.Node{d.kube.node}}
-		if d.o.Name == "" && d.kube.cluster != "" {
-			cfg.Cluster = d.kube.cluster
-		}
 	}
 	for _, m := range d.members {
-		d.finish(m, cfg.Hosts[0].StateDir)
+		d.finish(m, host.StateDir)
 		cfg.Members = append(cfg.Members, cluster.Member{
 			Name: m.name, Host: d.host, DataDir: m.dataDir, WALDir: m.wal, ClientURLs: m.client, PeerURLs: m.peer, Run: m.run,
 			Certificates: cluster.MemberCertificates{
 				Server: m.path("cert-file"), Peer: m.path("peer-cert-file"), CA: m.path("trusted-ca-file"), PeerCA: m.path("peer-trusted-ca-file"),
 			},
 		})
-		f.Members = append(f.Members, FoundMember{Name: m.name, PID: m.pid, Source: m.source, Data: m.disk.State})
+		f.Members = append(f.Members, FoundMember{Name: m.name, PID: m.process.PID, Source: m.source, Data: m.disk.State})
 	}
 	search := tlsSearch{host: d.host, now: time.Now()}
 	cfg.Client = search.find(d.members)

@@ -88,7 +88,7 @@ func startTrio(t *testing.T) trio {
 		case "m2": // the environment, including secrets that must not be saved
 			env = []string{"ETCD_ROOT_PASSWORD=geheim", "AWS_SECRET_ACCESS_KEY=geheim", "GOGC=200"}
 			for j := 0; j < len(set); j += 2 {
-				env = append(env, envName(set[j])+"="+set[j+1])
+				env = append(env, "ETCD_"+strings.ToUpper(strings.ReplaceAll(set[j], "-", "_"))+"="+set[j+1])
 			}
 		case "m3": // a configuration file
 			m.DataDir = filepath.Join(dir, "three")

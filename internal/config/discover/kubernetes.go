@@ -1,27 +1,22 @@
 package discover
 
 import (
-	"crypto/x509"
-	"encoding/pem"
-	"maps"
+	"cmp"
 	"net"
 	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/host/etcdflags"
 	"github.com/salvor-project/salvor/internal/host/node"
-	"github.com/salvor-project/salvor/internal/host/staticpod"
+	"github.com/salvor-project/salvor/internal/host/proc"
 )
-
-// defaultManifests is where kubeadm and kubespray put static pods.
-const defaultManifests = "/etc/kubernetes/manifests"
 
 // kubeHost holds the Kubernetes settings that were found on this host.
 type kubeHost struct {
@@ -36,12 +31,8 @@ type kubeHost struct {
 // kubernetes finds the kubelet and its static pods. It reads only files, so it works whether or not
 // they are running. A static pod that runs etcd becomes a member.
 func (d *discovery) kubernetes() {
-	conf := node.ReadKubelet(d.o.Root, d.host, d.kubeletUnit())
-	dir := conf.StaticPodPath
-	if dir == "" {
-		dir = defaultManifests
-	}
-	pods := d.pods(dir)
+	conf, pods := d.defined.Kubelet, d.defined.Pods
+	d.warnings = append(d.warnings, d.defined.Warnings...)
 	if !conf.Found && len(pods) == 0 {
 		return
 	}
@@ -53,16 +44,16 @@ func (d *discovery) kubernetes() {
 		m.node.CRI = filepath.Clean(s)
 	}
 	for _, p := range pods {
-		switch program := p.program(); {
+		switch program, args := p.Command(); {
 		case cmdline.IsEtcd(program):
 			d.staticMember(p)
 		case program == string(cluster.RoleAPIServer):
-			m.node.APIServer.StaticPod = p.file
-			d.apiServer(&m, p.onHost(fromFlags(p.command[1:])))
+			m.node.APIServer.StaticPod = p.File
+			m.addAPIServer(p.WithHostPaths(cmdline.Flags(args)))
 		case program == string(cluster.RoleControllerManager):
-			m.node.ControllerManager.StaticPod = p.file
+			m.node.ControllerManager.StaticPod = p.File
 		case program == string(cluster.RoleScheduler):
-			m.node.Scheduler.StaticPod = p.file
+			m.node.Scheduler.StaticPod = p.File
 		}
 	}
 	d.componentUnits(&m)
@@ -70,112 +61,50 @@ func (d *discovery) kubernetes() {
 	d.kube = m
 }
 
-// kubeletUnit returns the unit that runs the kubelet, or "" for the default one.
-func (d *discovery) kubeletUnit() string {
-	services, err := units(d.o.Root, d.host)
-	if err != nil {
-		return "" // already reported by collect
-	}
-	if _, usual := services[cluster.DefaultKubelet]; usual {
-		return ""
-	}
-	for _, name := range slices.Sorted(maps.Keys(services)) {
-		if u := services[name]; len(u.command) > 0 && filepath.Base(u.command[0]) == "kubelet" {
-			return name
-		}
-	}
-	return ""
-}
-
 // nodeName returns the node name from the kubelet's client certificate. Without one, it returns
 // override, or else the hostname.
 func (d *discovery) nodeName(override string) string {
-	for _, file := range []string{"/var/lib/kubelet/pki/kubelet-client-current.pem"} {
-		b, err := os.ReadFile(filepath.Join(d.o.Root, file))
-		if err != nil {
-			continue
-		}
-		for block, rest := pem.Decode(b); block != nil; block, rest = pem.Decode(rest) {
-			if c, err := x509.ParseCertificate(block.Bytes); block.Type == "CERTIFICATE" && err == nil {
-				if name, ok := strings.CutPrefix(c.Subject.CommonName, "system:node:"); ok {
-					return name
-				}
-			}
+	for _, c := range certificatesIn(d.o.Root, "/var/lib/kubelet/pki/kubelet-client-current.pem") {
+		if name, ok := strings.CutPrefix(c.Subject.CommonName, "system:node:"); ok {
+			return name
 		}
 	}
-	if override != "" {
-		return strings.ToLower(override)
-	}
-	return strings.ToLower(d.host)
+	return strings.ToLower(cmp.Or(override, d.host))
 }
-
-// pods reads the manifests in dir, and those that an unfinished case has moved to dir.salvor. Each
-// pod has the path at which its manifest belongs.
-func (d *discovery) pods(dir string) []pod {
-	var out []pod
-	for _, at := range []string{dir, dir + ".salvor"} {
-		entries, err := os.ReadDir(filepath.Join(d.o.Root, at))
-		if err != nil {
-			continue
-		}
-		for _, e := range entries {
-			if strings.HasPrefix(e.Name(), ".") || e.IsDir() || at != dir && strings.Contains(e.Name(), ".older-") {
-				continue
-			}
-			p, err := readPod(filepath.Join(d.o.Root, at, e.Name()))
-			if err != nil {
-				d.warn("manifest %s: %s", filepath.Join(at, e.Name()), err)
-				continue
-			}
-			p.file = filepath.Join(dir, e.Name())
-			if i := slices.IndexFunc(out, func(o pod) bool { return o.name == p.name }); i >= 0 {
-				d.warn("%s and %s both define the pod %s; a kubelet reads every file in that directory, so either one may take effect", out[i].file, filepath.Join(at, e.Name()), p.name)
-				if manifestName(out[i].file) || !manifestName(p.file) {
-					continue
-				}
-				out = slices.Delete(out, i, i+1)
-			}
-			out = append(out, p)
-		}
-	}
-	return out
-}
-
-func manifestName(path string) bool { return utf8.ValidString(path) && staticpod.IsManifestName(path) }
 
 // staticMember adds a member for a static pod that runs etcd. A running process with the same data
 // dir is merged into that member.
-func (d *discovery) staticMember(p pod) {
-	set, err := p.settings(d.o.Root)
+func (d *discovery) staticMember(p node.StaticPod) {
+	set, err := p.EtcdSettings()
 	if err != nil {
-		d.ask("static pod %s runs etcd, but its settings cannot be read: %s", p.file, err)
+		d.ask("static pod %s runs etcd, but its settings cannot be read: %s", p.File, err)
 		return
 	}
-	inside := set.dataDir("/")
-	m := d.newMember(p.onHost(set), "/", d.o.Root)
-	if on, ok := p.main.OnHost(inside); !ok {
+	inside := set.DataDir("/")
+	m := newMember(p.WithHostPaths(set), "/", d.o.Root)
+	if on, ok := p.Main().OnHost(inside); !ok {
 		d.warn("%s: %s does not mount its --data-dir %s, so etcd writes into its container and the data is lost with the container. Add the directory to volumeMounts and volumes; see `salvor explain static-pod-data-not-mounted`",
-			m.name, p.file, inside)
+			m.name, p.File, inside)
 	} else {
 		m.dataDir = on
 	}
 	if wal := set["wal-dir"]; wal != "" {
-		if _, ok := p.main.OnHost(wal); !ok {
-			d.warn("%s: %s does not mount its --wal-dir %s, so the WAL is lost with the container. Add the directory to volumeMounts and volumes", m.name, p.file, wal)
+		if _, ok := p.Main().OnHost(wal); !ok {
+			d.warn("%s: %s does not mount its --wal-dir %s, so the WAL is lost with the container. Add the directory to volumeMounts and volumes", m.name, p.File, wal)
 		}
 	}
-	m.run, m.source = cluster.Supervisor{StaticPod: p.file}, "static pod "+p.file
-	same := func(dir string) bool { return filepath.Clean(p.hostPath(dir)) == filepath.Clean(m.dataDir) }
+	m.run, m.source = cluster.Supervisor{StaticPod: p.File}, "static pod "+p.File
+	same := func(dir string) bool { return filepath.Clean(p.HostPath(dir)) == filepath.Clean(m.dataDir) }
 	d.members = slices.DeleteFunc(d.members, func(o *member) bool {
-		if o.pid != 0 && same(o.dataDir) {
-			m.pid = o.pid
+		if o.process.PID != 0 && same(o.dataDir) {
+			m.process = o.process
 			return true
 		}
 		return false
 	})
-	d.foreign = slices.DeleteFunc(d.foreign, func(o process) bool {
-		if same(fromFlags(o.command[1:]).dataDir(o.dir)) {
-			m.pid = o.pid
+	d.foreign = slices.DeleteFunc(d.foreign, func(o proc.Process) bool {
+		if same(dataDirOf(o)) {
+			m.process = o
 			return true
 		}
 		return false
@@ -183,37 +112,24 @@ func (d *discovery) staticMember(p pod) {
 	d.members = append(d.members, m)
 }
 
-// apiServer records an API server's URL and its etcd endpoints.
-func (d *discovery) apiServer(m *kubeHost, s settings) {
-	host, port := s["advertise-address"], s["secure-port"]
-	if host == "" {
-		host = s["bind-address"]
-	}
+// addAPIServer records an API server's URL and its etcd endpoints.
+func (m *kubeHost) addAPIServer(s map[string]string) {
+	host, port := cmp.Or(s["advertise-address"], s["bind-address"]), cmp.Or(s["secure-port"], "6443")
 	if host == "" || host == "0.0.0.0" || host == "::" {
 		host = "127.0.0.1"
 	}
-	if port == "" {
-		port = "6443"
-	}
 	m.node.API = "https://" + net.JoinHostPort(host, port)
-	m.etcd = urlList(s["etcd-servers"])
+	m.etcd = etcdflags.URLs(s["etcd-servers"])
 }
 
 // componentUnits finds the control plane components and the kubelet among the systemd units.
 func (d *discovery) componentUnits(m *kubeHost) {
-	services, err := units(d.o.Root, d.host)
-	if err != nil {
-		return // already reported by collect
-	}
-	for name, u := range services {
-		if len(u.command) == 0 {
-			continue
-		}
-		switch base := filepath.Base(u.command[0]); base {
+	for _, u := range d.defined.Units {
+		switch name := u.Name; u.Program() {
 		case string(cluster.RoleAPIServer):
 			if m.node.APIServer == (cluster.Component{}) {
 				m.node.APIServer.Systemd = name
-				d.apiServer(m, fromFlags(u.command[1:]))
+				m.addAPIServer(cmdline.Flags(u.Command()[1:]))
 			}
 		case string(cluster.RoleControllerManager):
 			if m.node.ControllerManager == (cluster.Component{}) {
@@ -223,7 +139,7 @@ func (d *discovery) componentUnits(m *kubeHost) {
 			if m.node.Scheduler == (cluster.Component{}) {
 				m.node.Scheduler.Systemd = name
 			}
-		case "kubelet":
+		case node.KubeletBinary:
 			if name != cluster.DefaultKubelet {
 				m.node.Kubelet = name
 			}

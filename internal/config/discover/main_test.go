@@ -76,6 +76,7 @@ func newTable(t *testing.T) table {
 	t.Helper()
 	p := table{t: t, path: t.TempDir()}
 	p.link("self")
+	p.link("stat")
 	return p
 }
 

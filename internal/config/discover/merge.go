@@ -133,8 +133,8 @@ func (m *merger) addAbsent(list []Surveyed) {
 	cfg := &m.out.Config
 	var seen [][]string
 	for _, s := range m.remote {
-		if slices.ContainsFunc(cfg.Members, func(x cluster.Member) bool { return overlap(x.PeerURLs, s.PeerURLs) }) ||
-			slices.ContainsFunc(seen, func(u []string) bool { return overlap(u, s.PeerURLs) }) {
+		if slices.ContainsFunc(cfg.Members, func(x cluster.Member) bool { return cluster.SharesURL(x.PeerURLs, s.PeerURLs) }) ||
+			slices.ContainsFunc(seen, func(u []string) bool { return cluster.SharesURL(u, s.PeerURLs) }) {
 			continue
 		}
 		seen = append(seen, s.PeerURLs)

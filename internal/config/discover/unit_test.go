@@ -271,6 +271,8 @@ func entry(t *testing.T, procs, pid, group, mounts string, argv ...string) {
 	write(t, filepath.Join(dir, "cmdline"), strings.Join(argv, "\x00")+"\x00")
 	write(t, filepath.Join(dir, "environ"), "ETCD_DATA_DIR=/var/lib/etcd-running\x00")
 	write(t, filepath.Join(dir, "cgroup"), group)
+	write(t, filepath.Join(dir, "stat"), "1 (etcd) S"+strings.Repeat(" 1", 49)+"\n")
+	write(t, filepath.Join(procs, "stat"), "btime 1700000000\n")
 	for link, target := range map[string]string{"cwd": "/", "exe": argv[0], "ns/mnt": mounts} {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, link)), 0o755); err != nil {
 			t.Fatal(err)

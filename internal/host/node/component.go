@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/endpoint"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
@@ -52,24 +52,17 @@ func (c Component) Process() (cluster.ProcessFacts, error) {
 	if c.Member != nil {
 		return Process(*c.Member)
 	}
-	table, err := processes()
+	table, err := proc.List(proc.Root)
 	if err != nil {
 		return cluster.ProcessFacts{}, i18n.Errorf("find process of %s: %w", c.Name, err)
 	}
-	var named []process
-	for _, p := range table {
-		if len(p.command) > 0 && filepath.Base(p.command[0]) == c.Program && onHostNetwork(p.pid) {
-			named = append(named, p)
-		}
-	}
-	own := c.Command()
-	if exact := slices.DeleteFunc(slices.Clone(named), func(p process) bool { return !slices.Equal(p.command, own) }); len(exact) > 0 {
-		named = exact
-	}
+	named := slices.DeleteFunc(table, func(p proc.Process) bool { return len(p.Command) == 0 || p.Name() != c.Program || !p.OnHostNetwork() })
 	if len(named) == 0 {
 		return cluster.ProcessFacts{}, nil
 	}
-	return cluster.ProcessFacts{Running: true, PID: named[0].pid, Since: named[0].since, Command: named[0].command}, nil
+	own := c.Command()
+	exact := slices.IndexFunc(named, func(p proc.Process) bool { return slices.Equal(p.Command, own) })
+	return factsOf(named[max(exact, 0)]), nil
 }
 
 // Command returns the command line in the manifest, or nil if there is none. It distinguishes the

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -13,19 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/proc"
 )
-
-// process is one entry of the process table. Details that are expensive to read are looked up by
-// PID when they are needed.
-type process struct {
-	pid, parent int
-	since       time.Time
-	// command is empty for a kernel thread.
-	command []string
-}
-
-// fileID identifies a file independently of its path.
-type fileID struct{ dev, ino uint64 }
 
 // Find looks for the member's process, regardless of what started it. It prefers a process that has
 // files in <data dir>/member open for writing. Otherwise it accepts one whose command line or
@@ -57,7 +47,7 @@ func Process(m cluster.Member) (cluster.ProcessFacts, error) {
 // Processes returns all processes of the member, with the best match first. There is more than one
 // if a wrapper has the same arguments as the member.
 func Processes(m cluster.Member) ([]cluster.ProcessFacts, error) {
-	table, err := processes()
+	table, err := proc.List(proc.Root)
 	if err != nil {
 		return nil, i18n.Errorf("find process of %s: %w", m.Name, err)
 	}
@@ -67,9 +57,13 @@ func Processes(m cluster.Member) ([]cluster.ProcessFacts, error) {
 	}
 	var all []cluster.ProcessFacts
 	for _, p := range matched {
-		all = append(all, cluster.ProcessFacts{Running: true, PID: p.pid, Since: p.since, Command: p.command})
+		all = append(all, factsOf(p))
 	}
 	return all, nil
+}
+
+func factsOf(p proc.Process) cluster.ProcessFacts {
+	return cluster.ProcessFacts{Running: true, PID: p.PID, Since: p.Started, Command: p.Command}
 }
 
 // matcher recognizes a member's process.
@@ -79,7 +73,7 @@ type matcher struct {
 	dirs []string
 	// db identifies the db file, for a process that sees it under another path: in a container, or
 	// after a parent directory was renamed.
-	db      fileID
+	db      fs.FileInfo
 	command []string
 	// env holds the environment variables that distinguish the member from others with its command.
 	env []string
@@ -90,7 +84,7 @@ func newMatcher(m cluster.Member) matcher {
 	if real := Resolve(m.DataDir); real != k.dirs[0] {
 		k.dirs = append(k.dirs, real)
 	}
-	k.db, _ = identify(filepath.Join(m.DataDir, "member", "snap", "db"))
+	k.db, _ = os.Stat(filepath.Join(m.DataDir, "member", "snap", "db"))
 	if m.Run.Process != nil {
 		k.command, _ = cmdline.Without(m.Run.Process.Command, cmdline.IsBootstrapFlag)
 		k.env = slices.DeleteFunc(slices.Clone(m.Run.Process.Env), func(e string) bool {
@@ -117,16 +111,16 @@ func Resolve(path string) string {
 
 // match returns the member's processes: first those that write its files, then those that match
 // only by their command line or environment.
-func (k matcher) match(table []process) ([]process, error) {
-	var holders, named, hidden []process
+func (k matcher) match(table []proc.Process) ([]proc.Process, error) {
+	var holders, named, hidden []proc.Process
 	for _, p := range table {
-		writes, err := writesAny(p.pid, k.ownsFile)
+		writes, err := writesAny(p, k.ownsFile)
 		switch {
 		case writes:
 			holders = append(holders, p)
 		case k.matchesArguments(p):
 			named = append(named, p)
-		case err != nil && len(p.command) > 0 && filepath.Base(p.command[0]) == "etcd":
+		case err != nil && p.Name() == "etcd":
 			hidden = append(hidden, p)
 		}
 	}
@@ -135,31 +129,49 @@ func (k matcher) match(table []process) ([]process, error) {
 		return all, nil
 	}
 	unused := unusedByOthers(k.member, os.Geteuid())
-	hidden = slices.DeleteFunc(hidden, func(p process) bool {
+	hidden = slices.DeleteFunc(hidden, func(p proc.Process) bool {
 		// Another user's etcd is not the member if the member's files and ports are unused.
-		unrelated := unused && ofAnotherUser(p.pid) && !mayServeFromContainer(p.pid, k.member)
-		return unrelated || exiting(p.pid)
+		_, ofAnotherUser := p.OtherUser()
+		unrelated := unused && ofAnotherUser && !mayServeFromContainer(p.PID, k.member)
+		return unrelated || p.Exiting()
 	})
 	if len(hidden) > 0 {
-		return nil, i18n.Errorf("cannot inspect the open files of etcd process %d (%w): run salvor as root or as etcd's user", hidden[0].pid, fs.ErrPermission)
+		return nil, i18n.Errorf("cannot inspect the open files of etcd process %d (%w): run salvor as root or as etcd's user", hidden[0].PID, fs.ErrPermission)
 	}
 	return nil, nil
+}
+
+// writesAny reports whether a process has a file open for writing for which wanted returns true. link
+// leads to the file even if its path is in another mount namespace. Read-only access is ignored,
+// because a backup or another salvor process is not the member. It returns an error only if
+// permission is denied. A process that has exited writes nothing.
+func writesAny(p proc.Process, wanted func(path, link string) bool) (bool, error) {
+	files, err := p.OpenFiles()
+	if errors.Is(err, fs.ErrPermission) {
+		return false, err
+	}
+	for fd, path := range files {
+		if wanted(path, p.Path("fd/"+fd)) && p.Writes(fd) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // ownsFile reports whether a file that a process has open belongs to the member. The prefix includes
 // the "member" directory, so that /var/lib/etcd does not match /var/lib/etcd-2. The inode is compared
 // only for a file that could be the db.
-func (k matcher) ownsFile(path string, id func() (fileID, error)) bool {
+func (k matcher) ownsFile(path, link string) bool {
 	for _, d := range k.dirs {
 		if strings.HasPrefix(path, filepath.Join(d, "member")+"/") {
 			return true
 		}
 	}
-	if k.db.ino == 0 || filepath.Base(path) != "db" {
+	if k.db == nil || filepath.Base(path) != "db" {
 		return false
 	}
-	f, err := id()
-	return err == nil && f == k.db
+	info, err := os.Stat(link)
+	return err == nil && os.SameFile(info, k.db)
 }
 
 // notMembers returns the executables that can have a data dir argument without being etcd.
@@ -168,25 +180,27 @@ func notMembers() []string {
 }
 
 // matchesArguments reports whether a process's command line or environment identifies the member.
-func (k matcher) matchesArguments(p process) bool {
-	if len(p.command) == 0 || slices.Contains(notMembers(), filepath.Base(p.command[0])) {
+func (k matcher) matchesArguments(p proc.Process) bool {
+	if len(p.Command) == 0 || slices.Contains(notMembers(), p.Name()) {
 		return false
 	}
-	if len(p.command) > 1 && p.command[1] == "snapshot" {
+	if len(p.Command) > 1 && p.Command[1] == "snapshot" {
 		return false // salvor's own snapshot restore also takes --data-dir
 	}
 	if k.matchesCommand(p) {
 		return true
 	}
-	dir, ok := cmdline.Flags(p.command[1:])["data-dir"]
-	if !ok && filepath.Base(p.command[0]) == "etcd" { // only for etcd itself, because many scripts source etcd's environment file
-		dir, ok = environment(p.pid, "ETCD_DATA_DIR")
+	dir, ok := cmdline.Flags(p.Command[1:])["data-dir"]
+	if !ok && p.Name() == "etcd" { // only for etcd itself, because many scripts source etcd's environment file
+		env, _ := p.Environ()
+		dir = cmdline.Lookup(env, "ETCD_DATA_DIR")
+		ok = dir != ""
 	}
 	if !ok {
 		return false
 	}
 	if !filepath.IsAbs(dir) {
-		dir = filepath.Join(workingDir(p.pid), dir)
+		dir = filepath.Join(cmp.Or(p.Link("cwd"), "/"), dir)
 	}
 	return slices.Contains(k.dirs, filepath.Clean(dir)) || slices.Contains(k.dirs, Resolve(dir))
 }
@@ -194,49 +208,48 @@ func (k matcher) matchesArguments(p process) bool {
 // matchesCommand reports whether a process runs the member's configured command. Other members on the
 // host can have the same command, and differ only in their environment, their working directory or
 // the files that they have open.
-func (k matcher) matchesCommand(p process) bool {
-	if own, _ := cmdline.Without(p.command, cmdline.IsBootstrapFlag); len(k.command) == 0 || !slices.Equal(own, k.command) {
+func (k matcher) matchesCommand(p proc.Process) bool {
+	if own, _ := cmdline.Without(p.Command, cmdline.IsBootstrapFlag); len(k.command) == 0 || !slices.Equal(own, k.command) {
 		return false
 	}
 	if flags := cmdline.Flags(k.command[1:]); filepath.IsAbs(flags["data-dir"]) || filepath.IsAbs(flags["config-file"]) {
 		return true
 	}
+	env, _ := p.Environ()
 	for _, e := range k.env {
 		name, want, _ := strings.Cut(e, "=")
-		if has, _ := environment(p.pid, name); has != want {
+		if cmdline.Lookup(env, name) != want {
 			return false
 		}
 	}
-	others, _ := writesAny(p.pid, func(path string, _ func() (fileID, error)) bool { return strings.HasSuffix(path, "/member/snap/db") })
+	others, _ := writesAny(p, func(path, _ string) bool { return strings.HasSuffix(path, "/member/snap/db") })
 	return len(k.env) > 0 || !others
 }
 
 // Alive reports whether a process that was found earlier is still running, and its PID has not been
 // reused.
-func Alive(f cluster.ProcessFacts) bool { return alive(f.PID, f.Since) }
+func Alive(f cluster.ProcessFacts) bool {
+	p, ok := proc.Find(f.PID)
+	return ok && p.Started.Equal(f.Since)
+}
 
 // StartOf returns the start time of a local process, or the zero time if it does not exist.
-func StartOf(pid int) time.Time { return startOf(pid) }
+func StartOf(pid int) time.Time {
+	p, _ := proc.Find(pid)
+	return p.Started
+}
 
 // Parent describes the parent of a process, for use in messages.
 func Parent(pid int) i18n.Text {
-	table, err := processes()
-	if err != nil {
+	child, ok := proc.Find(pid)
+	if !ok {
 		return i18n.Textf("an unknown process")
 	}
-	parent := 0
-	for _, p := range table {
-		if p.pid == pid {
-			parent = p.parent
-		}
+	if child.Parent == os.Getpid() {
+		return i18n.Textf("process %d (this one)", child.Parent)
 	}
-	if parent == os.Getpid() {
-		return i18n.Textf("process %d (this one)", parent)
+	if command, err := (proc.Process{PID: child.Parent}).ReadCommand(); err == nil {
+		return i18n.Textf("process %d (%s)", child.Parent, truncate(strings.Join(command, " "), 200))
 	}
-	for _, p := range table {
-		if p.pid == parent {
-			return i18n.Textf("process %d (%s)", parent, truncate(strings.Join(p.command, " "), 200))
-		}
-	}
-	return i18n.Textf("process %d", parent)
+	return i18n.Textf("process %d", child.Parent)
 }

@@ -32,7 +32,7 @@ func Kubelet(ctx context.Context, n cluster.Node) (cluster.ProcessFacts, error) 
 	}
 	f := cluster.ProcessFacts{Unit: u.Active, PID: u.MainPID}
 	if u.MainPID > 0 {
-		f.Since = startOf(u.MainPID)
+		f.Since = StartOf(u.MainPID)
 		f.Running = u.Active == "active" && !f.Since.IsZero()
 	}
 	return f, nil

@@ -1,17 +1,17 @@
 package node
 
 import (
+	"cmp"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/host/unitfile"
 )
 
 // KubeletSettings holds the kubelet settings that determine its identity and the source of its pods.
@@ -55,10 +55,7 @@ type kubeletConfiguration struct {
 // --config-dir sorted by name, and finally its flags. unit is its systemd unit, or "" for the default.
 // If there is no unit, ReadKubelet reads the files that kubeadm and kubespray write.
 func ReadKubelet(root, hostname, unit string) KubeletSettings {
-	if unit == "" {
-		unit = cluster.DefaultKubelet
-	}
-	flags := kubeletFlags(root, hostname, UnitName(unit))
+	flags := kubeletFlags(root, hostname, UnitName(cmp.Or(unit, cluster.DefaultKubelet)))
 	k := KubeletSettings{Found: len(flags) > 0, Name: flags["hostname-override"], Flags: flags}
 	var conf kubeletConfiguration
 	read := func(file string) bool {
@@ -112,69 +109,20 @@ func kubeletDropIns(root, dir string) []string {
 	return out // sorted by name
 }
 
+// kubeletFlags returns the flags of the kubelet's unit. If its command is unknown or has no arguments,
+// they are taken from the values in the environment files.
 func kubeletFlags(root, hostname, unit string) map[string]string {
-	var lines [][2]string
-	for _, dir := range UnitDirs() {
-		b, err := os.ReadFile(filepath.Join(root, dir, unit))
-		if err != nil {
-			continue
-		}
-		lines = cmdline.Service(string(b))
-		for _, f := range DropIns(root, unit) {
-			if b, err := os.ReadFile(f); err == nil {
-				lines = append(lines, cmdline.Service(string(b))...)
-			}
-		}
-		break
+	u, _ := unitfile.Load(root, hostname, unit)
+	if len(u.Start.Argv) > 1 {
+		return cmdline.Flags(cmdline.Expand(u.Start.Argv, u.Env)[1:])
 	}
-	start := cmdline.ReadStart(lines, cmdline.Specifiers(unit, hostname))
-	env, usual := start.Env, start.EnvFiles
-	if len(start.Argv) == 0 {
-		usual = []string{"/var/lib/kubelet/kubeadm-flags.env", "/etc/kubernetes/kubelet.env", "/etc/default/kubelet", "/etc/sysconfig/kubelet"}
+	if len(u.Start.Argv) == 0 {
+		u.EnvFiles = unitfile.ReadEnvFiles(root, []string{"/var/lib/kubelet/kubeadm-flags.env", "/etc/kubernetes/kubelet.env", "/etc/default/kubelet", "/etc/sysconfig/kubelet"})
 	}
 	var words []string
-	for _, f := range usual {
-		b, err := os.ReadFile(filepath.Join(root, strings.TrimPrefix(f, "-")))
-		if err != nil {
-			continue
-		}
-		for _, e := range cmdline.EnvFile(string(b)) {
-			_, value, _ := strings.Cut(e, "=")
-			env, words = append(env, e), append(words, strings.Fields(value)...)
-		}
-	}
-	if len(start.Argv) > 1 {
-		words = cmdline.Expand(start.Argv, env)[1:]
+	for _, e := range u.EnvFiles.Variables {
+		_, value, _ := strings.Cut(e, "=")
+		words = append(words, strings.Fields(value)...)
 	}
 	return cmdline.Flags(words)
-}
-
-// UnitDirs returns the directories that hold unit files, in order of precedence.
-func UnitDirs() []string {
-	return []string{"/etc/systemd/system", "/run/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"}
-}
-
-// DropIns lists NAME.service.d/*.conf in all unit directories under root, in the order that systemd
-// reads them. They are sorted by file name, and a file hides one of the same name in a later directory.
-func DropIns(root, name string) []string {
-	byName := map[string]string{}
-	dropInDirs := []string{name + ".d"}
-	if prefix, instance, ok := strings.Cut(name, "@"); ok && instance != ".service" {
-		dropInDirs = append(dropInDirs, prefix+"@.service.d")
-	}
-	for _, dir := range UnitDirs() {
-		for _, sub := range dropInDirs {
-			found, _ := filepath.Glob(filepath.Join(root, dir, sub, "*.conf"))
-			for _, f := range found {
-				if _, hidden := byName[filepath.Base(f)]; !hidden {
-					byName[filepath.Base(f)] = f
-				}
-			}
-		}
-	}
-	var out []string
-	for _, base := range slices.Sorted(maps.Keys(byName)) {
-		out = append(out, byName[base])
-	}
-	return out
 }

@@ -56,9 +56,9 @@ func (m Manifest) Path() string {
 
 // Pod reads the manifest, whether it is enabled or disabled.
 func (m Manifest) Pod() (staticpod.Pod, error) {
-	p, err := readPod(m.Enabled())
+	p, err := staticpod.Load(m.Enabled())
 	if err != nil {
-		if kept, err := readPod(m.Disabled()); err == nil {
+		if kept, err := staticpod.Load(m.Disabled()); err == nil {
 			return kept, nil
 		}
 	}
@@ -83,14 +83,6 @@ func (m Manifest) identify(program string) staticpod.Pod {
 	return staticpod.Pod{Namespace: "kube-system", Name: name}
 }
 
-func readPod(path string) (staticpod.Pod, error) {
-	b, err := staticpod.ReadFile(path)
-	if err != nil {
-		return staticpod.Pod{}, err
-	}
-	return staticpod.Read(b)
-}
-
 // Duplicates returns the other files in the manifest directory that define the same pod, by file name.
 // The kubelet reads every file that does not start with a dot, and which duplicate wins is undefined.
 func (m Manifest) Duplicates(of staticpod.Pod) (map[string]staticpod.Pod, error) {
@@ -104,7 +96,7 @@ func (m Manifest) Duplicates(of staticpod.Pod) (map[string]staticpod.Pod, error)
 			continue
 		}
 		// Skip files that are invalid or have just been removed.
-		if p, err := readPod(filepath.Join(m.Dir, e.Name())); err == nil && p.Is(of) {
+		if p, err := staticpod.Load(filepath.Join(m.Dir, e.Name())); err == nil && p.Is(of) {
 			out[e.Name()] = p
 		}
 	}

@@ -16,22 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// ofAnotherUser reports whether a process belongs to a user other than this one.
-func ofAnotherUser(pid int) bool {
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	_, ids, _ := strings.Cut(string(status), "\nUid:")
-	var realUID, effectiveUID int
-	_, err := fmt.Sscan(ids, &realUID, &effectiveUID)
-	return err == nil && effectiveUID != os.Geteuid()
-}
-
-// exiting reports whether a process has ended or has released its memory. From then on
-// Linux hides its open files even from its own user.
-func exiting(pid int) bool {
-	command, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
-	return len(command) == 0 && !errors.Is(err, fs.ErrPermission)
-}
-
 // mayServeFromContainer reports whether a process is in another network namespace, where
 // othersMayListen does not look, while the member's address accepts connections.
 func mayServeFromContainer(pid int, m cluster.Member) bool {

@@ -15,6 +15,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/test/child"
 )
 
@@ -82,11 +83,11 @@ func TestHiddenEtcdWithDeletedDataDir(t *testing.T) {
 		rerunAsNobody(t)
 		return
 	}
-	if !ofAnotherUser(1) {
+	if _, other := (proc.Process{PID: 1}).OtherUser(); !other {
 		t.Skip("init belongs to this user")
 	}
 	m := cluster.Member{DataDir: filepath.Join(t.TempDir(), "deleted")}
-	table := []process{{pid: 1, command: []string{"etcd"}}} // init stands in: its open files are hidden too
+	table := []proc.Process{{PID: 1, Command: []string{"etcd"}}} // init stands in: its open files are hidden too
 	if found, err := newMatcher(m).match(table); len(found) > 0 || err != nil {
 		t.Errorf("an unrelated etcd: found %v, %v", found, err)
 	}
@@ -119,7 +120,7 @@ func TestHiddenEtcdInContainer(t *testing.T) {
 	}
 	defer listener.Close()
 	m := cluster.Member{DataDir: t.TempDir()}
-	table := []process{{pid: pid, command: []string{"etcd"}}}
+	table := []proc.Process{{PID: pid, Command: []string{"etcd"}}}
 	if found, err := newMatcher(m).match(table); len(found) > 0 || err != nil {
 		t.Errorf("nothing answers for the member: found %v, %v", found, err)
 	}
@@ -156,7 +157,7 @@ func TestExitingAndNetworkNamespace(t *testing.T) {
 	defer listener.Close()
 	m := cluster.Member{ClientURLs: []string{"http://" + listener.Addr().String()}}
 	const noProcess = 1<<22 + 1 // above Linux's highest PID
-	if exiting(os.Getppid()) || !exiting(noProcess) {
+	if (proc.Process{PID: os.Getppid()}).Exiting() || !(proc.Process{PID: noProcess}).Exiting() {
 		t.Error("a running process and an ended one are not told apart")
 	}
 	if mayServeFromContainer(os.Getppid(), m) {

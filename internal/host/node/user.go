@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
@@ -41,30 +42,18 @@ func User(ctx context.Context, m cluster.Member) (uid, gid int, ok bool) {
 	return userOf(out)
 }
 
+// userOf returns the IDs for the User and Group properties in the output of "systemctl show".
 func userOf(out string) (uid, gid int, ok bool) {
-	var name, group string
-	for line := range strings.Lines(out) {
-		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		switch key {
-		case "User":
-			name = value
-		case "Group":
-			group = value
-		}
-	}
+	properties := strings.Split(out, "\n")
+	name := cmdline.Lookup(properties, "User")
 	if name == "" {
 		return 0, 0, true // a unit without a user runs as root
 	}
-	u, err := user.Lookup(name)
-	if err != nil {
-		if u, err = user.LookupId(name); err != nil {
-			return 0, 0, false
+	uid, gid, err := LookupUser(name)
+	if group := cmdline.Lookup(properties, "Group"); err == nil && group != "" {
+		if g, unknown := user.LookupGroup(group); unknown == nil {
+			gid, err = strconv.Atoi(g.Gid)
 		}
 	}
-	uid, err = strconv.Atoi(u.Uid)
-	gid, gerr := strconv.Atoi(u.Gid)
-	if g, err := user.LookupGroup(group); group != "" && err == nil {
-		gid, gerr = strconv.Atoi(g.Gid)
-	}
-	return uid, gid, err == nil && gerr == nil
+	return uid, gid, err == nil
 }

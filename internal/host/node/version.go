@@ -4,10 +4,9 @@ import (
 	"context"
 	"debug/buildinfo"
 	"os/exec"
-	"path/filepath"
-	"strconv"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
 // etcdModule is linked into every etcd since 3.5, and has the same version as etcd.
@@ -18,7 +17,7 @@ const etcdModule = "go.etcd.io/etcd/api/v3"
 // example, because it is in a container image), is a wrapper script, or is older than 3.5.
 func Version(ctx context.Context, m cluster.Member, f cluster.ProcessFacts) string {
 	if f.Running {
-		return binaryVersion(filepath.Join("/proc", strconv.Itoa(f.PID), "exe"))
+		return binaryVersion(proc.Process{PID: f.PID}.Path("exe"))
 	}
 	var argv []string
 	switch {

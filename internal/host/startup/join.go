@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/etcdflags"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
@@ -177,13 +178,9 @@ func (j JoinSettings) DropIn(dir string) (conf, env string) {
 
 // joinConfig returns etcd's configuration file with the initial cluster replaced.
 func joinConfig(from, initialCluster string) ([]byte, error) {
-	b, err := os.ReadFile(from)
+	conf, err := etcdflags.ReadFields(from, os.ReadFile)
 	if err != nil {
-		return nil, i18n.Errorf("read etcd's configuration file: %w", err)
-	}
-	conf, err := staticpod.Fields(b)
-	if err != nil {
-		return nil, i18n.Errorf("read etcd's configuration file %s: %w", from, err)
+		return nil, err
 	}
 	maps.DeleteFunc(conf, func(name string, _ any) bool { return cmdline.IsBootstrapFlag(name) })
 	conf["initial-cluster"] = initialCluster

@@ -1,7 +1,6 @@
 package startup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -15,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/etcdflags"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -86,10 +86,10 @@ func urls(list string) []string {
 
 // checkDirs records where etcd would look for its data and its WAL. It records nothing that a script
 // could override.
-func (s Start) checkDirs(m cluster.Member, set map[string]string, out *cluster.NextStart) {
+func (s Start) checkDirs(m cluster.Member, set etcdflags.Settings, out *cluster.NextStart) {
 	dir := set["data-dir"]
 	if dir == "" && s.startsEtcdDirectly() && m.Run.Process == nil {
-		dir = cmp.Or(set["name"], "default") + ".etcd" // server/embed/config.go, Validate
+		dir = set.DataDir(s.dir)
 	}
 	if dir == "" {
 		return

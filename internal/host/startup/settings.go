@@ -1,17 +1,14 @@
 package startup
 
 import (
-	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
-	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/host/staticpod"
+	"github.com/salvor-project/salvor/internal/host/etcdflags"
 )
 
 // Files returns the files that can contain the member's settings.
@@ -64,55 +61,27 @@ func (s Start) sourced() []string {
 	return out
 }
 
+// args returns etcd's arguments, as far as they are known.
+func (s Start) args() []string { return s.etcd[min(1, len(s.etcd)):] }
+
 // configFile returns the host path of etcd's configuration file, or "" if there is none. When it has
 // one, etcd ignores its other flags and its environment.
 func (s Start) configFile() string {
-	file := ""
-	if len(s.etcd) > 0 {
-		file = cmdline.Flags(s.etcd[1:])["config-file"]
+	file := etcdflags.ConfigFile(s.args(), s.env, s.dir)
+	if file != "" {
+		file, _ = s.onHost(file)
 	}
-	if file == "" {
-		file = cmdline.Lookup(s.env, "ETCD_CONFIG_FILE")
-	}
-	if file == "" {
-		return ""
-	}
-	if !filepath.IsAbs(file) {
-		file = filepath.Join(s.dir, file)
-	}
-	file, _ = s.onHost(file)
 	return file
 }
 
 // settings returns the effective value of each flag, as far as the files determine it.
-func (s Start) settings() (map[string]string, error) {
-	out := map[string]string{}
-	file := s.configFile()
-	if file == "" || len(s.etcd) > 0 && !cmdline.IsEtcd(s.etcd[0]) {
-		for _, e := range s.env {
-			if _, value, _ := strings.Cut(e, "="); cmdline.FlagOf(e) != "" && value != "" {
-				out[cmdline.FlagOf(e)] = value
-			}
-		}
-		if len(s.etcd) > 0 {
-			maps.Copy(out, cmdline.Flags(s.etcd[1:]))
-		}
+func (s Start) settings() (etcdflags.Settings, error) {
+	set, err := etcdflags.Read(s.args(), s.env, s.dir, func(string) ([]byte, error) { return os.ReadFile(s.configFile()) })
+	if err != nil || len(s.etcd) == 0 || cmdline.IsEtcd(s.etcd[0]) {
+		return set, err
 	}
-	if file == "" {
-		return out, nil
-	}
-	b, err := os.ReadFile(file)
-	if err != nil {
-		return nil, i18n.Errorf("read etcd's configuration file: %w", err)
-	}
-	fields, err := staticpod.Fields(b)
-	if err != nil {
-		return nil, i18n.Errorf("read etcd's configuration file %s: %w", file, err)
-	}
-	for name, value := range fields {
-		if _, nested := value.(map[string]any); !nested && value != nil {
-			out[name] = fmt.Sprint(value)
-		}
-	}
-	return out, nil
+	// A program that embeds etcd may apply its flags in addition to the configuration file.
+	all := etcdflags.FromCommand(s.args(), s.env)
+	maps.Copy(all, set)
+	return all, nil
 }

@@ -1,6 +1,7 @@
 package startup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
+	"github.com/salvor-project/salvor/internal/host/unitfile"
 )
 
 // Start holds the settings of a member's next start, as read from the files that define it.
@@ -45,10 +47,7 @@ type Start struct {
 }
 
 func newStart(argv, env []string, dir string) Start {
-	s := Start{argv: argv, etcd: argv, env: env, dir: dir, onHost: samePath}
-	if s.dir == "" {
-		s.dir = "/"
-	}
+	s := Start{argv: argv, etcd: argv, env: env, dir: cmp.Or(dir, "/"), onHost: samePath}
 	switch {
 	case cmdline.ScriptIndex(argv) >= 0:
 		s.etcd = cmdline.InsideShell(argv, env)
@@ -122,21 +121,16 @@ func OfUnit(u node.Unit) (Start, error) {
 		s.commandSource = u.Name
 		return s, err
 	}
-	var lines [][2]string
-	files := append([]string{u.File}, u.DropIns...)
-	for _, f := range files {
-		b, err := os.ReadFile(f)
-		if err != nil {
-			return Start{}, i18n.Errorf("read unit %s: %w", u.Name, err)
-		}
-		lines = append(lines, cmdline.Service(string(b))...)
-	}
 	host, err := os.Hostname()
 	if err != nil {
 		return Start{}, err
 	}
-	spec := cmdline.Specifiers(u.Name, host)
-	start := cmdline.ReadStart(lines, spec)
+	files := append([]string{u.File}, u.DropIns...)
+	unit, err := unitfile.Read("", host, u.Name, files)
+	if err != nil {
+		return Start{}, i18n.Errorf("read unit %s: %w", u.Name, err)
+	}
+	start, env := unit.Start, unit.Env
 	argv := start.Argv
 	var written []string
 	if loaded, err := u.Argv(); err == nil && strings.Join(argv, " ") != strings.Join(loaded, " ") {
@@ -145,34 +139,16 @@ func OfUnit(u node.Unit) (Start, error) {
 			return Start{}, i18n.Errorf("the loaded unit %s differs from its files: run `systemctl daemon-reload` and try again", u.Name)
 		}
 	}
-	env, more, err := environment(start)
-	if err != nil {
+	if err := unit.EnvFiles.Err; err != nil {
 		return Start{}, i18n.Errorf("read environment of unit %s: %w", u.Name, err)
 	}
 	s := newStart(cmdline.Expand(argv, env), env, start.Dir)
 	s.prefix, s.written = start.Prefix, cmdline.Expand(written, env)
-	s.sideCommands = append(s.sideCommands, unitCommands(lines, spec, env)...)
-	s.files = slices.DeleteFunc(append(files, more...), func(f string) bool {
+	s.sideCommands = append(s.sideCommands, unitCommands(unit.Lines, cmdline.Specifiers(u.Name, host), env)...)
+	s.files = slices.DeleteFunc(append(files, unit.EnvFiles.Paths...), func(f string) bool {
 		return filepath.Base(f) == node.OnceConf || filepath.Base(f) == node.OnceEnv
 	})
 	return s, nil
-}
-
-// environment returns the environment of a unit's process, and the environment files that were read.
-func environment(start cmdline.Start) (env, files []string, err error) {
-	env = start.Env
-	for _, f := range start.EnvFiles {
-		paths, _ := filepath.Glob(strings.TrimPrefix(f, "-"))
-		for _, p := range paths {
-			b, err := os.ReadFile(p)
-			if err != nil {
-				return nil, nil, err
-			}
-			env = append(env, cmdline.EnvFile(string(b))...)
-			files = append(files, p)
-		}
-	}
-	return start.Environment(env), files, nil
 }
 
 // ofManifest returns the start settings in a static pod's manifest, whether it is enabled or disabled.

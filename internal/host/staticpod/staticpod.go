@@ -125,6 +125,15 @@ func Read(text []byte) (Pod, error) {
 	return p, nil
 }
 
+// Load reads and parses a manifest file.
+func Load(path string) (Pod, error) {
+	b, err := ReadFile(path)
+	if err != nil {
+		return Pod{}, err
+	}
+	return Read(b)
+}
+
 // Identify returns the name and namespace of the pod in a manifest, even if the kubelet would reject
 // the manifest. The pod may still be running from before the file was changed.
 func Identify(text []byte) (Pod, bool) {

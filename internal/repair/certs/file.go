@@ -15,7 +15,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 )
 
@@ -159,7 +159,7 @@ func (r *reader) keyOf(c *x509.Certificate, path, named string) string {
 
 // kubeconfig adds the client certificate of a kubeconfig's current user. own is false for a user's
 // personal kubeconfig, which may be for another cluster and is added only if a known CA signed it.
-func (r *reader) kubeconfig(path string, p discover.Component, own bool) {
+func (r *reader) kubeconfig(path string, p node.Program, own bool) {
 	u := User{}
 	if p.Name != "" {
 		u = r.startupUser(path, p)

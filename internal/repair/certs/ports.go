@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // reloadDelay is how long a component may take to notice a changed file. Kubernetes components
@@ -20,7 +20,7 @@ const reloadDelay = 90 * time.Second
 type tlsEndpoint struct{ program, url, file string }
 
 // tlsEndpoints returns a component's TLS endpoints.
-func tlsEndpoints(p discover.Component) []tlsEndpoint {
+func tlsEndpoints(p node.Program) []tlsEndpoint {
 	var out []tlsEndpoint
 	if p.Name == programEtcd {
 		for _, l := range []struct{ urls, file string }{{"listen-client-urls", "cert-file"}, {"listen-peer-urls", "peer-cert-file"}} {
@@ -60,7 +60,7 @@ func localURL(host, port string) string {
 
 // ports records the certificates that are actually served. It omits ports that do not respond;
 // other checks report whether a component is running.
-func (r *reader) ports(ctx context.Context, programs []discover.Component) {
+func (r *reader) ports(ctx context.Context, programs []node.Program) {
 	var all []tlsEndpoint
 	seen := map[string]bool{}
 	for _, p := range programs {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // The certificate is renewed on disk, but the component has not reloaded it.
@@ -43,9 +43,9 @@ func TestPortWithStaleCertificate(t *testing.T) {
 	}
 	look := func() List {
 		r := &reader{root: m.root, list: List{At: time.Now()}}
-		p := discover.Component{Name: programAPIServer, Flags: map[string]string{"secure-port": port, "tls-cert-file": "/srv/pki/apiserver.crt"}}
+		p := node.Program{Name: programAPIServer, Flags: map[string]string{"secure-port": port, "tls-cert-file": "/srv/pki/apiserver.crt"}}
 		r.program(p)
-		r.ports(t.Context(), []discover.Component{p, {Name: programScheduler, Flags: map[string]string{"secure-port": "0"}}})
+		r.ports(t.Context(), []node.Program{p, {Name: programScheduler, Flags: map[string]string{"secure-port": "0"}}})
 		return r.list
 	}
 	if l := look(); len(l.Ports) != 1 || l.Ports[0].Former || l.Ports[0].File != "/srv/pki/apiserver.crt" || len(l.Restart()) > 0 {
@@ -65,7 +65,7 @@ func TestPortWithStaleCertificate(t *testing.T) {
 
 // The TLS endpoints of a component are derived from its flags.
 func TestTLSEndpoints(t *testing.T) {
-	for want, p := range map[string]discover.Component{
+	for want, p := range map[string]node.Program{
 		"https://127.0.0.1:2379=s https://10.0.0.1:2379=s https://127.0.0.1:2380=p": {Name: "etcd", Flags: map[string]string{"cert-file": "s", "peer-cert-file": "p",
 			"listen-client-urls": "https://127.0.0.1:2379, https://10.0.0.1:2379,http://127.0.0.1:2381", "listen-peer-urls": "https://0.0.0.0:2380"}},
 		"https://127.0.0.1:6443=a": {Name: "kube-apiserver", Flags: map[string]string{"tls-cert-file": "a", "bind-address": "::"}},

@@ -13,7 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 const (
@@ -74,10 +74,10 @@ func ownsHost(cfg cluster.Config, host string) bool {
 	return slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == host && m.Run.Process == nil })
 }
 
-func (r *reader) programs(cfg cluster.Config, host string) []discover.Component {
-	var out []discover.Component
+func (r *reader) programs(cfg cluster.Config, host string) []node.Program {
+	var out []node.Program
 	if ownsHost(cfg, host) {
-		found, err := discover.Components(r.root)
+		found, err := node.Programs(r.root)
 		if err != nil {
 			r.list.Unread = append(r.list.Unread, Unread{Path: "units and manifests", Why: err.Error(), WhyText: i18n.ErrorText(err), Denied: errors.Is(err, fs.ErrPermission)})
 		}
@@ -87,7 +87,7 @@ func (r *reader) programs(cfg cluster.Config, host string) []discover.Component 
 		if m.Host != host || m.Run.Process == nil {
 			continue
 		}
-		p, err := discover.ComponentOf(*m.Run.Process)
+		p, err := node.ProgramOf(*m.Run.Process)
 		if err != nil {
 			r.recordUnread(m.Name, err)
 		}
@@ -97,7 +97,7 @@ func (r *reader) programs(cfg cluster.Config, host string) []discover.Component 
 }
 
 // program adds the files that a component's settings refer to.
-func (r *reader) program(p discover.Component) {
+func (r *reader) program(p node.Program) {
 	for _, f := range pairs() {
 		if path := p.Flags[f.cert]; path != "" {
 			r.file(path, p.Flags[f.key], User{Program: p.Name, Reloads: true})
@@ -126,7 +126,7 @@ func (r *reader) program(p discover.Component) {
 
 // kubelet adds the certificates that a kubelet manages itself: its client certificate, which it
 // rotates while it runs, and its serving certificate.
-func (r *reader) kubelet(p discover.Component) {
+func (r *reader) kubelet(p node.Program) {
 	dir := p.Flags["cert-dir"]
 	if dir == "" {
 		dir = kubeletPKI
@@ -142,7 +142,7 @@ func (r *reader) kubelet(p discover.Component) {
 }
 
 // startupUser returns the User for a component that reads a file only when it starts.
-func (r *reader) startupUser(path string, p discover.Component) User {
+func (r *reader) startupUser(path string, p node.Program) User {
 	info, err := os.Stat(r.at(r.resolve(path)))
 	return User{Program: p.Name, Former: err == nil && !p.Since.IsZero() && info.ModTime().After(p.Since)}
 }
@@ -164,7 +164,7 @@ func (r *reader) configured(cfg cluster.Config, host string) {
 	r.addIfPresent(client.Cert, client.Key, User{Program: programSalvor, Reloads: true})
 	r.addIfPresent(client.CA, "", User{Program: programSalvor, Reloads: true})
 	if n, ok := cfg.Node(host); ok && n.Kubeconfig != "" && r.exists(n.Kubeconfig) {
-		r.kubeconfig(n.Kubeconfig, discover.Component{Name: programSalvor}, true)
+		r.kubeconfig(n.Kubeconfig, node.Program{Name: programSalvor}, true)
 	}
 }
 
@@ -187,7 +187,7 @@ func (r *reader) standardKubeconfigs() {
 		}
 		for _, f := range found {
 			path := "/" + strings.TrimPrefix(strings.TrimPrefix(f, r.root), "/")
-			r.kubeconfig(path, discover.Component{}, strings.HasPrefix(path, kubernetesDir))
+			r.kubeconfig(path, node.Program{}, strings.HasPrefix(path, kubernetesDir))
 		}
 	}
 }

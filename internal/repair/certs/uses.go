@@ -2,7 +2,7 @@ package certs
 
 import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // The components that use certificates.
@@ -11,7 +11,7 @@ const (
 	programAPIServer   = string(cluster.RoleAPIServer)
 	programControllers = string(cluster.RoleControllerManager)
 	programScheduler   = string(cluster.RoleScheduler)
-	programKubelet     = discover.KubeletBinary
+	programKubelet     = node.KubeletBinary
 	// programSalvor is Salvor itself, as a client.
 	programSalvor = "salvor"
 )

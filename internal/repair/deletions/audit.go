@@ -12,7 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // Request is a deletion recorded in an API server's audit log.
@@ -48,7 +48,7 @@ const (
 // Audited returns the deletions since a time from the audit log of this host's API server. root is
 // prepended to every path; only tests set it.
 func Audited(root string, since time.Time) (Requests, error) {
-	programs, err := discover.Components(root)
+	programs, err := node.Programs(root)
 	for _, p := range programs {
 		path := p.Flags["audit-log-path"]
 		if p.Name != string(cluster.RoleAPIServer) || path == "" || path == "-" {

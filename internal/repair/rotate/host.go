@@ -16,7 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
@@ -75,7 +75,7 @@ func (m *HostFiles) extraPaths(n cluster.Node) ([]string, error) {
 		return nil, nil
 	}
 	paths := []string{m.Manifest, "/etc/kubernetes/kubelet.conf", kubeadmPKI + "ca.crt", kubeadmPKI + "ca.key", "/etc/kubernetes/ssl/ca.crt"}
-	programs, err := discover.Components("")
+	programs, err := node.Programs("")
 	for _, p := range programs {
 		if p.Name == string(cluster.RoleAPIServer) {
 			m.ChecksKubelets = p.Flags["kubelet-certificate-authority"] != ""
