@@ -5,10 +5,10 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
@@ -75,15 +75,13 @@ func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogChec
 		bases := Bases(all, timeline)
 		c := logChecker{store: store, keys: keys, timeline: timeline, span: spanAfter(chosen, bases), bases: bases, backups: all,
 			expected: v.Config.Log.Every > 0 && newestTimeline(all, store.Cluster) == timeline}
-		found := make([]LogCheck, len(store.Targets))
-		var wg sync.WaitGroup
-		for i, t := range store.Targets {
+		found := parallel.Map(store.Targets, func(t target.Target) LogCheck {
 			down := slices.ContainsFunc(cat.Targets, func(s vault.TargetState) bool { return s.Name == t.Name() && s.Err != nil })
 			if wanted := len(o.Targets) == 0 || slices.Contains(o.Targets, t.Name()); wanted && !down {
-				wg.Go(func() { found[i] = c.check(ctx, t) })
+				return c.check(ctx, t)
 			}
-		}
-		wg.Wait()
+			return LogCheck{}
+		})
 		results = append(results, slices.DeleteFunc(found, func(r LogCheck) bool { return r.Target == "" })...)
 	}
 	return results, ctx.Err()

@@ -1,9 +1,9 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
@@ -72,9 +72,7 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o ProveOptions) (cat
 	if err != nil {
 		return catalog.Proof{}, err
 	}
-	if o.Scratch == "" {
-		o.Scratch = os.TempDir()
-	}
+	o.Scratch = cmp.Or(o.Scratch, os.TempDir())
 	if part, ok := e.Manifest.Part(SnapshotPart); ok {
 		if err := durable.CheckFreeSpace(o.Scratch, proofSpaceFactor*part.Plain.Size); err != nil {
 			return catalog.Proof{}, i18n.Errorf("test-restore backup %s: %w (choose another directory with --scratch, or backup.scratch in salvor.yaml)", e.Manifest.ID, err)
@@ -159,11 +157,9 @@ func (t *testRestore) fetchFailed(ctx context.Context, err error) error {
 // restore restores the snapshot to a data dir, as a recovery would.
 func (t *testRestore) restore(ctx context.Context, image string) error {
 	t.o.Say("restoring the snapshot")
-	var token [16]byte
-	_, _ = rand.Read(token[:]) // never fails
 	const name, url = "proof", "http://127.0.0.1:2380"
 	dir := filepath.Join(t.scratch, "restored")
-	_, err := datadir.Restore(ctx, datadir.RestoreOptions{Source: image, InitialCluster: name + "=" + url, Token: hex.EncodeToString(token[:]),
+	_, err := datadir.Restore(ctx, datadir.RestoreOptions{Source: image, InitialCluster: name + "=" + url, Token: rand.Text(),
 		Members: []datadir.RestoreMember{{Name: name, Dir: dir, PeerURLs: []string{url}}}}, nil)
 	if err != nil {
 		if ctx.Err() != nil || isLocalError(err) {

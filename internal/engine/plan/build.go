@@ -73,24 +73,11 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if err := cmp.Or(b.err, b.checkAddresses()); err != nil {
 		return Plan{}, err
 	}
-	if err := b.plan.checkMovedDirs(f); err != nil {
-		return Plan{}, err
-	}
-	if err := b.plan.checkStartup(f); err != nil {
-		return Plan{}, err
-	}
-	if err := b.plan.checkWritable(d); err != nil {
-		return Plan{}, err
-	}
-	if err := b.plan.checkAuth(f, d); err != nil {
+	if err := cmp.Or(b.plan.checkMovedDirs(f), b.plan.checkStartup(f), b.plan.checkWritable(d), b.plan.checkAuth(f, d)); err != nil {
 		return Plan{}, err
 	}
 	b.plan.Expect.Checks = append(recoveryChecks(), b.plan.extraChecks()...)
-	p, err := b.plan.withID()
-	if err != nil {
-		return Plan{}, err
-	}
-	return p, p.Check()
+	return b.plan.sealed()
 }
 
 // checkScenario returns an error that explains why the scenario has no plan, or nil if it has one.
@@ -261,13 +248,12 @@ func (b *builder) why(subject string) []rules.Code {
 	return unique(whole)
 }
 
-func unique(in []rules.Code) []rules.Code {
-	var out []rules.Code
-	seen := map[rules.Code]bool{}
-	for _, c := range in {
-		if !seen[c] {
-			seen[c] = true
-			out = append(out, c)
+// unique returns the first occurrence of each item, in order.
+func unique[T comparable](in []T) (out []T) {
+	seen := map[T]bool{}
+	for _, x := range in {
+		if !seen[x] {
+			seen[x], out = true, append(out, x)
 		}
 	}
 	return out
@@ -286,10 +272,8 @@ func (b *builder) state(member string) cluster.State {
 func (b *builder) membersIn(states ...cluster.State) []cluster.Member {
 	var out []cluster.Member
 	for _, m := range b.facts.Config.Members {
-		for _, s := range states {
-			if b.state(m.Name) == s {
-				out = append(out, m)
-			}
+		if slices.Contains(states, b.state(m.Name)) {
+			out = append(out, m)
 		}
 	}
 	return out

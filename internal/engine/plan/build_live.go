@@ -137,22 +137,12 @@ func (b *builder) startSequentially(members []cluster.Member, needs []StepID, li
 	for _, m := range members {
 		apiDisabled = append(slices.Clone(apiDisabled), b.disableLocalAPIServer(m, needs)...)
 	}
-	apiDisabled = uniqueSteps(apiDisabled)
+	apiDisabled = unique(apiDisabled)
 	var started []StepID
 	for _, m := range members {
 		started = append(started, b.addOptional(m.Host, m.Name, b.startAction(m, list), slices.Concat(apiDisabled, started)...))
 	}
 	return started
-}
-
-func uniqueSteps(in []StepID) []StepID {
-	var out []StepID
-	for _, s := range in {
-		if !slices.Contains(out, s) {
-			out = append(out, s)
-		}
-	}
-	return out
 }
 
 // startAll starts the stopped members one at a time. It then restarts the unresponsive ones, also one

@@ -12,7 +12,10 @@ import (
 // rebuild creates a new cluster from one image, which is a snapshot or is salvaged from the survivors'
 // files. No existing directory is moved until every member's new data dir has been built and checked.
 func (b *builder) rebuild() {
-	members := b.reachableMembers()
+	members := b.expectedMembers()
+	if len(members)%2 == 0 {
+		b.warn("even", len(members))
+	}
 	src := b.plan.Source
 	corrected := b.removeForceFlag(members, false)
 	var stops []StepID
@@ -44,23 +47,6 @@ func (b *builder) rebuild() {
 	if src.Loss.Doubt != nil && !src.Loss.Proven {
 		b.plan.Warnings = append(b.plan.Warnings, *src.Loss.Doubt)
 	}
-}
-
-// reachableMembers returns the members whose host responded. The others are left out with a warning,
-// and can rejoin later.
-func (b *builder) reachableMembers() []cluster.Member {
-	var in []cluster.Member
-	for _, m := range b.facts.Config.Members {
-		if h, ok := b.facts.Host(m.Host); ok && h.Reached.OK {
-			in = append(in, m)
-			continue
-		}
-		b.warnLeftOut(m)
-	}
-	if len(in)%2 == 0 {
-		b.warn("even", len(in))
-	}
-	return in
 }
 
 func (b *builder) stopAll(members []cluster.Member, needs ...StepID) []StepID {

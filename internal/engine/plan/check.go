@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"maps"
+
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -25,9 +27,7 @@ func (p Plan) Check() error {
 				return i18n.Errorf("check plan: step %s depends on %s, which is not an earlier step", s.ID, n)
 			}
 			all[n] = true
-			for d := range done {
-				all[d] = true
-			}
+			maps.Copy(all, done)
 		}
 		before[s.ID] = all
 	}
@@ -77,13 +77,7 @@ func (p Plan) checkStopped(before map[StepID]map[StepID]bool) error {
 		default:
 			continue
 		}
-		stopped := false
-		for id := range before[s.ID] {
-			if b, ok := p.Step(id); ok && b.Action.Kind() == action.KindStopMember {
-				stopped = true
-			}
-		}
-		if !stopped {
+		if !p.containsKind(before[s.ID], action.KindStopMember) {
 			return i18n.Errorf("check plan: %s uses a member's files before any member is stopped", s.ID)
 		}
 	}

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"slices"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -9,7 +11,7 @@ import (
 // checkDisabled applies to a plan that replaces all of etcd. Every API server on the plan's hosts
 // must be disabled before etcd is touched, and the other components before an API server is enabled.
 func (p Plan) checkDisabled(before map[StepID]map[StepID]bool) error {
-	if !p.replacesAll() {
+	if !p.HasStep(action.KindPutInPlace) { // no data dir is replaced
 		return nil
 	}
 	fences := map[string]StepID{}
@@ -18,13 +20,10 @@ func (p Plan) checkDisabled(before map[StepID]map[StepID]bool) error {
 			fences[string(a.Role)+"@"+s.Host] = s.ID
 		}
 	}
-	touched := map[string]bool{}
-	for _, h := range p.Hosts() {
-		touched[h] = true
-	}
+	touched := p.Hosts()
 	for _, n := range p.Config.Kubernetes.Nodes {
 		for _, r := range cluster.Roles() {
-			if n.Component(r) == (cluster.Component{}) || !touched[n.Host] {
+			if n.Component(r) == (cluster.Component{}) || !slices.Contains(touched, n.Host) {
 				continue
 			}
 			fence, ok := fences[string(r)+"@"+n.Host]
@@ -42,16 +41,6 @@ func (p Plan) checkDisabled(before map[StepID]map[StepID]bool) error {
 		}
 	}
 	return nil
-}
-
-// replacesAll reports whether the plan installs new data dirs in place of the old ones.
-func (p Plan) replacesAll() bool {
-	for _, s := range p.Steps {
-		if _, ok := s.Action.(action.PutInPlace); ok {
-			return true
-		}
-	}
-	return false
 }
 
 // affectsMember reports whether an action stops or starts a member, or moves its files.

@@ -1,8 +1,6 @@
 package plan
 
 import (
-	"slices"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -65,19 +63,16 @@ func (p Plan) Checks() []Check {
 
 // extraChecks returns the additional checks that the plan's steps and configuration call for.
 func (p Plan) extraChecks() (out []Check) {
-	has := func(k action.Kind) bool {
-		return slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Action.Kind() == k })
-	}
-	if has(action.KindReaddressFiles) {
+	if p.HasStep(action.KindReaddressFiles) {
 		out = append(out, CheckLasting)
 	}
-	if has(action.KindRunHook) {
+	if p.HasStep(action.KindRunHook) {
 		out = append(out, CheckHooks)
 	}
 	if !p.Task.Advice().IsZero() || p.Task == TaskPool {
 		out = append(out, CheckFinished)
 	}
-	if has(action.KindWalkCanary) {
+	if p.HasStep(action.KindWalkCanary) {
 		out = append(out, CheckDataPlane)
 	}
 	if len(p.Expect.APIServers) > 0 && len(p.Config.Applications) > 0 {

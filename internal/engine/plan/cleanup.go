@@ -29,11 +29,7 @@ func Cleanup(p Plan, c Choices) (Plan, error) {
 	if base := p.Source.Base; base != nil && wasFetched(base.Path, p.Case) { // a WAL was replayed onto it
 		b.add(base.Host, "base", action.Discard{Path: filepath.Dir(base.Path), Case: p.Case})
 	}
-	cleanup, err := b.plan.withID()
-	if err != nil {
-		return Plan{}, err
-	}
-	return cleanup, cleanup.Check()
+	return b.plan.sealed()
 }
 
 // discardLeftovers adds the steps that delete what one step of the case has left behind.
@@ -98,9 +94,5 @@ func DiscardFetched(cfg cluster.Config, caseName string, s diagnose.Scenario, at
 		}
 		b.add(host, host+"-fetched", action.Discard{Path: at[host], Case: caseName})
 	}
-	p, err := b.plan.withID()
-	if err != nil {
-		return Plan{}, err
-	}
-	return p, p.Check()
+	return b.plan.sealed()
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
@@ -179,19 +180,25 @@ func (p Plan) Step(id StepID) (Step, bool) {
 
 // Hosts lists the hosts that the plan touches, each once, in step order.
 func (p Plan) Hosts() []string {
-	var out []string
-	seen := map[string]bool{}
-	add := func(h string) {
-		if h != "" && !seen[h] {
-			seen[h] = true
-			out = append(out, h)
-		}
-	}
+	var all []string
 	for _, s := range p.Steps {
-		add(s.Host)
-		add(s.Action.Traits().From)
+		all = append(all, s.Host, s.Action.Traits().From)
 	}
-	return out
+	return slices.DeleteFunc(unique(all), func(h string) bool { return h == "" })
+}
+
+// HasStep reports whether any step is of one of the given kinds.
+func (p Plan) HasStep(kinds ...action.Kind) bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool { return slices.Contains(kinds, s.Action.Kind()) })
+}
+
+// sealed returns the plan with its ID, once it has passed Check.
+func (p Plan) sealed() (Plan, error) {
+	p, err := p.withID()
+	if err != nil {
+		return Plan{}, err
+	}
+	return p, p.Check()
 }
 
 // VerifyID returns an error if the plan's content no longer matches its ID.

@@ -11,7 +11,7 @@ import (
 // still running. A rebuild does not need this, because the old data dirs have the old addresses.
 func (b *builder) undoInCluster(p Plan, effects map[StepID]Effect) (needs []StepID) {
 	for _, s := range slices.Backward(p.Steps) {
-		if effects[s.ID] == EffectNone || p.replacesAll() || !b.reached(s.Host) {
+		if effects[s.ID] == EffectNone || p.HasStep(action.KindPutInPlace) || !b.reached(s.Host) {
 			continue
 		}
 		switch a := s.Action.(type) {

@@ -79,11 +79,7 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 		}
 	}
 	b.enableRestoredManifests(tried)
-	rollback, err := b.plan.withID()
-	if err != nil {
-		return Plan{}, err
-	}
-	return rollback, rollback.Check()
+	return b.plan.sealed()
 }
 
 // affectedHosts returns the hosts where the plan stops or starts a member, moves its files, or

@@ -50,11 +50,7 @@ func Compose(t Task, cfg cluster.Config, caseName string, steps []Step, warnings
 		p.Expect.Members = append(p.Expect.Members, m.Name) // the run never continues without a quorum of these
 	}
 	p.Expect.Checks = append(taskChecks(), p.extraChecks()...)
-	p, err := p.withID()
-	if err != nil {
-		return Plan{}, err
-	}
-	return p, p.Check()
+	return p.sealed()
 }
 
 func lossless() selection.Loss {
@@ -120,9 +116,5 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		out.Warnings = []i18n.Text{i18n.New("warning.undo-certificates")}
 	}
 	out.Warnings = append(out.Warnings, operatorWarnings(steps)...)
-	out, err := out.withID()
-	if err != nil {
-		return Plan{}, err
-	}
-	return out, out.Check()
+	return out.sealed()
 }

@@ -74,6 +74,5 @@ func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Opt
 
 // escapeInline puts s on one line and escapes the characters that would be read as inline markup.
 func escapeInline(s string) string {
-	s = strings.NewReplacer("\n", " ", "\r", " ", "<", "&lt;", "*", `\*`, "_", `\_`).Replace(s)
-	return s
+	return strings.NewReplacer("\n", " ", "\r", " ", "<", "&lt;", "*", `\*`, "_", `\_`).Replace(s)
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -77,11 +78,7 @@ type Block struct {
 // the JSON report.
 func Report(c casefile.Case, o Options) Document {
 	t := builder{c: c, o: o, outcome: OutcomeOf(c), runs: runs(c.Journal)}
-	lang := o.Lang
-	if lang == "" {
-		lang = i18n.English
-	}
-	d := Document{Lang: lang, Case: c.Name, Outcome: t.outcome, Runs: t.runs, Accepted: accepted(c.Journal), Times: timesOf(c)}
+	d := Document{Lang: cmp.Or(o.Lang, i18n.English), Case: c.Name, Outcome: t.outcome, Runs: t.runs, Accepted: accepted(c.Journal), Times: timesOf(c)}
 	if c.Facts != nil {
 		d.Cluster = c.Facts.Config.Cluster
 	}
@@ -94,11 +91,7 @@ func Report(c casefile.Case, o Options) Document {
 	if c.Verdict != nil {
 		d.Passed, d.Checks = &c.Verdict.Passed, c.Verdict.Checks
 	}
-	name := c.Name
-	if d.Cluster != "" {
-		name = d.Cluster
-	}
-	d.Title, d.Headline = o.say("report.title", name), t.headline()
+	d.Title, d.Headline = o.say("report.title", cmp.Or(d.Cluster, c.Name)), t.headline()
 	t.doc = &d
 	for _, chapter := range []func() Section{t.summarySection, t.findingsSection, t.decisionSection, t.editsSection, t.runsSection, t.lossSection, t.verificationSection, t.timesSection, t.nextSection} {
 		if s := chapter(); len(s.Blocks) > 0 {
@@ -119,14 +112,9 @@ func (d Document) mark() Mark {
 }
 
 func (d *Document) fromPlan(p plan.Plan, journal []casefile.Entry) {
-	if d.Cluster == "" {
-		d.Cluster = p.Config.Cluster
-	}
+	d.Cluster, d.Scenario = cmp.Or(d.Cluster, p.Config.Cluster), cmp.Or(d.Scenario, p.Scenario)
 	d.Plan, d.Source, d.Loss = p.ID, p.Source.ID, &p.Loss
 	d.Steps, d.StepsDone = len(p.Steps), len(doneSteps(p, journal))
-	if d.Scenario == "" {
-		d.Scenario = p.Scenario
-	}
 }
 
 func accepted(journal []casefile.Entry) []Acceptance {

@@ -25,10 +25,10 @@ func (d Page) HTML(w io.Writer) error {
 		"bare": func(h []string) bool { return strings.Join(h, "") == "" },
 		"tag":  d.Lang.Tag,
 	}).Parse(page)
-	if err != nil {
-		return i18n.Errorf("write report: %w", err)
+	if err == nil {
+		err = t.Execute(w, d)
 	}
-	if err := t.Execute(w, d); err != nil {
+	if err != nil {
 		return i18n.Errorf("write report: %w", err)
 	}
 	return nil

@@ -23,10 +23,7 @@ func JSON(w io.Writer, kind string, doc any) error {
 	if _, twice := fields["kind"]; twice {
 		return i18n.Errorf("write %s: %T already has a field named kind", kind, doc)
 	}
-	head, err := json.Marshal(map[string]string{"kind": kind})
-	if err != nil {
-		return i18n.Errorf("write %s: %w", kind, err)
-	}
+	head, _ := json.Marshal(map[string]string{"kind": kind}) // cannot fail
 	if len(fields) > 0 {
 		head = append(head[:len(head)-1], ',')
 		head = append(head, b[1:]...)

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -29,15 +30,16 @@ func (o Options) width() int {
 	return max(o.Width, 40)
 }
 
-func (o Options) chinese() bool { return o.Lang == i18n.Chinese }
+// either returns the form of a punctuation mark for the language.
+func (o Options) either(english, chinese string) string {
+	if o.Lang == i18n.Chinese {
+		return chinese
+	}
+	return english
+}
 
 // text renders a message.
-func (o Options) text(t i18n.Text) string {
-	if o.chinese() {
-		return t.In(i18n.Chinese)
-	}
-	return t.In(i18n.English)
-}
+func (o Options) text(t i18n.Text) string { return t.In(cmp.Or(o.Lang, i18n.English)) }
 
 // say renders the message with the given ID.
 func (o Options) say(key string, args ...any) string { return o.text(i18n.New(key, args...)) }
@@ -54,50 +56,32 @@ func (o Options) word(table, word string) string {
 
 // labelled joins a label and its value.
 func (o Options) labelled(label, value string) string {
-	if o.chinese() {
-		return label + "：" + value
-	}
-	return label + ": " + value
+	return label + o.either(": ", "：") + value
 }
 
 // sentences joins whole sentences.
 func (o Options) sentences(parts ...string) string {
-	if o.chinese() {
-		return strings.Join(parts, "")
-	}
-	return strings.Join(parts, " ")
+	return strings.Join(parts, o.either(" ", ""))
 }
 
 // bracket puts text in parentheses.
 func (o Options) bracket(text string) string {
-	if o.chinese() {
-		return "（" + text + "）"
-	}
-	return "(" + text + ")"
+	return o.either("(", "（") + text + o.either(")", "）")
 }
 
 // bracketed is like bracket, with the leading space needed to follow other text.
 func (o Options) bracketed(text string) string {
-	if o.chinese() {
-		return o.bracket(text)
-	}
-	return " " + o.bracket(text)
+	return o.either(" ", "") + o.bracket(text)
 }
 
 // clauses joins items with semicolons.
 func (o Options) clauses(items []string) string {
-	if o.chinese() {
-		return strings.Join(items, "；")
-	}
-	return strings.Join(items, "; ")
+	return strings.Join(items, o.either("; ", "；"))
 }
 
 // list joins items with commas.
 func (o Options) list(items []string) string {
-	if o.chinese() {
-		return strings.Join(items, "、")
-	}
-	return strings.Join(items, ", ")
+	return strings.Join(items, o.either(", ", "、"))
 }
 
 // formatDuration formats a duration with at most two units.

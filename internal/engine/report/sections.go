@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -132,12 +133,7 @@ func (t builder) findings(s *Section) {
 }
 
 // name returns the cluster's name, or "etcd" if it has none.
-func (t builder) name() string {
-	if t.doc.Cluster != "" {
-		return t.doc.Cluster
-	}
-	return "etcd"
-}
+func (t builder) name() string { return cmp.Or(t.doc.Cluster, "etcd") }
 
 // runsSection lists every run and attempt, with their errors.
 func (t builder) runsSection() Section {
@@ -148,10 +144,7 @@ func (t builder) runsSection() Section {
 		return s
 	}
 	for i, r := range t.runs {
-		by := r.By
-		if by == "" {
-			by = o.say("decided.anonymous")
-		}
+		by := cmp.Or(r.By, o.say("decided.anonymous"))
 		if i == 0 {
 			s.text(MarkNone, o.say("did.run", 1, timestamp(r.Began), by))
 		} else {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -73,10 +74,7 @@ func (t builder) approvals(s *Section) {
 	o := t.o
 	s.text(lossMark(t.c.Plan.Loss), o.say("decided.announced", o.lossText(t.c.Plan.Loss)))
 	for _, a := range t.doc.Accepted {
-		by, note := a.By, ""
-		if by == "" {
-			by = o.say("decided.anonymous")
-		}
+		by, note := cmp.Or(a.By, o.say("decided.anonymous")), ""
 		if a.Note != "" {
 			note = o.say("decided.note", a.Note)
 		}

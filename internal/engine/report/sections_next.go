@@ -20,25 +20,11 @@ func checkMark(r casefile.Outcome) Mark {
 }
 
 // isCleanup reports whether a plan deletes the old data of another case.
-func isCleanup(p plan.Plan) bool {
-	for _, s := range p.Steps {
-		if s.Action.Kind() == action.KindDiscard {
-			return true
-		}
-	}
-	return false
-}
+func isCleanup(p plan.Plan) bool { return p.HasStep(action.KindDiscard) }
 
 // keepsOldFiles reports whether a plan keeps the files that it replaces, for a rollback or cleanup.
 func keepsOldFiles(p plan.Plan) bool {
-	for _, s := range p.Steps {
-		switch s.Action.Kind() {
-		case action.KindSetAside, action.KindPutFiles, action.KindReplaceFiles, action.KindRenewCertificates:
-			return true
-		default:
-		}
-	}
-	return false
+	return p.HasStep(action.KindSetAside, action.KindPutFiles, action.KindReplaceFiles, action.KindRenewCertificates)
 }
 
 // nextSection lists the next steps, most urgent first.
@@ -46,7 +32,7 @@ func (t builder) nextSection() Section {
 	s := Section{ID: "next"}
 	o := t.o
 	switch t.outcome {
-	case OutcomeEmpty:
+	case OutcomeEmpty, OutcomeRolledBack, OutcomeCleanedUp:
 		s.items([]string{o.say("next.command", "salvor diagnose")})
 	case OutcomeHealthy, OutcomeDiagnosed:
 		s.items([]string{o.say("next.command", t.c.Diagnosis.Next)})
@@ -64,8 +50,6 @@ func (t builder) nextSection() Section {
 		s.items([]string{o.say("next.omitted")})
 	case OutcomeRecovered:
 		s.items(t.afterRecovery())
-	case OutcomeRolledBack, OutcomeCleanedUp:
-		s.items([]string{o.say("next.command", "salvor diagnose")})
 	}
 	return s
 }

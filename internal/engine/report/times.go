@@ -47,7 +47,7 @@ func timesOf(c casefile.Case) Times {
 		t.ToVerdict = since(t.From, c.Verdict.At)
 	}
 	if t.RTO != nil && t.ToVerdict != nil {
-		t.RTOMet = boolPtr(*t.ToVerdict <= *t.RTO)
+		t.RTOMet = new(*t.ToVerdict <= *t.RTO)
 	}
 	if OutcomeOf(c).completed() {
 		t.rpo(*c.Plan)
@@ -84,7 +84,7 @@ func (t *Times) rpo(p plan.Plan) {
 		t.RPOAtMost = since(p.Loss.Since, t.From)
 	}
 	if t.RPO != nil && t.RPOAtMost != nil {
-		t.RPOMet = boolPtr(*t.RPOAtMost <= *t.RPO)
+		t.RPOMet = new(*t.RPOAtMost <= *t.RPO)
 	}
 }
 
@@ -101,7 +101,5 @@ func seconds(d time.Duration) *float64 {
 	s := d.Round(time.Millisecond).Seconds()
 	return &s
 }
-
-func boolPtr(b bool) *bool { return &b }
 
 func duration(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
