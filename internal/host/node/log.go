@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -55,22 +56,24 @@ func podLog(p cri.Pod) string {
 	return b.String()
 }
 
-// tail reads a log from offset, but at most its last 64 KiB.
-func tail(path string, offset int64) string {
+// Tail reads a log file from an offset, but at most its last limit bytes.
+func Tail(path string, offset, limit int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return ""
+		return nil, err
 	}
 	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return ""
+	if info, err := f.Stat(); err == nil && max(offset, info.Size()-limit) > 0 {
+		if _, err := f.Seek(max(offset, info.Size()-limit), io.SeekStart); err != nil {
+			return nil, err
+		}
 	}
-	offset = max(offset, info.Size()-64<<10)
-	b, err := io.ReadAll(io.NewSectionReader(f, offset, info.Size()-offset))
-	if err != nil {
-		return ""
-	}
+	return io.ReadAll(io.LimitReader(f, limit))
+}
+
+// tail returns at most the last 64 KiB of a log from an offset, or "" if it is unreadable.
+func tail(path string, offset int64) string {
+	b, _ := Tail(path, offset, 64<<10)
 	return string(b)
 }
 
@@ -92,12 +95,7 @@ func fatalLogLine(log string) string {
 			errors = text
 		}
 	}
-	for _, s := range []string{fatal, errors, last} {
-		if s != "" {
-			return truncate(s, 600)
-		}
-	}
-	return ""
+	return truncate(cmp.Or(fatal, errors, last), 600)
 }
 
 // parseLogLine returns a line's text and level. etcd logs JSON objects, but the Go runtime and flag

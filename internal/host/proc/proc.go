@@ -38,6 +38,9 @@ type Process struct {
 	root    string
 }
 
+// At refers to a process in the table at root, without reading anything.
+func At(root string, pid int) Process { return Process{PID: pid, root: root} }
+
 // List returns the processes in the table at root, by PID. It omits this process, and those that have
 // exited.
 func List(root string) ([]Process, error) {
@@ -202,6 +205,15 @@ func (p Process) separatedFrom(other, namespace string) bool {
 	return err == nil && own != "" && own != theirs
 }
 
+// Cgroups returns the process's control groups, one for each hierarchy.
+func (p Process) Cgroups() ([]procfs.Cgroup, error) {
+	entry, err := p.entry()
+	if err != nil {
+		return nil, err
+	}
+	return entry.Cgroups()
+}
+
 // Group describes what runs a process, according to its control groups (cgroups(7)).
 type Group struct {
 	// Unit is its systemd service, or "".
@@ -214,11 +226,7 @@ type Group struct {
 
 // Group returns what runs the process, or the zero Group if that is unknown.
 func (p Process) Group() (g Group) {
-	entry, err := p.entry()
-	if err != nil {
-		return g
-	}
-	groups, _ := entry.Cgroups()
+	groups, _ := p.Cgroups()
 	runtime := regexp.MustCompile(`kubepods|docker|libpod|containerd|crio|nerdctl|/lxc`)
 	for _, c := range groups {
 		g.Pod = g.Pod || strings.Contains(c.Path, "kubepods")

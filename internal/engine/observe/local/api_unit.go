@@ -1,21 +1,30 @@
 package local
 
 import (
-	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// hasAPIServerManifest reports whether one of the manifests defines an API server.
-func hasAPIServerManifest(ms []cluster.Manifest) bool {
-	for _, f := range ms {
-		if f.Pod.OK && strings.HasPrefix(f.Pod.Value.Name, "kube-apiserver") {
-			return true
-		}
+// apiServerManifests returns the manifests that define an API server.
+func apiServerManifests(ms []cluster.Manifest) []cluster.Manifest {
+	return slices.DeleteFunc(slices.Clone(ms), func(f cluster.Manifest) bool {
+		return !f.Pod.OK || !strings.HasPrefix(f.Pod.Value.Name, "kube-apiserver")
+	})
+}
+
+func hasAPIServerManifest(ms []cluster.Manifest) bool { return len(apiServerManifests(ms)) > 0 }
+
+// mainContainer reads the main container of a manifest. It returns the zero Container on failure.
+func (m localHost) mainContainer(f cluster.Manifest) staticpod.Container {
+	b, _ := m.read(f.Path)
+	if p, err := staticpod.Read(b); err == nil {
+		return p.Main()
 	}
-	return false
+	return staticpod.Container{}
 }
 
 // apiServerCommand returns the command line of the API server that is running on this host. It is
@@ -35,10 +44,8 @@ func (m localHost) unknownAPIServerFlags(ms cluster.Known[[]cluster.Manifest]) i
 	if _, seen := m.apiServerCommand(); seen {
 		return i18n.Text{}
 	}
-	for _, pattern := range []string{"/etc/systemd/system/kube-apiserver*.service", "/usr/lib/systemd/system/kube-apiserver*.service", "/lib/systemd/system/kube-apiserver*.service"} {
-		if units, err := filepath.Glob(m.underRoot(pattern)); err == nil && len(units) > 0 {
-			return i18n.Textf("the API server's flags are unknown because its systemd unit is not running")
-		}
+	if len(m.glob("/etc/systemd/system/kube-apiserver*.service", "/usr/lib/systemd/system/kube-apiserver*.service", "/lib/systemd/system/kube-apiserver*.service")) > 0 {
+		return i18n.Textf("the API server's flags are unknown because its systemd unit is not running")
 	}
 	return i18n.Text{}
 }

@@ -3,9 +3,7 @@ package local
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -19,8 +17,7 @@ import (
 // certificate from being mistaken for one that is down. It returns nil if it finds no problem.
 func clientProblem(cfg cluster.Config, host string, now time.Time) error {
 	files := cfg.Client
-	mine := slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == host })
-	if files == (cluster.TLS{}) || !mine {
+	if files == (cluster.TLS{}) || !cfg.HasMember(host) {
 		return nil
 	}
 	if _, err := etcd.Password(files); err != nil {
@@ -29,17 +26,17 @@ func clientProblem(cfg cluster.Config, host string, now time.Time) error {
 	var trusted []*x509.Certificate
 	if files.CA != "" {
 		var err error
-		if trusted, err = readCAs(files.CA); err != nil {
+		if trusted, err = readCertificates(files.CA); err != nil {
 			return err
 		}
 	}
-	var own *tls.Certificate
+	var own []*x509.Certificate
 	if files.Cert != "" || files.Key != "" {
 		pair, err := tls.LoadX509KeyPair(files.Cert, files.Key)
 		if err != nil {
 			return i18n.Errorf("read client certificate %s with key %s: %w", files.Cert, files.Key, err)
 		}
-		own = &pair
+		own, _ = readCertificates(files.Cert)
 		if leaf := pair.Leaf; now.After(leaf.NotAfter) || now.Before(leaf.NotBefore) {
 			return i18n.Errorf("client certificate %s is valid from %s to %s, but the current time is %s", files.Cert,
 				leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
@@ -58,13 +55,13 @@ func clientProblem(cfg cluster.Config, host string, now time.Time) error {
 
 // mismatch checks the client's certificate and CA against those of one member. A file that is not
 // configured or cannot be read is not a mismatch. Validity periods are checked elsewhere.
-func mismatch(files cluster.TLS, own *tls.Certificate, trusted []*x509.Certificate, m cluster.Member) error {
-	if theirs, err := readCAs(m.Certificates.CA); err == nil && own != nil {
-		if err := verify(own.Certificate, theirs, x509.ExtKeyUsageClientAuth); err != nil {
+func mismatch(files cluster.TLS, own []*x509.Certificate, trusted []*x509.Certificate, m cluster.Member) error {
+	if theirs, err := readCertificates(m.Certificates.CA); err == nil && own != nil {
+		if err := verify(own, theirs, x509.ExtKeyUsageClientAuth); err != nil {
 			return i18n.Errorf("%s trusts %s, which did not issue the client certificate %s: %w", m.Name, m.Certificates.CA, files.Cert, err)
 		}
 	}
-	if chain, err := chainOf(m.Certificates.Server); err == nil && trusted != nil {
+	if chain, err := readCertificates(m.Certificates.Server); err == nil && trusted != nil {
 		if err := verify(chain, trusted, x509.ExtKeyUsageServerAuth); err != nil {
 			return i18n.Errorf("the client's CA %s did not issue the server certificate %s of %s: %w", files.CA, m.Certificates.Server, m.Name, err)
 		}
@@ -72,27 +69,19 @@ func mismatch(files cluster.TLS, own *tls.Certificate, trusted []*x509.Certifica
 	return nil
 }
 
-func verify(chain [][]byte, roots []*x509.Certificate, use x509.ExtKeyUsage) error {
-	leaf, err := x509.ParseCertificate(chain[0])
-	if err != nil {
-		return err
-	}
-	all := []*x509.Certificate{leaf}
-	for _, der := range chain[1:] {
-		if c, err := x509.ParseCertificate(der); err == nil {
-			all = append(all, c)
-		}
-	}
+// verify checks that one of the roots signed a chain, and that its leaf permits the use.
+func verify(chain, roots []*x509.Certificate, use x509.ExtKeyUsage) error {
 	switch {
-	case !pki.SignedBy(all, roots):
+	case !pki.SignedBy(chain, roots):
 		return i18n.Errorf("the signature does not match the CA")
-	case !pki.AllowsUsage(leaf, use):
+	case !pki.AllowsUsage(chain[0], use):
 		return i18n.Errorf("the certificate's extended key usage does not allow this use")
 	}
 	return nil
 }
 
-func readCAs(path string) ([]*x509.Certificate, error) {
+// readCertificates reads a PEM file. Its errors are worded for the CA file, because only those are reported.
+func readCertificates(path string) ([]*x509.Certificate, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return nil, i18n.Errorf("read CA certificate: %w", err)
@@ -114,21 +103,4 @@ func readCertPool(path string) (*x509.CertPool, error) {
 		return nil, i18n.Errorf("read CA certificate %s: no PEM certificate found", path)
 	}
 	return p, nil
-}
-
-func chainOf(path string) ([][]byte, error) {
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	var chain [][]byte
-	for block, rest := pem.Decode(b); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			chain = append(chain, block.Bytes)
-		}
-	}
-	if len(chain) == 0 {
-		return nil, i18n.Errorf("no PEM certificate found in %s", path)
-	}
-	return chain, nil
 }

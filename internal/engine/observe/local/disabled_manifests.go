@@ -50,10 +50,8 @@ func (m localHost) disabledDirs() []string {
 			dirs = append(dirs, filepath.Dir(manifest))
 		}
 	}
-	for _, c := range m.cfg.Members {
-		if c.Host == m.host {
-			add(c.Run.StaticPod)
-		}
+	for _, c := range m.members() {
+		add(c.Run.StaticPod)
 	}
 	if n, ok := m.cfg.Node(m.host); ok {
 		for _, c := range []cluster.Component{n.APIServer, n.ControllerManager, n.Scheduler} {
@@ -117,10 +115,8 @@ func podsOf(all []cluster.Manifest) []string {
 // that they would have as static pods.
 func (m localHost) componentsOfDropIns(dropIns []string) []string {
 	as := map[string]string{}
-	for _, c := range m.cfg.Members {
-		if c.Host == m.host {
-			as[strings.TrimSuffix(c.Run.Systemd, ".service")] = "etcd"
-		}
+	for _, c := range m.members() {
+		as[strings.TrimSuffix(c.Run.Systemd, ".service")] = "etcd"
 	}
 	if n, ok := m.cfg.Node(m.host); ok {
 		for _, r := range cluster.Roles() {

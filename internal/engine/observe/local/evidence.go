@@ -13,6 +13,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -21,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // logTail is how many bytes from the end of a log are preserved.
@@ -43,19 +45,17 @@ func Evidence(ctx context.Context, cfg cluster.Config, host string) []EvidenceFi
 	ctx, cancel := probe.WithEarlierDeadline(ctx)
 	defer cancel()
 	var out []EvidenceFile
-	for _, m := range cfg.Members {
-		if m.Host != host {
-			continue
-		}
+	here, isRealHost := localHostOf(cfg, host)
+	for _, m := range here.members() {
 		half, done := context.WithTimeout(ctx, probe.DefaultHostTimeout/2)
 		out = append(out, probe.InTime(half, EvidenceFile{m.Name + "-files.json", []byte(probe.NotFinished + "\n")}, func() EvidenceFile { return listing(half, m) }))
 		done()
 		if p := m.Run.Process; p != nil && p.Log != "" {
-			out = append(out, textFile(m.Name+"-log.txt", func() ([]byte, error) { return tailBytes(p.Log, logTail) }))
+			out = append(out, textFile(m.Name+"-log.txt", func() ([]byte, error) { return node.Tail(p.Log, 0, logTail) }))
 		}
 	}
-	if m, ok := localHostOf(cfg, host); ok {
-		out = append(out, m.evidence(ctx)...)
+	if isRealHost {
+		out = append(out, here.evidence(ctx)...)
 	}
 	for i := range out {
 		out[i].Data = redact.Secrets(out[i].Data)
@@ -100,8 +100,8 @@ func (m localHost) evidence(ctx context.Context) []EvidenceFile {
 		if runtime == "cri-docker" {
 			units = append(units, "docker")
 		}
-		for _, c := range m.cfg.Members {
-			if c.Host == m.host && c.Run.Systemd != "" {
+		for _, c := range m.members() {
+			if c.Run.Systemd != "" {
 				units = append(units, c.Run.Systemd)
 			}
 		}
@@ -131,7 +131,7 @@ func (m localHost) evidence(ctx context.Context) []EvidenceFile {
 	}
 	for _, f := range m.podLogFiles() {
 		add("pods/"+strings.TrimPrefix(f, podLogDir+"/"), func() ([]byte, error) {
-			b, err := tailBytes(m.underRoot(f), logTail)
+			b, err := node.Tail(m.underRoot(f), 0, logTail)
 			return cri.NormalizeLog(b), err
 		})
 	}
@@ -141,20 +141,12 @@ func (m localHost) evidence(ctx context.Context) []EvidenceFile {
 // smallFiles returns the manifests, unit files and kubelet settings. It never includes a kubeconfig
 // or an encryption configuration.
 func (m localHost) smallFiles() []string {
-	var out []string
-	k := m.kubeletSettings()
-	for _, pattern := range append(k.Files, m.staticPodPath()+"/*", m.staticPodPath()+".salvor/*", "/etc/systemd/system/etcd*.service", "/etc/systemd/system/kubelet.service.d/*.conf",
-		"/etc/systemd/system/*.mount", "/usr/lib/systemd/system/kubelet.service.d/*.conf", kubeletDir+"/kubeadm-flags.env", "/etc/sysconfig/kubelet", "/etc/default/kubelet") {
-		found, err := filepath.Glob(m.underRoot(pattern))
-		if err != nil {
-			continue
-		}
-		for _, f := range found {
-			if info, err := os.Stat(f); err == nil && info.Mode().IsRegular() && info.Size() < 256<<10 {
-				out = append(out, m.hostPath(f))
-			}
-		}
-	}
+	patterns := append(m.kubeletSettings().Files, m.staticPodPath()+"/*", m.staticPodPath()+".salvor/*", "/etc/systemd/system/etcd*.service", "/etc/systemd/system/kubelet.service.d/*.conf",
+		"/etc/systemd/system/*.mount", "/usr/lib/systemd/system/kubelet.service.d/*.conf", kubeletDir+"/kubeadm-flags.env", "/etc/sysconfig/kubelet", "/etc/default/kubelet")
+	out := slices.DeleteFunc(m.glob(patterns...), func(f string) bool {
+		info, err := os.Stat(m.underRoot(f))
+		return err != nil || !info.Mode().IsRegular() || info.Size() >= 256<<10
+	})
 	sort.Strings(out)
 	return out
 }
@@ -163,15 +155,7 @@ func (m localHost) smallFiles() []string {
 func (m localHost) certificateFiles() []string {
 	var out []string
 	for _, dir := range append(m.pkiDirs(), kubeletDir+"/pki") {
-		for _, pattern := range []string{"/*.crt", "/etcd/*.crt", "/*.pem"} {
-			found, err := filepath.Glob(m.underRoot(dir + pattern))
-			if err != nil {
-				continue
-			}
-			for _, f := range found {
-				out = append(out, m.hostPath(f))
-			}
-		}
+		out = append(out, m.glob(dir+"/*.crt", dir+"/etcd/*.crt", dir+"/*.pem")...)
 	}
 	sort.Strings(out)
 	return out

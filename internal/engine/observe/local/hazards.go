@@ -22,10 +22,7 @@ func (m localHost) hazardInputs() hazard.Inputs {
 		return in // a child host does not own the files in /etc
 	}
 	manifests := cluster.From(m.manifests())
-	for _, f := range manifests.Value {
-		if !f.Pod.OK || !strings.HasPrefix(f.Pod.Value.Name, "kube-apiserver") {
-			continue
-		}
+	for _, f := range apiServerManifests(manifests.Value) {
 		in.Minor = minorOf(f.Pod.Value.Image)
 		if o, ok := f.Pod.Value.Flag("etcd-servers-overrides"); ok {
 			in.Stores = append(in.Stores, "API server: "+f.Path+", --etcd-servers-overrides="+o)

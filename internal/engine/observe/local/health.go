@@ -1,16 +1,13 @@
 package local
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"io"
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -18,6 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/host/etcdflags"
+	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
 // healthTimeout limits the concurrent requests to one member's health endpoints. Without quorum,
@@ -51,12 +50,8 @@ func etcdHealth(ctx context.Context, m cluster.Member, p cluster.Known[cluster.P
 // metricsURLs returns the metrics URLs of a running etcd, from its command line or environment. A
 // wildcard address is replaced with 127.0.0.1.
 func metricsURLs(p cluster.ProcessFacts) []string {
-	value, _ := cluster.StaticPod{Command: p.Command}.Flag("listen-metrics-urls")
-	if value == "" {
-		if value, _ = (cluster.StaticPod{Command: p.Command}).Flag("-listen-metrics-urls"); value == "" {
-			value = environment(p.PID, "ETCD_LISTEN_METRICS_URLS")
-		}
-	}
+	env, _ := proc.Process{PID: p.PID}.Environ()
+	value := etcdflags.FromCommand(p.Command, env)["listen-metrics-urls"]
 	var out []string
 	for raw := range strings.SplitSeq(value, ",") {
 		u, err := url.Parse(strings.TrimSpace(raw))
@@ -69,21 +64,6 @@ func metricsURLs(p cluster.ProcessFacts) []string {
 		out = append(out, u.Scheme+"://"+u.Host)
 	}
 	return out
-}
-
-// environment returns one environment variable of a process, or "" if it is unreadable. The rest of
-// the environment is discarded.
-func environment(pid int, name string) string {
-	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
-	if err != nil {
-		return ""
-	}
-	for v := range bytes.SplitSeq(b, []byte{0}) {
-		if value, ok := bytes.CutPrefix(v, []byte(name+"=")); ok {
-			return string(value)
-		}
-	}
-	return ""
 }
 
 // healthAt queries the health endpoints at one URL. /livez and /readyz return 404 on older versions

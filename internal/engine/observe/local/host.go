@@ -1,10 +1,8 @@
 package local
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"os"
 	"runtime"
 	"slices"
@@ -19,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/observe/snapshots"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
 
@@ -36,14 +35,12 @@ func Observe(ctx context.Context, cfg cluster.Config, host, version string) clus
 		Hostname: name, OS: runtime.GOOS + "/" + runtime.GOARCH, Clock: time.Now(), Version: version})}
 	here, isRealHost := localHostOf(cfg, host)
 	var wg sync.WaitGroup
-	for _, m := range cfg.Members {
-		if m.Host == host {
-			f.Members = append(f.Members, cluster.MemberFacts{Name: m.Name})
-		}
+	members := here.members()
+	for _, m := range members {
+		f.Members = append(f.Members, cluster.MemberFacts{Name: m.Name})
 	}
-	states := make([]*memberState, len(f.Members))
-	for i := range f.Members {
-		m, _ := cfg.Member(f.Members[i].Name)
+	states := make([]*memberState, len(members))
+	for i, m := range members {
 		states[i] = &memberState{known: make(chan struct{})}
 		wg.Go(func() { f.Members[i] = here.member(ctx, m, cfg.Client, states[i]) })
 	}
@@ -65,8 +62,7 @@ func Observe(ctx context.Context, cfg cluster.Config, host, version string) clus
 		wg.Go(func() { f.Node = here.node(ctx) })
 	}
 	wg.Wait()
-	for i := range f.Members {
-		m, _ := cfg.Member(f.Members[i].Name)
+	for _, m := range members {
 		if m.Run.Process != nil && m.Run.Process.Log != "" {
 			f.Node.Logs = append(f.Node.Logs, probe.AtLowPriority(ctx, timedOutLog("etcd", m.Name, m.Run.Process.Log), func() cluster.LogFacts { return memberLog(m) }))
 		}
@@ -168,22 +164,10 @@ func process(ctx context.Context, m cluster.Member) cluster.Known[cluster.Proces
 		f.Value.Version = imageVersion(m)
 	}
 	f.Value.Command = redact.Args(f.Value.Command)
-	f.Value.Frozen = f.Value.Running && frozen(f.Value.PID)
+	if p, running := proc.Find(f.Value.PID); running {
+		f.Value.Frozen = p.Frozen
+	}
 	return f
-}
-
-// frozen reports whether a process is stopped by a signal (state T) or a debugger (state t),
-// according to /proc/PID/stat (proc_pid_stat(5)).
-func frozen(pid int) bool {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return false
-	}
-	end := bytes.LastIndex(b, []byte(") ")) // the process name is in parentheses, and can itself contain some
-	if end < 0 || end+2 >= len(b) {
-		return false
-	}
-	return b[end+2] == 'T' || b[end+2] == 't'
 }
 
 // certificates reads the member's certificates, both on disk and as served on its ports.
@@ -214,14 +198,8 @@ func notIssuedBy(path, authority string) bool {
 	if authority == "" {
 		return false
 	}
-	leaf, err := localHost{}.read(path)
-	if err != nil {
-		return false
-	}
-	ca, err := localHost{}.read(authority)
-	if err != nil {
-		return false
-	}
+	leaf, _ := localHost{}.read(path)
+	ca, _ := localHost{}.read(authority)
 	issued, err := pki.Issued(leaf, ca)
 	return err == nil && !issued
 }
@@ -239,7 +217,7 @@ func relevantCertificates(certs []cluster.Certificate, use string) []cluster.Cer
 // configuration expects there or at the WAL dir.
 func mountOf(m cluster.Member) cluster.Known[cluster.FileSystem] {
 	here := localHost{host: m.Host, cfg: cluster.Config{Members: []cluster.Member{m}}}
-	table, err := here.mountTable()
+	table, err := here.mountTable("self")
 	if err != nil {
 		return cluster.Unknown[cluster.FileSystem]("%v", err)
 	}

@@ -2,7 +2,6 @@ package local
 
 import (
 	"context"
-	"path/filepath"
 	"regexp"
 	"slices"
 
@@ -59,17 +58,10 @@ var sandboxImageSetting = regexp.MustCompile(`(?m)^\s*(?:sandbox|sandbox_image|p
 // they leave it at the runtime's built-in default, which is unknown.
 func (m localHost) configuredSandbox() string {
 	found := ""
-	for _, pattern := range []string{"/etc/containerd/config.toml", "/etc/containerd/conf.d/*.toml", "/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*.conf"} {
-		files, err := filepath.Glob(m.underRoot(pattern))
-		if err != nil {
-			continue
-		}
-		for _, f := range files {
-			if b, err := m.read(m.hostPath(f)); err == nil {
-				if at := sandboxImageSetting.FindSubmatch(b); at != nil {
-					found = string(at[1])
-				}
-			}
+	for _, f := range m.glob("/etc/containerd/config.toml", "/etc/containerd/conf.d/*.toml", "/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*.conf") {
+		b, _ := m.read(f)
+		if at := sandboxImageSetting.FindSubmatch(b); at != nil {
+			found = string(at[1])
 		}
 	}
 	return found

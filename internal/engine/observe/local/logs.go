@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -18,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/observe/logscan"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // scanTail is how many bytes from the end of a log are scanned.
@@ -27,8 +27,8 @@ const scanTail = 1 << 20
 // files of the static pods, including their previous runs.
 func (m localHost) logs(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.LogFacts {
 	var out []cluster.LogFacts
-	for _, c := range m.cfg.Members {
-		if c.Host == m.host && c.Run.Systemd != "" && m.isLive() {
+	for _, c := range m.members() {
+		if c.Run.Systemd != "" && m.isLive() {
 			out = append(out, journal(ctx, "etcd", c.Name, c.Run.Systemd))
 		}
 	}
@@ -42,16 +42,20 @@ func (m localHost) logs(ctx context.Context, k cluster.Known[cluster.KubernetesF
 	return out
 }
 
-// memberLog scans the log of a member that runs as a plain process.
-func memberLog(m cluster.Member) cluster.LogFacts {
-	f := cluster.LogFacts{Component: "etcd", Member: m.Name, Source: m.Run.Process.Log}
-	b, err := tailBytes(f.Source, scanTail)
+// scanned returns f with the causes in a log, or with the error from reading it.
+func scanned(f cluster.LogFacts, log []byte, err error) cluster.LogFacts {
 	if err != nil {
 		f.Signs = cluster.Unknown[[]cluster.LogMatch]("%v", err)
-		return f
+	} else {
+		logscan.Scan(&f, log)
 	}
-	logscan.Scan(&f, b)
 	return f
+}
+
+// memberLog scans the log of a member that runs as a plain process.
+func memberLog(m cluster.Member) cluster.LogFacts {
+	b, err := node.Tail(m.Run.Process.Log, 0, scanTail)
+	return scanned(cluster.LogFacts{Component: "etcd", Member: m.Name, Source: m.Run.Process.Log}, b, err)
 }
 
 // timedOutLog returns the facts for a log that could not be read in time.
@@ -59,30 +63,10 @@ func timedOutLog(component, member, source string) cluster.LogFacts {
 	return cluster.LogFacts{Component: component, Member: member, Source: source, Signs: probe.TimedOut[[]cluster.LogMatch]()}
 }
 
-func tailBytes(path string, n int64) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	if info, err := f.Stat(); err == nil && info.Size() > n {
-		if _, err := f.Seek(-n, io.SeekEnd); err != nil {
-			return nil, err
-		}
-	}
-	return io.ReadAll(io.LimitReader(f, n))
-}
-
 // journal scans the end of a unit's journal.
 func journal(ctx context.Context, component, member, unit string) cluster.LogFacts {
-	f := cluster.LogFacts{Component: component, Member: member, Source: "journal:" + unit}
 	b, err := journalctl(ctx, "--unit="+unit)
-	if err != nil {
-		f.Signs = cluster.Unknown[[]cluster.LogMatch]("%v", err)
-		return f
-	}
-	logscan.Scan(&f, b)
-	return f
+	return scanned(cluster.LogFacts{Component: component, Member: member, Source: "journal:" + unit}, b, err)
 }
 
 // journalTail limits how many bytes of a journal are kept, because its lines can be long.
@@ -117,48 +101,37 @@ const kernelLines = "_TRANSPORT=kernel"
 func (m localHost) kernel(ctx context.Context) cluster.Known[[]cluster.LogMatch] {
 	f := cluster.LogFacts{Component: "kernel"}
 	if m.isLive() {
-		b, err := journalctl(ctx, kernelLines)
-		if err == nil {
-			logscan.Scan(&f, b)
-			return f.Signs
+		if b, err := journalctl(ctx, kernelLines); err == nil {
+			return scanned(f, b, nil).Signs
 		}
 	}
 	var last error
 	for _, path := range []string{"/var/log/kern.log", "/var/log/messages"} {
-		b, err := tailBytes(m.underRoot(path), scanTail)
+		b, err := node.Tail(m.underRoot(path), 0, scanTail)
 		if err == nil {
-			logscan.Scan(&f, b)
-			return f.Signs
+			return scanned(f, b, nil).Signs
 		}
 		last = err
 	}
 	return cluster.Unknown[[]cluster.LogMatch]("no kernel messages in the journal or in a log file: %v", last)
 }
 
-// podLogs reads the last two logs of every static pod's container
+// containerLogDirs returns the log directories of the containers in kube-system
 // (k8s.io/kubernetes pkg/kubelet/kuberuntime: /var/log/pods/NAMESPACE_NAME_UID/CONTAINER/N.log).
-func (m localHost) podLogs() []cluster.LogFacts {
-	pods, err := os.ReadDir(m.underRoot(podLogDir))
-	if err != nil {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		return []cluster.LogFacts{{Component: "other", Source: podLogDir, Signs: cluster.Unknown[[]cluster.LogMatch]("%v", err)}}
+func (m localHost) containerLogDirs() ([]string, error) {
+	_, err := os.ReadDir(m.underRoot(podLogDir)) // glob would not report the error
+	return m.glob(podLogDir + "/kube-system_*_*/*"), err
+}
+
+// podLogs reads the last two logs of every static pod's container.
+func (m localHost) podLogs() (out []cluster.LogFacts) {
+	dirs, err := m.containerLogDirs()
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return []cluster.LogFacts{scanned(cluster.LogFacts{Component: "other", Source: podLogDir}, nil, err)}
 	}
-	var out []cluster.LogFacts
-	for _, p := range pods {
-		parts := strings.SplitN(p.Name(), "_", 3)
-		if len(parts) != 3 || parts[0] != "kube-system" {
-			continue
-		}
-		containers, err := os.ReadDir(filepath.Join(m.underRoot(podLogDir), p.Name()))
-		if err != nil {
-			continue
-		}
-		for _, c := range containers {
-			if component, ok := componentOf(c.Name()); ok {
-				out = append(out, m.containerLogs(component, filepath.Join(podLogDir, p.Name(), c.Name()))...)
-			}
+	for _, dir := range dirs {
+		if component, ok := componentOf(filepath.Base(dir)); ok {
+			out = append(out, m.containerLogs(component, dir)...)
 		}
 	}
 	return out
@@ -193,18 +166,13 @@ func (m localHost) containerLogs(component, dir string) []cluster.LogFacts {
 	var out []cluster.LogFacts
 	for i, l := range all[:min(2, len(all))] {
 		f := cluster.LogFacts{Component: component, Source: l.path, Previous: i > 0}
-		for _, c := range m.cfg.Members {
-			if component == "etcd" && c.Host == m.host {
+		for _, c := range m.members() {
+			if component == "etcd" {
 				f.Member = c.Name
 			}
 		}
-		b, err := tailBytes(m.underRoot(l.path), scanTail)
-		if err != nil {
-			f.Signs = cluster.Unknown[[]cluster.LogMatch]("%v", err)
-		} else {
-			logscan.Scan(&f, cri.NormalizeLog(b))
-		}
-		out = append(out, f)
+		b, err := node.Tail(m.underRoot(l.path), 0, scanTail)
+		out = append(out, scanned(f, cri.NormalizeLog(b), err))
 	}
 	return out
 }

@@ -1,63 +1,29 @@
 package local
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/proc"
+	"github.com/salvor-project/salvor/internal/host/unitfile"
 )
 
-// mount is one line of the kernel's mount table.
-type mount struct {
-	point, kind, source string
-	// readOnly is the flag of this mount. superReadOnly is the flag of the file system
-	// itself, which applies to all its mounts.
-	readOnly, superReadOnly bool
+// mountTable reads the mount table of a process, given by its name in /proc.
+func (m localHost) mountTable(process string) ([]proc.Mount, error) {
+	return proc.Mounts(m.underRoot(proc.Root), process)
 }
 
-// mountTable reads /proc/self/mountinfo (proc(5)). The last mount on a mount point is the visible one.
-func (m localHost) mountTable() ([]mount, error) { return m.mountTableOf("self") }
-
-// mountTableOf reads the mount table of a process, given by its name in /proc.
-func (m localHost) mountTableOf(process string) ([]mount, error) {
-	b, err := os.ReadFile(m.underRoot("/proc/" + process + "/mountinfo"))
-	if err != nil {
-		return nil, err
-	}
-	var out []mount
-	for line := range strings.Lines(string(b)) {
-		f := strings.Fields(line)
-		for i := 6; i+2 < len(f); i++ {
-			if f[i] == "-" {
-				out = append(out, mount{point: unescape(f[4]), kind: f[i+1], source: unescape(f[i+2]),
-					readOnly: hasReadOnlyOption(f[5]), superReadOnly: hasReadOnlyOption(f[len(f)-1])})
-				break
-			}
-		}
-	}
-	return out, nil
-}
-
-// hasReadOnlyOption reports whether mount options forbid writes. Recent kernels show
-// emergency_ro instead of ro when ext4 stops writing after an error.
-func hasReadOnlyOption(options string) bool {
-	return slices.ContainsFunc(strings.Split(options, ","), func(o string) bool { return o == "ro" || o == "emergency_ro" })
-}
-
-// mountSeenBy returns the mount that holds path for a process, and whether it is known.
-func (m localHost) mountSeenBy(process, path string) (found mount, ok bool) {
-	table, err := m.mountTableOf(process)
-	if err != nil {
-		return mount{}, false
-	}
+// mountHolding returns the mount that holds path. The last mount on a mount point is the visible one.
+func mountHolding(table []proc.Mount, path string) (found proc.Mount, ok bool) {
 	for _, t := range table {
-		if within(path, t.point) && len(t.point) >= len(found.point) {
+		if within(path, t.Point) && len(t.Point) >= len(found.Point) {
 			found, ok = t, true
 		}
 	}
@@ -71,36 +37,22 @@ func (m localHost) readOnlyForEtcd(dir string, serves func() bool) bool {
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
 		dir = resolved
 	}
-	own, known := m.mountSeenBy("self", dir)
-	if own.superReadOnly {
+	table, _ := m.mountTable("self")
+	own, known := mountHolding(table, dir)
+	if own.SuperReadOnly {
 		return true
 	}
 	if known && m.container { // the volume's flag hides that of the host's mount
 		return false
 	}
 	// PID 1 is outside the sandbox of a systemd service.
-	host, hostKnown := m.mountSeenBy("1", dir)
-	sameFileSystem := known && hostKnown && host.kind == own.kind && host.source == own.source
-	if sameFileSystem && own.readOnly && !host.readOnly {
+	table, _ = m.mountTable("1")
+	host, hostKnown := mountHolding(table, dir)
+	sameFileSystem := known && hostKnown && host.Type == own.Type && host.Source == own.Source
+	if sameFileSystem && own.ReadOnly && !host.ReadOnly {
 		return false
 	}
 	return !serves()
-}
-
-// unescape undoes the octal escapes of mountinfo and fstab.
-func unescape(s string) string {
-	var b strings.Builder
-	for i := 0; i < len(s); i++ {
-		if s[i] == '\\' && i+3 < len(s) {
-			if n, err := strconv.ParseUint(s[i+1:i+4], 8, 8); err == nil {
-				b.WriteByte(byte(n))
-				i += 3
-				continue
-			}
-		}
-		b.WriteByte(s[i])
-	}
-	return b.String()
 }
 
 // expectedMount is a mount point in the host's configuration, and the file that defines it.
@@ -116,21 +68,14 @@ func (m localHost) expectedMounts() []expectedMount {
 			if len(f) < 3 || strings.HasPrefix(f[0], "#") || f[2] == "swap" || !filepath.IsAbs(f[1]) {
 				continue
 			}
-			out = append(out, expectedMount{filepath.Clean(unescape(f[1])), "/etc/fstab"})
+			out = append(out, expectedMount{filepath.Clean(proc.Unescape(f[1])), "/etc/fstab"})
 		}
 	}
-	units, err := filepath.Glob(m.underRoot("/etc/systemd/system/*.mount"))
-	if err != nil {
-		return out
-	}
-	for _, u := range units {
-		b, err := os.ReadFile(u)
-		if err != nil {
-			continue
-		}
+	for _, unit := range m.glob("/etc/systemd/system/*.mount") {
+		b, _ := m.read(unit)
 		for line := range strings.Lines(string(b)) {
 			if v, ok := strings.CutPrefix(strings.TrimSpace(line), "Where="); ok && filepath.IsAbs(v) {
-				out = append(out, expectedMount{filepath.Clean(v), m.hostPath(u)})
+				out = append(out, expectedMount{filepath.Clean(v), unit})
 			}
 		}
 	}
@@ -146,22 +91,13 @@ func (m localHost) requiredMounts(path string) []expectedMount {
 		return nil
 	}
 	var out []expectedMount
-	for _, pattern := range []string{"/etc/systemd/system/" + unit, "/etc/systemd/system/" + unit + ".d/*.conf", "/lib/systemd/system/" + unit} {
-		files, err := filepath.Glob(m.underRoot(pattern))
-		if err != nil {
-			continue
-		}
-		for _, f := range files {
-			b, err := os.ReadFile(f)
-			if err != nil {
-				continue
-			}
-			for line := range strings.Lines(string(b)) {
-				v, ok := strings.CutPrefix(strings.TrimSpace(line), "RequiresMountsFor=")
-				for _, p := range strings.Fields(v) {
-					if ok && filepath.IsAbs(p) {
-						out = append(out, expectedMount{filepath.Clean(p), m.hostPath(f)})
-					}
+	for _, f := range unitfile.Files(m.root, unit) {
+		b, _ := os.ReadFile(f)
+		for line := range strings.Lines(string(b)) {
+			v, ok := strings.CutPrefix(strings.TrimSpace(line), "RequiresMountsFor=")
+			for _, p := range strings.Fields(v) {
+				if ok && filepath.IsAbs(p) {
+					out = append(out, expectedMount{filepath.Clean(p), m.hostPath(f)})
 				}
 			}
 		}
@@ -171,17 +107,9 @@ func (m localHost) requiredMounts(path string) []expectedMount {
 
 // unitOf returns the systemd unit of the local member whose data dir or WAL dir is path, or "".
 func (m localHost) unitOf(path string) string {
-	for _, c := range m.cfg.Members {
-		if c.Host != m.host || path != c.DataDir && path != c.WALDir || c.Run.StaticPod != "" || c.Run.Process != nil {
-			continue
-		}
-		switch unit := c.Run.Systemd; {
-		case unit == "":
-			return "etcd.service"
-		case !strings.Contains(unit, "."):
-			return unit + ".service"
-		default:
-			return unit
+	for _, c := range m.members() {
+		if (path == c.DataDir || path == c.WALDir) && c.Run.StaticPod == "" && c.Run.Process == nil {
+			return node.UnitName(cmp.Or(c.Run.Systemd, "etcd"))
 		}
 	}
 	return ""
@@ -193,23 +121,14 @@ func within(path, dir string) bool {
 }
 
 // fileSystem measures the file system of a path, and checks whether an expected mount is missing.
-func (m localHost) fileSystem(role, path string, table []mount) (cluster.FileSystem, error) {
+func (m localHost) fileSystem(role, path string, table []proc.Mount) (cluster.FileSystem, error) {
 	s, err := space(m.underRoot(path))
 	if err != nil {
 		return cluster.FileSystem{}, err
 	}
-	out := cluster.FileSystem{Space: s, Role: role, For: path}
-	if info, err := os.Stat(s.Path); err == nil {
-		if st, ok := info.Sys().(*syscall.Stat_t); ok {
-			out.Device = uint64(st.Dev)
-		}
-	}
+	on, _ := mountHolding(table, path)
+	out := cluster.FileSystem{Space: s, Role: role, For: path, Device: probe.Device(s.Path), MountPoint: on.Point, Type: on.Type, Source: on.Source}
 	out.Path = m.hostPath(s.Path)
-	for _, t := range table {
-		if within(path, t.point) && len(t.point) >= len(out.MountPoint) {
-			out.MountPoint, out.Type, out.Source = t.point, t.kind, t.source
-		}
-	}
 	if len(table) == 0 {
 		return out, nil
 	}
@@ -230,12 +149,10 @@ func (m localHost) fileSystem(role, path string, table []mount) (cluster.FileSys
 func (m localHost) fileSystems() []cluster.Known[cluster.FileSystem] {
 	type one struct{ role, path string }
 	all := []one{{"root", "/"}, {"kubelet", kubeletDir}, {"runtime", "/var/lib/containerd"}, {"logs", "/var/log"}, {"kubernetes", kubeDir}}
-	for _, c := range m.cfg.Members {
-		if c.Host == m.host {
-			all = append(all, one{"etcd-data", c.DataDir})
-			if c.WALDir != "" {
-				all = append(all, one{"etcd-wal", c.WALDir})
-			}
+	for _, c := range m.members() {
+		all = append(all, one{"etcd-data", c.DataDir})
+		if c.WALDir != "" {
+			all = append(all, one{"etcd-wal", c.WALDir})
 		}
 	}
 	for _, p := range m.cfg.Snapshots {
@@ -243,10 +160,7 @@ func (m localHost) fileSystems() []cluster.Known[cluster.FileSystem] {
 			all = append(all, one{"snapshots", p.Path})
 		}
 	}
-	table, err := m.mountTable()
-	if err != nil {
-		table = nil // report the file systems without their mount points
-	}
+	table, _ := m.mountTable("self") // on failure, report the file systems without their mount points
 	var out []cluster.Known[cluster.FileSystem]
 	for _, o := range all {
 		if _, err := os.Stat(m.underRoot(o.path)); errors.Is(err, fs.ErrNotExist) && o.role != "etcd-data" && o.role != "etcd-wal" && o.role != "snapshots" {

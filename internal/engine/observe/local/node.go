@@ -2,8 +2,10 @@ package local
 
 import (
 	"context"
+	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -37,7 +39,7 @@ var errOffline = i18n.Errorf("only the host's files are available, not the runni
 
 // underRoot converts a path on the host to the path under root.
 func (m localHost) underRoot(path string) string {
-	if m.root == "" || m.root == "/" {
+	if m.isLive() {
 		return path
 	}
 	return filepath.Join(m.root, path)
@@ -45,10 +47,7 @@ func (m localHost) underRoot(path string) string {
 
 // hostPath is the inverse of underRoot. Facts report paths in this form.
 func (m localHost) hostPath(path string) string {
-	if m.root == "" || m.root == "/" {
-		return path
-	}
-	if rel, err := filepath.Rel(m.root, path); err == nil {
+	if rel, err := filepath.Rel(m.root, path); err == nil && !m.isLive() {
 		return "/" + rel
 	}
 	return path
@@ -57,13 +56,34 @@ func (m localHost) hostPath(path string) string {
 // isLive reports whether this is the running host, rather than a directory with its files.
 func (m localHost) isLive() bool { return m.root == "" || m.root == "/" }
 
+// read returns the contents of a small file on the host.
 func (m localHost) read(path string) ([]byte, error) {
 	f, err := os.Open(m.underRoot(path))
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return readLimited(f, path)
+	b, err := io.ReadAll(io.LimitReader(f, maxSmallFile+1))
+	if len(b) > maxSmallFile {
+		return nil, i18n.Errorf("%s is larger than %d MiB", path, maxSmallFile>>20)
+	}
+	return b, err
+}
+
+// glob returns the host's paths that match the patterns, in the order of the patterns.
+func (m localHost) glob(patterns ...string) (paths []string) {
+	for _, pattern := range patterns {
+		found, _ := filepath.Glob(m.underRoot(pattern)) // a malformed pattern matches nothing
+		for _, f := range found {
+			paths = append(paths, m.hostPath(f))
+		}
+	}
+	return paths
+}
+
+// members returns the etcd members on this host.
+func (m localHost) members() []cluster.Member {
+	return slices.DeleteFunc(slices.Clone(m.cfg.Members), func(c cluster.Member) bool { return c.Host != m.host })
 }
 
 // node observes everything about the host other than its members. It changes nothing, and reports

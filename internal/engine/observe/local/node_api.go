@@ -16,16 +16,12 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
-
 // apiServers probes the host's own API server, as its manifest describes it, the load balancer, and
 // every address in the host's kubeconfigs.
 func (m localHost) apiServers(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.APIServer {
 	var out []cluster.APIServer
 	direct := map[string]bool{}
-	for _, f := range k.Value.Manifests.Value {
-		if !f.Pod.OK || !strings.HasPrefix(f.Pod.Value.Name, "kube-apiserver") {
-			continue
-		}
+	for _, f := range apiServerManifests(k.Value.Manifests.Value) {
 		port, ok := f.Pod.Value.Flag("secure-port")
 		if !ok {
 			port = "6443"
@@ -82,10 +78,7 @@ func (m localHost) probe(ctx context.Context, a *cluster.APIServer) {
 // notIssuedByClusterCA reports whether the host's cluster CA definitely did not issue a certificate.
 // It checks the signature, because the CAs of all kubeadm clusters have the same name.
 func (m localHost) notIssuedByClusterCA(c *x509.Certificate) bool {
-	ca, err := m.read(m.clusterCA())
-	if err != nil {
-		return false
-	}
+	ca, _ := m.read(m.clusterCA())
 	issued, err := pki.Issued(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}), ca)
 	return err == nil && !issued
 }

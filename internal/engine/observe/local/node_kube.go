@@ -3,7 +3,6 @@ package local
 import (
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,7 +11,6 @@ import (
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
@@ -25,22 +23,10 @@ import (
 // The default locations that kubeadm and the kubelet use.
 const (
 	kubeDir      = "/etc/kubernetes"
-	manifestDir  = "/etc/kubernetes/manifests"
 	kubeletDir   = "/var/lib/kubelet"
 	podLogDir    = "/var/log/pods"
 	maxSmallFile = 4 << 20
 )
-
-func readLimited(r io.Reader, path string) ([]byte, error) {
-	b, err := io.ReadAll(io.LimitReader(r, maxSmallFile+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(b) > maxSmallFile {
-		return nil, i18n.Errorf("%s is larger than %d MiB", path, maxSmallFile>>20)
-	}
-	return b, nil
-}
 
 func (m localHost) kubernetes(ctx context.Context) cluster.Known[cluster.KubernetesFacts] {
 	var k cluster.KubernetesFacts
@@ -144,7 +130,7 @@ func (m localHost) staticPodPath() string {
 	if p := m.kubeletSettings().StaticPodPath; filepath.IsAbs(p) {
 		return p
 	}
-	return manifestDir
+	return node.DefaultManifestDir
 }
 
 // kubeletSettings reads the settings of the host's kubelet.
@@ -366,24 +352,13 @@ func (m localHost) identity() []cluster.Fingerprint {
 
 // encryptionPath returns the host path of the API server's --encryption-provider-config, or "".
 func (m localHost) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
-	for _, f := range ms.Value {
-		if !f.Pod.OK || !strings.HasPrefix(f.Pod.Value.Name, "kube-apiserver") {
-			continue
-		}
-		inside, ok := f.Pod.Value.Flag("encryption-provider-config")
-		if !ok {
-			continue
-		}
-		b, err := m.read(f.Path)
-		if err != nil {
-			return inside
-		}
-		if p, err := staticpod.Read(b); err == nil {
-			if host, ok := p.Main().OnHost(inside); ok {
+	for _, f := range apiServerManifests(ms.Value) {
+		if inside, ok := f.Pod.Value.Flag("encryption-provider-config"); ok {
+			if host, ok := m.mainContainer(f).OnHost(inside); ok {
 				return host
 			}
+			return inside
 		}
-		return inside
 	}
 	if !hasAPIServerManifest(ms.Value) {
 		if s, ok := m.apiServerCommand(); ok {

@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
 // kubelet returns the state of the kubelet: its unit, its process, and whether its health port
@@ -154,34 +155,23 @@ func (m localHost) running() (map[string]cluster.ProcessInfo, error) {
 	if m.container {
 		return nil, errContainer
 	}
-	proc := m.underRoot("/proc")
-	entries, err := os.ReadDir(proc)
+	table, err := proc.List(proc.Root)
 	if err != nil {
 		return nil, err
 	}
 	out := map[string]cluster.ProcessInfo{}
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil {
+	for _, p := range table {
+		if _, seen := out[p.Name()]; !isControlPlaneProcess(p.Name()) || seen {
 			continue
 		}
-		b, err := os.ReadFile(filepath.Join(proc, e.Name(), "cmdline"))
-		if err != nil || len(b) == 0 {
-			continue
+		info := cluster.ProcessInfo{PID: p.PID}
+		if cluster.IsComponent(p.Name()) {
+			info.Command = redact.Args(p.Command)
 		}
-		first, _, _ := strings.Cut(string(b), "\x00")
-		name := filepath.Base(first)
-		if _, seen := out[name]; !isControlPlaneProcess(name) || seen {
-			continue
+		if dir, err := os.Stat(p.Path("")); err == nil {
+			info.Since = dir.ModTime().UTC()
 		}
-		p := cluster.ProcessInfo{PID: pid}
-		if cluster.IsComponent(name) {
-			p.Command = redact.Args(strings.Split(strings.TrimSuffix(string(b), "\x00"), "\x00"))
-		}
-		if info, err := os.Stat(filepath.Join(proc, e.Name())); err == nil {
-			p.Since = info.ModTime().UTC()
-		}
-		out[name] = p
+		out[p.Name()] = info
 	}
 	return out, nil
 }
@@ -189,27 +179,14 @@ func (m localHost) running() (map[string]cluster.ProcessInfo, error) {
 // restarts returns the highest log file number of each static pod's container. The kubelet names the
 // log files after the restart count.
 func (m localHost) restarts() (map[string]string, error) {
-	pods, err := os.ReadDir(m.underRoot(podLogDir))
-	if err != nil {
-		return nil, err
-	}
+	dirs, err := m.containerLogDirs()
 	out := map[string]string{}
-	for _, p := range pods {
-		parts := strings.SplitN(p.Name(), "_", 3)
-		if len(parts) != 3 || parts[0] != "kube-system" {
-			continue
-		}
-		containers, err := os.ReadDir(filepath.Join(m.underRoot(podLogDir), p.Name()))
-		if err != nil {
-			continue
-		}
-		for _, c := range containers {
-			if n, ok := newestLog(filepath.Join(m.underRoot(podLogDir), p.Name(), c.Name())); ok && isControlPlaneProcess(c.Name()) {
-				out[c.Name()] = strconv.Itoa(n)
-			}
+	for _, dir := range dirs {
+		if n, ok := newestLog(m.underRoot(dir)); ok && isControlPlaneProcess(filepath.Base(dir)) {
+			out[filepath.Base(dir)] = strconv.Itoa(n)
 		}
 	}
-	return out, nil
+	return out, err
 }
 
 // newestLog returns the highest N among the files N.log in a container's log directory.

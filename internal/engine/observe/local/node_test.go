@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
 // diagnosed returns the findings for the files of the given hosts, by code.
@@ -262,7 +263,7 @@ func TestMounts(t *testing.T) {
 	m := newFakeHost(t, newCA(t))
 	m.write("/var/lib/etcd/.keep", nil)
 	m.write("/etc/fstab", []byte("UUID=1 / ext4 defaults 0 1\nUUID=2 /var/lib/etcd\\040data xfs noauto 0 2\nUUID=3 /var/lib/etcd xfs defaults 0 2\nUUID=4 none swap sw 0 0\n"))
-	table, err := m.mountTable()
+	table, err := m.mountTable("self")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -274,7 +275,7 @@ func TestMounts(t *testing.T) {
 		t.Errorf("an escaped space in fstab was not parsed: %+v", f)
 	}
 	m.write("/proc/self/mountinfo", []byte("22 1 8:1 / / rw - ext4 /dev/sda1 rw\n23 22 8:2 / /var/lib/etcd rw,relatime shared:1 - xfs /dev/sdb1 rw\n"))
-	if table, err = m.mountTable(); err != nil {
+	if table, err = m.mountTable("self"); err != nil {
 		t.Fatal(err)
 	}
 	if f, _ := m.fileSystem("etcd-data", "/var/lib/etcd", table); f.Expected != "" || f.MountPoint != "/var/lib/etcd" || f.Source != "/dev/sdb1" {
@@ -283,11 +284,11 @@ func TestMounts(t *testing.T) {
 	m.write("/etc/fstab", nil)
 	m.write("/proc/self/mountinfo", []byte("22 1 8:1 / / rw - ext4 /dev/sda1 rw\n"))
 	m.write("/etc/systemd/system/docker.service", []byte("[Unit]\nRequiresMountsFor=/var/lib /var/lib/etcd\n"))
-	if f, err := m.fileSystem("etcd-data", "/var/lib/etcd", []mount{{point: "/", kind: "ext4", source: "/dev/sda1"}}); err != nil || f.Expected != "" {
+	if f, err := m.fileSystem("etcd-data", "/var/lib/etcd", []proc.Mount{{Point: "/", Type: "ext4", Source: "/dev/sda1"}}); err != nil || f.Expected != "" {
 		t.Errorf("another unit's RequiresMountsFor was applied: %+v, %v", f, err)
 	}
 	m.write("/etc/systemd/system/etcd.service", []byte("[Unit]\nRequiresMountsFor=/var/lib/etcd\n"))
-	if table, err = m.mountTable(); err != nil {
+	if table, err = m.mountTable("self"); err != nil {
 		t.Fatal(err)
 	}
 	if f, _ := m.fileSystem("etcd-data", "/var/lib/etcd", table); !strings.Contains(f.ExpectedBy, "RequiresMountsFor") {

@@ -1,12 +1,10 @@
 package local
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
-	"github.com/salvor-project/salvor/internal/host/staticpod"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 )
 
 // pkiDirs returns the directories that may hold the control plane's certificates. Those that the host's
@@ -19,29 +17,11 @@ func (m localHost) pkiDirs() []string {
 			dirs = append(dirs, dir)
 		}
 	}
-	manifests := m.staticPodPath()
-	entries, err := os.ReadDir(m.underRoot(manifests))
-	if err != nil {
-		entries = nil // a worker, or the manifests are disabled; the kubelet's configuration also names the CA
-	}
-	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), ".") || e.IsDir() {
-			continue
-		}
-		b, err := m.read(filepath.Join(manifests, e.Name()))
-		if err != nil {
-			continue
-		}
-		p, err := staticpod.Read(b)
-		if err != nil || !strings.HasPrefix(p.Name, "kube-apiserver") {
-			continue
-		}
-		for _, a := range p.Main().Words() {
-			if inside, ok := strings.CutPrefix(a, "--client-ca-file="); ok {
-				if host, ok := p.Main().OnHost(inside); ok {
-					add(host)
-				}
-			}
+	manifests, _ := m.manifests() // without them, the kubelet's configuration still names the CA
+	for _, f := range apiServerManifests(manifests) {
+		c := m.mainContainer(f)
+		if host, ok := c.OnHost(cmdline.Flags(c.Words())["client-ca-file"]); ok {
+			add(host)
 		}
 	}
 	add(m.kubeletSettings().ClientCA)

@@ -1,23 +1,26 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/host/proc"
 )
-
 
 // stealWindow is how long CPU time is sampled to measure the steal time.
 const stealWindow = 400 * time.Millisecond
@@ -35,51 +38,20 @@ func (m localHost) pressure(ctx context.Context) cluster.Known[cluster.PressureF
 	return cluster.Is(p)
 }
 
-// psi reads one file of /proc/pressure.
+// psi reads one file of /proc/pressure (Linux, Documentation/accounting/psi.rst).
 func (m localHost) psi(what string) cluster.Known[cluster.Pressure] {
-	b, err := m.read("/proc/pressure/" + what)
+	var stats procfs.PSIStats
+	table, err := procfs.NewFS(m.underRoot(proc.Root))
+	if err == nil {
+		stats, err = table.PSIStatsForResource(what)
+	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return cluster.Unknown[cluster.Pressure]("the kernel does not report pressure stall information (enable it with the boot parameter psi=1)")
-	case err != nil:
-		return cluster.Unknown[cluster.Pressure]("%v", err)
+	case err != nil || stats.Some == nil:
+		return cluster.Unknown[cluster.Pressure]("read /proc/pressure/%s: %v", what, cmp.Or(err, i18n.Errorf("no avg60 value found")))
 	}
-	p, err := parsePressure(string(b))
-	if err != nil {
-		return cluster.Unknown[cluster.Pressure]("read /proc/pressure/%s: %v", what, err)
-	}
-	return cluster.Is(p)
-}
-
-// parsePressure parses lines such as "some avg10=0.00 avg60=1.50 avg300=0.30 total=7"
-// (Linux, Documentation/accounting/psi.rst).
-func parsePressure(text string) (cluster.Pressure, error) {
-	var p cluster.Pressure
-	seen := false
-	for line := range strings.Lines(text) {
-		words := strings.Fields(line)
-		if len(words) < 3 {
-			continue
-		}
-		minute, ok := strings.CutPrefix(words[2], "avg60=")
-		if !ok {
-			continue
-		}
-		share, err := strconv.ParseFloat(minute, 64)
-		if err != nil {
-			return p, err
-		}
-		switch words[0] {
-		case "some":
-			p.Some, seen = share, true
-		case "full":
-			p.Full = share
-		}
-	}
-	if !seen {
-		return p, i18n.Errorf("no avg60 value found")
-	}
-	return p, nil
+	return cluster.Is(cluster.Pressure{Some: stats.Some.Avg60, Full: cmp.Or(stats.Full, &procfs.PSILine{}).Avg60})
 }
 
 // steal returns the percentage of CPU time that the hypervisor took during stealWindow.
@@ -87,14 +59,14 @@ func (m localHost) steal(ctx context.Context) (float64, error) {
 	if !m.isLive() {
 		return 0, errOffline
 	}
-	all, stolen, err := m.cpuTimes()
+	all, stolen, err := cpuTimes()
 	if err != nil {
 		return 0, err
 	}
 	if err := wait.Sleep(ctx, stealWindow); err != nil {
 		return 0, err
 	}
-	allThen, stolenThen, err := m.cpuTimes()
+	allThen, stolenThen, err := cpuTimes()
 	if err != nil {
 		return 0, err
 	}
@@ -104,45 +76,27 @@ func (m localHost) steal(ctx context.Context) (float64, error) {
 	return 100 * (stolenThen - stolen) / (allThen - all), nil
 }
 
-// cpuTimes returns the total and the stolen time of all CPUs, in ticks
-// (proc_stat(5): user nice system idle iowait irq softirq steal).
-func (m localHost) cpuTimes() (all, stolen float64, err error) {
-	b, err := m.read("/proc/stat")
+// cpuTimes returns the total and the stolen time of all CPUs, in seconds.
+func cpuTimes() (all, stolen float64, err error) {
+	table, err := procfs.NewDefaultFS()
 	if err != nil {
 		return 0, 0, err
 	}
-	line, _, _ := strings.Cut(string(b), "\n")
-	words := strings.Fields(line)
-	if len(words) < 9 || words[0] != "cpu" {
-		return 0, 0, i18n.Errorf("read /proc/stat: unexpected first line %q", line)
-	}
-	for i, w := range words[1:9] { // guest time is already included in user time
-		ticks, err := strconv.ParseFloat(w, 64)
-		if err != nil {
-			return 0, 0, i18n.Errorf("read /proc/stat: %w", err)
-		}
-		all += ticks
-		if i == 7 {
-			stolen = ticks
-		}
-	}
-	return all, stolen, nil
+	stat, err := table.Stat()
+	c := stat.CPUTotal // guest time is already included in user time
+	return c.User + c.Nice + c.System + c.Idle + c.Iowait + c.IRQ + c.SoftIRQ + c.Steal, c.Steal, err
 }
 
 // throttled returns the percentage of scheduling periods in which a process's cgroup was throttled,
 // since the cgroup was created.
 func (m localHost) throttled(pid int) (float64, error) {
-	b, err := m.read(fmt.Sprintf("/proc/%d/cgroup", pid))
+	groups, err := proc.At(m.underRoot(proc.Root), pid).Cgroups()
 	if err != nil {
 		return 0, err
 	}
 	worst, seen := 0.0, false
-	for line := range strings.Lines(string(b)) {
-		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
-		if len(parts) != 3 {
-			continue
-		}
-		for _, dir := range cpuGroups(parts[1], parts[2]) {
+	for _, group := range groups {
+		for _, dir := range cpuGroups(group) {
 			if share, err := m.throttledIn(dir); err == nil {
 				worst, seen = max(worst, share), true
 			}
@@ -154,20 +108,15 @@ func (m localHost) throttled(pid int) (float64, error) {
 	return worst, nil
 }
 
-// cpuGroups returns the cgroup directory for a line of /proc/PID/cgroup, and all its parents, since any
+// cpuGroups returns the cgroup directory of a process, and all its parents, since any
 // of them can have a quota. In cgroup v1, only the cpu controller counts (cgroups(7)).
-func cpuGroups(controllers, group string) []string {
-	root := ""
-	switch {
-	case controllers == "":
-		root = "/sys/fs/cgroup"
-	case controllers == "cpu" || strings.HasPrefix(controllers, "cpu,") || strings.HasSuffix(controllers, ",cpu"):
-		root = "/sys/fs/cgroup/" + controllers
-	default:
+func cpuGroups(group procfs.Cgroup) []string {
+	if len(group.Controllers) > 0 && !slices.Contains(group.Controllers, "cpu") {
 		return nil
 	}
+	root := path.Join("/sys/fs/cgroup", strings.Join(group.Controllers, ","))
 	var out []string
-	for g := path.Clean("/" + group); ; g = path.Dir(g) {
+	for g := path.Clean("/" + group.Path); ; g = path.Dir(g) {
 		out = append(out, path.Join(root, g))
 		if g == "/" {
 			return out

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // serviceUnit is a systemd unit to query, and the component that it runs.
@@ -22,20 +23,12 @@ type serviceUnit struct{ unit, component, member string }
 func (m localHost) serviceUnits() []serviceUnit {
 	var out []serviceUnit
 	add := func(unit, component, member string) {
-		if unit == "" {
-			return
-		}
-		if !strings.HasSuffix(unit, ".service") {
-			unit += ".service"
-		}
-		if !slices.ContainsFunc(out, func(a serviceUnit) bool { return a.unit == unit }) {
-			out = append(out, serviceUnit{unit, component, member})
+		if unit != "" && !slices.ContainsFunc(out, func(a serviceUnit) bool { return a.unit == node.UnitName(unit) }) {
+			out = append(out, serviceUnit{node.UnitName(unit), component, member})
 		}
 	}
-	for _, c := range m.cfg.Members {
-		if c.Host == m.host {
-			add(c.Run.Systemd, "etcd", c.Name)
-		}
+	for _, c := range m.members() {
+		add(c.Run.Systemd, "etcd", c.Name)
 	}
 	n, ok := m.cfg.Node(m.host)
 	for _, r := range cluster.Roles() {
@@ -54,7 +47,7 @@ func (m localHost) serviceUnits() []serviceUnit {
 // units asks systemd how the last run of each service ended. It returns nothing on a host without
 // systemd (sd_booted(3)).
 func (m localHost) units(ctx context.Context) cluster.Known[[]cluster.Run] {
-	if _, err := os.Stat("/run/systemd/system"); err != nil || !m.isLive() {
+	if !node.HasSystemd() || !m.isLive() {
 		return cluster.Known[[]cluster.Run]{}
 	}
 	here := m.serviceUnits()

@@ -1,7 +1,6 @@
 package local
 
 import (
-	"os"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -11,14 +10,7 @@ import (
 // imageVersion returns the etcd version in the image tag of a member's manifest, such as
 // "registry.k8s.io/etcd:3.5.21-0". It returns "" if there is no manifest or no such tag.
 func imageVersion(m cluster.Member) string {
-	if m.Run.StaticPod == "" {
-		return ""
-	}
-	b, err := os.ReadFile(m.Run.StaticPod)
-	if err != nil {
-		return ""
-	}
-	pod, err := staticpod.Read(b)
+	pod, err := staticpod.Load(m.Run.StaticPod)
 	if err != nil {
 		return ""
 	}

@@ -2,6 +2,7 @@ package logscan
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -199,26 +200,15 @@ func signsOf(table []pattern, component, line string) []cluster.Cause {
 }
 
 func (p pattern) matches(component, line string) bool {
-	if len(p.of) > 0 {
-		found := false
-		for _, c := range p.of {
-			found = found || c == component
-		}
-		if !found {
-			return false
-		}
+	if len(p.of) > 0 && !slices.Contains(p.of, component) {
+		return false
 	}
 	for _, s := range p.all {
 		if !strings.Contains(line, s) {
 			return false
 		}
 	}
-	for _, s := range p.not {
-		if strings.Contains(line, s) {
-			return false
-		}
-	}
-	return p.concernsControlPlane(line)
+	return !containsAny(line, p.not...) && p.concernsControlPlane(line)
 }
 
 // controlPod matches the kubelet's name for a control plane static pod: namespace/name, or

@@ -71,12 +71,11 @@ func Scan(f *cluster.LogFacts, b []byte) {
 // isStartLine reports whether line is one that a component logs at startup. Everything before the
 // last such line belongs to an earlier run.
 func isStartLine(line string) bool {
-	for _, s := range []string{"starting etcd\"", "\"msg\":\"Running: \"", "etcd Version:", "Starting kubelet.", "starting containerd", "Started kubelet", "Started kubelet.service"} {
-		if strings.Contains(line, s) {
-			return true
-		}
-	}
-	return false
+	return containsAny(line, "starting etcd\"", "\"msg\":\"Running: \"", "etcd Version:", "Starting kubelet.", "starting containerd", "Started kubelet", "Started kubelet.service")
+}
+
+func containsAny(line string, parts ...string) bool {
+	return slices.ContainsFunc(parts, func(s string) bool { return strings.Contains(line, s) })
 }
 
 // crashWithin is how long after its start an etcd in a crash loop may still be running.
@@ -108,13 +107,9 @@ func lastRun(component string, lines []string, now time.Time) []string {
 	return lines[last:]
 }
 
+// fatal reports whether a line reports a crash.
 func fatal(line string) bool {
-	for _, s := range []string{`"level":"fatal"`, `"level":"panic"`, "\npanic: ", "fatal error: ", "SIGBUS", "level=fatal"} {
-		if strings.Contains(line, s) {
-			return true
-		}
-	}
-	return strings.HasPrefix(line, "panic: ") || strings.Contains(line, " F | ") || strings.Contains(line, " C | ")
+	return strings.HasPrefix(line, "panic: ") || containsAny(line, `"level":"fatal"`, `"level":"panic"`, "fatal error: ", "SIGBUS", "level=fatal", " F | ", " C | ")
 }
 
 func sample(line string) string {

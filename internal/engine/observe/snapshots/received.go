@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube/hazard"
 )
@@ -23,7 +24,7 @@ func (h Host) CheckReceived(ctx context.Context, path string, a datadir.Received
 	if err != nil {
 		return err
 	}
-	l.Snapshot.Device = deviceOf(path)
+	l.Snapshot.Device = probe.Device(path)
 	l.Snapshot.Hazards, l.Inputs = cluster.Is(scan.Done()), fingerprint(in)
 	return l.Save()
 }

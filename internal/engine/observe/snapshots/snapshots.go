@@ -6,12 +6,10 @@ package snapshots
 import (
 	"context"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
@@ -227,7 +225,7 @@ func (h Host) peek(ctx context.Context, path string) cluster.SnapshotFacts {
 	if err != nil {
 		return cluster.SnapshotFacts{Path: path, Size: f.Size, Modified: f.Modified, DB: cluster.Unknown[cluster.DB]("%v", err)}
 	}
-	f.Device = deviceOf(path)
+	f.Device = probe.Device(path)
 	return f
 }
 
@@ -335,16 +333,4 @@ func (h Host) isThisCluster(list []cluster.MemberEntry) bool {
 		}
 	}
 	return len(list) == 0
-}
-
-// deviceOf returns the device number of a file's file system, or 0 if it is unknown.
-func deviceOf(path string) uint64 {
-	info, err := os.Stat(path)
-	if err != nil {
-		return 0
-	}
-	if st, ok := info.Sys().(*syscall.Stat_t); ok {
-		return uint64(st.Dev)
-	}
-	return 0
 }

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
@@ -35,4 +36,16 @@ func Inaccessible[T any](path string, err error) cluster.Known[T] {
 		return cluster.Unknown[T]("a symbolic link points to %s, which does not exist: mount its volume, or remove the link", target).WithReason(cluster.ReasonDangling)
 	}
 	return cluster.Unknown[T]("%v", err)
+}
+
+// Device returns the device number of a file's file system, or 0 if it is unknown.
+func Device(path string) uint64 {
+	info, err := os.Stat(path)
+	if err != nil {
+		return 0
+	}
+	if st, ok := info.Sys().(*syscall.Stat_t); ok {
+		return uint64(st.Dev)
+	}
+	return 0
 }
