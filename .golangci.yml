@@ -149,6 +149,11 @@ linters:
           deny:
             - {pkg: github.com/prometheus/client_golang, desc: "only daemon/metrics (writes metrics) and engine/observe (reads etcd's) may use the Prometheus libraries"}
             - {pkg: github.com/prometheus/common, desc: "only daemon/metrics and engine/observe may use the Prometheus libraries"}
+        procfs:
+          list-mode: lax
+          files: [$all, "!$test", "!**/internal/host/proc/**", "!**/internal/engine/observe/local/**"]
+          deny:
+            - {pkg: github.com/prometheus/procfs, desc: "only host/proc (processes) and engine/observe/local (the host's load) may use procfs"}
         wire:
           list-mode: lax
           files: [$all, "!$test", "!**/internal/host/transport/**"]

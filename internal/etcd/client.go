@@ -36,7 +36,7 @@ func Dial(_ context.Context, endpoints []string, files cluster.TLS) (*Client, er
 	if len(endpoints) == 0 {
 		return nil, i18n.Errorf("dial etcd: no client URL is configured")
 	}
-	conf, err := tlsConfig(files)
+	conf, err := TLSConfig(files)
 	if err != nil {
 		return nil, i18n.Errorf("dial etcd: %w", err)
 	}
@@ -85,9 +85,9 @@ func failFastStream(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientC
 	return stream(ctx, desc, cc, method, append(opts, grpc.WaitForReady(false))...)
 }
 
-// tlsConfig loads the TLS files. It returns nil if none are configured, which means plain text, or the
+// TLSConfig loads the TLS files. It returns nil if none are configured, which means plain text, or the
 // system's CAs for an https URL.
-func tlsConfig(files cluster.TLS) (*tls.Config, error) {
+func TLSConfig(files cluster.TLS) (*tls.Config, error) {
 	if files.Files() == (cluster.TLS{}) {
 		return nil, nil
 	}

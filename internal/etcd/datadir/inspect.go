@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
+	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
 // Inspect reads a member's files without modifying them. An empty walDir means dataDir/member/wal.
@@ -349,15 +350,6 @@ func IsMountPoint(dir string) bool {
 	if self.Dev != parent.Dev {
 		return true
 	}
-	mounts, err := os.ReadFile("/proc/self/mountinfo")
-	if err != nil {
-		return false
-	}
-	for line := range strings.Lines(string(mounts)) {
-		// The fifth field is the mount point; spaces in it are written \040.
-		if f := strings.Fields(line); len(f) > 4 && strings.ReplaceAll(f[4], `\040`, " ") == abs {
-			return true
-		}
-	}
-	return false
+	mounts, _ := proc.Mounts(proc.Root, "self")
+	return slices.ContainsFunc(mounts, func(m proc.Mount) bool { return m.Point == abs })
 }

@@ -3,7 +3,13 @@ package proc
 import (
 	"errors"
 	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
 	"testing"
+
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 func TestUnitOfCgroup(t *testing.T) {
@@ -21,5 +27,67 @@ func TestUnitOfCgroup(t *testing.T) {
 		if got := p.Group().Unit; got != want {
 			t.Errorf("%q: %q, want %q", group, got, want)
 		}
+	}
+}
+
+// A child is listed with its exact command, is seen to freeze, and is gone once it is a zombie.
+func TestLifeOfAProcess(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", "read x", "")
+	cmd.Env = []string{"A=b"}
+	if _, err := cmd.StdinPipe(); err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() }) // it was killed
+	var p Process
+	wait.For(t, "the process to be listed with its empty last argument", func() bool {
+		all, err := List(Root)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, p = range all {
+			if p.PID == cmd.Process.Pid {
+				return slices.Equal(p.Command, cmd.Args)
+			}
+		}
+		return false
+	})
+	if env, err := p.Environ(); p.Parent != os.Getpid() || p.Frozen || p.Started.IsZero() || !slices.Equal(env, cmd.Env) {
+		t.Errorf("got %+v with the environment %q, %v; want a running child with %q", p, env, err, cmd.Env)
+	}
+	if p.Writes("0") || !p.Writes("1") {
+		t.Errorf("writes stdin: %t, stdout: %t; want only stdout", p.Writes("0"), p.Writes("1"))
+	}
+	if err := cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	wait.For(t, "the process to freeze", func() bool {
+		now, _ := Find(p.PID)
+		return now.Frozen && now.Started.Equal(p.Started)
+	})
+	if err := cmd.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	wait.For(t, "the zombie to count as exited", func() bool {
+		_, found := Find(p.PID)
+		return !found
+	})
+}
+
+func TestMountsOfALargeTable(t *testing.T) {
+	const others = 40_000 // more than 1 MiB
+	table := strings.Repeat("22 1 8:1 / / rw - ext4 /dev/sda1 rw\n", others) + `23 22 8:2 / /a\040b\134c ro shared:1 - xfs /dev/x\040y rw` + "\n"
+	p := At(t.TempDir(), 1)
+	if err := errors.Join(os.Mkdir(p.Path(""), 0o700), os.WriteFile(p.Path("mountinfo"), []byte(table), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	got, err := Mounts(p.root, "1")
+	if err != nil || len(got) != others+1 {
+		t.Fatalf("got %d mounts, %v; want %d", len(got), err, others+1)
+	}
+	if want := (Mount{Point: `/a b\c`, Type: "xfs", Source: "/dev/x y", ReadOnly: true}); got[others] != want {
+		t.Errorf("got %+v, want %+v", got[others], want)
 	}
 }

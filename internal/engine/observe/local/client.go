@@ -92,15 +92,3 @@ func readCertificates(path string) ([]*x509.Certificate, error) {
 	}
 	return all, nil
 }
-
-func readCertPool(path string) (*x509.CertPool, error) {
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return nil, i18n.Errorf("read CA certificate: %w", err)
-	}
-	p := x509.NewCertPool()
-	if !p.AppendCertsFromPEM(b) {
-		return nil, i18n.Errorf("read CA certificate %s: no PEM certificate found", path)
-	}
-	return p, nil
-}

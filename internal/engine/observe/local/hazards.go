@@ -37,14 +37,7 @@ func (m localHost) hazardInputs() hazard.Inputs {
 		}
 	}
 	if path := m.encryptionPath(manifests); path != "" {
-		b, err := m.read(path)
-		if err == nil {
-			var e kube.Encryption
-			e, err = kube.ReadEncryption(b)
-			in.Encryption = cluster.From(e, err)
-		} else {
-			in.Encryption = cluster.Unknown[kube.Encryption]("%v", err)
-		}
+		in.Encryption = cluster.From(m.readEncryption(path))
 	}
 	for _, dir := range m.pkiDirs() {
 		if b, err := m.read(filepath.Join(dir, "sa.pub")); err == nil {

@@ -3,6 +3,7 @@ package local
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"io"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd"
 )
 
 // metricsTimeout limits the time to read one member's metrics.
@@ -54,22 +56,11 @@ func metrics(ctx context.Context, m cluster.Member, files cluster.TLS) (cluster.
 
 // transportWith returns an HTTP transport that uses Salvor's etcd client certificates.
 func transportWith(files cluster.TLS) (*http.Transport, error) {
-	conf := &tls.Config{MinVersion: tls.VersionTLS12}
-	if files.CA != "" {
-		roots, err := readCertPool(files.CA)
-		if err != nil {
-			return nil, err
-		}
-		conf.RootCAs = roots
+	conf, err := etcd.TLSConfig(files)
+	if err != nil {
+		return nil, err
 	}
-	if files.Cert != "" {
-		pair, err := tls.LoadX509KeyPair(files.Cert, files.Key)
-		if err != nil {
-			return nil, i18n.Errorf("read client certificate %s: %w", files.Cert, err)
-		}
-		conf.Certificates = []tls.Certificate{pair}
-	}
-	return &http.Transport{TLSClientConfig: conf, DisableKeepAlives: true}, nil
+	return &http.Transport{TLSClientConfig: cmp.Or(conf, &tls.Config{MinVersion: tls.VersionTLS12}), DisableKeepAlives: true}, nil
 }
 
 // series holds the samples of one metric.

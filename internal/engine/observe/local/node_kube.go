@@ -337,15 +337,8 @@ func (m localHost) identity() []cluster.Fingerprint {
 		}
 	}
 	if path := m.encryptionPath(cluster.From(m.manifests())); path != "" {
-		p := cluster.Fingerprint{Name: "encryption-config", Path: path}
-		b, err := m.read(path)
-		if err != nil {
-			p.Digest = cluster.Unknown[string]("%v", err)
-		} else {
-			e, err := kube.ReadEncryption(b)
-			p.Digest = cluster.From(e.Digest(), err)
-		}
-		out = append(out, p)
+		e, err := m.readEncryption(path)
+		out = append(out, cluster.Fingerprint{Name: "encryption-config", Path: path, Digest: cluster.From(e.Digest(), err)})
 	}
 	return out
 }
@@ -380,13 +373,14 @@ func (m localHost) encryption(ms cluster.Known[[]cluster.Manifest]) cluster.Know
 		}
 		return cluster.Is(cluster.EncryptionFacts{Keys: []string{}, Identity: true})
 	}
+	e, err := m.readEncryption(path)
+	return cluster.From(cluster.EncryptionFacts{Path: path, Keys: e.Names, Identity: e.Identity}, err)
+}
+
+func (m localHost) readEncryption(path string) (kube.Encryption, error) {
 	b, err := m.read(path)
 	if err != nil {
-		return cluster.Unknown[cluster.EncryptionFacts]("%v", err)
+		return kube.Encryption{}, err
 	}
-	e, err := kube.ReadEncryption(b)
-	if err != nil {
-		return cluster.Unknown[cluster.EncryptionFacts]("%v", err)
-	}
-	return cluster.Is(cluster.EncryptionFacts{Path: path, Keys: e.Names, Identity: e.Identity})
+	return kube.ReadEncryption(b)
 }

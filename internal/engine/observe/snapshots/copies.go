@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -28,12 +29,7 @@ func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyF
 	}
 	slices.SortStableFunc(out, func(a, b cluster.CopyFacts) int {
 		x, y := a.Disk.Value.Log.Value, b.Disk.Value.Log.Value
-		switch {
-		case x.ReachTerm != y.ReachTerm:
-			return int(max(-1, min(1, int64(y.ReachTerm)-int64(x.ReachTerm))))
-		default:
-			return int(max(-1, min(1, int64(y.ReachIndex)-int64(x.ReachIndex))))
-		}
+		return cmp.Or(cmp.Compare(y.ReachTerm, x.ReachTerm), cmp.Compare(y.ReachIndex, x.ReachIndex))
 	})
 	for i := range out {
 		if ctx.Err() != nil {

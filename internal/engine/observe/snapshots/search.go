@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -109,20 +110,13 @@ func (s *snapshotSearch) found() (files []snapshotFile, copies []dataDirCopy, un
 	s.keepNewest(maxSearchFiles)
 	copies = slices.Clone(s.copies)
 	slices.SortStableFunc(copies, func(a, b dataDirCopy) int { return b.modified.Compare(a.modified) })
-	unread = map[string]i18n.Text{}
-	for path, why := range s.unread {
-		unread[path] = why
-	}
-	return slices.Clone(s.files), copies, unread
+	return slices.Clone(s.files), copies, maps.Clone(s.unread)
 }
 
 // keepNewest drops all but the newest most files. s.mu must be held.
 func (s *snapshotSearch) keepNewest(most int) {
 	slices.SortStableFunc(s.files, func(a, b snapshotFile) int {
-		if c := b.modified.Compare(a.modified); c != 0 {
-			return c
-		}
-		return strings.Compare(b.path, a.path) // for equal times, a later name is usually a newer file
+		return cmp.Or(b.modified.Compare(a.modified), strings.Compare(b.path, a.path)) // for equal times, a later name is usually a newer file
 	})
 	s.files = s.files[:min(len(s.files), most)]
 }

@@ -4,6 +4,7 @@
 package snapshots
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"path/filepath"
@@ -317,7 +318,7 @@ func (r *snapshotReader) order() []int {
 		case b == newest:
 			return 1
 		}
-		return int(max(-1, min(1, y.Revision-x.Revision)))
+		return cmp.Compare(y.Revision, x.Revision)
 	})
 	return out
 }
