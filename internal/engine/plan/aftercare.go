@@ -39,7 +39,7 @@ func (p Plan) Edits() (out []edit.Edit) {
 
 // recordPods saves the details of running pods that the restored data lacks, because kubelets will
 // terminate them. No API server is enabled before these steps have run.
-func (b *builder) recordPods() {
+func (b rebuilder) recordPods() {
 	for _, n := range b.reachableNodes() {
 		a := action.RecordPods{Out: b.caseFile(n.Host, "ended-pods.json")}
 		for _, w := range b.plan.Loss.Running {
@@ -62,7 +62,7 @@ func (b *builder) awaitQuarantine(host string, ready StepID) StepID {
 }
 
 // aftercare adds the warnings, pod restarts and canary that follow a restore of old data.
-func (b *builder) aftercare() {
+func (b rebuilder) aftercare() {
 	q := b.choices.Quarantine
 	switch {
 	case q.Holds && q.Incomplete:

@@ -53,24 +53,25 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if err := checkSourcePath(f, source); err != nil {
 		return Plan{}, err
 	}
-	b := &builder{facts: f, reset: reset, diag: d, choices: c, plan: Plan{Basis: d.Fingerprint(), Case: c.Case, Scenario: d.Scenario,
+	b := &builder{inputs: inputs{f, d, c}, reset: reset, plan: Plan{Basis: d.Fingerprint(), Case: c.Case, Scenario: d.Scenario,
 		Source: source, Loss: lossOf(f, source), Config: f.Config}}
+	live := &liveRepair{builder: b}
 	if c.discardsWrites(d) {
 		b.warnOfRewind()
 	}
 	switch {
 	case source.Kind == selection.FromSurvivor || source.Kind == selection.FromSnapshot || source.Kind == selection.FromCopy || source.Kind == selection.FromPages:
-		b.rebuild()
+		rebuilder{b}.rebuild()
 	case source.Kind == selection.FromVault:
 		return Plan{}, i18n.Errorf("%w: %s has not been fetched; use `salvor recover` or `salvor plan`, which fetch it first", ErrNoCandidate, source.ID)
 	case slices.Contains([]diagnose.Scenario{diagnose.Healthy, diagnose.Degraded, diagnose.Rewound, diagnose.Stopped, diagnose.MemberLost, diagnose.OtherCluster, diagnose.Readdressed}, d.Scenario):
-		b.repairLive()
+		live.repairLive()
 	case d.Scenario == diagnose.NoSpace:
-		b.clearQuotaAlarm()
+		live.clearQuotaAlarm()
 	default:
 		return Plan{}, i18n.Errorf("%w: there is no plan for scenario %q", ErrRefused, d.Scenario)
 	}
-	if err := cmp.Or(b.err, b.checkAddresses()); err != nil {
+	if err := cmp.Or(live.err, b.checkAddresses()); err != nil {
 		return Plan{}, err
 	}
 	if err := cmp.Or(b.plan.checkMovedDirs(f), b.plan.checkStartup(f), b.plan.checkWritable(d), b.plan.checkAuth(f, d)); err != nil {
@@ -196,16 +197,18 @@ func chooseSource(d diagnose.Diagnosis, c Choices) (selection.Candidate, error) 
 	return selection.Candidate{}, i18n.Errorf("unknown candidate %q: run `salvor diagnose` to list the candidates", c.Source)
 }
 
-// builder collects the steps of one plan.
-type builder struct {
+// inputs is what a plan is made from. Its methods answer questions about the cluster, and add no steps.
+type inputs struct {
 	facts   cluster.Facts
 	diag    diagnose.Diagnosis
 	choices Choices
-	plan    Plan
-	err     error
-	// voters is the number of voting members in the live cluster. votersUp is how many of them
-	// will be up after the steps added so far.
-	voters, votersUp int
+}
+
+// builder collects the steps of one plan. It has the parts that all plans share; liveRepair, rebuilder
+// and undoer add those of one kind of plan.
+type builder struct {
+	inputs
+	plan Plan
 	// beforeAPIServers are steps that must finish before any API server is enabled again, such as
 	// disabling the controller managers and schedulers.
 	beforeAPIServers []StepID
@@ -231,9 +234,9 @@ func (b *builder) addOptional(host, subject string, a action.Action, needs ...St
 
 // why returns the codes of the findings that a step addresses: the critical root causes for its
 // subject or, if there are none, those of the whole cluster.
-func (b *builder) why(subject string) []rules.Code {
+func (in *inputs) why(subject string) []rules.Code {
 	var own, whole []rules.Code
-	for _, f := range b.diag.Findings {
+	for _, f := range in.diag.Findings {
 		if f.Severity != rules.Critical || len(f.CausedBy) > 0 {
 			continue
 		}
@@ -259,8 +262,8 @@ func unique[T comparable](in []T) (out []T) {
 	return out
 }
 
-func (b *builder) state(member string) cluster.State {
-	for _, m := range b.diag.Members {
+func (in *inputs) state(member string) cluster.State {
+	for _, m := range in.diag.Members {
 		if m.Name == member {
 			return m.State
 		}
@@ -269,10 +272,10 @@ func (b *builder) state(member string) cluster.State {
 }
 
 // membersIn returns the configured members that are in any of the given states.
-func (b *builder) membersIn(states ...cluster.State) []cluster.Member {
+func (in *inputs) membersIn(states ...cluster.State) []cluster.Member {
 	var out []cluster.Member
-	for _, m := range b.facts.Config.Members {
-		if slices.Contains(states, b.state(m.Name)) {
+	for _, m := range in.facts.Config.Members {
+		if slices.Contains(states, in.state(m.Name)) {
 			out = append(out, m)
 		}
 	}
@@ -284,9 +287,9 @@ func (b *builder) warn(key string, args ...any) {
 }
 
 // clientURLs returns the client URLs of all configured members.
-func (b *builder) clientURLs() []string {
+func (in *inputs) clientURLs() []string {
 	var out []string
-	for _, m := range b.facts.Config.Members {
+	for _, m := range in.facts.Config.Members {
 		out = append(out, m.ClientURLs...)
 	}
 	return out

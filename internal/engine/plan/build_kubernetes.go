@@ -149,7 +149,7 @@ func apiServerOf(n cluster.Node) string { return string(cluster.RoleAPIServer) +
 // restartMemberKubelets restarts the kubelets that have to start a member, while the API servers are
 // down and cannot make them hang. A restarted kubelet has no crash backoff, so it starts static pods
 // immediately, and it lists all objects again when the API is back.
-func (b *builder) restartMemberKubelets(members []cluster.Member, needs []StepID) []StepID {
+func (b rebuilder) restartMemberKubelets(members []cluster.Member, needs []StepID) []StepID {
 	var out []StepID
 	for _, m := range members {
 		n, ok := b.facts.Config.Node(m.Host)

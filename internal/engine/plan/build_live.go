@@ -19,10 +19,20 @@ func statesToReplace() []cluster.State {
 	return []cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster, cluster.StateRemoved, cluster.StateReverted}
 }
 
+// liveRepair plans the repair of a cluster that keeps its data and its identity.
+type liveRepair struct {
+	*builder
+	// err is why the repair cannot be planned.
+	err error
+	// voters is the number of voting members in the live cluster. votersUp is how many of them
+	// will be up after the steps added so far.
+	voters, votersUp int
+}
+
 // repairLive repairs a cluster that keeps its identity. It first starts the members that are only
 // stopped, so that later steps have as many voters as possible. It then replaces the members that
 // cannot come back, one at a time.
-func (b *builder) repairLive() {
+func (b *liveRepair) repairLive() {
 	b.keepIdentity()
 	b.countVoters()
 	if err := b.checkCanStart(); err != nil {
@@ -55,18 +65,18 @@ func (b *builder) repairLive() {
 }
 
 // checkCanAddMember refuses a new voter if a possible leader has an incomplete raft log.
-func (b *builder) checkCanAddMember() error {
-	for _, m := range b.membersIn(cluster.StateServing) {
-		if m.Name != outvoted(b.diag) && b.memberFacts(m.Name).Disk.Value.Log.Value.Incomplete {
+func (in *inputs) checkCanAddMember() error {
+	for _, m := range in.membersIn(cluster.StateServing) {
+		if m.Name != outvoted(in.diag) && in.memberFacts(m.Name).Disk.Value.Log.Value.Incomplete {
 			return i18n.Errorf("%w: a new member could miss data, because the WAL of %s does not contain all writes in its db; to rebuild all members, run `%s`",
-				ErrRefused, m.Name, diagnose.RebuildCommand(b.facts, b.diag))
+				ErrRefused, m.Name, diagnose.RebuildCommand(in.facts, in.diag))
 		}
 	}
 	return nil
 }
 
 // countVoters sets b.voters and b.votersUp from the facts.
-func (b *builder) countVoters() {
+func (b *liveRepair) countVoters() {
 	for _, e := range b.memberList() {
 		if !e.Learner {
 			b.voters++
@@ -83,7 +93,7 @@ func (b *builder) countVoters() {
 }
 
 // promoteAll promotes the learners that an earlier attempt left behind.
-func (b *builder) promoteAll(needs []StepID) []StepID {
+func (b *liveRepair) promoteAll(needs []StepID) []StepID {
 	for _, m := range b.membersIn(cluster.StateLearner) {
 		through := b.contactMember()
 		if b.err != nil {
@@ -96,27 +106,27 @@ func (b *builder) promoteAll(needs []StepID) []StepID {
 
 // isServingVoter reports whether a member is a voter of this lineage and has a leader, whatever the
 // state of its disk.
-func (b *builder) isServingVoter(f cluster.MemberFacts) bool {
+func (in *inputs) isServingVoter(f cluster.MemberFacts) bool {
 	l := f.Live
-	ours := l.Value.ClusterID == b.diag.ClusterID.Value && b.state(f.Name) != cluster.StateOtherCluster
+	ours := l.Value.ClusterID == in.diag.ClusterID.Value && in.state(f.Name) != cluster.StateOtherCluster
 	return l.OK && ours && !l.Value.Learner && l.Value.Leader != 0
 }
 
 // divergedMembers returns the members whose files look intact but whose data differs from the live
 // quorum's. They must not be started on that data, so they are replaced.
-func (b *builder) divergedMembers() []cluster.Member {
+func (in *inputs) divergedMembers() []cluster.Member {
 	var out []cluster.Member
-	for _, m := range b.membersIn(cluster.StateStopped, cluster.StateStuck) {
-		if b.isKnownCorrupt(m) {
+	for _, m := range in.membersIn(cluster.StateStopped, cluster.StateStuck) {
+		if in.isKnownCorrupt(m) {
 			out = append(out, m)
 		}
 	}
-	for _, m := range b.membersIn(cluster.StateHeld) {
-		if slices.Contains(membersWithExtraWrites(b.diag), m.Name) {
+	for _, m := range in.membersIn(cluster.StateHeld) {
+		if slices.Contains(membersWithExtraWrites(in.diag), m.Name) {
 			out = append(out, m)
 		}
 	}
-	if m, ok := b.facts.Config.Member(outvoted(b.diag)); ok && b.choices.Source == "quorum" {
+	if m, ok := in.facts.Config.Member(outvoted(in.diag)); ok && in.choices.Source == "quorum" {
 		out = append(out, m)
 	}
 	return out
@@ -147,7 +157,7 @@ func (b *builder) startSequentially(members []cluster.Member, needs []StepID, li
 
 // startAll starts the stopped members one at a time. It then restarts the unresponsive ones, also one
 // at a time, and only if the quorum does not depend on them.
-func (b *builder) startAll(needs []StepID) []StepID {
+func (b *liveRepair) startAll(needs []StepID) []StepID {
 	stopped := slices.DeleteFunc(b.membersIn(cluster.StateStopped), b.startsLater)
 	b.sortByLogPosition(stopped)
 	started := needs
@@ -187,33 +197,33 @@ const startupTimeout = 3 * time.Minute
 
 // checkRestartable refuses to restart a member that was started only recently, or that may just have
 // been slow to respond while the others are serving.
-func (b *builder) checkRestartable(m cluster.Member) error {
-	for _, x := range b.diag.Findings {
-		if x.Code == rules.MemberStuck && x.Subject == m.Name && x.Confidence != rules.Certain && b.recommendsQuorum() {
+func (in *inputs) checkRestartable(m cluster.Member) error {
+	for _, x := range in.diag.Findings {
+		if x.Code == rules.MemberStuck && x.Subject == m.Name && x.Confidence != rules.Certain && in.recommendsQuorum() {
 			return i18n.Errorf("%w: %s does not respond, but may not be hung: %s", ErrInsufficientFacts, m.Name, i18n.Join(x.ExplainAgainst(), "; "))
 		}
 	}
-	f, _ := b.facts.Member(m.Name)
+	f, _ := in.facts.Member(m.Name)
 	since := f.Process.Value.Since
-	if since.IsZero() || b.facts.At.Sub(since) >= startupTimeout {
+	if since.IsZero() || in.facts.At.Sub(since) >= startupTimeout {
 		return nil
 	}
 	return i18n.Errorf("%w: %s was started %s ago and does not respond yet; it may still be loading its data, so diagnose again in a few minutes",
-		ErrInsufficientFacts, m.Name, b.facts.At.Sub(since).Round(time.Second))
+		ErrInsufficientFacts, m.Name, in.facts.At.Sub(since).Round(time.Second))
 }
 
 // recommendsQuorum reports whether the diagnosis recommends a live quorum as the source.
-func (b *builder) recommendsQuorum() bool {
-	c, ok := b.diag.Chosen()
+func (in *inputs) recommendsQuorum() bool {
+	c, ok := in.diag.Chosen()
 	return ok && c.Kind == selection.FromQuorum
 }
 
 // downFirst sorts the members that are not serving first. Replacing them restores a voter before the
 // plan stops a member that is still serving from deleted files.
-func (b *builder) downFirst(ms []cluster.Member) []cluster.Member {
+func (in *inputs) downFirst(ms []cluster.Member) []cluster.Member {
 	var dead, serving []cluster.Member
 	for _, m := range ms {
-		if f, ok := b.facts.Member(m.Name); ok && b.isServingVoter(f) {
+		if f, ok := in.facts.Member(m.Name); ok && in.isServingVoter(f) {
 			serving = append(serving, m)
 		} else {
 			dead = append(dead, m)
@@ -223,7 +233,7 @@ func (b *builder) downFirst(ms []cluster.Member) []cluster.Member {
 }
 
 // keepIdentity makes verification expect the current cluster ID.
-func (b *builder) keepIdentity() {
+func (b *liveRepair) keepIdentity() {
 	b.plan.Expect.ClusterID = b.diag.ClusterID.Value
 }
 
@@ -242,7 +252,7 @@ func (b *builder) expectedMembers() []cluster.Member {
 }
 
 // snapshotFirst waits for a quorum and takes a snapshot, because a membership change cannot be undone.
-func (b *builder) snapshotFirst(needs []StepID) []StepID {
+func (b *liveRepair) snapshotFirst(needs []StepID) []StepID {
 	through := b.contactMember()
 	if b.err != nil {
 		return nil
@@ -256,14 +266,14 @@ func (b *builder) snapshotFirst(needs []StepID) []StepID {
 // failedJoins returns the members that were added but never started, unless salvor.yaml lists them.
 // They have no data. As a voter, such a member raises the quorum size; as a learner, it prevents any
 // other member from joining.
-func (b *builder) failedJoins() []cluster.MemberEntry {
-	return slices.DeleteFunc(slices.Clone(b.memberList()), func(e cluster.MemberEntry) bool {
-		return e.Name != "" || slices.ContainsFunc(b.facts.Config.Members, func(m cluster.Member) bool { return cluster.SharesURL(e.PeerURLs, m.PeerURLs) })
+func (in *inputs) failedJoins() []cluster.MemberEntry {
+	return slices.DeleteFunc(slices.Clone(in.memberList()), func(e cluster.MemberEntry) bool {
+		return e.Name != "" || slices.ContainsFunc(in.facts.Config.Members, func(m cluster.Member) bool { return cluster.SharesURL(e.PeerURLs, m.PeerURLs) })
 	})
 }
 
 // removeFailedJoins removes the members that never started from the member list.
-func (b *builder) removeFailedJoins(needs []StepID) []StepID {
+func (b *liveRepair) removeFailedJoins(needs []StepID) []StepID {
 	for _, e := range b.failedJoins() {
 		through, urls := b.contactMember(), strings.Join(e.PeerURLs, ",")
 		needs = []StepID{b.add(through.Host, e.ID.String(), action.RemoveMember{Through: through.Name, ID: e.ID, Name: urls, OnlyUnstarted: true}, needs...)}
@@ -277,7 +287,7 @@ func (b *builder) removeFailedJoins(needs []StepID) []StepID {
 
 // contactMember returns the member that the plan sends its requests to. It is never one that the plan
 // replaces. If there is none, contactMember sets b.err.
-func (b *builder) contactMember() cluster.Member {
+func (b *liveRepair) contactMember() cluster.Member {
 	for _, s := range []cluster.State{cluster.StateServing, cluster.StateStopped, cluster.StateStuck, cluster.StateNoQuorum} {
 		if ms := slices.DeleteFunc(b.membersIn(s), func(m cluster.Member) bool { return m.Name == outvoted(b.diag) }); len(ms) > 0 {
 			return ms[0]
@@ -289,7 +299,7 @@ func (b *builder) contactMember() cluster.Member {
 
 // replace removes a member and adds it again as a learner. It refuses if the other members would have
 // no quorum while this one is stopped.
-func (b *builder) replace(m cluster.Member, needs []StepID) []StepID {
+func (b *liveRepair) replace(m cluster.Member, needs []StepID) []StepID {
 	through := b.contactMember()
 	if b.err != nil {
 		return nil
@@ -329,28 +339,28 @@ func (b *builder) replace(m cluster.Member, needs []StepID) []StepID {
 
 // entryOf returns a member's entry in the member list. The member ID on its disk is used only if the
 // disk belongs to this cluster.
-func (b *builder) entryOf(m cluster.Member, f cluster.MemberFacts) (cluster.MemberEntry, bool) {
+func (in *inputs) entryOf(m cluster.Member, f cluster.MemberFacts) (cluster.MemberEntry, bool) {
 	id := f.Disk.Value.MemberID
-	if d := f.Disk; !d.OK || !d.Value.ClusterID.OK || d.Value.ClusterID.Value != b.diag.ClusterID.Value {
+	if d := f.Disk; !d.OK || !d.Value.ClusterID.OK || d.Value.ClusterID.Value != in.diag.ClusterID.Value {
 		id = cluster.Unknown[cluster.ID]("the data dir does not belong to this cluster")
 	}
-	return cluster.FindEntry(b.memberList(), m, id, b.facts.Config.Members)
+	return cluster.FindEntry(in.memberList(), m, id, in.facts.Config.Members)
 }
 
 // memberList returns the lineage's member list from a live member if there is one. Otherwise it uses
 // the db with the highest consistent index, because the others may still list removed members.
-func (b *builder) memberList() []cluster.MemberEntry {
+func (in *inputs) memberList() []cluster.MemberEntry {
 	var disk cluster.DB
-	for _, h := range b.facts.Hosts {
+	for _, h := range in.facts.Hosts {
 		for _, m := range h.Members {
-			if m.Live.OK && m.Live.Value.ClusterID == b.diag.ClusterID.Value && m.Live.Value.Members.OK {
+			if m.Live.OK && m.Live.Value.ClusterID == in.diag.ClusterID.Value && m.Live.Value.Members.OK {
 				return m.Live.Value.Members.Value
 			}
 			d := m.Disk
 			// The first db is always used. Another replaces it only if it is newer and lists members.
 			newer := len(d.Value.DB.Value.Members) > 0 && d.Value.DB.Value.ConsistentIndex > disk.ConsistentIndex
 			further := disk.Members == nil || newer
-			if further && d.OK && d.Value.DB.OK && d.Value.ClusterID.OK && d.Value.ClusterID.Value == b.diag.ClusterID.Value {
+			if further && d.OK && d.Value.DB.OK && d.Value.ClusterID.OK && d.Value.ClusterID.Value == in.diag.ClusterID.Value {
 				disk = d.Value.DB.Value
 			}
 		}
@@ -360,7 +370,7 @@ func (b *builder) memberList() []cluster.MemberEntry {
 
 // clearQuotaAlarm clears a NOSPACE alarm. It takes a snapshot, compacts, defragments one member at a
 // time with the leader last, and only then disarms the alarm.
-func (b *builder) clearQuotaAlarm() {
+func (b *liveRepair) clearQuotaAlarm() {
 	b.keepIdentity()
 	b.countVoters()
 	through := b.contactMember()

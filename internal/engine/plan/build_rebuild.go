@@ -9,9 +9,12 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
+// rebuilder plans a new data dir for every member, all from one source.
+type rebuilder struct{ *builder }
+
 // rebuild creates a new cluster from one image, which is a snapshot or is salvaged from the survivors'
 // files. No existing directory is moved until every member's new data dir has been built and checked.
-func (b *builder) rebuild() {
+func (b rebuilder) rebuild() {
 	members := b.expectedMembers()
 	if len(members)%2 == 0 {
 		b.warn("even", len(members))
@@ -69,7 +72,7 @@ func runsOnNewWAL(m cluster.MemberFacts) bool {
 }
 
 // salvage copies the db to the host that has the WAL, if necessary, and builds the image there.
-func (b *builder) salvage(stops []StepID) StepID {
+func (b rebuilder) salvage(stops []StepID) StepID {
 	src := b.plan.Source
 	if c, ok := b.facts.Copy(src.Host, src.Path); ok && src.Kind == selection.FromCopy {
 		return b.add(src.Host, src.Host, action.Salvage{DB: c.DB(), WALDir: c.WAL(), Out: b.caseFile(src.Host, imageName)}, stops...)
@@ -99,7 +102,7 @@ func (b *builder) salvage(stops []StepID) StepID {
 }
 
 // buildAll copies the image to every host and builds each member's new data dir from it.
-func (b *builder) buildAll(members []cluster.Member, image StepID, stops []StepID) []StepID {
+func (b rebuilder) buildAll(members []cluster.Member, image StepID, stops []StepID) []StepID {
 	made, _ := b.plan.Step(image)
 	path := imagePath(made.Action)
 	at := map[string]string{made.Host: path}
@@ -124,7 +127,7 @@ func (b *builder) buildAll(members []cluster.Member, image StepID, stops []StepI
 // bump returns how much to add to the source's revision. If the source is far behind the revisions
 // that clients have seen, as after a rebuild was rolled back, the gap is added too. Otherwise watches
 // from those revisions would stay open and silently receive nothing.
-func (b *builder) bump() int64 {
+func (b rebuilder) bump() int64 {
 	gap := b.diag.HighestRevision.Value - b.plan.Source.Revision.Value
 	if gap > b.choices.Bump/2 {
 		return b.choices.Bump + gap
@@ -144,7 +147,7 @@ func imagePath(a action.Action) string {
 }
 
 // swap moves a member's directories aside and renames the new ones into their place.
-func (b *builder) swap(m cluster.Member, builds []StepID) []StepID {
+func (b rebuilder) swap(m cluster.Member, builds []StepID) []StepID {
 	data, wal := b.dirSwaps(m)
 	steps := []StepID{b.swapOne(m, m.Name, data, builds)}
 	if wal != nil {
@@ -153,7 +156,7 @@ func (b *builder) swap(m cluster.Member, builds []StepID) []StepID {
 	return steps
 }
 
-func (b *builder) swapOne(m cluster.Member, subject string, mv dirSwap, builds []StepID) StepID {
+func (b rebuilder) swapOne(m cluster.Member, subject string, mv dirSwap, builds []StepID) StepID {
 	aside := b.add(m.Host, subject, action.SetAside{From: mv.live, To: mv.aside, LogFiles: mv.logFiles}, builds...)
 	return b.add(m.Host, subject, action.PutInPlace{From: mv.built, To: mv.live, LogFiles: mv.logFiles}, aside)
 }

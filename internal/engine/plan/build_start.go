@@ -31,8 +31,8 @@ func onlyForceFlagLeft(d diagnose.Diagnosis) bool {
 }
 
 // filesWithForceFlag returns the files that pass --force-new-cluster to a member.
-func (b *builder) filesWithForceFlag(m cluster.Member) []string {
-	f, _ := b.facts.Member(m.Name)
+func (in *inputs) filesWithForceFlag(m cluster.Member) []string {
+	f, _ := in.facts.Member(m.Name)
 	return f.Start.Value.Forced
 }
 
@@ -53,7 +53,7 @@ func (b *builder) removeForceFlag(members []cluster.Member, pods bool, needs ...
 //
 // A running static pod is restarted, since the kubelet does that after any change to a manifest. A
 // static pod that will be replaced is skipped, and gets a manifest without the flag when it joins.
-func (b *builder) correctStartups() []StepID {
+func (b *liveRepair) correctStartups() []StepID {
 	replaced := append(b.membersIn(statesToReplace()...), b.divergedMembers()...)
 	all := slices.DeleteFunc(slices.Clone(b.facts.Config.Members), func(m cluster.Member) bool {
 		return m.Run.StaticPod != "" && slices.ContainsFunc(replaced, func(r cluster.Member) bool { return r.Name == m.Name })
@@ -82,8 +82,8 @@ func (b *builder) correctStartups() []StepID {
 
 // startAction returns the action that starts a member on its existing data. list is written to a
 // static pod's manifest as --initial-cluster, if the manifest can be edited.
-func (b *builder) startAction(m cluster.Member, list string) action.StartMember {
-	if m.Run.StaticPod == "" || b.memberFacts(m.Name).Start.Value.Refuses != "" {
+func (in *inputs) startAction(m cluster.Member, list string) action.StartMember {
+	if m.Run.StaticPod == "" || in.memberFacts(m.Name).Start.Value.Refuses != "" {
 		list = ""
 	}
 	return action.StartMember{Member: m.Name, InitialCluster: list}

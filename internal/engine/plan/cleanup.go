@@ -21,7 +21,7 @@ func wasFetched(path, caseName string) bool {
 // the images in its case directories. This makes a rollback impossible, so the caller must make sure
 // that the case has passed verification.
 func Cleanup(p Plan, c Choices) (Plan, error) {
-	b := &builder{facts: cluster.Facts{Config: p.Config}, choices: Choices{Case: p.Case},
+	b := &builder{inputs: inputs{facts: cluster.Facts{Config: p.Config}, choices: Choices{Case: p.Case}},
 		plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Task: p.Task, Config: p.Config, Basis: p.ID, Loss: lossless()}}
 	for _, s := range p.Steps {
 		b.discardLeftovers(s)
@@ -85,7 +85,7 @@ func (b *builder) discardLeftovers(s Step) {
 // DiscardFetched returns a plan that deletes the files fetched for a case that changed nothing. at
 // maps each host to its directory. The backup itself stays in the vault. The plan has no Basis.
 func DiscardFetched(cfg cluster.Config, caseName string, s diagnose.Scenario, at map[string]string, c Choices) (Plan, error) {
-	b := &builder{facts: cluster.Facts{Config: cfg}, choices: Choices{Case: caseName},
+	b := &builder{inputs: inputs{facts: cluster.Facts{Config: cfg}, choices: Choices{Case: caseName}},
 		plan: Plan{Case: c.Case, Undoes: caseName, Scenario: s, Config: cfg,
 			Loss: lossless()}}
 	for _, host := range slices.Sorted(maps.Keys(at)) {

@@ -10,27 +10,27 @@ import (
 // isKnownCorrupt reports whether a member must be replaced because it failed etcd's corruption check.
 // It is false if the member matches some of the serving members: one of the others may be the damaged
 // one, and replacing an intact member could then copy the damaged data and give it a majority.
-func (b *builder) isKnownCorrupt(m cluster.Member) bool {
-	if !b.recommendsQuorum() || !b.facts.FailedCorruptionCheck(m) {
+func (in *inputs) isKnownCorrupt(m cluster.Member) bool {
+	if !in.recommendsQuorum() || !in.facts.FailedCorruptionCheck(m) {
 		return false
 	}
-	c := b.memberFacts(m.Name).HashComparison
-	return c == nil || len(c.Different) >= len(b.membersIn(cluster.StateServing))
+	c := in.memberFacts(m.Name).HashComparison
+	return c == nil || len(c.Different) >= len(in.membersIn(cluster.StateServing))
 }
 
 // checkCanStart refuses to start or replace a member that failed the corruption check, if a serving
 // member is the damaged one, or if the comparison that would show this did not finish.
-func (b *builder) checkCanStart() error {
-	if name, ok := diagnose.TieBreaker(b.facts); ok {
+func (in *inputs) checkCanStart() error {
+	if name, ok := diagnose.TieBreaker(in.facts); ok {
 		return i18n.Errorf("%w: %s cannot start while %s serves different data; to rebuild all members, run `%s`",
-			ErrRefused, name, b.memberFacts(name).HashComparison.Different[0], diagnose.RebuildCommand(b.facts, b.diag))
+			ErrRefused, name, in.memberFacts(name).HashComparison.Different[0], diagnose.RebuildCommand(in.facts, in.diag))
 	}
 	var serving []string
-	for _, m := range b.membersIn(cluster.StateServing) {
+	for _, m := range in.membersIn(cluster.StateServing) {
 		serving = append(serving, m.Name)
 	}
-	for _, m := range b.membersIn(cluster.StateStopped, cluster.StateStuck) {
-		if c := b.memberFacts(m.Name).HashComparison; c != nil && c.Error != "" && b.recommendsQuorum() {
+	for _, m := range in.membersIn(cluster.StateStopped, cluster.StateStuck) {
+		if c := in.memberFacts(m.Name).HashComparison; c != nil && c.Error != "" && in.recommendsQuorum() {
 			return i18n.Errorf("%w: %s failed etcd's corruption check, but which member is damaged is unknown (%s); run `salvor recover --budget 5m`, and if that fails too, rebuild from a member that you trust: %s",
 				ErrInsufficientFacts, m.Name, c.Explain(), selection.RebuildChoices(serving))
 		}
@@ -40,8 +40,8 @@ func (b *builder) checkCanStart() error {
 
 // checkNoTie refuses a new voter while the serving members differ and none has a majority.
 // The diagnosis lists the commands to run instead.
-func (b *builder) checkNoTie() error {
-	tied := diagnose.TiedMembers(b.facts)
+func (in *inputs) checkNoTie() error {
+	tied := diagnose.TiedMembers(in.facts)
 	if len(tied) == 0 {
 		return nil
 	}

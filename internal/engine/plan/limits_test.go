@@ -40,7 +40,7 @@ func TestQuotaIsUnknownWithHiddenSettings(t *testing.T) {
 
 func TestAGapOfMoreThanHalfTheBumpIsAdded(t *testing.T) {
 	for gap, want := range map[int64]int64{50: 100, 51: 151} {
-		b := builder{choices: Choices{Bump: 100}, diag: diagnose.Diagnosis{HighestRevision: cluster.Is(gap)}}
+		b := rebuilder{&builder{inputs: inputs{choices: Choices{Bump: 100}, diag: diagnose.Diagnosis{HighestRevision: cluster.Is(gap)}}}}
 		if got := b.bump(); got != want {
 			t.Errorf("a gap of %d: got %d, want %d", gap, got, want)
 		}
@@ -92,7 +92,7 @@ func TestRecordedVersionComesFromSource(t *testing.T) {
 	h := &w.Facts.Hosts[0]
 	h.Snapshots[0].DB.Value.ClusterVersion, w.Member("m2").Disk.Value.DB.Value.ClusterVersion, w.Member("m1").Disk.Value.DB.Value.ClusterVersion = "3.4.0", "3.5.0", "3.6.0"
 	h.Copies = []cluster.CopyFacts{{Path: "/old", Disk: cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{ClusterVersion: "3.7.0"})})}}
-	b := builderOf(w)
+	b := rebuilder{builderOf(w).builder}
 	for want, source := range map[string]selection.Candidate{"3.6": {Host: "hm1", Path: "/d/m1", DB: "m1"}, "3.7": {Kind: selection.FromCopy, Host: "hm1", Path: "/old"}} {
 		if b.plan.Source = source; b.recordedVersion() != want {
 			t.Errorf("%s was written by %s, want %s", source.Path, b.recordedVersion(), want)

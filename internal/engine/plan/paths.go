@@ -21,10 +21,10 @@ type dirSwap struct {
 // A data dir that is a mount point cannot be renamed, and replacing a symbolic link would move the
 // data to another disk. In both cases, and if the data dir holds other files, its member subdirectory
 // is swapped instead. In a WAL dir that cannot be renamed, the files are moved.
-func (b *builder) dirSwaps(m cluster.Member) (data dirSwap, wal *dirSwap) {
-	tag := ".salvor-" + b.choices.Case
+func (in *inputs) dirSwaps(m cluster.Member) (data dirSwap, wal *dirSwap) {
+	tag := ".salvor-" + in.choices.Case
 	data = dirSwap{live: m.DataDir, aside: m.DataDir + tag, build: m.DataDir + tag + ".new", built: m.DataDir + tag + ".new"}
-	if f, ok := b.facts.Member(m.Name); ok && f.Disk.OK && (f.Disk.Value.MountPoint || f.Disk.Value.Link != "" || b.holdsOtherFiles(m)) {
+	if f, ok := in.facts.Member(m.Name); ok && f.Disk.OK && (f.Disk.Value.MountPoint || f.Disk.Value.Link != "" || in.holdsOtherFiles(m)) {
 		data.live = filepath.Join(m.DataDir, "member")
 		data.aside = filepath.Join(m.DataDir, "member"+tag)
 		data.build = filepath.Join(m.DataDir, tag+".new")
@@ -33,7 +33,7 @@ func (b *builder) dirSwaps(m cluster.Member) (data dirSwap, wal *dirSwap) {
 	if m.WALDir != "" {
 		wal = &dirSwap{live: m.WALDir, aside: m.WALDir + tag, build: m.WALDir + tag + ".new", built: m.WALDir + tag + ".new"}
 	}
-	if b.memberFacts(m.Name).Disk.Value.WALFixed {
+	if in.memberFacts(m.Name).Disk.Value.WALFixed {
 		inside := filepath.Join(m.WALDir, "wal"+tag)
 		wal = &dirSwap{live: m.WALDir, aside: inside, build: inside + ".new", built: inside + ".new", logFiles: true}
 	}
@@ -42,11 +42,11 @@ func (b *builder) dirSwaps(m cluster.Member) (data dirSwap, wal *dirSwap) {
 
 // holdsOtherFiles reports whether a member's data dir contains a snapshot, a copy of a member
 // directory, or a file that the member needs to start.
-func (b *builder) holdsOtherFiles(m cluster.Member) bool {
-	if f := b.memberFacts(m.Name); len(f.Start.Value.Uses) > 0 && f.Disk.Value.State != cluster.DirAbsent {
+func (in *inputs) holdsOtherFiles(m cluster.Member) bool {
+	if f := in.memberFacts(m.Name); len(f.Start.Value.Uses) > 0 && f.Disk.Value.State != cluster.DirAbsent {
 		return true
 	}
-	h, _ := b.facts.Host(m.Host)
+	h, _ := in.facts.Host(m.Host)
 	inside := func(path string) bool {
 		return strings.HasPrefix(path, m.DataDir+"/") && !strings.HasPrefix(path, filepath.Join(m.DataDir, "member")+"/")
 	}
@@ -55,7 +55,7 @@ func (b *builder) holdsOtherFiles(m cluster.Member) bool {
 }
 
 // caseFile returns the path of a file in the case directory on a host.
-func (b *builder) caseFile(host, name string) string {
-	h, _ := b.facts.Config.Host(host)
-	return filepath.Join(h.StatePath(), "cases", b.choices.Case, name)
+func (in *inputs) caseFile(host, name string) string {
+	h, _ := in.facts.Config.Host(host)
+	return filepath.Join(h.StatePath(), "cases", in.choices.Case, name)
 }

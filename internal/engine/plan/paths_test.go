@@ -108,7 +108,7 @@ func TestOnlySourcePathMustBeUTF8(t *testing.T) {
 func TestSalvageReadsCopiedDataDir(t *testing.T) {
 	w := stories.Serving()
 	w.Facts.Hosts[0].Copies = []cluster.CopyFacts{{Path: "/old", Disk: cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{Size: 7})})}}
-	b := builderOf(w)
+	b := rebuilder{builderOf(w).builder}
 	b.plan.Source = selection.Candidate{Kind: selection.FromCopy, Host: "hm1", Path: "/old"}
 	s, _ := b.plan.Step(b.salvage(nil))
 	if a, _ := s.Action.(action.Salvage); a.DB != "/old/member/snap/db" || b.sourceBytes() != 7 {

@@ -12,7 +12,7 @@ const defaultQuota = 2 << 30
 
 // warnOfQuotas warns if the data may exceed a member's quota, in which case etcd raises NOSPACE on the
 // first write. It does not refuse, because only live data is written and that may still fit.
-func (b *builder) warnOfQuotas(members []cluster.Member) {
+func (b rebuilder) warnOfQuotas(members []cluster.Member) {
 	size := b.sourceBytes()
 	for _, m := range members {
 		if quota := b.quota(m); quota > 0 && size > quota {
@@ -22,7 +22,7 @@ func (b *builder) warnOfQuotas(members []cluster.Member) {
 }
 
 // sourceBytes returns the size in use of the source db, or 0 if it is unknown.
-func (b *builder) sourceBytes() int64 {
+func (b rebuilder) sourceBytes() int64 {
 	db := sourceDB(b.facts, b.diag, b.plan.Source)
 	if db.InUse > 0 {
 		return db.InUse
@@ -31,14 +31,14 @@ func (b *builder) sourceBytes() int64 {
 }
 
 // quota returns a member's configured or reported quota, or 0 if it is unknown or disabled.
-func (b *builder) quota(m cluster.Member) int64 {
-	facts := b.memberFacts(m.Name)
+func (in *inputs) quota(m cluster.Member) int64 {
+	facts := in.memberFacts(m.Name)
 	command := facts.Process.Value.Command
 	var env []string
 	if p := m.Run.Process; p != nil {
 		command, env = p.Command, p.Env
 	}
-	if h, ok := b.facts.Host(m.Host); ok && m.Run.StaticPod != "" {
+	if h, ok := in.facts.Host(m.Host); ok && m.Run.StaticPod != "" {
 		kube := h.Node.Kubernetes.Value
 		for _, f := range append(kube.Manifests.Value, kube.DisabledManifests.Value...) {
 			if f.Path == m.Run.StaticPod && f.Pod.OK {

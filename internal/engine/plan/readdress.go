@@ -12,16 +12,16 @@ import (
 )
 
 // outdatedFiles returns the files on a host that lack its new address or name.
-func (b *builder) outdatedFiles(host string) []string {
-	if h, ok := b.facts.Host(host); ok && h.Reached.OK {
+func (in *inputs) outdatedFiles(host string) []string {
+	if h, ok := in.facts.Host(host); ok && h.Reached.OK {
 		return h.Node.AddressUse.Value.Outdated
 	}
 	return nil
 }
 
 // oldPeerURLs returns the peer URLs that the member list still has for a member that has moved.
-func (b *builder) oldPeerURLs(m cluster.Member) []string {
-	for _, s := range b.diag.Members {
+func (in *inputs) oldPeerURLs(m cluster.Member) []string {
+	for _, s := range in.diag.Members {
 		if s.Name == m.Name {
 			return s.OldPeerURLs
 		}
@@ -30,15 +30,15 @@ func (b *builder) oldPeerURLs(m cluster.Member) []string {
 }
 
 // startupChanges reports whether the plan edits a member's startup files, which requires stopping it.
-func (b *builder) startupChanges(m cluster.Member) bool {
-	start := b.memberFacts(m.Name).Start.Value
+func (in *inputs) startupChanges(m cluster.Member) bool {
+	start := in.memberFacts(m.Name).Start.Value
 	urls := strings.Join(slices.Concat(start.PeerURLs, start.ListenURLs), " ")
-	return b.facts.Config.Moves.Mentioned(urls) || slices.Contains(b.outdatedFiles(m.Host), m.Run.StaticPod)
+	return in.facts.Config.Moves.Mentioned(urls) || slices.Contains(in.outdatedFiles(m.Host), m.Run.StaticPod)
 }
 
 // startsLater reports whether a member must be replaced or moved before it is started.
-func (b *builder) startsLater(m cluster.Member) bool {
-	return b.isKnownCorrupt(m) || b.startupChanges(m)
+func (in *inputs) startsLater(m cluster.Member) bool {
+	return in.isKnownCorrupt(m) || in.startupChanges(m)
 }
 
 // readdressHost updates the outdated files of a host, if any. It returns the dependencies for the
@@ -54,7 +54,7 @@ func (b *builder) readdressHost(host string, needs []StepID) []StepID {
 }
 
 // readdressAll updates the files of all hosts while the control plane is stopped.
-func (b *builder) readdressAll(stops []StepID) (out []StepID) {
+func (b rebuilder) readdressAll(stops []StepID) (out []StepID) {
 	for _, h := range b.facts.Config.Hosts {
 		if len(b.outdatedFiles(h.Name)) > 0 {
 			out = append(out, b.readdressHost(h.Name, slices.Concat(stops, b.beforeAPIServers))...)
@@ -64,7 +64,7 @@ func (b *builder) readdressAll(stops []StepID) (out []StepID) {
 }
 
 // readdressLive changes the addresses in a cluster that keeps its identity, one host at a time.
-func (b *builder) readdressLive(needs []StepID) []StepID {
+func (b *liveRepair) readdressLive(needs []StepID) []StepID {
 	for _, h := range b.facts.Config.Hosts {
 		members := slices.DeleteFunc(slices.Clone(b.facts.Config.Members), func(m cluster.Member) bool { return m.Host != h.Name })
 		stopped := slices.DeleteFunc(slices.Clone(members), func(m cluster.Member) bool { return !b.startupChanges(m) })
@@ -89,12 +89,12 @@ func (b *builder) readdressLive(needs []StepID) []StepID {
 }
 
 // isReplaced reports whether a member joins again with an empty data dir.
-func (b *builder) isReplaced(m cluster.Member) bool {
-	return slices.ContainsFunc(append(b.membersIn(statesToReplace()...), b.divergedMembers()...), func(r cluster.Member) bool { return r.Name == m.Name })
+func (in *inputs) isReplaced(m cluster.Member) bool {
+	return slices.ContainsFunc(append(in.membersIn(statesToReplace()...), in.divergedMembers()...), func(r cluster.Member) bool { return r.Name == m.Name })
 }
 
 // updateMember sets the new peer URLs of a moved member in the member list.
-func (b *builder) updateMember(m cluster.Member, needs []StepID) []StepID {
+func (b *liveRepair) updateMember(m cluster.Member, needs []StepID) []StepID {
 	old := b.oldPeerURLs(m)
 	i := slices.IndexFunc(b.memberList(), func(e cluster.MemberEntry) bool { return cluster.SharesURL(e.PeerURLs, old) })
 	if i < 0 {
@@ -105,7 +105,7 @@ func (b *builder) updateMember(m cluster.Member, needs []StepID) []StepID {
 
 // disableOutdated stops the controller manager and scheduler of a host if their kubeconfigs
 // change, because they read them only at startup. enableControlPlane starts them again.
-func (b *builder) disableOutdated(host string, needs []StepID) []StepID {
+func (b *liveRepair) disableOutdated(host string, needs []StepID) []StepID {
 	n, _ := b.facts.Config.Node(host)
 	out := slices.Clone(needs)
 	for _, r := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {

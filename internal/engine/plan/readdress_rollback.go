@@ -9,7 +9,7 @@ import (
 
 // undoInCluster restores the old addresses in the member list and the ConfigMaps, while the cluster is
 // still running. A rebuild does not need this, because the old data dirs have the old addresses.
-func (b *builder) undoInCluster(p Plan, effects map[StepID]Effect) (needs []StepID) {
+func (b undoer) undoInCluster(p Plan, effects map[StepID]Effect) (needs []StepID) {
 	for _, s := range slices.Backward(p.Steps) {
 		if effects[s.ID] == EffectNone || p.HasStep(action.KindPutInPlace) || !b.reached(s.Host) {
 			continue
@@ -26,7 +26,7 @@ func (b *builder) undoInCluster(p Plan, effects map[StepID]Effect) (needs []Step
 }
 
 // undoFiles restores the files whose addresses were changed, and restarts the kubelets that read them.
-func (b *builder) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (out []StepID) {
+func (b undoer) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (out []StepID) {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.ReaddressFiles)
 		if !ok || effects[s.ID] == EffectNone || !b.reached(s.Host) {
@@ -43,7 +43,7 @@ func (b *builder) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (
 
 // enableRestoredManifests enables the restored manifests on hosts where the rollback stops
 // nothing. This is needed because RestoreAddresses restores a deleted manifest as disabled.
-func (b *builder) enableRestoredManifests(needs []StepID) {
+func (b undoer) enableRestoredManifests(needs []StepID) {
 	for _, s := range b.plan.Steps {
 		a, ok := s.Action.(action.RestoreAddresses)
 		if !ok || b.onlyHosts[s.Host] {
@@ -60,7 +60,7 @@ func (b *builder) enableRestoredManifests(needs []StepID) {
 
 // startAtOldAddresses makes a rollback wait for its members at their old addresses. The rollback's
 // configuration has the new ones, because Salvor needs those to reach the hosts.
-func (b *builder) startAtOldAddresses(p Plan) {
+func (b undoer) startAtOldAddresses(p Plan) {
 	for i, s := range b.plan.Steps {
 		if a, ok := s.Action.(action.StartMember); ok {
 			a.Back = p.Config.Moves.Reverse()

@@ -34,7 +34,7 @@ func (b *builder) warnLeftOut(m cluster.Member) {
 
 // partitionByReset splits members into those that can be replaced, and those on reset hosts that are
 // still in the member list.
-func (b *builder) partitionByReset(all []cluster.Member) (replaceable, toRemove []cluster.Member) {
+func (b *liveRepair) partitionByReset(all []cluster.Member) (replaceable, toRemove []cluster.Member) {
 	for _, m := range all {
 		f, _ := b.facts.Member(m.Name)
 		if _, listed := b.entryOf(m, f); !b.reset[m.Host] {
@@ -49,7 +49,7 @@ func (b *builder) partitionByReset(all []cluster.Member) (replaceable, toRemove 
 // removeResetMembers removes the members on reset hosts from the member list. They count as absent
 // voters, and a host that rejoined under its old entry would vote without the log that it had
 // acknowledged.
-func (b *builder) removeResetMembers(members []cluster.Member, needs []StepID) []StepID {
+func (b *liveRepair) removeResetMembers(members []cluster.Member, needs []StepID) []StepID {
 	for _, m := range members {
 		through := b.contactMember()
 		if b.err != nil {
@@ -66,8 +66,8 @@ func (b *builder) removeResetMembers(members []cluster.Member, needs []StepID) [
 }
 
 // refuseReset returns an error that points the operator to what a reset host needs first.
-func (b *builder) refuseReset() error {
-	for _, f := range b.diag.Findings {
+func (in *inputs) refuseReset() error {
+	for _, f := range in.diag.Findings {
 		if f.Code == rules.NodeReset {
 			return i18n.Errorf("%w: %s There is nothing else for Salvor to repair; see `salvor explain %s`", ErrRefused, f.Text, f.Code)
 		}

@@ -80,7 +80,7 @@ func (b *builder) warnOfRewind() {
 }
 
 // warnOfOtherIdentity warns if the source is a snapshot of a different cluster.
-func (b *builder) warnOfOtherIdentity() {
+func (b rebuilder) warnOfOtherIdentity() {
 	expected := cmp.Or(b.facts.ExpectedIdentity().KubeSystemUID, selection.FoundIdentity(b.facts).KubeSystemUID)
 	h, _ := b.facts.Host(b.plan.Source.Host)
 	for _, s := range h.Snapshots {

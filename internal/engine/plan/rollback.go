@@ -44,8 +44,8 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 	if p.Task != "" {
 		return rollbackTask(p, effects, c)
 	}
-	b := &builder{facts: f, choices: c, plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Config: p.Config, Basis: p.ID,
-		Loss: selection.Loss{Revisions: cluster.Unknown[int64]("writes since the recovery, if there were any, are moved aside with their data dirs")}}}
+	b := undoer{&builder{inputs: inputs{facts: f, choices: c}, plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Config: p.Config, Basis: p.ID,
+		Loss: selection.Loss{Revisions: cluster.Unknown[int64]("writes since the recovery, if there were any, are moved aside with their data dirs")}}}}
 	if !installedData(p, effects) {
 		b.plan.Loss = selection.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
 	}
@@ -99,7 +99,7 @@ func (p Plan) affectedHosts() map[string]bool {
 // restoreManifests makes the members start with the manifests that they had before the undone case.
 // A manifest from which that case removed --force-new-cluster is not restored, because the member
 // would remove all the others on its next start.
-func (b *builder) restoreManifests(p Plan, effects map[StepID]Effect) {
+func (b undoer) restoreManifests(p Plan, effects map[StepID]Effect) {
 	corrected := map[string]bool{}
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.CorrectStartup); ok && effects[s.ID] != EffectNone {
@@ -119,7 +119,7 @@ func (b *builder) restoreManifests(p Plan, effects map[StepID]Effect) {
 // enableOthers enables the systemd units of the members that are not restarted, and leaves it to the
 // operator to start them. Static pod manifests stay disabled, because the kubelet would start them
 // immediately.
-func (b *builder) enableOthers(members, returning []cluster.Member, needs []StepID) {
+func (b undoer) enableOthers(members, returning []cluster.Member, needs []StepID) {
 	for _, m := range members {
 		if m.Run.Systemd != "" && !slices.ContainsFunc(returning, func(r cluster.Member) bool { return r.Name == m.Name }) {
 			b.addOptional(m.Host, m.Name+"-loose", action.StopMember{Member: m.Name, Enabled: true}, needs...)
@@ -127,14 +127,17 @@ func (b *builder) enableOthers(members, returning []cluster.Member, needs []Step
 	}
 }
 
-func (b *builder) reached(host string) bool {
-	h, ok := b.facts.Host(host)
+func (in *inputs) reached(host string) bool {
+	h, ok := in.facts.Host(host)
 	return ok && h.Reached.OK
 }
 
+// undoer plans the rollback of a recovery.
+type undoer struct{ *builder }
+
 // undoableMembers returns the members on reachable hosts that the undone plan affected. Those on
 // unreachable hosts are left as they are, with a warning.
-func (b *builder) undoableMembers(p Plan) []cluster.Member {
+func (b undoer) undoableMembers(p Plan) []cluster.Member {
 	var out []cluster.Member
 	for _, m := range p.Config.Members {
 		switch {
@@ -151,7 +154,7 @@ func (b *builder) undoableMembers(p Plan) []cluster.Member {
 // membersToRestart returns the members that a rollback starts: those that were running, or that would
 // have been restarted had the undone plan not stopped them, such as a static pod in crash backoff. A
 // member that had no data stays stopped, because it would bootstrap an empty cluster.
-func (b *builder) membersToRestart(p Plan, members []cluster.Member, effects map[StepID]Effect) []cluster.Member {
+func (b undoer) membersToRestart(p Plan, members []cluster.Member, effects map[StepID]Effect) []cluster.Member {
 	var out []cluster.Member
 	for _, m := range members {
 		process := b.memberFacts(m.Name).Process.Value
@@ -203,7 +206,7 @@ func installedData(p Plan, effects map[StepID]Effect) bool {
 
 // restoreDir undoes a SetAside. It moves the current directory aside, and then moves the original
 // back if there was one.
-func (b *builder) restoreDir(s Step, a action.SetAside, e Effect, stops []StepID) StepID {
+func (b undoer) restoreDir(s Step, a action.SetAside, e Effect, stops []StepID) StepID {
 	subject := string(s.ID)[len(action.KindSetAside)+1:]
 	away := b.add(s.Host, subject, action.SetAside{From: a.From, To: a.To + ".undone", LogFiles: a.LogFiles}, stops...)
 	nothingToRestore := e == EffectNothingThere || a.LogFiles && e == EffectEmpty

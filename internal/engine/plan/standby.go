@@ -113,7 +113,7 @@ func (t Takeover) adopt(c selection.Candidate) selection.Candidate {
 
 // redirect points the load balancer at the standby. It must wait until the standby's own data is
 // replaced, because a kubelet terminates every pod that its API server does not know.
-func (b *builder) redirect(after StepID) StepID {
+func (b rebuilder) redirect(after StepID) StepID {
 	if t := b.choices.Takeover; t != nil {
 		for _, h := range slices.Sorted(maps.Keys(t.Pools)) {
 			after = b.add(h, h, t.Pools[h], after)

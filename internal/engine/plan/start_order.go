@@ -10,9 +10,9 @@ import (
 // sortByLogPosition sorts members so that the most up-to-date raft log, by term and then by index,
 // comes first. That member is then part of the first quorum, which adopts all of its entries. In
 // another order, a member whose disk was reverted could help a member with fewer entries get elected.
-func (b *builder) sortByLogPosition(members []cluster.Member) {
+func (in *inputs) sortByLogPosition(members []cluster.Member) {
 	end := func(m cluster.Member) cluster.Log {
-		f, _ := b.facts.Member(m.Name)
+		f, _ := in.facts.Member(m.Name)
 		return f.Disk.Value.Log.Value
 	}
 	slices.SortStableFunc(members, func(x, y cluster.Member) int {

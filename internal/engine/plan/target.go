@@ -8,7 +8,7 @@ import (
 // targetVersion returns the etcd minor version to write the rebuilt data for: the oldest among the
 // members' binaries, or "" if none is known. If any member's version is unknown, the version that
 // wrote the source counts too, so that this member is not locked out by a newer cluster version.
-func (b *builder) targetVersion() string {
+func (b rebuilder) targetVersion() string {
 	oldest, all := "", true
 	for _, m := range b.facts.Config.Members {
 		f := b.memberFacts(m.Name)
@@ -23,7 +23,7 @@ func (b *builder) targetVersion() string {
 
 // recordedVersion returns the etcd version recorded in the source's db. If it has none, and the source
 // is not a snapshot or a copy, it returns the oldest version in any member's db.
-func (b *builder) recordedVersion() string {
+func (b rebuilder) recordedVersion() string {
 	src := b.plan.Source
 	v := sourceDB(b.facts, b.diag, src).EtcdMinorVersion()
 	if v != "" || src.Kind == selection.FromSnapshot || src.Kind == selection.FromCopy {
@@ -37,7 +37,7 @@ func (b *builder) recordedVersion() string {
 }
 
 // memberFacts returns the facts about a member, or the zero value if it was not observed.
-func (b *builder) memberFacts(name string) cluster.MemberFacts {
-	f, _ := b.facts.Member(name)
+func (in *inputs) memberFacts(name string) cluster.MemberFacts {
+	f, _ := in.facts.Member(name)
 	return f
 }

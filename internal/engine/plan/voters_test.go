@@ -16,8 +16,8 @@ import (
 )
 
 // builderOf returns a builder that has diagnosed a world and counted its voters.
-func builderOf(w *stories.World) *builder {
-	b := &builder{facts: w.Facts, diag: diagnose.Diagnose(w.Facts), choices: Choices{Case: "c", Token: "t"}}
+func builderOf(w *stories.World) *liveRepair {
+	b := &liveRepair{builder: &builder{inputs: inputs{facts: w.Facts, diag: diagnose.Diagnose(w.Facts), choices: Choices{Case: "c", Token: "t"}}}}
 	b.countVoters()
 	return b
 }

@@ -14,8 +14,8 @@ import (
 )
 
 // boots reports whether the plan waits for the host to boot.
-func (r *Runner) boots(host string) bool {
-	return slices.ContainsFunc(r.plan.Steps, func(s plan.Step) bool { return s.Host == host && s.Action.Traits().Boots })
+func (sc *schedule) boots(host string) bool {
+	return slices.ContainsFunc(sc.plan.Steps, func(s plan.Step) bool { return s.Host == host && s.Action.Traits().Boots })
 }
 
 // awaitBoot waits for the host of a step with Traits.Boots, and then locks it. The coordinator has to

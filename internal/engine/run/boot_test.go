@@ -94,7 +94,7 @@ func TestOnlyPowerOnToleratesUnwritableLock(t *testing.T) {
 
 func TestStoppedHintDependsOnTask(t *testing.T) {
 	for task, want := range map[plan.Task]string{plan.TaskPowerOff: "salvor power on", "": "salvor rollback"} {
-		r := &Runner{plan: plan.Plan{Task: task}}
+		r := &Runner{schedule: schedule{plan: plan.Plan{Task: task}}}
 		var s *Stopped
 		if !errors.As(r.stopped(plan.Step{}, errTest), &s) || !strings.Contains(s.Hint().String(), want) {
 			t.Errorf("%q: got %+v, want a hint with %q", task, s, want)

@@ -8,7 +8,7 @@ import (
 )
 
 func TestAResumeFencesAgain(t *testing.T) {
-	r := Runner{plan: plan.Plan{Steps: []plan.Step{{ID: "hold", Action: action.EditObjects{}}, {ID: "fence", Action: action.RunHook{}}, {ID: "release", Action: action.ReleaseNode{}},
+	r := schedule{plan: plan.Plan{Steps: []plan.Step{{ID: "hold", Action: action.EditObjects{}}, {ID: "fence", Action: action.RunHook{}}, {ID: "release", Action: action.ReleaseNode{}},
 		{ID: "canary", Action: action.StartCanary{Name: "c"}}, {ID: "other", Action: action.AwaitAPI{}}}}}
 	done := map[plan.StepID]bool{"hold": true, "fence": true, "canary": true}
 	if r.repeatIncompleteGroups(done); len(done) != 2 || done["fence"] {

@@ -61,8 +61,8 @@ func Unreachable(err error) bool {
 
 // hasOnlyMinorSteps reports whether all steps on a host are optional and minor, as on a worker whose
 // kubelet is only restarted.
-func (r *Runner) hasOnlyMinorSteps(name string) bool {
-	for _, s := range r.plan.Steps {
+func (sc *schedule) hasOnlyMinorSteps(name string) bool {
+	for _, s := range sc.plan.Steps {
 		t := s.Action.Traits()
 		if (s.Host == name && !(s.Optional && t.Minor)) || t.From == name {
 			return false

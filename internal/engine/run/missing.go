@@ -26,23 +26,23 @@ func (e unreachableError) Unwrap() error { return e.err }
 
 // blocked returns why a step cannot be attempted, or nil. Its host may be unreachable, or something
 // that it relies on may have failed.
-func (r *Runner) blocked(s plan.Step) error {
-	if err, away := r.unreachable[s.Host]; away {
+func (sc *schedule) blocked(s plan.Step) error {
+	if err, away := sc.unreachable[s.Host]; away {
 		return unreachableError{s.Host, err}
 	}
 	t := s.Action.Traits()
-	if err, away := r.unreachable[t.From]; away {
+	if err, away := sc.unreachable[t.From]; away {
 		return unreachableError{t.From, err}
 	}
-	if t.Queries != "" && !r.anyAvailable(t.Queries) {
+	if t.Queries != "" && !sc.anyAvailable(t.Queries) {
 		return i18n.Errorf("no %s is ready to be queried", t.Queries)
 	}
-	if name := r.unstarted(s.Host); name != "" && t.Awaits == cluster.RoleAPIServer && s.Optional {
+	if name := sc.unstarted(s.Host); name != "" && t.Awaits == cluster.RoleAPIServer && s.Optional {
 		return i18n.Errorf("member %s on the same host was not started", name)
 	}
 	for _, id := range s.Needs {
-		n, ok := r.plan.Step(id)
-		if why := r.skipped[id]; why != nil && ok && n.Host == s.Host && n.Action.Kind() == t.Completes {
+		n, ok := sc.plan.Step(id)
+		if why := sc.skipped[id]; why != nil && ok && n.Host == s.Host && n.Action.Kind() == t.Completes {
 			return i18n.Errorf("step %s did not complete: %w", id, why)
 		}
 	}
@@ -51,9 +51,9 @@ func (r *Runner) blocked(s plan.Step) error {
 
 // unstarted returns the static pod member on a host whose start failed, or "". With kubeadm, the
 // API server on that host connects to no other member.
-func (r *Runner) unstarted(host string) string {
-	for _, s := range r.plan.Steps {
-		if m, ok := r.plan.Config.Member(startsMember(s.Action)); ok && m.Host == host && m.Run.StaticPod != "" && r.skipped[s.ID] != nil {
+func (sc *schedule) unstarted(host string) string {
+	for _, s := range sc.plan.Steps {
+		if m, ok := sc.plan.Config.Member(startsMember(s.Action)); ok && m.Host == host && m.Run.StaticPod != "" && sc.skipped[s.ID] != nil {
 			return m.Name
 		}
 	}
@@ -62,14 +62,14 @@ func (r *Runner) unstarted(host string) string {
 
 // anyAvailable reports whether a process with the role is up or still to be started. It is also
 // true if the plan does not wait for any.
-func (r *Runner) anyAvailable(role cluster.Role) bool {
+func (sc *schedule) anyAvailable(role cluster.Role) bool {
 	some := false
-	for _, x := range r.plan.Steps {
+	for _, x := range sc.plan.Steps {
 		if x.Action.Traits().Awaits != role {
 			continue
 		}
 		some = true
-		if _, away := r.unreachable[x.Host]; !away && r.skipped[x.ID] == nil {
+		if _, away := sc.unreachable[x.Host]; !away && sc.skipped[x.ID] == nil {
 			return true
 		}
 	}
@@ -78,7 +78,7 @@ func (r *Runner) anyAvailable(role cluster.Role) bool {
 
 // mayGoOnWithout returns nil if the run may continue without a step, and otherwise an error that
 // says why not.
-func (r *Runner) mayGoOnWithout(s plan.Step, done map[plan.StepID]bool, why error) error {
+func (sc *schedule) mayGoOnWithout(s plan.Step, done map[plan.StepID]bool, why error) error {
 	var away unreachableError
 	switch {
 	case !errors.As(why, &away):
@@ -94,58 +94,58 @@ func (r *Runner) mayGoOnWithout(s plan.Step, done map[plan.StepID]bool, why erro
 	case action.Required:
 		return i18n.Errorf("%w; the plan cannot do without this step", why)
 	case action.OptionalWithQuorum:
-		if t := s.Action.Traits(); r.plan.Task != "" && t.Stops.Member == "" && startsMember(s.Action) == "" {
+		if t := s.Action.Traits(); sc.plan.Task != "" && t.Stops.Member == "" && startsMember(s.Action) == "" {
 			return nil // a task changes each host independently
 		}
 	}
-	if once := s.Action.Traits().OnceStopped; once != (action.Process{}) && !r.stoppedBefore(s.Host, once, done) {
+	if once := s.Action.Traits().OnceStopped; once != (action.Process{}) && !sc.stoppedBefore(s.Host, once, done) {
 		return i18n.Errorf("%w; %s could start there on its own, so it must be stopped first", why, cmp.Or(once.Member, string(once.Role)))
 	}
-	if r.plan.Undoes != "" {
+	if sc.plan.Undoes != "" {
 		return nil
 	}
-	if r.plan.Expect.BuiltBy == "" && !s.Optional {
+	if sc.plan.Expect.BuiltBy == "" && !s.Optional {
 		return i18n.Errorf("%w; replacing a member requires its host", why)
 	}
-	return r.quorumWithout(s, done, why)
+	return sc.quorumWithout(s, done, why)
 }
 
 // stoppedBefore reports whether the plan has stopped a process.
-func (r *Runner) stoppedBefore(host string, p action.Process, done map[plan.StepID]bool) bool {
-	return slices.ContainsFunc(r.plan.Steps, func(s plan.Step) bool {
+func (sc *schedule) stoppedBefore(host string, p action.Process, done map[plan.StepID]bool) bool {
+	return slices.ContainsFunc(sc.plan.Steps, func(s plan.Step) bool {
 		return s.Host == host && done[s.ID] && s.Action.Traits().Stops == p
 	})
 }
 
 // quorumWithout checks that a quorum remains without the step's member. It also checks that the
 // members that were not seen to stop are too few to keep serving the old data as a quorum.
-func (r *Runner) quorumWithout(s plan.Step, done map[plan.StepID]bool, why error) error {
-	voters := len(r.plan.Expect.Members)
-	if r.plan.Expect.BuiltBy == "" {
-		voters = max(voters, len(r.plan.Config.Members))
+func (sc *schedule) quorumWithout(s plan.Step, done map[plan.StepID]bool, why error) error {
+	voters := len(sc.plan.Expect.Members)
+	if sc.plan.Expect.BuiltBy == "" {
+		voters = max(voters, len(sc.plan.Config.Members))
 	}
-	missing := r.missing(s)
-	if left := len(r.plan.Expect.Members) - len(missing); left < voters/2+1 {
+	missing := sc.missing(s)
+	if left := len(sc.plan.Expect.Members) - len(missing); left < voters/2+1 {
 		return i18n.Errorf("%w; without %s, only %d of %d members would remain, so there would be no quorum", why, strings.Join(missing, ", "), left, voters)
 	}
 	if s.Action.Traits().Stops.Member == "" {
 		return nil
 	}
 	var unseen []string
-	for _, m := range r.plan.Config.Members {
-		stop, planned := r.stopOf(m.Name)
-		if _, away := r.unreachable[m.Host]; !planned || (away && !done[stop]) {
+	for _, m := range sc.plan.Config.Members {
+		stop, planned := sc.stopOf(m.Name)
+		if _, away := sc.unreachable[m.Host]; !planned || (away && !done[stop]) {
 			unseen = append(unseen, m.Name)
 		}
 	}
-	if all := len(r.plan.Config.Members); len(unseen) >= all/2+1 {
+	if all := len(sc.plan.Config.Members); len(unseen) >= all/2+1 {
 		return i18n.Errorf("%w; %s may still be running, so %d of %d members could keep serving the old data", why, strings.Join(unseen, ", "), len(unseen), all)
 	}
 	return nil
 }
 
-func (r *Runner) stopOf(member string) (plan.StepID, bool) {
-	for _, s := range r.plan.Steps {
+func (sc *schedule) stopOf(member string) (plan.StepID, bool) {
+	for _, s := range sc.plan.Steps {
 		if s.Action.Traits().Stops.Member == member {
 			return s.ID, true
 		}
@@ -155,13 +155,13 @@ func (r *Runner) stopOf(member string) (plan.StepID, bool) {
 
 // missing returns the expected members that the run continues without, because their host is
 // unreachable or their start failed. also is a step that is about to be skipped, or the zero Step.
-func (r *Runner) missing(also plan.Step) []string {
+func (sc *schedule) missing(also plan.Step) []string {
 	var out []string
-	for _, name := range r.plan.Expect.Members {
-		m, _ := r.plan.Config.Member(name)
-		_, lost := r.unreachable[m.Host]
-		for _, s := range r.plan.Steps {
-			lost = lost || startsMember(s.Action) == name && (r.skipped[s.ID] != nil || s.ID == also.ID)
+	for _, name := range sc.plan.Expect.Members {
+		m, _ := sc.plan.Config.Member(name)
+		_, lost := sc.unreachable[m.Host]
+		for _, s := range sc.plan.Steps {
+			lost = lost || startsMember(s.Action) == name && (sc.skipped[s.ID] != nil || s.ID == also.ID)
 		}
 		if lost {
 			out = append(out, name)
@@ -174,37 +174,37 @@ func (r *Runner) missing(also plan.Step) []string {
 // all members, API servers or nodes then waits for the remaining ones, through one of them. A step
 // that queries any API server becomes optional, because a missing host may come back and upset its
 // counts.
-func (r *Runner) adapted(s plan.Step) plan.Step {
-	if len(r.unreachable) == 0 && len(r.skipped) == 0 {
+func (sc *schedule) adapted(s plan.Step) plan.Step {
+	if len(sc.unreachable) == 0 && len(sc.skipped) == 0 {
 		return s
 	}
-	s.Action, s.Host = action.Adapt(s.Action, s.Host, r.remaining())
+	s.Action, s.Host = action.Adapt(s.Action, s.Host, sc.remaining())
 	s.Optional = s.Optional || s.Action.Traits().Queries != ""
 	return s
 }
 
 // remaining returns the members, API servers and nodes that the run continues with.
-func (r *Runner) remaining() action.Remaining {
-	l := action.Remaining{Case: r.plan.Case, Quorum: len(r.plan.Config.Members)/2 + 1, Lost: map[string]bool{}}
-	if missing := r.missing(plan.Step{}); len(missing) > 0 {
-		for _, name := range r.plan.Expect.Members {
-			if m, ok := r.plan.Config.Member(name); ok && !slices.Contains(missing, name) {
+func (sc *schedule) remaining() action.Remaining {
+	l := action.Remaining{Case: sc.plan.Case, Quorum: len(sc.plan.Config.Members)/2 + 1, Lost: map[string]bool{}}
+	if missing := sc.missing(plan.Step{}); len(missing) > 0 {
+		for _, name := range sc.plan.Expect.Members {
+			if m, ok := sc.plan.Config.Member(name); ok && !slices.Contains(missing, name) {
 				l.Members = append(l.Members, m)
 			}
 		}
 	}
-	for _, x := range r.plan.Steps {
+	for _, x := range sc.plan.Steps {
 		t := x.Action.Traits()
-		_, away := r.unreachable[x.Host]
-		if t.Awaits == cluster.RoleAPIServer && l.First == "" && r.blocked(x) == nil && r.skipped[x.ID] == nil {
+		_, away := sc.unreachable[x.Host]
+		if t.Awaits == cluster.RoleAPIServer && l.First == "" && sc.blocked(x) == nil && sc.skipped[x.ID] == nil {
 			l.First = x.Host
 		}
-		n, ok := r.plan.Config.Node(x.Host)
+		n, ok := sc.plan.Config.Node(x.Host)
 		switch {
 		case !ok:
 		case t.Awaits != cluster.RoleAPIServer:
-			l.Lost[n.NodeName()] = l.Lost[n.NodeName()] || away || t.Minor && r.skipped[x.ID] != nil
-		case !away && r.skipped[x.ID] == nil:
+			l.Lost[n.NodeName()] = l.Lost[n.NodeName()] || away || t.Minor && sc.skipped[x.ID] != nil
+		case !away && sc.skipped[x.ID] == nil:
 			l.APIServers = append(l.APIServers, n)
 		}
 	}

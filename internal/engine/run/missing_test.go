@@ -34,7 +34,7 @@ func rebuild(t *testing.T) *Runner {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Runner{plan: p, unreachable: map[string]error{}, skipped: map[plan.StepID]error{}}
+	return &Runner{schedule: schedule{plan: p, unreachable: map[string]error{}, skipped: map[plan.StepID]error{}}}
 }
 
 func (r *Runner) get(t *testing.T, id plan.StepID) plan.Step {

@@ -55,14 +55,14 @@ func (r *Runner) recheckDoneSteps(ctx context.Context, begun, done map[plan.Step
 }
 
 // repeatIncompleteGroups removes all steps of a Traits.Group from done, unless all of them are done.
-func (r *Runner) repeatIncompleteGroups(done map[plan.StepID]bool) {
+func (sc *schedule) repeatIncompleteGroups(done map[plan.StepID]bool) {
 	incomplete := map[string]bool{}
-	for _, s := range r.plan.Steps {
+	for _, s := range sc.plan.Steps {
 		if group := s.Action.Traits().Group; group != "" && !done[s.ID] {
 			incomplete[group] = true
 		}
 	}
-	for _, s := range r.plan.Steps {
+	for _, s := range sc.plan.Steps {
 		if incomplete[s.Action.Traits().Group] {
 			delete(done, s.ID)
 		}
@@ -121,9 +121,9 @@ func waitsFor(x, start plan.Step) bool {
 }
 
 // stoppedLater reports whether a later step has begun to stop the process that start started.
-func (r *Runner) stoppedLater(start plan.Step, begun map[plan.StepID]bool) bool {
+func (sc *schedule) stoppedLater(start plan.Step, begun map[plan.StepID]bool) bool {
 	later := false
-	for _, x := range r.plan.Steps {
+	for _, x := range sc.plan.Steps {
 		switch {
 		case x.ID == start.ID:
 			later = true
@@ -135,8 +135,8 @@ func (r *Runner) stoppedLater(start plan.Step, begun map[plan.StepID]bool) bool 
 }
 
 // anyMemberStarted reports whether the plan has begun to start any member.
-func (r *Runner) anyMemberStarted(begun map[plan.StepID]bool) bool {
-	return slices.ContainsFunc(r.plan.Steps, func(s plan.Step) bool { return begun[s.ID] && startsMember(s.Action) != "" })
+func (sc *schedule) anyMemberStarted(begun map[plan.StepID]bool) bool {
+	return slices.ContainsFunc(sc.plan.Steps, func(s plan.Step) bool { return begun[s.ID] && startsMember(s.Action) != "" })
 }
 
 // startsMember returns the member that an action starts, or "".
@@ -149,17 +149,17 @@ func startsMember(a action.Action) string {
 
 // needNotStayDown reports whether a step needs no recheck: it stops nothing, the plan has since
 // enabled the process again, or the member's new directories are already in place.
-func (r *Runner) needNotStayDown(s plan.Step, begun, done map[plan.StepID]bool) bool {
+func (sc *schedule) needNotStayDown(s plan.Step, begun, done map[plan.StepID]bool) bool {
 	stopped := s.Action.Traits().Stops
 	if stopped == (action.Process{}) {
 		return true
 	}
-	for _, x := range r.plan.Steps {
+	for _, x := range sc.plan.Steps {
 		if begun[x.ID] && x.Host == s.Host && x.Action.Traits().Enables == stopped {
 			return true
 		}
 	}
-	return r.moved(s, done, filled)
+	return sc.moved(s, done, filled)
 }
 
 func emptied(t action.Traits) string { return t.Empties }
@@ -167,10 +167,10 @@ func filled(t action.Traits) string  { return t.Fills }
 
 // moved reports whether the plan moves any directory of the member that stop stops, and all of those
 // moves are done. dirOf selects the moves out of place or the moves into place.
-func (r *Runner) moved(stop plan.Step, done map[plan.StepID]bool, dirOf func(action.Traits) string) bool {
-	m, ok := r.plan.Config.Member(stop.Action.Traits().Stops.Member)
+func (sc *schedule) moved(stop plan.Step, done map[plan.StepID]bool, dirOf func(action.Traits) string) bool {
+	m, ok := sc.plan.Config.Member(stop.Action.Traits().Stops.Member)
 	some, all := false, ok
-	for _, x := range r.plan.Steps {
+	for _, x := range sc.plan.Steps {
 		f := dirOf(x.Action.Traits())
 		if f != "" && x.Host == m.Host && slices.Contains([]string{m.DataDir, filepath.Join(m.DataDir, "member"), m.WALDir}, f) {
 			some, all = true, all && done[x.ID]
@@ -180,9 +180,9 @@ func (r *Runner) moved(stop plan.Step, done map[plan.StepID]bool, dirOf func(act
 }
 
 // readAfter returns a completed step that depends on stop and has read a member's files, or "".
-func (r *Runner) readAfter(stop plan.StepID, done map[plan.StepID]bool) plan.StepID {
+func (sc *schedule) readAfter(stop plan.StepID, done map[plan.StepID]bool) plan.StepID {
 	after := map[plan.StepID]bool{stop: true}
-	for _, s := range r.plan.Steps {
+	for _, s := range sc.plan.Steps {
 		if !slices.ContainsFunc(s.Needs, func(n plan.StepID) bool { return after[n] }) {
 			continue
 		}

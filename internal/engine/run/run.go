@@ -30,8 +30,13 @@ type Runner struct {
 	// At, if not nil, is called at every Point of a step. Tests use it to kill the process there.
 	At func(Point, plan.StepID)
 
-	plan    plan.Plan
+	schedule
 	journal *mirroredJournal
+}
+
+// schedule decides which steps of a plan can run, be skipped or must be repeated. It does no I/O.
+type schedule struct {
+	plan plan.Plan
 	// unreachable and skipped are the hosts and steps that the run continues without, each with the
 	// reason.
 	unreachable map[string]error
@@ -110,7 +115,7 @@ func (r *Runner) Run(ctx context.Context, p plan.Plan) error {
 			return errors.Join(ErrNotAccepted, err)
 		}
 	}
-	r.plan, r.unreachable, r.skipped = p, map[string]error{}, map[plan.StepID]error{}
+	r.schedule = schedule{p, map[string]error{}, map[plan.StepID]error{}}
 	if err := r.lock(ctx); err != nil {
 		return err
 	}
@@ -246,15 +251,15 @@ func (r *Runner) checkUndoComplete(failure error) error {
 
 // ready returns, in plan order, the steps whose dependencies are all done or skipped. It checks
 // indirect dependencies too, because a resume may have to repeat a step whose successors are done.
-func (r *Runner) ready(done, begun map[plan.StepID]bool) []plan.Step {
+func (sc *schedule) ready(done, begun map[plan.StepID]bool) []plan.Step {
 	var out []plan.Step
 	settled := map[plan.StepID]bool{}
-	for _, s := range r.plan.Steps { // a step comes after its dependencies
+	for _, s := range sc.plan.Steps { // a step comes after its dependencies
 		ok := true
 		for _, n := range s.Needs {
 			ok = ok && settled[n]
 		}
-		settled[s.ID] = ok && (done[s.ID] || r.skipped[s.ID] != nil)
+		settled[s.ID] = ok && (done[s.ID] || sc.skipped[s.ID] != nil)
 		if ok && !done[s.ID] && !begun[s.ID] {
 			out = append(out, s)
 		}

@@ -298,7 +298,7 @@ func TestMirrorHasNoGaps(t *testing.T) {
 
 // This holds even if all steps between the two are already done.
 func TestSuccessorsWaitForRepeatedStep(t *testing.T) {
-	r := &Runner{plan: plan.Plan{Steps: []plan.Step{{ID: "stop"}, {ID: "read", Needs: []plan.StepID{"stop"}}, {ID: "build", Needs: []plan.StepID{"read"}}}}}
+	r := &Runner{schedule: schedule{plan: plan.Plan{Steps: []plan.Step{{ID: "stop"}, {ID: "read", Needs: []plan.StepID{"stop"}}, {ID: "build", Needs: []plan.StepID{"read"}}}}}}
 	for done, want := range map[plan.StepID]string{"read": "stop", "stop": "read", "": "stop"} {
 		got := r.ready(map[plan.StepID]bool{done: true}, map[plan.StepID]bool{})
 		if len(got) != 1 || string(got[0].ID) != want {

@@ -25,7 +25,7 @@ func TestTaskContinuesWithoutOneHost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &Runner{plan: p, unreachable: map[string]error{}, skipped: map[plan.StepID]error{}}
+	r := &Runner{schedule: schedule{plan: p, unreachable: map[string]error{}, skipped: map[plan.StepID]error{}}}
 	full := errors.New("no space left on device")
 	if err := r.mayGoOnWithout(r.get(t, "renew-certificates@a"), nil, full); err != nil {
 		t.Errorf("a failure on one host stops the run: %v", err)

@@ -18,8 +18,8 @@ import (
 )
 
 // PlanRepair makes the plan that gives a kubeadm control plane node the keys, kubeconfigs
-// and manifests that it has lost, derived from another node's. UploadKeys copies the returned
-// files to the host.
+// and manifests that it has lost, derived from another node's. certificates.UploadKeys copies the
+// returned files to the host.
 func PlanRepair(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, name, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
 	host, err := fleet.Host(name)
 	if err != nil {

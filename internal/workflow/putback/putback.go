@@ -52,11 +52,11 @@ func (l *Line) Failure(fallback error) error {
 	return l.Explain().Err()
 }
 
-// Request describes a run of PutBack.
+// Request describes a call of Run.
 type Request struct {
-	// Case has the approver and the other settings of the run. PutBack sets Plan, Prepare and Narrow.
+	// Case has the approver and the other settings of the run. Run sets Plan, Prepare and Narrow.
 	workflow.Case
-	// Lines are the hosts. PutBack records in them what it finds and does.
+	// Lines are the hosts. Run records in them what it finds and does.
 	Lines []*Line
 	// Replace lists the files and directories that are overwritten where they differ.
 	Replace []string
