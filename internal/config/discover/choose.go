@@ -230,7 +230,7 @@ func (d *discovery) endpoints(reported map[string]bool) {
 
 // warnIfMoved warns if a member's db has different peer URLs than its flags.
 func (d *discovery) warnIfMoved(m *member) {
-	if !m.disk.DB.OK || !m.disk.MemberID.OK || m.source == "data dir" {
+	if !m.disk.DB.OK || !m.disk.MemberID.OK || m.onlyDataDir {
 		return
 	}
 	for _, e := range m.disk.DB.Value.Members {

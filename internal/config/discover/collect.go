@@ -188,7 +188,7 @@ func (d *discovery) namedDirs(ctx context.Context) error {
 		if disk.State != cluster.DirData {
 			return i18n.Errorf("%s is not an etcd data dir: its state is %s", dir, disk.State)
 		}
-		m := &member{name: filepath.Base(dir), dir: "/", dataDir: dir, disk: disk, source: "data dir"}
+		m := &member{name: filepath.Base(dir), dir: "/", dataDir: dir, disk: disk, source: "data dir", onlyDataDir: true}
 		d.identify(m)
 		d.ask("%s: run: cannot determine how the member in %s is started: specify a systemd unit, or a process and its command", m.name, dir)
 		d.members = append(d.members, m)

@@ -110,6 +110,7 @@ type member struct {
 	run          cluster.Supervisor
 	process      proc.Process // zero if it is not running
 	source       string
+	onlyDataDir  bool // nothing is known of its flags
 	disk         cluster.DataDir
 }
 
