@@ -47,15 +47,14 @@ func (a *API) Live(ctx context.Context, r Ref) (map[string]any, bool, error) {
 	return a.Object(ctx, r.Path())
 }
 
-// UID returns an owner's UID, or false if the owner does not exist or is being deleted.
-func (a *API) UID(ctx context.Context, w Owned) (string, bool, error) {
-	r := Ref{Group: w.Group, Version: w.Version, Kind: w.Kind, Name: w.Name}
+// UID returns the UID of an owner from Link, or false if it does not exist or is being deleted.
+func (a *API) UID(ctx context.Context, r Ref) (string, bool, error) {
 	s, served, err := a.find(ctx, r)
 	if err != nil || !served {
 		return "", false, err
 	}
-	if r.Resource = s.Name; s.Namespaced {
-		r.Namespace = w.Namespace
+	if r.Resource = s.Name; !s.Namespaced {
+		r.Namespace = ""
 	}
 	o, there, err := a.Live(ctx, r)
 	if err != nil || !there || Terminating(o) {

@@ -366,9 +366,9 @@ func interpret(out Tried, err error, own bool) (Tried, error) {
 }
 
 // owner returns the UID lookup for a dry run. An owner that is yet to be created gets a placeholder.
-func (t *dryRun) owner(ctx context.Context) func(Owned) (string, bool, error) {
-	return func(w Owned) (string, bool, error) {
-		if t.coming[Need{w.Group, w.Kind, w.Namespace, w.Name}] || t.coming[Need{w.Group, w.Kind, "", w.Name}] {
+func (t *dryRun) owner(ctx context.Context) func(Ref) (string, bool, error) {
+	return func(w Ref) (string, bool, error) {
+		if t.coming[w.ID()] || t.coming[Need{w.Group, w.Kind, "", w.Name}] {
 			return "00000000-0000-0000-0000-000000000000", true, nil
 		}
 		return t.UID(ctx, w)

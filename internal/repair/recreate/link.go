@@ -5,21 +5,15 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// Owned identifies an object's owner, for Link.
-type Owned struct {
-	Group, Version, Kind string
-	// Namespace is the owned object's namespace. The owner is either there or cluster-scoped.
-	Namespace, Name string
-}
-
 // Link updates an object's ownerReferences with the owners' current UIDs, which uid looks up. It
 // removes references to owners that do not exist, because the garbage collector would delete the
-// object again, and returns their names.
-func Link(body map[string]any, namespace string, uid func(Owned) (string, bool, error)) (gone []string, err error) {
+// object again, and returns their names. The Ref of an owner has no resource, and has the object's
+// namespace even if the owner is cluster-scoped.
+func Link(body map[string]any, namespace string, uid func(Ref) (string, bool, error)) (gone []string, err error) {
 	var kept []any
 	for _, w := range owners(body, namespace) {
 		_, version := kube.SplitAPIVersion(edit.Text(w.entry, "apiVersion"))
-		u, there, err := uid(Owned{w.Group, version, w.Kind, namespace, w.Name})
+		u, there, err := uid(Ref{Group: w.Group, Version: version, Kind: w.Kind, Namespace: namespace, Name: w.Name})
 		if err != nil {
 			return nil, err
 		}

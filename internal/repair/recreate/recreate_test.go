@@ -135,8 +135,8 @@ func TestOrder(t *testing.T) {
 func TestLink(t *testing.T) {
 	o := parseObject(t, "", `{"kind":"Secret","metadata":{"name":"s","namespace":"a","ownerReferences":[
 		{"apiVersion":"db.example.com/v1","kind":"Database","name":"main","uid":"old"},{"apiVersion":"v1","kind":"ConfigMap","name":"gone","uid":"old"}]}}`)
-	gone, err := Link(o.Body, "a", func(w Owned) (string, bool, error) {
-		return "new", w == Owned{Group: "db.example.com", Version: "v1", Kind: "Database", Namespace: "a", Name: "main"}, nil
+	gone, err := Link(o.Body, "a", func(w Ref) (string, bool, error) {
+		return "new", w == Ref{Group: "db.example.com", Version: "v1", Kind: "Database", Namespace: "a", Name: "main"}, nil
 	})
 	if err != nil || cmp.Diff([]string{"ConfigMap/gone"}, gone) != "" {
 		t.Errorf("got missing owners %v, %v; want ConfigMap/gone", gone, err)
@@ -145,7 +145,7 @@ func TestLink(t *testing.T) {
 	if d := cmp.Diff(want, encoded(t, o.Body)); d != "" {
 		t.Error(d)
 	}
-	if _, err := Link(o.Body, "a", func(Owned) (string, bool, error) { return "", false, nil }); err != nil {
+	if _, err := Link(o.Body, "a", func(Ref) (string, bool, error) { return "", false, nil }); err != nil {
 		t.Fatal(err)
 	}
 	if d := cmp.Diff(`{"kind":"Secret","metadata":{"name":"s","namespace":"a"}}`, encoded(t, o.Body)); d != "" {

@@ -162,7 +162,7 @@ func (m *creator) body(ctx context.Context, i recreate.Item) (map[string]any, er
 			return nil, rejectf(http.StatusFailedDependency, "it depends on %s %s", n.Kind, n.Name)
 		}
 	}
-	_, err = recreate.Link(body, i.Namespace, func(w recreate.Owned) (string, bool, error) { return m.api.UID(ctx, w) })
+	_, err = recreate.Link(body, i.Namespace, func(w recreate.Ref) (string, bool, error) { return m.api.UID(ctx, w) })
 	return body, err
 }
 
