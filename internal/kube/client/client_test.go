@@ -52,7 +52,7 @@ func apiServer(t *testing.T, answer http.Handler) (kubeconfig, url string) {
 	}
 	b64 := base64.StdEncoding.EncodeToString
 	text := fmt.Sprintf(`current-context: x
-contexts: [{name: x, context: {cluster: c, user: u}}, {name: y, context: {cluster: other, user: other}}]
+contexts: [{name: x, context: {cluster: c, user: u}}, {name: z, context: {cluster: other, user: other}}]
 clusters: [{name: other, cluster: {server: "https://192.0.2.1"}}, {name: c, cluster: {server: "https://192.0.2.9:6443", certificate-authority-data: %s}}]
 users: [{name: u, user: {client-certificate-data: %s, client-key: client.key}}]
 `, b64(a.Certificate()), b64(client.Cert))
