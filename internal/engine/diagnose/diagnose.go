@@ -38,7 +38,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	d.Level = level(v, d)
 	d.Summary = summary(v, d)
 	d.Allowed, d.Forbidden = advice(v, d)
-	d.Next = nextWithMoves(v, d, nextWithLostFiles(v, d, next(v, d, needsRoot(v))))
+	d.Next = nextCommand(v, d)
 	return d
 }
 

@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -12,86 +11,87 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
-// next returns the command to run next, or "" if there is nothing to do.
-func next(v view.Cluster, d Diagnosis, asRoot bool) string {
+// next returns the command to run next, or "" if there is nothing to do. plans is true if the command
+// makes a recovery plan.
+func next(v view.Cluster, d Diagnosis) (command string, plans bool) {
 	if rules.Has(d.Findings, rules.LeftDisabled) {
-		return "salvor resume" // a case is open, and a new one would start from its half-finished state
+		return "salvor resume", false // a case is open, and a new one would start from its half-finished state
 	}
 	if c, ok := d.Chosen(); ok && selection.ReplacementMayBeWanted(v) && !selection.QuorumReliesOnOtherData(v) {
-		return selection.RestoreCommand(c.ID)
+		return selection.RestoreCommand(c.ID), true
 	}
 	if command, _, ok := resolution(v, d); ok {
-		return command
+		return command, true
 	}
 	if operatorMustChoose(v, d) {
-		return "salvor explain " + string(rules.Diverged)
+		return "salvor explain " + string(rules.Diverged), false
 	}
 	if member, ok := rebuildSource(v, d); ok {
-		return selection.RestoreCommand("survivor:" + member)
+		return selection.RestoreCommand("survivor:" + member), true
 	}
 	if c, ok := keepsMore(v, d); ok {
-		return "salvor recover --source " + cmdline.QuoteShell(c.ID)
+		return "salvor recover --source " + cmdline.QuoteShell(c.ID), true
 	}
 	if d.Scenario == Healthy && d.FailedJoin() {
-		return "salvor recover"
+		return "salvor recover", true
 	}
-	if asRoot && (d.Scenario == Unreachable || d.Scenario == Degraded) {
-		return "sudo salvor diagnose"
+	if needsRoot(v) && (d.Scenario == Unreachable || d.Scenario == Degraded) {
+		return "sudo salvor diagnose", false
 	}
 	if d.Scenario == NoSpace && rules.Has(d.Findings, rules.DiskFull) {
-		return "salvor explain " + string(rules.DiskFull) // a plan would be refused
+		return "salvor explain " + string(rules.DiskFull), false // a plan would be refused
 	}
 	if d.Scenario == Stopped && rules.MayOnlyBeSlow(v) || mayBeReconnecting(v, d) {
-		return "salvor diagnose" // observe again before anything is restarted
+		return "salvor diagnose", false // observe again before anything is restarted
 	}
 	if onlyForceFlag := d.Scenario == Degraded && v.QuorumServing && onlyForceFlagLeft(d.Findings); onlyForceFlag || needsPromotion(v, d) {
-		return "salvor recover"
+		return "salvor recover", true
 	}
 	if d.Scenario == MemberLost && onlyResetHostsMissing(v) {
-		return "salvor explain " + string(rules.NodeReset)
+		return "salvor explain " + string(rules.NodeReset), false
 	}
 	if _, waits := d.Waiting(); waits && (d.Scenario == MajorityLost || d.Scenario == DataDamaged) {
-		return d.retryCommand()
+		return d.retryCommand(), false
 	}
 	switch d.Scenario {
 	case Healthy:
 		if d.Cause == nil {
-			return ""
+			return "", false
 		}
 	case Stopped, MemberLost, MajorityLost, DataDamaged, NoSpace, OtherCluster, Readdressed:
-		return "salvor recover"
+		return "salvor recover", true
 	case AllLost:
 		return nextAfterTotalLoss(v, d)
 	case CertsExpired:
-		return "salvor certs renew"
+		return "salvor certs renew", false
 	case Unreachable:
-		return "salvor diagnose --verbose"
+		return "salvor diagnose --verbose", false
 	}
 	if d.Cause == nil {
-		return "salvor diagnose --verbose"
+		return "salvor diagnose --verbose", false
 	}
-	return "salvor explain " + string(d.Cause.Code)
+	return "salvor explain " + string(d.Cause.Code), false
 }
 
 // nextAfterTotalLoss returns the next command when no member has usable data.
-func nextAfterTotalLoss(v view.Cluster, d Diagnosis) string {
+func nextAfterTotalLoss(v view.Cluster, d Diagnosis) (command string, plans bool) {
 	_, waits := d.Waiting()
 	if _, packed := v.NewestPacked(); waits || packed && d.Level.Data == DUnknown {
-		return d.retryCommand()
+		return d.retryCommand(), false
 	}
 	if d.Level.Data == DUnknown && selection.VaultHides(v) {
-		return "salvor vault ls"
+		return "salvor vault ls", false
 	}
 	if d.Level.Data == DUnknown {
-		return "salvor diagnose --verbose"
+		return "salvor diagnose --verbose", false
 	}
 	if c, ok := d.PageRecovery(); ok && d.Level.Data == D3 {
-		return "salvor recover --source " + c.ID
+		return "salvor recover --source " + c.ID, true
 	}
 	if c, ok := d.onlyByName(); ok && d.Level.Data == D3 {
-		return selection.RestoreCommand(c.ID)
+		return selection.RestoreCommand(c.ID), true
 	}
-	return "salvor plan"
+	return "salvor plan", true
 }
 
 // needsPromotion reports whether the cluster's only problem is a learner that was never promoted.
@@ -119,21 +119,27 @@ func keepsMore(v view.Cluster, d Diagnosis) (selection.Candidate, bool) {
 	return c, ok && rebuilds && !selection.Abandoned(v, c, chosen)
 }
 
-// nextWithMoves adds --readdress to the next command, or makes the repair of lost addresses
-// the next command, unless another decision comes first.
-func nextWithMoves(v view.Cluster, d Diagnosis, next string) string {
+// nextCommand returns the command to run next, and makes it repair lost files and changed addresses,
+// unless another decision comes first.
+func nextCommand(v view.Cluster, d Diagnosis) string {
+	command, plans := next(v, d)
+	caseOpen := rules.Has(d.Findings, rules.LeftDisabled)
+	// No plan can start a member without its node's files, but a lost quorum can be recovered without
+	// a node that was reset.
+	host, repairable := repairableNode(v, d.Findings)
+	h, _ := v.Facts.Host(host)
+	if recoverFirst := !v.QuorumServing && len(h.ResetFiles()) > 0; repairable && !recoverFirst && !caseOpen {
+		command, plans = "salvor nodes repair "+host, false
+	}
 	moves := d.Moves
 	if len(moves) == 0 {
 		moves = v.Facts.Config.Moves
 	}
-	verb, _, _ := strings.Cut(strings.TrimPrefix(next, "salvor "), " ")
 	switch {
-	case len(moves) == 0:
-		return next
-	case slices.Contains([]string{"recover", "restore", "plan"}, verb):
-		return next + " --readdress " + moves.String()
-	case len(d.Moves) == 0, verb == "resume", d.Scenario == Rewound, d.Scenario == CertsExpired:
-		return next
+	case plans && len(moves) > 0:
+		return command + " --readdress " + moves.String()
+	case len(d.Moves) == 0, caseOpen, d.Scenario == Rewound, d.Scenario == CertsExpired:
+		return command
 	}
 	return "salvor recover --readdress " + moves.String()
 }
@@ -160,19 +166,6 @@ func repairableNode(v view.Cluster, fs []rules.Finding) (host string, ok bool) {
 		}
 	}
 	return host, host != "" && hasSource
-}
-
-// nextWithLostFiles makes the repair of a node's files the next command, because no plan can
-// start its member without them. An open case comes first, and so does a lost quorum that can
-// be recovered without the node.
-func nextWithLostFiles(v view.Cluster, d Diagnosis, next string) string {
-	host, ok := repairableNode(v, d.Findings)
-	h, _ := v.Facts.Host(host)
-	recoverFirst := !v.QuorumServing && len(h.ResetFiles()) > 0
-	if !ok || recoverFirst || rules.Has(d.Findings, rules.LeftDisabled) {
-		return next
-	}
-	return "salvor nodes repair " + host
 }
 
 // onlyResetHostsMissing reports whether every missing member is on a host that was reset and is no

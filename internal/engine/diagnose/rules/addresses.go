@@ -3,7 +3,6 @@ package rules
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -114,7 +113,7 @@ func findDuplicateAddresses(v view.Cluster) []occurrence {
 			evidence = append(evidence, c.line)
 		}
 		if len(names) > 1 {
-			out = append(out, occurrence{a, []any{fmt.Sprint(names)}, evidence})
+			out = append(out, occurrenceOf(a, []any{fmt.Sprint(names)}, evidence...))
 		}
 	}
 	return out
@@ -128,7 +127,7 @@ func rateDuplicateAddress(v view.Cluster, s occurrence) (Confidence, []i18n.Text
 	}
 	against := []i18n.Text{i18n.Textf("an address that moved to another host in the last few seconds looks the same; check again in a minute")}
 	for _, c := range addressClaims(v, s.subject, holders(v, s.subject)) {
-		if strings.Contains(c.name, ":") {
+		if !c.known {
 			return Possible, append(against, i18n.Textf("MAC address %s belongs to an unknown host", c.name))
 		}
 	}
@@ -178,7 +177,7 @@ func findOutdated(v view.Cluster) []occurrence {
 	for _, h := range v.Facts.Hosts {
 		use := h.Node.AddressUse.Value
 		if files := slices.Concat(use.Outdated, use.Unsignable); len(files) > 0 && h.Node.Addresses.OK {
-			out = append(out, occurrence{h.Name, []any{view.FirstFew(files)}, verbatim(files)})
+			out = append(out, occurrenceOf(h.Name, []any{view.FirstFew(files)}, verbatim(files)...))
 		}
 	}
 	return out

@@ -90,7 +90,7 @@ func findAPIDown(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, a := range v.APIProbes(true) {
 		if a.API.Layer == cluster.LayerNone {
-			out = append(out, occurrence{a.Host, []any{a.API.URL, a.API.Explain()}, []i18n.Text{i18n.Textf("%s: no TCP connection{: %[2]s}", a.API.URL, a.API.Explain())}})
+			out = append(out, occurrenceOf(a.Host, []any{a.API.URL, a.API.Explain()}, i18n.Textf("%s: no TCP connection{: %[2]s}", a.API.URL, a.API.Explain())))
 		}
 	}
 	return out
@@ -102,7 +102,7 @@ func findAPIHangs(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, a := range v.APIProbes(true) {
 		if (a.API.Layer == cluster.LayerTCP || a.API.Layer == cluster.LayerTLS) && !apiStarved(v, a) {
-			out = append(out, occurrence{a.Host, []any{a.API.URL, a.API.Layer, a.API.Explain()}, []i18n.Text{i18n.Textf("%s: failed after the %s layer: %s", a.API.URL, a.API.Layer, a.API.Explain())}})
+			out = append(out, occurrenceOf(a.Host, []any{a.API.URL, a.API.Layer, a.API.Explain()}, i18n.Textf("%s: failed after the %s layer: %s", a.API.URL, a.API.Layer, a.API.Explain())))
 		}
 	}
 	return out
@@ -119,8 +119,8 @@ func findAPINotReady(v view.Cluster) []occurrence {
 			continue
 		}
 		failed := strings.Join(health.Value.Failed, ", ")
-		out = append(out, occurrence{a.Host, []any{a.API.URL, failed},
-			[]i18n.Text{i18n.Textf("%s/%s: status %d, failed: %s, passed: %d", a.API.URL, path, health.Value.Status, failed, health.Value.Passed)}})
+		out = append(out, occurrenceOf(a.Host, []any{a.API.URL, failed},
+			i18n.Textf("%s/%s: status %d, failed: %s, passed: %d", a.API.URL, path, health.Value.Status, failed, health.Value.Passed)))
 	}
 	return out
 }

@@ -111,7 +111,7 @@ func findOverloaded(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
 		if refused := throttledRequests(v, h.Name); len(refused) > 0 {
-			out = append(out, occurrence{h.Name, []any{"Salvor", i18n.Textf("status 429")}, refused})
+			out = append(out, occurrenceOf(h.Name, []any{"Salvor", i18n.Textf("status 429")}, refused...))
 		}
 	}
 	if anyAPIResponds(v) {

@@ -20,7 +20,7 @@ func apiServerRules() []rule {
 			code: APIBadFlag, severity: Critical, needs: []Need{NeedLogs, NeedRuns},
 			causes: []Code{ManifestDuplicate},
 			find:   findAPIBadFlag, params: []string{"component", "line"},
-			extraEvidence: lastRun("kube-apiserver"), rate: rateByRunTime(rateByLogAge, againstFlag()),
+			extraEvidence: lastRun("kube-apiserver"), rate: rateByRunTime(againstFlag()),
 			title: text{"Control plane process exits because of a flag or file", "控制平面进程因参数或文件问题退出"},
 			finding: text{
 				"{subject}: {component} exits immediately: {line}. etcd is not the cause.",
@@ -61,7 +61,7 @@ func apiServerRules() []rule {
 			code: APIEtcdUnreachable, severity: Critical, needs: []Need{NeedLogs, NeedAPIServers, NeedRuns},
 			causes: etcdCauses(),
 			find:   findAPIEtcd, params: []string{"component", "line"},
-			extraEvidence: lastRun("kube-apiserver"), rate: rateByRunTime(rateAPIEtcd, againstEtcd()),
+			extraEvidence: lastRun("kube-apiserver"), rate: rateByRunTime(againstEtcd()),
 			title: text{"API server cannot reach etcd", "API server 连不上 etcd"},
 			finding: text{
 				"{subject}: the API server cannot reach etcd: {line}.",
@@ -124,7 +124,7 @@ func findAPIEtcd(v view.Cluster) []occurrence {
 	all := groupBySubject(out)
 	for _, a := range v.APIProbes(true) {
 		if check, ok := failedEtcd(a); ok && !apiStarved(v, a) {
-			all = append(all, occurrence{a.Host, []any{"kube-apiserver", check}, []i18n.Text{check}})
+			all = append(all, occurrenceOf(a.Host, []any{"kube-apiserver", check}, check).rated(Certain))
 		}
 	}
 	return merged(append(all, shortLivedAPIServers(v, etcdTimeoutMin, etcdTimeoutMax)...))
@@ -144,14 +144,4 @@ func failedEtcd(a view.APIProbe) (i18n.Text, bool) {
 		}
 	}
 	return i18n.Text{}, false
-}
-
-// rateAPIEtcd is certain of a failed health check, and otherwise rates the log lines by their age.
-func rateAPIEtcd(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
-	for _, a := range v.APIProbes(true) {
-		if check, ok := failedEtcd(a); ok && containsText(s.evidence, check) {
-			return Certain, nil
-		}
-	}
-	return rateByLogAge(v, s)
 }

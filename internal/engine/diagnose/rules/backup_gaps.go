@@ -91,7 +91,7 @@ func findBackupIncomplete(v view.Cluster) []occurrence {
 		}
 		seen[lacks] = true
 		missing := i18n.RecordedAll(b.Missing, b.MissingText)
-		s := occurrence{view.VaultID(b), []any{view.FirstFewTexts(missing)}, nil}
+		s := occurrenceOf(view.VaultID(b), []any{view.FirstFewTexts(missing)})
 		for _, m := range missing {
 			s.evidence = append(s.evidence, i18n.Textf("the backup's manifest lists as missing: %s", m))
 		}
@@ -128,7 +128,7 @@ func incompletePlaces(v view.Cluster) []occurrence {
 	if len(lacks) == 0 || len(checked) == 0 {
 		return nil
 	}
-	return []occurrence{{"snapshots", []any{strings.Join(lacks, ", ")}, []i18n.Text{i18n.Textf("%s: found restorable snapshots, but not %s", view.FirstFew(checked), strings.Join(lacks, ", "))}}}
+	return []occurrence{occurrenceOf("snapshots", []any{strings.Join(lacks, ", ")}, i18n.Textf("%s: found restorable snapshots, but not %s", view.FirstFew(checked), strings.Join(lacks, ", ")))}
 }
 
 // wantedParts returns the keys and configuration that the hosts use and a backup must include.
@@ -219,7 +219,7 @@ func findBackupSameDisk(v view.Cluster) []occurrence {
 		}
 		for _, f := range h.Node.FileSystems {
 			if data, same := devices[f.Value.Device]; f.OK && f.Value.Role == "snapshots" && same && !locationUnreadable(h, f.Value.For) {
-				out = append(out, occurrence{h.Name, []any{f.Value.For, data}, []i18n.Text{i18n.Textf("%s and %s are on the same file system (%s)", f.Value.For, data, f.Value.Path)}})
+				out = append(out, occurrenceOf(h.Name, []any{f.Value.For, data}, i18n.Textf("%s and %s are on the same file system (%s)", f.Value.For, data, f.Value.Path)))
 				break
 			}
 		}

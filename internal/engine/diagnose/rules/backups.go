@@ -148,7 +148,7 @@ func findBackupUnusable(v view.Cluster) []occurrence {
 			why = b.Damage[0].Explain()
 		}
 		if !why.IsZero() {
-			out = append(out, occurrence{b.Place(), []any{why}, []i18n.Text{i18n.Textf("%s: %d bytes, trailer %s: %s", b.Path, b.Size, b.Trailer, why)}})
+			out = append(out, occurrenceOf(b.Place(), []any{why}, i18n.Textf("%s: %d bytes, trailer %s: %s", b.Path, b.Size, b.Trailer, why)))
 		}
 	}
 	return out
@@ -158,7 +158,7 @@ func findBackupNoDigest(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, b := range v.Snapshots() {
 		if b.DB.OK && len(b.Damage) == 0 && b.Trailer == cluster.TrailerMissing {
-			out = append(out, occurrence{b.Place(), []any{}, []i18n.Text{i18n.Textf("%s: %d bytes, no checksum at the end", b.Path, b.Size)}})
+			out = append(out, occurrenceOf(b.Place(), nil, i18n.Textf("%s: %d bytes, no checksum at the end", b.Path, b.Size)))
 		}
 	}
 	return out
@@ -169,7 +169,7 @@ func findBackupOther(v view.Cluster) []occurrence {
 	for _, b := range v.Snapshots() {
 		if b.DB.OK && !v.OfThisCluster(b.DB.Value.Members) {
 			e := b.DB.Value.Members[0]
-			out = append(out, occurrence{b.Place(), []any{e.Name, len(b.DB.Value.Members)}, []i18n.Text{i18n.Textf("%s lists %s (%v), which is not in salvor.yaml", b.Path, e.Name, e.PeerURLs)}})
+			out = append(out, occurrenceOf(b.Place(), []any{e.Name, len(b.DB.Value.Members)}, i18n.Textf("%s lists %s (%v), which is not in salvor.yaml", b.Path, e.Name, e.PeerURLs)))
 		}
 	}
 	return out
@@ -207,7 +207,7 @@ func findBackupNone(v view.Cluster) []occurrence {
 			return nil
 		}
 	}
-	return []occurrence{{"snapshots", []any{read, len(v.Snapshots())}, []i18n.Text{i18n.Textf("%d locations, %d files, none restorable", read, len(v.Snapshots()))}}}
+	return []occurrence{occurrenceOf("snapshots", []any{read, len(v.Snapshots())}, i18n.Textf("%d locations, %d files, none restorable", read, len(v.Snapshots())))}
 }
 
 func findBackupStale(v view.Cluster) []occurrence {
@@ -227,5 +227,5 @@ func findBackupStale(v view.Cluster) []occurrence {
 		}
 	}
 	age := v.Facts.At.Sub(newest.Saved()).Round(time.Minute)
-	return []occurrence{{newest.Place(), []any{age, limit}, []i18n.Text{i18n.Textf("%s was written %s ago; the limit is %s", newest.Path, age, limit)}}}
+	return []occurrence{occurrenceOf(newest.Place(), []any{age, limit}, i18n.Textf("%s was written %s ago; the limit is %s", newest.Path, age, limit))}
 }

@@ -126,8 +126,8 @@ func findBalancerDown(v view.Cluster) []occurrence {
 			continue
 		}
 		at[a.API.URL] = len(out)
-		out = append(out, occurrence{a.API.URL, []any{a.Host, a.API.Layer, why, readyCount},
-			[]i18n.Text{i18n.Textf("API servers that are ready when queried directly: %d", readyCount), line}})
+		out = append(out, occurrenceOf(a.API.URL, []any{a.Host, a.API.Layer, why, readyCount},
+			i18n.Textf("API servers that are ready when queried directly: %d", readyCount), line))
 	}
 	return out
 }
@@ -142,8 +142,8 @@ func findBalancerNotFromUs(v view.Cluster) []occurrence {
 			continue
 		}
 		seen[a.API.URL] = true
-		out = append(out, occurrence{a.API.URL, []any{a.API.Layer, a.API.Explain()},
-			[]i18n.Text{i18n.Textf("from the coordinator: %s: failed after the %s layer: %s; the hosts can reach it, and the coordinator can reach the API servers directly", a.API.URL, a.API.Layer, a.API.Explain())}})
+		out = append(out, occurrenceOf(a.API.URL, []any{a.API.Layer, a.API.Explain()},
+			i18n.Textf("from the coordinator: %s: failed after the %s layer: %s; the hosts can reach it, and the coordinator can reach the API servers directly", a.API.URL, a.API.Layer, a.API.Explain())))
 	}
 	return out
 }
@@ -154,9 +154,9 @@ func findBalancerUnready(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, a := range balancers(v) {
 		if a.API.Ready.OK && !a.API.Ready.Value.OK && readyAPIServers(v) > 0 && !notAnAPIServer(v, a.API) && mayBeUnreadyServer(v, a.API) {
-			out = append(out, occurrence{a.API.URL, []any{a.Host, readyAPIServers(v)},
-				[]i18n.Text{i18n.Textf("from %s: %s/readyz returned %d (%s); ready API servers: %d", a.Host, a.API.URL, a.API.Ready.Value.Status,
-					strings.Join(a.API.Ready.Value.Failed, ", "), readyAPIServers(v))}})
+			out = append(out, occurrenceOf(a.API.URL, []any{a.Host, readyAPIServers(v)},
+				i18n.Textf("from %s: %s/readyz returned %d (%s); ready API servers: %d", a.Host, a.API.URL, a.API.Ready.Value.Status,
+					strings.Join(a.API.Ready.Value.Failed, ", "), readyAPIServers(v))))
 		}
 	}
 	return merged(out)
@@ -183,8 +183,8 @@ func findBalancerOther(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, a := range append(v.APIProbes(false), coordinatorProbes(v, false)...) {
 		if c := a.API.Certificate; foreignIssuer(v, a.API) {
-			out = append(out, occurrence{a.API.URL, []any{c.Value.Subject, c.Value.Issuer},
-				[]i18n.Text{i18n.Textf("from %s: %s presents certificate %s issued by %s", a.Host, a.API.URL, c.Value.Subject, c.Value.Issuer)}})
+			out = append(out, occurrenceOf(a.API.URL, []any{c.Value.Subject, c.Value.Issuer},
+				i18n.Textf("from %s: %s presents certificate %s issued by %s", a.Host, a.API.URL, c.Value.Subject, c.Value.Issuer)))
 		}
 	}
 	return merged(out)

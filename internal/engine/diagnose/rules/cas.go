@@ -102,7 +102,7 @@ func findDiffers(name string) func(view.Cluster) []occurrence {
 		for _, d := range order {
 			groups = append(groups, fmt.Sprintf("%s: %s", strings.Join(by[d], ", "), shortDigest(d)))
 		}
-		return []occurrence{{"kubernetes", []any{path, strings.Join(groups, "; ")}, verbatim(groups)}}
+		return []occurrence{occurrenceOf("kubernetes", []any{path, strings.Join(groups, "; ")}, verbatim(groups)...)}
 	}
 }
 
@@ -138,7 +138,7 @@ func findEtcdCADiffers(v view.Cluster) []occurrence {
 	for _, d := range order {
 		groups = append(groups, fmt.Sprintf("%s: %s", strings.Join(by[d], ", "), shortDigest(d)))
 	}
-	return []occurrence{{"etcd", []any{path, strings.Join(groups, "; ")}, verbatim(groups)}}
+	return []occurrence{occurrenceOf("etcd", []any{path, strings.Join(groups, "; ")}, verbatim(groups)...)}
 }
 
 // shortDigest returns a prefix of a digest that is long enough to distinguish it.

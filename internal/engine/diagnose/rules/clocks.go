@@ -127,14 +127,14 @@ func findSkew(v view.Cluster) []occurrence {
 		agree = agree && (o.off-off[0].off).Abs() <= maxSkew
 	}
 	if agree {
-		return []occurrence{{"coordinator", []any{(-off[0].off).Round(time.Second)},
-			[]i18n.Text{i18n.Textf("all %d hosts agree with each other, and the local clock differs from theirs by %s", total, (-off[0].off).Round(time.Second))}}}
+		return []occurrence{occurrenceOf("coordinator", []any{(-off[0].off).Round(time.Second)},
+			i18n.Textf("all %d hosts agree with each other, and the local clock differs from theirs by %s", total, (-off[0].off).Round(time.Second)))}
 	}
 	var out []occurrence
 	for _, o := range off {
 		h, _ := v.Facts.Host(o.name)
-		out = append(out, occurrence{o.name, []any{o.off.Round(time.Second)},
-			[]i18n.Text{i18n.Textf("clock %s, coordinator %s", formatTime(h.Reached.Value.Clock), formatTime(v.Facts.At))}})
+		out = append(out, occurrenceOf(o.name, []any{o.off.Round(time.Second)},
+			i18n.Textf("clock %s, coordinator %s", formatTime(h.Reached.Value.Clock), formatTime(v.Facts.At))))
 	}
 	return out
 }
@@ -151,7 +151,7 @@ func findHardwareClock(v view.Cluster) []occurrence {
 		// A hardware clock that runs in local time differs by the time zone offset, which is not a
 		// fault.
 		if d := c.Value.RTC.Value.Sub(c.Value.System).Round(time.Minute); d.Abs() > 15*time.Hour {
-			out = append(out, occurrence{h.Name, []any{d}, []i18n.Text{i18n.Textf("hardware clock %s, system clock %s", formatTime(c.Value.RTC.Value), formatTime(c.Value.System))}})
+			out = append(out, occurrenceOf(h.Name, []any{d}, i18n.Textf("hardware clock %s, system clock %s", formatTime(c.Value.RTC.Value), formatTime(c.Value.System))))
 		}
 	}
 	return out
@@ -161,7 +161,7 @@ func findUnsynced(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
 		if c := h.Node.Clock; c.OK && c.Value.Synchronized.OK && !c.Value.Synchronized.Value {
-			out = append(out, occurrence{h.Name, []any{}, []i18n.Text{i18n.Textf("the kernel reports that the clock is not synchronized (adjtimex: STA_UNSYNC)")}})
+			out = append(out, occurrenceOf(h.Name, nil, i18n.Textf("the kernel reports that the clock is not synchronized (adjtimex: STA_UNSYNC)")))
 		}
 	}
 	return out

@@ -105,9 +105,9 @@ func findMismatch(v view.Cluster) []occurrence {
 func otherClusterOccurrence(v view.Cluster, m view.Member, listed int) occurrence {
 	id, _ := m.ClusterID()
 	rev := m.Revision()
-	return occurrence{m.Config.Name, []any{id, listed, rev.Value, v.Lineage.Value, v.Voters, history.ConfirmedRevision(v).Value},
-		[]i18n.Text{i18n.Textf("%s: cluster %s, members %d, revision %d", m.Config.Name, id, listed, rev.Value),
-			i18n.Textf("the others: cluster %s, members %d, revision %d", v.Lineage.Value, v.Voters, history.ConfirmedRevision(v).Value)}}
+	return occurrenceOf(m.Config.Name, []any{id, listed, rev.Value, v.Lineage.Value, v.Voters, history.ConfirmedRevision(v).Value},
+		i18n.Textf("%s: cluster %s, members %d, revision %d", m.Config.Name, id, listed, rev.Value),
+		i18n.Textf("the others: cluster %s, members %d, revision %d", v.Lineage.Value, v.Voters, history.ConfirmedRevision(v).Value))
 }
 
 // findRestoredAlone finds members that form single-member clusters because a snapshot was restored on
@@ -125,8 +125,8 @@ func findRestoredAlone(v view.Cluster) []occurrence {
 		e := list[0]
 		local := strings.Contains(strings.Join(e.PeerURLs, ","), "localhost") || e.Name == "default"
 		if local || anotherIsAlone(v, m) {
-			out = append(out, occurrence{m.Config.Name, []any{e.ID, e.Name, strings.Join(e.PeerURLs, ",")},
-				[]i18n.Text{i18n.Textf("%s lists one member: %s %q %s; salvor.yaml lists %d", m.Config.Name, e.ID, e.Name, strings.Join(e.PeerURLs, ","), len(v.Members))}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{e.ID, e.Name, strings.Join(e.PeerURLs, ",")},
+				i18n.Textf("%s lists one member: %s %q %s; salvor.yaml lists %d", m.Config.Name, e.ID, e.Name, strings.Join(e.PeerURLs, ","), len(v.Members))))
 		}
 	}
 	return out

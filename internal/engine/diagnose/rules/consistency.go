@@ -70,7 +70,7 @@ func findDiverged(v view.Cluster) []occurrence {
 		groups = append(groups, i18n.Textf("%s: hash %d at revision %d", strings.Join(ms, ", "), h, revision))
 	}
 	slices.SortFunc(groups, compareTexts)
-	return []occurrence{{"etcd", []any{revision, i18n.Join(groups, "; ")}, groups}}
+	return []occurrence{occurrenceOf("etcd", []any{revision, i18n.Join(groups, "; ")}, groups...)}
 }
 
 // findOutOfStep compares the members' revisions, applied indexes and logs. It needs
@@ -87,5 +87,5 @@ func findOutOfStep(v view.Cluster) []occurrence {
 		highest = max(highest, live.Revision)
 		positions = append(positions, i18n.Textf("%s: revision %d at raft index %d", m.Config.Name, live.Revision, live.AppliedIndex))
 	}
-	return []occurrence{{"etcd", []any{highest, i18n.Join(positions, "; ")}, positions}}
+	return []occurrence{occurrenceOf("etcd", []any{highest, i18n.Join(positions, "; ")}, positions...)}
 }

@@ -98,11 +98,11 @@ func findUnmounted(v view.Cluster) []occurrence {
 		switch f := m.Facts.Mount.Value; {
 		case !m.Unmounted():
 		case f.ExpectedFor != "":
-			out = append(out, occurrence{m.Config.Name, []any{f.Expected, f.ExpectedBy, "", "", f.ExpectedFor},
-				[]i18n.Text{i18n.Textf("%s expects %s to be mounted; the WAL dir is %s", f.ExpectedBy, f.Expected, f.ExpectedFor)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{f.Expected, f.ExpectedBy, "", "", f.ExpectedFor},
+				i18n.Textf("%s expects %s to be mounted; the WAL dir is %s", f.ExpectedBy, f.Expected, f.ExpectedFor)))
 		default:
-			out = append(out, occurrence{m.Config.Name, []any{f.Expected, f.ExpectedBy, m.Facts.Disk.Value.Path, m.Facts.Disk.Value.State, ""},
-				[]i18n.Text{i18n.Textf("%s expects %s to be mounted; %s is currently on %s", f.ExpectedBy, f.Expected, m.Facts.Disk.Value.Path, f.MountPoint)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{f.Expected, f.ExpectedBy, m.Facts.Disk.Value.Path, m.Facts.Disk.Value.State, ""},
+				i18n.Textf("%s expects %s to be mounted; %s is currently on %s", f.ExpectedBy, f.Expected, m.Facts.Disk.Value.Path, f.MountPoint)))
 		}
 	}
 	return out
@@ -114,11 +114,11 @@ func findLost(v view.Cluster) []occurrence {
 		d := m.Facts.Disk
 		switch {
 		case m.HasOnlyBlankDB():
-			out = append(out, occurrence{m.Config.Name, []any{d.Value.Path, cluster.DirEmpty},
-				[]i18n.Text{i18n.Textf("%s has no WAL and an unused db, which a failed start leaves behind", d.Value.Path)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{d.Value.Path, cluster.DirEmpty},
+				i18n.Textf("%s has no WAL and an unused db, which a failed start leaves behind", d.Value.Path)))
 		case d.OK && (d.Value.State == cluster.DirAbsent || d.Value.State == cluster.DirEmpty):
-			out = append(out, occurrence{m.Config.Name, []any{d.Value.Path, d.Value.State},
-				[]i18n.Text{i18n.Textf("%s is %s", d.Value.Path, d.Value.State)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{d.Value.Path, d.Value.State},
+				i18n.Textf("%s is %s", d.Value.Path, d.Value.State)))
 		}
 	}
 	return out
@@ -143,7 +143,7 @@ func findForeign(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		if d := m.Facts.Disk; d.OK && d.Value.State == cluster.DirForeign {
-			out = append(out, occurrence{m.Config.Name, []any{d.Value.Path}, []i18n.Text{i18n.Textf("%s has no member directory", d.Value.Path)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{d.Value.Path}, i18n.Textf("%s has no member directory", d.Value.Path)))
 		}
 	}
 	return out

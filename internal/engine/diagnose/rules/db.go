@@ -166,8 +166,8 @@ func findDBBehind(v view.Cluster) []occurrence {
 		d := m.Facts.Disk
 		ci, snap := d.Value.DB.Value.ConsistentIndex, d.Value.Log.Value.SnapshotIndex
 		if d.OK && d.Value.State == cluster.DirData && m.DBOlderThanWAL() && !m.HasMismatchedWAL() {
-			out = append(out, occurrence{m.Config.Name, []any{ci, snap},
-				[]i18n.Text{i18n.Textf("%s: consistent index %d, newest snapshot record in the WAL at index %d", m.Config.DB(), ci, snap)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{ci, snap},
+				i18n.Textf("%s: consistent index %d, newest snapshot record in the WAL at index %d", m.Config.DB(), ci, snap)))
 		}
 	}
 	return out

@@ -160,8 +160,8 @@ func findFull(v view.Cluster) []occurrence {
 	for _, m := range v.Members {
 		for _, s := range memberFileSystems(m) {
 			if fullFor(m, s) {
-				out = append(out, occurrence{m.Config.Name, []any{s.Path, s.FreeBytes, s.FreeInodes},
-					[]i18n.Text{i18n.Textf("%s: %d bytes and %d inodes free", s.Path, s.FreeBytes, s.FreeInodes)}})
+				out = append(out, occurrenceOf(m.Config.Name, []any{s.Path, s.FreeBytes, s.FreeInodes},
+					i18n.Textf("%s: %d bytes and %d inodes free", s.Path, s.FreeBytes, s.FreeInodes)))
 				break
 			}
 		}
@@ -174,7 +174,7 @@ func findReadOnly(v view.Cluster) []occurrence {
 	for _, m := range v.Members {
 		for _, s := range memberFileSystems(m) {
 			if s.ReadOnly {
-				out = append(out, occurrence{m.Config.Name, []any{s.Path}, []i18n.Text{i18n.Textf("%s is not writable: it was mounted read-only, or became read-only after a disk error", s.Path)}})
+				out = append(out, occurrenceOf(m.Config.Name, []any{s.Path}, i18n.Textf("%s is not writable: it was mounted read-only, or became read-only after a disk error", s.Path)))
 				break
 			}
 		}
@@ -203,8 +203,8 @@ func findNodeFull(v view.Cluster) []occurrence {
 				continue
 			}
 			if isExhausted(s.Space) {
-				out = append(out, occurrence{h.Name, []any{s.Path, s.FreeBytes, s.FreeInodes},
-					[]i18n.Text{i18n.Textf("%s (%s): %d bytes and %d inodes free", s.Path, s.Role, s.FreeBytes, s.FreeInodes)}})
+				out = append(out, occurrenceOf(h.Name, []any{s.Path, s.FreeBytes, s.FreeInodes},
+					i18n.Textf("%s (%s): %d bytes and %d inodes free", s.Path, s.Role, s.FreeBytes, s.FreeInodes)))
 				break
 			}
 		}
@@ -218,8 +218,8 @@ func findFilling(v view.Cluster) []occurrence {
 	for _, m := range v.Members {
 		for _, s := range memberFileSystems(m) {
 			if !fullFor(m, s) && s.FreeBytes < s.TotalBytes/20 && s.FreeBytes < 2<<30 {
-				out = append(out, occurrence{m.Config.Name, []any{s.Path, s.FreeBytes, s.TotalBytes},
-					[]i18n.Text{i18n.Textf("%s: %d of %d bytes free", s.Path, s.FreeBytes, s.TotalBytes)}})
+				out = append(out, occurrenceOf(m.Config.Name, []any{s.Path, s.FreeBytes, s.TotalBytes},
+					i18n.Textf("%s: %d of %d bytes free", s.Path, s.FreeBytes, s.TotalBytes)))
 				break
 			}
 		}

@@ -145,8 +145,8 @@ func findCAExpired(v view.Cluster) []occurrence {
 			return
 		}
 		seen[subject] = true
-		out = append(out, occurrence{subject, []any{path, formatTime(c.NotBefore), formatTime(c.NotAfter), formatTime(now)},
-			[]i18n.Text{i18n.Textf("%s (%s): valid %s to %s, clock %s", path, c.Subject, formatTime(c.NotBefore), formatTime(c.NotAfter), formatTime(now))}})
+		out = append(out, occurrenceOf(subject, []any{path, formatTime(c.NotBefore), formatTime(c.NotAfter), formatTime(now)},
+			i18n.Textf("%s (%s): valid %s to %s, clock %s", path, c.Subject, formatTime(c.NotBefore), formatTime(c.NotAfter), formatTime(now))))
 	}
 	for _, k := range kubes(v) {
 		for _, c := range k.facts.Certs {
@@ -203,8 +203,8 @@ func findServesOld(v view.Cluster) []occurrence {
 		for _, c := range m.Facts.Certificates {
 			d := disk[c.Value.Use]
 			if c.OK && strings.HasPrefix(c.Value.Source, "served:") && d.SHA256 != "" && c.Value.SHA256 != "" && d.SHA256 != c.Value.SHA256 {
-				out = append(out, occurrence{m.Config.Name, []any{c.Value.Source, d.Source},
-					[]i18n.Text{i18n.Textf("%s presents serial %s, which expires at %s; %s has serial %s, which expires at %s", c.Value.Source, c.Value.Serial, formatTime(c.Value.NotAfter), d.Source, d.Serial, formatTime(d.NotAfter))}})
+				out = append(out, occurrenceOf(m.Config.Name, []any{c.Value.Source, d.Source},
+					i18n.Textf("%s presents serial %s, which expires at %s; %s has serial %s, which expires at %s", c.Value.Source, c.Value.Serial, formatTime(c.Value.NotAfter), d.Source, d.Serial, formatTime(d.NotAfter))))
 				break
 			}
 		}
@@ -231,8 +231,8 @@ func findWrongName(v view.Cluster) []occurrence {
 				continue
 			}
 			if bad := uncoveredHost(c.Value, urls); bad != "" {
-				out = append(out, occurrence{m.Config.Name, []any{c.Value.Source, bad},
-					[]i18n.Text{i18n.Textf("%s (%s) is valid for %v %v, but not for %s", c.Value.Source, c.Value.Use, c.Value.IPs, c.Value.DNSNames, bad)}})
+				out = append(out, occurrenceOf(m.Config.Name, []any{c.Value.Source, bad},
+					i18n.Textf("%s (%s) is valid for %v %v, but not for %s", c.Value.Source, c.Value.Use, c.Value.IPs, c.Value.DNSNames, bad)))
 				break
 			}
 		}

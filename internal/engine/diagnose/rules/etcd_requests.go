@@ -40,7 +40,7 @@ func etcdRequestRules() []rule {
 		{
 			code: Defragmenting, severity: Warning, needs: []Need{NeedMetrics, NeedLogs},
 			find: findDefragmenting,
-			rate: rateDefragmenting, transient: true,
+			rate: rateByLogAge, transient: true,
 			title: text{"Member is being defragmented", "成员正在 defrag"},
 			finding: text{
 				"{subject} is rewriting its db, and cannot serve requests that need the db until it is done. Nothing is broken, so wait for it to finish.",
@@ -86,11 +86,11 @@ func findAuth(v view.Cluster) []occurrence {
 	for _, m := range v.Members {
 		l, as := m.Facts.Live, v.Facts.Config.ForHost(m.Config.Host).Client
 		if l.OK && !l.Value.Linearizable.OK && l.Value.Linearizable.Reason == cluster.ReasonLogin {
-			out = append(out, occurrence{m.Config.Name, []any{l.Value.Linearizable.Explain(), as.User, as.PasswordFile}, []i18n.Text{view.Prefixed(m.Config.Name, l.Value.Linearizable.Explain())}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{l.Value.Linearizable.Explain(), as.User, as.PasswordFile}, view.Prefixed(m.Config.Name, l.Value.Linearizable.Explain())))
 		} else if m.LockedOut() {
-			out = append(out, occurrence{m.Config.Name, []any{l.Explain(), as.User, as.PasswordFile}, []i18n.Text{view.Prefixed(m.Config.Name, l.Explain())}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{l.Explain(), as.User, as.PasswordFile}, view.Prefixed(m.Config.Name, l.Explain())))
 		} else if d := m.Facts.Disk; !l.OK && d.OK && d.Value.DB.OK && d.Value.DB.Value.AuthEnabled && as.User == "" {
-			out = append(out, occurrence{m.Config.Name, []any{i18n.Textf("auth is enabled in the db"), "", ""}, []i18n.Text{i18n.Textf("%s: auth is enabled", m.Config.DB())}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{i18n.Textf("auth is enabled in the db"), "", ""}, i18n.Textf("%s: auth is enabled", m.Config.DB())))
 		}
 	}
 	return out
@@ -101,27 +101,19 @@ func findAuth(v view.Cluster) []occurrence {
 func findDefragmenting(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
-		switch k := m.Facts.Metrics; {
-		case k.OK && k.Value.Defragmenting:
-			out = append(out, occurrence{m.Config.Name, []any{}, append([]i18n.Text{defragMetric()}, logEvidence(defragInProgress(v, m))...)})
-		case !k.OK && m.Facts.Process.OK && m.Facts.Process.Value.Running && !m.Facts.Live.OK:
-			if begun := defragInProgress(v, m); len(begun) > 0 {
-				out = append(out, occurrence{m.Config.Name, []any{}, logEvidence(begun)})
-			}
+		s := occurrence{subject: m.Config.Name, logs: defragInProgress(v, m)}
+		k := m.Facts.Metrics
+		if k.OK && k.Value.Defragmenting {
+			s.evidence, s.confidence = []i18n.Text{i18n.Textf("its metrics show etcd_disk_defrag_inflight 1")}, Certain
+		} else if silent := !k.OK && m.Facts.Process.OK && m.Facts.Process.Value.Running && !m.Facts.Live.OK; !silent || len(s.logs) == 0 {
+			continue
 		}
+		for _, l := range s.logs {
+			s.evidence = append(s.evidence, l.evidence())
+		}
+		out = append(out, s)
 	}
 	return out
-}
-
-// defragMetric returns the evidence that a member's own metrics show a defragmentation.
-func defragMetric() i18n.Text { return i18n.Textf("its metrics show etcd_disk_defrag_inflight 1") }
-
-// rateDefragmenting is certain of the metrics, and otherwise rates the log lines by their age.
-func rateDefragmenting(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
-	if containsText(s.evidence, defragMetric()) {
-		return Certain, nil
-	}
-	return rateByLogAge(v, s)
 }
 
 // defragInProgress returns the log lines that show a defragmentation which has not finished.
@@ -138,12 +130,4 @@ func defragInProgress(v view.Cluster, m view.Member) []logMatch {
 		}
 	}
 	return begun
-}
-
-func logEvidence(all []logMatch) []i18n.Text {
-	var out []i18n.Text
-	for _, s := range all {
-		out = append(out, s.evidence())
-	}
-	return out
 }

@@ -1,10 +1,7 @@
 package rules
 
 import (
-	"slices"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -65,7 +62,7 @@ func startSetupRules() []rule {
 			code: EtcdPermission, severity: Critical, needs: []Need{NeedLogs, NeedDisk},
 			causes: []Code{DiskReadOnly},
 			find:   findDenied, params: []string{"component", "line"},
-			rate:  rateDenied,
+			rate:  rateByLogAge,
 			title: text{"etcd has no permission to access its files", "etcd 没有文件权限"},
 			finding: text{
 				"{subject}: etcd is not permitted to read or write its files: {line}.",
@@ -167,25 +164,10 @@ func startSetupRules() []rule {
 func findDenied(v view.Cluster) []occurrence {
 	out := findStartupErrors(cluster.CausePermission)(v)
 	for _, m := range v.InState(cluster.StateStopped, cluster.StateStuck, cluster.StateDamaged) {
-		why := m.Facts.Disk.Value.ExplainBarred()
-		if !m.Facts.Disk.OK || why.IsZero() {
-			continue
-		}
-		i := slices.IndexFunc(out, func(s occurrence) bool { return s.subject == m.Config.Name })
-		if i < 0 {
-			i, out = len(out), append(out, occurrence{m.Config.Name, []any{"etcd", why}, nil})
-		}
-		out[i].evidence = append(out[i].evidence, why)
-	}
-	return out
-}
-
-// rateDenied trusts owners and modes, which are current, and rates log lines by their age.
-func rateDenied(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
-	for _, m := range v.Members {
-		if why := m.Facts.Disk.Value.ExplainBarred(); m.Config.Name == s.subject && !why.IsZero() && containsText(s.evidence, why) {
-			return Likely, nil
+		if why := m.Facts.Disk.Value.ExplainBarred(); m.Facts.Disk.OK && !why.IsZero() {
+			// Unlike a log line, owners and modes are current.
+			out = append(out, occurrenceOf(m.Config.Name, []any{"etcd", why}, why).rated(Likely))
 		}
 	}
-	return rateByLogAge(v, s)
+	return merged(out)
 }

@@ -87,7 +87,7 @@ func hazardCA(v view.Cluster, in []restoreData) []occurrence {
 		for _, k := range kubes(v) {
 			for _, f := range k.facts.Identity {
 				if f.Name == "ca" && f.Digest.OK && f.Digest.Value != a.Value && len(out) == 0 {
-					out = append(out, occurrence{h.subject, []any{f.Path, k.host}, []i18n.Text{i18n.Textf("the data records CA %s, but %s on %s is %s", shortDigest(a.Value), f.Path, k.host, shortDigest(f.Digest.Value))}})
+					out = append(out, occurrenceOf(h.subject, []any{f.Path, k.host}, i18n.Textf("the data records CA %s, but %s on %s is %s", shortDigest(a.Value), f.Path, k.host, shortDigest(f.Digest.Value))))
 				}
 			}
 		}
@@ -99,7 +99,7 @@ func hazardTokens(_ view.Cluster, in []restoreData) []occurrence {
 	var out []occurrence
 	for _, h := range in {
 		if t := h.hazards.TokensSigned; t.OK && !t.Value {
-			out = append(out, occurrence{h.subject, []any{t.Explain()}, []i18n.Text{i18n.Textf("a stored ServiceAccount token cannot be verified: %s", t.Explain())}})
+			out = append(out, occurrenceOf(h.subject, []any{t.Explain()}, i18n.Textf("a stored ServiceAccount token cannot be verified: %s", t.Explain())))
 		}
 	}
 	return out
@@ -119,8 +119,8 @@ func hazardAdmin(v view.Cluster, in []restoreData) []occurrence {
 				if c.Role != "kubeconfig" || !c.Certificate.OK || !strings.HasSuffix(c.Path, "/admin.conf") || len(groups) == 0 || isClusterAdmin(groups, h.hazards.Admins) || len(out) > 0 {
 					continue
 				}
-				out = append(out, occurrence{h.subject, []any{c.Path, strings.Join(groups, ", ")},
-					[]i18n.Text{i18n.Textf("%s on %s has subject %s; the data grants cluster-admin to %s", c.Path, k.host, c.Certificate.Value.Subject, orNobody(h.hazards.Admins))}})
+				out = append(out, occurrenceOf(h.subject, []any{c.Path, strings.Join(groups, ", ")},
+					i18n.Textf("%s on %s has subject %s; the data grants cluster-admin to %s", c.Path, k.host, c.Certificate.Value.Subject, orNobody(h.hazards.Admins))))
 			}
 		}
 	}

@@ -107,8 +107,8 @@ func hazardRevision(v view.Cluster, in []restoreData) []occurrence {
 	var out []occurrence
 	for _, h := range in {
 		if end := max(h.db.Value.Revision, h.revision); seen.OK && h.db.OK && end < seen.Value {
-			out = append(out, occurrence{h.subject, []any{end, seen.Value, seen.Value - end},
-				[]i18n.Text{i18n.Textf("the data ends at revision %d, but revision %d has been seen", end, seen.Value)}})
+			out = append(out, occurrenceOf(h.subject, []any{end, seen.Value, seen.Value - end},
+				i18n.Textf("the data ends at revision %d, but revision %d has been seen", end, seen.Value)))
 		}
 	}
 	return out
@@ -173,7 +173,7 @@ func hazardKubelets(v view.Cluster, in []restoreData) []occurrence {
 			all = append(all, i18n.Textf("node %s is in the data but not in salvor.yaml, so Salvor cannot restart its kubelet", n))
 		}
 		if len(list)+len(unconfigured) > 0 {
-			out = append(out, occurrence{h.subject, []any{len(list), view.FirstFew(list), len(unconfigured), view.FirstFew(unconfigured)}, all[:min(len(all), cluster.MaxHazardNames)]})
+			out = append(out, occurrenceOf(h.subject, []any{len(list), view.FirstFew(list), len(unconfigured), view.FirstFew(unconfigured)}, all[:min(len(all), cluster.MaxHazardNames)]...))
 		}
 	}
 	return out
@@ -184,7 +184,7 @@ func hazardDataPlane(_ view.Cluster, in []restoreData) []occurrence {
 	var out []occurrence
 	for _, h := range in {
 		if list := h.hazards.DataPlane; len(list) > 0 {
-			out = append(out, occurrence{h.subject, []any{strings.Join(list, ", ")}, verbatim(list)})
+			out = append(out, occurrenceOf(h.subject, []any{strings.Join(list, ", ")}, verbatim(list)...))
 		}
 	}
 	return out

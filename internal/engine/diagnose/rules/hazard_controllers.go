@@ -158,7 +158,7 @@ func hazardJobs(_ view.Cluster, in []restoreData) []occurrence {
 		j, c := h.hazards.Jobs, h.hazards.CronJobs
 		if j.Count+c.Count > 0 {
 			names := append(append([]string{}, j.First...), c.First...)
-			out = append(out, occurrence{h.subject, []any{j.Count, c.Count, view.FirstFew(names)}, verbatim(names)})
+			out = append(out, occurrenceOf(h.subject, []any{j.Count, c.Count, view.FirstFew(names)}, verbatim(names)...))
 		}
 	}
 	return out
@@ -169,7 +169,7 @@ func hazardStores(_ view.Cluster, in []restoreData) []occurrence {
 	var out []occurrence
 	for _, h := range in {
 		if list := h.hazards.Stores; len(list) > 0 {
-			out = append(out, occurrence{h.subject, []any{len(list), view.FirstFew(list)}, verbatim(list)})
+			out = append(out, occurrenceOf(h.subject, []any{len(list), view.FirstFew(list)}, verbatim(list)...))
 		}
 	}
 	return out

@@ -140,8 +140,8 @@ func hazardOtherCluster(v view.Cluster, in []restoreData) []occurrence {
 		}
 		sort.Strings(others)
 		if len(others) > 0 {
-			out = append(out, occurrence{h.subject, []any{h.hazards.System, strings.Join(others, ", ")},
-				[]i18n.Text{i18n.Textf("kube-system has UID %s in this data, and %s in other data", h.hazards.System, strings.Join(others, ", "))}})
+			out = append(out, occurrenceOf(h.subject, []any{h.hazards.System, strings.Join(others, ", ")},
+				i18n.Textf("kube-system has UID %s in this data, and %s in other data", h.hazards.System, strings.Join(others, ", "))))
 		}
 	}
 	return out
@@ -166,7 +166,7 @@ func hazardEncryption(_ view.Cluster, in []restoreData) []occurrence {
 				if e.Opened.OK && !e.Opened.Value {
 					why = i18n.Textf("the configured key with that name cannot decrypt them: %s", e.Opened.Explain())
 				}
-				out = append(out, occurrence{h.subject, []any{e.Values, e.Provider + "/" + e.Key, why}, []i18n.Text{i18n.Textf("%s: encrypted with %s/%s: %s", e.Example, e.Provider, e.Key, why)}})
+				out = append(out, occurrenceOf(h.subject, []any{e.Values, e.Provider + "/" + e.Key, why}, i18n.Textf("%s: encrypted with %s/%s: %s", e.Example, e.Provider, e.Key, why)))
 				break
 			}
 		}
@@ -187,7 +187,7 @@ func hazardNewer(v view.Cluster, in []restoreData) []occurrence {
 		if has == "" || wrote == "" || wrote == has || cluster.OldestMinor(has, wrote) != has {
 			continue
 		}
-		out = append(out, occurrence{h.subject, []any{wrote, has}, []i18n.Text{i18n.Textf("the data was written by etcd %s; the oldest version among the members is %s", wrote, has)}})
+		out = append(out, occurrenceOf(h.subject, []any{wrote, has}, i18n.Textf("the data was written by etcd %s; the oldest version among the members is %s", wrote, has)))
 	}
 	return out
 }

@@ -109,7 +109,7 @@ func hazardLeases(v view.Cluster, in []restoreData) []occurrence {
 			}
 		}
 		if len(stale) > 0 && len(known) > 0 {
-			out = append(out, occurrence{h.subject, []any{len(stale), view.FirstFew(stale)}, verbatim(stale)})
+			out = append(out, occurrenceOf(h.subject, []any{len(stale), view.FirstFew(stale)}, verbatim(stale)...))
 		}
 	}
 	return out
@@ -158,7 +158,7 @@ func hazardNodes(v view.Cluster, in []restoreData) []occurrence {
 			}
 		}
 		if len(extra)+len(lacking) > 0 {
-			out = append(out, occurrence{h.subject, []any{len(extra), view.FirstFew(extra), len(lacking), view.FirstFew(lacking)}, verbatim(append(append([]string{}, extra...), lacking...))})
+			out = append(out, occurrenceOf(h.subject, []any{len(extra), view.FirstFew(extra), len(lacking), view.FirstFew(lacking)}, verbatim(append(append([]string{}, extra...), lacking...))...))
 		}
 	}
 	return out
@@ -174,7 +174,7 @@ func hazardPhantoms(v view.Cluster, in []restoreData) []occurrence {
 			pods = append(pods, fmt.Sprintf("%s: %s/%s", p.Host, p.Namespace, p.Name))
 		}
 		if len(pods) > 0 {
-			out = append(out, occurrence{h.subject, []any{len(pods), view.FirstFew(pods)}, verbatim(pods[:min(len(pods), cluster.MaxHazardNames)])})
+			out = append(out, occurrenceOf(h.subject, []any{len(pods), view.FirstFew(pods)}, verbatim(pods[:min(len(pods), cluster.MaxHazardNames)])...))
 		}
 	}
 	return out

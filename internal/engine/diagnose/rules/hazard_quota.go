@@ -52,8 +52,8 @@ func hazardQuota(v view.Cluster, in []restoreData) []occurrence {
 	var out []occurrence
 	for _, h := range in {
 		if h.db.OK && float64(h.db.Value.Size) >= nearQuotaRatio*float64(quota) {
-			out = append(out, occurrence{h.subject, []any{h.db.Value.Size >> 20, quota >> 20, from},
-				[]i18n.Text{i18n.Textf("the db is %d bytes, %d in use; the quota is %d (%s)", h.db.Value.Size, h.db.Value.InUse, quota, from)}})
+			out = append(out, occurrenceOf(h.subject, []any{h.db.Value.Size >> 20, quota >> 20, from},
+				i18n.Textf("the db is %d bytes, %d in use; the quota is %d (%s)", h.db.Value.Size, h.db.Value.InUse, quota, from)))
 		}
 	}
 	return out

@@ -85,7 +85,7 @@ func hazardNames(of func(cluster.Hazards) cluster.Names) hazardFinder {
 		var out []occurrence
 		for _, h := range in {
 			if n := of(h.hazards); n.Count > 0 {
-				out = append(out, occurrence{h.subject, []any{n.Count, view.FirstFew(n.First)}, verbatim(n.First)})
+				out = append(out, occurrenceOf(h.subject, []any{n.Count, view.FirstFew(n.First)}, verbatim(n.First)...))
 			}
 		}
 		return out
@@ -100,7 +100,7 @@ func reportForEach(in []restoreData, list []string, evidence []i18n.Text) []occu
 	var out []occurrence
 	for _, h := range in {
 		if len(list) > 0 {
-			out = append(out, occurrence{h.subject, []any{len(list), view.FirstFew(list)}, evidence})
+			out = append(out, occurrenceOf(h.subject, []any{len(list), view.FirstFew(list)}, evidence...))
 		}
 	}
 	return out

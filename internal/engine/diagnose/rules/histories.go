@@ -151,13 +151,13 @@ func findOtherHistory(v view.Cluster) []occurrence {
 		}
 		commit := d.Value.Log.Value.Commit
 		if commit > live && v.Facts.AskedLast && !m.Running() {
-			out = append(out, occurrence{m.Config.Name, []any{commit, live},
-				[]i18n.Text{i18n.Textf("%s has committed index %d; the serving members are at index %d with the same cluster ID", m.Config.Name, commit, live)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{commit, live},
+				i18n.Textf("%s has committed index %d; the serving members are at index %d with the same cluster ID", m.Config.Name, commit, live)))
 			continue
 		}
 		for _, o := range referenceMembers(v) {
 			if why := history.Contradiction(m, o); !why.IsZero() {
-				out = append(out, occurrence{m.Config.Name, []any{commit, live}, []i18n.Text{why}})
+				out = append(out, occurrenceOf(m.Config.Name, []any{commit, live}, why))
 				break
 			}
 		}
@@ -190,7 +190,7 @@ func findDataLeftBehind(v view.Cluster) []occurrence {
 			r = 1 + log.RevisionsBeyondDB
 		}
 		if r > 1 && (r <= history.OwnRevision(v) || !m.Revision().OK) { // a db with a higher revision is reported as HistoryRewound
-			out = append(out, occurrence{m.Config.Name, []any{r}, []i18n.Text{why}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{r}, why))
 		}
 	}
 	for _, m := range v.Members {
@@ -200,7 +200,7 @@ func findDataLeftBehind(v view.Cluster) []occurrence {
 	}
 	if c, ok := history.LostByBump(v); ok {
 		why := i18n.Textf("%s has revision %d; without the one billion that a restore added, the cluster is at revision %d", c.ID, c.Revision, history.OwnRevision(v)-cluster.RevisionBump)
-		out = append(out, occurrence{c.ID, []any{c.Revision}, []i18n.Text{why}})
+		out = append(out, occurrenceOf(c.ID, []any{c.Revision}, why))
 	}
 	if !history.JustBootstrapped(v) {
 		return out

@@ -55,7 +55,7 @@ func findUnreachable(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
 		if !h.Reached.OK && !givenUp(v, h.Name) {
-			out = append(out, occurrence{h.Name, []any{h.Reached.Explain()}, []i18n.Text{h.Reached.Explain()}})
+			out = append(out, occurrenceOf(h.Name, []any{h.Reached.Explain()}, h.Reached.Explain()))
 		}
 	}
 	return out
@@ -67,7 +67,7 @@ func findGivenUp(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
 		if !h.Reached.OK && givenUp(v, h.Name) {
-			out = append(out, occurrence{h.Name, []any{h.Reached.Explain()}, []i18n.Text{i18n.Textf("marked as gone by the operator; %s", h.Reached.Explain())}})
+			out = append(out, occurrenceOf(h.Name, []any{h.Reached.Explain()}, i18n.Textf("marked as gone by the operator; %s", h.Reached.Explain())))
 		}
 	}
 	return out

@@ -74,7 +74,7 @@ func findImageMissing(v view.Cluster) []occurrence {
 	for _, k := range kubes(v) {
 		lines, first := absentImages(k)
 		if len(lines) > 0 && (!k.facts.Kubelet.OK || !serviceDown(k.facts.Kubelet.Value)) {
-			all = append(all, occurrence{k.host, []any{"kubelet", first}, lines})
+			all = append(all, occurrenceOf(k.host, []any{"kubelet", first}, lines...))
 		}
 	}
 	return merged(all)
@@ -128,7 +128,7 @@ func rateImage(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 	switch {
 	case !ok || !k.facts.Images.OK:
 		return rateByLogAge(v, s)
-	case len(lines) == len(s.evidence):
+	case len(s.logs) == 0:
 		return Likely, []i18n.Text{i18n.Textf("no log shows a failed pull, so the kubelet may be pulling the image now")}
 	case len(lines) > 0:
 		return Certain, nil

@@ -148,7 +148,7 @@ func findBrokenPair(v view.Cluster) []occurrence {
 			}
 		}
 		if pub.Digest.OK && key.Digest.OK && pub.Digest.Value != key.Digest.Value {
-			out = append(out, occurrence{k.host, []any{key.Path, pub.Path}, []i18n.Text{i18n.Textf("%s and %s are not a key pair", key.Path, pub.Path)}})
+			out = append(out, occurrenceOf(k.host, []any{key.Path, pub.Path}, i18n.Textf("%s and %s are not a key pair", key.Path, pub.Path)))
 		}
 	}
 	return out
@@ -159,8 +159,8 @@ func findNotIssued(v view.Cluster) []occurrence {
 	for _, m := range v.Members {
 		for _, c := range m.Facts.Certificates {
 			if c.OK && c.Value.Stranger {
-				out = append(out, occurrence{m.Config.Name, []any{c.Value.Source, m.Config.Certificates.CA},
-					[]i18n.Text{i18n.Textf("%s (%s, issued by %s) was not signed by the member's CA", c.Value.Source, c.Value.Subject, c.Value.Issuer)}})
+				out = append(out, occurrenceOf(m.Config.Name, []any{c.Value.Source, m.Config.Certificates.CA},
+					i18n.Textf("%s (%s, issued by %s) was not signed by the member's CA", c.Value.Source, c.Value.Subject, c.Value.Issuer)))
 				break
 			}
 		}
@@ -187,7 +187,7 @@ func findKeyMismatch(v view.Cluster) []occurrence {
 	for _, k := range kubes(v) {
 		for _, c := range k.facts.Certs {
 			if c.KeyFits.OK && !c.KeyFits.Value {
-				out = append(out, occurrence{k.host, []any{c.Path}, []i18n.Text{i18n.Textf("%s: the private key next to it belongs to another certificate", c.Path)}})
+				out = append(out, occurrenceOf(k.host, []any{c.Path}, i18n.Textf("%s: the private key next to it belongs to another certificate", c.Path)))
 				break
 			}
 		}
@@ -207,7 +207,7 @@ func findOtherCA(v view.Cluster) []occurrence {
 		}
 		for _, c := range k.facts.Configs {
 			if own != "" && c.CA.OK && c.CA.Value != own {
-				out = append(out, occurrence{k.host, []any{c.Path}, []i18n.Text{i18n.Textf("%s trusts CA %s, but the host's CA is %s", c.Path, shortDigest(c.CA.Value), shortDigest(own))}})
+				out = append(out, occurrenceOf(k.host, []any{c.Path}, i18n.Textf("%s trusts CA %s, but the host's CA is %s", c.Path, shortDigest(c.CA.Value), shortDigest(own))))
 				break
 			}
 		}

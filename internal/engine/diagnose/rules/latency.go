@@ -95,8 +95,8 @@ func findSlowDisk(v view.Cluster) []occurrence {
 	for _, m := range v.Members {
 		k := m.Facts.Metrics
 		if k.OK && (k.Value.FsyncP99 > slowFsync || k.Value.CommitP99 > slowCommit) {
-			out = append(out, occurrence{m.Config.Name, []any{k.Value.FsyncP99, k.Value.CommitP99},
-				append([]i18n.Text{i18n.Textf("99th percentile since start: WAL fsync ≤%g s, backend commit ≤%g s", k.Value.FsyncP99, k.Value.CommitP99)}, ioPressure(v, m.Config.Host)...)})
+			out = append(out, occurrenceOf(m.Config.Name, []any{k.Value.FsyncP99, k.Value.CommitP99},
+				append([]i18n.Text{i18n.Textf("99th percentile since start: WAL fsync ≤%g s, backend commit ≤%g s", k.Value.FsyncP99, k.Value.CommitP99)}, ioPressure(v, m.Config.Host)...)...))
 		}
 	}
 	return out
@@ -121,8 +121,8 @@ func findElections(v view.Cluster) []occurrence {
 			continue
 		}
 		if perHour := float64(k.Value.LeaderChanges) / hours; perHour >= 8 {
-			out = append(out, occurrence{m.Config.Name, []any{k.Value.LeaderChanges, fmt.Sprintf("%.0f", perHour)},
-				[]i18n.Text{i18n.Textf("%d leader changes seen, %.0f per hour", k.Value.LeaderChanges, perHour)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{k.Value.LeaderChanges, fmt.Sprintf("%.0f", perHour)},
+				i18n.Textf("%d leader changes seen, %.0f per hour", k.Value.LeaderChanges, perHour)))
 		}
 	}
 	return out

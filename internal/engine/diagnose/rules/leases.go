@@ -129,7 +129,7 @@ func findControllersDown(v view.Cluster) []occurrence {
 				continue
 			}
 			if _, runs := k.facts.Running.Value[name]; !runs {
-				out = append(out, occurrence{k.host, []any{name}, []i18n.Text{i18n.Textf("%s exists, but no %s process is running", f.Path, name)}})
+				out = append(out, occurrenceOf(k.host, []any{name}, i18n.Textf("%s exists, but no %s process is running", f.Path, name)))
 				break
 			}
 		}
@@ -149,7 +149,7 @@ func findLeadersDisagree(v view.Cluster) []occurrence {
 				continue
 			}
 			o := all[at]
-			out = append(out, occurrence{c, []any{o.url, o.Holder, l.url, l.Holder}, []i18n.Text{o.evidence(), l.evidence()}})
+			out = append(out, occurrenceOf(c, []any{o.url, o.Holder, l.url, l.Holder}, o.evidence(), l.evidence()))
 			break
 		}
 	}
@@ -172,7 +172,7 @@ func findUnrenewed(v view.Cluster) []occurrence {
 		}
 		newest := slices.MaxFunc(all, func(a, b leaseView) int { return a.Renewed.Compare(b.Renewed) })
 		if newest.age() > leaseDead {
-			out = append(out, occurrence{c, []any{newest.Holder, newest.age().Round(time.Second)}, []i18n.Text{newest.evidence()}})
+			out = append(out, occurrenceOf(c, []any{newest.Holder, newest.age().Round(time.Second)}, newest.evidence()))
 		}
 	}
 	return out

@@ -117,9 +117,9 @@ func findOutOfMemory(v view.Cluster) []occurrence {
 		for _, r := range recentExits(v, h.Name) {
 			switch {
 			case r.Last.Value.OutOfMemory() && (!runsNow(r) || justExited(v, h, r)): // otherwise the process has recovered
-				out = append(out, occurrence{h.Name, []any{r.Component, fmt.Sprintf("%s (%s)", r.Component, r.Last.Value.Reason)}, []i18n.Text{describeExit(r)}})
+				out = append(out, occurrenceOf(h.Name, []any{r.Component, fmt.Sprintf("%s (%s)", r.Component, r.Last.Value.Reason)}, describeExit(r)))
 			case mayBeOOMKill(v, h, r):
-				out = append(out, occurrence{h.Name, []any{r.Component, fmt.Sprintf("%s (SIGKILL)", r.Component)}, []i18n.Text{describeExit(r)}})
+				out = append(out, occurrenceOf(h.Name, []any{r.Component, fmt.Sprintf("%s (SIGKILL)", r.Component)}, describeExit(r)))
 			}
 		}
 	}
@@ -139,12 +139,12 @@ func rateOutOfMemory(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 	killed, past := false, false
 	h, _ := v.Facts.Host(s.subject)
 	for _, r := range recentExits(v, s.subject) {
-		switch inEvidence := containsText(s.evidence, describeExit(r)); {
-		case inEvidence && r.Last.Value.OutOfMemory() && justExited(v, h, r):
+		switch {
+		case r.Last.Value.OutOfMemory() && justExited(v, h, r):
 			return Certain, nil
-		case inEvidence && r.Last.Value.OutOfMemory():
+		case r.Last.Value.OutOfMemory() && !runsNow(r):
 			past = true
-		case inEvidence:
+		case mayBeOOMKill(v, h, r):
 			killed = true
 		}
 	}
@@ -164,7 +164,7 @@ func findMemoryStarved(v view.Cluster) []occurrence {
 		p := h.Node.Pressure
 		if m := p.Value.Memory; h.Reached.OK && p.OK && m.OK && m.Value.Full >= highMemoryWait {
 			line := i18n.Textf("/proc/pressure/memory: all tasks waited for memory for %.0f%% of the last minute, and some tasks for %.0f%%", m.Value.Full, m.Value.Some)
-			out = append(out, occurrence{h.Name, []any{fmt.Sprintf("%.0f", m.Value.Full)}, append([]i18n.Text{line}, latencyWarnings(v, h.Name)...)})
+			out = append(out, occurrenceOf(h.Name, []any{fmt.Sprintf("%.0f", m.Value.Full)}, append([]i18n.Text{line}, latencyWarnings(v, h.Name)...)...))
 		}
 	}
 	return out
@@ -180,7 +180,7 @@ func findCPUStarved(v view.Cluster) []occurrence {
 			continue
 		}
 		if why := cpuStarvation(h); len(why) > 0 {
-			out = append(out, occurrence{h.Name, []any{why[0]}, append(why, symptoms...)})
+			out = append(out, occurrenceOf(h.Name, []any{why[0]}, append(why, symptoms...)...))
 		}
 	}
 	return out

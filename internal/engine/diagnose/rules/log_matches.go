@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -58,8 +59,7 @@ func clockOf(v view.Cluster, h cluster.HostFacts) time.Time {
 	return v.Facts.At
 }
 
-// evidence formats the message with its source, count and last time. The English form must start
-// with the source and end with the sample, because mentions matches on both.
+// evidence formats the message with its source, count and last time.
 func (s logMatch) evidence() i18n.Text {
 	if s.sign.Last.IsZero() {
 		return view.Prefixed(s.source, i18n.Verbatim(fmt.Sprintf("%d×: %s", s.sign.Count, s.sign.Sample)))
@@ -69,18 +69,12 @@ func (s logMatch) evidence() i18n.Text {
 
 // groupBySubject returns one occurrence for each subject that has log matches.
 func groupBySubject(all []logMatch) []occurrence {
-	var out []occurrence
-	at := map[string]int{}
-	for _, s := range all {
-		i, ok := at[s.subject]
-		if !ok {
-			i = len(out)
-			at[s.subject] = i
-			out = append(out, occurrence{s.subject, []any{s.component, s.message()}, nil})
-		}
-		out[i].evidence = append(out[i].evidence, s.evidence())
+	out := make([]occurrence, len(all))
+	for i, s := range all {
+		out[i] = occurrenceOf(s.subject, []any{s.component, s.message()}, s.evidence())
+		out[i].logs = []logMatch{s}
 	}
-	return out
+	return merged(out)
 }
 
 // findInLogs returns a detector for hosts or members whose logs indicate one of the causes.
@@ -106,17 +100,11 @@ func findInKernelLog(causes ...cluster.Cause) func(view.Cluster) []occurrence {
 
 // rateByLogAge rates a cause that only log lines show. It is likely if they are fresh, and possible
 // if they are old or have no timestamp.
-func rateByLogAge(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
-	newest := time.Time{}
-	now := v.Facts.At
-	for _, h := range v.Facts.Hosts {
-		all := append([]cluster.LogFacts{{Component: "kernel", Source: "kernel", Signs: h.Node.Kernel}}, h.Node.Logs...)
-		for _, l := range all {
-			for _, sign := range l.Signs.Value {
-				if mentions(i18n.Strings(s.evidence), l.Source, sign.Sample) && sign.Last.After(newest) {
-					newest, now = sign.Last, clockOf(v, h)
-				}
-			}
+func rateByLogAge(_ view.Cluster, s occurrence) (Confidence, []i18n.Text) {
+	var newest, now time.Time
+	for _, l := range s.logs {
+		if l.sign.Last.After(newest) {
+			newest, now = l.sign.Last, l.now
 		}
 	}
 	switch {
@@ -126,15 +114,6 @@ func rateByLogAge(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 		return Possible, []i18n.Text{i18n.Textf("the last matching log line is %s old", now.Sub(newest).Round(time.Minute))}
 	}
 	return Likely, nil
-}
-
-func mentions(evidence []string, source, sample string) bool {
-	for _, e := range evidence {
-		if strings.HasPrefix(e, source+": ") && strings.HasSuffix(e, ": "+sample) {
-			return true
-		}
-	}
-	return false
 }
 
 // fromComponents returns the log matches of the named components.
@@ -218,7 +197,8 @@ func merged(all []occurrence) []occurrence {
 	at := map[string]int{}
 	for _, s := range all {
 		if i, ok := at[s.subject]; ok {
-			out[i].evidence = append(out[i].evidence, s.evidence...)
+			o := &out[i]
+			o.evidence, o.logs, o.confidence = append(o.evidence, s.evidence...), append(o.logs, s.logs...), cmp.Or(o.confidence, s.confidence)
 			continue
 		}
 		at[s.subject] = len(out)

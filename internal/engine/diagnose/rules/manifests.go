@@ -80,7 +80,7 @@ func findManifestBroken(v view.Cluster) []occurrence {
 	for _, k := range kubes(v) {
 		for _, f := range k.facts.Manifests.Value {
 			if !f.Pod.OK {
-				out = append(out, occurrence{k.host, []any{f.Path, f.Pod.Explain()}, []i18n.Text{i18n.Textf("%s (%d bytes): %s", f.Path, f.Size, f.Pod.Explain())}})
+				out = append(out, occurrenceOf(k.host, []any{f.Path, f.Pod.Explain()}, i18n.Textf("%s (%d bytes): %s", f.Path, f.Size, f.Pod.Explain())))
 				break
 			}
 		}
@@ -100,8 +100,8 @@ func findManifestDuplicate(v view.Cluster) []occurrence {
 			}
 			id := f.Pod.Value.Namespace + "/" + f.Pod.Value.Name
 			if o, twice := first[id]; twice {
-				out = append(out, occurrence{k.host, []any{f.Pod.Value.Name, o.Path, f.Path},
-					[]i18n.Text{i18n.Textf("%s and %s both define pod %s", o.Path, f.Path, id)}})
+				out = append(out, occurrenceOf(k.host, []any{f.Pod.Value.Name, o.Path, f.Path},
+					i18n.Textf("%s and %s both define pod %s", o.Path, f.Path, id)))
 				break
 			}
 			first[id] = f
@@ -125,7 +125,7 @@ func findLeftDisabled(v view.Cluster) []occurrence {
 		}
 		by, line := disabledBy(k.facts.ManifestsDisabledBy)
 		evidence = append(evidence, line)
-		out = append(out, occurrence{k.host, []any{strings.Join(pods, ", "), path.Dir(k.facts.DisabledManifests.Value[0].Path), by}, evidence})
+		out = append(out, occurrenceOf(k.host, []any{strings.Join(pods, ", "), path.Dir(k.facts.DisabledManifests.Value[0].Path), by}, evidence...))
 	}
 	return out
 }
@@ -143,7 +143,7 @@ func findDisabledUnits(v view.Cluster) []occurrence {
 			units = append(units, strings.TrimSuffix(path.Base(path.Dir(f)), ".d"))
 		}
 		by, evidence := disabledBy(h.Node.UnitsDisabledBy)
-		out = append(out, occurrence{h.Name, []any{strings.Join(units, ", "), dropIns[0], by}, append(verbatim(dropIns), evidence)})
+		out = append(out, occurrenceOf(h.Name, []any{strings.Join(units, ", "), dropIns[0], by}, append(verbatim(dropIns), evidence)...))
 	}
 	return out
 }

@@ -68,8 +68,8 @@ func findDrift(v view.Cluster) []occurrence {
 		}
 		for _, e := range v.MemberList {
 			if id := m.ID(); id.OK && e.ID == id.Value && len(e.PeerURLs) > 0 && !cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs) {
-				out = append(out, occurrence{m.Config.Name, []any{strings.Join(e.PeerURLs, ","), strings.Join(m.Config.PeerURLs, ",")},
-					[]i18n.Text{i18n.Textf("the member list has %v, but salvor.yaml has %v", e.PeerURLs, m.Config.PeerURLs)}})
+				out = append(out, occurrenceOf(m.Config.Name, []any{strings.Join(e.PeerURLs, ","), strings.Join(m.Config.PeerURLs, ",")},
+					i18n.Textf("the member list has %v, but salvor.yaml has %v", e.PeerURLs, m.Config.PeerURLs)))
 			}
 		}
 	}

@@ -105,7 +105,7 @@ func findStuck(v view.Cluster) []occurrence {
 		if m.Facts.Process.Value.Frozen {
 			why = i18n.Textf("%s; a signal or a debugger has stopped it (state T), and `kill -CONT %d` resumes it", why, pid)
 		}
-		out = append(out, occurrence{m.Config.Name, []any{pid, why}, []i18n.Text{i18n.Textf("process %d is running; %s", pid, why)}})
+		out = append(out, occurrenceOf(m.Config.Name, []any{pid, why}, i18n.Textf("process %d is running; %s", pid, why)))
 	}
 	return out
 }
@@ -123,8 +123,8 @@ func rateStuck(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 func findStopped(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.InState(cluster.StateStopped) {
-		out = append(out, occurrence{m.Config.Name, []any{m.Config.DataDir},
-			[]i18n.Text{i18n.Textf("no process is using %s", m.Config.DataDir), i18n.Textf("its files are intact")}})
+		out = append(out, occurrenceOf(m.Config.Name, []any{m.Config.DataDir},
+			i18n.Textf("no process is using %s", m.Config.DataDir), i18n.Textf("its files are intact")))
 	}
 	return out
 }
@@ -138,8 +138,8 @@ func findIsolated(v view.Cluster) []occurrence {
 	}
 	for _, m := range v.InState(cluster.StateNoQuorum) {
 		serve := view.Names(v.InState(cluster.StateServing))
-		out = append(out, occurrence{m.Config.Name, []any{serve}, []i18n.Text{
-			i18n.Textf("%[1]s responds{ at %[2]s} but has no leader{: %[3]s}", m.Config.Name, m.Facts.Live.Value.Endpoint, m.Facts.Live.Value.Linearizable.Explain()), i18n.Textf("%s are serving with a quorum", serve)}})
+		out = append(out, occurrenceOf(m.Config.Name, []any{serve},
+			i18n.Textf("%[1]s responds{ at %[2]s} but has no leader{: %[3]s}", m.Config.Name, m.Facts.Live.Value.Endpoint, m.Facts.Live.Value.Linearizable.Explain()), i18n.Textf("%s are serving with a quorum", serve)))
 	}
 	return out
 }

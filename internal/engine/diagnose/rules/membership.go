@@ -118,7 +118,7 @@ func findUnconfiguredVoters(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, e := range v.Unconfigured {
 		urls := strings.Join(e.PeerURLs, ",")
-		out = append(out, occurrence{view.EntryNames(e)[0], []any{urls}, []i18n.Text{i18n.Textf("member %s (%s) is a voter but is not in salvor.yaml", e.ID, urls)}})
+		out = append(out, occurrenceOf(view.EntryNames(e)[0], []any{urls}, i18n.Textf("member %s (%s) is a voter but is not in salvor.yaml", e.ID, urls)))
 	}
 	return out
 }
@@ -129,8 +129,8 @@ func findUnstartedVoters(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, e := range v.MemberList {
 		if !e.Learner && e.Name == "" {
-			out = append(out, occurrence{view.EntryNames(e)[0], []any{e.ID, v.Quorum, v.Voters},
-				[]i18n.Text{i18n.Textf("member %s (%s) is a voter without a name", e.ID, strings.Join(e.PeerURLs, ","))}})
+			out = append(out, occurrenceOf(view.EntryNames(e)[0], []any{e.ID, v.Quorum, v.Voters},
+				i18n.Textf("member %s (%s) is a voter without a name", e.ID, strings.Join(e.PeerURLs, ","))))
 		}
 	}
 	return out
@@ -140,7 +140,7 @@ func findRemoved(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.InState(cluster.StateRemoved) {
 		id := m.ID()
-		out = append(out, occurrence{m.Config.Name, []any{id.Value}, []i18n.Text{i18n.Textf("member %s is no longer in the member list", id.Value)}})
+		out = append(out, occurrenceOf(m.Config.Name, []any{id.Value}, i18n.Textf("member %s is no longer in the member list", id.Value)))
 	}
 	return out
 }
@@ -151,7 +151,7 @@ func findUnstartedLearners(v view.Cluster) []occurrence {
 	for _, e := range v.MemberList {
 		if e.Learner && e.Name == "" {
 			urls := strings.Join(e.PeerURLs, ",")
-			out = append(out, occurrence{urls, []any{e.ID}, []i18n.Text{i18n.Textf("member %s (%s) is a learner without a name", e.ID, urls)}})
+			out = append(out, occurrenceOf(urls, []any{e.ID}, i18n.Textf("member %s (%s) is a learner without a name", e.ID, urls)))
 		}
 	}
 	return out
@@ -160,7 +160,7 @@ func findUnstartedLearners(v view.Cluster) []occurrence {
 func findLearners(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.InState(cluster.StateLearner) {
-		out = append(out, occurrence{m.Config.Name, []any{}, []i18n.Text{i18n.Textf("member %s has no vote", m.ID().Value)}})
+		out = append(out, occurrenceOf(m.Config.Name, nil, i18n.Textf("member %s has no vote", m.ID().Value)))
 	}
 	return out
 }

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -14,8 +15,9 @@ const maxNeighborAge = 5.0
 
 // addressClaim is a MAC address that answers for an IP address and belongs to no reachable host.
 type addressClaim struct {
-	name string // the unreachable host with that MAC address, or else the MAC address
-	line i18n.Text
+	name  string // the unreachable host with that MAC address, or else the MAC address
+	known bool   // name is a host
+	line  i18n.Text
 }
 
 // addressClaims returns the MAC addresses that have just answered for an IP address. Reachable hosts
@@ -31,11 +33,8 @@ func addressClaims(v view.Cluster, address string, holders []string) []addressCl
 			if n.Address != address || !n.Confirmed || n.Seconds > maxNeighborAge || !seesRealMACs(v, h, n.Device) || macMayBeKnown(v, n.Hardware, holders) {
 				continue
 			}
-			name := n.Hardware
-			if away, ok := unreachableHostWithMAC(v, n.Hardware); ok {
-				name = away
-			}
-			out = append(out, addressClaim{name, i18n.Textf("%s reaches %s at MAC address %s (%s), confirmed %.1f s earlier", h.Name, address, n.Hardware, n.Device, n.Seconds)})
+			away, known := unreachableHostWithMAC(v, n.Hardware)
+			out = append(out, addressClaim{cmp.Or(away, n.Hardware), known, i18n.Textf("%s reaches %s at MAC address %s (%s), confirmed %.1f s earlier", h.Name, address, n.Hardware, n.Device, n.Seconds)})
 		}
 	}
 	return out

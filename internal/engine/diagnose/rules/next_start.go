@@ -178,9 +178,9 @@ func findNotMounted(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		if s := m.Facts.Start.Value; s.Unmounted {
-			out = append(out, occurrence{m.Config.Name, []any{s.DataDir, m.Config.Run.StaticPod}, []i18n.Text{i18n.Textf("%s has --data-dir=%s, but no hostPath volume is mounted there", m.Config.Run.StaticPod, s.DataDir)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{s.DataDir, m.Config.Run.StaticPod}, i18n.Textf("%s has --data-dir=%s, but no hostPath volume is mounted there", m.Config.Run.StaticPod, s.DataDir)))
 		} else if s.WALUnmounted != "" {
-			out = append(out, occurrence{m.Config.Name, []any{s.WALUnmounted, m.Config.Run.StaticPod}, []i18n.Text{i18n.Textf("%s has --wal-dir=%s, but no hostPath volume is mounted there", m.Config.Run.StaticPod, s.WALUnmounted)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{s.WALUnmounted, m.Config.Run.StaticPod}, i18n.Textf("%s has --wal-dir=%s, but no hostPath volume is mounted there", m.Config.Run.StaticPod, s.WALUnmounted)))
 		}
 	}
 	return out
@@ -190,7 +190,7 @@ func findStartsElsewhere(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		if s := m.Facts.Start.Value; s.Other != "" {
-			out = append(out, occurrence{m.Config.Name, []any{s.Other, m.Config.DataDir}, []i18n.Text{i18n.Textf("%s is configured to start on %s; salvor.yaml has data dir %s and WAL dir %s", m.Config.Name, s.Other, m.Config.DataDir, m.Config.WAL())}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{s.Other, m.Config.DataDir}, i18n.Textf("%s is configured to start on %s; salvor.yaml has data dir %s and WAL dir %s", m.Config.Name, s.Other, m.Config.DataDir, m.Config.WAL())))
 		}
 	}
 	return out
@@ -200,7 +200,7 @@ func findStartDeletes(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		if s := m.Facts.Start.Value; len(s.Deletes) > 0 {
-			out = append(out, occurrence{m.Config.Name, []any{s.Deletes[0]}, []i18n.Text{i18n.Textf("%s runs this at every start of %s: %s", m.Config.Host, m.Config.Name, strings.Join(s.Deletes, "; "))}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{s.Deletes[0]}, i18n.Textf("%s runs this at every start of %s: %s", m.Config.Host, m.Config.Name, strings.Join(s.Deletes, "; "))))
 		}
 	}
 	return out

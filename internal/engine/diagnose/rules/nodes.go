@@ -136,7 +136,7 @@ func findNodesNotReady(v view.Cluster) []occurrence {
 	}
 	var out []occurrence
 	for _, n := range down {
-		out = append(out, occurrence{hostOfNode(v, n.Name), []any{n.Name, n.Why}, []i18n.Text{nodeEvidence(n, source)}})
+		out = append(out, occurrenceOf(hostOfNode(v, n.Name), []any{n.Name, n.Why}, nodeEvidence(n, source)))
 	}
 	return out
 }

@@ -178,7 +178,7 @@ func findEndpointsStale(v view.Cluster) []occurrence {
 			evidence = append(evidence, i18n.Textf("%s does not list %s, where an API server is ready", o.URL, a))
 		}
 		if len(evidence) > 0 {
-			return []occurrence{{"kubernetes", []any{len(dead), view.FirstFew(dead), len(missing), view.FirstFew(missing)}, evidence}}
+			return []occurrence{occurrenceOf("kubernetes", []any{len(dead), view.FirstFew(dead), len(missing), view.FirstFew(missing)}, evidence...)}
 		}
 	}
 	return nil

@@ -130,8 +130,8 @@ func findQuorumLost(v view.Cluster) []occurrence {
 		return nil
 	}
 	running := v.InState(cluster.StateNoQuorum, cluster.StateServing)
-	return []occurrence{{"etcd", []any{len(running), v.Voters, v.Quorum},
-		[]i18n.Text{i18n.Textf("%d of %d members respond and %d are needed; no linearizable read succeeded", len(running), v.Voters, v.Quorum)}}}
+	return []occurrence{occurrenceOf("etcd", []any{len(running), v.Voters, v.Quorum},
+		i18n.Textf("%d of %d members respond and %d are needed; no linearizable read succeeded", len(running), v.Voters, v.Quorum))}
 }
 
 // findNoSpare reports that a cluster of three or more voters has lost members, and that one more
@@ -144,5 +144,5 @@ func findNoSpare(v view.Cluster) []occurrence {
 	if v.Voters < 3 || serving >= v.Voters || serving > v.Quorum {
 		return nil
 	}
-	return []occurrence{{"etcd", []any{serving, v.Voters}, []i18n.Text{i18n.Textf("%d of %d voters are serving and %d are needed", serving, v.Voters, v.Quorum)}}}
+	return []occurrence{occurrenceOf("etcd", []any{serving, v.Voters}, i18n.Textf("%d of %d voters are serving and %d are needed", serving, v.Voters, v.Quorum))}
 }

@@ -134,8 +134,8 @@ func findFullOfData(v view.Cluster) []occurrence {
 		}
 		for _, a := range l.Value.Alarms.Value {
 			if a.Type == "NOSPACE" && float64(l.Value.DBInUse) > fullOfData*float64(quotaOf(m)) {
-				out = append(out, occurrence{m.Config.Name, []any{l.Value.DBInUse, quotaOf(m)},
-					[]i18n.Text{i18n.Textf("%s: %d bytes in use of a quota of %d", m.Config.Name, l.Value.DBInUse, quotaOf(m))}})
+				out = append(out, occurrenceOf(m.Config.Name, []any{l.Value.DBInUse, quotaOf(m)},
+					i18n.Textf("%s: %d bytes in use of a quota of %d", m.Config.Name, l.Value.DBInUse, quotaOf(m))))
 				break
 			}
 		}
@@ -147,8 +147,8 @@ func findNearQuota(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		if l := m.Facts.Live; l.OK && float64(l.Value.DBSize) > 0.8*float64(quotaOf(m)) {
-			out = append(out, occurrence{m.Config.Name, []any{l.Value.DBSize, quotaOf(m), l.Value.DBInUse},
-				[]i18n.Text{dbSizes(m)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{l.Value.DBSize, quotaOf(m), l.Value.DBInUse},
+				dbSizes(m)))
 		}
 	}
 	return out
@@ -160,8 +160,8 @@ func findFragmented(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		if l := m.Facts.Live; l.OK && l.Value.DBSize > 100<<20 && l.Value.DBInUse > 0 && l.Value.DBInUse*2 < l.Value.DBSize {
-			out = append(out, occurrence{m.Config.Name, []any{l.Value.DBSize, l.Value.DBInUse},
-				[]i18n.Text{i18n.Textf("%s: db %d bytes, %d in use", m.Config.Name, l.Value.DBSize, l.Value.DBInUse)}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{l.Value.DBSize, l.Value.DBInUse},
+				i18n.Textf("%s: db %d bytes, %d in use", m.Config.Name, l.Value.DBSize, l.Value.DBInUse)))
 		}
 	}
 	return out

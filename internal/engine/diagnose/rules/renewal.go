@@ -130,9 +130,9 @@ func findAPIServesOld(v view.Cluster) []occurrence {
 			if !disk.OK || !a.Direct || !a.Certificate.OK || a.Certificate.Value.SHA256 == disk.Value.SHA256 {
 				continue
 			}
-			out = append(out, occurrence{k.host, []any{a.URL, formatTime(a.Certificate.Value.NotAfter), formatTime(disk.Value.NotAfter)},
-				[]i18n.Text{i18n.Textf("%s presents serial %s, which expires at %s; %s has serial %s, which expires at %s", a.URL, a.Certificate.Value.Serial, formatTime(a.Certificate.Value.NotAfter),
-					disk.Value.Source, disk.Value.Serial, formatTime(disk.Value.NotAfter))}})
+			out = append(out, occurrenceOf(k.host, []any{a.URL, formatTime(a.Certificate.Value.NotAfter), formatTime(disk.Value.NotAfter)},
+				i18n.Textf("%s presents serial %s, which expires at %s; %s has serial %s, which expires at %s", a.URL, a.Certificate.Value.Serial, formatTime(a.Certificate.Value.NotAfter),
+					disk.Value.Source, disk.Value.Serial, formatTime(disk.Value.NotAfter))))
 		}
 	}
 	return out

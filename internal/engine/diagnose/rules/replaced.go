@@ -50,5 +50,5 @@ func findReplaced(v view.Cluster) []occurrence {
 	}
 	foundUID := view.FirstText(i18n.Verbatim(found), i18n.Textf("missing"))
 	expectedUID := view.FirstText(i18n.Verbatim(expected.KubeSystemUID), i18n.Textf("an earlier cluster"))
-	return []occurrence{{"etcd", []any{view.Names(members), foundUID, expectedUID, source, v.Facts.Config.AcceptCommand()}, evidence}}
+	return []occurrence{occurrenceOf("etcd", []any{view.Names(members), foundUID, expectedUID, source, v.Facts.Config.AcceptCommand()}, evidence...)}
 }

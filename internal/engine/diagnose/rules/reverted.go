@@ -41,5 +41,5 @@ func findRevertedDisks(v view.Cluster) []occurrence {
 	if len(r.Members) == 0 {
 		return nil
 	}
-	return []occurrence{{"etcd", []any{view.Names(r.Members), r.Missing.Index, r.Missing.By}, r.Evidence}}
+	return []occurrence{occurrenceOf("etcd", []any{view.Names(r.Members), r.Missing.Index, r.Missing.By}, r.Evidence...)}
 }

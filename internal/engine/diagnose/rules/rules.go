@@ -3,6 +3,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -61,6 +62,20 @@ type occurrence struct {
 	subject  string
 	args     []any
 	evidence []i18n.Text
+	// logs are the log messages among the evidence.
+	logs []logMatch
+	// confidence is set by a detector whose evidence settles it. The rule's rate is then not used.
+	confidence Confidence
+}
+
+func occurrenceOf(subject string, args []any, evidence ...i18n.Text) occurrence {
+	return occurrence{subject: subject, args: args, evidence: evidence}
+}
+
+// rated returns the occurrence with its confidence set.
+func (s occurrence) rated(c Confidence) occurrence {
+	s.confidence = c
+	return s
 }
 
 // table returns the rule table. Causes come before their effects.
@@ -101,8 +116,8 @@ func Run(v view.Cluster) []Finding {
 			if r.extraEvidence != nil {
 				s.evidence = append(slices.Clip(s.evidence), r.extraEvidence(v, s)...)
 			}
-			f := Finding{Code: r.code, Severity: r.severity, Subject: s.subject, Evidence: i18n.Strings(s.evidence), EvidenceText: s.evidence, Confidence: Certain, Text: r.describe(s)}
-			if r.rate != nil {
+			f := Finding{Code: r.code, Severity: r.severity, Subject: s.subject, Evidence: i18n.Strings(s.evidence), EvidenceText: s.evidence, Confidence: cmp.Or(s.confidence, Certain), Text: r.describe(s)}
+			if r.rate != nil && s.confidence == "" {
 				f.Confidence, f.AgainstText = r.rate(v, s)
 				f.Against = i18n.Strings(f.AgainstText)
 			}

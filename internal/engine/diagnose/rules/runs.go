@@ -100,7 +100,7 @@ func shortLivedAPIServers(v view.Cluster, from, to float64) []occurrence {
 		for _, r := range recentExits(v, k.host, "kube-apiserver") {
 			e := r.Last.Value
 			if e.Exit == 1 && e.Seconds >= from && e.Seconds < to && k.now.Sub(e.Ended) < logFreshAge && !runsNow(r) {
-				out = append(out, occurrence{k.host, []any{r.Component, i18n.Textf("exit code 1 after %.1f s", e.Seconds)}, []i18n.Text{describeExit(r)}})
+				out = append(out, occurrenceOf(k.host, []any{r.Component, i18n.Textf("exit code 1 after %.1f s", e.Seconds)}, describeExit(r)))
 			}
 		}
 	}
@@ -113,13 +113,13 @@ func hasLog(v view.Cluster, host, component string) bool {
 	return slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool { return l.Component == component && l.Signs.OK && !l.Newest.IsZero() })
 }
 
-// rateByRunTime rates an occurrence as possible if its only evidence is how long the API server ran.
-// It leaves all other occurrences to otherwise.
-func rateByRunTime(otherwise func(view.Cluster, occurrence) (Confidence, []i18n.Text), against i18n.Text) func(view.Cluster, occurrence) (Confidence, []i18n.Text) {
+// rateByRunTime rates an occurrence by its log lines. Without any, the only evidence is how long the
+// API server ran, which makes it possible.
+func rateByRunTime(against i18n.Text) func(view.Cluster, occurrence) (Confidence, []i18n.Text) {
 	return func(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
-		if slices.ContainsFunc(shortLivedAPIServers(v, 0, etcdTimeoutMax), func(b occurrence) bool { return slices.Equal(i18n.Strings(b.evidence), i18n.Strings(s.evidence)) }) {
+		if len(s.logs) == 0 {
 			return Possible, []i18n.Text{against}
 		}
-		return otherwise(v, s)
+		return rateByLogAge(v, s)
 	}
 }

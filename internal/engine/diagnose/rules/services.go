@@ -139,7 +139,7 @@ func serviceOccurrence(host string, s cluster.ServiceFacts) occurrence {
 	if why.IsZero() {
 		why = i18n.Textf("no process")
 	}
-	return occurrence{host, []any{s.Unit, state, why}, []i18n.Text{i18n.Textf("unit %s: %s; {%[3]s: }%[4]s", s.Unit, state, s.Endpoint, why)}}
+	return occurrenceOf(host, []any{s.Unit, state, why}, i18n.Textf("unit %s: %s; {%[3]s: }%[4]s", s.Unit, state, s.Endpoint, why))
 }
 
 // findRuntimeDB finds container runtimes that log db damage and do not respond. For a runtime that
@@ -200,7 +200,7 @@ func findNotEnabled(v view.Cluster) []occurrence {
 		}
 		if len(units) > 0 {
 			list := strings.Join(units, " ")
-			out = append(out, occurrence{h.Name, []any{list}, []i18n.Text{i18n.Textf("systemd reports %s as active but not enabled (UnitFileState)", list)}})
+			out = append(out, occurrenceOf(h.Name, []any{list}, i18n.Textf("systemd reports %s as active but not enabled (UnitFileState)", list)))
 		}
 	}
 	return out

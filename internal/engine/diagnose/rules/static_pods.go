@@ -117,7 +117,7 @@ func findManifestMissing(v view.Cluster) []occurrence {
 				if line := adaptManifestCommand(v, k.host, name); line != "" {
 					evidence = append(evidence, i18n.Verbatim(line))
 				}
-				out = append(out, occurrence{k.host, []any{name}, evidence})
+				out = append(out, occurrenceOf(k.host, []any{name}, evidence...))
 				break
 			}
 		}
@@ -177,7 +177,7 @@ func findOtherFlags(v view.Cluster) []occurrence {
 			if len(added)+len(gone) == 0 {
 				continue
 			}
-			s := occurrence{k.host + ":" + f.Path, []any{p.Name, orNothing(added), orNothing(gone)}, nil}
+			s := occurrenceOf(k.host+":"+f.Path, []any{p.Name, orNothing(added), orNothing(gone)})
 			for _, a := range added {
 				s.evidence = append(s.evidence, i18n.Textf("%s sets %s, but %s (PID %d) runs without it", f.Path, a, p.Name, runs.PID))
 			}
@@ -220,8 +220,8 @@ func findManifestFiles(v view.Cluster) []occurrence {
 	for _, k := range kubes(v) {
 		for _, f := range k.facts.Manifests.Value {
 			if f.Pod.OK && len(f.Pod.Value.Missing) > 0 {
-				out = append(out, occurrence{k.host, []any{f.Path, strings.Join(f.Pod.Value.Missing, ", ")},
-					[]i18n.Text{i18n.Textf("%s refers to %s, which does not exist", f.Path, strings.Join(f.Pod.Value.Missing, ", "))}})
+				out = append(out, occurrenceOf(k.host, []any{f.Path, strings.Join(f.Pod.Value.Missing, ", ")},
+					i18n.Textf("%s refers to %s, which does not exist", f.Path, strings.Join(f.Pod.Value.Missing, ", "))))
 				break
 			}
 		}

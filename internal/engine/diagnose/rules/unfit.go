@@ -75,7 +75,7 @@ func findUnfit(reason view.UnfitReason) func(view.Cluster) []occurrence {
 		var out []occurrence
 		for _, m := range v.Members {
 			if m.Unfit.Reason == reason {
-				out = append(out, occurrence{m.Config.Name, []any{m.Unfit.Detail}, []i18n.Text{m.Unfit.Evidence}})
+				out = append(out, occurrenceOf(m.Config.Name, []any{m.Unfit.Detail}, m.Unfit.Evidence))
 			}
 		}
 		return out

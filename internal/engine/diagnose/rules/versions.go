@@ -108,7 +108,7 @@ func versionFinder(v view.Cluster, stopped bool, hit func(view.Version) bool) []
 			evidence = i18n.Textf("the binary of %s is etcd %s", m.Config.Name, text)
 		}
 		if n, ok := view.ParseVersion(text); ok && hit(n) {
-			out = append(out, occurrence{m.Config.Name, []any{text}, []i18n.Text{evidence}})
+			out = append(out, occurrenceOf(m.Config.Name, []any{text}, evidence))
 		}
 	}
 	return out
@@ -153,5 +153,5 @@ func findVersionsMixed(v view.Cluster) []occurrence {
 	for _, o := range order {
 		lines = append(lines, strings.Join(minors[o], ", "))
 	}
-	return []occurrence{{"etcd", []any{strings.Join(lines, "; ")}, verbatim(lines)}}
+	return []occurrence{occurrenceOf("etcd", []any{strings.Join(lines, "; ")}, verbatim(lines)...)}
 }

@@ -67,7 +67,7 @@ func webhookRules() []rule {
 			code: AggregatedAPIDown, severity: Warning, needs: []Need{NeedLogs, NeedObjects},
 			causes: []Code{FrontProxyExpired, FrontProxyDiffers},
 			find:   findAggregated, params: []string{"component", "line"},
-			rate: rateAggregated, transient: true,
+			rate: rateByLogAge, transient: true,
 			title: text{"Aggregated API does not respond", "聚合 API 无应答"},
 			finding: text{
 				"{subject}: an aggregated API does not respond: {line}. Discovery, garbage collection and the deletion of namespaces stop.",
@@ -117,14 +117,26 @@ func webhookName(w cluster.Webhook) i18n.Text {
 // mayNotMatch returns the note for a webhook with matchConditions, which Salvor does not evaluate.
 func mayNotMatch() i18n.Text { return i18n.Textf("may not match (matchConditions)") }
 
-// rateHooks is certain only if some webhook has no matchConditions. It relies on webhookEvidence to
-// put the mayNotMatch note last.
-func rateHooks(_ view.Cluster, s occurrence) (Confidence, []i18n.Text) {
-	for _, e := range s.evidence {
-		if !strings.HasSuffix(e.String(), mayNotMatch().String()) {
-			return Certain, nil
+// webhookOccurrence returns the occurrence for blocking webhooks, if there are any. It is certain if
+// one of them has no matchConditions.
+func webhookOccurrence(subject string, hooks []cluster.Webhook, evidence func(cluster.Webhook) i18n.Text) []occurrence {
+	if len(hooks) == 0 {
+		return nil
+	}
+	s := occurrence{subject: subject}
+	var names []i18n.Text
+	for _, w := range hooks {
+		names, s.evidence = append(names, webhookName(w)), append(s.evidence, evidence(w))
+		if !w.Conditions {
+			s.confidence = Certain
 		}
 	}
+	s.args = []any{len(names), view.FirstFewTexts(names)}
+	return []occurrence{s}
+}
+
+// rateHooks rates webhooks that all have matchConditions.
+func rateHooks(view.Cluster, occurrence) (Confidence, []i18n.Text) {
 	return Likely, []i18n.Text{i18n.Textf("%s: Salvor does not evaluate these expressions, which may exempt all requests", mayNotMatch())}
 }
 
@@ -149,22 +161,10 @@ func webhookEvidence(w cluster.Webhook) i18n.Text {
 // findHookBackends finds webhooks that fail closed and have no ready endpoint.
 func findHookBackends(v view.Cluster) []occurrence {
 	for _, o := range objects(v) {
-		if !o.Closed.OK {
-			continue
+		if o.Closed.OK {
+			down := slices.DeleteFunc(slices.Clone(o.Closed.Value), func(w cluster.Webhook) bool { return w.Backend })
+			return webhookOccurrence("kubernetes", down, func(w cluster.Webhook) i18n.Text { return view.Prefixed(o.URL, webhookEvidence(w)) })
 		}
-		s := occurrence{subject: "kubernetes"}
-		var list []i18n.Text
-		for _, w := range o.Closed.Value {
-			if !w.Backend {
-				list = append(list, webhookName(w))
-				s.evidence = append(s.evidence, view.Prefixed(o.URL, webhookEvidence(w)))
-			}
-		}
-		if len(list) == 0 {
-			return nil
-		}
-		s.args = []any{len(list), view.FirstFewTexts(list)}
-		return []occurrence{s}
 	}
 	return nil
 }
@@ -223,15 +223,7 @@ func findAggregated(v view.Cluster) []occurrence {
 		return nil
 	}
 	for i := range unavailable {
-		unavailable[i].args = []any{"kube-apiserver", unavailable[i].args[1]}
+		unavailable[i].args, unavailable[i].confidence = []any{"kube-apiserver", unavailable[i].args[1]}, Certain
 	}
 	return append(unavailable, groupBySubject(logMatches(v, cluster.CauseAPIService))...)
-}
-
-// rateAggregated is certain of what the API server reports, and rates log lines by their age.
-func rateAggregated(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
-	if s.subject == "kubernetes" {
-		return Certain, nil
-	}
-	return rateByLogAge(v, s)
 }
