@@ -111,7 +111,8 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 	}
 	forbidRestore(v, d, forbid)
 	_, remains := d.PageRecovery()
-	if d.Scenario != Healthy && d.Level.Data != D2 && (d.Level.Data != D3 || remains) {
+	disksMatter := d.Level.Data != D2 && (d.Level.Data != D3 || remains) // they may hold data that no backup has
+	if d.Scenario != Healthy && disksMatter {
 		forbid(ActForceNew, "tail")
 		forbid(ActWipe, "evidence")
 	}

@@ -19,7 +19,7 @@ func scenario(v view.Cluster, fs []rules.Finding) Scenario {
 		return scenarioWithQuorum(v, fs)
 	case v.QuorumMayBeServing():
 		return Degraded // the cluster may be serving, so no plan may stop it
-	case (rules.Has(fs, rules.CertExpired) || rules.Has(fs, rules.CertNotYetValid)) && certsBlockQuorum(v):
+	case (rules.Has(fs, rules.CertExpired, rules.CertNotYetValid)) && certsBlockQuorum(v):
 		return CertsExpired
 	case len(v.BehindAPI) > 0 && len(v.Replaced()) == 0:
 		return Unreachable // a quorum serves the API servers, but could not be queried
@@ -101,12 +101,7 @@ func unreadDB(m view.Member) bool {
 
 // hasCritical reports whether there is a critical finding that is more than merely possible.
 func hasCritical(fs []rules.Finding) bool {
-	for _, f := range fs {
-		if f.Severity == rules.Critical && f.Confidence != rules.Possible {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(fs, func(f rules.Finding) bool { return f.Severity == rules.Critical && f.Confidence != rules.Possible })
 }
 
 // unmountedCouldFormQuorum reports whether the data dirs on unmounted volumes could complete a
@@ -169,12 +164,9 @@ func certsBlockQuorum(v view.Cluster) bool {
 
 // certsBlockMember reports whether a member that is not serving has an invalid certificate.
 func certsBlockMember(v view.Cluster) bool {
-	for _, m := range v.InState(cluster.StateStopped, cluster.StateStuck, cluster.StateNoQuorum) {
-		if m.HasInvalidCert() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.InState(cluster.StateStopped, cluster.StateStuck, cluster.StateNoQuorum), func(m view.Member) bool {
+		return m.HasInvalidCert()
+	})
 }
 
 // withMoves returns Readdressed instead of a scenario, if changed addresses are what a plan

@@ -182,9 +182,7 @@ type MemberState struct {
 }
 
 // Chosen returns the recommended candidate.
-func (d Diagnosis) Chosen() (selection.Candidate, bool) {
-	return selection.First(d.Candidates, func(c selection.Candidate) bool { return c.Chosen })
-}
+func (d Diagnosis) Chosen() (selection.Candidate, bool) { return selection.Chosen(d.Candidates) }
 
 // Fingerprint returns a digest of the parts of the diagnosis that a plan depends on. It leaves out
 // what changes from minute to minute. A plan stays valid while the fingerprint is unchanged.

@@ -12,12 +12,7 @@ import (
 
 // apiReady reports whether a host's own API server is ready.
 func apiReady(v view.Cluster, host string) bool {
-	for _, a := range v.APIProbes(true) {
-		if a.Host == host && view.Ready(a.API) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.APIProbes(true), func(a view.APIProbe) bool { return a.Host == host && view.Ready(a.API) })
 }
 
 // apiResponds reports whether a host's own API server responds to HTTP, ready or not.
@@ -71,12 +66,7 @@ func coordinatorProbes(v view.Cluster, direct bool) []view.APIProbe {
 // coordinatorReachesAPI reports whether the coordinator reaches a ready API server directly. Only
 // then does its failure to reach a load balancer say anything about the load balancer.
 func coordinatorReachesAPI(v view.Cluster) bool {
-	for _, a := range coordinatorProbes(v, true) {
-		if view.Ready(a.API) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(coordinatorProbes(v, true), func(a view.APIProbe) bool { return view.Ready(a.API) })
 }
 
 // balancers returns the probes through a load balancer, from the hosts and from the coordinator.
@@ -97,23 +87,15 @@ func balancers(v view.Cluster) []view.APIProbe {
 
 // reachedFromHosts reports whether any host reaches an API server through the URL u.
 func reachedFromHosts(v view.Cluster, u string) bool {
-	for _, a := range v.APIProbes(false) {
-		if a.API.URL == u && a.API.Layer == cluster.LayerHTTP && !notAnAPIServer(v, a.API) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.APIProbes(false), func(a view.APIProbe) bool {
+		return a.API.URL == u && a.API.Layer == cluster.LayerHTTP && !notAnAPIServer(v, a.API)
+	})
 }
 
 // isolated reports whether a host's member is cut off while the others have a quorum. That host's
 // failure to reach other hosts then says nothing about them.
 func isolated(v view.Cluster, host string) bool {
-	for _, m := range v.InState(cluster.StateNoQuorum) {
-		if v.QuorumServing && m.Config.Host == host {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.InState(cluster.StateNoQuorum), func(m view.Member) bool { return v.QuorumServing && m.Config.Host == host })
 }
 
 // foreignIssuer reports whether a's certificate has a different issuer than those of all API

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
@@ -104,24 +106,18 @@ func findAPIBadFlag(v view.Cluster) []occurrence {
 // if the server responds. It also ignores an error from an earlier run if the server is ready or
 // fails only its etcd checks, because it has then decrypted everything that it caches.
 func findCannotDecrypt(v view.Cluster) []occurrence {
-	var out []logMatch
-	for _, s := range logMatches(v, cluster.CauseNoEncryptionKey) {
-		if !s.past() || !s.previous && !apiResponds(v, s.host) || s.previous && !apiReady(v, s.host) && !apiFailsOnlyEtcd(v, s.host) {
-			out = append(out, s)
+	return groupBySubject(slices.DeleteFunc(logMatches(v, cluster.CauseNoEncryptionKey), func(s logMatch) bool {
+		if s.previous {
+			return apiReady(v, s.host) || apiFailsOnlyEtcd(v, s.host)
 		}
-	}
-	return groupBySubject(out)
+		return s.stale() && apiResponds(v, s.host)
+	}))
 }
 
 // findAPIEtcd finds API servers that cannot reach etcd, according to their log or health check.
 func findAPIEtcd(v view.Cluster) []occurrence {
-	var out []logMatch
-	for _, s := range fromComponents(logMatches(v, cluster.CauseEtcdUnreachable), "kube-apiserver") {
-		if !apiHasEtcd(v, s.host) && !laterRunSucceeded(v, s) {
-			out = append(out, s)
-		}
-	}
-	all := groupBySubject(out)
+	logged := fromComponents(logMatches(v, cluster.CauseEtcdUnreachable), "kube-apiserver")
+	all := groupBySubject(slices.DeleteFunc(logged, func(s logMatch) bool { return apiHasEtcd(v, s.host) || laterRunSucceeded(v, s) }))
 	for _, a := range v.APIProbes(true) {
 		if check, ok := failedEtcd(a); ok && !apiStarved(v, a) {
 			all = append(all, occurrenceOf(a.Host, []any{"kube-apiserver", check}, check).rated(Certain))

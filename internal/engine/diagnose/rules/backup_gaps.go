@@ -1,8 +1,8 @@
 package rules
 
 import (
+	"maps"
 	"slices"
-	"sort"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -150,12 +150,7 @@ func wantedParts(v view.Cluster) []string {
 			wanted[cluster.PartEncryption] = true
 		}
 	}
-	var out []string
-	for p := range wanted {
-		out = append(out, p)
-	}
-	sort.Strings(out)
-	return out
+	return slices.Sorted(maps.Keys(wanted))
 }
 
 // findNeverProven reports that there are usable backups, but none was ever test-restored. Only a

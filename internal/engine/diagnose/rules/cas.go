@@ -80,29 +80,15 @@ func caRules() []rule {
 // findDiffers returns a detector for a CA or key file that differs between control plane nodes.
 func findDiffers(name string) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
-		by := map[string][]string{}
-		var order []string
-		path := ""
+		var files []heldFile
 		for _, k := range kubes(v) {
 			for _, f := range k.facts.Identity {
-				if f.Name != name || !f.Digest.OK {
-					continue
+				if f.Name == name && f.Digest.OK {
+					files = append(files, heldFile{k.host, f.Path, f.Digest.Value})
 				}
-				path = f.Path
-				if by[f.Digest.Value] == nil {
-					order = append(order, f.Digest.Value)
-				}
-				by[f.Digest.Value] = append(by[f.Digest.Value], k.host)
 			}
 		}
-		if len(order) < 2 {
-			return nil
-		}
-		var groups []string
-		for _, d := range order {
-			groups = append(groups, fmt.Sprintf("%s: %s", strings.Join(by[d], ", "), shortDigest(d)))
-		}
-		return []occurrence{occurrenceOf("kubernetes", []any{path, strings.Join(groups, "; ")}, verbatim(groups)...)}
+		return differingFiles("kubernetes", files)
 	}
 }
 
@@ -110,35 +96,42 @@ func findDiffers(name string) func(view.Cluster) []occurrence {
 // first. The members' own CA files count only while some member is not serving, because they can
 // differ harmlessly during a CA rotation.
 func findEtcdCADiffers(v view.Cluster) []occurrence {
-	if out := findDiffers("etcd-ca")(v); len(out) > 0 {
+	if out := findDiffers("etcd-ca")(v); len(out) > 0 || len(v.InState(cluster.StateServing)) == len(v.Members) {
 		return out
 	}
-	if len(v.InState(cluster.StateServing)) == len(v.Members) {
-		return nil
-	}
-	by := map[string][]string{}
-	var order []string
-	path := ""
+	var files []heldFile
 	for _, m := range v.Members {
 		for _, c := range m.Facts.Certificates {
 			if c.OK && c.Value.Use == "ca" && c.Value.SHA256 != "" {
-				path = c.Value.Source
-				if by[c.Value.SHA256] == nil {
-					order = append(order, c.Value.SHA256)
-				}
-				by[c.Value.SHA256] = append(by[c.Value.SHA256], m.Config.Name)
+				files = append(files, heldFile{m.Config.Name, c.Value.Source, c.Value.SHA256})
 				break
 			}
 		}
 	}
-	if len(order) < 2 {
+	return differingFiles("etcd", files)
+}
+
+// heldFile is the copy of a file that a host or a member has.
+type heldFile struct{ holder, path, digest string }
+
+// differingFiles returns an occurrence that groups the holders by digest, if the digests differ.
+func differingFiles(subject string, files []heldFile) []occurrence {
+	holders := map[string][]string{}
+	var digests []string
+	for _, f := range files {
+		if holders[f.digest] == nil {
+			digests = append(digests, f.digest)
+		}
+		holders[f.digest] = append(holders[f.digest], f.holder)
+	}
+	if len(digests) < 2 {
 		return nil
 	}
 	var groups []string
-	for _, d := range order {
-		groups = append(groups, fmt.Sprintf("%s: %s", strings.Join(by[d], ", "), shortDigest(d)))
+	for _, d := range digests {
+		groups = append(groups, fmt.Sprintf("%s: %s", strings.Join(holders[d], ", "), shortDigest(d)))
 	}
-	return []occurrence{occurrenceOf("etcd", []any{path, strings.Join(groups, "; ")}, verbatim(groups)...)}
+	return []occurrence{occurrenceOf(subject, []any{files[len(files)-1].path, strings.Join(groups, "; ")}, verbatim(groups)...)}
 }
 
 // shortDigest returns a prefix of a digest that is long enough to distinguish it.

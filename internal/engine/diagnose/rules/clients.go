@@ -19,7 +19,7 @@ func clientRules() []rule {
 		{
 			code: RVRegressed, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{APICannotDecrypt},
-			find:   findRegressed, params: []string{"component", "line"},
+			find:   findOngoing(cluster.CauseRVTooLarge, minRegressions), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Clients have seen a newer revision than the API server has", "客户端见过的 revision 比 API server 的新"},
 			finding: text{
@@ -40,7 +40,7 @@ func clientRules() []rule {
 		{
 			code: ControllersFight, severity: Warning, needs: []Need{NeedLogs},
 			causes: []Code{RVRegressed},
-			find:   findFights, params: []string{"component", "line"},
+			find:   findOngoing(cluster.CauseObjectModified, minConflicts), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Controllers use a stale cache", "控制器使用了过时的缓存"},
 			finding: text{
@@ -60,7 +60,7 @@ func clientRules() []rule {
 		},
 		{
 			code: RBACMissing, severity: Critical, needs: []Need{NeedLogs},
-			find: findRefused(cluster.CauseForbiddenRBAC), params: []string{"component", "line"},
+			find: findOngoing(cluster.CauseForbiddenRBAC, minRejections), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Default RBAC roles are missing", "缺少默认的 RBAC 角色"},
 			finding: text{
@@ -81,7 +81,7 @@ func clientRules() []rule {
 		{
 			code: ClientsUnauthorized, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{KubeconfigExpired, CADiffers, KubeconfigOtherCA, ClockSkew},
-			find:   findRefused(cluster.CauseUnauthorized), params: []string{"component", "line"},
+			find:   findOngoing(cluster.CauseUnauthorized, minRejections), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Controllers get Unauthorized", "控制器得到 Unauthorized"},
 			finding: text{
@@ -101,17 +101,7 @@ func clientRules() []rule {
 	}
 }
 
-// findRegressed finds clients that have seen a higher revision than the API server has. They log the
-// error repeatedly, whereas a cache that is briefly behind causes it only once.
-func findRegressed(v view.Cluster) []occurrence {
-	return groupBySubject(ongoing(v, cluster.CauseRVTooLarge, minRegressions))
-}
-
-func findFights(v view.Cluster) []occurrence {
-	return groupBySubject(ongoing(v, cluster.CauseObjectModified, minConflicts))
-}
-
-// findRefused returns a detector for controllers and schedulers that are rejected repeatedly.
-func findRefused(cause cluster.Cause) func(view.Cluster) []occurrence {
-	return func(v view.Cluster) []occurrence { return groupBySubject(ongoing(v, cause, minRejections)) }
+// findOngoing returns a detector for an error that clients have logged at least least times, and still log.
+func findOngoing(cause cluster.Cause, least int) func(view.Cluster) []occurrence {
+	return func(v view.Cluster) []occurrence { return groupBySubject(ongoing(v, cause, least)) }
 }

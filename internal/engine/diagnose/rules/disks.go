@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
@@ -184,12 +186,7 @@ func findReadOnly(v view.Cluster) []occurrence {
 
 // DiskBlocksStart reports whether a full or read-only disk prevents a member from starting.
 func DiskBlocksStart(m view.Member) bool {
-	for _, s := range memberFileSystems(m) {
-		if s.ReadOnly || isFull(s) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(memberFileSystems(m), func(s cluster.Space) bool { return s.ReadOnly || isFull(s) })
 }
 
 // findNodeFull finds full file systems that the kubelet, the container runtime or logs are on. They

@@ -171,22 +171,16 @@ func findCerts(hit func(cluster.Certificate, time.Time) bool) func(view.Cluster)
 	return func(v view.Cluster) []occurrence {
 		var out []occurrence
 		for _, m := range v.Members {
-			s := occurrence{subject: m.Config.Name}
 			for _, c := range m.Facts.Certificates {
 				if !c.OK || !hit(c.Value, m.Now) {
 					continue
 				}
-				s.evidence = append(s.evidence, i18n.Textf("%s (%s, %s): valid %s to %s, clock %s", c.Value.Source, c.Value.Use,
-					c.Value.Subject, formatTime(c.Value.NotBefore), formatTime(c.Value.NotAfter), formatTime(m.Now)))
-				if len(s.args) == 0 {
-					s.args = []any{c.Value.Source, formatTime(c.Value.NotBefore), formatTime(c.Value.NotAfter), formatTime(m.Now)}
-				}
-			}
-			if len(s.evidence) > 0 {
-				out = append(out, s)
+				out = append(out, occurrenceOf(m.Config.Name, []any{c.Value.Source, formatTime(c.Value.NotBefore), formatTime(c.Value.NotAfter), formatTime(m.Now)},
+					i18n.Textf("%s (%s, %s): valid %s to %s, clock %s", c.Value.Source, c.Value.Use,
+						c.Value.Subject, formatTime(c.Value.NotBefore), formatTime(c.Value.NotAfter), formatTime(m.Now))))
 			}
 		}
-		return out
+		return merged(out)
 	}
 }
 

@@ -118,16 +118,9 @@ func findDefragmenting(v view.Cluster) []occurrence {
 
 // defragInProgress returns the log lines that show a defragmentation which has not finished.
 func defragInProgress(v view.Cluster, m view.Member) []logMatch {
-	var begun []logMatch
-	for _, s := range logMatches(v, cluster.CauseDefragBegun) {
-		if s.subject == m.Config.Name {
-			begun = append(begun, s)
-		}
-	}
-	for _, s := range logMatches(v, cluster.CauseDefragEnded) {
-		if s.subject == m.Config.Name {
-			begun = slices.DeleteFunc(begun, func(b logMatch) bool { return !b.sign.Last.After(s.sign.Last) })
-		}
-	}
-	return begun
+	ended := logMatches(v, cluster.CauseDefragEnded)
+	return slices.DeleteFunc(logMatches(v, cluster.CauseDefragBegun), func(begun logMatch) bool {
+		finishes := func(e logMatch) bool { return e.subject == begun.subject && !begun.sign.Last.After(e.sign.Last) }
+		return begun.subject != m.Config.Name || slices.ContainsFunc(ended, finishes)
+	})
 }

@@ -136,11 +136,7 @@ func mayBeFixed(m view.Member, s cluster.LogMatch) bool {
 // unmounted volume or missing permissions. Removing the member would then discard good data.
 func findBootstrapped(v view.Cluster) []occurrence {
 	return slices.DeleteFunc(findStartupErrors(cluster.CauseBootstrapped)(v), func(s occurrence) bool {
-		for _, m := range v.Members {
-			if d := m.Facts.Disk; m.Config.Name == s.subject && d.OK && d.Value.State == cluster.DirData && d.Value.Log.OK && d.Value.MemberID.OK {
-				return true
-			}
-		}
-		return false
+		d := v.Member(s.subject).Facts.Disk
+		return d.OK && d.Value.State == cluster.DirData && d.Value.Log.OK && d.Value.MemberID.OK
 	})
 }

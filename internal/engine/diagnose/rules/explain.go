@@ -64,10 +64,8 @@ func (r rule) page(b *strings.Builder, all []rule, lang i18n.Language) {
 	item(word("page.caused"), codeList(r.causes))
 	var explains []Code
 	for _, o := range all {
-		for _, c := range o.causes {
-			if c == r.code {
-				explains = append(explains, o.code)
-			}
+		if slices.Contains(o.causes, r.code) {
+			explains = append(explains, o.code)
 		}
 	}
 	item(word("page.causes"), codeList(explains))

@@ -66,14 +66,7 @@ const (
 
 // Has reports whether any finding has one of the codes.
 func Has(fs []Finding, cs ...Code) bool {
-	for _, f := range fs {
-		for _, c := range cs {
-			if f.Code == c {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(fs, func(f Finding) bool { return slices.Contains(cs, f.Code) })
 }
 
 // RootCause returns the first finding in table order that has no cause, preferring higher severity.
@@ -101,12 +94,7 @@ func RootCause(fs []Finding) (Finding, bool) {
 
 // explainsMoreSevere reports whether cause explains a warning or a critical finding.
 func explainsMoreSevere(cause Finding, fs []Finding) bool {
-	for _, f := range fs {
-		if f.Severity != Info && slices.Contains(f.CausedBy, cause.Code) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(fs, func(f Finding) bool { return f.Severity != Info && slices.Contains(f.CausedBy, cause.Code) })
 }
 
 // ConflictsIn returns the findings that bear on the choice of data.

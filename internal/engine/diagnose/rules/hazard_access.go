@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -77,61 +78,45 @@ func hazardAccessRules() []rule {
 }
 
 // hazardCA finds data that records a different CA than the one on the hosts.
-func hazardCA(v view.Cluster, in []restoreData) []occurrence {
-	var out []occurrence
-	for _, h := range in {
-		a := h.hazards.Authority
-		if !a.OK {
-			continue
-		}
-		for _, k := range kubes(v) {
-			for _, f := range k.facts.Identity {
-				if f.Name == "ca" && f.Digest.OK && f.Digest.Value != a.Value && len(out) == 0 {
-					out = append(out, occurrenceOf(h.subject, []any{f.Path, k.host}, i18n.Textf("the data records CA %s, but %s on %s is %s", shortDigest(a.Value), f.Path, k.host, shortDigest(f.Digest.Value))))
-				}
+func hazardCA(v view.Cluster, h restoreData) []occurrence {
+	a := h.hazards.Authority
+	if !a.OK {
+		return nil
+	}
+	for _, k := range kubes(v) {
+		for _, f := range k.facts.Identity {
+			if f.Name == "ca" && f.Digest.OK && f.Digest.Value != a.Value {
+				return h.report([]any{f.Path, k.host}, i18n.Textf("the data records CA %s, but %s on %s is %s", shortDigest(a.Value), f.Path, k.host, shortDigest(f.Digest.Value)))
 			}
 		}
 	}
-	return out
+	return nil
 }
 
-func hazardTokens(_ view.Cluster, in []restoreData) []occurrence {
-	var out []occurrence
-	for _, h := range in {
-		if t := h.hazards.TokensSigned; t.OK && !t.Value {
-			out = append(out, occurrenceOf(h.subject, []any{t.Explain()}, i18n.Textf("a stored ServiceAccount token cannot be verified: %s", t.Explain())))
-		}
+func hazardTokens(_ view.Cluster, h restoreData) []occurrence {
+	if t := h.hazards.TokensSigned; t.OK && !t.Value {
+		return h.report([]any{t.Explain()}, i18n.Textf("a stored ServiceAccount token cannot be verified: %s", t.Explain()))
 	}
-	return out
+	return nil
 }
 
 // hazardAdmin finds data in which admin.conf would have no permissions. Since Kubernetes 1.29, kubeadm
 // grants them through a ClusterRoleBinding that older data lacks.
-func hazardAdmin(v view.Cluster, in []restoreData) []occurrence {
-	var out []occurrence
-	for _, h := range in {
-		if h.hazards.Objects == 0 {
-			continue
-		}
-		for _, k := range kubes(v) {
-			for _, c := range k.facts.Certs {
-				groups := groupsOf(c.Certificate.Value.Subject)
-				if c.Role != "kubeconfig" || !c.Certificate.OK || !strings.HasSuffix(c.Path, "/admin.conf") || len(groups) == 0 || isClusterAdmin(groups, h.hazards.Admins) || len(out) > 0 {
-					continue
-				}
-				out = append(out, occurrenceOf(h.subject, []any{c.Path, strings.Join(groups, ", ")},
-					i18n.Textf("%s on %s has subject %s; the data grants cluster-admin to %s", c.Path, k.host, c.Certificate.Value.Subject, orNobody(h.hazards.Admins))))
+func hazardAdmin(v view.Cluster, h restoreData) []occurrence {
+	if h.hazards.Objects == 0 {
+		return nil
+	}
+	for _, k := range kubes(v) {
+		for _, c := range k.facts.Certs {
+			groups := groupsOf(c.Certificate.Value.Subject)
+			if c.Role != "kubeconfig" || !c.Certificate.OK || !strings.HasSuffix(c.Path, "/admin.conf") || len(groups) == 0 || isClusterAdmin(groups, h.hazards.Admins) {
+				continue
 			}
+			return h.report([]any{c.Path, strings.Join(groups, ", ")},
+				i18n.Textf("%s on %s has subject %s; the data grants cluster-admin to %s", c.Path, k.host, c.Certificate.Value.Subject, firstFewOr(h.hazards.Admins, i18n.Textf("nobody"))))
 		}
 	}
-	return out
-}
-
-func orNobody(list []string) i18n.Text {
-	if len(list) == 0 {
-		return i18n.Textf("nobody")
-	}
-	return i18n.Verbatim(view.FirstFew(list))
+	return nil
 }
 
 // groupsOf returns the organizations in a certificate subject, which Kubernetes treats as groups.
@@ -147,15 +132,7 @@ func groupsOf(subject string) []string {
 
 // isClusterAdmin reports whether any of the groups has full permissions, built in or through admins.
 func isClusterAdmin(groups, admins []string) bool {
-	for _, g := range groups {
-		if g == "system:masters" {
-			return true // this group bypasses authorization
-		}
-		for _, a := range admins {
-			if a == "Group/"+g {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(groups, func(g string) bool {
+		return g == "system:masters" || slices.Contains(admins, "Group/"+g) // system:masters bypasses authorization
+	})
 }

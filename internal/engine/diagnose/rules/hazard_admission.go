@@ -2,7 +2,6 @@ package rules
 
 import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -112,19 +111,6 @@ func hazardAdmissionRules() []rule {
 	}
 }
 
-func hazardWebhooks(_ view.Cluster, in []restoreData) []occurrence {
-	var out []occurrence
-	for _, h := range in {
-		s := occurrence{subject: h.subject}
-		var list []i18n.Text
-		for _, w := range h.hazards.Webhooks {
-			list = append(list, webhookName(w))
-			s.evidence = append(s.evidence, webhookEvidence(w))
-		}
-		if len(list) > 0 {
-			s.args = []any{len(list), view.FirstFewTexts(list)}
-			out = append(out, s)
-		}
-	}
-	return out
+func hazardWebhooks(_ view.Cluster, h restoreData) []occurrence {
+	return webhookOccurrence(h.subject, h.hazards.Webhooks, webhookEvidence)
 }

@@ -102,25 +102,23 @@ func hazardCacheRules() []rule {
 
 // hazardRevision finds data that ends below a revision that has been seen. Clients that watch from
 // the higher revision would receive no events and keep their stale caches.
-func hazardRevision(v view.Cluster, in []restoreData) []occurrence {
+func hazardRevision(v view.Cluster, h restoreData) []occurrence {
 	seen := history.ConfirmedRevision(v)
-	var out []occurrence
-	for _, h := range in {
-		if end := max(h.db.Value.Revision, h.revision); seen.OK && h.db.OK && end < seen.Value {
-			out = append(out, occurrenceOf(h.subject, []any{end, seen.Value, seen.Value - end},
-				i18n.Textf("the data ends at revision %d, but revision %d has been seen", end, seen.Value)))
-		}
+	if end := max(h.db.Value.Revision, h.revision); seen.OK && h.db.OK && end < seen.Value {
+		return h.report([]any{end, seen.Value, seen.Value - end},
+			i18n.Textf("the data ends at revision %d, but revision %d has been seen", end, seen.Value))
 	}
-	return out
+	return nil
 }
 
 // hazardCaches finds API servers that are running or cannot be checked. After a restore they would
 // keep serving from their caches.
-func hazardCaches(v view.Cluster, in []restoreData) []occurrence {
+func hazardCaches(v view.Cluster, h restoreData) []occurrence {
 	var list []string
 	var evidence []i18n.Text
 	for _, n := range v.Facts.Config.Kubernetes.Nodes {
-		if h, ok := v.Facts.Host(n.Host); n.API != "" && (!ok || !h.Reached.OK) && !markedGone(v, n.Host) {
+		configured, _ := v.Facts.Config.Host(n.Host)
+		if observed, _ := v.Facts.Host(n.Host); n.API != "" && !observed.Reached.OK && !configured.Gone {
 			list = append(list, n.Host)
 			evidence = append(evidence, i18n.Textf("%s is unreachable, so it is unknown whether its API server (%s) is running", n.Host, n.API))
 		}
@@ -140,12 +138,15 @@ func hazardCaches(v view.Cluster, in []restoreData) []occurrence {
 			evidence = append(evidence, view.Prefixed(k.host, why))
 		}
 	}
-	return reportForEach(in, list, evidence)
+	if len(list) == 0 {
+		return nil
+	}
+	return h.report([]any{len(list), view.FirstFew(list)}, evidence...)
 }
 
 // hazardKubelets finds the kubelets that would keep their stale state: those that are running, and
 // those on nodes that are not in salvor.yaml, which Salvor cannot restart.
-func hazardKubelets(v view.Cluster, in []restoreData) []occurrence {
+func hazardKubelets(v view.Cluster, h restoreData) []occurrence {
 	ours := map[string]bool{}
 	var list []string
 	var evidence []i18n.Text
@@ -159,39 +160,27 @@ func hazardKubelets(v view.Cluster, in []restoreData) []occurrence {
 	for _, n := range v.Facts.Config.Kubernetes.Nodes {
 		ours[n.NodeName()] = true
 	}
-	var out []occurrence
-	for _, h := range in {
-		var unconfigured []string
-		for _, n := range h.hazards.Nodes {
-			if !ours[n] {
-				unconfigured = append(unconfigured, n)
-			}
-		}
-		sort.Strings(unconfigured)
-		all := append([]i18n.Text{}, evidence...)
-		for _, n := range unconfigured {
-			all = append(all, i18n.Textf("node %s is in the data but not in salvor.yaml, so Salvor cannot restart its kubelet", n))
-		}
-		if len(list)+len(unconfigured) > 0 {
-			out = append(out, occurrenceOf(h.subject, []any{len(list), view.FirstFew(list), len(unconfigured), view.FirstFew(unconfigured)}, all[:min(len(all), cluster.MaxHazardNames)]...))
+	var unconfigured []string
+	for _, n := range h.hazards.Nodes {
+		if !ours[n] {
+			unconfigured = append(unconfigured, n)
 		}
 	}
-	return out
+	sort.Strings(unconfigured)
+	all := append([]i18n.Text{}, evidence...)
+	for _, n := range unconfigured {
+		all = append(all, i18n.Textf("node %s is in the data but not in salvor.yaml, so Salvor cannot restart its kubelet", n))
+	}
+	if len(list)+len(unconfigured) > 0 {
+		return h.report([]any{len(list), view.FirstFew(list), len(unconfigured), view.FirstFew(unconfigured)}, all[:min(len(all), cluster.MaxHazardNames)]...)
+	}
+	return nil
 }
 
 // hazardDataPlane lists the network components to check after a restore, in order.
-func hazardDataPlane(_ view.Cluster, in []restoreData) []occurrence {
-	var out []occurrence
-	for _, h := range in {
-		if list := h.hazards.DataPlane; len(list) > 0 {
-			out = append(out, occurrenceOf(h.subject, []any{strings.Join(list, ", ")}, verbatim(list)...))
-		}
+func hazardDataPlane(_ view.Cluster, h restoreData) []occurrence {
+	if list := h.hazards.DataPlane; len(list) > 0 {
+		return h.report([]any{strings.Join(list, ", ")}, verbatim(list)...)
 	}
-	return out
-}
-
-// markedGone reports whether the configuration marks a host as permanently lost.
-func markedGone(v view.Cluster, host string) bool {
-	h, ok := v.Facts.Config.Host(host)
-	return ok && h.Gone
+	return nil
 }

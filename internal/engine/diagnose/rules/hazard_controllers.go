@@ -114,7 +114,7 @@ func hazardControllerRules() []rule {
 		},
 		{
 			code: HazardStores, severity: Warning, needs: []Need{NeedHazards},
-			hazard: hazardStores, params: []string{"count", "names"},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return toNames(h.Stores) }), params: []string{"count", "names"},
 			transient: true,
 			title:     text{"Cluster state outside this data", "集群状态还存在于其他存储中"},
 			finding: text{
@@ -152,25 +152,11 @@ func hazardControllerRules() []rule {
 	}
 }
 
-func hazardJobs(_ view.Cluster, in []restoreData) []occurrence {
-	var out []occurrence
-	for _, h := range in {
-		j, c := h.hazards.Jobs, h.hazards.CronJobs
-		if j.Count+c.Count > 0 {
-			names := append(append([]string{}, j.First...), c.First...)
-			out = append(out, occurrenceOf(h.subject, []any{j.Count, c.Count, view.FirstFew(names)}, verbatim(names)...))
-		}
+func hazardJobs(_ view.Cluster, h restoreData) []occurrence {
+	j, c := h.hazards.Jobs, h.hazards.CronJobs
+	if j.Count+c.Count > 0 {
+		names := append(append([]string{}, j.First...), c.First...)
+		return h.report([]any{j.Count, c.Count, view.FirstFew(names)}, verbatim(names)...)
 	}
-	return out
-}
-
-// hazardStores finds other stores that hold cluster state and are not restored with the data.
-func hazardStores(_ view.Cluster, in []restoreData) []occurrence {
-	var out []occurrence
-	for _, h := range in {
-		if list := h.hazards.Stores; len(list) > 0 {
-			out = append(out, occurrenceOf(h.subject, []any{len(list), view.FirstFew(list)}, verbatim(list)...))
-		}
-	}
-	return out
+	return nil
 }

@@ -125,26 +125,23 @@ func knownSystemUIDs(v view.Cluster) (uids map[string]string, sure bool) {
 }
 
 // hazardOtherCluster finds data whose kube-system UID differs from that of the members' own data.
-func hazardOtherCluster(v view.Cluster, in []restoreData) []occurrence {
+func hazardOtherCluster(v view.Cluster, h restoreData) []occurrence {
 	uids, sure := knownSystemUIDs(v)
-	var out []occurrence
-	for _, h := range in {
-		if _, same := uids[h.hazards.System]; sure && same || h.hazards.System == "" {
-			continue
-		}
-		var others []string
-		for uid, who := range uids {
-			if uid != h.hazards.System {
-				others = append(others, uid+" ("+who+")")
-			}
-		}
-		sort.Strings(others)
-		if len(others) > 0 {
-			out = append(out, occurrenceOf(h.subject, []any{h.hazards.System, strings.Join(others, ", ")},
-				i18n.Textf("kube-system has UID %s in this data, and %s in other data", h.hazards.System, strings.Join(others, ", "))))
+	if _, same := uids[h.hazards.System]; sure && same || h.hazards.System == "" {
+		return nil
+	}
+	var others []string
+	for uid, who := range uids {
+		if uid != h.hazards.System {
+			others = append(others, uid+" ("+who+")")
 		}
 	}
-	return out
+	sort.Strings(others)
+	if len(others) > 0 {
+		return h.report([]any{h.hazards.System, strings.Join(others, ", ")},
+			i18n.Textf("kube-system has UID %s in this data, and %s in other data", h.hazards.System, strings.Join(others, ", ")))
+	}
+	return nil
 }
 
 // rateOtherCluster is certain only if the members or their backups show which UID is theirs.
@@ -157,37 +154,30 @@ func rateOtherCluster(v view.Cluster, _ occurrence) (Confidence, []i18n.Text) {
 
 // hazardEncryption finds encrypted values whose key is missing from the current encryption
 // configuration, or cannot decrypt them.
-func hazardEncryption(_ view.Cluster, in []restoreData) []occurrence {
-	var out []occurrence
-	for _, h := range in {
-		for _, e := range h.hazards.Encrypted {
-			if e.Configured.OK && !e.Configured.Value || e.Opened.OK && !e.Opened.Value {
-				why := i18n.Textf("no such key is configured")
-				if e.Opened.OK && !e.Opened.Value {
-					why = i18n.Textf("the configured key with that name cannot decrypt them: %s", e.Opened.Explain())
-				}
-				out = append(out, occurrenceOf(h.subject, []any{e.Values, e.Provider + "/" + e.Key, why}, i18n.Textf("%s: encrypted with %s/%s: %s", e.Example, e.Provider, e.Key, why)))
-				break
+func hazardEncryption(_ view.Cluster, h restoreData) []occurrence {
+	for _, e := range h.hazards.Encrypted {
+		if e.Configured.OK && !e.Configured.Value || e.Opened.OK && !e.Opened.Value {
+			why := i18n.Textf("no such key is configured")
+			if e.Opened.OK && !e.Opened.Value {
+				why = i18n.Textf("the configured key with that name cannot decrypt them: %s", e.Opened.Explain())
 			}
+			return h.report([]any{e.Values, e.Provider + "/" + e.Key, why}, i18n.Textf("%s: encrypted with %s/%s: %s", e.Example, e.Provider, e.Key, why))
 		}
 	}
-	return out
+	return nil
 }
 
 // hazardNewer finds data that was written by a newer etcd than a member runs, which refuses it.
-func hazardNewer(v view.Cluster, in []restoreData) []occurrence {
+func hazardNewer(v view.Cluster, h restoreData) []occurrence {
 	var versions []string
 	for _, m := range v.Members {
 		versions = append(versions, m.Facts.Process.Value.Version, m.Facts.Live.Value.Version)
 	}
 	has := cluster.OldestMinor(versions...)
-	var out []occurrence
-	for _, h := range in {
-		wrote := h.db.Value.EtcdMinorVersion()
-		if has == "" || wrote == "" || wrote == has || cluster.OldestMinor(has, wrote) != has {
-			continue
-		}
-		out = append(out, occurrenceOf(h.subject, []any{wrote, has}, i18n.Textf("the data was written by etcd %s; the oldest version among the members is %s", wrote, has)))
+	wrote := h.db.Value.EtcdMinorVersion()
+	if has == "" || wrote == "" || wrote == has || cluster.OldestMinor(has, wrote) != has {
+		return nil
 	}
-	return out
+	return h.report([]any{wrote, has}, i18n.Textf("the data was written by etcd %s; the oldest version among the members is %s", wrote, has))
+	return nil
 }

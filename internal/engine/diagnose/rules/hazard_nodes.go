@@ -98,21 +98,18 @@ func hazardNodeRules() []rule {
 }
 
 // hazardLeases finds API server addresses in the data that no configured host has.
-func hazardLeases(v view.Cluster, in []restoreData) []occurrence {
+func hazardLeases(v view.Cluster, h restoreData) []occurrence {
 	known := apiAddresses(v)
-	var out []occurrence
-	for _, h := range in {
-		var stale []string
-		for _, a := range h.hazards.MasterLeases {
-			if !known[a] {
-				stale = append(stale, a)
-			}
-		}
-		if len(stale) > 0 && len(known) > 0 {
-			out = append(out, occurrenceOf(h.subject, []any{len(stale), view.FirstFew(stale)}, verbatim(stale)...))
+	var stale []string
+	for _, a := range h.hazards.MasterLeases {
+		if !known[a] {
+			stale = append(stale, a)
 		}
 	}
-	return out
+	if len(stale) > 0 && len(known) > 0 {
+		return h.report([]any{len(stale), view.FirstFew(stale)}, verbatim(stale)...)
+	}
+	return nil
 }
 
 // apiAddresses returns the known addresses of the API servers.
@@ -134,48 +131,42 @@ func apiAddresses(v view.Cluster) map[string]bool {
 }
 
 // hazardNodes compares the nodes in the data with those in the configuration.
-func hazardNodes(v view.Cluster, in []restoreData) []occurrence {
+func hazardNodes(v view.Cluster, h restoreData) []occurrence {
 	inventory := map[string]bool{}
 	for _, n := range v.Facts.Config.Kubernetes.Nodes {
 		inventory[n.NodeName()] = true
 	}
-	var out []occurrence
-	for _, h := range in {
-		if len(inventory) == 0 {
-			continue
-		}
-		data := map[string]bool{}
-		var extra, lacking []string
-		for _, n := range h.hazards.Nodes {
-			data[n] = true
-			if !inventory[n] {
-				extra = append(extra, n)
-			}
-		}
-		for _, n := range v.Facts.Config.Kubernetes.Nodes {
-			if !data[n.NodeName()] {
-				lacking = append(lacking, n.NodeName())
-			}
-		}
-		if len(extra)+len(lacking) > 0 {
-			out = append(out, occurrenceOf(h.subject, []any{len(extra), view.FirstFew(extra), len(lacking), view.FirstFew(lacking)}, verbatim(append(append([]string{}, extra...), lacking...))...))
+	if len(inventory) == 0 {
+		return nil
+	}
+	data := map[string]bool{}
+	var extra, lacking []string
+	for _, n := range h.hazards.Nodes {
+		data[n] = true
+		if !inventory[n] {
+			extra = append(extra, n)
 		}
 	}
-	return out
+	for _, n := range v.Facts.Config.Kubernetes.Nodes {
+		if !data[n.NodeName()] {
+			lacking = append(lacking, n.NodeName())
+		}
+	}
+	if len(extra)+len(lacking) > 0 {
+		return h.report([]any{len(extra), view.FirstFew(extra), len(lacking), view.FirstFew(lacking)}, verbatim(append(append([]string{}, extra...), lacking...))...)
+	}
+	return nil
 }
 
 // hazardPhantoms finds running pods that are missing from the data. After a restore they would keep
 // running, invisible to the API, and hold on to their ports and volumes.
-func hazardPhantoms(v view.Cluster, in []restoreData) []occurrence {
-	var out []occurrence
-	for _, h := range in {
-		var pods []string
-		for _, p := range selection.PodsMissingFrom(v, h.hazards) {
-			pods = append(pods, fmt.Sprintf("%s: %s/%s", p.Host, p.Namespace, p.Name))
-		}
-		if len(pods) > 0 {
-			out = append(out, occurrenceOf(h.subject, []any{len(pods), view.FirstFew(pods)}, verbatim(pods[:min(len(pods), cluster.MaxHazardNames)])...))
-		}
+func hazardPhantoms(v view.Cluster, h restoreData) []occurrence {
+	var pods []string
+	for _, p := range selection.PodsMissingFrom(v, h.hazards) {
+		pods = append(pods, fmt.Sprintf("%s: %s/%s", p.Host, p.Namespace, p.Name))
 	}
-	return out
+	if len(pods) > 0 {
+		return h.report([]any{len(pods), view.FirstFew(pods)}, verbatim(pods[:min(len(pods), cluster.MaxHazardNames)])...)
+	}
+	return nil
 }

@@ -47,16 +47,13 @@ const defaultQuota = 2 << 30
 const nearQuotaRatio = 0.9
 
 // hazardQuota finds a db that would raise the NOSPACE alarm soon after it is restored.
-func hazardQuota(v view.Cluster, in []restoreData) []occurrence {
+func hazardQuota(v view.Cluster, h restoreData) []occurrence {
 	quota, from, _ := quota(v)
-	var out []occurrence
-	for _, h := range in {
-		if h.db.OK && float64(h.db.Value.Size) >= nearQuotaRatio*float64(quota) {
-			out = append(out, occurrenceOf(h.subject, []any{h.db.Value.Size >> 20, quota >> 20, from},
-				i18n.Textf("the db is %d bytes, %d in use; the quota is %d (%s)", h.db.Value.Size, h.db.Value.InUse, quota, from)))
-		}
+	if h.db.OK && float64(h.db.Value.Size) >= nearQuotaRatio*float64(quota) {
+		return h.report([]any{h.db.Value.Size >> 20, quota >> 20, from},
+			i18n.Textf("the db is %d bytes, %d in use; the quota is %d (%s)", h.db.Value.Size, h.db.Value.InUse, quota, from))
 	}
-	return out
+	return nil
 }
 
 // quota returns the lowest quota of any member and where it was found. If none was observed, it

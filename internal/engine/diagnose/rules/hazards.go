@@ -11,7 +11,7 @@ import (
 )
 
 // hazardFinder finds hazards in data that may be restored.
-type hazardFinder func(view.Cluster, []restoreData) []occurrence
+type hazardFinder func(view.Cluster, restoreData) []occurrence
 
 // hazardRules returns the rules about data that may be restored. They are always listed with each
 // candidate, but become findings only for the data that a recovery would restore.
@@ -22,7 +22,6 @@ func hazardRules() []rule {
 // restoreData is a candidate's data, as the hazard rules see it.
 type restoreData struct {
 	subject string
-	host    string
 	hazards cluster.Hazards
 	db      cluster.Known[cluster.DB]
 	// revision is the candidate's revision after its WAL is replayed, or 0 if unknown.
@@ -30,18 +29,14 @@ type restoreData struct {
 }
 
 // toRestore returns the data that a recovery would restore: the chosen candidate, if no quorum is
-// serving and the members cannot simply be started.
-func toRestore(v view.Cluster) []restoreData {
+// serving and the members cannot simply be started. It returns nil if that data was not inspected.
+func toRestore(v view.Cluster) *restoreData {
 	if v.QuorumServing {
 		return nil
 	}
-	for _, c := range selection.Select(v, selection.Conflicts{}) { // conflicts do not change the choice
-		if !c.Chosen || c.Kind == selection.FromQuorum || c.Kind == selection.FromDisks {
-			continue
-		}
-		if db, h := selection.ContentsOf(v, c); h.OK {
-			return []restoreData{{c.ID, c.Host, h.Value, db, c.Revision.Value}}
-		}
+	c, chosen := selection.Chosen(selection.Select(v, selection.Conflicts{})) // conflicts do not change the choice
+	if db, h := selection.ContentsOf(v, c); chosen && c.Kind != selection.FromDisks && h.OK {
+		return &restoreData{c.ID, h.Value, db, c.Revision.Value}
 	}
 	return nil
 }
@@ -62,9 +57,8 @@ func HazardTexts(v view.Cluster, c selection.Candidate) (texts []i18n.Text, unkn
 		}
 		return nil, &why
 	}
-	one := []restoreData{{c.ID, c.Host, h.Value, db, c.Revision.Value}}
 	for _, r := range hazardRules() {
-		for _, s := range r.hazard(v, one) {
+		for _, s := range r.hazard(v, restoreData{c.ID, h.Value, db, c.Revision.Value}) {
 			texts = append(texts, r.describe(s))
 		}
 	}
@@ -81,27 +75,18 @@ func HazardCodes(c selection.Candidate) (codes []Code) {
 
 // hazardNames returns a finder that reports the objects that of selects.
 func hazardNames(of func(cluster.Hazards) cluster.Names) hazardFinder {
-	return func(_ view.Cluster, in []restoreData) []occurrence {
-		var out []occurrence
-		for _, h := range in {
-			if n := of(h.hazards); n.Count > 0 {
-				out = append(out, occurrenceOf(h.subject, []any{n.Count, view.FirstFew(n.First)}, verbatim(n.First)...))
-			}
+	return func(_ view.Cluster, h restoreData) []occurrence {
+		if n := of(h.hazards); n.Count > 0 {
+			return h.report([]any{n.Count, view.FirstFew(n.First)}, verbatim(n.First)...)
 		}
-		return out
+		return nil
 	}
+}
+
+// report returns an occurrence that is about the data.
+func (h restoreData) report(args []any, evidence ...i18n.Text) []occurrence {
+	return []occurrence{occurrenceOf(h.subject, args, evidence...)}
 }
 
 // toNames converts a complete list to cluster.Names.
 func toNames(list []string) cluster.Names { return cluster.Names{Count: int64(len(list)), First: list} }
-
-// reportForEach returns the same occurrence for every item of in, unless list is empty.
-func reportForEach(in []restoreData, list []string, evidence []i18n.Text) []occurrence {
-	var out []occurrence
-	for _, h := range in {
-		if len(list) > 0 {
-			out = append(out, occurrenceOf(h.subject, []any{len(list), view.FirstFew(list)}, evidence...))
-		}
-	}
-	return out
-}

@@ -54,7 +54,7 @@ func hostRules() []rule {
 func findUnreachable(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
-		if !h.Reached.OK && !givenUp(v, h.Name) {
+		if !h.Reached.OK && !v.Facts.IsGone(h.Name) {
 			out = append(out, occurrenceOf(h.Name, []any{h.Reached.Explain()}, h.Reached.Explain()))
 		}
 	}
@@ -66,15 +66,9 @@ func findUnreachable(v view.Cluster) []occurrence {
 func findGivenUp(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
-		if !h.Reached.OK && givenUp(v, h.Name) {
+		if v.Facts.IsGone(h.Name) {
 			out = append(out, occurrenceOf(h.Name, []any{h.Reached.Explain()}, i18n.Textf("marked as gone by the operator; %s", h.Reached.Explain())))
 		}
 	}
 	return out
-}
-
-func givenUp(v view.Cluster, name string) bool {
-	own, _ := v.Facts.Config.Host(name)
-	h, _ := v.Facts.Host(name)
-	return own.Gone && len(h.Heard) == 0
 }

@@ -156,7 +156,7 @@ func idlePod(k kubeView, named []string) bool {
 func idlePods(k kubeView) map[string]bool {
 	idle := map[string]bool{}
 	for _, f := range k.facts.Manifests.Value {
-		if name := f.Pod.Value.Name; f.Pod.OK && isControlPlanePod(name) {
+		if name := f.Pod.Value.Name; f.Pod.OK && cluster.IsComponent(name) {
 			_, runs := k.facts.Running.Value[name]
 			idle[name] = !runs
 		}

@@ -165,21 +165,16 @@ func findNotIssued(v view.Cluster) []occurrence {
 			}
 		}
 	}
+	var onHosts []occurrence // kept apart, because a member can have its host's name
 	for _, k := range kubes(v) {
-		s := occurrence{subject: k.host}
 		for _, c := range k.facts.Certs {
 			if c.Issued.OK && !c.Issued.Value {
-				s.evidence = append(s.evidence, i18n.Textf("%s (%s) was not issued by %s", c.Path, c.Certificate.Value.Subject, c.Authority))
-				if len(s.args) == 0 {
-					s.args = []any{c.Path, c.Authority}
-				}
+				onHosts = append(onHosts, occurrenceOf(k.host, []any{c.Path, c.Authority},
+					i18n.Textf("%s (%s) was not issued by %s", c.Path, c.Certificate.Value.Subject, c.Authority)))
 			}
 		}
-		if len(s.args) > 0 {
-			out = append(out, s)
-		}
 	}
-	return out
+	return append(out, merged(onHosts)...)
 }
 
 func findKeyMismatch(v view.Cluster) []occurrence {

@@ -161,9 +161,9 @@ func kubernetesCertificateRules() []rule {
 // certTest selects certificates by their role and validity period.
 type certTest func(c cluster.KubeCertificate, now time.Time) bool
 
-func certExpired(roles ...string) certTest {
+func certExpired(role string) certTest {
 	return func(c cluster.KubeCertificate, now time.Time) bool {
-		return roleIn(c.Role, roles) && view.Expired(c.Certificate.Value, now)
+		return c.Role == role && view.Expired(c.Certificate.Value, now)
 	}
 }
 
@@ -182,36 +182,21 @@ func rotates(c cluster.KubeCertificate) bool {
 	return c.Role == "kubelet-client" || c.Role == "kubelet-server"
 }
 
-func roleIn(role string, roles []string) bool {
-	for _, r := range roles {
-		if r == role {
-			return true
-		}
-	}
-	return false
-}
-
 // findKubeCerts returns a detector for hosts with a certificate for which hit is true. The kubelet's
 // serving certificate is ignored.
 func findKubeCerts(hit certTest) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
 		var out []occurrence
 		for _, k := range kubes(v) {
-			s := occurrence{subject: k.host}
 			for _, c := range k.facts.Certs {
 				if !c.Certificate.OK || !hit(c, k.now) || c.Role == "kubelet-server" {
 					continue
 				}
-				s.evidence = append(s.evidence, i18n.Textf("%s (%s, %s): valid %s to %s, clock %s", c.Path, c.Role, c.Certificate.Value.Subject,
-					formatTime(c.Certificate.Value.NotBefore), formatTime(c.Certificate.Value.NotAfter), formatTime(k.now)))
-				if len(s.args) == 0 {
-					s.args = []any{c.Path, formatTime(c.Certificate.Value.NotBefore), formatTime(c.Certificate.Value.NotAfter), formatTime(k.now)}
-				}
-			}
-			if len(s.evidence) > 0 {
-				out = append(out, s)
+				out = append(out, occurrenceOf(k.host, []any{c.Path, formatTime(c.Certificate.Value.NotBefore), formatTime(c.Certificate.Value.NotAfter), formatTime(k.now)},
+					i18n.Textf("%s (%s, %s): valid %s to %s, clock %s", c.Path, c.Role, c.Certificate.Value.Subject,
+						formatTime(c.Certificate.Value.NotBefore), formatTime(c.Certificate.Value.NotAfter), formatTime(k.now))))
 			}
 		}
-		return out
+		return merged(out)
 	}
 }

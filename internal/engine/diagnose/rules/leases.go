@@ -106,13 +106,7 @@ func leaseRules() []rule {
 // since restarted while the lease is being renewed. It also ignores one that the kubelet should have
 // restarted by now, because something else keeps it down.
 func findLeaseLost(v view.Cluster) []occurrence {
-	var out []logMatch
-	for _, s := range logMatches(v, cluster.CauseLeaseLost) {
-		if !leadsAgain(v, s) && !staysDown(v, s) {
-			out = append(out, s)
-		}
-	}
-	return groupBySubject(out)
+	return groupBySubject(slices.DeleteFunc(logMatches(v, cluster.CauseLeaseLost), func(s logMatch) bool { return leadsAgain(v, s) || staysDown(v, s) }))
 }
 
 // findControllersDown finds hosts where the controller manager or the scheduler has a manifest but no

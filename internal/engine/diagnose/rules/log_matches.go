@@ -118,15 +118,7 @@ func rateByLogAge(_ view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 
 // fromComponents returns the log matches of the named components.
 func fromComponents(all []logMatch, names ...string) []logMatch {
-	var out []logMatch
-	for _, s := range all {
-		for _, n := range names {
-			if s.component == n {
-				out = append(out, s)
-			}
-		}
-	}
-	return out
+	return slices.DeleteFunc(all, func(s logMatch) bool { return !slices.Contains(names, s.component) })
 }
 
 // repeatInterval is the longest time between two log lines about an ongoing problem. Informers and
@@ -210,7 +202,7 @@ func merged(all []occurrence) []occurrence {
 // How often a message must be logged to count. Each of them is normal in small numbers.
 const (
 	minConflicts      = 50 // update conflicts between controllers
-	minRegressions    = 5  // a cache that is behind
+	minRegressions    = 5  // a client that is ahead of the API server; a cache that lags briefly logs it once
 	minRejections     = 3  // a rejected client
 	minLateHeartbeats = 5  // a late heartbeat
 	minRejectedTokens = 10 // rejected tokens; fewer may be a single user's old token

@@ -95,12 +95,6 @@ func missing(v view.Cluster, n Need) []missingFact {
 		if !h.Reached.OK {
 			continue
 		}
-		if n == NeedPressure {
-			for _, why := range pressureMissing(v, h) {
-				out = append(out, missingFact{h.Name, why})
-			}
-			continue
-		}
 		for _, why := range hostFact(v, h, n) {
 			out = append(out, missingFact{h.Name, why})
 		}
@@ -193,6 +187,8 @@ func hostFact(v view.Cluster, h cluster.HostFacts, n Need) []i18n.Text {
 	}
 	node, k := h.Node, h.Node.Kubernetes
 	switch n {
+	case NeedPressure:
+		return pressureMissing(v, h)
 	case NeedClock:
 		note(known(node.Clock))
 	case NeedAddresses:
@@ -241,10 +237,10 @@ func hostFact(v view.Cluster, h cluster.HostFacts, n Need) []i18n.Text {
 			}
 		}
 	}
-	if !k.OK || !k.Value.Present {
-		return out
+	if k.OK && k.Value.Present {
+		noteKubeFact(node, n, note)
 	}
-	return append(out, kubeFact(h.Node, n)...)
+	return out
 }
 
 // objectsFact returns the reasons why some of the objects could not be read from the API server.
@@ -259,14 +255,8 @@ func objectsFact(o cluster.APIObjects) []view.ReadFailure {
 	return out
 }
 
-// kubeFact returns the reasons why the Kubernetes fact n of a host is unknown.
-func kubeFact(node cluster.NodeFacts, n Need) []i18n.Text {
-	var out []i18n.Text
-	note := func(ok bool, why i18n.Text) {
-		if !ok && !why.IsZero() {
-			out = append(out, why)
-		}
-	}
+// noteKubeFact calls note with the state of each part of the Kubernetes fact n of a host.
+func noteKubeFact(node cluster.NodeFacts, n Need, note func(ok bool, why i18n.Text)) {
 	k := node.Kubernetes
 	switch n {
 	case NeedManifests:
@@ -300,5 +290,4 @@ func kubeFact(node cluster.NodeFacts, n Need) []i18n.Text {
 			}
 		}
 	}
-	return out
 }

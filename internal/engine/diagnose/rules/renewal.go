@@ -100,20 +100,14 @@ func renewalRules() []rule {
 func findComponentCerts(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, k := range kubes(v) {
-		s := occurrence{subject: k.host}
 		for _, c := range k.facts.Served {
 			if c.Certificate.OK && view.Expired(c.Certificate.Value, k.now) {
-				s.evidence = append(s.evidence, i18n.Textf("%s (%s): valid until %s, clock %s", c.Path, c.Role, formatTime(c.Certificate.Value.NotAfter), formatTime(k.now)))
-				if len(s.args) == 0 {
-					s.args = []any{c.Role, c.Path, formatTime(c.Certificate.Value.NotAfter)}
-				}
+				out = append(out, occurrenceOf(k.host, []any{c.Role, c.Path, formatTime(c.Certificate.Value.NotAfter)},
+					i18n.Textf("%s (%s): valid until %s, clock %s", c.Path, c.Role, formatTime(c.Certificate.Value.NotAfter), formatTime(k.now))))
 			}
 		}
-		if len(s.evidence) > 0 {
-			out = append(out, s)
-		}
 	}
-	return out
+	return merged(out)
 }
 
 // findAPIServesOld finds API servers that still serve a different certificate than the one on disk.

@@ -95,11 +95,14 @@ func table() []rule {
 }
 
 // detect returns the rule's occurrences. A hazard rule inspects the data that would be restored.
-func (r rule) detect(v view.Cluster, restore []restoreData) []occurrence {
-	if r.hazard != nil {
-		return r.hazard(v, restore)
+func (r rule) detect(v view.Cluster, restore *restoreData) []occurrence {
+	switch {
+	case r.hazard == nil:
+		return r.find(v)
+	case restore == nil:
+		return nil
 	}
-	return r.find(v)
+	return r.hazard(v, *restore)
 }
 
 // describe returns the finding's message for an occurrence.
@@ -154,21 +157,13 @@ func causedBy(v view.Cluster, found []Finding, f Finding, cause Code) bool {
 
 // HostOf returns the host of a finding's subject, or "" if the subject is the whole cluster.
 func HostOf(v view.Cluster, subject string) string {
-	for _, m := range v.Members {
-		if m.Config.Name == subject {
-			return m.Config.Host
-		}
+	if m, ok := v.Facts.Config.Member(subject); ok {
+		return m.Host
 	}
-	for _, h := range v.Facts.Config.Hosts {
-		if h.Name == subject {
-			return h.Name
-		}
-	}
-	if host, _, ok := strings.Cut(subject, ":"); ok {
-		for _, h := range v.Facts.Config.Hosts {
-			if h.Name == host {
-				return h.Name
-			}
+	beforePath, _, _ := strings.Cut(subject, ":") // the subject of a file is HOST:PATH
+	for _, name := range []string{subject, beforePath} {
+		if _, ok := v.Facts.Config.Host(name); ok {
+			return name
 		}
 	}
 	return ""
@@ -202,3 +197,8 @@ func containsText(texts []i18n.Text, t i18n.Text) bool {
 
 // compareTexts orders messages by their English text.
 func compareTexts(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) }
+
+// firstFewOr lists the first few items, or returns none if there are none.
+func firstFewOr(list []string, none i18n.Text) i18n.Text {
+	return view.FirstText(i18n.Verbatim(view.FirstFew(list)), none)
+}

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -145,13 +146,10 @@ func serviceOccurrence(host string, s cluster.ServiceFacts) occurrence {
 // findRuntimeDB finds container runtimes that log db damage and do not respond. For a runtime that
 // responds, an old log line means nothing.
 func findRuntimeDB(v view.Cluster) []occurrence {
-	var out []logMatch
-	for _, s := range fromComponents(logMatches(v, cluster.CauseRuntimeDB), "containerd") {
-		if k, ok := kube(v, s.host); !ok || !k.facts.Runtime.OK || !k.facts.Runtime.Value.Answers.OK || !k.facts.Runtime.Value.Answers.Value {
-			out = append(out, s)
-		}
-	}
-	return groupBySubject(out)
+	return groupBySubject(slices.DeleteFunc(fromComponents(logMatches(v, cluster.CauseRuntimeDB), "containerd"), func(s logMatch) bool {
+		k, _ := kube(v, s.host)
+		return k.facts.Runtime.OK && k.facts.Runtime.Value.Answers.OK && k.facts.Runtime.Value.Answers.Value
+	}))
 }
 
 // findRuntimeDown finds container runtimes that are not running, or whose socket does not respond.
@@ -167,13 +165,11 @@ func findRuntimeDown(v view.Cluster) []occurrence {
 }
 
 func findKubeletRefuses(v view.Cluster) []occurrence {
-	var out []logMatch
-	for _, s := range fromComponents(logMatches(v, cluster.CauseSwap, cluster.CauseCgroup, cluster.CauseBadFlag), "kubelet") {
-		if k, ok := kube(v, s.host); !ok || !k.facts.Kubelet.OK || !serviceUp(k.facts.Kubelet.Value) {
-			out = append(out, s)
-		}
-	}
-	return groupBySubject(out)
+	refusals := fromComponents(logMatches(v, cluster.CauseSwap, cluster.CauseCgroup, cluster.CauseBadFlag), "kubelet")
+	return groupBySubject(slices.DeleteFunc(refusals, func(s logMatch) bool {
+		k, _ := kube(v, s.host)
+		return k.facts.Kubelet.OK && serviceUp(k.facts.Kubelet.Value)
+	}))
 }
 
 func findKubeletDown(v view.Cluster) []occurrence {

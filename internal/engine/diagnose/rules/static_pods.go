@@ -92,7 +92,7 @@ func findManifestMissing(v view.Cluster) []occurrence {
 		controlPlaneHosts++
 		has[k.host] = map[string]bool{}
 		for _, f := range k.facts.Manifests.Value {
-			if f.Pod.OK && isControlPlanePod(f.Pod.Value.Name) && !has[k.host][f.Pod.Value.Name] {
+			if f.Pod.OK && cluster.IsComponent(f.Pod.Value.Name) && !has[k.host][f.Pod.Value.Name] {
 				has[k.host][f.Pod.Value.Name] = true
 				all[f.Pod.Value.Name]++
 			}
@@ -142,33 +142,21 @@ func configuredPod(v view.Cluster, host, pod string) bool {
 }
 
 func hasMember(v view.Cluster, host string) bool {
-	for _, m := range v.Members {
-		if m.Config.Host == host {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.Members, func(m view.Member) bool { return m.Config.Host == host })
 }
 
 // isControlPlaneHost reports whether a host should run an API server, because it has the API server's
 // certificate.
 func isControlPlaneHost(k kubeView) bool {
-	for _, c := range k.facts.Certs {
-		if c.Role == "apiserver" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(k.facts.Certs, func(c cluster.KubeCertificate) bool { return c.Role == "apiserver" })
 }
-
-func isControlPlanePod(name string) bool { return cluster.IsComponent(name) }
 
 // findOtherFlags finds static pods that run with different flags than their manifest specifies.
 func findOtherFlags(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, k := range kubes(v) {
 		for _, f := range k.facts.Manifests.Value {
-			p, ok := f.Pod.Value, f.Pod.OK && isControlPlanePod(f.Pod.Value.Name) && f.Pod.Value.Name != "etcd" // a host may run several etcd processes
+			p, ok := f.Pod.Value, f.Pod.OK && cluster.IsComponent(f.Pod.Value.Name) && f.Pod.Value.Name != "etcd" // a host may run several etcd processes
 			runs, seen := k.facts.Running.Value[p.Name]
 			if !ok || !k.facts.Running.OK || !seen || !isLiteralCommand(p.Command) || !isLiteralCommand(runs.Command) {
 				continue
@@ -177,7 +165,7 @@ func findOtherFlags(v view.Cluster) []occurrence {
 			if len(added)+len(gone) == 0 {
 				continue
 			}
-			s := occurrenceOf(k.host+":"+f.Path, []any{p.Name, orNothing(added), orNothing(gone)})
+			s := occurrenceOf(k.host+":"+f.Path, []any{p.Name, firstFewOr(added, i18n.Textf("nothing")), firstFewOr(gone, i18n.Textf("nothing"))})
 			for _, a := range added {
 				s.evidence = append(s.evidence, i18n.Textf("%s sets %s, but %s (PID %d) runs without it", f.Path, a, p.Name, runs.PID))
 			}
@@ -206,13 +194,6 @@ func argsMissingFrom(of, than []string) []string {
 		}
 	}
 	return out
-}
-
-func orNothing(list []string) i18n.Text {
-	if len(list) == 0 {
-		return i18n.Textf("nothing")
-	}
-	return i18n.Verbatim(view.FirstFew(list))
 }
 
 func findManifestFiles(v view.Cluster) []occurrence {

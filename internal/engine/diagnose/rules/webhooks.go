@@ -172,13 +172,7 @@ func findHookBackends(v view.Cluster) []occurrence {
 // findDeadlock finds failed webhook calls in the logs, unless the webhook has since been removed or
 // has recovered.
 func findDeadlock(v view.Cluster) []occurrence {
-	var out []logMatch
-	for _, s := range logMatches(v, cluster.CauseWebhook) {
-		if !hookGone(v, s.sign.Names) && !hookRecovered(v, s) {
-			out = append(out, s)
-		}
-	}
-	return groupBySubject(out)
+	return groupBySubject(slices.DeleteFunc(logMatches(v, cluster.CauseWebhook), func(s logMatch) bool { return hookGone(v, s.sign.Names) || hookRecovered(v, s) }))
 }
 
 // endpointDelay is how long a ready endpoint may take to become reachable through its Service.

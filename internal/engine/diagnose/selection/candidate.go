@@ -154,6 +154,9 @@ func First(cs []Candidate, match func(Candidate) bool) (Candidate, bool) {
 
 func isChosen(c Candidate) bool { return c.Chosen }
 
+// Chosen returns the recommended candidate.
+func Chosen(cs []Candidate) (Candidate, bool) { return First(cs, isChosen) }
+
 // RestoreCommand returns the command that restores the whole cluster from a source.
 func RestoreCommand(source string) string { return "salvor restore " + cmdline.QuoteShell(source) }
 
@@ -179,3 +182,12 @@ func ContentsOf(v view.Cluster, c Candidate) (cluster.Known[cluster.DB], cluster
 	}
 	return m.Disk.Value.DB, m.Hazards
 }
+
+// ofMembers reports whether a candidate is the data on the disks of members that are not serving.
+func (c Candidate) ofMembers() bool { return c.Kind == FromDisks || c.Kind == FromSurvivor }
+
+// isBackup reports whether a candidate is a snapshot file or a backup in the vault.
+func (c Candidate) isBackup() bool { return c.Kind == FromSnapshot || c.Kind == FromVault }
+
+// isShippedLog reports whether a candidate is the vault's entry for the end of the shipped log.
+func (c Candidate) isShippedLog() bool { return c.Kind == FromVault && c.LastIndex > 0 }

@@ -123,7 +123,7 @@ func Resolve(v view.Cluster, cs []Candidate, k Conflicts, onlyReplacements bool)
 // data. Their revisions cannot show which is damaged, but a majority of hashes can.
 func resolveByMajority(v view.Cluster, cs []Candidate, k Conflicts) (command string, source Candidate, ok bool) {
 	if slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, k) }) {
-		source, ok = First(cs, isChosen)
+		source, ok = Chosen(cs)
 		return "salvor recover --hash --source quorum", source, ok
 	}
 	_, groups := history.HashGroups(v)

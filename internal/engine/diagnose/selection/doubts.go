@@ -15,8 +15,7 @@ import (
 // or may be. The copy is not chosen, because its history may have been abandoned on purpose.
 func doubtIfCopyIsNewer(v view.Cluster, cs []Candidate) {
 	for i, c := range cs {
-		fromMembers := c.Kind == FromDisks || c.Kind == FromSurvivor
-		if !fromMembers || !c.Revision.OK {
+		if !c.ofMembers() || !c.Revision.OK {
 			continue
 		}
 		var doubt i18n.Text
@@ -82,7 +81,7 @@ func doubtForked(v view.Cluster, cs []Candidate) {
 		}
 		doubt := i18n.New("candidate.forked", b.Place())
 		for i, c := range cs {
-			if c.Loss.Proven && (c.Kind == FromDisks || c.Kind == FromSurvivor) {
+			if c.Loss.Proven && c.ofMembers() {
 				cs[i].Loss.Proven, cs[i].Loss.Doubt = false, &doubt
 			}
 		}

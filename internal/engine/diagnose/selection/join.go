@@ -22,7 +22,8 @@ func canAddMember(v view.Cluster) bool {
 // A member on a host that was reset is only removed.
 func JoinIsUnsafe(v view.Cluster) bool {
 	joining := v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted, cluster.StateOtherCluster, cluster.StateLearner)
-	return (!canAddMember(v) || len(TiedMembers(v)) > 0) && len(slices.DeleteFunc(joining, v.WasReset)) > 0
+	leaderMaySendBadData := !canAddMember(v) || len(TiedMembers(v)) > 0
+	return leaderMaySendBadData && len(slices.DeleteFunc(joining, v.WasReset)) > 0
 }
 
 // UpToDateMember returns a member that has served a linearizable read.

@@ -194,13 +194,13 @@ func explainOvertaken(v view.Cluster, cs []Candidate, newer map[string]bool) {
 // chosen one. If the lease times show this, the most recent candidate is chosen instead. If only a
 // file or vault time suggests it, the candidate is mentioned and the choice stands.
 func preferRecentData(v view.Cluster, cs []Candidate) {
-	high := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && (c.Kind == FromSnapshot || c.Kind == FromVault) })
+	high := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && c.isBackup() })
 	if high < 0 {
 		return
 	}
 	var lower []*Candidate
 	for i, c := range cs {
-		if (c.Kind == FromSnapshot || c.Kind == FromVault) && c.Integrity != Unusable && c.Revision.Value < cs[high].Revision.Value {
+		if c.isBackup() && c.Integrity != Unusable && c.Revision.Value < cs[high].Revision.Value {
 			lower = append(lower, &cs[i])
 		}
 	}

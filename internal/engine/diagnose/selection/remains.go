@@ -26,7 +26,7 @@ func remains(v view.Cluster, newer map[string]bool) []Candidate {
 		behindBackup := v.SameLineage(m) && isOvertaken(v, survivor(v, m, Loss{}), newer)
 		lastResort := len(usable) == 0 && len(v.IntactVoters()) < v.Quorum && !behindBackup
 		aheadOfSurvivor := len(usable) > 0 && v.HasDBWithoutWAL(m) && m.Facts.Disk.Value.DB.Value.Revision > usable[0].Revision.Value
-		if (lastResort || aheadOfSurvivor) && v.MayBeOurs(m) && hasDB(m) {
+		if (lastResort || aheadOfSurvivor) && v.MayBeOurs(m) && !m.HasDamage(cluster.DamageDBMissing) {
 			c := pageRecoveryOf(m)
 			if high := history.HighestRevision(v); c.Revision.OK && high.Value > c.Revision.Value {
 				c.Loss.Revisions = cluster.Unknown[int64]("at least %d revisions", high.Value-c.Revision.Value)
@@ -115,7 +115,7 @@ const staleBackup = 7 * 24 * time.Hour
 // PagesAhead returns a damaged db that is newer than the chosen backup, if there is one.
 // better reports that the backup is so old that the db's readable pages keep more.
 func PagesAhead(v view.Cluster, cs []Candidate) (pages Candidate, better bool) {
-	backup, _ := First(cs, isChosen)
+	backup, _ := Chosen(cs)
 	c, _ := First(cs, func(c Candidate) bool { return c.Kind == FromPages })
 	db := v.Member(c.Member).Facts.Disk.Value.DB
 	aheadOfBackup := backup.Stored() && db.OK && db.Value.Revision > backup.Revision.Value
@@ -123,16 +123,6 @@ func PagesAhead(v view.Cluster, cs []Candidate) (pages Candidate, better bool) {
 		return Candidate{}, false
 	}
 	return c, c.At.Sub(backup.At) > staleBackup
-}
-
-// hasDB reports whether a member has a db file, even a damaged one.
-func hasDB(m view.Member) bool {
-	for _, d := range m.Facts.Disk.Value.Damage {
-		if d.Kind == cluster.DamageDBMissing {
-			return false
-		}
-	}
-	return true
 }
 
 func pageRecoveryOf(m view.Member) Candidate {

@@ -110,7 +110,7 @@ func choose(cs []Candidate, chosen int) {
 		case i == chosen:
 			c.Chosen = true
 			c.Why = i18n.New("candidate.chosen." + string(c.Kind))
-			if c.Kind == FromVault && c.LastIndex > 0 {
+			if c.isShippedLog() {
 				c.Why = i18n.New("candidate.chosen.log")
 			}
 			if c.Kind == FromDisks && !c.Loss.Proven {

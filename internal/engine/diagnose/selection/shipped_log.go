@@ -32,14 +32,10 @@ func behindShipped(v view.Cluster, c Candidate) bool {
 	b, ok := ownShipped(v)
 	// A survivor that continued after shipping ended may have been restored under the same cluster
 	// ID. Its raft index then restarted and cannot be compared.
-	if c.At.Sub(b.Created) > time.Minute || c.Revision.Value > b.Revision+history.ObservationLead {
-		return false
-	}
-	if forkedFromShipped(v, c) && c.Revision.Value >= b.Revision {
-		return false
-	}
+	continuedLater := c.At.Sub(b.Created) > time.Minute || c.Revision.Value > b.Revision+history.ObservationLead
+	winsFork := forkedFromShipped(v, c) && c.Revision.Value >= b.Revision
 	shippedIsAhead := b.LastIndex > c.LastIndex || b.LastTerm > c.LastTerm
-	return ok && !b.Untrusted && c.Integrity != Unusable && shippedIsAhead
+	return ok && !b.Untrusted && c.Integrity != Unusable && shippedIsAhead && !continuedLater && !winsFork
 }
 
 // forkedFromShipped reports whether the shipped log ends in a later term than a survivor, at an
@@ -73,11 +69,8 @@ func dateReplayed(v view.Cluster, c *Candidate) {
 	if replayed {
 		c.setTime(at)
 	}
-	if !replayed && (c.Kind != FromVault || c.LastIndex == 0) {
-		return
-	}
 	b, ok := shipped(v)
-	if !ok {
+	if fromShippedLog := replayed || c.isShippedLog(); !ok || !fromShippedLog {
 		return
 	}
 	if c.Loss.Doubt == nil && c.Revision.Value >= b.Revision {

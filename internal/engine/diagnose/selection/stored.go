@@ -183,7 +183,7 @@ func copyCandidate(f history.DirCopy, highest cluster.Known[int64]) Candidate {
 
 // StoredAheadOfSurvivor returns a stored candidate with a higher revision than the chosen survivor.
 func StoredAheadOfSurvivor(cs []Candidate) (Candidate, bool) {
-	chosen, _ := First(cs, isChosen)
+	chosen, _ := Chosen(cs)
 	if chosen.Kind != FromSurvivor || !chosen.Revision.OK {
 		return Candidate{}, false
 	}

@@ -218,7 +218,8 @@ func sharesHistory(v view.Cluster, b view.Snapshot, m view.Member) bool {
 // walHasAllWrites reports whether all of a member's data can be rebuilt from its WAL alone.
 func walHasAllWrites(m view.Member) bool {
 	d := m.Facts.Disk.Value
-	return d.Log.OK && d.Log.Value.FromBirth && (!d.DB.OK || d.DB.Value.ConsistentIndex <= d.Log.Value.LastIndex)
+	dbIsAhead := d.DB.OK && d.DB.Value.ConsistentIndex > d.Log.Value.LastIndex
+	return d.Log.OK && d.Log.Value.FromBirth && !dbIsAhead
 }
 
 // logOutweighsDB reports whether a WAL that goes back to the bootstrap has more writes than the db

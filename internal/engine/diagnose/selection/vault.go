@@ -91,7 +91,8 @@ func wantsExpected(v view.Cluster, id cluster.Identity) bool {
 	}
 	// salvor.yaml may have been written after the disaster, and record a cluster without backups.
 	backedUp := slices.ContainsFunc(v.Facts.Backups.Value, func(b cluster.BackupFacts) bool { return b.KubeSystemUID == id.KubeSystemUID })
-	return backedUp && (!v.Lineage.OK || clusterIDNotBackedUp(v))
+	membersMatchNoBackup := !v.Lineage.OK || clusterIDNotBackedUp(v)
+	return backedUp && membersMatchNoBackup
 }
 
 // backupKeys returns the identity of each backup's cluster, by backup ID. That is the kube-system

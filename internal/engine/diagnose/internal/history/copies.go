@@ -138,7 +138,8 @@ func WasRecreated(v view.Cluster) bool { return JustBootstrapped(v) || RestoredB
 
 // DataBeforeRecreation returns the newer data that a recreated cluster has left behind.
 func DataBeforeRecreation(v view.Cluster, own int64) (newerData, bool) {
-	if !WasRecreated(v) || v.QuorumServing && !v.Facts.AskedLast {
+	mayHaveAdvanced := v.QuorumServing && !v.Facts.AskedLast // it was queried before the copies were read
+	if !WasRecreated(v) || mayHaveAdvanced {
 		return newerData{}, false
 	}
 	last := uint64(0)

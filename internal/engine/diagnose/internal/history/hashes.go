@@ -1,6 +1,8 @@
 package history
 
 import (
+	"slices"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -20,12 +22,9 @@ func HashGroups(v view.Cluster) (revision int64, byHash map[uint32][]string) {
 			seen[p] = map[uint32][]string{}
 			order = append(order, p)
 		}
-		for _, n := range seen[p][k.Value.Hash] {
-			if n == name {
-				return
-			}
+		if names := seen[p][k.Value.Hash]; !slices.Contains(names, name) {
+			seen[p][k.Value.Hash] = append(names, name)
 		}
-		seen[p][k.Value.Hash] = append(seen[p][k.Value.Hash], name)
 	}
 	for _, m := range v.Members {
 		if v.SameLineage(m) && m.Facts.Live.OK {

@@ -70,7 +70,8 @@ func committed(m view.Member) []view.Position {
 
 // walIsFinal reports whether a member's WAL can be read to its end and no leader is appending to it.
 func walIsFinal(m view.Member) bool {
-	return m.WALIntact() && !m.HasFatalDamage() && (!m.Facts.Live.OK || m.Facts.Live.Value.Leader == 0)
+	hasLeader := m.Facts.Live.OK && m.Facts.Live.Value.Leader != 0
+	return m.WALIntact() && !m.HasFatalDamage() && !hasLeader
 }
 
 // WALHasEntry reports whether a member's WAL contains the entry at p. If either term is unknown, it
@@ -204,9 +205,14 @@ func CountCompleteWALs(v view.Cluster) int {
 func MarkReverted(v *view.Cluster) {
 	for _, r := range FindReverted(*v).Members {
 		for i, m := range v.Members {
-			if m.Config.Name == r.Config.Name && (m.State == cluster.StateStopped || m.State == cluster.StateNoQuorum || m.State == cluster.StateStuck) {
+			if m.Config.Name == r.Config.Name && awaitsQuorum(m) {
 				v.Members[i].State = cluster.StateReverted
 			}
 		}
 	}
+}
+
+// awaitsQuorum reports whether a member is not serving, but would count toward a quorum once it does.
+func awaitsQuorum(m view.Member) bool {
+	return m.State == cluster.StateStopped || m.State == cluster.StateStuck || m.State == cluster.StateNoQuorum
 }

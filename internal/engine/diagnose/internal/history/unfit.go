@@ -12,8 +12,7 @@ import (
 // not count toward a quorum and are replaced, but their data can still be salvaged.
 func MarkUnfit(v *view.Cluster) {
 	for i, m := range v.Members {
-		notServing := m.State == cluster.StateStopped || m.State == cluster.StateStuck || m.State == cluster.StateNoQuorum
-		if !v.SameLineage(m) || !m.Facts.Disk.OK || !notServing {
+		if !v.SameLineage(m) || !m.Facts.Disk.OK || !awaitsQuorum(m) {
 			continue
 		}
 		for _, u := range []view.Unfit{usesOthersDataDir(*v, m), restoredBeside(*v, m), tooNew(*v, m)} {
@@ -74,7 +73,7 @@ func tooNew(v view.Cluster, m view.Member) view.Unfit {
 	died := slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool {
 		return l.Member == m.Config.Name && l.Fatal != "" && len(l.Signs.Value) == 0
 	})
-	if !died && (data[1] > 4 || binary[1] < 7) {
+	if unreadableV2 := data[1] == 4 && binary[1] >= 7; !died && !unreadableV2 {
 		return view.Unfit{}
 	}
 	return view.Unfit{Reason: view.BinaryTooNew, Detail: dataVersion + " → " + binaryVersion, Evidence: i18n.Textf("%s has cluster version %s, but the binary is etcd %s", m.Config.DB(), dataVersion, binaryVersion)}

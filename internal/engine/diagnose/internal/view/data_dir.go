@@ -21,16 +21,7 @@ func (m Member) HasOnlyBlankDB() bool {
 	d := m.Facts.Disk.Value
 	// etcd listens before it fails to start, so a crash loop also resets connections.
 	mayHaveJoined := m.mayServeUnobserved() && (m.badClientTLS || m.Facts.Live.Reason != cluster.ReasonRejected)
-	if !m.Facts.Disk.OK || m.Facts.Live.OK || mayHaveJoined || d.ClusterID.OK || !d.DB.OK ||
-		d.DB.Value.ConsistentIndex != 0 || d.DB.Value.Revision > 1 || len(d.DB.Value.Members) > 0 {
-		return false
-	}
-	for _, x := range d.Damage {
-		if x.Kind == cluster.DamageWALMissing {
-			return true
-		}
-	}
-	return false
+	return m.neverWritten() && !mayHaveJoined && !d.ClusterID.OK && len(d.DB.Value.Members) == 0 && m.HasDamage(cluster.DamageWALMissing)
 }
 
 // HasFatalDamage reports whether a data dir is so damaged that etcd cannot start from it.
@@ -52,10 +43,7 @@ func (m Member) HasFatalDamage() bool {
 // WALBehindDB reports whether a db has applied entries that its WAL lacks. etcd
 // starts on such a data dir and hangs, so a restart does not help.
 func (m Member) WALBehindDB() bool {
-	d := m.Facts.Disk.Value
-	return d.DB.Value.ConsistentIndex > 0 && slices.ContainsFunc(d.Damage, func(x cluster.Damage) bool {
-		return x.Kind == cluster.DamageBehind || x.Kind == cluster.DamageWALMissing
-	})
+	return m.Facts.Disk.Value.DB.Value.ConsistentIndex > 0 && m.HasDamage(cluster.DamageBehind, cluster.DamageWALMissing)
 }
 
 // readsV2Members reports whether the member's etcd reads its member list from the v2 store instead
@@ -78,7 +66,7 @@ func (m Member) DBOlderThanWAL() bool {
 func (m Member) Unmounted() bool {
 	f := m.Facts.Mount
 	if f.OK && f.Value.ExpectedFor != "" {
-		return slices.ContainsFunc(m.Facts.Disk.Value.Damage, func(d cluster.Damage) bool { return d.Kind == cluster.DamageWALMissing })
+		return m.HasDamage(cluster.DamageWALMissing)
 	}
 	return f.OK && f.Value.Expected != "" && (m.DirGone() || m.neverWritten())
 }
@@ -189,14 +177,7 @@ func ParseVersion(s string) (Version, bool) {
 }
 
 // HasMismatchedWAL reports whether a member's db and WAL come from different histories.
-func (m Member) HasMismatchedWAL() bool {
-	for _, d := range m.Facts.Disk.Value.Damage {
-		if d.Kind == cluster.DamageOtherLog {
-			return true
-		}
-	}
-	return false
-}
+func (m Member) HasMismatchedWAL() bool { return m.HasDamage(cluster.DamageOtherLog) }
 
 // CommittedUpTo returns the last index in a member's WAL that the member knows to be committed.
 func (m Member) CommittedUpTo() uint64 {
@@ -209,4 +190,9 @@ func (m Member) CommittedUpTo() uint64 {
 		index = max(index, d.DB.Value.ConsistentIndex)
 	}
 	return min(index, d.Log.Value.LastIndex)
+}
+
+// HasDamage reports whether a member's data dir has any of the given kinds of damage.
+func (m Member) HasDamage(kinds ...cluster.DamageKind) bool {
+	return slices.ContainsFunc(m.Facts.Disk.Value.Damage, func(d cluster.Damage) bool { return slices.Contains(kinds, d.Kind) })
 }

@@ -84,7 +84,8 @@ func contradicted(v Cluster, m Member) bool {
 	uid, known := DataUID(m)
 	known = known || quorumIsEmpty(v, m)
 	mayBeOutdated := expected.Backup == "" && (expected.Case != "" || expected.Partial) && !servesExpected(v)
-	return known && uid != expected.KubeSystemUID && (startedEmpty || !mayBeOutdated)
+	evidenceCounts := startedEmpty || !mayBeOutdated
+	return known && uid != expected.KubeSystemUID && evidenceCounts
 }
 
 // quorumIsEmpty reports whether a member and a quorum of its etcd cluster were bootstrapped

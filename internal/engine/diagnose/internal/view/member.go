@@ -1,6 +1,7 @@
 package view
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -132,12 +133,9 @@ func (m Member) mayServeUnobserved() bool {
 // HasInvalidCert reports whether a member's server or peer certificate is expired or not yet valid.
 // The member then cannot communicate, and a restart does not help.
 func (m Member) HasInvalidCert() bool {
-	for _, c := range m.Facts.Certificates {
-		if c.OK && c.Value.Use != "client" && (Expired(c.Value, m.Now) || NotYetValid(c.Value, m.Now)) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(m.Facts.Certificates, func(c cluster.Known[cluster.Certificate]) bool {
+		return c.OK && c.Value.Use != "client" && (Expired(c.Value, m.Now) || NotYetValid(c.Value, m.Now))
+	})
 }
 
 // WasForced reports whether a member runs with --force-new-cluster, or would at its next start.

@@ -80,10 +80,8 @@ func (v Cluster) Member(name string) Member {
 func (v Cluster) InState(states ...cluster.State) []Member {
 	var out []Member
 	for _, m := range v.Members {
-		for _, s := range states {
-			if m.State == s {
-				out = append(out, m)
-			}
+		if slices.Contains(states, m.State) {
+			out = append(out, m)
 		}
 	}
 	return out
