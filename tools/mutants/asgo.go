@@ -16,12 +16,16 @@ import (
 // realGo is the environment variable with the path of the real go command.
 const realGo = "MUTANTS_GO"
 
+// otherTests is the environment variable that names another package whose tests count, relative to
+// the mutated one.
+const otherTests = "MUTANTS_OTHER_TESTS"
+
 // asGo is the wrapper that gremlins calls as "go". Gremlins skips code that no test covers, and a
 // coverage profile does not cover the conditions of switch cases. The wrapper therefore marks a
 // whole function as covered if any part of it is. For a mutation, it runs the tests in rounds.
 func asGo(args []string) error {
 	command := os.Getenv(realGo)
-	profile := ""
+	profile, other := "", os.Getenv(otherTests)
 	for i, a := range args {
 		if a == "-coverprofile" && i+1 < len(args) {
 			profile = args[i+1]
@@ -31,9 +35,16 @@ func asGo(args []string) error {
 	case len(args) == 0 || args[0] != "test":
 		return syscall.Exec(command, append([]string{"go"}, args...), os.Environ())
 	case profile == "":
-		return inRounds(command, os.Getenv(notes))
+		err := inRounds(command, os.Getenv(notes), ".")
+		if err == nil && other != "" {
+			err = inRounds(command, os.Getenv(notes), other)
+		}
+		return err
 	}
 	args[len(args)-1] = strings.TrimSuffix(args[len(args)-1], "/...") // exclude subpackages
+	if mutated := args[len(args)-1]; other != "" {
+		args = append(args, "./"+filepath.Join(mutated, other), "-coverpkg="+mutated)
+	}
 	said, err := output(context.Background(), ".", append([]string{command, "test", "-v", "-count=1"}, args[1:]...)...)
 	if err != nil {
 		return err

@@ -36,12 +36,17 @@ type subject struct {
 	files []string
 	// long runs the tests without -short.
 	long bool
+	// alsoTestedBy is another package whose tests count, if any.
+	alsoTestedBy string
 }
 
 // guarded returns the packages that protect data, which `make mutants` tests by default.
 func guarded() []subject {
+	const diagnose = "internal/engine/diagnose"
 	return []subject{
-		{dir: "internal/engine/plan"}, {dir: "internal/engine/diagnose"}, {dir: "internal/engine/verify"}, {dir: "internal/engine/run"},
+		{dir: diagnose}, {dir: diagnose + "/rules", alsoTestedBy: diagnose}, {dir: diagnose + "/selection", alsoTestedBy: diagnose},
+		{dir: diagnose + "/internal/history", alsoTestedBy: diagnose}, {dir: diagnose + "/internal/view", alsoTestedBy: diagnose},
+		{dir: "internal/engine/plan"}, {dir: "internal/engine/verify"}, {dir: "internal/engine/run"},
 		{dir: "internal/engine/run/action", long: true}, {dir: "internal/engine/run/internal/operate"},
 		{dir: "internal/vault/retention"}, {dir: "internal/vault"},
 		{dir: "internal/etcd/datadir", files: []string{"salvage.go", "received.go"}},

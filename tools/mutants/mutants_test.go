@@ -1,11 +1,13 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 // TestMain lets the test binary act as the go wrapper, as the real binary does.
@@ -147,5 +149,40 @@ func TestTimeoutIsNotAKill(t *testing.T) {
 		if (trial{tried: []mutation{{status: status}}}).report(&out, "quorum", nil, 90, 0) || !strings.Contains(out.String(), "timed out") {
 			t.Errorf("%s: printed\n%s", status, out.String())
 		}
+	}
+}
+
+// The tests of another package kill the mutations that the package's own tests miss.
+func TestTestsOfAnotherPackageCount(t *testing.T) {
+	root := files(t, code)
+	const test = `package user
+
+import (
+	"testing"
+
+	"example.com/m/quorum"
+)
+
+func TestUnused(t *testing.T) {
+	if !quorum.Unused(15) {
+		t.Fatal("Unused(15) = false")
+	}
+}
+`
+	if err := os.CopyFS(root, fstest.MapFS{"user/user_test.go": {Data: []byte(test)}}); err != nil {
+		t.Fatal(err)
+	}
+	work := t.TempDir()
+	tester := filepath.Join(work, "gremlins")
+	if err := errors.Join(standIn(work), command(t.Context(), ".", "go", "build", "-o", tester, "github.com/go-gremlins/gremlins/cmd/gremlins")); err != nil {
+		t.Fatal(err)
+	}
+	result, err := try(t.Context(), options{root: root, worker: 1}, subject{dir: "quorum", alsoTestedBy: "user"}, nil, tester, filepath.Join(work, "src"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if result.report(&out, "quorum", nil, 0, 0); !strings.Contains(out.String(), "3 killed") || strings.Contains(out.String(), "Unused") {
+		t.Errorf("want the two mutations of Quorum and the one of Unused killed; printed\n%s", out.String())
 	}
 }

@@ -74,21 +74,21 @@ func rounds(times map[string]time.Duration, last string) []round {
 	return out
 }
 
-// inRounds builds the tests in the current directory once, and runs them until one fails.
-func inRounds(goCommand, dir string) error {
+// inRounds builds the tests of the package in directory pkg once, and runs them until one fails.
+func inRounds(goCommand, dir, pkg string) error {
 	said, err := os.ReadFile(filepath.Join(dir, "times"))
 	if err != nil {
 		return err
 	}
 	program := filepath.Join(dir, fmt.Sprint("test-", os.Getpid()))
 	defer os.Remove(program)
-	if err := command(context.Background(), ".", goCommand, "test", "-c", "-o", program, "."); err != nil {
+	if err := command(context.Background(), pkg, goCommand, "test", "-c", "-o", program, "."); err != nil {
 		return err
 	}
 	last, _ := os.ReadFile(filepath.Join(dir, "last")) // missing until a mutation has been killed
 	var late error
 	for _, r := range rounds(timesOf(string(said)), string(last)) {
-		out, err := r.run(program)
+		out, err := r.run(program, pkg)
 		if m := regexp.MustCompile(`(?m)^--- FAIL: (\S+)`).FindSubmatch(out); m != nil {
 			return errors.Join(fmt.Errorf("%s fails", m[1]), os.WriteFile(filepath.Join(dir, "last"), m[1], 0o600))
 		}
@@ -103,14 +103,14 @@ func inRounds(goCommand, dir string) error {
 
 // run runs a round with a generous timeout, to allow for a busy host, and then kills any processes
 // that it left behind.
-func (r round) run(program string) ([]byte, error) {
+func (r round) run(program, pkg string) ([]byte, error) {
 	interrupted, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	ctx, cancel := context.WithTimeout(interrupted, time.Minute+5*r.took)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, "-test.failfast", "-test.run=^("+strings.Join(r.tests, "|")+")$",
 		fmt.Sprint("-test.short=", slices.Contains(strings.Fields(os.Getenv("GOFLAGS")), "-short")), fmt.Sprint("-test.timeout=", 2*time.Minute+5*r.took))
-	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, time.Second
+	cmd.Dir, cmd.SysProcAttr, cmd.WaitDelay = pkg, &syscall.SysProcAttr{Setpgid: true}, time.Second
 	out, err := cmd.CombinedOutput()
 	if cmd.Process != nil {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // usually no process is left

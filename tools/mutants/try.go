@@ -60,6 +60,13 @@ func try(ctx context.Context, o options, s subject, changed map[string]map[int]b
 	}
 	cmd.Env = append(os.Environ(), realGo+"="+command, notes+"="+filepath.Dir(src), "PATH="+filepath.Join(filepath.Dir(src), "bin")+string(os.PathListSeparator)+os.Getenv("PATH"),
 		"SALVOR_INTEGRATION=1", "GOFLAGS="+strings.TrimSpace(os.Getenv("GOFLAGS")+flags))
+	if s.alsoTestedBy != "" {
+		other, err := filepath.Rel(s.dir, s.alsoTestedBy)
+		if err != nil {
+			return trial{}, err
+		}
+		cmd.Env = append(cmd.Env, otherTests+"="+other)
+	}
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	said := &progress{dir: s.dir}
 	cmd.Stdout, cmd.Stderr = said, said

@@ -1,6 +1,7 @@
 package selection
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 	"sort"
@@ -61,13 +62,7 @@ func snapshotCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidat
 		if (a.Integrity == Unusable) != (b.Integrity == Unusable) {
 			return a.Integrity != Unusable
 		}
-		if a.Revision.Value != b.Revision.Value {
-			return a.Revision.Value > b.Revision.Value
-		}
-		if !a.At.Equal(b.At) {
-			return a.At.After(b.At)
-		}
-		return a.ID < b.ID
+		return cmp.Or(cmp.Compare(b.Revision.Value, a.Revision.Value), b.At.Compare(a.At), cmp.Compare(a.ID, b.ID)) < 0
 	})
 	return out
 }
