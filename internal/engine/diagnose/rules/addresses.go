@@ -127,7 +127,7 @@ func rateDuplicateAddress(v view.Cluster, s occurrence) (Confidence, []i18n.Text
 	}
 	against := []i18n.Text{i18n.Textf("an address that moved to another host in the last few seconds looks the same; check again in a minute")}
 	for _, c := range addressClaims(v, s.subject, holders(v, s.subject)) {
-		if !c.known {
+		if c.byMAC {
 			return Possible, append(against, i18n.Textf("MAC address %s belongs to an unknown host", c.name))
 		}
 	}

@@ -16,7 +16,7 @@ const maxNeighborAge = 5.0
 // addressClaim is a MAC address that answers for an IP address and belongs to no reachable host.
 type addressClaim struct {
 	name  string // the unreachable host with that MAC address, or else the MAC address
-	known bool   // name is a host
+	byMAC bool   // name is a MAC address
 	line  i18n.Text
 }
 
@@ -34,7 +34,7 @@ func addressClaims(v view.Cluster, address string, holders []string) []addressCl
 				continue
 			}
 			away, known := unreachableHostWithMAC(v, n.Hardware)
-			out = append(out, addressClaim{cmp.Or(away, n.Hardware), known, i18n.Textf("%s reaches %s at MAC address %s (%s), confirmed %.1f s earlier", h.Name, address, n.Hardware, n.Device, n.Seconds)})
+			out = append(out, addressClaim{cmp.Or(away, n.Hardware), !known && n.Hardware != "", i18n.Textf("%s reaches %s at MAC address %s (%s), confirmed %.1f s earlier", h.Name, address, n.Hardware, n.Device, n.Seconds)})
 		}
 	}
 	return out
