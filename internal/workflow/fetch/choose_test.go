@@ -7,7 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
@@ -33,8 +32,8 @@ func TestNoteHigherRevision(t *testing.T) {
 		"clock":              {[]backup.Candidate{of("late", "e1", 12, true)}, "a clock was set back"},
 	} {
 		said := ""
-		w := workflow.Workflow{Progress: progress.Reporter{Write: func(format string, args ...any) { said += fmt.Sprintf(format, args...) }}}
-		noteHigherRevision(w.Progress, chosen, append([]backup.Candidate{chosen}, k.others...))
+		out := progress.Reporter{Write: func(format string, args ...any) { said += fmt.Sprintf(format, args...) }}
+		noteHigherRevision(out, chosen, append([]backup.Candidate{chosen}, k.others...))
 		if (k.want == "") != (said == "") || !strings.Contains(said, k.want) {
 			t.Errorf("%s: got %q, want %q", name, said, k.want)
 		}
