@@ -181,9 +181,14 @@ linters:
             - {pkg: filippo.io/age, desc: "only vault and vault/crypt (encrypt) and backup (reads the private key) may use age"}
         ssh:
           list-mode: lax
-          files: [$all, "!$test", "!**/internal/host/ssh/**", "!**/internal/vault/sftp/**"]
+          files: [$all, "!$test", "!**/internal/host/ssh/**"]
           deny:
-            - {pkg: golang.org/x/crypto/ssh, desc: "only host/ssh and vault/sftp may use SSH"}
+            - {pkg: golang.org/x/crypto/ssh, desc: "only host/ssh may use SSH"}
+        ssh-config:
+          list-mode: lax
+          files: [$all, "!$test", "!**/internal/host/ssh/sshconfig/**"]
+          deny:
+            - {pkg: github.com/kevinburke/ssh_config, desc: "only host/ssh/sshconfig may parse the SSH configuration"}
         yaml:
           list-mode: lax
           files: [$all, "!$test", "!**/internal/config/**", "!**/internal/demo/**", "!**/internal/host/node/**", "!**/internal/host/startup/**", "!**/internal/host/staticpod/**", "!**/internal/kube/**"]

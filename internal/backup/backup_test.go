@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
 )
@@ -81,6 +82,7 @@ func TestMostAdvanced(t *testing.T) {
 }
 
 func TestParseTarget(t *testing.T) {
+	t.Setenv(sshconfig.Variable, "none")
 	for text, want := range map[string]cluster.VaultTarget{
 		"/mnt/backup":     {Name: "target1", Dir: "/mnt/backup"},
 		"nas=/mnt/backup": {Name: "nas", Dir: "/mnt/backup"},

@@ -2,16 +2,14 @@ package backup
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"net"
 	"net/url"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/vault/dir"
 	"github.com/salvor-project/salvor/internal/vault/media"
 	"github.com/salvor-project/salvor/internal/vault/s3"
@@ -34,12 +32,7 @@ func newTarget(t cluster.VaultTarget) (target.Target, error) {
 		return newS3(t.Name, *t.S3, props)
 	case t.SFTP != nil:
 		props.Media = cmp.Or(props.Media, "disk")
-		a, err := cluster.ParseSSHAddress(t.SFTP.Address)
-		if err != nil {
-			return nil, i18n.Errorf("target %s: %w", t.Name, err)
-		}
-		dial := sftp.WithKey(net.JoinHostPort(a.Host, strconv.Itoa(a.Port)), cmp.Or(a.User, "root"), Expand(t.SFTP.Identity), Expand(t.SFTP.KnownHosts))
-		return sftp.New(t.Name, t.SFTP.Path, dial, props)
+		return sftp.New(t.Name, *t.SFTP, sshconfig.Default(), props)
 	}
 	return nil, i18n.Errorf("target %s: one of dir, s3, sftp or removable must be set", t.Name)
 }
@@ -61,7 +54,7 @@ func newS3(name string, c cluster.VaultS3, props target.Properties) (target.Targ
 //
 //	/mnt/backup                                  a directory
 //	s3://BUCKET[/PREFIX]?endpoint=URL[&region=…&pathStyle=true&credentials=FILE&profile=…]
-//	sftp://[USER@]HOST[:PORT]/PATH?identity=FILE&knownHosts=FILE
+//	sftp://[USER@]HOST[:PORT]/PATH[?identity=FILE&knownHosts=FILE]
 //
 // Each form may be prefixed with NAME=. Passwords are rejected.
 func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
@@ -102,15 +95,15 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 			PathStyle: q.Get("pathStyle") == "true", Credentials: q.Get("credentials"), Profile: q.Get("profile"), CA: q.Get("ca"), InstanceRole: q.Get("instanceRole") == "true"}
 		return t, known("endpoint", "region", "pathStyle", "credentials", "profile", "ca", "instanceRole")
 	case "sftp":
-		if q.Get("identity") == "" || q.Get("knownHosts") == "" {
-			return fail(i18n.Textf("the options identity=FILE and knownHosts=FILE are required"))
-		}
 		address := u.Host
 		if u.User != nil {
 			address = u.User.Username() + "@" + address
 		}
 		t.SFTP = &cluster.VaultSFTP{Address: address, Path: u.Path, Identity: q.Get("identity"), KnownHosts: q.Get("knownHosts")}
-		return t, errors.Join(known("identity", "knownHosts"))
+		if _, err := sftp.Options(*t.SFTP, sshconfig.Default()); err != nil {
+			return fail(i18n.ErrorText(err))
+		}
+		return t, known("identity", "knownHosts")
 	}
 	return fail(i18n.Textf("expected a path, an s3:// URL or an sftp:// URL"))
 }

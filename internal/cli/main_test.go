@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 )
 
 // version is the version of a build that is not a release.
@@ -27,7 +28,8 @@ const faultsEnv = "SALVOR_TEST_ORDERS"
 // TestMain lets this test binary act as salvor: as coordinator, host process or demo member. Each
 // is a separate process, so that a test can kill it.
 func TestMain(m *testing.M) {
-	wal.SegmentSizeBytes = 2 << 20 // instead of 64 MB, which every observation would read
+	_ = os.Setenv(sshconfig.Variable, "none") // do not read the user's SSH configuration
+	wal.SegmentSizeBytes = 2 << 20            // instead of 64 MB, which every observation would read
 	text, ordered := os.LookupEnv(faultsEnv)
 	member := len(os.Args) > 1 && slices.Contains([]string{"demo-member", "drill-inside", "host"}, os.Args[1])
 	if !ordered && !member {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -83,5 +84,5 @@ func machineOf(h cluster.Host) string {
 	if err != nil {
 		return h.Name + ":"
 	}
-	return fmt.Sprintf("%s %s:%d:", strings.Join(h.Jump, " "), a.Host, a.Port)
+	return fmt.Sprintf("%s %s:%d:", strings.Join(h.Jump, " "), a.Host, cmp.Or(a.Port, 22))
 }

@@ -147,9 +147,7 @@ func (j *validator) sftp(path []any, s cluster.VaultSFTP) {
 	}
 	j.absolute(at(path, "path"), s.Path)
 	for _, f := range []struct{ name, value string }{{"identity", s.Identity}, {"knownHosts", s.KnownHosts}} {
-		if f.value == "" {
-			j.add(at(path, f.name), "is required")
-		} else {
+		if f.value != "" {
 			j.coordinatorPath(at(path, f.name), f.value)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	_ "github.com/salvor-project/salvor/internal/cli" //nolint:depguard // so that a change of salvor invalidates cached test results
 	"github.com/salvor-project/salvor/internal/demo"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 )
 
 // program is the salvor binary under test. TestMain builds it unless SALVOR_E2E_PROGRAM is set.
@@ -23,7 +24,8 @@ var program string
 // TestMain builds salvor once. The test binary also serves as the etcd members: it runs one when
 // its first argument is demo-member.
 func TestMain(m *testing.M) {
-	wal.SegmentSizeBytes = 2 << 20 // instead of 64 MB, which every observation would read
+	_ = os.Setenv(sshconfig.Variable, "none") // do not read the user's SSH configuration
+	wal.SegmentSizeBytes = 2 << 20            // instead of 64 MB, which every observation would read
 	if len(os.Args) > 1 && os.Args[1] == "demo-member" {
 		if err := demo.RunMember(context.Background(), os.Args[2:]); err != nil {
 			fmt.Fprintln(os.Stderr, err)

@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/host/ssh"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
@@ -171,7 +172,7 @@ func TestUnreachable(t *testing.T) {
 	h := &l.cfg.Hosts[2]
 	port := ports.Free(t)
 	h.Via, h.Address = cluster.ViaSSH, "root@127.0.0.1:"+strconv.Itoa(port)
-	transport, err := ssh.New(ssh.Options{Name: h.Name, Address: ssh.Address{User: "root", Host: "127.0.0.1", Port: port},
+	transport, err := ssh.New(ssh.Options{Name: h.Name, Route: sshconfig.Route{Address: sshconfig.Endpoint{User: "root", Host: "127.0.0.1", Port: port}},
 		KnownHosts: []string{l.file("known_hosts")}, Keys: &ssh.Keys{Home: l.dir}, Binary: ssh.ThisBinary()})
 	l.must(err)
 	_, refused := transport.Start(context.Background(), "host", "serve")

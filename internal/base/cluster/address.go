@@ -9,15 +9,15 @@ import (
 
 // SSHAddress is a parsed SSH address from the configuration.
 type SSHAddress struct {
-	// User is empty if the address has none, which means the user who runs Salvor.
+	// User is empty if the address has none.
 	User, Host string
-	// Port defaults to 22.
+	// Port is zero if the address has none.
 	Port int
 }
 
 // ParseSSHAddress parses [user@]host[:port]. An IPv6 address with a port must be in brackets.
 func ParseSSHAddress(s string) (SSHAddress, error) {
-	a := SSHAddress{Host: s, Port: 22}
+	a := SSHAddress{Host: s}
 	fail := func(why error) (SSHAddress, error) {
 		return SSHAddress{}, i18n.Errorf("invalid SSH address %q: %w; use a form such as root@10.0.0.11 or admin@cp-1.example:2222", s, why)
 	}

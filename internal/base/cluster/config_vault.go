@@ -88,11 +88,11 @@ type VaultS3 struct {
 
 // VaultSFTP is a directory on a host with an OpenSSH server.
 type VaultSFTP struct {
-	// Address is user@host[:port].
+	// Address is [user@]host[:port]. Identity and KnownHosts default to those in the SSH configuration.
 	Address    string `json:"address" yaml:"address"`
 	Path       string `json:"path" yaml:"path"`
-	Identity   string `json:"identity" yaml:"identity"`
-	KnownHosts string `json:"knownHosts" yaml:"knownHosts"`
+	Identity   string `json:"identity" yaml:"identity,omitempty"`
+	KnownHosts string `json:"knownHosts" yaml:"knownHosts,omitempty"`
 }
 
 // VaultTier keeps one backup per Every, up to the age For.

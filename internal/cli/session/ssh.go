@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/ssh"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 )
 
 // sshState is the state that all SSH connections of an invocation share.
@@ -22,36 +21,18 @@ type sshState struct {
 
 // SSHTransport returns the SSH transport for a host. It does not connect yet.
 func (sess *Session) SSHTransport(h cluster.Host) (*ssh.Transport, error) {
-	home, err := os.UserHomeDir()
+	config := sshconfig.Default()
+	o, err := ssh.OptionsFor(h, config, "")
 	if err != nil {
-		return nil, i18n.Errorf("locate the home directory for known_hosts: %w", err)
-	}
-	if sess.ssh.keys == nil {
-		sess.ssh.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: home, Ask: sess.UI.PassphrasePrompt(), Language: sess.UI.Language()}
-		sess.ssh.binary = ssh.ThisBinary()
-	}
-	o := ssh.Options{
-		Name: h.Name, KnownHosts: ssh.DefaultKnownHosts(home), Keys: sess.ssh.keys,
-		Sudo: h.Sudo, StateDir: h.StatePath(), Binary: sess.ssh.binary, Uploaded: sess.reportUpload,
-	}
-	if o.Address, err = parseSSHAddress(h.Address); err != nil {
 		return nil, err
 	}
-	for _, j := range h.Jump {
-		hop, err := parseSSHAddress(j)
-		if err != nil {
-			return nil, err
-		}
-		o.Jump = append(o.Jump, hop)
+	if sess.ssh.keys == nil {
+		sess.ssh.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: config.Home, Ask: sess.UI.PassphrasePrompt(), Language: sess.UI.Language()}
+		sess.ssh.binary = ssh.ThisBinary()
 	}
-	for _, f := range h.Identities {
-		o.Identities = append(o.Identities, expandHome(home, f))
-	}
+	o.Keys, o.Binary, o.Uploaded = sess.ssh.keys, sess.ssh.binary, sess.reportUpload
 	if sess.ForcedKey != "" {
-		o.Forced, o.Identities, o.Keys = true, []string{expandHome(home, sess.ForcedKey)}, &ssh.Keys{Home: home, Language: sess.UI.Language()}
-	}
-	if h.KnownHosts != "" {
-		o.KnownHosts = []string{expandHome(home, h.KnownHosts)}
+		o.Forced, o.Identities, o.Keys = true, []string{config.ExpandHome(sess.ForcedKey)}, &ssh.Keys{Language: sess.UI.Language()}
 	}
 	t, err := ssh.New(o)
 	if err != nil {
@@ -59,19 +40,6 @@ func (sess *Session) SSHTransport(h cluster.Host) (*ssh.Transport, error) {
 	}
 	sess.ssh.transports = append(sess.ssh.transports, t)
 	return t, nil
-}
-
-func parseSSHAddress(s string) (ssh.Address, error) {
-	p, err := cluster.ParseSSHAddress(s)
-	return ssh.Address{User: p.User, Host: p.Host, Port: p.Port}, err
-}
-
-// expandHome replaces a leading "~/" with the home directory.
-func expandHome(home, path string) string {
-	if rest, ok := strings.CutPrefix(path, "~/"); ok {
-		return filepath.Join(home, rest)
-	}
-	return path
 }
 
 // reportUpload reports that the salvor binary was uploaded to a host.

@@ -1,6 +1,7 @@
 package ssh
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -14,7 +15,7 @@ import (
 )
 
 // Accept records the unknown keys of the host and its jump hosts. It calls ask for each one, and
-// appends the approved keys to the first file in Options.KnownHosts. It never accepts a key that
+// appends the approved keys to that host's first known_hosts file. It never accepts a key that
 // conflicts with a known one. An error that matches ErrAuth means that the host keys are fine, but
 // that authentication failed on the host named in the error.
 func (t *Transport) Accept(ctx context.Context, ask func(*HostKeyError) (bool, error)) (accepted []*HostKeyError, err error) {
@@ -35,7 +36,7 @@ func (t *Transport) Accept(ctx context.Context, ask func(*HostKeyError) (bool, e
 		if !yes {
 			return accepted, i18n.Errorf("%s: %w", t, err)
 		}
-		if err := appendKnownHost(t.opts.KnownHosts[0], unknown); err != nil {
+		if err := appendKnownHost(unknown.addTo, unknown); err != nil {
 			return accepted, err
 		}
 		accepted = append(accepted, unknown)
@@ -58,7 +59,7 @@ func appendKnownHost(file string, e *HostKeyError) (err error) {
 	if err != nil {
 		return err
 	}
-	line := knownhosts.Line([]string{e.Address}, e.key) + "\n"
+	line := knownhosts.Line([]string{cmp.Or(e.knownAs, e.Address)}, e.key) + "\n"
 	end, err := f.Seek(0, io.SeekEnd)
 	if last := []byte{'\n'}; err == nil && end > 0 {
 		if _, err = f.ReadAt(last, end-1); err == nil && last[0] != '\n' {

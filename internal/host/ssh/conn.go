@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
@@ -60,24 +62,34 @@ type conn struct {
 	why error // why the connection ended, if known
 }
 
+// Dial connects to the host for another protocol, such as SFTP. The connection is kept alive, and
+// closing the client also disconnects from the jump hosts.
+func (o Options) Dial(ctx context.Context) (*ssh.Client, error) {
+	c, err := o.dial(ctx, &traffic{})
+	if err != nil {
+		return nil, err
+	}
+	return c.client, nil
+}
+
 // dial connects to the host through its jump hosts.
 func (o Options) dial(ctx context.Context, t *traffic) (*conn, error) {
 	c := &conn{banner: &transport.Tail{}, done: make(chan struct{})}
 	var last *ssh.Client
-	for _, hop := range append(append([]Address{}, o.Jump...), o.Address) {
+	for _, hop := range append(slices.Clone(o.Jump), o.Address) {
 		raw, err := o.open(ctx, last, hop)
 		if err != nil {
 			c.closeAll()
-			return nil, err
+			return nil, o.WithIgnored(err)
 		}
 		if c.first == nil {
 			c.first = raw
 		}
 		c.wire = &countingConn{Conn: raw, traffic: t}
 		c.wire.lastReceived.Store(time.Now().UnixNano())
-		if last, err = o.handshake(ctx, c.wire, hop, c.banner); err != nil {
+		if last, err = o.handshake(ctx, c.wire, o.forHop(hop), c.banner); err != nil {
 			c.closeAll()
-			return nil, err
+			return nil, o.WithIgnored(err)
 		}
 		c.hops = append(c.hops, last)
 	}
@@ -85,7 +97,7 @@ func (o Options) dial(ctx context.Context, t *traffic) (*conn, error) {
 	go func() {
 		defer close(c.done)
 		err := last.Wait()
-		c.end(i18n.Errorf("the connection to %s ended: %w", o.Address.hostPort(), err))
+		c.end(i18n.Errorf("the connection to %s ended: %w", o.Address.HostPort(), err))
 		c.closeAll()
 	}()
 	go c.keepAlive(cmp.Or(o.Limits.Alive, 15*time.Second))
@@ -104,7 +116,7 @@ func (c *conn) closeAll() {
 }
 
 // open opens a TCP connection to an address, through the previous jump host if there is one.
-func (o Options) open(ctx context.Context, last *ssh.Client, to Address) (net.Conn, error) {
+func (o Options) open(ctx context.Context, last *ssh.Client, to sshconfig.Endpoint) (net.Conn, error) {
 	limit := o.Limits.connect()
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("no answer within %s", limit))
 	defer cancel()
@@ -112,15 +124,15 @@ func (o Options) open(ctx context.Context, last *ssh.Client, to Address) (net.Co
 	if last != nil {
 		dial = last.DialContext
 	}
-	raw, err := dial(ctx, "tcp", to.hostPort())
+	raw, err := dial(ctx, "tcp", to.HostPort())
 	if err == nil {
 		return raw, nil
 	}
 	err = cmp.Or(context.Cause(ctx), err)
 	if last == nil {
-		return nil, i18n.Errorf("connect to %s: %w", to.hostPort(), err)
+		return nil, i18n.Errorf("connect to %s: %w", to.HostPort(), err)
 	}
-	err = i18n.Errorf("connect to %s through %s: %w", to.hostPort(), last.RemoteAddr(), err)
+	err = i18n.Errorf("connect to %s through %s: %w", to.HostPort(), last.RemoteAddr(), err)
 	if strings.Contains(err.Error(), "administratively prohibited") {
 		err = withHint(err, "set AllowTcpForwarding to yes (or local) in sshd_config on the jump host")
 	}
@@ -128,19 +140,23 @@ func (o Options) open(ctx context.Context, last *ssh.Client, to Address) (net.Co
 }
 
 // handshake verifies the host key and authenticates the user.
-func (o Options) handshake(ctx context.Context, raw net.Conn, to Address, banner *transport.Tail) (*ssh.Client, error) {
-	j, err := newHostKeyChecker(o.Name, to.hostPort(), o.KnownHosts)
+func (o Options) handshake(ctx context.Context, raw net.Conn, to sshconfig.Endpoint, banner *transport.Tail) (*ssh.Client, error) {
+	j, err := newHostKeyChecker(o.Name, to.HostPort(), to.KnownHosts)
 	if err != nil {
 		return nil, err
 	}
-	limit := o.Limits.connect()
+	knownAs := to.HostPort()
+	if to.HostKeyAlias != "" {
+		knownAs = net.JoinHostPort(to.HostKeyAlias, "22") // ssh records an alias without a port
+	}
+	limit := cmp.Or(o.Limits.Handshake, o.Limits.connect())
 	clock := newPausableTimer(limit, func() { _ = raw.Close() })
 	defer clock.stop()
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
-	keys := o.Keys.offer(o.Identities, clock.pause)
+	keys := o.Keys.offer(to.Identities, to.IdentitiesOnly, clock.pause)
 	defer keys.close()
-	nc, channels, requests, err := ssh.NewClientConn(raw, to.hostPort(), &ssh.ClientConfig{
-		User: to.login(), HostKeyCallback: j.callback, HostKeyAlgorithms: j.hosts.Algorithms(to.hostPort()),
+	nc, channels, requests, err := ssh.NewClientConn(raw, knownAs, &ssh.ClientConfig{
+		User: to.User, HostKeyCallback: j.callback, HostKeyAlgorithms: j.hosts.Algorithms(knownAs),
 		Auth:           []ssh.AuthMethod{ssh.PublicKeysCallback(func() ([]ssh.Signer, error) { return keys.signers, nil })},
 		BannerCallback: func(text string) error { _, _ = banner.Write([]byte(text)); return nil },
 		ClientVersion:  "SSH-2.0-Salvor",
@@ -151,26 +167,29 @@ func (o Options) handshake(ctx context.Context, raw net.Conn, to Address, banner
 	case j.refused != nil:
 		return nil, j.refused
 	case ctx.Err() != nil:
-		return nil, i18n.Errorf("connect to %s: %w", to.hostPort(), context.Cause(ctx))
+		return nil, i18n.Errorf("connect to %s: %w", to.HostPort(), context.Cause(ctx))
 	case clock.hasFired():
-		return nil, i18n.Errorf("connect to %s: the host accepted the connection, but did not complete the SSH handshake within %s", to.hostPort(), limit)
+		return nil, i18n.Errorf("connect to %s: the host accepted the connection, but did not complete the SSH handshake within %s", to.HostPort(), limit)
 	case strings.Contains(err.Error(), "unable to authenticate"):
 		return nil, o.authError(to, keys, banner, err)
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
-		return nil, i18n.Errorf("connect to %s: the host closed the connection during the SSH handshake: %w", to.hostPort(), err)
+		return nil, i18n.Errorf("connect to %s: the host closed the connection during the SSH handshake: %w", to.HostPort(), err)
 	}
-	return nil, i18n.Errorf("connect to %s: %w", to.hostPort(), err)
+	return nil, i18n.Errorf("connect to %s: %w", to.HostPort(), err)
 }
 
 // authError explains why no key was accepted.
-func (o Options) authError(to Address, keys offer, banner *transport.Tail, err error) error {
+func (o Options) authError(to sshconfig.Endpoint, keys offer, banner *transport.Tail, err error) error {
 	offered := i18n.Join(keys.notes, "; ")
 	if len(keys.notes) == 0 {
 		offered = i18n.Textf("none (no SSH agent and no key file)")
 	}
-	err = i18n.Errorf("%w: user %s at %s; keys: %s; %w", ErrAuth, to.login(), to.hostPort(), offered, err)
+	err = i18n.Errorf("%w: user %s at %s; keys: %s; %w", ErrAuth, to.User, to.HostPort(), offered, err)
 	if b := banner.String(); b != "" {
 		err = i18n.Errorf("%w; server banner: %q", err, b)
+	}
+	if o.Keys.Unattended {
+		return err // the hint names the fields of a host
 	}
 	return withHint(err, "set the user in address and the key in identities, or add the key to that user's authorized_keys")
 }

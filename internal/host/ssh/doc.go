@@ -4,6 +4,9 @@
 // verified against known_hosts, kept alive, reopened after a failure, and closed shortly after the
 // last session ends.
 //
+// Package sshconfig resolves a host's address and keys from the user's SSH configuration, and package
+// trust verifies host keys.
+//
 // The remote shell always runs the same constant command (launch.go). The real arguments are sent as
 // lines on standard input. Nothing has to be quoted and nothing can be injected, whichever login
 // shell the user has, and sudo logs the arguments unchanged.

@@ -59,6 +59,8 @@ type HostKeyError struct {
 	Certificate i18n.Text
 
 	key ssh.PublicKey
+	// knownAs is the name to record the key under, if it is not Address. addTo is the file for that.
+	knownAs, addTo string
 }
 
 // Text describes the key that the host presented, and what to do about it.
@@ -134,7 +136,7 @@ func (o Options) explain(err error, stderr string) error {
 	case o.Sudo && strings.Contains(stderr, "sudo:"):
 		return withHint(i18n.Errorf("%w: %q", ErrSudo, lastLine(stderr)),
 			"allow %s to use sudo without a password (add `%s ALL=(root) NOPASSWD: ALL` to a file in /etc/sudoers.d), or log in as root",
-			o.Address.login(), o.Address.login())
+			o.Address.User, o.Address.User)
 	case stderr != "" && !strings.Contains(err.Error(), stderr):
 		return i18n.Errorf("%w: output: %q", err, stderr)
 	}

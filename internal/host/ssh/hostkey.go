@@ -17,12 +17,14 @@ import (
 type hostKeyChecker struct {
 	host    string
 	address string
+	addTo   string // the file that receives accepted keys
 	hosts   *trust.Hosts
 	// refused is why the key was rejected. It is kept here because x/crypto hides the callback's error.
 	refused error
 }
 
-// newHostKeyChecker reads the known_hosts files for a connection to address.
+// newHostKeyChecker reads the known_hosts files for a connection to address. There must be at
+// least one.
 func newHostKeyChecker(host, address string, files []string) (*hostKeyChecker, error) {
 	var there []string
 	for _, f := range files {
@@ -37,7 +39,7 @@ func newHostKeyChecker(host, address string, files []string) (*hostKeyChecker, e
 	if err != nil {
 		return nil, withHint(err, "fix that line, or set knownHosts to another file")
 	}
-	return &hostKeyChecker{host: host, address: address, hosts: hosts}, nil
+	return &hostKeyChecker{host: host, address: address, addTo: files[0], hosts: hosts}, nil
 }
 
 // callback is the ssh.HostKeyCallback. The check cannot be disabled.
@@ -46,13 +48,13 @@ func (j *hostKeyChecker) callback(address string, remote net.Addr, key ssh.Publi
 	if err == nil {
 		return nil
 	}
-	j.refused = j.refuse(key, err)
+	j.refused = j.refuse(address, key, err)
 	return j.refused
 }
 
-func (j *hostKeyChecker) refuse(key ssh.PublicKey, err error) error {
+func (j *hostKeyChecker) refuse(knownAs string, key ssh.PublicKey, err error) error {
 	key = trust.Plain(key)
-	e := &HostKeyError{Host: j.host, Address: j.address, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), key: key}
+	e := &HostKeyError{Host: j.host, Address: j.address, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), key: key, knownAs: knownAs, addTo: j.addTo}
 	var bare *trust.UncertifiedError
 	if errors.As(err, &bare) {
 		e.Certificate = i18n.ErrorText(bare.Why)

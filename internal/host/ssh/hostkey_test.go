@@ -13,6 +13,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
@@ -173,7 +174,7 @@ func TestOtherInvalidLinesAreSkipped(t *testing.T) {
 func TestCancelledWhileConnecting(t *testing.T) {
 	t.Parallel()
 	l := listen(t, nil)
-	m := newTransport(t, Options{Address: l, KnownHosts: []string{"/none"}, Limits: Limits{Connect: time10}})
+	m := newTransport(t, Options{Route: sshconfig.Route{Address: l}, KnownHosts: []string{"/none"}, Limits: Limits{Connect: time10}})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { _, err := m.Start(ctx, "host", "digest"); done <- err }()

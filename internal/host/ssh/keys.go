@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -29,6 +30,9 @@ type Keys struct {
 	Ask func(prompt string) ([]byte, error)
 	// Language is the language of the prompt that is passed to Ask.
 	Language i18n.Language
+	// Unattended is set for the key of a backup target. Other users may have access to its file, as
+	// they do in a mounted Kubernetes Secret, and it cannot have a passphrase.
+	Unattended bool
 
 	asking sync.Mutex // one prompt at a time
 	mu     sync.Mutex
@@ -38,6 +42,8 @@ type Keys struct {
 // offer holds the keys to offer in one handshake.
 type offer struct {
 	signers []ssh.Signer
+	// preferred counts the keys at the start of signers that are both in the agent and in a file.
+	preferred int
 	// notes describe the keys that were found and those that were unusable, for error messages.
 	notes []i18n.Text
 	close func()
@@ -47,22 +53,23 @@ type offer struct {
 // touch of a hardware token.
 const agentTimeout = 30 * time.Second
 
-// offer collects the keys in files or, if there are no files, the keys of the agent and the default
-// identities. The passphrase of an encrypted file is requested only when its key is needed, and
-// pause suspends the handshake timeout during the prompt.
-func (k *Keys) offer(files []string, pause func() (resume func())) offer {
+// offer collects the keys of the agent, of the named files and of the default identities. If only is
+// set, it collects just the named files or, if there are none, the default identities. The passphrase
+// of an encrypted file is requested only when its key is needed, and pause suspends the handshake
+// timeout during the prompt.
+func (k *Keys) offer(named []string, only bool, pause func() (resume func())) offer {
 	o := offer{close: func() {}}
 	held := k.agent(&o)
-	explicit := len(files) > 0
-	if !explicit {
+	if !only {
 		for _, s := range held {
 			o.add(s, i18n.Textf("from the agent"))
 		}
-		if k.Home != "" {
-			files = DefaultIdentities(k.Home)
-		}
 	}
-	for _, f := range files {
+	files := named
+	if k.Home != "" && (!only || len(named) == 0) {
+		files = slices.Concat(named, DefaultIdentities(k.Home))
+	}
+	for i, f := range files {
 		s, err := k.file(f, held, pause)
 		switch {
 		case err == nil:
@@ -73,25 +80,33 @@ func (k *Keys) offer(files []string, pause func() (resume func())) offer {
 			for _, s := range all {
 				o.add(s, i18n.Verbatim(f))
 			}
-		case explicit || !errors.Is(err, fs.ErrNotExist):
+		case i < len(named) || !errors.Is(err, fs.ErrNotExist):
 			o.notes = append(o.notes, i18n.ErrorText(err))
 		}
 	}
 	return o
 }
 
+// add appends a key. As in ssh, a key of the agent moves ahead of its other keys if a file has it too,
+// because a host allows only a few attempts.
 func (o *offer) add(s ssh.Signer, from i18n.Text) {
-	fingerprint := ssh.FingerprintSHA256(s.PublicKey())
-	for _, other := range o.signers {
-		if ssh.FingerprintSHA256(other.PublicKey()) == fingerprint {
-			return
+	if i := indexOfKey(o.signers, s.PublicKey()); i >= 0 {
+		if first := o.signers[i]; i >= o.preferred {
+			o.signers = slices.Insert(slices.Delete(o.signers, i, i+1), o.preferred, first)
+			o.preferred++
 		}
+		return
 	}
 	o.signers = append(o.signers, s)
 	if until, expires := trust.Expiry(s.PublicKey()); expires && time.Now().After(until) {
 		from = i18n.Textf("%s; its certificate expired at %s", from, until.UTC().Format(time.RFC3339))
 	}
-	o.notes = append(o.notes, i18n.Textf("%s %s (%s)", s.PublicKey().Type(), fingerprint, from))
+	o.notes = append(o.notes, i18n.Textf("%s %s (%s)", s.PublicKey().Type(), ssh.FingerprintSHA256(s.PublicKey()), from))
+}
+
+// indexOfKey returns the index of the signer for a public key, or -1.
+func indexOfKey(signers []ssh.Signer, key ssh.PublicKey) int {
+	return slices.IndexFunc(signers, func(s ssh.Signer) bool { return bytes.Equal(s.PublicKey().Marshal(), key.Marshal()) })
 }
 
 // agent returns the agent's keys. The connection to the agent stays open until the offer is closed.
@@ -115,16 +130,20 @@ func (k *Keys) agent(o *offer) []ssh.Signer {
 	return held
 }
 
-// file loads a private key. For an encrypted file, it returns the agent's copy of the key, if any.
+// file loads a private key. For an encrypted file or a public key, it returns the agent's copy of
+// the key, if any.
 func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Signer, error) {
 	if s := k.cached(path); s != nil {
 		return s, nil
+	}
+	if pub, err := publicFile(path); err == nil && indexOfKey(held, pub) >= 0 {
+		return held[indexOfKey(held, pub)], nil
 	}
 	st, err := os.Stat(path)
 	if err != nil {
 		return nil, i18n.Errorf("read SSH key: %w", err)
 	}
-	if st.Mode().Perm()&0o077 != 0 {
+	if st.Mode().Perm()&0o077 != 0 && !k.Unattended {
 		return nil, i18n.Errorf("SSH key %s is accessible by other users: run `chmod 600 %s`", path, path)
 	}
 	b, err := os.ReadFile(path)
@@ -143,16 +162,17 @@ func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Si
 		k.cache(path, s)
 		return s, nil
 	}
+	if k.Unattended {
+		return nil, i18n.Errorf("the SSH key %s has a passphrase, but backups run unattended: create a separate key for this target (`ssh-keygen -t ed25519 -N ''`)", path)
+	}
 	pub := locked.PublicKey
 	if pub == nil { // older formats do not include the public key
 		if pub, err = publicFile(path + ".pub"); err != nil {
 			return nil, i18n.Errorf("SSH key %s needs a passphrase and its public key is unavailable (%w): add it to the agent with `ssh-add %s`", path, err, path)
 		}
 	}
-	for _, h := range held {
-		if string(h.PublicKey().Marshal()) == string(pub.Marshal()) {
-			return h, nil
-		}
+	if i := indexOfKey(held, pub); i >= 0 {
+		return held[i], nil
 	}
 	if onlyByAgent {
 		return nil, i18n.Errorf("SSH key %s needs a passphrase and is in a format that Salvor cannot decrypt: add it to the agent with `ssh-add %s`", path, path)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/host/transport/transporttest"
@@ -30,7 +31,7 @@ var testBinary = ThisBinary()
 // optionsFor returns the options for connecting to a server.
 func optionsFor(s *sshtest.Server, stateDir string) Options {
 	return Options{
-		Name: "cp-1", Address: Address{User: s.User, Host: s.Host, Port: s.Port},
+		Name: "cp-1", Route: sshconfig.Route{Address: sshconfig.Endpoint{User: s.User, Host: s.Host, Port: s.Port}},
 		Identities: []string{s.Identity}, KnownHosts: []string{s.KnownHosts},
 		StateDir: stateDir, Binary: testBinary, Limits: Limits{Connect: 5 * time.Second},
 	}

@@ -2,50 +2,12 @@ package ssh
 
 import (
 	"cmp"
-	"net"
-	"os"
-	"os/user"
 	"path/filepath"
-	"strconv"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 )
-
-// Address is the address of an SSH server, and the user to log in as.
-type Address struct {
-	// User is the remote user. It defaults to the user who runs this process.
-	User string
-	Host string
-	// Port defaults to 22.
-	Port int
-}
-
-// String returns user@host:port.
-func (a Address) String() string {
-	if a.User == "" {
-		return a.hostPort()
-	}
-	return a.User + "@" + a.hostPort()
-}
-
-// hostPort returns host:port.
-func (a Address) hostPort() string {
-	port := a.Port
-	if port == 0 {
-		port = 22
-	}
-	return net.JoinHostPort(a.Host, strconv.Itoa(port))
-}
-
-// login returns the user to log in as.
-func (a Address) login() string {
-	if a.User != "" {
-		return a.User
-	}
-	if u, err := user.Current(); err == nil {
-		return u.Username
-	}
-	return os.Getenv("USER")
-}
 
 // Options configures the connection to one host.
 type Options struct {
@@ -53,15 +15,13 @@ type Options struct {
 	// whatever is requested. See ServeLauncher.
 	Forced bool
 	// Name is the host's name in messages and suggested commands. It defaults to the address.
-	Name    string
-	Address Address
-	// Jump lists the jump hosts, in order.
-	Jump []Address
-	// Identities are private key files. If any are given, only they are offered. Otherwise the agent's
-	// keys are offered, followed by DefaultIdentities.
+	Name string
+	sshconfig.Route
+	// Identities are private key files. If any are given, they are the only keys that are offered to
+	// the host and its jump hosts.
 	Identities []string
-	// KnownHosts are the known_hosts files. A missing file counts as empty. Accept writes to the
-	// first one.
+	// KnownHosts, if not empty, replaces the known_hosts files of the host and its jump hosts. A
+	// missing file counts as empty. Accept writes to the first one.
 	KnownHosts []string
 	// Keys holds the agent and the keys that this process has loaded. Hosts share it, so that each
 	// passphrase is requested only once.
@@ -78,11 +38,42 @@ type Options struct {
 	Limits   Limits
 }
 
+// OptionsFor returns the options for a host in salvor.yaml. The SSH configuration supplies what the
+// host does not set. defaultUser is as in sshconfig.Config.Resolve.
+func OptionsFor(h cluster.Host, config sshconfig.Config, defaultUser string) (Options, error) {
+	route, err := config.Resolve(h.Address, h.Jump, defaultUser)
+	o := Options{Name: h.Name, Route: route, Sudo: h.Sudo, StateDir: h.StatePath()}
+	for _, f := range h.Identities {
+		o.Identities = append(o.Identities, config.ExpandHome(f))
+	}
+	if h.KnownHosts != "" {
+		o.KnownHosts = []string{config.ExpandHome(h.KnownHosts)}
+	}
+	return o, err
+}
+
+// forHop returns e with the key files and the known_hosts files that the options override. Like the
+// options of ssh, they do not apply to a jump host from ProxyJump, which has its own settings.
+func (o Options) forHop(e sshconfig.Endpoint) sshconfig.Endpoint {
+	if e.FromProxyJump {
+		return e
+	}
+	if len(o.Identities) > 0 {
+		e.Identities, e.IdentitiesOnly = o.Identities, true
+	}
+	if len(o.KnownHosts) > 0 {
+		e.KnownHosts = o.KnownHosts
+	}
+	return e
+}
+
 // Limits holds the timeouts. A zero field selects its default.
 type Limits struct {
-	// Connect is how long the host and each jump host may take to accept a connection, and as long
-	// again to complete the handshake. The default is 10s.
+	// Connect is how long the host and each jump host may take to accept a connection. The default
+	// is 10s.
 	Connect time.Duration
+	// Handshake is how long each may then take to complete the handshake. The default is Connect.
+	Handshake time.Duration
 	// Alive is how long a host may send nothing, despite keepalive requests, before it is considered
 	// dead. The default is 15s.
 	Alive time.Duration
@@ -104,11 +95,6 @@ func DefaultIdentities(home string) []string {
 		all = append(all, filepath.Join(home, ".ssh", n))
 	}
 	return all
-}
-
-// DefaultKnownHosts returns the known_hosts files that ssh reads.
-func DefaultKnownHosts(home string) []string {
-	return []string{filepath.Join(home, ".ssh", "known_hosts"), "/etc/ssh/ssh_known_hosts"}
 }
 
 // Stats holds the connection statistics of one host.

@@ -37,12 +37,12 @@ var _ transport.Transport = (*Transport)(nil)
 // New returns a Transport for a host. It does not connect yet.
 func New(o Options) (*Transport, error) {
 	if o.Name == "" {
-		o.Name = o.Address.String()
+		o.Name = o.Address.HostPort()
 	}
 	if o.Keys == nil {
 		o.Keys = &Keys{}
 	}
-	if o.Address.Host == "" || len(o.KnownHosts) == 0 {
+	if o.Address.Host == "" || len(o.forHop(o.Address).KnownHosts) == 0 {
 		return nil, i18n.Errorf("configure SSH: an address and a known_hosts file are required")
 	}
 	return &Transport{opts: o, setupLock: make(chan struct{}, 1), all: map[*conn]*connUsage{}}, nil

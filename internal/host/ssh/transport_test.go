@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/test/ports"
@@ -24,7 +25,7 @@ import (
 const time10 = 10 * time.Second
 
 // listen accepts connections and passes them to serve. If serve is nil, they are left idle.
-func listen(t *testing.T, serve func(net.Conn)) Address {
+func listen(t *testing.T, serve func(net.Conn)) sshconfig.Endpoint {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -46,12 +47,12 @@ func listen(t *testing.T, serve func(net.Conn)) Address {
 		}
 	}()
 	a := l.Addr().(*net.TCPAddr)
-	return Address{Host: a.IP.String(), Port: a.Port}
+	return sshconfig.Endpoint{Host: a.IP.String(), Port: a.Port}
 }
 
 func TestUnresponsiveHosts(t *testing.T) {
 	t.Parallel()
-	closed := Address{Host: "127.0.0.1", Port: ports.Free(t)}
+	closed := sshconfig.Endpoint{Host: "127.0.0.1", Port: ports.Free(t)}
 	say := func(text string, end bool) func(net.Conn) {
 		return func(c net.Conn) {
 			_, _ = io.WriteString(c, text)
@@ -61,7 +62,7 @@ func TestUnresponsiveHosts(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		to   Address
+		to   sshconfig.Endpoint
 		want string
 	}{
 		"refuses":                   {closed, "connection refused"},
@@ -78,7 +79,7 @@ func TestUnresponsiveHosts(t *testing.T) {
 			if strings.HasSuffix(c.want, "within 300ms") { // in the other cases it must not expire first
 				limit = 300 * time.Millisecond
 			}
-			m := newTransport(t, Options{Name: "cp-1", Address: c.to, KnownHosts: []string{"/no/such/file"}, Limits: Limits{Connect: limit}})
+			m := newTransport(t, Options{Name: "cp-1", Route: sshconfig.Route{Address: c.to}, KnownHosts: []string{"/no/such/file"}, Limits: Limits{Connect: limit}})
 			_, err := m.Start(t.Context(), "host", "digest")
 			checkError(t, name, err, nil, "cp-1", c.want)
 		})
@@ -188,7 +189,7 @@ func TestJumpHosts(t *testing.T) {
 	o.KnownHosts = []string{known}
 	o.Limits.Alive = 2 * time.Second
 	for _, s := range []*sshtest.Server{first, second} {
-		o.Jump = append(o.Jump, Address{User: s.User, Host: s.Host, Port: s.Port})
+		o.Jump = append(o.Jump, sshconfig.Endpoint{User: s.User, Host: s.Host, Port: s.Port})
 		o.Identities = append(o.Identities, s.Identity)
 	}
 	m := newTransport(t, o)
@@ -210,7 +211,7 @@ func TestJumpHosts(t *testing.T) {
 	o.Jump = o.Jump[:1]
 	closed := sshtest.Start(t, "AllowTcpForwarding no")
 	closed.Authorize(t, last.HostKey)
-	o.Jump = []Address{{User: closed.User, Host: closed.Host, Port: closed.Port}}
+	o.Jump = []sshconfig.Endpoint{{User: closed.User, Host: closed.Host, Port: closed.Port}}
 	o.KnownHosts = append(o.KnownHosts, closed.KnownHosts)
 	checkError(t, "the wrong key for a jump host", start(t, newTransport(t, o)), ErrAuth, closed.Address())
 	o.Identities = append(o.Identities, closed.Identity)
@@ -222,7 +223,7 @@ func TestJumpHosts(t *testing.T) {
 func authorize(t *testing.T, s *sshtest.Server) {
 	t.Helper()
 	keys := &Keys{}
-	o := keys.offer([]string{s.Identity}, nil)
+	o := keys.offer([]string{s.Identity}, true, nil)
 	s.Authorize(t, o.signers[0].PublicKey())
 }
 
@@ -358,7 +359,7 @@ func TestLoginShellOutputIsSkipped(t *testing.T) {
 }
 
 // cuttingProxy starts a proxy to a server that disconnects after forwarding limit bytes to it.
-func cuttingProxy(t *testing.T, s *sshtest.Server, limit int64) (Address, string) {
+func cuttingProxy(t *testing.T, s *sshtest.Server, limit int64) (sshconfig.Endpoint, string) {
 	t.Helper()
 	var left atomic.Int64
 	left.Store(limit)
@@ -384,7 +385,7 @@ func cuttingProxy(t *testing.T, s *sshtest.Server, limit int64) (Address, string
 	})
 	a.User = s.User
 	known := filepath.Join(t.TempDir(), "known_hosts")
-	if err := os.WriteFile(known, []byte(knownhosts.Line([]string{a.hostPort()}, s.HostKey)+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(known, []byte(knownhosts.Line([]string{a.HostPort()}, s.HostKey)+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return a, known

@@ -10,6 +10,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 	"github.com/salvor-project/salvor/internal/vault/sftp"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -33,7 +35,7 @@ func TestCertificates(t *testing.T) {
 	s.Authorize(t)
 	users.Certify(t, user, sshtest.WriteKey(t, user, ""), ssh.UserCert, tomorrow, s.User)
 	open := func(known string) *sftp.Target {
-		one, err := sftp.New("nas", dir, sftp.WithKey(s.Address(), s.User, user, known), target.Properties{})
+		one, err := sftp.New("nas", cluster.VaultSFTP{Address: s.User + "@" + s.Address(), Path: dir, Identity: user, KnownHosts: known}, sshconfig.Config{}, target.Properties{})
 		if err != nil {
 			t.Fatal(err)
 		}

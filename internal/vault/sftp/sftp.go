@@ -10,14 +10,15 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 	"sync"
+	"time"
 
 	"github.com/pkg/sftp"
-	"golang.org/x/crypto/ssh"
-	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/ssh"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/vault/filetree"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -29,23 +30,43 @@ type Target struct {
 	io.Closer
 }
 
-// New returns a target in root, which must be an existing absolute path. It connects on first use,
-// and reconnects if the connection breaks.
-func New(name, root string, dial Dial, props target.Properties) (*Target, error) {
-	s := &server{dial: dial}
-	files, err := filetree.New(name, root, props, s)
+// New returns a target in an existing directory on a server. The SSH configuration supplies what c
+// does not set. The target connects on first use, and reconnects if the connection breaks.
+func New(name string, c cluster.VaultSFTP, config sshconfig.Config, props target.Properties) (*Target, error) {
+	s := &server{settings: c, config: config}
+	files, err := filetree.New(name, c.Path, props, s)
 	if err != nil {
 		return nil, err
 	}
 	return &Target{files, s}, nil
 }
 
+// Options returns the options for connecting to a server. Backups run unattended, so only a key
+// file that was chosen for this server is used, and never the SSH agent or a default key.
+func Options(c cluster.VaultSFTP, config sshconfig.Config) (ssh.Options, error) {
+	h := cluster.Host{Name: c.Address, Address: c.Address, KnownHosts: c.KnownHosts}
+	if c.KnownHosts != "" { // Name is the argument in a suggested `salvor known-hosts accept`
+		h.Name += " --known-hosts " + c.KnownHosts
+	}
+	if c.Identity != "" {
+		h.Identities = []string{c.Identity}
+	}
+	o, err := ssh.OptionsFor(h, config, "root")
+	if err == nil && len(o.Identities)+len(o.Address.Identities) == 0 {
+		err = o.WithIgnored(i18n.Errorf("no SSH key for %s: set identity, or IdentityFile in the SSH configuration", c.Address))
+	}
+	// A storage server may have to spin up its disks before it answers.
+	o.Keys, o.Limits = &ssh.Keys{Unattended: true}, ssh.Limits{Handshake: time.Minute, Alive: 45 * time.Second}
+	return o, err
+}
+
 // server is the filetree.Backend of an SFTP server.
 type server struct {
-	dial Dial
+	settings cluster.VaultSFTP
+	config   sshconfig.Config
 
 	mu  sync.Mutex
-	ssh *ssh.Client
+	ssh io.Closer
 	c   *sftp.Client
 }
 
@@ -74,7 +95,11 @@ func (s *server) Connect(ctx context.Context, root string) (filetree.FS, error) 
 		}
 		_ = s.disconnect() // the connection is being replaced
 	}
-	conn, err := s.dial(ctx)
+	o, err := Options(s.settings, s.config)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := o.Dial(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +116,6 @@ func (s *server) Connect(ctx context.Context, root string) (filetree.FS, error) 
 		}
 		return nil, err
 	}
-	go keepAlive(conn)
 	return remote{c}, nil
 }
 
@@ -99,11 +123,10 @@ func (s *server) Connect(ctx context.Context, root string) (filetree.FS, error) 
 const inFlight = 32
 
 func (s *server) Explain(root, op string, err error) (hint i18n.Text, kind error) {
-	var hostKey *knownhosts.KeyError
 	switch {
-	case errors.As(err, &hostKey):
+	case errors.Is(err, ssh.ErrHostKey):
 		return i18n.Textf("the host key does not match known_hosts: find out why before you change that file"), target.ErrDenied
-	case strings.Contains(err.Error(), "unable to authenticate"):
+	case errors.Is(err, ssh.ErrAuth):
 		return i18n.Textf("the server rejected this user or key"), target.ErrDenied
 	case errors.Is(err, fs.ErrPermission):
 		return i18n.Textf("give the SFTP user access to the directory %s", root), target.ErrDenied

@@ -18,6 +18,8 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/sys/unix"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/vault/sftp"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/vault/targettest"
@@ -113,7 +115,8 @@ func (s *server) run(t *testing.T, program, conf string) {
 
 func (s *server) open(t *testing.T, root string) *sftp.Target {
 	t.Helper()
-	one, err := sftp.New("nas", root, sftp.WithKey(s.addr, s.user, s.key, s.known), target.Properties{Media: "disk", Offsite: true})
+	one, err := sftp.New("nas", cluster.VaultSFTP{Address: s.user + "@" + s.addr, Path: root, Identity: s.key, KnownHosts: s.known}, sshconfig.Config{},
+		target.Properties{Media: "disk", Offsite: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -68,7 +68,7 @@ func sshArgs(h cluster.Host) (port, login string) {
 	if a.User == "" {
 		a.User = "root"
 	}
-	if a.Port != 22 {
+	if a.Port != 0 && a.Port != 22 {
 		port = fmt.Sprintf("-p %d ", a.Port)
 	}
 	return port, a.User + "@" + a.Host

@@ -4,25 +4,27 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"net"
-	"net/url"
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // SSHAddress returns the host and port of a host's sshd, or "" if it is not reached directly over SSH.
 func SSHAddress(h cluster.Host) string {
-	u, err := url.Parse("ssh://" + h.Address)
-	if err != nil || h.Via != cluster.ViaSSH || len(h.Jump) > 0 {
+	if h.Via != cluster.ViaSSH {
 		return ""
 	}
-	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "22"))
+	route, err := sshconfig.Default().Resolve(h.Address, h.Jump, "")
+	if err != nil || len(route.Jump) > 0 {
+		return ""
+	}
+	return route.Address.HostPort()
 }
 
 // Boots returns the current boot of each host that responds.

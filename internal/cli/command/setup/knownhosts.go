@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/host/ssh"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 )
 
 // KnownHostsCommand returns `salvor known-hosts`.
@@ -66,8 +67,9 @@ func resolveHost(sess *session.Session, name string) (cluster.Host, error) {
 			return h, nil
 		}
 	}
-	if strings.ContainsAny(name, "@.:") || cfgErr != nil {
-		_, err := cluster.ParseSSHAddress(name)
+	route, err := sshconfig.Default().Resolve(name, nil, "")
+	isAlias := err == nil && route.Address.Host != name
+	if strings.ContainsAny(name, "@.:") || isAlias || cfgErr != nil {
 		return cluster.Host{Name: name, Via: cluster.ViaSSH, Address: name}, err
 	}
 	return cluster.Host{}, i18n.Errorf("host %q is neither in the configuration nor an SSH address", name)

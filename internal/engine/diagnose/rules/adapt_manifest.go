@@ -53,7 +53,7 @@ func sshPrefix(h cluster.Host) string {
 		to = a.User + "@" + a.Host
 	}
 	out := "ssh "
-	if a.Port != 22 {
+	if a.Port != 0 && a.Port != 22 {
 		out += "-p " + strconv.Itoa(a.Port) + " "
 	}
 	if out += to + " "; h.Sudo {

@@ -22,6 +22,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -56,6 +57,12 @@ func Start(t testing.TB, lines ...string) *Server {
 	}
 	if _, err := os.Stat(binary); err != nil {
 		t.Skip("sshd is not installed")
+	}
+	// Keep the SSH configuration of this machine's user away from the test and its child processes.
+	if os.Getenv(sshconfig.Variable) == "" {
+		if err := os.Setenv(sshconfig.Variable, "none"); err != nil {
+			t.Fatal(err)
+		}
 	}
 	u, err := user.Current()
 	if err != nil {
