@@ -111,17 +111,15 @@ func (h *Hosts) find(address string, remote net.Addr, key ssh.PublicKey) error {
 		return err
 	}
 	usual, other := withoutPort(address)
-	if !other {
+	_, certified := key.(*ssh.Certificate)
+	cas, kinds := h.known(address)
+	keyChanged := !certified && len(kinds) > 0 // another key is known for this very port
+	if !other || keyChanged {
 		return err
 	}
-	atUsual := h.check(usual, remote, key)
-	if atUsual == nil {
-		return nil
-	}
-	if _, certified := key.(*ssh.Certificate); certified {
-		if cas, _ := h.known(address); !cas {
-			return atUsual // the error from the known CA, if there is one
-		}
+	// For a certificate, prefer the error from the CA that is known, if there is one.
+	if atUsual := h.check(usual, remote, key); atUsual == nil || certified && !cas {
+		return atUsual
 	}
 	return err
 }
