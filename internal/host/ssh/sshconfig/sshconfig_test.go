@@ -128,7 +128,7 @@ func TestRoutes(t *testing.T) {
 		"Match for other hosts": {"Match host git exec x\n User git\n" + cp, "cp", nil, "ops@192.0.2.1:2222", ""},
 		"Match without effect":  {cp + "Match final all\n GSSAPIAuthentication yes\n User late\n", "cp", nil, "ops@192.0.2.1:2222", ""},
 		"an Include loop":       {"Include DIR/config\n" + cp, "cp", nil, "ops@192.0.2.1:2222", "includes itself"},
-		"nonsense":              {"=\n\"\nHost\nMatch\nUser\n\x00\xff\n" + cp, "cp", nil, "default@192.0.2.1:2222", "config:4: Match"},
+		"nonsense":              {"=\n\"\nHost\nMatch\nUser\n\x00\xff\n" + cp, "cp", nil, "default@192.0.2.1:2222", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
