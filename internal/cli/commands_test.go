@@ -20,7 +20,7 @@ func TestCommandDefaults(t *testing.T) {
 		{"heal off -o md", exit.Usage, "use one of text\n"},
 		{"version -o yaml", exit.OK, "salvor dev"},
 		{"vault key", exit.OK, "Available Commands:"},
-		{"vault key nonsense", exit.Usage, "run `salvor vault key --help`"},
+		{"vault key nonsense", exit.Usage, `unknown command "nonsense" for "salvor vault key"`},
 		{"nodes hold --help", exit.OK, exit.Help},
 	} {
 		var out strings.Builder

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -59,7 +60,7 @@ func TestJSONPageKinds(t *testing.T) {
 	for _, pattern := range []string{"*.go", "*/*.go", "command/*/*.go"} {
 		matches, err := filepath.Glob(pattern)
 		check(t, err)
-		files = append(files, matches...)
+		files = append(files, slices.DeleteFunc(matches, func(path string) bool { return strings.HasSuffix(path, "_test.go") })...)
 	}
 	kind := regexp.MustCompile(`\.JSON\((?:[\w.]+, )?"(\w+)", ([^\n]*)`)
 	found := 0

@@ -41,7 +41,7 @@ func newEtcdFiles(t *testing.T) etcdFiles {
 
 func unzip(t testing.TB, name string) []byte {
 	t.Helper()
-	f, err := os.Open(filepath.Join("..", "etcd", "datadir", "testdata", "hostile", name))
+	f, err := os.Open(filepath.Join("..", "etcd", "datadir", "internal", "bolt", "testdata", name))
 	if err != nil {
 		t.Fatal(err)
 	}
