@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
@@ -56,6 +57,30 @@ members:
 	sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &out}, Version: version}
 	if code := execute(t.Context(), sess, []string{"known-hosts", "accept", "--config", dir + "/salvor.yaml", "cp-1"}); code != exit.OK || !strings.Contains(out.String(), "SSH authentication failed") {
 		t.Errorf("exit code %d: %s", code, out.String())
+	}
+}
+
+func TestAcceptUsesTheSSHConfiguration(t *testing.T) {
+	s, dir := sshtest.Start(t), t.TempDir()
+	t.Setenv("HOME", dir)
+	t.Setenv("SSH_AUTH_SOCK", "")
+	t.Setenv(sshconfig.Variable, dir+"/config")
+	for name, text := range map[string]string{
+		"config": fmt.Sprintf("Host gw\n HostName %s\n Port %d\n IdentityFile %s\n UserKnownHostsFile ~/%%n\n GlobalKnownHostsFile none\n", s.Host, s.Port, s.Identity),
+		"salvor.yaml": `{cluster: t, hosts: [{name: cp-1, via: ssh, address: gw}],
+  members: [{name: m1, host: cp-1, dataDir: /x, clientURLs: ['http://h:1'], peerURLs: ['http://h:2'], run: {systemd: etcd}}]}`,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range [][2]string{{"cp-1", "accepted ssh-ed25519"}, {"gw", "already known"}} {
+		var out bytes.Buffer
+		sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &out}, Version: version}
+		code := execute(t.Context(), sess, []string{"known-hosts", "accept", c[0], "--config", dir + "/salvor.yaml", "--fingerprint", ssh.FingerprintSHA256(s.HostKey)})
+		if code != exit.OK || !strings.Contains(out.String(), c[1]) || strings.Contains(out.String(), "authentication failed") {
+			t.Errorf("%s: exit code %d, want 0 and %q: %s", c[0], code, c[1], out.String())
+		}
 	}
 }
 
