@@ -132,7 +132,8 @@ func (t *Transport) ready(ctx context.Context) (*conn, string, error) {
 	}
 	defer func() { <-t.setupLock }()
 	t.mu.Lock()
-	path := t.pathOf(c)
+	usage := cmp.Or(t.all[c], &connUsage{}) // Close may have dropped the connection
+	path := usage.path
 	t.mu.Unlock()
 	if path != "" || t.opts.Forced {
 		return c, path, nil
@@ -147,22 +148,12 @@ func (t *Transport) ready(ctx context.Context) (*conn, string, error) {
 	}
 	p.Took = time.Since(began)
 	t.mu.Lock()
-	t.stats.Upload = p
-	if u := t.all[c]; u != nil {
-		u.path = p.Path
-	}
+	t.stats.Upload, usage.path = p, p.Path
 	t.mu.Unlock()
 	if p.Sent > 0 && t.opts.Uploaded != nil {
 		t.opts.Uploaded(t.opts.Name, p)
 	}
 	return c, p.Path, nil
-}
-
-func (t *Transport) pathOf(c *conn) string {
-	if u := t.all[c]; u != nil {
-		return u.path
-	}
-	return ""
 }
 
 // connect acquires the current connection, or dials a new one. On success, the caller holds

@@ -29,19 +29,11 @@ type Child struct {
 }
 
 // String returns the host's name.
-func (c Child) String() string {
-	if c.Name == "" {
-		return "child"
-	}
-	return c.Name
-}
+func (c Child) String() string { return cmp.Or(c.Name, "child") }
 
 // Start runs the binary as a child process.
 func (c Child) Start(ctx context.Context, args ...string) (Stream, error) {
-	binary := c.Binary
-	if binary == "" {
-		binary = runningBinary()
-	}
+	binary := cmp.Or(c.Binary, runningBinary())
 	stdinR, stdinW, err := os.Pipe()
 	if err != nil {
 		return nil, i18n.Errorf("start a session on %s: %w", c, err)

@@ -31,9 +31,8 @@ func (c *Client) PutContent(ctx context.Context, from Content, remotePath string
 	_, isLocal := c.transport.(Local)
 	send := func(ctx context.Context, _ []string, stdin io.Reader, stdout, _ io.Writer) error {
 		w := &frameWriter{w: stdout}
-		err := from.send(ctx, newFrameReader(stdin), w, !isLocal)
-		if err != nil {
-			_ = w.json(frameError, faultOf(err)) // the other side may be gone
+		if err := from.send(ctx, newFrameReader(stdin), w, !isLocal); err != nil {
+			w.fail(err)
 			return i18n.Errorf("send the content of %s: %w", remotePath, err)
 		}
 		return nil
@@ -58,11 +57,8 @@ type Stored struct {
 }
 
 func (s Content) send(ctx context.Context, r *frameReader, w *frameWriter, compress bool) error {
-	var o offer
-	if err := r.expect(frameOffer, &o); err != nil {
-		return i18n.Errorf("read the receiver's file list: %w", err)
-	}
-	if err := o.check(); err != nil {
+	o, err := readOffer(r)
+	if err != nil {
 		return err
 	}
 	if err := w.json(frameStart, start{Protocol: bulkProtocol, Files: 1, Bytes: s.Size}); err != nil {
@@ -89,15 +85,11 @@ func (s Content) send(ctx context.Context, r *frameReader, w *frameWriter, compr
 
 // sendData sends the content's bytes.
 func (s Content) sendData(ctx context.Context, w *frameWriter, compress bool) error {
-	to := &dataWriter{w: w}
-	if compress {
-		z, err := newCompressor()
-		if err != nil {
-			return err
-		}
-		to.z = z
+	to, err := newDataWriter(w, compress)
+	if err != nil {
+		return err
 	}
-	defer to.keepAlive(ctx, s.keepalive)() // a slow or stalled source must not count as an idle connection
+	defer w.keepAlive(ctx, s.keepalive)() // a slow or stalled source must not count as an idle connection
 	in, err := s.Open(ctx)
 	if err != nil {
 		return err

@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/logging"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // A download is a stream that a host generates while it is read, such as an etcd snapshot. It is
@@ -40,18 +40,15 @@ const keepaliveInterval = 5 * time.Second
 
 // serveDownload implements "host pour NAME".
 func (c Command) serveDownload(ctx context.Context, name string, stdin io.Reader, stdout io.Writer) error {
-	w := &dataWriter{w: &frameWriter{w: stdout}}
-	err := c.runSource(ctx, name, newFrameReader(stdin), stdin, w)
-	if err != nil {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		_ = w.w.json(frameError, faultOf(err)) // the other side may be gone
+	w := &frameWriter{w: stdout}
+	if err := c.runSource(ctx, name, newFrameReader(stdin), stdin, w); err != nil {
+		w.fail(err)
 		return i18n.Errorf("stream %s: %w", name, err)
 	}
 	return nil
 }
 
-func (c Command) runSource(ctx context.Context, name string, r *frameReader, rest io.Reader, w *dataWriter) error {
+func (c Command) runSource(ctx context.Context, name string, r *frameReader, rest io.Reader, w *frameWriter) error {
 	var req downloadRequest
 	if err := r.expect(frameRequest, &req); err != nil {
 		return i18n.Errorf("read request: %w", err)
@@ -63,12 +60,9 @@ func (c Command) runSource(ctx context.Context, name string, r *frameReader, res
 	if !ok {
 		return &Failure{Code: CodeUnknownMethod, Err: i18n.Errorf("this host has no stream named %q", name)}
 	}
-	if req.Compress {
-		z, err := newCompressor()
-		if err != nil {
-			return err
-		}
-		w.z = z
+	data, err := newDataWriter(w, req.Compress)
+	if err != nil {
+		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -77,27 +71,29 @@ func (c Command) runSource(ctx context.Context, name string, r *frameReader, res
 		cancel()
 	}()
 	stop := w.keepAlive(ctx, keepaliveInterval)
-	result, err := source(ctx, req.Params, w)
+	result, err := source(ctx, req.Params, data)
 	stop()
 	if err != nil {
 		return err
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.w.json(frameResult, result)
+	return w.json(frameResult, result)
 }
 
-// dataWriter splits a source's output into data frames.
+// dataWriter splits what is written to it into data frames.
 type dataWriter struct {
-	mu sync.Mutex
-	w  *frameWriter
-	z  *compressor // nil if the stream is not compressed
+	w *frameWriter
+	z *compressor // nil if the stream is not compressed
+}
+
+func newDataWriter(w *frameWriter, compress bool) (d dataWriter, err error) {
+	if d.w = w; compress {
+		d.z, err = newCompressor()
+	}
+	return d, err
 }
 
 // Write sends b without buffering.
-func (p *dataWriter) Write(b []byte) (int, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (p dataWriter) Write(b []byte) (int, error) {
 	done := 0
 	for done < len(b) {
 		part := b[done:min(len(b), done+chunkSize)]
@@ -114,24 +110,14 @@ func (p *dataWriter) Write(b []byte) (int, error) {
 }
 
 // keepAlive sends keepalive frames until the returned function is called.
-func (p *dataWriter) keepAlive(ctx context.Context, every time.Duration) (stop func()) {
+func (f *frameWriter) keepAlive(ctx context.Context, every time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		t := time.NewTicker(every)
-		defer t.Stop()
-		for {
-			select {
-			case <-ctx.Done():
+		for wait.Sleep(ctx, every) == nil {
+			if f.alive() != nil {
 				return
-			case <-t.C:
-				p.mu.Lock()
-				err := p.w.alive()
-				p.mu.Unlock()
-				if err != nil {
-					return
-				}
 			}
 		}
 	}()
@@ -192,9 +178,9 @@ func (p *Download) Read(b []byte) (int, error) {
 
 // next reads one frame. It fails if none arrives within the idle timeout.
 func (p *Download) next() ([]byte, error) {
-	watch := newWatchdog(p.idle, func() { _ = p.stream.Close() })
+	timer := time.AfterFunc(p.idle, func() { _ = p.stream.Close() })
 	f, err := p.r.next()
-	timedOut := !watch.timer.Stop()
+	timedOut := !timer.Stop()
 	switch {
 	case err != nil && timedOut:
 		return nil, i18n.Errorf("%s: %s: %w: %s", p.host, p.what, ErrIdle, p.idle)

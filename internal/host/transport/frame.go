@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"sync"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -138,21 +139,30 @@ func unexpected(err error) error {
 	return err
 }
 
+// nextContent is like next, but skips keepalive frames.
+func (f *frameReader) nextContent() (frame, error) {
+	for {
+		if fr, err := f.next(); err != nil || fr.kind != frameAlive {
+			return fr, err
+		}
+	}
+}
+
 // expect skips keepalive frames and decodes the next frame, which must be of the given kind, into v.
 func (f *frameReader) expect(kind frameType, v any) error {
-	for {
-		fr, err := f.next()
-		if err != nil {
-			return err
-		}
-		if fr.kind == frameAlive {
-			continue
-		}
-		if fr.kind != kind {
-			return i18n.Errorf("unexpected frame %q, want %q", fr.kind, kind)
-		}
-		return fr.decode(v)
+	fr, err := f.nextContent()
+	if err != nil {
+		return err
 	}
+	return fr.decodeAs(kind, v)
+}
+
+// decodeAs is like decode, but first checks the frame's kind.
+func (f frame) decodeAs(kind frameType, v any) error {
+	if f.kind != kind {
+		return i18n.Errorf("unexpected frame %q, want %q", f.kind, kind)
+	}
+	return f.decode(v)
 }
 
 // decode decodes the frame's JSON payload into v.
@@ -175,8 +185,9 @@ func (f frame) uncompressedSize() (int64, error) {
 	return int64(n), nil
 }
 
-// frameWriter writes frames, each with one Write.
+// frameWriter writes frames, each with one Write. It is safe for concurrent use.
 type frameWriter struct {
+	mu  sync.Mutex
 	w   io.Writer
 	buf []byte
 }
@@ -185,6 +196,8 @@ func (f *frameWriter) write(kind frameType, payload []byte) error {
 	if len(payload) > maxFrame {
 		return i18n.Errorf("write frame %q: %d bytes is too large", kind, len(payload))
 	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	f.buf = append(f.buf[:0], byte(kind))
 	f.buf = binary.BigEndian.AppendUint32(f.buf, uint32(len(payload)))
 	f.buf = append(f.buf, payload...)
@@ -199,6 +212,9 @@ func (f *frameWriter) json(kind frameType, v any) error {
 	}
 	return f.write(kind, b)
 }
+
+// fail sends an error frame. The other side may be gone, so a failure to send it is ignored.
+func (f *frameWriter) fail(err error) { _ = f.json(frameError, faultOf(err)) }
 
 // alive sends a keepalive frame.
 func (f *frameWriter) alive() error { return f.write(frameAlive, nil) }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"sync/atomic"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // methodAlive is the coordinator's heartbeat notification. A coordinator that loses power or its
@@ -62,17 +64,10 @@ func (h *activityReader) Read(p []byte) (int, error) {
 
 // watch calls gone and returns if nothing is received for limit. It also returns when ctx is done.
 func (h *activityReader) watch(ctx context.Context, limit time.Duration, gone func()) {
-	t := time.NewTicker(limit / 10)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
+	for wait.Sleep(ctx, limit/10) == nil {
+		if time.Since(h.begin)-time.Duration(h.last.Load()) > limit {
+			gone()
 			return
-		case <-t.C:
-			if time.Since(h.begin)-time.Duration(h.last.Load()) > limit {
-				gone()
-				return
-			}
 		}
 	}
 }

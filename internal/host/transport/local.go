@@ -26,12 +26,7 @@ type Local struct {
 }
 
 // String returns the host's name.
-func (l Local) String() string {
-	if l.Name == "" {
-		return "local"
-	}
-	return l.Name
-}
+func (l Local) String() string { return cmp.Or(l.Name, "local") }
 
 // Start runs the command line in a goroutine.
 func (l Local) Start(ctx context.Context, args ...string) (Stream, error) {

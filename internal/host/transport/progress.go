@@ -23,10 +23,6 @@ type progressSender struct {
 	ended   bool
 }
 
-func newProgressSender(call int64, rpc *jrpc2.Server) *progressSender {
-	return &progressSender{call: call, rpc: rpc}
-}
-
 // add records a progress report. It does nothing after finish.
 func (n *progressSender) add(p Progress) {
 	n.mu.Lock()

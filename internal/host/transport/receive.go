@@ -51,8 +51,7 @@ func receive(ctx context.Context, path string, stdin io.Reader, stdout io.Writer
 		err = r.w.json(frameStored, r.stored())
 	}
 	if err != nil {
-		// The other side may be gone, so a failure to report the error is ignored.
-		_ = r.w.json(frameError, faultOf(err))
+		r.w.fail(err)
 		return i18n.Errorf("receive %s: %w", path, err)
 	}
 	return nil
@@ -128,13 +127,11 @@ func (r *receiver) existsError(why i18n.Text) error {
 func (r *receiver) files(ctx context.Context) error {
 	seen := map[string]bool{}
 	for {
-		f, err := r.r.next()
+		f, err := r.r.nextContent()
 		if err != nil {
 			return i18n.Errorf("read the next file: %w", err)
 		}
 		switch f.kind {
-		case frameAlive:
-			continue
 		case frameEnd:
 			return nil
 		case frameHeader:
@@ -202,13 +199,11 @@ func (r *receiver) data(ctx context.Context, f *os.File, h header, sum hash.Hash
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		fr, err := r.r.next()
+		fr, err := r.r.nextContent()
 		if err != nil {
 			return i18n.Errorf("read byte %d of %d: %w", at, h.Size, errors.Join(err, f.Sync()))
 		}
 		switch fr.kind {
-		case frameAlive:
-			continue
 		case frameTrailer:
 			r.hasTrailingHash = end.matches()
 			return r.verifyTrailer(fr, fileDigest{Name: h.Name, Size: at, SHA256: hexSum(sum)}, h.Size)

@@ -5,8 +5,10 @@ import (
 	"crypto/sha256"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -170,15 +172,9 @@ func (r *receiver) finish() error {
 
 // extra returns the names of the files that exist here but were not sent.
 func (r *receiver) extra() []string {
-	sent := map[string]bool{}
-	for _, h := range r.got {
-		sent[h.Name] = true
+	unsent := maps.Clone(r.have)
+	for _, f := range r.got {
+		delete(unsent, f.Name)
 	}
-	var names []string
-	for name := range r.have {
-		if !sent[name] {
-			names = append(names, name)
-		}
-	}
-	return names
+	return slices.Collect(maps.Keys(unsent))
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -113,15 +114,13 @@ func (e *relaySession) next() (frame, error) {
 // nextOf reads a frame of the given kind and decodes it into v.
 func (e *relaySession) nextOf(kind frameType, v any) (frame, error) {
 	f, err := e.next()
-	if err == nil && f.kind != kind {
-		err = e.broken(i18n.Errorf("unexpected frame %q, want %q", f.kind, kind))
+	if err != nil {
+		return f, err
 	}
-	if err == nil {
-		if derr := f.decode(v); derr != nil {
-			err = e.broken(derr)
-		}
+	if err := f.decodeAs(kind, v); err != nil {
+		return f, e.broken(err)
 	}
-	return f, err
+	return f, nil
 }
 
 // relay runs one transfer.
@@ -264,11 +263,7 @@ func (t *transfer) track(f frame) (ended bool, err error) {
 
 // checkStored returns an error if the stored files differ from the sent ones.
 func (t *transfer) checkStored(s stored) error {
-	same := len(s.Files) == len(t.sent)
-	for i := 0; same && i < len(t.sent); i++ {
-		same = s.Files[i] == t.sent[i]
-	}
-	if !same {
+	if !slices.Equal(s.Files, t.sent) {
 		return t.dst.broken(i18n.Errorf("the receiver stored %v, but %v was sent", s.Files, t.sent))
 	}
 	return nil

@@ -23,25 +23,20 @@ type sourceFile struct {
 // to the receiver at the other end of the streams.
 func send(ctx context.Context, path string, stdin io.Reader, stdout io.Writer) error {
 	w := &frameWriter{w: stdout}
-	err := sendAll(ctx, path, newFrameReader(stdin), w)
-	if err != nil {
-		// The other side may be gone, so a failure to report the error is ignored.
-		_ = w.json(frameError, faultOf(err))
+	if err := sendAll(ctx, path, newFrameReader(stdin), w); err != nil {
+		w.fail(err)
 		return i18n.Errorf("send %s: %w", path, err)
 	}
 	return nil
 }
 
 func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) error {
-	var o offer // read it first: the relay does not read our errors until it has written the offer
-	if err := r.expect(frameOffer, &o); err != nil {
-		return i18n.Errorf("read the receiver's file list: %w", err)
-	}
-	files, dir, err := listSourceFiles(path)
+	o, err := readOffer(r) // first: the relay does not read our errors until it has written the offer
 	if err != nil {
 		return err
 	}
-	if err := o.check(); err != nil {
+	files, dir, err := listSourceFiles(path)
+	if err != nil {
 		return err
 	}
 	there := map[string]fileDigest{}
@@ -55,24 +50,27 @@ func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) e
 	if err := w.json(frameStart, s); err != nil {
 		return err
 	}
-	z, err := newCompressor()
+	data, err := newDataWriter(w, true)
 	if err != nil {
 		return err
 	}
 	for _, f := range files {
-		if err := sendFile(ctx, f, there[f.name], w, z); err != nil {
+		if err := sendFile(ctx, f, there[f.name], w, data); err != nil {
 			return err
 		}
 	}
 	return w.write(frameEnd, nil)
 }
 
-// check returns an error if the receiver uses a different protocol version.
-func (o offer) check() error {
-	if o.Protocol != bulkProtocol {
-		return transferProtocolMismatch(o.Protocol)
+// readOffer reads what the receiver already has, and checks its protocol version.
+func readOffer(r *frameReader) (o offer, err error) {
+	if err := r.expect(frameOffer, &o); err != nil {
+		return o, i18n.Errorf("read the receiver's file list: %w", err)
 	}
-	return nil
+	if o.Protocol != bulkProtocol {
+		return o, transferProtocolMismatch(o.Protocol)
+	}
+	return o, nil
 }
 
 func transferProtocolMismatch(remote int) error {
@@ -111,7 +109,7 @@ func listSourceFiles(path string) (files []sourceFile, dir bool, err error) {
 
 // sendFile sends one file. If the receiver already has a prefix of the file, it resumes after that
 // prefix. Otherwise it starts at byte 0.
-func sendFile(ctx context.Context, src sourceFile, there fileDigest, w *frameWriter, z *compressor) error {
+func sendFile(ctx context.Context, src sourceFile, there fileDigest, w *frameWriter, data io.Writer) error {
 	f, err := os.Open(src.path)
 	if err != nil {
 		return err
@@ -139,7 +137,7 @@ func sendFile(ctx context.Context, src sourceFile, there fileDigest, w *frameWri
 	if err := w.json(frameHeader, h); err != nil {
 		return err
 	}
-	if err := sendData(ctx, f, h.Size-h.From, sum, w, z); err != nil {
+	if err := sendData(ctx, f, h.Size-h.From, io.MultiWriter(sum, data)); err != nil {
 		return i18n.Errorf("%s: %w", src.path, err)
 	}
 	return w.json(frameTrailer, fileDigest{Name: h.Name, Size: h.Size, SHA256: hexSum(sum)})
@@ -147,7 +145,7 @@ func sendFile(ctx context.Context, src sourceFile, there fileDigest, w *frameWri
 
 // sendData sends exactly n bytes of f. Data appended in the meantime is not sent, and a file that
 // shrinks is an error.
-func sendData(ctx context.Context, f io.Reader, n int64, sum hash.Hash, w *frameWriter, z *compressor) error {
+func sendData(ctx context.Context, f io.Reader, n int64, to io.Writer) error {
 	buf := make([]byte, min(n, chunkSize))
 	for n > 0 {
 		if err := ctx.Err(); err != nil {
@@ -160,8 +158,7 @@ func sendData(ctx context.Context, f io.Reader, n int64, sum hash.Hash, w *frame
 			}
 			return err
 		}
-		sum.Write(part)
-		if err := w.write(frameData, z.compress(part)); err != nil {
+		if _, err := to.Write(part); err != nil {
 			return err
 		}
 		n -= int64(len(part))

@@ -139,7 +139,7 @@ func (s *server) run(ctx context.Context, name string, m Method, req *jrpc2.Requ
 		return nil, err
 	}
 	defer end()
-	notes := newProgressSender(e.Call, jrpc2.ServerFromContext(ctx))
+	notes := &progressSender{call: e.Call, rpc: jrpc2.ServerFromContext(ctx)}
 	value, err := s.callRecovering(ctx, m, e.Params, notes.add)
 	notes.finish()
 	if err != nil {

@@ -60,10 +60,7 @@ func certificate(key ssh.PublicKey) *ssh.Certificate {
 	if err != nil {
 		return nil
 	}
-	cert, ok := parsed.(*ssh.Certificate)
-	if !ok {
-		return nil
-	}
+	cert, _ := parsed.(*ssh.Certificate)
 	return cert
 }
 
