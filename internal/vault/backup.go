@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -222,23 +223,13 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	if err != nil {
 		return Result{}, i18n.Errorf("commit backup: %w", err)
 	}
-	type answer struct {
-		t       target.Target
-		receipt catalog.Receipt
-		err     error
-	}
-	answers := make(chan answer, len(b.live))
-	for _, t := range b.live {
-		go func() {
-			r, err := b.v.withWatchdog(ctx, func(ctx context.Context, alive func()) (catalog.Receipt, error) {
-				return b.v.commitOn(ctx, alive, facts.Fence, t, *m, signed, b.until)
-			})
-			answers <- answer{t, r, err}
-		}()
-	}
+	answers := parallel.Map(b.live, func(t target.Target) committed {
+		return b.v.withWatchdog(ctx, t, func(ctx context.Context, alive func()) (catalog.Receipt, error) {
+			return b.v.commitOn(ctx, alive, facts.Fence, t, *m, signed, b.until)
+		})
+	})
 	res := Result{Manifest: *m, Failed: b.failed}
-	for range cap(answers) {
-		a := <-answers
+	for _, a := range answers {
 		if a.err != nil {
 			b.fail(a.t, a.err)
 			continue
@@ -256,32 +247,33 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	return res, nil
 }
 
-// withWatchdog runs an operation on one target. If it does not call alive for Config.IdleTimeout, its
+// committed is the outcome of a commit on one target.
+type committed struct {
+	t       target.Target
+	receipt catalog.Receipt
+	err     error
+}
+
+// withWatchdog runs a commit on one target. If it does not call alive for Config.IdleTimeout, its
 // context is canceled. If it ignores that too, withWatchdog returns without waiting for it.
-func (v *Vault) withWatchdog(ctx context.Context, do func(ctx context.Context, alive func()) (catalog.Receipt, error)) (catalog.Receipt, error) {
-	type answer struct {
-		r   catalog.Receipt
-		err error
-	}
+func (v *Vault) withWatchdog(ctx context.Context, t target.Target, do func(ctx context.Context, alive func()) (catalog.Receipt, error)) committed {
 	watched, alive, end := v.watch(ctx)
 	defer end()
-	done := make(chan answer, 1)
+	done := make(chan committed, 1)
 	go func() {
 		r, err := do(watched, alive)
-		done <- answer{r, err}
+		done <- committed{t, r, err}
 	}()
 	select {
 	case a := <-done:
-		return a.r, a.err
+		return a
 	case <-watched.Done():
 	}
-	timer := time.NewTimer(2 * time.Second)
-	defer timer.Stop()
 	select {
 	case a := <-done:
-		return a.r, a.err
-	case <-timer.C:
-		return catalog.Receipt{}, maybeCommittedError{context.Cause(watched)}
+		return a
+	case <-time.After(2 * time.Second):
+		return committed{t: t, err: maybeCommittedError{context.Cause(watched)}}
 	}
 }
 

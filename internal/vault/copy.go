@@ -7,10 +7,10 @@ import (
 	"io"
 	"reflect"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -40,33 +40,19 @@ func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target 
 	if err != nil {
 		return nil, err
 	}
-	var mu sync.Mutex
-	var done []Copied
-	var wg sync.WaitGroup
-	for _, state := range cat.Targets {
+	done := parallel.Map(cat.Targets, func(state TargetState) (done []Copied) {
 		t, ok := v.target(state.Name)
 		if !ok || state.Err != nil {
-			continue
+			return nil
 		}
-		wg.Go(func() {
-			for _, e := range cat.Entries {
-				if (want != nil && !want(e, t.Name())) || v.hasIntactCopy(ctx, e, t, state.Medium) || ctx.Err() != nil {
-					continue
-				}
-				c := v.copyTo(ctx, e, t)
-				mu.Lock()
-				done = append(done, c)
-				mu.Unlock()
+		for _, e := range cat.Entries {
+			if (want == nil || want(e, t.Name())) && !v.hasIntactCopy(ctx, e, t, state.Medium) && ctx.Err() == nil {
+				done = append(done, v.copyTo(ctx, e, t))
 			}
-			for _, c := range v.syncDocuments(ctx, cat, t) {
-				mu.Lock()
-				done = append(done, c)
-				mu.Unlock()
-			}
-		})
-	}
-	wg.Wait()
-	return done, ctx.Err()
+		}
+		return append(done, v.syncDocuments(ctx, cat, t)...)
+	})
+	return slices.Concat(done...), ctx.Err()
 }
 
 // hasIntactCopy reports whether a target has a complete copy on the given medium. It trusts names

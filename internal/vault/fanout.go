@@ -128,19 +128,21 @@ func (f *fanout) enqueue(d *upload, b []byte) {
 	}
 	begin := time.Now()
 	defer func() { d.waited += time.Since(begin) }()
-	var timeout <-chan time.Time
-	if f.active() > 1 {
-		timer := time.NewTimer(max(0, f.v.cfg.SlowTargetTimeout-d.waited))
-		defer timer.Stop()
-		timeout = timer.C
-	}
 	select {
 	case d.queue <- b:
 	case <-d.done:
 		f.drop(d, d.earlyExitError())
-	case <-timeout:
+	case <-f.timeout(f.v.cfg.SlowTargetTimeout - d.waited):
 		f.drop(d, &target.Error{Target: d.target.Name(), Op: "put", Key: "part", Err: errSlow})
 	}
+}
+
+// timeout returns a channel that fires after limit, or never if only one upload is still active.
+func (f *fanout) timeout(limit time.Duration) <-chan time.Time {
+	if f.active() <= 1 {
+		return nil
+	}
+	return time.After(limit)
 }
 
 // earlyExitError returns the error for a Put that returned before the end of its stream.
@@ -186,19 +188,13 @@ func (f *fanout) finish() error {
 
 func (f *fanout) await(d *upload) {
 	// Draining the queue and the target's own buffers takes time even on a fast connection, so the
-	// full timeout applies again. The last active upload has no timeout.
-	var timeout <-chan time.Time
-	if f.active() > 1 {
-		timer := time.NewTimer(f.v.cfg.SlowTargetTimeout)
-		defer timer.Stop()
-		timeout = timer.C
-	}
+	// full timeout applies again.
 	select {
 	case <-d.done:
 		if d.err != nil {
 			f.drop(d, d.err)
 		}
-	case <-timeout:
+	case <-f.timeout(f.v.cfg.SlowTargetTimeout):
 		f.drop(d, &target.Error{Target: d.target.Name(), Op: "put", Key: "part", Err: errSlow})
 	}
 }

@@ -24,7 +24,6 @@ const window = 4
 // Opened is a backup that is being fetched.
 type Opened struct {
 	Manifest   catalog.Manifest
-	v          *Vault
 	identities []age.Identity
 	sources    *sources
 }
@@ -51,7 +50,7 @@ func (v *Vault) OpenFrom(e catalog.Entry, identities []age.Identity, only []stri
 	if len(s.all) == 0 {
 		return nil, i18n.Errorf("open backup %s: no reachable target has a copy", e.Manifest.ID)
 	}
-	return &Opened{Manifest: e.Manifest, v: v, identities: identities, sources: s}, nil
+	return &Opened{Manifest: e.Manifest, identities: identities, sources: s}, nil
 }
 
 // Part streams a part's plaintext. Chunks are fetched in parallel, verified and decrypted. The part
@@ -68,7 +67,7 @@ func (o *Opened) Part(ctx context.Context, name string) (io.ReadCloser, error) {
 	return struct {
 		io.Reader
 		io.Closer
-	}{plain, closers{sealed, plain}}, nil
+	}{plain, crypt.Closers{sealed, plain}}, nil
 }
 
 // Unverified is like Part, for callers that hash the plaintext anyway. The caller must compare its
@@ -86,7 +85,7 @@ func (o *Opened) Unverified(ctx context.Context, name string) (crypt.Stream, err
 		io.Reader
 		io.WriterTo
 		io.Closer
-	}{plain, plain, closers{sealed, plain}}, nil
+	}{plain, plain, crypt.Closers{sealed, plain}}, nil
 }
 
 // part starts fetching a part's stored bytes.
@@ -113,16 +112,6 @@ type Fetched struct {
 	Bytes  int64
 	Speed  float64 // bytes per second of a single request; zero if unknown
 	Bad    []error // failed requests and corrupt chunks
-}
-
-type closers []io.Closer
-
-func (c closers) Close() error {
-	var errs []error
-	for _, one := range c {
-		errs = append(errs, one.Close())
-	}
-	return errors.Join(errs...)
 }
 
 // sources tracks the speed and the errors of each copy of a backup.

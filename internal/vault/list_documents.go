@@ -52,20 +52,13 @@ func (b *builder) receipts(row *catalog.Entry, doc []byte, id string) error {
 		if r.Backup != id {
 			return i18n.Errorf("the receipt belongs to backup %s", r.Backup)
 		}
-		if !containsReceipt(row.Receipts, r) {
+		if !slices.ContainsFunc(row.Receipts, func(o catalog.Receipt) bool {
+			return o.Target == r.Target && o.Medium == r.Medium && o.When.Equal(r.When) && o.LockedUntil.Equal(r.LockedUntil)
+		}) {
 			row.Receipts = append(row.Receipts, r)
 		}
 	}
 	return nil
-}
-
-func containsReceipt(all []catalog.Receipt, r catalog.Receipt) bool {
-	for _, o := range all {
-		if o.Target == r.Target && o.Medium == r.Medium && o.When.Equal(r.When) && o.LockedUntil.Equal(r.LockedUntil) {
-			return true
-		}
-	}
-	return false
 }
 
 // merge verifies a document and appends it to list, unless it is already there.

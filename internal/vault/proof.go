@@ -147,7 +147,7 @@ func (v *Vault) tryDecrypt(ctx context.Context, e catalog.Entry, p catalog.Part,
 	if err != nil {
 		return errors.Join(err, sealed.Close())
 	}
-	defer closers{sealed, r}.Close() // the source must be closed first
+	defer crypt.Closers{sealed, r}.Close() // the source must be closed first
 	if _, err := io.ReadFull(r, make([]byte, min(p.Plain.Size, 1))); err != nil {
 		return i18n.Errorf("open %s: %w", p.Name, err)
 	}

@@ -241,12 +241,7 @@ func (e Entry) Proven(level int) (Proof, bool) {
 
 // Recoverable reports whether a complete copy is known, even on an unavailable target.
 func (e Entry) Recoverable() bool {
-	for _, c := range e.Copies {
-		if c.State == Complete || c.State == Unavailable {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(e.Copies, func(c Copy) bool { return c.State == Complete || c.State == Unavailable })
 }
 
 // LockedUntil returns when the last object lock on any copy expires.

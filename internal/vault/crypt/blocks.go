@@ -33,10 +33,7 @@ func NewEncrypter(recipients []Recipient) (*Encrypter, error) {
 	if err != nil {
 		return nil, i18n.Errorf("encrypt: %w", err)
 	}
-	s := &Encrypter{zstd: z, Recipients: Fingerprints(recipients)}
-	for _, r := range recipients {
-		s.to = append(s.to, r.Recipient)
-	}
+	s := &Encrypter{zstd: z, Recipients: Fingerprints(recipients), to: ageRecipients(recipients)}
 	if len(s.to) != 1 {
 		return s, nil
 	}

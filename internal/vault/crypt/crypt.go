@@ -90,9 +90,16 @@ func Fingerprints(rs []Recipient) []string {
 	return all
 }
 
+func ageRecipients(rs []Recipient) (all []age.Recipient) {
+	for _, r := range rs {
+		all = append(all, r.Recipient)
+	}
+	return all
+}
+
 // Writer compresses and encrypts a stream.
 type Writer struct {
-	plain  sum
+	plain  *sum
 	sealed *sum
 	zstd   *zstd.Encoder
 	age    io.WriteCloser // nil if the stream is not encrypted
@@ -101,16 +108,10 @@ type Writer struct {
 // NewWriter returns a Writer that writes to dst. Without recipients the data is only compressed;
 // the caller must make sure that this is intended. Close ends the stream but does not close dst.
 func NewWriter(dst io.Writer, recipients []Recipient) (*Writer, error) {
-	w := &Writer{plain: newSum(io.Discard)}
-	sealed := newSum(dst)
-	w.sealed = &sealed
+	w := &Writer{plain: newSum(io.Discard), sealed: newSum(dst)}
 	var inner io.Writer = w.sealed
 	if len(recipients) > 0 {
-		var list []age.Recipient
-		for _, r := range recipients {
-			list = append(list, r.Recipient)
-		}
-		a, err := age.Encrypt(w.sealed, list...)
+		a, err := age.Encrypt(w.sealed, ageRecipients(recipients)...)
 		if err != nil {
 			return nil, i18n.Errorf("encrypt: %w", err)
 		}
@@ -167,15 +168,14 @@ func NewReader(src io.Reader, part catalog.Part, identities []age.Identity) (io.
 	if err != nil {
 		return nil, err
 	}
-	sum := newSum(io.Discard)
-	return &reader{src: opened, part: part, sum: &sum}, nil
+	return &reader{src: opened, part: part, sum: newSum(io.Discard)}, nil
 }
 
 // Unverified is like NewReader, for callers that hash the plaintext anyway. The caller must compare
 // the result with part.Plain before it trusts any of the data. The stream implements io.WriterTo,
 // which copies less than Read.
 func Unverified(src io.Reader, part catalog.Part, identities []age.Identity) (Stream, error) {
-	var close closers
+	var close Closers
 	fail := func(err error) (Stream, error) { return nil, errors.Join(err, close.Close()) }
 	for i := len(part.Encoding) - 1; i >= 0; i-- {
 		switch part.Encoding[i] {
@@ -218,7 +218,7 @@ type Stream interface {
 // unverified is a Stream that adds the part's name to errors.
 type unverified struct {
 	src   io.Reader
-	close closers
+	close Closers
 	name  string
 }
 
@@ -248,10 +248,11 @@ type reader struct {
 	sum  *sum
 }
 
-// closers are closed in the order in which data flows through them.
-type closers []io.Closer
+// Closers are the stages of a stream, in the order in which data flows through them.
+type Closers []io.Closer
 
-func (c closers) Close() error {
+// Close closes every stage, starting with the source.
+func (c Closers) Close() error {
 	var errs []error
 	for _, one := range c {
 		errs = append(errs, one.Close())
@@ -286,7 +287,7 @@ type sum struct {
 	n   int64
 }
 
-func newSum(dst io.Writer) sum { return sum{dst: dst, h: sha256.New()} }
+func newSum(dst io.Writer) *sum { return &sum{dst: dst, h: sha256.New()} }
 
 func (s *sum) Write(p []byte) (int, error) {
 	n, err := s.dst.Write(p)

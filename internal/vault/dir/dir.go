@@ -20,13 +20,14 @@ import (
 
 // New returns a target in root, which must be the absolute path of an existing directory.
 func New(name, root string, props target.Properties) (*filetree.Target, error) {
-	return filetree.New(name, root, props, local{})
+	return filetree.New(name, root, props, Backend{})
 }
 
-// local is this host's file system, as a filetree.Backend and a filetree.FS.
-type local struct{}
+// Backend is the filetree.Backend of this host.
+type Backend struct{}
 
-func (local) Connect(_ context.Context, root string) (filetree.FS, error) {
+// Connect checks that root is a directory.
+func (Backend) Connect(_ context.Context, root string) (filetree.FS, error) {
 	info, err := os.Stat(root)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = i18n.Errorf("%w: directory %s does not exist", target.ErrAbsent, root)
@@ -37,7 +38,8 @@ func (local) Connect(_ context.Context, root string) (filetree.FS, error) {
 	return local{}, err
 }
 
-func (local) Explain(root, _ string, err error) (hint i18n.Text, kind error) {
+// Explain recognizes a full or read-only disk, and missing permissions.
+func (Backend) Explain(root, _ string, err error) (hint i18n.Text, kind error) {
 	switch {
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
 		return i18n.Textf("free up space in %s or prune the vault", root), target.ErrFull
@@ -48,6 +50,9 @@ func (local) Explain(root, _ string, err error) (hint i18n.Text, kind error) {
 	}
 	return i18n.Text{}, nil
 }
+
+// local is this host's filetree.FS.
+type local struct{}
 
 func (local) Lstat(name string) (fs.FileInfo, error)           { return os.Lstat(name) }
 func (local) Walk(start string, visit filepath.WalkFunc) error { return filepath.Walk(start, visit) }

@@ -1,5 +1,5 @@
 // Package filetree stores a target's objects as files below a root directory. It is the part that
-// the dir and sftp targets share; each supplies its file system. An object is written as
+// the dir, media and sftp targets share; each supplies its file system. An object is written as
 // .NAME.partial, synced, and renamed without replacing an existing file.
 package filetree
 
@@ -247,8 +247,8 @@ func partialPath(name string) string {
 
 // wrap returns err as a target.Error, with a hint if the cause is a known one.
 func (t *Target) wrap(op, key string, err error) error {
-	if err == nil {
-		return nil
+	if _, wrapped := errors.AsType[*target.Error](err); err == nil || wrapped {
+		return err
 	}
 	hint, kind := t.backend.Explain(t.root, op, err)
 	if kind != nil {

@@ -8,7 +8,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/dir"
+	"github.com/salvor-project/salvor/internal/vault/filetree"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -31,22 +31,35 @@ type Medium struct {
 	Made   time.Time `json:"made"`
 }
 
-// Target stores backups on whichever medium is mounted at its mount point.
+// Target stores backups on whichever medium is mounted at its mount point. If there is none, every
+// operation returns ErrAbsent.
 type Target struct {
-	files target.Target
+	*filetree.Target
 	mount string
 }
 
-var _ target.Target = (*Target)(nil)
-
-// New returns the target at a mount point, which must be an absolute path.
-func New(name, mount string, props target.Properties) (*Target, error) {
+// New returns the target at a mount point, which must be an absolute path. The properties Absent
+// and Offline are always set.
+func New(name, mount string, props target.Properties) (t *Target, err error) {
 	props.Absent, props.Offline = true, true
-	files, err := dir.New(name, mount, props)
-	if err != nil {
+	t = &Target{mount: mount}
+	if t.Target, err = filetree.New(name, mount, props, backend{owner: t}); err != nil {
 		return nil, err
 	}
-	return &Target{files: files, mount: mount}, nil
+	return t, nil
+}
+
+// backend is the local file system, for as long as a medium of its owner is mounted.
+type backend struct {
+	dir.Backend
+	owner *Target
+}
+
+func (b backend) Connect(ctx context.Context, root string) (filetree.FS, error) {
+	if _, err := b.owner.Medium(); err != nil {
+		return nil, err
+	}
+	return b.Backend.Connect(ctx, root)
 }
 
 // Label assigns the mounted medium to this target by writing its marker file. It fails if the
@@ -83,51 +96,10 @@ func (t *Target) Medium() (Medium, error) {
 	return m, nil
 }
 
-// Name returns the target's name.
-func (t *Target) Name() string { return t.files.Name() }
-
-// Properties returns the target's properties. Absent and Offline are always set.
-func (t *Target) Properties() target.Properties { return t.files.Properties() }
-
-// Put writes an object; see target.Target. It returns ErrAbsent if no medium is mounted.
-func (t *Target) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
-	if _, err := t.Medium(); err != nil {
-		return err
-	}
-	return t.files.Put(ctx, key, r, o)
-}
-
-// Get reads a range; see target.Target. It returns ErrAbsent if no medium is mounted.
-func (t *Target) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
-	if _, err := t.Medium(); err != nil {
-		return nil, err
-	}
-	return t.files.Get(ctx, key, offset, length)
-}
-
-// Stat describes one object; see target.Target. It returns ErrAbsent if no medium is mounted.
-func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
-	if _, err := t.Medium(); err != nil {
-		return target.Object{}, err
-	}
-	return t.files.Stat(ctx, key)
-}
-
-// List returns the objects; see target.Target. It returns ErrAbsent if no medium is mounted.
+// List returns the objects, which do not include the marker file; see target.Target.
 func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, error) {
-	if _, err := t.Medium(); err != nil {
-		return nil, err
-	}
-	found, err := t.files.List(ctx, prefix)
+	found, err := t.Target.List(ctx, prefix)
 	return slices.DeleteFunc(found, func(o target.Object) bool { return o.Key == MarkerFile }), err
-}
-
-// Delete removes an object; see target.Target. It returns ErrAbsent if no medium is mounted.
-func (t *Target) Delete(ctx context.Context, key string) error {
-	if _, err := t.Medium(); err != nil {
-		return err
-	}
-	return t.files.Delete(ctx, key)
 }
 
 // MediumLabel returns the label of the mounted medium, or "" if there is none.

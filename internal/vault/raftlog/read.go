@@ -28,16 +28,7 @@ func (s *Store) Reader(all Segments, t Timeline) *Reader {
 	return &Reader{Timeline: t, Segments: all.Of(t), store: s, failures: map[string]int{}}
 }
 
-// blocks returns the block that contains an entry, and the blocks after it in the same segment.
-func (r *Reader) blocks(ctx context.Context, index uint64) ([]block, error) {
-	blocks, failed := r.find(ctx, index)
-	if failed != nil {
-		return nil, failed
-	}
-	return blocks, nil
-}
-
-// find is like blocks, but returns a typed error.
+// find returns the block that contains an entry, and the blocks after it in the same segment.
 func (r *Reader) find(ctx context.Context, index uint64) ([]block, *EntryError) {
 	var failed []error
 	for range 3 {
@@ -73,12 +64,12 @@ func (r *Reader) relist(ctx context.Context) {
 
 // Headers returns the header of the block that contains an entry, and those of the blocks after it
 // in the same segment.
-func (r *Reader) Headers(ctx context.Context, index uint64) (all []Header, err error) {
-	blocks, err := r.blocks(ctx, index)
-	for _, k := range blocks {
-		all = append(all, k.Header)
+func (r *Reader) Headers(ctx context.Context, index uint64) ([]Header, error) {
+	blocks, failed := r.find(ctx, index)
+	if failed != nil {
+		return nil, failed
 	}
-	return all, err
+	return headersOf(blocks), nil
 }
 
 // HeadersOf returns the headers of a segment. If it is missing or damaged, they come from other
@@ -103,9 +94,9 @@ var ErrChain = i18n.Errorf("shipped log segments are from different histories")
 func (r *Reader) Read(ctx context.Context, o *crypt.Decrypter, s Span, visit func(Header, []Entry) error) error {
 	sum := "" // of the entry before s.First
 	for s.First <= s.Last {
-		blocks, err := r.blocks(ctx, s.First)
-		if err != nil {
-			return err
+		blocks, failed := r.find(ctx, s.First)
+		if failed != nil {
+			return failed
 		}
 		for _, k := range blocks {
 			if s.First > s.Last {

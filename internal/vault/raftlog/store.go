@@ -4,10 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/ed25519"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
-	"io"
 	"sync"
 	"time"
 
@@ -146,31 +143,30 @@ func (s *Store) put(ctx context.Context, one Segment, b []byte) error {
 func (s *Store) locks(t target.Target) bool { return t.Properties().Immutable && s.LockFor > 0 }
 
 func readBack(ctx context.Context, t target.Target, key string, want []byte) error {
-	r, err := t.Get(ctx, key, 0, -1)
+	got, err := target.ReadAll(ctx, t, key, maxSegment)
 	if err != nil {
 		return i18n.Errorf("read back: %w", err)
 	}
-	defer r.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, r); err != nil {
-		return i18n.Errorf("read back %s on target %s: %w", key, t.Name(), err)
-	}
-	if hex.EncodeToString(h.Sum(nil)) != digest(want) {
+	if !bytes.Equal(got, want) {
 		return i18n.Errorf("read back %s on target %s: data differs from what was written", key, t.Name())
 	}
 	return nil
 }
 
 // Headers reads and verifies a segment and returns its headers. It needs no private key.
-func (s *Store) Headers(ctx context.Context, one Segment) (all []Header, err error) {
+func (s *Store) Headers(ctx context.Context, one Segment) ([]Header, error) {
 	_, blocks, err := s.fetch(ctx, one)
 	if err != nil {
 		return nil, err
 	}
+	return headersOf(blocks), nil
+}
+
+func headersOf(blocks []block) (all []Header) {
 	for _, k := range blocks {
 		all = append(all, k.Header)
 	}
-	return all, nil
+	return all
 }
 
 // fetch reads and verifies a segment. With ErrBad it returns the blocks that are intact.
