@@ -41,7 +41,11 @@ func newEtcdFiles(t *testing.T) etcdFiles {
 
 func unzip(t testing.TB, name string) []byte {
 	t.Helper()
-	f, err := os.Open(filepath.Join("..", "etcd", "datadir", "internal", "bolt", "testdata", name))
+	pkg := "bolt"
+	if strings.HasSuffix(name, ".wal.gz") {
+		pkg = "wal"
+	}
+	f, err := os.Open(filepath.Join("..", "etcd", "datadir", "internal", pkg, "testdata", name))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,8 +16,9 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
-// Ref identifies the object of an edit. Unlike recreate.Ref it has no version or kind, and stored
-// plans have neither.
+// Ref identifies an object.
+//
+// Unlike recreate.Ref it has no version or kind, and stored plans have neither.
 type Ref struct {
 	// Group is the API group, absent for the core group. Resource is the plural name used in API
 	// paths. The version is always v1.

@@ -31,7 +31,7 @@ func afterLeaderSnapshot(t *testing.T, entries ...*raftpb.Entry) cluster.Member 
 		}
 	}
 	m := cluster.Member{Name: "m1", Host: "h1", DataDir: t.TempDir()}
-	f, err := os.Open("../../etcd/datadir/testdata/hostile/3.6.16.db.gz")
+	f, err := os.Open("../../etcd/datadir/internal/bolt/testdata/3.6.16.db.gz")
 	must(err)
 	defer f.Close()
 	z, err := gzip.NewReader(f)
