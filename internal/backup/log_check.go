@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
@@ -75,7 +75,7 @@ func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogChec
 		bases := Bases(all, timeline)
 		c := logChecker{store: store, keys: keys, timeline: timeline, span: spanAfter(chosen, bases), bases: bases, backups: all,
 			expected: v.Config.Log.Every > 0 && newestTimeline(all, store.Cluster) == timeline}
-		found := parallel.Map(store.Targets, func(t target.Target) LogCheck {
+		found := wait.Parallel(store.Targets, func(t target.Target) LogCheck {
 			down := slices.ContainsFunc(cat.Targets, func(s vault.TargetState) bool { return s.Name == t.Name() && s.Err != nil })
 			if wanted := len(o.Targets) == 0 || slices.Contains(o.Targets, t.Name()); wanted && !down {
 				return c.check(ctx, t)

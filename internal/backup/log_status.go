@@ -7,7 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -31,7 +30,7 @@ func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[c
 	if j.keys.Decrypter == nil && v.Config.Identity != "" {
 		j.keys.Decrypter, _ = v.LogOpener() // the key may be kept elsewhere
 	}
-	all := parallel.Map(store.Targets, func(t target.Target) raftlog.Status {
+	all := wait.Parallel(store.Targets, func(t target.Target) raftlog.Status {
 		s := j.await(ctx, t)
 		j.verify(ctx, t, &s)
 		return s

@@ -9,7 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -94,7 +94,7 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 // collect fetches the files of all hosts except workers. A host that fails gets a note instead.
 func (j Job) collect(ctx context.Context) []bundle.Host {
 	hosts := slices.DeleteFunc(slices.Clone(j.Fleet.Hosts()), func(h *rpc.Host) bool { return isWorker(j.Fleet.Config, h.Name) })
-	return parallel.Map(hosts, func(h *rpc.Host) bundle.Host {
+	return wait.Parallel(hosts, func(h *rpc.Host) bundle.Host {
 		b, err := h.Bundle(ctx, j.Fleet.Config)
 		if err != nil {
 			b = bundle.Host{Name: h.Name, Files: []bundle.File{}, Missing: []bundle.Note{{Code: bundle.MissingHost,

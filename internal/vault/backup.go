@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -223,7 +223,7 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	if err != nil {
 		return Result{}, i18n.Errorf("commit backup: %w", err)
 	}
-	answers := parallel.Map(b.live, func(t target.Target) committed {
+	answers := wait.Parallel(b.live, func(t target.Target) committed {
 		return b.v.withWatchdog(ctx, t, func(ctx context.Context, alive func()) (catalog.Receipt, error) {
 			return b.v.commitOn(ctx, alive, facts.Fence, t, *m, signed, b.until)
 		})

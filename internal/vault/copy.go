@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -40,7 +40,7 @@ func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target 
 	if err != nil {
 		return nil, err
 	}
-	done := parallel.Map(cat.Targets, func(state TargetState) (done []Copied) {
+	done := wait.Parallel(cat.Targets, func(state TargetState) (done []Copied) {
 		t, ok := v.target(state.Name)
 		if !ok || state.Err != nil {
 			return nil

@@ -1,4 +1,4 @@
-// Package wait sleeps, polls and retries until a context ends.
+// Package wait sleeps, polls and retries until a context ends, and waits for parallel calls.
 //
 // Polling always makes a first attempt at once, even if the context has ended. The interval is
 // the pause between the end of one attempt and the start of the next, and a time limit never

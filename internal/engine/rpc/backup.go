@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -48,7 +48,7 @@ func (h *Host) Members(ctx context.Context, cfg cluster.Config) ([]MemberStatus,
 func members(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	return parallel.Map(q.members(), func(m cluster.Member) MemberStatus {
+	return wait.Parallel(q.members(), func(m cluster.Member) MemberStatus {
 		return MemberStatus{m.Name, etcd.Live(ctx, m, q.Config.ForHost(q.Host).Client)}
 	}), nil
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
@@ -44,7 +44,7 @@ func certificates(ctx context.Context, q request, _ func(transport.Progress)) (a
 func (f *Fleet) Certificates(ctx context.Context, timeout time.Duration) []certs.HostReport {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return parallel.Map(f.hosts, func(h *Host) certs.HostReport {
+	return wait.Parallel(f.hosts, func(h *Host) certs.HostReport {
 		out := certs.HostReport{Host: h.Name, Gone: h.Gone}
 		if list, behind, err := h.Certificates(ctx, f.Config); err != nil {
 			out.Why, out.WhyText = i18n.Record(i18n.ErrorText(err))

@@ -8,7 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
@@ -80,7 +80,7 @@ func (f *Fleet) Observe(ctx context.Context, now time.Time, timeout time.Duratio
 // plan that is based on it. It fails if another process holds a lock. An unreachable host is not an
 // error; its facts will be unknown.
 func (f *Fleet) Lock(ctx context.Context, owner transport.Owner) error {
-	err := errors.Join(parallel.Map(f.hosts, func(h *Host) error {
+	err := errors.Join(wait.Parallel(f.hosts, func(h *Host) error {
 		if err := h.Lock(ctx, owner); errors.Is(err, transport.ErrLocked) {
 			return err
 		}
@@ -105,7 +105,7 @@ func (f *Fleet) Close() error {
 // askEach calls a method on hosts in parallel, and returns the answers by host name.
 func askEach[A any](ctx context.Context, hosts []*Host, cfg cluster.Config, method string) map[string]cluster.Known[A] {
 	all := map[string]cluster.Known[A]{}
-	for i, answer := range parallel.Map(hosts, func(h *Host) cluster.Known[A] { return cluster.From(callWith[A](ctx, h, cfg, method, "")) }) {
+	for i, answer := range wait.Parallel(hosts, func(h *Host) cluster.Known[A] { return cluster.From(callWith[A](ctx, h, cfg, method, "")) }) {
 		all[hosts[i].Name] = answer
 	}
 	return all

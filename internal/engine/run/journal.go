@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -141,7 +141,7 @@ func (l *mirroredJournal) mirror(ctx context.Context, line []byte, seq int64) er
 func (l *mirroredJournal) each(ctx context.Context, do func(context.Context, *mirror) error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mirrorTimeout)
 	defer cancel()
-	return errors.Join(parallel.Map(l.mirrors, func(m *mirror) error { return do(ctx, m) })...)
+	return errors.Join(wait.Parallel(l.mirrors, func(m *mirror) error { return do(ctx, m) })...)
 }
 
 func (l *mirroredJournal) close() { _ = l.journal.Close() }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -46,7 +45,7 @@ func (r *Runner) lock(ctx context.Context) error {
 // connectAll connects to all hosts in parallel, because many may be down and each takes a while to
 // time out.
 func (r *Runner) connectAll(ctx context.Context, names []string) []error {
-	return parallel.Map(names, func(name string) error {
+	return wait.Parallel(names, func(name string) error {
 		_, err := r.Fleet.Client(ctx, name)
 		return err
 	})

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault/collect"
@@ -165,7 +165,7 @@ func markRolledBack(lines []Line) []Line {
 // hosts are skipped, because the callers report them separately.
 func fetchedBackups(ctx context.Context, fleet *rpc.Fleet) map[string]map[string]string {
 	at := map[string]map[string]string{}
-	for i, all := range parallel.Map(fleet.Hosts(), func(h *rpc.Host) []collect.Fetched {
+	for i, all := range wait.Parallel(fleet.Hosts(), func(h *rpc.Host) []collect.Fetched {
 		all, _ := h.Fetched(ctx, fleet.Config)
 		return all
 	}) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -20,7 +20,7 @@ import (
 // gets a line of its own, with the error.
 func mirrors(ctx context.Context, hosts []*rpc.Host) []Line {
 	var out []Line
-	for i, lines := range parallel.Map(hosts, func(h *rpc.Host) []Line { return mirrorsOn(ctx, h) }) {
+	for i, lines := range wait.Parallel(hosts, func(h *rpc.Host) []Line { return mirrorsOn(ctx, h) }) {
 		for _, l := range lines {
 			if l.Err != nil {
 				out = append(out, l)

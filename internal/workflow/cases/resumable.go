@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -84,7 +84,7 @@ func rolledBackBy(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Direct
 			}
 		}
 	}
-	return cmp.Or(parallel.Map(fleet.Hosts(), func(h *rpc.Host) string { return rolledBackOn(ctx, h, name) })...)
+	return cmp.Or(wait.Parallel(fleet.Hosts(), func(h *rpc.Host) string { return rolledBackOn(ctx, h, name) })...)
 }
 
 func rolledBackOn(ctx context.Context, h *rpc.Host, name string) string {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -61,7 +61,7 @@ func SyncJournal(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directo
 // journalsOf fetches a case's journal from each host concurrently. The entry is nil for a host that
 // has none or is unreachable. The run itself reports unreachable hosts.
 func journalsOf(ctx context.Context, fleet *rpc.Fleet, name string, hosts []string) [][]byte {
-	return parallel.Map(hosts, func(host string) []byte {
+	return wait.Parallel(hosts, func(host string) []byte {
 		if client, err := fleet.Client(ctx, host); err == nil {
 			if b, err := client.GetCase(ctx, name, casefile.JournalFile); err == nil {
 				return b

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/parallel"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -75,7 +75,7 @@ func PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Direct
 // responds but refuses access is an error.
 func unreachableHosts(ctx context.Context, fleet *rpc.Fleet) (map[string]error, error) {
 	hosts := fleet.Hosts()
-	errs := parallel.Map(hosts, func(h *rpc.Host) error {
+	errs := wait.Parallel(hosts, func(h *rpc.Host) error {
 		_, err := h.Client(ctx)
 		return err
 	})

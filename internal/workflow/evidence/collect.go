@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/parallel"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -23,7 +23,7 @@ const evidenceTimeout = 20 * time.Second
 func Collect(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory) error {
 	ctx, cancel := context.WithTimeout(ctx, evidenceTimeout)
 	defer cancel()
-	return errors.Join(parallel.Map(fleet.Hosts(), func(h *rpc.Host) error {
+	return errors.Join(wait.Parallel(fleet.Hosts(), func(h *rpc.Host) error {
 		files, err := h.Evidence(ctx, fleet.Config)
 		return saveEvidence(caseDir, h.Name, files, err)
 	})...)
@@ -40,7 +40,7 @@ func saveEvidence(caseDir casefile.Directory, host string, files []local.Evidenc
 	}
 	// Concurrent writes share the file system's flushes.
 	slots := make(chan struct{}, evidenceWriters)
-	return cmp.Or(parallel.Map(files, func(f local.EvidenceFile) error {
+	return cmp.Or(wait.Parallel(files, func(f local.EvidenceFile) error {
 		if !filepath.IsLocal(f.Name) {
 			return nil
 		}

@@ -89,7 +89,7 @@ an empty cluster replaces it.`,
 		if len(o.ssh.hosts) == 0 {
 			found, err = discover.Host(c.Context(), o.discovery)
 		} else {
-			found, err = survey(c.Context(), sess, o.ssh, o.discovery)
+			found, err = surveyOverSSH(c.Context(), sess, o.ssh, o.discovery)
 		}
 		if err != nil {
 			return err

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/workflow"
-	remote "github.com/salvor-project/salvor/internal/workflow/discover"
+	"github.com/salvor-project/salvor/internal/workflow/survey"
 )
 
 // AddIdentity records the cluster's identity in what init has found. Unless accept is set, it
@@ -23,7 +23,7 @@ func AddIdentity(ctx context.Context, sess *session.Session, found *discover.Fou
 		cfg.Cluster, cfg.Identity, cfg.Vault = old.Cluster, old.Identity, old.Vault
 	}
 	found.Config.Identity = cfg.Identity
-	id, seen, err := remote.Identify(ctx, sess.Workflow(), cfg)
+	id, seen, err := survey.Identify(ctx, sess.Workflow(), cfg)
 	if err != nil {
 		found.Warn(i18n.Textf("cannot read the cluster's identity (%v); run `salvor init --new-cluster` later to record it", err))
 		return ctx.Err()
@@ -62,7 +62,7 @@ func recordIdentity(ctx context.Context, sess *session.Session, path string) (cl
 	}
 	hosts := cfg
 	hosts.Vault = nil
-	if cfg.Identity, _, err = remote.Identify(ctx, sess.Workflow(), hosts); err != nil {
+	if cfg.Identity, _, err = survey.Identify(ctx, sess.Workflow(), hosts); err != nil {
 		return cfg, err
 	}
 	if cfg.Identity.KubeSystemUID == "" {

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config/discover"
-	remote "github.com/salvor-project/salvor/internal/workflow/discover"
+	"github.com/salvor-project/salvor/internal/workflow/survey"
 )
 
 // sshFlags holds the flags that say how to reach hosts over SSH.
@@ -39,9 +39,9 @@ func (w sshFlags) acceptArgs() string {
 	return s
 }
 
-// survey inspects the given hosts and the peers that they refer to, and merges the results into
+// surveyOverSSH inspects the given hosts and the peers that they refer to, and merges the results into
 // one configuration.
-func survey(ctx context.Context, sess *session.Session, w sshFlags, o discover.Options) (discover.Found, error) {
+func surveyOverSSH(ctx context.Context, sess *session.Session, w sshFlags, o discover.Options) (discover.Found, error) {
 	var next []cluster.Host
 	for _, address := range w.hosts {
 		if _, err := cluster.ParseSSHAddress(address); err != nil {
@@ -56,7 +56,7 @@ func survey(ctx context.Context, sess *session.Session, w sshFlags, o discover.O
 	}
 	name := o.Name
 	o.Name, o.Survey = "", true
-	all := remote.Survey(ctx, sess.Workflow(), next, o)
+	all := survey.Hosts(ctx, sess.Workflow(), next, o)
 	if err := ctx.Err(); err != nil {
 		return discover.Found{}, err
 	}

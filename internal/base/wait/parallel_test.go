@@ -1,4 +1,4 @@
-package parallel
+package wait
 
 import (
 	"slices"
@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-func TestMapRunsConcurrentlyAndKeepsTheOrder(t *testing.T) {
+func TestParallelRunsConcurrentlyAndKeepsTheOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begin, want := time.Now(), []time.Duration{3 * time.Second, time.Second, 2 * time.Second}
-		got := Map(want, func(d time.Duration) time.Duration {
+		got := Parallel(want, func(d time.Duration) time.Duration {
 			time.Sleep(d)
 			return time.Since(begin)
 		})

@@ -1,6 +1,6 @@
-// Package discover finds out what runs on a set of hosts and which cluster they hold, for `salvor
+// Package survey finds out what runs on a set of hosts and which cluster they hold, for `salvor
 // init`.
-package discover
+package survey
 
 import (
 	"context"
@@ -14,8 +14,8 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// Survey discovers what runs on the given hosts, and then on the other hosts that they refer to.
-func Survey(ctx context.Context, w *workflow.Workflow, next []cluster.Host, o discover.Options) []discover.Surveyed {
+// Hosts discovers what runs on the given hosts, and then on the other hosts that they refer to.
+func Hosts(ctx context.Context, w *workflow.Workflow, next []cluster.Host, o discover.Options) []discover.Surveyed {
 	var all []discover.Surveyed
 	for len(next) > 0 {
 		all = append(all, surveyAll(ctx, w, next, o)...)
