@@ -66,9 +66,6 @@ func Dial(_ context.Context, endpoints []string, files cluster.TLS) (*Client, er
 // Close closes the connection.
 func (c *Client) Close() error { return c.c.Close() }
 
-// Endpoints returns the member's client URLs.
-func (c *Client) Endpoints() []string { return c.c.Endpoints() }
-
 // traceUnary traces each request for --debug.
 func traceUnary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) (err error) {
 	defer logging.Trace(ctx, "etcd request", "endpoint", path.Base(cc.Target()), "method", method)(&err)

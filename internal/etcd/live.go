@@ -1,9 +1,9 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"regexp"
 	"slices"
@@ -108,7 +108,7 @@ func (c *Client) Status(ctx context.Context) (cluster.LiveMember, error) {
 	}
 	h := s.GetHeader()
 	live := cluster.LiveMember{
-		Endpoint:  strings.Join(c.Endpoints(), ","),
+		Endpoint:  strings.Join(c.c.Endpoints(), ","),
 		ClusterID: cluster.ID(h.GetClusterId()), MemberID: cluster.ID(h.GetMemberId()), Revision: h.GetRevision(),
 		Leader: cluster.ID(s.Leader), Term: s.RaftTerm, Index: s.RaftIndex, AppliedIndex: s.RaftAppliedIndex,
 		Version: s.Version, Learner: s.IsLearner,
@@ -135,13 +135,9 @@ func alarmsIn(errs []string) cluster.Known[[]cluster.Alarm] {
 		if m == nil {
 			return cluster.Unknown[[]cluster.Alarm]("cannot parse the member's alarm: %q", e)
 		}
-		id := uint64(0)
-		if m[1] != "" {
-			v, err := strconv.ParseUint(m[1], 10, 64)
-			if err != nil {
-				return cluster.Unknown[[]cluster.Alarm]("cannot parse the member's alarm: %q", e)
-			}
-			id = v
+		id, err := strconv.ParseUint(cmp.Or(m[1], "0"), 10, 64)
+		if err != nil {
+			return cluster.Unknown[[]cluster.Alarm]("cannot parse the member's alarm: %q", e)
 		}
 		alarms = append(alarms, cluster.Alarm{MemberID: cluster.ID(id), Type: m[2]})
 	}
@@ -192,20 +188,14 @@ func (c *Client) members(ctx context.Context, opts ...clientv3.OpOption) ([]clus
 	if err != nil {
 		return nil, wrapError(i18n.Textf("list members"), err)
 	}
-	return memberEntries(r.Members), nil
-}
-
-func memberEntries(members []*pb.Member) []cluster.MemberEntry {
 	out := []cluster.MemberEntry{}
-	for _, m := range members {
+	for _, m := range r.Members {
 		out = append(out, cluster.MemberEntry{
 			ID: cluster.ID(m.ID), Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs, Learner: m.IsLearner,
 		})
 	}
-	slices.SortFunc(out, func(a, b cluster.MemberEntry) int {
-		return strings.Compare(fmt.Sprintf("%016x", uint64(a.ID)), fmt.Sprintf("%016x", uint64(b.ID)))
-	})
-	return out
+	slices.SortFunc(out, func(a, b cluster.MemberEntry) int { return cmp.Compare(a.ID, b.ID) })
+	return out, nil
 }
 
 // HashKV returns the member's hash of its key bucket at rev, or at the latest revision if rev is 0.

@@ -1,12 +1,11 @@
 package etcd
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"hash"
 	"io"
 	"os"
 	"path/filepath"
@@ -119,33 +118,18 @@ func CheckTrailer(ctx context.Context, path string) (Snapshot, error) {
 	if size <= sha256.Size || size%512 != sha256.Size {
 		return Snapshot{}, i18n.Errorf("check snapshot %s: %d bytes: %w", path, size, ErrNoTrailer)
 	}
-	sum := sha256.New()
-	if err := copyHash(ctx, sum, f, size-sha256.Size); err != nil {
-		return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, err)
+	t := &trailerVerifier{out: io.Discard, sum: sha256.New()}
+	buf := make([]byte, 1<<20)
+	for t.n < size {
+		n, err := io.ReadFull(f, buf[:min(size-t.n, int64(len(buf)))])
+		if err = cmp.Or(ctx.Err(), err); err != nil {
+			return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, err)
+		}
+		_, _ = t.Write(buf[:n]) // io.Discard cannot fail
 	}
-	want := make([]byte, sha256.Size)
-	if _, err := io.ReadFull(f, want); err != nil {
-		return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, err)
-	}
-	if !bytes.Equal(sum.Sum(nil), want) {
+	if !t.good() {
 		return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, ErrNoTrailer)
 	}
-	sum.Write(want) // Sum does not change the hash state
-	return Snapshot{Path: path, Bytes: size, SHA256: hex.EncodeToString(sum.Sum(nil))}, nil
-}
-
-func copyHash(ctx context.Context, to hash.Hash, from io.Reader, n int64) error {
-	buf := make([]byte, 1<<20)
-	for n > 0 {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		b := buf[:min(n, int64(len(buf)))]
-		if _, err := io.ReadFull(from, b); err != nil {
-			return err
-		}
-		to.Write(b)
-		n -= int64(len(b))
-	}
-	return nil
+	t.sum.Write(t.last)
+	return Snapshot{Path: path, Bytes: size, SHA256: hex.EncodeToString(t.sum.Sum(nil))}, nil
 }

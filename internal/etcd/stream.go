@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
@@ -53,8 +54,25 @@ func (t *trailerVerifier) good() bool {
 	return t.n > sha256.Size && t.n%512 == sha256.Size && bytes.Equal(t.sum.Sum(nil), t.last)
 }
 
-// eachPageSize is small because a single Secret can be a megabyte.
-const eachPageSize = 64
+// The number of keys in each Range request. eachPageSize is small because a single Secret can be a
+// megabyte. contentPageSize is a few megabytes of average Kubernetes objects.
+const eachPageSize, contentPageSize = 64, 500
+
+// Content returns the fingerprint of all live keys at rev, or at the latest revision if rev is 0.
+// It reads the member's local data and needs no quorum. It returns ErrCompacted if rev has been
+// compacted. The empty key left by a revision bump sorts before any key that the API can request,
+// so it is not included.
+func (c *Client) Content(ctx context.Context, rev int64) (cluster.Content, error) {
+	const first, unbounded = "\x00", "\x00"
+	hasher := cluster.NewContentHasher()
+	rev, err := c.eachInRange(ctx, i18n.Textf("read content"), first, unbounded, rev, contentPageSize, func(kv *mvccpb.KeyValue) error {
+		return hasher.Add(kv.Key, kv.Value, kv.CreateRevision, kv.ModRevision, kv.Version)
+	})
+	if err != nil {
+		return cluster.Content{}, err
+	}
+	return hasher.Sum(rev), nil
+}
 
 // Each calls fn for every live key with the prefix. It reads the member's local data and needs no
 // quorum. An error from fn stops the iteration and is returned unchanged.
@@ -66,14 +84,18 @@ func (c *Client) Each(ctx context.Context, prefix string, fn func(key, value []b
 // EachAt is like Each, but reads at rev, or at the latest revision if rev is 0, and passes the whole
 // KeyValue. It returns the revision that it read, or ErrCompacted.
 func (c *Client) EachAt(ctx context.Context, prefix string, rev int64, fn func(kv *mvccpb.KeyValue) error) (int64, error) {
-	from, end := prefix, clientv3.GetPrefixRangeEnd(prefix)
+	return c.eachInRange(ctx, i18n.Textf("read keys under %s", prefix), prefix, clientv3.GetPrefixRangeEnd(prefix), rev, eachPageSize, fn)
+}
+
+// eachInRange is like EachAt for the keys in [from, end). what names the operation in errors.
+func (c *Client) eachInRange(ctx context.Context, what i18n.Text, from, end string, rev, pageSize int64, fn func(kv *mvccpb.KeyValue) error) (int64, error) {
 	for {
-		r, err := c.c.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(eachPageSize), clientv3.WithRev(rev), clientv3.WithSerializable())
+		r, err := c.c.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(pageSize), clientv3.WithRev(rev), clientv3.WithSerializable())
 		if isEtcdError(err, rpctypes.ErrGRPCCompacted) {
-			return rev, i18n.Errorf("read keys under %s at revision %d: %w", prefix, rev, ErrCompacted)
+			return rev, i18n.Errorf("%s at revision %d: %w", what, rev, ErrCompacted)
 		}
 		if err != nil {
-			return rev, wrapError(i18n.Textf("read keys under %s", prefix), err)
+			return rev, wrapError(what, err)
 		}
 		if rev == 0 {
 			rev = r.Header.Revision // read all pages at the same revision
@@ -92,7 +114,17 @@ func (c *Client) EachAt(ctx context.Context, prefix string, rev int64, fn func(k
 
 // Get returns the value of key in the member's local data, and whether the key exists.
 func (c *Client) Get(ctx context.Context, key string) ([]byte, bool, error) {
-	r, err := c.c.Get(ctx, key, clientv3.WithSerializable())
+	return c.get(ctx, key, clientv3.WithSerializable())
+}
+
+// Read makes a linearizable read of one key through this member.
+func (c *Client) Read(ctx context.Context, key string) (value string, found bool, err error) {
+	b, found, err := c.get(ctx, key)
+	return string(b), found, err
+}
+
+func (c *Client) get(ctx context.Context, key string, opts ...clientv3.OpOption) ([]byte, bool, error) {
+	r, err := c.c.Get(ctx, key, opts...)
 	if err != nil {
 		return nil, false, wrapError(i18n.Textf("read key %s", key), err)
 	}

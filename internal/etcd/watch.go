@@ -103,15 +103,3 @@ func (c *Client) PutAndWatch(ctx context.Context, key, value string, ttl time.Du
 	}
 	return 0, i18n.Errorf("%s: the watch did not deliver the write: %w", what, errNoAnswer(ctx))
 }
-
-// Read makes a linearizable read of one key through this member.
-func (c *Client) Read(ctx context.Context, key string) (value string, found bool, err error) {
-	r, err := c.c.Get(ctx, key)
-	if err != nil {
-		return "", false, wrapError(i18n.Textf("read %s", key), err)
-	}
-	if len(r.Kvs) == 0 {
-		return "", false, nil
-	}
-	return string(r.Kvs[0].Value), true, nil
-}

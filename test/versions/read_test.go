@@ -96,7 +96,7 @@ func (s *source) checkVersion(t *testing.T) {
 	if got := node.Version(t.Context(), m, cluster.ProcessFacts{}); got != want {
 		t.Errorf("the binary of etcd %s is detected as %q", s.version, got)
 	}
-	target := must(datadir.RecordedBy(t.Context(), s.image))(t)
+	target := datadir.TargetOf(must(datadir.ReadMetadata(t.Context(), s.image))(t).EtcdMinorVersion())
 	if string(target) != minor(s.version) {
 		t.Errorf("the image of etcd %s was recorded by %q", s.version, target)
 	}

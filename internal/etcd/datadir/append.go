@@ -274,8 +274,7 @@ func (a *appender) deleteKey(key []byte) {
 	if h.version == 0 {
 		return
 	}
-	rec := kvRecord{key: key}
-	a.write(revision{a.rev + 1, a.sub, true}, rec)
+	a.write(revision{a.rev + 1, a.sub, true}, record{key: key})
 	a.sub++
 	a.bound.move(key, h.lease, 0)
 	*h = keyState{}
@@ -289,14 +288,14 @@ func (a *appender) putKey(key, value []byte, leaseID int64) {
 		h.create = rev
 	}
 	h.mod, h.version = rev, h.version+1
-	a.write(revision{rev, a.sub, false}, kvRecord{key, value, h.create, rev, h.version, leaseID})
+	a.write(revision{rev, a.sub, false}, record{key: key, value: value, create: h.create, mod: rev, version: h.version, lease: leaseID})
 	a.sub++
 	a.bound.move(key, h.lease, leaseID)
 	h.lease = leaseID
 }
 
 // write appends a record to the tree. An error is stored in a.writeErr.
-func (a *appender) write(r revision, kv kvRecord) {
+func (a *appender) write(r revision, kv record) {
 	if a.tree == nil {
 		return
 	}

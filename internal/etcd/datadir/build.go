@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -146,10 +147,7 @@ func buildNotePath(dir string) string { return filepath.Clean(dir) + ".salvor.js
 // was interrupted during them. It fails if anything else occupies the data dir or WAL directory.
 func resumeBuild(ctx context.Context, s staging, want Built) (Built, bool, error) {
 	member := filepath.Join(want.Dir, "member")
-	walDir := want.Build.WALDir
-	if walDir == "" {
-		walDir = filepath.Join(member, "wal")
-	}
+	walDir := cmp.Or(want.Build.WALDir, filepath.Join(member, "wal"))
 	var before Built
 	raw, err := os.ReadFile(s.note)
 	sameNote := err == nil && json.Unmarshal(raw, &before) == nil && sameBuild(before, jsonRoundTrip(want))

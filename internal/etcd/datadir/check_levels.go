@@ -165,14 +165,11 @@ func (c *levelChecker) run(ctx context.Context) error {
 		return err
 	}
 	c.bare = c.bare || strings.HasSuffix(abs, filepath.Join("member", "snap", "db"))
-	p, err := bolt.Open(c.report.DB)
+	p, err := openStopped(c.report.DB)
 	if err != nil {
 		return c.failOpen(err)
 	}
 	defer p.Close()
-	if p.InUse {
-		return ErrInUse
-	}
 	if err := c.checkFormat(ctx, p); err != nil {
 		return err
 	}

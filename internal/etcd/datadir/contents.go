@@ -2,253 +2,90 @@ package datadir
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"go.etcd.io/etcd/server/v3/storage/schema"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
-// ErrInUse is returned when an operation needs a stopped member but its etcd is running.
-var ErrInUse error = inUseError{i18n.Errorf("in use by a running etcd: stop the member first, or query it through the etcd API")}
+// Each calls fn, in ascending byte order, for every live key in a stopped member's db or a snapshot
+// file, at atRevision or, if that is 0, at the latest revision. kv is valid only during the call.
+// The empty key left by etcdutl's revision bump is skipped.
+//
+// An error from fn stops the iteration and is returned unchanged. Each also fails if the revision is
+// compacted or in the future, or if damage prevents reading. Memory use is bounded: large key sets
+// are spilled to the system's temporary directory.
+func Each(ctx context.Context, dbPath string, atRevision int64, fn func(kv *mvccpb.KeyValue) error) error {
+	p, db, err := openAt(ctx, dbPath, atRevision)
+	if err != nil {
+		return i18n.Errorf("read %s: %w", dbPath, err)
+	}
+	defer p.Close()
+	live, err := buildLiveIndex(ctx, p, db.Revision, false, "")
+	if err != nil {
+		return i18n.Errorf("read %s: %w", dbPath, err)
+	}
+	var kv mvccpb.KeyValue
+	var stopped error
+	err = live.eachByKey(ctx, func(value []byte) error {
+		if err := proto.Unmarshal(value, &kv); err != nil {
+			return err
+		}
+		stopped = fn(&kv)
+		return stopped
+	})
+	if err != nil && stopped == nil && ctx.Err() == nil {
+		return i18n.Errorf("read %s: %w", dbPath, err)
+	}
+	return err
+}
 
-// inUseError has a reason, so that a caller on another host can recognize it.
-type inUseError struct{ error }
-
-// Unwrap returns the underlying error, which makes the message translatable.
-func (e inUseError) Unwrap() error        { return e.error }
-func (inUseError) Reason() cluster.Reason { return cluster.ReasonInUse }
+// EachLive is like [Each] at the latest revision, but visits the keys in revision order. That takes
+// only two sequential reads of the file, so prefer it when the order does not matter. key and value
+// are valid only during the call.
+func EachLive(ctx context.Context, dbPath string, fn func(key, value []byte) error) error {
+	o := ObjectsOf(dbPath)
+	defer o.Close()
+	return o.Each(ctx, fn)
+}
 
 // ContentOf returns the fingerprint of all live keys in a stopped member's db or a snapshot file,
 // at atRevision or, if that is 0, at the latest revision. It fails if the revision is compacted or
 // in the future, or if damage prevents reading.
 func ContentOf(ctx context.Context, dbPath string, atRevision int64) (cluster.Content, error) {
-	p, db, err := openStopped(ctx, dbPath)
+	p, db, err := openAt(ctx, dbPath, atRevision)
 	if err != nil {
 		return cluster.Content{}, i18n.Errorf("read content of %s: %w", dbPath, err)
 	}
 	defer p.Close()
-	if atRevision == 0 {
-		atRevision = db.Revision
+	var c cluster.Content
+	live, err := buildLiveIndex(ctx, p, db.Revision, false, "")
+	if err == nil {
+		c, err = live.content(ctx, db.Revision, nil)
 	}
-	if atRevision < db.CompactRevision || atRevision > db.Revision {
-		return cluster.Content{}, i18n.Errorf("read content of %s: the db has revisions %d to %d, but not %d",
-			dbPath, db.CompactRevision, db.Revision, atRevision)
-	}
-	c, err := hashContent(ctx, p, atRevision)
 	if err != nil {
 		return cluster.Content{}, i18n.Errorf("read content of %s: %w", dbPath, err)
 	}
 	return c, nil
 }
 
-// openStopped is like openIdle, but also warms the page cache for reading the whole db.
-func openStopped(ctx context.Context, path string) (*bolt.File, cluster.DB, error) {
-	p, db, err := openIdle(ctx, path)
-	if err == nil {
-		p.Warm(ctx)
-	}
-	return p, db, err
-}
-
-// openIdle opens a db and reads its metadata. It returns ErrInUse if etcd has the db open.
-func openIdle(ctx context.Context, path string) (*bolt.File, cluster.DB, error) {
-	p, err := bolt.Open(path)
-	if err != nil {
-		return nil, cluster.DB{}, err
-	}
-	if p.InUse {
-		p.Close()
-		return nil, cluster.DB{}, ErrInUse
-	}
-	db, err := dbFacts(ctx, p)
-	if err != nil {
-		p.Close()
-		return nil, db, err
-	}
-	return p, db, nil
-}
-
-// hashContent returns the fingerprint of the records that are live at revision.
-func hashContent(ctx context.Context, p *bolt.File, revision int64) (cluster.Content, error) {
-	s, err := buildLiveIndex(ctx, p, revision, false, "")
-	if err != nil {
-		return cluster.Content{}, err
-	}
-	return s.content(ctx, revision)
-}
-
-// content returns the fingerprint of the live records.
-func (s *liveIndex) content(ctx context.Context, revision int64) (cluster.Content, error) {
-	return s.contentFunc(ctx, revision, func(_, _ []byte) {})
-}
-
-// contentFunc is like content, but also calls each with every live key and its value.
-func (s *liveIndex) contentFunc(ctx context.Context, revision int64, each func(key, value []byte)) (cluster.Content, error) {
+// content returns the fingerprint of the live records. each, if not nil, sees every key and its value.
+func (s *liveIndex) content(ctx context.Context, revision int64, each func(key, value []byte)) (cluster.Content, error) {
 	h := cluster.NewContentHasher()
 	err := s.eachByKey(ctx, func(value []byte) error {
 		rec, err := parseRecord(value)
 		if err != nil {
 			return err
 		}
-		each(rec.key, rec.value)
+		if each != nil {
+			each(rec.key, rec.value)
+		}
 		return h.Add(rec.key, rec.value, rec.create, rec.mod, rec.version)
 	})
 	if err != nil {
 		return cluster.Content{}, err
 	}
 	return h.Sum(revision), nil
-}
-
-// decodedRecord is a record with its revision. kv is valid only during the visit.
-type decodedRecord struct {
-	revision
-	kv *mvccpb.KeyValue
-}
-
-// recordsAbove calls visit for each record after the given revision, in revision order. It reads
-// only the pages that lead to those records.
-func recordsAbove(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, after int64, visit func(at bolt.Location, r decodedRecord) error) error {
-	keys, ok := all[string(schema.Key.Name())]
-	if !ok {
-		return i18n.Errorf("the db has no \"key\" bucket")
-	}
-	var kv mvccpb.KeyValue
-	return p.EachFrom(ctx, keys, revision{main: after + 1}.bytes(), watching(p, func(at bolt.Location, key, value []byte) error {
-		r, err := parseRevision(key)
-		if err != nil {
-			return bolt.NewDefect(p.Offset(at), "%v", err)
-		}
-		if r.main <= after {
-			return nil
-		}
-		kv.Reset()
-		if err := proto.Unmarshal(value, &kv); err != nil {
-			return bolt.NewDefect(p.Offset(at), "revision %d cannot be decoded: %v", r.main, err)
-		}
-		return visit(at, decodedRecord{r, &kv})
-	}))
-}
-
-// ChangesSince counts the changes after a revision in a stopped member's db or a snapshot file.
-// Revisions is the difference to the db's latest revision.
-//
-// Changed is exact. Deleted is a lower bound if the db was compacted after the revision, because
-// compaction removes tombstones. A key that was both created and deleted since counts as neither.
-// WAL entries that the db has not applied are not counted. Only the pages that lead to the later
-// records are read, so damage elsewhere does not matter.
-func ChangesSince(ctx context.Context, dbPath string, revision int64, n ChangeListOptions) (cluster.Changes, error) {
-	p, db, err := openIdle(ctx, dbPath)
-	if err != nil {
-		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
-	}
-	defer p.Close()
-	p.Unlock() // do not block an etcd that starts in the meantime
-	p.ReadAhead = true
-	all, err := p.Buckets(ctx)
-	if err != nil {
-		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
-	}
-	seen := map[string]keyChange{}
-	err = recordsAbove(ctx, p, all, revision, func(at bolt.Location, r decodedRecord) error {
-		if len(r.kv.Key) > 0 {
-			f, again := seen[string(r.kv.Key)]
-			f.after, f.last = !r.tombstone, at
-			if !again {
-				f.before = r.tombstone || r.kv.CreateRevision <= revision
-			}
-			seen[string(r.kv.Key)] = f
-		}
-		return nil
-	})
-	if !p.Unchanged() && ctx.Err() == nil {
-		err = ErrConcurrentWrite
-	}
-	if err != nil {
-		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
-	}
-	c := cluster.Changes{Since: revision, Revisions: max(0, db.Revision-revision)}
-	maps.DeleteFunc(seen, func(_ string, f keyChange) bool { return f.change() == "" })
-	for _, f := range seen {
-		if f.after {
-			c.Changed++
-		} else {
-			c.Deleted++
-		}
-	}
-	for _, key := range n.choose(slices.Sorted(maps.Keys(seen))) {
-		f := seen[key]
-		o := cluster.ChangedObject{Key: cluster.PrintableKey(key), Change: f.change()}
-		if value, ok := valueAt(p, all, f.last, key); ok && f.after && n.Describe != nil {
-			n.Describe(&o, value)
-		}
-		c.Objects = append(c.Objects, o)
-	}
-	return c, nil
-}
-
-// ChangeListOptions controls which changed objects ChangesSince lists, and with what details. The
-// zero value lists the first objects in key order, without details.
-type ChangeListOptions struct {
-	// Routine reports whether a key has low priority. Such keys are listed only if there is space left.
-	Routine func(key string) bool
-	// Describe adds details from an object's latest value. It is not called for deleted objects.
-	Describe func(o *cluster.ChangedObject, value []byte)
-}
-
-// choose returns up to cluster.MaxChangedObjects of the sorted keys, preferring non-routine ones.
-func (n ChangeListOptions) choose(keys []string) []string {
-	if len(keys) <= cluster.MaxChangedObjects {
-		return keys
-	}
-	if n.Routine != nil {
-		var routine []string
-		keys = slices.DeleteFunc(keys, func(k string) bool {
-			if n.Routine(k) {
-				routine = append(routine, k)
-				return true
-			}
-			return false
-		})
-		keys = append(keys, routine...)
-	}
-	keys = keys[:cluster.MaxChangedObjects]
-	slices.Sort(keys)
-	return keys
-}
-
-// valueAt reads the value of key's record again. It returns false if the record is no longer there.
-func valueAt(p *bolt.File, all map[string]bolt.Bucket, at bolt.Location, key string) ([]byte, bool) {
-	_, record, err := p.At(all[string(schema.Key.Name())], at)
-	if err != nil {
-		return nil, false
-	}
-	var kv mvccpb.KeyValue
-	err = proto.Unmarshal(record, &kv)
-	return kv.Value, err == nil && string(kv.Key) == key
-}
-
-// keyChange records whether a key existed at the starting revision, whether it exists now, and
-// where its latest record is.
-type keyChange struct {
-	before, after bool
-	last          bolt.Location
-}
-
-// change returns what happened to the key, or "" if it was created and deleted again.
-func (f keyChange) change() string {
-	switch {
-	case f.before && f.after:
-		return "changed"
-	case f.after:
-		return "created"
-	case f.before:
-		return "deleted"
-	}
-	return ""
 }

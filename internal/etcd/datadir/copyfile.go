@@ -52,12 +52,19 @@ func cloneFile(ctx context.Context, from, to string, seen func(n int)) (err erro
 
 // copyRest copies src from offset at with plain reads and writes.
 func copyRest(ctx context.Context, src, dst *os.File, at int64, seen func(n int)) error {
-	if _, err := src.Seek(at, io.SeekStart); err != nil {
-		return err
+	buf := make([]byte, 1<<20)
+	for ctx.Err() == nil {
+		n, readErr := src.ReadAt(buf, at)
+		if _, err := dst.WriteAt(buf[:n], at); err != nil {
+			return err
+		}
+		at += int64(n)
+		seen(n)
+		if errors.Is(readErr, io.EOF) {
+			return nil
+		} else if readErr != nil {
+			return readErr
+		}
 	}
-	if _, err := dst.Seek(at, io.SeekStart); err != nil {
-		return err
-	}
-	_, err := io.CopyBuffer(struct{ io.Writer }{dst}, &progressReader{ctx: ctx, r: src, onProgress: seen}, make([]byte, 1<<20))
-	return err
+	return ctx.Err()
 }

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -109,9 +110,7 @@ func readMembers(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, 
 			ID: cluster.ID(m.ID), Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs, Learner: m.IsLearner,
 		})
 	}
-	slices.SortFunc(db.Members, func(a, b cluster.MemberEntry) int {
-		return compareIDs(a.ID, b.ID)
-	})
+	slices.SortFunc(db.Members, func(a, b cluster.MemberEntry) int { return cmp.Compare(a.ID, b.ID) })
 	removed, err := readBucket(ctx, p, all, schema.MembersRemoved.Name())
 	if err != nil {
 		return err
@@ -123,18 +122,8 @@ func readMembers(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, 
 		}
 		db.RemovedMembers = append(db.RemovedMembers, cluster.ID(id))
 	}
-	slices.SortFunc(db.RemovedMembers, compareIDs)
+	slices.Sort(db.RemovedMembers)
 	return nil
-}
-
-func compareIDs(a, b cluster.ID) int {
-	switch {
-	case a < b:
-		return -1
-	case a > b:
-		return 1
-	}
-	return 0
 }
 
 func readAlarms(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {

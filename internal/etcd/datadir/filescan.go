@@ -39,7 +39,7 @@ type fileScan struct {
 	addsTrailer bool
 
 	sum     string // SHA-256 of the whole file, in hex
-	bodySum []byte // SHA-256 of the body
+	bodySum []byte // SHA-256 of the body, once it is complete
 	stored  []byte // the file's trailer, if it has one
 	trailer cluster.Trailer
 }
@@ -57,7 +57,7 @@ func splitTrailer(size int64) (body int64, trailer bool) {
 	return size, false
 }
 
-// run reads the file.
+// run reads the file, and hashes and copies every chunk.
 func (f *fileScan) run(ctx context.Context) error {
 	file, err := os.Open(f.path)
 	if err != nil {
@@ -66,7 +66,22 @@ func (f *fileScan) run(ctx context.Context) error {
 	defer file.Close()
 	r := newChunkReader(file)
 	defer r.close()
-	return f.consume(ctx, r)
+	d := scanState{fileScan: f, h: sha256.New()}
+	for {
+		b, err := r.nextChunk(ctx)
+		if err != nil {
+			return err
+		}
+		if len(b) == 0 {
+			d.end()
+			return nil
+		}
+		if err := d.copy(b); err != nil {
+			return err
+		}
+		d.digest(b)
+		d.advance(b)
+	}
 }
 
 // chunkReader reads a file's chunks in parallel and returns them in order.
@@ -138,33 +153,12 @@ func (r *chunkReader) close() {
 	r.wait.Wait()
 }
 
-// consume hashes and copies every chunk.
-func (f *fileScan) consume(ctx context.Context, r *chunkReader) error {
-	d := scanState{fileScan: f, h: sha256.New()}
-	for {
-		b, err := r.nextChunk(ctx)
-		if err != nil {
-			return err
-		}
-		if len(b) == 0 {
-			break
-		}
-		if err := d.copy(b); err != nil {
-			return err
-		}
-		d.add(b)
-	}
-	d.end()
-	return nil
-}
-
 // scanState is the state of a fileScan in progress.
 type scanState struct {
 	*fileScan
-	h        hash.Hash
-	at       int64
-	bodyHash []byte // SHA-256 of the body, once it is complete
-	rest     []byte // the bytes after the body
+	h    hash.Hash
+	at   int64
+	rest []byte // the bytes after the body
 }
 
 // copy writes the part of a chunk that is within copyBytes.
@@ -176,17 +170,17 @@ func (d *scanState) copy(b []byte) error {
 	return err
 }
 
-// add hashes a chunk and advances past it.
-func (d *scanState) add(b []byte) {
-	d.digest(b)
-	d.advance(b)
-}
-
+// digest hashes the part of a chunk that belongs to the body, and keeps the rest.
 func (d *scanState) digest(b []byte) {
 	if !d.hash {
 		return
 	}
-	d.bodyHash = hashBody(d.h, b, d.at, d.body, d.bodyHash)
+	if left := d.body - d.at; left > 0 {
+		d.h.Write(b[:min(int64(len(b)), left)])
+		if int64(len(b)) >= left {
+			d.bodySum = d.h.Sum(nil)
+		}
+	}
 	if from := max(d.body-d.at, 0); from < int64(len(b)) {
 		d.rest = append(d.rest, b[from:]...)
 	}
@@ -199,40 +193,23 @@ func (d *scanState) advance(b []byte) {
 	}
 }
 
+// end verifies the trailer and computes the checksum of the whole file.
 func (d *scanState) end() {
-	if d.hash {
-		d.finishHashes(d.h, d.bodyHash, d.rest, d.at)
+	if !d.hash {
+		return
 	}
-}
-
-// hashBody hashes the part of b that belongs to the body. It returns the body's checksum once that
-// is complete, and bodySum otherwise.
-func hashBody(h hash.Hash, b []byte, at, body int64, bodySum []byte) []byte {
-	if at >= body {
-		return bodySum
+	if d.addsTrailer {
+		d.rest = d.bodySum
 	}
-	h.Write(b[:min(int64(len(b)), body-at)])
-	if at+int64(len(b)) >= body {
-		return h.Sum(nil)
-	}
-	return bodySum
-}
-
-// finishHashes verifies the trailer and computes the checksum of the whole file.
-func (f *fileScan) finishHashes(h hash.Hash, bodySum, rest []byte, size int64) {
-	f.bodySum = bodySum
-	if f.addsTrailer {
-		rest = bodySum
-	}
-	f.trailer = cluster.TrailerMissing
-	if body, has := splitTrailer(size); has && body == f.body {
-		f.trailer, f.stored = cluster.TrailerWrong, rest
-		if bytes.Equal(bodySum, rest) {
-			f.trailer = cluster.TrailerGood
+	d.trailer = cluster.TrailerMissing
+	if body, has := splitTrailer(d.at); has && body == d.body {
+		d.trailer, d.stored = cluster.TrailerWrong, d.rest
+		if bytes.Equal(d.bodySum, d.rest) {
+			d.trailer = cluster.TrailerGood
 		}
 	}
-	h.Write(rest)
-	f.sum = hex.EncodeToString(h.Sum(nil))
+	d.h.Write(d.rest)
+	d.sum = hex.EncodeToString(d.h.Sum(nil))
 }
 
 // TrailerError reports that a snapshot's checksum trailer is missing or wrong.

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"context"
 	"hash/crc32"
 
@@ -29,22 +30,13 @@ type KVHash struct {
 // will remove, and tombstones at exactly the compaction revision, which etcd versions treat
 // differently. Two members' hashes are comparable if their Revision and CompactRevision are equal.
 func HashKVOf(ctx context.Context, dbPath string, atRevision int64) (KVHash, error) {
-	p, db, err := openStopped(ctx, dbPath)
+	p, db, err := openAt(ctx, dbPath, atRevision)
 	if err != nil {
 		return KVHash{}, i18n.Errorf("hash %s: %w", dbPath, err)
 	}
 	defer p.Close()
-	if atRevision == 0 {
-		atRevision = db.Revision
-	}
-	if atRevision < db.CompactRevision || atRevision > db.Revision {
-		return KVHash{}, i18n.Errorf("hash %s: the db has revisions %d to %d, but not %d", dbPath, db.CompactRevision, db.Revision, atRevision)
-	}
-	k := KVHash{Revision: atRevision, CompactRevision: db.CompactRevision}
-	if k.CompactRevision == 0 {
-		k.CompactRevision = -1
-	}
-	s, err := buildLiveIndex(ctx, p, atRevision, true, "")
+	k := KVHash{Revision: db.Revision, CompactRevision: cmp.Or(db.CompactRevision, -1)}
+	s, err := buildLiveIndex(ctx, p, db.Revision, true, "")
 	if err == nil {
 		err = k.sum(ctx, s)
 	}

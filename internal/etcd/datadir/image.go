@@ -45,13 +45,6 @@ func sourceFingerprint(s Source) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// previousSalvage returns the report of an earlier salvage of the same source to out, if there is one.
-func previousSalvage(ctx context.Context, out, source string) (r Report, ok bool, err error) {
-	ok, err = loadExistingImage(ctx, out, &r, func() bool { return r.Source == source }, &r.SHA256)
-	r.Image = out
-	return r, ok, err
-}
-
 // loadExistingImage reports whether the image out exists. If so, it reads out.json into report, and
 // fails unless same returns true and the image has the checksum that the report gives.
 func loadExistingImage(ctx context.Context, out string, report any, same func() bool, sha256 *string) (bool, error) {
@@ -113,7 +106,7 @@ func finalizeImage(ctx context.Context, part string, r *Report, m *progressMeter
 		return i18n.Errorf("the new snapshot failed verification with %s, the first at byte %d (%s): the disk is losing writes, or this is a bug in Salvor; the source is unchanged, so try another disk, or another member's db and WAL", defectCount(len(damage)), damage[0].Offset, damage[0].WhatText)
 	}
 	s.buckets = db.checked.buckets
-	if r.Content, err = s.content(ctx, facts.Revision); err != nil {
+	if r.Content, err = s.content(ctx, facts.Revision, nil); err != nil {
 		return err
 	}
 	r.SHA256, r.Bytes, r.Revision, r.Keys = f.sum, p.Size+trailerSize, facts.Revision, db.keys
@@ -133,11 +126,7 @@ func addTrailer(path string, at int64, sum []byte) error {
 
 // publish writes the report to out.json and then renames out.part to out.
 func publish(out string, r any) error {
-	b, err := json.MarshalIndent(r, "", "  ")
-	if err != nil {
-		return err
-	}
-	if err := writeFile(out+".json", append(b, '\n')); err != nil {
+	if err := writeJSON(out+".json", r); err != nil {
 		return err
 	}
 	if err := os.Rename(out+".part", out); err != nil {
@@ -146,13 +135,18 @@ func publish(out string, r any) error {
 	return syncPath(filepath.Dir(out))
 }
 
-// writeFile writes a small file atomically and syncs it.
-func writeFile(path string, b []byte) error {
+// writeJSON writes v to a file atomically and syncs it. Unlike durable.WriteFile, it uses a fixed
+// temporary name, so that repeating an interrupted operation leaves nothing behind.
+func writeJSON(path string, v any) error {
+	b, err := json.MarshalIndent(v, "", "  ")
+	if err != nil {
+		return err
+	}
 	f, err := os.OpenFile(path+".part", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(b)
+	_, err = f.Write(append(b, '\n'))
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}

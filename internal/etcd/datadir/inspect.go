@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -61,9 +62,7 @@ func inspectDir(ctx context.Context, dataDir, walDir string, opts checkOptions) 
 	if opts.bare {
 		member = dataDir
 	}
-	if walDir == "" {
-		walDir = filepath.Join(member, "wal")
-	}
+	walDir = cmp.Or(walDir, filepath.Join(member, "wal"))
 	d := cluster.DataDir{Path: dataDir, WALDir: walDir}
 	state, err := dirState(ctx, dataDir, walDir)
 	if err != nil {
@@ -127,10 +126,8 @@ func inspectDB(ctx context.Context, d *cluster.DataDir, path string, opts checkO
 		d.Modified = info.ModTime()
 	}
 	db, damage, objects, err := examineWithObjects(ctx, p, path, opts)
-	if err != nil {
+	if d.DB = cluster.Is(db.DB); err != nil {
 		d.DB = cluster.Unknown[cluster.DB]("%s", err)
-	} else {
-		d.DB = cluster.Is(db.DB)
 	}
 	d.Damage = append(d.Damage, damage...)
 	return objects, log, opts.forecast

@@ -38,7 +38,7 @@ func writeLargeDB(t testing.TB, path string, n, keys int, wrong bool) {
 			k = random.IntN(keys)
 		}
 		h, r := last[k], revision{main: rev}
-		rec := kvRecord{key: fmt.Appendf(nil, "k%d", k)}
+		rec := record{key: fmt.Appendf(nil, "k%d", k)}
 		switch {
 		case h.version > 0 && random.IntN(10) == 0:
 			r.tombstone = true

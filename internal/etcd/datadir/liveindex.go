@@ -51,7 +51,7 @@ type latestRecord struct {
 
 type bitmap []uint64
 
-func (b bitmap) has(i int) bool { return b[i/64]&(1<<(i%64)) != 0 }
+func (b bitmap) has(i int) bool { return i/64 < len(b) && b[i/64]&(1<<(i%64)) != 0 }
 
 func (b *bitmap) set(i int) {
 	for i/64 >= len(*b) {
@@ -193,7 +193,7 @@ func newLiveIndex(p *bolt.File, at int64, dir string) *liveIndex {
 }
 
 // isLive reports whether the record with the given ordinal is live.
-func (s *liveIndex) isLive(ordinal int) bool { return ordinal/64 < len(s.live) && s.live.has(ordinal) }
+func (s *liveIndex) isLive(ordinal int) bool { return s.live.has(ordinal) }
 
 func (s *liveIndex) anyLive(from, to int) bool {
 	for i := from; i < to; i++ {

@@ -133,7 +133,7 @@ func TestLiveLeavesOfLargeValues(t *testing.T) {
 	w := bolt.NewWriter(t.Context(), f, 4096, nil)
 	tree := w.NewTree("key")
 	for rev := int64(2); rev < n+2; rev++ {
-		rec := kvRecord{key: fmt.Appendf(nil, "k%d", rev), value: make([]byte, size), create: rev, mod: rev, version: 1}
+		rec := record{key: fmt.Appendf(nil, "k%d", rev), value: make([]byte, size), create: rev, mod: rev, version: 1}
 		if err := tree.Add(revision{main: rev}.bytes(), rec.appendTo(nil)); err != nil {
 			t.Fatal(err)
 		}

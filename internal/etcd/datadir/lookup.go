@@ -29,20 +29,12 @@ type Lookup struct {
 // compacted; 0 means the latest revision. It fails on any damage, or with ErrInUse. The caller must
 // close the Lookup, but may unlink the file before that.
 func OpenLookup(ctx context.Context, dbPath string, atRevision int64) (*Lookup, error) {
-	p, db, err := openStopped(ctx, dbPath)
+	p, db, err := openAt(ctx, dbPath, atRevision)
 	if err != nil {
 		return nil, i18n.Errorf("read %s: %w", dbPath, err)
 	}
-	l := &Lookup{path: dbPath, revision: atRevision, p: p, keys: spill.NewSorter("", math.MaxInt)}
-	if l.revision == 0 {
-		l.revision = db.Revision
-	}
-	if l.revision < db.CompactRevision || l.revision > db.Revision {
-		err = i18n.Errorf("the db has revisions %d to %d, but not %d", db.CompactRevision, db.Revision, l.revision)
-	} else {
-		err = l.index(ctx)
-	}
-	if err != nil {
+	l := &Lookup{path: dbPath, revision: db.Revision, p: p, keys: spill.NewSorter("", math.MaxInt)}
+	if err := l.index(ctx); err != nil {
 		l.Close()
 		return nil, i18n.Errorf("read %s: %w", dbPath, err)
 	}
@@ -77,22 +69,6 @@ func (l *Lookup) Close() {
 // Revision returns the revision that was indexed.
 func (l *Lookup) Revision() int64 { return l.revision }
 
-// Len returns the number of live keys.
-func (l *Lookup) Len() int { return l.keys.Len() }
-
-// Keys calls visit, in order, for the live keys that start with prefix and are not less than from,
-// until visit returns false. It reads no values. key is valid only during the call.
-func (l *Lookup) Keys(prefix, from string, visit func(key []byte) bool) {
-	_ = l.keys.EachWithPrefix(prefix, from, func(key []byte, _ bolt.Location) error {
-		if !visit(key) {
-			return errStopIteration
-		}
-		return nil
-	})
-}
-
-var errStopIteration = i18n.Errorf("iteration stopped")
-
 // recheckEvery is the number of records between checks for concurrent writes to the db.
 const recheckEvery = 64
 
@@ -117,7 +93,6 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 		if err != nil {
 			return err
 		}
-		kv.Reset()
 		if err := proto.Unmarshal(value, &kv); err != nil {
 			return err
 		}

@@ -132,7 +132,7 @@ func (o *Objects) Each(ctx context.Context, fn func(key, value []byte) error) er
 		return i18n.Errorf("read %s: %w", o.path, o.unavailable)
 	}
 	if o.p == nil {
-		p, _, err := openStopped(ctx, o.path)
+		p, _, err := openAt(ctx, o.path, 0)
 		if err != nil {
 			return i18n.Errorf("read %s: %w", o.path, err)
 		}

@@ -1,9 +1,75 @@
 package datadir
 
 import (
+	"cmp"
+	"context"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
+
+// ErrInUse is returned when an operation needs a stopped member but its etcd is running.
+var ErrInUse error = inUseError{i18n.Errorf("in use by a running etcd: stop the member first, or query it through the etcd API")}
+
+// inUseError has a reason, so that a caller on another host can recognize it.
+type inUseError struct{ error }
+
+// Unwrap returns the underlying error, which makes the message translatable.
+func (e inUseError) Unwrap() error        { return e.error }
+func (inUseError) Reason() cluster.Reason { return cluster.ReasonInUse }
+
+// ReadMetadata returns the revisions, members and other metadata of a stopped member's db or a
+// snapshot file. It reads only a few dozen pages, verifies nothing else and does not set InUse. It
+// returns ErrInUse if etcd has the db open.
+func ReadMetadata(ctx context.Context, dbPath string) (cluster.DB, error) {
+	p, db, err := openWithFacts(ctx, dbPath)
+	if err != nil {
+		return db, i18n.Errorf("read %s: %w", dbPath, err)
+	}
+	p.Close()
+	return db, nil
+}
+
+// openStopped opens a db. It returns ErrInUse if etcd has the db open.
+func openStopped(path string) (*bolt.File, error) {
+	p, err := bolt.Open(path)
+	if err == nil && p.InUse {
+		p.Close()
+		return nil, ErrInUse
+	}
+	return p, err
+}
+
+// openWithFacts is like openStopped, but also reads the db's metadata.
+func openWithFacts(ctx context.Context, path string) (*bolt.File, cluster.DB, error) {
+	p, err := openStopped(path)
+	if err != nil {
+		return nil, cluster.DB{}, err
+	}
+	db, err := dbFacts(ctx, p)
+	if err != nil {
+		p.Close()
+		return nil, db, err
+	}
+	return p, db, nil
+}
+
+// openAt is like openWithFacts, but prepares for reading the whole db at a revision; 0 means the latest.
+// It fails if the db does not have that revision, and otherwise sets db.Revision to it.
+func openAt(ctx context.Context, path string, revision int64) (p *bolt.File, db cluster.DB, err error) {
+	if p, db, err = openWithFacts(ctx, path); err != nil {
+		return nil, db, err
+	}
+	revision = cmp.Or(revision, db.Revision)
+	if revision < db.CompactRevision || revision > db.Revision {
+		p.Close()
+		return nil, db, i18n.Errorf("the db has revisions %d to %d, but not %d", db.CompactRevision, db.Revision, revision)
+	}
+	db.Revision = revision
+	p.Warm(ctx)
+	return p, db, nil
+}
 
 // ErrConcurrentWrite means that etcd wrote to a db while it was being read without a lock.
 var ErrConcurrentWrite = i18n.Errorf("etcd wrote to the db while it was being read: stop etcd, or save a snapshot and inspect that instead")

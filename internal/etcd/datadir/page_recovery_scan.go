@@ -151,7 +151,7 @@ func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low
 	if ctx.Err() != nil {
 		return false
 	}
-	if number < sc.p.Meta.End && sc.reached.at(number) {
+	if number < sc.p.Meta.End && sc.reached.has(int(number)) {
 		sc.addBroken(number, low, high, i18n.Textf("page %d is used twice", number))
 		return false
 	}
@@ -186,9 +186,6 @@ func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low
 	}
 	return edge
 }
-
-// at is like has, but returns false for bits beyond the end.
-func (b bitmap) at(n uint64) bool { return int(n/64) < len(b) && b.has(int(n)) }
 
 func (sc *pageReader) reach(pg bolt.Page) {
 	for n := pg.Number; n <= pg.Number+uint64(pg.Overflow); n++ {
@@ -260,7 +257,7 @@ func (sc *pageReader) collectStrays(ctx context.Context) error {
 	skip := uint64(0)
 	err := sc.p.EachPage(ctx, func(pg bolt.Page) {
 		sc.m.add(int64(sc.p.Meta.PageSize) * (1 + int64(pg.Overflow)))
-		if pg.Number < skip || !pg.IsLeaf() || pg.Count == 0 || sc.reached.at(pg.Number) {
+		if pg.Number < skip || !pg.IsLeaf() || pg.Count == 0 || sc.reached.has(int(pg.Number)) {
 			return
 		}
 		if sc.addLeaf(pg, true) {
@@ -270,30 +267,23 @@ func (sc *pageReader) collectStrays(ctx context.Context) error {
 	})
 	sc.p.ReadAhead = false
 	slices.SortFunc(sc.records, func(a, b foundRecord) int {
-		if c := a.revision.compare(b.revision); c != 0 {
-			return c
-		}
-		switch { // the copy in the tree comes first
-		case a.stray == b.stray:
-			return int(a.page) - int(b.page)
-		case a.stray:
-			return 1
-		}
-		return -1
+		// The copy in the tree comes first.
+		return cmp.Or(a.revision.compare(b.revision), falseFirst(a.stray, b.stray), cmp.Compare(a.page, b.page))
 	})
 	return err
 }
 
 // compare orders revisions as the key bucket does. A tombstone sorts after a put.
 func (r revision) compare(o revision) int {
+	return cmp.Or(cmp.Compare(r.main, o.main), cmp.Compare(r.sub, o.sub), falseFirst(r.tombstone, o.tombstone))
+}
+
+// falseFirst compares two booleans for sorting.
+func falseFirst(a, b bool) int {
 	switch {
-	case r.main != o.main:
-		return cmp.Compare(r.main, o.main)
-	case r.sub != o.sub:
-		return cmp.Compare(r.sub, o.sub)
-	case r.tombstone == o.tombstone:
+	case a == b:
 		return 0
-	case r.tombstone:
+	case a:
 		return 1
 	}
 	return -1

@@ -38,7 +38,7 @@ func (sc *pageReader) write(ctx context.Context, path string) error {
 	t := w.NewTree(string(schema.Key.Name()))
 	certain, leases := sc.certainFrom(), own[string(schema.Lease.Name())]
 	for i := range sc.records {
-		if !live.at(uint64(i)) {
+		if !live.has(i) {
 			continue
 		}
 		key, value, err := sc.read(sc.records[i])
@@ -242,7 +242,8 @@ func (sc *pageReader) detachLostLease(value []byte, leases smallBucket) []byte {
 		return value
 	}
 	sc.r.Unbound++
-	return kvRecord{rec.key, rec.value, rec.create, rec.mod, rec.version, 0}.appendTo(nil)
+	rec.lease = 0
+	return rec.appendTo(nil)
 }
 
 // classify counts an object as proven or probable.

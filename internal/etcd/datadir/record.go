@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
 // record is a stored mvccpb.KeyValue (api/mvccpb/kv.proto), parsed without copying. key and value
@@ -23,60 +24,29 @@ var errRecordShape = i18n.Errorf("the record is not a valid KeyValue")
 // repeated field and skips unknown fields.
 func parseRecord(b []byte) (r record, err error) {
 	for len(b) > 0 {
-		number, kind, n := protowire.ConsumeTag(b)
-		if n < 0 {
+		f, rest, ok := wire.NextField(b)
+		if !ok {
 			return r, errRecordShape
 		}
-		b = b[n:]
+		b = rest
 		switch {
-		case (number == 1 || number == 5) && kind == protowire.BytesType:
-			v, n := protowire.ConsumeBytes(b)
-			if n < 0 {
-				return r, errRecordShape
-			}
-			if number == 1 {
-				r.key = v
-			} else {
-				r.value = v
-			}
-			b = b[n:]
-		case number >= 2 && number <= 6 && number != 5 && kind == protowire.VarintType:
-			v, n := protowire.ConsumeVarint(b)
-			if n < 0 {
-				return r, errRecordShape
-			}
-			r.number(number, int64(v))
-			b = b[n:]
+		case f.ID == 1 && f.Bytes:
+			r.key = f.Data
+		case f.ID == 2 && f.Varint:
+			r.create = int64(f.Number)
+		case f.ID == 3 && f.Varint:
+			r.mod = int64(f.Number)
+		case f.ID == 4 && f.Varint:
+			r.version = int64(f.Number)
+		case f.ID == 5 && f.Bytes:
+			r.value = f.Data
+		case f.ID == 6 && f.Varint:
+			r.lease = int64(f.Number)
 		default:
-			n := protowire.ConsumeFieldValue(number, kind, b)
-			if n < 0 {
-				return r, errRecordShape
-			}
 			r.unknown = true
-			b = b[n:]
 		}
 	}
 	return r, nil
-}
-
-func (r *record) number(field protowire.Number, v int64) {
-	switch field {
-	case 2:
-		r.create = v
-	case 3:
-		r.mod = v
-	case 4:
-		r.version = v
-	case 6:
-		r.lease = v
-	}
-}
-
-// kvRecord is a record to be written.
-type kvRecord struct {
-	key, value           []byte
-	create, mod, version int64
-	lease                int64
 }
 
 // The one-byte protobuf tags of mvccpb.KeyValue's fields.
@@ -85,7 +55,7 @@ const (
 )
 
 // size returns the number of bytes that appendTo appends.
-func (r kvRecord) size() int {
+func (r record) size() int {
 	n := 0
 	for _, b := range [][]byte{r.key, r.value} {
 		if len(b) > 0 {
@@ -102,7 +72,7 @@ func (r kvRecord) size() int {
 
 // appendTo appends the record as etcd stores it: in proto.Marshal's field order, omitting empty
 // fields.
-func (r kvRecord) appendTo(b []byte) []byte {
+func (r record) appendTo(b []byte) []byte {
 	bytes := func(tag byte, v []byte) {
 		if len(v) > 0 {
 			b = protowire.AppendBytes(append(b, tag), v)

@@ -174,44 +174,23 @@ func recoverAs(err *error) {
 
 // apply applies one entry as server/etcdserver/server.go does (apply and applyEntryNormal). It ignores
 // membership changes, because a restore replaces the members.
-func (r *replayer) apply(ctx context.Context, e *raftpb.Entry) (wire.Kind, error) {
-	return r.applyDecoded(ctx, decode(e))
-}
-
-// decodedEntry is an entry with its decoded request.
-type decodedEntry struct {
-	entry *raftpb.Entry
-	req   *etcdserverpb.InternalRaftRequest
-	kind  wire.Kind
-	err   error
-}
-
-// decode decodes and classifies an entry's request.
-func decode(e *raftpb.Entry) decodedEntry {
-	d := decodedEntry{entry: e}
-	switch {
-	case e.GetType() != raftpb.EntryNormal:
-		d.kind = wire.KindMembership
-		return d
-	case len(e.GetData()) == 0:
-		d.kind = wire.KindEmpty
-		return d
-	}
-	d.req, d.kind, d.err = wire.Unmarshal(e.Data)
-	return d
-}
-
-func (r *replayer) applyDecoded(ctx context.Context, d decodedEntry) (k wire.Kind, err error) {
+func (r *replayer) apply(ctx context.Context, e *raftpb.Entry) (k wire.Kind, err error) {
 	defer recoverAs(&err)
-	e, req := d.entry, d.req
 	r.index.SetConsistentApplyingIndex(e.GetIndex(), e.GetTerm())
 	defer func() {
 		if err == nil && r.index.ConsistentIndex() < e.GetIndex() {
 			r.index.SetConsistentIndex(e.GetIndex(), e.GetTerm())
 		}
 	}()
-	if d.err != nil || d.kind != wire.KindRequest {
-		return d.kind, d.err
+	switch {
+	case e.GetType() != raftpb.EntryNormal:
+		return wire.KindMembership, nil
+	case len(e.GetData()) == 0:
+		return wire.KindEmpty, nil
+	}
+	req, k, err := wire.Unmarshal(e.Data)
+	if err != nil || k != wire.KindRequest {
+		return k, err
 	}
 	if req.ClusterVersionSet != nil {
 		v, err := semver.NewVersion(req.ClusterVersionSet.Ver)
@@ -222,14 +201,14 @@ func (r *replayer) applyDecoded(ctx context.Context, d decodedEntry) (k wire.Kin
 	}
 	if r.applyDirect(req) {
 		r.directCount++
-		return d.kind, nil
+		return k, nil
 	}
 	defer r.updateUnrestricted()
 	result, _ := apply.Apply(r.lg, e, r.applier, r.waiters, membership.ApplyBoth)
 	if result != nil && result.Physc != nil {
-		return d.kind, r.waitCompaction(ctx, result.Physc)
+		return k, r.waitCompaction(ctx, result.Physc)
 	}
-	return d.kind, nil
+	return k, nil
 }
 
 // close commits the applied entries and closes the db.

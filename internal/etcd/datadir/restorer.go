@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -111,12 +112,8 @@ func (w *restorer) restore(ctx context.Context, progress func(done, total int64)
 	if again, err := w.source(); err != nil || again != source {
 		return Restored{}, errors.Join(i18n.Errorf("the source changed while it was being read"), err, w.discard())
 	}
-	raw, err := json.MarshalIndent(restoreNote{source, w.o, w.result}, "", "  ")
-	if err != nil {
-		return Restored{}, err
-	}
 	note := w.stages[0].note
-	if err := writeFile(note, append(raw, '\n')); err != nil {
+	if err := writeJSON(note, restoreNote{source, w.o, w.result}); err != nil {
 		return Restored{}, err
 	}
 	for _, s := range w.stages {
@@ -176,17 +173,14 @@ func checkVacant(ctx context.Context, dir, walDir string) error {
 	if err := checkWALDirVacant(walDir); err != nil {
 		return err
 	}
-	wal := walDir
-	if wal == "" {
-		wal = filepath.Join(dir, "member", "wal")
-	}
-	state, err := dirState(ctx, dir, wal)
+	walDir = cmp.Or(walDir, filepath.Join(dir, "member", "wal"))
+	state, err := dirState(ctx, dir, walDir)
 	if err != nil {
 		return err
 	}
 	_, err = os.Stat(filepath.Join(dir, "member"))
 	switch {
-	case state == cluster.DirAbsent, state == cluster.DirEmpty && err != nil, state == cluster.DirForeign && onlyLeftover(dir, wal):
+	case state == cluster.DirAbsent, state == cluster.DirEmpty && err != nil, state == cluster.DirForeign && onlyLeftover(dir, walDir):
 		return nil
 	}
 	return occupiedError(dir, state)

@@ -107,8 +107,10 @@ func salvage(ctx context.Context, s Source, out string, progress func(done, tota
 	if err != nil {
 		return Report{}, err
 	}
-	if r, ok, err := previousSalvage(ctx, out, source); ok || err != nil {
-		return r, err
+	var before Report
+	done, err := loadExistingImage(ctx, out, &before, func() bool { return before.Source == source }, &before.SHA256)
+	if before.Image = out; done || err != nil {
+		return before, err
 	}
 	r, err := buildImage(ctx, s, out, progress)
 	var b *brokenDBError
@@ -130,7 +132,7 @@ func buildImage(ctx context.Context, s Source, out string, progress func(done, t
 	if s.DB == "" {
 		return Report{}, &brokenDBError{i18n.Errorf("the db belongs to another history"), 0}
 	}
-	p, err := bolt.Open(s.DB)
+	p, err := openStopped(s.DB)
 	if err != nil {
 		if _, damaged := asDamage(s.DB, err); damaged {
 			err = &brokenDBError{err, 0}
@@ -138,9 +140,6 @@ func buildImage(ctx context.Context, s Source, out string, progress func(done, t
 		return Report{}, err
 	}
 	defer p.Close()
-	if p.InUse {
-		return Report{}, ErrInUse
-	}
 	t, err := tailOf(ctx, s, p)
 	if err != nil {
 		return Report{}, err

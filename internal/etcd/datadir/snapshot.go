@@ -1,9 +1,10 @@
 package datadir
 
 import (
+	"bytes"
 	"context"
 	"errors"
-	"io"
+	"fmt"
 	"os"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -37,7 +38,7 @@ func InspectContent(ctx context.Context, path string) (cluster.SnapshotFacts, cl
 	case !o.indexed:
 		return s, cluster.Unknown[cluster.Content]("%v", o.indexErr), nil
 	}
-	found = cluster.From(o.live.content(ctx, s.DB.Value.Revision))
+	found = cluster.From(o.live.content(ctx, s.DB.Value.Revision, nil))
 	if ctx.Err() != nil {
 		return s, found, i18n.Errorf("inspect snapshot: %w", ctx.Err())
 	}
@@ -61,10 +62,7 @@ func inspectSnapshot(ctx context.Context, path string, opts checkOptions) (clust
 	}
 	p, err := bolt.Open(path)
 	if err != nil {
-		s.DB = cluster.Unknown[cluster.DB]("%s", err)
-		if d, ok := asDamage(path, err); ok && !isNotDB(err) {
-			s.Damage = append(s.Damage, d)
-		}
+		s.DB, s.Damage = cluster.Unknown[cluster.DB]("%s", err), snapshotDamage(path, err)
 		objects := unavailableObjects(err)
 		if digests.path != "" {
 			err = digests.run(ctx)
@@ -88,8 +86,7 @@ func inspectSnapshot(ctx context.Context, path string, opts checkOptions) (clust
 	s.SHA256, s.Trailer = digests.sum, digests.trailer
 	s.Damage, s.Keys = damage, db.keys
 	db.Size = s.Size
-	s.DB = cluster.From(db.DB, err)
-	if err != nil {
+	if s.DB = cluster.Is(db.DB); err != nil {
 		s.DB = cluster.Unknown[cluster.DB]("%s", err)
 	}
 	return s, objects, nil
@@ -133,10 +130,7 @@ func peek(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
 	}
 	p, err := bolt.Open(path)
 	if err != nil {
-		s.Trailer, s.DB = cluster.TrailerUnread, cluster.Unknown[cluster.DB]("%s", err)
-		if d, ok := asDamage(path, err); ok && !isNotDB(err) {
-			s.Damage = append(s.Damage, d)
-		}
+		s.Trailer, s.DB, s.Damage = cluster.TrailerUnread, cluster.Unknown[cluster.DB]("%s", err), snapshotDamage(path, err)
 		return s, err
 	}
 	defer p.Close()
@@ -148,9 +142,12 @@ func peek(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
 	return s, nil
 }
 
-func isNotDB(err error) bool {
-	var e *bolt.NotDBError
-	return errors.As(err, &e)
+// snapshotDamage converts an error from opening a snapshot to damage. A file that never was a db has none.
+func snapshotDamage(path string, err error) []cluster.Damage {
+	if d, ok := asDamage(path, err); ok && !errors.As(err, new(*bolt.NotDBError)) {
+		return []cluster.Damage{d}
+	}
+	return nil
 }
 
 // hashFile returns the SHA-256 of a whole file and the state of its trailer. See splitTrailer for
@@ -171,20 +168,13 @@ func newHashScan(path string, size int64) fileScan {
 	return fileScan{path: path, body: body, hash: true}
 }
 
-// progressReader reports the bytes read, and fails once its context is done.
-type progressReader struct {
-	ctx        context.Context
-	r          io.Reader
-	onProgress func(n int)
-}
-
-func (r *progressReader) Read(b []byte) (int, error) {
-	if err := r.ctx.Err(); err != nil {
-		return 0, err
+// LastCommitID identifies the last commit of the db that starts with b. Two files with the same ID
+// are copies of each other. ok is false if b is not the start of a db. It needs the first page
+// plus 80 bytes.
+func LastCommitID(b []byte) (commit string, ok bool) {
+	m, _, err := bolt.ReadMeta(bytes.NewReader(b))
+	if err != nil {
+		return "", false
 	}
-	n, err := r.r.Read(b)
-	if n > 0 && r.onProgress != nil {
-		r.onProgress(n)
-	}
-	return n, err
+	return fmt.Sprintf("%d/%d/%d/%d", m.TxID, m.Root, m.FreeList, m.End), true
 }

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -38,12 +39,7 @@ type stagedPart struct {
 func (s staging) db() string { return filepath.Join(s.dir, "member", "snap", "db") }
 
 // walDir returns the path of the staged WAL directory.
-func (s staging) walDir() string {
-	if s.wal != "" {
-		return s.wal
-	}
-	return filepath.Join(s.dir, "member", "wal")
-}
+func (s staging) walDir() string { return cmp.Or(s.wal, filepath.Join(s.dir, "member", "wal")) }
 
 // stagingOf chooses the staging directories for a data dir and its optional separate WAL directory.
 func stagingOf(dir, walDir string) staging {
@@ -105,11 +101,7 @@ func (s staging) clear() error {
 
 // publish writes the note, then moves everything into place and syncs it.
 func (s staging) publish(built Built) error {
-	raw, err := json.MarshalIndent(built, "", "  ")
-	if err != nil {
-		return err
-	}
-	if err := writeFile(s.note, append(raw, '\n')); err != nil {
+	if err := writeJSON(s.note, built); err != nil {
 		return err
 	}
 	return s.moveIntoPlace()

@@ -1,7 +1,6 @@
 package datadir
 
 import (
-	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -93,12 +92,8 @@ func interruptRestore(t *testing.T, o RestoreOptions, moved int) {
 	if err := w.write(t.Context(), func(int64, int64) {}); err != nil {
 		t.Fatal(err)
 	}
-	raw, err := json.Marshal(restoreNote{source, w.o, w.result})
-	if err != nil {
-		t.Fatal(err)
-	}
 	s := w.stages[0]
-	if err := writeFile(s.note, raw); err != nil {
+	if err := writeJSON(s.note, restoreNote{source, w.o, w.result}); err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range s.parts[:min(moved, len(s.parts))] {

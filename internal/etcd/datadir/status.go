@@ -32,7 +32,7 @@ type Status struct {
 // status` does, but without mmap and without waiting for a lock. It fails on a truncated file and
 // on the first damage. Like etcdutl, it does not verify the trailer.
 func StatusOf(ctx context.Context, dbPath string) (Status, error) {
-	p, db, err := openStopped(ctx, dbPath)
+	p, db, err := openAt(ctx, dbPath, 0)
 	if err != nil {
 		return Status{}, i18n.Errorf("read status of %s: %w", dbPath, err)
 	}

@@ -1,7 +1,6 @@
 package datadir
 
 import (
-	"context"
 	"encoding/binary"
 	"encoding/json"
 	"slices"
@@ -39,17 +38,6 @@ func TargetOf(version string) Target {
 		return t
 	}
 	return TargetAsIs
-}
-
-// RecordedBy returns the target that matches the versions recorded in a snapshot file or a stopped
-// member's db, or TargetAsIs if they are missing or unsupported. A WAL records no version, so if
-// the db is lost, use another member's db or ask the etcd binary (node.Version).
-func RecordedBy(ctx context.Context, path string) (Target, error) {
-	db, err := ReadMetadata(ctx, path)
-	if err != nil {
-		return TargetAsIs, err
-	}
-	return TargetOf(db.EtcdMinorVersion()), nil
 }
 
 func (t Target) check() error {

@@ -12,7 +12,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
-	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // verifiedFormat must be increased whenever the checks on a snapshot change, so that the results
@@ -99,14 +98,11 @@ func settledFileID(ctx context.Context, path string) (durable.FileID, error) {
 
 // read verifies the whole file in one walk, and then reads its live records.
 func (l *Verified) read(ctx context.Context, each func(key, value []byte)) error {
-	p, err := bolt.Open(l.Path)
+	p, err := openStopped(l.Path)
 	if err != nil {
 		return err
 	}
 	defer p.Close()
-	if p.InUse {
-		return ErrInUse
-	}
 	p.ReadAhead = true // the file was just written, so it is in the page cache
 	live := newLiveIndex(p, 0, "")
 	defer live.close()
@@ -121,7 +117,7 @@ func (l *Verified) read(ctx context.Context, each func(key, value []byte)) error
 	if err := live.finish(ctx); err != nil {
 		return err
 	}
-	if l.Content, err = live.contentFunc(ctx, db.Revision, each); err != nil {
+	if l.Content, err = live.content(ctx, db.Revision, each); err != nil {
 		return err
 	}
 	db.Size = l.Snapshot.Size

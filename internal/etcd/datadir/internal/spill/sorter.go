@@ -95,9 +95,6 @@ func (s *Sorter) flush() (err error) {
 	return nil
 }
 
-// Len returns the number of keys in memory.
-func (s *Sorter) Len() int { return len(s.locations) }
-
 // EachWithPrefix calls visit, in order, for the keys in memory that start with prefix and are not less
 // than from. They must have been sorted. It is safe for concurrent use.
 func (s *Sorter) EachWithPrefix(prefix, from string, visit func(key []byte, at bolt.Location) error) error {

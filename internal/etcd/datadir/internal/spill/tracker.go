@@ -135,10 +135,7 @@ func (t *Tracker[V, E]) Finish(ctx context.Context, onError func(error) error, v
 // the final states of each shard. If the tracker has spilled, any states that it does not save are lost.
 func (t *Tracker[V, E]) finishShards(ctx context.Context, onError func(error) error, keep func(shard int, s *tableShard[V]) error) error {
 	if t.file == nil {
-		for i := range t.table.shards {
-			if keep == nil {
-				break
-			}
+		for i := 0; keep != nil && i < tableShards; i++ {
 			if err := keep(i, &t.table.shards[i]); err != nil {
 				return err
 			}
