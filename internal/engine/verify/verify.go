@@ -246,6 +246,9 @@ func (v verifier) hash(ctx context.Context) casefile.Check {
 	if len(v.live) != len(v.Plan.Expect.Members) {
 		return unknown("hash-equal", i18n.Textf("only %d of %d members respond", len(v.live), len(v.Plan.Expect.Members)))
 	}
+	if len(v.live) == 0 {
+		return unknown("hash-equal", noMemberResponds)
+	}
 	at := v.live[0].Revision
 	for _, m := range v.live {
 		at = min(at, m.Revision)

@@ -35,3 +35,11 @@ func TestPlanSelectsChecks(t *testing.T) {
 		t.Errorf("no checks: got %+v, want a failed verdict", v)
 	}
 }
+
+// Without any expected member there is no hash to compare, which must not pass.
+func TestHashWithoutMembers(t *testing.T) {
+	p := plan.Plan{Task: "x", Expect: plan.Expect{Checks: []plan.Check{plan.CheckHash}}}
+	if v := Verify(t.Context(), Subject{Plan: p}, time.Now()); v.Passed || len(v.Checks) != 1 || v.Checks[0].Result != casefile.NotKnown {
+		t.Errorf("got %+v, want one check with an unknown result", v)
+	}
+}

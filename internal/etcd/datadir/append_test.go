@@ -3,6 +3,7 @@ package datadir
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -266,5 +267,25 @@ func copyTo(t testing.TB, from, to string) {
 	}
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// TestRecordsDoNotAllocate checks the two calls that are made for every record of a db or a WAL.
+func TestRecordsDoNotAllocate(t *testing.T) {
+	f, err := os.Create(filepath.Join(t.TempDir(), "db"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	a := &appender{tree: bolt.NewWriter(t.Context(), f, 4096, nil).NewTree("key")}
+	kv := record{key: []byte("k"), value: make([]byte, 100), create: 1, mod: 1, version: 1}
+	encoded := kv.appendTo(nil)
+	allocs := testing.AllocsPerRun(1000, func() {
+		a.rev++
+		a.write(revision{main: a.rev}, kv)
+		_, err = parseRecord(encoded)
+	})
+	if err = errors.Join(err, a.writeErr); allocs > 0 || err != nil {
+		t.Errorf("got %v allocations per record, %v; want none", allocs, err)
 	}
 }

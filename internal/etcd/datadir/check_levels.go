@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -133,7 +134,8 @@ func (r CheckReport) Damaged() bool {
 // Check verifies a snapshot file, a db file or a stopped member's data dir up to o.Level, without
 // modifying it. Levels L1 to L3 share one sequential read. Damage fails a level and is listed in its
 // result, and levels that depend on a failed one are skipped. An error, such as ErrInUse, means that
-// the files could not be examined.
+// the files could not be examined. In a data dir, it checks the db that etcd would start from, which may
+// be a snapshot that the leader sent.
 func Check(ctx context.Context, path string, o CheckOptions) (CheckReport, error) {
 	c := levelChecker{o: o, report: CheckReport{Path: path, PathBytes: cluster.BytesIfInvalidUTF8(path), DB: path, Passed: true}}
 	if err := c.run(ctx); err != nil {
@@ -158,7 +160,9 @@ func (c *levelChecker) run(ctx context.Context) error {
 	}
 	if info.IsDir() {
 		c.dir, c.bare = true, true
-		c.report.DB = filepath.Join(MemberDir(c.report.Path), "snap", "db")
+		member := MemberDir(c.report.Path)
+		c.o.WALDir = cmp.Or(c.o.WALDir, filepath.Join(member, "wal"))
+		c.report.DB = effectiveDB(ctx, filepath.Join(member, "snap", "db"), c.o.WALDir)
 	}
 	abs, err := filepath.Abs(c.report.DB)
 	if err != nil {
@@ -226,14 +230,10 @@ func (c *levelChecker) failOpen(err error) error {
 func (c *levelChecker) checkFormat(ctx context.Context, p *bolt.File) error {
 	var damage []cluster.Damage
 	if c.dir {
-		dir := c.o.WALDir
-		if dir == "" {
-			dir = filepath.Join(MemberDir(c.report.Path), "wal")
-		}
-		l, err := wal.Read(ctx, dir, false)
+		l, err := wal.Read(ctx, c.o.WALDir, false)
 		switch {
 		case errors.Is(err, os.ErrNotExist):
-			damage = append(damage, cluster.NewDamage(cluster.DamageWALMissing, dir, -1, i18n.Textf("the WAL directory does not exist")))
+			damage = append(damage, cluster.NewDamage(cluster.DamageWALMissing, c.o.WALDir, -1, i18n.Textf("the WAL directory does not exist")))
 		case err != nil:
 			return err
 		default:

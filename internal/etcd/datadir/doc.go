@@ -2,10 +2,9 @@
 // (WAL), snapshots and whole data dirs. It does not need a running etcd.
 //
 // The functions that only read, such as [Inspect], [InspectSnapshot], [ContentOf] and
-// [ChangesSince], use pread and a bounds-checked bbolt parser instead of mmap. A
-// damaged or truncated db is therefore reported as damage rather than causing a SIGBUS. The db of a
-// running etcd is read without taking its lock, and the result is used only if etcd committed
-// nothing in the meantime.
+// [ChangesSince], use pread and a bounds-checked bbolt parser instead of mmap. A damaged or
+// truncated db is therefore reported as damage rather than causing a SIGBUS. The db of a running etcd
+// is read without taking its lock, and the result is used only if etcd committed nothing meanwhile.
 //
 // The functions that write never modify their source. [Restore] and [BuildMember] write bbolt pages
 // directly. So does [Salvage] for the common kinds of WAL entries; from the first other entry on, it

@@ -69,6 +69,9 @@ func (c crashed) snapshotFromLeader(t *testing.T) {
 		if d := must(datadir.Inspect(t.Context(), dir, ""))(t); d.DB.Value.ConsistentIndex != index || !strings.HasSuffix(d.Received, ".snap.db") {
 			t.Errorf("%s: got applied index %d, want %d from the received db", when, d.DB.Value.ConsistentIndex, index)
 		}
+		if r := check(t, dir, datadir.L3); !r.Passed || r.Revision != c.live.Revision || !strings.HasSuffix(r.DB, ".snap.db") {
+			t.Errorf("%s: got check %+v, want the received db to pass at revision %d", when, r, c.live.Revision)
+		}
 		if r, err := salvage(); err != nil || r.Content != c.live {
 			t.Errorf("%s: got %+v, %v; want all data", when, r, err)
 		}

@@ -105,7 +105,7 @@ type File struct {
 	window    readWindow
 	// borrowed is set in a clone, which does not own f.
 	borrowed bool
-	// stopWarm stops the background reads that warm started.
+	// stopWarm stops the background reads that Warm started.
 	stopWarm func()
 }
 

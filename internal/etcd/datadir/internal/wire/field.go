@@ -23,13 +23,13 @@ type Field struct {
 // NextField parses the first field of b, which must not be empty, and returns the remaining bytes.
 // ok is false if b is not valid protobuf.
 func NextField(b []byte) (f Field, rest []byte, ok bool) {
-	id, wire, n := protowire.ConsumeTag(b)
+	id, typ, n := protowire.ConsumeTag(b)
 	if n < 0 {
 		return f, nil, false
 	}
 	b = b[n:]
 	f.ID = id
-	switch wire {
+	switch typ {
 	case protowire.VarintType:
 		f.Varint = true
 		f.Number, n = protowire.ConsumeVarint(b)
@@ -37,7 +37,7 @@ func NextField(b []byte) (f Field, rest []byte, ok bool) {
 		f.Bytes = true
 		f.Data, n = protowire.ConsumeBytes(b)
 	default:
-		n = protowire.ConsumeFieldValue(id, wire, b)
+		n = protowire.ConsumeFieldValue(id, typ, b)
 	}
 	if n < 0 {
 		return f, nil, false

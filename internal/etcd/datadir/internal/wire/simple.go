@@ -31,17 +31,17 @@ type Request struct {
 // any other request, and for one with unexpected fields.
 func ParseRequest(b []byte) (r Request, plain bool) {
 	for len(b) > 0 {
-		field, wire, n := protowire.ConsumeTag(b)
+		field, typ, n := protowire.ConsumeTag(b)
 		if n < 0 {
 			return r, false
 		}
 		b = b[n:]
 		switch {
-		case field == fieldID && wire == protowire.VarintType, field == fieldHeader && wire == protowire.BytesType:
-			if n = protowire.ConsumeFieldValue(field, wire, b); n < 0 {
+		case field == fieldID && typ == protowire.VarintType, field == fieldHeader && typ == protowire.BytesType:
+			if n = protowire.ConsumeFieldValue(field, typ, b); n < 0 {
 				return r, false
 			}
-		case (field == FieldPut || field == FieldDeleteRange || field == FieldTxn) && wire == protowire.BytesType && r.Field == 0:
+		case (field == FieldPut || field == FieldDeleteRange || field == FieldTxn) && typ == protowire.BytesType && r.Field == 0:
 			var body []byte
 			if body, n = protowire.ConsumeBytes(b); n < 0 {
 				return r, false
