@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -23,22 +24,16 @@ var (
 	ErrRounded = i18n.Errorf("the ID was rounded to a floating-point number, as jq does")
 )
 
-// isEtcdError reports whether err is the etcd error want. It compares descriptions, because a
+// isEtcdError reports whether err is one of the given etcd errors. It compares descriptions, because a
 // client call may return either a gRPC status or an rpctypes.EtcdError.
-func isEtcdError(err, want error) bool {
-	return err != nil && rpctypes.ErrorDesc(toStatus(err)) == rpctypes.ErrorDesc(want)
+func isEtcdError(err error, want ...error) bool {
+	return err != nil && slices.ContainsFunc(want, func(e error) bool { return rpctypes.ErrorDesc(toStatus(err)) == rpctypes.ErrorDesc(e) })
 }
 
 // isAuthError reports whether etcd rejected the user's credentials or permissions, or requires a user.
 func isAuthError(err error) bool {
-	for _, e := range []error{
-		rpctypes.ErrGRPCUserEmpty, rpctypes.ErrGRPCAuthFailed, rpctypes.ErrGRPCInvalidAuthToken, rpctypes.ErrGRPCAuthOldRevision, rpctypes.ErrGRPCPermissionDenied,
-	} {
-		if isEtcdError(err, e) {
-			return true
-		}
-	}
-	return false
+	return isEtcdError(err, rpctypes.ErrGRPCUserEmpty, rpctypes.ErrGRPCAuthFailed, rpctypes.ErrGRPCInvalidAuthToken,
+		rpctypes.ErrGRPCAuthOldRevision, rpctypes.ErrGRPCPermissionDenied)
 }
 
 // toStatus unwraps err to a gRPC status error with etcd's message. It returns other errors unchanged.
@@ -57,15 +52,13 @@ func toStatus(err error) error {
 // changes while there is no leader, and for about 5 s after peers connect (HealthInterval in
 // server/etcdserver/server.go).
 func isTransient(err error) bool {
-	for _, e := range []error{
+	if isEtcdError(err,
 		rpctypes.ErrGRPCUnhealthy, rpctypes.ErrGRPCMemberNotEnoughStarted, rpctypes.ErrGRPCNoLeader,
 		rpctypes.ErrGRPCNotLeader, rpctypes.ErrGRPCLeaderChanged, rpctypes.ErrGRPCTimeout,
 		rpctypes.ErrGRPCTimeoutDueToLeaderFail, rpctypes.ErrGRPCTimeoutDueToConnectionLost,
 		rpctypes.ErrGRPCTimeoutWaitAppliedIndex, rpctypes.ErrGRPCRequestTooManyRequests,
-	} {
-		if isEtcdError(err, e) {
-			return true
-		}
+	) {
+		return true
 	}
 	s, ok := status.FromError(toStatus(err))
 	return ok && s.Code() == codes.Unavailable

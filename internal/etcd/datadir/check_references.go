@@ -42,14 +42,6 @@ func checkReferences(ctx context.Context, p *bolt.File, all map[string]bolt.Buck
 	return append(list, more...), err
 }
 
-func eachInBucket(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, name []byte, visit bolt.Visitor) error {
-	b, ok := all[string(name)]
-	if !ok {
-		return nil
-	}
-	return p.Each(ctx, b, visit)
-}
-
 // checkAuth validates users and roles, reading them as the auth store does
 // (server/storage/schema/auth.go).
 func checkAuth(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket) ([]*bolt.Defect, error) {

@@ -127,11 +127,7 @@ func readMembers(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, 
 }
 
 func readAlarms(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {
-	b, ok := all[string(schema.Alarm.Name())]
-	if !ok {
-		return nil
-	}
-	return p.Each(ctx, b, func(at bolt.Location, key, _ []byte) error {
+	return eachInBucket(ctx, p, all, schema.Alarm.Name(), func(at bolt.Location, key, _ []byte) error {
 		var m etcdserverpb.AlarmMember
 		if err := proto.Unmarshal(key, &m); err != nil {
 			return bolt.NewDefect(p.Offset(at), "an alarm cannot be decoded: %v", err)
@@ -194,4 +190,13 @@ func stableDBFacts(ctx context.Context, p *bolt.File) (cluster.DB, error) {
 		}
 	}
 	return db, i18n.Errorf("etcd is committing too fast for a consistent read of its db")
+}
+
+// eachInBucket visits the elements of the named bucket. A missing bucket is treated as empty.
+func eachInBucket(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, name []byte, visit bolt.Visitor) error {
+	b, ok := all[string(name)]
+	if !ok {
+		return nil
+	}
+	return p.Each(ctx, b, visit)
 }

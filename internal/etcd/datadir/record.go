@@ -6,7 +6,6 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
 // record is a stored mvccpb.KeyValue (api/mvccpb/kv.proto), parsed without copying. key and value
@@ -21,32 +20,57 @@ type record struct {
 var errRecordShape = i18n.Errorf("the record is not a valid KeyValue")
 
 // parseRecord parses a record without copying. Like proto.Unmarshal, it uses the last occurrence of a
-// repeated field and skips unknown fields.
+// repeated field and skips unknown fields. It runs for every record, and wire.NextField
+// would double its cost.
 func parseRecord(b []byte) (r record, err error) {
 	for len(b) > 0 {
-		f, rest, ok := wire.NextField(b)
-		if !ok {
+		number, kind, n := protowire.ConsumeTag(b)
+		if n < 0 {
 			return r, errRecordShape
 		}
-		b = rest
+		b = b[n:]
 		switch {
-		case f.ID == 1 && f.Bytes:
-			r.key = f.Data
-		case f.ID == 2 && f.Varint:
-			r.create = int64(f.Number)
-		case f.ID == 3 && f.Varint:
-			r.mod = int64(f.Number)
-		case f.ID == 4 && f.Varint:
-			r.version = int64(f.Number)
-		case f.ID == 5 && f.Bytes:
-			r.value = f.Data
-		case f.ID == 6 && f.Varint:
-			r.lease = int64(f.Number)
+		case (number == 1 || number == 5) && kind == protowire.BytesType:
+			v, n := protowire.ConsumeBytes(b)
+			if n < 0 {
+				return r, errRecordShape
+			}
+			if number == 1 {
+				r.key = v
+			} else {
+				r.value = v
+			}
+			b = b[n:]
+		case number >= 2 && number <= 6 && number != 5 && kind == protowire.VarintType:
+			v, n := protowire.ConsumeVarint(b)
+			if n < 0 {
+				return r, errRecordShape
+			}
+			r.number(number, int64(v))
+			b = b[n:]
 		default:
+			n := protowire.ConsumeFieldValue(number, kind, b)
+			if n < 0 {
+				return r, errRecordShape
+			}
 			r.unknown = true
+			b = b[n:]
 		}
 	}
 	return r, nil
+}
+
+func (r *record) number(field protowire.Number, v int64) {
+	switch field {
+	case 2:
+		r.create = v
+	case 3:
+		r.mod = v
+	case 4:
+		r.version = v
+	case 6:
+		r.lease = v
+	}
 }
 
 // The one-byte protobuf tags of mvccpb.KeyValue's fields.

@@ -120,14 +120,11 @@ type Chain struct {
 
 // Accepts reports whether f continues the chain, and if so advances it.
 func (c *Chain) Accepts(f Frame) bool {
-	if f.Type == etcdwal.CrcType {
-		if c.known && c.sum != f.crc {
-			return false
-		}
-		c.sum, c.known = f.crc, true
-		return true
+	want := c.sum // a checksum record only repeats the sum so far
+	if c.known && f.Type != etcdwal.CrcType {
+		want = crc32.Update(c.sum, castagnoli, f.Data)
 	}
-	if c.known && crc32.Update(c.sum, castagnoli, f.Data) != f.crc {
+	if c.known && want != f.crc {
 		return false
 	}
 	c.sum, c.known = f.crc, true

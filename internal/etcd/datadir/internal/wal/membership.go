@@ -25,12 +25,8 @@ func parseJoin(index uint64, e Entry) (c memberJoin, ok bool) {
 	if e.Type != raftpb.EntryConfChange || proto.Unmarshal(e.Data, &cc) != nil {
 		return c, false
 	}
-	switch cc.GetType() {
-	case raftpb.ConfChangeAddNode, raftpb.ConfChangeAddLearnerNode:
-		return memberJoin{index, cluster.ID(cc.GetNodeId()), cc.GetContext()}, true
-	default:
-		return c, false
-	}
+	adds := cc.GetType() == raftpb.ConfChangeAddNode || cc.GetType() == raftpb.ConfChangeAddLearnerNode
+	return memberJoin{index, cluster.ID(cc.GetNodeId()), cc.GetContext()}, adds
 }
 
 // isForcedRemoval reports whether e is a member removal written by --force-new-cluster. Only those
