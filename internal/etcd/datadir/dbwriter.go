@@ -103,7 +103,7 @@ func compactTo(ctx context.Context, f *os.File, p *bolt.File, at int64) error {
 		}
 		// A compaction keeps later records, the records that are live at its revision, and
 		// tombstones at exactly that revision.
-		survivesCompaction := r.main > at || s.isLive(ordinal) || r.tombstone && r.main == at
+		survivesCompaction := r.main > at || s.live.has(ordinal) || r.tombstone && r.main == at
 		if survivesCompaction {
 			return t.Add(key, value)
 		}

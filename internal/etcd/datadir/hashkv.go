@@ -48,7 +48,7 @@ func HashKVOf(ctx context.Context, dbPath string, atRevision int64) (KVHash, err
 
 func (k *KVHash) sum(ctx context.Context, s *liveIndex) error {
 	k.Keys = s.keys
-	if s.emptyKeyRecord > 0 && s.isLive(s.emptyKeyRecord-1) {
+	if s.emptyKeyRecord > 0 && s.live.has(s.emptyKeyRecord-1) {
 		k.Keys--
 	}
 	table := crc32.MakeTable(crc32.Castagnoli)
@@ -62,7 +62,7 @@ func (k *KVHash) sum(ctx context.Context, s *liveIndex) error {
 		}
 		switch {
 		case r.main > k.Revision,
-			r.main <= k.CompactRevision && s.keys > 0 && !s.isLive(ordinal),
+			r.main <= k.CompactRevision && s.keys > 0 && !s.live.has(ordinal),
 			r.main == k.CompactRevision && r.tombstone:
 			return nil
 		}

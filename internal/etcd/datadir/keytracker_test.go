@@ -163,7 +163,7 @@ func expectSameLiveIndex(t *testing.T, p *bolt.File, slots int) {
 			t.Errorf("%d slots at %d: %d keys of %d bytes, want %d of %d", slots, at, s.keys, s.bytes, want.keys, want.bytes)
 		}
 		for i := range want.records {
-			if s.isLive(i) != want.isLive(i) {
+			if s.live.has(i) != want.live.has(i) {
 				t.Fatalf("%d slots at %d: liveness of record %d differs", slots, at, i)
 			}
 		}

@@ -20,7 +20,7 @@ import (
 type liveIndex struct {
 	p       *bolt.File
 	buckets map[string]bolt.Bucket
-	// at is the revision that live refers to.
+	// live marks the ordinals of the records that are live at revision at.
 	at      int64
 	leaves  []leafSpan
 	live    bitmap
@@ -192,12 +192,9 @@ func newLiveIndex(p *bolt.File, at int64, dir string) *liveIndex {
 	return s
 }
 
-// isLive reports whether the record with the given ordinal is live.
-func (s *liveIndex) isLive(ordinal int) bool { return s.live.has(ordinal) }
-
 func (s *liveIndex) anyLive(from, to int) bool {
 	for i := from; i < to; i++ {
-		if s.isLive(i) {
+		if s.live.has(i) {
 			return true
 		}
 	}

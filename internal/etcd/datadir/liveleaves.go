@@ -124,7 +124,7 @@ func (r *liveLeaves) visit(ctx context.Context, b *leafBatch, visit bolt.Visitor
 			return err
 		}
 		for i := range l.records {
-			if !r.s.isLive(l.first + i) {
+			if !r.s.live.has(l.first + i) {
 				continue
 			}
 			_, key, value, ok := l.Leaf(i)

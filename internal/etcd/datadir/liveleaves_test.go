@@ -109,7 +109,7 @@ func liveOneByOne(t *testing.T, s *liveIndex) [][]byte {
 	var all [][]byte
 	ordinal := 0
 	err := s.p.Each(t.Context(), s.buckets[string(schema.Key.Name())], func(_ bolt.Location, key, value []byte) error {
-		if s.isLive(ordinal) {
+		if s.live.has(ordinal) {
 			all = append(all, slices.Concat(key, value))
 		}
 		ordinal++

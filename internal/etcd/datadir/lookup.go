@@ -3,6 +3,7 @@ package datadir
 import (
 	"bytes"
 	"context"
+	"io"
 	"math"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -68,6 +69,17 @@ func (l *Lookup) Close() {
 
 // Revision returns the revision that was indexed.
 func (l *Lookup) Revision() int64 { return l.revision }
+
+// Keys calls visit, in order, for the live keys that start with prefix and are not less than from,
+// until visit returns false. It reads no values. key is valid only during the call.
+func (l *Lookup) Keys(prefix, from string, visit func(key []byte) bool) {
+	_ = l.keys.EachWithPrefix(prefix, from, func(key []byte, _ bolt.Location) error {
+		if !visit(key) {
+			return io.EOF // stops the iteration
+		}
+		return nil
+	})
+}
 
 // recheckEvery is the number of records between checks for concurrent writes to the db.
 const recheckEvery = 64
