@@ -83,7 +83,7 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 			return Done{res, j.Now().Sub(begin)}, nil
 		}
 		failed = append(failed, err)
-		if ctx.Err() != nil || one.readErr == nil {
+		if ctx.Err() != nil || !one.sourceFailed {
 			break // the vault failed, so another member would not help
 		}
 		j.Say("%v", err)
@@ -115,15 +115,15 @@ func isWorker(cfg cluster.Config, host string) bool {
 // attempt is an attempt to take a backup from one source.
 type attempt struct {
 	Job
-	source  source
-	hosts   []bundle.Host
-	api     []byte // API discovery data
-	before  predecessors
-	readErr error // the error from reading the source
-	made    collect.Made
-	data    bundle.Data
-	dataErr error // the error from querying the member's data separately from the snapshot
-	facts   vault.Facts
+	source       source
+	hosts        []bundle.Host
+	api          []byte // API discovery data
+	before       predecessors
+	sourceFailed bool // the member could not be read, so another one may do better
+	made         collect.Made
+	data         bundle.Data
+	dataErr      error // the error from querying the member's data separately from the snapshot
+	facts        vault.Facts
 }
 
 func (a *attempt) run(ctx context.Context) (res vault.Result, err error) {
@@ -203,25 +203,16 @@ func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, erro
 		stream, err = s.host.Snapshot(ctx, a.Fleet.Config, s.member.Name)
 	}
 	if err != nil {
-		a.readErr = err
+		a.sourceFailed = true
 		return nil, err
 	}
 	defer stream.Close()
-	pr, pw := io.Pipe()
-	scan := bundle.NewScanner(pw)
-	done := make(chan error, 1)
-	go func() {
-		_, err := io.CopyBuffer(struct{ io.Writer }{scan}, struct{ io.Reader }{stream}, make([]byte, 1<<20))
-		_ = pw.CloseWithError(err) // nil is io.EOF
-		done <- err
-	}()
-	_, err = b.Part(ctx, SnapshotPart, pr)
-	_ = pr.CloseWithError(err) // unblocks the copier if the vault failed
-	readErr := <-done
+	found, sourceFailed, err := pipeSnapshot(stream, func(r io.Reader) error {
+		_, err := b.Part(ctx, SnapshotPart, r)
+		return err
+	})
 	if err != nil {
-		if readErr != nil && !errors.Is(err, io.ErrClosedPipe) && errors.Is(err, readErr) {
-			a.readErr = readErr
-		}
+		a.sourceFailed = sourceFailed
 		return nil, err
 	}
 	if err := stream.Result(&a.made); err != nil {
@@ -234,7 +225,27 @@ func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, erro
 	if urls := a.before.previousHosts(a.facts.Cluster, a.facts.Members); urls != "" {
 		a.Say("earlier backups under this name were taken on other hosts (%s). If the cluster has moved, run `salvor backup --new-cluster`. If this is a rehearsal, give it a vault of its own.", urls)
 	}
-	return scan.Found(), nil
+	return found, nil
+}
+
+// pipeSnapshot passes a snapshot to store, and returns the encryption prefixes that occur in it.
+// sourceFailed is true if err comes from reading the snapshot, rather than from storing it.
+func pipeSnapshot(snapshot io.Reader, store func(io.Reader) error) (prefixes []string, sourceFailed bool, err error) {
+	pr, pw := io.Pipe()
+	scan := bundle.NewScanner(pw)
+	copied := make(chan error, 1)
+	go func() {
+		_, err := io.CopyBuffer(struct{ io.Writer }{scan}, struct{ io.Reader }{snapshot}, make([]byte, 1<<20))
+		_ = pw.CloseWithError(err) // nil is io.EOF
+		copied <- err
+	}()
+	err = store(pr)
+	_ = pr.Close() // a blocked copier gets io.ErrClosedPipe, which cannot be confused with err
+	copyErr := <-copied
+	if err != nil {
+		return nil, errors.Is(err, copyErr) && !errors.Is(err, io.ErrClosedPipe), err
+	}
+	return scan.Found(), false, nil
 }
 
 // recordFacts fills in the manifest facts that are known once the snapshot is written.
