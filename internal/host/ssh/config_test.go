@@ -81,6 +81,15 @@ func TestConfigurationCannotDisableHostKeyChecking(t *testing.T) {
 	checkError(t, "another key under the same alias", connects(t, other), ErrHostKey, "does not match")
 }
 
+func TestHostKeyAliasDoesNotApplyToKnownHosts(t *testing.T) {
+	t.Parallel()
+	s := sshtest.Start(t)
+	h := cluster.Host{Address: s.User + "@" + s.Address(), Identities: []string{s.Identity}, KnownHosts: s.KnownHosts}
+	if err := connects(t, configured(t, t.TempDir(), h, "HostKeyAlias other\n")); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestIdentityFilesAndTheAgent(t *testing.T) {
 	t.Parallel()
 	s, home := sshtest.Start(t, "MaxAuthTries 3"), t.TempDir()

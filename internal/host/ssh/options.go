@@ -20,8 +20,8 @@ type Options struct {
 	// Identities are private key files. If any are given, they are the only keys that are offered to
 	// the host and its jump hosts.
 	Identities []string
-	// KnownHosts, if not empty, replaces the known_hosts files of the host and its jump hosts. A
-	// missing file counts as empty. Accept writes to the first one.
+	// KnownHosts, if not empty, replaces the known_hosts files of the host and its jump hosts, and
+	// turns HostKeyAlias off. A missing file counts as empty. Accept writes to the first one.
 	KnownHosts []string
 	// Keys holds the agent and the keys that this process has loaded. Hosts share it, so that each
 	// passphrase is requested only once.
@@ -62,7 +62,8 @@ func (o Options) forHop(e sshconfig.Endpoint) sshconfig.Endpoint {
 		e.Identities, e.IdentitiesOnly = o.Identities, true
 	}
 	if len(o.KnownHosts) > 0 {
-		e.KnownHosts = o.KnownHosts
+		// Under an alias, a key that conflicts with these files would count as merely unknown.
+		e.KnownHosts, e.HostKeyAlias = o.KnownHosts, ""
 	}
 	return e
 }
