@@ -55,3 +55,15 @@ func TestUserDefaultsToRoot(t *testing.T) {
 		t.Errorf("got %+v, %v; want root and port 22", o.Address, err)
 	}
 }
+
+func TestTargetWithItsOwnFilesIgnoresTheSSHConfiguration(t *testing.T) {
+	home := t.TempDir()
+	config := sshconfig.Config{Home: home, User: filepath.Join(home, "config")}
+	if err := os.WriteFile(config.User, []byte("Host *\n HostName other\n User me\n Port 2\n ProxyJump gateway\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	o, err := sftp.Options(cluster.VaultSFTP{Address: "nas", Identity: "~/key", KnownHosts: "/known"}, config)
+	if err != nil || o.Address.User != "root" || o.Address.HostPort() != "nas:22" || len(o.Jump) > 0 || o.Identities[0] != home+"/key" {
+		t.Errorf("got %+v, %v; want a direct connection to root@nas:22", o, err)
+	}
+}

@@ -30,8 +30,8 @@ type Target struct {
 	io.Closer
 }
 
-// New returns a target in an existing directory on a server. The SSH configuration supplies what c
-// does not set. The target connects on first use, and reconnects if the connection breaks.
+// New returns a target in an existing directory on a server. It connects with Options on first use,
+// and reconnects if the connection breaks.
 func New(name string, c cluster.VaultSFTP, config sshconfig.Config, props target.Properties) (*Target, error) {
 	s := &server{settings: c, config: config}
 	files, err := filetree.New(name, c.Path, props, s)
@@ -44,6 +44,10 @@ func New(name string, c cluster.VaultSFTP, config sshconfig.Config, props target
 // Options returns the options for connecting to a server. Backups run unattended, so only a key
 // file that was chosen for this server is used, and never the SSH agent or a default key.
 func Options(c cluster.VaultSFTP, config sshconfig.Config) (ssh.Options, error) {
+	if c.Identity != "" && c.KnownHosts != "" {
+		// The target needs nothing else, so a "Host *" block must not redirect its backups.
+		config = sshconfig.Config{Home: config.Home}
+	}
 	h := cluster.Host{Name: c.Address, Address: c.Address, KnownHosts: c.KnownHosts}
 	if c.KnownHosts != "" { // Name is the argument in a suggested `salvor known-hosts accept`
 		h.Name += " --known-hosts " + c.KnownHosts
