@@ -179,5 +179,4 @@ func hazardNewer(v view.Cluster, h restoreData) []occurrence {
 		return nil
 	}
 	return h.report([]any{wrote, has}, i18n.Textf("the data was written by etcd %s; the oldest version among the members is %s", wrote, has))
-	return nil
 }
