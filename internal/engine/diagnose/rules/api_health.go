@@ -40,7 +40,7 @@ func apiHealthRules() []rule {
 		},
 		{
 			code: APIHangs, severity: Critical, needs: []Need{NeedAPIServers},
-			causes: append([]Code{OutOfMemory}, apiCauses()...),
+			causes: apiCauses(),
 			find:   findAPIHangs, params: []string{"url", "layer", "why"},
 			title: text{"API server accepts connections but does not respond", "API server 能连上，但不响应"},
 			finding: text{

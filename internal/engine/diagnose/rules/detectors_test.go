@@ -108,21 +108,6 @@ func TestAPIFailsOnlyEtcd(t *testing.T) {
 	}
 }
 
-func TestMatchesMessage(t *testing.T) {
-	for _, x := range []struct {
-		message, pasted string
-		want            bool
-	}{
-		{"no space left", " NO SPACE ", true}, {"no space left", "no spac", false}, {"no space left", "something else", false},
-		{"no space", "write: no space left", true}, {"timeout", "there was a timeout", false},
-		{"member … is gone", "member 8e9e is gone", true}, {"member … is gone", "is gone: member", false},
-	} {
-		if matchesMessage(x.message, x.pasted) != x.want {
-			t.Errorf("matchesMessage(%q, %q) = %v, want %v", x.message, x.pasted, !x.want, x.want)
-		}
-	}
-}
-
 // The message is extracted from a log line, whatever format wraps it.
 func TestLogMessageExtraction(t *testing.T) {
 	for line, want := range map[string]string{

@@ -101,38 +101,6 @@ func NeedsOf(code Code) []Need {
 	return nil
 }
 
-// ByMessage returns the codes of the findings that match a pasted error message, in table order.
-func ByMessage(pasted string) []Code {
-	var out []Code
-	for _, r := range table() {
-		if slices.ContainsFunc(r.messages, func(m string) bool { return matchesMessage(m, pasted) }) {
-			out = append(out, r.code)
-		}
-	}
-	return out
-}
-
-// minMatchLength is the number of characters that two messages must share to match.
-const minMatchLength = 8
-
-// matchesMessage reports whether pasted contains message, or is a part of it. A "…" in message
-// matches anything.
-func matchesMessage(message, pasted string) bool {
-	message, pasted = strings.ToLower(message), strings.ToLower(strings.TrimSpace(pasted))
-	if len(pasted) >= minMatchLength && strings.Contains(message, pasted) {
-		return true
-	}
-	rest := pasted
-	for part := range strings.SplitSeq(message, "…") {
-		_, after, ok := strings.Cut(rest, strings.TrimSpace(part))
-		if !ok {
-			return false
-		}
-		rest = after
-	}
-	return len(message) >= minMatchLength
-}
-
 // writeIndex writes a table of error messages, with links to the findings that explain them.
 func writeIndex(b *strings.Builder, all []rule, lang i18n.Language) {
 	answers := map[string][]string{}
