@@ -57,6 +57,7 @@ func ForHost(path, server string) (*rest.Config, error) {
 		return nil, err
 	}
 	cluster, user := current(config)
+	dropOverridden(cluster, user)
 	if user.Exec != nil || user.AuthProvider != nil {
 		return nil, readError(path, i18n.Errorf("exec credential plugins are not run for a host's kubeconfig: use one with a client certificate, such as admin.conf"))
 	}
@@ -115,16 +116,40 @@ func current(config *clientcmdapi.Config) (*clientcmdapi.Cluster, *clientcmdapi.
 	return cmp.Or(config.Clusters[context.Cluster], clientcmdapi.NewCluster()), cmp.Or(config.AuthInfos[context.AuthInfo], clientcmdapi.NewAuthInfo())
 }
 
-// readError adds the path to err, which may be nil. Some of clientcmd's errors end with a part of the
-// file, including its tokens and keys. That part is removed, because errors are stored in cases.
+// dropOverridden clears the settings that others take precedence over. clientcmd would reject such a
+// kubeconfig, although it has everything that is needed to connect.
+func dropOverridden(cluster *clientcmdapi.Cluster, user *clientcmdapi.AuthInfo) {
+	if len(cluster.CertificateAuthorityData) > 0 {
+		cluster.CertificateAuthority = ""
+	}
+	if len(cluster.CertificateAuthorityData) > 0 || cluster.CertificateAuthority != "" {
+		cluster.InsecureSkipTLSVerify = false
+	}
+	if len(user.ClientCertificateData) > 0 {
+		user.ClientCertificate = ""
+	}
+	if len(user.ClientKeyData) > 0 {
+		user.ClientKey = ""
+	}
+	user.Token = strings.TrimSpace(user.Token)
+	if user.Token != "" || user.TokenFile != "" || user.ClientCertificate != "" || len(user.ClientCertificateData) > 0 {
+		user.AuthProvider, user.Username, user.Password = nil, "", ""
+	}
+}
+
+// readError adds the path to err, which may be nil. Some of clientcmd's errors quote a part of the file,
+// such as tokens, keys or a proxy's password. That part is removed, because errors are stored in cases.
 func readError(path string, err error) error {
 	if err == nil {
 		return nil
 	}
-	for _, dump := range []string{" in list: ", ", value: "} {
-		if before, _, found := strings.Cut(err.Error(), dump); found {
-			return i18n.Errorf("read kubeconfig %s: %s", path, before)
-		}
+	safe, _, _ := strings.Cut(err.Error(), " in list: ")
+	safe, _, _ = strings.Cut(safe, ", value: ")
+	if before, _, found := strings.Cut(safe, "'proxy-url'"); found {
+		safe = before + "'proxy-url'"
+	}
+	if safe != err.Error() {
+		return i18n.Errorf("read kubeconfig %s: %s", path, safe)
 	}
 	return i18n.Errorf("read kubeconfig %s: %w", path, err)
 }

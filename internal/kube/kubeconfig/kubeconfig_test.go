@@ -75,3 +75,32 @@ func TestErrorsQuoteNoCredentials(t *testing.T) {
 		}
 	}
 }
+
+func TestErrorsQuoteNoProxyPassword(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "config")
+	text := `contexts: [{name: only, context: {cluster: c}}]
+clusters: [{name: c, cluster: {server: "https://api.invalid", proxy-url: "ftp://me:hunter2@proxy.invalid"}}]`
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := Select(path, ""); err == nil || !strings.HasSuffix(err.Error(), "invalid 'proxy-url'") {
+		t.Errorf("got %v, want an error without the URL", err)
+	}
+}
+
+func TestOverriddenSettingsAreIgnored(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "config")
+	text := `contexts: [{name: only, context: {cluster: c, user: u}}]
+clusters: [{name: c, cluster: {server: "https://api.invalid", certificate-authority-data: UEVN, certificate-authority: missing, insecure-skip-tls-verify: true}}]
+users: [{name: u, user: {client-certificate-data: UEVN, client-certificate: missing, client-key-data: UEVN, client-key: missing,
+  token: "token\n", username: admin, auth-provider: {name: oidc}}}]`
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if config, err := ForHost(path, ""); err != nil || config.Insecure || config.BearerToken != "token" {
+		t.Errorf("ForHost: got %v, %v; want the embedded CA and the token", config, err)
+	}
+	if _, _, err := Select(path, ""); err != nil {
+		t.Errorf("Select: %v", err)
+	}
+}

@@ -58,6 +58,7 @@ func load(context *cluster.KubeContext) (*rest.Config, error) {
 		return nil, readError(paths, err)
 	}
 	context.Name = config.CurrentContext
+	dropOverridden(current(config))
 	out, err := clientcmd.NewNonInteractiveClientConfig(*config, "", &clientcmd.ConfigOverrides{}, nil).ClientConfig()
 	return out, readError(paths, err)
 }
