@@ -38,7 +38,7 @@ func execute(ctx context.Context, sess *session.Session, args []string) int {
 	if err != nil && strings.HasPrefix(err.Error(), "unknown command") {
 		err = i18n.WithHint(help.ParseError(err), "run `%s --help` for usage", root.Name())
 	}
-	if err == nil || exit.AlreadyReported(err) { // the output is the result, so it must be complete
+	if exit.Code(err) == exit.OK || exit.AlreadyReported(err) { // the output is the result, so it must be complete
 		err = cmp.Or(sess.UI.WriteError(), err)
 	}
 	code := exit.Code(err)
