@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -130,16 +131,20 @@ func approvalHint(l selection.Loss) i18n.Text {
 	return i18n.Textf("the plan loses %[1]s revisions: to accept this loss, add --accept-loss %[1]s", lossConfirmation(l))
 }
 
-// FilesApprover asks for approval of writing the files of a backup. The caller has printed
-// the differences instead of the plan.
+// FilesApprover asks for approval of writing the files of a backup. The caller has printed the
+// differences, except with -o json. Then the plan is shown before the prompt.
 func FilesApprover(ui *console.UI, yes bool) workflow.Approver {
 	const accepted = "accepted: files of a backup"
-	return func(ctx context.Context, _ plan.Plan) (string, error) {
+	return func(ctx context.Context, p plan.Plan) (string, error) {
 		switch {
 		case yes:
 			return accepted, nil
 		case !ui.Interactive():
 			return "", i18n.WithHint(console.ErrDeclined, "to write the files without a prompt, add --yes")
+		case ui.IsJSON():
+			if err := report.Plan(ui.Err, p, ui.Style()); err != nil {
+				return "", err
+			}
 		}
 		return accepted, ui.Confirm(ctx, "yes", i18n.New("ask.type-files"))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/test/pty"
 )
 
@@ -48,6 +49,23 @@ func TestApprovalPrompt(t *testing.T) {
 			if !strings.Contains(output.String(), s) {
 				t.Errorf("input %q: output lacks %q: %s", c.typed, s, output.String())
 			}
+		}
+	}
+}
+
+// TestPromptShowsThePlanWithJSON checks that -o json does not hide the plan from the operator who
+// is asked to approve it.
+func TestPromptShowsThePlanWithJSON(t *testing.T) {
+	program, person := pty.Open(t)
+	var stdout, stderr bytes.Buffer
+	ui := &console.UI{In: program, Out: &stdout, Err: &stderr, Lang: "en", Format: "json"}
+	p := plan.Plan{ID: "09d99d19", Loss: selection.Loss{Revisions: cluster.Is(int64(0)), Proven: true}}
+	for name, approver := range map[string]workflow.Approver{"plan": Approver(ui, TextOut(ui), Approval{}), "files": FilesApprover(ui, false)} {
+		stderr.Reset()
+		_, _ = io.WriteString(person, "no\n")
+		_, err := approver(t.Context(), p)
+		if !errors.Is(err, console.ErrDeclined) || !strings.Contains(stderr.String(), p.ID) || stdout.Len() > 0 {
+			t.Errorf("%s: got error %v, stdout %q and stderr %q, want a declined plan on stderr only", name, err, stdout.String(), stderr.String())
 		}
 	}
 }

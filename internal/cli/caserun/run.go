@@ -20,8 +20,12 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/certificates"
 )
 
-// Approver shows a plan on out, unless that is nil, and asks for approval.
+// Approver shows a plan on out and asks for approval. If out is nil, the plan is shown only before
+// a prompt, on standard error.
 func Approver(ui *console.UI, out io.Writer, k Approval) workflow.Approver {
+	if out == nil && ui.Interactive() && !k.Preapproved() {
+		out = ui.Err
+	}
 	return func(ctx context.Context, p plan.Plan) (string, error) {
 		if out != nil {
 			if err := report.Plan(out, p, ui.Style()); err != nil {
